@@ -1,11 +1,5 @@
 # Router: front ends, sessions, analysis, planning, dispatch, transaction coordinator.
-set(ROUTER_SOURCES "")
-file(GLOB ROUTER_TOP CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
-file(GLOB ROUTER_SESSION CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/session/*.c)
-list(APPEND ROUTER_SOURCES ${ROUTER_TOP} ${ROUTER_SESSION})
-include(${CMAKE_CURRENT_SOURCE_DIR}/frontend/sources.cmake OPTIONAL)
-include(${CMAKE_CURRENT_SOURCE_DIR}/plan/sources.cmake OPTIONAL)
-include(${CMAKE_CURRENT_SOURCE_DIR}/ddl/sources.cmake OPTIONAL)
+file(GLOB_RECURSE ROUTER_SOURCES CONFIGURE_DEPENDS *.c)
 sherd_library(router
   SOURCES ${ROUTER_SOURCES}
   LINK sherd::base sherd::api sherd::sql sherd::metadata

@@ -38,14 +38,28 @@ enum { NS = 1, STRICT = 2, VARIADIC = 4, CAST = 8, NEW = 16, TZ = 32, NOW = 64, 
 #define AGG_ROW_NEW(id_, name_, res_, args_, agg_)                                                 \
     {AGG_HEAD(id_, name_, res_), args_, .is_new = true, .agg = &(agg_)},
 
+/* clang-format off */
 static const struct func_def rows[] = {
-    FUNC_ROWS_COMPARE(FUNC_ROW) FUNC_ROWS_MATH(FUNC_ROW) FUNC_ROWS_TEXT(FUNC_ROW)
-        FUNC_ROWS_DATETIME(FUNC_ROW) FUNC_ROWS_ARRAY(FUNC_ROW) FUNC_ROWS_MISC(FUNC_ROW)
-            FUNC_ROWS_SESSION(FUNC_ROW) FUNC_ROWS_CAST(FUNC_ROW) FUNC_ROWS_WINDOW(FUNC_ROW)
-                FUNC_ROWS_ORDERED(FUNC_ROW) FUNC_ROWS_AGG(AGG_ROW) FUNC_ROWS_AGG_NEW(AGG_ROW_NEW)
-                    FUNC_ROWS_USER(FUNC_ROW) FUNC_ROWS_SUBSCRIPT(FUNC_ROW)
-                        FUNC_ROWS_COMPOSITE(FUNC_ROW) FUNC_ROWS_RANGE(FUNC_ROW)
-                            FUNC_ROWS_RANGE_AGG(AGG_ROW) FUNC_ROWS_USER_AGG(AGG_ROW)};
+    FUNC_ROWS_COMPARE(FUNC_ROW)
+    FUNC_ROWS_MATH(FUNC_ROW)
+    FUNC_ROWS_TEXT(FUNC_ROW)
+    FUNC_ROWS_DATETIME(FUNC_ROW)
+    FUNC_ROWS_ARRAY(FUNC_ROW)
+    FUNC_ROWS_MISC(FUNC_ROW)
+    FUNC_ROWS_SESSION(FUNC_ROW)
+    FUNC_ROWS_CAST(FUNC_ROW)
+    FUNC_ROWS_WINDOW(FUNC_ROW)
+    FUNC_ROWS_ORDERED(FUNC_ROW)
+    FUNC_ROWS_AGG(AGG_ROW)
+    FUNC_ROWS_AGG_NEW(AGG_ROW_NEW)
+    FUNC_ROWS_USER(FUNC_ROW)
+    FUNC_ROWS_SUBSCRIPT(FUNC_ROW)
+    FUNC_ROWS_COMPOSITE(FUNC_ROW)
+    FUNC_ROWS_RANGE(FUNC_ROW)
+    FUNC_ROWS_RANGE_AGG(AGG_ROW)
+    FUNC_ROWS_USER_AGG(AGG_ROW)
+};
+/* clang-format on */
 
 enum { ROW_COUNT = sizeof(rows) / sizeof(rows[0]), BUCKETS = 2048 };
 _Static_assert(ROW_COUNT < UINT16_MAX, "chains hold row numbers in 16 bits");

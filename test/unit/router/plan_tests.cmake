@@ -1,7 +1,6 @@
 # Parse, analyze, plan, execute: compiled with a catalog, transactions and a session of the tests' own (world.h).
-set(ROUTER_SOURCES "")
-include(${CMAKE_SOURCE_DIR}/router/plan/sources.cmake)
-list(TRANSFORM ROUTER_SOURCES PREPEND ${CMAKE_SOURCE_DIR}/router/)
+file(GLOB ROUTER_SOURCES CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/router/analyze/*.c ${CMAKE_SOURCE_DIR}/router/plan/*.c
+  ${CMAKE_SOURCE_DIR}/router/exec/*.c)
 add_library(test_sql_world STATIC ${ROUTER_SOURCES} ${CMAKE_CURRENT_LIST_DIR}/world.c
             ${CMAKE_CURRENT_LIST_DIR}/fake_txn.c ${CMAKE_CURRENT_LIST_DIR}/fake_catalog.c)
 target_include_directories(test_sql_world PUBLIC ${CMAKE_CURRENT_LIST_DIR} ${CMAKE_SOURCE_DIR}/router
