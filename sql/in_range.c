@@ -108,7 +108,7 @@ static struct status *of_times(const struct type_io *io, type_oid type, int64_t 
     return NULL;
 }
 
-struct status *range_compare(struct arena *a, const struct type_io *io, type_oid type,
+struct status *frame_compare(struct arena *a, const struct type_io *io, type_oid type,
                              const struct datum *value, const struct datum *base,
                              const struct datum *offset, bool sub, int *out)
 {

@@ -255,7 +255,7 @@ static struct status *is_before(struct op_window *o, int64_t r, bool is_end, boo
     bool sub = (is_end ? o->frame->end : o->frame->start) == BOUND_PRECEDING;
     const struct type_io *io = o->base.ctx == NULL ? NULL : o->base.ctx->io;
     int c;
-    TRY(range_compare(o->base.scratch, io, k->type, x, here,
+    TRY(frame_compare(o->base.scratch, io, k->type, x, here,
                       is_end ? &o->end_value : &o->start_value, sub != k->is_desc, &c));
     c = k->is_desc ? -c : c;
     *out = is_end ? c <= 0 : c < 0;
