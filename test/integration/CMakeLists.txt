@@ -52,3 +52,5 @@ set_property(TEST test_survival test_neighbours PROPERTY TIMEOUT 3600) # large s
 # Whole suites of recorded statements, where ../shared has them; on the release build, since it is the answers that count.
 sherd_add_test(sql_suites COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/sql/suites.py PLAIN sherd sherdd TIMEOUT 1200
   LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+sherd_add_test(differential COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/run.py --statements 2000 --seed 1
+  PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
