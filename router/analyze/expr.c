@@ -108,8 +108,7 @@ static struct status *regclass_literal(struct analyzer *z, const struct expr *e,
                    : system_table_find(slice_str(parts[0]), slice_str(parts[1]));
         oid = sys != NULL ? sys->oid : 0;
         const Sherd__V1__SchemaDesc *sd =
-            n == 2 ? catalog_schema(z->env->catalog, z->env->database_id, slice_str(parts[0]))
-                   : NULL;
+            n == 2 ? plan_env_find(z->env, slice_str(parts[0])) : NULL;
         if (oid == 0 && sd != NULL) {
             oid = relation_oid(z, sd->id, parts[1]);
         }

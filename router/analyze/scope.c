@@ -476,7 +476,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
         if (*out_system != NULL) {
             return NULL;
         }
-        const Sherd__V1__SchemaDesc *s = catalog_schema(c, z->env->database_id, schema);
+        const Sherd__V1__SchemaDesc *s = plan_env_find(z->env, schema);
         *out = s == NULL ? NULL : catalog_table(c, s->id, name);
         if (*out == NULL && s != NULL) {
             *out_system = sequence_relation(z, rv, s->id);

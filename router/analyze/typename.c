@@ -75,8 +75,7 @@ const Sherd__V1__TypeDesc *type_desc_named(const struct plan_env *env, const cha
                                            const char *name, bool *out_array)
 {
     if (schema != NULL && schema[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s =
-            catalog_schema(env->catalog, env->database_id, slice_str(schema));
+        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
         return s != NULL ? in_schema(env, s->id, name, out_array) : NULL;
     }
     type_oid oid = type_token(name);

@@ -40,8 +40,7 @@ static struct status *find_relation(struct ddl *d, PgQuery__Node *const *names, 
                                     struct relation *out)
 {
     const char *name = node_str(names[n - 1]), *schema = n > 1 ? node_str(names[n - 2]) : NULL;
-    if (schema != NULL &&
-        catalog_schema(d->catalog, d->x->env.database_id, slice_str(schema)) == NULL &&
+    if (schema != NULL && plan_env_find(&d->x->env, slice_str(schema)) == NULL &&
         system_table_find(slice_str(schema), slice_str(name)) == NULL) {
         return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", schema);
     }
@@ -133,8 +132,7 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT:
         return constraint_of(d, s, out);
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA: {
-        const Sherd__V1__SchemaDesc *x =
-            catalog_schema(d->catalog, d->x->env.database_id, slice_str(name));
+        const Sherd__V1__SchemaDesc *x = plan_env_find(&d->x->env, slice_str(name));
         *out = (struct object){CLASS_PG_NAMESPACE, x != NULL ? x->id : 0, 0};
         return x != NULL ? NULL
                          : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", name);

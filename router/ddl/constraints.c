@@ -64,8 +64,7 @@ struct status *constraints_named(const struct plan_env *env, struct arena *a,
         found.name = rv->relname;
         found.is_found = found.is_fixed = false;
         if (rv->schemaname[0] != '\0') {
-            const Sherd__V1__SchemaDesc *in =
-                catalog_schema(env->catalog, env->database_id, slice_str(rv->schemaname));
+            const Sherd__V1__SchemaDesc *in = plan_env_find(env, slice_str(rv->schemaname));
             if (in == NULL) {
                 return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist",
                                   rv->schemaname);

@@ -250,15 +250,26 @@ struct status *find_creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
                               rv->catalogname, rv->schemaname, rv->relname);
         }
     }
-    if (rv->relpersistence != NULL && rv->relpersistence[0] == 't') {
-        return rv->schemaname != NULL && rv->schemaname[0] != '\0'
+    bool is_named = rv->schemaname != NULL && rv->schemaname[0] != '\0';
+    const Sherd__V1__SchemaDesc *s =
+        is_named ? plan_env_find(env, slice_str(rv->schemaname)) : NULL;
+    char persistence = rv->relpersistence != NULL ? rv->relpersistence[0] : 'p';
+    if (s != NULL && s->temp_node != 0 && s->id != env->temp_schema) {
+        return status_sql(INVALID, "42P16",
+                          "cannot create relations in temporary schemas of other sessions");
+    }
+    if (is_named ? strcmp(rv->schemaname, "pg_temp") == 0 || (s != NULL && s->temp_node != 0)
+                 : persistence == 't' || env->creates_temporary) {
+        return persistence == 'u'
                    ? status_sql(INVALID, "42P16",
-                                "cannot create temporary relation in non-temporary schema")
+                                "only temporary relations may be created in temporary schemas")
                    : temporary_schema(d, out_schema);
     }
-    if (rv->schemaname != NULL && rv->schemaname[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s =
-            catalog_schema(d->catalog, env->database_id, slice_str(rv->schemaname));
+    if (persistence == 't' && s != NULL) {
+        return status_sql(INVALID, "42P16",
+                          "cannot create temporary relation in non-temporary schema");
+    }
+    if (is_named) {
         if (s == NULL) {
             if (strcmp(rv->schemaname, "pg_catalog") == 0 ||
                 strcmp(rv->schemaname, "information_schema") == 0) {
@@ -281,8 +292,7 @@ static const Sherd__V1__TableDesc *lookup(struct ddl *d, const char *schema, con
 {
     const struct plan_env *env = &d->x->env;
     if (schema != NULL && schema[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s =
-            catalog_schema(d->catalog, env->database_id, slice_str(schema));
+        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
         return s != NULL ? catalog_table(d->catalog, s->id, slice_str(name)) : NULL;
     }
     for (int i = 0; i < env->search_path_count; i++) {
@@ -305,8 +315,7 @@ const Sherd__V1__TableDesc *find_index(struct ddl *d, const char *schema, const 
 {
     const struct plan_env *env = &d->x->env;
     if (schema != NULL && schema[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s =
-            catalog_schema(d->catalog, env->database_id, slice_str(schema));
+        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
         return s != NULL ? catalog_index(d->catalog, s->id, slice_str(name), out_index) : NULL;
     }
     const Sherd__V1__TableDesc *t = NULL;

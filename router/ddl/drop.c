@@ -225,8 +225,7 @@ static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
         const Sherd__V1__TableDesc *t = NULL;
         if (names->n_items > 1) {
             const Sherd__V1__SchemaDesc *schema =
-                catalog_schema(d->catalog, d->x->env.database_id,
-                               slice_str(node_str(names->items[names->n_items - 2])));
+                plan_env_find(&d->x->env, slice_str(node_str(names->items[names->n_items - 2])));
             t = schema != NULL ? catalog_index(d->catalog, schema->id, slice_str(name), &ix) : NULL;
         }
         for (int k = 0; names->n_items == 1 && k < d->x->env.search_path_count && t == NULL; k++) {
@@ -485,8 +484,7 @@ static struct status *drop_schemas(struct ddl *d, const PgQuery__DropStmt *s)
     struct dropped x = {0};
     for (size_t i = 0; i < s->n_objects; i++) {
         const char *name = node_str(s->objects[i]);
-        const Sherd__V1__SchemaDesc *schema =
-            catalog_schema(d->catalog, d->x->env.database_id, slice_str(name));
+        const Sherd__V1__SchemaDesc *schema = plan_env_find(&d->x->env, slice_str(name));
         if (schema == NULL) {
             if (!s->missing_ok) {
                 return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", name);

@@ -113,7 +113,7 @@ struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
                    : status_sql(INVALID, "42809", "\"%s\" is not a table or materialized view",
                                 relation_name(&r));
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA:
-        return catalog_schema(d->catalog, d->x->env.database_id, slice_str(s->name)) != NULL
+        return plan_env_find(&d->x->env, slice_str(s->name)) != NULL
                    ? NULL
                    : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", s->name);
     default: {

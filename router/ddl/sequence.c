@@ -345,8 +345,7 @@ const Sherd__V1__SequenceDesc *find_sequence(struct ddl *d, const char *schema, 
 {
     const struct plan_env *env = &d->x->env;
     if (schema != NULL && schema[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s =
-            catalog_schema(d->catalog, env->database_id, slice_str(schema));
+        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
         return s != NULL ? catalog_sequence(d->catalog, s->id, slice_str(name)) : NULL;
     }
     const Sherd__V1__SequenceDesc *q = NULL;

@@ -215,8 +215,7 @@ bool relation_by_name(const struct plan_env *env, const char *schema, const char
         return true;
     }
     if (schema != NULL) {
-        const Sherd__V1__SchemaDesc *s =
-            catalog_schema(env->catalog, env->database_id, slice_str(schema));
+        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
         return s != NULL && in_schema(env, s->id, n, out);
     }
     for (int i = 0; i < env->search_path_count; i++) {

@@ -325,8 +325,7 @@ struct status *type_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaSt
 {
     Sherd__V1__TypeDesc *t;
     TRY(find_kind(d, s->object_type, s->object, &t));
-    const Sherd__V1__SchemaDesc *to =
-        catalog_schema(d->catalog, d->x->env.database_id, slice_str(s->newschema));
+    const Sherd__V1__SchemaDesc *to = plan_env_find(&d->x->env, slice_str(s->newschema));
     if (to == NULL) {
         return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", s->newschema);
     }

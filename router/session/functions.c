@@ -57,8 +57,7 @@ static struct status *find_sequence(struct session *s, const struct plan_env *en
     }
     *out = NULL;
     if (n == 1) {
-        const Sherd__V1__SchemaDesc *schema =
-            catalog_schema(env->catalog, env->database_id, slice_str(parts[0]));
+        const Sherd__V1__SchemaDesc *schema = plan_env_find(env, slice_str(parts[0]));
         if (schema != NULL) {
             *out = catalog_sequence(env->catalog, schema->id, slice_str(parts[1]));
         }

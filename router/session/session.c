@@ -255,42 +255,61 @@ void session_tell_now(struct session *s)
 
 /* ---- environment for planning ---- */
 
-static void add_schema(struct session *s, struct catalog *c, struct slice name)
+static void add_schema(struct session *s, const Sherd__V1__SchemaDesc *d)
 {
-    if (s->search_path_count == SEARCH_PATH_MAX) {
-        return;
+    for (int i = 0; d != NULL && i < s->search_path_count; i++) {
+        if (s->search_path[i] == d->id) {
+            return;
+        }
     }
-    if (slice_eq(name, slice_str("$user"))) {
-        name = slice_str(s->user);
-    }
-    const Sherd__V1__SchemaDesc *d = catalog_schema(c, s->database_id, name);
-    if (d != NULL) {
+    if (d != NULL && s->search_path_count < SEARCH_PATH_MAX) {
         s->search_path[s->search_path_count++] = d->id;
     }
 }
 
+/* The next name of a list, as an identifier means it. Returns what follows it; NULL: there is none. */
+static const char *next_name(const char *p, char out[64])
+{
+    size_t n = 0;
+    p += strspn(p, " ,");
+    if (*p == '\0') {
+        return NULL;
+    }
+    for (bool is_quoted = false; *p != '\0' && (is_quoted || (*p != ',' && *p != ' ')); p++) {
+        bool is_doubled = is_quoted && p[0] == '"' && p[1] == '"';
+        p += is_doubled;
+        if (*p == '"' && !is_doubled) {
+            is_quoted = !is_quoted;
+        } else if (n < 63) {
+            out[n++] = is_quoted || *p < 'A' || *p > 'Z' ? *p : (char)(*p - 'A' + 'a');
+        }
+    }
+    out[n] = '\0';
+    return p;
+}
+
+/* Temporary tables are looked for first, unless the path gives pg_temp a place. */
 static void resolve_search_path(struct session *s, struct catalog *c)
 {
-    s->search_path_count = 0;
-    if (s->temp_schema != 0 && catalog_schema_by_id(c, s->temp_schema) != NULL) {
-        s->search_path[s->search_path_count++] = s->temp_schema;
-    }
+    const Sherd__V1__SchemaDesc *temp =
+        s->temp_schema != 0 ? catalog_schema_by_id(c, s->temp_schema) : NULL;
     const char *path = session_setting(s, "search_path");
-    const char *p = path != NULL ? path : "public";
-    while (*p != '\0') {
-        while (*p == ' ' || *p == ',') {
-            p++;
-        }
-        bool is_quoted = *p == '"';
-        const char *start = is_quoted ? ++p : p;
-        while (*p != '\0' && (is_quoted ? *p != '"' : (*p != ',' && *p != ' '))) {
-            p++;
-        }
-        if (p > start) {
-            add_schema(s, c, slice_make(start, (size_t)(p - start)));
-        }
-        if (is_quoted && *p == '"') {
-            p++;
+    char name[64];
+    bool names_temp = false;
+    path = path != NULL ? path : "public";
+    for (const char *p = next_name(path, name); p != NULL; p = next_name(p, name)) {
+        names_temp |= strcmp(name, "pg_temp") == 0;
+    }
+    s->search_path_count = 0;
+    s->creates_temporary = false;
+    add_schema(s, names_temp ? NULL : temp);
+    for (const char *p = next_name(path, name); p != NULL; p = next_name(p, name)) {
+        if (strcmp(name, "pg_temp") == 0) {
+            s->creates_temporary |= s->search_path_count == 0;
+            add_schema(s, temp);
+        } else {
+            add_schema(s, catalog_schema(c, s->database_id,
+                                         slice_str(strcmp(name, "$user") == 0 ? s->user : name)));
         }
     }
     s->search_path_revision = catalog_revision(c);
@@ -310,6 +329,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .search_path = s->search_path,
         .search_path_count = s->search_path_count,
         .temp_schema = s->temp_schema,
+        .creates_temporary = s->creates_temporary,
         .session = s,
         .io = &s->io,
         .has_new_functions = version_has(meta_version(s->router->meta), FEATURE_NEW_FUNCTIONS),

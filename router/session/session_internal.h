@@ -288,6 +288,7 @@ struct session {
     int search_path_count;
     uint64_t search_path_revision; /* catalog revision it was resolved at */
     uint32_t temp_schema;          /* of its temporary tables; 0 = it has had none */
+    bool creates_temporary;        /* search_path begins with pg_temp */
     bool has_on_commit;            /* one of them ends, or is emptied, by a commit */
     struct session_setting *settings;
     struct session_values values;

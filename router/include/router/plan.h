@@ -72,7 +72,8 @@ struct plan_env {
     struct slice user;
     const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
     int search_path_count;
-    uint32_t temp_schema; /* of the session's temporary tables, then the first of the path; or 0 */
+    uint32_t temp_schema;      /* of the session's temporary tables, then in the path, too; or 0 */
+    bool creates_temporary;    /* the path begins with pg_temp: so is all that is made */
     struct session *session;   /* for session functions; may be NULL in tests */
     const struct type_io *io;  /* time zone, formats, 'now': sessions that differ in them share no
                                * plans. NULL: the defaults */
@@ -80,6 +81,16 @@ struct plan_env {
     bool *looked_up;           /* set when a name is looked up in the catalog; may be NULL */
     struct literals *literals; /* notes them; may be NULL */
 };
+
+/* A schema by the name that a statement gives it: pg_temp is the session's own. NULL: none. */
+static inline const Sherd__V1__SchemaDesc *plan_env_find(const struct plan_env *env,
+                                                         struct slice name)
+{
+    if (slice_eq(name, slice_str("pg_temp"))) {
+        return env->temp_schema == 0 ? NULL : catalog_schema_by_id(env->catalog, env->temp_schema);
+    }
+    return catalog_schema(env->catalog, env->database_id, name);
+}
 
 /* Where new objects come; 0: nowhere. */
 static inline uint32_t plan_env_schema(const struct plan_env *env)
