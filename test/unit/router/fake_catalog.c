@@ -2,9 +2,9 @@
 #include "world.h"
 
 #include "analyze/analyze.h"
+#include "api/pb.h"
 #include "base/mem.h"
 #include "base/version.h"
-#include "ddl/system.h"
 #include "plan/pnode.h"
 #include "router/router.h"
 #include "sql/codec.h"
@@ -17,149 +17,105 @@ struct sequence {
     int64_t last;
 };
 
-struct catalog {
+struct fake_catalog {
     struct arena *a;
-    uint64_t revision;
+    struct catalog *shown; /* what the router sees of it */
     int n;
     Sherd__V1__TableDesc *tables[TABLES];
     int nseq;
     struct sequence seqs[TABLES];
     Sherd__V1__SequenceDesc seq_descs[TABLES];
     uint32_t next_id;
-    Sherd__V1__DatabaseDesc db;
-    Sherd__V1__SchemaDesc schema;
 };
 
-struct catalog *fake_catalog_create(void)
+/* ---- what the router sees ---- */
+
+static struct fake_catalog *newest; /* tests have one at a time */
+static uint64_t revision;
+
+/* It is an overlay that changes in place: this lets plans be cached all the same. */
+uint64_t catalog_revision(const struct catalog *c)
 {
-    struct catalog *c = MEM_NEW(struct catalog);
+    (void)c;
+    return revision;
+}
+
+/* desc NULL: it is gone. */
+static void show(struct fake_catalog *c, const char *prefix, uint64_t id, int id_bytes,
+                 const void *desc)
+{
+    struct buf key = {0};
+    meta_key(&key, prefix, id, id_bytes);
+    if (desc != NULL) {
+        catalog_overlay_put(c->shown, buf_slice(&key), pb_pack_in(desc, c->a));
+    } else {
+        catalog_overlay_delete(c->shown, buf_slice(&key));
+    }
+    buf_deinit(&key);
+    revision++;
+}
+
+static void show_all(struct fake_catalog *c)
+{
+    for (int i = 0; i < c->n; i++) {
+        show(c, "table/", c->tables[i]->id, 4, c->tables[i]);
+    }
+    for (int i = 0; i < c->nseq; i++) {
+        show(c, "seq/", c->seqs[i].id, 8, &c->seq_descs[i]);
+    }
+}
+
+struct fake_catalog *fake_catalog_create(void)
+{
+    struct fake_catalog *c = newest = MEM_NEW(struct fake_catalog);
+    Sherd__V1__DatabaseDesc db = SHERD__V1__DATABASE_DESC__INIT;
+    Sherd__V1__SchemaDesc schema = SHERD__V1__SCHEMA_DESC__INIT;
+    Sherd__V1__RoleDesc role = SHERD__V1__ROLE_DESC__INIT;
     c->a = arena_create((size_t)1 << 30);
+    c->shown = catalog_overlay(NULL);
     c->next_id = 16400;
-    c->revision = 1;
-    sherd__v1__database_desc__init(&c->db);
-    c->db.id = DATABASE;
-    c->db.name = arena_strdup(c->a, "sherd");
-    sherd__v1__schema_desc__init(&c->schema);
-    c->schema.id = SCHEMA;
-    c->schema.database_id = DATABASE;
-    c->schema.name = arena_strdup(c->a, "public");
+    db.id = schema.database_id = DATABASE;
+    db.name = role.name = arena_strdup(c->a, "sherd");
+    schema.id = SCHEMA;
+    schema.name = arena_strdup(c->a, "public");
+    role.login = role.superuser = true;
+    show(c, "db/", DATABASE, 4, &db);
+    show(c, "schema/", SCHEMA, 4, &schema);
+    catalog_overlay_put(c->shown, slice_str("role/sherd"), pb_pack_in(&role, c->a));
     return c;
 }
 
-void fake_catalog_destroy(struct catalog *c)
+void fake_catalog_destroy(struct fake_catalog *c)
 {
+    catalog_unref(c->shown);
     arena_destroy(c->a);
     mem_free(c);
 }
 
-struct catalog *catalog_ref(struct catalog *c)
+struct catalog *fake_catalog_shown(const struct fake_catalog *c)
 {
-    return c;
+    return c->shown;
 }
-void catalog_unref(struct catalog *c)
-{
-    (void)c;
-}
-uint64_t catalog_revision(const struct catalog *c)
-{
-    return c->revision;
-}
-const Sherd__V1__DatabaseDesc *catalog_database(const struct catalog *c, struct slice name)
-{
-    return slice_eq(name, slice_str(c->db.name)) ? &c->db : NULL;
-}
-const Sherd__V1__SchemaDesc *catalog_schema(const struct catalog *c, uint32_t database_id,
-                                            struct slice name)
-{
-    (void)database_id;
-    return slice_eq(name, slice_str("public")) ? &c->schema : NULL;
-}
-const Sherd__V1__SchemaDesc *catalog_schema_by_id(const struct catalog *c, uint32_t id)
-{
-    return id == SCHEMA ? &c->schema : NULL;
-}
-const Sherd__V1__TableDesc *catalog_table(const struct catalog *c, uint32_t schema_id,
-                                          struct slice name)
+
+static Sherd__V1__TableDesc *table_named(const struct fake_catalog *c, const char *name)
 {
     for (int i = 0; i < c->n; i++) {
-        if (c->tables[i]->schema_id == schema_id && slice_eq(slice_str(c->tables[i]->name), name)) {
+        if (strcmp(c->tables[i]->name, name) == 0) {
             return c->tables[i];
         }
     }
     return NULL;
 }
-const Sherd__V1__TableDesc *catalog_table_by_id(const struct catalog *c, uint32_t id)
+
+void fake_alter(struct fake_catalog *c, const char *table)
 {
-    for (int i = 0; i < c->n; i++) {
-        if (c->tables[i]->id == id) {
-            return c->tables[i];
-        }
-    }
-    return NULL;
-}
-const Sherd__V1__TableDesc *catalog_index(const struct catalog *c, uint32_t schema_id,
-                                          struct slice name, const Sherd__V1__IndexDesc **out)
-{
-    (void)schema_id;
-    for (int i = 0; i < c->n; i++) {
-        for (size_t k = 0; k < c->tables[i]->n_indexes; k++) {
-            if (slice_eq(slice_str(c->tables[i]->indexes[k]->name), name)) {
-                if (out != NULL) {
-                    *out = c->tables[i]->indexes[k];
-                }
-                return c->tables[i];
-            }
-        }
-    }
-    return NULL;
-}
-const Sherd__V1__SequenceDesc *catalog_sequence(const struct catalog *c, uint32_t schema_id,
-                                                struct slice name)
-{
-    (void)schema_id;
-    for (int i = 0; i < c->nseq; i++) {
-        if (slice_eq(slice_str(c->seqs[i].name), name)) {
-            return &c->seq_descs[i];
-        }
-    }
-    return NULL;
-}
-const Sherd__V1__TypeDesc *catalog_type(const struct catalog *c, uint32_t schema_id,
-                                        struct slice name)
-{
-    (void)c;
-    (void)schema_id;
-    (void)name;
-    return NULL;
+    table_named(c, table)->version++;
+    show_all(c);
 }
 
-const Sherd__V1__TypeDesc *catalog_type_by_id(const struct catalog *c, uint32_t id)
+struct status *fake_nextval(uint64_t id, int64_t *out)
 {
-    (void)c;
-    (void)id;
-    return NULL;
-}
-
-const Sherd__V1__SequenceDesc *catalog_sequence_by_id(const struct catalog *c, uint64_t id)
-{
-    for (int i = 0; i < c->nseq; i++) {
-        if (c->seqs[i].id == id) {
-            return &c->seq_descs[i];
-        }
-    }
-    return NULL;
-}
-
-void fake_alter(struct catalog *c, const char *table)
-{
-    for (int i = 0; i < c->n; i++) {
-        c->tables[i]->version += strcmp(c->tables[i]->name, table) == 0;
-    }
-    c->revision++;
-}
-
-struct status *fake_nextval(struct catalog *c, uint64_t id, int64_t *out)
-{
+    struct fake_catalog *c = newest;
     for (int i = 0; i < c->nseq; i++) {
         if (c->seqs[i].id == id) {
             *out = ++c->seqs[i].last;
@@ -169,15 +125,14 @@ struct status *fake_nextval(struct catalog *c, uint64_t id, int64_t *out)
     return status_sql(NOT_FOUND, "42P01", "no such sequence");
 }
 
-/* ---- what the linker wants beside ---- */
+/* ---- there is no cluster ---- */
 
 struct meta_client *router_meta(struct router *r)
 {
     (void)r;
     return NULL;
 }
-/* The sessions' world has its own. */
-__attribute__((weak)) const struct version *meta_version(const struct meta_client *m)
+const struct version *meta_version(const struct meta_client *m)
 {
     (void)m;
     static const struct version now = {VERSION_TO, VERSION_FROM, VERSION_TO};
@@ -193,53 +148,9 @@ void shard_map_scan(struct meta_client *c, struct slice start, struct slice end,
     (void)ctx;
 }
 
-static struct status *fill_class(struct fiber *f, struct exec *x, struct system_rows *rows)
-{
-    (void)f;
-    const struct catalog *c = x->env.catalog;
-    for (int i = 0; i < c->n; i++) {
-        struct datum d[2] = {datum_int(c->tables[i]->id),
-                             datum_bytes(slice_str(c->tables[i]->name))};
-        system_row(rows, d);
-    }
-    return NULL;
-}
-
-/* Sequences cannot be read from in this world, and no function gives rows of the catalogs. */
-const struct system_table *system_sequence(struct arena *a, const char *schema,
-                                           const Sherd__V1__SequenceDesc *q)
-{
-    (void)a;
-    (void)schema;
-    (void)q;
-    return NULL;
-}
-
-const struct system_table *system_set_function(struct slice name)
-{
-    (void)name;
-    return NULL;
-}
-
-bool system_table_shows_catalog(const struct system_table *t)
-{
-    (void)t;
-    return true;
-}
-
-const struct system_table *system_table_find(struct slice schema, struct slice name)
-{
-    static const struct system_column cols[] = {{"oid", TYPE_OID}, {"relname", TYPE_NAME}};
-    static const struct system_table pg_class = {"pg_catalog", "pg_class", 1259, 2,
-                                                 cols,         fill_class};
-    return slice_eq(schema, slice_str("pg_catalog")) && slice_eq(name, slice_str("pg_class"))
-               ? &pg_class
-               : NULL;
-}
-
 /* ---- DDL ---- */
 
-static uint64_t add_sequence(struct catalog *c, const char *name)
+static uint64_t add_sequence(struct fake_catalog *c, const char *name)
 {
     struct sequence *s = &c->seqs[c->nseq];
     s->id = c->next_id++;
@@ -253,7 +164,8 @@ static uint64_t add_sequence(struct catalog *c, const char *name)
     return s->id;
 }
 
-static char *expr_text(struct catalog *c, const PgQuery__Node *n, const char *sql, int location)
+static char *expr_text(struct fake_catalog *c, const PgQuery__Node *n, const char *sql,
+                       int location)
 {
     (void)n;
     /* The text from the keyword's argument to the end of its parentheses or the next comma at this
@@ -282,8 +194,9 @@ static char *expr_text(struct catalog *c, const PgQuery__Node *n, const char *sq
     return arena_strndup(c->a, start, (size_t)(p - start));
 }
 
-static Sherd__V1__IndexDesc *add_index(struct catalog *c, Sherd__V1__TableDesc *t, const char *name,
-                                       bool unique, bool primary, int n, const uint32_t *ordinals)
+static Sherd__V1__IndexDesc *add_index(struct fake_catalog *c, Sherd__V1__TableDesc *t,
+                                       const char *name, bool unique, bool primary, int n,
+                                       const uint32_t *ordinals)
 {
     Sherd__V1__IndexDesc *ix = ARENA_NEW(c->a, Sherd__V1__IndexDesc);
     sherd__v1__index_desc__init(ix);
@@ -308,7 +221,7 @@ static Sherd__V1__IndexDesc *add_index(struct catalog *c, Sherd__V1__TableDesc *
     return ix;
 }
 
-static Sherd__V1__ConstraintDesc *add_constraint(struct catalog *c, Sherd__V1__TableDesc *t,
+static Sherd__V1__ConstraintDesc *add_constraint(struct fake_catalog *c, Sherd__V1__TableDesc *t,
                                                  const char *name)
 {
     Sherd__V1__ConstraintDesc *d = ARENA_NEW(c->a, Sherd__V1__ConstraintDesc);
@@ -325,7 +238,7 @@ static Sherd__V1__ConstraintDesc *add_constraint(struct catalog *c, Sherd__V1__T
     return d;
 }
 
-static Sherd__V1__ColumnDesc *add_column(struct catalog *c, Sherd__V1__TableDesc *t,
+static Sherd__V1__ColumnDesc *add_column(struct fake_catalog *c, Sherd__V1__TableDesc *t,
                                          const char *name, type_oid type, int32_t typmod)
 {
     Sherd__V1__ColumnDesc *col = ARENA_NEW(c->a, Sherd__V1__ColumnDesc);
@@ -344,7 +257,7 @@ static Sherd__V1__ColumnDesc *add_column(struct catalog *c, Sherd__V1__TableDesc
     return col;
 }
 
-static const char *con_name(struct catalog *c, const PgQuery__Constraint *k, const char *t,
+static const char *con_name(struct fake_catalog *c, const PgQuery__Constraint *k, const char *t,
                             const char *col, const char *suffix)
 {
     if (k->conname[0] != '\0') {
@@ -367,7 +280,7 @@ static int ordinals_of(const Sherd__V1__TableDesc *t, PgQuery__Node *const *keys
     return (int)n;
 }
 
-static struct status *constraint(struct catalog *c, Sherd__V1__TableDesc *t,
+static struct status *constraint(struct fake_catalog *c, Sherd__V1__TableDesc *t,
                                  const PgQuery__Constraint *k, Sherd__V1__ColumnDesc *col,
                                  const char *sql)
 {
@@ -410,9 +323,7 @@ static struct status *constraint(struct catalog *c, Sherd__V1__TableDesc *t,
     }
     case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN: {
         Sherd__V1__TableDesc *p =
-            strcmp(k->pktable->relname, t->name) == 0
-                ? t
-                : (Sherd__V1__TableDesc *)catalog_table(c, SCHEMA, slice_str(k->pktable->relname));
+            strcmp(k->pktable->relname, t->name) == 0 ? t : table_named(c, k->pktable->relname);
         if (p == NULL) {
             return status_sql(INVALID, "42P01", "relation \"%s\" does not exist",
                               k->pktable->relname);
@@ -451,11 +362,11 @@ static struct status *constraint(struct catalog *c, Sherd__V1__TableDesc *t,
     }
 }
 
-static struct status *create_table(struct analyzer *z, struct catalog *c,
+static struct status *create_table(struct analyzer *z, struct fake_catalog *c,
                                    const PgQuery__CreateStmt *s, const char *sql)
 {
     Sherd__V1__TableDesc *t = ARENA_NEW(c->a, Sherd__V1__TableDesc);
-    if (catalog_table(c, SCHEMA, slice_str(s->relation->relname)) != NULL) {
+    if (table_named(c, s->relation->relname) != NULL) {
         return s->if_not_exists
                    ? NULL
                    : status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists",
@@ -523,8 +434,7 @@ static struct status *create_table(struct analyzer *z, struct catalog *c,
             t->hash_buckets = 8;
         }
         if (strcmp(d->defname, "colocate_with") == 0) {
-            const Sherd__V1__TableDesc *near =
-                catalog_table(c, SCHEMA, slice_str(node_string(d->arg)));
+            const Sherd__V1__TableDesc *near = table_named(c, node_string(d->arg));
             t->sharding = near->sharding;
             t->hash_buckets = near->hash_buckets;
             t->hash_columns = (uint32_t)near->indexes[0]->n_columns;
@@ -532,12 +442,11 @@ static struct status *create_table(struct analyzer *z, struct catalog *c,
         }
     }
     c->tables[c->n++] = t;
-    c->revision++;
     return NULL;
 }
 
 /* Fills a new index from the rows there are. */
-static struct status *backfill(struct fiber *f, struct catalog *c, struct fake_store *s,
+static struct status *backfill(struct fiber *f, struct fake_catalog *c, struct fake_store *s,
                                Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
 {
     struct arena *a = arena_create((size_t)1 << 30);
@@ -586,11 +495,10 @@ static struct status *backfill(struct fiber *f, struct catalog *c, struct fake_s
     return st;
 }
 
-static struct status *create_index(struct fiber *f, struct catalog *c, struct fake_store *s,
+static struct status *create_index(struct fiber *f, struct fake_catalog *c, struct fake_store *s,
                                    const PgQuery__IndexStmt *is)
 {
-    Sherd__V1__TableDesc *t =
-        (Sherd__V1__TableDesc *)catalog_table(c, SCHEMA, slice_str(is->relation->relname));
+    Sherd__V1__TableDesc *t = table_named(c, is->relation->relname);
     if (t == NULL) {
         return status_sql(INVALID, "42P01", "relation \"%s\" does not exist",
                           is->relation->relname);
@@ -616,7 +524,6 @@ static struct status *create_index(struct fiber *f, struct catalog *c, struct fa
         ix->columns[i]->nulls_first = ix->columns[i]->desc;
     }
     t->version++;
-    c->revision++;
     struct status *st = backfill(f, c, s, t, ix);
     if (st != NULL) {
         t->n_indexes--;
@@ -624,10 +531,11 @@ static struct status *create_index(struct fiber *f, struct catalog *c, struct fa
     return st;
 }
 
-static struct status *create_view(struct fiber *f, const struct plan_env *env, struct catalog *c,
-                                  const PgQuery__ViewStmt *v, const char *sql)
+static struct status *create_view(struct fiber *f, const struct plan_env *env,
+                                  struct fake_catalog *c, const PgQuery__ViewStmt *v,
+                                  const char *sql)
 {
-    if (catalog_table(c, SCHEMA, slice_str(v->view->relname)) != NULL) {
+    if (table_named(c, v->view->relname) != NULL) {
         return status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists",
                           v->view->relname);
     }
@@ -657,11 +565,10 @@ static struct status *create_view(struct fiber *f, const struct plan_env *env, s
         add_column(c, t, node_string(v->aliases[i]), TYPE_TEXT, -1);
     }
     c->tables[c->n++] = t;
-    c->revision++;
     return NULL;
 }
 
-static struct status *drop(struct catalog *c, struct fake_store *s, const PgQuery__DropStmt *d)
+static struct status *drop(struct fake_catalog *c, struct fake_store *s, const PgQuery__DropStmt *d)
 {
     for (size_t i = 0; i < d->n_objects; i++) {
         const PgQuery__Node *o = d->objects[i];
@@ -679,15 +586,16 @@ static struct status *drop(struct catalog *c, struct fake_store *s, const PgQuer
             continue;
         }
         fake_delete_prefix(s, c->tables[k]->id);
+        show(c, "table/", c->tables[k]->id, 4, NULL);
         memmove(&c->tables[k], &c->tables[k + 1], sizeof(c->tables[0]) * (size_t)(c->n - k - 1));
         c->n--;
-        c->revision++;
     }
     return NULL;
 }
 
-struct status *fake_ddl(struct fiber *f, const struct plan_env *env, struct catalog *c,
-                        struct fake_store *s, const void *node, const char *sql, bool *out_known)
+static struct status *change(struct fiber *f, const struct plan_env *env, struct fake_catalog *c,
+                             struct fake_store *s, const void *node, const char *sql,
+                             bool *out_known)
 {
     const PgQuery__Node *n = node;
     struct query q = {.arena = c->a};
@@ -709,4 +617,12 @@ struct status *fake_ddl(struct fiber *f, const struct plan_env *env, struct cata
         *out_known = false;
         return NULL;
     }
+}
+
+struct status *fake_ddl(struct fiber *f, const struct plan_env *env, struct fake_catalog *c,
+                        struct fake_store *s, const void *node, const char *sql, bool *out_known)
+{
+    struct status *st = change(f, env, c, s, node, sql, out_known);
+    show_all(c);
+    return st;
 }

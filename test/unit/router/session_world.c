@@ -29,7 +29,7 @@ struct session_world {
     struct sim *sim;
     struct router router;
     struct config config;
-    struct catalog *catalog;
+    struct fake_catalog *catalog;
     struct fake_store *store;
     struct session *session, *other;
     struct sink sink;
@@ -214,15 +214,7 @@ struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoin
 
 struct catalog *catalog_current(struct catalog_cache *cc)
 {
-    return (struct catalog *)cc;
-}
-
-const Sherd__V1__RoleDesc *catalog_role(const struct catalog *c, struct slice name)
-{
-    static const Sherd__V1__RoleDesc role = SHERD__V1__ROLE_DESC__INIT;
-    (void)c;
-    (void)name;
-    return &role;
+    return catalog_ref(fake_catalog_shown((struct fake_catalog *)cc));
 }
 
 struct status *meta_refresh(struct fiber *f, struct meta_client *m)
@@ -230,13 +222,6 @@ struct status *meta_refresh(struct fiber *f, struct meta_client *m)
     (void)f;
     (void)m;
     return NULL;
-}
-
-const struct version *meta_version(const struct meta_client *m)
-{
-    (void)m;
-    static const struct version first = {1, 1, 1};
-    return &first;
 }
 
 uint64_t meta_revision(const struct meta_client *m)
@@ -260,7 +245,7 @@ struct schema_txn *schema_begin(struct router *r, struct txn *t, uint64_t lock_t
 struct catalog *schema_catalog(struct schema_txn *s)
 {
     (void)s;
-    return world->catalog;
+    return catalog_ref(fake_catalog_shown(world->catalog));
 }
 
 struct status *schema_commit(struct fiber *f, struct schema_txn *s)
@@ -355,33 +340,6 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
     parsed_free(alone);
     mem_free(sql);
     return st;
-}
-
-struct status *constraints_named(const struct plan_env *env, struct arena *a,
-                                 const PgQuery__ConstraintsSetStmt *s, struct deferred_mode **out,
-                                 int *out_n)
-{
-    (void)env;
-    *out = ARENA_NEW(a, struct deferred_mode);
-    **out = (struct deferred_mode){0, s->deferred}; /* ALL */
-    *out_n = 1;
-    return NULL;
-}
-
-bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out)
-{
-    (void)env;
-    (void)type;
-    (void)out;
-    return false; /* there are no types of users */
-}
-
-struct status *name_split(struct arena *a, struct slice text, const char **out_schema,
-                          const char **out_name)
-{
-    *out_schema = NULL;
-    *out_name = arena_strndup(a, text.data, text.len);
-    return NULL;
 }
 
 const char *ddl_tag(const struct parsed *p, int i)

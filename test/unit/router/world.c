@@ -10,7 +10,7 @@
 struct world {
     struct sim *sim;
     struct loop *loop;
-    struct catalog *catalog;
+    struct fake_catalog *catalog;
     struct fake_store *store;
     struct arena *ra; /* of the last result */
     struct result r;
@@ -31,7 +31,7 @@ struct world *world_create(void)
     w->catalog = fake_catalog_create();
     w->store = fake_store_create();
     w->path = 16385;
-    w->env = (struct plan_env){.catalog = w->catalog,
+    w->env = (struct plan_env){.catalog = fake_catalog_shown(w->catalog),
                                .database_id = 16384,
                                .user = slice_str("sherd"),
                                .search_path = &w->path,
@@ -58,11 +58,12 @@ struct status *session_function(struct session *s, const struct plan_env *env,
                                 struct arena *a, struct datum *out)
 {
     (void)s;
+    (void)env;
     (void)nargs;
     (void)a;
     if (strcmp(func->name, "nextval") == 0) {
         int64_t v;
-        TRY(fake_nextval(env->catalog, (uint64_t)args[0].i, &v));
+        TRY(fake_nextval((uint64_t)args[0].i, &v));
         *out = datum_int(v);
         return NULL;
     }

@@ -58,15 +58,16 @@ void fake_write_beside(struct fake_store *s, bool on);
 /* Before each write and each scan; an error becomes theirs. NULL: none. */
 extern struct status *(*fake_fault)(const char *call);
 
-struct catalog *fake_catalog_create(void);
-void fake_catalog_destroy(struct catalog *c);
+struct fake_catalog *fake_catalog_create(void);
+struct catalog *fake_catalog_shown(const struct fake_catalog *c);
+void fake_catalog_destroy(struct fake_catalog *c);
 /* CREATE TABLE, INDEX, VIEW, SEQUENCE; DROP TABLE, VIEW. *out_known false: another statement.
  * Indexes are filled by the caller: *out_built is the one just made. */
-struct status *fake_ddl(struct fiber *f, const struct plan_env *env, struct catalog *c,
+struct status *fake_ddl(struct fiber *f, const struct plan_env *env, struct fake_catalog *c,
                         struct fake_store *s, const void *node, const char *sql,
                         bool *out_known) STATUS_MUST_CHECK;
 /* The table has another version, and is the same. */
-void fake_alter(struct catalog *c, const char *table);
-struct status *fake_nextval(struct catalog *c, uint64_t id, int64_t *out) STATUS_MUST_CHECK;
+void fake_alter(struct fake_catalog *c, const char *table);
+struct status *fake_nextval(uint64_t id, int64_t *out) STATUS_MUST_CHECK;
 
 #endif
