@@ -1,13 +1,15 @@
-/* DROP of everything, TRUNCATE. */
+/* DROP of everything. */
 #include "constraints.h"
 #include "ddl.h"
 
 #include "router_internal.h"
 #include "system_internal.h"
+#include "table_set.h"
 #include "type.h"
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/turn.h"
 
 /* Everything of a table in the metadata space: its own keys; not the other tables that refer to it.
  */
@@ -42,26 +44,15 @@ static int kind_of(const Sherd__V1__TableDesc *t)
     return t->materialized != 0 ? 2 : table_has_view(t);
 }
 
-struct dropped {
-    uint32_t ids[256];
-    int count;
-};
-
-static bool is_dropped(const void *ctx, uint32_t id)
+static bool is_dropped(const void *set, uint32_t id)
 {
-    const struct dropped *x = ctx;
-    for (int i = 0; i < x->count; i++) {
-        if (x->ids[i] == id) {
-            return true;
-        }
-    }
-    return false;
+    return table_set_has(set, id);
 }
 
 /* Constraints of other tables that refer to a dropped one go with CASCADE, else they are an error.
  */
 static struct status *detach_referrers(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                       const struct dropped *x, bool cascade)
+                                       const struct table_set *x, bool cascade)
 {
     for (size_t i = 0; i < t->n_referenced_by; i++) {
         uint32_t by = t->referenced_by[i];
@@ -101,7 +92,7 @@ static struct status *detach_referrers(struct ddl *d, const Sherd__V1__TableDesc
 
 /* Rows of co-located tables lie in this one's buckets: CASCADE is no help, they are tables. */
 static struct status *refuse_colocated(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                       const struct dropped *x)
+                                       const struct table_set *x)
 {
     const Sherd__V1__TableDesc *other = sharding_dependent(d, t, is_dropped, x);
     return other == NULL
@@ -116,7 +107,7 @@ static struct status *refuse_colocated(struct ddl *d, const Sherd__V1__TableDesc
 }
 
 static struct status *detach_referenced(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                        const struct dropped *x)
+                                        const struct table_set *x)
 {
     for (size_t i = 0; i < t->n_constraints; i++) {
         uint32_t ref = t->constraints[i]->ref_table_id;
@@ -127,15 +118,15 @@ static struct status *detach_referenced(struct ddl *d, const Sherd__V1__TableDes
     return NULL;
 }
 
-/* Views that read a dropped table or view: an error, or with CASCADE dropped too (and so on).
- * tables has room for 256. */
-static struct status *drop_readers(struct ddl *d, const Sherd__V1__TableDesc **tables,
-                                   struct dropped *x, bool cascade, const char *what)
+/* Views that read a dropped table or view: an error, or with CASCADE dropped too (and so on). */
+static struct status *drop_readers(struct ddl *d, struct table_set *x, bool cascade,
+                                   const char *what)
 {
     for (int i = 0; i < x->count; i++) {
         const Sherd__V1__TableDesc **views;
         int n;
-        TRY(views_of(d, tables[i], &views, &n));
+        TRY(turn_share(d->f));
+        TRY(views_of(d, x->tables[i], &views, &n));
         for (int k = 0; k < n; k++) {
             if (is_dropped(x, views[k]->id)) {
                 continue;
@@ -144,18 +135,32 @@ static struct status *drop_readers(struct ddl *d, const Sherd__V1__TableDesc **t
                 return status_hint(
                     status_detail(status_sql(CONSTRAINT, "2BP01",
                                              "cannot drop %s %s because other objects depend on it",
-                                             what, tables[i]->name),
+                                             what, x->tables[i]->name),
                                   "%s %s depends on %s %s", kinds[kind_of(views[k])],
-                                  views[k]->name, kinds[kind_of(tables[i])], tables[i]->name),
+                                  views[k]->name, kinds[kind_of(x->tables[i])], x->tables[i]->name),
                     "Use DROP ... CASCADE to drop the dependent objects too.");
             }
-            if (x->count == 256) {
-                return status_sql(LIMIT, "54000", "at most 256 objects can be dropped at once");
-            }
             ddl_notice(d, "drop cascades to %s %s", kinds[kind_of(views[k])], views[k]->name);
-            tables[x->count] = views[k];
-            x->ids[x->count++] = views[k]->id;
+            table_set_add(x, d->a, views[k]);
         }
+    }
+    return NULL;
+}
+
+/* Frees other tables of them, and adds their own deletion to the change. */
+static struct status *drop_set(struct ddl *d, const struct table_set *x, bool cascade)
+{
+    for (int i = 0; i < x->count; i++) {
+        TRY(turn_share(d->f));
+        TRY(refuse_colocated(d, x->tables[i], x));
+        TRY(detach_referrers(d, x->tables[i], x, cascade));
+        TRY(check_nothing_pending(d, x->tables[i], "DROP TABLE"));
+        TRY(detach_referenced(d, x->tables[i], x));
+        TRY(ddl_apply(d)); /* one table may be related to several of them */
+    }
+    for (int i = 0; i < x->count; i++) {
+        TRY(turn_share(d->f));
+        drop_table_keys(d, x->tables[i]);
     }
     return NULL;
 }
@@ -163,8 +168,7 @@ static struct status *drop_readers(struct ddl *d, const Sherd__V1__TableDesc **t
 static struct status *drop_tables(struct ddl *d, const PgQuery__DropStmt *s, int kind)
 {
     bool cascade = s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
-    struct dropped x = {0};
-    const Sherd__V1__TableDesc *tables[256];
+    struct table_set x = {0};
     for (size_t i = 0; i < s->n_objects; i++) {
         const PgQuery__List *names = s->objects[i]->list;
         const char *name = node_str(names->items[names->n_items - 1]);
@@ -191,28 +195,13 @@ static struct status *drop_tables(struct ddl *d, const PgQuery__DropStmt *s, int
             ddl_notice(d, "%s \"%s\" does not exist, skipping", kinds[kind], name);
             continue;
         }
-        if (x.count == 256) {
-            return status_sql(LIMIT, "54000", "at most 256 objects can be dropped at once");
-        }
-        if (!is_dropped(&x, t->id)) {
-            tables[x.count] = t;
-            x.ids[x.count++] = t->id;
-        }
+        table_set_add(&x, d->a, t);
     }
     if (x.count == 0) {
         return NULL;
     }
-    TRY(drop_readers(d, tables, &x, cascade, kinds[kind]));
-    for (int i = 0; i < x.count; i++) {
-        TRY(refuse_colocated(d, tables[i], &x));
-        TRY(detach_referrers(d, tables[i], &x, cascade));
-        TRY(check_nothing_pending(d, tables[i], "DROP TABLE"));
-        TRY(detach_referenced(d, tables[i], &x));
-        TRY(ddl_apply(d)); /* one table may be related to several of them */
-    }
-    for (int i = 0; i < x.count; i++) {
-        drop_table_keys(d, tables[i]);
-    }
+    TRY(drop_readers(d, &x, cascade, kinds[kind]));
+    TRY(drop_set(d, &x, cascade));
     return ddl_apply(d);
 }
 
@@ -366,9 +355,7 @@ static struct status *drop_sequences(struct ddl *d, const PgQuery__DropStmt *s)
 struct in_schema {
     struct ddl *d;
     uint32_t schema;
-    const Sherd__V1__TableDesc *tables[256];
-    int count;
-    bool has_more;
+    struct table_set set;
     int sequences;
 };
 
@@ -376,11 +363,7 @@ static bool note_table(void *ctx, const Sherd__V1__TableDesc *t)
 {
     struct in_schema *x = ctx;
     if (t->schema_id == x->schema) {
-        if (x->count == 256) {
-            x->has_more = true;
-            return false;
-        }
-        x->tables[x->count++] = t;
+        table_set_add(&x->set, x->d->a, t);
     }
     return true;
 }
@@ -403,7 +386,7 @@ static bool drop_free_sequence(void *ctx, const Sherd__V1__SequenceDesc *q)
 
 /* Adds the deletion of a schema and all in it to the change. */
 static struct status *drop_schema_contents(struct ddl *d, const Sherd__V1__SchemaDesc *s,
-                                           bool cascade, struct dropped *x)
+                                           bool cascade)
 {
     /* Nothing new comes into it from here on; what came until now is seen. */
     TRY(schema_lock_schema(d->f, d->schema, s->id, d->tag));
@@ -413,60 +396,38 @@ static struct status *drop_schema_contents(struct ddl *d, const Sherd__V1__Schem
     in->schema = s->id;
     catalog_each_table(d->catalog, note_table, in);
     catalog_each_sequence(d->catalog, count_free_sequence, in);
-    if (in->has_more || in->count + x->count > 256) {
-        return status_hint(
-            status_sql(LIMIT, "54000", "more than 256 tables would be dropped at once"),
-            "Drop some of them first.");
-    }
     int types = types_in_schema(d, s->id);
-    if ((in->count > 0 || in->sequences > 0 || types > 0) && !cascade) {
+    if ((in->set.count > 0 || in->sequences > 0 || types > 0) && !cascade) {
         return status_hint(
-            status_detail(
-                status_sql(CONSTRAINT, "2BP01",
-                           "cannot drop schema %s because other objects depend on it", s->name),
-                "%s depends on schema %s",
-                in->count > 0 ? arena_printf(d->a, "table %s.%s", s->name, in->tables[0]->name)
-                : in->sequences > 0 ? "a sequence"
-                                    : "a type",
-                s->name),
+            status_detail(status_sql(CONSTRAINT, "2BP01",
+                                     "cannot drop schema %s because other objects depend on it",
+                                     s->name),
+                          "%s depends on schema %s",
+                          in->set.count > 0
+                              ? arena_printf(d->a, "table %s.%s", s->name, in->set.tables[0]->name)
+                          : in->sequences > 0 ? "a sequence"
+                                              : "a type",
+                          s->name),
             "Use DROP ... CASCADE to drop the dependent objects too.");
     }
-    int first = x->count;
-    struct dropped here = {0};
     struct buf lines = {0};
-    for (int i = 0; i < in->count; i++) {
-        here.ids[here.count++] = in->tables[i]->id;
+    for (int i = 0; i < in->set.count; i++) {
         buf_printf(&lines, "%sdrop cascades to %s %s.%s", i > 0 ? "\n" : "",
-                   kinds[kind_of(in->tables[i])], s->name, in->tables[i]->name);
+                   kinds[kind_of(in->set.tables[i])], s->name, in->set.tables[i]->name);
     }
-    if (in->count == 1) {
+    if (in->set.count == 1) {
         ddl_notice(d, "%.*s", (int)lines.len, (const char *)lines.data);
-    } else if (in->count > 1) {
+    } else if (in->set.count > 1) {
         session_notice(d->x->env.session,
                        status_detail(status_sql(INVALID, "00000",
-                                                "drop cascades to %d other objects", in->count),
+                                                "drop cascades to %d other objects", in->set.count),
                                      "%.*s", (int)lines.len, (const char *)lines.data),
                        "NOTICE");
     }
     buf_deinit(&lines);
     /* Views of other schemas that read these go too. */
-    TRY(drop_readers(d, in->tables, &here, true, "schema"));
-    in->count = here.count;
-    if (first + here.count > 256) {
-        return status_sql(LIMIT, "54000", "at most 256 objects can be dropped at once");
-    }
-    for (int i = 0; i < here.count; i++) {
-        x->ids[x->count++] = here.ids[i];
-    }
-    for (int i = 0; i < in->count; i++) {
-        TRY(refuse_colocated(d, in->tables[i], x));
-        TRY(detach_referrers(d, in->tables[i], x, true));
-        TRY(detach_referenced(d, in->tables[i], x));
-        TRY(ddl_apply(d));
-    }
-    for (int i = 0; i < in->count; i++) {
-        drop_table_keys(d, in->tables[i]);
-    }
+    TRY(drop_readers(d, &in->set, true, "schema"));
+    TRY(drop_set(d, &in->set, true));
     if (types > 0) {
         TRY(ddl_apply(d));
         TRY(types_drop_schema(d, s->id));
@@ -481,7 +442,6 @@ static struct status *drop_schema_contents(struct ddl *d, const Sherd__V1__Schem
 
 static struct status *drop_schemas(struct ddl *d, const PgQuery__DropStmt *s)
 {
-    struct dropped x = {0};
     for (size_t i = 0; i < s->n_objects; i++) {
         const char *name = node_str(s->objects[i]);
         const Sherd__V1__SchemaDesc *schema = plan_env_find(&d->x->env, slice_str(name));
@@ -492,8 +452,7 @@ static struct status *drop_schemas(struct ddl *d, const PgQuery__DropStmt *s)
             ddl_notice(d, "schema \"%s\" does not exist, skipping", name);
             continue;
         }
-        TRY(drop_schema_contents(d, schema, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE,
-                                 &x));
+        TRY(drop_schema_contents(d, schema, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
     }
     return NULL;
 }
@@ -532,9 +491,8 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     }
     struct schemas_of all = {.database = db->id};
     catalog_each_schema(d->catalog, note_schema, &all);
-    struct dropped x = {0};
     for (int i = 0; i < all.count; i++) {
-        TRY(drop_schema_contents(d, all.found[i], true, &x));
+        TRY(drop_schema_contents(d, all.found[i], true));
     }
     ddl_compare(d, key_id4(d, "db/", db->id));
     ddl_delete(d, key_id4(d, "db/", db->id));
@@ -570,96 +528,4 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
     default:
         return drop_absent(d, s);
     }
-}
-
-/* ---- TRUNCATE ---- */
-
-#define TRUNCATE_MAX 64
-
-struct truncated {
-    const Sherd__V1__TableDesc *tables[TRUNCATE_MAX];
-    int count;
-};
-
-static bool is_truncated(const struct truncated *x, uint32_t id)
-{
-    for (int i = 0; i < x->count; i++) {
-        if (x->tables[i]->id == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static struct status *add_truncated(struct truncated *x, const Sherd__V1__TableDesc *t)
-{
-    if (is_truncated(x, t->id)) {
-        return NULL;
-    }
-    if (x->count == TRUNCATE_MAX) {
-        return status_sql(LIMIT, "54000", "at most %d tables can be truncated at once",
-                          TRUNCATE_MAX);
-    }
-    x->tables[x->count++] = t;
-    return NULL;
-}
-
-/* Tables that refer to these: an error, or with CASCADE emptied too (and so on). */
-static struct status *add_referrers(struct ddl *d, struct truncated *x, bool cascade)
-{
-    for (int i = 0; i < x->count; i++) {
-        const Sherd__V1__TableDesc *t = x->tables[i];
-        for (size_t k = 0; k < t->n_referenced_by; k++) {
-            const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[k]);
-            if (by == NULL || is_truncated(x, by->id)) {
-                continue;
-            }
-            if (!cascade) {
-                return status_hint(
-                    status_detail(
-                        status_sql(
-                            INVALID, "0A000",
-                            "cannot truncate a table referenced in a foreign key constraint"),
-                        "Table \"%s\" references \"%s\".", by->name, t->name),
-                    "Truncate table \"%s\" at the same time, or use TRUNCATE ... CASCADE.",
-                    by->name);
-            }
-            ddl_notice(d, "truncate cascades to table \"%s\"", by->name);
-            TRY(add_truncated(x, by));
-        }
-    }
-    return NULL;
-}
-
-static struct status *restart_identities(struct ddl *d, const struct truncated *x)
-{
-    for (int i = 0; i < x->count; i++) {
-        int n;
-        const Sherd__V1__SequenceDesc **q =
-            owned_sequences(d->catalog, d->a, x->tables[i]->id, -1, &n);
-        for (int k = 0; k < n; k++) {
-            restart_sequence(d, q[k], q[k]->start);
-        }
-    }
-    return ddl_apply(d);
-}
-
-struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
-{
-    d->tag = "TRUNCATE TABLE";
-    struct truncated x = {0};
-    for (size_t i = 0; i < s->n_relations; i++) {
-        const PgQuery__RangeVar *rv = s->relations[i]->range_var;
-        const Sherd__V1__TableDesc *t;
-        TRY(find_table(d, rv->schemaname, rv->relname, false, &t));
-        TRY(add_truncated(&x, t));
-    }
-    TRY(add_referrers(d, &x, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
-    TRY(ddl_use_tables(d, x.tables, x.count)); /* as a DELETE of all rows does */
-    d->has_rows = true;
-    for (int i = 0; i < x.count; i++) {
-        TRY(check_nothing_pending(d, x.tables[i], "TRUNCATE"));
-        TRY(delete_all_rows(d, x.tables[i], d->x->txn));
-    }
-    return s->restart_seqs ? restart_identities(d, &x) : NULL;
 }

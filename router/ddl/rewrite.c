@@ -272,8 +272,9 @@ static struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc 
     return NULL;
 }
 
-struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
-                             Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
+/* Puts `fresh` with new ids for all indexes; what lies under the old ones goes at the commit. */
+static struct status *move_keys(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                Sherd__V1__TableDesc *fresh)
 {
     ASSERT(rewrite_can_move(d, t) && t->n_indexes == fresh->n_indexes);
     uint32_t old_first = t->indexes[0]->index_id, old_last = t->next_index_id, job;
@@ -295,13 +296,29 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
         sharding_request(d, fresh, job); /* its buckets begin elsewhere now */
     }
     TRY(ddl_apply(d));
-    if (is_empty) {
+    if (!is_empty) {
+        schema_wipe(d->schema, t->id, old_first, old_last);
+    }
+    return NULL;
+}
+
+struct status *renew_table(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__TableDesc *fresh;
+    TRY(copy_table(d, t, &fresh));
+    return move_keys(d, t, fresh);
+}
+
+struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
+                             Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
+{
+    TRY(move_keys(d, t, fresh));
+    if (is_empty_new(d, t)) {
         return NULL;
     }
     struct rewrite w = {.d = d, .old = t, .fresh = fresh, .values = values, .nvalues = n};
-    TRY(begin_fill(d, t, old_last, fresh->next_index_id, &w.own));
+    TRY(begin_fill(d, t, t->next_index_id, fresh->next_index_id, &w.own));
     TRY(rewrite_rows(&w));
-    schema_wipe(d->schema, t->id, old_first, old_last);
     return w.own == NULL ? schema_settle(d->f, d->schema) : NULL;
 }
 

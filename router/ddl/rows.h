@@ -46,6 +46,8 @@ struct status *could_not_create(const Sherd__V1__TableDesc *t, const Sherd__V1__
  * do, whose rows go if it does not commit. */
 struct status *begin_fill(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t from, uint32_t to,
                           struct txn **out_own) STATUS_MUST_CHECK;
+/* rewrite.c: the table is empty from here on, under new keys. It must be able to move. */
+struct status *renew_table(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* Made by this transaction, and without rows so far. */
 bool is_empty_new(const struct ddl *d, const Sherd__V1__TableDesc *t);
 

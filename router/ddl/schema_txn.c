@@ -15,6 +15,9 @@
 
 #include "sherd/v1/shard.pb-c.h"
 
+#include <uthash.h>
+
+#define FENCES_AT_ONCE 32
 #define POLL_MS 5
 #define DECIDE_PATIENCE_MS 20000
 
@@ -22,8 +25,15 @@
 
 enum schema_op_kind { SCHEMA_COMPARE, SCHEMA_PUT, SCHEMA_DELETE, SCHEMA_WIPE, SCHEMA_SEQUENCE };
 
+struct logged_key {
+    UT_hash_handle hh;
+    int last_op; /* its last PUT or DELETE; -1: they are rolled back */
+};
+
 struct schema_op {
     enum schema_op_kind kind;
+    struct logged_key *logged; /* PUT, DELETE */
+    int op_before;             /* its last_op until this one came */
     struct slice key, value;
     uint64_t revision;          /* COMPARE: 0 = must not exist */
     Sherd__V1__SchemaWipe wipe; /* WIPE */
@@ -50,6 +60,7 @@ struct schema_txn {
     uint64_t lock_timeout_ms;
     struct schema_op *ops;
     int nops, cap;
+    struct logged_key *keys;
     struct catalog *base, *overlay;
     int overlay_ops; /* how many of ops the overlay has */
     struct schema_held held;
@@ -128,6 +139,7 @@ static void schema_free(struct schema_txn *s)
     mem_free(s->schema_revisions);
     mem_free(s->built);
     mem_free(s->ops);
+    HASH_CLEAR(hh, s->keys);
     arena_destroy(s->arena);
     mem_free(s);
 }
@@ -239,15 +251,33 @@ static struct schema_op *log_add(struct schema_txn *s, enum schema_op_kind kind)
     return op;
 }
 
+static struct logged_key *log_find(const struct schema_txn *s, struct slice key)
+{
+    struct logged_key *k;
+    HASH_FIND(hh, s->keys, key.data, (unsigned)key.len, k);
+    return k;
+}
+
 static bool log_has(const struct schema_txn *s, struct slice key)
 {
-    for (int i = 0; i < s->nops; i++) {
-        const struct schema_op *op = &s->ops[i];
-        if ((op->kind == SCHEMA_PUT || op->kind == SCHEMA_DELETE) && slice_eq(op->key, key)) {
-            return true;
-        }
+    const struct logged_key *k = log_find(s, key);
+    return k != NULL && k->last_op >= 0;
+}
+
+/* A PUT or DELETE. */
+static struct schema_op *log_key(struct schema_txn *s, enum schema_op_kind kind, struct slice key)
+{
+    struct schema_op *op = log_add(s, kind);
+    op->key = arena_copy(s->arena, key);
+    op->logged = log_find(s, key);
+    if (op->logged == NULL) {
+        op->logged = ARENA_NEW(s->arena, struct logged_key);
+        op->logged->last_op = -1;
+        HASH_ADD_KEYPTR(hh, s->keys, op->key.data, (unsigned)key.len, op->logged);
     }
-    return false;
+    op->op_before = op->logged->last_op;
+    op->logged->last_op = s->nops - 1;
+    return op;
 }
 
 int schema_mark(const struct schema_txn *s)
@@ -258,8 +288,11 @@ int schema_mark(const struct schema_txn *s)
 void schema_rollback_to(struct schema_txn *s, int mark)
 {
     ASSERT(mark <= s->nops);
-    if (mark < s->nops) {
-        s->nops = mark;
+    while (mark < s->nops) {
+        const struct schema_op *op = &s->ops[--s->nops];
+        if (op->logged != NULL) {
+            op->logged->last_op = op->op_before;
+        }
         s->overlay_ops = -1; /* from the base again */
     }
 }
@@ -434,7 +467,10 @@ static struct slice job_bytes(struct schema_txn *s, Sherd__V1__SchemaChange *x)
 static struct status *job_make_id(struct fiber *f, struct schema_txn *s)
 {
     if (s->held.job_id == 0) {
-        TRY(meta_allocate(f, s->router->meta, META_ID_OBJECT, 1, &s->held.job_id));
+        struct ddl d = {.f = f, .router = s->router};
+        uint32_t id;
+        TRY(ddl_allocate(&d, 1, &id));
+        s->held.job_id = id;
     }
     return NULL;
 }
@@ -566,33 +602,61 @@ static struct status *wait_for_users(struct fiber *f, struct schema_txn *s)
     return set_state(f, s, LOCK_WAITS, LOCK_MARKED);
 }
 
-/* Of the tables that are marked as locked by it: waits for those who have used them, and fences
- * them. What an error leaves undone is done when the transaction changes one of them again. */
-static struct status *hold_tables(struct fiber *f, struct schema_txn *s)
+struct fencing {
+    struct schema_txn *s;
+    int next;          /* of its locks */
+    struct status *st; /* the first error: what has not begun does not begin */
+};
+
+static void fence_next(struct fiber *f, void *arg)
 {
-    TRY(wait_for_users(f, s));
-    int fenced = 0;
-    for (int i = 0; i < s->nlocks; i++) {
-        struct schema_lock *l = &s->locks[i];
+    struct fencing *x = arg;
+    struct schema_txn *s = x->s;
+    Sherd__V1__TxnId id = SHERD__V1__TXN_ID__INIT;
+    id.incarnation = s->router->incarnation;
+    id.counter = s->txn_counter;
+    while (x->st == NULL && x->next < s->nlocks) {
+        struct schema_lock *l = &s->locks[x->next++];
         if (l->state == LOCK_HELD) {
             continue;
         }
         struct catalog *now = catalog_current(router_catalog(s->router));
         const Sherd__V1__TableDesc *t = catalog_table_by_id(now, l->table_id);
         struct ddl d = {.f = f, .router = s->router, .a = s->arena, .catalog = now};
-        Sherd__V1__TxnId id = SHERD__V1__TXN_ID__INIT;
-        id.incarnation = s->router->incarnation;
-        id.counter = s->txn_counter;
         struct status *st =
             t == NULL || is_view(t) ? NULL : fence_table(&d, t->id, l->version, &id);
         catalog_unref(now);
-        TRY(st);
-        l->state = LOCK_HELD;
-        fenced++;
+        if (st == NULL) {
+            l->state = LOCK_HELD;
+        } else if (x->st == NULL) {
+            x->st = st;
+        } else {
+            status_free(st);
+        }
     }
-    if (fenced == 0) {
+}
+
+/* Of the tables that are marked as locked by it: waits for those who have used them, and fences
+ * them. What an error leaves undone is done when the transaction changes one of them again. */
+static struct status *hold_tables(struct fiber *f, struct schema_txn *s)
+{
+    int count = 0;
+    for (int i = 0; i < s->nlocks; i++) {
+        count += s->locks[i].state != LOCK_HELD;
+    }
+    if (count == 0) {
         return NULL;
     }
+    TRY(wait_for_users(f, s));
+    struct fencing x = {.s = s};
+    struct fan fan;
+    fan_init(&fan);
+    for (int i = 1; i < count && i < FENCES_AT_ONCE; i++) { /* they share the logs' syncs */
+        fan_spawn(f, &fan, FIBER_STACK_SMALL, fence_next, &x);
+    }
+    fence_next(f, &x);
+    fan_wait(f, &fan);
+    TRY(x.st);
     crash_at(CRASH_SCHEMA_FENCED);
     return schema_settle(f, s);
 }
@@ -729,7 +793,7 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
         op->revision = x->compares[i]->mod_revision;
     }
     for (size_t i = 0; i < x->n_deletes; i++) {
-        log_add(s, SCHEMA_DELETE)->key = arena_copy(s->arena, bytes_of(x->deletes[i]));
+        log_key(s, SCHEMA_DELETE, bytes_of(x->deletes[i]));
     }
     for (size_t i = 0; i < x->n_puts; i++) {
         struct slice key = bytes_of(x->puts[i]->key), value = bytes_of(x->puts[i]->value);
@@ -740,9 +804,7 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
             schema_restart_sequence(s, get_u64(key.data + 4),
                                     ((Sherd__V1__SequenceDesc *)q)->start);
         }
-        struct schema_op *op = log_add(s, SCHEMA_PUT);
-        op->key = arena_copy(s->arena, key);
-        op->value = arena_copy(s->arena, value);
+        log_key(s, SCHEMA_PUT, key)->value = arena_copy(s->arena, value);
     }
     return NULL;
 }
@@ -774,20 +836,13 @@ static struct status *add_log(struct schema_txn *s, struct change *c, uint64_t c
 {
     for (int i = s->nops - 1; i >= 0; i--) {
         const struct schema_op *op = &s->ops[i];
-        bool is_last = true;
         switch (op->kind) {
         case SCHEMA_COMPARE:
             change_compare(c, op->key, op->revision);
             break;
         case SCHEMA_PUT:
         case SCHEMA_DELETE:
-            for (size_t k = 0; k < c->txn.n_puts && is_last; k++) {
-                is_last = !slice_eq(bytes_of(c->txn.puts[k]->key), op->key);
-            }
-            for (size_t k = 0; k < c->txn.n_deletes && is_last; k++) {
-                is_last = !slice_eq(bytes_of(c->txn.deletes[k]), op->key);
-            }
-            if (!is_last) {
+            if (op->logged->last_op != i) {
                 break;
             }
             if (op->kind == SCHEMA_DELETE) {

@@ -1,0 +1,124 @@
+/*
+ * TRUNCATE.
+ *
+ * A table with many rows gets new keys, and a job wipes the old ones: the time is the same whatever
+ * is in it. A few rows are deleted in less time than a change of the catalog takes. So are the rows
+ * in a transaction that goes on: beside a schema change it could write far less (schema_txn.h), and
+ * TRUNCATE followed by a large COPY is common.
+ */
+#include "constraints.h"
+#include "rows.h"
+#include "table_set.h"
+
+#define FEW_ROWS 1000
+
+/* Tables that refer to these: an error, or with CASCADE emptied too (and so on). */
+static struct status *add_referrers(struct ddl *d, struct table_set *x, bool cascade)
+{
+    for (int i = 0; i < x->count; i++) {
+        const Sherd__V1__TableDesc *t = x->tables[i];
+        for (size_t k = 0; k < t->n_referenced_by; k++) {
+            const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[k]);
+            if (by == NULL || table_set_has(x, by->id)) {
+                continue;
+            }
+            if (!cascade) {
+                return status_hint(
+                    status_detail(
+                        status_sql(
+                            INVALID, "0A000",
+                            "cannot truncate a table referenced in a foreign key constraint"),
+                        "Table \"%s\" references \"%s\".", by->name, t->name),
+                    "Truncate table \"%s\" at the same time, or use TRUNCATE ... CASCADE.",
+                    by->name);
+            }
+            ddl_notice(d, "truncate cascades to table \"%s\"", by->name);
+            table_set_add(x, d->a, by);
+        }
+    }
+    return NULL;
+}
+
+static struct status *restart_identities(struct ddl *d, const struct table_set *x)
+{
+    for (int i = 0; i < x->count; i++) {
+        int n;
+        const Sherd__V1__SequenceDesc **q =
+            owned_sequences(d->catalog, d->a, x->tables[i]->id, -1, &n);
+        for (int k = 0; k < n; k++) {
+            restart_sequence(d, q[k], q[k]->start);
+        }
+    }
+    return ddl_apply(d);
+}
+
+static struct status *is_worth_renewing(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
+{
+    if (t->changing_job != 0) {
+        return schema_wait_for_job(d->f, d->schema, t->changing_job);
+    }
+    struct txn_options o = {.isolation = TXN_READ_COMMITTED}; /* a guess conflicts with nobody */
+    struct txn *look = txn_begin(d->router, &o);
+    struct arena *a = arena_create(0);
+    struct row_copy *rows;
+    int n;
+    bool is_end = true;
+    struct status *st = read_rows(d, a, look, t, t->version, slice_make(NULL, 0), LOCK_NONE,
+                                  FEW_ROWS, &rows, &n, &is_end);
+    txn_rollback(d->f, look);
+    arena_destroy(a);
+    *out = st == NULL && !is_end && rewrite_can_move(d, t);
+    return st;
+}
+
+/* Gives new keys to those that have many rows. *out_left: the others. */
+static struct status *renew_large(struct ddl *d, const struct table_set *x,
+                                  struct table_set *out_left)
+{
+    for (int i = 0; i < x->count; i++) {
+        /* Its foreign keys may have followed one before it. */
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, x->tables[i]->id);
+        bool is_large = false;
+        if (t == NULL) {
+            return status_new(CONFLICT, "the schema was changed by another session");
+        }
+        if (d->x->is_last) {
+            TRY(is_worth_renewing(d, t, &is_large));
+        }
+        if (is_large) {
+            TRY(renew_table(d, t));
+        } else {
+            table_set_add(out_left, d->a, t);
+        }
+    }
+    for (int i = 0; i < out_left->count; i++) {
+        if (schema_owns(d->schema, out_left->tables[i]->id)) {
+            out_left->tables[i] = catalog_table_by_id(d->catalog, out_left->tables[i]->id);
+        }
+    }
+    return NULL;
+}
+
+struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
+{
+    d->tag = "TRUNCATE TABLE";
+    struct table_set x = {0};
+    for (size_t i = 0; i < s->n_relations; i++) {
+        const PgQuery__RangeVar *rv = s->relations[i]->range_var;
+        const Sherd__V1__TableDesc *t;
+        TRY(find_table(d, rv->schemaname, rv->relname, false, &t));
+        table_set_add(&x, d->a, t);
+    }
+    TRY(add_referrers(d, &x, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+    for (int i = 0; i < x.count; i++) {
+        TRY(check_nothing_pending(d, x.tables[i], "TRUNCATE"));
+    }
+    struct table_set left = {0};
+    TRY(renew_large(d, &x, &left));
+    TRY(ddl_use_tables(d, left.tables, left.count)); /* as a DELETE of all rows does */
+    for (int i = 0; i < left.count; i++) {
+        d->has_rows = true;
+        TRY(delete_all_rows(d, left.tables[i], d->x->txn));
+    }
+    return s->restart_seqs ? restart_identities(d, &x) : NULL;
+}

@@ -1,0 +1,41 @@
+#!/usr/bin/python3
+"""Schema changes of many tables at once, and of tables with more rows than a transaction may write."""
+import sys
+
+from server import Server, expect, run_cases
+from test_survival import run, sqlstate
+
+
+def many_tables(conn):
+    names = [f"many.t{i}" for i in range(300)]
+    run(conn, "CREATE SCHEMA many;" + "".join(f"CREATE TABLE {t} (id int PRIMARY KEY);" for t in names))
+    run(conn, f"INSERT INTO {names[-1]} VALUES (1)")
+    run(conn, "TRUNCATE " + ", ".join(names))
+    expect(run(conn, f"SELECT count(*) FROM {names[-1]}") == [(0,)], "the last table has its row")
+    run(conn, f"BEGIN; SAVEPOINT s; DROP TABLE {', '.join(names)}; ROLLBACK TO s; DROP TABLE {names[0]}; COMMIT")
+    count = "SELECT count(*) FROM pg_tables WHERE schemaname = 'many'"
+    expect(run(conn, count) == [(299,)], "what was rolled back is dropped")
+    run(conn, "DROP SCHEMA many CASCADE")
+    expect(run(conn, count) == [(0,)], "tables are left")
+
+
+def truncate_large(conn):
+    run(conn, "CREATE TABLE p (id int PRIMARY KEY, u int UNIQUE); CREATE TABLE c (u int REFERENCES p (u))")
+    for first in range(0, 3000, 300):
+        run(conn, f"INSERT INTO p SELECT i, i FROM generate_series({first}, {first + 299}) i")
+    run(conn, "INSERT INTO c VALUES (5)")
+    expect(sqlstate(conn, "DELETE FROM p WHERE id > 5") == "53200", "the table is too small to show anything")
+    run(conn, "TRUNCATE p CASCADE")
+    left = run(conn, "SELECT (SELECT count(*) FROM p), (SELECT count(*) FROM p WHERE u = 5), (SELECT count(*) FROM c)")
+    expect(left == [(0, 0, 0)], f"rows are left: {left}")
+    expect(sqlstate(conn, "INSERT INTO c VALUES (5)") == "23503", "the foreign key sees an old row")
+    run(conn, "INSERT INTO p VALUES (5, 5); INSERT INTO c VALUES (5)")
+
+
+def main():
+    with Server(values={"sql.transaction_locks": 2000}).start() as s:
+        return run_cases([(fn.__name__, lambda fn=fn: fn(s.connect())) for fn in (many_tables, truncate_large)])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
