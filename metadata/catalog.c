@@ -4,7 +4,8 @@
  *   <meta key>                      the descriptor: value = its bytes, object = the decoded message
  *   0x00 <kind> <scope u32> <name>  a name: value = the meta key of what has it
  *
- * An index's name leads to its table.
+ * An index's name leads to its table. What several descriptors may have, for searches, has 0x00 and
+ * the meta key behind the name; an oid stands there as the scope.
  *
  * Taking a snapshot is a copy of the map's root; a change costs its size and the path to it; an
  * overlay is a copy with further changes. Names are derived from the descriptors, not from the
@@ -29,6 +30,9 @@ enum name_kind {
     NAME_SEQUENCE = 'q',
     NAME_INDEX = 'i',
     NAME_TYPE = 'y',
+    NAME_ANY = 'n',
+    NAME_OID = 'o',
+    NAME_COMMENTED = 'c',
 };
 
 struct catalog {
@@ -134,6 +138,58 @@ static void name_remove(struct catalog *c, struct slice name, struct slice meta_
     }
 }
 
+struct terms {
+    struct catalog *c;
+    name_fn fn;
+    struct slice key;
+    struct buf *scratch;
+};
+
+static void term(const struct terms *t, enum name_kind kind, uint32_t oid, const char *name)
+{
+    name_key(t->scratch, kind, oid, slice_str(name));
+    buf_put_u8(t->scratch, 0);
+    buf_put_slice(t->scratch, t->key);
+    t->fn(t->c, buf_slice(t->scratch), t->key);
+}
+
+static void object_terms(const struct terms *t, uint32_t oid, const char *name)
+{
+    if (oid != 0) {
+        term(t, NAME_OID, oid, "");
+        term(t, NAME_ANY, 0, name);
+    }
+}
+
+/* What searches find the descriptor by. */
+static void each_term(const struct terms *t, const void *desc)
+{
+    if (meta_key_has(t->key, META_PREFIX_TABLE)) {
+        const Sherd__V1__TableDesc *d = desc;
+        object_terms(t, d->id, d->name);
+        for (size_t i = 0; i < d->n_indexes; i++) {
+            object_terms(t, d->indexes[i]->oid, d->indexes[i]->name);
+        }
+        for (size_t i = 0; i < d->n_constraints; i++) {
+            object_terms(t, d->constraints[i]->oid, d->constraints[i]->name);
+        }
+    } else if (meta_key_has(t->key, META_PREFIX_SEQ)) {
+        const Sherd__V1__SequenceDesc *d = desc;
+        object_terms(t, (uint32_t)d->id, d->name);
+        if (d->owner_table != 0) {
+            term(t, NAME_OID, d->owner_table, "");
+        }
+    } else if (meta_key_has(t->key, META_PREFIX_TYPE)) {
+        const Sherd__V1__TypeDesc *d = desc;
+        object_terms(t, d->id, d->name);
+        for (size_t i = 0; i < d->n_checks; i++) {
+            object_terms(t, d->checks[i]->oid, d->checks[i]->name);
+        }
+    } else if (meta_key_has(t->key, META_PREFIX_COMMENT)) {
+        term(t, NAME_COMMENTED, ((const Sherd__V1__CommentDesc *)desc)->object_id, "");
+    }
+}
+
 static void each_name(struct catalog *c, const struct omap_entry *e, name_fn fn)
 {
     struct buf name = {0};
@@ -165,6 +221,7 @@ static void each_name(struct catalog *c, const struct omap_entry *e, name_fn fn)
             }
         }
     }
+    each_term(&(struct terms){c, fn, key, &name}, e->object);
     buf_deinit(&name);
 }
 
@@ -435,6 +492,80 @@ uint64_t catalog_mod_revision(const struct catalog *c, struct slice meta_key)
 {
     const struct omap_entry *e = omap_get(&c->map, meta_key);
     return e == NULL ? 0 : e->mod_revision;
+}
+
+/* ---- searches ---- */
+
+struct search {
+    const struct catalog *c;
+    catalog_hit_fn fn;
+    bool (*comment_fn)(void *ctx, const Sherd__V1__CommentDesc *d);
+    void *ctx;
+};
+
+static bool search_hit(void *ctx, struct omap_entry *e)
+{
+    const struct search *s = ctx;
+    struct slice key = omap_entry_value(e);
+    const void *desc = by_key(s->c, key);
+    if (meta_key_has(key, META_PREFIX_COMMENT)) {
+        return s->comment_fn(s->ctx, desc);
+    }
+    if (meta_key_has(key, META_PREFIX_TABLE)) {
+        const Sherd__V1__TableDesc *d = desc;
+        s->fn(s->ctx, &(struct catalog_hit){desc, d->id, d->database_id});
+    } else if (meta_key_has(key, META_PREFIX_SEQ)) {
+        const Sherd__V1__SequenceDesc *d = desc;
+        s->fn(s->ctx, &(struct catalog_hit){desc, (uint32_t)d->id, d->database_id});
+    } else {
+        const Sherd__V1__TypeDesc *d = desc;
+        s->fn(s->ctx, &(struct catalog_hit){desc, d->id, d->database_id});
+    }
+    return true;
+}
+
+static void search(struct search s, enum name_kind kind, uint32_t oid, struct slice name,
+                   bool is_prefix)
+{
+    struct buf prefix = {0};
+    name_key(&prefix, kind, oid, name);
+    if (!is_prefix) {
+        buf_put_u8(&prefix, 0);
+    }
+    omap_scan_prefix(&s.c->map, buf_slice(&prefix), search_hit, &s);
+    buf_deinit(&prefix);
+}
+
+void catalog_search_oid(const struct catalog *c, uint32_t oid, catalog_hit_fn fn, void *ctx)
+{
+    search((struct search){.c = c, .fn = fn, .ctx = ctx}, NAME_OID, oid, slice_str(""), false);
+}
+
+void catalog_search_name(const struct catalog *c, struct slice name, bool is_prefix,
+                         catalog_hit_fn fn, void *ctx)
+{
+    search((struct search){.c = c, .fn = fn, .ctx = ctx}, NAME_ANY, 0, name, is_prefix);
+}
+
+void catalog_each_comment_on(const struct catalog *c, uint32_t object_id,
+                             bool (*fn)(void *ctx, const Sherd__V1__CommentDesc *d), void *ctx)
+{
+    search((struct search){.c = c, .comment_fn = fn, .ctx = ctx}, NAME_COMMENTED, object_id,
+           slice_str(""), false);
+}
+
+static void keep_table(void *ctx, const struct catalog_hit *hit)
+{
+    if (hit->desc->descriptor == &sherd__v1__table_desc__descriptor) {
+        *(const ProtobufCMessage **)ctx = hit->desc;
+    }
+}
+
+const Sherd__V1__TableDesc *catalog_table_with(const struct catalog *c, uint32_t oid)
+{
+    const ProtobufCMessage *table = NULL;
+    catalog_search_oid(c, oid, keep_table, &table);
+    return (const Sherd__V1__TableDesc *)table;
 }
 
 /* ---- iteration ---- */

@@ -220,12 +220,14 @@ struct owned_search {
     struct arena *a;
 };
 
-static bool see_owned(void *ctx, const Sherd__V1__SequenceDesc *q)
+static void see_owned(void *ctx, const struct catalog_hit *hit)
 {
     struct owned_search *s = ctx;
-    if (q->owner_table != s->table ||
+    const Sherd__V1__SequenceDesc *q = (const Sherd__V1__SequenceDesc *)hit->desc;
+    if (hit->desc->descriptor != &sherd__v1__sequence_desc__descriptor ||
+        q->owner_table != s->table ||
         (s->ordinal >= 0 && q->owner_ordinal != (uint32_t)s->ordinal)) {
-        return true;
+        return;
     }
     if (s->n == s->cap) {
         int cap = s->cap == 0 ? 4 : s->cap * 2;
@@ -233,14 +235,13 @@ static bool see_owned(void *ctx, const Sherd__V1__SequenceDesc *q)
         s->cap = cap;
     }
     s->v[s->n++] = q;
-    return true;
 }
 
 const Sherd__V1__SequenceDesc **owned_sequences(const struct catalog *c, struct arena *a,
                                                 uint32_t table_id, int ordinal, int *out_n)
 {
     struct owned_search s = {.table = table_id, .ordinal = ordinal, .a = a};
-    catalog_each_sequence(c, see_owned, &s);
+    catalog_search_oid(c, table_id, see_owned, &s);
     *out_n = s.n;
     return s.v;
 }

@@ -34,13 +34,22 @@ struct system_table {
     struct status *(*fill)(struct fiber *f, struct exec *x, struct system_rows *rows);
 };
 
-/* Columns that name a relation: with their values known, only its rows need be made. */
-enum system_key { SYSTEM_KEY_NONE, SYSTEM_KEY_OID, SYSTEM_KEY_NAME };
+/* Columns that name an object: with their values known, only its rows need be made. */
+enum system_key {
+    SYSTEM_KEY_NONE,
+    SYSTEM_KEY_OID,
+    SYSTEM_KEY_NAME,
+    SYSTEM_KEY_REFERRED,  /* the oid of what the row's object refers to */
+    SYSTEM_KEY_TYPE_KIND, /* pg_type.typtype */
+};
 enum system_key system_key(const struct system_table *t, int column);
-struct system_wanted { /* relations */
-    bool is_name;
+struct system_wanted {
+    enum system_key key;
+    bool is_prefix; /* names begin with one of the values */
     int n;
-    const struct datum *values;
+    const struct datum *values;       /* none NULL, each once */
+    const struct pnode *scan;         /* the executor's: of which scan, */
+    const struct system_wanted *next; /* and what is wanted of others */
 };
 
 /* Of which table rows are asked for. */

@@ -1,5 +1,5 @@
 /* pg_class and what hangs on it: attributes, defaults, indexes, constraints, sequences,
- * dependencies, and the views over them. */
+ * comments, and the views over them. */
 #include "constraints.h"
 #include "ddl.h"
 #include "system_internal.h"
@@ -137,7 +137,7 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
                                                        : 'r',
                           .is_unfilled = t->materialized == 1,
                           .natts = visible_columns(t),
-                          .has_rules = table_is_view(t),
+                          .has_rules = table_is_view(t) || t->materialized != 0,
                           .options_of = t};
     for (size_t i = 0; i < t->n_constraints; i++) {
         r.checks += t->constraints[i]->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK;
@@ -203,7 +203,7 @@ FILL(pg_class)
     for (int i = 0; i < l.n; i++) {
         class_of_table(&m, l.v[i]);
     }
-    struct sequence_list q = sequences_of(m.c, m.db, m.a);
+    struct sequence_list q = sequences_wanted(&m);
     for (int i = 0; i < q.n; i++) {
         if (!is_wanted(&m, (uint32_t)q.v[i]->id, q.v[i]->name)) {
             continue;
@@ -216,7 +216,7 @@ FILL(pg_class)
                               .natts = 3};
         class_row(&m, &r);
     }
-    catalog_each_type(m.c, class_of_type, &m);
+    each_type_wanted(&m, class_of_type);
     return NULL;
 }
 
@@ -349,7 +349,7 @@ FILL(pg_attribute)
     for (int i = 0; i < l.n; i++) {
         attributes_of_table(&m, l.v[i]);
     }
-    struct sequence_list q = sequences_of(m.c, m.db, m.a);
+    struct sequence_list q = sequences_wanted(&m);
     for (int i = 0; i < q.n; i++) {
         static const struct system_column cols[] = {
             {"last_value", TYPE_INT8}, {"log_cnt", TYPE_INT8}, {"is_called", TYPE_BOOL}};
@@ -363,12 +363,12 @@ FILL(pg_attribute)
             attribute_row(&m, &a);
         }
     }
-    catalog_each_type(m.c, attributes_of_type, &m);
+    each_type_wanted(&m, attributes_of_type);
     return NULL;
 }
 
 /* The oid of a column's default: never shown to be joined with anything but pg_depend. */
-static uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
+uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
 {
     return t->id * 4096U + c->attnum;
 }
@@ -633,7 +633,7 @@ FILL(pg_sequence)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_sequence");
-    struct sequence_list l = sequences_of(m.c, m.db, m.a);
+    struct sequence_list l = sequences_wanted(&m);
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__SequenceDesc *q = l.v[i];
         put_oid(&m, (uint32_t)q->id);
@@ -654,7 +654,7 @@ FILL(pg_sequences)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_sequences");
-    struct sequence_list l = sequences_of(m.c, m.db, m.a);
+    struct sequence_list l = sequences_wanted(&m);
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__SequenceDesc *q = l.v[i];
         put_text(&m, schema_name(m.c, q->schema_id));
@@ -670,51 +670,6 @@ FILL(pg_sequences)
         put_null(&m); /* last_value: where it stands is with the metadata group */
         row_end(&m);
     }
-    return NULL;
-}
-
-/* What clients look for: which column owns a sequence. */
-FILL(pg_depend)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_depend");
-    struct sequence_list l = sequences_of(m.c, m.db, m.a);
-    for (int i = 0; i < l.n; i++) {
-        const Sherd__V1__SequenceDesc *q = l.v[i];
-        const Sherd__V1__TableDesc *t =
-            q->owner_table != 0 ? catalog_table_by_id(m.c, q->owner_table) : NULL;
-        if (t == NULL || q->owner_ordinal >= t->n_columns) {
-            continue;
-        }
-        const Sherd__V1__ColumnDesc *c = t->columns[q->owner_ordinal];
-        put_oid(&m, CLASS_PG_CLASS);
-        put_oid(&m, (uint32_t)q->id);
-        put_int(&m, 0);
-        put_oid(&m, CLASS_PG_CLASS);
-        put_oid(&m, t->id);
-        put_int(&m, c->attnum);
-        put_char(&m, c->identity != 0 ? 'i' : 'a');
-        row_end(&m);
-    }
-    struct table_list tables = tables_wanted(&m);
-    for (int i = 0; i < tables.n; i++) { /* and the defaults that call one */
-        for (size_t k = 0; k < tables.v[i]->n_columns; k++) {
-            const Sherd__V1__ColumnDesc *c = tables.v[i]->columns[k];
-            uint64_t sequence = c->dropped || c->identity != 0 ? 0 : default_sequence(c);
-            if (sequence != 0) {
-                put_oid(&m, CLASS_PG_ATTRDEF);
-                put_oid(&m, attrdef_oid(tables.v[i], c));
-                put_int(&m, 0);
-                put_oid(&m, CLASS_PG_CLASS);
-                put_oid(&m, (uint32_t)sequence);
-                put_int(&m, 0);
-                put_char(&m, 'n');
-                row_end(&m);
-            }
-        }
-    }
-    user_type_dependencies(&m);
     return NULL;
 }
 
@@ -750,7 +705,7 @@ FILL(pg_description)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_description");
-    catalog_each_comment(m.c, put_description, &m);
+    each_comment_wanted(&m, put_description);
     return NULL;
 }
 
@@ -786,7 +741,7 @@ FILL(pg_tables)
     struct table_list l = tables_wanted(&m);
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__TableDesc *t = l.v[i];
-        if (table_is_view(t)) {
+        if (table_is_view(t) || t->materialized != 0) {
             continue;
         }
         bool has_index = false;

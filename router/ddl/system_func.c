@@ -236,34 +236,18 @@ static struct status *fn_to_regproc(struct call *q)
 
 /* ---- definitions ---- */
 
-struct constraint_search {
-    uint32_t oid, db;
-    const Sherd__V1__TableDesc *table;
-    const Sherd__V1__ConstraintDesc *constraint;
-};
-
-static bool see_constraint(void *ctx, const Sherd__V1__TableDesc *t)
-{
-    struct constraint_search *s = ctx;
-    for (size_t i = 0; t->database_id == s->db && i < t->n_constraints; i++) {
-        if (t->constraints[i]->oid == s->oid) {
-            s->table = t;
-            s->constraint = t->constraints[i];
-            return false;
-        }
-    }
-    return true;
-}
-
 static struct status *fn_constraintdef(struct call *q)
 {
     uint32_t oid = oid_arg(q, 0);
     bool is_pretty = q->nargs > 1 && q->args[1].i != 0;
-    struct constraint_search s = {.oid = oid, .db = q->x->env.database_id};
-    catalog_each_table(q->c, see_constraint, &s);
+    const Sherd__V1__TableDesc *t = catalog_table_with(q->c, oid);
+    const Sherd__V1__ConstraintDesc *k = NULL;
+    for (size_t i = 0; t != NULL && i < t->n_constraints; i++) {
+        k = t->constraints[i]->oid == oid ? t->constraints[i] : k;
+    }
     struct relation r;
-    if (s.constraint != NULL) {
-        say(q, constraint_text(&q->x->env, q->a, s.table, s.constraint, is_pretty));
+    if (k != NULL && t->database_id == q->x->env.database_id) {
+        say(q, constraint_text(&q->x->env, q->a, t, k, is_pretty));
     } else if (find_oid(q, oid, &r) && r.index != NULL &&
                (r.index->primary || r.index->constraint)) {
         say(q, key_constraint_text(q->a, r.table, r.index));

@@ -281,7 +281,8 @@ FILL(info_columns)
     info_begin(&i, x, rows, "columns");
     for (int k = 0; k < system_table_count(); k++) {
         const struct system_table *t = system_table_at(k);
-        for (int n = 0; n < t->ncols; n++) {
+        int ncols = is_wanted(&i.m, t->oid, t->name) ? t->ncols : 0;
+        for (int n = 0; n < ncols; n++) {
             struct column c = {.schema = system_schema_oid(t),
                                .table = t->name,
                                .name = t->cols[n].name,

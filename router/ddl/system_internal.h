@@ -29,6 +29,7 @@
 #define CLASS_PG_DATABASE 1262
 #define CLASS_PG_AUTHID 1260
 #define CLASS_PG_TYPE 1247
+#define CLASS_PG_REWRITE 2618
 
 #define SYSTEM_COLUMNS_MAX 96
 
@@ -94,8 +95,11 @@ struct role_list {
 };
 struct schema_list schemas_of(const struct catalog *c, uint32_t db, struct arena *a);
 struct table_list tables_of(const struct catalog *c, uint32_t db, struct arena *a); /* views too */
-/* The tables that rows are wanted about, by id (system_wanted.c). */
+/* The objects that rows are wanted about, by id (system_wanted.c). */
 struct table_list tables_wanted(const struct row_maker *m);
+struct sequence_list sequences_wanted(const struct row_maker *m);
+void each_type_wanted(struct row_maker *m, bool (*fn)(void *m, const Sherd__V1__TypeDesc *t));
+void each_comment_wanted(struct row_maker *m, bool (*fn)(void *m, const Sherd__V1__CommentDesc *c));
 bool is_wanted(const struct row_maker *m, uint32_t oid, const char *name);
 struct sequence_list sequences_of(const struct catalog *c, uint32_t db, struct arena *a);
 struct database_list databases_of(const struct catalog *c, struct arena *a);
@@ -130,6 +134,17 @@ bool relation_is_visible(const struct plan_env *env, const struct relation *r);
 /* "a.b", "\"A\"": up to two parts. 42602 when malformed. */
 struct status *name_split(struct arena *a, struct slice text, const char **out_schema,
                           const char **out_name) STATUS_MUST_CHECK;
+
+/* ---- pg_depend (system_depend.c) ---- */
+
+struct object_address {
+    uint32_t class_id, oid;
+    uint32_t column; /* 0: the object as a whole */
+};
+/* kind: 'n' normal, 'a' goes with the other, 'i' is a part of it ... */
+void depend_row(struct row_maker *m, struct object_address object, struct object_address on,
+                char kind);
+uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c);
 
 /* ---- definitions as text (system_def.c) ---- */
 

@@ -179,7 +179,7 @@
       C(temporary, BOOL) C(active, BOOL) C(active_pid, INT4) C(xmin, OID) C(catalog_xmin, OID) \
       C(restart_lsn, TEXT) C(confirmed_flush_lsn, TEXT) C(wal_status, TEXT) \
       C(safe_wal_size, INT8) C(two_phase, BOOL)) \
-    T(pg_catalog, pg_rewrite, 2618, 'r', nothing, \
+    T(pg_catalog, pg_rewrite, 2618, 'r', pg_rewrite, \
       C(oid, OID) C(rulename, NAME) C(ev_class, OID) C(ev_type, CHAR) C(ev_enabled, CHAR) \
       C(is_instead, BOOL) C(ev_qual, TEXT) C(ev_action, TEXT)) \
     T(pg_catalog, pg_roles, 12000, 'v', pg_roles, \

@@ -123,29 +123,24 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
 
 void user_type_rows(struct row_maker *m)
 {
-    catalog_each_type(m->c, see_type, m);
+    each_type_wanted(m, see_type);
 }
 
 static void type_needs(struct row_maker *m, const Sherd__V1__TypeDesc *t, type_oid other)
 {
-    other = type_element(other) != 0 ? type_element(other) : other;
-    if (!type_is_user(other)) {
-        return;
+    if (type_is_user(other)) {
+        depend_row(m, (struct object_address){CLASS_PG_TYPE, type_desc_oid(t), 0},
+                   (struct object_address){CLASS_PG_TYPE, other, 0}, 'n');
     }
-    put_oid(m, CLASS_PG_TYPE);
-    put_oid(m, type_desc_oid(t));
-    put_int(m, 0);
-    put_oid(m, CLASS_PG_TYPE);
-    put_oid(m, other);
-    put_int(m, 0);
-    put_char(m, 'n');
-    row_end(m);
 }
 
 static bool see_needs(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct row_maker *m = ctx;
     if (t->database_id == m->db) {
+        struct object_address self = {CLASS_PG_TYPE, type_desc_oid(t), 0};
+        depend_row(m, self, (struct object_address){CLASS_PG_NAMESPACE, t->schema_id, 0}, 'n');
+        depend_row(m, (struct object_address){CLASS_PG_TYPE, type_array(self.oid), 0}, self, 'i');
         type_needs(m, t, t->below != 0 ? t->below : t->base_type);
         for (size_t i = 0; i < t->n_fields; i++) {
             type_needs(m, t, t->fields[i]->dropped ? 0 : t->fields[i]->type);
@@ -156,7 +151,7 @@ static bool see_needs(void *ctx, const Sherd__V1__TypeDesc *t)
 
 void user_type_dependencies(struct row_maker *m)
 {
-    catalog_each_type(m->c, see_needs, m);
+    each_type_wanted(m, see_needs);
 }
 
 static bool see_checks(void *ctx, const Sherd__V1__TypeDesc *t)
@@ -191,7 +186,7 @@ static bool see_checks(void *ctx, const Sherd__V1__TypeDesc *t)
 
 void domain_constraint_rows(struct row_maker *m)
 {
-    catalog_each_type(m->c, see_checks, m);
+    each_type_wanted(m, see_checks);
 }
 
 struct check_search {
@@ -234,6 +229,6 @@ FILL(pg_enum)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_enum");
-    catalog_each_type(m.c, see_labels, &m);
+    each_type_wanted(&m, see_labels);
     return NULL;
 }

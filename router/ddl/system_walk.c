@@ -146,24 +146,6 @@ const Sherd__V1__RoleDesc *role_by_oid(const struct catalog *c, uint32_t oid, st
 
 /* ---- relations ---- */
 
-struct index_search {
-    uint32_t oid, db;
-    struct relation *out;
-};
-
-static bool see_index(void *ctx, const Sherd__V1__TableDesc *t)
-{
-    struct index_search *s = ctx;
-    for (size_t i = 0; t->database_id == s->db && i < t->n_indexes; i++) {
-        if (t->indexes[i]->oid == s->oid) {
-            s->out->table = t;
-            s->out->index = t->indexes[i];
-            return false;
-        }
-    }
-    return true;
-}
-
 bool relation_by_oid(const struct catalog *c, uint32_t db, uint32_t oid, struct arena *a,
                      struct relation *out)
 {
@@ -181,9 +163,12 @@ bool relation_by_oid(const struct catalog *c, uint32_t db, uint32_t oid, struct 
     if (out->system != NULL) {
         return true;
     }
-    struct index_search s = {.oid = oid, .db = db, .out = out};
-    if (oid != 0) {
-        catalog_each_table(c, see_index, &s);
+    const Sherd__V1__TableDesc *t = catalog_table_with(c, oid);
+    for (size_t i = 0; t != NULL && t->database_id == db && i < t->n_indexes; i++) {
+        if (t->indexes[i]->oid == oid) {
+            out->table = t;
+            out->index = t->indexes[i];
+        }
     }
     return out->index != NULL;
 }

@@ -1,4 +1,8 @@
-/* Which relations a system relation is asked about, and the tables that they belong to. */
+/*
+ * Which objects a system relation is asked about, and the descriptors that their rows are made of.
+ * These are looked up in the catalog, so that the cost is that of the answer. More rows than are
+ * wanted do no harm: the conditions are tested all the same.
+ */
 #include "system_internal.h"
 
 #include <stdlib.h>
@@ -11,13 +15,33 @@ static const struct {
     {"pg_attribute", "attrelid", SYSTEM_KEY_OID},
     {"pg_class", "oid", SYSTEM_KEY_OID},
     {"pg_class", "relname", SYSTEM_KEY_NAME},
+    {"pg_constraint", "confrelid", SYSTEM_KEY_REFERRED},
+    {"pg_constraint", "conindid", SYSTEM_KEY_REFERRED},
+    {"pg_constraint", "conname", SYSTEM_KEY_NAME},
     {"pg_constraint", "conrelid", SYSTEM_KEY_OID},
+    {"pg_constraint", "contypid", SYSTEM_KEY_OID},
+    {"pg_constraint", "oid", SYSTEM_KEY_OID},
+    {"pg_depend", "objid", SYSTEM_KEY_OID},
+    {"pg_depend", "refobjid", SYSTEM_KEY_REFERRED},
+    {"pg_description", "objoid", SYSTEM_KEY_OID},
+    {"pg_enum", "enumtypid", SYSTEM_KEY_OID},
     {"pg_index", "indexrelid", SYSTEM_KEY_OID},
     {"pg_index", "indrelid", SYSTEM_KEY_OID},
+    {"pg_indexes", "indexname", SYSTEM_KEY_NAME},
     {"pg_indexes", "tablename", SYSTEM_KEY_NAME},
+    {"pg_matviews", "matviewname", SYSTEM_KEY_NAME},
+    {"pg_rewrite", "ev_class", SYSTEM_KEY_OID},
+    {"pg_rewrite", "oid", SYSTEM_KEY_OID},
+    {"pg_sequence", "seqrelid", SYSTEM_KEY_OID},
+    {"pg_sequences", "sequencename", SYSTEM_KEY_NAME},
     {"pg_tables", "tablename", SYSTEM_KEY_NAME},
+    {"pg_type", "oid", SYSTEM_KEY_OID},
+    {"pg_type", "typname", SYSTEM_KEY_NAME},
+    {"pg_type", "typtype", SYSTEM_KEY_TYPE_KIND},
+    {"pg_views", "viewname", SYSTEM_KEY_NAME},
     {"columns", "table_name", SYSTEM_KEY_NAME},
     {"tables", "table_name", SYSTEM_KEY_NAME},
+    {"views", "table_name", SYSTEM_KEY_NAME},
     {"key_column_usage", "table_name", SYSTEM_KEY_NAME},
     {"table_constraints", "table_name", SYSTEM_KEY_NAME},
 };
@@ -33,66 +57,164 @@ enum system_key system_key(const struct system_table *t, int column)
     return SYSTEM_KEY_NONE;
 }
 
-bool is_wanted(const struct row_maker *m, uint32_t oid, const char *name)
+/* What the scan wants; NULL: all objects. */
+static const struct system_wanted *objects_wanted(const struct row_maker *m)
 {
     const struct system_wanted *w = m->x->wanted;
+    if (w == NULL || w->key == SYSTEM_KEY_TYPE_KIND) {
+        return NULL;
+    }
+    /* In these columns, 0 is in the rows of all constraints that have no such object. */
+    bool may_be_zero = w->key != SYSTEM_KEY_NAME && m->table->oid == CLASS_PG_CONSTRAINT;
+    for (int i = 0; may_be_zero && i < w->n; i++) {
+        if (w->values[i].i == 0) {
+            return NULL;
+        }
+    }
+    return w;
+}
+
+bool is_wanted(const struct row_maker *m, uint32_t oid, const char *name)
+{
+    const struct system_wanted *w = objects_wanted(m);
     for (int i = 0; w != NULL && i < w->n; i++) {
-        if (w->is_name ? slice_eq(datum_slice(&w->values[i]), slice_str(name))
-                       : (uint32_t)w->values[i].i == oid) {
+        const struct datum *v = &w->values[i];
+        if (w->key != SYSTEM_KEY_NAME ? (uint32_t)v->i == oid
+            : w->is_prefix            ? slice_has_prefix(slice_str(name), datum_slice(v))
+                                      : slice_eq(slice_str(name), datum_slice(v))) {
             return true;
         }
     }
     return w == NULL;
 }
 
-static bool has_wanted(const struct row_maker *m, const Sherd__V1__TableDesc *t)
+/* ---- descriptors ---- */
+
+struct hit {
+    uint32_t id;
+    const void *desc;
+};
+
+struct search {
+    const struct row_maker *m;
+    const ProtobufCMessageDescriptor *kind;
+    struct buf hits; /* struct hit */
+};
+
+static void note(void *ctx, const struct catalog_hit *h)
 {
-    bool is = is_wanted(m, t->id, t->name);
-    for (size_t i = 0; i < t->n_indexes && !is; i++) {
-        is = is_wanted(m, t->indexes[i]->oid, t->indexes[i]->name);
+    struct search *s = ctx;
+    if (h->desc->descriptor == s->kind && h->database_id == s->m->db) {
+        struct hit hit = {h->id, h->desc};
+        buf_put(&s->hits, &hit, sizeof(hit));
     }
-    return is;
+}
+
+static void note_with_referrers(void *ctx, const struct catalog_hit *h)
+{
+    const struct search *s = ctx;
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(s->m->c, h->id);
+    note(ctx, h);
+    for (size_t i = 0; t != NULL && i < t->n_referenced_by; i++) {
+        catalog_search_oid(s->m->c, t->referenced_by[i], note, ctx);
+    }
+}
+
+static void search_value(struct search *s, const struct system_wanted *w, const struct datum *v)
+{
+    if (w->key != SYSTEM_KEY_NAME) {
+        uint32_t oid = (uint32_t)v->i;
+        catalog_search_oid(s->m->c, type_is_user(oid) ? type_user_id(oid) : oid,
+                           w->key == SYSTEM_KEY_REFERRED ? note_with_referrers : note, s);
+        return;
+    }
+    struct slice name = datum_slice(v);
+    catalog_search_name(s->m->c, name, w->is_prefix, note, s);
+    if (s->m->table->oid == CLASS_PG_TYPE && slice_has_prefix(name, slice_str("_"))) {
+        /* An array type has the name of its element, cut if that is too long. */
+        catalog_search_name(s->m->c, slice_make(name.data + 1, name.len - 1), true, note, s);
+    }
 }
 
 static int by_id(const void *x, const void *y)
 {
-    const Sherd__V1__TableDesc *a = *(const Sherd__V1__TableDesc *const *)x,
-                               *b = *(const Sherd__V1__TableDesc *const *)y;
-    return a->id < b->id ? -1 : a->id > b->id;
+    const struct hit *a = x, *b = y;
+    return (a->id > b->id) - (a->id < b->id);
+}
+
+/* The wanted descriptors of one kind, each once, by id. */
+static void *search(const struct row_maker *m, const ProtobufCMessageDescriptor *kind, int *out_n)
+{
+    struct search s = {.m = m, .kind = kind};
+    const struct system_wanted *w = m->x->wanted;
+    for (int i = 0; i < w->n; i++) {
+        search_value(&s, w, &w->values[i]);
+    }
+    struct hit *hits = (void *)s.hits.data;
+    size_t count = s.hits.len / sizeof(*hits);
+    if (count > 1) {
+        qsort(hits, count, sizeof(*hits), by_id);
+    }
+    const void **v = ARENA_ARRAY(m->a, const void *, count + 1);
+    *out_n = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || hits[i].id != hits[i - 1].id) {
+            v[(*out_n)++] = hits[i].desc;
+        }
+    }
+    buf_deinit(&s.hits);
+    return v;
+}
+
+/* Tables have composite types and arrays of them, which are base types. */
+static bool wants_other_types(const struct system_wanted *w)
+{
+    bool is_other = w != NULL && w->key == SYSTEM_KEY_TYPE_KIND;
+    for (int i = 0; is_other && i < w->n; i++) {
+        is_other = w->values[i].i != 'c' && w->values[i].i != 'b';
+    }
+    return is_other;
 }
 
 struct table_list tables_wanted(const struct row_maker *m)
 {
-    const struct system_wanted *w = m->x->wanted;
-    if (w == NULL) {
-        return tables_of(m->c, m->db, m->a);
+    struct table_list l = {0};
+    if (objects_wanted(m) == NULL) {
+        return wants_other_types(m->x->wanted) ? l : tables_of(m->c, m->db, m->a);
     }
-    struct table_list l = {0, ARENA_ARRAY(m->a, const Sherd__V1__TableDesc *, w->n + 1)};
-    bool are_tables = !w->is_name;
-    for (int i = 0; i < w->n && are_tables; i++) {
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, (uint32_t)w->values[i].i);
-        are_tables = t != NULL && t->database_id == m->db;
-        l.v[l.n] = t;
-        l.n += are_tables;
-    }
-    if (!are_tables) { /* an index, or a name: looked for, which is little beside making rows */
-        struct table_list all = tables_of(m->c, m->db, m->a);
-        l = (struct table_list){0, all.v};
-        for (int i = 0; i < all.n; i++) {
-            const Sherd__V1__TableDesc *t = all.v[i];
-            if (has_wanted(m, t)) {
-                l.v[l.n++] = t;
-            }
-        }
-        return l;
-    }
-    qsort(l.v, (size_t)l.n, sizeof(*l.v), by_id);
-    int n = 0;
-    for (int i = 0; i < l.n; i++) { /* each once */
-        if (i == 0 || l.v[i] != l.v[i - 1]) {
-            l.v[n++] = l.v[i];
-        }
-    }
-    l.n = n;
+    l.v = search(m, &sherd__v1__table_desc__descriptor, &l.n);
     return l;
+}
+
+struct sequence_list sequences_wanted(const struct row_maker *m)
+{
+    struct sequence_list l = {0};
+    if (objects_wanted(m) == NULL) {
+        return sequences_of(m->c, m->db, m->a);
+    }
+    l.v = search(m, &sherd__v1__sequence_desc__descriptor, &l.n);
+    return l;
+}
+
+void each_type_wanted(struct row_maker *m, bool (*fn)(void *m, const Sherd__V1__TypeDesc *t))
+{
+    if (objects_wanted(m) == NULL) {
+        catalog_each_type(m->c, fn, m);
+        return;
+    }
+    int n;
+    const Sherd__V1__TypeDesc **v = search(m, &sherd__v1__type_desc__descriptor, &n);
+    for (int i = 0; i < n && fn(m, v[i]); i++) {
+    }
+}
+
+void each_comment_wanted(struct row_maker *m, bool (*fn)(void *m, const Sherd__V1__CommentDesc *c))
+{
+    const struct system_wanted *w = objects_wanted(m);
+    if (w == NULL) {
+        catalog_each_comment(m->c, fn, m);
+    }
+    for (int i = 0; w != NULL && i < w->n; i++) {
+        catalog_each_comment_on(m->c, (uint32_t)w->values[i].i, fn, m);
+    }
 }

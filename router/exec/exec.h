@@ -44,7 +44,7 @@ struct run {
     struct batch_list *works;           /* by recursion: the rows that came last */
     struct parts *parts;                /* of several writes */
     struct node_stats *stats;           /* EXPLAIN ANALYZE */
-    const struct system_wanted *wanted; /* of the system relation that is opened next; or NULL */
+    const struct system_wanted *wanted; /* of system relations that are being opened, a list */
 };
 
 struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x,

@@ -2,15 +2,20 @@
  * System relations: their rows are made from the catalog when they are read.
  *
  * Making all of them costs as much as there are tables. So where a condition, or the other side of
- * a join, names the relations that rows may be about, only their rows are made (struct
- * system_wanted); the condition is tested all the same.
+ * a join, names the objects that rows may be about, only their rows are made (struct
+ * system_wanted); the condition is tested all the same. Of a join the side that is limited in this
+ * way is read first, and its keys go down the other side to the relations that they come from. So a
+ * query about one table costs the same in any order of its joins.
  */
 #include "exec.h"
 
 #include "ddl/system.h"
+#include "plan/system_keys.h"
 #include "sql/array.h"
 
-enum { WANTED_MAX = 1000 };
+#include <stdlib.h>
+
+enum { WANTED_MAX = 1000, ROWS_MAX = 20000 }; /* different values, and all among which they are */
 
 struct system_rows {
     struct arena *a;
@@ -37,26 +42,122 @@ void system_row(struct system_rows *rows, const struct datum *values)
     rows->b->nrows++;
 }
 
+/* ---- what is wanted ---- */
+
+static int by_number(const void *x, const void *y)
+{
+    uint32_t a = (uint32_t)((const struct datum *)x)->i, b = (uint32_t)((const struct datum *)y)->i;
+    return (a > b) - (a < b);
+}
+
+static int by_name(const void *x, const void *y)
+{
+    return slice_cmp(datum_slice(x), datum_slice(y));
+}
+
+static void add_values(struct buf *values, const struct datum *v, int n)
+{
+    for (int i = 0; i < n; i++) {
+        if (!v[i].is_null) {
+            buf_put(values, &v[i], sizeof(*v));
+        }
+    }
+}
+
+/* Gives w the values, each once. false: they are so many that making all rows is cheaper. */
+static bool set_values(struct arena *a, struct system_wanted *w, struct buf *values)
+{
+    int (*order)(const void *, const void *) = w->key == SYSTEM_KEY_NAME ? by_name : by_number;
+    struct datum *all = (void *)values->data;
+    size_t count = values->len / sizeof(*all);
+    if (count > ROWS_MAX) {
+        return false;
+    }
+    if (count > 1) {
+        qsort(all, count, sizeof(*all), order);
+    }
+    struct datum *v = ARENA_ARRAY(a, struct datum, count + 1);
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || order(&all[i], &all[i - 1]) != 0) {
+            v[w->n++] = all[i];
+        }
+    }
+    w->values = v;
+    return w->n <= WANTED_MAX;
+}
+
+/* What all names that match a LIKE pattern begin with. */
+static struct slice like_prefix(struct arena *a, struct slice pattern)
+{
+    uint8_t *prefix = arena_alloc(a, pattern.len + 1);
+    size_t n = 0;
+    for (size_t i = 0; i < pattern.len && pattern.data[i] != '%' && pattern.data[i] != '_'; i++) {
+        i += pattern.data[i] == '\\' && i + 1 < pattern.len;
+        prefix[n++] = pattern.data[i];
+    }
+    return slice_make(prefix, n);
+}
+
+/* The same for the regular expression that psql makes of a name, ^(name)$; else nothing. */
+static struct slice regex_prefix(struct slice pattern)
+{
+    bool is_plain = pattern.len > 4 && slice_has_prefix(pattern, slice_str("^(")) &&
+                    memcmp(pattern.data + pattern.len - 2, ")$", 2) == 0;
+    for (size_t i = 2; is_plain && i < pattern.len - 2; i++) {
+        is_plain = strchr("\\^$.|?*+()[]{}", pattern.data[i]) == NULL;
+    }
+    return is_plain ? slice_make(pattern.data + 2, pattern.len - 4) : slice_str("");
+}
+
+/* *is_all is set when the comparison turns out to allow any name. */
+static struct status *add_compared(struct eval_ctx *ev, const struct expr *e, struct buf *values,
+                                   bool *is_all)
+{
+    enum key_test test = system_key_test(e);
+    for (int i = 1; i < e->nargs; i++) {
+        struct datum d;
+        const struct datum *v = &d;
+        int n = 1;
+        TRY(expr_eval_const(ev, e->args[i], &d));
+        if (!d.is_null && test == KEY_TEST_ANY) {
+            v = array_elements(ev->arena, &d, &n);
+        } else if (!d.is_null && test != KEY_TEST_EQUAL) {
+            d = datum_bytes(test == KEY_TEST_LIKE ? like_prefix(ev->arena, datum_slice(&d))
+                                                  : regex_prefix(datum_slice(&d)));
+            *is_all |= d.len == 0;
+        }
+        add_values(values, v, n);
+    }
+    return NULL;
+}
+
 /* What the node's conditions want; NULL in *out: everything. */
 static struct status *wanted_by_conditions(struct run *r, struct arena *a, const struct pnode *n,
                                            const struct system_wanted **out)
 {
     struct system_wanted *w = ARENA_NEW(a, struct system_wanted);
-    struct datum *values = ARENA_ARRAY(a, struct datum, n->nexprs + 1);
     struct eval_ctx ev = r->eval;
+    struct buf values = {0};
+    struct status *st = NULL;
+    bool is_all = false;
     ev.arena = a;
-    *out = NULL;
-    for (int i = 0; i < n->nexprs; i++) {
-        TRY(expr_eval_const(&ev, n->exprs[i], &values[w->n]));
-        w->n += !values[w->n].is_null;
+    w->key = system_key(n->system, n->left_keys[0]);
+    for (int i = 0; i < n->nexprs && st == NULL; i++) {
+        w->is_prefix |= system_key_test(n->exprs[i]) == KEY_TEST_LIKE;
+        st = add_compared(&ev, n->exprs[i], &values, &is_all);
     }
-    w->values = values;
-    if (n->is_single && w->n == 1) { /* = ANY(array) */
-        w->values = array_elements(a, &values[0], &w->n);
+    *out = !is_all && set_values(a, w, &values) ? w : NULL;
+    buf_deinit(&values);
+    return st;
+}
+
+static const struct system_wanted *wanted_by_joins(const struct run *r, const struct pnode *n)
+{
+    const struct system_wanted *w = r->wanted;
+    while (w != NULL && w->scan != n) {
+        w = w->next;
     }
-    w->is_name = system_key(n->system, n->left_keys[0]) == SYSTEM_KEY_NAME;
-    *out = w;
-    return NULL;
+    return w;
 }
 
 struct status *op_system(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
@@ -64,9 +165,12 @@ struct status *op_system(struct run *r, struct arena *a, const struct pnode *n, 
     struct system_rows rows = {.a = a, .n = n};
     struct exec *x = ARENA_NEW(a, struct exec);
     *x = *r->x;
-    x->wanted = r->wanted;
+    x->wanted = NULL;
     if (n->nkeys > 0) {
         TRY(wanted_by_conditions(r, a, n, &x->wanted));
+    }
+    if (x->wanted == NULL) {
+        x->wanted = wanted_by_joins(r, n);
     }
     TRY(n->system->fill(r->f, x, &rows));
     *out = op_batches(a, n->ncols, n->types, rows.list.b, rows.list.n);
@@ -75,71 +179,138 @@ struct status *op_system(struct run *r, struct arena *a, const struct pnode *n, 
 
 /* ---- joins ---- */
 
-static const struct pnode *system_below(const struct pnode *n)
+/* The input that a column of the node is passed on from, and which column it is there. NULL: none,
+ * or rows with other values in it have a say in what comes out. */
+static const struct pnode *passed_from(const struct pnode *n, int *col)
 {
-    while (n->kind == P_FILTER) {
-        n = n->left;
-    }
-    return n->kind == P_SYSTEM ? n : NULL;
-}
-
-/* The key of the join that tells which relations the side's rows may be about; -1: none, or that is
- * known already. */
-static int open_key(const struct pnode *side, int nkeys, const int *keys)
-{
-    const struct pnode *s = system_below(side);
-    for (int k = 0; s != NULL && s->nkeys == 0 && k < nkeys; k++) {
-        if (system_key(s->system, keys[k]) == SYSTEM_KEY_OID) {
-            return k;
+    const struct expr *e;
+    switch (n->kind) {
+    case P_FILTER:
+    case P_DISTINCT:
+        return n->left;
+    case P_SORT:
+        return n->limit == NULL ? n->left : NULL;
+    case P_AGG:
+        return *col < n->ngroups && n->nsets == 0 ? n->left : NULL;
+    case P_PROJECT:
+        e = system_key_column(n->exprs[*col]);
+        *col = e != NULL ? e->index : 0;
+        return e != NULL ? n->left : NULL;
+    case P_SRF:
+        *col = n->vars[*col] < 0 ? -1 : layout_find(n->left->ncols, n->left->vars, n->vars[*col]);
+        return *col >= 0 ? n->left : NULL;
+    case P_APPLY:
+        return *col < n->left->ncols ? n->left : NULL;
+    case P_JOIN:
+        if (*col < n->left->ncols) {
+            return n->left;
         }
+        *col -= n->left->ncols;
+        return n->right;
+    default:
+        return NULL;
     }
-    return -1;
 }
 
+/* Tells the system relations that the column comes from that only these values matter. */
+static void want_below(struct run *r, struct arena *a, const struct pnode *n, int col,
+                       struct buf *values)
+{
+    while (n != NULL && n->kind != P_SYSTEM) {
+        if (n->kind == P_SETOP) {
+            want_below(r, a, n->right, col, values);
+        }
+        n = n->kind == P_SETOP ? n->left : passed_from(n, &col);
+    }
+    if (n == NULL || system_key(n->system, col) == SYSTEM_KEY_NONE) {
+        return;
+    }
+    struct system_wanted *w = ARENA_NEW(a, struct system_wanted);
+    *w = (struct system_wanted){.key = system_key(n->system, col), .scan = n, .next = r->wanted};
+    const struct system_wanted *known = wanted_by_joins(r, n);
+    if (set_values(a, w, values) && (known == NULL || w->n < known->n)) {
+        r->wanted = w;
+    }
+}
+
+static bool has_system(const struct pnode *n)
+{
+    return n != NULL && (n->kind == P_SYSTEM || has_system(n->right) || has_system(n->left));
+}
+
+/* Whether the rows are about some objects only. */
+static bool is_limited(const struct run *r, const struct pnode *n)
+{
+    switch (n->kind) {
+    case P_SYSTEM:
+        return n->nkeys > 0 || wanted_by_joins(r, n) != NULL;
+    case P_ONE:
+    case P_VALUES:
+        return true;
+    case P_JOIN:
+        if (n->join == JOIN_INNER || n->join == JOIN_SEMI) {
+            return is_limited(r, n->left) || is_limited(r, n->right);
+        }
+        return n->join != JOIN_FULL && is_limited(r, n->join == JOIN_RIGHT ? n->right : n->left);
+    case P_SETOP:
+        return is_limited(r, n->left) && is_limited(r, n->right);
+    default:
+        return n->left != NULL && is_limited(r, n->left);
+    }
+}
+
+/* Reading it all at once is harmless: it has no rows of tables, and no series without an end. */
 static bool is_all_system(const struct pnode *n)
 {
-    return n == NULL ||
-           (n->kind != P_SCAN && n->kind != P_LOOKUP && n->kind != P_APPLY && n->kind != P_CTE &&
-            n->kind != P_RECURSE && is_all_system(n->left) && is_all_system(n->right));
+    return n == NULL || (n->kind != P_SCAN && n->kind != P_SERIES && n->kind != P_CTE &&
+                         n->kind != P_RECURSE && is_all_system(n->left) && is_all_system(n->right));
 }
 
-/* Reads `first`, then opens `second` for what its column `col` has. */
-static struct status *open_after(struct run *r, struct arena *a, const struct pnode *first,
-                                 const struct pnode *second, int col, struct op **out_first,
-                                 struct op **out_second)
+struct side {
+    const struct pnode *node;
+    const int *keys;
+    struct op **op;
+};
+
+static bool can_lead(const struct run *r, struct side first, struct side second)
+{
+    return is_all_system(first.node) && has_system(second.node) && is_limited(r, first.node);
+}
+
+/* Reads `first`, then opens `second` for the keys that it has. */
+static struct status *open_after(struct run *r, struct arena *a, int nkeys, struct side first,
+                                 struct side second)
 {
     struct batch_list rows = {0};
     struct op *op;
-    TRY(run_open(r, a, first, &op));
+    TRY(run_open(r, a, first.node, &op));
     TRY(materialize(r, a, op, &rows));
-    struct system_wanted w = {.n = 0};
-    struct datum *values = ARENA_ARRAY(a, struct datum, WANTED_MAX);
-    for (int i = 0; i < rows.n && rows.rows <= WANTED_MAX; i++) {
-        for (int k = 0; k < rows.b[i]->nrows; k++) {
-            values[w.n] = rows.b[i]->cols[col][k];
-            w.n += !values[w.n].is_null;
+    const struct system_wanted *outer = r->wanted;
+    for (int k = 0; k < nkeys && rows.rows <= ROWS_MAX; k++) {
+        struct buf values = {0};
+        for (int i = 0; i < rows.n; i++) {
+            add_values(&values, rows.b[i]->cols[first.keys[k]], rows.b[i]->nrows);
         }
+        want_below(r, a, second.node, second.keys[k], &values);
+        buf_deinit(&values);
     }
-    w.values = values;
-    r->wanted = rows.rows <= WANTED_MAX ? &w : NULL;
-    struct status *st = run_open(r, a, second, out_second);
-    r->wanted = NULL;
-    *out_first = op_batches(a, first->ncols, first->types, rows.b, rows.n);
+    struct status *st = run_open(r, a, second.node, second.op);
+    r->wanted = outer;
+    *first.op = op_batches(a, first.node->ncols, first.node->types, rows.b, rows.n);
     return st;
 }
 
 struct status *open_sides(struct run *r, struct arena *a, const struct pnode *n, struct op **left,
                           struct op **right)
 {
-    bool keeps_left = n->kind == P_JOIN && (n->join == JOIN_INNER || n->join == JOIN_LEFT ||
-                                            n->join == JOIN_SEMI || n->join == JOIN_ANTI);
-    int l = keeps_left ? open_key(n->left, n->nkeys, n->left_keys) : -1;
-    int k = keeps_left ? open_key(n->right, n->nkeys, n->right_keys) : -1;
-    if (k >= 0 && l < 0 && is_all_system(n->left)) {
-        return open_after(r, a, n->left, n->right, n->left_keys[k], left, right);
-    }
-    if (l >= 0 && k < 0 && n->join == JOIN_INNER && is_all_system(n->right)) {
-        return open_after(r, a, n->right, n->left, n->right_keys[l], right, left);
+    struct side one = {n->left, n->left_keys, left}, other = {n->right, n->right_keys, right};
+    if (n->kind == P_JOIN && n->nkeys > 0 && n->join != JOIN_FULL) {
+        if (n->join != JOIN_RIGHT && can_lead(r, one, other)) {
+            return open_after(r, a, n->nkeys, one, other);
+        }
+        if (n->join != JOIN_LEFT && n->join != JOIN_ANTI && can_lead(r, other, one)) {
+            return open_after(r, a, n->nkeys, other, one);
+        }
     }
     TRY(run_open(r, a, n->left, left));
     struct status *st = run_open(r, a, n->right, right);

@@ -6,6 +6,7 @@
  * index can give it instead of a sort.
  */
 #include "pnode.h"
+#include "system_keys.h"
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
@@ -979,10 +980,10 @@ static struct status *build(struct planner *p, struct rel *r, struct order_wish 
             return physical_scan(p, r->left, r->nconds, r->conds, wish, out);
         }
         TRY(build(p, r->left, wish, &in));
-        if (r->left->kind == REL_SYSTEM) {
-            system_keys(p, in, r->nconds, r->conds);
-        }
         *out = filter_node(p, in, r->nconds, r->conds);
+        if (in->kind == P_SYSTEM && (*out)->filter != NULL) {
+            system_keys(p, in, (*out)->filter);
+        }
         return p->st;
     case REL_VALUES:
         return build_values(p, r, out);

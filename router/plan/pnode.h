@@ -254,8 +254,6 @@ struct order_wish {
 };
 bool is_pushable(const struct planner *p, const struct expr *e);
 bool needs_bind(const struct expr *e);
-/* system_keys.c: what the conditions above a P_SYSTEM say of the relations it is about. */
-void system_keys(const struct planner *p, struct pnode *n, int nconds, struct expr *const *conds);
 /* physical_scan.c */
 struct status *physical_scan(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                              struct order_wish *wish, struct pnode **out) STATUS_MUST_CHECK;

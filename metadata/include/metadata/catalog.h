@@ -45,6 +45,19 @@ const Sherd__V1__RoleDesc *catalog_role(const struct catalog *c, struct slice na
 /* mod revision of a descriptor's key, for compares; 0 = not there. */
 uint64_t catalog_mod_revision(const struct catalog *c, struct slice meta_key);
 
+/* Search in all schemas for the tables, sequences and types that have an oid or a name: as their
+ * own, or as that of an index or a constraint. A sequence is found by the oid of its table, too. */
+struct catalog_hit {
+    const ProtobufCMessage *desc;
+    uint32_t id, database_id;
+};
+typedef void (*catalog_hit_fn)(void *ctx, const struct catalog_hit *hit);
+void catalog_search_oid(const struct catalog *c, uint32_t oid, catalog_hit_fn fn, void *ctx);
+void catalog_search_name(const struct catalog *c, struct slice name, bool is_prefix,
+                         catalog_hit_fn fn, void *ctx);
+/* The table among them, or NULL. */
+const Sherd__V1__TableDesc *catalog_table_with(const struct catalog *c, uint32_t oid);
+
 /* Iteration for system views: calls fn until false. */
 void catalog_each_database(const struct catalog *c,
                            bool (*fn)(void *ctx, const Sherd__V1__DatabaseDesc *d), void *ctx);
@@ -67,6 +80,9 @@ const char *catalog_comment(const struct catalog *c, uint32_t class_id, uint32_t
 void catalog_each_comment(const struct catalog *c,
                           bool (*fn)(void *ctx, const Sherd__V1__CommentDesc *d), void *ctx);
 void catalog_each_comment_of(const struct catalog *c, uint32_t class_id, uint32_t object_id,
+                             bool (*fn)(void *ctx, const Sherd__V1__CommentDesc *d), void *ctx);
+/* Whatever the class of the object is. */
+void catalog_each_comment_on(const struct catalog *c, uint32_t object_id,
                              bool (*fn)(void *ctx, const Sherd__V1__CommentDesc *d), void *ctx);
 
 /* A private overlay: the snapshot plus changes of an open transaction (DDL inside BEGIN). It shares
