@@ -109,6 +109,29 @@ static const struct cast_row casts[] = {
     {TYPE_TIMESTAMPTZ, TYPE_TIME, 2019, CAST_ASSIGNMENT},
     {TYPE_TIMESTAMPTZ, TYPE_TIMESTAMP, 2027, CAST_ASSIGNMENT},
     {TYPE_INTERVAL, TYPE_TIME, 1419, CAST_ASSIGNMENT},
+    {TYPE_MONEY, TYPE_NUMERIC, 3823, CAST_ASSIGNMENT},
+    {TYPE_NUMERIC, TYPE_MONEY, 3824, CAST_ASSIGNMENT},
+    {TYPE_INT4, TYPE_MONEY, 3811, CAST_ASSIGNMENT},
+    {TYPE_INT8, TYPE_MONEY, 3812, CAST_ASSIGNMENT},
+    {TYPE_TIME, TYPE_TIMETZ, 2047, CAST_IMPLICIT},
+    {TYPE_TIMESTAMPTZ, TYPE_TIMETZ, 1388, CAST_ASSIGNMENT},
+    {TYPE_TIMETZ, TYPE_TIME, 2046, CAST_ASSIGNMENT},
+    {TYPE_MACADDR, TYPE_MACADDR8, 4123, CAST_IMPLICIT},
+    {TYPE_MACADDR8, TYPE_MACADDR, 4124, CAST_IMPLICIT},
+    {TYPE_CIDR, TYPE_INET, FUNC_ID_RELABEL, CAST_IMPLICIT},
+    {TYPE_INET, TYPE_CIDR, 1715, CAST_ASSIGNMENT},
+    {TYPE_BIT, TYPE_VARBIT, FUNC_ID_RELABEL, CAST_IMPLICIT},
+    {TYPE_VARBIT, TYPE_BIT, FUNC_ID_RELABEL, CAST_IMPLICIT},
+    {TYPE_INT8, TYPE_BIT, 2075, CAST_EXPLICIT},
+    {TYPE_INT4, TYPE_BIT, 1683, CAST_EXPLICIT},
+    {TYPE_BIT, TYPE_INT8, 2076, CAST_EXPLICIT},
+    {TYPE_BIT, TYPE_INT4, 1684, CAST_EXPLICIT},
+    {TYPE_CIDR, TYPE_TEXT, 730, CAST_ASSIGNMENT},
+    {TYPE_INET, TYPE_TEXT, 730, CAST_ASSIGNMENT},
+    {TYPE_CIDR, TYPE_VARCHAR, 730, CAST_ASSIGNMENT},
+    {TYPE_INET, TYPE_VARCHAR, 730, CAST_ASSIGNMENT},
+    {TYPE_CIDR, TYPE_BPCHAR, 730, CAST_ASSIGNMENT},
+    {TYPE_INET, TYPE_BPCHAR, 730, CAST_ASSIGNMENT},
     {TYPE_NUMERIC, TYPE_INT8, 1779, CAST_ASSIGNMENT},
     {TYPE_NUMERIC, TYPE_INT2, 1783, CAST_ASSIGNMENT},
     {TYPE_NUMERIC, TYPE_INT4, 1744, CAST_ASSIGNMENT},
@@ -257,9 +280,10 @@ static uint32_t length_func(type_oid type)
     static const struct {
         type_oid type;
         uint32_t func;
-    } funcs[] = {{TYPE_VARCHAR, 669},  {TYPE_BPCHAR, 668},     {TYPE_NUMERIC, 1703},
-                 {TYPE_TIME, 1968},    {TYPE_TIMESTAMP, 1961}, {TYPE_TIMESTAMPTZ, 1967},
-                 {TYPE_INTERVAL, 1200}};
+    } funcs[] = {{TYPE_VARCHAR, 669},   {TYPE_BPCHAR, 668},     {TYPE_NUMERIC, 1703},
+                 {TYPE_TIME, 1968},     {TYPE_TIMESTAMP, 1961}, {TYPE_TIMESTAMPTZ, 1967},
+                 {TYPE_INTERVAL, 1200}, {TYPE_TIMETZ, 1969},    {TYPE_BIT, 1685},
+                 {TYPE_VARBIT, 1687}};
     for (size_t i = 0; i < sizeof(funcs) / sizeof(*funcs); i++) {
         if (funcs[i].type == type) {
             return funcs[i].func;
@@ -402,7 +426,12 @@ struct status *expr_cast(struct arena *a, const struct type_io *io, struct expr 
         }
         bool by_element = id == FUNC_ID_CAST_ARRAY;
         id = by_element ? array_cast(to, typmod, cc) : id;
-        e = call_of(a, io, e, id, to, by_element ? typmod : -1, 1, e, NULL, NULL);
+        if (func_by_id(id)->nargs == 2) { /* a number to bit(n): the length tells which bits */
+            struct expr *length = expr_const(a, TYPE_INT4, datum_int(typmod));
+            e = call_of(a, io, e, id, to, typmod, 2, e, length, NULL);
+        } else {
+            e = call_of(a, io, e, id, to, by_element ? typmod : -1, 1, e, NULL, NULL);
+        }
     } else if (ti->element != 0 && typmod >= 0 && e->typmod != typmod) {
         e = call_of(a, io, e, array_cast(to, typmod, cc), to, typmod, 1, e, NULL, NULL);
     }
@@ -433,7 +462,7 @@ static struct status *cast_one(struct eval_ctx *ctx, type_oid from, type_oid to,
             .kind = EXPR_CALL, .type = to, .typmod = typmod, .func = f, .nargs = 1, .args = args};
         const struct expr *saved = ctx->call;
         ctx->call = &call;
-        struct status *st = f->scalar(ctx, &d, 1, out);
+        struct status *st = f->scalar(ctx, (struct datum[]){d, datum_int(typmod)}, f->nargs, out);
         ctx->call = saved;
         TRY(st);
         d = *out;

@@ -3,6 +3,7 @@
  * stay infinite; results outside the types' ranges are 22008.
  */
 #include "datetime_internal.h"
+#include "scalars/timetz.h"
 #include "sql/numeric.h"
 
 #include <math.h>
@@ -454,6 +455,11 @@ static void infinite_field(enum time_unit u, bool neg, struct field_value *f)
     }
 }
 
+static int offset_field(enum time_unit u, int east_s)
+{
+    return u == UNIT_TIMEZONE ? east_s : u == UNIT_TIMEZONE_HOUR ? east_s / 3600 : east_s / 60 % 60;
+}
+
 static struct status *timestamp_field(const struct zone *z, type_oid type, struct slice word,
                                       enum time_unit u, int64_t ts, struct field_value *f)
 {
@@ -473,9 +479,7 @@ static struct status *timestamp_field(const struct zone *z, type_oid type, struc
         f->v = (__int128)ts + EPOCH_2000_US;
         f->scale = 6;
     } else if (u >= UNIT_TIMEZONE) {
-        f->v = u == UNIT_TIMEZONE        ? span.offset_s
-               : u == UNIT_TIMEZONE_HOUR ? span.offset_s / 3600
-                                         : span.offset_s / 60 % 60;
+        f->v = offset_field(u, span.offset_s);
     } else if (!date_field(u, date, f)) {
         return unit_unsupported(word, type);
     } else if (u == UNIT_JULIAN) {
@@ -562,12 +566,17 @@ static struct status *field_of(const struct zone *z, type_oid type, bool only_da
         return timestamp_field(NULL, TYPE_TIMESTAMP, word, u, ts, f);
     }
     case TYPE_TIME:
+    case TYPE_TIMETZ:
         if (is_time_unit(u)) {
-            time_field(u, d->i, f);
+            time_field(u, type == TYPE_TIME ? d->i : timetz_time(d->i), f);
+            return NULL;
+        }
+        if (u >= UNIT_TIMEZONE && type == TYPE_TIMETZ) {
+            f->v = offset_field(u, timetz_east_s(d->i));
             return NULL;
         }
         if (u == UNIT_EPOCH) {
-            f->v = d->i;
+            f->v = type == TYPE_TIME ? d->i : timetz_utc(d->i);
             f->scale = 6;
             return NULL;
         }

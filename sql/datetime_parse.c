@@ -8,6 +8,7 @@
  * Ranges are checked when all is known.
  */
 #include "datetime_internal.h"
+#include "scalars/timetz.h"
 
 static struct status *zone_error(struct slice name)
 {
@@ -832,31 +833,60 @@ static bool has_changes(const struct zone *z)
     return zone_next_change(z, INT64_C(-4000000000), &at);
 }
 
-/* A zone is read and dropped; one with summer time wants a date. */
-struct status *time_parse(const struct type_io *io, struct slice text, int64_t *out)
+/* A zone with summer time wants a date. */
+static struct status *parse_time_of_day(struct parsed *s, const char *what, int64_t *out)
 {
-    struct parsed s = {.io = io, .text = text, .is_time_only = true};
-    enum parse_result r = parse(&s);
-    if (r == PARSE_OK && s.special == SPECIAL_NOW) {
+    struct slice text = s->text;
+    enum parse_result r = parse(s);
+    if (r == PARSE_OK && s->special == SPECIAL_NOW) {
         int64_t utc, local;
-        if (!read_now(&s, &utc, &local)) {
-            return datetime_error(PARSE_NO_NOW, "time", text);
+        if (!read_now(s, &utc, &local)) {
+            return datetime_error(PARSE_NO_NOW, what, text);
         }
         *out = timestamp_to_time(local);
         return NULL;
     }
-    int64_t us = s.hour * USECS_PER_HOUR + s.time_us;
-    if (r == PARSE_OK && (us > USECS_PER_DAY || s.time_us >= USECS_PER_HOUR + USECS_PER_SEC)) {
+    int64_t us = s->hour * USECS_PER_HOUR + s->time_us;
+    if (r == PARSE_OK && (us > USECS_PER_DAY || s->time_us >= USECS_PER_HOUR + USECS_PER_SEC)) {
         r = PARSE_RANGE;
     }
-    if (r == PARSE_OK && ((s.has & HAS_TIME) == 0 ||
-                          (s.has_named_zone && s.zone.abbreviation == NULL &&
-                           (s.has & HAS_DATE) != HAS_DATE && has_changes(&s.zone.zone)))) {
+    if (r == PARSE_OK && ((s->has & HAS_TIME) == 0 ||
+                          (s->has_named_zone && s->zone.abbreviation == NULL &&
+                           (s->has & HAS_DATE) != HAS_DATE && has_changes(&s->zone.zone)))) {
         r = PARSE_SYNTAX;
     }
     if (r != PARSE_OK) {
-        return datetime_error(r, "time", r == PARSE_UNKNOWN_ZONE ? s.text : text);
+        return datetime_error(r, what, r == PARSE_UNKNOWN_ZONE ? s->text : text);
     }
     *out = us;
+    return NULL;
+}
+
+/* A zone is read and dropped. */
+struct status *time_parse(const struct type_io *io, struct slice text, int64_t *out)
+{
+    struct parsed s = {.io = io, .text = text, .is_time_only = true};
+    return parse_time_of_day(&s, "time", out);
+}
+
+/* A zone, or the session's, has the offset of the date in the text, or of today. */
+struct status *timetz_parse(const struct type_io *io, struct slice text, int64_t *out)
+{
+    struct parsed s = {.io = io, .text = text, .is_time_only = true};
+    int64_t time = 0, date = 0, utc, now;
+    TRY(parse_time_of_day(&s, "time with time zone", &time));
+    if (s.special == SPECIAL_NOW && read_now(&s, &utc, &now)) {
+        *out = timetz_make(time, (now - utc) / USECS_PER_SEC);
+        return NULL;
+    }
+    bool goes_by_date =
+        s.has_named_zone ? has_changes(&s.zone.zone) : (s.has & HAS_ZONE) == 0 && io->zone != NULL;
+    if ((s.has & HAS_DATE) == HAS_DATE) {
+        date = date_from_ymd(s.year, s.month, s.day);
+    } else if (goes_by_date && read_now(&s, &utc, &now)) {
+        date = timestamp_to_date(now);
+    }
+    __int128 local = (__int128)date * USECS_PER_DAY + time;
+    *out = timetz_make(time, (int64_t)(local - to_utc(&s, local)) / USECS_PER_SEC);
     return NULL;
 }

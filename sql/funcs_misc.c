@@ -88,6 +88,14 @@ FUNC(fn_format_type)
         return func_bytes(ctx, slice_str("-"), out);
     }
     type_oid oid = (type_oid)args[0].i;
+    type_oid element = type_element(oid) != 0 ? type_element(oid) : oid;
+    if (!args[1].is_null && args[1].i < 0 && (element == TYPE_BIT || element == TYPE_BPCHAR)) {
+        /* The keywords bit and character would mean a length of one. */
+        const char *name =
+            arena_printf(ctx->arena, "%s%s", element == TYPE_BIT ? "\"bit\"" : "bpchar",
+                         element != oid ? "[]" : "");
+        return func_bytes(ctx, slice_str(name), out);
+    }
     if (type_find(oid) == NULL && !type_is_user(oid)) {
         return func_bytes(ctx, slice_str("???"), out);
     }

@@ -5,6 +5,7 @@
 #include "operator_window.h"
 
 #include "funcs.h"
+#include "scalars/timetz.h"
 
 #include "sql/datetime.h"
 #include "sql/numeric.h"
@@ -25,6 +26,7 @@ type_oid range_offset_type(type_oid column)
         return TYPE_NUMERIC;
     case TYPE_DATE:
     case TYPE_TIME:
+    case TYPE_TIMETZ:
     case TYPE_TIMESTAMP:
     case TYPE_TIMESTAMPTZ:
     case TYPE_INTERVAL:
@@ -50,7 +52,8 @@ struct status *range_offset_check(type_oid column, const struct datum *offset)
         break;
     default:
         iv = interval_get(offset);
-        is_bad = column == TYPE_TIME ? iv.us < 0 : interval_compare(&iv, &none) < 0;
+        is_bad = column == TYPE_TIME || column == TYPE_TIMETZ ? iv.us < 0
+                                                              : interval_compare(&iv, &none) < 0;
     }
     return is_bad ? status_sql(INVALID, "22013",
                                "invalid preceding or following size in window function")
@@ -128,8 +131,9 @@ struct status *frame_compare(struct arena *a, const struct type_io *io, type_oid
     case TYPE_NUMERIC:
         return of_numerics(a, value, base, offset, sub, out);
     case TYPE_TIME: /* days and months of the offset do not count */
-        iv = interval_get(offset);
-        i = (__int128)base->i + (sub ? -(__int128)iv.us : (__int128)iv.us);
+    case TYPE_TIMETZ:
+        i = (__int128)interval_get(offset).us * (type == TYPE_TIMETZ ? 2 * TIMETZ_OFFSET_END : 1);
+        i = base->i + (sub ? -i : i);
         *out = (value->i > i) - (value->i < i);
         return NULL;
     case TYPE_INTERVAL:

@@ -13,6 +13,20 @@ static struct status *one_modifier(int count)
 
 /* ---- lengths ---- */
 
+struct status *length_typmod(const char *what, int max, const int32_t *mods, int count,
+                             int32_t *out)
+{
+    TRY(one_modifier(count));
+    if (mods[0] < 1) {
+        return status_sql(INVALID, "22023", "length for type %s must be at least 1", what);
+    }
+    if (mods[0] > max) {
+        return status_sql(INVALID, "22023", "length for type %s cannot exceed %d", what, max);
+    }
+    *out = mods[0];
+    return NULL;
+}
+
 struct status *text_typmod(const struct type_info *t, const int32_t *mods, int count, int32_t *out)
 {
     enum { LENGTH_MAX = 10485760 };
@@ -21,15 +35,8 @@ struct status *text_typmod(const struct type_info *t, const int32_t *mods, int c
         return status_sql(INVALID, "42601", "type modifier is not allowed for type \"%s\"",
                           t->name);
     }
-    TRY(one_modifier(count));
-    if (mods[0] < 1) {
-        return status_sql(INVALID, "22023", "length for type %s must be at least 1", what);
-    }
-    if (mods[0] > LENGTH_MAX) {
-        return status_sql(INVALID, "22023", "length for type %s cannot exceed %d", what,
-                          LENGTH_MAX);
-    }
-    *out = mods[0] + 4;
+    TRY(length_typmod(what, LENGTH_MAX, mods, count, out));
+    *out += 4;
     return NULL;
 }
 
@@ -78,9 +85,10 @@ struct status *seconds_typmod(const struct type_info *t, const int32_t *mods, in
 {
     TRY(one_modifier(count));
     if (mods[0] < 0) {
-        return status_sql(INVALID, "22023", "%s(%d)%s precision must not be negative",
-                          t->oid == TYPE_TIME ? "TIME" : "TIMESTAMP", mods[0],
-                          t->oid == TYPE_TIMESTAMPTZ ? " WITH TIME ZONE" : "");
+        return status_sql(
+            INVALID, "22023", "%s(%d)%s precision must not be negative",
+            t->oid == TYPE_TIME || t->oid == TYPE_TIMETZ ? "TIME" : "TIMESTAMP", mods[0],
+            t->oid == TYPE_TIMESTAMPTZ || t->oid == TYPE_TIMETZ ? " WITH TIME ZONE" : "");
     }
     *out = mods[0] > 6 ? 6 : mods[0];
     return NULL;

@@ -26,7 +26,9 @@ static const struct {
     {"character varying", TYPE_VARCHAR},
     {"char varying", TYPE_VARCHAR},
     {"national character varying", TYPE_VARCHAR},
+    {"bit varying", TYPE_VARBIT},
     {"time without time zone", TYPE_TIME},
+    {"time with time zone", TYPE_TIMETZ},
     {"timestamp without time zone", TYPE_TIMESTAMP},
     {"timestamp with time zone", TYPE_TIMESTAMPTZ},
 };

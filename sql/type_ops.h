@@ -23,25 +23,12 @@ struct type_ops {
                  struct buf *out);
 };
 
-#define TYPE_OPS(X)                                                                                \
-    X(boolean)                                                                                     \
-    X(bytea)                                                                                       \
-    X(char)                                                                                        \
-    X(text)                                                                                        \
-    X(int)                                                                                         \
-    X(oid)                                                                                         \
-    X(reg)                                                                                         \
-    X(regtype)                                                                                     \
-    X(json)                                                                                        \
-    X(float)                                                                                       \
-    X(date)                                                                                        \
-    X(time)                                                                                        \
-    X(timestamp)                                                                                   \
-    X(interval) X(numeric) X(record) X(uuid) X(vector) X(void) X(array) X(enum) X(range)           \
-        X(composite)
-#define X(name) extern const struct type_ops type_ops_##name;
-TYPE_OPS(X)
+#define X(id, oid, array, name, text, cat, pref, len, align, coll, cls, family)                    \
+    extern const struct type_ops type_ops_##family;
+SQL_TYPES(X)
+SQL_TYPES_ALONE(X)
 #undef X
+extern const struct type_ops type_ops_array, type_ops_enum, type_ops_composite;
 
 /* type_user.c: NULL when there is no such kind. */
 const struct type_info *user_kind_find(type_oid oid);
@@ -53,6 +40,7 @@ struct status *function_input(struct arena *a, type_oid type, struct slice name,
 bool function_output(type_oid type, int64_t id, struct buf *out); /* false: there is none */
 
 /* type_mods.c */
+struct status *length_typmod(const char *what, int max, const int32_t *mods, int n, int32_t *out);
 struct status *text_typmod(const struct type_info *t, const int32_t *mods, int n, int32_t *out);
 struct status *numeric_typmod(const struct type_info *t, const int32_t *mods, int n, int32_t *out);
 struct status *seconds_typmod(const struct type_info *t, const int32_t *mods, int n, int32_t *out);

@@ -97,6 +97,29 @@ type_oid type_array(type_oid type)
     return type_table[places[type]].array_oid;
 }
 
+type_oid type_compared_as(type_oid type)
+{
+    return type == TYPE_VARCHAR ? TYPE_TEXT : type == TYPE_CIDR ? TYPE_INET : type;
+}
+
+bool type_is_new(type_oid type)
+{
+    static const type_oid first[] = {
+        TYPE_BOOL,     TYPE_BYTEA,   TYPE_CHAR,     TYPE_NAME,      TYPE_INT8,
+        TYPE_INT2,     TYPE_INT4,    TYPE_REGPROC,  TYPE_TEXT,      TYPE_OID,
+        TYPE_JSON,     TYPE_FLOAT4,  TYPE_FLOAT8,   TYPE_UNKNOWN,   TYPE_BPCHAR,
+        TYPE_VARCHAR,  TYPE_DATE,    TYPE_TIME,     TYPE_TIMESTAMP, TYPE_TIMESTAMPTZ,
+        TYPE_INTERVAL, TYPE_NUMERIC, TYPE_REGCLASS, TYPE_REGTYPE,   TYPE_REGNAMESPACE,
+        TYPE_REGROLE,  TYPE_RECORD,  TYPE_VOID,     TYPE_UUID};
+    type = type_element(type) != 0 ? type_element(type) : type;
+    for (size_t i = 0; i < sizeof(first) / sizeof(*first); i++) {
+        if (first[i] == type) {
+            return false;
+        }
+    }
+    return true;
+}
+
 size_t type_all(const struct type_info **out, size_t max)
 {
     size_t n = 0;

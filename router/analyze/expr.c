@@ -203,6 +203,12 @@ struct status *coerce_common(struct analyzer *z, int n, struct expr **es, const 
         return st;
     }
     for (int i = 0; i < n; i++) {
+        if (!cast_exists(types[i], common, CAST_IMPLICIT)) {
+            return at(z,
+                      status_sql(INVALID, "42846", "%s could not convert type %s to %s", what,
+                                 type_text(z, types[i], -1), type_text(z, common, -1)),
+                      es[i]->location);
+        }
         TRY(coerce(z, es[i], common, -1, CAST_IMPLICIT, &es[i]));
     }
     *out_type = common;
@@ -389,7 +395,10 @@ static struct status *node_const(struct analyzer *z, const PgQuery__AConst *c, s
                            datum_bytes(arena_copy(z->a, slice_str(c->sval->sval))));
             break;
         case PG_QUERY__A__CONST__VAL_BSVAL:
-            return unsupported(z, c->location, "bit string constants");
+            e = expr_const(z->a, TYPE_BIT, DATUM_NULL);
+            TRY(at(z, type_input(z->a, NULL, TYPE_BIT, -1, slice_str(c->bsval->bsval), &e->value),
+                   c->location));
+            break;
         default:
             e = expr_const(z->a, TYPE_INT4,
                            datum_int(0)); /* protobuf leaves out an all-zero Integer */
@@ -566,7 +575,7 @@ static struct status *node_any(struct analyzer *z, struct scope *sc, const PgQue
                 a->location);
         }
     } else if (left->type != TYPE_UNKNOWN) {
-        element = left->type == TYPE_VARCHAR ? TYPE_TEXT : left->type;
+        element = type_compared_as(left->type);
     }
     const char *op = name_last(a->name, a->n_name);
     const struct func_def *f;
@@ -949,8 +958,8 @@ static struct status *node_value_function(struct analyzer *z, const PgQuery__SQL
 {
     static const char *const names[] = {NULL,
                                         "current_date",
-                                        "localtime",
-                                        "localtime",
+                                        "current_time",
+                                        "current_time",
                                         "current_timestamp",
                                         "current_timestamp",
                                         "localtime",
@@ -968,7 +977,7 @@ static struct status *node_value_function(struct analyzer *z, const PgQuery__SQL
         return unsupported(z, v->location, "this SQL value function");
     }
     TRY(make_call(z, names[op], 0, NULL, v->location, out));
-    if (v->typmod >= 0 && (op == 5 || op == 9)) {
+    if (v->typmod >= 0 && (op == 3 || op == 5 || op == 7 || op == 9)) {
         TRY(coerce(z, *out, (*out)->type, v->typmod, CAST_EXPLICIT, out));
     }
     return NULL;

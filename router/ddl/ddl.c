@@ -422,7 +422,10 @@ struct status *resolve_declared(struct ddl *d, const PgQuery__TypeName *t, type_
     struct query *q = ARENA_NEW(d->a, struct query);
     q->arena = d->a;
     struct analyzer z = {.q = q, .a = d->a, .f = d->f, .env = &d->x->env};
-    return typename_declared(&z, t, out_type, out_typmod, out_domain);
+    TRY(typename_declared(&z, t, out_type, out_typmod, out_domain));
+    return type_is_new(*out_type)
+               ? version_need(meta_version(router_meta(d->router)), FEATURE_USER_TYPES)
+               : NULL;
 }
 
 /* libpg_query and protobuf-c recurse with the depth of the tree: on a big stack. */

@@ -41,6 +41,7 @@ static struct status *check_opclass(struct ddl *d, const PgQuery__IndexElem *e, 
         const char *name;
         type_oid type;
     } others[] = {{"text_pattern_ops", TYPE_TEXT},
+                  {"cidr_ops", TYPE_INET},
                   {"varchar_ops", TYPE_TEXT},
                   {"varchar_pattern_ops", TYPE_TEXT},
                   {"bpchar_pattern_ops", TYPE_BPCHAR}};
@@ -49,7 +50,7 @@ static struct status *check_opclass(struct ddl *d, const PgQuery__IndexElem *e, 
     }
     const char *name = node_str(e->opclass[e->n_opclass - 1]);
     const struct type_info *t = type_find(type);
-    type_oid as = type == TYPE_VARCHAR ? TYPE_TEXT : type, of = 0;
+    type_oid as = type_compared_as(type), of = 0;
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         of = strcmp(name, others[i].name) == 0 ? others[i].type : of;
     }

@@ -188,7 +188,8 @@ static void put_number_facts(struct row_maker *m, type_oid t, int32_t typmod)
     put_opt(m, bits > 0 || t == TYPE_NUMERIC, t == TYPE_NUMERIC ? 10 : 2);
     bool is_int = t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
     put_opt(m, is_int || is_sized, is_sized ? (((typmod - 4) & 0x7ff) ^ 1024) - 1024 : 0);
-    bool has_time = t == TYPE_TIME || t == TYPE_TIMESTAMP || t == TYPE_TIMESTAMPTZ;
+    bool has_time =
+        t == TYPE_TIME || t == TYPE_TIMETZ || t == TYPE_TIMESTAMP || t == TYPE_TIMESTAMPTZ;
     bool is_interval = t == TYPE_INTERVAL;
     int32_t precision = is_interval && typmod >= 0 ? typmod & 0xffff : typmod;
     put_opt(m, t == TYPE_DATE || has_time || is_interval,
@@ -219,7 +220,8 @@ static void put_type_numbers(struct row_maker *m, type_oid t, int32_t typmod)
 {
     bool is_text = t == TYPE_TEXT || t == TYPE_VARCHAR || t == TYPE_BPCHAR;
     bool has_length = (t == TYPE_VARCHAR || t == TYPE_BPCHAR) && typmod >= 4;
-    put_opt(m, has_length, typmod - 4);
+    bool has_bits = (t == TYPE_BIT || t == TYPE_VARBIT) && typmod > 0;
+    put_opt(m, has_length || has_bits, has_bits ? typmod : typmod - 4);
     put_opt(m, is_text, has_length ? (int64_t)(typmod - 4) * 4 : 1073741824);
     put_number_facts(m, t, typmod);
 }

@@ -55,6 +55,22 @@
       "timestamptz_out", 2476, "timestamptz_recv", 2477, "timestamptz_send")                       \
     X(INTERVAL, 10022, "interval_ops", 1982, 'p', 1160, "interval_in", 1161, "interval_out", 2478, \
       "interval_recv", 2479, "interval_send")                                                      \
+    X(BIT, 10002, "bit_ops", 423, 'x', 1564, "bit_in", 1565, "bit_out", 2456, "bit_recv", 2457,    \
+      "bit_send")                                                                                  \
+    X(INET, 10015, "inet_ops", 1974, 'm', 910, "inet_in", 911, "inet_out", 2496, "inet_recv",      \
+      2497, "inet_send")                                                                           \
+    X(MACADDR, 10024, "macaddr_ops", 1984, 'p', 436, "macaddr_in", 437, "macaddr_out", 2494,       \
+      "macaddr_recv", 2495, "macaddr_send")                                                        \
+    X(MACADDR8, 10026, "macaddr8_ops", 3371, 'p', 4110, "macaddr8_in", 4111, "macaddr8_out", 3446, \
+      "macaddr8_recv", 3447, "macaddr8_send")                                                      \
+    X(TIMETZ, 10041, "timetz_ops", 2000, 'p', 1350, "timetz_in", 1351, "timetz_out", 2472,         \
+      "timetz_recv", 2473, "timetz_send")                                                          \
+    X(VARBIT, 10043, "varbit_ops", 2002, 'x', 1579, "varbit_in", 1580, "varbit_out", 2458,         \
+      "varbit_recv", 2459, "varbit_send")                                                          \
+    X(MONEY, 10047, "money_ops", 2099, 'p', 886, "cash_in", 887, "cash_out", 2492, "cash_recv",    \
+      2493, "cash_send")                                                                           \
+    X(CIDR, 0, "", 0, 'm', 1267, "cidr_in", 1427, "cidr_out", 2498, "cidr_recv", 2499,             \
+      "cidr_send")                                                                                 \
     X(NUMERIC, 3125, "numeric_ops", 1988, 'm', 1701, "numeric_in", 1702, "numeric_out", 2460,      \
       "numeric_recv", 2461, "numeric_send")                                                        \
     X(REGCLASS, 0, "", 0, 'p', 2218, "regclassin", 2219, "regclassout", 2452, "regclassrecv",      \
@@ -126,7 +142,7 @@ static const struct type_facts *facts_of(type_oid type)
 
 uint32_t type_opclass(type_oid type)
 {
-    return facts_of(type == TYPE_VARCHAR ? TYPE_TEXT : type)->opclass;
+    return facts_of(type_compared_as(type))->opclass;
 }
 
 char type_storage_of(type_oid type)
@@ -217,7 +233,7 @@ FILL(pg_type)
         put_text(&m, t->name);
         put_system(&m);
         put_int(&m, t->len);
-        put_bool(&m, t->len > 0 && t->len <= 8);
+        put_bool(&m, t->is_inline && t->len <= 8);
         put_char(&m, t->category == 'P' || t->category == 'X'    ? 'p'
                      : t->category != 'R'                        ? 'b'
                      : range_of(range_subtype(t->oid)) == t->oid ? 'r'
@@ -424,12 +440,14 @@ FILL(pg_opfamily)
     static const struct {
         uint32_t oid;
         const char *name;
-    } all[] = {{397, "array_ops"},    {424, "bool_ops"},       {426, "bpchar_ops"},
-               {428, "bytea_ops"},    {429, "char_ops"},       {434, "datetime_ops"},
-               {1970, "float_ops"},   {1976, "integer_ops"},   {1982, "interval_ops"},
-               {1988, "numeric_ops"}, {1989, "oid_ops"},       {1994, "text_ops"},
-               {1996, "time_ops"},    {2968, "uuid_ops"},      {3522, "enum_ops"},
-               {3901, "range_ops"},   {4199, "multirange_ops"}};
+    } all[] = {{397, "array_ops"},    {424, "bool_ops"},      {426, "bpchar_ops"},
+               {428, "bytea_ops"},    {429, "char_ops"},      {434, "datetime_ops"},
+               {1970, "float_ops"},   {1976, "integer_ops"},  {1982, "interval_ops"},
+               {1988, "numeric_ops"}, {1989, "oid_ops"},      {1994, "text_ops"},
+               {1996, "time_ops"},    {423, "bit_ops"},       {1974, "network_ops"},
+               {1984, "macaddr_ops"}, {3371, "macaddr8_ops"}, {2000, "timetz_ops"},
+               {2002, "varbit_ops"},  {2099, "money_ops"},    {2968, "uuid_ops"},
+               {3522, "enum_ops"},    {3901, "range_ops"},    {4199, "multirange_ops"}};
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
         put_oid(&m, all[i].oid);
         put_oid(&m, AM_BTREE);

@@ -33,11 +33,7 @@ const struct expr *strip_column(const struct expr *e)
 /* Types whose keys compare as values of the column's type do. */
 static bool is_key_type(type_oid column, type_oid value)
 {
-    if (column == value || (is_int(column) && is_int(value))) {
-        return true;
-    }
-    bool text_column = column == TYPE_TEXT || column == TYPE_VARCHAR;
-    return text_column && (value == TYPE_TEXT || value == TYPE_VARCHAR);
+    return type_compared_as(column) == type_compared_as(value) || (is_int(column) && is_int(value));
 }
 
 struct access {

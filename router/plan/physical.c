@@ -226,7 +226,7 @@ static void push_walk(struct push_check *c, const struct expr *e)
         c->bad = true;
     }
     bool is_new_form = e->kind == EXPR_ARRAY && e->nargs > 0 && type_element(e->args[0]->type) != 0;
-    if (e->kind == EXPR_DOMAIN || (is_new_form && !c->knows_new)) {
+    if (e->kind == EXPR_DOMAIN || (!c->knows_new && (is_new_form || type_is_new(e->type)))) {
         c->bad = true;
     }
     if (e->kind == EXPR_SUBPLAN && (e->nargs > (e->subkind == SUBPLAN_ROW ? 1 : 0) ||

@@ -34,6 +34,14 @@
     X(TIMESTAMPTZ, 1184, 1185, "timestamptz", "timestamp with time zone", 'D', true, 8, 'd',       \
       false, INT8, timestamp)                                                                      \
     X(INTERVAL, 1186, 1187, "interval", "interval", 'T', true, 16, 'd', false, INTERVAL, interval) \
+    X(TIMETZ, 1266, 1270, "timetz", "time with time zone", 'D', false, 12, 'd', false, INT8, timetz) \
+    X(MONEY, 790, 791, "money", "money", 'N', false, 8, 'd', false, INT8, money)                   \
+    X(INET, 869, 1041, "inet", "inet", 'I', true, -1, 'i', false, BYTES, inet)                     \
+    X(CIDR, 650, 651, "cidr", "cidr", 'I', false, -1, 'i', false, BYTES, inet)                     \
+    X(MACADDR, 829, 1040, "macaddr", "macaddr", 'U', false, 6, 'i', false, BYTES, macaddr)         \
+    X(MACADDR8, 774, 775, "macaddr8", "macaddr8", 'U', false, 8, 'i', false, BYTES, macaddr8)      \
+    X(BIT, 1560, 1561, "bit", "bit", 'V', false, -1, 'i', false, BYTES, bit)                       \
+    X(VARBIT, 1562, 1563, "varbit", "bit varying", 'V', true, -1, 'i', false, BYTES, bit)          \
     X(NUMERIC, 1700, 1231, "numeric", "numeric", 'N', false, -1, 'i', false, NUMERIC, numeric)     \
     X(REGPROCEDURE, 2202, 2207, "regprocedure", "regprocedure", 'N', false, 4, 'i', false, UINT4,  \
       reg)                                                                                         \

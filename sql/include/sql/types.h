@@ -161,6 +161,11 @@ uint64_t type_io_key(const struct type_io *io);
  * where type_find() only tells that there is one. */
 type_oid type_element(type_oid type);
 type_oid type_array(type_oid type);
+/* The type whose operators and operator classes it borrows: text for varchar, inet for cidr. Else
+ * itself. */
+type_oid type_compared_as(type_oid type);
+/* A type, or an array of one, that the first release did not have: FEATURE_NEW_TYPES. */
+bool type_is_new(type_oid type);
 
 /* Of a range or a multirange; the other two lead from a subtype. 0: there is none. */
 type_oid range_subtype(type_oid type);

@@ -1,0 +1,54 @@
+/* How the types of this folder declare their text and binary forms (struct type_ops). */
+#ifndef SQL_SCALARS_FORMS_H
+#define SQL_SCALARS_FORMS_H
+
+#include "../funcs.h"
+#include "../type_ops.h"
+#include "../value.h"
+
+/* From the text or the binary form s. */
+#define FORM_READ(name)                                                                            \
+    static struct status *name(UNUSED struct arena *a, UNUSED const struct type_io *io,            \
+                               UNUSED const struct type_info *t, UNUSED int32_t typmod,            \
+                               struct slice s, struct datum *out)
+#define FORM_WRITE(name)                                                                           \
+    static void name(UNUSED const struct type_io *io, UNUSED const struct type_info *t,            \
+                     const struct datum *d, struct buf *out)
+
+static inline struct status *form_bad_size(const struct type_info *t)
+{
+    return status_sql(INVALID, "22P03", "incorrect binary data format for type %s", t->name);
+}
+
+/* -1: c is no hexadecimal digit. */
+static inline int form_hex(uint8_t c)
+{
+    c = ascii_lower(c);
+    return is_digit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
+
+/* Text is read by cutting its front off. The next byte, 0 at the end. */
+static inline uint8_t form_peek(struct slice s)
+{
+    return s.len > 0 ? s.data[0] : 0;
+}
+
+static inline uint8_t form_next(struct slice *s)
+{
+    s->len--;
+    return *s->data++;
+}
+
+static inline bool form_take(struct slice *s, char c)
+{
+    return s->len > 0 && s->data[0] == (uint8_t)c && form_next(s) != 0;
+}
+
+static inline void form_skip_blanks(struct slice *s)
+{
+    while (is_blank(form_peek(*s))) {
+        form_next(s);
+    }
+}
+
+#endif
