@@ -63,6 +63,7 @@ struct arena {
     size_t used;
     size_t budget;           /* SIZE_MAX: the account alone decides */
     size_t charged;          /* bytes of the blocks */
+    size_t granted;          /* what the account has agreed to since the last block came; or 0 */
     struct account *account; /* or NULL */
     int next_class;
     struct cleanup *cleanups;
@@ -143,6 +144,7 @@ static void block_put(struct block *b)
 static void charge(struct arena *a, const struct block *b)
 {
     a->charged += b->size;
+    a->granted = 0;
     account_charge(a->account, (ptrdiff_t)b->size);
     if (__builtin_expect(account_is_runaway(a->account), 0) && fiber_can_be_abandoned()) {
         ASSERT_MSG(false, "%zu bytes were allocated without a look at the limit",
@@ -345,7 +347,11 @@ struct status *arena_reserve(struct arena *a, size_t size)
                              "It may use %zu bytes, %zu are in use and %zu more are asked for.",
                              a->budget, a->used, size);
     }
-    return account_check(a->account, size);
+    if (size == 0 || size != a->granted) { /* each call of a function asks for the same room */
+        TRY(account_check(a->account, size));
+        a->granted = size;
+    }
+    return NULL;
 }
 
 void arena_set_account(struct arena *a, struct account *account)
