@@ -22,6 +22,7 @@ sherd_library(shard
     service.c
     split.c
     state.c
+    sweep.c
     validate.c
     waits.c
     work.c

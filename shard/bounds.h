@@ -38,6 +38,9 @@ enum {
     SHARD_FORGET_MS = 1000,        /* Forget waits for other traffic for so long */
     SHARD_GC_BATCH = 500,          /* versions removed by one entry */
     SHARD_WIPE_BATCH = 2000,
+    SHARD_SWEEP_KEYS = 10000,                 /* removed keys that are worth a compaction */
+    SHARD_SWEEP_BYTES_EACH = 8192,            /* what it may write anew for each of them */
+    SHARD_SWEEP_MS = 250,                     /* between two of them */
     SHARD_ENTRY_BYTES_MAX = 15 * 1024 * 1024, /* below the log's own bound */
     SHARD_PART_BYTES = 1024 * 1024,           /* a commit above this is staged in parts */
     SHARD_STAGE_CUTS = 2,                     /* each of that size divided by this: a turn's work */

@@ -8,6 +8,7 @@
  *   admin.c     the RPC handlers of replicas and ranges
  *   split.c     splits
  *   gc.c        collection of old versions, wiping of dropped tables
+ *   sweep.c     compaction of what these have removed
  *   recovery.c  orphaned transactions
  *   waits.c     deadlocks across shards
  */
@@ -76,6 +77,7 @@ struct shard_server {
     bool is_listening;
     bool is_syncing; /* the map is being gone through */
     bool sync_again;
+    bool is_sweeping;
     bool is_stopping;
     struct list fibers;
     struct list halves; /* of splits from before a crash, being made: split.c */
@@ -158,5 +160,7 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed) S
 struct status *gc_wipe(struct fiber *f, struct part *p, struct slice start,
                        struct slice end) STATUS_MUST_CHECK;
 void gc_start(struct replica *r);
+/* Entries were applied: what they have removed may be worth a compaction. */
+void sweep_consider(struct replica *r);
 
 #endif

@@ -364,6 +364,10 @@ void state_free(struct shard_state *st)
     buf_deinit(&st->desc);
     buf_deinit(&st->split_start);
     buf_deinit(&st->split_end);
+    for (int space = 0; space < 2; space++) {
+        buf_deinit(&st->removed[space].low);
+        buf_deinit(&st->removed[space].high);
+    }
     mem_free(st);
 }
 
@@ -540,6 +544,18 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
     return NULL;
 }
 
+static void note_removed(struct removed_keys *k, struct slice key)
+{
+    if (k->count++ == 0 || slice_cmp(key, buf_slice(&k->low)) < 0) {
+        buf_clear(&k->low);
+        buf_put_slice(&k->low, key);
+    }
+    if (slice_cmp(key, buf_slice(&k->high)) > 0) {
+        buf_clear(&k->high);
+        buf_put_slice(&k->high, key);
+    }
+}
+
 static struct status *apply_op(struct applying *a, const struct entry_op *op)
 {
     switch (op->kind) {
@@ -564,6 +580,7 @@ static struct status *apply_op(struct applying *a, const struct entry_op *op)
     }
     if (!is_foreign(a->st, slice_make(op->key.data + 1, op->key.len - 1))) {
         store_batch_delete(a->batch, op->key);
+        note_removed(&a->st->removed[op->key.data[0] == 'h'], op->key);
     }
     return NULL;
 }

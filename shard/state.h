@@ -67,6 +67,11 @@ struct router_fence {
     uint64_t incarnation;
 };
 
+struct removed_keys { /* since they were last compacted: sweep.c */
+    uint64_t count;
+    struct buf low, high;
+};
+
 struct shard_state {
     struct store *store;
     uint64_t group_id;
@@ -83,7 +88,8 @@ struct shard_state {
     struct outcome_lost *lost;
     struct table_fence *fences;
     struct router_fence *routers;
-    size_t bytes_applied; /* since load: for rough size and load figures */
+    struct removed_keys removed[2]; /* in 'd', in 'h' */
+    size_t bytes_applied;           /* since load: for rough size and load figures */
 };
 
 /* Reads what is in the store for the group. */

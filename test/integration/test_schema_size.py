@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """Schema changes of many tables at once, and of tables with more rows than a transaction may write."""
+import pathlib
 import sys
+import time
 
 from server import Server, expect, run_cases
 from test_survival import run, sqlstate
@@ -32,9 +34,28 @@ def truncate_large(conn):
     run(conn, "INSERT INTO p VALUES (5, 5); INSERT INTO c VALUES (5)")
 
 
+def disk_comes_back():
+    def state_mb():
+        try:
+            return sum(f.stat().st_size for f in pathlib.Path(s.dir).glob("**/state/*")) / 2**20
+        except FileNotFoundError:  # a compaction has just ended
+            return state_mb()
+    with Server().start() as s:
+        conn = s.connect()
+        run(conn, "CREATE TABLE big AS SELECT sha512(i::text::bytea) || sha512((-i)::text::bytea) FROM generate_series(1, 30000) i")
+        full = state_mb()
+        run(conn, "DROP TABLE big")
+        end = time.monotonic() + 120
+        while state_mb() > full * 0.4:
+            expect(time.monotonic() < end, f"{state_mb():.1f} of {full:.1f} MB are left")
+            time.sleep(0.1)
+        return f"{state_mb():.1f} of {full:.1f} MB are left"
+
+
 def main():
     with Server(values={"sql.transaction_locks": 2000}).start() as s:
-        return run_cases([(fn.__name__, lambda fn=fn: fn(s.connect())) for fn in (many_tables, truncate_large)])
+        return run_cases([(fn.__name__, lambda fn=fn: fn(s.connect())) for fn in (many_tables, truncate_large)] +
+                         [("a dropped table gives its disk back", disk_comes_back)])
 
 
 if __name__ == "__main__":
