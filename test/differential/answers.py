@@ -110,7 +110,9 @@ def difference(right, ours, order, sql, one_cause, width=None):
     if right.error is not None or ours.error is not None:
         if right.error is None and ours.error[0] == "0A000":
             return f"refused: {ours.error[1]}"
-        if right.error == ours.error or (not one_cause and (is_data_error(right.error) or is_data_error(ours.error))):
+        is_defect = ours.error is not None and ours.error[0][:2] in ("XX", "lo")
+        is_by_plan = not one_cause and not is_defect and (is_data_error(right.error) or is_data_error(ours.error))
+        if right.error == ours.error or is_by_plan:
             return None
         if right.error is None:
             return f"fails with {ours.error[0]} {ours.error[1]}"
