@@ -52,6 +52,8 @@
     X(DEFERRABLE, 2, "DEFERRABLE")                                                                 \
     X(INDEX_FORMS, 2, "an index on a part of the rows or on expressions")                          \
     X(SET_COLUMNS, 2, "a column list of SET NULL or SET DEFAULT")                                  \
+    X(PARTITIONS, 2, "a partitioned table")                                                        \
+    X(EXCLUDE, 2, "an EXCLUDE constraint")                                                         \
     X(TEMPORARY, 2, "a temporary table")                                                           \
     X(MATERIALIZED, 2, "a materialized view")                                                      \
     X(CHECK_OPTION, 2, "WITH CHECK OPTION")
