@@ -70,6 +70,7 @@ static bool read_head(struct reader *r, type_oid *out_element, struct array_shap
         count *= ok ? len : 0;
         ok = ok && count <= ARRAY_ELEMENTS_MAX && (int64_t)s->lower[i] + s->len[i] <= INT32_MAX;
     }
+    s->ndim = ok ? s->ndim : 0;
     return ok;
 }
 
