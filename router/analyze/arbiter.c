@@ -64,27 +64,43 @@ static struct status *refuse_later(const Sherd__V1__TableDesc *t, const Sherd__V
                               t->name, NULL, ix->name);
 }
 
+static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDesc *t,
+                                   const PgQuery__IndexElem *el, struct target *io)
+{
+    struct expr *e = NULL;
+    uint32_t ordinal = UINT32_MAX;
+    if (el->ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT ||
+        el->nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT) {
+        return status_sql(INVALID, "42P10", "%s is not allowed in ON CONFLICT clause",
+                          el->ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT
+                              ? "ASC/DESC"
+                              : "NULLS FIRST/LAST");
+    }
+    if (el->expr != NULL) {
+        TRY(analyze_table_node(z->f, z->env, t, el->expr, "index expression", z->a, &e));
+        ordinal = e->kind == EXPR_COLUMN ? (uint32_t)e->index : ordinal;
+    } else if (table_column(t, el->name) != NULL) {
+        ordinal = table_column(t, el->name)->ordinal;
+    } else {
+        return status_sql(INVALID, "42703", "column \"%s\" does not exist", el->name);
+    }
+    for (int i = 0; i < io->n; i++) {
+        if (io->ordinals[i] == ordinal && (ordinal != UINT32_MAX || expr_equal(io->exprs[i], e))) {
+            return NULL; /* named before */
+        }
+    }
+    io->ordinals[io->n] = ordinal;
+    io->exprs[io->n++] = e;
+    return NULL;
+}
+
 static struct status *read_target(struct analyzer *z, const Sherd__V1__TableDesc *t,
                                   const PgQuery__InferClause *inf, struct target *out)
 {
-    out->n = (int)inf->n_index_elems;
-    out->ordinals = ARENA_ARRAY(z->a, uint32_t, out->n + 1);
-    out->exprs = ARENA_ARRAY(z->a, struct expr *, out->n + 1);
-    for (int i = 0; i < out->n; i++) {
-        const PgQuery__IndexElem *el = inf->index_elems[i]->index_elem;
-        out->ordinals[i] = UINT32_MAX;
-        if (el->expr != NULL) {
-            struct status *st = analyze_table_node(z->f, z->env, t, el->expr, "index expression",
-                                                   z->a, &out->exprs[i]);
-            TRY(at(z, st, inf->location));
-            continue;
-        }
-        const Sherd__V1__ColumnDesc *c = table_column(t, el->name);
-        if (c == NULL) {
-            return at(z, status_sql(INVALID, "42703", "column \"%s\" does not exist", el->name),
-                      inf->location);
-        }
-        out->ordinals[i] = c->ordinal;
+    out->ordinals = ARENA_ARRAY(z->a, uint32_t, inf->n_index_elems + 1);
+    out->exprs = ARENA_ARRAY(z->a, struct expr *, inf->n_index_elems + 1);
+    for (size_t i = 0; i < inf->n_index_elems; i++) {
+        TRY(at(z, read_element(z, t, inf->index_elems[i]->index_elem, out), inf->location));
     }
     return inf->where_clause == NULL ? NULL
                                      : at(z,

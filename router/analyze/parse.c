@@ -44,6 +44,39 @@ static void unpack_free(void *ctx, void *p)
     (void)p;
 }
 
+/* libpg_query does not tell the SQLSTATE of an error: those of the scanner and the grammar that are not
+ * 42601, by how their messages begin. */
+static const char *sqlstate_of(const char *message)
+{
+    static const struct {
+        const char *start, *sqlstate;
+    } others[] = {
+        {"invalid byte sequence", "22021"},
+        {"frame start", "42P20"},
+        {"frame end", "42P20"},
+        {"precision for type float", "22023"},
+        {"role name \"", "42939"},
+        {"CREATE SCHEMA IF NOT EXISTS cannot", "0A000"},
+        {"MATCH PARTIAL", "0A000"},
+        {"UNIQUE predicate", "0A000"},
+        {"current database cannot", "0A000"},
+        {"a column list with", "0A000"},
+        {"CHECK constraints cannot", "0A000"},
+        {"UNIQUE constraints cannot", "0A000"},
+        {"PRIMARY KEY constraints cannot", "0A000"},
+        {"FOREIGN KEY constraints cannot", "0A000"},
+        {"EXCLUDE constraints cannot", "0A000"},
+        {"modulus for hash partition provided", "42710"},
+        {"remainder for hash partition provided", "42710"},
+    };
+    for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
+        if (strncmp(message, others[i].start, strlen(others[i].start)) == 0) {
+            return others[i].sqlstate;
+        }
+    }
+    return "42601";
+}
+
 static struct status *syntax_error(const PgQueryError *e)
 {
     struct status *st;
@@ -55,7 +88,7 @@ static struct status *syntax_error(const PgQueryError *e)
                strstr(e->message, "not supported") != NULL) {
         st = status_sql(UNSUPPORTED, "0A000", "%s", e->message);
     } else {
-        st = status_sql(INVALID, "42601", "%s", e->message);
+        st = status_sql(INVALID, sqlstate_of(e->message), "%s", e->message);
     }
     return e->cursorpos > 0 ? status_at(st, e->cursorpos) : st;
 }

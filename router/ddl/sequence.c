@@ -91,6 +91,11 @@ static struct status *apply_options(Sherd__V1__SequenceDesc *q, size_t n, PgQuer
         const PgQuery__DefElem *e = options[i]->def_elem;
         int64_t v = 0;
         bool has = option_number(e, &v);
+        for (size_t k = 0; k < i; k++) {
+            if (strcmp(options[k]->def_elem->defname, e->defname) == 0) {
+                return status_sql(INVALID, "42601", "conflicting or redundant options");
+            }
+        }
         if (strcmp(e->defname, "increment") == 0 && has) {
             q->increment = v;
         } else if (strcmp(e->defname, "start") == 0 && has) {
@@ -401,6 +406,9 @@ struct status *ddl_alter_sequence(struct ddl *d, const PgQuery__AlterSeqStmt *s)
     d->tag = "ALTER SEQUENCE";
     const Sherd__V1__SequenceDesc *old =
         find_sequence(d, s->sequence->schemaname, s->sequence->relname);
+    if (old == NULL && find_any_table(d, s->sequence->schemaname, s->sequence->relname) != NULL) {
+        return status_sql(INVALID, "42809", "\"%s\" is not a sequence", s->sequence->relname);
+    }
     if (old == NULL) {
         if (s->missing_ok) {
             ddl_notice(d, "relation \"%s\" does not exist, skipping", s->sequence->relname);

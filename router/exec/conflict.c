@@ -12,8 +12,10 @@
 
 enum { TRIES = 3, LOOK_UP_ROWS = 16384 };
 
+enum { KEY_FREE = 0, KEY_WRITTEN = -1 }; /* by this statement */
+
 struct existing {
-    struct key_set keys; /* index key -> row number + 1 */
+    struct key_set keys; /* index key -> row number + 1, or one of those */
     int n, cap;
     struct datum **rows;
 };
@@ -132,9 +134,29 @@ static struct batch *one_batch(struct arena *a, const struct table_write *t, str
     return b;
 }
 
+/* What later rows of the statement find under this row's keys: KEY_FREE or KEY_WRITTEN. */
+static struct status *mark_keys(struct writer *w, const struct plan_write *pw, struct existing *ex,
+                                struct datum *row, int mark)
+{
+    for (int i = 0; i < pw->t.nindexes; i++) {
+        struct buf key = {0};
+        bool can = false;
+        int *slot;
+        if (is_arbiter(pw, pw->t.indexes[i].desc)) {
+            TRY(arbiter_key(w, &pw->t.indexes[i], row, &key, &can));
+        }
+        if (can) {
+            key_set_add(&ex->keys, buf_slice(&key), &slot);
+            *slot = mark;
+        }
+        buf_deinit(&key);
+    }
+    return NULL;
+}
+
 /* DO UPDATE of one existing row by one proposed row. */
 static struct status *do_update(struct run *r, const struct plan_write *pw, struct writer *w,
-                                struct datum *old, struct datum *proposed,
+                                struct existing *ex, struct datum *old, struct datum *proposed,
                                 struct batch_list *returned)
 {
     struct arena *a = r->arena;
@@ -163,7 +185,10 @@ static struct status *do_update(struct run *r, const struct plan_write *pw, stru
     TRY(rows_complete(r, t, a, b, false));
     TRY(returning_rows(r, pw, b, NULL, returned));
     r->x->rows_affected++;
-    return write_update(w, old, row_of(a, b, 0));
+    row = row_of(a, b, 0);
+    TRY(mark_keys(w, pw, ex, old, KEY_FREE));
+    TRY(mark_keys(w, pw, ex, row, KEY_WRITTEN));
+    return write_update(w, old, row);
 }
 
 struct status *conflict_twice(void)
@@ -203,33 +228,19 @@ static struct status *try_once(struct run *r, const struct plan_write *pw, int n
             }
             if (can && (slot = key_set_find(&ex.keys, buf_slice(&key))) != NULL) {
                 hit = *slot;
-                *slot = updates ? -1 : *slot; /* -1: done by this statement */
             }
             buf_deinit(&key);
         }
         if (hit != 0) {
-            if (updates && hit < 0) {
+            if (updates && hit == KEY_WRITTEN) {
                 return conflict_twice();
             }
             if (updates) {
-                TRY(do_update(r, pw, w, ex.rows[hit - 1], rows[k], returned));
+                TRY(do_update(r, pw, w, &ex, ex.rows[hit - 1], rows[k], returned));
             }
             continue;
         }
-        for (int i = 0; i < pw->t.nindexes;
-             i++) { /* a later row of this statement may meet this one */
-            struct buf key = {0};
-            bool can = false;
-            int *slot;
-            if (is_arbiter(pw, pw->t.indexes[i].desc)) {
-                TRY(arbiter_key(w, &pw->t.indexes[i], rows[k], &key, &can));
-            }
-            if (can) {
-                key_set_add(&ex.keys, buf_slice(&key), &slot);
-                *slot = -1;
-            }
-            buf_deinit(&key);
-        }
+        TRY(mark_keys(w, pw, &ex, rows[k], KEY_WRITTEN));
         TRY(returning_rows(r, pw, one_batch(a, &pw->t, rows[k]), NULL, returned));
         TRY(write_insert(w, rows[k]));
         r->x->rows_affected++;
@@ -287,8 +298,12 @@ struct status *insert_conflicts(struct run *r, const struct plan_write *pw, stru
             *out = returned;
             return NULL;
         }
-        if (pw->dml->arbiter != NULL &&
-            w.failed_index->desc->index_id != pw->dml->arbiter->index_id) {
+        bool is_proposed = false; /* else DO UPDATE has made it */
+        for (uint64_t k = 0; k < list->rows; k++) {
+            is_proposed |= rows[k] == w.failed_row;
+        }
+        if (!is_proposed || (pw->dml->arbiter != NULL &&
+                             w.failed_index->desc->index_id != pw->dml->arbiter->index_id)) {
             return unique_violation(w.r->x->env.io, pw->t.table, w.failed_index->desc,
                                     w.failed_row);
         }

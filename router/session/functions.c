@@ -36,6 +36,11 @@ static struct status *find_sequence(struct session *s, const struct plan_env *en
     (void)s;
     if (func->args[0] == TYPE_OID || func->args[0] == TYPE_REGCLASS) {
         *out = catalog_sequence_by_id(env->catalog, (uint64_t)d->i);
+        const Sherd__V1__TableDesc *t =
+            *out == NULL ? catalog_table_by_id(env->catalog, (uint32_t)d->i) : NULL;
+        if (t != NULL) {
+            return status_sql(INVALID, "42809", "\"%s\" is not a sequence", t->name);
+        }
         return *out != NULL ? NULL
                             : status_sql(NOT_FOUND, "42P01",
                                          "sequence with OID %lld does not exist", (long long)d->i);
@@ -235,7 +240,6 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
         own->called = r.called;
         if (r.called) {
             sequence_state(s, d->id)->value = v;
-            s->last_sequence = d->id;
         }
         *out = datum_int(v);
         return NULL;
@@ -244,10 +248,8 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
     uint32_t count;
     TRY(meta_sequence(fiber_current(), s->router->meta, &r, &first, &increment, &count));
     block_of(s->router, d->id)->left = 0;
-    struct session_sequence *q = sequence_state(s, d->id);
     if (r.called) {
-        q->value = v;
-        s->last_sequence = d->id;
+        sequence_state(s, d->id)->value = v;
     }
     *out = datum_int(v);
     return NULL;
@@ -426,6 +428,10 @@ struct status *session_function(struct session *s, const struct plan_env *env,
     if (is_named(func, "sherd_current_of")) { /* WHERE CURRENT OF */
         const char *name = arena_strndup(a, args[0].p, args[0].len);
         const struct portal *p = session_portal(s, slice_str(name));
+        if (p != NULL && p->is_held) {
+            return status_sql(INVALID, "24000", "cursor \"%s\" is held from a previous transaction",
+                              name);
+        }
         return p == NULL || p->plan == NULL
                    ? status_sql(NOT_FOUND, "34000", "cursor \"%s\" does not exist", name)
                    : plan_row_key(p->plan, &p->row, name, (uint64_t)args[1].i, (int)args[2].i, out);
@@ -433,7 +439,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
     if (is_named(func, "nextval") || is_named(func, "currval") || is_named(func, "setval")) {
         const Sherd__V1__SequenceDesc *d;
         TRY(find_sequence(s, env, func, &args[0], &d));
-        if (!is_named(func, "currval")) {
+        if (!is_named(func, "currval") && d->schema_id != env->temp_schema) {
             char what[32];
             snprintf(what, sizeof(what), "%s()", func->name);
             TRY(session_may_write(s, what));
@@ -457,7 +463,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         return NULL;
     }
     if (is_named(func, "lastval")) {
-        if (s->last_sequence == 0) {
+        if (catalog_sequence_by_id(env->catalog, s->last_sequence) == NULL) {
             return status_sql(INVALID, "55000", "lastval is not yet defined in this session");
         }
         *out = datum_int(sequence_state(s, s->last_sequence)->value);

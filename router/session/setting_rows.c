@@ -93,6 +93,7 @@ static const struct setting_def defs[] = {
     BOOL("default_transaction_deferrable", "off"),
     OTHER("default_transaction_isolation", "serializable", SETTING_ISOLATION),
     REPORTED("default_transaction_read_only", "off", SETTING_BOOL, NULL),
+    ENUM("default_with_oids", "off", "off||on"),
     MEMORY("effective_cache_size", "4GB", "8kB", 1),
     INT("effective_io_concurrency", "1", 0, 1000),
     BOOL("enable_async_append", "on"),
@@ -155,7 +156,7 @@ static const struct setting_def defs[] = {
     ENUM("log_error_verbosity", "default", "terse|default|verbose"),
     BOOL("log_executor_stats", "off"),
     BOOL("log_lock_waits", "off"),
-    INT("log_min_duration_statement", "-1", -1, INT_END),
+    {"log_min_duration_statement", "-1", SETTING_TIME, false, -1, INT_END, "ms", NULL},
     ENUM("log_min_error_statement", "error",
          "debug5|debug4|debug3|debug2|debug1|info|notice|warning|error|log|fatal|panic"),
     ENUM("log_min_messages", "warning",
@@ -164,7 +165,7 @@ static const struct setting_def defs[] = {
     BOOL("log_planner_stats", "off"),
     ENUM("log_statement", "none", "none|ddl|mod|all"),
     BOOL("log_statement_stats", "off"),
-    INT("log_temp_files", "-1", -1, INT_END),
+    {"log_temp_files", "-1", SETTING_MEMORY, false, -1, INT_END, "kB", NULL},
     INT("maintenance_io_concurrency", "10", 0, 1000),
     MEMORY("maintenance_work_mem", "64MB", "kB", 1024),
     FIXED("max_function_args", "100"),
@@ -219,7 +220,7 @@ static const struct setting_def defs[] = {
     BOOL("transaction_read_only", "off"),
     TIME("transaction_timeout", "0", "ms"),
     ENUM("transform_null_equals", "off", "off||on"),
-    REAL("vacuum_cost_delay", "0", 0, 100),
+    {"vacuum_cost_delay", "0", SETTING_REAL, false, 0, 100, "ms", NULL},
     INT("vacuum_cost_limit", "200", 1, 10000),
     INT("vacuum_freeze_min_age", "50000000", 0, 1e9),
     INT("vacuum_freeze_table_age", "150000000", 0, 2e9),
@@ -357,7 +358,7 @@ static struct status *parse_number(const struct setting_def *d, const char *name
         end++;
     }
     if (*end != '\0') {
-        bool is_time = d->kind == SETTING_TIME;
+        bool is_time = d->kind != SETTING_MEMORY;
         const struct unit *units = is_time ? times : sizes;
         double base = d->unit != NULL && strcmp(end, "8kB") != 0 ? unit_base(units, end) : 0;
         if (base == 0) {
@@ -391,8 +392,10 @@ static char *show_number(const struct setting_def *d, double v)
     if (d->kind == SETTING_INT || (d->unit != NULL && v <= 0)) {
         return mem_printf("%.0f", v);
     }
-    if (d->kind == SETTING_REAL) {
-        return mem_printf("%g", v);
+    if (d->kind == SETTING_REAL) { /* with a unit: milliseconds */
+        return d->unit == NULL ? mem_printf("%g", v)
+               : v == rint(v)  ? mem_printf("%gms", v)
+                               : mem_printf("%gus", v * 1000);
     }
     const struct unit *units = d->kind == SETTING_TIME ? times : sizes;
     double all = v * unit_base(units, d->unit);
