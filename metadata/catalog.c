@@ -33,6 +33,7 @@ enum name_kind {
     NAME_ANY = 'n',
     NAME_OID = 'o',
     NAME_COMMENTED = 'c',
+    NAME_ROLE = 'r', /* its oid is the scope */
 };
 
 struct catalog {
@@ -66,6 +67,7 @@ static const struct kind kinds[] = {
     {META_PREFIX_TYPE, &sherd__v1__type_desc__descriptor},
     {META_PREFIX_ROLE, &sherd__v1__role_desc__descriptor},
     {META_PREFIX_COMMENT, &sherd__v1__comment_desc__descriptor},
+    {META_PREFIX_ACCESS, &sherd__v1__access_desc__descriptor},
 };
 
 static const struct kind *kind_of(struct slice key)
@@ -209,6 +211,10 @@ static void each_name(struct catalog *c, const struct omap_entry *e, name_fn fn)
     } else if (meta_key_has(key, META_PREFIX_TYPE)) {
         const Sherd__V1__TypeDesc *d = e->object;
         name_key(&name, NAME_TYPE, d->schema_id, slice_str(d->name));
+        fn(c, buf_slice(&name), key);
+    } else if (meta_key_has(key, META_PREFIX_ROLE)) {
+        const Sherd__V1__RoleDesc *d = e->object;
+        name_key(&name, NAME_ROLE, d->oid, slice_str(""));
         fn(c, buf_slice(&name), key);
     } else if (meta_key_has(key, META_PREFIX_TABLE)) {
         const Sherd__V1__TableDesc *d = e->object;
@@ -488,6 +494,11 @@ const Sherd__V1__RoleDesc *catalog_role(const struct catalog *c, struct slice na
     return role;
 }
 
+const Sherd__V1__RoleDesc *catalog_role_by_id(const struct catalog *c, uint32_t oid)
+{
+    return by_name(c, NAME_ROLE, oid, slice_str(""));
+}
+
 uint64_t catalog_mod_revision(const struct catalog *c, struct slice meta_key)
 {
     const struct omap_entry *e = omap_get(&c->map, meta_key);
@@ -624,6 +635,38 @@ void catalog_each_comment_of(const struct catalog *c, uint32_t class_id, uint32_
     meta_key(&prefix, META_PREFIX_COMMENT, class_id, 4);
     buf_put_u32(&prefix, object_id);
     omap_scan_prefix(&c->map, buf_slice(&prefix), each_comment_call, &each);
+    buf_deinit(&prefix);
+}
+
+/* ---- access ---- */
+
+CATALOG_EACH(access, META_PREFIX_ACCESS, Sherd__V1__AccessDesc)
+
+void catalog_access_key(struct buf *out, struct access_id id)
+{
+    meta_key(out, META_PREFIX_ACCESS, id.kind, 4);
+    buf_put_u32(out, id.object);
+    buf_put_u32(out, id.sub);
+    buf_put_u32(out, id.database);
+}
+
+const Sherd__V1__AccessDesc *catalog_access(const struct catalog *c, struct access_id id)
+{
+    struct buf key = {0};
+    catalog_access_key(&key, id);
+    const void *d = by_key(c, buf_slice(&key));
+    buf_deinit(&key);
+    return d;
+}
+
+void catalog_each_access_of(const struct catalog *c, uint32_t kind, uint32_t object,
+                            bool (*fn)(void *ctx, const Sherd__V1__AccessDesc *d), void *ctx)
+{
+    struct buf prefix = {0};
+    struct each_access each = {fn, ctx};
+    meta_key(&prefix, META_PREFIX_ACCESS, kind, 4);
+    buf_put_u32(&prefix, object);
+    omap_scan_prefix(&c->map, buf_slice(&prefix), each_access_call, &each);
     buf_deinit(&prefix);
 }
 

@@ -16,6 +16,7 @@
 #define META_PREFIX_SEQSTATE "seqstate/"
 #define META_PREFIX_ROLE "role/"
 #define META_PREFIX_COMMENT "comment/"
+#define META_PREFIX_ACCESS "access/"
 #define META_PREFIX_SETTING "setting/"
 #define META_KEY_VERSION META_PREFIX_SETTING "cluster_version"
 #define META_PREFIX_JOB "job/"

@@ -29,6 +29,8 @@ struct router {
     struct catalog_cache *catalog;
     const struct config *config;
     char *superuser_verifier; /* of sql.password_file; NULL: there is none */
+    struct login_gate *gate;
+    uint64_t rights_until_ns; /* the catalog's privileges are good until then (identity.c) */
     uint64_t node_id;
     uint64_t incarnation;
     uint64_t txn_counter;

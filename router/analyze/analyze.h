@@ -99,8 +99,9 @@ struct analyzer {
     int params_cap;
     struct param_use **param_uses; /* by parameter: what waits for its type */
     int view_depth;
-    struct record *records;    /* row values made so far */
-    struct cte *open_cte;      /* the innermost WITH query being analyzed */
+    const struct rights_view *rights_view; /* whose text is being read; NULL: the user's */
+    struct record *records;                /* row values made so far */
+    struct cte *open_cte;                  /* the innermost WITH query being analyzed */
     struct cte *union_of;      /* its UNION at the top comes next: the one that may be recursive */
     const struct place *place; /* the innermost one */
     int ntables;

@@ -34,6 +34,7 @@ struct var {
     struct rel *table;               /* REL_TABLE that produces it, or NULL */
     int ordinal;                     /* in that table */
     int slot;                        /* -1, or its correlation slot */
+    int reads;                       /* calls of query_column(): privileges go by them */
     const struct var_fields *fields; /* of a row value: vars beside it, or NULL */
 };
 
@@ -120,6 +121,8 @@ struct rel {
     enum lock_mode lock;
     enum lock_wait lock_wait;
     const struct system_table *system;
+    struct expr *guard; /* TABLE: only rows for which it is true may be looked at; or NULL */
+    bool is_barrier;    /* LIMIT without one: only conditions that tell nothing go below it */
 
     int nexprs;
     struct expr **exprs;
@@ -223,6 +226,9 @@ struct dml {
     const Sherd__V1__IndexDesc *arbiter; /* NULL: any */
     int *excluded_vars;                  /* DO UPDATE: the row proposed */
     struct expr *conflict_where;
+    int ninserted;
+    int *inserted;                      /* ordinals that INSERT names; -1: none (DEFAULT VALUES) */
+    struct policy_check *policy_checks; /* over old_vars */
 };
 
 #define FUNC_PG_NOTIFY 3036
@@ -244,6 +250,9 @@ struct query {
     int nworks; /* REL_RECURSEs */
     int nparams;
     type_oid *param_types;
+    struct rights *rights; /* NULL: it needs none */
+    uint32_t role;         /* of its struct plan_env, and so is the next */
+    bool refuses_policies;
     bool has_locks;
     bool wants_values;  /* a literal means something else than a parameter of its type */
     bool notifies;      /* calls pg_notify() */

@@ -36,7 +36,8 @@ struct ddl {
     int cap_compares, cap_puts, cap_deletes;
     const char *tag;
     const struct parsed *parsed;
-    int index; /* of the statement in parsed */
+    int index;     /* of the statement in parsed */
+    uint32_t role; /* who asks, as in struct plan_env; x->env has 0, for queries of our own */
 };
 
 /* ---- the change under construction (ddl.c) ---- */

@@ -140,7 +140,8 @@ struct table_write {
     struct foreign_key *parents;
     int nchildren; /* keys that refer to this table */
     struct foreign_key *children;
-    int rowid; /* ordinal of the hidden primary key, -1 = none */
+    struct policy_check *policy_checks; /* over ordinals */
+    int rowid;                          /* ordinal of the hidden primary key, -1 = none */
     enum lock_mode lock;
 };
 

@@ -277,12 +277,25 @@ struct sequence_block { /* values that this router may hand out */
 };
 void sequence_blocks_free(struct router *r);
 
+struct session_identity { /* identity.c */
+    uint32_t login;       /* oid of who has logged in */
+    uint64_t revision;    /* of the catalog that the next ones were read from; 0: to be read */
+    uint32_t role;        /* as in struct plan_env */
+    char name[64];        /* current_user */
+    bool refuses_policies;
+    uint64_t drawn;     /* a sequence that it may draw from */
+    struct buf written; /* ids of the tables that the running statement may write */
+    bool hides_values;  /* it writes rows that it may not read: errors do not show them */
+    bool takes_rights;  /* its transaction takes some from somebody */
+};
+
 struct session {
     struct list link;
     struct router *router;
     uint32_t id;
     uint64_t secret;
     char *user, *database, *client;
+    struct session_identity identity;
     uint32_t database_id;
     uint32_t search_path[SEARCH_PATH_MAX];
     int search_path_count;

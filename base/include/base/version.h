@@ -47,6 +47,7 @@
     X(NEW_FUNCTIONS, 2, "functions in shards that the first release did not have")                 \
     X(USER_TYPES, 2, "types made by users")                                                        \
     X(ADVISORY_LOCKS, 2, "an advisory lock")                                                       \
+    X(PRIVILEGES, 2, "privileges, policies, passwords and settings of roles")                      \
     X(NOTIFY, 2, "LISTEN and NOTIFY")                                                              \
     X(ARRAY_SHAPES, 2, "arrays of several dimensions")                                             \
     X(DEFERRABLE, 2, "DEFERRABLE")                                                                 \

@@ -42,6 +42,7 @@ const Sherd__V1__TableDesc *catalog_index(const struct catalog *c, uint32_t sche
                                           struct slice name,
                                           const Sherd__V1__IndexDesc **out_index);
 const Sherd__V1__RoleDesc *catalog_role(const struct catalog *c, struct slice name);
+const Sherd__V1__RoleDesc *catalog_role_by_id(const struct catalog *c, uint32_t oid);
 /* mod revision of a descriptor's key, for compares; 0 = not there. */
 uint64_t catalog_mod_revision(const struct catalog *c, struct slice meta_key);
 
@@ -84,6 +85,17 @@ void catalog_each_comment_of(const struct catalog *c, uint32_t class_id, uint32_
 /* Whatever the class of the object is. */
 void catalog_each_comment_on(const struct catalog *c, uint32_t object_id,
                              bool (*fn)(void *ctx, const Sherd__V1__CommentDesc *d), void *ctx);
+
+/* Privileges and roles' settings; like comments they lie beside their objects. */
+struct access_id {
+    uint32_t kind, object, sub, database;
+};
+void catalog_access_key(struct buf *out, struct access_id id);
+const Sherd__V1__AccessDesc *catalog_access(const struct catalog *c, struct access_id id);
+void catalog_each_access(const struct catalog *c,
+                         bool (*fn)(void *ctx, const Sherd__V1__AccessDesc *d), void *ctx);
+void catalog_each_access_of(const struct catalog *c, uint32_t kind, uint32_t object,
+                            bool (*fn)(void *ctx, const Sherd__V1__AccessDesc *d), void *ctx);
 
 /* A private overlay: the snapshot plus changes of an open transaction (DDL inside BEGIN). It shares
  * what it does not change and has a revision that no other snapshot has. */

@@ -22,6 +22,7 @@ struct schema_txn;
 struct foreign_queue;
 struct deferred;
 struct system_wanted;
+struct rights;
 
 /* ---- parse ---- */
 
@@ -70,6 +71,8 @@ struct plan_env {
     struct catalog *catalog;
     uint32_t database_id;
     struct slice user;
+    uint32_t role;         /* whose privileges and policies count; 0: a superuser, or the system */
+    bool refuses_policies; /* row_security is off: an error instead of fewer rows */
     const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
     int search_path_count;
     uint32_t temp_schema;      /* of the session's temporary tables, then in the path, too; or 0 */
@@ -156,6 +159,10 @@ bool plan_reads_clock(const struct plan *p);
 bool plan_wants_values(const struct plan *p);
 /* Made for sessions with this time zone and these formats. */
 bool plan_is_for(const struct plan *p, const struct type_io *io);
+/* Made for this role and this setting of row_security. */
+bool plan_is_for_role(const struct plan *p, const struct plan_env *env);
+/* What it needs to be allowed (analyze/rights.h); NULL: nothing. */
+struct rights *plan_rights(const struct plan *p);
 /* The tables and views it depends on, those of foreign keys and their actions too; live as long as
  * p. Of EXPLAIN: those of what is explained. */
 struct plan_dep {
