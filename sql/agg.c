@@ -16,7 +16,7 @@
 
 #include <math.h>
 
-void *agg_state(struct arena *a, const struct agg_call *call)
+void *agg_state(struct arena *a, const struct type_io *io, const struct agg_call *call)
 {
     const struct agg_ops *ops = call->func->agg;
     void *state = arena_zalloc(a, ops->state_size);
@@ -29,7 +29,7 @@ void *agg_state(struct arena *a, const struct agg_call *call)
         for (int i = 0; i < call->nargs; i++) {
             types[i] = call->args[i]->type;
         }
-        ops->bind(state, types, call->nargs);
+        ops->bind(state, io, types, call->nargs);
     }
     return state;
 }
@@ -630,7 +630,8 @@ struct extreme {
     size_t cap; /* bytes behind best.p that may be written again */
 };
 
-static void extreme_bind(void *state, const type_oid *types, int nargs)
+static void extreme_bind(void *state, UNUSED const struct type_io *io, const type_oid *types,
+                         int nargs)
 {
     struct extreme *s = state;
     s->type = nargs > 0 ? types[0] : 0;
@@ -888,7 +889,8 @@ struct gathered {
     size_t cap;
 };
 
-static void gathered_bind(void *state, const type_oid *types, int nargs)
+static void gathered_bind(void *state, UNUSED const struct type_io *io, const type_oid *types,
+                          int nargs)
 {
     struct gathered *s = state;
     s->type = nargs > 0 ? types[0] : 0;

@@ -24,6 +24,7 @@
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 #include "value.h"
+#include "json/jsonb.h"
 
 #include <gmp.h>
 #include <math.h>
@@ -250,6 +251,30 @@ static void put_composite(struct buf *out, const struct datum *d)
     arena_destroy(a);
 }
 
+/* All values in document order: key if it has one, rank, then string, number or count of members. */
+static void put_jsonb(struct buf *out, const struct datum *d)
+{
+    struct jsonb_walk w;
+    for (jsonb_walk_init(&w, datum_slice(d)); jsonb_walk_next(&w);) {
+        if (w.is_end) {
+            continue;
+        }
+        if (w.key.data != NULL) {
+            put_escaped(out, w.key.data, w.key.len);
+        }
+        buf_put_u8(out, jsonb_rank(&w));
+        if (w.kind == JSON_STRING) {
+            struct slice text = jsonb_string(w.value);
+            put_escaped(out, text.data, text.len);
+        } else if (w.kind == JSON_NUMBER) {
+            struct datum number = jsonb_number(w.value);
+            put_numeric(out, &number);
+        } else if (w.kind >= JSON_ARRAY) {
+            buf_put_u32(out, jsonb_count(w.value));
+        }
+    }
+}
+
 static void put_interval(struct buf *out, const struct datum *d)
 {
     struct interval iv = interval_get(d);
@@ -292,6 +317,9 @@ static void put_value(struct buf *out, type_oid type, const struct datum *d)
         break;
     case VALUE_RECORD:
         put_composite(out, d);
+        break;
+    case VALUE_JSONB:
+        put_jsonb(out, d);
         break;
     case VALUE_PADDED:
         put_escaped(out, d->p, bpchar_len(d));
@@ -595,6 +623,7 @@ static bool take_value(struct key_reader *k, struct arena *a, type_oid type, str
     case VALUE_NOTHING:
         return take_escaped(k, a, out) && out->len == 0;
     case VALUE_RANGE: /* nobody reads them from a key */
+    case VALUE_JSONB:
     case VALUE_RECORD:
         return false;
     }

@@ -16,6 +16,7 @@
 #include "sql/array.h"
 #include "sql/numeric.h"
 #include "value.h"
+#include "json/jsonb.h"
 
 int value_class_width(enum value_class c)
 {
@@ -24,7 +25,7 @@ int value_class_width(enum value_class c)
         [VALUE_BOOL] = 1,      [VALUE_INT2] = 2,    [VALUE_INT4] = 4,    [VALUE_UINT4] = 4,
         [VALUE_INT8] = 8,      [VALUE_FLOAT4] = 4,  [VALUE_FLOAT8] = 8,  [VALUE_UUID] = 16,
         [VALUE_INTERVAL] = 16, [VALUE_NUMERIC] = 0, [VALUE_ARRAY] = 0,   [VALUE_RANGE] = 0,
-        [VALUE_RECORD] = 0};
+        [VALUE_RECORD] = 0,    [VALUE_JSONB] = 0};
     return widths[c];
 }
 
@@ -71,6 +72,7 @@ void value_put(struct buf *out, enum value_class c, const struct datum *d)
     case VALUE_ARRAY:
     case VALUE_RANGE:
     case VALUE_RECORD:
+    case VALUE_JSONB:
         buf_put_bytes(out, datum_slice(d));
         break;
     }
@@ -146,6 +148,11 @@ bool value_get(struct reader *r, enum value_class c, type_oid element, struct da
             r->failed = true;
         }
         break;
+    case VALUE_JSONB:
+        if (get_bytes(r, out) && !jsonb_check(datum_slice(out))) {
+            r->failed = true;
+        }
+        break;
     case VALUE_RANGE:
         if (get_bytes(r, out) && !range_check(datum_slice(out))) {
             r->failed = true;
@@ -202,6 +209,7 @@ struct datum datum_copy(struct arena *a, uint32_t type, const struct datum *d)
     case VALUE_ARRAY:
     case VALUE_RANGE:
     case VALUE_RECORD:
+    case VALUE_JSONB:
         break;
     default:
         return *d;

@@ -12,6 +12,7 @@
 #include "composite.h"
 #include "funcs.h"
 #include "range.h"
+#include "json/jsonb.h"
 
 #include "base/check.h"
 #include "base/fiber.h"
@@ -228,7 +229,7 @@ uint32_t type_storage(type_oid oid)
         [VALUE_FLOAT8] = VALUE_FLOAT8 + 1,     [VALUE_UUID] = VALUE_UUID + 1,
         [VALUE_INTERVAL] = VALUE_INTERVAL + 1, [VALUE_NUMERIC] = VALUE_NUMERIC + 1,
         [VALUE_ARRAY] = VALUE_ARRAY + 1,       [VALUE_RANGE] = VALUE_RANGE + 1,
-        [VALUE_RECORD] = VALUE_RECORD + 1};
+        [VALUE_RECORD] = VALUE_RECORD + 1,     [VALUE_JSONB] = VALUE_JSONB + 1};
     const struct type_info *ti = type_find(oid);
     if (ti == NULL || oid == TYPE_RECORD) {
         return 0;
@@ -268,6 +269,8 @@ bool datum_is_valid(type_oid oid, const struct datum *d)
         return range_check(datum_slice(d));
     case VALUE_RECORD:
         return composite_check(datum_slice(d));
+    case VALUE_JSONB:
+        return jsonb_check(datum_slice(d));
     case VALUE_ARRAY:
         return array_check(type_element(oid), datum_slice(d));
     default:

@@ -14,26 +14,30 @@ static const struct func_names named[] = {
     {3214, .names = {"from_json", "field_name"}}, /* jsonb_object_field_text */
     {3215, .names = {"from_json", "element_index"}}, /* jsonb_array_element */
     {3216, .names = {"from_json", "element_index"}}, /* jsonb_array_element_text */
-    {3217, .names = {"from_json", "path_elems"}}, /* jsonb_extract_path */
+    {3217, .names = {"from_json", "path_elems"}, .is_packed = true}, /* jsonb_extract_path */
+    {3219, .names = {"from_json"}, .result = "value"}, /* jsonb_array_elements */
     {3305, .names = {"jsonb_in", "path", "replacement", "create_if_missing"}, .defaults = {"true"}}, /* jsonb_set */
-    {3343, .names = {"from_json", "path_elems"}}, /* jsonb_delete */
+    {3343, .names = {"from_json", "path_elems"}, .is_packed = true}, /* jsonb_delete */
     {3461, .names = {"year", "month", "mday", "hour", "min", "sec"}}, /* make_timestamp */
     {3462, .names = {"year", "month", "mday", "hour", "min", "sec"}}, /* make_timestamptz */
     {3463, .names = {"year", "month", "mday", "hour", "min", "sec", "timezone"}}, /* make_timestamptz */
     {3464, .names = {"years", "months", "weeks", "days", "hours", "mins", "secs"}, .defaults = {"0", "0", "0", "0", "0", "0", "0.0"}}, /* make_interval */
+    {3465, .names = {"from_json"}, .result = "value"}, /* jsonb_array_elements_text */
     {3478, .names = {"from_json", "field_name"}}, /* jsonb_object_field */
     {3579, .names = {"jsonb_in", "path", "replacement", "insert_after"}, .defaults = {"false"}}, /* jsonb_insert */
     {3846, .names = {"year", "month", "day"}}, /* make_date */
     {3847, .names = {"hour", "min", "sec"}}, /* make_time */
-    {3940, .names = {"from_json", "path_elems"}}, /* jsonb_extract_path_text */
+    {3940, .names = {"from_json", "path_elems"}, .is_packed = true}, /* jsonb_extract_path_text */
     {3947, .names = {"from_json", "field_name"}}, /* json_object_field */
     {3948, .names = {"from_json", "field_name"}}, /* json_object_field_text */
     {3949, .names = {"from_json", "element_index"}}, /* json_array_element */
     {3950, .names = {"from_json", "element_index"}}, /* json_array_element_text */
-    {3951, .names = {"from_json", "path_elems"}}, /* json_extract_path */
-    {3953, .names = {"from_json", "path_elems"}}, /* json_extract_path_text */
+    {3951, .names = {"from_json", "path_elems"}, .is_packed = true}, /* json_extract_path */
+    {3953, .names = {"from_json", "path_elems"}, .is_packed = true}, /* json_extract_path_text */
+    {3955, .names = {"from_json"}, .result = "value"}, /* json_array_elements */
     {3960, .names = {"base", "from_json", "use_json_as_text"}, .defaults = {"false"}}, /* json_populate_record */
     {3961, .names = {"base", "from_json", "use_json_as_text"}, .defaults = {"false"}}, /* json_populate_recordset */
+    {3969, .names = {"from_json"}, .result = "value"}, /* json_array_elements_text */
     {4005, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_exists */
     {4006, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_query */
     {4007, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_query_array */

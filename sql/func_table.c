@@ -5,6 +5,7 @@
 #include "funcs.h"
 
 #include "base/check.h"
+#include "json/json.h"
 
 #include <stdlib.h>
 
@@ -48,6 +49,8 @@ static const struct func_def rows[] = {
     FUNC_ROWS_SCALARS_AGG(AGG_ROW_NEW)
     FUNC_ROWS_ARRAY(FUNC_ROW)
     FUNC_ROWS_MISC(FUNC_ROW)
+    FUNC_ROWS_JSON(FUNC_ROW)
+    FUNC_ROWS_JSON_AGG(AGG_ROW_NEW)
     FUNC_ROWS_SESSION(FUNC_ROW)
     FUNC_ROWS_CAST(FUNC_ROW)
     FUNC_ROWS_WINDOW(FUNC_ROW)
@@ -118,13 +121,23 @@ const struct func_def *func_by_id(uint32_t id)
 
 const struct func_column *func_columns(const struct func_def *f)
 {
-    static const struct func_column expand_array[] = {
-        {"x", TYPE_ANYELEMENT}, {"n", TYPE_INT4}, {NULL, 0}};
-    static const struct func_column options[] = {
-        {"option_name", TYPE_TEXT}, {"option_value", TYPE_TEXT}, {NULL, 0}};
-    return f->id == FUNC_ID_EXPAND_ARRAY       ? expand_array
-           : f->id == FUNC_ID_OPTIONS_TO_TABLE ? options
-                                               : NULL;
+    static const struct {
+        uint32_t id;
+        struct func_column columns[8];
+    } functions[] = {
+        {FUNC_ID_EXPAND_ARRAY, {{"x", TYPE_ANYELEMENT}, {"n", TYPE_INT4}}},
+        {FUNC_ID_OPTIONS_TO_TABLE, {{"option_name", TYPE_TEXT}, {"option_value", TYPE_TEXT}}},
+        {3958, {{"key", TYPE_TEXT}, {"value", TYPE_JSON}}},  /* json_each */
+        {3959, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},  /* json_each_text */
+        {3208, {{"key", TYPE_TEXT}, {"value", TYPE_JSONB}}}, /* jsonb_each */
+        {3932, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},  /* jsonb_each_text */
+    };
+    for (size_t i = 0; i < sizeof(functions) / sizeof(*functions); i++) {
+        if (functions[i].id == f->id) {
+            return functions[i].columns;
+        }
+    }
+    return NULL;
 }
 
 size_t func_count(void)

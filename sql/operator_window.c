@@ -368,7 +368,7 @@ static struct status *aggregate_anew(struct fiber *f, struct op_window *o, struc
                                      struct datum *out)
 {
     arena_reset(c->a);
-    c->state = agg_state(c->a, c->def);
+    c->state = agg_state(c->a, op_eval_ctx(&o->base, c->a).io, c->def);
     for (int i = 0; i < o->nspans; i++) {
         c->to = o->spans[i].from;
         TRY(add_until(f, o, c, o->spans[i].to));
@@ -389,7 +389,7 @@ static struct status *aggregate(struct fiber *f, struct op_window *o, struct cal
     int64_t from = o->spans[0].from, to = o->spans[0].to;
     if (c->state == NULL || from != c->from || to < c->to) {
         arena_reset(c->a);
-        c->state = agg_state(c->a, c->def);
+        c->state = agg_state(c->a, op_eval_ctx(&o->base, c->a).io, c->def);
         c->from = c->to = from;
         c->has_result = false;
     }

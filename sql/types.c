@@ -10,6 +10,7 @@
 #include "sql/numeric.h"
 #include "type_ops.h"
 #include "value.h"
+#include "json/jsonb.h"
 
 #include <math.h>
 #include <xxhash.h>
@@ -168,6 +169,8 @@ int type_compare(type_oid oid, const struct datum *a, const struct datum *b)
         return range_compare(a, b);
     case VALUE_RECORD:
         return composite_compare(a, b);
+    case VALUE_JSONB:
+        return jsonb_compare(a, b);
     case VALUE_INTERVAL: {
         struct interval x = interval_get(a), y = interval_get(b);
         return interval_compare(&x, &y);
@@ -226,6 +229,8 @@ uint64_t type_hash(type_oid oid, const struct datum *d)
         return range_hash(d);
     case VALUE_RECORD:
         return composite_hash(d);
+    case VALUE_JSONB:
+        return jsonb_hash(d);
     case VALUE_INTERVAL:
         return hash_interval(d);
     case VALUE_UUID:

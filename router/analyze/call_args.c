@@ -159,11 +159,50 @@ static struct status *resolve_spread(struct analyzer *z, struct call_args *c,
     return NULL;
 }
 
+/* The function of this name that takes its variadic arguments as one array, or NULL. */
+static const struct func_def *packing_function(const struct call_args *c)
+{
+    const struct func_def *f = NULL;
+    while ((f = func_overload(slice_str(c->name), f)) != NULL) {
+        bool ends_in_array = f->nargs > 0 && type_element(f->args[f->nargs - 1]) != 0;
+        if (ends_in_array && func_names(f) != NULL && func_names(f)->is_packed) {
+            break;
+        }
+    }
+    return f;
+}
+
+/* Leaves the call as it is when the arguments are no such elements. */
+static struct status *pack(struct analyzer *z, const struct func_def *f, struct call_args *c)
+{
+    int first = f->nargs - 1, n = c->n - first;
+    type_oid element = type_element(f->args[first]);
+    if (n < 1) {
+        return NULL;
+    }
+    struct expr **elements = ARENA_ARRAY(z->a, struct expr *, n);
+    for (int i = 0; i < n; i++) {
+        if (!cast_exists(c->types[first + i], element, CAST_IMPLICIT)) {
+            return NULL;
+        }
+        TRY(coerce(z, c->args[first + i], element, -1, CAST_IMPLICIT, &elements[i]));
+    }
+    c->args[first] = expr_bool(z->a, EXPR_ARRAY, n, elements);
+    c->args[first]->type = c->types[first] = f->args[first];
+    c->n = f->nargs;
+    return NULL;
+}
+
 struct status *call_resolve(struct analyzer *z, struct call_args *c, bool star,
                             const struct func_def **out, type_oid *want, type_oid *out_result)
 {
     if (c->has_names) {
         TRY(resolve_names(z, c));
+    }
+    const struct func_def *packing = packing_function(c);
+    if (packing != NULL) {
+        TRY(c->is_spread ? NULL : pack(z, packing, c));
+        c->is_spread = false;
     }
     if (c->is_spread) {
         return resolve_spread(z, c, out, want, out_result);

@@ -1,4 +1,4 @@
-/* Subscripts of arrays, read and assigned: a[1], a[1][2], a[1:2][:3]. */
+/* Subscripts of arrays and jsonb, read and assigned: a[1], a[1][2], a[1:2][:3], j['key'][0]. */
 #include "analyze.h"
 
 #include "sql/array.h"
@@ -65,11 +65,45 @@ static struct status *read_subs(struct analyzer *z, struct scope *sc, PgQuery__N
     return NULL;
 }
 
+/* A run of subscripts of a jsonb as the text[] that #> takes. *out_by_index: of the first one. */
+static struct status *jsonb_path(struct analyzer *z, struct scope *sc, PgQuery__Node *const *parts,
+                                 size_t n, bool *out_by_index, struct expr **out)
+{
+    struct expr **steps = ARENA_ARRAY(z->a, struct expr *, n);
+    size_t i = 0;
+    for (; i < n && parts[i]->node_case == PG_QUERY__NODE__NODE_A_INDICES; i++) {
+        struct expr *e;
+        if (parts[i]->a_indices->is_slice) {
+            return status_sql(INVALID, "42804", "jsonb subscript does not support slices");
+        }
+        TRY(analyze_expr(z, sc, parts[i]->a_indices->uidx, &e));
+        bool is_key = cast_exists(e->type, TYPE_TEXT, CAST_IMPLICIT);
+        if (!is_key && !cast_exists(e->type, TYPE_INT4, CAST_IMPLICIT)) {
+            struct status *st = status_sql(INVALID, "42804", "subscript type %s is not supported",
+                                           type_text(z, e->type, -1));
+            return at(
+                z, status_hint(st, "jsonb subscript must be coercible to either integer or text."),
+                e->location);
+        }
+        *out_by_index |= i == 0 && !is_key;
+        TRY(coerce(z, e, TYPE_TEXT, -1, CAST_EXPLICIT, &steps[i]));
+    }
+    *out = expr_bool(z->a, EXPR_ARRAY, (int)i, steps);
+    (*out)->type = TYPE_TEXT_ARRAY;
+    return NULL;
+}
+
 struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__Node *const *parts,
                                 size_t n, struct expr *array, size_t *out_taken, struct expr **out)
 {
     struct subs s;
     struct expr *args[2 * ARRAY_DIMS_MAX + 2] = {array};
+    if (array->type == TYPE_JSONB) {
+        bool by_index = false;
+        TRY(jsonb_path(z, sc, parts, n, &by_index, &args[1]));
+        *out_taken = (size_t)args[1]->nargs;
+        return make_op(z, "#>", array, args[1], array->location, out);
+    }
     if (type_element(array->type) == 0) {
         return at(z,
                   status_sql(INVALID, "42804",
@@ -94,12 +128,46 @@ struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__N
                      array->location, out);
 }
 
+static struct status *check_assigned(struct analyzer *z, const PgQuery__ResTarget *rt,
+                                     type_oid from, type_oid want)
+{
+    if (from != TYPE_UNKNOWN && from != want && !cast_exists(from, want, CAST_ASSIGNMENT)) {
+        return at(z,
+                  status_hint(status_sql(INVALID, "42804",
+                                         "subscripted assignment to \"%s\" requires type %s but "
+                                         "expression is of type %s",
+                                         rt->name, type_text(z, want, -1), type_text(z, from, -1)),
+                              "You will need to rewrite or cast the expression."),
+                  rt->location);
+    }
+    return NULL;
+}
+
+static struct status *jsonb_assign(struct analyzer *z, struct scope *sc,
+                                   const PgQuery__ResTarget *rt, struct expr *document,
+                                   struct expr *value, struct expr **out)
+{
+    struct expr *args[4] = {document};
+    bool by_index = false;
+    TRY(jsonb_path(z, sc, rt->indirection, rt->n_indirection, &by_index, &args[1]));
+    if ((size_t)args[1]->nargs < rt->n_indirection) {
+        return unsupported(z, rt->location, "assignment to this part of a column");
+    }
+    TRY(check_assigned(z, rt, value->type, TYPE_JSONB));
+    TRY(coerce(z, value, TYPE_JSONB, -1, CAST_ASSIGNMENT, &args[2]));
+    args[3] = expr_const(z->a, TYPE_UNKNOWN, datum_bytes(slice_str(by_index ? "[]" : "{}")));
+    return make_call(z, "jsonb_subscript_assign", 4, args, rt->location, out);
+}
+
 struct status *array_assign(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
                             const Sherd__V1__ColumnDesc *c, struct expr *array, struct expr *value,
                             struct expr **out)
 {
     enum { SET_AT = 12042, SET_PART = 12043 };
     struct subs s;
+    if (c->type == TYPE_JSONB) {
+        return jsonb_assign(z, sc, rt, array, value, out);
+    }
     if (type_element(c->type) == 0) {
         return at(z,
                   status_sql(INVALID, "42804",
@@ -111,16 +179,8 @@ struct status *array_assign(struct analyzer *z, struct scope *sc, const PgQuery_
     if ((size_t)s.n < rt->n_indirection) {
         return unsupported(z, rt->location, "assignment to this part of a column");
     }
-    type_oid want = s.is_slice ? c->type : type_element(c->type), from = value->type;
-    if (from != TYPE_UNKNOWN && from != want && !cast_exists(from, want, CAST_ASSIGNMENT)) {
-        return at(z,
-                  status_hint(status_sql(INVALID, "42804",
-                                         "subscripted assignment to \"%s\" requires type %s but "
-                                         "expression is of type %s",
-                                         c->name, type_text(z, want, -1), type_text(z, from, -1)),
-                              "You will need to rewrite or cast the expression."),
-                  rt->location);
-    }
+    type_oid want = s.is_slice ? c->type : type_element(c->type);
+    TRY(check_assigned(z, rt, value->type, want));
     int count = s.is_slice ? 2 * s.n : s.n, n = 2;
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3 + count);
     args[0] = array;

@@ -13,6 +13,8 @@ struct func_names {
     uint32_t id;
     const char *names[8];
     const char *defaults[8]; /* of the last arguments, as literals */
+    const char *result;      /* what its one column is called in FROM; NULL: as the function */
+    bool is_packed;          /* its last argument is an array, of which a call lists the elements */
 };
 /* NULL: its arguments have no names. */
 const struct func_names *func_names(const struct func_def *f);

@@ -229,7 +229,7 @@ struct agg_ops {
     struct status *(*finish)(struct arena *a, const void *state, struct datum *out);
     /* Or NULL: tells the state its argument types, after init and before anything else. Polymorphic
      * aggregates (min, array_agg) keep them. */
-    void (*bind)(void *state, const type_oid *arg_types, int nargs);
+    void (*bind)(void *state, const struct type_io *io, const type_oid *arg_types, int nargs);
 };
 
 struct agg_order {
@@ -253,6 +253,6 @@ struct agg_call {
 };
 
 /* A fresh state of the call: allocated, initialised, bound. */
-void *agg_state(struct arena *a, const struct agg_call *call);
+void *agg_state(struct arena *a, const struct type_io *io, const struct agg_call *call);
 
 #endif

@@ -43,6 +43,7 @@ enum value_class {
     VALUE_ARRAY,     /* p, len: array.h */
     VALUE_RANGE,     /* p, len: range.h; multiranges too */
     VALUE_RECORD,    /* p, len: composite.h */
+    VALUE_JSONB,     /* p, len: json/jsonb.h */
 };
 
 struct interval {

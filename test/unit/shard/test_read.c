@@ -245,7 +245,7 @@ static void partial_aggregates_merge_over_pages(void **state)
     };
     q.fr.naggs = 2;
     q.fr.aggs = calls;
-    void *count = agg_state(w.arena, &calls[0]), *max = agg_state(w.arena, &calls[1]);
+    void *count = agg_state(w.arena, NULL, &calls[0]), *max = agg_state(w.arena, NULL, &calls[1]);
     for (;;) {
         struct batch *b = query_run(&q);
         assert_null(q.st);

@@ -83,7 +83,7 @@ static void all_rows_at_once_give_postgresqls_answer(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct arena *a = arena_create(0);
         struct agg_call call = call_for(a, &cases[i]);
-        void *s = agg_state(a, &call);
+        void *s = agg_state(a, NULL, &call);
         for (int v = 0; v < count_values(&cases[i]); v++) {
             add(a, &cases[i], &call, s, v);
         }
@@ -100,10 +100,10 @@ static void partial_states_of_any_split_merge_to_the_same(void **state)
             struct arena *a = arena_create(0);
             struct agg_call call = call_for(a, &cases[i]);
             const struct agg_ops *ops = call.func->agg;
-            void *total = agg_state(a, &call);
+            void *total = agg_state(a, NULL, &call);
             int n = count_values(&cases[i]), v = 0;
             do { /* runs of 0 to 3 rows each: an empty part too */
-                void *part = agg_state(a, &call);
+                void *part = agg_state(a, NULL, &call);
                 for (uint64_t left = test_random(NULL) % 4; left > 0 && v < n; left--) {
                     add(a, &cases[i], &call, part, v++);
                 }
@@ -125,7 +125,7 @@ static void cut_or_damaged_partial_states_are_refused_or_harmless(void **state)
         struct arena *a = arena_create((size_t)64 << 20);
         struct agg_call call = call_for(a, &cases[i]);
         const struct agg_ops *ops = call.func->agg;
-        void *s = agg_state(a, &call);
+        void *s = agg_state(a, NULL, &call);
         for (int v = 0; v < count_values(&cases[i]); v++) {
             add(a, &cases[i], &call, s, v);
         }
@@ -134,13 +134,13 @@ static void cut_or_damaged_partial_states_are_refused_or_harmless(void **state)
         uint8_t *copy = malloc(b.len);
         for (size_t n = 0; n < b.len; n++) {
             memcpy(copy, b.data, n);
-            void *t = agg_state(a, &call);
+            void *t = agg_state(a, NULL, &call);
             assert_true(status_consume(ops->merge(a, t, slice_make(copy, n))));
         }
         for (int round = 0; round < 50; round++) {
             memcpy(copy, b.data, b.len);
             copy[test_random(NULL) % b.len] ^= (uint8_t)(1 + test_random(NULL) % 255);
-            void *t = agg_state(a, &call);
+            void *t = agg_state(a, NULL, &call);
             struct datum d;
             if (!status_consume(ops->merge(a, t, slice_make(copy, b.len)))) {
                 (void)status_consume(ops->finish(a, t, &d));
@@ -158,7 +158,7 @@ static void sums_of_bigints_leave_the_range_of_bigint(void **state)
     struct arena *a = arena_create(0);
     struct agg_case c = {.name = "sum", .type = "int4"};
     struct agg_call call = call_for(a, &c);
-    void *s = agg_state(a, &call);
+    void *s = agg_state(a, NULL, &call);
     struct datum max = datum_int(INT64_MAX), d;
     MUST(call.func->agg->add(a, s, &max, 1)); /* as if 2^32 rows had been added */
     MUST(call.func->agg->add(a, s, &max, 1));
