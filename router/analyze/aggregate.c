@@ -33,13 +33,20 @@ static void owner_var(void *ctx, int var)
     }
 }
 
+bool scope_is_read(struct scope *sc, const struct expr *e)
+{
+    struct owner_search o = {.sc = sc};
+    expr_vars(e, owner_var, &o);
+    return o.has_own;
+}
+
 /* The query level an aggregate belongs to: the innermost one that its arguments and its filter use
  * columns of. */
 static struct scope *agg_owner(struct scope *sc, const struct agg_call *call)
 {
     while (sc->parent != NULL) {
         struct owner_search o = {.sc = sc};
-        for (int i = 0; i < call->nargs; i++) {
+        for (int i = 0; i < call->nargs && !call->is_within; i++) {
             expr_vars(call->args[i], owner_var, &o);
         }
         if (call->filter != NULL) {
@@ -114,7 +121,7 @@ static struct status *within_group(struct analyzer *z, struct agg_call *call)
     return NULL;
 }
 
-static bool agg_same(const struct agg_call *x, const struct agg_call *y)
+bool agg_same(const struct agg_call *x, const struct agg_call *y)
 {
     bool same = x->func == y->func && x->nargs == y->nargs && x->is_distinct == y->is_distinct &&
                 (x->filter == NULL) == (y->filter == NULL) &&
@@ -160,6 +167,20 @@ static void nested_var(void *ctx, int var)
     }
 }
 
+/* The arguments are computed by the owner: to the blocks inside of it, only the result comes from
+ * outside. */
+static struct expr *result_column(struct analyzer *z, struct scope *sc, struct scope *owner,
+                                  const int *outer, int var, int location)
+{
+    for (struct scope *s = sc; s != owner; s = s->parent) {
+        s->nouter = *outer++;
+    }
+    scope_outer(z, sc, owner, var);
+    struct expr *e = query_column(z->q, var);
+    e->location = location;
+    return e;
+}
+
 /* outer: as it was before the arguments were analysed. */
 static struct status *agg_add(struct analyzer *z, struct scope *sc, const int *outer,
                               const struct agg_call *call, const char *name, int location,
@@ -171,6 +192,15 @@ static struct status *agg_add(struct analyzer *z, struct scope *sc, const int *o
             z,
             status_sql(INVALID, "42803", "aggregate functions are not allowed in %s", owner->place),
             location);
+    }
+    for (int i = 0; owner != sc && call->is_within && i < call->nargs; i++) {
+        if (scope_is_read(sc, call->args[i])) {
+            return at(z,
+                      status_sql(INVALID, "42803",
+                                 "outer-level aggregate cannot contain a lower-level variable in "
+                                 "its direct arguments"),
+                      call->args[i]->location);
+        }
     }
     struct nested_search nested = {.sc = owner};
     for (int i = 0; owner != sc && i < call->nargs; i++) {
@@ -205,15 +235,7 @@ static struct status *agg_add(struct analyzer *z, struct scope *sc, const int *o
         owner->agg_vars[i] = query_var(z->q, name, call->result, -1);
         owner->naggs++;
     }
-    if (owner != sc) {
-        /* Its arguments are computed there; here it is their aggregate that comes from outside. */
-        for (struct scope *s = sc; s != owner; s = s->parent) {
-            s->nouter = *outer++;
-        }
-        scope_outer(z, sc, owner, owner->agg_vars[i]);
-    }
-    *out = query_column(z->q, owner->agg_vars[i]);
-    (*out)->location = location;
+    *out = result_column(z, sc, owner, outer, owner->agg_vars[i], location);
     return NULL;
 }
 
@@ -310,46 +332,46 @@ struct status *aggregate_call(struct analyzer *z, struct scope *sc, const PgQuer
 
 /* ---- GROUPING() ---- */
 
-struct status *grouping_call(struct analyzer *z, struct scope *sc, const PgQuery__GroupingFunc *g,
-                             struct expr **out)
+static int grouping_var(struct analyzer *z, struct scope *sc, int n, struct expr **args)
 {
-    int n = (int)g->n_args;
-    if (sc->place != NULL || sc->in_agg) {
-        return at(z,
-                  status_sql(INVALID, "42803", "grouping operations are not allowed in %s",
-                             sc->place != NULL ? sc->place : "aggregate functions"),
-                  g->location);
-    }
-    if (n > 31) {
-        return at(z, status_sql(LIMIT, "54023", "GROUPING must have fewer than 32 arguments"),
-                  g->location);
-    }
-    struct grouping one = {.nargs = n, .args = ARENA_ARRAY(z->a, struct expr *, n + 1)};
-    for (int i = 0; i < n; i++) {
-        TRY(analyze_expr(z, sc, g->args[i], &one.args[i]));
-    }
-    int k = 0;
-    for (; k < sc->ngroupings; k++) {
+    for (int k = 0; k < sc->ngroupings; k++) {
         const struct grouping *old = &sc->groupings[k];
         bool same = old->nargs == n;
         for (int i = 0; same && i < n; i++) {
-            same = expr_equal(old->args[i], one.args[i]);
+            same = expr_equal(old->args[i], args[i]);
         }
         if (same) {
-            break;
+            return old->var;
         }
     }
-    if (k == sc->ngroupings) {
-        struct grouping *grown = ARENA_ARRAY(z->a, struct grouping, k + 1);
-        if (k > 0) {
-            memcpy(grown, sc->groupings, sizeof(*grown) * (size_t)k);
-        }
-        one.var = query_var(z->q, "grouping", TYPE_INT4, -1);
-        grown[k] = one;
-        sc->groupings = grown;
-        sc->ngroupings++;
+    size_t size = sizeof(*sc->groupings) * (size_t)sc->ngroupings;
+    int var = query_var(z->q, "grouping", TYPE_INT4, -1);
+    sc->groupings = arena_grow(z->a, sc->groupings, size, size + sizeof(*sc->groupings));
+    sc->groupings[sc->ngroupings++] = (struct grouping){n, args, var};
+    return var;
+}
+
+struct status *grouping_call(struct analyzer *z, struct scope *sc, const PgQuery__GroupingFunc *g,
+                             struct expr **out)
+{
+    struct agg_call call = {.nargs = (int)g->n_args};
+    if (call.nargs > 31) {
+        return at(z, status_sql(LIMIT, "54023", "GROUPING must have fewer than 32 arguments"),
+                  g->location);
     }
-    *out = query_column(z->q, sc->groupings[k].var);
-    (*out)->location = g->location;
+    const int *outer = outer_counts(z, sc);
+    call.args = ARENA_ARRAY(z->a, struct expr *, call.nargs + 1);
+    for (int i = 0; i < call.nargs; i++) {
+        TRY(analyze_expr(z, sc, g->args[i], &call.args[i]));
+    }
+    struct scope *owner = agg_owner(sc, &call);
+    if (owner->place != NULL || owner->in_agg) {
+        return at(z,
+                  status_sql(INVALID, "42803", "grouping operations are not allowed in %s",
+                             owner->place != NULL ? owner->place : "aggregate functions"),
+                  g->location);
+    }
+    *out = result_column(z, sc, owner, outer, grouping_var(z, owner, call.nargs, call.args),
+                         g->location);
     return NULL;
 }

@@ -21,11 +21,13 @@ struct nsitem { /* what FROM puts into the namespace */
     int nhidden;        /* the last nhidden columns are not part of '*' */
     const Sherd__V1__TableDesc *table;
     struct rel *rel;
+    struct rel *source; /* of a sub-select, a view or a WITH query */
 };
 
 struct scope {
     struct scope *parent;
-    int first; /* items before it are not visible now (JOIN ... ON) */
+    int first;       /* items before it are not visible now (JOIN ... ON) */
+    int first_rival; /* and those before this one may have the name of a new one: (...) AS j */
     int nitems, items_cap;
     struct nsitem **items;
     int nctes;
@@ -37,6 +39,8 @@ struct scope {
     const char *srf_place; /* where set functions are refused, or NULL */
     bool in_agg;
     bool has_agg;
+    bool shares_selects, has_targets, in_having; /* how far a SELECT is: in its list, behind it */
+    struct known_select *selects;                /* same_select.c */
     int naggs, aggs_cap;
     struct agg_call *aggs;
     int *agg_vars;
@@ -267,7 +271,16 @@ struct status *call_resolve(struct analyzer *z, struct call_args *c, bool star,
                             const struct func_def **out, type_oid *want,
                             type_oid *out_result) STATUS_MUST_CHECK;
 
+/* ---- same_select.c ---- */
+/* As analyze_sublink(), but one that repeats a sub-select of the select list is that one. */
+struct status *analyze_shared_sublink(struct analyzer *z, struct scope *sc,
+                                      const PgQuery__SubLink *sl,
+                                      struct expr **out) STATUS_MUST_CHECK;
+
 /* ---- aggregate.c ---- */
+/* Whether it has a column of this block, not only those of outer queries. */
+bool scope_is_read(struct scope *sc, const struct expr *e);
+bool agg_same(const struct agg_call *x, const struct agg_call *y);
 /* How many columns of outer queries each level used, from sc upwards. */
 int *outer_counts(struct analyzer *z, const struct scope *sc);
 /* raw: the arguments as they are written, without casts to what f takes. outer: as it was before they
@@ -402,7 +415,7 @@ struct status *from_cte(struct analyzer *z, struct scope *sc, const PgQuery__Ran
                         struct cte *c, struct rel **out) STATUS_MUST_CHECK;
 /* The left side of the query's UNION is known: from here on it may name itself. */
 struct status *cte_begin_recursion(struct analyzer *z, struct cte *c,
-                                   const struct block *first) STATUS_MUST_CHECK;
+                                   struct block *first) STATUS_MUST_CHECK;
 /* What a recursive query cannot have: ORDER BY, LIMIT, OFFSET, FOR UPDATE at its top. */
 struct status *cte_check_recursion(struct analyzer *z, const struct cte *c,
                                    const PgQuery__SelectStmt *s) STATUS_MUST_CHECK;

@@ -9,6 +9,7 @@
 #include "dml.h"
 
 #include "ddl/system.h"
+#include "rel_facts.h"
 
 enum { CURRENT_OF = 12028 };
 
@@ -389,6 +390,7 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
         ex->vars[c] = d->row_vars[z->q->vars[target->vars[c]].ordinal];
     }
     TRY(scope_add(z, sc, target, -1));
+    sc->first_rival = sc->nitems; /* the table may be called so, too */
     TRY(scope_add(z, sc, ex, -1));
     TRY(set_list(z, sc, d, oc->target_list, oc->n_target_list));
     if (oc->where_clause != NULL) {
@@ -649,6 +651,14 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
     if (c->nfrom > 0) {
         struct rel *other;
         TRY(analyze_from(z, sc, c->from, c->nfrom, &other));
+        if (rel_uses(other, target->ncols, target->vars)) {
+            return status_hint(status_sql(INVALID, "42P10",
+                                          "invalid reference to FROM-clause entry for table \"%s\"",
+                                          target->name),
+                               "There is an entry for table \"%s\", but it cannot be referenced "
+                               "from this part of the query.",
+                               target->name);
+        }
         r = rel_join(z->q, JOIN_INNER, self, other);
         d->has_from = true;
     }

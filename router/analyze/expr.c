@@ -714,8 +714,7 @@ static struct status *node_a_expr(struct analyzer *z, struct scope *sc, const Pg
     }
     if (lr != NULL && a->rexpr != NULL && a->rexpr->node_case == PG_QUERY__NODE__NODE_SUB_LINK &&
         a->rexpr->sub_link->sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK) {
-        /* (a, b) = (SELECT x, y ...) has at most one row: ANY answers the same, but for NULL
-         * instead of false. */
+        /* (a, b) = (SELECT x, y ...) */
         PgQuery__SubLink any = *a->rexpr->sub_link;
         any.sub_link_type = PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK;
         any.testexpr = a->lexpr;
@@ -1069,7 +1068,7 @@ struct status *analyze_expr(struct analyzer *z, struct scope *sc, const PgQuery_
     case PG_QUERY__NODE__NODE_FUNC_CALL:
         return analyze_func(z, sc, n->func_call, out);
     case PG_QUERY__NODE__NODE_SUB_LINK:
-        return analyze_sublink(z, sc, n->sub_link, out);
+        return analyze_shared_sublink(z, sc, n->sub_link, out);
     case PG_QUERY__NODE__NODE_TYPE_CAST:
         return node_cast(z, sc, n->type_cast, out);
     case PG_QUERY__NODE__NODE_A_ARRAY_EXPR:

@@ -282,8 +282,9 @@ struct status *analyze_sublink(struct analyzer *z, struct scope *sc, const PgQue
     case PG_QUERY__SUB_LINK_TYPE__ANY_SUBLINK:
     case PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK:
     case PG_QUERY__SUB_LINK_TYPE__ALL_SUBLINK: {
-        bool all = sl->sub_link_type == PG_QUERY__SUB_LINK_TYPE__ALL_SUBLINK;
-        sp = subplan_new(z, all ? SUBPLAN_ALL : SUBPLAN_ANY, &b, sub);
+        bool any = sl->sub_link_type == PG_QUERY__SUB_LINK_TYPE__ANY_SUBLINK;
+        sp = subplan_new(z, any ? SUBPLAN_ANY : SUBPLAN_ALL, &b, sub);
+        sp->is_one_row = sl->sub_link_type == PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK;
         TRY(sublink_test(z, sc, sl, &b, sp, &lhs));
         *out = subplan_expr(z, sp, TYPE_BOOL, sp->nlhs, lhs, sl->location);
         return NULL;

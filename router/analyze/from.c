@@ -8,6 +8,7 @@
  */
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "rel_facts.h"
 
 #include "ddl/system.h"
 
@@ -123,6 +124,7 @@ struct nsitem *item_of_block(struct analyzer *z, const struct block *b, const ch
     it->name = name;
     it->ncols = b->nouts;
     it->vars = b->outs;
+    it->source = b->rel;
     it->cols = ARENA_ARRAY(z->a, const char *, b->nouts + 1);
     for (int i = 0; i < b->nouts; i++) {
         it->cols[i] = b->names[i];
@@ -540,19 +542,8 @@ static struct status *join_using(struct analyzer *z, struct scope *sc, const PgQ
             it->vars[i] = merged->index;
             continue;
         }
-        if (proj == NULL) {
-            proj = rel_new(z->q, REL_PROJECT, join);
-            proj->vars = ARENA_ARRAY(z->a, int, join->nvars + n);
-            proj->exprs = ARENA_ARRAY(z->a, struct expr *, join->nvars + n);
-            for (int k = 0; k < join->nvars; k++) {
-                proj->vars[k] = join->vars[k];
-                proj->exprs[k] = query_column(z->q, join->vars[k]);
-            }
-            proj->nvars = proj->nexprs = join->nvars;
-        }
-        it->vars[i] = query_var(z->q, names[i], common, -1);
-        proj->vars[proj->nvars++] = it->vars[i];
-        proj->exprs[proj->nexprs++] = merged;
+        proj = proj == NULL ? rel_widen(z->q, join, n) : proj;
+        it->vars[i] = rel_add_column(z->q, proj, names[i], merged);
     }
     it->ncols = n;
     for (int i = lfirst; i < sc->nitems; i++) {
@@ -626,7 +617,8 @@ static struct status *from_join(struct analyzer *z, struct scope *sc, const PgQu
     }
     enum join_kind kind = kinds[(int)j->jointype];
     struct rel *left, *right, *seen;
-    int lfirst = sc->nitems;
+    int lfirst = sc->nitems, first_rival = sc->first_rival;
+    sc->first_rival = j->alias != NULL ? lfirst : first_rival;
     const struct place *inner = z->place, outer = {"an outer join", inner};
     z->place = kind == JOIN_RIGHT || kind == JOIN_FULL ? &outer : inner;
     struct status *st = from_item(z, sc, j->larg, NULL, &left);
@@ -659,13 +651,8 @@ static struct status *from_join(struct analyzer *z, struct scope *sc, const PgQu
         TRY(st);
         rel_add_cond(z->q, join, on);
     }
+    sc->first_rival = first_rival;
     return join_alias(z, sc, j, lfirst);
-}
-
-static bool has_lateral(const struct rel *r)
-{
-    return r != NULL && (r->is_lateral || ((r->kind == REL_JOIN || r->kind == REL_PROJECT) &&
-                                           (has_lateral(r->left) || has_lateral(r->right))));
 }
 
 /* left_io: what stands to the left; set to NULL when the item uses it (lateral). */
@@ -685,7 +672,7 @@ static struct status *from_item(struct analyzer *z, struct scope *sc, const PgQu
         break;
     case PG_QUERY__NODE__NODE_JOIN_EXPR:
         TRY(from_join(z, sc, n->join_expr, out));
-        lateral = has_lateral(*out); /* it may reach out of this join */
+        lateral = true; /* it may reach out of this join */
         break;
     case PG_QUERY__NODE__NODE_RANGE_TABLE_SAMPLE:
         TRY(from_table(z, sc, n->range_table_sample->relation->range_var, out));
@@ -693,7 +680,8 @@ static struct status *from_item(struct analyzer *z, struct scope *sc, const PgQu
     default:
         return unsupported(z, -1, "this kind of FROM item");
     }
-    if (lateral && left_io != NULL) {
+    if (lateral && left_io != NULL && *left_io != NULL &&
+        rel_uses(*out, (*left_io)->nvars, (*left_io)->vars)) {
         *left_io = NULL;
     }
     return NULL;

@@ -95,6 +95,9 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
     const Sherd__V1__TableDesc *t;
     struct scope *sc = scope_new(z, parent);
     TRY(unreachable(s));
+    if (s->with_clause != NULL && s->with_clause->recursive) {
+        return status_sql(INVALID, "42601", "WITH RECURSIVE is not supported for MERGE statement");
+    }
     TRY(analyze_with(z, sc, s->with_clause));
     TRY(merge_target(z, rv, &t));
     struct dml *d = *out = dml_new(z, PLAN_MERGE, t);

@@ -135,6 +135,32 @@ struct rel *rel_filter(struct query *q, struct rel *in, struct expr *cond)
     return r;
 }
 
+struct rel *rel_widen(struct query *q, struct rel *in, int more)
+{
+    struct rel *p = rel_new(q, REL_PROJECT, in);
+    p->vars = ARENA_ARRAY(q->arena, int, in->nvars + more + 1);
+    p->exprs = ARENA_ARRAY(q->arena, struct expr *, in->nvars + more + 1);
+    for (int i = 0; i < in->nvars; i++) {
+        const struct var *v = &q->vars[in->vars[i]];
+        p->vars[i] = in->vars[i];
+        p->exprs[i] = expr_column(q->arena, v->type, v->typmod, in->vars[i]);
+    }
+    p->nexprs = p->nvars;
+    return p;
+}
+
+int rel_add_column(struct query *q, struct rel *p, const char *name, struct expr *e)
+{
+    for (int i = 0; i < p->nvars; i++) {
+        if (e->kind == EXPR_COLUMN && e->index == p->vars[i]) {
+            return p->vars[i];
+        }
+    }
+    p->exprs[p->nexprs++] = e;
+    p->vars[p->nvars] = query_var(q, name, e->type, e->typmod);
+    return p->vars[p->nvars++];
+}
+
 bool rel_has_var(const struct rel *r, int var)
 {
     for (int i = 0; i < r->nvars; i++) {

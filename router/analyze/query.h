@@ -80,6 +80,8 @@ struct cte {
     int *outs;
     const char **names;
     int refs;
+    const PgQuery__CommonTableExpr *written;
+    struct search_cycle *search; /* its SEARCH and CYCLE; or NULL */
     const PgQuery__Node *query;
     struct scope *scope; /* where the query is analyzed */
     int ncolnames;
@@ -161,7 +163,8 @@ struct rel {
 
 struct subplan {
     enum subplan_kind kind;
-    bool negate; /* ALL: the complement of ANY is not it; evaluated as such */
+    bool negate;     /* ALL: the complement of ANY is not it; evaluated as such */
+    bool is_one_row; /* ALL: (a, b) = (SELECT ...): NULL without a row, an error with two */
     struct rel *rel;
     int nouts;
     int *outs;
@@ -246,7 +249,7 @@ struct query {
     int nsubplans, subplans_cap;
     struct subplan **subplans;
     int nctes;
-    struct cte *ctes[64];
+    struct cte **ctes;
     int nworks; /* REL_RECURSEs */
     int nparams;
     type_oid *param_types;
@@ -282,6 +285,10 @@ struct rel *rel_join(struct query *q, enum join_kind kind, struct rel *left, str
 /* NULL conds: the input itself. Splits ANDs. */
 struct rel *rel_filter(struct query *q, struct rel *in, struct expr *cond);
 void rel_add_cond(struct query *q, struct rel *r, struct expr *cond);
+/* A projection of all that `in` has, with room for so many more columns. */
+struct rel *rel_widen(struct query *q, struct rel *in, int more);
+/* The var of such a projection that has the value: a new one, if there is none. */
+int rel_add_column(struct query *q, struct rel *p, const char *name, struct expr *e);
 bool rel_has_var(const struct rel *r, int var);
 
 /* Replaces top-down: fn returns NULL to descend into the node (copied when something below

@@ -56,7 +56,7 @@ struct scope *scope_new(struct analyzer *z, struct scope *parent)
 struct status *scope_add(struct analyzer *z, struct scope *sc, struct nsitem *item, int location)
 {
     if (!item->is_nameless) {
-        for (int i = 0; i < sc->nitems; i++) {
+        for (int i = sc->first_rival; i < sc->nitems; i++) {
             struct nsitem *o = sc->items[i];
             bool is_other = o->schema != NULL && item->schema != NULL &&
                             strcmp(o->schema, item->schema) != 0; /* a.t, b.t */

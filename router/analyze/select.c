@@ -8,6 +8,7 @@
 #include "select.h"
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "rel_facts.h"
 
 #include "base/failpoint.h"
 #include "ddl/system.h"
@@ -84,6 +85,7 @@ static struct status *find_target(struct select_state *q, const PgQuery__Node *n
         }
     }
     *out = i;
+    TRY(coerce_unknown(q->z, &q->t.exprs[i]));
     return record_refuse(q->z, q->t.exprs[i], clause);
 }
 
@@ -156,6 +158,16 @@ static bool is_plain_distinct(const PgQuery__SelectStmt *s)
             s->distinct_clause[0]->node_case == PG_QUERY__NODE__NODE__NOT_SET);
 }
 
+static bool is_among(int target, int n, const int *targets)
+{
+    for (int i = 0; i < n; i++) {
+        if (targets[i] == target) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct status *distinct_on(struct select_state *q)
 {
     const PgQuery__SelectStmt *s = q->s;
@@ -189,17 +201,17 @@ static struct status *distinct_on(struct select_state *q)
                             &q->on_targets[q->non++]));
         }
     }
-    for (int i = 0; i < q->nsorts && i < q->non; i++) {
-        bool found = false;
-        for (int k = 0; k < q->non; k++) {
-            found |= q->on_targets[k] == q->sort_targets[i];
-        }
-        if (!found) {
+    int leading = 0; /* sort keys that DISTINCT ON has, too */
+    while (leading < q->nsorts && is_among(q->sort_targets[leading], q->non, q->on_targets)) {
+        leading++;
+    }
+    for (int i = 0; leading < q->nsorts && i < q->non; i++) {
+        if (!is_among(q->on_targets[i], leading, q->sort_targets)) {
             return at(q->z,
                       status_sql(
                           INVALID, "42P10",
                           "SELECT DISTINCT ON expressions must match initial ORDER BY expressions"),
-                      q->t.exprs[q->on_targets[0]]->location);
+                      q->t.exprs[q->on_targets[i]]->location);
         }
     }
     return NULL;
@@ -315,13 +327,7 @@ static void distinct_rel(struct select_state *q, int n, const int *targets, cons
     q->rel = r;
 }
 
-/* ---- LIMIT, FOR UPDATE ---- */
-
-static void any_var(void *ctx, int var)
-{
-    (void)var;
-    *(bool *)ctx = true;
-}
+/* ---- LIMIT ---- */
 
 static struct status *limit_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                                  const char *what, struct expr **out)
@@ -333,9 +339,7 @@ static struct status *limit_expr(struct analyzer *z, struct scope *sc, const PgQ
     struct expr *e;
     sc->place = sc->srf_place = what;
     TRY(analyze_expr(z, sc, n, &e));
-    bool has_vars = false;
-    expr_vars(e, any_var, &has_vars);
-    if (has_vars) {
+    if (scope_is_read(sc, e)) {
         return at(z,
                   status_sql(INVALID, "42P10", "argument of %s must not contain variables", what),
                   e->location);
@@ -393,63 +397,6 @@ static struct status *limit_rel(struct analyzer *z, struct scope *sc, const PgQu
     return NULL;
 }
 
-static struct status *locking(struct select_state *q)
-{
-    static const char *const names[] = {
-        "", "", "FOR KEY SHARE", "FOR SHARE", "FOR NO KEY UPDATE", "FOR UPDATE"};
-    static const enum lock_mode modes[] = {LOCK_NONE,  LOCK_NONE,          LOCK_KEY_SHARE,
-                                           LOCK_SHARE, LOCK_NO_KEY_UPDATE, LOCK_UPDATE};
-    const PgQuery__SelectStmt *s = q->s;
-    for (size_t i = 0; i < s->n_locking_clause; i++) {
-        const PgQuery__LockingClause *lc = s->locking_clause[i]->locking_clause;
-        int strength = (int)lc->strength;
-        if (strength < 2 || strength > 5) {
-            return unsupported(q->z, -1, "this locking clause");
-        }
-        const char *bad = s->n_distinct_clause > 0   ? "DISTINCT clause"
-                          : s->n_group_clause > 0    ? "GROUP BY clause"
-                          : s->having_clause != NULL ? "HAVING clause"
-                          : q->sc->has_agg           ? "aggregate functions"
-                          : q->sc->nwindow_calls > 0 ? "window functions"
-                          : q->sc->nsrfs > 0         ? "set-returning functions in the target list"
-                                                     : NULL;
-        if (bad != NULL) {
-            return status_sql(UNSUPPORTED, "0A000", "%s is not allowed with %s", names[strength],
-                              bad);
-        }
-        enum lock_wait wait =
-            lc->wait_policy == PG_QUERY__LOCK_WAIT_POLICY__LockWaitSkip    ? LOCK_SKIP
-            : lc->wait_policy == PG_QUERY__LOCK_WAIT_POLICY__LockWaitError ? LOCK_NOWAIT
-                                                                           : LOCK_WAIT;
-        size_t named = lc->n_locked_rels;
-        for (size_t k = 0; k < (named == 0 ? 1 : named); k++) {
-            const PgQuery__RangeVar *rv = named == 0 ? NULL : lc->locked_rels[k]->range_var;
-            bool found = false;
-            for (int j = 0; j < q->sc->nitems; j++) {
-                struct nsitem *it = q->sc->items[j];
-                if (rv != NULL && strcmp(it->name, rv->relname) != 0) {
-                    continue;
-                }
-                found = true;
-                if (it->rel != NULL && it->rel->kind == REL_TABLE) {
-                    it->rel->lock =
-                        it->rel->lock > modes[strength] ? it->rel->lock : modes[strength];
-                    it->rel->lock_wait = wait;
-                    q->z->q->has_locks = true;
-                }
-            }
-            if (rv != NULL && !found) {
-                return at(q->z,
-                          status_sql(INVALID, "42P01",
-                                     "relation \"%s\" in %s clause not found in FROM clause",
-                                     rv->relname, names[strength]),
-                          rv->location);
-            }
-        }
-    }
-    return NULL;
-}
-
 /* ---- blocks ---- */
 
 static struct status *no_aggregate_of_work(struct select_state *q)
@@ -474,12 +421,85 @@ static struct status *no_aggregate_of_work(struct select_state *q)
               agg == NULL ? -1 : agg->location);
 }
 
+static bool is_key(const struct select_state *q, int target)
+{
+    return is_among(target, q->nsorts, q->sort_targets) || is_among(target, q->non, q->on_targets);
+}
+
+/* What the select list has that is better computed, or must be, after the rows are sorted and cut:
+ * nextval() numbers them in their order, and is not called for those that LIMIT leaves out. */
+struct late {
+    bool has_effects, has_selects, has_sets;
+};
+
+static struct late find_late(const struct select_state *q)
+{
+    struct late l = {0};
+    const PgQuery__SelectStmt *s = q->s;
+    if ((q->nsorts == 0 && (s->limit_count == NULL || q->non > 0)) || is_plain_distinct(s) ||
+        s->limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES) {
+        return l;
+    }
+    l.has_sets = q->sc->nsrfs > 0;
+    for (int i = 0; i < q->t.n; i++) {
+        const struct expr *e = q->t.exprs[i];
+        if (!is_key(q, i)) {
+            l.has_effects |= expr_has_effects(q->z->q, e);
+            l.has_selects |= s->limit_count != NULL && expr_has_kind(e, EXPR_SUBPLAN);
+            continue;
+        }
+        for (int k = 0; k < q->sc->nsrfs; k++) {
+            l.has_sets &= !expr_uses(e, 1, &q->sc->srfs[k].var);
+        }
+    }
+    return l;
+}
+
+/* The rows with their sort keys beside them; the targets that are keys become these columns. */
+static int *project_keys(struct select_state *q)
+{
+    struct query *qy = q->z->q;
+    struct rel *p = rel_widen(qy, q->rel, q->t.n);
+    int *vars = ARENA_ARRAY(qy->arena, int, q->t.n + 1);
+    for (int i = 0; i < q->t.n; i++) {
+        if (is_key(q, i)) {
+            vars[i] = rel_add_column(qy, p, q->t.names[i], q->t.exprs[i]);
+            q->t.exprs[i] = query_column(qy, vars[i]);
+        }
+    }
+    q->rel = p->nvars > q->rel->nvars ? p : q->rel;
+    return vars;
+}
+
+/* The select list, DISTINCT, ORDER BY and LIMIT. */
+static struct status *result_rels(struct select_state *q, int **out_vars)
+{
+    struct late l = find_late(q);
+    bool is_late = l.has_effects || l.has_selects || l.has_sets;
+    /* Rows that OFFSET passes over have their effects. */
+    bool cuts_first = is_late && !l.has_sets && !(l.has_effects && q->s->limit_offset != NULL);
+    q->rel = l.has_sets ? q->rel : srf_expand(q->z, q->sc, q->rel);
+    int *vars = is_late ? project_keys(q) : project(q);
+    if (is_plain_distinct(q->s)) {
+        distinct_rel(q, q->visible, NULL, vars, false);
+    }
+    sort_rel(q, vars);
+    if (q->non > 0) {
+        distinct_rel(q, q->non, q->on_targets, vars, true);
+    }
+    TRY(cuts_first ? limit_rel(q->z, q->sc, q->s, &q->rel) : NULL);
+    q->rel = l.has_sets ? srf_expand(q->z, q->sc, q->rel) : q->rel;
+    *out_vars = is_late ? project(q) : vars;
+    return cuts_first ? NULL : limit_rel(q->z, q->sc, q->s, &q->rel);
+}
+
 static struct status *simple(struct analyzer *z, struct scope *sc, const PgQuery__SelectStmt *s,
                              struct block *out)
 {
     struct select_state q = {.z = z, .sc = sc, .s = s};
     if (s->into_clause != NULL) {
-        return unsupported(z, -1, "SELECT INTO here");
+        return at(z, status_sql(INVALID, "42601", "SELECT ... INTO is not allowed here"),
+                  s->into_clause->rel->location);
     }
     TRY(analyze_from(z, sc, s->from_clause, s->n_from_clause, &q.rel));
     if (s->where_clause != NULL) {
@@ -487,29 +507,24 @@ static struct status *simple(struct analyzer *z, struct scope *sc, const PgQuery
         TRY(analyze_cond(z, sc, s->where_clause, "WHERE", &cond));
         q.rel = rel_filter(z->q, q.rel, cond);
     }
+    sc->shares_selects = true;
     TRY(analyze_windows(z, sc, s->window_clause, s->n_window_clause));
     TRY(analyze_targets(z, sc, s->target_list, s->n_target_list, &q.t));
     q.visible = q.t.n;
+    sc->has_targets = true;
     TRY(order_by(&q));
     TRY(distinct_on(&q));
     TRY(group_clause(&q));
+    sc->in_having = true;
     if (s->having_clause != NULL) {
         TRY(analyze_cond(z, sc, s->having_clause, "HAVING", &q.having));
     }
     TRY(no_aggregate_of_work(&q));
     TRY(group_rels(&q));
-    TRY(locking(&q));
-    q.rel = srf_expand(z, sc, window_rels(z, sc, q.rel));
-    int *vars = project(&q);
-    if (q.non > 0) {
-        sort_rel(&q, vars);
-        distinct_rel(&q, q.non, q.on_targets, vars, true);
-    } else if (s->n_distinct_clause > 0) {
-        distinct_rel(&q, q.visible, NULL, vars, false);
-        sort_rel(&q, vars);
-    } else {
-        sort_rel(&q, vars);
-    }
+    TRY(locking_clauses(&q));
+    q.rel = window_rels(z, sc, q.rel);
+    int *vars;
+    TRY(result_rels(&q, &vars));
     out->rel = q.rel;
     out->nouts = q.visible;
     out->outs = vars;
@@ -668,16 +683,8 @@ static struct status *order_expr(struct analyzer *z, const PgQuery__Node *n, str
     struct expr *e;
     TRY(analyze_expr(z, names, n, &e));
     TRY(coerce_unknown(z, &e));
-    struct rel *in = sort->left, *p = rel_new(z->q, REL_PROJECT, in);
-    p->vars = ARENA_ARRAY(z->a, int, in->nvars + 1);
-    p->exprs = ARENA_ARRAY(z->a, struct expr *, in->nvars + 1);
-    for (int i = 0; i < in->nvars; i++) {
-        p->vars[i] = in->vars[i];
-        p->exprs[i] = query_column(z->q, in->vars[i]);
-    }
-    *out_var = p->vars[in->nvars] = query_var(z->q, "?order?", e->type, e->typmod);
-    p->exprs[in->nvars] = e;
-    p->nvars = p->nexprs = in->nvars + 1;
+    struct rel *p = rel_widen(z->q, sort->left, 1);
+    *out_var = rel_add_column(z->q, p, "?order?", e);
     sort->left = p;
     sort->nvars = p->nvars;
     sort->vars = p->vars;
@@ -857,13 +864,14 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
         TRY(setop(z, sc, s, self, out));
         TRY(cte_check_recursion(z, self, s));
         TRY(setop_order(z, s, out));
+        TRY(limit_rel(z, sc, s, &out->rel));
     } else if (s->n_values_lists > 0) {
         TRY(values(z, sc, s, out));
         TRY(setop_order(z, s, out));
+        TRY(limit_rel(z, sc, s, &out->rel));
     } else {
         TRY(simple(z, sc, s, out));
     }
-    TRY(limit_rel(z, sc, s, &out->rel));
     if (out_scope != NULL) {
         *out_scope = sc;
     }

@@ -48,4 +48,7 @@ struct status *by_output_name(struct select_state *q, const char *name, const ch
 struct status *group_clause(struct select_state *q) STATUS_MUST_CHECK;
 struct status *group_rels(struct select_state *q) STATUS_MUST_CHECK;
 
+/* locking.c: FOR UPDATE and its kin. */
+struct status *locking_clauses(struct select_state *q) STATUS_MUST_CHECK;
+
 #endif

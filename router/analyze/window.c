@@ -86,7 +86,7 @@ static struct status *frame_offset(struct analyzer *z, struct scope *sc, const P
     sc->place = place;
     sc->srf_place = srf_place;
     TRY(st);
-    if (expr_has_kind(e, EXPR_COLUMN)) {
+    if (scope_is_read(sc, e)) {
         return at(z,
                   status_sql(INVALID, "42P10", "argument of %s must not contain variables", mode),
                   expr_start(e));
@@ -319,6 +319,12 @@ static struct status *check_call(struct analyzer *z, const struct scope *sc,
                              name),
                   fc->location);
     }
+    if (func_direct_args(f) >= 0 && !fc->agg_within_group) {
+        return at(z,
+                  status_sql(INVALID, "42809",
+                             "WITHIN GROUP is required for ordered-set aggregate %s", name),
+                  fc->location);
+    }
     if (func_direct_args(f) >= 0) {
         return at(z,
                   status_sql(UNSUPPORTED, "0A000",
@@ -364,6 +370,13 @@ struct status *window_call(struct analyzer *z, struct scope *sc, const PgQuery__
     }
     struct window *w;
     TRY(window_of(z, sc, fc->over, &w));
+    for (int i = 0; sc->has_targets && i < sc->nwindow_calls; i++) {
+        if (sc->window_calls[i].window == w && agg_same(&sc->window_calls[i].call, &call)) {
+            *out = query_column(z->q, sc->window_calls[i].var);
+            (*out)->location = fc->location;
+            return NULL;
+        }
+    }
     if (sc->nwindow_calls == sc->window_calls_cap) {
         int cap = sc->window_calls_cap == 0 ? 4 : sc->window_calls_cap * 2;
         struct window_call *grown = ARENA_ARRAY(z->a, struct window_call, cap);
@@ -406,42 +419,20 @@ void window_map(struct analyzer *z, struct scope *sc, expr_map_fn fn, void *ctx)
 
 /* ---- rels ---- */
 
-/* The expression as a var of p, a projection that has all of its input. */
-static int var_of(struct analyzer *z, struct rel *p, struct expr *e)
-{
-    for (int i = 0; i < p->nvars; i++) {
-        if ((e->kind == EXPR_COLUMN && e->index == p->vars[i]) || expr_equal(p->exprs[i], e)) {
-            return p->vars[i];
-        }
-    }
-    int v = query_var(z->q, "?window?", e->type, e->typmod);
-    p->vars[p->nvars] = v;
-    p->exprs[p->nvars++] = e;
-    p->nexprs = p->nvars;
-    return v;
-}
-
 static struct rel *window_rel(struct analyzer *z, struct scope *sc, struct window *w,
                               struct rel *in)
 {
     int keys = w->nparts + w->norder;
-    struct rel *p = rel_new(z->q, REL_PROJECT, in);
-    p->vars = ARENA_ARRAY(z->a, int, in->nvars + keys + 1);
-    p->exprs = ARENA_ARRAY(z->a, struct expr *, in->nvars + keys + 1);
-    for (int i = 0; i < in->nvars; i++) {
-        p->vars[i] = in->vars[i];
-        p->exprs[i] = query_column(z->q, in->vars[i]);
-    }
-    p->nexprs = p->nvars;
+    struct rel *p = rel_widen(z->q, in, keys);
     struct rel_sort *sorts = ARENA_ARRAY(z->a, struct rel_sort, keys + 1);
     int *parts = ARENA_ARRAY(z->a, int, w->nparts + 1);
     for (int i = 0; i < w->nparts; i++) {
-        parts[i] = var_of(z, p, w->parts[i]);
+        parts[i] = rel_add_column(z->q, p, "?window?", w->parts[i]);
         sorts[i] = (struct rel_sort){.var = parts[i]};
     }
     for (int i = 0; i < w->norder; i++) {
         sorts[w->nparts + i] = w->sorts[i];
-        sorts[w->nparts + i].var = var_of(z, p, w->order[i]);
+        sorts[w->nparts + i].var = rel_add_column(z->q, p, "?window?", w->order[i]);
     }
     struct rel *s = p->nvars > in->nvars ? p : in;
     if (keys > 0) {

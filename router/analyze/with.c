@@ -14,6 +14,9 @@
  */
 #include "analyze.h"
 
+#include "analyze_limits.h"
+#include "rel_facts.h"
+
 static struct status *cte_analyze(struct analyzer *z, struct cte *c);
 
 static bool is_select(const PgQuery__Node *n)
@@ -63,8 +66,15 @@ struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery_
             return unsupported(z, ce->location, "%s clause of a WITH query",
                                ce->search_clause != NULL ? "SEARCH" : "CYCLE");
         }
-        if (z->q->nctes == (int)(sizeof(z->q->ctes) / sizeof(z->q->ctes[0]))) {
-            return unsupported(z, ce->location, "more than 64 WITH queries");
+        if (z->q->nctes == TABLES_MAX * 4) {
+            return at(
+                z,
+                status_sql(LIMIT, "54001", "a statement may have %d WITH queries", TABLES_MAX * 4),
+                ce->location);
+        }
+        if ((z->q->nctes & (z->q->nctes - 1)) == 0) {
+            size_t size = sizeof(struct cte *) * (size_t)z->q->nctes;
+            z->q->ctes = arena_grow(z->a, z->q->ctes, size, size * 2 + sizeof(struct cte *));
         }
         struct cte *c = ARENA_NEW(z->a, struct cte);
         c->name = arena_strdup(z->a, ce->ctename);
@@ -112,7 +122,7 @@ static bool is_union(const struct cte *c)
     return is_select(c->query) && c->query->select_stmt->op == PG_QUERY__SET_OPERATION__SETOP_UNION;
 }
 
-struct status *cte_begin_recursion(struct analyzer *z, struct cte *c, const struct block *first)
+struct status *cte_begin_recursion(struct analyzer *z, struct cte *c, struct block *first)
 {
     TRY(column_names(z, c, first->nouts, first->names, &c->names));
     c->nouts = first->nouts;
@@ -281,6 +291,10 @@ static struct status *cte_analyze(struct analyzer *z, struct cte *c)
     }
     if (sub != NULL && (sub->nouter > 0 || c->reads_work)) {
         c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever;
+    } else if (c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever &&
+               rel_has_effects(z->q, b.rel)) {
+        c->materialize =
+            PG_QUERY__CTEMATERIALIZE__CTEMaterializeDefault; /* all see the same values */
     }
     TRY(column_names(z, c, b.nouts, b.names, &c->names));
     c->rel = b.rel;

@@ -63,7 +63,7 @@ struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x,
         r->works = ARENA_ARRAY(a, struct batch_list, q->nworks);
     }
     if (q->nctes > 0) {
-        r->ctes = ARENA_ARRAY(a, struct batch_list *, q->nctes);
+        r->ctes = ARENA_ARRAY(a, struct with_rows *, q->nctes);
     }
     r->eval = (struct eval_ctx){.arena = a,
                                 .io = x->env.io,
@@ -377,6 +377,7 @@ static void root_close(struct op *op)
     struct op_root *o = (struct op_root *)op;
     op_close(o->in);
     o->in = NULL;
+    close_ctes(o->r);
 }
 
 struct status *plan_open(struct fiber *f, const struct plan *p, struct exec *x, struct op **out_op)
@@ -395,7 +396,12 @@ struct status *plan_open(struct fiber *f, const struct plan *p, struct exec *x, 
         txn_hint_single_scan(x->txn);
     }
     struct op *in;
-    TRY(run_open(r, x->arena, p->root, &in));
+    r->closes_ctes = true;
+    struct status *st = run_open(r, x->arena, p->root, &in);
+    if (st != NULL) {
+        close_ctes(r);
+        return st;
+    }
     struct op_root *o = ARENA_NEW(x->arena, struct op_root);
     o->op =
         (struct op){.next = root_next, .close = root_close, .ncols = in->ncols, .types = in->types};

@@ -40,7 +40,8 @@ struct run {
     struct datum *params; /* the statement's, then the slots */
     int nparams;
     struct subplan_run *subplans;
-    struct batch_list **ctes;           /* by id */
+    struct with_rows **ctes; /* by id */
+    bool closes_ctes;        /* close_ctes() comes at the end: they are computed as they are read */
     struct batch_list *works;           /* by recursion: the rows that came last */
     struct parts *parts;                /* of several writes */
     struct node_stats *stats;           /* EXPLAIN ANALYZE */
@@ -78,16 +79,19 @@ struct op *op_apply(struct run *r, struct arena *a, const struct pnode *n, struc
 struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, struct op *left);
 struct op *op_distinct_on(struct arena *a, struct op *in, int nkeys, const int *keys);
 struct op *op_counted(struct run *r, struct arena *a, struct op *in, int id);
-struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n,
-                      struct op **out) STATUS_MUST_CHECK;
-struct status *open_recursion(struct run *r, struct arena *a, const struct pnode *n,
-                              struct op **out) STATUS_MUST_CHECK;
 struct status *op_system(struct run *r, struct arena *a, const struct pnode *n,
                          struct op **out) STATUS_MUST_CHECK;
 
 /* system_scan.c: both inputs of a join. */
 struct status *open_sides(struct run *r, struct arena *a, const struct pnode *n, struct op **left,
                           struct op **right) STATUS_MUST_CHECK;
+
+/* with.c */
+struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n,
+                      struct op **out) STATUS_MUST_CHECK;
+struct status *open_recursion(struct run *r, struct arena *a, const struct pnode *n,
+                              struct op **out) STATUS_MUST_CHECK;
+void close_ctes(struct run *r);
 
 /* scan.c */
 struct span_list {

@@ -1,6 +1,6 @@
 /*
  * Operators that only the router needs: permutation of columns, set-returning functions, lateral
- * joins, lookup joins, DISTINCT ON, WITH results, system relations, and the counter of EXPLAIN
+ * joins, lookup joins, DISTINCT ON, and the counter of EXPLAIN
  * ANALYZE.
  */
 #include "exec.h"
@@ -441,53 +441,6 @@ struct op *op_distinct_on(struct arena *a, struct op *in, int nkeys, const int *
     o->keep = op_arena(a);
     o->spare = op_arena(a);
     return &o->base.op;
-}
-
-/* ---- WITH ---- */
-
-struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
-{
-    int id = n->cte->id;
-    if (n->cte->dml != NULL) {
-        const struct batch_list *l;
-        TRY(part_rows(r, n->cte, &l));
-        *out = op_batches(a, n->ncols, n->types, l->b, l->n);
-        return NULL;
-    }
-    if (r->ctes[id] == NULL) {
-        struct op *op;
-        struct batch_list *l = ARENA_NEW(r->arena, struct batch_list);
-        TRY(run_open(r, r->arena, n->cte->plan, &op));
-        TRY(materialize(r, r->arena, op, l));
-        r->ctes[id] = l;
-    }
-    *out = op_batches(a, n->ncols, n->types, r->ctes[id]->b, r->ctes[id]->n);
-    return NULL;
-}
-
-struct recursion {
-    struct run *r;
-    const struct pnode *n;
-};
-
-/* The right side over the rows that came last. */
-static struct status *next_step(void *ctx, struct arena *a, struct batch **rows, int n,
-                                struct op **out)
-{
-    struct recursion *c = ctx;
-    c->r->works[c->n->work] = (struct batch_list){.n = n, .cap = n, .b = rows};
-    return run_open(c->r, a, c->n->right, out);
-}
-
-struct status *open_recursion(struct run *r, struct arena *a, const struct pnode *n,
-                              struct op **out)
-{
-    struct op *first;
-    TRY(run_open(r, a, n->left, &first));
-    struct recursion *c = ARENA_NEW(a, struct recursion);
-    *c = (struct recursion){r, n};
-    *out = op_recurse(a, first, n->setop == SETOP_UNION, next_step, c);
-    return NULL;
 }
 
 /* ---- EXPLAIN ANALYZE ---- */

@@ -150,6 +150,12 @@ static void gather(struct arena *a, struct gathered *g, type_oid type, const str
     }
 }
 
+static struct status *too_many_rows(void)
+{
+    return status_sql(INVALID, "21000",
+                      "more than one row returned by a subquery used as an expression");
+}
+
 /* Runs the sub-select once and makes its value (SUBPLAN_ROW: one for each column); out's bytes are in
  * the run's arena. */
 static struct status *run_once(struct run *r, struct arena *a, const struct subplan *sp,
@@ -180,12 +186,10 @@ static struct status *run_once(struct run *r, struct arena *a, const struct subp
         if (sp->kind == SUBPLAN_EXISTS) {
             *out = datum_bool(true);
             decided = true;
+        } else if (rows > 1 &&
+                   (sp->kind == SUBPLAN_SCALAR || sp->kind == SUBPLAN_ROW || sp->is_one_row)) {
+            st = too_many_rows();
         } else if (sp->kind == SUBPLAN_SCALAR || sp->kind == SUBPLAN_ROW) {
-            if (rows > 1) {
-                st = status_sql(INVALID, "21000",
-                                "more than one row returned by a subquery used as an expression");
-                break;
-            }
             st = arena_reserve(r->arena, batch_bytes(b) + 64);
             for (int c = 0; st == NULL && c < b->ncols; c++) {
                 out[c] = datum_copy(r->arena, sp->plan->types[c], &b->cols[c][0]);
@@ -197,12 +201,16 @@ static struct status *run_once(struct run *r, struct arena *a, const struct subp
             }
         } else {
             st = test_batch(r, a, sp, lhs, b, out, &decided);
+            decided &= !sp->is_one_row;
         }
         if (st != NULL) {
             break;
         }
     }
     op_close(op);
+    if (sp->is_one_row && rows == 0) {
+        *out = DATUM_NULL;
+    }
     if (st == NULL && sp->kind == SUBPLAN_ARRAY) {
         st = arena_reserve(r->arena, arena_used(a));
     }
@@ -297,6 +305,10 @@ struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum 
     if (sp->kind != SUBPLAN_ANY && sp->kind != SUBPLAN_ALL) {
         *out = sr->value;
         return NULL;
+    }
+    if (sp->is_one_row && sr->rows.rows != 1) {
+        *out = DATUM_NULL;
+        return sr->rows.rows == 0 ? NULL : too_many_rows();
     }
     if (sr->set != NULL) {
         return set_probe(r, sp, sr, outer, out);

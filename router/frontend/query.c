@@ -53,7 +53,11 @@ static struct status *sink_columns(struct fiber *f, struct sink *s, const struct
     struct conn *c = conn_of(s);
     (void)f;
     if (!c->is_extended) { /* there, Describe has told */
-        put_row_description(&c->out, session_encoding(c->session), cols, ncols, NULL, 0);
+        static const int16_t binary = 1;
+        c->formats = &binary;
+        c->nformats = s->is_binary ? 1 : 0;
+        put_row_description(&c->out, session_encoding(c->session), cols, ncols, c->formats,
+                            c->nformats);
     }
     return NULL;
 }

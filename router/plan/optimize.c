@@ -12,6 +12,8 @@
  */
 #include "pnode.h"
 
+#include "analyze/rel_facts.h"
+
 struct var_check {
     const struct rel *r;
     bool any, all;
@@ -227,52 +229,6 @@ static struct expr *rename_vars(struct planner *p, struct expr *e, int n, const 
 
 /* ---- sub-selects to joins ---- */
 
-static bool list_has(int n, const int *list, int var)
-{
-    for (int i = 0; i < n; i++) {
-        if (list[i] == var) {
-            return true;
-        }
-    }
-    return false;
-}
-
-struct outer_check {
-    int n;
-    const int *outer;
-    bool found;
-};
-
-static void outer_var(void *ctx, int var)
-{
-    struct outer_check *c = ctx;
-    c->found |= list_has(c->n, c->outer, var);
-}
-
-static bool expr_uses(const struct expr *e, int n, const int *outer)
-{
-    struct outer_check c = {n, outer, false};
-    expr_vars(e, outer_var, &c);
-    return c.found;
-}
-
-static void outer_expr(void *ctx, const struct expr *e)
-{
-    expr_vars(e, outer_var, ctx);
-}
-
-/* Whether the tree uses one of these vars of an outer query anywhere. */
-static bool rel_uses(const struct rel *r, int n, const int *outer)
-{
-    if (r == NULL || n == 0) {
-        return false;
-    }
-    struct outer_check c = {n, outer, false};
-    rel_exprs(r, outer_expr, &c);
-    bool used = c.found || (r->kind == REL_CTE && rel_uses(r->cte->rel, n, outer));
-    return used || rel_uses(r->left, n, outer) || rel_uses(r->right, n, outer);
-}
-
 /*
  * The sub-select as the right side of a join: *out_rel, and the terms that tie it to the outer row
  * in on. test is given in terms of the sub-select's result vars. False when it is not simple
@@ -387,26 +343,26 @@ static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *c
 
 /* ---- pushing terms down ---- */
 
-/* Whether the term cannot be true when all columns of r are NULL. */
+/* Whether the value is NULL when all columns of r are. */
+static bool is_null_with(const struct expr *e, const struct rel *r)
+{
+    int strict = e->kind == EXPR_CALL && e->func->is_strict  ? e->nargs
+                 : e->kind == EXPR_IN || e->kind == EXPR_NOT ? 1
+                                                             : 0;
+    for (int i = 0; i < strict; i++) {
+        if (is_null_with(e->args[i], r)) {
+            return true;
+        }
+    }
+    return e->kind == EXPR_COLUMN && rel_has_var(r, e->index);
+}
+
+/* Whether the term cannot be true then. */
 static bool rejects_null(const struct expr *e, const struct rel *r)
 {
     switch (e->kind) {
-    case EXPR_COLUMN:
-        return rel_has_var(r, e->index);
-    case EXPR_CALL:
-        if (!e->func->is_strict) {
-            return false;
-        }
-        for (int i = 0; i < e->nargs; i++) {
-            if (rejects_null(e->args[i], r)) {
-                return true;
-            }
-        }
-        return false;
     case EXPR_IS_NULL:
-        return e->negate && rejects_null(e->args[0], r);
-    case EXPR_IN:
-        return rejects_null(e->args[0], r);
+        return e->negate && is_null_with(e->args[0], r);
     case EXPR_AND:
         for (int i = 0; i < e->nargs; i++) {
             if (rejects_null(e->args[i], r)) {
@@ -422,13 +378,65 @@ static bool rejects_null(const struct expr *e, const struct rel *r)
         }
         return true;
     default:
-        return false;
+        return is_null_with(e, r);
     }
+}
+
+struct part_check {
+    const struct rel *whole, *part;
+    bool is_beyond;
+};
+
+static void part_var(void *ctx, int var)
+{
+    struct part_check *c = ctx;
+    c->is_beyond |= !rel_has_var(c->part, var) && rel_has_var(c->whole, var);
+}
+
+/* Of the columns of `whole` it uses those of `part` only. Others are an outer query's, and known
+ * everywhere. */
+static bool needs_only(const struct expr *e, const struct rel *whole, const struct rel *part)
+{
+    struct part_check c = {whole, part, false};
+    expr_vars(e, part_var, &c);
+    return !c.is_beyond;
+}
+
+/* a, (b JOIN LATERAL f(a)) is (a, LATERAL f(a)) JOIN b, which reads b once. */
+static void narrow_lateral(struct planner *p, struct rel *r)
+{
+    const struct rel *in = r->right;
+    if (r->join != JOIN_INNER || in->kind != REL_JOIN || in->join != JOIN_INNER || in->is_lateral) {
+        return;
+    }
+    bool is_left = rel_uses(in->left, r->left->nvars, r->left->vars);
+    if (is_left == rel_uses(in->right, r->left->nvars, r->left->vars)) {
+        return;
+    }
+    r->left = rel_join(p->q, JOIN_INNER, r->left, is_left ? in->left : in->right);
+    r->left->is_lateral = true;
+    r->right = is_left ? in->right : in->left;
+    r->is_lateral = false;
+    for (int i = 0; i < in->nconds; i++) {
+        rel_add_cond(p->q, r, in->conds[i]);
+    }
+}
+
+/* Of a tree that runs again and again. */
+static struct rel *push_repeated(struct planner *p, struct rel *r, int nconds, struct expr **conds)
+{
+    p->repeats++;
+    r = rel_push(p, r, nconds, conds);
+    p->repeats--;
+    return r;
 }
 
 static struct rel *push_join(struct planner *p, struct rel *r, struct cond_list *conds)
 {
     struct cond_list left = {0}, right = {0}, above = {0}, on = {0};
+    if (r->is_lateral) {
+        narrow_lateral(p, r);
+    }
     if (r->join == JOIN_RIGHT &&
         !r->is_lateral) { /* a right join is a left join of the sides exchanged */
         struct rel *swap = r->left;
@@ -454,9 +462,9 @@ static struct rel *push_join(struct planner *p, struct rel *r, struct cond_list 
         struct expr *e = conds->e[i];
         if (r->join == JOIN_FULL || expr_is_volatile(e)) {
             cond_add(p, &above, e);
-        } else if (vars_within(e, r->left)) {
+        } else if (needs_only(e, r->right, r->left)) {
             cond_add(p, &left, e);
-        } else if (inner && vars_within(e, r->right)) {
+        } else if (inner && needs_only(e, r->left, r->right)) {
             cond_add(p, &right, e);
         } else if (inner && !expr_has_kind(e, EXPR_SUBPLAN)) {
             cond_add(p, &on, e);
@@ -467,16 +475,17 @@ static struct rel *push_join(struct planner *p, struct rel *r, struct cond_list 
     for (int i = 0; i < on.n; i++) {
         struct expr *e = on.e[i];
         bool movable = r->join != JOIN_FULL && !expr_is_volatile(e);
-        if (movable && vars_within(e, r->right) && uses_any(e, r->right)) {
+        if (movable && needs_only(e, r->left, r->right) && uses_any(e, r->right)) {
             cond_add(p, &right, e);
-        } else if (movable && (inner || r->join == JOIN_SEMI) && vars_within(e, r->left)) {
+        } else if (movable && (inner || r->join == JOIN_SEMI) && needs_only(e, r->right, r->left)) {
             cond_add(p, &left, e);
         } else {
             rel_add_cond(p->q, r, e);
         }
     }
     r->left = rel_push(p, r->left, left.n, left.e);
-    r->right = rel_push(p, r->right, right.n, right.e);
+    r->right = r->is_lateral ? push_repeated(p, r->right, right.n, right.e)
+                             : rel_push(p, r->right, right.n, right.e);
     return with_filter(p, r, &above);
 }
 
@@ -487,7 +496,7 @@ static struct rel *push_agg(struct planner *p, struct rel *r, struct cond_list *
         struct expr *e = conds->e[i];
         bool groups_only = r->ngroups > 0 && r->nsets == 0 && !expr_is_volatile(e);
         struct rel groups = {.nvars = r->ngroups, .vars = r->vars};
-        if (groups_only && vars_within(e, &groups) && uses_any(e, &groups)) {
+        if (groups_only && needs_only(e, r, &groups) && uses_any(e, &groups)) {
             cond_add(p, &below, substitute(p, e, r->ngroups, r->vars, r->exprs));
         } else {
             cond_add(p, &above, e);
@@ -521,8 +530,8 @@ static struct rel *push_through(struct planner *p, struct rel *r, struct cond_li
 {
     struct cond_list below = {0}, above = {0};
     for (int i = 0; i < conds->n; i++) {
-        bool ok =
-            allowed != NULL && !expr_is_volatile(conds->e[i]) && vars_within(conds->e[i], allowed);
+        bool ok = allowed != NULL && !expr_is_volatile(conds->e[i]) &&
+                  needs_only(conds->e[i], r, allowed);
         cond_add(p, ok ? &below : &above, conds->e[i]);
     }
     if (r->left != NULL) {
@@ -571,13 +580,23 @@ static struct rel *push_filter(struct planner *p, struct rel *r, struct cond_lis
     return rel_push(p, in, own.n, own.e);
 }
 
-/* A WITH query that is used once is part of its user's tree; so is each use of one that must not be
- * computed once, as it has a tree of its own. */
+/* Whether conditions from above make it cheaper. */
+static bool takes_conditions(const struct rel *r)
+{
+    while (r->kind == REL_PROJECT || r->kind == REL_SORT) {
+        r = r->left;
+    }
+    return r->kind != REL_RECURSE && r->kind != REL_LIMIT && (r->kind != REL_AGG || r->ngroups > 0);
+}
+
+/* A WITH query that is used once is part of its user's tree, unless all of it would be computed again
+ * and again there; so is each use of one that must not be computed once, as it has a tree of its own. */
 static struct rel *inline_cte(struct planner *p, struct rel *r)
 {
     struct cte *c = r->cte;
     if (c->materialize != PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever &&
-        (c->refs > 1 || c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways)) {
+        (c->refs > 1 || c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways ||
+         (p->repeats > 0 && (!takes_conditions(c->rel) || rel_has_effects(p->q, c->rel))))) {
         return NULL; /* computed once */
     }
     struct rel *pr = rel_new(p->q, REL_PROJECT, c->rel);
@@ -619,7 +638,7 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
         return push_through(p, r, &l, NULL);
     case REL_RECURSE: /* each step needs all that came before */
         r->left = rel_push(p, r->left, 0, NULL);
-        r->right = rel_push(p, r->right, 0, NULL);
+        r->right = push_repeated(p, r->right, 0, NULL);
         break;
     case REL_CTE: {
         struct rel *in = inline_cte(p, r);

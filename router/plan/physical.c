@@ -10,6 +10,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/rel_facts.h"
 #include "base/check.h"
 #include "ddl/system.h"
 
@@ -42,7 +43,8 @@ static void need_rel(struct planner *p, const struct rel *r)
         return;
     }
     for (int i = 0; r->kind == REL_PROJECT && i < r->nexprs; i++) {
-        if (is_needed(p, r->vars[i])) {
+        if (is_needed(p, r->vars[i]) || expr_has_effects(p->q, r->exprs[i])) {
+            need_var(p, r->vars[i]);
             need_expr(p, r->exprs[i]);
         }
     }
@@ -179,7 +181,9 @@ static struct status *build_subplan(struct planner *p, struct subplan *sp)
         return NULL;
     }
     TRY(analyze_stack_check());
+    p->repeats += sp->nouter;
     struct rel *r = optimize(p, sp->rel);
+    p->repeats -= sp->nouter;
     for (int i = 0; i < sp->nouts; i++) {
         need_var(p, sp->outs[i]);
     }
@@ -911,6 +915,26 @@ static struct status *build_cte(struct planner *p, struct rel *r, struct pnode *
     return p->st;
 }
 
+/* The equalities of a filter over a WITH query with columns of an outer row. */
+static void cte_keys(struct planner *p, struct pnode *n, const struct rel *filter)
+{
+    n->left_keys = ARENA_ARRAY(p->a, int, filter->nconds + 1);
+    n->exprs = ARENA_ARRAY(p->a, struct expr *, filter->nconds + 1);
+    for (int i = 0; i < filter->nconds; i++) {
+        const struct expr *e = filter->conds[i];
+        if (e->kind != EXPR_CALL || e->nargs != 2 || e->func->op == NULL ||
+            strcmp(e->func->op, "=") != 0 || e->args[0]->kind != EXPR_COLUMN ||
+            e->args[1]->kind != EXPR_COLUMN || e->args[0]->type != e->args[1]->type) {
+            continue;
+        }
+        int own = uses_any(e->args[0], filter) ? 0 : 1;
+        if (uses_any(e->args[own], filter) && !uses_any(e->args[1 - own], filter)) {
+            n->left_keys[n->nkeys] = layout_find(n->ncols, n->vars, e->args[own]->index);
+            n->exprs[n->nkeys++] = over(p, e->args[1 - own], NULL);
+        }
+    }
+}
+
 static struct status *build_work(struct planner *p, struct rel *r, struct pnode **out)
 {
     struct pnode *n = pnode_new(p, P_WORK, NULL);
@@ -983,6 +1007,8 @@ static struct status *build(struct planner *p, struct rel *r, struct order_wish 
         *out = filter_node(p, in, r->nconds, r->conds);
         if (in->kind == P_SYSTEM && (*out)->filter != NULL) {
             system_keys(p, in, (*out)->filter);
+        } else if (r->left->kind == REL_CTE) {
+            cte_keys(p, in, r);
         }
         return p->st;
     case REL_VALUES:

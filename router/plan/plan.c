@@ -9,8 +9,6 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 
-enum { OPTION_SCROLL = 0x2, OPTION_HOLD = 0x20 }; /* of DECLARE */
-
 static struct status *analyze_statement(struct analyzer *z, const PgQuery__Node *n)
 {
     switch ((int)n->node_case) {
@@ -381,7 +379,7 @@ struct status *plan_statement(struct fiber *f, const struct plan_env *env, const
     const PgQuery__Node *n = parsed_node(p, i);
     bool is_cursor = false;
     if (n->node_case == PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT) {
-        is_cursor = (n->declare_cursor_stmt->options & (OPTION_SCROLL | OPTION_HOLD)) == 0;
+        is_cursor = true;
         n = n->declare_cursor_stmt->query;
         if (n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT && has_writes(n->select_stmt)) {
             return status_sql(UNSUPPORTED, "0A000",

@@ -31,7 +31,7 @@ enum pnode_kind {
     P_DISTINCT,
     P_DISTINCT_ON,
     P_SETOP,
-    P_CTE,
+    P_CTE,     /* may leave out rows whose left_keys are not equal to exprs */
     P_RECURSE, /* left, then right over the rows that came last, until none come */
     P_WORK,    /* those rows */
 };
@@ -207,6 +207,7 @@ struct planner {
     const struct plan_env *env;
     bool *needed; /* by var */
     int nneeded;
+    int repeats; /* not 0: what is rewritten now runs once for each row of something else */
     int nnodes;
     struct status *st;              /* of a sub-select planned inside of an expression */
     struct known_expr *index_exprs; /* index_use.c */

@@ -4,9 +4,14 @@
  * HOLD: what is left goes to memory at the commit, and stays until CLOSE or the end of the session.
  * Transactions with these two kinds are not replayed after a conflict.
  *
- * Not here, 0A000: BINARY. WHERE CURRENT OF is plan/current.c.
+ * One that says neither SCROLL nor NO SCROLL remembers the rows that it has passed, while they are few,
+ * and becomes SCROLL when it first goes back.
+ *
+ * WHERE CURRENT OF is plan/current.c.
  */
 #include "session_internal.h"
+
+#include "../exec/exec.h"
 
 #include "base/mem.h"
 
@@ -17,8 +22,11 @@
 /* enum bits of PostgreSQL's DECLARE CURSOR options */
 #define OPT_BINARY 0x0001
 #define OPT_SCROLL 0x0002
+#define OPT_NO_SCROLL 0x0004
 #define OPT_INSENSITIVE 0x0008
 #define OPT_HOLD 0x0020
+
+#define PASSED_BYTES_MAX ((size_t)8 << 20)
 
 static struct status *not_found(const char *name)
 {
@@ -84,9 +92,9 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
         ((const PgQuery__Node *)parsed_node(p, i))->declare_cursor_stmt;
     struct slice name = slice_str(x->portalname);
     bool is_hold = x->options & OPT_HOLD, is_scroll = x->options & OPT_SCROLL;
-    if (x->options & OPT_BINARY) {
-        return status_hint(status_new(UNSUPPORTED, "BINARY cursors are not supported"),
-                           "The extended protocol gives results in binary form.");
+
+    if (is_scroll && x->options & OPT_NO_SCROLL) {
+        return status_sql(INVALID, "42P11", "cannot specify both SCROLL and NO SCROLL");
     }
     if (!is_hold && !session_in_block(s)) {
         return status_sql(INVALID, "25P01",
@@ -117,6 +125,10 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
     struct portal *portal = portal_declare(s, name, plan, bound != NULL ? bound->params : NULL);
     portal->is_scroll = is_scroll;
     portal->is_hold = is_hold;
+    portal->is_binary = x->options & OPT_BINARY;
+    if (!is_scroll && !(x->options & OPT_NO_SCROLL) && plan_is_read_only(plan)) {
+        spool_init(&portal->passed);
+    }
     if (is_scroll || is_hold) {
         replay_give_up(s);
     }
@@ -125,6 +137,32 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
 }
 
 /* ---- SCROLL ---- */
+
+struct status *cursor_passes(struct portal *p, const struct batch *b)
+{
+    if (!p->is_scroll && arena_used(p->passed.arena) + batch_bytes(b) > PASSED_BYTES_MAX) {
+        spool_deinit(&p->passed);
+        return NULL;
+    }
+    return spool_add(&p->passed, b);
+}
+
+static struct status *become_scroll(struct fiber *f, struct session *s, struct portal *p)
+{
+    int64_t at = p->read + (p->state == PORTAL_DONE);
+    replay_give_up(s);
+    p->is_scroll = true;
+    struct status *st = portal_run(f, p, INT64_MAX, NULL);
+    if (st != NULL) {
+        p->is_scroll = false;
+        return st;
+    }
+    spool_deinit(&p->spool);
+    p->spool = p->passed;
+    p->passed = (struct spool){0};
+    p->at = at;
+    return NULL;
+}
 
 /* Rows to give, from row `first` of 1 to N, upwards or downwards, and where the cursor stands then
  * (0: before the first, N + 1: after the last). */
@@ -180,7 +218,9 @@ static struct status *scroll_fetch(struct fiber *f, struct portal *p, const PgQu
 {
     struct move m = scroll(x, p->at, p->spool.rows);
     *out_count = (uint64_t)m.count;
-    for (int64_t done = 0, n = 0; done < m.count && !x->ismove; done += n) {
+    /* MOVE looks at its last row only, for WHERE CURRENT OF. */
+    for (int64_t done = x->ismove && m.count > 0 ? m.count - 1 : 0, n = 0; done < m.count;
+         done += n) {
         int row;
         const struct batch *b =
             spool_find(&p->spool, m.first - 1 + (m.is_down ? -done : done), &row);
@@ -188,11 +228,15 @@ static struct status *scroll_fetch(struct fiber *f, struct portal *p, const PgQu
         n = n < m.count - done ? n : m.count - done;
         struct datum **cols = mem_alloc(sizeof(*cols) * (size_t)(b->ncols + 1));
         struct batch part = batch_part(b, row, (int)n, cols);
-        struct status *st = sink->rows(f, sink, &part);
+        plan_take_keys(p->plan, &part, &p->row);
+        struct status *st = x->ismove ? NULL : sink->rows(f, sink, &part);
         mem_free(cols);
         TRY(st);
     }
     p->at = m.to;
+    if (m.to == 0 || m.to > p->spool.rows) {
+        p->row.values = NULL;
+    }
     return NULL;
 }
 
@@ -252,9 +296,13 @@ static struct status *fetch(struct fiber *f, struct session *s, const PgQuery__F
         return not_found(x->portalname);
     }
     struct stride go = {0};
-    if (!p->is_scroll) {
-        TRY(forward(p, x, &go));
+    struct status *st = p->is_scroll ? NULL : forward(p, x, &go);
+    if (st != NULL && spool_is_on(&p->passed)) {
+        status_free(st);
+        st = become_scroll(f, s, p);
     }
+    TRY(st);
+    sink->is_binary = p->is_binary;
     if (!x->ismove) {
         const struct plan_column *cols;
         int n = plan_columns(p->plan, &cols);
@@ -283,8 +331,11 @@ struct status *cursor_statement(struct fiber *f, struct session *s, struct parse
     case PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT:
         TRY(declare(f, s, p, i, bound));
         return sink->complete(f, sink, "DECLARE CURSOR");
-    case PG_QUERY__NODE__NODE_FETCH_STMT:
-        return fetch(f, s, n->fetch_stmt, sink);
+    case PG_QUERY__NODE__NODE_FETCH_STMT: {
+        struct status *st = fetch(f, s, n->fetch_stmt, sink);
+        sink->is_binary = false;
+        return st;
+    }
     default:
         break;
     }

@@ -51,6 +51,7 @@ static void portal_shut(struct portal *p)
 void portal_deinit(struct portal *p)
 {
     portal_shut(p);
+    spool_deinit(&p->passed);
     spool_deinit(&p->spool);
     plan_unref(p->plan);
     arena_destroy(p->work);
@@ -163,7 +164,7 @@ static struct status *tell(struct fiber *f, struct portal *p, const struct batch
         const struct plan_column *cols;
         int n = plan_columns(p->plan, &cols);
         p->wants_columns = false;
-        if (n > 0) {
+        if (n > 0 || plan_tag(p->plan) == PLAN_SELECT) {
             TRY(p->sink->columns(f, p->sink, cols, n));
         }
     }
@@ -264,6 +265,7 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
             p->row.values = NULL;
             return finish(f, p);
         }
+        TRY(spool_is_on(&p->passed) ? cursor_passes(p, &b) : NULL);
         plan_take_keys(p->plan, &b, &p->row);
         if (keeps) {
             keep(p, &b);

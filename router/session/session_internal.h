@@ -191,11 +191,12 @@ struct portal {
     bool is_active;        /* it runs a statement that may close it */
     bool is_closed;        /* while it was active: freed by who runs it */
     bool is_cursor;        /* made by DECLARE */
-    bool is_scroll, is_hold;
-    bool is_spooled;    /* what was left is in the spool, or will be after a replay */
-    bool is_held;       /* WITH HOLD, its transaction has committed */
-    struct spool spool; /* what is not read from op: from the beginning if SCROLL, else the rest */
-    int64_t at;         /* rows of the spool that were read; SCROLL: the row it stands on, from 1 */
+    bool is_scroll, is_hold, is_binary;
+    struct spool passed; /* of a cursor that may still become SCROLL: all rows so far */
+    bool is_spooled;     /* what was left is in the spool, or will be after a replay */
+    bool is_held;        /* WITH HOLD, its transaction has committed */
+    struct spool spool;  /* what is not read from op: from the beginning if SCROLL, else the rest */
+    int64_t at; /* rows of the spool that were read; SCROLL: the row it stands on, from 1 */
     struct datum **cols;      /* of the piece given last */
     int64_t now_us;           /* statement_timestamp() */
     struct replay_step *step; /* NULL = not kept */
@@ -628,6 +629,8 @@ void temporary_forget(struct session *s);
 struct status *temporary_before_commit(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 
 /* ---- cursors.c ---- */
+/* The portal gives these rows, and has `passed`. */
+struct status *cursor_passes(struct portal *p, const struct batch *b) STATUS_MUST_CHECK;
 struct status *cursor_statement(struct fiber *f, struct session *s, struct parsed *p, int i,
                                 const struct portal *bound, struct sink *sink) STATUS_MUST_CHECK;
 /* DECLARE with parameters: their types. */

@@ -35,6 +35,7 @@ struct sink {
     struct status *(*copy_out)(struct fiber *f, struct sink *s, const struct copy_spec *spec);
     struct status *(*copy_write)(struct fiber *f, struct sink *s, struct slice data);
     struct status *(*copy_end)(struct fiber *f, struct sink *s);
+    bool is_binary; /* the rows are a BINARY cursor's: for whom the client has not told a format */
 };
 
 /* What a client hears without having asked. The front end's functions; they run on the loop at any

@@ -1,0 +1,101 @@
+/*
+ * FOR UPDATE, NO KEY UPDATE, SHARE and KEY SHARE: the scans of the tables that a clause is about lock
+ * what they read. A clause reaches through sub-selects and views of FROM, but not into WITH queries.
+ */
+#include "select.h"
+
+struct locking {
+    const char *name;
+    enum lock_mode mode;
+    enum lock_wait wait;
+};
+
+static struct status *not_with(const struct locking *l, const char *what)
+{
+    return status_sql(UNSUPPORTED, "0A000", "%s is not allowed with %s", l->name, what);
+}
+
+static struct status *lock_tree(struct analyzer *z, const struct locking *l, struct rel *r)
+{
+    TRY(analyze_stack_check());
+    for (; r != NULL; r = r->left) {
+        switch (r->kind) {
+        case REL_TABLE: /* of several clauses, the strongest and the least patient count */
+            r->lock = r->lock > l->mode ? r->lock : l->mode;
+            r->lock_wait =
+                r->lock_wait == LOCK_NOWAIT || l->wait == LOCK_WAIT ? r->lock_wait : l->wait;
+            z->q->has_locks = true;
+            break;
+        case REL_DISTINCT:
+            return not_with(l, "DISTINCT clause");
+        case REL_AGG:
+            return not_with(l, r->ngroups > 0 ? "GROUP BY clause" : "aggregate functions");
+        case REL_WINDOW:
+            return not_with(l, "window functions");
+        case REL_SETOP:
+            if (r->setop != SETOP_UNION_ALL) {
+                return not_with(l, "UNION/INTERSECT/EXCEPT");
+            }
+            break;
+        default:
+            break;
+        }
+        TRY(lock_tree(z, l, r->right));
+    }
+    return NULL;
+}
+
+/* ... OF name */
+static struct status *lock_named(struct select_state *q, const struct locking *l,
+                                 const PgQuery__RangeVar *rv)
+{
+    struct scope *owner = NULL;
+    if (rv->schemaname[0] != '\0') {
+        return status_sql(INVALID, "42601", "%s must specify unqualified relation names", l->name);
+    }
+    const struct nsitem *it = scope_item(q->sc, NULL, rv->relname, &owner);
+    if (owner != q->sc) {
+        return status_sql(INVALID, "42P01", "relation \"%s\" in %s clause not found in FROM clause",
+                          rv->relname, l->name);
+    }
+    struct rel *r = it->source != NULL ? it->source : it->rel;
+    if (r == NULL || r->kind == REL_CTE) {
+        return status_sql(UNSUPPORTED, "0A000", "%s cannot be applied to a %s", l->name,
+                          r != NULL      ? "WITH query"
+                          : it->is_value ? "function"
+                                         : "join");
+    }
+    return lock_tree(q->z, l, r);
+}
+
+struct status *locking_clauses(struct select_state *q)
+{
+    static const struct locking kinds[] = {{"FOR KEY SHARE", LOCK_KEY_SHARE, LOCK_WAIT},
+                                           {"FOR SHARE", LOCK_SHARE, LOCK_WAIT},
+                                           {"FOR NO KEY UPDATE", LOCK_NO_KEY_UPDATE, LOCK_WAIT},
+                                           {"FOR UPDATE", LOCK_UPDATE, LOCK_WAIT}};
+    const PgQuery__SelectStmt *s = q->s;
+    const char *bad = s->n_distinct_clause > 0   ? "DISTINCT clause"
+                      : s->n_group_clause > 0    ? "GROUP BY clause"
+                      : s->having_clause != NULL ? "HAVING clause"
+                      : q->sc->has_agg           ? "aggregate functions"
+                      : q->sc->nwindow_calls > 0 ? "window functions"
+                      : q->sc->nsrfs > 0         ? "set-returning functions in the target list"
+                                                 : NULL;
+    for (size_t i = 0; i < s->n_locking_clause; i++) {
+        const PgQuery__LockingClause *lc = s->locking_clause[i]->locking_clause;
+        struct locking l = kinds[lc->strength - PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORKEYSHARE];
+        if (bad != NULL) {
+            return not_with(&l, bad);
+        }
+        l.wait = lc->wait_policy == PG_QUERY__LOCK_WAIT_POLICY__LockWaitSkip    ? LOCK_SKIP
+                 : lc->wait_policy == PG_QUERY__LOCK_WAIT_POLICY__LockWaitError ? LOCK_NOWAIT
+                                                                                : LOCK_WAIT;
+        TRY(lc->n_locked_rels == 0 ? lock_tree(q->z, &l, q->rel) : NULL);
+        for (size_t k = 0; k < lc->n_locked_rels; k++) {
+            const PgQuery__RangeVar *rv = lc->locked_rels[k]->range_var;
+            TRY(at(q->z, lock_named(q, &l, rv), rv->location));
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,83 @@
+/* See rel_facts.h. */
+#include "rel_facts.h"
+
+static bool list_has(int n, const int *list, int var)
+{
+    for (int i = 0; i < n; i++) {
+        if (list[i] == var) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct outer_check {
+    int n;
+    const int *vars;
+    bool found;
+};
+
+static void outer_var(void *ctx, int var)
+{
+    struct outer_check *c = ctx;
+    c->found |= list_has(c->n, c->vars, var);
+}
+
+bool expr_uses(const struct expr *e, int n, const int *vars)
+{
+    struct outer_check c = {n, vars, false};
+    expr_vars(e, outer_var, &c);
+    return c.found;
+}
+
+static void outer_expr(void *ctx, const struct expr *e)
+{
+    expr_vars(e, outer_var, ctx);
+}
+
+bool rel_uses(const struct rel *r, int n, const int *vars)
+{
+    if (r == NULL || n == 0) {
+        return false;
+    }
+    struct outer_check c = {n, vars, false};
+    rel_exprs(r, outer_expr, &c);
+    bool used =
+        c.found || (r->kind == REL_CTE && r->cte->uses != NULL && rel_uses(r->cte->rel, n, vars));
+    return used || rel_uses(r->left, n, vars) || rel_uses(r->right, n, vars);
+}
+
+static bool selects_with_effects(const struct query *q, const struct expr *e)
+{
+    bool found = e->kind == EXPR_SUBPLAN && rel_has_effects(q, q->subplans[e->index]->rel);
+    for (int i = 0; i < e->nargs && !found; i++) {
+        found = selects_with_effects(q, e->args[i]);
+    }
+    return found;
+}
+
+bool expr_has_effects(const struct query *q, const struct expr *e)
+{
+    return expr_is_volatile(e) || selects_with_effects(q, e);
+}
+
+struct effect_check {
+    const struct query *q;
+    bool found;
+};
+
+static void see_effects(void *ctx, const struct expr *e)
+{
+    struct effect_check *c = ctx;
+    c->found = c->found || expr_has_effects(c->q, e);
+}
+
+bool rel_has_effects(const struct query *q, const struct rel *r)
+{
+    struct effect_check c = {.q = q};
+    for (; r != NULL && !c.found; r = r->left) {
+        rel_exprs(r, see_effects, &c);
+        c.found = c.found || rel_has_effects(q, r->right);
+    }
+    return c.found;
+}

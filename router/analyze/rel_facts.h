@@ -1,0 +1,14 @@
+/* What can be said of a relational tree as a whole. */
+#ifndef ROUTER_ANALYZE_REL_FACTS_H
+#define ROUTER_ANALYZE_REL_FACTS_H
+
+#include "query.h"
+
+/* Whether it uses one of these vars anywhere. */
+bool expr_uses(const struct expr *e, int n, const int *vars);
+bool rel_uses(const struct rel *r, int n, const int *vars);
+/* Whether it calls a volatile function, in a sub-select too. */
+bool expr_has_effects(const struct query *q, const struct expr *e);
+bool rel_has_effects(const struct query *q, const struct rel *r);
+
+#endif

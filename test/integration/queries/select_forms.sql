@@ -1,0 +1,82 @@
+CREATE TABLE p (id int PRIMARY KEY, g int, name text)
+CREATE TABLE c (id int PRIMARY KEY, p int, v int)
+INSERT INTO p VALUES (1, 30, 'a'), (2, 10, 'b'), (3, 20, 'c'), (4, 10, NULL)
+INSERT INTO c VALUES (1, 1, 5), (2, 1, 6), (3, 2, NULL), (4, 9, 7)
+CREATE SEQUENCE s
+-- An outer join stays one where a condition can hold for its NULLs.
+SELECT p.id FROM p LEFT JOIN c ON c.p = p.id WHERE (c.id IS NOT NULL) = false
+SELECT p.id FROM p LEFT JOIN c ON c.p = p.id WHERE (c.v > 0 AND p.id < 0) IS NOT NULL
+SELECT p.id FROM p LEFT JOIN c ON c.p = p.id WHERE NOT c.v = 5
+-- Volatile calls: for which rows, and in which order.
+SELECT id, nextval('s') FROM p ORDER BY g, id
+SELECT id, nextval('s'), 'x' FROM p ORDER BY -g, id LIMIT 2
+SELECT nextval('s') FROM p LIMIT 1
+SELECT count(*) FROM (SELECT nextval('s') FROM p) x
+SELECT currval('s')
+WITH n AS (SELECT nextval('s') v) SELECT (SELECT v FROM n WHERE p.id > 0) FROM p
+WITH n AS NOT MATERIALIZED (SELECT nextval('s') v) SELECT a.v = b.v FROM n a, n b
+SELECT id, (SELECT v FROM c WHERE c.p = p.id) FROM p ORDER BY id DESC LIMIT 2 OFFSET 1
+SELECT DISTINCT ON (g) g, id, generate_series(1, 2) FROM p ORDER BY g, id DESC
+SELECT id, generate_series(1, 3) n FROM p ORDER BY n DESC, id LIMIT 5
+SELECT id, generate_series(1, 3) n FROM p ORDER BY id DESC LIMIT 5
+-- What a clause repeats from the select list is the same expression.
+SELECT (SELECT count(*) FROM c WHERE c.p = p.id AND v > 1), count(*) FROM p GROUP BY (SELECT count(*) FROM c WHERE c.p = p.id AND v > 1)
+SELECT (SELECT count(*) FROM c WHERE c.p = p.id AND v > 1), count(*) FROM p GROUP BY 1 HAVING (SELECT count(*) FROM c WHERE c.p = p.id AND v > 1) > 0
+SELECT DISTINCT EXISTS (SELECT FROM c WHERE c.p = p.id) FROM p ORDER BY EXISTS (SELECT FROM c WHERE c.p = p.id)
+SELECT DISTINCT rank() OVER (ORDER BY g) FROM p ORDER BY rank() OVER (ORDER BY g)
+SELECT DISTINCT ON (g, g) id FROM p ORDER BY g, id
+SELECT DISTINCT ON (g, name) id FROM p ORDER BY g, id, name
+-- Columns of outer queries.
+SELECT id, (SELECT v FROM c ORDER BY id LIMIT 1 OFFSET p.id) FROM p
+SELECT p.id, x.id FROM p, LATERAL (SELECT id FROM c ORDER BY id LIMIT p.id - 1) x
+SELECT id FROM p LIMIT g
+SELECT g, (SELECT grouping(g)) FROM p GROUP BY ROLLUP (g)
+SELECT id, (SELECT max(q.g) FROM c JOIN p q ON q.id = c.p WHERE c.id = p.id AND q.g >= p.g) FROM p
+SELECT id, (SELECT n FROM (SELECT c.p, count(*) n FROM c GROUP BY 1) x WHERE x.p = p.id) FROM p
+SELECT p.id, c.id FROM p, LATERAL (SELECT p.id + 1 k) x JOIN c ON c.id = x.k
+SELECT p.id, c.id, k FROM p, c JOIN LATERAL (VALUES (p.id), (9)) x (k) ON c.p = k
+SELECT p.id, c.id, k FROM p, c FULL JOIN LATERAL (SELECT p.id k) x ON c.p = k
+SELECT count(*) FROM p RIGHT JOIN (c CROSS JOIN LATERAL (SELECT c.v) x) ON c.p = p.id
+SELECT count(*) FROM p, (p JOIN c USING (id)) j
+UPDATE p SET g = x.v FROM LATERAL (SELECT v FROM c WHERE c.p = p.id) x
+SELECT id, (1, 5) = (SELECT c.p, v FROM c WHERE c.id = p.id * p.id) FROM p
+SELECT (1, 5) = (SELECT p, v FROM c)
+SELECT (1, 5) < (SELECT p, v FROM c WHERE false)
+-- WITH queries that are computed once.
+WITH RECURSIVE n AS MATERIALIZED (SELECT 1 i UNION ALL SELECT i + 1 FROM n) SELECT i FROM n LIMIT 3
+WITH RECURSIVE n AS (SELECT 1 i UNION ALL SELECT i + 1 FROM n) (SELECT i FROM n LIMIT 2) UNION ALL (SELECT i FROM n LIMIT 4)
+WITH n AS MATERIALIZED (SELECT i, i % 3 k FROM generate_series(1, 5000) i) SELECT id, (SELECT md5(array_agg(i)::text) FROM n WHERE k = p.id) FROM p
+WITH n AS MATERIALIZED (TABLE p) SELECT id, (SELECT count(*) FROM n WHERE n.name = p.name AND p.g = n.g) FROM p
+-- Locking clauses.
+SELECT id FROM (SELECT * FROM p) x WHERE g = 10 FOR UPDATE OF x
+SELECT * FROM (SELECT DISTINCT g FROM p) x FOR SHARE
+SELECT 1 FROM (p JOIN c USING (id)) j FOR UPDATE OF j
+WITH x AS (TABLE p) SELECT 1 FROM x FOR UPDATE OF x
+BEGIN READ ONLY
+SELECT id FROM (SELECT * FROM p) x FOR UPDATE
+ROLLBACK
+-- ON CONFLICT follows the keys that it changes.
+CREATE TABLE u (k int UNIQUE, v int)
+INSERT INTO u VALUES (1, 0), (2, 0)
+INSERT INTO u VALUES (1, 1) ON CONFLICT (k) DO UPDATE SET k = 2
+INSERT INTO u VALUES (1, 1), (5, 1) ON CONFLICT (k) DO UPDATE SET k = 5
+INSERT INTO u VALUES (1, 1), (1, 2) ON CONFLICT (k, k) DO UPDATE SET k = 5 RETURNING *
+INSERT INTO u VALUES (2, 1), (2, 2) ON CONFLICT ((k)) DO UPDATE SET v = excluded.v WHERE excluded.v = 2 RETURNING *
+INSERT INTO u VALUES (2, 1) ON CONFLICT (k DESC) DO NOTHING
+TABLE u
+-- Cursors go back without SCROLL.
+BEGIN
+DECLARE k CURSOR FOR SELECT id FROM p ORDER BY id
+FETCH 3 k
+FETCH PRIOR k
+FETCH ALL k
+FETCH BACKWARD 2 k
+DECLARE l SCROLL CURSOR FOR SELECT id FROM c
+MOVE LAST l
+DELETE FROM c WHERE CURRENT OF l RETURNING id
+DECLARE m BINARY CURSOR WITH HOLD FOR SELECT id, name FROM p ORDER BY id
+FETCH 2 m
+COMMIT
+FETCH ALL m
+FETCH PRIOR m
+CLOSE m
