@@ -539,13 +539,13 @@ static bool take_shape(struct key_reader *k, struct arena *a, type_oid element,
         s.ndim = take_u8(k);
         for (int i = 0; i < s.ndim && s.ndim <= ARRAY_DIMS_MAX; i++) {
             s.len[i] = (int32_t)take_u32(k);
-            n = s.len[i] > 0 && s.len[i] <= count ? n * s.len[i] : 0;
+            n = s.len[i] > 0 && n <= count ? n * s.len[i] : 0;
         }
     }
     for (int i = 0; i < s.ndim && s.ndim <= ARRAY_DIMS_MAX; i++) {
         s.lower[i] = (int32_t)(take_u32(k) ^ UINT32_C(0x80000000));
     }
-    if (!reader_ok(k->r) || s.ndim < 1 || s.ndim > ARRAY_DIMS_MAX || (is_full && n != count)) {
+    if (!reader_ok(k->r) || s.ndim < 1 || s.ndim > ARRAY_DIMS_MAX || (is_full && (n != count || n == 0))) {
         return false;
     }
     *out = array_build_shape(a, element, elems, &s);

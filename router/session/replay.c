@@ -181,7 +181,9 @@ void replay_constraints(struct session *s, const struct deferred_mode *modes, in
     struct replay_step *x = add_step(s, REPLAY_CONSTRAINTS);
     if (x != NULL) {
         struct deferred_mode *copy = ARENA_ARRAY(s->replay.arena, struct deferred_mode, n + 1);
-        memcpy(copy, modes, sizeof(*modes) * (size_t)n);
+        for (int i = 0; i < n; i++) {
+            copy[i] = modes[i];
+        }
         x->modes = copy;
         x->nmodes = n;
     }
