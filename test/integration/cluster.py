@@ -30,7 +30,8 @@ class Cluster:
         self.up_seconds = None
 
     def cli(self, *args, check=True, timeout=90):
-        env = {**os.environ, "SHERDD": PATIENT, "SHERD_BIN": os.path.abspath(self.binaries)} if "SHERD_ELECTION_MS" in os.environ else None
+        server = os.environ.get("SHERDD", os.path.join(os.path.abspath(self.binaries), "sherdd"))
+        env = {**os.environ, "SHERDD": PATIENT, "PATIENT_SHERDD": server} if "SHERD_ELECTION_MS" in os.environ else None
         r = subprocess.run([os.path.join(self.binaries, "sherd"), *args], capture_output=True, text=True, errors="replace", timeout=timeout,
                            env=env)
         if check and r.returncode != 0:
@@ -52,7 +53,7 @@ class Cluster:
         if kind is not None:
             for root, _, files in os.walk(self.dir):
                 for name in files:
-                    if name in ("error.log", "stderr", "server.err", "sherdd.log", "sherdd.out"):
+                    if name in ("error.log", "output"):
                         path = os.path.join(root, name)
                         with open(path, errors="replace") as f:
                             text = f.read()[-3000:]

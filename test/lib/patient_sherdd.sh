@@ -1,4 +1,4 @@
 #!/bin/sh
 # sherdd for test/integration/cluster.py: as "sherd local" starts it, with leaders that may be silent for SHERD_ELECTION_MS.
 printf 'raft:\n  heartbeat_ms: 250\n  election_ms: %s\n' "$SHERD_ELECTION_MS" >>sherd.yaml
-exec "$SHERD_BIN/sherdd" "$@"
+exec "$PATIENT_SHERDD" "$@"
