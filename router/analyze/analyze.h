@@ -151,6 +151,15 @@ struct status *array_assign(struct analyzer *z, struct scope *sc, const PgQuery_
                             const Sherd__V1__ColumnDesc *c, struct expr *array, struct expr *value,
                             struct expr **out) STATUS_MUST_CHECK;
 
+/* ---- for plpgsql/ ---- */
+/* parse.c: the tokens of the text, without comments, and an empty one behind them. */
+struct status *parse_tokens(struct arena *a, const char *text,
+                            const struct slice **out) STATUS_MUST_CHECK;
+/* variable.c */
+struct status *column_or_variable(struct analyzer *z, struct scope *sc,
+                                  const PgQuery__ColumnRef *ref,
+                                  struct expr **out) STATUS_MUST_CHECK;
+
 /* ---- domain.c ---- */
 /* A check of a domain: over a column `value` of that type. */
 struct status *domain_check_expr(struct fiber *f, const struct plan_env *env, struct arena *a,

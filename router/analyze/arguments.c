@@ -31,6 +31,20 @@ static uint64_t draw(void *ctx)
     return loop_random(fiber_loop(((struct caller *)ctx)->f));
 }
 
+struct status *plan_constant(struct fiber *f, const struct exec *x, const struct expr *e,
+                             struct datum *out)
+{
+    struct caller who = {x, f};
+    struct eval_ctx ctx = {.arena = x->arena,
+                           .txn_now_us = x->txn_now_us,
+                           .stmt_now_us = x->stmt_now_us,
+                           .io = x->env.io,
+                           .random = draw,
+                           .session_call = call,
+                           .ctx = &who};
+    return expr_eval_const(&ctx, e, out);
+}
+
 struct status *plan_arguments(struct fiber *f, const struct exec *x, const struct parsed *p,
                               const void *execute, const type_oid *types, struct datum *out)
 {
@@ -43,14 +57,6 @@ struct status *plan_arguments(struct fiber *f, const struct exec *x, const struc
                          .env = &x->env,
                          .sql = (const char *)parsed_sql(p).data,
                          .params_fixed = true};
-    struct caller who = {x, f};
-    struct eval_ctx ctx = {.arena = x->arena,
-                           .txn_now_us = x->txn_now_us,
-                           .stmt_now_us = x->stmt_now_us,
-                           .io = x->env.io,
-                           .random = draw,
-                           .session_call = call,
-                           .ctx = &who};
     for (size_t k = 0; k < s->n_params; k++) {
         struct scope *sc = scope_new(&z, NULL);
         sc->place = sc->srf_place = "EXECUTE parameters";
@@ -65,7 +71,7 @@ struct status *plan_arguments(struct fiber *f, const struct exec *x, const struc
             st = not_coercible(&z, (int)k, e, types[k]);
         }
         TRY(st);
-        TRY(expr_eval_const(&ctx, cast, &out[k]));
+        TRY(plan_constant(f, x, cast, &out[k]));
     }
     return NULL;
 }

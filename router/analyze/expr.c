@@ -1042,7 +1042,7 @@ struct status *analyze_expr(struct analyzer *z, struct scope *sc, const PgQuery_
     case PG_QUERY__NODE__NODE_A_CONST:
         return node_const(z, n->a_const, out);
     case PG_QUERY__NODE__NODE_COLUMN_REF:
-        return scope_column(z, sc, n->column_ref, out);
+        return column_or_variable(z, sc, n->column_ref, out);
     case PG_QUERY__NODE__NODE_PARAM_REF:
         return node_param(z, n->param_ref, out);
     case PG_QUERY__NODE__NODE_A_EXPR:

@@ -175,6 +175,37 @@ struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out)
     return NULL;
 }
 
+struct status *parse_tokens(struct arena *a, const char *text, const struct slice **out)
+{
+    enum { BYTES_MAX = 1 << 20 }; /* it is scanned on the loop */
+    size_t len = strlen(text), n = 0;
+    if (len > BYTES_MAX) {
+        return status_sql(LIMIT, "54000", "a block may be %d bytes long", BYTES_MAX);
+    }
+    PgQueryScanResult r = pg_query_scan(text);
+    ProtobufCAllocator alloc = {unpack_alloc, unpack_free, a};
+    struct status *st = r.error != NULL ? syntax_error(r.error) : NULL;
+    const PgQuery__ScanResult *scan =
+        st == NULL ? pg_query__scan_result__unpack(&alloc, r.pbuf.len, (uint8_t *)r.pbuf.data)
+                   : NULL;
+    pg_query_free_scan_result(r);
+    if (scan == NULL) {
+        return st != NULL ? st : status_sql(LIMIT, "54000", "statement is too complex");
+    }
+    struct slice *tokens = ARENA_ARRAY(a, struct slice, scan->n_tokens + 1);
+    for (size_t i = 0; i < scan->n_tokens; i++) {
+        const PgQuery__ScanToken *t = scan->tokens[i];
+        if (t->token != PG_QUERY__TOKEN__SQL_COMMENT && t->token != PG_QUERY__TOKEN__C_COMMENT) {
+            /* The scanner does not tell where U&'...' ends. */
+            tokens[n++] =
+                slice_make(text + t->start, t->end > t->start ? (size_t)(t->end - t->start) : 1);
+        }
+    }
+    tokens[n] = slice_make(text + len, 0);
+    *out = tokens;
+    return NULL;
+}
+
 void parsed_free(struct parsed *p)
 {
     if (p != NULL) {
@@ -255,6 +286,8 @@ enum stmt_kind parsed_kind(const struct parsed *p, int i)
         return STMT_CURSOR;
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
         return STMT_NOOP;
+    case PG_QUERY__NODE__NODE_DO_STMT:
+        return STMT_DO;
     case PG_QUERY__NODE__NODE_LISTEN_STMT:
     case PG_QUERY__NODE__NODE_NOTIFY_STMT:
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT:

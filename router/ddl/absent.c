@@ -49,7 +49,6 @@ static const struct {
     {N(CREATE_TRIG_STMT), "CREATE TRIGGER", CODE},
     {N(CREATE_USER_MAPPING_STMT), "CREATE USER MAPPING", ELSEWHERE},
     {N(DEFINE_STMT), "CREATE AGGREGATE, OPERATOR, TYPE or COLLATION", TYPES},
-    {N(DO_STMT), "DO", CODE},
     {N(DROP_OWNED_STMT), "DROP OWNED", "Drop the objects by their names."},
     {N(LOAD_STMT), "LOAD", "There are no extensions."},
     {N(MERGE_STMT), "MERGE", "Use INSERT ... ON CONFLICT, or UPDATE and INSERT in a transaction."},

@@ -5,6 +5,7 @@
 #include "session_internal.h"
 
 #include "../ddl/schema_txn.h"
+#include "../plpgsql/plpgsql.h"
 
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -250,6 +251,8 @@ struct status *execute_statement(struct fiber *f, struct session *s, struct slic
         return settings_statement(f, s, n, sink);
     case STMT_COPY:
         return copy_statement(f, s, p, i, sink);
+    case STMT_DO:
+        return pl_do(f, s, n, sink);
     case STMT_NOTIFY:
         return notify_statement(f, s, n, sink);
     case STMT_NOOP:

@@ -3,6 +3,7 @@
  *
  * A transaction object is made when the first statement needs one, so that BEGIN is free.
  */
+#include "savepoint.h"
 #include "session_internal.h"
 
 #include "../ddl/schema_txn.h"
@@ -331,6 +332,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .temp_schema = s->temp_schema,
         .creates_temporary = s->creates_temporary,
         .session = s,
+        .variables = s->variables,
         .io = &s->io,
         .has_new_functions = version_has(meta_version(s->router->meta), FEATURE_NEW_FUNCTIONS),
     };
@@ -399,14 +401,6 @@ struct status *session_admit(struct fiber *f, struct session *s)
                : admission_enter(f, &s->router->admission, &s->ticket);
 }
 
-static void drop_savepoints(struct session *s, int keep)
-{
-    for (int i = keep; i < s->savepoint_count; i++) {
-        mem_free(s->savepoints[i].name);
-    }
-    s->savepoint_count = keep;
-}
-
 static void txn_is_over(struct session *s, bool committed)
 {
     s->block_has_query = false;
@@ -416,7 +410,7 @@ static void txn_is_over(struct session *s, bool committed)
     replay_clear(s);
     admission_leave(&s->router->admission, &s->ticket, committed);
     settings_txn_end(s, committed);
-    drop_savepoints(s, 0);
+    savepoints_drop(s, 0);
     session_move(s, MOVE_END);
 }
 
@@ -659,16 +653,6 @@ static struct status *end_block(struct fiber *f, struct session *s, bool is_comm
     return NULL;
 }
 
-struct undo {
-    struct attempt run;
-    uint64_t savepoint;
-};
-
-static struct status *undo_step(struct fiber *f, struct attempt *a)
-{
-    return txn_rollback_to(f, a->s->txn, CONTAINER_OF(a, struct undo, run)->savepoint);
-}
-
 struct status *session_txn_statement(struct fiber *f, struct session *s, const void *node,
                                      struct sink *sink)
 {
@@ -698,19 +682,7 @@ struct status *session_txn_statement(struct fiber *f, struct session *s, const v
         if (!session_in_block(s)) {
             return need_block("SAVEPOINT");
         }
-        TRY(session_need_txn(s, false, false));
-        s->savepoints =
-            mem_realloc(s->savepoints, sizeof(*s->savepoints) * (size_t)(s->savepoint_count + 1));
-        s->savepoints[s->savepoint_count].name = mem_strdup(x->savepoint_name);
-        s->savepoints[s->savepoint_count].undo_count = s->undo_count;
-        s->savepoints[s->savepoint_count].portals = s->portal_serial;
-        s->savepoints[s->savepoint_count].advisory = s->advisory.undo_count;
-        s->savepoints[s->savepoint_count].notify = s->notify.now;
-        s->savepoints[s->savepoint_count].deferred = deferred_mark(&s->deferred);
-        s->savepoints[s->savepoint_count].schema_mark =
-            s->schema != NULL ? schema_mark(s->schema) : 0;
-        s->savepoints[s->savepoint_count++].id = txn_savepoint(s->txn);
-        replay_savepoint(s, REPLAY_SAVEPOINT, s->savepoints[s->savepoint_count - 1].id);
+        TRY(savepoint_take(s, x->savepoint_name));
         return sink->complete(f, sink, "SAVEPOINT");
     case PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_RELEASE: {
         if (session_is_failed(s)) {
@@ -726,7 +698,7 @@ struct status *session_txn_statement(struct fiber *f, struct session *s, const v
             return status_sql(NOT_FOUND, "3B001", "savepoint \"%s\" does not exist",
                               x->savepoint_name);
         }
-        drop_savepoints(s, at);
+        savepoints_drop(s, at);
         return sink->complete(f, sink, "RELEASE");
     }
     case PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_ROLLBACK_TO: {
@@ -741,20 +713,8 @@ struct status *session_txn_statement(struct fiber *f, struct session *s, const v
         if (s->state == STATE_DOOMED) {
             return replay_differs();
         }
-        portals_rollback_to(s, s->savepoints[at].portals);
-        struct undo undo = {.run = {.s = s, .step = undo_step, .rungs = 1U << AGAIN_REPLAY},
-                            .savepoint = s->savepoints[at].id};
-        TRY(again_run(f, &undo.run));
-        deferred_return(&s->deferred, s->savepoints[at].deferred);
-        replay_savepoint(s, REPLAY_ROLLBACK_TO, s->savepoints[at].id);
-        if (s->schema != NULL) {
-            schema_rollback_to(s->schema, s->savepoints[at].schema_mark);
-        }
+        TRY(savepoint_return(f, s, at));
         session_move(s, MOVE_RETURN);
-        settings_undo_to(s, s->savepoints[at].undo_count);
-        advisory_undo_to(f, s, s->savepoints[at].advisory);
-        notify_undo_to(s, s->savepoints[at].notify);
-        drop_savepoints(s, at + 1);
         return sink->complete(f, sink, "ROLLBACK");
     }
     default:

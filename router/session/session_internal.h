@@ -350,8 +350,9 @@ struct session {
     bool is_lost;            /* a defect has ended it */
     void (*on_lost)(struct fiber *f, void *ctx, struct status *st);
     void *lost_ctx;
-    struct sink *sink; /* of the call under way: notices go there */
-    struct told *told; /* of what runs; NULL: nothing that could run again */
+    struct sink *sink;                      /* of the call under way: notices go there */
+    struct told *told;                      /* of what runs; NULL: nothing that could run again */
+    const struct plan_variables *variables; /* while a statement of a DO is planned */
 };
 
 void session_work_init(struct session *s); /* work.c */

@@ -45,6 +45,7 @@ enum stmt_kind {
     STMT_COPY,    /* session + plan_copy_*() */
     STMT_PREPARE, /* PREPARE, EXECUTE (explained, too), DEALLOCATE: session */
     STMT_CURSOR,  /* DECLARE, FETCH, CLOSE, MOVE: session */
+    STMT_DO,      /* plpgsql/ */
     STMT_NOTIFY,  /* LISTEN, NOTIFY, UNLISTEN: session */
     STMT_NOOP,    /* CHECKPOINT and others that are accepted */
     STMT_UNSUPPORTED,
@@ -83,6 +84,7 @@ struct plan_env {
     bool has_new_functions;    /* FEATURE_NEW_FUNCTIONS: shards can compute them */
     bool *looked_up;           /* set when a name is looked up in the catalog; may be NULL */
     struct literals *literals; /* notes them; may be NULL */
+    const struct plan_variables *variables; /* may be NULL */
 };
 
 /* A schema by the name that a statement gives it: pg_temp is the session's own. NULL: none. */
@@ -110,6 +112,12 @@ static inline bool table_has_view(const Sherd__V1__TableDesc *t)
 
 /* TableDesc.on_commit */
 enum { ON_COMMIT_KEEP, ON_COMMIT_DELETE, ON_COMMIT_DROP };
+
+/* Column references of the parse tree that name variables of PL/pgSQL: the i-th is $i+1. */
+struct plan_variables {
+    int n;
+    const void *const *names;
+};
 
 struct plan_column {
     const char *name;
@@ -202,6 +210,9 @@ struct exec {
 struct status *plan_arguments(struct fiber *f, const struct exec *x, const struct parsed *p,
                               const void *execute, const type_oid *types,
                               struct datum *out) STATUS_MUST_CHECK;
+/* The value of an expression without columns, parameters and sub-selects, in x->arena. */
+struct status *plan_constant(struct fiber *f, const struct exec *x, const struct expr *e,
+                             struct datum *out) STATUS_MUST_CHECK;
 /* Opens the plan: rows come from *out_op (NULL for a plan without result rows, which is then
  * already done). For INSERT ... RETURNING and the like all writes are done before the first row
  * comes. */

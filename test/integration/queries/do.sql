@@ -1,0 +1,45 @@
+-- DO blocks. What a block has computed shows in the message that it raises, or in the table.
+CREATE TABLE t (id int PRIMARY KEY, name text)
+DO 'BEGIN CREATE TYPE mood AS ENUM (''up''); EXCEPTION WHEN duplicate_object THEN null; END'
+DO LANGUAGE plpgsql 'BEGIN CREATE TYPE mood AS ENUM (''down''); EXCEPTION WHEN duplicate_object THEN null; END;'
+DO $$ DECLARE m mood := 'up'; BEGIN RAISE '% %', m, enum_range(m); END $$
+DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_constraint WHERE conname = 'k') THEN ALTER TABLE t ADD CONSTRAINT k CHECK (id > 0); END IF; END $$
+DO $$ BEGIN FOR i IN 1..5 LOOP CONTINUE WHEN i = 2; /* ; */ INSERT INTO t VALUES (i, 'n' || i); END LOOP; END $$
+DO $$ BEGIN INSERT INTO t VALUES (6); BEGIN INSERT INTO t VALUES (7); CREATE TABLE u (); INSERT INTO t VALUES (-1); EXCEPTION WHEN unique_violation THEN NULL; WHEN integrity_constraint_violation THEN INSERT INTO t VALUES (8, SQLSTATE || SQLERRM); END; END $$
+DO $$ BEGIN INSERT INTO t VALUES (9); COMMIT; INSERT INTO t VALUES (10); PERFORM 1 / 0; END $$
+SELECT *, to_regclass('u') FROM t
+DO $$ DECLARE r record; s text := ''; BEGIN FOR r IN SELECT * FROM t ORDER BY id LOOP s := s || r.id || r.name; EXIT WHEN r.id > 3; END LOOP; RAISE '% % 100%%', s, found; END $$
+DO $$ DECLARE a int; "B" text; n bigint; BEGIN SELECT id, name INTO a, "B" FROM t WHERE id = 6; UPDATE t SET name = 'x' WHERE id < a; GET DIAGNOSTICS n = ROW_COUNT; RAISE EXCEPTION '% % %', a, "B", n USING ERRCODE = 'unique_violation', HINT = a + 1; END $$
+DO $$ DECLARE n int; x text; BEGIN FOREACH x IN ARRAY ARRAY['a', 'b c'] LOOP EXECUTE format('CREATE TABLE %I (i int); INSERT INTO %1$I VALUES (4)', x); END LOOP; EXECUTE 'SELECT i + $1 FROM "b c"' INTO n USING 3; RAISE '%', n; END $$
+DO $$ DECLARE n int = 0; k int; BEGIN WHILE n < 3 LOOP n = n + 1; END LOOP; FOR i IN REVERSE 9..n BY 3 LOOP n := n * 10 + i; END LOOP; FOR k IN EXECUTE 'VALUES ($1)' USING 2 LOOP n := n * k; END LOOP; ASSERT n < 0, n; EXCEPTION WHEN OTHERS THEN NULL; END $$
+DO $$ DECLARE n numeric(4, 1) := 1.26; BEGIN DECLARE n int := n + 1; BEGIN IF n = 1 THEN RETURN; ELSIF n IS NULL THEN RETURN; ELSE NULL; END IF; END; RAISE E'%\t', n; END $$
+DO $$ BEGIN LOOP LOOP RETURN; END LOOP; END LOOP; END $$
+DO $$ DECLARE n int; BEGIN INSERT INTO t VALUES (20) RETURNING id INTO n; RAISE SQLSTATE '22012' USING MESSAGE = n; EXCEPTION WHEN SQLSTATE '23505' OR division_by_zero THEN RAISE; END $$
+DO $$ DECLARE id int := 1; BEGIN DELETE FROM t WHERE id = id; END $$
+DO $$ DECLARE v varchar(2); BEGIN v := 'abc'; END $$
+DO $$ DECLARE v int NOT NULL := 1; BEGIN v := NULL; END $$
+DO $$ DECLARE v CONSTANT int := 1; BEGIN v := 2; END $$
+DO $$ DECLARE v int; BEGIN SELECT id INTO STRICT v FROM t; END $$
+DO $$ DECLARE v int; BEGIN SELECT id INTO STRICT v FROM t WHERE false; END $$
+DO $$ DECLARE r record; BEGIN SELECT * INTO r FROM t; PERFORM r.nothing; END $$
+DO $$ DECLARE r record; BEGIN PERFORM r.id; END $$
+DO $$ BEGIN SELECT 1; END $$
+DO $$ BEGIN v := 1; END $$
+DO $$ BEGIN EXECUTE NULL; END $$
+DO $$ BEGIN SAVEPOINT s; END $$
+DO $$ BEGIN NULL; EXCEPTION WHEN bad_luck THEN NULL; END $$
+DO $$ BEGIN COMMIT; EXCEPTION WHEN no_data_found THEN NULL; END $$
+DO $$ BEGIN IF true THEN NULL; END; END $$
+DO $$ BEGIN $$
+DO ''
+BEGIN
+SAVEPOINT s
+DO $$ BEGIN INSERT INTO t VALUES (30); INSERT INTO t VALUES (1); EXCEPTION WHEN no_data_found THEN NULL; END $$
+ROLLBACK TO s
+DO $$ BEGIN COMMIT; END $$
+ROLLBACK TO s
+DO $$ BEGIN DO 'BEGIN INSERT INTO t VALUES (1); END'; EXCEPTION WHEN OTHERS THEN INSERT INTO t VALUES (31); END $$
+COMMIT
+SELECT id FROM t
+SET statement_timeout = 100
+DO $$ BEGIN LOOP END LOOP; EXCEPTION WHEN OTHERS THEN NULL; END $$
