@@ -8,6 +8,7 @@
 #define SQL_FUNCS_H
 
 #include "func_rows.h"
+#include "func_rows_extra.h"
 #include "scalars/func_rows_scalars.h"
 #include "sql/calls.h"
 #include "sql/expr.h"
@@ -31,6 +32,7 @@ FUNC_ROWS_ARRAY(FUNC_DECLARE)
 FUNC_ROWS_MISC(FUNC_DECLARE)
 FUNC_ROWS_CAST(FUNC_DECLARE)
 FUNC_ROWS_WINDOW(FUNC_DECLARE)
+FUNC_ROWS_EXTRA(FUNC_DECLARE)
 FUNC_ROWS_ORDERED(FUNC_DECLARE)
 FUNC_ROWS_AGG(AGG_DECLARE)
 FUNC_ROWS_USER(FUNC_DECLARE)

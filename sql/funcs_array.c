@@ -632,3 +632,31 @@ FUNC(fn_generate_series)
     }
     return build(ctx, type, p.e, (int)p.n, out);
 }
+
+/* How many of the ascending bounds are not above the value. */
+FUNC(fn_width_bucket_array)
+{
+    struct array_shape shape;
+    array_shape(&args[1], &shape);
+    if (shape.ndim > 1) {
+        return status_sql(INVALID, "2202E", "thresholds must be one-dimensional array");
+    }
+    int low = 0, high = array_count(&args[1]);
+    TRY(arena_reserve(ctx->arena, sizeof(struct datum) * (size_t)high));
+    const struct datum *bounds = array_elements(ctx->arena, &args[1], &high);
+    for (int i = 0; i < high; i++) {
+        if (bounds[i].is_null) {
+            return status_sql(INVALID, "22004", "thresholds array must not contain NULLs");
+        }
+    }
+    while (low < high) {
+        int middle = low + (high - low) / 2;
+        if (type_compare(func_call_arg_type(ctx, 0), &args[0], &bounds[middle]) < 0) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    *out = datum_int(low);
+    return NULL;
+}

@@ -977,7 +977,8 @@ FUNC(fn_notilike)
 FUNC(fn_like_escape)
 {
     struct slice p = datum_slice(&args[0]), esc = datum_slice(&args[1]);
-    if (esc.len > 0 && utf8_char_len(esc.data, esc.len) != esc.len) {
+    bool in_bytes = func_call_arg_type(ctx, 0) == TYPE_BYTEA;
+    if (esc.len > 1 && (in_bytes || utf8_char_len(esc.data, esc.len) != esc.len)) {
         return status_hint(status_sql(INVALID, "22025", "invalid escape string"),
                            "Escape string must be empty or one character.");
     }
@@ -988,7 +989,7 @@ FUNC(fn_like_escape)
     struct buf b = {0};
     bool after_escape = false;
     for (size_t i = 0; i < p.len;) {
-        size_t n = utf8_char_len(p.data + i, p.len - i);
+        size_t n = in_bytes ? 1 : utf8_char_len(p.data + i, p.len - i);
         struct slice c = slice_make(p.data + i, n);
         if (esc.len > 0 && slice_eq(c, esc) && !after_escape) {
             buf_put_u8(&b, '\\');

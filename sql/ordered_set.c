@@ -125,7 +125,9 @@ static struct status *percentiles(const struct sorted *s, const struct datum *sh
         bytes += values[i].is_null || type_find(element)->is_inline ? 16 : values[i].len + 16u;
     }
     TRY(arena_reserve(s->a, bytes));
-    *out = array_build(s->a, element, values, count);
+    struct array_shape shape;
+    array_shape(shares, &shape);
+    *out = array_build_shape(s->a, element, values, &shape);
     return NULL;
 }
 

@@ -93,6 +93,11 @@ static bool scope_owns(const struct scope *sc, int var)
             }
         }
     }
+    for (int i = 0; i < sc->ngroupings; i++) {
+        if (sc->groupings[i].var == var) {
+            return true;
+        }
+    }
     for (int i = 0; i < sc->naggs; i++) {
         if (sc->agg_vars[i] == var) {
             return true;
@@ -446,6 +451,13 @@ static struct status *using_names(struct analyzer *z, struct scope *sc, const Pg
         const char **names = ARENA_ARRAY(z->a, const char *, n + 1);
         for (int i = 0; i < n; i++) {
             names[i] = arena_strdup(z->a, node_string(j->using_clause[i]));
+            for (int k = 0; k < i; k++) {
+                if (strcmp(names[k], names[i]) == 0) {
+                    return status_sql(INVALID, "42701",
+                                      "column name \"%s\" appears more than once in USING clause",
+                                      names[i]);
+                }
+            }
         }
         *out_n = n;
         *out = names;
@@ -551,7 +563,7 @@ static struct status *join_using(struct analyzer *z, struct scope *sc, const PgQ
         for (int c = 0; !src->hides_columns && c < src->ncols - src->nhidden; c++) {
             bool merged = false;
             for (int k = 0; k < n; k++) {
-                merged |= src->vars[c] == lv[k] || src->vars[c] == rv[k];
+                merged |= strcmp(src->cols[c], names[k]) == 0;
             }
             if (!merged) {
                 it->cols[it->ncols] = src->cols[c];

@@ -373,6 +373,24 @@ static const char *item_name_of(const struct scope *sc, int var, const char **ou
     return NULL;
 }
 
+/* What a column of JOIN ... USING is made of, where it is not just that of one side; else NULL. */
+static struct expr *merged_value(const struct select_state *q, int var)
+{
+    const char *name;
+    if (item_name_of(q->sc, var, &name) != NULL) {
+        return NULL;
+    }
+    for (const struct rel *r = q->rel; r != NULL;
+         r = r->right != NULL && rel_has_var(r->right, var) ? r->right : r->left) {
+        for (int i = 0; r->kind == REL_PROJECT && i < r->nvars; i++) {
+            if (r->vars[i] == var && r->exprs[i]->kind != EXPR_COLUMN) {
+                return r->exprs[i];
+            }
+        }
+    }
+    return NULL;
+}
+
 static struct expr *group_map(void *ctx, const struct expr *e)
 {
     struct select_state *q = ctx;
@@ -426,6 +444,10 @@ static struct expr *group_map(void *ctx, const struct expr *e)
             in->groups = groups;
         }
         return query_column(z->q, q->group_vars[group]);
+    }
+    struct expr *merged = merged_value(q, e->index);
+    if (merged != NULL) {
+        return expr_map(z->a, merged, group_map, q);
     }
     const char *name = v->name, *item = item_name_of(q->sc, e->index, &name);
     q->st = at(z,

@@ -1,6 +1,9 @@
 /*
  * Rows one by one, for what takes advisory locks: `WHERE pg_try_advisory_lock(id) LIMIT 1` is how
  * queues in PostgreSQL take a job, so no row may be judged that nobody asks for.
+ *
+ * And for calls that see what the one beside them has done: `nextval('s'), currval('s')`. A batch
+ * would make all of the first, then all of the second.
  */
 #include "exec.h"
 
@@ -60,12 +63,48 @@ static bool takes_locks(const struct expr *e)
     return false;
 }
 
+enum { SEQUENCES_MAX = 8 };
+
+struct session_calls {
+    bool has_volatile;
+    int nothers, nsequences; /* the first nextval() of each sequence is independent of the others */
+    int64_t sequences[SEQUENCES_MAX];
+};
+
+static bool is_new_sequence(struct session_calls *c, const struct expr *e)
+{
+    bool is_new = strcmp(e->func->name, "nextval") == 0 && e->args[0]->kind == EXPR_CONST &&
+                  c->nsequences < SEQUENCES_MAX;
+    for (int i = 0; is_new && i < c->nsequences; i++) {
+        is_new = c->sequences[i] != e->args[0]->value.i;
+    }
+    if (is_new) {
+        c->sequences[c->nsequences++] = e->args[0]->value.i;
+    }
+    return is_new;
+}
+
+static void count_calls(struct session_calls *c, const struct expr *e)
+{
+    if (e->kind == EXPR_CALL && e->func->needs_session &&
+        (e->func->volatility == FUNC_VOLATILE || strcmp(e->func->name, "current_setting") == 0)) {
+        c->has_volatile |= e->func->volatility == FUNC_VOLATILE;
+        c->nothers += !is_new_sequence(c, e);
+    }
+    for (int i = 0; i < e->nargs; i++) {
+        count_calls(c, e->args[i]);
+    }
+}
+
 struct op *op_singly(struct arena *a, struct op *in, int nexprs, struct expr *const *exprs)
 {
     bool is_needed = false;
+    struct session_calls c = {0};
     for (int i = 0; i < nexprs; i++) {
         is_needed |= takes_locks(exprs[i]);
+        count_calls(&c, exprs[i]);
     }
+    is_needed |= c.has_volatile && c.nothers > 0 && c.nothers + c.nsequences > 1;
     if (!is_needed) {
         return in;
     }

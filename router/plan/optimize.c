@@ -563,9 +563,7 @@ static struct rel *push_setop(struct planner *p, struct rel *r, struct cond_list
 static struct rel *push_filter(struct planner *p, struct rel *r, struct cond_list *conds)
 {
     struct rel *in = r->left;
-    struct cond_list own = *conds;
-    own.cap = own.n; /* grows into a copy */
-    struct cond_list split = {0};
+    struct cond_list own = {0}, split = {0};
     for (int i = 0; i < r->nconds; i++) {
         cond_split(p, &split, r->conds[i]);
     }
@@ -576,6 +574,9 @@ static struct rel *push_filter(struct planner *p, struct rel *r, struct cond_lis
         } else {
             cond_add(p, &own, split.e[i]);
         }
+    }
+    for (int i = 0; i < conds->n; i++) { /* last: they may fail for rows that its own keep out */
+        cond_add(p, &own, conds->e[i]);
     }
     return rel_push(p, in, own.n, own.e);
 }

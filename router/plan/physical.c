@@ -184,7 +184,7 @@ static struct status *build_subplan(struct planner *p, struct subplan *sp)
     p->repeats += sp->nouter;
     struct rel *r = optimize(p, sp->rel);
     p->repeats -= sp->nouter;
-    for (int i = 0; i < sp->nouts; i++) {
+    for (int i = 0; sp->kind != SUBPLAN_EXISTS && i < sp->nouts; i++) {
         need_var(p, sp->outs[i]);
     }
     need_rel(p, r);
