@@ -107,4 +107,14 @@ struct picture {
 
 bool next_step(struct picture *pic, struct step *out);
 
+/* What a text says when it follows its picture exactly, as the SQL standard wants it. */
+struct pictured {
+    type_oid type; /* date, time or timestamp, by the picture's fields */
+    int64_t local; /* of that type */
+    bool has_zone;
+    int32_t east_s;
+};
+struct status *datetime_from_picture(struct slice text, struct slice picture,
+                                     struct pictured *out) STATUS_MUST_CHECK;
+
 #endif

@@ -29,9 +29,10 @@ struct scanned {
 
 struct scan {
     struct slice text;
-    const char *p; /* ends with a zero byte */
-    int skipped;   /* blanks before a field, more than the picture has */
-    bool is_exact; /* FX */
+    const char *p;    /* ends with a zero byte */
+    int skipped;      /* blanks before a field, more than the picture has */
+    bool is_exact;    /* FX */
+    bool is_standard; /* literals must match, and neither text nor picture may be left over */
     const struct picture *pic;
     const struct step *step;
     struct scanned f;
@@ -395,6 +396,35 @@ static void pass_literal(struct scan *s)
     }
 }
 
+static struct status *match_literal(struct scan *s)
+{
+    struct slice want = s->step->text;
+    if (strncmp(s->p, (const char *)want.data, want.len) != 0) {
+        return status_sql(INVALID, "22007", "unmatched format %s \"%.*s\"",
+                          s->step->kind == STEP_CHAR ? "character" : "separator", (int)want.len,
+                          (const char *)want.data);
+    }
+    return NULL;
+}
+
+static struct status *check_all_used(struct scan *s, struct picture *pic)
+{
+    struct step step;
+    if (next_step(pic, &step)) {
+        return status_sql(INVALID, "22007", "input string is too short for datetime format");
+    }
+    skip_spaces(s);
+    return *s->p == 0
+               ? NULL
+               : status_sql(INVALID, "22007",
+                            "trailing characters remain in input string after datetime format");
+}
+
+static bool is_of_time(enum pattern pattern)
+{
+    return pattern <= P_P_M_LOWER || pattern >= P_TZH;
+}
+
 static struct status *scan_steps(struct scan *s, struct picture *pic)
 {
     struct step step;
@@ -405,6 +435,7 @@ static struct status *scan_steps(struct scan *s, struct picture *pic)
             skip_spaces(s);
         }
         if (step.kind != STEP_PATTERN) {
+            TRY(s->is_standard ? match_literal(s) : NULL);
             pass_literal(s);
             continue;
         }
@@ -412,8 +443,7 @@ static struct status *scan_steps(struct scan *s, struct picture *pic)
         if (step.pattern == P_FX) {
             s->is_exact = true;
         } else {
-            bool is_time = step.pattern <= P_P_M_LOWER || step.pattern >= P_TZH;
-            TRY(is_time ? take_time_field(s) : take_date_field(s));
+            TRY(is_of_time(step.pattern) ? take_time_field(s) : take_date_field(s));
             if (step.ordinal != 0 && step.is_digit && step.pattern != P_TZM) { /* "2nd" */
                 skip_character(s);
                 skip_character(s);
@@ -424,7 +454,7 @@ static struct status *scan_steps(struct scan *s, struct picture *pic)
             skip_spaces(s);
         }
     }
-    return NULL;
+    return s->is_standard ? check_all_used(s, pic) : NULL;
 }
 
 /* ---- what the fields mean ---- */
@@ -549,14 +579,17 @@ static struct status *meaning_of(const struct scanned *f, struct slice text, int
     return NULL;
 }
 
-static struct status *scan_text(struct slice text, struct slice picture, struct scanned *out,
-                                int64_t *out_date, int64_t *out_time)
+static struct status *scan_text(struct slice text, struct slice picture, bool is_standard,
+                                struct scanned *out, int64_t *out_date, int64_t *out_time)
 {
     struct picture pic = {.p = picture.data, .end = picture.data + picture.len};
     struct buf copy = {0};
     buf_put_slice(&copy, text);
     buf_put_u8(&copy, 0);
-    struct scan s = {.text = slice_make(copy.data, text.len), .p = (const char *)copy.data};
+    struct scan s = {.text = slice_make(copy.data, text.len),
+                     .p = (const char *)copy.data,
+                     .is_exact = is_standard,
+                     .is_standard = is_standard};
     struct status *st = scan_steps(&s, &pic);
     buf_deinit(&copy);
     TRY(st);
@@ -574,7 +607,7 @@ struct status *timestamp_from_char(const struct zone *z, struct slice text, stru
 {
     struct scanned f;
     int64_t date, time;
-    TRY(scan_text(text, picture, &f, &date, &time));
+    TRY(scan_text(text, picture, false, &f, &date, &time));
     int64_t offset = f.zone_sign * (f.zone_hour * INT64_C(3600) + f.zone_minute * INT64_C(60));
     __int128 us = (__int128)date * USECS_PER_DAY + time - (__int128)offset * USECS_PER_SEC;
     if (us < TIMESTAMP_MIN || us >= TIMESTAMP_END) {
@@ -591,11 +624,52 @@ struct status *date_from_char(struct slice text, struct slice picture, int64_t *
 {
     struct scanned f;
     int64_t time;
-    TRY(scan_text(text, picture, &f, out, &time));
+    TRY(scan_text(text, picture, false, &f, out, &time));
     if (!date_in_range(*out)) {
         TRY(utf8_check(text));
         return status_sql(INVALID, "22008", "date out of range: \"%.*s\"",
                           (int)utf8_prefix(text, 500), (const char *)text.data);
     }
+    return NULL;
+}
+
+static struct status *type_of_picture(struct slice picture, struct pictured *out)
+{
+    struct picture pic = {.p = picture.data, .end = picture.data + picture.len};
+    bool has_date = false, has_time = false;
+    *out = (struct pictured){0};
+    for (struct step step; next_step(&pic, &step);) {
+        if (step.kind == STEP_PATTERN) {
+            out->has_zone |= step.pattern >= P_TZH;
+            has_time |= step.pattern <= P_P_M_LOWER && step.pattern != P_FX;
+            has_date |= !is_of_time(step.pattern);
+        } else if (!pic.in_quotes && strchr("-./,':; ", step.text.data[0]) == NULL) {
+            return status_sql(INVALID, "22007", "invalid datetime format separator: \"%.*s\"",
+                              (int)step.text.len, (const char *)step.text.data);
+        }
+    }
+    if (!has_time && (!has_date || out->has_zone)) {
+        return status_sql(INVALID, "22007", "datetime format is %s not timed",
+                          has_date ? "zoned but" : "not dated and");
+    }
+    out->type = !has_time ? TYPE_DATE : has_date ? TYPE_TIMESTAMP : TYPE_TIME;
+    return NULL;
+}
+
+struct status *datetime_from_picture(struct slice text, struct slice picture, struct pictured *out)
+{
+    struct scanned f;
+    int64_t date, time;
+    TRY(type_of_picture(picture, out));
+    TRY(scan_text(text, picture, true, &f, &date, &time));
+    if (!date_in_range(date) ||
+        (out->type == TYPE_TIMESTAMP && date >= TIMESTAMP_END / USECS_PER_DAY)) {
+        return status_sql(INVALID, "22008", "%s out of range", type_find(out->type)->name);
+    }
+    time = f.precision != 0 ? time_apply_typmod(time, f.precision) : time;
+    out->local = out->type == TYPE_DATE   ? date
+                 : out->type == TYPE_TIME ? time
+                                          : date * USECS_PER_DAY + time;
+    out->east_s = f.zone_sign * (f.zone_hour * 3600 + f.zone_minute * 60);
     return NULL;
 }

@@ -37,6 +37,8 @@
     X(JSON, 0, "", 0, 'x', 321, "json_in", 322, "json_out", 323, "json_recv", 324, "json_send")    \
     X(JSONB, 10088, "jsonb_ops", 4033, 'x', 3806, "jsonb_in", 3804, "jsonb_out", 3805,             \
       "jsonb_recv", 3803, "jsonb_send")                                                            \
+    X(JSONPATH, 0, "", 0, 'x', 4001, "jsonpath_in", 4003, "jsonpath_out", 4002, "jsonpath_recv",   \
+      4004, "jsonpath_send")                                                                       \
     X(FLOAT4, 10012, "float4_ops", 1970, 'p', 200, "float4in", 201, "float4out", 2424,             \
       "float4recv", 2425, "float4send")                                                            \
     X(FLOAT8, 3123, "float8_ops", 1970, 'p', 214, "float8in", 215, "float8out", 2426,              \

@@ -68,6 +68,18 @@
     F(3478, "jsonb_object_field", "->", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(JSONB), ARGS(T(JSONB), T(TEXT)), fn_json_field) \
     F(3214, "jsonb_object_field_text", "->>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSONB), T(TEXT)), fn_json_field) \
     F(3931, "jsonb_object_keys", NULL, SET, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSONB)), fn_json_object_keys) \
+    F(4005, "jsonb_path_exists", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 2, T(BOOL), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_exists) \
+    F(4010, "jsonb_path_exists_opr", "@?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(JSONB), T(JSONPATH)), fn_jsonb_path_exists) \
+    F(1177, "jsonb_path_exists_tz", NULL, SCALAR, STABLE, STRICT | TZ | NEW, 2, T(BOOL), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_exists) \
+    F(4009, "jsonb_path_match", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 2, T(BOOL), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_match) \
+    F(4011, "jsonb_path_match_opr", "@@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(JSONB), T(JSONPATH)), fn_jsonb_path_match) \
+    F(2030, "jsonb_path_match_tz", NULL, SCALAR, STABLE, STRICT | TZ | NEW, 2, T(BOOL), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_match) \
+    F(4006, "jsonb_path_query", NULL, SET, IMMUTABLE, STRICT | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query) \
+    F(4007, "jsonb_path_query_array", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query_array) \
+    F(1180, "jsonb_path_query_array_tz", NULL, SCALAR, STABLE, STRICT | TZ | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query_array) \
+    F(4008, "jsonb_path_query_first", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query_first) \
+    F(2023, "jsonb_path_query_first_tz", NULL, SCALAR, STABLE, STRICT | TZ | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query_first) \
+    F(1179, "jsonb_path_query_tz", NULL, SET, STABLE, STRICT | TZ | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query) \
     F(3306, "jsonb_pretty", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSONB)), fn_jsonb_pretty) \
     F(3305, "jsonb_set", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 1, T(JSONB), ARGS(T(JSONB), T(TEXT_ARRAY), T(JSONB), T(BOOL)), fn_jsonb_set) \
     F(5054, "jsonb_set_lax", NULL, SCALAR, IMMUTABLE, NEW, 2, T(JSONB), ARGS(T(JSONB), T(TEXT_ARRAY), T(JSONB), T(BOOL), T(TEXT)), fn_jsonb_set_lax) \

@@ -24,6 +24,7 @@
     X(OID, 26, 1028, "oid", "oid", 'N', true, 4, 'i', false, UINT4, oid)                           \
     X(JSON, 114, 199, "json", "json", 'U', false, -1, 'i', false, BYTES, json)                     \
     X(JSONB, 3802, 3807, "jsonb", "jsonb", 'U', false, -1, 'i', false, JSONB, jsonb)               \
+    X(JSONPATH, 4072, 4073, "jsonpath", "jsonpath", 'U', false, -1, 'i', false, BYTES, jsonpath)   \
     X(FLOAT4, 700, 1021, "float4", "real", 'N', false, 4, 'i', false, FLOAT4, float)               \
     X(FLOAT8, 701, 1022, "float8", "double precision", 'N', true, 8, 'd', false, FLOAT8, float)    \
     X(BPCHAR, 1042, 1014, "bpchar", "character", 'S', false, -1, 'i', true, PADDED, text)          \
