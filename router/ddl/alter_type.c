@@ -9,6 +9,7 @@
 #include "system_internal.h"
 #include "type.h"
 
+#include "index_method.h"
 #include "router_internal.h"
 
 /* What stands in the way, as in PostgreSQL: who reads the column was analysed with its old type. */
@@ -215,10 +216,8 @@ struct status *alter_column_type(struct ddl *d, const Sherd__V1__TableDesc *old,
     bool is_kept = is_stored_same(was, col) && !is_retyped &&
                    (def->raw_default == NULL ||
                     (value->kind == EXPR_COLUMN && value->index == (int)col->ordinal));
-    for (size_t i = 0; i < t->n_indexes && !is_kept; i++) {
-        if (index_has_column(t->indexes[i], col->ordinal)) {
-            TRY(check_key_type(col));
-        }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        TRY(index_resolve_classes(d, t, t->indexes[i]));
     }
     if (is_kept) {
         TRY(commit_table(d, t));

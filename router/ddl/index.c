@@ -19,8 +19,8 @@
 #include "constraints.h"
 #include "ddl.h"
 
+#include "index_method.h"
 #include "router_internal.h"
-#include "system_internal.h"
 #include "table_users.h"
 
 #include "base/buggify.h"
@@ -32,44 +32,6 @@
 #include <string.h>
 
 #define USERS_PATIENCE_MS 10000
-
-/* Orders of PostgreSQL's operator classes that are the type's own order here: text sorts by bytes,
- * with or without "pattern". */
-static struct status *check_opclass(struct ddl *d, const PgQuery__IndexElem *e, type_oid type)
-{
-    static const struct {
-        const char *name;
-        type_oid type;
-    } others[] = {{"text_pattern_ops", TYPE_TEXT},
-                  {"cidr_ops", TYPE_INET},
-                  {"varchar_ops", TYPE_TEXT},
-                  {"varchar_pattern_ops", TYPE_TEXT},
-                  {"bpchar_pattern_ops", TYPE_BPCHAR}};
-    if (e->n_opclass == 0) {
-        return NULL;
-    }
-    const char *name = node_str(e->opclass[e->n_opclass - 1]);
-    const struct type_info *t = type_find(type);
-    type_oid as = type_compared_as(type), of = 0;
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        of = strcmp(name, others[i].name) == 0 ? others[i].type : of;
-    }
-    size_t len = strlen(name);
-    if (of == 0 && len > 4 && strcmp(name + len - 4, "_ops") == 0) {
-        const struct type_info *named = type_find_name(slice_make((const uint8_t *)name, len - 4));
-        of = named != NULL ? named->oid : strcmp(name, "array_ops") == 0 ? TYPE_ANYARRAY : 0;
-    }
-    if (of == 0 || type_opclass(of == TYPE_ANYARRAY ? TYPE_TEXT : of) == 0) {
-        return status_sql(NOT_FOUND, "42704",
-                          "operator class \"%s\" does not exist for access method \"btree\"", name);
-    }
-    if (of != as && !(of == TYPE_ANYARRAY && t->element != 0)) {
-        return status_sql(INVALID, "42804", "operator class \"%s\" does not accept data type %s",
-                          name, type_shown(d->a, d->x->env.io, type, -1));
-    }
-    return e->n_opclassopts == 0 ? NULL
-                                 : status_new(INVALID, "operator class %s has no options", name);
-}
 
 static struct status *index_columns(struct ddl *d, Sherd__V1__TableDesc *t,
                                     const PgQuery__IndexStmt *s, Sherd__V1__IndexDesc *ix)
@@ -83,8 +45,6 @@ static struct status *index_columns(struct ddl *d, Sherd__V1__TableDesc *t,
         } else if ((c = find_column(t, e->name)) == NULL) {
             return status_sql(NOT_FOUND, "42703", "column \"%s\" does not exist", e->name);
         }
-        TRY(check_key_type(c));
-        TRY(check_opclass(d, e, c->type));
         Sherd__V1__IndexColumn *out = ix->columns[i] = ARENA_NEW(d->a, Sherd__V1__IndexColumn);
         sherd__v1__index_column__init(out);
         out->ordinal = c->ordinal;
@@ -314,32 +274,6 @@ static bool is_alone(const struct ddl *d)
     return d->x->is_last && n->node_case == PG_QUERY__NODE__NODE_INDEX_STMT;
 }
 
-/* USING. An ordered index does all that a hash index can. */
-static struct status *check_method(struct ddl *d, const PgQuery__IndexStmt *s)
-{
-    static const char *const others[] = {"gin", "gist", "spgist", "brin"};
-    const char *name = s->access_method;
-    if (name == NULL || name[0] == '\0' || strcmp(name, "btree") == 0) {
-        return NULL;
-    }
-    if (strcmp(name, "hash") == 0) {
-        if (s->unique || s->n_index_params > 1) {
-            return status_new(UNSUPPORTED, "access method \"hash\" does not support %s indexes",
-                              s->unique ? "unique" : "multicolumn");
-        }
-        ddl_notice(d, "access method \"hash\" is accepted; the index is ordered");
-        return NULL;
-    }
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        if (strcmp(name, others[i]) == 0) {
-            return status_hint(
-                status_new(UNSUPPORTED, "access method \"%s\" is not supported", name),
-                "Ordered indexes (btree) are.");
-        }
-    }
-    return status_sql(NOT_FOUND, "42704", "access method \"%s\" does not exist", name);
-}
-
 /* An older release would make entries of other keys. */
 struct status *set_nulls_not_distinct(struct ddl *d, Sherd__V1__IndexDesc *ix, bool on)
 {
@@ -362,7 +296,6 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     }
     TRY(find_table(d, s->relation->schemaname, s->relation->relname, false, &t));
     TRY(check_nothing_pending(d, t, "CREATE INDEX"));
-    TRY(check_method(d, s));
     TRY(check_tablespace(s->table_space));
     TRY(check_index_options(d, s->n_options, s->options));
     if (s->idxname != NULL && s->idxname[0] != '\0' &&
@@ -380,6 +313,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     TRY(copy_table(d, t, &next));
     Sherd__V1__IndexDesc *ix = add_index(d, next);
     TRY(index_columns(d, next, s, ix));
+    TRY(index_set_method(d, next, s, ix));
     TRY(index_predicate(d, t, s->where_clause, ix));
     TRY(index_including(d, t, s->n_index_including_params, s->index_including_params, ix));
     uint32_t oid;

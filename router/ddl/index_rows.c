@@ -5,6 +5,8 @@
 #include "rows.h"
 
 #include "analyze/analyze.h"
+#include "analyze/analyze_limits.h"
+#include "analyze/opclass.h"
 #include "router_internal.h"
 
 struct index_rows {
@@ -90,4 +92,64 @@ struct status *index_rows_has(const struct index_rows *x, struct arena *a,
         }
     }
     return NULL;
+}
+
+/* ---- inverted indexes ---- */
+
+int index_rows_batch(const Sherd__V1__TableDesc *t, int usual)
+{
+    enum { TERM_ROWS = 200 };
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (t->indexes[i]->inverted) {
+            return TERM_ROWS;
+        }
+    }
+    return usual;
+}
+
+static struct status *term_keys(const struct index_rows *x, const Sherd__V1__IndexDesc *ix,
+                                struct datum *row, struct slice *out_row_key, struct terms *out)
+{
+    bool has = true;
+    TRY(index_rows_has(x, out->arena, ix, row, &has));
+    struct buf b = {0};
+    struct status *st = table_index_key(x->t, x->t->indexes[0], row, &b);
+    *out_row_key = rows_keep(out->arena, &b);
+    buf_deinit(&b);
+    return st != NULL || !has ? st : index_term_keys(x->t, ix, row, *out_row_key, out);
+}
+
+struct status *index_rows_write_terms(const struct index_rows *x, struct fiber *f, struct txn *txn,
+                                      const Sherd__V1__IndexDesc *ix, Sherd__V1__OpKind kind,
+                                      const struct row_copy *rows, int n)
+{
+    if (!ix->inverted) {
+        return NULL;
+    }
+    struct arena *a = arena_create(0);
+    struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, WRITE_OPS_MAX);
+    struct txn_write_result result = {0};
+    struct status *st = NULL;
+    size_t bytes = 0;
+    int nops = 0;
+    for (int r = 0; r < n && st == NULL; r++) {
+        struct terms keys = {.arena = a};
+        struct slice row_key = {0};
+        st = term_keys(x, ix, rows[r].values, &row_key, &keys);
+        row_key.len = kind == SHERD__V1__OP_KIND__OP_DELETE ? 0 : row_key.len;
+        for (int i = 0; i < keys.n && st == NULL; i++) {
+            ops[nops++] = (struct txn_write){.kind = kind, .key = keys.v[i], .value = row_key};
+            bytes += keys.v[i].len + row_key.len;
+            if (nops == WRITE_OPS_MAX || bytes >= WRITE_BYTES_MAX) {
+                st = txn_write(f, txn, a, ops, nops, x->t->id, x->t->version, false, &result);
+                nops = 0;
+                bytes = 0;
+            }
+        }
+    }
+    if (st == NULL && nops > 0) {
+        st = txn_write(f, txn, a, ops, nops, x->t->id, x->t->version, false, &result);
+    }
+    arena_destroy(a);
+    return st;
 }

@@ -2,6 +2,7 @@
 #include "constraints.h"
 #include "ddl.h"
 
+#include "analyze/opclass.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -147,7 +148,8 @@ static struct status *copy_index(struct ddl *d, const char *table, const Sherd__
                                  const Sherd__V1__IndexDesc *ix)
 {
     const char *text = index_text(&d->x->env, d->a, src, ix, false);
-    const char *using = strstr(text, " USING btree ("); /* neither name can have it before that */
+    const char *using =
+        strstr(text, arena_printf(d->a, " USING %s (", access_method_find(ix->method)->name));
     return ddl_run_text(
         d, arena_printf(d->a, "CREATE %sINDEX ON %s%s", ix->unique ? "UNIQUE " : "", table, using));
 }

@@ -43,9 +43,10 @@ static const struct parameter of_tables[] = {
 };
 
 static const struct parameter of_indexes[] = {
-    {"fillfactor", NUMBER, 10, 100},
-    {"deduplicate_items", BOOLEAN, 0, 0},
-    {NULL, OTHER, 0, 0},
+    {"fillfactor", NUMBER, 10, 100},  {"deduplicate_items", BOOLEAN, 0, 0},
+    {"fastupdate", BOOLEAN, 0, 0},    {"gin_pending_list_limit", NUMBER, 64, INT32_MAX},
+    {"buffering", OTHER, 0, 0},       {"pages_per_range", NUMBER, 1, 131072},
+    {"autosummarize", BOOLEAN, 0, 0}, {NULL, OTHER, 0, 0},
 };
 
 static const struct parameter of_views[] = {

@@ -134,7 +134,7 @@ static struct status *row_ops(struct rewrite *w, struct arena *a, const struct r
         const Sherd__V1__IndexDesc *ix = t->indexes[k];
         bool has = true;
         st = index_rows_has(w->keys, a, ix, row, &has);
-        if (st != NULL || !has) {
+        if (st != NULL || !has || ix->inverted) {
             continue;
         }
         st = table_index_key(t, ix, row, &b);
@@ -159,8 +159,8 @@ static struct status *rewrite_batch(struct rewrite *w, struct slice after, struc
     struct row_copy *rows;
     int n = 0, per_row = (int)w->fresh->n_indexes;
     bool is_end = false;
-    struct status *st = read_rows(d, a, txn, w->old, w->fresh->version, after, LOCK_NONE, FILL_ROWS,
-                                  &rows, &n, &is_end);
+    struct status *st = read_rows(d, a, txn, w->old, w->fresh->version, after, LOCK_NONE,
+                                  index_rows_batch(w->fresh, FILL_ROWS), &rows, &n, &is_end);
     if (st == NULL) {
         st = compute(w, a, rows, n);
     }
@@ -179,6 +179,10 @@ static struct status *rewrite_batch(struct rewrite *w, struct slice after, struc
     if (st == NULL && result.failed) {
         const struct put *p = &puts[result.conflict_op];
         st = could_not_create(w->fresh, p->index, p->row);
+    }
+    for (int k = 0; k < per_row && st == NULL; k++) {
+        st = index_rows_write_terms(w->keys, d->f, txn, w->fresh->indexes[k],
+                                    SHERD__V1__OP_KIND__OP_PUT, rows, n);
     }
     st = batch_end(d, txn, w->own, st);
     if (st == NULL) {

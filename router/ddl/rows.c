@@ -412,7 +412,7 @@ static struct status *backfill_batch(struct ddl *d, const Sherd__V1__TableDesc *
     bool is_alone = index_by_id(t, index_ids[0])->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
     struct status *st =
         read_rows(d, a, txn, t, t->version, after, is_alone ? LOCK_NONE : LOCK_SHARE,
-                  is_alone ? FILL_ROWS : FILL_ROWS_BESIDE, &rows, &n, &is_end);
+                  index_rows_batch(t, is_alone ? FILL_ROWS : FILL_ROWS_BESIDE), &rows, &n, &is_end);
     struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, n * count + 1);
     int *op_row = ARENA_ARRAY(a, int, n *count + 1);
     uint32_t *op_index = ARENA_ARRAY(a, uint32_t, n * count + 1);
@@ -427,7 +427,7 @@ static struct status *backfill_batch(struct ddl *d, const Sherd__V1__TableDesc *
             ASSERT(ix != NULL);
             bool has = true;
             st = index_rows_has(keys, a, ix, rows[r].values, &has);
-            if (st != NULL || !has) {
+            if (st != NULL || !has || ix->inverted) {
                 continue;
             }
             st = table_index_key(t, ix, rows[r].values, &b);
@@ -448,6 +448,10 @@ static struct status *backfill_batch(struct ddl *d, const Sherd__V1__TableDesc *
     struct txn_write_result result = {0};
     if (st == NULL && nops > 0) {
         st = txn_write(d->f, txn, a, ops, nops, t->id, t->version, false, &result);
+    }
+    for (int k = 0; k < count && st == NULL; k++) {
+        st = index_rows_write_terms(keys, d->f, txn, index_by_id(t, index_ids[k]),
+                                    SHERD__V1__OP_KIND__OP_PUT, rows, n);
     }
     if (st == NULL && result.nskipped > 0) {
         /* Who holds those entries? They may be newer than the snapshot. */
@@ -557,8 +561,8 @@ struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t, str
         struct row_copy *rows;
         int n = 0;
         bool is_end = false;
-        st = read_rows(d, a, txn, t, t->version, buf_slice(&last), LOCK_UPDATE, FILL_ROWS, &rows,
-                       &n, &is_end);
+        st = read_rows(d, a, txn, t, t->version, buf_slice(&last), LOCK_UPDATE,
+                       index_rows_batch(t, FILL_ROWS), &rows, &n, &is_end);
         struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, n * (int)t->n_indexes + 1);
         int nops = 0;
         struct index_rows *keys = NULL;
@@ -566,10 +570,17 @@ struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t, str
         for (int r = 0; r < n && st == NULL; r++) {
             st = index_rows_fill(keys, a, rows[r].values);
             for (size_t k = 0; k < t->n_indexes && st == NULL; k++) {
+                if (t->indexes[k]->inverted) {
+                    continue;
+                }
                 st = table_index_key(t, t->indexes[k], rows[r].values, &b);
                 ops[nops].kind = SHERD__V1__OP_KIND__OP_DELETE;
                 ops[nops++].key = rows_keep(a, &b);
             }
+        }
+        for (size_t k = 0; k < t->n_indexes && st == NULL; k++) {
+            st = index_rows_write_terms(keys, d->f, txn, t->indexes[k],
+                                        SHERD__V1__OP_KIND__OP_DELETE, rows, n);
         }
         struct txn_write_result result;
         if (st == NULL && nops > 0) {

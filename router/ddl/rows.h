@@ -27,6 +27,12 @@ struct status *index_rows_fill(const struct index_rows *x, struct arena *a,
 struct status *index_rows_has(const struct index_rows *x, struct arena *a,
                               const Sherd__V1__IndexDesc *ix, struct datum *row,
                               bool *out) STATUS_MUST_CHECK;
+/* Puts or deletes the entries that filled rows have in an inverted index; of others: nothing. */
+struct status *index_rows_write_terms(const struct index_rows *x, struct fiber *f, struct txn *txn,
+                                      const Sherd__V1__IndexDesc *ix, Sherd__V1__OpKind kind,
+                                      const struct row_copy *rows, int n) STATUS_MUST_CHECK;
+/* How many rows make a batch: fewer than `usual` where one may have hundreds of entries. */
+int index_rows_batch(const Sherd__V1__TableDesc *t, int usual);
 
 struct row_column *row_layout(struct arena *a, const Sherd__V1__TableDesc *t);
 /* Up to `max` rows after the key `after` (empty: from the start). *out_end: there are no more. */

@@ -5,6 +5,7 @@
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
+#include "analyze/opclass.h"
 #include "base/check.h"
 
 /* ---- pg_namespace ---- */
@@ -154,7 +155,7 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
         if (index_is_visible(t, ix)) {
             struct class_row k = {.oid = ix->oid,
                                   .schema = t->schema_id,
-                                  .am = AM_BTREE,
+                                  .am = access_method_find(t->indexes[i]->method)->oid,
                                   .owner = r.owner,
                                   .name = ix->name,
                                   .kind = 'i',
@@ -421,7 +422,8 @@ static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
                        t->columns[c->ordinal]->generated_sql);
         }
         options[i] = (c->desc ? 1 : 0) | (c->nulls_first ? 2 : 0);
-        classes[i] = type_opclass(t->columns[c->ordinal]->type);
+        const struct opclass *named = index_opclass(t, ix, (size_t)i);
+        classes[i] = named != NULL ? named->oid : type_opclass(t->columns[c->ordinal]->type);
         collations[i] =
             c->collation != 0 ? c->collation : column_collation_oid(t->columns[c->ordinal]);
     }

@@ -9,6 +9,7 @@
 
 #include "analyze/analyze.h"
 
+#include "analyze/opclass.h"
 #include "base/check.h"
 #include "sql/expr.h"
 
@@ -169,8 +170,8 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
                   : arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, t->schema_id)),
                                  quote_name(a, t->name));
     struct buf b = {0};
-    buf_printf(&b, "CREATE %sINDEX %s ON %s USING btree (", index_is_unique(ix) ? "UNIQUE " : "",
-               quote_name(a, ix->name), table);
+    buf_printf(&b, "CREATE %sINDEX %s ON %s USING %s (", index_is_unique(ix) ? "UNIQUE " : "",
+               quote_name(a, ix->name), table, access_method_find(ix->method)->name);
     for (size_t i = 0; i < ix->n_columns; i++) {
         const Sherd__V1__IndexColumn *c = ix->columns[i];
         const char *order = c->desc && c->nulls_first    ? " DESC"
@@ -180,6 +181,12 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
         buf_printf(&b, "%s%s", i > 0 ? ", " : "", key_text(env, a, t->columns[c->ordinal]));
         if (c->collation != 0 && c->collation != t->columns[c->ordinal]->collation) {
             buf_printf(&b, " COLLATE %s", quote_name(a, collation_name(c->collation)));
+        }
+        if (c->opclass[0] != '\0') {
+            buf_printf(&b, " %s", c->opclass);
+        }
+        if (c->opclass_options[0] != '\0') {
+            buf_printf(&b, " (%s)", c->opclass_options);
         }
         buf_printf(&b, "%s", order);
     }

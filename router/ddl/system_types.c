@@ -2,6 +2,7 @@
  */
 #include "system_internal.h"
 
+#include "analyze/opclass.h"
 #include "base/check.h"
 #include "sql/expr.h"
 
@@ -413,6 +414,19 @@ FILL(pg_operator)
     return NULL;
 }
 
+static void opclass_row(struct row_maker *m, const struct opclass *c)
+{
+    put_oid(m, c->oid);
+    put_oid(m, access_method_find(c->method)->oid);
+    put_text(m, c->name);
+    put_system(m);
+    put_oid(m, c->family);
+    put_oid(m, c->type);
+    put_bool(m, c->is_default);
+    put_oid(m, 0);
+    row_end(m);
+}
+
 FILL(pg_opclass)
 {
     FILL_UNUSED(f);
@@ -420,18 +434,13 @@ FILL(pg_opclass)
     rows_begin(&m, x, rows, "pg_catalog", "pg_opclass");
     for (size_t i = 0; i < FACTS; i++) {
         const struct type_facts *t = &facts[i];
-        if (t->opclass == 0) {
-            continue;
+        if (t->opclass != 0) {
+            opclass_row(&m, &(struct opclass){"btree", t->opclass_name, t->opclass, t->family,
+                                              t->type, .is_default = true});
         }
-        put_oid(&m, t->opclass);
-        put_oid(&m, AM_BTREE);
-        put_text(&m, t->opclass_name);
-        put_system(&m);
-        put_oid(&m, t->family);
-        put_oid(&m, t->type);
-        put_bool(&m, true);
-        put_oid(&m, 0);
-        row_end(&m);
+    }
+    for (size_t i = 0; opclass_at(i) != NULL; i++) {
+        opclass_row(&m, opclass_at(i));
     }
     return NULL;
 }
@@ -444,20 +453,36 @@ FILL(pg_opfamily)
     static const struct {
         uint32_t oid;
         const char *name;
-    } all[] = {{397, "array_ops"},    {424, "bool_ops"},      {426, "bpchar_ops"},
-               {428, "bytea_ops"},    {429, "char_ops"},      {434, "datetime_ops"},
-               {1970, "float_ops"},   {1976, "integer_ops"},  {1982, "interval_ops"},
-               {1988, "numeric_ops"}, {1989, "oid_ops"},      {1994, "text_ops"},
-               {1996, "time_ops"},    {423, "bit_ops"},       {1974, "network_ops"},
-               {1984, "macaddr_ops"}, {3371, "macaddr8_ops"}, {2000, "timetz_ops"},
-               {2002, "varbit_ops"},  {2099, "money_ops"},    {2968, "uuid_ops"},
-               {3522, "enum_ops"},    {3901, "range_ops"},    {4199, "multirange_ops"}};
+    } all[] = {{397, "array_ops"},         {424, "bool_ops"},
+               {426, "bpchar_ops"},        {428, "bytea_ops"},
+               {429, "char_ops"},          {434, "datetime_ops"},
+               {1970, "float_ops"},        {1976, "integer_ops"},
+               {1982, "interval_ops"},     {1988, "numeric_ops"},
+               {1989, "oid_ops"},          {1994, "text_ops"},
+               {1996, "time_ops"},         {423, "bit_ops"},
+               {1974, "network_ops"},      {1984, "macaddr_ops"},
+               {3371, "macaddr8_ops"},     {2000, "timetz_ops"},
+               {2002, "varbit_ops"},       {2099, "money_ops"},
+               {2968, "uuid_ops"},         {3522, "enum_ops"},
+               {3901, "range_ops"},        {4033, "jsonb_ops"},
+               {2095, "text_pattern_ops"}, {2097, "bpchar_pattern_ops"},
+               {4199, "multirange_ops"}};
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
         put_oid(&m, all[i].oid);
         put_oid(&m, AM_BTREE);
         put_text(&m, all[i].name);
         put_system(&m);
         row_end(&m);
+    }
+    const struct opclass *c;
+    for (size_t i = 0; (c = opclass_at(i)) != NULL; i++) {
+        if (strcmp(c->method, "btree") != 0) { /* these are alone in their families */
+            put_oid(&m, c->family);
+            put_oid(&m, access_method_find(c->method)->oid);
+            put_text(&m, c->name);
+            put_system(&m);
+            row_end(&m);
+        }
     }
     return NULL;
 }
@@ -507,16 +532,13 @@ FILL(pg_am)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_am");
-    static const struct {
-        uint32_t oid, handler;
-        const char *name;
-        char type;
-    } all[] = {{AM_HEAP, 3, "heap", 't'}, {AM_BTREE, 330, "btree", 'i'}};
-    for (int i = 0; i < 2; i++) {
-        put_oid(&m, all[i].oid);
-        put_text(&m, all[i].name);
-        put_int(&m, all[i].handler);
-        put_char(&m, all[i].type);
+    static const struct access_method heap = {.name = "heap", .oid = AM_HEAP, .handler = 3};
+    const struct access_method *am = &heap;
+    for (size_t i = 0; am != NULL; am = access_method_at(i++)) {
+        put_oid(&m, am->oid);
+        put_text(&m, am->name);
+        put_int(&m, am->handler);
+        put_char(&m, am == &heap ? 't' : 'i');
         row_end(&m);
     }
     return NULL;

@@ -107,6 +107,11 @@ struct status *scan_lookup_spans(struct run *r, struct arena *a, const struct sc
                                  struct span_list *out) STATUS_MUST_CHECK;
 struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
                          struct span_list *spans, struct op **out) STATUS_MUST_CHECK;
+/* The smallest key above all that begin with this one. */
+struct slice key_after(struct arena *a, struct slice key);
+/* search.c: the fragment over those rows of its spans that the scan's search finds. */
+struct op *op_search(struct run *r, struct arena *a, const struct pnode *n,
+                     const struct fragment *fragment);
 /* The fragment that changes the scan's rows in their shards; NULL: no keys, so no rows. */
 struct status *scan_change(struct run *r, struct arena *a, const struct scan *s,
                            const struct change_plan *cp, struct fragment **out) STATUS_MUST_CHECK;

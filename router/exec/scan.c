@@ -197,7 +197,7 @@ static struct slice full_key(const struct span_builder *b, struct slice cols)
     return s;
 }
 
-static struct slice key_after(struct arena *a, struct slice key)
+struct slice key_after(struct arena *a, struct slice key)
 {
     struct buf buf = {0};
     buf_put_slice(&buf, key);
@@ -489,6 +489,6 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
             fr->nsort = 0; /* top-N without N */
         }
     }
-    *out = txn_scan(a, r->x->txn, fr, s->is_ordered);
+    *out = s->search != NULL ? op_search(r, a, n, fr) : txn_scan(a, r->x->txn, fr, s->is_ordered);
     return NULL;
 }

@@ -10,6 +10,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/opclass.h"
 #include "base/check.h"
 #include "base/turn.h"
 #include "base/version.h"
@@ -372,6 +373,48 @@ static struct status *put_entry(struct writer *w, const struct index_write *ix, 
     return NULL;
 }
 
+/* The entries of a row (NULL: of none) in an inverted index. */
+static struct status *term_keys(struct writer *w, const struct index_write *ix, struct datum *row,
+                                struct slice *out_pk, struct terms *out)
+{
+    bool wanted = false;
+    struct status *st = row != NULL ? row_is_indexed(w, ix, row, &wanted) : NULL;
+    if (st != NULL || !wanted) {
+        return st;
+    }
+    *out_pk = writer_key(w, w->t->indexes[0].desc, row, &st);
+    return st != NULL ? st : index_term_keys(w->t->table, ix->desc, row, *out_pk, out);
+}
+
+/* Only the entries that differ are written. The others are there, or the backfill will make them. */
+static struct status *write_terms(struct writer *w, const struct index_write *ix, struct datum *old,
+                                  struct datum *new_row)
+{
+    struct arena *a = arena_create(0);
+    struct terms was = {.arena = a}, is = {.arena = a};
+    struct slice pk = {0};
+    struct status *st = term_keys(w, ix, old, &pk, &was);
+    if (st == NULL && ix->desc->state != SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY) {
+        st = term_keys(w, ix, new_row, &pk, &is);
+    }
+    for (int i = 0, k = 0; st == NULL && (i < was.n || k < is.n);) {
+        int order = i == was.n ? 1 : k == is.n ? -1 : slice_cmp(was.v[i], is.v[k]);
+        if (order < 0) {
+            writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, arena_copy(w->a, was.v[i]),
+                       slice_make(NULL, 0))
+                ->op.lock = LOCK_UPDATE;
+        } else if (order > 0) {
+            writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_PUT, arena_copy(w->a, is.v[k]), pk)
+                ->op.lock = LOCK_UPDATE;
+        }
+        i += order <= 0;
+        k += order >= 0;
+        st = arena_reserve(w->a, sizeof(struct write_op));
+    }
+    arena_destroy(a);
+    return st;
+}
+
 struct status *write_insert(struct writer *w, struct datum *row)
 {
     struct status *st = NULL;
@@ -385,6 +428,10 @@ struct status *write_insert(struct writer *w, struct datum *row)
     op->row = row;
     op->op.lock = LOCK_UPDATE;
     for (int i = 1; i < t->nindexes; i++) {
+        if (t->indexes[i].desc->inverted) {
+            TRY(write_terms(w, &t->indexes[i], NULL, row));
+            continue;
+        }
         bool wanted;
         TRY(row_is_indexed(w, &t->indexes[i], row, &wanted));
         if (!wanted || t->indexes[i].desc->state == SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY) {
@@ -403,6 +450,10 @@ struct status *write_delete(struct writer *w, struct datum *old)
     const struct table_write *t = w->t;
     TRY(arena_reserve(w->a, 16384));
     for (int i = 0; i < t->nindexes; i++) {
+        if (t->indexes[i].desc->inverted) {
+            TRY(write_terms(w, &t->indexes[i], old, NULL));
+            continue;
+        }
         bool wanted;
         TRY(row_is_indexed(w, &t->indexes[i], old, &wanted));
         if (!wanted) {
@@ -420,6 +471,9 @@ static struct status *update_entry(struct writer *w, const struct index_write *i
                                    struct datum *old, struct datum *new_row, struct slice pk,
                                    bool pk_moves)
 {
+    if (ix->desc->inverted) {
+        return write_terms(w, ix, old, new_row);
+    }
     struct status *st = NULL;
     bool was, is;
     TRY(row_is_indexed(w, ix, old, &was));

@@ -10,6 +10,7 @@
 #include "sql/codec.h"
 
 #include "analyze/analyze.h"
+#include "search.h"
 
 enum { RELABEL = 12002 };
 
@@ -273,7 +274,7 @@ struct scan *access_path(struct planner *p, struct rel *table, int nconds, struc
     *out_sorted = *out_reverse = false;
     for (size_t i = 0; i < table->table->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = table->table->indexes[i];
-        if (ix->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC ||
+        if (ix->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC || ix->inverted ||
             !index_has_rows(p, table, ix, nconds, conds)) {
             continue;
         }
@@ -281,7 +282,14 @@ struct scan *access_path(struct planner *p, struct rel *table, int nconds, struc
         memset(tried, 0, sizeof(*tried) * (size_t)(nconds + 1));
         try_index(&ac, ix, s, tried);
         bool reverse = false, sorted = gives_order(&ac, s, nsorts, sorts, &reverse);
-        double rows = estimate_scan(s, 0, NULL), cost = rows * (ix->primary ? 1 : 3);
+        if (ix->primary && !s->is_point && outer == NULL) {
+            s->search = search_plan(p, table, nconds, conds);
+        }
+        if (s->search != NULL && reverse) { /* a search runs forwards */
+            sorted = reverse = false;
+        }
+        double rows = estimate_scan(s, 0, NULL),
+               cost = rows * (ix->primary && s->search == NULL ? 1 : 3);
         if (nsorts > 0 && !sorted) {
             cost = cost * 1.5 + 10;
         }

@@ -10,7 +10,8 @@
 #define SERIES_ROWS 500.0
 #define SET_ROWS 10.0 /* of a set-returning function, for each row */
 #define WORK_ROWS 10.0
-#define EQUAL 0.02 /* the share of rows that have one value */
+#define SEARCHED 0.03 /* the share of rows that inverted indexes find */
+#define EQUAL 0.02    /* the share of rows that have one value */
 
 static double at_least_one(double rows)
 {
@@ -89,7 +90,7 @@ bool is_one_row(const struct rel *table, int n, struct expr *const *conds)
 
 double estimate_scan(const struct scan *s, int nconds, struct expr *const *conds)
 {
-    double rows = s->is_point ? 1 : TABLE_ROWS;
+    double rows = s->is_point ? 1 : s->search != NULL ? TABLE_ROWS * SEARCHED : TABLE_ROWS;
     for (int i = 0; i < s->nkeys; i++) {
         const struct span_key *k = &s->keys[i];
         int values = k->kind == SPAN_IN ? k->nvalues : k->kind == SPAN_ANY ? 5 : 1;

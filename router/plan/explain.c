@@ -11,6 +11,7 @@
 #include "analyze/analyze.h"
 #include "ddl/system.h"
 #include "router/router.h"
+#include "search.h"
 
 #include <stdio.h>
 
@@ -161,6 +162,24 @@ static void spans(struct explain *x, const struct scan *s, int depth)
     buf_deinit(&b);
 }
 
+static void search_lines(struct explain *x, const struct scan *s, const struct search *part,
+                         int depth)
+{
+    if (part->nparts > 0) {
+        line(x, depth, "%s of:", part->is_any ? "Any" : "All");
+        for (int i = 0; i < part->nparts; i++) {
+            search_lines(x, s, part->parts[i], depth + 1);
+        }
+        return;
+    }
+    const struct term_condition *c = &part->condition;
+    const char *sides[] = {s->table->columns[part->index->columns[part->column]->ordinal]->name,
+                           over_input(x, part->value, NULL)};
+    line(x, depth, "Search %s: %s %s %s%s", part->index->name, sides[c->is_column_right],
+         c->op->op != NULL ? c->op->op : c->op->name, part->is_any ? "ANY " : "",
+         sides[!c->is_column_right]);
+}
+
 static void scan_details(struct explain *x, const struct pnode *n, const struct pnode *outer,
                          int depth)
 {
@@ -172,6 +191,9 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
         cols[i] = s->table->columns[fr->columns[i]]->name;
     }
     key_condition(x, s, outer, depth);
+    if (s->search != NULL) {
+        search_lines(x, s, s->search, depth);
+    }
     struct buf b = {0};
     if (s->filter != NULL) {
         expr_format(&b, x->r->eval.io, s->filter, cols);
@@ -217,10 +239,11 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
 static const char *scan_title(struct explain *x, const struct pnode *n)
 {
     const struct scan *s = n->scan;
-    const char *how = s->is_point     ? "Point Lookup"
-                      : s->nkeys > 0  ? "Index Range Scan"
-                      : s->is_ordered ? "Index Scan"
-                                      : "Full Scan";
+    const char *how = s->is_point         ? "Point Lookup"
+                      : s->search != NULL ? "Inverted Index Scan"
+                      : s->nkeys > 0      ? "Index Range Scan"
+                      : s->is_ordered     ? "Index Scan"
+                                          : "Full Scan";
     const char *alias =
         strcmp(s->alias, s->table->name) == 0 ? "" : arena_printf(x->a, " %s", s->alias);
     return arena_printf(x->a, "%s%s on %s%s using %s", how,

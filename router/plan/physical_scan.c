@@ -11,6 +11,7 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "search.h"
 
 static bool needed_ordinal(const struct planner *p, const struct rel *t, int ordinal)
 {
@@ -133,6 +134,9 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
     }
     struct layout l = scan_columns(p, t, s, npushed, pushed);
     bind_keys(p, s, 0, NULL);
+    if (s->search != NULL) {
+        search_bind(p, s->search);
+    }
     s->filter = to_positions(p, conds_and(p, npushed, pushed), l.n, l.vars);
     s->needs_bind = s->filter != NULL && needs_bind(s->filter);
     if (!s->needs_bind) {

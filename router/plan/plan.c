@@ -40,6 +40,7 @@ static int count_scans(const struct pnode *n, bool *repeated)
     if (n == NULL) {
         return 0;
     }
+    *repeated |= n->kind == P_SCAN && n->scan->search != NULL; /* entries first, then rows */
     *repeated |=
         n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE || n->kind == P_RECURSE;
     return (n->kind == P_SCAN ? 1 : 0) + count_scans(n->left, repeated) +

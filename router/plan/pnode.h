@@ -55,6 +55,7 @@ struct scan {
     const char *alias;
     int nkeys;
     struct span_key *keys;
+    struct search *search; /* search.h; or NULL */
     bool is_point;   /* a unique key in full: at most one row for each combination of values */
     bool is_ordered; /* batches must come in key order */
     struct expr *filter;

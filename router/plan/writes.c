@@ -15,7 +15,7 @@ const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *chil
 {
     for (size_t i = 0; i < child->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = child->indexes[i];
-        bool ok = ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
+        bool ok = ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->inverted &&
                   ix->n_columns >= c->n_ordinals &&
                   (int)c->n_ordinals >= index_hash_columns(child, ix) &&
                   (ix->where_sql == NULL || ix->where_sql[0] == '\0');
@@ -250,7 +250,7 @@ static bool is_rows_only(const struct dml *d, const struct table_write *t, bool 
 /* The input is the bare scan, and its columns are the row's. */
 static bool is_row_scan(const struct plan_write *w, const struct pnode *input)
 {
-    if (input->kind != P_SCAN || w->dml->has_from) {
+    if (input->kind != P_SCAN || input->scan->search != NULL || w->dml->has_from) {
         return false;
     }
     const struct scan *s = input->scan;

@@ -52,6 +52,7 @@
     X(ARRAY_SHAPES, 2, "arrays of several dimensions")                                             \
     X(DEFERRABLE, 2, "DEFERRABLE")                                                                 \
     X(INDEX_FORMS, 2, "an index on a part of the rows or on expressions")                          \
+    X(INVERTED, 2, "an inverted index")                                                            \
     X(SET_COLUMNS, 2, "a column list of SET NULL or SET DEFAULT")                                  \
     X(PARTITIONS, 2, "a partitioned table")                                                        \
     X(EXCLUDE, 2, "an EXCLUDE constraint")                                                         \

@@ -1,0 +1,145 @@
+/* See opclass.h. */
+#include "opclass.h"
+
+#include "base/turn.h"
+#include "sql/codec.h"
+
+#include <stdlib.h>
+
+static const struct access_method methods[] = {
+    {"btree", 403, 330, true, true},    {"hash", 405, 331, false, false},
+    {"gist", 783, 332, true, true},     {"gin", 2742, 333, true, false},
+    {"spgist", 4000, 334, false, true}, {"brin", 3580, 335, true, false},
+};
+
+/* Which terms a class has is a stored form. */
+static const struct opclass classes[] = {
+    {"btree", "varchar_ops", 10044, 1994, TYPE_TEXT, false, NULL},
+    {"btree", "text_pattern_ops", 4217, 2095, TYPE_TEXT, false, NULL},
+    {"btree", "varchar_pattern_ops", 4218, 2095, TYPE_TEXT, false, NULL},
+    {"btree", "bpchar_pattern_ops", 4219, 2097, TYPE_BPCHAR, false, NULL},
+    {"gin", "array_ops", 10064, 2745, TYPE_ANYARRAY, true, &terms_of_array},
+    {"gin", "jsonb_ops", 10090, 4036, TYPE_JSONB, true, &terms_of_jsonb},
+    {"gin", "jsonb_path_ops", 10091, 4037, TYPE_JSONB, false, &terms_of_jsonb_paths},
+    {"gist", "range_ops", 10078, 3919, TYPE_ANYRANGE, true, &terms_of_range},
+    {"gist", "multirange_ops", 10082, 6158, TYPE_ANYMULTIRANGE, true, &terms_of_range},
+    {"gist", "inet_ops", 10017, 3550, TYPE_INET, false, NULL},
+    {"spgist", "inet_ops", 10018, 3794, TYPE_INET, true, NULL},
+    {"spgist", "range_ops", 10079, 3474, TYPE_ANYRANGE, true, &terms_of_range},
+    {"spgist", "text_ops", 10086, 4017, TYPE_TEXT, true, NULL},
+    {"brin", "inet_inclusion_ops", 10130, 4102, TYPE_INET, true, NULL},
+    {"brin", "range_inclusion_ops", 10159, 4103, TYPE_ANYRANGE, true, &terms_of_range},
+};
+
+const struct access_method *access_method_at(size_t i)
+{
+    return i < sizeof(methods) / sizeof(*methods) ? &methods[i] : NULL;
+}
+
+const struct access_method *access_method_find(const char *name)
+{
+    const struct access_method *m = methods;
+    for (size_t i = 1; name[0] != '\0' && m != NULL && strcmp(m->name, name) != 0; i++) {
+        m = access_method_at(i);
+    }
+    return m;
+}
+
+const struct opclass *opclass_at(size_t i)
+{
+    return i < sizeof(classes) / sizeof(*classes) ? &classes[i] : NULL;
+}
+
+bool opclass_takes(const struct opclass *c, type_oid type)
+{
+    if (c->type == TYPE_ANYRANGE || c->type == TYPE_ANYMULTIRANGE) {
+        return range_subtype(type) != 0 &&
+               (range_of(range_subtype(type)) == type) == (c->type == TYPE_ANYRANGE);
+    }
+    return c->type == TYPE_ANYARRAY ? type_element(type) != 0 : c->type == type_compared_as(type);
+}
+
+const struct opclass *opclass_find(const char *method, const char *name, type_oid type)
+{
+    const struct opclass *c;
+    method = method[0] != '\0' ? method : "btree";
+    for (size_t i = 0; (c = opclass_at(i)) != NULL; i++) {
+        bool fits =
+            name[0] != '\0' ? strcmp(c->name, name) == 0 : c->is_default && opclass_takes(c, type);
+        if (fits && strcmp(c->method, method) == 0) {
+            break;
+        }
+    }
+    return c;
+}
+
+const struct opclass *index_opclass(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                                    size_t column)
+{
+    const Sherd__V1__IndexColumn *ic = ix->columns[column];
+    return opclass_find(ix->method, ic->opclass, t->columns[ic->ordinal]->type);
+}
+
+/* ---- inverted indexes ---- */
+
+const struct term_class *index_term_class(const Sherd__V1__TableDesc *t,
+                                          const Sherd__V1__IndexDesc *ix, size_t column)
+{
+    const struct opclass *c = index_opclass(t, ix, column);
+    return c != NULL && c->terms != NULL ? c->terms : &terms_of_scalar;
+}
+
+void index_term_head(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, size_t column,
+                     struct slice term, bool is_prefix, struct buf *out)
+{
+    struct datum d = datum_bytes(term);
+    key_prefix(out, t->id, ix->index_id);
+    buf_put_u8(out, (uint8_t)column);
+    key_put_datum(out, &(struct key_column){.type = TYPE_BYTEA}, &d);
+    out->len -= is_prefix ? 2 : 0; /* 00 01 ends it */
+}
+
+static int key_compare(const void *x, const void *y)
+{
+    return slice_cmp(*(const struct slice *)x, *(const struct slice *)y);
+}
+
+int keys_sort_unique(struct slice *keys, int n)
+{
+    int kept = 0;
+    if (n > 1) {
+        qsort(keys, (size_t)n, sizeof(*keys), key_compare);
+    }
+    for (int i = 0; i < n; i++) {
+        if (kept == 0 || !slice_eq(keys[kept - 1], keys[i])) {
+            keys[kept++] = keys[i];
+        }
+    }
+    return kept;
+}
+
+struct status *index_term_keys(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                               const struct datum *row, struct slice row_key, struct terms *out)
+{
+    struct buf key = {0};
+    struct status *st = NULL;
+    for (size_t c = 0; c < ix->n_columns && st == NULL; c++) {
+        uint32_t ordinal = ix->columns[c]->ordinal;
+        int first = out->n;
+        if (!row[ordinal].is_null) {
+            st =
+                index_term_class(t, ix, c)->of_value(t->columns[ordinal]->type, &row[ordinal], out);
+        }
+        for (int i = first; i < out->n && st == NULL; i++) {
+            buf_clear(&key);
+            index_term_head(t, ix, c, out->v[i], false, &key);
+            buf_put_slice(&key, row_key);
+            out->v[i] = arena_copy(out->arena, buf_slice(&key));
+            st = arena_reserve(out->arena, key.len);
+        }
+    }
+    buf_deinit(&key);
+    TRY(st);
+    out->n = keys_sort_unique(out->v, out->n);
+    return turn_share_here();
+}
