@@ -29,6 +29,8 @@ struct var {
     const char *name;
     type_oid type;
     int32_t typmod;
+    uint32_t collation; /* as of an expression */
+    type_oid domain;    /* or 0 */
     uint32_t table_oid; /* of a plain column, else 0 */
     uint16_t attnum;
     struct rel *table;               /* REL_TABLE that produces it, or NULL */
@@ -69,6 +71,7 @@ struct rel_sort {
     int var;
     bool is_desc;
     bool nulls_first;
+    const char *locale; /* of the var's collation: the planner sets it */
 };
 
 struct cte {
@@ -271,6 +274,11 @@ struct query {
 /* ---- rel and expression helpers (query.c) ---- */
 
 int query_var(struct query *q, const char *name, type_oid type, int32_t typmod);
+/* With the type, domain and collation of the expression, or of the column. */
+int query_var_of(struct query *q, const char *name, const struct expr *e);
+int query_var_column(struct query *q, const Sherd__V1__ColumnDesc *c);
+/* The domain of its values, or 0. */
+type_oid query_domain(const struct query *q, const struct expr *e);
 struct expr *query_column(struct query *q, int var);
 /* The slot of an outer var: made at first use. */
 int query_slot(struct query *q, int var);

@@ -33,7 +33,8 @@
 struct key_column {
     type_oid type;
     bool is_desc;
-    bool nulls_first; /* default: false for ASC, true for DESC */
+    bool nulls_first;   /* default: false for ASC, true for DESC */
+    const char *locale; /* collator.h; NULL: the order of the type */
 };
 
 void key_prefix(struct buf *out, uint32_t table_id, uint32_t index_id);

@@ -62,7 +62,11 @@ struct expr {
     int nargs;
     struct expr **args;
     int location; /* byte offset in the statement, -1 = none */
+    /* For the analysis, and not encoded; 0: as follows from the rest. */
+    uint32_t collation; /* an oid, with EXPR_COLLATE_EXPLICIT */
+    type_oid domain;    /* it was cast to this domain, or from one to this type */
 };
+#define EXPR_COLLATE_EXPLICIT (UINT32_C(1) << 31)
 
 struct expr *expr_const(struct arena *a, type_oid type, struct datum d);
 struct expr *expr_column(struct arena *a, type_oid type, int32_t typmod, int index);
@@ -235,6 +239,7 @@ struct agg_ops {
 struct agg_order {
     struct expr *key;
     bool is_desc, nulls_first;
+    const char *locale; /* collator.h; NULL: the order of the type */
 };
 
 struct agg_call {

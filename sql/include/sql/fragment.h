@@ -37,6 +37,7 @@ struct sort_key {
     type_oid type;
     bool is_desc;
     bool nulls_first;
+    const char *locale; /* collator.h, on routers only; NULL: the order of the type */
 };
 
 struct fragment_set {

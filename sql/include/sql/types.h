@@ -72,6 +72,7 @@ enum user_kind {
     USER_RANGE_ARRAY,
     USER_MULTIRANGE,
     USER_MULTIRANGE_ARRAY,
+    USER_COLLATION, /* no type: only its oid is made like theirs */
     USER_KINDS
 };
 #define USER_TYPE_ID_MAX ((1u << 26) - 1)
@@ -172,6 +173,13 @@ bool type_is_new(type_oid type);
 type_oid range_subtype(type_oid type);
 type_oid range_of(type_oid subtype);
 type_oid multirange_of(type_oid subtype);
+/* The range type and the multirange type of either. 0: it is neither. */
+type_oid range_single(type_oid type);
+type_oid range_multi(type_oid type);
+/* A user's range type tells its subtype by its id: id % RANGE_CODES is this code (-1: there can be
+ * no range of it). Its multirange has the id RANGE_CODES above. */
+enum { RANGE_CODES = 128 };
+int range_subtype_code(type_oid subtype);
 
 /* NULL: no such type. Array oids are known too (elements: text, int2, int4, int8, oid, name, bool,
  * float8, numeric, "char", regtype ...): a datum of an array is p/len, layout in array.h. */
