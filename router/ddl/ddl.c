@@ -10,8 +10,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-#include <pg_query.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -426,74 +424,6 @@ struct status *resolve_declared(struct ddl *d, const PgQuery__TypeName *t, type_
     return type_is_new(*out_type)
                ? version_need(meta_version(router_meta(d->router)), FEATURE_USER_TYPES)
                : NULL;
-}
-
-/* libpg_query and protobuf-c recurse with the depth of the tree: on a big stack. */
-struct deparse_job {
-    struct ddl *d;
-    PgQuery__Node *statement;
-    char *out;
-    struct status *st;
-};
-
-static void deparse_fiber(struct fiber *f, void *arg)
-{
-    (void)f;
-    struct deparse_job *job = arg;
-    PgQuery__RawStmt raw = PG_QUERY__RAW_STMT__INIT;
-    raw.stmt = job->statement;
-    PgQuery__RawStmt *stmts[1] = {&raw};
-    PgQuery__ParseResult result = PG_QUERY__PARSE_RESULT__INIT;
-    result.n_stmts = 1;
-    result.stmts = stmts;
-    size_t len = pg_query__parse_result__get_packed_size(&result);
-    char *bytes = mem_alloc(len + 1);
-    pg_query__parse_result__pack(&result, (uint8_t *)bytes);
-    PgQueryProtobuf tree = {.len = len, .data = bytes};
-    PgQueryDeparseResult text = pg_query_deparse_protobuf(tree);
-    if (text.error != NULL) {
-        job->st =
-            status_new(INTERNAL, "expression cannot be written back: %s", text.error->message);
-    } else {
-        job->out = arena_strdup(job->d->a, text.query);
-    }
-    pg_query_free_deparse_result(text);
-    mem_free(bytes);
-}
-
-struct status *deparse_statement(struct ddl *d, PgQuery__Node *statement, char **out)
-{
-    struct deparse_job job = {.d = d, .statement = statement};
-    struct fan fan;
-    fan_init(&fan);
-    fan_spawn(d->f, &fan, FIBER_STACK_PARSE, deparse_fiber, &job);
-    fan_wait(d->f, &fan);
-    TRY(job.st);
-    *out = job.out;
-    return NULL;
-}
-
-struct status *deparse_expr(struct ddl *d, PgQuery__Node *expr, char **out)
-{
-    PgQuery__ResTarget target = PG_QUERY__RES_TARGET__INIT;
-    target.val = expr;
-    PgQuery__Node target_node = PG_QUERY__NODE__INIT;
-    target_node.node_case = PG_QUERY__NODE__NODE_RES_TARGET;
-    target_node.res_target = &target;
-    PgQuery__Node *targets[1] = {&target_node};
-    PgQuery__SelectStmt select = PG_QUERY__SELECT_STMT__INIT;
-    select.n_target_list = 1;
-    select.target_list = targets;
-    select.limit_option = PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_DEFAULT;
-    select.op = PG_QUERY__SET_OPERATION__SETOP_NONE;
-    PgQuery__Node select_node = PG_QUERY__NODE__INIT;
-    select_node.node_case = PG_QUERY__NODE__NODE_SELECT_STMT;
-    select_node.select_stmt = &select;
-    char *text;
-    TRY(deparse_statement(d, &select_node, &text));
-    ASSERT(strncmp(text, "SELECT ", 7) == 0);
-    *out = text + 7;
-    return NULL;
 }
 
 /* ---- descriptors ---- */

@@ -80,3 +80,14 @@ COMMIT
 FETCH ALL m
 FETCH PRIOR m
 CLOSE m
+-- What the catalog keeps as text means what was written.
+CREATE VIEW kept AS SELECT (g > 10 OR id > 3) IN (false) a, (NOT g > 10) IS NULL b, (ARRAY[7, 8])[id] c, (timestamp '2021-03-04' AT TIME ZONE 'UTC')::date d, count(*) OVER "All rows" FROM p WINDOW "All rows" AS ()
+TABLE kept
+CREATE TABLE judged (a bool, b bool, CONSTRAINT neither CHECK ((a OR b) IN (false)))
+INSERT INTO judged VALUES (true, true)
+-- The order in which things are computed.
+SELECT * FROM (SELECT 100 / (g - 10) x FROM p WHERE g <> 10) q WHERE x > 5
+CREATE SEQUENCE t
+SELECT nextval('t'), currval('t'), nextval('t') FROM p
+SELECT * FROM (SELECT id a, id b FROM p) x JOIN (SELECT 1 a) y USING (a)
+SELECT id FROM p LEFT JOIN (SELECT 1::bigint id) x USING (id) GROUP BY p.id
