@@ -99,6 +99,52 @@ static void desc_free(void *object)
     protobuf_c_message_free_unpacked(object, &desc_allocator);
 }
 
+/* The oid of a type has so much room for an id (sql/types.h). */
+#define TYPED_ID_MAX ((1u << 26) - 1)
+
+/* A table with the composite type of its rows, which is stored nowhere. */
+struct typed_table {
+    Sherd__V1__TableDesc table; /* a copy of *unpacked, which owns all that they point to */
+    Sherd__V1__TableDesc *unpacked;
+    Sherd__V1__TypeDesc type;
+    Sherd__V1__TypeField fields[];
+};
+
+static struct typed_table *typed_table_take(Sherd__V1__TableDesc *t)
+{
+    struct typed_table *x = mem_alloc(sizeof(*x) + t->n_columns * sizeof(x->fields[0]));
+    x->table = *t;
+    x->unpacked = t;
+    sherd__v1__type_desc__init(&x->type);
+    x->type.id = t->id;
+    x->type.database_id = t->database_id;
+    x->type.schema_id = t->schema_id;
+    x->type.name = t->name;
+    x->type.owner = t->owner;
+    x->type.kind = SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE;
+    x->type.n_fields = t->n_columns;
+    x->type.fields = mem_alloc((t->n_columns + 1) * sizeof(Sherd__V1__TypeField *));
+    for (size_t i = 0; i < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        Sherd__V1__TypeField *f = x->type.fields[i] = &x->fields[i];
+        sherd__v1__type_field__init(f);
+        f->name = c->name;
+        f->type = c->type;
+        f->typmod = c->typmod;
+        f->domain = c->domain;
+        f->dropped = c->dropped || (t->hidden_primary_key && strcmp(c->name, "sherd_rowid") == 0);
+    }
+    return x;
+}
+
+static void typed_table_free(void *object)
+{
+    struct typed_table *x = object;
+    desc_free(x->unpacked);
+    mem_free(x->type.fields);
+    mem_free(x);
+}
+
 /* NULL when the bytes are damaged. */
 static struct omap_entry *desc_entry(const struct kind *k, struct slice key, struct slice value,
                                      uint64_t mod_revision)
@@ -109,8 +155,9 @@ static struct omap_entry *desc_entry(const struct kind *k, struct slice key, str
         return NULL;
     }
     struct omap_entry *e = omap_entry_create(key, slice_make(NULL, 0), mod_revision);
-    e->object = message;
-    e->object_free = desc_free;
+    bool is_table = k->descriptor == &sherd__v1__table_desc__descriptor;
+    e->object = is_table ? typed_table_take(message) : message;
+    e->object_free = is_table ? typed_table_free : desc_free;
     return e;
 }
 
@@ -464,7 +511,10 @@ const Sherd__V1__TypeDesc *catalog_type(const struct catalog *c, uint32_t schema
 
 const Sherd__V1__TypeDesc *catalog_type_by_id(const struct catalog *c, uint32_t id)
 {
-    return by_id(c, META_PREFIX_TYPE, id, 4);
+    const Sherd__V1__TypeDesc *t = by_id(c, META_PREFIX_TYPE, id, 4);
+    const struct typed_table *x =
+        t == NULL && id <= TYPED_ID_MAX ? by_id(c, META_PREFIX_TABLE, id, 4) : NULL;
+    return x != NULL ? &x->type : t;
 }
 
 const Sherd__V1__TableDesc *catalog_index(const struct catalog *c, uint32_t schema_id,

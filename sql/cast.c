@@ -231,7 +231,7 @@ uint32_t cast_find(type_oid from, type_oid to, enum cast_context cc)
         uint32_t inner = cast_find(type_element(from), type_element(to), cc);
         return inner == 0 ? 0 : FUNC_ID_CAST_ARRAY;
     }
-    if (f->category == 'P' || t->category == 'P') {
+    if ((f->category == 'P' && from != TYPE_RECORD) || t->category == 'P') {
         return 0;
     }
     if (cc >= CAST_ASSIGNMENT && t->category == 'S') {
@@ -259,7 +259,8 @@ int cast_reads(type_oid from, type_oid to)
 
 bool cast_exists(type_oid from, type_oid to, enum cast_context cc)
 {
-    if (from == to || from == TYPE_UNKNOWN || (from == TYPE_RECORD && type_is_row(to))) {
+    if (from == to || from == TYPE_UNKNOWN || (from == TYPE_RECORD && type_is_row(to)) ||
+        (to == TYPE_RECORD && type_is_row(from))) {
         return true; /* of a record whose fields are known */
     }
     return cast_find(from, to, cc) != 0;

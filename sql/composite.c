@@ -6,8 +6,11 @@
 #include "value.h"
 
 #include "base/fiber.h"
+#include "sql/array.h"
 
 enum { FIELDS_MAX = 1664 };
+/* A recursive query could nest records without end, and each level doubles the quotes in their text. */
+enum { NESTING_MAX = 16 };
 
 /* Room for n fields, all NULL. */
 static struct status *composite_new(struct arena *a, int n, struct composite *out)
@@ -73,10 +76,16 @@ bool composite_check(struct slice bytes)
             return false;
         }
     }
-    return reader_left(&r) == 0;
+    struct slice names = read_raw(&r, reader_left(&r));
+    int ends = 0;
+    for (size_t i = 0; i < names.len; i++) {
+        ends += names.data[i] == 0;
+    }
+    return names.len == 0 || (ends == h.n && names.data[names.len - 1] == 0);
 }
 
-struct status *composite_read(struct arena *a, const struct datum *d, struct composite *out)
+static struct status *read_all(struct arena *a, const struct datum *d, struct composite *out,
+                               struct slice *out_names)
 {
     struct reader r;
     struct head h;
@@ -90,7 +99,14 @@ struct status *composite_read(struct arena *a, const struct datum *d, struct com
             return status_new(CORRUPT, "composite value: damaged");
         }
     }
+    *out_names = read_raw(&r, reader_left(&r));
     return NULL;
+}
+
+struct status *composite_read(struct arena *a, const struct datum *d, struct composite *out)
+{
+    struct slice names;
+    return read_all(a, d, out, &names);
 }
 
 struct status *composite_build(struct arena *a, const struct composite *c, struct datum *out)
@@ -110,6 +126,9 @@ struct status *composite_build(struct arena *a, const struct composite *c, struc
         if (!c->v[i].is_null) {
             value_put(&b, value_class_of(c->types[i]), &c->v[i]);
         }
+    }
+    for (int i = 0; c->names != NULL && i < c->n; i++) {
+        buf_put(&b, c->names[i], strlen(c->names[i]) + 1);
     }
     struct status *st = arena_reserve(a, b.len);
     if (st == NULL) {
@@ -166,6 +185,9 @@ uint64_t composite_hash(const struct datum *d)
 static struct status *fields_of(struct arena *a, const struct type_io *io, type_oid type,
                                 const struct type_field **out, int *out_n)
 {
+    if (type == TYPE_RECORD) {
+        return status_new(UNSUPPORTED, "input of anonymous composite types is not implemented");
+    }
     *out_n = io != NULL && io->names != NULL && io->names->fields != NULL
                  ? io->names->fields(io->names_ctx, type, a, out)
                  : -1;
@@ -181,6 +203,61 @@ static struct status *empty_value(struct arena *a, const struct type_field *fiel
         out->types[i] = fields[i].type;
     }
     return NULL;
+}
+
+/* Of names that are ended by a zero byte each; those that are missing are f1, f2 ... */
+static struct status *split_names(struct arena *a, struct slice names, struct composite *c)
+{
+    TRY(arena_reserve(a, ((size_t)c->n + 1) * 4 * sizeof(char *)));
+    c->names = ARENA_ARRAY(a, const char *, c->n + 1);
+    for (int i = 0; i < c->n; i++) {
+        const uint8_t *end = names.len > 0 ? memchr(names.data, 0, names.len) : NULL;
+        c->names[i] = end != NULL ? (const char *)names.data : arena_printf(a, "f%d", i + 1);
+        if (end != NULL) {
+            names = slice_make(end + 1, names.len - (size_t)(end + 1 - names.data));
+        }
+    }
+    return NULL;
+}
+
+struct status *composite_open(struct arena *a, const struct type_io *io, type_oid type,
+                              const struct datum *d, struct composite *out)
+{
+    struct composite held = {0};
+    struct slice names = {0};
+    TRY(read_all(a, d, &held, &names));
+    if (type == TYPE_RECORD) {
+        *out = held;
+        return split_names(a, names, out);
+    }
+    const struct type_field *fields = NULL;
+    int n = 0;
+    TRY(fields_of(a, io, type, &fields, &n));
+    TRY(composite_new(a, n, out));
+    out->names = ARENA_ARRAY(a, const char *, n + 1);
+    out->n = 0;
+    for (int i = 0; i < n; i++) {
+        if (!fields[i].is_dropped) {
+            bool is_held = i < held.n && !held.v[i].is_null;
+            out->types[out->n] = is_held ? held.types[i] : fields[i].type;
+            out->v[out->n] = is_held ? held.v[i] : DATUM_NULL;
+            out->names[out->n++] = fields[i].name;
+        }
+    }
+    return NULL;
+}
+
+/* A value that came from outside: its fields' domains have their say. */
+static struct status *build_judged(struct arena *a, const struct type_io *io,
+                                   const struct type_field *fields, const struct composite *c,
+                                   struct datum *out)
+{
+    for (int i = 0; i < c->n; i++) {
+        if (fields[i].domain != 0 && !fields[i].is_dropped) {
+            TRY(io->names->judge(io->names_ctx, &fields[i], &c->v[i]));
+        }
+    }
+    return composite_build(a, c, out);
 }
 
 /* ---- text ---- */
@@ -222,7 +299,7 @@ static struct status *composite_input(struct arena *a, const struct type_io *io,
     (void)typmod;
     const struct type_field *fields = NULL;
     struct composite c;
-    int n;
+    int n = 0;
     TRY(utf8_check(s));
     TRY(fields_of(a, io, t->oid, &fields, &n));
     TRY(empty_value(a, fields, n, &c));
@@ -252,7 +329,8 @@ static struct status *composite_input(struct arena *a, const struct type_io *io,
     if (p == end || *p++ != ')') {
         return malformed(s, "Too many columns.");
     }
-    return p == end ? composite_build(a, &c, out) : malformed(s, "Junk after right parenthesis.");
+    return p == end ? build_judged(a, io, fields, &c, out)
+                    : malformed(s, "Junk after right parenthesis.");
 }
 
 void composite_put_text(struct buf *out, struct slice field)
@@ -277,14 +355,13 @@ void composite_put_text(struct buf *out, struct slice field)
 
 /* The fields there are now, in an arena of its own: the caller destroys it. */
 static struct arena *open_value(const struct type_io *io, const struct type_info *t,
-                                const struct datum *d, struct composite *c,
-                                const struct type_field **fields, int *out_n)
+                                const struct datum *d, struct composite *c)
 {
     struct arena *a = arena_create(0);
-    *out_n = 0;
-    if (status_consume(composite_read(a, d, c)) ||
-        status_consume(fields_of(a, io, t->oid, fields, out_n))) {
-        *out_n = 0;
+    /* A type that has been dropped meanwhile: the value tells what it has. */
+    if (status_consume(composite_open(a, io, t->oid, d, c)) &&
+        status_consume(composite_read(a, d, c))) {
+        c->n = 0;
     }
     return a;
 }
@@ -293,21 +370,14 @@ static void composite_output(const struct type_io *io, const struct type_info *t
                              const struct datum *d, struct buf *out)
 {
     struct composite c = {0};
-    const struct type_field *fields = NULL;
-    int n;
-    struct arena *a = open_value(io, t, d, &c, &fields, &n);
+    struct arena *a = open_value(io, t, d, &c);
     struct buf text = {0};
-    bool is_first = true;
     buf_put_u8(out, '(');
-    for (int i = 0; i < n; i++) {
-        if (fields[i].is_dropped) {
-            continue;
-        }
-        if (!is_first) {
+    for (int i = 0; i < c.n; i++) {
+        if (i > 0) {
             buf_put_u8(out, ',');
         }
-        is_first = false;
-        if (i < c.n && !c.v[i].is_null) {
+        if (!c.v[i].is_null) {
             buf_clear(&text);
             type_output(io, c.types[i], &c.v[i], &text);
             composite_put_text(out, buf_slice(&text));
@@ -328,7 +398,7 @@ static struct status *composite_recv(struct arena *a, const struct type_io *io,
     const struct type_field *fields = NULL;
     struct composite c;
     struct reader r;
-    int n;
+    int n = 0;
     reader_init(&r, b);
     TRY(fields_of(a, io, t->oid, &fields, &n));
     TRY(empty_value(a, fields, n, &c));
@@ -342,7 +412,7 @@ static struct status *composite_recv(struct arena *a, const struct type_io *io,
         }
         type_oid type = read_u32(&r);
         uint32_t len = read_u32(&r);
-        if (type != fields[i].type) {
+        if (type != fields[i].type && (type == 0 || type != fields[i].domain)) {
             return status_sql(INVALID, "42804", "wrong data type: %u, expected %u", type,
                               fields[i].type);
         }
@@ -351,35 +421,34 @@ static struct status *composite_recv(struct arena *a, const struct type_io *io,
             if (!reader_ok(&r)) {
                 break;
             }
-            TRY(type_recv(a, io, type, fields[i].typmod, v, &c.v[i]));
+            TRY(type_recv(a, io, fields[i].type, fields[i].typmod, v, &c.v[i]));
         }
     }
     if (!reader_ok(&r) || reader_left(&r) != 0 || left != 0) {
         return status_sql(INVALID, "22P03", "incorrect binary data format for a composite type");
     }
-    return composite_build(a, &c, out);
+    return build_judged(a, io, fields, &c, out);
 }
 
 static void composite_send(const struct type_io *io, const struct type_info *t,
                            const struct datum *d, struct buf *out)
 {
     struct composite c = {0};
+    struct arena *a = open_value(io, t, d, &c);
     const struct type_field *fields = NULL;
-    int n, live = 0;
-    struct arena *a = open_value(io, t, d, &c, &fields, &n);
-    for (int i = 0; i < n; i++) {
-        live += !fields[i].is_dropped;
+    int n = 0, next = 0;
+    if (t->oid != TYPE_RECORD && status_consume(fields_of(a, io, t->oid, &fields, &n))) {
+        n = 0;
     }
-    buf_put_u32(out, (uint32_t)live);
-    for (int i = 0; i < n; i++) {
-        if (fields[i].is_dropped) {
-            continue;
+    buf_put_u32(out, (uint32_t)c.n);
+    for (int i = 0; i < c.n; i++, next++) {
+        while (next < n && fields[next].is_dropped) {
+            next++;
         }
-        buf_put_u32(out, fields[i].type);
+        buf_put_u32(out, next < n && fields[next].domain != 0 ? fields[next].domain : c.types[i]);
         size_t at = out->len;
-        bool is_null = i >= c.n || c.v[i].is_null;
-        buf_put_u32(out, is_null ? UINT32_MAX : 0);
-        if (!is_null) {
+        buf_put_u32(out, c.v[i].is_null ? UINT32_MAX : 0);
+        if (!c.v[i].is_null) {
             type_send(io, c.types[i], &c.v[i], out);
             set_u32(out->data + at, (uint32_t)(out->len - at - 4));
         }
@@ -393,24 +462,95 @@ const struct type_ops type_ops_composite = {
 
 /* ---- fields ---- */
 
+/* How many row values lie in each other in this one, as far as it is below `max`. */
+static int nesting(struct arena *a, type_oid type, const struct datum *d, int max)
+{
+    int deepest = 0;
+    if (d->is_null || max == 0) {
+        return 0;
+    }
+    if (type == TYPE_RECORD_ARRAY) {
+        int n;
+        const struct datum *elements = array_elements(a, d, &n);
+        for (int i = 0; i < n; i++) {
+            int depth = nesting(a, TYPE_RECORD, &elements[i], max);
+            deepest = depth > deepest ? depth : deepest;
+        }
+        return deepest;
+    }
+    struct composite c = {0};
+    if (type != TYPE_RECORD || status_consume(composite_read(a, d, &c))) {
+        return 0;
+    }
+    for (int i = 0; i < c.n; i++) {
+        int depth = nesting(a, c.types[i], &c.v[i], max - 1);
+        deepest = depth > deepest ? depth : deepest;
+    }
+    return deepest + 1;
+}
+
+/* Of the first n arguments of the call. */
+static struct status *make(struct eval_ctx *ctx, const struct datum *args, int n,
+                           struct slice names, struct datum *out)
+{
+    struct composite c = {.n = n, .v = (struct datum *)(uintptr_t)args};
+    TRY(arena_reserve(ctx->arena, sizeof(type_oid) * ((size_t)n + 1)));
+    c.types = ARENA_ARRAY(ctx->arena, type_oid, n + 1);
+    for (int i = 0; i < n; i++) {
+        c.types[i] = func_call_arg_type(ctx, i);
+        if (c.types[i] == TYPE_RECORD_ARRAY && !args[i].is_null) {
+            TRY(arena_reserve(ctx->arena, (size_t)array_count(&args[i]) * sizeof(struct datum)));
+        }
+        if (nesting(ctx->arena, c.types[i], &args[i], NESTING_MAX) == NESTING_MAX) {
+            return status_sql(LIMIT, "54001", "records can nest at most %d levels deep",
+                              NESTING_MAX);
+        }
+    }
+    TRY(names.len > 0 ? split_names(ctx->arena, names, &c) : NULL);
+    return composite_build(ctx->arena, &c, out);
+}
+
 /* Values by ordinal, with NULL for those that were dropped. */
 FUNC(fn_composite_make)
 {
-    struct composite c = {.n = nargs, .v = (struct datum *)(uintptr_t)args};
-    TRY(arena_reserve(ctx->arena, sizeof(type_oid) * ((size_t)nargs + 1)));
-    c.types = ARENA_ARRAY(ctx->arena, type_oid, nargs + 1);
-    for (int i = 0; i < nargs; i++) {
-        c.types[i] = func_call_arg_type(ctx, i);
+    return make(ctx, args, nargs, slice_make(NULL, 0), out);
+}
+
+/* A record: its values, then their names as it holds them. */
+FUNC(fn_make_row)
+{
+    if (func_call_arg_type(ctx, nargs - 1) != TYPE_BYTEA || args[nargs - 1].is_null) {
+        return status_sql(INVALID, "22023", "the last argument must be the names of the fields");
     }
-    return composite_build(ctx->arena, &c, out);
+    return make(ctx, args, nargs - 1, datum_slice(&args[nargs - 1]), out);
 }
 
 FUNC(fn_composite_get)
 {
-    struct composite c;
-    int64_t i = args[1].i;
-    TRY(composite_read(ctx->arena, &args[0], &c));
-    *out = i >= 0 && i < c.n && c.types[i] == ctx->call->type ? c.v[i] : DATUM_NULL;
+    struct reader r;
+    struct head h = {0};
+    type_oid type = 0;
+    reader_init(&r, datum_slice(&args[0]));
+    bool is_read = read_head(&r, &h);
+    for (int i = 0; is_read && i <= args[1].i && i <= h.n; i++) {
+        is_read = read_field(&r, &h, &type, out);
+    }
+    if (type != ctx->call->type) {
+        *out = DATUM_NULL;
+    }
+    return is_read ? NULL : status_new(CORRUPT, "composite value: damaged");
+}
+
+/* record, is_null: whether all its fields are NULL, or all are not. */
+FUNC(fn_record_all_null)
+{
+    struct composite c = {0};
+    bool wanted = args[1].i != 0, all = !args[0].is_null || wanted;
+    TRY(args[0].is_null ? NULL : composite_read(ctx->arena, &args[0], &c));
+    for (int i = 0; i < c.n; i++) {
+        all &= (bool)c.v[i].is_null == wanted;
+    }
+    *out = datum_bool(all);
     return NULL;
 }
 
@@ -434,17 +574,3 @@ FUNC(fn_composite_set)
     c.v[at] = args[2];
     return composite_build(ctx->arena, &c, out);
 }
-
-#define COMPARE_FUNC(name, test)                                                                   \
-    FUNC(name)                                                                                     \
-    {                                                                                              \
-        int c = composite_compare(&args[0], &args[1]);                                             \
-        *out = datum_bool(test);                                                                   \
-        return NULL;                                                                               \
-    }
-COMPARE_FUNC(cmp_row_eq, c == 0)
-COMPARE_FUNC(cmp_row_ne, c != 0)
-COMPARE_FUNC(cmp_row_lt, c < 0)
-COMPARE_FUNC(cmp_row_le, c <= 0)
-COMPARE_FUNC(cmp_row_gt, c > 0)
-COMPARE_FUNC(cmp_row_ge, c >= 0)

@@ -1,9 +1,11 @@
 /*
- * Values of composite types and of tables' row types. Private to sql/.
+ * Row values: of composite types, of tables' row types, and records, which have no type. Private to sql/.
  *
  * Byte form: fields varint | type oid varint each | null bitmap, (fields + 7) / 8 bytes | the
  * non-NULL values, each as in a row. Fields stand by their ordinals, which are never used again: a
  * value that is older than a field has none of it (NULL), and one that was dropped is passed over.
+ * No catalog knows the fields of a record: their names follow, each ended by a zero byte. Without
+ * them they are f1, f2 ...
  */
 #ifndef SQL_COMPOSITE_H
 #define SQL_COMPOSITE_H
@@ -15,11 +17,15 @@ struct composite {
     int n;
     type_oid *types;
     struct datum *v;
+    const char **names; /* composite_open() tells them; composite_build() of a record takes them */
 };
 
 bool composite_check(struct slice bytes);
 struct status *composite_read(struct arena *a, const struct datum *d,
                               struct composite *out) STATUS_MUST_CHECK;
+/* The fields that a value of the type (type_is_record()) has now, with their names. */
+struct status *composite_open(struct arena *a, const struct type_io *io, type_oid type,
+                              const struct datum *d, struct composite *out) STATUS_MUST_CHECK;
 struct status *composite_build(struct arena *a, const struct composite *c,
                                struct datum *out) STATUS_MUST_CHECK;
 /* Field by field, NULL last; then the one with fewer first. */

@@ -231,7 +231,7 @@ uint32_t type_storage(type_oid oid)
         [VALUE_ARRAY] = VALUE_ARRAY + 1,       [VALUE_RANGE] = VALUE_RANGE + 1,
         [VALUE_RECORD] = VALUE_RECORD + 1,     [VALUE_JSONB] = VALUE_JSONB + 1};
     const struct type_info *ti = type_find(oid);
-    if (ti == NULL || oid == TYPE_RECORD) {
+    if (ti == NULL) {
         return 0;
     }
     if (ti->value == VALUE_RANGE) { /* as arrays: only those of one subtype may mix */

@@ -137,7 +137,7 @@ static bool poly_resolve(const struct func_def *f, const type_oid *args, int nar
     }
     if ((needs_scalar && element_of(elem) != 0) ||
         (needs_enum && !(type_is_user(elem) && type_user_kind(elem) == USER_ENUM)) ||
-        (needs_row && !type_is_row(elem))) {
+        (needs_row && !type_is_record(elem))) {
         return false;
     }
     *out_elem = elem;
@@ -619,6 +619,11 @@ struct status *type_common(const type_oid *types, int count, const char *what, t
         }
         if (best == TYPE_UNKNOWN) {
             best = t;
+            continue;
+        }
+        if (type_is_record(t) && type_is_record(best) &&
+            (t == TYPE_RECORD || best == TYPE_RECORD)) {
+            best = best == TYPE_RECORD ? t : best;
             continue;
         }
         if (category_of(t) != category_of(best)) {

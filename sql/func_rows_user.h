@@ -34,6 +34,13 @@
     F(2984, "record_gt", ">", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_gt) \
     F(2985, "record_le", "<=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_le) \
     F(2986, "record_ge", ">=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_ge) \
+    F(3181, "record_image_eq", "*=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_image_eq) \
+    F(3182, "record_image_ne", "*<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_image_ne) \
+    F(3183, "record_image_lt", "*<", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_image_lt) \
+    F(3184, "record_image_gt", "*>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_image_gt) \
+    F(3185, "record_image_le", "*<=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_image_le) \
+    F(3186, "record_image_ge", "*>=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(ANYROW), T(ANYROW)), cmp_row_image_ge) \
+    F(12900, "record_all_null", NULL, SCALAR, IMMUTABLE, NEW, 0, T(BOOL), ARGS(T(ANYROW), T(BOOL)), fn_record_all_null) \
     F(12050, "composite_make", NULL, SCALAR, IMMUTABLE, VARIADIC | NEW, 0, T(ANY), ARGS(T(ANY)), fn_composite_make) \
     F(12051, "composite_get", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(ANY), ARGS(T(ANYROW), T(INT4)), fn_composite_get) \
     F(12052, "composite_set", NULL, SCALAR, IMMUTABLE, NEW, 0, T(ANYROW), ARGS(T(ANYROW), T(INT4), T(ANY)), fn_composite_set)

@@ -36,42 +36,6 @@ FUNC(fn_nullif)
     return NULL;
 }
 
-/* (1,"a b",): NULL is nothing, an empty text "". */
-FUNC(fn_make_row)
-{
-    struct buf b = {0}, field = {0};
-    buf_put_u8(&b, '(');
-    for (int i = 0; i < nargs; i++) {
-        if (i > 0) {
-            buf_put_u8(&b, ',');
-        }
-        if (args[i].is_null) {
-            continue;
-        }
-        buf_clear(&field);
-        func_text(ctx, func_call_arg_type(ctx, i), &args[i], &field);
-        bool quoted = field.len == 0;
-        for (size_t k = 0; k < field.len; k++) {
-            quoted |= strchr("\"\\(), \t\n\r\v\f", field.data[k]) != NULL;
-        }
-        if (quoted) {
-            buf_put_u8(&b, '"');
-        }
-        for (size_t k = 0; k < field.len; k++) {
-            if (field.data[k] == '"' || field.data[k] == '\\') {
-                buf_put_u8(&b, field.data[k]);
-            }
-            buf_put_u8(&b, field.data[k]);
-        }
-        if (quoted) {
-            buf_put_u8(&b, '"');
-        }
-    }
-    buf_put_u8(&b, ')');
-    buf_deinit(&field);
-    return func_buf(ctx, &b, out);
-}
-
 FUNC(fn_pg_typeof)
 {
     *out = datum_int(func_call_arg_type(ctx, 0));

@@ -483,22 +483,6 @@ const struct type_ops type_ops_vector = {in_vector, out_vector, recv_array, NULL
 
 /* ---- those without values of their own ---- */
 
-INPUT(record)
-{
-    UNUSED_IN;
-    (void)s;
-    (void)out;
-    return no_input(t);
-}
-
-RECV(record)
-{
-    UNUSED_RECV;
-    (void)b;
-    (void)out;
-    return no_input(t);
-}
-
 INPUT(void)
 {
     UNUSED_IN;
@@ -522,8 +506,6 @@ RECV(void)
     return NULL;
 }
 
-/* A record is made as text by whoever makes one. */
-const struct type_ops type_ops_record = {in_record, out_text, recv_record, NULL, NULL, 0, 0, NULL};
 const struct type_ops type_ops_void = {in_void, out_void, recv_void, NULL, NULL, 0, 0, NULL};
 
 /* ---- dispatch ---- */

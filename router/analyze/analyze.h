@@ -21,7 +21,11 @@ struct nsitem { /* what FROM puts into the namespace */
     int nhidden;        /* the last nhidden columns are not part of '*' */
     const Sherd__V1__TableDesc *table;
     struct rel *rel;
-    struct rel *source; /* of a sub-select, a view or a WITH query */
+    type_oid row_type;            /* of its whole row, where `table` does not tell; 0: record */
+    const struct nsitem *present; /* in a view: the table with the columns that it has now */
+    struct rel **outer_side; /* of the innermost outer join that may have no row of it; or NULL */
+    const struct expr *witness; /* is NULL there; made when it is needed (whole_row.c) */
+    struct rel *source;         /* of a sub-select, a view or a WITH query */
 };
 
 struct scope {
@@ -105,6 +109,7 @@ struct analyzer {
     int view_depth;
     const struct rights_view *rights_view; /* whose text is being read; NULL: the user's */
     struct record *records;                /* row values made so far */
+    struct record_shape *shapes;           /* of records: a record's typmod is the number of one */
     struct cte *open_cte;                  /* the innermost WITH query being analyzed */
     struct cte *union_of;      /* its UNION at the top comes next: the one that may be recursive */
     const struct place *place; /* the innermost one */
@@ -326,14 +331,10 @@ struct expr *record_make(struct analyzer *z, int n, struct expr **fields, const 
 struct target_list;
 /* The fields of a row value, if they are known. */
 bool record_fields(struct analyzer *z, struct expr *e, struct target_list *out);
-/* The same, with literals of no type yet, if the record made last was told them. */
-void record_keep_given(struct analyzer *z, struct expr **given);
+/* The same; of ROW(...) with literals of no type yet. */
 bool record_given(struct analyzer *z, struct expr *e, struct target_list *out);
 struct status *record_field(struct analyzer *z, struct expr *e, const char *name,
                             struct expr **out) STATUS_MUST_CHECK;
-/* Row values do not compare. */
-struct status *record_refuse(struct analyzer *z, const struct expr *e,
-                             const char *where) STATUS_MUST_CHECK;
 /* A call of a function whose rows have several columns. */
 struct status *record_call(struct analyzer *z, struct scope *sc, const struct expr *call,
                            const struct func_column *columns, struct expr **out) STATUS_MUST_CHECK;
@@ -344,7 +345,7 @@ bool composite_fields(struct analyzer *z, struct expr *e, struct target_list *ou
 /* A row value as one of a composite type. */
 struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
                                 enum cast_context cc, struct expr **out) STATUS_MUST_CHECK;
-/* Of two operands, a row value becomes one of the other's composite type. */
+/* Row values of different types become operands of one. */
 struct status *composite_meet(struct analyzer *z, struct expr **left,
                               struct expr **right) STATUS_MUST_CHECK;
 /* SET c.f = value, c.f.g = value: the row with another field; its name is at `depth`. */
@@ -405,6 +406,9 @@ struct target_list {
 };
 struct status *target_add(struct analyzer *z, struct target_list *t, struct expr *e,
                           const char *name) STATUS_MUST_CHECK;
+/* One expression, or all that a '*' stands for. name: "" for the usual one. */
+struct status *analyze_target(struct analyzer *z, struct scope *sc, const PgQuery__Node *v,
+                              const char *name, struct target_list *out) STATUS_MUST_CHECK;
 struct status *analyze_targets(struct analyzer *z, struct scope *sc, PgQuery__Node *const *targets,
                                size_t n, struct target_list *out) STATUS_MUST_CHECK;
 

@@ -1,5 +1,6 @@
 /* Values of composite types: made of rows, taken apart, and with another field. */
 #include "analyze.h"
+#include "record.h"
 
 static const Sherd__V1__TypeDesc *desc_of(struct analyzer *z, type_oid type)
 {
@@ -29,11 +30,7 @@ static struct expr *row_call(struct analyzer *z, const struct expr *at_expr, uin
 static struct expr *field_of(struct analyzer *z, struct expr *row, const Sherd__V1__TypeDesc *t,
                              size_t i)
 {
-    enum { ROW_GET = 12051 };
-    struct expr **args = ARENA_ARRAY(z->a, struct expr *, 2);
-    args[0] = expr_copy(z->a, row); /* each field has its own */
-    args[1] = ordinal_const(z, i);
-    return row_call(z, row, ROW_GET, t->fields[i]->type, t->fields[i]->typmod, 2, args);
+    return row_field(z, row, (int)i, t->fields[i]->type, t->fields[i]->typmod);
 }
 
 bool composite_fields(struct analyzer *z, struct expr *e, struct target_list *out)
@@ -64,11 +61,12 @@ static struct status *cannot_cast(struct analyzer *z, const struct expr *e, type
 struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
                                 enum cast_context cc, struct expr **out)
 {
-    enum { ROW_MAKE = 12050, FIELDS_MAX = 100 };
     const Sherd__V1__TypeDesc *t = desc_of(z, to);
     struct target_list given;
-    if (t == NULL || t->n_fields > FIELDS_MAX || !record_given(z, e, &given)) {
-        return unsupported(z, e->location, "this row value as one of a composite type");
+    if (t == NULL || !record_given(z, e, &given)) {
+        return at(
+            z, status_sql(INVALID, "42846", "cannot cast type record to %s", type_text(z, to, -1)),
+            e->location);
     }
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1);
     int used = 0;
@@ -89,29 +87,55 @@ struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
                                             used));
         }
         TRY(coerce(z, x, f->type, f->typmod, cc, &args[i]));
+        TRY(f->domain != 0 ? domain_coerce(z, args[i], f->domain, &args[i]) : NULL);
     }
     if (used < given.n) {
         return cannot_cast(z, e, to, "Input has too many columns.");
     }
-    *out = row_call(z, e, ROW_MAKE, to, -1, (int)t->n_fields, args);
+    *out = row_unless_null(z, e, row_call(z, e, ROW_MAKE, to, -1, (int)t->n_fields, args));
     return NULL;
+}
+
+struct expr *composite_as_record(struct analyzer *z, struct expr *e)
+{
+    struct target_list l;
+    return composite_fields(z, e, &l)
+               ? row_unless_null(z, e, record_make(z, l.n, l.exprs, l.names, e->location))
+               : e;
+}
+
+/* Whether the record has the fields of the other one: as a value of its type it can use an index. */
+static bool is_alike(struct analyzer *z, struct expr *record, struct expr *typed)
+{
+    struct target_list x = {0}, y = {0};
+    bool is_same = record->type == TYPE_RECORD && record_given(z, record, &x) &&
+                   composite_fields(z, typed, &y) && x.n == y.n;
+    for (int i = 0; is_same && i < x.n; i++) {
+        is_same = x.exprs[i]->type == TYPE_UNKNOWN || x.exprs[i]->type == y.exprs[i]->type;
+    }
+    return is_same;
 }
 
 struct status *composite_meet(struct analyzer *z, struct expr **left, struct expr **right)
 {
-    if ((*left)->type == TYPE_RECORD && type_is_row((*right)->type)) {
+    if (!type_is_record((*left)->type) || !type_is_record((*right)->type) ||
+        (*left)->type == (*right)->type) {
+        return NULL;
+    }
+    if (is_alike(z, *left, *right)) {
         return composite_coerce(z, *left, (*right)->type, CAST_IMPLICIT, left);
     }
-    if ((*right)->type == TYPE_RECORD && type_is_row((*left)->type)) {
+    if (is_alike(z, *right, *left)) {
         return composite_coerce(z, *right, (*left)->type, CAST_IMPLICIT, right);
     }
+    *left = composite_as_record(z, *left);
+    *right = composite_as_record(z, *right);
     return NULL;
 }
 
 struct status *composite_assign(struct analyzer *z, const PgQuery__ResTarget *rt, size_t depth,
                                 struct expr *row, struct expr *value, struct expr **out)
 {
-    enum { ROW_SET = 12052 };
     const char *name = node_string(rt->indirection[depth]);
     const Sherd__V1__TypeDesc *t = type_is_row(row->type) ? desc_of(z, row->type) : NULL;
     if (name == NULL) {
@@ -156,6 +180,7 @@ struct status *composite_assign(struct analyzer *z, const PgQuery__ResTarget *rt
     } else {
         TRY(coerce(z, value, f->type, f->typmod, CAST_ASSIGNMENT, &args[2]));
     }
+    TRY(f->domain != 0 ? domain_coerce(z, args[2], f->domain, &args[2]) : NULL);
     *out = row_call(z, row, ROW_SET, row->type, -1, 3, args);
     return NULL;
 }

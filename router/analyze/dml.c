@@ -7,6 +7,7 @@
  * when the plan is made (plan/physical.c); RETURNING is analyzed here.
  */
 #include "dml.h"
+#include "record.h"
 
 #include "ddl/system.h"
 #include "rel_facts.h"
@@ -385,6 +386,7 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
     ex->name = "excluded";
     ex->schema = NULL;
     ex->table = NULL;
+    ex->row_type = type_user(USER_ROW, in->t->id);
     ex->vars = ARENA_ARRAY(z->a, int, target->ncols + 1);
     for (int c = 0; c < target->ncols; c++) {
         ex->vars[c] = d->row_vars[z->q->vars[target->vars[c]].ordinal];
@@ -494,16 +496,8 @@ static struct status *star_value(struct analyzer *z, struct scope *sc,
                                  const PgQuery__MultiAssignRef *m, struct expr **out)
 {
     const PgQuery__RowExpr *row = m->source->row_expr;
-    PgQuery__Node **items = ARENA_ARRAY(z->a, PgQuery__Node *, row->n_args);
-    for (size_t i = 0; i < row->n_args; i++) {
-        items[i] = ARENA_NEW(z->a, PgQuery__Node);
-        items[i]->node_case = PG_QUERY__NODE__NODE_RES_TARGET;
-        items[i]->res_target = ARENA_NEW(z->a, PgQuery__ResTarget);
-        *items[i]->res_target = (PgQuery__ResTarget){
-            .name = arena_strdup(z->a, ""), .val = row->args[i], .location = row->location};
-    }
-    struct target_list t = {0};
-    TRY(analyze_targets(z, sc, items, row->n_args, &t));
+    struct target_list t;
+    TRY(row_items(z, sc, row, &t));
     if (t.n != m->ncolumns) {
         return at(z,
                   status_sql(INVALID, "42601", "number of columns does not match number of values"),
@@ -724,8 +718,8 @@ struct status *analyze_dml(struct analyzer *z, const PgQuery__Node *n)
     q->columns = ARENA_ARRAY(z->a, struct plan_column, d->nreturning + 1);
     for (int i = 0; i < d->nreturning; i++) {
         const struct expr *e = d->returning[i];
-        q->columns[i] =
-            (struct plan_column){.name = d->names[i], .type = e->type, .typmod = e->typmod};
+        q->columns[i] = (struct plan_column){
+            .name = d->names[i], .type = e->type, .typmod = typmod_outside(e->type, e->typmod)};
         if (e->kind == EXPR_COLUMN) {
             q->columns[i].table_oid = q->vars[e->index].table_oid;
             q->columns[i].attnum = q->vars[e->index].attnum;

@@ -8,6 +8,7 @@
  */
 #include "analyze.h"
 #include "collation.h"
+#include "record.h"
 
 #include "analyze_limits.h"
 #include "base/turn.h"
@@ -143,6 +144,10 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     }
     if (e->type == TYPE_RECORD && type_is_row(to)) {
         return composite_coerce(z, e, to, cc, out);
+    }
+    if (to == TYPE_RECORD && type_is_row(e->type)) {
+        *out = composite_as_record(z, e);
+        return NULL;
     }
     if (z->env->literals != NULL && z->view_depth == 0) {
         literal_note(z->env->literals, e, to);
@@ -338,7 +343,7 @@ struct status *make_row_op(struct analyzer *z, const char *op, int n, struct exp
         *out = n == 1 ? terms[0] : expr_bool(z->a, is_eq ? EXPR_AND : EXPR_OR, n, terms);
         return NULL;
     }
-    if (op[0] != '<' && op[0] != '>') {
+    if (strpbrk(op, "<>") == NULL || (n > 1 && op[strspn(op, "<>=~")] != '\0')) {
         return at(z,
                   status_sql(UNSUPPORTED, "0A000",
                              "could not determine interpretation of row comparison operator %s",
@@ -346,7 +351,8 @@ struct status *make_row_op(struct analyzer *z, const char *op, int n, struct exp
                   location);
     }
     /* (a, b) < (c, d): a < c OR (a = c AND b < d); the last pair decides between < and <=. */
-    char strict[2] = {op[0], '\0'};
+    bool is_less = strchr(op, '<') != NULL;
+    const char *strict = op[0] == '~' ? (is_less ? "~<~" : "~>~") : is_less ? "<" : ">";
     struct expr *e;
     TRY(make_op(z, op, left[n - 1], right[n - 1], location, &e));
     for (int i = n - 2; i >= 0; i--) {
@@ -491,17 +497,17 @@ static struct status *node_row_op(struct analyzer *z, struct scope *sc, const ch
                                   const PgQuery__RowExpr *l, const PgQuery__RowExpr *r,
                                   int location, struct expr **out)
 {
-    if (l->n_args != r->n_args) {
+    struct target_list left, right;
+    TRY(row_items(z, sc, l, &left));
+    TRY(row_items(z, sc, r, &right));
+    if (left.n != right.n) {
         return rows_unequal(z, location);
     }
-    if (l->n_args == 0) {
+    if (left.n == 0) {
         return at(z, status_sql(UNSUPPORTED, "0A000", "cannot compare rows of zero length"),
                   location);
     }
-    struct expr **le, **re;
-    TRY(node_list(z, sc, l->args, l->n_args, &le));
-    TRY(node_list(z, sc, r->args, r->n_args, &re));
-    return make_row_op(z, op, (int)l->n_args, le, re, location, out);
+    return make_row_op(z, op, left.n, left.exprs, right.exprs, location, out);
 }
 
 static struct status *node_in(struct analyzer *z, struct scope *sc, const PgQuery__AExpr *a,
@@ -511,13 +517,13 @@ static struct status *node_in(struct analyzer *z, struct scope *sc, const PgQuer
     bool negate = strcmp(name_last(a->name, a->n_name), "<>") == 0;
     const PgQuery__RowExpr *row = as_row(a->lexpr);
     size_t n = list->n_items;
+    for (size_t i = 0; i < n && row != NULL; i++) {
+        row = as_row(list->items[i]) != NULL ? row : NULL; /* else they are compared as values */
+    }
     if (row != NULL) {
         struct expr **terms = ARENA_ARRAY(z->a, struct expr *, n);
         for (size_t i = 0; i < n; i++) {
             const PgQuery__RowExpr *r = as_row(list->items[i]);
-            if (r == NULL) {
-                return rows_unequal(z, a->location);
-            }
             TRY(node_row_op(z, sc, negate ? "<>" : "=", row, r, a->location, &terms[i]));
         }
         *out = n == 1 ? terms[0] : expr_bool(z->a, negate ? EXPR_AND : EXPR_OR, (int)n, terms);
@@ -620,6 +626,7 @@ static struct status *node_distinct(struct analyzer *z, struct scope *sc, const 
         TRY(make_op(z, "=", pair[0], pair[1], a->location,
                     &check)); /* the operator must exist; PostgreSQL's errors */
         type_oid common;
+        TRY(composite_meet(z, &pair[0], &pair[1]));
         TRY(coerce_common(z, 2, pair, "IS DISTINCT FROM", &common));
         TRY(coerce_unknown(z, &pair[0]));
         TRY(coerce_unknown(z, &pair[1]));
@@ -737,28 +744,11 @@ static struct status *node_null_test(struct analyzer *z, struct scope *sc,
                                      const PgQuery__NullTest *t, struct expr **out)
 {
     bool negate = t->nulltesttype == PG_QUERY__NULL_TEST_TYPE__IS_NOT_NULL;
-    const PgQuery__RowExpr *row = as_row(t->arg);
-    size_t n = row != NULL ? row->n_args : 1;
-    struct target_list fields = {0}; /* of a composite value */
-    struct expr *whole;
-    if (row == NULL) {
-        TRY(analyze_expr(z, sc, t->arg, &whole));
-        TRY(record_refuse(z, whole, "IS NULL"));
-        n = composite_fields(z, whole, &fields) && fields.n > 0 ? (size_t)fields.n : 1;
-    }
-    struct expr **terms = ARENA_ARRAY(z->a, struct expr *, n + 1);
-    for (size_t i = 0; i < n; i++) {
-        struct expr *arg = fields.n > 0 ? fields.exprs[i] : whole;
-        if (row != NULL) {
-            TRY(analyze_expr(z, sc, row->args[i], &arg));
-            TRY(record_refuse(z, arg, "IS NULL"));
-        }
-        TRY(coerce_unknown(z, &arg));
-        terms[i] = expr_bool(z->a, EXPR_IS_NULL, 1, &arg);
-        terms[i]->negate = negate;
-        terms[i]->location = t->location;
-    }
-    *out = n == 1 ? terms[0] : expr_bool(z->a, EXPR_AND, (int)n, terms);
+    struct expr *e;
+    TRY(analyze_expr(z, sc, t->arg, &e));
+    TRY(coerce_unknown(z, &e));
+    *out = null_test(z, e, negate);
+    (*out)->location = t->location;
     return NULL;
 }
 
@@ -906,26 +896,6 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
     return NULL;
 }
 
-/* is_cast: to a composite type, whose fields tell what literals and parameters are. */
-static struct status *node_row(struct analyzer *z, struct scope *sc, const PgQuery__RowExpr *r,
-                               bool is_cast, struct expr **out)
-{
-    struct expr **fields;
-    TRY(node_list(z, sc, r->args, r->n_args, &fields));
-    const char **names = ARENA_ARRAY(z->a, const char *, r->n_args + 1);
-    struct expr **given = ARENA_ARRAY(z->a, struct expr *, r->n_args + 1);
-    for (size_t i = 0; i < r->n_args; i++) {
-        given[i] = fields[i];
-        if (!is_cast) {
-            TRY(coerce_unknown(z, &fields[i]));
-        }
-        names[i] = arena_printf(z->a, "f%zu", i + 1);
-    }
-    *out = record_make(z, (int)r->n_args, fields, names, r->location);
-    record_keep_given(z, given);
-    return NULL;
-}
-
 static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQuery__TypeCast *c,
                                 struct expr **out)
 {
@@ -939,8 +909,9 @@ static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQu
         return domain != 0 ? domain_coerce(z, *out, domain, out) : NULL;
     }
     if (type_is_row(type) && c->arg->node_case == PG_QUERY__NODE__NODE_ROW_EXPR) {
-        TRY(node_row(z, sc, c->arg->row_expr, true, &e));
-        return coerce(z, e, type, typmod, CAST_EXPLICIT, out);
+        TRY(analyze_row(z, sc, c->arg->row_expr, true, &e));
+        TRY(coerce(z, e, type, typmod, CAST_EXPLICIT, out));
+        return domain != 0 ? domain_coerce(z, *out, domain, out) : NULL;
     }
     TRY(analyze_expr(z, sc, c->arg, &e));
     bool was_const = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN;
@@ -1085,7 +1056,7 @@ struct status *analyze_expr(struct analyzer *z, struct scope *sc, const PgQuery_
         return at(z, collation_check_type(z->a, (*out)->type), c->location);
     }
     case PG_QUERY__NODE__NODE_ROW_EXPR:
-        return node_row(z, sc, n->row_expr, false, out);
+        return analyze_row(z, sc, n->row_expr, false, out);
     case PG_QUERY__NODE__NODE_SET_TO_DEFAULT:
         return at(z, status_sql(INVALID, "42601", "DEFAULT is not allowed in this context"),
                   n->set_to_default->location);

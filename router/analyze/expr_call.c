@@ -6,6 +6,7 @@
  * of outer queries that it uses.
  */
 #include "analyze.h"
+#include "record.h"
 
 #include "sql/calls.h"
 
@@ -88,7 +89,11 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     nargs = c.n;
     if (st != NULL) {
         type_oid type;
-        if (is_type_cast(name, nargs, &type)) {
+        if (nargs == 1 && row_field_named(z, args[0], name, out)) {
+            status_free(st);
+            return NULL;
+        }
+        if (is_type_cast(name, nargs, &type) && !type_is_record(args[0]->type)) {
             status_free(st);
             return coerce(z, args[0], type, -1, CAST_EXPLICIT, out);
         }
@@ -327,7 +332,7 @@ static const char *name_of(const PgQuery__Node *n, int *strength)
     case PG_QUERY__NODE__NODE_COLUMN_REF: {
         const PgQuery__ColumnRef *c = n->column_ref;
         const char *s = c->n_fields > 0 ? node_string(c->fields[c->n_fields - 1]) : NULL;
-        return s;
+        return s == NULL && c->n_fields > 1 ? node_string(c->fields[c->n_fields - 2]) : s;
     }
     case PG_QUERY__NODE__NODE_FUNC_CALL:
         return name_last(n->func_call->funcname, n->func_call->n_funcname);

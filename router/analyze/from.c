@@ -8,6 +8,7 @@
  */
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "record.h"
 #include "rel_facts.h"
 
 #include "ddl/system.h"
@@ -649,6 +650,7 @@ static struct status *from_join(struct analyzer *z, struct scope *sc, const PgQu
             "The combining JOIN type must be INNER or LEFT for a LATERAL reference.");
     }
     struct rel *join = rel_join(z->q, kind, left, right);
+    int end = sc->nitems;
     join->is_lateral = lateral;
     *out = join;
     if (j->is_natural || j->n_using_clause > 0) {
@@ -664,6 +666,7 @@ static struct status *from_join(struct analyzer *z, struct scope *sc, const PgQu
         rel_add_cond(z->q, join, on);
     }
     sc->first_rival = first_rival;
+    items_joined(sc, join, lfirst, rfirst, end);
     return join_alias(z, sc, j, lfirst);
 }
 

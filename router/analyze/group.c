@@ -89,7 +89,7 @@ static struct status *group_expr(struct select_state *q, const PgQuery__Node *n,
         e = q->t.exprs[i];
     }
     *out = group_add(q, e);
-    return record_refuse(z, e, "GROUP BY");
+    return NULL;
 }
 
 /* ---- grouping sets ---- */

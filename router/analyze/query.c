@@ -82,6 +82,7 @@ struct rel *rel_new(struct query *q, enum rel_kind kind, struct rel *left)
     r->kind = kind;
     r->left = left;
     if (left != NULL) {
+        left->above = r;
         r->nvars = left->nvars;
         r->vars = left->vars;
     }
@@ -92,6 +93,7 @@ struct rel *rel_join(struct query *q, enum join_kind kind, struct rel *left, str
 {
     struct rel *r = rel_new(q, REL_JOIN, left);
     r->right = right;
+    right->above = r;
     r->join = kind;
     if (kind != JOIN_SEMI && kind != JOIN_ANTI) {
         r->nvars = left->nvars + right->nvars;

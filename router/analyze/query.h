@@ -33,17 +33,11 @@ struct var {
     type_oid domain;    /* or 0 */
     uint32_t table_oid; /* of a plain column, else 0 */
     uint16_t attnum;
-    struct rel *table;               /* REL_TABLE that produces it, or NULL */
-    int ordinal;                     /* in that table */
-    int slot;                        /* -1, or its correlation slot */
-    int reads;                       /* calls of query_column(): privileges go by them */
-    const struct var_fields *fields; /* of a row value: vars beside it, or NULL */
-};
-
-struct var_fields {
-    int n;
-    const char **names;
-    int *vars;
+    struct rel *table;           /* REL_TABLE that produces it, or NULL */
+    int ordinal;                 /* in that table */
+    int slot;                    /* -1, or its correlation slot */
+    int reads;                   /* calls of query_column(): privileges go by them */
+    const struct expr *computed; /* no rel has it: of a view that is written to; or NULL */
 };
 
 enum rel_kind {
@@ -94,6 +88,7 @@ struct cte {
     bool is_analyzed;
     bool is_recursive; /* WITH RECURSIVE: may name itself */
     struct pnode *plan;
+    const struct plan_env *env; /* in which it stands: that of a view, or the statement's */
     /* While it is analyzed. */
     bool is_open;
     bool is_begun;             /* its left side is known: it may name itself */
@@ -119,6 +114,7 @@ struct rel {
     int nvars;
     int *vars;
     struct rel *left, *right;
+    struct rel *above; /* while its block is analyzed: what has been built on it */
 
     const Sherd__V1__TableDesc *table;
     const char *alias;
@@ -232,6 +228,8 @@ struct dml {
     const Sherd__V1__IndexDesc *arbiter; /* NULL: any */
     int *excluded_vars;                  /* DO UPDATE: the row proposed */
     struct expr *conflict_where;
+    struct view_target *view; /* that the statement names instead of the table; or NULL */
+    struct view_check *view_checks;
     int ninserted;
     int *inserted;                      /* ordinals that INSERT names; -1: none (DEFAULT VALUES) */
     struct policy_check *policy_checks; /* over old_vars */

@@ -1,58 +1,161 @@
 /*
- * Row values: ROW(a, b), and functions whose rows have several columns.
+ * Records: row values of no composite type, as ROW(a, b), the whole row of a sub-select, and
+ * functions whose rows have several columns give them.
  *
- * A row value is of no composite type until something casts it to one (composite.c): it is a call
- * that writes the fields as text, (1,"a b"); who asks for one of its fields gets the expression behind it. A result column keeps its fields
- * beside it, so that (s.k).x finds them.
+ * A value carries the types and names of its fields (sql/composite.h). Analysis knows them by the
+ * expression's typmod, the number of a shape: so they follow it through sub-selects, CASE and UNION
+ * as any typmod does, and are lost where two shapes meet.
  */
-#include "analyze.h"
+#include "record.h"
 
-enum { MAKE_ROW = 12025 };
+enum { ALL_NULL = 12900 };
 
-struct record {
+struct record_shape {
+    struct record_shape *next;
+    int32_t number;
+    struct target_list fields; /* of the first record that had it: their types count */
+};
+
+struct record { /* ROW(...) */
     struct record *next;
     const struct expr *e;
-    int n;
-    const char **names;
-    struct expr **given; /* the fields before literals became text; or NULL */
+    struct expr **given; /* the fields before literals became text */
 };
+
+static bool is_shape(const struct target_list *l, int n, struct expr **fields, const char **names)
+{
+    bool is_same = l->n == n;
+    for (int i = 0; i < n && is_same; i++) {
+        is_same = l->exprs[i]->type == fields[i]->type &&
+                  l->exprs[i]->typmod == fields[i]->typmod && strcmp(l->names[i], names[i]) == 0;
+    }
+    return is_same;
+}
+
+static int32_t shape_number(struct analyzer *z, int n, struct expr **fields, const char **names)
+{
+    struct record_shape *s = z->shapes;
+    while (s != NULL && !is_shape(&s->fields, n, fields, names)) {
+        s = s->next;
+    }
+    if (s == NULL) {
+        s = ARENA_NEW(z->a, struct record_shape);
+        *s = (struct record_shape){z->shapes,
+                                   z->shapes != NULL ? z->shapes->number + 1 : 0,
+                                   {.n = n, .exprs = fields, .names = names}};
+        z->shapes = s;
+    }
+    return s->number;
+}
 
 struct expr *record_make(struct analyzer *z, int n, struct expr **fields, const char **names,
                          int location)
 {
-    struct expr *e = expr_call(z->a, func_by_id(MAKE_ROW), TYPE_RECORD, n, fields);
-    e->typmod = -1;
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, n + 1);
+    struct buf held = {0};
+    for (int i = 0; i < n; i++) {
+        args[i] = fields[i];
+        buf_put(&held, names[i], strlen(names[i]) + 1);
+    }
+    args[n] = expr_const(z->a, TYPE_BYTEA, datum_bytes(arena_copy(z->a, buf_slice(&held))));
+    buf_deinit(&held);
+    struct expr *e = expr_call(z->a, func_by_id(RECORD_MAKE), TYPE_RECORD, n + 1, args);
+    e->typmod = shape_number(z, n, fields, names);
     e->location = location;
-    struct record *r = ARENA_NEW(z->a, struct record);
-    *r = (struct record){z->records, e, n, names, NULL};
-    z->records = r;
     return e;
+}
+
+struct status *row_items(struct analyzer *z, struct scope *sc, const PgQuery__RowExpr *r,
+                         struct target_list *out)
+{
+    *out = (struct target_list){.cap = (int)r->n_args,
+                                .exprs = ARENA_ARRAY(z->a, struct expr *, r->n_args + 1),
+                                .names = ARENA_ARRAY(z->a, const char *, r->n_args + 1)};
+    for (size_t i = 0; i < r->n_args; i++) {
+        TRY(analyze_target(z, sc, r->args[i], "", out));
+    }
+    return NULL;
+}
+
+struct status *analyze_row(struct analyzer *z, struct scope *sc, const PgQuery__RowExpr *r,
+                           bool is_cast, struct expr **out)
+{
+    struct target_list l;
+    TRY(row_items(z, sc, r, &l));
+    struct expr **fields = ARENA_ARRAY(z->a, struct expr *, l.n + 1);
+    for (int i = 0; i < l.n; i++) {
+        fields[i] = l.exprs[i];
+        TRY(is_cast ? NULL : coerce_unknown(z, &fields[i]));
+        l.names[i] = arena_printf(z->a, "f%d", i + 1);
+    }
+    *out = record_make(z, l.n, fields, l.names, r->location);
+    struct record *made = ARENA_NEW(z->a, struct record);
+    *made = (struct record){z->records, *out, l.exprs};
+    z->records = made;
+    return NULL;
+}
+
+/* ---- fields ---- */
+
+static bool is_made_here(const struct expr *e)
+{
+    return e->kind == EXPR_CALL && (e->func->id == RECORD_MAKE || e->func->id == ROW_MAKE);
+}
+
+static struct expr *only_when(struct analyzer *z, struct expr *cond, struct expr *value)
+{
+    struct expr *e = expr_bool(z->a, EXPR_CASE, 2, (struct expr *[]){cond, value});
+    e->type = value->type;
+    e->typmod = value->typmod;
+    e->location = value->location;
+    return e;
+}
+
+static struct expr *value_is_null(struct analyzer *z, struct expr *e, bool negate)
+{
+    struct expr *test = expr_bool(z->a, EXPR_IS_NULL, 1, &e);
+    test->negate = negate;
+    return test;
+}
+
+struct expr *row_unless_null(struct analyzer *z, struct expr *witness, struct expr *value)
+{
+    return is_made_here(witness) ? value : only_when(z, value_is_null(z, witness, true), value);
+}
+
+struct expr *row_field(struct analyzer *z, struct expr *row, int ordinal, type_oid type,
+                       int32_t typmod)
+{
+    if (is_made_here(row) && ordinal < row->nargs) {
+        return row->args[ordinal];
+    }
+    if (row->kind == EXPR_CASE && row->nargs == 2 && is_made_here(row->args[1])) {
+        return only_when(z, row->args[0], row_field(z, row->args[1], ordinal, type, typmod));
+    }
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, 2);
+    args[0] = row;
+    args[1] = expr_const(z->a, TYPE_INT4, datum_int(ordinal));
+    struct expr *e = expr_call(z->a, func_by_id(ROW_GET), type, 2, args);
+    e->typmod = typmod;
+    e->location = row->location;
+    return fold(z, e);
 }
 
 bool record_fields(struct analyzer *z, struct expr *e, struct target_list *out)
 {
-    const struct var_fields *v =
-        e->kind == EXPR_COLUMN && e->type == TYPE_RECORD ? z->q->vars[e->index].fields : NULL;
-    if (v != NULL) {
-        struct expr **fields = ARENA_ARRAY(z->a, struct expr *, v->n + 1);
-        for (int i = 0; i < v->n; i++) {
-            fields[i] = query_column(z->q, v->vars[i]);
-        }
-        *out = (struct target_list){.n = v->n, .exprs = fields, .names = v->names};
-        return true;
+    const struct record_shape *s = e->type == TYPE_RECORD ? z->shapes : NULL;
+    while (s != NULL && s->number != e->typmod) {
+        s = s->next;
     }
-    for (const struct record *r = z->records; r != NULL && e->type == TYPE_RECORD; r = r->next) {
-        if (r->e == e) {
-            *out = (struct target_list){.n = r->n, .exprs = e->args, .names = r->names};
-            return true;
-        }
+    if (s == NULL) {
+        return composite_fields(z, e, out);
     }
-    return composite_fields(z, e, out);
-}
-
-void record_keep_given(struct analyzer *z, struct expr **given)
-{
-    z->records->given = given;
+    *out = s->fields;
+    out->exprs = ARENA_ARRAY(z->a, struct expr *, out->n + 1);
+    for (int i = 0; i < out->n; i++) {
+        out->exprs[i] = row_field(z, e, i, s->fields.exprs[i]->type, s->fields.exprs[i]->typmod);
+    }
+    return true;
 }
 
 bool record_given(struct analyzer *z, struct expr *e, struct target_list *out)
@@ -60,46 +163,76 @@ bool record_given(struct analyzer *z, struct expr *e, struct target_list *out)
     if (!record_fields(z, e, out)) {
         return false;
     }
-    for (const struct record *r = z->records; r != NULL; r = r->next) {
-        if (r->e == e && r->given != NULL) {
-            out->exprs = r->given;
+    const struct record *r = is_made_here(e) ? z->records : NULL;
+    while (r != NULL && r->e != e) {
+        r = r->next;
+    }
+    out->exprs = r != NULL ? r->given : out->exprs;
+    return true;
+}
+
+bool row_field_named(struct analyzer *z, struct expr *row, const char *name, struct expr **out)
+{
+    struct target_list l;
+    if (!record_fields(z, row, &l)) {
+        return false;
+    }
+    for (int i = 0; i < l.n; i++) {
+        if (strcmp(l.names[i], name) == 0) {
+            *out = l.exprs[i];
+            return true;
         }
     }
+    return false;
+}
+
+bool row_function(struct analyzer *z, struct expr *row, const char *name, struct expr **out)
+{
+    struct expr *e = NULL;
+    if (status_consume(make_call(z, name, 1, &row, row->location, &e)) ||
+        (e->kind == EXPR_CALL && e->func->class != FUNC_SCALAR)) {
+        return false;
+    }
+    *out = e;
     return true;
 }
 
 struct status *record_field(struct analyzer *z, struct expr *e, const char *name, struct expr **out)
 {
-    struct target_list l;
-    if (e->type != TYPE_RECORD && !type_is_row(e->type)) {
-        return at(
-            z,
-            status_sql(INVALID, "42809",
-                       "column notation .%s applied to type %s, which is not a composite type",
-                       name, type_text(z, e->type, -1)),
-            e->location);
+    if (row_field_named(z, e, name, out) || row_function(z, e, name, out)) {
+        return NULL;
     }
-    if (!record_fields(z, e, &l)) {
-        return unsupported(z, e->location, "fields of this row value");
+    struct status *st;
+    if (e->type == TYPE_RECORD) {
+        st = status_sql(INVALID, "42703", "could not identify column \"%s\" in record data type",
+                        name);
+    } else if (type_is_row(e->type)) {
+        st = status_sql(INVALID, "42703", "column \"%s\" not found in data type %s", name,
+                        type_text(z, e->type, -1));
+    } else {
+        st = status_sql(INVALID, "42809",
+                        "column notation .%s applied to type %s, which is not a composite type",
+                        name, type_text(z, e->type, -1));
     }
-    for (int i = 0; i < l.n; i++) {
-        if (strcmp(l.names[i], name) == 0) {
-            *out = l.exprs[i];
-            return NULL;
-        }
-    }
-    return at(z,
-              e->type == TYPE_RECORD
-                  ? status_sql(INVALID, "42703",
-                               "could not identify column \"%s\" in record data type", name)
-                  : status_sql(INVALID, "42703", "column \"%s\" not found in data type %s", name,
-                               type_text(z, e->type, -1)),
-              e->location);
+    return at(z, st, e->location);
 }
 
-struct status *record_refuse(struct analyzer *z, const struct expr *e, const char *where)
+struct expr *null_test(struct analyzer *z, struct expr *e, bool negate)
 {
-    return e->type != TYPE_RECORD ? NULL : unsupported(z, e->location, "row values in %s", where);
+    struct target_list l;
+    if (!type_is_record(e->type)) {
+        return value_is_null(z, e, negate);
+    }
+    if (!record_fields(z, e, &l) || l.n == 0) {
+        struct expr **args = ARENA_ARRAY(z->a, struct expr *, 2);
+        args[0] = e;
+        args[1] = expr_const(z->a, TYPE_BOOL, datum_bool(!negate));
+        return expr_call(z->a, func_by_id(ALL_NULL), TYPE_BOOL, 2, args);
+    }
+    for (int i = 0; i < l.n; i++) {
+        l.exprs[i] = value_is_null(z, l.exprs[i], negate);
+    }
+    return l.n == 1 ? l.exprs[0] : expr_bool(z->a, EXPR_AND, l.n, l.exprs);
 }
 
 struct status *record_call(struct analyzer *z, struct scope *sc, const struct expr *call,

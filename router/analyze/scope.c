@@ -7,6 +7,7 @@
  */
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "record.h"
 
 #include "ddl/system.h"
 
@@ -312,6 +313,10 @@ static struct status *qualified(struct analyzer *z, struct scope *sc, const char
                   status_sql(INVALID, "42P01", "missing FROM-clause entry for table \"%s\"", table),
                   location);
     }
+    if (name == NULL) { /* t.* */
+        *out = whole_row(z, sc, owner, it, location);
+        return NULL;
+    }
     int found = -1;
     for (int c = 0; c < it->ncols; c++) {
         if (strcmp(it->cols[c], name) == 0) {
@@ -328,6 +333,9 @@ static struct status *qualified(struct analyzer *z, struct scope *sc, const char
         if (*out != NULL) {
             return NULL;
         }
+    }
+    if (found < 0 && row_function(z, whole_row(z, sc, owner, it, location), name, out)) {
+        return NULL;
     }
     if (found < 0) {
         return at(
@@ -346,7 +354,7 @@ struct status *scope_column(struct analyzer *z, struct scope *sc, const PgQuery_
     size_t n = c->n_fields;
     for (size_t i = 0; i < n && i < 4; i++) {
         parts[i] = node_string(c->fields[i]);
-        if (parts[i] == NULL) {
+        if (parts[i] == NULL && (i == 0 || i + 1 < n)) {
             return unsupported(z, c->location, "row values from \"*\"");
         }
     }
@@ -381,11 +389,9 @@ struct status *scope_column(struct analyzer *z, struct scope *sc, const PgQuery_
     }
     struct scope *owner;
     struct nsitem *row = scope_item(sc, NULL, parts[0], &owner);
-    if (row != NULL && row->is_value) {
-        return column_of(z, sc, owner, row->vars[0], c->location, out);
-    }
     if (row != NULL) {
-        return unsupported(z, c->location, "whole-row reference to \"%s\"", parts[0]);
+        *out = whole_row(z, sc, owner, row, c->location);
+        return NULL;
     }
     return at(z,
               hint_column(sc, NULL, parts[0],

@@ -8,6 +8,7 @@
 #include "select.h"
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "record.h"
 #include "rel_facts.h"
 
 #include "base/failpoint.h"
@@ -76,7 +77,6 @@ static struct status *find_target(struct select_state *q, const PgQuery__Node *n
     if (i < 0) {
         struct expr *e;
         TRY(analyze_expr(q->z, q->sc, n, &e));
-        TRY(record_refuse(q->z, e, clause));
         for (i = 0; i < q->t.n && !expr_equal(q->t.exprs[i], e); i++) {
         }
         if (i == q->t.n) {
@@ -86,7 +86,7 @@ static struct status *find_target(struct select_state *q, const PgQuery__Node *n
     }
     *out = i;
     TRY(coerce_unknown(q->z, &q->t.exprs[i]));
-    return record_refuse(q->z, q->t.exprs[i], clause);
+    return NULL;
 }
 
 static struct rel_sort sort_of(const PgQuery__SortBy *sb)
@@ -174,9 +174,6 @@ static struct status *distinct_on(struct select_state *q)
     if (s->n_distinct_clause == 0) {
         return NULL;
     }
-    for (int i = 0; i < q->visible; i++) {
-        TRY(record_refuse(q->z, q->t.exprs[i], "DISTINCT"));
-    }
     if (is_plain_distinct(s)) {
         for (int i = 0; i < q->nsorts; i++) {
             if (q->sort_targets[i] >= q->visible) {
@@ -219,24 +216,6 @@ static struct status *distinct_on(struct select_state *q)
 
 /* ---- from expressions to result vars ---- */
 
-/* The fields of a row value, beside it. */
-static void project_fields(struct select_state *q, struct rel *p, int var, struct expr *e)
-{
-    struct query *qy = q->z->q;
-    struct target_list fields;
-    if (e->type != TYPE_RECORD || e->kind != EXPR_CALL || !record_fields(q->z, e, &fields)) {
-        return;
-    }
-    struct var_fields *v = ARENA_NEW(qy->arena, struct var_fields);
-    *v = (struct var_fields){fields.n, fields.names, ARENA_ARRAY(qy->arena, int, fields.n + 1)};
-    for (int i = 0; i < fields.n; i++) {
-        v->vars[i] = query_var(qy, fields.names[i], fields.exprs[i]->type, fields.exprs[i]->typmod);
-        p->vars[p->nvars] = v->vars[i];
-        p->exprs[p->nvars++] = fields.exprs[i];
-    }
-    qy->vars[var].fields = v;
-}
-
 /* PROJECT: a var for each target; plain columns keep theirs. */
 static int *project(struct select_state *q)
 {
@@ -252,13 +231,9 @@ static int *project(struct select_state *q)
     if (!needed) {
         return vars;
     }
-    int most = q->t.n;
-    for (int i = 0; i < q->t.n; i++) {
-        most += q->t.exprs[i]->type == TYPE_RECORD ? q->t.exprs[i]->nargs : 0;
-    }
     struct rel *p = rel_new(qy, REL_PROJECT, q->rel);
-    p->vars = ARENA_ARRAY(qy->arena, int, most);
-    p->exprs = ARENA_ARRAY(qy->arena, struct expr *, most);
+    p->vars = ARENA_ARRAY(qy->arena, int, q->t.n);
+    p->exprs = ARENA_ARRAY(qy->arena, struct expr *, q->t.n);
     p->nvars = 0;
     for (int i = 0; i < q->t.n; i++) {
         struct expr *e = q->t.exprs[i];
@@ -275,9 +250,6 @@ static int *project(struct select_state *q)
         }
         p->vars[p->nvars] = vars[i];
         p->exprs[p->nvars++] = e;
-    }
-    for (int i = 0; i < q->t.n; i++) {
-        project_fields(q, p, vars[i], q->t.exprs[i]);
     }
     p->nexprs = p->nvars;
     q->rel = p;
@@ -746,7 +718,7 @@ static struct status *recursive_column(struct analyzer *z, const struct cte *sel
 {
     TRY(block_retype(z, l, i, TYPE_TEXT, -1));
     const struct var *v = &z->q->vars[l->outs[i]];
-    if (v->type == type && v->typmod == typmod) {
+    if (v->type == type && (v->typmod == typmod || type == TYPE_RECORD)) {
         return NULL;
     }
     struct expr **e = defining_expr(l->rel, l->outs[i]);
@@ -810,12 +782,6 @@ static struct status *setop(struct analyzer *z, struct scope *sc, const PgQuery_
             TRY(recursive_column(z, self, &l, i, z->q->vars[r.outs[i]].type, -1));
         }
         type_oid pair[2] = {z->q->vars[l.outs[i]].type, z->q->vars[r.outs[i]].type};
-        if (pair[0] == TYPE_RECORD && s->op != PG_QUERY__SET_OPERATION__SETOP_UNION) {
-            return unsupported(z, -1, "row values in %s", names[(int)s->op]);
-        }
-        if (pair[0] == TYPE_RECORD && !s->all) {
-            return unsupported(z, -1, "row values in UNION");
-        }
         if (pair[0] == TYPE_UNKNOWN && pair[1] == TYPE_UNKNOWN) {
             types[i] = TYPE_TEXT;
             continue;
@@ -903,7 +869,7 @@ struct status *analyze_query(struct analyzer *z, const PgQuery__SelectStmt *s)
         const struct var *v = &q->vars[q->block.outs[i]];
         q->columns[i] = (struct plan_column){.name = q->block.names[i],
                                              .type = v->type,
-                                             .typmod = v->typmod,
+                                             .typmod = typmod_outside(v->type, v->typmod),
                                              .table_oid = v->table_oid,
                                              .attnum = v->attnum};
     }

@@ -69,8 +69,8 @@ static struct status *star(struct analyzer *z, struct scope *sc, const PgQuery__
 static bool is_all_fields(const PgQuery__Node *n)
 {
     return n->node_case == PG_QUERY__NODE__NODE_A_INDIRECTION &&
-           n->a_indirection->n_indirection == 1 &&
-           n->a_indirection->indirection[0]->node_case == PG_QUERY__NODE__NODE_A_STAR;
+           n->a_indirection->indirection[n->a_indirection->n_indirection - 1]->node_case ==
+               PG_QUERY__NODE__NODE_A_STAR;
 }
 
 static struct status *all_fields(struct analyzer *z, struct scope *sc,
@@ -78,9 +78,15 @@ static struct status *all_fields(struct analyzer *z, struct scope *sc,
 {
     struct expr *e;
     struct target_list fields;
-    TRY(analyze_expr(z, sc, ind->arg, &e));
+    PgQuery__AIndirection before = *ind;
+    PgQuery__Node row = {.node_case = PG_QUERY__NODE__NODE_A_INDIRECTION, .a_indirection = &before};
+    before.n_indirection--;
+    TRY(analyze_expr(z, sc, &row, &e));
     if (!record_fields(z, e, &fields)) {
-        return unsupported(z, e->location, "\"*\" of this row value");
+        return e->type == TYPE_RECORD
+                   ? status_sql(INVALID, "42809", "record type has not been registered")
+                   : status_sql(INVALID, "42809", "type %s is not composite",
+                                type_text(z, e->type, -1));
     }
     for (int i = 0; i < fields.n; i++) {
         TRY(target_add(z, t, fields.exprs[i], fields.names[i]));
@@ -88,26 +94,28 @@ static struct status *all_fields(struct analyzer *z, struct scope *sc,
     return NULL;
 }
 
+struct status *analyze_target(struct analyzer *z, struct scope *sc, const PgQuery__Node *v,
+                              const char *name, struct target_list *out)
+{
+    if (v->node_case == PG_QUERY__NODE__NODE_COLUMN_REF && v->column_ref->n_fields > 0 &&
+        v->column_ref->fields[v->column_ref->n_fields - 1]->node_case ==
+            PG_QUERY__NODE__NODE_A_STAR) {
+        return star(z, sc, v->column_ref, out);
+    }
+    if (is_all_fields(v)) {
+        return all_fields(z, sc, v->a_indirection, out);
+    }
+    struct expr *e;
+    TRY(analyze_expr(z, sc, v, &e));
+    return target_add(z, out, e, arena_strdup(z->a, name[0] != '\0' ? name : column_name(v)));
+}
+
 struct status *analyze_targets(struct analyzer *z, struct scope *sc, PgQuery__Node *const *targets,
                                size_t n, struct target_list *out)
 {
     for (size_t i = 0; i < n; i++) {
         const PgQuery__ResTarget *rt = targets[i]->res_target;
-        const PgQuery__Node *v = rt->val;
-        if (v->node_case == PG_QUERY__NODE__NODE_COLUMN_REF && v->column_ref->n_fields > 0 &&
-            v->column_ref->fields[v->column_ref->n_fields - 1]->node_case ==
-                PG_QUERY__NODE__NODE_A_STAR) {
-            TRY(star(z, sc, v->column_ref, out));
-            continue;
-        }
-        struct expr *e;
-        if (is_all_fields(v)) {
-            TRY(all_fields(z, sc, v->a_indirection, out));
-            continue;
-        }
-        TRY(analyze_expr(z, sc, v, &e));
-        const char *name = rt->name != NULL && rt->name[0] != '\0' ? rt->name : column_name(v);
-        TRY(target_add(z, out, e, arena_strdup(z->a, name)));
+        TRY(analyze_target(z, sc, rt->val, rt->name != NULL ? rt->name : "", out));
     }
     return NULL;
 }

@@ -63,12 +63,20 @@ type_oid type_desc_oid(const Sherd__V1__TypeDesc *t)
                      t->id);
 }
 
+/* A table or view has a type of its name. */
+static const Sherd__V1__TypeDesc *type_or_table(const struct catalog *c, uint32_t schema,
+                                                struct slice name)
+{
+    const Sherd__V1__TableDesc *t = catalog_table(c, schema, name);
+    return t != NULL ? catalog_type_by_id(c, t->id) : catalog_type(c, schema, name);
+}
+
 static const Sherd__V1__TypeDesc *in_schema(const struct plan_env *env, uint32_t schema,
                                             const char *name, bool *out_array)
 {
-    const Sherd__V1__TypeDesc *t = catalog_type(env->catalog, schema, slice_str(name));
+    const Sherd__V1__TypeDesc *t = type_or_table(env->catalog, schema, slice_str(name));
     *out_array = t == NULL && name[0] == '_'; /* "_mood" is an array of them, as in pg_type */
-    return *out_array ? catalog_type(env->catalog, schema, slice_str(name + 1)) : t;
+    return *out_array ? type_or_table(env->catalog, schema, slice_str(name + 1)) : t;
 }
 
 const Sherd__V1__TypeDesc *type_desc_named(const struct plan_env *env, const char *schema,

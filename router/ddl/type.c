@@ -41,6 +41,12 @@ struct status *type_ref_find(struct ddl *d, struct type_ref r, const Sherd__V1__
 {
     bool is_array;
     *out = type_desc_named(&d->x->env, r.schema, r.name, &is_array);
+    if (*out != NULL && catalog_table_by_id(d->catalog, (*out)->id) != NULL) {
+        *out = NULL;
+        return status_hint(
+            status_sql(INVALID, "42809", "%s is a table's row type", type_ref_text(d, r)),
+            "Use ALTER TABLE instead.");
+    }
     if (*out != NULL && !is_array) {
         return NULL;
     }

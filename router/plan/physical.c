@@ -230,6 +230,9 @@ static void push_walk(struct push_check *c, const struct expr *e)
         c->bad = true;
     }
     bool is_new_form = e->kind == EXPR_ARRAY && e->nargs > 0 && type_element(e->args[0]->type) != 0;
+    is_new_form |= type_is_record(e->type) || type_is_record(type_element(e->type));
+    /* A row of more fields than a call in a fragment has arguments, or of none. */
+    c->bad |= e->kind == EXPR_CALL && type_is_record(e->type) && (e->nargs > 100 || e->nargs == 0);
     if (e->kind == EXPR_DOMAIN || (!c->knows_new && (is_new_form || type_is_new(e->type)))) {
         c->bad = true;
     }

@@ -159,6 +159,7 @@ struct plan_write {
     const struct cte *cte; /* the WITH query that it is; NULL: the statement itself */
     int nsets;
     struct set_item *sets; /* over the input (UPDATE); over old row ++ proposed row (ON CONFLICT) */
+    struct view_check *view_checks; /* over the row that is written */
     struct expr *conflict_where;
     struct merge_action *actions; /* MERGE: over the input */
     int *old_cols; /* UPDATE, DELETE, MERGE: input column of each ordinal, -1 = dropped */

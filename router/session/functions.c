@@ -383,7 +383,11 @@ static struct status *find_name(void *ctx, type_oid type, struct slice name, int
                             (const char *)name.data);
 }
 
-const struct type_names session_names = {put_name, find_name, user_type_labels, user_type_fields};
+const struct type_names session_names = {.put = put_name,
+                                         .find = find_name,
+                                         .labels = user_type_labels,
+                                         .fields = user_type_fields,
+                                         .judge = user_type_judge};
 
 void session_output(struct session *s, type_oid type, const struct datum *d, struct buf *out)
 {

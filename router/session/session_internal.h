@@ -464,6 +464,8 @@ bool user_type_put(struct session *s, type_oid type, int64_t id, struct buf *out
 struct status *user_type_find(struct session *s, type_oid type, struct slice name,
                               int64_t *out) STATUS_MUST_CHECK;
 int user_type_fields(void *ctx, type_oid type, struct arena *a, const struct type_field **out);
+struct status *user_type_judge(void *ctx, const struct type_field *field,
+                               const struct datum *value) STATUS_MUST_CHECK;
 int user_type_labels(void *ctx, type_oid type, struct arena *a, const int64_t **out);
 
 /* ---- signals.c ---- */

@@ -119,12 +119,32 @@ int user_type_fields(void *ctx, type_oid type, struct arena *a, const struct typ
     struct type_field *fields = ARENA_ARRAY(a, struct type_field, n + 1);
     for (int i = 0; i < n; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
-        fields[i] = (struct type_field){f->type, f->typmod, f->dropped};
+        fields[i] = (struct type_field){f->type, f->typmod, f->dropped, arena_strdup(a, f->name),
+                                        f->domain};
     }
     n = t != NULL ? n : -1;
     catalog_unref(c);
     *out = fields;
     return n;
+}
+
+struct status *user_type_judge(void *ctx, const struct type_field *field, const struct datum *value)
+{
+    struct catalog *c = session_catalog(ctx);
+    struct arena *a = arena_create(0);
+    struct plan_env env;
+    struct expr *e = expr_const(a, field->type, *value);
+    session_env(ctx, c, &env);
+    struct status *st = domain_value(fiber_current(), &env, a, field->domain, e, &e);
+    if (st == NULL) {
+        struct eval_ctx eval = {
+            .arena = a, .io = env.io, .txn_now_us = env.io->now_us, .stmt_now_us = env.io->now_us};
+        struct datum same;
+        st = expr_eval_const(&eval, e, &same);
+    }
+    arena_destroy(a);
+    catalog_unref(c);
+    return st;
 }
 
 int user_type_labels(void *ctx, type_oid type, struct arena *a, const int64_t **out)

@@ -56,6 +56,7 @@
     X(SET_COLUMNS, 2, "a column list of SET NULL or SET DEFAULT")                                  \
     X(PARTITIONS, 2, "a partitioned table")                                                        \
     X(EXCLUDE, 2, "an EXCLUDE constraint")                                                         \
+    X(BOUND_VIEWS, 2, "a view that follows renamed columns")                                       \
     X(TEMPORARY, 2, "a temporary table")                                                           \
     X(MATERIALIZED, 2, "a materialized view")                                                      \
     X(CHECK_OPTION, 2, "WITH CHECK OPTION")

@@ -36,6 +36,7 @@ const Sherd__V1__SequenceDesc *catalog_sequence(const struct catalog *c, uint32_
 const Sherd__V1__SequenceDesc *catalog_sequence_by_id(const struct catalog *c, uint64_t id);
 const Sherd__V1__TypeDesc *catalog_type(const struct catalog *c, uint32_t schema_id,
                                         struct slice name);
+/* By the id of a table or view: the composite type of its rows, which only this finds. */
 const Sherd__V1__TypeDesc *catalog_type_by_id(const struct catalog *c, uint32_t id);
 /* The table that has an index of this name in the schema. */
 const Sherd__V1__TableDesc *catalog_index(const struct catalog *c, uint32_t schema_id,

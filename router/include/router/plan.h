@@ -22,6 +22,7 @@ struct schema_txn;
 struct foreign_queue;
 struct deferred;
 struct system_wanted;
+struct trace;
 struct rights;
 
 /* ---- parse ---- */
@@ -76,14 +77,16 @@ struct plan_env {
     bool refuses_policies; /* row_security is off: an error instead of fewer rows */
     const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
     int search_path_count;
-    uint32_t temp_schema;      /* of the session's temporary tables, then in the path, too; or 0 */
-    bool creates_temporary;    /* the path begins with pg_temp: so is all that is made */
-    struct session *session;   /* for session functions; may be NULL in tests */
-    const struct type_io *io;  /* time zone, formats, 'now': sessions that differ in them share no
+    uint32_t temp_schema;     /* of the session's temporary tables, then in the path, too; or 0 */
+    bool creates_temporary;   /* the path begins with pg_temp: so is all that is made */
+    struct session *session;  /* for session functions; may be NULL in tests */
+    const struct type_io *io; /* time zone, formats, 'now': sessions that differ in them share no
                                * plans. NULL: the defaults */
-    bool has_new_functions;    /* FEATURE_NEW_FUNCTIONS: shards can compute them */
-    bool *looked_up;           /* set when a name is looked up in the catalog; may be NULL */
-    struct literals *literals; /* notes them; may be NULL */
+    bool has_new_functions;   /* FEATURE_NEW_FUNCTIONS: shards can compute them */
+    bool *looked_up;          /* set when a name is looked up in the catalog; may be NULL */
+    const Sherd__V1__TableDesc *view; /* whose text is read: its sources tell what names mean */
+    struct trace *trace;              /* notes what the parts of the text mean; may be NULL */
+    struct literals *literals;        /* notes them; may be NULL */
     const struct plan_variables *variables; /* may be NULL */
 };
 

@@ -64,7 +64,7 @@
     X(TSTZMULTIRANGE, 4534, 6153, "tstzmultirange", "tstzmultirange", 'R', false, -1, 'd', false, RANGE, range) \
     X(DATEMULTIRANGE, 4535, 6155, "datemultirange", "datemultirange", 'R', false, -1, 'i', false, RANGE, range) \
     X(INT8MULTIRANGE, 4536, 6157, "int8multirange", "int8multirange", 'R', false, -1, 'd', false, RANGE, range) \
-    X(RECORD, 2249, 2287, "record", "record", 'P', false, -1, 'd', false, BYTES, record)           \
+    X(RECORD, 2249, 2287, "record", "record", 'P', false, -1, 'd', false, RECORD, composite)       \
     X(UUID, 2950, 2951, "uuid", "uuid", 'U', false, 16, 'c', false, UUID, uuid)
 
 /* Without an array type; in its place the type of their elements, for arrays by another name that

@@ -92,6 +92,11 @@ static inline bool type_is_row(type_oid oid)
 {
     return type_is_user(oid) && type_user_kind(oid) == USER_ROW;
 }
+/* With fields: of a composite type, or of none (ROW(1, 2)). */
+static inline bool type_is_record(type_oid oid)
+{
+    return oid == TYPE_RECORD || type_is_row(oid);
+}
 static inline uint32_t type_user_id(type_oid oid)
 {
     return oid & USER_TYPE_ID_MAX;
@@ -131,6 +136,8 @@ struct type_field {
     type_oid type;
     int32_t typmod;
     bool is_dropped; /* its ordinal is not used again */
+    const char *name;
+    type_oid domain; /* as declared, over `type`; or 0 */
 };
 
 /* regclass and its kin are numbers, and so are labels; who has a catalog knows their names. Of
@@ -142,6 +149,8 @@ struct type_names {
     int (*labels)(void *ctx, type_oid type, struct arena *a, const int64_t **out);
     /* The fields of a composite type by their ordinals; -1: there is no such type. */
     int (*fields)(void *ctx, type_oid type, struct arena *a, const struct type_field **out);
+    /* 23502 or 23514 unless the value is one of the field's domain. */
+    struct status *(*judge)(void *ctx, const struct type_field *field, const struct datum *value);
 };
 
 struct type_io {

@@ -9,8 +9,9 @@
 
 #include <cmocka.h>
 
-static struct type_field fields[] = {
-    {TYPE_INT4, -1, false}, {TYPE_TEXT, -1, false}, {TYPE_INT4_ARRAY, -1, false}};
+static struct type_field fields[] = {{TYPE_INT4, -1, false, "a", 0},
+                                     {TYPE_TEXT, -1, false, "b", 0},
+                                     {TYPE_INT4_ARRAY, -1, false, "c", 0}};
 static int nfields = 3;
 
 static int fields_of(void *ctx, type_oid type, struct arena *a, const struct type_field **out)
