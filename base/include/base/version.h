@@ -45,6 +45,8 @@
     X(MATCH_FULL, 2, "MATCH FULL of several columns")                                              \
     X(SEQUENCE_LOOK, 2, "SELECT from a sequence")                                                  \
     X(NEW_FUNCTIONS, 2, "functions in shards that the first release did not have")                 \
+    X(NEW_TYPES, 2, "a type that the first release did not have")                                  \
+    X(COLLATIONS, 2, "a collation of a language")                                                  \
     X(USER_TYPES, 2, "types made by users")                                                        \
     X(ADVISORY_LOCKS, 2, "an advisory lock")                                                       \
     X(PRIVILEGES, 2, "privileges, policies, passwords and settings of roles")                      \

@@ -128,6 +128,8 @@ struct plan_column {
     int32_t typmod;
     uint32_t table_oid; /* 0 = not a plain column */
     uint16_t attnum;
+    uint32_t collation; /* an oid; 0 = that of the type */
+    type_oid domain;    /* or 0 */
 };
 
 enum plan_tag {
