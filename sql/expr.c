@@ -660,6 +660,11 @@ void expr_format(struct buf *out, const struct type_io *io, const struct expr *e
         expr_format(out, io, e->args[0], names);
         buf_printf(out, ")::%.*s", (int)e->args[1]->value.len, (const char *)e->args[1]->value.p);
         break;
+    case EXPR_ONCE:
+        buf_printf(out, "(VALUE := ");
+        format_args(out, io, e, 0, "; ", names);
+        buf_printf(out, ")");
+        break;
     case EXPR_VALUE:
         buf_printf(out, "VALUE");
         break;

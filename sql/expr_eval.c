@@ -69,8 +69,10 @@ static struct status *operand_eval(struct eval_ctx *ctx, const struct expr *e,
     case EXPR_PARAM:
         *out = (struct operand){.is_single = true};
         return param_of(ctx, e, &out->base);
+    case EXPR_VALUE:
+        *out = (struct operand){.base = in->cols[e->negate ? in->ncols - 1 : 0], .index = sel};
+        return NULL;
     case EXPR_COLUMN:
-    case EXPR_VALUE: /* index 0 */
         *out = (struct operand){.index = sel};
         return column_of(e, in, &out->base);
     default: {
@@ -394,6 +396,30 @@ static struct status *eval_case(struct eval_ctx *ctx, const struct expr *e, cons
         out[v.slots[k]] = e->has_else ? d[k] : DATUM_NULL;
     }
     return NULL;
+}
+
+/* The value becomes one more column of the input. */
+static struct status *eval_once(struct eval_ctx *ctx, const struct expr *e, const struct batch *in,
+                                const int *sel, int nsel, struct datum *out)
+{
+    int n = in != NULL ? in->ncols : 0;
+    struct batch wide = {.ncols = n + 1, .nrows = nsel, .cap = nsel, .arena = ctx->arena};
+    for (int k = 0; sel != NULL && k < nsel; k++) {
+        wide.nrows = wide.cap = sel[k] >= wide.nrows ? sel[k] + 1 : wide.nrows;
+    }
+    TRY(scratch(ctx, sizeof(*wide.cols) * (size_t)wide.ncols, &wide.cols));
+    TRY(scratch(ctx, sizeof(*wide.types) * (size_t)wide.ncols, &wide.types));
+    TRY(scratch(ctx, sizeof(*out) * (size_t)wide.nrows, &wide.cols[n]));
+    for (int c = 0; c < n; c++) {
+        wide.cols[c] = in->cols[c];
+        wide.types[c] = in->types[c];
+    }
+    wide.types[n] = e->args[0]->type;
+    TRY(expr_eval(ctx, e->args[0], in, sel, nsel, out));
+    for (int k = 0; k < nsel; k++) {
+        wide.cols[n][sel != NULL ? sel[k] : k] = out[k];
+    }
+    return expr_eval(ctx, e->args[1], &wide, sel, nsel, out);
 }
 
 static struct status *eval_coalesce(struct eval_ctx *ctx, const struct expr *e,
@@ -777,6 +803,8 @@ struct status *expr_eval(struct eval_ctx *ctx, const struct expr *e, const struc
         return eval_array(ctx, e, in, sel, nsel, out);
     case EXPR_SUBPLAN:
         return eval_subplan(ctx, e, in, sel, nsel, out);
+    case EXPR_ONCE:
+        return eval_once(ctx, e, in, sel, nsel, out);
     case EXPR_DOMAIN:
         return domain_eval(ctx, e, in, sel, nsel, out);
     }

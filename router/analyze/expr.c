@@ -12,7 +12,7 @@
 
 #include "analyze_limits.h"
 #include "base/turn.h"
-#include "ddl/system.h"
+#include "ddl/system_internal.h"
 #include "sql/array.h"
 
 #include <errno.h>
@@ -51,43 +51,12 @@ static void params_reserve(struct analyzer *z, int n)
     q->nparams = n > q->nparams ? n : q->nparams;
 }
 
-/* 'schema.name' or '"Name"' in parts; names without quotes are folded. */
-static int name_parts(struct slice text, char parts[2][64])
+static struct status *schema_must_exist(struct analyzer *z, const char *schema)
 {
-    int n = 0;
-    size_t len = 0;
-    bool quoted = false;
-    for (size_t i = 0; i < text.len; i++) {
-        char c = (char)text.data[i];
-        bool is_doubled = quoted && c == '"' && i + 1 < text.len && text.data[i + 1] == '"';
-        i += is_doubled ? 1 : 0;
-        if (c == '"' && !is_doubled) {
-            quoted = !quoted;
-        } else if (c == '.' && !quoted && n == 0) {
-            parts[n++][len] = '\0';
-            len = 0;
-        } else if (len < 63) {
-            parts[n][len++] = quoted || c < 'A' || c > 'Z' ? c : (char)(c + 32);
-        }
-    }
-    parts[n][len] = '\0';
-    return n + 1;
-}
-
-static uint32_t relation_oid(struct analyzer *z, uint32_t schema, const char *name)
-{
-    const Sherd__V1__TableDesc *t = catalog_table(z->env->catalog, schema, slice_str(name));
-    if (t != NULL) {
-        return t->id;
-    }
-    const Sherd__V1__SequenceDesc *s = catalog_sequence(z->env->catalog, schema, slice_str(name));
-    if (s != NULL) {
-        return (uint32_t)s->id;
-    }
-    const Sherd__V1__IndexDesc *ix = NULL;
-    return catalog_index(z->env->catalog, schema, slice_str(name), &ix) != NULL && ix != NULL
-               ? ix->oid
-               : 0;
+    bool exists = schema == NULL || strcmp(schema, "pg_catalog") == 0 ||
+                  strcmp(schema, "information_schema") == 0 ||
+                  plan_env_find(z->env, slice_str(schema)) != NULL;
+    return exists ? NULL : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", schema);
 }
 
 /* 'name'::regclass of a literal is looked up here, as PostgreSQL does when it reads the literal. */
@@ -100,28 +69,19 @@ static struct status *regclass_literal(struct analyzer *z, const struct expr *e,
         digits &= text.data[i] >= '0' && text.data[i] <= '9';
         oid = digits ? oid * 10 + (text.data[i] - '0') : 0;
     }
-    if (!digits) {
-        char parts[2][64];
-        int n = name_parts(text, parts);
+    if (!digits && !slice_eq(text, slice_str("-"))) {
+        const char *schema, *name;
+        struct relation r;
         looks_up(z);
-        const struct system_table *sys =
-            n == 1 ? system_table_find(slice_str("pg_catalog"), slice_str(parts[0]))
-                   : system_table_find(slice_str(parts[0]), slice_str(parts[1]));
-        oid = sys != NULL ? sys->oid : 0;
-        const Sherd__V1__SchemaDesc *sd =
-            n == 2 ? plan_env_find(z->env, slice_str(parts[0])) : NULL;
-        if (oid == 0 && sd != NULL) {
-            oid = relation_oid(z, sd->id, parts[1]);
-        }
-        for (int i = 0; n == 1 && oid == 0 && i < z->env->search_path_count; i++) {
-            oid = relation_oid(z, z->env->search_path[i], parts[0]);
-        }
-        if (oid == 0) {
+        TRY(at(z, name_split(z->a, text, &schema, &name), e->location));
+        if (!relation_by_name(z->env, schema, name, &r)) {
+            TRY(at(z, schema_must_exist(z, schema), e->location));
             return at(z,
-                      status_sql(INVALID, "42P01", "relation \"%.*s\" does not exist",
-                                 (int)text.len, (const char *)text.data),
+                      status_sql(INVALID, "42P01", "relation \"%s%s%s\" does not exist",
+                                 schema != NULL ? schema : "", schema != NULL ? "." : "", name),
                       e->location);
         }
+        oid = relation_oid(&r);
     }
     query_names(z->q, (uint32_t)oid);
     *out = expr_const(z->a, TYPE_REGCLASS, datum_int((int64_t)oid));
@@ -335,7 +295,7 @@ struct status *make_row_op(struct analyzer *z, const char *op, int n, struct exp
                            struct expr **right, int location, struct expr **out)
 {
     bool is_eq = strcmp(op, "=") == 0, is_ne = strcmp(op, "<>") == 0 || strcmp(op, "!=") == 0;
-    if (is_eq || is_ne) {
+    if (is_eq || is_ne || n == 1) {
         struct expr **terms = ARENA_ARRAY(z->a, struct expr *, n);
         for (int i = 0; i < n; i++) {
             TRY(make_op(z, op, left[i], right[i], location, &terms[i]));
@@ -610,6 +570,11 @@ static struct status *node_any(struct analyzer *z, struct scope *sc, const PgQue
     return NULL;
 }
 
+static bool is_null_literal(const struct expr *e)
+{
+    return e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && e->value.is_null;
+}
+
 static struct status *node_distinct(struct analyzer *z, struct scope *sc, const PgQuery__AExpr *a,
                                     bool negate, struct expr **out)
 {
@@ -623,6 +588,13 @@ static struct status *node_distinct(struct analyzer *z, struct scope *sc, const 
         struct expr *pair[2], *check;
         TRY(analyze_expr(z, sc, lr != NULL && rr != NULL ? lr->args[i] : a->lexpr, &pair[0]));
         TRY(analyze_expr(z, sc, lr != NULL && rr != NULL ? rr->args[i] : a->rexpr, &pair[1]));
+        int other = is_null_literal(pair[1]) ? 0 : is_null_literal(pair[0]) ? 1 : -1;
+        if (other >= 0) { /* of any type, also one without equality */
+            TRY(coerce_unknown(z, &pair[other]));
+            terms[i] = expr_bool(z->a, EXPR_IS_NULL, 1, &pair[other]);
+            terms[i]->negate = !negate;
+            continue;
+        }
         TRY(make_op(z, "=", pair[0], pair[1], a->location,
                     &check)); /* the operator must exist; PostgreSQL's errors */
         type_oid common;
@@ -638,6 +610,19 @@ static struct status *node_distinct(struct analyzer *z, struct scope *sc, const 
     return NULL;
 }
 
+/* x op bound. *io_value: x, once it is analyzed. */
+static struct status *bound_test(struct analyzer *z, struct scope *sc, const char *op,
+                                 const PgQuery__Node *x, struct expr **io_value,
+                                 const PgQuery__Node *bound, int location, struct expr **out)
+{
+    if (as_row(x) != NULL && as_row(bound) != NULL) {
+        return node_row_op(z, sc, op, as_row(x), as_row(bound), location, out);
+    }
+    TRY(*io_value == NULL ? analyze_expr(z, sc, x, io_value) : NULL);
+    TRY(analyze_expr(z, sc, bound, out));
+    return make_op(z, op, *io_value, *out, location, out);
+}
+
 static struct status *node_between(struct analyzer *z, struct scope *sc, const PgQuery__AExpr *a,
                                    struct expr **out)
 {
@@ -646,22 +631,49 @@ static struct status *node_between(struct analyzer *z, struct scope *sc, const P
     bool negate = a->kind == PG_QUERY__A__EXPR__KIND__AEXPR_NOT_BETWEEN ||
                   a->kind == PG_QUERY__A__EXPR__KIND__AEXPR_NOT_BETWEEN_SYM;
     const PgQuery__List *l = a->rexpr->list;
-    struct expr *x, *lo, *hi, *t[4];
-    TRY(analyze_expr(z, sc, a->lexpr, &x));
-    TRY(analyze_expr(z, sc, l->items[0], &lo));
-    TRY(analyze_expr(z, sc, l->items[1], &hi));
+    struct expr *t[4];
+    const PgQuery__Node *x = a->lexpr, *lo = l->items[0], *hi = l->items[1];
+    struct expr *value = NULL;
     const char *low_op = negate ? "<" : ">=", *high_op = negate ? ">" : "<=";
     enum expr_kind inner = negate ? EXPR_OR : EXPR_AND, outer = negate ? EXPR_AND : EXPR_OR;
-    TRY(make_op(z, low_op, x, lo, a->location, &t[0]));
-    TRY(make_op(z, high_op, x, hi, a->location, &t[1]));
+    TRY(bound_test(z, sc, low_op, x, &value, lo, a->location, &t[0]));
+    TRY(bound_test(z, sc, high_op, x, &value, hi, a->location, &t[1]));
     *out = expr_bool(z->a, inner, 2, t);
     if (sym) {
-        TRY(make_op(z, low_op, x, hi, a->location, &t[2]));
-        TRY(make_op(z, high_op, x, lo, a->location, &t[3]));
+        TRY(bound_test(z, sc, low_op, x, &value, hi, a->location, &t[2]));
+        TRY(bound_test(z, sc, high_op, x, &value, lo, a->location, &t[3]));
         struct expr *swapped = expr_bool(z->a, inner, 2, t + 2);
         *out = expr_bool(z->a, outer, 2, (struct expr *[]){*out, swapped});
     }
     return NULL;
+}
+
+/* What stands for e where it is used several times: itself, unless it would give other values. */
+static struct expr *once_value(struct analyzer *z, struct expr *e)
+{
+    if (!expr_is_volatile(e)) {
+        return e;
+    }
+    struct expr *v = ARENA_NEW(z->a, struct expr);
+    *v = (struct expr){.kind = EXPR_VALUE,
+                       .type = e->type,
+                       .typmod = e->typmod,
+                       .negate = true,
+                       .location = e->location};
+    return v;
+}
+
+/* `user` has once_value() of e in it. */
+static struct expr *once_around(struct analyzer *z, struct expr *e, struct expr *user)
+{
+    if (!expr_is_volatile(e)) {
+        return user;
+    }
+    struct expr *once = expr_bool(z->a, EXPR_ONCE, 2, (struct expr *[]){e, user});
+    once->type = user->type;
+    once->typmod = user->typmod;
+    once->location = user->location;
+    return once;
 }
 
 static struct status *node_nullif(struct analyzer *z, struct scope *sc, const PgQuery__AExpr *a,
@@ -670,6 +682,8 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
     struct expr *l, *r, *test;
     TRY(analyze_expr(z, sc, a->lexpr, &l));
     TRY(analyze_expr(z, sc, a->rexpr, &r));
+    struct expr *subject = l;
+    l = once_value(z, subject);
     TRY(make_op(z, "=", l, r, a->location, &test));
     /* The result is the left side as the comparison takes it: varchar as text, numeric beside
      * float8 as float8. */
@@ -686,7 +700,7 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
     e->typmod = l->typmod;
     e->has_else = true;
     e->location = a->location;
-    *out = e;
+    *out = once_around(z, subject, e);
     return NULL;
 }
 
@@ -777,7 +791,8 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
 {
     int n = (int)c->n_args;
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, 2 * n + 1);
-    struct expr **results = ARENA_ARRAY(z->a, struct expr *, n + 1);
+    struct expr **results =
+        ARENA_ARRAY(z->a, struct expr *, n + 1); /* ELSE first: it has most say in the type */
     struct expr *subject = NULL;
     if (c->arg != NULL) {
         TRY(analyze_expr(z, sc, c->arg, &subject));
@@ -788,29 +803,29 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
         struct expr *test;
         TRY(analyze_expr(z, sc, w->expr, &test));
         if (subject != NULL) {
-            TRY(make_op(z, "=", subject, test, w->location, &test));
+            TRY(make_op(z, "=", once_value(z, subject), test, w->location, &test));
         }
         TRY(coerce_bool(z, test, "CASE/WHEN", &args[2 * i]));
-        TRY(analyze_expr(z, sc, w->result, &results[i]));
+        TRY(analyze_expr(z, sc, w->result, &results[i + 1]));
     }
     if (c->defresult != NULL) {
-        TRY(analyze_expr(z, sc, c->defresult, &results[n]));
+        TRY(analyze_expr(z, sc, c->defresult, &results[0]));
     } else {
-        results[n] = expr_const(z->a, TYPE_UNKNOWN, DATUM_NULL);
-        results[n]->typmod = -1;
-        results[n]->location = -1;
+        results[0] = expr_const(z->a, TYPE_UNKNOWN, DATUM_NULL);
+        results[0]->typmod = -1;
+        results[0]->location = -1;
     }
     type_oid common;
     TRY(coerce_common(z, n + 1, results, "CASE", &common));
     for (int i = 0; i < n; i++) {
-        args[2 * i + 1] = results[i];
+        args[2 * i + 1] = results[i + 1];
     }
     for (int i = 0; i < n; i++) {
         TRY(srf_refuse(z, sc, args[2 * i], "set-returning functions are not allowed in CASE"));
-        TRY(srf_refuse(z, sc, results[i], "set-returning functions are not allowed in CASE"));
+        TRY(srf_refuse(z, sc, results[i + 1], "set-returning functions are not allowed in CASE"));
     }
-    TRY(srf_refuse(z, sc, results[n], "set-returning functions are not allowed in CASE"));
-    args[2 * n] = results[n];
+    TRY(srf_refuse(z, sc, results[0], "set-returning functions are not allowed in CASE"));
+    args[2 * n] = results[0];
     struct expr *e = expr_bool(z->a, EXPR_CASE, 2 * n + 1, args);
     e->type = common;
     e->has_else = true;
@@ -818,7 +833,7 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
     for (int i = 0; i <= n; i++) {
         e->typmod = i == 0 || e->typmod == results[i]->typmod ? results[i]->typmod : -1;
     }
-    *out = e;
+    *out = subject != NULL ? once_around(z, subject, e) : e;
     return NULL;
 }
 

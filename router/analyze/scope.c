@@ -496,7 +496,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
     }
     for (int i = 0; i < z->env->search_path_count; i++) {
         *out = catalog_table(c, z->env->search_path[i], name);
-        if (*out != NULL) {
+        if (*out != NULL && (*out)->id != z->env->unseen_table) {
             return NULL;
         }
         *out_system = sequence_relation(z, rv, z->env->search_path[i]);

@@ -482,6 +482,7 @@ static struct status *simple(struct analyzer *z, struct scope *sc, const PgQuery
     sc->shares_selects = true;
     TRY(analyze_windows(z, sc, s->window_clause, s->n_window_clause));
     TRY(analyze_targets(z, sc, s->target_list, s->n_target_list, &q.t));
+    TRY(search_pass_on(&q));
     q.visible = q.t.n;
     sc->has_targets = true;
     TRY(order_by(&q));
@@ -766,6 +767,7 @@ static struct status *setop(struct analyzer *z, struct scope *sc, const PgQuery_
                           "FOR UPDATE is not allowed with UNION/INTERSECT/EXCEPT");
     }
     TRY(setop_sides(z, sc, s, self, &l, &r));
+    TRY(self != NULL ? search_next_rows(z, self, &r) : NULL);
     bool recurses = self != NULL && self->self_location >= 0;
     if (l.nouts != r.nouts) {
         struct expr **first = r.nouts == 0 ? NULL : defining_expr(r.rel, r.outs[0]);

@@ -51,4 +51,16 @@ struct status *group_rels(struct select_state *q) STATUS_MUST_CHECK;
 /* locking.c: FOR UPDATE and its kin. */
 struct status *locking_clauses(struct select_state *q) STATUS_MUST_CHECK;
 
+/* search_cycle.c, in the order of the calls; they do nothing without SEARCH or CYCLE. */
+/* The left side of the UNION gets the added columns. */
+struct status *search_first_rows(struct analyzer *z, struct cte *c,
+                                 struct block *first) STATUS_MUST_CHECK;
+int search_added(const struct cte *c); /* how many they are */
+/* If this is the right side: its select list passes on those of the row before. */
+struct status *search_pass_on(struct select_state *q) STATUS_MUST_CHECK;
+struct status *search_next_rows(struct analyzer *z, const struct cte *c,
+                                struct block *next) STATUS_MUST_CHECK;
+struct status *search_end(struct analyzer *z, const struct cte *c,
+                          struct block *all) STATUS_MUST_CHECK;
+
 #endif

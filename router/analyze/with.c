@@ -12,7 +12,7 @@
  * INSERT, UPDATE and DELETE are analyzed where they stand, since they run whether they are read or
  * not; their rows are those of RETURNING (exec/parts.c).
  */
-#include "analyze.h"
+#include "select.h"
 
 #include "analyze_limits.h"
 #include "rel_facts.h"
@@ -62,10 +62,7 @@ struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery_
         if (!is_select(ce->ctequery)) {
             TRY(check_write(z, sc, ce));
         }
-        if (ce->search_clause != NULL || ce->cycle_clause != NULL) {
-            return unsupported(z, ce->location, "%s clause of a WITH query",
-                               ce->search_clause != NULL ? "SEARCH" : "CYCLE");
-        }
+
         if (z->q->nctes == TABLES_MAX * 4) {
             return at(
                 z,
@@ -79,6 +76,7 @@ struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery_
         struct cte *c = ARENA_NEW(z->a, struct cte);
         c->name = arena_strdup(z->a, ce->ctename);
         c->id = z->q->nctes;
+        c->written = ce;
         c->query = ce->ctequery;
         c->scope = sc;
         c->ncolnames = (int)ce->n_aliascolnames;
@@ -125,6 +123,7 @@ static bool is_union(const struct cte *c)
 struct status *cte_begin_recursion(struct analyzer *z, struct cte *c, struct block *first)
 {
     TRY(column_names(z, c, first->nouts, first->names, &c->names));
+    TRY(search_first_rows(z, c, first));
     c->nouts = first->nouts;
     c->outs = first->outs;
     c->work = z->q->nworks++;
@@ -284,6 +283,7 @@ static struct status *cte_analyze(struct analyzer *z, struct cte *c)
     z->open_cte = c->around;
     c->is_open = false;
     TRY(st);
+    TRY(search_end(z, c, &b));
     c->is_analyzed = true;
     if (sub != NULL && sub->nouter > 0) {
         scope_inherit(z, definer, sub);
@@ -357,6 +357,7 @@ struct status *from_cte(struct analyzer *z, struct scope *sc, const PgQuery__Ran
     struct block b = {.rel = r, .nouts = c->nouts, .outs = r->vars, .names = c->names};
     struct nsitem *it = item_of_block(z, &b, c->name);
     it->rel = r->kind == REL_WORK ? r : NULL;
+    it->nhidden = r->kind == REL_WORK ? search_added(c) : 0;
     TRY(item_alias(z, it, rv->alias, rv->location));
     *out = r;
     return scope_add(z, sc, it, rv->location);

@@ -11,13 +11,11 @@
 
 #include "base/check.h"
 
-struct status *fill_from_query(struct ddl *d, const char *table, const char *sql, uint64_t *out_n)
+static struct status *fill(struct ddl *d, const struct query_source *insert, uint64_t *out_n)
 {
-    struct parsed *p;
     struct plan *plan = NULL;
     struct op *none = NULL;
-    TRY(parse_sql(d->f, slice_str(arena_printf(d->a, "INSERT INTO %s %s", table, sql)), &p));
-    struct status *st = plan_statement(d->f, &d->x->env, p, 0, NULL, 0, &plan);
+    struct status *st = plan_source(d->f, &d->x->env, insert, &plan);
     const struct plan_dep *deps = NULL;
     int n = st == NULL ? plan_deps(plan, &deps) : 0, ntables = 0;
     const Sherd__V1__TableDesc **tables = ARENA_ARRAY(d->a, const Sherd__V1__TableDesc *, n + 1);
@@ -34,25 +32,58 @@ struct status *fill_from_query(struct ddl *d, const char *table, const char *sql
         d->has_rows = true;
         struct exec x = *d->x;
         x.is_last = false;
+        x.params = insert->params;
+        x.nparams = insert->nparams;
         x.rows_affected = 0;
         st = plan_open(d->f, plan, &x, &none);
         *out_n = x.rows_affected;
     }
     ASSERT(none == NULL); /* no RETURNING: it is done */
     plan_unref(plan);
+    return st;
+}
+
+struct status *fill_from_query(struct ddl *d, const char *table, const char *sql, uint64_t *out_n)
+{
+    struct parsed *p;
+    TRY(parse_sql(d->f, slice_str(arena_printf(d->a, "INSERT INTO %s %s", table, sql)), &p));
+    struct status *st = fill(d, &(struct query_source){.node = parsed_node(p, 0)}, out_n);
     parsed_free(p);
     return st;
 }
 
-struct status *columns_of_query(struct ddl *d, const char *sql, size_t nnames,
-                                PgQuery__Node *const *names, char **out)
+/* The query's WITH becomes that of the INSERT: only at the top may it write. */
+static struct status *fill_from_tree(struct ddl *d, uint32_t schema, const PgQuery__RangeVar *name,
+                                     struct query_source query, uint64_t *out_n)
 {
-    struct parsed *p;
+    PgQuery__Node rows = *(const PgQuery__Node *)query.node, top = PG_QUERY__NODE__INIT;
+    PgQuery__SelectStmt select = *rows.select_stmt;
+    PgQuery__InsertStmt insert = PG_QUERY__INSERT_STMT__INIT;
+    PgQuery__RangeVar table = *name;
+    table.schemaname = catalog_schema_by_id(d->catalog, schema)->name;
+    insert.relation = &table;
+    insert.with_clause = select.with_clause;
+    insert.select_stmt = &rows;
+    insert.override = PG_QUERY__OVERRIDING_KIND__OVERRIDING_NOT_SET;
+    select.with_clause = NULL;
+    rows.select_stmt = &select;
+    top.node_case = PG_QUERY__NODE__NODE_INSERT_STMT;
+    top.insert_stmt = &insert;
+    query.node = &top;
+    /* Names mean what they did before the table was there: CREATE TEMP TABLE t AS TABLE t. */
+    d->x->env.unseen_table = catalog_table(d->catalog, schema, slice_str(name->relname))->id;
+    struct status *st = fill(d, &query, out_n);
+    d->x->env.unseen_table = 0;
+    return st;
+}
+
+/* Column definitions for what the query gives. */
+static struct status *columns_of_query(struct ddl *d, const struct query_source *query,
+                                       size_t nnames, PgQuery__Node *const *names, char **out)
+{
     struct plan *plan = NULL;
     struct buf b = {0};
-    TRY(parse_sql(d->f, slice_str(sql), &p));
-    struct status *st = plan_statement(d->f, &d->x->env, p, 0, NULL, 0, &plan);
-    parsed_free(p);
+    struct status *st = plan_source(d->f, &d->x->env, query, &plan);
     const struct plan_column *cols = NULL;
     int n = st == NULL ? plan_columns(plan, &cols) : 0;
     if (st == NULL && nnames > (size_t)n) {
@@ -78,9 +109,14 @@ struct status *ddl_create_table_as(struct ddl *d, const PgQuery__CreateTableAsSt
     if (is_view) {
         TRY(version_need(meta_version(d->router->meta), FEATURE_MATERIALIZED));
     }
-    if (s->query->node_case == PG_QUERY__NODE__NODE_EXECUTE_STMT) {
-        return status_hint(status_new(UNSUPPORTED, "CREATE TABLE AS EXECUTE is not supported"),
-                           "Write the query itself.");
+    struct query_source query = d->x->source != NULL ? *d->x->source : (struct query_source){0};
+    query.node = query.node != NULL ? query.node : s->query;
+    if (((const PgQuery__Node *)query.node)->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
+        return status_sql(INVALID, "42809", "prepared statement is not a SELECT");
+    }
+    if (is_view && query.nparams > 0) {
+        return status_new(UNSUPPORTED,
+                          "materialized views may not be defined using bound parameters");
     }
     uint32_t schema;
     TRY(find_creation_schema(d, into->rel, &schema));
@@ -88,9 +124,9 @@ struct status *ddl_create_table_as(struct ddl *d, const PgQuery__CreateTableAsSt
         ddl_notice(d, "relation \"%s\" already exists, skipping", into->rel->relname);
         return NULL;
     }
-    char *sql, *columns;
-    TRY(is_view ? view_text_of(d, s->query, &sql) : deparse_statement(d, s->query, &sql));
-    TRY(columns_of_query(d, sql, into->n_col_names, into->col_names, &columns));
+    char *sql = NULL, *columns;
+    TRY(columns_of_query(d, &query, into->n_col_names, into->col_names, &columns));
+    TRY(is_view ? view_text_of(d, s->query, &sql) : NULL);
     struct parsed *p;
     TRY(parse_sql(d->f, slice_str(arena_printf(d->a, "CREATE TABLE t (%s)", columns)), &p));
     PgQuery__CreateStmt create = *((const PgQuery__Node *)parsed_node(p, 0))->create_stmt;
@@ -112,7 +148,7 @@ struct status *ddl_create_table_as(struct ddl *d, const PgQuery__CreateTableAsSt
         return NULL;
     }
     uint64_t n = 0;
-    TRY(fill_from_query(d, qualified(d, schema, into->rel->relname), sql, &n));
+    TRY(fill_from_tree(d, schema, into->rel, query, &n));
     d->tag = "SELECT";
     d->x->rows_affected = n;
     return NULL;

@@ -1,6 +1,7 @@
 /* CREATE TABLE: columns and constraints. The primary key is index 1. */
 #include "constraints.h"
 #include "ddl.h"
+#include "temporary.h"
 
 #include "router_internal.h"
 #include "type.h"
@@ -309,6 +310,7 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
     } else {
         TRY(find_table(d, c->pktable->schemaname, c->pktable->relname, false, &ref));
     }
+    TRY(temporary_may_refer(d, t, ref));
     Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
     TRY(find_referenced_key(d, ref, c, &k));
     size_t n = c->n_fk_attrs > 0 ? c->n_fk_attrs : 1;
@@ -523,7 +525,7 @@ static struct status *refuse_clauses(const PgQuery__CreateStmt *s)
                            "Write the columns of the type into the table.");
     }
     if (s->oncommit > PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_NOOP &&
-        s->relation->relpersistence[0] != 't') {
+        s->relation->relpersistence[0] != 't' && strcmp(s->relation->schemaname, "pg_temp") != 0) {
         return status_sql(INVALID, "42P16", "ON COMMIT can only be used on temporary tables");
     }
     TRY(check_tablespace(s->tablespacename));

@@ -283,6 +283,11 @@ struct status *find_creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
         return status_sql(INVALID, "3F000", "no schema has been selected to create in");
     }
     *out_schema = plan_env_schema(env);
+    if (catalog_schema_by_id(d->catalog, *out_schema) == NULL) {
+        return status_detail(status_sql(DENIED, "42501", "permission denied to create \"%s.%s\"",
+                                        schema_name(d->catalog, *out_schema), rv->relname),
+                             "System catalog modifications are currently disallowed.");
+    }
     return NULL;
 }
 

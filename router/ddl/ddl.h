@@ -280,9 +280,7 @@ struct status *like_rest(struct ddl *d, uint32_t schema, const char *name,
 struct status *ddl_create_table_as(struct ddl *d,
                                    const PgQuery__CreateTableAsStmt *s) STATUS_MUST_CHECK;
 struct status *ddl_select_into(struct ddl *d, PgQuery__Node *n) STATUS_MUST_CHECK;
-/* Column definitions for what the query gives. */
-struct status *columns_of_query(struct ddl *d, const char *sql, size_t nnames,
-                                PgQuery__Node *const *names, char **out) STATUS_MUST_CHECK;
+
 /* The table was just made for it (materialized.c). */
 struct status *materialized_create(struct ddl *d, const char *schema, const char *name, char *sql,
                                    bool with_data) STATUS_MUST_CHECK;

@@ -274,6 +274,9 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
     if (to == NULL) {
         return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", s->newschema);
     }
+    if (to->temp_node != 0 || relation_schema(&r) == d->x->env.temp_schema) {
+        return status_new(UNSUPPORTED, "cannot move objects into or out of temporary schemas");
+    }
     if (relation_schema(&r) == to->id) {
         return NULL;
     }

@@ -668,8 +668,6 @@ static const struct {
     {"pg_has_role", fn_true},
     {"pg_indexes_size", fn_zero},
     {"pg_is_in_recovery", fn_false},
-    {"pg_is_other_temp_schema", fn_false},
-    {"pg_my_temp_schema", fn_zero},
     {"pg_opclass_is_visible", fn_true},
     {"pg_operator_is_visible", fn_true},
     {"pg_opfamily_is_visible", fn_true},

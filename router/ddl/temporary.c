@@ -37,6 +37,20 @@ struct status *temporary_schema(struct ddl *d, uint32_t *out)
     return NULL;
 }
 
+struct status *temporary_may_refer(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__TableDesc *ref)
+{
+    bool is_temporary = t->schema_id == d->x->env.temp_schema;
+    const Sherd__V1__SchemaDesc *other = catalog_schema_by_id(d->catalog, ref->schema_id);
+    if (t->schema_id != ref->schema_id &&
+        (is_temporary || (other != NULL && other->temp_node != 0))) {
+        const char *kind = is_temporary ? "temporary" : "permanent";
+        return status_sql(INVALID, "42P16", "constraints on %s tables may reference only %s tables",
+                          kind, kind);
+    }
+    return NULL;
+}
+
 /* ---- the end ---- */
 
 struct dropping {

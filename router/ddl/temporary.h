@@ -4,6 +4,7 @@
 
 #include "base/fiber.h"
 #include "base/status.h"
+#include "metadata/catalog.h"
 
 struct ddl;
 struct router;
@@ -14,5 +15,9 @@ struct status *temporary_schema(struct ddl *d, uint32_t *out) STATUS_MUST_CHECK;
 void temporary_drop(struct router *r, uint32_t schema_id);
 /* When a router begins: those of sessions that are no more. */
 void temporary_sweep(struct router *r);
+
+/* A foreign key must not outlive the rows that it refers to. */
+struct status *temporary_may_refer(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__TableDesc *ref) STATUS_MUST_CHECK;
 
 #endif

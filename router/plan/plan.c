@@ -379,6 +379,9 @@ struct status *plan_statement(struct fiber *f, const struct plan_env *env, const
 {
     const PgQuery__Node *n = parsed_node(p, i);
     bool is_cursor = false;
+    if (n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT) {
+        n = n->create_table_as_stmt->query;
+    }
     if (n->node_case == PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT) {
         is_cursor = true;
         n = n->declare_cursor_stmt->query;
@@ -410,6 +413,13 @@ struct status *plan_explain(struct fiber *f, const struct plan_env *env, const s
     explain_columns(x);
     *out = x;
     return NULL;
+}
+
+struct status *plan_source(struct fiber *f, const struct plan_env *env,
+                           const struct query_source *q, struct plan **out)
+{
+    return plan_node(f, env, NULL, q->node, q->nparams > 0 ? q->types : NULL, q->nparams, false,
+                     out);
 }
 
 struct status *plan_subquery(struct fiber *f, const struct plan_env *env, const PgQuery__Node *n,

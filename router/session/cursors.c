@@ -75,7 +75,10 @@ static struct status *plan_query(struct fiber *f, struct session *s, struct pars
 struct status *cursor_params(struct fiber *f, struct session *s, struct prepared *p)
 {
     const PgQuery__Node *n = parsed_node(p->parsed, p->index);
-    if (n->node_case != PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT) {
+    bool fills_table =
+        n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT &&
+        n->create_table_as_stmt->query->node_case == PG_QUERY__NODE__NODE_SELECT_STMT;
+    if (n->node_case != PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT && !fills_table) {
         return NULL;
     }
     struct plan *plan;

@@ -173,6 +173,7 @@ struct status *execute_schema_change(struct fiber *f, struct session *s, const s
     exec.txn_now_us = s->txn_now_us;
     exec.stmt_now_us = session_wall_us(s);
     exec.is_last = is_alone;
+    exec.source = s->source;
     struct status *st = ddl_execute(f, &exec, p, i, out_tag);
     if (st == NULL && strcmp(*out_tag, "SELECT") == 0) { /* CREATE TABLE AS */
         snprintf(s->ddl_tag, sizeof(s->ddl_tag), "SELECT %llu",
@@ -215,6 +216,30 @@ static struct status *run_ddl(struct fiber *f, struct session *s, struct parsed 
     return sink->complete(f, sink, d.tag);
 }
 
+struct status *execute_ddl_with(struct fiber *f, struct session *s, struct parsed *p, int i,
+                                const struct query_source *source, struct sink *sink)
+{
+    s->source = source;
+    struct status *st = run_ddl(f, s, p, i, sink);
+    s->source = NULL;
+    return st;
+}
+
+static struct status *create_as(struct fiber *f, struct session *s, struct parsed *p, int i,
+                                const struct portal *bound, struct sink *sink)
+{
+    const PgQuery__Node *n = parsed_node(p, i);
+    struct query_source source = {0};
+    if (n->create_table_as_stmt->query->node_case == PG_QUERY__NODE__NODE_EXECUTE_STMT) {
+        return execute_prepared(f, s, p, i, sink);
+    }
+    if (bound != NULL) {
+        source = (struct query_source){NULL, bound->nparams, bound->prepared->param_types,
+                                       bound->params};
+    }
+    return execute_ddl_with(f, s, p, i, &source, sink);
+}
+
 static const char *noop_tag(const PgQuery__Node *n)
 {
     switch (n->node_case) {
@@ -244,6 +269,8 @@ struct status *execute_statement(struct fiber *f, struct session *s, struct slic
     case STMT_DDL:
         return n->node_case == PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT
                    ? constraints_statement(f, s, n, sink)
+               : n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT
+                   ? create_as(f, s, p, i, bound, sink)
                    : run_ddl(f, s, p, i, sink);
     case STMT_TXN:
         return session_txn_statement(f, s, n, sink);

@@ -11,7 +11,7 @@
 #include "session_internal.h"
 
 #include "../ddl/schema_txn.h"
-#include "../ddl/system.h"
+#include "../ddl/system_internal.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -422,6 +422,28 @@ static struct status *transaction_status(struct session *s, struct arena *a, con
     return NULL;
 }
 
+/* with_implied: also those that are searched first without being named. */
+static struct datum current_schemas(const struct plan_env *env, struct arena *a, bool with_implied)
+{
+    struct datum names[SEARCH_PATH_MAX + 1];
+    int n = 0, first = env->search_path_count > 0 && env->search_path[0] == env->temp_schema &&
+                       !env->creates_temporary;
+    bool names_catalog = false;
+    for (int i = 0; i < env->search_path_count; i++) {
+        names_catalog |= env->search_path[i] == SCHEMA_OID_PG_CATALOG;
+    }
+    if (with_implied && first > 0) {
+        names[n++] = text_datum(a, schema_name(env->catalog, env->temp_schema));
+    }
+    if (with_implied && !names_catalog) {
+        names[n++] = text_datum(a, "pg_catalog");
+    }
+    for (int i = first; i < env->search_path_count; i++) {
+        names[n++] = text_datum(a, schema_name(env->catalog, env->search_path[i]));
+    }
+    return array_build(a, TYPE_NAME, names, n);
+}
+
 struct status *session_function(struct session *s, const struct plan_env *env,
                                 const struct func_def *func, const struct datum *args, int nargs,
                                 struct arena *a, struct datum *out)
@@ -482,25 +504,18 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         *out = text_datum(a, s->database);
         return NULL;
     }
-    if (is_named(func, "current_schema")) {
-        const Sherd__V1__SchemaDesc *d = catalog_schema_by_id(env->catalog, plan_env_schema(env));
-        *out = d != NULL ? text_datum(a, d->name) : DATUM_NULL;
+    if (is_named(func, "current_schema") || is_named(func, "current_schemas")) {
+        *out = current_schemas(env, a, nargs > 0 && args[0].i != 0);
+        *out = nargs > 0 ? *out : array_get(out, 1);
         return NULL;
     }
-    if (is_named(func, "current_schemas")) {
-        struct datum names[SEARCH_PATH_MAX + 1];
-        int n = 0;
-        if (args[0].i != 0) {
-            names[n++] = text_datum(a, "pg_catalog");
-        }
-        for (int i = 0; i < env->search_path_count; i++) {
-            const Sherd__V1__SchemaDesc *d =
-                catalog_schema_by_id(env->catalog, env->search_path[i]);
-            if (d != NULL && (args[0].i != 0 || d->id != env->temp_schema)) {
-                names[n++] = text_datum(a, d->name);
-            }
-        }
-        *out = array_build(a, TYPE_NAME, names, n);
+    if (is_named(func, "pg_my_temp_schema")) {
+        *out = datum_int(env->temp_schema);
+        return NULL;
+    }
+    if (is_named(func, "pg_is_other_temp_schema")) {
+        const Sherd__V1__SchemaDesc *d = catalog_schema_by_id(env->catalog, (uint32_t)args[0].i);
+        *out = datum_bool(d != NULL && d->temp_node != 0 && d->id != env->temp_schema);
         return NULL;
     }
     if (is_named(func, "version")) {
@@ -555,7 +570,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         if (is_named(func, "set_config")) {
             replay_give_up(s);
             TRY(settings_set_config(s, datum_slice(&args[0]),
-                                    args[1].is_null ? slice_str("") : datum_slice(&args[1]),
+                                    args[1].is_null
+                                        ? (struct slice){0}
+                                        : slice_str(arena_strndup(a, args[1].p, args[1].len)),
                                     nargs > 2 && args[2].i != 0));
         }
         const char *v = session_setting(s, name);

@@ -6,6 +6,8 @@
 #include "savepoint.h"
 #include "session_internal.h"
 
+#include "../ddl/system_internal.h"
+
 #include "../ddl/schema_txn.h"
 
 #include "base/check.h"
@@ -256,15 +258,24 @@ void session_tell_now(struct session *s)
 
 /* ---- environment for planning ---- */
 
-static void add_schema(struct session *s, const Sherd__V1__SchemaDesc *d)
+static uint32_t schema_id(const struct session *s, struct catalog *c, const char *name)
 {
-    for (int i = 0; d != NULL && i < s->search_path_count; i++) {
-        if (s->search_path[i] == d->id) {
+    const Sherd__V1__SchemaDesc *d = catalog_schema(c, s->database_id, slice_str(name));
+    return d != NULL                                 ? d->id
+           : strcmp(name, "pg_catalog") == 0         ? SCHEMA_OID_PG_CATALOG
+           : strcmp(name, "information_schema") == 0 ? SCHEMA_OID_INFORMATION_SCHEMA
+                                                     : 0;
+}
+
+static void add_schema(struct session *s, uint32_t id)
+{
+    for (int i = 0; i < s->search_path_count; i++) {
+        if (s->search_path[i] == id) {
             return;
         }
     }
-    if (d != NULL && s->search_path_count < SEARCH_PATH_MAX) {
-        s->search_path[s->search_path_count++] = d->id;
+    if (id != 0 && s->search_path_count < SEARCH_PATH_MAX) {
+        s->search_path[s->search_path_count++] = id;
     }
 }
 
@@ -292,8 +303,8 @@ static const char *next_name(const char *p, char out[64])
 /* Temporary tables are looked for first, unless the path gives pg_temp a place. */
 static void resolve_search_path(struct session *s, struct catalog *c)
 {
-    const Sherd__V1__SchemaDesc *temp =
-        s->temp_schema != 0 ? catalog_schema_by_id(c, s->temp_schema) : NULL;
+    uint32_t temp =
+        s->temp_schema != 0 && catalog_schema_by_id(c, s->temp_schema) != NULL ? s->temp_schema : 0;
     const char *path = session_setting(s, "search_path");
     char name[64];
     bool names_temp = false;
@@ -303,14 +314,13 @@ static void resolve_search_path(struct session *s, struct catalog *c)
     }
     s->search_path_count = 0;
     s->creates_temporary = false;
-    add_schema(s, names_temp ? NULL : temp);
+    add_schema(s, names_temp ? 0 : temp);
     for (const char *p = next_name(path, name); p != NULL; p = next_name(p, name)) {
         if (strcmp(name, "pg_temp") == 0) {
             s->creates_temporary |= s->search_path_count == 0;
             add_schema(s, temp);
         } else {
-            add_schema(s, catalog_schema(c, s->database_id,
-                                         slice_str(strcmp(name, "$user") == 0 ? s->user : name)));
+            add_schema(s, schema_id(s, c, strcmp(name, "$user") == 0 ? s->user : name));
         }
     }
     s->search_path_revision = catalog_revision(c);

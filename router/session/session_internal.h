@@ -300,10 +300,11 @@ struct session {
     uint32_t database_id;
     uint32_t search_path[SEARCH_PATH_MAX];
     int search_path_count;
-    uint64_t search_path_revision; /* catalog revision it was resolved at */
-    uint32_t temp_schema;          /* of its temporary tables; 0 = it has had none */
-    bool creates_temporary;        /* search_path begins with pg_temp */
-    bool has_on_commit;            /* one of them ends, or is emptied, by a commit */
+    uint64_t search_path_revision;     /* catalog revision it was resolved at */
+    uint32_t temp_schema;              /* of its temporary tables; 0 = it has had none */
+    bool creates_temporary;            /* search_path begins with pg_temp */
+    const struct query_source *source; /* of the CREATE TABLE AS under way; or NULL */
+    bool has_on_commit;                /* one of them ends, or is emptied, by a commit */
     struct session_setting *settings;
     struct session_values values;
     struct type_io io;         /* time zone and formats, and the time of 'now' */
@@ -528,6 +529,10 @@ struct status *execute_leave(struct fiber *f, struct session *s,
 /* A schema change in the session's transaction. */
 struct status *execute_schema_change(struct fiber *f, struct session *s, const struct parsed *p,
                                      int i, bool is_alone, const char **out_tag) STATUS_MUST_CHECK;
+/* CREATE TABLE AS, as a whole statement. */
+struct status *execute_ddl_with(struct fiber *f, struct session *s, struct parsed *p, int i,
+                                const struct query_source *source,
+                                struct sink *sink) STATUS_MUST_CHECK;
 /* bound: the portal that it is run for, with its parameters; NULL: a simple query. */
 struct status *execute_statement(struct fiber *f, struct session *s, struct slice sql,
                                  struct parsed *p, int i, const struct portal *bound,

@@ -371,7 +371,7 @@ struct status *settings_set_config(struct session *s, struct slice name, struct 
                                    bool is_local)
 {
     char *n = mem_strndup(name.data, name.len);
-    char *v = mem_strndup(value.data, value.len);
+    char *v = value.data != NULL ? mem_strndup(value.data, value.len) : NULL; /* NULL: RESET */
     struct status *st = set_value(s, n, v, is_local ? SET_LOCAL_TO_TXN : SET_IN_TXN);
     mem_free(n);
     mem_free(v);

@@ -173,7 +173,7 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
             st = execute_failed_block();
             goto out;
         }
-        if (p->kind == STMT_CURSOR) {
+        if (p->kind == STMT_CURSOR || p->kind == STMT_DDL) {
             p->fetched = cursor_fetch_plan(s, parsed_node(p->parsed, 0));
             TRY_GOTO(cursor_params(f, s, p), out);
         } else if (p->kind == STMT_PREPARE) {
@@ -298,12 +298,28 @@ static struct status *explain_prepared(struct fiber *f, struct session *s, struc
     return portal_run_all(f, &x, sink);
 }
 
+/* CREATE TABLE AS EXECUTE */
+static struct status *create_from_prepared(struct fiber *f, struct session *s, struct parsed *p,
+                                           int i, const struct prepared *q,
+                                           const struct datum *params, struct sink *sink)
+{
+    struct parsed *text;
+    TRY(parse_sql(f, slice_str(q->sql), &text));
+    const PgQuery__Node *n = parsed_node(text, 0);
+    struct query_source source = {q->is_inner ? n->prepare_stmt->query : n, q->nparams,
+                                  q->param_types, params};
+    struct status *st = execute_ddl_with(f, s, p, i, &source, sink);
+    parsed_free(text);
+    return st;
+}
+
 struct status *execute_prepared(struct fiber *f, struct session *s, struct parsed *p, int i,
                                 struct sink *sink)
 {
     const PgQuery__Node *n = parsed_node(p, i);
     bool is_explained = n->node_case == PG_QUERY__NODE__NODE_EXPLAIN_STMT;
-    n = is_explained ? n->explain_stmt->query : n;
+    bool fills_table = n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT;
+    n = is_explained ? n->explain_stmt->query : fills_table ? n->create_table_as_stmt->query : n;
     const char *name = n->execute_stmt->name;
     struct prepared *q = session_prepared(s, slice_str(name));
     if (q == NULL) {
@@ -318,8 +334,9 @@ struct status *execute_prepared(struct fiber *f, struct session *s, struct parse
     q->refs++; /* DEALLOCATE in a function's arguments, or while it waits */
     struct status *st = execute_arguments(f, s, p, n, q, a, &params);
     if (st == NULL) {
-        st = is_explained ? explain_prepared(f, s, p, i, q, params, sink)
-                          : run_prepared(f, s, q, params, sink);
+        st = is_explained  ? explain_prepared(f, s, p, i, q, params, sink)
+             : fills_table ? create_from_prepared(f, s, p, i, q, params, sink)
+                           : run_prepared(f, s, q, params, sink);
     }
     prepared_unref(q);
     arena_destroy(a);

@@ -28,14 +28,18 @@ void temporary_forget(struct session *s)
 struct ending {
     const struct session *s;
     struct buf drop, empty; /* lists of names */
+    bool has_rows;          /* one of those to be emptied */
 };
 
 static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
 {
     struct ending *e = ctx;
     bool is_written = txn_has_written(e->s->txn, t->id);
+    bool may_refer = t->n_constraints > 0; /* to one that is written: they go together */
     if (t->schema_id == e->s->temp_schema &&
-        (t->on_commit == ON_COMMIT_DROP || (t->on_commit == ON_COMMIT_DELETE && is_written))) {
+        (t->on_commit == ON_COMMIT_DROP ||
+         (t->on_commit == ON_COMMIT_DELETE && (is_written || may_refer)))) {
+        e->has_rows |= is_written && t->on_commit == ON_COMMIT_DELETE;
         struct buf *b = t->on_commit == ON_COMMIT_DROP ? &e->drop : &e->empty;
         buf_printf(b, "%spg_temp_%u.", b->len > 0 ? ", " : "", t->schema_id);
         analyze_put_name(b, t->name);
@@ -68,7 +72,10 @@ struct status *temporary_before_commit(struct fiber *f, struct session *s)
     struct catalog *c = session_catalog(s);
     catalog_each_table(c, see_table, &e);
     catalog_unref(c);
-    struct status *st = run(f, s, "TRUNCATE", &e.empty);
+    if (e.drop.len > 0) {
+        buf_printf(&e.drop, " CASCADE");
+    }
+    struct status *st = e.has_rows ? run(f, s, "TRUNCATE", &e.empty) : NULL;
     st = st == NULL ? run(f, s, "DROP TABLE", &e.drop) : st;
     buf_deinit(&e.drop);
     buf_deinit(&e.empty);

@@ -79,6 +79,7 @@ struct plan_env {
     int search_path_count;
     uint32_t temp_schema;     /* of the session's temporary tables, then in the path, too; or 0 */
     bool creates_temporary;   /* the path begins with pg_temp: so is all that is made */
+    uint32_t unseen_table;    /* the path does not lead to it: CREATE TABLE AS is filling it */
     struct session *session;  /* for session functions; may be NULL in tests */
     const struct type_io *io; /* time zone, formats, 'now': sessions that differ in them share no
                                * plans. NULL: the defaults */
@@ -149,6 +150,15 @@ struct plan; /* reference counted, immutable */
 struct status *plan_statement(struct fiber *f, const struct plan_env *env, const struct parsed *p,
                               int i, const type_oid *param_types, int nparams,
                               struct plan **out) STATUS_MUST_CHECK;
+/* A query inside of a schema change, with its parameters. */
+struct query_source {
+    const void *node; /* PgQuery__Node */
+    int nparams;
+    const type_oid *types;
+    const struct datum *params;
+};
+struct status *plan_source(struct fiber *f, const struct plan_env *env,
+                           const struct query_source *q, struct plan **out) STATUS_MUST_CHECK;
 /* EXPLAIN EXECUTE: of a plan that is there. */
 struct status *plan_explain(struct fiber *f, const struct plan_env *env, const struct parsed *p,
                             int i, struct plan *inner, struct plan **out) STATUS_MUST_CHECK;
@@ -197,6 +207,7 @@ int plan_params(const struct plan *p, const type_oid **out);
 
 struct exec {
     struct plan_env env;
+    const struct query_source *source; /* CREATE TABLE AS; its node is set for AS EXECUTE only */
     struct txn *txn;
     struct schema_txn *schema; /* ddl_execute(): the transaction's schema changes */
     struct arena *arena;       /* of this execution */

@@ -33,7 +33,8 @@ enum expr_kind {
     EXPR_SUBPLAN,   /* router only: index of a sub-select of the plan; args: its outer references */
     EXPR_DOMAIN, /* router only: args[0] as a value of a domain; args: value, the domain's name, then
                      * a condition and its name for each check; negate: NOT NULL */
-    EXPR_VALUE,  /* in those conditions: the value */
+    EXPR_VALUE,  /* in those conditions: the value; negate: that of the EXPR_ONCE around it */
+    EXPR_ONCE,   /* router only: args[1], which uses the volatile args[0] several times */
 };
 
 enum subplan_kind {

@@ -91,3 +91,37 @@ CREATE SEQUENCE t
 SELECT nextval('t'), currval('t'), nextval('t') FROM p
 SELECT * FROM (SELECT id a, id b FROM p) x JOIN (SELECT 1 a) y USING (a)
 SELECT id FROM p LEFT JOIN (SELECT 1::bigint id) x USING (id) GROUP BY p.id
+-- A volatile value that is compared several times is computed once.
+CREATE SEQUENCE o
+SELECT CASE nextval('o') % 3 WHEN 0 THEN 'zero' WHEN 1 THEN 'one' WHEN 2 THEN 'two' END FROM p
+SELECT CASE WHEN id > 2 THEN nullif(nextval('o'), 5) END FROM p
+SELECT width_bucket(g, '{10,25}'), parse_ident(' A . "b""c".' || name), int4send(id) FROM p
+SELECT parse_ident('a.b()', false), 'a%'::bytea LIKE 'a!%' ESCAPE '!'::bytea
+SELECT parse_ident('a..b')
+SELECT id FROM p WHERE name LIKE ANY (SELECT 'a%') OR (g, id) BETWEEN (10, 3) AND (20, 9)
+SELECT '1'::json IS DISTINCT FROM NULL, ' p '::regclass
+-- SEARCH and CYCLE.
+CREATE TABLE road (a text, b text)
+INSERT INTO road VALUES ('x', 'y'), ('y', 'z'), ('z', 'x'), ('x', 'w'), ('w', NULL)
+WITH RECURSIVE r (town) AS (SELECT 'x' UNION ALL SELECT b FROM r JOIN road ON a = town) SEARCH DEPTH FIRST BY town SET o CYCLE town SET again USING way SELECT * FROM r ORDER BY o
+WITH RECURSIVE r AS (SELECT 'x'::text town, 0::bigint n UNION SELECT b, 1 FROM r, road WHERE a = town) SEARCH BREADTH FIRST BY n, town SET o CYCLE town, n SET again TO 1 DEFAULT 0 USING way SELECT * FROM r ORDER BY o
+WITH RECURSIVE r AS (VALUES (1) UNION ALL SELECT * FROM r WHERE cardinality(way) < 9) CYCLE column1 SET again USING way TABLE r
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n FROM r) CYCLE n SET n USING way TABLE r
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n FROM r) SEARCH DEPTH FIRST BY n SET way CYCLE n SET c USING way TABLE r
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT 2) SEARCH DEPTH FIRST BY n SET o TABLE r
+CREATE VIEW ring AS WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT (n + 1) % 3 FROM r) CYCLE n SET c USING way SELECT n, c FROM r
+TABLE ring
+-- CREATE TABLE AS, and temporary tables.
+PREPARE above (int) AS SELECT id FROM p WHERE g > $1
+CREATE TABLE high AS EXECUTE above (10)
+CREATE TABLE moved AS WITH gone AS (DELETE FROM high RETURNING id) TABLE gone
+CREATE TABLE pg_temp.moved AS SELECT -id id FROM moved
+SELECT (SELECT count(*) FROM high), (SELECT sum(id) FROM moved), (SELECT sum(id) FROM public.moved)
+SET search_path = public, pg_temp
+TABLE moved
+SET search_path = pg_catalog, public
+SELECT current_schema, current_schemas(false), pg_my_temp_schema() > 0
+CREATE TABLE nowhere ()
+SELECT set_config('search_path', NULL, false)
+CREATE TEMP TABLE refers (id int REFERENCES p)
+ALTER TABLE moved SET SCHEMA public
