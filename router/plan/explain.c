@@ -239,13 +239,16 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
 static const char *scan_title(struct explain *x, const struct pnode *n)
 {
     const struct scan *s = n->scan;
-    const char *how = s->is_point         ? "Point Lookup"
-                      : s->search != NULL ? "Inverted Index Scan"
-                      : s->nkeys > 0      ? "Index Range Scan"
-                      : s->is_ordered     ? "Index Scan"
-                                          : "Full Scan";
+    const char *how = s->is_point ? "Point Lookup"
+
+                      : s->nkeys > 0  ? "Index Range Scan"
+                      : s->is_ordered ? "Index Scan"
+                                      : "Full Scan";
     const char *alias =
         strcmp(s->alias, s->table->name) == 0 ? "" : arena_printf(x->a, " %s", s->alias);
+    if (s->search != NULL) {
+        return arena_printf(x->a, "Inverted Index Scan on %s%s", s->table->name, alias);
+    }
     return arena_printf(x->a, "%s%s on %s%s using %s", how,
                         s->fragment.is_reverse ? " Backward" : "", s->table->name, alias,
                         s->index->name);

@@ -1,6 +1,6 @@
 /*
- * SQL/JSON path. A jsonpath value is its text as it was written, so no second form has to be checked
- * or kept stable; it is parsed where it is used, and shown in PostgreSQL's spelling. Private to sql/.
+ * SQL/JSON path. A jsonpath value is its text in PostgreSQL's spelling, so no second form has to be checked
+ * or kept stable; it is parsed where it is used. Private to sql/.
  */
 #ifndef SQL_JSON_PATH_H
 #define SQL_JSON_PATH_H
@@ -82,6 +82,7 @@ struct jsonpath {
 };
 
 /* ---- path_parse.c ---- */
+struct status *jsonpath_check_size(size_t size) STATUS_MUST_CHECK;
 struct status *jsonpath_parse(struct arena *a, struct slice text,
                               struct jsonpath *out) STATUS_MUST_CHECK;
 

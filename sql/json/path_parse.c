@@ -454,12 +454,17 @@ static struct status *parse_expr(struct parser *z, int precedence, struct path *
     return NULL;
 }
 
-struct status *jsonpath_parse(struct arena *a, struct slice text, struct jsonpath *out)
+struct status *jsonpath_check_size(size_t size)
 {
     enum { TEXT_MAX = 1 << 20 }; /* it is parsed in one turn */
-    if (text.len > TEXT_MAX) {
-        return status_sql(LIMIT, "54000", "jsonpath is longer than %d bytes", TEXT_MAX);
-    }
+    return size <= TEXT_MAX
+               ? NULL
+               : status_sql(LIMIT, "54000", "jsonpath is longer than %d bytes", TEXT_MAX);
+}
+
+struct status *jsonpath_parse(struct arena *a, struct slice text, struct jsonpath *out)
+{
+    TRY(jsonpath_check_size(text.len));
     text = text.len > 0 ? text : slice_str("");
     struct parser z = {.a = a, .p = text.data, .end = text.data + text.len};
     if (peek(&z) == 0) {

@@ -125,21 +125,9 @@ static struct status *put_path(const struct path *p, bool is_enclosed, struct bu
         buf_put(out, "(", encloses);
         TRY(put_node(p, out));
         buf_put(out, ")", encloses);
+        TRY(jsonpath_check_size(out->len));
     }
     return NULL;
-}
-
-static struct status *respell(struct slice text, struct buf *out)
-{
-    struct arena *a = arena_create(0);
-    struct jsonpath path;
-    struct status *st = jsonpath_parse(a, text, &path);
-    if (st == NULL) {
-        buf_printf(out, "%s", path.is_strict ? "strict " : "");
-        st = put_path(path.root, true, out);
-    }
-    arena_destroy(a);
-    return st;
 }
 
 static struct status *input(struct arena *a, UNUSED const struct type_io *io,
@@ -147,18 +135,20 @@ static struct status *input(struct arena *a, UNUSED const struct type_io *io,
                             struct datum *out)
 {
     struct jsonpath path;
-    TRY(text_input(a, TYPE_TEXT, -1, s, out));
-    return jsonpath_parse(a, s, &path);
+    struct buf text = {0};
+    TRY(utf8_check(s));
+    TRY(jsonpath_parse(a, s, &path));
+    buf_printf(&text, "%s", path.is_strict ? "strict " : "");
+    struct status *st = put_path(path.root, true, &text);
+    st = st != NULL ? st : text_input(a, TYPE_TEXT, -1, buf_slice(&text), out);
+    buf_deinit(&text);
+    return st;
 }
 
 static void output(UNUSED const struct type_io *io, UNUSED const struct type_info *t,
                    const struct datum *d, struct buf *out)
 {
-    size_t start = out->len;
-    if (status_consume(respell(datum_slice(d), out))) { /* too deep: as written it means the same */
-        out->len = start;
-        buf_put_slice(out, datum_slice(d));
-    }
+    buf_put_slice(out, datum_slice(d));
 }
 
 const struct type_ops type_ops_jsonpath = {

@@ -94,7 +94,7 @@ class Expressions:
 
     def leaf(self, t, scope):
         rng = self.rng
-        if scope.inner is not None and rng.random() < 0.4:
+        if scope.inner is not None and t != "jsonpath" and rng.random() < 0.4:
             made = self.aggregate(t, scope.inner)
             if made is not None:
                 return made
@@ -120,6 +120,8 @@ class Expressions:
         if call.name in ("string_agg", "array_agg"):  # their results follow the order of the rows
             return Expr(t, f"{call.name}(", Many(args, least=len(args)), " ORDER BY ", str(args[0]), rng.choice(("", " DESC", " NULLS FIRST")), ")",
                         self.filter(scope))
+        if call.name in ("json_agg", "jsonb_agg"):  # by text: 1.0 and 1.00 are shown apart
+            return Expr(t, f"{call.name}({args[0]} ORDER BY ({args[0]})::text)", self.filter(scope))
         distinct = "DISTINCT " if len(args) == 1 and rng.random() < 0.15 and call.args[0] != "json" else ""
         return Expr(t, f"{call.name}({distinct}", Many(args, least=len(args)), ")", self.filter(scope))
 
@@ -132,7 +134,7 @@ class Expressions:
 
     def value(self, t, depth, scope):
         rng = self.rng
-        if depth <= 0 or rng.random() < 0.2:
+        if depth <= 0 or t == "jsonpath" or rng.random() < 0.2:
             return self.leaf(t, scope)
         draw = rng.random()
         if draw < 0.12:

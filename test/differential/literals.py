@@ -18,6 +18,9 @@ TEXTS = {
     "float8": ["0", "1", "1.5", "-2.25", "0.125", "3", "1024", "-0.5"],
     "bool": ["t", "f"],
     "json": ["{}", "[1, 2]", "{\"a\": 1, \"b\": [true, null]}", "3", "\"x\""],
+    "jsonb": ["{}", "[]", "null", "true", "3", '"a"', '[1, "a", [2]]', '["a"]', '{"a": 1}', '{"a": 1, "b": [true, null]}',
+              '{"ab": {"a": null, "2": [3]}}'],
+    "jsonpath": ["$", "$.a", "$[*]", "strict $.b[last]", "$.**", "$.a == 1", '$ ? (@ == "a")', "$.size() + 1"],
     "name": ["a", "pg_class", "B"],
     "oid": ["0", "1", "42"],
     "\"char\"": ["a", "b", ""],
@@ -39,9 +42,9 @@ EDGES = {
 ELEMENTS = ["int4", "text", "numeric", "int8", "bool", "date", "float8", "timestamp"]
 ARRAYS = [e + "[]" for e in ELEMENTS]
 SCALARS = ["int4", "text", "numeric", "int8", "bool", "float8", "date", "timestamp", "int2", "varchar", "interval", "timestamptz",
-           "time", "bytea", "uuid", "bpchar", "float4", "json"]
+           "time", "bytea", "uuid", "bpchar", "float4", "json", "jsonb"]
 # How often columns and outputs have each.
-WEIGHTS = {t: w for t, w in zip(SCALARS, (12, 10, 7, 5, 5, 4, 4, 4, 2, 3, 3, 3, 2, 2, 2, 2, 1, 1))}
+WEIGHTS = {t: w for t, w in zip(SCALARS, (12, 10, 7, 5, 5, 4, 4, 4, 2, 3, 3, 3, 2, 2, 2, 2, 1, 1, 3))}
 WEIGHTS.update({a: 1 for a in ARRAYS})
 
 

@@ -52,6 +52,8 @@ def make_tables(rng, expressions):
         for c in plain:
             if rng.random() < 0.15 and not c.type.endswith("[]"):
                 t.indexes.append(f"CREATE INDEX ON {t.name} ({c.name}{rng.choice(('', ' DESC', ' NULLS FIRST'))})")
+            if (c.type == "jsonb" or c.type.endswith("[]")) and rng.random() < 0.5:
+                t.indexes.append(f"CREATE INDEX ON {t.name} USING gin ({c.name})")
         if len(plain) > 1 and rng.random() < 0.2:
             a, b = rng.sample(plain, 2)
             if "[]" not in a.type + b.type:

@@ -3,6 +3,7 @@
  * wire, as the first release wrote them. A change here is a change of what is on disks.
  */
 #include "sql/codec.h"
+#include "sql/terms.h"
 #include "sql/types.h"
 
 #include <setjmp.h>
@@ -103,6 +104,16 @@ static const struct {
      "057b2261223a205b315d7d0001",
      "02010000007201020a7b2261223a205b315d7d",
      "7b2261223a205b315d7d"},
+    {TYPE_JSONB, "{\"a\": 1, \"b\": [true]}",
+     "010100111602010205096162030000000115010102",
+     "0560000000026100013040800000010b00620001500000000141",
+     "020100000eda0102111602010205096162030000000115010102",
+     "017b2261223a20312c202262223a205b747275655d7d"},
+    {TYPE_JSONPATH, "$.\"a\"",
+     "01010005242e226122",
+     "05242e2261220001",
+     "020100000fe8010205242e226122",
+     "01242e226122"},
     {TYPE_FLOAT4, "1.5",
      "0101003fc00000",
      "05bff8000000000000",
@@ -504,6 +515,37 @@ static void every_type_keeps_its_bytes(void **state)
     }
 }
 
+/* Each behind its length. */
+static void terms_keep_their_bytes(void **state)
+{
+    (void)state;
+    static const struct {
+        const struct term_class *of;
+        type_oid type;
+        const char *text, *terms;
+    } values[] = {
+        {&terms_of_scalar, TYPE_INT4, "7", "088000000000000007"},
+        {&terms_of_array, TYPE_TEXT_ARRAY, "{a,NULL,b}", "0361000103620001"},
+        {&terms_of_array, TYPE_TEXT_ARRAY, "{}", "00"},
+        {&terms_of_range, TYPE_INT4RANGE, "[256,300)", "0780000000000001"},
+        {&terms_of_jsonb, TYPE_JSONB, "{\"a\": [true]}", "026b610776550d74560541"},
+        {&terms_of_jsonb_paths, TYPE_JSONB, "null", "0776000000000510"},
+    };
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        struct terms terms = {.arena = arena_create(0)};
+        struct buf all = {0};
+        struct datum d;
+        assert_null(
+            type_input(terms.arena, NULL, values[i].type, -1, slice_str(values[i].text), &d));
+        assert_null(values[i].of->of_value(values[i].type, &d, &terms));
+        for (int k = 0; k < terms.n; k++) {
+            buf_put_bytes(&all, terms.v[k]);
+        }
+        check(&all, values[i].terms, values[i].text, "terms");
+        arena_destroy(terms.arena);
+    }
+}
+
 /* Every type that a column can have is above. */
 static void no_type_is_missing(void **state)
 {
@@ -526,6 +568,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_type_keeps_its_bytes),
+        cmocka_unit_test(terms_keep_their_bytes),
         cmocka_unit_test(no_type_is_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
