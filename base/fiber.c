@@ -675,6 +675,20 @@ struct status *turn_share_here(void)
     return is_for_one ? turn_share(current_fiber) : NULL;
 }
 
+struct status *turn_aside(void (*fn)(void *arg), void *arg)
+{
+    struct fiber *f = current_fiber;
+    if (f == NULL || account_running == NULL || account_running->owner == NULL) {
+        fn(arg);
+        return NULL;
+    }
+    TRY(fiber_check(f));
+    struct worker *w = worker_create(fiber_loop(f), "aside");
+    fiber_run_on(f, w, fn, arg);
+    worker_destroy(w);
+    return fiber_check(f);
+}
+
 struct status *turn_copy(void *to, const void *from, size_t n)
 {
     const size_t piece = (size_t)1 << 20;

@@ -64,6 +64,7 @@ static const struct kind kinds[] = {
     {META_PREFIX_SCHEMA, &sherd__v1__schema_desc__descriptor},
     {META_PREFIX_TABLE, &sherd__v1__table_desc__descriptor},
     {META_PREFIX_SEQ, &sherd__v1__sequence_desc__descriptor},
+    {META_PREFIX_EXTENSION, &sherd__v1__extension_desc__descriptor},
     {META_PREFIX_TYPE, &sherd__v1__type_desc__descriptor},
     {META_PREFIX_ROLE, &sherd__v1__role_desc__descriptor},
     {META_PREFIX_COMMENT, &sherd__v1__comment_desc__descriptor},
@@ -515,6 +516,22 @@ const Sherd__V1__TypeDesc *catalog_type_by_id(const struct catalog *c, uint32_t 
     const struct typed_table *x =
         t == NULL && id <= TYPED_ID_MAX ? by_id(c, META_PREFIX_TABLE, id, 4) : NULL;
     return x != NULL ? &x->type : t;
+}
+
+void catalog_extension_key(struct buf *out, uint32_t database_id, const char *name)
+{
+    meta_key(out, META_PREFIX_EXTENSION, database_id, 4);
+    buf_put_slice(out, slice_str(name));
+}
+
+const Sherd__V1__ExtensionDesc *catalog_extension(const struct catalog *c, uint32_t database_id,
+                                                  const char *name)
+{
+    struct buf key = {0};
+    catalog_extension_key(&key, database_id, name);
+    const void *extension = by_key(c, buf_slice(&key));
+    buf_deinit(&key);
+    return extension;
 }
 
 const Sherd__V1__TableDesc *catalog_index(const struct catalog *c, uint32_t schema_id,

@@ -20,6 +20,7 @@
 
 #include "composite.h"
 #include "range.h"
+#include "search/letters.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
@@ -275,6 +276,14 @@ static void put_jsonb(struct buf *out, const struct datum *d)
     }
 }
 
+static void put_folded(struct buf *out, const struct datum *d)
+{
+    struct buf lower = {0};
+    letters_put_lower(&lower, datum_slice(d));
+    put_escaped(out, lower.data, lower.len);
+    buf_deinit(&lower);
+}
+
 static void put_interval(struct buf *out, const struct datum *d)
 {
     struct interval iv = interval_get(d);
@@ -320,6 +329,9 @@ static void put_value(struct buf *out, type_oid type, const struct datum *d)
         break;
     case VALUE_JSONB:
         put_jsonb(out, d);
+        break;
+    case VALUE_FOLDED:
+        put_folded(out, d);
         break;
     case VALUE_PADDED:
         put_escaped(out, d->p, bpchar_len(d));
@@ -545,7 +557,8 @@ static bool take_shape(struct key_reader *k, struct arena *a, type_oid element,
     for (int i = 0; i < s.ndim && s.ndim <= ARRAY_DIMS_MAX; i++) {
         s.lower[i] = (int32_t)(take_u32(k) ^ UINT32_C(0x80000000));
     }
-    if (!reader_ok(k->r) || s.ndim < 1 || s.ndim > ARRAY_DIMS_MAX || (is_full && (n != count || n == 0))) {
+    if (!reader_ok(k->r) || s.ndim < 1 || s.ndim > ARRAY_DIMS_MAX ||
+        (is_full && (n != count || n == 0))) {
         return false;
     }
     *out = array_build_shape(a, element, elems, &s);
@@ -622,6 +635,7 @@ static bool take_value(struct key_reader *k, struct arena *a, type_oid type, str
         return take_escaped(k, a, out);
     case VALUE_NOTHING:
         return take_escaped(k, a, out) && out->len == 0;
+    case VALUE_FOLDED:
     case VALUE_RANGE: /* nobody reads them from a key */
     case VALUE_JSONB:
     case VALUE_RECORD:

@@ -68,6 +68,7 @@ void value_put(struct buf *out, enum value_class c, const struct datum *d)
         break;
     case VALUE_BYTES:
     case VALUE_PADDED:
+    case VALUE_FOLDED:
     case VALUE_NUMERIC:
     case VALUE_ARRAY:
     case VALUE_RANGE:
@@ -134,6 +135,7 @@ bool value_get(struct reader *r, enum value_class c, type_oid element, struct da
     }
     case VALUE_BYTES:
     case VALUE_PADDED:
+    case VALUE_FOLDED:
         return get_bytes(r, out);
     case VALUE_NOTHING:
         (void)read_bytes(r);
@@ -203,6 +205,7 @@ struct datum datum_copy(struct arena *a, uint32_t type, const struct datum *d)
     switch (value_class_of(type)) {
     case VALUE_BYTES:
     case VALUE_PADDED:
+    case VALUE_FOLDED:
     case VALUE_UUID:
     case VALUE_INTERVAL:
     case VALUE_NUMERIC:

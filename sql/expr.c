@@ -238,7 +238,7 @@ uint32_t type_storage(type_oid oid)
         return (VALUE_RANGE + 1) + (range_subtype(oid) << 8);
     }
     /* Arrays say in their bytes what their elements are; only arrays of one type may mix. */
-    return held[ti->value] + type_element(oid);
+    return held[ti->value == VALUE_FOLDED ? VALUE_BYTES : ti->value] + type_element(oid);
 }
 
 bool datum_is_valid(type_oid oid, const struct datum *d)

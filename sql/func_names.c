@@ -44,6 +44,8 @@ static const struct func_names named[] = {
     {4008, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_query_first */
     {4009, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_match */
     {5054, .names = {"jsonb_in", "path", "replacement", "create_if_missing", "null_value_treatment"}, .defaults = {"true", "use_json_null"}}, /* jsonb_set_lax */
+    {12307, .names = {"namespace", "name"}}, /* uuid_generate_v3 */
+    {12309, .names = {"namespace", "name"}}, /* uuid_generate_v5 */
     /* clang-format on */
 };
 

@@ -9,6 +9,7 @@
 #include "funcs.h"
 
 #include "base/check.h"
+#include "sql/extension.h"
 
 enum { CANDIDATES_MAX = 256 };
 
@@ -462,8 +463,22 @@ static bool resolve_as_cast(struct slice name, type_oid arg, const struct func_d
     return true;
 }
 
+static bool is_among(uint32_t extensions, const struct func_def *f)
+{
+    enum extension e = f->id < EXTENSION_FIRST_NUMBER ? EXTENSION_NONE : extension_of(f->id);
+    return (extensions & EXTENSION_BIT(e)) != 0;
+}
+
 struct status *func_resolve(struct slice name, const type_oid *args, int nargs, bool star,
                             const struct func_def **out, type_oid *out_args, type_oid *out_result)
+{
+    return func_resolve_in(extensions_of_types(args, nargs), name, args, nargs, star, out, out_args,
+                           out_result);
+}
+
+struct status *func_resolve_in(uint32_t extensions, struct slice name, const type_oid *args,
+                               int nargs, bool star, const struct func_def **out,
+                               type_oid *out_args, type_oid *out_result)
 {
     if (nargs > FUNC_ARGS_MAX) {
         return status_sql(LIMIT, "54023", "cannot pass more than %d arguments to a function",
@@ -475,6 +490,9 @@ struct status *func_resolve(struct slice name, const type_oid *args, int nargs, 
     for (const struct func_def *f = func_first(name, false); f != NULL; f = func_next(f, false)) {
         if (f->id >= FUNC_ID_CAST_IO && f->id <= FUNC_ID_OID_INT4) {
             continue; /* only casts lead there */
+        }
+        if (!is_among(extensions, f)) {
+            continue;
         }
         exists = true;
         if (f->class == FUNC_AGGREGATE && f->nargs == 0) {
@@ -558,6 +576,14 @@ struct status *func_resolve_op(struct slice op, type_oid left, type_oid right,
                                const struct func_def **out, type_oid *out_left, type_oid *out_right,
                                type_oid *out_result)
 {
+    return func_resolve_op_in(extensions_of_types((type_oid[]){left, right}, 2), op, left, right,
+                              out, out_left, out_right, out_result);
+}
+
+struct status *func_resolve_op_in(uint32_t extensions, struct slice op, type_oid left,
+                                  type_oid right, const struct func_def **out, type_oid *out_left,
+                                  type_oid *out_right, type_oid *out_result)
+{
     int nargs = left != 0 ? 2 : 1;
     type_oid args[2] = {left != 0 ? left : right, right};
     /* An untyped literal beside a typed one is first taken to be of that type. */
@@ -577,7 +603,7 @@ struct status *func_resolve_op(struct slice op, type_oid left, type_oid right,
     const struct func_def *hit = NULL;
     for (const struct func_def *f = func_first(op, true); f != NULL && hit == NULL;
          f = func_next(f, true)) {
-        if (f->nargs != nargs) {
+        if (f->nargs != nargs || !is_among(extensions, f)) {
             continue;
         }
         if (exact[0] == f->args[0] && (nargs == 1 || exact[1] == f->args[1])) {

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 enum { NS = 1, STRICT = 2, VARIADIC = 4, CAST = 8, NEW = 16, TZ = 32, NOW = 64, NAMES = 128 };
+enum { SLOW = 1 << 15 }; /* may wait for a worker: the router computes it */
 
 #define T(name) TYPE_##name
 #define ARGS(...)                                                                                  \
@@ -27,7 +28,7 @@ enum { NS = 1, STRICT = 2, VARIADIC = 4, CAST = 8, NEW = 16, TZ = 32, NOW = 64, 
      .needs_session = ((flags_)&NS) != 0,                                                          \
      .is_new = ((flags_)&NEW) != 0,                                                                \
      .reads = (((flags_)&TZ) ? IO_STYLE : 0) | (((flags_)&NOW) ? IO_NOW : 0) |                     \
-              (((flags_)&NAMES) ? IO_NAMES : 0),                                                   \
+              (((flags_)&NAMES) ? IO_NAMES : 0) | (((flags_)&SLOW) ? IO_SLOW : 0),                 \
      .result = (res_),                                                                             \
      .ndefaults = (defs_),                                                                         \
      args_,                                                                                        \
@@ -44,6 +45,9 @@ static const struct func_def rows[] = {
     FUNC_ROWS_COMPARE(FUNC_ROW)
     FUNC_ROWS_MATH(FUNC_ROW)
     FUNC_ROWS_TEXT(FUNC_ROW)
+    FUNC_ROWS_SEARCH(FUNC_ROW)
+    FUNC_ROWS_EXTENSION(FUNC_ROW)
+    FUNC_ROWS_EXTENSION_AGG(AGG_ROW_NEW)
     FUNC_ROWS_DATETIME(FUNC_ROW)
     FUNC_ROWS_SCALARS(FUNC_ROW)
     FUNC_ROWS_SCALARS_AGG(AGG_ROW_NEW)
@@ -128,6 +132,33 @@ const struct func_column *func_columns(const struct func_def *f)
     } functions[] = {
         {FUNC_ID_EXPAND_ARRAY, {{"x", TYPE_ANYELEMENT}, {"n", TYPE_INT4}}},
         {FUNC_ID_OPTIONS_TO_TABLE, {{"option_name", TYPE_TEXT}, {"option_value", TYPE_TEXT}}},
+        /* unnest(tsvector) */
+        {3322,
+         {{"lexeme", TYPE_TEXT}, {"positions", TYPE_INT2_ARRAY}, {"weights", TYPE_TEXT_ARRAY}}},
+        /* ts_token_type */
+        {3713, {{"tokid", TYPE_INT4}, {"alias", TYPE_TEXT}, {"description", TYPE_TEXT}}},
+        {3714, {{"tokid", TYPE_INT4}, {"alias", TYPE_TEXT}, {"description", TYPE_TEXT}}},
+        /* ts_parse */
+        {3715, {{"tokid", TYPE_INT4}, {"token", TYPE_TEXT}}},
+        {3716, {{"tokid", TYPE_INT4}, {"token", TYPE_TEXT}}},
+        /* ts_debug */
+        {6183,
+         {{"alias", TYPE_TEXT},
+          {"description", TYPE_TEXT},
+          {"token", TYPE_TEXT},
+          {"dictionaries", TYPE_REGDICTIONARY_ARRAY},
+          {"dictionary", TYPE_REGDICTIONARY},
+          {"lexemes", TYPE_TEXT_ARRAY}}},
+        {6184,
+         {{"alias", TYPE_TEXT},
+          {"description", TYPE_TEXT},
+          {"token", TYPE_TEXT},
+          {"dictionaries", TYPE_REGDICTIONARY_ARRAY},
+          {"dictionary", TYPE_REGDICTIONARY},
+          {"lexemes", TYPE_TEXT_ARRAY}}},
+        /* pgp_armor_headers, each(hstore) */
+        {12430, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},
+        {12502, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},
         {3958, {{"key", TYPE_TEXT}, {"value", TYPE_JSON}}},  /* json_each */
         {3959, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},  /* json_each_text */
         {3208, {{"key", TYPE_TEXT}, {"value", TYPE_JSONB}}}, /* jsonb_each */

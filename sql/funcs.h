@@ -8,7 +8,9 @@
 #define SQL_FUNCS_H
 
 #include "func_rows.h"
+#include "func_rows_extension.h"
 #include "func_rows_extra.h"
+#include "func_rows_search.h"
 #include "scalars/func_rows_scalars.h"
 #include "sql/calls.h"
 #include "sql/expr.h"
@@ -25,6 +27,8 @@
 FUNC_ROWS_COMPARE(FUNC_DECLARE)
 FUNC_ROWS_MATH(FUNC_DECLARE)
 FUNC_ROWS_TEXT(FUNC_DECLARE)
+FUNC_ROWS_SEARCH(FUNC_DECLARE)
+FUNC_ROWS_EXTENSION(FUNC_DECLARE)
 FUNC_ROWS_DATETIME(FUNC_DECLARE)
 FUNC_ROWS_SCALARS(FUNC_DECLARE)
 FUNC_ROWS_SCALARS_AGG(AGG_DECLARE)

@@ -33,6 +33,11 @@ static inline int compare_bp(const struct datum *x, const struct datum *y)
     return type_compare(TYPE_BPCHAR, x, y);
 }
 
+static inline int compare_folded(const struct datum *x, const struct datum *y)
+{
+    return type_compare(TYPE_CITEXT, x, y);
+}
+
 static inline int compare_iv(const struct datum *x, const struct datum *y)
 {
     return type_compare(TYPE_INTERVAL, x, y);
@@ -146,6 +151,7 @@ COMPARE_FAMILY(i, compare_i)
 COMPARE_FAMILY(f, compare_f)
 COMPARE_FAMILY(s, compare_s)
 COMPARE_FAMILY(bp, compare_bp)
+COMPARE_FAMILY(folded, compare_folded)
 COMPARE_FAMILY(num, numeric_compare)
 COMPARE_FAMILY(iv, compare_iv)
 COMPARE_FAMILY(dt, compare_dt)

@@ -4,6 +4,7 @@
  */
 #include "sql/types.h"
 
+#include "sql/extension.h"
 #include "value.h"
 
 static const struct {
@@ -38,7 +39,8 @@ static const struct type_info *by_typname(struct slice name)
     const struct type_info *all[UINT8_MAX];
     size_t n = type_all(all, UINT8_MAX);
     for (size_t i = 0; i < n; i++) {
-        if (slice_eq(name, slice_str(all[i]->name))) {
+        if (slice_eq(name, slice_str(all[i]->name)) &&
+            extension_of(all[i]->oid) == EXTENSION_NONE) {
             return all[i];
         }
     }

@@ -6,6 +6,7 @@
 
 #include "datetime_internal.h"
 #include "sql/array.h"
+#include "sql/extension.h"
 #include "sql/numeric.h"
 
 #define INPUT(name)                                                                                \
@@ -159,7 +160,7 @@ OUTPUT(regtype)
 {
     UNUSED_OUT;
     const struct type_info *named = type_find((type_oid)d->i);
-    if (type_is_user((type_oid)d->i) && io->names != NULL &&
+    if (d->i >= EXTENSION_FIRST_NUMBER && io->names != NULL &&
         io->names->put(io->names_ctx, TYPE_REGTYPE, d->i, out)) {
         return;
     }
@@ -574,6 +575,7 @@ void type_send(const struct type_io *io, type_oid oid, const struct datum *d, st
         break;
     case VALUE_BYTES:
     case VALUE_PADDED:
+    case VALUE_FOLDED:
         buf_put(out, d->p, d->len);
         break;
     default:

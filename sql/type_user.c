@@ -9,6 +9,7 @@
 #include "value.h"
 
 #include "sql/array.h"
+#include "sql/extension.h"
 
 /* An array's row stands behind its element's: type_element(). Its element is named by the kind. */
 static const struct type_info kinds[USER_KINDS] = {
@@ -73,7 +74,8 @@ const struct type_info *type_whole(type_oid oid, struct type_info *space)
 const char *type_shown(struct arena *a, const struct type_io *io, type_oid oid, int32_t typmod)
 {
     struct buf b = {0};
-    if (!type_is_user(oid) || io == NULL || io->names == NULL ||
+    bool has_schema = type_is_user(oid) || extension_of(oid) != EXTENSION_NONE;
+    if (!has_schema || io == NULL || io->names == NULL ||
         !io->names->put(io->names_ctx, TYPE_REGTYPE, oid, &b)) {
         buf_deinit(&b);
         return type_is_user(oid) && type_find(oid) == NULL ? "???" : type_format(a, oid, typmod);

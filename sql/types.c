@@ -5,9 +5,11 @@
 
 #include "composite.h"
 #include "range.h"
+#include "search/letters.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
+#include "sql/search_settings.h"
 #include "type_ops.h"
 #include "value.h"
 #include "json/jsonb.h"
@@ -54,7 +56,7 @@ static const struct type_info type_table[TYPE_COUNT] = {
 #undef X
 };
 
-enum { OID_END = 6200 };
+enum { OID_END = 12700 };
 
 /* Place in the table by oid. */
 static const uint8_t places[OID_END] = {
@@ -177,6 +179,8 @@ int type_compare(type_oid oid, const struct datum *a, const struct datum *b)
     }
     case VALUE_UUID:
         return memcmp(a->p, b->p, 16);
+    case VALUE_FOLDED:
+        return letters_compare(datum_slice(a), datum_slice(b));
     case VALUE_PADDED:
         return slice_cmp(slice_make(a->p, bpchar_len(a)), slice_make(b->p, bpchar_len(b)));
     case VALUE_BYTES:
@@ -235,6 +239,8 @@ uint64_t type_hash(type_oid oid, const struct datum *d)
         return hash_interval(d);
     case VALUE_UUID:
         return XXH3_64bits(d->p, 16);
+    case VALUE_FOLDED:
+        return letters_hash(datum_slice(d));
     case VALUE_PADDED:
         return XXH3_64bits(d->p, bpchar_len(d));
     case VALUE_BYTES:
@@ -253,5 +259,6 @@ uint64_t type_io_key(const struct type_io *io)
     uint64_t styles = (uint64_t)io->date_style | (uint64_t)io->date_order << 8 |
                       (uint64_t)io->interval_style << 16 | (uint64_t)io->float_cut << 24 |
                       (uint64_t)io->is_bytea_escaped << 32;
+    styles ^= io->search != NULL ? XXH3_64bits(io->search, sizeof(*io->search)) : 0;
     return styles ^ (io->zone != NULL ? XXH3_64bits(io->zone->name, strlen(io->zone->name)) : 0);
 }

@@ -182,9 +182,9 @@ const char *column_default_text(const struct plan_env *env, const Sherd__V1__Col
 /* For messages: users' types by their names too. */
 const char *type_text(struct analyzer *z, type_oid type, int32_t typmod);
 /* func_resolve(), func_resolve_op() and type_common(), whose errors name users' types. */
-struct status *resolve_func(struct analyzer *z, struct slice name, const type_oid *args, int nargs,
-                            bool star, const struct func_def **out, type_oid *out_args,
-                            type_oid *out_result) STATUS_MUST_CHECK;
+struct status *resolve_func(struct analyzer *z, const char *schema, struct slice name,
+                            const type_oid *args, int nargs, bool star, const struct func_def **out,
+                            type_oid *out_args, type_oid *out_result) STATUS_MUST_CHECK;
 struct status *resolve_op(struct analyzer *z, struct slice op, type_oid left, type_oid right,
                           const struct func_def **out, type_oid *out_left, type_oid *out_right,
                           type_oid *out_result) STATUS_MUST_CHECK;
@@ -268,7 +268,8 @@ const char *column_name(const PgQuery__Node *n); /* PostgreSQL's choice of a res
 
 /* ---- call_args.c ---- */
 struct call_args {
-    const char *name; /* the function's */
+    const char *name;   /* the function's */
+    const char *schema; /* or NULL */
     int n;
     struct expr **args;
     type_oid *types;

@@ -142,8 +142,8 @@ static struct status *resolve_spread(struct analyzer *z, struct call_args *c,
     type_oid *last = &c->types[c->n - 1], array = *last;
     *last = array == TYPE_UNKNOWN ? TYPE_UNKNOWN : element_of(array);
     struct status *st = *last == 0 ? no_function(z, c)
-                                   : resolve_func(z, slice_str(c->name), c->types, c->n, false, out,
-                                                  want, out_result);
+                                   : resolve_func(z, c->schema, slice_str(c->name), c->types, c->n,
+                                                  false, out, want, out_result);
     if (array != TYPE_UNKNOWN && *last == 0 && is_variadic_any(c)) {
         status_free(st);
         return status_sql(INVALID, "42804", "VARIADIC argument must be an array");
@@ -207,5 +207,6 @@ struct status *call_resolve(struct analyzer *z, struct call_args *c, bool star,
     if (c->is_spread) {
         return resolve_spread(z, c, out, want, out_result);
     }
-    return resolve_func(z, slice_str(c->name), c->types, c->n, star, out, want, out_result);
+    return resolve_func(z, c->schema, slice_str(c->name), c->types, c->n, star, out, want,
+                        out_result);
 }

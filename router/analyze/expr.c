@@ -279,7 +279,8 @@ struct status *make_call(struct analyzer *z, const char *name, int nargs, struct
         types[i] = args[i]->type;
     }
     const struct func_def *f;
-    TRY(at(z, resolve_func(z, slice_str(name), types, nargs, false, &f, want, &result), location));
+    TRY(at(z, resolve_func(z, NULL, slice_str(name), types, nargs, false, &f, want, &result),
+           location));
     struct expr **copy = ARENA_ARRAY(z->a, struct expr *, nargs + 1);
     for (int i = 0; i < nargs; i++) {
         TRY(coerce(z, args[i], want[i], -1, CAST_IMPLICIT, &copy[i]));

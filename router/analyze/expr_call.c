@@ -8,6 +8,7 @@
 #include "analyze.h"
 #include "record.h"
 
+#include "extension.h"
 #include "sql/calls.h"
 
 /* ---- calls ---- */
@@ -57,7 +58,9 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     const char *name = name_last(fc->funcname, fc->n_funcname);
     const char *schema = fc->n_funcname > 1 ? node_string(fc->funcname[0]) : "pg_catalog";
     bool is_information = strncmp(name, "_pg_", 4) == 0; /* what its views use */
-    if (strcmp(schema, is_information ? "information_schema" : "pg_catalog") != 0) {
+    if (strcmp(schema, is_information ? "information_schema" : "pg_catalog") != 0 &&
+        extensions_offering(slice_str(name), false) <= EXTENSION_BIT(EXTENSION_NONE) &&
+        extension_type(z->env, schema, name) == 0) {
         return at(
             z,
             status_hint(status_sql(INVALID, "42883", "function %s.%s does not exist", schema, name),
@@ -72,6 +75,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
                   fc->location);
     }
     struct call_args c = {.name = name,
+                          .schema = fc->n_funcname > 1 ? schema : NULL,
                           .args = ARENA_ARRAY(z->a, struct expr *, nargs + 1),
                           .types = ARENA_ARRAY(z->a, type_oid, nargs + 1),
                           .names = ARENA_ARRAY(z->a, const char *, nargs + 1),
@@ -93,7 +97,9 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
             status_free(st);
             return NULL;
         }
-        if (is_type_cast(name, nargs, &type) && !type_is_record(args[0]->type)) {
+        if ((is_type_cast(name, nargs, &type) ||
+             (nargs == 1 && (type = extension_type(z->env, c.schema, name)) != 0)) &&
+            !type_is_record(args[0]->type)) {
             status_free(st);
             return coerce(z, args[0], type, -1, CAST_EXPLICIT, out);
         }

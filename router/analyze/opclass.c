@@ -21,6 +21,9 @@ static const struct opclass classes[] = {
     {"gin", "array_ops", 10064, 2745, TYPE_ANYARRAY, true, &terms_of_array},
     {"gin", "jsonb_ops", 10090, 4036, TYPE_JSONB, true, &terms_of_jsonb},
     {"gin", "jsonb_path_ops", 10091, 4037, TYPE_JSONB, false, &terms_of_jsonb_paths},
+    {"gin", "tsvector_ops", 10073, 3659, TYPE_TSVECTOR, true, &terms_of_tsvector},
+    {"gist", "tsvector_ops", 10072, 3655, TYPE_TSVECTOR, true, &terms_of_tsvector},
+    {"gist", "tsquery_ops", 10075, 3702, TYPE_TSQUERY, true, NULL},
     {"gist", "range_ops", 10078, 3919, TYPE_ANYRANGE, true, &terms_of_range},
     {"gist", "multirange_ops", 10082, 6158, TYPE_ANYMULTIRANGE, true, &terms_of_range},
     {"gist", "inet_ops", 10017, 3550, TYPE_INET, false, NULL},
@@ -29,6 +32,12 @@ static const struct opclass classes[] = {
     {"spgist", "text_ops", 10086, 4017, TYPE_TEXT, true, NULL},
     {"brin", "inet_inclusion_ops", 10130, 4102, TYPE_INET, true, NULL},
     {"brin", "range_inclusion_ops", 10159, 4103, TYPE_ANYRANGE, true, &terms_of_range},
+    /* Of extensions, which their oids tell. */
+    {"btree", "citext_pattern_ops", 12393, 12393, TYPE_CITEXT, false, NULL},
+    {"gin", "gin_trgm_ops", 12428, 12428, TYPE_TEXT, false, &terms_of_trigrams},
+    {"gist", "gist_trgm_ops", 12429, 12429, TYPE_TEXT, false, &terms_of_trigrams},
+    {"gin", "gin_hstore_ops", 12578, 12578, TYPE_HSTORE, true, &terms_of_hstore},
+    {"gist", "gist_hstore_ops", 12579, 12579, TYPE_HSTORE, true, &terms_of_hstore},
 };
 
 const struct access_method *access_method_at(size_t i)
@@ -55,6 +64,9 @@ bool opclass_takes(const struct opclass *c, type_oid type)
     if (c->type == TYPE_ANYRANGE || c->type == TYPE_ANYMULTIRANGE) {
         return range_subtype(type) != 0 &&
                (range_of(range_subtype(type)) == type) == (c->type == TYPE_ANYRANGE);
+    }
+    if (c->terms == &terms_of_trigrams && type == TYPE_CITEXT) {
+        return true;
     }
     return c->type == TYPE_ANYARRAY ? type_element(type) != 0 : c->type == type_compared_as(type);
 }

@@ -264,7 +264,8 @@ struct query {
     int ndeps;
     const Sherd__V1__TableDesc **deps; /* tables and views it was made from */
     int noids;
-    uint32_t *oids; /* relations that literals of regclass name */
+    uint32_t *oids;                           /* relations that literals of regclass name */
+    uint32_t extensions, extensions_database; /* whose members it names, as bits */
     int ntypes;
     const Sherd__V1__TypeDesc **types; /* users' types that it names */
 };

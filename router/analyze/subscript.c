@@ -93,11 +93,27 @@ static struct status *jsonb_path(struct analyzer *z, struct scope *sc, PgQuery__
     return NULL;
 }
 
+static struct status *hstore_key(struct analyzer *z, struct scope *sc, PgQuery__Node *const *parts,
+                                 size_t n, struct expr **out)
+{
+    if (n != 1 || parts[0]->node_case != PG_QUERY__NODE__NODE_A_INDICES ||
+        parts[0]->a_indices->is_slice) {
+        return status_new(UNSUPPORTED, "hstore allows only one subscript");
+    }
+    TRY(analyze_expr(z, sc, parts[0]->a_indices->uidx, out));
+    return coerce(z, *out, TYPE_TEXT, -1, CAST_ASSIGNMENT, out);
+}
+
 struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__Node *const *parts,
                                 size_t n, struct expr *array, size_t *out_taken, struct expr **out)
 {
     struct subs s;
     struct expr *args[2 * ARRAY_DIMS_MAX + 2] = {array};
+    if (array->type == TYPE_HSTORE) {
+        *out_taken = 1;
+        TRY(hstore_key(z, sc, parts, n, &args[1]));
+        return make_op(z, "->", array, args[1], array->location, out);
+    }
     if (array->type == TYPE_JSONB) {
         bool by_index = false;
         TRY(jsonb_path(z, sc, parts, n, &by_index, &args[1]));
@@ -165,6 +181,12 @@ struct status *array_assign(struct analyzer *z, struct scope *sc, const PgQuery_
 {
     enum { SET_AT = 12042, SET_PART = 12043 };
     struct subs s;
+    if (c->type == TYPE_HSTORE) {
+        struct expr *pair[3] = {array};
+        TRY(hstore_key(z, sc, rt->indirection, rt->n_indirection, &pair[1]));
+        TRY(coerce(z, value, TYPE_TEXT, -1, CAST_ASSIGNMENT, &pair[2]));
+        return make_call(z, "hstore_subscript_assign", 3, pair, rt->location, out);
+    }
     if (c->type == TYPE_JSONB) {
         return jsonb_assign(z, sc, rt, array, value, out);
     }

@@ -1,6 +1,8 @@
 /* TypeName nodes to type oids and typmods, and small helpers over name lists. */
 #include "analyze.h"
 
+#include "extension.h"
+
 #include <stdlib.h>
 
 const char *node_string(const PgQuery__Node *n)
@@ -137,6 +139,10 @@ static struct status *find_type(struct analyzer *z, const PgQuery__TypeName *t, 
         *out = ti->oid;
         return NULL;
     }
+    if ((*out = extension_type(z->env, schema, name)) != 0) {
+        extension_needed(z, *out);
+        return NULL;
+    }
     bool is_array = false;
     looks_up(z);
     const Sherd__V1__TypeDesc *d = type_desc_named(z->env, schema, name, &is_array);
@@ -220,14 +226,19 @@ static bool has_user_type(const type_oid *types, int n)
     return false;
 }
 
-struct status *resolve_func(struct analyzer *z, struct slice name, const type_oid *args, int nargs,
-                            bool star, const struct func_def **out, type_oid *out_args,
-                            type_oid *out_result)
+struct status *resolve_func(struct analyzer *z, const char *schema, struct slice name,
+                            const type_oid *args, int nargs, bool star, const struct func_def **out,
+                            type_oid *out_args, type_oid *out_result)
 {
-    struct status *st = func_resolve(name, args, nargs, star, out, out_args, out_result);
+    struct status *st =
+        extension_resolve(z, schema, name, args, nargs, star, out, out_args, out_result);
     bool is_unknown = st != NULL && strcmp(st->sqlstate, "42883") == 0;
     bool is_many = st != NULL && strcmp(st->sqlstate, "42725") == 0;
-    if ((is_unknown || is_many) && has_user_type(args, nargs)) {
+    if (is_unknown || is_many) {
+        if (schema != NULL) {
+            name = slice_str(
+                arena_printf(z->a, "%s.%.*s", schema, (int)name.len, (const char *)name.data));
+        }
         status_free(st);
         return func_unknown(z->env->io, name, args, nargs, is_many);
     }
@@ -238,7 +249,8 @@ struct status *resolve_op(struct analyzer *z, struct slice op, type_oid left, ty
                           const struct func_def **out, type_oid *out_left, type_oid *out_right,
                           type_oid *out_result)
 {
-    struct status *st = func_resolve_op(op, left, right, out, out_left, out_right, out_result);
+    struct status *st =
+        extension_resolve_op(z, op, left, right, out, out_left, out_right, out_result);
     if (st != NULL && (type_is_user(left) || type_is_user(right))) {
         bool is_many = strcmp(st->sqlstate, "42725") == 0;
         status_free(st);

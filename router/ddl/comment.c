@@ -1,6 +1,7 @@
 /* COMMENT ON: which object it is, and its comment, which locks nothing and goes with the object. */
 #include "ddl.h"
 
+#include "extension.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -164,7 +165,8 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
         *out = (struct object){.class_id = CLASS_PG_CONSTRAINT};
         return domain_check_oid(d, s->object->list, &out->id);
     case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
-        return status_sql(NOT_FOUND, "42704", "extension \"%s\" does not exist", name);
+        *out = (struct object){.class_id = CLASS_PG_EXTENSION};
+        return extension_commented(d, s, &out->id);
     default:
         return status_hint(
             status_new(UNSUPPORTED, "comments on objects of this kind are not supported"),

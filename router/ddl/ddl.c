@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "extension.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -635,6 +636,10 @@ struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
         return ddl_alter_owner(d, n->alter_owner_stmt);
     case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
         return ddl_set_schema(d, n->alter_object_schema_stmt);
+    case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
+        return ddl_create_extension(d, n->create_extension_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_EXTENSION_STMT:
+        return ddl_update_extension(d, n->alter_extension_stmt);
     case PG_QUERY__NODE__NODE_COMMENT_STMT:
         return ddl_comment(d, n->comment_stmt);
     case PG_QUERY__NODE__NODE_LOCK_STMT:
@@ -710,6 +715,10 @@ const char *ddl_tag(const struct parsed *p, int i)
         return "DROP ROLE";
     case PG_QUERY__NODE__NODE_COMMENT_STMT:
         return "COMMENT";
+    case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
+        return "CREATE EXTENSION";
+    case PG_QUERY__NODE__NODE_ALTER_EXTENSION_STMT:
+        return "ALTER EXTENSION";
     case PG_QUERY__NODE__NODE_LOCK_STMT:
         return "LOCK TABLE";
     case PG_QUERY__NODE__NODE_VACUUM_STMT:

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/turn.h"
+#include "extension.h"
 
 /* Everything of a table in the metadata space: its own keys; not the other tables that refer to it.
  */
@@ -433,6 +434,7 @@ static struct status *drop_schema_contents(struct ddl *d, const Sherd__V1__Schem
         TRY(types_drop_schema(d, s->id));
     }
     catalog_each_sequence(d->catalog, drop_free_sequence, in);
+    TRY(extensions_drop_with(d, s->database_id, s, cascade));
     ddl_compare(d, key_id4(d, "schema/", s->id));
     ddl_delete(d, key_id4(d, "schema/", s->id));
     ddl_delete(d, key_schema_name(d, s->database_id, s->name));
@@ -494,6 +496,7 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     for (int i = 0; i < all.count; i++) {
         TRY(drop_schema_contents(d, all.found[i], true));
     }
+    TRY(extensions_drop_with(d, db->id, NULL, true));
     ddl_compare(d, key_id4(d, "db/", db->id));
     ddl_delete(d, key_id4(d, "db/", db->id));
     ddl_delete(d, key_db_name(d, db->name));
@@ -504,6 +507,8 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
 struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
 {
     switch (s->remove_type) {
+    case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
+        return extension_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
         d->tag = "DROP TABLE";
         return drop_tables(d, s, 0);

@@ -5,6 +5,7 @@
 #include "index_method.h"
 
 #include "analyze/opclass.h"
+#include "extension.h"
 #include "router_internal.h"
 #include "system_internal.h"
 
@@ -40,7 +41,6 @@ static const char *stem_of(type_oid type)
 
 static bool has_order_class(struct ddl *d, const char *method, const Sherd__V1__ColumnDesc *c)
 {
-    (void)d;
     if (status_consume(check_key_type(c))) {
         return false;
     }
@@ -49,7 +49,8 @@ static bool has_order_class(struct ddl *d, const char *method, const Sherd__V1__
     }
     bool is_simple = type_element(c->type) == 0 && range_subtype(c->type) == 0 &&
                      !type_is_row(c->type) && c->type != TYPE_JSONB;
-    return is_simple && strcmp(method, "brin") == 0;
+    return is_simple && (strcmp(method, "brin") == 0 ||
+                         extension_is_created(&d->x->env, extension_of_method(method)));
 }
 
 static struct status *not_accepted(struct ddl *d, const char *name, type_oid type)
@@ -103,7 +104,9 @@ static struct status *resolve_class(struct ddl *d, const Sherd__V1__TableDesc *t
     const char *method = access_method_find(ix->method)->name;
     const struct opclass *known = index_opclass(t, ix, i);
     bool is_default = known != NULL && known->is_default;
-    if (known != NULL) {
+    enum extension from = extension_of_class(t, ix, i);
+    extension_note_use(d, from);
+    if (known != NULL && (from == EXTENSION_NONE || extension_is_created(&d->x->env, from))) {
         TRY(opclass_takes(known, c->type) ? NULL : not_accepted(d, known->name, c->type));
         ix->inverted |= known->terms != NULL;
     } else if (ic->opclass[0] != '\0') {

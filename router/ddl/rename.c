@@ -1,6 +1,7 @@
 /* ALTER ... RENAME and SET SCHEMA: what else has the old name in its text is written anew. */
 #include "alter.h"
 
+#include "extension.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -251,6 +252,9 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
     if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE ||
         s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN) {
         return type_set_schema(d, s);
+    }
+    if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION) {
+        return extension_set_schema(d, s);
     }
     if (rv == NULL) {
         return status_hint(

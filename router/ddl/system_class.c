@@ -7,6 +7,7 @@
 #include "analyze/analyze.h"
 #include "analyze/opclass.h"
 #include "base/check.h"
+#include "extension.h"
 
 /* ---- pg_namespace ---- */
 
@@ -707,6 +708,7 @@ FILL(pg_description)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_description");
+    extension_descriptions(&m);
     each_comment_wanted(&m, put_description);
     return NULL;
 }

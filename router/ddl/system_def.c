@@ -11,6 +11,7 @@
 
 #include "analyze/opclass.h"
 #include "base/check.h"
+#include "extension.h"
 #include "sql/expr.h"
 
 #define FUNC_QUOTE_IDENT 1282
@@ -106,7 +107,8 @@ const char *default_text(const struct plan_env *env, struct arena *a, const Sher
             return arena_strndup(a, c->default_sql + 1, strlen(c->default_sql) - 2);
         }
         return arena_printf(a, "%s::%s", c->default_sql,
-                            c->type == TYPE_BPCHAR ? "bpchar" : ti->sql_name);
+                            c->type == TYPE_BPCHAR ? "bpchar"
+                                                   : type_shown(a, env->io, c->type, -1));
     }
     const char *text = expr_shown(env, a, c->default_sql);
     return has_operator(text) ? arena_printf(a, "(%s)", text) : text;
@@ -183,7 +185,8 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
             buf_printf(&b, " COLLATE %s", quote_name(a, collation_name(c->collation)));
         }
         if (c->opclass[0] != '\0') {
-            buf_printf(&b, " %s", c->opclass);
+            uint32_t member = extension_def(extension_of_class(t, ix, i))->first;
+            buf_printf(&b, " %s%s", extension_prefix(env, a, member), c->opclass);
         }
         if (c->opclass_options[0] != '\0') {
             buf_printf(&b, " (%s)", c->opclass_options);

@@ -9,6 +9,7 @@
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
+#include "extension.h"
 
 void depend_row(struct row_maker *m, struct object_address object, struct object_address on,
                 char kind)
@@ -213,6 +214,7 @@ FILL(pg_depend)
         }
     }
     user_type_dependencies(&m);
+    extension_dependencies(&m);
     return NULL;
 }
 

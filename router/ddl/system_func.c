@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "base/loop.h"
+#include "extension.h"
 #include "sql/array.h"
 
 struct call {
@@ -354,9 +355,11 @@ static struct status *fn_serial_sequence(struct call *q)
 static struct status *fn_description(struct call *q)
 {
     static const uint32_t classes[] = {CLASS_PG_CLASS,    CLASS_PG_CONSTRAINT, CLASS_PG_NAMESPACE,
-                                       CLASS_PG_DATABASE, CLASS_PG_AUTHID,     CLASS_PG_TYPE};
+                                       CLASS_PG_DATABASE, CLASS_PG_AUTHID,     CLASS_PG_TYPE,
+                                       CLASS_PG_EXTENSION};
     const struct system_table *class =
         q->nargs > 1 ? system_table_find(slice_str("pg_catalog"), datum_slice(&q->args[1])) : NULL;
+    say(q, class != NULL ? search_description(q->a, class->oid, oid_arg(q, 0)) : NULL);
     for (size_t i = 0; i < sizeof(classes) / sizeof(classes[0]) && q->out->is_null; i++) {
         if (q->nargs < 2 || (class != NULL && class->oid == classes[i])) {
             say(q, catalog_comment(q->c, classes[i], oid_arg(q, 0), 0));

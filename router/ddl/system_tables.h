@@ -7,7 +7,7 @@
  *   T(schema, name, oid, kind ('r' table, 'v' view), fill, columns)     columns: C(name, type) ...
  *
  * fill names system_fill_<fill>(); "nothing" is a relation that is truly empty here (there are no
- * triggers, no extensions ...). What exists but is not known (statistics of the buffer cache) has no relation at all: an error tells more than a wrong answer.
+ * triggers, no rules ...). What exists but is not known (statistics of the buffer cache) has no relation at all: an error tells more than a wrong answer.
  */
 #ifndef ROUTER_DDL_SYSTEM_TABLES_H
 #define ROUTER_DDL_SYSTEM_TABLES_H
@@ -39,7 +39,10 @@
       C(oid, OID) C(rolname, NAME) C(rolsuper, BOOL) C(rolinherit, BOOL) C(rolcreaterole, BOOL) \
       C(rolcreatedb, BOOL) C(rolcanlogin, BOOL) C(rolreplication, BOOL) C(rolbypassrls, BOOL) \
       C(rolconnlimit, INT4) C(rolpassword, TEXT) C(rolvaliduntil, TIMESTAMPTZ)) \
-    T(pg_catalog, pg_available_extensions, 12081, 'v', nothing, \
+    T(pg_catalog, pg_available_extension_versions, 12085, 'v', pg_available_extension_versions, \
+      C(name, NAME) C(version, TEXT) C(installed, BOOL) C(superuser, BOOL) C(trusted, BOOL) \
+      C(relocatable, BOOL) C(schema, NAME) C(requires, NAME_ARRAY) C(comment, TEXT)) \
+    T(pg_catalog, pg_available_extensions, 12081, 'v', pg_available_extensions, \
       C(name, NAME) C(default_version, TEXT) C(installed_version, TEXT) C(comment, TEXT)) \
     T(pg_catalog, pg_cast, 2605, 'r', pg_cast, \
       C(oid, OID) C(castsource, OID) C(casttarget, OID) C(castfunc, OID) C(castcontext, CHAR) \
@@ -88,7 +91,7 @@
     T(pg_catalog, pg_event_trigger, 3466, 'r', nothing, \
       C(oid, OID) C(evtname, NAME) C(evtevent, NAME) C(evtowner, OID) C(evtfoid, OID) \
       C(evtenabled, CHAR) C(evttags, TEXT_ARRAY)) \
-    T(pg_catalog, pg_extension, 3079, 'r', nothing, \
+    T(pg_catalog, pg_extension, 3079, 'r', pg_extension, \
       C(oid, OID) C(extname, NAME) C(extowner, OID) C(extnamespace, OID) C(extrelocatable, BOOL) \
       C(extversion, TEXT) C(extconfig, OID_ARRAY) C(extcondition, TEXT_ARRAY)) \
     T(pg_catalog, pg_foreign_data_wrapper, 2328, 'r', nothing, \
@@ -305,17 +308,17 @@
       C(tgconstrindid, OID) C(tgconstraint, OID) C(tgdeferrable, BOOL) C(tginitdeferred, BOOL) \
       C(tgnargs, INT2) C(tgattr, INT2VECTOR) C(tgargs, BYTEA) C(tgqual, TEXT) \
       C(tgoldtable, NAME) C(tgnewtable, NAME)) \
-    T(pg_catalog, pg_ts_config, 3602, 'r', nothing, \
+    T(pg_catalog, pg_ts_config, 3602, 'r', pg_ts_config, \
       C(oid, OID) C(cfgname, NAME) C(cfgnamespace, OID) C(cfgowner, OID) C(cfgparser, OID)) \
-    T(pg_catalog, pg_ts_config_map, 3603, 'r', nothing, \
+    T(pg_catalog, pg_ts_config_map, 3603, 'r', pg_ts_config_map, \
       C(mapcfg, OID) C(maptokentype, INT4) C(mapseqno, INT4) C(mapdict, OID)) \
-    T(pg_catalog, pg_ts_dict, 3600, 'r', nothing, \
+    T(pg_catalog, pg_ts_dict, 3600, 'r', pg_ts_dict, \
       C(oid, OID) C(dictname, NAME) C(dictnamespace, OID) C(dictowner, OID) C(dicttemplate, OID) \
       C(dictinitoption, TEXT)) \
-    T(pg_catalog, pg_ts_parser, 3601, 'r', nothing, \
+    T(pg_catalog, pg_ts_parser, 3601, 'r', pg_ts_parser, \
       C(oid, OID) C(prsname, NAME) C(prsnamespace, OID) C(prsstart, REGPROC) \
       C(prstoken, REGPROC) C(prsend, REGPROC) C(prsheadline, REGPROC) C(prslextype, REGPROC)) \
-    T(pg_catalog, pg_ts_template, 3764, 'r', nothing, \
+    T(pg_catalog, pg_ts_template, 3764, 'r', pg_ts_template, \
       C(oid, OID) C(tmplname, NAME) C(tmplnamespace, OID) C(tmplinit, REGPROC) \
       C(tmpllexize, REGPROC)) \
     T(pg_catalog, pg_type, 1247, 'r', pg_type, \

@@ -4,6 +4,7 @@
 
 #include "analyze/opclass.h"
 #include "base/check.h"
+#include "extension.h"
 #include "sql/expr.h"
 
 #define TYPES_MAX 256
@@ -50,6 +51,18 @@
       "bpcharrecv", 2431, "bpcharsend")                                                            \
     X(VARCHAR, 0, "", 0, 'x', 1046, "varcharin", 1047, "varcharout", 2432, "varcharrecv", 2433,    \
       "varcharsend")                                                                               \
+    X(CITEXT, 12392, "citext_ops", 12392, 'x', 12394, "citextin", 12395, "citextout", 12396,       \
+      "citextrecv", 12397, "citextsend")                                                           \
+    X(TSVECTOR, 10071, "tsvector_ops", 3626, 'x', 3610, "tsvectorin", 3611, "tsvectorout", 3639,   \
+      "tsvectorrecv", 3638, "tsvectorsend")                                                        \
+    X(TSQUERY, 10074, "tsquery_ops", 3683, 'p', 3612, "tsqueryin", 3613, "tsqueryout", 3641,       \
+      "tsqueryrecv", 3640, "tsquerysend")                                                          \
+    X(REGCONFIG, 0, "", 0, 'p', 3736, "regconfigin", 3737, "regconfigout", 3738, "regconfigrecv",  \
+      3739, "regconfigsend")                                                                       \
+    X(REGDICTIONARY, 0, "", 0, 'p', 3771, "regdictionaryin", 3772, "regdictionaryout", 3773,       \
+      "regdictionaryrecv", 3774, "regdictionarysend")                                              \
+    X(HSTORE, 12572, "btree_hstore_ops", 12572, 'x', 12574, "hstore_in", 12575, "hstore_out",      \
+      12576, "hstore_recv", 12577, "hstore_send")                                                  \
     X(DATE, 3122, "date_ops", 434, 'p', 1084, "date_in", 1085, "date_out", 2468, "date_recv",      \
       2469, "date_send")                                                                           \
     X(TIME, 10038, "time_ops", 1996, 'p', 1143, "time_in", 1144, "time_out", 2470, "time_recv",    \
@@ -234,9 +247,12 @@ FILL(pg_type)
     for (size_t i = 0; i < n; i++) {
         const struct type_info *t = all[i];
         const struct type_facts *k = facts_of(t->oid);
+        if (!member_is_listed(&m, t->oid)) {
+            continue;
+        }
         put_oid(&m, t->oid);
         put_text(&m, t->name);
-        put_system(&m);
+        put_member_place(&m, t->oid);
         put_int(&m, t->len);
         put_bool(&m, t->is_inline && t->len <= 8);
         put_char(&m, t->category == 'P' || t->category == 'X'    ? 'p'
@@ -316,9 +332,12 @@ static void proc_row(struct row_maker *m, const struct proc_row *p)
     for (int i = 0; i < p->nargs; i++) {
         args[i] = declared_type(p->args[i]);
     }
+    if (!member_is_listed(m, p->oid)) {
+        return;
+    }
     put_oid(m, p->oid);
     put_text(m, p->name);
-    put_system(m);
+    put_member_place(m, p->oid);
     put_oid(m, 12); /* internal */
     put_float(m, 1);
     put_float(m, p->is_set ? 1000 : 0);
@@ -393,13 +412,13 @@ FILL(pg_operator)
     rows_begin(&m, x, rows, "pg_catalog", "pg_operator");
     for (size_t i = 0; i < func_count(); i++) {
         const struct func_def *fn = func_at(i);
-        if (fn->op == NULL || fn->nargs < 1 || fn->nargs > 2) {
+        if (fn->op == NULL || fn->nargs < 1 || fn->nargs > 2 || !member_is_listed(&m, fn->id)) {
             continue;
         }
         bool is_equal = strcmp(fn->op, "=") == 0;
         put_oid(&m, fn->id);
         put_text(&m, fn->op);
-        put_system(&m);
+        put_member_place(&m, fn->id);
         put_char(&m, fn->nargs == 1 ? 'l' : 'b');
         put_bool(&m, is_equal);
         put_bool(&m, is_equal);
@@ -416,10 +435,13 @@ FILL(pg_operator)
 
 static void opclass_row(struct row_maker *m, const struct opclass *c)
 {
+    if (!member_is_listed(m, c->oid)) {
+        return;
+    }
     put_oid(m, c->oid);
     put_oid(m, access_method_find(c->method)->oid);
     put_text(m, c->name);
-    put_system(m);
+    put_member_place(m, c->oid);
     put_oid(m, c->family);
     put_oid(m, c->type);
     put_bool(m, c->is_default);
@@ -476,11 +498,12 @@ FILL(pg_opfamily)
     }
     const struct opclass *c;
     for (size_t i = 0; (c = opclass_at(i)) != NULL; i++) {
-        if (strcmp(c->method, "btree") != 0) { /* these are alone in their families */
+        if (strcmp(c->method, "btree") != 0 &&
+            member_is_listed(&m, c->oid)) { /* these are alone in their families */
             put_oid(&m, c->family);
             put_oid(&m, access_method_find(c->method)->oid);
             put_text(&m, c->name);
-            put_system(&m);
+            put_member_place(&m, c->oid);
             row_end(&m);
         }
     }
@@ -507,7 +530,8 @@ FILL(pg_cast)
         for (size_t k = 0; k + 1 < FACTS; k++) {
             type_oid from = facts[i].type, to = facts[k].type;
             if (from == to || from == TYPE_UNKNOWN || to == TYPE_UNKNOWN ||
-                type_find(from) == NULL || type_find(to) == NULL || is_by_text(from, to) ||
+                type_find(from) == NULL || type_find(to) == NULL || !member_is_listed(&m, from) ||
+                !member_is_listed(&m, to) || is_by_text(from, to) ||
                 !cast_exists(from, to, CAST_EXPLICIT)) {
                 continue;
             }

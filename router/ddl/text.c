@@ -5,6 +5,7 @@
  */
 #include "ddl.h"
 
+#include "extension.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -77,6 +78,7 @@ static struct status *settle_sequence(struct settle *s, PgQuery__FuncCall *f)
 static struct status *settle_node(ProtobufCMessage *m, void *ctx)
 {
     struct settle *s = ctx;
+    extension_settle(s->d, m);
     if (m->descriptor == &pg_query__func_call__descriptor) {
         PgQuery__FuncCall *f = (PgQuery__FuncCall *)m;
         return is_sequence_call(f) ? settle_sequence(s, f) : NULL;

@@ -59,6 +59,11 @@ struct status *domain_check_oid(struct ddl *d, const PgQuery__List *l,
 /* The change adds something that uses the type (or an array of it): it must still be there when the
  * change commits, and who drops it then has seen this. */
 void type_note_use(struct ddl *d, type_oid type);
+/* The same for the descriptor under this key: of a type or an extension. */
+void object_note_use(struct ddl *d, struct slice key, uint32_t id);
+/* Drops what uses a member of it, or refuses (2BP01). */
+struct status *extension_drop_users(struct ddl *d, const Sherd__V1__ExtensionDesc *x,
+                                    bool cascade) STATUS_MUST_CHECK;
 /* Every users' type that the tree names becomes "#<oid>" (type_token()), and is noted. */
 struct status *type_settle(struct ddl *d, PgQuery__TypeName *t) STATUS_MUST_CHECK;
 /* A plain literal becomes one of the column's type, when a user has made that. */

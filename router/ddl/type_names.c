@@ -3,11 +3,18 @@
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
+#include "extension.h"
 
 #include <stdlib.h>
 
 bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out)
 {
+    if (extension_of(type) != EXTENSION_NONE && type_find(type) != NULL) {
+        struct arena *a = arena_create(0);
+        buf_printf(out, "%s%s", extension_prefix(env, a, type), type_find(type)->sql_name);
+        arena_destroy(a);
+        return true;
+    }
     const Sherd__V1__TypeDesc *t =
         type_is_user(type) ? catalog_type_by_id(env->catalog, type_user_id(type)) : NULL;
     if (t == NULL) {
@@ -29,6 +36,7 @@ bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out)
 
 const char *types_shown(const struct plan_env *env, struct arena *a, const char *sql)
 {
+    sql = extensions_shown(env, a, sql);
     struct buf b = {0};
     const char *from = sql;
     for (const char *p = strstr(sql, "\"#"); p != NULL; p = strstr(p + 1, "\"#")) {

@@ -9,6 +9,7 @@
 #include "type.h"
 
 #include "alter.h"
+#include "extension.h"
 #include "router_internal.h"
 #include "system_internal.h"
 
@@ -21,15 +22,20 @@ static struct slice use_key(struct ddl *d, uint32_t id)
     return key_id4(d, "typeuse/", id);
 }
 
+void object_note_use(struct ddl *d, struct slice key, uint32_t id)
+{
+    if (catalog_mod_revision(d->catalog, key) != 0) { /* else made in this transaction, or gone */
+        ddl_compare(d, key);
+    }
+    ddl_put_bytes(d, use_key(d, id), slice_str("u"));
+}
+
 void type_note_use(struct ddl *d, type_oid type)
 {
-    struct slice key = key_id4(d, "type/", type_user_id(type));
-    if (type_is_user(type) && catalog_mod_revision(d->catalog, key) != 0) {
-        ddl_compare(d, key);
-        ddl_put_bytes(d, use_key(d, type_user_id(type)), slice_str("u"));
-    } else if (type_is_user(type)) { /* made in this transaction, or gone */
-        ddl_put_bytes(d, use_key(d, type_user_id(type)), slice_str("u"));
+    if (type_is_user(type)) {
+        object_note_use(d, key_id4(d, "type/", type_user_id(type)), type_user_id(type));
     }
+    extension_note_use(d, extension_of(type));
 }
 
 struct status *type_settle(struct ddl *d, PgQuery__TypeName *t)
@@ -65,9 +71,11 @@ char *type_default(struct ddl *d, const Sherd__V1__ColumnDesc *c, const PgQuery_
 
 struct users {
     struct ddl *d;
-    const Sherd__V1__TypeDesc *type;
+    const Sherd__V1__TypeDesc *type; /* or NULL, and: */
+    enum extension extension;
+    uint32_t database;
     type_oid oid;
-    char token[2][16]; /* of the type, and of its array */
+    char token[2][24]; /* of the type, and of its array */
     bool columns_only;
     const Sherd__V1__TableDesc **tables;
     int n, cap;
@@ -75,7 +83,7 @@ struct users {
 
 static bool is_of(const struct users *u, type_oid type)
 {
-    return type != 0 && (type == u->oid || type_element(type) == u->oid);
+    return u->oid != 0 && (type == u->oid || type_element(type) == u->oid);
 }
 
 bool domain_is_over(const struct catalog *c, type_oid domain, const Sherd__V1__TypeDesc *t)
@@ -120,6 +128,20 @@ static bool column_has(const struct users *u, const Sherd__V1__ColumnDesc *c)
                            (u->columns_only && domain_is_over(u->d->catalog, c->domain, u->type)));
 }
 
+/* By its expressions or its condition; one on a column of the type goes with the column. */
+static bool index_has(const struct users *u, const Sherd__V1__TableDesc *t,
+                      const Sherd__V1__IndexDesc *ix)
+{
+    bool has = text_has(u, ix->where_sql);
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
+        has |= u->extension != EXTENSION_NONE && extension_of_class(t, ix, i) == u->extension &&
+               !is_of(u, c->type);
+        has |= c->is_virtual && text_has(u, c->generated_sql);
+    }
+    return has;
+}
+
 static bool table_has(const struct users *u, const Sherd__V1__TableDesc *t)
 {
     for (size_t i = 0; i < t->n_columns; i++) {
@@ -134,13 +156,18 @@ static bool table_has(const struct users *u, const Sherd__V1__TableDesc *t)
             return true;
         }
     }
+    for (size_t i = 0; i < t->n_indexes && !u->columns_only; i++) {
+        if (index_has(u, t, t->indexes[i])) {
+            return true;
+        }
+    }
     return !u->columns_only && text_has(u, t->view_sql);
 }
 
 static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
 {
     struct users *u = ctx;
-    if (t->database_id != u->type->database_id || !table_has(u, t)) {
+    if (t->database_id != u->database || !table_has(u, t)) {
         return true;
     }
     if (u->n == u->cap) {
@@ -155,7 +182,11 @@ static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
 
 static struct users users_of(struct ddl *d, const Sherd__V1__TypeDesc *t, bool columns_only)
 {
-    struct users u = {.d = d, .type = t, .oid = type_desc_oid(t), .columns_only = columns_only};
+    struct users u = {.d = d,
+                      .type = t,
+                      .database = t->database_id,
+                      .oid = type_desc_oid(t),
+                      .columns_only = columns_only};
     snprintf(u.token[0], sizeof(u.token[0]), "\"#%u\"", u.oid);
     snprintf(u.token[1], sizeof(u.token[1]), "\"#%u\"", type_array(u.oid));
     catalog_each_table(d->catalog, see_table, &u);
@@ -199,6 +230,9 @@ static void add_columns(const struct users *u, const Sherd__V1__TableDesc *t, st
     const char *shown = table_text(&d->x->env, d->a, t);
     for (size_t i = t->n_columns; i-- > 0;) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
+        if (c->is_virtual) {
+            continue;
+        }
         if (column_has(u, c)) {
             add(d, l, arena_printf(d->a, "column %s of table %s", c->name, shown),
                 arena_printf(d->a, "ALTER TABLE %s DROP COLUMN %s CASCADE", table,
@@ -221,6 +255,16 @@ static void add_columns(const struct users *u, const Sherd__V1__TableDesc *t, st
                              quoted(d, k->name)));
         }
     }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if (index_has(u, t, ix)) {
+            add(d, l, arena_printf(d->a, "index %s", ix->name),
+                ix->constraint ? arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT %s", table,
+                                              quoted(d, ix->name))
+                               : arena_printf(d->a, "DROP INDEX IF EXISTS %s",
+                                              qualified(d, t->schema_id, ix->name)));
+        }
+    }
 }
 
 static const char *shown_type(struct ddl *d, const Sherd__V1__TypeDesc *t)
@@ -237,6 +281,9 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct over *o = ctx;
     struct ddl *d = o->u->d;
+    if (t->database_id != o->u->database) {
+        return true;
+    }
     for (size_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
         if (!f->dropped && is_of(o->u, f->type)) {
@@ -258,10 +305,9 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
     return true;
 }
 
-static struct dependents dependents_of(struct ddl *d, const Sherd__V1__TypeDesc *t)
+static struct dependents dependents_of(struct ddl *d, struct users u)
 {
     struct dependents l = {0};
-    struct users u = users_of(d, t, false);
     struct over over = {&u, &l};
     catalog_each_type(d->catalog, see_type, &over);
     for (int i = 0; i < u.n; i++) {
@@ -280,18 +326,15 @@ static struct dependents dependents_of(struct ddl *d, const Sherd__V1__TypeDesc 
     return l;
 }
 
-static struct status *refuse_dependents(struct ddl *d, const Sherd__V1__TypeDesc *t,
-                                        const struct dependents *l)
+static struct status *refuse_dependents(const char *what, const struct dependents *l)
 {
     struct buf b = {0};
     for (int i = 0; i < l->n; i++) {
-        buf_printf(&b, "%s%s depends on type %s", i > 0 ? "\n" : "", l->v[i].what,
-                   shown_type(d, t));
+        buf_printf(&b, "%s%s depends on %s", i > 0 ? "\n" : "", l->v[i].what, what);
     }
     struct status *st = status_hint(
         status_detail(status_sql(CONSTRAINT, "2BP01",
-                                 "cannot drop type %s because other objects depend on it",
-                                 shown_type(d, t)),
+                                 "cannot drop %s because other objects depend on it", what),
                       "%.*s", (int)b.len, (const char *)b.data),
         "Use DROP ... CASCADE to drop the dependent objects too.");
     buf_deinit(&b);
@@ -316,16 +359,19 @@ static void tell_cascade(struct ddl *d, const struct dependents *l)
     buf_deinit(&b);
 }
 
-static struct status *drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t, bool cascade)
+static struct status *drop_users(struct ddl *d, struct users u, uint32_t id, const char *what,
+                                 bool cascade)
 {
-    struct slice use = use_key(d, t->id), value;
+    struct slice use = use_key(d, id), value;
     uint64_t revision = 0;
     if (!meta_get(router_meta(d->router), use, &value, &revision)) {
         revision = 0;
     }
-    struct dependents l = dependents_of(d, t);
+    /* In another database nothing can be named; that one is being dropped as a whole. */
+    struct dependents l =
+        u.database == d->x->env.database_id ? dependents_of(d, u) : (struct dependents){0};
     if (l.n > 0 && !cascade) {
-        return refuse_dependents(d, t, &l);
+        return refuse_dependents(what, &l);
     }
     if (l.n > 0) {
         tell_cascade(d, &l);
@@ -333,11 +379,28 @@ static struct status *drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t, bool
     for (int i = l.n; i-- > 0;) { /* views first: they read the columns */
         TRY(ddl_run_text(d, l.v[i].drop));
     }
-    struct slice key = key_id4(d, "type/", t->id);
     ddl_compare_revision(d, use, revision);
+    ddl_delete(d, use);
+    return NULL;
+}
+
+struct status *extension_drop_users(struct ddl *d, const Sherd__V1__ExtensionDesc *x, bool cascade)
+{
+    struct users u = {.d = d, .extension = extension_named(x->name), .database = x->database_id};
+    u.oid = extension_def(u.extension)->type;
+    snprintf(u.token[0], sizeof(u.token[0]), "\"#%s\".", x->name);
+    memcpy(u.token[1], u.token[0], sizeof(u.token[0]));
+    catalog_each_table(d->catalog, see_table, &u);
+    return drop_users(d, u, x->id, arena_printf(d->a, "extension %s", x->name), cascade);
+}
+
+static struct status *drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t, bool cascade)
+{
+    struct slice key = key_id4(d, "type/", t->id);
+    TRY(drop_users(d, users_of(d, t, false), t->id, arena_printf(d->a, "type %s", shown_type(d, t)),
+                   cascade));
     ddl_compare(d, key);
     ddl_delete(d, key);
-    ddl_delete(d, use);
     ddl_delete(d, type_name_key(d, t));
     comments_forget(d, CLASS_PG_TYPE, type_desc_oid(t), 0);
     return ddl_apply(d);

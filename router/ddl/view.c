@@ -12,6 +12,7 @@
 #include "../analyze/analyze.h"
 
 #include "base/check.h"
+#include "extension.h"
 
 #include <ctype.h>
 
@@ -91,6 +92,7 @@ static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
 {
     struct qualify *q = ctx;
     PgQuery__RangeVar *rv = (PgQuery__RangeVar *)m;
+    extension_settle(q->d, m);
     if (is_a(m, &pg_query__type_name__descriptor)) {
         return type_settle(q->d, (PgQuery__TypeName *)m);
     }

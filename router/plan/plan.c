@@ -8,6 +8,7 @@
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "sql/extension.h"
 
 static struct status *analyze_statement(struct analyzer *z, const PgQuery__Node *n)
 {
@@ -477,6 +478,13 @@ bool plan_is_same(const struct plan *p, const struct catalog *c)
     }
     for (int i = 0; i < p->q->ntypes; i++) { /* descriptors that stay are shared by the snapshots */
         if (catalog_type_by_id(c, p->q->types[i]->id) != p->q->types[i]) {
+            return false;
+        }
+    }
+    for (enum extension e = 1; p->q->extensions >> e != 0; e++) {
+        uint32_t database = p->q->extensions_database;
+        const char *name = extension_def(e)->name;
+        if (catalog_extension(c, database, name) != catalog_extension(p->catalog, database, name)) {
             return false;
         }
     }

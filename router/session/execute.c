@@ -245,8 +245,6 @@ static const char *noop_tag(const PgQuery__Node *n)
     switch (n->node_case) {
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
         return "CHECKPOINT";
-    case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
-        return "CREATE EXTENSION";
     case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
         return "ALTER TABLE";
     default:

@@ -14,6 +14,7 @@
 
 #include "base/zone.h"
 #include "router/encoding.h"
+#include "sql/search_settings.h"
 
 #include <uthash.h>
 
@@ -307,6 +308,7 @@ struct session {
     bool has_on_commit;                /* one of them ends, or is emptied, by a commit */
     struct session_setting *settings;
     struct session_values values;
+    struct search_settings search;
     struct type_io io;         /* time zone and formats, and the time of 'now' */
     struct zone zone;          /* that io points at */
     struct encoding *encoding; /* of its client; NULL: UTF-8 */

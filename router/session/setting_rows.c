@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/zone.h"
 #include "sql/datetime.h"
+#include "sql/search.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -88,7 +89,9 @@ static const struct setting_def defs[] = {
     INT("default_statistics_target", "100", 1, 10000),
     ENUM("default_table_access_method", "heap", "heap"),
     TEXT("default_tablespace", ""),
-    TEXT("default_text_search_config", "pg_catalog.english"),
+    {.name = "default_text_search_config",
+     .value = "pg_catalog.english",
+     .kind = SETTING_SEARCH_CONFIG},
     ENUM("default_toast_compression", "pglz", "pglz|lz4"),
     BOOL("default_transaction_deferrable", "off"),
     OTHER("default_transaction_isolation", "serializable", SETTING_ISOLATION),
@@ -181,6 +184,9 @@ static const struct setting_def defs[] = {
     REAL("parallel_setup_cost", "1000", 0, REAL_END),
     REAL("parallel_tuple_cost", "0.1", 0, REAL_END),
     ENUM("password_encryption", "scram-sha-256", "scram-sha-256||md5"),
+    REAL("pg_trgm.similarity_threshold", "0.3", 0, 1),
+    REAL("pg_trgm.strict_word_similarity_threshold", "0.5", 0, 1),
+    REAL("pg_trgm.word_similarity_threshold", "0.6", 0, 1),
     ENUM("plan_cache_mode", "auto", "auto|force_generic_plan|force_custom_plan"),
     ENUM("quote_all_identifiers", "off", "off||on"),
     REAL("random_page_cost", "4", 0, REAL_END),
@@ -613,6 +619,18 @@ static struct status *check_encoding(const char *value, char **out)
 
 /* ---- any ---- */
 
+static struct status *check_search_config(const char *name, const char *value, char **out)
+{
+    const struct ts_language *l = ts_language_named(TYPE_REGCONFIG, slice_str(value));
+    if (l == NULL) {
+        return status_new(INVALID, "invalid value for parameter \"%s\": \"%s\"", name, value);
+    }
+    char whole[64];
+    snprintf(whole, sizeof(whole), "pg_catalog.%s", l->name);
+    *out = mem_strdup(whole);
+    return NULL;
+}
+
 struct status *setting_check(const struct setting_def *d, const char *name, const char *value,
                              const char *was, char **out)
 {
@@ -645,6 +663,8 @@ struct status *setting_check(const struct setting_def *d, const char *name, cons
         return check_encoding(value, out);
     case SETTING_TIMEZONE:
         return check_zone(value, out);
+    case SETTING_SEARCH_CONFIG:
+        return check_search_config(name, value, out);
     case SETTING_DATESTYLE:
         return check_datestyle(value, was, out);
     case SETTING_ISOLATION:

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "sql/search.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -51,10 +52,15 @@ static struct session_setting *find_value(struct session *s, const char *name)
     return v;
 }
 
+static void tell(void *session, struct status *st)
+{
+    session_notice(session, st, "NOTICE");
+}
+
 void settings_init(struct session *s)
 {
     s->settings = NULL; /* values that differ from the defaults only */
-    s->io = (struct type_io){.names = &session_names, .names_ctx = s};
+    s->io = (struct type_io){.names = &session_names, .names_ctx = s, .notice = tell};
 }
 
 void settings_deinit(struct session *s)
@@ -218,6 +224,24 @@ const struct session_values *settings_values(struct session *s)
     return v;
 }
 
+static void read_search(struct session *s)
+{
+    static const char *const names[SIMILARITY_KINDS] = {"pg_trgm.similarity_threshold",
+                                                        "pg_trgm.word_similarity_threshold",
+                                                        "pg_trgm.strict_word_similarity_threshold"};
+    const struct search_settings *usual = search_settings(NULL);
+    s->search.config =
+        ts_language_named(TYPE_REGCONFIG,
+                          slice_str(session_setting(s, "default_text_search_config")))
+            ->config;
+    bool is_usual = s->search.config == usual->config;
+    for (int i = 0; i < SIMILARITY_KINDS; i++) {
+        s->search.thresholds[i] = strtod(session_setting(s, names[i]), NULL);
+        is_usual &= s->search.thresholds[i] == usual->thresholds[i];
+    }
+    s->io.search = is_usual ? NULL : &s->search;
+}
+
 /* Formats and time zone, as the types need them. */
 static void read_io(struct session *s)
 {
@@ -235,6 +259,7 @@ static void read_io(struct session *s)
     int digits = atoi(session_setting(s, "extra_float_digits"));
     io->float_cut = digits < 1 ? (uint8_t)(1 - digits) : 0;
     io->is_bytea_escaped = strcmp(session_setting(s, "bytea_output"), "escape") == 0;
+    read_search(s);
 }
 
 /* After a change: what hangs on it. */

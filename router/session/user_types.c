@@ -7,6 +7,7 @@
 #include "session_internal.h"
 
 #include "../analyze/analyze.h"
+#include "../analyze/extension.h"
 #include "../ddl/system_internal.h"
 
 /* A newer catalog than c has come; *c is it then. */
@@ -82,7 +83,10 @@ static struct status *find_named(struct session *s, struct catalog *c, struct sl
     struct status *st = name_split(a, plain, &schema, &name);
     const Sherd__V1__TypeDesc *t =
         st == NULL ? type_desc_named(&env, schema, name, &is_array) : NULL;
-    if (t != NULL) {
+    type_oid member = st == NULL ? extension_type(&env, schema, name) : 0;
+    if (member != 0) {
+        *out = has_brackets && type_element(member) == 0 ? type_array(member) : member;
+    } else if (t != NULL) {
         type_oid oid = type_desc_oid(t);
         *out = is_array || has_brackets ? type_array(oid) : oid;
     } else if (st == NULL) {

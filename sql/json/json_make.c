@@ -5,6 +5,7 @@
 #include "json.h"
 
 #include "../composite.h"
+#include "../extension/hstore.h"
 #include "../value.h"
 #include "sql/array.h"
 
@@ -119,6 +120,8 @@ static struct status *put_value(struct writer *w, type_oid type, const struct da
         put(w, "null");
     } else if (type == TYPE_JSON || type == TYPE_JSONB) {
         type_output(w->io, type, d, &w->out);
+    } else if (type == TYPE_HSTORE) {
+        return hstore_put_json(d, false, &w->out);
     } else if (is_nested(type)) {
         TRY(json_stack_check());
         return put_array(w, d, in_lines);

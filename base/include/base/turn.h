@@ -27,6 +27,9 @@ struct status *turn_share(struct fiber *f) STATUS_MUST_CHECK;
 /* For functions and aggregates, which know no fiber: gives way in code that works for one session,
  * and does nothing elsewhere (fiber_shared_begin, a shard's scan with an open iterator). */
 struct status *turn_share_here(void) STATUS_MUST_CHECK;
+/* Work that cannot give way: on a thread of its own where turn_share_here() would give way, else
+ * at once. fn uses nothing of the loop's. A cancel is told when it has ended. */
+struct status *turn_aside(void (*fn)(void *arg), void *arg) STATUS_MUST_CHECK;
 /* As memcpy(), in pieces with turn_share_here() in between. */
 struct status *turn_copy(void *to, const void *from, size_t n) STATUS_MUST_CHECK;
 

@@ -48,6 +48,7 @@
     X(NEW_TYPES, 2, "a type that the first release did not have")                                  \
     X(COLLATIONS, 2, "a collation of a language")                                                  \
     X(USER_TYPES, 2, "types made by users")                                                        \
+    X(EXTENSIONS, 2, "CREATE EXTENSION")                                                           \
     X(ADVISORY_LOCKS, 2, "an advisory lock")                                                       \
     X(PRIVILEGES, 2, "privileges, policies, passwords and settings of roles")                      \
     X(NOTIFY, 2, "LISTEN and NOTIFY")                                                              \

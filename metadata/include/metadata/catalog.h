@@ -38,6 +38,9 @@ const Sherd__V1__TypeDesc *catalog_type(const struct catalog *c, uint32_t schema
                                         struct slice name);
 /* By the id of a table or view: the composite type of its rows, which only this finds. */
 const Sherd__V1__TypeDesc *catalog_type_by_id(const struct catalog *c, uint32_t id);
+void catalog_extension_key(struct buf *out, uint32_t database_id, const char *name);
+const Sherd__V1__ExtensionDesc *catalog_extension(const struct catalog *c, uint32_t database_id,
+                                                  const char *name);
 /* The table that has an index of this name in the schema. */
 const Sherd__V1__TableDesc *catalog_index(const struct catalog *c, uint32_t schema_id,
                                           struct slice name,

@@ -10,6 +10,7 @@
  *   shard/<range start key>          ShardDesc (the shard map, ordered by start key)
  *   db/<u32 id>  schema/<u32 id>  table/<u32 id>  seq/<u64 id>   descriptors
  *   type/<u32 id>                    TypeDesc: types that users make
+ *   extension/<u32 database><name>   ExtensionDesc
  *   typeuse/<u32 id>                 u32 id of the table that got a column of the type last
  *   seqstate/<u64 id>                SequenceState (not in the watch: it would flood it)
  *   name/db/<name>                   u32 id

@@ -64,5 +64,6 @@ struct term_class {
 
 extern const struct term_class terms_of_scalar, terms_of_array, terms_of_range;
 extern const struct term_class terms_of_jsonb, terms_of_jsonb_paths;
+extern const struct term_class terms_of_tsvector, terms_of_trigrams, terms_of_hstore;
 
 #endif

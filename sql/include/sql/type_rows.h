@@ -29,6 +29,12 @@
     X(FLOAT8, 701, 1022, "float8", "double precision", 'N', true, 8, 'd', false, FLOAT8, float)    \
     X(BPCHAR, 1042, 1014, "bpchar", "character", 'S', false, -1, 'i', true, PADDED, text)          \
     X(VARCHAR, 1043, 1015, "varchar", "character varying", 'S', false, -1, 'i', true, BYTES, text) \
+    X(CITEXT, 12390, 12391, "citext", "citext", 'S', false, -1, 'i', true, FOLDED, text)           \
+    X(TSVECTOR, 3614, 3643, "tsvector", "tsvector", 'U', false, -1, 'i', false, BYTES, tsvector) \
+    X(TSQUERY, 3615, 3645, "tsquery", "tsquery", 'U', false, -1, 'i', false, BYTES, tsquery) \
+    X(REGCONFIG, 3734, 3735, "regconfig", "regconfig", 'N', false, 4, 'i', false, UINT4, regsearch) \
+    X(REGDICTIONARY, 3769, 3770, "regdictionary", "regdictionary", 'N', false, 4, 'i', false, UINT4, regsearch) \
+    X(HSTORE, 12570, 12571, "hstore", "hstore", 'U', false, -1, 'i', false, BYTES, hstore)         \
     X(DATE, 1082, 1182, "date", "date", 'D', false, 4, 'i', false, INT4, date)                     \
     X(TIME, 1083, 1183, "time", "time without time zone", 'D', false, 8, 'd', false, INT8, time)   \
     X(TIMESTAMP, 1114, 1115, "timestamp", "timestamp without time zone", 'D', false, 8, 'd',       \

@@ -12,6 +12,7 @@
 #include "sql/type_rows.h"
 
 typedef uint32_t type_oid;
+struct search_settings;
 struct zone;
 struct type_ops;
 
@@ -39,6 +40,7 @@ enum value_class {
     VALUE_FLOAT8,    /* f */
     VALUE_UUID,      /* p, len = 16 */
     VALUE_INTERVAL,  /* p, len = 16: datetime.h */
+    VALUE_FOLDED,    /* p, len: text whose case does not count */
     VALUE_NUMERIC,   /* p, len: numeric.h */
     VALUE_ARRAY,     /* p, len: array.h */
     VALUE_RANGE,     /* p, len: range.h; multiranges too */
@@ -162,6 +164,9 @@ struct type_io {
     uint8_t date_style, date_order, interval_style;
     uint8_t float_cut; /* 1 - extra_float_digits; 0: as many digits as it takes */
     bool is_bytea_escaped;
+    const struct search_settings *search; /* NULL: the defaults */
+    /* Tells the client, with names_ctx, and frees it; or NULL. */
+    void (*notice)(void *ctx, struct status *st);
 };
 
 /* Whether two sessions read and write all values alike: a number that tells their settings apart.
@@ -214,6 +219,7 @@ struct status *type_input(struct arena *a, const struct type_io *io, type_oid oi
 /* Appends the text form. Not for NULL. */
 void type_output(const struct type_io *io, type_oid oid, const struct datum *d, struct buf *out);
 /* Which of it a type's text form depends on, by bits: a cast that does is not immutable. */
+enum { IO_SLOW = 128 }; /* of a function: it may wait, which a shard's scan cannot */
 enum { IO_STYLE = 1, IO_NOW = 2, IO_NAMES = 4 };
 int type_input_reads(type_oid oid);
 int type_output_reads(type_oid oid);

@@ -1,0 +1,280 @@
+/*
+ * CREATE, ALTER and DROP EXTENSION. The code of all extensions is always there; a descriptor says
+ * that a database uses one, and in which schema. What depends on it is found as for a type
+ * (type_users.c).
+ */
+#include "extension.h"
+
+#include "analyze/opclass.h"
+#include "base/scoped.h"
+#include "router_internal.h"
+#include "system_internal.h"
+#include "type.h"
+
+static struct slice key_of(struct ddl *d, const Sherd__V1__ExtensionDesc *x)
+{
+    SCOPED_BUF(key);
+    catalog_extension_key(&key, x->database_id, x->name);
+    return arena_copy(d->a, buf_slice(&key));
+}
+
+static struct status *find(struct ddl *d, const char *name, const Sherd__V1__ExtensionDesc **out)
+{
+    *out = extension_desc(&d->x->env, extension_named(name));
+    if (strcmp(name, PLPGSQL_NAME) == 0) {
+        return status_hint(
+            status_new(UNSUPPORTED, "changing extension \"%s\" is not supported", name),
+            "Leave the statement out.");
+    }
+    return *out != NULL ? NULL
+                        : status_sql(NOT_FOUND, "42704", "extension \"%s\" does not exist", name);
+}
+
+/* ---- CREATE, ALTER ---- */
+
+static struct status *not_available(const char *name)
+{
+    SCOPED_BUF(all);
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        buf_printf(&all, "%s%s", e > 1 ? ", " : "", extension_def(e)->name);
+    }
+    return status_hint(status_new(UNSUPPORTED, "extension \"%s\" is not available", name),
+                       "These are: %.*s.", (int)all.len, (const char *)all.data);
+}
+
+static struct status *option(struct ddl *d, PgQuery__Node *const *options, size_t n,
+                             const char *name, const char **out)
+{
+    *out = NULL;
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(options[i]->def_elem->defname, name) != 0) {
+            continue;
+        }
+        if (*out != NULL) {
+            return status_sql(INVALID, "42601", "conflicting or redundant options");
+        }
+        *out = option_text(d, options[i]->def_elem);
+    }
+    return NULL;
+}
+
+/* Sets x's schema: the named one, or with NULL where new objects come. */
+static struct status *place(struct ddl *d, Sherd__V1__ExtensionDesc *x, const char *schema)
+{
+    PgQuery__RangeVar rv = PG_QUERY__RANGE_VAR__INIT;
+    x->schema_id = 0;
+    if (schema != NULL && strcmp(schema, "pg_catalog") == 0) {
+        ddl_compare(d, key_id4(d, "db/", x->database_id));
+        return NULL;
+    }
+    rv.schemaname = arena_strdup(d->a, schema != NULL ? schema : "");
+    rv.relname = x->name;
+    TRY(find_creation_schema(d, &rv, &x->schema_id));
+    const struct type_info *type = type_find(extension_def(extension_named(x->name))->type);
+    if (type != NULL && (catalog_type(d->catalog, x->schema_id, slice_str(type->name)) != NULL ||
+                         catalog_table(d->catalog, x->schema_id, slice_str(type->name)) != NULL)) {
+        return status_sql(ALREADY_EXISTS, "42710", "type \"%s\" already exists", type->name);
+    }
+    return NULL;
+}
+
+struct status *ddl_create_extension(struct ddl *d, const PgQuery__CreateExtensionStmt *s)
+{
+    enum extension e = extension_named(s->extname);
+    if (extension_is_created(&d->x->env, e) || strcmp(s->extname, PLPGSQL_NAME) == 0) {
+        if (!s->if_not_exists) {
+            return status_sql(ALREADY_EXISTS, "42710", "extension \"%s\" already exists",
+                              s->extname);
+        }
+        ddl_notice(d, "extension \"%s\" already exists, skipping", s->extname);
+        return NULL;
+    }
+    if (e == EXTENSION_NONE) {
+        return not_available(s->extname);
+    }
+    const struct extension_def *def = extension_def(e);
+    const char *schema, *version;
+    TRY(version_need(meta_version(router_meta(d->router)), FEATURE_EXTENSIONS));
+    TRY(option(d, s->options, s->n_options, "schema", &schema));
+    TRY(option(d, s->options, s->n_options, "new_version", &version));
+    if (version != NULL && strcmp(version, def->version) != 0) {
+        return status_new(
+            INVALID,
+            "extension \"%s\" has no installation script nor update path for version \"%s\"",
+            def->name, version);
+    }
+    Sherd__V1__ExtensionDesc x = SHERD__V1__EXTENSION_DESC__INIT;
+    x.database_id = d->x->env.database_id;
+    x.name = s->extname;
+    x.owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
+    TRY(place(d, &x, schema));
+    TRY(ddl_allocate(d, 1, &x.id));
+    ddl_must_not_exist(d, key_of(d, &x));
+    ddl_put(d, key_of(d, &x), &x);
+    comment_put(d, x.database_id, CLASS_PG_EXTENSION, x.id, def->comment);
+    return ddl_apply(d);
+}
+
+/* Each extension has one version. */
+struct status *ddl_update_extension(struct ddl *d, const PgQuery__AlterExtensionStmt *s)
+{
+    const Sherd__V1__ExtensionDesc *x;
+    const char *wanted;
+    TRY(find(d, s->extname, &x));
+    TRY(option(d, s->options, s->n_options, "new_version", &wanted));
+    const char *version = extension_def(extension_named(x->name))->version;
+    if (wanted != NULL && strcmp(wanted, version) != 0) {
+        return status_new(
+            INVALID, "extension \"%s\" has no update path from version \"%s\" to version \"%s\"",
+            x->name, version, wanted);
+    }
+    ddl_notice(d, "version \"%s\" of extension \"%s\" is already installed", version, x->name);
+    return NULL;
+}
+
+struct status *extension_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStmt *s)
+{
+    const Sherd__V1__ExtensionDesc *old;
+    d->tag = "ALTER EXTENSION";
+    TRY(find(d, node_str(s->object), &old));
+    Sherd__V1__ExtensionDesc moved = *old;
+    TRY(place(d, &moved, s->newschema));
+    ddl_compare(d, key_of(d, old));
+    ddl_put(d, key_of(d, old), &moved);
+    return ddl_apply(d);
+}
+
+struct status *extension_commented(struct ddl *d, const PgQuery__CommentStmt *s, uint32_t *out_oid)
+{
+    const Sherd__V1__ExtensionDesc *x;
+    const char *name = node_str(s->object);
+    *out_oid = 0;
+    if (strcmp(name, PLPGSQL_NAME) == 0 && strcmp(s->comment, PLPGSQL_COMMENT) == 0) {
+        return NULL;
+    }
+    TRY(find(d, name, &x));
+    *out_oid = x->id;
+    return NULL;
+}
+
+/* ---- DROP ---- */
+
+static struct status *drop_one(struct ddl *d, const Sherd__V1__ExtensionDesc *x, bool cascade)
+{
+    TRY(extension_drop_users(d, x, cascade));
+    ddl_compare(d, key_of(d, x));
+    ddl_delete(d, key_of(d, x));
+    comments_forget(d, CLASS_PG_EXTENSION, x->id, 0);
+    return ddl_apply(d);
+}
+
+struct status *extension_drop(struct ddl *d, const PgQuery__DropStmt *s)
+{
+    d->tag = "DROP EXTENSION";
+    for (size_t i = 0; i < s->n_objects; i++) {
+        const Sherd__V1__ExtensionDesc *x;
+        struct status *st = find(d, node_str(s->objects[i]), &x);
+        if (s->missing_ok && status_is(st, STATUS_NOT_FOUND)) {
+            ddl_notice(d, "%s, skipping", st->message);
+            status_free(st);
+            continue;
+        }
+        TRY(st);
+        TRY(drop_one(d, x, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+    }
+    return NULL;
+}
+
+struct status *extensions_drop_with(struct ddl *d, uint32_t database,
+                                    const Sherd__V1__SchemaDesc *schema, bool cascade)
+{
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        const Sherd__V1__ExtensionDesc *x =
+            catalog_extension(d->catalog, database, extension_def(e)->name);
+        if (x == NULL || (schema != NULL && x->schema_id != schema->id)) {
+            continue;
+        }
+        if (schema != NULL && !cascade) {
+            struct status *st = status_sql(
+                CONSTRAINT, "2BP01", "cannot drop schema %s because other objects depend on it",
+                schema->name);
+            st = status_detail(st, "extension %s depends on schema %s", x->name, schema->name);
+            return status_hint(st, "Use DROP ... CASCADE to drop the dependent objects too.");
+        }
+        if (schema != NULL) {
+            ddl_notice(d, "drop cascades to extension %s", x->name);
+        }
+        TRY(ddl_apply(d)); /* what has gone with the schema so far does not depend on it any more */
+        TRY(drop_one(d, x, true));
+    }
+    return NULL;
+}
+
+/* ---- using one ---- */
+
+enum extension extension_of_method(const char *method)
+{
+    return strcmp(method, "gin") == 0    ? EXTENSION_BTREE_GIN
+           : strcmp(method, "gist") == 0 ? EXTENSION_BTREE_GIST
+                                         : EXTENSION_NONE;
+}
+
+enum extension extension_of_class(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                                  size_t column)
+{
+    const struct opclass *c = index_opclass(t, ix, column);
+    return c != NULL ? extension_of(c->oid) : extension_of_method(ix->method);
+}
+
+void extension_note_use(struct ddl *d, enum extension e)
+{
+    const Sherd__V1__ExtensionDesc *x = extension_desc(&d->x->env, e);
+    if (x != NULL) {
+        object_note_use(d, key_of(d, x), x->id);
+    }
+}
+
+static const char *schema_of(PgQuery__Node *const *names, size_t n)
+{
+    return n > 1 ? node_str(names[n - 2]) : NULL;
+}
+
+static void qualify(struct ddl *d, enum extension e, PgQuery__Node ***names, size_t *n)
+{
+    if (e == EXTENSION_NONE) {
+        return;
+    }
+    PgQuery__Node **both = ARENA_ARRAY(d->a, PgQuery__Node *, 2);
+    both[0] = ARENA_NEW(d->a, PgQuery__Node);
+    both[1] = (*names)[*n - 1];
+    *both[0] = *both[1];
+    both[0]->string = ARENA_NEW(d->a, PgQuery__String);
+    pg_query__string__init(both[0]->string);
+    both[0]->string->sval = arena_printf(d->a, "#%s", extension_def(e)->name);
+    *names = both;
+    *n = 2;
+    extension_note_use(d, e);
+}
+
+static void settle_call(struct ddl *d, PgQuery__Node ***names, size_t *n, bool is_operator)
+{
+    qualify(d,
+            extension_meant(&d->x->env, schema_of(*names, *n), name_last(*names, *n), is_operator),
+            names, n);
+}
+
+void extension_settle(struct ddl *d, ProtobufCMessage *m)
+{
+    if (m->descriptor == &pg_query__func_call__descriptor) {
+        PgQuery__FuncCall *f = (PgQuery__FuncCall *)m;
+        settle_call(d, &f->funcname, &f->n_funcname, false);
+    } else if (m->descriptor == &pg_query__a__expr__descriptor) {
+        PgQuery__AExpr *op = (PgQuery__AExpr *)m;
+        settle_call(d, &op->name, &op->n_name, true);
+    } else if (m->descriptor == &pg_query__type_name__descriptor) {
+        PgQuery__TypeName *t = (PgQuery__TypeName *)m;
+        type_oid type = extension_type(&d->x->env, schema_of(t->names, t->n_names),
+                                       name_last(t->names, t->n_names));
+        qualify(d, extension_of(type), &t->names, &t->n_names);
+    }
+}

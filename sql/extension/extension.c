@@ -1,0 +1,54 @@
+/* The table of extensions, and what belongs to which. */
+#include "sql/extension.h"
+
+#include "../funcs.h"
+
+static const struct extension_def defs[EXTENSION_END] = {
+#define X(id, ...) [EXTENSION_##id] = {__VA_ARGS__},
+    SQL_EXTENSIONS(X)
+#undef X
+};
+
+const struct extension_def *extension_def(enum extension e)
+{
+    return &defs[e];
+}
+
+enum extension extension_named(const char *name)
+{
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        if (strcmp(defs[e].name, name) == 0) {
+            return e;
+        }
+    }
+    return EXTENSION_NONE;
+}
+
+enum extension extension_of(uint32_t number)
+{
+    for (enum extension e = 1; number >= EXTENSION_FIRST_NUMBER && e < EXTENSION_END; e++) {
+        if (number >= defs[e].first && number <= defs[e].last) {
+            return e;
+        }
+    }
+    return EXTENSION_NONE;
+}
+
+uint32_t extensions_offering(struct slice name, bool is_operator)
+{
+    uint32_t set = 0;
+    for (const struct func_def *f = func_first(name, is_operator); f != NULL;
+         f = func_next(f, is_operator)) {
+        set |= EXTENSION_BIT(extension_of(f->id));
+    }
+    return set;
+}
+
+uint32_t extensions_of_types(const type_oid *types, int count)
+{
+    uint32_t set = EXTENSION_BIT(EXTENSION_NONE);
+    for (int i = 0; i < count; i++) {
+        set |= EXTENSION_BIT(extension_of(types[i]));
+    }
+    return set;
+}

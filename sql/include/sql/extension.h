@@ -1,0 +1,63 @@
+/*
+ * Extensions. All of them are compiled in, and shards run their functions like any other. What
+ * CREATE EXTENSION changes is which names a database's statements can use.
+ *
+ * Each extension owns a range of numbers: the ids of its functions and the oids of its types and
+ * operator classes.
+ */
+#ifndef SQL_EXTENSION_H
+#define SQL_EXTENSION_H
+
+#include "sql/expr.h"
+
+/* id, name, version, first and last number, its type or 0, its comment as pg_dump writes it */
+/* clang-format off */
+#define SQL_EXTENSIONS(X) \
+    X(UUID_OSSP, "uuid-ossp", "1.1", 12300, 12319, 0, "generate universally unique identifiers (UUIDs)") \
+    X(CITEXT, "citext", "1.6", 12320, 12399, TYPE_CITEXT, "data type for case-insensitive character strings") \
+    X(PG_TRGM, "pg_trgm", "1.6", 12400, 12429, 0, "text similarity measurement and index searching based on trigrams") \
+    X(PGCRYPTO, "pgcrypto", "1.3", 12430, 12489, 0, "cryptographic functions") \
+    X(UNACCENT, "unaccent", "1.1", 12490, 12499, 0, "text search dictionary that removes accents") \
+    X(HSTORE, "hstore", "1.8", 12500, 12579, TYPE_HSTORE, "data type for storing sets of (key, value) pairs") \
+    X(BTREE_GIST, "btree_gist", "1.7", 12580, 12639, 0, "support for indexing common datatypes in GiST") \
+    X(BTREE_GIN, "btree_gin", "1.3", 12640, 12699, 0, "support for indexing common datatypes in GIN")
+
+enum extension {
+    EXTENSION_NONE, /* built in */
+#define X(id, ...) EXTENSION_##id,
+    SQL_EXTENSIONS(X)
+#undef X
+    EXTENSION_END
+};
+/* clang-format on */
+
+enum { EXTENSION_FIRST_NUMBER = 12300 };
+
+struct extension_def {
+    const char *name, *version;
+    uint32_t first, last;
+    type_oid type;
+    const char *comment;
+};
+
+const struct extension_def *extension_def(enum extension e);
+enum extension extension_named(const char *name);
+/* Whose function, type or operator class has this number. */
+enum extension extension_of(uint32_t number);
+
+/* Sets of extensions are bits; that of EXTENSION_NONE stands for all that is built in. */
+#define EXTENSION_BIT(e) (1u << (e))
+/* Those that have a function, or an operator, of this name. */
+uint32_t extensions_offering(struct slice name, bool is_operator);
+/* What is built in, and those whose types are among these: a value brings its functions along. */
+uint32_t extensions_of_types(const type_oid *types, int count);
+
+/* func_resolve() and func_resolve_op() among the functions of a set of extensions. */
+struct status *func_resolve_in(uint32_t extensions, struct slice name, const type_oid *args,
+                               int nargs, bool star, const struct func_def **out,
+                               type_oid *out_args, type_oid *out_result) STATUS_MUST_CHECK;
+struct status *func_resolve_op_in(uint32_t extensions, struct slice op, type_oid left,
+                                  type_oid right, const struct func_def **out, type_oid *out_left,
+                                  type_oid *out_right, type_oid *out_result) STATUS_MUST_CHECK;
+
+#endif
