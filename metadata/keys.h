@@ -7,6 +7,7 @@
 
 #define META_PREFIX_CLUSTER "cluster"
 #define META_PREFIX_NODE "node/"
+#define META_KEY_MEMBERS "members"
 #define META_PREFIX_SHARD "shard/"
 #define META_PREFIX_DB "db/"
 #define META_PREFIX_SCHEMA "schema/"

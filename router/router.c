@@ -107,6 +107,11 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     return NULL;
 }
 
+void router_set_draining(struct router *r, bool is_draining)
+{
+    r->is_draining = is_draining;
+}
+
 void router_destroy(struct fiber *f, struct router *r)
 {
     if (r == NULL) {

@@ -51,6 +51,7 @@ struct router {
     size_t forgotten_count, forgotten_cap;
     bool is_forgetting; /* a fiber will tell them */
     int background;     /* fibers that finalize transactions */
+    bool is_draining;   /* new sessions are refused */
     bool is_closing;
     struct cond background_done;
     struct list held_jobs; /* struct schema_held: SCHEMA jobs that this process is doing */

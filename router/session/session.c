@@ -36,6 +36,10 @@ static int sessions_of(const struct router *r, struct slice user)
 struct status *session_open(struct fiber *f, struct router *r, const struct session_options *o,
                             struct session **out)
 {
+    if (r->is_draining) {
+        return status_hint(status_sql(UNAVAILABLE, "57P03", "this node is being drained"),
+                           "Connect to another node.");
+    }
     if (r->is_closing) {
         return status_sql(UNAVAILABLE, "57P03", "the database system is shutting down");
     }

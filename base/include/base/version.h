@@ -40,6 +40,7 @@
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
     X(IDENTITY_4, 2, "a data directory that older releases refuse")                                \
+    X(NODE_CHANGES, 2, "draining or removing a node")                                              \
     X(MERGE_IN_STEPS, 2, "a large commit that stops nobody")                                       \
     X(NULLS_NOT_DISTINCT, 2, "NULLS NOT DISTINCT")                                                 \
     X(MATCH_FULL, 2, "MATCH FULL of several columns")                                              \

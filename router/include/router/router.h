@@ -24,6 +24,8 @@ struct status *router_create(struct fiber *f, const struct router_options *o,
 struct status *router_check_config(const struct config *c) STATUS_MUST_CHECK;
 /* The superuser's, from c: at the start, and when the file was read again. */
 void router_take_password(struct router *r, const struct config *c);
+/* While it drains, new sessions are refused with 57P03; those that it has go on. */
+void router_set_draining(struct router *r, bool is_draining);
 /* Ends sessions and transactions. */
 void router_destroy(struct fiber *f, struct router *r);
 
