@@ -6,7 +6,7 @@
  * it uses one, the join of both becomes lateral and the executor runs the right side again for each
  * row of the left.
  */
-#include "analyze.h"
+#include "from.h"
 #include "analyze_limits.h"
 #include "record.h"
 #include "rel_facts.h"
@@ -85,7 +85,7 @@ struct status *item_alias(struct analyzer *z, struct nsitem *it, const PgQuery__
     return NULL;
 }
 
-static bool scope_owns(const struct scope *sc, int var)
+bool scope_owns(const struct scope *sc, int var)
 {
     for (int i = 0; i < sc->nitems; i++) {
         for (int c = 0; c < sc->items[i]->ncols; c++) {
@@ -185,9 +185,8 @@ static struct status *from_view(struct analyzer *z, struct scope *sc, const PgQu
 
 /* ---- tables ---- */
 
-static struct status *from_system(struct analyzer *z, struct scope *sc,
-                                  const struct system_table *sys, const PgQuery__Alias *alias,
-                                  int location, struct rel **out)
+struct status *from_system(struct analyzer *z, struct scope *sc, const struct system_table *sys,
+                           const PgQuery__Alias *alias, int location, struct rel **out)
 {
     struct rel *r = rel_new(z->q, REL_SYSTEM, NULL);
     r->system = sys;
@@ -280,165 +279,6 @@ static struct status *from_subselect(struct analyzer *z, struct scope *sc,
     struct nsitem *it = item_of_block(z, &b, "");
     TRY(item_alias(z, it, rs->alias, -1));
     *out = b.rel;
-    return scope_add(z, sc, it, -1);
-}
-
-static bool is_streaming_series(const struct expr *e)
-{
-    return strcmp(e->func->name, "generate_series") == 0;
-}
-
-struct lateral_search {
-    struct analyzer *z;
-    struct scope *sc;
-    bool found;
-};
-
-static void lateral_var(void *ctx, int var)
-{
-    struct lateral_search *l = ctx;
-    if (scope_owns(l->sc, var)) {
-        l->found = true;
-        query_slot(l->z->q, var);
-    }
-}
-
-/* unnest(a, b) is ROWS FROM (unnest(a), unnest(b)): only there, and only without a schema. */
-static bool is_unnest_of_several(const PgQuery__Node *n)
-{
-    if (n->node_case != PG_QUERY__NODE__NODE_FUNC_CALL) {
-        return false;
-    }
-    const PgQuery__FuncCall *fc = n->func_call;
-    return fc->n_args > 1 && fc->n_funcname == 1 &&
-           strcmp(node_string(fc->funcname[0]), "unnest") == 0 && !fc->func_variadic &&
-           fc->over == NULL && fc->agg_filter == NULL && fc->n_agg_order == 0 && !fc->agg_distinct;
-}
-
-/* The calls whose rows stand side by side. */
-static int function_calls(struct analyzer *z, const PgQuery__RangeFunction *rf,
-                          const PgQuery__Node ***out)
-{
-    int cap = 0, n = 0;
-    for (size_t i = 0; i < rf->n_functions; i++) {
-        const PgQuery__Node *fn = rf->functions[i]->list->items[0];
-        cap += is_unnest_of_several(fn) ? (int)fn->func_call->n_args : 1;
-    }
-    const PgQuery__Node **calls = ARENA_ARRAY(z->a, const PgQuery__Node *, cap + 1);
-    for (size_t i = 0; i < rf->n_functions; i++) {
-        const PgQuery__Node *fn = rf->functions[i]->list->items[0];
-        if (!is_unnest_of_several(fn)) {
-            calls[n++] = fn;
-            continue;
-        }
-        for (size_t k = 0; k < fn->func_call->n_args; k++) {
-            PgQuery__FuncCall *one = ARENA_NEW(z->a, PgQuery__FuncCall);
-            PgQuery__Node *node = ARENA_NEW(z->a, PgQuery__Node);
-            *one = *fn->func_call;
-            one->args += k;
-            one->n_args = 1;
-            *node = *fn;
-            node->func_call = one;
-            calls[n++] = node;
-        }
-    }
-    *out = calls;
-    return n;
-}
-
-static struct status *from_function(struct analyzer *z, struct scope *sc,
-                                    const PgQuery__RangeFunction *rf, bool *out_lateral,
-                                    struct rel **out)
-{
-    bool has_definitions = rf->n_coldeflist > 0;
-    for (size_t i = 0; i < rf->n_functions; i++) {
-        const PgQuery__List *l = rf->functions[i]->list;
-        has_definitions |= l->n_items > 1 && l->items[1]->node_case == PG_QUERY__NODE__NODE_LIST;
-    }
-    if (has_definitions) {
-        return unsupported(z, -1, "column definition lists of functions");
-    }
-    const PgQuery__Node **calls;
-    int n = function_calls(z, rf, &calls);
-    const PgQuery__FuncCall *fc =
-        n == 1 && !rf->ordinality && calls[0]->node_case == PG_QUERY__NODE__NODE_FUNC_CALL
-            ? calls[0]->func_call
-            : NULL;
-    const struct system_table *sys =
-        fc != NULL && fc->n_args == 0
-            ? system_set_function(slice_str(name_last(fc->funcname, fc->n_funcname)))
-            : NULL;
-    if (sys != NULL) {
-        return from_system(z, sc, sys, rf->alias, fc->location, out);
-    }
-    struct scope *fs = scope_new(z, sc);
-    struct rel *r = rel_new(z->q, REL_SRF, rel_new(z->q, REL_ONE, NULL));
-    enum { COLUMNS_MAX = 8 }; /* of one function */
-    int m = 0;
-    r->exprs = ARENA_ARRAY(z->a, struct expr *, n * COLUMNS_MAX);
-    r->vars = ARENA_ARRAY(z->a, int, n *COLUMNS_MAX + 2);
-    const char *name = "";
-    struct nsitem *it = ARENA_NEW(z->a, struct nsitem);
-    it->cols = ARENA_ARRAY(z->a, const char *, n *COLUMNS_MAX + 2);
-    for (int i = 0; i < n; i++) {
-        const PgQuery__Node *fn = calls[i];
-        struct expr *e;
-        fs->nsrfs = 0;
-        fs->place = "functions in FROM";
-        TRY(analyze_expr(z, fs, fn, &e));
-        const char *col = arena_strdup(z->a, column_name(fn));
-        name = i == 0 ? col : name;
-        struct target_list fields;
-        if (e->type == TYPE_RECORD && record_fields(z, e, &fields) && fs->nsrfs == fields.n) {
-            for (int k = 0; k < fields.n; k++, m++) {
-                r->exprs[m] = fs->srfs[k].e;
-                it->cols[m] = fields.names[k];
-                r->vars[m] = query_var(z->q, fields.names[k], r->exprs[m]->type, -1);
-            }
-            continue;
-        }
-        bool is_set = e->kind == EXPR_COLUMN && fs->nsrfs == 1 && e->index == fs->srfs[0].var;
-        if (fs->nsrfs > 1 || (fs->nsrfs == 1 && !is_set)) {
-            return at(z,
-                      status_sql(UNSUPPORTED, "0A000",
-                                 "set-returning functions must appear at top level of FROM"),
-                      fs->srfs[0].e->location);
-        }
-        if (is_set) {
-            e = fs->srfs[0].e;
-        } else {
-            TRY(coerce_unknown(z, &e));
-        }
-        r->exprs[m] = e;
-        it->cols[m] = n == 1 && rf->alias != NULL ? arena_strdup(z->a, rf->alias->aliasname) : col;
-        r->vars[m++] = query_var(z->q, col, e->type, -1);
-    }
-    n = r->nexprs = r->nvars = m;
-    struct lateral_search ls = {.z = z, .sc = sc};
-    for (int i = 0; i < n; i++) {
-        expr_vars(r->exprs[i], lateral_var, &ls);
-    }
-    *out_lateral = ls.found;
-    scope_inherit(z, sc, fs);
-    if (n == 1 && !rf->ordinality && r->exprs[0]->kind == EXPR_CALL &&
-        r->exprs[0]->func->class == FUNC_SET && is_streaming_series(r->exprs[0])) {
-        r->kind = REL_SERIES;
-        r->nexprs = r->exprs[0]->nargs;
-        r->exprs = r->exprs[0]->args;
-        r->left = NULL;
-    }
-    it->ncols = n;
-    if (rf->ordinality) {
-        r->with_ordinality = true;
-        r->vars[n] = query_var(z->q, "ordinality", TYPE_INT8, -1);
-        it->cols[n] = "ordinality";
-        r->nvars = it->ncols = n + 1;
-    }
-    it->name = name;
-    it->vars = r->vars;
-    it->is_value = it->ncols == 1;
-    TRY(item_alias(z, it, rf->alias, -1));
-    *out = r;
     return scope_add(z, sc, it, -1);
 }
 

@@ -30,7 +30,11 @@
     F(3947, "json_object_field", "->", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(JSON), ARGS(T(JSON), T(TEXT)), fn_json_field) \
     F(3948, "json_object_field_text", "->>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSON), T(TEXT)), fn_json_field) \
     F(3957, "json_object_keys", NULL, SET, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSON)), fn_json_object_keys) \
+    F(3960, "json_populate_record", NULL, SCALAR, STABLE, TZ | NAMES | NEW, 1, T(ANYELEMENT), ARGS(T(ANYELEMENT), T(JSON), T(BOOL)), fn_json_record) \
+    F(3961, "json_populate_recordset", NULL, SET, STABLE, TZ | NAMES | NEW, 1, T(ANYELEMENT), ARGS(T(ANYELEMENT), T(JSON), T(BOOL)), fn_json_recordset) \
     F(3261, "json_strip_nulls", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(JSON), ARGS(T(JSON)), fn_json_strip_nulls) \
+    F(3204, "json_to_record", NULL, SCALAR, STABLE, STRICT | TZ | NAMES | NEW, 0, T(RECORD), ARGS(T(JSON)), fn_json_record) \
+    F(3205, "json_to_recordset", NULL, SET, STABLE, TZ | NAMES | NEW, 0, T(RECORD), ARGS(T(JSON)), fn_json_recordset) \
     F(3968, "json_typeof", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSON)), fn_json_typeof) \
     F(3215, "jsonb_array_element", "->", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(JSONB), ARGS(T(JSONB), T(INT4)), fn_json_element) \
     F(3216, "jsonb_array_element_text", "->>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSONB), T(INT4)), fn_json_element) \
@@ -80,15 +84,22 @@
     F(4008, "jsonb_path_query_first", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query_first) \
     F(2023, "jsonb_path_query_first_tz", NULL, SCALAR, STABLE, STRICT | TZ | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query_first) \
     F(1179, "jsonb_path_query_tz", NULL, SET, STABLE, STRICT | TZ | NEW, 2, T(JSONB), ARGS(T(JSONB), T(JSONPATH), T(JSONB), T(BOOL)), fn_jsonb_path_query) \
+    F(3209, "jsonb_populate_record", NULL, SCALAR, STABLE, TZ | NAMES | NEW, 0, T(ANYELEMENT), ARGS(T(ANYELEMENT), T(JSONB)), fn_json_record) \
+    F(3475, "jsonb_populate_recordset", NULL, SET, STABLE, TZ | NAMES | NEW, 0, T(ANYELEMENT), ARGS(T(ANYELEMENT), T(JSONB)), fn_json_recordset) \
     F(3306, "jsonb_pretty", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSONB)), fn_jsonb_pretty) \
     F(3305, "jsonb_set", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 1, T(JSONB), ARGS(T(JSONB), T(TEXT_ARRAY), T(JSONB), T(BOOL)), fn_jsonb_set) \
     F(5054, "jsonb_set_lax", NULL, SCALAR, IMMUTABLE, NEW, 2, T(JSONB), ARGS(T(JSONB), T(TEXT_ARRAY), T(JSONB), T(BOOL), T(TEXT)), fn_jsonb_set_lax) \
     F(3262, "jsonb_strip_nulls", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(JSONB), ARGS(T(JSONB)), fn_jsonb_strip_nulls) \
+    F(3490, "jsonb_to_record", NULL, SCALAR, STABLE, STRICT | TZ | NAMES | NEW, 0, T(RECORD), ARGS(T(JSONB)), fn_json_record) \
+    F(3491, "jsonb_to_recordset", NULL, SET, STABLE, TZ | NAMES | NEW, 0, T(RECORD), ARGS(T(JSONB)), fn_json_recordset) \
     F(3210, "jsonb_typeof", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(JSONB)), fn_json_typeof) \
     F(3449, "numeric", NULL, SCALAR, IMMUTABLE, STRICT | CAST | NEW, 0, T(NUMERIC), ARGS(T(JSONB)), fn_jsonb_to_scalar) \
+    F(3155, "row_to_json", NULL, SCALAR, STABLE, STRICT | NAMES | NEW, 0, T(JSON), ARGS(T(ANYROW)), fn_to_json) \
+    F(3156, "row_to_json", NULL, SCALAR, STABLE, STRICT | NAMES | NEW, 0, T(JSON), ARGS(T(ANYROW), T(BOOL)), fn_to_json) \
     F(3176, "to_json", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(JSON), ARGS(T(ANYELEMENT)), fn_to_json) \
     F(3787, "to_jsonb", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(JSONB), ARGS(T(ANYELEMENT)), fn_to_json) \
-    F(12100, "jsonb_subscript_assign", NULL, SCALAR, IMMUTABLE, NEW, 0, T(JSONB), ARGS(T(JSONB), T(TEXT_ARRAY), T(JSONB), T(JSONB)), fn_jsonb_assign)
+    F(12100, "jsonb_subscript_assign", NULL, SCALAR, IMMUTABLE, NEW, 0, T(JSONB), ARGS(T(JSONB), T(TEXT_ARRAY), T(JSONB), T(JSONB)), fn_jsonb_assign) \
+    F(12101, "record_as_defined", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(RECORD), ARGS(T(RECORD), T(RECORD)), fn_record_as_defined)
 
 #define FUNC_ROWS_JSON_AGG(G) \
     G(3175, "json_agg", T(JSON), ARGS(T(ANYELEMENT)), agg_json) \

@@ -69,7 +69,7 @@ static bool is_number(type_oid t)
 
 static bool is_nested(type_oid type)
 {
-    return type_element(type) != 0;
+    return type_element(type) != 0 || type_is_record(type);
 }
 
 static struct slice scalar_text(struct writer *w, type_oid type, const struct datum *d)
@@ -110,6 +110,23 @@ static struct status *put_array(struct writer *w, const struct datum *d, bool in
     return NULL;
 }
 
+static struct status *put_row(struct writer *w, type_oid type, const struct datum *d, bool in_lines)
+{
+    struct arena *a = arena_create(0);
+    struct composite c = {0};
+    struct status *st = composite_open(a, w->io, type, d, &c);
+    put(w, "{");
+    for (int i = 0; st == NULL && i < c.n; i++) {
+        put(w, i == 0 ? "" : in_lines ? ",\n " : ",");
+        json_put_string(&w->out, slice_str(c.names[i]));
+        put(w, ":");
+        st = put_value(w, c.types[i], &c.v[i], false);
+    }
+    put(w, "}");
+    arena_destroy(a);
+    return st;
+}
+
 /* in_lines: each member of the outermost array or row begins a line. */
 static struct status *put_value(struct writer *w, type_oid type, const struct datum *d,
                                 bool in_lines)
@@ -124,7 +141,7 @@ static struct status *put_value(struct writer *w, type_oid type, const struct da
         return hstore_put_json(d, false, &w->out);
     } else if (is_nested(type)) {
         TRY(json_stack_check());
-        return put_array(w, d, in_lines);
+        return type_is_record(type) ? put_row(w, type, d, in_lines) : put_array(w, d, in_lines);
     } else {
         struct slice text = scalar_text(w, type, d);
         /* NaN and the infinities are no JSON numbers. */

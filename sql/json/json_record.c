@@ -1,0 +1,259 @@
+/*
+ * Rows from JSON objects: *_populate_record(), *_to_record() and their sets.
+ *
+ * The fields are those of the first argument's type or value. A column definition list comes as one
+ * more argument, a record of NULLs (router/analyze/from_function.c).
+ */
+#include "json.h"
+
+#include "../composite.h"
+#include "sql/array.h"
+
+/* What a row is made from, besides the object. */
+struct mould {
+    int n;
+    const struct type_field *fields;
+    struct composite base; /* values for keys that are missing; n = 0: none */
+};
+
+static struct status *make_value(struct eval_ctx *ctx, const struct type_field *field,
+                                 const struct datum *base, struct json v, struct datum *out);
+
+/* ---- arrays ---- */
+
+struct array_maker {
+    struct type_field element;
+    struct array_shape shape;
+    struct datum *v;
+    size_t n;
+};
+
+static struct status *not_an_array(const struct type_field *field)
+{
+    return status_hint(status_sql(INVALID, "22P02", "expected JSON array"),
+                       "See the value of key \"%s\".", field->name);
+}
+
+static struct status *add_elements(struct eval_ctx *ctx, struct array_maker *m, struct json v,
+                                   int dimension)
+{
+    if (dimension == m->shape.ndim) {
+        return make_value(ctx, &m->element, &DATUM_NULL, v, &m->v[m->n++]);
+    }
+    if (json_kind(v) != JSON_ARRAY) {
+        return not_an_array(&m->element);
+    }
+    if (json_count(v) != (size_t)m->shape.len[dimension]) {
+        return status_detail(
+            status_sql(INVALID, "22P02", "malformed JSON array"),
+            "Multidimensional arrays must have sub-arrays with matching dimensions.");
+    }
+    uint32_t steps = 0;
+    for (struct json_iter it = {.of = v}; json_next(&it);) {
+        TRY(add_elements(ctx, m, it.value, dimension + 1));
+        TRY(json_step(&steps));
+    }
+    return NULL;
+}
+
+/* The first element at each depth tells the dimensions. */
+static struct status *make_array(struct eval_ctx *ctx, const struct type_field *field,
+                                 struct json v, struct datum *out)
+{
+    struct array_maker m = {.element = {.type = type_element(field->type),
+                                        .typmod = field->typmod,
+                                        .name = field->name}};
+    size_t count = 1;
+    for (struct json first = v; count > 0 && json_kind(first) == JSON_ARRAY; m.shape.ndim++) {
+        struct json_iter it = {.of = first};
+        size_t len = json_count(first);
+        if (m.shape.ndim == ARRAY_DIMS_MAX) {
+            return status_sql(LIMIT, "54000",
+                              "number of array dimensions (%d) exceeds the maximum allowed (%d)",
+                              ARRAY_DIMS_MAX + 1, ARRAY_DIMS_MAX);
+        }
+        count *= len;
+        TRY(count > ARRAY_ELEMENTS_MAX ? array_too_large() : NULL);
+        m.shape.len[m.shape.ndim] = (int32_t)len;
+        m.shape.lower[m.shape.ndim] = 1;
+        first = json_next(&it) ? it.value : first;
+    }
+    TRY(m.shape.ndim == 0 ? not_an_array(field) : json_rows_new(ctx->arena, count, &m.v));
+    TRY(add_elements(ctx, &m, v, 0));
+    m.shape.ndim = count > 0 ? m.shape.ndim : 0;
+    *out = array_build_shape(ctx->arena, m.element.type, m.v, &m.shape);
+    return NULL;
+}
+
+/* ---- rows ---- */
+
+static struct status *mould_of(struct eval_ctx *ctx, type_oid type, const struct datum *base,
+                               struct mould *out)
+{
+    const struct type_io *io = ctx->io;
+    *out = (struct mould){.n = -1};
+    if (type == TYPE_RECORD && !base->is_null) {
+        TRY(composite_open(ctx->arena, io, type, base, &out->base));
+        struct type_field *fields = ARENA_ARRAY(ctx->arena, struct type_field, out->base.n + 1);
+        for (int i = 0; i < out->base.n; i++) {
+            fields[i] = (struct type_field){
+                .type = out->base.types[i], .typmod = -1, .name = out->base.names[i]};
+        }
+        out->fields = fields;
+        out->n = out->base.n;
+    } else if (type != TYPE_RECORD && io != NULL && io->names != NULL) {
+        out->n = io->names->fields(io->names_ctx, type, ctx->arena, &out->fields);
+        TRY(base->is_null ? NULL : composite_read(ctx->arena, base, &out->base));
+    }
+    return out->n >= 0
+               ? NULL
+               : status_hint(status_new(UNSUPPORTED,
+                                        "could not determine row type for result of %s",
+                                        ctx->call->func->name),
+                             "Provide a non-null record argument, or call the function in the FROM "
+                             "clause using a column definition list.");
+}
+
+static struct status *make_row(struct eval_ctx *ctx, const struct mould *m, struct json object,
+                               struct datum *out)
+{
+    if (json_kind(object) != JSON_OBJECT) {
+        return status_new(INVALID, "cannot call populate_composite on %s",
+                          json_kind(object) == JSON_ARRAY ? "an array" : "a scalar");
+    }
+    TRY(json_stack_check());
+    struct composite c = {.n = m->n,
+                          .types = ARENA_ARRAY(ctx->arena, type_oid, m->n + 1),
+                          .v = ARENA_ARRAY(ctx->arena, struct datum, m->n + 1),
+                          .names = m->base.names};
+    for (int i = 0; i < m->n; i++) {
+        const struct type_field *field = &m->fields[i];
+        struct json v;
+        c.types[i] = field->type;
+        c.v[i] = i < m->base.n && m->base.types[i] == field->type ? m->base.v[i] : DATUM_NULL;
+        if (field->is_dropped) {
+            continue;
+        }
+        TRY(json_field(ctx->arena, object, slice_str(field->name), &v));
+        TRY(v.bytes.data != NULL ? make_value(ctx, field, &c.v[i], v, &c.v[i]) : NULL);
+        TRY(field->domain != 0 ? ctx->io->names->judge(ctx->io->names_ctx, field, &c.v[i]) : NULL);
+    }
+    return composite_build(ctx->arena, &c, out);
+}
+
+/* A string is the text form of any type but json and jsonb. */
+static struct status *make_value(struct eval_ctx *ctx, const struct type_field *field,
+                                 const struct datum *base, struct json v, struct datum *out)
+{
+    struct datum d = datum_bytes(v.bytes);
+    TRY(arena_slack(ctx->arena));
+    if (json_kind(v) == JSON_NULL) {
+        *out = DATUM_NULL;
+        return NULL;
+    }
+    if (field->type == TYPE_JSON || field->type == TYPE_JSONB) {
+        return cast_value(ctx, v.is_text ? TYPE_JSON : TYPE_JSONB, field->type, -1, &d, out);
+    }
+    if (json_kind(v) != JSON_STRING && type_element(field->type) != 0) {
+        return make_array(ctx, field, v, out);
+    }
+    if (json_kind(v) != JSON_STRING && type_is_record(field->type)) {
+        struct mould m;
+        TRY(mould_of(ctx, field->type, base, &m));
+        return make_row(ctx, &m, v, out);
+    }
+    TRY(json_as_text(ctx->arena, v, &d));
+    return type_input(ctx->arena, ctx->io, field->type, field->typmod, datum_slice(&d), out);
+}
+
+/* ---- functions ---- */
+
+/* Which argument is the JSON value: 1 behind a base row, else 0. */
+static int json_position(const struct eval_ctx *ctx)
+{
+    return ctx->call->func->args[0] == TYPE_ANYELEMENT;
+}
+
+static struct status *mould_of_call(struct eval_ctx *ctx, const struct datum *args, int nargs,
+                                    struct mould *out)
+{
+    struct datum base = json_position(ctx) == 1 ? args[0] : DATUM_NULL;
+    if (!type_is_record(ctx->call->type)) {
+        return status_sql(INVALID, "42804", "first argument of %s must be a row type",
+                          ctx->call->func->name);
+    }
+    bool is_defined = base.is_null && func_call_arg_type(ctx, nargs - 1) == TYPE_RECORD;
+    return mould_of(ctx, ctx->call->type, is_defined ? &args[nargs - 1] : &base, out);
+}
+
+FUNC(fn_json_record)
+{
+    struct mould m = {0};
+    int at = json_position(ctx);
+    TRY(mould_of_call(ctx, args, nargs, &m));
+    *out = args[0];
+    return args[at].is_null ? NULL : make_row(ctx, &m, json_arg(ctx, args, at), out);
+}
+
+FUNC(fn_json_recordset)
+{
+    struct mould m = {0};
+    const char *name = ctx->call->func->name;
+    TRY(mould_of_call(ctx, args, nargs, &m));
+    if (args[json_position(ctx)].is_null) {
+        *out = DATUM_NULL;
+        return NULL;
+    }
+    struct json v = json_arg(ctx, args, json_position(ctx));
+    if (json_kind(v) != JSON_ARRAY) {
+        return status_new(INVALID, "cannot call %s on %s", name,
+                          !v.is_text                    ? "a non-array"
+                          : json_kind(v) == JSON_OBJECT ? "an object"
+                                                        : "a scalar");
+    }
+    struct datum *rows = NULL;
+    size_t n = 0;
+    TRY(json_rows_new(ctx->arena, json_count(v), &rows));
+    for (struct json_iter it = {.of = v}; json_next(&it);) {
+        if (json_kind(it.value) != JSON_OBJECT) {
+            return status_new(INVALID, "argument of %s must be an array of objects", name);
+        }
+        TRY(make_row(ctx, &m, it.value, &rows[n++]));
+        TRY(n % TURN_LOOK_EACH == 0 ? turn_share_here() : NULL);
+    }
+    return json_rows_done(ctx->arena, ctx->call->type, rows, n, out);
+}
+
+bool func_takes_definitions(const struct func_def *f)
+{
+    return f->scalar == fn_json_record || f->scalar == fn_json_recordset;
+}
+
+static struct status *not_as_defined(void)
+{
+    return status_sql(INVALID, "42804",
+                      "function return row and query-specified return row do not match");
+}
+
+/* The first record, if its fields have the types of the second one's. */
+FUNC(fn_record_as_defined)
+{
+    struct composite is, wanted;
+    TRY(composite_read(ctx->arena, &args[0], &is));
+    TRY(composite_read(ctx->arena, &args[1], &wanted));
+    if (is.n != wanted.n) {
+        return status_detail(not_as_defined(),
+                             "Returned row contains %d attribute%s, but query expects %d.", is.n,
+                             is.n == 1 ? "" : "s", wanted.n);
+    }
+    for (int i = 0; i < is.n; i++) {
+        if (is.types[i] != wanted.types[i]) {
+            return status_detail(not_as_defined(),
+                                 "Returned type %s at ordinal position %d, but query expects %s.",
+                                 type_shown(ctx->arena, ctx->io, is.types[i], -1), i + 1,
+                                 type_shown(ctx->arena, ctx->io, wanted.types[i], -1));
+        }
+    }
+    *out = args[0];
+    return NULL;
+}
