@@ -7,6 +7,7 @@
  */
 #include "select.h"
 
+#include "record.h"
 #include "sql/array.h"
 
 enum { GROUPING_SETS_MAX = 4096, CUBE_MAX = 12 };
@@ -391,6 +392,23 @@ static struct expr *merged_value(const struct select_state *q, int var)
     return NULL;
 }
 
+/* GROUP BY t: fields of t, and t IS NULL, have become its columns. NULL: it is not one of those. */
+static struct expr *field_of_group(struct select_state *q, const struct expr *column)
+{
+    for (int i = 0; i < q->ngroups; i++) {
+        const struct expr *row = q->groups[i];
+        bool is_row =
+            row->kind == EXPR_CALL && (row->func->id == ROW_MAKE || row->func->id == RECORD_MAKE);
+        for (int k = 0; is_row && k < row->nargs; k++) {
+            if (expr_equal(row->args[k], column)) {
+                return row_field(q->z, query_column(q->z->q, q->group_vars[i]), k, column->type,
+                                 column->typmod);
+            }
+        }
+    }
+    return NULL;
+}
+
 static struct expr *group_map(void *ctx, const struct expr *e)
 {
     struct select_state *q = ctx;
@@ -448,6 +466,10 @@ static struct expr *group_map(void *ctx, const struct expr *e)
     struct expr *merged = merged_value(q, e->index);
     if (merged != NULL) {
         return expr_map(z->a, merged, group_map, q);
+    }
+    struct expr *field = field_of_group(q, e);
+    if (field != NULL) {
+        return field;
     }
     const char *name = v->name, *item = item_name_of(q->sc, e->index, &name);
     q->st = at(z,

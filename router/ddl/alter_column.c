@@ -8,6 +8,7 @@
 #include "alter.h"
 
 #include "router_internal.h"
+#include "row_type.h"
 #include "system_internal.h"
 #include "type.h"
 
@@ -129,6 +130,11 @@ static struct status *add_plain_column(struct ddl *d, const Sherd__V1__TableDesc
     if (is_borrowed) {
         col->has_default = false;
         col->default_sql = arena_strdup(d->a, "");
+    }
+    TRY(row_type_check_member(d, t->id, col->type));
+    TRY(row_type_refuse_spelled(d, t->id));
+    if (e != NULL && !(e->kind == EXPR_CONST && e->value.is_null)) {
+        TRY(row_type_refuse_stored(d, t->id));
     }
     if (is_own) {
         return fill_column(d, old, t, col, e);
@@ -281,6 +287,8 @@ struct status *alter_drop_column(struct ddl *d, const Sherd__V1__TableDesc *old,
         }
         return no_column(old, c->name);
     }
+    TRY(row_type_refuse_spelled(d, old->id));
+    TRY(row_type_refuse_named(d, old->id, c->name));
     TRY(drop_dependents(d, old->id, c->name, c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
     old = catalog_table_by_id(d->catalog, old->id);
     col = find_column(old, c->name);

@@ -6,6 +6,7 @@
  * rests on the column (default, checks, foreign keys) is judged again.
  */
 #include "alter.h"
+#include "row_type.h"
 #include "system_internal.h"
 #include "type.h"
 
@@ -17,6 +18,7 @@ static struct status *refuse_readers(struct ddl *d, const Sherd__V1__TableDesc *
                                      const Sherd__V1__ColumnDesc *col)
 {
     const Sherd__V1__TableDesc *view;
+    TRY(row_type_refuse_stored(d, t->id));
     TRY(views_reading_column(d, t, col->name, &view));
     if (view != NULL) {
         return status_hint(

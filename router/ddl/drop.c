@@ -1,6 +1,7 @@
 /* DROP of everything. */
 #include "constraints.h"
 #include "ddl.h"
+#include "row_type.h"
 
 #include "router_internal.h"
 #include "system_internal.h"
@@ -151,6 +152,7 @@ static struct status *drop_readers(struct ddl *d, struct table_set *x, bool casc
 /* Frees other tables of them, and adds their own deletion to the change. */
 static struct status *drop_set(struct ddl *d, const struct table_set *x, bool cascade)
 {
+    TRY(row_types_drop(d, x, cascade));
     for (int i = 0; i < x->count; i++) {
         TRY(turn_share(d->f));
         TRY(refuse_colocated(d, x->tables[i], x));

@@ -3,6 +3,7 @@
 
 #include "extension.h"
 #include "router_internal.h"
+#include "row_type.h"
 #include "system_internal.h"
 #include "type.h"
 
@@ -166,6 +167,7 @@ static struct status *rename_column(struct ddl *d, const PgQuery__RenameStmt *s)
                           "column \"%s\" of relation \"%s\" already exists", s->newname, old->name);
     }
     const Sherd__V1__TableDesc *view;
+    TRY(row_type_refuse_named(d, old->id, s->subname));
     TRY(views_reading_column(d, old, s->subname, &view));
     if (view != NULL) {
         return status_hint(status_new(UNSUPPORTED,

@@ -82,7 +82,7 @@ static void class_row(struct row_maker *m, const struct class_row *r)
     put_oid(m, r->oid);
     put_text(m, r->name);
     put_oid(m, r->schema);
-    put_oid(m, r->type); /* tables have no row types */
+    put_oid(m, r->type);
     put_oid(m, 0);
     put_oid(m, r->owner);
     put_oid(m, r->am);
@@ -139,6 +139,7 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
                                                        : 'r',
                           .is_unfilled = t->materialized == 1,
                           .natts = visible_columns(t),
+                          .type = t->id <= USER_TYPE_ID_MAX ? type_user(USER_ROW, t->id) : 0,
                           .has_rules = table_is_view(t) || t->materialized != 0,
                           .options_of = t};
     for (size_t i = 0; i < t->n_constraints; i++) {
@@ -323,6 +324,7 @@ static bool attributes_of_type(void *ctx, const Sherd__V1__TypeDesc *t)
         struct attribute a = {.relation = t->id,
                               .name = f->dropped ? dropped_name(m, (uint32_t)i + 1) : f->name,
                               .type = f->type,
+                              .domain = f->domain,
                               .typmod = f->typmod,
                               .attnum = (int)i + 1,
                               .is_dropped = f->dropped};

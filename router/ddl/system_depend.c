@@ -103,6 +103,9 @@ static void of_constraint(struct row_maker *m, const Sherd__V1__TableDesc *t,
 static void of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
 {
     struct object_address self = whole(CLASS_PG_CLASS, t->id);
+    struct object_address rows = whole(CLASS_PG_TYPE, type_user(USER_ROW, t->id));
+    depend_row(m, rows, self, 'i');
+    depend_row(m, whole(CLASS_PG_TYPE, type_array(rows.oid)), rows, 'i');
     depend_row(m, self, whole(CLASS_PG_NAMESPACE, t->schema_id), 'n');
     for (size_t i = 0; i < t->n_columns; i++) {
         if (column_is_visible(t, t->columns[i])) {

@@ -124,6 +124,13 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
 void user_type_rows(struct row_maker *m)
 {
     each_type_wanted(m, see_type);
+    struct table_list l = tables_wanted(m);
+    for (int i = 0; i < l.n; i++) {
+        const Sherd__V1__TypeDesc *rows = catalog_type_by_id(m->c, l.v[i]->id);
+        if (rows != NULL) {
+            see_type(m, rows);
+        }
+    }
 }
 
 static void type_needs(struct row_maker *m, const Sherd__V1__TypeDesc *t, type_oid other)
@@ -143,7 +150,8 @@ static bool see_needs(void *ctx, const Sherd__V1__TypeDesc *t)
         depend_row(m, (struct object_address){CLASS_PG_TYPE, type_array(self.oid), 0}, self, 'i');
         type_needs(m, t, t->below != 0 ? t->below : t->base_type);
         for (size_t i = 0; i < t->n_fields; i++) {
-            type_needs(m, t, t->fields[i]->dropped ? 0 : t->fields[i]->type);
+            const Sherd__V1__TypeField *f = t->fields[i];
+            type_needs(m, t, f->dropped ? 0 : f->domain != 0 ? f->domain : f->type);
         }
     }
     return true;

@@ -64,6 +64,8 @@ void object_note_use(struct ddl *d, struct slice key, uint32_t id);
 /* Drops what uses a member of it, or refuses (2BP01). */
 struct status *extension_drop_users(struct ddl *d, const Sherd__V1__ExtensionDesc *x,
                                     bool cascade) STATUS_MUST_CHECK;
+/* The change rests on nobody's having begun to use the type, or table, meanwhile. */
+void type_forget_uses(struct ddl *d, uint32_t id);
 /* Every users' type that the tree names becomes "#<oid>" (type_token()), and is noted. */
 struct status *type_settle(struct ddl *d, PgQuery__TypeName *t) STATUS_MUST_CHECK;
 /* A plain literal becomes one of the column's type, when a user has made that. */

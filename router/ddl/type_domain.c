@@ -9,6 +9,7 @@
 
 #include "alter.h"
 #include "router_internal.h"
+#include "row_type.h"
 #include "system_internal.h"
 
 #include <stdio.h>
@@ -196,6 +197,7 @@ static struct status *judge_rows(struct ddl *d, const Sherd__V1__TypeDesc *t,
 {
     int n;
     const Sherd__V1__TableDesc **tables = type_tables(d, t, true, &n);
+    TRY(row_type_refuse_stored(d, t->id));
     const char *sql = k != NULL ? arena_printf(d->a, "NOT (%s)", k->check_sql) : "value IS NULL";
     for (int i = 0; i < n; i++) {
         for (size_t c = 0; c < tables[i]->n_columns && !table_is_view(tables[i]); c++) {

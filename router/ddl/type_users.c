@@ -11,6 +11,7 @@
 #include "alter.h"
 #include "extension.h"
 #include "router_internal.h"
+#include "row_type.h"
 #include "system_internal.h"
 
 #include <stdio.h>
@@ -38,6 +39,19 @@ void type_note_use(struct ddl *d, type_oid type)
     extension_note_use(d, extension_of(type));
 }
 
+static uint64_t use_revision(struct ddl *d, uint32_t id)
+{
+    struct slice value;
+    uint64_t revision = 0;
+    return meta_get(router_meta(d->router), use_key(d, id), &value, &revision) ? revision : 0;
+}
+
+void type_forget_uses(struct ddl *d, uint32_t id)
+{
+    ddl_compare_revision(d, use_key(d, id), use_revision(d, id));
+    ddl_delete(d, use_key(d, id));
+}
+
 struct status *type_settle(struct ddl *d, PgQuery__TypeName *t)
 {
     struct type_ref r = type_ref_of(t->names, t->n_names);
@@ -51,6 +65,7 @@ struct status *type_settle(struct ddl *d, PgQuery__TypeName *t)
         return NULL; /* whoever reads the text says so */
     }
     type_oid oid = is_array ? type_array(type_desc_oid(found)) : type_desc_oid(found);
+    TRY(row_type_use(d, oid));
     type_note_use(d, oid);
     t->names += t->n_names - 1;
     t->n_names = 1;
@@ -286,7 +301,7 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
     }
     for (size_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
-        if (!f->dropped && is_of(o->u, f->type)) {
+        if (!f->dropped && (is_of(o->u, f->type) || is_of(o->u, f->domain))) {
             add(d, o->l,
                 arena_printf(d->a, "column %s of composite type %s", f->name, shown_type(d, t)),
                 arena_printf(d->a, "ALTER TYPE %s DROP ATTRIBUTE %s",
@@ -362,11 +377,8 @@ static void tell_cascade(struct ddl *d, const struct dependents *l)
 static struct status *drop_users(struct ddl *d, struct users u, uint32_t id, const char *what,
                                  bool cascade)
 {
-    struct slice use = use_key(d, id), value;
-    uint64_t revision = 0;
-    if (!meta_get(router_meta(d->router), use, &value, &revision)) {
-        revision = 0;
-    }
+    struct slice use = use_key(d, id);
+    uint64_t revision = use_revision(d, id);
     /* In another database nothing can be named; that one is being dropped as a whole. */
     struct dependents l =
         u.database == d->x->env.database_id ? dependents_of(d, u) : (struct dependents){0};
@@ -392,6 +404,20 @@ struct status *extension_drop_users(struct ddl *d, const Sherd__V1__ExtensionDes
     memcpy(u.token[1], u.token[0], sizeof(u.token[0]));
     catalog_each_table(d->catalog, see_table, &u);
     return drop_users(d, u, x->id, arena_printf(d->a, "extension %s", x->name), cascade);
+}
+
+struct status *type_drop_dependents(struct ddl *d, const Sherd__V1__TypeDesc *t, const char *kind,
+                                    const struct table_set *gone, bool cascade)
+{
+    struct users u = users_of(d, t, false);
+    int n = 0;
+    for (int i = 0; i < u.n; i++) {
+        if (!table_set_has(gone, u.tables[i]->id)) {
+            u.tables[n++] = u.tables[i];
+        }
+    }
+    u.n = n;
+    return drop_users(d, u, t->id, arena_printf(d->a, "%s %s", kind, shown_type(d, t)), cascade);
 }
 
 static struct status *drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t, bool cascade)
@@ -422,6 +448,15 @@ struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
         }
         const Sherd__V1__TypeDesc *t;
         struct status *st = type_ref_find(d, r, &t);
+        const Sherd__V1__TableDesc *table = st != NULL ? find_any_table(d, r.schema, r.name) : NULL;
+        if (table != NULL) {
+            const char *kind = table_has_view(table) ? "view" : "table";
+            status_free(st);
+            return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                          "cannot drop type %s because %s %s requires it", r.name,
+                                          kind, r.name),
+                               "You can drop %s %s instead.", kind, r.name);
+        }
         if (st != NULL && s->missing_ok) {
             ddl_notice(d, "%s, skipping", st->message);
             status_free(st);

@@ -4,7 +4,7 @@ CREATE TABLE loose (n int, t text)
 INSERT INTO w VALUES (1, 'one two'), (2, NULL), (3, '')
 INSERT INTO loose VALUES (1, 'a'), (NULL, NULL), (1, 'a')
 SELECT w::text, (w).label, (w.*)::text, pg_typeof(w)::text, label(w) FROM w
-SELECT l::text, l IS NULL, l IS NOT NULL, count(*) FROM loose l GROUP BY l
+SELECT l::text AS shown, l IS NULL, l IS NOT NULL, count(*) FROM loose l GROUP BY l
 SELECT s FROM (SELECT id, label AS x FROM w) s ORDER BY s DESC
 SELECT id, l::text FROM w LEFT JOIN loose l ON l.n = id OR (id = 2 AND l.n IS NULL)
 SELECT id, s, (SELECT s::text) FROM w LEFT JOIN (SELECT n, t FROM loose) s ON s.n = id OR (id = 2 AND n IS NULL)
@@ -32,3 +32,27 @@ INSERT INTO history SELECT id, w, ARRAY[w, NULL] FROM w
 ALTER TABLE w ADD COLUMN more int
 UPDATE history SET was.more = k
 SELECT (was).*, many::text, (many[1]).* FROM history
+DROP TABLE w
+DROP TYPE w
+ALTER TABLE w ALTER COLUMN more TYPE bigint
+ALTER TABLE w ADD COLUMN filled int DEFAULT 1
+ALTER TABLE w ADD COLUMN past history[]
+SELECT typname, typtype, typcategory, typrelid::regclass::text, typelem::regtype::text FROM pg_type WHERE typname IN ('w', '_w')
+SELECT reltype::regtype::text FROM pg_class WHERE relname = 'loose'
+DROP TABLE w CASCADE
+SELECT * FROM history
+CREATE DOMAIN positive AS int NOT NULL CHECK (VALUE > 0)
+CREATE TYPE amount AS (n positive, unit varchar(3))
+SELECT ROW(0, 'kg')::amount
+SELECT '{"(1,kg)","(,kg)"}'::amount[]
+ALTER TYPE amount ALTER ATTRIBUTE unit TYPE text
+CREATE TABLE stock (a amount)
+INSERT INTO stock VALUES ((2, 'litres')), (NULL)
+UPDATE stock SET a.n = -1
+SELECT (a).unit FROM stock
+SELECT attname, atttypid::regtype::text FROM pg_attribute WHERE attrelid = (SELECT typrelid FROM pg_type WHERE typname = 'amount')
+ALTER TYPE amount ALTER ATTRIBUTE unit TYPE name
+ALTER DOMAIN positive ADD CHECK (VALUE < 2)
+DROP DOMAIN positive
+DROP DOMAIN positive CASCADE
+SELECT a::text FROM stock
