@@ -5,6 +5,7 @@
 /* clang-format off */
 #define FUNC_ROWS_EXTRA(F) \
     F(3218, "width_bucket", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(ANYCOMPATIBLE), T(ANYCOMPATIBLEARRAY)), fn_width_bucket_array) \
+    F(3415, "pg_get_statisticsobjdef", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID)), fn_none) \
     F(1268, "parse_ident", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 1, T(TEXT_ARRAY), ARGS(T(TEXT), T(BOOL)), fn_parse_ident) \
     F(2009, "like_escape", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(BYTEA), T(BYTEA)), fn_like_escape) \
     F(2515, "booland_statefunc", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(BOOL), T(BOOL)), fn_any_smaller) \

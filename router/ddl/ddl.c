@@ -1,6 +1,7 @@
 /* Dispatch of schema changes, and what they share: see ddl.h. */
 #include "ddl.h"
 #include "row_type.h"
+#include "statistics.h"
 #include "temporary.h"
 
 #include "../analyze/analyze.h"
@@ -588,6 +589,9 @@ struct status *unreference(struct ddl *d, uint32_t ref_table_id, const Sherd__V1
 
 struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
 {
+    if (is_about_statistics(n)) {
+        return ddl_statistics(d, n);
+    }
     switch (n->node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
         return ddl_create_table(d, n->create_stmt);

@@ -1,6 +1,7 @@
 /* Schemas. */
 #include "ddl.h"
 
+#include "rename_schema.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -15,6 +16,16 @@ struct status *check_name(const char *name)
 {
     if (strlen(name) > NAME_MAX_BYTES || name[0] == '\0' || strchr(name, '/') != NULL) {
         return status_sql(INVALID, "42602", "invalid name: \"%s\"", name);
+    }
+    return NULL;
+}
+
+struct status *check_schema_name(const char *name)
+{
+    TRY(check_name(name));
+    if (strncmp(name, "pg_", 3) == 0) {
+        return status_detail(status_sql(INVALID, "42939", "unacceptable schema name \"%s\"", name),
+                             "The prefix \"pg_\" is reserved for system schemas.");
     }
     return NULL;
 }
@@ -87,11 +98,7 @@ struct status *ddl_create_schema(struct ddl *d, const PgQuery__CreateSchemaStmt 
     if (name == NULL || name[0] == '\0') {
         name = owner;
     }
-    TRY(check_name(name));
-    if (strncmp(name, "pg_", 3) == 0) {
-        return status_detail(status_sql(INVALID, "42939", "unacceptable schema name \"%s\"", name),
-                             "The prefix \"pg_\" is reserved for system schemas.");
-    }
+    TRY(check_schema_name(name));
     uint32_t db = d->x->env.database_id;
     if (catalog_schema(d->catalog, db, slice_str(name)) != NULL) {
         if (s->if_not_exists) {

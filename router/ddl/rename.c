@@ -2,6 +2,7 @@
 #include "alter.h"
 
 #include "extension.h"
+#include "rename_schema.h"
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
@@ -308,6 +309,9 @@ struct status *ddl_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE ||
         s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN) {
         return type_rename(d, s);
+    }
+    if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA) {
+        return rename_schema(d, s->subname, s->newname);
     }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT) {
         return domain_rename_check(d, s);

@@ -12,6 +12,8 @@
 #include "../session/session_internal.h"
 #include "analyze/analyze.h"
 
+#include "statistics.h"
+
 #include "base/check.h"
 #include "base/loop.h"
 #include "extension.h"
@@ -60,6 +62,13 @@ static struct status *no_relation(struct call *q, int arg)
 {
     return status_sql(NOT_FOUND, "42P01", "relation \"%.*s\" does not exist", (int)q->args[arg].len,
                       (const char *)q->args[arg].p);
+}
+
+static struct status *fn_statistics(struct call *q)
+{
+    say(q,
+        statistics_text(&q->x->env, q->a, oid_arg(q, 0), strstr(q->fn->name, "_columns") == NULL));
+    return NULL;
 }
 
 /* ---- constants ---- */
@@ -361,8 +370,9 @@ static struct status *fn_description(struct call *q)
         q->nargs > 1 ? system_table_find(slice_str("pg_catalog"), datum_slice(&q->args[1])) : NULL;
     say(q, class != NULL ? search_description(q->a, class->oid, oid_arg(q, 0)) : NULL);
     for (size_t i = 0; i < sizeof(classes) / sizeof(classes[0]) && q->out->is_null; i++) {
-        if (q->nargs < 2 || (class != NULL && class->oid == classes[i])) {
-            say(q, catalog_comment(q->c, classes[i], oid_arg(q, 0), 0));
+        if (q->nargs < 2 || class != NULL) {
+            say(q,
+                catalog_comment(q->c, class != NULL ? class->oid : classes[i], oid_arg(q, 0), 0));
         }
     }
     return NULL;
@@ -664,7 +674,8 @@ static const struct {
     {"pg_get_partkeydef", fn_null},
     {"pg_get_ruledef", fn_null},
     {"pg_get_serial_sequence", fn_serial_sequence},
-    {"pg_get_statisticsobjdef_columns", fn_null},
+    {"pg_get_statisticsobjdef", fn_statistics},
+    {"pg_get_statisticsobjdef_columns", fn_statistics},
     {"pg_get_triggerdef", fn_null},
     {"pg_get_userbyid", fn_userbyid},
     {"pg_get_viewdef", fn_viewdef},

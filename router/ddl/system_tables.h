@@ -269,7 +269,7 @@
       C(stanumbers2, FLOAT4_ARRAY) C(stanumbers3, FLOAT4_ARRAY) C(stanumbers4, FLOAT4_ARRAY) \
       C(stanumbers5, FLOAT4_ARRAY) C(stavalues1, TEXT) C(stavalues2, TEXT) C(stavalues3, TEXT) \
       C(stavalues4, TEXT) C(stavalues5, TEXT)) \
-    T(pg_catalog, pg_statistic_ext, 3381, 'r', nothing, \
+    T(pg_catalog, pg_statistic_ext, 3381, 'r', pg_statistic_ext, \
       C(oid, OID) C(stxrelid, OID) C(stxname, NAME) C(stxnamespace, OID) C(stxowner, OID) \
       C(stxstattarget, INT4) C(stxkeys, INT2VECTOR) C(stxkind, CHAR_ARRAY) C(stxexprs, TEXT)) \
     T(pg_catalog, pg_statistic_ext_data, 3429, 'r', nothing, \

@@ -27,6 +27,7 @@ static const struct {
     {"pg_enum", "enumtypid", SYSTEM_KEY_OID},
     {"pg_index", "indexrelid", SYSTEM_KEY_OID},
     {"pg_index", "indrelid", SYSTEM_KEY_OID},
+    {"pg_statistic_ext", "stxrelid", SYSTEM_KEY_OID},
     {"pg_indexes", "indexname", SYSTEM_KEY_NAME},
     {"pg_indexes", "tablename", SYSTEM_KEY_NAME},
     {"pg_matviews", "matviewname", SYSTEM_KEY_NAME},

@@ -471,8 +471,7 @@ bool plan_is_same(const struct plan *p, const struct catalog *c)
          i++) { /* an object of the name may have come in place of the old one */
         uint32_t oid = p->q->oids[i];
         if (catalog_table_by_id(p->catalog, oid) != catalog_table_by_id(c, oid) ||
-            (catalog_sequence_by_id(p->catalog, oid) == NULL) !=
-                (catalog_sequence_by_id(c, oid) == NULL)) {
+            catalog_sequence_by_id(p->catalog, oid) != catalog_sequence_by_id(c, oid)) {
             return false;
         }
     }

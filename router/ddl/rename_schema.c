@@ -1,0 +1,111 @@
+/*
+ * Objects know their schema by its id, but views name it in their texts, and plans were made from texts
+ * that name it. So the views are written anew, and all that is in the schema is put again: that locks
+ * the tables, keeps new views of them away, and makes the plans void.
+ */
+#include "rename_schema.h"
+
+#include "alter.h"
+#include "system_internal.h"
+
+struct renaming {
+    struct ddl *d;
+    const Sherd__V1__SchemaDesc *schema;
+    char *to;
+    bool is_named; /* by the view under look */
+};
+
+static struct status *rename_in_node(ProtobufCMessage *m, void *ctx)
+{
+    struct renaming *r = ctx;
+    char **name = NULL;
+    if (m->descriptor == &pg_query__range_var__descriptor) {
+        name = &((PgQuery__RangeVar *)m)->schemaname;
+    } else if (m->descriptor == &pg_query__column_ref__descriptor) {
+        PgQuery__ColumnRef *c = (PgQuery__ColumnRef *)m;
+        name = c->n_fields >= 3 ? &c->fields[c->n_fields - 3]->string->sval : NULL;
+    }
+    if (name != NULL && strcmp(*name, r->schema->name) == 0) {
+        *name = r->to;
+        r->is_named = true;
+    }
+    return NULL;
+}
+
+static struct status *rename_in_view(struct renaming *r, Sherd__V1__TableDesc *view)
+{
+    struct parsed *p;
+    TRY(parse_sql(r->d->f, slice_str(view->view_sql), &p));
+    PgQuery__Node *n = (PgQuery__Node *)(uintptr_t)parsed_node(p, 0);
+    struct status *st = tree_each(&n->base, rename_in_node, r);
+    if (st == NULL && r->is_named) {
+        st = deparse_statement(r->d, n, &view->view_sql);
+    }
+    parsed_free(p);
+    return st;
+}
+
+static void put_again(struct ddl *d, struct slice key, const void *descriptor)
+{
+    ddl_compare(d, key);
+    ddl_put(d, key, descriptor);
+}
+
+static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
+{
+    struct renaming *r = ctx;
+    struct slice key = key_id4(r->d, "type/", t->id);
+    if (t->schema_id == r->schema->id && catalog_table_by_id(r->d->catalog, t->id) == NULL) {
+        put_again(r->d, key, t);
+    }
+    return true;
+}
+
+static struct status *put_contents(struct renaming *r)
+{
+    struct ddl *d = r->d;
+    struct sequence_list sequences = sequences_of(d->catalog, r->schema->database_id, d->a);
+    for (int i = 0; i < sequences.n; i++) {
+        if (sequences.v[i]->schema_id == r->schema->id) {
+            TRY(defaults_by_id(d, sequences.v[i]->id));
+            put_again(d, key_id8(d, "seq/", sequences.v[i]->id), sequences.v[i]);
+            TRY(ddl_apply(d));
+        }
+    }
+    struct table_list tables = tables_of(d->catalog, r->schema->database_id, d->a);
+    for (int i = 0; i < tables.n; i++) {
+        Sherd__V1__TableDesc next = *tables.v[i];
+        r->is_named = false;
+        TRY(next.view_sql[0] != '\0' ? rename_in_view(r, &next) : NULL);
+        if (r->is_named || next.schema_id == r->schema->id) {
+            ddl_raise_version(d, &next);
+            put_again(d, key_id4(d, "table/", next.id), &next);
+        }
+    }
+    catalog_each_type(d->catalog, see_type, r);
+    return NULL;
+}
+
+struct status *rename_schema(struct ddl *d, const char *from, const char *to)
+{
+    uint32_t db = d->x->env.database_id;
+    struct renaming r = {.d = d,
+                         .schema = catalog_schema(d->catalog, db, slice_str(from)),
+                         .to = arena_strdup(d->a, to)};
+    d->tag = "ALTER SCHEMA";
+    if (r.schema == NULL || r.schema->temp_node != 0) {
+        return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", from);
+    }
+    if (catalog_schema(d->catalog, db, slice_str(to)) != NULL ||
+        strcmp(to, "information_schema") == 0) {
+        return status_sql(ALREADY_EXISTS, "42P06", "schema \"%s\" already exists", to);
+    }
+    TRY(check_schema_name(to));
+    TRY(put_contents(&r));
+    Sherd__V1__SchemaDesc next = *r.schema;
+    next.name = r.to;
+    ddl_delete(d, key_schema_name(d, db, from));
+    schema_put(d, next.id, db, to, next.owner); /* for its name */
+    put_again(d, key_id4(d, "schema/", next.id), &next);
+    return ddl_apply(d);
+}

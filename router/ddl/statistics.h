@@ -1,0 +1,13 @@
+/* Statistics objects. */
+#ifndef ROUTER_DDL_STATISTICS_H
+#define ROUTER_DDL_STATISTICS_H
+
+#include "ddl.h"
+
+bool is_about_statistics(const PgQuery__Node *statement);
+struct status *ddl_statistics(struct ddl *d, const PgQuery__Node *statement) STATUS_MUST_CHECK;
+/* The statement that makes it, or its columns alone; NULL: there is none of this oid. */
+const char *statistics_text(const struct plan_env *env, struct arena *a, uint32_t oid,
+                            bool is_whole);
+
+#endif
