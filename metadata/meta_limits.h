@@ -16,6 +16,8 @@
 #define META_RING_BYTES_MAX ((size_t)16 << 20)
 #define META_WATCH_BYTES_MAX ((size_t)4 << 20) /* of one watch reply */
 #define META_WATCH_WAIT_MS_MAX 60000u
+#define META_VOTERS_MIN 3u  /* a group never shrinks below it */
+#define META_HEARD_MS 3000u /* a node that is silent for longer is not counted on */
 #define META_VOTERS_MAX 5u
 #define META_NODES_MAX 1024u
 #define META_REPLICAS_PER_NODE_MAX 65536u /* in one heartbeat */

@@ -74,13 +74,18 @@ static bool find_data_id(void *ctx, struct omap_entry *e)
     return false;
 }
 
+struct status *meta_node_is_gone(uint64_t node_id)
+{
+    return status_hint(status_sql(DENIED, META_SQLSTATE_GONE,
+                                  "node %" PRIu64 " has been removed from the cluster", node_id),
+                       "Start it with an empty data directory and another node id.");
+}
+
 static struct status *join_known(const Sherd__V1__NodeDesc *asked, const Sherd__V1__NodeDesc *known)
 {
     uint64_t id = known->address->node_id;
     if (known->state == SHERD__V1__NODE_STATE__NODE_GONE) {
-        return status_hint(
-            status_new(DENIED, "node %" PRIu64 " has been removed from the cluster", id),
-            "Start it with an empty data directory and another node id.");
+        return meta_node_is_gone(id);
     }
     if (known->data_id != 0 && known->data_id != asked->data_id) {
         return status_hint(
@@ -123,6 +128,8 @@ static struct status *join_step(struct join_op *op, struct meta_batch *b, struct
     address.node_id = id;
     desc.address = &address;
     desc.state = known != NULL ? known->state : SHERD__V1__NODE_STATE__NODE_LIVE;
+    desc.successor = known != NULL ? known->successor : 0;
+    desc.paused_until_ms = 0; /* what it was drained for is over */
     if (desc.data_id == 0 && known != NULL) {
         desc.data_id = known->data_id;
     }
@@ -247,6 +254,11 @@ bool meta_node_alive(struct meta_server *s, uint64_t node_id)
     return meta_node_silent_ms(s, node_id) < s->options.node_dead_ms;
 }
 
+bool meta_node_heard(struct meta_server *s, uint64_t node_id)
+{
+    return meta_node_seen(s, node_id) != NULL && meta_node_silent_ms(s, node_id) < META_HEARD_MS;
+}
+
 bool meta_node_low(struct meta_server *s, uint64_t node_id)
 {
     const struct meta_node_seen *seen = meta_node_seen(s, node_id);
@@ -313,7 +325,8 @@ static struct meta_node_seen *seen_get(struct meta_server *s, uint64_t node_id)
 }
 
 static struct status *heartbeat_check(struct meta_server *s,
-                                      const Sherd__V1__MetaHeartbeatRequest *r, struct arena *a)
+                                      const Sherd__V1__MetaHeartbeatRequest *r, struct arena *a,
+                                      bool *out_drains)
 {
     struct buf key = {0};
     meta_key(&key, META_PREFIX_NODE, r->node_id, 8);
@@ -326,7 +339,7 @@ static struct status *heartbeat_check(struct meta_server *s,
     Sherd__V1__NodeDesc *n = NULL;
     TRY(node_unpack(e, a, &n));
     if (n->state == SHERD__V1__NODE_STATE__NODE_GONE) {
-        return status_new(DENIED, "node %" PRIu64 " has been removed from the cluster", r->node_id);
+        return meta_node_is_gone(r->node_id);
     }
     if (r->incarnation < n->incarnation) {
         return status_new(
@@ -336,6 +349,7 @@ static struct status *heartbeat_check(struct meta_server *s,
     if (r->n_replicas > META_REPLICAS_PER_NODE_MAX) {
         return status_new(INVALID, "heartbeat names %zu replicas", r->n_replicas);
     }
+    *out_drains = meta_node_drains(s, n);
     return NULL;
 }
 
@@ -344,11 +358,13 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
 {
     const Sherd__V1__MetaHeartbeatRequest *r = request;
     TRY(meta_serving(f, s));
-    TRY(heartbeat_check(s, r, ctx->arena));
+    bool drains = false;
+    TRY(heartbeat_check(s, r, ctx->arena, &drains));
     struct meta_node_seen *seen = seen_get(s, r->node_id);
     seen->incarnation = r->incarnation;
     seen->heard_ns = loop_now_ns(s->loop);
     seen->oldest_snapshot = r->oldest_snapshot;
+    seen->drains_ns = !drains ? 0 : seen->drains_ns != 0 ? seen->drains_ns : seen->heard_ns;
     seen->is_low = r->low_on_space;
     if (r->n_replicas != seen->replica_count) {
         mem_free(seen->replicas);
@@ -364,6 +380,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     Sherd__V1__MetaHeartbeatReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaHeartbeatReply);
     sherd__v1__meta_heartbeat_reply__init(reply);
     reply->revision = s->fsm.visible;
+    reply->draining = drains;
     reply->gc_watermark = meta_gc_watermark(s);
     reply->low_nodes = ARENA_ARRAY(ctx->arena, uint64_t, s->seen_count);
     for (size_t i = 0; i < s->seen_count; i++) {
@@ -412,6 +429,9 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
         n->state != SHERD__V1__NODE_STATE__NODE_GONE && meta_node_alive(s, n->address->node_id);
     out->silent_ms = meta_node_silent_ms(s, n->address->node_id);
     const struct meta_node_seen *seen = meta_node_seen(s, n->address->node_id);
+    out->draining = meta_node_drains(s, n);
+    out->busy = out->draining && out->alive &&
+                (seen == NULL || seen->drains_ns == 0 || seen->oldest_snapshot != 0);
     if (seen == NULL) {
         return out;
     }
@@ -451,6 +471,12 @@ struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, cons
     omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_SHARD), shard_list_add, &shards);
     reply->shards = shards.shards;
     reply->n_shards = shards.count;
+    Sherd__V1__MetaMembers *members;
+    TRY(members_read(s, a, &members));
+    reply->members = members->replicas;
+    reply->n_members = members->n_replicas;
+    reply->health = ARENA_NEW(a, Sherd__V1__ClusterHealth);
+    *reply->health = s->health;
     *out_reply = reply;
     return NULL;
 }

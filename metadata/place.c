@@ -61,22 +61,18 @@ struct place {
 
 /* ---- nodes ---- */
 
-static Sherd__V1__NodeDesc *node_by_id(const struct place *p, uint64_t node_id)
-{
-    for (size_t i = 0; i < p->view->node_count; i++) {
-        if (p->view->nodes[i]->address->node_id == node_id) {
-            return p->view->nodes[i];
-        }
-    }
-    return NULL;
-}
-
 static bool node_is_good(const struct place *p, uint64_t node_id)
 {
+    const Sherd__V1__NodeDesc *n = sched_node(p->view, node_id);
+    return n != NULL && n->role_shard && meta_node_stays(p->sched->server, n);
+}
+
+/* Low on space, or it drains: it gets nothing new, and its leaderships go. */
+static bool node_is_spared(const struct place *p, uint64_t node_id)
+{
     struct meta_server *s = p->sched->server;
-    const Sherd__V1__NodeDesc *n = node_by_id(p, node_id);
-    return n != NULL && n->state == SHERD__V1__NODE_STATE__NODE_LIVE && n->role_shard &&
-           meta_node_silent_ms(s, node_id) < s->options.node_dead_ms + s->options.node_replace_ms;
+    const Sherd__V1__NodeDesc *n = sched_node(p->view, node_id);
+    return meta_node_low(s, node_id) || (n != NULL && meta_node_drains(s, n));
 }
 
 /* Good, and heard just now: may get a new replica. */
@@ -86,7 +82,7 @@ static bool node_is_ready(const struct place *p, uint64_t node_id)
            meta_node_alive(p->sched->server, node_id);
 }
 
-static uint32_t target_read(struct meta_server *s)
+uint32_t sched_replication_factor(struct meta_server *s)
 {
     const struct omap_entry *e =
         omap_get(&s->fsm.map, slice_str(META_PREFIX_SETTING "replication_factor"));
@@ -214,16 +210,6 @@ static bool learner_stands(const struct place *p, const Sherd__V1__ShardDesc *d,
     return false;
 }
 
-static bool has_replica_on(const Sherd__V1__ShardDesc *d, uint64_t node_id)
-{
-    for (size_t i = 0; i < d->n_replicas; i++) {
-        if (d->replicas[i]->node_id == node_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_voter(const Sherd__V1__ReplicaDesc *r)
 {
     return r->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
@@ -256,27 +242,42 @@ static size_t count_on(const struct place *p, uint64_t node_id)
 static size_t near_on(const struct place *p, const Sherd__V1__ShardDesc *d, uint64_t node_id,
                       uint64_t without)
 {
-    const Sherd__V1__NodeDesc *n = node_by_id(p, node_id);
+    const Sherd__V1__NodeDesc *n = sched_node(p->view, node_id);
     size_t near = 0;
     for (size_t i = 0; n != NULL && n->locality[0] != '\0' && i < d->n_replicas; i++) {
         uint64_t other_id = d->replicas[i]->node_id;
-        const Sherd__V1__NodeDesc *other = node_by_id(p, other_id);
+        const Sherd__V1__NodeDesc *other = sched_node(p->view, other_id);
         near += other_id != node_id && other_id != without && other != NULL &&
                 strcmp(n->locality, other->locality) == 0;
     }
     return near;
 }
 
-/* The node that should get the next replica: another locality first, then the fewest replicas. */
+static bool is_successor(const struct place *p, const Sherd__V1__ShardDesc *d, uint64_t node_id)
+{
+    for (size_t i = 0; i < d->n_replicas; i++) {
+        const Sherd__V1__NodeDesc *n = sched_node(p->view, d->replicas[i]->node_id);
+        if (n != NULL && n->successor == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The node that should get the next replica: the one that was named for it, else another locality
+ * first, then the fewest replicas. */
 static Sherd__V1__NodeDesc *node_choose(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
     Sherd__V1__NodeDesc *best = NULL;
     size_t best_score = SIZE_MAX;
     for (size_t i = 0; i < p->view->node_count; i++) {
         Sherd__V1__NodeDesc *n = p->view->nodes[i];
-        if (!node_is_ready(p, n->address->node_id) || has_replica_on(d, n->address->node_id) ||
-            meta_node_low(p->sched->server, n->address->node_id)) {
+        if (!node_is_ready(p, n->address->node_id) || sched_has_replica(d, n->address->node_id) ||
+            node_is_spared(p, n->address->node_id)) {
             continue;
+        }
+        if (is_successor(p, d, n->address->node_id)) {
+            return n;
         }
         size_t near = near_on(p, d, n->address->node_id, 0);
         size_t score = near * NEAR_WEIGHT + p->view->replica_counts[i];
@@ -458,8 +459,10 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
 
 static struct place place_make(struct meta_sched *m)
 {
-    return (struct place){
-        .sched = m, .arena = arena_create(0), .view = m->view, .target = target_read(m->server)};
+    return (struct place){.sched = m,
+                          .arena = arena_create(0),
+                          .view = m->view,
+                          .target = sched_replication_factor(m->server)};
 }
 
 /* Would shard_repair() do anything? Cheap: most passes end here. */
@@ -536,8 +539,8 @@ static Sherd__V1__NodeDesc *move_to(const struct place *p, const Sherd__V1__Shar
     for (size_t i = 0; i < p->view->node_count; i++) {
         Sherd__V1__NodeDesc *n = p->view->nodes[i];
         uint64_t node_id = n->address->node_id;
-        if (!node_is_ready(p, node_id) || has_replica_on(d, node_id) ||
-            meta_node_low(p->sched->server, node_id)) {
+        if (!node_is_ready(p, node_id) || sched_has_replica(d, node_id) ||
+            node_is_spared(p, node_id)) {
             continue;
         }
         size_t gain = move_gain_best(p, d, node_id);
@@ -587,11 +590,11 @@ struct status *sched_spread(struct fiber *f, struct meta_sched *m)
 
 /* ---- leaders ---- */
 
-#define MOVES_MAX 16 /* off nodes that are low on space, in one pass */
+#define MOVES_MAX 16 /* off nodes that are spared, in one pass */
 
 static bool can_lead(const struct place *p, uint64_t node_id)
 {
-    return node_is_ready(p, node_id) && !meta_node_low(p->sched->server, node_id);
+    return node_is_ready(p, node_id) && !node_is_spared(p, node_id);
 }
 
 struct leaders {
@@ -638,12 +641,13 @@ static const Sherd__V1__ReplicaDesc *move_target(const struct place *p, const st
 {
     const struct sched_shard *ss = sched_shard_get(p->sched, d->shard_id);
     uint64_t now = loop_now_ns(p->sched->server->loop);
+    uint64_t again_ns = node_is_spared(p, ss->leader_node) ? LEADERS_SETTLE_NS : LEADERS_AGAIN_NS;
     if (ss->is_busy || ss->leader_node == 0 ||
-        (ss->moved_ns != 0 && now - ss->moved_ns < LEADERS_AGAIN_NS)) {
+        (ss->moved_ns != 0 && now - ss->moved_ns < again_ns)) {
         return NULL;
     }
     uint64_t to = 0;
-    if (meta_node_low(p->sched->server, ss->leader_node)) { /* a node with space goes on with it */
+    if (node_is_spared(p, ss->leader_node)) {
         for (size_t i = 0; to == 0 && i < d->n_replicas; i++) {
             bool is_voter = d->replicas[i]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
             to = is_voter && can_lead(p, d->replicas[i]->node_id) ? d->replicas[i]->node_id : 0;
@@ -690,11 +694,11 @@ struct status *sched_balance(struct fiber *f, struct meta_sched *m)
         ss->is_busy = true;
         st = change(f, &p, d, TRANSFER, to->replica_id, to->node_id);
         ss->is_busy = false;
-        bool was_low = meta_node_low(m->server, ss->leader_node);
+        bool was_spared = node_is_spared(&p, ss->leader_node);
         if (st == NULL) {
             ss->leader_node = to->node_id;
         }
-        if (st != NULL || !was_low || ++moves == MOVES_MAX) {
+        if (st != NULL || !was_spared || ++moves == MOVES_MAX) {
             break; /* for balance one a pass */
         }
     }

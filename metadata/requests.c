@@ -351,3 +351,20 @@ struct status *meta_handle_sequence(struct fiber *f, struct rpc_context *ctx, co
     *out_reply = reply;
     return NULL;
 }
+
+struct status *meta_server_replace(struct fiber *f, struct meta_server *s, struct slice key,
+                                   uint64_t revision, struct slice value)
+{
+    Sherd__V1__MetaCompare compare = SHERD__V1__META_COMPARE__INIT, *compares = &compare;
+    Sherd__V1__MetaPut put = SHERD__V1__META_PUT__INIT, *puts = &put;
+    Sherd__V1__MetaTxnRequest q = SHERD__V1__META_TXN_REQUEST__INIT;
+    compare.key = put.key = (ProtobufCBinaryData){key.len, (uint8_t *)(uintptr_t)key.data};
+    compare.mod_revision = revision;
+    put.value = (ProtobufCBinaryData){value.len, (uint8_t *)(uintptr_t)value.data};
+    q.compares = &compares;
+    q.puts = &puts;
+    q.n_compares = q.n_puts = 1;
+    bool is_done = false;
+    TRY(meta_server_txn(f, s, &q, &is_done));
+    return is_done ? NULL : status_new(CONFLICT, "the key has changed meanwhile");
+}

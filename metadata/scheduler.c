@@ -66,7 +66,7 @@ static bool view_node(void *ctx, struct omap_entry *e)
     return true;
 }
 
-static bool has_replica_on(const Sherd__V1__ShardDesc *d, uint64_t node_id)
+bool sched_has_replica(const Sherd__V1__ShardDesc *d, uint64_t node_id)
 {
     for (size_t i = 0; i < d->n_replicas; i++) {
         if (d->replicas[i]->node_id == node_id) {
@@ -76,11 +76,27 @@ static bool has_replica_on(const Sherd__V1__ShardDesc *d, uint64_t node_id)
     return false;
 }
 
-static void view_free(struct sched_view *v)
+void sched_view_destroy(struct sched_view *v)
 {
     if (v != NULL) {
         arena_destroy(v->arena); /* v lives in it */
     }
+}
+
+struct sched_view *sched_view_create(const struct omap *map)
+{
+    struct arena *a = arena_create(0);
+    struct sched_view *v = ARENA_NEW(a, struct sched_view);
+    v->arena = a;
+    omap_scan_prefix(map, slice_str(META_PREFIX_SHARD), view_shard, v);
+    omap_scan_prefix(map, slice_str(META_PREFIX_NODE), view_node, v);
+    v->replica_counts = ARENA_ARRAY(a, size_t, v->node_count + 1);
+    for (size_t i = 0; i < v->shard_count; i++) {
+        for (size_t k = 0; k < v->node_count; k++) {
+            v->replica_counts[k] += sched_has_replica(v->shards[i], v->nodes[k]->address->node_id);
+        }
+    }
+    return v;
 }
 
 static void view_refresh(struct meta_sched *m)
@@ -89,20 +105,19 @@ static void view_refresh(struct meta_sched *m)
     if (m->view != NULL && m->view->generation == fsm->shard_generation) {
         return;
     }
-    view_free(m->view);
-    struct arena *a = arena_create(0);
-    struct sched_view *v = ARENA_NEW(a, struct sched_view);
-    v->arena = a;
-    v->generation = fsm->shard_generation;
-    omap_scan_prefix(&fsm->map, slice_str(META_PREFIX_SHARD), view_shard, v);
-    omap_scan_prefix(&fsm->map, slice_str(META_PREFIX_NODE), view_node, v);
-    v->replica_counts = ARENA_ARRAY(a, size_t, v->node_count + 1);
-    for (size_t i = 0; i < v->shard_count; i++) {
-        for (size_t k = 0; k < v->node_count; k++) {
-            v->replica_counts[k] += has_replica_on(v->shards[i], v->nodes[k]->address->node_id);
+    sched_view_destroy(m->view);
+    m->view = sched_view_create(&fsm->map);
+    m->view->generation = fsm->shard_generation;
+}
+
+Sherd__V1__NodeDesc *sched_node(const struct sched_view *v, uint64_t node_id)
+{
+    for (size_t i = 0; i < v->node_count; i++) {
+        if (v->nodes[i]->address->node_id == node_id) {
+            return v->nodes[i];
         }
     }
-    m->view = v;
+    return NULL;
 }
 
 static bool jobs_add(void *ctx, struct omap_entry *e)
@@ -362,7 +377,7 @@ static void sched_end(struct meta_sched *m)
         HASH_DELETE(hh, m->shards, ss);
         mem_free(ss);
     }
-    view_free(m->view);
+    sched_view_destroy(m->view);
     mem_free(m);
     s->calls--;
     cond_broadcast(&s->calls_cond);
@@ -418,9 +433,15 @@ static const struct {
     const char *name;
     struct status *(*run)(struct fiber *f, struct meta_sched *m);
 } place_steps[] = {
-    {"replicas", sched_repair}, {"moves", sched_spread},
-    {"leaders", sched_balance}, {"garbage collection", sched_collect},
-    {"fences", sched_fence},    {"upgrade", sched_upgrade},
+    {"health", sched_health},
+    {"metadata members", sched_members},
+    {"replicas", sched_repair},
+    {"leaving nodes", sched_leave},
+    {"moves", sched_spread},
+    {"leaders", sched_balance},
+    {"garbage collection", sched_collect},
+    {"fences", sched_fence},
+    {"upgrade", sched_upgrade},
 };
 
 static void place_run(struct fiber *f, void *arg)

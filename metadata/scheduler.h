@@ -59,6 +59,11 @@ struct sched_view {
     size_t *replica_counts; /* by node */
 };
 
+struct sched_view *sched_view_create(const struct omap *map);
+void sched_view_destroy(struct sched_view *v);
+Sherd__V1__NodeDesc *sched_node(const struct sched_view *v, uint64_t node_id); /* or NULL */
+bool sched_has_replica(const Sherd__V1__ShardDesc *d, uint64_t node_id);
+
 struct sched_jobs {
     struct arena *arena;
     Sherd__V1__JobDesc **jobs;
@@ -99,7 +104,12 @@ struct status *sched_job_drop(struct fiber *f, struct meta_sched *m,
 /* split.c */
 struct status *sched_run_jobs(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_split_by_size(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* members.c, leave.c, health.c */
+struct status *sched_members(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+struct status *sched_leave(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+struct status *sched_health(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 /* place.c */
+uint32_t sched_replication_factor(struct meta_server *s);
 struct status *sched_repair(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_spread(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_balance(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;

@@ -317,6 +317,7 @@ static void server_follow(struct meta_server *s)
     }
     queue_refuse(s);
     metric_set(leader_metric, 0);
+    meta_health_set(s, &(Sherd__V1__ClusterHealth)SHERD__V1__CLUSTER_HEALTH__INIT);
 }
 
 static struct meta_server *from_fsm(struct meta_fsm *fsm)
@@ -411,6 +412,7 @@ static const struct {
     {RPC_META_HEARTBEAT, meta_handle_heartbeat, false},
     {RPC_META_STATUS, meta_handle_status, false},
     {RPC_META_UPGRADE, meta_handle_upgrade, false},
+    {RPC_META_NODE, meta_handle_node, false},
     {RPC_META_ADVISORY, meta_handle_advisory, false},
 };
 
@@ -452,6 +454,7 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
     cond_init(&s->calls_cond);
     meta_oracle_init(s);
     meta_advisory_init(s);
+    meta_health_set(s, &(Sherd__V1__ClusterHealth)SHERD__V1__CLUSTER_HEALTH__INIT);
     batches_metric =
         metric_counter("sherd_meta_batches_total", NULL, "Log entries of metadata changes");
     ops_metric =
@@ -480,15 +483,24 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
 
 void meta_server_stop(struct fiber *f, struct meta_server *s)
 {
-    if (s == NULL) {
-        return;
+    if (s != NULL) {
+        status_free(meta_server_end(f, s, false)); /* only destroying can fail */
     }
+}
+
+struct status *meta_server_end(struct fiber *f, struct meta_server *s, bool destroy)
+{
+    struct status *st = NULL;
     routes_set(s, false);
     s->is_stopping = true;
     loop_defer_cancel(&s->role_task);
     server_follow(s);
     server_wake_all(s);
-    group_close(f, s->group);
+    if (destroy) {
+        st = group_destroy_replica(f, s->group);
+    } else {
+        group_close(f, s->group);
+    }
     s->role = GROUP_FOLLOWER;
     /* What still runs sees is_stopping after its next park and leaves. */
     fiber_mask(f);
@@ -498,4 +510,5 @@ void meta_server_stop(struct fiber *f, struct meta_server *s)
     fiber_unmask(f);
     loop_defer_cancel(&s->flush_task);
     server_free(s);
+    return st;
 }

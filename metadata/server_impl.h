@@ -48,7 +48,9 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     uint64_t incarnation;
     uint64_t heard_ns;
     uint64_t oldest_snapshot;
-    bool is_low;                        /* on space */
+    uint64_t drains_ns; /* when it was first told to take no sessions; 0: it takes them */
+    bool was_dead;      /* as last logged */
+    bool is_low;        /* on space */
     Sherd__V1__ReplicaStatus *replicas; /* scalars only: copied as structs */
     size_t replica_count;
 };
@@ -95,6 +97,7 @@ struct meta_server {
     struct meta_node_seen *seen;
     size_t seen_count;
     uint64_t gc_watermark;
+    Sherd__V1__ClusterHealth health; /* of the scheduler's last pass */
 
     struct meta_sched *sched;
     struct advisory *advisory;
@@ -124,6 +127,10 @@ void *meta_op_create(size_t size,
 struct status *meta_submit(struct fiber *f, struct meta_server *s,
                            struct meta_op *op) STATUS_MUST_CHECK;
 
+/* As meta_server_stop(); with destroy the replica's log and state go. */
+struct status *meta_server_end(struct fiber *f, struct meta_server *s,
+                               bool destroy) STATUS_MUST_CHECK;
+
 /* ---- requests.c ---- */
 struct status *meta_handle_txn(struct fiber *f, struct rpc_context *ctx, const void *request,
                                void **out_reply, struct meta_server *s);
@@ -137,6 +144,9 @@ uint64_t meta_batch_allocate(struct meta_batch *b, unsigned kind, uint64_t count
 struct status *meta_server_txn(struct fiber *f, struct meta_server *s,
                                const Sherd__V1__MetaTxnRequest *request,
                                bool *out_succeeded) STATUS_MUST_CHECK;
+/* Of one key, which is still at that revision (0: absent); else CONFLICT. */
+struct status *meta_server_replace(struct fiber *f, struct meta_server *s, struct slice key,
+                                   uint64_t revision, struct slice value) STATUS_MUST_CHECK;
 
 /* ---- watch.c ---- */
 struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -165,12 +175,31 @@ struct meta_node_seen *meta_node_seen(struct meta_server *s,
 /* Milliseconds since the node was heard, or since this leader began when it was not. */
 uint64_t meta_node_silent_ms(struct meta_server *s, uint64_t node_id);
 bool meta_node_alive(struct meta_server *s, uint64_t node_id);
+/* This leader has had a heartbeat of it just now. */
+bool meta_node_heard(struct meta_server *s, uint64_t node_id);
+struct status *meta_node_is_gone(uint64_t node_id) STATUS_MUST_CHECK; /* the error */
 /* It has said that its disk is nearly full: no place for leaders and new replicas. */
 bool meta_node_low(struct meta_server *s, uint64_t node_id);
 /* Timestamp below which no snapshot is in use and gc_ttl is over; 0 = not known yet. */
 uint64_t meta_gc_watermark(struct meta_server *s);
 /* "cluster": false when the value is damaged. name is borrowed from the state. */
 bool meta_cluster(const struct meta_fsm *fsm, uint64_t *out_id, struct slice *out_name);
+
+/* ---- leave.c ---- */
+struct status *meta_handle_node(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                void **out_reply, struct meta_server *s);
+/* It pauses or leaves: no place for sessions, leaders and new replicas. */
+bool meta_node_drains(const struct meta_server *s, const Sherd__V1__NodeDesc *n);
+/* It keeps its replicas: it does not leave, and is not silent for too long. */
+bool meta_node_stays(struct meta_server *s, const Sherd__V1__NodeDesc *n);
+
+/* ---- members.c ---- */
+struct status *members_read(struct meta_server *s, struct arena *a,
+                            Sherd__V1__MetaMembers **out) STATUS_MUST_CHECK;
+const Sherd__V1__ReplicaDesc *members_on(const Sherd__V1__MetaMembers *x, uint64_t node_id);
+
+/* ---- health.c ---- */
+void meta_health_set(struct meta_server *s, const Sherd__V1__ClusterHealth *h);
 
 /* ---- advisory.c ---- */
 void meta_advisory_init(struct meta_server *s);

@@ -121,8 +121,21 @@ static struct status *finish_upgrade(struct fiber *f, struct rpc_context *ctx, c
     return st;
 }
 
+static struct status *change_node(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    if (!n->is_up || n->meta == NULL) {
+        return starting();
+    }
+    TRY(version_need(meta_version(n->meta), FEATURE_NODE_CHANGES));
+    return meta_call(f, n->meta, RPC_META_NODE, request, ctx->arena, out_reply);
+}
+
 void node_admin_register(struct node *n)
 {
+    grpc_front_unary(n->front, "/sherd.v1.Admin/ChangeNode",
+                     &sherd__v1__meta_node_request__descriptor, change_node, n);
     grpc_front_unary(n->front, "/sherd.v1.Admin/ClusterStatus",
                      &sherd__v1__cluster_status_request__descriptor, cluster_status, n);
     grpc_front_unary(n->front, "/sherd.v1.Admin/Join", &sherd__v1__meta_join_request__descriptor,

@@ -356,21 +356,18 @@ static bool is_address(const Sherd__V1__NodeAddress *a)
            a->raft_port > 0 && a->raft_port <= 65535;
 }
 
-static void take_peers(struct identity *id, const Sherd__V1__MetaJoinReply *r)
+void formation_note_peer(struct identity *id, const Sherd__V1__NodeDesc *n)
 {
-    id->peer_count = 0;
-    for (size_t i = 0; i < r->n_nodes && id->peer_count < CONFIG_PEERS_MAX; i++) {
-        const Sherd__V1__NodeAddress *a = r->nodes[i]->address;
-        struct identity_peer *p = &id->peers[id->peer_count];
-        if (!r->nodes[i]->role_metadata || !is_address(a) || a->node_id == r->node_id) {
-            continue;
-        }
-        *p = (struct identity_peer){.node_id = a->node_id,
-                                    .grpc_port = (uint16_t)a->grpc_port,
-                                    .raft_port = (uint16_t)a->raft_port};
-        snprintf(p->host, sizeof p->host, "%s", a->host);
-        id->peer_count++;
+    const Sherd__V1__NodeAddress *a = n->address;
+    if (!n->role_metadata || n->state == SHERD__V1__NODE_STATE__NODE_GONE || !is_address(a) ||
+        a->node_id == id->node_id || id->peer_count == CONFIG_PEERS_MAX) {
+        return;
     }
+    struct identity_peer *p = &id->peers[id->peer_count++];
+    *p = (struct identity_peer){.node_id = a->node_id,
+                                .grpc_port = (uint16_t)a->grpc_port,
+                                .raft_port = (uint16_t)a->raft_port};
+    snprintf(p->host, sizeof p->host, "%s", a->host);
 }
 
 struct status *formation_join(struct fiber *f, struct loop *l, const struct config *c,
@@ -412,13 +409,16 @@ struct status *formation_join(struct fiber *f, struct loop *l, const struct conf
         st = status_wrap(st, "join through %s", c->join);
         goto out;
     }
-    take_peers(id, r);
     if (!id->is_member) {
         id->node_id = r->node_id;
         id->cluster_id = r->cluster_id;
         id->formed_count = 0;
         id->is_member = true;
         snprintf(id->cluster_name, sizeof(id->cluster_name), "%s", c->cluster_name);
+    }
+    id->peer_count = 0;
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        formation_note_peer(id, r->nodes[i]);
     }
     st = identity_save(c->data_dir, id);
 out:

@@ -19,6 +19,7 @@
 #include "base/config.h"
 #include "base/fiber.h"
 #include "identity.h"
+#include "sherd/v1/catalog.pb-c.h"
 
 #include "sherd/v1/metadata.pb-c.h"
 
@@ -39,5 +40,7 @@ struct status *formation_strangers(struct fiber *f, struct loop *l, const struct
  */
 struct status *formation_join(struct fiber *f, struct loop *l, const struct config *c,
                               struct identity *id) STATUS_MUST_CHECK;
+/* Adds the node to id->peers if it may have the metadata. */
+void formation_note_peer(struct identity *id, const Sherd__V1__NodeDesc *n);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * HTTP for monitoring, on libmicrohttpd's own thread: /metrics in the Prometheus text format,
- * /health (200 when the node serves, 503 while it starts or stops). It touches nothing of the loop
- * but atomics.
+ * /health and /ready (200 when the node serves, else 503), /live (200). It touches nothing of the
+ * loop but atomics.
  */
 #include "node.h"
 
@@ -50,13 +50,17 @@ static enum MHD_Result handle(void *cls, struct MHD_Connection *c, const char *u
         buf_deinit(&b);
         return r;
     }
-    if (strcmp(url, "/health") == 0) {
+    if (strcmp(url, "/live") == 0) {
+        return answer(c, MHD_HTTP_OK, "text/plain", slice_str("live\n"));
+    }
+    if (strcmp(url, "/health") == 0 || strcmp(url, "/ready") == 0) {
         return atomic_load(&h->is_ready)
                    ? answer(c, MHD_HTTP_OK, "text/plain", slice_str("ready\n"))
                    : answer(c, MHD_HTTP_SERVICE_UNAVAILABLE, "text/plain",
                             slice_str("not ready\n"));
     }
-    return answer(c, MHD_HTTP_NOT_FOUND, "text/plain", slice_str("try /metrics or /health\n"));
+    return answer(c, MHD_HTTP_NOT_FOUND, "text/plain",
+                  slice_str("try /metrics, /health, /ready or /live\n"));
 }
 
 struct status *http_create(const char *host, uint16_t port, struct http **out)

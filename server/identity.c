@@ -9,7 +9,7 @@
  *   version 2                      (format 4) the cluster's: older binaries refuse the directory
  *   formed 1 0a33...
  *   formed 2 ...
- *   peer 1 10.0.0.1 7433 7434      (format 3) only where the node joined
+ *   peer 1 10.0.0.1 7433 7434      (format 3) other nodes that may have the metadata
  *   end 8c01...          checksum of all before it; format 1 had none
  *
  * Format 4 is written from cluster version 2 on: until then a node may go back to a binary that

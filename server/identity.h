@@ -24,7 +24,7 @@ struct identity {
     struct {
         uint64_t node_id, nonce;
     } formed[CONFIG_PEERS_MAX];
-    int peer_count; /* of a node that joined: where metadata is, for a start without its help */
+    int peer_count; /* where metadata may be: those of the config can all have left */
     struct identity_peer {
         uint64_t node_id;
         char host[256];

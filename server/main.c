@@ -7,7 +7,7 @@
  *   sherdd --version | --help
  *
  * Exit codes: 0 stopped by a signal (or a sound config), 1 could not start (the reason is on
- * standard error), 2 wrong usage.
+ * standard error), 2 wrong usage, 3 the node has been removed from its cluster.
  */
 #include "node.h"
 
@@ -25,6 +25,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#define EXIT_REMOVED 3
 
 static const char usage[] =
     "usage: sherdd --config FILE [--log-level debug|info|warn|error]\n"
@@ -83,16 +85,20 @@ static void main_fiber(struct fiber *f, void *arg)
     if (st != NULL && !m->is_signalled) {
         print_error(st);
         LOGE("server", "cannot start: %s", st->message);
-        m->exit_code = 1;
+        m->exit_code = strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0 ? EXIT_REMOVED : 1;
     }
     bool is_up = st == NULL;
     status_free(st);
     if (is_up) {
         printf("sherdd: ready, sql port %u\n", m->node.config->sql_port);
         fflush(stdout);
-        while (!m->is_signalled) {
+        while (!m->is_signalled && !m->node.is_gone) {
             status_consume(fiber_park(f));
         }
+    }
+    if (m->node.is_gone) {
+        LOGW("server", "this node has been removed from the cluster");
+        m->exit_code = EXIT_REMOVED;
     }
     LOGI("server", "stopping");
     fiber_cancel_clear(f);

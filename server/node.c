@@ -190,10 +190,13 @@ static void watch_space(struct node *n)
  * majority cannot run statements, however well it is. */
 static void tell_health(struct node *n)
 {
-    bool is_serving = n->is_up && !n->is_stopping &&
+    bool is_serving = n->is_up && !n->is_stopping && !n->is_draining &&
                       loop_clock_ns(n->loop) - n->heard_ns < ms_to_ns(HEALTH_LOST_MS);
     if (n->http != NULL) {
         http_set_ready(n->http, is_serving);
+    }
+    if (n->router != NULL) {
+        router_set_draining(n->router, n->is_draining);
     }
     grpc_front_set_serving(n->front, "", is_serving);
     grpc_front_set_serving(n->front, "sherd.v1.Sql", is_serving && n->router != NULL);
@@ -239,10 +242,15 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         fiber_set_deadline(f, 0);
         if (st != NULL) {
             LOGD("server", "heartbeat: %s", st->message);
+            if (n->is_up && !n->is_stopping && strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0) {
+                n->is_gone = true;
+                fiber_wake(n->starter);
+            }
             status_free(st);
         } else {
             n->heard_ns = loop_clock_ns(n->loop);
             take_low_nodes(n, r->low_nodes, r->n_low_nodes);
+            n->is_draining = r->draining;
         }
         tell_health(n);
         arena_destroy(a);
@@ -306,26 +314,19 @@ static struct status *start_groups(struct fiber *f, struct node *n)
     return NULL;
 }
 
-static bool has_metadata_replica(struct node *n)
-{
-    uint64_t ids[1];
-    return group_host_list(n->host, ids, 1) > 0 && ids[0] == META_GROUP_ID;
-}
-
 static struct status *start_metadata(struct fiber *f, struct node *n)
 {
     const struct config *c = n->config;
-    if (has_metadata_replica(n)) {
-        struct meta_server_options o = {.rpc = n->rpc,
-                                        .host = n->host,
-                                        .state = n->state,
-                                        .node_id = n->identity.node_id,
-                                        .gc_ttl_s = c->gc_ttl_s,
-                                        .node_replace_ms = c->replace_after_s * UINT64_C(1000),
-                                        .shard_max_mb = c->shard_max_mb,
-                                        .scheduler = true};
-        TRY(meta_server_start(f, &o, &n->meta_server));
-    }
+    struct meta_server_options o = {.rpc = n->rpc,
+                                    .host = n->host,
+                                    .state = n->state,
+                                    .node_id = n->identity.node_id,
+                                    .gc_ttl_s = c->gc_ttl_s,
+                                    .node_replace_ms = c->replace_after_s * UINT64_C(1000),
+                                    .shard_max_mb = c->shard_max_mb,
+                                    .scheduler = true,
+                                    .ends_nodes = true};
+    TRY(meta_seat_open(f, &o, &n->seat));
     uint64_t seeds[2 * CONFIG_PEERS_MAX + 1];
     size_t count = 0;
     for (int i = 0; i < c->peer_count; i++) {
@@ -334,10 +335,9 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
     for (int i = 0; i < n->identity.peer_count; i++) {
         seeds[count++] = n->identity.peers[i].node_id;
     }
-    if (count == 0) {
-        seeds[count++] = n->identity.node_id;
-    }
+    seeds[count++] = n->identity.node_id;
     n->meta = meta_client_create(n->rpc, seeds, count);
+    meta_seat_follow(n->seat, n->meta);
     return NULL;
 }
 
@@ -418,7 +418,7 @@ struct status *node_start(struct fiber *f, struct node *n)
         TRY(shard_server_start(f, &o, &n->shards));
     }
     TRY(enter(f, n));
-    n->keeper = version_keeper_start(n);
+    n->keeper = identity_keeper_start(n);
     n->m_free = metric_gauge("sherd_disk_free_bytes", NULL, "Free space where the data is");
     n->m_low = metric_gauge("sherd_low_on_space", NULL, "1: less free than storage.reserve_mb");
     n->heartbeat = fiber_spawn(n->loop, FIBER_STACK_SMALL, heartbeat_fiber, n);
@@ -460,13 +460,11 @@ void node_stop(struct fiber *f, struct node *n)
         shard_server_drain(f, n->shards);
         shard_server_stop(f, n->shards);
     }
-    version_keeper_stop(f, n->keeper);
+    identity_keeper_stop(f, n->keeper);
     n->keeper = NULL;
+    meta_seat_close(f, n->seat);
     meta_client_destroy(f, n->meta);
     n->meta = NULL;
-    if (n->meta_server != NULL) {
-        meta_server_stop(f, n->meta_server);
-    }
     if (n->host != NULL) {
         group_host_destroy(n->host);
     }

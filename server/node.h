@@ -24,15 +24,17 @@ struct node {
     struct peer_link *peers;
     struct rpc_node *rpc;
     struct group_host *host;
-    struct meta_server *meta_server;
+    struct meta_seat *seat;
     struct meta_client *meta;
     struct shard_server *shards;
     struct router *router;
     struct pgwire *pgwire;
     struct http *http;
     uint64_t incarnation;
-    struct version_keeper *keeper;
+    struct identity_keeper *keeper;
     bool is_low;       /* on space */
+    bool is_draining;  /* it pauses or leaves */
+    bool is_gone;      /* removed from the cluster: the starter is woken */
     bool is_up;        /* all parts have started */
     uint64_t heard_ns; /* last answer to a heartbeat */
     struct metric *m_free, *m_low;
@@ -53,9 +55,9 @@ void node_stop(struct fiber *f, struct node *n);
 /* admin.c: sherd.v1.Admin. Before grpc_front_start(). */
 void node_admin_register(struct node *n);
 
-/* upgrade.c: writes the cluster version into the identity when it rises. */
-struct version_keeper *version_keeper_start(struct node *n);
-void version_keeper_stop(struct fiber *f, struct version_keeper *k); /* NULL is fine */
+/* keeper.c: keeps the cluster version and the addresses of others in the identity. */
+struct identity_keeper *identity_keeper_start(struct node *n);
+void identity_keeper_stop(struct fiber *f, struct identity_keeper *k); /* NULL is fine */
 
 /* http.c: /metrics, /health on its own thread. */
 struct http;

@@ -1,4 +1,4 @@
-/* Asking a cluster how it is: shared by `status` and `local`. */
+/* Asking a cluster how it is, and for changes: what the commands share. */
 #ifndef CLIENT_CLUSTER_H
 #define CLIENT_CLUSTER_H
 
@@ -7,8 +7,15 @@
 #include "sherd/v1/admin.pb-c.h"
 
 /* One attempt at one node; the reply lives in the arena. */
+struct status *cluster_call(const char *host, uint16_t port, uint64_t timeout_ms,
+                            const char *method, const void *request,
+                            const ProtobufCMessageDescriptor *reply, struct arena *a,
+                            void **out) STATUS_MUST_CHECK;
 struct status *cluster_status(const char *host, uint16_t port, uint64_t timeout_ms, struct arena *a,
                               Sherd__V1__MetaStatusReply **out) STATUS_MUST_CHECK;
+/* Tells the error of such a call, and frees it: the exit code. */
+int cluster_report(struct status *st);
+uint64_t cluster_node_id(const Sherd__V1__NodeStatus *n); /* 0: the reply lacks it */
 /* Groups that the node leads and serves. */
 int cluster_leads(const Sherd__V1__NodeStatus *n);
 

@@ -40,11 +40,13 @@ static const struct {
      "exit codes: 0 well; 1 a statement failed or a file is missing; 2 no connection or wrong\n"
      "arguments; 3 a script ended at a failing statement (ON_ERROR_STOP or -1)\n"},
     {"status", "nodes, shards, leaders and lag of a cluster",
-     "usage: sherd status [-h HOST] [-p PORT] [--json]\n"
+     "usage: sherd status [-h HOST] [-p PORT] [--json | --check]\n"
      "\n"
      "Asks any node of the cluster (default 127.0.0.1, gRPC port 7433).\n"
      "\n"
      "  --json   the same as one JSON object\n"
+     "  --check  one line for monitoring; exit code 0 all is well, 1 a node or a replica is\n"
+     "           missing or short of space, 2 a shard has no leader or nobody answers\n"
      "  --help   this text\n"
      "\n"
      "Nodes: STATE is up when the metadata leader has heard of the node lately; SILENT is since "
@@ -84,6 +86,24 @@ static const struct {
      "log.\n"
      "\n"
      "exit codes: 0 well; 1 it failed, the message says why; 2 wrong arguments\n"},
+    {"node", "take a node out of service, for a while or for good",
+     "usage: sherd node drain N [--for TIME] [-h HOST] [-p PORT]\n"
+     "       sherd node remove N [-h HOST] [-p PORT]\n"
+     "       sherd node replace N [--by M] [-h HOST] [-p PORT]\n"
+     "       sherd node keep N [-h HOST] [-p PORT]\n"
+     "\n"
+     "  drain     node N gives its leaderships away and takes no new sessions; it keeps its\n"
+     "            replicas, also while it is stopped. A restart or TIME (30m) ends that\n"
+     "  remove    all that node N has moves to others; then its server ends. It may be dead\n"
+     "  replace   the same, and node M, which has joined, gets it\n"
+     "  keep      takes back a drain, or a removal that has not ended\n"
+     "\n"
+     "  -h HOST, -p PORT any node (default 127.0.0.1, gRPC port 7433)\n"
+     "  --help           this text\n"
+     "\n"
+     "The command shows the progress and returns at the end. The cluster goes on without it.\n"
+     "\n"
+     "exit codes: 0 well; 1 it was refused; 2 no connection or wrong arguments\n"},
     {"upgrade", "how far an upgrade of the servers is, and its end",
      "usage: sherd upgrade status [-h HOST] [-p PORT] [--json]\n"
      "       sherd upgrade finish [-h HOST] [-p PORT] [--without NODE]...\n"
@@ -218,6 +238,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(name, "local") == 0) {
         return command_local(argc, argv);
+    }
+    if (strcmp(name, "node") == 0) {
+        return command_node(argc, argv);
     }
     if (strcmp(name, "upgrade") == 0) {
         return command_upgrade(argc, argv);

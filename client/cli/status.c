@@ -18,28 +18,38 @@
 
 /* Of replication/group.h's enum group_role: part of the wire format. */
 enum { ROLE_LEADER_READY = 3 };
+enum { CHECK_OK, CHECK_WARNING, CHECK_CRITICAL };
 
 typedef Sherd__V1__MetaStatusReply status_reply;
 typedef Sherd__V1__NodeStatus node_status;
 typedef Sherd__V1__ReplicaStatus replica_status;
 typedef Sherd__V1__ShardDesc shard_desc;
 
+struct status *cluster_call(const char *host, uint16_t port, uint64_t timeout_ms,
+                            const char *method, const void *request,
+                            const ProtobufCMessageDescriptor *reply, struct arena *a, void **out)
+{
+    struct grpc_sync *c = grpc_sync_create(host, port);
+    struct status *st =
+        grpc_sync_connect(c, timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS);
+    if (st == NULL) {
+        st = grpc_sync_unary(c, method, request, reply, a, timeout_ms, out);
+    }
+    grpc_sync_destroy(c);
+    return st;
+}
+
 struct status *cluster_status(const char *host, uint16_t port, uint64_t timeout_ms, struct arena *a,
                               Sherd__V1__MetaStatusReply **out)
 {
-    struct grpc_sync *c = grpc_sync_create(host, port);
     Sherd__V1__ClusterStatusRequest q = SHERD__V1__CLUSTER_STATUS_REQUEST__INIT;
-    void *reply = NULL;
-    struct status *st = grpc_sync_connect(c, timeout_ms);
-    if (st == NULL) {
-        st = grpc_sync_unary(c, "/sherd.v1.Admin/ClusterStatus", &q,
-                             &sherd__v1__meta_status_reply__descriptor, a, timeout_ms, &reply);
-    }
-    grpc_sync_destroy(c);
-    if (st == NULL) {
-        *out = reply;
-    }
-    return st;
+    return cluster_call(host, port, timeout_ms, "/sherd.v1.Admin/ClusterStatus", &q,
+                        &sherd__v1__meta_status_reply__descriptor, a, (void **)out);
+}
+
+int cluster_report(struct status *st)
+{
+    return report(st, strcmp(st->sqlstate, "08001") == 0 ? EXIT_USAGE : EXIT_FAILED);
 }
 
 int cluster_leads(const Sherd__V1__NodeStatus *n)
@@ -51,7 +61,7 @@ int cluster_leads(const Sherd__V1__NodeStatus *n)
     return leads;
 }
 
-static uint64_t node_id(const node_status *n)
+uint64_t cluster_node_id(const node_status *n)
 {
     return n->node != NULL && n->node->address != NULL ? n->node->address->node_id : 0;
 }
@@ -67,7 +77,7 @@ static const char *node_state(const node_status *n)
     if (n->node != NULL && n->node->state == SHERD__V1__NODE_STATE__NODE_DRAINING) {
         return "draining";
     }
-    return n->low_on_space ? "low on space" : "up";
+    return n->draining ? "paused" : n->low_on_space ? "low on space" : "up";
 }
 
 static const char *node_roles(const node_status *n, char *out, size_t size)
@@ -115,7 +125,7 @@ static void look_at_shard(const status_reply *r, const shard_desc *s, struct sha
         lowest = p->applied < lowest ? p->applied : lowest;
         if (p->role == ROLE_LEADER_READY && p->term >= term) {
             term = p->term;
-            v->leader = node_id(r->nodes[i]);
+            v->leader = cluster_node_id(r->nodes[i]);
             v->bytes = p->bytes;
             v->prepared = p->prepared;
         } else if (v->leader == 0 && p->bytes > v->bytes) {
@@ -251,10 +261,11 @@ static void print_shards(const status_reply *r)
 
 static void print_tables(const status_reply *r)
 {
-    size_t up = 0;
+    size_t up = 0, nodes = 0;
     size_t leaderless = 0;
     for (size_t i = 0; i < r->n_nodes; i++) {
         up += r->nodes[i]->alive != 0;
+        nodes += strcmp(node_state(r->nodes[i]), "gone") != 0;
     }
     for (size_t i = 0; i < r->n_shards; i++) {
         struct shard_view v;
@@ -264,11 +275,35 @@ static void print_tables(const status_reply *r)
     printf("cluster \"%s\" %016" PRIx64
            ": %zu of %zu nodes up, %zu shard%s (%zu without a leader), "
            "metadata leader: node %" PRIu64 ", revision %" PRIu64 "\n\n",
-           r->cluster_name, r->cluster_id, up, r->n_nodes, r->n_shards, r->n_shards == 1 ? "" : "s",
+           r->cluster_name, r->cluster_id, up, nodes, r->n_shards, r->n_shards == 1 ? "" : "s",
            leaderless, r->leader_node, r->revision);
     print_nodes(r);
     (void)fputc('\n', stdout);
     print_shards(r);
+}
+
+/* One line, and the exit code that monitoring plugins have. */
+static int print_check(const status_reply *r)
+{
+    static const char *const verdicts[] = {"OK", "WARNING", "CRITICAL"};
+    size_t down = 0, low = 0, leaderless = 0;
+    uint32_t lacking = r->health != NULL ? r->health->shards_underreplicated : 0;
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        down += strcmp(node_state(r->nodes[i]), "down") == 0;
+        low += r->nodes[i]->low_on_space != 0;
+    }
+    for (size_t i = 0; i < r->n_shards; i++) {
+        struct shard_view v;
+        look_at_shard(r, r->shards[i], &v);
+        leaderless += v.leader == 0;
+    }
+    int code = leaderless > 0             ? CHECK_CRITICAL
+               : down + low + lacking > 0 ? CHECK_WARNING
+                                          : CHECK_OK;
+    printf("%s: nodes down %zu, low on space %zu; shards without a leader %zu, short of a replica "
+           "%u\n",
+           verdicts[code], down, low, leaderless, lacking);
+    return code;
 }
 
 /* ---- JSON ---- */
@@ -307,7 +342,17 @@ static void json_replica(const replica_status *p)
            p->applied, p->last, p->epoch, p->bytes, p->prepared, p->checksum, p->checksum_index);
 }
 
-static void json_node(const node_status *n)
+static bool is_member(const status_reply *r, uint64_t node_id)
+{
+    for (size_t i = 0; i < r->n_members; i++) {
+        if (r->members[i]->node_id == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void json_node(const status_reply *r, const node_status *n)
 {
     const Sherd__V1__NodeAddress *a = n->node->address;
     char roles[64];
@@ -321,6 +366,7 @@ static void json_node(const node_status *n)
     json_string(n->node->locality);
     printf(",\"version\":");
     json_string(n->node->version);
+    printf(",\"metadata_member\":%s", is_member(r, a->node_id) ? "true" : "false");
     printf(",\"leads\":%d,\"replicas\":[", cluster_leads(n));
     for (size_t i = 0; i < n->n_replicas; i++) {
         printf("%s", i == 0 ? "" : ",");
@@ -360,7 +406,7 @@ static void print_json(const status_reply *r)
     for (size_t i = 0; i < r->n_nodes; i++) {
         if (r->nodes[i]->node != NULL && r->nodes[i]->node->address != NULL) {
             printf("%s", is_first ? "" : ",");
-            json_node(r->nodes[i]);
+            json_node(r, r->nodes[i]);
             is_first = false;
         }
     }
@@ -376,8 +422,9 @@ int command_status(int argc, char **argv)
 {
     const char *host = HOST_DEFAULT;
     uint16_t port = SHERD_DEFAULT_PORT;
-    bool is_json = false;
-    static const struct option options[] = {{"json", no_argument, NULL, 'j'}, {NULL, 0, NULL, 0}};
+    bool is_json = false, is_check = false;
+    static const struct option options[] = {
+        {"json", no_argument, NULL, 'j'}, {"check", no_argument, NULL, 'c'}, {NULL, 0, NULL, 0}};
     int c;
     while ((c = getopt_long(argc, argv, "h:p:", options, NULL)) != -1) {
         switch (c) {
@@ -388,6 +435,9 @@ int command_status(int argc, char **argv)
             if (!parse_port(optarg, &port)) {
                 return usage_error("status", "\"%s\" is not a port", optarg);
             }
+            break;
+        case 'c':
+            is_check = true;
             break;
         case 'j':
             is_json = true;
@@ -404,8 +454,9 @@ int command_status(int argc, char **argv)
     struct status *st = cluster_status(host, port, CONNECT_TIMEOUT_MS, a, &reply);
     int code = EXIT_OK;
     if (st != NULL) {
-        bool is_connect = strcmp(st->sqlstate, "08001") == 0;
-        code = report(st, is_connect ? EXIT_USAGE : EXIT_FAILED);
+        code = is_check ? report(st, CHECK_CRITICAL) : cluster_report(st);
+    } else if (is_check) {
+        code = print_check(reply);
     } else if (is_json) {
         print_json(reply);
     } else {

@@ -2,7 +2,6 @@
  * sherd upgrade: where an upgrade stands, and its end. The server decides; here is only shown what
  * each node says of its binary (base/version.h has the idea).
  */
-#include "api/grpc_sync.h"
 #include "base/arena.h"
 #include "base/mem.h"
 #include "cli.h"
@@ -140,27 +139,20 @@ static int show(const struct options *o)
 static int finish(struct options *o)
 {
     struct arena *a = arena_create(0);
-    struct grpc_sync *c = grpc_sync_create(o->host, o->port);
     Sherd__V1__MetaUpgradeRequest q = SHERD__V1__META_UPGRADE_REQUEST__INIT;
     void *reply = NULL;
     int code = EXIT_OK;
     q.without = o->without;
     q.n_without = o->without_count;
-    struct status *st = grpc_sync_connect(c, CONNECT_TIMEOUT_MS);
+    struct status *st =
+        cluster_call(o->host, o->port, FINISH_TIMEOUT_MS, "/sherd.v1.Admin/FinishUpgrade", &q,
+                     &sherd__v1__meta_upgrade_reply__descriptor, a, &reply);
     if (st != NULL) {
-        code = report(st, EXIT_USAGE);
-        goto out;
+        code = cluster_report(st);
+    } else {
+        printf("The cluster is at version %u. Older releases cannot take part any more.\n",
+               ((const Sherd__V1__MetaUpgradeReply *)reply)->cluster_version);
     }
-    st = grpc_sync_unary(c, "/sherd.v1.Admin/FinishUpgrade", &q,
-                         &sherd__v1__meta_upgrade_reply__descriptor, a, FINISH_TIMEOUT_MS, &reply);
-    if (st != NULL) {
-        code = report(st, EXIT_FAILED);
-        goto out;
-    }
-    printf("The cluster is at version %u. Older releases cannot take part any more.\n",
-           ((const Sherd__V1__MetaUpgradeReply *)reply)->cluster_version);
-out:
-    grpc_sync_destroy(c);
     arena_destroy(a);
     return code;
 }

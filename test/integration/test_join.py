@@ -15,12 +15,13 @@ from server import Server, await_that, expect, run_cases
 CLUSTER = None
 
 
-def joining(number, roles):
+def joining(number, roles, cluster=None):
     """A server that is about to join through node 1."""
-    with open(f"{CLUSTER.dir}/node1/sherd.yaml") as f:
+    cluster = cluster or CLUSTER
+    with open(f"{cluster.dir}/node1/sherd.yaml") as f:
         name = re.search(r"^ *name: *(\S+)", f.read(), re.M).group(1)
     s = Server(values={"cluster.name": name, "node.id": number, "node.roles": f"[{', '.join(roles)}]",
-                       "cluster.join": f"127.0.0.1:{CLUSTER.sql_port(1) + 1}"})
+                       "cluster.join": f"127.0.0.1:{cluster.sql_port(1) + 1}"})
     del s.values["cluster.initial"]
     return s
 

@@ -110,7 +110,9 @@ static void describe(struct cluster *c, struct first_content *b)
         b->nodes[i].locality = text;
         b->nodes[i].version = text;
         b->nodes[i].data_id = (uint64_t)i + 1;
-        b->nodes[i].role_metadata = b->nodes[i].role_shard = b->nodes[i].role_router = true;
+        /* The later ones have the role from their start on, and take the seats of who leaves. */
+        b->nodes[i].role_metadata = i < 3 || c->seed % 5 == 0;
+        b->nodes[i].role_shard = b->nodes[i].role_router = true;
         b->pointers[i] = &b->nodes[i];
     }
     b->boot.cluster_name = c->config.cluster_name;
@@ -211,10 +213,11 @@ static void boot_fiber(struct fiber *f, void *arg)
                                      .shard_max_mb = 1024,
                                      .scheduler = true,
                                      .scheduler_ms = 200};
-    if (!node_must(n, meta_server_start(f, &mo, &n->meta_server), "metadata group")) {
+    if (!node_must(n, meta_seat_open(f, &mo, &n->seat), "metadata group")) {
         return;
     }
     n->meta = meta_client_create(n->rpc, seeds, (size_t)c->node_count);
+    meta_seat_follow(n->seat, n->meta);
     struct shard_server_options so = {.rpc = n->rpc,
                                       .host = n->host,
                                       .state = n->state,
@@ -228,6 +231,7 @@ static void boot_fiber(struct fiber *f, void *arg)
     struct arena *a = arena_create(0);
     Sherd__V1__MetaJoinRequest q = SHERD__V1__META_JOIN_REQUEST__INIT;
     q.node = first.pointers[n->id - 1];
+    q.node->role_metadata = true;
     q.node->knows_from = rpc_node_version(n->rpc)->from;
     q.node->knows_to = rpc_node_version(n->rpc)->to;
     q.cluster_id = first.boot.cluster_id;

@@ -38,7 +38,7 @@ struct cluster_node {
     struct rpc_link *link;
     struct rpc_node *rpc;
     struct group_host *host;
-    struct meta_server *meta_server;
+    struct meta_seat *seat;
     struct meta_client *meta;
     struct shard_server *shards;
     struct router *router;

@@ -16,7 +16,7 @@
 #define SPLITS_MAX 5
 
 static int splits;
-static bool has_drained;
+static uint64_t drained; /* the node that was last told to leave */
 
 struct restart {
     uint64_t node;
@@ -273,8 +273,11 @@ static void strike(void *ctx)
         }
         break;
     case 13:
-        if (n->is_booted && c->node_count > 3 && !has_drained) {
-            has_drained = true;
+        if (n->is_booted && c->node_count > 3) {
+            if (drained != 0 && drained != other) {
+                cluster_drain_later(n, drained, false);
+            }
+            drained = other;
             cluster_drain_later(n, other, true);
         }
         break;

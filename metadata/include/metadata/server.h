@@ -14,6 +14,7 @@
 struct meta_server;
 
 #define META_GROUP_ID 1
+#define META_SQLSTATE_GONE "57P04" /* the node has been removed from the cluster */
 
 struct meta_server_options {
     struct rpc_node *rpc;
@@ -23,6 +24,7 @@ struct meta_server_options {
     uint32_t gc_ttl_s;
     uint32_t shard_max_mb;
     bool scheduler;           /* splits, placement, rebalancing run on the leader */
+    bool ends_nodes;          /* a node that leaves becomes GONE once it is empty */
     uint32_t node_dead_ms;    /* silent so long = dead; 0 = 10 s */
     uint64_t node_replace_ms; /* dead so long: its replicas are made anew elsewhere; 0 = 5 min */
     uint32_t scheduler_ms;    /* pace of the scheduler; 0 = 1 s */
@@ -61,5 +63,15 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
                                  struct meta_server **out) STATUS_MUST_CHECK;
 void meta_server_stop(struct fiber *f, struct meta_server *s);
 bool meta_server_is_leader(const struct meta_server *s);
+
+/* Every node has a seat: it runs the server while the node is a member of the group. */
+struct meta_seat;
+struct meta_client;
+/* Starts the replica that is on the disk, if there is one. */
+struct status *meta_seat_open(struct fiber *f, const struct meta_server_options *options,
+                              struct meta_seat **out) STATUS_MUST_CHECK;
+/* From now on the replica comes and goes as the group decides. c is new, and outlives the seat. */
+void meta_seat_follow(struct meta_seat *x, struct meta_client *c);
+void meta_seat_close(struct fiber *f, struct meta_seat *x); /* NULL is fine */
 
 #endif

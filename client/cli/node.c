@@ -1,0 +1,233 @@
+/*
+ * sherd node: one Admin.ChangeNode call, then the cluster's status until it is done. The cluster does
+ * the work: this may be interrupted, and run again.
+ */
+#include "cli.h"
+#include "cluster.h"
+
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define CALL_MS 30000
+#define LOOK_MS 5000
+#define POLL_US 250000
+#define FAILED_LOOKS_MAX 40
+#define TRANSACTIONS_S 30 /* a drain waits so long for them */
+#define LEADERS_S 120     /* and gives up when leaderships have not moved for so long */
+#define PAUSE_DEFAULT_MS (UINT64_C(30) * 60 * 1000)
+
+#define ACTION(x) SHERD__V1__NODE_ACTION__NODE_ACTION_##x
+
+struct command {
+    char host[256];
+    uint16_t port;
+    Sherd__V1__MetaNodeRequest request;
+};
+
+struct left { /* on the node */
+    size_t replicas;
+    int leads;
+    bool is_member, has_transactions, is_draining, is_gone;
+};
+
+static size_t count_on(Sherd__V1__ReplicaDesc *const *replicas, size_t n, uint64_t node_id)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < n; i++) {
+        count += replicas[i]->node_id == node_id;
+    }
+    return count;
+}
+
+static struct left what_is_left(const Sherd__V1__MetaStatusReply *r, uint64_t id)
+{
+    struct left l = {.is_member = count_on(r->members, r->n_members, id) > 0,
+                     .leads = r->leader_node == id};
+    for (size_t i = 0; i < r->n_shards; i++) {
+        l.replicas += count_on(r->shards[i]->replicas, r->shards[i]->n_replicas, id);
+    }
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        const Sherd__V1__NodeStatus *n = r->nodes[i];
+        if (cluster_node_id(n) == id) {
+            l.leads += cluster_leads(n);
+            l.has_transactions = n->busy;
+            l.is_draining = n->draining;
+            l.is_gone = n->node->state == SHERD__V1__NODE_STATE__NODE_GONE;
+        }
+    }
+    return l;
+}
+
+/* The node that is asked may be the one that ends: another one is noted while it answers. */
+static struct status *look(struct command *c, struct command *spare, struct left *out)
+{
+    struct arena *a = arena_create(0);
+    Sherd__V1__MetaStatusReply *r;
+    struct status *st = cluster_status(c->host, c->port, LOOK_MS, a, &r);
+    if (st != NULL) {
+        *c = *spare;
+    } else {
+        *out = what_is_left(r, c->request.node_id);
+    }
+    for (size_t i = 0; st == NULL && i < r->n_nodes; i++) {
+        const Sherd__V1__NodeStatus *n = r->nodes[i];
+        if (n->alive && !n->draining && cluster_node_id(n) != 0) {
+            (void)snprintf(spare->host, sizeof(spare->host), "%s", n->node->address->host);
+            spare->port = (uint16_t)n->node->address->grpc_port;
+        }
+    }
+    arena_destroy(a);
+    return st;
+}
+
+static void print_progress(const struct command *c, const struct left *l)
+{
+    printf("node %" PRIu64 ": %d leadership%s", c->request.node_id, l->leads,
+           l->leads == 1 ? "" : "s");
+    if (c->request.action == ACTION(REMOVE)) {
+        printf(", %zu replica%s%s", l->replicas, l->replicas == 1 ? "" : "s",
+               l->is_member ? ", its seat in the metadata group" : "");
+    }
+    printf(" left\n");
+    (void)fflush(stdout);
+}
+
+static struct status *await(struct command *c)
+{
+    struct command spare = *c;
+    struct left was = {.leads = -1}, now = {0};
+    uint64_t id = c->request.node_id;
+    time_t moved = time(NULL);
+    for (int failed = 0;; (void)usleep(POLL_US)) {
+        struct status *st = look(c, &spare, &now);
+        if (st != NULL && ++failed == FAILED_LOOKS_MAX) {
+            return status_hint(st, "The cluster goes on with it: run the command again to watch.");
+        }
+        if (status_consume(st)) {
+            continue;
+        }
+        failed = 0;
+        if (now.is_gone) {
+            printf("Node %" PRIu64
+                   " is removed. Its server ends; its data directory can be deleted.\n",
+                   id);
+            return NULL;
+        }
+        if (!now.is_draining) {
+            return status_new(CANCELLED, "node %" PRIu64 " is in service again", id);
+        }
+        if (now.leads != was.leads || now.replicas != was.replicas ||
+            now.is_member != was.is_member) {
+            print_progress(c, &now);
+            moved = time(NULL);
+            was = now;
+        }
+        if (c->request.action != ACTION(DRAIN)) {
+            continue;
+        }
+        if (now.leads == 0 && (!now.has_transactions || time(NULL) - moved > TRANSACTIONS_S)) {
+            printf("Node %" PRIu64 " is drained and can be stopped%s.\n", id,
+                   now.has_transactions
+                       ? "; clients that stay connected still have transactions there"
+                       : "");
+            return NULL;
+        }
+        if (time(NULL) - moved > LEADERS_S) {
+            return status_hint(
+                status_new(TIMEOUT, "no other node takes the leaderships of node %" PRIu64, id),
+                "Look at \"sherd status\"; \"sherd node keep %" PRIu64 "\" ends the drain.", id);
+        }
+    }
+}
+
+/* "90s", "30m", "2h", "1d"; 0: none of these. */
+static uint64_t parse_duration_ms(const char *text)
+{
+    static const struct {
+        const char *unit;
+        uint64_t seconds;
+    } units[] = {{"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}, {"d", 86400}};
+    char *unit;
+    unsigned long n = strtoul(text, &unit, 10);
+    for (size_t i = 0; n <= INT32_MAX && i < sizeof(units) / sizeof(units[0]); i++) {
+        if (strcmp(unit, units[i].unit) == 0) {
+            return n * units[i].seconds * 1000;
+        }
+    }
+    return 0;
+}
+
+static int parse(int argc, char **argv, struct command *c)
+{
+    static const struct option longs[] = {
+        {"for", required_argument, NULL, 'f'}, {"by", required_argument, NULL, 'b'}, {0}};
+    Sherd__V1__MetaNodeRequest *q = &c->request;
+    long node;
+    opterr = 0;
+    for (int option; (option = getopt_long(argc, argv, "h:p:", longs, NULL)) != -1;) {
+        switch (option) {
+        case 'h':
+            (void)snprintf(c->host, sizeof(c->host), "%s", optarg);
+            break;
+        case 'p':
+            if (!parse_port(optarg, &c->port)) {
+                return usage_error("node", "\"%s\" is not a port", optarg);
+            }
+            break;
+        case 'f':
+            q->pause_ms = parse_duration_ms(optarg);
+            if (q->pause_ms == 0) {
+                return usage_error("node", "\"%s\" is not a time such as 90s, 30m or 2h", optarg);
+            }
+            break;
+        case 'b':
+            if (!parse_number(optarg, 1, INT32_MAX, &node)) {
+                return usage_error("node", "\"%s\" is not the number of a node", optarg);
+            }
+            q->successor = (uint64_t)node;
+            break;
+        default:
+            return usage_error("node", "unknown option, or one without its value");
+        }
+    }
+    const char *what = optind == argc - 2 ? argv[optind] : "";
+    bool is_replace = strcmp(what, "replace") == 0;
+    q->action = strcmp(what, "drain") == 0                  ? ACTION(DRAIN)
+                : strcmp(what, "keep") == 0                 ? ACTION(KEEP)
+                : strcmp(what, "remove") == 0 || is_replace ? ACTION(REMOVE)
+                                                            : ACTION(NONE);
+    if (q->action == ACTION(NONE) || !parse_number(argv[optind + 1], 1, INT32_MAX, &node)) {
+        return usage_error("node", "say drain, remove, replace or keep, and the number of a node");
+    }
+    if ((q->successor != 0 && !is_replace) || (q->pause_ms != 0 && q->action != ACTION(DRAIN))) {
+        return usage_error("node", "--by belongs to replace, --for to drain");
+    }
+    q->node_id = (uint64_t)node;
+    q->pause_ms = q->pause_ms != 0 ? q->pause_ms : PAUSE_DEFAULT_MS;
+    return EXIT_OK;
+}
+
+int command_node(int argc, char **argv)
+{
+    struct command c = {HOST_DEFAULT, SHERD_DEFAULT_PORT, SHERD__V1__META_NODE_REQUEST__INIT};
+    int code = parse(argc, argv, &c);
+    if (code != EXIT_OK) {
+        return code;
+    }
+    struct arena *a = arena_create(0);
+    void *reply;
+    struct status *st =
+        cluster_call(c.host, c.port, CALL_MS, "/sherd.v1.Admin/ChangeNode", &c.request,
+                     &sherd__v1__meta_node_reply__descriptor, a, &reply);
+    arena_destroy(a);
+    if (st == NULL && c.request.action == ACTION(KEEP)) {
+        printf("Node %" PRIu64 " is in service.\n", c.request.node_id);
+    } else if (st == NULL) {
+        st = await(&c);
+    }
+    return st == NULL ? EXIT_OK : cluster_report(st);
+}

@@ -1,0 +1,92 @@
+/* How the whole cluster is, as the metadata leader sees it: for metrics, the log and `sherd status`. */
+#include "scheduler.h"
+
+#include "base/log.h"
+#include "base/metrics.h"
+
+#include <inttypes.h>
+
+static uint32_t voters_up(struct meta_server *s, Sherd__V1__ReplicaDesc *const *replicas, size_t n)
+{
+    uint32_t up = 0;
+    for (size_t i = 0; i < n; i++) {
+        up += replicas[i]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER &&
+              meta_node_alive(s, replicas[i]->node_id);
+    }
+    return up;
+}
+
+static void log_death(struct meta_node_seen *seen, bool is_dead)
+{
+    if (seen == NULL || seen->was_dead == is_dead) {
+        return;
+    }
+    seen->was_dead = is_dead;
+    if (is_dead) {
+        LOGW("scheduler", "node %" PRIu64 " is down: it sends no heartbeats", seen->node_id);
+    } else {
+        LOGI("scheduler", "node %" PRIu64 " is up again", seen->node_id);
+    }
+}
+
+static void look_at_nodes(struct meta_sched *m, Sherd__V1__ClusterHealth *h)
+{
+    for (size_t i = 0; i < m->view->node_count; i++) {
+        uint64_t id = m->view->nodes[i]->address->node_id;
+        if (m->view->nodes[i]->state == SHERD__V1__NODE_STATE__NODE_GONE) {
+            continue;
+        }
+        struct meta_node_seen *seen = meta_node_seen(m->server, id);
+        bool is_dead = !meta_node_alive(m->server, id);
+        log_death(seen, is_dead);
+        h->nodes_dead += is_dead;
+        for (size_t k = 0; seen != NULL && !is_dead && k < seen->replica_count; k++) {
+            uint64_t last = sched_shard_get(m, seen->replicas[k].shard_id)->report_last;
+            if (last > seen->replicas[k].applied + h->lag) {
+                h->lag = last - seen->replicas[k].applied;
+            }
+        }
+    }
+}
+
+void meta_health_set(struct meta_server *s, const Sherd__V1__ClusterHealth *h)
+{
+    const struct {
+        const char *name, *help;
+        uint64_t value;
+    } gauges[] = {
+        {"sherd_nodes_dead", "Nodes that send no heartbeats", h->nodes_dead},
+        {"sherd_shards_leaderless", "Shards without a known leader", h->shards_leaderless},
+        {"sherd_shards_underreplicated", "Shards with fewer replicas up than they should have",
+         h->shards_underreplicated},
+        {"sherd_meta_voters", "Members of the metadata group that are up", h->meta_voters_up},
+        {"sherd_replica_lag_entries", "How far the slowest replica is behind its leader", h->lag},
+    };
+    s->health = *h;
+    for (size_t i = 0; i < sizeof(gauges) / sizeof(gauges[0]); i++) {
+        metric_set(metric_gauge(gauges[i].name, NULL, gauges[i].help), (int64_t)gauges[i].value);
+    }
+}
+
+struct status *sched_health(struct fiber *f, struct meta_sched *m)
+{
+    (void)f;
+    struct meta_server *s = m->server;
+    Sherd__V1__ClusterHealth h = SHERD__V1__CLUSTER_HEALTH__INIT;
+    uint32_t factor = sched_replication_factor(s);
+    look_at_nodes(m, &h);
+    for (size_t i = 0; i < m->view->shard_count; i++) {
+        const Sherd__V1__ShardDesc *d = m->view->shards[i];
+        h.shards_leaderless += sched_shard_get(m, d->shard_id)->leader_node == 0;
+        h.shards_underreplicated += voters_up(s, d->replicas, d->n_replicas) < factor;
+    }
+    struct arena *a = arena_create(0);
+    Sherd__V1__MetaMembers *members;
+    struct status *st = members_read(s, a, &members);
+    if (st == NULL) {
+        h.meta_voters_up = voters_up(s, members->replicas, members->n_replicas);
+        meta_health_set(s, &h);
+    }
+    arena_destroy(a);
+    return st;
+}

@@ -1,0 +1,147 @@
+/*
+ * What the identity of the data directory learns while the node runs: the cluster version, so that
+ * an older binary refuses what it could not read (base/version.h), and the addresses of the others,
+ * so that the node finds its cluster when all founders have left.
+ *
+ * A fiber of its own, woken by the watch; the file is written on a worker, since a disk may take
+ * its time. A write that fails is tried again: until it succeeds the metadata group alone refuses
+ * the old binary.
+ */
+#include "formation.h"
+#include "node.h"
+
+#include "base/log.h"
+#include "base/mem.h"
+
+#define RETRY_MS 10000
+
+struct identity_keeper {
+    struct node *node;
+    struct meta_listener listener;
+    struct worker *worker;
+    struct fiber *fiber;
+    struct cond wake;
+    struct gate gone;
+    struct metric *metric;
+};
+
+struct saving {
+    const char *data_dir;
+    struct identity identity;
+    struct status *st;
+};
+
+static void save_run(void *arg)
+{
+    struct saving *s = arg;
+    s->st = identity_save(s->data_dir, &s->identity);
+}
+
+static bool note_node(void *ctx, struct slice key, struct slice value, uint64_t mod_revision)
+{
+    (void)key;
+    (void)mod_revision;
+    struct arena *a = arena_create(0);
+    void *node;
+    if (!status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, &node))) {
+        formation_note_peer(ctx, node);
+    }
+    arena_destroy(a);
+    return true;
+}
+
+static bool is_same(const struct identity *x, const struct identity *y)
+{
+    bool same = x->version == y->version && x->peer_count == y->peer_count;
+    for (int i = 0; same && i < x->peer_count; i++) {
+        const struct identity_peer *p = &x->peers[i], *q = &y->peers[i];
+        same = p->node_id == q->node_id && p->grpc_port == q->grpc_port &&
+               p->raft_port == q->raft_port && strcmp(p->host, q->host) == 0;
+    }
+    return same;
+}
+
+/* What it should say by now; false: it does. */
+static bool has_news(struct node *n, struct identity *out)
+{
+    uint32_t version = meta_version(n->meta)->now;
+    *out = n->identity;
+    out->version = version;
+    out->peer_count = 0;
+    meta_scan(n->meta, slice_str("node/"), note_node, out);
+    return version >= version_of(FEATURE_IDENTITY_4) && !is_same(out, &n->identity);
+}
+
+static struct status *keep(struct fiber *f, struct identity_keeper *k, struct saving *s)
+{
+    struct node *n = k->node;
+    fiber_run_on(f, k->worker, save_run, s);
+    TRY(s->st);
+    if (s->identity.version > n->identity.version) {
+        LOGI("server",
+             "the cluster is at version %u: releases before it cannot use \"%s\" any more",
+             s->identity.version, s->data_dir);
+    }
+    n->identity = s->identity;
+    return NULL;
+}
+
+static void keeper_run(struct fiber *f, void *arg)
+{
+    struct identity_keeper *k = arg;
+    struct status *st = NULL;
+    while (st == NULL) {
+        struct saving s = {.data_dir = k->node->config->data_dir};
+        metric_set(k->metric, meta_version(k->node->meta)->now);
+        if (!has_news(k->node, &s.identity)) {
+            st = cond_wait(f, &k->wake);
+            continue;
+        }
+        struct status *failed = keep(f, k, &s);
+        if (failed != NULL) {
+            LOGE("server", "%s", failed->message);
+            status_free(failed);
+            st = fiber_sleep(f, ms_to_ns(RETRY_MS));
+        }
+    }
+    status_free(st);
+    gate_open(&k->gone);
+}
+
+static void changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
+{
+    (void)value;
+    (void)deleted;
+    if (slice_has_prefix(key, slice_str("node/")) || slice_has_prefix(key, slice_str("setting/"))) {
+        cond_signal(&CONTAINER_OF(l, struct identity_keeper, listener)->wake);
+    }
+}
+
+struct identity_keeper *identity_keeper_start(struct node *n)
+{
+    struct identity_keeper *k = MEM_NEW(struct identity_keeper);
+    k->node = n;
+    k->listener.prefix = slice_str("");
+    k->listener.changed = changed;
+    k->worker = worker_create(n->loop, "identity");
+    k->metric = metric_gauge("sherd_cluster_version", NULL, "How far an upgrade is finished");
+    cond_init(&k->wake);
+    gate_init(&k->gone);
+    meta_listen(n->meta, &k->listener);
+    k->fiber = fiber_spawn(n->loop, FIBER_STACK_LARGE, keeper_run, k);
+    return k;
+}
+
+void identity_keeper_stop(struct fiber *f, struct identity_keeper *k)
+{
+    if (k == NULL) {
+        return;
+    }
+    meta_unlisten(&k->listener);
+    fiber_cancel(k->fiber);
+    fiber_mask(f);
+    status_consume(gate_wait(f, &k->gone));
+    fiber_unmask(f);
+    worker_destroy(k->worker);
+    mem_free(k);
+}
