@@ -448,7 +448,9 @@ static struct rel *window_rel(struct analyzer *z, struct scope *sc, struct windo
     r->sorts = sorts + w->nparts;
     r->aggs = ARENA_ARRAY(z->a, struct agg_call, sc->nwindow_calls);
     r->vars = ARENA_ARRAY(z->a, int, s->nvars + sc->nwindow_calls);
-    memcpy(r->vars, s->vars, sizeof(int) * (size_t)s->nvars);
+    for (int i = 0; i < s->nvars; i++) {
+        r->vars[i] = s->vars[i];
+    }
     for (int i = 0; i < sc->nwindow_calls; i++) {
         if (sc->window_calls[i].window == w) {
             r->aggs[r->naggs++] = sc->window_calls[i].call;

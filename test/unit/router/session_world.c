@@ -370,9 +370,6 @@ struct status *ddl_refuse(const struct parsed *p, int i)
     return status_new(UNSUPPORTED, "this statement is not supported");
 }
 
-/* Names of the catalog's numbers: there are none here. */
-const struct type_names session_names;
-
 void session_output(struct session *s, type_oid type, const struct datum *d, struct buf *out)
 {
     type_output(session_io(s), type, d, out);

@@ -4,6 +4,7 @@
 #include "expr_lib.h"
 
 #include "funcs.h"
+#include "sql/calls.h"
 
 static const struct func_def *resolved(const char *fn, int nargs, const type_oid *args,
                                        type_oid *want, type_oid *result)
@@ -248,7 +249,7 @@ static void every_row_of_the_table_is_sound(void **state)
         assert_true(f->id > last);
         last = f->id;
         assert_ptr_equal(func_by_id(f->id), f);
-        if (f->class == FUNC_AGGREGATE) {
+        if (f->class == FUNC_AGGREGATE && func_direct_args(f) < 0) {
             assert_non_null(f->agg);
             assert_non_null(f->agg->add);
             assert_non_null(f->agg->merge);
