@@ -127,7 +127,7 @@ enum { TOKEN_END = -1 }; /* others: the kind of a scalar, or a punctuation mark 
 struct parser {
     const uint8_t *start, *p, *end; /* the token is start .. p */
     int token;
-    int depth;
+    struct buf open; /* of each open container: the builder's mark u32, and its closing bracket */
     uint32_t steps;
     struct jsonb_builder *b; /* NULL: only check */
     struct buf string;
@@ -295,31 +295,48 @@ static struct status *parse_key(struct parser *z, bool is_first)
     return z->token == ':' ? scan(z) : expected(z, "\":\"");
 }
 
-static struct status *parse_value(struct parser *z)
+enum { OPEN_SIZE = 5 };
+
+static struct status *open_container(struct parser *z)
 {
-    if (z->token >= JSON_NULL && z->token <= JSON_STRING) {
-        return parse_scalar(z);
-    }
     if (z->token != '{' && z->token != '[') {
         return expected(z, "JSON value");
     }
-    bool is_object = z->token == '{';
-    size_t mark = z->b != NULL ? jsonb_open(z->b) : 0;
-    TRY(++z->depth > JSON_DEPTH_MAX ? json_too_deep() : json_stack_check());
-    TRY(scan(z));
-    for (bool is_first = true; z->token != (is_object ? '}' : ']'); is_first = false) {
-        if (!is_first) {
-            TRY(z->token == ',' ? scan(z)
-                                : expected(z, is_object ? "\",\" or \"}\"" : "\",\" or \"]\""));
-        }
-        TRY(is_object ? parse_key(z, is_first) : NULL);
-        TRY(parse_value(z));
-    }
-    z->depth--;
+    buf_put_u32(&z->open, z->b != NULL ? (uint32_t)jsonb_open(z->b) : 0);
+    buf_put_u8(&z->open, z->token == '{' ? '}' : ']');
+    return z->open.len / OPEN_SIZE > JSON_DEPTH_MAX ? json_too_deep() : scan(z);
+}
+
+static struct status *close_container(struct parser *z)
+{
+    z->open.len -= OPEN_SIZE;
     if (z->b != NULL) {
-        jsonb_close(z->b, mark, is_object ? JSON_OBJECT : JSON_ARRAY);
+        jsonb_close(z->b, get_u32(z->open.data + z->open.len),
+                    z->token == '}' ? JSON_OBJECT : JSON_ARRAY);
     }
     return scan(z);
+}
+
+/* Without recursion: a shard's small stack reads what the router's does. */
+static struct status *parse_value(struct parser *z)
+{
+    for (;;) {
+        bool is_first =
+            z->token < JSON_NULL || z->token > JSON_STRING; /* of the member that follows */
+        TRY(is_first ? open_container(z) : parse_scalar(z));
+        for (; z->open.len > 0 && z->token == z->open.data[z->open.len - 1]; is_first = false) {
+            TRY(close_container(z));
+        }
+        if (z->open.len == 0) {
+            return NULL;
+        }
+        bool is_object = z->open.data[z->open.len - 1] == '}';
+        if (!is_first && z->token != ',') {
+            return expected(z, is_object ? "\",\" or \"}\"" : "\",\" or \"]\"");
+        }
+        TRY(is_first ? NULL : scan(z));
+        TRY(is_object ? parse_key(z, is_first) : NULL);
+    }
 }
 
 /* Adds the line of the error, up to the end of the token. */
@@ -349,6 +366,7 @@ static struct status *parse(struct slice text, struct jsonb_builder *b)
     st = st != NULL ? st : parse_value(&z);
     st = st != NULL || z.token == TOKEN_END ? st : expected(&z, "end of input");
     buf_deinit(&z.string);
+    buf_deinit(&z.open);
     arena_destroy(z.number);
     return status_is(st, STATUS_INVALID) ? with_place(&z, text.data, st) : st;
 }

@@ -21,7 +21,7 @@ struct status *json_too_deep(void)
 
 struct status *json_stack_check(void)
 {
-    return fiber_stack_left() < (size_t)64 << 10 ? json_too_deep() : NULL;
+    return fiber_stack_left() < (size_t)16 << 10 ? json_too_deep() : NULL;
 }
 
 struct slice jsonb_constant(enum json_kind kind)
@@ -104,6 +104,30 @@ void jsonb_walk_init(struct jsonb_walk *w, struct slice v)
     w->index = 0;
     w->is_end = false;
     w->depth = -1;
+    w->known = 0;
+}
+
+static void enter(struct jsonb_walk *w, struct slice container, uint32_t next)
+{
+    w->open[w->depth++ % JSONB_WALK_KEPT] =
+        (struct jsonb_place){(uint32_t)(container.data - w->root.data), next};
+    w->known += w->known < JSONB_WALK_KEPT;
+}
+
+/* Finds the open containers anew, on the way from the root to the last value that was visited. */
+static void recall(struct jsonb_walk *w)
+{
+    struct slice v = w->root;
+    int depth = w->depth;
+    for (w->depth = 0; w->depth < depth;) {
+        uint32_t low = 0;
+        for (uint32_t high = jsonb_count(v); high - low > 1;) {
+            uint32_t middle = low + (high - low) / 2;
+            *(jsonb_member(v, middle).data <= w->value.data ? &low : &high) = middle;
+        }
+        enter(w, v, low + 1);
+        v = jsonb_member(v, low);
+    }
 }
 
 /* A container is read only after it was visited: jsonb_check() relies on that. */
@@ -114,20 +138,23 @@ bool jsonb_walk_next(struct jsonb_walk *w)
         return true;
     }
     if (!w->is_end && w->kind >= JSON_ARRAY) {
-        w->open[w->depth].offset = (uint32_t)(w->value.data - w->root.data);
-        w->open[w->depth++].next = 0;
+        enter(w, w->value, 0);
     }
     if (w->depth == 0) {
         return false;
     }
-    uint32_t offset = w->open[w->depth - 1].offset;
-    struct slice around = slice_make(w->root.data + offset, w->root.len - offset);
-    w->index = w->open[w->depth - 1].next++;
+    if (w->known == 0) {
+        recall(w);
+    }
+    struct jsonb_place *at = &w->open[(w->depth - 1) % JSONB_WALK_KEPT];
+    struct slice around = slice_make(w->root.data + at->offset, w->root.len - at->offset);
+    w->index = at->next++;
     w->is_end = w->index == jsonb_count(around);
     w->key = (struct slice){0};
     if (w->is_end) {
         w->kind = jsonb_kind(around);
         w->depth--;
+        w->known--;
         return true;
     }
     if (jsonb_kind(around) == JSON_OBJECT) {

@@ -24,6 +24,7 @@
 #include "sql/datum.h"
 
 #define JSON_DEPTH_MAX 1000
+#define JSONB_WALK_KEPT 64
 
 enum json_kind {
     JSON_NULL,
@@ -82,9 +83,10 @@ struct jsonb_walk {
     uint32_t index;   /* among its siblings */
     /* Private. */
     struct slice root;
-    struct {
+    int known; /* how many of the innermost open containers `open` has; shards have small stacks */
+    struct jsonb_place {
         uint32_t offset, next;
-    } open[JSON_DEPTH_MAX];
+    } open[JSONB_WALK_KEPT]; /* by depth, round and round */
 };
 void jsonb_walk_init(struct jsonb_walk *w, struct slice v);
 bool jsonb_walk_next(struct jsonb_walk *w);

@@ -20,6 +20,7 @@ SELECT id, json_object_keys(j), jsonb_object_keys(b), (json_each(j)).*, (jsonb_e
 SELECT json_agg(j ORDER BY id), jsonb_agg(b ORDER BY id DESC), json_object_agg(id % 3, b ORDER BY id), jsonb_object_agg(id % 3, j ORDER BY id), json_agg(ARRAY[id] ORDER BY id), json_agg(id) FILTER (WHERE id < 0), jsonb_agg(DISTINCT id / 2) FROM docs
 SELECT json_agg(id) OVER w, jsonb_object_agg(id, b) OVER w FROM docs WHERE id < 6 WINDOW w AS (ORDER BY id)
 SELECT jsonb_agg(i) @> jsonb_agg(i * 1.0) FILTER (WHERE i % 3 = 0), jsonb_agg(i) @> jsonb_agg(i + 1), jsonb_object_agg(i, repeat('x', i % 100)) -> '1999' FROM generate_series(1, 2000) i
+SELECT n, md5(b::text), md5(jsonb_strip_nulls(b)::text), b @> b, b = b::text::jsonb FROM unnest('{31,32,33,64,65,499}'::int[]) n, jsonb(repeat('[1, [], {"a": null, "b":', n) || '{}' || repeat(', "c": [2]}, 3]', n)) b
 CREATE TYPE hue AS ENUM ('red', 'blue')
 SET TimeZone = 'Europe/Berlin'
 SELECT json_build_array(1, 1e20::float8, 'NaN'::numeric, 'x', NULL, true, 'red'::hue, date '2020-02-03', timestamptz '2020-02-03 04:05:06.7', timestamp '0044-03-15 BC', timestamp 'infinity', interval '1 day', '\x00'::bytea, 'a'::char(3), '{{1,2},{3,NULL}}'::int[], '{}'::text[], 5::oid)
