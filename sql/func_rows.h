@@ -24,6 +24,7 @@
 #ifndef SQL_FUNC_ROWS_H
 #define SQL_FUNC_ROWS_H
 
+#include "func_rows_catalog.h"
 #include "func_rows_range.h"
 #include "func_rows_user.h"
 

@@ -10,6 +10,7 @@
 #include "analyze_limits.h"
 #include "record.h"
 #include "rel_facts.h"
+#include "system_view.h"
 
 #include "ddl/system.h"
 
@@ -228,6 +229,12 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     struct status *st = relation_find(z, rv, &t, &sys);
     if (st != NULL) {
         return rv->schemaname[0] == '\0' ? cte_hint(sc, rv->relname, st) : st;
+    }
+    if (sys != NULL && sys->query != NULL) {
+        struct nsitem *view = NULL;
+        TRY(system_view_item(z, sys, &view, out));
+        TRY(item_alias(z, view, rv->alias, rv->location));
+        return scope_add(z, sc, view, rv->location);
     }
     if (sys != NULL) {
         return from_system(z, sc, sys, rv->alias, rv->location, out);

@@ -7,6 +7,7 @@
  * hidden: the key column of a table without a primary key, and its index.
  */
 #include "system_internal.h"
+#include "system_views.h"
 
 #include "base/check.h"
 #include "sql/array.h"
@@ -15,20 +16,22 @@
 #define COLUMNS(schema, name, oid, kind, fill, ...)                                                \
     static const struct system_column columns_##schema##_##name[] = {__VA_ARGS__};
 SYSTEM_TABLES(COLUMNS)
+#define X(name, type, value) C(name, type)
+#define VIEW(schema, name, oid, from, ...) COLUMNS(schema, name, oid, 'v', , __VA_ARGS__)
+SYSTEM_VIEWS(VIEW)
+#undef VIEW
+#undef X
 #undef COLUMNS
 #undef C
 
-static const struct system_table tables[] = {
-#define ROW(schema, name, oid, kind, fill, ...)                                                    \
-    {#schema,                                                                                      \
-     #name,                                                                                        \
-     oid,                                                                                          \
-     sizeof(columns_##schema##_##name) / sizeof(columns_##schema##_##name[0]),                     \
-     columns_##schema##_##name,                                                                    \
-     system_fill_##fill},
-    SYSTEM_TABLES(ROW)
-#undef ROW
-};
+#define HEAD(schema, name, oid)                                                                    \
+#schema, #name, oid, sizeof(columns_##schema##_##name) / sizeof(struct system_column),         \
+        columns_##schema##_##name
+#define ROW(schema, name, oid, kind, fill, ...) {HEAD(schema, name, oid), system_fill_##fill, NULL},
+#define X(name, type, value) "(" value ")::pg_catalog." #type " AS " #name ", "
+#define VIEW(schema, name, oid, from, columns)                                                     \
+    {HEAD(schema, name, oid), NULL, "SELECT " columns "1 FROM " from},
+static const struct system_table tables[] = {SYSTEM_TABLES(ROW) SYSTEM_VIEWS(VIEW)};
 
 static const char kinds[] = {
 #define KIND(schema, name, oid, kind, fill, ...) kind,
@@ -41,11 +44,26 @@ static const char kinds[] = {
 bool system_table_shows_catalog(const struct system_table *t)
 {
     static const char *const others[] = {
-        "pg_cast",          "pg_opfamily",      "pg_am",       "pg_collation",
-        "pg_language",      "pg_opclass",       "pg_operator", "pg_proc",
-        "pg_settings",      "pg_stat_activity", "sherd_nodes", "sherd_shards",
-        "sherd_lock_waits", "pg_tablespace",    "collations",  "character_sets",
+        "pg_cast",
+        "pg_opfamily",
+        "pg_am",
+        "pg_collation",
+        "pg_language",
+        "pg_opclass",
+        "pg_operator",
+        "pg_proc",
+        "pg_settings",
+        "pg_stat_activity",
+        "sherd_nodes",
+        "sherd_shards",
+        "sherd_lock_waits",
+        "pg_tablespace",
+        "collations",
+        "character_sets",
         "pg_locks",
+        "pg_cursors",
+        "pg_prepared_statements",
+        "pg_timezone_names",
     };
     bool is_other = t->fill == system_fill_nothing;
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]) && !is_other; i++) {
@@ -95,7 +113,7 @@ const struct system_table *system_table_at(int i)
 
 char system_table_kind(const struct system_table *t)
 {
-    return kinds[t - tables];
+    return t->query != NULL ? 'v' : kinds[t - tables];
 }
 
 uint32_t system_schema_oid(const struct system_table *t)
@@ -143,6 +161,12 @@ void put_null(struct row_maker *m)
 {
     (void)next_type(m);
     put(m, DATUM_NULL);
+}
+
+void put_datum(struct row_maker *m, struct datum d)
+{
+    (void)next_type(m);
+    put(m, d);
 }
 
 void put_nulls(struct row_maker *m, int n)

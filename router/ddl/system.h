@@ -32,6 +32,7 @@ struct system_table {
     int ncols;
     const struct system_column *cols;
     struct status *(*fill)(struct fiber *f, struct exec *x, struct system_rows *rows);
+    const char *query; /* in the place of fill: a SELECT whose first columns these are */
 };
 
 /* Columns that name an object: with their values known, only its rows need be made. */

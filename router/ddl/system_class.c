@@ -374,7 +374,7 @@ FILL(pg_attribute)
 /* The oid of a column's default: never shown to be joined with anything but pg_depend. */
 uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
 {
-    return t->id * 4096U + c->attnum;
+    return t->id * ATTRDEF_SPACING + c->attnum;
 }
 
 FILL(pg_attrdef)

@@ -7,7 +7,7 @@
  * superuser.
  */
 #include "ddl.h"
-#include "system_internal.h"
+#include "system_call.h"
 
 #include "../session/session_internal.h"
 #include "analyze/analyze.h"
@@ -18,37 +18,7 @@
 #include "base/loop.h"
 #include "extension.h"
 #include "sql/array.h"
-
-struct call {
-    struct fiber *f;
-    struct exec *x;
-    struct arena *a;
-    struct catalog *c;
-    const struct func_def *fn;
-    const struct datum *args;
-    int nargs;
-    struct datum *out; /* NULL datum unless set */
-};
-
-static void say(struct call *q, const char *text)
-{
-    *q->out = text == NULL ? DATUM_NULL : datum_bytes(arena_copy(q->a, slice_str(text)));
-}
-
-static bool takes(const struct call *q, int arg, type_oid t)
-{
-    return arg < q->fn->nargs && q->fn->args[arg] == t;
-}
-
-static uint32_t oid_arg(const struct call *q, int arg)
-{
-    return (uint32_t)q->args[arg].i;
-}
-
-static bool find_oid(struct call *q, uint32_t oid, struct relation *out)
-{
-    return relation_by_oid(q->c, q->x->env.database_id, oid, q->a, out);
-}
+#include "sql/datetime.h"
 
 static struct status *find_text(struct call *q, int arg, struct relation *out, bool *out_found)
 {
@@ -503,7 +473,8 @@ static struct status *fn_column_is_updatable(struct call *q)
 static struct status *fn_relation_filenode(struct call *q)
 {
     struct relation r;
-    *q->out = find_oid(q, oid_arg(q, 0), &r) ? datum_int(oid_arg(q, 0)) : DATUM_NULL;
+    uint32_t oid = oid_arg(q, q->nargs - 1); /* a relation is its own file */
+    *q->out = find_oid(q, oid, &r) ? datum_int(oid) : DATUM_NULL;
     return NULL;
 }
 
@@ -515,7 +486,7 @@ struct sizes {
     struct table_list tables;
     struct key_span **ranges; /* of each table */
     int *nranges;             /* 0: a view */
-    uint32_t table, db;       /* whose size: one of the two is not 0 */
+    uint32_t table, db;       /* whose size: that of all if both are 0 */
     double bytes;
 };
 
@@ -547,7 +518,7 @@ static bool add_shard(void *ctx, const struct shard_info *s)
         }
         if (is_here) {
             here++;
-            wanted += t->id == z->table || t->database_id == z->db;
+            wanted += t->id == z->table || t->database_id == z->db || z->table + z->db == 0;
         }
     }
     if (wanted > 0) {
@@ -609,27 +580,31 @@ static struct status *fn_database_size(struct call *q)
                       (const char *)q->args[0].p);
 }
 
-/* ---- sessions ---- */
-
-static struct status *fn_cancel_backend(struct call *q)
+static struct status *fn_tablespace_size(struct call *q)
 {
-    struct router *r = q->x->env.router;
-    *q->out = datum_bool(false);
-    LIST_FOREACH(it, &r->sessions)
-    {
-        struct session *s = LIST_ITEM(it, struct session, link);
-        if (s->id == oid_arg(q, 0)) {
-            session_cancel(r, s->id, s->secret);
-            *q->out = datum_bool(true);
-            break;
-        }
+    const char *name = takes(q, 0, TYPE_NAME) ? arena_strndup(q->a, q->args[0].p, q->args[0].len)
+                       : oid_arg(q, 0) == TABLESPACE_DEFAULT ? "pg_default"
+                       : oid_arg(q, 0) == TABLESPACE_GLOBAL  ? "pg_global"
+                                                             : NULL;
+    if (name == NULL || strcmp(name, "pg_global") == 0) {
+        return name == NULL ? NULL : fn_zero(q);
     }
-    return NULL;
+    TRY(check_tablespace(name));
+    return size_of(q, 0, 0);
 }
 
+/* ---- sessions ---- */
+
+/* So many seconds, for an interval, or until a time. */
 static struct status *fn_sleep(struct call *q)
 {
     double seconds = q->args[0].f;
+    if (takes(q, 0, TYPE_INTERVAL)) {
+        struct interval span = interval_get(&q->args[0]);
+        seconds = (double)span.us / 1e6 + (span.days + 30.0 * span.months) * 86400;
+    } else if (takes(q, 0, TYPE_TIMESTAMPTZ)) {
+        seconds = ((double)q->args[0].i - (double)session_wall_us(q->x->env.session)) / 1e6;
+    }
     *q->out = datum_int(0);
     if (!(seconds > 0)) {
         return NULL;
@@ -643,6 +618,8 @@ static const struct {
     const char *name;
     struct status *(*run)(struct call *q);
 } handlers[] = {
+    {"_pg_index_position", call_index_position},
+    {"_pg_schema_name", call_schema_name},
     {"acldefault", fn_acldefault},
     {"col_description", fn_col_description},
     {"getdatabaseencoding", fn_utf8},
@@ -656,20 +633,24 @@ static const struct {
     {"has_table_privilege", fn_has_table_privilege},
     {"has_tablespace_privilege", fn_true},
     {"has_type_privilege", fn_true},
-    {"inet_client_port", fn_null},
-    {"inet_server_port", fn_null},
+    {"inet_client_addr", call_address},
+    {"inet_client_port", call_address},
+    {"inet_server_addr", call_address},
+    {"inet_server_port", call_address},
     {"obj_description", fn_description},
-    {"pg_cancel_backend", fn_cancel_backend},
     {"pg_client_encoding", fn_utf8},
     {"pg_collation_is_visible", fn_true},
     {"pg_column_is_updatable", fn_column_is_updatable},
     {"pg_conversion_is_visible", fn_true},
     {"pg_database_size", fn_database_size},
+    {"pg_describe_object", call_describe_object},
+    {"pg_filenode_relation", fn_relation_filenode},
     {"pg_function_is_visible", fn_true},
     {"pg_get_constraintdef", fn_constraintdef},
     {"pg_get_function_arguments", fn_function_arguments},
     {"pg_get_function_identity_arguments", fn_function_identity},
     {"pg_get_function_result", fn_function_result},
+    {"pg_get_function_sqlbody", fn_null},
     {"pg_get_indexdef", fn_indexdef},
     {"pg_get_partkeydef", fn_null},
     {"pg_get_ruledef", fn_null},
@@ -680,22 +661,32 @@ static const struct {
     {"pg_get_userbyid", fn_userbyid},
     {"pg_get_viewdef", fn_viewdef},
     {"pg_has_role", fn_true},
+    {"pg_index_column_has_property", call_index_property},
+    {"pg_index_has_property", call_index_property},
+    {"pg_indexam_has_property", call_method_property},
     {"pg_indexes_size", fn_zero},
     {"pg_is_in_recovery", fn_false},
+    {"pg_jit_available", fn_false},
+    {"pg_last_xact_replay_timestamp", fn_null},
     {"pg_opclass_is_visible", fn_true},
     {"pg_operator_is_visible", fn_true},
     {"pg_opfamily_is_visible", fn_true},
     {"pg_partition_root", fn_null},
     {"pg_relation_filenode", fn_relation_filenode},
+    {"pg_relation_filepath", fn_null},
     {"pg_relation_is_publishable", fn_false},
     {"pg_relation_is_updatable", fn_relation_is_updatable},
     {"pg_relation_size", fn_relation_size},
     {"pg_sleep", fn_sleep},
+    {"pg_sleep_for", fn_sleep},
+    {"pg_sleep_until", fn_sleep},
+    {"pg_stat_clear_snapshot", fn_zero},
     {"pg_stat_get_numscans", fn_null},
     {"pg_statistics_obj_is_visible", fn_true},
     {"pg_table_is_visible", fn_table_is_visible},
     {"pg_table_size", fn_relation_size},
     {"pg_tablespace_location", fn_empty},
+    {"pg_tablespace_size", fn_tablespace_size},
     {"pg_total_relation_size", fn_relation_size},
     {"pg_trigger_depth", fn_zero},
     {"pg_ts_config_is_visible", fn_true},

@@ -8,6 +8,7 @@
 #include "system_internal.h"
 
 #include "base/check.h"
+#include "sql/type_measures.h"
 
 struct info {
     struct row_maker m;
@@ -175,28 +176,14 @@ static void put_opt(struct row_maker *m, bool has, int64_t v)
 }
 
 /* numeric_precision ... interval_precision */
-static void put_number_facts(struct row_maker *m, type_oid t, int32_t typmod)
+static void put_number_facts(struct row_maker *m, const struct type_measures *t)
 {
-    int bits = t == TYPE_INT2     ? 16
-               : t == TYPE_INT4   ? 32
-               : t == TYPE_INT8   ? 64
-               : t == TYPE_FLOAT4 ? 24
-               : t == TYPE_FLOAT8 ? 53
-                                  : 0;
-    bool is_sized = t == TYPE_NUMERIC && typmod >= 4;
-    put_opt(m, bits > 0 || is_sized, is_sized ? ((typmod - 4) >> 16) & 0xffff : bits);
-    put_opt(m, bits > 0 || t == TYPE_NUMERIC, t == TYPE_NUMERIC ? 10 : 2);
-    bool is_int = t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
-    put_opt(m, is_int || is_sized, is_sized ? (((typmod - 4) & 0x7ff) ^ 1024) - 1024 : 0);
-    bool has_time =
-        t == TYPE_TIME || t == TYPE_TIMETZ || t == TYPE_TIMESTAMP || t == TYPE_TIMESTAMPTZ;
-    bool is_interval = t == TYPE_INTERVAL;
-    int32_t precision = is_interval && typmod >= 0 ? typmod & 0xffff : typmod;
-    put_opt(m, t == TYPE_DATE || has_time || is_interval,
-            t == TYPE_DATE                         ? 0
-            : precision < 0 || precision == 0xffff ? 6
-                                                   : precision);
-    put_nulls(m, 2);
+    put_datum(m, t->precision);
+    put_datum(m, t->radix);
+    put_datum(m, t->scale);
+    put_datum(m, t->datetime_precision);
+    put_datum(m, t->interval_fields);
+    put_null(m);
 }
 
 static void put_identity(struct row_maker *m, const struct column *c)
@@ -213,17 +200,6 @@ static void put_identity(struct row_maker *m, const struct column *c)
         put_text(m, arena_printf(m->a, "%lld", (long long)q->min));
     }
     put_yes_no(m, q != NULL && q->cycle);
-}
-
-/* character_maximum_length ... interval_precision */
-static void put_type_numbers(struct row_maker *m, type_oid t, int32_t typmod)
-{
-    bool is_text = t == TYPE_TEXT || t == TYPE_VARCHAR || t == TYPE_BPCHAR;
-    bool has_length = (t == TYPE_VARCHAR || t == TYPE_BPCHAR) && typmod >= 4;
-    bool has_bits = (t == TYPE_BIT || t == TYPE_VARBIT) && typmod > 0;
-    put_opt(m, has_length || has_bits, has_bits ? typmod : typmod - 4);
-    put_opt(m, is_text, has_length ? (int64_t)(typmod - 4) * 4 : 1073741824);
-    put_number_facts(m, t, typmod);
 }
 
 static void put_domain(struct info *i, type_oid domain)
@@ -251,7 +227,10 @@ static void column_row(struct info *i, const struct column *c)
         type_is_user(c->type) ? catalog_type_by_id(m->c, type_user_id(c->type)) : NULL;
     bool is_array = t->element != 0 && t->len == -1;
     put_text(m, is_array ? "ARRAY" : made != NULL ? "USER-DEFINED" : t->sql_name);
-    put_type_numbers(m, c->type, c->typmod);
+    struct type_measures measures = type_measures(m->a, c->type, c->typmod);
+    put_datum(m, measures.characters);
+    put_datum(m, measures.octets);
+    put_number_facts(m, &measures);
     put_nulls(m, 3); /* character set */
     if (c->type == TYPE_NAME) {
         put_object(i, SCHEMA_OID_PG_CATALOG, "C");
@@ -338,13 +317,11 @@ static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
     put_text(m, type_is_user(t->base_type) ? "USER-DEFINED"
                 : base->element != 0       ? "ARRAY"
                                            : base->sql_name);
-    int32_t length = (t->base_type == TYPE_VARCHAR || t->base_type == TYPE_BPCHAR) && t->typmod >= 4
-                         ? t->typmod - 4
-                         : -1;
-    put_opt(m, length >= 0, length);
-    put_opt(m, length >= 0, (int64_t)length * 4);
+    struct type_measures measures = type_measures(m->a, t->base_type, t->typmod);
+    put_datum(m, measures.characters);
+    put_datum(m, measures.octets);
     put_nulls(m, 6);
-    put_number_facts(m, t->base_type, t->typmod);
+    put_number_facts(m, &measures);
     put_text(m, t->has_default ? expr_shown(&m->x->env, m->a, t->default_sql) : NULL);
     put_object(i, SCHEMA_OID_PG_CATALOG, base->name);
     put_nulls(m, 4);
@@ -534,66 +511,6 @@ FILL(info_check_constraints)
                 put_object(&i, l.v[k]->schema_id, d->name);
                 put_text(&i.m,
                          arena_printf(i.m.a, "(%s)", types_shown(&x->env, i.m.a, d->check_sql)));
-                row_end(&i.m);
-            }
-        }
-    }
-    return NULL;
-}
-
-/* The columns a constraint needs: of a foreign key those it refers to. */
-FILL(info_constraint_column_usage)
-{
-    FILL_UNUSED(f);
-    struct info i;
-    info_begin(&i, x, rows, "constraint_column_usage");
-    struct table_list l = tables_wanted(&i.m);
-    for (int k = 0; k < l.n; k++) {
-        const Sherd__V1__TableDesc *t = l.v[k];
-        for (size_t n = 0; n < t->n_indexes; n++) {
-            const Sherd__V1__IndexDesc *ix = t->indexes[n];
-            for (size_t c = 0; is_key_constraint(t, ix) && c < ix->n_columns; c++) {
-                put_object(&i, t->schema_id, t->name);
-                put_text(&i.m, t->columns[ix->columns[c]->ordinal]->name);
-                put_object(&i, t->schema_id, ix->name);
-                row_end(&i.m);
-            }
-        }
-        for (size_t n = 0; n < t->n_constraints; n++) {
-            const Sherd__V1__ConstraintDesc *d = t->constraints[n];
-            const Sherd__V1__TableDesc *ref = catalog_table_by_id(i.m.c, d->ref_table_id);
-            for (size_t c = 0; ref != NULL && c < d->n_ref_ordinals; c++) {
-                put_object(&i, ref->schema_id, ref->name);
-                put_text(&i.m, ref->columns[d->ref_ordinals[c]]->name);
-                put_object(&i, t->schema_id, d->name);
-                row_end(&i.m);
-            }
-        }
-    }
-    return NULL;
-}
-
-FILL(info_constraint_table_usage)
-{
-    FILL_UNUSED(f);
-    struct info i;
-    info_begin(&i, x, rows, "constraint_table_usage");
-    struct table_list l = tables_wanted(&i.m);
-    for (int k = 0; k < l.n; k++) {
-        const Sherd__V1__TableDesc *t = l.v[k];
-        for (size_t n = 0; n < t->n_indexes; n++) {
-            if (is_key_constraint(t, t->indexes[n])) {
-                put_object(&i, t->schema_id, t->name);
-                put_object(&i, t->schema_id, t->indexes[n]->name);
-                row_end(&i.m);
-            }
-        }
-        for (size_t n = 0; n < t->n_constraints; n++) {
-            const Sherd__V1__TableDesc *ref =
-                catalog_table_by_id(i.m.c, t->constraints[n]->ref_table_id);
-            if (ref != NULL) {
-                put_object(&i, ref->schema_id, ref->name);
-                put_object(&i, t->schema_id, t->constraints[n]->name);
                 row_end(&i.m);
             }
         }

@@ -61,6 +61,7 @@ void put_yes_no(struct row_maker *m, bool v); /* information_schema's "YES" and 
 void put_ints(struct row_maker *m, const int64_t *v,
               int n); /* arrays and vectors of int2, oid, int8 */
 void put_texts(struct row_maker *m, const char *const *v, int n);
+void put_datum(struct row_maker *m, struct datum d); /* of the column's type, whichever it is */
 void put_nulls(struct row_maker *m, int n);
 void row_end(struct row_maker *m);
 
@@ -144,6 +145,7 @@ struct object_address {
 /* kind: 'n' normal, 'a' goes with the other, 'i' is a part of it ... */
 void depend_row(struct row_maker *m, struct object_address object, struct object_address on,
                 char kind);
+#define ATTRDEF_SPACING 4096U /* between the defaults of one table and those of the next */
 uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c);
 
 /* ---- definitions as text (system_def.c) ---- */

@@ -1,7 +1,7 @@
 /*
  * The system relations there are: names, oids, columns in order with their types, all as in
  * PostgreSQL 15 (and sherd's own at the end). Types that we have not are told by the nearest one:
- * xid as oid, pg_node_tree, inet and pg_lsn as text, aclitem[] as text[]; domains of
+ * xid as oid, pg_node_tree and pg_lsn as text, aclitem[] as text[]; domains of
  * information_schema by what they stand for.
  *
  *   T(schema, name, oid, kind ('r' table, 'v' view), fill, columns)     columns: C(name, type) ...
@@ -218,7 +218,7 @@
       C(objoid, OID) C(classoid, OID) C(provider, TEXT) C(label, TEXT)) \
     T(pg_catalog, pg_stat_activity, 12222, 'v', pg_stat_activity, \
       C(datid, OID) C(datname, NAME) C(pid, INT4) C(leader_pid, INT4) C(usesysid, OID) \
-      C(usename, NAME) C(application_name, TEXT) C(client_addr, TEXT) C(client_hostname, TEXT) \
+      C(usename, NAME) C(application_name, TEXT) C(client_addr, INET) C(client_hostname, TEXT) \
       C(client_port, INT4) C(backend_start, TIMESTAMPTZ) C(xact_start, TIMESTAMPTZ) \
       C(query_start, TIMESTAMPTZ) C(state_change, TIMESTAMPTZ) C(wait_event_type, TEXT) \
       C(wait_event, TEXT) C(state, TEXT) C(backend_xid, OID) C(backend_xmin, OID) \
@@ -236,7 +236,7 @@
       C(analyze_count, INT8) C(autoanalyze_count, INT8)) \
     T(pg_catalog, pg_stat_replication, 12227, 'v', nothing, \
       C(pid, INT4) C(usesysid, OID) C(usename, NAME) C(application_name, TEXT) \
-      C(client_addr, TEXT) C(client_hostname, TEXT) C(client_port, INT4) \
+      C(client_addr, INET) C(client_hostname, TEXT) C(client_port, INT4) \
       C(backend_start, TIMESTAMPTZ) C(backend_xmin, OID) C(state, TEXT) C(sent_lsn, TEXT) \
       C(write_lsn, TEXT) C(flush_lsn, TEXT) C(replay_lsn, TEXT) C(write_lag, INTERVAL) \
       C(flush_lag, INTERVAL) C(replay_lag, INTERVAL) C(sync_priority, INT4) C(sync_state, TEXT) \
@@ -340,18 +340,6 @@
       C(umoptions, TEXT_ARRAY)) \
     T(pg_catalog, pg_views, 12028, 'v', pg_views, \
       C(schemaname, NAME) C(viewname, NAME) C(viewowner, NAME) C(definition, TEXT)) \
-    T(information_schema, attributes, 13245, 'v', nothing, \
-      C(udt_catalog, NAME) C(udt_schema, NAME) C(udt_name, NAME) C(attribute_name, NAME) \
-      C(ordinal_position, INT4) C(attribute_default, VARCHAR) C(is_nullable, VARCHAR) \
-      C(data_type, VARCHAR) C(character_maximum_length, INT4) C(character_octet_length, INT4) \
-      C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
-      C(collation_catalog, NAME) C(collation_schema, NAME) C(collation_name, NAME) \
-      C(numeric_precision, INT4) C(numeric_precision_radix, INT4) C(numeric_scale, INT4) \
-      C(datetime_precision, INT4) C(interval_type, VARCHAR) C(interval_precision, INT4) \
-      C(attribute_udt_catalog, NAME) C(attribute_udt_schema, NAME) C(attribute_udt_name, NAME) \
-      C(scope_catalog, NAME) C(scope_schema, NAME) C(scope_name, NAME) \
-      C(maximum_cardinality, INT4) C(dtd_identifier, NAME) \
-      C(is_derived_reference_attribute, VARCHAR)) \
     T(information_schema, character_sets, 13250, 'v', info_character_sets, \
       C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
       C(character_repertoire, NAME) C(form_of_use, NAME) C(default_collate_catalog, NAME) \
@@ -380,29 +368,12 @@
     T(information_schema, column_privileges, 13285, 'v', info_column_privileges, \
       C(grantor, NAME) C(grantee, NAME) C(table_catalog, NAME) C(table_schema, NAME) \
       C(table_name, NAME) C(column_name, NAME) C(privilege_type, VARCHAR) C(is_grantable, VARCHAR)) \
-    T(information_schema, constraint_column_usage, 13300, 'v', info_constraint_column_usage, \
-      C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(column_name, NAME) \
-      C(constraint_catalog, NAME) C(constraint_schema, NAME) C(constraint_name, NAME)) \
-    T(information_schema, constraint_table_usage, 13305, 'v', info_constraint_table_usage, \
-      C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) \
-      C(constraint_catalog, NAME) C(constraint_schema, NAME) C(constraint_name, NAME)) \
     T(information_schema, domain_constraints, 13310, 'v', info_domain_constraints, \
       C(constraint_catalog, NAME) C(constraint_schema, NAME) C(constraint_name, NAME) \
       C(domain_catalog, NAME) C(domain_schema, NAME) C(domain_name, NAME) \
       C(is_deferrable, VARCHAR) C(initially_deferred, VARCHAR)) \
     T(information_schema, domains, 13320, 'v', info_domains, \
       C(domain_catalog, NAME) C(domain_schema, NAME) C(domain_name, NAME) C(data_type, VARCHAR) \
-      C(character_maximum_length, INT4) C(character_octet_length, INT4) \
-      C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
-      C(collation_catalog, NAME) C(collation_schema, NAME) C(collation_name, NAME) \
-      C(numeric_precision, INT4) C(numeric_precision_radix, INT4) C(numeric_scale, INT4) \
-      C(datetime_precision, INT4) C(interval_type, VARCHAR) C(interval_precision, INT4) \
-      C(domain_default, VARCHAR) C(udt_catalog, NAME) C(udt_schema, NAME) C(udt_name, NAME) \
-      C(scope_catalog, NAME) C(scope_schema, NAME) C(scope_name, NAME) \
-      C(maximum_cardinality, INT4) C(dtd_identifier, NAME)) \
-    T(information_schema, element_types, 13493, 'v', nothing, \
-      C(object_catalog, NAME) C(object_schema, NAME) C(object_name, NAME) \
-      C(object_type, VARCHAR) C(collection_type_identifier, NAME) C(data_type, VARCHAR) \
       C(character_maximum_length, INT4) C(character_octet_length, INT4) \
       C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
       C(collation_catalog, NAME) C(collation_schema, NAME) C(collation_name, NAME) \
@@ -524,18 +495,6 @@
       C(action_reference_old_table, NAME) C(action_reference_new_table, NAME) \
       C(action_reference_old_row, NAME) C(action_reference_new_row, NAME) \
       C(created, TIMESTAMPTZ)) \
-    T(information_schema, user_defined_types, 13463, 'v', nothing, \
-      C(user_defined_type_catalog, NAME) C(user_defined_type_schema, NAME) \
-      C(user_defined_type_name, NAME) C(user_defined_type_category, VARCHAR) \
-      C(is_instantiable, VARCHAR) C(is_final, VARCHAR) C(ordering_form, VARCHAR) \
-      C(ordering_category, VARCHAR) C(ordering_routine_catalog, NAME) \
-      C(ordering_routine_schema, NAME) C(ordering_routine_name, NAME) C(reference_type, VARCHAR) \
-      C(data_type, VARCHAR) C(character_maximum_length, INT4) C(character_octet_length, INT4) \
-      C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
-      C(collation_catalog, NAME) C(collation_schema, NAME) C(collation_name, NAME) \
-      C(numeric_precision, INT4) C(numeric_precision_radix, INT4) C(numeric_scale, INT4) \
-      C(datetime_precision, INT4) C(interval_type, VARCHAR) C(interval_precision, INT4) \
-      C(source_dtd_identifier, NAME) C(ref_dtd_identifier, NAME)) \
     T(information_schema, view_routine_usage, 13473, 'v', nothing, \
       C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(specific_catalog, NAME) \
       C(specific_schema, NAME) C(specific_name, NAME)) \
@@ -549,6 +508,87 @@
       C(virtualxid, TEXT) C(transactionid, OID) C(classid, OID) C(objid, OID) C(objsubid, INT2) \
       C(virtualtransaction, TEXT) C(pid, INT4) C(mode, TEXT) C(granted, BOOL) C(fastpath, BOOL) \
       C(waitstart, TIMESTAMPTZ)) \
+    T(pg_catalog, pg_cursors, 12077, 'v', pg_cursors, \
+      C(name, TEXT) C(statement, TEXT) C(is_holdable, BOOL) C(is_binary, BOOL) \
+      C(is_scrollable, BOOL) C(creation_time, TIMESTAMPTZ)) \
+    T(pg_catalog, pg_prepared_statements, 12095, 'v', pg_prepared_statements, \
+      C(name, TEXT) C(statement, TEXT) C(prepare_time, TIMESTAMPTZ) \
+      C(parameter_types, REGTYPE_ARRAY) C(from_sql, BOOL) C(generic_plans, INT8) \
+      C(custom_plans, INT8)) \
+    T(pg_catalog, pg_timezone_names, 12126, 'v', pg_timezone_names, \
+      C(name, TEXT) C(abbrev, TEXT) C(utc_offset, INTERVAL) C(is_dst, BOOL)) \
+    T(pg_catalog, pg_replication_origin_status, 12332, 'v', nothing, \
+      C(local_id, OID) C(external_id, TEXT) C(remote_lsn, TEXT) C(local_lsn, TEXT)) \
+    T(pg_catalog, pg_stat_progress_analyze, 12297, 'v', nothing, \
+      C(pid, INT4) C(datid, OID) C(datname, NAME) C(relid, OID) C(phase, TEXT) \
+      C(sample_blks_total, INT8) C(sample_blks_scanned, INT8) C(ext_stats_total, INT8) \
+      C(ext_stats_computed, INT8) C(child_tables_total, INT8) C(child_tables_done, INT8) \
+      C(current_child_table_relid, OID)) \
+    T(pg_catalog, pg_stat_progress_cluster, 12307, 'v', nothing, \
+      C(pid, INT4) C(datid, OID) C(datname, NAME) C(relid, OID) C(command, TEXT) C(phase, TEXT) \
+      C(cluster_index_relid, OID) C(heap_tuples_scanned, INT8) C(heap_tuples_written, INT8) \
+      C(heap_blks_total, INT8) C(heap_blks_scanned, INT8) C(index_rebuild_count, INT8)) \
+    T(pg_catalog, pg_stat_progress_vacuum, 12302, 'v', nothing, \
+      C(pid, INT4) C(datid, OID) C(datname, NAME) C(relid, OID) C(phase, TEXT) \
+      C(heap_blks_total, INT8) C(heap_blks_scanned, INT8) C(heap_blks_vacuumed, INT8) \
+      C(index_vacuum_count, INT8) C(max_dead_tuples, INT8) C(num_dead_tuples, INT8)) \
+    T(pg_catalog, pg_stat_replication_slots, 12262, 'v', nothing, \
+      C(slot_name, TEXT) C(spill_txns, INT8) C(spill_count, INT8) C(spill_bytes, INT8) \
+      C(stream_txns, INT8) C(stream_count, INT8) C(stream_bytes, INT8) C(total_txns, INT8) \
+      C(total_bytes, INT8) C(stats_reset, TIMESTAMPTZ)) \
+    T(pg_catalog, pg_stat_subscription, 12244, 'v', nothing, \
+      C(subid, OID) C(subname, NAME) C(pid, INT4) C(relid, OID) C(received_lsn, TEXT) \
+      C(last_msg_send_time, TIMESTAMPTZ) C(last_msg_receipt_time, TIMESTAMPTZ) \
+      C(latest_end_lsn, TEXT) C(latest_end_time, TIMESTAMPTZ)) \
+    T(pg_catalog, pg_stat_user_functions, 12275, 'v', nothing, \
+      C(funcid, OID) C(schemaname, NAME) C(funcname, NAME) C(calls, INT8) C(total_time, FLOAT8) \
+      C(self_time, FLOAT8)) \
+    T(pg_catalog, pg_stat_wal_receiver, 12236, 'v', nothing, \
+      C(pid, INT4) C(status, TEXT) C(receive_start_lsn, TEXT) C(receive_start_tli, INT4) \
+      C(written_lsn, TEXT) C(flushed_lsn, TEXT) C(received_tli, INT4) \
+      C(last_msg_send_time, TIMESTAMPTZ) C(last_msg_receipt_time, TIMESTAMPTZ) \
+      C(latest_end_lsn, TEXT) C(latest_end_time, TIMESTAMPTZ) C(slot_name, TEXT) \
+      C(sender_host, TEXT) C(sender_port, INT4) C(conninfo, TEXT)) \
+    T(information_schema, check_constraint_routine_usage, 13255, 'v', nothing, \
+      C(constraint_catalog, NAME) C(constraint_schema, NAME) C(constraint_name, NAME) \
+      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME)) \
+    T(information_schema, column_options, 13503, 'v', nothing, \
+      C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(column_name, NAME) \
+      C(option_name, NAME) C(option_value, VARCHAR)) \
+    T(information_schema, foreign_data_wrapper_options, 13511, 'v', nothing, \
+      C(foreign_data_wrapper_catalog, NAME) C(foreign_data_wrapper_name, NAME) \
+      C(option_name, NAME) C(option_value, VARCHAR)) \
+    T(information_schema, foreign_data_wrappers, 13515, 'v', nothing, \
+      C(foreign_data_wrapper_catalog, NAME) C(foreign_data_wrapper_name, NAME) \
+      C(authorization_identifier, NAME) C(library_name, VARCHAR) \
+      C(foreign_data_wrapper_language, VARCHAR)) \
+    T(information_schema, foreign_server_options, 13524, 'v', nothing, \
+      C(foreign_server_catalog, NAME) C(foreign_server_name, NAME) C(option_name, NAME) \
+      C(option_value, VARCHAR)) \
+    T(information_schema, foreign_table_options, 13537, 'v', nothing, \
+      C(foreign_table_catalog, NAME) C(foreign_table_schema, NAME) C(foreign_table_name, NAME) \
+      C(option_name, NAME) C(option_value, VARCHAR)) \
+    T(information_schema, routine_column_usage, 13348, 'v', nothing, \
+      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
+      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME) \
+      C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(column_name, NAME)) \
+    T(information_schema, routine_routine_usage, 13362, 'v', nothing, \
+      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
+      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME)) \
+    T(information_schema, routine_sequence_usage, 13367, 'v', nothing, \
+      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
+      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME) \
+      C(sequence_catalog, NAME) C(sequence_schema, NAME) C(sequence_name, NAME)) \
+    T(information_schema, routine_table_usage, 13372, 'v', nothing, \
+      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
+      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME) \
+      C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME)) \
+    T(information_schema, user_mapping_options, 13550, 'v', nothing, \
+      C(authorization_identifier, NAME) C(foreign_server_catalog, NAME) \
+      C(foreign_server_name, NAME) C(option_name, NAME) C(option_value, VARCHAR)) \
+    T(information_schema, user_mappings, 13555, 'v', nothing, \
+      C(authorization_identifier, NAME) C(foreign_server_catalog, NAME) \
+      C(foreign_server_name, NAME)) \
     T(pg_catalog, sherd_lock_waits, 13903, 'v', sherd_lock_waits, \
       C(shard_id, INT8) C(wait, INT8) C(waiter, TEXT) C(holder, TEXT) C(waiter_pid, INT4) \
       C(holder_pid, INT4) C(job_id, INT8)) \

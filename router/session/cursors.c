@@ -126,6 +126,7 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
                                    "Insensitive cursors must be READ ONLY.");
     }
     struct portal *portal = portal_declare(s, name, plan, bound != NULL ? bound->params : NULL);
+    portal->declared = arena_strndup(portal->arena, parsed_text(p, i).data, parsed_text(p, i).len);
     portal->is_scroll = is_scroll;
     portal->is_hold = is_hold;
     portal->is_binary = x->options & OPT_BINARY;

@@ -415,6 +415,18 @@ void execute_enter(struct fiber *f, struct session *s, struct sink *sink)
     execute_txn_begins(s);
 }
 
+void execute_shows(struct session *s, const void *sql, size_t len)
+{
+    struct session_activity *a = &s->activity;
+    size_t n = len < sizeof(a->query) ? len : sizeof(a->query) - 1;
+    while (n > 0 && n < len && (((const uint8_t *)sql)[n] & 0xC0) == 0x80) { /* whole characters */
+        n--;
+    }
+    memcpy(a->query, n > 0 ? sql : "", n);
+    a->query[n] = '\0';
+    a->began_us = session_wall_us(s);
+}
+
 void execute_txn_begins(struct session *s)
 {
     if (s->running == NULL) {
@@ -429,6 +441,7 @@ void execute_txn_begins(struct session *s)
 struct status *execute_leave(struct fiber *f, struct session *s, struct status *st)
 {
     s->running = NULL;
+    s->activity.ended_us = session_wall_us(s);
     s->sink = NULL;
     fiber_set_deadline(f, s->outer_deadline);
     if (status_is(st,
@@ -485,5 +498,6 @@ struct status *session_simple(struct fiber *f, struct session *s, struct slice s
 {
     execute_enter(f, s, sink);
     s->text = sql;
+    execute_shows(s, sql.data, sql.len);
     return execute_leave(f, s, simple(f, s, sql, sink));
 }

@@ -668,6 +668,9 @@ struct status *session_execute(struct fiber *f, struct session *s, struct portal
                                int64_t max_rows, struct sink *sink, bool *out_suspended)
 {
     execute_enter(f, s, sink);
+    if (p->prepared != NULL) {
+        execute_shows(s, p->prepared->sql, strnlen(p->prepared->sql, sizeof(s->activity.query)));
+    }
     return execute_leave(f, s, execute_portal(f, s, p, max_rows, sink, out_suspended));
 }
 

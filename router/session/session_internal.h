@@ -192,6 +192,7 @@ struct portal {
     bool is_active;        /* it runs a statement that may close it */
     bool is_closed;        /* while it was active: freed by who runs it */
     bool is_cursor;        /* made by DECLARE */
+    const char *declared;  /* that statement */
     bool is_scroll, is_hold, is_binary;
     struct spool passed; /* of a cursor that may still become SCROLL: all rows so far */
     bool is_spooled;     /* what was left is in the spool, or will be after a replay */
@@ -291,6 +292,12 @@ struct session_identity { /* identity.c */
     bool takes_rights;  /* its transaction takes some from somebody */
 };
 
+struct session_activity { /* for pg_stat_activity */
+    int64_t connected_us;
+    int64_t began_us, ended_us; /* of the last statement */
+    char query[1024];           /* how it begins */
+};
+
 struct session {
     struct list link;
     struct router *router;
@@ -324,6 +331,7 @@ struct session {
     struct session_advisory advisory;
     struct session_notify notify;
     struct session_events events;
+    struct session_activity activity;
     struct status *ended; /* what its client has been told; NULL: it has not ended */
 
     struct txn *txn;
@@ -452,10 +460,6 @@ const struct session_values *settings_values(struct session *s);
 bool settings_parse_ms(const char *text, uint64_t *out); /* "250", "5s", "1min" */
 bool settings_parse_isolation(struct slice text, enum txn_isolation *out);
 const char *settings_isolation_name(enum txn_isolation i);
-/* The known settings, for pg_settings: NULL after the last. */
-const char *settings_name(size_t i);
-const char *settings_default(size_t i);
-bool settings_is_fixed(size_t i);
 
 /* ---- functions.c ---- */
 /* currval() and lastval() know nothing any more. */
@@ -524,6 +528,8 @@ struct status *execute_failed_block(void);
 struct status *execute_may_write(struct session *s, const struct plan *p) STATUS_MUST_CHECK;
 bool execute_ends_block(const struct parsed *p, int i);
 void execute_enter(struct fiber *f, struct session *s, struct sink *sink);
+/* What the session runs now, as others see it. */
+void execute_shows(struct session *s, const void *sql, size_t len);
 /* A transaction of the running statement begins: so does its transaction_timeout. */
 void execute_txn_begins(struct session *s);
 struct status *execute_leave(struct fiber *f, struct session *s,

@@ -412,6 +412,18 @@ static char *show_number(const struct setting_def *d, double v)
     return mem_printf("%.0f%s", all / units[i].base, units[i].name);
 }
 
+bool setting_in_unit(const struct setting_def *d, const char *value, double *out)
+{
+    if (d->kind != SETTING_TIME && d->kind != SETTING_MEMORY) {
+        return false;
+    }
+    const struct unit *units = d->kind == SETTING_TIME ? times : sizes;
+    char *unit;
+    *out = strtod(value, &unit);
+    *out *= *unit != '\0' ? unit_base(units, unit) / unit_base(units, d->unit) : 1;
+    return true;
+}
+
 struct status *setting_parse_ms(const char *name, const char *value, uint64_t *out)
 {
     static const struct setting_def ms = TIME("", "", "ms");

@@ -51,6 +51,8 @@ struct status *setting_check(const struct setting_def *d, const char *name, cons
 /* "250", "5s", "1.5min" in milliseconds. */
 struct status *setting_parse_ms(const char *name, const char *value,
                                 uint64_t *out) STATUS_MUST_CHECK;
+/* A kept time or size as a number of the setting's unit; false: it is of another kind. */
+bool setting_in_unit(const struct setting_def *d, const char *value, double *out);
 /* Values as setting_check() gives them, read back. */
 void setting_read_datestyle(const char *value, uint8_t *style, uint8_t *order);
 struct status *setting_read_zone(const char *value, struct zone *out) STATUS_MUST_CHECK;

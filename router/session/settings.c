@@ -19,22 +19,6 @@
 #include <string.h>
 #include <strings.h>
 
-const char *settings_name(size_t i)
-{
-    const struct setting_def *d = setting_at(i);
-    return d != NULL ? d->name : NULL;
-}
-
-const char *settings_default(size_t i)
-{
-    return setting_at(i)->value;
-}
-
-bool settings_is_fixed(size_t i)
-{
-    return setting_at(i)->kind == SETTING_FIXED;
-}
-
 static struct session_setting *find_value(struct session *s, const char *name)
 {
     struct session_setting *v = NULL;

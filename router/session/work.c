@@ -147,6 +147,7 @@ void session_work_init(struct session *s)
 {
     s->account = account_create(NULL, (size_t)s->router->config->session_memory_mb << 20);
     account_on_defect(s->account, on_defect, s);
+    s->activity.connected_us = session_wall_us(s);
 }
 
 void session_on_lost(struct session *s, void (*fn)(struct fiber *f, void *ctx, struct status *st),

@@ -1,0 +1,240 @@
+/* System relations about sessions: who is connected to this node, and the settings, prepared
+ * statements and cursors of the one that asks. */
+#include "system_call.h"
+
+#include "session/session_internal.h"
+#include "session/setting_rows.h"
+
+#include "sql/datetime.h"
+
+#include <stdlib.h>
+
+#define UNIX_SECONDS_2000 946684800
+
+/* Sessions go on while the rows are read. */
+static void put_copy(struct row_maker *m, const char *text)
+{
+    put_text(m, text != NULL ? arena_strdup(m->a, text) : NULL);
+}
+
+static void put_time(struct row_maker *m, int64_t us)
+{
+    put_datum(m, us != 0 ? datum_int(us) : DATUM_NULL);
+}
+
+/* ---- addresses ---- */
+
+struct address {
+    struct datum host, port; /* inet and integer; NULL where there is none */
+};
+
+/* Of "host:port" or "[host]:port". */
+static struct address address_of(struct arena *a, const char *text)
+{
+    struct address out = {DATUM_NULL, DATUM_NULL};
+    const char *colon = text != NULL ? strrchr(text, ':') : NULL;
+    if (colon == NULL) {
+        return out;
+    }
+    size_t len = (size_t)(colon - text), bracket = text[0] == '[' && len > 2;
+    struct slice host = slice_make(text + bracket, len - 2 * bracket);
+    if (status_consume(type_input(a, NULL, TYPE_INET, -1, host, &out.host))) {
+        out.host = DATUM_NULL; /* a name */
+    }
+    out.port = datum_int((uint16_t)strtol(colon + 1, NULL, 10));
+    return out;
+}
+
+/* inet_client_addr(), inet_server_port() and the other two. */
+struct status *call_address(struct call *q)
+{
+    const struct session *s = q->x->env.session;
+    const char *server =
+        arena_printf(q->a, "%s:%d", s->router->config->host, s->router->config->sql_port);
+    struct address at = address_of(q->a, strstr(q->fn->name, "client") ? s->client : server);
+    *q->out = q->fn->result == TYPE_INET ? at.host : at.port;
+    return NULL;
+}
+
+/* ---- pg_stat_activity ---- */
+
+static void put_doings(struct row_maker *m, const struct session *s)
+{
+    struct address client = address_of(m->a, s->client);
+    bool is_idle = s->running == NULL;
+    put_datum(m, client.host);
+    put_null(m);
+    put_datum(m, client.port);
+    put_time(m, s->activity.connected_us);
+    put_time(m, !is_idle || session_in_block(s) ? s->txn_now_us : 0);
+    put_time(m, s->activity.began_us);
+    put_time(m, is_idle ? s->activity.ended_us : s->activity.began_us);
+    put_text(m, is_idle ? "Client" : NULL);
+    put_text(m, is_idle ? "ClientRead" : NULL);
+    put_text(m, !is_idle               ? "active"
+                : session_is_failed(s) ? "idle in transaction (aborted)"
+                : session_in_block(s)  ? "idle in transaction"
+                                       : "idle");
+    put_nulls(m, 3); /* transaction ids are pairs here */
+    put_copy(m, s->activity.query);
+}
+
+FILL(pg_stat_activity)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_activity");
+    const Sherd__V1__RoleDesc *asks = catalog_role(m.c, x->env.user);
+    bool sees_all = asks != NULL && asks->superuser;
+    LIST_FOREACH(it, &x->env.router->sessions)
+    {
+        struct session *s = LIST_ITEM(it, struct session, link);
+        put_oid(&m, s->database_id);
+        put_copy(&m, s->database);
+        put_int(&m, s->id);
+        put_null(&m);
+        put_oid(&m, role_oid(m.c, s->user));
+        put_copy(&m, s->user);
+        put_copy(&m, session_setting(s, "application_name"));
+        if (sees_all || slice_eq(x->env.user, slice_str(s->user))) {
+            put_doings(&m, s);
+        } else {
+            put_nulls(&m, 13);
+            put_text(&m, "<insufficient privilege>");
+        }
+        put_text(&m, "client backend");
+        row_end(&m);
+    }
+    return NULL;
+}
+
+/* ---- the session that asks ---- */
+
+FILL(pg_prepared_statements)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_prepared_statements");
+    for (const struct prepared *p = x->env.session->prepared; p != NULL; p = p->hh.next) {
+        if (p->name[0] == '\0') {
+            continue;
+        }
+        TRY(arena_reserve(m.a, strlen(p->sql) + (size_t)p->nparams * 2 * sizeof(struct datum)));
+        int64_t *types = ARENA_ARRAY(m.a, int64_t, p->nparams + 1);
+        for (int i = 0; i < p->nparams; i++) {
+            types[i] = p->param_types[i];
+        }
+        put_copy(&m, p->name);
+        put_copy(&m, p->sql);
+        put_null(&m);
+        put_ints(&m, types, p->nparams);
+        put_bool(&m, p->is_inner);
+        put_nulls(&m, 2);
+        row_end(&m);
+    }
+    return NULL;
+}
+
+FILL(pg_cursors)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_cursors");
+    for (const struct portal *p = x->env.session->portals; p != NULL; p = p->hh.next) {
+        const char *text = p->prepared != NULL ? p->prepared->sql : p->declared;
+        TRY(arena_reserve(m.a, text != NULL ? strlen(text) : 0));
+        put_copy(&m, p->name);
+        put_copy(&m, text);
+        put_bool(&m, p->is_hold);
+        put_bool(&m, p->is_binary);
+        put_bool(&m, p->is_scroll);
+        put_time(&m, p->now_us);
+        row_end(&m);
+    }
+    return NULL;
+}
+
+/* A time or a size is shown as a number of the setting's unit here. */
+static void put_value(struct row_maker *m, const struct setting_def *d, const char *value)
+{
+    double n;
+    if (value != NULL && setting_in_unit(d, value, &n)) {
+        put_text(m, arena_printf(m->a, "%.0f", n));
+    } else {
+        put_copy(m, value);
+    }
+}
+
+static void put_choices(struct row_maker *m, const struct setting_def *d)
+{
+    if (d->kind != SETTING_ENUM) {
+        put_null(m);
+        return;
+    }
+    const char **choices = ARENA_ARRAY(m->a, const char *, strlen(d->choices));
+    int n = 0;
+    for (const char *p = d->choices; *p != '\0' && *p != '|'; p += *p == '|') {
+        size_t len = strcspn(p, "|");
+        choices[n++] = arena_strndup(m->a, p, len);
+        p += len;
+    }
+    put_texts(m, choices, n);
+}
+
+static void setting_row(struct row_maker *m, const struct setting_def *d, const char *value)
+{
+    bool is_integer =
+        d->kind == SETTING_INT || d->kind == SETTING_TIME || d->kind == SETTING_MEMORY;
+    bool is_number = is_integer || d->kind == SETTING_REAL;
+    put_text(m, d->name);
+    put_value(m, d, value);
+    put_text(m, d->unit);
+    put_text(m, d->kind == SETTING_FIXED ? "Preset Options" : "Client Connection Defaults");
+    put_nulls(m, 2);
+    put_text(m, d->kind == SETTING_FIXED ? "internal" : "user");
+    put_text(m, is_integer                ? "integer"
+                : is_number               ? "real"
+                : d->kind == SETTING_BOOL ? "bool"
+                : d->kind == SETTING_ENUM ? "enum"
+                                          : "string");
+    put_text(m, value != NULL && strcmp(value, d->value) != 0 ? "session" : "default");
+    put_text(m, is_number ? arena_printf(m->a, "%.*g", is_integer ? 15 : 6, d->min) : NULL);
+    put_text(m, is_number ? arena_printf(m->a, "%.*g", is_integer ? 15 : 6, d->max) : NULL);
+    put_choices(m, d);
+    put_value(m, d, d->value);
+    put_value(m, d, d->value);
+    put_nulls(m, 2);
+    put_bool(m, false);
+    row_end(m);
+}
+
+FILL(pg_settings)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_settings");
+    for (size_t i = 0; x->env.session != NULL && setting_at(i) != NULL; i++) {
+        setting_row(&m, setting_at(i), session_setting(x->env.session, setting_at(i)->name));
+    }
+    return NULL;
+}
+
+/* What its TimeZone may be. */
+FILL(pg_timezone_names)
+{
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_timezone_names");
+    for (int i = 0; zone_name_at(i) != NULL; i++) {
+        struct zone zone;
+        TRY(i % 16 == 0 ? fiber_yield(f) : NULL); /* the first time each is a file to read */
+        if (zone_find(slice_str(zone_name_at(i)), &zone)) {
+            struct zone_span now = zone_at(&zone, x->txn_now_us / 1000000 + UNIX_SECONDS_2000);
+            put_text(&m, zone_name_at(i));
+            put_copy(&m, now.abbreviation);
+            put_datum(&m, interval_datum(m.a, &(struct interval){.us = now.offset_s * 1000000LL}));
+            put_bool(&m, now.is_dst);
+            row_end(&m);
+        }
+    }
+    return NULL;
+}

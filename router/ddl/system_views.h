@@ -1,0 +1,208 @@
+/*
+ * System relations that are queries over others. The analyzer puts the query in their place, so
+ * conditions on them limit the relations below. Only system.c includes this.
+ *
+ *   V(schema, name, oid, what follows FROM, columns)
+ *   X(name, type, expression)    SAME(name, type): the column of that name    NONE: NULL
+ *
+ * Relations are named with their schema: a temporary table must not take their place.
+ */
+#ifndef ROUTER_DDL_SYSTEM_VIEWS_H
+#define ROUTER_DDL_SYSTEM_VIEWS_H
+
+/* clang-format off */
+#define SAME(name, type) X(name, type, #name)
+#define NONE(name, type) X(name, type, "NULL")
+#define DB "current_database()"
+#define SCHEMA(oid) "information_schema._pg_schema_name(" oid ")"
+#define FACT(name, type_and_modifier) "information_schema._pg_" name "(" type_and_modifier ")"
+#define DATA_TYPE(t) \
+    "CASE WHEN " t ".typcategory = 'A' THEN 'ARRAY' " \
+    "WHEN " t ".typnamespace = 11 THEN format_type(" t ".oid, NULL) ELSE 'USER-DEFINED' END"
+#define COLUMNS_WITH_TYPES \
+    "pg_catalog.pg_class c, pg_catalog.pg_attribute a, pg_catalog.pg_type t " \
+    "WHERE a.attrelid = c.oid AND t.oid = a.atttypid AND a.attnum > 0 "
+/* The table that a constraint needs: of a foreign key the one that it refers to. */
+#define CONSTRAINTS_WITH_TABLES \
+    "(SELECT conname, connamespace, contype, conrelid AS needed, conkey AS keys " \
+    "FROM pg_catalog.pg_constraint WHERE contype IN ('c', 'p', 'u') UNION ALL " \
+    "SELECT conname, connamespace, contype, confrelid, confkey " \
+    "FROM pg_catalog.pg_constraint WHERE contype = 'f') k " \
+    "JOIN pg_catalog.pg_class c ON c.oid = k.needed AND pg_has_role(c.relowner, 'USAGE') "
+/* A view's rule has the view's oid. */
+#define VIEWS_WITH_TABLES(attnum) \
+    "(SELECT DISTINCT objid, refobjid, " attnum " AS attnum FROM pg_catalog.pg_depend " \
+    "WHERE classid = 2618 AND refclassid = 1259 AND deptype = 'n') d " \
+    "JOIN pg_catalog.pg_class v ON v.oid = d.objid AND v.relkind = 'v' " \
+    "JOIN pg_catalog.pg_class c ON c.oid = d.refobjid AND c.relkind IN ('r', 'p', 'v') " \
+    "AND pg_has_role(c.relowner, 'USAGE') "
+
+#define SYSTEM_VIEWS(V) \
+    V(information_schema, attributes, 13245, \
+      COLUMNS_WITH_TYPES \
+      "AND c.relkind = 'c' AND pg_has_role(c.relowner, 'USAGE') ", \
+      X(udt_catalog, NAME, DB) X(udt_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(udt_name, NAME, "c.relname") X(attribute_name, NAME, "a.attname") \
+      X(ordinal_position, INT4, "a.attnum") NONE(attribute_default, VARCHAR) \
+      X(is_nullable, VARCHAR, "'YES'") X(data_type, VARCHAR, DATA_TYPE("t")) \
+      X(character_maximum_length, INT4, FACT("char_max_length", "t.oid, a.atttypmod")) \
+      X(character_octet_length, INT4, FACT("char_octet_length", "t.oid, a.atttypmod")) \
+      NONE(character_set_catalog, NAME) NONE(character_set_schema, NAME) \
+      NONE(character_set_name, NAME) NONE(collation_catalog, NAME) NONE(collation_schema, NAME) \
+      NONE(collation_name, NAME) \
+      X(numeric_precision, INT4, FACT("numeric_precision", "t.oid, a.atttypmod")) \
+      X(numeric_precision_radix, INT4, FACT("numeric_precision_radix", "t.oid, a.atttypmod")) \
+      X(numeric_scale, INT4, FACT("numeric_scale", "t.oid, a.atttypmod")) \
+      X(datetime_precision, INT4, FACT("datetime_precision", "t.oid, a.atttypmod")) \
+      X(interval_type, VARCHAR, FACT("interval_type", "t.oid, a.atttypmod")) \
+      NONE(interval_precision, INT4) X(attribute_udt_catalog, NAME, DB) \
+      X(attribute_udt_schema, NAME, SCHEMA("t.typnamespace")) \
+      X(attribute_udt_name, NAME, "t.typname") NONE(scope_catalog, NAME) NONE(scope_schema, NAME) \
+      NONE(scope_name, NAME) NONE(maximum_cardinality, INT4) X(dtd_identifier, NAME, "a.attnum") \
+      X(is_derived_reference_attribute, VARCHAR, "'NO'")) \
+    V(information_schema, collation_character_set_applicability, 13270, \
+      "information_schema.collations ", \
+      SAME(collation_catalog, NAME) SAME(collation_schema, NAME) SAME(collation_name, NAME) \
+      NONE(character_set_catalog, NAME) NONE(character_set_schema, NAME) \
+      X(character_set_name, NAME, "'UTF8'")) \
+    V(information_schema, column_domain_usage, 13280, \
+      "information_schema.columns WHERE domain_name IS NOT NULL ", \
+      SAME(domain_catalog, NAME) SAME(domain_schema, NAME) SAME(domain_name, NAME) \
+      SAME(table_catalog, NAME) SAME(table_schema, NAME) SAME(table_name, NAME) \
+      SAME(column_name, NAME)) \
+    V(information_schema, column_udt_usage, 13290, \
+      "information_schema.columns ", \
+      SAME(udt_catalog, NAME) SAME(udt_schema, NAME) SAME(udt_name, NAME) \
+      SAME(table_catalog, NAME) SAME(table_schema, NAME) SAME(table_name, NAME) \
+      SAME(column_name, NAME)) \
+    V(information_schema, constraint_column_usage, 13300, \
+      CONSTRAINTS_WITH_TABLES \
+      "JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY (k.keys) ", \
+      X(table_catalog, NAME, DB) X(table_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(table_name, NAME, "c.relname") X(column_name, NAME, "a.attname") \
+      X(constraint_catalog, NAME, DB) X(constraint_schema, NAME, SCHEMA("k.connamespace")) \
+      X(constraint_name, NAME, "k.conname")) \
+    V(information_schema, constraint_table_usage, 13305, \
+      CONSTRAINTS_WITH_TABLES \
+      "WHERE k.contype <> 'c' ", \
+      X(table_catalog, NAME, DB) X(table_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(table_name, NAME, "c.relname") X(constraint_catalog, NAME, DB) \
+      X(constraint_schema, NAME, SCHEMA("k.connamespace")) X(constraint_name, NAME, "k.conname")) \
+    V(information_schema, domain_udt_usage, 13315, \
+      "information_schema.domains ", \
+      SAME(udt_catalog, NAME) SAME(udt_schema, NAME) SAME(udt_name, NAME) \
+      SAME(domain_catalog, NAME) SAME(domain_schema, NAME) SAME(domain_name, NAME)) \
+    V(information_schema, element_types, 13493, \
+      "pg_catalog.pg_type e, " COLUMNS_WITH_TYPES \
+      "AND e.typarray = t.oid AND c.relkind IN ('r', 'p', 'v', 'c') ", \
+      X(object_catalog, NAME, DB) X(object_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(object_name, NAME, "c.relname") \
+      X(object_type, VARCHAR, "CASE c.relkind WHEN 'c' THEN 'USER-DEFINED TYPE' ELSE 'TABLE' END") \
+      X(collection_type_identifier, NAME, "a.attnum") X(data_type, VARCHAR, DATA_TYPE("e")) \
+      NONE(character_maximum_length, INT4) NONE(character_octet_length, INT4) \
+      NONE(character_set_catalog, NAME) NONE(character_set_schema, NAME) \
+      NONE(character_set_name, NAME) NONE(collation_catalog, NAME) NONE(collation_schema, NAME) \
+      NONE(collation_name, NAME) NONE(numeric_precision, INT4) \
+      NONE(numeric_precision_radix, INT4) NONE(numeric_scale, INT4) \
+      NONE(datetime_precision, INT4) NONE(interval_type, VARCHAR) NONE(interval_precision, INT4) \
+      NONE(domain_default, VARCHAR) X(udt_catalog, NAME, DB) \
+      X(udt_schema, NAME, SCHEMA("e.typnamespace")) X(udt_name, NAME, "e.typname") \
+      NONE(scope_catalog, NAME) NONE(scope_schema, NAME) NONE(scope_name, NAME) \
+      NONE(maximum_cardinality, INT4) X(dtd_identifier, NAME, "'a' || a.attnum")) \
+    V(information_schema, user_defined_types, 13463, \
+      "pg_catalog.pg_class WHERE relkind = 'c' ", \
+      X(user_defined_type_catalog, NAME, DB) \
+      X(user_defined_type_schema, NAME, SCHEMA("relnamespace")) \
+      X(user_defined_type_name, NAME, "relname") \
+      X(user_defined_type_category, VARCHAR, "'STRUCTURED'") X(is_instantiable, VARCHAR, "'YES'") \
+      NONE(is_final, VARCHAR) NONE(ordering_form, VARCHAR) NONE(ordering_category, VARCHAR) \
+      NONE(ordering_routine_catalog, NAME) NONE(ordering_routine_schema, NAME) \
+      NONE(ordering_routine_name, NAME) NONE(reference_type, VARCHAR) NONE(data_type, VARCHAR) \
+      NONE(character_maximum_length, INT4) NONE(character_octet_length, INT4) \
+      NONE(character_set_catalog, NAME) NONE(character_set_schema, NAME) \
+      NONE(character_set_name, NAME) NONE(collation_catalog, NAME) NONE(collation_schema, NAME) \
+      NONE(collation_name, NAME) NONE(numeric_precision, INT4) \
+      NONE(numeric_precision_radix, INT4) NONE(numeric_scale, INT4) \
+      NONE(datetime_precision, INT4) NONE(interval_type, VARCHAR) NONE(interval_precision, INT4) \
+      NONE(source_dtd_identifier, NAME) NONE(ref_dtd_identifier, NAME)) \
+    V(information_schema, view_column_usage, 13468, \
+      VIEWS_WITH_TABLES("refobjsubid") \
+      "JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = d.attnum ", \
+      X(view_catalog, NAME, DB) X(view_schema, NAME, SCHEMA("v.relnamespace")) \
+      X(view_name, NAME, "v.relname") X(table_catalog, NAME, DB) \
+      X(table_schema, NAME, SCHEMA("c.relnamespace")) X(table_name, NAME, "c.relname") \
+      X(column_name, NAME, "a.attname")) \
+    V(information_schema, view_table_usage, 13478, \
+      VIEWS_WITH_TABLES("0"), \
+      X(view_catalog, NAME, DB) X(view_schema, NAME, SCHEMA("v.relnamespace")) \
+      X(view_name, NAME, "v.relname") X(table_catalog, NAME, DB) \
+      X(table_schema, NAME, SCHEMA("c.relnamespace")) X(table_name, NAME, "c.relname")) \
+    V(pg_catalog, pg_aggregate, 2600, \
+      "pg_catalog.pg_proc WHERE prokind = 'a' ", \
+      X(aggfnoid, REGPROC, "oid") NONE(aggkind, CHAR) NONE(aggnumdirectargs, INT2) \
+      NONE(aggtransfn, REGPROC) NONE(aggfinalfn, REGPROC) NONE(aggcombinefn, REGPROC) \
+      NONE(aggserialfn, REGPROC) NONE(aggdeserialfn, REGPROC) NONE(aggmtransfn, REGPROC) \
+      NONE(aggminvtransfn, REGPROC) NONE(aggmfinalfn, REGPROC) NONE(aggfinalextra, BOOL) \
+      NONE(aggmfinalextra, BOOL) NONE(aggfinalmodify, CHAR) NONE(aggmfinalmodify, CHAR) \
+      NONE(aggsortop, OID) NONE(aggtranstype, OID) NONE(aggtransspace, INT4) \
+      NONE(aggmtranstype, OID) NONE(aggmtransspace, INT4) NONE(agginitval, TEXT) \
+      NONE(aggminitval, TEXT)) \
+    V(pg_catalog, pg_stat_database, 12266, \
+      "pg_catalog.pg_database d ", \
+      X(datid, OID, "oid") SAME(datname, NAME) \
+      X(numbackends, INT4, "SELECT count(*) FROM pg_catalog.pg_stat_activity WHERE datid = d.oid") \
+      NONE(xact_commit, INT8) NONE(xact_rollback, INT8) NONE(blks_read, INT8) \
+      NONE(blks_hit, INT8) NONE(tup_returned, INT8) NONE(tup_fetched, INT8) \
+      NONE(tup_inserted, INT8) NONE(tup_updated, INT8) NONE(tup_deleted, INT8) \
+      NONE(conflicts, INT8) NONE(temp_files, INT8) NONE(temp_bytes, INT8) NONE(deadlocks, INT8) \
+      NONE(checksum_failures, INT8) NONE(checksum_last_failure, TIMESTAMPTZ) \
+      NONE(blk_read_time, FLOAT8) NONE(blk_write_time, FLOAT8) NONE(session_time, FLOAT8) \
+      NONE(active_time, FLOAT8) NONE(idle_in_transaction_time, FLOAT8) NONE(sessions, INT8) \
+      NONE(sessions_abandoned, INT8) NONE(sessions_fatal, INT8) NONE(sessions_killed, INT8) \
+      NONE(stats_reset, TIMESTAMPTZ)) \
+    V(pg_catalog, pg_stat_database_conflicts, 12271, \
+      "pg_catalog.pg_database ", \
+      X(datid, OID, "oid") SAME(datname, NAME) NONE(confl_tablespace, INT8) \
+      NONE(confl_lock, INT8) NONE(confl_snapshot, INT8) NONE(confl_bufferpin, INT8) \
+      NONE(confl_deadlock, INT8)) \
+    V(pg_catalog, pg_stat_archiver, 12285, \
+      "(SELECT) one ", \
+      NONE(archived_count, INT8) NONE(last_archived_wal, TEXT) \
+      NONE(last_archived_time, TIMESTAMPTZ) NONE(failed_count, INT8) NONE(last_failed_wal, TEXT) \
+      NONE(last_failed_time, TIMESTAMPTZ) NONE(stats_reset, TIMESTAMPTZ)) \
+    V(pg_catalog, pg_stat_bgwriter, 12289, \
+      "(SELECT) one ", \
+      NONE(checkpoints_timed, INT8) NONE(checkpoints_req, INT8) \
+      NONE(checkpoint_write_time, FLOAT8) NONE(checkpoint_sync_time, FLOAT8) \
+      NONE(buffers_checkpoint, INT8) NONE(buffers_clean, INT8) NONE(maxwritten_clean, INT8) \
+      NONE(buffers_backend, INT8) NONE(buffers_backend_fsync, INT8) NONE(buffers_alloc, INT8) \
+      NONE(stats_reset, TIMESTAMPTZ)) \
+    V(pg_catalog, pg_statio_all_indexes, 12196, \
+      "pg_catalog.pg_stat_all_indexes ", \
+      SAME(relid, OID) SAME(indexrelid, OID) SAME(schemaname, NAME) SAME(relname, NAME) \
+      SAME(indexrelname, NAME) NONE(idx_blks_read, INT8) NONE(idx_blks_hit, INT8)) \
+    V(pg_catalog, pg_statio_all_sequences, 12209, \
+      "pg_catalog.pg_class WHERE relkind = 'S' ", \
+      X(relid, OID, "oid") X(schemaname, NAME, SCHEMA("relnamespace")) SAME(relname, NAME) \
+      NONE(blks_read, INT8) NONE(blks_hit, INT8)) \
+    V(pg_catalog, pg_stat_xact_all_tables, 12147, \
+      "pg_catalog.pg_stat_all_tables ", \
+      SAME(relid, OID) SAME(schemaname, NAME) SAME(relname, NAME) NONE(seq_scan, INT8) \
+      NONE(seq_tup_read, INT8) NONE(idx_scan, INT8) NONE(idx_tup_fetch, INT8) \
+      NONE(n_tup_ins, INT8) NONE(n_tup_upd, INT8) NONE(n_tup_del, INT8) NONE(n_tup_hot_upd, INT8)) \
+    V(pg_catalog, pg_statio_user_indexes, 12205, \
+      "pg_catalog.pg_stat_user_indexes ", \
+      SAME(relid, OID) SAME(indexrelid, OID) SAME(schemaname, NAME) SAME(relname, NAME) \
+      SAME(indexrelname, NAME) NONE(idx_blks_read, INT8) NONE(idx_blks_hit, INT8)) \
+    V(pg_catalog, pg_statio_user_sequences, 12218, \
+      "pg_catalog.pg_class WHERE relkind = 'S' ", \
+      X(relid, OID, "oid") X(schemaname, NAME, SCHEMA("relnamespace")) SAME(relname, NAME) \
+      NONE(blks_read, INT8) NONE(blks_hit, INT8)) \
+    V(pg_catalog, pg_stat_xact_user_tables, 12166, \
+      "pg_catalog.pg_stat_user_tables ", \
+      SAME(relid, OID) SAME(schemaname, NAME) SAME(relname, NAME) NONE(seq_scan, INT8) \
+      NONE(seq_tup_read, INT8) NONE(idx_scan, INT8) NONE(idx_tup_fetch, INT8) \
+      NONE(n_tup_ins, INT8) NONE(n_tup_upd, INT8) NONE(n_tup_del, INT8) NONE(n_tup_hot_upd, INT8))
+/* clang-format on */
+
+#endif
