@@ -247,6 +247,9 @@ uint32_t cast_find(type_oid from, type_oid to, enum cast_context cc)
                : from == TYPE_REGNAMESPACE ? FUNC_ID_REGNAMESPACE_OUT
                                            : FUNC_ID_REGROLE_OUT;
     }
+    if (range_single(to) == from) {
+        return cc == CAST_EXPLICIT ? 4298 : 0; /* multirange() */
+    }
     if (f->element != 0 && t->element != 0) {
         uint32_t inner = cast_find(type_element(from), type_element(to), cc);
         return inner == 0 ? 0 : FUNC_ID_CAST_ARRAY;

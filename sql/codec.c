@@ -22,6 +22,7 @@
 #include "range.h"
 #include "search/letters.h"
 #include "sql/array.h"
+#include "sql/collator.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 #include "value.h"
@@ -353,6 +354,9 @@ void key_put_datum(struct buf *out, const struct key_column *col, const struct d
     }
     size_t start = out->len;
     buf_put_u8(out, MARK_VALUE);
+    if (col->locale != NULL) {
+        collator_put_key(col->locale, col->type, d, out);
+    }
     put_value(out, col->type, d);
     if (col->is_desc) {
         for (uint8_t *p = out->data + start; p < out->data + out->len; p++) {

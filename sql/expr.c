@@ -100,6 +100,10 @@ bool expr_equal(const struct expr *a, const struct expr *b)
         a->subkind != b->subkind || a->func != b->func || a->nargs != b->nargs) {
         return false;
     }
+    if (a->collation != b->collation &&
+        ((a->collation | b->collation) & EXPR_COLLATE_EXPLICIT) != 0) {
+        return false;
+    }
     if (a->kind == EXPR_CONST && !value_equal(a->type, &a->value, &b->value)) {
         return false;
     }

@@ -60,14 +60,17 @@ static type_oid array_of(type_oid t)
     return type_array(t);
 }
 
-/*
- * The real types behind polymorphic arguments. elem: what anyelement stands for; compat: the common
- * type of the anycompatible ones. False when the arguments contradict each other.
- */
+struct poly {
+    type_oid elem;   /* what anyelement stands for */
+    type_oid compat; /* the common type of the anycompatible ones */
+    type_oid range;  /* anyrange: several types may have one subtype */
+};
+
+/* The real types behind polymorphic arguments. False when the arguments contradict each other. */
 static bool poly_resolve(const struct func_def *f, const type_oid *args, int nargs,
-                         type_oid *out_elem, type_oid *out_compat)
+                         struct poly *out)
 {
-    type_oid elem = 0;
+    type_oid elem = 0, range = 0;
     type_oid compat[FUNC_ARGS_MAX];
     int ncompat = 0;
     bool has_poly = false, has_compat = false, needs_scalar = false, needs_enum = false,
@@ -107,12 +110,13 @@ static bool poly_resolve(const struct func_def *f, const type_oid *args, int nar
             if (have == TYPE_UNKNOWN) {
                 break;
             }
-            if (have != (want == TYPE_ANYRANGE ? range_of(range_subtype(have))
-                                               : multirange_of(range_subtype(have))) ||
+            if (have != (want == TYPE_ANYRANGE ? range_single(have) : range_multi(have)) ||
+                (range != 0 && range != range_single(have)) ||
                 (elem != 0 && elem != range_subtype(have))) {
                 return false;
             }
             elem = range_subtype(have);
+            range = range_single(have);
             break;
         case TYPE_ANYCOMPATIBLE:
         case TYPE_ANYCOMPATIBLENONARRAY:
@@ -141,20 +145,20 @@ static bool poly_resolve(const struct func_def *f, const type_oid *args, int nar
         (needs_row && !type_is_record(elem))) {
         return false;
     }
-    *out_elem = elem;
-    *out_compat = 0;
+    *out = (struct poly){.elem = elem, .range = range != 0 ? range : range_of(elem)};
     if (has_compat) {
         if (ncompat == 0) {
-            *out_compat = TYPE_TEXT;
-        } else if (status_consume(type_common(compat, ncompat, "arguments", out_compat))) {
+            out->compat = TYPE_TEXT;
+        } else if (status_consume(type_common(compat, ncompat, "arguments", &out->compat))) {
             return false;
         }
     }
     return true;
 }
 
-static type_oid poly_type(type_oid declared, type_oid have, type_oid elem, type_oid compat)
+static type_oid poly_type(type_oid declared, type_oid have, const struct poly *p)
 {
+    type_oid elem = p->elem, compat = p->compat;
     switch (declared) {
     case TYPE_ANY:
         return have == TYPE_UNKNOWN ? TYPE_TEXT : have;
@@ -164,9 +168,9 @@ static type_oid poly_type(type_oid declared, type_oid have, type_oid elem, type_
     case TYPE_ANYROW:
         return elem;
     case TYPE_ANYRANGE:
-        return range_of(elem);
+        return p->range;
     case TYPE_ANYMULTIRANGE:
-        return multirange_of(elem);
+        return range_multi(p->range);
     case TYPE_ANYARRAY:
         /* A vector is an array as it is: what depends on its subscripts from 0 must see its type.
          */
@@ -220,12 +224,12 @@ static bool is_reachable(const struct func_def *f, const type_oid *args, int nar
     if (!has_poly || lacks_type(f, args, nargs)) {
         return true;
     }
-    type_oid elem, compat;
-    if (!poly_resolve(f, args, nargs, &elem, &compat)) {
+    struct poly poly = {0};
+    if (!poly_resolve(f, args, nargs, &poly)) {
         return false;
     }
     for (int i = 0; i < nargs; i++) {
-        type_oid want = poly_type(func_arg_type(f, i), args[i], elem, compat);
+        type_oid want = poly_type(func_arg_type(f, i), args[i], &poly);
         if (want == 0) {
             return false; /* an array of a type that has none */
         }
@@ -379,17 +383,17 @@ static int select_candidate(struct candidate *c, int n, const type_oid *args, in
 static void take(const struct func_def *f, const type_oid *args, int nargs,
                  const struct func_def **out, type_oid *out_args, type_oid *out_result)
 {
-    type_oid elem = 0, compat = 0;
-    bool ok = poly_resolve(f, args, nargs, &elem, &compat);
+    struct poly poly = {0};
+    bool ok = poly_resolve(f, args, nargs, &poly);
     ASSERT(ok);
     for (int i = 0; i < nargs; i++) {
-        out_args[i] = poly_type(func_arg_type(f, i), args[i], elem, compat);
+        out_args[i] = poly_type(func_arg_type(f, i), args[i], &poly);
     }
     if (f->id == FUNC_ID_TYPEOF) { /* of a literal: unknown */
         out_args[0] = args[0];
     }
     *out = f;
-    *out_result = f->result == TYPE_ANY ? out_args[0] : poly_type(f->result, 0, elem, compat);
+    *out_result = f->result == TYPE_ANY ? out_args[0] : poly_type(f->result, 0, &poly);
 }
 
 bool func_accepts(const struct func_def *f, const type_oid *args, int nargs, type_oid *out_result)
@@ -397,17 +401,17 @@ bool func_accepts(const struct func_def *f, const type_oid *args, int nargs, typ
     if (!takes_count(f, nargs)) {
         return false;
     }
-    type_oid elem, compat;
-    if (!poly_resolve(f, args, nargs, &elem, &compat)) {
+    struct poly poly = {0};
+    if (!poly_resolve(f, args, nargs, &poly)) {
         return false;
     }
     for (int i = 0; i < nargs; i++) {
-        type_oid want = poly_type(func_arg_type(f, i), args[i], elem, compat);
+        type_oid want = poly_type(func_arg_type(f, i), args[i], &poly);
         if (type_storage(args[i]) == 0 || type_storage(want) != type_storage(args[i])) {
             return false;
         }
     }
-    *out_result = f->result == TYPE_ANY ? TYPE_ANY : poly_type(f->result, 0, elem, compat);
+    *out_result = f->result == TYPE_ANY ? TYPE_ANY : poly_type(f->result, 0, &poly);
     return true;
 }
 

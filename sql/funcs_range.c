@@ -72,7 +72,10 @@ FUNC(fn_range_make)
     struct span x = {.lower = {args[0], args[0].is_null, forms[form][0] == '['},
                      .upper = {args[1], args[1].is_null, forms[form][1] == ']'}};
     TRY(spans_begin(ctx, range_subtype(ctx->call->type), 1, &s));
-    TRY(spans_add(&s, &x));
+    if (s.subtype == 0 || type_storage(func_call_arg_type(ctx, 0)) != type_storage(s.subtype)) {
+        return status_sql(INVALID, "42804", "a range is made by the function of its type's name");
+    }
+    TRY(spans_add(&s, ctx->call->type, &x));
     return spans_build(ctx->arena, &s, out);
 }
 
@@ -146,7 +149,7 @@ FUNC(fn_multirange_unnest)
         TRY(spans_build(ctx->arena, &one, &e[i]));
     }
     TRY(arena_reserve(ctx->arena, args[0].len * 2u + 16u * (size_t)s.n + 64));
-    *out = array_build(ctx->arena, range_of(s.subtype), e, s.n);
+    *out = array_build(ctx->arena, range_single(func_call_arg_type(ctx, 0)), e, s.n);
     return NULL;
 }
 
@@ -326,7 +329,7 @@ FUNC(fn_range_intersect)
             k++;
         }
     }
-    return spans_end(ctx, &s, "intersection", out);
+    return spans_build(ctx->arena, &s, out);
 }
 
 static struct bound flipped(const struct bound *b)
@@ -446,3 +449,20 @@ static struct status *gather_finish(struct arena *a, const void *state, struct d
 const struct agg_ops agg_range = {
     sizeof(struct gathered), gather_init, gather_add, gather_merge, gather_save,
     gather_finish,           NULL};
+
+static struct status *common_finish(struct arena *a, const void *state, struct datum *out)
+{
+    const struct gathered *s = state;
+    struct eval_ctx ctx = {.arena = a};
+    *out = s->n > 0 ? s->v[0] : DATUM_NULL;
+    for (int i = 0; i < s->n; i++) {
+        TRY(fn_range_intersect(&ctx, (struct datum[]){*out, s->v[i]}, 2, out));
+    }
+    return NULL;
+}
+
+const struct agg_ops agg_range_common = {.state_size = sizeof(struct gathered),
+                                         .add = gather_add,
+                                         .merge = gather_merge,
+                                         .save = gather_save,
+                                         .finish = common_finish};

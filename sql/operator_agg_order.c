@@ -33,7 +33,8 @@ struct agg_sorter *agg_sorter(struct arena *a, const struct agg_call *call)
         s->keys[s->nkeys++] = (struct sort_key){.column = nargs + i,
                                                 .type = o->key->type,
                                                 .is_desc = o->is_desc,
-                                                .nulls_first = o->nulls_first};
+                                                .nulls_first = o->nulls_first,
+                                                .locale = o->locale};
     }
     for (int i = 0; by_args && i < nargs; i++) {
         s->keys[s->nkeys++] = (struct sort_key){.column = i, .type = call->args[i]->type};

@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "base/turn.h"
+#include "sql/collator.h"
 
 #include <stdlib.h>
 
@@ -39,7 +40,8 @@ int sort_compare(const struct sort_key *k, const struct datum *a, const struct d
         return a->is_null == k->nulls_first ? -1 : 1;
     }
     int c = k->type == TYPE_INT4 || k->type == TYPE_INT8 ? (a->i > b->i) - (a->i < b->i)
-                                                         : type_compare(k->type, a, b);
+            : k->locale != NULL ? collator_compare(k->locale, k->type, a, b)
+                                : type_compare(k->type, a, b);
     return k->is_desc ? -c : c;
 }
 

@@ -4,6 +4,7 @@
 #include "type_ops.h"
 #include "value.h"
 
+#include <stdlib.h>
 #include <xxhash.h>
 
 enum { INC_LOWER = 2, INC_UPPER = 4, OPEN_LOWER = 8, OPEN_UPPER = 16, EMPTY = 1 };
@@ -20,8 +21,51 @@ static const struct {
 };
 enum { KINDS = sizeof(kinds) / sizeof(*kinds) };
 
+/* Of users' ranges, by half of their code; an odd code is the array type. Places are stored. */
+static const type_oid subtypes[RANGE_CODES / 2] = {
+    TYPE_INT4,     TYPE_INT8,    TYPE_NUMERIC, TYPE_DATE, TYPE_TIMESTAMP, TYPE_TIMESTAMPTZ,
+    TYPE_INT2,     TYPE_FLOAT4,  TYPE_FLOAT8,  TYPE_TIME, TYPE_TIMETZ,    TYPE_INTERVAL,
+    TYPE_TEXT,     TYPE_VARCHAR, TYPE_BPCHAR,  TYPE_NAME, TYPE_CHAR,      TYPE_BYTEA,
+    TYPE_BOOL,     TYPE_OID,     TYPE_UUID,    TYPE_INET, TYPE_CIDR,      TYPE_MACADDR,
+    TYPE_MACADDR8, TYPE_BIT,     TYPE_VARBIT,  TYPE_MONEY};
+
+int range_subtype_code(type_oid subtype)
+{
+    for (int i = 0; subtypes[i] != 0; i++) {
+        if (subtypes[i] == subtype || type_array(subtypes[i]) == subtype) {
+            return 2 * i + (subtypes[i] != subtype);
+        }
+    }
+    return -1;
+}
+
+static bool is_user(type_oid type, enum user_kind kind)
+{
+    return type_is_user(type) && type_user_kind(type) == kind;
+}
+
+type_oid range_single(type_oid type)
+{
+    return is_user(type, USER_RANGE) ? type
+           : is_user(type, USER_MULTIRANGE)
+               ? type_user(USER_RANGE, type_user_id(type) - RANGE_CODES)
+               : range_of(range_subtype(type));
+}
+
+type_oid range_multi(type_oid type)
+{
+    return is_user(type, USER_MULTIRANGE) ? type
+           : is_user(type, USER_RANGE)
+               ? type_user(USER_MULTIRANGE, type_user_id(type) + RANGE_CODES)
+               : multirange_of(range_subtype(type));
+}
+
 type_oid range_subtype(type_oid type)
 {
+    if (is_user(type, USER_RANGE) || is_user(type, USER_MULTIRANGE)) {
+        type_oid subtype = subtypes[type % RANGE_CODES / 2];
+        return type % 2 == 0 ? subtype : type_array(subtype);
+    }
     for (int i = 0; i < KINDS; i++) {
         if (kinds[i].range == type || kinds[i].multirange == type) {
             return kinds[i].subtype;
@@ -52,19 +96,19 @@ type_oid multirange_of(type_oid subtype)
 
 /* ---- bytes ---- */
 
-static bool read_bound(struct reader *r, enum value_class c, bool is_open, bool is_included,
+static bool read_bound(struct reader *r, type_oid subtype, bool is_open, bool is_included,
                        struct bound *out)
 {
     *out = (struct bound){.is_open = is_open, .is_included = is_included};
-    return is_open || value_get(r, c, 0, &out->v);
+    return is_open || value_get(r, value_class_of(subtype), type_element(subtype), &out->v);
 }
 
-static bool read_span(struct reader *r, enum value_class c, struct span *out)
+static bool read_span(struct reader *r, type_oid subtype, struct span *out)
 {
     uint8_t flags = read_u8(r);
     return reader_ok(r) && (flags & ~(INC_LOWER | INC_UPPER | OPEN_LOWER | OPEN_UPPER)) == 0 &&
-           read_bound(r, c, flags & OPEN_LOWER, flags & INC_LOWER, &out->lower) &&
-           read_bound(r, c, flags & OPEN_UPPER, flags & INC_UPPER, &out->upper);
+           read_bound(r, subtype, flags & OPEN_LOWER, flags & INC_LOWER, &out->lower) &&
+           read_bound(r, subtype, flags & OPEN_UPPER, flags & INC_UPPER, &out->upper);
 }
 
 bool range_check(struct slice bytes)
@@ -74,12 +118,11 @@ bool range_check(struct slice bytes)
     reader_init(&r, bytes);
     type_oid subtype = (type_oid)read_varint(&r);
     uint64_t n = read_varint(&r);
-    if (!reader_ok(&r) || range_of(subtype) == 0 || n > reader_left(&r)) {
+    if (!reader_ok(&r) || range_subtype_code(subtype) < 0 || n > reader_left(&r)) {
         return false;
     }
-    enum value_class c = value_class_of(subtype);
     for (uint64_t i = 0; i < n; i++) {
-        if (!read_span(&r, c, &x)) {
+        if (!read_span(&r, subtype, &x)) {
             return false;
         }
     }
@@ -92,14 +135,13 @@ struct status *spans_read(struct arena *a, const struct datum *d, struct spans *
     reader_init(&r, datum_slice(d));
     *out = (struct spans){.subtype = (type_oid)read_varint(&r)};
     uint64_t n = read_varint(&r);
-    if (!reader_ok(&r) || range_of(out->subtype) == 0 || n > reader_left(&r)) {
+    if (!reader_ok(&r) || range_subtype_code(out->subtype) < 0 || n > reader_left(&r)) {
         return status_new(CORRUPT, "range: damaged");
     }
     TRY(arena_reserve(a, ((size_t)n + 1) * sizeof(struct span)));
     out->v = ARENA_ARRAY(a, struct span, n + 1);
-    enum value_class c = value_class_of(out->subtype);
     for (; out->n < (int)n; out->n++) {
-        if (!read_span(&r, c, &out->v[out->n])) {
+        if (!read_span(&r, out->subtype, &out->v[out->n])) {
             return status_new(CORRUPT, "range: damaged");
         }
     }
@@ -177,10 +219,9 @@ int range_compare(const struct datum *x, const struct datum *y)
     if (tx != ty) {
         return tx < ty ? -1 : 1;
     }
-    enum value_class c = value_class_of(tx);
     for (uint64_t i = 0; i < nx && i < ny; i++) {
         struct span a, b;
-        if (!read_span(&rx, c, &a) || !read_span(&ry, c, &b)) {
+        if (!read_span(&rx, tx, &a) || !read_span(&ry, tx, &b)) {
             return 0; /* it has been checked */
         }
         int order = span_compare(tx, &a, &b);
@@ -198,8 +239,7 @@ uint64_t range_hash(const struct datum *d)
     reader_init(&r, datum_slice(d));
     type_oid subtype = (type_oid)read_varint(&r);
     uint64_t n = read_varint(&r), h = n;
-    enum value_class c = value_class_of(subtype);
-    for (uint64_t i = 0; i < n && read_span(&r, c, &x); i++) {
+    for (uint64_t i = 0; i < n && read_span(&r, subtype, &x); i++) {
         h = h * 31 + flags_of(&x);
         h = h * 31 + (x.lower.is_open ? 0 : type_hash(subtype, &x.lower.v));
         h = h * 31 + (x.upper.is_open ? 0 : type_hash(subtype, &x.upper.v));
@@ -226,11 +266,11 @@ static bool is_endless_date(type_oid subtype, const struct datum *v)
     return subtype == TYPE_DATE && (v->i == INT32_MAX || v->i == INT32_MIN);
 }
 
-struct status *spans_add(struct spans *s, const struct span *given)
+struct status *spans_add(struct spans *s, type_oid type, const struct span *given)
 {
     struct span x = *given;
-    bool is_discrete =
-        s->subtype == TYPE_INT4 || s->subtype == TYPE_INT8 || s->subtype == TYPE_DATE;
+    bool is_discrete = !type_is_user(type) && (s->subtype == TYPE_INT4 || s->subtype == TYPE_INT8 ||
+                                               s->subtype == TYPE_DATE);
     x.lower.is_included &= !x.lower.is_open;
     x.upper.is_included &= !x.upper.is_open;
     if (!x.lower.is_open && !x.upper.is_open) {
@@ -271,16 +311,15 @@ static bool reaches(type_oid subtype, const struct span *x, const struct span *y
     return c > 0 || (c == 0 && (x->upper.is_included || y->lower.is_included));
 }
 
+static int by_span(const void *x, const void *y, void *spans)
+{
+    return span_compare(((const struct spans *)spans)->subtype, x, y);
+}
+
 void spans_settle(struct spans *s)
 {
-    for (int i = 1; i < s->n; i++) { /* they come nearly in order */
-        struct span x = s->v[i];
-        int k = i;
-        while (k > 0 && span_compare(s->subtype, &x, &s->v[k - 1]) < 0) {
-            s->v[k] = s->v[k - 1];
-            k--;
-        }
-        s->v[k] = x;
+    if (s->n > 1) {
+        qsort_r(s->v, (size_t)s->n, sizeof(*s->v), by_span, s);
     }
     int n = 0;
     for (int i = 0; i < s->n; i++) {
@@ -305,6 +344,7 @@ struct range_text {
     int cap;
     struct slice whole;
     const uint8_t *p, *end;
+    type_oid type;
     bool is_multi;
 };
 
@@ -402,7 +442,7 @@ static struct status *parse_span(struct range_text *t)
     TRY(read_value(t, &x.lower));
     TRY(read_value(t, &x.upper));
     TRY(room(t));
-    return spans_add(&t->s, &x);
+    return spans_add(&t->s, t->type, &x);
 }
 
 static struct status *parse_all(struct range_text *t)
@@ -451,6 +491,7 @@ static struct status *range_input(struct arena *a, const struct type_io *io,
                            .p = s.data,
                            .end = s.data + s.len,
                            .s.subtype = range_subtype(t->oid),
+                           .type = t->oid,
                            .is_multi = range_is_multi(t->oid)};
     TRY(x.is_multi ? parse_all(&x) : parse_span(&x));
     skip_blanks(&x);
@@ -496,14 +537,13 @@ static void range_output(const struct type_io *io, const struct type_info *t, co
     reader_init(&r, datum_slice(d));
     type_oid subtype = (type_oid)read_varint(&r);
     uint64_t n = read_varint(&r);
-    enum value_class c = value_class_of(subtype);
     bool is_multi = range_is_multi(t->oid);
     if (is_multi) {
         buf_put_u8(out, '{');
     } else if (n == 0) {
         buf_put_slice(out, slice_str("empty"));
     }
-    for (uint64_t i = 0; i < n && read_span(&r, c, &x); i++) {
+    for (uint64_t i = 0; i < n && read_span(&r, subtype, &x); i++) {
         if (i > 0) {
             buf_put_u8(out, ',');
         }
@@ -545,7 +585,7 @@ static struct status *recv_span(struct arena *a, const struct type_io *io,
             TRY(type_recv(a, io, s->subtype, -1, v, &both[i]->v));
         }
     }
-    return reader_ok(r) ? spans_add(s, &x) : bad_binary(t);
+    return reader_ok(r) ? spans_add(s, t->oid, &x) : bad_binary(t);
 }
 
 static struct status *range_recv(struct arena *a, const struct type_io *io,
@@ -599,14 +639,13 @@ static void range_send(const struct type_io *io, const struct type_info *t, cons
     reader_init(&r, datum_slice(d));
     type_oid subtype = (type_oid)read_varint(&r);
     uint64_t n = read_varint(&r);
-    enum value_class c = value_class_of(subtype);
     bool is_multi = range_is_multi(t->oid);
     if (is_multi) {
         buf_put_u32(out, (uint32_t)n);
     } else if (n == 0) {
         buf_put_u8(out, EMPTY);
     }
-    for (uint64_t i = 0; i < n && read_span(&r, c, &x); i++) {
+    for (uint64_t i = 0; i < n && read_span(&r, subtype, &x); i++) {
         size_t at = out->len;
         if (is_multi) {
             buf_put_u32(out, 0);

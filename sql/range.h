@@ -3,7 +3,7 @@
  *
  * Byte form of a value: subtype varint | spans varint | per span: flags u8 (2 lower bound included, 4
  * upper bound included, 8 no lower bound, 16 no upper bound) | lower value | upper value, each as in
- * a row. The spans are in order and do not touch; of a discrete subtype they are [a,b).
+ * a row. The spans are in order and do not touch; of int4range, int8range and daterange they are [a,b).
  */
 #ifndef SQL_RANGE_H
 #define SQL_RANGE_H
@@ -29,7 +29,7 @@ struct spans {
 
 static inline bool range_is_multi(type_oid type)
 {
-    return range_subtype(type) != 0 && multirange_of(range_subtype(type)) == type;
+    return range_multi(type) == type;
 }
 
 bool range_check(struct slice bytes);
@@ -37,9 +37,9 @@ struct status *spans_read(struct arena *a, const struct datum *d,
                           struct spans *out) STATUS_MUST_CHECK;
 struct status *spans_build(struct arena *a, const struct spans *s,
                            struct datum *out) STATUS_MUST_CHECK;
-/* Adds a span to s, which has room: in the form that its subtype wants; none when it is empty. 22000
+/* Adds a span to s, which has room: in the form that the type wants; none when it is empty. 22000
  * when the lower bound is above the upper one. */
-struct status *spans_add(struct spans *s, const struct span *x) STATUS_MUST_CHECK;
+struct status *spans_add(struct spans *s, type_oid type, const struct span *x) STATUS_MUST_CHECK;
 /* Puts them in order and joins those that touch. */
 void spans_settle(struct spans *s);
 

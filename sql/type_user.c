@@ -11,8 +11,30 @@
 #include "sql/array.h"
 #include "sql/extension.h"
 
+#define RANGE_KIND(kind, text)                                                                     \
+    [USER_##kind] = {.oid = TYPE_ANY##kind,                                                        \
+                     .array_oid = TYPE_ANYARRAY,                                                   \
+                     .name = (text),                                                               \
+                     .sql_name = (text),                                                           \
+                     .category = 'R',                                                              \
+                     .len = -1,                                                                    \
+                     .align = 'i',                                                                 \
+                     .value = VALUE_RANGE,                                                         \
+                     .ops = &type_ops_range},                                                      \
+    [USER_##kind##_ARRAY] = {.oid = TYPE_ANYARRAY,                                                 \
+                             .element = TYPE_ANY##kind,                                            \
+                             .name = "anyarray",                                                   \
+                             .sql_name = "anyarray",                                               \
+                             .category = 'A',                                                      \
+                             .len = -1,                                                            \
+                             .align = 'i',                                                         \
+                             .value = VALUE_ARRAY,                                                 \
+                             .ops = &type_ops_array}
+
 /* An array's row stands behind its element's: type_element(). Its element is named by the kind. */
 static const struct type_info kinds[USER_KINDS] = {
+    RANGE_KIND(RANGE, "anyrange"),
+    RANGE_KIND(MULTIRANGE, "anymultirange"),
     [USER_ENUM] = {.oid = TYPE_ANYENUM,
                    .array_oid = TYPE_ANYARRAY,
                    .name = "anyenum",

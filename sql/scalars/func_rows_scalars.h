@@ -6,7 +6,7 @@
 /* clang-format off */
 #define FUNC_ROWS_SCALARS(F) \
     FUNC_ROWS_INET(F) FUNC_ROWS_MACADDR(F) FUNC_ROWS_BIT(F) FUNC_ROWS_MONEY(F) FUNC_ROWS_TIMETZ(F) \
-    FUNC_ROWS_ANY_TYPE(F)
+    FUNC_ROWS_ANY_TYPE(F) FUNC_ROWS_COLLATED(F) FUNC_ROWS_UNICODE(F) FUNC_ROWS_USER_RANGE(F)
 
 #define FUNC_ROWS_INET(F) \
     F(920, "network_eq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(INET), T(INET)), cmp_s_eq) \
@@ -181,7 +181,29 @@
     F(2499, "cidr_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(CIDR)), fn_any_send) \
     F(3447, "macaddr8_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(MACADDR8)), fn_any_send)
 
+#define FUNC_ROWS_COLLATED(F) \
+    F(3162, "pg_collation_for", NULL, SCALAR, STABLE, NEW, 0, T(TEXT), ARGS(T(ANY)), fn_none) \
+    F(12210, "collated_order", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(ANYELEMENT), T(ANYELEMENT), T(TEXT)), fn_collated_order) \
+    F(12211, "collated_order_each", NULL, SCALAR, IMMUTABLE, NEW, 0, T(INT4_ARRAY), ARGS(T(ANYELEMENT), T(ANYARRAY), T(TEXT)), fn_collated_order_each) \
+    F(12212, "collated_least", NULL, SCALAR, IMMUTABLE, NEW, 0, T(ANYELEMENT), ARGS(T(ANYELEMENT), T(ANYELEMENT), T(TEXT)), fn_collated_extreme) \
+    F(12213, "collated_greatest", NULL, SCALAR, IMMUTABLE, NEW, 0, T(ANYELEMENT), ARGS(T(ANYELEMENT), T(ANYELEMENT), T(TEXT)), fn_collated_extreme) \
+    F(12216, "collated_lower", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(TEXT), T(TEXT)), fn_collated_case) \
+    F(12217, "collated_upper", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(TEXT), T(TEXT)), fn_collated_case) \
+    F(12218, "collated_initcap", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(TEXT), T(TEXT)), fn_collated_case)
+
+#define FUNC_ROWS_UNICODE(F) \
+    F(4350, "normalize", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 1, T(TEXT), ARGS(T(TEXT), T(TEXT)), fn_normalize) \
+    F(4351, "is_normalized", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 1, T(BOOL), ARGS(T(TEXT), T(TEXT)), fn_is_normalized)
+
+#define FUNC_ROWS_USER_RANGE(F) \
+    F(12220, "range_make", NULL, SCALAR, IMMUTABLE, NEW, 1, T(ANY), ARGS(T(ANYELEMENT), T(ANYELEMENT), T(TEXT)), fn_range_make) \
+    F(12221, "multirange_make", NULL, SCALAR, IMMUTABLE, VARIADIC | NEW, 0, T(ANYMULTIRANGE), ARGS(T(ANYRANGE)), fn_multirange_make)
+
 #define FUNC_ROWS_SCALARS_AGG(G) \
+    G(12214, "collated_min", T(ANYELEMENT), ARGS(T(ANYELEMENT), T(TEXT)), agg_collated_min) \
+    G(12215, "collated_max", T(ANYELEMENT), ARGS(T(ANYELEMENT), T(TEXT)), agg_collated_max) \
+    G(4389, "range_intersect_agg", T(ANYMULTIRANGE), ARGS(T(ANYMULTIRANGE)), agg_range_common) \
+    G(4450, "range_intersect_agg", T(ANYRANGE), ARGS(T(ANYRANGE)), agg_range_common) \
     G(2124, "max", T(TIMETZ), ARGS(T(TIMETZ)), agg_max) \
     G(2125, "max", T(MONEY), ARGS(T(MONEY)), agg_max) \
     G(3564, "max", T(INET), ARGS(T(INET)), agg_max) \

@@ -1,0 +1,306 @@
+/* See sql/collator.h. ICU is first called when a statement needs a language's order. */
+#include "sql/collator.h"
+
+#include "../funcs.h"
+#include "../value.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "sql/array.h"
+
+#include <unicode/ucasemap.h>
+#include <unicode/ucol.h>
+#include <unicode/ustring.h>
+
+enum { OPEN_MAX = 16 };
+
+struct open_collator {
+    char locale[COLLATOR_LOCALE_MAX];
+    char version[U_MAX_VERSION_STRING_LENGTH];
+    UCollator *icu;
+};
+
+/* Opening one takes as long as hundreds of comparisons. None is held across a park. */
+static _Thread_local struct open_collator opened[OPEN_MAX];
+static _Thread_local unsigned opened_count;
+
+static const struct open_collator *open_one(const char *locale, UErrorCode *error)
+{
+    for (unsigned i = 0; i < OPEN_MAX && i < opened_count; i++) {
+        if (strcmp(opened[i].locale, locale) == 0) {
+            return &opened[i];
+        }
+    }
+    *error = strlen(locale) < COLLATOR_LOCALE_MAX ? U_ZERO_ERROR : U_ILLEGAL_ARGUMENT_ERROR;
+    UCollator *icu = ucol_open(locale, error);
+    if (U_FAILURE(*error)) {
+        return NULL;
+    }
+    struct open_collator *c = &opened[opened_count++ % OPEN_MAX];
+    UVersionInfo version;
+    ucol_close(c->icu);
+    c->icu = icu;
+    memcpy(c->locale, locale, strlen(locale) + 1);
+    ucol_getVersion(icu, version);
+    u_versionToString(version, c->version);
+    return c;
+}
+
+static const struct open_collator *checked(const char *locale)
+{
+    UErrorCode error;
+    const struct open_collator *c = open_one(locale, &error);
+    ASSERT(c != NULL);
+    return c;
+}
+
+struct status *collator_check(const char *locale)
+{
+    UErrorCode error = U_ZERO_ERROR;
+    return open_one(locale, &error) != NULL
+               ? NULL
+               : status_sql(INVALID, "22023", "could not open collator for locale \"%s\": %s",
+                            locale, u_errorName(error));
+}
+
+const char *collator_version(const char *locale)
+{
+    return checked(locale)->version;
+}
+
+const char *collator_locale_at(int index)
+{
+    return index < uloc_countAvailable() ? uloc_getAvailable(index) : NULL;
+}
+
+/* ---- order ---- */
+
+bool collator_orders(type_oid type)
+{
+    type = type_element(type) != 0 ? type_element(type) : type;
+    return type == TYPE_TEXT || type == TYPE_VARCHAR || type == TYPE_BPCHAR || type == TYPE_NAME;
+}
+
+static int32_t length_of(type_oid type, const struct datum *d)
+{
+    return (int32_t)(type == TYPE_BPCHAR ? bpchar_len(d) : d->len);
+}
+
+/* By the first elements that differ; 0 where NULLs or shapes decide. */
+static int compare_elements(const char *locale, const struct datum *x, const struct datum *y)
+{
+    struct array_iter i, k;
+    struct datum a, b;
+    int c = 0;
+    array_iter_init(&i, x);
+    array_iter_init(&k, y);
+    while (c == 0 && array_next(&i, &a) && array_next(&k, &b) && a.is_null == b.is_null) {
+        c = a.is_null ? 0 : collator_compare(locale, i.element, &a, &b);
+    }
+    return c;
+}
+
+int collator_compare(const char *locale, type_oid type, const struct datum *x,
+                     const struct datum *y)
+{
+    UErrorCode error = U_ZERO_ERROR;
+    int c = type_element(type) != 0
+                ? compare_elements(locale, x, y)
+                : ucol_strcollUTF8(checked(locale)->icu, (const char *)x->p, length_of(type, x),
+                                   (const char *)y->p, length_of(type, y), &error);
+    ASSERT(U_SUCCESS(error)); /* only for want of memory */
+    c = c != 0 ? c : type_compare(type, x, y);
+    return (c > 0) - (c < 0);
+}
+
+void collator_put_key(const char *locale, type_oid type, const struct datum *d, struct buf *out)
+{
+    const UCollator *icu = checked(locale)->icu;
+    UErrorCode error = U_ZERO_ERROR;
+    int32_t len = length_of(type, d), units = 0, size = len + len / 2 + 16, room = 0;
+    UChar *text = mem_alloc(sizeof(*text) * ((size_t)len + 1));
+    u_strFromUTF8WithSub(text, len + 1, &units, (const char *)d->p, len, 0xfffd, NULL, &error);
+    while (size > room) {
+        room = size;
+        buf_reserve(out, (size_t)room);
+        size = ucol_getSortKey(icu, text, units, out->data + out->len, room);
+    }
+    mem_free(text);
+    ASSERT(U_SUCCESS(error) && size > 0);
+    out->len += (size_t)size;
+}
+
+/* ---- functions ---- */
+
+/* Anybody may call them by name, with any type and any text. */
+static struct status *locale_argument(type_oid type, const struct datum *d,
+                                      char out[COLLATOR_LOCALE_MAX])
+{
+    if (!collator_orders(type) || d->is_null || d->len == 0 || d->len >= COLLATOR_LOCALE_MAX) {
+        return status_sql(INVALID, "22023", "a collation needs a text and a locale");
+    }
+    memcpy(out, d->p, d->len);
+    out[d->len] = '\0';
+    return collator_check(out);
+}
+
+FUNC(fn_collated_order)
+{
+    char locale[COLLATOR_LOCALE_MAX];
+    type_oid type = func_call_arg_type(ctx, 0);
+    TRY(locale_argument(type, &args[2], locale));
+    *out = datum_int(collator_compare(locale, type, &args[0], &args[1]));
+    return NULL;
+}
+
+FUNC(fn_collated_order_each)
+{
+    int n;
+    *out = DATUM_NULL;
+    if (args[1].is_null) {
+        return NULL;
+    }
+    TRY(arena_reserve(ctx->arena, (size_t)array_count(&args[1]) * sizeof(struct datum) * 2));
+    struct datum *each = array_elements(ctx->arena, &args[1], &n);
+    for (int i = 0; i < n; i++) {
+        struct datum pair[] = {each[i], args[0], args[2]};
+        each[i] = DATUM_NULL;
+        TRY(pair[0].is_null || pair[1].is_null ? NULL : fn_collated_order(ctx, pair, 3, &each[i]));
+    }
+    *out = array_build(ctx->arena, TYPE_INT4, each, n);
+    return NULL;
+}
+
+FUNC(fn_collated_extreme)
+{
+    struct datum order = {0};
+    if (args[0].is_null || args[1].is_null) {
+        *out = args[args[0].is_null];
+        return NULL;
+    }
+    TRY(fn_collated_order(ctx, args, nargs, &order));
+    *out = args[(order.i > 0) == (ctx->call->func->id == FUNC_ID_COLLATED_LEAST)];
+    return NULL;
+}
+
+/* ---- min and max: never made of parts, which other nodes would compute ---- */
+
+struct extreme {
+    type_oid type;
+    uint8_t *bytes; /* NULL: no value yet */
+    size_t len, cap;
+};
+
+static void extreme_bind(void *state, UNUSED const struct type_io *io, const type_oid *types,
+                         UNUSED int nargs)
+{
+    ((struct extreme *)state)->type = types[0];
+}
+
+static struct status *extreme_add(struct arena *a, struct extreme *s, const struct datum *args,
+                                  int wanted)
+{
+    char locale[COLLATOR_LOCALE_MAX];
+    struct datum best = datum_bytes(slice_make(s->bytes, s->len));
+    TRY(locale_argument(s->type, &args[1], locale));
+    if (args->is_null ||
+        (s->bytes != NULL && collator_compare(locale, s->type, args, &best) != wanted)) {
+        return NULL;
+    }
+    if (args->len >= s->cap) {
+        TRY(arena_reserve(a, args->len + s->cap + 1));
+        s->cap += args->len + 1;
+        s->bytes = arena_alloc(a, s->cap);
+    }
+    s->len = args->len;
+    if (s->len > 0) {
+        memcpy(s->bytes, args->p, s->len);
+    }
+    return NULL;
+}
+
+static struct status *min_add(struct arena *a, void *state, const struct datum *args, UNUSED int n)
+{
+    return extreme_add(a, state, args, -1);
+}
+
+static struct status *max_add(struct arena *a, void *state, const struct datum *args, UNUSED int n)
+{
+    return extreme_add(a, state, args, 1);
+}
+
+static struct status *extreme_finish(struct arena *a, const void *state, struct datum *out)
+{
+    const struct extreme *s = state;
+    TRY(arena_reserve(a, s->len));
+    *out = s->bytes != NULL ? datum_bytes(arena_copy(a, slice_make(s->bytes, s->len))) : DATUM_NULL;
+    return NULL;
+}
+
+const struct agg_ops agg_collated_min = {.state_size = sizeof(struct extreme),
+                                         .add = min_add,
+                                         .finish = extreme_finish,
+                                         .bind = extreme_bind};
+const struct agg_ops agg_collated_max = {.state_size = sizeof(struct extreme),
+                                         .add = max_add,
+                                         .finish = extreme_finish,
+                                         .bind = extreme_bind};
+
+/* ---- upper and lower case ---- */
+
+static struct status *ascii_case(struct eval_ctx *ctx, uint32_t func, struct slice s,
+                                 struct datum *out)
+{
+    uint8_t *p;
+    bool in_word = false;
+    TRY(func_alloc(ctx, s.len, &p));
+    for (size_t i = 0; i < s.len; i++) {
+        uint8_t c = ascii_lower(s.data[i]);
+        bool is_letter = c >= 'a' && c <= 'z';
+        bool is_upper =
+            func == FUNC_ID_COLLATED_UPPER || (func == FUNC_ID_COLLATED_INITCAP && !in_word);
+        p[i] = is_letter && is_upper ? (uint8_t)(c - 'a' + 'A') : c;
+        in_word = is_letter || is_digit(c);
+    }
+    *out = datum_bytes(slice_make(p, s.len));
+    return NULL;
+}
+
+/* The size of the result, which is in `to` if it fits. */
+static int32_t map_case(const char *locale, uint32_t func, struct slice s, char *to, int32_t room,
+                        UErrorCode *error)
+{
+    *error = U_ZERO_ERROR;
+    UCaseMap *map = ucasemap_open(locale, 0, error);
+    const char *from = (const char *)s.data;
+    int32_t len = (int32_t)s.len;
+    if (U_SUCCESS(*error)) {
+        len = func == FUNC_ID_COLLATED_LOWER ? ucasemap_utf8ToLower(map, to, room, from, len, error)
+              : func == FUNC_ID_COLLATED_UPPER
+                  ? ucasemap_utf8ToUpper(map, to, room, from, len, error)
+                  : ucasemap_utf8ToTitle(map, to, room, from, len, error);
+    }
+    ucasemap_close(map);
+    return len;
+}
+
+FUNC(fn_collated_case)
+{
+    uint32_t func = ctx->call->func->id;
+    if (slice_eq(datum_slice(&args[1]), slice_str("C"))) {
+        return ascii_case(ctx, func, datum_slice(args), out);
+    }
+    char locale[COLLATOR_LOCALE_MAX];
+    TRY(locale_argument(TYPE_TEXT, &args[1], locale));
+    UErrorCode error = U_BUFFER_OVERFLOW_ERROR;
+    int32_t size = (int32_t)args->len;
+    uint8_t *p = NULL;
+    while (error == U_BUFFER_OVERFLOW_ERROR) {
+        TRY(func_alloc(ctx, (size_t)size + 1, &p));
+        size = map_case(locale, func, datum_slice(args), (char *)p, size + 1, &error);
+    }
+    *out = datum_bytes(slice_make(p, (size_t)size));
+    return U_SUCCESS(error)
+               ? NULL
+               : status_sql(LIMIT, "54000", "case conversion failed: %s", u_errorName(error));
+}
