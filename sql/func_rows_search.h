@@ -61,6 +61,9 @@
     F(3709, "ts_rank_cd", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT4), ARGS(T(TSVECTOR), T(TSQUERY), T(INT4)), fn_ts_rank_cd) \
     F(3710, "ts_rank_cd", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT4), ARGS(T(TSVECTOR), T(TSQUERY)), fn_ts_rank_cd) \
     F(3684, "ts_rewrite", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TSQUERY), ARGS(T(TSQUERY), T(TSQUERY), T(TSQUERY)), fn_ts_rewrite) \
+    F(3685, "ts_rewrite", NULL, SCALAR, VOLATILE, STRICT | NEW, 0, T(TSQUERY), ARGS(T(TSQUERY), T(TEXT)), fn_ts_rewrite_by_rows) \
+    F(3689, "ts_stat", NULL, SET, VOLATILE, STRICT | NEW, 0, T(RECORD), ARGS(T(TEXT)), fn_ts_stat) \
+    F(3690, "ts_stat", NULL, SET, VOLATILE, STRICT | NEW, 0, T(RECORD), ARGS(T(TEXT), T(TEXT)), fn_ts_stat) \
     F(3713, "ts_token_type", NULL, SET, IMMUTABLE, STRICT | NEW, 0, T(RECORD), ARGS(T(OID)), fn_ts_token_type) \
     F(3714, "ts_token_type", NULL, SET, STABLE, STRICT | TZ | NEW, 0, T(RECORD), ARGS(T(TEXT)), fn_ts_token_type) \
     F(3692, "tsq_mcontained", "<@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TSQUERY), T(TSQUERY)), fn_tsquery_contained) \

@@ -9,6 +9,7 @@
 #include "record.h"
 
 #include "extension.h"
+#include "query_argument.h"
 #include "sql/calls.h"
 
 /* ---- calls ---- */
@@ -134,6 +135,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         return aggregate_call(z, sc, fc, f, result, nargs, args, raw, outer, out);
     }
     TRY(no_such_aggregate_use(z, fc, name));
+    TRY(query_argument(z, sc, f, args));
     struct expr *e = expr_call(z->a, f, result, nargs, args);
     e->negate = c.is_spread;
     e->typmod = -1;

@@ -8,8 +8,8 @@
 
 #define CLASS_PG_EXTENSION 3079
 
-/* Every PostgreSQL database has it, so dumps and migrations name it though they use nothing of it.
- * It is listed here too; functions in that language are refused like all others. */
+/* Every PostgreSQL database has it, and dumps and migrations name it: so it is listed here too,
+ * without a descriptor. */
 #define PLPGSQL_NAME "plpgsql"
 #define PLPGSQL_COMMENT "PL/pgSQL procedural language"
 
@@ -46,6 +46,7 @@ const char *extension_prefix(const struct plan_env *env, struct arena *a, uint32
 const char *extensions_shown(const struct plan_env *env, struct arena *a, const char *sql);
 /* False for a member of an extension that the database does not have. */
 bool member_is_listed(const struct row_maker *m, uint32_t member);
+uint32_t member_schema(const struct plan_env *env, uint32_t member);
 /* Puts its schema and its owner, also of what is built in. */
 void put_member_place(struct row_maker *m, uint32_t member);
 void extension_dependencies(struct row_maker *m);

@@ -57,9 +57,14 @@ bool member_is_listed(const struct row_maker *m, uint32_t member)
     return e == EXTENSION_NONE || extension_is_created(&m->x->env, e);
 }
 
+uint32_t member_schema(const struct plan_env *env, uint32_t member)
+{
+    return schema_of(extension_desc(env, extension_of(member)));
+}
+
 void put_member_place(struct row_maker *m, uint32_t member)
 {
-    put_oid(m, schema_of(extension_desc(&m->x->env, extension_of(member))));
+    put_oid(m, member_schema(&m->x->env, member));
     put_oid(m, ROLE_OID_BOOTSTRAP);
 }
 

@@ -11,6 +11,7 @@
 #include "system_internal.h"
 
 #include "base/version.h"
+#include "extension.h"
 
 #define LABEL_STEP (INT64_C(1) << 40)
 #define LABEL_BYTES_MAX 63
@@ -75,6 +76,7 @@ struct slice type_name_key(struct ddl *d, const Sherd__V1__TypeDesc *t)
 static bool is_taken(struct ddl *d, uint32_t schema, const char *name)
 {
     return catalog_type(d->catalog, schema, slice_str(name)) != NULL ||
+           extension_type(&d->x->env, schema_name(d->catalog, schema), name) != 0 ||
            catalog_table(d->catalog, schema, slice_str(name)) != NULL;
 }
 

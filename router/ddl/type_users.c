@@ -326,15 +326,16 @@ static struct dependents dependents_of(struct ddl *d, struct users u)
     struct over over = {&u, &l};
     catalog_each_type(d->catalog, see_type, &over);
     for (int i = 0; i < u.n; i++) {
-        if (!table_is_view(u.tables[i])) {
+        if (u.tables[i]->view_sql[0] == '\0') {
             add_columns(&u, u.tables[i], &l);
         }
     }
     for (int i = 0; i < u.n; i++) {
-        if (table_is_view(u.tables[i])) {
+        if (u.tables[i]->view_sql[0] != '\0') {
             const Sherd__V1__TableDesc *v = u.tables[i];
-            add(d, &l, arena_printf(d->a, "view %s", table_text(&d->x->env, d->a, v)),
-                arena_printf(d->a, "DROP VIEW IF EXISTS %s CASCADE",
+            const char *kind = table_is_view(v) ? "view" : "materialized view";
+            add(d, &l, arena_printf(d->a, "%s %s", kind, table_text(&d->x->env, d->a, v)),
+                arena_printf(d->a, "DROP %s IF EXISTS %s CASCADE", kind,
                              qualified(d, v->schema_id, v->name)));
         }
     }
@@ -445,6 +446,14 @@ struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
             return status_sql(CONSTRAINT, "2BP01",
                               "cannot drop type %s because it is required by the database system",
                               builtin->sql_name);
+        }
+        const char *owner =
+            extension_def(extension_of(extension_type(&d->x->env, r.schema, r.name)))->name;
+        if (owner != NULL) {
+            return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                          "cannot drop type %s because extension %s requires it",
+                                          r.name, owner),
+                               "You can drop extension %s instead.", owner);
         }
         const Sherd__V1__TypeDesc *t;
         struct status *st = type_ref_find(d, r, &t);

@@ -195,7 +195,7 @@ static struct status *find_covers(const struct text *t, struct excerpts *out)
 static void show(struct text *t, struct excerpt e)
 {
     for (int i = e.from; i <= e.to; i++) {
-        t->v[i].is_shown = true;
+        t->v[i].is_shown = !t->v[i].is_repeat;
     }
 }
 

@@ -119,6 +119,7 @@ static struct status *ends_of(const struct document *d, const struct ts_node *q,
 static struct status *fulfils(const struct document *d, const struct ts_node *q, bool *out)
 {
     struct ends e = {0};
+    TRY(ts_check_depth(0));
     switch (q->kind) {
     case TS_WORD:
         TRY(word_ends(d, q, false, &e));

@@ -10,7 +10,9 @@
 
 struct status *ts_check_depth(int depth)
 {
-    if (depth > TS_DEPTH_MAX || (fiber_current() != NULL && fiber_stack_left() < (24 << 10))) {
+    /* With room for the walks of a finished tree that cannot fail, such as printing it. */
+    size_t needed = (12 << 10) + (size_t)depth * 128;
+    if (depth > TS_DEPTH_MAX || (fiber_current() != NULL && fiber_stack_left() < needed)) {
         return status_hint(
             status_sql(LIMIT, "54001", "tsquery is nested too deeply"),
             "Up to %d operators can lie above a word; parentheses make a long chain flatter.",
@@ -357,6 +359,7 @@ static struct status *without_not(struct arena *a, const struct ts_node *q,
     if (q->left == NULL) {
         return NULL;
     }
+    TRY(ts_check_depth(0));
     TRY(without_not(a, q->left, &n.left));
     TRY(without_not(a, q->right, &n.right));
     return n.kind == TS_OR && (n.left == NULL || n.right == NULL) ? NULL : ts_node_make(a, n, out);

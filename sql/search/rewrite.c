@@ -47,6 +47,7 @@ static struct status *add_operands(struct arena *a, const struct ts_node *q, boo
                                    struct flat *f)
 {
     const struct ts_node *sides[] = {q->right, q->left};
+    TRY(ts_check_depth(q->depth));
     for (int i = 0; i < 2 && sides[i] != NULL; i++) {
         struct flat *into = f;
         if (!normal || !is_list(f) || sides[i]->kind != q->kind) {
@@ -98,6 +99,14 @@ static bool has_operands(struct flat *f, const struct flat *target, bool removes
     return found == target->n;
 }
 
+static void sort_all(struct flat *f)
+{
+    for (int i = 0; i < f->n; i++) {
+        sort_all(&f->v[i]);
+    }
+    sort(f);
+}
+
 static void replace(struct flat *f, const struct flat *target, const struct flat *substitute)
 {
     if (compare(f, target) == 0) {
@@ -108,7 +117,7 @@ static void replace(struct flat *f, const struct flat *target, const struct flat
         has_operands(f, target, true);
         f->v[f->n] = *substitute;
         f->n += substitute->node != NULL;
-        sort(f);
+        sort_all(f);
     }
     int kept = 0;
     for (int i = 0; i < f->n; i++) {

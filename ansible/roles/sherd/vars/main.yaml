@@ -3,10 +3,12 @@
 sherd_packages:
   - libboost-context1.74.0
   - libc6
+  - libcrypt1
   - libedit2
   - libgcc-s1
   - libgmp10
   - libgrpc29
+  - libicu72
   - libleveldb1d
   - libmicrohttpd12
   - libpcre2-8-0
@@ -14,8 +16,10 @@ sherd_packages:
   - libprotobuf-c1
   - libraft2
   - libssl3
+  - libstemmer0d
   - libuv1
   - libyaml-0-2
+  - zlib1g
 
 sherd_members: "{{ groups[sherd_group] }}"
 # The nodes that form the cluster at its first start.
