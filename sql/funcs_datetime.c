@@ -698,3 +698,9 @@ FUNC(fn_cast_iv_scale)
     struct interval iv = interval_apply_typmod(interval_get(&args[0]), (int32_t)args[1].i);
     return put_interval(ctx, &iv, out);
 }
+
+FUNC(fn_date_time_zoned)
+{
+    TRY(date_and_time(args[0].i, args[1].i, out));
+    return timestamp_from_local(func_zone(ctx), out->i, &out->i);
+}

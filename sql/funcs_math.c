@@ -891,3 +891,9 @@ FUNC(fn_cast_i4_c)
     *out = datum_int((uint8_t)args[0].i);
     return NULL;
 }
+
+FUNC(fn_numeric_inc)
+{
+    struct datum one = numeric_from_int8(ctx->arena, 1);
+    return numeric_add(ctx->arena, args, &one, out);
+}

@@ -60,9 +60,7 @@ FUNC(fn_format_type)
                          element != oid ? "[]" : "");
         return func_bytes(ctx, slice_str(name), out);
     }
-    if (type_find(oid) == NULL && !type_is_user(oid)) {
-        return func_bytes(ctx, slice_str("???"), out);
-    }
+
     return func_bytes(
         ctx,
         slice_str(type_shown(ctx->arena, ctx->io, oid, args[1].is_null ? -1 : (int32_t)args[1].i)),

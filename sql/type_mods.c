@@ -5,6 +5,7 @@
 #include "type_ops.h"
 
 #include "sql/numeric.h"
+#include "value.h"
 
 static struct status *one_modifier(int count)
 {
@@ -184,38 +185,50 @@ struct status *type_typmod(type_oid oid, const int32_t *mods, int count, int32_t
     return t->ops->typmod(t, mods, count, out_typmod);
 }
 
-/* Types of arguments only: what format_type() calls them. */
-static const char *pseudo_type_name(type_oid oid)
+static const struct {
+    type_oid oid;
+    const char *name;
+} pseudo[] = {{0, "-"},
+              {2275, "cstring"},
+              {2276, "\"any\""},
+              {2277, "anyarray"},
+              {2279, "trigger"},
+              {3838, "event_trigger"},
+              {2281, "internal"},
+              {2283, "anyelement"},
+              {2776, "anynonarray"},
+              {3500, "anyenum"},
+              {3831, "anyrange"},
+              {4537, "anymultirange"},
+              {5077, "anycompatible"},
+              {5078, "anycompatiblearray"},
+              {5079, "anycompatiblenonarray"}};
+
+const char *pseudo_type_name(type_oid oid)
 {
-    static const struct {
-        type_oid oid;
-        const char *name;
-    } names[] = {{0, "-"},
-                 {2275, "cstring"},
-                 {2276, "\"any\""},
-                 {2277, "anyarray"},
-                 {2281, "internal"},
-                 {2283, "anyelement"},
-                 {2776, "anynonarray"},
-                 {3500, "anyenum"},
-                 {3831, "anyrange"},
-                 {4537, "anymultirange"},
-                 {5077, "anycompatible"},
-                 {5078, "anycompatiblearray"},
-                 {5079, "anycompatiblenonarray"}};
-    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-        if (names[i].oid == oid) {
-            return names[i].name;
+    for (size_t i = 0; i < sizeof(pseudo) / sizeof(*pseudo); i++) {
+        if (pseudo[i].oid == oid) {
+            return pseudo[i].name;
         }
     }
-    return "???";
+    return NULL;
+}
+
+type_oid pseudo_type_named(struct slice name)
+{
+    for (size_t i = 0; i < sizeof(pseudo) / sizeof(*pseudo); i++) {
+        if (slice_is_word(name, pseudo[i].name)) {
+            return pseudo[i].oid;
+        }
+    }
+    return 0;
 }
 
 const char *type_format(struct arena *a, type_oid oid, int32_t typmod)
 {
     const struct type_info *t = type_find(oid);
     if (t == NULL) {
-        return pseudo_type_name(oid);
+        return pseudo_type_name(oid) != NULL ? pseudo_type_name(oid) : "???";
     }
     const struct type_info *e = t->element != 0 ? type_find(type_element(oid)) : t;
     const char *shown = typmod >= 0 && e->ops->show_typmod != NULL

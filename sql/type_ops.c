@@ -114,6 +114,12 @@ INPUT(oid)
 INPUT(regtype)
 {
     UNUSED_IN;
+    struct slice schema = slice_str("pg_catalog.");
+    out->i = pseudo_type_named(
+        slice_has_prefix(s, schema) ? slice_make(s.data + schema.len, s.len - schema.len) : s);
+    if (out->i != 0) {
+        return NULL;
+    }
     struct status *st = oid_input(t->oid, s, &out->i);
     if (st == NULL || io->names == NULL || !status_is(st, STATUS_NOT_FOUND)) {
         return st;
@@ -129,14 +135,14 @@ static bool is_function(const struct type_info *t)
 
 INPUT(reg)
 {
-    (void)typmod;
+    UNUSED_IN;
     struct slice name = slice_trim(s);
     if (name.len == 0 || is_digit(name.data[0]) || (name.len == 1 && name.data[0] == '-')) {
         return oid_input(t->oid, s, &out->i);
     }
     TRY(utf8_check(s));
     if (is_function(t)) {
-        struct status *st = function_input(a, t->oid, name, &out->i);
+        struct status *st = function_input(t->oid, name, &out->i);
         if (st == NULL || io->names == NULL || !status_is(st, STATUS_NOT_FOUND)) {
             return st;
         }
@@ -166,8 +172,8 @@ OUTPUT(regtype)
     }
     if (named != NULL) {
         buf_put(out, named->sql_name, strlen(named->sql_name));
-    } else if (d->i == 0) {
-        buf_put_u8(out, '-');
+    } else if (pseudo_type_name((type_oid)d->i) != NULL) {
+        buf_put_slice(out, slice_str(pseudo_type_name((type_oid)d->i)));
     } else {
         int_output(d->i, out);
     }

@@ -36,10 +36,13 @@ const struct type_info *user_kind_find(type_oid oid);
 const struct type_info *type_whole(type_oid oid, struct type_info *space);
 
 /* regproc and regprocedure (type_reg.c): "lower", "lower(text)". 42883, 42725. */
-struct status *function_input(struct arena *a, type_oid type, struct slice name, int64_t *out);
+struct status *function_input(type_oid type, struct slice name, int64_t *out);
 bool function_output(type_oid type, int64_t id, struct buf *out); /* false: there is none */
 
 /* type_mods.c */
+/* Types of arguments only, as format_type() calls them: "anyelement". NULL, 0: it is none. */
+const char *pseudo_type_name(type_oid oid);
+type_oid pseudo_type_named(struct slice name);
 struct status *length_typmod(const char *what, int max, const int32_t *mods, int n, int32_t *out);
 struct status *text_typmod(const struct type_info *t, const int32_t *mods, int n, int32_t *out);
 struct status *numeric_typmod(const struct type_info *t, const int32_t *mods, int n, int32_t *out);

@@ -33,6 +33,11 @@ static struct status *no_function(struct slice name)
 
 static struct status *by_name(struct slice name, int64_t *out)
 {
+    for (size_t i = 1; i + 1 < name.len && name.data[0] != '"'; i++) {
+        if (is_blank(name.data[i]) && name.data[i - 1] != '.' && name.data[i + 1] != '.') {
+            return status_sql(INVALID, "42602", "invalid name syntax");
+        }
+    }
     const struct func_def *f = first_named(without_schema(name));
     if (f == NULL) {
         return no_function(name);
@@ -46,21 +51,10 @@ static struct status *by_name(struct slice name, int64_t *out)
 }
 
 /* "anyelement", "\"any\"": of arguments only. */
-static type_oid argument_type(struct arena *a, struct slice text)
+static type_oid argument_type(struct slice text)
 {
-    static const type_oid pseudo[] = {TYPE_ANY,           TYPE_ANYELEMENT,
-                                      TYPE_ANYARRAY,      TYPE_ANYNONARRAY,
-                                      TYPE_ANYCOMPATIBLE, TYPE_ANYCOMPATIBLEARRAY};
     const struct type_info *t = type_parse_name(text);
-    if (t != NULL) {
-        return t->oid;
-    }
-    for (size_t i = 0; i < sizeof pseudo / sizeof *pseudo; i++) {
-        if (slice_eq(text, slice_str(type_format(a, pseudo[i], -1)))) {
-            return pseudo[i];
-        }
-    }
-    return 0;
+    return t != NULL ? t->oid : pseudo_type_named(text);
 }
 
 static bool takes(const struct func_def *f, const type_oid *args, int nargs)
@@ -72,7 +66,7 @@ static bool takes(const struct func_def *f, const type_oid *args, int nargs)
     return same;
 }
 
-struct status *function_input(struct arena *a, type_oid type, struct slice name, int64_t *out)
+struct status *function_input(type_oid type, struct slice name, int64_t *out)
 {
     const uint8_t *open = memchr(name.data, '(', name.len);
     if (type == TYPE_REGPROC) {
@@ -89,7 +83,7 @@ struct status *function_input(struct arena *a, type_oid type, struct slice name,
         const uint8_t *comma = memchr(p, ',', (size_t)(end - p));
         const uint8_t *stop = comma != NULL ? comma : end;
         struct slice text = slice_trim(slice_make(p, (size_t)(stop - p)));
-        is_known = nargs < 8 && (args[nargs] = argument_type(a, text)) != 0;
+        is_known = nargs < 8 && (args[nargs] = argument_type(text)) != 0;
         nargs++;
         p = stop + 1;
     }

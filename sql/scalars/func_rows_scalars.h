@@ -162,6 +162,55 @@
     F(12200, "current_time", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(TIMETZ), ARGS(), fn_current_time)
 
 #define FUNC_ROWS_ANY_TYPE(F) \
+    F(515, "array_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(ANYARRAY), ARGS(T(ANYARRAY), T(ANYARRAY)), fn_any_larger) \
+    F(1138, "date_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(DATE), ARGS(T(DATE), T(DATE)), fn_any_larger) \
+    F(209, "float4larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT4), ARGS(T(FLOAT4), T(FLOAT4)), fn_any_larger) \
+    F(223, "float8larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT8), ARGS(T(FLOAT8), T(FLOAT8)), fn_any_larger) \
+    F(770, "int2larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT2), ARGS(T(INT2), T(INT2)), fn_any_larger) \
+    F(768, "int4larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(INT4), T(INT4)), fn_any_larger) \
+    F(1236, "int8larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT8), ARGS(T(INT8), T(INT8)), fn_any_larger) \
+    F(1198, "interval_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INTERVAL), ARGS(T(INTERVAL), T(INTERVAL)), fn_any_larger) \
+    F(1767, "numeric_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(NUMERIC), ARGS(T(NUMERIC), T(NUMERIC)), fn_any_larger) \
+    F(1965, "oidlarger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(OID), ARGS(T(OID), T(OID)), fn_any_larger) \
+    F(1377, "time_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TIME), ARGS(T(TIME), T(TIME)), fn_any_larger) \
+    F(2036, "timestamp_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TIMESTAMP), ARGS(T(TIMESTAMP), T(TIMESTAMP)), fn_any_larger) \
+    F(1196, "timestamptz_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TIMESTAMPTZ), ARGS(T(TIMESTAMPTZ), T(TIMESTAMPTZ)), fn_any_larger) \
+    F(516, "array_smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(ANYARRAY), ARGS(T(ANYARRAY), T(ANYARRAY)), fn_any_smaller) \
+    F(1139, "date_smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(DATE), ARGS(T(DATE), T(DATE)), fn_any_smaller) \
+    F(211, "float4smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT4), ARGS(T(FLOAT4), T(FLOAT4)), fn_any_smaller) \
+    F(224, "float8smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT8), ARGS(T(FLOAT8), T(FLOAT8)), fn_any_smaller) \
+    F(771, "int2smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT2), ARGS(T(INT2), T(INT2)), fn_any_smaller) \
+    F(769, "int4smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(INT4), T(INT4)), fn_any_smaller) \
+    F(1237, "int8smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT8), ARGS(T(INT8), T(INT8)), fn_any_smaller) \
+    F(1197, "interval_smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INTERVAL), ARGS(T(INTERVAL), T(INTERVAL)), fn_any_smaller) \
+    F(1766, "numeric_smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(NUMERIC), ARGS(T(NUMERIC), T(NUMERIC)), fn_any_smaller) \
+    F(1966, "oidsmaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(OID), ARGS(T(OID), T(OID)), fn_any_smaller) \
+    F(1378, "time_smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TIME), ARGS(T(TIME), T(TIME)), fn_any_smaller) \
+    F(2035, "timestamp_smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TIMESTAMP), ARGS(T(TIMESTAMP), T(TIMESTAMP)), fn_any_smaller) \
+    F(1195, "timestamptz_smaller", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TIMESTAMPTZ), ARGS(T(TIMESTAMPTZ), T(TIMESTAMPTZ)), fn_any_smaller) \
+    F(351, "btint4cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(INT4), T(INT4)), fn_any_order) \
+    F(842, "btint8cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(INT8), T(INT8)), fn_any_order) \
+    F(354, "btfloat4cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(FLOAT4), T(FLOAT4)), fn_any_order) \
+    F(355, "btfloat8cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(FLOAT8), T(FLOAT8)), fn_any_order) \
+    F(356, "btoidcmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(OID), T(OID)), fn_any_order) \
+    F(1092, "date_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(DATE), T(DATE)), fn_any_order) \
+    F(1315, "interval_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(INTERVAL), T(INTERVAL)), fn_any_order) \
+    F(1769, "numeric_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(NUMERIC), T(NUMERIC)), fn_any_order) \
+    F(1107, "time_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(TIME), T(TIME)), fn_any_order) \
+    F(2045, "timestamp_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(TIMESTAMP), T(TIMESTAMP)), fn_any_order) \
+    F(1314, "timestamptz_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(TIMESTAMPTZ), T(TIMESTAMPTZ)), fn_any_order) \
+    F(3514, "enum_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(ANYENUM), T(ANYENUM)), fn_any_order) \
+    F(3870, "range_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(ANYRANGE), T(ANYRANGE)), fn_any_order) \
+    F(4273, "multirange_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(ANYMULTIRANGE), T(ANYMULTIRANGE)), fn_any_order) \
+    F(2401, "array_send", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(ANYARRAY)), fn_any_send) \
+    F(2431, "bpcharsend", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(BPCHAR)), fn_any_send) \
+    F(2423, "namesend", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(NAME)), fn_any_send) \
+    F(2415, "textsend", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(TEXT)), fn_any_send) \
+    F(2433, "varcharsend", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(VARCHAR)), fn_any_send) \
+    F(3837, "range_send", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(ANYRANGE)), fn_any_send) \
+    F(4234, "multirange_send", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(ANYMULTIRANGE)), fn_any_send) \
+    F(1764, "numeric_inc", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(NUMERIC), ARGS(T(NUMERIC)), fn_numeric_inc) \
+    F(1176, "timestamptz", NULL, SCALAR, STABLE, STRICT | NEW | TZ, 0, T(TIMESTAMPTZ), ARGS(T(DATE), T(TIME)), fn_date_time_zoned) \
     F(377, "cash_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(MONEY), T(MONEY)), fn_any_order) \
     F(836, "macaddr_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(MACADDR), T(MACADDR)), fn_any_order) \
     F(1358, "timetz_cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(TIMETZ), T(TIMETZ)), fn_any_order) \
