@@ -53,6 +53,29 @@ static struct status *no_such_aggregate_use(struct analyzer *z, const PgQuery__F
     return NULL;
 }
 
+void call_append(struct analyzer *z, struct expr *call, struct expr *arg)
+{
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, call->nargs + 1);
+    memcpy(args, call->args, sizeof(struct expr *) * (size_t)call->nargs);
+    args[call->nargs++] = arg;
+    call->args = args;
+}
+
+/* A row made after one of a domain must be of that domain too, which its value does not tell. */
+static struct status *pass_domain(struct analyzer *z, const PgQuery__Node *first, struct expr *call)
+{
+    const struct expr *base = call->args[0];
+    type_oid type, domain = base->kind == EXPR_COLUMN ? z->q->vars[base->index].domain : 0;
+    int32_t typmod;
+    if (first->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
+        TRY(typename_declared(z, first->type_cast->type_name, &type, &typmod, &domain));
+    }
+    if (domain != 0 && type_is_row(call->type)) {
+        call_append(z, call, expr_const(z->a, TYPE_OID, datum_int(domain)));
+    }
+    return NULL;
+}
+
 struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
                             struct expr **out)
 {
@@ -141,6 +164,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     e->typmod = -1;
     e->location = fc->location;
     z->q->notifies |= f->id == FUNC_PG_NOTIFY;
+    TRY(func_takes_definitions(f) ? pass_domain(z, fc->args[0], e) : NULL);
     if (func_columns(f) != NULL) {
         return record_call(z, sc, e, func_columns(f), out);
     }

@@ -83,10 +83,7 @@ static struct status *add_defined(struct functions *fs, struct expr *call, const
     struct expr *defined = NULL, *row;
     TRY(record_of(z, defs, &defined));
     if (call->kind == EXPR_CALL && func_takes_definitions(call->func)) {
-        struct expr **args = ARENA_ARRAY(z->a, struct expr *, call->nargs + 1);
-        memcpy(args, call->args, sizeof(*args) * (size_t)call->nargs);
-        args[call->nargs++] = defined;
-        call->args = args;
+        call_append(z, call, defined);
     }
     TRY(compute(z, call, name, &fs->calls, &fs->results, &row));
     TRY(make_call(z, "record_as_defined", 2, (struct expr *[]){row, defined}, call->location,

@@ -30,6 +30,10 @@ static inline int32_t typmod_outside(type_oid type, int32_t typmod)
     return type == TYPE_RECORD ? -1 : typmod;
 }
 
+/* ---- expr_call.c ---- */
+/* One more argument than was written: func_takes_definitions(). */
+void call_append(struct analyzer *z, struct expr *call, struct expr *arg);
+
 /* ---- composite.c ---- */
 /* A value of a composite type as one of none. */
 struct expr *composite_as_record(struct analyzer *z, struct expr *e);

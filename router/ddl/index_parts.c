@@ -14,6 +14,8 @@ static const char *name_of(const PgQuery__Node *n)
         return node_str(n->func_call->funcname[n->func_call->n_funcname - 1]);
     case PG_QUERY__NODE__NODE_COLUMN_REF:
         return node_str(n->column_ref->fields[n->column_ref->n_fields - 1]);
+    case PG_QUERY__NODE__NODE_A_INDIRECTION:
+        return column_name(n)[0] != '?' ? column_name(n) : NULL;
     case PG_QUERY__NODE__NODE_COALESCE_EXPR:
         return "coalesce";
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:

@@ -266,7 +266,9 @@ FILL(pg_type)
         put_oid(&m, 0);
         put_int(&m, t->element != 0       ? 6179
                     : t->oid == TYPE_NAME ? 6180
-                                          : 0); /* array_ and raw_array_subscript_handler */
+                    : t->oid == TYPE_JSONB
+                        ? 6098
+                        : 0); /* array_, raw_array_ and jsonb_subscript_handler */
         put_oid(&m, t->oid == TYPE_NAME ? TYPE_CHAR : t->element);
         put_oid(&m, t->array_oid);
         for (int io = 0; io < 4; io++) {

@@ -132,7 +132,7 @@ static struct status *seek_entry(struct op_search *o, struct stream *s, struct s
     }
     s->hits++;
     s->is_done = s->at == s->n;
-    s->key = s->is_done ? (struct slice){0} : s->keys[s->at];
+    s->key = s->is_done ? slice_make(NULL, 0) : s->keys[s->at];
     return NULL;
 }
 

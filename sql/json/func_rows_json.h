@@ -98,6 +98,9 @@
     F(3156, "row_to_json", NULL, SCALAR, STABLE, STRICT | NAMES | NEW, 0, T(JSON), ARGS(T(ANYROW), T(BOOL)), fn_to_json) \
     F(3176, "to_json", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(JSON), ARGS(T(ANYELEMENT)), fn_to_json) \
     F(3787, "to_jsonb", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(JSONB), ARGS(T(ANYELEMENT)), fn_to_json) \
+    F(324, "json_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(JSON)), fn_any_send) \
+    F(3803, "jsonb_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(JSONB)), fn_any_send) \
+    F(4004, "jsonpath_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(JSONPATH)), fn_any_send) \
     F(12100, "jsonb_subscript_assign", NULL, SCALAR, IMMUTABLE, NEW, 0, T(JSONB), ARGS(T(JSONB), T(TEXT_ARRAY), T(JSONB), T(JSONB)), fn_jsonb_assign) \
     F(12101, "record_as_defined", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(RECORD), ARGS(T(RECORD), T(RECORD)), fn_record_as_defined)
 

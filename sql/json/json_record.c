@@ -2,7 +2,8 @@
  * Rows from JSON objects: *_populate_record(), *_to_record() and their sets.
  *
  * The fields are those of the first argument's type or value. A column definition list comes as one
- * more argument, a record of NULLs (router/analyze/from_function.c).
+ * more argument, a record of NULLs (router/analyze/from_function.c); so does the oid of the first
+ * argument's domain.
  */
 #include "json.h"
 
@@ -13,7 +14,8 @@
 struct mould {
     int n;
     const struct type_field *fields;
-    struct composite base; /* values for keys that are missing; n = 0: none */
+    struct composite base;   /* values for keys that are missing; n = 0: none */
+    struct type_field whole; /* with a domain that judges the row, or none */
 };
 
 static struct status *make_value(struct eval_ctx *ctx, const struct type_field *field,
@@ -26,12 +28,17 @@ struct array_maker {
     struct array_shape shape;
     struct datum *v;
     size_t n;
+    uint32_t at[ARRAY_DIMS_MAX]; /* of the element being read */
 };
 
-static struct status *not_an_array(const struct type_field *field)
+static struct status *not_an_array(struct arena *a, const struct array_maker *m, int dimension)
 {
+    const char *place = dimension == 0 ? "value" : "array element ";
+    for (int i = 0; i < dimension; i++) {
+        place = arena_printf(a, "%s[%u]", place, m->at[i]);
+    }
     return status_hint(status_sql(INVALID, "22P02", "expected JSON array"),
-                       "See the value of key \"%s\".", field->name);
+                       "See the %s of key \"%s\".", place, m->element.name);
 }
 
 static struct status *add_elements(struct eval_ctx *ctx, struct array_maker *m, struct json v,
@@ -41,17 +48,17 @@ static struct status *add_elements(struct eval_ctx *ctx, struct array_maker *m, 
         return make_value(ctx, &m->element, &DATUM_NULL, v, &m->v[m->n++]);
     }
     if (json_kind(v) != JSON_ARRAY) {
-        return not_an_array(&m->element);
+        return not_an_array(ctx->arena, m, dimension);
     }
     if (json_count(v) != (size_t)m->shape.len[dimension]) {
         return status_detail(
             status_sql(INVALID, "22P02", "malformed JSON array"),
             "Multidimensional arrays must have sub-arrays with matching dimensions.");
     }
-    uint32_t steps = 0;
+    m->at[dimension] = 0;
     for (struct json_iter it = {.of = v}; json_next(&it);) {
         TRY(add_elements(ctx, m, it.value, dimension + 1));
-        TRY(json_step(&steps));
+        TRY(json_step(&m->at[dimension]));
     }
     return NULL;
 }
@@ -78,7 +85,8 @@ static struct status *make_array(struct eval_ctx *ctx, const struct type_field *
         m.shape.lower[m.shape.ndim] = 1;
         first = json_next(&it) ? it.value : first;
     }
-    TRY(m.shape.ndim == 0 ? not_an_array(field) : json_rows_new(ctx->arena, count, &m.v));
+    TRY(m.shape.ndim == 0 ? not_an_array(ctx->arena, &m, 0)
+                          : json_rows_new(ctx->arena, count, &m.v));
     TRY(add_elements(ctx, &m, v, 0));
     m.shape.ndim = count > 0 ? m.shape.ndim : 0;
     *out = array_build_shape(ctx->arena, m.element.type, m.v, &m.shape);
@@ -114,6 +122,12 @@ static struct status *mould_of(struct eval_ctx *ctx, type_oid type, const struct
                              "clause using a column definition list.");
 }
 
+static struct status *judge(const struct eval_ctx *ctx, const struct type_field *field,
+                            const struct datum *value)
+{
+    return field->domain != 0 ? ctx->io->names->judge(ctx->io->names_ctx, field, value) : NULL;
+}
+
 static struct status *make_row(struct eval_ctx *ctx, const struct mould *m, struct json object,
                                struct datum *out)
 {
@@ -136,9 +150,10 @@ static struct status *make_row(struct eval_ctx *ctx, const struct mould *m, stru
         }
         TRY(json_field(ctx->arena, object, slice_str(field->name), &v));
         TRY(v.bytes.data != NULL ? make_value(ctx, field, &c.v[i], v, &c.v[i]) : NULL);
-        TRY(field->domain != 0 ? ctx->io->names->judge(ctx->io->names_ctx, field, &c.v[i]) : NULL);
+        TRY(judge(ctx, field, &c.v[i]));
     }
-    return composite_build(ctx->arena, &c, out);
+    TRY(composite_build(ctx->arena, &c, out));
+    return judge(ctx, &m->whole, out);
 }
 
 /* A string is the text form of any type but json and jsonb. */
@@ -183,7 +198,12 @@ static struct status *mould_of_call(struct eval_ctx *ctx, const struct datum *ar
                           ctx->call->func->name);
     }
     bool is_defined = base.is_null && func_call_arg_type(ctx, nargs - 1) == TYPE_RECORD;
-    return mould_of(ctx, ctx->call->type, is_defined ? &args[nargs - 1] : &base, out);
+    TRY(mould_of(ctx, ctx->call->type, is_defined ? &args[nargs - 1] : &base, out));
+    if (func_call_arg_type(ctx, nargs - 1) == TYPE_OID) {
+        out->whole = (struct type_field){
+            .type = ctx->call->type, .typmod = -1, .domain = (type_oid)args[nargs - 1].i};
+    }
+    return NULL;
 }
 
 FUNC(fn_json_record)

@@ -158,6 +158,7 @@ static bool adds_missing(const struct change *c, int level)
 
 static void add_nulls(struct change *c, int64_t n)
 {
+    jsonb_fail(&c->b, n > ARRAY_ELEMENTS_MAX ? array_too_large() : NULL);
     for (int64_t i = 0; i < n && c->b.error == NULL; i++) {
         jsonb_add(&c->b, jsonb_constant(JSON_NULL));
     }

@@ -63,10 +63,15 @@ static struct status *append(struct run *r, struct items *l, struct path_item x)
     return NULL;
 }
 
+static bool is_of_data(const struct status *st)
+{
+    return st != NULL && strncmp(st->sqlstate, "22", 2) == 0;
+}
+
 /* Returns the error unless it is one of the data, which sets *out_failed. */
 static struct status *tolerate(struct status *st, bool *out_failed)
 {
-    if (st == NULL || strncmp(st->sqlstate, "22", 2) != 0) {
+    if (!is_of_data(st)) {
         return st;
     }
     *out_failed = status_consume(st);
@@ -474,8 +479,11 @@ static struct status *call(struct eval_ctx *ctx, const struct datum *args, int n
     o.found.wants_one =
         answer == answer_exists && r.is_lax; /* strict mode looks for errors in all */
     st = feed(&r, path.root, r.current, &o.found);
-    TRY_GOTO(o.is_silent ? tolerate(st, &o.failed) : st, done);
-    st = answer(ctx, &o, out);
+    if (o.is_silent && is_of_data(st)) {
+        o.failed = status_consume(st);
+        st = NULL;
+    }
+    st = st != NULL ? st : answer(ctx, &o, out);
 done:
     arena_destroy(r.ctx.arena);
     return st;

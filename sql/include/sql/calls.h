@@ -8,7 +8,8 @@
  * are sort keys, what a hypothetical row has. */
 int func_direct_args(const struct func_def *f);
 bool func_is_hypothetical(const struct func_def *f);
-/* It makes its rows by the column definition list, which a call gets as one more argument. */
+/* It makes its rows by the column definition list, or by the domain of its first argument: a call gets
+ * these as one more argument. */
 bool func_takes_definitions(const struct func_def *f);
 
 struct func_names {
