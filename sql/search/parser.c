@@ -8,7 +8,9 @@
 #include "../value.h"
 #include "letters.h"
 
-enum { HOST_SIZE_MAX = 2048 }; /* no lexeme is longer, and each word of "a_b_c..." looks this far */
+enum {
+    LOOK_AHEAD_MAX = 2048
+}; /* no lexeme is longer, and each word of "a_b_c..." looks this far */
 
 struct found {
     enum token_kind kind;
@@ -163,7 +165,7 @@ static size_t host(struct slice s, size_t from, size_t *out_labels)
         return 0;
     }
     while (is_among(byte_at(s, at), ".-_") && is_of_label(byte_at(s, at + 1)) &&
-           at - from < HOST_SIZE_MAX) {
+           at - from < LOOK_AHEAD_MAX) {
         size_t next = skip(s, at + 1, is_of_label);
         end = s.data[at] == '.' && next - at > 2 && skip(s, at + 1, is_latin) == next ? next : end;
         at = next;
@@ -200,7 +202,7 @@ static bool begins_file(struct slice s, size_t at)
 /* From the beginning of a component to the end of the last one that can end a path. */
 static size_t path(struct slice s, size_t at)
 {
-    for (size_t end = 0;; at++) {
+    for (size_t end = 0, from = at;; at++) {
         bool has_lead = is_among(byte_at(s, at), ".~");
         if (has(s, at, "..")) {
             at += 2;
@@ -214,7 +216,7 @@ static size_t path(struct slice s, size_t at)
         } else {
             return end;
         }
-        if (byte_at(s, at) != '/') {
+        if (byte_at(s, at) != '/' || at - (end != 0 ? end : from) > LOOK_AHEAD_MAX) {
             return end;
         }
     }
@@ -331,7 +333,9 @@ static size_t tag(struct token_parser *p)
     struct slice s = p->text;
     size_t at = p->at + 1;
     if (has(s, at, "!--")) {
-        const uint8_t *close = memmem(s.data + at + 3, s.len - at - 3, "-->", 3);
+        const uint8_t *close =
+            p->has_open_comment ? NULL : memmem(s.data + at + 3, s.len - at - 3, "-->", 3);
+        p->has_open_comment = close == NULL;
         return close != NULL ? (size_t)(close - s.data) + 3 : 0;
     }
     if (has(s, at, "!D") || has(s, at, "!d") || has(s, at, "?x")) {

@@ -16,6 +16,7 @@ struct token_parser {
     size_t host_end, url_end; /* of the URL whose parts come next */
     bool is_in_compound;      /* the parts of a hyphenated word come next */
     bool is_in_script;        /* or in a style: no words */
+    bool has_open_comment;    /* no later one is closed either */
 };
 
 /* A URL and a hyphenated word come whole first, then in parts. False at the end. */
