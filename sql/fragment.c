@@ -289,7 +289,7 @@ static struct status *get_agg(struct arena *a, struct reader *r, const struct co
 {
     uint64_t id = read_varint(r);
     call->func = id <= UINT32_MAX ? func_by_id((uint32_t)id) : NULL;
-    if (call->func == NULL || call->func->class != FUNC_AGGREGATE) {
+    if (call->func == NULL || call->func->agg == NULL || call->func->agg->save == NULL) {
         return status_hint(
             status_new(UNSUPPORTED, "aggregate function %llu is not known", (unsigned long long)id),
             "The node that sent it is of a newer version.");

@@ -252,8 +252,7 @@ static void every_row_of_the_table_is_sound(void **state)
         if (f->class == FUNC_AGGREGATE && func_direct_args(f) < 0) {
             assert_non_null(f->agg);
             assert_non_null(f->agg->add);
-            assert_non_null(f->agg->merge);
-            assert_non_null(f->agg->save);
+            assert_true((f->agg->merge == NULL) == (f->agg->save == NULL)); /* router only */
             assert_non_null(f->agg->finish);
             assert_true(f->agg->state_size > 0);
         } else {
