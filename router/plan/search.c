@@ -23,6 +23,16 @@ static bool is_indexed(const struct finder *f, const Sherd__V1__ColumnDesc *c, c
     return e != NULL && e->index == f->table->col_vars[c->ordinal];
 }
 
+/* A citext has the trigrams of its text. */
+static const struct expr *searched(const struct search *s, const Sherd__V1__TableDesc *t,
+                                   const struct expr *e)
+{
+    bool is_as_text = s->condition.column_type == TYPE_CITEXT && e->type == TYPE_TEXT &&
+                      e->kind == EXPR_CALL && e->func->is_cast;
+    return is_as_text && index_term_class(t, s->index, s->column) == &terms_of_trigrams ? e->args[0]
+                                                                                        : e;
+}
+
 /* An operator, or `op ANY (array)`, with the column at that side. */
 static struct search *of_operator(const struct finder *f, const struct expr *e, int side)
 {
@@ -41,7 +51,7 @@ static struct search *of_operator(const struct finder *f, const struct expr *e, 
             const Sherd__V1__ColumnDesc *c = t->columns[s.index->columns[s.column]->ordinal];
             s.condition.column_type = c->type;
             if (index_term_class(t, s.index, s.column)->serves(&s.condition) &&
-                is_indexed(f, c, e->args[side])) {
+                is_indexed(f, c, searched(&s, t, e->args[side]))) {
                 return memcpy(ARENA_NEW(f->p->a, struct search), &s, sizeof(s));
             }
         }

@@ -119,8 +119,8 @@ static struct status *take_text(struct arena *a, struct ts_input *in, char stop,
     }
     bool is_quoted = ts_take(in, '"');
     while (is_quoted ? !ts_take(in, '"')
-                     : text.len == 0 ||
-                           (ts_peek(in) != 0 && ts_peek(in) != stop && !is_blank(ts_peek(in)))) {
+                     : text.len == 0 || (ts_peek(in) != 0 && ts_peek(in) != (uint8_t)stop &&
+                                         !is_blank(ts_peek(in)))) {
         ts_take(in, '\\');
         if (ts_peek(in) == 0) {
             return syntax_error(in);

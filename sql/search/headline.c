@@ -79,8 +79,8 @@ static bool take_word(struct arena *a, struct ts_input *in, char stop, struct sl
     in->at += slice_has_prefix(slice_make(in->text.data + in->at, in->text.len - in->at),
                                slice_str("E'"));
     char quote = (char)(ts_take(in, '"') ? '"' : ts_take(in, '\'') ? '\'' : 0);
-    while (quote != 0 ? !ts_take(in, quote) || ts_peek(in) == quote
-                      : text.len == 0 || (ts_peek(in) > ' ' && ts_peek(in) != stop)) {
+    while (quote != 0 ? !ts_take(in, quote) || ts_peek(in) == (uint8_t)quote
+                      : text.len == 0 || (ts_peek(in) > ' ' && ts_peek(in) != (uint8_t)stop)) {
         uint8_t c = ts_peek(in);
         if (c == 0) {
             return false;
