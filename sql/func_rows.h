@@ -24,6 +24,7 @@
 #ifndef SQL_FUNC_ROWS_H
 #define SQL_FUNC_ROWS_H
 
+#include "func_rows_acl.h"
 #include "func_rows_catalog.h"
 #include "func_rows_range.h"
 #include "func_rows_user.h"
@@ -768,7 +769,6 @@
     F(861, "current_database", NULL, SCALAR, STABLE, NS | STRICT, 0, T(NAME), ARGS(), fn_none) \
     F(817, "current_query", NULL, SCALAR, VOLATILE, NS, 0, T(TEXT), ARGS(), fn_none) \
     F(1402, "current_schema", NULL, SCALAR, STABLE, NS | STRICT, 0, T(NAME), ARGS(), fn_none) \
-    F(3943, "acldefault", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT_ARRAY), ARGS(T(CHAR), T(OID)), fn_none) \
     F(1403, "current_schemas", NULL, SCALAR, STABLE, NS | STRICT, 0, T(NAME_ARRAY), ARGS(T(BOOL)), fn_none) \
     F(2077, "current_setting", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(TEXT)), fn_none) \
     F(3294, "current_setting", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(TEXT), T(BOOL)), fn_none) \

@@ -66,6 +66,7 @@ static const struct func_def rows[] = {
     FUNC_ROWS_CATALOG(FUNC_ROW)
     FUNC_ROWS_SUBSCRIPT(FUNC_ROW)
     FUNC_ROWS_COMPOSITE(FUNC_ROW)
+    FUNC_ROWS_ACL(FUNC_ROW)
     FUNC_ROWS_RANGE(FUNC_ROW)
     FUNC_ROWS_RANGE_AGG(AGG_ROW)
     FUNC_ROWS_USER_AGG(AGG_ROW)
@@ -131,6 +132,11 @@ const struct func_column *func_columns(const struct func_def *f)
         uint32_t id;
         struct func_column columns[8];
     } functions[] = {
+        {FUNC_ID_ACLEXPLODE,
+         {{"grantor", TYPE_OID},
+          {"grantee", TYPE_OID},
+          {"privilege_type", TYPE_TEXT},
+          {"is_grantable", TYPE_BOOL}}},
         {FUNC_ID_EXPAND_ARRAY, {{"x", TYPE_ANYELEMENT}, {"n", TYPE_INT4}}},
         {FUNC_ID_OPTIONS_TO_TABLE, {{"option_name", TYPE_TEXT}, {"option_value", TYPE_TEXT}}},
         /* unnest(tsvector) */

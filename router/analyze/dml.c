@@ -8,6 +8,7 @@
  */
 #include "dml.h"
 #include "record.h"
+#include "rights.h"
 
 #include "ddl/system.h"
 #include "rel_facts.h"
@@ -230,6 +231,7 @@ struct status *insert_count(struct insert_state *in, int n, int location)
                   status_sql(INVALID, "42601", "INSERT has more target columns than expressions"),
                   in->s->cols[n]->res_target->location);
     }
+    rights_note_inserted(in->z, in->d, in->ordinals, n);
     return NULL;
 }
 
@@ -435,6 +437,7 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
     const char *alias = s->relation->alias != NULL ? s->relation->alias->aliasname : in.t->name;
     struct rel *self = table_rel(z, in.t, alias, &target);
     d->old_vars = self->col_vars;
+    rights_of_target(z, target, d);
     TRY(on_conflict(&in, target));
     struct scope *rs = scope_beside(z, in.sc);
     TRY(scope_add(z, rs, target, -1));
@@ -587,8 +590,9 @@ struct status *set_list(struct analyzer *z, struct scope *sc, struct dml *d,
                               rt->name);
         }
         in_parts[c->ordinal] = rt->n_indirection > 0;
-        struct expr *before =
-            item != NULL ? item->value : query_column(z->q, d->old_vars[c->ordinal]);
+        struct expr *before = item != NULL            ? item->value
+                              : rt->n_indirection > 0 ? query_column(z->q, d->old_vars[c->ordinal])
+                                                      : NULL;
         struct expr *e;
         TRY(set_value(z, sc, d, rt, c, before, &row, &e));
         if (item == NULL) {
@@ -641,6 +645,7 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
     struct rel *self = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &target),
                *r = self;
     d->old_vars = d->row_vars = self->col_vars;
+    rights_of_target(z, target, d);
     TRY(scope_add(z, sc, target, rv->location));
     if (c->nfrom > 0) {
         struct rel *other;

@@ -10,6 +10,7 @@
 #include "analyze_limits.h"
 #include "record.h"
 #include "rel_facts.h"
+#include "rights.h"
 #include "system_view.h"
 
 #include "ddl/system.h"
@@ -167,9 +168,12 @@ static struct status *from_view(struct analyzer *z, struct scope *sc, const PgQu
     const char *sql = z->sql;
     z->sql = NULL;
     z->view_depth++;
+    const struct rights_view *around = z->rights_view;
+    z->rights_view = rights_inside(z, t);
     struct block b;
     st = analyze_select(z, NULL, n->select_stmt, &b, NULL);
     z->view_depth--;
+    z->rights_view = around;
     z->sql = sql;
     TRY(st);
     struct nsitem *it = item_of_block(z, &b, arena_strdup(z->a, t->name));
@@ -180,7 +184,8 @@ static struct status *from_view(struct analyzer *z, struct scope *sc, const PgQu
     const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(z->env->catalog, t->schema_id);
     it->schema = s == NULL ? NULL : s->name;
     TRY(item_alias(z, it, rv->alias, rv->location));
-    *out = b.rel;
+    rights_of_item(z, it);
+    *out = rights_barrier(z, t, b.rel);
     return scope_add(z, sc, it, rv->location);
 }
 
@@ -209,6 +214,7 @@ struct status *from_system(struct analyzer *z, struct scope *sc, const struct sy
         it->cols[i] = sys->cols[i].name;
     }
     TRY(item_alias(z, it, alias, location));
+    rights_of_item(z, it);
     *out = r;
     return scope_add(z, sc, it, location);
 }
@@ -250,6 +256,7 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     struct nsitem *it;
     struct rel *r = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &it);
     TRY(item_alias(z, it, rv->alias, rv->location));
+    rights_of_item(z, it);
     *out = r;
     return scope_add(z, sc, it, rv->location);
 }

@@ -4,6 +4,7 @@
  */
 #include "dml.h"
 
+#include "rights.h"
 static struct status *unreachable(const PgQuery__MergeStmt *s)
 {
     bool is_closed[2] = {false, false};
@@ -105,6 +106,7 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
     struct rel *self = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &target),
                *source;
     d->old_vars = d->row_vars = self->col_vars;
+    rights_of_target(z, target, d);
     struct scope *from = scope_new(z, parent); /* the source does not see the target */
     from->nctes = sc->nctes;
     from->ctes = sc->ctes;

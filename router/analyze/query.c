@@ -20,7 +20,8 @@ int query_var(struct query *q, const char *name, type_oid type, int32_t typmod)
 
 struct expr *query_column(struct query *q, int var)
 {
-    const struct var *v = &q->vars[var];
+    struct var *v = &q->vars[var];
+    v->reads++;
     return expr_column(q->arena, v->type, v->typmod, var);
 }
 

@@ -8,6 +8,7 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "record.h"
+#include "rights.h"
 
 #include "ddl/system.h"
 
@@ -483,6 +484,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
             return NULL;
         }
         const Sherd__V1__SchemaDesc *s = plan_env_find(z->env, schema);
+        TRY(s != NULL ? rights_of_schema(z, s->id) : NULL);
         *out = s == NULL ? NULL : catalog_table(c, s->id, name);
         if (*out == NULL && s != NULL) {
             *out_system = sequence_relation(z, rv, s->id);

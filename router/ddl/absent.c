@@ -19,14 +19,10 @@ static const struct {
     const char *name, *hint;
 } refused[] = {
 #define N(x) PG_QUERY__NODE__NODE_##x
-    {N(ALTER_DATABASE_SET_STMT), "ALTER DATABASE ... SET",
-     "SET it in the session, or in the connection's options."},
     {N(ALTER_DATABASE_STMT), "ALTER DATABASE", "Its owner can be changed, nothing else."},
     {N(ALTER_EXTENSION_CONTENTS_STMT), "ALTER EXTENSION ... ADD or DROP",
      "The members of an extension are fixed."},
     {N(ALTER_FUNCTION_STMT), "ALTER FUNCTION", CODE},
-    {N(ALTER_ROLE_SET_STMT), "ALTER ROLE ... SET",
-     "SET it in the session, or in the connection's options."},
     {N(ALTER_SYSTEM_STMT), "ALTER SYSTEM", "The servers are configured by their config files."},
     {N(ALTER_TYPE_STMT), "ALTER TYPE", TYPES},
     {N(CALL_STMT), "CALL", CODE},
@@ -38,7 +34,6 @@ static const struct {
     {N(CREATE_FUNCTION_STMT), "CREATE FUNCTION", CODE},
     {N(CREATE_OP_CLASS_STMT), "CREATE OPERATOR CLASS", TYPES},
     {N(CREATE_PLANG_STMT), "CREATE LANGUAGE", CODE},
-    {N(CREATE_POLICY_STMT), "CREATE POLICY", "Rows are not kept from any role; use views."},
     {N(CREATE_PUBLICATION_STMT), "CREATE PUBLICATION", "There is no logical replication."},
     {N(CREATE_RANGE_STMT), "CREATE TYPE ... AS RANGE", TYPES},
     {N(CREATE_SUBSCRIPTION_STMT), "CREATE SUBSCRIPTION", "There is no logical replication."},
@@ -47,11 +42,9 @@ static const struct {
     {N(CREATE_TRIG_STMT), "CREATE TRIGGER", CODE},
     {N(CREATE_USER_MAPPING_STMT), "CREATE USER MAPPING", ELSEWHERE},
     {N(DEFINE_STMT), "CREATE AGGREGATE, OPERATOR, TYPE or COLLATION", TYPES},
-    {N(DROP_OWNED_STMT), "DROP OWNED", "Drop the objects by their names."},
     {N(LOAD_STMT), "LOAD", "Use CREATE EXTENSION."},
     {N(MERGE_STMT), "MERGE", "Use INSERT ... ON CONFLICT, or UPDATE and INSERT in a transaction."},
     {N(NOTIFY_STMT), "NOTIFY", "Listeners would not be told: poll a table."},
-    {N(REASSIGN_OWNED_STMT), "REASSIGN OWNED", "ALTER ... OWNER TO changes one object's owner."},
     {N(RULE_STMT), "CREATE RULE", CODE},
     {N(SEC_LABEL_STMT), "SECURITY LABEL", "There are no label providers."},
 #undef N
@@ -106,7 +99,6 @@ static const struct absent kinds[] = {
     {O(OPCLASS), "DROP OPERATOR CLASS", "operator class", "42704", false},
     {O(OPERATOR), "DROP OPERATOR", "operator", "42883", false},
     {O(OPFAMILY), "DROP OPERATOR FAMILY", "operator family", "42704", false},
-    {O(POLICY), "DROP POLICY", "policy", "42704", true},
     {O(PROCEDURE), "DROP PROCEDURE", "procedure", "42883", false},
     {O(PUBLICATION), "DROP PUBLICATION", "publication", "42704", false},
     {O(ROUTINE), "DROP ROUTINE", "routine", "42883", false},

@@ -5,6 +5,7 @@
  */
 #include "alter.h"
 
+#include "access.h"
 #include "router_internal.h"
 #include "system_internal.h"
 
@@ -77,8 +78,6 @@ static const struct refusal refused[] = {
     {AT(DisableTrigAll), "DISABLE TRIGGER ALL",
      "Foreign keys are always checked: load parents before their children, or add the keys "
      "afterwards."},
-    {AT(EnableRowSecurity), "ENABLE ROW LEVEL SECURITY", "Rows are not kept from any role."},
-    {AT(ForceRowSecurity), "FORCE ROW LEVEL SECURITY", "Rows are not kept from any role."},
 };
 
 struct status *alter_option(struct ddl *d, const Sherd__V1__TableDesc *t,
@@ -115,9 +114,12 @@ struct status *alter_option(struct ddl *d, const Sherd__V1__TableDesc *t,
     case AT(EnableTrigAll): /* there are none */
     case AT(EnableTrigUser):
     case AT(DisableTrigUser):
-    case AT(DisableRowSecurity):
-    case AT(NoForceRowSecurity):
         return NULL;
+    case AT(EnableRowSecurity):
+    case AT(DisableRowSecurity):
+    case AT(ForceRowSecurity):
+    case AT(NoForceRowSecurity):
+        return policy_switch(d, t, c->subtype);
     case AT(EnableTrig):
     case AT(EnableAlwaysTrig):
     case AT(EnableReplicaTrig):

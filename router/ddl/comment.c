@@ -1,6 +1,7 @@
 /* COMMENT ON: which object it is, and its comment, which locks nothing and goes with the object. */
 #include "ddl.h"
 
+#include "access.h"
 #include "extension.h"
 #include "router_internal.h"
 #include "system_internal.h"
@@ -161,6 +162,9 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
         *out = (struct object){CLASS_PG_TYPE, type_desc_oid(x), 0};
         return NULL;
     }
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+        *out = (struct object){.class_id = CLASS_PG_POLICY};
+        return policy_oid(d, s->object->list, &out->id);
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT:
         *out = (struct object){.class_id = CLASS_PG_CONSTRAINT};
         return domain_check_oid(d, s->object->list, &out->id);
@@ -243,6 +247,9 @@ void comments_forget(struct ddl *d, uint32_t class_id, uint32_t object_id, uint3
 void comments_forget_table(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     comments_forget(d, CLASS_PG_CLASS, t->id, 0);
+    for (size_t i = 0; i < t->n_policies; i++) {
+        comments_forget(d, CLASS_PG_POLICY, t->policies[i]->oid, 0);
+    }
     for (size_t i = 0; i < t->n_indexes; i++) {
         comments_forget(d, CLASS_PG_CLASS, t->indexes[i]->oid, 0);
         comments_forget(d, CLASS_PG_CONSTRAINT, t->indexes[i]->oid, 0);

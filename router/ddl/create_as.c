@@ -6,6 +6,8 @@
  */
 #include "ddl.h"
 
+#include "access.h"
+#include "analyze/rights.h"
 #include "router_internal.h"
 #include "type.h"
 
@@ -15,7 +17,10 @@ static struct status *fill(struct ddl *d, const struct query_source *insert, uin
 {
     struct plan *plan = NULL;
     struct op *none = NULL;
-    struct status *st = plan_source(d->f, &d->x->env, insert, &plan);
+    struct exec x = *d->x;
+    x.env.role = d->role; /* the query is the user's */
+    struct status *st = plan_source(d->f, &x.env, insert, &plan);
+    st = st == NULL ? rights_check(plan_rights(plan), d->catalog) : st;
     const struct plan_dep *deps = NULL;
     int n = st == NULL ? plan_deps(plan, &deps) : 0, ntables = 0;
     const Sherd__V1__TableDesc **tables = ARENA_ARRAY(d->a, const Sherd__V1__TableDesc *, n + 1);
@@ -30,7 +35,6 @@ static struct status *fill(struct ddl *d, const struct query_source *insert, uin
     }
     if (st == NULL) {
         d->has_rows = true;
-        struct exec x = *d->x;
         x.is_last = false;
         x.params = insert->params;
         x.nparams = insert->nparams;

@@ -3,10 +3,11 @@
  *
  * Tools connect to "postgres" or "template1" to make or list others. They are made once, by the
  * router that comes first, and are databases like any other: who drops one has it dropped. So are
- * the roles that dumps name: "postgres", the owner of everything, and that of the schemas "public".
+ * the roles that dumps name: "postgres", the owner of everything, and the predefined ones.
  */
 #include "ddl.h"
 
+#include "access.h"
 #include "analyze/collation.h"
 #include "router_internal.h"
 #include "system_internal.h"
@@ -17,9 +18,8 @@
 
 #define MADE_KEY "setting/default-databases" /* there when they have been made */
 #define ROLE_KEY "setting/default-roles"
-/* Below those of users' objects; the second is PostgreSQL's. */
-#define ROLE_POSTGRES 12
-#define ROLE_DATABASE_OWNER 6171
+#define ROLE_POSTGRES 12 /* below those of users' objects */
+#define ROLE_MONITOR 3373
 #define MAKE_PATIENCE_MS 2000
 
 Sherd__V1__SchemaDesc *schema_put(struct ddl *d, uint32_t id, uint32_t database, const char *name,
@@ -160,6 +160,12 @@ static void put_role(struct ddl *d, const char *name, uint32_t oid, bool is_supe
         r->name = arena_strdup(d->a, name);
         r->oid = oid;
         r->superuser = r->login = r->create_role = r->create_db = is_superuser;
+        r->is_limited = true;
+        char *monitor[] = {arena_strdup(d->a, "pg_read_all_settings"),
+                           arena_strdup(d->a, "pg_read_all_stats"),
+                           arena_strdup(d->a, "pg_stat_scan_tables")};
+        r->member_of = monitor;
+        r->n_member_of = oid == ROLE_MONITOR ? 3 : 0;
         ddl_must_not_exist(d, key);
         ddl_put(d, key, r);
     }
@@ -174,6 +180,17 @@ static struct status *make_roles(struct ddl *d)
     }
     put_role(d, "postgres", ROLE_POSTGRES, true);
     put_role(d, "pg_database_owner", ROLE_DATABASE_OWNER, false);
+    put_role(d, "pg_read_all_data", ROLE_READ_ALL_DATA, false);
+    put_role(d, "pg_write_all_data", ROLE_WRITE_ALL_DATA, false);
+    put_role(d, "pg_monitor", ROLE_MONITOR, false);
+    put_role(d, "pg_read_all_settings", 3374, false);
+    put_role(d, "pg_read_all_stats", ROLE_READ_ALL_STATS, false);
+    put_role(d, "pg_stat_scan_tables", 3377, false);
+    put_role(d, "pg_signal_backend", ROLE_SIGNAL_BACKEND, false);
+    put_role(d, "pg_checkpoint", ROLE_CHECKPOINT, false);
+    put_role(d, "pg_read_server_files", 4569, false);
+    put_role(d, "pg_write_server_files", 4570, false);
+    put_role(d, "pg_execute_server_program", 4571, false);
     ddl_must_not_exist(d, made);
     ddl_put_bytes(d, made, slice_str("1"));
     struct status *st = ddl_commit(d);

@@ -1,6 +1,8 @@
 /* Dispatch of schema changes, and what they share: see ddl.h. */
 #include "ddl.h"
+#include "access.h"
 #include "row_type.h"
+#include "session/identity.h"
 #include "statistics.h"
 #include "temporary.h"
 
@@ -115,6 +117,7 @@ void ddl_refresh_catalog(struct ddl *d)
 
 struct status *ddl_apply(struct ddl *d)
 {
+    acl_follow(d);
     struct status *st = schema_add(d->f, d->schema, &d->txn, d->tag);
     ddl_change_init(d);
     TRY(st);
@@ -238,8 +241,8 @@ void ddl_notice(struct ddl *d, const char *fmt, ...)
     session_notice(d->x->env.session, status_sql(INVALID, "00000", "%s", text), "NOTICE");
 }
 
-struct status *find_creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
-                                    uint32_t *out_schema)
+static struct status *creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
+                                      uint32_t *out_schema)
 {
     const struct plan_env *env = &d->x->env;
     if (rv->catalogname != NULL && rv->catalogname[0] != '\0') {
@@ -292,6 +295,13 @@ struct status *find_creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
                              "System catalog modifications are currently disallowed.");
     }
     return NULL;
+}
+
+struct status *find_creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
+                                    uint32_t *out_schema)
+{
+    TRY(creation_schema(d, rv, out_schema));
+    return permit_creation(d, *out_schema);
 }
 
 static const Sherd__V1__TableDesc *lookup(struct ddl *d, const char *schema, const char *name)
@@ -632,6 +642,18 @@ struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
         return ddl_drop_role(d, n->drop_role_stmt);
     case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
         return ddl_alter_role(d, n->alter_role_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
+        return ddl_alter_role_set(d, n->alter_role_set_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_DATABASE_SET_STMT:
+        return ddl_alter_database_set(d, n->alter_database_set_stmt);
+    case PG_QUERY__NODE__NODE_DROP_OWNED_STMT:
+        return ddl_drop_owned(d, n->drop_owned_stmt);
+    case PG_QUERY__NODE__NODE_REASSIGN_OWNED_STMT:
+        return ddl_reassign_owned(d, n->reassign_owned_stmt);
+    case PG_QUERY__NODE__NODE_CREATE_POLICY_STMT:
+        return ddl_create_policy(d, n->create_policy_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_POLICY_STMT:
+        return ddl_alter_policy(d, n->alter_policy_stmt);
     case PG_QUERY__NODE__NODE_GRANT_ROLE_STMT:
         return ddl_grant_role(d, n->grant_role_stmt);
     case PG_QUERY__NODE__NODE_GRANT_STMT:
@@ -798,7 +820,9 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
         x->env.catalog = d.catalog;
         ddl_change_init(&d);
         d.tag = ddl_tag(p, i);
-        st = ddl_run(&d, parsed_node(p, i));
+        d.role = x->env.session != NULL ? identity_of(x->env.session, d.catalog)->role : 0;
+        x->env.role = 0;
+        st = ddl_run_permitted(&d, parsed_node(p, i));
         arena_on_free(d.a, release_catalog, d.catalog);
         x->env.catalog = given;
         if (st == NULL || st->code != STATUS_CONFLICT || d.has_rows ||

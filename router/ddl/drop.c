@@ -1,4 +1,5 @@
 /* DROP of everything. */
+#include "access.h"
 #include "constraints.h"
 #include "ddl.h"
 #include "row_type.h"
@@ -520,6 +521,8 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
     case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
         d->tag = "DROP MATERIALIZED VIEW";
         return drop_tables(d, s, 2);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+        return policy_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
         d->tag = "DROP INDEX";
         return drop_indexes(d, s);

@@ -8,6 +8,7 @@
 #include "alter.h"
 
 #include "router_internal.h"
+#include "session/identity.h"
 
 #define NOT_FILLED 1
 #define FILLED 2
@@ -32,6 +33,20 @@ struct status *materialized_create(struct ddl *d, const char *schema, const char
     d->tag = with_data ? "SELECT" : "CREATE MATERIALIZED VIEW";
     d->x->rows_affected = n;
     return NULL;
+}
+
+/* Its query is its owner's, whoever asks. */
+static struct status *fill_as_owner(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
+                                    uint64_t *out_n)
+{
+    struct session *s = d->x->env.session;
+    uint32_t user = d->role;
+    d->role = role_of_owner(d->catalog, t->owner);
+    identity_act_as(s, d->role);
+    struct status *st = fill_from_query(d, table_ref(d, t), sql, out_n);
+    identity_act_as(s, 0);
+    d->role = user;
+    return st;
 }
 
 struct status *ddl_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
@@ -67,6 +82,6 @@ struct status *ddl_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
     d->has_rows = true;
     t = catalog_table_by_id(d->catalog, id);
     TRY(delete_all_rows(d, t, d->x->txn));
-    TRY(s->skip_data ? NULL : fill_from_query(d, table_ref(d, t), sql, &n));
+    TRY(s->skip_data ? NULL : fill_as_owner(d, t, sql, &n));
     return put_form(d, id, sql, s->skip_data ? NOT_FILLED : FILLED);
 }

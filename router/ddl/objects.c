@@ -1,6 +1,7 @@
 /* Schemas. */
 #include "ddl.h"
 
+#include "access.h"
 #include "rename_schema.h"
 #include "router_internal.h"
 #include "system_internal.h"
@@ -78,7 +79,7 @@ static struct status *schema_elements(struct ddl *d, const PgQuery__CreateSchema
                                   "CREATE specifies a schema (%s) different from the one being "
                                   "created (%s)",
                                   rv->schemaname, name)
-                     : ddl_run(d, s->schema_elts[i]);
+                     : ddl_run_permitted(d, s->schema_elts[i]);
         }
     }
     env->search_path = was;
@@ -112,5 +113,9 @@ struct status *ddl_create_schema(struct ddl *d, const PgQuery__CreateSchemaStmt 
     schema_put(d, id, db, name, owner);
     ddl_compare(d, key_id4(d, "db/", db));
     TRY(ddl_apply(d));
-    return s->n_schema_elts > 0 ? schema_elements(d, s, name, id) : NULL;
+    struct slice user = d->x->env.user;
+    d->x->env.user = slice_str(owner); /* of its elements too */
+    struct status *st = s->n_schema_elts > 0 ? schema_elements(d, s, name, id) : NULL;
+    d->x->env.user = user;
+    return st;
 }

@@ -1,5 +1,4 @@
-/* ALTER ... OWNER TO. There are no rights that hang on it: it is told by the catalogs, and a role
- * that owns something is not dropped. */
+/* ALTER ... OWNER TO. permit.c says who may; privileges follow by themselves (acl_follow()). */
 #include "ddl.h"
 
 #include "alter.h"
@@ -7,29 +6,17 @@
 #include "system_internal.h"
 #include "type.h"
 
-struct status *role_named(struct ddl *d, const PgQuery__RoleSpec *r, char **out)
-{
-    switch (r->roletype) {
-    case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CURRENT_ROLE:
-    case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CURRENT_USER:
-    case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_SESSION_USER:
-        *out = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
-        return NULL;
-    case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC:
-        return status_sql(NOT_FOUND, "42704", "role \"public\" does not exist");
-    default:
-        break;
-    }
-    if (catalog_role(d->catalog, slice_str(r->rolename)) == NULL) {
-        return status_sql(NOT_FOUND, "42704", "role \"%s\" does not exist", r->rolename);
-    }
-    *out = arena_strdup(d->a, r->rolename);
-    return NULL;
-}
-
 static bool is_same(const char *x, const char *y)
 {
     return x != NULL && strcmp(x, y) == 0;
+}
+
+static void sequence_owner(struct ddl *d, const Sherd__V1__SequenceDesc *old, char *owner)
+{
+    Sherd__V1__SequenceDesc next = *old;
+    next.owner = owner;
+    ddl_compare(d, key_id8(d, "seq/", old->id));
+    ddl_put(d, key_id8(d, "seq/", old->id), &next);
 }
 
 struct status *alter_relation_owner(struct ddl *d, const struct relation *r,
@@ -38,14 +25,17 @@ struct status *alter_relation_owner(struct ddl *d, const struct relation *r,
     char *owner;
     TRY(role_named(d, to, &owner));
     if (r->sequence != NULL) {
-        Sherd__V1__SequenceDesc *q;
+        const Sherd__V1__TableDesc *of = catalog_table_by_id(d->catalog, r->sequence->owner_table);
         if (is_same(r->sequence->owner, owner)) {
             return NULL;
         }
-        TRY(pb_copy(r->sequence, d->a, (void **)&q));
-        q->owner = owner;
-        ddl_compare(d, key_id8(d, "seq/", q->id));
-        ddl_put(d, key_id8(d, "seq/", q->id), q);
+        if (of != NULL && !is_same(of->owner, owner)) {
+            return status_detail(status_new(UNSUPPORTED, "cannot change owner of sequence \"%s\"",
+                                            r->sequence->name),
+                                 "Sequence \"%s\" is linked to table \"%s\".", r->sequence->name,
+                                 of->name);
+        }
+        sequence_owner(d, r->sequence, owner);
         return ddl_apply(d);
     }
     if (r->index != NULL || is_same(r->table->owner, owner)) {
@@ -54,6 +44,11 @@ struct status *alter_relation_owner(struct ddl *d, const struct relation *r,
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, r->table, &t));
     t->owner = owner;
+    int n;
+    const Sherd__V1__SequenceDesc **sequences = owned_sequences(d->catalog, d->a, t->id, -1, &n);
+    for (int i = 0; i < n; i++) {
+        sequence_owner(d, sequences[i], owner);
+    }
     return commit_table(d, t);
 }
 

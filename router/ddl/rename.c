@@ -1,6 +1,7 @@
 /* ALTER ... RENAME and SET SCHEMA: what else has the old name in its text is written anew. */
 #include "alter.h"
 
+#include "access.h"
 #include "extension.h"
 #include "rename_schema.h"
 #include "router_internal.h"
@@ -306,6 +307,12 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
 struct status *ddl_rename(struct ddl *d, const PgQuery__RenameStmt *s)
 {
     d->tag = "ALTER TABLE";
+    if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_ROLE) {
+        return role_rename(d, s);
+    }
+    if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_POLICY) {
+        return policy_rename(d, s);
+    }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE ||
         s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN) {
         return type_rename(d, s);

@@ -1,107 +1,156 @@
-/*
- * Roles, and who is a member of whom. There are no rights that hang on them: every role may do
- * everything, so GRANT only says what is so already, and REVOKE warns that it takes nothing away.
- */
-#include "ddl.h"
+/* CREATE, ALTER and DROP ROLE. A password is kept as its SCRAM verifier only. */
+#include "access.h"
 
-#include "router_internal.h"
-#include "system_internal.h"
-#include "type.h"
+#include "frontend/scram.h"
+#include "session/identity.h"
 
 #include <stdlib.h>
-#include <strings.h>
 
 static struct slice role_key(struct ddl *d, const char *name)
 {
     return slice_str(arena_printf(d->a, "role/%s", name));
 }
 
-/* ---- members ---- */
-
-static bool is_member(const Sherd__V1__RoleDesc *r, const char *of, size_t *at)
+void role_put(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
-    for (size_t i = 0; i < r->n_member_of; i++) {
-        if (strcmp(r->member_of[i], of) == 0) {
-            *at = i;
-            return true;
+    ddl_compare(d, role_key(d, r->name));
+    ddl_put(d, role_key(d, r->name), r);
+}
+
+struct status *role_find(struct ddl *d, const char *name, const Sherd__V1__RoleDesc **out)
+{
+    *out = catalog_role(d->catalog, slice_str(name));
+    return *out != NULL ? NULL : status_sql(NOT_FOUND, "42704", "role \"%s\" does not exist", name);
+}
+
+struct status *role_of_spec(struct ddl *d, const PgQuery__RoleSpec *r,
+                            const Sherd__V1__RoleDesc **out)
+{
+    const struct plan_env *env = &d->x->env;
+    switch (r->roletype) {
+    case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CURRENT_ROLE:
+    case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CURRENT_USER:
+        return role_find(d, arena_strndup(d->a, env->user.data, env->user.len), out);
+    case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_SESSION_USER:
+        return role_find(d, session_setting(env->session, "session_authorization"), out);
+    case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC:
+        return role_find(d, "public", out);
+    default:
+        return role_find(d, r->rolename, out);
+    }
+}
+
+struct status *role_named(struct ddl *d, const PgQuery__RoleSpec *r, char **out)
+{
+    const Sherd__V1__RoleDesc *role;
+    TRY(role_of_spec(d, r, &role));
+    *out = arena_strdup(d->a, role->name);
+    return NULL;
+}
+
+/* ---- who may ---- */
+
+bool ddl_may_create_roles(const struct ddl *d)
+{
+    const Sherd__V1__RoleDesc *r = catalog_role_by_id(d->catalog, d->role);
+    return d->role == 0 || (r != NULL && r->create_role);
+}
+
+static struct status *superuser_to(const struct ddl *d, bool applies, const char *what)
+{
+    return applies && d->role != 0 ? status_sql(DENIED, "42501", "must be superuser to %s", what)
+                                   : NULL;
+}
+
+static struct status *create_role_to(const struct ddl *d, const char *verb)
+{
+    return ddl_may_create_roles(d)
+               ? NULL
+               : status_sql(DENIED, "42501", "permission denied to %s role", verb);
+}
+
+static struct status *refuse_reserved(const char *name)
+{
+    return strncmp(name, "pg_", 3) != 0
+               ? NULL
+               : status_detail(status_sql(INVALID, "42939", "role name \"%s\" is reserved", name),
+                               "Role names starting with \"pg_\" are reserved.");
+}
+
+struct status *role_may_alter(struct ddl *d, const Sherd__V1__RoleDesc *r, bool by_itself)
+{
+    TRY(r->oid < OID_FIRST_OF_USERS ? refuse_reserved(r->name) : NULL);
+    TRY(superuser_to(d, role_is_super(r), "alter superusers"));
+    return ddl_may_create_roles(d) || (by_itself && r->oid == d->role)
+               ? NULL
+               : status_sql(DENIED, "42501", "permission denied");
+}
+
+static struct status *check_new_name(struct ddl *d, const char *name)
+{
+    TRY(check_name(name));
+    TRY(refuse_reserved(name));
+    return catalog_role(d->catalog, slice_str(name)) == NULL
+               ? NULL
+               : status_sql(ALREADY_EXISTS, "42710", "role \"%s\" already exists", name);
+}
+
+/* "current" or "session" when the session is that role; else NULL. */
+static const char *own_role(const struct ddl *d, const Sherd__V1__RoleDesc *r)
+{
+    struct session *s = d->x->env.session;
+    return slice_eq(slice_str(r->name), d->x->env.user) ? "current"
+           : r->oid == s->identity.login ||
+                   strcmp(r->name, session_setting(s, "session_authorization")) == 0
+               ? "session"
+               : NULL;
+}
+
+/* ---- options ---- */
+
+static struct status *set_password(struct ddl *d, const PgQuery__DefElem *e, Sherd__V1__RoleDesc *r)
+{
+    const char *text = node_str(e->arg);
+    r->scram_verifier = arena_strdup(d->a, "");
+    if (text[0] == '\0') {
+        if (e->arg != NULL) {
+            ddl_notice(d, "empty string is not a valid password, clearing password");
         }
-    }
-    return false;
-}
-
-static void add_member(struct ddl *d, Sherd__V1__RoleDesc *r, const char *of)
-{
-    size_t at;
-    if (is_member(r, of, &at)) {
-        return;
-    }
-    char **wider = ARENA_ARRAY(d->a, char *, r->n_member_of + 1);
-    if (r->n_member_of > 0) {
-        memcpy(wider, r->member_of, sizeof(*wider) * r->n_member_of);
-    }
-    wider[r->n_member_of++] = arena_strdup(d->a, of);
-    r->member_of = wider;
-}
-
-/* Adds to the change: the role `name` is a member of `of`, or is no more. */
-static struct status *set_member(struct ddl *d, const char *name, const char *of, bool on)
-{
-    Sherd__V1__RoleDesc *r;
-    size_t at;
-    if (strcmp(name, of) == 0) {
-        return status_sql(INVALID, "0LP01", "role \"%s\" is a member of role \"%s\"", of, name);
-    }
-    const Sherd__V1__RoleDesc *old = catalog_role(d->catalog, slice_str(name));
-    if (is_member(old, of, &at) == on) {
-        ddl_notice(d,
-                   on ? "role \"%s\" is already a member of role \"%s\""
-                      : "role \"%s\" is not a member of role \"%s\"",
-                   name, of);
         return NULL;
     }
-    TRY(pb_copy(old, d->a, (void **)&r));
-    if (on) {
-        add_member(d, r, of);
+    TRY(ddl_need_rights(d));
+    if (strlen(text) == 35 && strncmp(text, "md5", 3) == 0 &&
+        strspn(text + 3, "0123456789abcdef") == 32) {
+        return status_hint(status_new(UNSUPPORTED, "MD5 passwords are not supported"),
+                           "Give the password itself, or its SCRAM-SHA-256 verifier.");
+    }
+    if (r->oid == ROLE_FIRST && d->router->superuser_verifier != NULL) {
+        session_warn(d->x->env.session, "01000",
+                     "nodes that have sql.password_file take this role's password from there");
+    }
+    struct buf b = {0};
+    if (scram_is_verifier(text)) {
+        buf_put_slice(&b, slice_str(text));
     } else {
-        r->member_of[at] = r->member_of[--r->n_member_of];
+        scram_make_verifier(slice_str(text), &b);
     }
-    ddl_compare(d, role_key(d, name));
-    ddl_put(d, role_key(d, name), r);
-    return ddl_apply(d);
-}
-
-typedef struct status *(*role_visit)(struct ddl *d, const char *name, Sherd__V1__RoleDesc *r);
-
-static struct status *join(struct ddl *d, const char *name, Sherd__V1__RoleDesc *r)
-{
-    add_member(d, r, name);
+    r->scram_verifier = arena_strndup(d->a, b.data, b.len);
+    buf_deinit(&b);
     return NULL;
 }
 
-static struct status *take_in(struct ddl *d, const char *name, Sherd__V1__RoleDesc *r)
+static struct status *set_valid_until(struct ddl *d, const char *text, Sherd__V1__RoleDesc *r)
 {
-    Sherd__V1__RoleDesc *member;
-    TRY(pb_copy(catalog_role(d->catalog, slice_str(name)), d->a, (void **)&member));
-    add_member(d, member, r->name);
-    ddl_compare(d, role_key(d, name));
-    ddl_put(d, role_key(d, name), member);
+    struct datum v;
+    struct buf b = {0};
+    TRY(type_input(d->a, d->x->env.io, TYPE_TIMESTAMPTZ, -1, slice_str(text), &v));
+    type_output(NULL, TYPE_TIMESTAMPTZ, &v, &b);
+    r->valid_until = arena_strndup(d->a, b.data, b.len);
+    buf_deinit(&b);
     return NULL;
 }
 
-static struct status *each_role(struct ddl *d, const PgQuery__Node *list, role_visit fn,
-                                Sherd__V1__RoleDesc *r)
-{
-    for (size_t i = 0; list != NULL && i < list->list->n_items; i++) {
-        char *name;
-        TRY(role_named(d, list->list->items[i]->role_spec, &name));
-        TRY(fn(d, name, r));
-    }
-    return NULL;
-}
-
-/* ---- CREATE, ALTER, DROP ---- */
-
-/* Attributes are kept for the catalogs; what they would allow everybody may do. */
+/* All but the lists of roles. */
 static struct status *role_option(struct ddl *d, const PgQuery__DefElem *e, Sherd__V1__RoleDesc *r)
 {
     bool on = e->arg != NULL && e->arg->node_case == PG_QUERY__NODE__NODE_BOOLEAN &&
@@ -109,6 +158,7 @@ static struct status *role_option(struct ddl *d, const PgQuery__DefElem *e, Sher
     const char *name = e->defname;
     if (strcmp(name, "superuser") == 0) {
         r->superuser = on;
+        r->is_limited = ddl_keeps_rights(d);
     } else if (strcmp(name, "canlogin") == 0) {
         r->login = on;
     } else if (strcmp(name, "inherit") == 0) {
@@ -124,226 +174,179 @@ static struct status *role_option(struct ddl *d, const PgQuery__DefElem *e, Sher
     } else if (strcmp(name, "sysid") == 0) {
         ddl_notice(d, "SYSID can no longer be specified");
     } else if (strcmp(name, "validUntil") == 0) {
-        struct datum v;
-        TRY(type_input(d->a, d->x->env.io, TYPE_TIMESTAMPTZ, -1, slice_str(node_str(e->arg)), &v));
-        struct buf b = {0};
-        type_output(NULL, TYPE_TIMESTAMPTZ, &v, &b);
-        r->valid_until = arena_strndup(d->a, b.data, b.len);
-        buf_deinit(&b);
+        return set_valid_until(d, node_str(e->arg), r);
+    } else if (strcmp(name, "password") == 0) {
+        return set_password(d, e, r);
     } else if (strcmp(name, "connectionlimit") == 0) {
         int64_t n = strtoll(option_text(d, e), NULL, 10);
         if (n < -1) {
             return status_sql(INVALID, "22023", "invalid connection limit: %lld", (long long)n);
         }
         r->connection_limit = (uint32_t)(n + 1);
-    } else if (strcmp(name, "addroleto") == 0) {
-        return each_role(d, e->arg, join, r);
-    } else if (strcmp(name, "rolemembers") == 0 || strcmp(name, "adminmembers") == 0) {
-        return each_role(d, e->arg, take_in, r);
-    } else if (strcmp(name, "password") == 0 && e->arg == NULL) {
-        return NULL; /* PASSWORD NULL: none */
-    } else if (strcmp(name, "password") == 0) {
-        return status_hint(status_new(UNSUPPORTED, "passwords are not supported yet"),
-                           "The superuser sherd has one (sql.password_file); other roles log "
-                           "in without, on loopback only.");
-    } else {
-        return status_new(UNSUPPORTED, "option \"%s\" of a role is not supported", name);
     }
     return NULL;
 }
 
+static bool has_option(PgQuery__Node *const *options, size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(options[i]->def_elem->defname, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct status *role_options(struct ddl *d, PgQuery__Node *const *options, size_t n,
+                                   Sherd__V1__RoleDesc *r)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (has_option(options, i, options[i]->def_elem->defname)) {
+            return status_sql(INVALID, "42601", "conflicting or redundant options");
+        }
+        TRY(role_option(d, options[i]->def_elem, r));
+    }
+    return NULL;
+}
+
+/* Puts the role; then IN ROLE, ROLE, ADMIN, and ALTER GROUP's ADD and DROP USER. */
+static struct status *role_finish(struct ddl *d, const Sherd__V1__RoleDesc *r,
+                                  PgQuery__Node *const *options, size_t n, bool is_grant)
+{
+    role_put(d, r);
+    TRY(ddl_apply(d));
+    for (size_t i = 0; i < n; i++) {
+        const PgQuery__DefElem *e = options[i]->def_elem;
+        bool is_list = e->arg != NULL && e->arg->node_case == PG_QUERY__NODE__NODE_LIST;
+        for (size_t k = 0; is_list && k < e->arg->list->n_items; k++) {
+            char *other;
+            TRY(role_named(d, e->arg->list->items[k]->role_spec, &other));
+            TRY(strcmp(e->defname, "addroleto") == 0
+                    ? member_change(d, other, r->name, true, false)
+                    : member_change(d, r->name, other, is_grant,
+                                    strcmp(e->defname, "adminmembers") == 0));
+        }
+    }
+    return NULL;
+}
+
+/* ---- statements ---- */
+
 struct status *ddl_create_role(struct ddl *d, const PgQuery__CreateRoleStmt *s)
 {
+    Sherd__V1__RoleDesc r = SHERD__V1__ROLE_DESC__INIT;
     d->tag = "CREATE ROLE";
-    TRY(check_name(s->role));
-    if (catalog_role(d->catalog, slice_str(s->role)) != NULL) {
-        return status_sql(ALREADY_EXISTS, "42710", "role \"%s\" already exists", s->role);
+    r.name = s->role;
+    r.login = s->stmt_type == PG_QUERY__ROLE_STMT_TYPE__ROLESTMT_USER;
+    r.is_limited = ddl_keeps_rights(d);
+    TRY(role_options(d, s->options, s->n_options, &r));
+    TRY(superuser_to(d, r.superuser, "create superusers"));
+    TRY(superuser_to(d, r.replication, "create replication users"));
+    TRY(superuser_to(d, r.bypass_rls, "create bypassrls users"));
+    TRY(create_role_to(d, "create"));
+    TRY(check_new_name(d, s->role));
+    TRY(ddl_allocate(d, 1, &r.oid));
+    if (!r.is_limited && !r.superuser) {
+        session_warn(d->x->env.session, "01000",
+                     "roles made before \"sherd upgrade finish\" are superusers");
     }
-    Sherd__V1__RoleDesc *r = ARENA_NEW(d->a, Sherd__V1__RoleDesc);
-    sherd__v1__role_desc__init(r);
-    uint32_t oid;
-    TRY(ddl_allocate(d, 1, &oid));
-    r->name = arena_strdup(d->a, s->role);
-    r->oid = oid;
-    r->login = s->stmt_type == PG_QUERY__ROLE_STMT_TYPE__ROLESTMT_USER;
-    for (size_t i = 0; i < s->n_options; i++) {
-        TRY(role_option(d, s->options[i]->def_elem, r));
-    }
-    struct slice key = role_key(d, s->role);
-    ddl_must_not_exist(d, key);
-    ddl_put(d, key, r);
-    return ddl_apply(d);
-}
-
-static bool owns_something(struct ddl *d, const char *role);
-
-struct status *ddl_drop_role(struct ddl *d, const PgQuery__DropRoleStmt *s)
-{
-    d->tag = "DROP ROLE";
-    for (size_t i = 0; i < s->n_roles; i++) {
-        const char *name = s->roles[i]->role_spec->rolename;
-        const Sherd__V1__RoleDesc *r = catalog_role(d->catalog, slice_str(name));
-        if (r == NULL) {
-            if (!s->missing_ok) {
-                return status_sql(NOT_FOUND, "42704", "role \"%s\" does not exist", name);
-            }
-            ddl_notice(d, "role \"%s\" does not exist, skipping", name);
-            continue;
-        }
-        if (slice_eq(slice_str(name), d->x->env.user)) {
-            return status_sql(INVALID, "55006", "current user cannot be dropped");
-        }
-        if (owns_something(d, name)) {
-            return status_hint(
-                status_sql(CONSTRAINT, "2BP01",
-                           "role \"%s\" cannot be dropped because some objects depend on it", name),
-                "Drop the databases, schemas and tables it owns first.");
-        }
-        struct slice key = role_key(d, name);
-        ddl_compare(d, key);
-        ddl_delete(d, key);
-        comments_forget(d, CLASS_PG_AUTHID, r->oid, 0);
-    }
-    return d->txn.n_deletes > 0 ? ddl_apply(d) : NULL;
-}
-
-struct owner_search {
-    const char *role;
-    bool found;
-};
-
-static bool owns(struct owner_search *s, const char *owner)
-{
-    s->found |= owner != NULL && strcmp(owner, s->role) == 0;
-    return !s->found;
-}
-
-static bool see_database(void *ctx, const Sherd__V1__DatabaseDesc *x)
-{
-    return owns(ctx, x->owner);
-}
-
-static bool see_schema(void *ctx, const Sherd__V1__SchemaDesc *x)
-{
-    return owns(ctx, x->owner);
-}
-
-static bool see_table(void *ctx, const Sherd__V1__TableDesc *x)
-{
-    return owns(ctx, x->owner);
-}
-
-static bool see_sequence(void *ctx, const Sherd__V1__SequenceDesc *x)
-{
-    return owns(ctx, x->owner);
-}
-
-static bool owns_something(struct ddl *d, const char *role)
-{
-    struct owner_search s = {.role = role};
-    catalog_each_database(d->catalog, see_database, &s);
-    catalog_each_schema(d->catalog, see_schema, &s);
-    catalog_each_table(d->catalog, see_table, &s);
-    catalog_each_sequence(d->catalog, see_sequence, &s);
-    return s.found || types_owned(d->catalog, role);
+    return role_finish(d, &r, s->options, s->n_options, true);
 }
 
 struct status *ddl_alter_role(struct ddl *d, const PgQuery__AlterRoleStmt *s)
 {
-    d->tag = "ALTER ROLE";
-    char *name;
+    const Sherd__V1__RoleDesc *old;
     Sherd__V1__RoleDesc *r;
-    TRY(role_named(d, s->role, &name));
-    TRY(pb_copy(catalog_role(d->catalog, slice_str(name)), d->a, (void **)&r));
-    for (size_t i = 0; i < s->n_options; i++) {
-        const PgQuery__DefElem *e = s->options[i]->def_elem;
-        if (strcmp(e->defname, "rolemembers") != 0) {
-            TRY(role_option(d, e, r));
-            continue;
-        }
-        for (size_t k = 0; k < e->arg->list->n_items; k++) { /* ALTER GROUP ... ADD, DROP USER */
-            char *member;
-            TRY(role_named(d, e->arg->list->items[k]->role_spec, &member));
-            TRY(set_member(d, member, name, s->action > 0));
-        }
-        return NULL;
+    PgQuery__Node *const *o = s->options;
+    size_t n = s->n_options;
+    d->tag = "ALTER ROLE";
+    TRY(role_of_spec(d, s->role, &old));
+    TRY(ddl_need_rights(d));
+    TRY(superuser_to(d, role_is_super(old) || has_option(o, n, "superuser"),
+                     "alter superuser roles or change superuser attribute"));
+    TRY(superuser_to(d, old->replication || has_option(o, n, "isreplication"),
+                     "alter replication roles or change replication attribute"));
+    TRY(superuser_to(d, has_option(o, n, "bypassrls"), "change bypassrls attribute"));
+    TRY(role_may_alter(d, old, n == 1 && has_option(o, n, "password")));
+    TRY(pb_copy(old, d->a, (void **)&r));
+    if (has_option(o, n, "canlogin")) { /* from now on it counts */
+        r->superuser = role_is_super(old);
+        r->is_limited = true;
     }
-    ddl_compare(d, role_key(d, name));
-    ddl_put(d, role_key(d, name), r);
+    TRY(role_options(d, o, n, r));
+    if (r->oid == ROLE_FIRST && (!r->superuser || !r->login)) { /* there is no other way back in */
+        return status_hint(status_sql(DENIED, "42501",
+                                      "role \"%s\" must stay a superuser that can log in", r->name),
+                           "sql.access can reject it.");
+    }
+    return role_finish(d, r, o, n, s->action > 0);
+}
+
+struct status *role_rename(struct ddl *d, const PgQuery__RenameStmt *s)
+{
+    const Sherd__V1__RoleDesc *old;
+    d->tag = "ALTER ROLE";
+    TRY(role_find(d, s->subname, &old));
+    if (own_role(d, old) != NULL || old->oid == ROLE_FIRST) {
+        return status_new(UNSUPPORTED, "%s user cannot be renamed",
+                          old->oid == d->x->env.session->identity.login ? "session"
+                          : own_role(d, old) != NULL                    ? own_role(d, old)
+                                                                        : "first");
+    }
+    TRY(old->oid < OID_FIRST_OF_USERS ? refuse_reserved(old->name) : NULL);
+    TRY(check_new_name(d, s->newname));
+    TRY(superuser_to(d, role_is_super(old), "rename superusers"));
+    TRY(create_role_to(d, "rename"));
+    Sherd__V1__RoleDesc r = *old;
+    r.name = s->newname;
+    ddl_compare(d, role_key(d, old->name));
+    ddl_delete(d, role_key(d, old->name));
+    role_put(d, &r);
+    TRY(members_follow(d, old->name, r.name));
+    TRY(owned_pass(d, 0, old->name, r.name));
     return ddl_apply(d);
 }
 
-/* ---- GRANT ---- */
-
-struct status *ddl_grant_role(struct ddl *d, const PgQuery__GrantRoleStmt *s)
+static struct status *drop_role(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
-    d->tag = s->is_grant ? "GRANT ROLE" : "REVOKE ROLE";
-    for (size_t i = 0; i < s->n_granted_roles; i++) {
-        const char *of = s->granted_roles[i]->access_priv->priv_name;
-        if (catalog_role(d->catalog, slice_str(of)) == NULL) {
-            return status_sql(NOT_FOUND, "42704", "role \"%s\" does not exist", of);
-        }
-        for (size_t k = 0; k < s->n_grantee_roles; k++) {
-            char *name;
-            TRY(role_named(d, s->grantee_roles[k]->role_spec, &name));
-            TRY(set_member(d, name, of, s->is_grant));
-        }
+    if (own_role(d, r) != NULL) {
+        return status_sql(INVALID, "55006", "%s user cannot be dropped", own_role(d, r));
     }
-    return NULL;
+    TRY(superuser_to(d, role_is_super(r), "drop superusers"));
+    if (r->oid == ROLE_FIRST ||
+        (r->oid < OID_FIRST_OF_USERS && status_consume(refuse_reserved(r->name)))) {
+        return status_sql(CONSTRAINT, "2BP01",
+                          "cannot drop role %s because it is required by the database system",
+                          r->name);
+    }
+    TRY(owned_refuse_drop(d, r));
+    TRY(members_follow(d, r->name, NULL));
+    struct access_list settings = access_entries(d->catalog, d->a, ACL_SETTINGS, r->oid);
+    for (int i = 0; i < settings.n; i++) {
+        access_delete(d, access_id_of(settings.v[i]));
+    }
+    ddl_compare(d, role_key(d, r->name));
+    ddl_delete(d, role_key(d, r->name));
+    comments_forget(d, CLASS_PG_AUTHID, r->oid, 0);
+    return ddl_apply(d);
 }
 
-static struct status *check_granted(struct ddl *d, const PgQuery__GrantStmt *s,
-                                    const PgQuery__Node *n)
+struct status *ddl_drop_role(struct ddl *d, const PgQuery__DropRoleStmt *s)
 {
-    struct relation r;
-    switch (s->objtype) {
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE: {
-        const PgQuery__RangeVar *rv = n->range_var;
-        const char *schema = rv->schemaname[0] != '\0' ? rv->schemaname : NULL;
-        return relation_by_name(&d->x->env, schema, rv->relname, &r)
-                   ? NULL
-                   : status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", rv->relname);
-    }
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
-        return catalog_schema(d->catalog, d->x->env.database_id, slice_str(node_str(n))) != NULL
-                   ? NULL
-                   : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", node_str(n));
-    case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
-        return catalog_database(d->catalog, slice_str(node_str(n))) != NULL
-                   ? NULL
-                   : status_sql(NOT_FOUND, "3D000", "database \"%s\" does not exist", node_str(n));
-    default:
-        return NULL;
-    }
-}
-
-struct status *ddl_grant(struct ddl *d, const PgQuery__GrantStmt *s)
-{
-    d->tag = s->is_grant ? "GRANT" : "REVOKE";
-    for (size_t i = 0; i < s->n_grantees; i++) {
-        const PgQuery__RoleSpec *to = s->grantees[i]->role_spec;
-        char *name;
-        if (to->roletype != PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC) {
-            TRY(role_named(d, to, &name));
+    d->tag = "DROP ROLE";
+    TRY(create_role_to(d, "drop"));
+    for (size_t i = 0; i < s->n_roles; i++) {
+        const PgQuery__RoleSpec *spec = s->roles[i]->role_spec;
+        const Sherd__V1__RoleDesc *r;
+        if (spec->roletype != PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CSTRING) {
+            return status_sql(INVALID, "22023", "cannot use special role specifier in DROP ROLE");
         }
+        if (s->missing_ok && catalog_role(d->catalog, slice_str(spec->rolename)) == NULL) {
+            ddl_notice(d, "role \"%s\" does not exist, skipping", spec->rolename);
+            continue;
+        }
+        TRY(role_of_spec(d, spec, &r));
+        TRY(drop_role(d, r));
     }
-    for (size_t i = 0;
-         s->targtype == PG_QUERY__GRANT_TARGET_TYPE__ACL_TARGET_OBJECT && i < s->n_objects; i++) {
-        TRY(check_granted(d, s, s->objects[i]));
-    }
-    if (!s->is_grant) { /* as PostgreSQL says when it cannot be done */
-        session_notice(d->x->env.session,
-                       status_hint(status_sql(INVALID, "01006", "no privileges could be revoked"),
-                                   "Every role may do everything."),
-                       "WARNING");
-    }
-    return NULL; /* what is granted is so already */
-}
-
-struct status *ddl_default_privileges(struct ddl *d, const PgQuery__AlterDefaultPrivilegesStmt *s)
-{
-    TRY(ddl_grant(d, s->action));
-    d->tag = "ALTER DEFAULT PRIVILEGES";
     return NULL;
 }

@@ -1,5 +1,6 @@
 /* pg_class and what hangs on it: attributes, defaults, indexes, constraints, sequences,
  * comments, and the views over them. */
+#include "access.h"
 #include "constraints.h"
 #include "ddl.h"
 #include "system_internal.h"
@@ -21,7 +22,7 @@ FILL(pg_namespace)
         put_oid(&m, system_ids[i]);
         put_text(&m, schema_name(m.c, system_ids[i]));
         put_oid(&m, ROLE_OID_BOOTSTRAP);
-        put_null(&m);
+        put_acl(&m, ACL_SCHEMA, system_ids[i], 0);
         row_end(&m);
     }
     struct schema_list l = schemas_of(m.c, m.db, m.a);
@@ -29,14 +30,7 @@ FILL(pg_namespace)
         put_oid(&m, l.v[i]->id);
         put_text(&m, l.v[i]->name);
         put_oid(&m, role_oid(m.c, l.v[i]->owner));
-        bool is_standard = strcmp(l.v[i]->owner, "pg_database_owner") == 0;
-        if (is_standard) { /* everybody may use it */
-            static const char *const rights[] = {"pg_database_owner=UC/pg_database_owner",
-                                                 "=U/pg_database_owner"};
-            put_texts(&m, rights, 2);
-        } else {
-            put_null(&m);
-        }
+        put_acl(&m, ACL_SCHEMA, l.v[i]->id, 0);
         row_end(&m);
     }
     return NULL;
@@ -102,15 +96,15 @@ static void class_row(struct row_maker *m, const struct class_row *r)
     put_bool(m, r->has_rules);
     put_bool(m, r->has_triggers); /* psql asks for foreign keys only then */
     put_bool(m, false);           /* relhassubclass */
-    put_bool(m, false);           /* relrowsecurity */
-    put_bool(m, false);           /* relforcerowsecurity */
+    put_bool(m, r->options_of != NULL && r->options_of->row_security);
+    put_bool(m, r->options_of != NULL && r->options_of->force_row_security);
     put_bool(m, !r->is_unfilled); /* relispopulated */
     put_char(m, r->kind == 'r' || r->kind == 'm' ? 'd' : 'n');
     put_bool(m, false); /* relispartition */
     put_oid(m, 0);      /* relrewrite */
     put_int(m, 0);      /* relfrozenxid */
     put_int(m, 0);      /* relminmxid */
-    put_null(m);        /* relacl: owner's defaults */
+    put_acl(m, r->kind == 'S' ? ACL_SEQUENCE : ACL_TABLE, r->oid, 0);
     put_reloptions(m, r->options_of);
     put_null(m); /* relpartbound */
     row_end(m);
@@ -263,7 +257,8 @@ static void attribute_row(struct row_maker *m, const struct attribute *c)
     put_bool(m, true);
     put_int(m, 0);
     put_oid(m, c->collation != 0 ? c->collation : type_collation(c->type));
-    put_nulls(m, 4);
+    put_acl(m, ACL_COLUMN, (uint32_t)m->v[0].i, (uint32_t)c->attnum);
+    put_nulls(m, 3);
     row_end(m);
 }
 
@@ -759,9 +754,9 @@ FILL(pg_tables)
         put_text(&m, t->owner);
         put_null(&m);
         put_bool(&m, has_index);
-        for (int k = 0; k < 3; k++) {
-            put_bool(&m, false);
-        }
+        put_bool(&m, false);
+        put_bool(&m, false);
+        put_bool(&m, t->row_security);
         row_end(&m);
     }
     return NULL;

@@ -1,7 +1,8 @@
-/* What is not one database's: databases, roles, settings, sessions; nodes and shards (sherd_*). */
+/* What is not one database's: databases, settings, sessions; nodes and shards (sherd_*). */
 #include "system_internal.h"
 
 #include "../session/session_internal.h"
+#include "access.h"
 #include "analyze/analyze.h"
 
 #include "api/pb.h"
@@ -33,7 +34,8 @@ FILL(pg_database)
         put_oid(&m, TABLESPACE_DEFAULT);
         put_text(&m, "C.UTF-8");
         put_text(&m, "C.UTF-8");
-        put_nulls(&m, 3);
+        put_nulls(&m, 2);
+        put_acl(&m, ACL_DATABASE, l.v[i]->id, 0);
         row_end(&m);
     }
     return NULL;
@@ -48,135 +50,10 @@ FILL(pg_tablespace)
         put_oid(&m, i == 0 ? TABLESPACE_DEFAULT : TABLESPACE_GLOBAL);
         put_text(&m, i == 0 ? "pg_default" : "pg_global");
         put_oid(&m, ROLE_OID_BOOTSTRAP);
-        put_nulls(&m, 2);
-        row_end(&m);
-    }
-    return NULL;
-}
-
-/* ---- roles ---- */
-
-static void put_valid_until(struct row_maker *m, const Sherd__V1__RoleDesc *r)
-{
-    struct datum v;
-    bool is_kept = r->valid_until != NULL && r->valid_until[0] != '\0' &&
-                   !status_consume(
-                       type_input(m->a, NULL, TYPE_TIMESTAMPTZ, -1, slice_str(r->valid_until), &v));
-    if (is_kept) {
-        put_int(m, v.i);
-    } else {
-        put_null(m);
-    }
-}
-
-/* From rolsuper on, as pg_roles and pg_authid both have them. */
-static void put_attributes(struct row_maker *m, const Sherd__V1__RoleDesc *r)
-{
-    put_bool(m, r->superuser);
-    put_bool(m, !r->no_inherit);
-    put_bool(m, r->superuser || r->create_role);
-    put_bool(m, r->superuser || r->create_db);
-    put_bool(m, r->login);
-    put_bool(m, r->replication);
-}
-
-FILL(pg_roles)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_roles");
-    struct role_list l = roles_of(m.c, m.a);
-    for (int i = 0; i < l.n; i++) {
-        const Sherd__V1__RoleDesc *r = l.v[i];
-        put_text(&m, r->name);
-        put_attributes(&m, r);
-        put_int(&m, (int64_t)r->connection_limit - 1);
-        put_text(&m, "********");
-        put_valid_until(&m, r);
-        put_bool(&m, r->superuser || r->bypass_rls);
+        put_acl(&m, ACL_TABLESPACE, i == 0 ? TABLESPACE_DEFAULT : TABLESPACE_GLOBAL, 0);
         put_null(&m);
-        put_oid(&m, r->oid);
         row_end(&m);
     }
-    return NULL;
-}
-
-FILL(pg_auth_members)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_auth_members");
-    struct role_list l = roles_of(m.c, m.a);
-    for (int i = 0; i < l.n; i++) {
-        for (size_t k = 0; k < l.v[i]->n_member_of; k++) {
-            const Sherd__V1__RoleDesc *of = catalog_role(m.c, slice_str(l.v[i]->member_of[k]));
-            if (of != NULL) { /* it may have been dropped */
-                put_oid(&m, of->oid);
-                put_oid(&m, l.v[i]->oid);
-                put_oid(&m, ROLE_OID_BOOTSTRAP);
-                put_bool(&m, false);
-                row_end(&m);
-            }
-        }
-    }
-    return NULL;
-}
-
-FILL(pg_authid)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_authid");
-    struct role_list l = roles_of(m.c, m.a);
-    for (int i = 0; i < l.n; i++) {
-        const Sherd__V1__RoleDesc *r = l.v[i];
-        put_oid(&m, r->oid);
-        put_text(&m, r->name);
-        put_attributes(&m, r);
-        put_bool(&m, r->superuser || r->bypass_rls);
-        put_int(&m, (int64_t)r->connection_limit - 1);
-        put_null(&m); /* a verifier is nobody's business */
-        put_valid_until(&m, r);
-        row_end(&m);
-    }
-    return NULL;
-}
-
-static void users(struct row_maker *m)
-{
-    struct role_list l = roles_of(m->c, m->a);
-    for (int i = 0; i < l.n; i++) {
-        const Sherd__V1__RoleDesc *r = l.v[i];
-        if (!r->login) {
-            continue;
-        }
-        put_text(m, r->name);
-        put_oid(m, r->oid);
-        put_bool(m, r->superuser);
-        put_bool(m, r->superuser);
-        put_bool(m, false);
-        put_bool(m, r->superuser);
-        put_text(m, "********");
-        put_nulls(m, 2);
-        row_end(m);
-    }
-}
-
-FILL(pg_user)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_user");
-    users(&m);
-    return NULL;
-}
-
-FILL(pg_shadow)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_shadow");
-    users(&m);
     return NULL;
 }
 

@@ -2,10 +2,9 @@
  * Functions that look into the catalog: definitions as text, names and visibility, privileges,
  * sizes.
  *
- * One table from name to handler; a name that is not there is answered by *out_known = false. As
- * there are no grants yet, every has_*_privilege() of an existing role says yes, as it does for a
- * superuser.
+ * One table from name to handler; a name that is not there is answered by *out_known = false.
  */
+#include "access.h"
 #include "ddl.h"
 #include "system_call.h"
 
@@ -251,34 +250,6 @@ static struct status *fn_indexdef(struct call *q)
     return NULL;
 }
 
-/* The rights that an object has without any GRANT: its owner's, and everybody's. */
-static struct status *fn_acldefault(struct call *q)
-{
-    static const struct {
-        char kind;
-        const char *owner, *everybody;
-    } rights[] = {{'r', "arwdDxt", NULL}, {'s', "rwU", NULL}, {'d', "CTc", "Tc"}, {'f', "X", "X"},
-                  {'l', "U", "U"},        {'L', "rw", NULL},  {'n', "UC", NULL},  {'p', "sA", NULL},
-                  {'t', "C", NULL},       {'F', "U", NULL},   {'S', "U", NULL},   {'T', "U", "U"}};
-    const Sherd__V1__RoleDesc *r = role_by_oid(q->c, oid_arg(q, 1), q->a);
-    const char *owner = r != NULL ? r->name : arena_printf(q->a, "%u", oid_arg(q, 1));
-    struct datum items[2];
-    int n = 0;
-    for (size_t i = 0; i < sizeof(rights) / sizeof(rights[0]); i++) {
-        if (rights[i].kind != (char)q->args[0].i) {
-            continue;
-        }
-        if (rights[i].everybody != NULL) {
-            items[n++] =
-                datum_bytes(slice_str(arena_printf(q->a, "=%s/%s", rights[i].everybody, owner)));
-        }
-        items[n++] =
-            datum_bytes(slice_str(arena_printf(q->a, "%s=%s/%s", owner, rights[i].owner, owner)));
-    }
-    *q->out = array_build(q->a, TYPE_TEXT, items, n);
-    return NULL;
-}
-
 static struct status *fn_viewdef(struct call *q)
 {
     struct relation r;
@@ -435,22 +406,9 @@ static struct status *fn_userbyid(struct call *q)
 }
 
 /* The object must exist when it is told by name: the argument before the last one. */
-static struct status *fn_has_table_privilege(struct call *q)
+static struct status *fn_privilege(struct call *q)
 {
-    int at = q->nargs - 2;
-    struct relation r;
-    bool found;
-    if (takes(q, at, TYPE_TEXT)) {
-        TRY(find_text(q, at, &r, &found));
-        if (!found) {
-            return no_relation(q, at);
-        }
-    } else if (!find_oid(q, oid_arg(q, at), &r)) {
-        *q->out = DATUM_NULL;
-        return NULL;
-    }
-    *q->out = datum_bool(true);
-    return NULL;
+    return privilege_function(q->x, q->fn, q->args, q->out);
 }
 
 /* What INSERT, UPDATE and DELETE may do: bits 3, 2 and 4. */
@@ -620,19 +578,18 @@ static const struct {
 } handlers[] = {
     {"_pg_index_position", call_index_position},
     {"_pg_schema_name", call_schema_name},
-    {"acldefault", fn_acldefault},
     {"col_description", fn_col_description},
     {"getdatabaseencoding", fn_utf8},
-    {"has_any_column_privilege", fn_has_table_privilege},
-    {"has_column_privilege", fn_true},
-    {"has_database_privilege", fn_true},
-    {"has_function_privilege", fn_true},
-    {"has_language_privilege", fn_true},
-    {"has_schema_privilege", fn_true},
-    {"has_sequence_privilege", fn_has_table_privilege},
-    {"has_table_privilege", fn_has_table_privilege},
-    {"has_tablespace_privilege", fn_true},
-    {"has_type_privilege", fn_true},
+    {"has_any_column_privilege", fn_privilege},
+    {"has_column_privilege", fn_privilege},
+    {"has_database_privilege", fn_privilege},
+    {"has_function_privilege", fn_privilege},
+    {"has_language_privilege", fn_privilege},
+    {"has_schema_privilege", fn_privilege},
+    {"has_sequence_privilege", fn_privilege},
+    {"has_table_privilege", fn_privilege},
+    {"has_tablespace_privilege", fn_privilege},
+    {"has_type_privilege", fn_privilege},
     {"inet_client_addr", call_address},
     {"inet_client_port", call_address},
     {"inet_server_addr", call_address},
@@ -660,7 +617,7 @@ static const struct {
     {"pg_get_triggerdef", fn_null},
     {"pg_get_userbyid", fn_userbyid},
     {"pg_get_viewdef", fn_viewdef},
-    {"pg_has_role", fn_true},
+    {"pg_has_role", fn_privilege},
     {"pg_index_column_has_property", call_index_property},
     {"pg_index_has_property", call_index_property},
     {"pg_indexam_has_property", call_method_property},
@@ -700,7 +657,7 @@ static const struct {
     {"regnamespaceout", fn_regnamespaceout},
     {"regrole", fn_regrole},
     {"regroleout", fn_regroleout},
-    {"row_security_active", fn_false},
+    {"row_security_active", fn_privilege},
     {"shobj_description", fn_description},
     {"to_regclass", fn_to_regclass},
     {"to_regnamespace", fn_to_regnamespace},

@@ -3,6 +3,7 @@
  * the session's database. Everything that exists is shown to everybody: there are no privileges to
  * tell apart yet.
  */
+#include "access.h"
 #include "constraints.h"
 #include "ddl.h"
 #include "system_internal.h"
@@ -42,19 +43,6 @@ FILL(info_information_schema_catalog_name)
     info_begin(&i, x, rows, "information_schema_catalog_name");
     put_text(&i.m, i.catalog);
     row_end(&i.m);
-    return NULL;
-}
-
-FILL(info_enabled_roles)
-{
-    FILL_UNUSED(f);
-    struct info i;
-    info_begin(&i, x, rows, "enabled_roles");
-    struct role_list l = roles_of(i.m.c, i.m.a);
-    for (int k = 0; k < l.n; k++) {
-        put_text(&i.m, l.v[k]->name);
-        row_end(&i.m);
-    }
     return NULL;
 }
 
@@ -127,7 +115,9 @@ FILL(info_tables)
     }
     struct table_list l = tables_wanted(&i.m);
     for (int k = 0; k < l.n; k++) {
-        table_row(&i, l.v[k]->schema_id, l.v[k]->name, table_is_view(l.v[k]));
+        if (relation_is_listed(&i.m, l.v[k], 0)) {
+            table_row(&i, l.v[k]->schema_id, l.v[k]->name, table_is_view(l.v[k]));
+        }
     }
     return NULL;
 }
@@ -279,7 +269,7 @@ FILL(info_columns)
         const Sherd__V1__TableDesc *t = l.v[k];
         for (size_t n = 0; n < t->n_columns; n++) {
             const Sherd__V1__ColumnDesc *d = t->columns[n];
-            if (!column_is_visible(t, d)) {
+            if (!column_is_visible(t, d) || !relation_is_listed(&i.m, t, d->attnum)) {
                 continue;
             }
             bool is_generated = d->generated_sql != NULL && d->generated_sql[0] != '\0';

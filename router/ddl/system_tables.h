@@ -1,7 +1,7 @@
 /*
  * The system relations there are: names, oids, columns in order with their types, all as in
  * PostgreSQL 15 (and sherd's own at the end). Types that we have not are told by the nearest one:
- * xid as oid, pg_node_tree and pg_lsn as text, aclitem[] as text[]; domains of
+ * xid as oid, pg_node_tree and pg_lsn as text; domains of
  * information_schema by what they stand for.
  *
  *   T(schema, name, oid, kind ('r' table, 'v' view), fill, columns)     columns: C(name, type) ...
@@ -31,7 +31,7 @@
       C(attbyval, BOOL) C(attalign, CHAR) C(attstorage, CHAR) C(attcompression, CHAR) \
       C(attnotnull, BOOL) C(atthasdef, BOOL) C(atthasmissing, BOOL) C(attidentity, CHAR) \
       C(attgenerated, CHAR) C(attisdropped, BOOL) C(attislocal, BOOL) C(attinhcount, INT4) \
-      C(attcollation, OID) C(attacl, TEXT_ARRAY) C(attoptions, TEXT_ARRAY) \
+      C(attcollation, OID) C(attacl, ACLITEM_ARRAY) C(attoptions, TEXT_ARRAY) \
       C(attfdwoptions, TEXT_ARRAY) C(attmissingval, TEXT)) \
     T(pg_catalog, pg_auth_members, 1261, 'r', pg_auth_members, \
       C(roleid, OID) C(member, OID) C(grantor, OID) C(admin_option, BOOL)) \
@@ -55,7 +55,7 @@
       C(relchecks, INT2) C(relhasrules, BOOL) C(relhastriggers, BOOL) C(relhassubclass, BOOL) \
       C(relrowsecurity, BOOL) C(relforcerowsecurity, BOOL) C(relispopulated, BOOL) \
       C(relreplident, CHAR) C(relispartition, BOOL) C(relrewrite, OID) C(relfrozenxid, OID) \
-      C(relminmxid, OID) C(relacl, TEXT_ARRAY) C(reloptions, TEXT_ARRAY) C(relpartbound, TEXT)) \
+      C(relminmxid, OID) C(relacl, ACLITEM_ARRAY) C(reloptions, TEXT_ARRAY) C(relpartbound, TEXT)) \
     T(pg_catalog, pg_collation, 3456, 'r', pg_collation, \
       C(oid, OID) C(collname, NAME) C(collnamespace, OID) C(collowner, OID) \
       C(collprovider, CHAR) C(collisdeterministic, BOOL) C(collencoding, INT4) \
@@ -75,12 +75,12 @@
       C(oid, OID) C(datname, NAME) C(datdba, OID) C(encoding, INT4) C(datlocprovider, CHAR) \
       C(datistemplate, BOOL) C(datallowconn, BOOL) C(datconnlimit, INT4) C(datfrozenxid, OID) \
       C(datminmxid, OID) C(dattablespace, OID) C(datcollate, TEXT) C(datctype, TEXT) \
-      C(daticulocale, TEXT) C(datcollversion, TEXT) C(datacl, TEXT_ARRAY)) \
-    T(pg_catalog, pg_db_role_setting, 2964, 'r', nothing, \
+      C(daticulocale, TEXT) C(datcollversion, TEXT) C(datacl, ACLITEM_ARRAY)) \
+    T(pg_catalog, pg_db_role_setting, 2964, 'r', pg_db_role_setting, \
       C(setdatabase, OID) C(setrole, OID) C(setconfig, TEXT_ARRAY)) \
-    T(pg_catalog, pg_default_acl, 826, 'r', nothing, \
+    T(pg_catalog, pg_default_acl, 826, 'r', pg_default_acl, \
       C(oid, OID) C(defaclrole, OID) C(defaclnamespace, OID) C(defaclobjtype, CHAR) \
-      C(defaclacl, TEXT_ARRAY)) \
+      C(defaclacl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_depend, 2608, 'r', pg_depend, \
       C(classid, OID) C(objid, OID) C(objsubid, INT4) C(refclassid, OID) C(refobjid, OID) \
       C(refobjsubid, INT4) C(deptype, CHAR)) \
@@ -96,13 +96,13 @@
       C(extversion, TEXT) C(extconfig, OID_ARRAY) C(extcondition, TEXT_ARRAY)) \
     T(pg_catalog, pg_foreign_data_wrapper, 2328, 'r', nothing, \
       C(oid, OID) C(fdwname, NAME) C(fdwowner, OID) C(fdwhandler, OID) C(fdwvalidator, OID) \
-      C(fdwacl, TEXT_ARRAY) C(fdwoptions, TEXT_ARRAY)) \
+      C(fdwacl, ACLITEM_ARRAY) C(fdwoptions, TEXT_ARRAY)) \
     T(pg_catalog, pg_foreign_server, 1417, 'r', nothing, \
       C(oid, OID) C(srvname, NAME) C(srvowner, OID) C(srvfdw, OID) C(srvtype, TEXT) \
-      C(srvversion, TEXT) C(srvacl, TEXT_ARRAY) C(srvoptions, TEXT_ARRAY)) \
+      C(srvversion, TEXT) C(srvacl, ACLITEM_ARRAY) C(srvoptions, TEXT_ARRAY)) \
     T(pg_catalog, pg_foreign_table, 3118, 'r', nothing, \
       C(ftrelid, OID) C(ftserver, OID) C(ftoptions, TEXT_ARRAY)) \
-    T(pg_catalog, pg_group, 12010, 'v', nothing, \
+    T(pg_catalog, pg_group, 12010, 'v', pg_group, \
       C(groname, NAME) C(grosysid, OID) C(grolist, OID_ARRAY)) \
     T(pg_catalog, pg_index, 2610, 'r', pg_index, \
       C(indexrelid, OID) C(indrelid, OID) C(indnatts, INT2) C(indnkeyatts, INT2) \
@@ -118,19 +118,19 @@
       C(inhrelid, OID) C(inhparent, OID) C(inhseqno, INT4) C(inhdetachpending, BOOL)) \
     T(pg_catalog, pg_init_privs, 3394, 'r', nothing, \
       C(objoid, OID) C(classoid, OID) C(objsubid, INT4) C(privtype, CHAR) \
-      C(initprivs, TEXT_ARRAY)) \
+      C(initprivs, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_language, 2612, 'r', pg_language, \
       C(oid, OID) C(lanname, NAME) C(lanowner, OID) C(lanispl, BOOL) C(lanpltrusted, BOOL) \
-      C(lanplcallfoid, OID) C(laninline, OID) C(lanvalidator, OID) C(lanacl, TEXT_ARRAY)) \
+      C(lanplcallfoid, OID) C(laninline, OID) C(lanvalidator, OID) C(lanacl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_largeobject, 2613, 'r', nothing, \
       C(loid, OID) C(pageno, INT4) C(data, BYTEA)) \
     T(pg_catalog, pg_largeobject_metadata, 2995, 'r', nothing, \
-      C(oid, OID) C(lomowner, OID) C(lomacl, TEXT_ARRAY)) \
+      C(oid, OID) C(lomowner, OID) C(lomacl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_matviews, 12038, 'v', pg_matviews, \
       C(schemaname, NAME) C(matviewname, NAME) C(matviewowner, NAME) C(tablespace, NAME) \
       C(hasindexes, BOOL) C(ispopulated, BOOL) C(definition, TEXT)) \
     T(pg_catalog, pg_namespace, 2615, 'r', pg_namespace, \
-      C(oid, OID) C(nspname, NAME) C(nspowner, OID) C(nspacl, TEXT_ARRAY)) \
+      C(oid, OID) C(nspname, NAME) C(nspowner, OID) C(nspacl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_opclass, 2616, 'r', pg_opclass, \
       C(oid, OID) C(opcmethod, OID) C(opcname, NAME) C(opcnamespace, OID) C(opcowner, OID) \
       C(opcfamily, OID) C(opcintype, OID) C(opcdefault, BOOL) C(opckeytype, OID)) \
@@ -141,14 +141,16 @@
       C(oprjoin, REGPROC)) \
     T(pg_catalog, pg_opfamily, 2753, 'r', pg_opfamily, \
       C(oid, OID) C(opfmethod, OID) C(opfname, NAME) C(opfnamespace, OID) C(opfowner, OID)) \
+    T(pg_catalog, pg_parameter_acl, 6243, 'r', nothing, \
+      C(oid, OID) C(parname, TEXT) C(paracl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_partitioned_table, 3350, 'r', nothing, \
       C(partrelid, OID) C(partstrat, CHAR) C(partnatts, INT2) C(partdefid, OID) \
       C(partattrs, INT2VECTOR) C(partclass, OIDVECTOR) C(partcollation, OIDVECTOR) \
       C(partexprs, TEXT)) \
-    T(pg_catalog, pg_policies, 12018, 'v', nothing, \
+    T(pg_catalog, pg_policies, 12018, 'v', pg_policy, \
       C(schemaname, NAME) C(tablename, NAME) C(policyname, NAME) C(permissive, TEXT) \
       C(roles, NAME_ARRAY) C(cmd, TEXT) C(qual, TEXT) C(with_check, TEXT)) \
-    T(pg_catalog, pg_policy, 3256, 'r', nothing, \
+    T(pg_catalog, pg_policy, 3256, 'r', pg_policy, \
       C(oid, OID) C(polname, NAME) C(polrelid, OID) C(polcmd, CHAR) C(polpermissive, BOOL) \
       C(polroles, OID_ARRAY) C(polqual, TEXT) C(polwithcheck, TEXT)) \
     T(pg_catalog, pg_prepared_xacts, 12090, 'v', nothing, \
@@ -161,7 +163,7 @@
       C(pronargdefaults, INT2) C(prorettype, OID) C(proargtypes, OIDVECTOR) \
       C(proallargtypes, OID_ARRAY) C(proargmodes, CHAR_ARRAY) C(proargnames, TEXT_ARRAY) \
       C(proargdefaults, TEXT) C(protrftypes, OID_ARRAY) C(prosrc, TEXT) C(probin, TEXT) \
-      C(prosqlbody, TEXT) C(proconfig, TEXT_ARRAY) C(proacl, TEXT_ARRAY)) \
+      C(prosqlbody, TEXT) C(proconfig, TEXT_ARRAY) C(proacl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_publication, 6104, 'r', nothing, \
       C(oid, OID) C(pubname, NAME) C(pubowner, OID) C(puballtables, BOOL) C(pubinsert, BOOL) \
       C(pubupdate, BOOL) C(pubdelete, BOOL) C(pubtruncate, BOOL) C(pubviaroot, BOOL)) \
@@ -209,7 +211,7 @@
       C(extra_desc, TEXT) C(context, TEXT) C(vartype, TEXT) C(source, TEXT) C(min_val, TEXT) \
       C(max_val, TEXT) C(enumvals, TEXT_ARRAY) C(boot_val, TEXT) C(reset_val, TEXT) \
       C(sourcefile, TEXT) C(sourceline, INT4) C(pending_restart, BOOL)) \
-    T(pg_catalog, pg_shadow, 12005, 'v', pg_shadow, \
+    T(pg_catalog, pg_shadow, 12005, 'v', pg_user, \
       C(usename, NAME) C(usesysid, OID) C(usecreatedb, BOOL) C(usesuper, BOOL) C(userepl, BOOL) \
       C(usebypassrls, BOOL) C(passwd, TEXT) C(valuntil, TIMESTAMPTZ) C(useconfig, TEXT_ARRAY)) \
     T(pg_catalog, pg_shdescription, 2396, 'r', pg_shdescription, \
@@ -298,7 +300,7 @@
       C(schemaname, NAME) C(tablename, NAME) C(tableowner, NAME) C(tablespace, NAME) \
       C(hasindexes, BOOL) C(hasrules, BOOL) C(hastriggers, BOOL) C(rowsecurity, BOOL)) \
     T(pg_catalog, pg_tablespace, 1213, 'r', pg_tablespace, \
-      C(oid, OID) C(spcname, NAME) C(spcowner, OID) C(spcacl, TEXT_ARRAY) \
+      C(oid, OID) C(spcname, NAME) C(spcowner, OID) C(spcacl, ACLITEM_ARRAY) \
       C(spcoptions, TEXT_ARRAY)) \
     T(pg_catalog, pg_transform, 3576, 'r', nothing, \
       C(oid, OID) C(trftype, OID) C(trflang, OID) C(trffromsql, REGPROC) C(trftosql, REGPROC)) \
@@ -329,7 +331,7 @@
       C(typreceive, REGPROC) C(typsend, REGPROC) C(typmodin, REGPROC) C(typmodout, REGPROC) \
       C(typanalyze, REGPROC) C(typalign, CHAR) C(typstorage, CHAR) C(typnotnull, BOOL) \
       C(typbasetype, OID) C(typtypmod, INT4) C(typndims, INT4) C(typcollation, OID) \
-      C(typdefaultbin, TEXT) C(typdefault, TEXT) C(typacl, TEXT_ARRAY)) \
+      C(typdefaultbin, TEXT) C(typdefault, TEXT) C(typacl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_user, 12014, 'v', pg_user, \
       C(usename, NAME) C(usesysid, OID) C(usecreatedb, BOOL) C(usesuper, BOOL) C(userepl, BOOL) \
       C(usebypassrls, BOOL) C(passwd, TEXT) C(valuntil, TIMESTAMPTZ) C(useconfig, TEXT_ARRAY)) \
@@ -340,6 +342,10 @@
       C(umoptions, TEXT_ARRAY)) \
     T(pg_catalog, pg_views, 12028, 'v', pg_views, \
       C(schemaname, NAME) C(viewname, NAME) C(viewowner, NAME) C(definition, TEXT)) \
+    T(information_schema, administrable_role_authorizations, 13241, 'v', info_applicable_roles, \
+      C(grantee, NAME) C(role_name, NAME) C(is_grantable, VARCHAR)) \
+    T(information_schema, applicable_roles, 13236, 'v', info_applicable_roles, \
+      C(grantee, NAME) C(role_name, NAME) C(is_grantable, VARCHAR)) \
     T(information_schema, character_sets, 13250, 'v', info_character_sets, \
       C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
       C(character_repertoire, NAME) C(form_of_use, NAME) C(default_collate_catalog, NAME) \
@@ -422,6 +428,10 @@
       C(grantor, NAME) C(grantee, NAME) C(table_catalog, NAME) C(table_schema, NAME) \
       C(table_name, NAME) C(privilege_type, VARCHAR) C(is_grantable, VARCHAR) \
       C(with_hierarchy, VARCHAR)) \
+    T(information_schema, role_usage_grants, 13458, 'v', info_usage_privileges, \
+      C(grantor, NAME) C(grantee, NAME) C(object_catalog, NAME) C(object_schema, NAME) \
+      C(object_name, NAME) C(object_type, VARCHAR) C(privilege_type, VARCHAR) \
+      C(is_grantable, VARCHAR)) \
     T(information_schema, routines, 13377, 'v', nothing, \
       C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
       C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME) \
@@ -495,6 +505,10 @@
       C(action_reference_old_table, NAME) C(action_reference_new_table, NAME) \
       C(action_reference_old_row, NAME) C(action_reference_new_row, NAME) \
       C(created, TIMESTAMPTZ)) \
+    T(information_schema, usage_privileges, 13453, 'v', info_usage_privileges, \
+      C(grantor, NAME) C(grantee, NAME) C(object_catalog, NAME) C(object_schema, NAME) \
+      C(object_name, NAME) C(object_type, VARCHAR) C(privilege_type, VARCHAR) \
+      C(is_grantable, VARCHAR)) \
     T(information_schema, view_routine_usage, 13473, 'v', nothing, \
       C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(specific_catalog, NAME) \
       C(specific_schema, NAME) C(specific_name, NAME)) \

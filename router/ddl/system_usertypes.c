@@ -1,4 +1,5 @@
 /* System relations of users' types: their rows of pg_type, pg_enum. */
+#include "access.h"
 #include "ddl.h"
 #include "system_internal.h"
 
@@ -52,7 +53,7 @@ static void type_row(const struct typed_row *r)
         d != NULL && d->has_default ? expr_shown(&m->x->env, m->a, d->default_sql) : NULL;
     put_text(m, given);
     put_text(m, given);
-    put_null(m);
+    put_acl(m, ACL_TYPE, m->v[0].i == type_desc_oid(r->desc) ? r->desc->id : 0, 0);
     row_end(m);
 }
 

@@ -6,6 +6,7 @@
  * in a transaction that goes on: beside a schema change it could write far less (schema_txn.h), and
  * TRUNCATE followed by a large COPY is common.
  */
+#include "access.h"
 #include "constraints.h"
 #include "rows.h"
 #include "table_set.h"
@@ -32,6 +33,7 @@ static struct status *add_referrers(struct ddl *d, struct table_set *x, bool cas
                     "Truncate table \"%s\" at the same time, or use TRUNCATE ... CASCADE.",
                     by->name);
             }
+            TRY(acl_need_on(ddl_actor(d), ACL_TABLE, by->id, RIGHT_TRUNCATE));
             ddl_notice(d, "truncate cascades to table \"%s\"", by->name);
             table_set_add(x, d->a, by);
         }
@@ -46,6 +48,8 @@ static struct status *restart_identities(struct ddl *d, const struct table_set *
         const Sherd__V1__SequenceDesc **q =
             owned_sequences(d->catalog, d->a, x->tables[i]->id, -1, &n);
         for (int k = 0; k < n; k++) {
+            TRY(acl_need_owner(ddl_actor(d),
+                               acl_of(d->catalog, 0, ACL_SEQUENCE, (uint32_t)q[k]->id)));
             restart_sequence(d, q[k], q[k]->start);
         }
     }
@@ -107,6 +111,7 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
         const PgQuery__RangeVar *rv = s->relations[i]->range_var;
         const Sherd__V1__TableDesc *t;
         TRY(find_table(d, rv->schemaname, rv->relname, false, &t));
+        TRY(acl_need_on(ddl_actor(d), ACL_TABLE, t->id, RIGHT_TRUNCATE));
         table_set_add(&x, d->a, t);
     }
     TRY(add_referrers(d, &x, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));

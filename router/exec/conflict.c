@@ -8,6 +8,7 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "policies.h"
 #include "sql/codec.h"
 
 enum { TRIES = 3, LOOK_UP_ROWS = 16384 };
@@ -169,6 +170,7 @@ static struct status *do_update(struct run *r, const struct plan_write *pw, stru
         both.cols[c] = &old[c];
         both.cols[t->ncolumns + c] = &proposed[c];
     }
+    TRY(policies_judge(r, t, a, &both, ROW_IN_CONFLICT)); /* WHERE must not see a hidden row */
     if (pw->conflict_where != NULL) {
         struct datum d;
         TRY(expr_eval(&r->eval, pw->conflict_where, &both, NULL, 1, &d));

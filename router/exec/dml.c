@@ -11,6 +11,7 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "policies.h"
 
 enum { ROWID_TRIES = 4 };
 
@@ -260,6 +261,7 @@ static struct status *update_batch(struct run *r, const struct plan_write *pw, s
 {
     struct arena *a = r->arena;
     struct batch *old = old_rows(a, pw, in), *rows = columns_batch(a, &pw->t, in->nrows);
+    TRY(policies_judge(r, &pw->t, a, old, ROW_TO_UPDATE));
     TRY(rows_virtual(r, &pw->t, a, old));
     memcpy(rows->cols, old->cols, sizeof(*rows->cols) * (size_t)rows->ncols);
     TRY(arena_reserve(a, (size_t)in->nrows * (size_t)(pw->nsets + 1) * sizeof(struct datum)));
@@ -280,6 +282,7 @@ static struct status *delete_batch(struct run *r, const struct plan_write *pw, s
                                    struct batch *in, struct batch_list *returned)
 {
     struct batch *old = old_rows(r->arena, pw, in);
+    TRY(policies_judge(r, &pw->t, r->arena, old, ROW_TO_DELETE));
     TRY(rows_virtual(r, &pw->t, r->arena, old));
     TRY(returning_rows(r, pw, old, in, returned));
     for (int i = 0; i < in->nrows; i++) {

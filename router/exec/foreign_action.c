@@ -125,7 +125,9 @@ static struct status *plan_action(struct run *r, const struct later *l, const ty
         st = parse_sql(r->f, buf_slice(&text), &p);
     }
     if (st == NULL) {
-        st = plan_statement(r->f, &r->x->env, p, 0, types, ntypes, out);
+        struct plan_env env = r->x->env;
+        env.role = 0; /* a key holds for all rows, whoever may see them */
+        st = plan_statement(r->f, &env, p, 0, types, ntypes, out);
     }
     parsed_free(p);
     buf_deinit(&text);

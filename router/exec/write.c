@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/turn.h"
 #include "base/version.h"
+#include "policies.h"
 #include "router/router.h"
 #include "sql/array.h"
 #include "sql/codec.h"
@@ -233,6 +234,7 @@ struct status *rows_complete(struct run *r, const struct table_write *t, struct 
         rows->cols[t->generated[g].ordinal] = col;
     }
     ev.io = r->eval.io;
+    TRY(policies_judge(r, t, a, rows, is_insert ? ROW_INSERTED : ROW_UPDATED));
     TRY(check_not_null(r->x->env.io, t, rows));
     TRY(check_arrays(r, t, rows));
     struct datum *v = t->nchecks > 0 ? ARENA_ARRAY(a, struct datum, rows->nrows + 1) : NULL;

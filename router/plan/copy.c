@@ -4,6 +4,7 @@
  */
 #include "exec/exec.h"
 
+#include "analyze/rights.h"
 #include "copy_options.h"
 
 struct copy_target {
@@ -103,6 +104,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     if (s->where_clause != NULL) {
         TRY(analyze_copy_where(z, t, s->where_clause, &ct->where));
     }
+    TRY(rights_of_copy(z, t, ct->given, ct->ngiven));
     ct->plan = (struct plan){
         .refs = 1, .arena = z->a, .q = z->q, .catalog = z->env->catalog, .tag = PLAN_INSERT};
     query_depends(z->q, t);

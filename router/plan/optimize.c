@@ -13,6 +13,7 @@
 #include "pnode.h"
 
 #include "analyze/rel_facts.h"
+#include "analyze/rights.h"
 
 struct var_check {
     const struct rel *r;
@@ -531,7 +532,8 @@ static struct rel *push_through(struct planner *p, struct rel *r, struct cond_li
     struct cond_list below = {0}, above = {0};
     for (int i = 0; i < conds->n; i++) {
         bool ok = allowed != NULL && !expr_is_volatile(conds->e[i]) &&
-                  needs_only(conds->e[i], r, allowed);
+                  needs_only(conds->e[i], r, allowed) &&
+                  (!r->is_barrier || expr_is_leakproof(conds->e[i]));
         cond_add(p, ok ? &below : &above, conds->e[i]);
     }
     if (r->left != NULL) {
@@ -610,10 +612,25 @@ static struct rel *inline_cte(struct planner *p, struct rel *r)
     return pr;
 }
 
+/* A table with policies. Its guard comes first; other terms see only rows that pass it. */
+static struct rel *push_guarded(struct planner *p, struct rel *r, const struct cond_list *conds)
+{
+    struct cond_list all = {0};
+    cond_split(p, &all, r->guard);
+    bool hides = all.n > 0;
+    for (int i = 0; i < conds->n; i++) {
+        cond_add(p, &all, hides ? expr_guarded(p->a, r->guard, conds->e[i]) : conds->e[i]);
+    }
+    return with_filter(p, r, &all);
+}
+
 struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr **conds)
 {
     struct cond_list l = {nconds, nconds, conds};
     struct rel distinct_keys;
+    if (r->guard != NULL) {
+        return push_guarded(p, r, &l);
+    }
     switch (r->kind) {
     case REL_FILTER:
         return push_filter(p, r, &l);
@@ -636,7 +653,7 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
     case REL_SRF:
         return push_through(p, r, &l, r->left);
     case REL_LIMIT:
-        return push_through(p, r, &l, NULL);
+        return push_through(p, r, &l, r->is_barrier ? r : NULL);
     case REL_RECURSE: /* each step needs all that came before */
         r->left = rel_push(p, r->left, 0, NULL);
         r->right = push_repeated(p, r->right, 0, NULL);

@@ -6,6 +6,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/rights.h"
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "sql/extension.h"
@@ -215,6 +216,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     struct query *q = z->q;
     TRY(analyze_statement(z, n));
     TRY(analyze_unread_ctes(z));
+    TRY(rights_finish(z));
     TRY(params_known(q));
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct planner pl = {.q = q, .a = p->arena, .f = z->f, .env = z->env, .nneeded = q->nvars};
@@ -298,6 +300,8 @@ static struct plan *plan_new(const struct plan_env *env)
     p->catalog = catalog_ref(env->catalog);
     p->q = ARENA_NEW(a, struct query);
     p->q->arena = a;
+    p->q->role = env->role;
+    p->q->refuses_policies = env->refuses_policies;
     return p;
 }
 
@@ -487,7 +491,9 @@ bool plan_is_same(const struct plan *p, const struct catalog *c)
             return false;
         }
     }
-    return p->inner == NULL || plan_is_same(p->inner, c);
+    return p->inner != NULL
+               ? plan_is_same(p->inner, c)
+               : p->revision == catalog_revision(c) || rights_has_same_policies(p->q->rights, c);
 }
 
 bool plan_reads_catalog(const struct plan *p)

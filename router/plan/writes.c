@@ -9,6 +9,7 @@
 #include "pnode.h"
 
 #include "analyze/analyze.h"
+#include "analyze/rights.h"
 
 const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *child,
                                                 const Sherd__V1__ConstraintDesc *c)
@@ -296,7 +297,7 @@ static struct change_plan *change_in_shards(struct planner *p, const struct plan
 {
     const struct table_write *t = &w->t;
     bool is_delete = w->dml->tag == PLAN_DELETE;
-    if (!is_rows_only(w->dml, t, is_delete) || !is_row_scan(w, input)) {
+    if (t->policy_checks != NULL || !is_rows_only(w->dml, t, is_delete) || !is_row_scan(w, input)) {
         return NULL;
     }
     for (int i = 0; i < w->nreturning; i++) {
@@ -357,6 +358,17 @@ static struct merge_action *merge_actions(struct planner *p, const struct dml *d
     return out;
 }
 
+static void take_policy_checks(struct planner *p, const struct dml *d, struct table_write *t)
+{
+    struct policy_check **end = &t->policy_checks;
+    for (const struct policy_check *c = d->policy_checks; c != NULL; c = c->next) {
+        *end = ARENA_NEW(p->a, struct policy_check);
+        **end = (struct policy_check){NULL, c->row,
+                                      to_positions(p, c->cond, d->ncolumns, d->old_vars), c->name};
+        end = &(*end)->next;
+    }
+}
+
 struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *input,
                                struct plan_write **out)
 {
@@ -366,6 +378,7 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     w->input = input;
     bool is_merge = d->tag == PLAN_MERGE;
     TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
+    take_policy_checks(p, d, &w->t);
     int n, *layout = row_layout(p, d, input, &n);
     w->nreturning = d->nreturning;
     w->returning = ARENA_ARRAY(p->a, struct expr *, d->nreturning + 1);

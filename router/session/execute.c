@@ -6,6 +6,7 @@
 
 #include "../ddl/schema_txn.h"
 #include "../plpgsql/plpgsql.h"
+#include "identity.h"
 
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -281,6 +282,11 @@ struct status *execute_statement(struct fiber *f, struct session *s, struct slic
     case STMT_NOTIFY:
         return notify_statement(f, s, n, sink);
     case STMT_NOOP:
+        if (!identity_is(s, ROLE_CHECKPOINT, MEMBER_INHERITS)) {
+            return status_sql(
+                DENIED, "42501",
+                "must be superuser or have privileges of pg_checkpoint to do CHECKPOINT");
+        }
         return sink->complete(f, sink, noop_tag(n));
     case STMT_PREPARE:
         if (n->node_case == PG_QUERY__NODE__NODE_PREPARE_STMT) {
@@ -405,6 +411,7 @@ void execute_enter(struct fiber *f, struct session *s, struct sink *sink)
 {
     FAILPOINT_ASSERT(FP_SESSION_STATEMENT);
     s->text = slice_make(NULL, 0);
+    s->identity.hides_values &= s->txn != NULL;
     s->running = f;
     s->sink = sink;
     session_tell_now(s);
@@ -444,6 +451,7 @@ struct status *execute_leave(struct fiber *f, struct session *s, struct status *
     s->activity.ended_us = session_wall_us(s);
     s->sink = NULL;
     fiber_set_deadline(f, s->outer_deadline);
+    identity_censor(s, st);
     if (status_is(st,
                   STATUS_MOVED)) { /* too late to plan it again: rows of it were sent or taken */
         status_free(st);

@@ -12,6 +12,7 @@
 
 #include "../ddl/schema_txn.h"
 #include "../ddl/system_internal.h"
+#include "identity.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -465,6 +466,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
     if (is_named(func, "nextval") || is_named(func, "currval") || is_named(func, "setval")) {
         const Sherd__V1__SequenceDesc *d;
         TRY(find_sequence(s, env, func, &args[0], &d));
+        TRY(identity_may_call(s, func->name, d->id));
         if (!is_named(func, "currval") && d->schema_id != env->temp_schema) {
             char what[32];
             snprintf(what, sizeof(what), "%s()", func->name);
@@ -492,12 +494,15 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         if (catalog_sequence_by_id(env->catalog, s->last_sequence) == NULL) {
             return status_sql(INVALID, "55000", "lastval is not yet defined in this session");
         }
+        TRY(identity_may_call(s, func->name, s->last_sequence));
         *out = datum_int(sequence_state(s, s->last_sequence)->value);
         return NULL;
     }
     if (is_named(func, "current_user") || is_named(func, "session_user") ||
         is_named(func, "user") || is_named(func, "current_role")) {
-        *out = text_datum(a, s->user);
+        *out = text_datum(a, is_named(func, "session_user")
+                                 ? session_setting(s, "session_authorization")
+                                 : identity_of(s, env->catalog)->name);
         return NULL;
     }
     if (is_named(func, "current_database") || is_named(func, "current_catalog")) {

@@ -1,5 +1,5 @@
 /*
- * Plans by statement text. A plan is found by one hash of database, search path, settings,
+ * Plans by statement text. A plan is found by one hash of database, role, search path, settings,
  * parameter types and text; an entry whose descriptors have changed since is dropped when it is
  * met. Bounded by count; the least recently used goes first. Plans of a transaction that has
  * changed the schema are its own: they neither come from here nor go here. Nor do plans that hold
@@ -75,6 +75,7 @@ static void make_key(struct buf *b, const struct plan_env *env, struct slice sql
 {
     buf_clear(b);
     buf_put_u32(b, env->database_id);
+    buf_put_u64(b, (uint64_t)env->role << 1 | env->refuses_policies);
     buf_put_u64(b, type_io_key(env->io));
     buf_put_u16(b, (uint16_t)env->search_path_count);
     for (int i = 0; i < env->search_path_count; i++) {
@@ -168,7 +169,7 @@ static bool is_of_catalog(const struct status *st, bool looked_up)
 {
     return looked_up && (st->code == STATUS_INVALID || st->code == STATUS_NOT_FOUND ||
                          st->code == STATUS_ALREADY_EXISTS || st->code == STATUS_CONSTRAINT ||
-                         st->code == STATUS_UNSUPPORTED);
+                         st->code == STATUS_UNSUPPORTED || st->code == STATUS_DENIED);
 }
 
 struct status *session_catch_up(struct fiber *f, struct session *s, struct status *st,

@@ -3,6 +3,7 @@
  *
  * A transaction object is made when the first statement needs one, so that BEGIN is free.
  */
+#include "identity.h"
 #include "savepoint.h"
 #include "session_internal.h"
 
@@ -48,15 +49,16 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     }
     struct catalog *c = catalog_current(r->catalog);
     const Sherd__V1__DatabaseDesc *db = catalog_database(c, o->database);
-    if (db == NULL) {
+    const Sherd__V1__RoleDesc *role = catalog_role(c, o->user);
+    if (db == NULL || !role_is_super(role)) {
         /* It may be newer than this node's cache. */
         catalog_unref(c);
         TRY(meta_refresh(f, r->meta));
         c = catalog_current(r->catalog);
         db = catalog_database(c, o->database);
+        role = catalog_role(c, o->user);
     }
     struct status *st = NULL;
-    const Sherd__V1__RoleDesc *role = catalog_role(c, o->user);
     const struct config *cfg = r->config;
     if (role == NULL) {
         st = status_sql(DENIED, "28000", "role \"%.*s\" does not exist", (int)o->user.len,
@@ -70,6 +72,7 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
                         "remaining connection slots are reserved for non-replication superuser "
                         "connections");
     }
+    st = st == NULL ? identity_may_connect(c, role, db) : st;
     if (st == NULL && role->connection_limit > 0 && !role->superuser &&
         sessions_of(r, o->user) + 1 >= (int)role->connection_limit) {
         st = status_sql(LIMIT, "53300", "too many connections for role \"%s\"", role->name);
@@ -89,13 +92,14 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     s->database_id = db->id;
     s->events = o->events;
     settings_init(s);
+    list_push_back(&r->sessions, &s->link);
+    r->session_count++;
+    identity_begin(s, c, role);
     if (o->application_name.len > 0) {
         status_consume(session_set(s, slice_str("application_name"), o->application_name));
     }
     resolve_search_path(s, c);
     catalog_unref(c);
-    list_push_back(&r->sessions, &s->link);
-    r->session_count++;
     *out = s;
     return NULL;
 }
@@ -133,6 +137,7 @@ void session_close(struct fiber *f, struct session *s)
     arena_destroy(s->bind_arena);
     list_unlink(&s->link);
     s->router->session_count--;
+    buf_deinit(&s->identity.written);
     mem_free(s->user);
     mem_free(s->database);
     mem_free(s->client);
@@ -324,7 +329,11 @@ static void resolve_search_path(struct session *s, struct catalog *c)
             s->creates_temporary |= s->search_path_count == 0;
             add_schema(s, temp);
         } else {
-            add_schema(s, schema_id(s, c, strcmp(name, "$user") == 0 ? s->user : name));
+            uint32_t id =
+                schema_id(s, c, strcmp(name, "$user") == 0 ? identity_of(s, c)->name : name);
+            if (!status_consume(acl_need_on(identity_actor(s, c), ACL_SCHEMA, id, RIGHT_USAGE))) {
+                add_schema(s, id);
+            }
         }
     }
     s->search_path_revision = catalog_revision(c);
@@ -336,11 +345,14 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         resolve_search_path(s, c);
     }
     session_tell_now(s);
+    const struct session_identity *id = identity_of(s, c);
     *out = (struct plan_env){
         .router = s->router,
         .catalog = c,
         .database_id = s->database_id,
-        .user = slice_str(s->user),
+        .user = slice_str(id->name),
+        .role = id->role,
+        .refuses_policies = id->refuses_policies,
         .search_path = s->search_path,
         .search_path_count = s->search_path_count,
         .temp_schema = s->temp_schema,
@@ -447,7 +459,9 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
     TRY(temporary_before_commit(f, s));
-    TRY(session_judge(f, s, JUDGE_COMMIT));
+    struct status *broken = session_judge(f, s, JUDGE_COMMIT);
+    identity_censor(s, broken);
+    TRY(broken);
     struct txn *t = s->txn;
     struct schema_txn *x = s->schema;
     ASSERT(t != NULL); /* nothing to commit would be an acknowledgement of nothing */
@@ -457,6 +471,7 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
     s->txn = NULL;
     s->schema = NULL;
     struct status *st = x != NULL ? schema_commit(f, x) : txn_commit(f, t);
+    identity_after_commit(f, s);
     if (st != NULL) { /* below SERIALIZABLE nobody could change what it has locked: it was lost */
         replay_lost(s, isolation, snapshot);
     }

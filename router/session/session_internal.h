@@ -282,6 +282,7 @@ void sequence_blocks_free(struct router *r);
 
 struct session_identity { /* identity.c */
     uint32_t login;       /* oid of who has logged in */
+    uint32_t deputy;      /* oid of whom the running statement acts as instead; or 0 */
     uint64_t revision;    /* of the catalog that the next ones were read from; 0: to be read */
     uint32_t role;        /* as in struct plan_env */
     char name[64];        /* current_user */

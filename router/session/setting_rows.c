@@ -688,11 +688,7 @@ struct status *setting_check(const struct setting_def *d, const char *name, cons
     case SETTING_PAST:
         TRY(past_check(value));
         break;
-    case SETTING_ROLE:
-        if (strcmp(value, was) != 0 && strcasecmp(value, "none") != 0) {
-            return status_hint(status_new(UNSUPPORTED, "a session cannot change its role"),
-                               "Connect as \"%s\".", value);
-        }
+    case SETTING_ROLE: /* identity.c judges it */
         break;
     }
     *out = mem_strdup(value);

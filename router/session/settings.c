@@ -5,6 +5,7 @@
  */
 #include "session_internal.h"
 
+#include "identity.h"
 #include "setting_rows.h"
 
 #include "base/check.h"
@@ -110,12 +111,15 @@ const char *session_setting(struct session *s, const char *name)
                : strcasecmp(name + 12, "deferrable") == 0 ? (m.deferrable ? "on" : "off")
                                                           : NULL;
     }
-    if (strcasecmp(name, "session_authorization") == 0) {
-        return s->user;
+    if (strcasecmp(name, "is_superuser") == 0) {
+        return identity_is_super(s) ? "on" : "off";
     }
     const struct session_setting *v = find_value(s, name);
     if (v != NULL && v->value != NULL) {
         return v->value;
+    }
+    if (strcasecmp(name, "session_authorization") == 0) {
+        return s->user;
     }
     const struct setting_def *d = setting_find(name);
     /* One of the client's own that was reset, or whose SET was undone, is empty from then on. */
@@ -250,8 +254,15 @@ static void read_io(struct session *s)
 static void changed(struct session *s, const char *name)
 {
     s->values.is_known = false;
-    if (strcasecmp(name, "search_path") == 0) {
-        s->search_path_revision = 0;
+    bool is_role = strcmp(name, "role") == 0 || strcmp(name, "session_authorization") == 0;
+    if (is_role || strcmp(name, "search_path") == 0 || strcmp(name, "row_security") == 0) {
+        s->search_path_revision = s->identity.revision = 0;
+    }
+    if (is_role && s->replay.first != NULL) { /* what has run would run again as another */
+        replay_give_up(s);
+    }
+    if (is_role && s->sink != NULL && s->sink->parameter != NULL) {
+        s->sink->parameter(s->sink, "is_superuser", session_setting(s, "is_superuser"));
     }
     read_io(s);
     const struct setting_def *d = setting_find(name);
@@ -335,6 +346,12 @@ static struct status *set_value(struct session *s, const char *name, const char 
     if (is_past && scope != SET_AT_ONCE && s->txn != NULL) {
         return status_sql(INVALID, "25001", "%s must be set before any query of the transaction",
                           d->name);
+    }
+    if (d != NULL && d->kind == SETTING_ROLE) {
+        TRY(value != NULL ? identity_may_become(s, d->name, value) : NULL);
+        TRY(strcmp(d->name, "role") != 0
+                ? set_value(s, "role", value != NULL ? "none" : NULL, scope)
+                : NULL);
     }
     char *checked = NULL;
     if (value != NULL && d != NULL) {
@@ -489,6 +506,35 @@ static struct status *args_text(const PgQuery__VariableSetStmt *x, struct buf *o
     return NULL;
 }
 
+struct status *settings_assignment(struct session *s, const void *set, struct arena *a, char **out)
+{
+    const PgQuery__VariableSetStmt *x = set;
+    const struct setting_def *d = setting_find(x->name);
+    *out = NULL;
+    if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL) {
+        return NULL;
+    }
+    TRY(d == NULL ? check_name(x->name) : NULL);
+    const char *value = session_setting(s, x->name), *now = value;
+    if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE) {
+        struct buf text = {0};
+        struct status *st = args_text(x, &text);
+        value = st == NULL ? arena_strdup(a, (const char *)text.data) : NULL;
+        buf_deinit(&text);
+        TRY(st);
+    } else if (x->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_SET_CURRENT) {
+        return NULL;
+    }
+    char *checked = NULL;
+    TRY(value == NULL ? unrecognized(x->name)
+        : d != NULL   ? setting_check(d, x->name, value, now, &checked)
+                      : NULL);
+    mem_free(checked);
+    TRY(d != NULL && d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);
+    *out = arena_printf(a, "%s=%s", d != NULL ? d->name : x->name, value);
+    return NULL;
+}
+
 /* SET transaction_isolation and the like: of the transaction under way. */
 static struct status *set_mode(struct session *s, const char *name, const char *value)
 {
@@ -633,6 +679,7 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
                 HASH_DEL(s->prepared, p);
                 prepared_unref(p);
             }
+            TRY(set_value(s, "session_authorization", NULL, SET_IN_TXN));
             TRY(reset_all(s));
             settings_txn_end(s, true);
             advisory_unlock_all(f, s);

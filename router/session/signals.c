@@ -2,6 +2,7 @@
  * pg_stat_activity shows here. */
 #include "session_internal.h"
 
+#include "identity.h"
 #define LOOK_MS 10
 
 static struct session *find(struct router *r, int64_t pid)
@@ -50,6 +51,7 @@ struct status *signal_function(struct session *s, const struct func_def *fn,
         return status_sql(INVALID, "22003", "\"timeout\" must not be negative");
     }
     struct session *other = find(s->router, args[0].i);
+    TRY(other != NULL ? identity_may_signal(s, other, is_cancel) : NULL);
     if (other == NULL) {
         is_done = false;
         session_notice(s,

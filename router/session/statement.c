@@ -82,7 +82,10 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
         return NULL;
     }
     struct catalog *c = session_catalog(s);
-    bool is_valid = p->plan != NULL && plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io);
+    struct plan_env env;
+    session_env(s, c, &env);
+    bool is_valid = p->plan != NULL && plan_is_for_role(p->plan, &env) &&
+                    plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io);
     catalog_unref(c);
     if (is_valid) {
         return NULL;

@@ -7,6 +7,7 @@
 
 #include "../ddl/schema_waits.h"
 #include "../ddl/table_users.h"
+#include "identity.h"
 
 #define STEP_MAX_MS 10
 
@@ -35,8 +36,14 @@ static struct status *look(struct session *s, const struct plan *p, uint64_t *jo
 struct status *session_statement_begin(struct fiber *f, struct session *s, const struct plan *p)
 {
     TRY(txn_statement_begin(f, s->txn)); /* first: who is turned away here undoes nothing else */
-    if (txn_as_of(s->txn) != 0) {
-        return NULL; /* the past does not change */
+    TRY(identity_renew(f, s, p));
+    struct status *denied = identity_may_run(f, s, p);
+    if (denied != NULL || txn_as_of(s->txn) != 0) { /* the past does not change, but policies do */
+        struct catalog *c = session_catalog(s);
+        bool is_old = plan_rights(p) != NULL && !plan_is_same(p, c);
+        catalog_unref(c);
+        status_free(is_old ? denied : NULL);
+        return is_old ? status_new(MOVED, "a table of the statement has been changed") : denied;
     }
     struct schema_wait w = {0};
     uint64_t jobs[SCHEMA_WAIT_JOBS_MAX];

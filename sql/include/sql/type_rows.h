@@ -27,6 +27,7 @@
     X(JSONPATH, 4072, 4073, "jsonpath", "jsonpath", 'U', false, -1, 'i', false, BYTES, jsonpath)   \
     X(FLOAT4, 700, 1021, "float4", "real", 'N', false, 4, 'i', false, FLOAT4, float)               \
     X(FLOAT8, 701, 1022, "float8", "double precision", 'N', true, 8, 'd', false, FLOAT8, float)    \
+    X(ACLITEM, 1033, 1034, "aclitem", "aclitem", 'U', false, 12, 'i', false, BYTES, aclitem)       \
     X(BPCHAR, 1042, 1014, "bpchar", "character", 'S', false, -1, 'i', true, PADDED, text)          \
     X(VARCHAR, 1043, 1015, "varchar", "character varying", 'S', false, -1, 'i', true, BYTES, text) \
     X(CITEXT, 12390, 12391, "citext", "citext", 'S', false, -1, 'i', true, FOLDED, text)           \

@@ -1,0 +1,338 @@
+/* Lists of privileges in a change, and how they follow their objects (analyze/acl.h has the ids). */
+#include "access.h"
+
+#include "session/identity.h"
+
+#include <stdlib.h>
+
+/* ---- objects ---- */
+
+struct acl_object acl_of_relation(const struct plan_env *env, const struct relation *r)
+{
+    if (r->table != NULL) {
+        struct acl_object o = acl_of_table(env->catalog, r->table);
+        o.noun = r->index != NULL ? "index" : o.noun;
+        o.name = relation_name(r);
+        return o;
+    }
+    return r->sequence != NULL
+               ? acl_of(env->catalog, env->database_id, ACL_SEQUENCE, (uint32_t)r->sequence->id)
+           : r->system != NULL ? acl_of_system(env->database_id, r->system)
+                               : (struct acl_object){0};
+}
+
+struct status *acl_of_name(const struct plan_env *env, uint32_t kind, const char *name,
+                           struct acl_object *out)
+{
+    static const struct {
+        uint32_t kind, oid;
+        const char *name;
+    } fixed[] = {{ACL_SCHEMA, SCHEMA_OID_PG_CATALOG, "pg_catalog"},
+                 {ACL_SCHEMA, SCHEMA_OID_INFORMATION_SCHEMA, "information_schema"},
+                 {ACL_LANGUAGE, 12, "internal"},
+                 {ACL_LANGUAGE, 14, "sql"},
+                 {ACL_LANGUAGE, 13563, "plpgsql"},
+                 {ACL_TABLESPACE, TABLESPACE_DEFAULT, "pg_default"},
+                 {ACL_TABLESPACE, TABLESPACE_GLOBAL, "pg_global"}};
+    const char *noun = kind == ACL_SCHEMA     ? "schema"
+                       : kind == ACL_DATABASE ? "database"
+                       : kind == ACL_LANGUAGE ? "language"
+                                              : "tablespace";
+    const Sherd__V1__SchemaDesc *s =
+        kind == ACL_SCHEMA ? plan_env_find(env, slice_str(name)) : NULL;
+    const Sherd__V1__DatabaseDesc *db =
+        kind == ACL_DATABASE ? catalog_database(env->catalog, slice_str(name)) : NULL;
+    uint32_t id = s != NULL ? s->id : db != NULL ? db->id : 0;
+    for (size_t i = 0; id == 0 && i < sizeof(fixed) / sizeof(*fixed); i++) {
+        id = fixed[i].kind == kind && strcmp(fixed[i].name, name) == 0 ? fixed[i].oid : 0;
+    }
+    *out = acl_of(env->catalog, env->database_id, kind, id);
+    if (kind == ACL_LANGUAGE || kind == ACL_TABLESPACE) {
+        *out = (struct acl_object){.id = {kind, id, 0, kind == ACL_LANGUAGE ? env->database_id : 0},
+                                   .owner = ROLE_FIRST,
+                                   .noun = noun,
+                                   .name = name};
+    }
+    return id != 0 ? NULL
+                   : status_sql(NOT_FOUND,
+                                kind == ACL_SCHEMA     ? "3F000"
+                                : kind == ACL_DATABASE ? "3D000"
+                                                       : "42704",
+                                "%s \"%s\" does not exist", noun, name);
+}
+
+uint32_t acl_attnum(const struct acl_object *table, const char *column)
+{
+    if (table->table != NULL) {
+        const Sherd__V1__ColumnDesc *c = find_column(table->table, column);
+        return c != NULL && column_is_visible(table->table, c) ? c->attnum : 0;
+    }
+    const struct system_table *t = system_table_by_oid(table->id.object);
+    for (int i = 0; t != NULL && i < t->ncols; i++) {
+        if (strcmp(t->cols[i].name, column) == 0) {
+            return (uint32_t)i + 1;
+        }
+    }
+    return 0;
+}
+
+/* ---- entries ---- */
+
+struct access_id access_id_of(const Sherd__V1__AccessDesc *x)
+{
+    return (struct access_id){x->kind, x->object_id, x->sub_id, x->database_id};
+}
+
+static bool see_entry(void *ctx, const Sherd__V1__AccessDesc *x)
+{
+    struct access_list *l = ctx;
+    if (l->v != NULL) {
+        l->v[l->n] = x;
+    }
+    l->n++;
+    return true;
+}
+
+struct access_list access_entries(const struct catalog *c, struct arena *a, uint32_t kind,
+                                  uint32_t object)
+{
+    struct access_list l = {0};
+    for (int pass = 0; pass < 2; pass++) { /* the first one counts */
+        l = (struct access_list){
+            0, pass == 1 ? ARENA_ARRAY(a, const Sherd__V1__AccessDesc *, l.n + 1) : NULL};
+        if (kind == 0) {
+            catalog_each_access(c, see_entry, &l);
+        } else {
+            catalog_each_access_of(c, kind, object, see_entry, &l);
+        }
+    }
+    return l;
+}
+
+static struct slice compared_key(struct ddl *d, struct access_id id)
+{
+    struct buf b = {0};
+    catalog_access_key(&b, id);
+    struct slice key = arena_copy(d->a, buf_slice(&b));
+    buf_deinit(&b);
+    ddl_compare(d, key);
+    return key;
+}
+
+void access_put(struct ddl *d, struct access_id id, Sherd__V1__AccessDesc *x)
+{
+    x->kind = id.kind;
+    x->object_id = id.object;
+    x->sub_id = id.sub;
+    x->database_id = id.database;
+    ddl_put(d, compared_key(d, id), x);
+}
+
+void access_delete(struct ddl *d, struct access_id id)
+{
+    if (catalog_access(d->catalog, id) != NULL) {
+        ddl_delete(d, compared_key(d, id));
+    }
+}
+
+/* ---- lists ---- */
+
+void acl_add(struct arena *a, struct acl *list, struct acl_item item)
+{
+    for (int i = 0; i < list->n; i++) {
+        if (list->v[i].grantee == item.grantee && list->v[i].grantor == item.grantor) {
+            list->v[i].rights |= item.rights;
+            list->v[i].options |= item.options;
+            return;
+        }
+    }
+    size_t size = sizeof(item) * (size_t)list->n;
+    list->v = arena_grow(a, list->v, size, size + sizeof(item));
+    list->v[list->n++] = item;
+}
+
+static int by_grantee(const void *left, const void *right)
+{
+    const struct acl_item *x = left, *y = right;
+    return (x->grantee > y->grantee) - (x->grantee < y->grantee);
+}
+
+void acl_sort(struct acl list)
+{
+    qsort(list.v, (size_t)list.n, sizeof(*list.v), by_grantee);
+}
+
+/* Whether to have no entry means the same. An object keeps its list once it has one. */
+static bool is_needless(struct access_id id, struct acl list)
+{
+    if (id.sub != 0) {
+        return list.n == 0;
+    }
+    struct acl_item usual[2];
+    return (id.kind & ACL_DEFAULTS) != 0 &&
+           list.n == acl_built_in(id.kind - ACL_DEFAULTS, id.object, usual) &&
+           memcmp(list.v, usual, sizeof(*usual) * (size_t)list.n) == 0;
+}
+
+void acl_put(struct ddl *d, struct access_id id, struct acl list)
+{
+    Sherd__V1__AccessDesc x = SHERD__V1__ACCESS_DESC__INIT;
+    struct acl kept = {0, ARENA_ARRAY(d->a, struct acl_item, list.n + 1)};
+    x.items = ARENA_ARRAY(d->a, Sherd__V1__AclItem *, list.n + 1);
+    for (int i = 0; i < list.n; i++) {
+        if (list.v[i].rights != 0) {
+            Sherd__V1__AclItem *item = ARENA_NEW(d->a, Sherd__V1__AclItem);
+            sherd__v1__acl_item__init(item);
+            item->grantee = list.v[i].grantee;
+            item->grantor = list.v[i].grantor;
+            item->rights = list.v[i].rights;
+            item->options = list.v[i].options;
+            x.items[x.n_items++] = item;
+            kept.v[kept.n++] = list.v[i];
+        }
+    }
+    if (is_needless(id, kept)) {
+        access_delete(d, id);
+    } else {
+        access_put(d, id, &x);
+    }
+}
+
+/* ---- following ---- */
+
+/* Which object a key of the metadata is the descriptor of; kind 0: none. */
+static struct access_id id_of_key(const struct ddl *d, ProtobufCBinaryData key)
+{
+    static const struct {
+        const char *prefix;
+        uint32_t kind;
+    } kinds[] = {{"table/", ACL_TABLE},
+                 {"seq/", ACL_SEQUENCE},
+                 {"type/", ACL_TYPE},
+                 {"schema/", ACL_SCHEMA},
+                 {"db/", ACL_DATABASE}};
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+        if (slice_has_prefix(slice_make(key.data, key.len), slice_str(kinds[i].prefix))) {
+            return (struct access_id){kinds[i].kind, get_u32(key.data + key.len - 4), 0,
+                                      d->x->env.database_id};
+        }
+    }
+    return (struct access_id){0};
+}
+
+static void forget(struct ddl *d, struct access_id gone)
+{
+    bool contains = gone.kind == ACL_SCHEMA || gone.kind == ACL_DATABASE;
+    struct access_list l = access_entries(d->catalog, d->a, contains ? 0 : gone.kind, gone.object);
+    for (int i = 0; i < l.n; i++) {
+        struct access_id id = access_id_of(l.v[i]);
+        if ((id.kind == gone.kind && id.object == gone.object) ||
+            (gone.kind == ACL_DATABASE && id.database == gone.object) ||
+            (gone.kind == ACL_SCHEMA && (id.kind & ACL_DEFAULTS) != 0 && id.sub == gone.object)) {
+            access_delete(d, id);
+        }
+    }
+    if (gone.kind == ACL_TABLE) {
+        forget(d, (struct access_id){.kind = ACL_COLUMN, .object = gone.object});
+    }
+}
+
+static void give_defaults(struct ddl *d, const struct catalog *next, const struct acl_object *o)
+{
+    uint32_t kind = o->id.kind;
+    uint32_t schema = kind == ACL_TABLE      ? o->table->schema_id
+                      : kind == ACL_SEQUENCE ? catalog_sequence_by_id(next, o->id.object)->schema_id
+                      : kind == ACL_TYPE     ? catalog_type_by_id(next, o->id.object)->schema_id
+                                             : 0;
+    struct access_id id = {ACL_DEFAULTS | kind, o->owner, 0, o->id.database};
+    const Sherd__V1__AccessDesc *anywhere = catalog_access(next, id);
+    id.sub = schema;
+    struct acl here = acl_stored(d->a, schema != 0 ? catalog_access(next, id) : NULL);
+    bool is_temporary =
+        kind == ACL_SCHEMA && catalog_schema_by_id(next, o->id.object)->temp_node != 0;
+    if ((anywhere == NULL && here.n == 0) || is_temporary) {
+        return;
+    }
+    struct acl list = anywhere != NULL ? acl_stored(d->a, anywhere) : acl_get(d->a, next, o);
+    for (int i = 0; i < here.n; i++) {
+        acl_add(d->a, &list, here.v[i]);
+    }
+    acl_sort(list);
+    acl_put(d, o->id, list);
+}
+
+static void pass_on(struct ddl *d, const struct acl_object *old, uint32_t owner)
+{
+    struct acl was = acl_get(d->a, d->catalog, old), is = acl_stored(d->a, NULL);
+    for (int i = 0; i < was.n; i++) {
+        struct acl_item item = was.v[i];
+        item.grantee = item.grantee == old->owner ? owner : item.grantee;
+        item.grantor = item.grantor == old->owner ? owner : item.grantor;
+        acl_add(d->a, &is, item);
+    }
+    acl_put(d, old->id, is);
+}
+
+static void follow_columns(struct ddl *d, const struct acl_object *was, const struct acl_object *is)
+{
+    struct access_list l = access_entries(d->catalog, d->a, ACL_COLUMN, is->id.object);
+    for (int i = 0; i < l.n; i++) {
+        struct acl_object column = acl_of_column(was, l.v[i]->sub_id);
+        bool is_there = false;
+        for (size_t k = 0; k < is->table->n_columns; k++) {
+            const Sherd__V1__ColumnDesc *c = is->table->columns[k];
+            is_there |= c->attnum == column.id.sub && column_is_visible(is->table, c);
+        }
+        if (!is_there) {
+            access_delete(d, column.id);
+        } else if (was->owner != is->owner) {
+            pass_on(d, &column, is->owner);
+        }
+    }
+}
+
+static void follow_put(struct ddl *d, const struct catalog *next, struct access_id id)
+{
+    struct acl_object was = acl_of(d->catalog, id.database, id.kind, id.object);
+    struct acl_object is = acl_of(next, id.database, id.kind, id.object);
+    if (is.id.kind == 0) {
+        return;
+    }
+    if (was.id.kind == 0) {
+        give_defaults(d, next, &is);
+        return;
+    }
+    if (was.open != is.open ||
+        (was.owner != is.owner && catalog_access(d->catalog, was.id) != NULL)) {
+        pass_on(d, &was, is.owner);
+    }
+    if (id.kind == ACL_TABLE) {
+        follow_columns(d, &was, &is);
+    } else if (was.owner != is.owner && d->x->env.session != NULL) { /* tables have fences */
+        d->x->env.session->identity.takes_rights = true;
+    }
+}
+
+void acl_follow(struct ddl *d)
+{
+    if (d->x == NULL || !ddl_keeps_rights(d)) {
+        return;
+    }
+    size_t nputs = d->txn.n_puts, ndeletes = d->txn.n_deletes;
+    struct catalog *next = catalog_overlay(d->catalog);
+    for (size_t i = 0; i < nputs; i++) {
+        const Sherd__V1__MetaPut *p = d->txn.puts[i];
+        catalog_overlay_put(next, slice_make(p->key.data, p->key.len),
+                            slice_make(p->value.data, p->value.len));
+    }
+    for (size_t i = 0; i < nputs; i++) {
+        follow_put(d, next, id_of_key(d, d->txn.puts[i]->key));
+    }
+    catalog_unref(next);
+    for (size_t i = 0; i < ndeletes; i++) {
+        struct access_id id = id_of_key(d, d->txn.deletes[i]);
+        if (id.kind != 0) {
+            forget(d, id);
+        }
+    }
+}

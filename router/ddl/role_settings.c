@@ -1,0 +1,60 @@
+/* ALTER ROLE ... SET and ALTER DATABASE ... SET: what new sessions begin with (identity_begin()). */
+#include "access.h"
+
+#include "session/identity.h"
+
+#include <strings.h>
+
+/* role 0, database "": all of them. */
+static struct status *change(struct ddl *d, uint32_t role, const char *database,
+                             const PgQuery__VariableSetStmt *set)
+{
+    struct acl_object db = {0};
+    char *fresh = NULL;
+    TRY(ddl_need_rights(d));
+    TRY(database[0] != '\0' ? acl_of_name(&d->x->env, ACL_DATABASE, database, &db) : NULL);
+    TRY(role == 0 ? acl_need_owner(ddl_actor(d), db) : NULL);
+    TRY(settings_assignment(d->x->env.session, set, d->a, &fresh));
+    struct access_id id = {ACL_SETTINGS, role, 0, db.id.object};
+    const Sherd__V1__AccessDesc *old = catalog_access(d->catalog, id);
+    size_t n = old != NULL && set->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL
+                   ? old->n_settings
+                   : 0;
+    size_t len = strlen(set->name);
+    Sherd__V1__AccessDesc x = SHERD__V1__ACCESS_DESC__INIT;
+    x.settings = ARENA_ARRAY(d->a, char *, n + 1);
+    for (size_t i = 0; i <= n; i++) { /* in the old one's place, or last */
+        if (i < n &&
+            (strncasecmp(old->settings[i], set->name, len) != 0 || old->settings[i][len] != '=')) {
+            x.settings[x.n_settings++] = old->settings[i];
+        } else if (fresh != NULL) {
+            x.settings[x.n_settings++] = fresh;
+            fresh = NULL;
+        }
+    }
+    if (x.n_settings > 0) {
+        access_put(d, id, &x);
+    } else {
+        access_delete(d, id);
+    }
+    return ddl_apply(d);
+}
+
+struct status *ddl_alter_role_set(struct ddl *d, const PgQuery__AlterRoleSetStmt *s)
+{
+    const Sherd__V1__RoleDesc *r = NULL;
+    d->tag = "ALTER ROLE";
+    if (s->role != NULL) {
+        TRY(role_of_spec(d, s->role, &r));
+        TRY(role_may_alter(d, r, true));
+    } else if (s->database[0] == '\0' && d->role != 0) {
+        return status_sql(DENIED, "42501", "must be superuser to alter settings globally");
+    }
+    return change(d, r != NULL ? r->oid : 0, s->database, s->setstmt);
+}
+
+struct status *ddl_alter_database_set(struct ddl *d, const PgQuery__AlterDatabaseSetStmt *s)
+{
+    d->tag = "ALTER DATABASE";
+    return change(d, 0, s->dbname, s->setstmt);
+}

@@ -1,0 +1,12 @@
+/* For whom a plan was made (analyze/rights.h). EXPLAIN needs what the statement needs. */
+#include "pnode.h"
+
+bool plan_is_for_role(const struct plan *p, const struct plan_env *env)
+{
+    return p->q->role == env->role && p->q->refuses_policies == env->refuses_policies;
+}
+
+struct rights *plan_rights(const struct plan *p)
+{
+    return p->inner != NULL ? plan_rights(p->inner) : p->q->rights;
+}

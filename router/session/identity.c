@@ -1,0 +1,303 @@
+/* See identity.h. */
+#include "identity.h"
+
+#include "analyze/rights.h"
+#include "base/log.h"
+#include "base/mem.h"
+
+#include <stdio.h>
+
+#define RIGHTS_LEASE_MS 20
+#define ROLE_GONE (UINT32_MAX - 1) /* dropped or renamed while the session acts as it */
+
+struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__RoleDesc *role,
+                                    const Sherd__V1__DatabaseDesc *db)
+{
+    if (!role->login && role->is_limited) { /* the first release let everybody in on trust */
+        return status_sql(DENIED, "28000", "role \"%s\" is not permitted to log in", role->name);
+    }
+    return status_consume(acl_need_on((struct actor){c, db->id, role->oid}, ACL_DATABASE, db->id,
+                                      RIGHT_CONNECT))
+               ? status_detail(
+                     status_sql(DENIED, "42501", "permission denied for database \"%s\"", db->name),
+                     "User does not have CONNECT privilege.")
+               : NULL;
+}
+
+void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1__RoleDesc *role)
+{
+    s->identity.login = role->oid;
+    for (int k = 0; k < 4; k++) { /* the most particular last */
+        const Sherd__V1__AccessDesc *d =
+            catalog_access(c, (struct access_id){ACL_SETTINGS, k >= 2 ? role->oid : 0, 0,
+                                                 k % 2 == 1 ? s->database_id : 0});
+        for (size_t i = 0; d != NULL && i < d->n_settings; i++) {
+            const char *text = d->settings[i];
+            size_t len = strcspn(text, "=");
+            struct status *st =
+                session_set(s, slice_make(text, len), slice_str(text + len + (text[len] == '=')));
+            if (st != NULL) { /* it must not lock the role out */
+                LOGW("sql", "a setting of role \"%s\" is left out: %s", role->name, st->message);
+                status_free(st);
+            }
+        }
+    }
+}
+
+/* Who logged in is known by its oid: another role may take its name. */
+static const Sherd__V1__RoleDesc *role_called(const struct session *s, const struct catalog *c,
+                                              const char *name)
+{
+    return strcmp(name, s->user) == 0 ? catalog_role_by_id(c, s->identity.login)
+                                      : catalog_role(c, slice_str(name));
+}
+
+/* Whether the setting may name the role. Asked anew with each catalog, so that a membership that
+ * is revoked ends for open sessions too. */
+static bool may_be(struct session *s, const struct catalog *c, bool is_set_role, uint32_t role)
+{
+    struct actor login = {c, s->database_id, s->identity.login};
+    if (!is_set_role) {
+        return role == login.role || actor_is_super(login);
+    }
+    const Sherd__V1__RoleDesc *user =
+        role_called(s, c, session_setting(s, "session_authorization"));
+    return user != NULL && may_be(s, c, false, user->oid) &&
+           actor_is((struct actor){c, s->database_id, user->oid}, role, MEMBER_ANY);
+}
+
+const struct session_identity *identity_of(struct session *s, const struct catalog *c)
+{
+    struct session_identity *id = &s->identity;
+    if (id->revision != 0 && id->revision == catalog_revision(c) &&
+        !catalog_is_overlay(id->revision)) {
+        return id;
+    }
+    const char *name = session_setting(s, "role");
+    bool is_set_role = strcmp(name, "none") != 0;
+    name = is_set_role ? name : session_setting(s, "session_authorization");
+    const Sherd__V1__RoleDesc *r =
+        id->deputy != 0 ? catalog_role_by_id(c, id->deputy) : role_called(s, c, name);
+    bool is_lost = r == NULL || (id->deputy == 0 && !may_be(s, c, is_set_role, r->oid));
+    id->role = is_lost ? ROLE_GONE : role_is_super(r) ? 0 : r->oid;
+    snprintf(id->name, sizeof(id->name), "%s", is_lost ? "" : r->name);
+    id->refuses_policies = strcmp(session_setting(s, "row_security"), "off") == 0;
+    id->drawn = 0;
+    id->revision = catalog_revision(c);
+    return id;
+}
+
+struct actor identity_actor(struct session *s, const struct catalog *c)
+{
+    uint32_t role = identity_of(s, c)->role;
+    return (struct actor){c, s->database_id, role != 0 ? role : ROLE_FIRST};
+}
+
+void identity_act_as(struct session *s, uint32_t role)
+{
+    s->identity.deputy = role;
+    s->search_path_revision = s->identity.revision = 0;
+}
+
+bool identity_is(struct session *s, uint32_t role, enum membership how)
+{
+    struct catalog *c = session_catalog(s);
+    bool is = actor_is(identity_actor(s, c), role, how);
+    catalog_unref(c);
+    return is;
+}
+
+bool identity_is_super(struct session *s)
+{
+    struct catalog *c = session_catalog(s);
+    bool is = identity_of(s, c)->role == 0;
+    catalog_unref(c);
+    return is;
+}
+
+/* ---- judging by a catalog that is new enough ---- */
+
+static struct status *refresh(struct fiber *f, struct router *r)
+{
+    uint64_t until = loop_clock_ns(r->loop) + ms_to_ns(RIGHTS_LEASE_MS);
+    TRY(meta_refresh(f, r->meta));
+    r->rights_until_ns = until > r->rights_until_ns ? until : r->rights_until_ns;
+    return NULL;
+}
+
+static struct status *renew(struct fiber *f, struct router *r)
+{
+    return loop_clock_ns(r->loop) < r->rights_until_ns ? NULL : refresh(f, r);
+}
+
+struct status *identity_renew(struct fiber *f, struct session *s, const struct plan *p)
+{
+    return plan_rights(p) != NULL ? renew(f, s->router) : NULL;
+}
+
+void identity_after_commit(struct fiber *f, struct session *s)
+{
+    if (s->identity.takes_rights) {
+        s->identity.takes_rights = false;
+        fiber_mask(f); /* it has committed, whatever the client says now */
+        status_free(fiber_sleep(f, ms_to_ns(RIGHTS_LEASE_MS + 1)));
+        fiber_unmask(f);
+    }
+}
+
+typedef struct status *(*judge_fn)(struct session *s, const struct catalog *c, const void *what);
+
+static struct status *judge_once(struct session *s, judge_fn fn, const void *what)
+{
+    struct catalog *c = session_catalog(s);
+    struct status *st = fn(s, c, what);
+    catalog_unref(c);
+    return st;
+}
+
+static struct status *judge(struct fiber *f, struct session *s, judge_fn fn, const void *what)
+{
+    if (!status_consume(judge_once(s, fn, what))) {
+        return NULL;
+    }
+    TRY(refresh(f, s->router));
+    return judge_once(s, fn, what);
+}
+
+struct becoming {
+    bool is_set_role;
+    const char *name;
+};
+
+static struct status *judge_becoming(struct session *s, const struct catalog *c, const void *what)
+{
+    const struct becoming *b = what;
+    const Sherd__V1__RoleDesc *r = role_called(s, c, b->name);
+    if (r == NULL) {
+        return status_sql(INVALID, "22023", "role \"%s\" does not exist", b->name);
+    }
+    return may_be(s, c, b->is_set_role, r->oid)
+               ? NULL
+               : status_sql(DENIED, "42501", "permission denied to set %s \"%s\"",
+                            b->is_set_role ? "role" : "session authorization", b->name);
+}
+
+struct status *identity_may_become(struct session *s, const char *setting, const char *value)
+{
+    struct becoming b = {strcmp(setting, "role") == 0, value};
+    if (s->identity.deputy != 0) {
+        return status_sql(DENIED, "42501",
+                          "cannot set parameter \"%s\" within security-restricted operation",
+                          setting);
+    }
+    if (strcmp(value, b.is_set_role ? "none" : s->user) == 0) {
+        return NULL;
+    }
+    TRY(renew(fiber_current(), s->router));
+    return judge(fiber_current(), s, judge_becoming, &b);
+}
+
+static struct status *judge_plan(struct session *s, const struct catalog *c, const void *what)
+{
+    const struct rights *r = plan_rights(what);
+    return identity_of(s, c)->role == ROLE_GONE && r->role != ROLE_GONE
+               ? status_sql(DENIED, "42501", "permission denied: the session has lost its role")
+               : rights_check(plan_rights(what), c);
+}
+
+struct status *identity_may_run(struct fiber *f, struct session *s, const struct plan *p)
+{
+    const struct rights *r = plan_rights(p);
+    s->identity.written.len = 0;
+    if (r == NULL) {
+        return NULL;
+    }
+    TRY(judge(f, s, judge_plan, p));
+    s->identity.hides_values |= r->hides_values;
+    for (const struct rights_use *u = r->first; u != NULL; u = u->next) {
+        if (u->dml != NULL) {
+            buf_put_u32(&s->identity.written, u->dml->table->id);
+        }
+    }
+    return NULL;
+}
+
+struct drawing {
+    uint64_t sequence;
+    uint32_t rights;
+};
+#define RIGHTS_OF_NEXTVAL (RIGHT_USAGE | RIGHT_UPDATE)
+
+/* The sequence of an identity column is part of its table. */
+static bool is_of_written_table(const struct session *s, const struct catalog *c, uint64_t id)
+{
+    const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(c, id);
+    const Sherd__V1__TableDesc *t = q != NULL ? catalog_table_by_id(c, q->owner_table) : NULL;
+    bool is_identity =
+        t != NULL && q->owner_ordinal < t->n_columns && t->columns[q->owner_ordinal]->identity != 0;
+    for (size_t at = 0; is_identity && at < s->identity.written.len; at += 4) {
+        if (get_u32(s->identity.written.data + at) == t->id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct status *judge_sequence(struct session *s, const struct catalog *c, const void *what)
+{
+    const struct drawing *d = what;
+    struct actor a = identity_actor(s, c);
+    bool draws = d->rights == RIGHTS_OF_NEXTVAL;
+    if (draws && (s->identity.drawn == d->sequence || is_of_written_table(s, c, d->sequence))) {
+        return NULL;
+    }
+    TRY(acl_need_on(a, ACL_SEQUENCE, (uint32_t)d->sequence, d->rights));
+    s->identity.drawn = draws ? d->sequence : s->identity.drawn;
+    return NULL;
+}
+
+struct status *identity_may_call(struct session *s, const char *function, uint64_t sequence)
+{
+    if (s->identity.role == 0 && s->identity.revision != 0) {
+        return NULL;
+    }
+    struct drawing d = {sequence, strcmp(function, "nextval") == 0  ? RIGHTS_OF_NEXTVAL
+                                  : strcmp(function, "setval") == 0 ? RIGHT_UPDATE
+                                                                    : RIGHT_USAGE | RIGHT_SELECT};
+    TRY(renew(fiber_current(), s->router));
+    return judge(fiber_current(), s, judge_sequence, &d);
+}
+
+/* ---- other sessions, errors ---- */
+
+struct status *identity_may_signal(struct session *s, const struct session *other, bool is_cancel)
+{
+    struct catalog *c = session_catalog(s);
+    bool is_super = role_is_super(catalog_role_by_id(c, other->identity.login));
+    catalog_unref(c);
+    if (is_super && !identity_is_super(s)) {
+        return status_sql(DENIED, "42501", "must be a superuser to %s",
+                          is_cancel ? "cancel superuser query" : "terminate superuser process");
+    }
+    return identity_is(s, other->identity.login, MEMBER_INHERITS) ||
+                   identity_is(s, ROLE_SIGNAL_BACKEND, MEMBER_INHERITS)
+               ? NULL
+               : status_sql(DENIED, "42501",
+                            "must be a member of the role whose %s or member of pg_signal_backend",
+                            is_cancel ? "query is being canceled" : "process is being terminated");
+}
+
+bool identity_may_watch(struct session *s, const struct session *other)
+{
+    return identity_is(s, other->identity.login, MEMBER_INHERITS) ||
+           identity_is(s, ROLE_READ_ALL_STATS, MEMBER_INHERITS);
+}
+
+void identity_censor(const struct session *s, struct status *st)
+{
+    if (st != NULL && s->identity.hides_values && !st->is_static &&
+        (strncmp(st->sqlstate, "23", 2) == 0 || strcmp(st->sqlstate, "44000") == 0)) {
+        mem_free(st->detail);
+        st->detail = NULL;
+    }
+}

@@ -1,0 +1,56 @@
+/*
+ * Who a session is, and what it may do beside its statements' tables.
+ *
+ * The role that logged in never changes. The settings session_authorization and role say who it
+ * acts as, so SET LOCAL, savepoints and RESET need nothing of their own.
+ *
+ * A node's catalog may be a little behind. That must neither refuse what was granted nor allow what
+ * was revoked before the statement began:
+ *   - a refusal is judged again by a catalog as new as the leader's;
+ *   - a statement that needs privileges runs only within RIGHTS_LEASE_MS of asking for such a
+ *     catalog, and a commit that takes rights away is answered only after that long.
+ */
+#ifndef ROUTER_SESSION_IDENTITY_H
+#define ROUTER_SESSION_IDENTITY_H
+
+#include "session_internal.h"
+
+#include "analyze/acl.h"
+
+/* LOGIN and CONNECT. */
+struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__RoleDesc *role,
+                                    const Sherd__V1__DatabaseDesc *db) STATUS_MUST_CHECK;
+/* Of a new session: takes what ALTER ROLE and ALTER DATABASE have set. */
+void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1__RoleDesc *role);
+const struct session_identity *identity_of(struct session *s, const struct catalog *c);
+struct actor identity_actor(struct session *s, const struct catalog *c);
+/* Until it is called with 0, for work that is another's whoever asks. */
+void identity_act_as(struct session *s, uint32_t role);
+/* By the session's catalog. */
+bool identity_is(struct session *s, uint32_t role, enum membership how);
+bool identity_is_super(struct session *s);
+
+/* Whether the setting role or session_authorization may take the value. */
+struct status *identity_may_become(struct session *s, const char *setting,
+                                   const char *value) STATUS_MUST_CHECK;
+/* Before the plan's tables are looked at; when that is done. */
+struct status *identity_renew(struct fiber *f, struct session *s,
+                              const struct plan *p) STATUS_MUST_CHECK;
+struct status *identity_may_run(struct fiber *f, struct session *s,
+                                const struct plan *p) STATUS_MUST_CHECK;
+/* function: "nextval", "setval", or one that reads. */
+struct status *identity_may_call(struct session *s, const char *function,
+                                 uint64_t sequence) STATUS_MUST_CHECK;
+struct status *identity_may_signal(struct session *s, const struct session *other,
+                                   bool is_cancel) STATUS_MUST_CHECK;
+/* Its statement's text, its client's address. */
+bool identity_may_watch(struct session *s, const struct session *other);
+/* Takes values out of an error that the session may not read. */
+void identity_censor(const struct session *s, struct status *st);
+void identity_after_commit(struct fiber *f, struct session *s);
+
+/* settings.c: "name=value" as a SET (PgQuery__VariableSetStmt) would make it, without doing so. */
+struct status *settings_assignment(struct session *s, const void *set, struct arena *a,
+                                   char **out) STATUS_MUST_CHECK;
+
+#endif

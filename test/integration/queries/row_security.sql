@@ -1,0 +1,119 @@
+-- Row-level security.
+CREATE ROLE acc_keeper; CREATE ROLE acc_una; CREATE ROLE acc_vic; CREATE ROLE acc_audit
+GRANT ALL ON SCHEMA public TO PUBLIC
+SET ROLE acc_keeper
+ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO PUBLIC
+CREATE TABLE doc (id int PRIMARY KEY, who text DEFAULT current_user, level int DEFAULT 1, body text)
+CREATE INDEX ON doc (body)
+CREATE TABLE share (id int REFERENCES doc ON DELETE CASCADE, who text)
+INSERT INTO doc VALUES (1, 'acc_una', 1, '1'), (2, 'acc_una', 5, '2'), (3, 'acc_vic', 0, 'secret'), (4, 'acc_vic', 1, '4')
+INSERT INTO share VALUES (4, 'acc_una'), (1, 'acc_vic')
+CREATE VIEW every AS SELECT * FROM doc
+CREATE VIEW own WITH (security_invoker) AS SELECT * FROM doc
+CREATE VIEW fenced WITH (security_barrier) AS SELECT * FROM doc WHERE who || '' = current_user
+ALTER TABLE doc ENABLE ROW LEVEL SECURITY
+PREPARE ids AS SELECT id FROM doc
+EXECUTE ids
+SET ROLE acc_una
+EXECUTE ids
+INSERT INTO doc VALUES (9)
+CREATE POLICY mine ON doc USING (true)
+ALTER TABLE doc DISABLE ROW LEVEL SECURITY
+SET ROLE acc_keeper
+CREATE POLICY mine ON doc USING (who = current_user)
+CREATE POLICY mine ON doc USING (true)
+CREATE POLICY bad ON doc USING (nope)
+CREATE POLICY bad ON doc FOR INSERT USING (true)
+CREATE POLICY bad ON doc FOR SELECT WITH CHECK (true)
+CREATE POLICY bad ON every USING (true)
+CREATE POLICY audit ON doc FOR SELECT TO acc_audit USING (true)
+SET ROLE acc_una
+EXECUTE ids
+SELECT count(*), max(id), row_security_active('doc') FROM doc
+SELECT * FROM doc WHERE id = 3
+SELECT id FROM doc ORDER BY id DESC LIMIT 1
+SELECT s.id, d.id FROM share s LEFT JOIN doc d USING (id)
+SELECT id, (SELECT body FROM doc WHERE doc.id = share.id) FROM share
+SELECT id FROM every
+COPY doc TO STDOUT
+COPY doc FROM STDIN
+CREATE TABLE copied AS SELECT * FROM doc
+-- Conditions that fail on a hidden row never meet it.
+SELECT id FROM doc WHERE body::int > 0 AND 10 / level > 0
+SELECT d.id FROM generate_series(1, 4) g JOIN doc d ON d.id = g AND d.body::int = g
+UPDATE doc SET level = level WHERE body::int > 0
+-- Writes.
+INSERT INTO doc VALUES (5) RETURNING who
+INSERT INTO doc VALUES (6, 'acc_vic')
+UPDATE doc SET who = 'acc_vic' WHERE id = 1
+UPDATE doc SET level = 2 WHERE id = 3
+DELETE FROM doc WHERE id IN (3, 5)
+INSERT INTO doc VALUES (3) ON CONFLICT (id) DO UPDATE SET who = current_user
+INSERT INTO doc VALUES (1) ON CONFLICT (id) DO UPDATE SET who = 'acc_vic'
+INSERT INTO doc VALUES (1) ON CONFLICT (id) DO UPDATE SET level = 2
+INSERT INTO doc VALUES (3) ON CONFLICT DO NOTHING
+INSERT INTO share VALUES (3, 'nobody')
+SET row_security = off
+EXECUTE ids
+RESET row_security
+-- A plan follows memberships and attributes.
+RESET ROLE; GRANT acc_audit TO acc_una; SET ROLE acc_una
+SELECT id FROM doc
+SELECT id FROM doc FOR UPDATE
+MERGE INTO doc USING (VALUES (3)) v (k) ON id = k WHEN MATCHED THEN DELETE
+MERGE INTO doc USING (VALUES (3)) v (k) ON id = k WHEN MATCHED THEN UPDATE SET who = current_user
+MERGE INTO doc USING (VALUES (8)) v (k) ON id = k WHEN NOT MATCHED THEN INSERT VALUES (k, 'x')
+RESET ROLE; REVOKE acc_audit FROM acc_una; SET ROLE acc_una
+SELECT id FROM doc
+RESET ROLE; ALTER ROLE acc_una BYPASSRLS; SET ROLE acc_una
+SELECT id FROM doc
+RESET ROLE; ALTER ROLE acc_una NOBYPASSRLS; SET ROLE acc_keeper
+-- Restrictive policies, sub-selects, settings.
+CREATE POLICY low ON doc AS RESTRICTIVE USING (level < current_setting('app.level')::int)
+CREATE POLICY shared ON doc USING (EXISTS (SELECT FROM share s WHERE s.id = doc.id AND who = current_user))
+SELECT policyname, permissive, roles, cmd, with_check FROM pg_policies
+SET ROLE acc_una; SET app.level = 3
+EXECUTE ids
+SELECT id FROM doc WHERE body::int > 0
+SELECT sum(body::int) FROM doc
+UPDATE doc SET level = 2 WHERE body::int = 4 RETURNING id
+UPDATE doc SET level = 7
+SET app.level = 9
+EXECUTE ids
+SET ROLE acc_keeper
+ALTER TABLE share ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY
+SELECT relname, relrowsecurity, relforcerowsecurity FROM pg_class WHERE relname IN ('doc', 'share')
+SELECT * FROM share
+ALTER TABLE share ADD CHECK (id > 100)
+DELETE FROM doc WHERE id = 3
+CREATE POLICY circle ON share USING (id IN (SELECT id FROM doc))
+SET ROLE acc_una
+EXECUTE ids
+SET ROLE acc_keeper
+ALTER POLICY circle ON share USING (true)
+ALTER POLICY circle ON share RENAME TO open
+COMMENT ON POLICY open ON share IS 'all'
+SELECT * FROM share
+-- Policies follow names, and hold what they use.
+DROP VIEW every, own, fenced
+ALTER TABLE doc RENAME who TO author
+ALTER TABLE share RENAME who TO reader
+ALTER TABLE share RENAME TO lent
+ALTER TABLE doc RENAME TO paper
+ALTER TABLE paper DROP level
+ALTER TABLE paper ALTER level TYPE bigint
+DROP TABLE lent
+SET ROLE acc_una
+SELECT id FROM paper
+RESET ROLE; REVOKE SELECT ON lent FROM PUBLIC; SET ROLE acc_una
+SELECT id FROM paper
+RESET ROLE
+DROP TABLE lent CASCADE
+ALTER TABLE paper DROP level CASCADE
+DROP POLICY IF EXISTS low ON paper
+DROP POLICY low ON paper
+DROP ROLE acc_audit
+DROP OWNED BY acc_audit
+SELECT polname, polcmd FROM pg_policy
+DROP OWNED BY acc_keeper, acc_una
+DROP ROLE acc_keeper, acc_una, acc_vic, acc_audit
