@@ -8,6 +8,6 @@ sherd_library(router
 # A violated assertion of these ends the session that met it, not the process (docs/FAULTS.md, "A defect"). The plan
 # cache and the admission serve all sessions.
 set(client_code ${ROUTER_SOURCES})
-list(FILTER client_code INCLUDE REGEX "(frontend|session|analyze|plan|plpgsql|exec)/[^/]*$")
+list(FILTER client_code INCLUDE REGEX "(frontend|session|analyze|plan|plpgsql|print|exec)/[^/]*$")
 list(FILTER client_code EXCLUDE REGEX "session/(plan_cache|admission)\\.c$")
 set_source_files_properties(${client_code} PROPERTIES COMPILE_DEFINITIONS SHERD_CLIENT_CODE=1)

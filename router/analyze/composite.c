@@ -1,12 +1,15 @@
 /* Values of composite types: made of rows, taken apart, and with another field. */
 #include "analyze.h"
 #include "record.h"
+#include "trace.h"
+#include "view.h"
 
 static const Sherd__V1__TypeDesc *desc_of(struct analyzer *z, type_oid type)
 {
     const Sherd__V1__TypeDesc *t = catalog_type_by_id(z->env->catalog, type_user_id(type));
     if (t != NULL) {
         query_types(z->q, t);
+        trace_field(z, type, NULL);
     }
     return t;
 }
@@ -42,8 +45,9 @@ bool composite_fields(struct analyzer *z, struct expr *e, struct target_list *ou
     *out = (struct target_list){.exprs = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1),
                                 .names = ARENA_ARRAY(z->a, const char *, t->n_fields + 1)};
     for (size_t i = 0; i < t->n_fields; i++) {
-        if (!t->fields[i]->dropped) {
-            out->names[out->n] = t->fields[i]->name;
+        const char *name = view_field(z->env->view, t, i);
+        if (!t->fields[i]->dropped && name != NULL) {
+            out->names[out->n] = name;
             out->exprs[out->n++] = field_of(z, e, t, i);
         }
     }
@@ -72,7 +76,9 @@ struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
     int used = 0;
     for (size_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
-        if (f->dropped) {
+        bool is_known = view_field(z->env->view, t, i) != NULL;
+        if (f->dropped || !is_known) {
+            used += is_known && used < given.n; /* dropped since the view was made */
             args[i] = expr_null(z->a, f->type, f->typmod);
             continue;
         }

@@ -9,6 +9,7 @@
 #include "analyze.h"
 #include "collation.h"
 #include "record.h"
+#include "trace.h"
 
 #include "analyze_limits.h"
 #include "base/turn.h"
@@ -1014,8 +1015,8 @@ static struct status *node_subscript(struct analyzer *z, struct scope *sc,
     return NULL;
 }
 
-struct status *analyze_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
-                            struct expr **out)
+static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
+                                struct expr **out)
 {
     TRY(analyze_stack_check());
     TRY(arena_reserve(z->a, z->margin));
@@ -1088,6 +1089,14 @@ struct status *analyze_expr(struct analyzer *z, struct scope *sc, const PgQuery_
     default:
         return unsupported(z, -1, "this kind of expression");
     }
+}
+
+struct status *analyze_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
+                            struct expr **out)
+{
+    TRY(node_expr(z, sc, n, out));
+    trace_expr(z, sc, n, *out);
+    return NULL;
 }
 
 struct status *analyze_cond(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,

@@ -7,6 +7,7 @@
  */
 #include "analyze.h"
 #include "record.h"
+#include "trace.h"
 
 #include "extension.h"
 #include "query_argument.h"
@@ -137,6 +138,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         want[i] = is_like_key && i + norder < nargs ? want[i + norder] : want[i];
         TRY(coerce(z, args[i], want[i], -1, CAST_IMPLICIT, &args[i]));
     }
+    trace_call(z, fc, f, nargs, raw, args);
     if (f->class == FUNC_AGGREGATE && nargs == 0 && !fc->agg_star) {
         return at(z,
                   status_sql(INVALID, "42809",

@@ -12,6 +12,8 @@
 #include "rel_facts.h"
 #include "rights.h"
 #include "system_view.h"
+#include "trace.h"
+#include "view.h"
 
 #include "ddl/system.h"
 
@@ -140,55 +142,6 @@ struct nsitem *item_of_block(struct analyzer *z, const struct block *b, const ch
     return it;
 }
 
-/* ---- views ---- */
-
-static void parsed_cleanup(void *p)
-{
-    parsed_free(p);
-}
-
-static struct status *from_view(struct analyzer *z, struct scope *sc, const PgQuery__RangeVar *rv,
-                                const Sherd__V1__TableDesc *t, struct rel **out)
-{
-    if (z->view_depth >= 32) {
-        return at(z, status_sql(LIMIT, "54001", "views nest too deeply: \"%s\"", t->name),
-                  rv->location);
-    }
-    struct parsed *p;
-    struct status *st = parse_sql(z->f, slice_str(t->view_sql), &p);
-    if (st != NULL) {
-        return status_wrap(st, "view \"%s\"", t->name);
-    }
-    arena_on_free(z->a, parsed_cleanup, p);
-    query_depends(z->q, t);
-    const PgQuery__Node *n = parsed_count(p) == 1 ? parsed_node(p, 0) : NULL;
-    if (n == NULL || n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
-        return status_new(CORRUPT, "view \"%s\" is not a SELECT", t->name);
-    }
-    const char *sql = z->sql;
-    z->sql = NULL;
-    z->view_depth++;
-    const struct rights_view *around = z->rights_view;
-    z->rights_view = rights_inside(z, t);
-    struct block b;
-    st = analyze_select(z, NULL, n->select_stmt, &b, NULL);
-    z->view_depth--;
-    z->rights_view = around;
-    z->sql = sql;
-    TRY(st);
-    struct nsitem *it = item_of_block(z, &b, arena_strdup(z->a, t->name));
-    for (int i = 0; i < b.nouts && i < (int)t->n_columns; i++) {
-        it->cols[i] = t->columns[i]->name;
-    }
-    it->table = t;
-    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(z->env->catalog, t->schema_id);
-    it->schema = s == NULL ? NULL : s->name;
-    TRY(item_alias(z, it, rv->alias, rv->location));
-    rights_of_item(z, it);
-    *out = rights_barrier(z, t, b.rel);
-    return scope_add(z, sc, it, rv->location);
-}
-
 /* ---- tables ---- */
 
 struct status *from_system(struct analyzer *z, struct scope *sc, const struct system_table *sys,
@@ -232,7 +185,7 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     }
     const Sherd__V1__TableDesc *t;
     const struct system_table *sys;
-    struct status *st = relation_find(z, rv, &t, &sys);
+    struct status *st = source_find(z, rv, &t, &sys);
     if (st != NULL) {
         return rv->schemaname[0] == '\0' ? cte_hint(sc, rv->relname, st) : st;
     }
@@ -255,10 +208,9 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     }
     struct nsitem *it;
     struct rel *r = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &it);
-    TRY(item_alias(z, it, rv->alias, rv->location));
     rights_of_item(z, it);
     *out = r;
-    return scope_add(z, sc, it, rv->location);
+    return source_add(z, sc, it, rv);
 }
 
 /* ---- sub-selects and functions ---- */
@@ -545,10 +497,12 @@ static struct status *from_item(struct analyzer *z, struct scope *sc, const PgQu
         break;
     case PG_QUERY__NODE__NODE_RANGE_TABLE_SAMPLE:
         TRY(from_table(z, sc, n->range_table_sample->relation->range_var, out));
-        return analyze_sample(z, sc, n->range_table_sample, *out, out);
+        TRY(analyze_sample(z, sc, n->range_table_sample, *out, out));
+        break;
     default:
         return unsupported(z, -1, "this kind of FROM item");
     }
+    trace_from(z, sc, n);
     if (lateral && left_io != NULL && *left_io != NULL &&
         rel_uses(*out, (*left_io)->nvars, (*left_io)->vars)) {
         *left_io = NULL;

@@ -22,6 +22,9 @@ struct expr *query_column(struct query *q, int var)
 {
     struct var *v = &q->vars[var];
     v->reads++;
+    if (v->computed != NULL) {
+        return expr_copy(q->arena, v->computed);
+    }
     return expr_column(q->arena, v->type, v->typmod, var);
 }
 

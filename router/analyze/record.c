@@ -8,6 +8,8 @@
  */
 #include "record.h"
 
+#include "trace.h"
+
 enum { ALL_NULL = 12900 };
 
 struct record_shape {
@@ -179,6 +181,7 @@ bool row_field_named(struct analyzer *z, struct expr *row, const char *name, str
     }
     for (int i = 0; i < l.n; i++) {
         if (strcmp(l.names[i], name) == 0) {
+            trace_field(z, row->type, name);
             *out = l.exprs[i];
             return true;
         }

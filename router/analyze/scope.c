@@ -83,8 +83,23 @@ struct status *scope_add(struct analyzer *z, struct scope *sc, struct nsitem *it
     return NULL;
 }
 
+static void outer_columns(struct analyzer *z, struct scope *sc, struct scope *owner,
+                          const struct expr *e)
+{
+    if (e->kind == EXPR_COLUMN) {
+        scope_outer(z, sc, owner, e->index);
+    }
+    for (int i = 0; i < e->nargs; i++) {
+        outer_columns(z, sc, owner, e->args[i]);
+    }
+}
+
 void scope_outer(struct analyzer *z, struct scope *sc, struct scope *owner, int var)
 {
+    if (z->q->vars[var].computed != NULL) {
+        outer_columns(z, sc, owner, z->q->vars[var].computed);
+        return;
+    }
     for (; sc != owner && sc != NULL; sc = sc->parent) {
         bool known = false;
         for (int i = 0; i < sc->nouter; i++) {

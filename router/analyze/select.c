@@ -10,6 +10,7 @@
 #include "analyze_limits.h"
 #include "record.h"
 #include "rel_facts.h"
+#include "trace.h"
 
 #include "base/failpoint.h"
 #include "ddl/system.h"
@@ -833,6 +834,7 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
         TRY(cte_check_recursion(z, self, s));
         TRY(setop_order(z, s, out));
         TRY(limit_rel(z, sc, s, &out->rel));
+        trace_select(z, s, out);
     } else if (s->n_values_lists > 0) {
         TRY(values(z, sc, s, out));
         TRY(setop_order(z, s, out));

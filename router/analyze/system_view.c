@@ -1,23 +1,18 @@
 /* A system relation that is a query over others (ddl/system_views.h). */
 #include "system_view.h"
 
-static void free_parsed(void *p)
-{
-    parsed_free(p);
-}
+#include "view.h"
 
 struct status *system_view_item(struct analyzer *z, const struct system_table *view,
                                 struct nsitem **out_item, struct rel **out)
 {
-    struct parsed *p;
+    const PgQuery__SelectStmt *query = NULL;
     struct block b;
-    TRY(parse_sql(z->f, slice_str(view->query), &p));
-    arena_on_free(z->a, free_parsed, p);
-    const PgQuery__Node *n = parsed_node(p, 0);
+    TRY(select_parse(z, view->query, &query));
     const char *sql = z->sql;
     z->sql = NULL;
     z->view_depth++;
-    struct status *st = analyze_select(z, NULL, n->select_stmt, &b, NULL);
+    struct status *st = analyze_select(z, NULL, query, &b, NULL);
     z->view_depth--;
     z->sql = sql;
     TRY(st);

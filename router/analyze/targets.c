@@ -1,6 +1,7 @@
 /* Select lists: what '*', t.* and (row).* stand for, and the names of results. */
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "trace.h"
 
 struct status *target_add(struct analyzer *z, struct target_list *t, struct expr *e,
                           const char *name)
@@ -89,6 +90,7 @@ static struct status *all_fields(struct analyzer *z, struct scope *sc,
                                 type_text(z, e->type, -1));
     }
     for (int i = 0; i < fields.n; i++) {
+        trace_field(z, e->type, fields.names[i]);
         TRY(target_add(z, t, fields.exprs[i], fields.names[i]));
     }
     return NULL;
@@ -97,13 +99,18 @@ static struct status *all_fields(struct analyzer *z, struct scope *sc,
 struct status *analyze_target(struct analyzer *z, struct scope *sc, const PgQuery__Node *v,
                               const char *name, struct target_list *out)
 {
+    int first = out->n;
     if (v->node_case == PG_QUERY__NODE__NODE_COLUMN_REF && v->column_ref->n_fields > 0 &&
         v->column_ref->fields[v->column_ref->n_fields - 1]->node_case ==
             PG_QUERY__NODE__NODE_A_STAR) {
-        return star(z, sc, v->column_ref, out);
+        TRY(star(z, sc, v->column_ref, out));
+        trace_star(z, sc, v, out, first);
+        return NULL;
     }
     if (is_all_fields(v)) {
-        return all_fields(z, sc, v->a_indirection, out);
+        TRY(all_fields(z, sc, v->a_indirection, out));
+        trace_star(z, sc, v, out, first);
+        return NULL;
     }
     struct expr *e;
     TRY(analyze_expr(z, sc, v, &e));

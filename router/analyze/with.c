@@ -79,6 +79,7 @@ struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery_
         c->written = ce;
         c->query = ce->ctequery;
         c->scope = sc;
+        c->env = z->env;
         c->ncolnames = (int)ce->n_aliascolnames;
         c->colnames = ce->aliascolnames;
         c->materialize = (int)ce->ctematerialized;
@@ -309,7 +310,11 @@ struct status *analyze_unread_ctes(struct analyzer *z)
     int nsubplans = q->nsubplans;
     bool has_locks = q->has_locks;
     for (int i = 0; i < q->nctes; i++) { /* they may have others inside */
-        TRY(cte_analyze(z, q->ctes[i]));
+        const struct plan_env *env = z->env;
+        z->env = q->ctes[i]->env;
+        struct status *st = cte_analyze(z, q->ctes[i]);
+        z->env = env;
+        TRY(st);
     }
     q->nsubplans = nsubplans; /* nothing of them is run */
     q->has_locks = has_locks;

@@ -9,6 +9,7 @@
 
 #include "router_internal.h"
 #include "session/identity.h"
+#include "view.h"
 
 #define NOT_FILLED 1
 #define FILLED 2
@@ -19,6 +20,11 @@ static struct status *put_form(struct ddl *d, uint32_t id, char *sql, uint32_t m
     TRY(copy_table(d, catalog_table_by_id(d->catalog, id), &t));
     t->view_sql = sql;
     t->materialized = materialized;
+    bool is_temporary = false;
+    TRY(materialized != 0 && t->n_sources == 0 ? view_bind(d, t, &is_temporary) : NULL);
+    if (is_temporary) {
+        return status_new(UNSUPPORTED, "materialized views must not use temporary tables or views");
+    }
     return commit_table(d, t);
 }
 
@@ -43,7 +49,9 @@ static struct status *fill_as_owner(struct ddl *d, const Sherd__V1__TableDesc *t
     uint32_t user = d->role;
     d->role = role_of_owner(d->catalog, t->owner);
     identity_act_as(s, d->role);
+    d->x->env.view = t;
     struct status *st = fill_from_query(d, table_ref(d, t), sql, out_n);
+    d->x->env.view = NULL;
     identity_act_as(s, 0);
     d->role = user;
     return st;

@@ -9,6 +9,7 @@
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
+#include "view.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -27,7 +28,7 @@ static bool is_sequence_call(const PgQuery__FuncCall *f)
 }
 
 /* 's' and 's'::regclass become '<oid>'::regclass. */
-static struct status *settle_sequence(struct settle *s, PgQuery__FuncCall *f)
+static struct status *settle_sequence(struct ddl *d, PgQuery__FuncCall *f)
 {
     PgQuery__Node *arg = f->args[0];
     if (arg->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
@@ -37,7 +38,6 @@ static struct status *settle_sequence(struct settle *s, PgQuery__FuncCall *f)
         arg->a_const->val_case != PG_QUERY__A__CONST__VAL_SVAL) {
         return NULL;
     }
-    struct ddl *d = s->d;
     const char *schema, *name, *text = arg->a_const->sval->sval;
     struct relation r;
     if (text[0] >= '0' && text[0] <= '9') {
@@ -75,14 +75,40 @@ static struct status *settle_sequence(struct settle *s, PgQuery__FuncCall *f)
     return NULL;
 }
 
+/* 'name'::regclass becomes '<oid>'::regclass. */
+static struct status *settle_relation(struct ddl *d, const PgQuery__TypeCast *c)
+{
+    const PgQuery__TypeName *t = c->type_name;
+    if (c->arg->node_case != PG_QUERY__NODE__NODE_A_CONST ||
+        c->arg->a_const->val_case != PG_QUERY__A__CONST__VAL_SVAL || t->n_array_bounds > 0 ||
+        strcmp(name_last(t->names, t->n_names), "regclass") != 0) {
+        return NULL;
+    }
+    const char *schema, *name;
+    struct relation r;
+    TRY(name_split(d->a, slice_str(c->arg->a_const->sval->sval), &schema, &name));
+    if (relation_by_name(&d->x->env, schema, name, &r) && r.system == NULL) {
+        c->arg->a_const->sval->sval = arena_printf(d->a, "%u", relation_oid(&r));
+    }
+    return NULL;
+}
+
+struct status *sequence_settle(struct ddl *d, ProtobufCMessage *m)
+{
+    PgQuery__FuncCall *f = (PgQuery__FuncCall *)m;
+    if (m->descriptor == &pg_query__type_cast__descriptor) {
+        return settle_relation(d, (PgQuery__TypeCast *)m);
+    }
+    return m->descriptor == &pg_query__func_call__descriptor && is_sequence_call(f)
+               ? settle_sequence(d, f)
+               : NULL;
+}
+
 static struct status *settle_node(ProtobufCMessage *m, void *ctx)
 {
     struct settle *s = ctx;
     extension_settle(s->d, m);
-    if (m->descriptor == &pg_query__func_call__descriptor) {
-        PgQuery__FuncCall *f = (PgQuery__FuncCall *)m;
-        return is_sequence_call(f) ? settle_sequence(s, f) : NULL;
-    }
+    TRY(sequence_settle(s->d, m));
     if (m->descriptor == &pg_query__type_name__descriptor) {
         return type_settle(s->d, (PgQuery__TypeName *)m);
     }

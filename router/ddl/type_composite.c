@@ -9,6 +9,7 @@
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
+#include "view.h"
 
 enum { FIELDS_MAX = 1600 };
 
@@ -113,6 +114,9 @@ static struct status *retype_field(struct ddl *d, Sherd__V1__TypeDesc *t,
     }
     TRY(row_type_refuse_stored(d, t->id));
     TRY(row_type_refuse_named(d, t->id, c->name));
+    if (view_naming(d, t->id, (uint32_t)i) != NULL) {
+        return status_new(UNSUPPORTED, "cannot alter type of a column used by a view or rule");
+    }
     type_forget_uses(d, t->id);
     return field_type(d, t, c->def->column_def, t->fields[i]);
 }
@@ -130,6 +134,18 @@ static struct status *drop_field(struct ddl *d, Sherd__V1__TypeDesc *t,
         return no_field(t, c->name);
     }
     TRY(row_type_refuse_named(d, t->id, c->name));
+    for (const Sherd__V1__TableDesc *v; (v = view_naming(d, t->id, (uint32_t)i)) != NULL;) {
+        if (c->behavior != PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE) {
+            return status_hint(
+                status_sql(
+                    CONSTRAINT, "2BP01",
+                    "cannot drop column %s of composite type %s because other objects depend on it",
+                    c->name, t->name),
+                "Use DROP ... CASCADE to drop the dependent objects too.");
+        }
+        ddl_notice(d, "drop cascades to view %s", v->name);
+        TRY(ddl_run_text(d, view_drop_text(d, v)));
+    }
     t->fields[i]->dropped = true;
     return NULL;
 }

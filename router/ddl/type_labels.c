@@ -126,6 +126,7 @@ static struct status *rename_in_view(struct labels *l, Sherd__V1__TableDesc *t)
     struct parsed *p;
     struct plan *plan = NULL;
     env.literals = &found;
+    env.view = t;
     TRY(parse_sql(d->f, slice_str(t->view_sql), &p));
     struct status *st = plan_statement(d->f, &env, p, 0, NULL, 0, &plan);
     parsed_free(p);

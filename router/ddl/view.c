@@ -2,14 +2,15 @@
  * Views: made, kept right when a table they read is renamed, and looked for when one is dropped.
  *
  * A view is kept as the text of its SELECT in which every table is written with its schema, so that
- * it means the same under any search path. What a view depends on is read off that text: nothing
- * else is stored.
+ * it means the same under any search path, and with its sources (analyze/view.h). Of a view without
+ * sources, what it depends on is read off the text, and a rename of a table writes the text anew.
  */
-#include "ddl.h"
+#include "view.h"
 
+#include "row_type.h"
 #include "type.h"
 
-#include "../analyze/analyze.h"
+#include "analyze/view.h"
 
 #include "base/check.h"
 #include "extension.h"
@@ -88,11 +89,29 @@ static struct status *note_cte(ProtobufCMessage *m, void *ctx)
     return NULL;
 }
 
+/* A result that is named after a user's type keeps that name when the type's becomes a number. */
+static void keep_name(PgQuery__ResTarget *t, struct ddl *d)
+{
+    bool is_array;
+    if (t->name[0] == '\0' && t->val != NULL &&
+        t->val->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
+        const PgQuery__TypeName *type = t->val->type_cast->type_name;
+        struct type_ref r = type_ref_of(type->names, type->n_names);
+        if (type_desc_named(&d->x->env, r.schema, r.name, &is_array) != NULL) {
+            t->name = arena_strdup(d->a, column_name(t->val));
+        }
+    }
+}
+
 static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
 {
     struct qualify *q = ctx;
     PgQuery__RangeVar *rv = (PgQuery__RangeVar *)m;
     extension_settle(q->d, m);
+    TRY(sequence_settle(q->d, m));
+    if (is_a(m, &pg_query__res_target__descriptor)) {
+        keep_name((PgQuery__ResTarget *)m, q->d);
+    }
     if (is_a(m, &pg_query__type_name__descriptor)) {
         return type_settle(q->d, (PgQuery__TypeName *)m);
     }
@@ -150,6 +169,12 @@ static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, co
                 status_sql(ALREADY_EXISTS, "42701", "column \"%s\" specified more than once", name);
             break;
         }
+        if (cols[i].type == TYPE_RECORD || cols[i].type == TYPE_RECORD_ARRAY) {
+            st = status_sql(INVALID, "42P16", "column \"%s\" has pseudo-type %s", name,
+                            type_format(d->a, cols[i].type, -1));
+            break;
+        }
+        st = row_type_use(d, cols[i].type);
         Sherd__V1__ColumnDesc *c = add_column(d, t);
         c->name = arena_strdup(d->a, name);
         c->type = cols[i].type == TYPE_UNKNOWN ? TYPE_TEXT : cols[i].type;
@@ -161,7 +186,7 @@ static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, co
     return st;
 }
 
-/* CREATE OR REPLACE may only add columns at the end. */
+/* CREATE OR REPLACE may only add columns at the end. The others keep their defaults. */
 static struct status *check_replacement(struct ddl *d, const Sherd__V1__TableDesc *old,
                                         const Sherd__V1__TableDesc *t)
 {
@@ -170,6 +195,8 @@ static struct status *check_replacement(struct ddl *d, const Sherd__V1__TableDes
     }
     for (size_t i = 0; i < old->n_columns; i++) {
         const Sherd__V1__ColumnDesc *x = old->columns[i], *y = t->columns[i];
+        t->columns[i]->has_default = x->has_default;
+        t->columns[i]->default_sql = x->default_sql;
         if (strcmp(x->name, y->name) != 0) {
             return status_hint(
                 status_sql(INVALID, "42P16", "cannot change name of view column \"%s\" to \"%s\"",
@@ -186,31 +213,49 @@ static struct status *check_replacement(struct ddl *d, const Sherd__V1__TableDes
     return NULL;
 }
 
+/* Text, columns, sources and options, and the schema: a view of something temporary is so too. */
+static struct status *define(struct ddl *d, const PgQuery__ViewStmt *s, Sherd__V1__TableDesc *t)
+{
+    PgQuery__RangeVar where = *s->view;
+    bool is_temporary = false;
+    if (s->query->select_stmt->into_clause != NULL) {
+        return status_new(UNSUPPORTED, "views must not contain SELECT INTO");
+    }
+    if (where.relpersistence[0] == 'u') {
+        return status_sql(INVALID, "42601",
+                          "views cannot be unlogged because they do not have storage");
+    }
+    TRY(check_name(where.relname));
+    t->name = arena_strdup(d->a, where.relname);
+    t->owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
+    TRY(view_text_of(d, s->query, &t->view_sql));
+    TRY(view_columns(d, s, t->view_sql, t));
+    TRY(view_bind(d, t, &is_temporary));
+    TRY(view_options(d, t, s));
+    if (is_temporary && where.relpersistence[0] != 't') {
+        ddl_notice(d, "view \"%s\" will be a temporary view", t->name);
+        where.relpersistence = arena_strdup(d->a, "t");
+    }
+    return find_creation_schema(d, &where, &t->schema_id);
+}
+
 struct status *ddl_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
 {
     d->tag = "CREATE VIEW";
-    uint32_t schema;
-    TRY(find_creation_schema(d, s->view, &schema));
-    TRY(check_name(s->view->relname));
-    if (s->with_check_option > PG_QUERY__VIEW_CHECK_OPTION__NO_CHECK_OPTION) {
-        return status_hint(status_new(UNSUPPORTED, "WITH CHECK OPTION is not supported"),
-                           "Views are read-only.");
-    }
-    TRY(check_view_options(d, s->n_options, s->options));
+    Sherd__V1__TableDesc *t = ARENA_NEW(d->a, Sherd__V1__TableDesc);
+    sherd__v1__table_desc__init(t);
+    TRY(define(d, s, t));
+    uint32_t schema = t->schema_id;
     const Sherd__V1__TableDesc *old =
         catalog_table(d->catalog, schema, slice_str(s->view->relname));
-    bool is_view = old != NULL && old->view_sql != NULL && old->view_sql[0] != '\0';
+    bool is_view = old != NULL && table_has_view(old);
     if (relation_exists(d, schema, s->view->relname) && !(s->replace && is_view)) {
         return s->replace && old != NULL
                    ? status_sql(INVALID, "42809", "\"%s\" is not a view", s->view->relname)
                    : status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists",
                                 s->view->relname);
     }
-    char *sql;
-    TRY(view_text_of(d, s->query, &sql));
-    Sherd__V1__TableDesc *t = ARENA_NEW(d->a, Sherd__V1__TableDesc);
-    sherd__v1__table_desc__init(t);
-    TRY(view_columns(d, s, sql, t));
+    TRY(type_refuse_taken(d, schema, t->name));
     uint32_t id = is_view ? old->id : 0;
     if (is_view) {
         TRY(check_replacement(d, old, t));
@@ -219,14 +264,11 @@ struct status *ddl_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
     }
     t->id = id;
     t->database_id = d->x->env.database_id;
-    t->schema_id = schema;
-    t->name = arena_strdup(d->a, s->view->relname);
-    t->owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
+    t->owner = is_view ? old->owner : t->owner;
     t->version = is_view ? old->version : 1;
     if (is_view) {
         ddl_raise_version(d, t);
     }
-    t->view_sql = sql;
     struct slice key = key_rel_name(d, t->database_id, schema, t->name);
     if (is_view) {
         ddl_compare(d, key_id4(d, "table/", id));
@@ -277,7 +319,7 @@ static struct status *see_table(ProtobufCMessage *m, void *ctx)
 
 struct view_search {
     struct ddl *d;
-    uint32_t database;
+    uint32_t database, id;
     const char *name;
     const Sherd__V1__TableDesc **views;
     int n, cap;
@@ -289,7 +331,7 @@ static bool note_view(void *ctx, const Sherd__V1__TableDesc *t)
     /* The name stands in the text of whoever reads it: most views are told apart without parsing.
      */
     if (t->database_id != w->database || t->view_sql == NULL ||
-        strstr(t->view_sql, w->name) == NULL) {
+        (t->n_sources > 0 ? view_source(t, w->id) == NULL : strstr(t->view_sql, w->name) == NULL)) {
         return true;
     }
     if (w->n == w->cap) {
@@ -326,12 +368,12 @@ static struct status *walk_view(struct ddl *d, const Sherd__V1__TableDesc *view,
 struct status *views_of(struct ddl *d, const Sherd__V1__TableDesc *t,
                         const Sherd__V1__TableDesc ***out, int *out_n)
 {
-    struct view_search w = {.d = d, .database = t->database_id, .name = t->name};
+    struct view_search w = {.d = d, .database = t->database_id, .id = t->id, .name = t->name};
     catalog_each_table(d->catalog, note_view, &w);
     int n = 0;
     for (int i = 0; i < w.n; i++) {
-        struct reads r = {.d = d, .table = t};
-        TRY(walk_view(d, w.views[i], &r, NULL));
+        struct reads r = {.d = d, .table = t, .found = w.views[i]->n_sources > 0};
+        TRY(r.found ? NULL : walk_view(d, w.views[i], &r, NULL));
         if (r.found) {
             w.views[n++] = w.views[i];
         }
@@ -350,6 +392,9 @@ struct status *views_follow(struct ddl *d, const Sherd__V1__TableDesc *t, const 
     for (int i = 0; i < n; i++) {
         struct reads r = {.d = d, .table = t, .new_name = new_name, .new_schema = new_schema};
         Sherd__V1__TableDesc *next;
+        if (views[i]->n_sources > 0) {
+            continue;
+        }
         TRY(copy_table(d, views[i], &next));
         TRY(walk_view(d, views[i], &r, &next->view_sql));
         ddl_raise_version(d, next);
@@ -378,10 +423,11 @@ struct status *views_reading_column(struct ddl *d, const Sherd__V1__TableDesc *t
 {
     const Sherd__V1__TableDesc **views;
     int n;
-    *out_view = NULL;
+    *out_view = view_naming(d, t->id, find_column(t, column)->ordinal);
     TRY(views_of(d, t, &views, &n));
     for (int i = 0; i < n && *out_view == NULL; i++) {
-        if (text_mentions(views[i]->view_sql, column) || strchr(views[i]->view_sql, '*') != NULL) {
+        if (views[i]->n_sources == 0 && (text_mentions(views[i]->view_sql, column) ||
+                                         strchr(views[i]->view_sql, '*') != NULL)) {
             *out_view = views[i];
         }
     }

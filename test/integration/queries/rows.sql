@@ -32,6 +32,7 @@ INSERT INTO history SELECT id, w, ARRAY[w, NULL] FROM w
 ALTER TABLE w ADD COLUMN more int
 UPDATE history SET was.more = k
 SELECT (was).*, many::text, (many[1]).* FROM history
+ALTER TABLE history DROP COLUMN was
 DROP TABLE w
 DROP TYPE w
 ALTER TABLE w ALTER COLUMN more TYPE bigint

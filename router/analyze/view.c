@@ -1,0 +1,174 @@
+/* A view in FROM, and what names mean in its text. See view.h. */
+#include "view.h"
+
+#include "record.h"
+#include "rights.h"
+
+enum { VIEW_DEPTH_MAX = 32 };
+
+const Sherd__V1__ViewSource *view_source(const Sherd__V1__TableDesc *view, uint32_t id)
+{
+    for (size_t i = 0; view != NULL && i < view->n_sources; i++) {
+        if (view->sources[i]->id == id) {
+            return view->sources[i];
+        }
+    }
+    return NULL;
+}
+
+const char *source_column(const Sherd__V1__ViewSource *s, size_t ordinal)
+{
+    return ordinal < s->n_columns && s->columns[ordinal][0] != '\0' ? s->columns[ordinal] : NULL;
+}
+
+const char *view_field(const Sherd__V1__TableDesc *view, const Sherd__V1__TypeDesc *t,
+                       size_t ordinal)
+{
+    const Sherd__V1__ViewSource *s = view_source(view, t->id);
+    return s != NULL                     ? source_column(s, ordinal)
+           : t->fields[ordinal]->dropped ? NULL
+                                         : t->fields[ordinal]->name;
+}
+
+struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
+                           const Sherd__V1__TableDesc **out, const struct system_table **out_system)
+{
+    const Sherd__V1__TableDesc *view = z->env->view;
+    for (size_t i = 0; view != NULL && i < view->n_sources; i++) {
+        const Sherd__V1__ViewSource *s = view->sources[i];
+        if (strcmp(s->name, rv->relname) == 0 && strcmp(s->schema, rv->schemaname) == 0) {
+            *out = catalog_table_by_id(z->env->catalog, s->id);
+            *out_system = NULL;
+            return *out != NULL
+                       ? NULL
+                       : status_sql(INVALID, "42P01", "relation \"%s\" does not exist", s->name);
+        }
+    }
+    return relation_find(z, rv, out, out_system);
+}
+
+/* A column that has been dropped since keeps its place, for aliases, and is NULL. */
+static struct nsitem *as_it_was(struct analyzer *z, const struct nsitem *now,
+                                const Sherd__V1__ViewSource *s)
+{
+    const Sherd__V1__TableDesc *t = now->table;
+    struct nsitem *it = ARENA_NEW(z->a, struct nsitem);
+    size_t room = t->n_columns + (size_t)now->ncols + 1;
+    int next = 0;
+    *it = *now;
+    it->present = now;
+    it->cols = ARENA_ARRAY(z->a, const char *, room);
+    it->vars = ARENA_ARRAY(z->a, int, room);
+    it->ncols = 0;
+    for (size_t i = 0; i < t->n_columns && i < s->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        int var = c->dropped || table_is_hidden(t, c) ? -1 : now->vars[next++];
+        if (source_column(s, i) == NULL) {
+            continue;
+        }
+        if (var < 0) {
+            var = query_var(z->q, s->columns[i], TYPE_TEXT, -1);
+            z->q->vars[var].computed = expr_null(z->a, TYPE_TEXT, -1);
+        }
+        it->cols[it->ncols] = s->columns[i];
+        it->vars[it->ncols++] = var;
+    }
+    for (it->nhidden = 0; next < now->ncols; next++, it->nhidden++) {
+        it->cols[it->ncols] = next < now->ncols - now->nhidden ? "" : now->cols[next];
+        it->vars[it->ncols++] = now->vars[next];
+    }
+    return it;
+}
+
+struct status *source_add(struct analyzer *z, struct scope *sc, struct nsitem *it,
+                          const PgQuery__RangeVar *rv)
+{
+    const Sherd__V1__ViewSource *s = view_source(z->env->view, it->table->id);
+    if (s != NULL) {
+        it = as_it_was(z, it, s);
+        it->name = rv->relname;
+        it->schema = rv->schemaname[0] != '\0' ? rv->schemaname : it->schema;
+    }
+    TRY(item_alias(z, it, rv->alias, rv->location));
+    return scope_add(z, sc, it, rv->location);
+}
+
+static void parsed_cleanup(void *p)
+{
+    parsed_free(p);
+}
+
+struct status *select_parse(struct analyzer *z, const char *sql, const PgQuery__SelectStmt **out)
+{
+    struct parsed *p;
+    TRY(parse_sql(z->f, slice_str(sql), &p));
+    arena_on_free(z->a, parsed_cleanup, p);
+    const PgQuery__Node *n = parsed_count(p) == 1 ? parsed_node(p, 0) : NULL;
+    if (n == NULL || n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
+        return status_new(CORRUPT, "the text of a view is not a SELECT");
+    }
+    *out = n->select_stmt;
+    return NULL;
+}
+
+struct status *view_enter(struct analyzer *z, const Sherd__V1__TableDesc *view,
+                          struct view_outside *out)
+{
+    if (z->view_depth >= VIEW_DEPTH_MAX && z->q->ndeps < z->view_depth) { /* one has come twice */
+        return status_sql(INVALID, "42P17",
+                          "infinite recursion detected in rules for relation \"%s\"", view->name);
+    }
+    if (z->view_depth >= VIEW_DEPTH_MAX) {
+        return status_sql(LIMIT, "54001", "views nest too deeply: \"%s\"", view->name);
+    }
+    struct plan_env *inside = ARENA_NEW(z->a, struct plan_env);
+    *out = (struct view_outside){z->env, z->rights_view, z->sql};
+    *inside = *z->env;
+    inside->view = view;
+    inside->trace = NULL;
+    inside->literals = NULL;
+    query_depends(z->q, view);
+    z->rights_view = rights_inside(z, view);
+    z->env = inside;
+    z->sql = NULL;
+    z->view_depth++;
+    return NULL;
+}
+
+void view_leave(struct analyzer *z, const struct view_outside *outside)
+{
+    z->view_depth--;
+    z->env = outside->env;
+    z->rights_view = outside->rights;
+    z->sql = outside->sql;
+}
+
+struct nsitem *item_of_view(struct analyzer *z, const Sherd__V1__TableDesc *view,
+                            const struct block *b)
+{
+    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(z->env->catalog, view->schema_id);
+    struct nsitem *it = item_of_block(z, b, arena_strdup(z->a, view->name));
+    for (int i = 0; i < b->nouts && i < (int)view->n_columns; i++) {
+        it->cols[i] = view->columns[i]->name;
+    }
+    it->table = view;
+    it->schema = s == NULL ? NULL : s->name;
+    return it;
+}
+
+struct status *from_view(struct analyzer *z, struct scope *sc, const PgQuery__RangeVar *rv,
+                         const Sherd__V1__TableDesc *view, struct rel **out)
+{
+    const PgQuery__SelectStmt *query = NULL;
+    struct view_outside outside = {0};
+    struct block b;
+    TRY(select_parse(z, view->view_sql, &query));
+    TRY(view_enter(z, view, &outside));
+    struct status *st = analyze_select(z, NULL, query, &b, NULL);
+    view_leave(z, &outside);
+    TRY(st);
+    struct nsitem *it = item_of_view(z, view, &b);
+    rights_of_item(z, it);
+    *out = rights_barrier(z, view, b.rel);
+    return source_add(z, sc, it, rv);
+}

@@ -1,0 +1,123 @@
+/* The ways into the printer: a kept text is parsed, analyzed with a trace, and printed. */
+#include "print.h"
+
+#include "printer.h"
+
+#include "analyze/view.h"
+#include "ddl/ddl.h"
+
+#define PRINT_BYTES_MAX ((size_t)64 << 20)
+
+struct printing {
+    struct printer p;
+    struct analyzer z;
+    struct plan_env env;
+    struct type_io io;
+};
+
+/* NULL: it is no SELECT. */
+static const PgQuery__SelectStmt *begin(struct printing *x, const struct plan_env *env,
+                                        const char *head, const char *sql, bool is_pretty)
+{
+    struct arena *a = arena_create(PRINT_BYTES_MAX);
+    x->env = *env;
+    x->env.trace = trace_new(a, strlen(sql));
+    x->z = (struct analyzer){.q = ARENA_NEW(a, struct query),
+                             .a = a,
+                             .f = fiber_current(),
+                             .env = &x->env,
+                             .params_fixed = true};
+    x->z.q->arena = a;
+    x->p = (struct printer){
+        .z = &x->z, .a = a, .env = env, .trace = x->env.trace, .is_pretty = is_pretty};
+    const PgQuery__SelectStmt *s = NULL;
+    return status_consume(select_parse(&x->z, arena_printf(a, "%s%s", head, sql), &s)) ? NULL : s;
+}
+
+/* The text with real line breaks, in `a`; NULL when there is none. */
+static const char *end(struct printing *x, struct arena *a, const char *text)
+{
+    char *out = text != NULL && !x->p.is_lost ? arena_strdup(a, text) : NULL, *to = out;
+    for (; out != NULL && *text != '\0'; text++) {
+        while (*text == BREAK[0] && to > out && to[-1] == ' ') {
+            to--;
+        }
+        *to++ = *text == BREAK[0] ? '\n' : *text;
+    }
+    if (out != NULL) {
+        *to = '\0';
+    }
+    arena_destroy(x->p.a);
+    return out;
+}
+
+const char *print_expr(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
+                       const char *sql, struct print_form form)
+{
+    static const Sherd__V1__TableDesc none = SHERD__V1__TABLE_DESC__INIT;
+    struct printing x;
+    const PgQuery__SelectStmt *s = begin(&x, env, "SELECT ", sql, form.is_pretty);
+    const PgQuery__Node *n =
+        s != NULL && s->n_target_list == 1 ? s->target_list[0]->res_target->val : NULL;
+    const char *text = NULL;
+    struct expr *e;
+    x.io = catalog_io(env);
+    x.env.io = &x.io;
+    x.p.table = t != NULL ? t : &none;
+    if (n != NULL &&
+        !status_consume(analyze_table_node(x.z.f, &x.env, x.p.table, n, "definition", x.p.a, &e))) {
+        struct term r = print_term(&x.p, n);
+        r = r.kind == TERM_LITERAL && form.type == TYPE_INTERVAL
+                ? term_const(&x.p, r.value, form.type, form.typmod)
+                : term_typed(&x.p, r, form.type != 0 ? form.type : TYPE_TEXT);
+        text = form.is_key && r.kind != TERM_CALL && r.kind != TERM_LIKE_CALL
+                   ? put(&x.p, "(%s)", r.text)
+                   : r.text;
+    }
+    text = end(&x, a, text);
+    return text != NULL ? text : arena_printf(a, "(%s)", expr_shown(env, a, sql));
+}
+
+const char *print_test(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
+                       const char *sql, bool is_pretty)
+{
+    return print_expr(env, a, t, sql,
+                      (struct print_form){.is_pretty = is_pretty, .type = TYPE_BOOL});
+}
+
+const char *print_domain_check(const struct plan_env *env, struct arena *a,
+                               const Sherd__V1__TypeDesc *domain, const char *sql, bool is_pretty)
+{
+    Sherd__V1__ColumnDesc value = SHERD__V1__COLUMN_DESC__INIT, *columns[1] = {&value};
+    Sherd__V1__TableDesc t = SHERD__V1__TABLE_DESC__INIT;
+    value.name = arena_strdup(a, "value");
+    value.type = domain->base_type;
+    value.typmod = domain->typmod;
+    value.domain = domain->below;
+    t.columns = columns;
+    t.n_columns = 1;
+    return print_test(env, a, &t, sql, is_pretty);
+}
+
+const char *print_view(const struct plan_env *env, struct arena *a,
+                       const Sherd__V1__TableDesc *view, bool is_pretty, int wrap)
+{
+    struct printing x;
+    const PgQuery__SelectStmt *s = begin(&x, env, "", view->view_sql, is_pretty);
+    const char *text = NULL;
+    struct block b;
+    x.env.view = view;
+    x.p.wrap = wrap;
+    if (s != NULL && !status_consume(analyze_select(&x.z, NULL, s, &b, NULL)) &&
+        !status_consume(analyze_unread_ctes(&x.z))) {
+        const char **names = ARENA_ARRAY(x.p.a, const char *, b.nouts + 1);
+        for (int i = 0; i < b.nouts; i++) {
+            names[i] = (size_t)i < view->n_columns ? view->columns[i]->name : b.names[i];
+        }
+        text = put(
+            &x.p, "%s;",
+            print_select(&x.p, s, (struct result_form){.names = names, .are_names_seen = true}));
+    }
+    text = end(&x, a, text);
+    return text != NULL ? text : arena_printf(a, " %s;", expr_shown(env, a, view->view_sql));
+}

@@ -1,0 +1,32 @@
+/*
+ * Texts of the catalog as PostgreSQL prints its definitions. Private to router/.
+ *
+ * These may let other fibers run. Results are in the arena. A text that cannot be analyzed now, for
+ * lack of memory or because it names what is gone, is shown as it is kept.
+ */
+#ifndef ROUTER_PRINT_PRINT_H
+#define ROUTER_PRINT_PRINT_H
+
+#include "router/plan.h"
+
+struct print_form {
+    bool is_pretty;
+    bool is_key;   /* of an index: in parentheses, unless it looks like a call */
+    type_oid type; /* of a literal that stands alone; 0: text */
+    int32_t typmod;
+};
+
+/* An expression over the table's columns; t may be NULL. */
+const char *print_expr(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
+                       const char *sql, struct print_form form);
+/* The same of a condition. */
+const char *print_test(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
+                       const char *sql, bool is_pretty);
+/* A check of the domain: over VALUE. */
+const char *print_domain_check(const struct plan_env *env, struct arena *a,
+                               const Sherd__V1__TypeDesc *domain, const char *sql, bool is_pretty);
+/* wrap: lists go on in the next line behind this column; 0: each item has a line; negative: never. */
+const char *print_view(const struct plan_env *env, struct arena *a,
+                       const Sherd__V1__TableDesc *view, bool is_pretty, int wrap);
+
+#endif
