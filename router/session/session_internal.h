@@ -20,6 +20,7 @@
 
 #define SEARCH_PATH_MAX 16
 #define SCHEMA_PG_CATALOG 11
+#define SHOW_COLUMNS_MAX 3
 
 struct session_setting {
     char *name;  /* lower case */
@@ -41,6 +42,8 @@ struct prepared {
     struct plan *plan;    /* NULL: a statement that is not planned */
     struct plan *fetched; /* FETCH, EXECUTE: the plan whose rows they give */
     enum stmt_kind kind;
+    int nshown; /* SHOW: its columns */
+    struct plan_column shown[SHOW_COLUMNS_MAX];
     int index;     /* of the statement in parsed; -1 = empty query */
     bool is_inner; /* the query inside of a PREPARE: its text does not stand for it */
     type_oid *param_types;
@@ -253,7 +256,7 @@ enum notices { NOTICES_ALL, NOTICES_WARNINGS, NOTICES_NONE };
 
 struct session_values { /* settings that each statement looks at, as they are meant */
     bool is_known;      /* else they are to be read again */
-    bool auto_retry, is_past;
+    bool auto_retry, is_past, is_replica;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum notices notices;          /* client_min_messages */
     struct session_modes defaults; /* of transactions */
@@ -358,6 +361,7 @@ struct session {
     struct arena *bind_arena;
     struct account *account; /* of all that it uses: work.c */
     struct slice text;       /* of the statement under way, for the log; borrowed */
+    char shown_number[12];   /* session_setting() of a value of the configuration */
     char ddl_tag[40];        /* "SELECT 5" of CREATE TABLE AS */
     bool is_lost;            /* a defect has ended it */
     void (*on_lost)(struct fiber *f, void *ctx, struct status *st);
@@ -461,6 +465,11 @@ const struct session_values *settings_values(struct session *s);
 bool settings_parse_ms(const char *text, uint64_t *out); /* "250", "5s", "1min" */
 bool settings_parse_isolation(struct slice text, enum txn_isolation *out);
 const char *settings_isolation_name(enum txn_isolation i);
+
+/* ---- show.c ---- */
+int show_columns(const void *node, struct plan_column out[SHOW_COLUMNS_MAX]); /* how many */
+struct status *show_statement(struct fiber *f, struct session *s, const void *node,
+                              struct sink *sink) STATUS_MUST_CHECK;
 
 /* ---- functions.c ---- */
 /* currval() and lastval() know nothing any more. */

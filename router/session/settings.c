@@ -20,6 +20,14 @@
 #include <string.h>
 #include <strings.h>
 
+/* Only a superuser may switch foreign keys off. */
+static struct status *may_set(struct session *s, const char *name)
+{
+    return strcasecmp(name, "session_replication_role") != 0 || identity_is_super(s)
+               ? NULL
+               : status_new(DENIED, "permission denied to set parameter \"%s\"", name);
+}
+
 static struct session_setting *find_value(struct session *s, const char *name)
 {
     struct session_setting *v = NULL;
@@ -111,6 +119,12 @@ const char *session_setting(struct session *s, const char *name)
                : strcasecmp(name + 12, "deferrable") == 0 ? (m.deferrable ? "on" : "off")
                                                           : NULL;
     }
+    bool is_port = strcasecmp(name, "port") == 0;
+    if (is_port || strcasecmp(name, "max_connections") == 0) {
+        snprintf(s->shown_number, sizeof(s->shown_number), "%u",
+                 is_port ? s->router->config->sql_port : s->router->config->sql_connections_max);
+        return s->shown_number;
+    }
     if (strcasecmp(name, "is_superuser") == 0) {
         return identity_is_super(s) ? "on" : "off";
     }
@@ -196,6 +210,7 @@ const struct session_values *settings_values(struct session *s)
         *v = (struct session_values){
             .is_known = true,
             .auto_retry = is_on(s, "sherd.auto_retry"),
+            .is_replica = strcmp(session_setting(s, "session_replication_role"), "replica") == 0,
             .is_past = session_setting(s, "sherd.as_of")[0] != '\0',
             .staleness_ms = settings_ms(s, "sherd.read_staleness"),
             .notices = notices_of(session_setting(s, "client_min_messages")),
@@ -353,6 +368,7 @@ static struct status *set_value(struct session *s, const char *name, const char 
                 ? set_value(s, "role", value != NULL ? "none" : NULL, scope)
                 : NULL);
     }
+    TRY(value != NULL ? may_set(s, name) : NULL);
     char *checked = NULL;
     if (value != NULL && d != NULL) {
         TRY(setting_check(d, name, value, session_setting(s, name), &checked));
@@ -530,6 +546,7 @@ struct status *settings_assignment(struct session *s, const void *set, struct ar
         : d != NULL   ? setting_check(d, x->name, value, now, &checked)
                       : NULL);
     mem_free(checked);
+    TRY(may_set(s, x->name));
     TRY(d != NULL && d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);
     *out = arena_printf(a, "%s=%s", d != NULL ? d->name : x->name, value);
     return NULL;
@@ -652,20 +669,8 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
                     n->variable_set_stmt->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL
                 ? "RESET"
                 : "SET");
-    case PG_QUERY__NODE__NODE_VARIABLE_SHOW_STMT: {
-        const char *name = n->variable_show_stmt->name;
-        if (strcasecmp(name, "all") == 0) {
-            return status_hint(status_new(UNSUPPORTED, "SHOW ALL is not supported"),
-                               "Name one setting.");
-        }
-        const char *v = session_setting(s, name);
-        if (v == NULL) {
-            return unrecognized(name);
-        }
-        const struct setting_def *d = setting_find(name);
-        TRY(send_text_row(f, sink, d != NULL ? d->name : name, v));
-        return sink->complete(f, sink, "SHOW");
-    }
+    case PG_QUERY__NODE__NODE_VARIABLE_SHOW_STMT:
+        return show_statement(f, s, n, sink);
     case PG_QUERY__NODE__NODE_DISCARD_STMT:
         if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL) {
             if (session_in_txn(s) || s->txn != NULL) {

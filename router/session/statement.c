@@ -49,8 +49,6 @@ int prepared_params(const struct prepared *p, const type_oid **out)
 
 int prepared_columns(const struct prepared *p, const struct plan_column **out)
 {
-    static const struct plan_column show_column = {
-        .name = "setting", .type = TYPE_TEXT, .typmod = -1};
     if (p->plan != NULL) {
         return plan_columns(p->plan, out);
     }
@@ -61,8 +59,8 @@ int prepared_columns(const struct prepared *p, const struct plan_column **out)
         .name = "QUERY PLAN", .type = TYPE_TEXT, .typmod = -1};
     const PgQuery__Node *n = p->index >= 0 ? parsed_node(p->parsed, p->index) : NULL;
     bool is_explain = n != NULL && n->node_case == PG_QUERY__NODE__NODE_EXPLAIN_STMT;
-    *out = is_explain ? &explain_column : &show_column;
-    return is_explain || (n != NULL && n->node_case == PG_QUERY__NODE__NODE_VARIABLE_SHOW_STMT);
+    *out = is_explain ? &explain_column : p->shown;
+    return is_explain ? 1 : p->nshown;
 }
 
 void prepared_take_params(struct prepared *p, const struct plan *plan)
@@ -179,6 +177,8 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
         if (p->kind == STMT_CURSOR || p->kind == STMT_DDL) {
             p->fetched = cursor_fetch_plan(s, parsed_node(p->parsed, 0));
             TRY_GOTO(cursor_params(f, s, p), out);
+        } else if (p->kind == STMT_SET) {
+            p->nshown = show_columns(parsed_node(p->parsed, 0), p->shown);
         } else if (p->kind == STMT_PREPARE) {
             p->fetched = executed_plan(s, parsed_node(p->parsed, 0));
         }
