@@ -516,14 +516,17 @@ static struct status *values(struct analyzer *z, struct scope *sc, const PgQuery
     sc->place = sc->srf_place = "VALUES";
     for (int i = 0; i < nrows; i++) {
         const PgQuery__List *l = s->values_lists[i]->list;
-        if (ncols >= 0 && (int)l->n_items != ncols) {
+        struct target_list row = {.cap = (int)l->n_items,
+                                  .exprs = ARENA_ARRAY(z->a, struct expr *, l->n_items),
+                                  .names = ARENA_ARRAY(z->a, const char *, l->n_items)};
+        for (size_t c = 0; c < l->n_items; c++) { /* t.* stands for its columns */
+            TRY(analyze_target(z, sc, l->items[c], "", &row));
+        }
+        if (ncols >= 0 && row.n != ncols) {
             return status_sql(INVALID, "42601", "VALUES lists must all be the same length");
         }
-        ncols = (int)l->n_items;
-        r->rows[i] = ARENA_ARRAY(z->a, struct expr *, ncols + 1);
-        for (int c = 0; c < ncols; c++) {
-            TRY(analyze_expr(z, sc, l->items[c], &r->rows[i][c]));
-        }
+        ncols = row.n;
+        r->rows[i] = row.exprs;
     }
     r->nvars = ncols;
     r->vars = ARENA_ARRAY(z->a, int, ncols + 1);
@@ -643,13 +646,13 @@ static struct status *setop_cast(struct analyzer *z, struct block *b, const type
 }
 
 /* An expression over the result's columns: one more column below the sort. */
-static struct status *order_expr(struct analyzer *z, const PgQuery__Node *n, struct block *b,
-                                 struct rel *sort, int *out_var)
+static struct status *order_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
+                                 struct block *b, struct rel *sort, int *out_var)
 {
     for (int i = 0; i < b->nouts; i++) {
         TRY(block_retype(z, b, i, TYPE_TEXT, -1)); /* literals that nothing has typed */
     }
-    struct scope *names = scope_new(z, NULL);
+    struct scope *names = scope_new(z, sc);
     struct nsitem *it = item_of_block(z, b, "");
     it->is_nameless = true;
     TRY(scope_add(z, names, it, -1));
@@ -665,8 +668,8 @@ static struct status *order_expr(struct analyzer *z, const PgQuery__Node *n, str
     return NULL;
 }
 
-static struct status *setop_order(struct analyzer *z, const PgQuery__SelectStmt *s,
-                                  struct block *out)
+static struct status *setop_order(struct analyzer *z, struct scope *sc,
+                                  const PgQuery__SelectStmt *s, struct block *out)
 {
     int n = (int)s->n_sort_clause;
     if (n == 0) {
@@ -694,7 +697,7 @@ static struct status *setop_order(struct analyzer *z, const PgQuery__SelectStmt 
             }
         }
         if (k < 0) {
-            TRY(order_expr(z, sb->node, out, r, &r->sorts[i].var));
+            TRY(order_expr(z, sc, sb->node, out, r, &r->sorts[i].var));
         }
         if (k < 0 && s->n_values_lists == 0) {
             return status_hint(
@@ -790,6 +793,12 @@ static struct status *setop(struct analyzer *z, struct scope *sc, const PgQuery_
             continue;
         }
         TRY(resolve_common(z, pair, 2, names[(int)s->op], &types[i]));
+        if (pair[1] != TYPE_UNKNOWN && pair[1] != types[i] &&
+            !cast_exists(pair[1], types[i], CAST_IMPLICIT) && type_element(pair[1]) != 0) {
+            return status_sql(INVALID, "42846", "%s could not convert type %s to %s",
+                              names[(int)s->op], type_text(z, pair[1], -1),
+                              type_text(z, types[i], -1));
+        }
     }
     for (int i = 0; recurses && i < n; i++) {
         int32_t lm = z->q->vars[l.outs[i]].typmod, rm = z->q->vars[r.outs[i]].typmod;
@@ -832,12 +841,12 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
     if (s->op != PG_QUERY__SET_OPERATION__SETOP_NONE && s->larg != NULL) {
         TRY(setop(z, sc, s, self, out));
         TRY(cte_check_recursion(z, self, s));
-        TRY(setop_order(z, s, out));
+        TRY(setop_order(z, sc, s, out));
         TRY(limit_rel(z, sc, s, &out->rel));
         trace_select(z, s, out);
     } else if (s->n_values_lists > 0) {
         TRY(values(z, sc, s, out));
-        TRY(setop_order(z, s, out));
+        TRY(setop_order(z, sc, s, out));
         TRY(limit_rel(z, sc, s, &out->rel));
     } else {
         TRY(simple(z, sc, s, out));

@@ -125,3 +125,7 @@ CREATE TABLE nowhere ()
 SELECT set_config('search_path', NULL, false)
 CREATE TEMP TABLE refers (id int REFERENCES p)
 ALTER TABLE moved SET SCHEMA public
+SELECT v.* FROM p, LATERAL (VALUES (p.*, 1), (0, 0, '', 2)) v
+SELECT (VALUES (1), (3) ORDER BY abs(column1 - id), 1 LIMIT 1) FROM p
+CREATE VIEW counted AS SELECT (SELECT count(*) FROM c WHERE c.p = p.id) n, count(*) FROM p GROUP BY (SELECT count(*) FROM c WHERE c.p = p.id)
+TABLE counted
