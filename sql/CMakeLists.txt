@@ -4,7 +4,7 @@ file(GLOB_RECURSE SQL_SOURCES CONFIGURE_DEPENDS *.c)
 sherd_library(sql
   SOURCES ${SQL_SOURCES}
   LINK sherd::base
-  PRIVATE_LINK PkgConfig::GMP PkgConfig::XXHASH PkgConfig::PCRE2 PkgConfig::OPENSSL m
+  PRIVATE_LINK PkgConfig::EXPAT PkgConfig::GMP PkgConfig::XXHASH PkgConfig::PCRE2 PkgConfig::OPENSSL m
                PkgConfig::ZLIB PkgConfig::CRYPT sherd_ext_stemmer PkgConfig::ICU
 )
 target_compile_definitions(sherd_sql PRIVATE SHERD_CLIENT_CODE=1) # docs/FAULTS.md, "A defect"

@@ -79,12 +79,12 @@ static struct status *parse_element(struct array_text *t)
         t->p++;
         keep = text.len;
         skip_blanks(t);
-        if (t->p < t->end && *t->p != ',' && *t->p != '}') {
+        if (t->p < t->end && *t->p != type_delimiter(t->element) && *t->p != '}') {
             st = malformed(t, "Unexpected array element.");
             goto out;
         }
     } else {
-        while (t->p < t->end && *t->p != ',' && *t->p != '}') {
+        while (t->p < t->end && *t->p != type_delimiter(t->element) && *t->p != '}') {
             bool is_escape = *t->p == '\\';
             if (*t->p == '"' || *t->p == '{') {
                 st = malformed(t, *t->p == '"' ? "Unexpected array element."
@@ -157,7 +157,7 @@ static struct status *parse_level(struct array_text *t, int depth)
         if (c == '}') {
             break;
         }
-        if (c != ',') {
+        if (c != type_delimiter(t->element)) {
             return malformed(t, "Unexpected array element.");
         }
     }
@@ -272,23 +272,24 @@ struct status *array_parse(struct arena *a, const struct type_io *io, type_oid e
 /* ---- out ---- */
 
 /* Whether an element's text has to be quoted. */
-static bool needs_quotes(struct slice s)
+static bool needs_quotes(type_oid element, struct slice s)
 {
     if (s.len == 0 || slice_is_word(s, "null")) {
         return true;
     }
     for (size_t i = 0; i < s.len; i++) {
         uint8_t c = s.data[i];
-        if (c == '"' || c == '\\' || c == '{' || c == '}' || c == ',' || is_blank(c)) {
+        if (c == '"' || c == '\\' || c == '{' || c == '}' || c == type_delimiter(element) ||
+            is_blank(c)) {
             return true;
         }
     }
     return false;
 }
 
-static void put_element(struct buf *out, struct slice text)
+static void put_element(struct buf *out, type_oid element, struct slice text)
 {
-    if (!needs_quotes(text)) {
+    if (!needs_quotes(element, text)) {
         buf_put_slice(out, text);
         return;
     }
@@ -334,7 +335,7 @@ void array_format(const struct type_io *io, const struct datum *d, struct buf *o
     while (array_next(&it, &e)) {
         int at = it.index - 1, opens = array_opens(&s, at);
         if (at > 0) {
-            buf_put_u8(out, ',');
+            buf_put_u8(out, (uint8_t)type_delimiter(it.element));
         }
         for (int i = 0; i < opens; i++) {
             buf_put_u8(out, '{');
@@ -344,7 +345,7 @@ void array_format(const struct type_io *io, const struct datum *d, struct buf *o
         } else {
             buf_clear(&text);
             type_output(io, it.element, &e, &text);
-            put_element(out, buf_slice(&text));
+            put_element(out, it.element, buf_slice(&text));
         }
         for (int i = array_opens(&s, at + 1); i > 0; i--) {
             buf_put_u8(out, '}');

@@ -105,6 +105,12 @@ type_oid type_compared_as(type_oid type)
     return type == TYPE_VARCHAR ? TYPE_TEXT : type == TYPE_CIDR ? TYPE_INET : type;
 }
 
+bool type_has_order(type_oid type)
+{
+    const struct type_info *t = type_find(type_element(type) != 0 ? type_element(type) : type);
+    return t == NULL || (t->category != 'G' && t->oid != TYPE_XML);
+}
+
 bool type_is_new(type_oid type)
 {
     static const type_oid first[] = {

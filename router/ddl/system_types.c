@@ -89,6 +89,23 @@
       2493, "cash_send")                                                                           \
     X(CIDR, 0, "", 0, 'm', 1267, "cidr_in", 1427, "cidr_out", 2498, "cidr_recv", 2499,             \
       "cidr_send")                                                                                 \
+    X(TID, 10050, "tid_ops", 2789, 'p', 48, "tidin", 49, "tidout", 2438, "tidrecv", 2439,          \
+      "tidsend")                                                                                   \
+    X(PG_LSN, 10067, "pg_lsn_ops", 3253, 'p', 3229, "pg_lsn_in", 3230, "pg_lsn_out", 3238,         \
+      "pg_lsn_recv", 3239, "pg_lsn_send")                                                          \
+    X(LSEG, 0, "", 0, 'p', 119, "lseg_in", 120, "lseg_out", 2480, "lseg_recv", 2481, "lseg_send")  \
+    X(XML, 0, "", 0, 'x', 2893, "xml_in", 2894, "xml_out", 2898, "xml_recv", 2899, "xml_send")     \
+    X(CIRCLE, 0, "", 0, 'p', 1450, "circle_in", 1451, "circle_out", 2490, "circle_recv", 2491,     \
+      "circle_send")                                                                               \
+    X(POINT, 0, "", 0, 'p', 117, "point_in", 118, "point_out", 2428, "point_recv", 2429,           \
+      "point_send")                                                                                \
+    X(BOX, 0, "", 0, 'p', 123, "box_in", 124, "box_out", 2484, "box_recv", 2485, "box_send")       \
+    X(XID, 0, "", 0, 'p', 50, "xidin", 51, "xidout", 2440, "xidrecv", 2441, "xidsend")             \
+    X(LINE, 0, "", 0, 'p', 1490, "line_in", 1491, "line_out", 2488, "line_recv", 2489,             \
+      "line_send")                                                                                 \
+    X(POLYGON, 0, "", 0, 'x', 347, "poly_in", 348, "poly_out", 2486, "poly_recv", 2487,            \
+      "poly_send")                                                                                 \
+    X(PATH, 0, "", 0, 'x', 121, "path_in", 122, "path_out", 2482, "path_recv", 2483, "path_send")  \
     X(NUMERIC, 3125, "numeric_ops", 1988, 'm', 1701, "numeric_in", 1702, "numeric_out", 2460,      \
       "numeric_recv", 2461, "numeric_send")                                                        \
     X(REGCLASS, 0, "", 0, 'p', 2218, "regclassin", 2219, "regclassout", 2452, "regclassrecv",      \
@@ -262,7 +279,7 @@ FILL(pg_type)
         put_char(&m, t->category);
         put_bool(&m, t->is_preferred);
         put_bool(&m, true);
-        put_char(&m, ',');
+        put_char(&m, type_delimiter(t->oid));
         put_oid(&m, 0);
         put_int(&m, t->element != 0       ? 6179
                     : t->oid == TYPE_NAME ? 6180
@@ -483,7 +500,8 @@ FILL(pg_opfamily)
                {1970, "float_ops"},        {1976, "integer_ops"},
                {1982, "interval_ops"},     {1988, "numeric_ops"},
                {1989, "oid_ops"},          {1994, "text_ops"},
-               {1996, "time_ops"},         {423, "bit_ops"},
+               {1996, "time_ops"},         {2789, "tid_ops"},
+               {3253, "pg_lsn_ops"},       {423, "bit_ops"},
                {1974, "network_ops"},      {1984, "macaddr_ops"},
                {3371, "macaddr8_ops"},     {2000, "timetz_ops"},
                {2002, "varbit_ops"},       {2099, "money_ops"},

@@ -20,6 +20,23 @@ static inline struct status *form_bad_size(const struct type_info *t)
     return status_sql(INVALID, "22P03", "incorrect binary data format for type %s", t->name);
 }
 
+/* Up to eight bytes as a big-endian number, and back. */
+static inline uint64_t form_number(struct slice s)
+{
+    uint64_t v = 0;
+    for (size_t i = 0; i < s.len; i++) {
+        v = v << 8 | s.data[i];
+    }
+    return v;
+}
+
+static inline struct datum form_number_bytes(struct arena *a, uint64_t v, size_t size)
+{
+    uint8_t *p = arena_alloc(a, 8);
+    set_u64(p, v);
+    return datum_bytes(slice_make(p + 8 - size, size));
+}
+
 /* -1: c is no hexadecimal digit. */
 static inline int form_hex(uint8_t c)
 {

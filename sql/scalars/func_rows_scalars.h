@@ -3,10 +3,13 @@
 #ifndef SQL_SCALARS_FUNC_ROWS_SCALARS_H
 #define SQL_SCALARS_FUNC_ROWS_SCALARS_H
 
+#include "../geometry/func_rows_geometry.h"
+
 /* clang-format off */
 #define FUNC_ROWS_SCALARS(F) \
     FUNC_ROWS_INET(F) FUNC_ROWS_MACADDR(F) FUNC_ROWS_BIT(F) FUNC_ROWS_MONEY(F) FUNC_ROWS_TIMETZ(F) \
-    FUNC_ROWS_ANY_TYPE(F) FUNC_ROWS_COLLATED(F) FUNC_ROWS_UNICODE(F) FUNC_ROWS_USER_RANGE(F)
+    FUNC_ROWS_ANY_TYPE(F) FUNC_ROWS_COLLATED(F) FUNC_ROWS_UNICODE(F) FUNC_ROWS_USER_RANGE(F) \
+    FUNC_ROWS_GEOMETRY(F) FUNC_ROWS_XML(F) FUNC_ROWS_PLACES(F)
 
 #define FUNC_ROWS_INET(F) \
     F(920, "network_eq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(INET), T(INET)), cmp_s_eq) \
@@ -248,7 +251,40 @@
     F(12220, "range_make", NULL, SCALAR, IMMUTABLE, NEW, 1, T(ANY), ARGS(T(ANYELEMENT), T(ANYELEMENT), T(TEXT)), fn_range_make) \
     F(12221, "multirange_make", NULL, SCALAR, IMMUTABLE, VARIADIC | NEW, 0, T(ANYMULTIRANGE), ARGS(T(ANYRANGE)), fn_multirange_make)
 
+#define FUNC_ROWS_XML(F) \
+    F(2896, "xml", NULL, SCALAR, STABLE, CAST | STRICT | NEW, 0, T(XML), ARGS(T(TEXT)), fn_xml_parse) \
+    F(3051, "xml_is_well_formed", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_content) \
+    F(3053, "xml_is_well_formed_content", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_content) \
+    F(3052, "xml_is_well_formed_document", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_document) \
+    F(12240, "xml_parse", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(XML), ARGS(T(TEXT), T(BOOL)), fn_xml_parse)
+
+#define FUNC_ROWS_PLACES(F) \
+    F(1292, "tideq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_eq) \
+    F(1265, "tidne", "<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_ne) \
+    F(2790, "tidgt", ">", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_gt) \
+    F(2791, "tidlt", "<", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_lt) \
+    F(2792, "tidge", ">=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_ge) \
+    F(2793, "tidle", "<=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_le) \
+    F(3231, "pg_lsn_lt", "<", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(PG_LSN), T(PG_LSN)), cmp_s_lt) \
+    F(3232, "pg_lsn_le", "<=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(PG_LSN), T(PG_LSN)), cmp_s_le) \
+    F(3233, "pg_lsn_eq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(PG_LSN), T(PG_LSN)), cmp_s_eq) \
+    F(3234, "pg_lsn_ge", ">=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(PG_LSN), T(PG_LSN)), cmp_s_ge) \
+    F(3235, "pg_lsn_gt", ">", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(PG_LSN), T(PG_LSN)), cmp_s_gt) \
+    F(3236, "pg_lsn_ne", "<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(PG_LSN), T(PG_LSN)), cmp_s_ne) \
+    F(3237, "pg_lsn_mi", "-", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(NUMERIC), ARGS(T(PG_LSN), T(PG_LSN)), fn_lsn_distance) \
+    F(5022, "pg_lsn_pli", "+", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(PG_LSN), ARGS(T(PG_LSN), T(NUMERIC)), fn_lsn_move) \
+    F(5023, "numeric_pl_pg_lsn", "+", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(PG_LSN), ARGS(T(NUMERIC), T(PG_LSN)), fn_lsn_move) \
+    F(5024, "pg_lsn_mii", "-", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(PG_LSN), ARGS(T(PG_LSN), T(NUMERIC)), fn_lsn_move) \
+    F(68, "xideq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID), T(XID)), cmp_i_eq) \
+    F(1319, "xideqint4", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID), T(INT4)), cmp_i_eq) \
+    F(3308, "xidneq", "<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID), T(XID)), cmp_i_ne) \
+    F(3309, "xidneqint4", "<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID), T(INT4)), cmp_i_ne)
+
 #define FUNC_ROWS_SCALARS_AGG(G) \
+    G(2797, "max", T(TID), ARGS(T(TID)), agg_max) \
+    G(4189, "max", T(PG_LSN), ARGS(T(PG_LSN)), agg_max) \
+    G(2798, "min", T(TID), ARGS(T(TID)), agg_min) \
+    G(4190, "min", T(PG_LSN), ARGS(T(PG_LSN)), agg_min) \
     G(12214, "collated_min", T(ANYELEMENT), ARGS(T(ANYELEMENT), T(TEXT)), agg_collated_min) \
     G(12215, "collated_max", T(ANYELEMENT), ARGS(T(ANYELEMENT), T(TEXT)), agg_collated_max) \
     G(4389, "range_intersect_agg", T(ANYMULTIRANGE), ARGS(T(ANYMULTIRANGE)), agg_range_common) \

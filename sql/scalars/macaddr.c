@@ -6,18 +6,12 @@
 
 static uint64_t mac_get(const struct datum *d)
 {
-    uint64_t v = 0;
-    for (uint32_t i = 0; i < d->len; i++) {
-        v = v << 8 | d->p[i];
-    }
-    return v;
+    return form_number(datum_slice(d));
 }
 
 static struct status *mac_put(struct arena *a, type_oid type, uint64_t v, struct datum *out)
 {
-    uint8_t *p = arena_alloc(a, 8);
-    set_u64(p, v);
-    *out = datum_bytes(type == TYPE_MACADDR ? slice_make(p + 2, 6) : slice_make(p, 8));
+    *out = form_number_bytes(a, v, type == TYPE_MACADDR ? 6 : 8);
     return NULL;
 }
 

@@ -11,8 +11,8 @@ static inline const struct type_info *pick_type(uint16_t choice)
     static const struct type_info *real[128];
     static size_t count;
     if (count == 0) {
-        const struct type_info *all[128];
-        size_t n = type_all(all, 128);
+        const struct type_info *all[256];
+        size_t n = type_all(all, 256);
         for (size_t i = 0; i < n; i++) {
             if (all[i]->category != 'P' && all[i]->category != 'X') {
                 real[count++] = all[i];

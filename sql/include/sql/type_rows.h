@@ -51,6 +51,17 @@
     X(MACADDR8, 774, 775, "macaddr8", "macaddr8", 'U', false, 8, 'i', false, BYTES, macaddr8)      \
     X(BIT, 1560, 1561, "bit", "bit", 'V', false, -1, 'i', false, BYTES, bit)                       \
     X(VARBIT, 1562, 1563, "varbit", "bit varying", 'V', true, -1, 'i', false, BYTES, bit)          \
+    X(TID, 27, 1010, "tid", "tid", 'U', false, 6, 's', false, BYTES, tid)                          \
+    X(XID, 28, 1011, "xid", "xid", 'U', false, 4, 'i', false, UINT4, oid)                          \
+    X(XML, 142, 143, "xml", "xml", 'U', false, -1, 'i', false, BYTES, xml)                         \
+    X(POINT, 600, 1017, "point", "point", 'G', false, 16, 'd', false, BYTES, figure)               \
+    X(LSEG, 601, 1018, "lseg", "lseg", 'G', false, 32, 'd', false, BYTES, figure)                  \
+    X(PATH, 602, 1019, "path", "path", 'G', false, -1, 'd', false, BYTES, figure)                  \
+    X(BOX, 603, 1020, "box", "box", 'G', false, 32, 'd', false, BYTES, figure)                     \
+    X(POLYGON, 604, 1027, "polygon", "polygon", 'G', false, -1, 'd', false, BYTES, figure)         \
+    X(LINE, 628, 629, "line", "line", 'G', false, 24, 'd', false, BYTES, figure)                   \
+    X(CIRCLE, 718, 719, "circle", "circle", 'G', false, 24, 'd', false, BYTES, figure)             \
+    X(PG_LSN, 3220, 3221, "pg_lsn", "pg_lsn", 'U', false, 8, 'd', false, BYTES, lsn)               \
     X(NUMERIC, 1700, 1231, "numeric", "numeric", 'N', false, -1, 'i', false, NUMERIC, numeric)     \
     X(REGPROCEDURE, 2202, 2207, "regprocedure", "regprocedure", 'N', false, 4, 'i', false, UINT4,  \
       reg)                                                                                         \

@@ -182,6 +182,14 @@ type_oid type_array(type_oid type);
 type_oid type_compared_as(type_oid type);
 /* A type, or an array of one, that the first release did not have: FEATURE_NEW_TYPES. */
 bool type_is_new(type_oid type);
+/* False of xml and the geometric types, and of arrays of them: they cannot be sorted, grouped or
+ * keys, and what = and < they have are not those of type_compare(). */
+bool type_has_order(type_oid type);
+/* What stands between values of it in the text of an array. */
+static inline char type_delimiter(type_oid type)
+{
+    return type == TYPE_BOX || type == TYPE_BOX_ARRAY ? ';' : ',';
+}
 
 /* Of a range or a multirange; the other two lead from a subtype. 0: there is none. */
 type_oid range_subtype(type_oid type);

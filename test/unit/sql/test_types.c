@@ -24,9 +24,9 @@ static void gives_what_postgresql_gives(void **state)
 static void every_type_is_found_by_oid_and_name(void **state)
 {
     (void)state;
-    const struct type_info *list[128];
-    size_t n = type_all(list, 128);
-    assert_true(n > 40 && n < 128);
+    const struct type_info *list[256];
+    size_t n = type_all(list, 256);
+    assert_true(n > 40 && n < 256);
     for (size_t i = 0; i < n; i++) {
         assert_ptr_equal(type_find(list[i]->oid), list[i]);
         assert_ptr_equal(type_find_name(slice_str(list[i]->name)), list[i]);
@@ -152,8 +152,8 @@ static void floats_read_back_as_themselves(void **state)
 static void binary_garbage_is_refused_or_read(void **state)
 {
     (void)state;
-    const struct type_info *list[128];
-    size_t n = type_all(list, 128);
+    const struct type_info *list[256];
+    size_t n = type_all(list, 256);
     struct rng r;
     rng_seed(&r, 2);
     for (int i = 0; i < 50000; i++) {

@@ -12,6 +12,7 @@ sherd_packages:
   - libleveldb1d
   - libmicrohttpd12
   - libpcre2-8-0
+  - libexpat1
   - libpg-query1504.0
   - libprotobuf-c1
   - libraft2

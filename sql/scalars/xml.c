@@ -1,0 +1,170 @@
+/*
+ * xml: a text that Expat has found well formed, as a document or as content (what may stand within
+ * an element). External entities are never read, and Expat bounds the growth of internal ones.
+ */
+#include "forms.h"
+
+#include "base/turn.h"
+
+#include <expat.h>
+
+enum {
+    BYTES_A_TURN = 1 << 18,
+    DEPTH_MAX = 256,   /* of elements, as in PostgreSQL */
+    ENTITIES_MAX = 64, /* declared: Expat recurses through them */
+};
+
+struct check {
+    XML_Parser parser;
+    int depth, entities;
+};
+
+static void on_start(void *ctx, UNUSED const char *name, UNUSED const char **attributes)
+{
+    struct check *c = ctx;
+    if (c->depth++ > DEPTH_MAX) {
+        XML_StopParser(c->parser, XML_FALSE);
+    }
+}
+
+static void on_end(void *ctx, UNUSED const char *name)
+{
+    ((struct check *)ctx)->depth--;
+}
+
+static void on_entity(void *ctx, UNUSED const char *name, UNUSED int is_parameter,
+                      UNUSED const char *value, UNUSED int len, UNUSED const char *base,
+                      UNUSED const char *system_id, UNUSED const char *public_id,
+                      UNUSED const char *notation)
+{
+    struct check *c = ctx;
+    if (++c->entities > ENTITIES_MAX) {
+        XML_StopParser(c->parser, XML_FALSE);
+    }
+}
+
+/* Of "<?xml ...?>" at the start; or 0. */
+static size_t declaration_size(struct slice s)
+{
+    bool has = s.len > 6 && memcmp(s.data, "<?xml", 5) == 0 && is_blank(s.data[5]);
+    const uint8_t *end = has ? memmem(s.data, s.len, "?>", 2) : NULL;
+    return end != NULL ? (size_t)(end + 2 - s.data) : 0;
+}
+
+/* Content is read as a document with an element around it. */
+static struct status *check_as(struct slice s, bool is_document)
+{
+    size_t head = declaration_size(s);
+    struct slice parts[] = {slice_make(s.data, head), slice_str(is_document ? "" : "<_>"), s,
+                            slice_str(is_document ? "" : "</_>")};
+    struct check c = {.parser = XML_ParserCreate("UTF-8")};
+    struct status *st = NULL;
+    bool is_good = true;
+    if (c.parser == NULL) {
+        return status_sql(LIMIT, "53200", "out of memory");
+    }
+    XML_SetUserData(c.parser, &c);
+    XML_SetElementHandler(c.parser, on_start, on_end);
+    XML_SetEntityDeclHandler(c.parser, on_entity);
+    for (size_t i = 0; i < 4; i++) {
+        for (size_t at = i == 2 ? head : 0; at < parts[i].len && is_good && st == NULL;
+             at += BYTES_A_TURN) {
+            size_t left = parts[i].len - at;
+            is_good =
+                XML_Parse(c.parser, (const char *)parts[i].data + at,
+                          left < BYTES_A_TURN ? (int)left : BYTES_A_TURN, false) == XML_STATUS_OK;
+            st = left > BYTES_A_TURN ? turn_share_here() : NULL;
+        }
+    }
+    if (st == NULL && (!is_good || XML_Parse(c.parser, "", 0, true) != XML_STATUS_OK)) {
+        enum XML_Error error = XML_GetErrorCode(c.parser);
+        st = status_detail(status_sql(INVALID, is_document ? "2200M" : "2200N", "invalid XML %s",
+                                      is_document ? "document" : "content"),
+                           "line %lu: %s", XML_GetCurrentLineNumber(c.parser),
+                           error == XML_ERROR_ABORTED ? "too deep, or too many entities"
+                                                      : XML_ErrorString(error));
+    }
+    XML_ParserFree(c.parser);
+    return st;
+}
+
+/* Every document is content, also one with a DOCTYPE. */
+static struct status *check(struct slice s, bool is_document)
+{
+    struct status *st = check_as(s, is_document);
+    if (is_document || !status_is(st, STATUS_INVALID)) {
+        return st;
+    }
+    struct status *whole = check_as(s, true);
+    bool is_neither = status_is(whole, STATUS_INVALID);
+    status_free(is_neither ? whole : st);
+    return is_neither ? st : whole;
+}
+
+FORM_READ(input)
+{
+    TRY(text_input(a, TYPE_TEXT, -1, s, out));
+    return check(datum_slice(out), false);
+}
+
+/* The quoted value behind a word of a declaration; empty when there is none. */
+static struct slice declared(struct slice head, const char *word)
+{
+    const uint8_t *at = memmem(head.data, head.len, word, strlen(word)),
+                  *end = head.data + head.len;
+    while (at != NULL && at < end && *at != '"' && *at != '\'') {
+        at++;
+    }
+    const uint8_t *close =
+        at != NULL && at < end ? memchr(at + 1, *at, (size_t)(end - at - 1)) : NULL;
+    return close != NULL ? slice_make(at + 1, (size_t)(close - at - 1)) : slice_str("");
+}
+
+/* A declaration loses its encoding, which is the client's now, and goes if it says nothing else. */
+FORM_WRITE(output)
+{
+    struct slice rest = datum_slice(d), head = slice_make(d->p, declaration_size(rest));
+    if (head.len > 0) {
+        struct slice version = declared(head, "version"), alone = declared(head, "standalone");
+        rest = slice_make(d->p + head.len, d->len - head.len);
+        if (alone.len > 0 || !slice_eq(version, slice_str("1.0"))) {
+            buf_printf(out, "<?xml version=\"%.*s%s%.*s\"?>", (int)version.len,
+                       (const char *)version.data, alone.len > 0 ? "\" standalone=\"" : "",
+                       (int)alone.len, (const char *)alone.data);
+            buf_put_slice(out, rest);
+            return;
+        }
+    }
+    form_take(&rest, '\n');
+    buf_put_slice(out, rest);
+}
+
+const struct type_ops type_ops_xml = {
+    .input = input, .output = output, .recv = input, .send = output};
+
+/* xml(text), and XMLPARSE: (text, whether it must be a document). */
+FUNC(fn_xml_parse)
+{
+    *out = args[0];
+    return check(datum_slice(args), nargs > 1 && args[1].i != 0);
+}
+
+static struct status *is_well_formed(const struct datum *d, bool is_document, struct datum *out)
+{
+    struct status *st = check(datum_slice(d), is_document);
+    if (st != NULL && !status_is(st, STATUS_INVALID)) {
+        return st;
+    }
+    *out = datum_bool(!status_consume(st));
+    return NULL;
+}
+
+FUNC(fn_xml_is_content)
+{
+    return is_well_formed(args, false, out);
+}
+
+FUNC(fn_xml_is_document)
+{
+    return is_well_formed(args, true, out);
+}
