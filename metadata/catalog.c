@@ -133,7 +133,11 @@ static struct typed_table *typed_table_take(Sherd__V1__TableDesc *t)
         f->type = c->type;
         f->typmod = c->typmod;
         f->domain = c->domain;
-        f->dropped = c->dropped || (t->hidden_primary_key && strcmp(c->name, "sherd_rowid") == 0);
+        bool is_partitioned = t->partition_key != NULL;
+        f->dropped =
+            c->dropped ||
+            ((t->hidden_primary_key || is_partitioned) && strcmp(c->name, "sherd_rowid") == 0) ||
+            (is_partitioned && strcmp(c->name, "tableoid") == 0);
     }
     return x;
 }

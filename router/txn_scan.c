@@ -60,7 +60,7 @@ struct scan {
     bool is_latest;
     uint64_t snapshot;   /* READ COMMITTED: the statement's, also when it is read on after others */
     uint64_t current_ts; /* txn_scan_current(): not 0 from the first page on */
-    bool is_current;
+    bool is_current, is_unrecorded;
     bool is_single;    /* all in one shard */
     bool is_last;      /* a change: nothing follows in this transaction */
     bool with_commit;  /* the change carries its commit */
@@ -309,6 +309,7 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     } else {
         q.ts = sc->is_current ? sc->current_ts : sc->snapshot != 0 ? sc->snapshot : t->start;
         q.current = sc->is_current;
+        q.unrecorded = sc->is_unrecorded;
     }
     struct buf bytes = {0};
     fill_fragment(sc, p, &bytes, &q);
@@ -574,6 +575,7 @@ static struct op *scan_by_keys(struct arena *a, struct scan *sc, const struct sl
     qsort(fr.spans, count, sizeof(*fr.spans), compare_spans);
     struct op *op = scan_create(a, sc->t, &fr, false);
     CONTAINER_OF(op, struct scan, op)->is_current = sc->is_current;
+    CONTAINER_OF(op, struct scan, op)->is_unrecorded = sc->is_unrecorded;
     return op;
 }
 
@@ -909,6 +911,13 @@ struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragmen
     struct op *op = scan_create(a, t, fragment, false);
     CONTAINER_OF(op, struct scan, op)->is_current = true;
     return op;
+}
+
+struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment *fragment)
+{
+    struct scan *sc = CONTAINER_OF(scan_create(a, t, fragment, true), struct scan, op);
+    sc->is_current = sc->is_unrecorded = true;
+    return &sc->op;
 }
 
 struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragment, bool ordered)

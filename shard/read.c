@@ -947,6 +947,7 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
         rd.lock_timeout_ms = req->txn->lock_timeout_ms;
         work_use_table(rd.work, rd.fr->table_id, rd.fr->schema_version);
         rd.is_recording = rd.work->isolation == SHERD__V1__ISOLATION__SERIALIZABLE || req->current;
+        rd.is_recording &= !req->unrecorded;
         st = read_in_work(f, &rd, &b);
     } else if (rd.fr->lock != LOCK_NONE) {
         st = status_new(INVALID, "a locking read needs a transaction");

@@ -721,7 +721,10 @@
     F(3260, "generate_series", NULL, SET, IMMUTABLE, STRICT, 0, T(NUMERIC), ARGS(T(NUMERIC), T(NUMERIC)), fn_generate_series) \
     F(1191, "generate_subscripts", NULL, SET, IMMUTABLE, STRICT, 0, T(INT4), ARGS(T(ANYARRAY), T(INT4), T(BOOL)), fn_generate_subscripts) \
     F(1192, "generate_subscripts", NULL, SET, IMMUTABLE, STRICT, 0, T(INT4), ARGS(T(ANYARRAY), T(INT4)), fn_generate_subscripts) \
-    F(3425, "pg_partition_ancestors", NULL, SET, IMMUTABLE, STRICT, 0, T(REGCLASS), ARGS(T(REGCLASS)), fn_no_relations) \
+    F(3425, "pg_partition_ancestors", NULL, SET, STABLE, NS | STRICT, 0, T(REGCLASS), ARGS(T(REGCLASS)), fn_none) \
+    F(3423, "pg_partition_tree", NULL, SET, STABLE, NS | STRICT, 0, T(RECORD), ARGS(T(REGCLASS)), fn_none) \
+    F(3408, "pg_get_partition_constraintdef", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID)), fn_none) \
+    F(5028, "satisfies_hash_partition", NULL, SCALAR, IMMUTABLE, NEW | VARIADIC, 0, T(BOOL), ARGS(T(OID), T(INT4), T(INT4), T(ANY)), fn_satisfies_hash_partition) \
     F(2767, "regexp_split_to_array", NULL, SCALAR, IMMUTABLE, STRICT, 0, T(TEXT_ARRAY), ARGS(T(TEXT), T(TEXT)), fn_regexp_split_to_array) \
     F(2768, "regexp_split_to_array", NULL, SCALAR, IMMUTABLE, STRICT, 0, T(TEXT_ARRAY), ARGS(T(TEXT), T(TEXT), T(TEXT)), fn_regexp_split_to_array) \
     F(2765, "regexp_split_to_table", NULL, SET, IMMUTABLE, STRICT, 0, T(TEXT), ARGS(T(TEXT), T(TEXT)), fn_regexp_split_to_array) \

@@ -166,6 +166,11 @@ const struct func_column *func_columns(const struct func_def *f)
         /* pgp_armor_headers, each(hstore) */
         {12430, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},
         {12502, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},
+        {3423,
+         {{"relid", TYPE_REGCLASS},
+          {"parentrelid", TYPE_REGCLASS},
+          {"isleaf", TYPE_BOOL},
+          {"level", TYPE_INT4}}},                            /* pg_partition_tree */
         {3958, {{"key", TYPE_TEXT}, {"value", TYPE_JSON}}},  /* json_each */
         {3959, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},  /* json_each_text */
         {3208, {{"key", TYPE_TEXT}, {"value", TYPE_JSONB}}}, /* jsonb_each */

@@ -483,12 +483,6 @@ FUNC(fn_string_to_array)
     return build(ctx, TYPE_TEXT, p.e, (int)p.n, out);
 }
 
-/* There are no partitions. */
-FUNC(fn_no_relations)
-{
-    return build(ctx, TYPE_REGCLASS, NULL, 0, out);
-}
-
 /* Column 0: the elements, column 1: their numbers from 1 on. */
 FUNC(fn_expand_array)
 {

@@ -484,6 +484,9 @@ struct status *index_prefix_key(const Sherd__V1__TableDesc *t, const Sherd__V1__
 /* Whether no other row may have this one's values in the index: it is unique, and none of them is
  * NULL, or NULLs are not distinct in it. */
 bool index_excludes(const Sherd__V1__IndexDesc *ix, const struct datum *row);
+/* "(a, b)=(1, x)", for messages. */
+void index_put_key(struct buf *out, const struct type_io *io, const Sherd__V1__TableDesc *t,
+                   const Sherd__V1__IndexDesc *ix, const struct datum *row);
 /* Whether the virtual column is one of an index. */
 bool index_has_expr(const Sherd__V1__TableDesc *t, uint32_t ordinal);
 /* Whether the text of an expression has to stand in parentheses. */

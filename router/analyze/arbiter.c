@@ -40,8 +40,8 @@ static struct status *fits(struct analyzer *z, const Sherd__V1__TableDesc *t,
 {
     struct status *st = NULL;
     bool is_unique = ix->unique || ix->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
-    *out = is_unique && (int)ix->n_columns == target->n &&
-           ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
+    *out = is_unique && ix->exclude_method[0] == '\0' && (int)ix->n_columns == target->n &&
+           ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->is_incomplete;
     for (size_t k = 0; k < ix->n_columns && *out; k++) {
         *out = names_column(z, t, target, t->columns[ix->columns[k]->ordinal], &st);
     }
@@ -136,6 +136,11 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d,
         bool is_meant =
             by_name && (ix->constraint || ix->unique) && strcmp(ix->name, inf->conname) == 0;
         TRY(by_name ? NULL : fits(z, t, ix, &target, &is_meant));
+        if (is_meant && ix->exclude_method[0] != '\0' &&
+            oc->action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_UPDATE) {
+            return status_sql(INVALID, "42809",
+                              "ON CONFLICT DO UPDATE not supported with exclusion constraints");
+        }
         if (is_meant) {
             d->arbiter = ix;
             return refuse_later(t, ix);

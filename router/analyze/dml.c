@@ -454,6 +454,10 @@ struct status *current_of(struct analyzer *z, struct scope *sc, const PgQuery__C
         return unsupported(z, -1, "WHERE CURRENT OF here");
     }
     const Sherd__V1__IndexDesc *key = target->table->indexes[0];
+    if (target->table->partition_key != NULL &&
+        (target->table->hidden_primary_key || key->is_incomplete)) {
+        return unsupported(z, -1, "WHERE CURRENT OF on a partitioned table without a primary key");
+    }
     *out = NULL;
     for (size_t i = 0; i < key->n_columns; i++) {
         struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3), *eq;
@@ -645,6 +649,7 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
     struct rel *self = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &target),
                *r = self;
     d->old_vars = d->row_vars = self->col_vars;
+    self->is_only = !rv->inh;
     rights_of_target(z, target, d);
     TRY(scope_add(z, sc, target, rv->location));
     if (c->nfrom > 0) {

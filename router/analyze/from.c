@@ -208,6 +208,8 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     }
     struct nsitem *it;
     struct rel *r = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &it);
+    r->is_only = !rv->inh;
+    TRY(item_alias(z, it, rv->alias, rv->location));
     rights_of_item(z, it);
     *out = r;
     return source_add(z, sc, it, rv);

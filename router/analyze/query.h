@@ -121,6 +121,7 @@ struct rel {
     int *col_vars; /* by ordinal; -1 = dropped */
     enum lock_mode lock;
     enum lock_wait lock_wait;
+    bool is_only; /* ONLY: not the rows of its partitions */
     const struct system_table *system;
     struct expr *guard; /* TABLE: only rows for which it is true may be looked at; or NULL */
     bool is_barrier;    /* LIMIT without one: only conditions that tell nothing go below it */

@@ -15,6 +15,9 @@
 
 bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
 {
+    if (t->partition_key != NULL) { /* where a row is stored: plan/partition.h */
+        return strcmp(c->name, "sherd_rowid") == 0 || strcmp(c->name, "tableoid") == 0;
+    }
     return t->hidden_primary_key && strcmp(c->name, "sherd_rowid") == 0;
 }
 
@@ -248,8 +251,8 @@ bool has_operator(const char *s)
     return false;
 }
 
-struct status *unique_violation(const struct type_io *io, const Sherd__V1__TableDesc *t,
-                                const Sherd__V1__IndexDesc *ix, const struct datum *row)
+void index_put_key(struct buf *out, const struct type_io *io, const Sherd__V1__TableDesc *t,
+                   const Sherd__V1__IndexDesc *ix, const struct datum *row)
 {
     struct buf names = {0}, values = {0};
     for (size_t i = 0; i < ix->n_columns; i++) {
@@ -266,12 +269,22 @@ struct status *unique_violation(const struct type_io *io, const Sherd__V1__Table
             type_output(io, c->type, d, &values);
         }
     }
-    struct status *st = status_sql(
-        CONSTRAINT, "23505", "duplicate key value violates unique constraint \"%s\"", ix->name);
-    st = status_detail(st, "Key (%.*s)=(%.*s) already exists.", (int)names.len,
-                       (const char *)names.data, (int)values.len, (const char *)values.data);
+    buf_printf(out, "(%.*s)=(", (int)names.len, (const char *)names.data);
+    buf_put_slice(out, buf_slice(&values));
+    buf_put_u8(out, ')');
     buf_deinit(&names);
     buf_deinit(&values);
+}
+
+struct status *unique_violation(const struct type_io *io, const Sherd__V1__TableDesc *t,
+                                const Sherd__V1__IndexDesc *ix, const struct datum *row)
+{
+    struct buf key = {0};
+    index_put_key(&key, io, t, ix, row);
+    struct status *st = status_sql(
+        CONSTRAINT, "23505", "duplicate key value violates unique constraint \"%s\"", ix->name);
+    st = status_detail(st, "Key %.*s already exists.", (int)key.len, (const char *)key.data);
+    buf_deinit(&key);
     return status_about(st, t->name, NULL, ix->name);
 }
 

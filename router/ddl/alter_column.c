@@ -13,6 +13,7 @@
 #include "type.h"
 
 #include "base/check.h"
+#include "partition.h"
 #include "sql/codec.h"
 
 static struct status *is_a(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c,
@@ -106,12 +107,10 @@ static struct status *fill_column(struct ddl *d, const Sherd__V1__TableDesc *old
         &any);
 }
 
-static struct status *add_plain_column(struct ddl *d, const Sherd__V1__TableDesc *old,
-                                       const PgQuery__ColumnDef *def)
+/* Puts t, which is `old` with one more column, and gives that its values. */
+static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                      Sherd__V1__TableDesc *t)
 {
-    Sherd__V1__TableDesc *t;
-    TRY(copy_table(d, old, &t));
-    TRY(column_from_def(d, t, def));
     Sherd__V1__ColumnDesc *col = t->columns[t->n_columns - 1];
     struct expr *e = NULL;
     bool is_own = column_is_generated(col), is_null = true;
@@ -146,10 +145,38 @@ static struct status *add_plain_column(struct ddl *d, const Sherd__V1__TableDesc
     bool any = false;
     bool refuses_null = col->domain != 0 && domain_refuses_null(d->catalog, col->domain);
     if ((col->not_null || refuses_null) && is_null) {
-        TRY(query_has_rows(d, arena_printf(d->a, "SELECT 1 FROM %s LIMIT 1", table_ref(d, t)),
+        TRY(query_has_rows(d, arena_printf(d->a, "SELECT 1 FROM ONLY %s LIMIT 1", table_ref(d, t)),
                            &any));
     }
     return any ? has_nulls(t, col->name) : NULL;
+}
+
+/* To the table and all of its partitions, which draw from the table's sequence if it has one. */
+static struct status *add_plain_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                       const PgQuery__ColumnDef *def)
+{
+    Sherd__V1__TableDesc *t;
+    int n;
+    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, old, &n);
+    TRY(copy_table(d, old, &t));
+    TRY(column_from_def(d, t, def));
+    Sherd__V1__ColumnDesc same = *t->columns[t->n_columns - 1];
+    if (same.identity != 0 && n > 1) {
+        return status_sql(INVALID, "42P16",
+                          "cannot recursively add identity column to table that has child tables");
+    }
+    TRY(put_last_column(d, old, t));
+    same.sequence_id = 0;
+    for (int i = 1; i < n; i++) {
+        old = table_now(d, all[i]->id);
+        TRY(copy_table(d, old, &t));
+        Sherd__V1__ColumnDesc *c = add_column(d, t);
+        same.ordinal = c->ordinal;
+        same.attnum = c->attnum;
+        *c = same;
+        TRY(put_last_column(d, old, t));
+    }
+    return NULL;
 }
 
 struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
@@ -224,7 +251,8 @@ static const Sherd__V1__ConstraintDesc *find_referrer(struct ddl *d, const Sherd
         const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[i]);
         for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
             const Sherd__V1__ConstraintDesc *c = by->constraints[k];
-            for (size_t n = 0; c->ref_table_id == t->id && n < c->n_ref_ordinals; n++) {
+            for (size_t n = 0;
+                 c->ref_table_id == t->id && c->parent_oid == 0 && n < c->n_ref_ordinals; n++) {
                 if (c->ref_ordinals[n] == ordinal) {
                     *out_by = by;
                     return c;
@@ -399,7 +427,7 @@ struct status *alter_not_null(struct ddl *d, const Sherd__V1__TableDesc *old,
     bool any = false;
     if (on) {
         TRY(query_has_rows(d,
-                           arena_printf(d->a, "SELECT 1 FROM %s WHERE %s IS NULL LIMIT 1",
+                           arena_printf(d->a, "SELECT 1 FROM ONLY %s WHERE %s IS NULL LIMIT 1",
                                         table_ref(d, t), quoted(d, c->name)),
                            &any));
     }

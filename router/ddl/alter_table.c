@@ -8,6 +8,9 @@
 #include "system_internal.h"
 
 #include "base/check.h"
+#include "partition.h"
+#include "rows.h"
+#include "tuning.h"
 
 #include <stdio.h>
 
@@ -23,6 +26,19 @@ struct status *commit_table(struct ddl *d, Sherd__V1__TableDesc *t)
 const char *table_ref(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     return qualified(d, t->schema_id, t->name);
+}
+
+const Sherd__V1__TableDesc *table_now(const struct ddl *d, uint32_t id)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, id);
+    ASSERT(t != NULL);
+    return t;
+}
+
+bool table_is_temporary(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(d->catalog, t->schema_id);
+    return s != NULL && s->temp_node != 0;
 }
 
 /* The relation of the statement is not there. */
@@ -113,14 +129,13 @@ static char *null_mixture(struct ddl *d, const Sherd__V1__TableDesc *t,
     return sql;
 }
 
-static const char *column_names(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                const Sherd__V1__ConstraintDesc *k)
+const char *column_list(struct ddl *d, const Sherd__V1__TableDesc *t, size_t n,
+                        const uint32_t *ordinals)
 {
     struct buf b = {0};
-    for (size_t i = 0; i < k->n_ordinals; i++) {
-        buf_printf(&b, "%s%s", i > 0 ? ", " : "(", t->columns[k->ordinals[i]]->name);
+    for (size_t i = 0; i < n; i++) {
+        buf_printf(&b, "%s%s", i > 0 ? ", " : "", quote_name(d->a, t->columns[ordinals[i]]->name));
     }
-    buf_printf(&b, ")");
     char *text = arena_strndup(d->a, b.data, b.len);
     buf_deinit(&b);
     return text;
@@ -129,6 +144,9 @@ static const char *column_names(struct ddl *d, const Sherd__V1__TableDesc *t,
 struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
                                    const Sherd__V1__ConstraintDesc *k)
 {
+    if (table_is_partitioned(t) || is_empty_new(d, t)) {
+        return NULL; /* partitions validate their own */
+    }
     bool any = false;
     struct status *st;
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
@@ -161,24 +179,24 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
                         CONSTRAINT, "23503",
                         "insert or update on table \"%s\" violates foreign key constraint \"%s\"",
                         t->name, k->name),
-                    "Key %s=(%s) is not present in table \"%s\".", column_names(d, t, k), key,
-                    ref->name),
+                    "Key (%s)=(%s) is not present in table \"%s\".",
+                    column_list(d, t, k->n_ordinals, k->ordinals), key, ref->name),
                 t->name, NULL, k->name);
         }
     }
     return st;
 }
 
-static struct status *add_key(struct ddl *d, const Sherd__V1__TableDesc *old,
-                              const PgQuery__Constraint *c)
+PgQuery__IndexStmt index_of_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                       const PgQuery__Constraint *c)
 {
     PgQuery__IndexStmt s = PG_QUERY__INDEX_STMT__INIT;
-    PgQuery__RangeVar rv = PG_QUERY__RANGE_VAR__INIT;
-    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(d->catalog, old->schema_id);
-    rv.schemaname = schema != NULL ? schema->name : (char *)(uintptr_t) "";
-    rv.relname = old->name;
-    s.relation = &rv;
-    s.unique = s.isconstraint = true;
+    s.relation = ARENA_NEW(d->a, PgQuery__RangeVar);
+    pg_query__range_var__init(s.relation);
+    s.relation->schemaname = arena_strdup(d->a, schema_name(d->catalog, t->schema_id));
+    s.relation->relname = t->name;
+    s.idxname = c->conname;
+    s.isconstraint = true;
     s.primary = c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY;
     s.deferrable = c->deferrable;
     s.initdeferred = c->initdeferred;
@@ -188,10 +206,17 @@ static struct status *add_key(struct ddl *d, const Sherd__V1__TableDesc *old,
     s.options = c->options;
     s.n_index_including_params = c->n_including;
     s.index_including_params = c->including;
+    return s;
+}
+
+static struct status *add_key(struct ddl *d, const Sherd__V1__TableDesc *old,
+                              const PgQuery__Constraint *c)
+{
+    PgQuery__IndexStmt s = index_of_constraint(d, old, c);
+    s.unique = true;
     s.n_index_params = c->n_keys;
     s.index_params = ARENA_ARRAY(d->a, PgQuery__Node *, c->n_keys);
-    char names[256] = "";
-    size_t at = 0;
+
     for (size_t i = 0; i < c->n_keys; i++) {
         PgQuery__IndexElem *e = ARENA_NEW(d->a, PgQuery__IndexElem);
         pg_query__index_elem__init(e);
@@ -200,13 +225,7 @@ static struct status *add_key(struct ddl *d, const Sherd__V1__TableDesc *old,
         pg_query__node__init(s.index_params[i]);
         s.index_params[i]->node_case = PG_QUERY__NODE__NODE_INDEX_ELEM;
         s.index_params[i]->index_elem = e;
-        int w = snprintf(names + at, sizeof(names) - at, "%s%s", i > 0 ? "_" : "", e->name);
-        at += w > 0 && (size_t)w < sizeof(names) - at ? (size_t)w : 0;
     }
-    s.idxname = c->conname != NULL && c->conname[0] != '\0'
-                    ? c->conname
-                    : choose_name(d, old->schema_id, old->name, s.primary ? NULL : names,
-                                  s.primary ? "pkey" : "key");
     const char *tag = d->tag;
     struct status *st = ddl_create_index(d, &s);
     d->tag = tag;
@@ -284,8 +303,7 @@ static struct status *add_by_index(struct ddl *d, const Sherd__V1__TableDesc *ol
                                      table_ref(d, old), quoted(d, c->indexname), quoted(d, name)));
 }
 
-static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                      const PgQuery__Constraint *c)
+struct status *check_no_primary_key(const Sherd__V1__TableDesc *t)
 {
     bool has_one = !t->hidden_primary_key;
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -295,6 +313,13 @@ static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc 
         return status_sql(INVALID, "42P16",
                           "multiple primary keys for table \"%s\" are not allowed", t->name);
     }
+    return NULL;
+}
+
+static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                      const PgQuery__Constraint *c)
+{
+    TRY(check_no_primary_key(t));
     for (size_t i = 0; c->deferrable && i < c->n_keys; i++) {
         TRY(ddl_run_text(d, arena_printf(d->a, "ALTER TABLE %s ALTER COLUMN %s SET NOT NULL",
                                          table_ref(d, t), quoted(d, node_str(c->keys[i])))));
@@ -302,26 +327,15 @@ static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc 
     if (c->deferrable) {
         return add_key(d, catalog_table_by_id(d->catalog, t->id), c);
     }
-    uint32_t *ordinals = ARENA_ARRAY(d->a, uint32_t, c->n_keys + 1);
+    Sherd__V1__TableDesc *keyless;
+    TRY(copy_table(d, t, &keyless));
+    keyless->n_indexes = 0;
     for (size_t i = 0; i < c->n_keys; i++) {
-        const Sherd__V1__ColumnDesc *col = find_column(t, node_str(c->keys[i]));
-        if (col == NULL) {
-            return no_column(t, node_str(c->keys[i]));
-        }
-        TRY(check_key_type(col));
-        ordinals[i] = col->ordinal;
+        TRY(find_column(t, node_str(c->keys[i])) == NULL ? no_column(t, node_str(c->keys[i]))
+                                                         : NULL);
     }
-    char *name;
-    if (c->conname != NULL && c->conname[0] != '\0') {
-        if (relation_exists(d, t->schema_id, c->conname)) {
-            return status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists",
-                              c->conname);
-        }
-        name = arena_strdup(d->a, c->conname);
-    } else {
-        name = choose_name(d, t->schema_id, t->name, NULL, "pkey");
-    }
-    return rekey(d, t, name, ordinals, (int)c->n_keys);
+    TRY(constraint_from_def(d, keyless, c, NULL));
+    return rekey(d, t, keyless->indexes[0]);
 }
 
 struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
@@ -338,6 +352,9 @@ struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *o
     }
     if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE) {
         return add_key(d, old, c);
+    }
+    if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION) {
+        return exclusion_add(d, old, c);
     }
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
@@ -396,6 +413,7 @@ static struct status *drop_constraint_command(struct ddl *d, const Sherd__V1__Ta
             const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[r]);
             for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
                 if (by->constraints[k]->ref_table_id == t->id &&
+                    by->constraints[k]->parent_oid == 0 &&
                     by->constraints[k]->ref_index_id == t->indexes[i]->index_id) {
                     if (c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE) {
                         ddl_notice(d, "drop cascades to constraint %s on table %s",
@@ -455,8 +473,8 @@ static struct status *validate_constraint_command(struct ddl *d, const Sherd__V1
 
 /* ---- the statement ---- */
 
-static struct status *command(struct ddl *d, const Sherd__V1__TableDesc *t,
-                              const PgQuery__AlterTableCmd *c)
+struct status *alter_command(struct ddl *d, const Sherd__V1__TableDesc *t,
+                             const PgQuery__AlterTableCmd *c)
 {
     switch (c->subtype) {
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
@@ -478,7 +496,10 @@ static struct status *command(struct ddl *d, const Sherd__V1__TableDesc *t,
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
         return alter_drop_identity(d, t, c);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
-        return alter_column_type(d, t, c);
+        return alter_column_types(d, t, d->catalog, &c, 1);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddOf:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf:
+        return typed_alter(d, t, c);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint:
         return alter_add_constraint(d, t, c->def->constraint, NULL);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
@@ -487,6 +508,11 @@ static struct status *command(struct ddl *d, const Sherd__V1__TableDesc *t,
         return alter_constraint(d, t, c);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint:
         return validate_constraint_command(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition:
+        return partition_attach(d, t, c->def->partition_cmd);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartition:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartitionFinalize:
+        return partition_detach(d, t, c);
     default:
         return alter_option(d, t, c);
     }
@@ -566,6 +592,42 @@ static struct status *check_kind(const PgQuery__AlterTableStmt *s, const struct 
                         : NULL;
 }
 
+static struct status *check_column_named(const Sherd__V1__TableDesc *t,
+                                         const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *col = find_column(t, c->name);
+    bool is_system = col != NULL ? table_is_hidden(t, col) : is_system_column(c->name);
+    if (!is_system || c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint ||
+        c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint) {
+        return NULL;
+    }
+    return status_new(UNSUPPORTED, "cannot %s system column \"%s\"",
+                      c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn ? "drop" : "alter",
+                      c->name);
+}
+
+/* Command i of cmds, which end with NULL. Changes of types are made together, with the last one. */
+static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const struct catalog *first,
+                                    const PgQuery__AlterTableCmd **cmds, size_t i, bool is_only)
+{
+    const PgQuery__AlterTableCmd *c = cmds[i];
+    TRY(check_column_named(t, c));
+    TRY(typed_refuse(t, c));
+    if (c->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType) {
+        return partition_command(d, t, c, is_only);
+    }
+    TRY(partition_may_alter(d, t, c, is_only));
+    if (cmds[i + 1] != NULL && cmds[i + 1]->subtype == c->subtype) {
+        return NULL;
+    }
+    size_t from = i;
+    while (from > 0 && cmds[from - 1]->subtype == c->subtype) {
+        from--;
+    }
+    return alter_column_types(d, t, first, cmds + from, i + 1 - from);
+}
+
 struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
 {
     d->tag = s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW       ? "ALTER VIEW"
@@ -577,6 +639,7 @@ struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
     const char *schema =
         rv->schemaname != NULL && rv->schemaname[0] != '\0' ? rv->schemaname : NULL;
     const PgQuery__AlterTableCmd **cmds = in_passes(d, s);
+    const struct catalog *first = d->catalog;
     for (size_t i = 0; i < s->n_cmds; i++) {
         const PgQuery__AlterTableCmd *c = cmds[i];
         struct relation r;
@@ -594,8 +657,12 @@ struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
         }
         if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner) {
             TRY(alter_relation_owner(d, &r, c->newowner));
+        } else if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition &&
+                   r.index != NULL) {
+            TRY(partition_attach_index(d, &r, c->def->partition_cmd));
         } else {
-            TRY(is_table ? command(d, r.table, c) : alter_other_relation(d, &r, c));
+            TRY(is_table ? table_command(d, r.table, first, cmds, i, !rv->inh)
+                         : alter_other_relation(d, &r, c));
         }
     }
     return NULL;

@@ -1,16 +1,18 @@
 /*
  * ALTER TABLE ... ALTER COLUMN ... TYPE, with and without USING.
  *
- * Nothing is rewritten when every value and key stays as it is stored: a text type that takes at
- * least as much. Else the rows are written anew, each with its value in the new type, and what
- * rests on the column (default, checks, foreign keys) is judged again.
+ * Nothing is rewritten when every value and key stays as it is stored. Else the rows are written
+ * anew, once for all such commands of the statement, and what rests on the columns (defaults, checks,
+ * foreign keys) is judged again.
  */
 #include "alter.h"
 #include "row_type.h"
 #include "system_internal.h"
 #include "type.h"
 
+#include "constraints.h"
 #include "index_method.h"
+#include "partition.h"
 #include "router_internal.h"
 
 /* What stands in the way, as in PostgreSQL: who reads the column was analysed with its old type. */
@@ -59,9 +61,7 @@ static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *
                                quote_name(d->a, col->name), type);
         }
     } else {
-        char *sql;
-        TRY(deparse_expr(d, using, &sql));
-        TRY(analyze_table_expr(d->f, &d->x->env, old, sql, d->a, &e));
+        TRY(analyze_table_node(d->f, &d->x->env, old, using, "transform expression", d->a, &e));
         if (e->type != TYPE_UNKNOWN && e->type != col->type &&
             !cast_exists(e->type, col->type, CAST_ASSIGNMENT)) {
             return status_hint(status_sql(INVALID, "42804",
@@ -72,7 +72,9 @@ static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *
         }
     }
     struct type_io io = catalog_io(&d->x->env);
-    return expr_cast(d->a, &io, e, col->type, col->typmod, CAST_ASSIGNMENT, out);
+    TRY(expr_cast(d->a, &io, e, col->type, col->typmod, CAST_ASSIGNMENT, out));
+    bool is_judged = col->domain == 0 || (col->domain == was->domain && using == NULL);
+    return is_judged ? NULL : domain_value(d->f, &d->x->env, d->a, col->domain, *out, out);
 }
 
 static struct status *recheck_default(struct ddl *d, const Sherd__V1__TableDesc *t,
@@ -145,16 +147,48 @@ static struct status *recheck_constraints(struct ddl *d, const Sherd__V1__TableD
             TRY(validate_constraint(d, t, k));
         }
     }
+    for (size_t i = 0; i < t->n_indexes && is_written; i++) {
+        TRY(check_no_duplicates(d, t, t->indexes[i]));
+    }
     return recheck_referrers(d, t, col->ordinal, is_written);
 }
 
-/* Whether values and keys are stored in the new type as they are in the old one. */
-static bool is_stored_same(const Sherd__V1__ColumnDesc *was, const Sherd__V1__ColumnDesc *col)
+/* Whether a cast between these leaves all values and keys as they are stored. */
+static bool is_stored_same(const struct type_io *io, const struct expr *from, const struct expr *to)
 {
-    bool is_text = (was->type == TYPE_TEXT || was->type == TYPE_VARCHAR) &&
-                   (col->type == TYPE_TEXT || col->type == TYPE_VARCHAR);
-    bool is_wider = col->typmod < 0 || (was->typmod >= 0 && col->typmod >= was->typmod);
-    return (was->type == col->type && was->typmod == col->typmod) || (is_text && is_wider);
+    type_oid x = from->type, y = to->type;
+    bool is_wider = to->typmod < 0 || (from->typmod >= 0 && to->typmod >= from->typmod);
+    if (x == y && (to->typmod < 0 || to->typmod == from->typmod)) {
+        return true;
+    }
+    switch (y) {
+    case TYPE_TEXT:
+    case TYPE_VARCHAR:
+        return (x == TYPE_TEXT || x == TYPE_VARCHAR) && is_wider;
+    case TYPE_TIMESTAMP:
+    case TYPE_TIMESTAMPTZ:
+        return (x == y || ((x == TYPE_TIMESTAMP || x == TYPE_TIMESTAMPTZ) && io->zone == NULL)) &&
+               (is_wider || to->typmod == 6);
+    case TYPE_TIME:
+    case TYPE_TIMETZ:
+    case TYPE_VARBIT:
+    case TYPE_VARCHAR_ARRAY:
+        return x == y && is_wider;
+    case TYPE_NUMERIC: /* the precision lies above the scale */
+        return x == y && is_wider && (from->typmod & 0xFFFF) == (to->typmod & 0xFFFF);
+    default:
+        return x == TYPE_CIDR && y == TYPE_INET;
+    }
+}
+
+/* The column itself below such casts, which USING often spells out. */
+static bool is_same_value(struct ddl *d, const struct expr *e, uint32_t ordinal)
+{
+    while (e->kind == EXPR_CALL && e->func->is_cast &&
+           is_stored_same(d->x->env.io, e->args[0], e)) {
+        e = e->args[0];
+    }
+    return e->kind == EXPR_COLUMN && e->index == (int)ordinal;
 }
 
 /* An identity column's sequence counts in the column's type. */
@@ -186,21 +220,37 @@ static struct status *retype_sequence(struct ddl *d, const Sherd__V1__ColumnDesc
     return sequence_change(d, catalog_sequence_by_id(d->catalog, col->sequence_id), 1, options);
 }
 
-struct status *alter_column_type(struct ddl *d, const Sherd__V1__TableDesc *old,
-                                 const PgQuery__AlterTableCmd *c)
-{
-    const Sherd__V1__ColumnDesc *was = find_column(old, c->name);
-    if (was == NULL) {
-        return no_column(old, c->name);
-    }
-    PgQuery__ColumnDef *def = c->def->column_def;
+/* One table on its way from `old` to `t`. */
+struct retyping {
+    const Sherd__V1__TableDesc *first; /* as the statement found it: what USING reads */
+    const Sherd__V1__TableDesc *old;
     Sherd__V1__TableDesc *t;
-    TRY(copy_table(d, old, &t));
-    Sherd__V1__ColumnDesc *col = find_column(t, c->name);
+    struct new_value *values;
+    int nvalues;
+    bool is_changed, has_new_keys;
+};
+
+static bool is_same_type(const Sherd__V1__ColumnDesc *x, const Sherd__V1__ColumnDesc *y)
+{
+    return x->type == y->type && x->typmod == y->typmod && x->domain == y->domain &&
+           x->collation == y->collation;
+}
+
+static struct status *retype_column(struct ddl *d, struct retyping *r,
+                                    const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *was = find_column(r->old, c->name);
+    Sherd__V1__ColumnDesc *col = find_column(r->t, c->name);
+    PgQuery__ColumnDef *def = c->def->column_def;
     struct expr *value;
+    if (was == NULL) {
+        return no_column(r->old, c->name);
+    }
+    if (!is_same_type(was, col)) {
+        return status_new(UNSUPPORTED, "cannot alter type of column \"%s\" twice", c->name);
+    }
     TRY(column_type(d, def, col));
-    bool is_same = is_stored_same(was, col) && was->type == col->type && was->typmod == col->typmod;
-    if (is_same && def->raw_default == NULL && was->collation == col->collation) {
+    if (is_same_type(was, col) && def->raw_default == NULL) {
         return NULL;
     }
     if (column_is_generated(was) && def->raw_default != NULL) {
@@ -209,31 +259,81 @@ struct status *alter_column_type(struct ddl *d, const Sherd__V1__TableDesc *old,
                        "cannot specify USING when altering type of generated column"),
             "Column \"%s\" is a generated column.", c->name);
     }
-    TRY(refuse_readers(d, old, was));
-    TRY(new_value_expr(d, old, was, col, def->raw_default, &value));
-    TRY(recheck_default(d, t, was, col));
+    TRY(row_type_check_member(d, r->t->id, col->type));
+    TRY(refuse_readers(d, r->old, was));
+    TRY(new_value_expr(d, r->first, was, col, def->raw_default, &value));
+    TRY(recheck_default(d, r->t, was, col));
     TRY(retype_sequence(d, col));
-    bool is_retyped;
-    TRY(index_retype(d, t, &is_retyped));
-    bool is_kept = is_stored_same(was, col) && !is_retyped &&
-                   (def->raw_default == NULL ||
-                    (value->kind == EXPR_COLUMN && value->index == (int)col->ordinal));
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        TRY(index_resolve_classes(d, t, t->indexes[i]));
-    }
-    if (is_kept) {
-        TRY(commit_table(d, t));
-    } else if (rewrite_can_move(d, old)) {
-        struct new_value v = {.ordinal = col->ordinal, .value = value};
+    col->storage = col->compression = 0;
+    r->is_changed = true;
+    if (!is_same_value(d, value, col->ordinal)) {
         col->has_missing = false;
-        TRY(rewrite_table(d, old, t, &v, 1));
-    } else {
+        r->values[r->nvalues++] = (struct new_value){.ordinal = col->ordinal, .value = value};
+    }
+    for (size_t i = 0; i < r->t->n_indexes && was->collation != col->collation; i++) {
+        bool is_read;
+        TRY(index_reads_column(d, r->old, r->t->indexes[i], was, &is_read));
+        r->has_new_keys |= is_read;
+    }
+    return NULL;
+}
+
+static struct status *retype_table(struct ddl *d, struct retyping r,
+                                   const PgQuery__AlterTableCmd *const *cmds, size_t n,
+                                   bool *io_written)
+{
+    bool is_retyped;
+    r.values = ARENA_ARRAY(d->a, struct new_value, n);
+    TRY(copy_table(d, r.old, &r.t));
+    for (size_t i = 0; i < n; i++) {
+        TRY(retype_column(d, &r, cmds[i]));
+    }
+    if (!r.is_changed) {
+        return NULL;
+    }
+    TRY(index_retype(d, r.t, &is_retyped));
+    for (size_t i = 0; i < r.t->n_indexes; i++) {
+        TRY(index_resolve_classes(d, r.t, r.t->indexes[i]));
+    }
+    if (r.nvalues == 0 && !is_retyped && !r.has_new_keys) {
+        return commit_table(d, r.t);
+    }
+    if (!rewrite_can_move(d, r.old)) {
         return status_hint(
             status_new(UNSUPPORTED,
                        "changing the type of column \"%s\" of a co-located table is not supported",
-                       c->name),
+                       cmds[0]->name),
             "Add a column, copy the values by UPDATE, and drop the old one.");
     }
-    const Sherd__V1__TableDesc *now = catalog_table_by_id(d->catalog, old->id);
-    return recheck_constraints(d, now, find_column(now, c->name), !is_kept);
+    *io_written = true;
+    return rewrite_table(d, r.old, r.t, r.values, r.nvalues);
+}
+
+/* Constraints are judged last: a partitioned table cannot be read while its partitions differ. */
+struct status *alter_column_types(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                  const struct catalog *first,
+                                  const PgQuery__AlterTableCmd *const *cmds, size_t ncmds)
+{
+    int n;
+    bool is_written = false;
+    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, t, &n);
+    if (n > 1) {
+        TRY(partitions_touch(d, t));
+        TRY(ddl_apply(d));
+    }
+    for (int i = 0; i < n; i++) {
+        struct retyping r = {.first = catalog_table_by_id(first, all[i]->id),
+                             .old = table_now(d, all[i]->id)};
+        if (r.first == NULL || r.first->changed_at != r.old->changed_at) {
+            return status_new(CONFLICT, "the schema was changed by another session");
+        }
+        TRY(retype_table(d, r, cmds, ncmds, &is_written));
+    }
+    for (int i = 0; i < n; i++) {
+        const Sherd__V1__TableDesc *now = table_now(d, all[i]->id);
+        for (size_t k = 0; k < ncmds; k++) {
+            TRY(recheck_constraints(d, now, find_column(now, cmds[k]->name), is_written));
+        }
+    }
+    return NULL;
 }

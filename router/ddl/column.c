@@ -10,7 +10,9 @@
 #include "router_internal.h"
 #include "type.h"
 
+#include "alter.h"
 #include "base/check.h"
+#include "tuning.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -189,22 +191,6 @@ static struct status *refuse_exists(const Sherd__V1__TableDesc *t, const char *n
                             "column \"%s\" of relation \"%s\" already exists", name, t->name);
 }
 
-/* How rows are stored is not for the column to say: the methods must exist, and nothing follows. */
-static struct status *check_compression(struct ddl *d, const Sherd__V1__ColumnDesc *c,
-                                        const char *method)
-{
-    if (method == NULL || method[0] == '\0' || strcmp(method, "default") == 0) {
-        return NULL;
-    }
-    if (type_find(c->type)->len >= 0) {
-        return status_new(UNSUPPORTED, "column data type %s does not support compression",
-                          type_shown(d->a, d->x->env.io, c->type, -1));
-    }
-    return strcmp(method, "pglz") == 0 || strcmp(method, "lz4") == 0
-               ? NULL
-               : status_sql(INVALID, "22023", "invalid compression method \"%s\"", method);
-}
-
 struct status *column_type(struct ddl *d, const PgQuery__ColumnDef *def, Sherd__V1__ColumnDesc *c)
 {
     if (def->type_name->setof) {
@@ -237,9 +223,75 @@ struct status *column_collation(struct ddl *d, Sherd__V1__ColumnDesc *c,
     return NULL;
 }
 
+static struct status *column_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
+                                         Sherd__V1__ColumnDesc *c, const PgQuery__ColumnDef *def,
+                                         struct given g)
+{
+    for (size_t i = 0; i < def->n_constraints; i++) {
+        PgQuery__Constraint k;
+        bool is_known;
+        TRY(constraint_with_attributes(def->n_constraints, def->constraints, i, &k, &is_known));
+        if (!is_known) {
+            TRY(column_constraint(d, t, c, &k, &g, &is_known));
+        }
+        if (!is_known) {
+            TRY(constraint_from_def(d, t, &k, c->name));
+        }
+    }
+    return NULL;
+}
+
+struct status *column_with_options(struct ddl *d, Sherd__V1__TableDesc *t,
+                                   const PgQuery__CreateStmt *s, size_t element)
+{
+    const PgQuery__ColumnDef *def = s->table_elts[element]->column_def;
+    Sherd__V1__ColumnDesc *c = find_column(t, def->colname);
+    if (c == NULL) {
+        return status_sql(NOT_FOUND, "42703", "column \"%s\" does not exist", def->colname);
+    }
+    for (size_t i = 0; i < element; i++) {
+        if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF &&
+            strcmp(s->table_elts[i]->column_def->colname, c->name) == 0) {
+            return refuse_exists(t, c->name);
+        }
+    }
+    for (size_t i = 0; i < def->n_constraints; i++) {
+        PgQuery__ConstrType kind = def->constraints[i]->constraint->contype;
+        if (kind == PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY ||
+            kind == PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED) {
+            return status_new(UNSUPPORTED, "%s columns are not supported on %s",
+                              kind == PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY ? "identity"
+                                                                             : "generated",
+                              t->of_type != 0 ? "typed tables" : "partitions");
+        }
+    }
+    return column_constraints(d, t, c, def, (struct given){.generated = column_is_generated(c)});
+}
+
+bool is_system_column(const char *name)
+{
+    static const char *const names[] = {"tableoid", "ctid", "xmin",       "xmax",
+                                        "cmin",     "cmax", "sherd_rowid"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcmp(name, names[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct status *check_column_name(const char *name)
+{
+    return is_system_column(name)
+               ? status_sql(ALREADY_EXISTS, "42701",
+                            "column name \"%s\" conflicts with a system column name", name)
+               : NULL;
+}
+
 struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
                                const PgQuery__ColumnDef *def)
 {
+    TRY(check_column_name(def->colname));
     if (find_column(t, def->colname) != NULL) {
         return refuse_exists(t, def->colname);
     }
@@ -264,24 +316,13 @@ struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
     } else {
         TRY(column_type(d, def, c));
     }
-    TRY(check_compression(d, c, def->compression));
+    TRY(tuning_compression(d, c, def->compression));
     if (def->n_fdwoptions > 0) {
         return status_hint(
             status_new(UNSUPPORTED, "OPTIONS of column \"%s\" are not supported", c->name),
             "They are for foreign tables.");
     }
-    for (size_t i = 0; i < def->n_constraints; i++) {
-        PgQuery__Constraint k;
-        bool is_known;
-        TRY(constraint_with_attributes(def->n_constraints, def->constraints, i, &k, &is_known));
-        if (!is_known) {
-            TRY(column_constraint(d, t, c, &k, &g, &is_known));
-        }
-        if (!is_known) {
-            TRY(constraint_from_def(d, t, &k, c->name));
-        }
-    }
-    return NULL;
+    return column_constraints(d, t, c, def, g);
 }
 
 /* ---- expressions of the definition ---- */

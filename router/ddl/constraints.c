@@ -3,12 +3,16 @@
 
 #include "alter.h"
 
+#include "exec/exclusion.h"
+#include "partition.h"
 #include "router_internal.h"
+#include "rows.h"
 #include "system_internal.h"
 
 /* ---- SET CONSTRAINTS ---- */
 
 struct search {
+    const struct catalog *catalog;
     const char *name;
     uint32_t schema;
     bool is_found, wants_deferrable, is_fixed;
@@ -17,7 +21,31 @@ struct search {
     int n, cap;
 };
 
-static void see(struct search *s, const char *name, uint32_t oid, Sherd__V1__Deferral d)
+/* The constraint, and what stands for it in the partitions of t. */
+static void add_mode(struct search *s, const Sherd__V1__TableDesc *t, uint32_t oid)
+{
+    if (s->n == s->cap) {
+        size_t was = sizeof(*s->modes) * (size_t)s->cap;
+        s->cap = s->cap * 2 + 4;
+        s->modes = arena_grow(s->a, s->modes, was, sizeof(*s->modes) * (size_t)s->cap);
+    }
+    s->modes[s->n++] = (struct deferred_mode){oid, s->wants_deferrable};
+    for (size_t i = 0; i < t->n_partitions; i++) {
+        const Sherd__V1__TableDesc *part = catalog_table_by_id(s->catalog, t->partitions[i]);
+        const Sherd__V1__IndexDesc *ix = partition_index(s->catalog, part, oid);
+        if (ix != NULL) {
+            add_mode(s, part, ix->oid);
+        }
+        for (size_t k = 0; k < part->n_constraints; k++) {
+            if (part->constraints[k]->parent_oid == oid) {
+                add_mode(s, part, part->constraints[k]->oid);
+            }
+        }
+    }
+}
+
+static void see(struct search *s, const Sherd__V1__TableDesc *t, const char *name, uint32_t oid,
+                Sherd__V1__Deferral d)
 {
     if (strcmp(name, s->name) != 0) {
         return;
@@ -25,26 +53,21 @@ static void see(struct search *s, const char *name, uint32_t oid, Sherd__V1__Def
     s->is_found = true;
     if (d == SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
         s->is_fixed = true;
-        return;
+    } else {
+        add_mode(s, t, oid);
     }
-    if (s->n == s->cap) {
-        size_t was = sizeof(*s->modes) * (size_t)s->cap;
-        s->cap = s->cap * 2 + 4;
-        s->modes = arena_grow(s->a, s->modes, was, sizeof(*s->modes) * (size_t)s->cap);
-    }
-    s->modes[s->n++] = (struct deferred_mode){oid, s->wants_deferrable};
 }
 
 static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
 {
     struct search *s = ctx;
     for (size_t i = 0; t->schema_id == s->schema && i < t->n_constraints; i++) {
-        see(s, t->constraints[i]->name, t->constraints[i]->oid, t->constraints[i]->deferral);
+        see(s, t, t->constraints[i]->name, t->constraints[i]->oid, t->constraints[i]->deferral);
     }
     for (size_t i = 0; t->schema_id == s->schema && i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
         if ((ix->constraint || ix->primary) && index_is_visible(t, ix)) {
-            see(s, ix->name, ix->oid, ix->deferral);
+            see(s, t, ix->name, ix->oid, ix->deferral);
         }
     }
     return true;
@@ -54,7 +77,7 @@ struct status *constraints_named(const struct plan_env *env, struct arena *a,
                                  const PgQuery__ConstraintsSetStmt *s, struct deferred_mode **out,
                                  int *out_n)
 {
-    struct search found = {.wants_deferrable = s->deferred, .a = a};
+    struct search found = {.catalog = env->catalog, .wants_deferrable = s->deferred, .a = a};
     if (s->n_constraints == 0) {
         found.modes = ARENA_NEW(a, struct deferred_mode);
         found.modes[found.n++] = (struct deferred_mode){0, s->deferred};
@@ -206,6 +229,12 @@ struct status *check_nothing_pending(struct ddl *d, const Sherd__V1__TableDesc *
 struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
                                    const Sherd__V1__IndexDesc *ix)
 {
+    if (index_is_exclusion(ix)) {
+        return is_empty_new(d, t) ? NULL : exclusion_validate(d->f, d->x, t, ix);
+    }
+    if (ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
+        return NULL;
+    }
     struct buf names = {0}, quoted_names = {0}, where = {0};
     for (size_t i = 0; i < ix->n_columns; i++) {
         const char *name = t->columns[ix->columns[i]->ordinal]->name;
@@ -220,12 +249,12 @@ struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
     buf_put_u8(&where, 0);
     bool any = false;
     char *key = NULL;
-    struct status *st =
-        query_first_row(d,
-                        arena_printf(d->a, "SELECT %s FROM %s%s GROUP BY %s HAVING count(*) > 1",
-                                     (char *)quoted_names.data, table_ref(d, t), (char *)where.data,
-                                     (char *)quoted_names.data),
-                        &any, &key);
+    struct status *st = query_first_row(
+        d,
+        arena_printf(d->a, "SELECT %s FROM ONLY %s%s GROUP BY %s HAVING count(*) > 1",
+                     (char *)quoted_names.data, table_ref(d, t), (char *)where.data,
+                     (char *)quoted_names.data),
+        &any, &key);
     if (st == NULL && any) {
         st =
             status_about(status_detail(status_sql(CONSTRAINT, "23505",

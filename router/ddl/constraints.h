@@ -24,14 +24,16 @@ struct status *constraint_deferral(struct ddl *d, const PgQuery__Constraint *c,
 /* 55006 when the transaction has still to judge something about the table's rows. */
 struct status *check_nothing_pending(struct ddl *d, const Sherd__V1__TableDesc *t,
                                      const char *what) STATUS_MUST_CHECK;
-/* Two rows that were there have the same key in a deferrable unique index: 23505. */
+/* What filling an index does not notice: equal keys in a deferrable unique one (23505), rows that
+ * exclude each other (23P01). */
 struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
                                    const Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
 
 /* What an index is for its user, also when its keys are judged later. */
 static inline bool index_is_unique(const Sherd__V1__IndexDesc *ix)
 {
-    return ix->unique || ix->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
+    return ix->unique ||
+           (ix->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER && ix->exclude_method[0] == '\0');
 }
 static inline bool index_is_primary(const Sherd__V1__IndexDesc *ix)
 {

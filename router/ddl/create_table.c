@@ -7,6 +7,9 @@
 #include "type.h"
 
 #include "base/check.h"
+#include "partition.h"
+#include "plan/pnode.h"
+#include "tuning.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -17,7 +20,7 @@
 
 struct status *check_key_type(const Sherd__V1__ColumnDesc *c)
 {
-    if (c->type != TYPE_JSON) {
+    if (c->type != TYPE_JSON && c->type != TYPE_JSONPATH) {
         return NULL;
     }
     return status_hint(
@@ -107,6 +110,7 @@ static struct status *key_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     ix->index_id = ix->primary ? PRIMARY_INDEX_ID : t->next_index_id++;
     TRY(set_nulls_not_distinct(d, ix, c->nulls_not_distinct));
     TRY(check_index_options(d, c->n_options, c->options));
+    tuning_merge(d, c->n_options, c->options, false, &ix->n_options, &ix->options);
     TRY(check_tablespace(c->indexspace));
     TRY(index_including(d, t, c->n_including, c->including, ix));
     TRY(key_columns(d, t, c->n_keys, c->keys, column, ix));
@@ -142,7 +146,8 @@ static struct status *find_referenced_key(struct ddl *d, const Sherd__V1__TableD
     bool later = false;
     if (c->n_pk_attrs == 0) {
         for (size_t i = 0; i < ref->n_indexes; i++) {
-            if (ref->indexes[i]->primary && !ref->hidden_primary_key) {
+            if (ref->indexes[i]->primary && !ref->hidden_primary_key &&
+                !ref->indexes[i]->is_incomplete) {
                 found = ref->indexes[i];
             }
             if (ref->indexes[i]->primary_later) {
@@ -173,7 +178,7 @@ static struct status *find_referenced_key(struct ddl *d, const Sherd__V1__TableD
         }
         for (size_t i = 0; i < ref->n_indexes && found == NULL; i++) {
             const Sherd__V1__IndexDesc *ix = ref->indexes[i];
-            bool fits = index_is_unique(ix) && has_columns(ix, out) &&
+            bool fits = index_is_unique(ix) && has_columns(ix, out) && !ix->is_incomplete &&
                         ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
                         (ix->where_sql == NULL || ix->where_sql[0] == '\0');
             later |= fits && !ix->unique;
@@ -247,7 +252,12 @@ struct status *foreign_types_fit(struct ddl *d, const Sherd__V1__TableDesc *t,
         const struct func_def *eq;
         type_oid l, r, result;
         struct status *st = func_resolve_op(slice_str("="), x->type, y->type, &eq, &l, &r, &result);
-        if (st != NULL) {
+        /* Numbers of another kind compare only by changing the parent's key. */
+        bool is_lossy =
+            type_find(x->type)->category == 'N' && x->type != y->type &&
+            !cast_exists(x->type, y->type, CAST_IMPLICIT) &&
+            !(is_key_type(y->type, x->type) || (x->type == TYPE_FLOAT8 && y->type == TYPE_FLOAT4));
+        if (st != NULL || is_lossy) {
             status_free(st);
             return status_detail(
                 status_sql(INVALID, "42804", "foreign key constraint \"%s\" cannot be implemented",
@@ -312,6 +322,7 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
     }
     TRY(temporary_may_refer(d, t, ref));
     Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
+    TRY(tuning_may_refer(d, t, ref));
     TRY(find_referenced_key(d, ref, c, &k));
     size_t n = c->n_fk_attrs > 0 ? c->n_fk_attrs : 1;
     k.ordinals = ARENA_ARRAY(d->a, uint32_t, n + 1);
@@ -369,7 +380,9 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
         }
         return NULL;
     }
-    return reference(d, ref->id, t->id);
+    TRY(reference(d, ref->id, t->id));
+    return ref->n_partitions > 0 ? partitions_touch(d, ref)
+                                 : NULL; /* their writers must learn of it */
 }
 
 /* ---- the other constraints ---- */
@@ -404,6 +417,7 @@ static struct status *check_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     k->oid = oid;
     k->kind = SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK;
     k->check_sql = sql;
+    k->no_inherit = c->is_no_inherit;
     k->validated = true;
     if (c->conname != NULL && c->conname[0] != '\0') {
         k->name = arena_strdup(d->a, c->conname);
@@ -439,8 +453,7 @@ struct status *constraint_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
     case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
         return foreign_key(d, t, c, column);
     case PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION:
-        return status_hint(status_new(UNSUPPORTED, "EXCLUDE constraints are not supported"),
-                           "UNIQUE keeps equal values out.");
+        return NULL; /* added once the table is there */
     default:
         return status_new(INTERNAL, "constraint of the unknown kind %d", (int)c->contype);
     }
@@ -510,20 +523,20 @@ static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDes
 
 static struct status *refuse_clauses(const PgQuery__CreateStmt *s)
 {
-    const char *sharded = "Tables are sharded by themselves; see WITH (sharding = 'hash', "
-                          "shards = N).";
-    if (s->partspec != NULL || s->partbound != NULL) {
-        return status_hint(status_new(UNSUPPORTED, "partitioned tables are not supported"), "%s",
-                           sharded);
+    if (s->partspec != NULL && s->n_options > 0) {
+        return status_hint(
+            status_sql(INVALID, "22023", "unrecognized parameter \"%s\"",
+                       s->options[0]->def_elem->defname),
+            "A partitioned table has no rows: give the parameter to its partitions.");
     }
-    if (s->n_inh_relations > 0) {
+    if (s->partspec != NULL && s->partbound == NULL && s->n_inh_relations > 0) {
+        return status_sql(INVALID, "42P17", "cannot create partitioned table as inheritance child");
+    }
+    if (s->n_inh_relations > 0 && s->partbound == NULL) {
         return status_hint(status_new(UNSUPPORTED, "INHERITS is not supported"),
                            "Write the columns of the parent into the table.");
     }
-    if (s->of_typename != NULL) {
-        return status_hint(status_new(UNSUPPORTED, "typed tables (OF) are not supported"),
-                           "Write the columns of the type into the table.");
-    }
+
     if (s->oncommit > PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_NOOP &&
         s->relation->relpersistence[0] != 't' && strcmp(s->relation->schemaname, "pg_temp") != 0) {
         return status_sql(INVALID, "42P16", "ON COMMIT can only be used on temporary tables");
@@ -570,11 +583,17 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     ddl_compare(d, key_id4(d, "schema/", schema));
     const Sherd__V1__TableDesc *near;
     TRY(sharding_options(d, t, s->n_options, s->options, &near));
+    tuning_merge(d, s->n_options, s->options, false, &t->n_options, &t->options);
+    t->is_unlogged = s->relation->relpersistence[0] == 'u';
+    TRY(s->of_typename != NULL ? typed_columns(d, t, s->of_typename) : NULL);
+    TRY(s->partbound != NULL ? partition_begin(d, t, s) : NULL);
     /* Columns first: constraints of one may name another. Column constraints that make indexes come
      * in order. */
     for (size_t i = 0; i < s->n_table_elts; i++) {
         if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
-            TRY(column_from_def(d, t, s->table_elts[i]->column_def));
+            const PgQuery__ColumnDef *def = s->table_elts[i]->column_def;
+            TRY(def->type_name != NULL ? column_from_def(d, t, def)
+                                       : column_with_options(d, t, s, i));
         } else if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE) {
             TRY(like_columns(d, t, s->table_elts[i]->table_like_clause));
         }
@@ -604,13 +623,19 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     primary_first(t);
     TRY(sharding_colocate(d, t, near));
     TRY(check_expressions(d, t));
+    TRY(s->partspec != NULL ? partition_key_from_def(d, t, s->partspec) : NULL);
     t->version = 1;
     ddl_put(d, key_id4(d, "table/", t->id), t);
     sharding_request(d, t, ids + 1);
     TRY(ddl_apply(d));
+    TRY(s->partbound != NULL ? partition_finish(d, t->id, s)
+                             : partitions_follow(d, t, FOLLOW_CHANGE));
     for (size_t i = 0; i < s->n_table_elts; i++) {
         if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE) {
             TRY(like_rest(d, schema, name, s->table_elts[i]->table_like_clause));
+        } else if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_CONSTRAINT &&
+                   s->table_elts[i]->constraint->n_exclusions > 0) {
+            TRY(exclusion_add(d, table_now(d, t->id), s->table_elts[i]->constraint));
         }
     }
     return NULL;

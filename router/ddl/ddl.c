@@ -835,6 +835,7 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
             st = NULL;
         }
     }
+    st = st != NULL ? st : schema_dismiss_readers(f, x->schema);
     if (st == NULL) {
         *out_tag = d.tag;
     }

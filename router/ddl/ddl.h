@@ -216,9 +216,9 @@ bool rewrite_can_move(struct ddl *d, const Sherd__V1__TableDesc *t);
 struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                              Sherd__V1__TableDesc *fresh, const struct new_value *values,
                              int n) STATUS_MUST_CHECK;
-/* Makes `columns` the primary key of a table without one. */
-struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, const char *name,
-                     const uint32_t *ordinals, int n) STATUS_MUST_CHECK;
+/* Makes pk, which lacks only its id, the primary key of a table without one. */
+struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t,
+                     Sherd__V1__IndexDesc *pk) STATUS_MUST_CHECK;
 
 /* Takes the primary key away: rows lie under a hidden one. */
 struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/turn.h"
 #include "extension.h"
+#include "partition.h"
 
 /* Everything of a table in the metadata space: its own keys; not the other tables that refer to it.
  */
@@ -55,7 +56,7 @@ static bool is_dropped(const void *set, uint32_t id)
 /* Constraints of other tables that refer to a dropped one go with CASCADE, else they are an error.
  */
 static struct status *detach_referrers(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                       const struct table_set *x, bool cascade)
+                                       const char *name, const struct table_set *x, bool cascade)
 {
     for (size_t i = 0; i < t->n_referenced_by; i++) {
         uint32_t by = t->referenced_by[i];
@@ -77,10 +78,9 @@ static struct status *detach_referrers(struct ddl *d, const Sherd__V1__TableDesc
                 return status_hint(
                     status_detail(
                         status_sql(CONSTRAINT, "2BP01",
-                                   "cannot drop table %s because other objects depend on it",
-                                   t->name),
+                                   "cannot drop table %s because other objects depend on it", name),
                         "constraint %s on table %s depends on table %s", c->name, other->name,
-                        t->name),
+                        name),
                     "Use DROP ... CASCADE to drop the dependent objects too.");
             }
             ddl_notice(d, "drop cascades to constraint %s on table %s", c->name, other->name);
@@ -121,7 +121,8 @@ static struct status *detach_referenced(struct ddl *d, const Sherd__V1__TableDes
     return NULL;
 }
 
-/* Views that read a dropped table or view: an error, or with CASCADE dropped too (and so on). */
+/* Adds the partitions of dropped tables. Views that read one are an error, or with CASCADE dropped
+ * too (and so on). */
 static struct status *drop_readers(struct ddl *d, struct table_set *x, bool cascade,
                                    const char *what)
 {
@@ -129,6 +130,9 @@ static struct status *drop_readers(struct ddl *d, struct table_set *x, bool casc
         const Sherd__V1__TableDesc **views;
         int n;
         TRY(turn_share(d->f));
+        for (size_t k = 0; k < x->tables[i]->n_partitions; k++) {
+            table_set_add(x, d->a, table_now(d, x->tables[i]->partitions[k]));
+        }
         TRY(views_of(d, x->tables[i], &views, &n));
         for (int k = 0; k < n; k++) {
             if (is_dropped(x, views[k]->id)) {
@@ -150,14 +154,33 @@ static struct status *drop_readers(struct ddl *d, struct table_set *x, bool casc
     return NULL;
 }
 
+/* A partition goes and its parent stays. Foreign keys to the tables above depend on its rows. */
+static struct status *leave_parent(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const struct table_set *x, bool cascade)
+{
+    for (const Sherd__V1__TableDesc *above = t;
+         (above = partition_parent(d->catalog, above)) != NULL;) {
+        TRY(detach_referrers(d, above, t->name, x, cascade));
+        TRY(ddl_apply(d));
+    }
+    return partition_unlist(d, t);
+}
+
 /* Frees other tables of them, and adds their own deletion to the change. */
 static struct status *drop_set(struct ddl *d, const struct table_set *x, bool cascade)
 {
+    for (int i = 0; i < x->count; i++) { /* locks them as they were seen */
+        ddl_compare(d, key_id4(d, "table/", x->tables[i]->id));
+    }
+    TRY(ddl_apply(d));
     TRY(row_types_drop(d, x, cascade));
     for (int i = 0; i < x->count; i++) {
         TRY(turn_share(d->f));
         TRY(refuse_colocated(d, x->tables[i], x));
-        TRY(detach_referrers(d, x->tables[i], x, cascade));
+        if (x->tables[i]->parent_id != 0 && !is_dropped(x, x->tables[i]->parent_id)) {
+            TRY(leave_parent(d, x->tables[i], x, cascade));
+        }
+        TRY(detach_referrers(d, x->tables[i], x->tables[i]->name, x, cascade));
         TRY(check_nothing_pending(d, x->tables[i], "DROP TABLE"));
         TRY(detach_referenced(d, x->tables[i], x));
         TRY(ddl_apply(d)); /* one table may be related to several of them */
@@ -209,6 +232,23 @@ static struct status *drop_tables(struct ddl *d, const PgQuery__DropStmt *s, int
     return ddl_apply(d);
 }
 
+static struct status *check_index_family(struct ddl *d, const PgQuery__DropStmt *s,
+                                         const Sherd__V1__TableDesc *t,
+                                         const Sherd__V1__IndexDesc *ix)
+{
+    const Sherd__V1__IndexDesc *above = parent_index(d->catalog, t, ix->parent_oid);
+    if (above != NULL) {
+        return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                      "cannot drop index %s because index %s requires it", ix->name,
+                                      above->name),
+                           "You can drop index %s instead.", above->name);
+    }
+    return s->concurrent && table_is_partitioned(t) && !table_is_temporary(d, t)
+               ? status_new(UNSUPPORTED, "cannot drop partitioned index \"%s\" concurrently",
+                            ix->name)
+               : NULL;
+}
+
 static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
 {
     for (size_t i = 0; i < s->n_objects; i++) {
@@ -231,6 +271,7 @@ static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
             ddl_notice(d, "index \"%s\" does not exist, skipping", name);
             continue;
         }
+        TRY(check_index_family(d, s, t, ix));
         if (ix->constraint || ix->primary) {
             return status_hint(
                 status_sql(CONSTRAINT, "2BP01",
@@ -268,6 +309,7 @@ static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
         comments_forget(d, CLASS_PG_CLASS, ix->oid, 0);
         TRY(ddl_apply(d));
         schema_wipe(d->schema, table_id, id, id + 1);
+        TRY(partitions_follow(d, t, FOLLOW_CHANGE));
     }
     return NULL;
 }

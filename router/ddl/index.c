@@ -27,6 +27,8 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "metadata/jobs.h"
+#include "partition.h"
+#include "tuning.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -268,10 +270,11 @@ static struct status *create_online(struct ddl *d, Sherd__V1__TableDesc *t,
 }
 
 /* CREATE INDEX and nothing else in its transaction. */
-static bool is_alone(const struct ddl *d)
+static bool is_alone(const struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     const PgQuery__Node *n = parsed_node(d->parsed, d->index);
-    return d->x->is_last && n->node_case == PG_QUERY__NODE__NODE_INDEX_STMT;
+    return d->x->is_last && !table_is_partitioned(t) &&
+           n->node_case == PG_QUERY__NODE__NODE_INDEX_STMT;
 }
 
 /* An older release would make entries of other keys. */
@@ -296,6 +299,12 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     }
     TRY(find_table(d, s->relation->schemaname, s->relation->relname, false, &t));
     TRY(check_nothing_pending(d, t, "CREATE INDEX"));
+    if (s->concurrent && table_is_partitioned(t)) {
+        return status_hint(
+            status_new(UNSUPPORTED, "cannot create index on partitioned table \"%s\" concurrently",
+                       t->name),
+            "Create the index on each partition first; the one on the table then takes them over.");
+    }
     TRY(check_tablespace(s->table_space));
     TRY(check_index_options(d, s->n_options, s->options));
     if (s->idxname != NULL && s->idxname[0] != '\0' &&
@@ -306,7 +315,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
         }
         return status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists", s->idxname);
     }
-    if (is_alone(d) && t->changing_job != 0) {
+    if (is_alone(d, t) && t->changing_job != 0) {
         return schema_wait_for_job(d->f, d->schema, t->changing_job);
     }
     Sherd__V1__TableDesc *next;
@@ -328,26 +337,41 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     ix->unique = s->unique && ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
     TRY(set_nulls_not_distinct(d, ix, s->nulls_not_distinct));
     ix->constraint = s->isconstraint;
+    tuning_merge(d, s->n_options, s->options, false, &ix->n_options, &ix->options);
     ix->state = SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
-    ix->name = s->idxname != NULL && s->idxname[0] != '\0'
-                   ? arena_strdup(d->a, s->idxname)
-                   : choose_name(d, t->schema_id, t->name, index_names(d, next, ix), "idx");
-    if (is_alone(d)) {
+    ix->name =
+        s->idxname != NULL && s->idxname[0] != '\0'
+            ? arena_strdup(d->a, s->idxname)
+            : choose_name(d, t->schema_id, t->name, s->primary ? NULL : index_names(d, next, ix),
+                          s->primary         ? "pkey"
+                          : !s->isconstraint ? "idx"
+                          : s->unique        ? "key"
+                                             : "excl");
+    TRY(s->n_exclude_op_names > 0 ? exclusion_define(d, next, s, ix) : NULL);
+    if (is_alone(d, t)) {
         return create_online(d, next, ix);
     }
+    TRY(index_add_locked(d, next, ix));
+    /* ALTER TABLE sees to the partitions for a constraint. */
+    return s->isconstraint
+               ? NULL
+               : partitions_follow(d, t, s->relation->inh ? FOLLOW_CHANGE : FOLLOW_ONLY);
+}
+
+struct status *index_add_locked(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *ix)
+{
     ix->state = SHERD__V1__INDEX_STATE__INDEX_PUBLIC; /* for nobody but us until it is filled */
     if (!schema_is_new(d->schema, t->id) || txn_has_written(d->x->txn, t->id)) {
         ix->usable_from = INDEX_USABLE_BY_MAKER;
     }
-    ddl_raise_version(d, next);
+    ddl_raise_version(d, t);
     struct slice key = key_id4(d, "table/", t->id);
     struct slice name_key = key_rel_name(d, t->database_id, t->schema_id, ix->name);
     ddl_compare(d, key);
-    ddl_put(d, key, next);
+    ddl_put(d, key, t);
     ddl_must_not_exist(d, name_key);
     ddl_put_bytes(d, name_key, rel_value(d, 'i', t->id));
     TRY(ddl_apply(d));
-    TRY(fill_locked(d, next, ix->index_id));
-    return ix->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER ? check_no_duplicates(d, next, ix)
-                                                               : NULL;
+    TRY(fill_locked(d, t, ix->index_id));
+    return check_no_duplicates(d, t, ix);
 }

@@ -108,7 +108,7 @@ static struct status *resolve_class(struct ddl *d, const Sherd__V1__TableDesc *t
     extension_note_use(d, from);
     if (known != NULL && (from == EXTENSION_NONE || extension_is_created(&d->x->env, from))) {
         TRY(opclass_takes(known, c->type) ? NULL : not_accepted(d, known->name, c->type));
-        ix->inverted |= known->terms != NULL;
+        ix->inverted |= known->terms != NULL && ix->exclude_method[0] == '\0';
     } else if (ic->opclass[0] != '\0') {
         TRY(check_order_class(d, method, ic->opclass, c, &is_default));
     } else if (!has_order_class(d, method, c)) {

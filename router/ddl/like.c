@@ -3,6 +3,8 @@
 #include "ddl.h"
 
 #include "analyze/opclass.h"
+#include "api/pb.h"
+#include "partition.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -11,11 +13,13 @@
 
 enum { /* of the grammar's options */
        COMMENTS = 1 << 0,
+       COMPRESSION = 1 << 1,
        CONSTRAINTS = 1 << 2,
        DEFAULTS = 1 << 3,
        GENERATED = 1 << 4,
        IDENTITY = 1 << 5,
-       INDEXES = 1 << 6
+       INDEXES = 1 << 6,
+       STORAGE = 1 << 8
 };
 
 static struct status *find_source(struct ddl *d, const PgQuery__TableLikeClause *l,
@@ -68,6 +72,9 @@ struct status *like_columns(struct ddl *d, Sherd__V1__TableDesc *t,
         c->attnum = fresh.attnum;
         c->has_missing = c->has_default = false;
         c->missing = fresh.missing;
+        c->n_options = c->statistics = 0;
+        c->storage = (l->options & STORAGE) != 0 ? from->storage : 0;
+        c->compression = (l->options & COMPRESSION) != 0 ? from->compression : 0;
         c->sequence_id = c->identity = 0;
         c->default_sql = fresh.default_sql;
         c->generated_sql =
@@ -94,6 +101,12 @@ static PgQuery__Node *string_node(struct ddl *d, const char *s)
     pg_query__string__init(n->string);
     n->string->sval = arena_strdup(d->a, s);
     return n;
+}
+
+/* PRIMARY KEY or UNIQUE. */
+static bool is_key(const Sherd__V1__IndexDesc *ix)
+{
+    return ix->primary || (ix->constraint && index_is_unique(ix));
 }
 
 static struct status *copy_key(struct ddl *d, Sherd__V1__TableDesc *t,
@@ -132,26 +145,74 @@ struct status *like_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
             *k = *from;
             k->oid = oid;
             k->validated = true;
+            k->parent_oid = 0;
         }
     }
     for (size_t i = 0; (l->options & INDEXES) != 0 && i < src->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = src->indexes[i];
-        if (index_is_visible(src, ix) && (ix->constraint || ix->primary)) {
+        if (index_is_visible(src, ix) && is_key(ix)) {
             TRY(copy_key(d, t, src, ix));
         }
     }
     return NULL;
 }
 
-/* "CREATE INDEX name ON table USING ..." of the source, without the name and for the new table. */
-static struct status *copy_index(struct ddl *d, const char *table, const Sherd__V1__TableDesc *src,
-                                 const Sherd__V1__IndexDesc *ix)
+struct status *like_parent(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery__RangeVar *parent)
 {
-    const char *text = index_text(&d->x->env, d->a, src, ix, false);
-    const char *using =
-        strstr(text, arena_printf(d->a, " USING %s (", access_method_find(ix->method)->name));
-    return ddl_run_text(
-        d, arena_printf(d->a, "CREATE %sINDEX ON %s%s", ix->unique ? "UNIQUE " : "", table, using));
+    const PgQuery__TableLikeClause l = {.relation = parent,
+                                        .options = DEFAULTS | GENERATED | STORAGE | COMPRESSION};
+    const Sherd__V1__TableDesc *src;
+    TRY(find_source(d, &l, &src));
+    TRY(like_columns(d, t, &l));
+    return src->hidden_primary_key ? NULL : copy_key(d, t, src, src->indexes[0]);
+}
+
+/* What a column or an expression of another table's index is in t. */
+static uint32_t key_ordinal(struct ddl *d, Sherd__V1__TableDesc *t,
+                            const Sherd__V1__ColumnDesc *from)
+{
+    if (!from->is_virtual) {
+        return find_column(t, from->name)->ordinal;
+    }
+    Sherd__V1__ColumnDesc *c = add_column(d, t);
+    uint32_t ordinal = c->ordinal;
+    *c = *from;
+    c->ordinal = ordinal;
+    return ordinal;
+}
+
+struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
+                          const Sherd__V1__TableDesc *src, const Sherd__V1__IndexDesc *from,
+                          uint32_t *out_oid)
+{
+    Sherd__V1__TableDesc *t;
+    Sherd__V1__IndexDesc *ix;
+
+    bool is_primary = index_is_primary(from);
+    TRY(is_primary ? check_no_primary_key(old) : NULL);
+    TRY(copy_table(d, old, &t));
+    TRY(pb_copy(from, d->a, (void **)&ix));
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        ix->columns[i]->ordinal = key_ordinal(d, t, src->columns[from->columns[i]->ordinal]);
+    }
+    ix->included = partition_ordinals(d->a, src, t, from->n_included, from->included);
+    ix->name = choose_name(d, t->schema_id, t->name, is_primary ? NULL : index_names(d, t, ix),
+                           is_primary                      ? "pkey"
+                           : ix->exclude_method[0] != '\0' ? "excl"
+                           : ix->constraint                ? "key"
+                                                           : "idx");
+
+    TRY(ddl_allocate(d, 1, out_oid));
+    ix->oid = *out_oid;
+
+    ix->usable_from = ix->parent_oid = 0;
+    ix->is_clustered = ix->is_replica_identity = ix->is_incomplete = false;
+    if (ix->primary) {
+        return rekey(d, old, ix);
+    }
+    ix->index_id = t->next_index_id++;
+    *add_index(d, t) = *ix;
+    return index_add_locked(d, t, t->indexes[t->n_indexes - 1]);
 }
 
 static struct status *copy_comments(struct ddl *d, const char *table,
@@ -178,8 +239,11 @@ struct status *like_rest(struct ddl *d, uint32_t schema, const char *name,
     TRY(find_source(d, l, &src));
     for (size_t i = 0; (l->options & INDEXES) != 0 && i < src->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = src->indexes[i];
-        if (index_is_visible(src, ix) && !ix->constraint && !ix->primary) {
-            TRY(copy_index(d, table, src, ix));
+        if (index_is_visible(src, ix) && !is_key(ix)) {
+            const Sherd__V1__TableDesc *t = catalog_table(d->catalog, schema, slice_str(name));
+            uint32_t oid;
+            TRY(like_index(d, t, src, ix, &oid));
+            TRY(partitions_follow(d, t, FOLLOW_CHANGE));
         }
     }
     return (l->options & COMMENTS) != 0 ? copy_comments(d, table, src) : NULL;

@@ -26,7 +26,7 @@ struct status *ddl_use_tables(struct ddl *d, const Sherd__V1__TableDesc *const *
         deps[i] = (struct plan_dep){tables[i]->id, tables[i]->version};
         is_same &= t != NULL && t->version == deps[i].version;
     }
-    bool is_blocked = table_users_blockers(d->router, d->x->txn, now, deps, n, &job, 1) > 0;
+    bool is_blocked = table_users_blockers(d->router, d->x->txn, now, deps, n, false, &job, 1) > 0;
     if (is_same && !is_blocked) {
         table_users_note(d->x->txn, d->schema, now, deps, n);
     }

@@ -9,6 +9,7 @@
 #include "system_internal.h"
 
 #include "router/session.h"
+#include "tuning.h"
 
 static struct status *check_words(const char *what, size_t n, PgQuery__Node **options,
                                   const char *const *known)
@@ -161,9 +162,13 @@ struct status *ddl_cluster(struct ddl *d, const PgQuery__ClusterStmt *s)
         return status_sql(INVALID, "42809", "\"%s\" is not a table or materialized view",
                           relation_name(&r));
     }
-    return s->indexname == NULL || s->indexname[0] == '\0' || r.table == NULL
-               ? NULL
-               : check_cluster_index(r.table, s->indexname);
+    if (s->indexname[0] == '\0' || r.table == NULL) {
+        return NULL;
+    }
+    PgQuery__AlterTableCmd mark = {.subtype = PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn,
+                                   .name = s->indexname};
+    return r.table->partition_key != NULL ? check_cluster_index(r.table, s->indexname)
+                                          : tune_table(d, r.table, &mark);
 }
 
 struct status *check_cluster_index(const Sherd__V1__TableDesc *t, const char *name)

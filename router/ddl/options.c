@@ -3,6 +3,7 @@
  * answer here: rows lie in shards, whatever their table wishes for its pages. So a right value is
  * taken, and a wrong one told, as PostgreSQL does.
  */
+#include "alter.h"
 #include "ddl.h"
 
 #include <stdlib.h>
@@ -141,6 +142,14 @@ bool table_option_is_known(const PgQuery__DefElem *e)
 struct status *check_table_options(struct ddl *d, size_t n, PgQuery__Node **options)
 {
     return check_options(d, of_tables, n, options);
+}
+
+struct status *check_column_options(struct ddl *d, size_t n, PgQuery__Node **options)
+{
+    static const struct parameter of_columns[] = {{"n_distinct", NUMBER, -1, 1e308},
+                                                  {"n_distinct_inherited", NUMBER, -1, 1e308},
+                                                  {NULL, OTHER, 0, 0}};
+    return check_options(d, of_columns, n, options);
 }
 
 struct status *check_index_options(struct ddl *d, size_t n, PgQuery__Node **options)

@@ -3,6 +3,7 @@
 
 #include "access.h"
 #include "extension.h"
+#include "partition.h"
 #include "rename_schema.h"
 #include "router_internal.h"
 #include "row_type.h"
@@ -42,6 +43,10 @@ static struct status *rename_in_texts(struct ddl *d, Sherd__V1__TableDesc *t, co
         if ((!c->dropped || c->is_virtual) && column_is_generated(c)) {
             TRY(expr_text_renamed(d, t->name, c->generated_sql, from, to, &c->generated_sql));
         }
+    }
+    for (size_t i = 0; table_is_partitioned(t) && i < t->partition_key->n_columns; i++) {
+        char **sql = &t->partition_key->columns[i]->sql;
+        TRY(expr_text_renamed(d, t->name, *sql, from, to, sql));
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         char **where = &t->indexes[i]->where_sql;
@@ -150,17 +155,17 @@ static struct status *rename_constraint(struct ddl *d, const PgQuery__RenameStmt
     if (find_constraint(t, s->newname) != NULL) {
         return constraint_exists(t, s->newname);
     }
+    TRY(found->ref_table_id == 0
+            ? partition_may_rename(d, old, s, "constraint", found->parent_oid != 0)
+            : NULL);
     found->name = arena_strdup(d->a, s->newname);
-    return commit_table(d, t);
+    TRY(commit_table(d, t));
+    return partitions_follow(d, old, FOLLOW_CHANGE);
 }
 
-static struct status *rename_column(struct ddl *d, const PgQuery__RenameStmt *s)
+static struct status *rename_one_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                        const PgQuery__RenameStmt *s)
 {
-    const Sherd__V1__TableDesc *old;
-    TRY(find_table(d, s->relation->schemaname, s->relation->relname, s->missing_ok, &old));
-    if (old == NULL) {
-        return missing_relation(d, s->relation->relname, true);
-    }
     if (find_column(old, s->subname) == NULL) {
         return status_sql(NOT_FOUND, "42703", "column \"%s\" does not exist", s->subname);
     }
@@ -182,6 +187,34 @@ static struct status *rename_column(struct ddl *d, const PgQuery__RenameStmt *s)
     TRY(rename_in_texts(d, t, s->subname, s->newname));
     find_column(t, s->subname)->name = arena_strdup(d->a, s->newname);
     return commit_table(d, t);
+}
+
+struct status *alter_column_name(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                 const PgQuery__RenameStmt *s)
+{
+    const Sherd__V1__ColumnDesc *c = find_column(t, s->subname);
+    int n;
+    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, t, &n);
+    if (c != NULL ? table_is_hidden(t, c) : is_system_column(s->subname)) {
+        return status_new(UNSUPPORTED, "cannot rename system column \"%s\"", s->subname);
+    }
+    TRY(table_has_view(t) ? NULL : check_column_name(s->newname));
+    TRY(partition_may_rename(d, t, s, "column", c != NULL && t->parent_id != 0));
+    for (int i = 0; i < n; i++) {
+        TRY(rename_one_column(d, table_now(d, all[i]->id), s));
+    }
+    return NULL;
+}
+
+static struct status *rename_column(struct ddl *d, const PgQuery__RenameStmt *s)
+{
+    const Sherd__V1__TableDesc *t;
+    TRY(find_table(d, s->relation->schemaname, s->relation->relname, s->missing_ok, &t));
+    if (t == NULL) {
+        return missing_relation(d, s->relation->relname, true);
+    }
+    return t->of_type != 0 ? status_sql(INVALID, "42809", "cannot rename column of typed table")
+                           : alter_column_name(d, t, s);
 }
 
 /* ---- SET SCHEMA ---- */

@@ -2,7 +2,7 @@
  * Writing all rows of a table anew: under another primary key, or with values that they have not
  * had.
  *
- * The table is locked by the transaction, so nobody else reads or writes it. Its rows go under new
+ * The table is locked by the transaction, so nobody else writes it (schema_readers.c). Its rows go under new
  * index ids, in small transactions of their own, while the old ones stay as they are: an abort
  * wipes the new, the commit the old. So a table may be larger than a transaction.
  *
@@ -149,6 +149,15 @@ static struct status *row_ops(struct rewrite *w, struct arena *a, const struct r
     return st;
 }
 
+static bool is_volatile(const struct rewrite *w)
+{
+    bool is = false;
+    for (int i = 0; i < w->nvalues; i++) {
+        is |= w->values[i].value != NULL && expr_is_volatile(w->values[i].value);
+    }
+    return is;
+}
+
 static struct status *rewrite_batch(struct rewrite *w, struct slice after, struct buf *out_last,
                                     bool *out_end)
 {
@@ -161,6 +170,9 @@ static struct status *rewrite_batch(struct rewrite *w, struct slice after, struc
     bool is_end = false;
     struct status *st = read_rows(d, a, txn, w->old, w->fresh->version, after, LOCK_NONE,
                                   index_rows_batch(w->fresh, FILL_ROWS), &rows, &n, &is_end);
+    if (st == NULL && n > 0 && (!is_end || is_volatile(w))) { /* it may take long */
+        st = schema_admit_readers(d->f, d->schema);
+    }
     if (st == NULL) {
         st = compute(w, a, rows, n);
     }
@@ -326,33 +338,23 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     return w.own == NULL ? schema_settle(d->f, d->schema) : NULL;
 }
 
-struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, const char *name,
-                     const uint32_t *ordinals, int n)
+struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
 {
     Sherd__V1__TableDesc *fresh;
     TRY(copy_table(d, t, &fresh));
     fresh->hidden_primary_key = false;
-    Sherd__V1__IndexDesc *pk = fresh->indexes[0];
-    uint32_t oid;
-    TRY(ddl_allocate(d, 1, &oid));
-    pk->oid = oid;
-    pk->name = arena_strdup(d->a, name);
-    pk->constraint = true;
-    pk->n_columns = (size_t)n;
-    pk->columns = ARENA_ARRAY(d->a, Sherd__V1__IndexColumn *, n);
-    for (int i = 0; i < n; i++) {
-        pk->columns[i] = ARENA_NEW(d->a, Sherd__V1__IndexColumn);
-        sherd__v1__index_column__init(pk->columns[i]);
-        pk->columns[i]->ordinal = ordinals[i];
-        fresh->columns[ordinals[i]]->not_null = true;
+    fresh->indexes[0] = pk;
+    for (size_t i = 0; i < pk->n_columns; i++) {
+        fresh->columns[pk->columns[i]->ordinal]->not_null = true;
     }
     for (size_t i = 0; i < fresh->n_columns; i++) {
-        if (strcmp(fresh->columns[i]->name, "sherd_rowid") == 0 && t->hidden_primary_key) {
+        if (strcmp(fresh->columns[i]->name, "sherd_rowid") == 0 && t->partition_key == NULL) {
+            fresh->columns[i]->attnum = 0; /* it leaves no gap in the catalogs */
             fresh->columns[i]->dropped = true;
             fresh->columns[i]->not_null = false;
         }
     }
-    struct slice name_key = key_rel_name(d, t->database_id, t->schema_id, name);
+    struct slice name_key = key_rel_name(d, t->database_id, t->schema_id, pk->name);
     ddl_must_not_exist(d, name_key);
     ddl_put_bytes(d, name_key, rel_value(d, 'i', t->id));
     return rewrite_table(d, t, fresh, NULL, 0);
@@ -371,7 +373,8 @@ struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t)
     TRY(copy_table(d, t, &fresh));
     TRY(ddl_allocate(d, 1, &oid));
     Sherd__V1__IndexDesc *pk = fresh->indexes[0];
-    Sherd__V1__ColumnDesc *c = add_column(d, fresh);
+    Sherd__V1__ColumnDesc *c =
+        t->partition_key != NULL ? find_column(fresh, "sherd_rowid") : add_column(d, fresh);
     c->name = arena_strdup(d->a, "sherd_rowid");
     c->type = TYPE_INT8;
     c->not_null = true;
@@ -380,7 +383,8 @@ struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t)
     ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, pk->name));
     pk->oid = oid;
     pk->name = arena_printf(d->a, "%.50s_rowid", t->name);
-    pk->constraint = false;
+    pk->constraint = pk->is_incomplete = false;
+    pk->parent_oid = 0;
     pk->n_included = 0;
     pk->n_columns = 1;
     pk->columns[0]->ordinal = c->ordinal;

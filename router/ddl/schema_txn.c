@@ -1,5 +1,5 @@
 /* The schema changes of one transaction: see schema_txn.h. */
-#include "schema_txn.h"
+#include "schema_txn_impl.h"
 
 #include "analyze/analyze.h"
 #include "ddl.h"
@@ -39,44 +39,6 @@ struct schema_op {
     Sherd__V1__SchemaWipe wipe; /* WIPE */
     uint64_t sequence;          /* SEQUENCE */
     Sherd__V1__SequenceState *state;
-};
-
-struct schema_lock {
-    uint32_t table_id;
-    uint64_t version;  /* F */
-    uint64_t revision; /* of the descriptor since it was locked */
-    enum lock_state {
-        LOCK_MARKED, /* in the catalog; its shards may be fenced: an abort raises its version */
-        LOCK_WAITS,  /* for its users, nothing is fenced (SchemaLock.waits) */
-        LOCK_HELD,
-    } state;
-};
-
-struct schema_txn {
-    struct router *router;
-    struct txn *txn; /* NULL: its rows are committed before the catalog (commit_rows_first) */
-    uint64_t txn_counter;
-    struct arena *arena;
-    uint64_t lock_timeout_ms;
-    struct schema_op *ops;
-    int nops, cap;
-    struct logged_key *keys;
-    struct catalog *base, *overlay;
-    int overlay_ops; /* how many of ops the overlay has */
-    struct schema_held held;
-    uint64_t job_revision; /* 0: there is no job yet */
-    struct schema_lock *locks;
-    int nlocks;
-    uint32_t *schemas;
-    uint64_t *schema_revisions;
-    int nschemas;
-    Sherd__V1__SchemaWipe *built;
-    int nbuilt;
-    const char *what;
-    bool has_old_snapshot; /* REPEATABLE READ, older than a lock */
-    bool restarts;         /* a sequence that others use */
-    bool has_decided;      /* committed: */
-    uint64_t decided_revision;
 };
 
 static struct slice bytes_of(ProtobufCBinaryData b)
@@ -821,6 +783,9 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
     Sherd__V1__TableDesc *t = message;
     t->changing_job = 0;
     t->changed_at = commit;
+    t->readable_job = 0;
+    const struct schema_lock *l = lock_of(s, t->id);
+    t->version += l != NULL && l->had_readers;
     t->next_index_id = next_index_id(s, t);
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (t->indexes[i]->usable_from == INDEX_USABLE_BY_MAKER) {
@@ -967,7 +932,9 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
         }
         Sherd__V1__TableDesc next = *t;
         next.changing_job = 0;
-        next.version = s->locks[i].state == LOCK_WAITS ? t->version : s->locks[i].version;
+        next.version = s->locks[i].state == LOCK_WAITS
+                           ? t->version
+                           : s->locks[i].version + s->locks[i].had_readers;
         next.next_index_id = next_index_id(s, t);
         change_put(&c, key, pb_pack_in(&next, s->arena));
     }
@@ -1089,7 +1056,12 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
         return st;
     }
     catalog_unref(schema_catalog(s));
-    st = writes_new_only(s) ? commit_rows_first(f, s) : commit_together(f, s);
+    st = schema_fence_readers(f, s);
+    if (st != NULL) {
+        txn_rollback(f, s->txn);
+    } else {
+        st = writes_new_only(s) ? commit_rows_first(f, s) : commit_together(f, s);
+    }
     ASSERT(st != NULL || s->has_decided);
     if (s->has_decided) {
         fiber_mask(f);

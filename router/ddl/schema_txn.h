@@ -16,8 +16,8 @@
  * Invariants
  *  1 What is in the log rests on descriptors that this transaction has locked or made, or whose
  *    revision the commit compares.
- *  2 A table's version rises by one in a transaction: F when it commits, F + 1 when it aborts. So a
- *    plan or a request of the transaction is never taken for one of its successors.
+ *  2 A table's version rises by one in a transaction: F when it commits, F + 1 when it aborts or had
+ *    readers. So a plan or a request of the transaction is never taken for one of its successors.
  *  3 The id of an index that was filled is never used again, also when it was rolled back.
  *  4 Rows are looked at (validation, filling an index) only under the lock, in a snapshot that is
  *    younger than it.
@@ -78,6 +78,10 @@ struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t
 /* The transaction's snapshot becomes younger than everything done so far. CONFLICT when what it has
  * read has changed. */
 struct status *schema_settle(struct fiber *f, struct schema_txn *s) STATUS_MUST_CHECK;
+/* From here to the end of the statement, transactions that cannot write may read the locked tables
+ * as they are committed (schema_readers.c). */
+struct status *schema_admit_readers(struct fiber *f, struct schema_txn *s) STATUS_MUST_CHECK;
+struct status *schema_dismiss_readers(struct fiber *f, struct schema_txn *s) STATUS_MUST_CHECK;
 /* 0A000 at REPEATABLE READ with an older snapshot than the lock: rows cannot be looked at. */
 struct status *schema_check_rows(const struct schema_txn *s) STATUS_MUST_CHECK;
 void schema_restart_sequence(struct schema_txn *s, uint64_t id, int64_t value);

@@ -8,7 +8,9 @@
 #include "analyze/analyze.h"
 #include "analyze/opclass.h"
 #include "base/check.h"
+#include "exec/exclusion.h"
 #include "extension.h"
+#include "partition.h"
 
 /* ---- pg_namespace ---- */
 
@@ -46,13 +48,28 @@ struct class_row {
     int natts, checks;
     bool has_index, has_rules, has_triggers;
     const Sherd__V1__TableDesc *options_of;
-    bool is_unfilled;
+    const Sherd__V1__IndexDesc *index;
+    bool is_unlogged;
+    bool is_unfilled, is_partition, has_partitions;
+    const char *bound;
 };
+
+static void put_options(struct row_maker *m, size_t n, char *const *options)
+{
+    if (n == 0) {
+        put_null(m);
+    } else {
+        put_texts(m, (const char *const *)options, (int)n);
+    }
+}
 
 static void put_reloptions(struct row_maker *m, const Sherd__V1__TableDesc *t)
 {
-    const char *v[3];
+    const char **v = ARENA_ARRAY(m->a, const char *, 3 + (t != NULL ? t->n_options : 0));
     int n = 0;
+    for (; t != NULL && n < (int)t->n_options; n++) {
+        v[n] = t->options[n];
+    }
     if (t != NULL && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
         v[n++] = "sharding=hash";
         v[n++] = arena_printf(m->a, "shards=%u", t->hash_buckets);
@@ -77,36 +94,41 @@ static void class_row(struct row_maker *m, const struct class_row *r)
     put_text(m, r->name);
     put_oid(m, r->schema);
     put_oid(m, r->type);
-    put_oid(m, 0);
+    put_oid(m, r->options_of != NULL ? r->options_of->of_type : 0);
     put_oid(m, r->owner);
     put_oid(m, r->am);
-    put_oid(m, r->kind == 'v' || r->kind == 'c' ? 0 : r->oid); /* relfilenode */
-    put_oid(m, 0);                                             /* reltablespace: the database's */
-    put_int(m, 0);                                             /* relpages */
-    put_float(m, -1);                                          /* reltuples: not known */
-    put_int(m, 0);                                             /* relallvisible */
-    put_oid(m, 0);                                             /* reltoastrelid */
+    put_oid(m, strchr("vcpI", r->kind) != NULL ? 0 : r->oid); /* relfilenode */
+    put_oid(m, 0);                                            /* reltablespace: the database's */
+    put_int(m, 0);                                            /* relpages */
+    put_float(m, -1);                                         /* reltuples: not known */
+    put_int(m, 0);                                            /* relallvisible */
+    put_oid(m, 0);                                            /* reltoastrelid */
     put_bool(m, r->has_index);
     put_bool(m, false); /* relisshared */
     const Sherd__V1__SchemaDesc *in = catalog_schema_by_id(m->c, r->schema);
-    put_char(m, in != NULL && in->temp_node != 0 ? 't' : 'p');
+    put_char(m, in != NULL && in->temp_node != 0 ? 't' : r->is_unlogged ? 'u' : 'p');
     put_char(m, r->kind);
     put_int(m, r->natts);
     put_int(m, r->checks);
     put_bool(m, r->has_rules);
     put_bool(m, r->has_triggers); /* psql asks for foreign keys only then */
-    put_bool(m, false);           /* relhassubclass */
+    put_bool(m, r->has_partitions);
     put_bool(m, r->options_of != NULL && r->options_of->row_security);
     put_bool(m, r->options_of != NULL && r->options_of->force_row_security);
     put_bool(m, !r->is_unfilled); /* relispopulated */
-    put_char(m, r->kind == 'r' || r->kind == 'm' ? 'd' : 'n');
-    put_bool(m, false); /* relispartition */
-    put_oid(m, 0);      /* relrewrite */
-    put_int(m, 0);      /* relfrozenxid */
-    put_int(m, 0);      /* relminmxid */
+    uint32_t identity = r->options_of != NULL ? r->options_of->replica_identity : 0;
+    put_char(m, identity != 0 ? (char)identity : strchr("rmp", r->kind) != NULL ? 'd' : 'n');
+    put_bool(m, r->is_partition);
+    put_oid(m, 0); /* relrewrite */
+    put_int(m, 0); /* relfrozenxid */
+    put_int(m, 0); /* relminmxid */
     put_acl(m, r->kind == 'S' ? ACL_SEQUENCE : ACL_TABLE, r->oid, 0);
-    put_reloptions(m, r->options_of);
-    put_null(m); /* relpartbound */
+    if (r->index != NULL) {
+        put_options(m, r->index->n_options, r->index->options);
+    } else {
+        put_reloptions(m, r->options_of);
+    }
+    put_text(m, r->bound);
     row_end(m);
 }
 
@@ -116,21 +138,26 @@ static int visible_columns(const Sherd__V1__TableDesc *t)
     int n = 0;
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
-        n += !c->is_virtual && (c->dropped || column_is_visible(t, c));
+        n += c->attnum != 0 && (c->dropped || column_is_visible(t, c));
     }
     return n;
 }
 
-static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
+static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t, const char *bound)
 {
     struct class_row r = {.oid = t->id,
                           .schema = t->schema_id,
-                          .am = table_is_view(t) ? 0 : AM_HEAP,
+                          .bound = bound,
+                          .is_unlogged = t->is_unlogged,
+                          .is_partition = t->parent_id != 0,
+                          .has_partitions = t->n_partitions > 0,
+                          .am = table_is_view(t) || table_is_partitioned(t) ? 0 : AM_HEAP,
                           .owner = role_oid(m->c, t->owner),
                           .name = t->name,
-                          .kind = t->materialized != 0 ? 'm'
-                                  : table_is_view(t)   ? 'v'
-                                                       : 'r',
+                          .kind = t->materialized != 0      ? 'm'
+                                  : table_is_view(t)        ? 'v'
+                                  : table_is_partitioned(t) ? 'p'
+                                                            : 'r',
                           .is_unfilled = t->materialized == 1,
                           .natts = visible_columns(t),
                           .type = t->id <= USER_TYPE_ID_MAX ? type_user(USER_ROW, t->id) : 0,
@@ -141,7 +168,9 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
         r.has_triggers |=
             t->constraints[i]->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_FOREIGN_KEY;
     }
-    r.has_triggers |= t->n_referenced_by > 0;
+    for (const Sherd__V1__TableDesc *to = t; to != NULL; to = partition_parent(m->c, to)) {
+        r.has_triggers |= to->n_referenced_by > 0;
+    }
     for (size_t i = 0; i < t->n_indexes; i++) {
         r.has_index |= index_is_visible(t, t->indexes[i]);
     }
@@ -154,7 +183,11 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
                                   .am = access_method_find(t->indexes[i]->method)->oid,
                                   .owner = r.owner,
                                   .name = ix->name,
-                                  .kind = 'i',
+                                  .kind = table_is_partitioned(t) ? 'I' : 'i',
+                                  .is_partition = ix->parent_oid != 0,
+                                  .index = ix,
+                                  .is_unlogged = t->is_unlogged,
+                                  .has_partitions = t->n_partitions > 0,
                                   .natts = (int)(ix->n_columns + ix->n_included)};
             class_row(m, &k);
         }
@@ -198,14 +231,18 @@ FILL(pg_class)
     }
     struct table_list l = tables_wanted(&m);
     for (int i = 0; i < l.n; i++) {
-        class_of_table(&m, l.v[i]);
+        const char *bound;
+        TRY(partition_bound_text(&x->env, m.a, l.v[i], &bound));
+        class_of_table(&m, l.v[i], bound);
     }
     struct sequence_list q = sequences_wanted(&m);
     for (int i = 0; i < q.n; i++) {
         if (!is_wanted(&m, (uint32_t)q.v[i]->id, q.v[i]->name)) {
             continue;
         }
+        const Sherd__V1__TableDesc *owner = catalog_table_by_id(m.c, q.v[i]->owner_table);
         struct class_row r = {.oid = (uint32_t)q.v[i]->id,
+                              .is_unlogged = owner != NULL && owner->is_unlogged,
                               .schema = q.v[i]->schema_id,
                               .owner = role_oid(m.c, q.v[i]->owner),
                               .name = q.v[i]->name,
@@ -226,7 +263,10 @@ struct attribute {
     type_oid type;
     int32_t typmod;
     int attnum;
-    bool not_null, has_default, is_dropped, is_generated, has_missing;
+    bool not_null, has_default, is_dropped, is_generated, has_missing, is_inherited;
+    uint32_t statistics, storage, compression; /* as in a ColumnDesc */
+    size_t noptions;
+    char *const *options;
     uint32_t identity;
     uint32_t collation; /* 0: that of the type */
 };
@@ -238,7 +278,7 @@ static void attribute_row(struct row_maker *m, const struct attribute *c)
     put_oid(m, c->relation);
     put_text(m, c->name);
     put_oid(m, c->is_dropped ? 0 : c->domain != 0 ? c->domain : c->type);
-    put_int(m, -1); /* attstattarget */
+    put_int(m, (int64_t)c->statistics - 1);
     put_int(m, t->len);
     put_int(m, c->attnum);
     put_int(m, t->category == 'A' ? 1 : 0);
@@ -246,19 +286,20 @@ static void attribute_row(struct row_maker *m, const struct attribute *c)
     put_int(m, c->domain != 0 ? -1 : c->typmod);
     put_bool(m, t->len > 0 && t->len <= 8);
     put_char(m, t->align);
-    put_char(m, type_storage_of(c->type));
-    put_char(m, '\0'); /* attcompression */
+    put_char(m, c->storage != 0 ? (char)c->storage : type_storage_of(c->type));
+    put_char(m, (char)c->compression);
     put_bool(m, c->not_null);
     put_bool(m, c->has_default);
     put_bool(m, c->has_missing);
     put_char(m, c->identity == 1 ? 'a' : c->identity == 2 ? 'd' : '\0');
     put_char(m, c->is_generated ? 's' : '\0');
     put_bool(m, c->is_dropped);
-    put_bool(m, true);
-    put_int(m, 0);
+    put_bool(m, !c->is_inherited);
+    put_int(m, c->is_inherited);
     put_oid(m, c->collation != 0 ? c->collation : type_collation(c->type));
     put_acl(m, ACL_COLUMN, (uint32_t)m->v[0].i, (uint32_t)c->attnum);
-    put_nulls(m, 3);
+    put_options(m, c->noptions, c->options);
+    put_nulls(m, 2);
     row_end(m);
 }
 
@@ -271,7 +312,7 @@ static void attributes_of_table(struct row_maker *m, const Sherd__V1__TableDesc 
 {
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
-        if (c->is_virtual || (!c->dropped && !column_is_visible(t, c))) {
+        if (c->attnum == 0 || (!c->dropped && !column_is_visible(t, c))) {
             continue;
         }
         bool is_generated = c->generated_sql != NULL && c->generated_sql[0] != '\0';
@@ -285,20 +326,28 @@ static void attributes_of_table(struct row_maker *m, const Sherd__V1__TableDesc 
                               .has_default = !c->dropped &&
                                              ((c->has_default && c->identity == 0) || is_generated),
                               .is_dropped = c->dropped,
+                              .is_inherited = t->parent_id != 0 && !c->dropped,
                               .is_generated = is_generated,
                               .has_missing = c->has_missing,
                               .identity = c->identity,
+                              .statistics = c->statistics,
+                              .storage = c->storage,
+                              .compression = c->compression,
+                              .noptions = c->n_options,
+                              .options = c->options,
                               .collation = c->collation};
         attribute_row(m, &a);
     }
     for (size_t k = 0; k < t->n_indexes; k++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[k];
+        const Sherd__V1__IndexDesc *ix = index_as_declared(m->a, t->indexes[k]);
         size_t nkeys = ix->n_columns, all = nkeys + ix->n_included;
         for (size_t i = 0; index_is_visible(t, ix) && i < all; i++) {
             bool is_key = i < nkeys;
             const Sherd__V1__ColumnDesc *c =
                 t->columns[is_key ? ix->columns[i]->ordinal : ix->included[i - nkeys]];
             struct attribute a = {.relation = ix->oid,
+                                  .statistics = c->is_virtual ? c->statistics : 0,
+                                  .storage = c->storage,
                                   .name = c->name,
                                   .type = c->type,
                                   .typmod = c->typmod,
@@ -436,14 +485,14 @@ static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
     put_bool(m, index_is_unique(ix));
     put_bool(m, ix->nulls_not_distinct);
     put_bool(m, index_is_primary(ix));
-    put_bool(m, false);                                               /* indisexclusion */
+    put_bool(m, index_is_exclusion(ix));
     put_bool(m, ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER); /* indimmediate */
-    put_bool(m, false);                                               /* indisclustered */
-    put_bool(m, is_public);
+    put_bool(m, ix->is_clustered);
+    put_bool(m, is_public && !ix->is_incomplete);
     put_bool(m, false); /* indcheckxmin */
     put_bool(m, ix->state != SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY);
-    put_bool(m, true);  /* indislive */
-    put_bool(m, false); /* indisreplident */
+    put_bool(m, true); /* indislive */
+    put_bool(m, ix->is_replica_identity);
     put_ints(m, keys, all);
     put_ints(m, collations, n);
     put_ints(m, classes, n);
@@ -465,7 +514,7 @@ FILL(pg_index)
     for (int i = 0; i < l.n; i++) {
         for (size_t k = 0; k < l.v[i]->n_indexes; k++) {
             if (index_is_visible(l.v[i], l.v[i]->indexes[k])) {
-                index_row(&m, l.v[i], l.v[i]->indexes[k]);
+                index_row(&m, l.v[i], index_as_declared(m.a, l.v[i]->indexes[k]));
             }
         }
     }
@@ -475,7 +524,8 @@ FILL(pg_index)
 /* ---- pg_constraint ---- */
 
 struct constraint_row {
-    uint32_t oid, index, ref_table;
+    uint32_t oid, index, ref_table, parent;
+    bool no_inherit;
     const char *name, *check;
     char type, on_update, on_delete;
     Sherd__V1__Deferral deferral;
@@ -513,14 +563,15 @@ static void constraint_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
     put_oid(m, t->id);
     put_oid(m, 0); /* contypid */
     put_oid(m, r->index);
-    put_oid(m, 0); /* conparentid */
+    put_oid(m, r->type != 'c' ? r->parent : 0);
     put_oid(m, r->ref_table);
     put_char(m, is_foreign ? r->on_update : ' ');
     put_char(m, is_foreign ? r->on_delete : ' ');
     put_char(m, !is_foreign ? ' ' : r->is_full ? 'f' : 's');
-    put_bool(m, true); /* conislocal */
-    put_int(m, 0);
-    put_bool(m, r->type != 'c'); /* connoinherit */
+    put_bool(m, r->parent == 0); /* conislocal */
+    put_int(m, r->parent != 0);
+    put_bool(m, r->type == 'c' ? r->no_inherit
+                               : r->parent == 0 && !(is_foreign && table_is_partitioned(t)));
     put_attnums(m, t, r->ordinals, r->n);
     put_attnums(m, is_foreign ? catalog_table_by_id(m->c, r->ref_table) : NULL, r->ref_ordinals,
                 r->nref);
@@ -562,7 +613,7 @@ static size_t check_columns(const Sherd__V1__TableDesc *t, const char *sql, uint
 static void constraints_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
 {
     for (size_t i = 0; i < t->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        const Sherd__V1__IndexDesc *ix = index_as_declared(m->a, t->indexes[i]);
         if (!index_is_visible(t, ix) || !(ix->primary || ix->constraint)) {
             continue;
         }
@@ -572,8 +623,11 @@ static void constraints_of_table(struct row_maker *m, const Sherd__V1__TableDesc
         }
         struct constraint_row r = {.oid = ix->oid,
                                    .index = ix->oid,
+                                   .parent = ix->parent_oid,
                                    .name = ix->name,
-                                   .type = index_is_primary(ix) ? 'p' : 'u',
+                                   .type = index_is_primary(ix)     ? 'p'
+                                           : index_is_exclusion(ix) ? 'x'
+                                                                    : 'u',
                                    .deferral = ix->deferral,
                                    .is_validated = true,
                                    .ordinals = ordinals,
@@ -582,7 +636,11 @@ static void constraints_of_table(struct row_maker *m, const Sherd__V1__TableDesc
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         const Sherd__V1__ConstraintDesc *k = t->constraints[i];
-        struct constraint_row r = {.oid = k->oid, .name = k->name, .is_validated = k->validated};
+        struct constraint_row r = {.oid = k->oid,
+                                   .name = k->name,
+                                   .is_validated = k->validated,
+                                   .parent = k->parent_oid,
+                                   .no_inherit = k->no_inherit};
         if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
             uint32_t *ordinals = ARENA_ARRAY(m->a, uint32_t, t->n_columns + 1);
             r.type = 'c';

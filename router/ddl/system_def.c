@@ -171,6 +171,7 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
         is_pretty ? table_text(env, a, t)
                   : arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, t->schema_id)),
                                  quote_name(a, t->name));
+    table = t->partition_key != NULL ? arena_printf(a, "ONLY %s", table) : table;
     struct buf b = {0};
     buf_printf(&b, "CREATE %sINDEX %s ON %s USING %s (", index_is_unique(ix) ? "UNIQUE " : "",
                quote_name(a, ix->name), table, access_method_find(ix->method)->name);
@@ -251,7 +252,8 @@ const char *constraint_text(const struct plan_env *env, struct arena *a,
                             const Sherd__V1__TableDesc *t, const Sherd__V1__ConstraintDesc *k,
                             bool is_pretty)
 {
-    const char *not_valid = k->validated ? "" : " NOT VALID";
+    const char *not_valid = arena_printf(a, "%s%s", k->no_inherit ? " NO INHERIT" : "",
+                                         k->validated ? "" : " NOT VALID");
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
         return is_pretty
                    ? arena_printf(a, "CHECK (%s)%s", types_shown(env, a, k->check_sql), not_valid)

@@ -69,6 +69,9 @@ static void of_index(struct row_maker *m, const Sherd__V1__TableDesc *t,
                      const Sherd__V1__IndexDesc *ix)
 {
     struct object_address self = whole(CLASS_PG_CLASS, ix->oid);
+    if (ix->parent_oid != 0) {
+        depend_row(m, self, whole(CLASS_PG_CLASS, ix->parent_oid), 'P');
+    }
     if (ix->primary || ix->constraint) {
         depend_row(m, self, whole(CLASS_PG_CONSTRAINT, ix->oid), 'i');
         self.class_id = CLASS_PG_CONSTRAINT;
@@ -107,6 +110,12 @@ static void of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
     depend_row(m, rows, self, 'i');
     depend_row(m, whole(CLASS_PG_TYPE, type_array(rows.oid)), rows, 'i');
     depend_row(m, self, whole(CLASS_PG_NAMESPACE, t->schema_id), 'n');
+    if (t->of_type != 0) {
+        depend_row(m, self, whole(CLASS_PG_TYPE, t->of_type), 'n');
+    }
+    if (t->parent_id != 0) {
+        depend_row(m, self, whole(CLASS_PG_CLASS, t->parent_id), 'a');
+    }
     for (size_t i = 0; i < t->n_columns; i++) {
         if (column_is_visible(t, t->columns[i])) {
             of_column(m, t, t->columns[i]);

@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/loop.h"
 #include "extension.h"
+#include "partition.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
 
@@ -38,6 +39,11 @@ static struct status *fn_statistics(struct call *q)
     say(q,
         statistics_text(&q->x->env, q->a, oid_arg(q, 0), strstr(q->fn->name, "_columns") == NULL));
     return NULL;
+}
+
+static struct status *fn_partition(struct call *q)
+{
+    return partition_function(q->f, q->x, q->fn, q->args, q->nargs, q->out);
 }
 
 /* ---- constants ---- */
@@ -609,7 +615,8 @@ static const struct {
     {"pg_get_function_result", fn_function_result},
     {"pg_get_function_sqlbody", fn_null},
     {"pg_get_indexdef", fn_indexdef},
-    {"pg_get_partkeydef", fn_null},
+    {"pg_get_partition_constraintdef", fn_partition},
+    {"pg_get_partkeydef", fn_partition},
     {"pg_get_ruledef", fn_null},
     {"pg_get_serial_sequence", fn_serial_sequence},
     {"pg_get_statisticsobjdef", fn_statistics},
@@ -628,7 +635,9 @@ static const struct {
     {"pg_opclass_is_visible", fn_true},
     {"pg_operator_is_visible", fn_true},
     {"pg_opfamily_is_visible", fn_true},
-    {"pg_partition_root", fn_null},
+    {"pg_partition_ancestors", fn_partition},
+    {"pg_partition_root", fn_partition},
+    {"pg_partition_tree", fn_partition},
     {"pg_relation_filenode", fn_relation_filenode},
     {"pg_relation_filepath", fn_null},
     {"pg_relation_is_publishable", fn_false},

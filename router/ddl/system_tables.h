@@ -114,7 +114,7 @@
     T(pg_catalog, pg_indexes, 12043, 'v', pg_indexes, \
       C(schemaname, NAME) C(tablename, NAME) C(indexname, NAME) C(tablespace, NAME) \
       C(indexdef, TEXT)) \
-    T(pg_catalog, pg_inherits, 2611, 'r', nothing, \
+    T(pg_catalog, pg_inherits, 2611, 'r', pg_inherits, \
       C(inhrelid, OID) C(inhparent, OID) C(inhseqno, INT4) C(inhdetachpending, BOOL)) \
     T(pg_catalog, pg_init_privs, 3394, 'r', nothing, \
       C(objoid, OID) C(classoid, OID) C(objsubid, INT4) C(privtype, CHAR) \
@@ -143,7 +143,7 @@
       C(oid, OID) C(opfmethod, OID) C(opfname, NAME) C(opfnamespace, OID) C(opfowner, OID)) \
     T(pg_catalog, pg_parameter_acl, 6243, 'r', nothing, \
       C(oid, OID) C(parname, TEXT) C(paracl, ACLITEM_ARRAY)) \
-    T(pg_catalog, pg_partitioned_table, 3350, 'r', nothing, \
+    T(pg_catalog, pg_partitioned_table, 3350, 'r', pg_partitioned_table, \
       C(partrelid, OID) C(partstrat, CHAR) C(partnatts, INT2) C(partdefid, OID) \
       C(partattrs, INT2VECTOR) C(partclass, OIDVECTOR) C(partcollation, OIDVECTOR) \
       C(partexprs, TEXT)) \

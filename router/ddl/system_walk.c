@@ -1,6 +1,7 @@
 /* Walking the catalog for system relations: lists in order of id, and relations by oid or name. */
 #include "system_internal.h"
 
+#include "analyze/analyze.h"
 #include "base/check.h"
 
 #include <ctype.h>
@@ -103,11 +104,7 @@ bool table_is_view(const Sherd__V1__TableDesc *t)
 
 bool column_is_visible(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
 {
-    if (c->dropped) {
-        return false;
-    }
-    return !(t->hidden_primary_key && t->n_indexes > 0 && t->indexes[0]->n_columns == 1 &&
-             t->indexes[0]->columns[0]->ordinal == c->ordinal);
+    return !c->dropped && !table_is_hidden(t, c);
 }
 
 bool index_is_visible(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)

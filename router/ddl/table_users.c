@@ -32,12 +32,15 @@ bool table_users_has(const struct txn *t, uint32_t table_id)
 }
 
 int table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
-                         const struct plan_dep *deps, int ndeps, uint64_t *out, int cap)
+                         const struct plan_dep *deps, int ndeps, bool only_reads, uint64_t *out,
+                         int cap)
 {
     int n = 0;
+    bool cannot_write = only_reads && (t->options.implicit || t->options.read_only);
     for (int i = 0; i < ndeps && n < cap; i++) {
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
         if (d != NULL && d->changing_job != 0 && use_of(t, d->id) == NULL &&
+            !(cannot_write && d->readable_job == d->changing_job) &&
             schema_job_locks(r, d->changing_job)) {
             out[n++] = d->changing_job;
         }

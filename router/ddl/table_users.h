@@ -29,9 +29,11 @@
 
 /* Whether the transaction has used the table. */
 bool table_users_has(const struct txn *t, uint32_t table_id);
-/* The SCHEMA jobs of others that have tables of `deps` which t has not used; `cap` at most. */
+/* The SCHEMA jobs of others that have tables of `deps` which t has not used; `cap` at most.
+ * only_reads: the statement neither writes nor locks. */
 int table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
-                         const struct plan_dep *deps, int ndeps, uint64_t *out, int cap);
+                         const struct plan_dep *deps, int ndeps, bool only_reads, uint64_t *out,
+                         int cap);
 /* Notes them as used. own (may be NULL): tables that it has made are nobody else's. */
 void table_users_note(struct txn *t, const struct schema_txn *own, const struct catalog *c,
                       const struct plan_dep *deps, int ndeps);

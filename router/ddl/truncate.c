@@ -8,16 +8,25 @@
  */
 #include "access.h"
 #include "constraints.h"
+#include "partition.h"
 #include "rows.h"
 #include "table_set.h"
 
 #define FEW_ROWS 1000
 
-/* Tables that refer to these: an error, or with CASCADE emptied too (and so on). */
-static struct status *add_referrers(struct ddl *d, struct table_set *x, bool cascade)
+static void add_family(struct ddl *d, struct table_set *x, const Sherd__V1__TableDesc *t)
 {
-    for (int i = 0; i < x->count; i++) {
-        const Sherd__V1__TableDesc *t = x->tables[i];
+    table_set_add(x, d->a, t);
+    for (size_t i = 0; i < t->n_partitions; i++) {
+        add_family(d, x, table_now(d, t->partitions[i]));
+    }
+}
+
+/* Tables that refer to t or to one above it: an error, or with CASCADE emptied too. */
+static struct status *add_referrers(struct ddl *d, struct table_set *x,
+                                    const Sherd__V1__TableDesc *t, bool cascade)
+{
+    for (; t != NULL; t = partition_parent(d->catalog, t)) {
         for (size_t k = 0; k < t->n_referenced_by; k++) {
             const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[k]);
             if (by == NULL || table_set_has(x, by->id)) {
@@ -35,7 +44,7 @@ static struct status *add_referrers(struct ddl *d, struct table_set *x, bool cas
             }
             TRY(acl_need_on(ddl_actor(d), ACL_TABLE, by->id, RIGHT_TRUNCATE));
             ddl_notice(d, "truncate cascades to table \"%s\"", by->name);
-            table_set_add(x, d->a, by);
+            add_family(d, x, by);
         }
     }
     return NULL;
@@ -112,10 +121,17 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
         const Sherd__V1__TableDesc *t;
         TRY(find_table(d, rv->schemaname, rv->relname, false, &t));
         TRY(acl_need_on(ddl_actor(d), ACL_TABLE, t->id, RIGHT_TRUNCATE));
-        table_set_add(&x, d->a, t);
+        if (!rv->inh && table_is_partitioned(t)) {
+            return status_hint(
+                status_sql(INVALID, "42809", "cannot truncate only a partitioned table"),
+                "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions "
+                "directly.");
+        }
+        add_family(d, &x, t);
     }
-    TRY(add_referrers(d, &x, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
     for (int i = 0; i < x.count; i++) {
+        TRY(add_referrers(d, &x, x.tables[i],
+                          s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
         TRY(check_nothing_pending(d, x.tables[i], "TRUNCATE"));
     }
     struct table_set left = {0};

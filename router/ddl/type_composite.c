@@ -6,6 +6,7 @@
  */
 #include "type.h"
 
+#include "alter.h"
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
@@ -175,6 +176,7 @@ struct status *composite_alter(struct ddl *d, const PgQuery__AlterTableStmt *s)
                 status_new(UNSUPPORTED, "this change of a composite type is not supported"),
                 "Attributes can be added, dropped, renamed and given another type.");
         }
+        TRY(typed_follow(d, t, c, NULL));
     }
     type_put(d, t);
     return ddl_apply(d);
@@ -193,6 +195,7 @@ struct status *composite_rename_field(struct ddl *d, const PgQuery__RenameStmt *
         return field_exists(t, s->newname);
     }
     TRY(row_type_refuse_named(d, t->id, s->subname));
+    TRY(typed_follow(d, t, NULL, s));
     t->fields[i]->name = arena_strdup(d->a, s->newname);
     type_put(d, t);
     return ddl_apply(d);

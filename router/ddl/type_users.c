@@ -157,8 +157,25 @@ static bool index_has(const struct users *u, const Sherd__V1__TableDesc *t,
     return has;
 }
 
+/* The table as a whole rests on the type: by OF, or by its partition key. */
+static bool table_needs(const struct users *u, const Sherd__V1__TableDesc *t)
+{
+    bool needs = is_of(u, t->of_type);
+    for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
+        const Sherd__V1__PartitionColumn *key = t->partition_key->columns[i];
+        needs |= text_has(u, key->sql) || is_of(u, key->type);
+        for (size_t k = 0; k < t->n_columns; k++) {
+            needs |= t->columns[k]->attnum == key->attnum && column_has(u, t->columns[k]);
+        }
+    }
+    return needs;
+}
+
 static bool table_has(const struct users *u, const Sherd__V1__TableDesc *t)
 {
+    if (!u->columns_only && table_needs(u, t)) {
+        return true;
+    }
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
         if (column_has(u, c) || (!c->dropped && !u->columns_only &&
@@ -245,37 +262,37 @@ static void add_columns(const struct users *u, const Sherd__V1__TableDesc *t, st
     const char *shown = table_text(&d->x->env, d->a, t);
     for (size_t i = t->n_columns; i-- > 0;) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
-        if (c->is_virtual) {
-            continue;
+        if (c->is_virtual || (t->parent_id != 0 && (column_has(u, c) || column_is_generated(c)))) {
+            continue; /* it goes with an index, or with the parent's */
         }
         if (column_has(u, c)) {
             add(d, l, arena_printf(d->a, "column %s of table %s", c->name, shown),
-                arena_printf(d->a, "ALTER TABLE %s DROP COLUMN %s CASCADE", table,
+                arena_printf(d->a, "ALTER TABLE IF EXISTS %s DROP COLUMN %s CASCADE", table,
                              quoted(d, c->name)));
         } else if (!c->dropped && text_has(u, c->generated_sql)) {
             add(d, l, arena_printf(d->a, "column %s of table %s", c->name, shown),
-                arena_printf(d->a, "ALTER TABLE %s DROP COLUMN %s CASCADE", table,
+                arena_printf(d->a, "ALTER TABLE IF EXISTS %s DROP COLUMN %s CASCADE", table,
                              quoted(d, c->name)));
         } else if (!c->dropped && text_has(u, c->default_sql)) {
             add(d, l, arena_printf(d->a, "default value for column %s of table %s", c->name, shown),
-                arena_printf(d->a, "ALTER TABLE %s ALTER COLUMN %s DROP DEFAULT", table,
+                arena_printf(d->a, "ALTER TABLE IF EXISTS %s ALTER COLUMN %s DROP DEFAULT", table,
                              quoted(d, c->name)));
         }
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         const Sherd__V1__ConstraintDesc *k = t->constraints[i];
-        if (text_has(u, k->check_sql)) { /* it may have gone with a column */
+        if (text_has(u, k->check_sql) && k->parent_oid == 0) { /* it may have gone with a column */
             add(d, l, arena_printf(d->a, "constraint %s on table %s", k->name, shown),
-                arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT IF EXISTS %s", table,
+                arena_printf(d->a, "ALTER TABLE IF EXISTS %s DROP CONSTRAINT IF EXISTS %s", table,
                              quoted(d, k->name)));
         }
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (index_has(u, t, ix)) {
+        if (index_has(u, t, ix) && ix->parent_oid == 0) {
             add(d, l, arena_printf(d->a, "index %s", ix->name),
-                ix->constraint ? arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT %s", table,
-                                              quoted(d, ix->name))
+                ix->constraint ? arena_printf(d->a, "ALTER TABLE IF EXISTS %s DROP CONSTRAINT %s",
+                                              table, quoted(d, ix->name))
                                : arena_printf(d->a, "DROP INDEX IF EXISTS %s",
                                               qualified(d, t->schema_id, ix->name)));
         }
@@ -304,7 +321,7 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
         if (!f->dropped && (is_of(o->u, f->type) || is_of(o->u, f->domain))) {
             add(d, o->l,
                 arena_printf(d->a, "column %s of composite type %s", f->name, shown_type(d, t)),
-                arena_printf(d->a, "ALTER TYPE %s DROP ATTRIBUTE %s",
+                arena_printf(d->a, "ALTER TYPE %s DROP ATTRIBUTE %s CASCADE",
                              qualified(d, t->schema_id, t->name), quoted(d, f->name)));
         }
     }
@@ -326,14 +343,16 @@ static struct dependents dependents_of(struct ddl *d, struct users u)
     struct over over = {&u, &l};
     catalog_each_type(d->catalog, see_type, &over);
     for (int i = 0; i < u.n; i++) {
-        if (u.tables[i]->view_sql[0] == '\0') {
+        if (u.tables[i]->view_sql[0] == '\0' && !table_needs(&u, u.tables[i])) {
             add_columns(&u, u.tables[i], &l);
         }
     }
     for (int i = 0; i < u.n; i++) {
-        if (u.tables[i]->view_sql[0] != '\0') {
+        if (u.tables[i]->view_sql[0] != '\0' || table_needs(&u, u.tables[i])) {
             const Sherd__V1__TableDesc *v = u.tables[i];
-            const char *kind = table_is_view(v) ? "view" : "materialized view";
+            const char *kind = table_is_view(v)       ? "view"
+                               : v->materialized != 0 ? "materialized view"
+                                                      : "table";
             add(d, &l, arena_printf(d->a, "%s %s", kind, table_text(&d->x->env, d->a, v)),
                 arena_printf(d->a, "DROP %s IF EXISTS %s CASCADE", kind,
                              qualified(d, v->schema_id, v->name)));

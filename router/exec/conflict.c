@@ -8,7 +8,9 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "exclusion.h"
 #include "policies.h"
+#include "routing.h"
 #include "sql/codec.h"
 
 enum { TRIES = 3, LOOK_UP_ROWS = 16384 };
@@ -21,6 +23,15 @@ struct existing {
     struct datum **rows;
 };
 
+/* The table that stores some of the proposed rows: the statement's own, or a leaf of it. */
+struct target {
+    struct writer w; /* for its keys; gathers nothing */
+    int n;
+    struct datum **rows;           /* in its layout */
+    bool *is_arbiter;              /* by index */
+    struct exclusion **exclusions; /* by index; NULL: no arbiter of that kind */
+};
+
 /* Whether another row may have this one's key in the index. */
 static struct status *can_conflict(struct writer *w, const struct index_write *ix,
                                    struct datum *row, bool *out)
@@ -30,14 +41,13 @@ static struct status *can_conflict(struct writer *w, const struct index_write *i
 }
 
 /* Reads the rows of the table that have one of the keys in this index. */
-static struct status *look_up(struct writer *w, const struct plan_write *pw,
-                              const struct index_write *iw, int n, struct datum **rows,
-                              enum lock_mode lock, struct existing *out)
+static struct status *look_up(struct writer *w, const struct index_write *iw, int n,
+                              struct datum **rows, enum lock_mode lock, struct existing *out)
 {
     struct run *r = w->r;
     const Sherd__V1__IndexDesc *ix = iw->desc;
     struct arena *a = r->arena;
-    const struct table_write *t = &pw->t;
+    const struct table_write *t = w->t;
     struct span_list spans = {.a = a};
     for (int i = 0; i < n; i++) {
         TRY(run_turn(r, i));
@@ -106,10 +116,61 @@ static struct status *look_up(struct writer *w, const struct plan_write *pw,
     return NULL;
 }
 
-static bool is_arbiter(const struct plan_write *pw, const Sherd__V1__IndexDesc *ix)
+bool conflict_is_about(const struct run *r, const struct dml *d, const Sherd__V1__TableDesc *t,
+                       const Sherd__V1__IndexDesc *ix)
 {
-    return ix->unique && ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
-           (pw->dml->arbiter == NULL || pw->dml->arbiter->index_id == ix->index_id);
+    return d->arbiter == NULL || d->arbiter == ix ||
+           (t != d->table && partition_index(run_catalog(r), t, d->arbiter->oid) == ix);
+}
+
+/* NULL: the constraint is not about this row. */
+static struct status *exclusion_key(struct writer *w, const struct index_write *ix,
+                                    struct datum *row, struct datum **out)
+{
+    bool has;
+    TRY(row_is_indexed(w, ix, row, &has));
+    struct datum *key = ARENA_ARRAY(w->a, struct datum, ix->desc->n_columns);
+    for (size_t i = 0; i < ix->desc->n_columns; i++) {
+        key[i] = row[ix->desc->columns[i]->ordinal];
+        has &= !key[i].is_null;
+    }
+    *out = has ? key : NULL;
+    return NULL;
+}
+
+static struct status *look_around(struct target *g, const struct index_write *ix,
+                                  struct exclusion **out)
+{
+    struct datum **keys = ARENA_ARRAY(g->w.a, struct datum *, g->n + 1);
+    int n = 0;
+    for (int i = 0; i < g->n; i++) {
+        TRY(run_turn(g->w.r, i));
+        TRY(exclusion_key(&g->w, ix, g->rows[i], &keys[n]));
+        n += keys[n] != NULL;
+    }
+    return exclusion_open(g->w.r, g->w.t->table, ix->desc, n, keys, out);
+}
+
+static struct status *look_up_all(struct target *g, const struct dml *d, struct existing *ex)
+{
+    const struct table_write *t = g->w.t;
+    g->is_arbiter = ARENA_ARRAY(g->w.a, bool, t->nindexes);
+    g->exclusions = ARENA_ARRAY(g->w.a, struct exclusion *, t->nindexes);
+    for (int i = 0; i < t->nindexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i].desc;
+        if (ix->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC ||
+            !conflict_is_about(g->w.r, d, t->table, ix)) {
+            continue;
+        }
+        TRY(index_is_exclusion(ix) ? look_around(g, &t->indexes[i], &g->exclusions[i]) : NULL);
+        g->is_arbiter[i] = ix->unique;
+        for (int from = 0; ix->unique && from < g->n; from += LOOK_UP_ROWS) {
+            int some = g->n - from < LOOK_UP_ROWS ? g->n - from : LOOK_UP_ROWS;
+            TRY(look_up(&g->w, &t->indexes[i], some, g->rows + from,
+                        d->conflict == CONFLICT_UPDATE ? LOCK_UPDATE : LOCK_NONE, ex));
+        }
+    }
+    return NULL;
 }
 
 /* The key of the row in the arbiter index; false: it cannot conflict (a NULL). */
@@ -120,32 +181,38 @@ static struct status *arbiter_key(struct writer *w, const struct index_write *ix
     return *can ? table_index_key(w->t->table, ix->desc, row, out) : NULL;
 }
 
-static struct batch *one_batch(struct arena *a, const struct table_write *t, struct datum *row)
+/* What the row meets: a value of existing.keys. */
+static struct status *find_keys(struct target *g, const struct existing *ex, struct datum *row,
+                                int *out)
 {
-    struct batch *b = ARENA_NEW(a, struct batch);
-    b->ncols = t->ncolumns;
-    b->nrows = b->cap = 1;
-    b->arena = a;
-    b->cols = ARENA_ARRAY(a, struct datum *, t->ncolumns + 1);
-    b->types = ARENA_ARRAY(a, uint32_t, t->ncolumns + 1);
-    for (int c = 0; c < t->ncolumns; c++) {
-        b->cols[c] = &row[c];
-        b->types[c] = t->table->columns[c]->type;
+    *out = KEY_FREE;
+    for (int i = 0; i < g->w.t->nindexes && *out == KEY_FREE; i++) {
+        const struct index_write *ix = &g->w.t->indexes[i];
+        struct buf key = {0};
+        struct datum *values = NULL;
+        bool can = false, is_excluded = false;
+        TRY(g->exclusions[i] != NULL ? exclusion_key(&g->w, ix, row, &values) : NULL);
+        TRY(values != NULL ? exclusion_is_taken(g->exclusions[i], values, &is_excluded) : NULL);
+        TRY(g->is_arbiter[i] ? arbiter_key(&g->w, ix, row, &key, &can) : NULL);
+        const int *slot = can ? key_set_find(&ex->keys, buf_slice(&key)) : NULL;
+        *out = slot != NULL ? *slot : is_excluded ? KEY_WRITTEN : KEY_FREE;
+        buf_deinit(&key);
     }
-    return b;
+    return NULL;
 }
 
 /* What later rows of the statement find under this row's keys: KEY_FREE or KEY_WRITTEN. */
-static struct status *mark_keys(struct writer *w, const struct plan_write *pw, struct existing *ex,
-                                struct datum *row, int mark)
+static struct status *mark_keys(struct target *g, struct existing *ex, struct datum *row, int mark)
 {
-    for (int i = 0; i < pw->t.nindexes; i++) {
+    for (int i = 0; i < g->w.t->nindexes; i++) {
+        const struct index_write *ix = &g->w.t->indexes[i];
         struct buf key = {0};
+        struct datum *values = NULL;
         bool can = false;
         int *slot;
-        if (is_arbiter(pw, pw->t.indexes[i].desc)) {
-            TRY(arbiter_key(w, &pw->t.indexes[i], row, &key, &can));
-        }
+        TRY(g->exclusions[i] != NULL ? exclusion_key(&g->w, ix, row, &values) : NULL);
+        TRY(values != NULL ? exclusion_take(g->exclusions[i], values) : NULL);
+        TRY(g->is_arbiter[i] ? arbiter_key(&g->w, ix, row, &key, &can) : NULL);
         if (can) {
             key_set_add(&ex->keys, buf_slice(&key), &slot);
             *slot = mark;
@@ -157,11 +224,13 @@ static struct status *mark_keys(struct writer *w, const struct plan_write *pw, s
 
 /* DO UPDATE of one existing row by one proposed row. */
 static struct status *do_update(struct run *r, const struct plan_write *pw, struct writer *w,
-                                struct existing *ex, struct datum *old, struct datum *proposed,
-                                struct batch_list *returned)
+                                struct target *g, struct existing *ex, struct datum *stored,
+                                struct datum *proposed, struct batch_list *returned)
 {
     struct arena *a = r->arena;
     const struct table_write *t = &pw->t;
+    struct stored_row was = {g->w.t, stored}, now;
+    struct datum *old = row_of_stored(t, a, was);
     struct batch both = {.ncols = t->ncolumns * 2, .nrows = 1, .cap = 1, .arena = a};
     both.cols = ARENA_ARRAY(a, struct datum *, both.ncols + 1);
     both.types = ARENA_ARRAY(a, uint32_t, both.ncols + 1);
@@ -183,13 +252,19 @@ static struct status *do_update(struct run *r, const struct plan_write *pw, stru
     for (int s = 0; s < pw->nsets; s++) {
         TRY(expr_eval(&r->eval, pw->sets[s].value, &both, NULL, 1, &row[pw->sets[s].ordinal]));
     }
-    struct batch *b = one_batch(a, t, row);
+    struct batch *b = batch_of_row(a, t->table, row);
     TRY(rows_complete(r, t, a, b, false));
     TRY(returning_rows(r, pw, b, NULL, returned));
     r->x->rows_affected++;
     row = row_of(a, b, 0);
-    TRY(mark_keys(w, pw, ex, old, KEY_FREE));
-    TRY(mark_keys(w, pw, ex, row, KEY_WRITTEN));
+    TRY(row_stored(r, t, a, row, &now));
+    if (now.t != was.t) {
+        return status_detail(
+            status_new(UNSUPPORTED, "invalid ON UPDATE specification"),
+            "The result tuple would appear in a different partition than the original tuple.");
+    }
+    TRY(mark_keys(g, ex, was.values, KEY_FREE));
+    TRY(mark_keys(g, ex, now.values, KEY_WRITTEN));
     return write_update(w, old, row);
 }
 
@@ -201,6 +276,43 @@ struct status *conflict_twice(void)
                        "duplicate constrained values.");
 }
 
+struct proposal {
+    struct target *target;
+    struct datum *stored;
+};
+
+/* Shares the rows out to the tables that store them, and reads what they may meet there. */
+static struct status *find_targets(struct run *r, const struct plan_write *pw, int n,
+                                   struct datum **rows, struct existing *ex, struct proposal *out)
+{
+    struct arena *a = r->arena;
+    struct target **targets = ARENA_ARRAY(a, struct target *, pw->t.nleaves + 1);
+    for (int i = 0; i < n; i++) {
+        struct stored_row row;
+        TRY(run_turn(r, i));
+        TRY(row_stored(r, &pw->t, a, rows[i], &row));
+        struct target **g = &targets[pw->t.tree != NULL ? row.t - pw->t.leaves : 0];
+        if (*g == NULL) {
+            *g = ARENA_NEW(a, struct target);
+            (*g)->w = (struct writer){.r = r, .t = row.t, .a = a};
+        }
+        (*g)->n++;
+        out[i] = (struct proposal){*g, row.values};
+    }
+    for (int i = 0; i < n; i++) {
+        struct target *g = out[i].target;
+        if (g->rows == NULL) {
+            g->rows = ARENA_ARRAY(a, struct datum *, g->n);
+            g->n = 0;
+        }
+        g->rows[g->n++] = out[i].stored;
+    }
+    for (int i = 0; i <= pw->t.nleaves; i++) {
+        TRY(targets[i] != NULL ? look_up_all(targets[i], pw->dml, ex) : NULL);
+    }
+    return NULL;
+}
+
 static struct status *try_once(struct run *r, const struct plan_write *pw, int n,
                                struct datum **rows, struct writer *w, struct batch_list *returned)
 {
@@ -208,42 +320,24 @@ static struct status *try_once(struct run *r, const struct plan_write *pw, int n
     bool updates = pw->dml->conflict == CONFLICT_UPDATE;
     struct existing ex = {0};
     key_set_init(&ex.keys, a);
-    for (int i = 0; i < pw->t.nindexes; i++) {
-        if (is_arbiter(pw, pw->t.indexes[i].desc)) {
-            for (int from = 0; from < n; from += LOOK_UP_ROWS) {
-                int some = n - from < LOOK_UP_ROWS ? n - from : LOOK_UP_ROWS;
-                TRY(look_up(w, pw, &pw->t.indexes[i], some, rows + from,
-                            updates ? LOCK_UPDATE : LOCK_NONE, &ex));
-            }
-        }
-    }
+    TRY(arena_reserve(a, 2 * (size_t)n * sizeof(struct proposal)));
+    struct proposal *all = ARENA_ARRAY(a, struct proposal, n + 1);
+    TRY(find_targets(r, pw, n, rows, &ex, all));
     for (int k = 0; k < n; k++) {
+        int hit;
         TRY(run_turn(r, k));
-        int hit = 0;
-        for (int i = 0; i < pw->t.nindexes && hit == 0; i++) {
-            const struct index_write *ix = &pw->t.indexes[i];
-            struct buf key = {0};
-            bool can = false;
-            int *slot = NULL;
-            if (is_arbiter(pw, ix->desc)) {
-                TRY(arbiter_key(w, ix, rows[k], &key, &can));
-            }
-            if (can && (slot = key_set_find(&ex.keys, buf_slice(&key))) != NULL) {
-                hit = *slot;
-            }
-            buf_deinit(&key);
-        }
-        if (hit != 0) {
+        TRY(find_keys(all[k].target, &ex, all[k].stored, &hit));
+        if (hit != KEY_FREE) {
             if (updates && hit == KEY_WRITTEN) {
                 return conflict_twice();
             }
             if (updates) {
-                TRY(do_update(r, pw, w, &ex, ex.rows[hit - 1], rows[k], returned));
+                TRY(do_update(r, pw, w, all[k].target, &ex, ex.rows[hit - 1], rows[k], returned));
             }
             continue;
         }
-        TRY(mark_keys(w, pw, &ex, rows[k], KEY_WRITTEN));
-        TRY(returning_rows(r, pw, one_batch(a, &pw->t, rows[k]), NULL, returned));
+        TRY(mark_keys(all[k].target, &ex, all[k].stored, KEY_WRITTEN));
+        TRY(returning_rows(r, pw, batch_of_row(a, pw->t.table, rows[k]), NULL, returned));
         TRY(write_insert(w, rows[k]));
         r->x->rows_affected++;
     }
@@ -300,13 +394,8 @@ struct status *insert_conflicts(struct run *r, const struct plan_write *pw, stru
             *out = returned;
             return NULL;
         }
-        bool is_proposed = false; /* else DO UPDATE has made it */
-        for (uint64_t k = 0; k < list->rows; k++) {
-            is_proposed |= rows[k] == w.failed_row;
-        }
-        if (!is_proposed || (pw->dml->arbiter != NULL &&
-                             w.failed_index->desc->index_id != pw->dml->arbiter->index_id)) {
-            return unique_violation(w.r->x->env.io, pw->t.table, w.failed_index->desc,
+        if (!conflict_is_about(r, pw->dml, w.failed_in->table, w.failed_index->desc)) {
+            return unique_violation(w.r->x->env.io, w.failed_in->table, w.failed_index->desc,
                                     w.failed_row);
         }
         if (w.calls > 0) {

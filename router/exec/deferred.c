@@ -5,6 +5,8 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "exclusion.h"
+#include "plan/partition.h"
 #include "sql/codec.h"
 
 #include <stdlib.h>
@@ -85,7 +87,8 @@ static bool is_later(const struct deferred *q, uint32_t constraint, Sherd__V1__D
 bool deferred_has(const struct deferred *q, uint32_t table_id)
 {
     for (int i = 0; i < q->n; i++) {
-        if (!q->checks[i].is_done && q->checks[i].written == table_id) {
+        if (!q->checks[i].is_done && q->checks[i].written == table_id &&
+            q->checks[i].deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
             return true;
         }
     }
@@ -196,8 +199,14 @@ struct status *deferred_unique(struct writer *w, const Sherd__V1__IndexDesc *ix,
 
 bool deferred_has_keys(const struct table_write *t)
 {
+    for (int i = 0; i < t->nleaves; i++) {
+        if (deferred_has_keys(&t->leaves[i])) {
+            return true;
+        }
+    }
     for (int i = 0; i < t->nindexes; i++) {
-        if (t->indexes[i].desc->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
+        if (t->indexes[i].desc->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER ||
+            index_is_exclusion(t->indexes[i].desc)) {
             return true;
         }
     }
@@ -437,12 +446,36 @@ static struct status *judge_some(struct judge *j, struct deferred_check *const *
     return st;
 }
 
+static struct status *judge_exclusion(struct judge *j, struct deferred *q, int first)
+{
+    TRY(arena_reserve(j->r.arena, (size_t)(q->n - first) * sizeof(void *)));
+    struct datum **keys = ARENA_ARRAY(j->r.arena, struct datum *, q->n - first);
+    int n = 0;
+    for (int i = first; i < q->n; i++) {
+        if (!q->checks[i].is_done && q->checks[i].constraint == j->index->oid) {
+            keys[n++] = q->checks[i].values;
+        }
+    }
+    TRY(exclusion_judge(&j->r, j->child.table, j->index, n, keys));
+    for (int i = first; i < q->n; i++) {
+        q->checks[i].is_done |= q->checks[i].constraint == j->index->oid;
+    }
+    return NULL;
+}
+
 /* All checks of the constraint that `first` is of, from there on. */
 static struct status *judge_constraint(struct judge *j, struct deferred *q, int first)
 {
     struct deferred_check *some[JUDGED_AT_ONCE];
     const struct deferred_check *f = &q->checks[first];
     bool is_there = find_constraint(j, f);
+    if (is_there && f->kind == CHECK_UNIQUE && index_is_exclusion(j->index)) {
+        return judge_exclusion(j, q, first);
+    }
+    if (is_there && f->kind != CHECK_UNIQUE && table_is_partitioned(j->fk.parent)) {
+        TRY(partition_tree_make(j->r.f, &j->r.x->env, j->r.arena, j->fk.parent,
+                                &j->fk.parent_tree));
+    }
     for (int i = first, n = 0; i < q->n; i++) {
         struct deferred_check *c = &q->checks[i];
         if (!c->is_done && c->constraint == f->constraint && c->kind == f->kind) {

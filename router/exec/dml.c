@@ -12,6 +12,7 @@
 #include "analyze/analyze.h"
 #include "base/check.h"
 #include "policies.h"
+#include "routing.h"
 
 enum { ROWID_TRIES = 4 };
 
@@ -126,7 +127,8 @@ static struct status *insert_one(struct run *r, const struct plan_write *pw, str
 static bool refers_to_itself(const struct table_write *t)
 {
     for (int i = 0; i < t->nparents; i++) {
-        if (t->parents[i].parent == t->table) {
+        if (t->parents[i].parent == t->table ||
+            (t->table->parent_id != 0 && t->parents[i].parent_tree != NULL)) {
             return true;
         }
     }
@@ -241,7 +243,7 @@ static struct status *drop_repeated(struct run *r, const struct plan_write *pw,
     for (int i = 0; i < in->nrows; i++) {
         struct buf key = {0};
         struct datum *row = row_of(a, old, i);
-        struct status *st = table_index_key(pw->t.table, pw->t.indexes[0].desc, row, &key);
+        struct status *st = row_key(&pw->t, a, row, &key);
         bool is_new = st == NULL && key_set_add(seen, buf_slice(&key), NULL);
         buf_deinit(&key);
         TRY(st);

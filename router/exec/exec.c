@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/turn.h"
+#include "plan/append.h"
 #include "router/session.h"
 #include "sql/datetime.h"
 
@@ -254,6 +255,8 @@ static struct status *open_leaf(struct run *r, struct arena *a, const struct pno
         return NULL;
     case P_SCAN:
         return scan_open(r, a, n, NULL, out);
+    case P_APPEND:
+        return append_open(r, a, n, NULL, out);
     case P_SYSTEM:
         return op_system(r, a, n, out);
     case P_VALUES:

@@ -48,6 +48,12 @@ struct run {
     const struct system_wanted *wanted; /* of system relations that are being opened, a list */
 };
 
+/* What the descriptors of the run come from. */
+static inline const struct catalog *run_catalog(const struct run *r)
+{
+    return r->plan != NULL ? r->plan->catalog : r->x->env.catalog;
+}
+
 struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x,
                           struct run **out) STATUS_MUST_CHECK;
 /* The operators of a node, in the arena. */
@@ -77,6 +83,9 @@ struct op *op_permute(struct arena *a, struct op *in, int n, struct expr *const 
 struct op *op_srf(struct run *r, struct arena *a, const struct pnode *n, struct op *in);
 struct op *op_apply(struct run *r, struct arena *a, const struct pnode *n, struct op *left);
 struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, struct op *left);
+/* The inner side of a lookup join, for these outer rows. */
+struct status *lookup_open(struct run *r, struct arena *a, const struct pnode *n,
+                           const struct batch *outer, struct op **out) STATUS_MUST_CHECK;
 struct op *op_distinct_on(struct arena *a, struct op *in, int nkeys, const int *keys);
 struct op *op_counted(struct run *r, struct arena *a, struct op *in, int id);
 struct status *op_system(struct run *r, struct arena *a, const struct pnode *n,
@@ -140,6 +149,7 @@ enum write_phase { PHASE_DELETE, PHASE_PUT, PHASE_CHECK, PHASES };
 
 struct write_op {
     struct txn_write op;
+    const struct table_write *t;     /* the writer's, or a leaf of it */
     const struct index_write *index; /* INSERT: whose key must be new */
     const struct foreign_key *fk;    /* EXISTS, ABSENT */
     struct datum *row;
@@ -168,7 +178,9 @@ struct writer {
     struct key_set seen_parents;
     bool may_finish;                        /* the statement's last call may carry the commit */
     const struct index_write *failed_index; /* flush: an INSERT's key was there */
+    const struct table_write *failed_in;
     struct datum *failed_row;
+    const struct datum *moved_row; /* what the row being deleted becomes in another partition */
     bool in_update;
     int calls;            /* made by the flush before the one that failed */
     bool wants_conflicts; /* report it through failed_index instead of an error */
@@ -192,6 +204,7 @@ struct slice writer_key(struct writer *w, const Sherd__V1__IndexDesc *ix, const 
 struct status *rows_complete(struct run *r, const struct table_write *t, struct arena *a,
                              struct batch *rows, bool is_insert) STATUS_MUST_CHECK;
 struct datum *row_of(struct arena *a, const struct batch *rows, int i);
+struct batch *batch_of_row(struct arena *a, const Sherd__V1__TableDesc *t, struct datum *row);
 /* The first of n new hidden keys. */
 int64_t rowids_take(struct fiber *f, int n);
 /* The virtual columns of rows that were read: before their keys can be made. */
@@ -240,6 +253,9 @@ struct status *foreign_finish(struct run *r) STATUS_MUST_CHECK;
 /* conflict.c: ON CONFLICT. gather_...: what has to be written, without sending it. */
 struct status *gather_conflicts(struct run *r, const struct plan_write *pw, struct writer *w,
                                 struct batch_list *rows, struct batch_list *out) STATUS_MUST_CHECK;
+/* Whether ON CONFLICT means this index of t, which is the table of the statement or a leaf of it. */
+bool conflict_is_about(const struct run *r, const struct dml *d, const Sherd__V1__TableDesc *t,
+                       const Sherd__V1__IndexDesc *ix);
 struct status *conflict_twice(void) STATUS_MUST_CHECK;
 struct status *insert_conflicts(struct run *r, const struct plan_write *pw, struct batch_list *rows,
                                 struct batch_list *out) STATUS_MUST_CHECK;

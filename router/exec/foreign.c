@@ -8,6 +8,7 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "plan/partition.h"
 #include "sql/codec.h"
 
 enum { KEY_COLUMNS_MAX = 32 };
@@ -62,6 +63,23 @@ struct status *foreign_parent_row(struct writer *w, const struct foreign_key *fk
     return NULL;
 }
 
+/* The leaf that would have the key, and its index. Where there is none the partitioned table stays,
+ * which has no keys at all. */
+static struct status *find_leaf(struct writer *w, const struct foreign_key *fk,
+                                const struct datum *parent, const Sherd__V1__TableDesc **t,
+                                const Sherd__V1__IndexDesc **ix)
+{
+    struct datum key[PARTITION_KEYS_MAX];
+    const struct partition *p;
+    TRY(partition_route(fk->parent_tree, w->a,
+                        batch_of_row(w->a, fk->parent, (struct datum *)parent), 0, key, &p));
+    if (p->key == NULL) {
+        *t = p->table;
+        *ix = partition_index(run_catalog(w->r), p->table, (*ix)->oid);
+    }
+    return NULL;
+}
+
 struct status *foreign_exists(struct writer *w, const struct foreign_key *fk,
                               const struct datum *parent, struct datum *child)
 {
@@ -70,8 +88,10 @@ struct status *foreign_exists(struct writer *w, const struct foreign_key *fk,
     for (size_t p = 0; p < ix->n_columns && p < KEY_COLUMNS_MAX; p++) {
         values[p] = parent[ix->columns[p]->ordinal];
     }
+    const Sherd__V1__TableDesc *t = fk->parent;
+    TRY(fk->parent_tree != NULL ? find_leaf(w, fk, parent, &t, &ix) : NULL);
     struct buf key = {0};
-    struct status *st = index_prefix_key(fk->parent, ix, (int)ix->n_columns, values, &key);
+    struct status *st = index_prefix_key(t, ix, (int)ix->n_columns, values, &key);
     if (st == NULL && key_set_add(&w->seen_parents, buf_slice(&key), NULL)) {
         struct write_op *op = writer_add(w, PHASE_CHECK, SHERD__V1__OP_KIND__OP_EXISTS,
                                          arena_copy(w->a, buf_slice(&key)), slice_make(NULL, 0));
@@ -142,12 +162,13 @@ struct status *foreign_absent(struct writer *w, const struct foreign_key *fk, st
     return st;
 }
 
-struct status *foreign_children(struct writer *w, struct datum *old, const struct datum *new_row)
+struct status *foreign_children(struct writer *w, struct datum *old, const struct datum *updated)
 {
     const struct table_write *t = w->t;
     for (int i = 0; i < t->nchildren; i++) {
         const struct foreign_key *fk = &t->children[i];
         const Sherd__V1__ConstraintDesc *c = fk->desc;
+        const struct datum *new_row = updated == NULL && fk->follows_moves ? w->moved_row : updated;
         bool has_null = false, changed = new_row == NULL;
         for (size_t k = 0; k < c->n_ref_ordinals; k++) {
             uint32_t o = c->ref_ordinals[k];
@@ -226,10 +247,43 @@ struct status *foreign_missing(const struct type_io *io, const struct foreign_ke
     return status_about(st, fk->child->name, NULL, c->name);
 }
 
+/* A partitioned child: leaves with an index on the key are asked together, the others scanned. */
+static struct status *search_leaves(struct run *r, const struct table_write *t, struct arena *a,
+                                    const struct foreign_key *fk, struct datum *old)
+{
+    int n;
+    const Sherd__V1__TableDesc **all = partition_family(run_catalog(r), a, fk->child, &n);
+    struct status *st = NULL;
+    struct writer w;
+    bool holds = false;
+    writer_init(&w, r, t, a);
+    for (int i = 0; i < n && st == NULL; i++) {
+        Sherd__V1__ConstraintDesc c = *fk->desc;
+        c.ordinals = partition_ordinals(a, fk->child, all[i], c.n_ordinals, c.ordinals);
+        struct foreign_key own = {.desc = &c,
+                                  .child = all[i],
+                                  .parent = fk->parent,
+                                  .child_index = foreign_child_index(all[i], &c)};
+        if (!table_is_partitioned(all[i])) {
+            st = own.child_index != NULL ? foreign_absent(&w, &own, old)
+                                         : foreign_scan(r, t, a, &own, old);
+        }
+    }
+    if (status_is(st, STATUS_CONSTRAINT)) {
+        status_free(st); /* it names the leaf */
+    } else {
+        TRY(st != NULL ? st : writer_ask(&w, &holds));
+    }
+    return holds ? NULL : foreign_still_referenced(r->x->env.io, fk, old);
+}
+
 /* A scan of the whole child, filtered in its shards by the key that went away. */
 struct status *foreign_scan(struct run *r, const struct table_write *t, struct arena *a,
                             const struct foreign_key *fk, struct datum *old)
 {
+    if (table_is_partitioned(fk->child)) {
+        return search_leaves(r, t, a, fk, old);
+    }
     const Sherd__V1__ConstraintDesc *c = fk->desc;
     const Sherd__V1__IndexDesc *primary = fk->child->indexes[0];
     struct fragment fr = {.table_id = fk->child->id,

@@ -45,6 +45,11 @@ static bool is_action(uint32_t action)
 
 bool foreign_is_deferred(const struct table_write *t, bool is_update)
 {
+    for (int i = 0; i < t->nleaves; i++) {
+        if (foreign_is_deferred(&t->leaves[i], is_update)) {
+            return true;
+        }
+    }
     if (deferred_has_keys(t) || (is_update && t->nchildren > 0)) {
         return true;
     }

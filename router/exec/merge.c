@@ -3,6 +3,7 @@
  * clause then works on its rows as the statement would whose name it has.
  */
 #include "exec.h"
+#include "routing.h"
 
 struct merge {
     struct run *r;
@@ -57,7 +58,7 @@ static struct status *note_changed(struct merge *m, const struct batch *in)
             row[c] = m->pw->old_cols[c] < 0 ? DATUM_NULL : in->cols[m->pw->old_cols[c]][i];
         }
         struct buf key = {0};
-        struct status *st = table_index_key(t->table, t->indexes[0].desc, row, &key);
+        struct status *st = row_key(t, a, row, &key);
         bool is_new = st != NULL || key_set_add(m->changed, buf_slice(&key), NULL);
         buf_deinit(&key);
         TRY(st);

@@ -8,6 +8,7 @@
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
 #include "ddl/system.h"
+#include "plan/append.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 
@@ -323,6 +324,22 @@ static struct status *lookup_outer(struct fiber *f, struct lookup *o, struct bat
     return NULL;
 }
 
+struct status *lookup_open(struct run *r, struct arena *a, const struct pnode *n,
+                           const struct batch *outer, struct op **out)
+{
+    if (n->kind == P_APPEND) {
+        TRY(append_open(r, a, n, outer, out));
+    } else {
+        struct span_list spans = {.a = a};
+        TRY(scan_lookup_spans(r, a, n->scan, outer, &spans));
+        TRY(scan_open(r, a, n, &spans, out));
+    }
+    if (r->stats != NULL) {
+        *out = op_counted(r, a, *out, n->id);
+    }
+    return NULL;
+}
+
 static struct status *lookup_begin(struct fiber *f, struct lookup *o, bool *out_more)
 {
     const struct pnode *n = o->n;
@@ -332,13 +349,8 @@ static struct status *lookup_begin(struct fiber *f, struct lookup *o, bool *out_
     if (b == NULL) {
         return NULL;
     }
-    struct span_list spans = {.a = o->round};
-    TRY(scan_lookup_spans(o->r, o->round, n->right->scan, b, &spans));
     struct op *inner;
-    TRY(scan_open(o->r, o->round, n->right, &spans, &inner));
-    if (o->r->stats != NULL) {
-        inner = op_counted(o->r, o->round, inner, n->right->id);
-    }
+    TRY(lookup_open(o->r, o->round, n->right, b, &inner));
     struct batch **one = ARENA_ARRAY(o->round, struct batch *, 1);
     one[0] = b;
     struct op *outer = op_batches(o->round, n->left->ncols, n->left->types, one, 1);

@@ -89,12 +89,13 @@ static struct status *key_is_there(struct run *r, const struct part *p, const st
     const struct dml *d = p->pw->dml;
     const Sherd__V1__IndexDesc *ix = w->failed_index->desc;
     bool is_drawn = ix->primary && p->pw->t.rowid >= 0;
-    bool is_looked_up = d->conflict != CONFLICT_ERROR && (d->arbiter == NULL || d->arbiter == ix);
+    bool is_looked_up =
+        d->conflict != CONFLICT_ERROR && conflict_is_about(r, d, w->failed_in->table, ix);
     if (!is_drawn && !is_looked_up) {
-        return unique_violation(r->x->env.io, p->pw->t.table, ix, w->failed_row);
+        return unique_violation(r->x->env.io, w->failed_in->table, ix, w->failed_row);
     }
     struct buf key = {0};
-    struct status *st = table_index_key(p->pw->t.table, ix, w->failed_row, &key);
+    struct status *st = table_index_key(w->failed_in->table, ix, w->failed_row, &key);
     for (int i = 0; st == NULL && d->conflict == CONFLICT_UPDATE && r->parts->ready[i] != p; i++) {
         if (puts_key(r->parts->ready[i], buf_slice(&key))) {
             st = conflict_twice();

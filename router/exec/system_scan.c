@@ -262,8 +262,9 @@ static bool is_limited(const struct run *r, const struct pnode *n)
 /* Reading it all at once is harmless: it has no rows of tables, and no series without an end. */
 static bool is_all_system(const struct pnode *n)
 {
-    return n == NULL || (n->kind != P_SCAN && n->kind != P_SERIES && n->kind != P_CTE &&
-                         n->kind != P_RECURSE && is_all_system(n->left) && is_all_system(n->right));
+    return n == NULL ||
+           (n->kind != P_SCAN && n->kind != P_APPEND && n->kind != P_SERIES && n->kind != P_CTE &&
+            n->kind != P_RECURSE && is_all_system(n->left) && is_all_system(n->right));
 }
 
 struct side {

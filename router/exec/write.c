@@ -14,8 +14,10 @@
 #include "base/check.h"
 #include "base/turn.h"
 #include "base/version.h"
+#include "exclusion.h"
 #include "policies.h"
 #include "router/router.h"
+#include "routing.h"
 #include "sql/array.h"
 #include "sql/codec.h"
 
@@ -101,6 +103,19 @@ int *key_set_find(const struct key_set *s, struct slice key)
 
 /* ---- rows ---- */
 
+struct batch *batch_of_row(struct arena *a, const Sherd__V1__TableDesc *t, struct datum *row)
+{
+    struct batch *b = ARENA_NEW(a, struct batch);
+    *b = (struct batch){.ncols = (int)t->n_columns, .nrows = 1, .cap = 1, .arena = a};
+    b->cols = ARENA_ARRAY(a, struct datum *, b->ncols + 1);
+    b->types = ARENA_ARRAY(a, uint32_t, b->ncols + 1);
+    for (int c = 0; c < b->ncols; c++) {
+        b->cols[c] = &row[c];
+        b->types[c] = t->columns[c]->type;
+    }
+    return b;
+}
+
 struct datum *row_of(struct arena *a, const struct batch *rows, int i)
 {
     struct datum *row = ARENA_ARRAY(a, struct datum, rows->ncols + 1);
@@ -115,11 +130,13 @@ static struct status *failing_row(const struct type_io *io, struct status *st,
 {
     struct buf b = {0};
     bool first = true;
-    for (int c = 0; c < t->ncolumns; c++) {
-        const Sherd__V1__ColumnDesc *col = t->table->columns[c];
-        if (col->dropped || table_is_hidden(t->table, col)) {
+    const Sherd__V1__TableDesc *named = t->root != NULL ? t->root->table : t->table;
+    for (size_t k = 0; k < named->n_columns; k++) {
+        const Sherd__V1__ColumnDesc *col = named->columns[k];
+        if (col->dropped || table_is_hidden(named, col)) {
             continue;
         }
+        uint32_t c = table_column(t->table, col->name)->ordinal;
         buf_printf(&b, "%s", first ? "" : ", ");
         first = false;
         const struct datum *d = &rows->cols[c][i];
@@ -205,6 +222,22 @@ static struct status *check_not_null(const struct type_io *io, const struct tabl
     return NULL;
 }
 
+static struct status *check_bound(struct eval_ctx *ev, const struct table_write *t,
+                                  const struct batch *rows)
+{
+    struct datum *v = ARENA_ARRAY(ev->arena, struct datum, rows->nrows + 1);
+    TRY(expr_eval(ev, t->bound, rows, NULL, rows->nrows, v));
+    for (int i = 0; i < rows->nrows; i++) {
+        if (v[i].is_null || v[i].i == 0) {
+            struct status *st = status_sql(
+                CONSTRAINT, "23514", "new row for relation \"%s\" violates partition constraint",
+                t->table->name);
+            return status_about(failing_row(ev->io, st, t, rows, i), t->table->name, NULL, NULL);
+        }
+    }
+    return NULL;
+}
+
 struct status *rows_virtual(struct run *r, const struct table_write *t, struct arena *a,
                             struct batch *rows)
 {
@@ -235,7 +268,9 @@ struct status *rows_complete(struct run *r, const struct table_write *t, struct 
     }
     ev.io = r->eval.io;
     TRY(policies_judge(r, t, a, rows, is_insert ? ROW_INSERTED : ROW_UPDATED));
-    TRY(check_not_null(r->x->env.io, t, rows));
+    TRY(t->tree == NULL ? check_not_null(r->x->env.io, t, rows) : NULL);
+    TRY(t->bound != NULL ? check_bound(&ev, t, rows) : NULL);
+    TRY(t->tree != NULL ? rows_route(r, t, a, rows) : NULL);
     TRY(check_arrays(r, t, rows));
     struct datum *v = t->nchecks > 0 ? ARENA_ARRAY(a, struct datum, rows->nrows + 1) : NULL;
     for (int c = 0; c < t->nchecks; c++) {
@@ -287,8 +322,8 @@ struct write_op *writer_add(struct writer *w, enum write_phase ph, Sherd__V1__Op
     }
     l->n++;
     struct write_op *op = &c->ops[c->n++];
-    *op = (struct write_op){.op = {.kind = kind, .key = key, .value = value},
-                            .is_update = w->in_update};
+    *op = (struct write_op){
+        .op = {.kind = kind, .key = key, .value = value}, .t = w->t, .is_update = w->in_update};
     return op;
 }
 
@@ -343,18 +378,11 @@ struct status *row_is_indexed(struct writer *w, const struct index_write *ix, st
     if (ix->where == NULL) {
         return NULL;
     }
-    struct batch b = {.ncols = w->t->ncolumns, .nrows = 1, .cap = 1, .arena = w->a};
-    b.cols = ARENA_ARRAY(w->a, struct datum *, w->t->ncolumns + 1);
-    b.types = ARENA_ARRAY(w->a, uint32_t, w->t->ncolumns + 1);
-    for (int c = 0; c < w->t->ncolumns; c++) {
-        b.types[c] = w->t->table->columns[c]->type;
-        b.cols[c] = &row[c];
-    }
     struct eval_ctx ev = w->r->eval;
     ev.arena = w->a;
     ev.io = NULL; /* as in rows_complete() */
     struct datum d;
-    TRY(expr_eval(&ev, ix->where, &b, NULL, 1, &d));
+    TRY(expr_eval(&ev, ix->where, batch_of_row(w->a, w->t->table, row), NULL, 1, &d));
     *out = !d.is_null && d.i != 0;
     return NULL;
 }
@@ -362,7 +390,7 @@ struct status *row_is_indexed(struct writer *w, const struct index_write *ix, st
 static struct status *put_entry(struct writer *w, const struct index_write *ix, struct slice key,
                                 struct slice pk, struct datum *row)
 {
-    if (ix->desc->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
+    if (ix->desc->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER || index_is_exclusion(ix->desc)) {
         TRY(deferred_unique(w, ix->desc, row));
     }
     bool must_be_new = index_excludes(ix->desc, row);
@@ -419,6 +447,9 @@ static struct status *write_terms(struct writer *w, const struct index_write *ix
 
 struct status *write_insert(struct writer *w, struct datum *row)
 {
+    if (w->t->tree != NULL) {
+        return write_routed(w, NULL, row);
+    }
     struct status *st = NULL;
     const struct table_write *t = w->t;
     struct slice value;
@@ -448,6 +479,9 @@ struct status *write_insert(struct writer *w, struct datum *row)
 
 struct status *write_delete(struct writer *w, struct datum *old)
 {
+    if (w->t->tree != NULL) {
+        return write_routed(w, old, NULL);
+    }
     struct status *st = NULL;
     const struct table_write *t = w->t;
     TRY(arena_reserve(w->a, 16384));
@@ -463,8 +497,10 @@ struct status *write_delete(struct writer *w, struct datum *old)
         }
         struct slice key = writer_key(w, t->indexes[i].desc, old, &st);
         TRY(st);
-        writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, key, slice_make(NULL, 0))
-            ->op.lock = LOCK_UPDATE;
+        struct write_op *op =
+            writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, key, slice_make(NULL, 0));
+        op->op.lock = LOCK_UPDATE;
+        op->op.is_moved = i == 0 && w->moved_row != NULL;
     }
     return foreign_children(w, old, NULL);
 }
@@ -543,6 +579,9 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
 
 struct status *write_update(struct writer *w, struct datum *old, struct datum *new_row)
 {
+    if (w->t->tree != NULL) {
+        return write_routed(w, old, new_row);
+    }
     w->in_update = true;
     struct status *st = update_ops(w, old, new_row);
     w->in_update = false;
@@ -559,20 +598,24 @@ static struct status *op_failed(struct writer *w, const struct write_op *op)
     if (op->index == NULL) {
         return status_new(INTERNAL, "a write that cannot fail was refused");
     }
+    if (op->t != w->t && op->t->rowid >= 0 && op->index->desc->primary) {
+        return status_new(CONFLICT, "could not serialize access: hidden row ids have collided");
+    }
+    w->failed_in = op->t;
     w->failed_index = op->index;
     w->failed_row = op->row;
     if (w->wants_conflicts && !op->is_update) {
         return NULL;
     }
-    return unique_violation(w->r->x->env.io, w->t->table, op->index->desc, op->row);
+    return unique_violation(w->r->x->env.io, op->t->table, op->index->desc, op->row);
 }
 
 static struct status *send_ops(struct writer *w, struct arena *a, struct txn_write *ops,
                                const struct write_op *const *src, int n, bool is_last)
 {
     struct txn_write_result res = {.conflict_op = -1};
-    TRY(txn_write(w->r->f, w->r->x->txn, a, ops, n, w->t->table->id, w->t->table->version, is_last,
-                  &res));
+    TRY(txn_write(w->r->f, w->r->x->txn, a, ops, n, src[0]->t->table->id, src[0]->t->table->version,
+                  is_last, &res));
     if (!res.failed) {
         return NULL;
     }
@@ -598,6 +641,9 @@ static struct status *send_all(struct writer *w, struct arena *a, int total, boo
                 chunk = chunk != NULL ? chunk->next : w->phases[++phase].first;
                 at = 0;
             }
+            if (n > 0 && chunk->ops[at].t != src[0]->t) {
+                break;
+            }
             src[n] = &chunk->ops[at++];
             ops[n] = src[n]->op;
             bytes += ops[n].key.len + ops[n].value.len + 16;
@@ -622,7 +668,8 @@ struct status *writer_flush(struct writer *w, bool is_last)
     if (total == 0) {
         return NULL;
     }
-    struct arena *a = total > WRITE_OPS_MAX ? arena_create(0) : w->a;
+    TRY(w->t->tree != NULL ? writer_group(w) : NULL);
+    struct arena *a = total > WRITE_OPS_MAX || w->t->tree != NULL ? arena_create(0) : w->a;
     struct status *st = send_all(w, a, total, is_last);
     if (a != w->a) {
         arena_destroy(a);

@@ -31,8 +31,7 @@ const struct expr *strip_column(const struct expr *e)
     return e->kind == EXPR_COLUMN ? e : NULL;
 }
 
-/* Types whose keys compare as values of the column's type do. */
-static bool is_key_type(type_oid column, type_oid value)
+bool is_key_type(type_oid column, type_oid value)
 {
     return type_compared_as(column) == type_compared_as(value) || (is_int(column) && is_int(value));
 }

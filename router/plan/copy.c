@@ -147,6 +147,11 @@ static struct status *copy_to(struct analyzer *z, const struct parsed *p,
     if (n == NULL) {
         TRY(relation_find(z, s->relation, &t, &sys));
         bool is_table = t != NULL && !table_has_view(t);
+        if (is_table && t->partition_key != NULL) {
+            return status_hint(
+                status_sql(INVALID, "42809", "cannot copy from partitioned table \"%s\"", t->name),
+                "Try the COPY (SELECT ...) TO variant.");
+        }
         int *given;
         TRY(is_table ? copy_columns(z, s, t, spec, &given) : t != NULL ? check_list(s, t) : NULL);
         struct buf sql = {0};

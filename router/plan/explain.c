@@ -9,6 +9,7 @@
 #include "exec/exec.h"
 
 #include "analyze/analyze.h"
+#include "append.h"
 #include "ddl/system.h"
 #include "router/router.h"
 #include "search.h"
@@ -271,6 +272,8 @@ static const char *title(struct explain *x, const struct pnode *n)
         return "Result";
     case P_SCAN:
         return scan_title(x, n);
+    case P_APPEND:
+        return arena_printf(x->a, "Append on %s", n->append->tree->root.table->name);
     case P_SYSTEM:
         return arena_printf(x->a, "System Scan on %s", n->system->name);
     case P_VALUES:
@@ -363,6 +366,32 @@ static void details(struct explain *x, const struct pnode *n, const struct pnode
 }
 
 static void node(struct explain *x, const struct pnode *n, const struct pnode *outer, int depth,
+                 bool is_root);
+
+/* The partitions that were read, or may be. */
+static void leaves(struct explain *x, const struct append *all, const struct pnode *outer,
+                   int depth)
+{
+    bool *wanted;
+    bool is_unknown = status_consume(append_foresee(x->r, x->a, all, &wanted));
+    int n = all->tree->nleaves, removed = 0;
+    for (int i = 0; i < n; i++) {
+        wanted[i] = x->r->stats != NULL ? x->r->stats[all->inputs[i].node->id].loops > 0
+                                        : wanted[i] || is_unknown;
+        removed += !wanted[i];
+    }
+    if (removed > 0) {
+        line(x, depth, "Subplans Removed: %d", removed);
+    }
+    for (int i = 0; i < n; i++) {
+        int leaf = all->is_reverse ? n - 1 - i : i;
+        if (wanted[leaf]) {
+            node(x, all->inputs[leaf].node, outer, depth, false);
+        }
+    }
+}
+
+static void node(struct explain *x, const struct pnode *n, const struct pnode *outer, int depth,
                  bool is_root)
 {
     if (n->kind == P_PROJECT && n->is_permutation && !x->outer->explain_verbose) {
@@ -383,6 +412,9 @@ static void node(struct explain *x, const struct pnode *n, const struct pnode *o
     buf_deinit(&b);
     int inner = depth + (is_root ? 2 : 6);
     details(x, n, outer, inner);
+    if (n->kind == P_APPEND) {
+        leaves(x, n->append, outer, inner);
+    }
     if (n->left != NULL) {
         node(x, n->left, NULL, inner, false);
     }

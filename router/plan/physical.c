@@ -709,6 +709,9 @@ static struct status *lock_in_order(struct planner *p, struct rel *r, struct rel
     for (size_t i = 0; i < primary->n_columns; i++) {
         need_var(p, t->col_vars[primary->columns[i]->ordinal]);
     }
+    for (int i = 0; t->table->partition_key != NULL && i < t->nvars; i++) {
+        need_var(p, t->vars[i]); /* each leaf may have another key */
+    }
     enum lock_mode lock = t->lock;
     struct pnode *outer, *inner;
     t->lock = LOCK_NONE;

@@ -10,6 +10,7 @@
 #include "pnode.h"
 
 #include "analyze/analyze.h"
+#include "append.h"
 #include "base/check.h"
 #include "search.h"
 
@@ -109,6 +110,9 @@ static bool is_settled(const struct rel *t, const struct scan *s, bool is_used)
 struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struct expr **conds,
                              struct order_wish *wish, struct pnode **out)
 {
+    if (table_is_partitioned(t->table)) {
+        return append_scan(p, t, nconds, conds, wish, out);
+    }
     bool sorted = false, reverse = false;
     int nused = 0;
     bool *used = ARENA_ARRAY(p->a, bool, nconds + 1);
@@ -165,6 +169,9 @@ struct status *physical_lookup(struct planner *p, const struct rel *outer,
     struct rel *t = inner->kind == REL_FILTER ? inner->left : inner;
     if (t->kind != REL_TABLE) {
         return NULL;
+    }
+    if (table_is_partitioned(t->table)) {
+        return append_lookup(p, outer, outer_node, inner, nconds, conds, out);
     }
     int own = inner->kind == REL_FILTER ? inner->nconds : 0, total = nconds + own, nused = 0;
     struct expr **all = ARENA_ARRAY(p->a, struct expr *, total + 1);
@@ -242,6 +249,9 @@ struct status *physical_lock(struct planner *p, const struct pnode *outer, struc
             return NULL;
         }
     }
+    if (table_is_partitioned(table->table)) {
+        return append_lock(p, outer, table, nconds, conds, out);
+    }
     struct scan *s = ARENA_NEW(p->a, struct scan);
     s->table = table->table;
     s->alias = table->alias;
@@ -277,12 +287,18 @@ static struct pnode *scan_below(struct pnode *n)
     while (n != NULL && n->kind == P_PROJECT) {
         n = n->left;
     }
-    return n != NULL && n->kind == P_SCAN ? n : NULL;
+    return n != NULL && (n->kind == P_SCAN || n->kind == P_APPEND) ? n : NULL;
 }
 
 bool push_limit(struct pnode *n, struct expr *limit, struct expr *offset)
 {
     struct pnode *s = scan_below(n);
+    if (s != NULL && s->kind == P_APPEND) {
+        for (int i = 0; i < s->append->tree->nleaves; i++) {
+            push_limit(s->append->inputs[i].node, limit, offset);
+        }
+        return true;
+    }
     if (s == NULL || s->scan->fragment.naggs > 0 || s->scan->fragment.ngroups > 0 ||
         s->scan->fragment.nsort > 0) {
         return false;
@@ -297,6 +313,9 @@ void push_topn(struct planner *p, struct pnode *sort)
     struct pnode *n = sort->left;
     while (n->kind == P_PROJECT && n->is_permutation) {
         n = n->left;
+    }
+    if (n->kind == P_APPEND) {
+        append_topn(p, sort, n->append);
     }
     if (n->kind != P_SCAN || n->scan->fragment.naggs > 0 || n->scan->fragment.ngroups > 0 ||
         n->scan->fragment.lock != LOCK_NONE) {
@@ -359,6 +378,9 @@ static bool is_mergeable(const struct planner *p, const struct agg_call *c)
 
 struct pnode *push_aggregate(struct planner *p, struct rel *agg, struct pnode *in)
 {
+    if (in->kind == P_APPEND) {
+        return append_aggregate(p, agg, in);
+    }
     if (in->kind != P_SCAN || in->scan->limit != NULL || in->scan->fragment.lock != LOCK_NONE ||
         agg->nsets > 0 || !agg_pushable(p, agg) || (agg->naggs == 0 && agg->ngroups == 0) ||
         (in->scan->is_point && in->rows <= 1)) {

@@ -7,6 +7,7 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/rights.h"
+#include "append.h"
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "sql/extension.h"
@@ -43,8 +44,8 @@ static int count_scans(const struct pnode *n, bool *repeated)
         return 0;
     }
     *repeated |= n->kind == P_SCAN && n->scan->search != NULL; /* entries first, then rows */
-    *repeated |=
-        n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE || n->kind == P_RECURSE;
+    *repeated |= n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE ||
+                 n->kind == P_RECURSE || n->kind == P_APPEND;
     return (n->kind == P_SCAN ? 1 : 0) + count_scans(n->left, repeated) +
            count_scans(n->right, repeated);
 }
@@ -54,6 +55,9 @@ static void note_joined(struct pnode *n)
     if (n != NULL) {
         if (n->kind == P_SCAN) {
             n->scan->fragment.is_joined = n->scan->fragment.lock != LOCK_NONE;
+        }
+        for (int i = 0; n->kind == P_APPEND && i < n->append->tree->nleaves; i++) {
+            note_joined(n->append->inputs[i].node);
         }
         note_joined(n->left);
         note_joined(n->right);
@@ -86,7 +90,7 @@ static void depend_on_child(struct plan *p, const Sherd__V1__TableDesc *child,
                             struct reached **all)
 {
     uint32_t action = is_delete ? c->on_delete : c->on_update;
-    query_depends(p->q, child);
+    query_depends_on_family(p->q, p->catalog, child);
     if (action == 'c' && is_delete) {
         depend_on_actions(p, child, true, all);
         return;
@@ -101,7 +105,7 @@ static void depend_on_child(struct plan *p, const Sherd__V1__TableDesc *child,
                 ? catalog_table_by_id(p->catalog, k->ref_table_id)
                 : NULL;
         if (parent != NULL) {
-            query_depends(p->q, parent);
+            query_depends_on_family(p->q, p->catalog, parent);
         }
     }
     depend_on_actions(p, child, false, all);
@@ -118,6 +122,9 @@ static void depend_on_actions(struct plan *p, const Sherd__V1__TableDesc *t, boo
     struct reached *here = ARENA_NEW(p->arena, struct reached);
     *here = (struct reached){t, is_delete, *all};
     *all = here;
+    for (size_t i = 0; i < t->n_partitions; i++) {
+        depend_on_actions(p, catalog_table_by_id(p->catalog, t->partitions[i]), is_delete, all);
+    }
     for (size_t i = 0; i < t->n_referenced_by; i++) {
         const Sherd__V1__TableDesc *child = catalog_table_by_id(p->catalog, t->referenced_by[i]);
         for (size_t k = 0; child != NULL && k < child->n_constraints; k++) {
@@ -132,8 +139,11 @@ static void depend_on_actions(struct plan *p, const Sherd__V1__TableDesc *t, boo
 
 static void depend_on_keys(struct plan *p, const struct table_write *w, bool is_delete)
 {
+    for (int i = 0; i < w->nleaves; i++) {
+        depend_on_keys(p, &w->leaves[i], is_delete);
+    }
     for (int i = 0; i < w->nparents; i++) {
-        query_depends(p->q, w->parents[i].parent);
+        query_depends_on_family(p->q, p->catalog, w->parents[i].parent);
     }
     struct reached *all = NULL;
     for (int i = 0; i < w->nchildren; i++) {
@@ -149,12 +159,13 @@ void plan_dependencies(struct plan *p)
     p->deps = ARENA_ARRAY(p->arena, struct plan_dep, q->ndeps + 1);
     for (int i = 0; i < q->ndeps; i++) {
         p->deps[i] = (struct plan_dep){q->deps[i]->id, q->deps[i]->version};
-        p->reads_catalog |= table_has_view(q->deps[i]);
+        p->reads_catalog |= table_has_view(q->deps[i]) || table_is_partitioned(q->deps[i]);
     }
 }
 
 void plan_depends_on_keys(struct plan *p, const struct table_write *w, enum plan_tag tag)
 {
+    query_depends_on_family(p->q, p->catalog, w->table);
     depend_on_keys(p, w, tag == PLAN_DELETE || tag == PLAN_MERGE);
     if (tag == PLAN_MERGE) {
         depend_on_keys(p, w, false);

@@ -14,6 +14,7 @@
 enum pnode_kind {
     P_ONE,
     P_SCAN,
+    P_APPEND, /* the scans of a partitioned table: append.h */
     P_SYSTEM,
     P_VALUES,
     P_SERIES,
@@ -75,6 +76,7 @@ struct pnode {
     int id;      /* for EXPLAIN ANALYZE */
 
     struct scan *scan;
+    struct append *append;
     const struct system_table *system;
     int *system_cols;
     int nrows;
@@ -119,6 +121,8 @@ struct foreign_key {
     const Sherd__V1__IndexDesc *parent_index;
     const Sherd__V1__IndexDesc
         *child_index; /* with the key's columns as its first, or NULL: the child is scanned */
+    const struct partition_tree *parent_tree; /* the parent is partitioned; else NULL */
+    bool follows_moves; /* a row that moves to another partition is updated for it, not deleted */
 };
 
 /* An index of the child whose first columns are the key's, or NULL. */
@@ -143,6 +147,12 @@ struct table_write {
     struct foreign_key *children;
     struct policy_check *policy_checks; /* over ordinals */
     int rowid;                          /* ordinal of the hidden primary key, -1 = none */
+    struct expr *bound; /* of a partition that is written directly: its constraint; or NULL */
+    const struct partition_tree *tree; /* of a partitioned table; else NULL */
+    int nleaves;
+    struct table_write *leaves;
+    const struct table_write *root; /* of one of those */
+
     enum lock_mode lock;
 };
 
@@ -244,6 +254,8 @@ bool join_equality(struct planner *p, const struct expr *cond, const struct rel 
 struct scan *access_path(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                          const struct rel *outer, int nsorts, const struct rel_sort *sorts,
                          bool *out_sorted, bool *out_reverse, int *out_nused, bool *used);
+/* Types whose keys compare as values of the column's type do. */
+bool is_key_type(type_oid column, type_oid value);
 const struct expr *
 strip_column(const struct expr *e); /* the column behind casts that keep its order, or NULL */
 /* physical.c */
@@ -286,6 +298,13 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
 struct status *table_write_make(struct fiber *f, const struct plan_env *env, struct arena *a,
                                 const Sherd__V1__TableDesc *t, const struct dml *d,
                                 struct table_write *out) STATUS_MUST_CHECK;
+/* partition_write.c: the end of table_write_make(). */
+struct status *table_write_family(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                  const struct dml *d, struct table_write *w) STATUS_MUST_CHECK;
+/* On t and all of its partitions. */
+void query_depends_on_family(struct query *q, const struct catalog *c,
+                             const Sherd__V1__TableDesc *t);
+
 /* plan.c: a statement inside of another (COPY). */
 struct status *plan_subquery(struct fiber *f, const struct plan_env *env, const PgQuery__Node *n,
                              struct plan **out) STATUS_MUST_CHECK;

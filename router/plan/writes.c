@@ -10,11 +10,12 @@
 
 #include "analyze/analyze.h"
 #include "analyze/rights.h"
+#include "partition.h"
 
 const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *child,
                                                 const Sherd__V1__ConstraintDesc *c)
 {
-    for (size_t i = 0; i < child->n_indexes; i++) {
+    for (size_t i = 0; i < child->n_indexes && !table_is_partitioned(child); i++) {
         const Sherd__V1__IndexDesc *ix = child->indexes[i];
         bool ok = ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->inverted &&
                   ix->n_columns >= c->n_ordinals &&
@@ -49,8 +50,23 @@ static bool touches(const struct dml *d, size_t n, const uint32_t *ordinals)
     return false;
 }
 
-static struct status *foreign_keys(const struct plan_env *env, struct arena *a, const struct dml *d,
-                                   struct table_write *w)
+/* The leaves of one statement share the tree of a table that they all refer to. */
+static struct status *parent_tree(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                  const struct table_write *w, struct foreign_key *fk)
+{
+    for (int i = 0; w->root != NULL && i < w->root->nparents; i++) {
+        if (w->root->parents[i].parent == fk->parent) {
+            fk->parent_tree = w->root->parents[i].parent_tree;
+            return NULL;
+        }
+    }
+    return table_is_partitioned(fk->parent)
+               ? partition_tree_make(f, env, a, fk->parent, &fk->parent_tree)
+               : NULL;
+}
+
+static struct status *keys_to_parents(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                      struct table_write *w)
 {
     const Sherd__V1__TableDesc *t = w->table;
     w->parents = ARENA_ARRAY(a, struct foreign_key, t->n_constraints + 1);
@@ -69,35 +85,55 @@ static struct status *foreign_keys(const struct plan_env *env, struct arena *a, 
         }
         w->parents[w->nparents++] =
             (struct foreign_key){.desc = c, .child = t, .parent = parent, .parent_index = ix};
+        TRY(parent_tree(f, env, a, w, &w->parents[w->nparents - 1]));
     }
-    int cap = 0, n = 0;
-    for (size_t i = 0; i < t->n_referenced_by; i++) {
-        const Sherd__V1__TableDesc *child = catalog_table_by_id(env->catalog, t->referenced_by[i]);
-        cap += child == NULL ? 0 : (int)child->n_constraints;
+    return NULL;
+}
+
+/* `to` is the table or one above it; then the key is told in the table's own columns and index. */
+static void add_child(const struct catalog *cat, struct arena *a, const struct dml *d,
+                      const Sherd__V1__TableDesc *to, struct foreign_key fk, struct table_write *w)
+{
+    fk.parent = w->table;
+    fk.parent_index = table_index(to, fk.desc->ref_index_id);
+    fk.child_index = foreign_child_index(fk.child, fk.desc);
+    if (to != w->table) {
+        Sherd__V1__ConstraintDesc *own = ARENA_NEW(a, Sherd__V1__ConstraintDesc);
+        *own = *fk.desc;
+        own->ref_ordinals =
+            partition_ordinals(a, to, w->table, own->n_ref_ordinals, own->ref_ordinals);
+        fk.desc = own;
+        fk.parent_index = partition_index(cat, w->table, fk.parent_index->oid);
+        fk.follows_moves = w->root != NULL && partition_is_within(cat, w->root->table, to->id);
     }
-    w->children = ARENA_ARRAY(a, struct foreign_key, cap + 1);
-    for (size_t i = 0; i < t->n_referenced_by; i++) {
-        const Sherd__V1__TableDesc *child = catalog_table_by_id(env->catalog, t->referenced_by[i]);
-        for (size_t k = 0; k < i && child != NULL; k++) {
-            if (t->referenced_by[k] == t->referenced_by[i]) {
+    if (!touches(d, fk.desc->n_ref_ordinals, fk.desc->ref_ordinals)) {
+        return;
+    }
+    size_t n = (size_t)w->nchildren++;
+    if ((n & (n - 1)) == 0) {
+        w->children = arena_grow(a, w->children, n * sizeof(fk), (n == 0 ? 1 : 2 * n) * sizeof(fk));
+    }
+    w->children[n] = fk;
+}
+
+/* The key of a partitioned child stands for those of its partitions. */
+static void keys_of_children(const struct catalog *cat, struct arena *a, const struct dml *d,
+                             const Sherd__V1__TableDesc *to, struct table_write *w)
+{
+    for (size_t i = 0; i < to->n_referenced_by; i++) {
+        const Sherd__V1__TableDesc *child = catalog_table_by_id(cat, to->referenced_by[i]);
+        for (size_t k = 0; k < i && child != NULL && child->parent_id == 0; k++) {
+            if (to->referenced_by[k] == to->referenced_by[i]) {
                 child = NULL; /* named twice */
             }
         }
         for (size_t k = 0; child != NULL && k < child->n_constraints; k++) {
             const Sherd__V1__ConstraintDesc *c = child->constraints[k];
-            if (c->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_FOREIGN_KEY &&
-                c->ref_table_id == t->id && touches(d, c->n_ref_ordinals, c->ref_ordinals)) {
-                w->children[n++] =
-                    (struct foreign_key){.desc = c,
-                                         .child = child,
-                                         .parent = t,
-                                         .parent_index = table_index(t, c->ref_index_id),
-                                         .child_index = foreign_child_index(child, c)};
+            if (c->ref_table_id == to->id && c->parent_oid == 0) {
+                add_child(cat, a, d, to, (struct foreign_key){.desc = c, .child = child}, w);
             }
         }
     }
-    w->nchildren = n;
-    return NULL;
 }
 
 static bool key_changes(const struct dml *d, const Sherd__V1__TableDesc *t,
@@ -195,7 +231,11 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
             TRY(analyze_table_expr(f, env, t, iw->desc->where_sql, a, &iw->where));
         }
     }
-    return foreign_keys(env, a, d, w);
+    TRY(keys_to_parents(f, env, a, w));
+    for (; t != NULL; t = partition_parent(env->catalog, t)) {
+        keys_of_children(env->catalog, a, d, t, w);
+    }
+    return w->root == NULL ? table_write_family(f, env, a, d, w) : NULL;
 }
 
 /* Row layouts for expressions: the table's columns by ordinal, then the input's. */
@@ -324,14 +364,14 @@ static struct change_plan *change_in_shards(struct planner *p, const struct plan
             ch->not_null[ch->nnot_null++] = i;
         }
     }
-    ch->nchecks = t->nchecks;
-    ch->checks = ARENA_ARRAY(p->a, struct expr *, t->nchecks + 1);
-    for (int i = 0; i < t->nchecks; i++) {
-        if (!is_pushable(p, t->check_exprs[i])) {
+    ch->nchecks = t->nchecks + (t->bound != NULL);
+    ch->checks = ARENA_ARRAY(p->a, struct expr *, ch->nchecks + 1);
+    for (int i = 0; i < ch->nchecks; i++) {
+        ch->checks[i] = i < t->nchecks ? t->check_exprs[i] : t->bound;
+        if (!is_pushable(p, ch->checks[i])) {
             return NULL;
         }
-        cp->needs_bind |= needs_bind(t->check_exprs[i]);
-        ch->checks[i] = t->check_exprs[i];
+        cp->needs_bind |= needs_bind(ch->checks[i]);
     }
     return cp;
 }

@@ -18,9 +18,11 @@ static struct status *look(struct session *s, const struct plan *p, uint64_t *jo
     int n = plan_deps(p, &deps);
     struct catalog *c = session_catalog(s);
     struct status *st = table_users_check(s->txn, s->schema, c);
-    *out_njobs = st != NULL ? 0
-                            : table_users_blockers(s->router, s->txn, c, deps, n, jobs,
-                                                   SCHEMA_WAIT_JOBS_MAX);
+    *out_njobs = st != NULL
+                     ? 0
+                     : table_users_blockers(s->router, s->txn, c, deps, n,
+                                            plan_tag(p) != PLAN_INSERT && plan_is_read_only(p),
+                                            jobs, SCHEMA_WAIT_JOBS_MAX);
     if (st == NULL && *out_njobs == 0) {
         if (plan_is_same(p, c)) {
             table_users_note(s->txn, s->schema, c, deps, n);

@@ -1,0 +1,63 @@
+/*
+ * P_APPEND: a partitioned table read leaf by leaf.
+ *
+ * Every leaf is planned as the table that it is, with its own indexes, over the vars of the root.
+ * Which leaves are read is decided when the node is opened: plans are shared between statements that
+ * differ in their literals, so only then are the values known.
+ */
+#ifndef ROUTER_PLAN_APPEND_H
+#define ROUTER_PLAN_APPEND_H
+
+#include "partition.h"
+#include "pnode.h"
+
+enum prune_kind { PRUNE_AND, PRUNE_OR, PRUNE_COMPARE, PRUNE_ANY, PRUNE_NULL, PRUNE_NOT_NULL };
+enum { KEY_BELOW = 1, KEY_EQUAL = 2, KEY_ABOVE = 4 };
+
+/* What the conditions say about the key of one level. */
+struct prune {
+    enum prune_kind kind;
+    int nterms; /* AND, OR */
+    struct prune **terms;
+    int column;         /* of the key */
+    int accepts;        /* KEY_ bits: where that column may lie from the value */
+    struct expr *value; /* ANY: an array of them. In a lookup join: over the outer row */
+};
+
+enum { APPEND_TABLEOID = -1, APPEND_NO_ROWID = -2 };
+
+struct append_input {
+    struct pnode *node;
+    int *columns; /* by column of the P_APPEND: that of the node, or one of the above */
+    bool is_sorted;
+};
+
+struct append {
+    const struct partition_tree *tree;
+    struct append_input *inputs; /* by leaf */
+    struct prune **prunes;       /* by level; NULL: all of its partitions */
+    bool is_reverse;
+    int leaf_column; /* of the outer row, which names the one leaf to look into; -1: none */
+};
+
+/* As physical_scan(), physical_lookup(), physical_lock(), push_topn() and push_aggregate(). */
+struct status *append_scan(struct planner *p, struct rel *table, int nconds, struct expr **conds,
+                           struct order_wish *wish, struct pnode **out) STATUS_MUST_CHECK;
+struct status *append_lookup(struct planner *p, const struct rel *outer,
+                             const struct pnode *outer_node, struct rel *inner, int nconds,
+                             struct expr **conds, struct pnode **out) STATUS_MUST_CHECK;
+struct status *append_lock(struct planner *p, const struct pnode *outer, struct rel *table,
+                           int nconds, struct expr **conds, struct pnode **out) STATUS_MUST_CHECK;
+void append_topn(struct planner *p, const struct pnode *sort, const struct append *x);
+struct pnode *append_aggregate(struct planner *p, struct rel *agg, const struct pnode *in);
+
+/* ---- exec/append.c ---- */
+struct run;
+/* outer: the rows that a lookup join looks up, or NULL. */
+struct status *append_open(struct run *r, struct arena *a, const struct pnode *n,
+                           const struct batch *outer, struct op **out) STATUS_MUST_CHECK;
+/* For EXPLAIN, by leaf: whether it may be read, by the values that are known before anything runs. */
+struct status *append_foresee(struct run *r, struct arena *a, const struct append *x,
+                              bool **out) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,392 @@
+/* See partition.h. */
+#include "partition.h"
+
+#include "analyze/analyze.h"
+#include "base/check.h"
+#include "sql/partition_hash.h"
+
+#include <stdlib.h>
+
+/* ---- relatives ---- */
+
+const Sherd__V1__TableDesc *partition_parent(const struct catalog *c, const Sherd__V1__TableDesc *t)
+{
+    return t->parent_id != 0 ? catalog_table_by_id(c, t->parent_id) : NULL;
+}
+
+static size_t family_size(const struct catalog *c, const Sherd__V1__TableDesc *t)
+{
+    size_t n = 1;
+    for (size_t i = 0; t != NULL && i < t->n_partitions; i++) {
+        n += family_size(c, catalog_table_by_id(c, t->partitions[i]));
+    }
+    return n;
+}
+
+const Sherd__V1__TableDesc **partition_family(const struct catalog *c, struct arena *a,
+                                              const Sherd__V1__TableDesc *t, int *out_n)
+{
+    size_t size = family_size(c, t);
+    const Sherd__V1__TableDesc **all = ARENA_ARRAY(a, const Sherd__V1__TableDesc *, size);
+    int n = 0;
+    all[n++] = t;
+    for (int i = 0; i < n; i++) {
+        for (size_t k = 0; k < all[i]->n_partitions; k++) {
+            all[n] = catalog_table_by_id(c, all[i]->partitions[k]);
+            n += all[n] != NULL;
+        }
+    }
+    *out_n = n;
+    return all;
+}
+
+bool partition_is_within(const struct catalog *c, const Sherd__V1__TableDesc *t, uint32_t table_id)
+{
+    while (t != NULL && t->id != table_id) {
+        t = partition_parent(c, t);
+    }
+    return t != NULL;
+}
+
+const Sherd__V1__IndexDesc *partition_index(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                                            uint32_t oid)
+{
+    const Sherd__V1__TableDesc *parent = partition_parent(c, t);
+    const Sherd__V1__IndexDesc *above = parent != NULL ? partition_index(c, parent, oid) : NULL;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (above != NULL ? t->indexes[i]->parent_oid == above->oid : t->indexes[i]->oid == oid) {
+            return t->indexes[i];
+        }
+    }
+    return NULL;
+}
+
+uint32_t *partition_ordinals(struct arena *a, const Sherd__V1__TableDesc *from,
+                             const Sherd__V1__TableDesc *to, size_t n, const uint32_t *ordinals)
+{
+    uint32_t *out = ARENA_ARRAY(a, uint32_t, n + 1);
+    for (size_t i = 0; i < n; i++) {
+        const Sherd__V1__ColumnDesc *c = table_column(to, from->columns[ordinals[i]]->name);
+        ASSERT(c != NULL);
+        out[i] = c->ordinal;
+    }
+    return out;
+}
+
+/* ---- bounds ---- */
+
+struct status *bound_read(struct arena *a, const Sherd__V1__PartitionKey *key,
+                          const Sherd__V1__PartitionBound *b, struct bound_value **out)
+{
+    bool is_whole = key->strategy == STRATEGY(RANGE)  ? b->n_values == 2 * key->n_columns
+                    : key->strategy == STRATEGY(HASH) ? b->remainder < b->modulus
+                                                      : b->n_values > 0;
+    if (key->n_columns == 0 || key->n_columns > PARTITION_KEYS_MAX ||
+        !(is_whole || b->is_default)) {
+        return status_new(CORRUPT, "a partition bound does not fit its key");
+    }
+    struct bound_value *v = ARENA_ARRAY(a, struct bound_value, b->n_values + 1);
+    for (size_t i = 0; i < b->n_values; i++) {
+        const Sherd__V1__PartitionValue *stored = b->values[i];
+        struct row_column one = {.type = key->columns[i % key->n_columns]->type, .typmod = -1};
+        int wanted = 0;
+        v[i].infinity = (stored->infinity > 0) - (stored->infinity < 0);
+        if (v[i].infinity == 0) {
+            TRY(row_decode(slice_make(stored->row.data, stored->row.len), &one, 1, &wanted, 1,
+                           &v[i].d));
+        }
+    }
+    *out = v;
+    return NULL;
+}
+
+int bound_order(const Sherd__V1__PartitionKey *key, const struct bound_value *x,
+                const struct bound_value *y)
+{
+    int order = 0;
+    for (size_t i = 0; i < key->n_columns && order == 0; i++) {
+        if (x[i].infinity != 0 || y[i].infinity != 0) {
+            return x[i].infinity - y[i].infinity;
+        }
+        order = type_compare(key->columns[i]->type, &x[i].d, &y[i].d);
+    }
+    return order;
+}
+
+static uint64_t hash_rank(const struct partition_entry *e)
+{
+    return (uint64_t)e->table->partition_bound->modulus << 32 |
+           e->table->partition_bound->remainder;
+}
+
+static int entry_order(const void *a, const void *b)
+{
+    const struct partition_entry *x = a, *y = b;
+    if (x->key->strategy == STRATEGY(HASH)) {
+        return (hash_rank(x) > hash_rank(y)) - (hash_rank(x) < hash_rank(y));
+    }
+    return bound_order(x->key, x->lower, y->lower);
+}
+
+static struct status *add_entries(struct arena *a, struct partition *p,
+                                  const Sherd__V1__TableDesc *t, int child)
+{
+    struct bound_value *v;
+    TRY(bound_read(a, p->key, t->partition_bound, &v));
+    if (t->partition_bound->is_default) {
+        p->default_child = child;
+        return NULL;
+    }
+    size_t n = p->key->strategy == STRATEGY(LIST) ? t->partition_bound->n_values : 1;
+    const struct bound_value *upper =
+        p->key->strategy == STRATEGY(RANGE) ? v + p->key->n_columns : NULL;
+    for (size_t i = 0; i < n; i++) {
+        if (v[i].d.is_null) {
+            p->null_child = child;
+        } else {
+            p->entries[p->nentries++] = (struct partition_entry){p->key, t, &v[i], upper, child};
+        }
+    }
+    return NULL;
+}
+
+/* Turns a place in `tables` into one in p->children, which are in the order of these calls. */
+static void place_child(struct partition *p, const Sherd__V1__TableDesc **tables, int *places,
+                        int *io_child)
+{
+    if (*io_child < 0) {
+        return;
+    }
+    if (places[*io_child] == 0) {
+        p->children[p->nchildren++].table = tables[*io_child];
+        places[*io_child] = p->nchildren;
+    }
+    *io_child = places[*io_child] - 1;
+}
+
+struct status *partition_level(const struct catalog *c, struct arena *a,
+                               const Sherd__V1__TableDesc *t, struct partition *out)
+{
+    struct partition p = {
+        .table = t, .key = t->partition_key, .null_child = -1, .default_child = -1};
+    size_t n = t->n_partitions, most = n + 1;
+    const Sherd__V1__TableDesc **tables = ARENA_ARRAY(a, const Sherd__V1__TableDesc *, n + 1);
+    for (size_t i = 0; i < n; i++) {
+        tables[i] = catalog_table_by_id(c, t->partitions[i]);
+        if (tables[i] == NULL || tables[i]->partition_bound == NULL) {
+            return status_new(CORRUPT, "a partition of table \"%s\" is missing", t->name);
+        }
+        most += tables[i]->partition_bound->n_values;
+    }
+    TRY(arena_reserve(a, most * (sizeof(*p.entries) + sizeof(struct bound_value) + sizeof(p))));
+    p.entries = ARENA_ARRAY(a, struct partition_entry, most);
+    for (size_t i = 0; i < n; i++) {
+        TRY(add_entries(a, &p, tables[i], (int)i));
+    }
+    qsort(p.entries, (size_t)p.nentries, sizeof(*p.entries), entry_order);
+    int *places = ARENA_ARRAY(a, int, n + 1);
+    p.children = ARENA_ARRAY(a, struct partition, n + 1);
+    for (int i = 0; i < p.nentries; i++) {
+        place_child(&p, tables, places, &p.entries[i].child);
+    }
+    place_child(&p, tables, places, &p.null_child);
+    place_child(&p, tables, places, &p.default_child);
+    *out = p;
+    return NULL;
+}
+
+static int first_of_rank(const struct partition *p, uint64_t rank)
+{
+    int low = 0, high = p->nentries;
+    while (low < high) {
+        int middle = (low + high) / 2;
+        if (hash_rank(&p->entries[middle]) < rank) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static int hash_slot(const struct partition *p, const struct datum *values)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < p->key->n_columns; i++) {
+        hash = partition_hash_add(hash, p->key->columns[i]->type, &values[i]);
+    }
+    for (int i = 0; i < p->nentries;) { /* once for each modulus */
+        uint64_t modulus = hash_rank(&p->entries[i]) >> 32, rank = modulus << 32 | hash % modulus;
+        int found = first_of_rank(p, rank);
+        if (found < p->nentries && hash_rank(&p->entries[found]) == rank) {
+            return 2 * found + 1;
+        }
+        i = first_of_rank(p, modulus << 32 | modulus);
+    }
+    return 0;
+}
+
+/* Where a bound lies from the place that partition_slot() is asked about. */
+static int bound_from(const Sherd__V1__PartitionKey *key, const struct bound_value *b,
+                      const struct datum *values, int n, int side)
+{
+    for (int i = 0; i < n; i++) {
+        int order = b[i].infinity != 0 ? b[i].infinity
+                                       : type_compare(key->columns[i]->type, &b[i].d, &values[i]);
+        if (order != 0) {
+            return order;
+        }
+    }
+    return -side;
+}
+
+int partition_slot(const struct partition *p, const struct datum *values, int n, int side)
+{
+    if (p->key->strategy == STRATEGY(HASH)) {
+        return hash_slot(p, values);
+    }
+    for (int i = 0; i < n; i++) {
+        if (values[i].is_null) {
+            return partition_null_slot(p);
+        }
+    }
+    int low = 0, high = p->nentries;
+    while (low < high) {
+        int middle = (low + high) / 2;
+        if (bound_from(p->key, p->entries[middle].lower, values, n, side) <= 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    if (low == 0) {
+        return 0;
+    }
+    const struct partition_entry *e = &p->entries[low - 1];
+    bool is_inside = e->upper != NULL ? bound_from(p->key, e->upper, values, n, side) > 0
+                                      : bound_from(p->key, e->lower, values, n, side) == 0;
+    return 2 * low - is_inside;
+}
+
+static bool gap_is_empty(const struct partition *p, int gap)
+{
+    if (p->key->strategy != STRATEGY(RANGE) || p->nentries == 0) {
+        return false;
+    }
+    return gap == 0 ? p->entries[0].lower->infinity < 0
+           : gap == p->nentries
+               ? p->entries[gap - 1].upper->infinity > 0
+               : bound_order(p->key, p->entries[gap - 1].upper, p->entries[gap].lower) == 0;
+}
+
+int partition_of_slot(const struct partition *p, int slot)
+{
+    if (slot == partition_null_slot(p)) {
+        return p->null_child >= 0 ? p->null_child : p->default_child;
+    }
+    if (slot % 2 == 1) {
+        return p->entries[slot / 2].child;
+    }
+    return p->default_child < 0 || gap_is_empty(p, slot / 2) ? -1 : p->default_child;
+}
+
+/* ---- trees ---- */
+
+static struct status *add_leaf(struct arena *a, struct partition_tree *tree, struct partition *p)
+{
+    const Sherd__V1__TableDesc *root = tree->root.table, *t = p->table;
+    TRY(arena_reserve(a, t->n_columns * sizeof(int)));
+    p->from_root = ARENA_ARRAY(a, int, t->n_columns + 1);
+    for (uint32_t i = 0; i < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i], *same = table_ordinal(root, i);
+        p->from_root[i] = -1;
+        if (c->dropped) {
+            continue;
+        }
+        if (same == NULL || same->dropped || strcmp(same->name, c->name) != 0) {
+            same = table_column(root, c->name);
+        }
+        if (same == NULL || same->type != c->type) {
+            return status_new(CORRUPT,
+                              "column \"%s\" of partition \"%s\" does not match its parent",
+                              c->name, t->name);
+        }
+        p->from_root[i] = (int)same->ordinal;
+    }
+    p->number = tree->nleaves++;
+    tree->leaves[p->number] = tree->by_id[p->number] = p;
+    return NULL;
+}
+
+static struct status *add_level(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                struct partition_tree *tree, struct partition *p)
+{
+    TRY(partition_level(env->catalog, a, p->table, p));
+    p->number = tree->nlevels++;
+    p->keys = ARENA_ARRAY(a, struct expr *, p->key->n_columns);
+    for (size_t i = 0; i < p->key->n_columns; i++) {
+        TRY(analyze_table_expr(f, env, tree->root.table, p->key->columns[i]->sql, a, &p->keys[i]));
+    }
+    for (int i = 0; i < p->nchildren; i++) {
+        struct partition *child = &p->children[i];
+        TRY(table_is_partitioned(child->table) ? add_level(f, env, a, tree, child)
+                                               : add_leaf(a, tree, child));
+    }
+    return NULL;
+}
+
+static int id_from_leaf(const void *id, const void *leaf)
+{
+    uint32_t x = *(const uint32_t *)id, y = (*(const struct partition *const *)leaf)->table->id;
+    return (x > y) - (x < y);
+}
+
+static int leaf_order(const void *a, const void *b)
+{
+    return id_from_leaf(&(*(const struct partition *const *)a)->table->id, b);
+}
+
+struct status *partition_tree_make(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                   const Sherd__V1__TableDesc *t, const struct partition_tree **out)
+{
+    struct partition_tree *tree = ARENA_NEW(a, struct partition_tree);
+    size_t most = family_size(env->catalog, t);
+    tree->root.table = t;
+    tree->tableoid = (int)table_column(t, "tableoid")->ordinal;
+    tree->rowid = (int)table_column(t, "sherd_rowid")->ordinal;
+    tree->leaves = ARENA_ARRAY(a, const struct partition *, most);
+    tree->by_id = ARENA_ARRAY(a, const struct partition *, most);
+    TRY(add_level(f, env, a, tree, &tree->root));
+    qsort(tree->by_id, (size_t)tree->nleaves, sizeof(*tree->by_id), leaf_order);
+    *out = tree;
+    return NULL;
+}
+
+const struct partition *partition_leaf(const struct partition_tree *tree, uint32_t table_id)
+{
+    const struct partition *const *found =
+        bsearch(&table_id, tree->by_id, (size_t)tree->nleaves, sizeof(*tree->by_id), id_from_leaf);
+    ASSERT(found != NULL);
+    return *found;
+}
+
+struct status *partition_route(const struct partition_tree *tree, struct arena *a,
+                               const struct batch *rows, int i, struct datum *key,
+                               const struct partition **out)
+{
+    const struct partition *p = &tree->root;
+    struct eval_ctx ctx = {.arena = a};
+    while (p->key != NULL) {
+        int n = (int)p->key->n_columns;
+        for (int k = 0; k < n; k++) {
+            TRY(expr_eval(&ctx, p->keys[k], rows, &i, 1, &key[k]));
+        }
+        int child = partition_of_slot(p, partition_slot(p, key, n, 0));
+        if (child < 0) {
+            break;
+        }
+        p = &p->children[child];
+    }
+    *out = p;
+    return NULL;
+}
