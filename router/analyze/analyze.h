@@ -43,6 +43,7 @@ struct scope {
     const char *srf_place; /* where set functions are refused, or NULL */
     bool in_agg;
     bool has_agg;
+    struct dml *inserted;                        /* this is the RETURNING of that INSERT; or NULL */
     bool shares_selects, has_targets, in_having; /* how far a SELECT is: in its list, behind it */
     struct known_select *selects;                /* same_select.c */
     int naggs, aggs_cap;

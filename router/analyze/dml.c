@@ -20,6 +20,9 @@ struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv, con
 {
     const struct system_table *sys;
     TRY(relation_find(z, rv, out, &sys));
+    if (sys != NULL && catalog_sequence_by_id(z->env->catalog, sys->oid) != NULL) {
+        return status_sql(INVALID, "42809", "cannot change sequence \"%s\"", sys->name);
+    }
     if (sys != NULL) {
         return at(
             z,
@@ -440,6 +443,7 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
     rights_of_target(z, target, d);
     TRY(on_conflict(&in, target));
     struct scope *rs = scope_beside(z, in.sc);
+    rs->inserted = d;
     TRY(scope_add(z, rs, target, -1));
     return returning(z, rs, d, s->returning_list, s->n_returning_list);
 }

@@ -229,6 +229,8 @@ struct dml {
     const Sherd__V1__IndexDesc *arbiter; /* NULL: any */
     int *excluded_vars;                  /* DO UPDATE: the row proposed */
     struct expr *conflict_where;
+    struct expr
+        *xmax; /* DO UPDATE: the var by which RETURNING asks whether it has updated; or NULL */
     struct view_target *view; /* that the statement names instead of the table; or NULL */
     struct view_check *view_checks;
     int ninserted;

@@ -9,8 +9,9 @@
 #include "analyze_limits.h"
 #include "record.h"
 #include "rights.h"
+#include "system_column.h"
 
-#include "ddl/system.h"
+#include "ddl/system_internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -243,45 +244,9 @@ static struct status *column_of(struct analyzer *z, struct scope *sc, struct sco
     return NULL;
 }
 
-/* The one system column there is: the oid of the table that a row comes from. NULL where an outer
- * join has no row, which is told by a column that has none. */
-static struct expr *tableoid(struct analyzer *z, struct scope *sc, struct scope *owner,
-                             const struct nsitem *it, int location)
-{
-    const struct rel *r = it->rel;
-    const Sherd__V1__TableDesc *t = it->table;
-    if (r == NULL || (t == NULL && r->system == NULL)) {
-        return NULL; /* a view, a sub-select: not here either */
-    }
-    int var = t != NULL ? r->col_vars[t->indexes[0]->columns[0]->ordinal] : r->vars[0];
-    struct expr *column = query_column(z->q, var);
-    struct expr *is_row = ARENA_NEW(z->a, struct expr), *e = ARENA_NEW(z->a, struct expr);
-    if (owner != sc) {
-        scope_outer(z, sc, owner, var);
-    }
-    *is_row = (struct expr){.kind = EXPR_IS_NULL,
-                            .type = TYPE_BOOL,
-                            .typmod = -1,
-                            .negate = true,
-                            .nargs = 1,
-                            .args = ARENA_ARRAY(z->a, struct expr *, 1),
-                            .location = -1};
-    is_row->args[0] = column;
-    *e = (struct expr){.kind = EXPR_CASE,
-                       .type = TYPE_OID,
-                       .typmod = -1,
-                       .nargs = 2,
-                       .args = ARENA_ARRAY(z->a, struct expr *, 2),
-                       .location = location};
-    e->args[0] = is_row;
-    e->args[1] = expr_const(z->a, TYPE_OID, datum_int(t != NULL ? t->id : r->system->oid));
-    e->args[1]->typmod = e->args[1]->location = -1;
-    return e;
-}
-
-static struct status *qualified(struct analyzer *z, struct scope *sc, const char *schema,
-                                const char *table, const char *name, int location,
-                                struct expr **out)
+static struct status *qualified_column(struct analyzer *z, struct scope *sc, const char *schema,
+                                       const char *table, const char *name, int location,
+                                       struct expr **out)
 {
     struct scope *owner = NULL;
     struct nsitem *it = scope_item(sc, schema, table, &owner);
@@ -344,11 +309,8 @@ static struct status *qualified(struct analyzer *z, struct scope *sc, const char
             found = it->vars[c];
         }
     }
-    if (found < 0 && strcmp(name, "tableoid") == 0) {
-        *out = tableoid(z, sc, owner, it, location);
-        if (*out != NULL) {
-            return NULL;
-        }
+    if (found < 0 && has_system_column(it, name)) {
+        return system_column(z, sc, owner, it, name, location, out);
     }
     if (found < 0 && row_function(z, whole_row(z, sc, owner, it, location), name, out)) {
         return NULL;
@@ -375,13 +337,13 @@ struct status *scope_column(struct analyzer *z, struct scope *sc, const PgQuery_
         }
     }
     if (n == 4) { /* database.schema.table.column */
-        return qualified(z, sc, parts[1], parts[2], parts[3], c->location, out);
+        return qualified_column(z, sc, parts[1], parts[2], parts[3], c->location, out);
     }
     if (n == 3) {
-        return qualified(z, sc, parts[0], parts[1], parts[2], c->location, out);
+        return qualified_column(z, sc, parts[0], parts[1], parts[2], c->location, out);
     }
     if (n == 2) {
-        return qualified(z, sc, NULL, parts[0], parts[1], c->location, out);
+        return qualified_column(z, sc, NULL, parts[0], parts[1], c->location, out);
     }
     if (n != 1) {
         return at(z,
@@ -394,15 +356,13 @@ struct status *scope_column(struct analyzer *z, struct scope *sc, const PgQuery_
         if (var >= 0) {
             return column_of(z, sc, s, var, c->location, out);
         }
-    }
-    for (struct scope *s = sc; s != NULL && strcmp(parts[0], "tableoid") == 0; s = s->parent) {
-        if (s->nitems - s->first == 1) {
-            *out = tableoid(z, sc, s, s->items[s->first], c->location);
-            if (*out != NULL) {
-                return NULL;
-            }
+        const struct nsitem *it;
+        TRY(at(z, system_column_item(s, parts[0], &it), c->location));
+        if (it != NULL) {
+            return system_column(z, sc, s, it, parts[0], c->location, out);
         }
     }
+
     struct scope *owner;
     struct nsitem *row = scope_item(sc, NULL, parts[0], &owner);
     if (row != NULL) {
@@ -516,7 +476,9 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
         if (*out != NULL && (*out)->id != z->env->unseen_table) {
             return NULL;
         }
-        *out_system = sequence_relation(z, rv, z->env->search_path[i]);
+        *out_system = z->env->search_path[i] == SCHEMA_OID_INFORMATION_SCHEMA
+                          ? system_table_find(slice_str("information_schema"), name)
+                          : sequence_relation(z, rv, z->env->search_path[i]);
         if (*out_system != NULL) {
             return NULL;
         }

@@ -222,6 +222,14 @@ static struct status *mark_keys(struct target *g, struct existing *ex, struct da
     return NULL;
 }
 
+static void set_xmax(struct run *r, const struct plan_write *pw, bool is_updated)
+{
+    const struct query *q = r->plan->q;
+    if (pw->dml->xmax != NULL) {
+        r->params[q->nparams + q->vars[pw->dml->xmax->index].slot] = datum_int(is_updated);
+    }
+}
+
 /* DO UPDATE of one existing row by one proposed row. */
 static struct status *do_update(struct run *r, const struct plan_write *pw, struct writer *w,
                                 struct target *g, struct existing *ex, struct datum *stored,
@@ -254,6 +262,7 @@ static struct status *do_update(struct run *r, const struct plan_write *pw, stru
     }
     struct batch *b = batch_of_row(a, t->table, row);
     TRY(rows_complete(r, t, a, b, false));
+    set_xmax(r, pw, true);
     TRY(returning_rows(r, pw, b, NULL, returned));
     r->x->rows_affected++;
     row = row_of(a, b, 0);
@@ -337,6 +346,7 @@ static struct status *try_once(struct run *r, const struct plan_write *pw, int n
             continue;
         }
         TRY(mark_keys(all[k].target, &ex, all[k].stored, KEY_WRITTEN));
+        set_xmax(r, pw, false);
         TRY(returning_rows(r, pw, batch_of_row(a, pw->t.table, rows[k]), NULL, returned));
         TRY(write_insert(w, rows[k]));
         r->x->rows_affected++;

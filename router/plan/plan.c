@@ -311,6 +311,10 @@ static struct plan *plan_new(const struct plan_env *env)
     p->catalog = catalog_ref(env->catalog);
     p->q = ARENA_NEW(a, struct query);
     p->q->arena = a;
+    p->path = ARENA_ARRAY(a, uint32_t, env->search_path_count + 1);
+    for (; p->npath < env->search_path_count; p->npath++) {
+        p->path[p->npath] = env->search_path[p->npath];
+    }
     p->q->role = env->role;
     p->q->refuses_policies = env->refuses_policies;
     return p;
@@ -474,11 +478,31 @@ bool plan_is_valid(const struct plan *p, const struct catalog *c)
            plan_is_same(p, c);
 }
 
+bool plan_has_path(const struct plan *p, const uint32_t *path, int n)
+{
+    return p->npath == n && memcmp(p->path, path, sizeof(*path) * (size_t)n) == 0;
+}
+
+/* Whether a table of the same name has come to stand before this one in the search path. */
+static bool is_shadowed(const struct plan *p, const struct catalog *c,
+                        const Sherd__V1__TableDesc *t)
+{
+    bool is_new = false;
+    for (int i = 0; i < p->npath; i++) {
+        if (p->path[i] == t->schema_id) {
+            return is_new;
+        }
+        is_new |= catalog_table(c, p->path[i], slice_str(t->name)) != NULL &&
+                  catalog_table(p->catalog, p->path[i], slice_str(t->name)) == NULL;
+    }
+    return false;
+}
+
 bool plan_is_same(const struct plan *p, const struct catalog *c)
 {
     for (int i = 0; i < p->ndeps; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, p->deps[i].id);
-        if (t == NULL || t->version != p->deps[i].version) {
+        if (t == NULL || t->version != p->deps[i].version || is_shadowed(p, c, t)) {
             return false;
         }
     }

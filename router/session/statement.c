@@ -83,6 +83,7 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
     struct plan_env env;
     session_env(s, c, &env);
     bool is_valid = p->plan != NULL && plan_is_for_role(p->plan, &env) &&
+                    plan_has_path(p->plan, env.search_path, env.search_path_count) &&
                     plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io);
     catalog_unref(c);
     if (is_valid) {

@@ -173,6 +173,8 @@ void plan_unref(struct plan *p);
 bool plan_is_valid(const struct plan *p, const struct catalog *c);
 /* What it depends on is the same there. */
 bool plan_is_same(const struct plan *p, const struct catalog *c);
+/* Its names were looked up along this search path. */
+bool plan_has_path(const struct plan *p, const uint32_t *path, int n);
 /* It has views or system relations, which no shard checks: whoever runs the plan does, in a catalog
  * as new as that. */
 bool plan_reads_catalog(const struct plan *p);

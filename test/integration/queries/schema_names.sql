@@ -26,3 +26,19 @@ INSERT INTO "Former".t DEFAULT VALUES
 SELECT m::text FROM outside
 SET client_min_messages = warning
 DROP SCHEMA live, "Former" CASCADE
+-- A name means what the search path finds now, also in a statement that was planned before.
+CREATE SCHEMA one
+CREATE SCHEMA two
+CREATE TABLE owner AS SELECT 'public' who
+CREATE TABLE one.owner AS SELECT 'one' who
+PREPARE whose AS TABLE owner
+SET search_path = one, public
+EXECUTE whose
+SET search_path = two, public
+EXECUTE whose
+TABLE owner
+CREATE TABLE two.owner AS SELECT 'two' who
+TABLE owner
+CREATE TEMP TABLE owner AS SELECT 'temporary' who
+EXECUTE whose
+DROP SCHEMA one, two CASCADE

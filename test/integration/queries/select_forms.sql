@@ -129,3 +129,15 @@ SELECT v.* FROM p, LATERAL (VALUES (p.*, 1), (0, 0, '', 2)) v
 SELECT (VALUES (1), (3) ORDER BY abs(column1 - id), 1 LIMIT 1) FROM p
 CREATE VIEW counted AS SELECT (SELECT count(*) FROM c WHERE c.p = p.id) n, count(*) FROM p GROUP BY (SELECT count(*) FROM c WHERE c.p = p.id)
 TABLE counted
+-- System columns.
+INSERT INTO u VALUES (2, 0), (8, 0) ON CONFLICT (k) DO UPDATE SET v = 3 RETURNING k, xmax = 0, (SELECT u.xmax::text <> '0')
+INSERT INTO u VALUES (9, 0) RETURNING xmax
+CREATE TABLE twice AS SELECT i / 2 n FROM generate_series(0, 5) i
+DELETE FROM twice a USING twice b WHERE a.n = 0 AND a.n = b.n AND a.ctid > b.ctid
+DELETE FROM twice WHERE ctid NOT IN (SELECT min(ctid) FROM twice GROUP BY n)
+DELETE FROM twice WHERE ctid = ANY (ARRAY(SELECT ctid FROM twice ORDER BY n LIMIT 1))
+SELECT n, tableoid::regclass::text FROM twice, (SELECT) x
+SELECT ctid FROM twice, p
+CREATE TABLE pair (a int, b int, PRIMARY KEY (a, b))
+INSERT INTO pair VALUES (1, 1), (1, 2)
+DELETE FROM pair WHERE ctid IN (SELECT ctid FROM pair ORDER BY b LIMIT 1) RETURNING b

@@ -1,0 +1,115 @@
+/*
+ * Rows have neither a place in a heap nor the numbers of transactions, so system columns give what
+ * applications ask them for:
+ *
+ *   tableoid  the table
+ *   ctid      what tells the row from all others of its table: the primary key, declared or hidden
+ *   xmax      in RETURNING of an INSERT: 0, unless ON CONFLICT has updated the row
+ *
+ * All else is refused.
+ */
+#include "system_column.h"
+
+#include "ddl/system.h"
+
+bool has_system_column(const struct nsitem *it, const char *name)
+{
+    static const char *const names[] = {"tableoid", "ctid", "xmin", "xmax", "cmin", "cmax"};
+    bool is_table = it->rel != NULL && it->source == NULL &&
+                    (it->rel->system != NULL || (it->table != NULL && !table_has_view(it->table)));
+    for (size_t i = 0; is_table && i < sizeof(names) / sizeof(*names); i++) {
+        if (strcmp(names[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct status *system_column_item(const struct scope *sc, const char *name,
+                                  const struct nsitem **out)
+{
+    *out = NULL;
+    for (int i = sc->first; i < sc->nitems; i++) {
+        if (sc->items[i]->hides_columns || !has_system_column(sc->items[i], name)) {
+            continue;
+        }
+        if (*out != NULL) {
+            return status_sql(INVALID, "42702", "column reference \"%s\" is ambiguous", name);
+        }
+        *out = sc->items[i];
+    }
+    return NULL;
+}
+
+/* NULL where an outer join has no row, which is told by a column that has no NULLs. */
+static struct expr *of_row(struct analyzer *z, struct expr *column, struct expr *value)
+{
+    struct expr *is_row = expr_bool(z->a, EXPR_IS_NULL, 1, &column);
+    struct expr *e = expr_bool(z->a, EXPR_CASE, 2, (struct expr *[]){is_row, value});
+    is_row->negate = true;
+    e->type = value->type;
+    return e;
+}
+
+static struct expr *key_column(struct analyzer *z, struct scope *sc, struct scope *owner,
+                               const struct nsitem *it, size_t i)
+{
+    int var = it->table != NULL ? it->rel->col_vars[it->table->indexes[0]->columns[i]->ordinal]
+                                : it->rel->vars[0];
+    scope_outer(z, sc, owner, var);
+    return query_column(z->q, var);
+}
+
+static struct expr *row_key(struct analyzer *z, struct scope *sc, struct scope *owner,
+                            const struct nsitem *it)
+{
+    size_t n = it->table->indexes[0]->n_columns;
+    struct expr **fields = ARENA_ARRAY(z->a, struct expr *, n);
+    const char **names = ARENA_ARRAY(z->a, const char *, n);
+    for (size_t i = 0; i < n; i++) {
+        fields[i] = key_column(z, sc, owner, it, i);
+        names[i] = z->q->vars[fields[i]->index].name;
+    }
+    return n == 1 ? fields[0] : of_row(z, fields[0], record_make(z, (int)n, fields, names, -1));
+}
+
+/* The var is no column of the row: whoever writes the row sets its slot. */
+static struct expr *was_updated(struct analyzer *z, struct scope *sc, struct scope *owner)
+{
+    struct dml *d = owner->inserted;
+    if (d->conflict != CONFLICT_UPDATE) {
+        return expr_const(z->a, TYPE_XID, datum_int(0));
+    }
+    if (d->xmax == NULL) {
+        d->xmax = query_column(z->q, query_var(z->q, "xmax", TYPE_XID, -1));
+        query_slot(z->q, d->xmax->index);
+    }
+    scope_outer(z, sc, owner, d->xmax->index);
+    return expr_copy(z->a, d->xmax);
+}
+
+struct status *system_column(struct analyzer *z, struct scope *sc, struct scope *owner,
+                             const struct nsitem *it, const char *name, int location,
+                             struct expr **out)
+{
+    const Sherd__V1__TableDesc *t = it->table;
+    if (strcmp(name, "tableoid") == 0) {
+        *out =
+            of_row(z, key_column(z, sc, owner, it, 0),
+                   expr_const(z->a, TYPE_OID, datum_int(t != NULL ? t->id : it->rel->system->oid)));
+    } else if (strcmp(name, "ctid") == 0 && t != NULL && t->partition_key == NULL) {
+        *out = row_key(z, sc, owner, it);
+    } else if (strcmp(name, "xmax") == 0 && owner->inserted != NULL) {
+        *out = was_updated(z, sc, owner);
+    } else {
+        return at(
+            z,
+            status_hint(status_new(UNSUPPORTED, "system column \"%s\" of \"%s\" is not supported",
+                                   name, it->name),
+                        "Tell rows apart by their primary key, and their versions by a column of "
+                        "your own."),
+            location);
+    }
+    (*out)->location = location;
+    return NULL;
+}
