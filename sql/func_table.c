@@ -145,6 +145,9 @@ const struct func_column *func_columns(const struct func_def *f)
         /* ts_token_type */
         {3713, {{"tokid", TYPE_INT4}, {"alias", TYPE_TEXT}, {"description", TYPE_TEXT}}},
         {3714, {{"tokid", TYPE_INT4}, {"alias", TYPE_TEXT}, {"description", TYPE_TEXT}}},
+        /* ts_stat */
+        {3689, {{"word", TYPE_TEXT}, {"ndoc", TYPE_INT4}, {"nentry", TYPE_INT4}}},
+        {3690, {{"word", TYPE_TEXT}, {"ndoc", TYPE_INT4}, {"nentry", TYPE_INT4}}},
         /* ts_parse */
         {3715, {{"tokid", TYPE_INT4}, {"token", TYPE_TEXT}}},
         {3716, {{"tokid", TYPE_INT4}, {"token", TYPE_TEXT}}},

@@ -386,9 +386,20 @@ static struct status *fn_table_is_visible(struct call *q)
     return NULL;
 }
 
+/* Of what is built in or of an extension. */
+static struct status *fn_member_is_visible(struct call *q)
+{
+    enum extension e = extension_of(oid_arg(q, 0));
+    *q->out = datum_bool(e == EXTENSION_NONE || extension_is_in(&q->x->env, e, NULL));
+    return NULL;
+}
+
 static struct status *fn_type_is_visible(struct call *q)
 {
     type_oid type = oid_arg(q, 0);
+    if (extension_of(type) != EXTENSION_NONE) {
+        return fn_member_is_visible(q);
+    }
     const Sherd__V1__TypeDesc *t =
         type_is_user(type) ? catalog_type_by_id(q->c, type_user_id(type)) : NULL;
     bool is_array;
@@ -608,7 +619,7 @@ static const struct {
     {"pg_database_size", fn_database_size},
     {"pg_describe_object", call_describe_object},
     {"pg_filenode_relation", fn_relation_filenode},
-    {"pg_function_is_visible", fn_true},
+    {"pg_function_is_visible", fn_member_is_visible},
     {"pg_get_constraintdef", fn_constraintdef},
     {"pg_get_function_arguments", fn_function_arguments},
     {"pg_get_function_identity_arguments", fn_function_identity},
@@ -632,9 +643,9 @@ static const struct {
     {"pg_is_in_recovery", fn_false},
     {"pg_jit_available", fn_false},
     {"pg_last_xact_replay_timestamp", fn_null},
-    {"pg_opclass_is_visible", fn_true},
-    {"pg_operator_is_visible", fn_true},
-    {"pg_opfamily_is_visible", fn_true},
+    {"pg_opclass_is_visible", fn_member_is_visible},
+    {"pg_operator_is_visible", fn_member_is_visible},
+    {"pg_opfamily_is_visible", fn_member_is_visible},
     {"pg_partition_ancestors", fn_partition},
     {"pg_partition_root", fn_partition},
     {"pg_partition_tree", fn_partition},

@@ -150,7 +150,7 @@ struct status *pgp_key_derive(struct reader *r, struct slice password, struct pg
         return crypto_error("Unsupported %s algorithm", out->cipher == NULL ? "cipher" : "digest");
     }
     /* Each further hash that the key needs begins with one more zero. */
-    uint8_t sums[PGP_KEY_MAX + EVP_MAX_MD_SIZE];
+    uint8_t sums[PGP_KEY_MAX + EVP_MAX_MD_SIZE] = {0};
     size_t size = (size_t)EVP_MD_get_size(hash);
     for (size_t i = 0; i * size < out->cipher->key_size; i++) {
         TRY(crypto_hash(hash, slice_make(zeros, i), buf_slice(&text),

@@ -23,6 +23,7 @@ static struct status *ignoring_case(struct eval_ctx *ctx, func_scalar fn, const 
         buf_put_slice(&flags, datum_slice(&args[place]));
     }
     all[place] = datum_bytes(buf_slice(&flags));
+    /* cppcheck-suppress returnDanglingLifetime ; a status holds no argument */
     return fn(&inner, all, place + 1, out);
 }
 
@@ -71,6 +72,7 @@ FUNC(fn_citext_split_part)
 {
     struct datum all[] = {args[0], DATUM_NULL}, parts;
     TRY(as_pattern(ctx, &args[1], &all[1]));
+    /* cppcheck-suppress returnDanglingLifetime ; a status holds no argument */
     TRY(fn_citext_split(ctx, all, 2, &parts));
     *out = array_get(&parts, args[2].i);
     return NULL;

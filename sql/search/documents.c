@@ -130,6 +130,7 @@ struct status *ts_json_map(struct eval_ctx *ctx, type_oid type, const struct dat
         TRY(take_piece(&in, &kind, &text));
         if (kind == PIECE_STRING) {
             buf_clear(&mapped);
+            /* cppcheck-suppress returnDanglingLifetime ; a status holds no argument */
             TRY(fn(arg, buf_slice(&text), &mapped));
             TRY(arena_reserve(ctx->arena, result.len + mapped.len));
             json_put_string(&result, buf_slice(&mapped));

@@ -276,6 +276,7 @@ static struct status *to_query(struct eval_ctx *ctx, const struct datum *args,
     struct part whole = {0};
     TRY(ts_lexer_open(ctx, a, &args, &p.lexer));
     p.in.text = datum_slice(&args[0]);
+    /* cppcheck-suppress returnDanglingLifetime ; a status holds no argument */
     TRY(syntax(&p, &whole));
     tell_if_empty(&p, &whole);
     return ts_query_write(ctx->arena, whole.node, out);
