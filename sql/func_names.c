@@ -63,3 +63,8 @@ const struct func_def *func_overload(struct slice name, const struct func_def *a
 {
     return after == NULL ? func_first(name, false) : func_next(after, false);
 }
+
+bool func_is_named(const char *name)
+{
+    return func_first(slice_str(name), false) != NULL;
+}

@@ -4,6 +4,7 @@
  */
 #include "analyze.h"
 
+#include "collation.h"
 #include "sql/calls.h"
 
 static bool in_list(const int *list, int n, int var)
@@ -327,7 +328,11 @@ struct status *aggregate_call(struct analyzer *z, struct scope *sc, const PgQuer
     }
     sc->in_agg = saved;
     TRY(st);
-    return agg_add(z, sc, outer, &call, name, fc->location, out);
+    uint32_t collation;
+    TRY(collate_aggregate(z, &call, &collation));
+    TRY(agg_add(z, sc, outer, &call, name, fc->location, out));
+    (*out)->collation = z->q->vars[(*out)->index].collation = collation;
+    return NULL;
 }
 
 /* ---- GROUPING() ---- */

@@ -15,6 +15,7 @@
 #include "base/turn.h"
 #include "ddl/system_internal.h"
 #include "sql/array.h"
+#include "xml.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -121,6 +122,7 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     TRY(at(z, expr_cast(z->a, z->env->io, e, to, typmod, cc, out), location));
     if (*out != e) {
         (*out)->location = location;
+        (*out)->collation = collation_of(z->q, e);
     }
     *out = fold(z, *out);
     return NULL;
@@ -233,6 +235,7 @@ struct expr *fold(struct analyzer *z, struct expr *e)
     struct expr *c = expr_const(z->a, e->type, d);
     c->typmod = e->typmod;
     c->location = e->location;
+    c->collation = e->collation;
     return c;
 }
 
@@ -263,7 +266,11 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     struct expr *e = expr_call(z->a, f, result, n, copy);
     e->typmod = -1;
     e->location = location;
+    TRY(collate_node(z, &e));
     *out = fold(z, e);
+    if (result == TYPE_BOOL && !type_has_order(rt)) { /* no key or hash may stand in for its = */
+        *out = collate_as(z, *out, 0);
+    }
     return NULL;
 }
 
@@ -289,6 +296,7 @@ struct status *make_call(struct analyzer *z, const char *name, int nargs, struct
     struct expr *e = expr_call(z->a, f, result, nargs, copy);
     e->typmod = -1;
     e->location = location;
+    TRY(collate_node(z, &e));
     *out = fold(z, e);
     return NULL;
 }
@@ -504,7 +512,8 @@ static struct status *node_in(struct analyzer *z, struct scope *sc, const PgQuer
         types[i] = args[i]->type;
     }
     type_oid common, lt, rt, result;
-    if (status_consume(resolve_common(z, types, (int)n + 1, "IN", &common))) {
+    if (status_consume(resolve_common(z, types, (int)n + 1, "IN", &common)) ||
+        !type_has_order(common)) {
         struct expr **terms = ARENA_ARRAY(z->a, struct expr *, n);
         for (size_t i = 0; i < n; i++) {
             TRY(make_op(z, negate ? "<>" : "=", args[0], args[i + 1], a->location, &terms[i]));
@@ -569,7 +578,7 @@ static struct status *node_any(struct analyzer *z, struct scope *sc, const PgQue
     e->negate = all;
     e->location = a->location;
     *out = e;
-    return NULL;
+    return collate_node(z, out);
 }
 
 static bool is_null_literal(const struct expr *e)
@@ -913,6 +922,21 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
     return NULL;
 }
 
+/* The end of a cast: to the domain, or (0) away from the one that the value has. */
+static struct status *cast_declared(struct analyzer *z, type_oid domain, struct expr **io)
+{
+    if (domain == 0 && query_domain(z->q, *io) == 0) {
+        return NULL;
+    }
+    uint32_t own =
+        domain != 0 ? catalog_type_by_id(z->env->catalog, type_user_id(domain))->collation : 0;
+    uint32_t collation = own != 0 ? own : collation_of(z->q, *io);
+    TRY(domain != 0 ? domain_coerce(z, *io, domain, io) : NULL);
+    *io = collate_as(z, *io, collation);
+    (*io)->domain = domain != 0 ? domain : (*io)->type;
+    return NULL;
+}
+
 static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQuery__TypeCast *c,
                                 struct expr **out)
 {
@@ -923,12 +947,12 @@ static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQu
     if (type_element(type) != 0 && c->arg->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR) {
         TRY(array_of_exprs(z, sc, c->arg->a_array_expr, type_element(type), typmod, out));
         (*out)->location = c->location;
-        return domain != 0 ? domain_coerce(z, *out, domain, out) : NULL;
+        return cast_declared(z, domain, out);
     }
     if (type_is_row(type) && c->arg->node_case == PG_QUERY__NODE__NODE_ROW_EXPR) {
         TRY(analyze_row(z, sc, c->arg->row_expr, true, &e));
         TRY(coerce(z, e, type, typmod, CAST_EXPLICIT, out));
-        return domain != 0 ? domain_coerce(z, *out, domain, out) : NULL;
+        return cast_declared(z, domain, out);
     }
     TRY(analyze_expr(z, sc, c->arg, &e));
     bool was_const = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN;
@@ -937,7 +961,7 @@ static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQu
         e->location = location;
     }
     TRY(at(z, coerce(z, e, type, typmod, CAST_EXPLICIT, out), location));
-    return domain != 0 ? domain_coerce(z, *out, domain, out) : NULL;
+    return cast_declared(z, domain, out);
 }
 
 static struct status *node_value_function(struct analyzer *z, const PgQuery__SQLValueFunction *v,
@@ -1051,7 +1075,7 @@ static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQu
         TRY(node_variadic(z, sc, EXPR_GREATEST, least ? "LEAST" : "GREATEST", n->min_max_expr->args,
                           n->min_max_expr->n_args, n->min_max_expr->location, out));
         (*out)->negate = least;
-        return NULL;
+        return collate_node(z, out);
     }
     case PG_QUERY__NODE__NODE_FUNC_CALL:
         return analyze_func(z, sc, n->func_call, out);
@@ -1065,13 +1089,8 @@ static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQu
         return node_subscript(z, sc, n->a_indirection, out);
     case PG_QUERY__NODE__NODE_SQLVALUE_FUNCTION:
         return node_value_function(z, n->sqlvalue_function, out);
-    case PG_QUERY__NODE__NODE_COLLATE_CLAUSE: {
-        const PgQuery__CollateClause *c = n->collate_clause;
-        uint32_t collation;
-        TRY(at(z, collation_find(c->collname, c->n_collname, &collation), c->location));
-        TRY(analyze_expr(z, sc, c->arg, out));
-        return at(z, collation_check_type(z->a, (*out)->type), c->location);
-    }
+    case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
+        return collate_clause(z, sc, n->collate_clause, out);
     case PG_QUERY__NODE__NODE_ROW_EXPR:
         return analyze_row(z, sc, n->row_expr, false, out);
     case PG_QUERY__NODE__NODE_SET_TO_DEFAULT:
@@ -1083,7 +1102,9 @@ static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQu
         return at(z, status_sql(INVALID, "42601", "an argument is named outside of a call"),
                   n->named_arg_expr->location);
     case PG_QUERY__NODE__NODE_XML_EXPR:
-        return unsupported(z, n->xml_expr->location, "XML");
+        return analyze_xml(z, sc, n->xml_expr, out);
+    case PG_QUERY__NODE__NODE_XML_SERIALIZE:
+        return analyze_xml_serialize(z, sc, n->xml_serialize, out);
     case PG_QUERY__NODE__NODE_CURRENT_OF_EXPR:
         return current_of(z, sc, n->current_of_expr, out);
     default:

@@ -9,9 +9,13 @@
 #include "record.h"
 #include "trace.h"
 
+#include "collation.h"
 #include "extension.h"
 #include "query_argument.h"
 #include "sql/calls.h"
+#include "type_call.h"
+
+#define FUNC_PG_TYPEOF 1619
 
 /* ---- calls ---- */
 
@@ -80,6 +84,9 @@ static struct status *pass_domain(struct analyzer *z, const PgQuery__Node *first
 struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
                             struct expr **out)
 {
+    if (type_called(z->env, fc) != NULL) {
+        return type_call(z, sc, fc, out);
+    }
     const char *name = name_last(fc->funcname, fc->n_funcname);
     const char *schema = fc->n_funcname > 1 ? node_string(fc->funcname[0]) : "pg_catalog";
     bool is_information = strncmp(name, "_pg_", 4) == 0; /* what its views use */
@@ -173,6 +180,10 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     if (f->class == FUNC_SET) {
         return srf_call(z, sc, e, arena_strdup(z->a, name), out);
     }
+    if (f->id == FUNC_PG_TYPEOF && query_domain(z->q, args[0]) != 0) {
+        e = expr_const(z->a, TYPE_REGTYPE, datum_int(query_domain(z->q, args[0])));
+    }
+    TRY(collate_node(z, &e));
     *out = fold(z, e);
     return NULL;
 }
@@ -252,8 +263,9 @@ static struct status *sublink_test(struct analyzer *z, struct scope *sc, const P
         if (lhs[i]->type == TYPE_UNKNOWN) {
             TRY(coerce(z, lhs[i], z->q->vars[b->outs[i]].type, -1, CAST_IMPLICIT, &lhs[i]));
         }
-        sp->lhs_vars[i] = query_var(z->q, "?", lhs[i]->type, lhs[i]->typmod);
+        sp->lhs_vars[i] = query_var_of(z->q, "?", lhs[i]);
         left[i] = query_column(z->q, sp->lhs_vars[i]);
+        left[i]->collation = collation_of(z->q, lhs[i]);
         right[i] = query_column(z->q, b->outs[i]);
     }
     const char *op = sl->n_oper_name == 0 ? "=" : name_last(sl->oper_name, sl->n_oper_name);
@@ -410,6 +422,10 @@ static const char *name_of(const PgQuery__Node *n, int *strength)
         return "row";
     case PG_QUERY__NODE__NODE_GROUPING_FUNC:
         return "grouping";
+    case PG_QUERY__NODE__NODE_XML_EXPR:
+        return n->xml_expr->op == PG_QUERY__XML_EXPR_OP__IS_XMLPARSE ? "xmlparse" : NULL;
+    case PG_QUERY__NODE__NODE_XML_SERIALIZE:
+        return "xmlserialize";
     case PG_QUERY__NODE__NODE_SQLVALUE_FUNCTION: {
         static const char *const names[] = {NULL,
                                             "current_date",

@@ -46,7 +46,7 @@ struct rel *table_rel(struct analyzer *z, const Sherd__V1__TableDesc *t, const c
             if (table_is_hidden(t, c) != (pass == 1)) {
                 continue;
             }
-            int v = query_var(z->q, arena_strdup(z->a, c->name), c->type, c->typmod);
+            int v = query_var_column(z->q, c);
             struct var *var = &z->q->vars[v];
             var->table_oid = t->id;
             var->attnum = (uint16_t)c->attnum;
@@ -209,7 +209,6 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     struct nsitem *it;
     struct rel *r = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &it);
     r->is_only = !rv->inh;
-    TRY(item_alias(z, it, rv->alias, rv->location));
     rights_of_item(z, it);
     *out = r;
     return source_add(z, sc, it, rv);

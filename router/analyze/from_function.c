@@ -25,7 +25,7 @@ static struct status *compute(struct analyzer *z, struct expr *e, const char *na
                               struct target_list *exprs, struct target_list *vars,
                               struct expr **out)
 {
-    *out = query_column(z->q, query_var(z->q, name, e->type, e->typmod));
+    *out = query_column(z->q, query_var_of(z->q, name, e));
     TRY(target_add(z, exprs, e, name));
     return target_add(z, vars, *out, name);
 }

@@ -19,12 +19,12 @@ static int group_var(struct select_state *q, const struct expr *e)
 {
     struct query *qy = q->z->q;
     if (e->kind != EXPR_COLUMN) {
-        return query_var(qy, "group", e->type, e->typmod);
+        return query_var_of(qy, "group", e);
     }
     if (!q->has_sets) {
         return e->index;
     }
-    int v = query_var(qy, qy->vars[e->index].name, e->type, e->typmod);
+    int v = query_var_of(qy, qy->vars[e->index].name, e);
     qy->vars[v].table_oid = qy->vars[e->index].table_oid;
     qy->vars[v].attnum = qy->vars[e->index].attnum;
     return v;

@@ -333,11 +333,15 @@ enum stmt_kind parsed_kind(const struct parsed *p, int i)
     case PG_QUERY__NODE__NODE_REINDEX_STMT:
     case PG_QUERY__NODE__NODE_CLUSTER_STMT:
     case PG_QUERY__NODE__NODE_CREATE_ENUM_STMT:
+    case PG_QUERY__NODE__NODE_CREATE_RANGE_STMT:
     case PG_QUERY__NODE__NODE_COMPOSITE_TYPE_STMT:
     case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
     case PG_QUERY__NODE__NODE_CREATE_DOMAIN_STMT:
     case PG_QUERY__NODE__NODE_ALTER_DOMAIN_STMT:
         return STMT_DDL;
+    case PG_QUERY__NODE__NODE_DEFINE_STMT:
+        return n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION ? STMT_DDL
+                                                                               : STMT_UNSUPPORTED;
     default:
         return STMT_UNSUPPORTED;
     }

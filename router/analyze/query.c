@@ -2,6 +2,7 @@
 #include "analyze.h"
 
 #include "base/check.h"
+#include "collation.h"
 
 int query_var(struct query *q, const char *name, type_oid type, int32_t typmod)
 {
@@ -16,6 +17,33 @@ int query_var(struct query *q, const char *name, type_oid type, int32_t typmod)
     }
     q->vars[q->nvars] = (struct var){.name = name, .type = type, .typmod = typmod, .slot = -1};
     return q->nvars++;
+}
+
+type_oid query_domain(const struct query *q, const struct expr *e)
+{
+    if (e->domain != 0) {
+        return e->domain != e->type ? e->domain : 0;
+    }
+    if (e->kind == EXPR_SUBPLAN && e->subkind == SUBPLAN_SCALAR) {
+        return q->vars[q->subplans[e->index]->outs[0]].domain;
+    }
+    return e->kind == EXPR_COLUMN ? q->vars[e->index].domain : 0;
+}
+
+int query_var_of(struct query *q, const char *name, const struct expr *e)
+{
+    int v = query_var(q, name, e->type, e->typmod);
+    q->vars[v].collation = collation_of(q, e);
+    q->vars[v].domain = query_domain(q, e);
+    return v;
+}
+
+int query_var_column(struct query *q, const Sherd__V1__ColumnDesc *c)
+{
+    int v = query_var(q, arena_strdup(q->arena, c->name), c->type, c->typmod);
+    q->vars[v].collation = c->collation;
+    q->vars[v].domain = c->domain;
+    return v;
 }
 
 struct expr *query_column(struct query *q, int var)
@@ -163,7 +191,7 @@ int rel_add_column(struct query *q, struct rel *p, const char *name, struct expr
         }
     }
     p->exprs[p->nexprs++] = e;
-    p->vars[p->nvars] = query_var(q, name, e->type, e->typmod);
+    p->vars[p->nvars] = query_var_of(q, name, e);
     return p->vars[p->nvars++];
 }
 

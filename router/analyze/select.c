@@ -13,6 +13,7 @@
 #include "trace.h"
 
 #include "base/failpoint.h"
+#include "collation.h"
 #include "ddl/system.h"
 
 /* ---- ORDER BY, GROUP BY, DISTINCT ON: which target an item means ---- */
@@ -239,7 +240,7 @@ static int *project(struct select_state *q)
     for (int i = 0; i < q->t.n; i++) {
         struct expr *e = q->t.exprs[i];
         if (vars[i] < 0) {
-            vars[i] = query_var(qy, q->t.names[i], e->type, e->typmod);
+            vars[i] = query_var_of(qy, q->t.names[i], e);
         } else {
             bool known = false;
             for (int k = 0; k < p->nvars; k++) {
@@ -553,6 +554,10 @@ static struct status *values(struct analyzer *z, struct scope *sc, const PgQuery
         }
         names[c] = arena_printf(z->a, "column%d", c + 1);
         r->vars[c] = query_var(z->q, names[c], type, typmod);
+        for (int i = 0; i < nrows; i++) {
+            uint32_t *all = &z->q->vars[r->vars[c]].collation;
+            TRY(collation_merge(z, *all, collation_of(z->q, column[i]), all));
+        }
     }
     *out = (struct block){.rel = r, .nouts = ncols, .outs = r->vars, .names = names};
     return NULL;
@@ -637,7 +642,7 @@ static struct status *setop_cast(struct analyzer *z, struct block *b, const type
     p->exprs = ARENA_ARRAY(z->a, struct expr *, b->nouts);
     for (int i = 0; i < b->nouts; i++) {
         TRY(coerce(z, query_column(z->q, b->outs[i]), types[i], -1, CAST_IMPLICIT, &p->exprs[i]));
-        outs[i] = query_var(z->q, b->names[i], types[i], p->exprs[i]->typmod);
+        outs[i] = query_var_of(z->q, b->names[i], p->exprs[i]);
     }
     p->nvars = p->nexprs = b->nouts;
     b->rel = p;
@@ -821,6 +826,7 @@ static struct status *setop(struct analyzer *z, struct scope *sc, const PgQuery_
     for (int i = 0; i < n; i++) {
         int32_t lm = z->q->vars[l.outs[i]].typmod, rm = z->q->vars[r.outs[i]].typmod;
         so->vars[i] = query_var(z->q, l.names[i], types[i], lm == rm ? lm : -1);
+        TRY(collate_set_column(z, l.outs[i], r.outs[i], so->setop != SETOP_UNION_ALL, so->vars[i]));
     }
     *out = (struct block){.rel = so, .nouts = n, .outs = so->vars, .names = l.names};
     return NULL;
@@ -881,6 +887,8 @@ struct status *analyze_query(struct analyzer *z, const PgQuery__SelectStmt *s)
     for (int i = 0; i < q->ncolumns; i++) {
         const struct var *v = &q->vars[q->block.outs[i]];
         q->columns[i] = (struct plan_column){.name = q->block.names[i],
+                                             .collation = v->collation & ~EXPR_COLLATE_EXPLICIT,
+                                             .domain = v->domain,
                                              .type = v->type,
                                              .typmod = typmod_outside(v->type, v->typmod),
                                              .table_oid = v->table_oid,

@@ -31,7 +31,7 @@ static int srf_add(struct analyzer *z, struct scope *sc, struct expr *e, const c
         sc->srfs = grown;
         sc->srfs_cap = cap;
     }
-    int v = query_var(z->q, name, e->type, e->typmod);
+    int v = query_var_of(z->q, name, e);
     sc->srfs[sc->nsrfs++] = (struct srf){.e = e, .var = v};
     return v;
 }

@@ -114,6 +114,15 @@ struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__N
         TRY(hstore_key(z, sc, parts, n, &args[1]));
         return make_op(z, "->", array, args[1], array->location, out);
     }
+    bool is_figure = array->type == TYPE_POINT || array->type == TYPE_LINE ||
+                     array->type == TYPE_BOX || array->type == TYPE_LSEG;
+    if (is_figure && !parts[0]->a_indices->is_slice) {
+        args[0] = array;
+        *out_taken = 1;
+        TRY(analyze_expr(z, sc, parts[0]->a_indices->uidx, &args[1]));
+        TRY(coerce(z, args[1], TYPE_INT4, -1, CAST_ASSIGNMENT, &args[1]));
+        return make_call(z, "figure_part", 2, args, array->location, out);
+    }
     if (array->type == TYPE_JSONB) {
         bool by_index = false;
         TRY(jsonb_path(z, sc, parts, n, &by_index, &args[1]));

@@ -11,6 +11,7 @@
 #include "analyze.h"
 
 #include "base/check.h"
+#include "collation.h"
 #include "sql/codec.h"
 
 bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
@@ -74,8 +75,10 @@ struct row_column *table_row_columns(struct arena *a, const Sherd__V1__TableDesc
 
 struct key_column index_key_column(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexColumn *ic)
 {
-    return (struct key_column){
-        .type = t->columns[ic->ordinal]->type, .is_desc = ic->desc, .nulls_first = ic->nulls_first};
+    return (struct key_column){.type = t->columns[ic->ordinal]->type,
+                               .is_desc = ic->desc,
+                               .nulls_first = ic->nulls_first,
+                               .locale = ic->locale[0] != '\0' ? ic->locale : NULL};
 }
 
 bool index_has_expr(const Sherd__V1__TableDesc *t, uint32_t ordinal)
@@ -189,6 +192,7 @@ struct status *index_prefix_key(const Sherd__V1__TableDesc *t, const Sherd__V1__
     if (n < nhashed) {
         return status_new(INTERNAL, "part of a hashed key has no bucket");
     }
+    TRY(index_order_check(ix));
     struct buf cols = {0};
     size_t hashed = 0;
     for (int i = 0; i < n; i++) {
@@ -310,7 +314,7 @@ static struct status *scope_over(struct analyzer *z, const Sherd__V1__TableDesc 
     it->vars = ARENA_ARRAY(z->a, int, table->n_columns + 1);
     for (size_t i = 0; i < table->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = table->columns[i];
-        int v = query_var(z->q, c->name, c->type, c->typmod);
+        int v = query_var_column(z->q, c);
         ASSERT(v == (int)i);
         if (!c->dropped) {
             it->cols[it->ncols] = c->name;

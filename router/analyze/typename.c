@@ -59,9 +59,12 @@ static struct status *typmods(struct analyzer *z, const PgQuery__TypeName *t, ty
 
 type_oid type_desc_oid(const Sherd__V1__TypeDesc *t)
 {
-    return type_user(t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN      ? USER_DOMAIN
-                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE ? USER_ROW
-                                                                            : USER_ENUM,
+    return type_user(t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN       ? USER_DOMAIN
+                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE  ? USER_ROW
+                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_RANGE      ? USER_RANGE
+                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_MULTIRANGE ? USER_MULTIRANGE
+                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION  ? USER_COLLATION
+                                                                             : USER_ENUM,
                      t->id);
 }
 
@@ -70,7 +73,9 @@ static const Sherd__V1__TypeDesc *type_or_table(const struct catalog *c, uint32_
                                                 struct slice name)
 {
     const Sherd__V1__TableDesc *t = catalog_table(c, schema, name);
-    return t != NULL ? catalog_type_by_id(c, t->id) : catalog_type(c, schema, name);
+    const Sherd__V1__TypeDesc *d =
+        t != NULL ? catalog_type_by_id(c, t->id) : catalog_type(c, schema, name);
+    return d != NULL && d->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION ? d : NULL;
 }
 
 static const Sherd__V1__TypeDesc *in_schema(const struct plan_env *env, uint32_t schema,
@@ -89,7 +94,7 @@ const Sherd__V1__TypeDesc *type_desc_named(const struct plan_env *env, const cha
         return s != NULL ? in_schema(env, s->id, name, out_array) : NULL;
     }
     type_oid oid = type_token(name);
-    if (oid != 0) {
+    if (oid != 0 && type_user_kind(oid) != USER_COLLATION) {
         *out_array = type_element(oid) != 0;
         return catalog_type_by_id(env->catalog, type_user_id(oid));
     }

@@ -87,7 +87,7 @@ static struct status *lay_columns(struct analyzer *z, const struct dml *d, struc
         const struct view_column *c = &v->columns[i];
         v->columns[i] = column_behind(z, d, v, (size_t)i, l.exprs[i]);
         has_plain |= c->base != NULL || c->view != v->view->name;
-        out->outs[i] = query_var(z->q, l.names[i], l.exprs[i]->type, l.exprs[i]->typmod);
+        out->outs[i] = query_var_of(z->q, l.names[i], l.exprs[i]);
         z->q->vars[out->outs[i]].computed = l.exprs[i];
         z->q->vars[out->outs[i]].ordinal = c->base != NULL ? (int)c->base->ordinal : -1;
     }

@@ -8,6 +8,7 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 
+#include "collation.h"
 #include "sql/calls.h"
 
 #include <stdarg.h>
@@ -387,8 +388,10 @@ struct status *window_call(struct analyzer *z, struct scope *sc, const PgQuery__
         sc->window_calls_cap = cap;
     }
     int v = query_var(z->q, arena_strdup(z->a, name), result, -1);
+    TRY(collate_aggregate(z, &call, &z->q->vars[v].collation));
     sc->window_calls[sc->nwindow_calls++] = (struct window_call){call, w, v};
     *out = query_column(z->q, v);
+    (*out)->collation = z->q->vars[v].collation;
     (*out)->location = fc->location;
     return NULL;
 }

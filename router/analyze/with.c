@@ -240,7 +240,7 @@ static struct status *write_block(struct analyzer *z, struct cte *c, struct scop
     *out = (struct block){.nouts = d->nreturning, .names = d->names};
     out->outs = ARENA_ARRAY(z->a, int, d->nreturning + 1);
     for (int i = 0; i < d->nreturning; i++) {
-        out->outs[i] = query_var(z->q, d->names[i], d->returning[i]->type, d->returning[i]->typmod);
+        out->outs[i] = query_var_of(z->q, d->names[i], d->returning[i]);
     }
     c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways;
     return NULL;
@@ -358,6 +358,8 @@ struct status *from_cte(struct analyzer *z, struct scope *sc, const PgQuery__Ran
         type_oid type = v->type == TYPE_UNKNOWN ? TYPE_TEXT : v->type;
         int32_t typmod = v->typmod;
         r->vars[i] = query_var(z->q, c->names[i], type, typmod);
+        z->q->vars[r->vars[i]].collation = v->collation & ~EXPR_COLLATE_EXPLICIT;
+        z->q->vars[r->vars[i]].domain = v->domain;
     }
     struct block b = {.rel = r, .nouts = c->nouts, .outs = r->vars, .names = c->names};
     struct nsitem *it = item_of_block(z, &b, c->name);

@@ -6,7 +6,7 @@
 #include "constraints.h"
 #include "ddl.h"
 
-#include "analyze/collation.h"
+#include "collations.h"
 #include "router_internal.h"
 #include "type.h"
 
@@ -207,20 +207,13 @@ struct status *column_type(struct ddl *d, const PgQuery__ColumnDef *def, Sherd__
         return status_sql(INVALID, "42P16", "column \"%s\" has pseudo-type %s", c->name,
                           type_shown(d->a, d->x->env.io, c->type, -1));
     }
-    c->collation = 0;
-    return def->coll_clause != NULL
-               ? column_collation(d, c, def->coll_clause->collname, def->coll_clause->n_collname)
-               : NULL;
+    return collation_declared(d, type, domain, def->coll_clause, &c->collation);
 }
 
 struct status *column_collation(struct ddl *d, Sherd__V1__ColumnDesc *c,
                                 PgQuery__Node *const *names, size_t n)
 {
-    uint32_t oid;
-    TRY(collation_check_type(d->a, c->type));
-    TRY(collation_find(names, n, &oid));
-    c->collation = oid == COLLATION_DEFAULT ? 0 : oid;
-    return NULL;
+    return collation_use(d, c->type, names, n, &c->collation);
 }
 
 static struct status *column_constraints(struct ddl *d, Sherd__V1__TableDesc *t,

@@ -2,6 +2,7 @@
 #include "ddl.h"
 
 #include "access.h"
+#include "collations.h"
 #include "extension.h"
 #include "router_internal.h"
 #include "system_internal.h"
@@ -165,6 +166,12 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
     case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
         *out = (struct object){.class_id = CLASS_PG_POLICY};
         return policy_oid(d, s->object->list, &out->id);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION: {
+        const Sherd__V1__TypeDesc *x;
+        TRY(collation_made(d, s->object, &x));
+        *out = (struct object){CLASS_PG_COLLATION, type_desc_oid(x), 0};
+        return NULL;
+    }
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT:
         *out = (struct object){.class_id = CLASS_PG_CONSTRAINT};
         return domain_check_oid(d, s->object->list, &out->id);

@@ -12,6 +12,7 @@
 #include "type.h"
 
 #include "base/check.h"
+#include "collations.h"
 
 static struct status *fill(struct ddl *d, const struct query_source *insert, uint64_t *out_n)
 {
@@ -97,7 +98,13 @@ static struct status *columns_of_query(struct ddl *d, const struct query_source 
         const char *name = (size_t)i < nnames ? node_str(names[i]) : cols[i].name;
         type_oid type = cols[i].type == TYPE_UNKNOWN ? TYPE_TEXT : cols[i].type;
         buf_printf(&b, "%s%s %s", i > 0 ? ", " : "", quoted(d, name),
-                   type_shown(d->a, d->x->env.io, type, cols[i].typmod));
+                   type_shown(d->a, d->x->env.io, cols[i].domain != 0 ? cols[i].domain : type,
+                              cols[i].typmod));
+        uint32_t collation = 0;
+        st = collation_derived(d, &cols[i], &collation);
+        if (collation != 0) {
+            buf_printf(&b, " COLLATE %s", collation_shown(&d->x->env, d->a, collation));
+        }
     }
     *out = arena_strndup(d->a, b.data, b.len);
     buf_deinit(&b);

@@ -20,7 +20,7 @@
 
 struct status *check_key_type(const Sherd__V1__ColumnDesc *c)
 {
-    if (c->type != TYPE_JSON && c->type != TYPE_JSONPATH) {
+    if (c->type != TYPE_JSON && type_has_order(c->type) && c->type != TYPE_JSONPATH) {
         return NULL;
     }
     return status_hint(

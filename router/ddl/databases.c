@@ -8,7 +8,7 @@
 #include "ddl.h"
 
 #include "access.h"
-#include "analyze/collation.h"
+#include "collations.h"
 #include "router_internal.h"
 #include "system_internal.h"
 
@@ -42,13 +42,14 @@ Sherd__V1__SchemaDesc *schema_put(struct ddl *d, uint32_t id, uint32_t database,
 }
 
 static void database_put(struct ddl *d, uint32_t id, uint32_t schema_id, const char *name,
-                         char *owner)
+                         char *owner, Sherd__V1__Locales *locales)
 {
     Sherd__V1__DatabaseDesc *db = ARENA_NEW(d->a, Sherd__V1__DatabaseDesc);
     sherd__v1__database_desc__init(db);
     db->id = id;
     db->name = arena_strdup(d->a, name);
     db->owner = owner;
+    db->locales = locales;
     struct slice key = key_db_name(d, name);
     struct buf b = {0};
     buf_put_u32(&b, id);
@@ -60,7 +61,7 @@ static void database_put(struct ddl *d, uint32_t id, uint32_t schema_id, const c
     comment_put(d, id, CLASS_PG_NAMESPACE, schema_id, "standard public schema");
 }
 
-/* A new database is empty, in UTF8, and sorts text by its bytes. */
+/* A new database is empty and in UTF8. */
 static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e, char **owner)
 {
     const char *name = e->defname, *v = e->arg != NULL ? option_text(d, e) : "";
@@ -90,25 +91,8 @@ static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e, 
                    : status_hint(status_new(UNSUPPORTED, "encoding \"%s\" is not supported", v),
                                  "Databases are in UTF8.");
     }
-    if (strcmp(name, "lc_collate") == 0 || strcmp(name, "lc_ctype") == 0 ||
-        strcmp(name, "locale") == 0 || strcmp(name, "icu_locale") == 0) {
-        if (!collation_is_bytewise(v)) { /* many scripts name one, and few rest on its order */
-            session_notice(d->x->env.session,
-                           status_hint(status_sql(INVALID, "01000",
-                                                  "text of the database sorts by its bytes, not as "
-                                                  "in \"%s\"",
-                                                  v),
-                                       "Expressions, columns and indexes may name a collation."),
-                           "WARNING");
-        }
+    if (database_option_is_locale(name)) {
         return NULL;
-    }
-    if (strcmp(name, "locale_provider") == 0) {
-        return strcasecmp(v, "libc") == 0
-                   ? NULL
-                   : status_hint(
-                         status_new(UNSUPPORTED, "locale provider \"%s\" is not supported", v),
-                         "Leave it out: text sorts by its bytes.");
     }
     if (strcmp(name, "tablespace") == 0) {
         return check_tablespace(v);
@@ -140,7 +124,9 @@ struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s
     }
     uint32_t id;
     TRY(ddl_allocate(d, 2, &id));
-    database_put(d, id, id + 1, s->dbname, owner);
+    Sherd__V1__Locales *locales = NULL;
+    TRY(database_locales(d, s, &locales));
+    database_put(d, id, id + 1, s->dbname, owner, locales);
     return ddl_apply(d);
 }
 
@@ -212,7 +198,7 @@ static struct status *make_defaults(struct ddl *d)
     for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++) {
         if (catalog_database(d->catalog, slice_str(defaults[i].name)) == NULL) {
             database_put(d, defaults[i].id, defaults[i].schema_id, defaults[i].name,
-                         arena_strdup(d->a, "sherd"));
+                         arena_strdup(d->a, "sherd"), NULL);
         }
     }
     ddl_must_not_exist(d, made);

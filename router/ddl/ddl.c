@@ -13,6 +13,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "collations.h"
 #include "extension.h"
 
 #include <stdio.h>
@@ -441,7 +442,7 @@ struct status *resolve_declared(struct ddl *d, const PgQuery__TypeName *t, type_
     TRY(typename_declared(&z, t, out_type, out_typmod, out_domain));
     TRY(row_type_use(d, *out_type));
     return type_is_new(*out_type)
-               ? version_need(meta_version(router_meta(d->router)), FEATURE_USER_TYPES)
+               ? version_need(meta_version(router_meta(d->router)), FEATURE_NEW_TYPES)
                : NULL;
 }
 
@@ -678,6 +679,10 @@ struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
         return ddl_reindex(d, n->reindex_stmt);
     case PG_QUERY__NODE__NODE_CLUSTER_STMT:
         return ddl_cluster(d, n->cluster_stmt);
+    case PG_QUERY__NODE__NODE_DEFINE_STMT:
+        return ddl_create_collation(d, n->define_stmt);
+    case PG_QUERY__NODE__NODE_CREATE_RANGE_STMT:
+        return ddl_create_range(d, n->create_range_stmt);
     case PG_QUERY__NODE__NODE_CREATE_ENUM_STMT:
         return ddl_create_enum(d, n->create_enum_stmt);
     case PG_QUERY__NODE__NODE_COMPOSITE_TYPE_STMT:

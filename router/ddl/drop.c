@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/turn.h"
+#include "collations.h"
 #include "extension.h"
 #include "partition.h"
 
@@ -574,6 +575,8 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
         d->tag = "DROP SCHEMA";
         return drop_schemas(d, s);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
+        return collation_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
         return type_drop(d, s);

@@ -26,6 +26,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "collations.h"
 #include "metadata/jobs.h"
 #include "partition.h"
 #include "tuning.h"
@@ -337,6 +338,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     ix->unique = s->unique && ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
     TRY(set_nulls_not_distinct(d, ix, s->nulls_not_distinct));
     ix->constraint = s->isconstraint;
+    TRY(index_set_order(d, next, ix));
     tuning_merge(d, s->n_options, s->options, false, &ix->n_options, &ix->options);
     ix->state = SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
     ix->name =

@@ -3,6 +3,7 @@
 #include "alter.h"
 
 #include "analyze/analyze.h"
+#include "collations.h"
 #include "router_internal.h"
 #include "type.h"
 
@@ -70,6 +71,7 @@ struct status *index_expression(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery_
     c->generated_sql = sql;
     c->type = e->type;
     c->typmod = e->typmod;
+    c->collation = collation_over(d, t, e);
     c->is_virtual = true;
     c->dropped = true; /* for everybody who does not ask for virtual ones */
     c->attnum = 0;
@@ -142,6 +144,7 @@ struct status *index_retype(struct ddl *d, Sherd__V1__TableDesc *t, bool *out)
             *out |= e->type != c->type;
             c->type = e->type;
             c->typmod = e->typmod;
+            c->collation = collation_over(d, t, e);
         }
     }
     return NULL;

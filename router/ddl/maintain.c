@@ -1,13 +1,14 @@
 /*
  * VACUUM, ANALYZE, REINDEX, CLUSTER: what they do for PostgreSQL's files is done here by itself, or
  * has no place in a store that keeps its keys in order. So nothing follows, but what they name must
- * be there.
+ * be there. REINDEX has work only after an upgrade of ICU (index_order.c).
  */
 #include "ddl.h"
 
 #include "router_internal.h"
 #include "system_internal.h"
 
+#include "collations.h"
 #include "router/session.h"
 #include "tuning.h"
 
@@ -105,23 +106,25 @@ struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX:
         TRY(find(d, s->relation, &r));
         return r.index != NULL
-                   ? NULL
+                   ? reindex_table(d, r.table)
                    : status_sql(INVALID, "42809", "\"%s\" is not an index", relation_name(&r));
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_TABLE:
         TRY(find(d, s->relation, &r));
         return is_table(&r)
-                   ? NULL
+                   ? reindex_table(d, r.table)
                    : status_sql(INVALID, "42809", "\"%s\" is not a table or materialized view",
                                 relation_name(&r));
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA:
         return plan_env_find(&d->x->env, slice_str(s->name)) != NULL
-                   ? NULL
+                   ? reindex_tables(d, plan_env_find(&d->x->env, slice_str(s->name))->id)
                    : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", s->name);
     default: {
         const Sherd__V1__DatabaseDesc *db = catalog_database(d->catalog, slice_str(s->name));
         return s->name == NULL || s->name[0] == '\0' ||
                        (db != NULL && db->id == d->x->env.database_id)
-                   ? NULL
+                   ? (s->kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SYSTEM
+                          ? NULL
+                          : reindex_tables(d, 0))
                    : status_new(UNSUPPORTED, "can only reindex the currently open database");
     }
     }

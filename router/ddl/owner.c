@@ -86,7 +86,8 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
     char *owner;
     const char *name = s->object != NULL ? node_str(s->object) : "";
     if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE ||
-        s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN) {
+        s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN ||
+        s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION) {
         return type_set_owner(d, s);
     }
     TRY(role_named(d, s->newowner, &owner));

@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "base/turn.h"
+#include "collations.h"
 #include "exec/exec.h"
 #include "index_method.h"
 #include "router_internal.h"
@@ -114,6 +115,14 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
         c->collation = as.collation;
     }
 
+    const char *locale;
+    TRY(collation_sorts_by(&d->x->env, d->a, c->type,
+                           c->collation != 0 ? c->collation : collation_over(d, t, e), &locale));
+    if (type_is_user(c->collation) || (locale != NULL && key->strategy == STRATEGY(RANGE))) {
+        return status_hint(
+            status_new(UNSUPPORTED, "a partition key with this collation is not supported"),
+            "Give the key COLLATE \"C\".");
+    }
     key->columns[key->n_columns++] = c;
     return NULL;
 }

@@ -9,6 +9,7 @@
  */
 #include "access.h"
 
+#include "collations.h"
 #include "session/identity.h"
 #include "type.h"
 
@@ -98,6 +99,17 @@ static const Sherd__V1__TypeDesc *type_named(struct ddl *d, struct type_ref ref)
     return type_desc_named(&d->x->env, ref.schema, ref.name, &is_array);
 }
 
+/* The type, domain or collation that an object's name means; or NULL. */
+static const Sherd__V1__TypeDesc *type_object(struct ddl *d, PgQuery__ObjectType type,
+                                              const PgQuery__Node *n)
+{
+    const Sherd__V1__TypeDesc *t = NULL;
+    if (type == O(COLLATION)) {
+        status_free(collation_made(d, n, &t));
+    }
+    return type == O(TYPE) || type == O(DOMAIN) ? type_named(d, type_ref_node(n)) : t;
+}
+
 static struct status *own(struct ddl *d, uint32_t kind, uint32_t id)
 {
     return acl_need_owner(ddl_actor(d), acl_of(d->catalog, d->x->env.database_id, kind, id));
@@ -159,6 +171,10 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     case O(TYPE):
     case O(DOMAIN):
         return own_type(d, type_ref_node(n));
+    case O(COLLATION): {
+        const Sherd__V1__TypeDesc *t = type_object(d, type, n);
+        return t != NULL ? own(d, ACL_TYPE, t->id) : NULL;
+    }
     case O(SCHEMA):
         return own_named(d, ACL_SCHEMA, node_str(n));
     case O(DATABASE):
@@ -176,7 +192,6 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
                    : status_sql(DENIED, "42501", "must be owner of extension %s", e->name);
     }
     case O(STATISTIC_EXT): /* they have no owner of their own */
-    case O(COLLATION):
         return own(d, ACL_DATABASE, d->x->env.database_id);
     case O(FUNCTION): /* there are none of users */
     case O(PROCEDURE):
@@ -287,8 +302,7 @@ static struct status *permit_alter_table(struct ddl *d, const PgQuery__AlterTabl
 
 static struct status *permit_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
 {
-    bool is_type = s->object_type == O(TYPE) || s->object_type == O(DOMAIN);
-    const Sherd__V1__TypeDesc *t = is_type ? type_named(d, type_ref_node(s->object)) : NULL;
+    const Sherd__V1__TypeDesc *t = type_object(d, s->object_type, s->object);
     TRY(own_object(d, s->object_type, s->object));
     TRY(t != NULL ? may_give(d, s->newowner, role_of_owner(d->catalog, t->owner), t->schema_id)
                   : may_give(d, s->newowner, 0, 0));
@@ -338,8 +352,8 @@ static struct status *permit_set_schema(struct ddl *d, const PgQuery__AlterObjec
 /* The schema of what DROP would find; 0: none. */
 static uint32_t schema_of_dropped(struct ddl *d, PgQuery__ObjectType type, const PgQuery__Node *n)
 {
-    if (type == O(TYPE) || type == O(DOMAIN)) {
-        const Sherd__V1__TypeDesc *t = type_named(d, type_ref_node(n));
+    if (type == O(TYPE) || type == O(DOMAIN) || type == O(COLLATION)) {
+        const Sherd__V1__TypeDesc *t = type_object(d, type, n);
         return t != NULL ? t->schema_id : 0;
     }
     if (type != O(TABLE) && type != O(VIEW) && type != O(MATVIEW) && type != O(SEQUENCE) &&
@@ -479,7 +493,14 @@ static struct status *permit(struct ddl *d, const PgQuery__Node *n)
     case N(REFRESH_MAT_VIEW_STMT):
         return own_relation(d, n->refresh_mat_view_stmt->relation);
     case N(REINDEX_STMT):
-        return own_relation(d, n->reindex_stmt->relation);
+        return n->reindex_stmt->relation != NULL
+                   ? own_relation(d, n->reindex_stmt->relation)
+                   : own_named(d,
+                               n->reindex_stmt->kind ==
+                                       PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA
+                                   ? ACL_SCHEMA
+                                   : ACL_DATABASE,
+                               n->reindex_stmt->name);
     case N(CLUSTER_STMT):
         return own_relation(d, n->cluster_stmt->relation);
     case N(LOCK_STMT):

@@ -287,7 +287,8 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
              : s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE ? "ALTER SEQUENCE"
                                                                         : "ALTER TABLE";
     if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE ||
-        s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN) {
+        s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN ||
+        s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION) {
         return type_set_schema(d, s);
     }
     if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION) {
@@ -347,7 +348,8 @@ struct status *ddl_rename(struct ddl *d, const PgQuery__RenameStmt *s)
         return policy_rename(d, s);
     }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE ||
-        s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN) {
+        s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN ||
+        s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION) {
         return type_rename(d, s);
     }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA) {

@@ -16,6 +16,7 @@
 #include "exec/exec.h"
 
 #include "base/check.h"
+#include "collations.h"
 
 struct rewrite {
     struct ddl *d;
@@ -298,6 +299,7 @@ static struct status *move_keys(struct ddl *d, const Sherd__V1__TableDesc *t,
     ddl_raise_version(d, fresh);
     for (size_t i = 0; i < fresh->n_indexes; i++) {
         fresh->indexes[i]->index_id = fresh->next_index_id++;
+        TRY(index_set_order(d, fresh, fresh->indexes[i]));
         if (!is_empty) {
             fresh->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
         }

@@ -25,16 +25,19 @@ FILL(pg_database)
         put_text(&m, l.v[i]->name);
         put_oid(&m, role_oid(m.c, l.v[i]->owner));
         put_int(&m, ENCODING_UTF8);
-        put_char(&m, 'c');
+        struct plan_env there = {.catalog = x->env.catalog, .database_id = l.v[i]->id};
+        struct collation order = collation_get(&there, m.a, COLLATION_DEFAULT);
+        put_char(&m, order.icu_locale != NULL ? 'i' : 'c');
         put_bool(&m, strcmp(l.v[i]->name, "template1") == 0);
         put_bool(&m, true);
         put_int(&m, -1);
         put_oid(&m, 0);
         put_oid(&m, 0);
         put_oid(&m, TABLESPACE_DEFAULT);
-        put_text(&m, "C.UTF-8");
-        put_text(&m, "C.UTF-8");
-        put_nulls(&m, 2);
+        put_text(&m, order.lc_collate);
+        put_text(&m, order.lc_ctype);
+        put_text(&m, order.icu_locale);
+        put_nulls(&m, 1);
         put_acl(&m, ACL_DATABASE, l.v[i]->id, 0);
         row_end(&m);
     }

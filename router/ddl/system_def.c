@@ -183,7 +183,7 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
                                                          : "";
         buf_printf(&b, "%s%s", i > 0 ? ", " : "", key_text(env, a, t->columns[c->ordinal]));
         if (c->collation != 0 && c->collation != t->columns[c->ordinal]->collation) {
-            buf_printf(&b, " COLLATE %s", quote_name(a, collation_name(c->collation)));
+            buf_printf(&b, " COLLATE %s", collation_shown(env, a, c->collation));
         }
         if (c->opclass[0] != '\0') {
             uint32_t member = extension_def(extension_of_class(t, ix, i))->first;

@@ -9,6 +9,7 @@
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
+#include "collations.h"
 #include "extension.h"
 
 void depend_row(struct row_maker *m, struct object_address object, struct object_address on,
@@ -53,6 +54,7 @@ static void of_column(struct row_maker *m, const Sherd__V1__TableDesc *t,
     if (type_is_user(type)) {
         depend_row(m, self, whole(CLASS_PG_TYPE, type), 'n');
     }
+    depend_on_collation(m, self, c->collation);
     struct object_address given = whole(CLASS_PG_ATTRDEF, attrdef_oid(t, c));
     if (c->generated_sql[0] != '\0') {
         depend_row(m, given, self, 'i');

@@ -9,6 +9,7 @@
 #include "system_internal.h"
 
 #include "base/check.h"
+#include "collations.h"
 #include "sql/type_measures.h"
 
 struct info {
@@ -58,20 +59,6 @@ FILL(info_character_sets)
     put_text(&i.m, "UTF8");
     put_object(&i, SCHEMA_OID_PG_CATALOG, "C");
     row_end(&i.m);
-    return NULL;
-}
-
-FILL(info_collations)
-{
-    FILL_UNUSED(f);
-    struct info i;
-    info_begin(&i, x, rows, "collations");
-    static const char *const names[] = {"default", "C", "POSIX"};
-    for (int k = 0; k < 3; k++) {
-        put_object(&i, SCHEMA_OID_PG_CATALOG, names[k]);
-        put_text(&i.m, "NO PAD");
-        row_end(&i.m);
-    }
     return NULL;
 }
 
@@ -154,6 +141,7 @@ struct column {
     bool is_nullable, is_updatable;
     uint32_t identity;
     const Sherd__V1__SequenceDesc *sequence;
+    uint32_t collation;
 };
 
 static void put_opt(struct row_maker *m, bool has, int64_t v)
@@ -222,11 +210,7 @@ static void column_row(struct info *i, const struct column *c)
     put_datum(m, measures.octets);
     put_number_facts(m, &measures);
     put_nulls(m, 3); /* character set */
-    if (c->type == TYPE_NAME) {
-        put_object(i, SCHEMA_OID_PG_CATALOG, "C");
-    } else {
-        put_nulls(m, 3);
-    }
+    put_collation_name(m, c->collation != 0 ? c->collation : type_collation(c->type));
     put_domain(i, c->domain);
     if (made != NULL) {
         put_object(i, made->schema_id,
@@ -282,6 +266,7 @@ FILL(info_columns)
                 .attnum = (int)d->attnum,
                 .type = d->type,
                 .domain = d->domain,
+                .collation = d->collation,
                 .typmod = d->typmod,
                 .is_nullable = !d->not_null,
                 .is_updatable = !table_is_view(t),
@@ -310,7 +295,8 @@ static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
     struct type_measures measures = type_measures(m->a, t->base_type, t->typmod);
     put_datum(m, measures.characters);
     put_datum(m, measures.octets);
-    put_nulls(m, 6);
+    put_nulls(m, 3);
+    put_collation_name(m, t->collation);
     put_number_facts(m, &measures);
     put_text(m, t->has_default ? expr_shown(&m->x->env, m->a, t->default_sql) : NULL);
     put_object(i, SCHEMA_OID_PG_CATALOG, base->name);

@@ -49,8 +49,7 @@ static const char *key_definition(const struct plan_env *env, struct arena *a,
                             c->attnum != 0 ? c->sql
                                            : arena_printf(a, "(%s)", expr_shown(env, a, c->sql)));
         if (c->collation != 0) {
-            text =
-                arena_printf(a, "%s COLLATE %s", text, quote_name(a, collation_name(c->collation)));
+            text = arena_printf(a, "%s COLLATE %s", text, collation_shown(env, a, c->collation));
         }
         if (c->opclass[0] != '\0') {
             text = arena_printf(a, "%s %s", text, c->opclass);

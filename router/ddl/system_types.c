@@ -167,7 +167,7 @@ static const struct type_facts *facts_of(type_oid type)
     } else if (type_is_row(type)) {
         type = TYPE_RECORD;
     } else if (range_subtype(type) != 0) {
-        type = range_of(range_subtype(type)) == type ? TYPE_ANYRANGE : TYPE_ANYMULTIRANGE;
+        type = range_single(type) == type ? TYPE_ANYRANGE : TYPE_ANYMULTIRANGE;
     }
     while (i < FACTS - 1 && facts[i].type != type) {
         i++;
@@ -190,15 +190,6 @@ void type_send_functions(type_oid type, uint32_t *out_output, uint32_t *out_send
     const struct type_facts *f = facts_of(type);
     *out_output = f->io[1].oid;
     *out_send = f->io[3].oid;
-}
-
-uint32_t type_collation(type_oid type)
-{
-    const struct type_info *t = type_find(type);
-    if (t == NULL || !t->is_collatable) {
-        return 0;
-    }
-    return type == TYPE_NAME || type == TYPE_NAME_ARRAY ? COLLATION_C : COLLATION_DEFAULT;
 }
 
 /* Of domains: the others are those of the type below. */
@@ -306,6 +297,27 @@ FILL(pg_type)
     return NULL;
 }
 
+static void range_row(struct row_maker *m, type_oid range, uint32_t collation, uint32_t diff)
+{
+    put_oid(m, range);
+    put_oid(m, range_subtype(range));
+    put_oid(m, range_multi(range));
+    put_oid(m, collation != 0 ? collation : type_collation(range_subtype(range)));
+    put_oid(m, type_opclass(range_subtype(range)));
+    put_int(m, 0);
+    put_int(m, diff);
+    row_end(m);
+}
+
+static bool see_range(void *ctx, const Sherd__V1__TypeDesc *t)
+{
+    struct row_maker *m = ctx;
+    if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_RANGE && t->database_id == m->db) {
+        range_row(m, type_desc_oid(t), t->collation, t->subtype_diff);
+    }
+    return true;
+}
+
 FILL(pg_range)
 {
     FILL_UNUSED(f);
@@ -314,15 +326,9 @@ FILL(pg_range)
     static const type_oid subtypes[] = {TYPE_INT4, TYPE_NUMERIC,     TYPE_TIMESTAMP,
                                         TYPE_DATE, TYPE_TIMESTAMPTZ, TYPE_INT8};
     for (size_t i = 0; i < sizeof(subtypes) / sizeof(*subtypes); i++) {
-        put_oid(&m, range_of(subtypes[i]));
-        put_oid(&m, subtypes[i]);
-        put_oid(&m, multirange_of(subtypes[i]));
-        put_oid(&m, 0);
-        put_oid(&m, type_opclass(subtypes[i]));
-        put_int(&m, 0);
-        put_int(&m, 0);
-        row_end(&m);
+        range_row(&m, range_of(subtypes[i]), 0, 0);
     }
+    catalog_each_type(m.c, see_range, &m);
     return NULL;
 }
 
@@ -569,7 +575,7 @@ FILL(pg_cast)
     return NULL;
 }
 
-/* ---- access methods, collations, languages ---- */
+/* ---- access methods, languages ---- */
 
 FILL(pg_am)
 {
@@ -583,36 +589,6 @@ FILL(pg_am)
         put_text(&m, am->name);
         put_int(&m, am->handler);
         put_char(&m, am == &heap ? 't' : 'i');
-        row_end(&m);
-    }
-    return NULL;
-}
-
-FILL(pg_collation)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_collation");
-    static const struct {
-        uint32_t oid;
-        const char *name, *locale;
-        char provider;
-        int encoding; /* -1: any; 6 is UTF8 */
-    } all[] = {{COLLATION_DEFAULT, "default", NULL, 'd', -1},
-               {COLLATION_C, "C", "C", 'c', -1},
-               {COLLATION_POSIX, "POSIX", "POSIX", 'c', -1},
-               {COLLATION_UCS_BASIC, "ucs_basic", "C", 'c', 6},
-               {COLLATION_C_UTF8, "C.utf8", "C.utf8", 'c', 6}};
-    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
-        put_oid(&m, all[i].oid);
-        put_text(&m, all[i].name);
-        put_system(&m);
-        put_char(&m, all[i].provider);
-        put_bool(&m, true);
-        put_int(&m, all[i].encoding);
-        put_text(&m, all[i].locale);
-        put_text(&m, all[i].locale);
-        put_nulls(&m, 2);
         row_end(&m);
     }
     return NULL;

@@ -4,6 +4,7 @@
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
+#include "collations.h"
 
 struct typed_row {
     const struct type_info *base; /* of a domain */
@@ -79,7 +80,7 @@ static struct typed_row domain_row(struct row_maker *m, const Sherd__V1__TypeDes
 static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct row_maker *m = ctx;
-    if (t->database_id != m->db) {
+    if (t->database_id != m->db || t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION) {
         return true;
     }
     type_oid oid = type_desc_oid(t);
@@ -105,6 +106,17 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
         r.storage = 'x';
         r.len = -1;
         memcpy(r.io, (const uint32_t[4]){2290, 2291, 2402, 2403}, sizeof(r.io));
+    }
+    if (range_subtype(oid) != 0) {
+        bool is_multi = range_multi(oid) == oid;
+        r.kind = is_multi ? 'm' : 'r';
+        r.category = 'R';
+        r.align = type_find(t->base_type)->align == 'd' ? 'd' : 'i';
+        r.storage = 'x';
+        r.len = -1;
+        for (uint32_t i = 0; i < 4; i++) {
+            r.io[i] = (is_multi ? 4231 : 3834) + i;
+        }
     }
     type_row(&r);
     struct typed_row a = {.m = m,
@@ -145,8 +157,13 @@ static void type_needs(struct row_maker *m, const Sherd__V1__TypeDesc *t, type_o
 static bool see_needs(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct row_maker *m = ctx;
-    if (t->database_id == m->db) {
+    if (t->database_id == m->db && t->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION) {
         struct object_address self = {CLASS_PG_TYPE, type_desc_oid(t), 0};
+        if (range_multi(self.oid) == self.oid) {
+            depend_row(m, self, (struct object_address){CLASS_PG_TYPE, range_single(self.oid), 0},
+                       'i');
+        }
+        depend_on_collation(m, self, t->collation);
         depend_row(m, self, (struct object_address){CLASS_PG_NAMESPACE, t->schema_id, 0}, 'n');
         depend_row(m, (struct object_address){CLASS_PG_TYPE, type_array(self.oid), 0}, self, 'i');
         type_needs(m, t, t->below != 0 ? t->below : t->base_type);

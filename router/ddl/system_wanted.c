@@ -15,6 +15,7 @@ static const struct {
     {"pg_attribute", "attrelid", SYSTEM_KEY_OID},
     {"pg_class", "oid", SYSTEM_KEY_OID},
     {"pg_class", "relname", SYSTEM_KEY_NAME},
+    {"pg_collation", "oid", SYSTEM_KEY_OID},
     {"pg_constraint", "confrelid", SYSTEM_KEY_REFERRED},
     {"pg_constraint", "conindid", SYSTEM_KEY_REFERRED},
     {"pg_constraint", "conname", SYSTEM_KEY_NAME},

@@ -112,6 +112,7 @@ static struct status *settle_node(ProtobufCMessage *m, void *ctx)
     if (m->descriptor == &pg_query__type_name__descriptor) {
         return type_settle(s->d, (PgQuery__TypeName *)m);
     }
+    TRY(type_settle_other(s->d, m));
     if (m->descriptor != &pg_query__column_ref__descriptor) {
         return NULL;
     }

@@ -11,6 +11,7 @@
 #include "system_internal.h"
 
 #include "base/version.h"
+#include "collations.h"
 #include "extension.h"
 
 #define LABEL_STEP (INT64_C(1) << 40)
@@ -306,8 +307,9 @@ static struct status *find_kind(struct ddl *d, PgQuery__ObjectType type, const P
     bool is_domain = type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN;
     const Sherd__V1__TypeDesc *old;
     struct type_ref r = type_ref_node(name);
-    d->tag = is_domain ? "ALTER DOMAIN" : "ALTER TYPE";
-    TRY(type_ref_find(d, r, &old));
+    bool is_collation = type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION;
+    d->tag = is_collation ? "ALTER COLLATION" : is_domain ? "ALTER DOMAIN" : "ALTER TYPE";
+    TRY(is_collation ? collation_made(d, name, &old) : type_ref_find(d, r, &old));
     if (is_domain && old->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN) {
         return status_sql(INVALID, "42809", "\"%s\" is not a domain", type_ref_text(d, r));
     }

@@ -46,6 +46,9 @@ struct status *composite_rename_field(struct ddl *d,
 struct status *type_refuse_taken(struct ddl *d, uint32_t schema,
                                  const char *table) STATUS_MUST_CHECK;
 
+/* ---- type_range.c ---- */
+struct status *ddl_create_range(struct ddl *d, const PgQuery__CreateRangeStmt *s) STATUS_MUST_CHECK;
+
 /* ---- type_domain.c ---- */
 struct status *ddl_create_domain(struct ddl *d,
                                  const PgQuery__CreateDomainStmt *s) STATUS_MUST_CHECK;
@@ -68,6 +71,8 @@ struct status *extension_drop_users(struct ddl *d, const Sherd__V1__ExtensionDes
 void type_forget_uses(struct ddl *d, uint32_t id);
 /* Every users' type that the tree names becomes "#<oid>" (type_token()), and is noted. */
 struct status *type_settle(struct ddl *d, PgQuery__TypeName *t) STATUS_MUST_CHECK;
+/* The same for a node that may name a collation, or a range type as a function. */
+struct status *type_settle_other(struct ddl *d, ProtobufCMessage *m) STATUS_MUST_CHECK;
 /* A plain literal becomes one of the column's type, when a user has made that. */
 char *type_default(struct ddl *d, const Sherd__V1__ColumnDesc *c, const PgQuery__Node *value,
                    char *sql);
@@ -85,6 +90,8 @@ bool domain_refuses_null(const struct catalog *c, type_oid domain);
 type_oid domain_of_column(const struct catalog *c, const struct plan_column *from);
 /* DROP TYPE and DROP DOMAIN. */
 struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_MUST_CHECK;
+struct status *type_drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t,
+                             bool cascade) STATUS_MUST_CHECK;
 /* Those of a schema that is dropped. */
 int types_in_schema(struct ddl *d, uint32_t schema);
 struct status *types_drop_schema(struct ddl *d, uint32_t schema) STATUS_MUST_CHECK;

@@ -8,6 +8,7 @@
 #include "type.h"
 
 #include "alter.h"
+#include "collations.h"
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
@@ -116,13 +117,7 @@ static struct status *base_of(struct ddl *d, const PgQuery__CreateDomainStmt *s,
     t->typmod = typmod;
     t->below = domain;
     type_note_use(d, domain != 0 ? domain : type);
-    if (s->coll_clause != NULL) {
-        uint32_t oid;
-        TRY(collation_check_type(d->a, type));
-        TRY(collation_find(s->coll_clause->collname, s->coll_clause->n_collname, &oid));
-        t->collation = oid == COLLATION_DEFAULT ? 0 : oid;
-    }
-    return NULL;
+    return collation_declared(d, type, domain, s->coll_clause, &t->collation);
 }
 
 static struct status *not_possible(const char *what)

@@ -22,6 +22,11 @@ bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out)
     }
     bool is_array;
     struct arena *a = arena_create(0);
+    if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION) {
+        buf_put_slice(out, slice_str(collation_shown(env, a, type)));
+        arena_destroy(a);
+        return true;
+    }
     if (type_desc_named(env, NULL, t->name, &is_array) != t || is_array ||
         type_find_name(slice_str(t->name)) != NULL) {
         buf_printf(out, "%s.", quote_name(a, schema_name(env->catalog, t->schema_id)));

@@ -9,6 +9,8 @@
 #include "type.h"
 
 #include "alter.h"
+#include "analyze/type_call.h"
+#include "collations.h"
 #include "extension.h"
 #include "router_internal.h"
 #include "row_type.h"
@@ -70,6 +72,23 @@ struct status *type_settle(struct ddl *d, PgQuery__TypeName *t)
     t->names += t->n_names - 1;
     t->n_names = 1;
     t->names[0]->string->sval = arena_printf(d->a, "#%u", oid);
+    return NULL;
+}
+
+struct status *type_settle_other(struct ddl *d, ProtobufCMessage *m)
+{
+    if (m->descriptor == &pg_query__collate_clause__descriptor) {
+        return collation_settle(d, (PgQuery__CollateClause *)m);
+    }
+    PgQuery__FuncCall *f = (PgQuery__FuncCall *)m;
+    const Sherd__V1__TypeDesc *t =
+        m->descriptor == &pg_query__func_call__descriptor ? type_called(&d->x->env, f) : NULL;
+    if (t != NULL) {
+        type_note_use(d, type_desc_oid(t));
+        f->funcname += f->n_funcname - 1;
+        f->n_funcname = 1;
+        f->funcname[0]->string->sval = arena_printf(d->a, "#%u", type_desc_oid(t));
+    }
     return NULL;
 }
 
@@ -139,7 +158,7 @@ static bool text_has(const struct users *u, const char *sql)
 
 static bool column_has(const struct users *u, const Sherd__V1__ColumnDesc *c)
 {
-    return !c->dropped && (is_of(u, c->type) || is_of(u, c->domain) ||
+    return !c->dropped && (is_of(u, c->type) || is_of(u, c->domain) || is_of(u, c->collation) ||
                            (u->columns_only && domain_is_over(u->d->catalog, c->domain, u->type)));
 }
 
@@ -153,6 +172,7 @@ static bool index_has(const struct users *u, const Sherd__V1__TableDesc *t,
         has |= u->extension != EXTENSION_NONE && extension_of_class(t, ix, i) == u->extension &&
                !is_of(u, c->type);
         has |= c->is_virtual && text_has(u, c->generated_sql);
+        has |= is_of(u, ix->columns[i]->collation);
     }
     return has;
 }
@@ -304,6 +324,16 @@ static const char *shown_type(struct ddl *d, const Sherd__V1__TypeDesc *t)
     return type_shown(d->a, d->x->env.io, type_desc_oid(t), -1);
 }
 
+static bool is_collation(const Sherd__V1__TypeDesc *t)
+{
+    return t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION;
+}
+
+static const char *described(struct ddl *d, const Sherd__V1__TypeDesc *t)
+{
+    return arena_printf(d->a, "%s %s", is_collation(t) ? "collation" : "type", shown_type(d, t));
+}
+
 struct over { /* types over a type */
     const struct users *u;
     struct dependents *l;
@@ -325,7 +355,8 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
                              qualified(d, t->schema_id, t->name), quoted(d, f->name)));
         }
     }
-    bool has = is_of(o->u, t->below) || is_of(o->u, t->base_type) || text_has(o->u, t->default_sql);
+    bool has = is_of(o->u, t->below) || is_of(o->u, t->collation) || is_of(o->u, t->base_type) ||
+               text_has(o->u, t->default_sql);
     for (size_t i = 0; i < t->n_checks; i++) {
         has |= text_has(o->u, t->checks[i]->check_sql);
     }
@@ -440,16 +471,19 @@ struct status *type_drop_dependents(struct ddl *d, const Sherd__V1__TypeDesc *t,
     return drop_users(d, u, t->id, arena_printf(d->a, "%s %s", kind, shown_type(d, t)), cascade);
 }
 
-static struct status *drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t, bool cascade)
+struct status *type_drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t, bool cascade)
 {
     struct slice key = key_id4(d, "type/", t->id);
-    TRY(drop_users(d, users_of(d, t, false), t->id, arena_printf(d->a, "type %s", shown_type(d, t)),
-                   cascade));
+    TRY(drop_users(d, users_of(d, t, false), t->id, described(d, t), cascade));
     ddl_compare(d, key);
     ddl_delete(d, key);
     ddl_delete(d, type_name_key(d, t));
-    comments_forget(d, CLASS_PG_TYPE, type_desc_oid(t), 0);
-    return ddl_apply(d);
+    type_oid oid = type_desc_oid(t),
+             other = range_single(oid) != oid ? range_single(oid) : range_multi(oid);
+    comments_forget(d, is_collation(t) ? CLASS_PG_COLLATION : CLASS_PG_TYPE, oid, 0);
+    TRY(ddl_apply(d));
+    t = catalog_type_by_id(d->catalog, type_user_id(other)); /* a range and its multirange */
+    return t != NULL ? type_drop_one(d, t, cascade) : NULL;
 }
 
 struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
@@ -494,7 +528,14 @@ struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
         if (is_domain && t->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN) {
             return status_sql(INVALID, "42809", "\"%s\" is not a domain", type_ref_text(d, r));
         }
-        TRY(drop_one(d, t, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+        if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_MULTIRANGE) {
+            const char *range = type_shown(d->a, d->x->env.io, range_single(type_desc_oid(t)), -1);
+            return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                          "cannot drop %s because type %s requires it",
+                                          described(d, t), range),
+                               "You can drop type %s instead.", range);
+        }
+        TRY(type_drop_one(d, t, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
     }
     return NULL;
 }
@@ -531,7 +572,7 @@ struct status *types_drop_schema(struct ddl *d, uint32_t schema)
         if (x.first == NULL) {
             return NULL;
         }
-        TRY(drop_one(d, x.first, true));
+        TRY(type_drop_one(d, x.first, true));
     }
 }
 

@@ -13,6 +13,7 @@
 #include "analyze/view.h"
 
 #include "base/check.h"
+#include "collations.h"
 #include "extension.h"
 
 #include <ctype.h>
@@ -115,6 +116,7 @@ static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
     if (is_a(m, &pg_query__type_name__descriptor)) {
         return type_settle(q->d, (PgQuery__TypeName *)m);
     }
+    TRY(type_settle_other(q->d, m));
     if (!is_a(m, &pg_query__range_var__descriptor) || rv->schemaname[0] != '\0') {
         return NULL;
     }
@@ -179,7 +181,8 @@ static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, co
         c->name = arena_strdup(d->a, name);
         c->type = cols[i].type == TYPE_UNKNOWN ? TYPE_TEXT : cols[i].type;
         c->typmod = cols[i].typmod;
-        c->domain = domain_of_column(d->catalog, &cols[i]);
+        c->domain = cols[i].domain;
+        st = collation_derived(d, &cols[i], &c->collation);
         type_note_use(d, c->domain != 0 ? c->domain : c->type);
     }
     plan_unref(plan);

@@ -10,6 +10,8 @@
 #include "sql/codec.h"
 
 #include "analyze/analyze.h"
+#include "analyze/collation.h"
+#include "router/session.h"
 #include "search.h"
 
 enum { RELABEL = 12002 };
@@ -42,7 +44,8 @@ struct access {
     const struct rel *outer;
     int nconds;
     struct expr **conds;
-    int expr_ordinal; /* the index column under look is an expression; -1: it is a column */
+    int expr_ordinal;   /* the index column under look is an expression; -1: it is a column */
+    const char *locale; /* of that column's order; empty: its type's */
 };
 
 /* The value can be computed before the scan starts: nothing of the table itself, nothing volatile.
@@ -96,7 +99,10 @@ static bool key_of(const struct access *ac, const struct expr *e, int var, type_
         return false;
     }
     const char *op = e->func->op;
-    for (int s = 0; s < 2; s++) {
+    if (ac->locale[0] != '\0' && strcmp(op, "=") != 0) {
+        e = collated_operands(e, ac->locale);
+    }
+    for (int s = 0; s < 2 && e != NULL; s++) {
         if (!is_column(ac, e->args[s], var) || !is_bound(ac, e->args[1 - s]) ||
             !is_key_type(type, e->args[1 - s]->type)) {
             continue;
@@ -159,6 +165,7 @@ static bool try_index(struct access *ac, const Sherd__V1__IndexDesc *ix, struct 
         uint32_t ord = ix->columns[c]->ordinal;
         int var = ac->table->col_vars[ord];
         ac->expr_ordinal = t->columns[ord]->is_virtual ? (int)ord : -1;
+        ac->locale = ix->columns[c]->locale;
         struct span_key key = {0}, k;
         bool has = false;
         int best = -1;
@@ -241,7 +248,8 @@ static bool gives_order(const struct access *ac, const struct scan *s, int n,
                 return i > 0 && is_one_row_a_key(ac->table->table, s);
             }
             const Sherd__V1__IndexColumn *ic = ix->columns[c];
-            if (ac->table->col_vars[ic->ordinal] == sorts[i].var) {
+            if (ac->table->col_vars[ic->ordinal] == sorts[i].var &&
+                strcmp(ic->locale, sorts[i].locale != NULL ? sorts[i].locale : "") == 0) {
                 int d = ic->desc == sorts[i].is_desc ? 1 : -1;
                 bool nulls_first = d == 1 ? ic->nulls_first : !ic->nulls_first;
                 bool may_be_null = !ac->table->table->columns[ic->ordinal]->not_null;
@@ -262,11 +270,21 @@ static bool gives_order(const struct access *ac, const struct scan *s, int n,
     return true;
 }
 
+static bool has_known_order(const struct planner *p, const Sherd__V1__IndexDesc *ix)
+{
+    struct status *st = index_order_check(ix);
+    if (st == NULL || p->env->session == NULL) {
+        return !status_consume(st);
+    }
+    session_notice(p->env->session, status_detail(st, "The index is not used."), "WARNING");
+    return false;
+}
+
 struct scan *access_path(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                          const struct rel *outer, int nsorts, const struct rel_sort *sorts,
                          bool *out_sorted, bool *out_reverse, int *out_nused, bool *used)
 {
-    struct access ac = {p, table, outer, nconds, conds, -1};
+    struct access ac = {p, table, outer, nconds, conds, -1, ""};
     struct scan *best = NULL;
     double best_cost = 0;
     bool *tried = ARENA_ARRAY(p->a, bool, nconds + 1);
@@ -295,7 +313,7 @@ struct scan *access_path(struct planner *p, struct rel *table, int nconds, struc
         if (!ix->primary && s->nkeys == 0 && !sorted) {
             continue;
         }
-        if (best == NULL || cost < best_cost) {
+        if ((best == NULL || cost < best_cost) && has_known_order(p, ix)) {
             best = s;
             best_cost = cost;
             *out_sorted = sorted;

@@ -10,9 +10,11 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/collation.h"
 #include "analyze/rel_facts.h"
 #include "base/check.h"
 #include "ddl/system.h"
+#include "sql/collator.h"
 
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
                             struct pnode **out);
@@ -225,8 +227,9 @@ static void push_walk(struct push_check *c, const struct expr *e)
 {
     c->depth++;
     c->max_depth = c->depth > c->max_depth ? c->depth : c->max_depth;
-    if (e->kind == EXPR_CALL && (e->func->needs_session || (e->func->is_new && !c->knows_new) ||
-                                 e->func->class != FUNC_SCALAR || e->negate)) {
+    if (e->kind == EXPR_CALL &&
+        (e->func->needs_session || func_is_collated(e->func) ||
+         (e->func->is_new && !c->knows_new) || e->func->class != FUNC_SCALAR || e->negate)) {
         c->bad = true;
     }
     bool is_new_form = e->kind == EXPR_ARRAY && e->nargs > 0 && type_element(e->args[0]->type) != 0;
@@ -509,17 +512,34 @@ static struct status *build_values(struct planner *p, struct rel *r, struct pnod
     return p->st;
 }
 
+/* The column of which a projection's var is a copy, as by COLLATE; else the var. */
+static int var_below(const struct rel *project, int var)
+{
+    for (int i = 0; i < project->nexprs; i++) {
+        const struct expr *column =
+            project->vars[i] == var ? strip_column(project->exprs[i]) : NULL;
+        if (column != NULL && column->type == project->exprs[i]->type) {
+            return column->index;
+        }
+    }
+    return var;
+}
+
 static struct status *build_project(struct planner *p, struct rel *r, struct order_wish *wish,
                                     struct pnode **out)
 {
     struct pnode *in;
     struct order_wish below = {0};
     bool passes = wish != NULL;
+    struct rel_sort *sorts = passes ? ARENA_ARRAY(p->a, struct rel_sort, wish->n + 1) : NULL;
     for (int i = 0; passes && i < wish->n; i++) {
-        passes = rel_has_var(r->left, wish->sorts[i].var);
+        sorts[i] = wish->sorts[i];
+        sorts[i].var = var_below(r, sorts[i].var);
+        passes = rel_has_var(r->left, sorts[i].var);
     }
     if (passes) {
         below = *wish;
+        below.sorts = sorts;
     }
     TRY(build(p, r->left, passes ? &below : NULL, &in));
     if (passes) {
@@ -614,6 +634,31 @@ static struct status *build_agg(struct planner *p, struct rel *r, struct pnode *
     return p->st;
 }
 
+/* Of what the node sorts or groups by. */
+static struct status *check_comparable(const struct planner *p, const struct rel *r)
+{
+    bool is_set = r->kind == REL_SETOP && r->setop != SETOP_UNION_ALL;
+    int n = r->kind == REL_SORT       ? r->nsorts
+            : r->kind == REL_DISTINCT ? r->nkeys
+            : is_set                  ? r->nvars
+                                      : r->ngroups;
+    for (int i = 0; i < n; i++) {
+        int var = r->kind == REL_SORT       ? r->sorts[i].var
+                  : r->kind == REL_DISTINCT ? r->keys[i]
+                                            : r->vars[i];
+        type_oid type = p->q->vars[var].type;
+        if (!type_has_order(type)) {
+            struct status *st = status_sql(
+                INVALID, "42883", "could not identify an %s operator for type %s",
+                r->kind == REL_SORT ? "ordering" : "equality", type_format(p->a, type, -1));
+            return r->kind == REL_SORT
+                       ? status_hint(st, "Use an explicit ordering operator or modify the query.")
+                       : st;
+        }
+    }
+    return NULL;
+}
+
 static struct status *sort_keys(struct planner *p, const struct rel *r, const struct pnode *in,
                                 struct sort_key **out)
 {
@@ -626,7 +671,8 @@ static struct status *sort_keys(struct planner *p, const struct rel *r, const st
         keys[i] = (struct sort_key){.column = pos,
                                     .type = in->types[pos],
                                     .is_desc = r->sorts[i].is_desc,
-                                    .nulls_first = r->sorts[i].nulls_first};
+                                    .nulls_first = r->sorts[i].nulls_first,
+                                    .locale = r->sorts[i].locale};
     }
     *out = keys;
     return NULL;
@@ -746,6 +792,10 @@ static struct status *lock_in_order(struct planner *p, struct rel *r, struct rel
 static struct status *build_sort(struct planner *p, struct rel *r, struct expr *limit,
                                  struct expr *offset, struct pnode **out)
 {
+    for (int i = 0; i < r->nsorts; i++) {
+        const struct var *v = &p->q->vars[r->sorts[i].var];
+        TRY(collation_sorts_by(p->env, p->a, v->type, v->collation, &r->sorts[i].locale));
+    }
     struct order_wish wish = {.n = r->nsorts, .sorts = r->sorts};
     struct pnode *in;
     TRY(build(p, r->left, &wish, &in));
@@ -788,6 +838,7 @@ static struct status *build_limit(struct planner *p, struct rel *r, struct pnode
         return limit_ties(p, r, limit, offset, out);
     }
     if (r->left->kind == REL_SORT) {
+        TRY(check_comparable(p, r->left));
         TRY(build_sort(p, r->left, limit, offset, &in));
     } else {
         TRY(build(p, r->left, NULL, &in));
@@ -986,6 +1037,7 @@ static bool is_never(const struct rel *filter)
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
                             struct pnode **out)
 {
+    TRY(check_comparable(p, r));
     TRY(analyze_stack_check());
     TRY(arena_reserve(p->a, PLAN_MARGIN / 4));
     struct pnode *in;

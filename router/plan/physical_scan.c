@@ -325,7 +325,7 @@ void push_topn(struct planner *p, struct pnode *sort)
     for (int i = 0; i < sort->nsort; i++) {
         keys[i] = sort->sort[i];
         keys[i].column = layout_find(n->ncols, n->vars, sort->left->vars[sort->sort[i].column]);
-        if (keys[i].column < 0) {
+        if (keys[i].column < 0 || keys[i].locale != NULL) {
             return;
         }
     }

@@ -92,6 +92,10 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     s->database_id = db->id;
     s->events = o->events;
     settings_init(s);
+    if (db->locales != NULL) {
+        settings_fix(s, "lc_collate", db->locales->lc_collate);
+        settings_fix(s, "lc_ctype", db->locales->lc_ctype);
+    }
     list_push_back(&r->sessions, &s->link);
     r->session_count++;
     identity_begin(s, c, role);

@@ -451,6 +451,8 @@ void session_warn(struct session *s, const char *sqlstate, const char *text);
 
 /* ---- settings.c ---- */
 void settings_init(struct session *s);
+/* Once, at the start: the value of a setting that nobody can change. */
+void settings_fix(struct session *s, const char *name, const char *value);
 void settings_deinit(struct session *s);
 void settings_txn_end(struct session *s, bool committed);
 struct status *settings_set_config(struct session *s, struct slice name, struct slice value,

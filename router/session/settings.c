@@ -393,6 +393,14 @@ static struct status *set_value(struct session *s, const char *name, const char 
     return NULL;
 }
 
+void settings_fix(struct session *s, const char *name, const char *value)
+{
+    struct session_setting *v = setting_of(s, name);
+    v->value = copy_value(value);
+    v->kept = copy_value(value);
+    v->start = copy_value(value);
+}
+
 /* Of the connection: what RESET goes back to. */
 struct status *session_set(struct session *s, struct slice name, struct slice value)
 {

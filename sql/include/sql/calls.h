@@ -27,4 +27,7 @@ const struct func_def *func_overload(struct slice name, const struct func_def *a
 /* RANGE ... PRECEDING and FOLLOWING: the type of the offset for a column of this type; 0: none. */
 type_oid range_offset_type(type_oid column);
 
+/* Whether some built-in function has this name. */
+bool func_is_named(const char *name);
+
 #endif

@@ -1,0 +1,315 @@
+/*
+ * The collation of an expression, by PostgreSQL's rules (manual, 24.2.1): an explicit one wins over
+ * those of columns, and these over the default. Two of columns that differ are an error only where
+ * the result depends on them.
+ */
+#include "collation.h"
+
+#include "sql/collator.h"
+
+enum { FUNC_ID_RELABEL = 12002, FUNC_ID_COLLATION_FOR = 3162 };
+
+/* ---- derivation ---- */
+
+static uint32_t oid_of(uint32_t collation)
+{
+    return collation & ~EXPR_COLLATE_EXPLICIT;
+}
+
+static int strength(uint32_t c)
+{
+    return c == 0 ? 0 : c == COLLATION_DEFAULT ? 1 : c == oid_of(c) ? 2 : 3;
+}
+
+static uint32_t stronger(uint32_t x, uint32_t y)
+{
+    return x == y || strength(x) > strength(y) ? x
+           : strength(x) < strength(y)         ? y
+                                               : COLLATION_CONFLICT;
+}
+
+uint32_t collation_of(const struct query *q, const struct expr *e)
+{
+    uint32_t of_type = type_collation(e->type), c = e->collation;
+    if (of_type == 0 && e->type != TYPE_UNKNOWN) {
+        return 0;
+    }
+    if (c != 0) {
+        return c;
+    }
+    if (e->kind == EXPR_COLUMN) {
+        c = oid_of(q->vars[e->index].collation);
+    } else if (e->kind == EXPR_SUBPLAN) {
+        c = oid_of(q->vars[q->subplans[e->index]->outs[0]].collation);
+    } else {
+        for (int i = 0; i < e->nargs; i++) {
+            c = stronger(c, collation_of(q, e->args[i]));
+        }
+    }
+    return c != 0 ? c : of_type;
+}
+
+static struct status *mismatch(struct analyzer *z, const char *kind, uint32_t x, uint32_t y)
+{
+    return status_sql(
+        INVALID, "42P21", "collation mismatch between %s collations \"%s\" and \"%s\"", kind,
+        collation_get(z->env, z->a, oid_of(x)).name, collation_get(z->env, z->a, oid_of(y)).name);
+}
+
+struct status *collation_merge(struct analyzer *z, uint32_t x, uint32_t y, uint32_t *out)
+{
+    *out = stronger(x, y);
+    return x != y && (x & y & EXPR_COLLATE_EXPLICIT) != 0 ? mismatch(z, "explicit", x, y) : NULL;
+}
+
+static struct status *merge_all(struct analyzer *z, int n, struct expr *const *args, uint32_t *out)
+{
+    *out = 0;
+    for (int i = 0; i < n; i++) {
+        TRY(at(z, collation_merge(z, *out, collation_of(z->q, args[i]), out), args[i]->location));
+    }
+    return NULL;
+}
+
+struct status *collate_set_column(struct analyzer *z, int left, int right, bool compares, int var)
+{
+    uint32_t x = z->q->vars[left].collation, y = z->q->vars[right].collation, both;
+    TRY(collation_merge(z, x, y, &both));
+    z->q->vars[var].collation = oid_of(both);
+    return compares && both == COLLATION_CONFLICT && x != both && y != both
+               ? status_hint(mismatch(z, "implicit", x, y),
+                             "You can choose the collation by applying the COLLATE clause to one "
+                             "or both expressions.")
+               : NULL;
+}
+
+static struct status *undetermined(const char *what)
+{
+    return status_hint(
+        status_sql(INVALID, "42P22", "could not determine which collation to use for %s", what),
+        "Use the COLLATE clause to set the collation explicitly.");
+}
+
+struct status *collation_sorts_by(const struct plan_env *env, struct arena *a, type_oid type,
+                                  uint32_t collation, const char **out)
+{
+    *out = NULL;
+    if (!collator_orders(type)) {
+        return NULL;
+    }
+    if (collation == COLLATION_CONFLICT) {
+        return undetermined("string comparison");
+    }
+    *out = collation_order(
+        a, collation_get(env, a, collation != 0 ? oid_of(collation) : type_collation(type)));
+    return *out != NULL ? collator_check(*out) : NULL;
+}
+
+/* ---- COLLATE ---- */
+
+struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation)
+{
+    /* A literal or a parameter still waits for its type. Others get a node that stays when they
+     * are replaced, as by a column of groups. */
+    if (e->kind != EXPR_CONST && e->kind != EXPR_PARAM) {
+        struct expr **args = ARENA_NEW(z->a, struct expr *);
+        args[0] = e;
+        e = expr_call(z->a, func_by_id(FUNC_ID_RELABEL), e->type, 1, args);
+        e->typmod = args[0]->typmod;
+        e->location = args[0]->location;
+    }
+    e->collation = collation;
+    return e;
+}
+
+struct status *collate_clause(struct analyzer *z, struct scope *sc, const PgQuery__CollateClause *c,
+                              struct expr **out)
+{
+    uint32_t oid = 0;
+    TRY(analyze_expr(z, sc, c->arg, out));
+    TRY(at(z, collation_check_type(z->a, (*out)->type), c->location));
+    looks_up(z);
+    TRY(at(z, collation_find(z->env, c->collname, c->n_collname, &oid), c->location));
+    if (type_is_user(oid)) {
+        query_types(z->q, collation_get(z->env, z->a, oid).made);
+    }
+    *out = collate_as(z, *out, oid | EXPR_COLLATE_EXPLICIT);
+    return NULL;
+}
+
+/* ---- what depends on it ---- */
+
+/* func(x, locale) or func(x, y, locale) */
+static struct expr *call_in(struct analyzer *z, const char *locale, uint32_t func, type_oid result,
+                            struct expr *x, struct expr *y)
+{
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3);
+    int n = y != NULL ? 3 : 2;
+    args[0] = x;
+    args[1] = y;
+    args[n - 1] = expr_const(z->a, TYPE_TEXT, datum_bytes(arena_copy(z->a, slice_str(locale))));
+    struct expr *e = expr_call(z->a, func_by_id(func), result, n, args);
+    e->location = x->location;
+    return e;
+}
+
+static bool is_ordering(const char *op)
+{
+    return op != NULL && (op[0] == '<' || op[0] == '>') &&
+           (op[1] == '\0' || strcmp(op + 1, "=") == 0);
+}
+
+/* x < y is order(x, y) < 0, and x < ANY (a) is 0 < ANY (the order of each element and x). */
+static struct status *compare_in(struct analyzer *z, const char *locale, struct expr *e)
+{
+    struct expr *x = e->args[0], *y = e->args[1], *zero = expr_const(z->a, TYPE_INT4, datum_int(0));
+    type_oid left, right, result;
+    if (e->kind == EXPR_CALL) {
+        e->args[0] = fold(z, call_in(z, locale, FUNC_ID_COLLATED_ORDER, TYPE_INT4, x, y));
+        e->args[1] = zero;
+    } else {
+        e->args[0] = zero;
+        e->args[1] = call_in(z, locale, FUNC_ID_COLLATED_ORDER_EACH, TYPE_INT4_ARRAY, x, y);
+    }
+    return resolve_op(z, slice_str(e->func->op), TYPE_INT4, TYPE_INT4, &e->func, &left, &right,
+                      &result);
+}
+
+const struct expr *collated_operands(const struct expr *e, const char *locale)
+{
+    const struct expr *order = e->args[0], *zero = e->args[1];
+    bool is_one = is_ordering(e->func->op) && order->kind == EXPR_CALL &&
+                  order->func->id == FUNC_ID_COLLATED_ORDER && zero->kind == EXPR_CONST &&
+                  !zero->value.is_null && zero->value.i == 0 && order->args[2]->kind == EXPR_CONST;
+    return is_one && slice_eq(datum_slice(&order->args[2]->value), slice_str(locale)) ? order
+                                                                                      : NULL;
+}
+
+/* By halves, so that a long list makes no deep tree. */
+static struct expr *extreme_in(struct analyzer *z, const char *locale, uint32_t func,
+                               struct expr **args, int n)
+{
+    return n == 1
+               ? args[0]
+               : call_in(z, locale, func, args[0]->type, extreme_in(z, locale, func, args, n / 2),
+                         extreme_in(z, locale, func, args + n / 2, n - n / 2));
+}
+
+static struct status *order_in(struct analyzer *z, uint32_t collation, struct expr **io)
+{
+    struct expr *e = *io;
+    const char *locale;
+    TRY(collation_sorts_by(z->env, z->a, e->args[0]->type, collation, &locale));
+    if (locale != NULL && e->kind == EXPR_GREATEST) {
+        uint32_t func = e->negate ? FUNC_ID_COLLATED_LEAST : FUNC_ID_COLLATED_GREATEST;
+        *io = extreme_in(z, locale, func, e->args, e->nargs);
+        return NULL;
+    }
+    return locale != NULL ? compare_in(z, locale, e) : NULL;
+}
+
+static uint32_t case_function(const struct func_def *f)
+{
+    return strcmp(f->name, "lower") == 0     ? FUNC_ID_COLLATED_LOWER
+           : strcmp(f->name, "upper") == 0   ? FUNC_ID_COLLATED_UPPER
+           : strcmp(f->name, "initcap") == 0 ? FUNC_ID_COLLATED_INITCAP
+                                             : 0;
+}
+
+static bool is_ilike(const struct func_def *f)
+{
+    return f->op != NULL && (strcmp(f->op, "~~*") == 0 || strcmp(f->op, "!~~*") == 0);
+}
+
+static struct status *case_in(struct analyzer *z, uint32_t collation, struct expr **io)
+{
+    struct expr *e = *io, *sides[2];
+    if (collation == COLLATION_CONFLICT) {
+        return undetermined(is_ilike(e->func) ? "ILIKE"
+                                              : arena_printf(z->a, "%s() function", e->func->name));
+    }
+    const char *locale = collation_case(z->a, collation_get(z->env, z->a, oid_of(collation)));
+    if (locale == NULL) {
+        return NULL;
+    }
+    if (!is_ilike(e->func)) {
+        *io = call_in(z, locale, case_function(e->func), TYPE_TEXT, e->args[0], NULL);
+        return NULL;
+    }
+    for (int i = 0; i < 2; i++) {
+        sides[i] = fold(z, call_in(z, locale, FUNC_ID_COLLATED_LOWER, TYPE_TEXT, e->args[i], NULL));
+    }
+    return make_op(z, e->func->op[0] == '!' ? "!~~" : "~~", sides[0], sides[1], e->location, io);
+}
+
+static struct status *collation_for(struct analyzer *z, uint32_t collation, struct expr **io)
+{
+    TRY(collation_check_type(z->a, (*io)->args[0]->type));
+    *io = expr_null(z->a, TYPE_TEXT, -1);
+    if (collation > COLLATION_CONFLICT) {
+        (*io)->value = datum_bytes(slice_str(collation_shown(z->env, z->a, oid_of(collation))));
+    }
+    return NULL;
+}
+
+struct status *collate_node(struct analyzer *z, struct expr **io)
+{
+    const struct expr *e = *io;
+    bool is_call = e->kind == EXPR_CALL;
+    uint32_t collation;
+    TRY(merge_all(z, e->nargs, e->args, &collation));
+    if (is_call && e->func->id == FUNC_ID_COLLATION_FOR) {
+        return collation_for(z, collation, io);
+    }
+    if (collation == 0) {
+        return NULL;
+    }
+    if (e->kind == EXPR_GREATEST || (e->func != NULL && is_ordering(e->func->op))) {
+        TRY(order_in(z, collation, io));
+    } else if (is_call && (case_function(e->func) != 0 || is_ilike(e->func))) {
+        TRY(case_in(z, collation, io));
+    }
+    (*io)->collation = type_collation(e->type) != 0 ? collation : 0;
+    return NULL;
+}
+
+/* DISTINCT sorts by the arguments, after the keys of ORDER BY. */
+static void order_by_arguments(struct analyzer *z, struct agg_call *call, const char *locale)
+{
+    struct agg_order *order = ARENA_ARRAY(z->a, struct agg_order, call->norder + 1);
+    for (int i = 0; i < call->norder; i++) {
+        order[i] = call->order[i];
+    }
+    order[call->norder++] = (struct agg_order){.key = call->args[0], .locale = locale};
+    call->order = order;
+}
+
+struct status *collate_aggregate(struct analyzer *z, struct agg_call *call, uint32_t *out)
+{
+    TRY(merge_all(z, call->nargs, call->args, out));
+    for (int i = 0; i < call->norder; i++) {
+        struct agg_order *o = &call->order[i];
+        uint32_t of_key = collation_of(z->q, o->key);
+        if (call->is_within && i < call->nargs) { /* a hypothetical row's value */
+            TRY(collation_merge(z, collation_of(z->q, call->args[i]), of_key, &of_key));
+        }
+        TRY(collation_sorts_by(z->env, z->a, o->key->type, of_key, &o->locale));
+        *out = call->is_within ? of_key : *out;
+    }
+    bool is_min = strcmp(call->func->name, "min") == 0;
+    bool is_extreme = is_min || strcmp(call->func->name, "max") == 0;
+    const char *locale = NULL;
+    if (is_extreme || (call->is_distinct && strcmp(call->func->name, "count") != 0)) {
+        TRY(collation_sorts_by(z->env, z->a, call->args[0]->type, *out, &locale));
+    }
+    if (locale != NULL && is_extreme) {
+        uint32_t func = is_min ? FUNC_ID_COLLATED_MIN : FUNC_ID_COLLATED_MAX;
+        call->func = func_by_id(func);
+        call->args = call_in(z, locale, func, call->result, call->args[0], NULL)->args;
+        call->nargs = 2;
+    } else if (locale != NULL) {
+        order_by_arguments(z, call, locale);
+    }
+    *out = type_collation(call->result) != 0 ? *out : 0;
+    return NULL;
+}

@@ -1,0 +1,51 @@
+/* See type_call.h. */
+#include "type_call.h"
+
+#include "sql/calls.h"
+
+enum { FUNC_ID_RANGE_MAKE = 12220, FUNC_ID_MULTIRANGE_MAKE = 12221, ARGS_MAX = 100 };
+
+const Sherd__V1__TypeDesc *type_called(const struct plan_env *env, const PgQuery__FuncCall *fc)
+{
+    const char *name = name_last(fc->funcname, fc->n_funcname);
+    const char *schema = fc->n_funcname > 1 ? node_string(fc->funcname[fc->n_funcname - 2]) : NULL;
+    bool is_array = false;
+    bool is_plain = fc->over == NULL && fc->agg_filter == NULL && fc->n_agg_order == 0 &&
+                    !fc->agg_star && !fc->agg_distinct && !fc->func_variadic;
+    if (!is_plain || fc->n_args > ARGS_MAX || (schema == NULL && func_is_named(name))) {
+        return NULL;
+    }
+    const Sherd__V1__TypeDesc *t = type_desc_named(env, schema, name, &is_array);
+    return t != NULL && !is_array && range_subtype(type_desc_oid(t)) != 0 ? t : NULL;
+}
+
+struct status *type_call(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
+                         struct expr **out)
+{
+    const Sherd__V1__TypeDesc *t = type_called(z->env, fc);
+    type_oid type = type_desc_oid(t), have[ARGS_MAX];
+    int n = (int)fc->n_args;
+    bool is_multi = range_multi(type) == type, fits = is_multi || n == 2 || n == 3;
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, n + 1);
+    looks_up(z);
+    query_types(z->q, t);
+    for (int i = 0; i < n; i++) {
+        type_oid want = is_multi ? range_single(type) : i < 2 ? t->base_type : TYPE_TEXT;
+        TRY(analyze_expr(z, sc, fc->args[i], &args[i]));
+        have[i] = args[i]->type;
+        fits &= cast_exists(have[i], want, CAST_IMPLICIT);
+        TRY(fits ? coerce(z, args[i], want, -1, CAST_IMPLICIT, &args[i]) : NULL);
+    }
+    if (!fits) {
+        return at(z, func_unknown(z->env->io, slice_str(t->name), have, n, false), fc->location);
+    }
+    if (is_multi && n <= 1) {
+        struct expr *none = expr_const(z->a, TYPE_UNKNOWN, datum_bytes(slice_str("{}")));
+        return coerce(z, n == 1 ? args[0] : none, type, -1, CAST_EXPLICIT, out);
+    }
+    *out = expr_call(z->a, func_by_id(is_multi ? FUNC_ID_MULTIRANGE_MAKE : FUNC_ID_RANGE_MAKE),
+                     type, n, args);
+    (*out)->location = fc->location;
+    *out = fold(z, *out);
+    return NULL;
+}

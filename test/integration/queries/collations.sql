@@ -1,0 +1,91 @@
+create collation digits (provider = icu, locale = 'en-u-kn')
+create collation book (provider = icu, locale = 'de@collation=phonebook')
+create collation plain from "C"
+create collation if not exists digits from "sv-x-icu"
+create collation digits from "sv-x-icu"
+create domain swedish as text collate "sv-x-icu"
+create table words (w text primary key, de varchar(20) collate "de-x-icu" unique, sv swedish, n char(8) collate digits, a text[] collate "en-US-x-icu")
+insert into words select x, x, x, x, array[null, x] from unnest('{Zebra,apfel,Äpfel,Apfel,öl,Ofen,zoo,a10,a9,Straße,strasse,"",İx,_b}'::text[]) x
+insert into words values ('none')
+-- order
+select w from words order by w
+select de from words order by de desc limit 5
+select sv from words order by 1
+select n from words order by n nulls first
+select a from words order by a
+select w from words order by w collate book
+select de from words order by de collate "C"
+select distinct lower(de) || w from words order by 1
+select distinct on (sv) sv from words order by sv desc
+select w collate "sr-Latn-RS-x-icu", count(*) from words group by w order by 1
+select de, count(*) from words group by rollup (de) order by 1, 2
+select w::swedish from words order by 1
+select * from (select coalesce(de, w), case when true then sv end from words) x order by 2, 1
+with x as materialized (select de from words) select * from x order by 1
+select de from words union select 'b' order by 1
+select * from (values ('b'), ('A' collate "es-419-x-icu"), ('a')) v order by 1
+select u from words, unnest(a) u order by u
+select unnest(a) from words order by 1
+select (select de from words i where i.w = o.w) from words o order by 1
+select de from words x full join words y using (de) order by de
+select w, rank() over (order by de), min(sv) over (order by w), max(n) over () from words order by w
+select min(de), max(de), max(sv), max(w), max(w collate "und-x-icu"), max(a), string_agg(w, ',' order by sv), array_agg(distinct de) from words
+select percentile_disc(0.5) within group (order by de), rank('b') within group (order by de) from words
+-- comparisons and case
+select w, de < 'b', 'b' <= sv, n > 'a9', de between 'a' and 'Ö', de >= w, a < '{NULL,b}', (de, 1) > ('b', 0), de = sv collate "C" from words
+select w, de < any ('{b,NULL}'), sv >= all (array['a', 'Z']), de > all (select 'b'), greatest(de, 'b', null, 'C'), least(sv, 'z') from words
+select upper(de), lower(de), initcap(de || ' x-y'), lower(w collate "tr-x-icu"), upper(w collate "C"), initcap(w collate plain), w collate "tr-x-icu" ilike 'i%', de not ilike 'ä%' from words
+select 'a' < 'B', 'a' < 'B' collate "en-x-icu", ('a' collate "en-x-icu" || 'b')::varchar < 'B', 'a'::name < 'B' collate "en-x-icu"
+select collation for (de), collation for (w), collation for (n || w), collation for (de || sv), collation for (sv || de collate "C"), collation for ('a'::name), pg_typeof(sv), pg_typeof(sv::text) from words limit 1
+select de < sv from words
+select lower(de || sv) from words
+select de collate "C" < sv collate "POSIX" from words
+select de from words union select sv from words
+select de from words union all select sv from words
+select 1 collate "C"
+select collation for (1)
+select 'a' collate "xx-x-icu"
+select normalize(U&'a\0308') = 'ä', length(normalize('äﬃ', nfkd)), 'ä' is nfd normalized, '' is normalized
+-- indexes
+create index by_sv on words (sv desc)
+create unique index by_book on words (w collate book)
+create index by_lower on words (lower(de))
+create index by_n on words (n, de collate "C")
+select sv from words where sv > 'b' and sv <= 'Äpfel' order by sv
+select sv from words where sv collate "C" > 'b' order by sv collate "C"
+select w from words where w collate book < 'b' order by w collate book desc
+select w from words where w < 'b' order by w
+select de from words where de >= 'b' order by de
+select w from words where lower(de) < 'b' or sv in ('öl', 'zoo')
+select w from words where n = 'a9' and de > 'B'
+update words set sv = 'Åland' where sv = 'zoo'
+delete from words where sv = 'öl'
+select sv from words where sv >= 'z' order by sv
+alter table words alter sv type text collate "de-x-icu"
+select sv from words where sv >= 'b' order by sv
+reindex table words
+-- definitions
+create view sorted as select w collate book as b, de from words
+create table copied as select b, de, 'x'::swedish from sorted
+create table mixed as select de || n from words
+create table alike (like words including indexes)
+alter collation book rename to phone
+comment on collation phone is 'umlauts as two letters'
+select b from sorted order by b
+select b from copied order by b
+select indexdef from pg_indexes where indexname in ('by_sv', 'by_book', 'by_n')
+select table_name, column_name, collation_schema, collation_name, domain_name from information_schema.columns where table_schema = 'public'
+select collname, collprovider, collcollate, colliculocale from pg_collation where collname in ('phone', 'plain', 'default', 'zh-Hant-TW-x-icu', 'und-x-icu')
+select obj_description(oid, 'pg_collation') from pg_collation where collname = 'phone'
+select count(*) = count(distinct oid) from pg_collation
+select null::phone
+drop collation phone
+drop collation phone, digits cascade
+select table_name, column_name from information_schema.columns where table_schema = 'public'
+select indexname from pg_indexes where schemaname = 'public'
+drop collation if exists phone
+create collation bad (provider = icu)
+create collation bad (provider = other, locale = 'C')
+create collation bad (locale = 'nowhere')
+create collation bad (lc_collate = 'C')
+create collation bad from "default"
