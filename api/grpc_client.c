@@ -63,7 +63,12 @@ struct status *grpc_unary_call(struct fiber *f, struct loop *l, const char *host
                                void **out_reply)
 {
     struct grpc_hub *hub = grpc_hub_get(l);
-    grpc_channel *channel = grpc_channel_to(host, port, GRPC_CHANNEL_UNARY);
+    struct tls_pem pem = {0};
+    if (grpc_hub_tls(hub) != NULL) {
+        tls_copy_pem(grpc_hub_tls(hub), &(uint64_t){0}, &pem);
+    }
+    grpc_channel *channel = grpc_channel_to(host, port, GRPC_CHANNEL_UNARY, &pem);
+    tls_pem_deinit(&pem);
     grpc_slice method = grpc_slice_from_copied_string(full_method);
     grpc_call *call = grpc_channel_create_call(channel, NULL, 0, grpc_hub_queue(hub), method, NULL,
                                                gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);

@@ -28,6 +28,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "grpc_tls.h"
 #include "rpc_wire.h"
 
 #include <errno.h>
@@ -114,6 +115,9 @@ struct grpc_front {
     struct loop *loop;
     struct grpc_hub *hub;
     grpc_server *server;
+    struct grpc_served served;
+    grpc_guard guard; /* or NULL */
+    void *guard_ctx;
     uint16_t port;
     struct method *methods[METHODS_MAX];
     size_t method_count;
@@ -173,9 +177,17 @@ static struct status *why_not(const char *host, uint16_t port)
 struct status *grpc_front_create(struct loop *l, const char *host, uint16_t port,
                                  struct grpc_front **out)
 {
+    return grpc_front_create_secure(l, host, port, NULL, out);
+}
+
+struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16_t port,
+                                        struct tls *tls, struct grpc_front **out)
+{
     struct grpc_front *g = MEM_NEW(struct grpc_front);
     g->loop = l;
     g->hub = grpc_hub_get(l);
+    g->served.tls = tls;
+    grpc_hub_secure(g->hub, tls);
     list_head_init(&g->streams);
     g->refused = metric_counter("sherd_grpc_refused_total", NULL,
                                 "gRPC calls of unknown methods or with a message that is none");
@@ -206,7 +218,7 @@ struct status *grpc_front_create(struct loop *l, const char *host, uint16_t port
 
     char address[320];
     grpc_address(address, sizeof(address), host, port);
-    grpc_server_credentials *creds = grpc_insecure_server_credentials_create();
+    grpc_server_credentials *creds = grpc_credentials_of(&g->served);
     int bound = grpc_server_add_http2_port(g->server, address, creds);
     grpc_server_credentials_release(creds);
     if (bound == 0) {
@@ -222,6 +234,12 @@ struct status *grpc_front_create(struct loop *l, const char *host, uint16_t port
     grpc_reflection_register(g);
     *out = g;
     return NULL;
+}
+
+void grpc_front_guard(struct grpc_front *g, grpc_guard guard, void *ctx)
+{
+    g->guard = guard;
+    g->guard_ctx = ctx;
 }
 
 void grpc_front_set_serving(struct grpc_front *g, const char *service, bool is_serving)
@@ -679,9 +697,17 @@ static void stream_main(struct fiber *f, void *arg)
 {
     struct grpc_stream *s = arg;
     struct method *m = s->method;
-    struct rpc_context ctx = {.arena = s->arena, .authorization = s->authorization};
+    const struct grpc_front *g = s->front;
+    struct rpc_context ctx = {
+        .arena = s->arena,
+        .authorization = s->authorization,
+        .certified = g->served.tls != NULL ? grpc_certified_name(s->call, s->arena) : NULL,
+        .address = grpc_caller_address(s->call, s->arena)};
     fiber_set_deadline(f, s->deadline_ns);
     struct status *st = fiber_check(f);
+    if (st == NULL && g->guard != NULL) {
+        st = g->guard(f, &ctx, m->name, s->request, g->guard_ctx);
+    }
     if (st == NULL) {
         switch (m->kind) {
         case METHOD_UNARY:

@@ -12,6 +12,7 @@ struct grpc_hub {
     struct list link; /* in hubs */
     struct loop *loop;
     grpc_completion_queue *queue;
+    struct tls *tls;
     pthread_t thread;
     int refs;
     struct task task;     /* posted by the thread when the inbox was empty */
@@ -131,4 +132,14 @@ grpc_completion_queue *grpc_hub_queue(struct grpc_hub *h)
 struct loop *grpc_hub_loop(struct grpc_hub *h)
 {
     return h->loop;
+}
+
+void grpc_hub_secure(struct grpc_hub *h, struct tls *tls)
+{
+    h->tls = tls;
+}
+
+struct tls *grpc_hub_tls(const struct grpc_hub *h)
+{
+    return h->tls;
 }

@@ -16,6 +16,7 @@
 #include "base/loop.h"
 #include "base/slice.h"
 #include "base/status.h"
+#include "base/tls.h"
 
 #include <grpc/byte_buffer.h>
 #include <grpc/byte_buffer_reader.h>
@@ -89,7 +90,12 @@ enum grpc_channel_kind {
     GRPC_CHANNEL_UNARY, /* calls of clients */
     GRPC_CHANNEL_LINK,  /* node streams: a connection of its own, quick reconnects, keepalive */
 };
-/* From any thread. */
-grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel_kind kind);
+/* From any thread. Without pem->ca: in the clear. */
+grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel_kind kind,
+                              const struct tls_pem *pem);
+
+/* A loop is one node: the certificates of its front are those of its calls too. */
+void grpc_hub_secure(struct grpc_hub *h, struct tls *tls);
+struct tls *grpc_hub_tls(const struct grpc_hub *h); /* or NULL */
 
 #endif

@@ -27,6 +27,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "grpc_front.h"
+#include "grpc_tls.h"
 #include "rpc_wire.h"
 
 #include <stdio.h>
@@ -80,7 +81,8 @@ struct node_peer {
     struct grpc_link *owner;
     uint64_t node_id;
     grpc_channel *channel;
-    char target[280]; /* what the channel is for */
+    uint64_t tls_seen; /* the certificates that the channel was made with */
+    char target[280];  /* what the channel is for */
     struct node_stream *out;
     struct node_stream *in;
     struct timer retry;
@@ -331,9 +333,11 @@ static bool read_hello(struct slice message, struct rpc_wire_hello *out)
 }
 
 /* NULL: we may talk. `expected` 0: anybody but ourselves. */
-static struct status *judge_hello(const struct grpc_link *l, const struct rpc_wire_hello *h,
+static struct status *judge_hello(const struct node_stream *s, const struct rpc_wire_hello *h,
                                   uint64_t expected)
 {
+    const struct grpc_link *l = s->owner;
+    TRY(grpc_hub_tls(l->hub) != NULL ? grpc_expect_node(s->call, h->node_id) : NULL);
     if (h->protocol != RPC_WIRE_PROTOCOL) {
         return status_new(UNSUPPORTED, "node %llu speaks protocol %llu, this node speaks %d",
                           (unsigned long long)h->node_id, (unsigned long long)h->protocol,
@@ -484,7 +488,7 @@ static bool inbound_hello(struct node_stream *s, struct slice message)
     } else if (!read_hello(message, &hello)) {
         st = status_new(INVALID, "the stream does not begin with a hello");
     } else {
-        st = judge_hello(l, &hello, 0);
+        st = judge_hello(s, &hello, 0);
     }
     if (st != NULL) {
         refuse(s, st);
@@ -532,7 +536,7 @@ static bool outbound_hello(struct node_stream *s, struct slice message)
     struct node_peer *p = s->peer;
     struct rpc_wire_hello hello;
     struct status *st = read_hello(message, &hello)
-                            ? judge_hello(s->owner, &hello, p->node_id)
+                            ? judge_hello(s, &hello, p->node_id)
                             : status_new(INVALID, "%s does not answer with a hello", p->target);
     if (st != NULL) {
         complain(p, st->message);
@@ -562,14 +566,20 @@ static void connect_peer(struct node_peer *p)
     }
     char target[sizeof(p->target)];
     grpc_address(target, sizeof(target), host, port);
-    if (p->channel != NULL && strcmp(target, p->target) != 0) {
+    struct tls_pem pem = {0};
+    bool is_other = p->channel == NULL || strcmp(target, p->target) != 0;
+    p->tls_seen = is_other ? 0 : p->tls_seen;
+    is_other |=
+        grpc_hub_tls(l->hub) != NULL && tls_copy_pem(grpc_hub_tls(l->hub), &p->tls_seen, &pem);
+    if (p->channel != NULL && is_other) {
         grpc_channel_destroy(p->channel);
         p->channel = NULL;
     }
     if (p->channel == NULL) {
         memcpy(p->target, target, sizeof(target));
-        p->channel = grpc_channel_to(host, port, GRPC_CHANNEL_LINK);
+        p->channel = grpc_channel_to(host, port, GRPC_CHANNEL_LINK, &pem);
     }
+    tls_pem_deinit(&pem);
     grpc_call *call = grpc_channel_create_call(p->channel, NULL, 0, grpc_hub_queue(l->hub),
                                                grpc_slice_from_static_string(STREAM_METHOD), NULL,
                                                gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);

@@ -23,6 +23,7 @@ struct grpc_sync {
     grpc_channel *channel;
     grpc_completion_queue *queue;
     char address[320];
+    bool has_tls;
     char *authorization; /* the metadata's value, or NULL */
     struct grpc_sync_stream *running;
     pthread_mutex_t lock; /* guards `running` against grpc_sync_cancel() of another thread */
@@ -42,12 +43,13 @@ struct grpc_sync_stream {
     bool is_ended;                           /* the status has been plucked */
 };
 
-struct grpc_sync *grpc_sync_create(const char *host, uint16_t port)
+struct grpc_sync *grpc_sync_create(const char *host, uint16_t port, const struct tls_pem *pem)
 {
     grpc_library_ref();
     struct grpc_sync *c = MEM_NEW(struct grpc_sync);
     grpc_address(c->address, sizeof(c->address), host, port);
-    c->channel = grpc_channel_to(host, port, GRPC_CHANNEL_UNARY);
+    c->channel = grpc_channel_to(host, port, GRPC_CHANNEL_UNARY, pem);
+    c->has_tls = pem->ca != NULL;
     c->queue = grpc_completion_queue_create_for_pluck(NULL);
     pthread_mutex_init(&c->lock, NULL);
     return c;
@@ -122,7 +124,11 @@ struct status *grpc_sync_connect(struct grpc_sync *c, uint64_t timeout_ms)
             return NULL;
         }
         if (state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN) {
-            return status_sql(UNAVAILABLE, "08001", "cannot connect to %s", c->address);
+            return status_hint(status_sql(UNAVAILABLE, "08001", "cannot connect to %s", c->address),
+                               c->has_tls ? "If it runs: its certificate must name this host, and "
+                                            "both sides' must be valid by the same authority."
+                                          : "If it runs with certificates, name its authority: "
+                                            "--certs DIR, or ca_file of the SDK.");
         }
         char tag;
         grpc_channel_watch_connectivity_state(c->channel, state, deadline, c->queue, &tag);

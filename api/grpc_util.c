@@ -160,7 +160,8 @@ static grpc_arg int_arg(const char *key, int value)
     return (grpc_arg){.type = GRPC_ARG_INTEGER, .key = (char *)key, .value.integer = value};
 }
 
-grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel_kind kind)
+grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel_kind kind,
+                              const struct tls_pem *pem)
 {
     char address[320];
     grpc_address(address, sizeof(address), host, port);
@@ -172,7 +173,9 @@ grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel
     args[n++] = int_arg(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, (int)RPC_WIRE_ENVELOPE_MAX);
     args[n++] = int_arg(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
     /* In this version that is the time an attempt may take. */
-    args[n++] = int_arg(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kind == GRPC_CHANNEL_LINK ? 250 : 5000);
+    args[n++] = int_arg(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kind != GRPC_CHANNEL_LINK ? 5000
+                                                           : pem->ca != NULL         ? 1000
+                                                                                     : 250);
     args[n++] = int_arg(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000);
     if (kind == GRPC_CHANNEL_LINK) {
         args[n++] = int_arg(GRPC_ARG_MINIMAL_STACK, 1);
@@ -188,7 +191,11 @@ grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel
         args[n++] = int_arg(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
     }
     grpc_channel_args channel_args = {n, args};
-    grpc_channel_credentials *creds = grpc_insecure_credentials_create();
+    grpc_ssl_pem_key_cert_pair pair = {pem->key, pem->cert};
+    grpc_channel_credentials *creds =
+        pem->ca != NULL
+            ? grpc_ssl_credentials_create_ex(pem->ca, pem->key != NULL ? &pair : NULL, NULL, NULL)
+            : grpc_insecure_credentials_create();
     grpc_channel *c = grpc_channel_create(address, creds, &channel_args);
     grpc_channel_credentials_release(creds);
     return c;

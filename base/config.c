@@ -7,7 +7,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/tls.h"
 #include "conf.h"
+#include "config_access.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,6 +33,18 @@ static struct status *parse_peers(struct conf *c, struct conf_node *list, const 
                                   void *target);
 static struct status *parse_roles(struct conf *c, struct conf_node *list, const char *where,
                                   void *target);
+
+static struct status *parse_insecure(struct conf *c, struct conf_node *value, const char *where,
+                                     void *target)
+{
+    const char *text = NULL;
+    TRY(conf_scalar(c, value, where, &text));
+    struct config *cfg = target;
+    cfg->insecure = strcmp(text, "true") == 0;
+    return cfg->insecure || strcmp(text, "false") == 0
+               ? NULL
+               : conf_error(c, value, "\"%s\" must be true or false, not \"%.60s\"", where, text);
+}
 
 #define AT(field) offsetof(struct config, field)
 #define STRING(name, field, bytes)                                                                 \
@@ -75,11 +89,8 @@ static const struct conf_key node_keys[] = {
     END,
 };
 static const struct conf_key ports_keys[] = {
-    UINT16("sql", sql_port),
-    UINT16("grpc", grpc_port),
-    UINT16("raft", raft_port),
-    UINT16("http", http_port),
-    END,
+    UINT16("sql", sql_port),   UINT16("grpc", grpc_port), UINT16("raft", raft_port),
+    UINT16("http", http_port), UINT16("sdk", sdk_port),   END,
 };
 static const struct conf_key storage_keys[] = {
     STRING("data_dir", data_dir, PATH_BYTES),
@@ -104,6 +115,7 @@ static const struct conf_key sql_keys[] = {
     UINT32("transaction_locks", transaction_locks, 100, 100000000),
     STRING("auth", auth, 16),
     STRING("password_file", password_file, PATH_BYTES),
+    CUSTOM("access", config_rules_parse),
     END,
 };
 static const struct conf_key log_keys[] = {
@@ -111,11 +123,16 @@ static const struct conf_key log_keys[] = {
     STRING("config", logger, PATH_BYTES),
     END,
 };
+static const struct conf_key tls_keys[] = {
+    STRING("dir", tls_dir, PATH_BYTES),
+    END,
+};
 static const struct conf_key top_keys[] = {
-    SECTION("cluster", cluster_keys), SECTION("node", node_keys),
-    SECTION("ports", ports_keys),     SECTION("storage", storage_keys),
-    SECTION("raft", raft_keys),       SECTION("sql", sql_keys),
-    SECTION("log", log_keys),         END,
+    SECTION("cluster", cluster_keys),   SECTION("node", node_keys),
+    SECTION("ports", ports_keys),       SECTION("storage", storage_keys),
+    SECTION("raft", raft_keys),         SECTION("sql", sql_keys),
+    SECTION("log", log_keys),           SECTION("tls", tls_keys),
+    CUSTOM("insecure", parse_insecure), END,
 };
 
 /* ---- lists ---- */
@@ -234,6 +251,11 @@ static bool is_loopback(const char *address)
            strncmp(address, "127.", 4) == 0;
 }
 
+bool config_is_exposed(const struct config *cfg)
+{
+    return cfg->tls_dir == NULL && !is_loopback(cfg->listen);
+}
+
 /* A limit that a control group sets; 0 when the file does not say one. */
 static uint64_t read_limit(const char *path)
 {
@@ -287,7 +309,7 @@ static void fill_defaults(struct config *cfg)
     set_default(&cfg->cluster_name, "sherd");
     set_default(&cfg->locality, "");
     set_default(&cfg->listen, cfg->host);
-    bool is_open = is_loopback(cfg->listen) && cfg->password_file == NULL;
+    bool is_open = is_loopback(cfg->listen) && cfg->password_file == NULL && cfg->tls_dir == NULL;
     set_default(&cfg->auth, is_open ? "trust" : "scram");
     if (cfg->log_dir == NULL) {
         cfg->log_dir = mem_printf("%s/log", cfg->data_dir);
@@ -319,9 +341,10 @@ static struct status *check_self(const struct conf *c, const struct config *cfg)
 
 static struct status *check_ports(const struct conf *c, const struct config *cfg)
 {
-    const uint16_t ports[] = {cfg->sql_port, cfg->grpc_port, cfg->raft_port, cfg->http_port};
-    static const char *const names[] = {"sql", "grpc", "raft", "http"};
-    for (int i = 0; i < 4; i++) {
+    const uint16_t ports[] = {cfg->sql_port, cfg->grpc_port, cfg->raft_port, cfg->http_port,
+                              cfg->sdk_port};
+    static const char *const names[] = {"sql", "grpc", "raft", "http", "sdk"};
+    for (int i = 0; i < 5; i++) {
         for (int j = 0; j < i; j++) {
             if (ports[i] == ports[j]) {
                 return conf_error(c, NULL, "\"ports.%s\" and \"ports.%s\" are both %u", names[j],
@@ -330,6 +353,18 @@ static struct status *check_ports(const struct conf *c, const struct config *cfg
         }
     }
     return NULL;
+}
+
+static struct status *check_tls(const struct conf *c, const struct config *cfg)
+{
+    for (size_t i = 0; i < cfg->rule_count; i++) {
+        if (cfg->rules[i].method == LOGIN_CERT && cfg->tls_dir == NULL) {
+            return conf_error(c, NULL, "the method cert of \"sql.access\" needs \"tls.dir\"");
+        }
+    }
+    return cfg->insecure && cfg->tls_dir != NULL
+               ? conf_error(c, NULL, "\"insecure\" and \"tls.dir\" exclude each other")
+               : NULL;
 }
 
 static struct status *check_required(const struct conf *c, const struct config *cfg)
@@ -396,6 +431,7 @@ static struct status *check_together(const struct conf *c, const struct config *
             "Nobody would be asked for the password: set sql.auth to scram, or leave one of the "
             "two out.");
     }
+    TRY(check_tls(c, cfg));
     TRY(check_ports(c, cfg));
     return check_self(c, cfg);
 }
@@ -503,6 +539,9 @@ struct status *config_load(const char *path, struct config **out_config)
     TRY(fill(c, &cfg));
     struct status *st =
         cfg->password_file != NULL ? read_password(cfg->password_file, &cfg->password) : NULL;
+    if (st == NULL && cfg->tls_dir != NULL) {
+        st = tls_load(cfg->tls_dir, cfg->node_id, cfg->host, &cfg->tls);
+    }
     if (st != NULL) {
         config_free(cfg);
         return status_wrap(st, "%s", path);
@@ -564,6 +603,9 @@ void config_free(struct config *cfg)
     mem_free(cfg->locality);
     mem_free(cfg->join);
     mem_free(cfg->auth);
+    config_rules_free(cfg);
+    mem_free(cfg->tls_dir);
+    tls_destroy(cfg->tls);
     mem_free(cfg->password_file);
     if (cfg->password != NULL) {
         explicit_bzero(cfg->password, strlen(cfg->password));
@@ -631,11 +673,15 @@ static bool is_same_value(const struct conf_key *k, const struct config *a, cons
 void config_reload(struct config *running, const struct config *fresh,
                    void (*tell)(const char *key))
 {
+    config_rules_copy(running, fresh);
+    if (running->tls != NULL && fresh->tls != NULL) {
+        tls_replace(running->tls, fresh->tls);
+    }
     for (const struct conf_key *section = top_keys; section->name != NULL; section++) {
-        for (const struct conf_key *k = section->children; k->name != NULL; k++) {
+        for (const struct conf_key *k = section->children; k != NULL && k->name != NULL; k++) {
             char key[64];
             (void)snprintf(key, sizeof(key), "%s.%s", section->name, k->name);
-            if (is_same_value(k, running, fresh)) {
+            if (k->parse == config_rules_parse || is_same_value(k, running, fresh)) {
                 continue;
             }
             if (is_reloadable(key)) {

@@ -32,6 +32,7 @@
 #define CHUNK_BYTES ((size_t)16 << 10) /* least size of a chunk for copies */
 #define IOV_MAX_USED 64
 #define CLOSE_WAIT_MS 5000
+#define HANDSHAKE_MS 10000
 #define KEEPALIVE_S 60
 #define PEER_BYTES (INET6_ADDRSTRLEN + 10)
 #define DISCARD_MAX ((size_t)1 << 20)
@@ -71,6 +72,8 @@ struct tcp {
     void (*on_drain)(void *ctx);
     void *drain_ctx;
     struct task drain;
+    struct tls_stream *tls; /* or NULL; the queue then holds what it has made */
+    struct timer handshake_timer;
     char peer[PEER_BYTES];
 };
 
@@ -191,6 +194,7 @@ static void stream_freed(uv_handle_t *handle)
     while (!list_is_empty(&t->chunks)) {
         chunk_free(LIST_ITEM(t->chunks.next, struct chunk, link));
     }
+    tls_stream_destroy(t->tls);
     status_free(t->broken);
     mem_free(t);
 }
@@ -221,6 +225,7 @@ static void stream_release(struct tcp *t)
     loop_defer_cancel(&t->closed);
     loop_defer_cancel(&t->drain);
     timer_stop(&t->close_timer);
+    timer_stop(&t->handshake_timer);
     discard_input(t);
     uv_close((uv_handle_t *)&t->handle, stream_freed);
 }
@@ -276,10 +281,31 @@ static void alloc_cb(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
     *out = uv_buf_init(bytes, sizeof(bytes));
 }
 
+/* Takes st, which may be NULL. The other side is still sent the alert that says why. */
+static void end_if_failed(struct tcp *t, struct status *st)
+{
+    if (st != NULL) {
+        flush_run(&t->flush);
+        stream_ended(t, status_wrap(st, "TLS with %s", t->peer));
+    }
+}
+
+static void read_secured(struct tcp *t, struct slice bytes)
+{
+    struct buf plain = {0};
+    end_if_failed(t, tls_stream_read(t->tls, bytes, &plain));
+    if (plain.len > 0) {
+        t->on_read(t->ctx, buf_slice(&plain));
+    }
+    buf_deinit(&plain);
+}
+
 static void read_cb(uv_stream_t *handle, ssize_t n, const uv_buf_t *bytes)
 {
     struct tcp *t = handle->data;
-    if (n > 0) {
+    if (n > 0 && t->tls != NULL) {
+        read_secured(t, slice_make(bytes->base, (size_t)n));
+    } else if (n > 0) {
         t->on_read(t->ctx, slice_make(bytes->base, (size_t)n));
     } else if (n == UV_EOF) {
         stream_ended(t, NULL);
@@ -354,7 +380,8 @@ static void added(struct tcp *t, size_t len)
 void tcp_write_take(struct tcp *t, uint8_t *data, size_t len)
 {
     ASSERT(!t->is_closing);
-    if (len == 0 || t->is_broken) {
+    if (len == 0 || t->is_broken || t->tls != NULL) {
+        tcp_write(t, slice_make(data, len));
         mem_free(data);
         return;
     }
@@ -362,9 +389,9 @@ void tcp_write_take(struct tcp *t, uint8_t *data, size_t len)
     added(t, len);
 }
 
-void tcp_write(struct tcp *t, struct slice bytes)
+static void enqueue(void *ctx, struct slice bytes)
 {
-    ASSERT(!t->is_closing);
+    struct tcp *t = ctx;
     if (bytes.len == 0 || t->is_broken) {
         return;
     }
@@ -378,6 +405,16 @@ void tcp_write(struct tcp *t, struct slice bytes)
     memcpy(last->data + last->len, bytes.data, bytes.len);
     last->len += bytes.len;
     added(t, bytes.len);
+}
+
+void tcp_write(struct tcp *t, struct slice bytes)
+{
+    ASSERT(!t->is_closing);
+    if (t->tls == NULL) {
+        enqueue(t, bytes);
+    } else if (!t->is_broken) {
+        end_if_failed(t, tls_stream_write(t->tls, bytes));
+    }
 }
 
 static void sent(struct tcp *t, size_t n)
@@ -486,7 +523,7 @@ static void flush_run(struct task *task)
 
 size_t tcp_pending(const struct tcp *t)
 {
-    return t->pending;
+    return t->pending + (t->tls != NULL ? tls_stream_held(t->tls) : 0);
 }
 
 static void drain_run(struct task *task)
@@ -509,6 +546,10 @@ void tcp_close(struct tcp *t)
 {
     ASSERT(!t->is_closing);
     t->is_closing = true;
+    timer_stop(&t->handshake_timer);
+    if (t->tls != NULL && !t->is_ended) {
+        tls_stream_end(t->tls);
+    }
     if (t->is_started) {
         uv_read_stop((uv_stream_t *)&t->handle);
     }
@@ -522,6 +563,29 @@ void tcp_close(struct tcp *t)
 const char *tcp_peer(const struct tcp *t)
 {
     return t->peer;
+}
+
+/* ---- TLS ---- */
+
+static void handshake_late(struct timer *timer)
+{
+    struct tcp *t = CONTAINER_OF(timer, struct tcp, handshake_timer);
+    end_if_failed(t,
+                  tcp_tls(t) == NULL ? status_sql(DENIED, "08006", "no handshake in time") : NULL);
+}
+
+void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t node)
+{
+    ASSERT(t->tls == NULL);
+    t->tls = tls_stream_create(tls, side, node, enqueue, t);
+    t->handshake_timer.fire = handshake_late;
+    timer_start(t->loop, &t->handshake_timer, ms_to_ns(HANDSHAKE_MS));
+    read_secured(t, slice_str(""));
+}
+
+const struct tls_facts *tcp_tls(const struct tcp *t)
+{
+    return t->tls != NULL ? tls_stream_facts(t->tls) : NULL;
 }
 
 /* ---- descriptors ---- */

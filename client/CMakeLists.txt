@@ -41,7 +41,7 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/sherd.pc DESTINATION ${CMAKE_INSTALL_L
 # The command line.
 sherd_executable(sherd
   SOURCES cli/main.c cli/sql.c cli/sql_commands.c cli/sql_copy.c cli/split.c cli/table.c cli/password.c cli/status.c
-          cli/local.c cli/node.c cli/upgrade.c
+          cli/cert.c cli/local.c cli/node.c cli/upgrade.c
   LINK sherd::client sherd::api sherd::base PkgConfig::EDIT)
 target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
 install(TARGETS sherd RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

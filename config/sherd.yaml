@@ -38,6 +38,7 @@ ports:
   grpc: 7433 # SDK, administration, other nodes
   raft: 7434 # replication between nodes
   http: 7435 # metrics and health
+  sdk:       # SQL over gRPC and nothing else, for applications. Default: none
 
 storage:
   # The directory that holds this node's data. Required; made when it is not there.
@@ -75,12 +76,22 @@ sql:
   # Locks that one transaction may hold in each shard.
   transaction_locks: 2000000
   # How clients log in: scram (password), or trust (no password; only when listening on loopback).
-  # Default: trust on loopback without password_file, else scram.
+  # Default: trust on loopback without password_file and tls.dir, else scram.
   auth: trust
   # A file whose first line is the password of the superuser sherd, or its verifier as PostgreSQL writes it
   # (SCRAM-SHA-256$4096:...); the same on all nodes with the role router. It is read at start and must be
-  # closed to other users of the machine (mode 0600 or 0640). Without it nobody can log in by scram.
+  # closed to other users of the machine (mode 0600 or 0640). Without it sherd needs a certificate, or ALTER ROLE.
   password_file:
+  # Rules for logins, in place of auth; the first that fits decides (docs/SECURITY.md). For example:
+  #   - {network: 10.0.0.0/16, user: app, database: shop, method: scram}
+  access:
+
+tls:
+  # The folder with ca.crt, node.<id>.crt and node.<id>.key ("sherd cert"). With it all ports speak only TLS.
+  dir:
+
+# true lets a new node listen beyond loopback without certificates. Whoever reaches its ports can do everything.
+insecure: false
 
 log:
   # Directory of system.log and error.log. Default: <data_dir>/log.

@@ -68,6 +68,7 @@ struct link_tcp {
     struct loop *loop;
     uint64_t node_id, cluster_id;
     struct tcp_listener *listener;
+    struct tls *tls; /* or NULL */
     peer_resolve_fn resolve;
     void *resolve_ctx;
     struct list peers;
@@ -87,6 +88,9 @@ static void outlet_closed(void *ctx, struct status *st)
 {
     struct outlet *o = ctx;
     struct loop *l = o->link->loop;
+    if (status_is(st, STATUS_DENIED)) {
+        LOGW("raft", "node %llu: %s", (unsigned long long)o->node_id, st->message);
+    }
     status_free(st);
     tcp_close(o->stream);
     o->stream = NULL;
@@ -122,6 +126,9 @@ static void outlet_connected(void *ctx, struct status *st, struct tcp *stream)
     o->stream = stream;
     o->connected_ns = loop_now_ns(o->link->loop);
     tcp_start(stream, outlet_read, outlet_closed, o);
+    if (o->link->tls != NULL) {
+        tcp_secure(stream, o->link->tls, TLS_TO_NODE, o->node_id);
+    }
     struct buf hello = {NULL, 0, 0};
     buf_put(&hello, MAGIC, 8);
     buf_put_u8(&hello, HELLO_VERSION);
@@ -220,8 +227,12 @@ static void inlet_refuse(struct inlet *in, const char *why)
 
 static void inlet_closed(void *ctx, struct status *st)
 {
+    if (status_is(st, STATUS_DENIED)) {
+        inlet_refuse(ctx, st->message);
+    } else {
+        inlet_close(ctx);
+    }
     status_free(st);
-    inlet_close(ctx);
 }
 
 static void hello_late(struct timer *t)
@@ -245,6 +256,10 @@ static bool take_hello(struct inlet *in, struct reader *r)
     }
     if (cluster_id != l->cluster_id || from == 0 || from == l->node_id || to != l->node_id) {
         inlet_refuse(in, "a stranger: another cluster or another node");
+        return false;
+    }
+    if (l->tls != NULL && tls_node_of(tcp_tls(in->stream)->peer) != from) {
+        inlet_refuse(in, "its certificate is not that of the node it says it is");
         return false;
     }
     in->has_hello = true;
@@ -313,6 +328,9 @@ static void link_accept(void *ctx, struct tcp *stream)
     list_push_back(&l->inlets, &in->link);
     timer_start(l->loop, &in->hello_timer, ms_to_ns(HELLO_TIMEOUT_MS));
     tcp_start(stream, inlet_read, inlet_closed, in);
+    if (l->tls != NULL) {
+        tcp_secure(stream, l->tls, TLS_FOR_NODES, 0);
+    }
 }
 
 /* ---- life ---- */
@@ -342,6 +360,11 @@ struct status *peer_link_tcp_create(struct loop *loop, uint64_t node_id, uint64_
     }
     *out_link = &l->base;
     return NULL;
+}
+
+void peer_link_tcp_secure(struct peer_link *base, struct tls *tls)
+{
+    link_of(base)->tls = tls;
 }
 
 uint16_t peer_link_tcp_port(const struct peer_link *base)

@@ -1,10 +1,12 @@
 /* See grpc_login.h. */
 #include "grpc_login.h"
 
+#include "analyze/acl.h"
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "frontend/scram.h"
+#include "login.h"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -17,9 +19,15 @@
 struct grpc_login {
     struct loop *loop;
     struct worker *worker; /* NULL until the first check */
-    bool has_known;
+    struct list waiters;   /* checks under way: they need the router */
+    struct fiber *closer;
     uint8_t secret[SHA256_DIGEST_LENGTH];
-    uint8_t known[SHA256_DIGEST_LENGTH]; /* digest() of what was right last */
+    uint8_t known[256][SHA256_DIGEST_LENGTH]; /* digest() of what was right, by its first byte */
+};
+
+struct waiter {
+    struct list link;
+    struct fiber *fiber;
 };
 
 struct check { /* on the worker */
@@ -32,14 +40,23 @@ struct grpc_login *grpc_login_create(struct loop *l)
 {
     struct grpc_login *g = MEM_NEW(struct grpc_login);
     g->loop = l;
+    list_head_init(&g->waiters);
     ASSERT_MSG(RAND_bytes(g->secret, sizeof(g->secret)) == 1, "no randomness from OpenSSL");
     return g;
 }
 
-void grpc_login_destroy(struct grpc_login *g)
+void grpc_login_destroy(struct fiber *f, struct grpc_login *g)
 {
     if (g == NULL) {
         return;
+    }
+    g->closer = f;
+    LIST_FOREACH(it, &g->waiters)
+    {
+        fiber_cancel(LIST_ITEM(it, struct waiter, link)->fiber);
+    }
+    while (!list_is_empty(&g->waiters)) {
+        fiber_park_hard(f);
     }
     if (g->worker != NULL) {
         worker_destroy(g->worker);
@@ -98,56 +115,83 @@ static struct status *refused(const char *user)
     return status_sql(DENIED, "28P01", "password authentication failed for user \"%s\"", user);
 }
 
-static char *verifier_of(struct router *r, const char *user)
+static bool is_right(struct fiber *f, struct grpc_login *g, const char *verifier,
+                     const char *authorization, struct slice password)
 {
-    struct catalog *cat = catalog_current(router_catalog(r));
-    const char *verifier = router_verifier(r, catalog_role(cat, slice_str(user)));
-    char *copy = verifier != NULL && verifier[0] != '\0' ? mem_strdup(verifier) : NULL;
-    catalog_unref(cat);
-    return copy;
+    uint8_t now[SHA256_DIGEST_LENGTH];
+    digest(g, verifier, authorization, now);
+    if (CRYPTO_memcmp(now, g->known[now[0]], sizeof(now)) == 0) {
+        return true;
+    }
+    struct check c = {.verifier = verifier, .password = password};
+    if (g->worker == NULL) {
+        g->worker = worker_create(g->loop, "login");
+    }
+    fiber_run_on(f, g->worker, run_check, &c);
+    if (c.is_right) {
+        memcpy(g->known[now[0]], now, sizeof(now));
+    }
+    return c.is_right;
 }
 
-struct status *grpc_login_check(struct fiber *f, struct grpc_login *g, struct router *r,
-                                const char *user, const char *authorization)
+static struct status *check_password(struct fiber *f, struct grpc_login *g, struct router *r,
+                                     const struct login *l, const char *verifier,
+                                     const char *authorization)
 {
-    const char *auth = router_config(r)->auth;
-    if (auth == NULL || strcmp(auth, "scram") != 0) {
-        return NULL;
-    }
     if (authorization == NULL) {
-        return status_hint(status_detail(refused(user), "The call carries no password."),
+        return status_hint(status_detail(refused(l->user), "The call carries no password."),
                            "Send it as metadata \"authorization: Basic base64(user:password)\"; "
-                           "sherd sql takes it "
-                           "from SHERD_PASSWORD or asks for it with -W.");
+                           "sherd sql takes it from SHERD_PASSWORD or asks for it with -W.");
     }
     uint8_t text[AUTHORIZATION_MAX];
     struct slice name, password;
     if (!parse_basic(authorization, text, &name, &password)) {
-        return status_detail(refused(user),
+        return status_detail(refused(l->user),
                              "The metadata \"authorization\" is not Basic base64(user:password).");
     }
-    char *verifier = verifier_of(r, user);
-    struct status *st = NULL;
-    if (verifier == NULL || !slice_eq(name, slice_str(user))) {
-        st = refused(user);
-    } else {
-        uint8_t now[SHA256_DIGEST_LENGTH];
-        digest(g, verifier, authorization, now);
-        if (!g->has_known || CRYPTO_memcmp(now, g->known, sizeof(now)) != 0) {
-            struct check c = {.verifier = verifier, .password = password};
-            if (g->worker == NULL) {
-                g->worker = worker_create(g->loop, "login");
-            }
-            fiber_run_on(f, g->worker, run_check, &c);
-            if (c.is_right) {
-                memcpy(g->known, now, sizeof(now));
-                g->has_known = true;
-            } else {
-                st = refused(user);
-            }
-        }
-    }
+    bool passes =
+        slice_eq(name, slice_str(l->user)) && is_right(f, g, verifier, authorization, password);
     OPENSSL_cleanse(text, sizeof(text));
+    return login_verdict(f, r, l, passes);
+}
+
+struct status *grpc_login_check(struct fiber *f, struct grpc_login *g, struct router *r,
+                                const struct rpc_context *caller, const char *user,
+                                const char *database)
+{
+    const struct login l = {user, database, caller->address, caller->certified};
+    struct waiter w = {.fiber = f};
+    char *verifier = NULL;
+    list_push_back(&g->waiters, &w.link);
+    struct status *st = login_begin(f, r, &l, &verifier);
+    if (verifier != NULL) {
+        st = check_password(f, g, r, &l, verifier, caller->authorization);
+    }
     mem_free(verifier);
+    list_unlink(&w.link);
+    if (g->closer != NULL) {
+        fiber_wake(g->closer);
+    }
     return st;
+}
+
+struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struct router *r,
+                                    const struct rpc_context *caller)
+{
+    uint8_t text[AUTHORIZATION_MAX];
+    struct slice name, password;
+    const char *user =
+        caller->authorization != NULL && parse_basic(caller->authorization, text, &name, &password)
+            ? arena_strndup(caller->arena, name.data, name.len)
+        : caller->certified != NULL ? caller->certified
+                                    : "sherd";
+    OPENSSL_cleanse(text, sizeof(text));
+    TRY(status_hint(grpc_login_check(f, g, r, caller, user, "sherd"),
+                    "Administration needs a superuser's certificate (--certs DIR) or password "
+                    "(SHERD_PASSWORD)."));
+    struct catalog *c = catalog_current(r->catalog);
+    const Sherd__V1__RoleDesc *role = catalog_role(c, slice_str(user));
+    bool may = role_is_super(role) && role->login;
+    catalog_unref(c);
+    return may ? NULL : status_sql(DENIED, "42501", "must be superuser to administer the cluster");
 }

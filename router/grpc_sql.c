@@ -53,12 +53,13 @@ static struct status *open_session(struct fiber *f, struct service *v,
                                    const char *database, struct session **out)
 {
     user = user[0] != '\0' ? user : "sherd";
-    TRY(grpc_login_check(f, v->login, *v->router, user, ctx->authorization));
+    database = database[0] != '\0' ? database : "sherd";
+    TRY(grpc_login_check(f, v->login, *v->router, ctx, user, database));
     TRY(ready(v)); /* it may have gone meanwhile */
     struct session_options o = {.user = slice_str(user),
-                                .database = slice_str(database[0] != '\0' ? database : "sherd"),
+                                .database = slice_str(database),
                                 .application_name = slice_str("grpc"),
-                                .client = "grpc"};
+                                .client = ctx->address};
     return session_open(f, *v->router, &o, out);
 }
 
@@ -394,6 +395,17 @@ void grpc_sql_register(struct grpc_front *front, struct loop *l, struct router *
     service->login = grpc_login_create(l);
     service->sweep.fire = sweep;
     timer_start(l, &service->sweep, ms_to_ns(SWEEP_MS));
+    grpc_sql_serve(front);
+}
+
+struct status *grpc_sql_superuser(struct fiber *f, const struct rpc_context *caller)
+{
+    TRY(ready(service));
+    return grpc_login_superuser(f, service->login, *service->router, caller);
+}
+
+void grpc_sql_serve(struct grpc_front *front)
+{
     grpc_front_unary(front, "/sherd.v1.Sql/OpenSession",
                      &sherd__v1__open_session_request__descriptor, handle_open, service);
     grpc_front_unary(front, "/sherd.v1.Sql/CloseSession",
@@ -421,6 +433,7 @@ void grpc_sql_shutdown(struct fiber *f)
         }
         r = is_used ? r->hh.next : service->sessions;
     }
-    grpc_login_destroy(service->login);
-    service->login = NULL; /* calls still come: ready() refuses them */
+    struct grpc_login *login = service->login;
+    service->login = NULL;
+    grpc_login_destroy(f, login); /* calls still come: ready() refuses them */
 }

@@ -41,7 +41,7 @@ void router_take_password(struct router *r, const struct config *c)
     mem_free(r->superuser_verifier);
     r->superuser_verifier = NULL;
     if (c->password == NULL) {
-        if (has_passwords(c)) {
+        if (has_passwords(c) && c->tls == NULL) {
             LOGW("router",
                  "nobody can log in: sql.auth is scram and no sql.password_file is given: "
                  "write the password of user sherd into a file and name it there");
@@ -140,6 +140,7 @@ void router_destroy(struct fiber *f, struct router *r)
     shard_terms_free(r);
     catalog_cache_destroy(r->catalog);
     mem_free(r->superuser_verifier);
+    mem_free(r->gate);
     mem_free(r);
 }
 
@@ -166,16 +167,6 @@ struct catalog_cache *router_catalog(struct router *r)
 const struct config *router_config(struct router *r)
 {
     return r->config;
-}
-
-const char *router_verifier(struct router *r, const Sherd__V1__RoleDesc *role)
-{
-    if (role == NULL || !role->login) {
-        return NULL;
-    }
-    bool is_superuser = strcmp(role->name, "sherd") == 0;
-    return is_superuser && r->superuser_verifier != NULL ? r->superuser_verifier
-                                                         : role->scram_verifier;
 }
 
 uint64_t router_node_id(const struct router *r)

@@ -3,6 +3,7 @@
 #include "node.h"
 
 #include "base/check.h"
+#include "security.h"
 
 #include "sherd/v1/admin.pb-c.h"
 
@@ -24,7 +25,12 @@ static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, c
     if (n->meta == NULL) {
         return starting();
     }
-    return meta_status(f, n->meta, ctx->arena, (Sherd__V1__MetaStatusReply **)out_reply);
+    Sherd__V1__MetaStatusReply *r;
+    TRY(meta_status(f, n->meta, ctx->arena, &r));
+    const char *warning = security_warning(n);
+    r->warning = arena_strdup(ctx->arena, warning != NULL ? warning : "");
+    *out_reply = r;
+    return NULL;
 }
 
 static struct status *join(struct fiber *f, struct rpc_context *ctx, const void *request,

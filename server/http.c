@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/tls.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -17,6 +18,10 @@
 
 struct http {
     struct MHD_Daemon *daemon;
+    struct sockaddr_in address;
+    struct tls *tls; /* or NULL */
+    struct tls_pem pem;
+    uint64_t tls_seen;
     atomic_bool is_ready;
 };
 
@@ -63,21 +68,49 @@ static enum MHD_Result handle(void *cls, struct MHD_Connection *c, const char *u
                   slice_str("try /metrics, /health, /ready or /live\n"));
 }
 
-struct status *http_create(const char *host, uint16_t port, struct http **out)
+/* The library takes certificates only at its start. False, with errno, when it does not listen. */
+static bool listen_anew(struct http *h)
+{
+    struct tls_pem fresh;
+    if (h->tls != NULL && tls_copy_pem(h->tls, &h->tls_seen, &fresh)) {
+        MHD_stop_daemon(h->daemon);
+        h->daemon = NULL;
+        tls_pem_deinit(&h->pem);
+        h->pem = fresh;
+    }
+    char versions[] = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
+    struct MHD_OptionItem secure[] = {{MHD_OPTION_HTTPS_MEM_CERT, 0, h->pem.cert},
+                                      {MHD_OPTION_HTTPS_MEM_KEY, 0, h->pem.key},
+                                      {MHD_OPTION_HTTPS_PRIORITIES, 0, versions},
+                                      {MHD_OPTION_END, 0, NULL}};
+    if (h->daemon == NULL) {
+        h->daemon = MHD_start_daemon(
+            MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | (h->tls != NULL ? MHD_USE_TLS : 0u),
+            ntohs(h->address.sin_port), NULL, NULL, handle, h, MHD_OPTION_SOCK_ADDR, &h->address,
+            MHD_OPTION_CONNECTION_LIMIT, 32u, MHD_OPTION_CONNECTION_TIMEOUT, 10u,
+            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)32768, MHD_OPTION_ARRAY,
+            h->tls != NULL ? secure : &secure[3], MHD_OPTION_END);
+    }
+    return h->daemon != NULL;
+}
+
+struct status *http_renew(struct http *h)
+{
+    return listen_anew(h) ? NULL : status_new(IO, "cannot listen again: %s", strerror(errno));
+}
+
+struct status *http_create(const char *host, uint16_t port, struct tls *tls, struct http **out)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port)};
     if (inet_pton(AF_INET, host, &address.sin_addr) != 1) {
         return status_new(INVALID, "HTTP: \"%s\" is not an IPv4 address", host);
     }
     struct http *h = MEM_NEW(struct http);
-    h->daemon =
-        MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL, port, NULL, NULL, handle,
-                         h, MHD_OPTION_SOCK_ADDR, &address, MHD_OPTION_CONNECTION_LIMIT, 32u,
-                         MHD_OPTION_CONNECTION_TIMEOUT, 10u, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-                         (size_t)32768, MHD_OPTION_END);
-    if (h->daemon == NULL) {
+    h->address = address;
+    h->tls = tls;
+    if (!listen_anew(h)) {
         int e = errno;
-        mem_free(h);
+        http_destroy(h);
         return status_hint(
             status_new(INVALID, "cannot listen for HTTP on %s:%u: %s", host, port, strerror(e)),
             e == EADDRNOTAVAIL ? "This machine has no such address."
@@ -96,6 +129,7 @@ void http_destroy(struct http *h)
 {
     if (h != NULL) {
         MHD_stop_daemon(h->daemon);
+        tls_pem_deinit(&h->pem);
         mem_free(h);
     }
 }

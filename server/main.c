@@ -18,6 +18,7 @@
 #include "base/loop_uv.h"
 #include "base/mem.h"
 #include "base/tcp.h"
+#include "security.h"
 
 #include <getopt.h>
 #include <signal.h>
@@ -143,6 +144,7 @@ static struct status *reload(struct main *m)
     }
     if (st == NULL) {
         config_reload(c, fresh, tell_restart);
+        security_reloaded(&m->node);
         set_memory_limit(c);
         if (m->node.router != NULL) {
             router_take_password(m->node.router, fresh);
@@ -199,6 +201,9 @@ static int check_config(const char *path)
     struct status *st = config_load(path, &c);
     if (st == NULL) {
         st = router_check_config(c);
+    }
+    if (st == NULL) {
+        st = security_check_start(c);
     }
     if (st == NULL) {
         st = log_check(c->logger);

@@ -4,6 +4,7 @@
  */
 #include "node.h"
 #include "formation.h"
+#include "security.h"
 
 #include "base/check.h"
 #include "base/log.h"
@@ -200,6 +201,10 @@ static void tell_health(struct node *n)
     }
     grpc_front_set_serving(n->front, "", is_serving);
     grpc_front_set_serving(n->front, "sherd.v1.Sql", is_serving && n->router != NULL);
+    if (n->sdk_front != NULL) {
+        grpc_front_set_serving(n->sdk_front, "", is_serving);
+        grpc_front_set_serving(n->sdk_front, "sherd.v1.Sql", is_serving);
+    }
 }
 
 /* What the metadata leader knows of others, and what this node knows of itself. */
@@ -294,12 +299,26 @@ static struct status *open_stores(struct node *n)
     return st;
 }
 
+static struct status *start_sdk_front(struct node *n)
+{
+    const struct config *c = n->config;
+    if (c->sdk_port != 0 && c->role_router) {
+        TRY(named("ports.sdk", grpc_front_create_secure(n->loop, c->listen, c->sdk_port, c->tls,
+                                                        &n->sdk_front)));
+        grpc_sql_serve(n->sdk_front);
+        tell_health(n);
+        grpc_front_start(n->sdk_front);
+    }
+    return NULL;
+}
+
 static struct status *start_groups(struct fiber *f, struct node *n)
 {
     const struct config *c = n->config;
     TRY(named("ports.raft",
               peer_link_tcp_create(n->loop, n->identity.node_id, n->identity.cluster_id, c->listen,
                                    c->raft_port, resolve_raft, n, &n->peers)));
+    peer_link_tcp_secure(n->peers, c->tls);
     struct group_host_options o = {.loop = n->loop,
                                    .node_id = n->identity.node_id,
                                    .log = n->log,
@@ -383,18 +402,22 @@ struct status *node_start(struct fiber *f, struct node *n)
 {
     struct config *c = n->config;
     gate_init(&n->heartbeat_gone);
+    TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
     TRY(open_stores(n));
     if (c->http_port != 0) {
-        TRY(named("ports.http", http_create(c->listen, c->http_port, &n->http)));
+        TRY(named("ports.http", http_create(c->listen, c->http_port, c->tls, &n->http)));
     }
-    TRY(named("ports.grpc", grpc_front_create(n->loop, c->listen, c->grpc_port, &n->front)));
+    TRY(named("ports.grpc",
+              grpc_front_create_secure(n->loop, c->listen, c->grpc_port, c->tls, &n->front)));
+    TRY(security_start(n));
     formation_serve(n->front, &n->identity, c);
     node_admin_register(n);
     grpc_sql_register(n->front, n->loop, &n->router);
     tell_health(n); /* not yet */
     n->link = grpc_link_create(n->loop, n->front, 0, 0, resolve_grpc, n);
     grpc_front_start(n->front);
+    TRY(start_sdk_front(n));
     if (c->join == NULL || n->identity.is_member) {
         TRY(formation_form(f, n->loop, c, &n->identity));
     }
@@ -471,6 +494,7 @@ void node_stop(struct fiber *f, struct node *n)
     if (n->peers != NULL) {
         peer_link_tcp_destroy(n->peers);
     }
+    grpc_front_destroy(f, n->sdk_front);
     if (n->front != NULL) {
         grpc_front_destroy(f, n->front);
     }
@@ -483,5 +507,6 @@ void node_stop(struct fiber *f, struct node *n)
     store_close(n->log);
     store_close(n->state);
     http_destroy(n->http);
+    n->http = NULL;
     status_free(n->refusal);
 }

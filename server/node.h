@@ -20,6 +20,7 @@ struct node {
     struct identity identity;
     struct store *log, *state;
     struct grpc_front *front;
+    struct grpc_front *sdk_front; /* serves Sql alone; or NULL */
     struct rpc_link *link;
     struct peer_link *peers;
     struct rpc_node *rpc;
@@ -61,7 +62,10 @@ void identity_keeper_stop(struct fiber *f, struct identity_keeper *k); /* NULL i
 
 /* http.c: /metrics, /health on its own thread. */
 struct http;
-struct status *http_create(const char *host, uint16_t port, struct http **out) STATUS_MUST_CHECK;
+struct status *http_create(const char *host, uint16_t port, struct tls *tls,
+                           struct http **out) STATUS_MUST_CHECK;
+/* Listens anew if the certificates have changed. */
+struct status *http_renew(struct http *h) STATUS_MUST_CHECK;
 void http_set_ready(struct http *h, bool is_ready);
 void http_destroy(struct http *h);
 

@@ -2,6 +2,7 @@
  * sherd local: a cluster of server processes on this machine.
  *
  *   DIR/cluster            "nodes 3" and "sql_port 7432": what the first `up` fixed
+ *   DIR/certs, password    of --secure, which DIR/cluster notes as "secure 1"
  *   DIR/lock               held while a command works on the cluster
  *   DIR/nodeN/sherd.yaml   written anew at each start; all paths relative, so DIR can be moved
  *   DIR/nodeN/data, log    the node's own
@@ -15,6 +16,7 @@
  */
 #include "api/grpc_sync.h"
 #include "base/mem.h"
+#include "cert.h"
 #include "cli.h"
 #include "cluster.h"
 #include "grpc/health/v1/health.pb-c.h"
@@ -64,6 +66,7 @@ struct cluster {
     char *dir;
     int lock_fd;
     bool exists; /* DIR/cluster is there */
+    bool is_secure;
     int node_count;
     uint16_t sql_port;
     struct node nodes[NODES_MAX];
@@ -182,6 +185,7 @@ static struct status *read_cluster(struct cluster *c)
         c->exists = true;
         c->node_count = (int)nodes;
         c->sql_port = (uint16_t)port;
+        c->is_secure = strstr(p, "secure 1") != NULL;
     }
     mem_free(path);
     return st;
@@ -201,11 +205,12 @@ static struct status *write_config(const struct cluster *c, int number)
                "  locality: region=local,zone=node%d\n"
                "ports:\n  sql: %u\n  grpc: %u\n  raft: %u\n  http: %u\n"
                "storage:\n  data_dir: data\n"
-               "sql:\n  auth: trust\n"
+               "sql:\n  %s\n"
                "log:\n  dir: log\n",
                number, LOOPBACK, number, port_of(c, number, PORT_SQL),
                port_of(c, number, PORT_GRPC), port_of(c, number, PORT_RAFT),
-               port_of(c, number, PORT_HTTP));
+               port_of(c, number, PORT_HTTP),
+               c->is_secure ? "password_file: ../password\ntls:\n  dir: ../certs" : "auth: trust");
     buf_put_u8(&b, 0);
     char *path = node_path(c, number, "sherd.yaml");
     struct status *st = write_file(path, (const char *)b.data);
@@ -453,11 +458,11 @@ static struct status *ended_early(const struct cluster *c, struct node *n)
 /* It listens, whatever it says of its health: without a majority it does not serve. */
 static bool is_answering(const struct cluster *c, int number)
 {
-    struct grpc_sync *rpc = grpc_sync_create(LOOPBACK, port_of(c, number, PORT_GRPC));
+    struct grpc_sync *rpc;
     struct arena *a = arena_create(0);
     Grpc__Health__V1__HealthCheckRequest q = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
     void *reply = NULL;
-    struct status *st = grpc_sync_connect(rpc, ATTEMPT_MS);
+    struct status *st = certs_connect(LOOPBACK, port_of(c, number, PORT_GRPC), ATTEMPT_MS, &rpc);
     if (st == NULL) {
         st = grpc_sync_unary(rpc, "/grpc.health.v1.Health/Check", &q,
                              &grpc__health__v1__health_check_response__descriptor, a, ATTEMPT_MS,
@@ -477,7 +482,7 @@ static struct status *try_sql(const struct cluster *c, int number)
     o.endpoints = endpoint;
     o.connect_timeout_ms = ATTEMPT_MS;
     sherd_connection *db = NULL;
-    sherd_error *e = sherd_connect(&o, &db);
+    sherd_error *e = certs_connect_sql(o, &db);
     if (e == NULL) {
         struct sherd_statement s = SHERD_STATEMENT_INIT;
         s.sql = "SELECT 1";
@@ -666,10 +671,12 @@ static struct status *up(struct cluster *c)
             TRY(check_ports(c, i + 1));
         }
     }
+    TRY(c->is_secure ? certs_for_local(c->dir, c->node_count) : NULL);
     if (!c->exists) {
         char *path = mem_printf("%s/cluster", c->dir);
         char text[64];
-        (void)snprintf(text, sizeof(text), "nodes %d\nsql_port %u\n", c->node_count, c->sql_port);
+        (void)snprintf(text, sizeof(text), "nodes %d\nsql_port %u\n%s", c->node_count, c->sql_port,
+                       c->is_secure ? "secure 1\n" : "");
         struct status *st = write_file(path, text);
         mem_free(path);
         TRY(st);
@@ -686,6 +693,13 @@ static struct status *up(struct cluster *c)
         printf("The cluster in %s is up.\n", c->dir);
     }
     show(c);
+    if (c->is_secure) {
+        printf("SQL: PGPASSWORD=$(head -n 1 %s/password) psql \"host=%s port=%u user=sherd "
+               "dbname=sherd sslmode=verify-full sslrootcert=%s/certs/ca.crt\"\n or: sherd sql -p "
+               "%u --certs %s/certs\n",
+               c->dir, LOOPBACK, port_of(c, 1, PORT_SQL), c->dir, port_of(c, 1, PORT_GRPC), c->dir);
+        return NULL;
+    }
     printf("SQL: psql -h %s -p %u -U sherd sherd, or sherd sql -p %u\n", LOOPBACK,
            port_of(c, 1, PORT_SQL), port_of(c, 1, PORT_GRPC));
     return NULL;
@@ -766,6 +780,7 @@ struct arguments {
     long number; /* of kill and start */
     const char *dir;
     long nodes; /* 0 = not given */
+    bool is_secure;
     uint16_t sql_port;
 };
 
@@ -807,7 +822,17 @@ static struct status *open_cluster(const struct arguments *a, struct cluster *c)
     c->dir = absolute(a->dir);
     c->node_count = a->nodes == 0 ? NODES_DEFAULT : (int)a->nodes;
     c->sql_port = a->sql_port == 0 ? SQL_PORT_DEFAULT : a->sql_port;
+    c->is_secure = a->is_secure;
     TRY(read_cluster(c));
+    if (a->is_secure && !c->is_secure) {
+        return status_hint(
+            status_new(INVALID, "the cluster in \"%s\" was made without --secure", c->dir),
+            "Choose another folder with --dir.");
+    }
+    char *certs = mem_printf("%s/certs", c->dir); /* its own, whatever the user has for others */
+    (void)setenv(CERTS_VARIABLE, c->is_secure ? certs : "", 1);
+    (void)unsetenv("SHERD_USER");
+    mem_free(certs);
     if (!c->exists && !is_up) {
         return status_hint(status_new(NOT_FOUND, "there is no cluster in \"%s\"", c->dir),
                            "\"sherd local up\" makes one; --dir names another folder.");
@@ -845,6 +870,7 @@ static int parse(int argc, char **argv, struct arguments *a)
 {
     static const struct option options[] = {{"nodes", required_argument, NULL, 'n'},
                                             {"dir", required_argument, NULL, 'd'},
+                                            {"secure", no_argument, NULL, 's'},
                                             {"sql-port", required_argument, NULL, 'p'},
                                             {NULL, 0, NULL, 0}};
     int c;
@@ -854,6 +880,9 @@ static int parse(int argc, char **argv, struct arguments *a)
             if (!parse_number(optarg, 1, NODES_MAX, &a->nodes)) {
                 return usage_error("local", "--nodes is a number from 1 to %d", NODES_MAX);
             }
+            break;
+        case 's':
+            a->is_secure = true;
             break;
         case 'd':
             a->dir = optarg;

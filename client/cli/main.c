@@ -1,6 +1,7 @@
 /* sherd: the command line. Finds the command, prints the manuals, says what went wrong. */
 #include "cli.h"
 
+#include "cert.h"
 #include <locale.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -24,6 +25,7 @@ static const struct {
      "  -d DATABASE    default sherd\n"
      "  -U USER        default sherd\n"
      "  -W             ask for the password; without it $SHERD_PASSWORD is sent, if it is set\n"
+     "  --certs DIR    connect with TLS: see \"sherd help cert\"\n"
      "  -c SQL         run this and end; may be repeated\n"
      "  -f FILE        run this file and end (- is standard input); may be repeated\n"
      "  -1             run all of -c and -f as one transaction\n"
@@ -45,6 +47,7 @@ static const struct {
      "Asks any node of the cluster (default 127.0.0.1, gRPC port 7433).\n"
      "\n"
      "  --json   the same as one JSON object\n"
+     "  --certs DIR   connect with TLS: see \"sherd help cert\"\n"
      "  --check  one line for monitoring; exit code 0 all is well, 1 a node or a replica is\n"
      "           missing or short of space, 2 a shard has no leader or nobody answers\n"
      "  --help   this text\n"
@@ -59,7 +62,7 @@ static const struct {
      "\n"
      "exit codes: 0 well; 1 the node answered with an error; 2 no connection or wrong arguments\n"},
     {"local", "a cluster on this machine: up, status, down, kill, start",
-     "usage: sherd local up [--nodes N] [--dir DIR] [--sql-port P]\n"
+     "usage: sherd local up [--nodes N] [--dir DIR] [--sql-port P] [--secure]\n"
      "       sherd local status [--dir DIR]\n"
      "       sherd local down [--dir DIR]\n"
      "       sherd local kill N [--dir DIR]\n"
@@ -78,6 +81,7 @@ static const struct {
      "  --sql-port P   default 7432; node i listens on P+10(i-1) for PostgreSQL clients, on the "
      "three\n"
      "                 ports after it for gRPC, Raft and HTTP; fixed by the first up\n"
+     "  --secure       TLS on all ports: certificates in DIR/certs, the password in DIR/password\n"
      "  --help         this text\n"
      "\n"
      "The server is $SHERDD, else the sherdd beside this program, else the one in PATH. User "
@@ -122,6 +126,26 @@ static const struct {
      "\n"
      "exit codes: 0 well; 1 it was refused, the message says why; 2 no connection or wrong "
      "arguments\n"},
+    {"cert", "certificates for TLS: an authority, nodes, clients",
+     "usage: sherd cert create-ca [options]\n"
+     "       sherd cert create-node ID HOST... [options]\n"
+     "       sherd cert create-client ROLE [options]\n"
+     "\n"
+     "  create-ca       ca.crt, for everybody; ca.key, which signs and belongs on no node\n"
+     "  create-node     node.ID.crt and .key; HOST: its node.host and all that clients call it\n"
+     "  create-client   client.ROLE.crt and .key: whoever has them logs in as that role\n"
+     "\n"
+     "  --dir DIR       where they are (default $SHERD_CERTS, else certs); a node's tls.dir\n"
+     "  --ca-key FILE   instead of DIR/ca.key\n"
+     "  --days N        how long it is valid (default 825; an authority 3650)\n"
+     "  --replace       a new one in place of one that exists; ca.crt keeps the old ones too\n"
+     "  --help          this text\n"
+     "\n"
+     "Every other command connects with TLS when --certs DIR or $SHERD_CERTS names such a\n"
+     "folder, and shows its user's certificate if that is there. Administration logs in as\n"
+     "$SHERD_USER (default sherd), by that certificate or by $SHERD_PASSWORD.\n"
+     "\n"
+     "exit codes: 0 well; 1 it failed, the message says why; 2 wrong arguments\n"},
     {"version", "the version of this program", "usage: sherd version\n"},
     {"help", "this list, or the manual of a command", "usage: sherd help [COMMAND]\n"},
 };
@@ -215,6 +239,7 @@ int main(int argc, char **argv)
 {
     (void)setlocale(LC_ALL, "");
     (void)setlocale(LC_NUMERIC, "C");
+    certs_take_option(&argc, argv);
     if (argc < 2) {
         print_overview(stderr);
         return EXIT_USAGE;
@@ -235,6 +260,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(name, "status") == 0) {
         return command_status(argc, argv);
+    }
+    if (strcmp(name, "cert") == 0) {
+        return command_cert(argc, argv);
     }
     if (strcmp(name, "local") == 0) {
         return command_local(argc, argv);

@@ -12,6 +12,7 @@
 #include "sql.h"
 
 #include "base/mem.h"
+#include "cert.h"
 
 #include <errno.h>
 #include <getopt.h>
@@ -188,7 +189,7 @@ bool shell_connect(struct shell *sh, const char *database)
     o.database = database;
     o.on_notice = on_notice;
     sherd_connection *c = NULL;
-    sherd_error *e = sherd_connect(&o, &c);
+    sherd_error *e = certs_connect_sql(o, &c);
     mem_free(list);
     mem_free(endpoints);
     if (e != NULL) {

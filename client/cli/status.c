@@ -5,6 +5,7 @@
 #include "api/grpc_sync.h"
 #include "base/arena.h"
 #include "base/mem.h"
+#include "cert.h"
 #include "cli.h"
 #include "cluster.h"
 #include "sherd/v1/admin.pb-c.h"
@@ -29,9 +30,9 @@ struct status *cluster_call(const char *host, uint16_t port, uint64_t timeout_ms
                             const char *method, const void *request,
                             const ProtobufCMessageDescriptor *reply, struct arena *a, void **out)
 {
-    struct grpc_sync *c = grpc_sync_create(host, port);
-    struct status *st =
-        grpc_sync_connect(c, timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS);
+    struct grpc_sync *c;
+    struct status *st = certs_connect(
+        host, port, timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS, &c);
     if (st == NULL) {
         st = grpc_sync_unary(c, method, request, reply, a, timeout_ms, out);
     }
@@ -461,6 +462,10 @@ int command_status(int argc, char **argv)
         print_json(reply);
     } else {
         print_tables(reply);
+    }
+    if (reply != NULL && reply->warning[0] != '\0') {
+        (void)fflush(stdout);
+        (void)fprintf(stderr, "WARNING:  %s\n", reply->warning);
     }
     arena_destroy(a);
     return code;

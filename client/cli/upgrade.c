@@ -4,6 +4,7 @@
  */
 #include "base/arena.h"
 #include "base/mem.h"
+#include "cert.h"
 #include "cli.h"
 #include "cluster.h"
 

@@ -162,7 +162,7 @@ static struct status *open_session(sherd_connection *c, struct grpc_sync *rpc, s
 
 static struct status *connect_to(sherd_connection *c, const struct endpoint *e)
 {
-    struct grpc_sync *rpc = grpc_sync_create(e->host, e->port);
+    struct grpc_sync *rpc = grpc_sync_create(e->host, e->port, &c->pem);
     struct arena *a = arena_create(0);
     if (c->password != NULL) {
         grpc_sync_authorize(rpc, c->user, c->password);
@@ -255,6 +255,7 @@ static void connection_free(sherd_connection *c)
         explicit_bzero(c->password, strlen(c->password));
     }
     mem_free(c->password);
+    tls_pem_deinit(&c->pem);
     mem_free(c->database);
     mem_free(c->server_version);
     pthread_mutex_destroy(&c->lock);
@@ -293,6 +294,12 @@ sherd_error *sherd_connect(const struct sherd_options *options, sherd_connection
     c->notice_ctx = o.notice_ctx;
     copy_settings(c, o.settings);
     struct status *st = parse_endpoints(c, o.endpoints == NULL ? "127.0.0.1" : o.endpoints);
+    if (st == NULL) {
+        bool is_whole =
+            o.cert_file == NULL ? o.key_file == NULL : o.key_file != NULL && o.ca_file != NULL;
+        st = is_whole ? tls_pem_read(o.ca_file, o.cert_file, o.key_file, &c->pem)
+                      : status_new(INVALID, "cert_file and key_file need each other, and ca_file");
+    }
     if (st == NULL) {
         st = connection_ensure(c);
     }
@@ -350,7 +357,7 @@ sherd_error *sherd_cancel(sherd_connection *c)
     if (len == 0) {
         return NULL;
     }
-    struct grpc_sync *rpc = grpc_sync_create(e->host, e->port);
+    struct grpc_sync *rpc = grpc_sync_create(e->host, e->port, &c->pem);
     struct arena *a = arena_create(0);
     Sherd__V1__CancelRequest r = SHERD__V1__CANCEL_REQUEST__INIT;
     r.session = (ProtobufCBinaryData){len, session};

@@ -34,6 +34,7 @@ struct sherd_connection {
     int endpoint; /* the one in use, or the last one */
     char *user;
     char *password; /* or NULL */
+    struct tls_pem pem;
     char *database;
     uint32_t connect_timeout_ms;
     char **settings; /* name, value, ... */

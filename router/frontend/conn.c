@@ -56,6 +56,9 @@ static void on_read(void *ctx, struct slice bytes)
 static void on_closed(void *ctx, struct status *st)
 {
     struct conn *c = ctx;
+    if (status_is(st, STATUS_DENIED)) {
+        LOGW("login", "%s", st->message);
+    }
     status_free(st); /* a client that goes away is no error of ours */
     c->is_gone = true;
     if (c->fiber != NULL) {

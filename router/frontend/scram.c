@@ -10,6 +10,8 @@
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
 #include <openssl/sha.h>
+#include <unicode/usprep.h>
+#include <unicode/ustring.h>
 
 enum {
     KEY_LEN = SHA256_DIGEST_LENGTH,
@@ -19,10 +21,13 @@ enum {
     NONCE_LEN = 24, /* base64 of it */
     ITERATIONS = 4096,
     ITERATIONS_MAX = 1000000,
+    PREPARED_MAX = 4096,
 };
 
 struct scram {
-    bool is_real; /* there is a verifier */
+    bool is_real;         /* there is a verifier */
+    struct slice binding; /* that was offered */
+    bool is_bound;        /* the client has chosen it */
     int iterations;
     uint8_t salt[SALT_MAX];
     size_t salt_len;
@@ -71,16 +76,39 @@ static void hmac(const uint8_t *key, size_t key_len, struct slice data, uint8_t 
     ASSERT(HMAC(EVP_sha256(), key, (int)key_len, data.data, data.len, out, &len) != NULL);
 }
 
+/* SASLprep (RFC 4013), as clients do it: a password that it refuses counts as it is. */
+static struct slice prepared(struct slice password, char space[PREPARED_MAX])
+{
+    UChar in[PREPARED_MAX], out[PREPARED_MAX];
+    UErrorCode error = U_ZERO_ERROR;
+    int32_t len = 0;
+    u_strFromUTF8(in, PREPARED_MAX, &len, (const char *)password.data, (int32_t)password.len,
+                  &error);
+    if (U_SUCCESS(error) && (size_t)len != password.len) { /* not all ASCII */
+        UStringPrepProfile *profile = usprep_openByType(USPREP_RFC4013_SASLPREP, &error);
+        len = usprep_prepare(profile, in, len, out, PREPARED_MAX, USPREP_DEFAULT, NULL, &error);
+        u_strToUTF8(space, PREPARED_MAX, &len, out, len, &error);
+        usprep_close(profile);
+        password = U_SUCCESS(error) && len > 0 ? slice_make(space, (size_t)len) : password;
+    }
+    OPENSSL_cleanse(in, sizeof(in));
+    OPENSSL_cleanse(out, sizeof(out));
+    return password;
+}
+
 /* StoredKey and ServerKey of a password. */
 static void derive(struct slice password, const uint8_t *salt, size_t salt_len, int iterations,
                    uint8_t stored_key[KEY_LEN], uint8_t server_key[KEY_LEN])
 {
     uint8_t salted[KEY_LEN], client_key[KEY_LEN];
+    char space[PREPARED_MAX];
+    password = prepared(password, space);
     ASSERT(PKCS5_PBKDF2_HMAC((const char *)password.data, (int)password.len, salt, (int)salt_len,
                              iterations, EVP_sha256(), KEY_LEN, salted) == 1);
     hmac(salted, KEY_LEN, slice_str("Client Key"), client_key);
     SHA256(client_key, KEY_LEN, stored_key);
     hmac(salted, KEY_LEN, slice_str("Server Key"), server_key);
+    OPENSSL_cleanse(space, sizeof space);
     OPENSSL_cleanse(salted, sizeof salted);
     OPENSSL_cleanse(client_key, sizeof client_key);
 }
@@ -146,7 +174,8 @@ bool scram_check_password(const char *verifier, struct slice password)
 {
     struct scram s = {0};
     uint8_t stored_key[KEY_LEN], server_key[KEY_LEN];
-    if (!parse_verifier(&s, verifier)) {
+    if (!parse_verifier(&s, verifier)) { /* as slow as for a user that exists */
+        derive(password, s.salt, SALT_LEN, ITERATIONS, stored_key, server_key);
         return false;
     }
     derive(password, s.salt, s.salt_len, s.iterations, stored_key, server_key);
@@ -186,6 +215,12 @@ void scram_destroy(struct scram *s)
     mem_free(s);
 }
 
+void scram_offer_binding(struct scram *s, struct slice hash, bool is_chosen)
+{
+    s->binding = hash;
+    s->is_bound = is_chosen;
+}
+
 static struct status *malformed(const char *what)
 {
     return status_detail(status_sql(INVALID, "08P01", "malformed SCRAM message"), "%s", what);
@@ -212,7 +247,11 @@ struct status *scram_first(struct scram *s, struct slice message, struct buf *ou
     if (!cut(&rest, ',', &flag) || !cut(&rest, ',', &authzid)) {
         return malformed("The header is incomplete.");
     }
-    if (flag.len != 1 || (flag.data[0] != 'n' && flag.data[0] != 'y')) {
+    if (s->binding.len > 0) { /* "y" says that somebody between has hidden the offer */
+        if (!slice_eq(flag, slice_str(s->is_bound ? "p=tls-server-end-point" : "n"))) {
+            return status_sql(DENIED, "28000", "SCRAM channel binding negotiation error");
+        }
+    } else if (flag.len != 1 || (flag.data[0] != 'n' && flag.data[0] != 'y')) {
         return status_sql(UNSUPPORTED, "0A000", "channel binding is not supported");
     }
     if (authzid.len > 0) {
@@ -220,6 +259,9 @@ struct status *scram_first(struct scram *s, struct slice message, struct buf *ou
                           "client uses authorization identity, but it is not supported");
     }
     buf_put(&s->gs2, message.data, (size_t)(rest.data - message.data));
+    if (s->is_bound) {
+        buf_put_slice(&s->gs2, s->binding);
+    }
     buf_put_slice(&s->auth_message, rest); /* client-first-message-bare */
     if (!attribute(&rest, 'n', &user) || !attribute(&rest, 'r', &client_nonce) ||
         client_nonce.len == 0) {

@@ -1,5 +1,5 @@
 /*
- * SCRAM-SHA-256 (RFC 5802, RFC 7677), the server's side, without channel binding.
+ * SCRAM-SHA-256 (RFC 5802, RFC 7677), the server's side, with channel binding over TLS.
  *
  * Verifier, as PostgreSQL stores it:
  *   SCRAM-SHA-256$<iterations>:<salt, base64>$<StoredKey, base64>:<ServerKey, base64>
@@ -17,6 +17,8 @@ struct scram;
 /* verifier: NULL or "" for none. Never fails: a damaged verifier counts as none. */
 struct scram *scram_create(const char *verifier, struct slice user);
 void scram_destroy(struct scram *s);
+/* SCRAM-SHA-256-PLUS was offered, with this hash of the server's certificate (borrowed). */
+void scram_offer_binding(struct scram *s, struct slice hash, bool is_chosen);
 /* client-first-message in, server-first-message out. 08P01 when it is malformed. */
 struct status *scram_first(struct scram *s, struct slice message,
                            struct buf *out) STATUS_MUST_CHECK;

@@ -2,7 +2,7 @@
  * From the first byte to the first ReadyForQuery.
  *
  *   client                                server
- *   SSLRequest | GSSENCRequest       ->   'N' (each at most once, nothing sent after it early)
+ *   SSLRequest | GSSENCRequest       ->   'N', or 'S' and TLS (each at most once, nothing early)
  *   CancelRequest                    ->   (acts, closes without an answer)
  *   StartupMessage 3.x               ->   [NegotiateProtocolVersion]
  *                                         AuthenticationOk, or AuthenticationSASL and two rounds
@@ -14,6 +14,7 @@
  */
 #include "pgwire.h"
 
+#include "../login.h"
 #include "base/mem.h"
 #include "frontend_limits.h"
 
@@ -171,6 +172,7 @@ static struct status *open_session(struct fiber *f, struct conn *c)
                                 .database = slice_str(s->database),
                                 .application_name = slice_str(s->application_name),
                                 .client = tcp_peer(c->tcp),
+                                .tls = tcp_tls(c->tcp),
                                 .events = {conn_ended, conn_notified, c}};
     TRY(session_open(f, c->pg->router, &o, &c->session));
     session_on_lost(c->session, conn_lost, c);
@@ -212,16 +214,45 @@ static void login(struct fiber *f, struct conn *c)
 
 /* ---- SCRAM ---- */
 
-static void ask_password(struct conn *c)
+static struct login login_of(const struct conn *c)
 {
-    struct catalog *cat = catalog_current(router_catalog(c->pg->router));
-    const Sherd__V1__RoleDesc *role = catalog_role(cat, slice_str(c->startup->user));
-    c->startup->scram =
-        scram_create(router_verifier(c->pg->router, role), slice_str(c->startup->user));
-    catalog_unref(cat);
-    static const char mechanisms[] = "SCRAM-SHA-256\0";
-    put_auth(&c->out, AUTH_SASL, slice_make(mechanisms, sizeof mechanisms));
+    const struct tls_facts *tls = tcp_tls(c->tcp);
+    return (struct login){c->startup->user, c->startup->database, tcp_peer(c->tcp),
+                          tls != NULL ? tls->peer : NULL};
+}
+
+static struct slice binding_of(const struct conn *c)
+{
+    const struct tls_facts *tls = tcp_tls(c->tcp);
+    return tls != NULL ? slice_make(tls->binding, tls->binding_len) : slice_make(NULL, 0);
+}
+
+static void ask_password(struct conn *c, const char *verifier)
+{
+    static const char mechanisms[] = "SCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0";
+    size_t skipped = binding_of(c).len > 0 ? 0 : strlen(mechanisms) + 1;
+    c->startup->scram = scram_create(verifier, slice_str(c->startup->user));
+    put_auth(&c->out, AUTH_SASL, slice_make(mechanisms + skipped, sizeof mechanisms - skipped));
     c->phase = PHASE_PASSWORD;
+}
+
+static void authenticate(struct fiber *f, struct conn *c)
+{
+    struct login l = login_of(c);
+    char *verifier = NULL;
+    struct status *st =
+        router_config(c->pg->router)->tls != NULL && tcp_tls(c->tcp) == NULL
+            ? status_hint(status_sql(DENIED, "28000", "connections without SSL/TLS are refused"),
+                          "Connect with sslmode=verify-full and sslrootcert=ca.crt.")
+            : login_begin(f, c->pg->router, &l, &verifier);
+    if (st != NULL) {
+        conn_fatal(c, st);
+    } else if (verifier != NULL) {
+        ask_password(c, verifier);
+    } else {
+        login(f, c);
+    }
+    mem_free(verifier);
 }
 
 static struct status *first_round(struct conn *c, struct slice body)
@@ -233,7 +264,9 @@ static struct status *first_round(struct conn *c, struct slice body)
     if (!reader_ok(&r) || len != reader_left(&r)) {
         return status_sql(INVALID, "08P01", "malformed SASL initial response");
     }
-    if (strcmp(mechanism, "SCRAM-SHA-256") != 0) {
+    bool is_plus = binding_of(c).len > 0 && strcmp(mechanism, "SCRAM-SHA-256-PLUS") == 0;
+    scram_offer_binding(c->startup->scram, binding_of(c), is_plus);
+    if (!is_plus && strcmp(mechanism, "SCRAM-SHA-256") != 0) {
         return status_sql(INVALID, "08P01",
                           "client selected an invalid SASL authentication mechanism");
     }
@@ -264,10 +297,8 @@ static void password_message(struct fiber *f, struct conn *c, const struct messa
     struct buf answer = {0};
     bool ok = false;
     struct status *st = scram_final(c->startup->scram, m->body, &answer, &ok);
-    if (st == NULL && !ok) {
-        st = status_sql(DENIED, "28P01", "password authentication failed for user \"%s\"",
-                        c->startup->user);
-    }
+    struct login l = login_of(c);
+    st = st == NULL ? login_verdict(f, c->pg->router, &l, ok) : st;
     if (st == NULL) {
         put_auth(&c->out, AUTH_SASL_FINAL, buf_slice(&answer));
         login(f, c);
@@ -366,9 +397,9 @@ static struct status *read_packet(struct conn *c, struct slice pairs, uint16_t m
     return NULL;
 }
 
-/* SSL or GSS: not here. What was sent behind the request without waiting for the answer would be
- * taken for part of the clear text: refused. */
-static void refuse_encryption(struct conn *c, bool *seen, const char *what)
+/* tls NULL: not here. What was sent behind the request without waiting for the answer would be
+ * taken for part of what is encrypted: refused. */
+static void answer_encryption(struct conn *c, bool *seen, const char *what, struct tls *tls)
 {
     if (*seen) {
         conn_fatal(c, status_sql(INVALID, "08P01", "repeated %s request", what));
@@ -383,7 +414,12 @@ static void refuse_encryption(struct conn *c, bool *seen, const char *what)
                    "man-in-the-middle attack."));
         return;
     }
-    buf_put_u8(&c->out, 'N');
+    buf_put_u8(&c->out, tls != NULL ? 'S' : 'N');
+    if (tls != NULL) {
+        tcp_write(c->tcp, buf_slice(&c->out));
+        buf_clear(&c->out);
+        tcp_secure(c->tcp, tls, TLS_FOR_CLIENTS, 0);
+    }
 }
 
 static void startup_packet(struct fiber *f, struct conn *c, struct slice body)
@@ -396,10 +432,10 @@ static void startup_packet(struct fiber *f, struct conn *c, struct slice body)
     struct slice rest = slice_make(body.data + 4, body.len - 4);
     switch (code) {
     case CODE_SSL:
-        refuse_encryption(c, &c->saw_ssl, "SSL");
+        answer_encryption(c, &c->saw_ssl, "SSL", router_config(c->pg->router)->tls);
         return;
     case CODE_GSS:
-        refuse_encryption(c, &c->saw_gss, "GSSAPI encryption");
+        answer_encryption(c, &c->saw_gss, "GSSAPI encryption", NULL);
         return;
     case CODE_CANCEL:
         if (rest.len == 8) {
@@ -422,12 +458,7 @@ static void startup_packet(struct fiber *f, struct conn *c, struct slice body)
         return;
     }
     c->in.is_typed = true;
-    const char *auth = router_config(c->pg->router)->auth;
-    if (auth != NULL && strcmp(auth, "scram") == 0) {
-        ask_password(c);
-    } else {
-        login(f, c);
-    }
+    authenticate(f, c);
 }
 
 void startup_message(struct fiber *f, struct conn *c, const struct message *m)

@@ -57,7 +57,7 @@ class Node:
                  f"ports:\n  sql: {self.sql_port}\n  grpc: {self.sql_port + 1}\n  raft: {self.sql_port + 2}\n"
                  f"  http: {self.sql_port + 3}\nstorage:\n  data_dir: {self.data_dir}\n"
                  + "".join(f"  {k}: {v}\n" for k, v in self.storage_settings.items())
-                 + f"log:\n  dir: {self.dir}/log\n")
+                 + f"log:\n  dir: {self.dir}/log\n" + ("" if self.host.startswith("127.") else "insecure: true\n"))
         with open(os.path.join(self.dir, "sherd.yaml"), "w") as f:
             f.write(text)
 

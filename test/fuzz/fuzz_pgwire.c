@@ -102,6 +102,17 @@ void tcp_close(struct tcp *t)
     t->is_closed = true;
 }
 
+void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t node)
+{
+    (void)t, (void)tls, (void)side, (void)node;
+}
+
+const struct tls_facts *tcp_tls(const struct tcp *t)
+{
+    (void)t;
+    return NULL;
+}
+
 const char *tcp_peer(const struct tcp *t)
 {
     (void)t;

@@ -85,7 +85,7 @@ class Server:
         lines = []
         for section, pairs in sections.items():
             lines.append(f"{section}:")
-            lines += [f"  {name}: {value}" for name, value in pairs if value is not None]
+            lines += [f"  {name}: {value}" if name else f"  {value}" for name, value in pairs if value is not None]
         path = os.path.join(self.dir, "sherd.yaml")
         with open(path, "w") as f:
             f.write("\n".join(lines) + "\n")

@@ -39,6 +39,7 @@ def password_file(s, text, mode=0o600):
 def beyond_loopback(s):
     """Listens on all addresses: passwords are asked for by default."""
     s.values["node.listen"] = "0.0.0.0"
+    s.values["insecure"] = "true"
     return s
 
 
@@ -224,7 +225,7 @@ def nobody_can_log_in():
     with beyond_loopback(Server()) as s:
         s.start()
         with open(os.path.join(s.values["log.dir"], "system.log")) as f:
-            expect_text(f.read(), "nobody can log in", "sql.password_file")
+            expect_text(f.read(), "nobody can log in", "sql.password_file", "no certificates")
         expect_refused(s, "anything")
         sql(s, "anything", expected=2)
 

@@ -32,6 +32,14 @@ typedef struct status *(*grpc_stream_handler)(struct fiber *f, struct rpc_contex
  * answered UNIMPLEMENTED. Port in use: INVALID that names it. */
 struct status *grpc_front_create(struct loop *l, const char *host, uint16_t port,
                                  struct grpc_front **out) STATUS_MUST_CHECK;
+/* The same with TLS, unless tls (borrowed) is NULL. The loop's link and calls then use it too. */
+struct tls;
+struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16_t port,
+                                        struct tls *tls, struct grpc_front **out) STATUS_MUST_CHECK;
+/* Runs before every handler; an error is the call's answer. Node streams judge for themselves. */
+typedef struct status *(*grpc_guard)(struct fiber *f, const struct rpc_context *caller,
+                                     const char *full_method, const void *request, void *ctx);
+void grpc_front_guard(struct grpc_front *g, grpc_guard guard, void *ctx);
 uint16_t grpc_front_port(const struct grpc_front *g);
 /* full_method: "/sherd.v1.Sql/Execute". Before grpc_front_start(). */
 void grpc_front_unary(struct grpc_front *g, const char *full_method,

@@ -16,13 +16,15 @@
 #include "api/pb.h"
 #include "base/arena.h"
 #include "base/status.h"
+#include "base/tls.h"
 
 #include <stdint.h>
 
 struct grpc_sync;        /* one server */
 struct grpc_sync_stream; /* a running call that streams its replies */
 
-struct grpc_sync *grpc_sync_create(const char *host, uint16_t port);
+/* Without pem->ca: in the clear. */
+struct grpc_sync *grpc_sync_create(const char *host, uint16_t port, const struct tls_pem *pem);
 /* No stream may be open; NULL is fine. */
 void grpc_sync_destroy(struct grpc_sync *c);
 

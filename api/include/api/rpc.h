@@ -36,7 +36,7 @@ struct rpc_node;
     X(META_TIMESTAMP_WAIT, 9, meta_timestamp_request, meta_timestamp_reply)                        \
     X(META_UPGRADE, 10, meta_upgrade_request, meta_upgrade_reply)                                  \
     X(META_ADVISORY, 11, meta_advisory_request, meta_advisory_reply)                               \
-    X(META_NODE, 12, meta_node_request, meta_node_reply) \
+    X(META_NODE, 12, meta_node_request, meta_node_reply)                                           \
     X(SHARD_READ, 20, read_request, read_reply)                                                    \
     X(SHARD_WRITE, 21, write_request, write_reply)                                                 \
     X(SHARD_REFRESH, 22, refresh_request, outcome_reply)                                           \
@@ -90,6 +90,8 @@ struct rpc_context {
     uint64_t from_node; /* = own id for a local call */
     struct arena *arena;
     const char *authorization; /* gRPC metadata of that name, of a caller outside; or NULL */
+    const char *certified;     /* the common name of its certificate; or NULL */
+    const char *address;       /* "10.0.0.1:5555" */
 };
 typedef struct status *(*rpc_handler)(struct fiber *f, struct rpc_context *ctx, const void *request,
                                       void **out_reply, void *handler_ctx);

@@ -20,6 +20,15 @@ struct config_peer { /* one server of the first cluster */
     uint16_t raft_port;
 };
 
+enum login_method { LOGIN_REJECT = 1, LOGIN_TRUST, LOGIN_SCRAM, LOGIN_CERT };
+
+struct config_rule { /* of sql.access */
+    uint8_t network[16];
+    unsigned bits;         /* 0: anywhere */
+    char *user, *database; /* NULL: all */
+    enum login_method method;
+};
+
 struct config {
     char *cluster_name;
     uint64_t node_id; /* 1.. */
@@ -39,6 +48,12 @@ struct config {
     char *auth;          /* "trust" (loopback only) or "scram" */
     char *password_file; /* sql.password_file or NULL */
     char *password; /* its first line: the superuser's password, or a SCRAM verifier; or NULL */
+    struct config_rule *rules;
+    size_t rule_count;
+    char *tls_dir;
+    struct tls *tls; /* what config_load() has found there; NULL: no TLS */
+    bool insecure;
+    uint16_t sdk_port; /* 0: none */
     uint32_t heartbeat_ms, election_ms;
     uint32_t replace_after_s; /* a node dead so long: its replicas are made anew elsewhere */
     uint32_t gc_ttl_s;
@@ -63,10 +78,14 @@ struct status *config_dev(const char *data_dir, uint16_t sql_port,
 void config_free(struct config *c);
 
 /* SIGHUP: takes the values of `fresh`, read from the same file, that a running server can change:
- * limits of memory and connections. tell() hears of each other key that differs: it waits for the
+ * limits, rules, certificates. tell() hears of each other key that differs: it waits for the
  * next start. The password and the logger are the caller's to read. */
 void config_reload(struct config *running, const struct config *fresh,
                    void (*tell)(const char *key));
+
+bool config_rule_covers(const struct config_rule *r, const char *host);
+/* It listens beyond loopback without TLS. */
+bool config_is_exposed(const struct config *c);
 
 /* What is left of memory_mb beside the caches and buffers of the stores, megabytes. */
 uint32_t config_memory_left_mb(const struct config *c);

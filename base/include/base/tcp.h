@@ -10,6 +10,7 @@
 #include "base/loop.h"
 #include "base/slice.h"
 #include "base/status.h"
+#include "base/tls.h"
 
 struct tcp_listener;
 struct tcp;
@@ -49,6 +50,12 @@ void tcp_on_drain(struct tcp *t, size_t mark, void (*on_drain)(void *ctx), void 
 void tcp_close(struct tcp *t);
 /* "127.0.0.1:5432" of the other side. */
 const char *tcp_peer(const struct tcp *t);
+
+/* All that is written and read from here on is TLS (tls_stream_create() has the arguments). A
+ * handshake that fails or takes too long is told by on_closed, as DENIED. */
+void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t node);
+/* NULL: in the clear, or not that far yet. */
+const struct tls_facts *tcp_tls(const struct tcp *t);
 
 /* The process has so few descriptors left that those are for the files of the stores and for other
  * nodes: a client's stream is to be refused. */

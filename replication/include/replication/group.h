@@ -53,6 +53,9 @@ struct status *peer_link_tcp_create(struct loop *l, uint64_t node_id, uint64_t c
                                     const char *host, uint16_t port, peer_resolve_fn resolve,
                                     void *resolve_ctx,
                                     struct peer_link **out_link) STATUS_MUST_CHECK;
+/* At once after that: both ends show their node's certificate. tls is borrowed; NULL: none. */
+struct tls;
+void peer_link_tcp_secure(struct peer_link *link, struct tls *tls);
 uint16_t peer_link_tcp_port(const struct peer_link *link);
 void peer_link_tcp_destroy(struct peer_link *link);
 

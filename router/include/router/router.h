@@ -38,6 +38,11 @@ void pgwire_destroy(struct fiber *f, struct pgwire *p);
 /* Registers sherd.v1.Sql on the front (before grpc_front_start). The router is looked up through
  * the pointer at each call: while it is NULL calls are answered UNAVAILABLE. */
 void grpc_sql_register(struct grpc_front *front, struct loop *l, struct router **r);
+/* And on one more front. */
+void grpc_sql_serve(struct grpc_front *front);
+/* For administration: the caller logs in as it would for SQL, and must be a superuser. */
+struct status *grpc_sql_superuser(struct fiber *f,
+                                  const struct rpc_context *caller) STATUS_MUST_CHECK;
 void grpc_sql_shutdown(struct fiber *f);
 
 /* For the parts of router/. */
@@ -46,9 +51,6 @@ struct rpc_node *router_rpc(struct router *r);
 struct meta_client *router_meta(struct router *r);
 struct catalog_cache *router_catalog(struct router *r);
 const struct config *router_config(struct router *r);
-/* What the role's password is checked against: sql.password_file's for the superuser, else the
- * role's own; NULL: it cannot log in. role NULL is fine. */
-const char *router_verifier(struct router *r, const Sherd__V1__RoleDesc *role);
 uint64_t router_node_id(const struct router *r);
 /* Smallest snapshot in use here, for the heartbeat; 0 = none. */
 uint64_t router_oldest_snapshot(const struct router *r);

@@ -1,6 +1,7 @@
 /* See fake_session.h. */
 #include "fake_session.h"
 
+#include "../login.h"
 #include "base/mem.h"
 #include "router/router.h"
 
@@ -67,40 +68,23 @@ const struct config *router_config(struct router *r)
     return &fake_config;
 }
 
-struct catalog_cache *router_catalog(struct router *r)
+struct status *login_begin(struct fiber *f, struct router *r, const struct login *l,
+                           char **out_verifier)
 {
-    (void)r;
+    (void)f, (void)r;
+    bool asks = fake_config.auth != NULL && strcmp(fake_config.auth, "scram") == 0;
+    bool has = fake_verifier != NULL && strcmp(l->user, "scram") == 0;
+    *out_verifier = asks ? mem_strdup(has ? fake_verifier : "") : NULL;
     return NULL;
 }
 
-struct catalog *catalog_current(struct catalog_cache *cc)
+struct status *login_verdict(struct fiber *f, struct router *r, const struct login *l,
+                             bool is_right)
 {
-    (void)cc;
-    return NULL;
-}
-
-void catalog_unref(struct catalog *c)
-{
-    (void)c;
-}
-
-const Sherd__V1__RoleDesc *catalog_role(const struct catalog *c, struct slice name)
-{
-    static Sherd__V1__RoleDesc role;
-    (void)c;
-    if (!slice_eq(name, slice_str("scram"))) {
-        return NULL;
-    }
-    role = (Sherd__V1__RoleDesc)SHERD__V1__ROLE_DESC__INIT;
-    role.login = true;
-    role.scram_verifier = (char *)(uintptr_t)fake_verifier;
-    return &role;
-}
-
-const char *router_verifier(struct router *r, const Sherd__V1__RoleDesc *role)
-{
-    (void)r;
-    return role != NULL ? role->scram_verifier : NULL;
+    (void)f, (void)r;
+    return is_right ? NULL
+                    : status_sql(DENIED, "28P01", "password authentication failed for user \"%s\"",
+                                 l->user);
 }
 
 /* ---- session ---- */

@@ -19,6 +19,11 @@ sherd_grpc_port: 7433
 sherd_raft_port: 7434
 sherd_http_port: 7435
 
+# The folder with the authority and client.sherd.*, as an absolute path on the machine that runs ansible.
+# Empty: no TLS, and the configuration says "insecure: true".
+sherd_certs: ""
+sherd_cert_names: [] # what clients call the node, beside sherd_host
+
 # Any other key of config/sherd.yaml, by section: {storage: {cache_mb: 512}, raft: {election_ms: 1000}}.
 sherd_settings: {}
 # The content of logger.yaml (config/logger.yaml documents it).

@@ -7,6 +7,19 @@
     mode: "0640"
   no_log: true
 
+- name: Bring the certificates
+  ansible.builtin.import_tasks: certificates.yaml
+  when: sherd_certs | length > 0
+
+# The first release, to which an upgrade may go back, refuses the key "insecure".
+- name: Ask whether the release has TLS
+  ansible.builtin.command:
+    argv: ["{{ sherd_bin_dir }}/sherd", help, cert]
+  register: sherd_has_tls
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
 - name: Write logger.yaml
   ansible.builtin.template:
     src: logger.yaml.j2

@@ -2,7 +2,8 @@
 # none far behind.
 - name: Wait until the node serves
   ansible.builtin.uri:
-    url: "http://{{ sherd_host }}:{{ sherd_http_port }}/health"
+    url: "http{{ 's' if sherd_certs else '' }}://{{ sherd_host }}:{{ sherd_http_port }}/health"
+    ca_path: "{{ sherd_node_certs ~ '/ca.crt' if sherd_certs else omit }}"
   register: sherd_health
   until: sherd_health.status == 200
   retries: "{{ sherd_ready_timeout_s | int }}"
@@ -11,6 +12,8 @@
 - name: Wait until every shard has its replicas
   ansible.builtin.command:
     argv: ["{{ sherd_bin_dir }}/sherd", status, -h, "{{ sherd_host }}", -p, "{{ sherd_grpc_port }}", --json]
+  environment:
+    SHERD_CERTS: "{{ sherd_node_certs }}"
   register: sherd_status
   changed_when: false
   until: sherd_status.rc == 0 and not sherd_status.stdout | sherd_problems(sherd_running, sherd_founders | length)

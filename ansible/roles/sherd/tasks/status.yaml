@@ -4,6 +4,8 @@
 - name: Ask for the cluster
   ansible.builtin.command:
     argv: ["{{ sherd_bin_dir }}/sherd", status, -h, "{{ sherd_host }}", -p, "{{ sherd_grpc_port }}"]
+  environment:
+    SHERD_CERTS: "{{ sherd_node_certs }}"
   register: sherd_cluster_status
   changed_when: false
   failed_when: false

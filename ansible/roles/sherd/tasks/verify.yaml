@@ -15,6 +15,7 @@
       - -c
       - SELECT 6 * 7
   environment:
+    SHERD_CERTS: "{{ sherd_node_certs }}"
     SHERD_PASSWORD: "{{ sherd_password }}"
   register: sherd_answer
   changed_when: false

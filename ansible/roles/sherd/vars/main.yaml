@@ -22,6 +22,7 @@ sherd_packages:
   - libyaml-0-2
   - zlib1g
 
+sherd_node_certs: "{{ sherd_config_dir ~ '/certs' if sherd_certs else '' }}"
 sherd_members: "{{ groups[sherd_group] }}"
 # The nodes that form the cluster at its first start.
 sherd_founders: "{{ sherd_members | reject('in', sherd_joiners) }}"

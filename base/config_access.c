@@ -1,0 +1,133 @@
+/* The rules of sql.access. IPv4 addresses are held as IPv6 has them, behind ::ffff:0:0/96. */
+#include "config_access.h"
+
+#include "base/mem.h"
+
+#include <arpa/inet.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RULES_MAX 1000
+
+/* Returns how many bits its family has; 0: it is no address. */
+static unsigned parse_address(const char *text, size_t len, uint8_t out[16])
+{
+    char *host = mem_strndup(text, len);
+    memset(out, 0, 16);
+    out[10] = out[11] = 0xff;
+    unsigned bits = inet_pton(AF_INET, host, out + 12) == 1 ? 32
+                    : inet_pton(AF_INET6, host, out) == 1   ? 128
+                                                            : 0;
+    mem_free(host);
+    return bits;
+}
+
+bool config_rule_covers(const struct config_rule *r, const char *host)
+{
+    uint8_t address[16];
+    bool covers = parse_address(host, strcspn(host, "%"), address) != 0 || r->bits == 0;
+    for (unsigned i = 0; covers && i < r->bits; i++) {
+        covers = ((address[i / 8] ^ r->network[i / 8]) & (0x80 >> i % 8)) == 0;
+    }
+    return covers;
+}
+
+static struct status *parse_network(struct conf *c, struct conf_node *value, const char *where,
+                                    void *target)
+{
+    struct config_rule *r = target;
+    const char *text = NULL;
+    char *end = NULL;
+    TRY(conf_scalar(c, value, where, &text));
+    size_t len = strcspn(text, "/");
+    unsigned most = parse_address(text, len, r->network);
+    unsigned long bits = text[len] == '/' ? strtoul(text + len + 1, &end, 10) : most;
+    if (most == 0 || bits > most || (end != NULL && (*end != '\0' || end == text + len + 1))) {
+        return conf_error(c, value,
+                          "\"%s\" must be an address, or a network as 10.0.0.0/8, not \"%.60s\"",
+                          where, text);
+    }
+    r->bits = (unsigned)bits + 128 - most;
+    return NULL;
+}
+
+static struct status *parse_method(struct conf *c, struct conf_node *value, const char *where,
+                                   void *target)
+{
+    static const char *const names[] = {[LOGIN_REJECT] = "reject",
+                                        [LOGIN_TRUST] = "trust",
+                                        [LOGIN_SCRAM] = "scram",
+                                        [LOGIN_CERT] = "cert"};
+    const char *text = NULL;
+    TRY(conf_scalar(c, value, where, &text));
+    for (enum login_method m = LOGIN_REJECT; m <= LOGIN_CERT; m++) {
+        if (strcmp(text, names[m]) == 0) {
+            ((struct config_rule *)target)->method = m;
+            return NULL;
+        }
+    }
+    return conf_error(c, value, "\"%s\" must be scram, cert, trust or reject, not \"%.60s\"", where,
+                      text);
+}
+
+static bool is_of_loopback(const struct config_rule *r)
+{
+    static const uint8_t v4[13] = {[10] = 0xff, 0xff, 127};
+    return (r->bits >= 104 && memcmp(r->network, v4, sizeof(v4)) == 0) ||
+           (r->bits == 128 && config_rule_covers(r, "::1"));
+}
+
+static struct status *parse_rule(struct conf *c, struct conf_node *item, const char *where,
+                                 void *target)
+{
+    static const struct conf_key keys[] = {
+        {"network", CONF_CUSTOM, 0, 0, 0, NULL, parse_network},
+        {"user", CONF_STRING, offsetof(struct config_rule, user), 0, 64, NULL, NULL},
+        {"database", CONF_STRING, offsetof(struct config_rule, database), 0, 63, NULL, NULL},
+        {"method", CONF_CUSTOM, 0, 0, 0, NULL, parse_method},
+        {NULL, CONF_MAP, 0, 0, 0, NULL, NULL},
+    };
+    struct config *cfg = target;
+    if (cfg->rule_count == RULES_MAX) {
+        return conf_error(c, item, "\"%s\" has more than %d rules", where, RULES_MAX);
+    }
+    cfg->rules = mem_realloc(cfg->rules, sizeof(*cfg->rules) * (cfg->rule_count + 1));
+    struct config_rule *r = &cfg->rules[cfg->rule_count++];
+    *r = (struct config_rule){0};
+    TRY(conf_fill_map(c, item, where, keys, r));
+    if (r->method == 0) {
+        return conf_error(c, item, "a rule of \"%s\" has no \"method\"", where);
+    }
+    return r->method != LOGIN_TRUST || is_of_loopback(r)
+               ? NULL
+               : conf_error(c, item, "the method trust of \"%s\" needs a \"network\" of loopback",
+                            where);
+}
+
+struct status *config_rules_parse(struct conf *c, struct conf_node *list, const char *where,
+                                  void *config)
+{
+    return conf_each_item(c, list, where, parse_rule, config);
+}
+
+void config_rules_copy(struct config *to, const struct config *from)
+{
+    config_rules_free(to);
+    to->rule_count = from->rule_count;
+    to->rules = mem_alloc(sizeof(*to->rules) * (from->rule_count + 1));
+    for (size_t i = 0; i < from->rule_count; i++) {
+        struct config_rule r = from->rules[i];
+        r.user = r.user != NULL ? mem_strdup(r.user) : NULL;
+        r.database = r.database != NULL ? mem_strdup(r.database) : NULL;
+        to->rules[i] = r;
+    }
+}
+
+void config_rules_free(struct config *c)
+{
+    for (size_t i = 0; i < c->rule_count; i++) {
+        mem_free(c->rules[i].user);
+        mem_free(c->rules[i].database);
+    }
+    mem_free(c->rules);
+}

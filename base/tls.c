@@ -1,0 +1,346 @@
+/*
+ * See base/tls.h. A stream works on two memory buffers of OpenSSL and never sees a socket. Sessions
+ * are not resumed: each connection is judged by the certificates of its moment.
+ */
+#include "base/tls.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "tls_openssl.h"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <string.h>
+
+#define RECORD_BYTES 16384
+
+struct tls {
+    SSL_CTX *context;
+    int64_t expires_s;
+    pthread_mutex_t lock; /* guards the next two against gRPC's threads */
+    struct tls_pem pem;
+    uint64_t generation;
+};
+
+struct tls_stream {
+    SSL *ssl;
+    uint64_t node;
+    void (*send)(void *ctx, struct slice bytes);
+    void *ctx;
+    struct buf held;
+    bool is_ready;
+    struct tls_facts facts;
+};
+
+const char *tls_reason(void)
+{
+    const char *text = ERR_reason_error_string(ERR_peek_error());
+    ERR_clear_error();
+    return text != NULL ? text : "no reason is given";
+}
+
+STACK_OF(X509) * tls_parse_certificates(const char *pem)
+{
+    STACK_OF(X509) *all = sk_X509_new_null();
+    BIO *in = BIO_new_mem_buf(pem, -1);
+    for (X509 *x; (x = PEM_read_bio_X509(in, NULL, NULL, NULL)) != NULL;) {
+        sk_X509_push(all, x);
+    }
+    BIO_free(in);
+    ERR_clear_error();
+    return all;
+}
+
+EVP_PKEY *tls_parse_key(const char *pem)
+{
+    char no_phrase[] = ""; /* or it would ask at the terminal */
+    BIO *in = BIO_new_mem_buf(pem, -1);
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, NULL, no_phrase);
+    BIO_free(in);
+    return key;
+}
+
+/* "" for one that is too long or hides a NUL. */
+static void common_name(const X509 *x, char *out, size_t size)
+{
+    int len = x != NULL ? X509_NAME_get_text_by_NID(X509_get_subject_name(x), NID_commonName, out,
+                                                    (int)size)
+                        : -1;
+    if (len < 0 || (size_t)len + 1 >= size || strlen(out) != (size_t)len) {
+        out[0] = '\0';
+    }
+}
+
+/* ---- a node's certificates ---- */
+
+/* As the others will judge it. */
+static struct status *verify(struct tls *t, X509 *own, STACK_OF(X509) * between, int purpose)
+{
+    X509_STORE_CTX *c = X509_STORE_CTX_new();
+    bool is_good = X509_STORE_CTX_init(c, SSL_CTX_get_cert_store(t->context), own, between) == 1 &&
+                   X509_STORE_CTX_set_purpose(c, purpose) == 1 && X509_verify_cert(c) == 1;
+    struct status *st =
+        is_good ? NULL
+                : status_new(INVALID, "it is not valid by ca.crt: %s",
+                             X509_verify_cert_error_string(X509_STORE_CTX_get_error(c)));
+    for (int i = 0; is_good && i < sk_X509_num(X509_STORE_CTX_get0_chain(c)); i++) {
+        struct tm end;
+        if (ASN1_TIME_to_tm(X509_get0_notAfter(sk_X509_value(X509_STORE_CTX_get0_chain(c), i)),
+                            &end) == 1 &&
+            timegm(&end) < t->expires_s) {
+            t->expires_s = timegm(&end);
+        }
+    }
+    X509_STORE_CTX_free(c);
+    return st;
+}
+
+static struct status *check_own(struct tls *t, X509 *own, STACK_OF(X509) * between,
+                                uint64_t node_id, const char *host)
+{
+    char name[128];
+    common_name(own, name, sizeof(name));
+    if (tls_node_of(name) != node_id) {
+        return status_new(INVALID, "its common name is \"%s\", not \"node/%" PRIu64 "\"", name,
+                          node_id);
+    }
+    if (X509_check_ip_asc(own, host, 0) != 1 && X509_check_host(own, host, 0, 0, NULL) != 1) {
+        return status_new(INVALID, "it does not name the host \"%s\"", host);
+    }
+    TRY(verify(t, own, between, X509_PURPOSE_SSL_SERVER));
+    return verify(t, own, between, X509_PURPOSE_SSL_CLIENT);
+}
+
+static struct status *make_context(struct tls *t, uint64_t node_id, const char *host)
+{
+    SSL_CTX *c = t->context = SSL_CTX_new(TLS_method());
+    if (c == NULL || SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION) != 1 ||
+        SSL_CTX_set_cipher_list(c, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1) {
+        return status_new(INTERNAL, "TLS cannot be set up: %s", tls_reason());
+    }
+    SSL_CTX_set_options(c, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+    SSL_CTX_set_num_tickets(c, 0);
+    SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_mode(c, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+    STACK_OF(X509) *trusted = tls_parse_certificates(t->pem.ca);
+    STACK_OF(X509) *between = tls_parse_certificates(t->pem.cert);
+    for (int i = 0; i < sk_X509_num(trusted); i++) {
+        X509_STORE_add_cert(SSL_CTX_get_cert_store(c), sk_X509_value(trusted, i));
+        SSL_CTX_add_client_CA(c, sk_X509_value(trusted, i));
+    }
+    X509 *own = sk_X509_shift(between);
+    EVP_PKEY *key = tls_parse_key(t->pem.key);
+    struct status *st = own == NULL ? status_new(INVALID, "it is damaged")
+                                    : check_own(t, own, between, node_id, host);
+    if (st == NULL && (key == NULL || SSL_CTX_use_cert_and_key(c, own, key, between, 1) != 1)) {
+        st = status_new(INVALID, "the key beside it cannot be used: %s", tls_reason());
+    }
+    EVP_PKEY_free(key);
+    X509_free(own);
+    sk_X509_pop_free(between, X509_free);
+    sk_X509_pop_free(trusted, X509_free);
+    return st;
+}
+
+struct status *tls_load(const char *dir, uint64_t node_id, const char *host, struct tls **out)
+{
+    struct tls *t = MEM_NEW(struct tls);
+    char *ca = mem_printf("%s/ca.crt", dir);
+    char *cert = mem_printf("%s/node.%" PRIu64 ".crt", dir, node_id);
+    char *key = mem_printf("%s/node.%" PRIu64 ".key", dir, node_id);
+    pthread_mutex_init(&t->lock, NULL);
+    t->generation = 1;
+    t->expires_s = INT64_MAX;
+    struct status *st = tls_pem_read(ca, cert, key, &t->pem);
+    if (st == NULL && (st = make_context(t, node_id, host)) != NULL) {
+        st = status_hint(status_wrap(st, "certificate \"%s\"", cert),
+                         "\"sherd cert create-node %" PRIu64 " %s\" makes one.", node_id, host);
+    }
+    mem_free(ca);
+    mem_free(cert);
+    mem_free(key);
+    if (st != NULL) {
+        tls_destroy(t);
+        return st;
+    }
+    *out = t;
+    return NULL;
+}
+
+void tls_destroy(struct tls *t)
+{
+    if (t != NULL) {
+        SSL_CTX_free(t->context);
+        tls_pem_deinit(&t->pem);
+        pthread_mutex_destroy(&t->lock);
+        mem_free(t);
+    }
+}
+
+static struct tls_pem copy_of(const struct tls_pem *p)
+{
+    return (struct tls_pem){mem_strdup(p->ca), mem_strdup(p->cert), mem_strdup(p->key)};
+}
+
+void tls_replace(struct tls *t, const struct tls *fresh)
+{
+    if (strcmp(t->pem.ca, fresh->pem.ca) == 0 && strcmp(t->pem.cert, fresh->pem.cert) == 0) {
+        return;
+    }
+    SSL_CTX_free(t->context); /* its connections have references */
+    SSL_CTX_up_ref(fresh->context);
+    t->context = fresh->context;
+    t->expires_s = fresh->expires_s;
+    pthread_mutex_lock(&t->lock);
+    tls_pem_deinit(&t->pem);
+    t->pem = copy_of(&fresh->pem);
+    t->generation++;
+    pthread_mutex_unlock(&t->lock);
+}
+
+bool tls_copy_pem(struct tls *t, uint64_t *io_seen, struct tls_pem *out)
+{
+    pthread_mutex_lock(&t->lock);
+    bool is_new = *io_seen != t->generation;
+    if (is_new) {
+        *out = copy_of(&t->pem);
+        *io_seen = t->generation;
+    }
+    pthread_mutex_unlock(&t->lock);
+    return is_new;
+}
+
+int64_t tls_expires_s(const struct tls *t)
+{
+    return t->expires_s;
+}
+
+/* ---- streams ---- */
+
+struct tls_stream *tls_stream_create(struct tls *t, enum tls_side side, uint64_t node,
+                                     void (*send)(void *ctx, struct slice bytes), void *ctx)
+{
+    struct tls_stream *s = MEM_NEW(struct tls_stream);
+    *s = (struct tls_stream){.ssl = SSL_new(t->context), .node = node, .send = send, .ctx = ctx};
+    BIO *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());
+    ASSERT_MSG(s->ssl != NULL && in != NULL && out != NULL, "OpenSSL is out of memory");
+    SSL_set_bio(s->ssl, in, out);
+    SSL_set_verify(s->ssl,
+                   SSL_VERIFY_PEER | (side == TLS_FOR_NODES ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
+                   NULL);
+    (side == TLS_TO_NODE ? SSL_set_connect_state : SSL_set_accept_state)(s->ssl);
+    return s;
+}
+
+void tls_stream_destroy(struct tls_stream *s)
+{
+    if (s != NULL) {
+        SSL_free(s->ssl);
+        buf_deinit(&s->held);
+        mem_free(s);
+    }
+}
+
+/* After each call of the library: sends what it has made, alerts too. */
+static struct status *outcome(struct tls_stream *s, int rc)
+{
+    int error = rc > 0 ? SSL_ERROR_NONE : SSL_get_error(s->ssl, rc);
+    char *bytes = NULL;
+    long len = BIO_get_mem_data(SSL_get_wbio(s->ssl), &bytes);
+    if (len > 0) {
+        s->send(s->ctx, slice_make(bytes, (size_t)len));
+        (void)BIO_reset(SSL_get_wbio(s->ssl));
+    }
+    if (error == SSL_ERROR_NONE || error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) {
+        return NULL;
+    }
+    long judged = SSL_get_verify_result(s->ssl);
+    const char *reason = tls_reason();
+    return status_sql(DENIED, "08006", "%s",
+                      judged != X509_V_OK ? X509_verify_cert_error_string(judged) : reason);
+}
+
+static struct status *become_ready(struct tls_stream *s)
+{
+    struct tls_facts *f = &s->facts;
+    common_name(SSL_get0_peer_certificate(s->ssl), f->peer, sizeof(f->peer));
+    if (s->node != 0 && tls_node_of(f->peer) != s->node) {
+        return status_sql(DENIED, "08006", "the certificate is of \"%s\", not of node %" PRIu64,
+                          f->peer, s->node);
+    }
+    f->version = SSL_get_version(s->ssl);
+    f->cipher = SSL_get_cipher_name(s->ssl);
+    f->bits = SSL_get_cipher_bits(s->ssl, NULL);
+    X509 *own = SSL_get_certificate(s->ssl);
+    int hash = NID_undef;
+    X509_get_signature_info(own, &hash, NULL, NULL, NULL);
+    const EVP_MD *digest = EVP_get_digestbynid(hash == NID_sha1 ? NID_sha256 : hash);
+    if (digest == NULL || X509_digest(own, digest, f->binding, &f->binding_len) != 1) {
+        f->binding_len = 0; /* a signature without a hash has none */
+    }
+    s->is_ready = true;
+    struct status *st = tls_stream_write(s, buf_slice(&s->held));
+    buf_deinit(&s->held);
+    return st;
+}
+
+struct status *tls_stream_read(struct tls_stream *s, struct slice bytes, struct buf *out_plain)
+{
+    if (ERR_peek_error() != 0) { /* another user's, on this thread */
+        ERR_clear_error();
+    }
+    if ((SSL_get_shutdown(s->ssl) & SSL_RECEIVED_SHUTDOWN) != 0) {
+        return status_sql(DENIED, "08006", "data after the end");
+    }
+    BIO_write(SSL_get_rbio(s->ssl), bytes.data, (int)bytes.len);
+    int rc = 1;
+    if (!s->is_ready) {
+        rc = SSL_do_handshake(s->ssl);
+        TRY(outcome(s, rc));
+        TRY(rc > 0 ? become_ready(s) : NULL);
+    }
+    while (rc > 0 && BIO_ctrl_pending(SSL_get_rbio(s->ssl)) > 0) {
+        uint8_t record[RECORD_BYTES];
+        rc = SSL_read(s->ssl, record, sizeof(record));
+        buf_put(out_plain, record, rc > 0 ? (size_t)rc : 0);
+        TRY(outcome(s, rc));
+    }
+    return NULL;
+}
+
+struct status *tls_stream_write(struct tls_stream *s, struct slice plain)
+{
+    if (!s->is_ready) {
+        buf_put_slice(&s->held, plain);
+        return NULL;
+    }
+    for (size_t at = 0; at < plain.len; at += RECORD_BYTES) {
+        size_t len = plain.len - at < RECORD_BYTES ? plain.len - at : RECORD_BYTES;
+        int rc = SSL_write(s->ssl, plain.data + at, (int)len);
+        TRY(outcome(s, rc));
+        if (rc <= 0) {
+            return status_sql(DENIED, "08006", "the other side has begun another handshake");
+        }
+    }
+    return NULL;
+}
+
+size_t tls_stream_held(const struct tls_stream *s)
+{
+    return s->held.len;
+}
+
+void tls_stream_end(struct tls_stream *s)
+{
+    if (s->is_ready && SSL_shutdown(s->ssl) >= 0) {
+        status_free(outcome(s, 1));
+    }
+}
+
+const struct tls_facts *tls_stream_facts(const struct tls_stream *s)
+{
+    return s->is_ready ? &s->facts : NULL;
+}

@@ -1,0 +1,27 @@
+/*
+ * Whether a client is who it says, for both front ends: by the first rule of sql.access that fits,
+ * or without rules by a certificate of the role or as sql.auth says.
+ *
+ * After a wrong password all answers for that role and host wait in line, right ones too: a quick
+ * yes would tell a guesser as much as a slow no.
+ */
+#ifndef ROUTER_LOGIN_H
+#define ROUTER_LOGIN_H
+
+#include "router/router.h"
+
+struct login {
+    const char *user, *database;
+    const char *client;    /* "10.0.0.1:5555" */
+    const char *certified; /* the name in its certificate; NULL or "": none */
+};
+
+/* 28000 when it may not try. *out_verifier, the caller's: NULL when it needs no password, "" when
+ * none will be right. */
+struct status *login_begin(struct fiber *f, struct router *r, const struct login *l,
+                           char **out_verifier) STATUS_MUST_CHECK;
+/* 28P01 unless is_right; may wait. */
+struct status *login_verdict(struct fiber *f, struct router *r, const struct login *l,
+                             bool is_right) STATUS_MUST_CHECK;
+
+#endif

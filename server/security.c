@@ -1,0 +1,144 @@
+/* See security.h. */
+#include "security.h"
+
+#include "api/pb.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/tls.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#define MARK "secured" /* an empty file in the data directory: the node has run with certificates */
+#define ENDS_SOON_S (INT64_C(30) * 86400)
+
+static bool has_file(const struct config *c, const char *name)
+{
+    char *path = mem_printf("%s/%s", c->data_dir, name);
+    bool has = access(path, F_OK) == 0;
+    mem_free(path);
+    return has;
+}
+
+struct status *security_check_start(const struct config *c)
+{
+    if (!config_is_exposed(c) || c->insecure || (has_file(c, "identity") && !has_file(c, MARK))) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(INVALID, "the node would listen on \"%s\" without certificates", c->listen),
+        "Make them with \"sherd cert\" and name their folder in tls.dir; or write \"insecure: "
+        "true\" if only trusted machines reach its ports.");
+}
+
+const char *security_warning(const struct node *n)
+{
+    const struct config *c = n->config;
+    if (config_is_exposed(c)) {
+        return "insecure: this node has no certificates (tls.dir), so whoever reaches its gRPC or "
+               "Raft port can read and change all data";
+    }
+    return c->tls != NULL &&
+                   tls_expires_s(c->tls) - (int64_t)loop_wall_ms(n->loop) / 1000 < ENDS_SOON_S
+               ? "this node's certificate ends within 30 days: make a new one and send SIGHUP"
+               : NULL;
+}
+
+void security_reloaded(struct node *n)
+{
+    if (security_warning(n) != NULL) {
+        LOGW("server", "%s", security_warning(n));
+    }
+    if (n->config->tls != NULL) {
+        metric_set(metric_gauge("sherd_certificate_expiry_timestamp_seconds", NULL,
+                                "When the node's certificate or its authority's ends"),
+                   tls_expires_s(n->config->tls));
+    }
+    struct status *st = n->http != NULL ? http_renew(n->http) : NULL;
+    if (st != NULL) {
+        LOGE("server", "ports.http: %s", st->message);
+        status_free(st);
+    }
+}
+
+/* ---- callers ---- */
+
+static bool see_role(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)revision;
+    bool *found = ctx;
+    struct arena *a = arena_create(0);
+    void *role = NULL;
+    *found = status_consume(pb_unpack(&sherd__v1__role_desc__descriptor, a, value, &role)) ||
+             ((Sherd__V1__RoleDesc *)role)->scram_verifier[0] != '\0';
+    arena_destroy(a);
+    return !*found;
+}
+
+/* Others than the first superuser can log in, and are told apart. Until then administration is as
+ * open as in the first release. */
+static bool has_roles(const struct node *n)
+{
+    bool found = n->config->rule_count > 0;
+    if (!found && n->meta != NULL && strcmp(n->config->auth, "scram") == 0) {
+        meta_scan(n->meta, slice_str("role/"), see_role, &found);
+    }
+    return found;
+}
+
+/* A method that is not named here is administration. */
+static struct status *guard(struct fiber *f, const struct rpc_context *caller, const char *method,
+                            const void *request, void *ctx)
+{
+    const struct node *n = ctx;
+    struct slice name = slice_str(method);
+    bool has_tls = n->config->tls != NULL;
+    uint64_t node = tls_node_of(caller->certified);
+    if (slice_has_prefix(name, slice_str("/sherd.v1.Sql/")) ||
+        slice_has_prefix(name, slice_str("/grpc."))) {
+        return NULL;
+    }
+    const Sherd__V1__MetaJoinRequest *join =
+        strcmp(method, "/sherd.v1.Admin/Join") == 0 ? request : NULL;
+    if (join != NULL || slice_has_prefix(name, slice_str("/sherd.v1.Node/"))) {
+        bool is_itself =
+            node != 0 && (join == NULL || (join->node != NULL && join->node->address != NULL &&
+                                           join->node->address->node_id == node));
+        return !has_tls || is_itself
+                   ? NULL
+                   : status_sql(DENIED, "28000", "%s needs the calling node's certificate", method);
+    }
+    if (node != 0 ||
+        (!has_tls && (strcmp(method, "/sherd.v1.Admin/ClusterStatus") == 0 || !has_roles(n)))) {
+        return NULL;
+    }
+    if (n->router != NULL) {
+        return grpc_sql_superuser(f, caller);
+    }
+    return caller->certified != NULL && strcmp(caller->certified, "sherd") == 0
+               ? NULL
+               : status_hint(
+                     status_sql(
+                         DENIED, "28000",
+                         "this node is starting or has no router role, and cannot check logins"),
+                     "Show the certificate of role sherd, or ask another node.");
+}
+
+struct status *security_start(struct node *n)
+{
+    grpc_front_guard(n->front, guard, n);
+    security_reloaded(n);
+    if (n->config->tls == NULL) {
+        return NULL;
+    }
+    char *path = mem_printf("%s/" MARK, n->config->data_dir);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    struct status *st = fd < 0 || close(fd) != 0
+                            ? status_new(IO, "cannot write \"%s\": %s", path, strerror(errno))
+                            : NULL;
+    mem_free(path);
+    return st;
+}

@@ -1,0 +1,17 @@
+/* What a node asks of its configuration and of its callers (docs/SECURITY.md). */
+#ifndef SERVER_SECURITY_H
+#define SERVER_SECURITY_H
+
+#include "node.h"
+
+/* Before the data directory is made: beyond loopback it needs certificates or "insecure: true",
+ * unless it is there and has never had any. */
+struct status *security_check_start(const struct config *c) STATUS_MUST_CHECK;
+/* Once the front is made: guards its administration. */
+struct status *security_start(struct node *n) STATUS_MUST_CHECK;
+/* Certificates may be new. */
+void security_reloaded(struct node *n);
+/* What log and status warn of; NULL: nothing. */
+const char *security_warning(const struct node *n);
+
+#endif

@@ -1,0 +1,282 @@
+#!/usr/bin/python3
+"""docs/SECURITY.md: TLS on every port, certificates that are refused and replaced, passwords of roles, sql.access,
+administration, and privileges across nodes."""
+import os
+import shutil
+import signal
+import socket
+import ssl
+import struct
+import subprocess
+import sys
+import time
+import urllib.request
+
+import grpc
+import psycopg2
+
+from cluster import BIN, Cluster, query
+from server import SHERDD, Failed, Server, expect, expect_text, run_cases
+
+SHERD = os.path.abspath(os.path.join(BIN, "sherd"))
+HELLO_OF_NODE_2 = b"\x0a\x02\x08\x02"  # the first envelope of a node stream
+
+
+def sherd(*args, code=0, **env):
+    r = subprocess.run([SHERD, *map(str, args)], env={**os.environ, **env}, capture_output=True, text=True, timeout=60)
+    expect(r.returncode == code, f"sherd {args}: exit {r.returncode}\n{r.stdout}{r.stderr}")
+    return r.stdout + r.stderr
+
+
+def read(path):
+    with open(path) as f:
+        return f.read()
+
+
+def connect(port, user, **options):
+    c = psycopg2.connect(**{"host": "127.0.0.1", "port": port, "user": user, "dbname": "sherd", "connect_timeout": 20, **options})
+    c.autocommit = True
+    return c
+
+
+def fails(text, fn, *args, **options):
+    try:
+        fn(*args, **options)
+    except (psycopg2.Error, OSError) as e:
+        expect_text(str(e), text)
+        return e
+    raise Failed(f"no error \"{text}\"")
+
+
+def until(what, fn):
+    end = time.monotonic() + 30
+    while not fn():
+        expect(time.monotonic() < end, f"in vain: {what}")
+        time.sleep(0.02)
+
+
+def make_certs(folder, *roles):
+    sherd("cert", "create-ca", "--dir", folder)
+    sherd("cert", "create-node", 1, "127.0.0.1", "--dir", folder)
+    for role in roles:
+        sherd("cert", "create-client", role, "--dir", folder)
+    return folder
+
+
+def shown(folder, stem):
+    return {"sslcert": f"{folder}/{stem}.crt", "sslkey": f"{folder}/{stem}.key"}
+
+
+def expire(folder, stem):
+    subprocess.run(["openssl", "x509", "-in", f"{stem}.crt", "-CA", "ca.crt", "-CAkey", "ca.key", "-days", "0", "-out", "old"],
+                   cwd=folder, check=True, capture_output=True)
+    os.rename(f"{folder}/old", f"{folder}/{stem}.crt")
+
+
+def reload(pid, log):
+    before = read(log).count("SIGHUP")
+    os.kill(pid, signal.SIGHUP)
+    until("SIGHUP", lambda: read(log).count("SIGHUP") > before)
+
+
+class Secure(Cluster):
+    def cli(self, *args, **options):
+        return super().cli(*args, *(["--secure"] if args[:2] == ("local", "up") else []), **options)
+
+    @property
+    def certs(self):
+        return f"{self.dir}/certs"
+
+    def log(self, node):
+        return f"{self.dir}/node{node}/log/system.log"
+
+    def login(self, user="sherd", node=1, **options):
+        return connect(self.sql_port(node), user, **{"sslmode": "verify-full", "sslrootcert": f"{self.certs}/ca.crt",
+                                                     "password": read(f"{self.dir}/password").split()[0], **options})
+
+    def context(self):
+        return ssl.create_default_context(cafile=f"{self.certs}/ca.crt")
+
+    def health(self):
+        return urllib.request.urlopen(f"https://127.0.0.1:{self.port + 3}/metrics", context=self.context(), timeout=20).read().decode()
+
+
+def every_port(c):
+    db = c.login(channel_binding="require")
+    query(db, "CREATE TABLE t (k int PRIMARY KEY, v text) WITH (sharding = 'hash', shards = 3)")
+    large = os.urandom(300000).hex()
+    query(db, "INSERT INTO t SELECT g, %s FROM generate_series(1, 6) g", [large])
+    expect(query(c.login(node=2), "SELECT v FROM t") == [(large,)] * 6, "other rows")
+    fails("without SSL", c.login, sslmode="disable")
+    expect_text(sherd("sql", "-p", c.port + 1, "-c", "SELECT 1", code=2), "--certs")
+    expect_text(sherd("sql", "-p", c.port + 1, "--certs", c.certs, "-Atc", "SELECT count(*) FROM t"), "6")
+    expect_text(c.health(), "sherd_certificate_expiry_timestamp_seconds")
+    with socket.create_connection(("127.0.0.1", c.port + 3), 20) as s:
+        s.sendall(b"GET /health HTTP/1.0\r\n\r\n")
+        try:
+            expect(not s.recv(99).startswith(b"HTTP"), "an answer in the clear")
+        except ConnectionResetError:
+            pass
+
+
+def nodes_are_who_they_say(c):
+    cluster = int(sherd("status", "--json", "-p", c.port + 1, SHERD_CERTS=c.certs).split('"cluster_id":"')[1][:16], 16)
+    for stem, why in ((None, "did not return a certificate"), ("client.sherd", "not that of the node"), ("node.3", "not that of the node")):
+        context, before = c.context(), read(c.log(1)).count(why)
+        if stem:
+            context.load_cert_chain(*shown(c.certs, stem).values())
+        with context.wrap_socket(socket.create_connection(("127.0.0.1", c.port + 2), 20), server_hostname="localhost") as s:
+            if stem:
+                s.sendall(b"sherdrft\1\0" + struct.pack(">QQQ", cluster, 2, 1))
+            until(why, lambda: read(c.log(1)).count(why) > before)
+    credentials = grpc.ssl_channel_credentials(*(read(f"{c.certs}/{f}").encode() for f in ("ca.crt", "client.sherd.key", "client.sherd.crt")))
+    with grpc.secure_channel(f"127.0.0.1:{c.port + 1}", credentials, [("grpc.enable_http_proxy", 0)]) as channel:
+        for call in (channel.unary_unary("/sherd.v1.Admin/Join"), channel.unary_unary("/sherd.v1.Node/Identity"),
+                     lambda m, **o: list(channel.stream_stream("/sherd.v1.Node/Stream")(iter([HELLO_OF_NODE_2]), **o))):
+            try:
+                call(b"", timeout=20)
+                raise Failed("a client was taken for a node")
+            except grpc.RpcError as e:
+                expect_text(e.details(), "certificate")
+
+
+def passwords_and_certificates(c):
+    db, odd = c.login(), "pa\u00adss \u2168"  # clients prepare it to "pass IX"
+    query(db, "CREATE USER ann PASSWORD %s; ALTER ROLE ann SET work_mem = '5MB'; ALTER DATABASE sherd SET work_mem = '6MB'", [odd])
+    expect(query(c.login("ann", 2, password=odd), "SHOW work_mem") == [("5MB",)], "not its setting")
+    expect_text(query(db, "SELECT rolpassword FROM pg_authid WHERE rolname = 'ann'")[0][0], "SCRAM-SHA-256$4096:")
+    ask = ("sql", "-p", c.port + 21, "--certs", c.certs, "-U", "ann", "-Atc", "SELECT current_user")
+    expect_text(sherd(*ask, SHERD_PASSWORD=odd), "ann")
+    begin = time.monotonic()
+    for _ in range(4):
+        fails("password authentication failed", c.login, "ann")
+    expect(time.monotonic() - begin > 0.37, "no delay")
+    query(db, "ALTER ROLE ann VALID UNTIL '2001-01-01'")
+    fails("password authentication failed", c.login, "ann", 3, password=odd)
+    sherd(*ask, code=2, SHERD_PASSWORD=odd)
+    sherd("cert", "create-client", "ann", "--dir", c.certs)
+    ann = shown(c.certs, "client.ann")
+    expect_text(sherd(*ask), "ann")
+    fails("permission denied to set session authorization", query, c.login("ann", **ann), "SET SESSION AUTHORIZATION sherd")
+    fails("must be a superuser", query, c.login("ann", **ann), f"SELECT pg_terminate_backend({db.get_backend_pid()})")
+    fails("permission denied to set role", c.login, "ann", options="-c role=sherd", **ann)
+    fails("password authentication failed", c.login, "sherd", password="x", **ann)
+    expect_text(sherd("status", "-p", c.port + 1, code=1, SHERD_CERTS=c.certs, SHERD_USER="ann"), "must be superuser")
+    query(db, "REVOKE CONNECT ON DATABASE sherd FROM PUBLIC")
+    fails("permission denied for database", c.login, "ann", 2, **ann)
+    query(db, "GRANT CONNECT ON DATABASE sherd TO PUBLIC; ALTER ROLE ann NOLOGIN")
+    fails("not permitted to log in", c.login, "ann", 2, **ann)
+    expire(c.certs, "client.ann")
+    fails("", c.login, "ann", **ann)
+    until("the log tells why", lambda: "certificate has expired" in read(c.log(1)))
+    foreign = make_certs(f"{c.dir}/foreign", "sherd")
+    fails("certificate verify failed", c.login, sslrootcert=f"{foreign}/ca.crt")
+    fails("", c.login, password="x", **shown(foreign, "client.sherd"))
+    shutil.copy(f"{c.certs}/ca.crt", foreign)
+    expect(c.cli("status", "-p", str(c.port + 1), "--certs", foreign, check=False).returncode != 0, "a stranger administers")
+    os.remove(f"{foreign}/client.sherd.crt")
+    expect_text(sherd("status", "-p", c.port + 1, "--certs", foreign, code=1), "superuser's certificate")
+    sherd("status", "-p", c.port + 1, "--certs", foreign, SHERD_PASSWORD=read(f"{c.dir}/password").split()[0])
+
+
+def rights_hold_on_all_nodes_at_once(c):
+    db = c.login()
+    query(db, "CREATE USER bob PASSWORD 'b'; CREATE ROLE staff ROLE bob; CREATE TABLE pay (n int CHECK (n > 0), secret text)")
+    bob = c.login("bob", 3, password="b")
+    query(bob, "PREPARE look AS SELECT n FROM pay")
+    for _ in range(10):
+        query(db, "GRANT SELECT ON pay TO staff")
+        query(bob, "EXECUTE look")
+        query(db, "REVOKE SELECT ON pay FROM staff")
+        fails("permission denied", query, bob, "EXECUTE look")
+    query(db, "INSERT INTO pay VALUES (1, 'hidden'); GRANT UPDATE (n) ON pay TO staff")
+    expect("hidden" not in str(fails("check constraint", query, bob, "UPDATE pay SET n = 0")), "the error shows the row")
+    query(bob, "SET ROLE staff")
+    query(db, "REVOKE staff FROM bob")
+    fails("permission denied", query, bob, "UPDATE pay SET n = 2")
+
+
+def a_new_authority_without_a_restart(c):
+    def reload_all():
+        for n in (1, 2, 3):
+            reload(c.pid(n), c.log(n))
+    db, old = c.login(), shutil.copytree(c.certs, f"{c.dir}/old")
+    expect_text(sherd("cert", "create-ca", "--dir", c.certs, code=1), "--replace")
+    sherd("cert", "create-ca", "--replace", "--dir", c.certs)
+    reload_all()
+    for what in (("create-client", "sherd"), *(("create-node", n, "127.0.0.1") for n in (1, 2, 3))):
+        sherd("cert", *what, "--replace", "--dir", c.certs)
+    reload_all()
+    new = read(f"{c.certs}/ca.crt").replace(read(f"{old}/ca.crt"), "")
+    with open(f"{c.certs}/ca.crt", "w") as f:
+        f.write(new)
+    reload_all()
+    c.health()
+    fails("", c.login, password="x", **shown(old, "client.sherd"))
+    c.kill(3)
+    c.start(3)  # meets the others' new certificates on both of their ports
+    query(c.login(node=3), "DELETE FROM t")
+    expect(query(db, "SELECT count(*) FROM t") == [(0,)], "rows")
+    expire(c.certs, "node.1")
+    reload(c.pid(1), c.log(1))
+    expect_text(read(c.log(1)), "the old configuration stays")
+    c.login()
+
+
+def wrong_certificates_and_settings():
+    def check(s, *parts):
+        r = subprocess.run([SHERDD, "--check-config", s.config()], capture_output=True, text=True, timeout=60)
+        expect(r.returncode == bool(parts), r.stderr)
+        expect_text(r.stderr, *parts)
+    with Server(values={"node.listen": "0.0.0.0"}) as s:  # it is never started
+        check(s, "without certificates", "insecure: true")
+        os.mkdir(s.data)
+        open(f"{s.data}/identity", "w").close()
+        check(s)
+        open(f"{s.data}/secured", "w").close()
+        check(s, "without certificates")
+        s.values["insecure"] = "true"
+        check(s)
+        for rule, part in (("{method: trust}", "loopback"), ("{method: cert}", "tls.dir"), ("{network: 1.2.3.4/33}", "10.0.0.0/8")):
+            s.values["sql.access"] = f"[{rule}]"
+            check(s, part)
+        del s.values["insecure"], s.values["sql.access"]
+        certs = s.values["tls.dir"] = make_certs(f"{s.dir}/certs", "ann")
+        other = make_certs(f"{s.dir}/other")
+        for spoil, part in ((lambda: os.chmod(f"{certs}/node.1.key", 0o644), "open to all"),
+                            (lambda: shutil.copy(f"{other}/node.1.key", certs), "key beside it"),
+                            (lambda: expire(certs, "node.1"), "expired"),
+                            (lambda: shutil.copy(f"{other}/node.1.crt", certs), "not valid by ca.crt"),
+                            (lambda: sherd("cert", "create-node", 1, "db1", "--replace", "--dir", certs), "does not name the host"),
+                            (lambda: shutil.copy(f"{certs}/client.ann.crt", f"{certs}/node.1.crt"), "common name")):
+            spoil()
+            check(s, part)
+
+
+def rules_and_the_port_of_the_sdk():
+    with Server() as s:
+        sql, admin, sdk = s.ports["sql"], s.ports["grpc"], s.ports["sql"] + 4
+        s.values["ports.sdk"] = sdk
+        s.start()
+        query(s.connect(), "CREATE USER ann PASSWORD 'a'; CREATE USER bob; CREATE ROLE staff ROLE bob")
+        s.values["sql.access"] = ("[{network: 10.0.0.0/8, method: reject}, {user: ann, database: sherd, method: scram}, "
+                                  "{network: 127.0.0.0/8, user: +staff, method: trust}]")
+        s.config()
+        reload(s.process.pid, f"{s.dir}/log/system.log")
+        connect(sql, "bob")
+        connect(sql, "ann", password="a")
+        fails("password authentication failed", connect, sql, "ann", password="b")
+        fails("sql.access rejects", connect, sql, "ann", password="a", dbname="postgres")
+        sherd("sql", "-p", sdk, "-U", "bob", "-c", "SELECT 1")
+        expect_text(sherd("sql", "-p", sdk, "-c", "SELECT 1", code=2), 'host "127.0.0.1"')
+        expect_text(sherd("status", "-p", sdk, code=1), "unknown method")
+        expect_text(sherd("upgrade", "finish", "-p", admin, code=1, SHERD_USER="ann", SHERD_PASSWORD="a"), "must be superuser")
+        expect(s.stop() == 0, s.text())
+
+
+if __name__ == "__main__":
+    with Secure(3) as secure:
+        sys.exit(run_cases([*((f.__name__, lambda f=f: f(secure)) for f in (
+            every_port, nodes_are_who_they_say, passwords_and_certificates, rights_hold_on_all_nodes_at_once,
+            a_new_authority_without_a_restart)),
+            *((f.__name__, f) for f in (wrong_certificates_and_settings, rules_and_the_port_of_the_sdk))]))
