@@ -292,8 +292,10 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
 }
 
 int table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
-                         const struct plan_dep *deps, int ndeps, uint64_t *jobs, int cap)
+                         const struct plan_dep *deps, int ndeps, bool only_reads, uint64_t *jobs,
+                         int cap)
 {
+    (void)only_reads;
     (void)r;
     (void)t;
     (void)c;

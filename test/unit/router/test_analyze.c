@@ -81,7 +81,7 @@ static void errors_are_postgresqls(void **state)
         {"SELECT * FROM t JOIN u USING (nosuch)", "42703",
          "column \"nosuch\" specified in USING clause does not exist in left table", 0, NULL},
         {"SELECT CASE WHEN true THEN 1 ELSE now() END", "42804",
-         "CASE types integer and timestamp with time zone cannot be matched", 35, NULL},
+         "CASE types timestamp with time zone and integer cannot be matched", 28, NULL},
         {"SELECT 1 LIMIT 'x'", "22P02", "invalid input syntax for type bigint: \"x\"", 16, NULL},
         {"SELECT a FROM t LIMIT a", "42P10", "argument of LIMIT must not contain variables", 23,
          NULL},

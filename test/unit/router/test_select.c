@@ -101,10 +101,10 @@ static void functions_in_from_stand_side_by_side(void **state)
          "AS k) s WHERE (s.k).n = 2",
          "b c|(\"b c\",2)"},
         {"SELECT ROW(1, NULL, 'a\"b', '')", "(1,,\"a\"\"b\",\"\")"},
-        {"SELECT ROW(1, 2) ORDER BY 1", "ERROR 0A000"},
+        {"SELECT ROW(1, 2) ORDER BY 1", "(1,2)"},
         {"SELECT (ROW(1, 2)).f3", "ERROR 42703"},
-        {"SELECT s FROM (SELECT 1 AS x) s", "ERROR 0A000"}, /* a row, not its column */
-        {"SELECT count(s) FROM (SELECT NULL::int AS x) s", "ERROR 0A000"},
+        {"SELECT s FROM (SELECT 1 AS x) s", "(1)"}, /* a row, not its column */
+        {"SELECT count(s) FROM (SELECT NULL::int AS x) s", "1"},
     };
     RUN_CASES(*state, cases);
 }
