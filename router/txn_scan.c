@@ -550,6 +550,17 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
 static struct op *scan_create(struct arena *a, struct txn *t, const struct fragment *fragment,
                               bool is_ordered);
 
+/* A part of sc's work: it reads the same state. */
+static struct op *scan_within(struct arena *a, const struct scan *sc, const struct fragment *fr,
+                              bool is_ordered)
+{
+    struct scan *part = CONTAINER_OF(scan_create(a, sc->t, fr, is_ordered), struct scan, op);
+    part->is_current = sc->is_current;
+    part->is_unrecorded = sc->is_unrecorded;
+    part->current_ts = sc->current_ts;
+    return &part->op;
+}
+
 /* Reads rows of other shards by their keys, as points of the primary index. */
 static struct op *scan_by_keys(struct arena *a, struct scan *sc, const struct slice *keys,
                                size_t count, bool with_key)
@@ -573,10 +584,7 @@ static struct op *scan_by_keys(struct arena *a, struct scan *sc, const struct sl
         fr.spans[i].is_point = true;
     }
     qsort(fr.spans, count, sizeof(*fr.spans), compare_spans);
-    struct op *op = scan_create(a, sc->t, &fr, false);
-    CONTAINER_OF(op, struct scan, op)->is_current = sc->is_current;
-    CONTAINER_OF(op, struct scan, op)->is_unrecorded = sc->is_unrecorded;
-    return op;
+    return scan_within(a, sc, &fr, false);
 }
 
 static struct status *start_missed(struct scan *sc, const Sherd__V1__ReadReply *page)
@@ -725,9 +733,10 @@ static struct op *ordered_lookup_create(struct scan *sc)
     fr.nrow_columns = 0;
     fr.ncolumns = 0;
     fr.ngroups = fr.naggs = fr.nsort = 0;
-    fr.limit = -1;
+    bool keeps_all = sc->fr.filter == NULL && sc->fr.lock == LOCK_NONE && sc->fr.nsort == 0;
+    fr.limit = keeps_all ? fr.limit : -1;
     fr.lock = LOCK_NONE;
-    o->keys = scan_create(sc->a, sc->t, &fr, true);
+    o->keys = scan_within(sc->a, sc, &fr, true);
     return &o->op;
 }
 
@@ -754,6 +763,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     }
     if (sc->fr.is_lookup && sc->is_ordered && !is_in_one_shard(sc)) {
         TRY(txn_snapshot(f, t)); /* keys and rows are read apart: never at LATEST */
+        TRY(sc->is_current ? meta_timestamp(f, t->router->meta, &sc->current_ts) : NULL);
         sc->ordered = ordered_lookup_create(sc);
         return NULL;
     }

@@ -47,7 +47,7 @@ STATEMENTS = [
     ("create table b (x varchar(0))", "22023"),
     ("create table b (x numeric(2000))", "22023"),
     ("create table b (x int) with (nope = 7)", "22023"),
-    ("create table b (x int) partition by range (x)", "0A000", ""),
+    ("create table b (x int) partition by range (y)", "42703", ""),
     ("drop table if exists b", ""),
     ("create temp table b (x int)", ""),
     ("drop table if exists b", ""),
