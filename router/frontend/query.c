@@ -454,7 +454,7 @@ static struct status *describe_message(struct conn *c, struct slice body)
     if (!reader_ok(&r) || reader_left(&r) > 0) {
         return damaged("Describe");
     }
-    const struct plan_column *cols;
+    const struct plan_column *cols = NULL;
     const int16_t *formats = NULL;
     int ncols, nformats = 0;
     if (what == 'S') {
@@ -481,7 +481,7 @@ static struct status *describe_message(struct conn *c, struct slice body)
     } else {
         return status_sql(INVALID, "08P01", "invalid DESCRIBE message subtype %d", what);
     }
-    if (ncols > 0) {
+    if (cols != NULL) { /* SELECT FROM t has rows without columns */
         put_row_description(&c->out, session_encoding(c->session), cols, ncols, formats, nformats);
     } else {
         put_message(&c->out, 'n');

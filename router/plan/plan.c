@@ -591,7 +591,7 @@ bool plan_writes(const struct plan *p)
 
 int plan_columns(const struct plan *p, const struct plan_column **out)
 {
-    *out = p->q->columns;
+    *out = p->q->ncolumns > 0 || p->tag == PLAN_SELECT ? p->q->columns : NULL;
     return p->q->ncolumns;
 }
 

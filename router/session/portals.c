@@ -164,7 +164,7 @@ static struct status *tell(struct fiber *f, struct portal *p, const struct batch
         const struct plan_column *cols;
         int n = plan_columns(p->plan, &cols);
         p->wants_columns = false;
-        if (n > 0 || plan_tag(p->plan) == PLAN_SELECT) {
+        if (cols != NULL) {
             TRY(p->sink->columns(f, p->sink, cols, n));
         }
     }

@@ -59,7 +59,7 @@ int prepared_columns(const struct prepared *p, const struct plan_column **out)
         .name = "QUERY PLAN", .type = TYPE_TEXT, .typmod = -1};
     const PgQuery__Node *n = p->index >= 0 ? parsed_node(p->parsed, p->index) : NULL;
     bool is_explain = n != NULL && n->node_case == PG_QUERY__NODE__NODE_EXPLAIN_STMT;
-    *out = is_explain ? &explain_column : p->shown;
+    *out = is_explain ? &explain_column : p->nshown > 0 ? p->shown : NULL;
     return is_explain ? 1 : p->nshown;
 }
 

@@ -123,6 +123,7 @@ struct status *session_prepare(struct fiber *f, struct session *s, struct slice 
 struct prepared *session_prepared(struct session *s,
                                   struct slice name); /* NULL: 26000 is for the caller */
 int prepared_params(const struct prepared *p, const type_oid **out);
+/* NULL in *out: it gives no rows. */
 int prepared_columns(const struct prepared *p, const struct plan_column **out);
 void session_close_prepared(struct session *s, struct slice name);
 /* The arena in which the front end decodes parameter values for the next bind. */

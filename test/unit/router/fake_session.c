@@ -471,8 +471,8 @@ int prepared_params(const struct prepared *p, const type_oid **out)
 
 int prepared_columns(const struct prepared *p, const struct plan_column **out)
 {
-    *out = two_columns;
-    return strncmp(p->sql, "rows", 4) == 0 || strncmp(p->sql, "echo", 4) == 0 ? 2 : 0;
+    *out = strncmp(p->sql, "rows", 4) == 0 || strncmp(p->sql, "echo", 4) == 0 ? two_columns : NULL;
+    return *out != NULL ? 2 : 0;
 }
 
 void session_close_prepared(struct session *s, struct slice name)
