@@ -543,22 +543,6 @@ FUNC(fn_same)
     return NULL;
 }
 
-/* pg_get_expr(text, relation, is_pretty): without the parentheses around all of it. */
-FUNC(fn_get_expr)
-{
-    struct slice s = datum_slice(&args[0]);
-    int depth = 0;
-    bool is_whole = args[2].i != 0 && s.len > 2 && s.data[0] == '(' && s.data[s.len - 1] == ')';
-    bool is_quoted = false;
-    for (size_t i = 0; i + 1 < s.len && is_whole; i++) {
-        is_quoted ^= s.data[i] == '\'';
-        depth += is_quoted ? 0 : (s.data[i] == '(') - (s.data[i] == ')');
-        is_whole = depth > 0;
-    }
-    *out = is_whole ? datum_bytes(slice_make(s.data + 1, s.len - 2)) : args[0];
-    return NULL;
-}
-
 FUNC(fn_none)
 {
     return status_new(UNSUPPORTED, "this function has no implementation here");

@@ -764,8 +764,8 @@
     F(1290, "quote_nullable", NULL, SCALAR, STABLE, 0, 0, T(TEXT), ARGS(T(ANYELEMENT)), fn_quote_nullable) \
     F(320, "width_bucket", NULL, SCALAR, IMMUTABLE, STRICT, 0, T(INT4), ARGS(T(FLOAT8), T(FLOAT8), T(FLOAT8), T(INT4)), fn_fwidth_bucket) \
     F(12022, "nullif", NULL, SCALAR, IMMUTABLE, 0, 0, T(ANYELEMENT), ARGS(T(ANYELEMENT), T(ANYELEMENT)), fn_nullif) \
-    F(1716, "pg_get_expr", NULL, SCALAR, STABLE, STRICT, 0, T(TEXT), ARGS(T(TEXT), T(OID)), fn_same) \
-    F(2509, "pg_get_expr", NULL, SCALAR, STABLE, STRICT, 0, T(TEXT), ARGS(T(TEXT), T(OID), T(BOOL)), fn_get_expr)
+    F(1716, "pg_get_expr", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(TEXT), T(OID)), fn_none) \
+    F(2509, "pg_get_expr", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(TEXT), T(OID), T(BOOL)), fn_none)
 
 #define FUNC_ROWS_SESSION(F) \
     F(1216, "col_description", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID), T(INT4)), fn_none) \

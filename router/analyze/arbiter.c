@@ -5,6 +5,7 @@
 #include "analyze.h"
 
 #include "plan/index_use.h"
+#include "view.h"
 
 struct target {
     int n;
@@ -130,7 +131,7 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d,
     }
     bool by_name = inf->conname != NULL && inf->conname[0] != '\0';
     struct target target = {0};
-    TRY(by_name ? NULL : read_target(z, t, inf, &target));
+    TRY(by_name ? NULL : read_target(z, view_target_face(z, d), inf, &target));
     for (size_t i = 0; i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
         bool is_meant =

@@ -9,13 +9,14 @@
 #include "dml.h"
 #include "record.h"
 #include "rights.h"
+#include "view.h"
 
 #include "ddl/system.h"
 #include "rel_facts.h"
 
 enum { CURRENT_OF = 12028 };
 
-struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv, const char *verb,
+struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv,
                             const Sherd__V1__TableDesc **out)
 {
     const struct system_table *sys;
@@ -31,13 +32,6 @@ struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv, con
     }
     if ((*out)->materialized != 0) {
         return status_sql(INVALID, "42809", "cannot change materialized view \"%s\"", (*out)->name);
-    }
-    if ((*out)->view_sql != NULL && (*out)->view_sql[0] != '\0') {
-        return at(
-            z,
-            status_hint(status_sql(INVALID, "55000", "cannot %s view \"%s\"", verb, (*out)->name),
-                        "Write to the tables behind it."),
-            rv->location);
     }
     query_depends(z->q, *out);
     return NULL;
@@ -59,6 +53,39 @@ static struct status *no_column(struct analyzer *z, const Sherd__V1__TableDesc *
               status_sql(INVALID, "42703", "column \"%s\" of relation \"%s\" does not exist", name,
                          t->name),
               location);
+}
+
+/* The statement with its target: *out_rel scans the table, *out_item has the columns that it names. */
+static struct status *open_target(struct analyzer *z, enum plan_tag tag,
+                                  const PgQuery__RangeVar *rv, struct dml **out,
+                                  struct rel **out_rel, struct nsitem **out_item)
+{
+    const Sherd__V1__TableDesc *t;
+    TRY(target_table(z, rv, &t));
+    struct dml *d = *out = dml_new(z, tag, t);
+    const char *alias = rv->alias != NULL ? rv->alias->aliasname : t->name;
+    if (table_has_view(t)) {
+        TRY(view_target_open(z, d, t, out_rel, out_item));
+        (*out_item)->name = arena_strdup(z->a, alias);
+    } else {
+        *out_rel = table_rel(z, t, alias, out_item);
+        (*out_rel)->is_only = !rv->inh;
+        rights_of_target(z, *out_item, d);
+    }
+    d->old_vars = (*out_rel)->col_vars;
+    return NULL;
+}
+
+/* The column of the table that the statement's name means. */
+static struct status *target_column(struct analyzer *z, const struct dml *d,
+                                    const PgQuery__ResTarget *rt, const Sherd__V1__ColumnDesc **out)
+{
+    const Sherd__V1__TableDesc *t = d->view != NULL ? d->view->view : d->table;
+    *out = table_column(t, rt->name);
+    if (*out == NULL || table_is_hidden(t, *out)) {
+        return no_column(z, t, rt->name, rt->location);
+    }
+    return d->view != NULL ? view_target_column(d, (*out)->ordinal, out) : NULL;
 }
 
 static bool is_generated(const Sherd__V1__ColumnDesc *c)
@@ -141,9 +168,15 @@ struct status *insert_columns(struct insert_state *in)
 {
     struct analyzer *z = in->z;
     const Sherd__V1__TableDesc *t = in->t;
-    in->ordinals = ARENA_ARRAY(z->a, int, t->n_columns + in->s->n_cols + 1);
-    in->parts = ARENA_ARRAY(z->a, const PgQuery__ResTarget *, t->n_columns + in->s->n_cols + 1);
+    const struct view_target *v = in->d->view;
+    size_t room = (v != NULL ? v->view : t)->n_columns + in->s->n_cols + 1;
+    in->ordinals = ARENA_ARRAY(z->a, int, room);
+    in->parts = ARENA_ARRAY(z->a, const PgQuery__ResTarget *, room);
     in->is_listed = in->s->n_cols > 0;
+    if (!in->is_listed && v != NULL) {
+        in->ncols = (int)v->view->n_columns; /* only those that get a value need be the table's */
+        return NULL;
+    }
     if (!in->is_listed) {
         for (size_t i = 0; i < t->n_columns; i++) {
             if (!t->columns[i]->dropped && !table_is_hidden(t, t->columns[i])) {
@@ -154,13 +187,11 @@ struct status *insert_columns(struct insert_state *in)
     }
     for (size_t i = 0; i < in->s->n_cols; i++) {
         const PgQuery__ResTarget *rt = in->s->cols[i]->res_target;
-        const Sherd__V1__ColumnDesc *c = table_column(t, rt->name);
-        if (c == NULL || table_is_hidden(t, c)) {
-            return no_column(z, t, rt->name, rt->location);
-        }
+        const Sherd__V1__ColumnDesc *c = NULL;
+        TRY(target_column(z, in->d, rt, &c));
         in->parts[in->ncols] = rt->n_indirection > 0 ? rt : NULL;
         for (int k = 0; k < in->ncols; k++) {
-            if (in->ordinals[k] == (int)c->ordinal &&
+            if (strcmp(in->s->cols[k]->res_target->name, rt->name) == 0 &&
                 (in->parts[k] == NULL || in->parts[in->ncols] == NULL)) {
                 return at(z,
                           status_sql(INVALID, "42701", "column \"%s\" specified more than once",
@@ -222,6 +253,21 @@ static struct status *insert_given(struct insert_state *in, const Sherd__V1__Col
     return NULL;
 }
 
+/* A view may have one column of the table under two names. */
+static struct status *insert_through_view(struct insert_state *in, int n)
+{
+    for (int i = 0; i < n; i++) {
+        const Sherd__V1__ColumnDesc *c = in->d->table->columns[in->ordinals[i]];
+        TRY(in->is_listed ? NULL : view_target_column(in->d, (size_t)i, &c));
+        in->ordinals[i] = (int)c->ordinal;
+        if (in->parts[i] == NULL && insert_continues(in, i)) {
+            return status_sql(INVALID, "42601", "multiple assignments to same column \"%s\"",
+                              c->name);
+        }
+    }
+    return NULL;
+}
+
 struct status *insert_count(struct insert_state *in, int n, int location)
 {
     if (n > in->ncols) {
@@ -234,6 +280,7 @@ struct status *insert_count(struct insert_state *in, int n, int location)
                   status_sql(INVALID, "42601", "INSERT has more target columns than expressions"),
                   in->s->cols[n]->res_target->location);
     }
+    TRY(in->d->view != NULL ? insert_through_view(in, n) : NULL);
     rights_note_inserted(in->z, in->d, in->ordinals, n);
     return NULL;
 }
@@ -391,10 +438,10 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
     ex->name = "excluded";
     ex->schema = NULL;
     ex->table = NULL;
-    ex->row_type = type_user(USER_ROW, in->t->id);
+    ex->row_type = type_user(USER_ROW, target->table->id);
     ex->vars = ARENA_ARRAY(z->a, int, target->ncols + 1);
     for (int c = 0; c < target->ncols; c++) {
-        ex->vars[c] = d->row_vars[z->q->vars[target->vars[c]].ordinal];
+        ex->vars[c] = excluded_var(z, d, target->vars[c]);
     }
     TRY(scope_add(z, sc, target, -1));
     sc->first_rival = sc->nitems; /* the table may be called so, too */
@@ -412,8 +459,11 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
     struct insert_state in = {.z = z, .s = s};
     in.sc = scope_new(z, parent);
     TRY(analyze_with(z, in.sc, s->with_clause));
-    TRY(target_table(z, s->relation, "insert into", &in.t));
-    struct dml *d = in.d = *out = dml_new(z, PLAN_INSERT, in.t);
+    struct nsitem *target = NULL;
+    struct rel *self = NULL;
+    TRY(open_target(z, PLAN_INSERT, s->relation, out, &self, &target));
+    struct dml *d = in.d = *out;
+    in.t = view_target_face(z, d);
     TRY(insert_columns(&in));
     const PgQuery__SelectStmt *sel = s->select_stmt == NULL ? NULL : s->select_stmt->select_stmt;
     struct rel *r = NULL;
@@ -436,11 +486,6 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
         d->row_vars[i] = query_var(z->q, c->name, c->type, c->typmod);
     }
     d->block = (struct block){.rel = r, .nouts = d->ncolumns, .outs = d->row_vars};
-    struct nsitem *target;
-    const char *alias = s->relation->alias != NULL ? s->relation->alias->aliasname : in.t->name;
-    struct rel *self = table_rel(z, in.t, alias, &target);
-    d->old_vars = self->col_vars;
-    rights_of_target(z, target, d);
     TRY(on_conflict(&in, target));
     struct scope *rs = scope_beside(z, in.sc);
     rs->inserted = d;
@@ -560,7 +605,8 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
         if (rt->n_indirection > 0) {
             return at(z, part_default(), rt->location);
         }
-        return column_default(z, d->table, c, out);
+        const Sherd__V1__TableDesc *named = d->view != NULL ? d->view->view : d->table;
+        return column_default(z, named, table_column(named, rt->name), out);
     }
     if (is_generated(c) || c->identity == 1) {
         return status_detail(
@@ -585,17 +631,15 @@ struct status *set_list(struct analyzer *z, struct scope *sc, struct dml *d,
     bool *in_parts = ARENA_ARRAY(z->a, bool, d->ncolumns + 1);
     for (size_t i = 0; i < n; i++) {
         const PgQuery__ResTarget *rt = list[i]->res_target;
-        const Sherd__V1__ColumnDesc *c = table_column(d->table, rt->name);
-        if (c == NULL || table_is_hidden(d->table, c)) {
-            return no_column(z, d->table, rt->name, rt->location);
-        }
+        const Sherd__V1__ColumnDesc *c = NULL;
+        TRY(target_column(z, d, rt, &c));
         struct set_item *item = NULL;
         for (int k = 0; k < d->nsets; k++) {
             item = d->sets[k].ordinal == (int)c->ordinal ? &d->sets[k] : item;
         }
         if (item != NULL && (rt->n_indirection == 0 || !in_parts[c->ordinal])) {
             return status_sql(INVALID, "42601", "multiple assignments to same column \"%s\"",
-                              rt->name);
+                              c->name);
         }
         in_parts[c->ordinal] = rt->n_indirection > 0;
         struct expr *before = item != NULL            ? item->value
@@ -642,19 +686,16 @@ struct change {
 static struct status *change(struct analyzer *z, struct scope *parent, const struct change *c,
                              struct dml **out)
 {
-    const Sherd__V1__TableDesc *t;
     const PgQuery__RangeVar *rv = c->relation;
     bool is_update = c->tag == PLAN_UPDATE;
     struct scope *sc = scope_new(z, parent);
     TRY(analyze_with(z, sc, c->with));
-    TRY(target_table(z, rv, is_update ? "update" : "delete from", &t));
-    struct dml *d = *out = dml_new(z, c->tag, t);
-    struct nsitem *target;
-    struct rel *self = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &target),
-               *r = self;
-    d->old_vars = d->row_vars = self->col_vars;
-    self->is_only = !rv->inh;
-    rights_of_target(z, target, d);
+    struct nsitem *target = NULL;
+    struct rel *self = NULL;
+    TRY(open_target(z, c->tag, rv, out, &self, &target));
+    struct dml *d = *out;
+    struct rel *r = self;
+    d->row_vars = d->old_vars;
     TRY(scope_add(z, sc, target, rv->location));
     if (c->nfrom > 0) {
         struct rel *other;
@@ -673,14 +714,14 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
     if (is_update) {
         TRY(set_list(z, sc, d, c->sets, c->nsets));
     }
-    if (c->where != NULL) {
-        struct expr *cond;
-        TRY(analyze_cond(z, sc, c->where, "WHERE", &cond));
-        r = rel_filter(z->q, r, cond);
-    }
+    struct expr *cond = NULL;
+    TRY(c->where != NULL ? analyze_cond(z, sc, c->where, "WHERE", &cond) : NULL);
+    TRY(view_target_where(z, d->view, &cond));
+    r = rel_filter(z->q, r, cond);
     self->lock = is_update ? update_lock(d) : LOCK_UPDATE;
+    TRY(returning(z, sc, d, c->returning, c->nreturning));
     d->block = (struct block){.rel = r, .nouts = r->nvars, .outs = r->vars};
-    return returning(z, sc, d, c->returning, c->nreturning);
+    return NULL;
 }
 
 struct status *analyze_write(struct analyzer *z, struct scope *parent, const PgQuery__Node *n,

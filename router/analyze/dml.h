@@ -4,8 +4,8 @@
 
 #include "analyze.h"
 
-/* A table that can be written to. */
-struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv, const char *verb,
+/* A table or view that can be written to. */
+struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv,
                             const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
 struct dml *dml_new(struct analyzer *z, enum plan_tag tag, const Sherd__V1__TableDesc *t);
 

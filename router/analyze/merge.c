@@ -77,7 +77,7 @@ static struct status *merge_target(struct analyzer *z, const PgQuery__RangeVar *
                                         "cannot execute MERGE on relation \"%s\"", (*out)->name),
                              "This operation is not supported for views.");
     }
-    return target_table(z, rv, "merge into", out);
+    return target_table(z, rv, out);
 }
 
 /* Rows without a match have no columns of the target. */

@@ -54,6 +54,7 @@ struct rights_use *rights_of_item(struct analyzer *z, const struct nsitem *it)
         u->columns[i] = (struct rights_column){.attnum = is_hidden  ? 0
                                                          : has_rows ? v->attnum
                                                                     : (uint32_t)i + 1,
+                                               .ordinal = v->ordinal,
                                                .var = it->vars[i],
                                                .reads = v->reads};
     }
@@ -109,7 +110,7 @@ static void need_column(struct rights_use *u, int ordinal, uint32_t right)
 {
     u->needs |= right;
     for (int i = 0; i < u->ncolumns; i++) {
-        u->columns[i].needs |= u->columns[i].var == u->dml->old_vars[ordinal] ? right : 0;
+        u->columns[i].needs |= u->columns[i].ordinal == ordinal ? right : 0;
     }
 }
 

@@ -24,6 +24,7 @@ struct rights_view {                    /* the text of a view or a policy is bei
 
 struct rights_column {
     uint32_t attnum;
+    int ordinal;    /* of a target: in the table that is written */
     int var, reads; /* and how often it had been read before this use */
     uint32_t needs;
 };

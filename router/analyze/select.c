@@ -849,7 +849,6 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
         TRY(cte_check_recursion(z, self, s));
         TRY(setop_order(z, sc, s, out));
         TRY(limit_rel(z, sc, s, &out->rel));
-        trace_select(z, s, out);
     } else if (s->n_values_lists > 0) {
         TRY(values(z, sc, s, out));
         TRY(setop_order(z, sc, s, out));
@@ -857,6 +856,7 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
     } else {
         TRY(simple(z, sc, s, out));
     }
+    trace_select(z, s, out);
     if (out_scope != NULL) {
         *out_scope = sc;
     }

@@ -255,6 +255,7 @@ static struct status *open_query(struct analyzer *z, struct dml *d, struct view_
         d->table = t;
         d->ncolumns = (int)t->n_columns;
         *out_rel = table_rel(z, t, t->name, &it);
+        (*out_rel)->is_only = !rv->inh;
         rights_of_target(z, it, d);
     }
     v->rights = z->rights_view;

@@ -11,6 +11,7 @@
 #include "row_type.h"
 #include "system_internal.h"
 #include "type.h"
+#include "view.h"
 
 #include "base/check.h"
 #include "partition.h"
@@ -275,7 +276,7 @@ static struct status *drop_dependents(struct ddl *d, uint32_t table_id, const ch
         TRY(views_reading_column(d, t, column, &view));
         if (view != NULL) {
             what = arena_printf(d->a, "view %s", view->name);
-            sql = arena_printf(d->a, "DROP VIEW %s CASCADE", table_ref(d, view));
+            sql = view_drop_text(d, view);
         }
         for (size_t i = 0; i < t->n_columns && sql == NULL; i++) {
             const Sherd__V1__ColumnDesc *g = t->columns[i];
@@ -399,7 +400,7 @@ struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
         TRY(expr_text(d, t->name, c->def, &col->default_sql));
         col->default_sql = type_default(d, col, c->def, col->default_sql);
         TRY(column_default_expr(d, t, col, &e));
-        col->has_default = true;
+        col->has_default = !default_is_none(col, c->def);
     }
     return commit_table(d, t);
 }

@@ -9,6 +9,7 @@
 #include "router_internal.h"
 #include "system_internal.h"
 #include "tuning.h"
+#include "view.h"
 
 #define AT(x) PG_QUERY__ALTER_TABLE_TYPE__AT_##x
 
@@ -98,25 +99,21 @@ struct status *alter_other_relation(struct ddl *d, const struct relation *r,
                              c->subtype == AT(SetStatistics))) {
         return tune_index(d, r, c);
     }
-    const PgQuery__List *l =
-        c->def != NULL && c->def->node_case == PG_QUERY__NODE__NODE_LIST ? c->def->list : NULL;
+    bool is_view = r->index == NULL && r->sequence == NULL;
+    if (is_view && (c->subtype == AT(SetRelOptions) || c->subtype == AT(ResetRelOptions))) {
+        return view_alter_options(d, r->table, c);
+    }
     switch (c->subtype) {
-    case AT(SetRelOptions):
-        if (l != NULL && r->sequence == NULL) {
-            return check_view_options(d, l->n_items, l->items);
-        }
-        break;
-    case AT(ResetRelOptions):
     case AT(SetLogged):
     case AT(SetUnLogged):
         return NULL;
     case AT(SetTableSpace):
         return check_tablespace(c->name);
     case AT(ColumnDefault):
-        return status_hint(
-            status_new(UNSUPPORTED, "defaults of columns of a view are not supported"),
-            "Views are read-only.");
-
+        if (is_view) {
+            return alter_default(d, r->table, c);
+        }
+        break;
     default:
         break;
     }

@@ -153,7 +153,7 @@ static struct status *column_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
             return refuse_two(t, col, "multiple default values specified");
         }
         g->value = true;
-        col->has_default = true;
+        col->has_default = !default_is_none(col, c->raw_expr);
         char *sql;
         TRY(expr_text(d, t->name, c->raw_expr, &sql));
         col->default_sql = type_default(d, col, c->raw_expr, sql);

@@ -51,7 +51,8 @@ static const struct parameter of_indexes[] = {
 };
 
 static const struct parameter of_views[] = {
-    {"security_barrier", BOOLEAN, 0, 0}, /* there are no rights that a function could go round */
+    {"check_option", OTHER, 0, 0},
+    {"security_barrier", BOOLEAN, 0, 0},
     {"security_invoker", BOOLEAN, 0, 0},
     {NULL, OTHER, 0, 0},
 };

@@ -9,6 +9,7 @@
 #include "row_type.h"
 #include "system_internal.h"
 #include "type.h"
+#include "view.h"
 
 static struct status *name_taken(struct ddl *d, uint32_t schema, const char *name)
 {
@@ -173,15 +174,8 @@ static struct status *rename_one_column(struct ddl *d, const Sherd__V1__TableDes
         return status_sql(ALREADY_EXISTS, "42701",
                           "column \"%s\" of relation \"%s\" already exists", s->newname, old->name);
     }
-    const Sherd__V1__TableDesc *view;
     TRY(row_type_refuse_named(d, old->id, s->subname));
-    TRY(views_reading_column(d, old, s->subname, &view));
-    if (view != NULL) {
-        return status_hint(status_new(UNSUPPORTED,
-                                      "column \"%s\", which view %s reads, cannot be renamed",
-                                      s->subname, view->name),
-                           "Drop the view, rename the column, and create the view again.");
-    }
+    TRY(views_bind_readers(d, old, s->subname));
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
     TRY(rename_in_texts(d, t, s->subname, s->newname));

@@ -3,6 +3,7 @@
 #include "access.h"
 #include "constraints.h"
 #include "ddl.h"
+#include "print/print.h"
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
@@ -430,10 +431,10 @@ FILL(pg_attrdef)
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__TableDesc *t = l.v[i];
         for (size_t k = 0; k < t->n_columns; k++) {
-            const char *text = column_is_visible(t, t->columns[k])
-                                   ? default_text(&x->env, m.a, t, t->columns[k])
-                                   : NULL;
-            if (text != NULL) {
+            const Sherd__V1__ColumnDesc *c = t->columns[k];
+            if (column_is_visible(t, c) &&
+                (c->generated_sql[0] != '\0' || (c->has_default && c->identity == 0))) {
+                const char *text = node_tree(m.a, NODE_DEFAULT, c->ordinal, t->id);
                 put_oid(&m, attrdef_oid(t, t->columns[k]));
                 put_oid(&m, t->id);
                 put_int(&m, t->columns[k]->attnum);
@@ -455,7 +456,7 @@ static uint32_t column_collation_oid(const Sherd__V1__ColumnDesc *c)
 static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
                       const Sherd__V1__IndexDesc *ix)
 {
-    struct buf exprs = {0};
+    bool has_exprs = false;
     int n = (int)ix->n_columns, all = n + (int)ix->n_included;
     int64_t *keys = ARENA_ARRAY(m->a, int64_t, all + 1),
             *options = ARENA_ARRAY(m->a, int64_t, n + 1);
@@ -464,10 +465,7 @@ static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
     for (int i = 0; i < n; i++) {
         const Sherd__V1__IndexColumn *c = ix->columns[i];
         keys[i] = t->columns[c->ordinal]->attnum; /* 0: an expression */
-        if (t->columns[c->ordinal]->is_virtual) {
-            buf_printf(&exprs, "%s%s", exprs.len > 0 ? ", " : "",
-                       t->columns[c->ordinal]->generated_sql);
-        }
+        has_exprs |= t->columns[c->ordinal]->is_virtual;
         options[i] = (c->desc ? 1 : 0) | (c->nulls_first ? 2 : 0);
         const struct opclass *named = index_opclass(t, ix, (size_t)i);
         classes[i] = named != NULL ? named->oid : type_opclass(t->columns[c->ordinal]->type);
@@ -497,11 +495,9 @@ static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
     put_ints(m, collations, n);
     put_ints(m, classes, n);
     put_ints(m, options, n);
-    put_text(m, exprs.len > 0 ? arena_strndup(m->a, exprs.data, exprs.len) : NULL);
-    buf_deinit(&exprs);
-    put_text(m, ix->where_sql != NULL && ix->where_sql[0] != '\0'
-                    ? arena_printf(m->a, "(%s)", ix->where_sql)
-                    : NULL);
+    put_text(m, has_exprs ? node_tree(m->a, NODE_KEYS, ix->index_id, t->id) : NULL);
+    put_text(m, ix->where_sql[0] != '\0' ? node_tree(m->a, NODE_PREDICATE, ix->index_id, t->id)
+                                         : NULL);
     row_end(m);
 }
 
@@ -644,7 +640,7 @@ static void constraints_of_table(struct row_maker *m, const Sherd__V1__TableDesc
         if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
             uint32_t *ordinals = ARENA_ARRAY(m->a, uint32_t, t->n_columns + 1);
             r.type = 'c';
-            r.check = arena_printf(m->a, "(%s)", types_shown(&m->x->env, m->a, k->check_sql));
+            r.check = node_tree(m->a, NODE_CHECK, k->oid, t->id);
             r.n = check_columns(t, k->check_sql, ordinals);
             r.ordinals = ordinals;
         } else {
@@ -835,7 +831,7 @@ FILL(pg_matviews)
             put_null(&m);
             put_bool(&m, t->n_indexes > 1);
             put_bool(&m, t->materialized == 2);
-            put_text(&m, view_text(&x->env, m.a, t));
+            put_text(&m, print_view(&x->env, m.a, t, false, 0));
             row_end(&m);
         }
     }
@@ -863,7 +859,7 @@ FILL(pg_views)
             put_text(&m, schema_name(m.c, l.v[i]->schema_id));
             put_text(&m, l.v[i]->name);
             put_text(&m, l.v[i]->owner);
-            put_text(&m, view_text(&x->env, m.a, l.v[i]));
+            put_text(&m, print_view(&x->env, m.a, l.v[i], false, 0));
             row_end(&m);
         }
     }

@@ -1,10 +1,10 @@
 /*
  * Definitions as SQL text, as PostgreSQL's ruleutils writes them: what psql, pg_dump-like tools and
- * reflection libraries read back. Expressions are kept as the user's text, so they come out as
- * written, not as PostgreSQL would print its tree.
+ * reflection libraries read back. Expressions in them come from print/.
  */
 #include "constraints.h"
 #include "ddl.h"
+#include "print/print.h"
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
@@ -67,31 +67,12 @@ static const char *finish(struct arena *a, struct buf *b)
     return s;
 }
 
-/* A text that is one string literal, quotes and all. */
-static bool is_literal(const char *s)
-{
-    size_t n = strlen(s);
-    if (n < 2 || s[0] != '\'' || s[n - 1] != '\'') {
-        return false;
-    }
-    for (size_t i = 1; i + 1 < n; i++) {
-        if (s[i] == '\'') {
-            if (s[i + 1] != '\'' || i + 2 >= n) {
-                return false;
-            }
-            i++;
-        }
-    }
-    return true;
-}
-
 const char *default_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
-                         const Sherd__V1__ColumnDesc *c)
+                         const Sherd__V1__ColumnDesc *c, bool is_pretty)
 {
-    (void)t;
-    if (c->generated_sql != NULL && c->generated_sql[0] != '\0') {
-        return has_operator(c->generated_sql) ? arena_printf(a, "(%s)", c->generated_sql)
-                                              : c->generated_sql;
+    struct print_form form = {.is_pretty = is_pretty, .type = c->type, .typmod = c->typmod};
+    if (column_is_generated(c)) {
+        return print_expr(env, a, t, c->generated_sql, form);
     }
     if (!c->has_default || c->identity != 0) {
         return NULL;
@@ -100,58 +81,31 @@ const char *default_text(const struct plan_env *env, struct arena *a, const Sher
     if (sequence != 0) { /* older descriptors have its name of then */
         return expr_shown(env, a, default_of_sequence(a, sequence));
     }
-    if (is_literal(c->default_sql)) {
-        const struct type_info *ti = type_find(c->type);
-        if (ti->category == 'N' || c->type == TYPE_BOOL) {
-            /* PostgreSQL folds '0' for a number to 0. */
-            return arena_strndup(a, c->default_sql + 1, strlen(c->default_sql) - 2);
-        }
-        return arena_printf(a, "%s::%s", c->default_sql,
-                            c->type == TYPE_BPCHAR ? "bpchar"
-                                                   : type_shown(a, env->io, c->type, -1));
-    }
-    const char *text = expr_shown(env, a, c->default_sql);
-    return has_operator(text) ? arena_printf(a, "(%s)", text) : text;
+    return print_expr(env, a, NULL, c->default_sql, form);
 }
 
 /* ---- indexes ---- */
 
-/* "f(...)" and nothing else. */
-static bool is_call(const char *s)
-{
-    size_t name = strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.\"");
-    int depth = 0;
-    bool is_quoted = false;
-    for (const char *p = s + name; name > 0 && *p != '\0'; p++) {
-        is_quoted ^= *p == '\'';
-        depth += is_quoted ? 0 : (*p == '(') - (*p == ')');
-        if (depth == 0 && !is_quoted) {
-            return p[0] == ')' && p[1] == '\0';
-        }
-    }
-    return false;
-}
-
 /* A column, or an expression as it has to stand there. */
 static const char *key_text(const struct plan_env *env, struct arena *a,
-                            const Sherd__V1__ColumnDesc *c)
+                            const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c,
+                            bool is_pretty)
 {
-    if (!c->is_virtual) {
-        return quote_name(a, c->name);
-    }
-    const char *text = expr_shown(env, a, c->generated_sql);
-    return is_call(text) ? text : arena_printf(a, "(%s)", text);
+    return c->is_virtual ? print_expr(env, a, t, c->generated_sql,
+                                      (struct print_form){.is_pretty = is_pretty, .is_key = true})
+                         : quote_name(a, c->name);
 }
 
 const char *index_key_text(const struct plan_env *env, struct arena *a,
-                           const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, int n)
+                           const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, int n,
+                           bool is_pretty)
 {
     if (n > (int)ix->n_columns && n <= (int)(ix->n_columns + ix->n_included)) {
         return quote_name(a, t->columns[ix->included[(size_t)n - ix->n_columns - 1]]->name);
     }
     return n < 1 || (size_t)n > ix->n_columns
                ? ""
-               : key_text(env, a, t->columns[ix->columns[n - 1]->ordinal]);
+               : key_text(env, a, t, t->columns[ix->columns[n - 1]->ordinal], is_pretty);
 }
 
 static void put_included(struct buf *b, struct arena *a, const Sherd__V1__TableDesc *t,
@@ -181,7 +135,8 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
                             : c->desc                    ? " DESC NULLS LAST"
                             : !c->desc && c->nulls_first ? " NULLS FIRST"
                                                          : "";
-        buf_printf(&b, "%s%s", i > 0 ? ", " : "", key_text(env, a, t->columns[c->ordinal]));
+        buf_printf(&b, "%s%s", i > 0 ? ", " : "",
+                   key_text(env, a, t, t->columns[c->ordinal], is_pretty));
         if (c->collation != 0 && c->collation != t->columns[c->ordinal]->collation) {
             buf_printf(&b, " COLLATE %s", collation_shown(env, a, c->collation));
         }
@@ -198,8 +153,7 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
     put_included(&b, a, t, ix);
     buf_printf(&b, "%s", ix->nulls_not_distinct ? " NULLS NOT DISTINCT" : "");
     if (ix->where_sql != NULL && ix->where_sql[0] != '\0') {
-        const char *where = expr_shown(env, a, ix->where_sql);
-        buf_printf(&b, has_operator(where) && !is_pretty ? " WHERE (%s)" : " WHERE %s", where);
+        buf_printf(&b, " WHERE %s", print_test(env, a, t, ix->where_sql, is_pretty));
     }
     return finish(a, &b);
 }
@@ -255,10 +209,8 @@ const char *constraint_text(const struct plan_env *env, struct arena *a,
     const char *not_valid = arena_printf(a, "%s%s", k->no_inherit ? " NO INHERIT" : "",
                                          k->validated ? "" : " NOT VALID");
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
-        return is_pretty
-                   ? arena_printf(a, "CHECK (%s)%s", types_shown(env, a, k->check_sql), not_valid)
-                   : arena_printf(a, "CHECK ((%s))%s", types_shown(env, a, k->check_sql),
-                                  not_valid);
+        return arena_printf(a, "CHECK (%s)%s", print_test(env, a, t, k->check_sql, is_pretty),
+                            not_valid);
     }
     const Sherd__V1__TableDesc *ref = catalog_table_by_id(env->catalog, k->ref_table_id);
     if (ref == NULL) {
@@ -283,13 +235,4 @@ const char *constraint_text(const struct plan_env *env, struct arena *a,
     }
     buf_printf(&b, "%s%s", deferral_text(k->deferral), not_valid);
     return finish(a, &b);
-}
-
-const char *view_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t)
-{
-    const char *s = types_shown(env, a, t->view_sql);
-    while (*s == ' ' || *s == '\n' || *s == '\t' || *s == '\r') {
-        s++;
-    }
-    return arena_printf(a, " %s;", s);
 }

@@ -5,6 +5,7 @@
  * Nothing of it is stored: it is read off the descriptors. A view's rule has the oid of the view,
  * and the constraint of a key that of its index; their classes tell them apart.
  */
+#include "analyze/view.h"
 #include "ddl.h"
 #include "system_internal.h"
 
@@ -161,11 +162,29 @@ static struct status *see_relation(ProtobufCMessage *message, void *ctx)
     return NULL;
 }
 
+static void of_source(struct row_maker *m, struct object_address rule,
+                      const Sherd__V1__ViewSource *s)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, s->id);
+    if (t == NULL || s->n_used == 0) {
+        depend_row(m, rule, whole(CLASS_PG_CLASS, s->id), 'n');
+    }
+    for (size_t i = 0; t != NULL && i < s->n_used && s->used[i] < t->n_columns; i++) {
+        depend_row(m, rule, column_of(t, s->used[i]), 'n');
+    }
+}
+
 static struct status *of_view(struct fiber *f, struct row_maker *m, const Sherd__V1__TableDesc *t)
 {
     struct view_reads v = {.m = m, .rule = whole(CLASS_PG_REWRITE, t->id)};
     struct parsed *p;
     depend_row(m, v.rule, whole(CLASS_PG_CLASS, t->id), 'i');
+    for (size_t i = 0; i < t->n_sources; i++) {
+        of_source(m, v.rule, t->sources[i]);
+    }
+    if (t->n_sources > 0) {
+        return NULL;
+    }
     TRY(parse_sql(f, slice_str(t->view_sql), &p));
     struct status *st = tree_each((ProtobufCMessage *)parsed_node(p, 0), see_relation, &v);
     parsed_free(p);
@@ -179,7 +198,8 @@ static bool may_read(const struct row_maker *m, const Sherd__V1__TableDesc *view
     const struct system_wanted *w = m->x->wanted;
     for (int i = 0; i < w->n; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, (uint32_t)w->values[i].i);
-        if (t == view || strchr(t->name, '"') != NULL || strstr(view->view_sql, t->name) != NULL) {
+        if (t == view || view_source(view, t->id) != NULL || strchr(t->name, '"') != NULL ||
+            strstr(view->view_sql, t->name) != NULL) {
             return true;
         }
     }

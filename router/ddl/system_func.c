@@ -5,7 +5,9 @@
  * One table from name to handler; a name that is not there is answered by *out_known = false.
  */
 #include "access.h"
+#include "analyze/view.h"
 #include "ddl.h"
+#include "print/print.h"
 #include "system_call.h"
 
 #include "../session/session_internal.h"
@@ -251,7 +253,7 @@ static struct status *fn_indexdef(struct call *q)
     }
     int column = q->nargs > 1 ? (int)q->args[1].i : 0;
     bool is_pretty = q->nargs > 2 && q->args[2].i != 0;
-    say(q, column != 0 ? index_key_text(&q->x->env, q->a, r.table, r.index, column)
+    say(q, column != 0 ? index_key_text(&q->x->env, q->a, r.table, r.index, column, is_pretty)
                        : index_text(&q->x->env, q->a, r.table, r.index, is_pretty));
     return NULL;
 }
@@ -271,10 +273,36 @@ static struct status *fn_viewdef(struct call *q)
     }
     if (r.table == NULL || r.index != NULL ||
         (!table_is_view(r.table) && r.table->materialized == 0)) {
-        say(q, "Not a view");
+        say(q, NULL);
         return NULL;
     }
-    say(q, view_text(&q->x->env, q->a, r.table));
+    bool wraps = q->nargs > 1 && takes(q, 1, TYPE_INT4);
+    say(q, print_view(&q->x->env, q->a, r.table, wraps || (q->nargs > 1 && q->args[1].i != 0),
+                      wraps ? (int)q->args[1].i : 0));
+    return NULL;
+}
+
+/* The only rules are those of views, with their oids. */
+static struct status *fn_ruledef(struct call *q)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(q->c, oid_arg(q, 0));
+    bool is_pretty = q->nargs > 1 && q->args[1].i != 0;
+    struct plan_env env = q->x->env;
+    if (t == NULL || t->database_id != env.database_id || t->view_sql[0] == '\0') {
+        say(q, NULL);
+        return NULL;
+    }
+    const char *query = print_view(&env, q->a, t, is_pretty, 0);
+    env.search_path_count = is_pretty ? env.search_path_count : 0;
+    say(q, arena_printf(q->a, "CREATE RULE \"_RETURN\" AS\n    ON SELECT TO %s DO INSTEAD %s",
+                        table_text(&env, q->a, t), query));
+    return NULL;
+}
+
+static struct status *fn_expr(struct call *q)
+{
+    const char *tree = arena_strndup(q->a, q->args[0].p, q->args[0].len);
+    say(q, node_tree_text(&q->x->env, q->a, tree, q->nargs > 2 && q->args[2].i != 0));
     return NULL;
 }
 
@@ -431,17 +459,22 @@ static struct status *fn_privilege(struct call *q)
 /* What INSERT, UPDATE and DELETE may do: bits 3, 2 and 4. */
 static struct status *fn_relation_is_updatable(struct call *q)
 {
-    struct relation r;
-    bool is_table = find_oid(q, oid_arg(q, 0), &r) && r.table != NULL && r.index == NULL &&
-                    !table_is_view(r.table);
-    *q->out = datum_int(is_table ? 28 : 0);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(q->c, oid_arg(q, 0));
+    struct view_abilities can = {0};
+    TRY(t != NULL ? view_abilities(q->f, &q->x->env, q->a, t, &can) : NULL);
+    *q->out = datum_int(can.can_update ? 28 : can.can_delete ? 16 : 0);
     return NULL;
 }
 
 static struct status *fn_column_is_updatable(struct call *q)
 {
-    TRY(fn_relation_is_updatable(q));
-    *q->out = datum_bool(q->out->i != 0);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(q->c, oid_arg(q, 0));
+    struct view_abilities can = {0};
+    int64_t n = q->args[1].i;
+    TRY(t != NULL ? view_abilities(q->f, &q->x->env, q->a, t, &can) : NULL);
+    *q->out =
+        datum_bool(t != NULL && can.can_update && n > 0 &&
+                   (can.columns == NULL || ((size_t)n <= t->n_columns && can.columns[n - 1])));
     return NULL;
 }
 
@@ -621,6 +654,7 @@ static const struct {
     {"pg_filenode_relation", fn_relation_filenode},
     {"pg_function_is_visible", fn_member_is_visible},
     {"pg_get_constraintdef", fn_constraintdef},
+    {"pg_get_expr", fn_expr},
     {"pg_get_function_arguments", fn_function_arguments},
     {"pg_get_function_identity_arguments", fn_function_identity},
     {"pg_get_function_result", fn_function_result},
@@ -628,7 +662,7 @@ static const struct {
     {"pg_get_indexdef", fn_indexdef},
     {"pg_get_partition_constraintdef", fn_partition},
     {"pg_get_partkeydef", fn_partition},
-    {"pg_get_ruledef", fn_null},
+    {"pg_get_ruledef", fn_ruledef},
     {"pg_get_serial_sequence", fn_serial_sequence},
     {"pg_get_statisticsobjdef", fn_statistics},
     {"pg_get_statisticsobjdef_columns", fn_statistics},

@@ -4,8 +4,10 @@
  * tell apart yet.
  */
 #include "access.h"
+#include "analyze/view.h"
 #include "constraints.h"
 #include "ddl.h"
+#include "print/print.h"
 #include "system_internal.h"
 
 #include "base/check.h"
@@ -80,12 +82,13 @@ FILL(info_schemata)
 
 /* ---- tables, views ---- */
 
-static void table_row(struct info *i, uint32_t schema, const char *name, bool is_view)
+static void table_row(struct info *i, uint32_t schema, const char *name, bool is_view,
+                      bool can_insert)
 {
     put_object(i, schema, name);
     put_text(&i->m, is_view ? "VIEW" : "BASE TABLE");
     put_nulls(&i->m, 5);
-    put_yes_no(&i->m, !is_view);
+    put_yes_no(&i->m, can_insert);
     put_yes_no(&i->m, false);
     put_null(&i->m);
     row_end(&i->m);
@@ -93,17 +96,19 @@ static void table_row(struct info *i, uint32_t schema, const char *name, bool is
 
 FILL(info_tables)
 {
-    FILL_UNUSED(f);
     struct info i;
     info_begin(&i, x, rows, "tables");
     for (int k = 0; k < system_table_count(); k++) {
         const struct system_table *t = system_table_at(k);
-        table_row(&i, system_schema_oid(t), t->name, system_table_kind(t) == 'v');
+        table_row(&i, system_schema_oid(t), t->name, system_table_kind(t) == 'v',
+                  system_table_kind(t) != 'v');
     }
     struct table_list l = tables_wanted(&i.m);
     for (int k = 0; k < l.n; k++) {
         if (relation_is_listed(&i.m, l.v[k], 0)) {
-            table_row(&i, l.v[k]->schema_id, l.v[k]->name, table_is_view(l.v[k]));
+            struct view_abilities can;
+            TRY(view_abilities(f, &x->env, i.m.a, l.v[k], &can));
+            table_row(&i, l.v[k]->schema_id, l.v[k]->name, table_is_view(l.v[k]), can.can_update);
         }
     }
     return NULL;
@@ -111,7 +116,6 @@ FILL(info_tables)
 
 FILL(info_views)
 {
-    FILL_UNUSED(f);
     struct info i;
     info_begin(&i, x, rows, "views");
     struct table_list l = tables_wanted(&i.m);
@@ -120,10 +124,14 @@ FILL(info_views)
             continue;
         }
         put_object(&i, l.v[k]->schema_id, l.v[k]->name);
-        put_text(&i.m, view_text(&x->env, i.m.a, l.v[k]));
-        put_text(&i.m, "NONE");
-        for (int n = 0; n < 5; n++) {
-            put_yes_no(&i.m, false);
+        put_text(&i.m, print_view(&x->env, i.m.a, l.v[k], false, 0));
+        struct view_abilities can;
+        TRY(view_abilities(f, &x->env, i.m.a, l.v[k], &can));
+        put_text(&i.m, l.v[k]->check_option == CHECK_OPTION_NONE    ? "NONE"
+                       : l.v[k]->check_option == CHECK_OPTION_LOCAL ? "LOCAL"
+                                                                    : "CASCADED");
+        for (int n = 0; n < 5; n++) { /* the last three: by triggers */
+            put_yes_no(&i.m, n < 2 && can.can_update);
         }
         row_end(&i.m);
     }
@@ -231,7 +239,6 @@ static void column_row(struct info *i, const struct column *c)
 
 FILL(info_columns)
 {
-    FILL_UNUSED(f);
     struct info i;
     info_begin(&i, x, rows, "columns");
     for (int k = 0; k < system_table_count(); k++) {
@@ -251,6 +258,8 @@ FILL(info_columns)
     struct table_list l = tables_wanted(&i.m);
     for (int k = 0; k < l.n; k++) {
         const Sherd__V1__TableDesc *t = l.v[k];
+        struct view_abilities can;
+        TRY(view_abilities(f, &x->env, i.m.a, l.v[k], &can));
         for (size_t n = 0; n < t->n_columns; n++) {
             const Sherd__V1__ColumnDesc *d = t->columns[n];
             if (!column_is_visible(t, d) || !relation_is_listed(&i.m, t, d->attnum)) {
@@ -261,15 +270,15 @@ FILL(info_columns)
                 .schema = t->schema_id,
                 .table = t->name,
                 .name = d->name,
-                .default_text = is_generated ? NULL : default_text(&x->env, i.m.a, t, d),
-                .generated = is_generated ? default_text(&x->env, i.m.a, t, d) : NULL,
+                .default_text = is_generated ? NULL : default_text(&x->env, i.m.a, t, d, false),
+                .generated = is_generated ? default_text(&x->env, i.m.a, t, d, false) : NULL,
                 .attnum = (int)d->attnum,
                 .type = d->type,
                 .domain = d->domain,
                 .collation = d->collation,
                 .typmod = d->typmod,
                 .is_nullable = !d->not_null,
-                .is_updatable = !table_is_view(t),
+                .is_updatable = !table_is_view(t) || can.columns[n],
                 .identity = d->identity,
                 .sequence = catalog_sequence_by_id(i.m.c, d->sequence_id)};
             column_row(&i, &c);
@@ -298,7 +307,10 @@ static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
     put_nulls(m, 3);
     put_collation_name(m, t->collation);
     put_number_facts(m, &measures);
-    put_text(m, t->has_default ? expr_shown(&m->x->env, m->a, t->default_sql) : NULL);
+    put_text(m, t->has_default
+                    ? print_expr(&m->x->env, m->a, NULL, t->default_sql,
+                                 (struct print_form){.type = t->base_type, .typmod = t->typmod})
+                    : NULL);
     put_object(i, SCHEMA_OID_PG_CATALOG, base->name);
     put_nulls(m, 4);
     put_text(m, "1");
@@ -486,7 +498,8 @@ FILL(info_check_constraints)
             if (d->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
                 put_object(&i, l.v[k]->schema_id, d->name);
                 put_text(&i.m,
-                         arena_printf(i.m.a, "(%s)", types_shown(&x->env, i.m.a, d->check_sql)));
+                         arena_printf(i.m.a, "(%s)",
+                                      print_test(&x->env, i.m.a, l.v[k], d->check_sql, false)));
                 row_end(&i.m);
             }
         }

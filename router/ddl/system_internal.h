@@ -158,18 +158,25 @@ const char *relation_text(const struct plan_env *env, struct arena *a, const str
 const char *table_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t);
 /* A column's default as pg_get_expr() shows it, or NULL. */
 const char *default_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
-                         const Sherd__V1__ColumnDesc *c);
+                         const Sherd__V1__ColumnDesc *c, bool is_pretty);
 const char *index_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
                        const Sherd__V1__IndexDesc *ix, bool is_pretty);
 /* The n-th key (from 1) alone; "" when there is none. */
 const char *index_key_text(const struct plan_env *env, struct arena *a,
-                           const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, int n);
+                           const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, int n,
+                           bool is_pretty);
 const char *key_constraint_text(struct arena *a, const Sherd__V1__TableDesc *t,
                                 const Sherd__V1__IndexDesc *ix);
 const char *constraint_text(const struct plan_env *env, struct arena *a,
                             const Sherd__V1__TableDesc *t, const Sherd__V1__ConstraintDesc *k,
                             bool is_pretty);
-const char *view_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t);
+/* What stands for an expression in the catalogs, by the ordinal of its column, the oid of its check or the id of its
+ * index; and pg_get_expr() of that (system_expr.c). */
+enum node_tree_kind { NODE_DEFAULT, NODE_CHECK, NODE_KEYS, NODE_PREDICATE };
+const char *node_tree(struct arena *a, enum node_tree_kind kind, uint32_t number,
+                      uint32_t table_id);
+const char *node_tree_text(const struct plan_env *env, struct arena *a, const char *tree,
+                           bool is_pretty);
 /* The kept text with the names of users' types (type_names.c). */
 const char *types_shown(const struct plan_env *env, struct arena *a, const char *sql);
 /* "mood", "s.mood[]": appended; false: there is none. */

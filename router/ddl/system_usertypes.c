@@ -1,6 +1,7 @@
 /* System relations of users' types: their rows of pg_type, pg_enum. */
 #include "access.h"
 #include "ddl.h"
+#include "print/print.h"
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
@@ -51,7 +52,10 @@ static void type_row(const struct typed_row *r)
     put_int(m, r->base != NULL && r->base->element != 0);
     put_oid(m, d == NULL ? 0 : d->collation != 0 ? d->collation : type_collation(d->base_type));
     const char *given =
-        d != NULL && d->has_default ? expr_shown(&m->x->env, m->a, d->default_sql) : NULL;
+        d != NULL && d->has_default
+            ? print_expr(&m->x->env, m->a, NULL, d->default_sql,
+                         (struct print_form){.type = d->base_type, .typmod = d->typmod})
+            : NULL;
     put_text(m, given);
     put_text(m, given);
     put_acl(m, ACL_TYPE, m->v[0].i == type_desc_oid(r->desc) ? r->desc->id : 0, 0);
@@ -204,7 +208,7 @@ static bool see_checks(void *ctx, const Sherd__V1__TypeDesc *t)
         put_int(m, 0);
         put_bool(m, false);
         put_nulls(m, 7);
-        put_text(m, arena_printf(m->a, "(%s)", types_shown(&m->x->env, m->a, k->check_sql)));
+        put_text(m, print_domain_check(&m->x->env, m->a, t, k->check_sql, false));
         row_end(m);
     }
     return true;
@@ -218,6 +222,7 @@ void domain_constraint_rows(struct row_maker *m)
 struct check_search {
     uint32_t oid;
     const Sherd__V1__ConstraintDesc *found;
+    const Sherd__V1__TypeDesc *domain;
 };
 
 static bool see_check(void *ctx, const Sherd__V1__TypeDesc *t)
@@ -226,6 +231,7 @@ static bool see_check(void *ctx, const Sherd__V1__TypeDesc *t)
     for (size_t i = 0; i < t->n_checks; i++) {
         s->found = t->checks[i]->oid == s->oid ? t->checks[i] : s->found;
     }
+    s->domain = t;
     return s->found == NULL;
 }
 
@@ -234,7 +240,11 @@ const char *domain_check_text(const struct plan_env *env, struct arena *a, uint3
 {
     struct check_search s = {.oid = oid};
     catalog_each_type(env->catalog, see_check, &s);
-    return s.found != NULL ? constraint_text(env, a, NULL, s.found, is_pretty) : NULL;
+    return s.found != NULL
+               ? arena_printf(a, "CHECK (%s)%s",
+                              print_domain_check(env, a, s.domain, s.found->check_sql, is_pretty),
+                              s.found->validated ? "" : " NOT VALID")
+               : NULL;
 }
 
 static bool see_labels(void *ctx, const Sherd__V1__TypeDesc *t)

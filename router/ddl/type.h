@@ -73,6 +73,8 @@ void type_forget_uses(struct ddl *d, uint32_t id);
 struct status *type_settle(struct ddl *d, PgQuery__TypeName *t) STATUS_MUST_CHECK;
 /* The same for a node that may name a collation, or a range type as a function. */
 struct status *type_settle_other(struct ddl *d, ProtobufCMessage *m) STATUS_MUST_CHECK;
+/* DEFAULT NULL, unless it overrules a domain's default or PostgreSQL keeps it for its length. */
+bool default_is_none(const Sherd__V1__ColumnDesc *c, const PgQuery__Node *value);
 /* A plain literal becomes one of the column's type, when a user has made that. */
 char *type_default(struct ddl *d, const Sherd__V1__ColumnDesc *c, const PgQuery__Node *value,
                    char *sql);

@@ -15,6 +15,7 @@
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
+#include "view.h"
 
 #include <stdio.h>
 
@@ -92,11 +93,19 @@ struct status *type_settle_other(struct ddl *d, ProtobufCMessage *m)
     return NULL;
 }
 
+bool default_is_none(const Sherd__V1__ColumnDesc *c, const PgQuery__Node *value)
+{
+    return value->node_case == PG_QUERY__NODE__NODE_A_CONST && value->a_const->isnull &&
+           c->domain == 0 && (c->typmod < 0 || c->type == TYPE_INTERVAL);
+}
+
 char *type_default(struct ddl *d, const Sherd__V1__ColumnDesc *c, const PgQuery__Node *value,
                    char *sql)
 {
-    return type_is_user(c->type) && value->node_case == PG_QUERY__NODE__NODE_A_CONST &&
-                   value->a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL
+    bool is_literal = value->node_case == PG_QUERY__NODE__NODE_A_CONST &&
+                      value->a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL;
+    return type_is_user(c->type) &&
+                   (is_literal || value->node_case == PG_QUERY__NODE__NODE_ROW_EXPR)
                ? arena_printf(d->a, "%s::\"#%u\"", sql, c->type)
                : sql;
 }

@@ -3,6 +3,7 @@
 
 #include "alter.h"
 #include "router_internal.h"
+#include "tuning.h"
 
 #include "analyze/view.h"
 
@@ -36,6 +37,7 @@ static struct status *set_options(struct ddl *d, Sherd__V1__TableDesc *view, siz
                                   PgQuery__Node **options, bool is_reset)
 {
     TRY(is_reset ? NULL : check_view_options(d, n, options));
+    tuning_merge(d, n, options, is_reset, &view->n_options, &view->options);
     for (size_t i = 0; i < n; i++) {
         const PgQuery__DefElem *e = options[i]->def_elem;
         TRY(set_option(d, view, e->defname, is_reset ? NULL : option_text(d, e)));
@@ -67,10 +69,13 @@ struct status *view_options(struct ddl *d, Sherd__V1__TableDesc *view, const PgQ
         if (view->check_option != CHECK_OPTION_NONE) {
             return status_new(INVALID, "parameter \"check_option\" specified more than once");
         }
-        TRY(set_option(d, view, "check_option",
-                       s->with_check_option == PG_QUERY__VIEW_CHECK_OPTION__LOCAL_CHECK_OPTION
-                           ? "local"
-                           : "cascaded"));
+        const char *level = s->with_check_option == PG_QUERY__VIEW_CHECK_OPTION__LOCAL_CHECK_OPTION
+                                ? "local"
+                                : "cascaded";
+        TRY(set_option(d, view, "check_option", level));
+        view->options = arena_grow(d->a, view->options, sizeof(char *) * view->n_options,
+                                   sizeof(char *) * (view->n_options + 1));
+        view->options[view->n_options++] = arena_printf(d->a, "check_option=%s", level);
     }
     return check_writable(d, view);
 }

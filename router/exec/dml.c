@@ -42,6 +42,7 @@ static struct datum *null_column(struct arena *a, int n)
 struct status *returning_rows(struct run *r, const struct plan_write *pw, const struct batch *rows,
                               const struct batch *input, struct batch_list *out)
 {
+    TRY(view_checks_judge(r, pw, rows));
     int n = pw->nreturning;
     if (n == 0 || rows->nrows == 0) {
         return NULL;
@@ -115,9 +116,7 @@ static struct status *insert_one(struct run *r, const struct plan_write *pw, str
 {
     struct batch *rows = insert_chunk(a, &pw->t, b);
     TRY(rows_complete(r, &pw->t, a, rows, true));
-    if (pw->nreturning > 0) {
-        TRY(returning_rows(r, pw, rows, NULL, returned));
-    }
+    TRY(returning_rows(r, pw, rows, NULL, returned));
     TRY(insert_rows(r, &pw->t, w, a, rows, is_last));
     r->x->rows_affected += (uint64_t)rows->nrows;
     return NULL;

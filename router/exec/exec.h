@@ -203,6 +203,9 @@ struct slice writer_key(struct writer *w, const Sherd__V1__IndexDesc *ix, const 
  * ordinal; columns may be replaced by others of the arena. */
 struct status *rows_complete(struct run *r, const struct table_write *t, struct arena *a,
                              struct batch *rows, bool is_insert) STATUS_MUST_CHECK;
+/* 44000 for a new row that a view WITH CHECK OPTION would not show. returning_rows() asks it. */
+struct status *view_checks_judge(struct run *r, const struct plan_write *pw,
+                                 const struct batch *rows) STATUS_MUST_CHECK;
 struct datum *row_of(struct arena *a, const struct batch *rows, int i);
 struct batch *batch_of_row(struct arena *a, const Sherd__V1__TableDesc *t, struct datum *row);
 /* The first of n new hidden keys. */

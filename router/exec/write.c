@@ -11,6 +11,7 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/opclass.h"
+#include "analyze/view.h"
 #include "base/check.h"
 #include "base/turn.h"
 #include "base/version.h"
@@ -157,6 +158,26 @@ static struct status *failing_row(const struct type_io *io, struct status *st,
                        b.len > 0 ? (const char *)b.data : "");
     buf_deinit(&b);
     return st;
+}
+
+struct status *view_checks_judge(struct run *r, const struct plan_write *pw,
+                                 const struct batch *rows)
+{
+    for (const struct view_check *c = pw->view_checks; c != NULL && rows->nrows > 0; c = c->next) {
+        TRY(arena_reserve(r->arena, sizeof(struct datum) * (size_t)rows->nrows));
+        struct datum *holds = ARENA_ARRAY(r->arena, struct datum, rows->nrows);
+        TRY(expr_eval(&r->eval, c->cond, rows, NULL, rows->nrows, holds));
+        for (int i = 0; i < rows->nrows; i++) {
+            if (holds[i].is_null || holds[i].i == 0) {
+                return failing_row(r->x->env.io,
+                                   status_sql(CONSTRAINT, "44000",
+                                              "new row violates check option for view \"%s\"",
+                                              c->view),
+                                   &pw->t, rows, i);
+            }
+        }
+    }
+    return NULL;
 }
 
 /* Hidden keys: milliseconds, then random bits, rising on a router. One that exists (of another

@@ -10,6 +10,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/rights.h"
+#include "analyze/view.h"
 #include "partition.h"
 
 const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *child,
@@ -337,7 +338,8 @@ static struct change_plan *change_in_shards(struct planner *p, const struct plan
 {
     const struct table_write *t = &w->t;
     bool is_delete = w->dml->tag == PLAN_DELETE;
-    if (t->policy_checks != NULL || !is_rows_only(w->dml, t, is_delete) || !is_row_scan(w, input)) {
+    if (t->policy_checks != NULL || w->view_checks != NULL || !is_rows_only(w->dml, t, is_delete) ||
+        !is_row_scan(w, input)) {
         return NULL;
     }
     for (int i = 0; i < w->nreturning; i++) {
@@ -409,6 +411,18 @@ static void take_policy_checks(struct planner *p, const struct dml *d, struct ta
     }
 }
 
+static void take_view_checks(struct planner *p, const struct dml *d, struct plan_write *w)
+{
+    struct view_check **end = &w->view_checks;
+    for (const struct view_check *c = d->view_checks; c != NULL; c = c->next) {
+        *end = ARENA_NEW(p->a, struct view_check);
+        **end =
+            (struct view_check){NULL, c->view, to_positions(p, c->cond, d->ncolumns, d->old_vars)};
+        w->returns_selects |= expr_has_kind(c->cond, EXPR_SUBPLAN);
+        end = &(*end)->next;
+    }
+}
+
 struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *input,
                                struct plan_write **out)
 {
@@ -419,6 +433,7 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     bool is_merge = d->tag == PLAN_MERGE;
     TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
     take_policy_checks(p, d, &w->t);
+    take_view_checks(p, d, w);
     int n, *layout = row_layout(p, d, input, &n);
     w->nreturning = d->nreturning;
     w->returning = ARENA_ARRAY(p->a, struct expr *, d->nreturning + 1);

@@ -116,12 +116,30 @@ static const char *bound(struct printer *p, const PgQuery__Node *n, type_oid typ
     return n != NULL ? term_typed(p, print_term(p, n), type).text : "";
 }
 
+/* (t).a is t.a; NULL: the node is no whole row with such a column. */
+static const struct from_column *column_of_row(const struct printer *p, const PgQuery__Node *n,
+                                               const char *name)
+{
+    const struct trace_note *note = trace_find(p->trace, n);
+    const struct from_entry *e =
+        note != NULL && note->ncolumns == 0 && name != NULL ? note->entry : NULL;
+    for (int i = 0; e != NULL && i < e->ncolumns; i++) {
+        const struct from_column *c = &e->columns[i];
+        if (c->name != NULL && !(c->has_alias && e->source != NULL) && strcmp(c->name, name) == 0) {
+            return c;
+        }
+    }
+    return NULL;
+}
+
 /* Up to a '*' at its end. */
 static struct term indirection(struct printer *p, const PgQuery__AIndirection *ind)
 {
     struct term t = print_term(p, ind->arg);
     type_oid container = 0; /* of the run of subscripts that goes on */
-    for (size_t i = 0; i < ind->n_indirection; i++) {
+    const struct from_column *c = column_of_row(p, ind->arg, node_string(ind->indirection[0]));
+    t = c != NULL ? print_column(p, c) : t;
+    for (size_t i = c != NULL; i < ind->n_indirection; i++) {
         const PgQuery__Node *n = ind->indirection[i];
         if (node_string(n) != NULL) {
             t = field(p, t, node_string(n));

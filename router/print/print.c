@@ -70,6 +70,10 @@ const char *print_expr(const struct plan_env *env, struct arena *a, const Sherd_
         r = r.kind == TERM_LITERAL && form.type == TYPE_INTERVAL
                 ? term_const(&x.p, r.value, form.type, form.typmod)
                 : term_typed(&x.p, r, form.type != 0 ? form.type : TYPE_TEXT);
+        if (form.type != 0 &&
+            (r.type != form.type || (form.typmod > 0 && e->typmod != form.typmod))) {
+            r.text = term_inside(&x.p, r, TERM_CAST, true); /* of the cast that is not shown */
+        }
         text = form.is_key && r.kind != TERM_CALL && r.kind != TERM_LIKE_CALL
                    ? put(&x.p, "(%s)", r.text)
                    : r.text;

@@ -37,6 +37,14 @@ static type_oid column_type(const struct printed_select *q, int i)
 
 /* ---- WITH ---- */
 
+/* The analyzer has seen only a copy of the constant. */
+static const char *cycle_mark(struct printer *p, const PgQuery__Node *n)
+{
+    struct expr *e;
+    p->is_lost |= status_consume(analyze_expr(p->z, scope_new(p->z, NULL), n, &e));
+    return term_typed(p, print_term(p, n), TYPE_TEXT).text;
+}
+
 static void search_and_cycle(struct printer *p, struct buf *b, const PgQuery__CommonTableExpr *c)
 {
     const PgQuery__CTESearchClause *s = c->search_clause;
@@ -48,8 +56,8 @@ static void search_and_cycle(struct printer *p, struct buf *b, const PgQuery__Co
                    put_name(p, s->search_seq_column));
     }
     if (y != NULL) {
-        const char *mark = term_typed(p, print_term(p, y->cycle_mark_value), TYPE_TEXT).text;
-        const char *other = term_typed(p, print_term(p, y->cycle_mark_default), TYPE_TEXT).text;
+        const char *mark = cycle_mark(p, y->cycle_mark_value);
+        const char *other = cycle_mark(p, y->cycle_mark_default);
         bool is_usual = strcmp(mark, "true") == 0 && strcmp(other, "false") == 0;
         buf_printf(b, " CYCLE %s SET %s%s USING %s",
                    put_names(p, y->cycle_col_list, y->n_cycle_col_list, ", "),
