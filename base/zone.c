@@ -618,3 +618,16 @@ const char *zone_name_at(int i)
     pthread_mutex_unlock(&known.lock);
     return name;
 }
+
+void zone_data_version(char out[ZONE_VERSION_MAX])
+{
+    char path[512];
+    bool fits = snprintf(path, sizeof path, "%s/tzdata.zi", folder()) < (int)sizeof path;
+    FILE *f = fits ? fopen(path, "re") : NULL;
+    if (f == NULL || fscanf(f, "# version %31[a-z0-9.-]", out) != 1) {
+        out[0] = '\0';
+    }
+    if (f != NULL) {
+        (void)fclose(f);
+    }
+}

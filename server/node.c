@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/zone.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -137,6 +138,25 @@ static struct status *bootstrap(struct fiber *f, struct node *n)
     return identity_save(c->data_dir, &n->identity);
 }
 
+/* The same statement may give other local times on a node with other rules. */
+static bool compare_tzdata(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)revision;
+    const Sherd__V1__NodeDesc *own = ctx;
+    Sherd__V1__NodeDesc *other;
+    struct arena *a = arena_create(0);
+    if (!status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&other)) &&
+        other->address != NULL && other->address->node_id != own->address->node_id &&
+        other->state != SHERD__V1__NODE_STATE__NODE_GONE && other->tzdata[0] != '\0' &&
+        strcmp(other->tzdata, own->tzdata) != 0) {
+        LOGW("server", "this node has tzdata \"%s\", node %llu has \"%s\": install the same on all",
+             own->tzdata, (unsigned long long)other->address->node_id, other->tzdata);
+    }
+    arena_destroy(a);
+    return true;
+}
+
 /* Tells the metadata group that this node has started: address, roles; gets the incarnation. */
 static struct status *enroll(struct fiber *f, struct node *n)
 {
@@ -153,11 +173,14 @@ static struct status *enroll(struct fiber *f, struct node *n)
     q.node->role_router = c->role_router;
     q.node->knows_from = rpc_node_version(n->rpc)->from;
     q.node->knows_to = rpc_node_version(n->rpc)->to;
+    q.node->tzdata = arena_alloc(a, ZONE_VERSION_MAX);
+    zone_data_version(q.node->tzdata);
     q.cluster_id = n->identity.cluster_id;
     Sherd__V1__MetaJoinReply *r = NULL;
     struct status *st = meta_call(f, n->meta, RPC_META_JOIN, &q, a, (void **)&r);
     if (st == NULL) {
         n->incarnation = r->incarnation;
+        meta_scan(n->meta, slice_str("node/"), compare_tzdata, q.node);
     }
     arena_destroy(a);
     return st;

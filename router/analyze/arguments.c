@@ -45,8 +45,27 @@ struct status *plan_constant(struct fiber *f, const struct exec *x, const struct
     return expr_eval_const(&ctx, e, out);
 }
 
+/* By the domain that PREPARE (or NULL) declares for the k-th parameter, if it does. */
+static struct status *judge(struct analyzer *z, const PgQuery__Node *prepare, size_t k,
+                            struct expr **io)
+{
+    type_oid type = 0, domain = 0;
+    int32_t typmod = -1;
+    if (prepare != NULL && k < prepare->prepare_stmt->n_argtypes) {
+        PgQuery__TypeName name = *prepare->prepare_stmt->argtypes[k]->type_name;
+        name.location = -1; /* it is in another text */
+        TRY(typename_declared(z, &name, &type, &typmod, &domain));
+    }
+    if (domain == 0 || type != (*io)->type) {
+        return NULL;
+    }
+    TRY(coerce(z, *io, type, typmod, CAST_ASSIGNMENT, io));
+    return domain_coerce(z, *io, domain, io);
+}
+
 struct status *plan_arguments(struct fiber *f, const struct exec *x, const struct parsed *p,
-                              const void *execute, const type_oid *types, struct datum *out)
+                              const void *execute, const void *prepare, const type_oid *types,
+                              struct datum *out)
 {
     const PgQuery__ExecuteStmt *s = ((const PgQuery__Node *)execute)->execute_stmt;
     struct query *q = ARENA_NEW(x->arena, struct query);
@@ -71,6 +90,7 @@ struct status *plan_arguments(struct fiber *f, const struct exec *x, const struc
             st = not_coercible(&z, (int)k, e, types[k]);
         }
         TRY(st);
+        TRY(judge(&z, prepare, k, &cast));
         TRY(plan_constant(f, x, cast, &out[k]));
     }
     return NULL;

@@ -158,6 +158,7 @@ static bool see_node(void *ctx, struct slice key, struct slice value, uint64_t r
     put_bool(m, n->role_router);
     put_int(m, (int64_t)n->incarnation);
     put_text(m, n->version);
+    put_text(m, n->tzdata);
     row_end(m);
     return true;
 }

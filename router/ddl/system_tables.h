@@ -609,7 +609,7 @@
     T(pg_catalog, sherd_nodes, 13900, 'v', sherd_nodes, \
       C(node_id, INT8) C(host, TEXT) C(port, INT4) C(sql_port, INT4) C(locality, TEXT) \
       C(state, TEXT) C(is_metadata, BOOL) C(is_shard, BOOL) C(is_router, BOOL) \
-      C(incarnation, INT8) C(version, TEXT)) \
+      C(incarnation, INT8) C(version, TEXT) C(tzdata, TEXT)) \
     T(pg_catalog, sherd_shards, 13901, 'v', sherd_shards, \
       C(shard_id, INT8) C(start_key, BYTEA) C(end_key, BYTEA) C(epoch, INT8) \
       C(leader_node, INT8) C(replicas, INT8_ARRAY) C(learners, INT8_ARRAY) C(tables, TEXT_ARRAY) \

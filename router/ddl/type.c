@@ -2,7 +2,8 @@
  * CREATE TYPE ... AS ENUM, ALTER TYPE. Composite types: type_composite.c.
  *
  * A label's number is what rows have. Numbers begin at LABEL_STEP and are LABEL_STEP apart, and a
- * label that comes between two others takes the middle: some forty fit at one spot. A number is
+ * label that comes between two others takes the middle. Where many have come, it stays near the
+ * newer of the two: so two thousand fit one after another, and thirty in any order. A number is
  * never changed nor given away, so ALTER TYPE looks at no rows.
  */
 #include "type.h"
@@ -15,6 +16,8 @@
 #include "extension.h"
 
 #define LABEL_STEP (INT64_C(1) << 40)
+#define LABEL_GAP_CROWDED (INT64_C(1) << 32)
+#define LABEL_STEP_CROWDED (INT64_C(1) << 20)
 #define LABEL_BYTES_MAX 63
 
 /* ---- names ---- */
@@ -221,6 +224,10 @@ static int64_t number_before(const Sherd__V1__TypeDesc *t, size_t i)
         return i == 0 ? end - LABEL_STEP : end + LABEL_STEP;
     }
     int64_t low = t->labels[i - 1]->number, high = t->labels[i]->number;
+    if (high - low < LABEL_GAP_CROWDED && high - low > 2 * LABEL_STEP_CROWDED) {
+        return t->labels[i - 1]->oid > t->labels[i]->oid ? low + LABEL_STEP_CROWDED
+                                                         : high - LABEL_STEP_CROWDED;
+    }
     return high - low > 1 ? low + (high - low) / 2 : 0;
 }
 

@@ -65,5 +65,8 @@ bool zone_next_change(const struct zone *z, int64_t unix_s, int64_t *out);
 /* Names in tzdata's folder, most of them zones, in order; NULL after the last. They live as long as
  * the process. */
 const char *zone_name_at(int i);
+/* Of the system's tzdata: "2025b"; empty when it does not say. Reads a file. */
+enum { ZONE_VERSION_MAX = 32 };
+void zone_data_version(char out[ZONE_VERSION_MAX]);
 
 #endif

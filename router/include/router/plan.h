@@ -227,7 +227,7 @@ struct exec {
 /* EXECUTE (a node of p): the values of its arguments, as many as there are, in x->arena; 42804 when
  * one does not fit its type. */
 struct status *plan_arguments(struct fiber *f, const struct exec *x, const struct parsed *p,
-                              const void *execute, const type_oid *types,
+                              const void *execute, const void *prepare, const type_oid *types,
                               struct datum *out) STATUS_MUST_CHECK;
 /* The value of an expression without columns, parameters and sub-selects, in x->arena. */
 struct status *plan_constant(struct fiber *f, const struct exec *x, const struct expr *e,
