@@ -351,6 +351,9 @@ static bool call_is_sound(const struct expr *e)
     if (f->id == FUNC_ID_CAST_IO || f->id == FUNC_ID_ROW_GET) {
         return type_storage(e->type) != 0;
     }
+    if (f->scalar == fn_range_make) {
+        return range_subtype(e->type) != 0;
+    }
     if (f->id == FUNC_ID_ROW_MAKE) {
         return type_storage(e->type) == VALUE_RECORD + 1;
     }

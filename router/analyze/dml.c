@@ -483,7 +483,7 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
     r->vars = d->row_vars = ARENA_ARRAY(z->a, int, d->ncolumns + 1);
     for (int i = 0; i < d->ncolumns; i++) {
         const Sherd__V1__ColumnDesc *c = in.t->columns[i];
-        d->row_vars[i] = query_var(z->q, c->name, c->type, c->typmod);
+        d->row_vars[i] = query_var_column(z->q, c);
     }
     d->block = (struct block){.rel = r, .nouts = d->ncolumns, .outs = d->row_vars};
     TRY(on_conflict(&in, target));

@@ -33,6 +33,9 @@ struct status *type_call(struct analyzer *z, struct scope *sc, const PgQuery__Fu
         type_oid want = is_multi ? range_single(type) : i < 2 ? t->base_type : TYPE_TEXT;
         TRY(analyze_expr(z, sc, fc->args[i], &args[i]));
         have[i] = args[i]->type;
+        if (n == 1 && (have[i] == TYPE_UNKNOWN || have[i] == TYPE_TEXT || have[i] == type)) {
+            return coerce(z, args[i], type, -1, CAST_EXPLICIT, out);
+        }
         fits &= cast_exists(have[i], want, CAST_IMPLICIT);
         TRY(fits ? coerce(z, args[i], want, -1, CAST_IMPLICIT, &args[i]) : NULL);
     }

@@ -247,13 +247,22 @@ const char *domain_check_text(const struct plan_env *env, struct arena *a, uint3
                : NULL;
 }
 
+static float sort_order(const Sherd__V1__TypeLabel *l)
+{
+    return (float)((double)l->number / (double)(1LL << 40));
+}
+
 static bool see_labels(void *ctx, const Sherd__V1__TypeDesc *t)
 {
+    bool is_crowded = false; /* a float4 does not tell all apart, and pg_dump sorts by it */
+    for (size_t i = 1; i < t->n_labels; i++) {
+        is_crowded |= sort_order(t->labels[i - 1]) >= sort_order(t->labels[i]);
+    }
     struct row_maker *m = ctx;
     for (size_t i = 0; t->database_id == m->db && i < t->n_labels; i++) {
         put_oid(m, t->labels[i]->oid);
         put_oid(m, type_desc_oid(t));
-        put_float(m, (double)t->labels[i]->number / (double)(1LL << 40));
+        put_float(m, is_crowded ? (double)(i + 1) : (double)sort_order(t->labels[i]));
         put_text(m, t->labels[i]->name);
         row_end(m);
     }

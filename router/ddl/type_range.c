@@ -85,9 +85,10 @@ static struct status *diff_function(struct ddl *d, const PgQuery__TypeName *name
     *out = f->id;
     return result == TYPE_FLOAT8
                ? NULL
-               : status_sql(INVALID, "42P17",
-                            "range subtype diff function %s must return type double precision",
-                            f->name);
+               : status_sql(
+                     INVALID, "42P17",
+                     "range subtype diff function %s(%s, %s) must return type double precision",
+                     f->name, type_format(d->a, subtype, -1), type_format(d->a, subtype, -1));
 }
 
 /* "timerange" has "timemultirange", "span" has "span_multirange". */

@@ -91,28 +91,6 @@ static int16_t format_of(const int16_t *formats, int nformats, int column)
     return nformats == 0 ? 0 : nformats == 1 ? formats[0] : column < nformats ? formats[column] : 0;
 }
 
-static bool is_string(type_oid type)
-{
-    return type == TYPE_TEXT || type == TYPE_VARCHAR || type == TYPE_BPCHAR || type == TYPE_NAME ||
-           type == TYPE_JSON || type == TYPE_UNKNOWN;
-}
-
-struct status *value_is_text(type_oid type, int16_t format, bool *out)
-{
-    const struct type_info *t = type_find(type);
-    type_oid one = type_element(type) != 0 ? type_element(type) : type;
-    bool is_enum = type_is_user(one) && type_user_kind(one) == USER_ENUM;
-    *out = format == 0 || is_string(type) || (is_enum && one == type); /* its label */
-    if (*out ||
-        (t != NULL && !is_enum && !is_string(one) && one != TYPE_RECORD && !type_is_row(one))) {
-        return NULL;
-    }
-    return status_hint(
-        status_new(UNSUPPORTED, "%s in the binary form needs client_encoding UTF8",
-                   t != NULL && !type_is_user(type) ? t->sql_name : "a type made by a user"),
-        "SET client_encoding = 'UTF8', or use the text form.");
-}
-
 void recode(struct buf *out, size_t from, struct encoding *e)
 {
     struct slice text = slice_make(out->data + from, out->len - from);
@@ -130,21 +108,6 @@ void message_recode(struct buf *out, size_t at, size_t skip, struct encoding *e)
 {
     recode(out, at + 5 + skip, e);
     message_end(out, at);
-}
-
-/* The value from `from` on. */
-static struct status *recode_value(struct buf *out, size_t from, struct encoding *e)
-{
-    struct slice text = slice_make(out->data + from, out->len - from);
-    if (encoding_is_plain(text)) {
-        return NULL;
-    }
-    struct buf own = {0};
-    buf_put_slice(&own, text);
-    out->len = from;
-    struct status *st = encoding_write(e, buf_slice(&own), out);
-    buf_deinit(&own);
-    return st;
 }
 
 void put_row_description(struct buf *out, struct encoding *e, const struct plan_column *cols,
@@ -189,10 +152,8 @@ struct status *put_data_row(struct buf *out, struct session *s, struct encoding 
         } else {
             session_output(s, b->types[c], d, out);
         }
-        bool has_text = false;
-        st = e != NULL ? value_is_text(b->types[c], format, &has_text) : NULL;
-        if (has_text) {
-            st = recode_value(out, len_at + 4, e);
+        if (e != NULL) {
+            st = encoding_write_value(e, format == 1 ? b->types[c] : TYPE_TEXT, out, len_at + 4);
         }
         set_u32(out->data + len_at, (uint32_t)(out->len - len_at - 4));
     }

@@ -125,9 +125,6 @@ void put_row_description(struct buf *out, struct encoding *e, const struct plan_
 struct status *put_data_row(struct buf *out, struct session *s, struct encoding *e,
                             const struct batch *b, int row, const int16_t *formats,
                             int nformats) STATUS_MUST_CHECK;
-/* Whether a value's bytes are text, which is converted for clients that do not speak UTF-8; 0A000 for
- * text inside of other binary forms. */
-struct status *value_is_text(type_oid type, int16_t format, bool *out) STATUS_MUST_CHECK;
 /* What has been put from there on, as the client reads it. */
 void recode(struct buf *out, size_t from, struct encoding *e);
 /* The same for the message that begins at `at`, whose body is text behind `skip` bytes. */

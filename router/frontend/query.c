@@ -345,17 +345,7 @@ static struct status *read_value(struct conn *c, struct arena *a, type_oid type,
                                  struct slice value, struct datum *out)
 {
     struct encoding *e = session_encoding(c->session);
-    bool has_text = false;
-    if (e != NULL) {
-        TRY(value_is_text(type, format, &has_text));
-    }
-    if (has_text && !encoding_is_plain(value)) {
-        struct buf own = {0};
-        struct status *st = encoding_read(e, value, NULL, &own);
-        value = st == NULL ? arena_copy(a, buf_slice(&own)) : value;
-        buf_deinit(&own);
-        TRY(st);
-    }
+    TRY(encoding_read_value(e, a, format == 1 ? type : TYPE_TEXT, &value));
     return format == 1 ? type_recv(a, session_io(c->session), type, -1, value, out)
                        : type_input(a, session_io(c->session), type, -1, value, out);
 }

@@ -58,6 +58,13 @@ static struct status *flush_batch(struct fiber *f, struct copy_in *c)
     return fiber_check(f);
 }
 
+static struct status *read_binary(struct copy_in *c, const struct plan_column *col,
+                                  struct slice bytes, struct datum *out)
+{
+    TRY(encoding_read_value(session_encoding(c->s), c->arena, col->type, &bytes));
+    return type_recv(c->arena, c->exec->env.io, col->type, col->typmod, bytes, out);
+}
+
 static struct status *put_row(struct copy_in *c)
 {
     for (int i = 0; i < c->spec->ncols; i++) {
@@ -68,10 +75,9 @@ static struct status *put_row(struct copy_in *c)
             *d = DATUM_NULL;
             continue;
         }
-        struct status *st =
-            c->spec->is_binary
-                ? type_recv(c->arena, c->exec->env.io, col->type, col->typmod, x->text, d)
-                : type_input(c->arena, c->exec->env.io, col->type, col->typmod, x->text, d);
+        struct status *st = c->spec->is_binary ? read_binary(c, col, x->text, d)
+                                               : type_input(c->arena, c->exec->env.io, col->type,
+                                                            col->typmod, x->text, d);
         if (st != NULL) {
             return copy_reader_where(&c->reader, st, i);
         }
@@ -167,12 +173,9 @@ static struct status *encoding_of(struct session *s, const struct copy_spec *spe
                                   struct encoding **out, struct encoding **out_own)
 {
     *out_own = NULL;
-    if (spec->is_binary) { /* text in it is UTF-8 */
+    if (spec->is_binary) { /* each value by itself, in the client's */
         *out = NULL;
-        return session_encoding(s) == NULL
-                   ? NULL
-                   : status_hint(status_new(UNSUPPORTED, "binary COPY needs client_encoding UTF8"),
-                                 "SET client_encoding = 'UTF8', or use the text form.");
+        return NULL;
     }
     if (spec->encoding == NULL) {
         *out = session_encoding(s);
@@ -244,19 +247,21 @@ static void put_line(struct session *s, struct buf *out, struct buf *value,
     buf_put_u8(out, '\n');
 }
 
-static void put_binary(const struct type_io *io, struct buf *out, struct buf *value,
-                       const struct copy_spec *sp, const struct batch *b, int row)
+static struct status *put_binary(struct session *s, struct buf *out, struct buf *value,
+                                 const struct copy_spec *sp, const struct batch *b, int row)
 {
     buf_put_u16(out, (uint16_t)sp->ncols);
     for (int i = 0; i < sp->ncols; i++) {
         const struct datum *d = &b->cols[i][row];
         buf_clear(value);
         if (!d->is_null) {
-            type_send(io, b->types[i], d, value);
+            type_send(&s->io, b->types[i], d, value);
+            TRY(encoding_write_value(session_encoding(s), b->types[i], value, 0));
         }
         buf_put_u32(out, d->is_null ? UINT32_MAX : (uint32_t)value->len);
         buf_put_slice(out, buf_slice(value));
     }
+    return NULL;
 }
 
 /* Each row is a message of its own, as clients expect; a binary header goes with the first one. */
@@ -281,7 +286,7 @@ static struct status *send_rows(struct fiber *f, struct session *s, struct sink 
 {
     for (int r = 0; r < b->nrows; r++) {
         if (sp->is_binary) {
-            put_binary(&s->io, out, value, sp, b, r);
+            TRY(put_binary(s, out, value, sp, b, r));
         } else {
             put_line(s, out, value, sp, b, r);
         }

@@ -280,7 +280,8 @@ static struct status *execute_arguments(struct fiber *f, struct session *s, stru
     session_env(s, c, &x.env);
     x.txn_now_us = s->txn_now_us;
     *out = ARENA_ARRAY(a, struct datum, given + 1);
-    struct status *st = plan_arguments(f, &x, p, n, q->param_types, *out);
+    struct status *st = plan_arguments(f, &x, p, n, q->is_inner ? parsed_node(q->parsed, 0) : NULL,
+                                       q->param_types, *out);
     catalog_unref(c);
     return st;
 }

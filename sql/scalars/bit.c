@@ -35,6 +35,12 @@ static void bit_flip(uint8_t *p, int64_t i, bool flips)
     p[i / GROUP_BITS] ^= (uint8_t)(flips ? 0x40 >> i % GROUP_BITS : 0);
 }
 
+/* Sums of these do not overflow, whatever a peer has sent. */
+static int64_t int4_of(const struct datum *d)
+{
+    return (int32_t)d->i;
+}
+
 static int64_t clamp(int64_t v, int64_t low, int64_t high)
 {
     return v < low ? low : v > high ? high : v;
@@ -269,7 +275,7 @@ FUNC(fn_bit_get)
 {
     if (args[1].i < 0 || args[1].i >= bit_count(args)) {
         return status_sql(INVALID, "2202E", "bit index %d out of valid range (0..%" PRId64 ")",
-                          (int)args[1].i, bit_count(args) - 1);
+                          (int)int4_of(&args[1]), bit_count(args) - 1);
     }
     *out = datum_int(bit_at(args, args[1].i));
     return NULL;
@@ -298,16 +304,16 @@ static struct status *negative_length(void)
 
 FUNC(fn_bit_substring)
 {
-    int64_t count = bit_count(args), from = clamp(args[1].i - 1, 0, count);
-    int64_t end = nargs > 2 ? clamp(args[1].i - 1 + args[2].i, from, count) : count;
+    int64_t count = bit_count(args), from = clamp(int4_of(&args[1]) - 1, 0, count);
+    int64_t end = nargs > 2 ? clamp(int4_of(&args[1]) - 1 + int4_of(&args[2]), from, count) : count;
     return nargs > 2 && args[2].i < 0 ? negative_length()
                                       : bits_cut(ctx->arena, args, from, end - from, out);
 }
 
 FUNC(fn_bit_overlay)
 {
-    int64_t count = bit_count(args), from = args[2].i - 1;
-    int64_t rest = from + (nargs > 3 ? args[3].i : bit_count(&args[1]));
+    int64_t count = bit_count(args), from = int4_of(&args[2]) - 1;
+    int64_t rest = from + (nargs > 3 ? int4_of(&args[3]) : bit_count(&args[1]));
     if (from < 0) {
         return negative_length();
     }
@@ -329,12 +335,12 @@ FUNC(fn_bit_concat)
 
 FUNC(fn_bit_left)
 {
-    return bits_cut(ctx->arena, args, args[1].i, bit_count(args), out);
+    return bits_cut(ctx->arena, args, int4_of(&args[1]), bit_count(args), out);
 }
 
 FUNC(fn_bit_right)
 {
-    return bits_cut(ctx->arena, args, -args[1].i, bit_count(args), out);
+    return bits_cut(ctx->arena, args, -int4_of(&args[1]), bit_count(args), out);
 }
 
 /* ---- bit by bit ---- */

@@ -94,9 +94,10 @@ FUNC(fn_current_time)
 FUNC(fn_timetz_from_time)
 {
     int64_t now = timestamp_to_local(func_zone(ctx), ctx->txn_now_us, NULL);
-    int64_t local = now - timestamp_to_time(now) + args->i, utc;
+    int64_t time = floor_mod(args->i, USECS_PER_DAY + 1),
+            local = now - timestamp_to_time(now) + time, utc;
     TRY(timestamp_from_local(func_zone(ctx), local, &utc));
-    *out = datum_int(timetz_make(args->i, (local - utc) / USECS_PER_SEC));
+    *out = datum_int(timetz_make(time, (local - utc) / USECS_PER_SEC));
     return NULL;
 }
 

@@ -27,7 +27,7 @@ OPERATORS = """SELECT oprname, oprleft, oprright, oprleft::regtype::text, oprrig
   FROM pg_operator ORDER BY oid"""
 CASTS = """SELECT castsource::regtype::text, casttarget::regtype::text FROM pg_cast ORDER BY 1, 2"""
 NAMES = {"smallint": "int2", "integer": "int4", "bigint": "int8", "double precision": "float8", "real": "float4", "boolean": "bool",
-         "character varying": "varchar", "character": "bpchar", "timestamp without time zone": "timestamp",
+         "character varying": "varchar", "character": "bpchar", "bit varying": "varbit", "timestamp without time zone": "timestamp",
          "timestamp with time zone": "timestamptz", "time without time zone": "time", "time with time zone": "timetz"}
 
 

@@ -12,6 +12,10 @@ TEXTS = {
                   "2000-03-01 00:00:00"],
     "interval": ["1 day", "0", "-2 hours", "1 mon", "1 year 2 mons 3 days 04:05:06.7", "30 days", "24:00:00", "-1 mon +5 days",
                  "90 minutes"],
+    "inet": ["10.1.2.3", "10.1.2.3/8", "10.0.0.0/8", "192.168.1.255/24", "0.0.0.0/0", "::1", "2001:db8::7/33"],
+    "varbit": ["", "0", "1", "101", "0000000", "11110000", "101010101010101"],
+    "timetz": ["00:00:00+00", "12:30:00+02", "10:30:00+00", "23:59:59.999999-08", "04:05:06.789+05:30"],
+    "money": ["0", "1.50", "-12.34", "1000000", "0.01"],
     "uuid": ["00000000-0000-0000-0000-000000000000", "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", "ffffffff-ffff-ffff-ffff-ffffffffffff"],
     "bytea": ["\\x", "\\x00", "\\x6162", "\\xff00ff", "\\xdeadbeef"],
     "numeric": ["0", "1", "1.5", "-2.25", "10.00", "0.001", "3", "99.99", "-7", "5.5"],
@@ -48,7 +52,8 @@ SCALARS = ["int4", "text", "numeric", "int8", "bool", "float8", "date", "timesta
            "time", "bytea", "uuid", "bpchar", "float4", "json", "jsonb"]
 # How often columns and outputs have each.
 WEIGHTS = {t: w for t, w in zip(SCALARS, (12, 10, 7, 5, 5, 4, 4, 4, 2, 3, 3, 3, 2, 2, 2, 2, 1, 1, 3))}
-WEIGHTS.update({a: 1 for a in ARRAYS})
+SCALARS += ["inet", "varbit", "timetz", "money"]
+WEIGHTS.update({t: 1 for t in SCALARS + ARRAYS if t not in WEIGHTS})
 
 
 def bare(rng, t, edge=0.03):

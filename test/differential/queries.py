@@ -141,7 +141,7 @@ class Queries(Expressions):
             if keys:
                 parts += [" GROUP BY ", analytics.grouping(self.other, [k for k, _ in keys])]
             if not keys and not any("(" in str(i) for i in items):
-                items[0] = self.aggregate(types[0], scope) or Expr(types[0], "max(", self.value(types[0], 0, scope), ")") if types[0] not in ("bool", "json", "uuid", "bytea") else items[0]
+                items[0] = self.aggregate(types[0], scope) or Expr(types[0], "max(", self.value(types[0], 0, scope), ")") if types[0] not in ("bool", "json", "uuid", "bytea", "varbit") else items[0]
             if rng.random() < 0.25:
                 parts += [Maybe(" HAVING ", self.value("bool", 1, groups))]
             after = Node(*parts)

@@ -15,6 +15,7 @@ from postgres import Postgres
 from wire import Wire, fields, row
 
 QUERIES = pathlib.Path(__file__).parent / "queries"
+FIRST_USER_OID = 16384  # each server numbers users' types in its own way
 # Statements whose answer is another one, and why.
 DIFFERENT = {}
 
@@ -24,7 +25,7 @@ def columns(body):
     out, at = [], 2
     for _ in range(struct.unpack(">h", body[:2])[0]):
         end = body.index(b"\0", at)
-        out.append((body[at:end].decode(), struct.unpack(">i", body[end + 7:end + 11])[0]))
+        out.append((body[at:end].decode(), min(struct.unpack(">i", body[end + 7:end + 11])[0], FIRST_USER_OID)))
         at = end + 19
     return out
 

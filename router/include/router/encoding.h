@@ -8,6 +8,7 @@
 #ifndef ROUTER_ENCODING_H
 #define ROUTER_ENCODING_H
 
+#include "base/arena.h"
 #include "base/buf.h"
 #include "base/status.h"
 
@@ -30,6 +31,12 @@ struct status *encoding_write(struct encoding *e, struct slice text,
                               struct buf *out) STATUS_MUST_CHECK;
 /* The same for messages: a question mark stands for what cannot be said. */
 void encoding_write_any(struct encoding *e, struct slice text, struct buf *out);
+/* A value of the type in its binary form, which for text is the text form of any type: *io becomes
+ * its form in UTF-8, and what is in `out` from there on the client's. e NULL: nothing changes. */
+struct status *encoding_read_value(struct encoding *e, struct arena *a, uint32_t type,
+                                   struct slice *io) STATUS_MUST_CHECK;
+struct status *encoding_write_value(struct encoding *e, uint32_t type, struct buf *out,
+                                    size_t from) STATUS_MUST_CHECK;
 /* Nothing but ASCII, which is the same in all of them. */
 bool encoding_is_plain(struct slice text);
 

@@ -85,3 +85,13 @@ select timetz '10:00 Europe/Berlin'
 select timetz '10:00+16'
 select timetz '25:00'
 select extract(day from timetz '10:00')
+-- domains and enums
+create domain small as numeric(3, 1) check (value < 10)
+prepare takes(small, int) as select $1 + $2
+execute takes(1.26, 20)
+execute takes(11, 0)
+select pg_typeof(x), pg_typeof(x + 1), pg_typeof((select x)), pg_typeof('{1}'::small[]) from (select 1::small) t(x)
+create type crowd as enum ('first', 'other')
+do $$ begin for i in 1..60 loop execute format('alter type crowd add value %L before %L', i, 'other'); end loop; end $$
+select enum_range(null::crowd)::text, array_agg(enumlabel order by enumsortorder), count(distinct enumsortorder) from pg_enum where enumtypid = 'crowd'::regtype
+select 'anyelement'::regtype, format_type(2279, null), int4larger(1, 2), date_smaller('2020-01-01', '2019-01-01'), numeric_inc(1.5), timestamptz(date '2020-01-01', time '10:00')

@@ -4,7 +4,7 @@ create type words as range (subtype = text, collation = "C", multirange_type_nam
 create type steps as range (subtype = int4)
 create type lists as range (subtype = int4[])
 create table slots (f floatrange primary key, h hours default hours('08:00', '17:00') check (h <@ hours(null, '23:00')), m floatmultirange, w words[], x float8)
-insert into slots (f, m, w, x) values ('[1.5,2]', '{[1,2),[2,3],(7,)}', array[words('a b', 'c"')], 1), (floatrange(0, 1.5), floatmultirange(), '{empty}', 2), ('empty', floatmultirange(floatrange(5, 6), '[1,2]'), null, 0), (floatrange(null, 9, '(]'), floatmultirange('[0,1]'), '{}', 3)
+insert into slots (f, m, w, x) values ('[1.5,2]', '{[1,2),[2,3],(7,)}', array[words('a b', 'c"')], 1), (floatrange(0, 1.5), floatmultirange(), '{empty}', 2), ('empty', floatmultirange(floatrange(5, 6), '[1,2]'), null, 0), (floatrange(null, 9, '(]'), floatmultirange('{[0,1]}'), '{}', 3)
 select * from slots order by f
 select lower(f), upper_inc(f), f @> 1.5::float8, f && m, f * '[1,1.75)', m - multirange(f), f::floatmultirange, range_merge(m), f -|- '[1.5,3)' from slots
 select f from slots where floatrange(x, x + 1) && f and f > 'empty'

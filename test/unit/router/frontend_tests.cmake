@@ -5,6 +5,7 @@ sherd_test(test_pgwire
           ${SHERD_FRONTEND}/conn.c ${SHERD_FRONTEND}/encode.c ${SHERD_FRONTEND}/input.c
           ${SHERD_FRONTEND}/listen.c ${SHERD_FRONTEND}/query.c ${SHERD_FRONTEND}/scram.c
           ${SHERD_FRONTEND}/startup.c ${CMAKE_SOURCE_DIR}/router/session/encoding.c
+          ${CMAKE_SOURCE_DIR}/router/session/encoding_binary.c
   LINK sherd::base sherd::sql sherd::api_proto PkgConfig::OPENSSL PkgConfig::ICU
   PRIVATE_INCLUDE ${SHERD_FRONTEND} ${CMAKE_SOURCE_DIR}/router/include
                   ${CMAKE_SOURCE_DIR}/metadata/include ${CMAKE_SOURCE_DIR}/replication/include
