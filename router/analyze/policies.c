@@ -6,6 +6,7 @@
  */
 #include "rights.h"
 
+#include "view.h"
 enum { FOR_ALL = '*', FOR_SELECT = 'r', FOR_INSERT = 'a', FOR_UPDATE = 'w', FOR_DELETE = 'd' };
 
 struct applying {
@@ -13,11 +14,6 @@ struct applying {
     struct rights_use *u;
     struct policy_check **end; /* of the list of checks */
 };
-
-static void release_parsed(void *p)
-{
-    parsed_free(p);
-}
 
 static struct nsitem *own_item(struct applying *p, const PgQuery__RangeVar *rv)
 {
@@ -41,13 +37,9 @@ static struct nsitem *own_item(struct applying *p, const PgQuery__RangeVar *rv)
 static struct status *condition(struct applying *p, const char *sql, struct expr **out)
 {
     struct analyzer *z = p->z;
-    struct parsed *parsed;
-    TRY(parse_sql(z->f, slice_str(sql), &parsed));
-    arena_on_free(z->a, release_parsed, parsed);
-    const PgQuery__Node *n = parsed_count(parsed) == 1 ? parsed_node(parsed, 0) : NULL;
-    const PgQuery__SelectStmt *s =
-        n != NULL && n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT ? n->select_stmt : NULL;
-    if (s == NULL || s->where_clause == NULL || s->n_from_clause != 1 ||
+    const PgQuery__SelectStmt *s = NULL;
+    TRY(select_parse(z, sql, &s));
+    if (s->where_clause == NULL || s->n_from_clause != 1 ||
         s->from_clause[0]->node_case != PG_QUERY__NODE__NODE_RANGE_VAR) {
         return status_new(CORRUPT, "a policy of \"%s\" is damaged", p->u->table->name);
     }
@@ -56,8 +48,15 @@ static struct status *condition(struct applying *p, const char *sql, struct expr
     const struct rights_view inside = {p->u->as.role, p->u};
     const char *text = z->sql;
     z->sql = NULL;
+    const struct plan_env *users = z->env;
+    struct plan_env env = *users;
+    struct type_io io =
+        catalog_io(users); /* no setting of the user changes what its constants mean */
+    env.io = &io;
+    z->env = &env;
     z->rights_view = &inside;
     struct status *st = analyze_cond(z, sc, s->where_clause, "POLICY", out);
+    z->env = users;
     z->rights_view = NULL;
     z->sql = text;
     return st;

@@ -157,6 +157,19 @@ static void settle(const struct query *q, struct rights_use *u)
     }
 }
 
+/* An INSERT through a view reads the table only if it reads the view. Where the view's condition
+ * decides something, that tells of the rows, and needs SELECT. */
+static void follow_view(struct rights_use *u)
+{
+    for (const struct rights_use *above = u->next; u->dml != NULL && above != NULL;
+         above = above->next) {
+        if (above->dml == u->dml && u->dml->tag == PLAN_INSERT && u->dml->view_checks == NULL &&
+            (above->needs & RIGHT_SELECT) == 0) {
+            u->needs &= ~(uint32_t)RIGHT_SELECT;
+        }
+    }
+}
+
 /* In rounds: what policies read of their own table needs no right, what they read of others does. */
 struct status *rights_finish(struct analyzer *z)
 {
@@ -167,6 +180,7 @@ struct status *rights_finish(struct analyzer *z)
             settle(z->q, u);
         }
         for (struct rights_use *u = first; u != last->next; u = u->next) {
+            follow_view(u);
             if (u->rel != NULL && u->table->row_security) {
                 r->has_row_security = true;
                 TRY(policies_apply(z, u));

@@ -1,6 +1,7 @@
 /* A system relation that is a query over others (ddl/system_views.h). */
 #include "system_view.h"
 
+#include "rights.h"
 #include "view.h"
 
 struct status *system_view_item(struct analyzer *z, const struct system_table *view,
@@ -12,13 +13,18 @@ struct status *system_view_item(struct analyzer *z, const struct system_table *v
     const char *sql = z->sql;
     z->sql = NULL;
     z->view_depth++;
+    const struct rights_view *around = z->rights_view, system = {0};
+    z->rights_view = &system;
     struct status *st = analyze_select(z, NULL, query, &b, NULL);
     z->view_depth--;
+    z->rights_view = around;
     z->sql = sql;
     TRY(st);
     b.nouts = view->ncols;
     *out_item = item_of_block(z, &b, view->name);
     (*out_item)->schema = view->schema;
+    struct rel named = {.system = view};
+    rights_of_item(z, &(struct nsitem){.ncols = b.nouts, .vars = b.outs, .rel = &named});
     *out = b.rel;
     return NULL;
 }

@@ -2,10 +2,12 @@
 #include "access.h"
 
 #include "alter.h"
+#include "extension.h"
 
 #include <stddef.h>
 
 #define DETAIL_BYTES_MAX 4000
+#define KIND_EXTENSION 'x' /* it has an owner, but no privileges */
 
 struct owned {
     struct owned *next;
@@ -26,7 +28,9 @@ static bool note(struct search *s, const char *owner, const char *prefix, struct
 {
     if (strcmp(owner, s->role) == 0 &&
         (s->database == 0 || o.database == 0 || o.database == s->database)) {
-        o.key = o.kind == ACL_SEQUENCE ? key_id8(s->d, prefix, o.id) : key_id4(s->d, prefix, o.id);
+        o.key = prefix == NULL           ? o.key
+                : o.kind == ACL_SEQUENCE ? key_id8(s->d, prefix, o.id)
+                                         : key_id4(s->d, prefix, o.id);
         *s->end = ARENA_NEW(s->d->a, struct owned);
         **s->end = o;
         s->end = &(*s->end)->next;
@@ -51,6 +55,38 @@ SEE(type, Sherd__V1__TypeDesc, "type/", ACL_TYPE, x->database_id, x->schema_id)
 SEE(schema, Sherd__V1__SchemaDesc, "schema/", ACL_SCHEMA, x->database_id, 0)
 SEE(database, Sherd__V1__DatabaseDesc, "db/", ACL_DATABASE, 0, 0)
 
+static bool see_extensions(void *ctx, const Sherd__V1__DatabaseDesc *db)
+{
+    struct search *s = ctx;
+    for (int i = EXTENSION_NONE + 1; i < EXTENSION_END; i++) {
+        const Sherd__V1__ExtensionDesc *e =
+            catalog_extension(s->d->catalog, db->id, extension_def((enum extension)i)->name);
+        if (e != NULL) {
+            struct buf key = {0};
+            catalog_extension_key(&key, db->id, e->name);
+            note(s, e->owner, NULL,
+                 (struct owned){.kind = KIND_EXTENSION,
+                                .database = db->id,
+                                .key = arena_copy(s->d->a, buf_slice(&key)),
+                                .descriptor = e,
+                                .owner_at = offsetof(Sherd__V1__ExtensionDesc, owner)});
+            buf_deinit(&key);
+        }
+    }
+    return true;
+}
+
+/* As it is now; kind 0 when it is gone. */
+static struct acl_object owned_object(const struct ddl *d, const struct owned *x)
+{
+    if (x->kind != KIND_EXTENSION) {
+        return acl_of(d->catalog, x->database, x->kind, x->id);
+    }
+    const char *name = ((const Sherd__V1__ExtensionDesc *)x->descriptor)->name;
+    uint32_t kind = catalog_extension(d->catalog, x->database, name) != NULL ? x->kind : 0;
+    return (struct acl_object){.id = {kind, 0, 0, x->database}, .noun = "extension", .name = name};
+}
+
 /* Databases are among them wherever one looks. */
 static struct owned *owned_by(struct ddl *d, uint32_t database, const char *role)
 {
@@ -58,6 +94,7 @@ static struct owned *owned_by(struct ddl *d, uint32_t database, const char *role
     catalog_each_table(d->catalog, see_table, &s);
     catalog_each_sequence(d->catalog, see_sequence, &s);
     catalog_each_type(d->catalog, see_type, &s);
+    catalog_each_database(d->catalog, see_extensions, &s);
     catalog_each_schema(d->catalog, see_schema, &s);
     catalog_each_database(d->catalog, see_database, &s);
     return s.first;
@@ -125,7 +162,7 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
     struct reasons why = {.d = d, .role = r->oid};
     for (const struct owned *x = owned_by(d, 0, r->name); x != NULL; x = x->next) {
-        struct acl_object o = acl_of(d->catalog, x->database, x->kind, x->id);
+        struct acl_object o = owned_object(d, x);
         reason(&why, "owner of", &o);
     }
     struct access_list l = access_entries(d->catalog, d->a, 0, 0);
@@ -271,7 +308,7 @@ static bool has_lost(const Sherd__V1__TableDesc *was, const Sherd__V1__TableDesc
 static struct status *refuse_losses(struct ddl *d, const struct owned *others)
 {
     for (const struct owned *x = others; x != NULL; x = x->next) {
-        struct acl_object now = acl_of(d->catalog, x->database, x->kind, x->id);
+        struct acl_object now = owned_object(d, x);
         if (now.id.kind == 0 || (x->kind == ACL_TABLE && has_lost(x->descriptor, now.table))) {
             return status_hint(
                 status_sql(CONSTRAINT, "2BP01",
@@ -285,7 +322,7 @@ static struct status *refuse_losses(struct ddl *d, const struct owned *others)
 static struct status *drop_all(struct ddl *d, const struct owned *list)
 {
     for (const struct owned *x = list; x != NULL; x = x->next) {
-        struct acl_object o = acl_of(d->catalog, x->database, x->kind, x->id);
+        struct acl_object o = owned_object(d, x);
         if (o.id.kind != 0 && x->kind != ACL_DATABASE) {
             TRY(ddl_run_text(d, arena_printf(d->a, "DROP %s %s CASCADE", o.noun,
                                              x->schema != 0 ? qualified(d, x->schema, o.name)

@@ -145,6 +145,14 @@ static struct status *may_create_databases(struct ddl *d, const char *what)
                : status_sql(DENIED, "42501", "permission denied to %s database", what);
 }
 
+static struct status *own_extension(struct ddl *d, const char *name)
+{
+    const Sherd__V1__ExtensionDesc *e = catalog_extension(d->catalog, d->x->env.database_id, name);
+    return e == NULL || actor_is(ddl_actor(d), role_of_owner(d->catalog, e->owner), MEMBER_INHERITS)
+               ? NULL
+               : status_sql(DENIED, "42501", "must be owner of extension %s", name);
+}
+
 /* As DROP, COMMENT, OWNER TO and their like name it. */
 static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const PgQuery__Node *n)
 {
@@ -183,14 +191,8 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
         const Sherd__V1__RoleDesc *r = catalog_role(d->catalog, slice_str(node_str(n)));
         return r != NULL ? role_may_alter(d, r, false) : NULL;
     }
-    case O(EXTENSION): {
-        const Sherd__V1__ExtensionDesc *e =
-            catalog_extension(d->catalog, d->x->env.database_id, node_str(n));
-        return e == NULL ||
-                       actor_is(ddl_actor(d), role_of_owner(d->catalog, e->owner), MEMBER_INHERITS)
-                   ? NULL
-                   : status_sql(DENIED, "42501", "must be owner of extension %s", e->name);
-    }
+    case O(EXTENSION):
+        return own_extension(d, node_str(n));
     case O(STATISTIC_EXT): /* they have no owner of their own */
         return own(d, ACL_DATABASE, d->x->env.database_id);
     case O(FUNCTION): /* there are none of users */
@@ -458,6 +460,8 @@ static struct status *permit(struct ddl *d, const PgQuery__Node *n)
                                  n->create_extension_stmt->extname) != NULL
                    ? NULL
                    : create_in_database(d);
+    case N(ALTER_EXTENSION_STMT):
+        return own_extension(d, n->alter_extension_stmt->extname);
     case N(CREATEDB_STMT):
         return permit_create_database(d, n->createdb_stmt);
     case N(DROPDB_STMT):

@@ -63,6 +63,26 @@ struct status *policy_try(struct ddl *d, const char *sql)
     return st != NULL ? status_at(st, 0) : NULL; /* the text is not the client's */
 }
 
+/* view_text_of() leaves these without a schema: a user's own table could take their place. */
+static struct status *pin_table(ProtobufCMessage *m, void *ctx)
+{
+    struct ddl *d = ctx;
+    PgQuery__RangeVar *rv = (PgQuery__RangeVar *)m;
+    struct relation r;
+    if (m->descriptor == &pg_query__common_table_expr__descriptor &&
+        relation_by_name(&d->x->env, NULL, ((PgQuery__CommonTableExpr *)m)->ctename, &r)) {
+        return status_hint(
+            status_new(UNSUPPORTED, "a WITH query of a policy cannot be named like relation \"%s\"",
+                       relation_name(&r)),
+            "Give it another name.");
+    }
+    if (m->descriptor == &pg_query__range_var__descriptor && rv->schemaname[0] == '\0' &&
+        relation_by_name(&d->x->env, NULL, rv->relname, &r)) {
+        rv->schemaname = arena_strdup(d->a, schema_name(d->catalog, relation_schema(&r)));
+    }
+    return NULL;
+}
+
 /* cond NULL: *io stays. */
 static struct status *set_text(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *cond,
                                char **io)
@@ -72,6 +92,7 @@ static struct status *set_text(struct ddl *d, const Sherd__V1__TableDesc *t, PgQ
     if (cond == NULL) {
         return NULL;
     }
+    TRY(tree_each(&cond->base, pin_table, d));
     TRY(deparse_expr(d, cond, &text));
     text = arena_printf(d->a, "SELECT FROM %s WHERE %s", qualified(d, t->schema_id, t->name), text);
     TRY(policy_try(d, text));

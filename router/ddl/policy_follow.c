@@ -16,6 +16,7 @@ struct binding { /* what a name of a column means */
     const Sherd__V1__TableDesc *table;
     const Sherd__V1__ColumnDesc *column;
     char *alias;
+    bool is_meant; /* no table further in has the name */
 };
 
 struct following {
@@ -140,15 +141,37 @@ static struct status *follow_table(ProtobufCMessage *m, void *ctx)
     return NULL;
 }
 
+/* The policy's own table is shown without an alias, so its columns take its new name: unless a table
+ * of a sub-select is called so. */
+static void drop_own_alias(struct following *w, PgQuery__RangeVar *own)
+{
+    if (own->alias == NULL) {
+        return;
+    }
+    for (const struct binding *b = w->bindings; b != NULL; b = b->next) {
+        if (b->alias != own->alias->aliasname && strcmp(b->alias, own->relname) == 0) {
+            return;
+        }
+    }
+    for (const struct binding *b = w->bindings; b != NULL; b = b->next) {
+        if (b->is_meant && b->alias == own->alias->aliasname && b->ref->n_fields > 1) {
+            b->ref->fields[b->ref->n_fields - 2] = string_node(w->d->a, own->relname);
+        }
+    }
+    own->alias = NULL;
+}
+
 static struct status *follow_tree(struct following *w, PgQuery__Node *n, char **io_sql)
 {
     w->bindings = NULL;
     TRY(tree_each(&n->base, bind_select, w));
-    for (const struct binding *b = w->bindings; b != NULL; b = b->next) {
-        TRY(b->ref->location >= 0 ? follow_column(w, b) : NULL);
+    for (struct binding *b = w->bindings; b != NULL; b = b->next) {
+        b->is_meant = b->ref->location >= 0;
+        TRY(b->is_meant ? follow_column(w, b) : NULL);
         b->ref->location = -1; /* the innermost table has it */
     }
     TRY(tree_each(&n->base, follow_table, w));
+    drop_own_alias(w, n->select_stmt->from_clause[0]->range_var);
     TRY(w->is_changed ? deparse_statement(w->d, n, io_sql) : NULL);
     struct status *st = w->lost == NULL ? policy_try(w->d, *io_sql) : NULL;
     if (status_is(st, STATUS_INVALID) || status_is(st, STATUS_NOT_FOUND)) { /* a type, a label */

@@ -2,6 +2,7 @@
 #include "access.h"
 
 #include "analyze/analyze.h"
+#include "print/print.h"
 
 static void put_list(struct row_maker *m, struct acl list)
 {
@@ -164,7 +165,8 @@ FILL(info_usage_privileges)
 
 /* ---- policies ---- */
 
-static struct status *put_condition(struct fiber *f, struct row_maker *m, const char *sql)
+static struct status *put_condition(struct fiber *f, struct row_maker *m,
+                                    const Sherd__V1__TableDesc *t, const char *sql)
 {
     if (sql[0] == '\0') {
         put_null(m);
@@ -178,8 +180,7 @@ static struct status *put_condition(struct fiber *f, struct row_maker *m, const 
         &d, ((const PgQuery__Node *)parsed_node(p, 0))->select_stmt->where_clause, &text);
     parsed_free(p);
     TRY(st);
-    put_text(m, arena_printf(m->a, has_operator(text) ? "(%s)" : "%s",
-                             expr_shown(&m->x->env, m->a, text)));
+    put_text(m, print_test(&m->x->env, m->a, t, text, false));
     return NULL;
 }
 
@@ -232,8 +233,8 @@ FILL(pg_policy)
         for (size_t k = 0; k < l.v[i]->n_policies; k++) {
             const Sherd__V1__PolicyDesc *p = l.v[i]->policies[k];
             (m.table->oid == CLASS_PG_POLICY ? put_by_oids : put_by_names)(&m, l.v[i], p);
-            TRY(put_condition(f, &m, p->using_sql));
-            TRY(put_condition(f, &m, p->check_sql));
+            TRY(put_condition(f, &m, l.v[i], p->using_sql));
+            TRY(put_condition(f, &m, l.v[i], p->check_sql));
             row_end(&m);
         }
     }

@@ -2,6 +2,7 @@
  * statements and cursors of the one that asks. */
 #include "system_call.h"
 
+#include "session/identity.h"
 #include "session/session_internal.h"
 #include "session/setting_rows.h"
 
@@ -79,13 +80,34 @@ static void put_doings(struct row_maker *m, const struct session *s)
     put_copy(m, s->activity.query);
 }
 
+/* A node with certificates has no other connections; gRPC does not tell their ciphers. */
+FILL(pg_stat_ssl)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_ssl");
+    LIST_FOREACH(it, &x->env.router->sessions)
+    {
+        const struct session *s = LIST_ITEM(it, struct session, link);
+        put_int(&m, s->id);
+        put_bool(&m, x->env.router->config->tls != NULL);
+        if (s->tls.version != NULL && identity_may_watch(x->env.session, s)) {
+            put_text(&m, s->tls.version);
+            put_text(&m, s->tls.cipher);
+            put_int(&m, s->tls.bits);
+            put_text(&m, s->tls.peer[0] != '\0' ? arena_printf(m.a, "/CN=%s", s->tls.peer) : NULL);
+        }
+        put_nulls(&m, m.table->ncols - m.n);
+        row_end(&m);
+    }
+    return NULL;
+}
+
 FILL(pg_stat_activity)
 {
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_stat_activity");
-    const Sherd__V1__RoleDesc *asks = catalog_role(m.c, x->env.user);
-    bool sees_all = asks != NULL && asks->superuser;
     LIST_FOREACH(it, &x->env.router->sessions)
     {
         struct session *s = LIST_ITEM(it, struct session, link);
@@ -96,7 +118,7 @@ FILL(pg_stat_activity)
         put_oid(&m, role_oid(m.c, s->user));
         put_copy(&m, s->user);
         put_copy(&m, session_setting(s, "application_name"));
-        if (sees_all || slice_eq(x->env.user, slice_str(s->user))) {
+        if (identity_may_watch(x->env.session, s)) {
             put_doings(&m, s);
         } else {
             put_nulls(&m, 13);

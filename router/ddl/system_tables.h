@@ -550,6 +550,9 @@
       C(slot_name, TEXT) C(spill_txns, INT8) C(spill_count, INT8) C(spill_bytes, INT8) \
       C(stream_txns, INT8) C(stream_count, INT8) C(stream_bytes, INT8) C(total_txns, INT8) \
       C(total_bytes, INT8) C(stats_reset, TIMESTAMPTZ)) \
+    T(pg_catalog, pg_stat_ssl, 12249, 'v', pg_stat_ssl, \
+      C(pid, INT4) C(ssl, BOOL) C(version, TEXT) C(cipher, TEXT) C(bits, INT4) C(client_dn, TEXT) \
+      C(client_serial, NUMERIC) C(issuer_dn, TEXT)) \
     T(pg_catalog, pg_stat_subscription, 12244, 'v', nothing, \
       C(subid, OID) C(subname, NAME) C(pid, INT4) C(relid, OID) C(received_lsn, TEXT) \
       C(last_msg_send_time, TIMESTAMPTZ) C(last_msg_receipt_time, TIMESTAMPTZ) \

@@ -97,6 +97,5 @@ struct status *type_drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t,
 /* Those of a schema that is dropped. */
 int types_in_schema(struct ddl *d, uint32_t schema);
 struct status *types_drop_schema(struct ddl *d, uint32_t schema) STATUS_MUST_CHECK;
-bool types_owned(const struct catalog *c, const char *role);
 
 #endif

@@ -584,22 +584,3 @@ struct status *types_drop_schema(struct ddl *d, uint32_t schema)
         TRY(type_drop_one(d, x.first, true));
     }
 }
-
-struct owned {
-    const char *role;
-    bool found;
-};
-
-static bool see_owner(void *ctx, const Sherd__V1__TypeDesc *t)
-{
-    struct owned *o = ctx;
-    o->found |= t->owner != NULL && strcmp(t->owner, o->role) == 0;
-    return !o->found;
-}
-
-bool types_owned(const struct catalog *c, const char *role)
-{
-    struct owned o = {.role = role};
-    catalog_each_type(c, see_owner, &o);
-    return o.found;
-}

@@ -91,6 +91,7 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     s->client = mem_strdup(o->client != NULL ? o->client : "");
     s->database_id = db->id;
     s->events = o->events;
+    s->tls = o->tls != NULL ? *o->tls : (struct tls_facts){0};
     settings_init(s);
     if (db->locales != NULL) {
         settings_fix(s, "lc_collate", db->locales->lc_collate);

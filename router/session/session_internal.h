@@ -12,6 +12,7 @@
 
 #include "router_internal.h"
 
+#include "base/tls.h"
 #include "base/zone.h"
 #include "router/encoding.h"
 #include "sql/search_settings.h"
@@ -309,6 +310,7 @@ struct session {
     uint64_t secret;
     char *user, *database, *client;
     struct session_identity identity;
+    struct tls_facts tls; /* of a PostgreSQL client; without a version: none */
     uint32_t database_id;
     uint32_t search_path[SEARCH_PATH_MAX];
     int search_path_count;

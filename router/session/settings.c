@@ -125,6 +125,9 @@ const char *session_setting(struct session *s, const char *name)
                  is_port ? s->router->config->sql_port : s->router->config->sql_connections_max);
         return s->shown_number;
     }
+    if (strcasecmp(name, "ssl") == 0) {
+        return s->router->config->tls != NULL ? "on" : "off";
+    }
     if (strcasecmp(name, "is_superuser") == 0) {
         return identity_is_super(s) ? "on" : "off";
     }
@@ -538,7 +541,7 @@ struct status *settings_assignment(struct session *s, const void *set, struct ar
     if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL) {
         return NULL;
     }
-    TRY(d == NULL ? check_name(x->name) : NULL);
+    TRY(d == NULL ? check_name(x->name) : may_set(s, d->name));
     const char *value = session_setting(s, x->name), *now = value;
     if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE) {
         struct buf text = {0};

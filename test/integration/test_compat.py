@@ -55,6 +55,13 @@ def check(c, release, node):
     expect(len(have) == len(want), f"there is more: {have[len(want):]}")
 
 
+def old_roles_keep_their_rights(c):
+    conn = c.connect_retry(3)
+    query(conn, "SET SESSION AUTHORIZATION reader; DELETE FROM later WHERE id = 1; RESET SESSION AUTHORIZATION")
+    query(conn, "ALTER ROLE reader NOSUPERUSER")
+    expect(query(conn, "SELECT has_table_privilege('reader', 'later', 'SELECT')") == [(False,)], "it cannot be limited")
+
+
 def stored(release):
     def case():
         with Stored(release) as c:
@@ -62,6 +69,7 @@ def stored(release):
             conn = c.connect(2)
             query(conn, "CREATE TABLE later (id int PRIMARY KEY, v text)")
             query(conn, "INSERT INTO later SELECT i, 'v' || i FROM generate_series(1, 1000) i")
+            query(conn, "GRANT SELECT ON later TO reader")  # as before, it is not kept
             c.cli("upgrade", "finish", "-p", str(c.sql_port(3) + 1))
             for n in (1, 2, 3):
                 c.kill(n)
@@ -69,6 +77,7 @@ def stored(release):
                 c.start(n)
             check(c, release, 2)
             expect(query(c.connect_retry(3), "SELECT count(*), max(v) FROM later") == [(1000, "v999")], "its own rows")
+            old_roles_keep_their_rights(c)
     return case
 
 

@@ -68,9 +68,9 @@ def shown(folder, stem):
 
 
 def expire(folder, stem):
-    subprocess.run(["openssl", "x509", "-in", f"{stem}.crt", "-CA", "ca.crt", "-CAkey", "ca.key", "-days", "0", "-out", "old"],
-                   cwd=folder, check=True, capture_output=True)
-    os.rename(f"{folder}/old", f"{folder}/{stem}.crt")
+    x509, how = ["openssl", "x509", "-copy_extensions", "copy"], {"cwd": folder, "check": True, "capture_output": True}
+    request = subprocess.run([*x509, "-x509toreq", "-in", f"{stem}.crt", "-key", f"{stem}.key"], **how).stdout
+    subprocess.run([*x509, "-req", "-CA", "ca.crt", "-CAkey", "ca.key", "-days", "-1", "-out", f"{stem}.crt"], input=request, **how)
 
 
 def reload(pid, log):
@@ -103,6 +103,8 @@ class Secure(Cluster):
 
 def every_port(c):
     db = c.login(channel_binding="require")
+    told = query(db, "SELECT ssl, version, current_setting('ssl') FROM pg_stat_ssl WHERE pid = pg_backend_pid()")
+    expect(told == [(True, "TLSv1.3", "on")], str(told))
     query(db, "CREATE TABLE t (k int PRIMARY KEY, v text) WITH (sharding = 'hash', shards = 3)")
     large = os.urandom(300000).hex()
     query(db, "INSERT INTO t SELECT g, %s FROM generate_series(1, 6) g", [large])

@@ -129,6 +129,7 @@ SELECT 1 FROM pay a NATURAL JOIN pay b
 SELECT id FROM pay FOR UPDATE
 SELECT who FROM names
 SELECT id FROM names
+SELECT id FROM mine
 UPDATE pay SET sum = 11 WHERE id = 1
 UPDATE pay SET sum = sum + 1
 UPDATE pay SET sum = 11 RETURNING sum
@@ -156,6 +157,26 @@ DELETE FROM pay WHERE id = 4
 REVOKE SELECT ON pay FROM acc_staff
 ALTER TABLE pay DROP tags CASCADE
 SELECT grantee::text, column_name::text, privilege_type::text FROM information_schema.column_privileges WHERE table_name = 'pay' AND grantee <> 'acc_own'
+-- Writes through views.
+CREATE VIEW small AS SELECT id, who, sum * 2 AS twice FROM pay WHERE id < 100 WITH CHECK OPTION
+CREATE VIEW notes WITH (security_invoker) AS SELECT n, what FROM log
+GRANT INSERT (id), UPDATE (who) ON small TO acc_ann; GRANT INSERT, DELETE ON notes TO acc_ann
+SET ROLE acc_ann
+INSERT INTO small VALUES (50)
+INSERT INTO small VALUES (51, 'x')
+UPDATE small SET who = 'x'
+UPDATE small SET who = 'x' WHERE id = 1
+UPDATE small SET who = 'x' RETURNING twice
+UPDATE small SET who = 'x' RETURNING small
+DELETE FROM small
+INSERT INTO notes VALUES (1, 'x')
+DELETE FROM notes
+DO $$ BEGIN IF EXISTS (SELECT FROM log) THEN NULL; END IF; END $$
+DO $$ BEGIN DROP TABLE log; END $$
+ALTER ROLE acc_ann SET session_replication_role = local
+RESET ROLE; CREATE VIEW boss AS SELECT what FROM log; ALTER TABLE log ALTER n DROP DEFAULT, ALTER n DROP NOT NULL; GRANT INSERT ON boss TO acc_bob; SET ROLE acc_bob
+INSERT INTO boss VALUES ('identity')
+RESET ROLE; DROP VIEW boss; SET ROLE acc_own
 -- Grant options.
 GRANT SELECT, DELETE ON pay TO acc_ann WITH GRANT OPTION
 SET ROLE acc_ann

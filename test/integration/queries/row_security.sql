@@ -34,12 +34,15 @@ SELECT * FROM doc WHERE id = 3
 SELECT id FROM doc ORDER BY id DESC LIMIT 1
 SELECT s.id, d.id FROM share s LEFT JOIN doc d USING (id)
 SELECT id, (SELECT body FROM doc WHERE doc.id = share.id) FROM share
+WITH d AS MATERIALIZED (SELECT id FROM doc) SELECT * FROM d UNION ALL SELECT id FROM own
 SELECT id FROM every
 COPY doc TO STDOUT
 COPY doc FROM STDIN
 CREATE TABLE copied AS SELECT * FROM doc
 -- Conditions that fail on a hidden row never meet it.
 SELECT id FROM doc WHERE body::int > 0 AND 10 / level > 0
+SELECT id FROM fenced WHERE body::int > 0
+DELETE FROM fenced WHERE body::int < 0
 SELECT d.id FROM generate_series(1, 4) g JOIN doc d ON d.id = g AND d.body::int = g
 UPDATE doc SET level = level WHERE body::int > 0
 -- Writes.
@@ -52,6 +55,9 @@ INSERT INTO doc VALUES (3) ON CONFLICT (id) DO UPDATE SET who = current_user
 INSERT INTO doc VALUES (1) ON CONFLICT (id) DO UPDATE SET who = 'acc_vic'
 INSERT INTO doc VALUES (1) ON CONFLICT (id) DO UPDATE SET level = 2
 INSERT INTO doc VALUES (3) ON CONFLICT DO NOTHING
+UPDATE own SET level = level
+UPDATE every SET level = level
+INSERT INTO own VALUES (6, 'acc_vic')
 INSERT INTO share VALUES (3, 'nobody')
 SET row_security = off
 EXECUTE ids
@@ -72,6 +78,7 @@ RESET ROLE; ALTER ROLE acc_una NOBYPASSRLS; SET ROLE acc_keeper
 CREATE POLICY low ON doc AS RESTRICTIVE USING (level < current_setting('app.level')::int)
 CREATE POLICY shared ON doc USING (EXISTS (SELECT FROM share s WHERE s.id = doc.id AND who = current_user))
 SELECT policyname, permissive, roles, cmd, with_check FROM pg_policies
+SELECT qual FROM pg_policies WHERE policyname IN ('mine', 'audit', 'low')
 SET ROLE acc_una; SET app.level = 3
 EXECUTE ids
 SELECT id FROM doc WHERE body::int > 0
@@ -94,6 +101,20 @@ ALTER POLICY circle ON share USING (true)
 ALTER POLICY circle ON share RENAME TO open
 COMMENT ON POLICY open ON share IS 'all'
 SELECT * FROM share
+-- Partitions have their parent's policies and privileges when they are reached through it.
+CREATE TABLE ev (k int PRIMARY KEY, who text, n text) PARTITION BY RANGE (k); CREATE TABLE ev1 PARTITION OF ev FOR VALUES FROM (0) TO (10); CREATE TABLE ev2 PARTITION OF ev DEFAULT
+INSERT INTO ev VALUES (1, 'acc_una', '1'), (2, 'x', 'x'), (11, 'acc_una', '2'), (12, 'x', 'x'); REVOKE ALL ON ev1, ev2 FROM PUBLIC
+ALTER TABLE ev ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON ev USING (who = current_user); SET ROLE acc_una
+SELECT k FROM ev WHERE n::int > 0
+SELECT count(*) FROM ev1
+INSERT INTO ev VALUES (3, 'x')
+INSERT INTO ev VALUES (12, 'acc_una') ON CONFLICT (k) DO UPDATE SET who = 'acc_una'
+UPDATE ev SET who = 'x'
+UPDATE ev SET k = k + 20
+DELETE FROM ev
+CREATE TABLE ev3 PARTITION OF ev FOR VALUES FROM (50) TO (60)
+TRUNCATE ev
+SET ROLE acc_keeper; DROP TABLE ev
 -- Policies follow names, and hold what they use.
 DROP VIEW every, own, fenced
 ALTER TABLE doc RENAME who TO author
