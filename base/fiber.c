@@ -64,7 +64,7 @@ struct transfer jump_fcontext(fcontext_t to, void *data);
 #endif
 
 static const size_t stack_bytes[STACK_KINDS] = {
-    [FIBER_STACK_SMALL] = ((size_t)64 << 10) * STACK_FACTOR,
+    [FIBER_STACK_SMALL] = ((size_t)256 << 10) * STACK_FACTOR,
     [FIBER_STACK_LARGE] = ((size_t)512 << 10) * STACK_FACTOR,
     [FIBER_STACK_PARSE] = ((size_t)8 << 20) * STACK_FACTOR,
 };

@@ -24,7 +24,7 @@ struct account;
 struct fiber;
 
 enum fiber_stack {
-    FIBER_STACK_SMALL, /* 64 kB: request handlers, background work */
+    FIBER_STACK_SMALL, /* 256 kB: request handlers, a shard's filters, background work */
     FIBER_STACK_LARGE, /* 512 kB: planning and execution of SQL */
     FIBER_STACK_PARSE, /* 8 MB, touched lazily: libpg_query recurses */
 };
