@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(sherd VERSION 0.1.0 LANGUAGES C)
+project(sherd VERSION 0.2.0 LANGUAGES C)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(sherd)
@@ -17,6 +17,7 @@ add_subdirectory(shard)
 add_subdirectory(router)
 add_subdirectory(client)
 add_subdirectory(server)
+include(package)
 if(SHERD_TESTS)
   add_subdirectory(test)
   # For scripts/test.sh: a test in each line, and the targets that it runs.

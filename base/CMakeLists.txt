@@ -8,3 +8,8 @@ sherd_library(base
     config_access.c tls.c tls_issue.c tls_pem.c
   LINK Threads::Threads
   PRIVATE_LINK PkgConfig::UV PkgConfig::YAML PkgConfig::OPENSSL sherd_ext_leveldb sherd_ext_fcontext)
+
+set(release ${CMAKE_CURRENT_BINARY_DIR}/release.c)
+add_custom_target(sherd_release BYPRODUCTS ${release} VERBATIM COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR}
+  -DVERSION=${PROJECT_VERSION} -DOUTPUT=${release} -P ${CMAKE_SOURCE_DIR}/cmake/release.cmake)
+target_sources(sherd_base PRIVATE ${release})

@@ -4,7 +4,6 @@ sherd_library(client
   SOURCES sdk/connection.c sdk/error.c sdk/statement.c sdk/transaction.c
   LINK
   PRIVATE_LINK sherd::api sherd::base)
-target_compile_definitions(sherd_client PRIVATE SHERD_VERSION="${PROJECT_VERSION}")
 
 # libsherd.so: everything inside, only sherd.h visible, only the libraries that it really uses needed.
 add_library(sherd_shared SHARED $<TARGET_OBJECTS:sherd_client>)
@@ -31,17 +30,9 @@ add_custom_command(
   DEPENDS sherd_client sherd_api sherd_api_proto sherd_base VERBATIM)
 add_custom_target(sherd_static ALL DEPENDS ${CMAKE_BINARY_DIR}/lib/libsherd.a)
 
-include(GNUInstallDirs)
-configure_file(sherd.pc.in ${CMAKE_CURRENT_BINARY_DIR}/sherd.pc @ONLY)
-install(TARGETS sherd_shared LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR})
-install(FILES ${CMAKE_BINARY_DIR}/lib/libsherd.a DESTINATION ${CMAKE_INSTALL_LIBDIR})
-install(FILES include/sherd.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/sherd.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
-
 # The command line.
 sherd_executable(sherd
   SOURCES cli/main.c cli/sql.c cli/sql_commands.c cli/sql_copy.c cli/split.c cli/table.c cli/password.c cli/status.c
           cli/cert.c cli/local.c cli/node.c cli/upgrade.c
   LINK sherd::client sherd::api sherd::base PkgConfig::EDIT)
 target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
-install(TARGETS sherd RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

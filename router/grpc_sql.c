@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/release.h"
 
 #include <uthash.h>
 
@@ -180,7 +181,7 @@ static struct status *handle_open(struct fiber *f, struct rpc_context *ctx, cons
     struct slice h = arena_copy(ctx->arena, slice_make(r->handle, HANDLE_BYTES));
     reply->session.data = (uint8_t *)(uintptr_t)h.data;
     reply->session.len = h.len;
-    reply->server_version = arena_strdup(ctx->arena, "0.1.0");
+    reply->server_version = arena_strdup(ctx->arena, release_version);
     *out_reply = reply;
     return NULL;
 }

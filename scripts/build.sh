@@ -9,7 +9,7 @@ scripts/install-packages.sh
     { cat "/tmp/sherd-cmake.$$"; rm -f "/tmp/sherd-cmake.$$"; exit 1; }
 rm -f "/tmp/sherd-cmake.$$"
 if [ "$preset" = release ] && [ "${SHERD_BUILD_ALL:-}" != 1 ]; then
-    cmake --build --preset release --target sherd sherdd sherd_shared # what users run; SHERD_BUILD_ALL=1 for tests and benches too
+    cmake --build --preset release --target product # what users run; SHERD_BUILD_ALL=1 for tests and benches too
 else
     cmake --build --preset "$preset"
 fi

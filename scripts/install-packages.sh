@@ -5,7 +5,7 @@
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
 
-build=(build-essential cmake ninja-build pkg-config ccache protobuf-compiler protobuf-c-compiler
+build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compiler protobuf-c-compiler
        libgrpc-dev libprotobuf-c-dev libraft-dev libuv1-dev libleveldb-dev libpg-query-dev
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
        zlib1g-dev libcrypt-dev libstemmer-dev libicu-dev libexpat1-dev

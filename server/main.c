@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
+#include "base/release.h"
 #include "base/tcp.h"
 #include "security.h"
 
@@ -260,7 +261,7 @@ int main(int argc, char **argv)
             }
             break;
         case 'v':
-            puts("sherdd 0.1.0");
+            printf("sherdd %s (%s)\n", release_version, release_commit);
             return 0;
         case 'h':
             fputs(usage, stdout);

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/release.h"
 #include "base/zone.h"
 
 #include <stdio.h>
@@ -86,7 +87,7 @@ static Sherd__V1__NodeDesc *describe(struct arena *a, const struct config *c, ui
         d->role_shard = c->role_shard;
         d->role_router = c->role_router;
     }
-    d->version = arena_strdup(a, "0.1.0");
+    d->version = arena_strdup(a, release_version);
     return d;
 }
 

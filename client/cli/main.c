@@ -1,4 +1,5 @@
 /* sherd: the command line. Finds the command, prints the manuals, says what went wrong. */
+#include "base/release.h"
 #include "cli.h"
 
 #include "cert.h"
@@ -221,7 +222,7 @@ bool parse_port(const char *s, uint16_t *out)
 
 static int command_version(void)
 {
-    printf("sherd %s\n", sherd_version());
+    printf("sherd %s (%s)\n", release_version, release_commit);
     return EXIT_OK;
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/release.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,13 +23,9 @@
 #define CANCEL_TIMEOUT_MS 5000
 #define ENDPOINTS_MAX 64
 
-#ifndef SHERD_VERSION
-#define SHERD_VERSION "0.1.0"
-#endif
-
 const char *sherd_version(void)
 {
-    return SHERD_VERSION;
+    return release_version;
 }
 
 /* ---- endpoints ---- */

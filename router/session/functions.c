@@ -16,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/release.h"
 #include "sql/array.h"
 
 #include <stdio.h>
@@ -524,7 +525,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         return NULL;
     }
     if (is_named(func, "version")) {
-        *out = text_datum(a, "PostgreSQL 15.0 (sherd 0.1.0)");
+        *out = text_datum(a, arena_printf(a, "PostgreSQL 15.0 (sherd %s)", release_version));
         return NULL;
     }
     if (is_named(func, "pg_backend_pid")) {

@@ -1,0 +1,8 @@
+/* What this build is. The version stands in the top CMakeLists.txt, and nowhere else. */
+#ifndef BASE_RELEASE_H
+#define BASE_RELEASE_H
+
+extern const char release_version[]; /* "1.2.3" */
+extern const char release_commit[];  /* "unknown" outside of a git checkout */
+
+#endif

@@ -1,0 +1,56 @@
+# What `cmake --install` installs, and the Debian packages that `cpack` makes of it (docs/INSTALL.md).
+include(GNUInstallDirs)
+set(made ${CMAKE_BINARY_DIR}/share)
+set(package ${CMAKE_SOURCE_DIR}/config/package)
+
+add_custom_command(OUTPUT ${made}/sherd.1 ${made}/sherdd.1 ${made}/sherd.bash
+  COMMAND ${CMAKE_SOURCE_DIR}/scripts/manuals.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${made}
+  DEPENDS sherd sherdd scripts/manuals.py VERBATIM)
+add_custom_target(product DEPENDS ${made}/sherd.1)
+add_dependencies(product sherd sherdd sherd_shared sherd_static)
+
+install(TARGETS sherdd COMPONENT server)
+install(FILES ${made}/sherdd.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT server)
+install(FILES ${package}/sherd.service DESTINATION lib/systemd/system COMPONENT server)
+install(FILES ${package}/first.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT server)
+install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT server PATTERN package EXCLUDE)
+install(DIRECTORY docs TYPE DOC COMPONENT server)
+install(FILES README.md CHANGELOG.md TYPE DOC COMPONENT server)
+
+install(TARGETS sherd COMPONENT client)
+install(FILES ${made}/sherd.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT client)
+install(FILES ${made}/sherd.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME sherd
+  COMPONENT client)
+
+# sherd.pc finds the prefix from its own place, so that `--prefix` at the installation is right, too.
+file(RELATIVE_PATH SHERD_PC_UP ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
+configure_file(client/sherd.pc.in ${made}/sherd.pc @ONLY)
+install(TARGETS sherd_shared LIBRARY COMPONENT library NAMELINK_COMPONENT dev)
+install(FILES ${CMAKE_BINARY_DIR}/lib/libsherd.a TYPE LIB COMPONENT dev)
+install(FILES client/include/sherd.h TYPE INCLUDE COMPONENT dev)
+install(DIRECTORY api/proto/sherd DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/proto COMPONENT dev)
+install(FILES ${made}/sherd.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+
+set(CPACK_GENERATOR DEB)
+set(CPACK_PACKAGE_CONTACT "The sherd maintainers")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "distributed SQL database that speaks PostgreSQL's protocol")
+set(CPACK_PACKAGE_DIRECTORY ${CMAKE_BINARY_DIR}/packages)
+set(CPACK_STRIP_FILES ON)
+set(CPACK_DEB_COMPONENT_INSTALL ON)
+set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_DEBIAN_PACKAGE_SECTION database)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_DEBIAN_SERVER_PACKAGE_NAME sherd-server)
+set(CPACK_DEBIAN_SERVER_DESCRIPTION "The server, sherdd, and its systemd unit.")
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "passwd, tzdata")
+set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS sherd-client)
+set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${package}/postinst ${package}/prerm)
+set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME sherd-client)
+set(CPACK_DEBIAN_CLIENT_DESCRIPTION "The command line: SQL shell and administration.")
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libsherd0)
+set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "The shared library of the C SDK.")
+set(CPACK_DEBIAN_DEV_PACKAGE_NAME libsherd-dev)
+set(CPACK_DEBIAN_DEV_DESCRIPTION "Header, static library and .proto files of the SDK.")
+set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "libsherd0 (= ${PROJECT_VERSION})")
+include(CPack)

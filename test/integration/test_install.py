@@ -1,0 +1,49 @@
+#!/usr/bin/python3
+"""What `cmake --install` and the Debian packages give: a program is built against it by sherd.pc, both ways."""
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+from cluster import BIN
+from server import expect, run_cases
+
+BUILD = pathlib.Path(BIN).resolve().parent
+PROGRAM = "#include <sherd.h>\n#include <stdio.h>\nint main(void) { return puts(sherd_version()) < 0; }\n"
+
+
+def sh(folder, line):
+    env = {**os.environ, "BUILD": str(BUILD), "PKG_CONFIG_PATH": f"{folder}/lib/pkgconfig", "LD_LIBRARY_PATH": f"{folder}/lib"}
+    r = subprocess.run(["bash", "-ec", line], cwd=folder, env=env, capture_output=True, text=True)
+    expect(r.returncode == 0, f"{line}: {r.stdout[-1500:]}{r.stderr[-1500:]}")
+    return r.stdout.strip()
+
+
+def installed(to):
+    sh(to, 'cmake --install "$BUILD" --prefix "$PWD"')
+    version = sh(to, "pkg-config --modversion sherd")
+    pathlib.Path(to, "p.c").write_text(PROGRAM)
+    expect(sh(to, "cc p.c $(pkg-config --cflags --libs sherd); ./a.out") == version, "the shared library")
+    expect(sh(to, "rm lib/*.so*; cc p.c $(pkg-config --static --cflags --libs sherd); ./a.out") == version, "the static one")
+    for program in ("sherd", "sherdd"):
+        expect(sh(to, f"bin/{program} --version").startswith(f"{program} {version} ("), f"the version of {program}")
+        sh(to, f"grep -q 'usage: {program}' share/man/man1/{program}.1")
+    sh(to, f"grep -q '^## {version}' share/doc/sherd/CHANGELOG.md")
+    sh(to, "protoc -I $(pkg-config --variable protodir sherd) -o /dev/null sherd/v1/sql.proto")
+    sh(to, "bin/sherdd --check-config share/sherd/first.yaml")
+    words = sh(to, ". share/bash-completion/completions/sherd; COMP_WORDS=(sherd node re) COMP_CWORD=2; _sherd; echo ${COMPREPLY[*]}")
+    expect(words == "remove replace", f"completed: {words}")
+
+
+def packages(to):
+    sh(to, 'cpack --config "$BUILD/CPackConfig.cmake" -B "$PWD"')
+    for name, path in (("sherd-server", "sherd.service"), ("sherd-client", "usr/bin/sherd"), ("libsherd0", "libsherd.so.0"),
+                       ("libsherd-dev", "sherd.h")):
+        expect(path in sh(to, f"dpkg-deb --contents {name}_*.deb"), f"{name} lacks {path}")
+    expect("libleveldb" in sh(to, "dpkg-deb --field sherd-server_*.deb Depends"), "the server names no libraries")
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as top:
+        sys.exit(run_cases([(fn.__name__, lambda fn=fn: fn(tempfile.mkdtemp(dir=top))) for fn in (installed, packages)]))
