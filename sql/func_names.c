@@ -22,7 +22,8 @@ static const struct func_names named[] = {
     {3462, .names = {"year", "month", "mday", "hour", "min", "sec"}}, /* make_timestamptz */
     {3463, .names = {"year", "month", "mday", "hour", "min", "sec", "timezone"}}, /* make_timestamptz */
     {3464, .names = {"years", "months", "weeks", "days", "hours", "mins", "secs"}, .defaults = {"0", "0", "0", "0", "0", "0", "0.0"}}, /* make_interval */
-    {3465, .names = {"from_json"}, .result = "value"}, /* jsonb_array_elements_text */
+    {3425, .names = {"partitionid"}, .result = "relid"}, /* pg_partition_ancestors */
+{3465, .names = {"from_json"}, .result = "value"}, /* jsonb_array_elements_text */
     {3478, .names = {"from_json", "field_name"}}, /* jsonb_object_field */
     {3579, .names = {"jsonb_in", "path", "replacement", "insert_after"}, .defaults = {"false"}}, /* jsonb_insert */
     {3846, .names = {"year", "month", "day"}}, /* make_date */

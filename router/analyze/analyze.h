@@ -152,10 +152,11 @@ struct status *typename_declared(struct analyzer *z, const PgQuery__TypeName *t,
 struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__Node *const *parts,
                                 size_t n, struct expr *array, size_t *out_taken,
                                 struct expr **out) STATUS_MUST_CHECK;
-/* SET a[2] = ..., a[1:2] = ...: the array with another part. */
-struct status *array_assign(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
-                            const Sherd__V1__ColumnDesc *c, struct expr *array, struct expr *value,
-                            struct expr **out) STATUS_MUST_CHECK;
+/* SET a[2] = ..., a[1:2] = ..., a[2].f = ...: `whole` with another part, which the target names from
+ * `depth` on. */
+struct status *part_assign(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
+                           size_t depth, struct expr *whole, struct expr *value,
+                           struct expr **out) STATUS_MUST_CHECK;
 
 /* ---- for plpgsql/ ---- */
 /* parse.c: the tokens of the text, without comments, and an empty one behind them. */
@@ -351,8 +352,8 @@ struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
 struct status *composite_meet(struct analyzer *z, struct expr **left,
                               struct expr **right) STATUS_MUST_CHECK;
 /* SET c.f = value, c.f.g = value: the row with another field; its name is at `depth`. */
-struct status *composite_assign(struct analyzer *z, const PgQuery__ResTarget *rt, size_t depth,
-                                struct expr *row, struct expr *value,
+struct status *composite_assign(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
+                                size_t depth, struct expr *row, struct expr *value,
                                 struct expr **out) STATUS_MUST_CHECK;
 
 /* ---- window.c ---- */

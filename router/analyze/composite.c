@@ -139,13 +139,15 @@ struct status *composite_meet(struct analyzer *z, struct expr **left, struct exp
     return NULL;
 }
 
-struct status *composite_assign(struct analyzer *z, const PgQuery__ResTarget *rt, size_t depth,
-                                struct expr *row, struct expr *value, struct expr **out)
+struct status *composite_assign(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
+                                size_t depth, struct expr *row, struct expr *value,
+                                struct expr **out)
 {
     const char *name = node_string(rt->indirection[depth]);
     const Sherd__V1__TypeDesc *t = type_is_row(row->type) ? desc_of(z, row->type) : NULL;
     if (name == NULL) {
-        return unsupported(z, rt->location, "assignment to this part of a column");
+        return at(z, status_new(UNSUPPORTED, "row expansion via \"*\" is not supported here"),
+                  rt->location);
     }
     if (t == NULL) {
         return at(
@@ -173,7 +175,7 @@ struct status *composite_assign(struct analyzer *z, const PgQuery__ResTarget *rt
     args[0] = row;
     args[1] = ordinal_const(z, i);
     if (depth + 1 < rt->n_indirection) {
-        TRY(composite_assign(z, rt, depth + 1, field_of(z, row, t, i), value, &args[2]));
+        TRY(part_assign(z, sc, rt, depth + 1, field_of(z, row, t, i), value, &args[2]));
     } else if (!cast_exists(value->type, f->type, CAST_ASSIGNMENT)) {
         return at(
             z,

@@ -160,10 +160,6 @@ static struct status *part_default(void)
 
 /* ---- INSERT ---- */
 
-static struct status *set_part(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
-                               const Sherd__V1__ColumnDesc *c, struct expr *array,
-                               struct expr *value, struct expr **out);
-
 struct status *insert_columns(struct insert_state *in)
 {
     struct analyzer *z = in->z;
@@ -214,7 +210,7 @@ static struct status *insert_value(struct insert_state *in, int k, struct expr *
         return coerce_column(z, e, c, out);
     }
     before = before != NULL ? before : expr_null(z->a, c->type, c->typmod);
-    return set_part(z, in->sc, in->parts[k], c, before, e, out);
+    return part_assign(z, in->sc, in->parts[k], 0, before, e, out);
 }
 
 /* Whether an earlier target is another part of the same column. */
@@ -523,17 +519,6 @@ struct status *current_of(struct analyzer *z, struct scope *sc, const PgQuery__C
     return NULL;
 }
 
-/* SET arr[2] = ..., arr[1:2] = ...: the array with another part. */
-static struct status *set_part(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
-                               const Sherd__V1__ColumnDesc *c, struct expr *array,
-                               struct expr *value, struct expr **out)
-{
-    if (type_is_row(c->type)) {
-        return composite_assign(z, rt, 0, array, value, out);
-    }
-    return array_assign(z, sc, rt, c, array, value, out);
-}
-
 static bool has_star(const PgQuery__RowExpr *row)
 {
     for (size_t i = 0; i < row->n_args; i++) {
@@ -618,7 +603,7 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
     if (e == NULL) {
         TRY(analyze_expr(z, sc, n, &e));
     }
-    return rt->n_indirection > 0 ? set_part(z, sc, rt, c, before, e, out)
+    return rt->n_indirection > 0 ? part_assign(z, sc, rt, 0, before, e, out)
                                  : coerce_column(z, e, c, out);
 }
 

@@ -3,6 +3,7 @@
  * does, since rows do not lie in pages. Without REPEATABLE the seed is the statement's time.
  */
 #include "analyze.h"
+#include "plan/partition.h"
 
 enum { SAMPLE = 12027 };
 
@@ -14,6 +15,22 @@ static struct status *argument(struct analyzer *z, struct scope *sc, const PgQue
     TRY(analyze_expr(z, outside, n, out));
     scope_inherit(z, sc, outside);
     return coerce(z, *out, type, -1, CAST_ASSIGNMENT, out);
+}
+
+/* By ordinal: the columns that tell rows apart. Partitions may have keys of their own. */
+static bool *key_columns(struct analyzer *z, const Sherd__V1__TableDesc *t)
+{
+    int n;
+    const Sherd__V1__TableDesc **all = partition_family(z->env->catalog, z->a, t, &n);
+    bool *is_key = ARENA_ARRAY(z->a, bool, t->n_columns);
+    for (int i = 0; i < n; i++) {
+        const Sherd__V1__IndexDesc *key = all[i]->indexes[0];
+        for (size_t k = 0; k < key->n_columns; k++) {
+            is_key[table_column(t, all[i]->columns[key->columns[k]->ordinal]->name)->ordinal] =
+                true;
+        }
+    }
+    return is_key;
 }
 
 struct status *analyze_sample(struct analyzer *z, struct scope *sc,
@@ -38,8 +55,8 @@ struct status *analyze_sample(struct analyzer *z, struct scope *sc,
                              method, s->n_args),
                   s->location);
     }
-    const Sherd__V1__IndexDesc *key = table->table->indexes[0];
-    struct expr **args = ARENA_ARRAY(z->a, struct expr *, key->n_columns + 2);
+    const bool *is_key = key_columns(z, table->table);
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, table->table->n_columns + 2);
     int n = 0;
     TRY(argument(z, sc, s->args[0], TYPE_FLOAT4, &args[n++]));
     if (s->repeatable != NULL) {
@@ -47,8 +64,10 @@ struct status *analyze_sample(struct analyzer *z, struct scope *sc,
     } else {
         TRY(make_call(z, "statement_timestamp", 0, NULL, -1, &args[n++]));
     }
-    for (size_t i = 0; i < key->n_columns; i++) {
-        args[n++] = query_column(z->q, table->col_vars[key->columns[i]->ordinal]);
+    for (size_t i = 0; i < table->table->n_columns; i++) {
+        if (is_key[i]) {
+            args[n++] = query_column(z->q, table->col_vars[i]);
+        }
     }
     struct expr *chosen = expr_call(z->a, func_by_id(SAMPLE), TYPE_BOOL, n, args);
     chosen->typmod = chosen->location = -1;

@@ -184,44 +184,71 @@ static struct status *jsonb_assign(struct analyzer *z, struct scope *sc,
     return make_call(z, "jsonb_subscript_assign", 4, args, rt->location, out);
 }
 
-struct status *array_assign(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
-                            const Sherd__V1__ColumnDesc *c, struct expr *array, struct expr *value,
-                            struct expr **out)
+static struct status *array_assign(struct analyzer *z, struct scope *sc,
+                                   const PgQuery__ResTarget *rt, struct expr *array,
+                                   struct expr *value, struct expr **out)
 {
     enum { SET_AT = 12042, SET_PART = 12043 };
     struct subs s;
-    if (c->type == TYPE_HSTORE) {
+    if (array->type == TYPE_HSTORE) {
         struct expr *pair[3] = {array};
         TRY(hstore_key(z, sc, rt->indirection, rt->n_indirection, &pair[1]));
         TRY(coerce(z, value, TYPE_TEXT, -1, CAST_ASSIGNMENT, &pair[2]));
         return make_call(z, "hstore_subscript_assign", 3, pair, rt->location, out);
     }
-    if (c->type == TYPE_JSONB) {
+    if (array->type == TYPE_JSONB) {
         return jsonb_assign(z, sc, rt, array, value, out);
     }
-    if (type_element(c->type) == 0) {
+    if (type_element(array->type) == 0) {
         return at(z,
                   status_sql(INVALID, "42804",
                              "cannot subscript type %s because it does not support subscripting",
-                             type_text(z, c->type, -1)),
+                             type_text(z, array->type, -1)),
                   rt->location);
     }
     TRY(read_subs(z, sc, rt->indirection, rt->n_indirection, rt->location, &s));
     if ((size_t)s.n < rt->n_indirection) {
-        return unsupported(z, rt->location, "assignment to this part of a column");
+        struct expr *element;
+        size_t taken;
+        for (int i = 0; i < s.n; i++) {
+            if (expr_is_volatile(s.v[i])) { /* it is computed twice */
+                return unsupported(z, rt->location, "a volatile subscript before a field");
+            }
+        }
+        TRY(array_subscripts(z, sc, rt->indirection, rt->n_indirection, array, &taken, &element));
+        TRY(part_assign(z, sc, rt, taken, element, value, &value));
     }
-    type_oid want = s.is_slice ? c->type : type_element(c->type);
+    type_oid want = s.is_slice ? array->type : type_element(array->type);
     TRY(check_assigned(z, rt, value->type, want));
     int count = s.is_slice ? 2 * s.n : s.n, n = 2;
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3 + count);
     args[0] = array;
-    TRY(coerce(z, value, want, c->typmod, CAST_ASSIGNMENT, &args[1]));
+    TRY(coerce(z, value, want, array->typmod, CAST_ASSIGNMENT, &args[1]));
     if (s.is_slice) {
         args[n++] = int_const(z, s.mask);
     }
     memcpy(args + n, s.v, sizeof(*args) * (size_t)count);
-    *out = expr_call(z->a, func_by_id(s.is_slice ? SET_PART : SET_AT), c->type, n + count, args);
-    (*out)->typmod = c->typmod;
+    *out =
+        expr_call(z->a, func_by_id(s.is_slice ? SET_PART : SET_AT), array->type, n + count, args);
+    (*out)->typmod = array->typmod;
     (*out)->location = rt->location;
     return NULL;
+}
+
+struct status *part_assign(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
+                           size_t depth, struct expr *whole, struct expr *value, struct expr **out)
+{
+    enum { WEIGHT_MAX = 1 << 16 }; /* each part of a part has all assignments before it twice */
+    TRY(analyze_stack_check());
+    if (depth > 0 && expr_weight(whole) > WEIGHT_MAX) {
+        return status_sql(LIMIT, "54001", "too many assignments to parts of column \"%s\"",
+                          rt->name);
+    }
+    if (rt->indirection[depth]->node_case != PG_QUERY__NODE__NODE_A_INDICES) {
+        return composite_assign(z, sc, rt, depth, whole, value, out);
+    }
+    PgQuery__ResTarget rest = *rt;
+    rest.indirection += depth;
+    rest.n_indirection -= depth;
+    return array_assign(z, sc, &rest, whole, value, out);
 }

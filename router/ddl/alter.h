@@ -20,6 +20,18 @@ bool is_system_column(const char *name);
 struct status *check_column_name(const char *name) STATUS_MUST_CHECK;
 struct status *check_column_options(struct ddl *d, size_t n,
                                     PgQuery__Node **options) STATUS_MUST_CHECK;
+PgQuery__Node *name_node(struct ddl *d, const char *s);
+/* 0A000 for what no default may have in it. */
+struct status *check_default(PgQuery__Node *n) STATUS_MUST_CHECK;
+/* Appends the keys, checks and foreign keys of a definition as constraints of the table; out has
+ * room for all of its constraints. */
+struct status *column_table_constraints(struct ddl *d, const PgQuery__ColumnDef *def,
+                                        PgQuery__Constraint *out, size_t *io_n) STATUS_MUST_CHECK;
+/* Foreign keys that look into the index: 2BP01, or with cascade they are dropped. what: the thing
+ * that is to go, for the message. */
+struct status *drop_index_users(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                const Sherd__V1__IndexDesc *ix, const char *what,
+                                bool cascade) STATUS_MUST_CHECK;
 /* A definition without a type, of a column that the new table has from elsewhere. */
 struct status *column_with_options(struct ddl *d, Sherd__V1__TableDesc *t,
                                    const PgQuery__CreateStmt *s, size_t element) STATUS_MUST_CHECK;
@@ -33,6 +45,9 @@ struct status *like_parent(struct ddl *d, Sherd__V1__TableDesc *t,
 struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
                           const Sherd__V1__TableDesc *src, const Sherd__V1__IndexDesc *from,
                           uint32_t *out_oid) STATUS_MUST_CHECK;
+/* The PRIMARY KEY or UNIQUE that would make such an index. */
+PgQuery__Constraint like_key(struct ddl *d, const Sherd__V1__TableDesc *src,
+                             const Sherd__V1__IndexDesc *ix);
 /* CREATE INDEX for a constraint, but for its columns. */
 PgQuery__IndexStmt index_of_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
                                        const PgQuery__Constraint *c);
@@ -42,6 +57,9 @@ struct status *exclusion_add(struct ddl *d, const Sherd__V1__TableDesc *t,
 struct status *exclusion_define(struct ddl *d, const Sherd__V1__TableDesc *t,
                                 const PgQuery__IndexStmt *s,
                                 Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
+/* Adds to the change: tables that `old` referred to, and its new form t does not, forget it. */
+struct status *unreference_lost(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* 42P16 when it has one. */
 struct status *check_no_primary_key(const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* The relation of the statement is not there: 42P01, or a notice. */
@@ -92,10 +110,9 @@ struct status *alter_other_relation(struct ddl *d, const struct relation *r,
                                     const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_relation_owner(struct ddl *d, const struct relation *r,
                                     const PgQuery__RoleSpec *to) STATUS_MUST_CHECK;
-/* A constraint of the table; column: the one that it was written behind, or NULL. */
+
 struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
-                                    const PgQuery__Constraint *c,
-                                    const char *column) STATUS_MUST_CHECK;
+                                    const PgQuery__Constraint *c) STATUS_MUST_CHECK;
 
 /* Whether the expression (NULL or empty: none) reads the column. */
 struct status *reads_column(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,

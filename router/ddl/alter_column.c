@@ -26,46 +26,6 @@ static struct status *is_a(const Sherd__V1__TableDesc *t, const Sherd__V1__Colum
 
 /* ---- ADD COLUMN ---- */
 
-static bool is_apart(const PgQuery__Node *n)
-{
-    switch (n->constraint->contype) {
-    case PG_QUERY__CONSTR_TYPE__CONSTR_CHECK:
-    case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
-    case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE:
-    case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
-        return true;
-    default:
-        return false;
-    }
-}
-
-/* Keys, checks and foreign keys of the definition, as if they had been added to the table by
- * commands of their own. */
-static struct status *add_constraints(struct ddl *d, uint32_t table_id,
-                                      const PgQuery__ColumnDef *def)
-{
-    PgQuery__String name = PG_QUERY__STRING__INIT;
-    PgQuery__Node node = PG_QUERY__NODE__INIT, *names[1] = {&node};
-    name.sval = def->colname;
-    node.node_case = PG_QUERY__NODE__NODE_STRING;
-    node.string = &name;
-    for (size_t i = 0; i < def->n_constraints; i++) {
-        if (!is_apart(def->constraints[i])) {
-            continue;
-        }
-        PgQuery__Constraint c = *def->constraints[i]->constraint;
-        if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN) {
-            c.n_fk_attrs = 1;
-            c.fk_attrs = names;
-        } else if (c.contype != PG_QUERY__CONSTR_TYPE__CONSTR_CHECK) {
-            c.n_keys = 1;
-            c.keys = names;
-        }
-        TRY(alter_add_constraint(d, catalog_table_by_id(d->catalog, table_id), &c, def->colname));
-    }
-    return NULL;
-}
-
 /* Old rows all get this value. */
 static struct status *keep_missing(struct ddl *d, Sherd__V1__ColumnDesc *col, const struct expr *e,
                                    bool *out_null)
@@ -189,17 +149,15 @@ struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                    old->name);
         return NULL;
     }
-    PgQuery__ColumnDef plain = *def;
-    plain.constraints = ARENA_ARRAY(d->a, PgQuery__Node *, def->n_constraints + 1);
-    plain.n_constraints = 0;
-    for (size_t i = 0; i < def->n_constraints; i++) {
-        if (!is_apart(def->constraints[i])) {
-            plain.constraints[plain.n_constraints++] = def->constraints[i];
-        }
+    PgQuery__Constraint *constraints =
+        ARENA_ARRAY(d->a, PgQuery__Constraint, def->n_constraints + 1);
+    size_t n = 0;
+    TRY(column_table_constraints(d, def, constraints, &n));
+    TRY(add_plain_column(d, old, def));
+    for (size_t i = 0; i < n; i++) { /* as if by commands of their own */
+        TRY(alter_add_constraint(d, table_now(d, old->id), &constraints[i]));
     }
-    uint32_t id = old->id;
-    TRY(add_plain_column(d, old, &plain));
-    return add_constraints(d, id, def);
+    return NULL;
 }
 
 /* ---- DROP COLUMN ---- */
@@ -354,6 +312,7 @@ struct status *alter_drop_column(struct ddl *d, const Sherd__V1__TableDesc *old,
         }
     }
     t->n_constraints = n;
+    TRY(unreference_lost(d, old, t));
     Sherd__V1__ColumnDesc *gone = t->columns[col->ordinal];
     gone->dropped = true;
     gone->not_null = false;
@@ -397,6 +356,7 @@ struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
         col->default_sql = arena_strdup(d->a, "");
     } else {
         struct expr *e;
+        TRY(check_default(c->def));
         TRY(expr_text(d, t->name, c->def, &col->default_sql));
         col->default_sql = type_default(d, col, c->def, col->default_sql);
         TRY(column_default_expr(d, t, col, &e));

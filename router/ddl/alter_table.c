@@ -272,20 +272,16 @@ static struct status *add_by_index(struct ddl *d, const Sherd__V1__TableDesc *ol
             "index.");
     }
     const char *name = c->conname != NULL && c->conname[0] != '\0' ? c->conname : c->indexname;
-    if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY) {
-        struct buf b = {0};
-        const char *schema = schema_name(d->catalog, old->schema_id);
-        for (size_t i = 0; i < ix->n_columns; i++) {
-            buf_printf(&b, "%s%s", i > 0 ? ", " : "",
-                       quoted(d, old->columns[ix->columns[i]->ordinal]->name));
-        }
-        char *columns = arena_strndup(d->a, b.data, b.len);
-        buf_deinit(&b);
+    if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY ||
+        c->deferrable) { /* their keys differ */
+        PgQuery__Constraint anew = like_key(d, old, ix);
+        anew.contype = c->contype;
+        anew.conname = arena_strdup(d->a, name);
+        anew.deferrable = c->deferrable;
+        anew.initdeferred = c->initdeferred;
         TRY(ddl_run_text(
-            d, arena_printf(d->a, "DROP INDEX %s.%s", quoted(d, schema), quoted(d, c->indexname))));
-        return ddl_run_text(d,
-                            arena_printf(d->a, "ALTER TABLE %s ADD CONSTRAINT %s PRIMARY KEY (%s)",
-                                         table_ref(d, old), quoted(d, name), columns));
+            d, arena_printf(d->a, "DROP INDEX %s", qualified(d, old->schema_id, ix->name))));
+        return alter_add_constraint(d, table_now(d, old->id), &anew);
     }
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
@@ -334,12 +330,12 @@ static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc 
         TRY(find_column(t, node_str(c->keys[i])) == NULL ? no_column(t, node_str(c->keys[i]))
                                                          : NULL);
     }
-    TRY(constraint_from_def(d, keyless, c, NULL));
+    TRY(constraint_from_def(d, keyless, c));
     return rekey(d, t, keyless->indexes[0]);
 }
 
 struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
-                                    const PgQuery__Constraint *c, const char *column)
+                                    const PgQuery__Constraint *c)
 {
     if (c->conname != NULL && c->conname[0] != '\0' && find_constraint(old, c->conname) != NULL) {
         return constraint_exists(old, c->conname);
@@ -358,7 +354,7 @@ struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *o
     }
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
-    TRY(constraint_from_def(d, t, c, column));
+    TRY(constraint_from_def(d, t, c));
     t->constraints[t->n_constraints - 1]->validated = !c->skip_validation;
     const Sherd__V1__ConstraintDesc *k = t->constraints[t->n_constraints - 1];
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
@@ -374,28 +370,61 @@ struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *o
     return c->skip_validation ? NULL : validate_constraint(d, t, k);
 }
 
+struct status *unreference_lost(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                const Sherd__V1__TableDesc *t)
+{
+    for (size_t i = 0; i < old->n_constraints; i++) {
+        uint32_t ref = old->constraints[i]->ref_table_id;
+        bool is_lost = ref != 0 && ref != t->id;
+        for (size_t k = 0; k < t->n_constraints; k++) {
+            is_lost &= t->constraints[k]->ref_table_id != ref;
+        }
+        TRY(is_lost ? unreference(d, ref, t) : NULL);
+    }
+    return NULL;
+}
+
+struct status *drop_index_users(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                const Sherd__V1__IndexDesc *ix, const char *what, bool cascade)
+{
+    for (size_t i = 0; i < t->n_referenced_by; i++) {
+        const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[i]);
+        for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
+            const Sherd__V1__ConstraintDesc *c = by->constraints[k];
+            if (c->ref_table_id != t->id || c->ref_index_id != ix->index_id || c->parent_oid != 0) {
+                continue;
+            }
+            if (!cascade) {
+                return status_hint(
+                    status_detail(status_sql(CONSTRAINT, "2BP01",
+                                             "cannot drop %s because other objects depend on it",
+                                             what),
+                                  "constraint %s on table %s depends on index %s", c->name,
+                                  by->name, ix->name),
+                    "Use DROP ... CASCADE to drop the dependent objects too.");
+            }
+            ddl_notice(d, "drop cascades to constraint %s on table %s", c->name, by->name);
+            ddl_compare(d, key_id4(d, "table/", t->id)); /* locks it */
+            TRY(ddl_run_text(d, arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT %s",
+                                             table_ref(d, by), quoted(d, c->name))));
+        }
+    }
+    return NULL;
+}
+
 static struct status *drop_table_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
                                             const char *name)
 {
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
     size_t n = 0;
-    uint32_t ref = 0;
     for (size_t i = 0; i < t->n_constraints; i++) {
-        if (strcmp(t->constraints[i]->name, name) == 0) {
-            ref = t->constraints[i]->ref_table_id;
-        } else {
+        if (strcmp(t->constraints[i]->name, name) != 0) {
             t->constraints[n++] = t->constraints[i];
         }
     }
     t->n_constraints = n;
-    bool still_refers = false;
-    for (size_t i = 0; i < n; i++) {
-        still_refers |= t->constraints[i]->ref_table_id == ref;
-    }
-    if (ref != 0 && ref != t->id && !still_refers) {
-        TRY(unreference(d, ref, t));
-    }
+    TRY(unreference_lost(d, old, t));
     return commit_table(d, t);
 }
 
@@ -409,32 +438,10 @@ static struct status *drop_constraint_command(struct ddl *d, const Sherd__V1__Ta
         if (strcmp(t->indexes[i]->name, c->name) != 0 || !t->indexes[i]->constraint) {
             continue;
         }
-        for (size_t r = 0; r < t->n_referenced_by; r++) {
-            const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[r]);
-            for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
-                if (by->constraints[k]->ref_table_id == t->id &&
-                    by->constraints[k]->parent_oid == 0 &&
-                    by->constraints[k]->ref_index_id == t->indexes[i]->index_id) {
-                    if (c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE) {
-                        ddl_notice(d, "drop cascades to constraint %s on table %s",
-                                   by->constraints[k]->name, by->name);
-                        TRY(ddl_run_text(d, arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT %s",
-                                                         table_ref(d, by),
-                                                         quoted(d, by->constraints[k]->name))));
-                        return drop_constraint_command(d, catalog_table_by_id(d->catalog, t->id),
-                                                       c);
-                    }
-                    return status_hint(
-                        status_detail(status_sql(CONSTRAINT, "2BP01",
-                                                 "cannot drop constraint %s on table %s because "
-                                                 "other objects depend on it",
-                                                 c->name, t->name),
-                                      "constraint %s on table %s depends on index %s",
-                                      by->constraints[k]->name, by->name, c->name),
-                        "Use DROP ... CASCADE to drop the dependent objects too.");
-                }
-            }
-        }
+        TRY(drop_index_users(d, t, t->indexes[i],
+                             arena_printf(d->a, "constraint %s on table %s", c->name, t->name),
+                             c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+        t = table_now(d, t->id);
         if (t->indexes[i]->primary) {
             return unkey(d, t);
         }
@@ -501,7 +508,7 @@ struct status *alter_command(struct ddl *d, const Sherd__V1__TableDesc *t,
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf:
         return typed_alter(d, t, c);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint:
-        return alter_add_constraint(d, t, c->def->constraint, NULL);
+        return alter_add_constraint(d, t, c->def->constraint);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
         return drop_constraint_command(d, t, c);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterConstraint:

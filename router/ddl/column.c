@@ -134,12 +134,10 @@ struct status *identity_for(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__C
     return NULL;
 }
 
-/* *out_known false: a key, a check or a foreign key. */
 static struct status *column_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
                                         Sherd__V1__ColumnDesc *col, const PgQuery__Constraint *c,
-                                        struct given *g, bool *out_known)
+                                        struct given *g)
 {
-    *out_known = true;
     switch (c->contype) {
     case PG_QUERY__CONSTR_TYPE__CONSTR_NULL:
         g->null = true;
@@ -155,6 +153,7 @@ static struct status *column_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
         g->value = true;
         col->has_default = !default_is_none(col, c->raw_expr);
         char *sql;
+        TRY(check_default(c->raw_expr));
         TRY(expr_text(d, t->name, c->raw_expr, &sql));
         col->default_sql = type_default(d, col, c->raw_expr, sql);
         break;
@@ -176,8 +175,7 @@ static struct status *column_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
         col->generated_sql = sql;
         break;
     }
-    default:
-        *out_known = false;
+    default: /* column_table_constraints() has them */
         return NULL;
     }
     return refuse_mixture(t, col, g);
@@ -222,14 +220,33 @@ static struct status *column_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
 {
     for (size_t i = 0; i < def->n_constraints; i++) {
         PgQuery__Constraint k;
-        bool is_known;
-        TRY(constraint_with_attributes(def->n_constraints, def->constraints, i, &k, &is_known));
-        if (!is_known) {
-            TRY(column_constraint(d, t, c, &k, &g, &is_known));
+        bool is_attribute;
+        TRY(constraint_with_attributes(def->n_constraints, def->constraints, i, &k, &is_attribute));
+        TRY(column_constraint(d, t, c, &k, &g));
+    }
+    return NULL;
+}
+
+struct status *column_table_constraints(struct ddl *d, const PgQuery__ColumnDef *def,
+                                        PgQuery__Constraint *out, size_t *io_n)
+{
+    PgQuery__Node **name = ARENA_ARRAY(d->a, PgQuery__Node *, 1);
+    name[0] = name_node(d, def->colname);
+    for (size_t i = 0; i < def->n_constraints; i++) {
+        PgQuery__Constraint *c = &out[*io_n];
+        bool is_attribute;
+        TRY(constraint_with_attributes(def->n_constraints, def->constraints, i, c, &is_attribute));
+        if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN) {
+            c->n_fk_attrs = 1;
+            c->fk_attrs = name;
+        } else if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY ||
+                   c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE) {
+            c->n_keys = 1;
+            c->keys = name;
+        } else if (c->contype != PG_QUERY__CONSTR_TYPE__CONSTR_CHECK) {
+            continue;
         }
-        if (!is_known) {
-            TRY(constraint_from_def(d, t, &k, c->name));
-        }
+        ++*io_n;
     }
     return NULL;
 }
@@ -319,6 +336,21 @@ struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
 }
 
 /* ---- expressions of the definition ---- */
+
+static struct status *refuse_in_default(ProtobufCMessage *m, void *ctx)
+{
+    (void)ctx;
+    const char *what = m->descriptor == &pg_query__column_ref__descriptor ? "column reference"
+                       : m->descriptor == &pg_query__sub_link__descriptor ? "subquery"
+                                                                          : NULL;
+    return what != NULL ? status_new(UNSUPPORTED, "cannot use %s in DEFAULT expression", what)
+                        : NULL;
+}
+
+struct status *check_default(PgQuery__Node *n)
+{
+    return tree_each(&n->base, refuse_in_default, NULL);
+}
 
 static void see_column(struct expr **node, void *ctx)
 {

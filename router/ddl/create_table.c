@@ -33,13 +33,12 @@ struct status *check_key_type(const Sherd__V1__ColumnDesc *c)
 }
 
 static struct status *key_columns(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
-                                  PgQuery__Node **keys, const char *column,
-                                  Sherd__V1__IndexDesc *ix)
+                                  PgQuery__Node **keys, Sherd__V1__IndexDesc *ix)
 {
-    size_t count = n > 0 ? n : 1;
-    ix->columns = ARENA_ARRAY(d->a, Sherd__V1__IndexColumn *, count);
-    for (size_t i = 0; i < count; i++) {
-        const char *name = n > 0 ? node_str(keys[i]) : column;
+
+    ix->columns = ARENA_ARRAY(d->a, Sherd__V1__IndexColumn *, n);
+    for (size_t i = 0; i < n; i++) {
+        const char *name = node_str(keys[i]);
         Sherd__V1__ColumnDesc *c = find_column(t, name);
         if (c == NULL) {
             return status_sql(NOT_FOUND, "42703", "column \"%s\" named in key does not exist",
@@ -89,8 +88,7 @@ static struct status *claim_index_name(struct ddl *d, const Sherd__V1__TableDesc
 }
 
 static struct status *key_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
-                                     const PgQuery__Constraint *c, const char *column,
-                                     bool is_primary)
+                                     const PgQuery__Constraint *c, bool is_primary)
 {
     if (is_primary) {
         for (size_t i = 0; i < t->n_indexes; i++) {
@@ -113,7 +111,7 @@ static struct status *key_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     tuning_merge(d, c->n_options, c->options, false, &ix->n_options, &ix->options);
     TRY(check_tablespace(c->indexspace));
     TRY(index_including(d, t, c->n_including, c->including, ix));
-    TRY(key_columns(d, t, c->n_keys, c->keys, column, ix));
+    TRY(key_columns(d, t, c->n_keys, c->keys, ix));
     return claim_index_name(d, t, ix, c->conname, is_primary ? "pkey" : "key");
 }
 
@@ -219,14 +217,14 @@ static char *constraint_name(struct ddl *d, const Sherd__V1__TableDesc *t, const
                              const char *label)
 {
     for (int n = 0;; n++) {
-        size_t tl = strlen(t->name), cl = strlen(columns), fixed = strlen(label) + 2 + (n > 0) * 2;
+        const char *last = n > 0 ? arena_printf(d->a, "%s%d", label, n) : label;
+        size_t tl = strlen(t->name), cl = strlen(columns), fixed = strlen(last) + 1 + (cl > 0);
         while (tl + cl + fixed > 63) {
             *(tl > cl ? &tl : &cl) -= 1;
         }
-        char *name =
-            n == 0 ? arena_printf(d->a, "%.*s_%.*s_%s", (int)tl, t->name, (int)cl, columns, label)
-                   : arena_printf(d->a, "%.*s_%.*s_%s%d", (int)tl, t->name, (int)cl, columns, label,
-                                  n);
+        char *name = arena_printf(
+            d->a, "%.*s%s%.*s_%s", (int)type_text_prefix(slice_make(t->name, tl)), t->name,
+            cl > 0 ? "_" : "", (int)type_text_prefix(slice_make(columns, cl)), columns, last);
         Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
         k.name = name;
         struct status *st = constraint_name_free(t, &k);
@@ -307,14 +305,20 @@ static struct status *set_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
 }
 
 static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
-                                  const PgQuery__Constraint *c, const char *column)
+                                  const PgQuery__Constraint *c)
 {
     if (c->fk_matchtype != NULL && c->fk_matchtype[0] == 'p') {
         return status_new(UNSUPPORTED, "MATCH PARTIAL not yet implemented");
     }
     const Sherd__V1__TableDesc *ref;
-    bool is_self =
-        strcmp(c->pktable->relname, t->name) == 0 && catalog_table_by_id(d->catalog, t->id) == NULL;
+    const Sherd__V1__SchemaDesc *in = plan_env_find(&d->x->env, slice_str(c->pktable->schemaname));
+    const Sherd__V1__TableDesc *found =
+        find_any_table(d, c->pktable->schemaname, c->pktable->relname);
+    bool is_here = in != NULL ? in->id == t->schema_id
+                              : found == NULL || t->schema_id == plan_env_schema(&d->x->env) ||
+                                    table_is_temporary(d, t);
+    bool is_self = strcmp(c->pktable->relname, t->name) == 0 && is_here &&
+                   catalog_table_by_id(d->catalog, t->id) == NULL;
     if (is_self) {
         ref = t;
     } else {
@@ -324,12 +328,12 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
     Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
     TRY(tuning_may_refer(d, t, ref));
     TRY(find_referenced_key(d, ref, c, &k));
-    size_t n = c->n_fk_attrs > 0 ? c->n_fk_attrs : 1;
+    size_t n = c->n_fk_attrs;
     k.ordinals = ARENA_ARRAY(d->a, uint32_t, n + 1);
     k.n_ordinals = n;
     struct buf names = {0};
     for (size_t i = 0; i < n; i++) {
-        const char *name = c->n_fk_attrs > 0 ? node_str(c->fk_attrs[i]) : column;
+        const char *name = node_str(c->fk_attrs[i]);
         const Sherd__V1__ColumnDesc *col = find_column(t, name);
         if (col == NULL) {
             return status_sql(NOT_FOUND, "42703",
@@ -407,7 +411,7 @@ static struct status *only_column(struct ddl *d, const Sherd__V1__TableDesc *t, 
 }
 
 static struct status *check_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
-                                       const PgQuery__Constraint *c, const char *column)
+                                       const PgQuery__Constraint *c)
 {
     char *sql;
     TRY(expr_text(d, t->name, c->raw_expr, &sql));
@@ -423,37 +427,26 @@ static struct status *check_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
         k->name = arena_strdup(d->a, c->conname);
         TRY(constraint_name_free(t, k));
     } else {
-        if (column == NULL) {
-            TRY(only_column(d, t, sql, &column));
-        }
-        k->name = column != NULL ? arena_printf(d->a, "%s_%s_check", t->name, column)
-                                 : arena_printf(d->a, "%s_check", t->name);
-        int n = 0;
-        for (size_t i = 0; i + 1 < t->n_constraints; i++) {
-            if (strcmp(t->constraints[i]->name, k->name) == 0) {
-                k->name = column != NULL ? arena_printf(d->a, "%s_%s_check%d", t->name, column, ++n)
-                                         : arena_printf(d->a, "%s_check%d", t->name, ++n);
-                i = (size_t)-1;
-            }
-        }
+        const char *column = NULL;
+        TRY(only_column(d, t, sql, &column));
+        k->name = constraint_name(d, t, column != NULL ? column : "", "check");
     }
     return NULL;
 }
 
 struct status *constraint_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
-                                   const PgQuery__Constraint *c, const char *column)
+                                   const PgQuery__Constraint *c)
 {
     switch (c->contype) {
     case PG_QUERY__CONSTR_TYPE__CONSTR_CHECK:
-        return check_constraint(d, t, c, column);
+        return check_constraint(d, t, c);
     case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
-        return key_constraint(d, t, c, column, true);
+        return key_constraint(d, t, c, true);
     case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE:
-        return key_constraint(d, t, c, column, false);
+        return key_constraint(d, t, c, false);
     case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
-        return foreign_key(d, t, c, column);
-    case PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION:
-        return NULL; /* added once the table is there */
+        return foreign_key(d, t, c);
+
     default:
         return status_new(INTERNAL, "constraint of the unknown kind %d", (int)c->contype);
     }
@@ -545,6 +538,83 @@ static struct status *refuse_clauses(const PgQuery__CreateStmt *s)
     return check_table_method(s->access_method);
 }
 
+static struct status *add_columns(struct ddl *d, Sherd__V1__TableDesc *t,
+                                  const PgQuery__CreateStmt *s)
+{
+    for (size_t i = 0; i < s->n_table_elts; i++) {
+        const PgQuery__Node *n = s->table_elts[i];
+        if (n->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
+            TRY(n->column_def->type_name != NULL ? column_from_def(d, t, n->column_def)
+                                                 : column_with_options(d, t, s, i));
+        } else if (n->node_case == PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE) {
+            TRY(like_columns(d, t, n->table_like_clause));
+        }
+    }
+    return NULL;
+}
+
+static bool same_names(size_t n, PgQuery__Node **x, size_t m, PgQuery__Node **y)
+{
+    bool is_same = n == m;
+    for (size_t i = 0; i < n && is_same; i++) {
+        is_same = strcmp(node_str(x[i]), node_str(y[i])) == 0;
+    }
+    return is_same;
+}
+
+/* A UNIQUE that repeats this key adds nothing, but its name if the key has none. */
+static void absorb_repeats(PgQuery__Constraint *key, PgQuery__Constraint *all, size_t n)
+{
+    for (PgQuery__Constraint *c = all; c < all + n && key->n_keys > 0; c++) {
+        if (c != key && c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE &&
+            c->deferrable == key->deferrable && c->initdeferred == key->initdeferred &&
+            c->nulls_not_distinct == key->nulls_not_distinct &&
+            same_names(c->n_keys, c->keys, key->n_keys, key->keys) &&
+            same_names(c->n_including, c->including, key->n_including, key->including)) {
+            key->conname = key->conname[0] != '\0' ? key->conname : c->conname;
+            c->contype = PG_QUERY__CONSTR_TYPE__CONSTR_NULL;
+        }
+    }
+}
+
+/* Kind by kind, as PostgreSQL: a foreign key may refer to a key that is declared behind it. EXCLUDE
+ * is added once the table is there. */
+static struct status *add_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
+                                      const PgQuery__CreateStmt *s)
+{
+    static const PgQuery__ConstrType kinds[] = {
+        PG_QUERY__CONSTR_TYPE__CONSTR_CHECK, PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY,
+        PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE, PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN};
+    size_t most = 1, n = 0;
+    for (size_t i = 0; i < s->n_table_elts; i++) {
+        const PgQuery__Node *e = s->table_elts[i];
+        most += e->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF ? e->column_def->n_constraints : 1;
+    }
+    TRY(arena_reserve(d->a, most * sizeof(PgQuery__Constraint)));
+    PgQuery__Constraint *all = ARENA_ARRAY(d->a, PgQuery__Constraint, most);
+    for (size_t i = 0; i < s->n_table_elts; i++) {
+        const PgQuery__Node *e = s->table_elts[i];
+        if (e->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
+            TRY(column_table_constraints(d, e->column_def, all, &n));
+        } else if (e->node_case == PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE) {
+            TRY(like_constraints(d, t, e->table_like_clause));
+        } else if (e->constraint->indexname[0] != '\0') {
+            return status_new(UNSUPPORTED, "cannot use an existing index in CREATE TABLE");
+        } else {
+            all[n++] = *e->constraint;
+        }
+    }
+    for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
+        for (size_t i = 0; i < n; i++) {
+            if (all[i].contype == kinds[k]) {
+                absorb_repeats(&all[i], all, n);
+                TRY(constraint_from_def(d, t, &all[i]));
+            }
+        }
+    }
+    return NULL;
+}
+
 struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
 {
     d->tag = "CREATE TABLE";
@@ -587,32 +657,8 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     t->is_unlogged = s->relation->relpersistence[0] == 'u';
     TRY(s->of_typename != NULL ? typed_columns(d, t, s->of_typename) : NULL);
     TRY(s->partbound != NULL ? partition_begin(d, t, s) : NULL);
-    /* Columns first: constraints of one may name another. Column constraints that make indexes come
-     * in order. */
-    for (size_t i = 0; i < s->n_table_elts; i++) {
-        if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
-            const PgQuery__ColumnDef *def = s->table_elts[i]->column_def;
-            TRY(def->type_name != NULL ? column_from_def(d, t, def)
-                                       : column_with_options(d, t, s, i));
-        } else if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE) {
-            TRY(like_columns(d, t, s->table_elts[i]->table_like_clause));
-        }
-    }
-    for (size_t i = 0; i < s->n_table_elts; i++) {
-        switch (s->table_elts[i]->node_case) {
-        case PG_QUERY__NODE__NODE_COLUMN_DEF:
-            break;
-        case PG_QUERY__NODE__NODE_CONSTRAINT:
-            TRY(constraint_from_def(d, t, s->table_elts[i]->constraint, NULL));
-            break;
-        case PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE:
-            TRY(like_constraints(d, t, s->table_elts[i]->table_like_clause));
-            break;
-        default:
-            return status_new(INTERNAL, "element of the unknown kind %d in CREATE TABLE",
-                              (int)s->table_elts[i]->node_case);
-        }
-    }
+    TRY(add_columns(d, t, s));
+    TRY(add_constraints(d, t, s));
     bool has_primary = false;
     for (size_t i = 0; i < t->n_indexes; i++) {
         has_primary |= t->indexes[i]->primary;

@@ -709,6 +709,13 @@ struct status *ddl_run_text(struct ddl *d, const char *sql)
     return st;
 }
 
+static bool detaches_concurrently(const PgQuery__AlterTableStmt *s)
+{
+    const PgQuery__AlterTableCmd *c = s->cmds[0]->alter_table_cmd;
+    return c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartition &&
+           c->def->partition_cmd->concurrent;
+}
+
 const char *ddl_tag(const struct parsed *p, int i)
 {
     const PgQuery__Node *n = parsed_node(p, i);
@@ -722,6 +729,8 @@ const char *ddl_tag(const struct parsed *p, int i)
     case PG_QUERY__NODE__NODE_SELECT_STMT:
         return "SELECT INTO";
     case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+        return detaches_concurrently(n->alter_table_stmt) ? "ALTER TABLE ... DETACH CONCURRENTLY"
+                                                          : "ALTER TABLE";
     case PG_QUERY__NODE__NODE_RENAME_STMT:
         return "ALTER TABLE";
     case PG_QUERY__NODE__NODE_INDEX_STMT:
@@ -774,6 +783,8 @@ bool ddl_forbids_block(const struct parsed *p, int i)
     case PG_QUERY__NODE__NODE_CREATEDB_STMT:
     case PG_QUERY__NODE__NODE_DROPDB_STMT:
         return true;
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+        return detaches_concurrently(n->alter_table_stmt);
     case PG_QUERY__NODE__NODE_INDEX_STMT:
         return n->index_stmt->concurrent;
     case PG_QUERY__NODE__NODE_DROP_STMT:

@@ -381,8 +381,7 @@ struct status *column_generated_expr(struct ddl *d, const Sherd__V1__TableDesc *
 
 /* create_table.c, for ALTER TABLE too. */
 struct status *constraint_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
-                                   const PgQuery__Constraint *c,
-                                   const char *column) STATUS_MUST_CHECK;
+                                   const PgQuery__Constraint *c) STATUS_MUST_CHECK;
 /* Whether a foreign key's columns can be compared with those that they refer to: 42804. */
 struct status *foreign_types_fit(struct ddl *d, const Sherd__V1__TableDesc *t,
                                  const Sherd__V1__TableDesc *ref,

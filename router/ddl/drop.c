@@ -280,19 +280,9 @@ static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
                            name, name, t->name),
                 "You can drop constraint %s on table %s instead.", name, t->name);
         }
-        for (size_t r = 0; r < t->n_referenced_by; r++) {
-            const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[r]);
-            for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
-                if (by->constraints[k]->ref_table_id == t->id &&
-                    by->constraints[k]->ref_index_id == ix->index_id) {
-                    return status_detail(
-                        status_sql(CONSTRAINT, "2BP01",
-                                   "cannot drop index %s because other objects depend on it", name),
-                        "constraint %s on table %s depends on index %s", by->constraints[k]->name,
-                        by->name, name);
-                }
-            }
-        }
+        bool cascade = s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
+        TRY(drop_index_users(d, t, ix, arena_printf(d->a, "index %s", name), cascade));
+        t = table_now(d, t->id);
         Sherd__V1__TableDesc *next;
         TRY(copy_table(d, t, &next));
         uint32_t id = ix->index_id, table_id = t->id;
@@ -310,7 +300,7 @@ static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
         comments_forget(d, CLASS_PG_CLASS, ix->oid, 0);
         TRY(ddl_apply(d));
         schema_wipe(d->schema, table_id, id, id + 1);
-        TRY(partitions_follow(d, t, FOLLOW_CHANGE));
+        TRY(partitions_follow(d, t, cascade ? FOLLOW_CASCADE : FOLLOW_CHANGE));
     }
     return NULL;
 }

@@ -43,7 +43,7 @@ static struct status *check_operator(struct ddl *d, const char *method, const ch
 {
     struct query q = {.arena = d->a};
     struct analyzer z = {.q = &q, .a = d->a, .f = d->f, .env = &d->x->env};
-    struct expr *column = expr_column(d->a, type, -1, 0), *test;
+    struct expr *column = query_column(&q, query_var(&q, "key", type, -1)), *test;
     const char *name = type_text(&z, type, -1);
     TRY(make_op(&z, op, column, column, -1, &test));
     if (test->type != TYPE_BOOL || !is_listed(d, op, " = <> && -|- ~= ")) {

@@ -4,6 +4,7 @@
 
 #include "analyze/opclass.h"
 #include "api/pb.h"
+#include "exec/exclusion.h"
 #include "partition.h"
 #include "router_internal.h"
 #include "system_internal.h"
@@ -92,7 +93,7 @@ struct status *like_columns(struct ddl *d, Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-static PgQuery__Node *string_node(struct ddl *d, const char *s)
+PgQuery__Node *name_node(struct ddl *d, const char *s)
 {
     PgQuery__Node *n = ARENA_NEW(d->a, PgQuery__Node);
     pg_query__node__init(n);
@@ -109,8 +110,8 @@ static bool is_key(const Sherd__V1__IndexDesc *ix)
     return ix->primary || (ix->constraint && index_is_unique(ix));
 }
 
-static struct status *copy_key(struct ddl *d, Sherd__V1__TableDesc *t,
-                               const Sherd__V1__TableDesc *src, const Sherd__V1__IndexDesc *ix)
+PgQuery__Constraint like_key(struct ddl *d, const Sherd__V1__TableDesc *src,
+                             const Sherd__V1__IndexDesc *ix)
 {
     PgQuery__Constraint c = PG_QUERY__CONSTRAINT__INIT;
     c.contype = index_is_primary(ix) ? PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY
@@ -121,14 +122,21 @@ static struct status *copy_key(struct ddl *d, Sherd__V1__TableDesc *t,
     c.n_keys = ix->n_columns;
     c.keys = ARENA_ARRAY(d->a, PgQuery__Node *, ix->n_columns + 1);
     for (size_t i = 0; i < ix->n_columns; i++) {
-        c.keys[i] = string_node(d, src->columns[ix->columns[i]->ordinal]->name);
+        c.keys[i] = name_node(d, src->columns[ix->columns[i]->ordinal]->name);
     }
     c.n_including = ix->n_included;
     c.including = ARENA_ARRAY(d->a, PgQuery__Node *, ix->n_included + 1);
     for (size_t i = 0; i < ix->n_included; i++) {
-        c.including[i] = string_node(d, src->columns[ix->included[i]]->name);
+        c.including[i] = name_node(d, src->columns[ix->included[i]]->name);
     }
-    return constraint_from_def(d, t, &c, NULL);
+    return c;
+}
+
+static struct status *copy_key(struct ddl *d, Sherd__V1__TableDesc *t,
+                               const Sherd__V1__TableDesc *src, const Sherd__V1__IndexDesc *ix)
+{
+    PgQuery__Constraint c = like_key(d, src, ix);
+    return constraint_from_def(d, t, &c);
 }
 
 struct status *like_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
@@ -196,7 +204,8 @@ struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
         ix->columns[i]->ordinal = key_ordinal(d, t, src->columns[from->columns[i]->ordinal]);
     }
     ix->included = partition_ordinals(d->a, src, t, from->n_included, from->included);
-    ix->name = choose_name(d, t->schema_id, t->name, is_primary ? NULL : index_names(d, t, ix),
+    ix->name = choose_name(d, t->schema_id, t->name,
+                           is_primary ? NULL : index_names(d, t, index_as_declared(d->a, ix)),
                            is_primary                      ? "pkey"
                            : ix->exclude_method[0] != '\0' ? "excl"
                            : ix->constraint                ? "key"

@@ -81,7 +81,7 @@ struct status *partition_bound_text(const struct plan_env *env, struct arena *a,
                                     const Sherd__V1__TableDesc *t,
                                     const char **out) STATUS_MUST_CHECK;
 /* pg_get_partkeydef(), pg_partition_tree() and their kin. */
-struct status *partition_function(struct fiber *f, struct exec *x, const struct func_def *fn,
+struct status *partition_function(struct exec *x, const struct func_def *fn,
                                   const struct datum *args, int nargs,
                                   struct datum *out) STATUS_MUST_CHECK;
 

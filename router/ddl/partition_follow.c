@@ -105,6 +105,8 @@ static bool index_fits(struct ddl *d, const Sherd__V1__TableDesc *parent,
     table.schema_id = parent->schema_id;
     table.partition_key = parent->partition_key;
     index.name = wanted->name;
+    index.n_options = wanted->n_options;
+    index.options = wanted->options;
     return strcmp(index_text(&d->x->env, d->a, parent, wanted, false),
                   index_text(&d->x->env, d->a, &table, &index, false)) == 0;
 }

@@ -396,9 +396,8 @@ static void change_delete(struct change *c, struct slice key)
 }
 
 /* The job's bytes as things stand now. */
-static struct slice job_bytes(struct schema_txn *s, Sherd__V1__SchemaChange *x)
+static struct slice job_bytes(struct schema_txn *s, struct arena *a, Sherd__V1__SchemaChange *x)
 {
-    struct arena *a = s->arena;
     Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
     job.id = s->held.job_id;
     job.kind = SHERD__V1__JOB_KIND__JOB_SCHEMA;
@@ -445,7 +444,7 @@ static struct status *job_put(struct fiber *f, struct schema_txn *s, struct chan
     struct slice key = key8(s, "job/", s->held.job_id);
     x.state = STATE(PENDING);
     change_compare(c, key, s->job_revision);
-    change_put(c, key, job_bytes(s, &x));
+    change_put(c, key, job_bytes(s, c->a, &x));
     bool is_done = false;
     uint64_t revision = 0;
     fiber_mask(f);
@@ -727,8 +726,10 @@ struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t
     ASSERT(lock_of(s, table_id) != NULL);
     wipe_init(built_add(s), table_id, from, to);
     struct change c;
-    change_init(&c, s->arena);
-    return job_put(f, s, &c);
+    change_init(&c, arena_create(0)); /* the job grows with each partition, and is put for each */
+    struct status *st = job_put(f, s, &c);
+    arena_destroy(c.a);
+    return st;
 }
 
 struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1__MetaTxnRequest *x,
@@ -953,7 +954,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
     struct slice key = key8(s, "job/", s->held.job_id);
     change_compare(&c, key, s->job_revision);
     fill_cleanup(s, &x, attempt, commit);
-    change_put(&c, key, job_bytes(s, &x));
+    change_put(&c, key, job_bytes(s, c.a, &x));
     bool is_done = false;
     struct status *st = meta_txn(f, s->router->meta, &c.txn, &is_done, &s->decided_revision);
     if (st != NULL) {

@@ -11,6 +11,7 @@
 
 #include "analyze/opclass.h"
 #include "base/check.h"
+#include "exec/exclusion.h"
 #include "extension.h"
 #include "sql/expr.h"
 
@@ -105,7 +106,8 @@ const char *index_key_text(const struct plan_env *env, struct arena *a,
     }
     return n < 1 || (size_t)n > ix->n_columns
                ? ""
-               : key_text(env, a, t, t->columns[ix->columns[n - 1]->ordinal], is_pretty);
+               : key_text(env, a, t, t->columns[index_as_declared(a, ix)->columns[n - 1]->ordinal],
+                          is_pretty);
 }
 
 static void put_included(struct buf *b, struct arena *a, const Sherd__V1__TableDesc *t,
@@ -118,17 +120,25 @@ static void put_included(struct buf *b, struct arena *a, const Sherd__V1__TableD
     buf_printf(b, "%s", ix->n_included > 0 ? ")" : "");
 }
 
-const char *index_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
-                       const Sherd__V1__IndexDesc *ix, bool is_pretty)
+static void put_options(struct buf *b, struct arena *a, const Sherd__V1__IndexDesc *ix)
 {
-    const char *table =
-        is_pretty ? table_text(env, a, t)
-                  : arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, t->schema_id)),
-                                 quote_name(a, t->name));
-    table = t->partition_key != NULL ? arena_printf(a, "ONLY %s", table) : table;
+    for (size_t i = 0; i < ix->n_options; i++) {
+        const char *name = ix->options[i], *value = name + strcspn(name, "=");
+        value += *value != '\0';
+        buf_printf(b, "%s%.*s%s", i == 0 ? " WITH (" : ", ", (int)(value - name), name,
+                   strcmp(quote_name(a, value), value) == 0 ? value : quote_literal(a, value));
+    }
+    buf_printf(b, "%s", ix->n_options > 0 ? ")" : "");
+}
+
+/* From USING on: of the index, or of its EXCLUDE constraint. */
+static const char *using_text(const struct plan_env *env, struct arena *a,
+                              const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                              bool is_pretty, bool is_constraint)
+{
     struct buf b = {0};
-    buf_printf(&b, "CREATE %sINDEX %s ON %s USING %s (", index_is_unique(ix) ? "UNIQUE " : "",
-               quote_name(a, ix->name), table, access_method_find(ix->method)->name);
+    ix = index_as_declared(a, ix);
+    buf_printf(&b, "USING %s (", access_method_find(ix->method)->name);
     for (size_t i = 0; i < ix->n_columns; i++) {
         const Sherd__V1__IndexColumn *c = ix->columns[i];
         const char *order = c->desc && c->nulls_first    ? " DESC"
@@ -148,14 +158,32 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
             buf_printf(&b, " (%s)", c->opclass_options);
         }
         buf_printf(&b, "%s", order);
+        if (is_constraint) {
+            buf_printf(&b, " WITH %s", c->exclude_op);
+        }
     }
     buf_put_u8(&b, ')');
     put_included(&b, a, t, ix);
     buf_printf(&b, "%s", ix->nulls_not_distinct ? " NULLS NOT DISTINCT" : "");
+    put_options(&b, a, ix);
     if (ix->where_sql != NULL && ix->where_sql[0] != '\0') {
-        buf_printf(&b, " WHERE %s", print_test(env, a, t, ix->where_sql, is_pretty));
+        buf_printf(&b, is_constraint ? " WHERE (%s)" : " WHERE %s",
+                   print_test(env, a, t, ix->where_sql, is_pretty));
     }
     return finish(a, &b);
+}
+
+const char *index_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t,
+                       const Sherd__V1__IndexDesc *ix, bool is_pretty)
+{
+    const char *table =
+        is_pretty ? table_text(env, a, t)
+                  : arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, t->schema_id)),
+                                 quote_name(a, t->name));
+    table = t->partition_key != NULL ? arena_printf(a, "ONLY %s", table) : table;
+    return arena_printf(a, "CREATE %sINDEX %s ON %s %s", index_is_unique(ix) ? "UNIQUE " : "",
+                        quote_name(a, ix->name), table,
+                        using_text(env, a, t, ix, is_pretty, false));
 }
 
 /* ---- constraints ---- */
@@ -170,9 +198,14 @@ static void put_columns(struct buf *b, struct arena *a, const Sherd__V1__TableDe
     buf_put_u8(b, ')');
 }
 
-const char *key_constraint_text(struct arena *a, const Sherd__V1__TableDesc *t,
-                                const Sherd__V1__IndexDesc *ix)
+const char *key_constraint_text(const struct plan_env *env, struct arena *a,
+                                const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                                bool is_pretty)
 {
+    if (index_is_exclusion(ix)) {
+        return arena_printf(a, "EXCLUDE %s%s", using_text(env, a, t, ix, is_pretty, true),
+                            deferral_text(ix->deferral));
+    }
     struct buf b = {0};
     buf_printf(&b, "%s%s (", index_is_primary(ix) ? "PRIMARY KEY" : "UNIQUE",
                ix->nulls_not_distinct ? " NULLS NOT DISTINCT" : "");

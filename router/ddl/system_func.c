@@ -45,7 +45,7 @@ static struct status *fn_statistics(struct call *q)
 
 static struct status *fn_partition(struct call *q)
 {
-    return partition_function(q->f, q->x, q->fn, q->args, q->nargs, q->out);
+    return partition_function(q->x, q->fn, q->args, q->nargs, q->out);
 }
 
 /* ---- constants ---- */
@@ -237,7 +237,7 @@ static struct status *fn_constraintdef(struct call *q)
         say(q, constraint_text(&q->x->env, q->a, t, k, is_pretty));
     } else if (find_oid(q, oid, &r) && r.index != NULL &&
                (r.index->primary || r.index->constraint)) {
-        say(q, key_constraint_text(q->a, r.table, r.index));
+        say(q, key_constraint_text(&q->x->env, q->a, r.table, r.index, is_pretty));
     } else {
         say(q, domain_check_text(&q->x->env, q->a, oid, is_pretty));
     }

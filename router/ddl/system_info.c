@@ -353,7 +353,7 @@ FILL(info_domain_constraints)
 
 static bool is_key_constraint(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
 {
-    return index_is_visible(t, ix) && (ix->primary || ix->constraint);
+    return index_is_visible(t, ix) && index_is_unique(ix) && (ix->primary || ix->constraint);
 }
 
 static void constraint_row(struct info *i, const Sherd__V1__TableDesc *t, const char *name,

@@ -165,8 +165,9 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
 const char *index_key_text(const struct plan_env *env, struct arena *a,
                            const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, int n,
                            bool is_pretty);
-const char *key_constraint_text(struct arena *a, const Sherd__V1__TableDesc *t,
-                                const Sherd__V1__IndexDesc *ix);
+const char *key_constraint_text(const struct plan_env *env, struct arena *a,
+                                const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                                bool is_pretty);
 const char *constraint_text(const struct plan_env *env, struct arena *a,
                             const Sherd__V1__TableDesc *t, const Sherd__V1__ConstraintDesc *k,
                             bool is_pretty);

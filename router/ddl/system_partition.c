@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/collation.h"
+#include "print/print.h"
 #include "sql/array.h"
 #include "system_internal.h"
 #include "table_set.h"
@@ -45,9 +46,10 @@ static const char *key_definition(const struct plan_env *env, struct arena *a,
     const char *text = strategies[t->partition_key->strategy];
     for (size_t i = 0; i < t->partition_key->n_columns; i++) {
         const Sherd__V1__PartitionColumn *c = t->partition_key->columns[i];
-        text = arena_printf(a, "%s%s%s", text, i == 0 ? " (" : ", ",
-                            c->attnum != 0 ? c->sql
-                                           : arena_printf(a, "(%s)", expr_shown(env, a, c->sql)));
+        text = arena_printf(
+            a, "%s%s%s", text, i == 0 ? " (" : ", ",
+            c->attnum != 0 ? c->sql
+                           : print_expr(env, a, t, c->sql, (struct print_form){.is_key = true}));
         if (c->collation != 0) {
             text = arena_printf(a, "%s COLLATE %s", text, collation_shown(env, a, c->collation));
         }
@@ -114,7 +116,7 @@ static struct status *partitioned_row(struct row_maker *m, const Sherd__V1__Tabl
         classes[i] = type_opclass(c->type);
         collations[i] = c->collation != 0 ? c->collation : type_collation(c->type);
         if (c->attnum == 0) {
-            const char *text = expr_shown(&m->x->env, m->a, c->sql);
+            const char *text = print_expr(&m->x->env, m->a, t, c->sql, (struct print_form){0});
             exprs = exprs == NULL ? text : arena_printf(m->a, "%s, %s", exprs, text);
         }
     }
@@ -186,10 +188,10 @@ static struct datum *tree_column(struct exec *x, const struct relation *top, int
     return values;
 }
 
-struct status *partition_function(struct fiber *f, struct exec *x, const struct func_def *fn,
+struct status *partition_function(struct exec *x, const struct func_def *fn,
                                   const struct datum *args, int nargs, struct datum *out)
 {
-    (void)f;
+
     struct arena *a = x->arena;
     struct relation r;
     struct datum path[PARTITION_DEPTH_MAX + 1];
@@ -206,6 +208,7 @@ struct status *partition_function(struct fiber *f, struct exec *x, const struct 
         break;
     case CONSTRAINTDEF:
         TRY(is_table ? partition_constraint(&x->env, a, r.table, &text) : NULL);
+        text = text != NULL ? print_test(&x->env, a, r.table, text, false) : NULL;
         break;
     case ROOT:
         *out = n > 0 ? path[n - 1] : DATUM_NULL;

@@ -16,14 +16,25 @@
 
 /* ---- of one transaction ---- */
 
-static const struct table_use *use_of(const struct txn *t, uint32_t table_id)
+/* Uses are sorted by id: a statement on a partitioned table may have thousands. */
+static int place_of(const struct txn *t, uint32_t table_id)
 {
-    for (int i = 0; i < t->use_count; i++) {
-        if (t->uses[i].id == table_id) {
-            return &t->uses[i];
+    int low = 0, high = t->use_count;
+    while (low < high) {
+        int middle = (low + high) / 2;
+        if (t->uses[middle].id < table_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
     }
-    return NULL;
+    return low;
+}
+
+static const struct table_use *use_of(const struct txn *t, uint32_t table_id)
+{
+    int at = place_of(t, table_id);
+    return at < t->use_count && t->uses[at].id == table_id ? &t->uses[at] : NULL;
 }
 
 bool table_users_has(const struct txn *t, uint32_t table_id)
@@ -60,7 +71,9 @@ void table_users_note(struct txn *t, const struct schema_txn *own, const struct 
             t->use_cap = t->use_cap == 0 ? 4 : t->use_cap * 2;
             t->uses = mem_realloc(t->uses, sizeof(*t->uses) * (size_t)t->use_cap);
         }
-        t->uses[t->use_count++] = (struct table_use){d->id, d->version, d->changed_at};
+        int at = place_of(t, d->id);
+        memmove(t->uses + at + 1, t->uses + at, sizeof(*t->uses) * (size_t)(t->use_count++ - at));
+        t->uses[at] = (struct table_use){d->id, d->version, d->changed_at};
     }
 }
 

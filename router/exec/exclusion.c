@@ -27,6 +27,7 @@ struct exclusion {
     const Sherd__V1__IndexDesc *ix;
     int ncolumns, neq;
     bool is_range;
+    bool is_stale;           /* a member has been deleted since it was read */
     struct expr *conflicts;  /* over the columns of two keys */
     struct batch *pair;      /* for it */
     struct arena *scratch;   /* of its evaluation */
@@ -65,18 +66,21 @@ static struct status *prepare(struct run *r, const Sherd__V1__TableDesc *t,
     *x = (struct exclusion){
         .r = r, .a = a, .table = t, .ix = ix, .ncolumns = n, .scratch = op_arena(a)};
     x->computed = ARENA_ARRAY(a, struct expr *, n);
+    for (int i = 0; i < 2 * n; i++) { /* var i is column i of the pair */
+        types[i] = column_at(x, i % n)->type;
+        query_var(&q, "key", types[i], -1);
+    }
     for (int i = 0; i < n; i++) {
         const Sherd__V1__ColumnDesc *c = column_at(x, i);
         const char *op = ix->columns[i]->exclude_op;
         struct expr *test;
-        types[i] = types[n + i] = c->type;
+
         TRY(c->is_virtual ? table_expr(&z, t, c->generated_sql, &x->computed[i]) : NULL);
         if (strcmp(op, "=") == 0) {
             x->neq++;
             continue;
         }
-        TRY(make_op(&z, op, expr_column(a, c->type, -1, i), expr_column(a, c->type, -1, n + i), -1,
-                    &test));
+        TRY(make_op(&z, op, query_column(&q, i), query_column(&q, n + i), -1, &test));
         x->conflicts = expr_and(a, x->conflicts, test);
         x->is_range =
             x->neq == n - 1 && strcmp(op, "&&") == 0 && range_of(range_subtype(c->type)) == c->type;
@@ -285,8 +289,7 @@ struct status *exclusion_open(struct run *r, const Sherd__V1__TableDesc *t,
 
 /* ---- verdicts ---- */
 
-/* Waits for whoever is deleting the rival, and keeps others from doing so. If it is gone by then,
- * the statement has to begin again. */
+/* Waits for whoever is deleting the rival, and keeps others from doing so. */
 static struct status *hold(struct exclusion *x, const struct member *m)
 {
     struct txn_write op = {
@@ -294,9 +297,8 @@ static struct status *hold(struct exclusion *x, const struct member *m)
     struct txn_write_result result = {0};
     TRY(txn_write(x->r->f, x->r->x->txn, x->scratch, &op, 1, x->table->id, x->table->version, false,
                   &result));
-    return result.failed
-               ? status_new(CONFLICT, "could not serialize access due to concurrent update")
-               : NULL;
+    x->is_stale |= result.failed;
+    return NULL;
 }
 
 /* "(room, during)=(1, [2,3))" */
@@ -321,12 +323,11 @@ static struct status *locate(struct exclusion *x, const struct datum *key, struc
     return prefix_of(x, key, x->ncolumns, entry);
 }
 
-struct status *exclusion_judge(struct run *r, const Sherd__V1__TableDesc *t,
-                               const Sherd__V1__IndexDesc *ix, int n, struct datum *const *keys)
+/* No verdict when it leaves x stale. */
+static struct status *judge_keys(struct exclusion *x, int n, struct datum *const *keys)
 {
-    struct exclusion *x;
-    TRY(exclusion_open(r, t, ix, n, keys, &x));
-    for (int i = n - 1; i >= 0; i--) { /* of two new rows, the later one is to blame */
+    for (int i = n - 1; i >= 0 && !x->is_stale;
+         i--) { /* of two new rows, the later one is to blame */
         struct group *g;
         struct slice entry;
         struct member *rival = NULL;
@@ -339,14 +340,27 @@ struct status *exclusion_judge(struct run *r, const Sherd__V1__TableDesc *t,
         if (rival != NULL) {
             TRY(hold(x, rival));
             TRY(hold(x, g->members[at])); /* of two equal keys, either may be the older one */
-            struct status *st =
-                status_sql(CONSTRAINT, "23P01",
-                           "conflicting key value violates exclusion constraint \"%s\"", ix->name);
+        }
+        if (rival != NULL && !x->is_stale) {
+            struct status *st = status_sql(
+                CONSTRAINT, "23P01", "conflicting key value violates exclusion constraint \"%s\"",
+                x->ix->name);
             st = status_detail(st, "Key %s conflicts with existing key %s.", key_text(x, keys[i]),
                                key_text(x, rival->key));
-            return status_about(st, t->name, NULL, ix->name);
+            return status_about(st, x->table->name, NULL, x->ix->name);
         }
     }
+    return NULL;
+}
+
+struct status *exclusion_judge(struct run *r, const Sherd__V1__TableDesc *t,
+                               const Sherd__V1__IndexDesc *ix, int n, struct datum *const *keys)
+{
+    struct exclusion *x;
+    do { /* ends, because the locks let no new rival in */
+        TRY(exclusion_open(r, t, ix, n, keys, &x));
+        TRY(judge_keys(x, n, keys));
+    } while (x->is_stale);
     return NULL;
 }
 
@@ -358,7 +372,9 @@ struct status *exclusion_is_taken(struct exclusion *x, struct datum *key, bool *
     TRY(locate(x, key, &g, &entry));
     TRY(find_rival(x, g, place_in(g, entry), false, key, &rival));
     *out = rival != NULL;
-    return rival != NULL && rival->is_stored ? hold(x, rival) : NULL;
+    TRY(rival != NULL && rival->is_stored ? hold(x, rival) : NULL);
+    return x->is_stale ? status_new(CONFLICT, "could not serialize access due to concurrent update")
+                       : NULL;
 }
 
 struct status *exclusion_take(struct exclusion *x, struct datum *key)

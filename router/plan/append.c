@@ -228,8 +228,8 @@ static bool leaves_are_sorted(const struct rel *table, const struct partition *p
         return true;
     }
     bool is_sorted = p->key->strategy == STRATEGY(RANGE) && p->key->n_columns == 1 &&
-                     p->default_child < 0 && p->keys[0]->kind == EXPR_COLUMN &&
-                     table->col_vars[p->keys[0]->index] == var;
+                     p->default_child < 0 && p->key->columns[0]->collation == 0 &&
+                     p->keys[0]->kind == EXPR_COLUMN && table->col_vars[p->keys[0]->index] == var;
     for (int i = 0; i < p->nchildren && is_sorted; i++) {
         is_sorted = leaves_are_sorted(table, &p->children[i], var);
     }

@@ -77,6 +77,9 @@ static void put_term(struct text *x, size_t column, const char *op, const struct
     buf_printf(&x->b, "(%s) %s ", x->key->columns[column]->sql, op);
     if (v != NULL) {
         put_value(x, column, v);
+        if (op[0] != '=' && x->key->columns[column]->collation != 0) {
+            buf_printf(&x->b, " COLLATE \"C\""); /* whatever the column has, ranges go by bytes */
+        }
     }
 }
 

@@ -23,6 +23,18 @@ CREATE INDEX ON note USING gist (span);
 CREATE INDEX ON note (name text_pattern_ops, jsonb_extract_path_text(doc, 'a', '0'));
 CREATE VIEW noted AS SELECT r.a FROM note, jsonb_to_record(doc) AS r (a int[]);
 INSERT INTO note (path) VALUES ('$.a[*] ? (@ > 1)');
+CREATE TABLE loan (id serial, day date, book int REFERENCES book, kind text CHECK (kind <> ''), PRIMARY KEY (day, id)) PARTITION BY RANGE (day);
+CREATE TABLE loan_old PARTITION OF loan (kind DEFAULT 'old') FOR VALUES FROM (MINVALUE) TO ('2020-01-10');
+CREATE TABLE loan_new PARTITION OF loan DEFAULT PARTITION BY HASH (id);
+CREATE TABLE loan_0 PARTITION OF loan_new FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+CREATE TABLE loan_1 PARTITION OF loan_new FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+CREATE INDEX ON loan (upper(kind)) WITH (fillfactor = 80);
+INSERT INTO loan (day) SELECT date '2020-01-01' + g FROM generate_series(1, 20) g;
+CREATE UNLOGGED TABLE fine (loan int, day date, weeks int4range, why text, FOREIGN KEY (day, loan) REFERENCES loan,
+    EXCLUDE USING gist (weeks WITH &&) WHERE (loan > 0) DEFERRABLE) WITH (fillfactor = 70);
+ALTER TABLE fine ALTER why SET STATISTICS 5, ALTER why SET STORAGE MAIN, REPLICA IDENTITY FULL;
+CREATE TYPE place AS (shelf text, n int);
+CREATE TABLE stock OF place (n NOT NULL) PARTITION BY LIST (lower(shelf));
 CREATE SEQUENCE extra START 7;
 COMMENT ON TABLE book IS 'all of them';
 COMMENT ON COLUMN book.price IS 'in EUR';
