@@ -9,13 +9,6 @@
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 
-struct cast_row {
-    type_oid from;
-    type_oid to;
-    uint32_t func;
-    enum cast_context context; /* from this one on it may be used */
-};
-
 static const struct cast_row casts[] = {
     /* clang-format off */
     {TYPE_BOOL, TYPE_INT4, 2558, CAST_EXPLICIT},
@@ -244,6 +237,11 @@ static const struct cast_row *row_find(type_oid from, type_oid to)
         }
     }
     return NULL;
+}
+
+const struct cast_row *cast_at(size_t index)
+{
+    return index < CAST_COUNT ? &casts[index] : NULL;
 }
 
 uint32_t cast_find(type_oid from, type_oid to, enum cast_context cc)

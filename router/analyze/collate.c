@@ -221,6 +221,12 @@ static bool is_ilike(const struct func_def *f)
     return f->op != NULL && (strcmp(f->op, "~~*") == 0 || strcmp(f->op, "!~~*") == 0);
 }
 
+static bool has_own_lower_case(const char *locale)
+{
+    return strcmp(locale, "C") == 0 || strncmp(locale, "tr", 2) == 0 ||
+           strncmp(locale, "az", 2) == 0 || strncmp(locale, "lt", 2) == 0;
+}
+
 static struct status *case_in(struct analyzer *z, uint32_t collation, struct expr **io)
 {
     struct expr *e = *io, *sides[2];
@@ -234,6 +240,9 @@ static struct status *case_in(struct analyzer *z, uint32_t collation, struct exp
     }
     if (!is_ilike(e->func)) {
         *io = call_in(z, locale, case_function(e->func), TYPE_TEXT, e->args[0], NULL);
+        return NULL;
+    }
+    if (!has_own_lower_case(locale)) { /* then shards and trigram indexes can serve it */
         return NULL;
     }
     for (int i = 0; i < 2; i++) {

@@ -165,7 +165,7 @@ int excluded_var(struct analyzer *z, const struct dml *d, int var)
         return d->row_vars[v.ordinal];
     }
     struct proposed p = {z->q, d};
-    var = query_var(z->q, v.name, v.type, v.typmod);
+    var = query_var_of(z->q, v.name, query_column(z->q, var));
     z->q->vars[var].computed = expr_map(z->a, expr_copy(z->a, v.computed), to_proposed, &p);
     return var;
 }

@@ -5,6 +5,7 @@
 #include "analyze/opclass.h"
 #include "base/check.h"
 #include "extension.h"
+#include "sql/calls.h"
 #include "sql/expr.h"
 
 #define TYPES_MAX 256
@@ -538,37 +539,23 @@ FILL(pg_opfamily)
 
 /* ---- casts ---- */
 
-/* By the types' input and output functions, which every type has: PostgreSQL does not list those.
- */
-static bool is_by_text(type_oid from, type_oid to)
-{
-    bool from_text = type_find(from)->category == 'S', to_text = type_find(to)->category == 'S';
-    return from_text != to_text && from != TYPE_CHAR && to != TYPE_CHAR &&
-           !(to == TYPE_REGCLASS && from != TYPE_NAME && from != TYPE_BPCHAR);
-}
-
 FILL(pg_cast)
 {
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_cast");
-    for (size_t i = 0; i + 1 < FACTS; i++) {
-        for (size_t k = 0; k + 1 < FACTS; k++) {
-            type_oid from = facts[i].type, to = facts[k].type;
-            if (from == to || from == TYPE_UNKNOWN || to == TYPE_UNKNOWN ||
-                type_find(from) == NULL || type_find(to) == NULL || !member_is_listed(&m, from) ||
-                !member_is_listed(&m, to) || is_by_text(from, to) ||
-                !cast_exists(from, to, CAST_EXPLICIT)) {
-                continue;
-            }
-            put_oid(&m, (uint32_t)(10000 + i * FACTS + k));
-            put_oid(&m, from);
-            put_oid(&m, to);
-            put_null(&m); /* which function does it, and how, is not told */
-            put_char(&m, cast_exists(from, to, CAST_IMPLICIT)     ? 'i'
-                         : cast_exists(from, to, CAST_ASSIGNMENT) ? 'a'
-                                                                  : 'e');
-            put_null(&m);
+    for (uint32_t i = 0; cast_at(i) != NULL; i++) {
+        const struct cast_row *c = cast_at(i);
+        bool has_function = c->func < 12000; /* one of PostgreSQL's */
+        if (member_is_listed(&m, c->from) && member_is_listed(&m, c->to)) {
+            put_oid(&m, 10000 + i);
+            put_oid(&m, c->from);
+            put_oid(&m, c->to);
+            put_oid(&m, has_function ? c->func : 0);
+            put_char(&m, c->context == CAST_IMPLICIT     ? 'i'
+                         : c->context == CAST_ASSIGNMENT ? 'a'
+                                                         : 'e');
+            put_char(&m, has_function ? 'f' : 'b');
             row_end(&m);
         }
     }

@@ -88,8 +88,6 @@ struct status *type_rename_label(struct ddl *d, const Sherd__V1__TypeDesc *old,
 /* Whether the domain (or array of one) is t, or over it by other domains. */
 bool domain_is_over(const struct catalog *c, type_oid domain, const Sherd__V1__TypeDesc *t);
 bool domain_refuses_null(const struct catalog *c, type_oid domain);
-/* Of a result that is a plain column: its domain, or 0. */
-type_oid domain_of_column(const struct catalog *c, const struct plan_column *from);
 /* DROP TYPE and DROP DOMAIN. */
 struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_MUST_CHECK;
 struct status *type_drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t,

@@ -148,18 +148,6 @@ bool domain_refuses_null(const struct catalog *c, type_oid domain)
     return x != NULL;
 }
 
-type_oid domain_of_column(const struct catalog *c, const struct plan_column *from)
-{
-    const Sherd__V1__TableDesc *t =
-        from->table_oid != 0 ? catalog_table_by_id(c, from->table_oid) : NULL;
-    for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
-        if (t->columns[i]->attnum == from->attnum) {
-            return t->columns[i]->domain;
-        }
-    }
-    return 0;
-}
-
 static bool text_has(const struct users *u, const char *sql)
 {
     return sql != NULL && (strstr(sql, u->token[0]) != NULL || strstr(sql, u->token[1]) != NULL);

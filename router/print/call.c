@@ -1,6 +1,7 @@
 /* Calls of functions, aggregates and window functions, and the sort keys and windows in them. */
 #include "printer.h"
 
+#include "analyze/type_call.h"
 #include "ddl/extension.h"
 #include "ddl/system_internal.h"
 
@@ -221,8 +222,31 @@ static void put_call(struct printer *p, struct buf *b, const PgQuery__FuncCall *
     }
 }
 
+/* Of a range or multirange type that a user has made. */
+static struct term print_constructor(struct printer *p, const PgQuery__FuncCall *fc, type_oid type)
+{
+    struct term *args;
+    int n = print_list(p, fc->args, fc->n_args, &args);
+    if (n == 1 && args[0].type != range_single(type)) {
+        return term_as(p, args[0], type);
+    }
+    for (int i = 0; i < n; i++) {
+        args[i] = term_as(p, args[i],
+                          range_multi(type) == type ? range_single(type)
+                          : i < 2                   ? range_subtype(type)
+                                                    : TYPE_TEXT);
+    }
+    return (struct term){.kind = TERM_CALL,
+                         .type = type,
+                         .text =
+                             put(p, "%s(%s)", put_type(p, type, -1), put_terms(p, args, n, ", "))};
+}
+
 struct term print_call(struct printer *p, const PgQuery__FuncCall *fc, type_oid type)
 {
+    if (type_called(p->env, fc) != NULL) {
+        return print_constructor(p, fc, type);
+    }
     const struct trace_note *call = trace_find(p->trace, fc), unresolved = {0};
     if (call == NULL && fc->n_args == 1 &&
         type_find_name(slice_str(name_last(fc->funcname, fc->n_funcname))) != NULL) {

@@ -80,7 +80,9 @@ FUNC(fn_setweight)
                      .weight = ts_weight_of((int)args[1].i),
                      .list = nargs > 2 ? &args[2] : NULL};
     return e.weight >= 0 ? edited(ctx, args, 1, e, out)
-                         : status_sql(INVALID, "XX000", "unrecognized weight: %d", (int)args[1].i);
+           : nargs > 2 && args[1].i >= 0 && args[1].i < 0x80
+               ? status_sql(INVALID, "XX000", "unrecognized weight: %c", (int)args[1].i)
+               : status_sql(INVALID, "XX000", "unrecognized weight: %d", (int)args[1].i);
 }
 
 FUNC(fn_ts_delete)

@@ -71,7 +71,7 @@ class Catalog:
             if (name, left_oid, right_oid) in known_operators:
                 self.add("o", name, [short(a) for a in (left, right) if a != "-"], short(result))
         for source, target in postgres.rows(CASTS):
-            if source != target:
+            if source != target and target != "regconfig":  # few numbers name a configuration
                 self.add("c", short(target), [short(source)], short(target))
 
     def add(self, kind, name, args, result):

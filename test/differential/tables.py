@@ -109,7 +109,7 @@ class Changes(Queries):
         columns = [c for c in t.columns if c.name in t.key or rng.random() < 0.8]
         if rng.random() < 0.35:
             order = ", ".join(str(i + 1) for i, c in enumerate(columns) if c.type != "json")  # of two rows with one key the first counts
-            source = Node("SELECT * FROM (", self.select([c.type for c in columns]), f") AS s ORDER BY {order}" if order else ") AS s")
+            source = Node("SELECT * FROM (", self.select([c.type for c in columns]), f") AS s ORDER BY {order}, s::text" if order else ") AS s")
         else:
             rows = []
             for _ in range(rng.randint(1, 4)):

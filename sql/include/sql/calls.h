@@ -27,6 +27,15 @@ const struct func_def *func_overload(struct slice name, const struct func_def *a
 /* RANGE ... PRECEDING and FOLLOWING: the type of the offset for a column of this type; 0: none. */
 type_oid range_offset_type(type_oid column);
 
+struct cast_row {
+    type_oid from;
+    type_oid to;
+    uint32_t func;
+    enum cast_context context; /* from this one on it may be used */
+};
+/* The casts that pg_cast lists, from 0; NULL after the last. */
+const struct cast_row *cast_at(size_t index);
+
 /* Whether some built-in function has this name. */
 bool func_is_named(const char *name);
 

@@ -16,6 +16,7 @@ select steps(2, 1)
 select steps(1.5, 2)
 select typname, typtype, typcategory, typalign, typinput from pg_type where typnamespace = 'public'::regnamespace and typtype in ('r', 'm')
 select rngtypid::regtype, rngsubtype::regtype, rngmultitypid::regtype, rngcollation, rngsubdiff from pg_range where rngtypid > 10000
+select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = 'slots'::regclass
 alter type hours rename to times
 insert into slots (f) values ('[7,8]') returning h
 drop type floatmultirange
