@@ -314,7 +314,7 @@ FUNC(fn_aclexplode)
     struct datum *items;
     int n, nrows = 0, column = (int)(args[nargs - 1].i & 3);
     TRY(items_of(ctx->arena, &args[0], &items, &n));
-    TRY(arena_reserve(ctx->arena, (size_t)n * sizeof(letters) * sizeof(struct datum)));
+    TRY(arena_reserve(ctx->arena, (size_t)n * strlen(letters) * sizeof(struct datum)));
     struct datum *rows = ARENA_ARRAY(ctx->arena, struct datum, (size_t)n * sizeof(letters) + 1);
     for (int i = 0; i < n; i++) {
         struct acl_item item = item_of(&items[i]);

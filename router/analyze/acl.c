@@ -174,7 +174,11 @@ struct acl_object acl_of(const struct catalog *c, uint32_t database, uint32_t ki
     }
     case ACL_TYPE: {
         const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, id);
-        return t != NULL ? object(c, key, "type", t->name, t->owner) : none;
+        return t != NULL ? object(c, key,
+                                  t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION ? "collation"
+                                                                                       : "type",
+                                  t->name, t->owner)
+                         : none;
     }
     case ACL_DATABASE: {
         const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, id);

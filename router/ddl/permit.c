@@ -11,6 +11,7 @@
 
 #include "collations.h"
 #include "session/identity.h"
+#include "statistics.h"
 #include "type.h"
 
 #define N(x) PG_QUERY__NODE__NODE_##x
@@ -193,8 +194,8 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     }
     case O(EXTENSION):
         return own_extension(d, node_str(n));
-    case O(STATISTIC_EXT): /* they have no owner of their own */
-        return own(d, ACL_DATABASE, d->x->env.database_id);
+    case O(STATISTIC_EXT):
+        return own(d, ACL_TABLE, l != NULL ? statistics_table(d, l->n_items, l->items) : 0);
     case O(FUNCTION): /* there are none of users */
     case O(PROCEDURE):
     case O(ROUTINE):
@@ -444,6 +445,10 @@ static struct status *permit(struct ddl *d, const PgQuery__Node *n)
     case N(CREATE_STATS_STMT):
         return need_relations(d, n->create_stats_stmt->relations, n->create_stats_stmt->n_relations,
                               0);
+    case N(ALTER_STATS_STMT):
+        return own(
+            d, ACL_TABLE,
+            statistics_table(d, n->alter_stats_stmt->n_defnames, n->alter_stats_stmt->defnames));
     case N(CREATE_DOMAIN_STMT):
         return may_use_type(d, n->create_domain_stmt->type_name);
     case N(VIEW_STMT):

@@ -48,7 +48,7 @@ static int by_name(const void *x, const void *y)
 
 static struct status *commit_policies(struct ddl *d, Sherd__V1__TableDesc *t)
 {
-    qsort(t->policies, t->n_policies, sizeof(*t->policies), by_name);
+    qsort(t->policies, t->n_policies, sizeof(Sherd__V1__PolicyDesc *), by_name);
     return commit_table(d, t);
 }
 
@@ -151,8 +151,8 @@ struct status *ddl_create_policy(struct ddl *d, const PgQuery__CreatePolicyStmt 
     TRY(set_conditions(d, t, p, s->qual, s->with_check));
     TRY(name_is_free(t, p->name));
     TRY(ddl_allocate(d, 1, &p->oid));
-    size_t size = sizeof(*t->policies) * t->n_policies;
-    t->policies = arena_grow(d->a, t->policies, size, size + sizeof(*t->policies));
+    size_t size = sizeof(Sherd__V1__PolicyDesc *) * t->n_policies;
+    t->policies = arena_grow(d->a, t->policies, size, size + sizeof(Sherd__V1__PolicyDesc *));
     t->policies[t->n_policies++] = p;
     return commit_policies(d, t);
 }
@@ -202,7 +202,8 @@ void policy_remove(struct ddl *d, Sherd__V1__TableDesc *t, size_t at)
 {
     comments_forget(d, CLASS_PG_POLICY, t->policies[at]->oid, 0);
     t->n_policies--;
-    memmove(t->policies + at, t->policies + at + 1, sizeof(*t->policies) * (t->n_policies - at));
+    memmove(t->policies + at, t->policies + at + 1,
+            sizeof(Sherd__V1__PolicyDesc *) * (t->n_policies - at));
 }
 
 struct status *policy_drop(struct ddl *d, const PgQuery__DropStmt *s)

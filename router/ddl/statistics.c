@@ -251,6 +251,12 @@ static const PgQuery__Node *object_of(const PgQuery__Node *n)
     }
 }
 
+uint32_t statistics_table(struct ddl *d, size_t n, PgQuery__Node *const *names)
+{
+    const Sherd__V1__TableDesc *t = find_named(d, n, names).table;
+    return t != NULL ? t->id : 0;
+}
+
 bool is_about_statistics(const PgQuery__Node *n)
 {
     return n->node_case == PG_QUERY__NODE__NODE_CREATE_STATS_STMT ||

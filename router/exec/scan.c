@@ -94,7 +94,7 @@ static struct expr *bind_fn(void *ctx, const struct expr *e)
     ev.arena = b->a;
     struct status *st = expr_eval_const(&ev, e, &d);
     if (st != NULL) {
-        if (e->kind == EXPR_CALL &&
+        if (e->kind == EXPR_CALL && !e->func->needs_session &&
             e->nargs > 0) { /* it may never be reached: let it fail where it is */
             status_free(st);
             return NULL;

@@ -218,17 +218,29 @@ static struct status *build_subplan(struct planner *p, struct subplan *sp)
 }
 
 struct push_check {
+    int branches; /* around the node: it may never be reached */
     bool knows_new;
     int depth, max_depth;
     bool bad;
 };
+
+/* What policies compare with: the router puts its value in before the fragment leaves. A setting
+ * may be missing, so it is asked that early only where it is asked anyway. */
+static bool is_session_value(const struct push_check *c, const struct expr *e)
+{
+    const char *name = e->func->name;
+    return strcmp(name, "current_user") == 0 || strcmp(name, "session_user") == 0 ||
+           (strcmp(name, "current_setting") == 0 && e->args[0]->kind == EXPR_CONST &&
+            (e->nargs == 1 ? c->branches == 0
+                           : e->args[1]->kind == EXPR_CONST && e->args[1]->value.i != 0));
+}
 
 static void push_walk(struct push_check *c, const struct expr *e)
 {
     c->depth++;
     c->max_depth = c->depth > c->max_depth ? c->depth : c->max_depth;
     if (e->kind == EXPR_CALL &&
-        (e->func->needs_session || func_is_collated(e->func) ||
+        ((e->func->needs_session && !is_session_value(c, e)) || func_is_collated(e->func) ||
          (e->func->is_new && !c->knows_new) || e->func->class != FUNC_SCALAR || e->negate)) {
         c->bad = true;
     }
@@ -243,9 +255,11 @@ static void push_walk(struct push_check *c, const struct expr *e)
                                     e->subkind == SUBPLAN_ANY || e->subkind == SUBPLAN_ALL)) {
         c->bad = true;
     }
+    c->branches += e->kind != EXPR_CALL;
     for (int i = 0; i < e->nargs && !c->bad; i++) {
         push_walk(c, e->args[i]);
     }
+    c->branches -= e->kind != EXPR_CALL;
     c->depth--;
 }
 

@@ -225,6 +225,15 @@ def a_new_authority_without_a_restart(c):
     c.login()
 
 
+def a_node_joins(c):
+    sherd("cert", "create-node", 4, "127.0.0.1", "--dir", c.certs)
+    with Server(values={"cluster.name": "local", "cluster.initial": None, "cluster.join": f"127.0.0.1:{c.port + 1}",
+                        "node.id": 4, "node.roles": "[router]", "tls.dir": c.certs}) as s:
+        s.start()
+        query(connect(s.ports["sql"], "sherd", **shown(c.certs, "client.sherd")), "SELECT * FROM t")
+        expect(s.stop() == 0, s.text())
+
+
 def wrong_certificates_and_settings():
     def check(s, *parts):
         r = subprocess.run([SHERDD, "--check-config", s.config()], capture_output=True, text=True, timeout=60)
@@ -280,5 +289,5 @@ if __name__ == "__main__":
     with Secure(3) as secure:
         sys.exit(run_cases([*((f.__name__, lambda f=f: f(secure)) for f in (
             every_port, nodes_are_who_they_say, passwords_and_certificates, rights_hold_on_all_nodes_at_once,
-            a_new_authority_without_a_restart)),
+            a_new_authority_without_a_restart, a_node_joins)),
             *((f.__name__, f) for f in (wrong_certificates_and_settings, rules_and_the_port_of_the_sdk))]))

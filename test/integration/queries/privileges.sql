@@ -35,6 +35,8 @@ CREATE TABLE pay (id int PRIMARY KEY, who text, sum int CHECK (sum > 0), tags in
 CREATE INDEX pay_who ON pay (who)
 CREATE TABLE log (n serial, m int GENERATED ALWAYS AS IDENTITY, what text)
 CREATE TYPE mood AS ENUM ('a')
+CREATE COLLATION bytewise FROM "C"; CREATE TYPE span AS RANGE (subtype = float8)
+CREATE STATISTICS pair ON id, who FROM pay; ALTER STATISTICS pair SET STATISTICS 5; DROP STATISTICS pair
 CREATE DOMAIN pos AS int
 INSERT INTO pay VALUES (1, 'a', 10), (2, 'b', 20)
 CREATE VIEW names AS SELECT id, who FROM pay

@@ -79,6 +79,7 @@ CREATE POLICY low ON doc AS RESTRICTIVE USING (level < current_setting('app.leve
 CREATE POLICY shared ON doc USING (EXISTS (SELECT FROM share s WHERE s.id = doc.id AND who = current_user))
 SELECT policyname, permissive, roles, cmd, with_check FROM pg_policies
 SELECT qual FROM pg_policies WHERE policyname IN ('mine', 'audit', 'low')
+SELECT id FROM doc WHERE level < current_setting('app.none')::int
 SET ROLE acc_una; SET app.level = 3
 EXECUTE ids
 SELECT id FROM doc WHERE body::int > 0
