@@ -2,7 +2,7 @@
  * Operators between row values: = < ... by their fields' values, *= *< ... by how the fields are
  * held (1.0 and 1.00 differ).
  *
- * Two values of one composite type always compare. Records may have any fields, so what does not
+ * Two values of one composite type have the same fields. Records may have any fields, so what does not
  * match is found when the comparison gets there.
  */
 #include "composite.h"
@@ -21,10 +21,6 @@ static struct status *compare_fields(struct eval_ctx *ctx, const struct datum *a
                                      int *out)
 {
     bool is_typed = type_is_row(func_call_arg_type(ctx, 0));
-    if (is_typed && !is_image) {
-        *out = composite_compare(&args[0], &args[1]);
-        return NULL;
-    }
     struct composite x, y;
     TRY(composite_read(ctx->arena, &args[0], &x));
     TRY(composite_read(ctx->arena, &args[1], &y));
@@ -43,6 +39,10 @@ static struct status *compare_fields(struct eval_ctx *ctx, const struct datum *a
                 "cannot compare dissimilar column types %s and %s at record column %d",
                 type_shown(ctx->arena, ctx->io, x.types[i], -1),
                 type_shown(ctx->arena, ctx->io, y.types[i], -1), i + 1);
+        } else if (!is_image && !type_has_order(x.types[i])) {
+            return status_sql(INVALID, "42883",
+                              "could not identify a comparison function for type %s",
+                              type_format(ctx->arena, x.types[i], -1));
         } else {
             *out = (is_image ? image_compare : type_compare)(x.types[i], &x.v[i], &y.v[i]);
         }

@@ -533,7 +533,8 @@ struct status *func_resolve_in(uint32_t extensions, struct slice name, const typ
                           "%.*s(*) must be used to call a parameterless aggregate function",
                           (int)name.len, (const char *)name.data);
     }
-    if (nargs == 1 && resolve_as_cast(name, args[0], out, out_args, out_result)) {
+    if (nargs == 1 && !type_is_record(args[0]) &&
+        resolve_as_cast(name, args[0], out, out_args, out_result)) {
         return NULL;
     }
     int reachable = 0;

@@ -316,7 +316,7 @@ struct status *insert_row(struct insert_state *in, int n, PgQuery__Node *const *
         bool use_default;
         TRY(insert_given(in, c, &use_default));
         struct expr *e;
-        TRY(analyze_expr(z, in->sc, items[k], &e));
+        TRY(analyze_value(z, in->sc, items[k], in->parts[k] == NULL ? c->type : 0, &e));
         TRY(insert_value(in, k, insert_continues(in, k) ? io_row[c->ordinal] : NULL, e, &e));
         if (!use_default) {
             io_row[c->ordinal] = e;
@@ -601,7 +601,7 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
             c->name);
     }
     if (e == NULL) {
-        TRY(analyze_expr(z, sc, n, &e));
+        TRY(analyze_value(z, sc, n, rt->n_indirection == 0 ? c->type : 0, &e));
     }
     return rt->n_indirection > 0 ? part_assign(z, sc, rt, 0, before, e, out)
                                  : coerce_column(z, e, c, out);

@@ -21,7 +21,11 @@ struct status *domain_check_expr(struct fiber *f, const struct plan_env *env, st
     t.name = (char *)(uintptr_t) "";
     t.columns = columns;
     t.n_columns = 1;
-    return analyze_table_expr(f, env, &t, sql, a, out);
+    struct plan_env own = *env; /* its text is no part of the one that uses the domain */
+    own.literals = NULL;
+    own.trace = NULL;
+    own.view = NULL;
+    return analyze_table_expr(f, &own, &t, sql, a, out);
 }
 
 static void value_for_column(struct expr **node, void *ctx)

@@ -10,6 +10,7 @@
 #include "collation.h"
 #include "record.h"
 #include "trace.h"
+#include "view.h"
 
 #include "analyze_limits.h"
 #include "base/turn.h"
@@ -119,7 +120,7 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
         return regclass_literal(z, e, out);
     }
     int location = e->location;
-    TRY(at(z, expr_cast(z->a, z->env->io, e, to, typmod, cc, out), location));
+    TRY(at(z, expr_cast(z->a, literal_io(z, to), e, to, typmod, cc, out), location));
     if (*out != e) {
         (*out)->location = location;
         (*out)->collation = collation_of(z->q, e);
@@ -882,7 +883,7 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
             is_nested = true;
             TRY(array_of_exprs(z, sc, a->elements[i]->a_array_expr, element, typmod, &args[i]));
         } else {
-            TRY(analyze_expr(z, sc, a->elements[i], &args[i]));
+            TRY(analyze_value(z, sc, a->elements[i], element, &args[i]));
             is_nested |= type_element(args[i]->type) != 0;
         }
     }

@@ -201,7 +201,7 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     if (table_has_view(t)) {
         return from_view(z, sc, rv, t, out);
     }
-    if (t->materialized == 1) {
+    if (t->materialized == 1 && !z->env->is_definition) {
         return status_hint(status_sql(INVALID, "55000",
                                       "materialized view \"%s\" has not been populated", t->name),
                            "Use the REFRESH MATERIALIZED VIEW command.");

@@ -9,6 +9,7 @@
 
 #include "record.h"
 #include "sql/array.h"
+#include "trace.h"
 
 enum { GROUPING_SETS_MAX = 4096, CUBE_MAX = 12 };
 enum { INT4_PLUS = 177, ARRAY_SUBSCRIPT = 12020 }; /* functions */
@@ -453,6 +454,7 @@ static struct expr *group_map(void *ctx, const struct expr *e)
     }
     const struct var *v = &z->q->vars[e->index];
     if (v->table != NULL && key_is_grouped(q, v->table)) {
+        trace_key(z, v->table->table);
         int group = group_add(q, same);
         for (int i = 0; i < q->sets.n; i++) {
             struct group_set *in = &q->sets.sets[i];

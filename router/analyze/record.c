@@ -97,6 +97,14 @@ struct status *analyze_row(struct analyzer *z, struct scope *sc, const PgQuery__
     return NULL;
 }
 
+struct status *analyze_value(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
+                             type_oid type, struct expr **out)
+{
+    return type_is_row(type) && n->node_case == PG_QUERY__NODE__NODE_ROW_EXPR
+               ? analyze_row(z, sc, n->row_expr, true, out)
+               : analyze_expr(z, sc, n, out);
+}
+
 /* ---- fields ---- */
 
 static bool is_made_here(const struct expr *e)

@@ -14,6 +14,9 @@ struct status *row_items(struct analyzer *z, struct scope *sc, const PgQuery__Ro
 /* is_cast: to a composite type, whose fields tell what literals and parameters are. */
 struct status *analyze_row(struct analyzer *z, struct scope *sc, const PgQuery__RowExpr *r,
                            bool is_cast, struct expr **out) STATUS_MUST_CHECK;
+/* analyze_expr() of what is cast to the type next: parameters in ROW($1, $2) wait for that. */
+struct status *analyze_value(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
+                             type_oid type, struct expr **out) STATUS_MUST_CHECK;
 /* The field with this ordinal, of any row value. */
 struct expr *row_field(struct analyzer *z, struct expr *row, int ordinal, type_oid type,
                        int32_t typmod);

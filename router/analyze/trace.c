@@ -3,6 +3,8 @@
 
 #include "view.h"
 
+#include "ddl/system.h"
+
 struct trace *trace_new(struct arena *a, size_t text_size)
 {
     struct trace *t = ARENA_NEW(a, struct trace);
@@ -51,20 +53,42 @@ static struct trace_source *source_of(struct trace *t, uint32_t id, size_t ncolu
     }
     if (*s == NULL) {
         *s = ARENA_NEW(t->a, struct trace_source);
-        **s = (struct trace_source){NULL, id, schema, name, ARENA_ARRAY(t->a, bool, ncolumns + 1)};
+        **s = (struct trace_source){NULL, id, schema, name, ARENA_ARRAY(t->a, bool, ncolumns + 1),
+                                    false};
     }
     return *s;
 }
 
 void trace_field(struct analyzer *z, type_oid type, const char *name)
 {
-    const Sherd__V1__TypeDesc *t = z->env->trace != NULL && type_is_row(type)
-                                       ? catalog_type_by_id(z->env->catalog, type_user_id(type))
-                                       : NULL;
+    const Sherd__V1__TypeDesc *t =
+        z->env->trace != NULL && (type_is_row(type) || type_is_row(type_element(type)))
+            ? catalog_type_by_id(z->env->catalog, type_user_id(type))
+            : NULL;
     struct trace_source *s =
         t != NULL ? source_of(z->env->trace, t->id, t->n_fields, "", "") : NULL;
     for (size_t i = 0; s != NULL && name != NULL && i < t->n_fields; i++) {
         s->used[i] |= !t->fields[i]->dropped && strcmp(t->fields[i]->name, name) == 0;
+    }
+}
+
+void trace_key(struct analyzer *z, const Sherd__V1__TableDesc *t)
+{
+    for (struct trace_source *s = z->env->trace != NULL ? z->env->trace->sources : NULL; s != NULL;
+         s = s->next) {
+        s->needs_key |= s->id == t->id;
+    }
+}
+
+/* A table or sequence is named by a constant, or a sequence is read. */
+static void trace_relation(struct analyzer *z, uint32_t oid)
+{
+    if (z->env->trace == NULL) {
+        return;
+    }
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(z->env->catalog, oid);
+    if (t != NULL || catalog_sequence_by_id(z->env->catalog, oid) != NULL) {
+        source_of(z->env->trace, oid, t != NULL ? t->n_columns : 0, "", "");
     }
 }
 
@@ -120,7 +144,8 @@ static void item_columns(struct analyzer *z, struct from_entry *e)
         e->columns[i] = (struct from_column){.entry = e,
                                              .name = it->cols[i],
                                              .own = it->cols[i],
-                                             .type = z->q->vars[it->vars[i]].type};
+                                             .type = z->q->vars[it->vars[i]].type,
+                                             .domain = z->q->vars[it->vars[i]].domain};
     }
 }
 
@@ -193,6 +218,9 @@ void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node 
         table_columns(z, e, n->range_var);
     } else {
         item_columns(z, e);
+        if (e->item->rel != NULL && e->item->rel->system != NULL) {
+            trace_relation(z, e->item->rel->system->oid);
+        }
     }
     size_t next = 0;
     for (int i = 0; e->alias != NULL && i < e->ncolumns && next < e->alias->n_colnames; i++) {
@@ -233,6 +261,9 @@ void trace_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n, co
     struct trace_note *note = note_new(t, n);
     note->e = e;
     note->type = e->type;
+    if (e->kind == EXPR_CONST && e->type == TYPE_REGCLASS && !e->value.is_null) {
+        trace_relation(z, (uint32_t)e->value.i);
+    }
     if (n->node_case != PG_QUERY__NODE__NODE_COLUMN_REF) {
         return;
     }

@@ -40,6 +40,7 @@ struct trace_source {
     uint32_t id;
     const char *schema, *name; /* as written; "": only the type */
     bool *used;                /* by ordinal */
+    bool needs_key;
 };
 
 struct trace_note {
@@ -81,5 +82,7 @@ void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node 
 void trace_select(struct analyzer *z, const PgQuery__SelectStmt *s, const struct block *b);
 /* A composite type is used; and so is its field of that name, unless that is NULL. */
 void trace_field(struct analyzer *z, type_oid type, const char *name);
+/* Columns of the table are read because GROUP BY has its primary key. */
+void trace_key(struct analyzer *z, const Sherd__V1__TableDesc *t);
 
 #endif

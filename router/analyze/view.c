@@ -3,6 +3,7 @@
 
 #include "record.h"
 #include "rights.h"
+#include "trace.h"
 
 enum { VIEW_DEPTH_MAX = 32 };
 
@@ -29,6 +30,58 @@ const char *view_field(const Sherd__V1__TableDesc *view, const Sherd__V1__TypeDe
            : t->fields[ordinal]->dropped ? NULL
                                          : t->fields[ordinal]->name;
 }
+
+/* ---- literals of composite types have the fields of then ---- */
+
+static bool put_as_ever(void *ctx, type_oid type, int64_t id, struct buf *out)
+{
+    const struct type_io *io = ((const struct plan_env *)ctx)->io;
+    return io->names->put(io->names_ctx, type, id, out);
+}
+
+static struct status *find_as_ever(void *ctx, type_oid type, struct slice name, int64_t *out_id)
+{
+    const struct type_io *io = ((const struct plan_env *)ctx)->io;
+    return io->names->find(io->names_ctx, type, name, out_id);
+}
+
+static struct status *judge_as_ever(void *ctx, const struct type_field *f, const struct datum *v)
+{
+    const struct type_io *io = ((const struct plan_env *)ctx)->io;
+    return io->names->judge(io->names_ctx, f, v);
+}
+
+static int fields_of_then(void *ctx, type_oid type, struct arena *a, const struct type_field **out)
+{
+    const struct plan_env *env = ctx;
+    const Sherd__V1__ViewSource *s = view_source(env->view, type_user_id(type));
+    int n = env->io->names->fields(env->io->names_ctx, type, a, out);
+    struct type_field *fields = ARENA_ARRAY(a, struct type_field, n + 2);
+    for (int i = 0; i < n; i++) {
+        fields[i] = (*out)[i];
+        fields[i].is_dropped =
+            s != NULL ? source_column(s, (size_t)i) == NULL : fields[i].is_dropped;
+    }
+    *out = fields;
+    return n;
+}
+
+const struct type_io *literal_io(struct analyzer *z, type_oid type)
+{
+    static const struct type_names names = {
+        .put = put_as_ever, .find = find_as_ever, .fields = fields_of_then, .judge = judge_as_ever};
+    trace_field(z, type, NULL);
+    if (!type_is_user(type) || view_source(z->env->view, type_user_id(type)) == NULL) {
+        return z->env->io;
+    }
+    struct type_io *io = ARENA_NEW(z->a, struct type_io);
+    *io = *z->env->io;
+    io->names = &names;
+    io->names_ctx = (void *)(uintptr_t)z->env;
+    return io;
+}
+
+/* ---- tables and views ---- */
 
 struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
                            const Sherd__V1__TableDesc **out, const struct system_table **out_system)

@@ -20,6 +20,8 @@ const Sherd__V1__ViewSource *view_source(const Sherd__V1__TableDesc *view,
 const char *source_column(const Sherd__V1__ViewSource *s, size_t ordinal);
 const char *view_field(const Sherd__V1__TableDesc *view, const Sherd__V1__TypeDesc *t,
                        size_t ordinal);
+/* What a literal of the type is read with. */
+const struct type_io *literal_io(struct analyzer *z, type_oid type);
 /* relation_find() for a name in FROM, which may be that of a source. */
 struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
                            const Sherd__V1__TableDesc **out,

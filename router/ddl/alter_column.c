@@ -7,6 +7,7 @@
  */
 #include "alter.h"
 
+#include "literals.h"
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
@@ -358,6 +359,7 @@ struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
         struct expr *e;
         TRY(check_default(c->def));
         TRY(expr_text(d, t->name, c->def, &col->default_sql));
+        TRY(literals_fix(d, t, col->type, &col->default_sql));
         col->default_sql = type_default(d, col, c->def, col->default_sql);
         TRY(column_default_expr(d, t, col, &e));
         col->has_default = !default_is_none(col, c->def);

@@ -2,6 +2,7 @@
  * transaction, so what looks at rows is alone with them. */
 #include "alter.h"
 #include "constraints.h"
+#include "view.h"
 
 #include "analyze/analyze.h"
 #include "router_internal.h"
@@ -443,6 +444,9 @@ static struct status *drop_constraint_command(struct ddl *d, const Sherd__V1__Ta
                              c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
         t = table_now(d, t->id);
         if (t->indexes[i]->primary) {
+            TRY(views_drop_naming(d, t->id, SOURCE_KEY,
+                                  arena_printf(d->a, "constraint %s on table %s", c->name, t->name),
+                                  c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
             return unkey(d, t);
         }
         Sherd__V1__TableDesc *next;

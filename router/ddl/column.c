@@ -5,6 +5,7 @@
  */
 #include "constraints.h"
 #include "ddl.h"
+#include "literals.h"
 
 #include "collations.h"
 #include "router_internal.h"
@@ -155,6 +156,7 @@ static struct status *column_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
         char *sql;
         TRY(check_default(c->raw_expr));
         TRY(expr_text(d, t->name, c->raw_expr, &sql));
+        TRY(literals_fix(d, t, col->type, &sql));
         col->default_sql = type_default(d, col, c->raw_expr, sql);
         break;
     }

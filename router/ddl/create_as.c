@@ -88,7 +88,9 @@ static struct status *columns_of_query(struct ddl *d, const struct query_source 
 {
     struct plan *plan = NULL;
     struct buf b = {0};
-    struct status *st = plan_source(d->f, &d->x->env, query, &plan);
+    struct plan_env env = d->x->env;
+    env.is_definition = true;
+    struct status *st = plan_source(d->f, &env, query, &plan);
     const struct plan_column *cols = NULL;
     int n = st == NULL ? plan_columns(plan, &cols) : 0;
     if (st == NULL && nnames > (size_t)n) {

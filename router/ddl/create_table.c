@@ -1,6 +1,7 @@
 /* CREATE TABLE: columns and constraints. The primary key is index 1. */
 #include "constraints.h"
 #include "ddl.h"
+#include "literals.h"
 #include "temporary.h"
 
 #include "router_internal.h"
@@ -415,6 +416,7 @@ static struct status *check_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
 {
     char *sql;
     TRY(expr_text(d, t->name, c->raw_expr, &sql));
+    TRY(literals_fix(d, t, TYPE_BOOL, &sql));
     uint32_t oid;
     TRY(ddl_allocate(d, 1, &oid));
     Sherd__V1__ConstraintDesc *k = add_constraint(d, t);

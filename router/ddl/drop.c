@@ -3,6 +3,7 @@
 #include "constraints.h"
 #include "ddl.h"
 #include "row_type.h"
+#include "view.h"
 
 #include "router_internal.h"
 #include "system_internal.h"
@@ -382,6 +383,9 @@ static struct status *drop_sequences(struct ddl *d, const PgQuery__DropStmt *s)
             ddl_notice(d, "sequence \"%s\" does not exist, skipping", name);
             continue;
         }
+        TRY(views_drop_naming(d, (uint32_t)q->id, SOURCE_ITSELF,
+                              arena_printf(d->a, "sequence %s", name),
+                              s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
         TRY(drop_defaults(d, q, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
         ddl_compare(d, key_id8(d, "seq/", q->id));
         sequence_delete(d, q);

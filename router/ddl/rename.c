@@ -202,8 +202,13 @@ struct status *alter_column_name(struct ddl *d, const Sherd__V1__TableDesc *t,
 
 static struct status *rename_column(struct ddl *d, const PgQuery__RenameStmt *s)
 {
-    const Sherd__V1__TableDesc *t;
-    TRY(find_table(d, s->relation->schemaname, s->relation->relname, s->missing_ok, &t));
+    const Sherd__V1__TableDesc *t =
+        find_any_table(d, s->relation->schemaname, s->relation->relname);
+    d->tag = s->relation_type == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW      ? "ALTER VIEW"
+             : s->relation_type == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW ? "ALTER MATERIALIZED VIEW"
+                                                                         : d->tag;
+    TRY(t == NULL ? find_table(d, s->relation->schemaname, s->relation->relname, s->missing_ok, &t)
+                  : NULL);
     if (t == NULL) {
         return missing_relation(d, s->relation->relname, true);
     }

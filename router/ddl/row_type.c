@@ -150,8 +150,7 @@ static bool is_in_the_way(void *ctx, const char *sql)
     bool is_bound = sql == s->table->view_sql && s->table->n_sources > 0, is_named = false;
     const char *at = sql;
     for (type_oid type = next_type(&at); type != 0; type = next_type(&at)) {
-        bool is_literal = at - sql >= 4 && at[-4] == '\''; /* '(1,2)'::"#... */
-        is_named |= type_user_id(type) == s->type->id && (is_literal || !is_bound);
+        is_named |= type_user_id(type) == s->type->id && !is_bound;
     }
     if (s->field == NULL) {
         return is_named;

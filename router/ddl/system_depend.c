@@ -166,6 +166,9 @@ static void of_source(struct row_maker *m, struct object_address rule,
                       const Sherd__V1__ViewSource *s)
 {
     const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, s->id);
+    if (t != NULL && s->needs_key) { /* pg_dump makes the key first */
+        depend_row(m, rule, whole(CLASS_PG_CONSTRAINT, t->indexes[0]->oid), 'n');
+    }
     if (t == NULL || s->n_used == 0) {
         depend_row(m, rule, whole(CLASS_PG_CLASS, s->id), 'n');
     }

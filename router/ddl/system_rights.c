@@ -165,23 +165,9 @@ FILL(info_usage_privileges)
 
 /* ---- policies ---- */
 
-static struct status *put_condition(struct fiber *f, struct row_maker *m,
-                                    const Sherd__V1__TableDesc *t, const char *sql)
+static void put_condition(struct row_maker *m, const char *sql)
 {
-    if (sql[0] == '\0') {
-        put_null(m);
-        return NULL;
-    }
-    struct parsed *p;
-    struct ddl d = {.f = f, .a = m->a};
-    char *text = NULL;
-    TRY(parse_sql(f, slice_str(sql), &p));
-    struct status *st = deparse_expr(
-        &d, ((const PgQuery__Node *)parsed_node(p, 0))->select_stmt->where_clause, &text);
-    parsed_free(p);
-    TRY(st);
-    put_text(m, print_test(&m->x->env, m->a, t, text, false));
-    return NULL;
+    put_text(m, sql[0] != '\0' ? print_policy(&m->x->env, m->a, sql) : NULL);
 }
 
 static void put_by_oids(struct row_maker *m, const Sherd__V1__TableDesc *t,
@@ -226,6 +212,7 @@ static void put_by_names(struct row_maker *m, const Sherd__V1__TableDesc *t,
 /* And pg_policies. */
 FILL(pg_policy)
 {
+    FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", system_rows_table(rows)->name);
     struct table_list l = tables_wanted(&m);
@@ -233,8 +220,8 @@ FILL(pg_policy)
         for (size_t k = 0; k < l.v[i]->n_policies; k++) {
             const Sherd__V1__PolicyDesc *p = l.v[i]->policies[k];
             (m.table->oid == CLASS_PG_POLICY ? put_by_oids : put_by_names)(&m, l.v[i], p);
-            TRY(put_condition(f, &m, l.v[i], p->using_sql));
-            TRY(put_condition(f, &m, l.v[i], p->check_sql));
+            put_condition(&m, p->using_sql);
+            put_condition(&m, p->check_sql);
             row_end(&m);
         }
     }

@@ -135,18 +135,9 @@ static struct status *drop_field(struct ddl *d, Sherd__V1__TypeDesc *t,
         return no_field(t, c->name);
     }
     TRY(row_type_refuse_named(d, t->id, c->name));
-    for (const Sherd__V1__TableDesc *v; (v = view_naming(d, t->id, (uint32_t)i)) != NULL;) {
-        if (c->behavior != PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE) {
-            return status_hint(
-                status_sql(
-                    CONSTRAINT, "2BP01",
-                    "cannot drop column %s of composite type %s because other objects depend on it",
-                    c->name, t->name),
-                "Use DROP ... CASCADE to drop the dependent objects too.");
-        }
-        ddl_notice(d, "drop cascades to view %s", v->name);
-        TRY(ddl_run_text(d, view_drop_text(d, v)));
-    }
+    TRY(views_drop_naming(d, t->id, (uint32_t)i,
+                          arena_printf(d->a, "column %s of composite type %s", c->name, t->name),
+                          c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
     t->fields[i]->dropped = true;
     return NULL;
 }

@@ -9,10 +9,9 @@
 #include "type.h"
 
 #include "alter.h"
+#include "literals.h"
 #include "router_internal.h"
 #include "system_internal.h"
-
-#include <stdlib.h>
 
 struct labels {
     struct ddl *d;
@@ -34,8 +33,9 @@ static bool put_fresh(void *ctx, type_oid type, int64_t id, struct buf *out)
 }
 
 /* The literal's text with the new name; NULL: it stays. */
-static struct status *renamed(struct labels *l, const struct literal *x, const char **out)
+static struct status *renamed(void *ctx, const struct literal *x, const char **out)
 {
+    struct labels *l = ctx;
     static const struct type_names names = {.put = put_fresh};
     struct ddl *d = l->d;
     struct datum v;
@@ -54,52 +54,6 @@ static struct status *renamed(struct labels *l, const struct literal *x, const c
     return NULL;
 }
 
-/* Behind the literal that begins there. */
-static const char *literal_end(const char *p)
-{
-    bool has_escapes = *p == 'E' || *p == 'e';
-    for (p += has_escapes ? 2 : 1; *p != '\0'; p++) {
-        if (has_escapes && *p == '\\' && p[1] != '\0') {
-            p++;
-        } else if (*p == '\'' && *++p != '\'') {
-            return p;
-        }
-    }
-    return p;
-}
-
-static int by_place(const void *x, const void *y)
-{
-    const struct literal *a = x, *b = y;
-    return (a->location > b->location) - (a->location < b->location);
-}
-
-/* shift: where the text begins in the one that was analysed. */
-static struct status *rewrite(struct labels *l, struct literals *found, int shift, char **io_sql)
-{
-    struct buf b = {0};
-    const char *from = *io_sql;
-    struct status *st = NULL;
-    if (found->n > 1) {
-        qsort(found->v, (size_t)found->n, sizeof(*found->v), by_place);
-    }
-    for (int i = 0; i < found->n && st == NULL; i++) {
-        const char *at = *io_sql + found->v[i].location - shift, *text;
-        st = at >= from ? renamed(l, &found->v[i], &text) : NULL; /* one may be noted twice */
-        if (st == NULL && at >= from && text != NULL) {
-            buf_put(&b, from, (size_t)(at - from));
-            buf_printf(&b, "%s", text);
-            from = literal_end(at);
-        }
-    }
-    if (st == NULL && from != *io_sql) {
-        buf_printf(&b, "%s", from);
-        *io_sql = arena_strndup(l->d->a, b.data, b.len);
-    }
-    buf_deinit(&b);
-    return st;
-}
-
 static struct status *rename_in_expr(struct labels *l, const Sherd__V1__TableDesc *t, type_oid type,
                                      char **io_sql)
 {
@@ -115,7 +69,7 @@ static struct status *rename_in_expr(struct labels *l, const Sherd__V1__TableDes
     if (e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && !e->value.is_null) {
         literal_note(&found, e, type); /* a default that is a literal alone */
     }
-    return rewrite(l, &found, (int)strlen("SELECT "), io_sql);
+    return literals_rewrite(d, &found, (int)strlen("SELECT "), renamed, l, io_sql);
 }
 
 static struct status *rename_in_view(struct labels *l, Sherd__V1__TableDesc *t)
@@ -132,7 +86,7 @@ static struct status *rename_in_view(struct labels *l, Sherd__V1__TableDesc *t)
     parsed_free(p);
     plan_unref(plan);
     TRY(st);
-    return rewrite(l, &found, 0, &t->view_sql);
+    return literals_rewrite(d, &found, 0, renamed, l, &t->view_sql);
 }
 
 struct status *type_rename_label(struct ddl *d, const Sherd__V1__TypeDesc *old,

@@ -153,7 +153,9 @@ static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, co
     struct parsed *p;
     TRY(parse_sql(d->f, slice_str(sql), &p));
     struct plan *plan = NULL;
-    struct status *st = plan_statement(d->f, &d->x->env, p, 0, NULL, 0, &plan);
+    struct plan_env env = d->x->env;
+    env.is_definition = true;
+    struct status *st = plan_statement(d->f, &env, p, 0, NULL, 0, &plan);
     parsed_free(p);
     TRY(st);
     const struct plan_column *cols;
@@ -211,6 +213,10 @@ static struct status *check_replacement(struct ddl *d, const Sherd__V1__TableDes
                               "cannot change data type of view column \"%s\" from %s to %s",
                               x->name, type_shown(d->a, d->x->env.io, x->type, x->typmod),
                               type_shown(d->a, d->x->env.io, y->type, y->typmod));
+        }
+        if (x->collation != y->collation && old->n_sources > 0) { /* older views have not kept it */
+            return status_sql(INVALID, "42P16", "cannot change collation of view column \"%s\"",
+                              x->name);
         }
     }
     return NULL;

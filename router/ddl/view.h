@@ -11,6 +11,10 @@ struct status *view_bind(struct ddl *d, Sherd__V1__TableDesc *view,
                          bool *out_temporary) STATUS_MUST_CHECK;
 /* A view that names this column or field of the table or type `id`; NULL: none with sources. */
 const Sherd__V1__TableDesc *view_naming(struct ddl *d, uint32_t id, uint32_t ordinal);
+enum { SOURCE_ITSELF = INT32_MAX, SOURCE_KEY = INT32_MAX - 1 }; /* instead of an ordinal */
+/* That is dropped: 2BP01 for `what`, or those views go too. */
+struct status *views_drop_naming(struct ddl *d, uint32_t id, uint32_t ordinal, const char *what,
+                                 bool cascade) STATUS_MUST_CHECK;
 /* Before a column of t is renamed: views from before cluster version 2 that read t get their
  * sources. 0A000 where the cluster is not that far and one may name the column. */
 struct status *views_bind_readers(struct ddl *d, const Sherd__V1__TableDesc *t,

@@ -2,6 +2,7 @@
 #include "view.h"
 
 #include "alter.h"
+#include "literals.h"
 #include "router_internal.h"
 #include "type.h"
 
@@ -17,7 +18,8 @@ static Sherd__V1__ViewSource *source_new(struct ddl *d, const struct trace_sourc
     s->id = from->id;
     s->schema = arena_strdup(d->a, from->schema);
     s->name = arena_strdup(d->a, from->name);
-    s->n_columns = table != NULL ? table->n_columns : type->n_fields;
+    s->n_columns = table != NULL ? table->n_columns : type != NULL ? type->n_fields : 0;
+    s->needs_key = from->needs_key;
     s->columns = ARENA_ARRAY(d->a, char *, s->n_columns + 1);
     s->used = ARENA_ARRAY(d->a, uint32_t, s->n_columns + 1);
     for (uint32_t i = 0; i < s->n_columns; i++) {
@@ -40,10 +42,14 @@ struct status *view_bind(struct ddl *d, Sherd__V1__TableDesc *view, bool *out_te
     struct analyzer z = {.q = &q, .a = d->a, .f = d->f, .env = &env, .params_fixed = true};
     const PgQuery__SelectStmt *query = NULL;
     struct block b;
+    struct literals found = {.a = d->a};
+    env.literals = &found;
+    env.is_definition = true;
     env.trace = trace_new(d->a, strlen(view->view_sql));
     TRY(select_parse(&z, view->view_sql, &query));
     TRY(analyze_select(&z, NULL, query, &b, NULL));
     TRY(analyze_unread_ctes(&z));
+    TRY(literals_rewrite(d, &found, 0, literal_fixed, d, &view->view_sql));
     size_t n = 0;
     for (const struct trace_source *s = env.trace->sources; s != NULL; s = s->next) {
         n++;
@@ -60,7 +66,9 @@ struct status *view_bind(struct ddl *d, Sherd__V1__TableDesc *view, bool *out_te
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, s->id);
         *out_temporary |= t != NULL && t->schema_id == env.temp_schema;
         TRY(t != NULL && !schema_owns(d->schema, t->id) ? ddl_use_tables(d, &t, 1) : NULL);
-        type_note_use(d, type_user(USER_ROW, s->id));
+        if (catalog_type_by_id(d->catalog, s->id) != NULL) {
+            type_note_use(d, type_user(USER_ROW, s->id));
+        }
         view->sources[view->n_sources++] = source_new(d, s);
     }
     return NULL;
@@ -75,6 +83,11 @@ static bool see_view(void *ctx, const Sherd__V1__TableDesc *t)
 {
     struct naming *n = ctx;
     for (size_t i = 0; i < t->n_sources; i++) {
+        if (t->sources[i]->id == n->id &&
+            (n->ordinal == SOURCE_ITSELF ||
+             (n->ordinal == SOURCE_KEY && t->sources[i]->needs_key))) {
+            n->found = t;
+        }
         for (size_t k = 0; t->sources[i]->id == n->id && k < t->sources[i]->n_used; k++) {
             n->found = t->sources[i]->used[k] == n->ordinal ? t : n->found;
         }
@@ -115,4 +128,21 @@ const char *view_drop_text(struct ddl *d, const Sherd__V1__TableDesc *view)
 {
     return arena_printf(d->a, "DROP %sVIEW IF EXISTS %s CASCADE",
                         view->materialized != 0 ? "MATERIALIZED " : "", table_ref(d, view));
+}
+
+struct status *views_drop_naming(struct ddl *d, uint32_t id, uint32_t ordinal, const char *what,
+                                 bool cascade)
+{
+    for (const Sherd__V1__TableDesc *v; (v = view_naming(d, id, ordinal)) != NULL;) {
+        if (!cascade) {
+            return status_hint(
+                status_detail(status_sql(CONSTRAINT, "2BP01",
+                                         "cannot drop %s because other objects depend on it", what),
+                              "view %s depends on %s", v->name, what),
+                "Use DROP ... CASCADE to drop the dependent objects too.");
+        }
+        ddl_notice(d, "drop cascades to view %s", v->name);
+        TRY(ddl_run_text(d, view_drop_text(d, v)));
+    }
+    return NULL;
 }

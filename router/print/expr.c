@@ -58,7 +58,7 @@ struct term print_column(struct printer *p, const struct from_column *c)
                          .type = c->type,
                          .domain = c->domain,
                          .value = c->shown,
-                         .text = c->entry->item != NULL
+                         .text = c->entry->item != NULL && !p->is_bare
                                      ? put(p, "%s.%s", put_name(p, c->entry->shown), name)
                                      : name};
 }
@@ -77,9 +77,15 @@ static struct term column_ref(struct printer *p, const PgQuery__ColumnRef *ref,
                         : p->table != NULL  ? p->table->name
                                             : NULL;
     struct term t = {.kind = TERM_COLUMN, .type = note->type, .value = name};
-    if (c != NULL) {
+    if (c != NULL && note->entry == NULL) {
         t.domain = c->domain;
         t.text = p->table->name[0] == '\0' ? "VALUE" : put_name(p, name);
+    } else if (note->entry != NULL && note->entry->item == NULL) { /* USING (...) AS x */
+        struct term *merged = ARENA_ARRAY(p->a, struct term, note->entry->nmerged + 1);
+        for (int i = 0; i < note->entry->nmerged; i++) {
+            merged[i] = print_column(p, &note->entry->columns[i]);
+        }
+        t = closed(t.type, put(p, "ROW(%s)", put_terms(p, merged, note->entry->nmerged, ", ")));
     } else if (table != NULL && (name == NULL || (ref->n_fields == 1 && type_is_record(t.type)))) {
         t.text = put(p, "%s.*", put_name(p, table));
         t.value = NULL;

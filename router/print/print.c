@@ -21,6 +21,8 @@ static const PgQuery__SelectStmt *begin(struct printing *x, const struct plan_en
 {
     struct arena *a = arena_create(PRINT_BYTES_MAX);
     x->env = *env;
+    x->env.role = 0; /* a definition may be read by who may not run it */
+    x->env.is_definition = true;
     x->env.trace = trace_new(a, strlen(sql));
     x->z = (struct analyzer){.q = ARENA_NEW(a, struct query),
                              .a = a,
@@ -101,6 +103,26 @@ const char *print_domain_check(const struct plan_env *env, struct arena *a,
     t.columns = columns;
     t.n_columns = 1;
     return print_test(env, a, &t, sql, is_pretty);
+}
+
+const char *print_policy(const struct plan_env *env, struct arena *a, const char *sql)
+{
+    struct printing x;
+    const PgQuery__SelectStmt *s = begin(&x, env, "", sql, false);
+    const char *text = NULL, *where = strstr(sql, " WHERE ");
+    struct block b;
+    if (s != NULL && s->where_clause != NULL &&
+        !status_consume(analyze_select(&x.z, NULL, s, &b, NULL)) &&
+        !status_consume(analyze_unread_ctes(&x.z))) {
+        choose_names(&x.p, s);
+        x.p.is_bare = true;
+        text = print_condition(&x.p, s->where_clause);
+    }
+    text = end(&x, a, text);
+    return text != NULL
+               ? text
+               : arena_printf(a, "(%s)",
+                              expr_shown(env, a, where != NULL ? where + strlen(" WHERE ") : sql));
 }
 
 const char *print_view(const struct plan_env *env, struct arena *a,

@@ -25,6 +25,8 @@ const char *print_test(const struct plan_env *env, struct arena *a, const Sherd_
 /* A check of the domain: over VALUE. */
 const char *print_domain_check(const struct plan_env *env, struct arena *a,
                                const Sherd__V1__TypeDesc *domain, const char *sql, bool is_pretty);
+/* The condition of "SELECT FROM table WHERE condition". */
+const char *print_policy(const struct plan_env *env, struct arena *a, const char *sql);
 /* wrap: lists go on in the next line behind this column; 0: each item has a line; negative: never. */
 const char *print_view(const struct plan_env *env, struct arena *a,
                        const Sherd__V1__TableDesc *view, bool is_pretty, int wrap);

@@ -20,6 +20,7 @@ struct printer {
     const struct trace *trace;
     const Sherd__V1__TableDesc *table; /* of an expression */
     bool is_pretty;
+    bool is_bare; /* columns stand without their table: at the top of a policy */
     bool is_lost; /* something could not be printed: the result is void */
     int wrap, indent;
     int ncolumns;                        /* printed so far */

@@ -161,6 +161,9 @@ static void values(struct printed_select *q)
         int n = print_list(q->p, l->items, l->n_items, &terms);
         for (int k = 0; k < n; k++) {
             terms[k] = term_unspread(q->p, term_typed(q->p, terms[k], column_type(q, k)));
+            terms[k].text = terms[k].type != column_type(q, k)
+                                ? term_inside(q->p, terms[k], TERM_CAST, true)
+                                : terms[k].text;
         }
         buf_printf(&q->b, "%s(%s)", i > 0 ? ", " : "VALUES ", put_terms(q->p, terms, n, ","));
     }
@@ -171,7 +174,7 @@ static void targets(struct printed_select *q)
     struct printer *p = q->p;
     const PgQuery__SelectStmt *s = q->s;
     int n = print_list(p, s->target_list, s->n_target_list, &q->targets);
-    if (n != q->block->nouts) {
+    if (n > q->block->nouts) { /* fewer: SEARCH and CYCLE have added some */
         p->is_lost = true;
         q->targets = NULL;
         return;
@@ -355,6 +358,8 @@ const char *print_select(struct printer *p, const PgQuery__SelectStmt *s, struct
     struct printed_select q = {.p = p, .s = s, .block = &note->block, .form = form};
     const struct name_list *tables = p->tables, *ctes = p->ctes;
     int indent = p->indent;
+    bool is_bare = p->is_bare;
+    p->is_bare = false;
     choose_names(p, s);
     if (s->with_clause != NULL) {
         with_clause(p, &q.b, s->with_clause);
@@ -367,6 +372,7 @@ const char *print_select(struct printer *p, const PgQuery__SelectStmt *s, struct
     }
     last_clauses(&q);
     p->indent = indent;
+    p->is_bare = is_bare;
     p->tables = tables;
     p->ctes = ctes;
     return put_take(p, &q.b);

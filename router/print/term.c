@@ -119,7 +119,7 @@ const char *term_inside(struct printer *p, struct term t, enum term_kind parent,
 static const char *value_text(struct printer *p, const char *value, type_oid type, int32_t typmod)
 {
     bool reads_now = false;
-    struct type_io io = p->z->env->io != NULL ? *p->z->env->io : (struct type_io){0};
+    struct type_io io = p->z->env->io != NULL ? *literal_io(p->z, type) : (struct type_io){0};
     struct datum d;
     struct buf b = {0};
     io.reads_now = &reads_now;

@@ -57,7 +57,7 @@ const void *parsed_node(const struct parsed *p, int i);
 
 /* ---- plan ---- */
 
-struct literal {  /* that has become a value of a user's type */
+struct literal {  /* that has become a date, a time, or a value of a user's type */
     int location; /* in the statement */
     type_oid type;
     struct slice text;
@@ -87,8 +87,9 @@ struct plan_env {
     bool has_new_functions;   /* FEATURE_NEW_FUNCTIONS: shards can compute them */
     bool *looked_up;          /* set when a name is looked up in the catalog; may be NULL */
     const Sherd__V1__TableDesc *view; /* whose text is read: its sources tell what names mean */
-    struct trace *trace;              /* notes what the parts of the text mean; may be NULL */
-    struct literals *literals;        /* notes them; may be NULL */
+    bool is_definition;        /* what is planned is not run: it may read what has no rows yet */
+    struct trace *trace;       /* notes what the parts of the text mean; may be NULL */
+    struct literals *literals; /* notes them; may be NULL */
     const struct plan_variables *variables; /* may be NULL */
 };
 

@@ -27,6 +27,9 @@ SELECT conname, pg_get_constraintdef(oid), pg_get_constraintdef(oid, true), pg_g
 SELECT typdefault FROM pg_type WHERE typname = 'code'
 CREATE INDEX i1 ON d (lower(v), (i + 1) DESC, (i::text), coalesce(b, 0), (j ->> 'a')) WHERE v = 'x' AND at IS NULL
 SELECT pg_get_indexdef(indexrelid), pg_get_indexdef(indexrelid, 0, true), pg_get_indexdef(indexrelid, 2, true), pg_get_indexdef(indexrelid, 2, false), pg_get_expr(indexprs, indrelid), pg_get_expr(indpred, indrelid, true) FROM pg_index WHERE indrelid = 'd'::regclass
+CREATE POLICY own ON d USING (v = current_user AND EXISTS (SELECT FROM e WHERE e.b = i)) WITH CHECK (ok)
+SELECT qual, with_check FROM pg_policies
+DROP POLICY own ON d
 CREATE VIEW v1 AS SELECT *, 1, 'a' AS lit, NULL AS nothing, 'red'::hue FROM e WHERE b > 0 ORDER BY 2 DESC, lower(note) NULLS FIRST LIMIT 3 OFFSET 1
 CREATE VIEW v2 AS SELECT DISTINCT ON (v) v, CASE WHEN ok THEN 1 END AS flag, note FROM d JOIN e ON e.id = d.id LEFT JOIN (SELECT max(id) AS top FROM e) m ON top = i, generate_series(1, i) gs
 CREATE VIEW v3 AS SELECT i + 1 AS next, count(*), string_agg(DISTINCT v, ','), array_agg(b ORDER BY b DESC) FILTER (WHERE ok), percentile_cont(0.5) WITHIN GROUP (ORDER BY i) FROM d GROUP BY 1, v HAVING sum(n) > 0

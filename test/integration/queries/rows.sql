@@ -57,3 +57,7 @@ ALTER DOMAIN positive ADD CHECK (VALUE < 2)
 DROP DOMAIN positive
 DROP DOMAIN positive CASCADE
 SELECT a::text FROM stock
+SELECT loose.name FROM loose
+CREATE TABLE nest (l loose DEFAULT ROW(5, 'five'))
+PREPARE nested AS INSERT INTO nest VALUES (ROW($1, $2)), (DEFAULT) RETURNING (l).*
+EXECUTE nested (1, 'one')

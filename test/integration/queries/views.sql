@@ -72,3 +72,27 @@ SELECT relname, reloptions, pg_relation_is_updatable(oid, false), pg_column_is_u
 CREATE VIEW ring AS SELECT 1 AS n
 CREATE OR REPLACE VIEW ring AS SELECT n FROM ring
 SELECT * FROM ring
+-- What else a view depends on.
+CREATE VIEW by_key AS SELECT id, name, count(*) FROM item GROUP BY id
+ALTER TABLE item DROP CONSTRAINT item_pkey
+CREATE SEQUENCE ticket
+CREATE VIEW next_ticket AS SELECT nextval('ticket'), ('(1,x,2)'::pair)::text AS p
+ALTER SEQUENCE ticket RENAME TO stub
+ALTER TYPE pair ADD ATTRIBUTE e int
+SELECT *, pg_get_viewdef('next_ticket') FROM next_ticket
+DROP SEQUENCE stub
+DROP SEQUENCE stub CASCADE
+CREATE MATERIALIZED VIEW unfilled AS SELECT id FROM item WITH NO DATA
+CREATE VIEW over_unfilled AS TABLE unfilled
+CREATE MATERIALIZED VIEW unfilled_too AS TABLE over_unfilled WITH NO DATA
+SELECT pg_get_viewdef('unfilled_too')
+TABLE over_unfilled
+-- Dates mean what they meant to who wrote them.
+SET TimeZone = 'Asia/Tokyo'
+SET DateStyle = 'ISO, DMY'
+CREATE TABLE dated (at timestamptz DEFAULT '1/2/2020' CHECK (at BETWEEN '13/1/2020' AND '14/3/2020'))
+CREATE VIEW early AS SELECT at, date '3/4/2020' FROM dated WHERE at = '1/2/2020'
+SET TimeZone = 'UTC'
+SET DateStyle = 'ISO, MDY'
+INSERT INTO dated DEFAULT VALUES
+SELECT early.*, pg_get_constraintdef(oid) FROM early, pg_constraint WHERE conname = 'dated_at_check'

@@ -1,0 +1,21 @@
+/* Literals in the texts of the catalog, as analysis has found them (plan_env.literals). Private to ddl/. */
+#ifndef ROUTER_DDL_LITERALS_H
+#define ROUTER_DDL_LITERALS_H
+
+#include "ddl.h"
+
+/* *out: what is written instead, with its quotes; NULL: it stays. */
+typedef struct status *(*literal_fn)(void *ctx, const struct literal *x, const char **out);
+/* shift: where the text begins in the one that was analysed. */
+struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift, literal_fn fn,
+                                void *ctx, char **io_sql) STATUS_MUST_CHECK;
+
+/* Dates and times get the value that they have for this session now, in a form that means the same
+ * under any time zone and DateStyle. ctx is the struct ddl. */
+struct status *literal_fixed(void *ctx, const struct literal *x,
+                             const char **out) STATUS_MUST_CHECK;
+/* That for an expression over t, whose value is of the type. Its other errors are left to who reads it. */
+struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
+                            char **io_sql) STATUS_MUST_CHECK;
+
+#endif
