@@ -233,6 +233,23 @@ static struct status *add_key(struct ddl *d, const Sherd__V1__TableDesc *old,
     return st;
 }
 
+/* A constraint's definition has no place for any other. */
+static struct status *check_default_order(const Sherd__V1__TableDesc *t,
+                                          const Sherd__V1__IndexDesc *ix)
+{
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        const Sherd__V1__IndexColumn *c = ix->columns[i];
+        if (c->desc || c->nulls_first || c->opclass[0] != '\0' ||
+            (c->collation != 0 && c->collation != t->columns[c->ordinal]->collation)) {
+            return status_sql(
+                INVALID, "42809",
+                "index \"%s\" column number %zu does not have default sorting behavior", ix->name,
+                i + 1);
+        }
+    }
+    return NULL;
+}
+
 /* ADD CONSTRAINT ... USING INDEX: the index becomes the constraint's, and takes its name. */
 static struct status *add_by_index(struct ddl *d, const Sherd__V1__TableDesc *old,
                                    const PgQuery__Constraint *c)
@@ -272,6 +289,7 @@ static struct status *add_by_index(struct ddl *d, const Sherd__V1__TableDesc *ol
             "Cannot create a primary key or unique constraint using such an "
             "index.");
     }
+    TRY(check_default_order(old, ix));
     const char *name = c->conname != NULL && c->conname[0] != '\0' ? c->conname : c->indexname;
     if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY ||
         c->deferrable) { /* their keys differ */

@@ -562,6 +562,11 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
         return policy_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
         d->tag = "DROP INDEX";
+        if (s->concurrent &&
+            (s->n_objects > 1 || s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE)) {
+            return status_new(UNSUPPORTED, "DROP INDEX CONCURRENTLY does not support %s",
+                              s->n_objects > 1 ? "dropping multiple objects" : "CASCADE");
+        }
         return drop_indexes(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
         d->tag = "DROP SEQUENCE";

@@ -7,6 +7,7 @@
 
 #include "analyze/opclass.h"
 #include "base/scoped.h"
+#include "print/print.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -232,6 +233,42 @@ void extension_note_use(struct ddl *d, enum extension e)
     if (x != NULL) {
         object_note_use(d, key_of(d, x), x->id);
     }
+}
+
+static bool has_operator_of(struct arena *a, const struct extension_def *def, const char *sql)
+{
+    for (uint32_t id = def->first; id <= def->last; id++) {
+        const struct func_def *f = func_by_id(id);
+        if (f != NULL && f->op != NULL && strstr(sql, arena_printf(a, " %s ", f->op)) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *printed(const struct plan_env *env, struct arena *a,
+                           const Sherd__V1__TableDesc *t, const char *sql)
+{
+    return t != NULL && sql == t->view_sql ? print_view(env, a, t, false, 0)
+                                           : print_expr(env, a, t, sql, (struct print_form){0});
+}
+
+/* Which % or <-> is meant depends on types: the text needs the extension if it reads otherwise in a
+ * catalog without it. Operators of an extension's type are found by that type. */
+bool extension_is_implied(struct ddl *d, enum extension e, const Sherd__V1__TableDesc *t,
+                          const char *sql)
+{
+    SCOPED_ARENA(a);
+    struct plan_env with = d->x->env, without = with;
+    const Sherd__V1__ExtensionDesc *x = extension_desc(&with, e);
+    if (x == NULL || extension_def(e)->type != 0 || !has_operator_of(a, extension_def(e), sql)) {
+        return false;
+    }
+    without.catalog = catalog_overlay(with.catalog);
+    catalog_overlay_delete(without.catalog, key_of(d, x));
+    bool differs = strcmp(printed(&with, a, t, sql), printed(&without, a, t, sql)) != 0;
+    catalog_unref(without.catalog);
+    return differs;
 }
 
 static const char *schema_of(PgQuery__Node *const *names, size_t n)

@@ -35,6 +35,9 @@ enum extension extension_of_class(const Sherd__V1__TableDesc *t, const Sherd__V1
                                   size_t column);
 /* As type_note_use(); nothing for EXTENSION_NONE. */
 void extension_note_use(struct ddl *d, enum extension e);
+/* Whether a kept text of t (or NULL) uses an operator of it that no schema marks. */
+bool extension_is_implied(struct ddl *d, enum extension e, const Sherd__V1__TableDesc *t,
+                          const char *sql);
 /* For each node of a tree whose text will be kept: a member gets the schema "#<extension>". */
 void extension_settle(struct ddl *d, ProtobufCMessage *m);
 

@@ -53,8 +53,10 @@ struct status *index_expression(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery_
     struct expr *e;
     char *sql;
     TRY(analyze_part(d, t, n, "index expression", &sql, &e));
-    if (e->type == TYPE_UNKNOWN) {
-        return status_sql(INVALID, "42P16", "column \"%s\" has pseudo-type unknown", "expr");
+    if (e->type == TYPE_UNKNOWN || e->type == TYPE_RECORD) {
+        return status_sql(INVALID, "42P16", "column \"%s\" has pseudo-type %s",
+                          n->node_case == PG_QUERY__NODE__NODE_ROW_EXPR ? "row" : "expr",
+                          type_find(e->type)->name);
     }
     Sherd__V1__ColumnDesc *c = NULL;
     for (size_t i = 0; i < t->n_columns; i++) { /* that expression, or one that no index has now */

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "collations.h"
+#include "extension.h"
 #include "sql/type_measures.h"
 
 struct info {
@@ -212,7 +213,10 @@ static void column_row(struct info *i, const struct column *c)
     const Sherd__V1__TypeDesc *made =
         type_is_user(c->type) ? catalog_type_by_id(m->c, type_user_id(c->type)) : NULL;
     bool is_array = t->element != 0 && t->len == -1;
-    put_text(m, is_array ? "ARRAY" : made != NULL ? "USER-DEFINED" : t->sql_name);
+    uint32_t schema = member_schema(&m->x->env, c->type);
+    put_text(m, is_array                                          ? "ARRAY"
+                : made != NULL || schema != SCHEMA_OID_PG_CATALOG ? "USER-DEFINED"
+                                                                  : t->sql_name);
     struct type_measures measures = type_measures(m->a, c->type, c->typmod);
     put_datum(m, measures.characters);
     put_datum(m, measures.octets);
@@ -224,7 +228,7 @@ static void column_row(struct info *i, const struct column *c)
         put_object(i, made->schema_id,
                    is_array ? arena_printf(m->a, "_%s", made->name) : made->name);
     } else {
-        put_object(i, SCHEMA_OID_PG_CATALOG, t->name);
+        put_object(i, schema, t->name);
     }
     put_nulls(m, 3); /* scope */
     put_null(m);
@@ -298,9 +302,10 @@ static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
     }
     const struct type_info *base = type_find(t->base_type);
     put_object(i, t->schema_id, t->name);
-    put_text(m, type_is_user(t->base_type) ? "USER-DEFINED"
-                : base->element != 0       ? "ARRAY"
-                                           : base->sql_name);
+    uint32_t schema = member_schema(&m->x->env, t->base_type);
+    put_text(m, type_is_user(t->base_type) || schema != SCHEMA_OID_PG_CATALOG ? "USER-DEFINED"
+                : base->element != 0                                          ? "ARRAY"
+                                                                              : base->sql_name);
     struct type_measures measures = type_measures(m->a, t->base_type, t->typmod);
     put_datum(m, measures.characters);
     put_datum(m, measures.octets);
@@ -311,7 +316,7 @@ static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
                     ? print_expr(&m->x->env, m->a, NULL, t->default_sql,
                                  (struct print_form){.type = t->base_type, .typmod = t->typmod})
                     : NULL);
-    put_object(i, SCHEMA_OID_PG_CATALOG, base->name);
+    put_object(i, schema, base->name);
     put_nulls(m, 4);
     put_text(m, "1");
     row_end(m);

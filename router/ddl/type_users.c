@@ -148,9 +148,11 @@ bool domain_refuses_null(const struct catalog *c, type_oid domain)
     return x != NULL;
 }
 
-static bool text_has(const struct users *u, const char *sql)
+static bool text_has(const struct users *u, const Sherd__V1__TableDesc *t, const char *sql)
 {
-    return sql != NULL && (strstr(sql, u->token[0]) != NULL || strstr(sql, u->token[1]) != NULL);
+    return sql != NULL &&
+           (strstr(sql, u->token[0]) != NULL || strstr(sql, u->token[1]) != NULL ||
+            (u->extension != EXTENSION_NONE && extension_is_implied(u->d, u->extension, t, sql)));
 }
 
 static bool column_has(const struct users *u, const Sherd__V1__ColumnDesc *c)
@@ -163,12 +165,12 @@ static bool column_has(const struct users *u, const Sherd__V1__ColumnDesc *c)
 static bool index_has(const struct users *u, const Sherd__V1__TableDesc *t,
                       const Sherd__V1__IndexDesc *ix)
 {
-    bool has = text_has(u, ix->where_sql);
+    bool has = text_has(u, t, ix->where_sql);
     for (size_t i = 0; i < ix->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
         has |= u->extension != EXTENSION_NONE && extension_of_class(t, ix, i) == u->extension &&
                !is_of(u, c->type);
-        has |= c->is_virtual && text_has(u, c->generated_sql);
+        has |= c->is_virtual && text_has(u, t, c->generated_sql);
         has |= is_of(u, ix->columns[i]->collation);
     }
     return has;
@@ -180,7 +182,7 @@ static bool table_needs(const struct users *u, const Sherd__V1__TableDesc *t)
     bool needs = is_of(u, t->of_type);
     for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
         const Sherd__V1__PartitionColumn *key = t->partition_key->columns[i];
-        needs |= text_has(u, key->sql) || is_of(u, key->type);
+        needs |= text_has(u, t, key->sql) || is_of(u, key->type);
         for (size_t k = 0; k < t->n_columns; k++) {
             needs |= t->columns[k]->attnum == key->attnum && column_has(u, t->columns[k]);
         }
@@ -195,13 +197,14 @@ static bool table_has(const struct users *u, const Sherd__V1__TableDesc *t)
     }
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
-        if (column_has(u, c) || (!c->dropped && !u->columns_only &&
-                                 (text_has(u, c->default_sql) || text_has(u, c->generated_sql)))) {
+        if (column_has(u, c) ||
+            (!c->dropped && !u->columns_only &&
+             (text_has(u, t, c->default_sql) || text_has(u, t, c->generated_sql)))) {
             return true;
         }
     }
     for (size_t i = 0; i < t->n_constraints && !u->columns_only; i++) {
-        if (text_has(u, t->constraints[i]->check_sql)) {
+        if (text_has(u, t, t->constraints[i]->check_sql)) {
             return true;
         }
     }
@@ -210,7 +213,7 @@ static bool table_has(const struct users *u, const Sherd__V1__TableDesc *t)
             return true;
         }
     }
-    return !u->columns_only && text_has(u, t->view_sql);
+    return !u->columns_only && text_has(u, t, t->view_sql);
 }
 
 static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
@@ -286,11 +289,11 @@ static void add_columns(const struct users *u, const Sherd__V1__TableDesc *t, st
             add(d, l, arena_printf(d->a, "column %s of table %s", c->name, shown),
                 arena_printf(d->a, "ALTER TABLE IF EXISTS %s DROP COLUMN %s CASCADE", table,
                              quoted(d, c->name)));
-        } else if (!c->dropped && text_has(u, c->generated_sql)) {
+        } else if (!c->dropped && text_has(u, t, c->generated_sql)) {
             add(d, l, arena_printf(d->a, "column %s of table %s", c->name, shown),
                 arena_printf(d->a, "ALTER TABLE IF EXISTS %s DROP COLUMN %s CASCADE", table,
                              quoted(d, c->name)));
-        } else if (!c->dropped && text_has(u, c->default_sql)) {
+        } else if (!c->dropped && text_has(u, t, c->default_sql)) {
             add(d, l, arena_printf(d->a, "default value for column %s of table %s", c->name, shown),
                 arena_printf(d->a, "ALTER TABLE IF EXISTS %s ALTER COLUMN %s DROP DEFAULT", table,
                              quoted(d, c->name)));
@@ -298,7 +301,8 @@ static void add_columns(const struct users *u, const Sherd__V1__TableDesc *t, st
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         const Sherd__V1__ConstraintDesc *k = t->constraints[i];
-        if (text_has(u, k->check_sql) && k->parent_oid == 0) { /* it may have gone with a column */
+        if (text_has(u, t, k->check_sql) &&
+            k->parent_oid == 0) { /* it may have gone with a column */
             add(d, l, arena_printf(d->a, "constraint %s on table %s", k->name, shown),
                 arena_printf(d->a, "ALTER TABLE IF EXISTS %s DROP CONSTRAINT IF EXISTS %s", table,
                              quoted(d, k->name)));
@@ -353,9 +357,9 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
         }
     }
     bool has = is_of(o->u, t->below) || is_of(o->u, t->collation) || is_of(o->u, t->base_type) ||
-               text_has(o->u, t->default_sql);
+               text_has(o->u, NULL, t->default_sql);
     for (size_t i = 0; i < t->n_checks; i++) {
-        has |= text_has(o->u, t->checks[i]->check_sql);
+        has |= text_has(o->u, NULL, t->checks[i]->check_sql);
     }
     if (has && t != o->u->type) {
         add(d, o->l, arena_printf(d->a, "type %s", shown_type(d, t)),

@@ -35,6 +35,15 @@ CREATE UNLOGGED TABLE fine (loan int, day date, weeks int4range, why text, FOREI
 ALTER TABLE fine ALTER why SET STATISTICS 5, ALTER why SET STORAGE MAIN, REPLICA IDENTITY FULL;
 CREATE TYPE place AS (shelf text, n int);
 CREATE TABLE stock OF place (n NOT NULL) PARTITION BY LIST (lower(shelf));
+CREATE SCHEMA tools;
+CREATE EXTENSION "uuid-ossp" SCHEMA tools;
+CREATE EXTENSION citext; CREATE EXTENSION pg_trgm; CREATE EXTENSION pgcrypto; CREATE EXTENSION hstore; CREATE EXTENSION btree_gin;
+CREATE TABLE reader (id uuid DEFAULT tools.uuid_generate_v4(), mail citext UNIQUE CHECK (mail ~ '^[a-z]'), aliases citext[], about text,
+    likes hstore DEFAULT '', lang regconfig DEFAULT 'german', words tsvector GENERATED ALWAYS AS (to_tsvector('english', about)) STORED);
+CREATE INDEX ON reader USING gin (about gin_trgm_ops, words, likes, id);
+CREATE INDEX ON reader (digest(about, 'sha1')) WHERE likes ? 'a';
+CREATE VIEW alike AS SELECT max(mail) FROM reader WHERE about % 'x' AND mail IN ('a', 'b');
+INSERT INTO reader (mail, about, likes) VALUES ('Ann@x', 'Sailing boats', 'a=>1');
 CREATE SEQUENCE extra START 7;
 COMMENT ON TABLE book IS 'all of them';
 COMMENT ON COLUMN book.price IS 'in EUR';

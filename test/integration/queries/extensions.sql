@@ -149,6 +149,22 @@ create index on things using gist (name public.gist_trgm_ops)
 begin; set local search_path = ''; select indexdef from pg_indexes where tablename = 'things'; commit
 drop extension btree_gin
 drop extension pg_trgm
+create view alike as select id from things where name % 'x'
+create view alike_ids as select id % 2 as odd, id <-> 3 as far from things
+create index on things ((name <-> 'x'))
+create policy mine on things using (similarity(name, 'x') > 0)
 create materialized view near as select similarity(name, 'x') from things
 drop extension btree_gin, pg_trgm cascade
 select relname from pg_class where relname ~ '^(things|alike|near)'
+select count(*) from pg_policy
+-- An extension has an owner.
+begin; create role extender superuser; set local role extender; create extension pg_trgm; reset role; savepoint s
+drop role extender
+rollback to s; drop owned by extender; select count(*) from pg_extension where extname = 'pg_trgm'
+rollback to s; reassign owned by extender to current_user; drop role extender; select extowner::regrole from pg_extension where extname = 'pg_trgm'
+rollback
+-- What other classes and orders cannot be used for.
+create unique index by_pattern on things (name text_pattern_ops)
+alter table things add unique using index by_pattern
+drop index concurrently by_pattern, things_h_idx
+create index on things ((row(id, name)))
