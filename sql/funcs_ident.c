@@ -11,7 +11,7 @@ struct ident_reader {
 /* The next byte that is no blank; 0 at the end. */
 static uint8_t peek(struct ident_reader *r)
 {
-    while (r->at < r->end && memchr(" \t\n\r\f", *r->at, 5) != NULL) {
+    while (r->at < r->end && strchr(" \t\n\r\f", *r->at) != NULL) {
         r->at++;
     }
     return r->at < r->end ? *r->at : 0;
@@ -45,7 +45,7 @@ static const char *read_part(struct ident_reader *r, bool is_first)
                : is_first ? ""
                           : "No valid identifier after \".\".";
     }
-    for (; r->at < r->end && (is_letter(*r->at) || memchr("$0123456789", *r->at, 11) != NULL);
+    for (; r->at < r->end && (is_letter(*r->at) || strchr("$0123456789", *r->at) != NULL);
          r->at++) {
         *r->out++ = *r->at >= 'A' && *r->at <= 'Z' ? (uint8_t)(*r->at | 0x20) : *r->at;
     }

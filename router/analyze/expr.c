@@ -902,6 +902,9 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
             TRY(coerce(z, args[i], each, typmod, CAST_EXPLICIT, &args[i]));
         }
     }
+    if (element == TYPE_INT2VECTOR || element == TYPE_OIDVECTOR) {
+        return unsupported(z, a->location, "arrays of type %s", type_text(z, element, -1));
+    }
     if (is_nested || type_element(element) != 0) { /* an array of arrays has their type */
         struct expr *e = expr_bool(z->a, EXPR_ARRAY, n, args);
         e->type = args[0]->type;

@@ -315,6 +315,9 @@ struct status *analyze_sublink(struct analyzer *z, struct scope *sc, const PgQue
         }
         bool is_array = sl->sub_link_type == PG_QUERY__SUB_LINK_TYPE__ARRAY_SUBLINK;
         type_oid type = z->q->vars[b.outs[0]].type;
+        if (is_array && (type == TYPE_INT2VECTOR || type == TYPE_OIDVECTOR)) {
+            return unsupported(z, sl->location, "arrays of type %s", type_text(z, type, -1));
+        }
         if (is_array) {
             if (type_element(type) == 0 && type_array(type) == 0) {
                 return at(z,

@@ -13,30 +13,30 @@ struct known_select {
     struct known_select *next;
     const PgQuery__SubLink *written;
     struct expr e;
-    int nouter; /* of the block, after it */
 };
 
 struct status *analyze_shared_sublink(struct analyzer *z, struct scope *sc,
                                       const PgQuery__SubLink *sl, struct expr **out)
 {
+    TRY(analyze_sublink(z, sc, sl,
+                        out)); /* a repeated one too: for its errors, and to be printed */
     /* EXISTS and IN of a condition may become joins, which takes their trees apart. */
     if (!sc->shares_selects ||
         (sc->in_having && sl->sub_link_type != PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK)) {
-        return analyze_sublink(z, sc, sl, out);
+        return NULL;
     }
     const struct known_select *k = sc->selects;
     for (int i = 0; k != NULL && i < KNOWN_MAX; i++, k = k->next) {
-        if (k->nouter <= sc->nouter && same_tree(&k->written->base, &sl->base) &&
-            (sc->has_targets || !expr_has_effects(z->q, &k->e)) &&
-            (sc->place == NULL || srf_aggregate(sc, &k->e) == NULL)) {
+        if (same_tree(&k->written->base, &sl->base) &&
+            (sc->has_targets || !expr_has_effects(z->q, &k->e))) {
             *out = expr_copy(z->a, &k->e);
             (*out)->location = sl->location;
             return NULL;
         }
     }
-    TRY(analyze_sublink(z, sc, sl, out));
+
     struct known_select *known = ARENA_NEW(z->a, struct known_select);
-    *known = (struct known_select){sc->selects, sl, **out, sc->nouter};
+    *known = (struct known_select){sc->selects, sl, **out};
     sc->selects = known;
     return NULL;
 }

@@ -149,8 +149,9 @@ static struct status *create(struct ddl *d, const PgQuery__CreateStatsStmt *c)
     TRY(read_kinds(d, c, &s->kinds));
     TRY(ddl_allocate(d, 1, &s->oid));
     TRY(copy_table(d, old, &t));
-    size_t size = sizeof(*t->statistics) * t->n_statistics;
-    t->statistics = arena_grow(d->a, t->statistics, size, size + sizeof(*t->statistics));
+    size_t size = sizeof(Sherd__V1__StatisticsDesc *) * t->n_statistics;
+    t->statistics =
+        arena_grow(d->a, t->statistics, size, size + sizeof(Sherd__V1__StatisticsDesc *));
     t->statistics[t->n_statistics++] = s;
     return commit_table(d, t);
 }

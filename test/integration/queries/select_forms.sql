@@ -141,3 +141,4 @@ SELECT ctid FROM twice, p
 CREATE TABLE pair (a int, b int, PRIMARY KEY (a, b))
 INSERT INTO pair VALUES (1, 1), (1, 2)
 DELETE FROM pair WHERE ctid IN (SELECT ctid FROM pair ORDER BY b LIMIT 1) RETURNING b
+SELECT pg_get_viewdef('counted'), pg_get_viewdef('ring')
