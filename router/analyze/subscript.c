@@ -104,6 +104,24 @@ static struct status *hstore_key(struct analyzer *z, struct scope *sc, PgQuery__
     return coerce(z, *out, TYPE_TEXT, -1, CAST_ASSIGNMENT, out);
 }
 
+/* Of p[0]; 0: the type has no such parts. */
+static type_oid figure_part_type(type_oid type)
+{
+    return type == TYPE_POINT || type == TYPE_LINE ? TYPE_FLOAT8
+           : type == TYPE_BOX || type == TYPE_LSEG ? TYPE_POINT
+                                                   : 0;
+}
+
+static struct status *figure_index(struct analyzer *z, struct scope *sc, const PgQuery__Node *part,
+                                   struct expr **out)
+{
+    if (part->node_case != PG_QUERY__NODE__NODE_A_INDICES || part->a_indices->is_slice) {
+        return status_new(UNSUPPORTED, "slices of fixed-length arrays not implemented");
+    }
+    TRY(analyze_expr(z, sc, part->a_indices->uidx, out));
+    return coerce(z, *out, TYPE_INT4, -1, CAST_ASSIGNMENT, out);
+}
+
 struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__Node *const *parts,
                                 size_t n, struct expr *array, size_t *out_taken, struct expr **out)
 {
@@ -114,13 +132,10 @@ struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__N
         TRY(hstore_key(z, sc, parts, n, &args[1]));
         return make_op(z, "->", array, args[1], array->location, out);
     }
-    bool is_figure = array->type == TYPE_POINT || array->type == TYPE_LINE ||
-                     array->type == TYPE_BOX || array->type == TYPE_LSEG;
-    if (is_figure && !parts[0]->a_indices->is_slice) {
+    if (figure_part_type(array->type) != 0) {
         args[0] = array;
         *out_taken = 1;
-        TRY(analyze_expr(z, sc, parts[0]->a_indices->uidx, &args[1]));
-        TRY(coerce(z, args[1], TYPE_INT4, -1, CAST_ASSIGNMENT, &args[1]));
+        TRY(figure_index(z, sc, parts[0], &args[1]));
         return make_call(z, "figure_part", 2, args, array->location, out);
     }
     if (array->type == TYPE_JSONB) {
@@ -195,6 +210,12 @@ static struct status *array_assign(struct analyzer *z, struct scope *sc,
         TRY(hstore_key(z, sc, rt->indirection, rt->n_indirection, &pair[1]));
         TRY(coerce(z, value, TYPE_TEXT, -1, CAST_ASSIGNMENT, &pair[2]));
         return make_call(z, "hstore_subscript_assign", 3, pair, rt->location, out);
+    }
+    if (figure_part_type(array->type) != 0 && rt->n_indirection == 1) {
+        struct expr *args[3] = {array};
+        TRY(figure_index(z, sc, rt->indirection[0], &args[1]));
+        TRY(coerce(z, value, figure_part_type(array->type), -1, CAST_ASSIGNMENT, &args[2]));
+        return make_call(z, "figure_with_part", 3, args, rt->location, out);
     }
     if (array->type == TYPE_JSONB) {
         return jsonb_assign(z, sc, rt, array, value, out);

@@ -98,10 +98,12 @@ static struct status *columns_of_query(struct ddl *d, const struct query_source 
     }
     for (int i = 0; i < n && st == NULL; i++) {
         const char *name = (size_t)i < nnames ? node_str(names[i]) : cols[i].name;
+        /* An outer join gives NULLs also of a domain that has none. */
+        bool keeps_domain = cols[i].domain != 0 && !domain_refuses_null(d->catalog, cols[i].domain);
         type_oid type = cols[i].type == TYPE_UNKNOWN ? TYPE_TEXT : cols[i].type;
-        buf_printf(&b, "%s%s %s", i > 0 ? ", " : "", quoted(d, name),
-                   type_shown(d->a, d->x->env.io, cols[i].domain != 0 ? cols[i].domain : type,
-                              cols[i].typmod));
+        buf_printf(
+            &b, "%s%s %s", i > 0 ? ", " : "", quoted(d, name),
+            type_shown(d->a, d->x->env.io, keeps_domain ? cols[i].domain : type, cols[i].typmod));
         uint32_t collation = 0;
         st = collation_derived(d, &cols[i], &collation);
         if (collation != 0) {

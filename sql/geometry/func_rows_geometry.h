@@ -218,6 +218,10 @@
     F(12230, "point_is_above", "|>>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(POINT), T(POINT)), fn_figure_above) \
     F(12231, "point_is_below", "<^", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(POINT), T(POINT)), fn_figure_below) \
     F(12232, "box_meets", "?#", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(BOX), T(BOX)), fn_figure_meets) \
+    F(12241, "figure_with_part", NULL, SCALAR, IMMUTABLE, NEW, 0, T(POINT), ARGS(T(POINT), T(INT4), T(FLOAT8)), fn_figure_with_part) \
+    F(12242, "figure_with_part", NULL, SCALAR, IMMUTABLE, NEW, 0, T(LINE), ARGS(T(LINE), T(INT4), T(FLOAT8)), fn_figure_with_part) \
+    F(12243, "figure_with_part", NULL, SCALAR, IMMUTABLE, NEW, 0, T(BOX), ARGS(T(BOX), T(INT4), T(POINT)), fn_figure_with_part) \
+    F(12244, "figure_with_part", NULL, SCALAR, IMMUTABLE, NEW, 0, T(LSEG), ARGS(T(LSEG), T(INT4), T(POINT)), fn_figure_with_part) \
     F(12233, "figure_part", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT8), ARGS(T(POINT), T(INT4)), fn_figure_part) \
     F(12234, "figure_part", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT8), ARGS(T(LINE), T(INT4)), fn_figure_part) \
     F(12235, "figure_part", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(POINT), ARGS(T(BOX), T(INT4)), fn_figure_part) \

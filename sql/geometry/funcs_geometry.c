@@ -63,6 +63,31 @@ FUNC(fn_figure_part)
                      slice_make(args->p + args[1].i * size, size), out);
 }
 
+/* SET p[0] = value: a NULL changes nothing, and stays one. */
+FUNC(fn_figure_with_part)
+{
+    const struct func_def *func = ctx->call->func;
+    size_t size = func->args[2] == TYPE_POINT ? 16 : 8;
+    *out = args[0];
+    if (args[1].is_null) {
+        return status_sql(INVALID, "22004", "array subscript in assignment must not be null");
+    }
+    if (args[0].is_null || args[2].is_null) {
+        return NULL;
+    }
+    if ((uint64_t)args[1].i >= args->len / size) {
+        return status_sql(INVALID, "2202E", "array subscript out of range");
+    }
+    size_t at = (size_t)args[1].i * size;
+    struct buf b = {0};
+    buf_put(&b, args->p, at);
+    type_send(NULL, func->args[2], &args[2], &b);
+    buf_put(&b, args->p + at + size, args->len - at - size);
+    struct status *st = type_recv(ctx->arena, NULL, func->result, -1, buf_slice(&b), out);
+    buf_deinit(&b);
+    return st;
+}
+
 /* ---- comparisons ---- */
 
 static double size_of(const struct figure *f)

@@ -48,6 +48,9 @@ select i from shapes order by p <-> '(3,3)' limit 2
 select p from shapes order by p limit 1
 select distinct b from shapes
 select count(*) from shapes group by c
+update shapes set p[1] = i, s[0] = '7,7', l[2] = null returning p, s, l
+update shapes set p[2] = 0
+select p[0:1] from shapes
 create index on shapes (p)
 select point '(1,2'
 select point '(1,1e999)'

@@ -91,6 +91,8 @@ prepare takes(small, int) as select $1 + $2
 execute takes(1.26, 20)
 execute takes(11, 0)
 select pg_typeof(x), pg_typeof(x + 1), pg_typeof((select x)), pg_typeof('{1}'::small[]) from (select 1::small) t(x)
+create domain needed as int not null
+create table joined as select n from (select) a left join (select 1::needed n) b on false
 create type crowd as enum ('first', 'other')
 do $$ begin for i in 1..60 loop execute format('alter type crowd add value %L before %L', i, 'other'); end loop; end $$
 select enum_range(null::crowd)::text, array_agg(enumlabel order by enumsortorder), count(distinct enumsortorder) from pg_enum where enumtypid = 'crowd'::regtype

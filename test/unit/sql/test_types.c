@@ -4,6 +4,7 @@
 #include "type_cases.h"
 
 #include "cases_types.h"
+#include "sql/extension.h"
 
 #include <math.h>
 #include <setjmp.h>
@@ -29,7 +30,8 @@ static void every_type_is_found_by_oid_and_name(void **state)
     assert_true(n > 40 && n < 256);
     for (size_t i = 0; i < n; i++) {
         assert_ptr_equal(type_find(list[i]->oid), list[i]);
-        assert_ptr_equal(type_find_name(slice_str(list[i]->name)), list[i]);
+        assert_ptr_equal(type_find_name(slice_str(list[i]->name)),
+                         extension_of(list[i]->oid) == EXTENSION_NONE ? list[i] : NULL);
         if (list[i]->array_oid != 0) {
             assert_int_equal(type_find(list[i]->array_oid)->element, list[i]->oid);
         }
