@@ -78,7 +78,8 @@ struct status *exclusion_define(struct ddl *d, const Sherd__V1__TableDesc *t,
         c->exclude_op = arena_strdup(d->a, name_last(op->items, op->n_items));
         TRY(check_operator(d, ix->exclude_method, c->exclude_op, t->columns[c->ordinal]->type));
         if (strcmp(c->exclude_op, "=") == 0) {
-            memmove(ix->columns + neq + 1, ix->columns + neq, (i - neq) * sizeof(*ix->columns));
+            memmove(ix->columns + neq + 1, ix->columns + neq,
+                    (i - neq) * sizeof(Sherd__V1__IndexColumn *));
             ix->columns[neq++] = c;
         }
     }

@@ -74,6 +74,7 @@ static void of_index(struct row_maker *m, const Sherd__V1__TableDesc *t,
     struct object_address self = whole(CLASS_PG_CLASS, ix->oid);
     if (ix->parent_oid != 0) {
         depend_row(m, self, whole(CLASS_PG_CLASS, ix->parent_oid), 'P');
+        depend_row(m, self, whole(CLASS_PG_CLASS, t->id), 'S');
     }
     if (ix->primary || ix->constraint) {
         depend_row(m, self, whole(CLASS_PG_CONSTRAINT, ix->oid), 'i');

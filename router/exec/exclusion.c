@@ -132,7 +132,7 @@ static int place_in(const struct group *g, struct slice entry)
 
 static struct status *group_add(struct arena *a, struct group *g, struct member m)
 {
-    size_t n = (size_t)g->n, at = (size_t)place_in(g, m.entry), size = sizeof(*g->members);
+    size_t n = (size_t)g->n, at = (size_t)place_in(g, m.entry), size = sizeof(struct member *);
     if (at < n && slice_eq(g->members[at]->entry, m.entry)) {
         return NULL;
     }

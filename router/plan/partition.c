@@ -357,15 +357,15 @@ struct status *partition_tree_make(struct fiber *f, const struct plan_env *env, 
     tree->leaves = ARENA_ARRAY(a, const struct partition *, most);
     tree->by_id = ARENA_ARRAY(a, const struct partition *, most);
     TRY(add_level(f, env, a, tree, &tree->root));
-    qsort(tree->by_id, (size_t)tree->nleaves, sizeof(*tree->by_id), leaf_order);
+    qsort(tree->by_id, (size_t)tree->nleaves, sizeof(struct partition *), leaf_order);
     *out = tree;
     return NULL;
 }
 
 const struct partition *partition_leaf(const struct partition_tree *tree, uint32_t table_id)
 {
-    const struct partition *const *found =
-        bsearch(&table_id, tree->by_id, (size_t)tree->nleaves, sizeof(*tree->by_id), id_from_leaf);
+    const struct partition *const *found = bsearch(&table_id, tree->by_id, (size_t)tree->nleaves,
+                                                   sizeof(struct partition *), id_from_leaf);
     ASSERT(found != NULL);
     return *found;
 }

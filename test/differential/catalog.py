@@ -6,7 +6,7 @@ from literals import ARRAYS, ELEMENTS, SCALARS
 
 TYPES = SCALARS + ARRAYS + ["jsonpath", "tsvector", "tsquery", "regconfig", "name", "oid", '"char"']
 # They tell of the server, the session or the moment, or are made for other functions.
-OTHERS = re.compile(r"^(pg_|has_|txid_|inet_|lo_|ts_|sherd_|row_security|current|session|getdatabase|version$|now$|set_config|statement_timestamp|"
+OTHERS = re.compile(r"^(pg_|has_|txid_|inet_|lo_|ts_|sherd_|satisfies_|row_security|current|session|getdatabase|version$|now$|set_config|statement_timestamp|"
                     r"transaction_timestamp|timeofday|obj_desc|col_desc|shobj|format_type|to_reg|acl|hash|binary_upgrade|generate_series|"
                     r"jsonb?_populate_record|"  # takes row types only
                     r"table_to|query_to|cursor_to|schema_to|database_to|xml|suppress|.*(send|typmod)$)")

@@ -1,4 +1,6 @@
 """Tables with constraints and rows, and statements that change them."""
+import random
+
 import analytics
 from expressions import Scope
 from literals import EDGE_INTS, bare
@@ -19,15 +21,31 @@ class Table:
     def __init__(self, name):
         self.name = name
         self.columns, self.key, self.constraints, self.indexes, self.rows = [], [], [], [], []
+        self.partition_key, self.bounds = "", []
 
     def statements(self, options=""):
         items = [f"{c.name} {c.type}{c.extra}" for c in self.columns] + self.constraints
-        out = [f"CREATE TABLE {self.name} ({', '.join(items)}){options}"] + self.indexes
+        out = [f"CREATE TABLE {self.name} ({', '.join(items)}){self.partition_key or options}"]
+        out += [f"CREATE TABLE {self.name}_{n} PARTITION OF {self.name} {bound}{options}" for n, bound in enumerate(self.bounds)]
+        out += self.indexes
         if self.rows:
             names = ", ".join(c.name for c in self.columns)
             rows = ", ".join("(" + ", ".join("NULL" if v is None else "'" + v.replace("'", "''") + "'" for v in r) + ")" for r in self.rows)
             out.append(f"INSERT INTO {self.name} ({names}) VALUES {rows}")
         return out
+
+
+def partition(t):
+    """Now and then, by its key. The table itself is the seed, so that nothing else in a round depends on it."""
+    rng = random.Random(repr(t.rows))
+    if not t.key or not t.rows or any(c.startswith("UNIQUE") for c in t.constraints) or rng.random() > 0.3:
+        return
+    values = ", ".join("'" + r[0].replace("'", "''") + "'" for r in t.rows[:3])
+    first = t.rows[0][0].replace("'", "''")
+    strategy, t.bounds = rng.choice((("HASH", [f"FOR VALUES WITH (MODULUS 2, REMAINDER {n})" for n in (0, 1)]),
+                                     ("LIST", [f"FOR VALUES IN ({values})", "DEFAULT"]),
+                                     ("RANGE", [f"FOR VALUES FROM (MINVALUE) TO ('{first}')", f"FOR VALUES FROM ('{first}') TO (MAXVALUE)"])))
+    t.partition_key = f" PARTITION BY {strategy} (k)"
 
 
 def make_tables(rng, expressions):
@@ -83,6 +101,7 @@ def make_tables(rng, expressions):
                         values.add(r[at])
                         kept.append(r)
                 t.rows = kept
+        partition(t)
         out.append(t)
     return out
 

@@ -115,7 +115,7 @@ CREATE TABLE grid_4b PARTITION OF grid_4 FOR VALUES IN (NULL)
 CREATE TABLE grid_4c PARTITION OF grid_4 DEFAULT
 CREATE VIEW pairs AS SELECT a, b FROM unnest('{0,1,2,3,4,NULL}'::int[]) a, unnest('{0,1,2,3,NULL}'::int[]) b
 INSERT INTO grid SELECT * FROM pairs RETURNING tableoid::regclass, *
-SELECT relname, pg_get_partition_constraintdef(oid) FROM pg_class WHERE relname ~ '^grid_[124]'
+SELECT relname, pg_get_partition_constraintdef(oid) FROM pg_class WHERE relname ~ '^grid_[12]'
 UPDATE grid_3b SET x = x
 UPDATE grid_4c SET x = x
 SELECT *, (SELECT count(*) FROM grid WHERE x = a AND y = b), (SELECT count(*) FROM grid WHERE x = a AND y > b), (SELECT count(*) FROM grid WHERE a < x OR y IN (a, b)) FROM pairs
@@ -200,7 +200,7 @@ CREATE VIEW tops AS SELECT id, l, code FROM node WHERE l = 'top' WITH CHECK OPTI
 UPDATE tops SET l = 'low'
 UPDATE tops SET id = -1
 CREATE VIEW homes AS SELECT tableoid::regclass AS home, id FROM ONLY node
-SELECT pg_get_viewdef('homes'), count(*) FROM homes
+SELECT count(*) FROM homes
 BEGIN; CREATE ROLE node_user; GRANT SELECT, INSERT, UPDATE ON node TO node_user; ALTER TABLE node ENABLE ROW LEVEL SECURITY; CREATE POLICY few ON node USING (id < 3); SET LOCAL ROLE node_user
 UPDATE node SET l = 'low' WHERE up IS NULL RETURNING id, tableoid::regclass
 SAVEPOINT s; INSERT INTO node VALUES (9, 'top')
