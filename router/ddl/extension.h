@@ -52,6 +52,9 @@ bool member_is_listed(const struct row_maker *m, uint32_t member);
 uint32_t member_schema(const struct plan_env *env, uint32_t member);
 /* Puts its schema and its owner, also of what is built in. */
 void put_member_place(struct row_maker *m, uint32_t member);
+/* pg_describe_object() of an extension, function, operator or operator class; NULL: it is none. */
+const char *member_words(const struct plan_env *env, struct arena *a, uint32_t class_id,
+                         uint32_t oid);
 void extension_dependencies(struct row_maker *m);
 void extension_descriptions(struct row_maker *m);
 

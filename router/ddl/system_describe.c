@@ -2,6 +2,7 @@
 #include "system_call.h"
 
 #include "analyze/analyze.h"
+#include "extension.h"
 
 #include <strings.h>
 
@@ -89,6 +90,10 @@ struct status *call_describe_object(struct call *q)
         say(q, behind(q, "database", database != NULL ? database->name : NULL));
         return NULL;
     default:
+        say(q, member_words(&q->x->env, q->a, oid_arg(q, 0), oid));
+        if (!q->out->is_null) {
+            return NULL;
+        }
         return status_new(UNSUPPORTED, "pg_describe_object() of class %u is not supported",
                           oid_arg(q, 0));
     }

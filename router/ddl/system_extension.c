@@ -68,6 +68,51 @@ void put_member_place(struct row_maker *m, uint32_t member)
     put_oid(m, ROLE_OID_BOOTSTRAP);
 }
 
+static const char *call_words(const struct plan_env *env, struct arena *a, bool is_operator,
+                              uint32_t oid)
+{
+    const struct func_def *f = func_by_id(oid);
+    const char *name = f == NULL ? type_function_name(oid) : is_operator ? f->op : f->name;
+    const char *args = f != NULL && is_operator && f->nargs == 1 ? "NONE," : "";
+    for (int i = 0; f != NULL && i < f->nargs; i++) {
+        type_oid type = f->args[i] == TYPE_ANYROW ? TYPE_RECORD : f->args[i];
+        args = arena_printf(a, "%s%s%s", args, i > 0 ? "," : "", type_shown(a, env->io, type, -1));
+    }
+    return name == NULL ? NULL
+                        : arena_printf(a, "%s %s%s(%s)", is_operator ? "operator" : "function",
+                                       extension_prefix(env, a, oid), name, args);
+}
+
+const char *member_words(const struct plan_env *env, struct arena *a, uint32_t class_id,
+                         uint32_t oid)
+{
+    const struct opclass *c;
+    bool is_family = class_id == CLASS_OF_FAMILIES;
+    if (class_id == CLASS_OF_FUNCTIONS || class_id == CLASS_OF_OPERATORS) {
+        return call_words(env, a, class_id == CLASS_OF_OPERATORS, oid);
+    }
+    for (size_t i = 0; (is_family || class_id == CLASS_OF_OPCLASSES) && (c = opclass_at(i)) != NULL;
+         i++) {
+        if ((is_family ? c->family : c->oid) == oid) {
+            return arena_printf(a, "operator %s %s%s for access method %s",
+                                is_family ? "family" : "class", extension_prefix(env, a, oid),
+                                c->name, c->method);
+        }
+    }
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
+        type_oid type = extension_def(e)->type;
+        if (class_id == CLASS_PG_EXTENSION && x != NULL && x->id == oid) {
+            return arena_printf(a, "extension %s", x->name);
+        }
+        if (class_id == CLASS_OF_OPCLASSES && type != 0 && type_opclass(type) == oid) {
+            return arena_printf(a, "operator class %s%s for access method btree",
+                                extension_prefix(env, a, oid), type_opclass_name(type));
+        }
+    }
+    return NULL;
+}
+
 static void depends(struct row_maker *m, uint32_t class_id, uint32_t oid, uint32_t on_class,
                     uint32_t on, char how)
 {

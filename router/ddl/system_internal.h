@@ -186,6 +186,7 @@ bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out);
 /* ---- facts of types (system_types.c) ---- */
 uint32_t type_opclass(type_oid type); /* the default btree operator class; 0 = none */
 uint32_t type_collation(type_oid type);
+const char *type_opclass_name(type_oid type);
 char type_storage_of(type_oid type);
 /* Of users' types (system_usertypes.c): pg_type, pg_constraint. */
 void user_type_rows(struct row_maker *m);

@@ -181,6 +181,11 @@ uint32_t type_opclass(type_oid type)
     return facts_of(type_compared_as(type))->opclass;
 }
 
+const char *type_opclass_name(type_oid type)
+{
+    return facts_of(type_compared_as(type))->opclass_name;
+}
+
 char type_storage_of(type_oid type)
 {
     return facts_of(type)->storage;

@@ -20,6 +20,7 @@ select * from pg_available_extensions where name in ('uuid-ossp', 'citext', 'plp
 select uuid_nil(), uuid_ns_dns(), uuid_ns_url(), public.uuid_ns_oid(), uuid_ns_x500()
 select uuid_generate_v3(uuid_ns_dns(), 'é.example'), uuid_generate_v5(name => '', namespace => uuid_ns_url())
 select count(distinct uuid_generate_v1()), min(substr(uuid_generate_v1mc()::text, 15, 4)), min(substr(uuid_generate_v4()::text, 15, 1)) from generate_series(1, 300)
+select pg_describe_object(classid, objid, 0), pg_describe_object(refclassid, refobjid, 0) from pg_depend where refobjid = (select oid from pg_extension where extname = 'uuid-ossp')
 select pg_catalog.uuid_nil()
 create table ids (id uuid primary key default uuid_generate_v4(), n int)
 create view nil as select public.uuid_nil()
