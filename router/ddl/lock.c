@@ -8,6 +8,7 @@
  */
 #include "ddl.h"
 
+#include "plan/partition.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "table_users.h"
@@ -105,7 +106,7 @@ struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
     }
     for (size_t i = 0; i < s->n_relations; i++) {
         const PgQuery__RangeVar *rv = s->relations[i]->range_var;
-        const Sherd__V1__TableDesc *tables[256];
+        const Sherd__V1__TableDesc *room[256], **tables = room;
         int n = 1;
         tables[0] = find_any_table(d, rv->schemaname, rv->relname);
         if (tables[0] == NULL) {
@@ -114,6 +115,8 @@ struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
         }
         if (table_has_view(tables[0])) {
             TRY(tables_of_view(d, tables[0], tables, 256, &n));
+        } else if (rv->inh) {
+            tables = partition_family(d->catalog, d->a, tables[0], &n);
         }
         if (lock_is_shared(s)) {
             TRY(ddl_use_tables(d, tables, n));

@@ -35,6 +35,10 @@ def partitions(a, b):
                       ("ANALYZE SELECT * FROM (VALUES (1), (2)) x (n) JOIN p ON k = n", "0")):
         check(f"{sql} is pruned", re.findall(r" on p_(\w+)", plan(b, sql)) == read.split(), plan(b, sql))
     check("the shards count", "Shard Aggregate" in plan(b, "EXECUTE between (0, 2000)"))
+    query(a, "BEGIN; LOCK p")
+    check("LOCK reaches the partitions", state_of(lambda: query(b, "BEGIN; LOCK p_0 NOWAIT")) == "55P03")
+    for conn in (a, b):
+        query(conn, "ROLLBACK")
     query(a, "CREATE TABLE child (k int REFERENCES p); INSERT INTO child VALUES (2500)")
     for sql in ("ALTER TABLE p DETACH PARTITION p_2", "DELETE FROM p_2", "UPDATE p SET k = -1 WHERE k = 2500"):
         check(f"{sql} keeps the foreign key", state_of(lambda: query(b, sql)) == "23503")
