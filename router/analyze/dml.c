@@ -449,6 +449,21 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
     return NULL;
 }
 
+/* A default of a view counts as a value that is given. */
+static struct status *check_view_defaults(struct insert_state *in)
+{
+    const Sherd__V1__TableDesc *view = in->d->view != NULL ? in->d->view->view : NULL;
+    for (size_t i = 0; view != NULL && i < view->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *base = NULL;
+        bool use_default;
+        if (view->columns[i]->has_default) {
+            TRY(view_target_column(in->d, i, &base));
+            TRY(insert_given(in, base, &use_default));
+        }
+    }
+    return NULL;
+}
+
 static struct status *insert(struct analyzer *z, struct scope *parent, const PgQuery__InsertStmt *s,
                              struct dml **out)
 {
@@ -460,6 +475,7 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
     TRY(open_target(z, PLAN_INSERT, s->relation, out, &self, &target));
     struct dml *d = in.d = *out;
     in.t = view_target_face(z, d);
+    TRY(check_view_defaults(&in));
     TRY(insert_columns(&in));
     const PgQuery__SelectStmt *sel = s->select_stmt == NULL ? NULL : s->select_stmt->select_stmt;
     struct rel *r = NULL;
@@ -586,7 +602,9 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
     if (n->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF) {
         TRY(multi_value(z, sc, n->multi_assign_ref, row, &n, &e));
     }
-    if (e == NULL && n->node_case == PG_QUERY__NODE__NODE_SET_TO_DEFAULT) {
+    bool is_given =
+        d->view != NULL && (is_generated(c) || c->identity == 1); /* the view's default */
+    if (e == NULL && n->node_case == PG_QUERY__NODE__NODE_SET_TO_DEFAULT && !is_given) {
         if (rt->n_indirection > 0) {
             return at(z, part_default(), rt->location);
         }

@@ -244,6 +244,17 @@ static struct status *column_of(struct analyzer *z, struct scope *sc, struct sco
     return NULL;
 }
 
+/* An index would not notice that a new column changes all its entries. */
+static struct status *row_of_item(struct analyzer *z, struct scope *sc, struct scope *owner,
+                                  struct nsitem *it, int location, struct expr **out)
+{
+    if (sc->place != NULL && strncmp(sc->place, "index ", strlen("index ")) == 0) {
+        return unsupported(z, location, "whole-row references in %s", sc->place);
+    }
+    *out = whole_row(z, sc, owner, it, location);
+    return NULL;
+}
+
 static struct status *qualified_column(struct analyzer *z, struct scope *sc, const char *schema,
                                        const char *table, const char *name, int location,
                                        struct expr **out)
@@ -295,8 +306,7 @@ static struct status *qualified_column(struct analyzer *z, struct scope *sc, con
                   location);
     }
     if (name == NULL) { /* t.* */
-        *out = whole_row(z, sc, owner, it, location);
-        return NULL;
+        return row_of_item(z, sc, owner, it, location, out);
     }
     int found = -1;
     for (int c = 0; c < it->ncols; c++) {
@@ -366,8 +376,7 @@ struct status *scope_column(struct analyzer *z, struct scope *sc, const PgQuery_
     struct scope *owner;
     struct nsitem *row = scope_item(sc, NULL, parts[0], &owner);
     if (row != NULL) {
-        *out = whole_row(z, sc, owner, row, c->location);
-        return NULL;
+        return row_of_item(z, sc, owner, row, c->location, out);
     }
     return at(z,
               hint_column(sc, NULL, parts[0],

@@ -289,10 +289,6 @@ struct status *view_target_open(struct analyzer *z, struct dml *d, const Sherd__
                                 struct rel **out_rel, struct nsitem **out_item)
 {
     TRY(descend(z, d, view, &d->view, out_rel, out_item));
-    for (size_t i = 0; d->tag == PLAN_INSERT && i < view->n_columns; i++) {
-        const Sherd__V1__ColumnDesc *base;
-        TRY(view->columns[i]->has_default ? view_target_column(d, i, &base) : NULL);
-    }
     return d->tag == PLAN_DELETE ? NULL : add_checks(z, d);
 }
 

@@ -55,6 +55,23 @@ static void operands(struct ddl *d, size_t n, PgQuery__Node *const *nodes)
     }
 }
 
+/* In "OF t NOWAIT" the blank is left out. One more name, which is no UTF-8, is blanked out later. */
+#define GAP_NAME "\xFF"
+#define GAP ", \"" GAP_NAME "\""
+
+static void add_gap(struct ddl *d, PgQuery__LockingClause *c)
+{
+    PgQuery__Node **rels = ARENA_ARRAY(d->a, PgQuery__Node *, c->n_locked_rels + 1);
+    PgQuery__Node *gap = ARENA_NEW(d->a, PgQuery__Node);
+    memcpy(rels, c->locked_rels, sizeof(PgQuery__Node *) * c->n_locked_rels);
+    *gap = *rels[0];
+    gap->range_var = ARENA_NEW(d->a, PgQuery__RangeVar);
+    *gap->range_var = *rels[0]->range_var;
+    gap->range_var->relname = arena_strdup(d->a, GAP_NAME);
+    rels[c->n_locked_rels++] = gap;
+    c->locked_rels = rels;
+}
+
 static struct status *make_explicit(ProtobufCMessage *m, void *ctx)
 {
     struct ddl *d = ctx;
@@ -88,6 +105,11 @@ static struct status *make_explicit(ProtobufCMessage *m, void *ctx)
         break;
     case PG_QUERY__NODE__NODE_FUNC_CALL:
         operands(d, is_plain(n) ? 0 : n->func_call->n_args, n->func_call->args);
+        break;
+    case PG_QUERY__NODE__NODE_LOCKING_CLAUSE:
+        if (n->locking_clause->n_locked_rels > 0) {
+            add_gap(d, n->locking_clause);
+        }
         break;
     case PG_QUERY__NODE__NODE_A_INDIRECTION:
         enclose(d, n->a_indirection->arg);
@@ -124,6 +146,9 @@ static void write_text(struct deparse_job *job)
             status_new(INTERNAL, "expression cannot be written back: %s", text.error->message);
     } else {
         job->out = arena_strdup(job->d->a, text.query);
+        for (char *gap = strstr(job->out, GAP); gap != NULL; gap = strstr(gap, GAP)) {
+            memset(gap, ' ', strlen(GAP));
+        }
     }
     pg_query_free_deparse_result(text);
     mem_free(bytes);

@@ -127,7 +127,8 @@ static struct status *rename_relation(struct ddl *d, const PgQuery__RenameStmt *
     TRY(copy_table(d, old, &t));
     move_name(d, t->database_id, t->schema_id, t->name, s->newname, was_view ? 'v' : 'r', t->id);
     TRY(views_follow(d, old, s->newname, NULL));
-    TRY(rename_in_texts(d, t, NULL, NULL));
+    /* Unless a column has it too, its name in a check means the whole row. */
+    TRY(rename_in_texts(d, t, find_column(t, t->name) == NULL ? t->name : NULL, s->newname));
     t->name = arena_strdup(d->a, s->newname);
     return commit_table(d, t);
 }

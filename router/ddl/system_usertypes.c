@@ -81,6 +81,17 @@ static struct typed_row domain_row(struct row_maker *m, const Sherd__V1__TypeDes
     return r;
 }
 
+/* "_t"; with more underscores when a table or type has that name. */
+static const char *array_name(struct row_maker *m, const Sherd__V1__TypeDesc *t)
+{
+    const char *name = t->name;
+    do {
+        name = arena_printf(m->a, "_%s", name);
+    } while (catalog_table(m->c, t->schema_id, slice_str(name)) != NULL ||
+             catalog_type(m->c, t->schema_id, slice_str(name)) != NULL);
+    return name;
+}
+
 static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct row_maker *m = ctx;
@@ -124,7 +135,7 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
     }
     type_row(&r);
     struct typed_row a = {.m = m,
-                          .name = arena_printf(m->a, "_%s", t->name),
+                          .name = array_name(m, t),
                           .oid = r.array,
                           .element = oid,
                           .desc = t,

@@ -118,6 +118,12 @@ static struct status *settle_node(ProtobufCMessage *m, void *ctx)
     }
     PgQuery__ColumnRef *c = (PgQuery__ColumnRef *)m;
     size_t n = c->n_fields;
+    if (n > 1 && c->fields[n - 1]->node_case == PG_QUERY__NODE__NODE_A_STAR) {
+        if (s->from != NULL && strcmp(s->from, s->table) == 0) { /* the table is renamed */
+            c->fields[n - 2]->string->sval = arena_strdup(s->d->a, s->to);
+        }
+        return NULL;
+    }
     if (n > 1 && strcmp(node_str(c->fields[n - 2]), s->table) == 0) {
         c->fields += n - 1;
         c->n_fields = 1;

@@ -81,6 +81,7 @@ static struct status *rename_in_view(struct labels *l, Sherd__V1__TableDesc *t)
     struct plan *plan = NULL;
     env.literals = &found;
     env.view = t;
+    env.is_definition = true;
     TRY(parse_sql(d->f, slice_str(t->view_sql), &p));
     struct status *st = plan_statement(d->f, &env, p, 0, NULL, 0, &plan);
     parsed_free(p);
@@ -98,18 +99,21 @@ struct status *type_rename_label(struct ddl *d, const Sherd__V1__TypeDesc *old,
     for (int i = 0; i < n; i++) {
         Sherd__V1__TableDesc *t;
         TRY(copy_table(d, tables[i], &t));
-        if (table_is_view(t)) {
+        if (t->view_sql[0] != '\0') {
             TRY(rename_in_view(&l, t));
         }
         for (size_t k = 0; k < t->n_columns; k++) {
             Sherd__V1__ColumnDesc *c = t->columns[k];
-            if (!c->dropped) {
+            if (!c->dropped || index_has_expr(t, c->ordinal)) {
                 TRY(rename_in_expr(&l, tables[i], c->type, &c->default_sql));
                 TRY(rename_in_expr(&l, tables[i], c->type, &c->generated_sql));
             }
         }
         for (size_t k = 0; k < t->n_constraints; k++) {
             TRY(rename_in_expr(&l, tables[i], TYPE_BOOL, &t->constraints[k]->check_sql));
+        }
+        for (size_t k = 0; k < t->n_indexes; k++) {
+            TRY(rename_in_expr(&l, tables[i], TYPE_BOOL, &t->indexes[k]->where_sql));
         }
         ddl_raise_version(d, t);
         ddl_compare(d, key_id4(d, "table/", t->id));

@@ -104,10 +104,11 @@ char *type_default(struct ddl *d, const Sherd__V1__ColumnDesc *c, const PgQuery_
 {
     bool is_literal = value->node_case == PG_QUERY__NODE__NODE_A_CONST &&
                       value->a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL;
-    return type_is_user(c->type) &&
-                   (is_literal || value->node_case == PG_QUERY__NODE__NODE_ROW_EXPR)
-               ? arena_printf(d->a, "%s::\"#%u\"", sql, c->type)
-               : sql;
+    if (type_is_row(c->type) && value->node_case == PG_QUERY__NODE__NODE_ROW_EXPR) {
+        return arena_printf(d->a, "CAST(%s AS \"#%u\")", sql, c->type); /* so it is not printed */
+    }
+    return type_is_user(c->type) && is_literal ? arena_printf(d->a, "%s::\"#%u\"", sql, c->type)
+                                               : sql;
 }
 
 /* ---- dependents ---- */
@@ -190,6 +191,21 @@ static bool table_needs(const struct users *u, const Sherd__V1__TableDesc *t)
     return needs;
 }
 
+/* Whether the view names a column or field of the type. */
+static bool source_has(const struct users *u, const Sherd__V1__TableDesc *view)
+{
+    for (size_t i = 0; i < view->n_sources; i++) {
+        const Sherd__V1__ViewSource *s = view->sources[i];
+        const Sherd__V1__TypeDesc *t = catalog_type_by_id(u->d->catalog, s->id);
+        for (size_t k = 0; t != NULL && k < s->n_used && s->used[k] < t->n_fields; k++) {
+            if (is_of(u, t->fields[s->used[k]]->type)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static bool table_has(const struct users *u, const Sherd__V1__TableDesc *t)
 {
     if (!u->columns_only && table_needs(u, t)) {
@@ -213,7 +229,7 @@ static bool table_has(const struct users *u, const Sherd__V1__TableDesc *t)
             return true;
         }
     }
-    return !u->columns_only && text_has(u, t, t->view_sql);
+    return !u->columns_only && (text_has(u, t, t->view_sql) || source_has(u, t));
 }
 
 static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)

@@ -139,11 +139,23 @@ static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
     return NULL;
 }
 
+/* FOR UPDATE OF names items of FROM, not tables. */
+static struct status *unqualify_locked(ProtobufCMessage *m, void *ctx)
+{
+    const PgQuery__LockingClause *c = (PgQuery__LockingClause *)m;
+    for (size_t i = 0; is_a(m, &pg_query__locking_clause__descriptor) && i < c->n_locked_rels;
+         i++) {
+        c->locked_rels[i]->range_var->schemaname = arena_strdup(ctx, "");
+    }
+    return NULL;
+}
+
 struct status *view_text_of(struct ddl *d, PgQuery__Node *query, char **out)
 {
     struct qualify q = {.d = d};
     TRY(tree_each(&query->base, note_cte, &q));
     TRY(tree_each(&query->base, qualify_table, &q));
+    TRY(tree_each(&query->base, unqualify_locked, d->a));
     return deparse_statement(d, query, out);
 }
 

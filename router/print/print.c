@@ -68,7 +68,11 @@ const char *print_expr(const struct plan_env *env, struct arena *a, const Sherd_
     x.p.table = t != NULL ? t : &none;
     if (n != NULL &&
         !status_consume(analyze_table_node(x.z.f, &x.env, x.p.table, n, "definition", x.p.a, &e))) {
-        struct term r = print_term(&x.p, n);
+        bool is_implied =
+            type_is_row(form.type) && strncmp(sql, "CAST(", 5) == 0 &&
+            n->node_case == PG_QUERY__NODE__NODE_TYPE_CAST &&
+            n->type_cast->arg->node_case == PG_QUERY__NODE__NODE_ROW_EXPR; /* type_default() */
+        struct term r = print_term(&x.p, is_implied ? n->type_cast->arg : n);
         r = r.kind == TERM_LITERAL && form.type == TYPE_INTERVAL
                 ? term_const(&x.p, r.value, form.type, form.typmod)
                 : term_typed(&x.p, r, form.type != 0 ? form.type : TYPE_TEXT);

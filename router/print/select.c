@@ -199,7 +199,7 @@ static void targets(struct printed_select *q)
         } else {
             put_wrapped(p, &q->b, text, was_tall);
         }
-        was_tall = text[0] != '\0' && strchr(text + 1, BREAK[0]) != NULL;
+        was_tall = text[0] != '\0' && strstr(text + 1, BREAK) != NULL;
     }
 }
 

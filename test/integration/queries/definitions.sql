@@ -1,7 +1,7 @@
 CREATE TYPE hue AS ENUM ('red', 'green')
 CREATE TYPE spot AS (x int, tag text)
 CREATE DOMAIN code AS varchar(8) DEFAULT 'n/a' CHECK (VALUE <> '' AND length(VALUE) < 8)
-CREATE TABLE d (id serial PRIMARY KEY, i int DEFAULT -1, b bigint DEFAULT '0', s smallint DEFAULT 2 + 3, n numeric(6, 2) DEFAULT 1.50, f float8 DEFAULT '1e3', v varchar(10) DEFAULT 'it''s', c char(3) DEFAULT 'a', t text DEFAULT lower('A') || 1, ok bool DEFAULT 'yes', at timestamptz DEFAULT current_timestamp(3), day date DEFAULT 'Jan 2 2020', span interval DEFAULT '90 min', a int[] DEFAULT '{ 1, 2}', vs varchar[] DEFAULT ARRAY[]::varchar[], h hue DEFAULT 'red', p spot DEFAULT ROW(1, 'x')::spot, k code DEFAULT 'k', j jsonb DEFAULT '{"b":1,"a":[]}', "Odd" timestamp DEFAULT (now() AT TIME ZONE 'utc'), g numeric GENERATED ALWAYS AS (n * i + 1) STORED, u uuid DEFAULT gen_random_uuid(), z1 text DEFAULT NULL, z2 varchar(3) DEFAULT NULL)
+CREATE TABLE d (id serial PRIMARY KEY, i int DEFAULT -1, b bigint DEFAULT '0', s smallint DEFAULT 2 + 3, n numeric(6, 2) DEFAULT 1.50, f float8 DEFAULT '1e3', v varchar(10) DEFAULT 'it''s', c char(3) DEFAULT 'a', t text DEFAULT lower('A') || 1, ok bool DEFAULT 'yes', at timestamptz DEFAULT current_timestamp(3), day date DEFAULT 'Jan 2 2020', span interval DEFAULT '90 min', a int[] DEFAULT '{ 1, 2}', vs varchar[] DEFAULT ARRAY[]::varchar[], h hue DEFAULT 'red', p spot DEFAULT ROW(1, 'x'), k code DEFAULT 'k', j jsonb DEFAULT '{"b":1,"a":[]}', "Odd" timestamp DEFAULT (now() AT TIME ZONE 'utc'), g numeric GENERATED ALWAYS AS (n * i + 1) STORED, u uuid DEFAULT gen_random_uuid(), z1 text DEFAULT NULL, z2 varchar(3) DEFAULT NULL)
 CREATE TABLE e (id int, b int, note text)
 SELECT adnum, pg_get_expr(adbin, adrelid), pg_get_expr(adbin, adrelid, true) FROM pg_attrdef WHERE adrelid = 'd'::regclass
 SELECT column_name::text, column_default::text, generation_expression::text FROM information_schema.columns WHERE table_name = 'd'
@@ -39,7 +39,7 @@ CREATE VIEW v6 AS SELECT id, NULL AS x FROM e UNION SELECT i, day FROM d UNION A
 CREATE VIEW v7 AS WITH RECURSIVE r (n) AS (VALUES (1) UNION ALL SELECT n + 1 FROM r WHERE n < 3), unread AS MATERIALIZED (TABLE e) SELECT * FROM r
 CREATE VIEW v8 AS SELECT (SELECT max(id) FROM e), ARRAY(SELECT b FROM e x WHERE x.id = e.id) FROM e WHERE NOT EXISTS (SELECT 1 FROM d WHERE i = e.b) AND note IN (SELECT v FROM d) AND (id, b) < ALL (SELECT i, s FROM d)
 CREATE VIEW v9 AS SELECT id, b, j.note FROM d FULL JOIN (e CROSS JOIN (VALUES (1, 'a'), (2, NULL)) vals (one)) j USING (id, b)
-CREATE VIEW v10 AS SELECT e, row_to_json(e), (p).*, nextval('d_id_seq') FROM ONLY e, d FOR UPDATE SKIP LOCKED
+CREATE VIEW v10 AS SELECT e, row_to_json(e), (p).*, nextval('d_id_seq') FROM ONLY e, d FOR UPDATE OF d SKIP LOCKED
 CREATE VIEW v11 AS VALUES (1, 'a')
 CREATE VIEW v12 AS SELECT * FROM unnest(ARRAY[1], ARRAY['a']) WITH ORDINALITY u (x, y), json_to_record('{}') AS r (a int, b varchar(2)), e AS s (s1, s2) TABLESAMPLE system (10)
 CREATE VIEW v13 AS SELECT relname, table_name FROM pg_class, information_schema.tables WHERE oid = 'e'::regclass

@@ -61,3 +61,8 @@ SELECT loose.name FROM loose
 CREATE TABLE nest (l loose DEFAULT ROW(5, 'five'))
 PREPARE nested AS INSERT INTO nest VALUES (ROW($1, $2)), (DEFAULT) RETURNING (l).*
 EXECUTE nested (1, 'one')
+CREATE TABLE full_rows (a int, b int, CHECK (full_rows IS NOT NULL AND full_rows.*::text <> '(1,1)'))
+ALTER TABLE full_rows RENAME TO filled
+INSERT INTO filled VALUES (1, 2)
+INSERT INTO filled VALUES (1, NULL)
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'filled'::regclass

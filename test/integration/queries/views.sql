@@ -96,3 +96,10 @@ SET TimeZone = 'UTC'
 SET DateStyle = 'ISO, MDY'
 INSERT INTO dated DEFAULT VALUES
 SELECT early.*, pg_get_constraintdef(oid) FROM early, pg_constraint WHERE conname = 'dated_at_check'
+CREATE TYPE phase AS ENUM ('new', 'done')
+CREATE TABLE task (at phase)
+CREATE VIEW finished AS SELECT count(*) FROM task WHERE at = 'done'
+CREATE INDEX ON task ((at < 'done')) WHERE at = 'done'
+ALTER TYPE phase RENAME VALUE 'done' TO 'over'
+INSERT INTO task VALUES ('over')
+SELECT *, pg_get_viewdef('finished') FROM finished

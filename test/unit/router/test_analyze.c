@@ -89,7 +89,7 @@ static void errors_are_postgresqls(void **state)
          "relation \"x\" in FOR UPDATE clause not found in FROM clause", 31, NULL},
         {"SELECT count(*) FROM t FOR UPDATE", "0A000",
          "FOR UPDATE is not allowed with aggregate functions", 0, NULL},
-        {"INSERT INTO v VALUES (1)", "55000", "cannot insert into view \"v\"", 13,
+        {"INSERT INTO v VALUES (1)", "55000", "cannot insert into view \"v\"", 0,
          "Write to the tables behind it."},
         {"SELECT upper(DISTINCT 'x')", "42809",
          "DISTINCT specified, but upper is not an aggregate function", 8, NULL},

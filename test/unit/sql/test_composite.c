@@ -168,6 +168,31 @@ static void damaged_bytes_are_harmless(void **state)
     arena_destroy(a);
 }
 
+/* These bytes travel between nodes. Names count neither for order nor for the hash. */
+static void records_carry_their_names(void **state)
+{
+    (void)state;
+    static const uint8_t bytes[] = {2, 23, 25, 2, 0, 0, 0, 7, 'i', 'd', 0, 'x', 0};
+    enum { WITHOUT_NAMES = 8 };
+    struct arena *a = arena_create(0);
+    struct composite c = {2, (type_oid[]){TYPE_INT4, TYPE_TEXT},
+                          (struct datum[]){datum_int(7), DATUM_NULL}, (const char *[]){"id", "x"}};
+    struct datum named, plain = datum_bytes(slice_make(bytes, WITHOUT_NAMES));
+    assert_null(composite_build(a, &c, &named));
+    assert_true(slice_eq(datum_slice(&named), slice_make(bytes, sizeof(bytes))));
+    assert_int_equal(composite_compare(&named, &plain), 0);
+    assert_int_equal(composite_hash(&named), composite_hash(&plain));
+    assert_null(composite_open(a, NULL, TYPE_RECORD, &named, &c));
+    assert_string_equal(c.names[1], "x");
+    assert_null(composite_open(a, NULL, TYPE_RECORD, &plain, &c));
+    assert_string_equal(c.names[1], "f2");
+    for (size_t len = 0; len <= sizeof(bytes); len++) {
+        assert_int_equal(composite_check(slice_make(bytes, len)),
+                         len == WITHOUT_NAMES || len == sizeof(bytes));
+    }
+    arena_destroy(a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,6 +201,7 @@ int main(void)
         cmocka_unit_test(keys_have_the_order_of_values),
         cmocka_unit_test(older_values_are_read),
         cmocka_unit_test(damaged_bytes_are_harmless),
+        cmocka_unit_test(records_carry_their_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
