@@ -4,6 +4,7 @@
 #include "analyze/type_call.h"
 #include "ddl/extension.h"
 #include "ddl/system_internal.h"
+#include "sql/calls.h"
 
 const char *print_key(struct printer *p, struct term t, const PgQuery__SortBy *sort)
 {
@@ -108,6 +109,9 @@ static struct term argument(struct printer *p, const struct trace_note *call,
     const struct func_def *f = call->func;
     for (int i = 0; note != NULL && i < call->nargs; i++) {
         type_oid declared = f->args[i < f->nargs ? i : f->nargs - 1], type = call->taken[i]->type;
+        if (call->given[i] == note->e && func_is_hypothetical(f)) {
+            return term_typed(p, t, type);
+        }
         if (call->given[i] == note->e && declared != TYPE_ANY) {
             return shows_casts && declared != TYPE_ANYELEMENT ? term_as(p, t, type)
                                                               : term_typed(p, t, type);

@@ -32,7 +32,7 @@ SELECT qual, with_check FROM pg_policies
 DROP POLICY own ON d
 CREATE VIEW v1 AS SELECT *, 1, 'a' AS lit, NULL AS nothing, 'red'::hue FROM e WHERE b > 0 ORDER BY 2 DESC, lower(note) NULLS FIRST LIMIT 3 OFFSET 1
 CREATE VIEW v2 AS SELECT DISTINCT ON (v) v, CASE WHEN ok THEN 1 END AS flag, note FROM d JOIN e ON e.id = d.id LEFT JOIN (SELECT max(id) AS top FROM e) m ON top = i, generate_series(1, i) gs
-CREATE VIEW v3 AS SELECT i + 1 AS next, count(*), string_agg(DISTINCT v, ','), array_agg(b ORDER BY b DESC) FILTER (WHERE ok), percentile_cont(0.5) WITHIN GROUP (ORDER BY i) FROM d GROUP BY 1, v HAVING sum(n) > 0
+CREATE VIEW v3 AS SELECT i + 1 AS next, count(*), string_agg(DISTINCT v, ','), array_agg(b ORDER BY b DESC) FILTER (WHERE ok), percentile_cont(0.5) WITHIN GROUP (ORDER BY i), rank('a') WITHIN GROUP (ORDER BY t) FROM d GROUP BY 1, v HAVING sum(n) > 0
 CREATE VIEW v4 AS SELECT id, grouping(id, b) FROM e GROUP BY ROLLUP (id, (b, note)), GROUPING SETS ((), id, (id, b))
 CREATE VIEW v5 AS SELECT rank() OVER w, sum(b) OVER (w ROWS BETWEEN 1 PRECEDING AND UNBOUNDED FOLLOWING EXCLUDE TIES), count(*) OVER () FROM e WINDOW w AS (PARTITION BY note ORDER BY id)
 CREATE VIEW v6 AS SELECT id, NULL AS x FROM e UNION SELECT i, day FROM d UNION ALL (SELECT 1, NULL::date EXCEPT (SELECT b, NULL FROM e LIMIT 1)) ORDER BY id
