@@ -1,6 +1,7 @@
 /* Functions that tools describe a schema with, as far as they need no catalog. */
 #include "sql/type_measures.h"
 
+#include "composite.h"
 #include "funcs.h"
 #include "sql/array.h"
 
@@ -53,6 +54,32 @@ MEASURE(radix)
 MEASURE(scale)
 MEASURE(datetime_precision)
 MEASURE(interval_fields)
+
+static struct status *field_of(struct eval_ctx *ctx, const struct datum *args, int arg,
+                               const char *name, type_oid type, struct datum *out)
+{
+    struct composite row;
+    TRY(composite_open(ctx->arena, ctx->io, func_call_arg_type(ctx, arg), &args[arg], &row));
+    for (int i = 0; i < row.n; i++) {
+        if (row.types[i] == type && strcmp(row.names[i], name) == 0) {
+            *out = row.v[i];
+            return NULL;
+        }
+    }
+    return status_sql(INVALID, "42804", "%s() takes rows of pg_attribute and pg_type",
+                      ctx->call->func->name);
+}
+
+/* A column's type or its modifier; of a domain, those that it is over. */
+FUNC(fn_true_type)
+{
+    type_oid result = ctx->call->func->result;
+    TRY(field_of(ctx, args, 1, "typtype", TYPE_CHAR, out));
+    return !out->is_null && out->i == 'd'
+               ? field_of(ctx, args, 1, result == TYPE_OID ? "typbasetype" : "typtypmod", result,
+                          out)
+               : field_of(ctx, args, 0, result == TYPE_OID ? "atttypid" : "atttypmod", result, out);
+}
 
 FUNC(fn_oidvectortypes)
 {

@@ -2,6 +2,7 @@
  * Type modifiers: varchar(20), numeric(10,2), interval day to second. PostgreSQL's encodings, from
  * what is written to a number and back.
  */
+#include "sql/type_measures.h"
 #include "type_ops.h"
 
 #include "sql/numeric.h"
@@ -203,6 +204,11 @@ static const struct {
               {5077, "anycompatible"},
               {5078, "anycompatiblearray"},
               {5079, "anycompatiblenonarray"}};
+
+type_oid pseudo_type_at(size_t i)
+{
+    return i + 1 < sizeof(pseudo) / sizeof(*pseudo) ? pseudo[i + 1].oid : 0;
+}
 
 const char *pseudo_type_name(type_oid oid)
 {

@@ -468,7 +468,8 @@ INPUT(vector)
         }
         TRY(type_input(a, io, t->element, -1, slice_make(s.data + from, i - from), &elems[n++]));
     }
-    *out = array_build(a, t->element, elems, n);
+    struct array_shape shape = array_line(n, 0);
+    *out = array_build_shape(a, t->element, elems, &shape);
     return NULL;
 }
 

@@ -133,13 +133,32 @@ const char *type_text(struct analyzer *z, type_oid type, int32_t typmod)
     return type_shown(z->a, z->env->io, type, typmod);
 }
 
+/* The domains of information_schema stand for the types that they are over; 0: none of them. */
+static type_oid standard_domain(const char *schema, const char *name)
+{
+    static const struct {
+        const char *name;
+        type_oid type;
+    } domains[] = {{"cardinal_number", TYPE_INT4},
+                   {"character_data", TYPE_VARCHAR},
+                   {"sql_identifier", TYPE_NAME},
+                   {"time_stamp", TYPE_TIMESTAMPTZ},
+                   {"yes_or_no", TYPE_VARCHAR}};
+    for (size_t i = 0; schema != NULL && i < sizeof(domains) / sizeof(domains[0]); i++) {
+        if (strcmp(schema, "information_schema") == 0 && strcmp(name, domains[i].name) == 0) {
+            return domains[i].type;
+        }
+    }
+    return 0;
+}
+
 static struct status *find_type(struct analyzer *z, const PgQuery__TypeName *t, type_oid *out)
 {
     const char *name = name_last(t->names, t->n_names);
     const char *schema = t->n_names > 1 ? node_string(t->names[t->n_names - 2]) : NULL;
     const struct type_info *ti = schema == NULL || strcmp(schema, "pg_catalog") == 0
                                      ? type_find_name(slice_str(name))
-                                     : NULL;
+                                     : type_find(standard_domain(schema, name));
     if (ti != NULL) {
         *out = ti->oid;
         return NULL;

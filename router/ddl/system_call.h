@@ -43,5 +43,10 @@ struct status *call_method_property(struct call *q);
 struct status *call_schema_name(struct call *q);
 /* system_session.c */
 struct status *call_address(struct call *q);
+struct status *call_start_time(struct call *q);
+/* system_sequence.c */
+struct status *call_last_value(struct call *q);
+/* system_waits.c */
+struct status *call_blocking_pids(struct call *q);
 
 #endif

@@ -703,30 +703,6 @@ FILL(pg_sequence)
     return NULL;
 }
 
-FILL(pg_sequences)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_sequences");
-    struct sequence_list l = sequences_wanted(&m);
-    for (int i = 0; i < l.n; i++) {
-        const Sherd__V1__SequenceDesc *q = l.v[i];
-        put_text(&m, schema_name(m.c, q->schema_id));
-        put_text(&m, q->name);
-        put_text(&m, q->owner[0] != '\0' ? q->owner : "sherd");
-        put_int(&m, q->type);
-        put_int(&m, q->start);
-        put_int(&m, q->min);
-        put_int(&m, q->max);
-        put_int(&m, q->increment);
-        put_bool(&m, q->cycle);
-        put_int(&m, q->cache);
-        put_null(&m); /* last_value: where it stands is with the metadata group */
-        row_end(&m);
-    }
-    return NULL;
-}
-
 /* ---- comments ---- */
 
 static bool put_description(void *ctx, const Sherd__V1__CommentDesc *c)
@@ -774,47 +750,6 @@ FILL(pg_shdescription)
 }
 
 /* ---- the views over them ---- */
-
-FILL(pg_tables)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_tables");
-    for (int i = 0; i < system_table_count(); i++) {
-        const struct system_table *t = system_table_at(i);
-        if (system_table_kind(t) == 'r') {
-            put_text(&m, t->schema);
-            put_text(&m, t->name);
-            put_text(&m, "sherd");
-            put_null(&m);
-            for (int k = 0; k < 4; k++) {
-                put_bool(&m, false);
-            }
-            row_end(&m);
-        }
-    }
-    struct table_list l = tables_wanted(&m);
-    for (int i = 0; i < l.n; i++) {
-        const Sherd__V1__TableDesc *t = l.v[i];
-        if (table_is_view(t) || t->materialized != 0) {
-            continue;
-        }
-        bool has_index = false;
-        for (size_t k = 0; k < t->n_indexes; k++) {
-            has_index |= index_is_visible(t, t->indexes[k]);
-        }
-        put_text(&m, schema_name(m.c, t->schema_id));
-        put_text(&m, t->name);
-        put_text(&m, t->owner);
-        put_null(&m);
-        put_bool(&m, has_index);
-        put_bool(&m, false);
-        put_bool(&m, false);
-        put_bool(&m, t->row_security);
-        row_end(&m);
-    }
-    return NULL;
-}
 
 FILL(pg_matviews)
 {

@@ -212,7 +212,7 @@ static bool may_read(const struct row_maker *m, const Sherd__V1__TableDesc *view
 
 /* ---- the relations ---- */
 
-/* The catalog finds what a relation depends on, and what depends on a table. */
+/* The catalog finds what a relation depends on, and what depends on a table without partitions. */
 static bool is_searchable(const struct row_maker *m)
 {
     const struct system_wanted *w = m->x->wanted;
@@ -220,7 +220,8 @@ static bool is_searchable(const struct row_maker *m)
     for (int i = 0; is && i < w->n; i++) {
         struct relation r;
         is = relation_by_oid(m->c, m->db, (uint32_t)w->values[i].i, m->a, &r) &&
-             (w->key == SYSTEM_KEY_OID || (r.table != NULL && r.index == NULL));
+             (w->key == SYSTEM_KEY_OID ||
+              (r.table != NULL && r.index == NULL && r.table->n_partitions == 0));
     }
     return is;
 }

@@ -2,6 +2,7 @@
 #include "system_call.h"
 
 #include "analyze/analyze.h"
+#include "analyze/opclass.h"
 #include "extension.h"
 
 #include <strings.h>
@@ -13,6 +14,8 @@ struct status *call_schema_name(struct call *q)
 }
 
 /* ---- pg_describe_object() ---- */
+
+enum { CLASS_PROC = 1255, CLASS_OPCLASS = 2616, CLASS_OPERATOR = 2617, CLASS_OPFAMILY = 2753 };
 
 static const char *relation_words(struct call *q, uint32_t oid, int64_t attnum)
 {
@@ -54,6 +57,33 @@ static const char *constraint_words(struct call *q, uint32_t oid)
                                               relation_words(q, t->id, 0));
 }
 
+static const char *function_words(struct call *q, uint32_t oid, bool is_operator)
+{
+    const struct func_def *fn = func_by_id(oid);
+    if (fn == NULL || (is_operator && fn->op == NULL)) {
+        return behind(q, "function", type_function_name(oid));
+    }
+    const char *types = "";
+    for (int i = 0; i < fn->nargs; i++) {
+        types = arena_printf(q->a, "%s%s%s", types, i > 0 ? "," : "",
+                             type_format(q->a, fn->args[i], -1));
+    }
+    return arena_printf(q->a, "%s %s(%s)", is_operator ? "operator" : "function",
+                        is_operator ? fn->op : fn->name, types);
+}
+
+static const char *opclass_words(struct call *q, uint32_t oid, bool is_family)
+{
+    for (size_t i = 0; opclass_at(i) != NULL; i++) {
+        const struct opclass *c = opclass_at(i);
+        if ((is_family ? c->family : c->oid) == oid) {
+            return arena_printf(q->a, "operator %s %s for access method %s",
+                                is_family ? "family" : "class", c->name, c->method);
+        }
+    }
+    return NULL;
+}
+
 struct status *call_describe_object(struct call *q)
 {
     uint32_t oid = oid_arg(q, 1);
@@ -80,6 +110,14 @@ struct status *call_describe_object(struct call *q)
         return NULL;
     case CLASS_PG_TYPE:
         say(q, behind(q, "type", type_shown(q->a, q->x->env.io, oid, -1)));
+        return NULL;
+    case CLASS_PROC:
+    case CLASS_OPERATOR:
+        say(q, function_words(q, oid, oid_arg(q, 0) == CLASS_OPERATOR));
+        return NULL;
+    case CLASS_OPCLASS:
+    case CLASS_OPFAMILY:
+        say(q, opclass_words(q, oid, oid_arg(q, 0) == CLASS_OPFAMILY));
         return NULL;
     case CLASS_PG_AUTHID:
         role = role_by_oid(q->c, oid, q->a);

@@ -135,6 +135,8 @@ static struct status *fn_regclassout(struct call *q)
         say(q, "-");
     } else if (find_oid(q, oid, &r)) {
         say(q, relation_text(&q->x->env, q->a, &r));
+    } else if (catalog_type_by_id(q->c, oid) != NULL) { /* a composite type is in pg_class */
+        say(q, type_shown(q->a, q->x->env.io, type_user(USER_ROW, oid), -1));
     } else {
         say(q, arena_printf(q->a, "%u", oid));
     }
@@ -645,6 +647,7 @@ static const struct {
     {"inet_server_addr", call_address},
     {"inet_server_port", call_address},
     {"obj_description", fn_description},
+    {"pg_blocking_pids", call_blocking_pids},
     {"pg_client_encoding", fn_utf8},
     {"pg_collation_is_visible", fn_true},
     {"pg_column_is_updatable", fn_column_is_updatable},
@@ -675,7 +678,10 @@ static const struct {
     {"pg_indexam_has_property", call_method_property},
     {"pg_indexes_size", fn_zero},
     {"pg_is_in_recovery", fn_false},
+    {"pg_is_wal_replay_paused", fn_false},
     {"pg_jit_available", fn_false},
+    {"pg_last_wal_receive_lsn", fn_null},
+    {"pg_last_wal_replay_lsn", fn_null},
     {"pg_last_xact_replay_timestamp", fn_null},
     {"pg_opclass_is_visible", fn_member_is_visible},
     {"pg_operator_is_visible", fn_member_is_visible},
@@ -688,10 +694,13 @@ static const struct {
     {"pg_relation_is_publishable", fn_false},
     {"pg_relation_is_updatable", fn_relation_is_updatable},
     {"pg_relation_size", fn_relation_size},
+    {"pg_sequence_last_value", call_last_value},
     {"pg_sleep", fn_sleep},
     {"pg_sleep_for", fn_sleep},
     {"pg_sleep_until", fn_sleep},
     {"pg_stat_clear_snapshot", fn_zero},
+    {"pg_stat_get_dead_tuples", fn_null},
+    {"pg_stat_get_live_tuples", fn_null},
     {"pg_stat_get_numscans", fn_null},
     {"pg_statistics_obj_is_visible", fn_true},
     {"pg_table_is_visible", fn_table_is_visible},

@@ -7,6 +7,7 @@
 #include "analyze/view.h"
 #include "constraints.h"
 #include "ddl.h"
+#include "extension.h"
 #include "print/print.h"
 #include "system_internal.h"
 
@@ -83,11 +84,22 @@ FILL(info_schemata)
 
 /* ---- tables, views ---- */
 
+/* The standard has no materialized views, and temporary tables are their session's alone. */
+static bool is_listed(struct info *i, const Sherd__V1__TableDesc *t, uint32_t attnum)
+{
+    const Sherd__V1__SchemaDesc *in = catalog_schema_by_id(i->m.c, t->schema_id);
+    bool is_anothers = in != NULL && in->temp_node != 0 && in->id != i->m.x->env.temp_schema;
+    return t->materialized == 0 && !is_anothers && relation_is_listed(&i->m, t, attnum);
+}
+
 static void table_row(struct info *i, uint32_t schema, const char *name, bool is_view,
                       bool can_insert)
 {
     put_object(i, schema, name);
-    put_text(&i->m, is_view ? "VIEW" : "BASE TABLE");
+    const Sherd__V1__SchemaDesc *in = catalog_schema_by_id(i->m.c, schema);
+    put_text(&i->m, in != NULL && in->temp_node != 0 ? "LOCAL TEMPORARY"
+                    : is_view                        ? "VIEW"
+                                                     : "BASE TABLE");
     put_nulls(&i->m, 5);
     put_yes_no(&i->m, can_insert);
     put_yes_no(&i->m, false);
@@ -106,7 +118,7 @@ FILL(info_tables)
     }
     struct table_list l = tables_wanted(&i.m);
     for (int k = 0; k < l.n; k++) {
-        if (relation_is_listed(&i.m, l.v[k], 0)) {
+        if (is_listed(&i, l.v[k], 0)) {
             struct view_abilities can;
             TRY(view_abilities(f, &x->env, i.m.a, l.v[k], &can));
             table_row(&i, l.v[k]->schema_id, l.v[k]->name, table_is_view(l.v[k]), can.can_update);
@@ -189,47 +201,56 @@ static void put_identity(struct row_maker *m, const struct column *c)
     put_yes_no(m, q != NULL && q->cycle);
 }
 
-static void put_domain(struct info *i, type_oid domain)
+static uint32_t schema_of_type(const struct info *i, type_oid type, const char **out_name)
 {
-    const Sherd__V1__TypeDesc *t = domain != 0 && type_element(domain) == 0
-                                       ? catalog_type_by_id(i->m.c, type_user_id(domain))
-                                       : NULL;
-    if (t != NULL) {
-        put_object(i, t->schema_id, t->name);
-    } else {
-        put_nulls(&i->m, 3);
-    }
+    const Sherd__V1__TypeDesc *made =
+        type_is_user(type) ? catalog_type_by_id(i->m.c, type_user_id(type)) : NULL;
+    *out_name = made == NULL
+                    ? type_find(type)->name
+                    : arena_printf(i->m.a, "%s%s", type_element(type) ? "_" : "", made->name);
+    return made != NULL ? made->schema_id : member_schema(&i->m.x->env, type);
+}
+
+static void put_data_type(struct info *i, type_oid type)
+{
+    const char *name;
+    put_text(&i->m, type_element(type) != 0 ? "ARRAY"
+                    : schema_of_type(i, type, &name) != SCHEMA_OID_PG_CATALOG
+                        ? "USER-DEFINED"
+                        : type_find(type)->sql_name);
+}
+
+static void put_type(struct info *i, type_oid type)
+{
+    const char *name;
+    uint32_t schema = schema_of_type(i, type, &name);
+    put_object(i, schema, name);
 }
 
 static void column_row(struct info *i, const struct column *c)
 {
     struct row_maker *m = &i->m;
-    const struct type_info *t = type_find(c->type);
+    bool is_array = type_element(c->domain) != 0; /* of a domain: no domain itself */
+    const Sherd__V1__TypeDesc *domain =
+        c->domain != 0 && !is_array ? catalog_type_by_id(m->c, type_user_id(c->domain)) : NULL;
     put_object(i, c->schema, c->table);
     put_text(m, c->name);
     put_int(m, c->attnum);
     put_text(m, c->default_text);
-    put_yes_no(m, c->is_nullable);
-    const Sherd__V1__TypeDesc *made =
-        type_is_user(c->type) ? catalog_type_by_id(m->c, type_user_id(c->type)) : NULL;
-    bool is_array = t->element != 0 && t->len == -1;
-    uint32_t schema = member_schema(&m->x->env, c->type);
-    put_text(m, is_array                                          ? "ARRAY"
-                : made != NULL || schema != SCHEMA_OID_PG_CATALOG ? "USER-DEFINED"
-                                                                  : t->sql_name);
+    put_yes_no(m, c->is_nullable && (domain == NULL || !domain->not_null));
+    put_data_type(i, c->type);
     struct type_measures measures = type_measures(m->a, c->type, c->typmod);
     put_datum(m, measures.characters);
     put_datum(m, measures.octets);
     put_number_facts(m, &measures);
     put_nulls(m, 3); /* character set */
     put_collation_name(m, c->collation != 0 ? c->collation : type_collation(c->type));
-    put_domain(i, c->domain);
-    if (made != NULL) {
-        put_object(i, made->schema_id,
-                   is_array ? arena_printf(m->a, "_%s", made->name) : made->name);
+    if (domain != NULL) {
+        put_object(i, domain->schema_id, domain->name);
     } else {
-        put_object(i, schema, t->name);
+        put_nulls(m, 3);
     }
+    put_type(i, is_array ? c->domain : c->type);
     put_nulls(m, 3); /* scope */
     put_null(m);
     put_text(m, arena_printf(m->a, "%d", c->attnum));
@@ -266,7 +287,7 @@ FILL(info_columns)
         TRY(view_abilities(f, &x->env, i.m.a, l.v[k], &can));
         for (size_t n = 0; n < t->n_columns; n++) {
             const Sherd__V1__ColumnDesc *d = t->columns[n];
-            if (!column_is_visible(t, d) || !relation_is_listed(&i.m, t, d->attnum)) {
+            if (!column_is_visible(t, d) || !is_listed(&i, t, d->attnum)) {
                 continue;
             }
             bool is_generated = d->generated_sql != NULL && d->generated_sql[0] != '\0';
@@ -300,12 +321,8 @@ static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
     if (t->database_id != m->db || t->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN) {
         return true;
     }
-    const struct type_info *base = type_find(t->base_type);
     put_object(i, t->schema_id, t->name);
-    uint32_t schema = member_schema(&m->x->env, t->base_type);
-    put_text(m, type_is_user(t->base_type) || schema != SCHEMA_OID_PG_CATALOG ? "USER-DEFINED"
-                : base->element != 0                                          ? "ARRAY"
-                                                                              : base->sql_name);
+    put_data_type(i, t->base_type);
     struct type_measures measures = type_measures(m->a, t->base_type, t->typmod);
     put_datum(m, measures.characters);
     put_datum(m, measures.octets);
@@ -316,7 +333,7 @@ static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
                     ? print_expr(&m->x->env, m->a, NULL, t->default_sql,
                                  (struct print_form){.type = t->base_type, .typmod = t->typmod})
                     : NULL);
-    put_object(i, schema, base->name);
+    put_type(i, t->base_type);
     put_nulls(m, 4);
     put_text(m, "1");
     row_end(m);
@@ -358,7 +375,8 @@ FILL(info_domain_constraints)
 
 static bool is_key_constraint(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
 {
-    return index_is_visible(t, ix) && index_is_unique(ix) && (ix->primary || ix->constraint);
+    return index_is_visible(t, ix) && index_is_unique(ix) && (ix->primary || ix->constraint) &&
+           ix->exclude_method[0] == '\0';
 }
 
 static void constraint_row(struct info *i, const Sherd__V1__TableDesc *t, const char *name,
@@ -375,11 +393,36 @@ static void constraint_row(struct info *i, const Sherd__V1__TableDesc *t, const 
     row_end(&i->m);
 }
 
+/* NOT NULL counts as a check, with a name that is made of numbers. */
+static void not_null_rows(struct info *i, const Sherd__V1__TableDesc *t)
+{
+    for (size_t n = 0; n < t->n_columns; n++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[n];
+        if (c->not_null && column_is_visible(t, c)) {
+            constraint_row(
+                i, t, arena_printf(i->m.a, "%u_%u_%u_not_null", t->schema_id, t->id, c->attnum),
+                "CHECK", SHERD__V1__DEFERRAL__DEFERRAL_NEVER, NULL);
+        }
+    }
+}
+
+/* The catalog does not know those names. */
+static bool may_want_not_null(const struct system_wanted *w)
+{
+    for (int n = 0; w != NULL && n < w->n; n++) {
+        if (w->values[n].len > 0 && w->values[n].p[0] >= '0' && w->values[n].p[0] <= '9') {
+            return true;
+        }
+    }
+    return false;
+}
+
 FILL(info_table_constraints)
 {
     FILL_UNUSED(f);
     struct info i;
     info_begin(&i, x, rows, "table_constraints");
+    x->wanted = may_want_not_null(x->wanted) ? NULL : x->wanted;
     struct table_list l = tables_wanted(&i.m);
     for (int k = 0; k < l.n; k++) {
         const Sherd__V1__TableDesc *t = l.v[k];
@@ -398,6 +441,7 @@ FILL(info_table_constraints)
             constraint_row(&i, t, t->constraints[n]->name, is_check ? "CHECK" : "FOREIGN KEY",
                            t->constraints[n]->deferral, NULL);
         }
+        not_null_rows(&i, t);
     }
     return NULL;
 }
@@ -451,61 +495,6 @@ FILL(info_key_column_usage)
                     at = ix->columns[r]->ordinal == d->ref_ordinals[c] ? (int)r + 1 : at;
                 }
                 key_column_row(&i, t, d->name, d->ordinals[c], (int)c + 1, at);
-            }
-        }
-    }
-    return NULL;
-}
-
-static const char *rule_text(uint32_t action)
-{
-    return action == 'r'   ? "RESTRICT"
-           : action == 'c' ? "CASCADE"
-           : action == 'n' ? "SET NULL"
-           : action == 'd' ? "SET DEFAULT"
-                           : "NO ACTION";
-}
-
-FILL(info_referential_constraints)
-{
-    FILL_UNUSED(f);
-    struct info i;
-    info_begin(&i, x, rows, "referential_constraints");
-    struct table_list l = tables_wanted(&i.m);
-    for (int k = 0; k < l.n; k++) {
-        for (size_t n = 0; n < l.v[k]->n_constraints; n++) {
-            const Sherd__V1__ConstraintDesc *d = l.v[k]->constraints[n];
-            const Sherd__V1__TableDesc *ref = catalog_table_by_id(i.m.c, d->ref_table_id);
-            if (d->kind != SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_FOREIGN_KEY || ref == NULL) {
-                continue;
-            }
-            const Sherd__V1__IndexDesc *ix = referenced_index(ref, d);
-            put_object(&i, l.v[k]->schema_id, d->name);
-            put_object(&i, ref->schema_id, ix != NULL ? ix->name : NULL);
-            put_text(&i.m, "NONE");
-            put_text(&i.m, rule_text(d->on_update));
-            put_text(&i.m, rule_text(d->on_delete));
-            row_end(&i.m);
-        }
-    }
-    return NULL;
-}
-
-FILL(info_check_constraints)
-{
-    FILL_UNUSED(f);
-    struct info i;
-    info_begin(&i, x, rows, "check_constraints");
-    struct table_list l = tables_wanted(&i.m);
-    for (int k = 0; k < l.n; k++) {
-        for (size_t n = 0; n < l.v[k]->n_constraints; n++) {
-            const Sherd__V1__ConstraintDesc *d = l.v[k]->constraints[n];
-            if (d->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
-                put_object(&i, l.v[k]->schema_id, d->name);
-                put_text(&i.m,
-                         arena_printf(i.m.a, "(%s)",
-                                      print_test(&x->env, i.m.a, l.v[k], d->check_sql, false)));
-                row_end(&i.m);
             }
         }
     }

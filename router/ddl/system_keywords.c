@@ -114,5 +114,11 @@ const struct system_table *system_set_function(struct slice name)
                                                  .ncols = 5,
                                                  .cols = columns,
                                                  .fill = fill};
+    if (slice_eq(name, slice_str("pg_show_all_settings"))) {
+        return system_table_find(slice_str("pg_catalog"), slice_str("pg_settings"));
+    }
+    if (slice_has_prefix(name, slice_str("pg_available_extension"))) {
+        return system_table_find(slice_str("pg_catalog"), name);
+    }
     return slice_eq(name, slice_str(keywords.name)) ? &keywords : NULL;
 }

@@ -202,10 +202,6 @@
     T(pg_catalog, pg_sequence, 2224, 'r', pg_sequence, \
       C(seqrelid, OID) C(seqtypid, OID) C(seqstart, INT8) C(seqincrement, INT8) C(seqmax, INT8) \
       C(seqmin, INT8) C(seqcache, INT8) C(seqcycle, BOOL)) \
-    T(pg_catalog, pg_sequences, 12048, 'v', pg_sequences, \
-      C(schemaname, NAME) C(sequencename, NAME) C(sequenceowner, NAME) C(data_type, REGTYPE) \
-      C(start_value, INT8) C(min_value, INT8) C(max_value, INT8) C(increment_by, INT8) \
-      C(cycle, BOOL) C(cache_size, INT8) C(last_value, INT8)) \
     T(pg_catalog, pg_settings, 12104, 'v', pg_settings, \
       C(name, TEXT) C(setting, TEXT) C(unit, TEXT) C(category, TEXT) C(short_desc, TEXT) \
       C(extra_desc, TEXT) C(context, TEXT) C(vartype, TEXT) C(source, TEXT) C(min_val, TEXT) \
@@ -296,9 +292,6 @@
       C(subpublications, TEXT_ARRAY)) \
     T(pg_catalog, pg_subscription_rel, 6102, 'r', nothing, \
       C(srsubid, OID) C(srrelid, OID) C(srsubstate, CHAR) C(srsublsn, TEXT)) \
-    T(pg_catalog, pg_tables, 12033, 'v', pg_tables, \
-      C(schemaname, NAME) C(tablename, NAME) C(tableowner, NAME) C(tablespace, NAME) \
-      C(hasindexes, BOOL) C(hasrules, BOOL) C(hastriggers, BOOL) C(rowsecurity, BOOL)) \
     T(pg_catalog, pg_tablespace, 1213, 'r', pg_tablespace, \
       C(oid, OID) C(spcname, NAME) C(spcowner, OID) C(spcacl, ACLITEM_ARRAY) \
       C(spcoptions, TEXT_ARRAY)) \
@@ -350,9 +343,6 @@
       C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
       C(character_repertoire, NAME) C(form_of_use, NAME) C(default_collate_catalog, NAME) \
       C(default_collate_schema, NAME) C(default_collate_name, NAME)) \
-    T(information_schema, check_constraints, 13260, 'v', info_check_constraints, \
-      C(constraint_catalog, NAME) C(constraint_schema, NAME) C(constraint_name, NAME) \
-      C(check_clause, VARCHAR)) \
     T(information_schema, collations, 13265, 'v', info_collations, \
       C(collation_catalog, NAME) C(collation_schema, NAME) C(collation_name, NAME) \
       C(pad_attribute, VARCHAR)) \
@@ -416,11 +406,6 @@
       C(udt_catalog, NAME) C(udt_schema, NAME) C(udt_name, NAME) C(scope_catalog, NAME) \
       C(scope_schema, NAME) C(scope_name, NAME) C(maximum_cardinality, INT4) \
       C(dtd_identifier, NAME) C(parameter_default, VARCHAR)) \
-    T(information_schema, referential_constraints, 13339, 'v', info_referential_constraints, \
-      C(constraint_catalog, NAME) C(constraint_schema, NAME) C(constraint_name, NAME) \
-      C(unique_constraint_catalog, NAME) C(unique_constraint_schema, NAME) \
-      C(unique_constraint_name, NAME) C(match_option, VARCHAR) C(update_rule, VARCHAR) \
-      C(delete_rule, VARCHAR)) \
     T(information_schema, role_column_grants, 13344, 'v', info_column_privileges, \
       C(grantor, NAME) C(grantee, NAME) C(table_catalog, NAME) C(table_schema, NAME) \
       C(table_name, NAME) C(column_name, NAME) C(privilege_type, VARCHAR) C(is_grantable, VARCHAR)) \

@@ -7,6 +7,7 @@
 #include "extension.h"
 #include "sql/calls.h"
 #include "sql/expr.h"
+#include "sql/type_measures.h"
 
 #define TYPES_MAX 256
 
@@ -235,13 +236,6 @@ uint32_t type_function_oid(const char *name)
     return 0;
 }
 
-/* Its schema and its owner. */
-static void put_system(struct row_maker *m)
-{
-    put_oid(m, SCHEMA_OID_PG_CATALOG);
-    put_oid(m, ROLE_OID_BOOTSTRAP);
-}
-
 static void put_zeros(struct row_maker *m, int n)
 {
     for (int i = 0; i < n; i++) {
@@ -251,19 +245,47 @@ static void put_zeros(struct row_maker *m, int n)
 
 /* ---- pg_type ---- */
 
+/* The types' own classes (oid 0: the type has none), then all others; false behind the last. */
+static bool class_at(size_t i, struct opclass *out)
+{
+    const struct opclass *other = i >= FACTS ? opclass_at(i - FACTS) : NULL;
+    if (i < FACTS) {
+        const struct type_facts *t = &facts[i];
+        *out = (struct opclass){"btree",   t->opclass_name, t->opclass,
+                                t->family, t->type,         .is_default = true};
+    } else if (other != NULL) {
+        *out = *other;
+    }
+    return i < FACTS || other != NULL;
+}
+
+/* Adds those that only functions are declared with; gives the number of all. */
+static size_t add_pseudo_types(struct arena *a, const struct type_info **all, size_t n)
+{
+    for (size_t i = 0; pseudo_type_at(i) != 0 && n < TYPES_MAX; i++) {
+        type_oid oid = pseudo_type_at(i);
+        struct type_info *t = ARENA_NEW(a, struct type_info);
+        *t = *type_find(TYPE_VOID);
+        t->oid = oid;
+        t->name = oid == TYPE_ANY ? "any" : type_format(a, oid, -1);
+        all[n++] = t;
+    }
+    return n;
+}
+
 FILL(pg_type)
 {
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_type");
     const struct type_info *all[TYPES_MAX];
-    size_t n = type_all(all, TYPES_MAX);
+    size_t real = type_all(all, TYPES_MAX), n = add_pseudo_types(m.a, all, real);
     for (size_t i = 0; i < n; i++) {
         const struct type_info *t = all[i];
-        const struct type_facts *k = facts_of(t->oid);
-        if (!member_is_listed(&m, t->oid)) {
+        if (!is_wanted(&m, t->oid, t->name) || !member_is_listed(&m, t->oid)) {
             continue;
         }
+        const struct type_facts *k = facts_of(i < real ? t->oid : TYPE_VOID);
         put_oid(&m, t->oid);
         put_text(&m, t->name);
         put_member_place(&m, t->oid);
@@ -295,7 +317,7 @@ FILL(pg_type)
         put_oid(&m, 0);
         put_int(&m, -1);
         put_int(&m, 0);
-        put_oid(&m, type_collation(t->oid));
+        put_oid(&m, i < real ? type_collation(t->oid) : 0);
         put_nulls(&m, 3);
         row_end(&m);
     }
@@ -485,17 +507,29 @@ FILL(pg_opclass)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_opclass");
-    for (size_t i = 0; i < FACTS; i++) {
-        const struct type_facts *t = &facts[i];
-        if (t->opclass != 0) {
-            opclass_row(&m, &(struct opclass){"btree", t->opclass_name, t->opclass, t->family,
-                                              t->type, .is_default = true});
+    struct opclass c;
+    for (size_t i = 0; class_at(i, &c); i++) {
+        if (c.oid != 0) {
+            opclass_row(&m, &c);
         }
     }
-    for (size_t i = 0; opclass_at(i) != NULL; i++) {
-        opclass_row(&m, opclass_at(i));
-    }
     return NULL;
+}
+
+/* A family of several classes has a name of its own; the others have that of their class. */
+static const char *family_name(const struct opclass *c)
+{
+    static const struct {
+        uint32_t oid;
+        const char *name;
+    } shared[] = {{434, "datetime_ops"}, {1970, "float_ops"}, {1974, "network_ops"},
+                  {1976, "integer_ops"}, {1994, "text_ops"},  {2095, "text_pattern_ops"}};
+    for (size_t i = 0; i < sizeof(shared) / sizeof(shared[0]); i++) {
+        if (shared[i].oid == c->family) {
+            return shared[i].name;
+        }
+    }
+    return c->name;
 }
 
 FILL(pg_opfamily)
@@ -503,39 +537,17 @@ FILL(pg_opfamily)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_opfamily");
-    static const struct {
-        uint32_t oid;
-        const char *name;
-    } all[] = {{397, "array_ops"},         {424, "bool_ops"},
-               {426, "bpchar_ops"},        {428, "bytea_ops"},
-               {429, "char_ops"},          {434, "datetime_ops"},
-               {1970, "float_ops"},        {1976, "integer_ops"},
-               {1982, "interval_ops"},     {1988, "numeric_ops"},
-               {1989, "oid_ops"},          {1994, "text_ops"},
-               {1996, "time_ops"},         {2789, "tid_ops"},
-               {3253, "pg_lsn_ops"},       {423, "bit_ops"},
-               {1974, "network_ops"},      {1984, "macaddr_ops"},
-               {3371, "macaddr8_ops"},     {2000, "timetz_ops"},
-               {2002, "varbit_ops"},       {2099, "money_ops"},
-               {2968, "uuid_ops"},         {3522, "enum_ops"},
-               {3901, "range_ops"},        {4033, "jsonb_ops"},
-               {2095, "text_pattern_ops"}, {2097, "bpchar_pattern_ops"},
-               {4199, "multirange_ops"}};
-    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
-        put_oid(&m, all[i].oid);
-        put_oid(&m, AM_BTREE);
-        put_text(&m, all[i].name);
-        put_system(&m);
-        row_end(&m);
-    }
-    const struct opclass *c;
-    for (size_t i = 0; (c = opclass_at(i)) != NULL; i++) {
-        if (strcmp(c->method, "btree") != 0 &&
-            member_is_listed(&m, c->oid)) { /* these are alone in their families */
-            put_oid(&m, c->family);
-            put_oid(&m, access_method_find(c->method)->oid);
-            put_text(&m, c->name);
-            put_member_place(&m, c->oid);
+    struct opclass c, earlier;
+    for (size_t i = 0; class_at(i, &c); i++) {
+        bool is_new = c.oid != 0 && member_is_listed(&m, c.oid);
+        for (size_t k = 0; k < i && is_new && class_at(k, &earlier); k++) {
+            is_new = earlier.oid == 0 || earlier.family != c.family;
+        }
+        if (is_new) {
+            put_oid(&m, c.family);
+            put_oid(&m, access_method_find(c.method)->oid);
+            put_text(&m, family_name(&c));
+            put_member_place(&m, c.oid);
             row_end(&m);
         }
     }
@@ -591,13 +603,15 @@ FILL(pg_language)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_language");
-    put_oid(&m, 12);
-    put_text(&m, "internal");
-    put_oid(&m, ROLE_OID_BOOTSTRAP);
-    put_bool(&m, false);
-    put_bool(&m, false);
-    put_zeros(&m, 3);
-    put_null(&m);
-    row_end(&m);
+    for (int is_pl = 0; is_pl < 2; is_pl++) {
+        put_oid(&m, is_pl ? 13568 : 12);
+        put_text(&m, is_pl ? PLPGSQL_NAME : "internal");
+        put_oid(&m, ROLE_OID_BOOTSTRAP);
+        put_bool(&m, is_pl);
+        put_bool(&m, is_pl);
+        put_zeros(&m, 3);
+        put_null(&m);
+        row_end(&m);
+    }
     return NULL;
 }

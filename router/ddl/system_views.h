@@ -19,6 +19,9 @@
 #define DATA_TYPE(t) \
     "CASE WHEN " t ".typcategory = 'A' THEN 'ARRAY' " \
     "WHEN " t ".typnamespace = 11 THEN format_type(" t ".oid, NULL) ELSE 'USER-DEFINED' END"
+#define RULE(action) \
+    "CASE " action " WHEN 'r' THEN 'RESTRICT' WHEN 'c' THEN 'CASCADE' WHEN 'n' THEN 'SET NULL' " \
+    "WHEN 'd' THEN 'SET DEFAULT' ELSE 'NO ACTION' END"
 #define COLUMNS_WITH_TYPES \
     "pg_catalog.pg_class c, pg_catalog.pg_attribute a, pg_catalog.pg_type t " \
     "WHERE a.attrelid = c.oid AND t.oid = a.atttypid AND a.attnum > 0 "
@@ -137,6 +140,43 @@
       X(view_catalog, NAME, DB) X(view_schema, NAME, SCHEMA("v.relnamespace")) \
       X(view_name, NAME, "v.relname") X(table_catalog, NAME, DB) \
       X(table_schema, NAME, SCHEMA("c.relnamespace")) X(table_name, NAME, "c.relname")) \
+    V(information_schema, check_constraints, 13260, \
+      "(SELECT connamespace, conname, substr(pg_get_constraintdef(oid), 7) " \
+      "FROM pg_catalog.pg_constraint WHERE contype = 'c' UNION " \
+      "SELECT relnamespace, concat_ws('_', relnamespace, c.oid, attnum, 'not_null')::name, " \
+      "attname || ' IS NOT NULL' FROM pg_catalog.pg_class c, pg_catalog.pg_attribute " \
+      "WHERE attrelid = c.oid AND attnotnull AND attnum > 0 AND relkind IN ('r', 'p')) " \
+      "k (namespace, name, check_clause) ", \
+      X(constraint_catalog, NAME, DB) X(constraint_schema, NAME, SCHEMA("namespace")) \
+      X(constraint_name, NAME, "name") SAME(check_clause, VARCHAR)) \
+    V(information_schema, referential_constraints, 13339, \
+      "pg_catalog.pg_constraint k LEFT JOIN pg_catalog.pg_constraint u ON u.oid = k.conindid " \
+      "WHERE k.contype = 'f' ", \
+      X(constraint_catalog, NAME, DB) X(constraint_schema, NAME, SCHEMA("k.connamespace")) \
+      X(constraint_name, NAME, "k.conname") \
+      X(unique_constraint_catalog, NAME, "CASE WHEN u.oid > 0 THEN " DB " END") \
+      X(unique_constraint_schema, NAME, SCHEMA("u.connamespace")) \
+      X(unique_constraint_name, NAME, "u.conname") \
+      X(match_option, VARCHAR, "CASE k.confmatchtype WHEN 'f' THEN 'FULL' ELSE 'NONE' END") \
+      X(update_rule, VARCHAR, RULE("k.confupdtype")) \
+      X(delete_rule, VARCHAR, RULE("k.confdeltype"))) \
+    V(pg_catalog, pg_sequences, 12048, \
+      "pg_catalog.pg_sequence JOIN pg_catalog.pg_class ON oid = seqrelid ", \
+      X(schemaname, NAME, SCHEMA("relnamespace")) X(sequencename, NAME, "relname") \
+      X(sequenceowner, NAME, "pg_get_userbyid(relowner)") X(data_type, REGTYPE, "seqtypid") \
+      X(start_value, INT8, "seqstart") X(min_value, INT8, "seqmin") X(max_value, INT8, "seqmax") \
+      X(increment_by, INT8, "seqincrement") X(cycle, BOOL, "seqcycle") \
+      X(cache_size, INT8, "seqcache") X(last_value, INT8, "pg_sequence_last_value(oid)")) \
+    V(pg_catalog, pg_stat_gssapi, 12253, \
+      "pg_catalog.pg_stat_activity ", \
+      SAME(pid, INT4) X(gss_authenticated, BOOL, "false") NONE(principal, TEXT) \
+      X(encrypted, BOOL, "false")) \
+    V(pg_catalog, pg_tables, 12033, \
+      "pg_catalog.pg_class WHERE relkind IN ('r', 'p')", \
+      X(schemaname, NAME, SCHEMA("relnamespace")) X(tablename, NAME, "relname") \
+      X(tableowner, NAME, "pg_get_userbyid(relowner)") NONE(tablespace, NAME) \
+      X(hasindexes, BOOL, "relhasindex") X(hasrules, BOOL, "relhasrules") \
+      X(hastriggers, BOOL, "relhastriggers") X(rowsecurity, BOOL, "relrowsecurity")) \
     V(pg_catalog, pg_aggregate, 2600, \
       "pg_catalog.pg_proc WHERE prokind = 'a' ", \
       X(aggfnoid, REGPROC, "oid") NONE(aggkind, CHAR) NONE(aggnumdirectargs, INT2) \

@@ -1,11 +1,12 @@
 /* sherd_lock_waits: who waits for whom, as the leaders of all shards and all routers tell it now.
  * pg_locks: advisory locks. */
-#include "system_internal.h"
+#include "system_call.h"
 
 #include "../session/session_internal.h"
 
 #include "api/rpc.h"
 #include "base/check.h"
+#include "sql/array.h"
 #include "txn_internal.h"
 
 #define WAITS_DEADLINE_MS 1000
@@ -19,38 +20,33 @@ static void put_txn(struct row_maker *m, const Sherd__V1__TxnId *id)
 }
 
 /* NULL: a session of another node, or a transaction that has no session any more. */
-static void put_pid_of(struct row_maker *m, const Sherd__V1__TxnId *id)
+static struct datum pid_of(struct router *r, const Sherd__V1__TxnId *id)
 {
-    struct router *r = m->x->env.router;
     uint64_t incarnation;
     uint32_t session = advisory_session(id, &incarnation);
     if (session != 0 && incarnation == r->incarnation) {
-        put_int(m, session);
-        return;
+        return datum_int(session);
     }
     LIST_FOREACH(it, &r->sessions)
     {
         const struct session *s = LIST_ITEM(it, struct session, link);
         if (id != NULL && s->txn != NULL && id->incarnation == r->incarnation &&
             id->counter == s->txn->counter) {
-            put_int(m, s->id);
-            return;
+            return datum_int(s->id);
         }
     }
-    put_null(m);
+    return DATUM_NULL;
 }
 
-/* Of a wait for a schema change at this node's own router. */
-static void put_waiting_session(struct row_maker *m, const Sherd__V1__WaitEdge *e, bool is_own)
-{
-    if (is_own && e->session != 0) {
-        put_int(m, e->session);
-    } else {
-        put_pid_of(m, e->waiter);
-    }
-}
+struct wait {
+    const Sherd__V1__WaitEdge *edge;
+    struct datum waiter, holder; /* pids */
+    struct wait *next;
+};
 
-static void put_edges(struct row_maker *m, const Sherd__V1__WaitsReply *reply, bool is_own)
+/* is_own: from this node's own router, which knows the sessions that wait for a schema change. */
+static void add_waits(struct exec *x, const Sherd__V1__WaitsReply *reply, bool is_own,
+                      struct wait **list)
 {
     for (size_t k = 0; k < reply->n_edges; k++) {
         const Sherd__V1__WaitEdge *e = reply->edges[k];
@@ -58,28 +54,17 @@ static void put_edges(struct row_maker *m, const Sherd__V1__WaitsReply *reply, b
         if (advisory_session(e->waiter, &incarnation) != 0) {
             continue; /* a session stands for its locks: that is no wait */
         }
-        if (e->shard_id != 0) {
-            put_int(m, (int64_t)e->shard_id);
-        } else {
-            put_null(m);
-        }
-        put_int(m, (int64_t)e->wait);
-        put_txn(m, e->waiter);
-        put_txn(m, e->holder);
-        put_waiting_session(m, e, is_own);
-        put_pid_of(m, e->holder);
-        if (e->job_id != 0) {
-            put_int(m, (int64_t)e->job_id);
-        } else {
-            put_null(m);
-        }
-        row_end(m);
+        struct wait *w = ARENA_NEW(x->arena, struct wait);
+        *w = (struct wait){.edge = e, .holder = pid_of(x->env.router, e->holder), .next = *list};
+        w->waiter =
+            is_own && e->session != 0 ? datum_int(e->session) : pid_of(x->env.router, e->waiter);
+        *list = w;
     }
 }
 
-static void put_missing(struct row_maker *m, uint64_t node_id, struct status *why)
+static void warn_missing(struct exec *x, uint64_t node_id, struct status *why)
 {
-    session_notice(m->x->env.session,
+    session_notice(x->env.session,
                    status_sql(INVALID, "01000",
                               "node %llu does not answer (%s): waits at its shards are not shown",
                               (unsigned long long)node_id, why->message),
@@ -90,15 +75,13 @@ static void put_missing(struct row_maker *m, uint64_t node_id, struct status *wh
 /* The waits for row locks at all leaders and for schema changes at all routers, as each tells them
  * now. A node that is down leads nothing and has no sessions; of a shard server that does not
  * answer a warning tells, since it may be alive behind a cut. */
-FILL(sherd_lock_waits)
+static struct status *all_waits(struct fiber *f, struct exec *x, struct wait **out)
 {
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "sherd_lock_waits");
     struct router *r = x->env.router;
     uint64_t nodes[2 * NODE_LIST_MAX];
     size_t shards = shard_map_nodes(r->meta, nodes, NODE_LIST_MAX);
     size_t n = shards + router_nodes(r->meta, nodes + shards, NODE_LIST_MAX);
-    struct rpc_call *calls = ARENA_ARRAY(m.a, struct rpc_call, n + 1);
+    struct rpc_call *calls = ARENA_ARRAY(x->arena, struct rpc_call, n + 1);
     Sherd__V1__WaitsRequest q = SHERD__V1__WAITS_REQUEST__INIT;
     uint64_t outer = fiber_deadline(f),
              limit = loop_clock_ns(r->loop) + ms_to_ns(WAITS_DEADLINE_MS);
@@ -106,7 +89,7 @@ FILL(sherd_lock_waits)
     fiber_set_deadline(f, is_ours ? limit : outer);
     for (size_t i = 0; i < n; i++) {
         rpc_start(f, r->rpc, nodes[i], i < shards ? RPC_SHARD_WAITS : RPC_COORDINATOR_WAITS, &q,
-                  m.a, &calls[i]);
+                  x->arena, &calls[i]);
     }
     struct status *st = NULL;
     for (size_t i = 0; i < n; i++) {
@@ -114,9 +97,9 @@ FILL(sherd_lock_waits)
         bool is_silent =
             status_is(one, STATUS_UNAVAILABLE) || (is_ours && status_is(one, STATUS_TIMEOUT));
         if (one == NULL) {
-            put_edges(&m, calls[i].reply, i >= shards && nodes[i] == r->node_id);
+            add_waits(x, calls[i].reply, i >= shards && nodes[i] == r->node_id, out);
         } else if (i < shards && is_silent) {
-            put_missing(&m, nodes[i], one);
+            warn_missing(x, nodes[i], one);
         } else if (i < shards && st == NULL) {
             st = one;
         } else {
@@ -125,6 +108,44 @@ FILL(sherd_lock_waits)
     }
     fiber_set_deadline(f, outer);
     return st;
+}
+
+FILL(sherd_lock_waits)
+{
+    struct row_maker m;
+    struct wait *w = NULL;
+    rows_begin(&m, x, rows, "pg_catalog", "sherd_lock_waits");
+    TRY(all_waits(f, x, &w));
+    for (; w != NULL; w = w->next) {
+        const Sherd__V1__WaitEdge *e = w->edge;
+        put_datum(&m, e->shard_id != 0 ? datum_int((int64_t)e->shard_id) : DATUM_NULL);
+        put_int(&m, (int64_t)e->wait);
+        put_txn(&m, e->waiter);
+        put_txn(&m, e->holder);
+        put_datum(&m, w->waiter);
+        put_datum(&m, w->holder);
+        put_datum(&m, e->job_id != 0 ? datum_int((int64_t)e->job_id) : DATUM_NULL);
+        row_end(&m);
+    }
+    return NULL;
+}
+
+/* A holder at another node has no pid here: it is 0, as a prepared transaction is in PostgreSQL. */
+struct status *call_blocking_pids(struct call *q)
+{
+    struct wait *w = NULL;
+    TRY(all_waits(q->f, q->x, &w));
+    struct buf pids = {0};
+    for (; w != NULL; w = w->next) {
+        if (!w->waiter.is_null && w->waiter.i == q->args[0].i) {
+            struct datum pid = w->holder.is_null ? datum_int(0) : w->holder;
+            buf_put(&pids, &pid, sizeof(pid));
+        }
+    }
+    *q->out =
+        array_build(q->a, TYPE_INT4, (void *)pids.data, (int)(pids.len / sizeof(struct datum)));
+    buf_deinit(&pids);
+    return NULL;
 }
 
 /* One row for each mode that a session has or wants, as in PostgreSQL. */

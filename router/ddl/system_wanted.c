@@ -38,8 +38,6 @@ static const struct {
     {"pg_rewrite", "ev_class", SYSTEM_KEY_OID},
     {"pg_rewrite", "oid", SYSTEM_KEY_OID},
     {"pg_sequence", "seqrelid", SYSTEM_KEY_OID},
-    {"pg_sequences", "sequencename", SYSTEM_KEY_NAME},
-    {"pg_tables", "tablename", SYSTEM_KEY_NAME},
     {"pg_type", "oid", SYSTEM_KEY_OID},
     {"pg_type", "typname", SYSTEM_KEY_NAME},
     {"pg_type", "typtype", SYSTEM_KEY_TYPE_KIND},
@@ -47,7 +45,9 @@ static const struct {
     {"columns", "table_name", SYSTEM_KEY_NAME},
     {"tables", "table_name", SYSTEM_KEY_NAME},
     {"views", "table_name", SYSTEM_KEY_NAME},
+    {"key_column_usage", "constraint_name", SYSTEM_KEY_NAME},
     {"key_column_usage", "table_name", SYSTEM_KEY_NAME},
+    {"table_constraints", "constraint_name", SYSTEM_KEY_NAME},
     {"table_constraints", "table_name", SYSTEM_KEY_NAME},
 };
 

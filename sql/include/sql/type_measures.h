@@ -14,4 +14,7 @@ struct type_measures {
 };
 struct type_measures type_measures(struct arena *a, type_oid type, int32_t typmod);
 
+/* The pseudo-types, one by one; 0 behind the last. */
+type_oid pseudo_type_at(size_t i);
+
 #endif
