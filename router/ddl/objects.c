@@ -72,6 +72,11 @@ static struct status *schema_elements(struct ddl *d, const PgQuery__CreateSchema
             if (element_turn(s->schema_elts[i], &rv) != turn) {
                 continue;
             }
+            if (rv != NULL && rv->relpersistence[0] == 't') {
+                st = status_sql(INVALID, "42P16",
+                                "cannot create temporary relation in non-temporary schema");
+                break;
+            }
             bool is_other =
                 rv != NULL && rv->schemaname[0] != '\0' && strcmp(rv->schemaname, name) != 0;
             st = is_other

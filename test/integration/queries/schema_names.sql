@@ -42,3 +42,4 @@ TABLE owner
 CREATE TEMP TABLE owner AS SELECT 'temporary' who
 EXECUTE whose
 DROP SCHEMA one, two CASCADE
+CREATE SCHEMA three CREATE TEMP TABLE t ()
