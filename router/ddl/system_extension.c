@@ -142,6 +142,7 @@ void extension_dependencies(struct row_maker *m)
         if (def->type != 0) {
             depends(m, CLASS_PG_TYPE, def->type, CLASS_PG_EXTENSION, x->id, 'e');
             depends(m, CLASS_OF_OPCLASSES, type_opclass(def->type), CLASS_PG_EXTENSION, x->id, 'e');
+            depends(m, CLASS_OF_FAMILIES, type_opfamily(def->type), CLASS_PG_EXTENSION, x->id, 'e');
         }
         for (uint32_t id = def->first; id <= def->last; id++) {
             const struct func_def *f = func_by_id(id);

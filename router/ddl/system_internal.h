@@ -184,7 +184,8 @@ const char *types_shown(const struct plan_env *env, struct arena *a, const char 
 bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out);
 
 /* ---- facts of types (system_types.c) ---- */
-uint32_t type_opclass(type_oid type); /* the default btree operator class; 0 = none */
+uint32_t type_opclass(type_oid type);  /* the default btree operator class; 0 = none */
+uint32_t type_opfamily(type_oid type); /* of that class */
 uint32_t type_collation(type_oid type);
 const char *type_opclass_name(type_oid type);
 char type_storage_of(type_oid type);

@@ -245,6 +245,11 @@ static void put_zeros(struct row_maker *m, int n)
 
 /* ---- pg_type ---- */
 
+uint32_t type_opfamily(type_oid type)
+{
+    return facts_of(type)->family;
+}
+
 /* The types' own classes (oid 0: the type has none), then all others; false behind the last. */
 static bool class_at(size_t i, struct opclass *out)
 {
