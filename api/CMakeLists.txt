@@ -9,7 +9,7 @@ set(PROTO_ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto)
 set(PROTO_OUT ${CMAKE_CURRENT_BINARY_DIR}/generated)
 set(PROTOS
   sherd/v1/common.proto sherd/v1/catalog.proto sherd/v1/metadata.proto sherd/v1/shard.proto
-  sherd/v1/node.proto sherd/v1/sql.proto sherd/v1/admin.proto
+  sherd/v1/node.proto sherd/v1/sql.proto sherd/v1/admin.proto sherd/v1/archive.proto
   grpc/health/v1/health.proto grpc/reflection/v1/reflection.proto
   grpc/reflection/v1alpha/reflection.proto)
 file(MAKE_DIRECTORY ${PROTO_OUT})
@@ -54,3 +54,10 @@ sherd_library(api
     grpc_tls.c
   LINK sherd::base sherd::api_proto
   PRIVATE_LINK PkgConfig::GRPC Threads::Threads)
+
+# A library of its own: the SDK needs neither zstd nor libcurl.
+sherd_library(archive
+  SOURCES
+    archive/block.c archive/place.c archive/place_folder.c archive/place_s3.c archive/rows.c archive/backups.c
+  LINK sherd::api
+  PRIVATE_LINK PkgConfig::OPENSSL PkgConfig::XXHASH PkgConfig::ZSTD PkgConfig::CURL)

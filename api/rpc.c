@@ -27,6 +27,7 @@
 #include "base/metrics.h"
 #include "rpc_wire.h"
 #include "sherd/v1/admin.pb-c.h"
+#include "sherd/v1/archive.pb-c.h"
 #include "sherd/v1/metadata.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
 

@@ -45,6 +45,8 @@ static struct status *parse_insecure(struct conf *c, struct conf_node *value, co
                ? NULL
                : conf_error(c, value, "\"%s\" must be true or false, not \"%.60s\"", where, text);
 }
+static struct status *parse_directories(struct conf *c, struct conf_node *list, const char *where,
+                                        void *target);
 
 #define AT(field) offsetof(struct config, field)
 #define STRING(name, field, bytes)                                                                 \
@@ -118,6 +120,12 @@ static const struct conf_key sql_keys[] = {
     CUSTOM("access", config_rules_parse),
     END,
 };
+static const struct conf_key backup_keys[] = {
+    CUSTOM("directories", parse_directories),
+    STRING("key_file", backup.key_file, PATH_BYTES),
+    STRING("credentials_file", backup.credentials_file, PATH_BYTES),
+    END,
+};
 static const struct conf_key log_keys[] = {
     STRING("dir", log_dir, PATH_BYTES),
     STRING("config", logger, PATH_BYTES),
@@ -128,11 +136,17 @@ static const struct conf_key tls_keys[] = {
     END,
 };
 static const struct conf_key top_keys[] = {
-    SECTION("cluster", cluster_keys),   SECTION("node", node_keys),
-    SECTION("ports", ports_keys),       SECTION("storage", storage_keys),
-    SECTION("raft", raft_keys),         SECTION("sql", sql_keys),
-    SECTION("log", log_keys),           SECTION("tls", tls_keys),
-    CUSTOM("insecure", parse_insecure), END,
+    SECTION("cluster", cluster_keys),
+    SECTION("node", node_keys),
+    SECTION("ports", ports_keys),
+    SECTION("storage", storage_keys),
+    SECTION("raft", raft_keys),
+    SECTION("sql", sql_keys),
+    SECTION("log", log_keys),
+    SECTION("backup", backup_keys),
+    SECTION("tls", tls_keys),
+    CUSTOM("insecure", parse_insecure),
+    END,
 };
 
 /* ---- lists ---- */
@@ -161,6 +175,30 @@ static struct status *parse_roles(struct conf *c, struct conf_node *list, const 
                                   void *target)
 {
     return conf_each_item(c, list, where, parse_role, target);
+}
+
+static void directory_take(struct config_backup *b, char *path)
+{
+    b->directories = mem_realloc(b->directories, sizeof(path) * (size_t)(b->directory_count + 1));
+    b->directories[b->directory_count++] = path;
+}
+
+static struct status *parse_directory(struct conf *c, struct conf_node *item, const char *where,
+                                      void *target)
+{
+    const char *path = NULL;
+    TRY(conf_scalar(c, item, where, &path));
+    if (path[0] == '\0') {
+        return conf_error(c, item, "\"%s\" has an empty path", where);
+    }
+    directory_take(&((struct config *)target)->backup, mem_strdup(path));
+    return NULL;
+}
+
+static struct status *parse_directories(struct conf *c, struct conf_node *list, const char *where,
+                                        void *target)
+{
+    return conf_each_item(c, list, where, parse_directory, target);
 }
 
 static const struct conf_key peer_keys[] = {
@@ -575,6 +613,7 @@ struct status *config_dev(const char *data_dir, uint16_t sql_port, struct config
     cfg->node_id = 1;
     cfg->host = mem_strdup("127.0.0.1");
     cfg->data_dir = mem_strdup(data_dir);
+    directory_take(&cfg->backup, mem_printf("%s/..", data_dir));
     cfg->sql_port = first;
     cfg->grpc_port = (uint16_t)(first + 1);
     cfg->raft_port = (uint16_t)(first + 2);
@@ -594,6 +633,12 @@ void config_free(struct config *cfg)
     for (int i = 0; i < cfg->peer_count; i++) {
         mem_free(cfg->peers[i].host);
     }
+    for (int i = 0; i < cfg->backup.directory_count; i++) {
+        mem_free(cfg->backup.directories[i]);
+    }
+    mem_free(cfg->backup.directories);
+    mem_free(cfg->backup.key_file);
+    mem_free(cfg->backup.credentials_file);
     mem_free(cfg->cluster_name);
     mem_free(cfg->host);
     mem_free(cfg->listen);
@@ -645,6 +690,15 @@ static bool are_same_peers(const struct config *a, const struct config *b)
     return is_same;
 }
 
+static bool are_same_directories(const struct config_backup *a, const struct config_backup *b)
+{
+    bool is_same = a->directory_count == b->directory_count;
+    for (int i = 0; is_same && i < a->directory_count; i++) {
+        is_same = strcmp(a->directories[i], b->directories[i]) == 0;
+    }
+    return is_same;
+}
+
 static bool is_same_value(const struct conf_key *k, const struct config *a, const struct config *b)
 {
     const char *x = (const char *)a + k->offset, *y = (const char *)b + k->offset;
@@ -660,6 +714,9 @@ static bool is_same_value(const struct conf_key *k, const struct config *a, cons
     case CONF_BYTES:
         return memcmp(x, y, sizeof(uint64_t)) == 0;
     case CONF_CUSTOM:
+        if (k->parse == parse_directories) {
+            return are_same_directories(&a->backup, &b->backup);
+        }
         return k->parse == parse_peers
                    ? are_same_peers(a, b)
                    : a->role_metadata == b->role_metadata && a->role_shard == b->role_shard &&

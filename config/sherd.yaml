@@ -93,6 +93,14 @@ tls:
 # true lets a new node listen beyond loopback without certificates. Whoever reaches its ports can do everything.
 insecure: false
 
+backup:
+  # Folders of backups must lie below one of these, which all routers share (docs/BACKUP.md). Default: none.
+  directories: []
+  # Keys of 64 hexadecimal digits, one a line: the first encrypts, all decrypt. Default: no encryption.
+  key_file:
+  # For S3-compatible stores: [profile], aws_access_key_id = ..., aws_secret_access_key = ...
+  credentials_file:
+
 log:
   # Directory of system.log and error.log. Default: <data_dir>/log.
   dir: data/node1/log

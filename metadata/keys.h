@@ -22,6 +22,8 @@
 #define META_PREFIX_SETTING "setting/"
 #define META_KEY_VERSION META_PREFIX_SETTING "cluster_version"
 #define META_PREFIX_JOB "job/"
+#define META_PREFIX_HOLD "hold/"
+#define META_PREFIX_PAST "past/"
 #define META_PREFIX_COUNTER "counter/"
 #define META_PREFIX_ADVISORY "advisory/"
 

@@ -17,9 +17,11 @@
  */
 #include "scheduler.h"
 
+#include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "past.h"
 
 #include <inttypes.h>
 
@@ -306,6 +308,8 @@ uint64_t meta_gc_watermark(struct meta_server *s)
     struct watermark w = {s, arena_create(0), s->tso.last - ttl, false};
     omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_NODE), watermark_node, &w);
     arena_destroy(w.arena);
+    uint64_t hold = bug_on(BUG_BACKUP_NO_HOLD) ? UINT64_MAX : meta_oldest_hold(&s->fsm.map);
+    w.oldest = hold < w.oldest ? hold : w.oldest;
     if (!w.is_unknown && w.oldest > s->gc_watermark) {
         s->gc_watermark = w.oldest;
     }

@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "past.h"
 
 #include <inttypes.h>
 
@@ -82,6 +83,7 @@ static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
         }
     }
     op->succeeded = true;
+    meta_past_note(base->server, b, r);
     for (size_t i = 0; i < r->n_delete_prefixes; i++) {
         meta_batch_delete_prefix(b, pb_slice(r->delete_prefixes[i]));
     }
@@ -91,6 +93,7 @@ static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
     for (size_t i = 0; i < r->n_puts; i++) {
         meta_batch_put(b, pb_slice(r->puts[i]->key), pb_slice(r->puts[i]->value));
     }
+    meta_past_forget(b, r);
     meta_batch_done(b, r->request_id);
     return NULL;
 }
@@ -287,6 +290,7 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
     }
     if (r->set) {
         TRY_GOTO(sequence_set(d, r, &state), out);
+        meta_past_note_key(op->op.server, b, buf_slice(&key));
         op->first = r->value;
         op->count = 1;
     } else {

@@ -24,6 +24,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "past.h"
 
 static struct metric *batches_metric;
 static struct metric *ops_metric;
@@ -413,6 +414,7 @@ static const struct {
     {RPC_META_STATUS, meta_handle_status, false},
     {RPC_META_UPGRADE, meta_handle_upgrade, false},
     {RPC_META_NODE, meta_handle_node, false},
+    {RPC_META_PAST, meta_handle_past, false},
     {RPC_META_ADVISORY, meta_handle_advisory, false},
 };
 

@@ -18,6 +18,7 @@ struct ended_txn {
 };
 
 struct forgotten;
+struct archiver;
 struct plan_cache;
 struct sequence_block;
 struct shard_term;
@@ -44,6 +45,7 @@ struct router {
     struct plan_cache *plans;
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
     struct sequence_block *sequences; /* session/functions.c */
+    struct archiver *archiver;
     struct admission admission;
     struct router_advisory advisory;
     struct router_notify notify;

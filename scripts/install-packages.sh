@@ -8,7 +8,7 @@ set -euo pipefail
 build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compiler protobuf-c-compiler
        libgrpc-dev libprotobuf-c-dev libraft-dev libuv1-dev libleveldb-dev libpg-query-dev
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
-       zlib1g-dev libcrypt-dev libstemmer-dev libicu-dev libexpat1-dev
+       zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libstemmer-dev libicu-dev libexpat1-dev
        libedit-dev uthash-dev libxxhash-dev libcmocka-dev libjemalloc-dev python3)
 tests=(ansible-core iproute2 nftables postgresql-client-15 postgresql-contrib postgresql-15 python3-psycopg2 python3-psycopg python3-asyncpg python3-grpcio python3-protobuf sysbench
        python3-sqlalchemy libpostgresql-jdbc-java openjdk-17-jdk-headless)

@@ -6,6 +6,7 @@ sherd_library(shard
     commit.c
     deadlock.c
     entry.c
+    export.c
     follower.c
     gc.c
     keymap.c

@@ -51,9 +51,8 @@ static struct status *parse_data(struct slice value, struct mvcc_version *out)
     return NULL;
 }
 
-/* key is a whole 'h' key, prefix its part without the timestamp. False: another key's. */
-static bool parse_history(struct slice key, struct slice value, struct slice prefix,
-                          struct mvcc_version *out)
+bool mvcc_parse_history(struct slice key, struct slice value, struct slice prefix,
+                        struct mvcc_version *out)
 {
     if (key.len != prefix.len + 8 || !slice_has_prefix(key, prefix) || value.len < 1) {
         return false;
@@ -95,8 +94,8 @@ struct status *mvcc_get(struct store *s, struct slice key, uint64_t ts,
     mvcc_history_key(&scratch->key, key, ts);
     store_iter_seek(it, buf_slice(&scratch->key));
     found = store_iter_valid(it) &&
-            parse_history(store_iter_key(it), store_iter_value(it),
-                          slice_make(scratch->key.data, scratch->key.len - 8), &v);
+            mvcc_parse_history(store_iter_key(it), store_iter_value(it),
+                               slice_make(scratch->key.data, scratch->key.len - 8), &v);
     if (found) {
         buf_clear(&scratch->value);
         buf_put_slice(&scratch->value, v.row);
@@ -125,7 +124,7 @@ struct status *mvcc_moved_since(struct store *s, struct slice key, uint64_t sinc
     struct slice prefix = slice_make(scratch->key.data, scratch->key.len - 8);
     for (store_iter_seek(it, buf_slice(&scratch->key));
          store_iter_valid(it) &&
-         parse_history(store_iter_key(it), store_iter_value(it), prefix, &v) && v.ts > since &&
+         mvcc_parse_history(store_iter_key(it), store_iter_value(it), prefix, &v) && v.ts > since &&
          !*out;
          store_iter_next(it)) {
         *out = v.is_moved;
@@ -167,8 +166,8 @@ static struct status *look(struct mvcc_iter *it, bool *out_found)
         mvcc_history_key(&it->history_key, it->key, it->ts);
         store_iter_seek(it->history, buf_slice(&it->history_key));
         found = store_iter_valid(it->history) &&
-                parse_history(store_iter_key(it->history), store_iter_value(it->history),
-                              slice_make(it->history_key.data, it->history_key.len - 8), &v);
+                mvcc_parse_history(store_iter_key(it->history), store_iter_value(it->history),
+                                   slice_make(it->history_key.data, it->history_key.len - 8), &v);
     }
     if (found) {
         it->version = v;

@@ -39,6 +39,10 @@ static inline uint8_t mvcc_flags(bool is_tombstone, bool is_moved)
     return (uint8_t)((is_tombstone ? MVCC_TOMBSTONE : 0) | (is_moved ? MVCC_MOVED : 0));
 }
 
+/* key is a whole 'h' key, prefix its part without the timestamp. False: another key's. */
+bool mvcc_parse_history(struct slice key, struct slice value, struct slice prefix,
+                        struct mvcc_version *out);
+
 /* Buffers that are reused from call to call; results point into them until the next call. */
 struct mvcc_scratch {
     struct buf key;

@@ -7,6 +7,7 @@
  */
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "export.h"
 #include "server_impl.h"
 
 struct at {
@@ -294,6 +295,18 @@ static struct status *on_changes(struct fiber *f, struct rpc_context *ctx, const
     return leave(&at, part_changes(f, at.part, ctx->arena, q, r));
 }
 
+static struct status *on_export(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__ExportRequest *q = request;
+    Sherd__V1__ExportReply *r = arena_alloc(ctx->arena, sizeof(*r));
+    sherd__v1__export_reply__init(r);
+    *out_reply = r;
+    struct at at;
+    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    return leave(&at, part_export(f, at.part, ctx->arena, q, r));
+}
+
 void service_register(struct shard_server *s)
 {
     struct rpc_node *n = s->o.rpc;
@@ -311,6 +324,7 @@ void service_register(struct shard_server *s)
     rpc_register(n, RPC_SHARD_CLOSE, on_close, s, false);
     rpc_register(n, RPC_SHARD_LOOKUP, on_lookup, s, false);
     rpc_register(n, RPC_SHARD_CHANGES, on_changes, s, false);
+    rpc_register(n, RPC_SHARD_EXPORT, on_export, s, false);
 }
 
 void service_unregister(struct shard_server *s)
@@ -321,4 +335,5 @@ void service_unregister(struct shard_server *s)
     rpc_register(s->o.rpc, RPC_SHARD_CLOSE, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_LOOKUP, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CHANGES, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_EXPORT, NULL, NULL, false);
 }

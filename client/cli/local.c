@@ -205,6 +205,7 @@ static struct status *write_config(const struct cluster *c, int number)
                "  locality: region=local,zone=node%d\n"
                "ports:\n  sql: %u\n  grpc: %u\n  raft: %u\n  http: %u\n"
                "storage:\n  data_dir: data\n"
+               "backup:\n  directories: [../..]\n"
                "sql:\n  %s\n"
                "log:\n  dir: log\n",
                number, LOOPBACK, number, port_of(c, number, PORT_SQL),

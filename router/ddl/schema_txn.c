@@ -920,6 +920,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
     change_init(&c, s->arena);
     crash_at(CRASH_SCHEMA_PREPARED);
     TRY(add_log(s, &c, commit));
+    c.txn.commit = commit;
     for (int i = 0; i < s->nlocks; i++) {
         struct slice key = key4(s, "table/", s->locks[i].table_id);
         change_compare(&c, key, s->locks[i].revision);

@@ -37,6 +37,7 @@ struct rpc_node;
     X(META_UPGRADE, 10, meta_upgrade_request, meta_upgrade_reply)                                  \
     X(META_ADVISORY, 11, meta_advisory_request, meta_advisory_reply)                               \
     X(META_NODE, 12, meta_node_request, meta_node_reply)                                           \
+    X(META_PAST, 19, meta_past_request, meta_past_reply)                                           \
     X(SHARD_READ, 20, read_request, read_reply)                                                    \
     X(SHARD_WRITE, 21, write_request, write_reply)                                                 \
     X(SHARD_REFRESH, 22, refresh_request, outcome_reply)                                           \
@@ -58,6 +59,8 @@ struct rpc_node;
     X(SHARD_CLOSE, 40, close_request, close_reply)                                                 \
     X(SHARD_LOOKUP, 41, query_request, outcome_reply)                                              \
     X(SHARD_CHANGES, 42, changes_request, changes_reply)                                           \
+    X(SHARD_EXPORT, 43, export_request, export_reply)                                              \
+    X(COORDINATOR_ARCHIVE, 49, archive_task, archive_piece)                                        \
     X(COORDINATOR_OUTCOME, 50, coordinator_query, outcome_reply)                                   \
     X(COORDINATOR_STATUS, 51, coordinator_query, outcome_reply)                                    \
     X(COORDINATOR_WAITS, 52, waits_request, waits_reply)                                           \

@@ -39,6 +39,11 @@
     X(TXN_REFRESH_BLIND, "a refresh moves the snapshot without looking at what was read")          \
     X(TXN_GC_EARLY, "versions are collected that snapshots in use need")                           \
     X(TXN_EARLY_COMMIT_TS, "the commit timestamp is fetched before the locks are granted")         \
+    X(BACKUP_NO_CLOSE, "a backup does not wait for commits at or below its timestamp")             \
+    X(BACKUP_NO_HOLD, "versions are collected that the next backup needs")                         \
+    X(BACKUP_NO_BASE, "of a new table only the rows written since the last backup are taken")      \
+    X(BACKUP_NO_PAST, "changes of the catalog between two backups are not kept")                   \
+    X(BACKUP_WIPE_EARLY, "a dropped table is wiped before the archives have its rows")             \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
 
 enum bug {
@@ -69,6 +74,10 @@ const char *bug_text(enum bug b);
     X(INDEX_ADDED, "an index is DELETE_ONLY, nothing is fenced or filled")                         \
     X(INDEX_WRITABLE, "an index is WRITE_ONLY, not fenced there or filled")                        \
     X(INDEX_FILLED, "it is filled and not yet PUBLIC")                                             \
+    X(BACKUP_NOTED, "a backup has noted how far it is")                                            \
+    X(BACKUP_WRITTEN, "its manifest is written, its job is not ended")                             \
+    X(RESTORE_NOTED, "a restore has noted how far it is")                                          \
+    X(RESTORE_FENCED, "its rows are written and fenced, its tables are not visible")               \
     X(JOB_UNDONE, "a job has given its tables back and not wiped what it had built")               \
     X(JOB_FINALIZED, "a committed job has finalized its rows and not wiped what was dropped")
 

@@ -29,6 +29,12 @@ struct config_rule { /* of sql.access */
     enum login_method method;
 };
 
+struct config_backup {
+    char **directories; /* folders of backups must lie below one of them */
+    int directory_count;
+    char *key_file, *credentials_file; /* or NULL */
+};
+
 struct config {
     char *cluster_name;
     uint64_t node_id; /* 1.. */
@@ -65,6 +71,7 @@ struct config {
     uint32_t statement_mb; /* largest SQL text */
     uint32_t workspace_mb; /* largest write set of a transaction */
     uint32_t transaction_locks;
+    struct config_backup backup;
 };
 
 struct status *config_load(const char *path, struct config **out_config) STATUS_MUST_CHECK;

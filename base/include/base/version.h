@@ -41,6 +41,7 @@
 #define VERSION_FEATURES(X)                                                                        \
     X(IDENTITY_4, 2, "a data directory that older releases refuse")                                \
     X(NODE_CHANGES, 2, "draining or removing a node")                                              \
+    X(BACKUP, 2, "a backup, a restore or a copy of a database")                                    \
     X(MERGE_IN_STEPS, 2, "a large commit that stops nobody")                                       \
     X(NULLS_NOT_DISTINCT, 2, "NULLS NOT DISTINCT")                                                 \
     X(MATCH_FULL, 2, "MATCH FULL of several columns")                                              \

@@ -27,6 +27,7 @@
  *                                    hash-sharded table (put it together with the table), SPLIT by hand
  *                                    (shard_id, split_key), FENCE of a former router incarnation,
  *                                    SCHEMA: a schema change of several steps (jobs.h), by a router
+ *   hold/, past/, archive/           of backups: past.c, router/archive/jobs.h
  *   counter/<kind>                   last allocated id (not in the watch)
  *   advisory/<u64 incarnation>       u64 node id of a router that may have advisory locks (not in the watch)
  * Uniqueness of a name is the compare "must not exist" on its name/ key.

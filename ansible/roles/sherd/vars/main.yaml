@@ -4,6 +4,7 @@ sherd_packages:
   - libboost-context1.74.0
   - libc6
   - libcrypt1
+  - libcurl4
   - libedit2
   - libgcc-s1
   - libgmp10
@@ -20,6 +21,7 @@ sherd_packages:
   - libstemmer0d
   - libuv1
   - libyaml-0-2
+  - libzstd1
   - zlib1g
 
 sherd_node_certs: "{{ sherd_config_dir ~ '/certs' if sherd_certs else '' }}"

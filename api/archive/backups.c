@@ -1,0 +1,384 @@
+/* The backups of a place: which there are, which a moment needs, whether they are whole, which may
+ * go. A chain is a full backup with the changes that follow it; chains share nothing. */
+#include "place.h"
+
+#include "base/scoped.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <time.h>
+
+#define COUNTER_BITS 20 /* of a timestamp, below its milliseconds */
+#define DAY_TS (UINT64_C(86400000) << COUNTER_BITS)
+enum { DIGITS = 16, VERIFY_WINDOW = 4 << 20 };
+
+const char *archive_time(struct arena *a, uint64_t ts)
+{
+    uint64_t ms = ts >> COUNTER_BITS;
+    time_t seconds = (time_t)(ms / 1000);
+    struct tm tm;
+    char text[32] = "";
+    (void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &tm));
+    return arena_printf(a, "%s.%03u+00", text, (unsigned)(ms % 1000));
+}
+
+struct moment moment_of_wall(int64_t wall_ms)
+{
+    const int64_t most = INT64_MAX >> COUNTER_BITS;
+    uint64_t first = (uint64_t)(wall_ms < 0 ? 0 : wall_ms > most ? most : wall_ms) << COUNTER_BITS;
+    return (struct moment){first, first + (1u << COUNTER_BITS) - 1};
+}
+
+/* ---- names ---- */
+
+/* The letter and a number behind it; moves on. */
+static bool read_number(const char **io_at, char letter, uint64_t *out)
+{
+    if (**io_at != letter || strspn(*io_at + 1, "0123456789abcdef") != DIGITS) {
+        return false;
+    }
+    *out = strtoull(*io_at + 1, NULL, 16);
+    *io_at += 1 + DIGITS;
+    return true;
+}
+
+static bool read_name(const char *name, struct backup_name *out)
+{
+    const char *at = name + 1;
+    out->name = name;
+    return name[0] == 'm' && read_number(&at, '/', &out->to) && read_number(&at, '-', &out->from) &&
+           read_number(&at, '-', &out->chain) && read_number(&at, '-', &out->job) &&
+           strcmp(at, out->chain == out->job ? ".full" : ".changes") == 0;
+}
+
+/* The job of "d/<job>/<file>"; 0: it is something else. */
+static uint64_t job_of(const char *name)
+{
+    const char *at = name + 1;
+    uint64_t job = 0;
+    bool is_ours = name[0] == 'd' && read_number(&at, '/', &job) && strrchr(at, '/') == at;
+    return is_ours ? job : 0;
+}
+
+static const char *folder_of(struct arena *a, uint64_t job)
+{
+    return arena_printf(a, "d/%016" PRIx64 "/", job);
+}
+
+char *manifest_name(struct arena *a, const Sherd__V1__ArchiveManifest *m)
+{
+    return arena_printf(a, "m/%016" PRIx64 "-%016" PRIx64 "-%016" PRIx64 "-%016" PRIx64 ".%s",
+                        m->to, m->from, m->chain, m->job, m->chain == m->job ? "full" : "changes");
+}
+
+static struct status *list_any(struct fiber *f, struct place *p, struct arena *a,
+                               struct backups *out)
+{
+    struct place_files files;
+    *out = (struct backups){0};
+    TRY(place_list(f, p, "m/", a, &files));
+    for (int i = 0; i < files.n; i++) {
+        TRY(ARENA_ROOM(a, out));
+        out->n += read_name(files.v[i].name, &out->v[out->n]);
+    }
+    return NULL;
+}
+
+struct status *backups_list(struct fiber *f, struct place *p, struct arena *a, struct backups *out)
+{
+    TRY(list_any(f, p, a, out));
+    return out->n > 0 ? NULL
+                      : status_sql(NOT_FOUND, "58P01", "there is no backup in \"%s\"", p->url);
+}
+
+/* ---- manifests ---- */
+
+static bool is_finished(const Sherd__V1__ArchiveSpace *s, uint64_t job)
+{
+    bool is_good = true;
+    for (size_t i = 0; i < s->n_pieces; i++) {
+        is_good &= s->pieces[i]->left == NULL;
+        for (size_t k = 0; k < s->pieces[i]->n_files; k++) {
+            is_good &= job_of(s->pieces[i]->files[k]->name) == job;
+        }
+    }
+    return is_good;
+}
+
+struct status *manifest_get(struct fiber *f, struct place *p, const char *name, struct arena *a,
+                            Sherd__V1__ArchiveManifest **out)
+{
+    TRY(place_get(f, p, name, &sherd__v1__archive_manifest__descriptor, a, (void **)out));
+    const Sherd__V1__ArchiveManifest *m = *out;
+    struct backup_name before;
+    bool is_full = m->chain == m->job;
+    bool is_good =
+        m->scope != NULL && m->job != 0 && strcmp(manifest_name(a, m), name) == 0 &&
+        (is_full || (read_name(m->previous, &before) && before.to == m->from && m->from < m->to));
+    for (size_t i = 0; i < m->n_spaces; i++) {
+        is_good &= is_finished(m->spaces[i], m->job) && (m->spaces[i]->has_base || !is_full);
+    }
+    return is_good ? NULL : block_damaged(name, "it contradicts itself");
+}
+
+const Sherd__V1__ArchiveSpace *manifest_space(const Sherd__V1__ArchiveManifest *m,
+                                              uint32_t table_id, uint32_t index_id)
+{
+    for (size_t low = 0, high = m->n_spaces; low < high;) {
+        size_t mid = (low + high) / 2;
+        const Sherd__V1__ArchiveSpace *s = m->spaces[mid];
+        if (s->table_id == table_id && s->index_id == index_id) {
+            return s;
+        }
+        if (s->table_id != table_id ? s->table_id < table_id : s->index_id < index_id) {
+            low = mid + 1;
+        } else {
+            high = mid;
+        }
+    }
+    return NULL;
+}
+
+uint64_t space_bytes(const Sherd__V1__ArchiveSpace *s)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < s->n_pieces; i++) {
+        for (size_t k = 0; k < s->pieces[i]->n_files; k++) {
+            bytes += s->pieces[i]->files[k]->bytes;
+        }
+    }
+    return bytes;
+}
+
+uint64_t manifest_bytes(const Sherd__V1__ArchiveManifest *m)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < m->n_spaces; i++) {
+        bytes += space_bytes(m->spaces[i]);
+    }
+    return bytes;
+}
+
+static struct status *find_piece(const struct place *p, const struct place_files *files,
+                                 const Sherd__V1__ArchivePiece *piece)
+{
+    for (size_t i = 0; i < piece->n_files; i++) {
+        const struct place_file *found = place_files_find(files, piece->files[i]->name);
+        if (found == NULL) {
+            return place_missing(p, piece->files[i]->name);
+        }
+        if (found->bytes != piece->files[i]->bytes) {
+            return block_damaged(found->name, "it has another size than its manifest says");
+        }
+    }
+    return NULL;
+}
+
+struct status *manifest_find_files(struct fiber *f, struct place *p,
+                                   const Sherd__V1__ArchiveManifest *m)
+{
+    SCOPED_ARENA(a);
+    struct place_files files;
+    TRY(place_list(f, p, folder_of(a, m->job), a, &files));
+    for (size_t i = 0; i < m->n_spaces; i++) {
+        for (size_t k = 0; k < m->spaces[i]->n_pieces; k++) {
+            TRY(find_piece(p, &files, m->spaces[i]->pieces[k]));
+        }
+    }
+    return NULL;
+}
+
+/* The one that changes go on from; it must have all that they lack. */
+static struct status *get_previous(struct fiber *f, struct place *p,
+                                   const Sherd__V1__ArchiveManifest *m, struct arena *a,
+                                   Sherd__V1__ArchiveManifest **out)
+{
+    TRY(manifest_get(f, p, m->previous, a, out));
+    for (size_t i = 0; i < m->n_spaces; i++) {
+        const Sherd__V1__ArchiveSpace *s = m->spaces[i];
+        if (!s->has_base && manifest_space(*out, s->table_id, s->index_id) == NULL) {
+            return block_damaged(m->previous, "it lacks a table that the next backup needs");
+        }
+    }
+    return NULL;
+}
+
+/* ---- what a moment needs ---- */
+
+struct status *chain_load(struct fiber *f, struct place *p, struct arena *a, struct chain *c)
+{
+    TRY(ARENA_ROOM(a, c));
+    TRY(manifest_get(f, p, c->name, a, &c->v[0]));
+    for (c->n = 1; c->v[c->n - 1]->chain != c->v[c->n - 1]->job; c->n++) {
+        SCOPED_ARENA(scratch);
+        Sherd__V1__ArchiveManifest *m;
+        TRY(get_previous(f, p, c->v[c->n - 1], scratch, &m));
+        size_t kept = 0;
+        for (size_t i = 0; i < m->n_spaces; i++) { /* those that matter further on */
+            Sherd__V1__ArchiveSpace *s = m->spaces[i];
+            if (manifest_space(c->v[0], s->table_id, s->index_id) != NULL) {
+                s->n_pieces = space_bytes(s) > 0 ? s->n_pieces : 0;
+                m->spaces[kept++] = s;
+            }
+        }
+        m->n_spaces = kept;
+        m->n_catalog = 0;
+        TRY(ARENA_ROOM(a, c));
+        TRY(pb_copy(m, a, (void **)&c->v[c->n]));
+    }
+    return NULL;
+}
+
+static struct status *out_of_reach(struct arena *a, const struct backups *l, const char *label,
+                                   struct moment at)
+{
+    for (int i = 1; i < l->n; i++) {
+        if (l->v[i - 1].to < at.first && at.last < l->v[i].from) {
+            return status_hint(
+                status_sql(INVALID, "55000", "archive \"%s\" has a hole from %s to %s", label,
+                           archive_time(a, l->v[i - 1].to), archive_time(a, l->v[i].from)),
+                "Restore to a moment before or after it. Changes are kept only by an archive that "
+                "has its hold.");
+        }
+    }
+    return status_hint(status_new(INVALID, "archive \"%s\" reaches from %s to %s", label,
+                                  archive_time(a, l->v[0].from),
+                                  archive_time(a, l->v[l->n - 1].to)),
+                       "Choose a moment inside. BACKUP brings an archive up to the present.");
+}
+
+struct status *chain_find(struct fiber *f, struct place *p, const char *label, struct moment at,
+                          struct arena *a, struct chain *out)
+{
+    struct backups l;
+    TRY(backups_list(f, p, a, &l));
+    *out = (struct chain){0};
+    for (int i = 0; i < l.n && out->moment < at.last; i++) {
+        if (l.v[i].from <= at.last && l.v[i].to >= at.first) {
+            out->name = l.v[i].name;
+            out->moment = l.v[i].to < at.last ? l.v[i].to : at.last;
+        }
+    }
+    return out->name != NULL ? chain_load(f, p, a, out) : out_of_reach(a, &l, label, at);
+}
+
+/* ---- verifying ---- */
+
+static struct status *verify_one(struct fiber *f, struct place *p, const char *name, bool is_quick,
+                                 uint64_t *io_bytes)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__ArchiveManifest *m, *before;
+    TRY(manifest_get(f, p, name, a, &m));
+    TRY(m->chain != m->job ? get_previous(f, p, m, a, &before) : NULL);
+    TRY(manifest_find_files(f, p, m));
+    *io_bytes += is_quick ? manifest_bytes(m) : 0;
+    for (size_t i = 0; i < m->n_spaces && !is_quick; i++) {
+        SCOPED_ARENA(scratch);
+        struct slice block = {0};
+        struct rows_reader *r = rows_reader_open(scratch, p, m->spaces[i], block, VERIFY_WINDOW);
+        do {
+            TRY(rows_reader_next(f, r, &block, io_bytes));
+        } while (block.len > 0);
+    }
+    return NULL;
+}
+
+struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, int *out_count,
+                              uint64_t *out_bytes)
+{
+    SCOPED_ARENA(a);
+    struct backups l, now;
+    void *identity;
+    TRY(backups_list(f, p, a, &l));
+    TRY(place_get(f, p, ARCHIVE_IDENTITY, &sherd__v1__archive_identity__descriptor, a, &identity));
+    *out_bytes = 0;
+    *out_count = 0;
+    for (int i = 0; i < l.n; i++) {
+        SCOPED_ARENA(scratch);
+        struct status *st = verify_one(f, p, l.v[i].name, is_quick, out_bytes);
+        bool has_expired =
+            status_is(st, STATUS_NOT_FOUND) && !status_consume(backups_list(f, p, scratch, &now));
+        for (int k = 0; has_expired && k < now.n; k++) {
+            has_expired = now.v[k].job != l.v[i].job;
+        }
+        TRY(has_expired ? NULL : st);
+        *out_count += !status_consume(st);
+    }
+    return NULL;
+}
+
+/* ---- deleting ---- */
+
+static bool has_job(const struct backups *l, uint64_t job)
+{
+    for (int i = 0; i < l->n; i++) {
+        if (l->v[i].job == job) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The files in the folder whose jobs began before `before` and are not among `kept`. */
+static struct status *sweep(struct fiber *f, struct place *p, const char *folder,
+                            const struct backups *kept, uint64_t before)
+{
+    SCOPED_ARENA(a);
+    struct place_files files;
+    uint64_t job = 0;
+    bool goes = false;
+    TRY(place_list(f, p, folder, a, &files));
+    for (int i = 0; i < files.n; i++) {
+        if (job_of(files.v[i].name) != job) {
+            job = job_of(files.v[i].name);
+            goes = job != 0 && job < before && !has_job(kept, job);
+        }
+        TRY(goes ? place_remove(f, p, files.v[i].name) : NULL);
+    }
+    return NULL;
+}
+
+struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
+                              uint64_t *out_begin)
+{
+    SCOPED_ARENA(a);
+    struct backups l, kept = {0};
+    TRY(backups_list(f, p, a, &l));
+    for (int i = l.n - 1; i >= 0; i--) { /* newest first: what is left is always whole */
+        bool stays = kept.n == 0 || l.v[i].to >= moment_of_wall(wall_ms).first;
+        for (int k = kept.n - 1; k >= 0 && !stays; k--) {
+            stays = kept.v[k].chain == l.v[i].chain;
+        }
+        if (stays) {
+            TRY(ARENA_ROOM(a, &kept));
+            kept.v[kept.n++] = l.v[i];
+            *out_begin = l.v[i].from;
+        } else {
+            TRY(place_remove(f, p, l.v[i].name));
+            TRY(sweep(f, p, folder_of(a, l.v[i].job), &kept, UINT64_MAX));
+        }
+    }
+    uint64_t newest = l.v[l.n - 1].job; /* now and then: what crashes have left behind */
+    return kept.n < l.n && newest > DAY_TS ? sweep(f, p, "d/", &kept, newest - DAY_TS) : NULL;
+}
+
+struct status *backups_abandon(struct fiber *f, struct place *p, uint64_t job)
+{
+    SCOPED_ARENA(a);
+    struct backups l;
+    TRY(list_any(f, p, a, &l));
+    return sweep(f, p, folder_of(a, job), &l, UINT64_MAX);
+}
+
+struct status *backups_remove(struct fiber *f, struct place *p)
+{
+    SCOPED_ARENA(a);
+    struct backups l;
+    TRY(list_any(f, p, a, &l));
+    for (; l.n > 0; l.n--) {
+        TRY(place_remove(f, p, l.v[l.n - 1].name));
+    }
+    TRY(sweep(f, p, "d/", &l, UINT64_MAX));
+    return place_remove(f, p, ARCHIVE_IDENTITY);
+}

@@ -1,0 +1,178 @@
+/* See block.h. The wrapper of zstd. */
+#include "block.h"
+
+#include "base/scoped.h"
+
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <openssl/rand.h>
+#include <openssl/sha.h>
+#include <xxhash.h>
+#include <zstd.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define MAGIC "SHERDARC"
+enum { FORMAT = 1, LEVEL = 1, SALT = 16, TAG = 16 };
+enum { AT_FORMAT = 8, AT_KEY = 12, AT_SALT = 20, AT_STORED = 36, AT_PLAIN = 40 };
+
+struct status *block_keys_add(struct block_keys *keys, const char *text)
+{
+    static const unsigned char label[] = "sherd key";
+    if (keys->n == BLOCK_KEYS_MAX) {
+        return status_new(INVALID, "more than %d keys", BLOCK_KEYS_MAX);
+    }
+    struct block_key *k = &keys->v[keys->n];
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    size_t len = 0;
+    if (OPENSSL_hexstr2buf_ex(k->secret, sizeof(k->secret), &len, text, '\0') != 1 ||
+        len != sizeof(k->secret) ||
+        HMAC(EVP_sha256(), k->secret, (int)len, label, sizeof(label) - 1, digest, NULL) == NULL) {
+        return status_hint(status_new(INVALID, "a key is 64 hexadecimal digits"),
+                           "\"openssl rand -hex 32\" makes one.");
+    }
+    k->id = get_u64(digest) | 1;
+    keys->n++;
+    return NULL;
+}
+
+struct status *block_keys_find(const struct block_keys *keys, uint64_t id,
+                               const struct block_key **out)
+{
+    *out = NULL;
+    for (int i = 0; i < keys->n; i++) {
+        *out = keys->v[i].id == id ? &keys->v[i] : *out;
+    }
+    if (id == 0 || *out != NULL) {
+        return NULL;
+    }
+    return status_hint(status_sql(DENIED, "28000",
+                                  "the archive is encrypted with key %016" PRIx64
+                                  ", which is not in backup.key_file",
+                                  id),
+                       "Add that key to the file; the first key goes on writing.");
+}
+
+struct status *block_damaged(const char *name, const char *what)
+{
+    return status_hint(status_new(CORRUPT, "damaged file \"%s\": %s", name, what),
+                       "Restore to a moment before that backup, or after a later full one.");
+}
+
+/* What the tag covers beside the data. */
+static void context_put(struct buf *out, const uint8_t *head, const char *name, uint64_t offset)
+{
+    buf_put(out, head, BLOCK_HEAD);
+    buf_put_u64(out, offset);
+    buf_put_cstr(out, name);
+}
+
+static void sum(struct slice context, struct slice data, uint8_t *out_tag)
+{
+    XXH128_hash_t h =
+        XXH3_128bits_withSeed(data.data, data.len, XXH3_64bits(context.data, context.len));
+    set_u64(out_tag, h.high64);
+    set_u64(out_tag + 8, h.low64);
+}
+
+/* In place; the tag lies behind the data. */
+static bool cipher(const struct block_key *key, struct slice context, uint8_t *data, size_t len,
+                   bool is_sealing)
+{
+    static const uint8_t nonce[12];
+    uint8_t own[SHA256_DIGEST_LENGTH], *tag = data + len;
+    int n;
+    EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
+    bool is_good = c != NULL &&
+                   HMAC(EVP_sha256(), key->secret, sizeof(key->secret), context.data + AT_SALT,
+                        SALT, own, NULL) != NULL &&
+                   EVP_CipherInit_ex(c, EVP_aes_256_gcm(), NULL, own, nonce, is_sealing) == 1 &&
+                   EVP_CipherUpdate(c, NULL, &n, context.data, (int)context.len) == 1 &&
+                   EVP_CipherUpdate(c, data, &n, data, (int)len) == 1 &&
+                   (is_sealing || EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_SET_TAG, TAG, tag) == 1) &&
+                   EVP_CipherFinal_ex(c, tag, &n) == 1 &&
+                   (!is_sealing || EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_GET_TAG, TAG, tag) == 1);
+    EVP_CIPHER_CTX_free(c);
+    OPENSSL_cleanse(own, sizeof(own));
+    return is_good;
+}
+
+struct status *block_seal(const struct block_key *key, const char *name, struct slice plain,
+                          struct buf *file)
+{
+    SCOPED_BUF(context);
+    size_t room = ZSTD_compressBound(plain.len);
+    if (BLOCK_HEAD + room + TAG > BLOCK_BYTES_MAX) {
+        return status_sql(LIMIT, "54000", "file \"%s\" would have %zu bytes", name, plain.len);
+    }
+    buf_reserve(file, BLOCK_HEAD + room + TAG);
+    uint8_t *head = file->data + file->len, *data = head + BLOCK_HEAD;
+    size_t stored = ZSTD_compress(data, room, plain.data, plain.len, LEVEL);
+    memset(head, 0, BLOCK_HEAD);
+    if (ZSTD_isError(stored) || (key != NULL && RAND_bytes(head + AT_SALT, SALT) != 1)) {
+        return status_new(INTERNAL, "could not make a block of file \"%s\"", name);
+    }
+    memcpy(head, MAGIC, sizeof(MAGIC));
+    set_u32(head + AT_FORMAT, FORMAT);
+    set_u64(head + AT_KEY, key != NULL ? key->id : 0);
+    set_u32(head + AT_STORED, (uint32_t)stored);
+    set_u32(head + AT_PLAIN, (uint32_t)plain.len);
+    context_put(&context, head, name, file->len);
+    if (key == NULL) {
+        sum(buf_slice(&context), slice_make(data, stored), data + stored);
+    } else if (!cipher(key, buf_slice(&context), data, stored, true)) {
+        return status_new(INTERNAL, "could not encrypt file \"%s\"", name);
+    }
+    file->len += BLOCK_HEAD + stored + TAG;
+    return NULL;
+}
+
+size_t block_size(struct slice bytes)
+{
+    return bytes.len < BLOCK_HEAD ? BLOCK_HEAD
+                                  : BLOCK_HEAD + (size_t)get_u32(bytes.data + AT_STORED) + TAG;
+}
+
+static bool unseal(const struct block_key *key, struct slice context, struct slice block,
+                   struct buf *out)
+{
+    SCOPED_BUF(copy);
+    struct slice data = slice_make(block.data + BLOCK_HEAD, block.len - BLOCK_HEAD - TAG);
+    size_t len = get_u32(block.data + AT_PLAIN);
+    bool is_good;
+    if (key == NULL) {
+        uint8_t tag[TAG];
+        sum(context, data, tag);
+        is_good = memcmp(tag, data.data + data.len, TAG) == 0;
+    } else {
+        buf_put(&copy, data.data, data.len + TAG);
+        data.data = copy.data;
+        is_good = cipher(key, context, copy.data, data.len, false);
+    }
+    buf_clear(out);
+    buf_reserve(out, 1);
+    return is_good && len <= BLOCK_BYTES_MAX &&
+           ZSTD_decompress(buf_extend(out, len), len, data.data, data.len) == len;
+}
+
+struct status *block_open(const struct block_keys *keys, const char *name, uint64_t offset,
+                          struct slice block, struct buf *out)
+{
+    SCOPED_BUF(context);
+    char where[48];
+    const struct block_key *key;
+    (void)snprintf(where, sizeof(where), "the block at byte %" PRIu64, offset);
+    if (block.len != block_size(block) || memcmp(block.data, MAGIC, AT_FORMAT) != 0) {
+        return block_damaged(name, where);
+    }
+    if (get_u32(block.data + AT_FORMAT) != FORMAT) {
+        return status_hint(status_new(UNSUPPORTED, "file \"%s\" has the unknown format %u", name,
+                                      get_u32(block.data + AT_FORMAT)),
+                           "It is damaged, or a later release has written it.");
+    }
+    TRY(status_wrap(block_keys_find(keys, get_u64(block.data + AT_KEY), &key), "file \"%s\"",
+                    name));
+    context_put(&context, block.data, name, offset);
+    return unseal(key, buf_slice(&context), block, out) ? NULL : block_damaged(name, where);
+}

@@ -1,0 +1,43 @@
+/*
+ * Blocks: compressed, checked, perhaps encrypted. Any thread.
+ *
+ *   "SHERDARC" | format u32 = 1 | key id u64, 0: none | salt 16 | stored length u32 |
+ *   plain length u32 | data, by zstd | tag 16
+ *
+ * With a key, data and tag are those of AES-256-GCM under HMAC-SHA256(key, salt): no two blocks
+ * share that, so the nonce is zero. Without one the tag is XXH3-128. Both tags also cover the head,
+ * the name of the file and the offset, so that no block can stand in for another.
+ */
+#ifndef API_ARCHIVE_BLOCK_H
+#define API_ARCHIVE_BLOCK_H
+
+#include "base/buf.h"
+
+enum { BLOCK_HEAD = 44, BLOCK_BYTES_MAX = 128 << 20, BLOCK_KEYS_MAX = 64 };
+
+struct block_key {
+    uint64_t id;
+    uint8_t secret[32];
+};
+
+struct block_keys {
+    struct block_key v[BLOCK_KEYS_MAX];
+    int n;
+};
+
+/* 64 hexadecimal digits. */
+struct status *block_keys_add(struct block_keys *keys, const char *text) STATUS_MUST_CHECK;
+/* 28000 when it is not there. Of id 0: NULL. */
+struct status *block_keys_find(const struct block_keys *keys, uint64_t id,
+                               const struct block_key **out) STATUS_MUST_CHECK;
+
+/* Appends a block to the file's bytes. key may be NULL. */
+struct status *block_seal(const struct block_key *key, const char *name, struct slice plain,
+                          struct buf *file) STATUS_MUST_CHECK;
+/* The length of the block that these bytes begin; BLOCK_HEAD while they do not tell. */
+size_t block_size(struct slice bytes);
+struct status *block_open(const struct block_keys *keys, const char *name, uint64_t offset,
+                          struct slice block, struct buf *out) STATUS_MUST_CHECK;
+struct status *block_damaged(const char *name, const char *what);
+
+#endif

@@ -1,0 +1,227 @@
+/* Places of any kind: their keys, their thread, and files that hold a message. */
+#include "place.h"
+
+#include "base/scoped.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+struct aside {
+    struct status *(*fn)(void *arg);
+    void *arg;
+    struct status *st;
+};
+
+static void aside_run(void *arg)
+{
+    struct aside *x = arg;
+    x->st = x->fn(x->arg);
+}
+
+struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn)(void *arg),
+                           void *arg)
+{
+    if (f == NULL) {
+        return fn(arg);
+    }
+    TRY(fiber_check(f));
+    if (p->worker == NULL) {
+        p->worker = worker_create(fiber_loop(f), "backup");
+    }
+    struct aside x = {.fn = fn, .arg = arg};
+    fiber_run_on(f, p->worker, aside_run, &x);
+    return x.st;
+}
+
+struct status *place_missing(const struct place *p, const char *name)
+{
+    return status_sql(NOT_FOUND, "58P01", "file \"%s\" is missing in \"%s\"", name, p->url);
+}
+
+/* ---- opening ---- */
+
+struct status *secrets_read(const char *path, struct status *(*fn)(void *ctx, const char *line),
+                            void *ctx)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return status_new(IO, "could not read \"%s\": %s", path, strerror(errno));
+    }
+    struct stat s;
+    struct status *st = NULL;
+    if (fstat(fileno(file), &s) != 0 || (s.st_mode & S_IRWXO) != 0) {
+        st = status_hint(status_new(DENIED, "\"%s\" is open to all users of the machine", path),
+                         "Take their rights away: chmod o-rwx.");
+    }
+    char line[4096];
+    for (int number = 1; st == NULL && fgets(line, sizeof(line), file) != NULL; number++) {
+        size_t n = 0;
+        for (const char *c = line; *c != '\0'; c++) {
+            if (!isspace((unsigned char)*c)) {
+                line[n++] = *c;
+            }
+        }
+        line[n] = '\0';
+        st = n == 0 || line[0] == '#' ? NULL : status_wrap(fn(ctx, line), "%s:%d", path, number);
+    }
+    explicit_bzero(line, sizeof(line));
+    (void)fclose(file);
+    return st;
+}
+
+static struct status *take_key(void *keys, const char *line)
+{
+    return block_keys_add(keys, line);
+}
+
+static struct status *open_now(void *arg)
+{
+    struct place *p = arg;
+    if (p->config->key_file != NULL) {
+        TRY(secrets_read(p->config->key_file, take_key, &p->keys));
+        if (p->keys.n == 0) {
+            return status_new(INVALID, "\"%s\" holds no key", p->config->key_file);
+        }
+        p->key = &p->keys.v[0];
+    }
+    return p->ops->open(p, strstr(p->url, "://") + 3);
+}
+
+static void place_close(void *arg)
+{
+    struct place *p = arg;
+    if (p->worker != NULL) {
+        worker_destroy(p->worker);
+    }
+    if (p->state != NULL) {
+        p->ops->close(p->state);
+    }
+    explicit_bzero(&p->keys, sizeof(p->keys));
+}
+
+struct status *place_open(struct fiber *f, struct arena *a, const char *url,
+                          const struct config_backup *config, struct place **out)
+{
+    bool is_folder = strncmp(url, "file:///", 8) == 0;
+    if (!is_folder && strncmp(url, "s3://", 5) != 0) {
+        return status_hint(status_new(INVALID, "\"%s\" is no place for backups", url),
+                           "Write file:///folder or s3://bucket/prefix?endpoint=https://host.");
+    }
+    struct place *p = ARENA_NEW(a, struct place);
+    p->url = arena_strdup(a, url);
+    p->config = config;
+    p->ops = is_folder ? &place_folder_ops : &place_s3_ops;
+    arena_on_free(a, place_close, p);
+    *out = p;
+    return place_aside(f, p, open_now, p);
+}
+
+static struct status *make_now(void *arg)
+{
+    struct place *p = arg;
+    return p->ops->make(p);
+}
+
+struct status *place_make(struct fiber *f, struct place *p)
+{
+    return p->ops->make != NULL ? place_aside(f, p, make_now, p) : NULL;
+}
+
+uint64_t place_key(const struct place *p)
+{
+    return p->key != NULL ? p->key->id : 0;
+}
+
+struct status *place_use_key(struct place *p, uint64_t key_id)
+{
+    return block_keys_find(&p->keys, key_id, &p->key);
+}
+
+/* ---- files ---- */
+
+struct request {
+    struct place *p;
+    const char *name;
+    struct buf *bytes;
+};
+
+static struct status *put_now(void *arg)
+{
+    const struct request *q = arg;
+    SCOPED_BUF(file);
+    TRY(block_seal(q->p->key, q->name, buf_slice(q->bytes), &file));
+    return q->p->ops->put(q->p, q->name, buf_slice(&file));
+}
+
+struct status *place_put(struct fiber *f, struct place *p, const char *name, const void *message)
+{
+    SCOPED_BUF(bytes);
+    pb_pack(message, &bytes);
+    return place_aside(f, p, put_now, &(struct request){p, name, &bytes});
+}
+
+static struct status *get_now(void *arg)
+{
+    const struct request *q = arg;
+    SCOPED_BUF(file);
+    TRY(q->p->ops->get(q->p, q->name, 0, BLOCK_BYTES_MAX, &file));
+    return block_open(&q->p->keys, q->name, 0, buf_slice(&file), q->bytes);
+}
+
+struct status *place_get(struct fiber *f, struct place *p, const char *name,
+                         const ProtobufCMessageDescriptor *d, struct arena *a, void **out)
+{
+    SCOPED_BUF(bytes);
+    TRY(place_aside(f, p, get_now, &(struct request){p, name, &bytes}));
+    return status_wrap(pb_unpack(d, a, buf_slice(&bytes), out), "file \"%s\"", name);
+}
+
+static struct status *remove_now(void *arg)
+{
+    const struct request *q = arg;
+    return q->p->ops->remove(q->p, q->name);
+}
+
+struct status *place_remove(struct fiber *f, struct place *p, const char *name)
+{
+    return place_aside(f, p, remove_now, &(struct request){p, name, NULL});
+}
+
+static struct status *list_now(void *arg)
+{
+    const struct request *q = arg;
+    return q->p->ops->list(q->p, q->name, q->bytes);
+}
+
+static int by_name(const void *x, const void *y)
+{
+    return strcmp(((const struct place_file *)x)->name, ((const struct place_file *)y)->name);
+}
+
+struct status *place_list(struct fiber *f, struct place *p, const char *folder, struct arena *a,
+                          struct place_files *out)
+{
+    SCOPED_BUF(bytes);
+    *out = (struct place_files){0};
+    TRY(place_aside(f, p, list_now, &(struct request){p, folder, &bytes}));
+    if (bytes.len == 0) {
+        return NULL;
+    }
+    struct reader r;
+    for (reader_init(&r, buf_slice(&bytes)); reader_left(&r) > 0 && reader_ok(&r); out->n++) {
+        TRY(ARENA_ROOM(a, out));
+        out->v[out->n].name = arena_strdup(a, read_cstr(&r));
+        out->v[out->n].bytes = read_u64(&r);
+    }
+    qsort(out->v, (size_t)out->n, sizeof(*out->v), by_name);
+    return NULL;
+}
+
+const struct place_file *place_files_find(const struct place_files *l, const char *name)
+{
+    struct place_file wanted = {.name = name};
+    return l->n == 0 ? NULL : bsearch(&wanted, l->v, (size_t)l->n, sizeof(*l->v), by_name);
+}

@@ -1,0 +1,163 @@
+/*
+ * The files of backups and the places where they lie: what servers and the command line share.
+ *
+ *   sherd-archive                       ArchiveIdentity
+ *   m/<to>-<from>-<chain>-<job>.full    ArchiveManifest; or .changes. Numbers have 16 hex digits
+ *   d/<job>/<random>                    versions of rows
+ *
+ * A file is whole or not there. A manifest is written after the files that it names. Each file is
+ * a row of blocks (archive/block.h); a message takes one. A block of rows holds
+ *
+ *   bytes key | timestamp u64 | deleted u8 | bytes row       by key, then newest first
+ *
+ * Thread rule: with a fiber, what blocks or computes is done on a thread of the place. Programs
+ * without a loop pass NULL. Objects live as long as the arena that they were opened in.
+ */
+#ifndef API_ARCHIVE_H
+#define API_ARCHIVE_H
+
+#include "api/pb.h"
+#include "base/config.h"
+#include "base/fiber.h"
+
+#include "sherd/v1/archive.pb-c.h"
+
+#define ARCHIVE_IDENTITY "sherd-archive"
+
+static inline struct slice archive_slice(ProtobufCBinaryData b)
+{
+    return slice_make(b.data, b.len);
+}
+
+static inline ProtobufCBinaryData archive_bytes(struct slice s)
+{
+    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
+}
+
+/* ---- places ---- */
+
+struct place;
+
+/* "file:///folder" or "s3://bucket/prefix?endpoint=...&region=...&credentials=...". */
+struct status *place_open(struct fiber *f, struct arena *a, const char *url,
+                          const struct config_backup *config, struct place **out) STATUS_MUST_CHECK;
+/* Makes the folder. Nothing else does, so that one that has vanished is noticed. */
+struct status *place_make(struct fiber *f, struct place *p) STATUS_MUST_CHECK;
+/* The key that it writes with, at first that of the key file's first line; 0: none. */
+uint64_t place_key(const struct place *p);
+struct status *place_use_key(struct place *p, uint64_t key_id) STATUS_MUST_CHECK;
+
+struct status *place_put(struct fiber *f, struct place *p, const char *name,
+                         const void *message) STATUS_MUST_CHECK;
+/* NOT_FOUND: there is no such file. */
+struct status *place_get(struct fiber *f, struct place *p, const char *name,
+                         const ProtobufCMessageDescriptor *d, struct arena *a,
+                         void **out) STATUS_MUST_CHECK;
+struct status *place_remove(struct fiber *f, struct place *p, const char *name) STATUS_MUST_CHECK;
+
+/* ---- versions of rows ---- */
+
+struct row_version {
+    struct slice key, row; /* key is empty behind the last one */
+    uint64_t ts;
+    bool is_deleted;
+};
+
+static inline void row_version_put(struct buf *out, const struct row_version *v)
+{
+    buf_put_bytes(out, v->key);
+    buf_put_u64(out, v->ts);
+    buf_put_u8(out, v->is_deleted);
+    buf_put_bytes(out, v->row);
+}
+
+static inline bool row_version_read(struct reader *r, struct row_version *out)
+{
+    out->key = read_bytes(r);
+    out->ts = read_u64(r);
+    out->is_deleted = read_u8(r) != 0;
+    out->row = read_bytes(r);
+    return reader_ok(r) && out->key.len > 0;
+}
+
+struct rows_writer;
+struct rows_writer *rows_writer_open(struct arena *a, struct place *p, uint64_t job,
+                                     uint64_t random);
+struct status *rows_writer_add(struct fiber *f, struct rows_writer *w,
+                               struct slice versions) STATUS_MUST_CHECK;
+struct status *rows_writer_finish(struct fiber *f, struct rows_writer *w,
+                                  Sherd__V1__ArchiveFile **out) STATUS_MUST_CHECK;
+
+/* Reads the files of a space, checking all that can be checked. Those that end at or before the key
+ * `after` are passed over. window: bytes to fetch at once. */
+struct rows_reader;
+struct rows_reader *rows_reader_open(struct arena *a, struct place *p,
+                                     const Sherd__V1__ArchiveSpace *space, struct slice after,
+                                     size_t window);
+/* The next block, valid until the next call; empty at the end. Adds to *io_bytes what it has passed
+ * of the files. */
+struct status *rows_reader_next(struct fiber *f, struct rows_reader *r, struct slice *out,
+                                uint64_t *io_bytes) STATUS_MUST_CHECK;
+
+/* ---- the backups of a place ---- */
+
+struct backup_name {
+    const char *name;
+    uint64_t to, from, chain, job; /* a full backup: chain == job */
+};
+
+struct backups {
+    struct backup_name *v; /* by `to` */
+    int n, cap;
+};
+
+/* "2026-12-18 10:05:00.123+00" */
+const char *archive_time(struct arena *a, uint64_t ts);
+char *manifest_name(struct arena *a, const Sherd__V1__ArchiveManifest *m);
+struct status *manifest_get(struct fiber *f, struct place *p, const char *name, struct arena *a,
+                            Sherd__V1__ArchiveManifest **out) STATUS_MUST_CHECK;
+const Sherd__V1__ArchiveSpace *manifest_space(const Sherd__V1__ArchiveManifest *m,
+                                              uint32_t table_id, uint32_t index_id); /* or NULL */
+uint64_t space_bytes(const Sherd__V1__ArchiveSpace *s);
+uint64_t manifest_bytes(const Sherd__V1__ArchiveManifest *m);
+/* Whether the files that it names are there, in their sizes. */
+struct status *manifest_find_files(struct fiber *f, struct place *p,
+                                   const Sherd__V1__ArchiveManifest *m) STATUS_MUST_CHECK;
+
+/* NOT_FOUND when there is none. */
+struct status *backups_list(struct fiber *f, struct place *p, struct arena *a,
+                            struct backups *out) STATUS_MUST_CHECK;
+
+/* Of a restore: the latest timestamp from `first` to `last` that the backups have. */
+struct moment {
+    uint64_t first, last;
+};
+#define MOMENT_NEWEST ((struct moment){0, UINT64_MAX})
+struct moment moment_of_wall(int64_t wall_ms);
+
+struct chain {        /* what a restore reads */
+    const char *name; /* of v[0] */
+    uint64_t moment;
+    Sherd__V1__ArchiveManifest **v; /* newest first; only that one has its catalog */
+    int n, cap;
+};
+/* label: what messages call the place. */
+struct status *chain_find(struct fiber *f, struct place *p, const char *label, struct moment at,
+                          struct arena *a, struct chain *out) STATUS_MUST_CHECK;
+/* By its name. */
+struct status *chain_load(struct fiber *f, struct place *p, struct arena *a,
+                          struct chain *c) STATUS_MUST_CHECK;
+
+/* Reads all files; is_quick: only the manifests. */
+struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, int *out_count,
+                              uint64_t *out_bytes) STATUS_MUST_CHECK;
+/* Deletes the backups that no moment from that time on needs, but never the newest chain.
+ * *out_begin: the first timestamp that is left. */
+struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
+                              uint64_t *out_begin) STATUS_MUST_CHECK;
+/* The files of a job, unless it has a manifest. */
+struct status *backups_abandon(struct fiber *f, struct place *p, uint64_t job) STATUS_MUST_CHECK;
+/* All of them. What else lies there stays. */
+struct status *backups_remove(struct fiber *f, struct place *p) STATUS_MUST_CHECK;
+
+#endif

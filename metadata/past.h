@@ -1,0 +1,16 @@
+/* Holds and the past of the catalog: see past.c. */
+#ifndef METADATA_PAST_H
+#define METADATA_PAST_H
+
+#include "server_impl.h"
+
+uint64_t meta_oldest_hold(const struct omap *map); /* UINT64_MAX: there is none */
+/* Before the key is changed; before a change is made; after it. */
+void meta_past_note_key(const struct meta_server *s, struct meta_batch *b, struct slice key);
+void meta_past_note(const struct meta_server *s, struct meta_batch *b,
+                    const Sherd__V1__MetaTxnRequest *r);
+void meta_past_forget(struct meta_batch *b, const Sherd__V1__MetaTxnRequest *r);
+struct status *meta_handle_past(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                void **out_reply, struct meta_server *s);
+
+#endif
