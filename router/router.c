@@ -4,6 +4,7 @@
  */
 #include "router_internal.h"
 
+#include "archive/archive.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "ddl/schema_txn.h"
@@ -100,6 +101,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     table_users_register(r);
     advisory_start(r);
     notify_start(r);
+    archiver_start(r);
     schema_jobs_start(r);
     databases_start(f, r);
     temporary_sweep(r);
@@ -119,6 +121,7 @@ void router_destroy(struct fiber *f, struct router *r)
     }
     r->is_closing = true;
     schema_jobs_wake(r);
+    archiver_stop(r);
     cond_broadcast(&r->advisory.woken);
     cond_broadcast(&r->notify.woken);
     while (r->background > 0) {
@@ -133,6 +136,7 @@ void router_destroy(struct fiber *f, struct router *r)
     table_users_unregister(r);
     advisory_stop(r);
     notify_stop(r);
+    archiver_free(r);
     mem_free(r->ended);
     admission_deinit(&r->admission);
     plan_cache_destroy(r->plans);

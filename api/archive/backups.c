@@ -29,6 +29,22 @@ struct moment moment_of_wall(int64_t wall_ms)
     return (struct moment){first, first + (1u << COUNTER_BITS) - 1};
 }
 
+uint64_t archive_duration_ms(const char *text)
+{
+    static const struct {
+        const char *name;
+        uint64_t ms;
+    } units[] = {{"ms", 1},      {"s", 1000},    {"m", 60000},
+                 {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
+    size_t digits = strspn(text, "0123456789");
+    for (size_t i = 0; digits <= 9 && i < sizeof(units) / sizeof(*units); i++) {
+        if (strcmp(text + digits + (text[digits] == ' '), units[i].name) == 0) {
+            return strtoull(text, NULL, 10) * units[i].ms;
+        }
+    }
+    return 0;
+}
+
 /* ---- names ---- */
 
 /* The letter and a number behind it; moves on. */

@@ -24,6 +24,8 @@ int command_sql(int argc, char **argv);
 int command_status(int argc, char **argv);
 int command_local(int argc, char **argv);
 int command_node(int argc, char **argv);
+int command_backup(int argc, char **argv);
+int command_restore(int argc, char **argv);
 int command_upgrade(int argc, char **argv);
 
 /* The manual of a command; false when there is none. */

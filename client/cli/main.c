@@ -109,6 +109,45 @@ static const struct {
      "The command shows the progress and returns at the end. The cluster goes on without it.\n"
      "\n"
      "exit codes: 0 well; 1 it was refused; 2 no connection or wrong arguments\n"},
+    {"backup", "take, list, verify and expire backups",
+     "usage: sherd backup run ARCHIVE [--full]\n"
+     "       sherd backup run [--database D] [--table T]... URL\n"
+     "       sherd backup status [ARCHIVE]\n"
+     "       sherd backup list [ARCHIVE | URL]\n"
+     "       sherd backup verify [--quick] ARCHIVE | URL\n"
+     "       sherd backup expire --keep TIME URL\n"
+     "\n"
+     "An ARCHIVE is made in SQL, by CREATE ARCHIVE, and has a schedule. A URL is file:///folder "
+     "or\n"
+     "s3://bucket/prefix?endpoint=https://host. With one, list, verify and expire need no "
+     "cluster.\n"
+     "\n"
+     "  run      brings the archive up to now; or one full backup, by default of the cluster\n"
+     "  status   window, lag and errors of archives; progress of backups and restores\n"
+     "  verify   reads and checks every file; --quick only looks whether all are there\n"
+     "  expire   deletes what is not needed for the last TIME (14d), never the newest backup\n"
+     "\n"
+     "  -h HOST, -p PORT, -U USER   any node (default 127.0.0.1, gRPC port 7433); a superuser\n"
+     "  --key-file FILE, --credentials-file FILE   without a cluster: as backup.* of a server\n"
+     "  --json                      the result as JSON\n"
+     "\n"
+     "exit codes: 0 well; 1 it failed or was refused; 2 no connection or wrong arguments\n"},
+    {"restore", "bring a cluster, a database or tables back",
+     "usage: sherd restore [--database D] [--table T]... [--as NAME] [--at MOMENT] [--dry-run]\n"
+     "                     ARCHIVE | URL\n"
+     "\n"
+     "Without --database and --table it restores the whole cluster into an empty one. Tables come\n"
+     "into database D. It never overwrites a table. The cluster goes on without the command.\n"
+     "\n"
+     "  --as NAME     another name for the database or table\n"
+     "  --at MOMENT   2026-12-18 10:05:00+00, or a value of sherd_snapshot(); default: the newest\n"
+     "  --dry-run     whether the URL has all files for the moment; needs no cluster\n"
+     "\n"
+     "  -h HOST, -p PORT, -U USER   any node (default 127.0.0.1, gRPC port 7433); a superuser\n"
+     "  --key-file FILE, --credentials-file FILE   without a cluster: as backup.* of a server\n"
+     "  --json                      the result as JSON\n"
+     "\n"
+     "exit codes: 0 well; 1 it failed or was refused; 2 no connection or wrong arguments\n"},
     {"upgrade", "how far an upgrade of the servers is, and its end",
      "usage: sherd upgrade status [-h HOST] [-p PORT] [--json]\n"
      "       sherd upgrade finish [-h HOST] [-p PORT] [--without NODE]...\n"
@@ -270,6 +309,12 @@ int main(int argc, char **argv)
     }
     if (strcmp(name, "node") == 0) {
         return command_node(argc, argv);
+    }
+    if (strcmp(name, "backup") == 0) {
+        return command_backup(argc, argv);
+    }
+    if (strcmp(name, "restore") == 0) {
+        return command_restore(argc, argv);
     }
     if (strcmp(name, "upgrade") == 0) {
         return command_upgrade(argc, argv);

@@ -10,10 +10,13 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "parse_depth.h"
+#include "token.h"
 
 #include "base/loop.h"
 
 #include <pg_query.h>
+
+#include <strings.h>
 
 struct parsed {
     struct arena *arena;
@@ -144,6 +147,46 @@ static struct status *parse_check(struct slice sql)
     return NULL;
 }
 
+bool token_is_word(const struct slice *token, const char *word)
+{
+    return token->len == strlen(word) &&
+           strncasecmp((const char *)token->data, word, token->len) == 0;
+}
+
+/* The statements of backups are not in PostgreSQL's grammar. A text with one becomes a tree that is
+ * just the text, for archive/command.c. */
+static bool parse_own(struct parsed *p)
+{
+    struct arena *a = p->arena;
+    const struct slice *t = NULL;
+    char *text = (char *)(uintptr_t)p->sql.data;
+    if (p->sql.len > PARSE_INLINE_MAX || status_consume(parse_tokens(a, text, &t)) || t == NULL) {
+        return false;
+    }
+    bool is_verb = token_is_word(t, "create") || token_is_word(t, "alter") ||
+                   token_is_word(t, "drop") || token_is_word(t, "verify");
+    if (!token_is_word(t, "backup") && !token_is_word(t, "restore") &&
+        !(is_verb && token_is_word(t + 1, "archive"))) {
+        return false;
+    }
+    struct tree {
+        PgQuery__ParseResult result;
+        PgQuery__RawStmt raw, *list;
+        PgQuery__Node node;
+        PgQuery__String string;
+    } *x = ARENA_NEW(a, struct tree);
+    *x = (struct tree){PG_QUERY__PARSE_RESULT__INIT, PG_QUERY__RAW_STMT__INIT, &x->raw,
+                       PG_QUERY__NODE__INIT, PG_QUERY__STRING__INIT};
+    x->string.sval = text;
+    x->node.node_case = PG_QUERY__NODE__NODE_STRING;
+    x->node.string = &x->string;
+    x->raw.stmt = &x->node;
+    x->result.stmts = &x->list;
+    x->result.n_stmts = 1;
+    p->tree = &x->result;
+    return true;
+}
+
 struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out)
 {
     TRY(parse_check(sql));
@@ -167,10 +210,11 @@ struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out)
         fan_spawn(f, &fan, FIBER_STACK_PARSE, parse_fiber, &job);
         fan_wait(f, &fan);
     }
-    if (job.st != NULL) {
+    if (job.st != NULL && !parse_own(p)) {
         arena_destroy(a);
         return job.st;
     }
+    status_free(job.st);
     *out = p;
     return NULL;
 }

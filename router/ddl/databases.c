@@ -8,6 +8,7 @@
 #include "ddl.h"
 
 #include "access.h"
+#include "archive/archive.h"
 #include "collations.h"
 #include "router_internal.h"
 #include "system_internal.h"
@@ -61,7 +62,7 @@ static void database_put(struct ddl *d, uint32_t id, uint32_t schema_id, const c
     comment_put(d, id, CLASS_PG_NAMESPACE, schema_id, "standard public schema");
 }
 
-/* A new database is empty and in UTF8. */
+/* A new database is in UTF8. */
 static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e, char **owner)
 {
     const char *name = e->defname, *v = e->arg != NULL ? option_text(d, e) : "";
@@ -74,16 +75,6 @@ static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e, 
                    ? NULL
                    : status_sql(NOT_FOUND, "42704", "role \"%s\" does not exist", v);
     }
-    if (strcmp(name, "template") == 0) {
-        bool is_empty = strcmp(v, "template0") == 0 || strcmp(v, "template1") == 0;
-        if (!is_empty && catalog_database(d->catalog, slice_str(v)) == NULL) {
-            return status_sql(NOT_FOUND, "3D000", "template database \"%s\" does not exist", v);
-        }
-        return is_empty ? NULL
-                        : status_hint(status_new(UNSUPPORTED,
-                                                 "copying database \"%s\" is not supported", v),
-                                      "Dump it by pg_dump and load it into the new one.");
-    }
     if (strcmp(name, "encoding") == 0) {
         return strcasecmp(v, "utf8") == 0 || strcasecmp(v, "utf-8") == 0 ||
                        strcasecmp(v, "unicode") == 0 || strcmp(v, "6") == 0
@@ -91,7 +82,7 @@ static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e, 
                    : status_hint(status_new(UNSUPPORTED, "encoding \"%s\" is not supported", v),
                                  "Databases are in UTF8.");
     }
-    if (database_option_is_locale(name)) {
+    if (database_option_is_locale(name) || strcmp(name, "template") == 0) {
         return NULL;
     }
     if (strcmp(name, "tablespace") == 0) {
@@ -111,6 +102,50 @@ static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e, 
                              "Leave it out.");
 }
 
+/* *out NULL: there is nothing to copy. */
+static struct status *find_template(struct ddl *d, const PgQuery__CreatedbStmt *s,
+                                    const Sherd__V1__DatabaseDesc **out)
+{
+    const char *name = "template1";
+    for (size_t i = 0; i < s->n_options; i++) {
+        const PgQuery__DefElem *e = s->options[i]->def_elem;
+        name = e->arg != NULL && strcmp(e->defname, "template") == 0 ? option_text(d, e) : name;
+    }
+    *out = catalog_database(d->catalog, slice_str(name));
+    if (strcmp(name, "template0") != 0 && strcmp(name, "template1") != 0) {
+        return *out != NULL ? NULL
+                            : status_sql(NOT_FOUND, "3D000",
+                                         "template database \"%s\" does not exist", name);
+    }
+    if (*out != NULL && (database_is_empty(d->catalog, (*out)->id) ||
+                         !version_has(meta_version(d->router->meta), FEATURE_BACKUP))) {
+        *out = NULL;
+    }
+    return NULL;
+}
+
+/* The indexes of a copy are in the order of its template. */
+static struct status *check_locales(const PgQuery__CreatedbStmt *s,
+                                    const Sherd__V1__DatabaseDesc *from,
+                                    const Sherd__V1__Locales *asked)
+{
+    const Sherd__V1__Locales *has = from->locales;
+    bool is_given = false;
+    for (size_t i = 0; i < s->n_options; i++) {
+        is_given |= database_option_is_locale(s->options[i]->def_elem->defname);
+    }
+    if (!is_given || asked == NULL ||
+        (strcmp(asked->lc_collate, has != NULL ? has->lc_collate : "C.UTF-8") == 0 &&
+         strcmp(asked->lc_ctype, has != NULL ? has->lc_ctype : "C.UTF-8") == 0 &&
+         strcmp(asked->icu_locale, has != NULL ? has->icu_locale : "") == 0)) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(INVALID, "the new locale is incompatible with that of template database \"%s\"",
+                   from->name),
+        "Leave it out, or use template0.");
+}
+
 struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s)
 {
     d->tag = "CREATE DATABASE";
@@ -126,6 +161,16 @@ struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s
     TRY(ddl_allocate(d, 2, &id));
     Sherd__V1__Locales *locales = NULL;
     TRY(database_locales(d, s, &locales));
+    const Sherd__V1__DatabaseDesc *from;
+    TRY(find_template(d, s, &from));
+    if (from != NULL) {
+        Sherd__V1__DatabaseDesc fresh = SHERD__V1__DATABASE_DESC__INIT;
+        fresh.name = s->dbname;
+        fresh.owner = owner;
+        fresh.locales = from->locales;
+        TRY(check_locales(s, from, locales));
+        return database_copy(d, from, &fresh);
+    }
     database_put(d, id, id + 1, s->dbname, owner, locales);
     return ddl_apply(d);
 }

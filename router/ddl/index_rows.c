@@ -8,6 +8,7 @@
 #include "analyze/analyze_limits.h"
 #include "analyze/opclass.h"
 #include "router_internal.h"
+#include "session/catalog_names.h"
 
 struct index_rows {
     const Sherd__V1__TableDesc *t;
@@ -30,6 +31,8 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     struct index_rows *x = ARENA_NEW(a, struct index_rows);
     struct plan_env env;
     env_of(d, t, &env);
+    const struct type_io plain = {.names = &catalog_names, .names_ctx = d->catalog};
+    env.io = env.io != NULL ? env.io : &plain;
     x->t = t;
     x->values = ARENA_ARRAY(a, struct expr *, t->n_columns + 1);
     x->wheres = ARENA_ARRAY(a, struct expr *, t->n_indexes + 1);

@@ -16,8 +16,9 @@
  */
 #include "schema_txn.h"
 
-#include "ddl.h"
+#include "archive/archive.h"
 #include "router_internal.h"
+#include "rows.h"
 
 #include "api/pb.h"
 #include "base/buggify.h"
@@ -97,7 +98,7 @@ static struct status *put_tables(struct ddl *d, const Sherd__V1__JobDesc *job, u
     return ddl_commit(d);
 }
 
-static struct status *wipe_all(struct ddl *d, Sherd__V1__SchemaWipe **wipes, size_t n)
+struct status *schema_wipe_all(struct ddl *d, Sherd__V1__SchemaWipe **wipes, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         const Sherd__V1__SchemaWipe *w = wipes[i];
@@ -128,7 +129,7 @@ static struct status *undo(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_
         }
     }
     crash_at(CRASH_JOB_UNDONE);
-    TRY(wipe_all(d, x->wipe_aborted, x->n_wipe_aborted));
+    TRY(schema_wipe_all(d, x->wipe_aborted, x->n_wipe_aborted));
     return put_tables(d, job, revision, true);
 }
 
@@ -162,7 +163,7 @@ static struct status *finish(struct ddl *d, const Sherd__V1__JobDesc *job, uint6
     const Sherd__V1__SchemaChange *x = job->schema;
     TRY(finalize(d, x));
     crash_at(CRASH_JOB_FINALIZED);
-    TRY(wipe_all(d, x->wipe_committed, x->n_wipe_committed));
+    TRY(archive_wipe(d, x));
     ddl_compare_revision(d, job_key(d, job->id), revision);
     ddl_delete(d, job_key(d, job->id));
     return ddl_commit(d);

@@ -54,6 +54,9 @@ struct status *begin_fill(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t
                           struct txn **out_own) STATUS_MUST_CHECK;
 /* rewrite.c: the table is empty from here on, under new keys. It must be able to move. */
 struct status *renew_table(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+/* jobs.c: dropped tables are fenced first. */
+struct status *schema_wipe_all(struct ddl *d, Sherd__V1__SchemaWipe **wipes,
+                               size_t n) STATUS_MUST_CHECK;
 /* Made by this transaction, and without rows so far. */
 bool is_empty_new(const struct ddl *d, const Sherd__V1__TableDesc *t);
 

@@ -6,6 +6,7 @@
 
 #include "../ddl/schema_txn.h"
 #include "../plpgsql/plpgsql.h"
+#include "archive/archive.h"
 #include "identity.h"
 
 #include "base/check.h"
@@ -314,6 +315,9 @@ struct status *execute_statement(struct fiber *f, struct session *s, struct slic
     case STMT_CURSOR:
         return cursor_statement(f, s, p, i, bound, sink);
     case STMT_UNSUPPORTED:
+        if (n != NULL && n->node_case == PG_QUERY__NODE__NODE_STRING) { /* parse_own() */
+            return archive_statement(f, s, n->string->sval, sink);
+        }
         break;
     }
     return ddl_refuse(p, i);

@@ -2,6 +2,7 @@
  * pg_stat_activity shows here. */
 #include "session_internal.h"
 
+#include "archive/archive.h"
 #include "identity.h"
 #define LOOK_MS 10
 
@@ -43,6 +44,12 @@ struct status *signal_function(struct session *s, const struct func_def *fn,
                                bool *out_known)
 {
     bool is_cancel = strcmp(fn->name, "pg_cancel_backend") == 0, is_done = true;
+    if (strcmp(fn->name, "sherd_cancel_job") == 0) {
+        *out_known = true;
+        TRY(archive_cancel(fiber_current(), s, (uint64_t)args[0].i, &is_done));
+        *out = datum_bool(is_done);
+        return NULL;
+    }
     *out_known = is_cancel || strcmp(fn->name, "pg_terminate_backend") == 0;
     if (!*out_known) {
         return NULL;

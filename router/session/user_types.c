@@ -9,6 +9,7 @@
 #include "../analyze/analyze.h"
 #include "../analyze/extension.h"
 #include "../ddl/system_internal.h"
+#include "catalog_names.h"
 
 /* A newer catalog than c has come; *c is it then. */
 static bool is_renewed(struct session *s, struct catalog **c)
@@ -115,9 +116,8 @@ struct status *user_type_find(struct session *s, type_oid type, struct slice nam
     return st;
 }
 
-int user_type_fields(void *ctx, type_oid type, struct arena *a, const struct type_field **out)
+static int fields_in(void *c, type_oid type, struct arena *a, const struct type_field **out)
 {
-    struct catalog *c = session_catalog(ctx);
     const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, type_user_id(type));
     int n = t != NULL ? (int)t->n_fields : 0;
     struct type_field *fields = ARENA_ARRAY(a, struct type_field, n + 1);
@@ -126,9 +126,15 @@ int user_type_fields(void *ctx, type_oid type, struct arena *a, const struct typ
         fields[i] = (struct type_field){f->type, f->typmod, f->dropped, arena_strdup(a, f->name),
                                         f->domain};
     }
-    n = t != NULL ? n : -1;
-    catalog_unref(c);
     *out = fields;
+    return t != NULL ? n : -1;
+}
+
+int user_type_fields(void *ctx, type_oid type, struct arena *a, const struct type_field **out)
+{
+    struct catalog *c = session_catalog(ctx);
+    int n = fields_in(c, type, a, out);
+    catalog_unref(c);
     return n;
 }
 
@@ -151,16 +157,49 @@ struct status *user_type_judge(void *ctx, const struct type_field *field, const 
     return st;
 }
 
-int user_type_labels(void *ctx, type_oid type, struct arena *a, const int64_t **out)
+static int labels_in(void *c, type_oid type, struct arena *a, const int64_t **out)
 {
-    struct catalog *c = session_catalog(ctx);
     const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, type_user_id(type));
     int n = t != NULL ? (int)t->n_labels : 0;
     int64_t *numbers = ARENA_ARRAY(a, int64_t, n + 1);
     for (int i = 0; i < n; i++) {
         numbers[i] = t->labels[i]->number;
     }
-    catalog_unref(c);
     *out = numbers;
     return n;
 }
+
+int user_type_labels(void *ctx, type_oid type, struct arena *a, const int64_t **out)
+{
+    struct catalog *c = session_catalog(ctx);
+    int n = labels_in(c, type, a, out);
+    catalog_unref(c);
+    return n;
+}
+
+/* ---- without a session ---- */
+
+static bool put_in(void *c, type_oid type, int64_t id, struct buf *out)
+{
+    return type_is_user(type) && put_label(c, type, id, out);
+}
+
+static struct status *find_in(void *c, type_oid type, struct slice name, int64_t *out)
+{
+    return type_is_user(type) && find_label(c, type, name, out)
+               ? NULL
+               : status_new(UNSUPPORTED, "\"%.*s\" cannot be looked up without a session",
+                            (int)name.len, (const char *)name.data);
+}
+
+/* The constants of kept texts were judged when they were written. */
+static struct status *judge_in(void *c, const struct type_field *field, const struct datum *value)
+{
+    (void)c;
+    (void)field;
+    (void)value;
+    return NULL;
+}
+
+const struct type_names catalog_names = {
+    .put = put_in, .find = find_in, .labels = labels_in, .fields = fields_in, .judge = judge_in};

@@ -111,6 +111,8 @@ struct backups {
     int n, cap;
 };
 
+/* "90s", "5m", "14d"; 0: it is none. */
+uint64_t archive_duration_ms(const char *text);
 /* "2026-12-18 10:05:00.123+00" */
 const char *archive_time(struct arena *a, uint64_t ts);
 char *manifest_name(struct arena *a, const Sherd__V1__ArchiveManifest *m);

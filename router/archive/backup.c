@@ -1,0 +1,304 @@
+/*
+ * The job of a backup: survey, files, manifest.
+ *
+ * The manifest under construction is the job's whole state. It is stored in the place now and then,
+ * and whoever takes the job over goes on from there.
+ */
+#include "jobs.h"
+
+#include "base/buggify.h"
+#include "base/log.h"
+
+enum { LANES_A_NODE = 2, LANES_MAX = 64, CHAIN_MAX = 400 };
+
+struct errand {
+    Sherd__V1__ArchivePiece *piece;
+    bool with_base;
+};
+
+struct backup {
+    struct job_run *run;
+    struct arena *a;
+    struct place *place;
+    const char *progress; /* name of the file */
+    Sherd__V1__ArchiveManifest *m;
+    struct errand *v;
+    int n, cap, next, done;
+    bool is_noting;
+    struct status *st; /* the first error of a lane */
+};
+
+struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool is_full,
+                            struct job_run **out)
+{
+    Sherd__V1__ArchiveJob *job;
+    bool has_hold = archive->last[0] != '\0';
+    is_full |= !has_hold || archive->chain_length >= CHAIN_MAX;
+    TRY(job_new(d, arena_printf(d->a, "BACKUP %s%s", archive->name, is_full ? " FULL" : ""),
+                archive->url, &job));
+    job->archive = archive->name;
+    job->scope = archive->scope;
+    job->rate_mb = archive->rate_mb;
+    job->from = has_hold ? archive->end : 0;
+    job->previous = is_full ? job->previous : archive->last;
+    archive->job = job->id;
+    archive->tried_ms = loop_wall_ms(d->router->loop);
+    ddl_put(d, archive_key(d, archive->name), archive);
+    hold_put(d, job->id, job->id);
+    TRY(job_create(d, job, out));
+    job_start(*out, NULL);
+    return NULL;
+}
+
+/* ---- what is to be read ---- */
+
+/* Afterwards every transaction with rows at or below `to` is decided, its schema changes too. */
+static struct status *close_shards(struct fiber *f, struct router *r, uint64_t to)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__ExportRange all = SHERD__V1__EXPORT_RANGE__INIT;
+    Sherd__V1__ExportRequest q = SHERD__V1__EXPORT_REQUEST__INIT;
+    Sherd__V1__ExportReply *page;
+    q.to = to;
+    q.close_only = true;
+    for (q.range = &all; q.range != NULL; q.range = page->left) {
+        TRY(export_page(f, r, &q, a, &page));
+    }
+    return NULL;
+}
+
+struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena *a,
+                             const Sherd__V1__ArchiveManifest *previous,
+                             Sherd__V1__ArchiveManifest **out)
+{
+    struct router *r = run->router;
+    const Sherd__V1__ArchiveJob *job = run->job;
+    Sherd__V1__MetaPastRequest q = SHERD__V1__META_PAST_REQUEST__INIT;
+    Sherd__V1__MetaPastReply *past;
+    Sherd__V1__ArchiveManifest *m = *out = ARENA_NEW(a, Sherd__V1__ArchiveManifest);
+    sherd__v1__archive_manifest__init(m);
+    m->job = m->chain = job->id;
+    m->scope = job->scope;
+    if (previous != NULL) {
+        m->chain = previous->chain;
+        m->previous = job->previous;
+    }
+    TRY(meta_timestamp(f, r->meta, &m->to));
+    q.from = m->from = job->from != 0 ? job->from : m->to;
+    TRY(close_shards(f, r, m->to));
+    TRY(meta_call(f, r->meta, RPC_META_PAST, &q, a, (void **)&past));
+    m->catalog = past->catalog;
+    m->n_catalog = past->n_catalog;
+    m->cluster_version = meta_version(r->meta)->now;
+    return scope_apply(f, r->meta, a, previous, m);
+}
+
+static bool is_unreadable(const struct status *st)
+{
+    return status_is(st, STATUS_NOT_FOUND) || status_is(st, STATUS_CORRUPT);
+}
+
+static struct status *find_manifest(struct fiber *f, struct backup *b)
+{
+    SCOPED_ARENA(scratch);
+    const Sherd__V1__ArchiveJob *job = b->run->job;
+    Sherd__V1__ArchiveManifest *previous = NULL;
+    struct status *st = place_get(f, b->place, b->progress,
+                                  &sherd__v1__archive_manifest__descriptor, b->a, (void **)&b->m);
+    if (!is_unreadable(st)) {
+        return st;
+    }
+    status_free(st);
+    st = job->previous[0] != '\0' ? manifest_get(f, b->place, job->previous, scratch, &previous)
+                                  : NULL;
+    if (is_unreadable(st)) {
+        LOGW("backup", "%s becomes a full backup: %s", job->what, st->message);
+        previous = NULL;
+        status_free(st);
+        st = NULL;
+    }
+    return st != NULL ? st : backup_survey(f, b->run, b->a, previous, &b->m);
+}
+
+/* ---- files ---- */
+
+static struct status *write_file(struct fiber *f, struct backup *b, const struct errand *e)
+{
+    Sherd__V1__ArchiveJob *job = b->run->job;
+    Sherd__V1__ArchivePiece *piece = e->piece, *done = NULL;
+    Sherd__V1__ExportRequest q = SHERD__V1__EXPORT_REQUEST__INIT;
+    Sherd__V1__ArchiveTask task = SHERD__V1__ARCHIVE_TASK__INIT;
+    q.range = piece->left;
+    q.from = b->m->from;
+    q.to = b->m->to;
+    q.with_base = e->with_base && !(bug_on(BUG_BACKUP_NO_BASE) && b->m->chain != job->id);
+    task.url = job->url;
+    task.key_id = place_key(b->place);
+    task.job = job->id;
+    task.read = &q;
+    task.rate_mb = job->rate_mb;
+    TRY(task_send(f, b->run->router, &task, b->a, &done));
+    for (size_t i = 0; i < done->n_files; i++) {
+        size_t size = piece->n_files * sizeof(Sherd__V1__ArchiveFile *);
+        piece->files =
+            arena_grow(b->a, piece->files, size, size + sizeof(Sherd__V1__ArchiveFile *));
+        piece->files[piece->n_files++] = done->files[i];
+        job->bytes += done->files[i]->bytes;
+    }
+    piece->left = done->left;
+    return NULL;
+}
+
+static struct status *note(struct fiber *f, struct backup *b)
+{
+    if (b->is_noting || !job_is_note_due(b->run)) {
+        return NULL;
+    }
+    b->is_noting = true;
+    b->run->job->percent = (uint32_t)(100 * b->done / b->n);
+    struct status *st = place_put(f, b->place, b->progress, b->m);
+    st = st != NULL ? st : job_note(f, b->run);
+    crash_at(CRASH_BACKUP_NOTED);
+    b->is_noting = false;
+    return st;
+}
+
+static void lane(struct fiber *f, void *arg)
+{
+    struct backup *b = arg;
+    while (b->st == NULL && b->next < b->n) {
+        const struct errand *e = &b->v[b->next++];
+        while (b->st == NULL && e->piece->left != NULL) {
+            struct status *st;
+            do {
+                st = note(f, b);
+                st = st != NULL ? st : write_file(f, b, e);
+            } while (job_retries(f, b->run, &st));
+            if (b->st == NULL) {
+                b->st = st;
+            } else {
+                status_free(st);
+            }
+        }
+        b->done++;
+    }
+}
+
+static struct status *write_files(struct fiber *f, struct backup *b)
+{
+    for (size_t i = 0; i < b->m->n_spaces; i++) {
+        const Sherd__V1__ArchiveSpace *s = b->m->spaces[i];
+        for (size_t k = 0; k < s->n_pieces; k++) {
+            TRY(ARENA_ROOM(b->a, b));
+            b->v[b->n++] = (struct errand){s->pieces[k], s->has_base};
+        }
+    }
+    b->run->job->bytes = manifest_bytes(b->m);
+    uint64_t nodes[LANES_MAX / LANES_A_NODE];
+    size_t n = router_nodes(b->run->router->meta, nodes, LANES_MAX / LANES_A_NODE);
+    struct fan fan;
+    fan_init(&fan);
+    for (size_t i = 1; i < n * LANES_A_NODE; i++) {
+        fan_spawn(f, &fan, FIBER_STACK_LARGE, lane, b);
+    }
+    lane(f, b);
+    fan_wait(f, &fan);
+    return b->st;
+}
+
+/* ---- the end ---- */
+
+/* Its trouble is shown, and does not undo the backup. */
+static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
+{
+    int64_t before_ms = loop_wall_ms(d->router->loop) - (int64_t)x->keep_ms;
+    struct status *st = place_is_restored_from(d->router, x->url)
+                            ? NULL
+                            : backups_expire(d->f, p, before_ms, &x->begin);
+    if (st != NULL) {
+        x->error = arena_printf(d->a, "old backups stay: %s", st->message);
+        LOGW("backup", "archive \"%s\": %s", x->name, x->error);
+        status_free(st);
+    }
+}
+
+static struct status *finish(struct fiber *f, const struct backup *b)
+{
+    SCOPED_CHANGE(d, f, b->run->router);
+    const Sherd__V1__ArchiveManifest *m = b->m;
+    Sherd__V1__ArchiveDesc *x;
+    if (b->run->job->archive[0] != '\0') {
+        TRY(archive_read(&d, b->run->job->archive, &x));
+        x->job = 0;
+        x->last = manifest_name(d.a, m);
+        x->begin = x->begin != 0 ? x->begin : m->from;
+        x->end = m->to;
+        x->chain_length = m->chain == m->job ? 1 : x->chain_length + 1;
+        x->last_full_ms = m->chain == m->job ? x->tried_ms : x->last_full_ms;
+        if (m->missing[0] != '\0') { /* the last backups that have it must not go */
+            x->error = arena_printf(d.a, "\"%s\" does not exist; old backups stay", m->missing);
+        } else {
+            x->error = arena_strdup(d.a, "");
+            expire(&d, b->place, x);
+        }
+        ddl_put(&d, archive_key(&d, x->name), x);
+        hold_put(&d, x->id, m->to);
+    }
+    b->run->moment = m->to;
+    return job_end(&d, b->run);
+}
+
+/* Now and then with the newest key, so that older ones can be given up. */
+static struct status *renew_identity(struct fiber *f, const struct backup *b)
+{
+    void *identity;
+    TRY(place_get(f, b->place, ARCHIVE_IDENTITY, &sherd__v1__archive_identity__descriptor, b->a,
+                  &identity));
+    return place_put(f, b->place, ARCHIVE_IDENTITY, identity);
+}
+
+struct status *backup_run(struct fiber *f, struct job_run *run)
+{
+    SCOPED_ARENA(a);
+    struct backup b = {.run = run, .a = a};
+    struct status *st;
+    b.progress = arena_printf(a, "d/%016" PRIx64 "/progress", run->job->id);
+    TRY(place_open_own(f, run->router, a, run->job->url, &b.place));
+    TRY(find_manifest(f, &b));
+    TRY(b.m->chain == b.m->job && place_key(b.place) != 0 ? renew_identity(f, &b) : NULL);
+    TRY(write_files(f, &b));
+    TRY(manifest_find_files(f, b.place, b.m));
+    run->job->percent = 100;
+    TRY(job_note(f, run)); /* the job is still there: all was read under its hold */
+    TRY(place_put(f, b.place, manifest_name(a, b.m), b.m));
+    crash_at(CRASH_BACKUP_WRITTEN);
+    TRY(place_remove(f, b.place, b.progress));
+    do {
+        st = finish(f, &b);
+    } while (job_retries(f, run, &st));
+    return st;
+}
+
+struct status *backup_undo(struct fiber *f, struct job_run *run)
+{
+    SCOPED_CHANGE(d, f, run->router);
+    struct place *p;
+    Sherd__V1__ArchiveDesc *x;
+    /* Often the place is what has failed. Then the files go with a later expiry. */
+    if (!status_consume(place_open_own(f, run->router, d.a, run->job->url, &p))) {
+        status_free(backups_abandon(f, p, run->job->id));
+    }
+    if (run->job->archive[0] != '\0') {
+        TRY(archive_read(&d, run->job->archive, &x));
+        x->job = 0;
+        x->error = run->st->message;
+        if (x->end == 0) { /* CREATE ARCHIVE has failed */
+            ddl_delete(&d, archive_key(&d, x->name));
+        } else if (strcmp(run->st->sqlstate, "72000") == 0) {
+            archive_release(&d, x, run->st->message);
+        } else {
+            ddl_put(&d, archive_key(&d, x->name), x);
+        }
+    }
+    return job_end(&d, run);
+}

@@ -1,0 +1,169 @@
+/*
+ * Where ids stand in descriptors.
+ *
+ * Fields are known by their names, so that a new one that is named like the others needs nothing
+ * here. One that is not known and holds what could be an id is refused: a restore that links to a
+ * wrong object would be worse.
+ */
+#include "objects.h"
+
+#include "analyze/acl.h"
+
+#include <stdlib.h>
+
+#define DIGITS "0123456789"
+
+struct walk {
+    struct arena *a;
+    id_visit fn;
+    void *ctx;
+};
+
+/* words: with a blank before and behind each. */
+static bool is_among(const char *name, const char *words)
+{
+    size_t n = strlen(name);
+    for (const char *at = strstr(words, name); at != NULL; at = strstr(at + 1, name)) {
+        if (at[-1] == ' ' && at[n] == ' ') {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool ends_with(const char *text, size_t len, const char *end)
+{
+    return len >= strlen(end) && memcmp(text + len - strlen(end), end, strlen(end)) == 0;
+}
+
+static struct status *visit_oid(const struct walk *w, uint32_t *io, bool is_own)
+{
+    uint32_t id = id_of_oid(*io), kind = *io - id;
+    TRY(id != 0 ? w->fn(w->ctx, &id, is_own) : NULL);
+    if (kind != 0 && id > USER_TYPE_ID_MAX) {
+        return status_sql(LIMIT, "54000", "no more ids of types");
+    }
+    *io = kind + id;
+    return NULL;
+}
+
+/* ---- texts: "#<oid>" is a type, '<oid>'::regclass a relation ---- */
+
+/* Where the oid begins in what is quoted from `open` to `close`; NULL: it is none. */
+static const char *oid_in(const char *text, const char *open, const char *close)
+{
+    const char *digits = open + 1 + (*open == '"');
+    size_t before = (size_t)(open - text);
+    if (digits >= close || digits + strspn(digits, DIGITS) != close) {
+        return NULL;
+    }
+    if (*open == '"') {
+        return open[1] == '#' && type_is_user((type_oid)strtoul(digits, NULL, 10)) ? digits : NULL;
+    }
+    bool is_relation = strncmp(close, "'::regclass", 11) == 0 ||
+                       strncmp(close, "'::pg_catalog.regclass", 22) == 0 ||
+                       ends_with(text, before, "nextval(") || ends_with(text, before, "currval(") ||
+                       ends_with(text, before, "setval(");
+    return is_relation ? digits : NULL;
+}
+
+static struct status *visit_text(const struct walk *w, char **io)
+{
+    SCOPED_BUF(out);
+    const char *done = *io, *open = strpbrk(done, "'\""), *close;
+    for (; open != NULL && (close = strchr(open + 1, *open)) != NULL;
+         open = strpbrk(close + 1, "'\"")) {
+        const char *digits = oid_in(*io, open, close);
+        uint32_t old = digits != NULL ? (uint32_t)strtoul(digits, NULL, 10) : 0, oid = old;
+        TRY(visit_oid(w, &oid, false));
+        if (oid != old) {
+            buf_printf(&out, "%.*s%u", (int)(digits - done), done, oid);
+            done = close;
+        }
+    }
+    if (out.len > 0) {
+        *io = arena_printf(w->a, "%.*s%s", (int)out.len, (const char *)out.data, done);
+    }
+    return NULL;
+}
+
+/* ---- fields ---- */
+
+static struct status *visit_number(const struct walk *w, const ProtobufCMessage *m,
+                                   const char *name, uint32_t *io)
+{
+    static const char plain[] = " index_id ref_index_id next_index_id class_id modulus remainder "
+                                "connection_limit hash_buckets referenced_by_count ";
+    static const char others[] = " type domain collation below colocate_with partitions "
+                                 "referenced_by owner_table grantee grantor roles ";
+    if (*io == 0 || is_among(name, plain)) {
+        return NULL;
+    }
+    if (strcmp(name, "sub_id") == 0) { /* a column's number, or the schema of default privileges */
+        bool is_schema = m->descriptor == &sherd__v1__access_desc__descriptor &&
+                         (((const Sherd__V1__AccessDesc *)m)->kind & ACL_DEFAULTS) != 0;
+        return is_schema ? visit_oid(w, io, false) : NULL;
+    }
+    if (is_among(name, " id oid ")) {
+        return visit_oid(w, io, m->descriptor != &sherd__v1__view_source__descriptor);
+    }
+    size_t n = strlen(name);
+    if (ends_with(name, n, "_id") || ends_with(name, n, "_oid") || ends_with(name, n, "_type") ||
+        is_among(name, others)) {
+        return visit_oid(w, io, false);
+    }
+    return *io < OID_FIRST_OF_USERS ? NULL
+                                    : status_new(UNSUPPORTED, "%s.%s cannot be restored",
+                                                 m->descriptor->short_name, name);
+}
+
+static struct status *visit_message(const struct walk *w, ProtobufCMessage *m);
+
+static struct status *visit_item(const struct walk *w, const ProtobufCMessage *m,
+                                 const ProtobufCFieldDescriptor *f, void *items, size_t i)
+{
+    switch (f->type) {
+    case PROTOBUF_C_TYPE_MESSAGE:
+        return visit_message(w, ((ProtobufCMessage **)items)[i]);
+    case PROTOBUF_C_TYPE_STRING:
+        return ends_with(f->name, strlen(f->name), "sql") ? visit_text(w, (char **)items + i)
+                                                          : NULL;
+    case PROTOBUF_C_TYPE_UINT32:
+        return visit_number(w, m, f->name, (uint32_t *)items + i);
+    case PROTOBUF_C_TYPE_UINT64: {
+        uint64_t *wide = (uint64_t *)items + i;
+        uint32_t narrow = *wide > UINT32_MAX ? UINT32_MAX : (uint32_t)*wide;
+        TRY(visit_number(w, m, f->name, &narrow));
+        *wide = narrow;
+        return NULL;
+    }
+    default:
+        return NULL;
+    }
+}
+
+static struct status *visit_message(const struct walk *w, ProtobufCMessage *m)
+{
+    if (m != NULL && m->n_unknown_fields > 0) {
+        return status_new(UNSUPPORTED, "the backup has a %s of a later release",
+                          m->descriptor->short_name);
+    }
+    for (unsigned k = 0; m != NULL && k < m->descriptor->n_fields; k++) {
+        const ProtobufCFieldDescriptor *f = &m->descriptor->fields[k];
+        void *items = (char *)m + f->offset;
+        size_t n = 1;
+        if (f->label == PROTOBUF_C_LABEL_REPEATED) {
+            memcpy(&n, (char *)m + f->quantifier_offset, sizeof(n));
+            memcpy(&items, (char *)m + f->offset, sizeof(items));
+        }
+        for (size_t i = 0; i < n; i++) {
+            TRY(visit_item(w, m, f, items, i));
+        }
+    }
+    return NULL;
+}
+
+struct status *ids_each(struct arena *a, ProtobufCMessage *m, id_visit fn, void *ctx)
+{
+    return visit_message(&(struct walk){a, fn, ctx}, m);
+}

@@ -1,0 +1,151 @@
+/*
+ * Backups and restores are jobs: a record in the metadata space names the router that does one, and
+ * another router takes it over when that one is dead. Every step that counts compares the record,
+ * so a router that only seemed dead can finish nothing.
+ *
+ *   archive/cluster            ArchiveIdentity with the number of this cluster
+ *   archive/desc/<name>        ArchiveDesc
+ *   archive/job/<u64 id>       ArchiveJob
+ *   archive/plan/<u64 id>      RestorePlan
+ *   archive/claim/<text>       what a restore is going to make
+ *   archive/wipe/<u64 ts>      SchemaChange: to be wiped when all holds have reached the timestamp
+ *   hold/<u64 id>              of an archive or a job: metadata/past.c
+ */
+#ifndef ROUTER_ARCHIVE_JOBS_H
+#define ROUTER_ARCHIVE_JOBS_H
+
+#include "archive.h"
+#include "objects.h"
+
+#include "ddl/ddl.h"
+#include "router_internal.h"
+
+#include <inttypes.h>
+
+#define KEY_DESC "archive/desc/"
+#define KEY_JOB "archive/job/"
+#define KEY_PLAN "archive/plan/"
+#define KEY_HOLD "hold/"
+#define RATE_MB_DEFAULT 100
+#define DAY_MS INT64_C(86400000)
+#define EPOCH_2000_MS INT64_C(946684800000)
+
+struct archiver {
+    struct router *router;
+    struct list runs; /* struct job_run */
+    struct meta_listener listener;
+    struct cond changed;          /* a key of archive/ has */
+    struct fiber *looker, *wiper; /* while there is something for them */
+    uint64_t paced_ns;            /* until then this node has used up its rate */
+    struct metric *m_failures, *m_written, *m_restored;
+};
+
+struct job_run { /* a job in this process */
+    struct list link;
+    struct router *router;
+    struct arena *arena;
+    Sherd__V1__ArchiveJob *job; /* job_note() stores it */
+    struct buf key;             /* behind job->key */
+    struct fiber *fiber;
+    int refs;
+    uint64_t noted_ns;
+    uint64_t trouble_ns; /* since when it has not got on; 0: it does */
+    char trouble[200];   /* behind job->waits_for */
+    bool is_lost;        /* the record is gone, or another router's */
+    struct gate ended;
+    struct status *st;
+    uint64_t moment; /* of a backup that has ended well */
+};
+
+/* ---- records (jobs.c) ---- */
+
+struct ddl change_begin(struct fiber *f, struct router *r);
+void change_end(struct ddl *d);
+/* A change of the metadata space, with an arena and a catalog, until the block ends. */
+#define SCOPED_CHANGE(name, f, r) struct ddl name SCOPED(change_end) = change_begin(f, r)
+
+/* From the cache; *out NULL: there is none. The change rests on what was read. */
+struct status *record_read(struct ddl *d, struct slice key, const ProtobufCMessageDescriptor *type,
+                           void *out) STATUS_MUST_CHECK;
+struct records {
+    void **v;
+    int n, cap;
+};
+/* Damaged ones are left out. */
+struct records archives_list(struct router *r, struct arena *a);
+struct records jobs_list(struct router *r, struct arena *a);
+struct slice archive_key(struct ddl *d, const char *name);
+/* As record_read(), but 42704. */
+struct status *archive_read(struct ddl *d, const char *name,
+                            Sherd__V1__ArchiveDesc **out) STATUS_MUST_CHECK;
+void hold_put(struct ddl *d, uint64_t id, uint64_t ts);
+bool place_is_restored_from(struct router *r, const char *url);
+void archive_notice(struct session *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* ---- the life of a job (jobs.c) ---- */
+
+/* With an id, and for this router. */
+struct status *job_new(struct ddl *d, const char *what, const char *url,
+                       Sherd__V1__ArchiveJob **out) STATUS_MUST_CHECK;
+/* Commits the change with the job in it. job_start() must follow. */
+struct status *job_create(struct ddl *d, const Sherd__V1__ArchiveJob *job,
+                          struct job_run **out) STATUS_MUST_CHECK;
+/* In the background. With an error, which it takes, the job only cleans up. */
+void job_start(struct job_run *run, struct status *st);
+/* Straight after job_start(). The job goes on if the fiber gives up. */
+struct status *job_wait(struct fiber *f, struct job_run *run,
+                        uint64_t *out_moment) STATUS_MUST_CHECK;
+struct job_run *job_find(struct router *r, uint64_t id);
+struct status *job_cancel(struct fiber *f, struct router *r, uint64_t id,
+                          bool *out_found) STATUS_MUST_CHECK;
+
+/* The change rests on the job's being ours. */
+struct status *job_own(struct ddl *d, struct job_run *run) STATUS_MUST_CHECK;
+bool job_is_note_due(const struct job_run *run);
+struct status *job_note(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+/* Commits the change, and with it the job's end. */
+struct status *job_end(struct ddl *d, struct job_run *run) STATUS_MUST_CHECK;
+/* Whether the step that has given *io is to be tried again, after a pause that is over then. */
+bool job_retries(struct fiber *f, struct job_run *run, struct status **io);
+bool trouble_passes(const struct status *st);
+void background_leave(struct router *r);
+
+/* ---- backup.c, task.c ---- */
+
+/* Of an archive that d has read, and that has no job: commits it with one, and starts that. */
+struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool is_full,
+                            struct job_run **out) STATUS_MUST_CHECK;
+struct status *backup_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+struct status *backup_undo(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+/* Of a job with a hold: the manifest of a backup up to now, with no rows read yet. */
+struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena *a,
+                             const Sherd__V1__ArchiveManifest *previous,
+                             Sherd__V1__ArchiveManifest **out) STATUS_MUST_CHECK;
+
+/* Makes the place one for these backups, and has every router look at it. */
+struct status *place_claim(struct fiber *f, struct router *r, const char *url, char *scope,
+                           uint64_t archive_id) STATUS_MUST_CHECK;
+/* Opens it, and checks that this cluster writes there. */
+struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a, const char *url,
+                              struct place **out) STATUS_MUST_CHECK;
+/* From the shard that has q->range's start. */
+struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
+                           struct arena *a, Sherd__V1__ExportReply **out) STATUS_MUST_CHECK;
+/* On the node that has the rows, if that can be. */
+struct status *task_send(struct fiber *f, struct router *r, const Sherd__V1__ArchiveTask *task,
+                         struct arena *a, Sherd__V1__ArchivePiece **out) STATUS_MUST_CHECK;
+struct status *task_handle(struct fiber *f, struct rpc_context *ctx, const void *request,
+                           void **out_reply, void *router);
+
+/* ---- restore.c ---- */
+
+struct status *restore_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+struct status *restore_undo(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+
+/* ---- schedule.c ---- */
+
+int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
+/* Adds to the change: the next backup of it is a full one, behind a hole. */
+void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why);
+
+#endif

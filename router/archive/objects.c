@@ -1,0 +1,164 @@
+/* See objects.h. */
+#include "objects.h"
+
+#include "base/turn.h"
+
+#include <stdlib.h>
+
+/* ---- maps of ids ---- */
+
+static struct id_pair *slot_of(const struct id_map *m, uint32_t key)
+{
+    size_t i = (size_t)((key * UINT64_C(0x9E3779B97F4A7C15)) >> 32) % m->cap;
+    while (m->slots[i].key != 0 && m->slots[i].key != key) {
+        i = (i + 1) % m->cap;
+    }
+    return &m->slots[i];
+}
+
+void id_map_put(struct id_map *m, uint32_t key, uint32_t value)
+{
+    if (2 * m->count >= m->cap) {
+        struct id_map old = *m;
+        m->cap = 2 * m->cap + 64;
+        m->slots = ARENA_ARRAY(m->a, struct id_pair, m->cap);
+        for (size_t i = 0; i < old.cap; i++) {
+            *slot_of(m, old.slots[i].key) = old.slots[i];
+        }
+    }
+    if (key != 0) {
+        struct id_pair *slot = slot_of(m, key);
+        m->count += slot->key == 0;
+        *slot = (struct id_pair){key, value};
+    }
+}
+
+uint32_t id_map_get(const struct id_map *m, uint32_t key)
+{
+    return m->cap == 0 ? 0 : slot_of(m, key)->value;
+}
+
+uint32_t id_of_oid(uint32_t oid)
+{
+    return type_is_user(oid) ? type_user_id(oid) : oid;
+}
+
+uint32_t id_map_oid(const void *map, uint32_t oid)
+{
+    uint32_t id = id_map_get(map, id_of_oid(oid));
+    return id == 0 ? oid : oid - id_of_oid(oid) + id;
+}
+
+/* ---- descriptors ---- */
+
+static const struct {
+    const char *prefix;
+    const ProtobufCMessageDescriptor *descriptor;
+    const char *id; /* its field; NULL: the key ends with it */
+} kinds[KIND_COUNT] = {
+    [KIND_DATABASE] = {"db/", &sherd__v1__database_desc__descriptor, NULL},
+    [KIND_SCHEMA] = {"schema/", &sherd__v1__schema_desc__descriptor, NULL},
+    [KIND_TABLE] = {"table/", &sherd__v1__table_desc__descriptor, NULL},
+    [KIND_SEQUENCE] = {"seq/", &sherd__v1__sequence_desc__descriptor, NULL},
+    [KIND_TYPE] = {"type/", &sherd__v1__type_desc__descriptor, NULL},
+    [KIND_EXTENSION] = {"extension/", &sherd__v1__extension_desc__descriptor, "id"},
+    [KIND_ROLE] = {"role/", &sherd__v1__role_desc__descriptor, "oid"},
+    [KIND_STATE] = {"seqstate/", &sherd__v1__sequence_state__descriptor, NULL},
+    [KIND_COMMENT] = {"comment/", &sherd__v1__comment_desc__descriptor, "object_id"},
+    [KIND_ACCESS] = {"access/", &sherd__v1__access_desc__descriptor, "object_id"},
+};
+
+/* If the message has a field of that name. */
+static void copy_field(const ProtobufCMessage *m, const char *name, void *out, size_t size)
+{
+    const ProtobufCFieldDescriptor *f =
+        name != NULL ? protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name) : NULL;
+    if (f != NULL) {
+        memcpy(out, (const char *)m + f->offset, size);
+    }
+}
+
+bool table_stores_rows(const Sherd__V1__TableDesc *t)
+{
+    return !table_has_view(t) && t->partition_key == NULL;
+}
+
+/* What reading its rows relies on. */
+static bool is_sound(const Sherd__V1__TableDesc *t)
+{
+    bool is = !table_stores_rows(t) ||
+              (t->n_indexes > 0 && t->hash_buckets <= UINT16_MAX && t->indexes[0]->state == 0);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        is &= t->columns[i]->ordinal == i && type_find(t->columns[i]->type) != NULL;
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        for (size_t k = 0; k < t->indexes[i]->n_columns; k++) {
+            is &= t->indexes[i]->columns[k]->ordinal < t->n_columns;
+        }
+    }
+    return is;
+}
+
+struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, struct object *out)
+{
+    struct slice key = archive_slice(e->key);
+    enum object_kind kind = KIND_DATABASE;
+    while (kind < KIND_COUNT && !slice_has_prefix(key, slice_str(kinds[kind].prefix))) {
+        kind++;
+    }
+    if (kind == KIND_COUNT || key.len < 4) {
+        char *text = arena_strndup(a, key.len > 0 ? (const char *)key.data : "", key.len);
+        return status_new(UNSUPPORTED, "backups of this release know no objects of kind \"%.*s\"",
+                          (int)strcspn(text, "/"), text);
+    }
+    *out = (struct object){.kind = kind, .name = "", .owner = "", .bytes = archive_slice(e->value)};
+    out->id = kinds[kind].id == NULL ? get_u32(key.data + key.len - 4) : 0;
+    out->database_id = kind == KIND_DATABASE ? out->id : 0;
+    if (e->is_absent) {
+        return NULL;
+    }
+    TRY(pb_unpack(kinds[kind].descriptor, a, out->bytes, (void **)&out->message));
+    copy_field(out->message, kinds[kind].id, &out->id, sizeof(out->id));
+    copy_field(out->message, "database_id", &out->database_id, sizeof(out->database_id));
+    copy_field(out->message, "schema_id", &out->schema_id, sizeof(out->schema_id));
+    copy_field(out->message, "name", &out->name, sizeof(out->name));
+    copy_field(out->message, "owner", &out->owner, sizeof(out->owner));
+    return kind != KIND_TABLE || is_sound(out->table)
+               ? NULL
+               : status_new(CORRUPT, "the descriptor of table \"%s\" cannot be used", out->name);
+}
+
+struct placed_entry {
+    const Sherd__V1__ArchiveEntry *entry;
+    size_t place;
+};
+
+static int by_key(const void *x, const void *y)
+{
+    const struct placed_entry *p = x, *q = y;
+    int order = slice_cmp(archive_slice(p->entry->key), archive_slice(q->entry->key));
+    return order != 0 ? order : (p->place > q->place) - (p->place < q->place);
+}
+
+struct status *objects_at(struct fiber *f, struct arena *a, const Sherd__V1__ArchiveManifest *m,
+                          uint64_t moment, struct objects *out)
+{
+    struct placed_entry *v = ARENA_ARRAY(a, struct placed_entry, m->n_catalog + 1);
+    size_t n = 0;
+    for (size_t i = 0; i < m->n_catalog; i++) {
+        v[n] = (struct placed_entry){m->catalog[i], i};
+        n += m->catalog[i]->until > moment;
+    }
+    qsort(v, n, sizeof(*v), by_key);
+    *out = (struct objects){0};
+    for (size_t i = 0; i < n; i++) {
+        const Sherd__V1__ArchiveEntry *e = v[i].entry;
+        if (!e->is_absent &&
+            (i == 0 || !slice_eq(archive_slice(e->key), archive_slice(v[i - 1].entry->key)))) {
+            TRY(ARENA_ROOM(a, out));
+            TRY(object_read(a, e, &out->v[out->n++]));
+            TRY(turn_share(f));
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,85 @@
+/* The catalog of a backup: its entries as descriptors, and the ids that stand in them. */
+#ifndef ROUTER_ARCHIVE_OBJECTS_H
+#define ROUTER_ARCHIVE_OBJECTS_H
+
+#include "api/archive.h"
+#include "base/scoped.h"
+#include "router/plan.h"
+
+struct id_map { /* zeroed but for its arena, it is empty */
+    struct arena *a;
+    struct id_pair {
+        uint32_t key, value; /* key 0: a free slot */
+    } * slots;
+    size_t count, cap;
+};
+void id_map_put(struct id_map *m, uint32_t key, uint32_t value);
+uint32_t id_map_get(const struct id_map *m, uint32_t key); /* 0: none */
+/* For struct value_ids: also of a type's oid. What the map lacks stays as it is. */
+uint32_t id_map_oid(const void *map, uint32_t oid);
+/* The id in the oid of a user's type; any other oid is its own. */
+uint32_t id_of_oid(uint32_t oid);
+
+enum object_kind {
+    KIND_DATABASE,
+    KIND_SCHEMA,
+    KIND_TABLE,
+    KIND_SEQUENCE,
+    KIND_TYPE,
+    KIND_EXTENSION,
+    KIND_ROLE,
+    KIND_STATE, /* from here on: what belongs to the object `id` */
+    KIND_COMMENT,
+    KIND_ACCESS,
+    KIND_COUNT
+};
+
+struct object {
+    enum object_kind kind;
+    union {
+        ProtobufCMessage *message;
+        Sherd__V1__DatabaseDesc *database;
+        Sherd__V1__SchemaDesc *schema;
+        Sherd__V1__TableDesc *table;
+        Sherd__V1__SequenceDesc *sequence;
+        Sherd__V1__TypeDesc *type;
+        Sherd__V1__ExtensionDesc *extension;
+        Sherd__V1__RoleDesc *role;
+        Sherd__V1__CommentDesc *comment;
+        Sherd__V1__AccessDesc *access;
+    };
+    /* As in the backup, whatever is done to the descriptor; 0 and "" where it has none. */
+    uint32_t id, database_id, schema_id;
+    const char *name, *owner;
+    struct slice bytes;
+    bool is_taken;
+};
+
+struct objects {
+    struct object *v;
+    int n, cap;
+};
+
+/* Of an absent entry only kind and, from the key, perhaps the id. */
+struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e,
+                           struct object *out) STATUS_MUST_CHECK;
+struct status *objects_at(struct fiber *f, struct arena *a, const Sherd__V1__ArchiveManifest *m,
+                          uint64_t moment, struct objects *out) STATUS_MUST_CHECK;
+bool table_stores_rows(const Sherd__V1__TableDesc *t);
+
+/* ids.c: calls fn with each id in a descriptor and in its texts, and keeps what it makes of them.
+ * is_own: the descriptor, or a part of it, is what has that id. */
+typedef struct status *(*id_visit)(void *ctx, uint32_t *io_id, bool is_own);
+struct status *ids_each(struct arena *a, ProtobufCMessage *m, id_visit fn,
+                        void *ctx) STATUS_MUST_CHECK;
+
+/* scope.c: cuts the manifest's catalog down to its scope, and lists the spaces, with all of their
+ * keys left to be read. previous NULL: for a full backup. */
+struct status *scope_apply(struct fiber *f, struct meta_client *meta, struct arena *a,
+                           const Sherd__V1__ArchiveManifest *previous,
+                           Sherd__V1__ArchiveManifest *m) STATUS_MUST_CHECK;
+Sherd__V1__ArchiveObject *scope_object(struct arena *a, uint32_t id, const char *schema,
+                                       const char *name);
+Sherd__V1__ArchiveScope *scope_of(struct arena *a, const Sherd__V1__DatabaseDesc *db); /* or NULL */
+
+#endif

@@ -1,0 +1,427 @@
+/* What a restore takes, and under which ids: see plan.h. */
+#include "plan.h"
+
+#include "analyze/acl.h"
+#include "analyze/analyze.h"
+
+#include "base/turn.h"
+#include "sql/codec.h"
+#include "sql/collator.h"
+#include "sql/renumber.h"
+
+#include <stdlib.h>
+
+struct object *object_with(const struct planning *p, uint32_t id)
+{
+    uint32_t n = id_map_get(&p->owners, id);
+    return n != 0 ? &p->all.v[n - 1] : NULL;
+}
+
+struct object *object_named(const struct planning *p, enum object_kind kind, uint32_t within,
+                            const char *name)
+{
+    EACH_OBJECT(o, p)
+    {
+        if (o->kind == kind && (kind == KIND_SCHEMA ? o->database_id : o->schema_id) == within &&
+            strcmp(o->name, name) == 0) {
+            return o;
+        }
+    }
+    return NULL;
+}
+
+bool id_is_taken(const struct planning *p, uint32_t id)
+{
+    const struct object *o = object_with(p, id);
+    return o != NULL && o->is_taken;
+}
+
+struct status *not_in_backup(const struct planning *p, const char *noun, const char *sqlstate,
+                             const char *name)
+{
+    return status_detail(
+        status_sql(NOT_FOUND, sqlstate, "%s \"%s\" is not in the backup", noun, name),
+        "It holds %s, as of %s.", p->wish->manifest->scope->text,
+        archive_time(p->d->a, p->wish->moment));
+}
+
+static struct status *visit(struct planning *p, struct object *o, id_visit fn)
+{
+    p->at = o;
+    TRY(ids_each(p->d->a, o->message, fn, p));
+    return turn_share(p->d->f);
+}
+
+/* ---- the catalog of the moment ---- */
+
+/* Without what belongs to the life that it had: changes under way, and how old rows were stored. */
+static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
+{
+    size_t n = 0;
+    t->version = t->changed_at = t->changing_job = t->readable_job = 0;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        Sherd__V1__IndexDesc *ix = t->indexes[n] = t->indexes[i];
+        n += ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
+        ix->usable_from = 0;
+        for (size_t k = 0; k < ix->n_columns; k++) {
+            Sherd__V1__IndexColumn *c = ix->columns[k];
+            if (c->locale[0] != '\0') {
+                c->locale_version = arena_strdup(a, collator_version(c->locale));
+            }
+        }
+    }
+    t->n_indexes = n;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        Sherd__V1__ColumnDesc *c = t->columns[i];
+        c->has_missing = false;
+        c->missing.len = 0;
+        if (c->dropped && !index_has_expr(t, c->ordinal)) { /* it needs nothing any more */
+            c->type = type_is_user(c->type) ? TYPE_BYTEA : c->type;
+            c->sequence_id = c->domain = c->collation = 0;
+        }
+    }
+}
+
+static struct status *see_own(void *ctx, uint32_t *id, bool is_own)
+{
+    struct planning *p = ctx;
+    if (is_own) {
+        id_map_put(&p->owners, *id, (uint32_t)(p->at - p->all.v) + 1);
+    }
+    return NULL;
+}
+
+static struct status *read_objects(struct planning *p)
+{
+    const Sherd__V1__ArchiveManifest *m = p->wish->manifest;
+    if (m->cluster_version > meta_version(p->d->router->meta)->now) {
+        return status_new(UNSUPPORTED, "the backup needs cluster version %u", m->cluster_version);
+    }
+    TRY(objects_at(p->d->f, p->d->a, m, p->wish->moment, &p->all));
+    EACH_OBJECT(o, p)
+    {
+        if (o->kind == KIND_TABLE) {
+            settle_table(p->d->a, o->table);
+        } else if (o->kind == KIND_SCHEMA) {
+            o->schema->changing_job = 0;
+        }
+        TRY(visit(p, o, see_own));
+    }
+    return NULL;
+}
+
+/* ---- databases ---- */
+
+struct status *schema_rest_on(struct planning *p, const Sherd__V1__SchemaDesc *s)
+{
+    ddl_compare(p->d, key_id4(p->d, "schema/", s->id));
+    return s->changing_job == 0
+               ? NULL
+               : status_sql(INVALID, "55006", "schema \"%s\" is being dropped", s->name);
+}
+
+/* An empty one keeps its id, and so its sessions: a new cluster has no others to restore from. */
+static struct status *replace_database(struct planning *p, const struct object *db,
+                                       const Sherd__V1__DatabaseDesc *here)
+{
+    struct ddl *d = p->d;
+    if (p->wish->copy != NULL || !database_is_empty(d->catalog, here->id)) {
+        return status_hint(
+            status_sql(ALREADY_EXISTS, "42P04", "database \"%s\" already exists", here->name),
+            "Drop it first, or choose another name: RESTORE DATABASE ... AS ....");
+    }
+    id_map_put(&p->ids, db->id, here->id);
+    ddl_compare(d, key_id4(d, "db/", here->id));
+    const Sherd__V1__SchemaDesc *s = catalog_schema(d->catalog, here->id, slice_str("public"));
+    const struct object *theirs = object_named(p, KIND_SCHEMA, db->id, "public");
+    if (s == NULL || theirs == NULL) {
+        return NULL;
+    }
+    id_map_put(&p->ids, theirs->id, s->id);
+    return schema_rest_on(p, s);
+}
+
+static struct status *take_database(struct planning *p, struct object *db, char *name)
+{
+    const Sherd__V1__DatabaseDesc *here = catalog_database(p->d->catalog, slice_str(name));
+    if (db->is_taken) {
+        return status_sql(INVALID, "42710", "database \"%s\" is named twice", db->name);
+    }
+    TRY(here != NULL ? replace_database(p, db, here) : NULL);
+    if (p->wish->copy != NULL) {
+        TRY(pb_copy(p->wish->copy, p->d->a, (void **)&db->database));
+        db->database->id = db->id;
+        db->owner = db->database->owner;
+    }
+    db->database->name = name;
+    EACH_OBJECT(o, p)
+    {
+        o->is_taken |= o->kind < KIND_STATE && o->database_id == db->id;
+    }
+    return NULL;
+}
+
+static struct status *choose_databases(struct planning *p)
+{
+    const struct restore_wish *w = p->wish;
+    const Sherd__V1__ArchiveScope *scope = w->manifest->scope;
+    if (w->level == LEVEL_CLUSTER ? scope->n_databases > 0 : scope->n_tables > 0) {
+        return status_hint(status_new(INVALID, "the backup holds only %s", scope->text),
+                           "Use RESTORE %s.", scope->n_tables > 0 ? "TABLE" : "DATABASE");
+    }
+    for (const struct target *t = w->targets; w->ntargets > 0 && t < w->targets + w->ntargets;
+         t++) {
+        struct object *db = object_named(p, KIND_DATABASE, 0, t->is.name);
+        TRY(db != NULL ? take_database(p, db, t->as.name != NULL ? t->as.name : t->is.name)
+                       : not_in_backup(p, "database", "3D000", t->is.name));
+    }
+    EACH_OBJECT(o, p)
+    {
+        if (w->level == LEVEL_CLUSTER && o->kind == KIND_DATABASE) {
+            TRY(take_database(p, o, o->database->name));
+        }
+    }
+    return NULL;
+}
+
+/* ---- comments, privileges and roles ---- */
+
+static bool comes_along(const struct planning *p, const struct object *o)
+{
+    const struct object *of = object_with(p, id_of_oid(o->id));
+    bool is_setting = o->kind == KIND_ACCESS && o->access->kind == ACL_SETTINGS;
+    if (p->wish->copy != NULL && (is_setting || (of != NULL && of->kind == KIND_DATABASE))) {
+        return false; /* as in PostgreSQL */
+    }
+    if (of != NULL ? of->kind != KIND_ROLE : o->id >= OID_FIRST_OF_USERS) {
+        return of != NULL && of->is_taken;
+    }
+    /* Of a role, or of something that is built in. */
+    return o->database_id != 0 ? id_is_taken(p, o->database_id) : p->wish->level == LEVEL_CLUSTER;
+}
+
+/* One that is missing is made without any power, so that no owner and no privilege is lost. */
+static void need_role(struct planning *p, struct object *o)
+{
+    if (o == NULL || o->kind != KIND_ROLE || o->is_taken) {
+        return;
+    }
+    if (id_map_get(&p->ids, o->id) != 0) {
+        id_map_put(&p->roles, id_map_get(&p->ids, o->id), 1);
+        return;
+    }
+    char *name = o->role->name;
+    sherd__v1__role_desc__init(o->role);
+    o->role->name = name;
+    o->role->oid = o->id;
+    o->role->is_limited = o->is_taken = true;
+    archive_notice(p->wish->env->session, "role \"%s\" is created, without login or memberships",
+                   name);
+}
+
+static struct status *see_role(void *ctx, uint32_t *id, bool is_own)
+{
+    need_role(ctx, is_own ? NULL : object_with(ctx, *id));
+    return NULL;
+}
+
+static struct status *choose_rest(struct planning *p)
+{
+    const char *owner = "";
+    EACH_OBJECT(o, p)
+    {
+        if (o->kind == KIND_ROLE) {
+            const Sherd__V1__RoleDesc *here = catalog_role(p->d->catalog, slice_str(o->name));
+            id_map_put(&p->ids, o->id, here != NULL ? here->oid : 0);
+            /* Who restores is not locked out by it. */
+            o->is_taken = p->wish->level == LEVEL_CLUSTER &&
+                          !slice_eq(slice_str(o->name), p->wish->env->user);
+        } else if (o->kind >= KIND_STATE) {
+            o->is_taken = comes_along(p, o);
+        }
+    }
+    EACH_OBJECT(o, p)
+    {
+        if (o->is_taken && o->owner[0] != '\0' && strcmp(o->owner, owner) != 0) {
+            owner = o->owner;
+            need_role(p, object_named(p, KIND_ROLE, 0, owner));
+        }
+        TRY(o->is_taken ? visit(p, o, see_role) : NULL);
+    }
+    return NULL;
+}
+
+/* ---- new ids ---- */
+
+static bool is_range(const struct object *o)
+{
+    return o->kind == KIND_TYPE && o->type->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_RANGE;
+}
+
+/* The first id from `first` on that tells the same subtype of a range as `old`. */
+static uint32_t with_code_of(uint32_t old, uint32_t first)
+{
+    return first + (old - first) % RANGE_CODES;
+}
+
+static int by_number(const void *x, const void *y)
+{
+    uint32_t p = *(const uint32_t *)x, q = *(const uint32_t *)y;
+    return (p > q) - (p < q);
+}
+
+/* In the order of the old ones, which is that in which constraints are checked and shown. */
+static struct status *give_ids(struct planning *p)
+{
+    uint32_t *old = ARENA_ARRAY(p->d->a, uint32_t, p->owners.count + 1), n = 0, wanted = 1, next;
+    for (size_t i = 0; i < p->owners.cap; i++) {
+        uint32_t id = p->owners.slots[i].key;
+        if (id_is_taken(p, id)) {
+            old[n++] = id;
+            wanted += is_range(object_with(p, id)) ? 2 * RANGE_CODES : 1;
+        }
+    }
+    qsort(old, n, sizeof(*old), by_number);
+    TRY(ddl_allocate(p->d, wanted, &next));
+    for (uint32_t i = 0; i < n; i++) {
+        if (is_range(object_with(p, old[i]))) {
+            next = with_code_of(old[i], next) + RANGE_CODES;
+            id_map_put(&p->ids, old[i], next - RANGE_CODES);
+            id_map_put(&p->ids, old[i] + RANGE_CODES, next++);
+        } else if (id_map_get(&p->ids, old[i]) == 0) {
+            id_map_put(&p->ids, old[i], next++);
+        }
+    }
+    return NULL;
+}
+
+static struct status *renumber(void *ctx, uint32_t *io_id, bool is_own)
+{
+    struct planning *p = ctx;
+    const struct object *o = object_with(p, *io_id);
+    (void)is_own;
+    if (id_map_get(&p->ids, *io_id) != 0) {
+        *io_id = id_map_get(&p->ids, *io_id);
+    } else if (*io_id >= OID_FIRST_OF_USERS && o != NULL) {
+        return status_sql(INVALID, "2BP01", "\"%s\" cannot be restored without \"%s\"", p->at->name,
+                          o->name);
+    } else if (*io_id >= OID_FIRST_OF_USERS) { /* it named nothing there, and must not here */
+        TRY(p->spare_ids == 0 ? ddl_allocate(p->d, RANGE_CODES, &p->spare_ids) : NULL);
+        *io_id = with_code_of(*io_id, p->spare_ids);
+    }
+    return NULL;
+}
+
+/* While its parent still has the old types. */
+static struct status *renumber_bound(struct planning *p, const Sherd__V1__TableDesc *t)
+{
+    const struct object *parent = object_with(p, t->parent_id);
+    const Sherd__V1__PartitionKey *key =
+        parent != NULL && parent->kind == KIND_TABLE ? parent->table->partition_key : NULL;
+    if (key == NULL || key->n_columns == 0) {
+        return status_new(CORRUPT, "partition \"%s\" has no parent in the backup", t->name);
+    }
+    for (size_t i = 0; i < key->n_columns; i++) { /* its rows could belong elsewhere afterwards */
+        type_oid type = key->columns[i]->type;
+        if (type_has_ids(type) && !type_is_user(type) &&
+            key->strategy != SHERD__V1__PARTITION_STRATEGY__PARTITION_LIST) {
+            return status_new(UNSUPPORTED, "table \"%s\" is partitioned by ids of objects",
+                              parent->name);
+        }
+    }
+    for (size_t i = 0; i < t->partition_bound->n_values; i++) {
+        SCOPED_BUF(bytes);
+        Sherd__V1__PartitionValue *v = t->partition_bound->values[i];
+        struct row_column column = {.type = key->columns[i % key->n_columns]->type, .typmod = -1};
+        struct datum value;
+        int first = 0;
+        if (v->infinity == 0 && type_has_ids(column.type)) {
+            TRY(row_decode(archive_slice(v->row), &column, 1, &first, 1, &value));
+            TRY(value_renumber(p->d->a, &(struct value_ids){id_map_oid, &p->ids}, column.type,
+                               &value));
+            row_encode(&bytes, &column, 1, &value);
+            v->row = archive_bytes(arena_copy(p->d->a, buf_slice(&bytes)));
+        }
+    }
+    return NULL;
+}
+
+static struct status *renumber_all(struct planning *p)
+{
+    TRY(give_ids(p));
+    EACH_OBJECT(o, p)
+    {
+        if (o->is_taken && o->kind == KIND_TABLE && o->table->partition_bound != NULL) {
+            TRY(renumber_bound(p, o->table));
+        }
+    }
+    EACH_OBJECT(o, p)
+    {
+        TRY(o->is_taken ? visit(p, o, renumber) : NULL);
+    }
+    return NULL;
+}
+
+/* ---- the plan ---- */
+
+/* Buckets get their shards `now`, before the rows come. */
+static struct status *add_rows(struct planning *p, const struct object *o, struct ddl *now,
+                               Sherd__V1__RestorePlan *plan)
+{
+    const Sherd__V1__TableDesc *t = o->table;
+    uint32_t job;
+    if (manifest_space(p->wish->manifest, o->id, t->indexes[0]->index_id) == NULL) {
+        return not_in_backup(p, "table", "42P01", o->name);
+    }
+    plan->tables[plan->n_tables++] = archive_bytes(o->bytes);
+    if (t->sharding != SHERD__V1__SHARDING__SHARDING_RANGE) {
+        TRY(ddl_allocate(now, 1, &job));
+        sharding_request(t->sharding == SHERD__V1__SHARDING__SHARDING_HASH ? now : p->d, t, job);
+    }
+    return NULL;
+}
+
+static struct status *store(struct planning *p, struct job_run *run)
+{
+    SCOPED_CHANGE(now, p->d->f, run->router);
+    Sherd__V1__RestorePlan plan = SHERD__V1__RESTORE_PLAN__INIT;
+    plan.manifest = arena_strdup(now.a, p->wish->manifest_name);
+    plan.moment = p->wish->moment;
+    plan.change = &p->d->txn;
+    plan.tables = ARENA_ARRAY(now.a, ProtobufCBinaryData, p->all.n);
+    plan.ids = ARENA_ARRAY(now.a, uint32_t, 2 * p->ids.count + 1);
+    plan.roles = ARENA_ARRAY(now.a, uint32_t, p->roles.count + 1);
+    EACH_OBJECT(o, p)
+    {
+        TRY(o->is_taken ? object_put(p, o) : NULL);
+        if (o->is_taken && o->kind == KIND_TABLE && table_stores_rows(o->table)) {
+            TRY(add_rows(p, o, &now, &plan));
+        }
+    }
+    for (size_t i = 0; i < p->ids.cap; i++) {
+        if (p->ids.slots[i].value != 0) {
+            plan.ids[plan.n_ids++] = p->ids.slots[i].key;
+            plan.ids[plan.n_ids++] = p->ids.slots[i].value;
+        }
+    }
+    for (size_t i = 0; i < p->roles.cap; i++) {
+        plan.roles[plan.n_roles] = p->roles.slots[i].key;
+        plan.n_roles += p->roles.slots[i].value;
+    }
+    TRY(job_own(&now, run));
+    ddl_put(&now, key_id8(&now, KEY_PLAN, run->job->id), &plan);
+    struct status *st = ddl_commit(&now);
+    return status_is(st, STATUS_LIMIT) ? status_hint(st, "Restore fewer tables at a time.") : st;
+}
+
+struct status *restore_plan(struct fiber *f, struct job_run *run, const struct restore_wish *wish)
+{
+    SCOPED_CHANGE(d, f, run->router);
+    struct planning p = {.d = &d, .wish = wish, .owners.a = d.a, .ids.a = d.a, .roles.a = d.a};
+    TRY(read_objects(&p));
+    TRY(wish->level == LEVEL_TABLE ? choose_tables(&p) : choose_databases(&p));
+    TRY(choose_rest(&p));
+    TRY(renumber_all(&p));
+    TRY(wish->level == LEVEL_TABLE ? place_tables(&p) : NULL);
+    return store(&p, run);
+}

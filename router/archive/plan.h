@@ -1,0 +1,61 @@
+/*
+ * Planning a restore: from the catalog of a moment to one change of this cluster's catalog.
+ *
+ * An object of the backup is *taken* (it is written), *bound* (it stands for one that is here), or
+ * both (it replaces that one). What is taken and not bound gets new ids.
+ */
+#ifndef ROUTER_ARCHIVE_PLAN_H
+#define ROUTER_ARCHIVE_PLAN_H
+
+#include "command.h"
+#include "jobs.h"
+
+struct restore_wish {
+    const struct plan_env *env; /* of who asks */
+    enum level level;
+    const struct target *targets;
+    int ntargets;
+    const Sherd__V1__DatabaseDesc *copy; /* CREATE DATABASE: what it has said */
+    const Sherd__V1__ArchiveManifest *manifest;
+    const char *manifest_name;
+    uint64_t moment;
+};
+
+/* Stores the plan of the job. */
+struct status *restore_plan(struct fiber *f, struct job_run *run,
+                            const struct restore_wish *wish) STATUS_MUST_CHECK;
+
+/* ---- between plan.c, plan_tables.c and plan_change.c ---- */
+
+struct planning {
+    struct ddl *d; /* gathers the change */
+    const struct restore_wish *wish;
+    struct objects all;
+    struct id_map owners;  /* id in the backup: 1 + index of the object that has it */
+    struct id_map ids;     /* id in the backup: id here */
+    struct id_map roles;   /* those here that are needed */
+    struct object *at;     /* whose ids are being visited */
+    uint32_t spare_ids;    /* RANGE_CODES ids that nothing will have; 0: not needed yet */
+    struct object **named; /* RESTORE TABLE: of each target */
+};
+
+#define EACH_OBJECT(o, p)                                                                          \
+    for (struct object * (o) = (p)->all.v; (o) < (p)->all.v + (p)->all.n; (o)++)
+
+/* NULL: there is none. within: its schema; of a schema its database; else 0. */
+struct object *object_with(const struct planning *p, uint32_t id);
+struct object *object_named(const struct planning *p, enum object_kind kind, uint32_t within,
+                            const char *name);
+bool id_is_taken(const struct planning *p, uint32_t id);
+struct status *not_in_backup(const struct planning *p, const char *noun, const char *sqlstate,
+                             const char *name);
+/* The change rests on it. */
+struct status *schema_rest_on(struct planning *p, const Sherd__V1__SchemaDesc *s) STATUS_MUST_CHECK;
+
+struct status *choose_tables(struct planning *p) STATUS_MUST_CHECK;
+/* Once all ids are those of this cluster. */
+struct status *place_tables(struct planning *p) STATUS_MUST_CHECK;
+/* Adds the object and its names to the change. */
+struct status *object_put(struct planning *p, const struct object *o) STATUS_MUST_CHECK;
+
+#endif

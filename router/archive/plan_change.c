@@ -1,0 +1,80 @@
+/* The keys that restored objects get in the metadata space (metadata/client.h). */
+#include "plan.h"
+
+#include "ddl/type.h"
+
+static void put_name(struct ddl *d, struct slice key, struct slice value)
+{
+    ddl_must_not_exist(d, key);
+    ddl_put_bytes(d, key, value);
+}
+
+static void put_table(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    put_name(d, key_rel_name(d, t->database_id, t->schema_id, t->name),
+             rel_value(d, table_has_view(t) ? 'v' : 'r', t->id));
+    for (size_t i = t->hidden_primary_key; i < t->n_indexes; i++) {
+        put_name(d, key_rel_name(d, t->database_id, t->schema_id, t->indexes[i]->name),
+                 rel_value(d, 'i', t->id));
+    }
+}
+
+/* Puts its names, and gives the key of the descriptor. */
+static void put_names(struct ddl *d, const struct object *o, uint32_t id, struct buf *key)
+{
+    switch (o->kind) {
+    case KIND_DATABASE:
+        if (catalog_database_by_id(d->catalog, id) == NULL) {
+            put_name(d, key_db_name(d, o->database->name), key_id4(d, "", id));
+        }
+        meta_key(key, "db/", id, 4);
+        break;
+    case KIND_SCHEMA:
+        if (catalog_schema_by_id(d->catalog, id) == NULL) {
+            put_name(d, key_schema_name(d, o->schema->database_id, o->name), key_id4(d, "", id));
+        }
+        meta_key(key, "schema/", id, 4);
+        break;
+    case KIND_TABLE:
+        put_table(d, o->table);
+        meta_key(key, "table/", id, 4);
+        break;
+    case KIND_SEQUENCE:
+        put_name(
+            d, key_rel_name(d, o->sequence->database_id, o->sequence->schema_id, o->sequence->name),
+            rel_value(d, 'S', id));
+        meta_key(key, "seq/", id, 8);
+        break;
+    case KIND_TYPE:
+        put_name(d, type_name_key(d, o->type), key_id4(d, "", id));
+        meta_key(key, "type/", id, 4);
+        break;
+    case KIND_EXTENSION:
+        catalog_extension_key(key, o->extension->database_id, o->name);
+        break;
+    case KIND_ROLE:
+        buf_printf(key, "role/%s", o->name);
+        break;
+    case KIND_STATE:
+        meta_key(key, "seqstate/", id, 8);
+        break;
+    case KIND_COMMENT:
+        catalog_comment_key(key, o->comment->class_id, o->comment->object_id, o->comment->sub_id);
+        break;
+    default:
+        catalog_access_key(key, (struct access_id){o->access->kind, o->access->object_id,
+                                                   o->access->sub_id, o->access->database_id});
+    }
+}
+
+struct status *object_put(struct planning *p, const struct object *o)
+{
+    SCOPED_BUF(bytes);
+    put_names(p->d, o, id_map_get(&p->ids, o->id), &bytes);
+    struct slice key = arena_copy(p->d->a, buf_slice(&bytes));
+    if (o->kind == KIND_EXTENSION || o->kind == KIND_ROLE) { /* the key is its name */
+        ddl_compare(p->d, key);
+    }
+    ddl_put(p->d, key, o->message);
+    return arena_reserve(p->d->a, 0);
+}

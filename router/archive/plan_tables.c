@@ -1,0 +1,520 @@
+/*
+ * RESTORE TABLE: tables come into a database that has gone its own way.
+ *
+ * A table brings its partitions and its own sequences. What else it needs is looked for by name.
+ * What is missing comes along. What is there is used if the stored values mean the same by it;
+ * else the restore is refused.
+ */
+#include "plan.h"
+
+#include "ddl/system_internal.h"
+#include "ddl/type.h"
+
+#define WHOLE_HINT "Restore the whole database under another name, and copy from there."
+
+/* ---- the tables ---- */
+
+/* The one that is named, or is called as the session's, or is the only one. */
+static struct status *find_database(const struct planning *p, const char *name, uint32_t *out)
+{
+    const Sherd__V1__DatabaseDesc *here =
+        catalog_database_by_id(p->d->catalog, p->wish->env->database_id);
+    if (here == NULL) {
+        return status_sql(NOT_FOUND, "3D000", "the database of this session has been dropped");
+    }
+    const char *wanted = name != NULL ? name : here->name;
+    const struct object *db = object_named(p, KIND_DATABASE, 0, wanted), *any = NULL;
+    int n = 0;
+    EACH_OBJECT(o, p)
+    {
+        any = o->kind == KIND_DATABASE ? o : any;
+        n += o->kind == KIND_DATABASE;
+    }
+    db = db == NULL && name == NULL && n == 1 ? any : db;
+    if (db == NULL) {
+        return status_hint(not_in_backup(p, "database", "3D000", wanted),
+                           "Name the table as database.schema.table.");
+    }
+    if (*out != 0 && *out != db->id) {
+        return status_new(UNSUPPORTED, "tables of several databases cannot be restored at once");
+    }
+    *out = db->id;
+    return NULL;
+}
+
+static struct object *table_in(const struct planning *p, uint32_t database, const char *schema,
+                               const char *name)
+{
+    const struct object *s = schema != NULL ? object_named(p, KIND_SCHEMA, database, schema) : NULL;
+    return s != NULL ? object_named(p, KIND_TABLE, s->id, name) : NULL;
+}
+
+static struct status *take_named(struct planning *p, uint32_t database, struct path path,
+                                 struct object **out)
+{
+    const struct plan_env *env = p->wish->env;
+    struct object *o = table_in(p, database, path.schema, path.name);
+    for (int i = 0; path.schema == NULL && o == NULL && i < env->search_path_count; i++) {
+        o = table_in(p, database, schema_name(env->catalog, env->search_path[i]), path.name);
+    }
+    if (o == NULL) {
+        return not_in_backup(p, "table", "42P01", path.name);
+    }
+    if (o->table->view_sql[0] != '\0') {
+        return status_hint(status_sql(INVALID, "42809", "\"%s\" is not a table", o->name),
+                           WHOLE_HINT);
+    }
+    if (o->is_taken) {
+        return status_sql(INVALID, "42710", "table \"%s\" is named twice", o->name);
+    }
+    o->is_taken = true;
+    *out = o;
+    return NULL;
+}
+
+/* The table that it is a partition or a sequence of; 0: none. */
+static uint32_t whole_of(const struct object *o)
+{
+    return o->kind == KIND_TABLE      ? o->table->parent_id
+           : o->kind == KIND_SEQUENCE ? o->sequence->owner_table
+                                      : 0;
+}
+
+static void take_parts(struct planning *p)
+{
+    for (bool is_more = true; is_more;) {
+        is_more = false;
+        EACH_OBJECT(o, p)
+        {
+            if (!o->is_taken && id_is_taken(p, whole_of(o))) {
+                is_more = o->is_taken = true;
+            }
+        }
+    }
+}
+
+/* From the tables that stay behind. */
+static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
+{
+    struct session *s = p->wish->env->session;
+    size_t n = 0;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        Sherd__V1__ConstraintDesc *k = t->constraints[i];
+        k->parent_oid = id_is_taken(p, k->parent_oid) ? k->parent_oid : 0;
+        if (k->ref_table_id == 0 || id_is_taken(p, k->ref_table_id)) {
+            t->constraints[n++] = k;
+        } else {
+            archive_notice(s, "foreign key \"%s\" of \"%s\" is left out: its table is not restored",
+                           k->name, t->name);
+            id_map_put(&p->owners, k->oid, 0);
+        }
+    }
+    t->n_constraints = n;
+    t->referenced_by_count = 0;
+    for (size_t i = 0; i < t->n_referenced_by; i++) {
+        if (id_is_taken(p, t->referenced_by[i])) {
+            t->referenced_by[t->referenced_by_count++] = t->referenced_by[i];
+        }
+    }
+    t->n_referenced_by = t->referenced_by_count;
+    if (t->parent_id != 0 && !id_is_taken(p, t->parent_id)) {
+        archive_notice(s, "partition \"%s\" becomes a table of its own", t->name);
+        t->parent_id = 0;
+        t->partition_bound = NULL;
+        for (size_t i = 0; i < t->n_indexes; i++) {
+            t->indexes[i]->parent_oid = 0;
+        }
+    }
+    if (t->colocate_with != 0 && !id_is_taken(p, t->colocate_with)) {
+        archive_notice(s, "table \"%s\" is no longer co-located", t->name);
+        t->colocate_with = t->hash_columns = 0;
+    }
+    for (; t->n_statistics > 0; t->n_statistics--) {
+        archive_notice(s, "statistics object \"%s\" is left out",
+                       t->statistics[t->n_statistics - 1]->name);
+    }
+}
+
+/* ---- what they need ---- */
+
+/* The id of what has its name here; 0: nothing has. */
+static uint32_t namesake(const struct planning *p, const struct object *o)
+{
+    const struct catalog *c = p->d->catalog;
+    uint32_t db = p->wish->env->database_id, in = id_map_get(&p->ids, o->schema_id);
+    struct slice name = slice_str(o->name);
+    const Sherd__V1__SchemaDesc *s = catalog_schema(c, db, name);
+    const Sherd__V1__TableDesc *t = catalog_table(c, in, name);
+    const Sherd__V1__SequenceDesc *q = catalog_sequence(c, in, name);
+    const Sherd__V1__TypeDesc *y = catalog_type(c, in, name);
+    const Sherd__V1__ExtensionDesc *x = catalog_extension(c, db, o->name);
+    switch (o->kind) {
+    case KIND_SCHEMA:
+        return s != NULL ? s->id : 0;
+    case KIND_TABLE:
+        return t != NULL ? t->id : 0;
+    case KIND_SEQUENCE:
+        return q != NULL ? (uint32_t)q->id : 0;
+    case KIND_TYPE:
+        return y != NULL ? y->id : 0;
+    case KIND_EXTENSION:
+        return x != NULL ? x->id : 0;
+    default:
+        return db;
+    }
+}
+
+struct needing {
+    struct planning *p;
+    struct id_map seen;
+};
+
+static struct status *need(void *ctx, uint32_t *id, bool is_own);
+
+static struct status *to_here(void *ctx, uint32_t *io_id, bool is_own)
+{
+    *io_id = is_own ? *io_id : id_map_oid(ctx, *io_id);
+    return NULL;
+}
+
+/* Whether each value of `old`, whose ids are those of this cluster, is the same one of `now`. */
+static bool is_same_type(const Sherd__V1__TypeDesc *old, const Sherd__V1__TypeDesc *now)
+{
+    bool is = old->kind == now->kind && old->base_type == now->base_type &&
+              old->typmod == now->typmod && old->below == now->below &&
+              old->not_null >= now->not_null && old->n_checks >= now->n_checks &&
+              old->n_fields <= now->n_fields;
+    for (size_t i = 0; is && i < now->n_checks; i++) {
+        is = strcmp(old->checks[i]->check_sql, now->checks[i]->check_sql) == 0 &&
+             old->checks[i]->validated >= now->checks[i]->validated;
+    }
+    for (size_t i = 0; is && i < old->n_fields; i++) {
+        const Sherd__V1__TypeField *x = old->fields[i], *y = now->fields[i];
+        is = x->dropped == y->dropped &&
+             (x->dropped || (x->type == y->type && x->typmod == y->typmod &&
+                             x->domain == y->domain && strcmp(x->name, y->name) == 0));
+    }
+    for (size_t i = 0, k = 0; is && i < old->n_labels; i++) {
+        while (k < now->n_labels && now->labels[k]->number != old->labels[i]->number) {
+            k++;
+        }
+        is = k < now->n_labels && strcmp(now->labels[k]->name, old->labels[i]->name) == 0;
+    }
+    SCOPED_ARENA(a);
+    return is && (old->locales == NULL || now->locales == NULL
+                      ? old->locales == now->locales
+                      : slice_eq(pb_pack_in(old->locales, a), pb_pack_in(now->locales, a)));
+}
+
+/* Of a type, or of a table as far as its row type goes. */
+static struct status *use_type(struct needing *x, const struct object *o, uint32_t here)
+{
+    struct ddl *d = x->p->d;
+    const char *prefix = o->kind == KIND_TABLE ? "table/" : "type/";
+    Sherd__V1__TypeDesc *old;
+    struct catalog *alone = catalog_overlay(NULL);
+    catalog_overlay_put(alone, key_id4(d, prefix, o->id), o->bytes);
+    const Sherd__V1__TypeDesc *was = catalog_type_by_id(alone, o->id);
+    const Sherd__V1__TypeDesc *now = catalog_type_by_id(d->catalog, here);
+    struct status *st = was != NULL && now != NULL
+                            ? pb_copy(was, d->a, (void **)&old)
+                            : status_sql(LIMIT, "54000", "no more ids of types");
+    catalog_unref(alone);
+    TRY(st);
+    TRY(ids_each(d->a, &old->base, need, x));
+    TRY(ids_each(d->a, &old->base, to_here, &x->p->ids));
+    object_note_use(d, key_id4(d, prefix, here), here);
+    return is_same_type(old, now)
+               ? NULL
+               : status_hint(status_sql(INVALID, "42804", "%s \"%s\" is not as it is in the backup",
+                                        o->kind == KIND_TABLE ? "table" : "type", o->name),
+                             WHOLE_HINT);
+}
+
+static struct status *use(struct needing *x, const struct object *o, uint32_t here)
+{
+    SCOPED_BUF(key);
+    struct ddl *d = x->p->d;
+    switch (o->kind) {
+    case KIND_DATABASE:
+        ddl_compare(d, key_id4(d, "db/", here));
+        return NULL;
+    case KIND_SCHEMA:
+        return schema_rest_on(x->p, catalog_schema_by_id(d->catalog, here));
+    case KIND_SEQUENCE:
+        ddl_compare(d, key_id8(d, "seq/", here));
+        archive_notice(x->p->wish->env->session, "sequence \"%s\" is used as it is now", o->name);
+        return NULL;
+    case KIND_EXTENSION:
+        catalog_extension_key(&key, x->p->wish->env->database_id, o->name);
+        object_note_use(d, arena_copy(d->a, buf_slice(&key)), here);
+        return NULL;
+    default:
+        return use_type(x, o, here);
+    }
+}
+
+static struct status *lacking(const struct object *table)
+{
+    return status_hint(status_sql(NOT_FOUND, "42P01", "the restore needs \"%s\"", table->name),
+                       "Name that table too. " WHOLE_HINT);
+}
+
+static struct status *bring_along(struct needing *x, struct object *o)
+{
+    static const char *const nouns[KIND_COUNT] = {[KIND_SCHEMA] = "schema",
+                                                  [KIND_SEQUENCE] = "sequence",
+                                                  [KIND_TYPE] = "type",
+                                                  [KIND_EXTENSION] = "extension"};
+    if (nouns[o->kind] == NULL) {
+        return lacking(o);
+    }
+    archive_notice(x->p->wish->env->session, "%s \"%s\" is restored too", nouns[o->kind], o->name);
+    o->is_taken = true;
+    if (o->kind == KIND_SEQUENCE) {
+        o->sequence->owner_table = o->sequence->owner_ordinal = 0;
+    }
+    bool is_range = o->kind == KIND_TYPE && o->type->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_RANGE;
+    if (is_range ||
+        (o->kind == KIND_TYPE && o->type->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_MULTIRANGE)) {
+        uint32_t twin = is_range ? o->id + RANGE_CODES : o->id - RANGE_CODES;
+        id_map_put(&x->p->ids, twin, 0); /* the two come together */
+        TRY(need(x, &twin, false));
+    }
+    return NULL;
+}
+
+static struct status *need(void *ctx, uint32_t *id, bool is_own)
+{
+    struct needing *x = ctx;
+    struct object *o = object_with(x->p, *id);
+    if (is_own || o == NULL || o->kind == KIND_ROLE || id_map_get(&x->seen, o->id) != 0) {
+        return NULL;
+    }
+    TRY(analyze_stack_check());
+    id_map_put(&x->seen, o->id, 1);
+    if (id_map_get(&x->p->ids, o->id) != 0) {
+        return use(x, o, id_map_get(&x->p->ids, o->id));
+    }
+    TRY(o->is_taken ? NULL : bring_along(x, o));
+    return ids_each(x->p->d->a, o->message, need, x);
+}
+
+struct status *choose_tables(struct planning *p)
+{
+    struct needing x = {.p = p, .seen.a = p->d->a};
+    uint32_t database = 0;
+    p->named = ARENA_ARRAY(p->d->a, struct object *, p->wish->ntargets);
+    for (int i = 0; i < p->wish->ntargets; i++) {
+        TRY(find_database(p, p->wish->targets[i].is.database, &database));
+        TRY(take_named(p, database, p->wish->targets[i].is, &p->named[i]));
+    }
+    take_parts(p);
+    /* All are bound, needed or not: values of regclass may name them. */
+    for (enum object_kind kind = KIND_DATABASE; kind <= KIND_EXTENSION; kind++) {
+        EACH_OBJECT(o, p)
+        {
+            if (o->kind == kind && o->database_id == database && !o->is_taken) {
+                id_map_put(&p->ids, o->id, namesake(p, o));
+            } else if (o->kind == kind && kind == KIND_TABLE && o->is_taken) {
+                cut_loose(p, o->table);
+            }
+        }
+    }
+    EACH_OBJECT(o, p)
+    {
+        if (o->is_taken || (o->kind == KIND_EXTENSION && o->database_id == database)) {
+            TRY(need(&x, &o->id, false));
+        }
+    }
+    return NULL;
+}
+
+/* ---- names ---- */
+
+struct naming {
+    struct planning *p;
+    struct catalog *c; /* with what has got its name so far */
+    const char *from, *to;
+    uint32_t schema; /* 0: each stays in its own */
+};
+
+static bool is_free(const struct naming *n, uint32_t schema, const char *name)
+{
+    struct ddl view = {.catalog = n->c};
+    return !relation_exists(&view, schema, name) &&
+           catalog_type(n->c, schema, slice_str(name)) == NULL;
+}
+
+/* As the name of a sequence, which is all that is_free() needs. */
+static void reserve(const struct naming *n, uint32_t id, uint32_t schema, char *name)
+{
+    Sherd__V1__SequenceDesc q = SHERD__V1__SEQUENCE_DESC__INIT;
+    q.id = id;
+    q.schema_id = schema;
+    q.name = name;
+    catalog_overlay_put(n->c, key_id8(n->p->d, "seq/", id), pb_pack_in(&q, n->p->d->a));
+}
+
+static struct status *claim_name(const struct naming *n, uint32_t id, uint32_t schema, char *name)
+{
+    if (!is_free(n, schema, name)) {
+        return status_hint(
+            status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists", name),
+            "Drop it first, or choose another name: RESTORE TABLE ... AS ....");
+    }
+    reserve(n, id, schema, name);
+    return NULL;
+}
+
+/* "a_pkey" becomes "a_old_pkey", and gets a number if that is taken. */
+static void follow_name(const struct naming *n, uint32_t id, uint32_t schema, char **io)
+{
+    enum { NAME_BYTES = 63, STEM_BYTES = 56 };
+    struct arena *a = n->p->d->a;
+    size_t len = strlen(n->from);
+    bool is_derived = strncmp(*io, n->from, len) == 0 && (*io)[len] == '_';
+    char *stem = *io = is_derived ? arena_printf(a, "%s%s", n->to, *io + len) : *io;
+    len = strnlen(stem, STEM_BYTES);
+    while (len > 0 && (stem[len] & 0xC0) == 0x80) {
+        len--;
+    }
+    for (int i = 1; strlen(*io) > NAME_BYTES || !is_free(n, schema, *io); i++) {
+        *io = arena_printf(a, "%.*s_%d", (int)len, stem, i);
+    }
+    reserve(n, id, schema, *io);
+}
+
+static bool is_target(const struct planning *p, const struct object *o)
+{
+    bool is = false;
+    for (int i = 0; i < p->wish->ntargets; i++) {
+        is |= p->named[i] == o;
+    }
+    return is;
+}
+
+static struct status *name_parts(const struct naming *n, const Sherd__V1__TableDesc *t)
+{
+    TRY(analyze_stack_check());
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        follow_name(n, t->indexes[i]->oid, t->schema_id, &t->indexes[i]->name);
+    }
+    EACH_OBJECT(o, n->p)
+    {
+        if (!o->is_taken || whole_of(o) != t->id || is_target(n->p, o)) {
+            continue;
+        }
+        if (o->kind == KIND_SEQUENCE) {
+            o->sequence->schema_id = t->schema_id;
+            follow_name(n, (uint32_t)o->sequence->id, t->schema_id, &o->sequence->name);
+        } else {
+            o->table->schema_id = n->schema != 0 ? n->schema : o->table->schema_id;
+            follow_name(n, o->table->id, o->table->schema_id, &o->table->name);
+            TRY(name_parts(n, o->table));
+        }
+    }
+    return NULL;
+}
+
+static struct status *name_target(const struct naming *n, struct path as, Sherd__V1__TableDesc *t)
+{
+    if (as.schema != NULL) {
+        const Sherd__V1__SchemaDesc *s = catalog_schema(n->c, t->database_id, slice_str(as.schema));
+        if (s == NULL || s->temp_node != 0) {
+            return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", as.schema);
+        }
+        TRY(schema_rest_on(n->p, s));
+        t->schema_id = s->id;
+    }
+    t->name = as.name != NULL ? as.name : t->name;
+    return claim_name(n, t->id, t->schema_id, t->name);
+}
+
+static struct status *name_all(struct naming *n)
+{
+    struct planning *p = n->p;
+    for (int i = 0; i < p->wish->ntargets; i++) {
+        TRY(name_target(n, p->wish->targets[i].as, p->named[i]->table));
+    }
+    EACH_OBJECT(o, p)
+    {
+        if (o->is_taken && o->kind == KIND_TYPE) {
+            TRY(claim_name(n, o->type->id, o->type->schema_id, o->type->name));
+        } else if (o->is_taken && o->kind == KIND_SEQUENCE && whole_of(o) == 0) {
+            TRY(claim_name(n, (uint32_t)o->sequence->id, o->sequence->schema_id,
+                           o->sequence->name));
+        }
+    }
+    for (int i = 0; i < p->wish->ntargets; i++) {
+        const Sherd__V1__TableDesc *t = p->named[i]->table;
+        n->from = p->named[i]->name;
+        n->to = t->name;
+        n->schema = p->wish->targets[i].as.schema != NULL ? t->schema_id : 0;
+        TRY(name_parts(n, t));
+    }
+    return NULL;
+}
+
+/* ---- policies: their texts have tables by name ---- */
+
+static const char *schema_here(const struct planning *p, const struct object *table)
+{
+    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(p->d->catalog, table->table->schema_id);
+    return s != NULL ? s->name : object_with(p, table->schema_id)->name;
+}
+
+static struct status *follow_table(ProtobufCMessage *m, void *ctx)
+{
+    struct planning *p = ctx;
+    PgQuery__RangeVar *rv = (PgQuery__RangeVar *)m;
+    struct object *o = m->descriptor == &pg_query__range_var__descriptor
+                           ? table_in(p, p->at->database_id, rv->schemaname, rv->relname)
+                           : NULL;
+    if (o == NULL) {
+        return NULL;
+    }
+    if (!o->is_taken) {
+        ddl_compare(p->d, key_id4(p->d, "table/", id_map_get(&p->ids, o->id)));
+        return id_map_get(&p->ids, o->id) != 0 ? NULL : lacking(o);
+    }
+    if (rv->alias == NULL && strcmp(o->name, o->table->name) != 0) { /* columns may stand with it */
+        rv->alias = ARENA_NEW(p->d->a, PgQuery__Alias);
+        pg_query__alias__init(rv->alias);
+        rv->alias->aliasname = rv->relname;
+    }
+    rv->relname = o->table->name;
+    rv->schemaname = arena_strdup(p->d->a, schema_here(p, o));
+    return NULL;
+}
+
+static struct status *follow_text(struct planning *p, char **io)
+{
+    struct parsed *parsed;
+    struct status *st = NULL;
+    TRY(parse_sql(p->d->f, slice_str(*io), &parsed));
+    if (parsed_count(parsed) > 0) {
+        PgQuery__Node *n = (PgQuery__Node *)(uintptr_t)parsed_node(parsed, 0);
+        st = tree_each(&n->base, follow_table, p);
+        st = st != NULL ? st : deparse_statement(p->d, n, io);
+    }
+    parsed_free(parsed);
+    return st;
+}
+
+struct status *place_tables(struct planning *p)
+{
+    struct naming n = {.p = p, .c = catalog_overlay(p->d->catalog)};
+    struct status *st = name_all(&n);
+    catalog_unref(n.c);
+    TRY(st);
+    EACH_OBJECT(o, p)
+    {
+        p->at = o;
+        for (size_t i = 0; o->is_taken && o->kind == KIND_TABLE && i < o->table->n_policies; i++) {
+            TRY(follow_text(p, &o->table->policies[i]->using_sql));
+            TRY(follow_text(p, &o->table->policies[i]->check_sql));
+        }
+    }
+    return NULL;
+}

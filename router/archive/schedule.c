@@ -1,0 +1,345 @@
+/*
+ * What happens by itself: backups that are due, holds that end, jobs of dead routers, wipes that
+ * have waited for the archives. Every router looks, and compare-and-set decides who acts. A cluster
+ * without archives and jobs has no such fiber.
+ */
+#include "jobs.h"
+
+#include "ddl/rows.h"
+
+#include "base/buggify.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "metadata/timestamps.h"
+
+#define KEY_WIPE "archive/wipe/"
+enum { LOOK_MS = 250, ASK_EACH = 4, RETRY_MS = 30000, LATE_INTERVALS = 3 };
+
+struct look {
+    struct router *r;
+    struct arena *a;
+    bool may_ask;                      /* how the nodes are: not at every look */
+    Sherd__V1__MetaStatusReply *nodes; /* NULL: not known */
+};
+
+static size_t ask_nodes(struct fiber *f, struct look *l)
+{
+    if (l->may_ask && status_consume(meta_status(f, l->r->meta, l->a, &l->nodes))) {
+        l->nodes = NULL;
+    }
+    l->may_ask = false;
+    return l->nodes != NULL ? l->nodes->n_nodes : 0;
+}
+
+/* Whether the work of that process is for this one. */
+static bool is_left_to_us(struct fiber *f, struct look *l, uint64_t incarnation)
+{
+    if (incarnation == l->r->incarnation) {
+        return true;
+    }
+    size_t n = ask_nodes(f, l);
+    for (size_t i = 0; i < n; i++) {
+        if (l->nodes->nodes[i]->alive && l->nodes->nodes[i]->node->incarnation == incarnation) {
+            return false;
+        }
+    }
+    return n > 0;
+}
+
+/* ---- jobs ---- */
+
+static struct status *look_at_job(struct fiber *f, struct look *l, uint64_t id)
+{
+    SCOPED_CHANGE(d, f, l->r);
+    Sherd__V1__ArchiveJob *job;
+    TRY(record_read(&d, key_id8(&d, KEY_JOB, id), &sherd__v1__archive_job__descriptor, &job));
+    struct job_run *run = job_find(l->r, id);
+    if (job != NULL && run == NULL && is_left_to_us(f, l, job->incarnation)) {
+        TRY(job_create(&d, job, &run));
+        LOGI("backup", "%s of node %" PRIu64 " is taken over", job->what, job->node_id);
+        job_start(run, NULL);
+    } else if (job != NULL && run != NULL && run->fiber != NULL && job->is_cancelled &&
+               !run->job->is_cancelled) {
+        fiber_cancel(run->fiber);
+    }
+    return NULL;
+}
+
+/* ---- archives ---- */
+
+int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x)
+{
+    int64_t ms = loop_wall_ms(r->loop) - tso_wall_ms(x->end != 0 ? x->end : x->id);
+    return ms > 0 ? ms : 0;
+}
+
+/* x NULL: it is dropped. */
+static void measure(struct router *r, struct slice name, const Sherd__V1__ArchiveDesc *x)
+{
+    static const char *const gauges[][2] = {
+        {"sherd_archive_lag_seconds", "age of the newest moment that can be restored"},
+        {"sherd_archive_interval_seconds", "how often changes are to be archived"},
+        {"sherd_archive_hold_seconds", "age of the versions that are kept for the archive"},
+        {"sherd_archive_window_seconds", "from the first moment of the archive to its last"},
+        {"sherd_archive_full_seconds", "since its last full backup"},
+        {"sherd_archive_verified_seconds", "since all its files were read, or it was made"},
+    };
+    int64_t now = loop_wall_ms(r->loop), ms[sizeof(gauges) / sizeof(*gauges)] = {0};
+    if (x != NULL) {
+        ms[0] = archive_lag_ms(r, x);
+        ms[1] = (int64_t)x->changes_ms;
+        ms[2] = x->last[0] != '\0' ? ms[0] : 0;
+        ms[3] = tso_wall_ms(x->end - x->begin);
+        ms[4] = now - (x->last_full_ms != 0 ? x->last_full_ms : tso_wall_ms(x->id));
+        ms[5] = now - (x->verified_ms != 0 ? x->verified_ms : tso_wall_ms(x->id));
+    }
+    char *label = mem_printf("archive=\"%.*s\"", (int)name.len, (const char *)name.data);
+    for (size_t i = 0; i < sizeof(gauges) / sizeof(*gauges); i++) {
+        metric_set(metric_gauge(gauges[i][0], label, gauges[i][1]), ms[i] > 0 ? ms[i] / 1000 : 0);
+    }
+    mem_free(label);
+}
+
+void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why)
+{
+    LOGE("backup", "archive \"%s\" loses its hold, and will have a hole: %s", x->name, why);
+    x->last = arena_strdup(d->a, "");
+    x->error = arena_printf(d->a, "its hold has ended: %s", why);
+    ddl_delete(d, key_id8(d, KEY_HOLD, x->id));
+    ddl_put(d, archive_key(d, x->name), x);
+}
+
+/* NULL: it keeps it. One that is only behind, as after a stop of the cluster, tries first. */
+static const char *why_hold_ends(struct fiber *f, struct look *l, const Sherd__V1__ArchiveDesc *x)
+{
+    uint64_t lag_ms = (uint64_t)archive_lag_ms(l->r, x);
+    if (x->last[0] == '\0' || (!x->is_paused && x->error[0] == '\0')) {
+        return NULL;
+    }
+    if (lag_ms > x->changes_ms + x->hold_ms) {
+        return x->is_paused ? "it is paused" : x->error;
+    }
+    for (size_t i = 0; lag_ms > LATE_INTERVALS * x->changes_ms && i < ask_nodes(f, l); i++) {
+        if (l->nodes->nodes[i]->low_on_space) {
+            return "it is late, and a node is low on space";
+        }
+    }
+    return NULL;
+}
+
+static int64_t next_full_ms(const Sherd__V1__ArchiveDesc *x)
+{
+    int64_t due = x->last_full_ms + (int64_t)x->full_ms;
+    /* At a time of day: the last such time within the period. */
+    return x->at_minute == 0 ? due : due - (due - (int64_t)(x->at_minute - 1) * 60000) % DAY_MS;
+}
+
+static struct status *look_at_archive(struct fiber *f, struct look *l, const char *name)
+{
+    SCOPED_CHANGE(d, f, l->r);
+    Sherd__V1__ArchiveDesc *x;
+    struct job_run *run;
+    TRY(archive_read(&d, name, &x));
+    measure(l->r, slice_str(name), x);
+    if (x->job != 0) {
+        return NULL;
+    }
+    const char *why = why_hold_ends(f, l, x);
+    if (why != NULL) {
+        archive_release(&d, x, why);
+        return ddl_commit(&d);
+    }
+    int64_t now = loop_wall_ms(l->r->loop);
+    uint64_t since_ms = (uint64_t)imaxabs(now - x->tried_ms); /* a clock may have been wrong */
+    bool is_full = now >= next_full_ms(x);
+    bool is_behind = is_full || (uint64_t)archive_lag_ms(l->r, x) > x->changes_ms;
+    bool is_due = since_ms >= x->changes_ms ||
+                  (x->error[0] != '\0' ? is_behind && since_ms >= RETRY_MS : is_full);
+    return is_due && !x->is_paused && !l->r->is_draining ? backup_begin(&d, x, is_full, &run)
+                                                         : NULL;
+}
+
+/* ---- wipes ---- */
+
+static bool see_hold(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    uint64_t *oldest = ctx, ts = value.len == 8 ? get_u64(value.data) : 0;
+    (void)key;
+    (void)revision;
+    *oldest = ts < *oldest ? ts : *oldest;
+    return true;
+}
+
+static uint64_t oldest_hold(struct router *r)
+{
+    uint64_t oldest = UINT64_MAX;
+    meta_scan(r->meta, slice_str(KEY_HOLD), see_hold, &oldest);
+    return oldest;
+}
+
+struct status *archive_wipe(struct ddl *d, const Sherd__V1__SchemaChange *x)
+{
+    if (x->n_wipe_committed == 0 || oldest_hold(d->router) == UINT64_MAX ||
+        bug_on(BUG_BACKUP_WIPE_EARLY)) {
+        return schema_wipe_all(d, x->wipe_committed, x->n_wipe_committed);
+    }
+    /* Not the commit's: a backup above that may have read the catalog before it was decided. */
+    uint64_t now;
+    TRY(meta_timestamp(d->f, d->router->meta, &now));
+    ddl_put(d, key_id8(d, KEY_WIPE, now), x);
+    return NULL;
+}
+
+static bool see_first(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)value;
+    (void)revision;
+    *(uint64_t *)ctx = get_u64(key.data + key.len - 8);
+    return false;
+}
+
+/* The number that the first key with the prefix ends in; 0: there is no key. */
+static uint64_t first_of(struct router *r, const char *prefix)
+{
+    uint64_t first = 0;
+    meta_scan(r->meta, slice_str(prefix), see_first, &first);
+    return first;
+}
+
+/* The first one, if it is due; the change deletes it. */
+static struct status *wipe_read(struct ddl *d, Sherd__V1__SchemaChange **out)
+{
+    uint64_t ts = first_of(d->router, KEY_WIPE);
+    *out = NULL;
+    if (ts == 0 || ts > oldest_hold(d->router)) {
+        return NULL;
+    }
+    ddl_delete(d, key_id8(d, KEY_WIPE, ts));
+    return record_read(d, key_id8(d, KEY_WIPE, ts), &sherd__v1__schema_change__descriptor, out);
+}
+
+static struct status *wipe_due(struct fiber *f, struct router *r)
+{
+    for (;;) {
+        SCOPED_CHANGE(d, f, r);
+        Sherd__V1__SchemaChange *x;
+        TRY(wipe_read(&d, &x));
+        if (x == NULL || r->is_closing) {
+            return NULL;
+        }
+        TRY(schema_wipe_all(&d, x->wipe_committed, x->n_wipe_committed));
+        TRY(ddl_commit(&d));
+    }
+}
+
+/* What fails is found again by the next look. */
+static void pass_over(struct status *st)
+{
+    if (st != NULL) {
+        bool is_usual =
+            trouble_passes(st) || st->code == STATUS_CANCELLED || st->code == STATUS_NOT_FOUND;
+        LOG_AT("backup", is_usual ? LOG_DEBUG : LOG_WARN, "looking at archives: %s", st->message);
+        status_free(st);
+    }
+}
+
+static void wiper(struct fiber *f, void *arg)
+{
+    struct router *r = arg;
+    pass_over(wipe_due(f, r));
+    r->archiver->wiper = NULL;
+    background_leave(r);
+}
+
+static void spawn(struct router *r, struct fiber **io, void (*fn)(struct fiber *f, void *arg))
+{
+    if (*io == NULL && !r->is_closing) {
+        r->background++;
+        *io = fiber_spawn(r->loop, FIBER_STACK_LARGE, fn, r);
+    }
+}
+
+/* ---- looking ---- */
+
+static bool has_work(struct router *r)
+{
+    return first_of(r, KEY_DESC) != 0 || first_of(r, KEY_JOB) != 0 || first_of(r, KEY_WIPE) != 0;
+}
+
+static void looker(struct fiber *f, void *arg)
+{
+    struct router *r = arg;
+    for (unsigned n = 1; !status_consume(fiber_sleep(f, ms_to_ns(LOOK_MS))) && has_work(r); n++) {
+        SCOPED_CHANGE(d, f, r);
+        struct look l = {.r = r, .a = d.a, .may_ask = n % ASK_EACH == 0};
+        struct records jobs = jobs_list(r, d.a), archives = archives_list(r, d.a);
+        Sherd__V1__SchemaChange *wipe;
+        for (int i = 0; i < jobs.n; i++) {
+            pass_over(look_at_job(f, &l, ((Sherd__V1__ArchiveJob *)jobs.v[i])->id));
+        }
+        for (int i = 0; i < archives.n; i++) {
+            pass_over(look_at_archive(f, &l, ((Sherd__V1__ArchiveDesc *)archives.v[i])->name));
+        }
+        pass_over(wipe_read(&d, &wipe));
+        if (wipe != NULL && is_left_to_us(f, &l, wipe->incarnation)) {
+            spawn(r, &r->archiver->wiper, wiper);
+        }
+    }
+    r->archiver->looker = NULL;
+    background_leave(r);
+}
+
+static void changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
+{
+    struct archiver *x = CONTAINER_OF(l, struct archiver, listener);
+    struct slice desc = slice_str(KEY_DESC);
+    (void)value;
+    if (deleted && slice_has_prefix(key, desc)) {
+        measure(x->router, slice_make(key.data + desc.len, key.len - desc.len), NULL);
+    }
+    cond_broadcast(&x->changed);
+    spawn(x->router, &x->looker, looker);
+}
+
+void archiver_start(struct router *r)
+{
+    struct archiver *x = r->archiver = MEM_NEW(struct archiver);
+    x->router = r;
+    list_head_init(&x->runs);
+    cond_init(&x->changed);
+    x->m_failures = metric_counter("sherd_archive_failures_total", NULL,
+                                   "backups and restores that failed or were cancelled");
+    x->m_written = metric_counter("sherd_archive_written_bytes_total", NULL, "in files of backups");
+    x->m_restored = metric_counter("sherd_restore_rows_total", NULL, "rows restored");
+    x->listener = (struct meta_listener){.prefix = slice_str("archive/"), .changed = changed};
+    meta_listen(r->meta, &x->listener);
+    rpc_register(r->rpc, RPC_COORDINATOR_ARCHIVE, task_handle, r, false);
+    if (has_work(r)) {
+        spawn(r, &x->looker, looker);
+    }
+}
+
+static void cancel(struct fiber *f)
+{
+    if (f != NULL) {
+        fiber_cancel(f);
+    }
+}
+
+void archiver_stop(struct router *r)
+{
+    struct archiver *x = r->archiver;
+    rpc_register(r->rpc, RPC_COORDINATOR_ARCHIVE, NULL, NULL, false);
+    meta_unlisten(&x->listener);
+    cancel(x->looker);
+    cancel(x->wiper);
+    LIST_FOREACH(it, &x->runs)
+    {
+        cancel(LIST_ITEM(it, struct job_run, link)->fiber);
+    }
+}
+
+void archiver_free(struct router *r)
+{
+    mem_free(r->archiver);
+}

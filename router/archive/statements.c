@@ -1,0 +1,403 @@
+/* What the statements do. None of them is part of a transaction; all are for superusers, since a
+ * backup holds every row and a restore can make any object. */
+#include "plan.h"
+
+#include "ddl/system_internal.h"
+#include "session/identity.h"
+
+#include <stdlib.h>
+
+#define DIGITS "0123456789"
+
+struct statement {
+    struct command c;
+    struct plan_env env;
+    struct job_run *run; /* a job that has just been started */
+    bool is_claimed;
+};
+
+/* ---- options ---- */
+
+static struct status *set_option(Sherd__V1__ArchiveDesc *x, const struct command_option *o)
+{
+    const char *v = o->value, *hint;
+    unsigned long n = strtoul(v, NULL, 10);
+    uint64_t *ms = strcmp(o->name, "changes") == 0 ? &x->changes_ms
+                   : strcmp(o->name, "full") == 0  ? &x->full_ms
+                   : strcmp(o->name, "keep") == 0  ? &x->keep_ms
+                   : strcmp(o->name, "hold") == 0  ? &x->hold_ms
+                                                   : NULL;
+    bool is_good, has_schedule = x->name[0] != '\0';
+    if (ms != NULL && has_schedule) {
+        *ms = archive_duration_ms(v);
+        is_good = *ms > 0;
+        hint = "Give a number above zero with one of the units ms, s, m, h and d.";
+    } else if (strcmp(o->name, "at") == 0 && has_schedule) {
+        is_good = strlen(v) == 5 && strspn(v, DIGITS) == 2 && n < 24 && v[2] == ':' &&
+                  strspn(v + 3, DIGITS) == 2 && v[3] < '6';
+        x->at_minute = is_good ? (uint32_t)(n * 60 + strtoul(v + 3, NULL, 10) + 1) : 0;
+        is_good |= v[0] == '\0';
+        hint = "Give a time of day in UTC, as '02:00', or '' for none.";
+    } else if (strcmp(o->name, "rate_mb") == 0) {
+        is_good = v[strspn(v, DIGITS)] == '\0' && n >= 1 && n <= 1000000;
+        x->rate_mb = (uint32_t)n;
+        hint = "Give megabytes a second, from 1 to 1000000.";
+    } else {
+        return status_new(INVALID, "unrecognized parameter \"%s\"", o->name);
+    }
+    return is_good ? NULL
+                   : status_hint(status_new(INVALID, "invalid value for parameter \"%s\": \"%s\"",
+                                            o->name, v),
+                                 "%s", hint);
+}
+
+static struct status *set_options(Sherd__V1__ArchiveDesc *x, const struct command *c)
+{
+    for (int i = 0; i < c->options.n; i++) {
+        TRY(set_option(x, &c->options.v[i]));
+    }
+    return x->at_minute == 0 || x->full_ms % DAY_MS == 0
+               ? NULL
+               : status_new(INVALID, "with parameter \"at\", \"full\" must be whole days");
+}
+
+/* ---- scopes ---- */
+
+static struct status *find_target(struct ddl *d, const struct statement *s, struct path path,
+                                  Sherd__V1__ArchiveObject **out)
+{
+    struct relation r;
+    if (s->c.level == LEVEL_DATABASE) {
+        const Sherd__V1__DatabaseDesc *db = catalog_database(d->catalog, slice_str(path.name));
+        if (db == NULL) {
+            return status_sql(NOT_FOUND, "3D000", "database \"%s\" does not exist", path.name);
+        }
+        *out = scope_object(d->a, db->id, "", db->name);
+        return NULL;
+    }
+    if (!relation_by_name(&s->env, path.schema, path.name, &r)) {
+        return status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", path.name);
+    }
+    const Sherd__V1__SchemaDesc *in = catalog_schema_by_id(d->catalog, relation_schema(&r));
+    if (r.table == NULL || r.index != NULL || r.table->view_sql[0] != '\0' || in == NULL ||
+        in->temp_node != 0) {
+        return status_sql(INVALID, "42809", "\"%s\" is not a permanent table", path.name);
+    }
+    *out = scope_object(d->a, r.table->id, in->name, path.name);
+    return NULL;
+}
+
+static struct status *find_scope(struct ddl *d, const struct statement *s,
+                                 Sherd__V1__ArchiveScope **out)
+{
+    SCOPED_BUF(names);
+    size_t n = (size_t)s->c.targets.n;
+    bool is_table = s->c.level == LEVEL_TABLE;
+    Sherd__V1__ArchiveObject **v = ARENA_ARRAY(d->a, Sherd__V1__ArchiveObject *, n + 1);
+    for (size_t i = 0; i < n; i++) {
+        TRY(find_target(d, s, s->c.targets.v[i].is, &v[i]));
+        buf_printf(&names, "%s%s%s%s", i > 0 ? ", " : "", v[i]->schema, is_table ? "." : "",
+                   v[i]->name);
+    }
+    buf_put_u8(&names, 0);
+    Sherd__V1__ArchiveScope *scope = *out =
+        scope_of(d->a, is_table ? catalog_database_by_id(d->catalog, s->env.database_id) : NULL);
+    if (is_table) {
+        scope->text = arena_printf(d->a, "table %s of %s", (char *)names.data, scope->text);
+        scope->tables = v;
+        scope->n_tables = n;
+    } else if (n > 0) {
+        scope->text = arena_printf(d->a, "database %s", (char *)names.data);
+        scope->databases = v;
+        scope->n_databases = n;
+    }
+    return NULL;
+}
+
+/* ---- archives ---- */
+
+static struct status *create_archive(struct ddl *d, struct statement *s)
+{
+    Sherd__V1__ArchiveDesc *old, x = SHERD__V1__ARCHIVE_DESC__INIT;
+    x.name = s->c.archive;
+    TRY(check_name(x.name));
+    if (strpbrk(x.name, "\"\\\n") != NULL) { /* it labels metrics */
+        return status_sql(INVALID, "42602", "invalid name of an archive: \"%s\"", x.name);
+    }
+    TRY(record_read(d, archive_key(d, x.name), x.base.descriptor, &old));
+    if (old != NULL) {
+        return status_new(ALREADY_EXISTS, "archive \"%s\" already exists", x.name);
+    }
+    x.url = s->c.url;
+    x.changes_ms = archive_duration_ms("5m");
+    x.full_ms = archive_duration_ms("1d");
+    x.keep_ms = archive_duration_ms("14d");
+    x.hold_ms = archive_duration_ms("6h");
+    x.rate_mb = RATE_MB_DEFAULT;
+    TRY(set_options(&x, &s->c));
+    TRY(find_scope(d, s, &x.scope));
+    TRY(meta_timestamp(d->f, d->router->meta, &x.id));
+    TRY(place_claim(d->f, d->router, x.url, x.scope->text, x.id));
+    return backup_begin(d, &x, true, &s->run);
+}
+
+static struct status *alter_archive(struct ddl *d, const struct statement *s)
+{
+    Sherd__V1__ArchiveDesc *x;
+    TRY(archive_read(d, s->c.archive, &x));
+    TRY(set_options(x, &s->c));
+    x->is_paused = s->c.pauses || (x->is_paused && !s->c.resumes);
+    ddl_put(d, archive_key(d, x->name), x);
+    return ddl_commit(d);
+}
+
+/* CONFLICT once it is gone: the statement starts over. */
+static struct status *wait_for_job(struct ddl *d, uint64_t id)
+{
+    struct slice key = key_id8(d, KEY_JOB, id), value;
+    uint64_t revision;
+    while (meta_get(d->router->meta, key, &value, &revision)) {
+        TRY(cond_wait(d->f, &d->router->archiver->changed));
+    }
+    return status_new(CONFLICT, "the archive has changed");
+}
+
+static struct status *drop_archive(struct ddl *d, struct statement *s)
+{
+    Sherd__V1__ArchiveDesc *x;
+    struct place *p = NULL;
+    bool is_found;
+    struct status *st = archive_read(d, s->c.archive, &x);
+    if (status_is(st, STATUS_NOT_FOUND) && s->c.if_exists) {
+        archive_notice(s->env.session, "%s, skipping", st->message);
+        status_free(st);
+        return NULL;
+    }
+    TRY(st);
+    if (s->c.with_files && place_is_restored_from(d->router, x->url)) {
+        return status_sql(INVALID, "55006", "a restore is reading archive \"%s\"", x->name);
+    }
+    if (x->job != 0) {
+        s->c.if_exists = true; /* it goes with its first backup */
+        TRY(job_cancel(d->f, d->router, x->job, &is_found));
+        return wait_for_job(d, x->job);
+    }
+    TRY(s->c.with_files ? place_open_own(d->f, d->router, d->a, x->url, &p) : NULL);
+    ddl_delete(d, archive_key(d, x->name));
+    ddl_delete(d, key_id8(d, KEY_HOLD, x->id));
+    TRY(ddl_commit(d));
+    return p == NULL
+               ? NULL
+               : status_wrap(backups_remove(d->f, p), "the archive is dropped, but files stay");
+}
+
+/* The change does not rest on it. */
+static struct status *find_url(struct ddl *d, const struct command *c, const char **out)
+{
+    Sherd__V1__ArchiveDesc *x = NULL;
+    TRY(c->archive != NULL ? archive_read(d, c->archive, &x) : NULL);
+    *out = x != NULL ? x->url : c->url;
+    ddl_change_init(d);
+    return NULL;
+}
+
+static struct status *verify(struct ddl *d, const struct statement *s)
+{
+    const char *url;
+    struct place *p;
+    uint64_t bytes;
+    int count;
+    struct status *st = NULL;
+    TRY(find_url(d, &s->c, &url));
+    TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
+    TRY(backups_verify(d->f, p, s->c.is_quick, &count, &bytes));
+    for (bool is_due = s->c.archive != NULL; is_due; is_due = status_is(st, STATUS_CONFLICT)) {
+        Sherd__V1__ArchiveDesc *x;
+        Sherd__V1__ArchiveManifest *last; /* no other file would tell that it is missing */
+        status_free(st);
+        TRY(archive_read(d, s->c.archive, &x));
+        TRY(x->last[0] != '\0' ? manifest_get(d->f, p, x->last, d->a, &last) : NULL);
+        x->verified_ms = loop_wall_ms(d->router->loop);
+        ddl_put(d, archive_key(d, x->name), x);
+        st = s->c.is_quick ? NULL : ddl_commit(d);
+    }
+    archive_notice(s->env.session, "backups: %d; their %" PRIu64 " bytes of rows are %s", count,
+                   bytes, s->c.is_quick ? "there" : "whole");
+    return st;
+}
+
+/* ---- backups and restores ---- */
+
+static struct status *backup_archive(struct ddl *d, struct statement *s)
+{
+    Sherd__V1__ArchiveDesc *x;
+    TRY(archive_read(d, s->c.archive, &x));
+    if (x->job != 0) {
+        return wait_for_job(d, x->job);
+    }
+    if (s->c.is_full && !s->is_claimed) { /* once, however often the statement starts over */
+        TRY(place_claim(d->f, d->router, x->url, x->scope->text, x->id));
+        s->is_claimed = true;
+    }
+    return backup_begin(d, x, s->c.is_full, &s->run);
+}
+
+static struct status *backup_once(struct ddl *d, struct statement *s)
+{
+    Sherd__V1__ArchiveDesc x = SHERD__V1__ARCHIVE_DESC__INIT;
+    Sherd__V1__ArchiveJob *job;
+    x.rate_mb = RATE_MB_DEFAULT;
+    TRY(set_options(&x, &s->c));
+    TRY(find_scope(d, s, &x.scope));
+    TRY(place_claim(d->f, d->router, s->c.url, x.scope->text, 0));
+    TRY(job_new(d, arena_printf(d->a, "BACKUP %s", x.scope->text), s->c.url, &job));
+    job->scope = x.scope;
+    job->rate_mb = x.rate_mb;
+    hold_put(d, job->id, job->id);
+    TRY(job_create(d, job, &s->run));
+    job_start(s->run, NULL);
+    return NULL;
+}
+
+static struct status *find_moment(struct ddl *d, const struct statement *s, struct moment *out)
+{
+    const char *text = s->c.moment;
+    struct datum time;
+    if (text == NULL) {
+        *out = MOMENT_NEWEST;
+    } else if (text[0] != '\0' && text[strspn(text, DIGITS)] == '\0') {
+        out->first = out->last = strtoull(text, NULL, 10);
+    } else {
+        TRY(type_input(d->a, s->env.io, TYPE_TIMESTAMPTZ, -1, slice_str(text), &time));
+        *out = moment_of_wall(time.i / 1000 + EPOCH_2000_MS);
+    }
+    return NULL;
+}
+
+/* So that the second of two restores is refused now, and not when all its rows are written. */
+static struct status *claim(struct ddl *d, const struct statement *s, Sherd__V1__ArchiveJob *job,
+                            struct target t)
+{
+    static const char *const nouns[] = {"CLUSTER", "DATABASE ", "TABLE "};
+    const char *name = t.as.name != NULL ? t.as.name : t.is.name != NULL ? t.is.name : "";
+    const char *schema = t.as.schema != NULL ? t.as.schema : t.is.schema;
+    char *key = arena_printf(d->a, "archive/claim/%u/%s/%s",
+                             s->c.level == LEVEL_TABLE ? s->env.database_id : 0,
+                             schema != NULL ? schema : "public", name);
+    char *what = arena_printf(d->a, "RESTORE %s%s", nouns[s->c.level], name);
+    struct slice value;
+    uint64_t revision;
+    TRY(t.as.name != NULL ? check_name(name) : NULL);
+    if (meta_get(d->router->meta, slice_str(key), &value, &revision)) {
+        return status_hint(status_sql(INVALID, "55006", "%s is under way already", what),
+                           "See pg_catalog.sherd_jobs.");
+    }
+    for (size_t i = 0; i < job->n_claims; i++) {
+        if (strcmp(job->claims[i], key) == 0) {
+            return status_sql(INVALID, "42710", "\"%s\" is named twice", name);
+        }
+    }
+    ddl_must_not_exist(d, slice_str(key));
+    ddl_put_bytes(d, slice_str(key), slice_str(what));
+    job->what = job->n_claims == 0 ? what : job->what;
+    job->claims[job->n_claims++] = key;
+    return NULL;
+}
+
+static struct status *restore(struct ddl *d, struct statement *s)
+{
+    const struct command *c = &s->c;
+    const char *url;
+    struct moment at;
+    struct place *p;
+    struct chain chain;
+    Sherd__V1__ArchiveJob *job;
+    TRY(find_moment(d, s, &at));
+    TRY(find_url(d, c, &url));
+    TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
+    TRY(chain_find(d->f, p, c->archive != NULL ? c->archive : url, at, d->a, &chain));
+    TRY(job_new(d, "", url, &job));
+    job->is_restore = true;
+    job->claims = ARENA_ARRAY(d->a, char *, c->targets.n + 1);
+    TRY(c->level == LEVEL_CLUSTER ? claim(d, s, job, (struct target){0}) : NULL);
+    for (int i = 0; i < c->targets.n; i++) {
+        TRY(claim(d, s, job, c->targets.v[i]));
+    }
+    TRY(job_create(d, job, &s->run));
+    struct restore_wish wish = {&s->env, c->level,   c->targets.v, c->targets.n,
+                                NULL,    chain.v[0], chain.name,   chain.moment};
+    job_start(s->run, restore_plan(d->f, s->run, &wish));
+    return NULL;
+}
+
+/* ---- the way in ---- */
+
+static struct status *attempt(struct fiber *f, struct session *session, struct statement *s)
+{
+    SCOPED_CHANGE(d, f, session->router);
+    TRY(fiber_check(f));
+    session_env(session, d.catalog, &s->env);
+    switch (s->c.verb) {
+    case VERB_CREATE:
+        return create_archive(&d, s);
+    case VERB_ALTER:
+        return alter_archive(&d, s);
+    case VERB_DROP:
+        return drop_archive(&d, s);
+    case VERB_VERIFY:
+        return verify(&d, s);
+    case VERB_BACKUP:
+        return s->c.archive != NULL ? backup_archive(&d, s) : backup_once(&d, s);
+    default:
+        return restore(&d, s);
+    }
+}
+
+static struct status *see_end(struct fiber *f, struct session *s, struct job_run *run)
+{
+    SCOPED_ARENA(a);
+    uint64_t id = run->job->id, moment;
+    const char *what = run->job->is_restore ? "restored" : "backed up";
+    bool has_failed = run->st != NULL;
+    struct status *st = job_wait(f, run, &moment);
+    if (st == NULL) {
+        archive_notice(s, "%s as of %s (%" PRIu64 ")", what, archive_time(a, moment), moment);
+    } else if (job_find(s->router, id) != NULL && !has_failed) {
+        archive_notice(s, "the job goes on; SELECT sherd_cancel_job(%" PRIu64 ") ends it", id);
+    }
+    return st;
+}
+
+static struct status *permit(struct fiber *f, struct session *s, const char *what)
+{
+    TRY(meta_refresh(f, s->router->meta));
+    return identity_is_super(s) ? NULL : status_new(DENIED, "must be superuser to run %s", what);
+}
+
+struct status *archive_statement(struct fiber *f, struct session *s, const char *text,
+                                 struct sink *sink)
+{
+    SCOPED_ARENA(a);
+    struct statement x = {0};
+    struct status *st = NULL;
+    TRY(command_parse(a, text, &x.c));
+    if (session_in_txn(s) || s->txn != NULL) {
+        return status_sql(INVALID, "25001", "%s cannot run inside a transaction block", x.c.tag);
+    }
+    TRY(permit(f, s, x.c.tag));
+    TRY(version_need(meta_version(s->router->meta), FEATURE_BACKUP));
+    TRY(x.c.verb == VERB_BACKUP || x.c.verb == VERB_VERIFY ? NULL : session_may_write(s, x.c.tag));
+    do {
+        status_free(st);
+        st = attempt(f, s, &x);
+    } while (status_is(st, STATUS_CONFLICT));
+    TRY(st);
+    TRY(x.run != NULL ? see_end(f, s, x.run) : NULL);
+    return sink->complete(f, sink, x.c.tag);
+}
+
+struct status *archive_cancel(struct fiber *f, struct session *s, uint64_t job_id, bool *out)
+{
+    TRY(permit(f, s, "sherd_cancel_job()"));
+    return job_cancel(f, s->router, job_id, out);
+}

@@ -1,0 +1,229 @@
+/* A backup's work on any router: looking at the place, and writing one file of rows into it. */
+#include "jobs.h"
+
+enum { FILE_BYTES = 16 << 20, TASK_MS = 2000, CALL_MS = 60000, PROBE_MS = 5000 };
+
+/* ---- whose place it is ---- */
+
+static struct status *cluster_number(struct fiber *f, struct router *r, uint64_t *out)
+{
+    for (;;) {
+        SCOPED_CHANGE(d, f, r);
+        struct slice key = slice_str("archive/cluster");
+        Sherd__V1__ArchiveIdentity *known, fresh = SHERD__V1__ARCHIVE_IDENTITY__INIT;
+        TRY(record_read(&d, key, fresh.base.descriptor, &known));
+        if (known != NULL) {
+            *out = known->cluster;
+            return NULL;
+        }
+        fresh.cluster = loop_random(r->loop);
+        ddl_put(&d, key, &fresh);
+        struct status *st = ddl_commit(&d);
+        TRY(status_is(st, STATUS_CONFLICT) ? NULL : st);
+        status_free(st);
+    }
+}
+
+/* *out NULL: the place has none. */
+static struct status *identity_get(struct fiber *f, struct place *p, struct arena *a,
+                                   Sherd__V1__ArchiveIdentity **out)
+{
+    struct status *st = place_get(f, p, ARCHIVE_IDENTITY, &sherd__v1__archive_identity__descriptor,
+                                  a, (void **)out);
+    if (status_is(st, STATUS_NOT_FOUND)) {
+        *out = NULL;
+        status_free(st);
+        return NULL;
+    }
+    return st;
+}
+
+struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a, const char *url,
+                              struct place **out)
+{
+    Sherd__V1__ArchiveIdentity *found;
+    uint64_t cluster = 0;
+    TRY(cluster_number(f, r, &cluster));
+    TRY(place_open(f, a, url, &r->config->backup, out));
+    TRY(identity_get(f, *out, a, &found));
+    if (found != NULL && found->cluster == cluster) {
+        return NULL;
+    }
+    return status_hint(
+        status_sql(INVALID, "55000",
+                   "node %" PRIu64 " does not see what this cluster has written to \"%s\"",
+                   r->node_id, url),
+        "It must be one shared folder, mounted on every router. If its files are lost, "
+        "BACKUP ... FULL begins anew.");
+}
+
+static struct status *call(struct fiber *f, struct router *r, uint64_t node,
+                           const Sherd__V1__ArchiveTask *task, struct arena *a,
+                           Sherd__V1__ArchivePiece **out)
+{
+    uint64_t outer = fiber_deadline(f);
+    uint64_t limit = loop_clock_ns(r->loop) + ms_to_ns(task->read != NULL ? CALL_MS : PROBE_MS);
+    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    struct status *st = rpc_call(f, r->rpc, node, RPC_COORDINATOR_ARCHIVE, task, a, (void **)out);
+    fiber_set_deadline(f, outer);
+    return status_is(st, STATUS_DENIED) ? status_wrap(st, "node %" PRIu64, node) : st;
+}
+
+/* It is down, or its router is starting or ending. */
+static bool is_away(const struct status *st)
+{
+    return trouble_passes(st) || status_is(st, STATUS_UNSUPPORTED) ||
+           status_is(st, STATUS_CANCELLED);
+}
+
+/* What keeps `mine` out of a place with backups; NULL: nothing. */
+static const char *occupant(struct router *r, struct arena *a,
+                            const Sherd__V1__ArchiveIdentity *found,
+                            const Sherd__V1__ArchiveIdentity *mine)
+{
+    if (found->cluster != mine->cluster) {
+        return "another cluster";
+    }
+    struct records l = archives_list(r, a);
+    for (int i = 0; i < l.n; i++) {
+        const Sherd__V1__ArchiveDesc *x = l.v[i];
+        if (x->id == found->archive_id && x->id != mine->archive_id) {
+            return arena_printf(a, "archive \"%s\"", x->name);
+        }
+    }
+    return strcmp(found->scope, mine->scope) != 0 ? found->scope : NULL;
+}
+
+struct status *place_claim(struct fiber *f, struct router *r, const char *url, char *scope,
+                           uint64_t archive_id)
+{
+    SCOPED_ARENA(a);
+    struct place *p;
+    Sherd__V1__ArchiveIdentity *found, mine = SHERD__V1__ARCHIVE_IDENTITY__INIT;
+    mine.scope = scope;
+    mine.archive_id = archive_id;
+    TRY(place_open(f, a, url, &r->config->backup, &p));
+    TRY(cluster_number(f, r, &mine.cluster));
+    TRY(identity_get(f, p, a, &found));
+    const char *other = found != NULL ? occupant(r, a, found, &mine) : NULL;
+    if (other != NULL) {
+        return status_hint(
+            status_sql(INVALID, "55000", "\"%s\" holds the backups of %s", url, other),
+            "Choose another folder or prefix.");
+    }
+    TRY(place_make(f, p));
+    TRY(place_put(f, p, ARCHIVE_IDENTITY, &mine));
+    Sherd__V1__ArchiveTask probe = SHERD__V1__ARCHIVE_TASK__INIT;
+    Sherd__V1__ArchivePiece *none;
+    uint64_t nodes[NODE_LIST_MAX];
+    probe.url = arena_strdup(a, url);
+    probe.key_id = place_key(p);
+    for (size_t i = 0, n = router_nodes(r->meta, nodes, NODE_LIST_MAX); i < n; i++) {
+        struct status *st = call(f, r, nodes[i], &probe, a, &none);
+        TRY(is_away(st) ? NULL : st); /* it looks before each file that it writes */
+        status_free(st);
+    }
+    return fiber_check(f);
+}
+
+/* ---- one file ---- */
+
+struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
+                           struct arena *a, Sherd__V1__ExportReply **out)
+{
+    for (struct reroute moved = {0};;) {
+        const struct shard_info *s = shard_map_find(r->meta, archive_slice(q->range->start));
+        q->shard_id = s != NULL ? s->shard_id : 0;
+        struct status *st =
+            shard_call(f, r, q->shard_id, RPC_SHARD_EXPORT, q, true, a, (void **)out, NULL);
+        if (!status_is(st, STATUS_MOVED)) {
+            return st;
+        }
+        status_free(st);
+        TRY(reroute(f, r, &moved));
+    }
+}
+
+/* All tasks of a node share the rate. */
+static struct status *pace(struct fiber *f, struct router *r, uint64_t began_ns, uint64_t bytes,
+                           uint32_t rate_mb)
+{
+    uint64_t *until = &r->archiver->paced_ns, now = loop_clock_ns(r->loop);
+    *until = (*until > began_ns ? *until : began_ns) + (rate_mb > 0 ? bytes * 1000 / rate_mb : 0);
+    return *until > now + ms_to_ns(1) ? fiber_sleep(f, *until - now) : fiber_yield(f);
+}
+
+static struct status *open_writer(struct fiber *f, struct router *r, struct arena *a,
+                                  const Sherd__V1__ArchiveTask *task, struct rows_writer **out)
+{
+    struct place *p;
+    TRY(place_open_own(f, r, a, task->url, &p));
+    if (task->key_id == 0 && place_key(p) != 0) {
+        return status_sql(DENIED, "28000", "only some of the nodes have a backup.key_file");
+    }
+    TRY(place_use_key(p, task->key_id));
+    *out = rows_writer_open(a, p, task->job, loop_random(r->loop));
+    return NULL;
+}
+
+static struct status *task_do(struct fiber *f, struct router *r, const Sherd__V1__ArchiveTask *task,
+                              struct arena *out_arena, Sherd__V1__ArchivePiece **out)
+{
+    SCOPED_ARENA(a);
+    struct rows_writer *w = NULL;
+    Sherd__V1__ArchivePiece piece = SHERD__V1__ARCHIVE_PIECE__INIT;
+    Sherd__V1__ArchiveFile *file;
+    if (task->read == NULL) {
+        TRY(open_writer(f, r, a, task, &w));
+        return pb_copy(&piece, out_arena, (void **)out);
+    }
+    Sherd__V1__ExportRequest q = *task->read;
+    uint64_t now = loop_clock_ns(r->loop), end_ns = now + ms_to_ns(TASK_MS);
+    for (size_t bytes = 0; q.range != NULL && bytes < FILE_BYTES && now < end_ns && !r->is_closing;
+         now = loop_clock_ns(r->loop)) {
+        SCOPED_ARENA(scratch);
+        Sherd__V1__ExportReply *page;
+        TRY(export_page(f, r, &q, scratch, &page));
+        if (page->versions.len > 0) {
+            TRY(w == NULL ? open_writer(f, r, a, task, &w) : NULL);
+            TRY(rows_writer_add(f, w, archive_slice(page->versions)));
+            bytes += page->versions.len;
+        }
+        q.range = NULL;
+        TRY(page->left != NULL ? pb_copy(page->left, a, (void **)&q.range) : NULL);
+        TRY(pace(f, r, now, page->bytes_read, task->rate_mb));
+    }
+    if (w != NULL) {
+        TRY(rows_writer_finish(f, w, &file));
+        metric_add(r->archiver->m_written, (int64_t)file->bytes);
+        piece.files = &file;
+        piece.n_files = 1;
+    }
+    piece.left = q.range;
+    return pb_copy(&piece, out_arena, (void **)out);
+}
+
+struct status *task_handle(struct fiber *f, struct rpc_context *ctx, const void *request,
+                           void **out_reply, void *router)
+{
+    struct router *r = router;
+    r->background++;
+    struct status *st = task_do(f, r, request, ctx->arena, (Sherd__V1__ArchivePiece **)out_reply);
+    background_leave(r);
+    return st;
+}
+
+struct status *task_send(struct fiber *f, struct router *r, const Sherd__V1__ArchiveTask *task,
+                         struct arena *a, Sherd__V1__ArchivePiece **out)
+{
+    const struct shard_info *s = shard_map_find(r->meta, archive_slice(task->read->range->start));
+    if (s != NULL && s->leader_hint != 0 && s->leader_hint != r->node_id) {
+        struct status *st = call(f, r, s->leader_hint, task, a, out);
+        if (!is_away(st)) {
+            return st;
+        }
+        status_free(st);
+    }
+    TRY(fiber_check(f));
+    return task_do(f, r, task, a, out);
+}

@@ -1,0 +1,9 @@
+/* Labels and fields of users' types for jobs, which read kept texts and have no session. */
+#ifndef ROUTER_SESSION_CATALOG_NAMES_H
+#define ROUTER_SESSION_CATALOG_NAMES_H
+
+#include "sql/types.h"
+
+extern const struct type_names catalog_names; /* its context is a struct catalog */
+
+#endif
