@@ -254,6 +254,14 @@ static struct status *sequence_set(const Sherd__V1__SequenceDesc *d,
     return NULL;
 }
 
+/* The end is compared too: a request that was sent twice has got two blocks under one ticket. */
+static bool takes_rest_back(const Sherd__V1__SequenceDesc *d, const Sherd__V1__SequenceState *state,
+                            const Sherd__V1__MetaSequenceRequest *r)
+{
+    return r->rest_ticket != 0 && r->rest_ticket == state->ticket && r->rest_last == state->last &&
+           r->rest_after >= d->min && r->rest_after <= d->max;
+}
+
 static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b, struct arena *a)
 {
     const Sherd__V1__MetaSequenceRequest *r = op->request;
@@ -279,9 +287,11 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
         TRY_GOTO(
             pb_unpack(&sherd__v1__sequence_state__descriptor, a, omap_entry_value(e), &message),
             out);
-        state.last = ((Sherd__V1__SequenceState *)message)->last;
-        state.called = ((Sherd__V1__SequenceState *)message)->called;
+        const Sherd__V1__SequenceState *was = message;
+        state.last = takes_rest_back(d, was, r) ? r->rest_after : was->last;
+        state.called = was->called;
     }
+    state.ticket = r->ticket;
     op->increment = d->increment == 0 ? 1 : d->increment;
     if (r->look) {
         op->first = state.last;

@@ -6,7 +6,8 @@
  * sessions, in order. A block is one value for whoever inserts by hand, and doubles up to BLOCK_MAX
  * while blocks are used up quickly, so that a bulk load pays one Raft round for many rows. A block
  * is good for META_SEQUENCE_LEASE_MS; setval() returns when all older ones have run out, so
- * nextval() anywhere follows it. What is left of a block then, or when the router stops, is lost.
+ * nextval() anywhere follows it. What is left of a block that has run out goes back with the next
+ * request, so that one router alone leaves no gaps. It is lost if others have drawn in between.
  */
 #include "session_internal.h"
 
@@ -114,6 +115,15 @@ void sequence_blocks_free(struct router *r)
     }
 }
 
+static void tell_rest(const struct sequence_block *b, Sherd__V1__MetaSequenceRequest *r)
+{
+    if (b->left > 0) { /* its first value is always used */
+        r->rest_ticket = b->ticket;
+        r->rest_after = b->next - b->increment;
+        r->rest_last = (int64_t)((uint64_t)b->next + (uint64_t)b->increment * (b->left - 1));
+    }
+}
+
 static struct status *block_fetch(struct session *s, const Sherd__V1__SequenceDesc *d,
                                   struct sequence_block *b)
 {
@@ -123,6 +133,9 @@ static struct status *block_fetch(struct session *s, const Sherd__V1__SequenceDe
     Sherd__V1__MetaSequenceRequest r = SHERD__V1__META_SEQUENCE_REQUEST__INIT;
     r.sequence_id = d->id;
     r.count = b->size;
+    tell_rest(b, &r);
+    b->left = 0;
+    r.ticket = b->ticket = loop_random(s->router->loop);
     int64_t first, increment;
     uint32_t count;
     TRY(meta_sequence(fiber_current(), s->router->meta, &r, &first, &increment, &count));
@@ -279,6 +292,7 @@ struct status *sequence_look(struct fiber *f, struct session *s, const struct ca
     uint32_t count;
     r.sequence_id = d->id;
     r.look = true;
+    tell_rest(b, &r);
     TRY(meta_sequence(f, s->router->meta, &r, out_last, &increment, &count));
     *out_called = count > 0;
     return NULL;

@@ -51,10 +51,22 @@ def nothing_twice(cluster):
     assert len(seen) == len(set(seen)) > 0
 
 
+def rest_of_a_block(cluster):
+    """It comes back after the lease, unless another node has drawn or set the sequence meanwhile, even to the block's end."""
+    one, two = cluster.connect(1), cluster.connect(2)
+    for name in ("alone", "drawn", "moved"):
+        query(one, f"CREATE SEQUENCE {name}")
+        query(one, f"SELECT nextval('{name}') FROM generate_series(1, 4)")
+    others = query(two, "SELECT nextval('drawn'), setval('moved', 7)")[0][0]  # returns when the leases have run out
+    assert query(one, "SELECT last_value FROM alone") == [(4,)]
+    assert query(one, "SELECT nextval('alone'), nextval('drawn'), nextval('moved')") == [(5, others + 1, 8)]
+
+
 def main():
     with Cluster(3) as cluster:
         setval_is_followed(cluster)
         nothing_twice(cluster)
+        rest_of_a_block(cluster)
     print("test_sequences: ok")
 
 
