@@ -130,7 +130,7 @@ INPUT(regtype)
 
 static bool is_function(const struct type_info *t)
 {
-    return t->oid == TYPE_REGPROC || t->oid == TYPE_REGPROCEDURE;
+    return t->oid == TYPE_REGPROC || t->oid == TYPE_REGPROCEDURE || t->oid == TYPE_REGOPERATOR;
 }
 
 INPUT(reg)

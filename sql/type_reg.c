@@ -75,6 +75,7 @@ struct status *function_input(type_oid type, struct slice name, int64_t *out)
     if (open == NULL || name.data[name.len - 1] != ')') {
         return status_sql(INVALID, "22P02", "expected a left parenthesis");
     }
+    bool is_operator = type == TYPE_REGOPERATOR;
     type_oid args[8];
     int nargs = 0;
     const uint8_t *p = open + 1, *end = name.data + name.len - 1;
@@ -83,14 +84,22 @@ struct status *function_input(type_oid type, struct slice name, int64_t *out)
         const uint8_t *comma = memchr(p, ',', (size_t)(end - p));
         const uint8_t *stop = comma != NULL ? comma : end;
         struct slice text = slice_trim(slice_make(p, (size_t)(stop - p)));
-        is_known = nargs < 8 && (args[nargs] = argument_type(text)) != 0;
-        nargs++;
+        if (!is_operator || !slice_is_word(text, "none")) { /* the left of a prefix operator */
+            is_known = nargs < 8 && (args[nargs] = argument_type(text)) != 0;
+            nargs++;
+        }
         p = stop + 1;
     }
     struct slice plain = slice_trim(slice_make(name.data, (size_t)(open - name.data)));
-    const struct func_def *f = is_known ? first_named(without_schema(plain)) : NULL;
+    const struct func_def *f = !is_known     ? NULL
+                               : is_operator ? func_first(without_schema(plain), true)
+                                             : first_named(without_schema(plain));
     while (f != NULL && !takes(f, args, nargs)) {
-        f = func_next(f, false);
+        f = func_next(f, is_operator);
+    }
+    if (f == NULL && is_operator) {
+        return status_sql(INVALID, "42883", "operator does not exist: %.*s", (int)name.len,
+                          name.data);
     }
     if (f == NULL) {
         return no_function(name);
@@ -101,17 +110,22 @@ struct status *function_input(type_oid type, struct slice name, int64_t *out)
 
 bool function_output(type_oid type, int64_t id, struct buf *out)
 {
-    const struct func_def *f = id > 0 && id < 12000 ? func_by_id((uint32_t)id) : NULL;
-    if (f == NULL) {
+    const struct func_def *f = id > 0 ? func_by_id((uint32_t)id) : NULL;
+    bool is_operator = type == TYPE_REGOPERATOR; /* it has the oid of its function */
+    if (f == NULL || (is_operator ? f->op == NULL : id >= 12000)) {
         return false;
     }
     const struct func_def *first = first_named(slice_str(f->name));
     bool is_ambiguous = type == TYPE_REGPROC && first != NULL && func_next(first, false) != NULL;
-    buf_printf(out, "%s%s", is_ambiguous ? "pg_catalog." : "", f->name);
-    if (type == TYPE_REGPROCEDURE) {
+    buf_printf(out, "%s%s", is_ambiguous ? "pg_catalog." : "", is_operator ? f->op : f->name);
+    if (type != TYPE_REGPROC) {
         struct arena *a = arena_create(0);
         for (int i = 0; i < f->nargs; i++) {
-            buf_printf(out, "%s%s", i > 0 ? "," : "(", type_format(a, f->args[i], -1));
+            buf_printf(out, "%s%s",
+                       i > 0                          ? ","
+                       : is_operator && f->nargs == 1 ? "(NONE,"
+                                                      : "(",
+                       type_format(a, f->args[i], -1));
         }
         buf_put_slice(out, slice_str(f->nargs > 0 ? ")" : "()"));
         arena_destroy(a);

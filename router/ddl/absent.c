@@ -19,7 +19,6 @@ static const struct {
     const char *name, *hint;
 } refused[] = {
 #define N(x) PG_QUERY__NODE__NODE_##x
-    {N(ALTER_DATABASE_STMT), "ALTER DATABASE", "Its owner can be changed, nothing else."},
     {N(ALTER_EXTENSION_CONTENTS_STMT), "ALTER EXTENSION ... ADD or DROP",
      "The members of an extension are fixed."},
     {N(ALTER_FUNCTION_STMT), "ALTER FUNCTION", CODE},

@@ -29,10 +29,28 @@ static const struct refusal refused[] = {
     {AT(AddInherit), "INHERIT", "Tables have no parents."},
     {AT(DropInherit), "NO INHERIT", "Tables have no parents."},
 
-    {AT(DisableTrigAll), "DISABLE TRIGGER ALL",
-     "Foreign keys are always checked: load parents before their children, or add the keys "
-     "afterwards."},
 };
+
+/* In PostgreSQL foreign keys are triggers, and tools that load rows in any order disable them. */
+static struct status *switch_keys(struct ddl *d, const Sherd__V1__TableDesc *t, bool is_off)
+{
+    bool has_keys = t->n_referenced_by > 0 || t->parent_id != 0;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        has_keys |= t->constraints[i]->ref_table_id != 0;
+    }
+    if (t->triggers_disabled == is_off || (is_off && !has_keys)) {
+        return NULL;
+    }
+    if (d->role != 0) {
+        return status_new(DENIED, "permission denied: foreign keys of \"%s\" are system triggers",
+                          t->name);
+    }
+    Sherd__V1__TableDesc *next;
+    TRY(version_need(meta_version(d->router->meta), FEATURE_DISABLED_TRIGGERS));
+    TRY(copy_table(d, t, &next));
+    next->triggers_disabled = is_off;
+    return commit_table(d, next);
+}
 
 struct status *alter_option(struct ddl *d, const Sherd__V1__TableDesc *t,
                             const PgQuery__AlterTableCmd *c)
@@ -56,10 +74,11 @@ struct status *alter_option(struct ddl *d, const Sherd__V1__TableDesc *t,
         return check_tablespace(c->name);
     case AT(SetAccessMethod):
         return check_table_method(c->name);
-
+    case AT(EnableTrigAll):
+    case AT(DisableTrigAll):
+        return switch_keys(d, t, c->subtype == AT(DisableTrigAll));
     case AT(DropOids):
-    case AT(EnableTrigAll): /* there are none */
-    case AT(EnableTrigUser):
+    case AT(EnableTrigUser): /* there are none */
     case AT(DisableTrigUser):
         return NULL;
     case AT(EnableRowSecurity):

@@ -1,6 +1,7 @@
 /* Dispatch of schema changes, and what they share: see ddl.h. */
 #include "ddl.h"
 #include "access.h"
+#include "alter_database.h"
 #include "row_type.h"
 #include "session/identity.h"
 #include "statistics.h"
@@ -645,6 +646,8 @@ struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
         return ddl_alter_role(d, n->alter_role_stmt);
     case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
         return ddl_alter_role_set(d, n->alter_role_set_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_DATABASE_STMT:
+        return database_alter(d, n->alter_database_stmt);
     case PG_QUERY__NODE__NODE_ALTER_DATABASE_SET_STMT:
         return ddl_alter_database_set(d, n->alter_database_set_stmt);
     case PG_QUERY__NODE__NODE_DROP_OWNED_STMT:

@@ -1,5 +1,6 @@
 /* DROP of everything. */
 #include "access.h"
+#include "alter_database.h"
 #include "constraints.h"
 #include "ddl.h"
 #include "row_type.h"
@@ -528,9 +529,10 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     if (db->id == d->x->env.database_id) {
         return status_sql(INVALID, "55006", "cannot drop the currently open database");
     }
-    if (strcmp(db->name, "template1") == 0) {
+    if (db->is_template || strcmp(db->name, "template1") == 0) {
         return status_sql(INVALID, "42809", "cannot drop a template database");
     }
+    TRY(s->n_options > 0 ? database_end_sessions(d, db->id) : NULL); /* FORCE is the only one */
     struct schemas_of all = {.database = db->id};
     catalog_each_schema(d->catalog, note_schema, &all);
     for (int i = 0; i < all.count; i++) {

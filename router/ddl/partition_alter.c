@@ -194,6 +194,8 @@ struct status *partition_command(struct ddl *d, const Sherd__V1__TableDesc *t,
     case AT(SetNotNull):
     case AT(SetStorage):
     case AT(SetStatistics):
+    case AT(EnableTrigAll):
+    case AT(DisableTrigAll):
         return is_only ? alter_command(d, t, c) : alter_family(d, t, c);
     case AT(DropColumn):
     case AT(AlterColumnType):

@@ -1,5 +1,6 @@
 /* ALTER ... RENAME and SET SCHEMA: what else has the old name in its text is written anew. */
 #include "alter.h"
+#include "alter_database.h"
 
 #include "access.h"
 #include "extension.h"
@@ -343,6 +344,9 @@ struct status *ddl_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     d->tag = "ALTER TABLE";
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_ROLE) {
         return role_rename(d, s);
+    }
+    if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE) {
+        return database_rename(d, s);
     }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_POLICY) {
         return policy_rename(d, s);

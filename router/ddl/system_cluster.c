@@ -28,9 +28,9 @@ FILL(pg_database)
         struct plan_env there = {.catalog = x->env.catalog, .database_id = l.v[i]->id};
         struct collation order = collation_get(&there, m.a, COLLATION_DEFAULT);
         put_char(&m, order.icu_locale != NULL ? 'i' : 'c');
-        put_bool(&m, strcmp(l.v[i]->name, "template1") == 0);
-        put_bool(&m, true);
-        put_int(&m, -1);
+        put_bool(&m, l.v[i]->is_template || strcmp(l.v[i]->name, "template1") == 0);
+        put_bool(&m, !l.v[i]->no_connections);
+        put_int(&m, (int64_t)l.v[i]->connection_limit - 1);
         put_oid(&m, 0);
         put_oid(&m, 0);
         put_oid(&m, TABLESPACE_DEFAULT);

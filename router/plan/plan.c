@@ -353,6 +353,7 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
     io.reads_now = &p->reads_clock;
     env->io = &io;
     p->io_key = type_io_key(&io);
+    p->is_replica = env->is_replica;
     struct query *q = p->q;
     give_params(q, types, nparams);
     struct analyzer z = {.q = q,
@@ -429,6 +430,7 @@ struct status *plan_explain(struct fiber *f, const struct plan_env *env, const s
         return st;
     }
     x->io_key = inner->io_key;
+    x->is_replica = inner->is_replica;
     x->inner = plan_ref(inner);
     explain_columns(x);
     *out = x;

@@ -202,6 +202,7 @@ struct plan {
     bool reads_catalog;
     bool reads_clock;  /* 'now' and the like are constants of it */
     bool wants_values; /* see struct planner */
+    bool is_replica;   /* of whom it was made for */
     uint64_t io_key;   /* type_io_key() of whom it was made for */
     int npath;         /* and the search path */
     uint32_t *path;

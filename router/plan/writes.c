@@ -232,8 +232,9 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
             TRY(analyze_table_expr(f, env, t, iw->desc->where_sql, a, &iw->where));
         }
     }
-    TRY(keys_to_parents(f, env, a, w));
-    for (; t != NULL; t = partition_parent(env->catalog, t)) {
+    bool has_keys = !env->is_replica && !t->triggers_disabled;
+    TRY(has_keys ? keys_to_parents(f, env, a, w) : NULL);
+    for (; has_keys && t != NULL; t = partition_parent(env->catalog, t)) {
         keys_of_children(env->catalog, a, d, t, w);
     }
     return w->root == NULL ? table_write_family(f, env, a, d, w) : NULL;

@@ -34,6 +34,26 @@ static int sessions_of(const struct router *r, struct slice user)
     return n;
 }
 
+static struct status *database_admits(struct router *r, const Sherd__V1__DatabaseDesc *db,
+                                      const Sherd__V1__RoleDesc *role)
+{
+    if (db->no_connections) {
+        return status_sql(DENIED, "55000", "database \"%s\" is not currently accepting connections",
+                          db->name);
+    }
+    if (db->connection_limit == 0 || role->superuser) {
+        return NULL;
+    }
+    uint32_t with_this = 1;
+    LIST_FOREACH(it, &r->sessions)
+    {
+        with_this += LIST_ITEM(it, struct session, link)->database_id == db->id;
+    }
+    return with_this < db->connection_limit
+               ? NULL
+               : status_sql(LIMIT, "53300", "too many connections for database \"%s\"", db->name);
+}
+
 struct status *session_open(struct fiber *f, struct router *r, const struct session_options *o,
                             struct session **out)
 {
@@ -50,7 +70,7 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     struct catalog *c = catalog_current(r->catalog);
     const Sherd__V1__DatabaseDesc *db = catalog_database(c, o->database);
     const Sherd__V1__RoleDesc *role = catalog_role(c, o->user);
-    if (db == NULL || !role_is_super(role)) {
+    if (db == NULL || db->no_connections || !role_is_super(role)) {
         /* It may be newer than this node's cache. */
         catalog_unref(c);
         TRY(meta_refresh(f, r->meta));
@@ -73,6 +93,7 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
                         "connections");
     }
     st = st == NULL ? identity_may_connect(c, role, db) : st;
+    st = st == NULL ? database_admits(r, db, role) : st;
     if (st == NULL && role->connection_limit > 0 && !role->superuser &&
         sessions_of(r, o->user) + 1 >= (int)role->connection_limit) {
         st = status_sql(LIMIT, "53300", "too many connections for role \"%s\"", role->name);

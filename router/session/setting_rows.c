@@ -210,7 +210,7 @@ static const struct setting_def defs[] = {
     {"server_version", "15.0 (sherd 0.1)", SETTING_FIXED, true, 0, 0, NULL, NULL},
     FIXED("server_version_num", "150000"),
     REPORTED("session_authorization", "sherd", SETTING_ROLE, NULL),
-    ENUM("session_replication_role", "origin", "origin|local||replica"),
+    ENUM("session_replication_role", "origin", "origin|replica|local"),
     FIXED("shared_preload_libraries", ""),
     OTHER("sherd.as_of", "", SETTING_PAST),
     BOOL("sherd.auto_retry", "on"),

@@ -62,6 +62,8 @@
     X(PARTITIONS, 2, "a partitioned table")                                                        \
     X(EXCLUDE, 2, "an EXCLUDE constraint")                                                         \
     X(BOUND_VIEWS, 2, "a view that follows renamed columns")                                       \
+    X(DISABLED_TRIGGERS, 2, "DISABLE TRIGGER ALL")                                                 \
+    X(DATABASE_OPTIONS, 2, "a database that limits connections or is a template")                  \
     X(TEMPORARY, 2, "a temporary table")                                                           \
     X(MATERIALIZED, 2, "a materialized view")                                                      \
     X(CHECK_OPTION, 2, "WITH CHECK OPTION")

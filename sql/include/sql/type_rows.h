@@ -65,6 +65,7 @@
     X(NUMERIC, 1700, 1231, "numeric", "numeric", 'N', false, -1, 'i', false, NUMERIC, numeric)     \
     X(REGPROCEDURE, 2202, 2207, "regprocedure", "regprocedure", 'N', false, 4, 'i', false, UINT4,  \
       reg)                                                                                         \
+    X(REGOPERATOR, 2204, 2209, "regoperator", "regoperator", 'N', false, 4, 'i', false, UINT4, reg) \
     X(REGCLASS, 2205, 2210, "regclass", "regclass", 'N', false, 4, 'i', false, UINT4, reg)         \
     X(REGTYPE, 2206, 2211, "regtype", "regtype", 'N', false, 4, 'i', false, UINT4, regtype)        \
     X(REGNAMESPACE, 4089, 4090, "regnamespace", "regnamespace", 'N', false, 4, 'i', false, UINT4,  \

@@ -692,7 +692,8 @@ static void no_type_is_missing(void **state)
     size_t n = type_all(all, 256);
     for (size_t i = 0; i < n; i++) {
         bool is_there = all[i]->category == 'P' || all[i]->category == 'X' ||
-                        all[i]->oid == TYPE_REGPROCEDURE || all[i]->element != 0;
+                        all[i]->oid == TYPE_REGPROCEDURE || all[i]->oid == TYPE_REGOPERATOR ||
+                        all[i]->element != 0;
         for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
             is_there = is_there || cases[k].type == all[i]->oid;
         }
