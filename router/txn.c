@@ -383,30 +383,35 @@ uint64_t txn_savepoint(struct txn *t)
     return s->id;
 }
 
-struct status *txn_undo(struct fiber *f, struct txn *t, struct participant *p, uint64_t to_seq)
+/* Without a handle, whatever the shard has of the transaction goes. */
+static struct status *send_undo(struct fiber *f, struct txn *t, struct participant *p,
+                                uint64_t to_seq)
 {
-    if (!p->has_handle || p->seq == to_seq) {
-        return NULL;
-    }
     struct arena *a = arena_create(0);
     struct txn_ref ref;
     txn_fill_ref(t, p, &ref);
     Sherd__V1__RollbackRequest q = SHERD__V1__ROLLBACK_REQUEST__INIT;
     q.shard_id = p->shard_id;
     q.txn = &ref.id;
-    q.handle = &ref.handle;
+    q.handle = ref.ref.handle;
+    q.all = !p->has_handle;
     q.to_seq = to_seq;
-    q.seq = ++p->seq; /* an undo takes its place in the order of writes */
+    q.seq = q.all ? 0 : ++p->seq; /* an undo takes its place in the order of writes */
     Sherd__V1__OutcomeReply *reply = NULL;
     t->stats.rpcs++;
     struct status *st = shard_call(f, t->router, p->shard_id, RPC_SHARD_ROLLBACK, &q, true, a,
                                    (void **)&reply, NULL);
-    if (st == NULL && reply->answer == ANSWER(NEVER)) {
+    if (st == NULL && !q.all && reply->answer == ANSWER(NEVER)) {
         st = status_new(CONFLICT, "could not serialize access: shard %llu has changed its leader",
                         (unsigned long long)p->shard_id);
     }
     arena_destroy(a);
     return st;
+}
+
+struct status *txn_undo(struct fiber *f, struct txn *t, struct participant *p, uint64_t to_seq)
+{
+    return p->has_handle && p->seq != to_seq ? send_undo(f, t, p, to_seq) : NULL;
 }
 
 struct status *txn_undo_statement(struct fiber *f, struct txn *t)
@@ -426,6 +431,21 @@ struct status *txn_undo_statement(struct fiber *f, struct txn *t)
     return NULL;
 }
 
+/* A request that failed has given its number back, but the shard has counted it and keeps its locks.
+ * Unless it is undone too, the commit or the next first contact would be refused there (W1). */
+static struct status *undo_failed(struct fiber *f, struct txn *t, struct participant *p,
+                                  uint64_t to_seq)
+{
+    p->may_hold = false;
+    if (p->has_handle) {
+        return send_undo(f, t, p, to_seq);
+    }
+    if (p->may_exist) { /* nothing of it can commit, so the transaction may go on without an answer */
+        status_consume(send_undo(f, t, p, 0));
+    }
+    return NULL;
+}
+
 struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoint)
 {
     int at = t->savepoint_count - 1;
@@ -441,7 +461,8 @@ struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoin
                 seq = s->marks[k].seq;
             }
         }
-        struct status *st = txn_undo(f, t, &t->parts[i], seq);
+        struct participant *p = &t->parts[i];
+        struct status *st = p->may_hold ? undo_failed(f, t, p, seq) : txn_undo(f, t, p, seq);
         if (st != NULL) {
             txn_fail(t);
             return st;

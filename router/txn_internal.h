@@ -27,6 +27,7 @@ struct participant {
     bool has_spans; /* read spans are recorded there (R4) */
     bool may_exist; /* a first contact was given up: there may be a workspace whose handle is not
                        known */
+    bool may_hold;  /* a write or a locking read has failed: the shard may be one ahead of seq */
     /* commit */
     enum _Sherd__V1__Answer answer;
     uint64_t answer_commit;

@@ -342,7 +342,9 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
                 ->seq--; /* an error gives its number back: the next request has it (W1) */
         }
         if (has_ref) {
-            txn_note_lost(txn_part(t, p->shard_id), st);
+            known = txn_part(t, p->shard_id);
+            txn_note_lost(known, st);
+            known->may_hold |= q.seq != 0;
         }
         return st;
     }

@@ -126,6 +126,7 @@ static struct status *write_lost(struct fiber *f, struct txn *t, uint64_t shard_
     struct participant *p = txn_part(t, shard_id);
     p->seq--; /* an error gives its number back: the next request has it (W1) */
     txn_note_lost(p, st);
+    p->may_hold = true;
     if (!p->has_handle) { /* without one nothing can be committed there (L3) */
         p->has_writes = p->has_locks = false;
     }
