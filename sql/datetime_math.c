@@ -787,20 +787,32 @@ struct status *timestamp_bin(const struct interval *stride, int64_t ts, int64_t 
 
 /* ---- making ---- */
 
-struct status *make_date(int64_t year, int64_t month, int64_t day, int64_t *out)
+/* Negative years are BC, and there is no year 0. */
+static int year_counted(int64_t year)
 {
-    int y = (int)(year < 0 && year != INT32_MIN ? year + 1 : year); /* negative years are BC */
+    return (int)(year < 0 && year != INT32_MIN ? year + 1 : year);
+}
+
+/* shown: the year as errors name it, which PostgreSQL does differently for dates and timestamps. */
+static struct status *make_day(int64_t year, int64_t month, int64_t day, int shown, int64_t *out)
+{
+    int y = year_counted(year);
     if (year == 0 || year == INT32_MIN || !date_is_valid_ymd(y, (int)month, (int)day)) {
-        return status_sql(INVALID, "22008", "date field value out of range: %d-%02d-%02d", y,
+        return status_sql(INVALID, "22008", "date field value out of range: %d-%02d-%02d", shown,
                           (int)month, (int)day);
     }
     int64_t d = date_from_ymd(y, (int)month, (int)day);
     if (!date_in_range(d)) {
-        return status_sql(INVALID, "22008", "date out of range: %d-%02d-%02d", y, (int)month,
+        return status_sql(INVALID, "22008", "date out of range: %d-%02d-%02d", shown, (int)month,
                           (int)day);
     }
     *out = d;
     return NULL;
+}
+
+struct status *make_date(int64_t year, int64_t month, int64_t day, int64_t *out)
+{
+    return make_day(year, month, day, year_counted(year), out);
 }
 
 struct status *make_time(int64_t hour, int64_t min, double sec, int64_t *out)
@@ -825,7 +837,7 @@ struct status *make_timestamp(int64_t year, int64_t month, int64_t day, int64_t 
                               double sec, int64_t *out)
 {
     int64_t date, time;
-    TRY(make_date(year, month, day, &date));
+    TRY(make_day(year, month, day, (int)year, &date));
     TRY(make_time(hour, min, sec, &time));
     __int128 us = (__int128)date * USECS_PER_DAY + time;
     if (us < TIMESTAMP_MIN || us >= TIMESTAMP_END) {

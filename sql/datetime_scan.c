@@ -522,11 +522,12 @@ static bool is_beyond(int v, int times)
  * days behind a month's end are those of the next. */
 static struct status *date_of(const struct scanned *f, struct slice text, int64_t *out)
 {
-    if (is_beyond(f->year, 1) || is_beyond(f->century, 100) || is_beyond(f->week, 7) ||
-        is_beyond(f->week_of_month, 7) || is_beyond(f->day_of_year, 1)) {
+    bool needs_year = f->julian == 0;
+    if ((needs_year && (is_beyond(f->year, 1) || is_beyond(f->century, 100))) ||
+        is_beyond(f->week, 7) || is_beyond(f->week_of_month, 7) || is_beyond(f->day_of_year, 1)) {
         return datetime_error(PARSE_RANGE, "timestamp", text);
     }
-    int year = year_of(f), month = 1, day = 1, day_of_year = f->day_of_year;
+    int year = needs_year ? year_of(f) : 0, month = 1, day = 1, day_of_year = f->day_of_year;
     bool has_year = f->year != 0 || f->century != 0, has_date = has_year;
     if (f->julian != 0) {
         date_to_ymd((int64_t)f->julian - JULIAN_2000, &year, &month, &day);

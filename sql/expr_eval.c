@@ -13,6 +13,7 @@
 #include "base/fiber.h"
 #include "base/turn.h"
 #include "sql/array.h"
+#include "sql/null_call.h"
 
 #include <math.h>
 
@@ -263,6 +264,12 @@ static struct status *call_spread(struct eval_ctx *ctx, const struct expr *e,
 static struct status *eval_call(struct eval_ctx *ctx, const struct expr *e, const struct batch *in,
                                 const int *sel, int nsel, struct datum *out)
 {
+    if (expr_is_null_call(e)) {
+        for (int k = 0; k < nsel; k++) {
+            out[k] = DATUM_NULL;
+        }
+        return NULL;
+    }
     int n = e->nargs;
     struct operand few[4], *ops = few;
     struct datum few_args[4], *args = few_args;

@@ -247,14 +247,15 @@ FUNC(fn_array_position)
         return NULL;
     }
     TRY(search_shape(&args[0], &s));
-    if (nargs > 2 && args[2].is_null) {
-        return status_sql(INVALID, "22004", "initial position must not be null");
-    }
     type_oid type = array_element_type(&args[0]);
+    bool lacks_start = nargs > 2 && args[2].is_null;
     struct array_iter it;
     struct datum d;
     array_iter_init(&it, &args[0]);
     for (int64_t i = s.lower[0]; array_next(&it, &d); i++) {
+        if (lacks_start && (d.is_null || !args[1].is_null)) { /* only if something could match */
+            return status_sql(INVALID, "22004", "initial position must not be null");
+        }
         if ((nargs <= 2 || i >= args[2].i) && same(type, &d, &args[1])) {
             *out = datum_int(i);
             return NULL;

@@ -82,6 +82,10 @@ FUNC(fn_range_make)
 /* int4multirange(a, b, ...): of ranges. */
 FUNC(fn_multirange_make)
 {
+    if (nargs == 1 && args[0].is_null) { /* with one range it is also the cast */
+        *out = DATUM_NULL;
+        return NULL;
+    }
     int total = 0;
     struct spans s, *parts;
     TRY(arena_reserve(ctx->arena, sizeof(*parts) * ((size_t)nargs + 1)));

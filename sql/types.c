@@ -108,7 +108,8 @@ type_oid type_compared_as(type_oid type)
 bool type_has_order(type_oid type)
 {
     const struct type_info *t = type_find(type_element(type) != 0 ? type_element(type) : type);
-    return t == NULL || (t->category != 'G' && t->oid != TYPE_XML);
+    return t == NULL || (t->category != 'G' && t->oid != TYPE_XML && t->oid != TYPE_JSON &&
+                         t->oid != TYPE_JSONPATH);
 }
 
 bool type_is_new(type_oid type)

@@ -5,6 +5,7 @@
 #include "analyze.h"
 
 #include "collation.h"
+#include "comparable.h"
 #include "sql/calls.h"
 
 static bool in_list(const int *list, int n, int var)
@@ -296,6 +297,17 @@ static struct status *check_within(struct analyzer *z, const PgQuery__FuncCall *
               fc->location);
 }
 
+static struct status *check_keys(struct analyzer *z, const struct agg_call *call)
+{
+    for (int i = 0; i < call->norder; i++) {
+        TRY(comparable_check(z->a, call->order[i].key->type, true));
+    }
+    for (int i = 0; call->is_distinct && i < call->nargs; i++) {
+        TRY(comparable_check(z->a, call->args[i]->type, false));
+    }
+    return NULL;
+}
+
 struct status *aggregate_call(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
                               const struct func_def *f, type_oid result, int nargs,
                               struct expr **args, struct expr *const *raw, const int *outer,
@@ -314,11 +326,12 @@ struct status *aggregate_call(struct analyzer *z, struct scope *sc, const PgQuer
     struct status *st = NULL;
     sc->in_agg = true;
     if (fc->agg_filter != NULL) {
-        const char *saved_place = sc->srf_place;
-        sc->srf_place = "FILTER";
+        const char *place = sc->place, *srf_place = sc->srf_place;
+        sc->place = sc->srf_place = "FILTER";
         st = analyze_expr(z, sc, fc->agg_filter, &call.filter);
         st = st != NULL ? st : coerce_bool(z, call.filter, "FILTER", &call.filter);
-        sc->srf_place = saved_place;
+        sc->place = place;
+        sc->srf_place = srf_place;
     }
     if (st == NULL && fc->n_agg_order > 0) {
         st = agg_order_by(z, sc, fc, raw, &call);
@@ -328,6 +341,7 @@ struct status *aggregate_call(struct analyzer *z, struct scope *sc, const PgQuer
     }
     sc->in_agg = saved;
     TRY(st);
+    TRY(at(z, check_keys(z, &call), fc->location));
     uint32_t collation;
     TRY(collate_aggregate(z, &call, &collation));
     TRY(agg_add(z, sc, outer, &call, name, fc->location, out));

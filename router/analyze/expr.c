@@ -16,6 +16,7 @@
 #include "base/turn.h"
 #include "ddl/system_internal.h"
 #include "sql/array.h"
+#include "sql/null_call.h"
 #include "xml.h"
 
 #include <errno.h>
@@ -195,22 +196,13 @@ struct status *coerce_bool(struct analyzer *z, struct expr *e, const char *place
     return coerce(z, e, TYPE_BOOL, -1, CAST_IMPLICIT, out);
 }
 
-/* A strict function with a NULL is never called, whatever its other arguments are. */
-static bool is_null_call(const struct expr *e)
-{
-    bool has_null = false;
-    for (int i = 0; i < e->nargs; i++) {
-        has_null |= e->args[i]->kind == EXPR_CONST && e->args[i]->value.is_null;
-    }
-    return has_null && e->func->is_strict;
-}
-
 struct expr *fold(struct analyzer *z, struct expr *e)
 {
     if (e->kind != EXPR_CALL || e->func->class != FUNC_SCALAR) {
         return e;
     }
-    if (is_null_call(e) && e->type != TYPE_UNKNOWN) {
+    /* Columns stay: they must be grouped, and tell which query an aggregate belongs to. */
+    if (expr_is_null_call(e) && e->type != TYPE_UNKNOWN && !expr_has_kind(e, EXPR_COLUMN)) {
         struct expr *null = expr_null(z->a, e->type, e->typmod);
         null->location = e->location;
         return null;
@@ -857,6 +849,10 @@ static struct status *node_variadic(struct analyzer *z, struct scope *sc, enum e
     TRY(node_list(z, sc, nodes, n, &args));
     type_oid common;
     TRY(coerce_common(z, (int)n, args, what, &common));
+    if (kind == EXPR_GREATEST && !type_has_order(common)) {
+        return status_sql(INVALID, "42883", "could not identify a comparison function for type %s",
+                          type_text(z, common, -1));
+    }
     for (size_t i = 0; i < n && kind == EXPR_COALESCE; i++) {
         TRY(srf_refuse(z, sc, args[i], "set-returning functions are not allowed in COALESCE"));
     }

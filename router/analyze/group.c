@@ -7,6 +7,7 @@
  */
 #include "select.h"
 
+#include "comparable.h"
 #include "record.h"
 #include "sql/array.h"
 #include "trace.h"
@@ -90,6 +91,7 @@ static struct status *group_expr(struct select_state *q, const PgQuery__Node *n,
         TRY(coerce_unknown(z, &q->t.exprs[i]));
         e = q->t.exprs[i];
     }
+    TRY(at(z, comparable_check(z->a, e->type, false), e->location));
     *out = group_add(q, e);
     return NULL;
 }
@@ -410,6 +412,36 @@ static struct expr *field_of_group(struct select_state *q, const struct expr *co
     return NULL;
 }
 
+static struct expr *group_map(void *ctx, const struct expr *e);
+
+/* Its arguments are the left side of IN or ANY, then the outer columns that it uses. */
+static struct expr *group_subselect(struct select_state *q, const struct expr *e)
+{
+    struct analyzer *z = q->z;
+    struct expr *out = expr_copy(z->a, e);
+    int first_outer = e->nargs - z->q->subplans[e->index]->nouter;
+    for (int i = 0; i < e->nargs && q->st == NULL; i++) {
+        q->in_subselect = i >= first_outer;
+        out->args[i] = expr_map(z->a, e->args[i], group_map, q);
+    }
+    q->in_subselect = false;
+    return out;
+}
+
+static struct status *not_grouped(const struct select_state *q, int var)
+{
+    const char *name = q->z->q->vars[var].name, *item = item_name_of(q->sc, var, &name);
+    name = item != NULL ? arena_printf(q->z->a, "%s.%s", item, name) : name;
+    if (q->in_subselect) {
+        return status_sql(INVALID, "42803",
+                          "subquery uses ungrouped column \"%s\" from outer query", name);
+    }
+    return status_sql(INVALID, "42803",
+                      "column \"%s\" must appear in the GROUP BY clause or be used in an "
+                      "aggregate function",
+                      name);
+}
+
 static struct expr *group_map(void *ctx, const struct expr *e)
 {
     struct select_state *q = ctx;
@@ -425,7 +457,7 @@ static struct expr *group_map(void *ctx, const struct expr *e)
         }
     }
     if (e->kind != EXPR_COLUMN) {
-        return NULL;
+        return e->kind == EXPR_SUBPLAN ? group_subselect(q, e) : NULL;
     }
     struct expr *same = expr_copy(z->a, e);
     for (int i = 0; i < q->sc->naggs; i++) {
@@ -473,17 +505,7 @@ static struct expr *group_map(void *ctx, const struct expr *e)
     if (field != NULL) {
         return field;
     }
-    const char *name = v->name, *item = item_name_of(q->sc, e->index, &name);
-    q->st = at(z,
-               item != NULL ? status_sql(INVALID, "42803",
-                                         "column \"%s.%s\" must appear in the GROUP BY clause or "
-                                         "be used in an aggregate function",
-                                         item, name)
-                            : status_sql(INVALID, "42803",
-                                         "column \"%s\" must appear in the GROUP BY clause or be "
-                                         "used in an aggregate function",
-                                         name),
-               e->location);
+    q->st = at(z, not_grouped(q, e->index), e->location);
     return same;
 }
 

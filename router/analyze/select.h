@@ -35,6 +35,7 @@ struct select_state {
     int *on_targets;
     struct expr *having;
     struct status *st; /* from inside of a map */
+    bool in_subselect; /* the map is at the outer columns of one */
 };
 
 /* select.c: a name alone, or NULL; what a number or a name in a clause means: a target, or -1. */

@@ -9,6 +9,7 @@
 #include "analyze_limits.h"
 
 #include "collation.h"
+#include "comparable.h"
 #include "sql/calls.h"
 
 #include <stdarg.h>
@@ -145,12 +146,13 @@ static struct status *frame(struct analyzer *z, struct scope *sc, const PgQuery_
 }
 
 static struct status *definition_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
-                                      struct expr **out)
+                                      bool is_sorted, struct expr **out)
 {
     TRY(analyze_expr(z, sc, n, out));
     TRY(window_refuse(z, sc, *out, "42P20",
                       "window functions are not allowed in window definitions"));
-    return coerce_unknown(z, out);
+    TRY(coerce_unknown(z, out));
+    return at(z, comparable_check(z->a, (*out)->type, is_sorted), (*out)->location);
 }
 
 /* What the window takes over from the one it names: OVER (w ORDER BY ...). */
@@ -211,7 +213,7 @@ static struct status *define(struct analyzer *z, struct scope *sc, const PgQuery
     if (d->n_partition_clause > 0) {
         w->parts = ARENA_ARRAY(z->a, struct expr *, d->n_partition_clause);
         for (size_t i = 0; i < d->n_partition_clause; i++) {
-            TRY(definition_expr(z, sc, d->partition_clause[i], &w->parts[w->nparts++]));
+            TRY(definition_expr(z, sc, d->partition_clause[i], false, &w->parts[w->nparts++]));
         }
     }
     if (d->n_order_clause > 0) {
@@ -219,7 +221,7 @@ static struct status *define(struct analyzer *z, struct scope *sc, const PgQuery
         w->sorts = ARENA_ARRAY(z->a, struct rel_sort, d->n_order_clause);
         for (size_t i = 0; i < d->n_order_clause; i++) {
             const PgQuery__SortBy *sb = d->order_clause[i]->sort_by;
-            TRY(definition_expr(z, sc, sb->node, &w->order[i]));
+            TRY(definition_expr(z, sc, sb->node, true, &w->order[i]));
             TRY(sort_item(z, sb, &w->sorts[i]));
             w->norder++;
         }

@@ -21,7 +21,7 @@
 
 struct status *check_key_type(const Sherd__V1__ColumnDesc *c)
 {
-    if (c->type != TYPE_JSON && type_has_order(c->type) && c->type != TYPE_JSONPATH) {
+    if (type_has_order(c->type)) {
         return NULL;
     }
     return status_hint(

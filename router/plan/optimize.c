@@ -14,6 +14,7 @@
 
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
+#include "sql/null_call.h"
 
 struct var_check {
     const struct rel *r;
@@ -147,6 +148,9 @@ static void cond_split(struct planner *p, struct cond_list *l, struct expr *e)
     }
     if (e->kind == EXPR_CONST && !e->value.is_null && e->value.i != 0) {
         return; /* 1 = 1 */
+    }
+    if (expr_is_null_call(e)) {
+        e = expr_null(p->a, TYPE_BOOL, -1);
     }
     if (e->kind == EXPR_OR && e->args[0]->kind == EXPR_AND) {
         for (int i = 0; i < e->args[0]->nargs; i++) {

@@ -11,6 +11,7 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/collation.h"
+#include "analyze/comparable.h"
 #include "analyze/rel_facts.h"
 #include "base/check.h"
 #include "ddl/system.h"
@@ -648,27 +649,19 @@ static struct status *build_agg(struct planner *p, struct rel *r, struct pnode *
     return p->st;
 }
 
-/* Of what the node sorts or groups by. */
+/* Of what the node sorts by or tells apart. */
 static struct status *check_comparable(const struct planner *p, const struct rel *r)
 {
     bool is_set = r->kind == REL_SETOP && r->setop != SETOP_UNION_ALL;
     int n = r->kind == REL_SORT       ? r->nsorts
             : r->kind == REL_DISTINCT ? r->nkeys
             : is_set                  ? r->nvars
-                                      : r->ngroups;
+                                      : 0;
     for (int i = 0; i < n; i++) {
         int var = r->kind == REL_SORT       ? r->sorts[i].var
                   : r->kind == REL_DISTINCT ? r->keys[i]
                                             : r->vars[i];
-        type_oid type = p->q->vars[var].type;
-        if (!type_has_order(type)) {
-            struct status *st = status_sql(
-                INVALID, "42883", "could not identify an %s operator for type %s",
-                r->kind == REL_SORT ? "ordering" : "equality", type_format(p->a, type, -1));
-            return r->kind == REL_SORT
-                       ? status_hint(st, "Use an explicit ordering operator or modify the query.")
-                       : st;
-        }
+        TRY(comparable_check(p->a, p->q->vars[var].type, r->kind == REL_SORT));
     }
     return NULL;
 }

@@ -1,0 +1,10 @@
+/* What is sorted or grouped needs a type with an order, which json, xml and point have not. */
+#ifndef ROUTER_ANALYZE_COMPARABLE_H
+#define ROUTER_ANALYZE_COMPARABLE_H
+
+#include "sql/types.h"
+
+/* 42883 for other types. */
+struct status *comparable_check(struct arena *a, type_oid type, bool is_sorted) STATUS_MUST_CHECK;
+
+#endif
