@@ -1,20 +1,27 @@
 """What a server says to a statement, and how two answers are compared."""
 import re
 import struct
+from collections import Counter
 from decimal import Decimal, InvalidOperation
 
-from wire import Lost, Wire, fields, row
+from wire import Wire, fields, row
 
 FLOATS = {"700", "701"}
-NUMERIC = "1700"
+BAD_VALUE = re.compile(r'cannot use "|multiple decimal points|"\w+" (must be|is incompatible)|unrecognized weight|.* in ts(query|vector)')
+# With these, any of several equal values may stand for all.
+PICKS_ONE = re.compile(r"GROUP|DISTINCT|UNION|EXCEPT|INTERSECT|LIMIT|OFFSET|FETCH FIRST|\bmin\(|\bmax\(")
 
 
 class Answer:
-    """error: (SQLSTATE, message) or None. columns: (name, type's oid)."""
-    __slots__ = ("error", "tag", "columns", "rows")
+    """error: (SQLSTATE, message) or None. columns: (name, type's oid). data: the rows as they were sent."""
+    __slots__ = ("error", "tag", "columns", "data")
 
     def __init__(self):
-        self.error, self.tag, self.columns, self.rows = None, "", [], []
+        self.error, self.tag, self.columns, self.data = None, "", [], []
+
+    @property
+    def rows(self):
+        return [row(body) for body in self.data]
 
 
 def described(body):
@@ -29,23 +36,35 @@ def described(body):
 class Session:
     def __init__(self, port):
         self.wire = Wire(port, timeout=120)
+        self.input = self.wire.s.makefile("rb", 1 << 16)
 
     def close(self):
+        self.input.close()
         self.wire.close()
 
-    def ask(self, sql, parameters=None):
+    def send(self, sql, parameters=None):
         """parameters: through the extended protocol, with these."""
-        a = Answer()
-        try:
-            messages = self.wire.query(sql) if parameters is None else self.wire.extended((sql, *parameters))
-        except Lost:
-            a.error = ("lost", "the server has closed the connection")
-            return a
-        for kind, body in messages:
+        if parameters is None:
+            self.wire.send((b"Q", sql.encode() + b"\0"))
+        else:
+            self.wire.send(*Wire.statement(sql, *parameters), (b"S", b""))
+
+    def ask(self, sql):
+        self.send(sql)
+        return self.answer()
+
+    def answer(self):
+        a, kind = Answer(), None
+        while kind != b"Z":
+            head = self.input.read(5)
+            if len(head) < 5:
+                a.error = ("lost", "the server has closed the connection")
+                break
+            kind, body = head[:1], self.input.read(int.from_bytes(head[1:], "big") - 4)
             if kind == b"T":
                 a.columns = described(body)
             elif kind == b"D":
-                a.rows.append(row(body))
+                a.data.append(body)
             elif kind == b"C":
                 a.tag = body[:-1].decode()
             elif kind == b"E":
@@ -77,13 +96,30 @@ def plain(value):
         return value
 
 
+def span(value):
+    """An interval as it is compared, in seconds: 1 day equals 24:00:00."""
+    days = sum(int(n) * {"year": 360, "mon": 30, "day": 1}[unit] for n, unit in re.findall(r"(-?\d+) (year|mon|day)", value))
+    seconds = Decimal(days * 86400)
+    for sign, h, m, s in re.findall(r"(-?)(\d+):(\d+):([\d.]+)", value):
+        seconds += int(sign + "1") * (int(h) * 3600 + int(m) * 60 + Decimal(s))
+    return plain(seconds)
+
+
+def plain_inside(value):
+    return re.sub(r"-?\d+(\.\d+)?", lambda m: plain(m[0]), value)
+
+
+# Types whose equal values have several texts, by oid: numeric, interval, bpchar, numeric[], float8[], jsonb, numrange.
+ONE_TEXT = {"1700": plain, "1186": span, "1042": lambda v: v.rstrip(" "), **dict.fromkeys(("1231", "1022", "3802", "3906"), plain_inside)}
+
+
 def comparable(answer, loose):
     change = {}
     for i, (_, t) in enumerate(answer.columns):
         if t in FLOATS:
-            change[i] = lambda v, d=5 if t == "700" else 13: near(v, d)
-        elif loose and t == NUMERIC:
-            change[i] = plain
+            change[i] = lambda v, d=5 if t == "700" else 13: "0" if loose and v == "-0" else near(v, d)
+        elif loose and t in ONE_TEXT:
+            change[i] = ONE_TEXT[t]
     if not change:
         return answer.rows
     return [tuple(v if v is None or i not in change else change[i](v) for i, v in enumerate(r)) for r in answer.rows]
@@ -94,14 +130,29 @@ def unordered(rows):
 
 
 def same_rows(a, b, order, loose):
-    x, y = comparable(a, loose), comparable(b, loose)
-    if order and [[r[k] for k in order] for r in x] != [[r[k] for k in order] for r in y]:
-        return False
-    return unordered(x) == unordered(y)
+    if a.data == b.data:
+        return True
+    if order:
+        x, y = ([[r[k] for k in order] for r in comparable(answer, True)] for answer in (a, b))
+        if x != y:
+            return False
+    return sorted(a.data) == sorted(b.data) or unordered(comparable(a, loose)) == unordered(comparable(b, loose))
 
 
-def is_data_error(error):
-    return error is not None and error[0][:2] in ("21", "22", "23", "54", "0A", "XX")
+def is_bad_value(error):
+    """Errors about values that have no SQLSTATE of class 22: pictures of numbers, text search."""
+    return error is not None and BAD_VALUE.match(error[1])
+
+
+def is_by_plan(right, ours, sql):
+    """Whether two plans may end so differently (an error, or None). They compute expressions for other rows, and meet broken
+    constraints in another order; but that a constraint is broken does not depend on the plan."""
+    codes = [e[0] for e in (right, ours) if e is not None]
+    if any(c[:2] in ("21", "22", "54", "0A", "XX") for c in codes) or is_bad_value(right) or is_bad_value(ours):
+        return True
+    if ours is None:  # PostgreSQL checks uniqueness row by row
+        return codes == ["23505"] and "UPDATE" in sql
+    return right is not None and all(c[:2] in ("23", "44") for c in codes)
 
 
 def difference(right, ours, order, sql, one_cause, width=None):
@@ -110,9 +161,8 @@ def difference(right, ours, order, sql, one_cause, width=None):
     if right.error is not None or ours.error is not None:
         if right.error is None and ours.error[0] == "0A000":
             return f"refused: {ours.error[1]}"
-        is_defect = ours.error is not None and ours.error[0][:2] in ("XX", "lo")
-        is_by_plan = not one_cause and not is_defect and (is_data_error(right.error) or is_data_error(ours.error))
-        if right.error == ours.error or is_by_plan:
+        is_defect = ours.error is not None and ours.error[0][:2] in ("XX", "lo") and not is_bad_value(ours.error)
+        if right.error == ours.error or not one_cause and not is_defect and is_by_plan(right.error, ours.error, sql):
             return None
         if right.error is None:
             return f"fails with {ours.error[0]} {ours.error[1]}"
@@ -125,10 +175,9 @@ def difference(right, ours, order, sql, one_cause, width=None):
         return f"columns {ours.columns} instead of {right.columns}"
     if width is not None and width != len(right.columns):  # the reducer has taken columns away: order names others now
         order = []
-    loose = any(w in sql for w in ("GROUP", "DISTINCT", "UNION", "EXCEPT", "INTERSECT"))
-    if not same_rows(right, ours, order, loose):
-        theirs, wrong = (r.rows for r in (right, ours))
-        only = [r for r in unordered(wrong) if r not in theirs][:2], [r for r in unordered(theirs) if r not in wrong][:2]
+    if not same_rows(right, ours, order, PICKS_ONE.search(sql) is not None):
+        theirs, wrong = (Counter(r.rows) for r in (right, ours))
+        only = unordered(wrong - theirs)[:2], unordered(theirs - wrong)[:2]
         return f"rows {only[0]} instead of {only[1]}" if only != ([], []) else "rows in another order"
     return None
 

@@ -1,5 +1,6 @@
 """Where statements run, and how one that differs is reduced to a few lines."""
 import copy
+import random
 import re
 
 from answers import Session, difference, kind
@@ -26,21 +27,28 @@ class Place:
                 self.session.must(sql)
 
     def close(self):
-        self.session.close()
+        if self.session is not None:
+            self.session.close()
 
     def run(self, query, changed):
-        """The answer, and the rows of the table that the statement changes."""
-        if isinstance(query, Script):
-            self.session.must("BEGIN")
-            out = [self.session.ask(str(s)) for s in query.parts]
-            self.session.must("ROLLBACK")
-            self.session.must("DEALLOCATE ALL")
-            return out
-        values = [] if self.is_extended else None
-        out = [self.session.ask(with_parameters(query, values) if self.is_extended else str(query), values)]
-        if changed is not None and out[0].error is None:
-            out.append(self.session.ask(f"SELECT * FROM {changed.name}"))
-        return out
+        return self.answers(self.send(query, str(query), changed))
+
+    def send(self, query, sql, changed):
+        """All at once, so that the servers work side by side. Behind a change come its deferred checks and the rows of its table.
+        Returns how many answers will come."""
+        if self.is_extended:
+            values = []
+            self.session.send(with_parameters(query, values), values)
+            return 1
+        texts = query.texts() if isinstance(query, Script) else [sql]
+        if changed is not None:
+            texts.append(f"SET CONSTRAINTS ALL IMMEDIATE; SELECT * FROM {changed.name}")
+        for text in texts:
+            self.session.send(text)
+        return len(texts)
+
+    def answers(self, count):
+        return [self.session.answer() for _ in range(count)]
 
 
 class Script(Many):
@@ -50,14 +58,16 @@ class Script(Many):
     def __init__(self, statements):
         super().__init__(statements, ";\n")
 
+    def texts(self):
+        return ["BEGIN", *map(str, self.parts), "ROLLBACK", "DEALLOCATE ALL"]
+
     def __str__(self):
-        return f"BEGIN;\n{super().__str__()};\nROLLBACK"
+        return ";\n".join(self.texts())
 
 
-def compare(right, ours, query):
-    sql = str(query)
+def compare(right, ours, query, sql):
     if isinstance(query, Script):
-        for a, b, statement in zip(right, ours, query.parts):
+        for a, b, statement in zip(right, ours, query.texts()):
             what = difference(a, b, [0] if str(statement).startswith("FETCH") else [], sql, False)
             if what is not None:
                 return f"{what} (at {str(statement)[:60]})"
@@ -66,7 +76,7 @@ def compare(right, ours, query):
         return None
     is_whole = query.sort_items is None or len(query.sort_items.parts) == len(query.order)  # the reducer may have taken some away
     what = difference(right[0], ours[0], query.order if is_whole else [], sql, query.one_cause, len(query.types))
-    if what is None and len(right) > 1 and len(ours) > 1:
+    if what is None and len(right) > 1 and right[0].error is None and ours[0].error is None:
         what = difference(right[1], ours[1], [], sql, False)
         what = what and f"rows after it: {what}"
     return what
@@ -81,7 +91,7 @@ class Case:
 
     def judge(self, ask):
         """ask(place): its answers. Whether it is still the same kind of difference."""
-        what = compare(ask(self.postgres), ask(self.place), self.query)
+        what = compare(ask(self.postgres), ask(self.place), self.query, str(self.query))
         if what is None or kind(what) != self.kind:
             return False
         self.what = what
@@ -113,18 +123,18 @@ class Case:
         except RuntimeError:  # a column is gone that a constraint names
             return False
 
-    def print(self, name):
+    def print(self, name, is_thorough):
+        """is_thorough: the tables are reduced too, which takes a hundred changes of the schema."""
         title = f"\n-- {name}, {self.place.name}: "
         if not self.differs_here(str(self.query)):
             print(f"{title}{self.what}; not so at a second try\n{self.query};", flush=True)
             return
         reduce(self.query, self.differs_here)
-        self.undo(self.postgres)
-        used = [self.now(t) for t in self.tables if re.search(rf"\b{t.name}\b", str(self.query))]
-        if self.differs_anew(used):
-            self.reduce_tables(used)
-        else:
+        used = self.used_tables()
+        if not self.differs_anew(used):
             title = "\n-- only behind the statements before it" + title
+        elif is_thorough:
+            self.reduce_tables(used)
         if self.place.is_extended:
             values = []
             print(f"-- {with_parameters(self.query, values)}\n-- {values}")
@@ -135,21 +145,49 @@ class Case:
         self.undo(place)
         return place.session.ask(f"SELECT {node}").error
 
+    def skips_argument(self, node):
+        """Whether PostgreSQL does without an argument that fails as we do, where SQL leaves that open: f(failing, NULL)."""
+        if str(node).startswith(("CASE", "COALESCE")) or self.ask_part(self.postgres, node) is not None:
+            return False
+        args = [a for c in node.children() for a in ([c] if isinstance(c, Expr) else c.children())]
+        return any(e is not None and " ".join(e) in self.what for e in (self.ask_part(self.postgres, a) for a in args))
+
     def is_told_elsewhere(self):
         """Whether it is only a matter of which error is told, and when. PostgreSQL computes constants while it plans, needed or not;
         of two arguments that fail, each for itself, either may be told first."""
         parts = [n for n in walk(self.query) if isinstance(n, Expr)]
         if self.what.startswith("does not fail"):
-            self.undo(self.postgres)
-            right = self.postgres.session.ask(str(self.query)).error
-            return any(self.ask_part(self.place, n) == right for n in parts)
-        if not getattr(self.query, "one_cause", False) or ", not " not in self.what:
+            errors = (self.ask_part(self.place, n) for n in parts)
+            return any(e is not None and e[0] != "42803" and " ".join(e) in self.what for e in errors)
+        if not getattr(self.query, "one_cause", False) or not self.what.startswith("fails"):
             return False
+        if ", not " not in self.what:
+            return any(self.skips_argument(n) for n in parts)
         failing = []
         for n in reversed(parts):
             if not any(below in failing for below in walk(n)) and self.ask_part(self.postgres, n) is not None:
                 failing.append(n)
         return len(failing) > 1
+
+    def is_a_tie(self, ours):
+        """Whether PostgreSQL gives our answer too, once it has stored the same rows in another order."""
+        tables, rng = self.used_tables(), random.Random(0)
+        for attempt in range(40 if tables else 0):
+            other = Place("", self.postgres.port, "shuffled")
+            for t in tables:
+                rng.shuffle(t.rows)
+            other.open(tables)
+            if attempt % 2 == 1:
+                other.session.must("SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_indexscan = off")
+            right = other.run(self.query, self.changed)
+            other.close()
+            if right[0].error is None and compare(right, ours, self.query, str(self.query)) is None:
+                return True
+        return False
+
+    def used_tables(self):
+        self.undo(self.postgres)
+        return [self.now(t) for t in self.tables if re.search(rf"\b{t.name}(_v)?\b", str(self.query))]
 
     def now(self, table):
         """With today's rows."""
@@ -177,6 +215,8 @@ class Case:
                         first += step
                 step //= 2
             keep(indexes=[])
+            keep(view="")
+            keep(partition_key="", bounds=[])
             for text in list(t.constraints):
                 keep(constraints=[c for c in used[at].constraints if c != text])
             for column in list(t.columns):

@@ -1,8 +1,9 @@
 """What can be called: the functions, operators and casts that both servers list, by the type they return."""
+import bisect
+import random
 import re
-import zlib
 
-from literals import ARRAYS, ELEMENTS, SCALARS
+from literals import ARRAYS, ELEMENTS, RANGES, SCALARS
 
 TYPES = SCALARS + ARRAYS + ["jsonpath", "tsvector", "tsquery", "regconfig", "name", "oid", '"char"']
 # They tell of the server, the session or the moment, or are made for other functions.
@@ -27,7 +28,7 @@ OPERATORS = """SELECT oprname, oprleft, oprright, oprleft::regtype::text, oprrig
   FROM pg_operator ORDER BY oid"""
 CASTS = """SELECT castsource::regtype::text, casttarget::regtype::text FROM pg_cast ORDER BY 1, 2"""
 NAMES = {"smallint": "int2", "integer": "int4", "bigint": "int8", "double precision": "float8", "real": "float4", "boolean": "bool",
-         "character varying": "varchar", "character": "bpchar", "bit varying": "varbit", "timestamp without time zone": "timestamp",
+         "character varying": "varchar", "character": "bpchar", "bit varying": "varbit", "bit": '"bit"', "timestamp without time zone": "timestamp",
          "timestamp with time zone": "timestamptz", "time without time zone": "time", "time with time zone": "timetz"}
 
 
@@ -46,6 +47,11 @@ class Call:
 
 def concrete(args, result):
     """The signature for each element type where it is polymorphic."""
+    if {"anyrange", "anymultirange"} & {result, *args}:
+        for name, element in RANGES.items():
+            real = {"anyrange": name, "anymultirange": name.replace("range", "multirange"), "anyelement": element}
+            yield [real.get(a, a) for a in args], real.get(result, result)
+        return
     if not ANY & {result, *args}:
         yield args, result
         return
@@ -53,6 +59,21 @@ def concrete(args, result):
         def fill(t):
             return t if t not in ANY else element + "[]" if t.endswith("array") and "non" not in t else element
         yield [fill(a) for a in args], fill(result)
+
+
+class Wheel:
+    """Draws one of a dictionary's values. Each key has its own places on the wheel, so a function that is new changes only the
+    statements that have it."""
+
+    def __init__(self, items):
+        self.items, self.places = items, []
+        for key in items:
+            rng = random.Random(repr(key))
+            self.places += [(rng.random(), key) for _ in range(16)]
+        self.places.sort()
+
+    def draw(self, rng):
+        return self.items[self.places[bisect.bisect(self.places, (rng.random(),)) - 1][1]]
 
 
 class Catalog:
@@ -73,12 +94,15 @@ class Catalog:
         for source, target in postgres.rows(CASTS):
             if source != target and target != "regconfig":  # few numbers name a configuration
                 self.add("c", short(target), [short(source)], short(target))
+        for table in (self.by_result, self.aggregates):
+            for t, names in table.items():
+                table[t] = Wheel({name: Wheel({c.args: c for c in calls}) for name, calls in names.items()})
 
     def add(self, kind, name, args, result):
         for real_args, real_result in concrete(args, result):
             if real_result not in TYPES or any(a not in TYPES for a in real_args) or (kind == "f" and not real_args):
                 continue
-            if name == real_result and len(args) > 1:  # inside of casts: the second is a typmod
+            if name == real_result.strip('"') and len(args) > 1 and name not in RANGES:  # inside of casts: the second is a typmod
                 continue
             self.count += 1
             table = self.aggregates if kind == "a" else self.by_result
@@ -86,14 +110,8 @@ class Catalog:
 
     @staticmethod
     def pick(rng, table, t):
-        """By name first: an operator for twenty pairs of types is not twenty times as interesting. A function that is new changes only
-        the statements that have it."""
-        names = table.get(t)
-        if not names:
-            return None
-        draw = rng.random()
-        name = max(names, key=lambda n: zlib.crc32(f"{draw}{n}".encode()))
-        return max(names[name], key=lambda c: zlib.crc32(f"{draw}{c.args}".encode()))
+        """By name first: an operator for twenty pairs of types is not twenty times as interesting."""
+        return table[t].draw(rng).draw(rng) if t in table else None
 
     def call(self, rng, t):
         return self.pick(rng, self.by_result, t)

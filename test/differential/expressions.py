@@ -4,7 +4,7 @@ import random
 import analytics
 import pictures
 from catalog import COSTLY
-from literals import ARRAYS, ELEMENTS, SCALARS, WEIGHTS, literal
+from literals import ARRAYS, ELEMENTS, RANGES, SCALARS, WEIGHTS, literal
 from tree import Expr, Many, Maybe, Node, walk
 
 # Arguments that mean something only as one of these: (function, position) or function for each text in it.
@@ -18,7 +18,7 @@ CHOICES = {
     ("encode", 1): ["hex", "base64", "escape"], ("decode", 0): ["6162", "YWI=", "00ff"], ("decode", 1): ["hex", "base64", "escape"],
     ("like", 1): PATTERNS, ("notlike", 1): PATTERNS, ("to_number", 0): ["12.5", "-3", "1,234", "5-", "<7>"], ("regexp_replace", 3): ["g", "i", "gi", ""],
     ("regexp_match", 2): ["i", ""], ("regexp_split_to_array", 2): ["i", ""], ("convert_to", 1): ["UTF8"], ("convert_from", 1): ["UTF8"],
-    ("normalize", 1): ["NFC"], ("make_timestamptz", 6): ["UTC"],
+    ("normalize", 1): ["NFC"], ("make_timestamptz", 6): ["UTC"], **{(r, 2): ["[]", "[)", "(]", "()"] for r in RANGES},
 }
 # As words of the grammar they are something else than the functions in the catalog.
 QUOTED = set("""between bit boolean char character coalesce dec decimal exists extract float greatest grouping inout int integer interval
@@ -62,7 +62,7 @@ NOTHING = Scope([])
 class Expressions:
     def __init__(self, rng, catalog):
         self.rng, self.catalog = rng, catalog
-        self.other = random.Random(str(rng.getstate()[1][:4]))  # for analytics.py
+        self.other = random.Random(rng.getrandbits(64))  # for analytics.py
 
     def apart(self, make, *args):
         """What make() gives, without a draw from rng."""
@@ -181,6 +181,8 @@ class Expressions:
                 choices = PATTERNS
             if choices is not None and t in ("text", "bytea", "name"):
                 args.append(Literal(t, f"'{rng.choice(choices)}'" + ("" if call.kind == "o" else f"::{t}")))
+            elif call.name == "bpchar" and t == '"char"':  # of a zero byte or half a character PostgreSQL makes invalid text
+                args.append(Literal(t, f"'a'::{t}"))
             elif call.name in COSTLY and t in SMALL:
                 args.append(Literal(t, rng.choice(SMALL[t]) + (f"::{t}" if t == "int8" else "")))
             elif call.name in ("/", "%", "div", "mod") and i == 1 and rng.random() < 0.9:

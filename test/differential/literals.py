@@ -14,6 +14,13 @@ TEXTS = {
                  "90 minutes"],
     "inet": ["10.1.2.3", "10.1.2.3/8", "10.0.0.0/8", "192.168.1.255/24", "0.0.0.0/0", "::1", "2001:db8::7/33"],
     "varbit": ["", "0", "1", "101", "0000000", "11110000", "101010101010101"],
+    '"bit"': ["0000", "0101", "1100", "1111"],
+    "cidr": ["10.0.0.0/8", "10.1.2.3/32", "192.168.1.0/24", "0.0.0.0/0", "2001:db8::/33"],
+    "macaddr": ["00:00:00:00:00:00", "08:00:2b:01:02:03", "ff:ff:ff:ff:ff:ff"],
+    "int4range": ["empty", "(,)", "[1,3)", "[3,5]", "(0,10)", "[2,)", "(,2]"],
+    "numrange": ["empty", "(,)", "[0,1.5)", "[1.5,1.5]", "(1.5,5.5]", "[1,)", "(,3)"],
+    "daterange": ["empty", "[2023-12-31,2024-02-28]", "[2024-02-29,)", "(,2024-01-01)", "[2000-03-01,infinity]"],
+    "int4multirange": ["{}", "{(,)}", "{[1,3)}", "{[0,2),[4,7]}", "{(,1),[3,4),[10,)}"],
     "timetz": ["00:00:00+00", "12:30:00+02", "10:30:00+00", "23:59:59.999999-08", "04:05:06.789+05:30"],
     "money": ["0", "1.50", "-12.34", "1000000", "0.01"],
     "uuid": ["00000000-0000-0000-0000-000000000000", "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", "ffffffff-ffff-ffff-ffff-ffffffffffff"],
@@ -52,7 +59,8 @@ SCALARS = ["int4", "text", "numeric", "int8", "bool", "float8", "date", "timesta
            "time", "bytea", "uuid", "bpchar", "float4", "json", "jsonb"]
 # How often columns and outputs have each.
 WEIGHTS = {t: w for t, w in zip(SCALARS, (12, 10, 7, 5, 5, 4, 4, 4, 2, 3, 3, 3, 2, 2, 2, 2, 1, 1, 3))}
-SCALARS += ["inet", "varbit", "timetz", "money"]
+RANGES = {"int4range": "int4", "numrange": "numeric", "daterange": "date"}
+SCALARS += ["inet", "cidr", "macaddr", "varbit", '"bit"', "timetz", "money", *RANGES, "int4multirange"]
 WEIGHTS.update({t: 1 for t in SCALARS + ARRAYS if t not in WEIGHTS})
 
 

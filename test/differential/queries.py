@@ -5,6 +5,7 @@ from literals import ARRAYS
 from tree import Expr, Many, Maybe, Node
 
 JOINS = [" JOIN ", " LEFT JOIN ", " RIGHT JOIN ", " FULL JOIN ", " CROSS JOIN "]
+INDEXED = {"text": "lower({})", "int4": "({} % 3)", "numeric": "abs({})", "jsonb": "({} -> 'a')"}  # expressions that may have an index
 
 
 class Query(Node):
@@ -53,7 +54,7 @@ class Queries(Expressions):
             cte, columns = rng.choice(self.ctes)
             return Node(f"{cte} AS {name}"), [(f"{name}.{c}", t) for c, t in columns]
         table = rng.choice(self.tables)
-        return Node(f"{table.name} AS {name}"), [(f"{name}.{c.name}", c.type) for c in table.columns]
+        return Node(f"{table.or_view(rng)} AS {name}"), [(f"{name}.{c.name}", c.type) for c in table.columns]
 
     def equality(self, left, right, scope):
         """Columns of both sides that can be equal; joins want one."""
@@ -82,6 +83,15 @@ class Queries(Expressions):
                 parts += [" ON ", condition]
             columns = columns + more
         return Node(*parts), columns
+
+    def lookup(self, columns):
+        """A condition of the kind that indexes and partitions answer."""
+        rng, terms = self.rng, []
+        for name, t in rng.choices(columns, k=rng.choice((1, 1, 2))):
+            operators = ("@>", "<@") if t == "jsonb" or t.endswith("[]") else ("=", "=", "<", ">=", ">")
+            key = INDEXED[t].format(name) if t in INDEXED and rng.random() < 0.3 else name
+            terms.append(Node(f"{name} IS NULL") if t == "json" else Node(f"{key} {rng.choice(operators)} ", self.constant(t)))
+        return Many(terms, " AND ")
 
     # ---- SELECT ----
 
@@ -131,6 +141,8 @@ class Queries(Expressions):
         source, columns = self.source_list(outer)
         scope = Scope(columns, outer)
         where = Maybe(" WHERE ", self.value("bool", rng.choice((1, 1, 2, 3)), scope)) if rng.random() < 0.6 else Maybe()
+        if rng.random() < 0.2:
+            where = Maybe(" WHERE ", self.lookup(columns))
         grouped = rng.random() < 0.22
         after = Maybe()
         if grouped:
@@ -141,7 +153,7 @@ class Queries(Expressions):
             if keys:
                 parts += [" GROUP BY ", analytics.grouping(self.other, [k for k, _ in keys])]
             if not keys and not any("(" in str(i) for i in items):
-                items[0] = self.aggregate(types[0], scope) or Expr(types[0], "max(", self.value(types[0], 0, scope), ")") if types[0] not in ("bool", "json", "uuid", "bytea", "varbit") else items[0]
+                items[0] = self.aggregate(types[0], scope) or items[0]
             if rng.random() < 0.25:
                 parts += [Maybe(" HAVING ", self.value("bool", 1, groups))]
             after = Node(*parts)

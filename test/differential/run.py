@@ -2,10 +2,12 @@
 """Random statements on PostgreSQL 15 and on sherd, whose answers must be the same. README.md tells more.
 
   run.py --statements 2000 --seed 1             from this seed on
+  run.py --statements 200000 --jobs 4           with four pairs of servers at a time
   run.py --seed 17 --only 42                    round 17 again, up to statement 42
 """
 import argparse
 import collections
+import concurrent.futures
 import os
 import random
 import re
@@ -75,37 +77,28 @@ class Runner:
                 p.session.must("ROLLBACK TO s")
         end = "COMMIT" if self.judge(name, query, tables, maker.table) else "ROLLBACK"
         for p in everywhere:
-            self.end(p, end, query)
-
-    def end(self, place, how, query):
-        """A commit may meet a conflict (a busy machine's shards elect leaders): then it is tried again, as a client would."""
-        for _ in range(10):
-            error = place.session.ask(how).error
-            if error is None:
-                return
-            if error[0] != "40001":
-                raise RuntimeError(f"{how}: {error[0]} {error[1]}")
-            self.log.known["a conflict at the commit"] += 1
-            place.session.must("BEGIN")
-            place.run(query, None)
-        raise RuntimeError(f"{query}: ten conflicts")
+            p.session.must(end)
 
     def judge(self, name, query, tables, changed, places=None):
         """Whether all answer the same."""
         log = self.log
         log.counts["statements"] += 1
-        right = self.postgres.run(query, changed)
+        places, sql = places or self.places, str(query)
+        sent = [(p, p.send(query, sql, changed)) for p in (self.postgres, *places)]
+        right, *answers = [p.answers(count) for p, count in sent]
         log.counts["errors"] += right[0].error is not None
         same = True
-        for place in places or self.places:
-            ours = place.run(query, changed)
-            what = compare(right, ours, query)
+        for place, ours in zip(places, answers):
+            what = compare(right, ours, query, sql)
             if what is None:
-                same &= (ours[0].error is None) == (right[0].error is None)
+                same &= changed is None or right[1].error is None and sorted(ours[1].data) == sorted(right[1].data)
+                if (ours[0].error is None) != (right[0].error is None):
+                    log.known[f"a row makes only {'sherd' if ours[0].error else 'PostgreSQL'}'s plan fail"] += 1
+                    same = False
             elif what.startswith("refused: "):
                 log.refused[kind(what)[9:]] += 1
                 same = False
-            elif log.is_known(what):
+            elif log.is_known(f"{what} -- {sql}"):
                 same = False
             else:
                 same = False
@@ -113,9 +106,12 @@ class Runner:
                 if case.is_told_elsewhere():
                     log.known["which error is told, and when"] += 1
                     break
+                if ours[0].error is None and case.is_a_tie(ours):
+                    log.known["PostgreSQL's answer for rows stored in another order"] += 1
+                    break
                 log.counts["different"] += 1
                 if log.is_new(what):
-                    case.print(name)
+                    case.print(name, self.only is not None)
                 break
         return same
 
@@ -126,7 +122,11 @@ class Log:
         self.known = collections.Counter()
         with open(os.path.join(HERE, "known.txt"), encoding="utf-8") as f:
             lines = [line.strip() for line in f if line.strip() and line[0] != "#"]
-        self.reasons = [re.compile(line) for line in lines]
+        self.reasons = [re.compile(line, re.DOTALL) for line in lines]
+
+    def add(self, other):
+        for name in ("counts", "refused", "kinds", "known"):
+            getattr(self, name).update(getattr(other, name))
 
     def is_known(self, what):
         """Whether known.txt has it; then it is counted only."""
@@ -141,24 +141,36 @@ class Log:
         return self.kinds[kind(what)] <= (3 if kind(what) in ("rows", "columns") else 1)
 
 
+def run_rounds(seeds, only):
+    """On servers of their own."""
+    log = Log()
+    with Postgres(["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "timezone = 'UTC'"]) as pg, Cluster(1) as sherd:
+        runner = Runner(pg, sherd, Catalog(Session(pg.port).wire, Session(sherd.port).wire), log, only)
+        for seed in seeds:
+            try:
+                runner.round(seed)
+            except (RuntimeError, OSError) as e:
+                print(f"\n-- --seed {seed}: {e!r}", flush=True)
+                log.counts["different"] += 1
+                log.kinds["a round that could not be finished"] += 1
+                for p in (runner.postgres, *runner.places):
+                    p.close()
+    return log
+
+
 def main():
     ap = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     ap.add_argument("--statements", type=int, default=2000)
     ap.add_argument("--seed", type=int, default=1)
     ap.add_argument("--only", type=int)
+    ap.add_argument("--jobs", type=int, default=1)
     options = ap.parse_args()
     rounds = -(-options.statements // ROUND) if options.only is None else 1
     begin, log = time.monotonic(), Log()
-    with Postgres(["jit = off", "max_parallel_workers_per_gather = 0", "statement_timeout = 5s", "timezone = 'UTC'"]) as pg:
-        seed = options.seed
-        while rounds > 0:
-            with Cluster(1) as sherd:
-                catalog = Catalog(Session(pg.port).wire, Session(sherd.port).wire)
-                runner = Runner(pg, sherd, catalog, log, options.only)
-                for _ in range(min(rounds, LIFE)):
-                    runner.round(seed)
-                    seed += 1
-                    rounds -= 1
+    seeds, step = range(options.seed, options.seed + rounds), min(LIFE, -(-rounds // options.jobs))
+    with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
+        for job in [pool.submit(run_rounds, seeds[at:at + step], options.only) for at in range(0, rounds, step)]:
+            log.add(job.result())
     print(f"\n{log.counts['statements']} statements, {log.counts['errors']} of them errors; {log.counts['different']} differ; {time.monotonic() - begin:.0f} s")
     for title, counter in (("refused", log.refused), ("known", log.known), ("different", log.kinds)):
         for text, count in counter.most_common(30):

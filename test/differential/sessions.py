@@ -5,7 +5,8 @@ from tree import Many, Node
 
 SETTINGS = ["SET LOCAL application_name = 'x'", "SHOW application_name", "RESET application_name",
             "SET application_name TO DEFAULT", "SELECT current_setting('application_name')", "SET LOCAL extra_float_digits = 0", "SELECT 0.1::float8 + 0.2",
-            "SET LOCAL bytea_output = 'escape'", "SELECT '\\x00ff61'::bytea", "SET TRANSACTION READ ONLY", "SHOW transaction_read_only"]
+            "SET LOCAL bytea_output = 'escape'", "SELECT '\\x00ff61'::bytea", "SET TRANSACTION READ ONLY", "SHOW transaction_read_only",
+            "SET CONSTRAINTS ALL DEFERRED", "SET CONSTRAINTS ALL IMMEDIATE"]
 FETCHES = ["FETCH 2 c", "FETCH c", "MOVE 1 c", "FETCH ALL c", "CLOSE c", "FETCH 0 c", "FETCH FORWARD 3 c"]
 
 
@@ -26,7 +27,7 @@ def prepared(maker):
 
 def cursor(maker):
     table = maker.rng.choice(maker.tables)
-    keys = ", ".join(str(i + 1) for i, c in enumerate(table.columns) if c.type != "json")
+    keys = ", ".join(f"{c.name}, {c.name}::text" for c in table.columns if c.type != "json")
     names = ", ".join(c.name for c in table.columns if c.type != "json")
     yield f"DECLARE c {maker.rng.choice(('', 'NO SCROLL ', 'SCROLL ', 'INSENSITIVE '))}CURSOR FOR SELECT {names} FROM {table.name} ORDER BY {keys if names else 1}"
     for _ in range(maker.rng.randint(1, 5)):

@@ -4,8 +4,10 @@ import random
 import analytics
 from expressions import Scope
 from literals import EDGE_INTS, bare
-from queries import Queries, Query
+from queries import INDEXED, Queries, Query
 from tree import Many, Maybe, Node
+
+TIMINGS = ("", "", " DEFERRABLE", " DEFERRABLE INITIALLY DEFERRED")
 
 
 class Column:
@@ -22,12 +24,18 @@ class Table:
         self.name = name
         self.columns, self.key, self.constraints, self.indexes, self.rows = [], [], [], [], []
         self.partition_key, self.bounds = "", []
+        self.view = ""  # what follows FROM in a view of all its columns
+
+    def or_view(self, rng):
+        return f"{self.name}_v" if self.view and rng.random() < 0.3 else self.name
 
     def statements(self, options=""):
         items = [f"{c.name} {c.type}{c.extra}" for c in self.columns] + self.constraints
         out = [f"CREATE TABLE {self.name} ({', '.join(items)}){self.partition_key or options}"]
         out += [f"CREATE TABLE {self.name}_{n} PARTITION OF {self.name} {bound}{options}" for n, bound in enumerate(self.bounds)]
         out += self.indexes
+        if self.view:
+            out.append(f"CREATE VIEW {self.name}_v AS SELECT * FROM {self.view}")
         if self.rows:
             names = ", ".join(c.name for c in self.columns)
             rows = ", ".join("(" + ", ".join("NULL" if v is None else "'" + v.replace("'", "''") + "'" for v in r) + ")" for r in self.rows)
@@ -38,7 +46,7 @@ class Table:
 def partition(t):
     """Now and then, by its key. The table itself is the seed, so that nothing else in a round depends on it."""
     rng = random.Random(repr(t.rows))
-    if not t.key or not t.rows or any(c.startswith("UNIQUE") for c in t.constraints) or rng.random() > 0.3:
+    if not t.key or not t.rows or any(c.startswith(("UNIQUE", "FOREIGN")) for c in t.constraints) or rng.random() > 0.3:
         return
     values = ", ".join("'" + r[0].replace("'", "''") + "'" for r in t.rows[:3])
     first = t.rows[0][0].replace("'", "''")
@@ -46,6 +54,31 @@ def partition(t):
                                      ("LIST", [f"FOR VALUES IN ({values})", "DEFAULT"]),
                                      ("RANGE", [f"FOR VALUES FROM (MINVALUE) TO ('{first}')", f"FOR VALUES FROM ('{first}') TO (MAXVALUE)"])))
     t.partition_key = f" PARTITION BY {strategy} (k)"
+
+
+def condition(rng, c):
+    return rng.choice((f"{c.name} IS NOT NULL", f"{c.name} {rng.choice(('>=', '<', '<>'))} '{bare(rng, c.type, 0)}'"))
+
+
+def derive(rng, t, columns):
+    """Partial indexes, indexes of expressions and a view."""
+    for c in columns:
+        if c.type in INDEXED and rng.random() < 0.25:
+            t.indexes.append(f"CREATE INDEX ON {t.name} ({INDEXED[c.type].format(c.name)})")
+        if rng.random() < 0.1:
+            t.indexes.append(f"CREATE INDEX ON {t.name} ({c.name}) WHERE {condition(rng, rng.choice((c, rng.choice(columns))))}")
+    if columns and rng.random() < 0.4:
+        t.view = f"{t.name} WHERE {condition(rng, rng.choice(columns))}{rng.choice(('', '', ' WITH CHECK OPTION'))}"
+
+
+def refer(rng, t):
+    """Now and then a column with a foreign key to the table itself."""
+    if t.key != ["k"] or rng.random() > 0.2:
+        return
+    t.columns.append(Column("r", t.columns[0].type))
+    t.rows = [(*r, rng.choice((None, rng.choice(t.rows)[0]))) for r in t.rows]
+    action = rng.choice(("", " ON DELETE CASCADE", " ON DELETE SET NULL"))
+    t.constraints.append(f"FOREIGN KEY (r) REFERENCES {t.name}{action}{rng.choice(TIMINGS)}")
 
 
 def make_tables(rng, expressions):
@@ -94,13 +127,16 @@ def make_tables(rng, expressions):
             c = rng.choice(plain)
             if "[]" not in c.type and c.type != "interval":
                 at, values = t.columns.index(c), set()
-                t.constraints.append(f"UNIQUE ({c.name})")
+                t.constraints.append(f"UNIQUE ({c.name}){rng.choice(TIMINGS)}")
                 kept = []
                 for r in t.rows:
-                    if r[at] is None or r[at] not in values:
-                        values.add(r[at])
+                    value = "0" if r[at] == "-0" else r[at]
+                    if value is None or value not in values:
+                        values.add(value)
                         kept.append(r)
                 t.rows = kept
+        derive(rng, t, plain)
+        refer(rng, t)
         partition(t)
         out.append(t)
     return out
@@ -125,7 +161,7 @@ class Changes(Queries):
 
     def insert(self, t):
         rng = self.rng
-        columns = [c for c in t.columns if c.name in t.key or rng.random() < 0.8]
+        columns = [c for c in t.columns if c.name in t.key or rng.random() < 0.8] or t.columns
         if rng.random() < 0.35:
             order = ", ".join(str(i + 1) for i, c in enumerate(columns) if c.type != "json")  # of two rows with one key the first counts
             source = Node("SELECT * FROM (", self.select([c.type for c in columns]), f") AS s ORDER BY {order}, s::text" if order else ") AS s")
@@ -143,7 +179,7 @@ class Changes(Queries):
                 scope = Scope([(f"{p}.{c.name}", c.type) for c in t.columns for p in (t.name, "excluded")])
                 conflict = Maybe(f" ON CONFLICT ({', '.join(t.key)}) DO UPDATE SET ", self.settings(t, scope))
         returning, types = self.returning(t)
-        return Query([], types, f"INSERT INTO {t.name} ({', '.join(c.name for c in columns)}) ", source, conflict, Maybe(returning))
+        return Query([], types, f"INSERT INTO {t.or_view(rng)} AS {t.name} ({', '.join(c.name for c in columns)}) ", source, conflict, Maybe(returning))
 
     def settings(self, t, scope):
         rng = self.rng
@@ -158,7 +194,7 @@ class Changes(Queries):
         scope = Scope([(f"{t.name}.{c.name}", c.type) for c in t.columns])
         settings, where = self.settings(t, scope), self.where(scope)
         returning, types = self.returning(t)
-        return Query([], types, f"UPDATE {t.name} SET ", settings, where, Maybe(returning))
+        return Query([], types, f"UPDATE {t.or_view(self.rng)} AS {t.name} SET ", settings, where, Maybe(returning))
 
     def delete(self, t):
         scope = Scope([(f"{t.name}.{c.name}", c.type) for c in t.columns])
@@ -168,4 +204,4 @@ class Changes(Queries):
             using = Node(" USING ", source)
             where = Maybe(" WHERE ", self.value("bool", 2, Scope(scope.columns + columns)))
         returning, types = self.returning(t) if not using.parts else (Node(""), [])
-        return Query([], types, f"DELETE FROM {t.name}", using, where, Maybe(returning))
+        return Query([], types, f"DELETE FROM {t.or_view(self.rng)} AS {t.name}", using, where, Maybe(returning))

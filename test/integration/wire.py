@@ -74,7 +74,7 @@ class Wire:
     @staticmethod
     def statement(sql, *params, portal=b"", rows=0, describe=True):
         """Parse, Bind, Describe, Execute; values as text."""
-        values = b"".join(struct.pack(">i", -1) if p is None else struct.pack(">i", len(str(p))) + str(p).encode() for p in params)
+        values = b"".join(struct.pack(">i", -1) if p is None else struct.pack(">i", len(str(p).encode())) + str(p).encode() for p in params)
         out = [(b"P", b"\0" + sql.encode() + b"\0" + struct.pack(">H", 0)),
                (b"B", portal + b"\0\0" + struct.pack(">HH", 0, len(params)) + values + struct.pack(">H", 0))]
         if describe:
