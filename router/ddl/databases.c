@@ -5,6 +5,7 @@
  * router that comes first, and are databases like any other: who drops one has it dropped. So are
  * the roles that dumps name: "postgres", the owner of everything, and the predefined ones.
  */
+#include "alter_database.h"
 #include "ddl.h"
 
 #include "access.h"
@@ -42,16 +43,20 @@ Sherd__V1__SchemaDesc *schema_put(struct ddl *d, uint32_t id, uint32_t database,
     return s;
 }
 
-static void database_put(struct ddl *d, uint32_t id, uint32_t schema_id, const char *name,
-                         char *owner, Sherd__V1__Locales *locales)
+static Sherd__V1__DatabaseDesc *database_new(struct ddl *d, const char *name, struct slice owner)
 {
     Sherd__V1__DatabaseDesc *db = ARENA_NEW(d->a, Sherd__V1__DatabaseDesc);
     sherd__v1__database_desc__init(db);
-    db->id = id;
     db->name = arena_strdup(d->a, name);
-    db->owner = owner;
-    db->locales = locales;
-    struct slice key = key_db_name(d, name);
+    db->owner = arena_strndup(d->a, owner.data, owner.len);
+    return db;
+}
+
+static void database_put(struct ddl *d, uint32_t id, uint32_t schema_id,
+                         Sherd__V1__DatabaseDesc *db)
+{
+    db->id = id;
+    struct slice key = key_db_name(d, db->name);
     struct buf b = {0};
     buf_put_u32(&b, id);
     ddl_must_not_exist(d, key);
@@ -63,14 +68,15 @@ static void database_put(struct ddl *d, uint32_t id, uint32_t schema_id, const c
 }
 
 /* A new database is in UTF8. */
-static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e, char **owner)
+static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e,
+                                      Sherd__V1__DatabaseDesc *db)
 {
     const char *name = e->defname, *v = e->arg != NULL ? option_text(d, e) : "";
     if (e->arg == NULL) {
         return NULL; /* DEFAULT */
     }
     if (strcmp(name, "owner") == 0) {
-        *owner = arena_strdup(d->a, v);
+        db->owner = arena_strdup(d->a, v);
         return catalog_role(d->catalog, slice_str(v)) != NULL
                    ? NULL
                    : status_sql(NOT_FOUND, "42704", "role \"%s\" does not exist", v);
@@ -85,21 +91,7 @@ static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e, 
     if (database_option_is_locale(name) || strcmp(name, "template") == 0) {
         return NULL;
     }
-    if (strcmp(name, "tablespace") == 0) {
-        return check_tablespace(v);
-    }
-    if (strcmp(name, "connection_limit") == 0 && strcmp(v, "-1") != 0) {
-        ddl_notice(d, "CONNECTION LIMIT of a database is accepted and not kept: see that of roles");
-        return NULL;
-    }
-    bool is_default = strcmp(name, "connection_limit") == 0 ||
-                      (strcmp(name, "allow_connections") == 0 && strcasecmp(v, "true") == 0) ||
-                      (strcmp(name, "is_template") == 0 && strcasecmp(v, "false") == 0) ||
-                      strcmp(name, "strategy") == 0;
-    return is_default
-               ? NULL
-               : status_hint(status_new(UNSUPPORTED, "%s of a database is not supported", name),
-                             "Leave it out.");
+    return strcmp(name, "strategy") == 0 ? NULL : database_set_option(d, db, e);
 }
 
 /* *out NULL: there is nothing to copy. */
@@ -153,25 +145,21 @@ struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s
     if (catalog_database(d->catalog, slice_str(s->dbname)) != NULL) {
         return status_sql(ALREADY_EXISTS, "42P04", "database \"%s\" already exists", s->dbname);
     }
-    char *owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
+    Sherd__V1__DatabaseDesc *db = database_new(d, s->dbname, d->x->env.user);
     for (size_t i = 0; i < s->n_options; i++) {
-        TRY(database_option(d, s->options[i]->def_elem, &owner));
+        TRY(database_option(d, s->options[i]->def_elem, db));
     }
     uint32_t id;
     TRY(ddl_allocate(d, 2, &id));
-    Sherd__V1__Locales *locales = NULL;
-    TRY(database_locales(d, s, &locales));
+    TRY(database_locales(d, s, &db->locales));
     const Sherd__V1__DatabaseDesc *from;
     TRY(find_template(d, s, &from));
     if (from != NULL) {
-        Sherd__V1__DatabaseDesc fresh = SHERD__V1__DATABASE_DESC__INIT;
-        fresh.name = s->dbname;
-        fresh.owner = owner;
-        fresh.locales = from->locales;
-        TRY(check_locales(s, from, locales));
-        return database_copy(d, from, &fresh);
+        TRY(check_locales(s, from, db->locales));
+        db->locales = from->locales;
+        return database_copy(d, from, db);
     }
-    database_put(d, id, id + 1, s->dbname, owner, locales);
+    database_put(d, id, id + 1, db);
     return ddl_apply(d);
 }
 
@@ -242,8 +230,8 @@ static struct status *make_defaults(struct ddl *d)
     }
     for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++) {
         if (catalog_database(d->catalog, slice_str(defaults[i].name)) == NULL) {
-            database_put(d, defaults[i].id, defaults[i].schema_id, defaults[i].name,
-                         arena_strdup(d->a, "sherd"), NULL);
+            database_put(d, defaults[i].id, defaults[i].schema_id,
+                         database_new(d, defaults[i].name, slice_str("sherd")));
         }
     }
     ddl_must_not_exist(d, made);
