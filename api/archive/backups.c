@@ -361,8 +361,13 @@ struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
     SCOPED_ARENA(a);
     struct backups l, kept = {0};
     TRY(backups_list(f, p, a, &l));
+    uint64_t newest = 0;
+    for (int i = 0; i < l.n; i++) {
+        newest = l.v[i].chain > newest ? l.v[i].chain : newest;
+    }
     for (int i = l.n - 1; i >= 0; i--) { /* newest first: what is left is always whole */
-        bool stays = kept.n == 0 || l.v[i].to >= moment_of_wall(wall_ms).first;
+        bool stays =
+            kept.n == 0 || l.v[i].chain == newest || l.v[i].to >= moment_of_wall(wall_ms).first;
         for (int k = kept.n - 1; k >= 0 && !stays; k--) {
             stays = kept.v[k].chain == l.v[i].chain;
         }
@@ -375,7 +380,7 @@ struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
             TRY(sweep(f, p, folder_of(a, l.v[i].job), &kept, UINT64_MAX));
         }
     }
-    uint64_t newest = l.v[l.n - 1].job; /* now and then: what crashes have left behind */
+    /* Now and then: what crashes have left behind. */
     return kept.n < l.n && newest > DAY_TS ? sweep(f, p, "d/", &kept, newest - DAY_TS) : NULL;
 }
 

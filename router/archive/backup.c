@@ -9,7 +9,7 @@
 #include "base/buggify.h"
 #include "base/log.h"
 
-enum { LANES_A_NODE = 2, LANES_MAX = 64, CHAIN_MAX = 400 };
+enum { LANES_A_NODE = 2, LANES_MAX = 64 };
 
 struct errand {
     Sherd__V1__ArchivePiece *piece;
@@ -33,18 +33,17 @@ struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool
 {
     Sherd__V1__ArchiveJob *job;
     bool has_hold = archive->last[0] != '\0';
-    is_full |= !has_hold || archive->chain_length >= CHAIN_MAX;
     TRY(job_new(d, arena_printf(d->a, "BACKUP %s%s", archive->name, is_full ? " FULL" : ""),
                 archive->url, &job));
     job->archive = archive->name;
     job->scope = archive->scope;
     job->rate_mb = archive->rate_mb;
-    job->from = has_hold ? archive->end : 0;
+    job->from = has_hold ? archive->last_to : 0;
     job->previous = is_full ? job->previous : archive->last;
-    archive->job = job->id;
-    archive->tried_ms = loop_wall_ms(d->router->loop);
+    *(is_full ? &archive->full_job : &archive->job) = job->id;
+    *(is_full ? &archive->full_tried_ms : &archive->tried_ms) = loop_wall_ms(d->router->loop);
     ddl_put(d, archive_key(d, archive->name), archive);
-    hold_put(d, job->id, job->id);
+    hold_put(d, job->id, has_hold ? job->from : job->id);
     TRY(job_create(d, job, out));
     job_start(*out, NULL);
     return NULL;
@@ -212,7 +211,7 @@ static struct status *write_files(struct fiber *f, struct backup *b)
 static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
 {
     int64_t before_ms = loop_wall_ms(d->router->loop) - (int64_t)x->keep_ms;
-    struct status *st = place_is_restored_from(d->router, x->url)
+    struct status *st = x->job != 0 || x->full_job != 0 || place_is_restored_from(d->router, x->url)
                             ? NULL
                             : backups_expire(d->f, p, before_ms, &x->begin);
     if (st != NULL) {
@@ -222,29 +221,44 @@ static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
     }
 }
 
+/* The next changes go on from a full backup, even if those of the old chain have come further. */
+static void advance(struct ddl *d, const struct backup *b, Sherd__V1__ArchiveDesc *x)
+{
+    const Sherd__V1__ArchiveManifest *m = b->m;
+    bool is_full = x->full_job == m->job;
+    *(is_full ? &x->full_job : &x->job) = 0;
+    x->error = arena_strdup(d->a, "");
+    x->begin = x->begin != 0 ? x->begin : m->from;
+    x->end = x->end > m->to ? x->end : m->to;
+    if (is_full) {
+        x->last_full_ms = x->full_tried_ms;
+        x->tried_ms = x->tried_ms > x->last_full_ms ? x->tried_ms : x->last_full_ms;
+        x->full_error = x->error;
+    }
+    if (is_full || strcmp(x->last, b->run->job->previous) == 0) {
+        x->last = manifest_name(d->a, m);
+        x->last_to = m->to;
+        x->chain_length = m->chain == m->job ? 1 : x->chain_length + 1;
+        hold_put(d, x->id, m->to);
+    }
+    if (m->missing[0] != '\0') { /* the last backups that have it must not go */
+        x->error = arena_printf(d->a, "\"%s\" does not exist; old backups stay", m->missing);
+    } else {
+        expire(d, b->place, x);
+    }
+    ddl_put(d, archive_key(d, x->name), x);
+}
+
 static struct status *finish(struct fiber *f, const struct backup *b)
 {
     SCOPED_CHANGE(d, f, b->run->router);
-    const Sherd__V1__ArchiveManifest *m = b->m;
     Sherd__V1__ArchiveDesc *x;
+    TRY(job_own(&d, b->run));
     if (b->run->job->archive[0] != '\0') {
         TRY(archive_read(&d, b->run->job->archive, &x));
-        x->job = 0;
-        x->last = manifest_name(d.a, m);
-        x->begin = x->begin != 0 ? x->begin : m->from;
-        x->end = m->to;
-        x->chain_length = m->chain == m->job ? 1 : x->chain_length + 1;
-        x->last_full_ms = m->chain == m->job ? x->tried_ms : x->last_full_ms;
-        if (m->missing[0] != '\0') { /* the last backups that have it must not go */
-            x->error = arena_printf(d.a, "\"%s\" does not exist; old backups stay", m->missing);
-        } else {
-            x->error = arena_strdup(d.a, "");
-            expire(&d, b->place, x);
-        }
-        ddl_put(&d, archive_key(&d, x->name), x);
-        hold_put(&d, x->id, m->to);
+        advance(&d, b, x);
     }
-    b->run->moment = m->to;
+    b->run->moment = b->m->to;
     return job_end(&d, b->run);
 }
 
@@ -290,8 +304,9 @@ struct status *backup_undo(struct fiber *f, struct job_run *run)
     }
     if (run->job->archive[0] != '\0') {
         TRY(archive_read(&d, run->job->archive, &x));
-        x->job = 0;
-        x->error = run->st->message;
+        bool is_full = x->full_job == run->job->id;
+        *(is_full ? &x->full_job : &x->job) = 0;
+        *(is_full ? &x->full_error : &x->error) = run->st->message;
         if (x->end == 0) { /* CREATE ARCHIVE has failed */
             ddl_delete(&d, archive_key(&d, x->name));
         } else if (strcmp(run->st->sqlstate, "72000") == 0) {

@@ -112,7 +112,8 @@ void background_leave(struct router *r);
 
 /* ---- backup.c, task.c ---- */
 
-/* Of an archive that d has read, and that has no job: commits it with one, and starts that. */
+/* Of an archive that d has read, and that has no job of that kind: commits it with one, and
+ * starts that. Changes need a hold. */
 struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool is_full,
                             struct job_run **out) STATUS_MUST_CHECK;
 struct status *backup_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;

@@ -104,6 +104,8 @@ static struct status *read_objects(struct planning *p)
             settle_table(p->d->a, o->table);
         } else if (o->kind == KIND_SCHEMA) {
             o->schema->changing_job = 0;
+        } else if (o->kind == KIND_STATE) {
+            ((Sherd__V1__SequenceState *)o->message)->ticket = 0;
         }
         TRY(visit(p, o, see_own));
     }
@@ -364,6 +366,25 @@ static struct status *renumber_all(struct planning *p)
 
 /* ---- the plan ---- */
 
+/* No more than reading its rows needs: the plan has to fit into one change. */
+static struct status *old_form(struct arena *a, const struct object *o, ProtobufCBinaryData *out)
+{
+    SCOPED_ARENA(scratch);
+    Sherd__V1__TableDesc *t;
+    TRY(pb_unpack(o->message->descriptor, scratch, o->bytes, (void **)&t));
+    t->n_indexes = 1;
+    t->n_constraints = t->n_policies = t->n_sources = 0;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        Sherd__V1__ColumnDesc bare = SHERD__V1__COLUMN_DESC__INIT;
+        bare.type = t->columns[i]->type;
+        bare.has_missing = t->columns[i]->has_missing;
+        bare.missing = t->columns[i]->missing;
+        *t->columns[i] = bare;
+    }
+    *out = archive_bytes(pb_pack_in(t, a));
+    return NULL;
+}
+
 /* Buckets get their shards `now`, before the rows come. */
 static struct status *add_rows(struct planning *p, const struct object *o, struct ddl *now,
                                Sherd__V1__RestorePlan *plan)
@@ -373,7 +394,7 @@ static struct status *add_rows(struct planning *p, const struct object *o, struc
     if (manifest_space(p->wish->manifest, o->id, t->indexes[0]->index_id) == NULL) {
         return not_in_backup(p, "table", "42P01", o->name);
     }
-    plan->tables[plan->n_tables++] = archive_bytes(o->bytes);
+    TRY(old_form(now->a, o, &plan->tables[plan->n_tables++]));
     if (t->sharding != SHERD__V1__SHARDING__SHARDING_RANGE) {
         TRY(ddl_allocate(now, 1, &job));
         sharding_request(t->sharding == SHERD__V1__SHARDING__SHARDING_HASH ? now : p->d, t, job);

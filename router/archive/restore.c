@@ -346,9 +346,6 @@ static struct status *publish(struct fiber *f, const struct restore *x)
     TRY(job_own(&d, x->run));
     TRY(check_ground(&d, x->plan));
     TRY(meta_timestamp(f, d.router->meta, &d.txn.commit));
-    for (size_t i = 0; i < change->n_deletes; i++) {
-        ddl_delete(&d, archive_slice(change->deletes[i]));
-    }
     for (size_t i = 0; i < change->n_puts; i++) {
         struct slice key = archive_slice(change->puts[i]->key);
         if (!slice_has_prefix(key, slice_str("table/"))) {

@@ -13,7 +13,7 @@
 #include "metadata/timestamps.h"
 
 #define KEY_WIPE "archive/wipe/"
-enum { LOOK_MS = 250, ASK_EACH = 4, RETRY_MS = 30000, LATE_INTERVALS = 3 };
+enum { LOOK_MS = 250, ASK_EACH = 4, RETRY_MS = 30000, LATE_INTERVALS = 3, CHAIN_MAX = 400 };
 
 struct look {
     struct router *r;
@@ -88,7 +88,7 @@ static void measure(struct router *r, struct slice name, const Sherd__V1__Archiv
     if (x != NULL) {
         ms[0] = archive_lag_ms(r, x);
         ms[1] = (int64_t)x->changes_ms;
-        ms[2] = x->last[0] != '\0' ? ms[0] : 0;
+        ms[2] = x->last[0] != '\0' ? now - tso_wall_ms(x->last_to) : 0;
         ms[3] = tso_wall_ms(x->end - x->begin);
         ms[4] = now - (x->last_full_ms != 0 ? x->last_full_ms : tso_wall_ms(x->id));
         ms[5] = now - (x->verified_ms != 0 ? x->verified_ms : tso_wall_ms(x->id));
@@ -113,7 +113,7 @@ void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why)
 static const char *why_hold_ends(struct fiber *f, struct look *l, const Sherd__V1__ArchiveDesc *x)
 {
     uint64_t lag_ms = (uint64_t)archive_lag_ms(l->r, x);
-    if (x->last[0] == '\0' || (!x->is_paused && x->error[0] == '\0')) {
+    if (x->last[0] == '\0' || x->full_job != 0 || (!x->is_paused && x->error[0] == '\0')) {
         return NULL;
     }
     if (lag_ms > x->changes_ms + x->hold_ms) {
@@ -134,6 +134,28 @@ static int64_t next_full_ms(const Sherd__V1__ArchiveDesc *x)
     return x->at_minute == 0 ? due : due - (due - (int64_t)(x->at_minute - 1) * 60000) % DAY_MS;
 }
 
+/* Either way: a clock may have been wrong. */
+static uint64_t since_ms(struct router *r, int64_t wall_ms)
+{
+    return (uint64_t)imaxabs(loop_wall_ms(r->loop) - wall_ms);
+}
+
+static bool is_full_due(struct router *r, const Sherd__V1__ArchiveDesc *x)
+{
+    return x->full_job == 0 &&
+           (x->full_error[0] == '\0' || since_ms(r, x->full_tried_ms) >= RETRY_MS) &&
+           (x->last[0] == '\0' || x->chain_length >= CHAIN_MAX ||
+            loop_wall_ms(r->loop) >= next_full_ms(x));
+}
+
+static bool are_changes_due(struct router *r, const Sherd__V1__ArchiveDesc *x)
+{
+    uint64_t ms = since_ms(r, x->tried_ms);
+    return x->last[0] != '\0' &&
+           (ms >= x->changes_ms ||
+            (ms >= RETRY_MS && (uint64_t)archive_lag_ms(r, x) > x->changes_ms));
+}
+
 static struct status *look_at_archive(struct fiber *f, struct look *l, const char *name)
 {
     SCOPED_CHANGE(d, f, l->r);
@@ -149,12 +171,7 @@ static struct status *look_at_archive(struct fiber *f, struct look *l, const cha
         archive_release(&d, x, why);
         return ddl_commit(&d);
     }
-    int64_t now = loop_wall_ms(l->r->loop);
-    uint64_t since_ms = (uint64_t)imaxabs(now - x->tried_ms); /* a clock may have been wrong */
-    bool is_full = now >= next_full_ms(x);
-    bool is_behind = is_full || (uint64_t)archive_lag_ms(l->r, x) > x->changes_ms;
-    bool is_due = since_ms >= x->changes_ms ||
-                  (x->error[0] != '\0' ? is_behind && since_ms >= RETRY_MS : is_full);
+    bool is_full = is_full_due(l->r, x), is_due = is_full || are_changes_due(l->r, x);
     return is_due && !x->is_paused && !l->r->is_draining ? backup_begin(&d, x, is_full, &run)
                                                          : NULL;
 }

@@ -177,10 +177,16 @@ static struct status *drop_archive(struct ddl *d, struct statement *s)
     if (s->c.with_files && place_is_restored_from(d->router, x->url)) {
         return status_sql(INVALID, "55006", "a restore is reading archive \"%s\"", x->name);
     }
-    if (x->job != 0) {
+    uint64_t job = x->full_job != 0 ? x->full_job : x->job;
+    if (job != 0 && !x->is_paused) { /* or the next one would begin as this one ends */
+        x->is_paused = true;
+        ddl_put(d, archive_key(d, x->name), x);
+        TRY(ddl_commit(d));
+    }
+    if (job != 0) {
         s->c.if_exists = true; /* it goes with its first backup */
-        TRY(job_cancel(d->f, d->router, x->job, &is_found));
-        return wait_for_job(d, x->job);
+        TRY(job_cancel(d->f, d->router, job, &is_found));
+        return wait_for_job(d, job);
     }
     TRY(s->c.with_files ? place_open_own(d->f, d->router, d->a, x->url, &p) : NULL);
     ddl_delete(d, archive_key(d, x->name));
@@ -232,14 +238,16 @@ static struct status *backup_archive(struct ddl *d, struct statement *s)
 {
     Sherd__V1__ArchiveDesc *x;
     TRY(archive_read(d, s->c.archive, &x));
-    if (x->job != 0) {
-        return wait_for_job(d, x->job);
+    bool is_full = s->c.is_full || x->last[0] == '\0';
+    uint64_t job = is_full ? x->full_job : x->job;
+    if (job != 0) {
+        return wait_for_job(d, job);
     }
     if (s->c.is_full && !s->is_claimed) { /* once, however often the statement starts over */
         TRY(place_claim(d->f, d->router, x->url, x->scope->text, x->id));
         s->is_claimed = true;
     }
-    return backup_begin(d, x, s->c.is_full, &s->run);
+    return backup_begin(d, x, is_full, &s->run);
 }
 
 static struct status *backup_once(struct ddl *d, struct statement *s)

@@ -4,6 +4,7 @@
 #include "../session/session_internal.h"
 #include "access.h"
 #include "analyze/analyze.h"
+#include "archive/archive.h"
 
 #include "api/pb.h"
 #include "base/check.h"
@@ -410,7 +411,9 @@ FILL(sherd_jobs)
             put_null(&m);
         }
         put_text_or_null(&m, job->error);
+        put_nulls(&m, 3);
         row_end(&m);
     }
+    archive_job_rows(&m);
     return NULL;
 }

@@ -607,7 +607,16 @@
       C(leader_node, INT8)) \
     T(pg_catalog, sherd_jobs, 13910, 'v', sherd_jobs, \
       C(job_id, INT8) C(kind, TEXT) C(state, TEXT) C(statement, TEXT) C(node_id, INT8) \
-      C(tables, TEXT_ARRAY) C(shard_id, INT8) C(error, TEXT))
+      C(tables, TEXT_ARRAY) C(shard_id, INT8) C(error, TEXT) C(started, TIMESTAMPTZ) \
+      C(percent, INT4) C(bytes, INT8)) \
+    T(pg_catalog, sherd_archives, 13931, 'v', sherd_archives, \
+      C(archive, TEXT) C(scope, TEXT) C(url, TEXT) C(window_start, TIMESTAMPTZ) \
+      C(window_end, TIMESTAMPTZ) C(lag, INTERVAL) C(state, TEXT) C(job_id, INT8) C(error, TEXT) \
+      C(verified, TIMESTAMPTZ) C(changes_every, INTERVAL) C(full_every, INTERVAL) C(full_at, TEXT) \
+      C(keep, INTERVAL) C(hold, INTERVAL) C(rate_mb, INT4)) \
+    T(pg_catalog, sherd_backups, 13932, 'v', sherd_backups, \
+      C(archive, TEXT) C(kind, TEXT) C(from_time, TIMESTAMPTZ) C(to_time, TIMESTAMPTZ) \
+      C(from_ts, INT8) C(to_ts, INT8) C(manifest, TEXT))
 /* clang-format on */
 
 #endif

@@ -29,6 +29,7 @@ sherd_fuzz(fuzz_entry COUNT 100000 LINK sherd::shard PRIVATE_INCLUDE ${root}/sha
 sherd_fuzz(fuzz_wire COUNT 100000 LINK sherd::replication PkgConfig::RAFT PRIVATE_INCLUDE ${root}/replication)
 sherd_fuzz(fuzz_pb COUNT 50000 LINK sherd::api)
 sherd_fuzz(fuzz_rpc COUNT 10000 LINK sherd::api PRIVATE_INCLUDE ${root}/api)
+sherd_fuzz(fuzz_archive COUNT 3000 LINK sherd::router PRIVATE_INCLUDE ${root}/api ${root}/router)
 sherd_fuzz(fuzz_framing COUNT 50000 LINK sherd::router PRIVATE_INCLUDE ${root}/router/frontend)
 sherd_fuzz(fuzz_copy COUNT 50000 LINK sherd::router PRIVATE_INCLUDE ${root}/router)
 sherd_fuzz(fuzz_sql COUNT 8000 LINK sherd::router)

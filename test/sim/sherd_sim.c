@@ -32,9 +32,10 @@ struct world world;
 static const struct workload *const all_workloads[] = {
     &workload_txn,   &workload_list,   &workload_bank,   &workload_skew,  &workload_fork,
     &workload_count, &workload_unique, &workload_refs,   &workload_index, &workload_insert,
-    &workload_queue, &workload_gate,   &workload_schema, &workload_lock,
+    &workload_queue, &workload_gate,   &workload_schema, &workload_lock,  &workload_backup,
 };
 enum { WORKLOADS = sizeof(all_workloads) / sizeof(all_workloads[0]) };
+enum { WORKLOADS_MIXED = WORKLOADS - 1 }; /* the last runs only when it is asked for */
 
 static const struct workload *chosen[WORKLOADS];
 static int chosen_count, weights;
@@ -66,7 +67,7 @@ static void draw_workloads(const char *only)
         choose(all_workloads[0]);
     }
     for (uint64_t i = with_txn ? below(3) : 1 + below(3); i > 0; i--) {
-        choose(all_workloads[1 + below(WORKLOADS - 1)]);
+        choose(all_workloads[1 + below(WORKLOADS_MIXED - 1)]);
     }
 }
 

@@ -1,0 +1,89 @@
+"""An S3 store in memory, on loopback, that checks every signature (version 4). It lists three keys at a time, and says
+"slow down" to every `busy`-th request."""
+import base64
+import hashlib
+import hmac
+import http.server
+import re
+import threading
+import urllib.parse
+
+KEY_ID, SECRET, REGION, BUCKET = "TESTKEY", "test/secret+1", "here-1", "bucket"
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def log_message(self, *args):
+        pass
+
+    def is_signed(self, path, query, body):
+        m = re.fullmatch(r"AWS4-HMAC-SHA256 Credential=(\S+), ?SignedHeaders=(\S+), ?Signature=(\w+)", self.headers["Authorization"])
+        date, digest, names = self.headers["x-amz-date"], hashlib.sha256(body).hexdigest(), sorted(m[2].split(";"))
+        scope = f"{date[:8]}/{REGION}/s3/aws4_request"
+        request = "\n".join([self.command, path, urllib.parse.urlencode(sorted(query.items()), quote_via=urllib.parse.quote),
+                             *(f"{n}:{self.headers[n]}" for n in names), "", ";".join(names), digest])
+        key = f"AWS4{SECRET}".encode()
+        for part in [*scope.split("/"), f"AWS4-HMAC-SHA256\n{date}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"]:
+            key = hmac.digest(key, part.encode(), "sha256")
+        needed = {"host"} | {n.lower() for n in self.headers if n.lower().startswith("x-amz-")}
+        return (m[1], m[3], self.headers["x-amz-content-sha256"]) == (f"{KEY_ID}/{scope}", key.hex(), digest) and needed <= set(names)
+
+    def listing(self, query):
+        after = base64.b64decode(query.get("continuation-token", "")).decode()
+        found = sorted((k, len(v)) for k, v in list(self.server.objects.items()) if k.startswith(query["prefix"]) and k > after)
+        text = "".join(f"<Contents><Key>{k}</Key><Size>{size}</Size></Contents>" for k, size in found[:3])
+        if len(found) > 3:
+            text += f"<NextContinuationToken>{base64.b64encode(found[2][0].encode()).decode()}</NextContinuationToken>"
+        return f"<ListBucketResult><IsTruncated>{str(len(found) > 3).lower()}</IsTruncated>{text}</ListBucketResult>".encode()
+
+    def answer(self):
+        store = self.server
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        path, _, query = self.path.partition("?")
+        query = dict(urllib.parse.parse_qsl(query))
+        bucket, _, name = path[1:].partition("/")
+        store.count += 1
+        if not self.is_signed(path, query, body):
+            return 403, "SignatureDoesNotMatch"
+        if store.count % store.busy == 0:
+            return 503, "SlowDown"
+        if bucket != BUCKET:
+            return 404, "NoSuchBucket"
+        if not name:
+            return 200, self.listing(query)
+        if self.command == "PUT":
+            if store.is_full:
+                return 400, "QuotaExceeded"
+            store.objects[name] = body
+            return 200, b""
+        if self.command == "DELETE":
+            store.objects.pop(name, None)
+            return 204, b""
+        first, last = map(int, re.findall(r"\d+", self.headers["Range"]))
+        return (206, store.objects[name][first:last + 1]) if name in store.objects else (404, "NoSuchKey")
+
+    def do_GET(self):
+        code, body = self.answer()
+        body = body if code < 400 else f"<Error><Code>{body}</Code></Error>".encode()
+        self.send_response(code)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_PUT = do_DELETE = do_GET
+
+
+class Store(http.server.ThreadingHTTPServer):
+    def __init__(self, busy=40):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.objects, self.count, self.busy, self.is_full = {}, 0, busy, False
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def url(self, prefix, profile="store"):
+        return f"s3://{BUCKET}/{prefix}?endpoint=http://127.0.0.1:{self.server_port}&region={REGION}&credentials={profile}"
+
+    def __exit__(self, *args):
+        self.shutdown()
+        super().__exit__(*args)
