@@ -250,7 +250,7 @@ static void split(void *ctx)
 {
     (void)ctx;
     struct arena *a = arena_create(0);
-    struct slice key = row_key(a, 0, slice_str("o"));
+    struct slice key = rows_key(a, 0, slice_str("o"));
     for (int i = 1; i <= NODES; i++) {
         if (run.cluster.nodes[i].is_booted) {
             cluster_split_later(&run.cluster.nodes[i], key);

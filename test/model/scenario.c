@@ -131,12 +131,12 @@ static int key_of(char name)
 
 static struct slice key_bytes(struct arena *a, int key)
 {
-    return row_key(a, names[key] == 'y' || names[key] == 'm' ? 1 : 0, slice_make(names + key, 1));
+    return rows_key(a, names[key] == 'y' || names[key] == 'm' ? 1 : 0, slice_make(names + key, 1));
 }
 
 struct slice scenario_cut(struct arena *a, int shard)
 {
-    return row_key(a, (uint8_t)shard, slice_str(""));
+    return rows_key(a, (uint8_t)shard, slice_str(""));
 }
 
 /* Notes what the scan sees of each key (absent: an empty list). */
@@ -171,8 +171,8 @@ static struct status *read_gaps(struct fiber *f, struct arena *a, struct txn *t,
                                 struct history_txn *h)
 {
     struct key_span spans[2] = {
-        {row_key(a, 0, slice_str("n")), row_key(a, 0, slice_str("o")), false},
-        {row_key(a, 1, slice_str("m")), row_key(a, 1, slice_str("n")), false}};
+        {rows_key(a, 0, slice_str("n")), rows_key(a, 0, slice_str("o")), false},
+        {rows_key(a, 1, slice_str("m")), rows_key(a, 1, slice_str("n")), false}};
     int keys[2] = {key_of('n'), key_of('m')};
     struct read_many m = {.count = 2, .spans = spans, .nspans = 2};
     return read_noted(f, a, t, &m, keys, LOCK_NONE, h);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct slice row_key(struct arena *a, uint8_t shard, struct slice rest)
+struct slice rows_key(struct arena *a, uint8_t shard, struct slice rest)
 {
     struct buf b = {0};
     key_prefix(&b, ROWS_TABLE, 1);

@@ -10,7 +10,7 @@
 #define ROWS_READ_MAX 8
 
 /* Keys that begin with this byte: a shard of the world has one. */
-struct slice row_key(struct arena *a, uint8_t shard, struct slice rest);
+struct slice rows_key(struct arena *a, uint8_t shard, struct slice rest);
 
 struct read_many {
     int count;

@@ -120,7 +120,7 @@ struct slice world_row_key(struct arena *a, char kind, uint32_t number)
 {
     uint8_t rest[5] = {(uint8_t)kind};
     set_u32(rest + 1, number);
-    return row_key(a, (uint8_t)(number % WORLD_SHARDS), slice_make(rest, sizeof(rest)));
+    return rows_key(a, (uint8_t)(number % WORLD_SHARDS), slice_make(rest, sizeof(rest)));
 }
 
 struct slice world_table_key(struct arena *a, uint32_t table_id, int id)
@@ -258,7 +258,7 @@ static void cut_shards(void)
     catalog_each_table(cat, cut_table, &x);
     catalog_unref(cat);
     for (int i = 1; i < WORLD_SHARDS && chosen[0] == &workload_txn; i++) {
-        x.keys[x.count++] = row_key(x.arena, (uint8_t)i, slice_str(""));
+        x.keys[x.count++] = rows_key(x.arena, (uint8_t)i, slice_str(""));
     }
     world.shards = 1 + (uint64_t)x.count;
     if (!cluster_split(c, x.keys, x.count, 30 * SECOND)) {
