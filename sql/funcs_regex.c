@@ -246,15 +246,35 @@ static void put_bracket(struct slice s, bool fold, struct buf *out)
     }
 }
 
+/* A brace before a digit begins a bound, where PCRE2 takes a broken one for text. p: at that digit. */
+static const char *bound_fault(const uint8_t *p, const uint8_t *end, bool has_operand)
+{
+    int commas = 0;
+    while (p < end && (isdigit(*p) || isspace(*p) || *p == ',')) {
+        commas += *p++ == ',';
+    }
+    return !has_operand              ? "quantifier operand invalid"
+           : p == end                ? "braces {} not balanced"
+           : *p != '}' || commas > 1 ? "invalid repetition count(s)"
+                                     : NULL;
+}
+
 /* PostgreSQL's escapes in PCRE2's words. Parentheses within a look ahead or behind capture nothing.
- * False: an escape that there is not. */
-static bool translate(struct slice p, bool fold, struct buf *out)
+ * Returns what is wrong with the pattern, or NULL. */
+static const char *translate(struct slice p, bool fold, struct buf *out)
 {
     struct shape at = {.p = p.data, .end = p.data + p.len};
     int depth = 0, looks_from = 0; /* depth of the outermost (?= and its kin */
+    bool has_operand = false;
     while (at.p < at.end) {
         const uint8_t *from = at.p;
         uint8_t next = at.p + 1 < at.end ? at.p[1] : 0;
+        const char *fault =
+            *from == '{' && isdigit(next) ? bound_fault(from + 1, at.end, has_operand) : NULL;
+        if (fault != NULL) {
+            return fault;
+        }
+        has_operand = *from != '(' && *from != '|';
         if (*from == '[') {
             skip_bracket(&at);
             at.p = at.p < at.end ? at.p : at.end;
@@ -265,7 +285,7 @@ static bool translate(struct slice p, bool fold, struct buf *out)
         if (*from == '\\' && next != 0) {
             at.p++;
             if (!put_escape(next, &at.p, at.end, out)) {
-                return false;
+                return "invalid escape \\ sequence";
             }
             continue;
         }
@@ -282,7 +302,7 @@ static bool translate(struct slice p, bool fold, struct buf *out)
             depth--;
         }
     }
-    return true;
+    return NULL;
 }
 
 static enum preference shape_of_atom(struct shape *s, int depth)
@@ -437,10 +457,11 @@ static struct status *regex_compile(struct slice pattern, const struct regex_fla
             translate_basic(pattern, &basic);
             pattern = buf_slice(&basic);
         }
-        if (!translate(pattern, (options & PCRE2_CASELESS) != 0, &text)) {
+        const char *fault = translate(pattern, (options & PCRE2_CASELESS) != 0, &text);
+        if (fault != NULL) {
             buf_deinit(&basic);
             buf_deinit(&text);
-            return regex_error(PCRE2_ERROR_UNKNOWN_ESCAPE);
+            return status_sql(INVALID, "2201B", "invalid regular expression: %s", fault);
         }
         regex_judge(re, pattern, &options, &text);
         buf_deinit(&basic);

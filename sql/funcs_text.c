@@ -777,7 +777,7 @@ FUNC(fn_cat)
     return NULL;
 }
 
-/* As a cast to text shows it: bool as true/false. */
+/* As a cast to text shows it: bool as true/false, inet always with its mask. */
 void func_put_text(const struct eval_ctx *ctx, struct buf *b, type_oid type, const struct datum *d)
 {
     if (type == TYPE_BOOL) {
@@ -785,7 +785,11 @@ void func_put_text(const struct eval_ctx *ctx, struct buf *b, type_oid type, con
     } else if (type == TYPE_BPCHAR) {
         buf_put_slice(b, without_blanks(datum_slice(d)));
     } else {
+        size_t from = b->len;
         type_output(ctx->io, type, d, b);
+        if (type == TYPE_INET && memchr(b->data + from, '/', b->len - from) == NULL) {
+            buf_printf(b, "/%d", memchr(b->data + from, ':', b->len - from) != NULL ? 128 : 32);
+        }
     }
 }
 

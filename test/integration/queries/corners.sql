@@ -51,3 +51,8 @@ SELECT (-3)::int2::oid::int8, (n - 3)::int2::oid::int8 FROM c
 SELECT NULL::int4range::int4multirange, int4multirange(NULL::int4range)
 SELECT to_date('245118721 ', 'JCC ')
 SELECT CASE '12'::int8 WHEN '2'::int8 THEN 'abc'::varchar ELSE NULLIF('b'::varchar, NULL::varchar) END FROM c GROUP BY a
+SELECT 'at '::text || '10.1.2.3'::inet, '::1'::inet || '.'::text, quote_literal('10.1.2.3/8'::inet), concat('::1'::inet)
+SELECT 'b' ~ '{1,NULL}'
+SELECT 'b' ~ 'b{1,x}'
+SELECT 'b' ~ 'b{1'
+SELECT 'b' ~ 'b{1,2}', '{x' ~ '{x', '((' ~ '\({2}', '{1' ~ '\{1'
