@@ -117,6 +117,7 @@ struct grpc_front {
     grpc_server *server;
     struct grpc_served served;
     grpc_guard guard; /* or NULL */
+    grpc_witness witness;
     void *guard_ctx;
     uint16_t port;
     struct method *methods[METHODS_MAX];
@@ -236,9 +237,10 @@ struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16
     return NULL;
 }
 
-void grpc_front_guard(struct grpc_front *g, grpc_guard guard, void *ctx)
+void grpc_front_guard(struct grpc_front *g, grpc_guard guard, grpc_witness witness, void *ctx)
 {
     g->guard = guard;
+    g->witness = witness;
     g->guard_ctx = ctx;
 }
 
@@ -703,6 +705,7 @@ static void stream_main(struct fiber *f, void *arg)
         .authorization = s->authorization,
         .certified = g->served.tls != NULL ? grpc_certified_name(s->call, s->arena) : NULL,
         .address = grpc_caller_address(s->call, s->arena)};
+    uint64_t began_ns = loop_now_ns(g->loop);
     fiber_set_deadline(f, s->deadline_ns);
     struct status *st = fiber_check(f);
     if (st == NULL && g->guard != NULL) {
@@ -723,6 +726,9 @@ static void stream_main(struct fiber *f, void *arg)
             st = status_new(INTERNAL, "a raw method has no fiber");
             break;
         }
+    }
+    if (g->witness != NULL) {
+        g->witness(&ctx, m->name, s->request, st, loop_now_ns(g->loop) - began_ns, g->guard_ctx);
     }
     stream_finish(s, st);
 }

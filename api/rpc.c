@@ -29,6 +29,7 @@
 #include "sherd/v1/admin.pb-c.h"
 #include "sherd/v1/archive.pb-c.h"
 #include "sherd/v1/metadata.pb-c.h"
+#include "sherd/v1/observe.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
 
 #include <uthash.h>

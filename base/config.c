@@ -10,6 +10,7 @@
 #include "base/tls.h"
 #include "conf.h"
 #include "config_access.h"
+#include "config_audit.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -117,6 +118,7 @@ static const struct conf_key sql_keys[] = {
     UINT32("transaction_locks", transaction_locks, 100, 100000000),
     STRING("auth", auth, 16),
     STRING("password_file", password_file, PATH_BYTES),
+    STRING("socket_dir", socket_dir, 80),
     CUSTOM("access", config_rules_parse),
     END,
 };
@@ -136,17 +138,12 @@ static const struct conf_key tls_keys[] = {
     END,
 };
 static const struct conf_key top_keys[] = {
-    SECTION("cluster", cluster_keys),
-    SECTION("node", node_keys),
-    SECTION("ports", ports_keys),
-    SECTION("storage", storage_keys),
-    SECTION("raft", raft_keys),
-    SECTION("sql", sql_keys),
-    SECTION("log", log_keys),
-    SECTION("backup", backup_keys),
-    SECTION("tls", tls_keys),
-    CUSTOM("insecure", parse_insecure),
-    END,
+    SECTION("cluster", cluster_keys),   SECTION("node", node_keys),
+    SECTION("ports", ports_keys),       SECTION("storage", storage_keys),
+    SECTION("raft", raft_keys),         SECTION("sql", sql_keys),
+    SECTION("log", log_keys),           SECTION("backup", backup_keys),
+    SECTION("tls", tls_keys),           CUSTOM("audit", config_audit_parse),
+    CUSTOM("insecure", parse_insecure), END,
 };
 
 /* ---- lists ---- */
@@ -263,6 +260,7 @@ uint32_t config_memory_left_mb(const struct config *cfg)
 static struct config *config_new(void)
 {
     struct config *cfg = MEM_NEW(struct config);
+    cfg->audit = config_audit_create();
     cfg->sql_port = DEFAULT_SQL_PORT;
     cfg->grpc_port = DEFAULT_SQL_PORT + 1;
     cfg->raft_port = DEFAULT_SQL_PORT + 2;
@@ -286,7 +284,7 @@ static struct config *config_new(void)
 static bool is_loopback(const char *address)
 {
     return strcmp(address, "localhost") == 0 || strcmp(address, "::1") == 0 ||
-           strncmp(address, "127.", 4) == 0;
+           (strncmp(address, "127.", 4) == 0 && address[strspn(address, "0123456789.")] == '\0');
 }
 
 bool config_is_exposed(const struct config *cfg)
@@ -649,6 +647,8 @@ void config_free(struct config *cfg)
     mem_free(cfg->join);
     mem_free(cfg->auth);
     config_rules_free(cfg);
+    config_audit_destroy(cfg->audit);
+    mem_free(cfg->socket_dir);
     mem_free(cfg->tls_dir);
     tls_destroy(cfg->tls);
     mem_free(cfg->password_file);
@@ -731,6 +731,7 @@ void config_reload(struct config *running, const struct config *fresh,
                    void (*tell)(const char *key))
 {
     config_rules_copy(running, fresh);
+    config_audit_copy(running->audit, fresh->audit);
     if (running->tls != NULL && fresh->tls != NULL) {
         tls_replace(running->tls, fresh->tls);
     }

@@ -4,8 +4,10 @@
 #include "base/mem.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 struct status *fs_make_dirs(const char *path)
 {
@@ -29,4 +31,33 @@ struct status *fs_make_dirs(const char *path)
     }
     mem_free(part);
     return st;
+}
+
+bool fs_write_all(int fd, const uint8_t *data, size_t len)
+{
+    while (len) {
+        ssize_t n = write(fd, data, len);
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
+        if (n <= 0) {
+            return false;
+        }
+        data += n;
+        len -= (size_t)n;
+    }
+    return true;
+}
+
+bool fs_rotate(const char *path, uint32_t keep)
+{
+    bool is_moved = keep == 0 && unlink(path) == 0;
+    for (uint32_t i = keep; i > 0; i--) {
+        char *to = mem_printf("%s.%u", path, i);
+        char *from = i == 1 ? mem_strdup(path) : mem_printf("%s.%u", path, i - 1);
+        is_moved = rename(from, to) == 0; /* older ones may be absent */
+        mem_free(from);
+        mem_free(to);
+    }
+    return is_moved;
 }

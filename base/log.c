@@ -102,18 +102,35 @@ bool log_enabled(const char *component, enum log_level level)
 
 /* ---- one line ---- */
 
+size_t log_character_size(const uint8_t *p, size_t left)
+{
+    size_t n = *p < 0xC2 ? 0 : *p < 0xE0 ? 2 : *p < 0xF0 ? 3 : *p < 0xF5 ? 4 : 0;
+    unsigned low = *p == 0xE0 ? 0xA0 : *p == 0xF0 ? 0x90 : 0x80;
+    unsigned high = *p == 0xED ? 0x9F : *p == 0xF4 ? 0x8F : 0xBF;
+    for (size_t i = 1; i < n; i++, low = 0x80, high = 0xBF) {
+        if (i >= left || p[i] < low || p[i] > high) {
+            return 0;
+        }
+    }
+    return n;
+}
+
 static void put_escaped(struct buf *b, const char *text, bool json)
 {
     for (const char *p = text; *p != '\0'; p++) {
         unsigned char c = (unsigned char)*p;
-        if (json && (c == '"' || c == '\\')) {
+        size_t size = c >= 0x80 ? log_character_size((const uint8_t *)p, strnlen(p, 4)) : 0;
+        if (size > 0) {
+            buf_put(b, p, size);
+            p += size - 1;
+        } else if (json && (c == '"' || c == '\\')) {
             buf_put_u8(b, '\\');
             buf_put_u8(b, c);
         } else if (c == '\n') {
             buf_put(b, "\\n", 2);
         } else if (c == '\t') {
             buf_put(b, "\\t", 2);
-        } else if (c < 0x20 || c == 0x7f) {
+        } else if (c < 0x20 || c >= 0x7f) {
             buf_printf(b, json ? "\\u%04x" : "\\x%02x", (unsigned)c);
         } else {
             buf_put_u8(b, c);
@@ -121,7 +138,7 @@ static void put_escaped(struct buf *b, const char *text, bool json)
     }
 }
 
-static void put_time(struct buf *b)
+void log_put_time(struct buf *b)
 {
     int64_t us;
     if (thread_clock.wall_us != NULL) {
@@ -131,11 +148,24 @@ static void put_time(struct buf *b)
         clock_gettime(CLOCK_REALTIME, &ts);
         us = (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
     }
-    time_t seconds = (time_t)(us / 1000000);
-    struct tm tm;
-    gmtime_r(&seconds, &tm);
-    buf_printf(b, "%04d-%02d-%02dT%02d:%02d:%02d.%06dZ", tm.tm_year + 1900, tm.tm_mon + 1,
-               tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec, (int)(us % 1000000));
+    /* The audit log may have many lines a second. */
+    static _Thread_local struct {
+        time_t second;
+        size_t len;
+        char text[32];
+    } last;
+    if (last.len == 0 || last.second != us / 1000000) {
+        struct tm tm;
+        last.second = (time_t)(us / 1000000);
+        last.len = strftime(last.text, sizeof(last.text), "%Y-%m-%dT%H:%M:%S.",
+                            gmtime_r(&last.second, &tm));
+    }
+    buf_put(b, last.text, last.len);
+    uint8_t *rest = buf_extend(b, 7);
+    for (int i = 5; i >= 0; i--, us /= 10) {
+        rest[i] = (uint8_t)('0' + us % 10);
+    }
+    rest[6] = 'Z';
 }
 
 static void put_line(struct buf *b, const struct log_settings *s, const char *component,
@@ -144,7 +174,7 @@ static void put_line(struct buf *b, const struct log_settings *s, const char *co
     const char *node = thread_clock.node != NULL ? thread_clock.node : s->node;
     if (s->json) {
         buf_put(b, "{\"time\":\"", 9);
-        put_time(b);
+        log_put_time(b);
         buf_printf(b, "\",\"level\":\"%s\",\"component\":\"", level_names[level]);
         put_escaped(b, component, true);
         buf_put(b, "\",\"node\":\"", 10);
@@ -154,7 +184,7 @@ static void put_line(struct buf *b, const struct log_settings *s, const char *co
         buf_put(b, "\"}\n", 3);
         return;
     }
-    put_time(b);
+    log_put_time(b);
     buf_printf(b, " %-5s %s%s[%s] ", level_names[level], node, node[0] ? " " : "", component);
     put_escaped(b, text, false);
     buf_put_u8(b, '\n');
@@ -180,42 +210,16 @@ static int stderr_dup(void)
     return made;
 }
 
-static bool write_all(int fd, const uint8_t *data, size_t len)
-{
-    while (len) {
-        ssize_t n = write(fd, data, len);
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            return false;
-        }
-        data += n;
-        len -= (size_t)n;
-    }
-    return true;
-}
-
 static struct metric *lost_lines(void)
 {
     return metric_counter("sherd_log_lines_lost_total", NULL,
                           "Log lines that could not be written");
 }
 
-/* path.keep is dropped, path.1 .. path.keep-1 move up by one, path becomes path.1. */
 static void rotate(struct log_file *f, uint32_t keep)
 {
     close(f->fd);
-    if (keep == 0) {
-        (void)unlink(f->path);
-    }
-    for (uint32_t i = keep; i > 0; i--) {
-        char *to = mem_printf("%s.%u", f->path, i);
-        char *from = i == 1 ? mem_strdup(f->path) : mem_printf("%s.%u", f->path, i - 1);
-        (void)rename(from, to); /* absent ones are fine */
-        mem_free(from);
-        mem_free(to);
-    }
+    (void)fs_rotate(f->path, keep);
     f->fd = open(f->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     f->size = 0;
 }
@@ -225,7 +229,7 @@ static void file_write(struct log_file *f, const struct log_settings *s, struct 
     if (f->fd >= 0 && f->size > 0 && f->size + text.len > s->rotate_bytes) {
         rotate(f, s->keep);
     }
-    if (f->fd < 0 || !write_all(f->fd, text.data, text.len)) {
+    if (f->fd < 0 || !fs_write_all(f->fd, text.data, text.len)) {
         metric_add(lost_lines(), 1);
         return;
     }
@@ -236,7 +240,7 @@ static void emit(const struct log_settings *s, enum log_level level, struct slic
 {
     pthread_mutex_lock(&lock);
     if (system_log.path == NULL) {
-        if (!write_all(stderr_dup(), text.data, text.len)) {
+        if (!fs_write_all(stderr_dup(), text.data, text.len)) {
             metric_add(lost_lines(), 1);
         }
     } else {
@@ -295,13 +299,13 @@ void log_last_words(const char *text)
         return;
     }
     size_t len = (size_t)n < sizeof(out) ? (size_t)n : sizeof(out) - 1;
-    (void)write_all(STDERR_FILENO, (const uint8_t *)out, len);
+    (void)fs_write_all(STDERR_FILENO, (const uint8_t *)out, len);
     /* The holder of the lock may be this very thread. Appends of one write(2) do not mix. */
     if (error_log.fd >= 0) {
-        (void)write_all(error_log.fd, (const uint8_t *)out, len);
+        (void)fs_write_all(error_log.fd, (const uint8_t *)out, len);
     }
     if (system_log.fd >= 0) {
-        (void)write_all(system_log.fd, (const uint8_t *)out, len);
+        (void)fs_write_all(system_log.fd, (const uint8_t *)out, len);
     }
 }
 

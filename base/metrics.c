@@ -15,7 +15,7 @@
 
 #define HISTOGRAM_BUCKETS 27 /* upper bounds 2^0 .. 2^26 microseconds, the last one is 67 s */
 
-enum metric_kind { METRIC_COUNTER, METRIC_GAUGE, METRIC_HISTOGRAM };
+enum metric_kind { METRIC_COUNTER, METRIC_GAUGE, METRIC_HISTOGRAM, METRIC_GAUGE_MS };
 
 struct metric {
     struct list link;
@@ -98,6 +98,11 @@ struct metric *metric_gauge(const char *name, const char *labels, const char *he
     return register_metric(name, labels, help, METRIC_GAUGE);
 }
 
+struct metric *metric_gauge_ms(const char *name, const char *help)
+{
+    return register_metric(name, NULL, help, METRIC_GAUGE_MS);
+}
+
 struct metric *metric_histogram(const char *name, const char *labels, const char *help)
 {
     return register_metric(name, labels, help, METRIC_HISTOGRAM);
@@ -150,7 +155,7 @@ static void render_histogram(struct buf *out, const struct family *f, const stru
 
 void metrics_render(struct buf *out)
 {
-    static const char *const kinds[] = {"counter", "gauge", "histogram"};
+    static const char *const kinds[] = {"counter", "gauge", "histogram", "gauge"};
     pthread_mutex_lock(&lock);
     LIST_FOREACH(it, &families)
     {
@@ -161,6 +166,8 @@ void metrics_render(struct buf *out)
             const struct metric *m = LIST_ITEM(jt, struct metric, link);
             if (f->kind == METRIC_HISTOGRAM) {
                 render_histogram(out, f, m);
+            } else if (f->kind == METRIC_GAUGE_MS) {
+                buf_printf(out, "%s %.3f\n", f->name, (double)metric_value(m) / 1e3);
             } else {
                 buf_printf(out, "%s%s%s%s %" PRId64 "\n", f->name, m->labels[0] ? "{" : "",
                            m->labels, m->labels[0] ? "}" : "", metric_value(m));

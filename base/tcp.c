@@ -23,8 +23,10 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <unistd.h>
 #include <uv.h>
 
 #define BACKLOG 512
@@ -46,7 +48,10 @@ struct chunk {
 };
 
 struct tcp {
-    uv_tcp_t handle;
+    union {
+        uv_tcp_t handle;
+        uv_pipe_t pipe;
+    };
     struct loop *loop;
     void (*on_read)(void *ctx, struct slice bytes);
     void (*on_closed)(void *ctx, struct status *st);
@@ -78,11 +83,16 @@ struct tcp {
 };
 
 struct tcp_listener {
-    uv_tcp_t handle;
+    union {
+        uv_tcp_t handle;
+        uv_pipe_t pipe;
+    };
     struct loop *loop;
     void (*on_accept)(void *ctx, struct tcp *stream);
     void *ctx;
     uint16_t port;
+    int lock_fd; /* of a Unix socket */
+    bool is_local;
     bool is_closing;
 };
 
@@ -127,6 +137,36 @@ static bool parse_address(const char *host, uint16_t port, struct sockaddr_stora
     return false;
 }
 
+/* Of a name's addresses, the same one for who listens and for who connects: IPv4 first. */
+static const struct addrinfo *preferred(const struct addrinfo *list)
+{
+    const struct addrinfo *a = list;
+    while (a->ai_family != AF_INET && a->ai_next != NULL) {
+        a = a->ai_next;
+    }
+    return a->ai_family == AF_INET ? a : list;
+}
+
+struct status *tcp_resolve(const char *host, uint16_t port, struct sockaddr_storage *out)
+{
+    if (parse_address(host, port, out)) {
+        return NULL;
+    }
+    char service[8];
+    (void)snprintf(service, sizeof(service), "%u", port);
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *list = NULL;
+    int rc = getaddrinfo(host, service, &hints, &list);
+    if (rc != 0) {
+        return status_hint(status_new(INVALID, "\"%s\" is not an address to listen on: %s", host,
+                                      gai_strerror(rc)),
+                           "Give a name or a numeric address of this machine, or 0.0.0.0 for all.");
+    }
+    memcpy(out, preferred(list)->ai_addr, preferred(list)->ai_addrlen);
+    freeaddrinfo(list);
+    return NULL;
+}
+
 static uint16_t print_address(const struct sockaddr_storage *a, char out[PEER_BYTES])
 {
     char host[INET6_ADDRSTRLEN] = "?";
@@ -154,7 +194,7 @@ static void closed_run(struct task *t);
 static void drain_run(struct task *t);
 static void close_timer_fire(struct timer *t);
 
-static struct tcp *stream_make(struct loop *l)
+static struct tcp *stream_make(struct loop *l, bool is_local)
 {
     struct tcp *t = MEM_NEW(struct tcp);
     t->loop = l;
@@ -163,9 +203,11 @@ static struct tcp *stream_make(struct loop *l)
     t->closed.run = closed_run;
     t->drain.run = drain_run;
     t->close_timer.fire = close_timer_fire;
-    ASSERT(uv_tcp_init(uv_loop_of(l), &t->handle) == 0);
+    int rc = is_local ? uv_pipe_init(uv_loop_of(l), &t->pipe, 0)
+                      : uv_tcp_init(uv_loop_of(l), &t->handle);
+    ASSERT(rc == 0);
     t->handle.data = t;
-    (void)snprintf(t->peer, sizeof(t->peer), "?");
+    (void)snprintf(t->peer, sizeof(t->peer), "%s", is_local ? TCP_LOCAL : "?");
     return t;
 }
 
@@ -625,7 +667,11 @@ void tcp_raise_limit(void)
 
 static void listener_freed(uv_handle_t *handle)
 {
-    mem_free(handle->data);
+    struct tcp_listener *tl = handle->data;
+    if (tl->is_local) {
+        close(tl->lock_fd);
+    }
+    mem_free(tl);
 }
 
 static void connection_cb(uv_stream_t *handle, int rc)
@@ -634,12 +680,14 @@ static void connection_cb(uv_stream_t *handle, int rc)
     if (rc != 0 || tl->is_closing) {
         return; /* too many descriptors, or a peer that is gone again: the next one may do */
     }
-    struct tcp *t = stream_make(tl->loop);
+    struct tcp *t = stream_make(tl->loop, tl->is_local);
     if (uv_accept(handle, (uv_stream_t *)&t->handle) != 0) {
         tcp_close(t);
         return;
     }
-    stream_connected(t);
+    if (!tl->is_local) {
+        stream_connected(t);
+    }
     tl->on_accept(tl->ctx, t);
 }
 
@@ -664,10 +712,7 @@ struct status *tcp_listen(struct loop *l, const char *host, uint16_t port,
                           struct tcp_listener **out_listener)
 {
     struct sockaddr_storage address;
-    if (!parse_address(host, port, &address)) {
-        return status_hint(status_new(INVALID, "\"%s\" is not an address to listen on", host),
-                           "Give a numeric address of this machine, or 0.0.0.0 for all.");
-    }
+    TRY(tcp_resolve(host, port, &address));
     struct tcp_listener *tl = MEM_NEW(struct tcp_listener);
     tl->loop = l;
     tl->on_accept = on_accept;
@@ -688,6 +733,46 @@ struct status *tcp_listen(struct loop *l, const char *host, uint16_t port,
     tl->port = print_address(&address, name);
     *out_listener = tl;
     return NULL;
+}
+
+/* Who holds this lock may take away a socket that a crash has left. PostgreSQL's lock file has the
+ * same name and is never empty. A descriptor, or one of libuv's errors. */
+static int lock_socket(const char *path)
+{
+    char *name = mem_printf("%s.lock", path);
+    int fd = open(name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    fd = fd < 0 ? -errno : fd;
+    mem_free(name);
+    if (fd >= 0 && (flock(fd, LOCK_EX | LOCK_NB) != 0 || lseek(fd, 0, SEEK_END) != 0)) {
+        close(fd);
+        return UV_EADDRINUSE;
+    }
+    return fd;
+}
+
+struct status *tcp_listen_local(struct loop *l, const char *path,
+                                void (*on_accept)(void *ctx, struct tcp *stream), void *ctx,
+                                struct tcp_listener **out_listener)
+{
+    int rc = lock_socket(path);
+    if (rc >= 0) {
+        struct tcp_listener *tl = MEM_NEW(struct tcp_listener);
+        *tl = (struct tcp_listener){
+            .loop = l, .on_accept = on_accept, .ctx = ctx, .lock_fd = rc, .is_local = true};
+        rc = uv_pipe_init(uv_loop_of(l), &tl->pipe, 0);
+        ASSERT(rc == 0);
+        tl->pipe.data = tl;
+        (void)unlink(path);
+        rc = uv_pipe_bind(&tl->pipe, path);
+        rc = rc == 0 ? uv_pipe_chmod(&tl->pipe, UV_READABLE | UV_WRITABLE) : rc;
+        rc = rc == 0 ? uv_listen((uv_stream_t *)&tl->pipe, BACKLOG, connection_cb) : rc;
+        if (rc == 0) {
+            *out_listener = tl;
+            return NULL;
+        }
+        tcp_listener_close(tl);
+    }
+    return status_new(INVALID, "could not listen on \"%s\": %s", path, uv_strerror(rc));
 }
 
 uint16_t tcp_listener_port(const struct tcp_listener *tl)
@@ -771,7 +856,7 @@ static void connect_result(struct task *t)
 
 static void connect_to(struct tcp_connect *c, const struct sockaddr *address)
 {
-    c->stream = stream_make(c->loop);
+    c->stream = stream_make(c->loop, false);
     c->request.data = c;
     int rc = uv_tcp_connect(&c->request, &c->stream->handle, address, connect_cb);
     if (rc != 0) {
@@ -790,7 +875,7 @@ static void resolve_cb(uv_getaddrinfo_t *request, int rc, struct addrinfo *found
     } else if (rc != 0) {
         connect_finish(c, connect_error(rc));
     } else {
-        connect_to(c, found->ai_addr);
+        connect_to(c, preferred(found)->ai_addr);
     }
     uv_freeaddrinfo(found);
 }

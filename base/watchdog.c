@@ -44,7 +44,7 @@ struct watchdog {
     void *stack[FRAMES_MAX];
     bool is_on;
     timer_t timer;
-    struct metric *turns, *longest;
+    struct metric *turns, *longest, *longest_seconds;
 };
 
 /* One a process: a signal handler has no other way to find its loop. */
@@ -81,6 +81,8 @@ void watchdog_start(const volatile uint64_t *turn)
                                  "Processor time of long turns of the loop");
     dog.longest = metric_gauge("sherd_loop_longest_turn_ms", NULL,
                                "Processor time of the longest turn of the loop");
+    dog.longest_seconds = metric_gauge_ms("sherd_loop_longest_turn_seconds",
+                                          "Processor time of the longest turn of the loop");
     void *warm[1];
     (void)backtrace(warm, 1); /* loads what it needs */
     stack_t old, mine = {.ss_sp = mem_alloc(STACK_BYTES), .ss_size = STACK_BYTES};
@@ -141,6 +143,7 @@ void watchdog_turn_ended(uint64_t turn)
     metric_observe_us(dog.turns, (uint64_t)ms * 1000);
     if (ms > metric_value(dog.longest)) {
         metric_set(dog.longest, ms);
+        metric_set(dog.longest_seconds, ms);
     }
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);

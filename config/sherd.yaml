@@ -82,6 +82,9 @@ sql:
   # (SCRAM-SHA-256$4096:...); the same on all nodes with the role router. It is read at start and must be
   # closed to other users of the machine (mode 0600 or 0640). Without it sherd needs a certificate, or ALTER ROLE.
   password_file:
+  # Also listen on a Unix socket in this folder. psql without -h looks in $PGHOST, else in /var/run/postgresql on Debian.
+  # Logins are checked as on the port, but need no TLS, and no rule that names a network fits them.
+  socket_dir:
   # Rules for logins, in place of auth; the first that fits decides (docs/SECURITY.md). For example:
   #   - {network: 10.0.0.0/16, user: app, database: shop, method: scram}
   access:
@@ -102,7 +105,24 @@ backup:
   credentials_file:
 
 log:
-  # Directory of system.log and error.log. Default: <data_dir>/log.
+  # Directory of system.log, error.log and audit.log. Default: <data_dir>/log.
   dir: data/node1/log
   # Levels, format and rotation: see that file. Default: level info, as text, 5 files of 64 MB.
   config: config/logger.yaml
+
+# Logins, schema changes, privileges and administration are always audited (docs/AUDIT.md). SIGHUP reads these anew.
+audit:
+  enabled: true
+  # Also all statements of these kinds: a list of read, write, other, all.
+  statements:
+  # Also all statements of these roles, and all that use these tables: [ann], [salaries, shop.cards].
+  roles:
+  tables:
+  # false leaves the constants out of all statements, here and in the log of slow statements.
+  literals: true
+  # Memory for lines that are not on disk yet. When it fills up: drop lines and count them, or refuse work.
+  queue: 32MB
+  overload: drop
+  # At this size audit.log becomes audit.log.1; so many older files are kept.
+  size: 64MB
+  keep: 15

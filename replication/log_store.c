@@ -12,6 +12,7 @@
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 
@@ -31,7 +32,8 @@ struct log_store {
     struct log_store_hooks hooks;
     uint64_t started_ns;
     uint64_t last_sync_us;
-    struct metric *sync_us;
+    uint64_t warn_from_ns;
+    struct metric *sync_seconds, *sync_us;
     struct metric *ops;
 };
 
@@ -57,7 +59,10 @@ struct log_store *log_store_create(struct loop *l, struct store *s)
     ls->job.done = job_done;
     ls->kick.run = kick_task;
     ls->batch = store_batch_create(s);
-    ls->sync_us = metric_histogram("sherd_raft_log_sync_us", NULL, "Time of one synced log write");
+    ls->sync_us =
+        metric_histogram("sherd_raft_log_sync_us", NULL, "Old name of sherd_raft_log_sync_seconds");
+    ls->sync_seconds =
+        metric_histogram("sherd_raft_log_sync_seconds", NULL, "Time of one synced log write");
     ls->ops = metric_counter("sherd_raft_log_ops_total", NULL, "Operations written by the log");
     return ls;
 }
@@ -322,13 +327,26 @@ static void fail_appends(struct log_store *ls, struct list *done)
     list_splice_back(&ls->pending, &again);
 }
 
+static void measure_sync(struct log_store *ls)
+{
+    enum { SLOW_MS = 500, WARN_EACH_MS = 10000 };
+    uint64_t now = loop_clock_ns(ls->loop);
+    ls->last_sync_us = (now - ls->started_ns) / 1000;
+    metric_observe_us(ls->sync_seconds, ls->last_sync_us);
+    metric_observe_us(ls->sync_us, ls->last_sync_us);
+    if (ls->last_sync_us / 1000 >= SLOW_MS && now >= ls->warn_from_ns) {
+        ls->warn_from_ns = now + ms_to_ns(WARN_EACH_MS);
+        LOGW("raft", "slow disk: a synced write of the log took %llu ms",
+             (unsigned long long)(ls->last_sync_us / 1000));
+    }
+}
+
 static void job_done(struct job *j)
 {
     struct log_store *ls = CONTAINER_OF(j, struct log_store, job);
     struct list done;
     list_head_init(&done);
-    ls->last_sync_us = (loop_clock_ns(ls->loop) - ls->started_ns) / 1000;
-    metric_observe_us(ls->sync_us, ls->last_sync_us);
+    measure_sync(ls);
     ls->is_busy = false;
     if (ls->failure != NULL) {
         struct status *st = ls->failure;

@@ -175,8 +175,7 @@ struct status *grpc_login_check(struct fiber *f, struct grpc_login *g, struct ro
     return st;
 }
 
-struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struct router *r,
-                                    const struct rpc_context *caller)
+const char *grpc_caller_name(const struct rpc_context *caller)
 {
     uint8_t text[AUTHORIZATION_MAX];
     struct slice name, password;
@@ -186,6 +185,13 @@ struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struc
         : caller->certified != NULL ? caller->certified
                                     : "sherd";
     OPENSSL_cleanse(text, sizeof(text));
+    return user;
+}
+
+struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struct router *r,
+                                    const struct rpc_context *caller)
+{
+    const char *user = grpc_caller_name(caller);
     TRY(status_hint(grpc_login_check(f, g, r, caller, user, "sherd"),
                     "Administration needs a superuser's certificate (--certs DIR) or password "
                     "(SHERD_PASSWORD)."));

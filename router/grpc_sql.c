@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/release.h"
+#include "login.h"
 
 #include <uthash.h>
 
@@ -55,13 +56,18 @@ static struct status *open_session(struct fiber *f, struct service *v,
 {
     user = user[0] != '\0' ? user : "sherd";
     database = database[0] != '\0' ? database : "sherd";
-    TRY(grpc_login_check(f, v->login, *v->router, ctx, user, database));
-    TRY(ready(v)); /* it may have gone meanwhile */
+    struct status *st = grpc_login_check(f, v->login, *v->router, ctx, user, database);
+    st = st == NULL ? ready(v) : st; /* it may have gone meanwhile */
     struct session_options o = {.user = slice_str(user),
                                 .database = slice_str(database),
                                 .application_name = slice_str("grpc"),
                                 .client = ctx->address};
-    return session_open(f, *v->router, &o, out);
+    st = st == NULL ? session_open(f, *v->router, &o, out) : st;
+    if (*v->router != NULL) {
+        const struct login l = {user, database, ctx->address, ctx->certified};
+        login_ended(*v->router, &l, "grpc", st == NULL ? *out : NULL, st);
+    }
+    return st;
 }
 
 static struct status *find_session(struct service *v, const ProtobufCBinaryData *handle,

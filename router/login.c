@@ -33,7 +33,7 @@ static void host_of(const struct login *l, char out[HOST_BYTES])
     snprintf(out, HOST_BYTES, "%.*s", (int)strcspn(host, host == l->client ? ":" : "]"), host);
 }
 
-static struct status *refused(const struct login *l, struct status *st)
+static struct status *refused(struct router *r, const struct login *l, struct status *st)
 {
     char text[200];
     snprintf(text, sizeof(text), "%s", st->message);
@@ -41,9 +41,7 @@ static struct status *refused(const struct login *l, struct status *st)
         *c = (char)((unsigned char)*c < ' ' ? '?' : *c);
     }
     LOGW("login", "from %s: %s", l->client, text);
-    metric_add(metric_counter("sherd_logins_refused_total", NULL,
-                              "wrong passwords, and logins that sql.access refuses"),
-               1);
+    metric_add(r->m_logins_refused, 1);
     return st;
 }
 
@@ -129,14 +127,16 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
     }
     catalog_unref(c);
     if (method == LOGIN_CERT && !is_certified(l)) {
-        return refused(l, status_sql(DENIED, "28000",
-                                     "certificate authentication failed for user \"%s\"", l->user));
+        return refused(r, l,
+                       status_sql(DENIED, "28000",
+                                  "certificate authentication failed for user \"%s\"", l->user));
     }
     return method != LOGIN_REJECT ? NULL
-                                  : refused(l, status_sql(DENIED, "28000",
-                                                          "sql.access rejects connection for host "
-                                                          "\"%s\", user \"%s\", database \"%s\"",
-                                                          host, l->user, l->database));
+                                  : refused(r, l,
+                                            status_sql(DENIED, "28000",
+                                                       "sql.access rejects connection for host "
+                                                       "\"%s\", user \"%s\", database \"%s\"",
+                                                       host, l->user, l->database));
 }
 
 /* ---- the delay ---- */
@@ -158,7 +158,7 @@ struct status *login_verdict(struct fiber *f, struct router *r, const struct log
     uint64_t now = loop_clock_ns(r->loop);
     struct login_line *line = &r->gate->lines[hash % LINES];
     if (line->free_ns > now + ms_to_ns(WAIT_MAX_MS)) {
-        return refused(l,
+        return refused(r, l,
                        status_hint(status_sql(DENIED, "28000",
                                               "too many wrong passwords for user \"%s\"", l->user),
                                    "Try again in some seconds."));
@@ -172,8 +172,9 @@ struct status *login_verdict(struct fiber *f, struct router *r, const struct log
         line->free_ns = (line->free_ns > now ? line->free_ns : now) +
                         ms_to_ns(DELAY_FIRST_MS << line->failures);
         line->failures += line->failures < DOUBLINGS_MAX;
-        st = refused(l, status_sql(DENIED, "28P01",
-                                   "password authentication failed for user \"%s\"", l->user));
+        st = refused(
+            r, l,
+            status_sql(DENIED, "28P01", "password authentication failed for user \"%s\"", l->user));
     }
     struct status *cut_short = line->free_ns > now ? fiber_sleep(f, line->free_ns - now) : NULL;
     if (cut_short != NULL) { /* a short deadline must not get the answer sooner */

@@ -10,6 +10,8 @@
 
 #include "router/router.h"
 
+struct session;
+
 struct login {
     const char *user, *database;
     const char *client;    /* "10.0.0.1:5555" */
@@ -23,5 +25,8 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
 /* 28P01 unless is_right; may wait. */
 struct status *login_verdict(struct fiber *f, struct router *r, const struct login *l,
                              bool is_right) STATUS_MUST_CHECK;
+/* For the audit log: how it has ended. port: "sql" or "grpc". s is NULL unless it has got in. */
+void login_ended(struct router *r, const struct login *l, const char *port, struct session *s,
+                 const struct status *st);
 
 #endif

@@ -12,6 +12,7 @@
 #include "ddl/table_users.h"
 #include "ddl/temporary.h"
 #include "frontend/scram.h"
+#include "observe/peers.h"
 #include "session/session_internal.h"
 
 static bool has_passwords(const struct config *c)
@@ -92,13 +93,20 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
                                          "replays that gave other results, or met conflicts again");
     r->m_open = metric_gauge("sherd_txn_open", NULL,
                              "transactions that this router has begun and not finished");
+    r->m_logins_refused = metric_counter("sherd_logins_refused_total", NULL,
+                                         "wrong passwords, and logins that sql.access refuses");
+    r->m_sessions_lost = metric_counter("sherd_sessions_lost_total", NULL,
+                                        "sessions that a defect of the server has ended");
     r->ended = mem_zalloc(sizeof(*r->ended) * OUTCOMES_KEPT);
     r->plans = plan_cache_create();
+    r->usage = usage_create(r->loop);
+    r->audit = o->audit;
     admission_init(&r->admission, r->loop);
     txn_register(r);
     outcome_register(r);
     schema_waits_register(r);
     table_users_register(r);
+    peers_register(r);
     advisory_start(r);
     notify_start(r);
     archiver_start(r);
@@ -134,12 +142,14 @@ void router_destroy(struct fiber *f, struct router *r)
     mem_free(r->forgotten);
     schema_waits_unregister(r);
     table_users_unregister(r);
+    peers_unregister(r);
     advisory_stop(r);
     notify_stop(r);
     archiver_free(r);
     mem_free(r->ended);
     admission_deinit(&r->admission);
     plan_cache_destroy(r->plans);
+    usage_destroy(r->usage);
     sequence_blocks_free(r);
     shard_terms_free(r);
     catalog_cache_destroy(r->catalog);

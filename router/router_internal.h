@@ -43,6 +43,8 @@ struct router {
     uint64_t newest_ts;      /* newest timestamp that was fetched for a transaction */
     struct ended_txn *ended; /* outcome.c: by counter modulo OUTCOMES_KEPT */
     struct plan_cache *plans;
+    struct usage *usage;              /* observe/usage.h */
+    struct audit *audit;              /* or NULL */
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
     struct sequence_block *sequences; /* session/functions.c */
     struct archiver *archiver;
@@ -64,7 +66,7 @@ struct router {
     bool is_asking_waits; /* ddl/schema_waits.c has its fiber */
 
     struct metric *m_commits, *m_aborts, *m_unknown, *m_retries, *m_refreshes, *m_statements,
-        *m_errors, *m_replays, *m_replays_failed, *m_open;
+        *m_errors, *m_replays, *m_replays_failed, *m_open, *m_logins_refused, *m_sessions_lost;
 };
 
 /*

@@ -284,8 +284,8 @@ static struct status *join_address(const struct config *c, struct config_peer *o
         return status_hint(status_new(INVALID, "cluster.join \"%s\" is not host:port", c->join),
                            "Give the gRPC address of any running node.");
     }
-    memcpy(host, c->join, (size_t)(colon - c->join));
-    host[colon - c->join] = '\0';
+    int bracket = c->join[0] == '[' && colon[-1] == ']';
+    snprintf(host, size, "%.*s", (int)(colon - c->join) - 2 * bracket, c->join + bracket);
     *out = (struct config_peer){.host = host, .grpc_port = (uint16_t)port};
     return NULL;
 }

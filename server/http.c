@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/tcp.h"
 #include "base/tls.h"
 
 #include <arpa/inet.h>
@@ -18,7 +19,8 @@
 
 struct http {
     struct MHD_Daemon *daemon;
-    struct sockaddr_in address;
+    struct sockaddr_storage address;
+    uint16_t port;
     struct tls *tls; /* or NULL */
     struct tls_pem pem;
     uint64_t tls_seen;
@@ -85,8 +87,9 @@ static bool listen_anew(struct http *h)
                                       {MHD_OPTION_END, 0, NULL}};
     if (h->daemon == NULL) {
         h->daemon = MHD_start_daemon(
-            MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | (h->tls != NULL ? MHD_USE_TLS : 0u),
-            ntohs(h->address.sin_port), NULL, NULL, handle, h, MHD_OPTION_SOCK_ADDR, &h->address,
+            MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | (h->tls != NULL ? MHD_USE_TLS : 0u) |
+                (h->address.ss_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0u),
+            h->port, NULL, NULL, handle, h, MHD_OPTION_SOCK_ADDR, &h->address,
             MHD_OPTION_CONNECTION_LIMIT, 32u, MHD_OPTION_CONNECTION_TIMEOUT, 10u,
             MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)32768, MHD_OPTION_ARRAY,
             h->tls != NULL ? secure : &secure[3], MHD_OPTION_END);
@@ -101,12 +104,11 @@ struct status *http_renew(struct http *h)
 
 struct status *http_create(const char *host, uint16_t port, struct tls *tls, struct http **out)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port)};
-    if (inet_pton(AF_INET, host, &address.sin_addr) != 1) {
-        return status_new(INVALID, "HTTP: \"%s\" is not an IPv4 address", host);
-    }
+    struct sockaddr_storage address;
+    TRY(tcp_resolve(host, port, &address));
     struct http *h = MEM_NEW(struct http);
     h->address = address;
+    h->port = port;
     h->tls = tls;
     if (!listen_anew(h)) {
         int e = errno;

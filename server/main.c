@@ -20,6 +20,7 @@
 #include "base/release.h"
 #include "base/tcp.h"
 #include "security.h"
+#include "witness.h"
 
 #include <getopt.h>
 #include <signal.h>
@@ -144,6 +145,7 @@ static struct status *reload(struct main *m)
         st = log_check(fresh->logger);
     }
     if (st == NULL) {
+        witness_event(&m->node, "reload"); /* first: it may switch the audit log off */
         config_reload(c, fresh, tell_restart);
         security_reloaded(&m->node);
         set_memory_limit(c);

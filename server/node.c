@@ -6,11 +6,13 @@
 #include "formation.h"
 #include "security.h"
 
+#include "base/audit.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/zone.h"
+#include "witness.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -217,6 +219,12 @@ static void tell_health(struct node *n)
 {
     bool is_serving = n->is_up && !n->is_stopping && !n->is_draining &&
                       loop_clock_ns(n->loop) - n->heard_ns < ms_to_ns(HEALTH_LOST_MS);
+    metric_set(metric_gauge("sherd_ready", NULL, "1: /ready says 200"), is_serving);
+    metric_set(
+        metric_gauge("sherd_memory_used_bytes", NULL, "Memory that counts against the limit"),
+        (int64_t)mem_used());
+    metric_set(metric_gauge("sherd_memory_limit_bytes", NULL, "Beyond it statements are refused"),
+               (int64_t)mem_limit());
     if (n->http != NULL) {
         http_set_ready(n->http, is_serving);
     }
@@ -429,6 +437,8 @@ struct status *node_start(struct fiber *f, struct node *n)
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
     TRY(open_stores(n));
+    n->audit = audit_create(c->log_dir, c->node_id, c->audit); /* the stores keep a twin out */
+    witness_event(n, "start");
     if (c->http_port != 0) {
         TRY(named("ports.http", http_create(c->listen, c->http_port, c->tls, &n->http)));
     }
@@ -474,6 +484,7 @@ struct status *node_start(struct fiber *f, struct node *n)
                                    .meta = n->meta,
                                    .node_id = n->identity.node_id,
                                    .incarnation = n->incarnation,
+                                   .audit = n->audit,
                                    .config = c};
         TRY(router_create(f, &o, &n->router));
         TRY(named("ports.sql", pgwire_create(n->router, c->listen, c->sql_port, &n->pgwire)));
@@ -528,6 +539,9 @@ void node_stop(struct fiber *f, struct node *n)
     if (n->rpc != NULL) {
         rpc_node_destroy(n->rpc);
     }
+    witness_event(n, "stop");
+    audit_destroy(n->audit);
+    n->audit = NULL;
     store_close(n->log);
     store_close(n->state);
     http_destroy(n->http);

@@ -31,6 +31,7 @@ struct node {
     struct router *router;
     struct pgwire *pgwire;
     struct http *http;
+    struct audit *audit;
     uint64_t incarnation;
     struct identity_keeper *keeper;
     bool is_low;       /* on space */

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/tls.h"
+#include "witness.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -129,7 +130,7 @@ static struct status *guard(struct fiber *f, const struct rpc_context *caller, c
 
 struct status *security_start(struct node *n)
 {
-    grpc_front_guard(n->front, guard, n);
+    grpc_front_guard(n->front, guard, witness_call, n);
     security_reloaded(n);
     if (n->config->tls == NULL) {
         return NULL;

@@ -154,8 +154,8 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
         fatal("shard %llu cannot be led: %s", (unsigned long long)r->shard_id, st->message);
     }
     metric_add(r->server->m_prepared, (int64_t)r->part->prepared_count);
-    LOGD("shard", "leads shard %llu in term %llu, %u prepared", (unsigned long long)r->shard_id,
-         (unsigned long long)term, r->part->prepared_count);
+    LOGI("shard", "this node is the leader of shard %llu in term %llu, %u prepared",
+         (unsigned long long)r->shard_id, (unsigned long long)term, r->part->prepared_count);
     struct low_task *t = MEM_NEW(struct low_task);
     t->replica = r;
     t->part = part_ref(r->part);

@@ -47,6 +47,7 @@ static const struct func_names named[] = {
     {5054, .names = {"jsonb_in", "path", "replacement", "create_if_missing", "null_value_treatment"}, .defaults = {"true", "use_json_null"}}, /* jsonb_set_lax */
     {12307, .names = {"namespace", "name"}}, /* uuid_generate_v3 */
     {12309, .names = {"namespace", "name"}}, /* uuid_generate_v5 */
+    {13400, .names = {"userid", "dbid", "queryid"}, .defaults = {"0", "0", "0"}}, /* pg_stat_statements_reset */
     /* clang-format on */
 };
 

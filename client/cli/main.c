@@ -166,6 +166,15 @@ static const struct {
      "\n"
      "exit codes: 0 well; 1 it was refused, the message says why; 2 no connection or wrong "
      "arguments\n"},
+    {"audit", "check that audit logs are whole",
+     "usage: sherd audit verify FILE...\n"
+     "\n"
+     "Follows the chain of hashes through audit.log and its rotated files, in any order and of\n"
+     "any nodes. It needs no server. For each file it prints the last hash.\n"
+     "\n"
+     "  --help   this text\n"
+     "\n"
+     "exit codes: 0 whole; 1 a line or a file is missing or changed; 2 wrong arguments\n"},
     {"cert", "certificates for TLS: an authority, nodes, clients",
      "usage: sherd cert create-ca [options]\n"
      "       sherd cert create-node ID HOST... [options]\n"
@@ -300,6 +309,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(name, "status") == 0) {
         return command_status(argc, argv);
+    }
+    if (strcmp(name, "audit") == 0) {
+        return command_audit(argc, argv);
     }
     if (strcmp(name, "cert") == 0) {
         return command_cert(argc, argv);

@@ -12,6 +12,7 @@
 #include "system_column.h"
 
 #include "ddl/system_internal.h"
+#include "extension.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -469,6 +470,13 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
         }
         const Sherd__V1__SchemaDesc *s = plan_env_find(z->env, schema);
         TRY(s != NULL ? rights_of_schema(z, s->id) : NULL);
+        if (slice_has_prefix(name, slice_str("pg_stat_statements")) &&
+            extension_is_in(z->env, EXTENSION_PG_STAT_STATEMENTS, rv->schemaname)) {
+            *out_system = system_table_find(slice_str("pg_catalog"), name);
+        }
+        if (*out_system != NULL) {
+            return NULL;
+        }
         *out = s == NULL ? NULL : catalog_table(c, s->id, name);
         if (*out == NULL && s != NULL) {
             *out_system = sequence_relation(z, rv, s->id);

@@ -22,7 +22,6 @@ static const struct {
     {N(ALTER_EXTENSION_CONTENTS_STMT), "ALTER EXTENSION ... ADD or DROP",
      "The members of an extension are fixed."},
     {N(ALTER_FUNCTION_STMT), "ALTER FUNCTION", CODE},
-    {N(ALTER_SYSTEM_STMT), "ALTER SYSTEM", "The servers are configured by their config files."},
     {N(ALTER_TYPE_STMT), "ALTER TYPE", TYPES},
     {N(CALL_STMT), "CALL", CODE},
     {N(CREATE_CAST_STMT), "CREATE CAST", TYPES},

@@ -80,6 +80,7 @@ struct status *member_change(struct ddl *d, const char *of, const char *member, 
 struct status *members_follow(struct ddl *d, const char *role, char *new_name) STATUS_MUST_CHECK;
 struct status *ddl_alter_role_set(struct ddl *d,
                                   const PgQuery__AlterRoleSetStmt *s) STATUS_MUST_CHECK;
+struct status *ddl_alter_system(struct ddl *d, const PgQuery__AlterSystemStmt *s) STATUS_MUST_CHECK;
 struct status *ddl_alter_database_set(struct ddl *d,
                                       const PgQuery__AlterDatabaseSetStmt *s) STATUS_MUST_CHECK;
 

@@ -2,6 +2,7 @@
  * that are there go on. */
 #include "alter_database.h"
 
+#include "observe/peers.h"
 #include "session/identity.h"
 #include "session/session_internal.h"
 
@@ -86,17 +87,19 @@ struct status *database_rename(struct ddl *d, const PgQuery__RenameStmt *s)
 
 struct status *database_end_sessions(struct ddl *d, uint32_t id)
 {
-    for (int is_allowed = 0; is_allowed < 2; is_allowed++) { /* all of them, or none */
-        LIST_FOREACH(it, &d->router->sessions)
-        {
-            struct session *s = LIST_ITEM(it, struct session, link);
-            if (s->database_id == id && !is_allowed) {
-                TRY(identity_may_signal(d->x->env.session, s, false));
-            } else if (s->database_id == id) {
-                session_end(s, status_sql(CANCELLED, "57P01",
-                                          "terminating connection due to administrator command"));
-            }
-        }
+    struct session *s = d->x->env.session;
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    Sherd__V1__ObserveReply all, one;
+    q.database = id;
+    TRY(peers_ask(d->f, s, &q, d->a, &all));
+    for (size_t i = 0; i < all.n_sessions; i++) { /* all of them, or none */
+        TRY(identity_may_signal(s, all.sessions[i]->role, false));
+    }
+    q.what = SHERD__V1__OBSERVE__OBSERVE_TERMINATE;
+    for (size_t i = 0; i < all.n_sessions; i++) {
+        q.pid = all.sessions[i]->pid;
+        q.connected_us = all.sessions[i]->connected_us;
+        TRY(peers_ask(d->f, s, &q, d->a, &one));
     }
     return NULL;
 }

@@ -648,6 +648,8 @@ struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
         return ddl_alter_role_set(d, n->alter_role_set_stmt);
     case PG_QUERY__NODE__NODE_ALTER_DATABASE_STMT:
         return database_alter(d, n->alter_database_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_SYSTEM_STMT:
+        return ddl_alter_system(d, n->alter_system_stmt);
     case PG_QUERY__NODE__NODE_ALTER_DATABASE_SET_STMT:
         return ddl_alter_database_set(d, n->alter_database_set_stmt);
     case PG_QUERY__NODE__NODE_DROP_OWNED_STMT:

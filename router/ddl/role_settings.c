@@ -1,9 +1,22 @@
-/* ALTER ROLE ... SET and ALTER DATABASE ... SET: what new sessions begin with (identity_begin()). */
+/* ALTER SYSTEM, ROLE and DATABASE ... SET: what new sessions begin with (identity_begin()). */
 #include "access.h"
 
 #include "session/identity.h"
 
 #include <strings.h>
+
+/* Who may not set it may not take it away. */
+static struct status *may_reset_all(struct ddl *d, const Sherd__V1__AccessDesc *old)
+{
+    for (size_t i = 0; old != NULL && i < old->n_settings; i++) {
+        PgQuery__VariableSetStmt reset = PG_QUERY__VARIABLE_SET_STMT__INIT;
+        char *none = NULL;
+        reset.kind = PG_QUERY__VARIABLE_SET_KIND__VAR_RESET;
+        reset.name = arena_strndup(d->a, old->settings[i], strcspn(old->settings[i], "="));
+        TRY(settings_assignment(d->x->env.session, &reset, d->a, &none));
+    }
+    return NULL;
+}
 
 /* role 0, database "": all of them. */
 static struct status *change(struct ddl *d, uint32_t role, const char *database,
@@ -20,6 +33,7 @@ static struct status *change(struct ddl *d, uint32_t role, const char *database,
     size_t n = old != NULL && set->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL
                    ? old->n_settings
                    : 0;
+    TRY(n == 0 && d->role != 0 ? may_reset_all(d, old) : NULL);
     size_t len = strlen(set->name);
     Sherd__V1__AccessDesc x = SHERD__V1__ACCESS_DESC__INIT;
     x.settings = ARENA_ARRAY(d->a, char *, n + 1);
@@ -57,4 +71,15 @@ struct status *ddl_alter_database_set(struct ddl *d, const PgQuery__AlterDatabas
 {
     d->tag = "ALTER DATABASE";
     return change(d, 0, s->dbname, s->setstmt);
+}
+
+/* The system is the cluster, so this is ALTER ROLE ALL. */
+struct status *ddl_alter_system(struct ddl *d, const PgQuery__AlterSystemStmt *s)
+{
+    d->tag = "ALTER SYSTEM";
+    struct status *st = change(d, 0, "", s->setstmt);
+    return st != NULL && strcmp(st->sqlstate, "55P02") == 0
+               ? status_hint(st, "ALTER SYSTEM takes what SET takes. A node's own limits are in "
+                                 "its sherd.yaml, read at SIGHUP or at a restart.")
+               : st;
 }

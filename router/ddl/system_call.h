@@ -48,5 +48,7 @@ struct status *call_start_time(struct call *q);
 struct status *call_last_value(struct call *q);
 /* system_waits.c */
 struct status *call_blocking_pids(struct call *q);
+/* system_usage.c */
+struct status *call_reset_usage(struct call *q);
 
 #endif

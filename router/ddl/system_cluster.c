@@ -63,64 +63,6 @@ FILL(pg_tablespace)
 
 /* ---- settings, sessions ---- */
 
-/* ---- statistics: which tables and indexes there are; nothing is counted per table ---- */
-
-/* The counters are not known. */
-static void put_table_statistics(struct row_maker *m)
-{
-    struct table_list l = tables_of(m->c, m->db, m->a);
-    for (int i = 0; i < l.n; i++) {
-        if (!table_is_view(l.v[i])) {
-            put_oid(m, l.v[i]->id);
-            put_text(m, schema_name(m->c, l.v[i]->schema_id));
-            put_text(m, l.v[i]->name);
-            put_nulls(m, m->table->ncols - 3);
-            row_end(m);
-        }
-    }
-}
-
-FILL(stat_tables)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_user_tables");
-    put_table_statistics(&m);
-    return NULL;
-}
-
-FILL(statio_tables)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_statio_user_tables");
-    put_table_statistics(&m);
-    return NULL;
-}
-
-FILL(stat_indexes)
-{
-    FILL_UNUSED(f);
-    struct row_maker m;
-    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_user_indexes");
-    struct table_list l = tables_of(m.c, m.db, m.a);
-    for (int i = 0; i < l.n; i++) {
-        const Sherd__V1__TableDesc *t = l.v[i];
-        for (size_t k = 0; k < t->n_indexes; k++) {
-            if (index_is_visible(t, t->indexes[k])) {
-                put_oid(&m, t->id);
-                put_oid(&m, t->indexes[k]->oid);
-                put_text(&m, schema_name(m.c, t->schema_id));
-                put_text(&m, t->name);
-                put_text(&m, t->indexes[k]->name);
-                put_nulls(&m, 3);
-                row_end(&m);
-            }
-        }
-    }
-    return NULL;
-}
-
 /* ---- nodes ---- */
 
 struct node_walk {

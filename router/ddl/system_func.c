@@ -619,7 +619,11 @@ static struct status *fn_sleep(struct call *q)
     if (!(seconds > 0)) {
         return NULL;
     }
-    return fiber_sleep(q->f, seconds > 1e9 ? (uint64_t)1e18 : (uint64_t)(seconds * 1e9));
+    q->x->env.session->activity.is_asleep = true;
+    struct status *st =
+        fiber_sleep(q->f, seconds > 1e9 ? (uint64_t)1e18 : (uint64_t)(seconds * 1e9));
+    q->x->env.session->activity.is_asleep = false;
+    return st;
 }
 
 /* ---- dispatch ---- */
@@ -702,6 +706,8 @@ static const struct {
     {"pg_stat_get_dead_tuples", fn_null},
     {"pg_stat_get_live_tuples", fn_null},
     {"pg_stat_get_numscans", fn_null},
+    {"pg_stat_reset", call_reset_usage},
+    {"pg_stat_statements_reset", call_reset_usage},
     {"pg_statistics_obj_is_visible", fn_true},
     {"pg_table_is_visible", fn_table_is_visible},
     {"pg_table_size", fn_relation_size},

@@ -1,4 +1,4 @@
-/* System relations about sessions: who is connected to this node, and the settings, prepared
+/* System relations about sessions: who is connected, and the settings, prepared
  * statements and cursors of the one that asks. */
 #include "system_call.h"
 
@@ -6,7 +6,9 @@
 #include "session/session_internal.h"
 #include "session/setting_rows.h"
 
+#include "base/tcp.h"
 #include "sql/datetime.h"
+#include "system_waits.h"
 
 #include <stdlib.h>
 
@@ -59,28 +61,26 @@ struct status *call_address(struct call *q)
 
 /* ---- pg_stat_activity ---- */
 
-static void put_doings(struct row_maker *m, const struct session *s)
+static void put_doings(struct row_maker *m, const Sherd__V1__SessionView *s, const char *lock)
 {
     struct address client = address_of(m->a, s->client);
-    bool is_idle = s->running == NULL;
     put_datum(m, client.host);
     put_null(m);
     put_datum(m, client.port);
-    put_time(m, s->activity.connected_us);
-    put_time(m, !is_idle || session_in_block(s) ? s->txn_now_us : 0);
-    put_time(m, s->activity.began_us);
-    put_time(m, is_idle ? s->activity.ended_us : s->activity.began_us);
-    put_text(m, is_idle ? "Client" : NULL);
-    put_text(m, is_idle ? "ClientRead" : NULL);
-    put_text(m, !is_idle               ? "active"
-                : session_is_failed(s) ? "idle in transaction (aborted)"
-                : session_in_block(s)  ? "idle in transaction"
-                                       : "idle");
-    put_nulls(m, 3); /* transaction ids are pairs here */
-    put_copy(m, s->activity.query);
+    put_time(m, s->connected_us);
+    put_time(m, s->txn_us);
+    put_time(m, s->query_us);
+    put_time(m, s->changed_us);
+    put_text(m, s->wait[0] != '\0' ? s->wait_type : lock != NULL ? "Lock" : NULL);
+    put_text(m, s->wait[0] != '\0' ? s->wait : lock);
+    put_text(m, s->state);
+    put_datum(m, s->n_written > 0 ? doings_xid(s->incarnation, s->txn) : DATUM_NULL);
+    put_null(m);
+    put_datum(m, s->query_id != 0 ? datum_int((int64_t)s->query_id) : DATUM_NULL);
+    put_text(m, s->query);
 }
 
-/* A node with certificates has no other connections; gRPC does not tell their ciphers. */
+/* A node with certificates has no other connections by TCP; gRPC does not tell their ciphers. */
 FILL(pg_stat_ssl)
 {
     FILL_UNUSED(f);
@@ -90,8 +90,8 @@ FILL(pg_stat_ssl)
     {
         const struct session *s = LIST_ITEM(it, struct session, link);
         put_int(&m, s->id);
-        put_bool(&m, x->env.router->config->tls != NULL);
-        if (s->tls.version != NULL && identity_may_watch(x->env.session, s)) {
+        put_bool(&m, x->env.router->config->tls != NULL && strcmp(s->client, TCP_LOCAL) != 0);
+        if (s->tls.version != NULL && identity_may_watch(x->env.session, s->identity.login)) {
             put_text(&m, s->tls.version);
             put_text(&m, s->tls.cipher);
             put_int(&m, s->tls.bits);
@@ -105,21 +105,21 @@ FILL(pg_stat_ssl)
 
 FILL(pg_stat_activity)
 {
-    FILL_UNUSED(f);
     struct row_maker m;
+    struct doings d;
     rows_begin(&m, x, rows, "pg_catalog", "pg_stat_activity");
-    LIST_FOREACH(it, &x->env.router->sessions)
-    {
-        struct session *s = LIST_ITEM(it, struct session, link);
-        put_oid(&m, s->database_id);
-        put_copy(&m, s->database);
-        put_int(&m, s->id);
+    TRY(doings_read(f, x, &d));
+    for (size_t i = 0; i < d.all.n_sessions; i++) {
+        const Sherd__V1__SessionView *s = d.all.sessions[i];
+        put_oid(&m, s->database);
+        put_text(&m, s->database_name);
+        put_int(&m, s->pid);
         put_null(&m);
-        put_oid(&m, role_oid(m.c, s->user));
-        put_copy(&m, s->user);
-        put_copy(&m, session_setting(s, "application_name"));
-        if (identity_may_watch(x->env.session, s)) {
-            put_doings(&m, s);
+        put_oid(&m, s->role);
+        put_text(&m, s->user);
+        put_text(&m, s->application);
+        if (identity_may_watch(x->env.session, s->role)) {
+            put_doings(&m, s, doings_lock(&d, s));
         } else {
             put_nulls(&m, 13);
             put_text(&m, "<insufficient privilege>");

@@ -239,6 +239,22 @@
       C(write_lsn, TEXT) C(flush_lsn, TEXT) C(replay_lsn, TEXT) C(write_lag, INTERVAL) \
       C(flush_lag, INTERVAL) C(replay_lag, INTERVAL) C(sync_priority, INT4) C(sync_state, TEXT) \
       C(reply_time, TIMESTAMPTZ)) \
+    T(pg_catalog, pg_stat_statements, 13980, 'v', pg_stat_statements, \
+      C(userid, OID) C(dbid, OID) C(toplevel, BOOL) C(queryid, INT8) C(query, TEXT) C(plans, INT8) \
+      C(total_plan_time, FLOAT8) C(min_plan_time, FLOAT8) C(max_plan_time, FLOAT8) \
+      C(mean_plan_time, FLOAT8) C(stddev_plan_time, FLOAT8) C(calls, INT8) \
+      C(total_exec_time, FLOAT8) C(min_exec_time, FLOAT8) C(max_exec_time, FLOAT8) \
+      C(mean_exec_time, FLOAT8) C(stddev_exec_time, FLOAT8) C(rows, INT8) C(shared_blks_hit, INT8) \
+      C(shared_blks_read, INT8) C(shared_blks_dirtied, INT8) C(shared_blks_written, INT8) \
+      C(local_blks_hit, INT8) C(local_blks_read, INT8) C(local_blks_dirtied, INT8) \
+      C(local_blks_written, INT8) C(temp_blks_read, INT8) C(temp_blks_written, INT8) \
+      C(blk_read_time, FLOAT8) C(blk_write_time, FLOAT8) C(temp_blk_read_time, FLOAT8) \
+      C(temp_blk_write_time, FLOAT8) C(wal_records, INT8) C(wal_fpi, INT8) C(wal_bytes, NUMERIC) \
+      C(jit_functions, INT8) C(jit_generation_time, FLOAT8) C(jit_inlining_count, INT8) \
+      C(jit_inlining_time, FLOAT8) C(jit_optimization_count, INT8) \
+      C(jit_optimization_time, FLOAT8) C(jit_emission_count, INT8) C(jit_emission_time, FLOAT8)) \
+    T(pg_catalog, pg_stat_statements_info, 13981, 'v', pg_stat_statements_info, \
+      C(dealloc, INT8) C(stats_reset, TIMESTAMPTZ)) \
     T(pg_catalog, pg_stat_user_indexes, 12192, 'v', stat_indexes, \
       C(relid, OID) C(indexrelid, OID) C(schemaname, NAME) C(relname, NAME) \
       C(indexrelname, NAME) C(idx_scan, INT8) C(idx_tup_read, INT8) C(idx_tup_fetch, INT8)) \

@@ -1,12 +1,14 @@
 /* sherd_lock_waits: who waits for whom, as the leaders of all shards and all routers tell it now.
- * pg_locks: advisory locks. */
+ * pg_locks and pg_blocking_pids(): the same by sessions. */
 #include "system_call.h"
 
 #include "../session/session_internal.h"
 
 #include "api/rpc.h"
 #include "base/check.h"
+#include "base/turn.h"
 #include "sql/array.h"
+#include "system_waits.h"
 #include "txn_internal.h"
 
 #define WAITS_DEADLINE_MS 1000
@@ -40,7 +42,7 @@ static struct datum pid_of(struct router *r, const Sherd__V1__TxnId *id)
 
 struct wait {
     const Sherd__V1__WaitEdge *edge;
-    struct datum waiter, holder; /* pids */
+    struct datum waiter, holder; /* pids, of this node only */
     struct wait *next;
 };
 
@@ -94,8 +96,9 @@ static struct status *all_waits(struct fiber *f, struct exec *x, struct wait **o
     struct status *st = NULL;
     for (size_t i = 0; i < n; i++) {
         struct status *one = rpc_wait(f, &calls[i]);
-        bool is_silent =
-            status_is(one, STATUS_UNAVAILABLE) || (is_ours && status_is(one, STATUS_TIMEOUT));
+        bool is_silent = status_is(one, STATUS_UNAVAILABLE) ||
+                         status_is(one, STATUS_UNKNOWN_OUTCOME) ||
+                         (is_ours && status_is(one, STATUS_TIMEOUT));
         if (one == NULL) {
             add_waits(x, calls[i].reply, i >= shards && nodes[i] == r->node_id, out);
         } else if (i < shards && is_silent) {
@@ -130,28 +133,138 @@ FILL(sherd_lock_waits)
     return NULL;
 }
 
-/* A holder at another node has no pid here: it is 0, as a prepared transaction is in PostgreSQL. */
+/* ---- by sessions ---- */
+
+static bool is_txn_of(const Sherd__V1__TxnId *id, const Sherd__V1__SessionView *s)
+{
+    return id != NULL && id->incarnation == s->incarnation && id->counter == s->txn;
+}
+
+/* The first wait of the session, from w on. */
+static const struct wait *wait_of(const struct wait *w, const Sherd__V1__SessionView *s)
+{
+    while (w != NULL && w->edge->session != s->pid && !is_txn_of(w->edge->waiter, s)) {
+        w = w->next;
+    }
+    return w;
+}
+
+/* The pid of who has the advisory lock that is waited for; 0: it is another kind of wait. */
+static uint32_t advisory_holder(const struct wait *w)
+{
+    uint64_t incarnation;
+    return advisory_session(w->edge->holder, &incarnation);
+}
+
+struct status *doings_read(struct fiber *f, struct exec *x, struct doings *out)
+{
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    size_t busy = 0;
+    out->waits = NULL;
+    TRY(peers_ask(f, x->env.session, &q, x->arena, &out->all));
+    for (size_t i = 0; i < out->all.n_sessions; i++) {
+        busy += out->all.sessions[i]->wait[0] == '\0';
+    }
+    return busy > 1 ? all_waits(f, x, &out->waits) : NULL; /* one is who asks */
+}
+
+const char *doings_lock(const struct doings *d, const Sherd__V1__SessionView *s)
+{
+    const struct wait *w = wait_of(d->waits, s);
+    return w == NULL                 ? NULL
+           : w->edge->shard_id != 0  ? "transactionid"
+           : advisory_holder(w) != 0 ? "advisory"
+                                     : "relation";
+}
+
+struct datum doings_xid(uint64_t incarnation, uint64_t counter)
+{
+    return counter != 0 ? datum_int((uint32_t)(incarnation * 0x9E3779B1u + counter)) : DATUM_NULL;
+}
+
+/* A holder without a session is 0, as a prepared transaction is in PostgreSQL. */
+static void add_holders(const struct doings *d, const Sherd__V1__SessionView *s, struct buf *pids)
+{
+    for (const struct wait *w = wait_of(d->waits, s); w != NULL; w = wait_of(w->next, s)) {
+        struct datum pid = datum_int(advisory_holder(w));
+        for (size_t i = 0; i < d->all.n_sessions && pid.i == 0; i++) {
+            pid.i = is_txn_of(w->edge->holder, d->all.sessions[i]) ? d->all.sessions[i]->pid : 0;
+        }
+        buf_put(pids, &pid, sizeof(pid));
+    }
+}
+
+/* It is usually called for each session, so each call frees what it has read. */
 struct status *call_blocking_pids(struct call *q)
 {
-    struct wait *w = NULL;
-    TRY(all_waits(q->f, q->x, &w));
+    TRY(turn_share_here());
+    Sherd__V1__ObserveRequest sessions = SHERD__V1__OBSERVE_REQUEST__INIT;
+    struct exec x = {.env = q->x->env, .arena = arena_create(0)};
+    struct doings d = {0};
     struct buf pids = {0};
-    for (; w != NULL; w = w->next) {
-        if (!w->waiter.is_null && w->waiter.i == q->args[0].i) {
-            struct datum pid = w->holder.is_null ? datum_int(0) : w->holder;
-            buf_put(&pids, &pid, sizeof(pid));
+    struct status *st = all_waits(q->f, &x, &d.waits);
+    if (st == NULL && d.waits != NULL) {
+        st = peers_ask(q->f, x.env.session, &sessions, x.arena, &d.all);
+    }
+    for (size_t i = 0; i < d.all.n_sessions; i++) {
+        if (d.all.sessions[i]->pid == q->args[0].i) {
+            add_holders(&d, d.all.sessions[i], &pids);
         }
     }
     *q->out =
         array_build(q->a, TYPE_INT4, (void *)pids.data, (int)(pids.len / sizeof(struct datum)));
     buf_deinit(&pids);
-    return NULL;
+    arena_destroy(x.arena);
+    return st;
+}
+
+/* ---- pg_locks ---- */
+
+/* On a table, or else on a transaction. */
+static void put_lock(struct row_maker *m, const Sherd__V1__SessionView *s, uint32_t table,
+                     struct datum xid, const char *mode, bool is_granted)
+{
+    put_text(m, table != 0 ? "relation" : "transactionid");
+    put_datum(m, table != 0 ? datum_int(s->database) : DATUM_NULL);
+    put_datum(m, table != 0 ? datum_int(table) : DATUM_NULL);
+    put_nulls(m, 3);
+    put_datum(m, xid);
+    put_nulls(m, 3);
+    put_text(m, arena_printf(m->a, "%u/%llu", s->pid, (unsigned long long)s->txn_number));
+    put_int(m, s->pid);
+    put_text(m, mode);
+    put_bool(m, is_granted);
+    put_bool(m, false);
+    put_null(m);
+    row_end(m);
+}
+
+/* As in PostgreSQL rows are not listed: who waits for one waits for its holder's transaction. */
+static void put_session_locks(struct row_maker *m, const struct doings *d,
+                              const Sherd__V1__SessionView *s)
+{
+    for (size_t i = 0; i < s->n_used; i++) {
+        bool is_written = false;
+        for (size_t k = 0; k < s->n_written; k++) {
+            is_written |= s->written[k] == s->used[i];
+        }
+        put_lock(m, s, s->used[i], DATUM_NULL, is_written ? "RowExclusiveLock" : "AccessShareLock",
+                 true);
+    }
+    if (s->txn != 0) {
+        put_lock(m, s, 0, doings_xid(s->incarnation, s->txn), "ExclusiveLock", true);
+    }
+    const struct wait *w = wait_of(d->waits, s);
+    if (w != NULL && advisory_holder(w) == 0) {
+        const Sherd__V1__TxnId *by = w->edge->holder;
+        put_lock(m, s, 0, by != NULL ? doings_xid(by->incarnation, by->counter) : DATUM_NULL,
+                 "ShareLock", false);
+    }
 }
 
 /* One row for each mode that a session has or wants, as in PostgreSQL. */
 static void put_advisory(struct row_maker *m, const Sherd__V1__AdvisoryHolder *h, bool is_exclusive)
 {
-    bool is_here = h->incarnation == m->x->env.router->incarnation;
     put_text(m, "advisory");
     put_oid(m, h->lock->database);
     for (int i = 0; i < 5; i++) { /* relation to transactionid */
@@ -161,11 +274,7 @@ static void put_advisory(struct row_maker *m, const Sherd__V1__AdvisoryHolder *h
     put_oid(m, (uint32_t)h->lock->key);
     put_int(m, h->lock->is_pair ? 2 : 1);
     put_null(m);
-    if (is_here) {
-        put_int(m, h->session);
-    } else {
-        put_null(m);
-    }
+    put_int(m, h->session);
     put_text(m, is_exclusive ? "ExclusiveLock" : "ShareLock");
     put_bool(m, !h->is_waiting);
     put_bool(m, false);
@@ -173,11 +282,15 @@ static void put_advisory(struct row_maker *m, const Sherd__V1__AdvisoryHolder *h
     row_end(m);
 }
 
-/* The advisory locks of the whole cluster. Of others only waits can be seen: sherd_lock_waits. */
 FILL(pg_locks)
 {
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_locks");
+    struct doings d;
+    TRY(doings_read(f, x, &d));
+    for (size_t i = 0; i < d.all.n_sessions; i++) {
+        put_session_locks(&m, &d, d.all.sessions[i]);
+    }
     const Sherd__V1__MetaAdvisoryReply *all;
     TRY(advisory_list(f, x->env.router, m.a, &all));
     for (size_t i = 0; i < all->n_holders; i++) {

@@ -11,6 +11,7 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "observe/usage.h"
 #include "policies.h"
 #include "routing.h"
 
@@ -352,6 +353,7 @@ static struct status *change_in_shards(struct run *r, const struct plan_write *p
         TRY(returning_rows(r, pw, rows.b[i], NULL, returned));
     }
     r->x->rows_affected += rows.rows;
+    usage_write(r->x->env.router, n->scan->table, pw->dml->tag, rows.rows);
     if (r->stats != NULL) {
         r->stats[n->id].rows += rows.rows;
         r->stats[n->id].loops++;

@@ -13,6 +13,8 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
+#include "observe/usage.h"
+#include "plan/search.h"
 #include "sql/array.h"
 #include "sql/codec.h"
 
@@ -397,10 +399,23 @@ static struct status *bind_fragment(struct run *r, struct arena *a, const struct
     return NULL;
 }
 
+static void count_scan(struct router *r, const struct scan *s, const struct search *search)
+{
+    if (search == NULL) {
+        usage_scan(r, s->table, s->nkeys > 0 || s->is_ordered ? s->index : NULL);
+    } else if (search->nparts == 0) {
+        usage_scan(r, s->table, search->index);
+    }
+    for (int i = 0; search != NULL && i < search->nparts; i++) {
+        count_scan(r, s, search->parts[i]);
+    }
+}
+
 /* The template with its spans, and with values for all that is known by now. */
 static struct status *fragment_of(struct run *r, struct arena *a, const struct scan *s,
                                   const struct span_list *spans, struct fragment **out)
 {
+    count_scan(r->x->env.router, s, s->search);
     struct fragment *fr = arena_alloc(a, sizeof(*fr));
     *fr = s->fragment;
     fr->nspans = spans->n;

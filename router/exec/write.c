@@ -16,6 +16,7 @@
 #include "base/turn.h"
 #include "base/version.h"
 #include "exclusion.h"
+#include "observe/usage.h"
 #include "policies.h"
 #include "router/router.h"
 #include "routing.h"
@@ -495,6 +496,7 @@ struct status *write_insert(struct writer *w, struct datum *row)
         TRY(st);
         TRY(put_entry(w, &t->indexes[i], key, pk, row));
     }
+    usage_write(w->r->x->env.router, t->table, PLAN_INSERT, 1);
     return foreign_parents(w, NULL, row);
 }
 
@@ -523,6 +525,7 @@ struct status *write_delete(struct writer *w, struct datum *old)
         op->op.lock = LOCK_UPDATE;
         op->op.is_moved = i == 0 && w->moved_row != NULL;
     }
+    usage_write(w->r->x->env.router, t->table, PLAN_DELETE, 1);
     return foreign_children(w, old, NULL);
 }
 
@@ -594,6 +597,7 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
             TRY(update_entry(w, &t->indexes[i], old, new_row, pk, moves));
         }
     }
+    usage_write(w->r->x->env.router, t->table, PLAN_UPDATE, 1);
     TRY(foreign_parents(w, old, new_row));
     return foreign_children(w, old, new_row);
 }

@@ -33,7 +33,14 @@ struct status *pgwire_create(struct router *r, const char *host, uint16_t port, 
     pg->m_malformed = metric_counter("sherd_pg_malformed_total", NULL,
                                      "PostgreSQL connections ended for a protocol violation");
     struct status *st = tcp_listen(pg->loop, host, port, on_accept, pg, &pg->listener);
+    if (st == NULL && router_config(r)->socket_dir != NULL) {
+        char *path = mem_printf("%s/.s.PGSQL.%u", router_config(r)->socket_dir, pgwire_port(pg));
+        st = tcp_listen_local(pg->loop, path, on_accept, pg, &pg->local_listener);
+        st = st != NULL ? status_wrap(st, "sql.socket_dir") : NULL;
+        mem_free(path);
+    }
     if (st != NULL) {
+        tcp_listener_close(pg->listener);
         mem_free(pg);
         return st;
     }
@@ -53,6 +60,7 @@ void pgwire_destroy(struct fiber *f, struct pgwire *pg)
     }
     pg->is_closing = true;
     tcp_listener_close(pg->listener);
+    tcp_listener_close(pg->local_listener);
     LIST_FOREACH_SAFE(it, tmp, &pg->conns)
     {
         conn_terminate(LIST_ITEM(it, struct conn, link),

@@ -28,7 +28,7 @@
 struct pgwire {
     struct router *router;
     struct loop *loop;
-    struct tcp_listener *listener;
+    struct tcp_listener *listener, *local_listener;
     struct list conns;
     uint32_t conn_count;
     size_t message_limit; /* bytes */

@@ -185,15 +185,28 @@ static struct status *open_session(struct fiber *f, struct conn *c)
     return NULL;
 }
 
+static struct login login_of(const struct conn *c)
+{
+    const struct tls_facts *tls = tcp_tls(c->tcp);
+    return (struct login){c->startup->user, c->startup->database, tcp_peer(c->tcp),
+                          tls != NULL ? tls->peer : NULL};
+}
+
+/* Takes st, which ends the connection. */
+static void conclude(struct conn *c, struct status *st)
+{
+    struct login l = login_of(c);
+    login_ended(c->pg->router, &l, "sql", c->session, st);
+    if (st != NULL) {
+        conn_fatal(c, st);
+    }
+}
+
 /* Who the client is has been established. */
 static void login(struct fiber *f, struct conn *c)
 {
-    struct status *st = open_session(f, c);
-    if (st != NULL) {
-        conn_fatal(c, st);
-        return;
-    }
-    if (c->is_ending) { /* shut down, or the login took too long */
+    conclude(c, open_session(f, c));
+    if (c->is_ending) { /* refused, shut down, or the login took too long */
         return;
     }
     put_auth(&c->out, AUTH_OK, slice_make(NULL, 0));
@@ -213,13 +226,6 @@ static void login(struct fiber *f, struct conn *c)
 }
 
 /* ---- SCRAM ---- */
-
-static struct login login_of(const struct conn *c)
-{
-    const struct tls_facts *tls = tcp_tls(c->tcp);
-    return (struct login){c->startup->user, c->startup->database, tcp_peer(c->tcp),
-                          tls != NULL ? tls->peer : NULL};
-}
 
 static struct slice binding_of(const struct conn *c)
 {
@@ -241,12 +247,13 @@ static void authenticate(struct fiber *f, struct conn *c)
     struct login l = login_of(c);
     char *verifier = NULL;
     struct status *st =
-        router_config(c->pg->router)->tls != NULL && tcp_tls(c->tcp) == NULL
+        router_config(c->pg->router)->tls != NULL && tcp_tls(c->tcp) == NULL &&
+                strcmp(l.client, TCP_LOCAL) != 0
             ? status_hint(status_sql(DENIED, "28000", "connections without SSL/TLS are refused"),
                           "Connect with sslmode=verify-full and sslrootcert=ca.crt.")
             : login_begin(f, c->pg->router, &l, &verifier);
     if (st != NULL) {
-        conn_fatal(c, st);
+        conclude(c, st);
     } else if (verifier != NULL) {
         ask_password(c, verifier);
     } else {
@@ -283,14 +290,14 @@ static struct status *first_round(struct conn *c, struct slice body)
 static void password_message(struct fiber *f, struct conn *c, const struct message *m)
 {
     if (m->type != 'p') {
-        conn_fatal(c, status_sql(INVALID, "08P01", "expected SASL response, got message type %d",
-                                 m->type));
+        conclude(c, status_sql(INVALID, "08P01", "expected SASL response, got message type %d",
+                               m->type));
         return;
     }
     if (!c->startup->has_first) {
         struct status *st = first_round(c, m->body);
         if (st != NULL) {
-            conn_fatal(c, st);
+            conclude(c, st);
         }
         return;
     }
@@ -303,7 +310,7 @@ static void password_message(struct fiber *f, struct conn *c, const struct messa
         put_auth(&c->out, AUTH_SASL_FINAL, buf_slice(&answer));
         login(f, c);
     } else {
-        conn_fatal(c, st);
+        conclude(c, st);
     }
     buf_deinit(&answer);
 }

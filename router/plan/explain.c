@@ -23,6 +23,8 @@ struct explain {
     struct arena *a;
     struct buf out;
     uint64_t total_ns;
+    bool is_unbound; /* without parameters: nothing can be computed */
+    bool is_brief;
 };
 
 static void line(struct explain *x, int depth, const char *fmt, ...)
@@ -231,7 +233,7 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
         line(x, depth, "Columns: %.*s", (int)b.len, b.len > 0 ? (char *)b.data : "");
         buf_clear(&b);
     }
-    if (outer == NULL) {
+    if (outer == NULL && !x->is_unbound) {
         spans(x, s, depth);
     }
     buf_deinit(&b);
@@ -372,8 +374,8 @@ static void node(struct explain *x, const struct pnode *n, const struct pnode *o
 static void leaves(struct explain *x, const struct append *all, const struct pnode *outer,
                    int depth)
 {
-    bool *wanted;
-    bool is_unknown = status_consume(append_foresee(x->r, x->a, all, &wanted));
+    bool *wanted = ARENA_ARRAY(x->a, bool, all->tree->nleaves + 1);
+    bool is_unknown = x->is_unbound || status_consume(append_foresee(x->r, x->a, all, &wanted));
     int n = all->tree->nleaves, removed = 0;
     for (int i = 0; i < n; i++) {
         wanted[i] = x->r->stats != NULL ? x->r->stats[all->inputs[i].node->id].loops > 0
@@ -411,7 +413,9 @@ static void node(struct explain *x, const struct pnode *n, const struct pnode *o
     line(x, depth, "%.*s", (int)b.len, (char *)b.data);
     buf_deinit(&b);
     int inner = depth + (is_root ? 2 : 6);
-    details(x, n, outer, inner);
+    if (!x->is_brief) {
+        details(x, n, outer, inner);
+    }
     if (n->kind == P_APPEND) {
         leaves(x, n->append, outer, inner);
     }
@@ -560,4 +564,22 @@ struct status *explain_open(struct fiber *f, const struct plan *p, struct exec *
     }
     buf_deinit(&e.out);
     return NULL;
+}
+
+void plan_describe(const struct plan *p, const struct type_io *io, bool with_details,
+                   struct buf *out)
+{
+    const struct plan options = {.explain_costs = true};
+    struct run r = {.eval.io = io};
+    struct explain e = {.p = p->inner != NULL ? p->inner : p,
+                        .outer = &options,
+                        .r = &r,
+                        .a = arena_create(0),
+                        .out = *out,
+                        .is_unbound = true,
+                        .is_brief = !with_details};
+    whole(&e);
+    *out = e.out;
+    out->len--; /* the last newline */
+    arena_destroy(e.a);
 }

@@ -466,6 +466,11 @@ void plan_unref(struct plan *p)
     arena_destroy(p->arena);
 }
 
+uint64_t *plan_query_id(struct plan *p)
+{
+    return &p->query_id;
+}
+
 bool plan_is_for(const struct plan *p, const struct type_io *io)
 {
     return p->io_key == type_io_key(io);

@@ -208,6 +208,7 @@ struct plan {
     uint32_t *path;
     struct plan *inner; /* EXPLAIN */
     bool explain_analyze, explain_verbose, explain_json, explain_costs;
+    uint64_t query_id;
     int nnodes;
     int ndeps;
     struct plan_dep *deps;

@@ -1,5 +1,6 @@
 /* SQL on behalf of a block: variables go in as parameters, rows come back through a sink. */
 #include "values.h"
+#include "observe/watch.h"
 
 #include <stdlib.h>
 
@@ -134,10 +135,12 @@ static struct status *call_run(struct fiber *f, struct pl_frame *fr, struct call
     struct status *st;
     rows_restart(rows, fr->client);
     if (kind == STMT_QUERY) {
+        struct watch w;
+        watch_begin(fr->s, &w, parsed_text(c->parsed, c->i));
         portal_init(&c->portal, fr->s, NULL, c->values, c->n);
         c->portal.replan = call_plan;
         st = call_plan(f, &c->portal);
-        st = st != NULL ? st : portal_run_all(f, &c->portal, &rows->sink);
+        st = watch_end(fr->s, st != NULL ? st : portal_run_all(f, &c->portal, &rows->sink));
     } else {
         st = execute_statement(f, fr->s, parsed_text(c->parsed, c->i), c->parsed, c->i, NULL,
                                &rows->sink);

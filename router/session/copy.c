@@ -12,6 +12,7 @@
 #include "../ddl/schema_txn.h"
 
 #include "base/mem.h"
+#include "observe/watch.h"
 
 #include <stdio.h>
 
@@ -510,6 +511,7 @@ struct status *copy_statement(struct fiber *f, struct session *s, struct parsed 
     if (s->state == STATE_ONE) {
         TRY_GOTO(session_end_implicit(f, s), out);
     }
+    s->activity.watch->rows = x.rows;
     copy_tag(x.rows, tag, sizeof(tag));
     st = sink->complete(f, sink, tag);
 out:

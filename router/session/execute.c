@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/mem.h"
+#include "observe/watch.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -254,9 +255,9 @@ static const char *noop_tag(const PgQuery__Node *n)
     }
 }
 
-struct status *execute_statement(struct fiber *f, struct session *s, struct slice sql,
-                                 struct parsed *p, int i, const struct portal *bound,
-                                 struct sink *sink)
+static struct status *run_by_kind(struct fiber *f, struct session *s, struct slice sql,
+                                  struct parsed *p, int i, const struct portal *bound,
+                                  struct sink *sink)
 {
     if (session_is_failed(s) && !execute_ends_block(p, i)) {
         return execute_failed_block();
@@ -321,6 +322,16 @@ struct status *execute_statement(struct fiber *f, struct session *s, struct slic
         break;
     }
     return ddl_refuse(p, i);
+}
+
+struct status *execute_statement(struct fiber *f, struct session *s, struct slice sql,
+                                 struct parsed *p, int i, const struct portal *bound,
+                                 struct sink *sink)
+{
+    struct watch w;
+    watch_begin(s, &w, sql);
+    struct status *st = watch_parsed(s, p, i);
+    return watch_end(s, st != NULL ? st : run_by_kind(f, s, sql, p, i, bound, sink));
 }
 
 /* ---- shapes: literals lifted out ---- */
@@ -396,7 +407,12 @@ static struct status *run_known(struct fiber *f, struct session *s, struct slice
     *out_done = plan != NULL;
     struct parsed *parsed = NULL;
     struct query_text t = {sql, &parsed, 0};
-    struct status *st = plan != NULL ? run_plan(f, s, plan, params, nparams, &t, sink) : NULL;
+    struct status *st = NULL;
+    if (plan != NULL) {
+        struct watch w;
+        watch_begin(s, &w, sql);
+        st = watch_end(s, run_plan(f, s, plan, params, nparams, &t, sink));
+    }
     parsed_free(parsed);
     arena_destroy(a);
     shape_deinit(&sh);
@@ -418,6 +434,9 @@ void execute_enter(struct fiber *f, struct session *s, struct sink *sink)
     s->identity.hides_values &= s->txn != NULL;
     s->running = f;
     s->sink = sink;
+    if (s->identity.reload_at != 0) {
+        identity_reload(s);
+    }
     session_tell_now(s);
     fiber_cancel_clear(f);
     uint64_t ms = settings_values(s)->statement_timeout_ms;
@@ -435,7 +454,8 @@ void execute_shows(struct session *s, const void *sql, size_t len)
     }
     memcpy(a->query, n > 0 ? sql : "", n);
     a->query[n] = '\0';
-    a->began_us = session_wall_us(s);
+    a->began_us = a->ended_us = session_wall_us(s);
+    a->query_id = 0;
 }
 
 void execute_txn_begins(struct session *s)
@@ -452,7 +472,6 @@ void execute_txn_begins(struct session *s)
 struct status *execute_leave(struct fiber *f, struct session *s, struct status *st)
 {
     s->running = NULL;
-    s->activity.ended_us = session_wall_us(s);
     s->sink = NULL;
     fiber_set_deadline(f, s->outer_deadline);
     identity_censor(s, st);
@@ -490,9 +509,12 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
         }
     }
     struct parsed *p;
-    TRY(parse_sql(f, sql, &p));
+    struct status *st = parse_sql(f, sql, &p);
+    if (st != NULL) {
+        return watch_refused(s, sql, NULL, st);
+    }
     int n = parsed_count(p);
-    struct status *st = n == 0 ? sink->empty(f, sink) : NULL;
+    st = n == 0 ? sink->empty(f, sink) : NULL;
     for (int i = 0; i < n && st == NULL; i++) {
         struct slice text = n == 1 ? sql : parsed_text(p, i);
         session_statement_comes(s, n == 1 ? MOVE_ONE : MOVE_QUERY);

@@ -24,24 +24,47 @@ struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__Ro
                : NULL;
 }
 
-void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1__RoleDesc *role)
+static void take_stored(struct session *s, const struct catalog *c, bool is_again)
 {
-    s->identity.login = role->oid;
     for (int k = 0; k < 4; k++) { /* the most particular last */
         const Sherd__V1__AccessDesc *d =
-            catalog_access(c, (struct access_id){ACL_SETTINGS, k >= 2 ? role->oid : 0, 0,
+            catalog_access(c, (struct access_id){ACL_SETTINGS, k >= 2 ? s->identity.login : 0, 0,
                                                  k % 2 == 1 ? s->database_id : 0});
         for (size_t i = 0; d != NULL && i < d->n_settings; i++) {
             const char *text = d->settings[i];
             size_t len = strcspn(text, "=");
-            struct status *st =
-                session_set(s, slice_make(text, len), slice_str(text + len + (text[len] == '=')));
+            const char *value = text + len + (text[len] == '=');
+            char *name = mem_strndup(text, len);
+            bool is_who = strcmp(name, "role") == 0 || strcmp(name, "session_authorization") == 0;
+            struct status *st = !is_who    ? settings_take_stored(s, name, value)
+                                : is_again ? NULL
+                                           : session_set(s, slice_str(name), slice_str(value));
             if (st != NULL) { /* it must not lock the role out */
-                LOGW("sql", "a setting of role \"%s\" is left out: %s", role->name, st->message);
+                LOGW("sql", "a setting of role \"%s\" is left out: %s", s->user, st->message);
                 status_free(st);
             }
+            mem_free(name);
         }
     }
+}
+
+void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1__RoleDesc *role)
+{
+    s->identity.login = role->oid;
+    take_stored(s, c, false);
+    (void)identity_of(s, c);
+}
+
+void identity_reload(struct session *s)
+{
+    struct catalog *c = catalog_current(s->router->catalog);
+    if (s->state == STATE_IDLE && s->sink != NULL &&
+        meta_revision(s->router->meta) >= s->identity.reload_at) {
+        s->identity.reload_at = 0;
+        settings_forget_stored(s);
+        take_stored(s, c, true);
+    }
+    catalog_unref(c);
 }
 
 /* Who logged in is known by its oid: another role may take its name. */
@@ -82,6 +105,7 @@ const struct session_identity *identity_of(struct session *s, const struct catal
     id->role = is_lost ? ROLE_GONE : role_is_super(r) ? 0 : r->oid;
     snprintf(id->name, sizeof(id->name), "%s", is_lost ? "" : r->name);
     id->refuses_policies = strcmp(session_setting(s, "row_security"), "off") == 0;
+    id->current = is_lost ? id->login : r->oid;
     id->drawn = 0;
     id->revision = catalog_revision(c);
     return id;
@@ -270,16 +294,16 @@ struct status *identity_may_call(struct session *s, const char *function, uint64
 
 /* ---- other sessions, errors ---- */
 
-struct status *identity_may_signal(struct session *s, const struct session *other, bool is_cancel)
+struct status *identity_may_signal(struct session *s, uint32_t other, bool is_cancel)
 {
     struct catalog *c = session_catalog(s);
-    bool is_super = role_is_super(catalog_role_by_id(c, other->identity.login));
+    bool is_super = role_is_super(catalog_role_by_id(c, other));
     catalog_unref(c);
     if (is_super && !identity_is_super(s)) {
         return status_sql(DENIED, "42501", "must be a superuser to %s",
                           is_cancel ? "cancel superuser query" : "terminate superuser process");
     }
-    return identity_is(s, other->identity.login, MEMBER_INHERITS) ||
+    return identity_is(s, other, MEMBER_INHERITS) ||
                    identity_is(s, ROLE_SIGNAL_BACKEND, MEMBER_INHERITS)
                ? NULL
                : status_sql(DENIED, "42501",
@@ -287,9 +311,9 @@ struct status *identity_may_signal(struct session *s, const struct session *othe
                             is_cancel ? "query is being canceled" : "process is being terminated");
 }
 
-bool identity_may_watch(struct session *s, const struct session *other)
+bool identity_may_watch(struct session *s, uint32_t other)
 {
-    return identity_is(s, other->identity.login, MEMBER_INHERITS) ||
+    return identity_is(s, other, MEMBER_INHERITS) ||
            identity_is(s, ROLE_READ_ALL_STATS, MEMBER_INHERITS);
 }
 

@@ -22,6 +22,8 @@ struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__Ro
                                     const Sherd__V1__DatabaseDesc *db) STATUS_MUST_CHECK;
 /* Of a new session: takes what ALTER ROLE and ALTER DATABASE have set. */
 void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1__RoleDesc *role);
+/* After pg_reload_conf(): takes them anew, if it is between two transactions. */
+void identity_reload(struct session *s);
 const struct session_identity *identity_of(struct session *s, const struct catalog *c);
 struct actor identity_actor(struct session *s, const struct catalog *c);
 /* Until it is called with 0, for work that is another's whoever asks. */
@@ -41,10 +43,11 @@ struct status *identity_may_run(struct fiber *f, struct session *s,
 /* function: "nextval", "setval", or one that reads. */
 struct status *identity_may_call(struct session *s, const char *function,
                                  uint64_t sequence) STATUS_MUST_CHECK;
-struct status *identity_may_signal(struct session *s, const struct session *other,
+/* other: the role that has logged in to another session. */
+struct status *identity_may_signal(struct session *s, uint32_t other,
                                    bool is_cancel) STATUS_MUST_CHECK;
 /* Its statement's text, its client's address. */
-bool identity_may_watch(struct session *s, const struct session *other);
+bool identity_may_watch(struct session *s, uint32_t other);
 /* Takes values out of an error that the session may not read. */
 void identity_censor(const struct session *s, struct status *st);
 void identity_after_commit(struct fiber *f, struct session *s);
@@ -52,5 +55,9 @@ void identity_after_commit(struct fiber *f, struct session *s);
 /* settings.c: "name=value" as a SET (PgQuery__VariableSetStmt) would make it, without doing so. */
 struct status *settings_assignment(struct session *s, const void *set, struct arena *a,
                                    char **out) STATUS_MUST_CHECK;
+/* Stored settings lie below all that the client has set itself. */
+void settings_forget_stored(struct session *s);
+struct status *settings_take_stored(struct session *s, const char *name,
+                                    const char *value) STATUS_MUST_CHECK;
 
 #endif

@@ -21,6 +21,7 @@
 #include "../exec/exec.h"
 
 #include "base/mem.h"
+#include "observe/watch.h"
 
 #include <string.h>
 
@@ -331,6 +332,7 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     struct session *s = p->run.s;
     p->sink = sink;
     p->told_now = 0;
+    watch_portal(p);
     if (p->state == PORTAL_FAILED) {
         return status_sql(INVALID, "55000", "portal \"%s\" cannot be run", p->name);
     }
@@ -350,6 +352,12 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     }
     p->left = max_rows >= 0 ? max_rows : INT64_MAX;
     struct status *st = again_run(f, &p->run);
+    if (s->activity.watch != NULL) {
+        bool is_query = plan_tag(p->plan) == PLAN_SELECT || p->exec.rows_affected == 0;
+        s->activity.watch->rows = !is_query         ? p->exec.rows_affected
+                                  : p->is_in_pieces ? p->told_now
+                                                    : p->run.told.rows;
+    }
     s->replay.under_way = NULL;
     replay_rewind(s, NULL);
     if (st != NULL) {
@@ -625,6 +633,12 @@ struct portal *portal_declare(struct session *s, struct slice name, struct plan 
     return p;
 }
 
+static struct slice portal_text(const struct portal *p)
+{
+    return p->prepared != NULL ? slice_make(p->prepared->sql, p->prepared->sql_len)
+                               : slice_str(p->declared != NULL ? p->declared : "");
+}
+
 static struct status *execute_portal(struct fiber *f, struct session *s, struct portal *p,
                                      int64_t max_rows, struct sink *sink, bool *out_suspended)
 {
@@ -659,7 +673,10 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
     if (p->state == PORTAL_DONE) {
         return sink->complete(f, sink, "SELECT 0");
     }
-    TRY(portal_run(f, p, max_rows > 0 ? max_rows : goes_on ? INT64_MAX : -1, sink));
+    struct watch w;
+    watch_begin(s, &w, portal_text(p));
+    w.is_continued = goes_on;
+    TRY(watch_end(s, portal_run(f, p, max_rows > 0 ? max_rows : goes_on ? INT64_MAX : -1, sink)));
     *out_suspended = p->state != PORTAL_DONE;
     return *out_suspended ? NULL : complete(f, p, sink);
 }
@@ -668,9 +685,8 @@ struct status *session_execute(struct fiber *f, struct session *s, struct portal
                                int64_t max_rows, struct sink *sink, bool *out_suspended)
 {
     execute_enter(f, s, sink);
-    if (p->prepared != NULL) {
-        execute_shows(s, p->prepared->sql, strnlen(p->prepared->sql, sizeof(s->activity.query)));
-    }
+    struct slice text = portal_text(p);
+    execute_shows(s, text.data, text.len);
     return execute_leave(f, s, execute_portal(f, s, p, max_rows, sink, out_suspended));
 }
 

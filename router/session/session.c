@@ -11,9 +11,12 @@
 
 #include "../ddl/schema_txn.h"
 
+#include "base/audit.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "observe/peers.h"
+#include "observe/watch.h"
 #include "sql/datetime.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -67,6 +70,7 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     if (r->session_count >= (int)r->config->sql_connections_max) {
         return status_sql(LIMIT, "53300", "sorry, too many clients already");
     }
+    TRY(audit_admit(r->audit));
     struct catalog *c = catalog_current(r->catalog);
     const Sherd__V1__DatabaseDesc *db = catalog_database(c, o->database);
     const Sherd__V1__RoleDesc *role = catalog_role(c, o->user);
@@ -99,13 +103,14 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
         st = status_sql(LIMIT, "53300", "too many connections for role \"%s\"", role->name);
     }
     if (st != NULL) {
+        LOGW("login", "from %s: %.200s", o->client != NULL ? o->client : "", st->message);
         catalog_unref(c);
         return st;
     }
     struct session *s = MEM_NEW(struct session);
     s->router = r;
     session_work_init(s);
-    s->id = ++r->session_counter;
+    s->id = peers_new_pid(r);
     s->secret = loop_random(r->loop);
     s->user = mem_strndup(o->user.data, o->user.len);
     s->database = mem_strndup(o->database.data, o->database.len);
@@ -135,6 +140,7 @@ void session_close(struct fiber *f, struct session *s)
     if (s == NULL || s->is_lost) {
         return;
     }
+    trail_logout(s);
     portals_free_all(s);
     session_drop_txn(f, s);
     advisory_close(f, s);
@@ -456,6 +462,8 @@ struct status *session_admit(struct fiber *f, struct session *s)
 
 static void txn_is_over(struct session *s, bool committed)
 {
+    trail_txn_end(s, "rolled back"); /* a commit has told already */
+    s->activity.txn_number++;
     s->block_has_query = false;
     s->has_modes = false;
     s->txn_since_ns = 0;
@@ -508,7 +516,14 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
 static struct status *commit(struct fiber *f, struct session *s)
 {
     struct attempt a = {.s = s, .step = commit_step, .rungs = 1U << AGAIN_REPLAY};
-    return s->txn != NULL ? again_run(f, &a) : NULL;
+    if (s->txn == NULL) {
+        return NULL;
+    }
+    struct status *st = again_run(f, &a);
+    if (st == NULL || st->code == STATUS_UNKNOWN_OUTCOME) {
+        trail_txn_end(s, st == NULL ? "committed" : "unknown");
+    }
+    return st;
 }
 
 struct status *session_end_implicit(struct fiber *f, struct session *s)

@@ -24,10 +24,11 @@
 #define SHOW_COLUMNS_MAX 3
 
 struct session_setting {
-    char *name;  /* lower case */
-    char *value; /* NULL = the default */
-    char *kept;  /* what it is after a commit: `value`, but for SET LOCAL */
-    char *start; /* what the connection asked for */
+    char *name;     /* lower case */
+    char *value;    /* NULL = the default */
+    char *kept;     /* what it is after a commit: `value`, but for SET LOCAL */
+    char *start;    /* what the connection asked for */
+    bool is_stored; /* or what ALTER SYSTEM, DATABASE or ROLE did */
     UT_hash_handle hh;
 };
 
@@ -39,6 +40,7 @@ struct setting_undo { /* what a setting was before a SET of the transaction */
 struct prepared {
     char *name;
     char *sql;
+    size_t sql_len;
     struct parsed *parsed;
     struct plan *plan;    /* NULL: a statement that is not planned */
     struct plan *fetched; /* FETCH, EXECUTE: the plan whose rows they give */
@@ -261,6 +263,8 @@ struct session_values { /* settings that each statement looks at, as they are me
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum notices notices;          /* client_min_messages */
     struct session_modes defaults; /* of transactions */
+    uint64_t slow_us;              /* log_min_duration_statement; UINT64_MAX: off */
+    unsigned audited;              /* log_statement, as AUDIT_... */
     uint64_t lock_timeout_ms, statement_timeout_ms, transaction_timeout_ms, idle_session_timeout_ms,
         idle_in_transaction_ms;
 };
@@ -290,7 +294,9 @@ struct session_identity { /* identity.c */
     uint32_t deputy;      /* oid of whom the running statement acts as instead; or 0 */
     uint64_t revision;    /* of the catalog that the next ones were read from; 0: to be read */
     uint32_t role;        /* as in struct plan_env */
+    uint32_t current;     /* oid of current_user */
     char name[64];        /* current_user */
+    uint64_t reload_at;   /* revision from which on stored settings are to be read again; or 0 */
     bool refuses_policies;
     uint64_t drawn;     /* a sequence that it may draw from */
     struct buf written; /* ids of the tables that the running statement may write */
@@ -298,10 +304,15 @@ struct session_identity { /* identity.c */
     bool takes_rights;  /* its transaction takes some from somebody */
 };
 
-struct session_activity { /* for pg_stat_activity */
+struct session_activity { /* for observe/ */
     int64_t connected_us;
     int64_t began_us, ended_us; /* of the last statement */
-    char query[1024];           /* how it begins */
+    struct watch *watch;        /* of the innermost statement that runs; or NULL */
+    uint64_t query_id, txn_number;
+    bool is_txn_audited; /* the audit log is to hear how its transaction ends */
+    bool is_txn_notable; /* and that is no routine line */
+    bool is_asleep;
+    char query[1024]; /* how it begins */
 };
 
 struct session {

@@ -8,6 +8,7 @@
 #include "identity.h"
 #include "setting_rows.h"
 
+#include "base/audit.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "sql/search.h"
@@ -20,10 +21,13 @@
 #include <string.h>
 #include <strings.h>
 
-/* Only a superuser may switch foreign keys off. */
+/* Only a superuser may switch foreign keys off, or choose what is logged. */
 static struct status *may_set(struct session *s, const char *name)
 {
-    return strcasecmp(name, "session_replication_role") != 0 || identity_is_super(s)
+    bool is_guarded = strcasecmp(name, "session_replication_role") == 0 ||
+                      strcasecmp(name, "log_statement") == 0 ||
+                      strcasecmp(name, "log_min_duration_statement") == 0;
+    return !is_guarded || identity_is_super(s)
                ? NULL
                : status_new(DENIED, "permission denied to set parameter \"%s\"", name);
 }
@@ -209,6 +213,8 @@ const struct session_values *settings_values(struct session *s)
 {
     struct session_values *v = &s->values;
     if (!v->is_known) {
+        const char *logged = session_setting(s, "log_statement");
+        bool logs_slow = session_setting(s, "log_min_duration_statement")[0] != '-';
         read_encoding(s);
         *v = (struct session_values){
             .is_known = true,
@@ -220,6 +226,10 @@ const struct session_values *settings_values(struct session *s)
             .defaults = {.isolation = isolation_of(s, "default_transaction_isolation"),
                          .read_only = is_on(s, "default_transaction_read_only"),
                          .deferrable = is_on(s, "default_transaction_deferrable")},
+            .slow_us = logs_slow ? settings_ms(s, "log_min_duration_statement") * 1000 : UINT64_MAX,
+            .audited = strcmp(logged, "all") == 0   ? AUDIT_ALL
+                       : strcmp(logged, "mod") == 0 ? AUDIT_WRITE
+                                                    : 0,
             .lock_timeout_ms = settings_ms(s, "lock_timeout"),
             .statement_timeout_ms = settings_ms(s, "statement_timeout"),
             .transaction_timeout_ms = settings_ms(s, "transaction_timeout"),
@@ -414,6 +424,7 @@ struct status *session_set(struct session *s, struct slice name, struct slice va
         struct session_setting *known = setting_of(s, n);
         mem_free(known->start);
         known->start = copy_value(known->value);
+        known->is_stored = false;
     }
     mem_free(n);
     mem_free(v);
@@ -719,4 +730,45 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
     default:
         return status_new(UNSUPPORTED, "this form of SET is not supported");
     }
+}
+
+/* ---- stored ones ---- */
+
+/* What RESET gives from now on; and what holds, unless a SET has changed it. Takes the value. */
+static void restart_from(struct session *s, struct session_setting *v, char *value)
+{
+    bool follows = is_same(v->value, v->start);
+    mem_free(v->start);
+    v->start = value;
+    v->is_stored = value != NULL;
+    if (follows) {
+        mem_free(v->value);
+        mem_free(v->kept);
+        v->value = copy_value(value);
+        v->kept = copy_value(value);
+        changed(s, v->name);
+    }
+}
+
+void settings_forget_stored(struct session *s)
+{
+    for (struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        if (v->is_stored) {
+            restart_from(s, v, NULL);
+        }
+    }
+}
+
+struct status *settings_take_stored(struct session *s, const char *name, const char *value)
+{
+    const struct setting_def *d = setting_find(name);
+    char *checked = NULL;
+    TRY(d != NULL ? setting_check(d, name, value, session_setting(s, name), &checked)
+                  : check_name(name));
+    struct session_setting *v = setting_of(s, name);
+    if (v->start == NULL || v->is_stored) {
+        restart_from(s, v, copy_value(d != NULL ? checked : value));
+    }
+    mem_free(checked);
+    return NULL;
 }

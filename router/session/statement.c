@@ -6,6 +6,7 @@
 #include "session_internal.h"
 
 #include "base/mem.h"
+#include "observe/watch.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -137,6 +138,7 @@ static struct prepared *prepared_new(struct slice name, struct slice sql, const 
     p->refs = 1;
     p->name = mem_strndup(name.data, name.len);
     p->sql = mem_strndup(sql.data, sql.len);
+    p->sql_len = sql.len;
     p->nparams = ntypes;
     p->param_types = mem_alloc(sizeof(type_oid) * (size_t)(ntypes + 1));
     for (int i = 0; i < ntypes; i++) {
@@ -191,6 +193,7 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
     HASH_ADD_KEYPTR(hh, s->prepared, p->name, name.len, p);
     return NULL;
 out:
+    st = watch_refused(s, sql, p->parsed, st);
     prepared_unref(p);
     return st;
 }

@@ -13,57 +13,10 @@
 #include "base/account.h"
 #include "base/log.h"
 #include "base/mem.h"
-
-#include <ctype.h>
+#include "observe/redact.h"
 
 #define OUTCOME_PATIENCE_MS 10000
 #define LOGGED_TEXT_MAX 1000
-
-/* Behind a quoted string, dollar-quoted text or number that begins at p; p itself when none does. */
-static const uint8_t *literal_end(const uint8_t *p, const uint8_t *end, bool in_word)
-{
-    if (*p == '\'') {
-        for (p++; p < end && (*p != '\'' || (p + 1 < end && p[1] == '\'')); p++) {
-            p += *p == '\'';
-        }
-        return p < end ? p + 1 : end;
-    }
-    if (*p == '$' && !in_word) {
-        const uint8_t *tag = memchr(p + 1, '$', (size_t)(end - p - 1));
-        size_t len = tag != NULL ? (size_t)(tag + 1 - p) : 0;
-        if (len > 0 && !isdigit(p[1])) {
-            const uint8_t *close = memmem(tag + 1, (size_t)(end - tag - 1), p, len);
-            return close != NULL ? close + len : end;
-        }
-    }
-    while (!in_word && p < end && (isdigit(*p) || *p == '.')) {
-        p++;
-    }
-    return p;
-}
-
-/* The statement without its data. */
-static char *redacted(struct slice sql)
-{
-    struct buf out = {0};
-    const uint8_t *p = sql.data, *end = p + sql.len;
-    bool in_word = false;
-    while (p < end && out.len < LOGGED_TEXT_MAX) {
-        const uint8_t *next = literal_end(p, end, in_word);
-        if (next > p) {
-            buf_put_u8(&out, '?');
-            p = next;
-            in_word = false;
-            continue;
-        }
-        in_word = isalnum(*p) || *p == '_' || *p == '$' || *p >= 0x80;
-        buf_put_u8(&out, iscntrl(*p) ? ' ' : *p);
-        p++;
-    }
-    buf_put_u8(&out, 0);
-    size_t len;
-    return (char *)buf_take(&out, &len);
-}
 
 /* What the client is told, whose transaction's commit may have been sent. */
 static struct status *outcome_told(struct fiber *f, struct router *r, uint64_t incarnation,
@@ -112,13 +65,13 @@ static void loss_fiber(struct fiber *f, void *arg)
 {
     struct session *s = arg;
     struct router *r = s->router;
-    char *text = redacted(s->text);
+    struct buf text = {0};
+    redact(s->text, LOGGED_TEXT_MAX, &text);
+    buf_put_u8(&text, 0);
     LOGE("router", "a defect has ended session %u of %s; its statement: %s", s->id, s->client,
-         text);
-    mem_free(text);
-    metric_add(metric_counter("sherd_sessions_lost_total", NULL,
-                              "sessions that a defect of the server has ended"),
-               1);
+         (const char *)text.data);
+    buf_deinit(&text);
+    metric_add(r->m_sessions_lost, 1);
     struct status *st = give_back(f, s);
     if (st == NULL) {
         st = status_detail(status_new(INTERNAL, "a defect of the server has ended this session"),
@@ -147,7 +100,8 @@ void session_work_init(struct session *s)
 {
     s->account = account_create(NULL, (size_t)s->router->config->session_memory_mb << 20);
     account_on_defect(s->account, on_defect, s);
-    s->activity.connected_us = session_wall_us(s);
+    s->activity.connected_us = s->activity.ended_us = session_wall_us(s);
+    s->activity.txn_number = 1;
 }
 
 void session_on_lost(struct session *s, void (*fn)(struct fiber *f, void *ctx, struct status *st),

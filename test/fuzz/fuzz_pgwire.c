@@ -44,6 +44,13 @@ struct status *tcp_listen(struct loop *l, const char *host, uint16_t port,
     return NULL;
 }
 
+struct status *tcp_listen_local(struct loop *l, const char *path,
+                                void (*accepted)(void *ctx, struct tcp *stream), void *ctx,
+                                struct tcp_listener **out)
+{
+    return tcp_listen(l, path, 0, accepted, ctx, out);
+}
+
 uint16_t tcp_listener_port(const struct tcp_listener *tl)
 {
     (void)tl;

@@ -97,8 +97,8 @@ class Secure(Cluster):
     def context(self):
         return ssl.create_default_context(cafile=f"{self.certs}/ca.crt")
 
-    def health(self):
-        return urllib.request.urlopen(f"https://127.0.0.1:{self.port + 3}/metrics", context=self.context(), timeout=20).read().decode()
+    def health(self, node=1):
+        return urllib.request.urlopen(f"https://127.0.0.1:{self.sql_port(node) + 3}/metrics", context=self.context(), timeout=20).read().decode()
 
 
 def every_port(c):

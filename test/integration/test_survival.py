@@ -139,7 +139,7 @@ def a_defect_ends_its_session():
         expect(s.metric("sherd_txn_open") == 0, "a transaction is still open")
         with open(os.path.join(s.dir, "log", "error.log")) as f:
             log = f.read()
-        expect("planted by a test" in log and "its statement: SELECT v, ?, ? FROM t" in log, log[-2000:])
+        expect("planted by a test" in log and "its statement: SELECT v, $1, $2 FROM t" in log, log[-2000:])
         expect("secret" not in log, "the log has the client's data")
         plant(s, "exec.open=fail:1")
         have = subprocess.run([os.path.join(BIN, "sherd"), "sql", "-p", str(s.ports["grpc"]), "-c", "SELECT v FROM t"],

@@ -39,7 +39,11 @@ struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16
 /* Runs before every handler; an error is the call's answer. Node streams judge for themselves. */
 typedef struct status *(*grpc_guard)(struct fiber *f, const struct rpc_context *caller,
                                      const char *full_method, const void *request, void *ctx);
-void grpc_front_guard(struct grpc_front *g, grpc_guard guard, void *ctx);
+/* Hears how each of those calls has ended. */
+typedef void (*grpc_witness)(const struct rpc_context *caller, const char *full_method,
+                             const void *request, const struct status *outcome,
+                             uint64_t duration_ns, void *ctx);
+void grpc_front_guard(struct grpc_front *g, grpc_guard guard, grpc_witness witness, void *ctx);
 uint16_t grpc_front_port(const struct grpc_front *g);
 /* full_method: "/sherd.v1.Sql/Execute". Before grpc_front_start(). */
 void grpc_front_unary(struct grpc_front *g, const char *full_method,

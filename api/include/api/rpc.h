@@ -66,7 +66,8 @@ struct rpc_node;
     X(COORDINATOR_WAITS, 52, waits_request, waits_reply)                                           \
     X(COORDINATOR_USERS, 53, users_request, users_reply)                                           \
     X(COORDINATOR_ADVISORY, 54, advisory_news, empty)                                              \
-    X(COORDINATOR_NOTIFIED, 55, notified_request, empty)
+    X(COORDINATOR_NOTIFIED, 55, notified_request, empty)                                           \
+    X(COORDINATOR_OBSERVE, 56, observe_request, observe_reply)
 
 enum rpc_method {
 #define X(name, number, request, reply) RPC_##name = number,

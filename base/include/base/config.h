@@ -59,6 +59,8 @@ struct config {
     char *tls_dir;
     struct tls *tls; /* what config_load() has found there; NULL: no TLS */
     bool insecure;
+    struct audit_rules *audit;
+    char *socket_dir;  /* or NULL */
     uint16_t sdk_port; /* 0: none */
     uint32_t heartbeat_ms, election_ms;
     uint32_t replace_after_s; /* a node dead so long: its replicas are made anew elsewhere */

@@ -15,6 +15,8 @@ struct metric;
 /* labels: "role=\"leader\",x=\"y\"" or NULL. */
 struct metric *metric_counter(const char *name, const char *labels, const char *help);
 struct metric *metric_gauge(const char *name, const char *labels, const char *help);
+/* Set in milliseconds, shown in seconds. */
+struct metric *metric_gauge_ms(const char *name, const char *help);
 /* Microsecond latencies in powers of two, 1 us to 64 s. */
 struct metric *metric_histogram(const char *name, const char *labels, const char *help);
 

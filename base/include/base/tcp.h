@@ -15,7 +15,16 @@
 struct tcp_listener;
 struct tcp;
 
-/* host: numeric address. port 0 = any free one (tcp_listener_port tells). A port in use is INVALID
+/* Of an address or a name to listen on. It may block: for the start. */
+struct sockaddr_storage;
+struct status *tcp_resolve(const char *host, uint16_t port,
+                           struct sockaddr_storage *out) STATUS_MUST_CHECK;
+/* On a Unix socket that everybody who reaches its folder may use. Its streams' peer is TCP_LOCAL. */
+#define TCP_LOCAL "[local]"
+struct status *tcp_listen_local(struct loop *l, const char *path,
+                                void (*on_accept)(void *ctx, struct tcp *stream), void *ctx,
+                                struct tcp_listener **out_listener) STATUS_MUST_CHECK;
+/* port 0 = any free one (tcp_listener_port tells). A port in use is INVALID
  * with address, port and a hint. on_accept owns the stream. */
 struct status *tcp_listen(struct loop *l, const char *host, uint16_t port,
                           void (*on_accept)(void *ctx, struct tcp *stream), void *ctx,

@@ -200,6 +200,11 @@ int plan_deps(const struct plan *p, const struct plan_dep **out);
 /* Name of a table that took its present form after that timestamp; NULL: none. Lives as long as p.
  */
 const char *plan_changed_after(const struct plan *p, uint64_t timestamp);
+/* Where who runs it first notes its id in pg_stat_statements; 0 until then. */
+uint64_t *plan_query_id(struct plan *p);
+/* As EXPLAIN, but for what depends on parameters. The details hold constants. */
+void plan_describe(const struct plan *p, const struct type_io *io, bool with_details,
+                   struct buf *out);
 enum plan_tag plan_tag(const struct plan *p);
 bool plan_is_read_only(const struct plan *p); /* no writes and no row locks */
 bool plan_notifies(const struct plan *p);     /* it calls pg_notify() */

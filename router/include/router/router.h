@@ -16,6 +16,7 @@ struct router_options {
     uint64_t node_id;
     uint64_t incarnation;        /* names this process's transactions; from the join reply */
     const struct config *config; /* borrowed */
+    struct audit *audit;         /* borrowed; NULL: no audit log */
 };
 struct status *router_create(struct fiber *f, const struct router_options *o,
                              struct router **out) STATUS_MUST_CHECK;
@@ -43,6 +44,8 @@ void grpc_sql_serve(struct grpc_front *front);
 /* For administration: the caller logs in as it would for SQL, and must be a superuser. */
 struct status *grpc_sql_superuser(struct fiber *f,
                                   const struct rpc_context *caller) STATUS_MUST_CHECK;
+/* Who it says it is, by its metadata or certificate. */
+const char *grpc_caller_name(const struct rpc_context *caller);
 void grpc_sql_shutdown(struct fiber *f);
 
 /* For the parts of router/. */

@@ -282,9 +282,9 @@ static void a_port_in_use_and_a_bad_address_are_named(void **state)
     assert_non_null(strstr(st->message, "127.0.0.1"));
     assert_non_null(st->hint);
     status_free(st);
-    st = tcp_listen(w.loop, "no.such.host", 0, accepted, NULL, &second);
+    st = tcp_listen(w.loop, "no such host", 0, accepted, NULL, &second);
     assert_true(status_is(st, STATUS_INVALID));
-    assert_non_null(strstr(st->message, "no.such.host"));
+    assert_non_null(strstr(st->message, "no such host"));
     status_free(st);
     st = tcp_listen(w.loop, "203.0.113.7", 0, accepted, NULL, &second);
     assert_true(status_is(st, STATUS_INVALID));

@@ -78,6 +78,12 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
     return NULL;
 }
 
+void login_ended(struct router *r, const struct login *l, const char *port, struct session *s,
+                 const struct status *st)
+{
+    (void)r, (void)l, (void)port, (void)s, (void)st;
+}
+
 struct status *login_verdict(struct fiber *f, struct router *r, const struct login *l,
                              bool is_right)
 {

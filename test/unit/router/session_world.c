@@ -10,6 +10,7 @@
 #include "ddl/schema_waits.h"
 #include "ddl/system_internal.h"
 #include "ddl/table_users.h"
+#include "observe/usage.h"
 #include "session/session_internal.h"
 
 #include <stdio.h>
@@ -614,6 +615,7 @@ struct session_world *session_world_create(void)
     r->config = &w->config;
     r->catalog = (struct catalog_cache *)w->catalog;
     r->plans = plan_cache_create();
+    r->usage = usage_create(r->loop);
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
     admission_init(&r->admission, r->loop);
@@ -643,6 +645,7 @@ void session_world_destroy(struct session_world *w)
     run(w, close_fiber);
     fake_fault = NULL;
     admission_deinit(&w->router.admission);
+    usage_destroy(w->router.usage);
     plan_cache_destroy(w->router.plans);
     fake_store_destroy(w->store);
     fake_catalog_destroy(w->catalog);

@@ -1,0 +1,268 @@
+/* See base/audit.h. */
+#include "base/audit.h"
+
+#include "audit_file.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "log_internal.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <time.h>
+
+#define PAUSE_NS 200000000 /* between two batches: Raft needs the disk's syncs more */
+#define NAME_BYTES 512
+#define HURRY_SHARE 8 /* so much of the queue ends a pause */
+
+struct audit {
+    const struct audit_rules *rules; /* the loop's, as is the line */
+    struct buf line;
+    struct audit_file file; /* the thread's */
+    pthread_t thread;
+    struct metric *m_lines, *m_lost, *m_queued;
+
+    pthread_mutex_t lock; /* guards what follows; nothing else is taken under it */
+    pthread_cond_t woken;
+    struct buf queue;
+    _Atomic size_t unwritten_bytes; /* the queue, and what the thread has taken of it */
+    uint64_t lost;                  /* lines that the chain has not been told of */
+    uint64_t rotate_bytes;
+    uint32_t keep;
+    bool is_hurried, is_stopping;
+};
+
+/* ---- the writer ---- */
+
+static void queue_loss(struct audit *a)
+{
+    if (a->lost > 0) {
+        size_t before = a->queue.len;
+        audit_put_event(&a->queue, a->file.node_id, "lost");
+        buf_printf(&a->queue, ",\"lines\":%" PRIu64 "\n", a->lost);
+        a->unwritten_bytes += a->queue.len - before;
+        a->lost = 0;
+    }
+}
+
+/* Gives the lock up meanwhile. False: the disk has refused. */
+static bool write_lines(struct audit *a, struct slice *lines, bool was_well)
+{
+    size_t before = lines->len;
+    a->file.rotate_bytes = a->rotate_bytes;
+    a->file.keep = a->keep;
+    pthread_mutex_unlock(&a->lock);
+    struct status *st = audit_file_append(&a->file, lines);
+    if (st != NULL && was_well) {
+        LOGE("audit", "%s; lines wait in memory", st->message);
+    } else if (st == NULL && !was_well) {
+        LOGI("audit", "the audit log is being written again");
+    }
+    pthread_mutex_lock(&a->lock);
+    a->unwritten_bytes -= before - lines->len;
+    metric_set(a->m_queued, (int64_t)a->unwritten_bytes);
+    return !status_consume(st);
+}
+
+static void rest(struct audit *a, bool is_well)
+{
+    struct timespec until;
+    clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec += (until.tv_nsec + PAUSE_NS) / 1000000000;
+    until.tv_nsec = (until.tv_nsec + PAUSE_NS) % 1000000000;
+    while (!a->is_stopping && !(is_well && a->is_hurried) &&
+           pthread_cond_timedwait(&a->woken, &a->lock, &until) == 0) {
+    }
+}
+
+static void *writer_main(void *arg)
+{
+    struct audit *a = arg;
+    struct buf taken = {0};
+    struct slice left = {0};
+    bool is_well = true;
+    pthread_mutex_lock(&a->lock);
+    for (;;) {
+        if (left.len == 0) {
+            buf_deinit(&taken);
+            while (a->queue.len == 0 && a->lost == 0 && !a->is_stopping) {
+                pthread_cond_wait(&a->woken, &a->lock);
+            }
+            queue_loss(a);
+            taken = a->queue;
+            left = buf_slice(&taken);
+            a->queue = (struct buf){0};
+            a->is_hurried = false;
+        }
+        is_well = left.len > 0 && write_lines(a, &left, is_well);
+        if (a->is_stopping && !is_well) {
+            break;
+        }
+        rest(a, is_well);
+    }
+    pthread_mutex_unlock(&a->lock);
+    buf_deinit(&taken);
+    return NULL;
+}
+
+struct audit *audit_create(const char *dir, uint64_t node_id, const struct audit_rules *rules)
+{
+    struct audit *a = MEM_NEW(struct audit);
+    a->rules = rules;
+    a->file = (struct audit_file){.path = mem_printf("%s/audit.log", dir), .node_id = node_id};
+    a->m_lines = metric_counter("sherd_audit_lines_total", NULL, "Lines queued for the audit log");
+    a->m_lost = metric_counter("sherd_audit_lines_lost_total", NULL,
+                               "Audit lines dropped because the queue was full");
+    a->m_queued = metric_gauge("sherd_audit_queued_bytes", NULL, "Audit lines not yet on disk");
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&a->woken, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    pthread_mutex_init(&a->lock, NULL);
+    int error = pthread_create(&a->thread, NULL, writer_main, a);
+    ASSERT_MSG(error == 0, "no thread for the audit log: %s", strerror(error));
+    (void)pthread_setname_np(a->thread, "audit");
+    return a;
+}
+
+void audit_destroy(struct audit *a)
+{
+    if (a == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&a->lock);
+    a->is_stopping = true;
+    pthread_cond_signal(&a->woken);
+    pthread_mutex_unlock(&a->lock);
+    pthread_join(a->thread, NULL);
+    if (a->unwritten_bytes > 0) {
+        LOGE("audit", "%zu bytes of the audit log are lost", (size_t)a->unwritten_bytes);
+    }
+    pthread_cond_destroy(&a->woken);
+    pthread_mutex_destroy(&a->lock);
+    buf_deinit(&a->queue);
+    buf_deinit(&a->line);
+    mem_free(a->file.path);
+    mem_free(a);
+}
+
+/* ---- a line ---- */
+
+bool audit_begin(struct audit *a, const char *event)
+{
+    if (a == NULL || a->rules->is_off) {
+        return false;
+    }
+    buf_clear(&a->line);
+    audit_put_event(&a->line, a->file.node_id, event);
+    return true;
+}
+
+static void put_key(struct buf *b, const char *key)
+{
+    size_t len = strlen(key);
+    uint8_t *p = buf_extend(b, len + 4);
+    p[0] = ',';
+    p[1] = p[len + 2] = '"';
+    p[len + 3] = ':';
+    memcpy(p + 2, slice_str(key).data, len);
+}
+
+void audit_text(struct audit *a, const char *key, struct slice text)
+{
+    struct buf *b = &a->line;
+    size_t len = text.len < AUDIT_TEXT_MAX ? text.len : AUDIT_TEXT_MAX, done = 0;
+    put_key(b, key);
+    buf_put_u8(b, '"');
+    for (size_t i = 0; i < len;) {
+        uint8_t c = text.data[i];
+        size_t plain = c >= 0x80 ? log_character_size(text.data + i, len - i)
+                                 : c >= ' ' && c != '"' && c != '\\';
+        if (plain > 0) {
+            i += plain;
+            continue;
+        }
+        buf_put(b, text.data + done, i - done);
+        if (c == '"' || c == '\\' || c == '\n') {
+            buf_put_u8(b, '\\');
+            buf_put_u8(b, c == '\n' ? 'n' : c);
+        } else {
+            buf_printf(b, "\\u%04x", c >= 0x80 ? 0xFFFDu : c);
+        }
+        done = ++i;
+    }
+    if (done < len) {
+        buf_put(b, text.data + done, len - done);
+    }
+    buf_put_u8(b, '"');
+}
+
+void audit_name(struct audit *a, const char *key, const char *name)
+{
+    if (name != NULL) {
+        audit_text(a, key, slice_make(name, strnlen(name, NAME_BYTES)));
+    }
+}
+
+void audit_number(struct audit *a, const char *key, uint64_t n)
+{
+    char digits[20];
+    size_t at = sizeof(digits);
+    do {
+        digits[--at] = (char)('0' + n % 10);
+        n /= 10;
+    } while (n > 0);
+    put_key(&a->line, key);
+    buf_put(&a->line, digits + at, sizeof(digits) - at);
+}
+
+void audit_outcome(struct audit *a, const struct status *st, bool with_message)
+{
+    audit_name(a, "outcome",
+               st == NULL                           ? "ok"
+               : st->code == STATUS_UNKNOWN_OUTCOME ? "unknown"
+                                                    : "failed");
+    if (st != NULL) {
+        audit_name(a, "sqlstate", st->sqlstate);
+        audit_name(a, "error", with_message ? st->message : NULL);
+    }
+}
+
+void audit_end(struct audit *a, bool is_routine)
+{
+    const struct audit_rules *r = a->rules;
+    buf_put_u8(&a->line, '\n');
+    pthread_mutex_lock(&a->lock);
+    bool wakes = a->queue.len == 0 && a->lost == 0;
+    bool fits = a->unwritten_bytes < (is_routine ? r->queue_bytes / 2 : r->queue_bytes);
+    if (fits) {
+        queue_loss(a);
+        buf_put_slice(&a->queue, buf_slice(&a->line));
+        a->unwritten_bytes += a->line.len;
+        metric_set(a->m_queued, (int64_t)a->unwritten_bytes);
+    } else {
+        a->lost++;
+    }
+    if (!a->is_hurried && a->queue.len > r->queue_bytes / HURRY_SHARE) {
+        a->is_hurried = wakes = true;
+    }
+    a->rotate_bytes = r->rotate_bytes;
+    a->keep = r->keep;
+    pthread_mutex_unlock(&a->lock);
+    if (wakes) {
+        pthread_cond_signal(&a->woken);
+    }
+    metric_add(fits ? a->m_lines : a->m_lost, 1);
+}
+
+struct status *audit_admit(struct audit *a)
+{
+    if (a == NULL || !a->rules->refuses || a->unwritten_bytes < a->rules->queue_bytes / 4) {
+        return NULL;
+    }
+    return status_hint(status_sql(LIMIT, "53000", "the audit log of this node is too far behind"),
+                       "Try again, or use another node. The node's error.log may say why.");
+}

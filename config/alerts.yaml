@@ -1,0 +1,111 @@
+# Prometheus rules for a cluster whose nodes are scraped as the job "sherd" (docs/MONITORING.md).
+groups:
+  - name: sherd
+    rules:
+      - alert: SherdNodeNotReady
+        expr: up{job="sherd"} == 0 or sherd_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is down, draining or cut off. See sherd status and its error.log."
+      - alert: SherdNoMetadataLeader
+        expr: max by (job) (sherd_meta_leader) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The metadata group has no leader, so statements fail. Bring a majority of its members back."
+      - alert: SherdDown
+        expr: max by (job) (up{job="sherd"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node answers."
+      - alert: SherdShardsWithoutLeader
+        expr: max by (job) (sherd_shards_leaderless) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} shards cannot be read or written. sherd status names their nodes."
+      - alert: SherdNodesDead
+        expr: max by (job) (sherd_nodes_dead) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} nodes send no heartbeats. Start them, or use sherd node remove."
+      - alert: SherdShardsUnderreplicated
+        expr: max by (job) (sherd_shards_underreplicated) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} shards lack a replica. Add a node if none is left to take it."
+      - alert: SherdReplicaBehind
+        expr: max by (job) (sherd_replica_lag_entries) > 10000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica is {{ $value }} entries behind. See LAG in sherd status."
+      - alert: SherdLowOnSpace
+        expr: sherd_low_on_space == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has less free space than storage.reserve_mb."
+      - alert: SherdDiskFillsUp
+        expr: predict_linear(sherd_disk_free_bytes[6h], 86400) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "At this rate the disk of {{ $labels.instance }} is full within a day."
+      - alert: SherdSlowDisk
+        expr: histogram_quantile(0.99, rate(sherd_raft_log_sync_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Syncs on {{ $labels.instance }} take over 100 ms, and commits wait for them."
+      - alert: SherdMemoryShort
+        expr: sherd_memory_used_bytes / sherd_memory_limit_bytes > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is about to refuse statements. Raise node.memory_mb."
+      - alert: SherdManyErrors
+        expr: rate(sherd_sql_errors_total[5m]) > 1 + 0.05 * rate(sherd_sql_statements_total[5m])
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 5 % of the statements on {{ $labels.instance }} fail."
+      - alert: SherdUnknownOutcomes
+        expr: increase(sherd_txn_unknown_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients of {{ $labels.instance }} were not told whether they had committed."
+      - alert: SherdDefect
+        expr: increase(sherd_sessions_lost_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A defect ended a session on {{ $labels.instance }}. Please report its error.log."
+      - alert: SherdBackupBehind
+        expr: sherd_archive_lag_seconds > 3 * (sherd_archive_interval_seconds > 0)
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "Archive {{ $labels.archive }} has missed three rounds of changes."
+      - alert: SherdBackupFailed
+        expr: increase(sherd_archive_failures_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A backup or restore on {{ $labels.instance }} failed or was cancelled."
+      - alert: SherdCertificateEndsSoon
+        expr: sherd_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} ends within 30 days. Renew it and send SIGHUP."
+      - alert: SherdLoginsRefused
+        expr: increase(sherd_logins_refused_total[10m]) > 50
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses many logins. Its audit.log says whose."
+      - alert: SherdAuditLinesLost
+        expr: increase(sherd_audit_lines_lost_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} drops audit lines. Check the disk of its log.dir."

@@ -1,0 +1,253 @@
+/* pg_stat_statements and the statistics of tables and indexes: the sums over all routers. */
+#include "system_call.h"
+
+#include "observe/peers.h"
+#include "observe/watch.h"
+#include "session/identity.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+static struct status *ask(struct fiber *f, struct exec *x, Sherd__V1__Observe what,
+                          Sherd__V1__ObserveReply *out)
+{
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    q.what = what;
+    q.database = x->env.database_id;
+    return peers_ask(f, x->env.session, &q, x->arena, out);
+}
+
+/* pg_stat_reset(), pg_stat_statements_reset(role, database, query). */
+struct status *call_reset_usage(struct call *c)
+{
+    struct session *s = c->x->env.session;
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    Sherd__V1__ObserveReply reply;
+    if (c->fn->nargs == 0) {
+        q.what = SHERD__V1__OBSERVE__OBSERVE_RELATIONS_RESET;
+        q.database = s->database_id;
+    } else {
+        q.what = SHERD__V1__OBSERVE__OBSERVE_STATEMENTS_RESET;
+        q.role = c->nargs > 0 ? oid_arg(c, 0) : 0;
+        q.database = c->nargs > 1 ? oid_arg(c, 1) : 0;
+        q.query_id = c->nargs > 2 ? (uint64_t)c->args[2].i : 0;
+    }
+    struct status *st =
+        identity_is_super(s)
+            ? peers_ask(c->f, s, &q, c->a, &reply)
+            : status_sql(DENIED, "42501", "permission denied for function %s", c->fn->name);
+    trail_call(s, c->fn->name, 0, st);
+    *c->out = datum_int(0);
+    return st;
+}
+
+/* ---- statements ---- */
+
+static int order(uint64_t a, uint64_t b)
+{
+    return (a > b) - (a < b);
+}
+
+static int by_statement(const void *a, const void *b)
+{
+    const Sherd__V1__StatementUsage *x = *(Sherd__V1__StatementUsage *const *)a,
+                                    *y = *(Sherd__V1__StatementUsage *const *)b;
+    return x->query_id != y->query_id   ? order(x->query_id, y->query_id)
+           : x->role != y->role         ? order(x->role, y->role)
+           : x->database != y->database ? order(x->database, y->database)
+                                        : x->is_nested - y->is_nested;
+}
+
+/* What is not measured is 0, as it is in PostgreSQL with its tracking off. */
+static void put_zeros(struct row_maker *m, int count)
+{
+    for (int i = 0; i < count; i++) {
+        type_oid type = m->table->cols[m->n].type;
+        struct datum zero = type == TYPE_FLOAT8 ? datum_float(0) : datum_int(0);
+        if (type == TYPE_NUMERIC &&
+            status_consume(type_input(m->a, NULL, type, -1, slice_str("0"), &zero))) {
+            zero = DATUM_NULL;
+        }
+        put_datum(m, zero);
+    }
+}
+
+static void put_statement(struct row_maker *m, const Sherd__V1__StatementUsage *v, bool is_shown)
+{
+    double calls = v->calls > 0 ? (double)v->calls : 1, mean = (double)v->total_us / calls;
+    put_oid(m, v->role);
+    put_oid(m, v->database);
+    put_bool(m, !v->is_nested);
+    put_datum(m, is_shown ? datum_int((int64_t)v->query_id) : DATUM_NULL);
+    put_text(m, is_shown ? v->query : "<insufficient privilege>");
+    put_zeros(m, 6); /* planning */
+    put_int(m, (int64_t)v->calls);
+    put_float(m, (double)v->total_us / 1000);
+    put_float(m, (double)v->min_us / 1000);
+    put_float(m, (double)v->max_us / 1000);
+    put_float(m, mean / 1000);
+    put_float(m, sqrt(fmax(v->squares / calls - mean * mean, 0)) / 1000);
+    put_int(m, (int64_t)v->rows);
+    put_zeros(m, m->table->ncols - m->n);
+    row_end(m);
+}
+
+FILL(pg_stat_statements)
+{
+    struct row_maker m;
+    Sherd__V1__ObserveReply all;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_statements");
+    TRY(ask(f, x, SHERD__V1__OBSERVE__OBSERVE_STATEMENTS, &all));
+    Sherd__V1__StatementUsage **v = all.statements;
+    if (all.n_statements > 0) {
+        qsort(v, all.n_statements, sizeof(void *), by_statement);
+    }
+    bool sees_all = identity_is(x->env.session, ROLE_READ_ALL_STATS, MEMBER_INHERITS);
+    for (size_t i = 0; i < all.n_statements; i++) {
+        Sherd__V1__StatementUsage sum = *v[i];
+        while (i + 1 < all.n_statements && by_statement(&v[i], &v[i + 1]) == 0) {
+            i++;
+            sum.calls += v[i]->calls;
+            sum.rows += v[i]->rows;
+            sum.total_us += v[i]->total_us;
+            sum.squares += v[i]->squares;
+            sum.min_us = v[i]->min_us < sum.min_us ? v[i]->min_us : sum.min_us;
+            sum.max_us = v[i]->max_us > sum.max_us ? v[i]->max_us : sum.max_us;
+        }
+        put_statement(&m, &sum, sees_all || sum.role == x->env.session->identity.current);
+    }
+    return NULL;
+}
+
+FILL(pg_stat_statements_info)
+{
+    struct row_maker m;
+    Sherd__V1__ObserveReply all;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_statements_info");
+    TRY(ask(f, x, SHERD__V1__OBSERVE__OBSERVE_STATEMENTS_INFO, &all));
+    put_int(&m, (int64_t)all.evicted);
+    put_datum(&m, datum_int(all.reset_us));
+    row_end(&m);
+    return NULL;
+}
+
+/* ---- tables and indexes ---- */
+
+static int by_oid(const void *a, const void *b)
+{
+    return order((*(Sherd__V1__RelationUsage *const *)a)->oid,
+                 (*(Sherd__V1__RelationUsage *const *)b)->oid);
+}
+
+static struct status *ask_relations(struct fiber *f, struct exec *x, Sherd__V1__ObserveReply *out)
+{
+    TRY(ask(f, x, SHERD__V1__OBSERVE__OBSERVE_RELATIONS, out));
+    if (out->n_relations > 0) {
+        qsort(out->relations, out->n_relations, sizeof(void *), by_oid);
+    }
+    return NULL;
+}
+
+static Sherd__V1__RelationUsage sum_of(const Sherd__V1__ObserveReply *all, uint32_t oid)
+{
+    Sherd__V1__RelationUsage sum = SHERD__V1__RELATION_USAGE__INIT;
+    size_t at = 0;
+    for (size_t end = all->n_relations; at < end;) {
+        size_t middle = at + (end - at) / 2;
+        if (all->relations[middle]->oid < oid) {
+            at = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    for (; at < all->n_relations && all->relations[at]->oid == oid; at++) {
+        sum.scans += all->relations[at]->scans;
+        sum.inserted += all->relations[at]->inserted;
+        sum.updated += all->relations[at]->updated;
+        sum.deleted += all->relations[at]->deleted;
+    }
+    return sum;
+}
+
+static void put_counters(struct row_maker *m, const Sherd__V1__ObserveReply *all,
+                         const Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__RelationUsage own = sum_of(all, t->id);
+    uint64_t by_index = 0;
+    bool has_index = false;
+    for (size_t k = 0; k < t->n_indexes; k++) {
+        if (index_is_visible(t, t->indexes[k])) {
+            by_index += sum_of(all, t->indexes[k]->oid).scans;
+            has_index = true;
+        }
+    }
+    put_int(m, (int64_t)own.scans);
+    put_null(m); /* shards do not tell how many rows they have passed over */
+    put_datum(m, has_index ? datum_int((int64_t)by_index) : DATUM_NULL);
+    put_null(m);
+    put_int(m, (int64_t)own.inserted);
+    put_int(m, (int64_t)own.updated);
+    put_int(m, (int64_t)own.deleted);
+}
+
+/* all NULL: none of its counters is known. */
+static void put_tables(struct row_maker *m, const Sherd__V1__ObserveReply *all)
+{
+    struct table_list l = tables_of(m->c, m->db, m->a);
+    for (int i = 0; i < l.n; i++) {
+        if (!table_has_view(l.v[i])) {
+            put_oid(m, l.v[i]->id);
+            put_text(m, schema_name(m->c, l.v[i]->schema_id));
+            put_text(m, l.v[i]->name);
+            if (all != NULL) {
+                put_counters(m, all, l.v[i]);
+            }
+            put_nulls(m, m->table->ncols - m->n);
+            row_end(m);
+        }
+    }
+}
+
+FILL(stat_tables)
+{
+    struct row_maker m;
+    Sherd__V1__ObserveReply all;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_user_tables");
+    TRY(ask_relations(f, x, &all));
+    put_tables(&m, &all);
+    return NULL;
+}
+
+FILL(statio_tables)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_statio_user_tables");
+    put_tables(&m, NULL);
+    return NULL;
+}
+
+FILL(stat_indexes)
+{
+    struct row_maker m;
+    Sherd__V1__ObserveReply all;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_user_indexes");
+    TRY(ask_relations(f, x, &all));
+    struct table_list l = tables_of(m.c, m.db, m.a);
+    for (int i = 0; i < l.n; i++) {
+        const Sherd__V1__TableDesc *t = l.v[i];
+        for (size_t k = 0; k < t->n_indexes; k++) {
+            if (index_is_visible(t, t->indexes[k])) {
+                put_oid(&m, t->id);
+                put_oid(&m, t->indexes[k]->oid);
+                put_text(&m, schema_name(m.c, t->schema_id));
+                put_text(&m, t->name);
+                put_text(&m, t->indexes[k]->name);
+                put_int(&m, (int64_t)sum_of(&all, t->indexes[k]->oid).scans);
+                put_nulls(&m, 2);
+                row_end(&m);
+            }
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,213 @@
+/* See peers.h. */
+#include "peers.h"
+
+#include "session/session_internal.h"
+#include "txn_internal.h"
+
+#define PIDS_A_NODE 1000000u
+#define PID_NODES 2147u /* as many as fit an integer */
+#define PATIENCE_MS 2000
+
+uint32_t peers_new_pid(struct router *r)
+{
+    for (;;) {
+        uint32_t n = r->session_counter++;
+        uint32_t pid = (uint32_t)(r->node_id % PID_NODES) * PIDS_A_NODE + n % (PIDS_A_NODE - 1) + 1;
+        bool is_taken = false;
+        if (n >= PIDS_A_NODE - 1) { /* they have gone round */
+            r->session_counter = PIDS_A_NODE + n % (PIDS_A_NODE - 1);
+            LIST_FOREACH(it, &r->sessions)
+            {
+                is_taken |= LIST_ITEM(it, struct session, link)->id == pid;
+            }
+        }
+        if (!is_taken) {
+            return pid;
+        }
+    }
+}
+
+/* ---- answering ---- */
+
+static void view_txn(struct arena *a, const struct txn *t, Sherd__V1__SessionView *v)
+{
+    v->txn = t->counter;
+    v->used = ARENA_ARRAY(a, uint32_t, t->use_count + 1);
+    v->written = ARENA_ARRAY(a, uint32_t, t->written_count + 1);
+    for (int i = 0; i < t->use_count; i++) {
+        v->used[v->n_used++] = t->uses[i].id;
+    }
+    for (int i = 0; i < t->written_count; i++) {
+        v->written[v->n_written++] = t->written[i];
+    }
+}
+
+static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
+{
+    const struct session_activity *doing = &s->activity;
+    bool is_idle = s->running == NULL;
+    const char *application = session_setting(s, "application_name");
+    Sherd__V1__SessionView *v = ARENA_NEW(a, Sherd__V1__SessionView);
+    sherd__v1__session_view__init(v);
+    v->pid = s->id;
+    v->database = s->database_id;
+    v->role = s->identity.login;
+    v->database_name = arena_strdup(a, s->database);
+    v->user = arena_strdup(a, s->user);
+    v->application = arena_strndup(a, application, strnlen(application, 63));
+    for (char *c = v->application; *c != '\0'; c++) { /* as PostgreSQL shows it */
+        *c = (char)(*c >= ' ' && *c <= '~' ? *c : '?');
+    }
+    v->client = arena_strdup(a, s->client);
+    v->connected_us = doing->connected_us;
+    v->txn_us = !is_idle || session_in_block(s) ? s->txn_now_us : 0;
+    v->query_us = doing->began_us;
+    v->changed_us = is_idle ? doing->ended_us : doing->began_us;
+    v->state = arena_strdup(a, !is_idle               ? "active"
+                               : session_is_failed(s) ? "idle in transaction (aborted)"
+                               : session_in_block(s)  ? "idle in transaction"
+                                                      : "idle");
+    v->wait_type = arena_strdup(a, is_idle ? "Client" : doing->is_asleep ? "Timeout" : "");
+    v->wait = arena_strdup(a, is_idle ? "ClientRead" : doing->is_asleep ? "PgSleep" : "");
+    v->query_id = doing->query_id;
+    v->query = arena_strdup(a, doing->query);
+    v->node_id = s->router->node_id;
+    v->incarnation = s->router->incarnation;
+    v->txn_number = doing->txn_number;
+    if (s->txn != NULL) {
+        view_txn(a, s->txn, v);
+    }
+    return v;
+}
+
+static void answer_sessions(struct router *r, const Sherd__V1__ObserveRequest *q, struct arena *a,
+                            Sherd__V1__ObserveReply *out)
+{
+    out->sessions = ARENA_ARRAY(a, Sherd__V1__SessionView *, r->session_count + 1);
+    LIST_FOREACH_SAFE(it, next, &r->sessions)
+    {
+        struct session *s = LIST_ITEM(it, struct session, link);
+        if (s->is_lost || (q->pid != 0 && q->pid != s->id) ||
+            (q->database != 0 && q->database != s->database_id) ||
+            (q->connected_us != 0 && q->connected_us != s->activity.connected_us)) {
+            continue;
+        }
+        out->sessions[out->n_sessions++] = view_of(a, s);
+        if (q->pid != 0 && q->what == SHERD__V1__OBSERVE__OBSERVE_TERMINATE) {
+            session_end(s, status_sql(CANCELLED, "57P01",
+                                      "terminating connection due to administrator command"));
+        } else if (q->pid != 0 && q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL &&
+                   s->running != NULL) {
+            fiber_cancel(s->running);
+        }
+    }
+}
+
+/* Privileges have been checked by the router that asks. */
+static struct status *answer(struct fiber *f, struct rpc_context *ctx, const void *request,
+                             void **out_reply, void *router)
+{
+    (void)f;
+    const Sherd__V1__ObserveRequest *q = request;
+    Sherd__V1__ObserveReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__ObserveReply);
+    sherd__v1__observe_reply__init(reply);
+    if (q->what <= SHERD__V1__OBSERVE__OBSERVE_TERMINATE) {
+        answer_sessions(router, q, ctx->arena, reply);
+    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELOAD) {
+        LIST_FOREACH(it, &((struct router *)router)->sessions)
+        {
+            LIST_ITEM(it, struct session, link)->identity.reload_at = q->revision;
+        }
+    } else {
+        usage_answer(router, q, ctx->arena, reply);
+    }
+    *out_reply = reply;
+    return NULL;
+}
+
+void peers_register(struct router *r)
+{
+    rpc_register(r->rpc, RPC_COORDINATOR_OBSERVE, answer, r, true);
+}
+
+void peers_unregister(struct router *r)
+{
+    rpc_register(r->rpc, RPC_COORDINATOR_OBSERVE, NULL, NULL, false);
+}
+
+/* ---- asking ---- */
+
+/* Two arrays of pointers as one. */
+static void *joined(struct arena *a, const void *first, size_t *count, const void *more,
+                    size_t more_count)
+{
+    void **all = ARENA_ARRAY(a, void *, *count + more_count + 1);
+    if (*count > 0) {
+        memcpy(all, first, sizeof(*all) * *count);
+    }
+    if (more_count > 0) {
+        memcpy(all + *count, more, sizeof(*all) * more_count);
+    }
+    *count += more_count;
+    return all;
+}
+
+static void add_reply(struct arena *a, const Sherd__V1__ObserveReply *x,
+                      Sherd__V1__ObserveReply *to)
+{
+    to->sessions = joined(a, to->sessions, &to->n_sessions, x->sessions, x->n_sessions);
+    to->statements = joined(a, to->statements, &to->n_statements, x->statements, x->n_statements);
+    to->relations = joined(a, to->relations, &to->n_relations, x->relations, x->n_relations);
+    to->evicted += x->evicted;
+    to->reset_us = x->reset_us > to->reset_us ? x->reset_us : to->reset_us;
+}
+
+/* This one is among them also before its copy of the metadata says so. */
+static size_t routers_for(struct router *r, uint32_t pid, uint64_t out[NODE_LIST_MAX + 1])
+{
+    size_t known = router_nodes(r->meta, out + 1, NODE_LIST_MAX), n = 0;
+    out[0] = r->node_id;
+    for (size_t i = 0; i <= known; i++) {
+        if ((i == 0 || out[i] != r->node_id) &&
+            (pid == 0 || out[i] % PID_NODES == pid / PIDS_A_NODE)) {
+            out[n++] = out[i];
+        }
+    }
+    return n;
+}
+
+struct status *peers_ask(struct fiber *f, struct session *s, const Sherd__V1__ObserveRequest *q,
+                         struct arena *a, Sherd__V1__ObserveReply *out)
+{
+    struct router *r = s->router;
+    uint64_t nodes[NODE_LIST_MAX + 1];
+    size_t n = routers_for(r, q->pid, nodes);
+    struct rpc_call *calls = ARENA_ARRAY(a, struct rpc_call, n + 1);
+    struct status **errors = ARENA_ARRAY(a, struct status *, n + 1);
+    uint64_t outer = fiber_deadline(f), limit = loop_clock_ns(r->loop) + ms_to_ns(PATIENCE_MS);
+    fiber_set_deadline(f, outer == 0 || limit < outer ? limit : outer);
+    for (size_t i = 0; i < n; i++) {
+        rpc_start(f, r->rpc, nodes[i], RPC_COORDINATOR_OBSERVE, q, a, &calls[i]);
+    }
+    for (size_t i = 0; i < n; i++) {
+        errors[i] = rpc_wait(f, &calls[i]);
+    }
+    fiber_set_deadline(f, outer);
+    struct status *st = fiber_check(f);
+    sherd__v1__observe_reply__init(out);
+    for (size_t i = 0; i < n; i++) {
+        unsigned long long node = nodes[i];
+        if (errors[i] == NULL) {
+            add_reply(a, calls[i].reply, out);
+        } else if (st == NULL && q->pid != 0) {
+            st = status_sql(INVALID, "55000", "node %llu, which has PID %u, does not answer (%s)",
+                            node, q->pid, errors[i]->message);
+        } else if (st == NULL) {
+            session_warn(s, "01000",
+                         arena_printf(a, "node %llu does not answer (%s): it is left out", node,
+                                      errors[i]->message));
+        }
+        status_free(errors[i]);
+    }
+    return st != NULL ? st : arena_reserve(a, 0);
+}

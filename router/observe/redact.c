@@ -1,0 +1,215 @@
+/* See redact.h. */
+#include "redact.h"
+
+#include <strings.h>
+
+#define FNV_BASIS UINT64_C(0xcbf29ce484222325)
+#define FNV_PRIME UINT64_C(0x100000001b3)
+#define PARAMETER_MAX 65535
+
+enum token { TOKEN_SIGN, TOKEN_WORD, TOKEN_VERBATIM, TOKEN_CONSTANT, TOKEN_PARAMETER };
+
+struct lexer {
+    struct slice sql;
+    size_t at;
+    enum token kind;
+    struct slice token;
+    bool is_spaced;   /* from the token before */
+    bool has_escapes; /* an E'', which a string on the next line would continue */
+    bool is_in_by;    /* where a number names a column */
+};
+
+static uint8_t peek(const struct lexer *x, size_t ahead)
+{
+    return x->at + ahead < x->sql.len ? x->sql.data[x->at + ahead] : 0;
+}
+
+static uint8_t lower(uint8_t c)
+{
+    return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 'a' - 'A') : c;
+}
+
+static bool is_digit(uint8_t c)
+{
+    return c >= '0' && c <= '9';
+}
+
+static bool is_letter(uint8_t c)
+{
+    return (lower(c) >= 'a' && lower(c) <= 'z') || c == '_' || c >= 0x80;
+}
+
+static bool word_is(struct slice word, const char *lower_case)
+{
+    return word.len == strlen(lower_case) &&
+           strncasecmp((const char *)word.data, lower_case, word.len) == 0;
+}
+
+static void skip_spaces(struct lexer *x)
+{
+    for (size_t depth = 0; x->at < x->sql.len; x->at++) {
+        uint8_t c = peek(x, 0), next = peek(x, 1);
+        if (c == '/' && next == '*') {
+            depth++;
+            x->at++;
+        } else if (depth > 0 && c == '*' && next == '/') {
+            depth--;
+            x->at++;
+        } else if (depth == 0 && c == '-' && next == '-') {
+            while (peek(x, 1) != 0 && peek(x, 1) != '\n' && peek(x, 1) != '\r') {
+                x->at++;
+            }
+        } else if (depth == 0 && c > ' ' && (c != ';' || next > ' ')) {
+            return;
+        }
+    }
+}
+
+static void skip_quoted(struct lexer *x)
+{
+    uint8_t quote = x->sql.data[x->at++];
+    while (x->at < x->sql.len) {
+        uint8_t c = x->sql.data[x->at++];
+        if (c == quote && peek(x, 0) != quote) {
+            return;
+        }
+        x->at += x->at < x->sql.len && (c == quote || (c == '\\' && x->has_escapes));
+    }
+}
+
+static void skip_number(struct lexer *x)
+{
+    do {
+        x->at += lower(peek(x, 0)) == 'e' && (peek(x, 1) == '-' || peek(x, 1) == '+') ? 2 : 1;
+    } while (is_digit(peek(x, 0)) || peek(x, 0) == '.' || lower(peek(x, 0)) == 'e');
+}
+
+static enum token read_dollar(struct lexer *x)
+{
+    const uint8_t *tag = x->sql.data + x->at;
+    size_t len = 1;
+    while (is_letter(peek(x, len)) || is_digit(peek(x, len))) {
+        len++;
+    }
+    bool is_parameter = is_digit(peek(x, 1)) || peek(x, len) != '$';
+    x->at += len;
+    if (is_parameter) {
+        return TOKEN_PARAMETER;
+    }
+    const uint8_t *close = memmem(tag + len + 1, x->sql.len - x->at - 1, tag, len + 1);
+    x->at = close != NULL ? (size_t)(close - x->sql.data) + len + 1 : x->sql.len;
+    return TOKEN_CONSTANT;
+}
+
+/* x still has the token before. */
+static enum token read_token(struct lexer *x)
+{
+    uint8_t c = lower(peek(x, 0)), next = peek(x, 1);
+    uint8_t sign = x->kind == TOKEN_SIGN && x->token.len > 0 ? x->token.data[0] : 0;
+    bool is_prefix = next == '\'' && (c == 'e' || c == 'b' || c == 'x' || c == 'n');
+    x->has_escapes = c == '\'' ? x->has_escapes : is_prefix && c == 'e';
+    if (c == '\'' || c == '"' || is_prefix) {
+        x->at += is_prefix;
+        skip_quoted(x);
+        return c == '"' ? TOKEN_VERBATIM : TOKEN_CONSTANT;
+    }
+    if (is_digit(c) ||
+        (is_digit(next) && (c == '.' || (c == '-' && sign != 0 && sign != ')' && sign != ']')))) {
+        skip_number(x);
+        return x->is_in_by && (sign == ',' || word_is(x->token, "by")) ? TOKEN_VERBATIM
+                                                                       : TOKEN_CONSTANT;
+    }
+    if (c == '$') {
+        return read_dollar(x);
+    }
+    do {
+        x->at++;
+    } while (is_letter(c) && (is_letter(peek(x, 0)) || is_digit(peek(x, 0)) || peek(x, 0) == '$'));
+    return is_letter(c) ? TOKEN_WORD : TOKEN_SIGN;
+}
+
+static bool next_token(struct lexer *x)
+{
+    size_t before = x->at;
+    skip_spaces(x);
+    size_t start = x->at;
+    if (start >= x->sql.len) {
+        return false;
+    }
+    x->is_spaced = before > 0 && start > before;
+    x->kind = read_token(x);
+    x->token = slice_make(x->sql.data + start, x->at - start);
+    x->is_in_by = x->is_in_by
+                      ? strchr("()[", x->token.data[0]) == NULL && !word_is(x->token, "select")
+                      : word_is(x->token, "by");
+    return true;
+}
+
+static bool is_at(const struct lexer *x, const char *lower_case)
+{
+    size_t n = 0;
+    while (lower_case[n] != '\0' && lower(peek(x, n)) == (uint8_t)lower_case[n]) {
+        n++;
+    }
+    return lower_case[n] == '\0';
+}
+
+bool redact_is_needed(struct slice sql)
+{
+    bool has_url = false;
+    for (struct lexer x = {.sql = sql}; x.at < sql.len; x.at++) {
+        uint8_t c = lower(sql.data[x.at]);
+        has_url |= c == ':' && is_at(&x, "://");
+        if ((c == 'p' && (is_at(&x, "passw") || is_at(&x, "passphrase"))) ||
+            (c == 'c' && is_at(&x, "crypt")) || (c == 's' && is_at(&x, "secret")) ||
+            (c == 'h' && is_at(&x, "hmac")) || (c == '@' && has_url)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static unsigned highest_parameter(struct slice sql, size_t tokens)
+{
+    unsigned highest = 0;
+    for (struct lexer x = {.sql = sql}; tokens > 0 && next_token(&x); tokens--) {
+        unsigned n = 0;
+        for (size_t i = 1; x.kind == TOKEN_PARAMETER && i < x.token.len && n <= PARAMETER_MAX;
+             i++) {
+            n = n * 10 + (x.token.data[i] & 15u);
+        }
+        highest = n > highest ? n : highest;
+    }
+    return highest;
+}
+
+void redact(struct slice sql, size_t most, struct buf *out)
+{
+    enum { SPARE = 16 }; /* a space, a number, the dots */
+    size_t end = out->len + most;
+    unsigned n = highest_parameter(sql, most);
+    for (struct lexer x = {.sql = sql}; next_token(&x);) {
+        if (out->len + (x.kind == TOKEN_CONSTANT ? 0 : x.token.len) + SPARE > end) {
+            buf_put(out, " ...", 4);
+            return;
+        }
+        buf_put(out, " ", x.is_spaced);
+        if (x.kind == TOKEN_CONSTANT) {
+            buf_printf(out, "$%u", ++n);
+        } else {
+            buf_put_slice(out, x.token);
+        }
+    }
+}
+
+uint64_t redact_fingerprint(struct slice sql, uint64_t seed)
+{
+    uint64_t h = (FNV_BASIS ^ seed) * FNV_PRIME;
+    for (struct lexer x = {.sql = sql}; next_token(&x);) {
+        for (size_t i = 0; x.kind < TOKEN_CONSTANT && i < x.token.len; i++) {
+            h = (h ^ (x.kind == TOKEN_WORD ? lower(x.token.data[i]) : x.token.data[i])) * FNV_PRIME;
+        }
+        h = (h ^ ' ') * FNV_PRIME;
+    }
+    return h != 0 ? h : 1;
+}

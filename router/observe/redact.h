@@ -1,0 +1,17 @@
+/*
+ * The text of a statement without its data. It goes by tokens and needs no parser, so it also takes
+ * a text that is cut off or wrong: a literal without an end reaches to the end.
+ */
+#ifndef ROUTER_OBSERVE_REDACT_H
+#define ROUTER_OBSERVE_REDACT_H
+
+#include "base/buf.h"
+
+/* It has a word near which a password or a key may stand. */
+bool redact_is_needed(struct slice sql);
+/* Appends at most `most` bytes: constants as $n, comments and runs of spaces as one space. */
+void redact(struct slice sql, size_t most, struct buf *out);
+/* The same for texts that differ only in constants, parameters, comments, spaces and case. Not 0. */
+uint64_t redact_fingerprint(struct slice sql, uint64_t seed);
+
+#endif

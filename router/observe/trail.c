@@ -1,0 +1,188 @@
+/*
+ * What sessions write into the audit log, and slow statements. Where a statement's constants are left
+ * out, so is all that may repeat them: its error's message, the conditions of its plan.
+ */
+#include "watch.h"
+
+#include "base/audit.h"
+#include "base/log.h"
+#include "login.h"
+#include "redact.h"
+
+#include <stdio.h>
+
+#define SLOW_TEXT_MAX 8192
+#define PARTITION_DEPTH_MAX 64
+
+/* ---- sessions ---- */
+
+void login_ended(struct router *r, const struct login *l, const char *port, struct session *s,
+                 const struct status *st)
+{
+    struct audit *a = r->audit;
+    if (!audit_begin(a, "login")) {
+        return;
+    }
+    audit_name(a, "user", l->user);
+    audit_name(a, "database", l->database);
+    audit_name(a, "client", l->client);
+    audit_name(a, "port", port);
+    audit_name(a, "certificate",
+               l->certified != NULL && l->certified[0] != '\0' ? l->certified : NULL);
+    if (s != NULL) {
+        audit_number(a, "pid", s->id);
+        audit_name(a, "application", session_setting(s, "application_name"));
+    }
+    audit_outcome(a, st, true);
+    audit_end(a, false);
+}
+
+/* NULL: no log is kept. */
+static struct audit *line_of(const struct session *s, const char *event)
+{
+    struct audit *a = s->router->audit;
+    if (!audit_begin(a, event)) {
+        return NULL;
+    }
+    audit_name(a, "user", s->user);
+    audit_name(a, "role", strcmp(s->identity.name, s->user) != 0 ? s->identity.name : NULL);
+    audit_name(a, "database", s->database);
+    audit_name(a, "client", s->client);
+    audit_number(a, "pid", s->id);
+    return a;
+}
+
+void trail_txn_end(struct session *s, const char *outcome)
+{
+    struct audit *a = s->activity.is_txn_audited ? line_of(s, "transaction") : NULL;
+    s->activity.is_txn_audited = false;
+    if (a != NULL) {
+        audit_number(a, "transaction", s->activity.txn_number);
+        audit_name(a, "outcome", outcome);
+        audit_end(a, !s->activity.is_txn_notable);
+    }
+    s->activity.is_txn_notable = false;
+}
+
+void trail_logout(struct session *s)
+{
+    trail_txn_end(s, "rolled back");
+    struct audit *a = line_of(s, "logout");
+    if (a != NULL) {
+        audit_name(a, "reason", s->ended != NULL ? s->ended->message : NULL);
+        audit_end(a, true);
+    }
+}
+
+void trail_call(struct session *s, const char *function, uint64_t target, const struct status *st)
+{
+    struct audit *a = line_of(s, "admin");
+    if (a != NULL) {
+        audit_name(a, "call", function);
+        if (target != 0) {
+            audit_number(a, "target", target);
+        }
+        audit_outcome(a, st, true);
+        audit_end(a, false);
+    }
+}
+
+/* ---- statements ---- */
+
+static bool is_named(const struct buf *names, const struct catalog *c,
+                     const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(c, t->schema_id);
+    char full[130];
+    snprintf(full, sizeof(full), "%s.%s", schema != NULL ? schema->name : "", t->name);
+    return audit_rules_name(names, t->name) || audit_rules_name(names, full);
+}
+
+bool trail_wants_tables(struct session *s, const struct plan *p)
+{
+    struct catalog *c = session_catalog(s);
+    const struct plan_dep *deps;
+    bool is_wanted = false;
+    for (int i = 0, n = plan_deps(p, &deps); i < n && !is_wanted; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
+        for (int depth = 0; t != NULL && !is_wanted && depth < PARTITION_DEPTH_MAX; depth++) {
+            is_wanted = is_named(&s->router->config->audit->tables, c, t);
+            t = t->parent_id != 0 ? catalog_table_by_id(c, t->parent_id) : NULL;
+        }
+    }
+    catalog_unref(c);
+    return is_wanted;
+}
+
+/* In a long text constants and comments would crowd out what it does. */
+static bool hides_constants(const struct session *s, const struct watch *w, size_t most)
+{
+    const struct audit_rules *r = s->router->config->audit;
+    if ((r != NULL && r->hides_literals) || w->is_unparsed || w->text.len > most ||
+        w->plan_text.len > most) {
+        return true;
+    }
+    return redact_is_needed(w->text) ||
+           (w->plan_text.data != w->text.data && redact_is_needed(w->plan_text)) ||
+           (w->outer != NULL && hides_constants(s, w->outer, most));
+}
+
+static void put_statement(struct audit *a, const char *key, struct slice text, bool hides)
+{
+    struct buf redacted = {0};
+    if (hides) {
+        redact(text, AUDIT_TEXT_MAX / 2, &redacted);
+    }
+    audit_text(a, key, hides ? buf_slice(&redacted) : text);
+    buf_deinit(&redacted);
+}
+
+void trail_statement(struct session *s, const struct watch *w, const struct status *st)
+{
+    static const char *const events[] = {"other", "read", "write", "ddl", "privilege", "admin"};
+    struct audit *a = line_of(s, events[w->event]);
+    if (a == NULL) {
+        return;
+    }
+    bool hides = hides_constants(s, w, AUDIT_TEXT_MAX / 2), is_routine = w->event < WATCH_DDL;
+    audit_number(a, "transaction", w->txn_number);
+    if (!w->is_unparsed) {
+        put_statement(a, "statement", w->text, hides);
+    }
+    if (w->plan_text.data != w->text.data) {
+        put_statement(a, "prepared", w->plan_text, hides);
+    }
+    audit_outcome(a, st, !hides);
+    if (w->event == WATCH_READ || w->event == WATCH_WRITE) {
+        audit_number(a, "rows", w->rows);
+    }
+    audit_number(a, "duration_us", w->duration_us);
+    audit_end(a, is_routine);
+    if (st == NULL && s->txn != NULL && w->event >= WATCH_WRITE) {
+        s->activity.is_txn_audited = true;
+        s->activity.is_txn_notable |= !is_routine;
+    }
+}
+
+void trail_slow(struct session *s, const struct watch *w, const struct status *st)
+{
+    bool hides = hides_constants(s, w, SLOW_TEXT_MAX);
+    struct buf text = {0};
+    if (hides) {
+        redact(w->text, SLOW_TEXT_MAX, &text);
+    } else {
+        buf_put_slice(&text, w->text);
+    }
+    if (w->plan != NULL) {
+        buf_printf(&text, "  plan: ");
+        plan_describe(w->plan, &s->io, !hides, &text);
+    }
+    size_t len = text.len < AUDIT_TEXT_MAX ? text.len : AUDIT_TEXT_MAX;
+    buf_put_u8(&text, 0);
+    LOGI("slow",
+         "pid=%u user=%s database=%s rows=%llu sqlstate=%s duration: %.3f ms  statement: %.*s",
+         s->id, s->user, s->database, (unsigned long long)w->rows,
+         st != NULL ? st->sqlstate : "00000", (double)w->duration_us / 1000, (int)len,
+         (const char *)text.data);
+    buf_deinit(&text);
+}

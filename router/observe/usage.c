@@ -1,0 +1,263 @@
+/* See usage.h. */
+#include "usage.h"
+
+#include "base/mem.h"
+#include "redact.h"
+
+#include <stdio.h>
+
+#define STATEMENTS_MAX 5000
+#define TEXT_MAX 2048
+#define BUCKETS 4093
+#define US_BEFORE_2000 946684800000000
+
+struct statement {
+    struct statement *next; /* in its bucket */
+    Sherd__V1__StatementUsage v;
+    struct list link;
+    uint64_t calls_seen; /* when it was last spared */
+};
+
+struct counted { /* a table or an index */
+    struct counted *next;
+    Sherd__V1__RelationUsage v;
+    uint32_t table, database;
+};
+
+struct usage {
+    struct metric *latencies[LATENCY_KINDS];
+    struct list ring; /* all statements; the first is the next that may have to go */
+    size_t statement_count, relation_count, sweep_at;
+    uint64_t evicted;
+    int64_t reset_us;
+    struct statement *statements[BUCKETS];
+    struct counted *relations[BUCKETS];
+};
+
+void usage_latency(struct usage *u, enum latency kind, uint64_t us)
+{
+    metric_observe_us(u->latencies[kind], us);
+}
+
+/* ---- statements ---- */
+
+static struct statement **bucket_of(struct usage *u, uint64_t query_id, uint32_t role)
+{
+    return &u->statements[(query_id + role) % BUCKETS];
+}
+
+Sherd__V1__StatementUsage *usage_find(struct usage *u, const struct usage_key *k)
+{
+    for (struct statement *e = *bucket_of(u, k->query_id, k->role); e != NULL; e = e->next) {
+        if (e->v.query_id == k->query_id && e->v.role == k->role && e->v.database == k->database &&
+            e->v.is_nested == k->is_nested) {
+            return &e->v;
+        }
+    }
+    return NULL;
+}
+
+static void statement_remove(struct usage *u, struct statement *e)
+{
+    struct statement **at = bucket_of(u, e->v.query_id, e->v.role);
+    while (*at != e) {
+        at = &(*at)->next;
+    }
+    *at = e->next;
+    list_unlink(&e->link);
+    u->statement_count--;
+    mem_free(e->v.query);
+    mem_free(e);
+}
+
+/* A clock: each round takes half of an entry's credit of calls, and one without any goes. */
+static void evict(struct usage *u)
+{
+    for (;;) {
+        struct statement *e = LIST_ITEM(u->ring.next, struct statement, link);
+        if (e->v.calls - e->calls_seen <= 1) {
+            statement_remove(u, e);
+            u->evicted++;
+            return;
+        }
+        e->calls_seen += (e->v.calls - e->calls_seen) / 2;
+        list_push_back(&u->ring, list_pop_front(&u->ring));
+    }
+}
+
+Sherd__V1__StatementUsage *usage_add(struct usage *u, const struct usage_key *k, struct slice sql)
+{
+    if (u->statement_count == STATEMENTS_MAX) {
+        evict(u);
+    }
+    struct statement *e = MEM_NEW(struct statement), **bucket = bucket_of(u, k->query_id, k->role);
+    struct buf text = {0};
+    redact(sql, TEXT_MAX, &text);
+    buf_put_u8(&text, 0);
+    sherd__v1__statement_usage__init(&e->v);
+    e->v.query_id = k->query_id;
+    e->v.role = k->role;
+    e->v.database = k->database;
+    e->v.is_nested = k->is_nested;
+    e->v.query = mem_strdup((const char *)text.data);
+    e->v.min_us = UINT64_MAX;
+    e->next = *bucket;
+    *bucket = e;
+    list_push_back(&u->ring, &e->link);
+    u->statement_count++;
+    buf_deinit(&text);
+    return &e->v;
+}
+
+static void statements_forget(struct usage *u, const struct usage_key *k)
+{
+    LIST_FOREACH_SAFE(it, next, &u->ring)
+    {
+        struct statement *e = LIST_ITEM(it, struct statement, link);
+        if ((k->role == 0 || k->role == e->v.role) &&
+            (k->database == 0 || k->database == e->v.database) &&
+            (k->query_id == 0 || k->query_id == e->v.query_id)) {
+            statement_remove(u, e);
+        }
+    }
+}
+
+static void statements_tell(struct usage *u, struct arena *a, Sherd__V1__ObserveReply *out)
+{
+    out->statements = ARENA_ARRAY(a, Sherd__V1__StatementUsage *, u->statement_count + 1);
+    LIST_FOREACH(it, &u->ring)
+    {
+        Sherd__V1__StatementUsage *v = ARENA_NEW(a, Sherd__V1__StatementUsage);
+        *v = LIST_ITEM(it, struct statement, link)->v;
+        v->query = arena_strdup(a, v->query);
+        out->statements[out->n_statements++] = v;
+    }
+}
+
+/* ---- tables and indexes ---- */
+
+/* Those of the database, and those that the catalog lacks: without one, all. */
+static void relations_forget(struct usage *u, const struct catalog *c, uint32_t database)
+{
+    for (size_t i = 0; i < BUCKETS; i++) {
+        for (struct counted **at = &u->relations[i]; *at != NULL;) {
+            struct counted *e = *at;
+            if (c != NULL && e->database != database && catalog_table_by_id(c, e->table) != NULL) {
+                at = &e->next;
+            } else {
+                *at = e->next;
+                mem_free(e);
+                u->relation_count--;
+            }
+        }
+    }
+    u->sweep_at = 2 * u->relation_count + BUCKETS;
+}
+
+static void relations_sweep(struct router *r, uint32_t database)
+{
+    struct catalog *c = catalog_current(r->catalog);
+    relations_forget(r->usage, c, database);
+    catalog_unref(c);
+}
+
+static Sherd__V1__RelationUsage *relation_of(struct router *r, const Sherd__V1__TableDesc *t,
+                                             uint32_t oid)
+{
+    struct usage *u = r->usage;
+    struct counted **bucket = &u->relations[oid % BUCKETS];
+    for (struct counted *e = *bucket; e != NULL; e = e->next) {
+        if (e->v.oid == oid) {
+            return &e->v;
+        }
+    }
+    if (u->relation_count >= u->sweep_at) {
+        relations_sweep(r, 0);
+    }
+    struct counted *e = MEM_NEW(struct counted);
+    *e = (struct counted){*bucket, SHERD__V1__RELATION_USAGE__INIT, t->id, t->database_id};
+    e->v.oid = oid;
+    *bucket = e;
+    u->relation_count++;
+    return &e->v;
+}
+
+void usage_scan(struct router *r, const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
+{
+    if (r != NULL) {
+        relation_of(r, t, ix != NULL ? ix->oid : t->id)->scans++;
+    }
+}
+
+void usage_write(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag how, uint64_t rows)
+{
+    if (r != NULL) {
+        Sherd__V1__RelationUsage *v = relation_of(r, t, t->id);
+        *(how == PLAN_INSERT   ? &v->inserted
+          : how == PLAN_UPDATE ? &v->updated
+                               : &v->deleted) += rows;
+    }
+}
+
+static void relations_tell(const struct usage *u, uint32_t database, struct arena *a,
+                           Sherd__V1__ObserveReply *out)
+{
+    out->relations = ARENA_ARRAY(a, Sherd__V1__RelationUsage *, u->relation_count + 1);
+    for (size_t i = 0; i < BUCKETS; i++) {
+        for (const struct counted *e = u->relations[i]; e != NULL; e = e->next) {
+            if (e->database == database) {
+                out->relations[out->n_relations] = ARENA_NEW(a, Sherd__V1__RelationUsage);
+                *out->relations[out->n_relations++] = e->v;
+            }
+        }
+    }
+}
+
+/* ---- the whole ---- */
+
+struct usage *usage_create(struct loop *l)
+{
+    static const char *const kinds[LATENCY_KINDS] = {
+        "other", "select", "insert", "update", "delete", "merge", "copy", "commit", "ddl"};
+    struct usage *u = MEM_NEW(struct usage);
+    for (int i = 0; i < LATENCY_KINDS; i++) {
+        char label[32];
+        snprintf(label, sizeof(label), "kind=\"%s\"", kinds[i]);
+        u->latencies[i] = metric_histogram("sherd_sql_statement_duration_seconds", label,
+                                           "Time of statements, with their waits and retries");
+    }
+    list_head_init(&u->ring);
+    u->sweep_at = BUCKETS;
+    u->reset_us = loop_wall_us(l) - US_BEFORE_2000;
+    return u;
+}
+
+void usage_destroy(struct usage *u)
+{
+    if (u != NULL) {
+        statements_forget(u, &(struct usage_key){0});
+        relations_forget(u, NULL, 0);
+        mem_free(u);
+    }
+}
+
+void usage_answer(struct router *r, const Sherd__V1__ObserveRequest *q, struct arena *a,
+                  Sherd__V1__ObserveReply *out)
+{
+    struct usage *u = r->usage;
+    if (q->what == SHERD__V1__OBSERVE__OBSERVE_STATEMENTS) {
+        statements_tell(u, a, out);
+    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELATIONS) {
+        relations_tell(u, q->database, a, out);
+    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELATIONS_RESET) {
+        relations_sweep(r, q->database);
+    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_STATEMENTS_RESET) {
+        statements_forget(u, &(struct usage_key){q->query_id, q->role, q->database, false});
+        if (u->statement_count == 0) {
+            u->evicted = 0;
+            u->reset_us = loop_wall_us(r->loop) - US_BEFORE_2000;
+        }
+    }
+    out->evicted = u->evicted;
+    out->reset_us = u->reset_us;
+}

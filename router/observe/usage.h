@@ -1,0 +1,48 @@
+/*
+ * What a router counts about its own sessions' statements, and about the tables and indexes they use.
+ * In memory only. Counting what has been seen before is a look into a hash table, by a number.
+ */
+#ifndef ROUTER_OBSERVE_USAGE_H
+#define ROUTER_OBSERVE_USAGE_H
+
+#include "router_internal.h"
+
+#include "sherd/v1/observe.pb-c.h"
+
+enum latency { /* the label of sherd_sql_statement_duration_seconds */
+               LATENCY_OTHER,
+               LATENCY_SELECT,
+               LATENCY_INSERT,
+               LATENCY_UPDATE,
+               LATENCY_DELETE,
+               LATENCY_MERGE,
+               LATENCY_COPY,
+               LATENCY_COMMIT,
+               LATENCY_DDL,
+               LATENCY_KINDS
+};
+
+struct usage *usage_create(struct loop *l);
+void usage_destroy(struct usage *u);
+
+void usage_latency(struct usage *u, enum latency kind, uint64_t us);
+
+struct usage_key {
+    uint64_t query_id;
+    uint32_t role, database;
+    bool is_nested;
+};
+/* NULL: it has none. */
+Sherd__V1__StatementUsage *usage_find(struct usage *u, const struct usage_key *k);
+/* A new entry; another may have to go for it. */
+Sherd__V1__StatementUsage *usage_add(struct usage *u, const struct usage_key *k, struct slice sql);
+
+/* r may be NULL. ix NULL: the whole table is read. */
+void usage_scan(struct router *r, const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix);
+void usage_write(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag how, uint64_t rows);
+
+/* OBSERVE_STATEMENTS and OBSERVE_RELATIONS with their variants. */
+void usage_answer(struct router *r, const Sherd__V1__ObserveRequest *q, struct arena *a,
+                  Sherd__V1__ObserveReply *out);
+
+#endif

@@ -1,0 +1,239 @@
+/* See watch.h. */
+#include "watch.h"
+
+#include "base/audit.h"
+#include "redact.h"
+
+#include <pg_query/pg_query.pb-c.h>
+
+#include <strings.h>
+
+#define COUNTED_TEXT_MAX 32768 /* statements that differ only later are counted as one */
+
+void watch_begin(struct session *s, struct watch *w, struct slice text)
+{
+    struct session_activity *a = &s->activity;
+    *w = (struct watch){.outer = a->watch,
+                        .text = text,
+                        .plan_text = text,
+                        .began_us = a->watch != NULL ? session_wall_us(s) : a->ended_us,
+                        .txn_number = a->txn_number};
+    a->watch = w;
+}
+
+/* ---- kinds ---- */
+
+static enum watch_event change_event(const PgQuery__Node *n)
+{
+    switch (n->node_case) {
+    case PG_QUERY__NODE__NODE_GRANT_STMT:
+    case PG_QUERY__NODE__NODE_GRANT_ROLE_STMT:
+    case PG_QUERY__NODE__NODE_CREATE_ROLE_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
+    case PG_QUERY__NODE__NODE_DROP_ROLE_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_DEFAULT_PRIVILEGES_STMT:
+    case PG_QUERY__NODE__NODE_REASSIGN_OWNED_STMT:
+        return WATCH_PRIVILEGE;
+    case PG_QUERY__NODE__NODE_STRING: /* BACKUP, RESTORE, ... ARCHIVE */
+    case PG_QUERY__NODE__NODE_ALTER_SYSTEM_STMT:
+    case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
+        return WATCH_ADMIN;
+    case PG_QUERY__NODE__NODE_LOCK_STMT:
+    case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
+        return WATCH_OTHER;
+    default:
+        return WATCH_DDL;
+    }
+}
+
+static enum watch_event setting_event(const PgQuery__Node *n)
+{
+    const char *name =
+        n->node_case == PG_QUERY__NODE__NODE_VARIABLE_SET_STMT ? n->variable_set_stmt->name : "";
+    return strcasecmp(name, "role") == 0 || strcasecmp(name, "session_authorization") == 0
+               ? WATCH_PRIVILEGE
+           : strcasecmp(name, "log_statement") == 0 ? WATCH_ADMIN
+                                                    : WATCH_OTHER;
+}
+
+static void classify(struct session *s, const struct parsed *p, int i)
+{
+    struct watch *w = s->activity.watch;
+    const PgQuery__Node *n = parsed_node(p, i);
+    enum stmt_kind kind = parsed_kind(p, i);
+    w->is_utility = kind != STMT_QUERY && kind != STMT_PREPARE;
+    switch (kind) {
+    case STMT_QUERY:
+        w->event = n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT ? WATCH_READ : WATCH_WRITE;
+        break;
+    case STMT_COPY:
+        w->event = n->copy_stmt->is_from ? WATCH_WRITE : WATCH_READ;
+        w->latency = LATENCY_COPY;
+        break;
+    case STMT_TXN:
+        if (n->transaction_stmt->kind == PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_COMMIT) {
+            w->latency = LATENCY_COMMIT;
+        }
+        w->is_chosen = s->activity.is_txn_audited && n->transaction_stmt->savepoint_name[0] != '\0';
+        break;
+    case STMT_SET:
+        w->event = setting_event(n);
+        break;
+    case STMT_EXPLAIN:
+    case STMT_PREPARE:
+    case STMT_CURSOR:
+    case STMT_DO:
+    case STMT_NOTIFY:
+        break;
+    case STMT_DDL:
+    case STMT_NOOP:
+    case STMT_UNSUPPORTED:
+        w->event = n != NULL ? change_event(n) : WATCH_OTHER;
+        w->latency =
+            w->event == WATCH_DDL || w->event == WATCH_PRIVILEGE ? LATENCY_DDL : LATENCY_OTHER;
+        break;
+    }
+}
+
+struct status *watch_parsed(struct session *s, const struct parsed *p, int i)
+{
+    classify(s, p, i);
+    return s->activity.watch->event >= WATCH_DDL ? audit_admit(s->router->audit) : NULL;
+}
+
+/* ---- plans ---- */
+
+static struct slice counted_text(struct slice text)
+{
+    size_t len = text.len < COUNTED_TEXT_MAX ? text.len : COUNTED_TEXT_MAX;
+    while (len > 0 && len < text.len && (text.data[len] & 0xC0) == 0x80) {
+        len--;
+    }
+    return slice_make(text.data, len);
+}
+
+/* The same text is another statement where its names mean other tables. */
+static uint64_t query_id_of(const struct plan *p, struct slice text)
+{
+    const struct plan_dep *deps;
+    return redact_fingerprint(counted_text(text), plan_deps(p, &deps) > 0 ? deps[0].id : 0);
+}
+
+static void note_access(struct watch *w, const struct plan *p)
+{
+    if (w->event < WATCH_WRITE) {
+        bool writes = !plan_is_read_only(p) && (plan_tag(p) != PLAN_SELECT || plan_writes(p));
+        w->event = writes ? WATCH_WRITE : WATCH_READ;
+    }
+}
+
+void watch_portal(const struct portal *p)
+{
+    static const enum latency latencies[] = {
+        [PLAN_SELECT] = LATENCY_SELECT, [PLAN_VALUES] = LATENCY_SELECT,
+        [PLAN_INSERT] = LATENCY_INSERT, [PLAN_UPDATE] = LATENCY_UPDATE,
+        [PLAN_DELETE] = LATENCY_DELETE, [PLAN_MERGE] = LATENCY_MERGE,
+        [PLAN_EXPLAIN] = LATENCY_OTHER};
+    struct session_activity *a = &p->run.s->activity;
+    struct watch *w = a->watch;
+    if (w == NULL || w->plan != NULL || p->plan == NULL) {
+        return;
+    }
+    w->plan = plan_ref(p->plan);
+    w->latency = latencies[plan_tag(p->plan)];
+    note_access(w, p->plan);
+    if (w->is_utility) {
+        return;
+    }
+    if (p->prepared != NULL) {
+        w->plan_text = slice_make(p->prepared->sql, p->prepared->sql_len);
+    }
+    uint64_t *id = plan_query_id(p->plan);
+    if (*id == 0) {
+        *id = query_id_of(p->plan, w->plan_text);
+    }
+    w->query_id = *id;
+    a->query_id = w->outer == NULL ? *id : a->query_id;
+}
+
+struct status *watch_tables(struct session *s, const struct plan *p)
+{
+    struct watch *w = s->activity.watch;
+    if (w == NULL || s->router->audit == NULL || s->replay.is_running) {
+        return NULL;
+    }
+    if (w->plan == NULL) { /* COPY (DELETE ...) TO */
+        note_access(w, p);
+    }
+    w->is_chosen |= s->router->config->audit->tables.len > 0 && trail_wants_tables(s, p);
+    return audit_admit(s->router->audit);
+}
+
+/* ---- the end ---- */
+
+static void count(struct session *s, const struct watch *w)
+{
+    struct usage *u = s->router->usage;
+    struct usage_key key = {w->query_id, s->identity.current, s->database_id, w->outer != NULL};
+    if (key.query_id == 0) {
+        key.query_id = redact_fingerprint(counted_text(w->text), 0);
+    }
+    Sherd__V1__StatementUsage *v = usage_find(u, &key);
+    v = v != NULL ? v : usage_add(u, &key, counted_text(w->plan_text));
+    uint64_t us = w->duration_us;
+    v->calls += !w->is_continued || v->calls == 0;
+    v->rows += w->rows;
+    v->total_us += us;
+    v->squares += (double)us * (double)us;
+    v->min_us = us < v->min_us ? us : v->min_us;
+    v->max_us = us > v->max_us ? us : v->max_us;
+}
+
+static bool is_audited(struct session *s, const struct watch *w, const struct status *st)
+{
+    const struct audit_rules *r = s->router->config->audit;
+    unsigned kind = w->event == WATCH_READ    ? AUDIT_READ
+                    : w->event == WATCH_WRITE ? AUDIT_WRITE
+                                              : AUDIT_OTHER;
+    return w->event >= WATCH_DDL || w->is_chosen || status_is(st, STATUS_DENIED) ||
+           ((r->statements | s->values.audited) & kind) != 0 ||
+           (r->roles.len > 0 && (audit_rules_name(&r->roles, s->user) ||
+                                 audit_rules_name(&r->roles, s->identity.name)));
+}
+
+struct status *watch_end(struct session *s, struct status *st)
+{
+    struct session_activity *a = &s->activity;
+    struct watch *w = a->watch;
+    a->watch = w->outer;
+    a->ended_us = session_wall_us(s);
+    w->duration_us = a->ended_us > w->began_us ? (uint64_t)(a->ended_us - w->began_us) : 0;
+    if (w->outer == NULL) {
+        usage_latency(s->router->usage, w->latency, w->duration_us);
+    }
+    if (st == NULL) {
+        count(s, w);
+    }
+    if (w->duration_us >= s->values.slow_us && !w->is_unparsed) {
+        trail_slow(s, w, st);
+    }
+    if (s->router->audit != NULL && is_audited(s, w, st)) {
+        trail_statement(s, w, st);
+    }
+    plan_unref(w->plan);
+    return st;
+}
+
+struct status *watch_refused(struct session *s, struct slice text, const struct parsed *p,
+                             struct status *st)
+{
+    struct watch w;
+    s->activity.ended_us = session_wall_us(s);
+    watch_begin(s, &w, text);
+    w.is_unparsed = p == NULL;
+    if (p != NULL && parsed_count(p) > 0) {
+        classify(s, p, 0);
+    }
+    return watch_end(s, st);
+}
