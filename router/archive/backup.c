@@ -6,6 +6,8 @@
  */
 #include "jobs.h"
 
+#include "session/session_internal.h"
+
 #include "base/buggify.h"
 #include "base/log.h"
 
@@ -66,6 +68,25 @@ static struct status *close_shards(struct fiber *f, struct router *r, uint64_t t
     return NULL;
 }
 
+/* Values that this router has taken last, and has not handed out by now, need not be a gap. */
+static struct status *trim_sequence(struct router *r, struct arena *a, Sherd__V1__ArchiveEntry *e)
+{
+    struct object o;
+    struct sequence_block *b;
+    if (e->is_absent || !slice_has_prefix(archive_slice(e->key), slice_str("seqstate/"))) {
+        return NULL;
+    }
+    TRY(object_read(a, e, &o));
+    uint64_t id = o.id;
+    HASH_FIND(hh, r->sequences, &id, sizeof(id), b);
+    if (b != NULL && b->left > 0 && b->ticket == o.state->ticket &&
+        (uint64_t)o.state->last == (uint64_t)b->next + (uint64_t)b->increment * (b->left - 1)) {
+        o.state->last = b->next - b->increment;
+        e->value = archive_bytes(pb_pack_in(o.state, a));
+    }
+    return NULL;
+}
+
 struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena *a,
                              const Sherd__V1__ArchiveManifest *previous,
                              Sherd__V1__ArchiveManifest **out)
@@ -88,6 +109,9 @@ struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena 
     TRY(meta_call(f, r->meta, RPC_META_PAST, &q, a, (void **)&past));
     m->catalog = past->catalog;
     m->n_catalog = past->n_catalog;
+    for (size_t i = 0; i < m->n_catalog; i++) {
+        TRY(trim_sequence(r, a, m->catalog[i]));
+    }
     m->cluster_version = meta_version(r->meta)->now;
     return scope_apply(f, r->meta, a, previous, m);
 }

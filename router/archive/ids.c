@@ -94,8 +94,8 @@ static struct status *visit_number(const struct walk *w, const ProtobufCMessage 
 {
     static const char plain[] = " index_id ref_index_id next_index_id class_id modulus remainder "
                                 "connection_limit hash_buckets referenced_by_count ";
-    static const char others[] = " type domain collation below colocate_with partitions "
-                                 "referenced_by owner_table grantee grantor roles ";
+    static const char others[] =
+        " colocate_with partitions referenced_by owner_table grantee grantor roles ";
     if (*io == 0 || is_among(name, plain)) {
         return NULL;
     }
@@ -108,8 +108,10 @@ static struct status *visit_number(const struct walk *w, const ProtobufCMessage 
         return visit_oid(w, io, m->descriptor != &sherd__v1__view_source__descriptor);
     }
     size_t n = strlen(name);
-    if (ends_with(name, n, "_id") || ends_with(name, n, "_oid") || ends_with(name, n, "_type") ||
-        is_among(name, others)) {
+    if (ends_with(name, n, "_type") || is_among(name, " type domain below collation ")) {
+        return type_is_user(*io) ? visit_oid(w, io, false) : NULL; /* a locale's is large too */
+    }
+    if (ends_with(name, n, "_id") || ends_with(name, n, "_oid") || is_among(name, others)) {
         return visit_oid(w, io, false);
     }
     return *io < OID_FIRST_OF_USERS ? NULL

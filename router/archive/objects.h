@@ -45,6 +45,7 @@ struct object {
         Sherd__V1__TypeDesc *type;
         Sherd__V1__ExtensionDesc *extension;
         Sherd__V1__RoleDesc *role;
+        Sherd__V1__SequenceState *state;
         Sherd__V1__CommentDesc *comment;
         Sherd__V1__AccessDesc *access;
     };

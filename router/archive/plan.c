@@ -78,6 +78,18 @@ static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
         if (c->dropped && !index_has_expr(t, c->ordinal)) { /* it needs nothing any more */
             c->type = type_is_user(c->type) ? TYPE_BYTEA : c->type;
             c->sequence_id = c->domain = c->collation = 0;
+            c->default_sql = c->generated_sql = arena_strdup(a, "");
+            c->has_default = false;
+        }
+    }
+}
+
+static void settle_type(const Sherd__V1__TypeDesc *t)
+{
+    for (size_t i = 0; i < t->n_fields; i++) {
+        if (t->fields[i]->dropped) { /* values tell the types of their fields themselves */
+            t->fields[i]->type = TYPE_BYTEA;
+            t->fields[i]->domain = 0;
         }
     }
 }
@@ -104,8 +116,10 @@ static struct status *read_objects(struct planning *p)
             settle_table(p->d->a, o->table);
         } else if (o->kind == KIND_SCHEMA) {
             o->schema->changing_job = 0;
+        } else if (o->kind == KIND_TYPE) {
+            settle_type(o->type);
         } else if (o->kind == KIND_STATE) {
-            ((Sherd__V1__SequenceState *)o->message)->ticket = 0;
+            o->state->ticket = 0;
         }
         TRY(visit(p, o, see_own));
     }
@@ -308,6 +322,11 @@ static struct status *renumber(void *ctx, uint32_t *io_id, bool is_own)
         return status_sql(INVALID, "2BP01", "\"%s\" cannot be restored without \"%s\"", p->at->name,
                           o->name);
     } else if (*io_id >= OID_FIRST_OF_USERS) { /* it named nothing there, and must not here */
+        session_notice(p->wish->env->session,
+                       status_sql(INVALID, "01000",
+                                  "%s \"%s\" names object %u, which did not exist at that moment",
+                                  p->at->message->descriptor->short_name, p->at->name, *io_id),
+                       "WARNING");
         TRY(p->spare_ids == 0 ? ddl_allocate(p->d, RANGE_CODES, &p->spare_ids) : NULL);
         *io_id = with_code_of(*io_id, p->spare_ids);
     }

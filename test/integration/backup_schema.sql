@@ -33,7 +33,7 @@ CREATE TABLE zoo.farm (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 3);
 CREATE TABLE zoo.barn (farm int REFERENCES zoo.farm, n int UNIQUE, PRIMARY KEY (farm, n)) WITH (colocate_with = 'zoo.farm');
 CREATE TABLE zoo.kind (id int PRIMARY KEY) WITH (sharding = 'reference');
 INSERT INTO zoo.farm SELECT generate_series(1, 9); INSERT INTO zoo.barn SELECT id, id FROM zoo.farm; INSERT INTO zoo.kind VALUES (1);
-CREATE TABLE zoo.moved (a int, big text);
+CREATE TABLE zoo.moved (a int, big text COLLATE "sv-x-icu");
 INSERT INTO zoo.moved VALUES (0); TRUNCATE zoo.moved; INSERT INTO zoo.moved VALUES (1, repeat('x', 600000)), (2, '');
 ALTER TABLE zoo.moved ADD PRIMARY KEY (a); ALTER TABLE zoo.moved ALTER a TYPE bigint;
 CREATE VIEW zoo.glad WITH (security_barrier) AS SELECT id, name, (p).ms, 'zoo.down'::regclass AS r FROM zoo.pet WHERE m = 'glad'::zoo.mood;
@@ -45,3 +45,4 @@ GRANT CREATE ON DATABASE shop TO guest; ALTER DATABASE shop SET lock_timeout = '
 COMMENT ON DATABASE shop IS 'd'; COMMENT ON SCHEMA zoo IS 's'; COMMENT ON TYPE zoo.mood IS 't'; COMMENT ON ROLE guest IS 'r';
 COMMENT ON INDEX zoo.pet_pkey IS 'i'; COMMENT ON POLICY own ON zoo.pet IS 'p'; COMMENT ON COLLATION zoo.german IS 'c';
 COMMENT ON CONSTRAINT barn_farm_fkey ON zoo.barn IS 'k'; COMMENT ON CONSTRAINT good_check ON DOMAIN zoo.good IS 'g';
+SELECT nextval('zoo.pet_id_seq');

@@ -17,6 +17,8 @@ from cluster import Cluster, query
 from server import Failed, Server, await_that, expect, expect_text, metric, run_cases
 from test_schema_dump import SCHEMA, load, run
 
+JOBS = "SELECT job_id FROM sherd_jobs WHERE kind IN ('backup', 'restore')"
+
 
 def one(conn, sql):
     return query(conn, sql)[0][0]
@@ -83,6 +85,7 @@ def everything(c):
         query(other, "DROP DATABASE first")
         query(other, f"RESTORE CLUSTER FROM {url}")
         same(whole, dump(s.ports["sql"], "shop", "--create"))
+        expect("WARNING" not in "".join(other.notices), other.notices)
         same(used, uses(s.connect("shop")))
         roles = """SELECT rolname, rolcanlogin, rolpassword, pg_has_role(oid, 'guest', 'member'), shobj_description(oid, 'pg_authid'),
                           (SELECT a FROM home) FROM pg_authid ORDER BY 1"""
@@ -208,7 +211,7 @@ def crashes(_):
         refused(conn, f"BACKUP TABLE wide TO {url} WITH (rate_mb = 1)", "57014")
         query(conn, "RESET statement_timeout")
         query(conn, "SELECT sherd_cancel_job(job_id) FROM sherd_jobs WHERE kind = 'backup'")
-        await_that(lambda: not query(conn, "TABLE sherd_jobs"), "the job ends")
+        await_that(lambda: not query(conn, JOBS), "the job ends")
         for point, sql in [("BACKUP_NOTED", f"BACKUP TABLE wide TO {url} WITH (rate_mb = 1)"), ("RESTORE_FENCED", f"RESTORE TABLE wide AS w FROM {url}")]:
             s.stop()
             s.environment["SHERD_CRASH_AT"] = point
@@ -220,8 +223,22 @@ def crashes(_):
                 query(conn, sql if "RESTORE" in sql else "SELECT")
             except psycopg2.Error as e:  # the second of two
                 expect(e.pgcode in ("55006", "42P07"), str(e))
-            await_that(lambda: not query(conn, "TABLE sherd_jobs"), "the job is taken over")
+            await_that(lambda: not query(conn, JOBS), "the job is taken over")
         same(query(conn, digest + "wide"), query(conn, digest + "w"))
+        # Changes go on beside a slow full backup, and after it.
+        query(conn, "CREATE TABLE note (a int PRIMARY KEY) WITH (sharding = 'reference')")
+        query(conn, f"CREATE ARCHIVE slow TO 'file://{ROOT}/crash/slow' FOR TABLE wide, note")
+        query(conn, "ALTER ARCHIVE slow SET (rate_mb = 1, full = '1ms')")
+        await_that(lambda: query(conn, JOBS), "a full backup begins")
+        query(conn, "ALTER ARCHIVE slow SET (rate_mb = 100, full = '1d', keep = '1ms')")
+        for a in 1, 2:
+            query(conn, f"INSERT INTO note VALUES ({a})")
+            query(conn, "BACKUP slow")
+            query(conn, f"RESTORE TABLE note AS note{a} FROM slow")
+            same(query(conn, "TABLE note"), query(conn, f"TABLE note{a}"))
+            await_that(lambda: not query(conn, JOBS), "the full backup ends")
+        same([("full",), ("changes",)], query(conn, "SELECT kind FROM sherd_backups"))
+        query(conn, "VERIFY ARCHIVE slow")
 
 
 def secret_file(name, text):
@@ -238,6 +255,10 @@ def encrypted_in_s3(c):
                                                      "aws_session_token = t\n" for name, secret in [("store", s3_store.SECRET), ("wrong", "x")]))
     with s3_store.Store() as store, server(**{"backup.key_file": keys, "backup.credentials_file": credentials}) as s:
         conn, url = s.start().connect(), store.url("a/b")
+        # Files that were written once and must stay readable: a full backup, and changes under the old key.
+        shutil.copytree(pathlib.Path(__file__).parents[1] / "data/backup-format-1", f"{ROOT}/format")
+        query(conn, f"RESTORE TABLE kept FROM 'file://{ROOT}/format'")
+        same([(2, "{a}"), (9, "{b}")], query(conn, "TABLE kept ORDER BY 1"))
         query(conn, "CREATE TABLE hidden AS SELECT 'plainly' AS a")
         refused(conn, f"BACKUP CLUSTER TO '{store.url('a', 'wrong')}'", "28000", "SignatureDoesNotMatch")
         refused(conn, f"BACKUP CLUSTER TO '{store.url('a', 'none')}'", "28000", "credentials_file")

@@ -35,16 +35,19 @@ static char folder[256], *folders = folder;
 
 static void setup(struct fiber *f, struct client *c)
 {
+    sql_must(f, c, NULL,
+             "CREATE TABLE purse (id int PRIMARY KEY, v int); CREATE INDEX ON purse (v)");
+    sql_must(f, c, NULL, "INSERT INTO purse SELECT i, 100 FROM generate_series(1, %d) i", PURSES);
+    sql_must(f, c, NULL, NEW_SLIP, 0);
+    if (!version_has(meta_version(c->node->meta), FEATURE_BACKUP)) {
+        return; /* a seed with a node of the old release */
+    }
     const char *tmp = getenv("TMPDIR");
     snprintf(folder, sizeof(folder), "%s/sherd-sim-XXXXXX", tmp != NULL ? tmp : "/tmp");
     bool is_made = mkdtemp(folder) != NULL;
     ASSERT(is_made);
     world.cluster.config.backup =
         (struct config_backup){.directories = &folders, .directory_count = 1};
-    sql_must(f, c, NULL,
-             "CREATE TABLE purse (id int PRIMARY KEY, v int); CREATE INDEX ON purse (v)");
-    sql_must(f, c, NULL, "INSERT INTO purse SELECT i, 100 FROM generate_series(1, %d) i", PURSES);
-    sql_must(f, c, NULL, NEW_SLIP, 0);
     sql_must(
         f, c, NULL,
         "CREATE ARCHIVE a TO 'file://%s' FOR TABLE purse, slip WITH (changes = '%s', full = '4s')",
@@ -155,6 +158,9 @@ static void wait_for_none(struct fiber *f, const struct client *c, const char *p
 
 static void finish(struct fiber *f, struct client *c)
 {
+    if (folder[0] == '\0') {
+        return;
+    }
     sql_must(f, c, NULL, "ALTER ARCHIVE a PAUSE");
     sql_must(f, c, NULL, "BACKUP a");
     sql_must(f, c, NULL, "VERIFY ARCHIVE a");
