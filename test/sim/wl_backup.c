@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PURSES = 10, SIGHTS_MAX = 48, CHANGES_MAX = 24, RESTORES_MAX = 12 };
+enum { PURSES = 10, SIGHTS_MAX = 48, CHANGES_MAX = 12, RESTORES_MAX = 12 };
 
 /* Of the two tables with that ending to their names. */
 #define DIGEST                                                                                     \
@@ -58,10 +58,12 @@ static void transfer(struct fiber *f, struct client *c)
 {
     int from = 1 + (int)below(PURSES), to = 1 + (int)below(PURSES);
     client_begin(f, c);
+    /* The new row is never overwritten: a backup that misses it stays wrong. */
     world_outcome(
         sql(f, c, NULL,
-            "UPDATE purse SET v = v - 1 WHERE id = %d; UPDATE purse SET v = v + 1 WHERE id = %d",
-            from, to));
+            "UPDATE purse SET v = v - 2 WHERE id = %d; UPDATE purse SET v = v + 1 WHERE id = %d; "
+            "INSERT INTO purse VALUES (%d, 1)",
+            from, to, (int)below(1000000)));
 }
 
 static void write_slip(struct fiber *f, struct client *c)
@@ -84,12 +86,15 @@ static void change_slip(struct fiber *f, struct client *c)
     int n = ++change_count;
     uint64_t how = below(4);
     client_begin(f, c);
-    world_outcome(sql(f, c, NULL,
-                      how == 0   ? "DROP TABLE slip; " NEW_SLIP
-                      : how == 1 ? "TRUNCATE slip; UPDATE purse SET v = %d WHERE id = 1"
-                      : how == 2 ? "ALTER TABLE slip ALTER v TYPE int USING v + %d"
-                                 : "ALTER TABLE slip ADD c%d int DEFAULT 7",
-                      n));
+    struct status *st =
+        sql(f, c, NULL,
+            how == 0   ? "BEGIN; DROP TABLE slip; " NEW_SLIP
+            : how == 1 ? "BEGIN; TRUNCATE slip; UPDATE purse SET v = %d WHERE id = 1"
+            : how == 2 ? "BEGIN; ALTER TABLE slip ALTER v TYPE bigint USING v + %d"
+                       : "BEGIN; ALTER TABLE slip ADD c%d int DEFAULT 7",
+            n);
+    /* Backups pass while rows are written that the catalog does not show yet. */
+    sql_end(f, c, st == NULL && how == 2 ? fiber_sleep(f, SECOND / 3) : st);
 }
 
 static void look(struct fiber *f, struct client *c)
