@@ -403,6 +403,33 @@ static struct status *fn_function_result(struct call *q)
     return NULL;
 }
 
+/* All are built in, those of extensions too. */
+static struct status *fn_functiondef(struct call *q)
+{
+    const struct func_def *fn = func_by_id(oid_arg(q, 0));
+    if (fn == NULL) {
+        return NULL;
+    }
+    if (fn->class == FUNC_AGGREGATE) {
+        return status_sql(INVALID, "42809", "\"%s\" is an aggregate function", fn->name);
+    }
+    TRY(fn_function_arguments(q));
+    struct datum arguments = *q->out;
+    TRY(fn_function_result(q));
+    say(q, arena_printf(
+               q->a,
+               "CREATE OR REPLACE FUNCTION %s.%s(%.*s)\n RETURNS %.*s\n LANGUAGE internal\n"
+               " %s%s\nAS $function$%s$function$\n",
+               quote_name(q->a, schema_name(q->c, member_schema(&q->x->env, fn->id))),
+               quote_name(q->a, fn->name), (int)arguments.len,
+               arguments.len > 0 ? (const char *)arguments.p : "", (int)q->out->len, q->out->p,
+               fn->volatility == FUNC_IMMUTABLE ? "IMMUTABLE"
+               : fn->volatility == FUNC_STABLE  ? "STABLE"
+                                                : "VOLATILE",
+               fn->is_strict ? " STRICT" : "", fn->name));
+    return NULL;
+}
+
 /* ---- visibility, owners ---- */
 
 static struct status *fn_table_is_visible(struct call *q)
@@ -666,6 +693,7 @@ static const struct {
     {"pg_get_function_identity_arguments", fn_function_identity},
     {"pg_get_function_result", fn_function_result},
     {"pg_get_function_sqlbody", fn_null},
+    {"pg_get_functiondef", fn_functiondef},
     {"pg_get_indexdef", fn_indexdef},
     {"pg_get_partition_constraintdef", fn_partition},
     {"pg_get_partkeydef", fn_partition},
