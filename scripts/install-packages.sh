@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that sherd needs. With --tests also those of the test clients, with --lint and
 # --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (docs/CHAOS.md), with
-# --hosts those of test/hosts.
+# --hosts those of test/hosts, with --apps those of test/apps that CI does not need.
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
 
@@ -11,7 +11,8 @@ build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compile
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libstemmer-dev libicu-dev libexpat1-dev
        libedit-dev uthash-dev libxxhash-dev libcmocka-dev libjemalloc-dev python3)
 tests=(ansible-core iproute2 nftables postgresql-client-15 postgresql-contrib postgresql-15 python3-psycopg2 python3-psycopg python3-asyncpg python3-grpcio python3-protobuf sysbench
-       python3-sqlalchemy libpostgresql-jdbc-java openjdk-17-jdk-headless)
+       python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java openjdk-17-jdk-headless)
+apps=(ruby-activerecord ruby-pg libevent-2.1-7 libc-ares2)
 lint=(clang-format clang-tidy cppcheck)
 fuzz=(clang libclang-rt-14-dev)
 chaos=(e2fsprogs util-linux fiu-utils faketime)
@@ -24,8 +25,9 @@ for arg in "$@"; do
     --lint) want+=("${lint[@]}") ;;
     --fuzz) want+=("${fuzz[@]}") ;;
     --chaos) want+=("${chaos[@]}") ;;
+    --apps) want+=("${apps[@]}") ;;
     --hosts) want+=("${hosts[@]}") ;;
-    *) echo "usage: $0 [--tests] [--lint] [--fuzz] [--chaos] [--hosts]" >&2; exit 2 ;;
+    *) echo "usage: $0 [--tests] [--lint] [--fuzz] [--chaos] [--hosts] [--apps]" >&2; exit 2 ;;
     esac
 done
 

@@ -1,0 +1,1 @@
+"""makemigrations writes all but the first, into a copy."""

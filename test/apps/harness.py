@@ -1,0 +1,139 @@
+"""What the scripts of test/apps share: a database, packages from their registries, and commands that must succeed.
+
+Packages are kept under build/apps (or SHERD_APPS), and fetched only when they are not there."""
+import argparse
+import contextlib
+import difflib
+import os
+import pathlib
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "integration"))
+
+import psycopg2  # noqa: E402
+
+from cluster import BIN, Cluster, free_port_range, query  # noqa: E402,F401
+from postgres import PG, Postgres  # noqa: E402
+from server import await_that, expect, run_cases  # noqa: E402,F401
+
+CACHE = pathlib.Path(os.environ.get("SHERD_APPS", HERE.parent.parent / "build" / "apps"))
+
+
+def run(*command, env=None, **options):
+    """Its standard output."""
+    r = subprocess.run(command, capture_output=True, text=True, timeout=1200, check=False,
+                       env={**os.environ, **(env or {})}, **options)
+    expect(r.returncode == 0, f"{' '.join(map(str, command))}: exit {r.returncode}\n{r.stdout[-1000:]}{r.stderr[-9000:]}")
+    return r.stdout
+
+
+def is_listening(port):
+    with socket.socket() as s:
+        return s.connect_ex(("127.0.0.1", port)) == 0
+
+
+def expect_same(theirs, ours):
+    """Two lists of lines."""
+    difference = list(difflib.unified_diff(theirs, ours, "PostgreSQL", "sherd", lineterm="", n=1))
+    expect(not difference, "\n".join(difference[:600]))
+
+
+class Database:
+    """A new, empty database on a server of 127.0.0.1."""
+
+    def __init__(self, port, name):
+        self.port, self.name = port, name
+        self.url = f"postgresql://sherd@127.0.0.1:{port}/{name}"
+        self.env = {"PGHOST": "127.0.0.1", "PGPORT": str(port), "PGUSER": "sherd", "PGDATABASE": name, "DATABASE_URL": self.url}
+        for statement in (f"DROP DATABASE IF EXISTS {name}", f"CREATE DATABASE {name}"):
+            self.query(statement, dbname="postgres")
+
+    def query(self, statement, **options):
+        with contextlib.closing(psycopg2.connect(self.url, **options)) as c:
+            c.autocommit = True
+            return query(c, statement)
+
+    def run(self, *command, env=None, **options):
+        return run(*command, env={**self.env, **(env or {})}, **options)
+
+    def psql(self, script, *options):
+        return self.run(f"{PG}/psql", "-qX", "-v", "ON_ERROR_STOP=1", *options, input=script)
+
+    def dump(self, *options):
+        return self.run(f"{PG}/pg_dump", *options)
+
+    def contents(self, *options):
+        """The lines of its dump without comments, the rows of each table sorted."""
+        lines, first_row = [], None
+        for line in self.dump(*options).split("\n"):
+            if line == "\\.":
+                lines[first_row:], first_row = sorted(lines[first_row:]), None
+            elif first_row is not None or (line and not line.startswith(("--", "\\restrict", "\\unrestrict"))):
+                lines.append(line)
+                if first_row is None and line.startswith("COPY "):
+                    first_row = len(lines)
+        return lines
+
+
+class Servers(contextlib.ExitStack):
+    """sherd and PostgreSQL, each started when a database on it is first asked for."""
+
+    def __init__(self, arguments):
+        super().__init__()
+        self.port, self.pg_port, self.nodes = arguments.port, arguments.pg_port, arguments.nodes
+
+    def sherd(self, name):
+        self.port = self.port or self.enter_context(Cluster(self.nodes)).port
+        return Database(self.port, f"app_{name}")
+
+    def postgres(self, name):
+        self.pg_port = self.pg_port or self.enter_context(Postgres()).port
+        return Database(self.pg_port, f"app_{name}")
+
+    def folder(self, inside=None):
+        return pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="sherd-app-", dir=inside)))
+
+
+def cached(name, install):
+    """A folder of the cache that install(folder) has filled. One that failed half-way is never used."""
+    folder = CACHE / name
+    if not folder.exists():
+        new = folder.with_name(folder.name + ".new")
+        shutil.rmtree(new, ignore_errors=True)
+        new.mkdir(parents=True)
+        install(new)
+        new.rename(folder)
+    return folder
+
+
+def debian_files(package):
+    """The files of a Debian package. It is unpacked and not installed, so none of its services starts."""
+    def install(folder):
+        run("apt-get", "download", package, cwd=folder)
+        run("dpkg", "-x", next(folder.glob("*.deb")), folder)
+    return cached(f"debs/{package}", install)
+
+
+def npm_install(folder, packages):
+    (folder / "package.json").write_text('{"private": true}')
+    run("npm", "install", "--ignore-scripts", "--no-package-lock", "--no-audit", "--no-fund", "--no-update-notifier",
+        *packages, cwd=folder)
+
+
+def main(*cases):
+    """Runs the functions that the command line names, or all; each gets the Servers."""
+    known = {case.__name__: case for case in cases}
+    parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__)
+    parser.add_argument("--port", type=int, help="of a sherd that runs already; PostgreSQL's tests the script itself")
+    parser.add_argument("--pg-port", type=int, help="of a PostgreSQL 15 that runs already, with a superuser sherd")
+    parser.add_argument("--nodes", type=int, default=3)
+    parser.add_argument("cases", nargs="*", help=" ".join(known))
+    arguments = parser.parse_args()
+    with Servers(arguments) as servers:
+        code = run_cases([(name, lambda case=known[name]: case(servers)) for name in arguments.cases or known])
+    sys.exit(code)
