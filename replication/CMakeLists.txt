@@ -2,6 +2,7 @@ sherd_library(replication
   SOURCES
     checkpoint.c
     deliver.c
+    disks.c
     group.c
     host.c
     install_recv.c

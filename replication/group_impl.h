@@ -245,6 +245,7 @@ struct group_host {
     struct group_host_options opt;
     struct loop *loop;
     struct log_store *log;
+    struct disks *disks;
     struct worker *checkpoint_worker; /* store_flush() */
     struct worker *install_worker;    /* reads and writes streamed state */
     struct group **buckets;
@@ -327,6 +328,7 @@ void host_remove(struct group_host *h, struct group *g);
 struct peer *host_peer(struct group_host *h, uint64_t node_id);
 /* Adds h->item (one encoded item) to the peer's envelope. */
 void host_post_item(struct group_host *h, uint64_t node_id, struct slice item);
+void host_beat(struct group_host *h, uint64_t node_id);
 void host_post_bulk(struct group_host *h, uint64_t node_id, const struct wire_message *m);
 void host_schedule(struct group_host *h, struct group *g);
 /* The clock that the library sees: the loop's, without the times in which the loop stood still.

@@ -9,6 +9,7 @@
  *
  * One timer ticks all groups; a quiet group (quiesce.c) is skipped.
  */
+#include "disks.h"
 #include "group_impl.h"
 
 #include "base/log.h"
@@ -53,6 +54,8 @@ struct status *group_host_create(const struct group_host_options *options,
     /* What an earlier process wrote last may have failed to reach the disk and still be readable:
      * it must be durable before anything is acknowledged or built on it. */
     TRY(store_flush(o.log));
+    struct disks *disks = NULL;
+    TRY(disks_load(o.log, &disks));
     struct group_host *h = MEM_NEW(struct group_host);
     h->opt = o;
     h->loop = o.loop;
@@ -88,6 +91,8 @@ struct status *group_host_create(const struct group_host_options *options,
     o.link->ctx = h;
     h->raft_ns = h->raft_seen_ns = loop_now_ns(h->loop);
     timer_start(h->loop, &h->tick_timer, ms_to_ns(o.heartbeat_ms) / 2);
+    h->disks = disks;
+    disks_start(disks, h);
     *out_host = h;
     return NULL;
 }
@@ -126,6 +131,7 @@ void group_host_destroy(struct group_host *h)
         buf_deinit(&p->outbox);
         mem_free(p);
     }
+    disks_destroy(h->disks);
     store_batch_destroy(h->batch);
     buf_deinit(&h->item);
     mem_free(h->wire_entries);
@@ -252,6 +258,7 @@ static void peer_flush(struct group_host *h, struct peer *p)
     if (p->outbox_items == 0) {
         return;
     }
+    disks_seal(h->disks, p->node_id, &p->outbox);
     if (!h->opt.link->send(h->opt.link, p->node_id, false, buf_slice(&p->outbox))) {
         p->is_full = true; /* Raft tolerates loss; encoding more for it would be a waste */
     }
@@ -288,6 +295,7 @@ void host_post_bulk(struct group_host *h, uint64_t node_id, const struct wire_me
     buf_clear(&h->item);
     wire_start(&h->item, h->incarnation);
     wire_put(&h->item, m, NULL);
+    disks_seal(h->disks, node_id, &h->item);
     /* A lost chunk is sent again by the sender's clock. */
     (void)h->opt.link->send(h->opt.link, node_id, true, buf_slice(&h->item));
 }
@@ -323,6 +331,9 @@ static void host_receive(void *ctx, uint64_t from_node, struct slice message)
     struct status *st = wire_open(&wr, message);
     if (st == NULL) {
         struct peer *p = host_peer(h, from_node);
+        if (!disks_admit(h->disks, from_node, &wr)) {
+            return;
+        }
         p->heard_ns = loop_clock_ns(h->loop);
         if (p->incarnation != wr.incarnation) {
             p->incarnation = wr.incarnation;
@@ -336,7 +347,7 @@ static void host_receive(void *ctx, uint64_t from_node, struct slice message)
         }
         struct group *g = m.kind == WIRE_BEAT ? NULL : host_find(h, m.group);
         /* Replica ids are never reused (rule 21): what is for an earlier replica is not for us. */
-        if (g != NULL && g->replica_id == m.to) {
+        if (g != NULL && g->replica_id == m.to && !disks_hold(h->disks, g)) {
             deliver(g, from_node, &m);
         }
     }
@@ -360,6 +371,13 @@ uint64_t host_raft_ns(struct group_host *h)
     return h->raft_ns;
 }
 
+void host_beat(struct group_host *h, uint64_t node_id)
+{
+    buf_clear(&h->item);
+    wire_put(&h->item, &(struct wire_message){.kind = WIRE_BEAT}, NULL);
+    host_post_item(h, node_id, buf_slice(&h->item));
+}
+
 static void send_beats(struct group_host *h)
 {
     uint64_t now = loop_now_ns(h->loop);
@@ -368,9 +386,7 @@ static void send_beats(struct group_host *h)
         struct peer *p = LIST_ITEM(it, struct peer, link);
         if (p->outbox_items == 0 && now - p->sent_ns >= ms_to_ns(h->opt.heartbeat_ms) &&
             h->opt.link->is_connected(h->opt.link, p->node_id)) {
-            buf_clear(&h->item);
-            wire_put(&h->item, &(struct wire_message){.kind = WIRE_BEAT}, NULL);
-            host_post_item(h, p->node_id, buf_slice(&h->item));
+            host_beat(h, p->node_id);
         }
     }
 }

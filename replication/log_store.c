@@ -30,6 +30,9 @@ struct log_store {
     struct buf scratch;
     struct status *failure; /* of the active batch */
     struct log_store_hooks hooks;
+    struct log_stamp *stamp; /* or NULL */
+    uint64_t writes;         /* as the batch, these two are the worker's while a job runs */
+    struct buf news;
     uint64_t started_ns;
     uint64_t last_sync_us;
     uint64_t warn_from_ns;
@@ -72,6 +75,12 @@ void log_store_set_hooks(struct log_store *ls, const struct log_store_hooks *hoo
     ls->hooks = *hooks;
 }
 
+void log_store_set_stamp(struct log_store *ls, struct log_stamp *stamp)
+{
+    ls->stamp = stamp;
+    ls->writes = stamp->writes;
+}
+
 void log_store_destroy(struct log_store *ls)
 {
     if (ls == NULL) {
@@ -86,6 +95,7 @@ void log_store_destroy(struct log_store *ls)
     loop_defer_cancel(&ls->kick);
     store_batch_destroy(ls->batch);
     buf_deinit(&ls->scratch);
+    buf_deinit(&ls->news);
     mem_free(ls);
 }
 
@@ -123,6 +133,9 @@ static void writer_kick(struct log_store *ls)
         struct list *item = list_pop_front(&ls->pending);
         bytes += op_bytes(LIST_ITEM(item, struct log_op, link));
         list_push_back(&ls->active, item);
+    }
+    if (ls->stamp != NULL) {
+        ls->stamp->news(ls->stamp, &ls->news);
     }
     ls->is_busy = true;
     ls->has_run = false;
@@ -183,12 +196,29 @@ static void delete_entries(struct log_store *ls, const struct log_op *op)
     }
 }
 
+static void put_stamp(struct log_store *ls)
+{
+    log_record_start(&ls->scratch, 0, LOG_REC_DISK, LOG_DISK_WRITES);
+    buf_put_u64(&ls->scratch, ls->writes + 1);
+    log_record_put(&ls->scratch, ls->batch);
+    if (ls->news.len > 0) {
+        log_record_start(&ls->scratch, 0, LOG_REC_DISK, LOG_DISK_HEARD);
+        buf_put_slice(&ls->scratch, buf_slice(&ls->news));
+        log_record_put(&ls->scratch, ls->batch);
+        buf_clear(&ls->news);
+    }
+}
+
 static struct status *batch_write(struct log_store *ls)
 {
     if (store_batch_count(ls->batch) == 0) {
         return NULL;
     }
+    if (ls->stamp != NULL) {
+        put_stamp(ls);
+    }
     struct status *st = store_write(ls->store, ls->batch, !bug_on(BUG_LOG_SKIP_SYNC));
+    ls->writes += st == NULL;
     store_batch_clear(ls->batch);
     return st;
 }
@@ -363,6 +393,9 @@ static void job_done(struct job *j)
         }
     } else {
         list_splice_back(&done, &ls->active);
+    }
+    if (ls->stamp != NULL) {
+        ls->stamp->writes = ls->writes;
     }
     if (ls->worker != NULL) {
         writer_kick(ls); /* the disk works while the loop digests */

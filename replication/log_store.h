@@ -16,6 +16,7 @@
  *   MARK (index 0)      as SNAPSHOT, then ranges: an install is under way (install_recv.c)
  *   ENTRY               sum u64 | term u64 | type u8 | payload
  *   DEAD (index 0)      sum u64 | highest replica id that was ever destroyed here
+ *   DISK (group 0)      disks.h
  *
  * A failed write is never reported to Raft: the process ends (rule 11), or in simulation the node.
  */
@@ -99,10 +100,19 @@ struct log_store_hooks {
     void *ctx;
 };
 
+/* What every batch carries besides its operations (disks.h). Used on the loop. */
+struct log_stamp {
+    uint64_t writes; /* number of the last batch that is durable */
+    /* Before a batch: may put the fields of a new HEARD record into out. */
+    void (*news)(struct log_stamp *stamp, struct buf *out);
+};
+
 struct log_store *log_store_create(struct loop *l, struct store *s);
 /* Finishes everything that was submitted, done() included. */
 void log_store_destroy(struct log_store *ls);
 void log_store_set_hooks(struct log_store *ls, const struct log_store_hooks *hooks);
+/* Before the first operation; borrowed. */
+void log_store_set_stamp(struct log_store *ls, struct log_stamp *stamp);
 /* op must stay until done. */
 void log_store_submit(struct log_store *ls, struct log_op *op);
 uint64_t log_store_last_sync_us(const struct log_store *ls);
@@ -115,7 +125,15 @@ void log_store_write_through(struct log_store *ls);
 /* ---- log_store_load.c: records, for the writer ---- */
 
 #define LOG_KEY_SIZE 17
-enum log_record { LOG_REC_META = 1, LOG_REC_SNAPSHOT, LOG_REC_MARK, LOG_REC_ENTRY, LOG_REC_DEAD };
+enum log_record {
+    LOG_REC_META = 1,
+    LOG_REC_SNAPSHOT,
+    LOG_REC_MARK,
+    LOG_REC_ENTRY,
+    LOG_REC_DEAD,
+    LOG_REC_DISK
+};
+enum log_disk { LOG_DISK_WRITES, LOG_DISK_HEARD, LOG_DISK_VERDICT };
 
 void log_key(uint8_t out[LOG_KEY_SIZE], uint64_t group, enum log_record kind, uint64_t index);
 /* Starts a record in b: key, then room for the checksum; the caller appends the fields, then seals.
@@ -125,5 +143,8 @@ void log_record_put(struct buf *b, struct store_batch *batch);
 void log_snapshot_encode(struct buf *b, const struct log_snapshot *s);
 struct status *log_read_group(struct store *s, uint64_t group,
                               struct log_image *out) STATUS_MUST_CHECK;
+/* The fields of a DISK record, in b: a multiple of `unit` bytes, none if it is absent. */
+struct status *log_read_disk(struct store *s, enum log_disk which, size_t unit, struct buf *b,
+                             struct slice *out) STATUS_MUST_CHECK;
 
 #endif

@@ -57,6 +57,22 @@ static bool record_check(struct slice key, struct slice value, struct slice *out
     return XXH3_64bits_digest(&state) == get_u64(value.data);
 }
 
+struct status *log_read_disk(struct store *s, enum log_disk which, size_t unit, struct buf *b,
+                             struct slice *out)
+{
+    uint8_t bytes[LOG_KEY_SIZE];
+    bool found;
+    log_key(bytes, 0, LOG_REC_DISK, which);
+    struct slice key = slice_make(bytes, sizeof bytes);
+    *out = slice_make(NULL, 0);
+    buf_clear(b);
+    TRY(store_get(s, NULL, key, b, &found));
+    if (found && (!record_check(key, buf_slice(b), out) || out->len % unit != 0)) {
+        return status_new(CORRUPT, "damaged raft log: record %d of the disk", (int)which);
+    }
+    return NULL;
+}
+
 void log_snapshot_encode(struct buf *b, const struct log_snapshot *s)
 {
     struct buf conf = {NULL, 0, 0};

@@ -7,6 +7,8 @@
 
 #include <xxhash.h>
 
+#define NOTE_SUMMED (WIRE_NOTE_SIZE - 8) /* a damaged note must not condemn a disk */
+
 void wire_start(struct buf *b, uint64_t incarnation)
 {
     buf_put_u8(b, WIRE_VERSION);
@@ -124,14 +126,37 @@ void wire_put(struct buf *b, const struct wire_message *m, const struct raft_ent
     set_u32(b->data + start + 1, (uint32_t)len);
 }
 
+void wire_seal(struct buf *b, const struct wire_note *note)
+{
+    b->data[0] = WIRE_VERSION_NOTED;
+    buf_put_u64(b, note->began);
+    buf_put_u64(b, note->writes);
+    buf_put_u64(b, note->your_incarnation);
+    buf_put_u64(b, note->your_writes);
+    buf_put_u8(b, note->is_asking);
+    buf_put_u64(b, XXH3_64bits(b->data + b->len - NOTE_SUMMED, NOTE_SUMMED));
+}
+
 /* ---- reading ---- */
 
 struct status *wire_open(struct wire_reader *wr, struct slice envelope)
 {
+    wr->note = (struct wire_note){0};
+    wr->has_note = envelope.len >= WIRE_ENVELOPE_HEADER + WIRE_NOTE_SIZE &&
+                   envelope.data[0] == WIRE_VERSION_NOTED;
+    if (wr->has_note) {
+        envelope.len -= WIRE_NOTE_SIZE;
+        const uint8_t *p = envelope.data + envelope.len;
+        if (get_u64(p + NOTE_SUMMED) != XXH3_64bits(p, NOTE_SUMMED)) {
+            return status_new(CORRUPT, "raft envelope: damaged note");
+        }
+        wr->note = (struct wire_note){get_u64(p), get_u64(p + 8), get_u64(p + 16), get_u64(p + 24),
+                                      p[32] != 0};
+    }
     reader_init(&wr->r, envelope);
     uint8_t version = read_u8(&wr->r);
     wr->incarnation = read_u64(&wr->r);
-    if (!reader_ok(&wr->r) || version != WIRE_VERSION) {
+    if (!reader_ok(&wr->r) || (version != WIRE_VERSION && !wr->has_note)) {
         return status_new(CORRUPT, "raft envelope: not of version %d", WIRE_VERSION);
     }
     return NULL;

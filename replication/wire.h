@@ -2,6 +2,8 @@
  * The messages between nodes: one envelope carries items of many groups.
  *
  *   envelope   version u8 = 1 | sender's incarnation u64 | item *
+ *              version u8 = 2 | the same | note                            (from cluster version 2)
+ *   note       began u64 | writes u64 | your incarnation u64 | your writes u64 | asks u8 | sum u64
  *   item       kind u8 | body length u32 | body
  *   body       group u64 | from replica u64 | to replica u64 | fields of the kind     (BEAT: empty)
  *   entry      term u64 | type u8 | payload length u32 | payload
@@ -22,6 +24,8 @@
 #include "base/buf.h"
 
 #define WIRE_VERSION 1
+#define WIRE_VERSION_NOTED 2
+#define WIRE_NOTE_SIZE 41u
 #define WIRE_ENVELOPE_HEADER 9
 #define WIRE_ITEM_HEADER 5
 #define WIRE_ENTRY_HEADER 13
@@ -125,17 +129,28 @@ struct wire_entry {
     struct slice payload;
 };
 
+/* Of the two nodes' disks: disks.h. */
+struct wire_note {
+    uint64_t began, writes;
+    uint64_t your_incarnation, your_writes;
+    bool is_asking; /* for an envelope at once */
+};
+
 /* ---- writing ---- */
 
 void wire_start(struct buf *b, uint64_t incarnation);
 /* Appends one item. APPEND: entries come from the array, m->append.entries is ignored. */
 void wire_put(struct buf *b, const struct wire_message *m, const struct raft_entry *entries);
+/* After the last item. */
+void wire_seal(struct buf *b, const struct wire_note *note);
 
 /* ---- reading ---- */
 
 struct wire_reader {
     struct reader r;
     uint64_t incarnation;
+    bool has_note;
+    struct wire_note note; /* else zeros */
 };
 
 /* CORRUPT when it is no envelope of this version. */

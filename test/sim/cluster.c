@@ -65,7 +65,7 @@ static bool node_must(struct cluster_node *n, struct status *st, const char *wha
 static void node_failed(void *ctx, struct status *st)
 {
     struct cluster_node *n = ctx;
-    if (!n->is_disk_failing) {
+    if (!n->is_disk_failing || status_is(st, STATUS_INVALID)) {
         cluster_fail(n->cluster, "node %d: %s", (int)n->id, st->message);
     }
     status_free(st);
@@ -297,6 +297,8 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     n->host->on_fatal_ctx = n;
     n->link = sim_rpc_link_create(c->net, n->loop, node_id);
     n->rpc = rpc_node_create(n->loop, node_id, n->link);
+    /* No disk goes back here, so a refusal fails the run. Lost syncs are for the checkers to find. */
+    n->host->opt.version = bug_on(BUG_LOG_SKIP_SYNC) ? NULL : rpc_node_version(n->rpc);
     if (has_old_release(n)) {
         rpc_node_version(n->rpc)->to = 1;
     }

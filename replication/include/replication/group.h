@@ -25,6 +25,7 @@
 #include "base/loop.h"
 #include "base/status.h"
 #include "base/store.h"
+#include "base/version.h"
 
 struct group_host;
 struct group;
@@ -73,12 +74,21 @@ struct group_host_options {
     uint64_t trailing_entries;     /* kept behind a checkpoint for slow followers; 0 = 1024 */
     uint32_t quiesce_after_ms;     /* idle this long: stop ticking; 0 = 5000 */
     double clock_drift_max;        /* lease margin, rate; 0 = 0.01 */
+    /* Older copies of a disk (disks.h). */
+    const struct version *version; /* of the cluster; NULL: 1, at which none is noticed */
+    uint32_t witness_wait_ms;      /* after a start, for nodes that may know better; 0 = none */
+    void (*on_old_disk)(void *ctx, struct status *st); /* this is one; NULL: fatal() */
+    void *ctx;
 };
 
 struct status *group_host_create(const struct group_host_options *options,
                                  struct group_host **out_host) STATUS_MUST_CHECK;
 /* Stops all groups, waits for the log writer. From a fiber or from outside of all of them. */
 void group_host_destroy(struct group_host *h);
+/* Parks until another node has had no objection to this disk, witness_wait_ms at most. */
+struct status *group_host_await_witness(struct fiber *f, struct group_host *h) STATUS_MUST_CHECK;
+/* Before group_host_create(): the disk counts as the newest, whatever others have heard of it. */
+struct status *group_accept_old_disk(struct store *log, uint64_t wall_ms) STATUS_MUST_CHECK;
 
 struct group_replica {
     uint64_t replica_id; /* never reused within a group */

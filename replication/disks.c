@@ -1,0 +1,303 @@
+/* See disks.h. */
+#include "disks.h"
+
+#include "group_impl.h"
+
+#include "base/log.h"
+
+#include <inttypes.h>
+
+#define ASK_EVERY_MS 10u
+#define KEEP_EVERY_MS 100u
+#define HEARD_SIZE 24u
+#define VERDICT_SIZE 24u
+#define WRITES_PER_MS UINT64_C(100000) /* more than any disk syncs */
+
+struct heard {
+    uint64_t node_id, incarnation, writes;
+    uint64_t former;   /* the process before: its envelopes may be late */
+    uint64_t reported; /* the process that the log has named */
+    bool has_spoken;   /* to this process */
+};
+
+struct disks {
+    struct group_host *host;
+    struct log_stamp stamp;
+    uint64_t began;
+    struct heard *heard;
+    size_t count;
+    bool has_news;
+    uint64_t keep_ns; /* news are not written before */
+    bool is_usual;    /* somebody has sent a note, so all can read one */
+    bool is_refused;
+    uint32_t asks_left; /* counted, not timed: a start has long turns in which nobody is heard */
+    struct timer ask_timer;
+    struct gate answered;
+    struct metric *m_refused;
+};
+
+/* Valid until the next call. */
+static struct heard *heard_of(struct disks *d, uint64_t node_id)
+{
+    for (size_t i = 0; i < d->count; i++) {
+        if (d->heard[i].node_id == node_id) {
+            return &d->heard[i];
+        }
+    }
+    d->heard = mem_realloc(d->heard, (d->count + 1) * sizeof(*d->heard));
+    d->heard[d->count] = (struct heard){.node_id = node_id};
+    return &d->heard[d->count++];
+}
+
+static struct status *older_copy(uint64_t witness, uint64_t heard, uint64_t here)
+{
+    struct status *st = status_sql(INVALID, "55000",
+                                   "this disk is an older copy: node %" PRIu64
+                                   " has heard of its log write %" PRIu64 ", it ends at %" PRIu64,
+                                   witness, heard, here);
+    return status_hint(
+        status_detail(st, "It may have acknowledged rows that it no longer has. A disk that loses "
+                          "synced writes at a power cut looks the same."),
+        "Move the directory away and let the machine join as a new node. If all nodes were put "
+        "back from copies, see sherdd --accept-old-disk.");
+}
+
+/* ---- records ---- */
+
+static struct status *read_records(struct store *log, struct disks *d, struct buf *b)
+{
+    struct slice s;
+    TRY(log_read_disk(log, LOG_DISK_VERDICT, VERDICT_SIZE, b, &s));
+    if (s.len > 0) {
+        return older_copy(get_u64(s.data), get_u64(s.data + 8), get_u64(s.data + 16));
+    }
+    TRY(log_read_disk(log, LOG_DISK_WRITES, 8, b, &s));
+    d->began = d->stamp.writes = s.len > 0 ? get_u64(s.data) : 0;
+    TRY(log_read_disk(log, LOG_DISK_HEARD, HEARD_SIZE, b, &s));
+    for (size_t at = 0; at < s.len; at += HEARD_SIZE) {
+        struct heard *x = heard_of(d, get_u64(s.data + at));
+        x->incarnation = get_u64(s.data + at + 8);
+        x->writes = get_u64(s.data + at + 16);
+    }
+    d->is_usual = d->count > 0;
+    return NULL;
+}
+
+/* Beside the log writer, and synced. */
+static struct status *write_record(struct store *log, enum log_disk which, const uint64_t *fields,
+                                   size_t count)
+{
+    struct buf b = {0};
+    struct store_batch *batch = store_batch_create(log);
+    log_record_start(&b, 0, LOG_REC_DISK, which);
+    for (size_t i = 0; i < count; i++) {
+        buf_put_u64(&b, fields[i]);
+    }
+    log_record_put(&b, batch);
+    struct status *st = store_write(log, batch, true);
+    store_batch_destroy(batch);
+    buf_deinit(&b);
+    return st;
+}
+
+static void keep_news(struct log_stamp *stamp, struct buf *out)
+{
+    struct disks *d = CONTAINER_OF(stamp, struct disks, stamp);
+    uint64_t now = loop_now_ns(d->host->loop);
+    if (!d->has_news || now < d->keep_ns) {
+        return;
+    }
+    d->has_news = false;
+    d->keep_ns = now + ms_to_ns(KEEP_EVERY_MS);
+    buf_clear(out);
+    for (size_t i = 0; i < d->count; i++) {
+        buf_put_u64(out, d->heard[i].node_id);
+        buf_put_u64(out, d->heard[i].incarnation);
+        buf_put_u64(out, d->heard[i].writes);
+    }
+}
+
+/* By the clock, so that it also gets beyond an earlier acceptance of the same copy. */
+struct status *group_accept_old_disk(struct store *log, uint64_t wall_ms)
+{
+    struct buf b = {0};
+    struct slice s;
+    uint64_t writes = wall_ms * WRITES_PER_MS;
+    struct status *st = log_read_disk(log, LOG_DISK_WRITES, 8, &b, &s);
+    if (st == NULL && s.len > 0 && get_u64(s.data) > writes) {
+        writes = get_u64(s.data);
+    }
+    buf_deinit(&b);
+    TRY(st);
+    TRY(write_record(log, LOG_DISK_WRITES, &writes, 1));
+    return write_record(log, LOG_DISK_VERDICT, NULL, 0);
+}
+
+/* ---- life ---- */
+
+struct status *disks_load(struct store *log, struct disks **out)
+{
+    struct disks *d = MEM_NEW(struct disks);
+    struct buf b = {0};
+    struct status *st = read_records(log, d, &b);
+    buf_deinit(&b);
+    if (st != NULL) {
+        disks_destroy(d);
+        return st;
+    }
+    *out = d;
+    return NULL;
+}
+
+static void ask(struct timer *t)
+{
+    struct disks *d = CONTAINER_OF(t, struct disks, ask_timer);
+    struct peer_link *link = d->host->opt.link;
+    if (--d->asks_left == 0) {
+        gate_open(&d->answered);
+        return;
+    }
+    for (size_t i = 0; i < d->count; i++) {
+        if (!d->heard[i].has_spoken && link->is_connected(link, d->heard[i].node_id)) {
+            host_beat(d->host, d->heard[i].node_id);
+        }
+    }
+    timer_start(d->host->loop, t, ms_to_ns(ASK_EVERY_MS));
+}
+
+static bool sends_notes(const struct disks *d)
+{
+    const struct version *v = d->host->opt.version;
+    return d->is_usual || (v != NULL && version_has(v, FEATURE_IDENTITY_4));
+}
+
+void disks_start(struct disks *d, struct group_host *h)
+{
+    d->host = h;
+    d->stamp.news = keep_news;
+    log_store_set_stamp(h->log, &d->stamp);
+    d->m_refused = metric_counter("sherd_disk_refused_total", NULL,
+                                  "Starts of other nodes from an older copy of their disk");
+    gate_init(&d->answered);
+    d->ask_timer.fire = ask;
+    d->asks_left = sends_notes(d) ? h->opt.witness_wait_ms / ASK_EVERY_MS : 0;
+    if (d->asks_left > 0) {
+        timer_start(h->loop, &d->ask_timer, 0);
+    }
+    if (d->asks_left == 0 || d->count == 0) {
+        gate_open(&d->answered);
+    }
+}
+
+void disks_destroy(struct disks *d)
+{
+    if (d->asks_left > 0) {
+        timer_stop(&d->ask_timer);
+    }
+    mem_free(d->heard);
+    mem_free(d);
+}
+
+struct status *group_host_await_witness(struct fiber *f, struct group_host *h)
+{
+    return gate_wait(f, &h->disks->answered);
+}
+
+/* ---- envelopes ---- */
+
+void disks_seal(struct disks *d, uint64_t to_node, struct buf *envelope)
+{
+    if (sends_notes(d)) {
+        const struct heard *x = heard_of(d, to_node);
+        wire_seal(envelope, &(struct wire_note){.began = d->began,
+                                                .writes = d->stamp.writes,
+                                                .your_incarnation = x->incarnation,
+                                                .your_writes = x->writes,
+                                                .is_asking = d->asks_left > 0 && !x->has_spoken});
+    }
+}
+
+static void refuse_self(struct disks *d, uint64_t witness, uint64_t heard)
+{
+    const struct group_host_options *o = &d->host->opt;
+    d->is_refused = true;
+    struct status *st =
+        write_record(o->log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, d->began}, 3);
+    if (st != NULL) {
+        LOGE("raft", "could not mark this disk as an older copy: %s", st->message);
+        status_free(st);
+    }
+    st = older_copy(witness, heard, d->began);
+    if (o->on_old_disk != NULL) {
+        o->on_old_disk(o->ctx, st);
+    } else {
+        host_fatal(d->host, st);
+    }
+}
+
+/* False: invariant 3. */
+static bool hear(struct disks *d, struct heard *x, uint64_t incarnation, const struct wire_note *n)
+{
+    if (incarnation != x->incarnation && n->began < x->writes) {
+        if (incarnation != x->former && incarnation != x->reported) {
+            x->reported = incarnation;
+            metric_add(d->m_refused, 1);
+            LOGE("raft",
+                 "node %" PRIu64 " runs on an older copy of its disk and is ignored: it began at "
+                 "log write %" PRIu64 ", %" PRIu64 " was heard before",
+                 x->node_id, n->began, x->writes);
+        }
+        return incarnation == x->former;
+    }
+    if (incarnation != x->incarnation) {
+        x->former = x->incarnation;
+        x->incarnation = incarnation;
+    }
+    if (n->writes > x->writes) {
+        if (x->writes <= n->began) { /* its first write outdates a copy made while it was stopped */
+            d->keep_ns = 0;
+        }
+        x->writes = n->writes;
+        d->has_news = true;
+    }
+    return true;
+}
+
+bool disks_admit(struct disks *d, uint64_t from_node, const struct wire_reader *envelope)
+{
+    const struct wire_note *n = &envelope->note;
+    if (d->is_refused) {
+        return false;
+    }
+    if (n->your_incarnation != d->host->incarnation && n->your_writes > d->began) {
+        refuse_self(d, from_node, n->your_writes);
+        return false;
+    }
+    struct heard *x = heard_of(d, from_node);
+    if (!x->has_spoken) {
+        x->has_spoken = true;
+        gate_open(&d->answered);
+    }
+    d->is_usual |= envelope->has_note;
+    bool is_sound = !envelope->has_note || hear(d, x, envelope->incarnation, n);
+    if (n->is_asking) {
+        host_beat(d->host, from_node);
+    }
+    return is_sound;
+}
+
+bool disks_hold(struct disks *d, const struct group *g)
+{
+    if (d->asks_left == 0) {
+        return false;
+    }
+    struct group_replica replicas[GROUP_REPLICAS_MAX];
+    size_t count = group_config(g, replicas, GROUP_REPLICAS_MAX);
+    bool is_missed = false;
+    for (size_t i = 0; i < count && i < GROUP_REPLICAS_MAX;
+         i++) { /* all of them: who is looked up is asked */
+        uint64_t id = replicas[i].node_id;
+        is_missed |= id != d->host->opt.node_id && !heard_of(d, id)->has_spoken;
+    }
+    return is_missed;
+}

@@ -1,0 +1,42 @@
+/*
+ * Disks that went back in time. A node that is started from an older copy of its disk has forgotten
+ * votes and entries that others count on. Only others can know that.
+ *
+ * Every synced batch of the log store carries its number. Every envelope says at which number the
+ * sender's process began, where it is now, and the last that it has heard of the receiver: a number
+ * and the process that said it. What was heard goes to disk with batches that are written anyway.
+ *
+ *  1 A number leaves a node only when it is durable. So a process begins at or above all that earlier
+ *    ones have said, whatever crashed and however late an envelope comes: no false refusal.
+ *  2 Who is told that another process of its node got beyond its own beginning ends, before it reads
+ *    the rest of that envelope. The verdict stays on its disk: the witness may be away next time.
+ *  3 A process that began below what was heard is not listened to, and changes nothing that is known.
+ *  4 After a start a group is deaf until the nodes of all its replicas have spoken, or a short time
+ *    has passed: one that knows nothing must not get a vote while one that knows better is up.
+ *
+ * Records, of group 0 and kind DISK, which the first release passes over:
+ *
+ *   index 0 WRITES    sum u64 | number u64
+ *   index 1 HEARD     sum u64 | (node u64 | incarnation u64 | number u64) *
+ *   index 2 VERDICT   sum u64 | witness u64 | number that it heard u64 | number that was here u64
+ */
+#ifndef REPLICATION_DISKS_H
+#define REPLICATION_DISKS_H
+
+#include "replication/group.h"
+#include "wire.h"
+
+struct disks;
+
+/* INVALID: this disk was found to be an older copy before. */
+struct status *disks_load(struct store *log, struct disks **out) STATUS_MUST_CHECK;
+void disks_start(struct disks *d, struct group_host *h);
+void disks_destroy(struct disks *d);
+/* The last thing that is done to an envelope. */
+void disks_seal(struct disks *d, uint64_t to_node, struct buf *envelope);
+/* The first. False: none of its items may be read. */
+bool disks_admit(struct disks *d, uint64_t from_node, const struct wire_reader *envelope);
+/* Invariant 4. */
+bool disks_hold(struct disks *d, const struct group *g);
+
+#endif

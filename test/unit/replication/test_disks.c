@@ -1,0 +1,169 @@
+/* Older copies of a disk: replication/disks.h. */
+#include "group_world.h"
+
+#include "cmocka_all.h"
+
+struct world {
+    struct cluster c;
+    struct mem_disk *copy; /* of node 2 */
+    int refusals;
+};
+
+static void refused(void *ctx, struct status *st)
+{
+    ((struct world *)ctx)->refusals++;
+    status_free(st);
+}
+
+static void copy_store(struct store *from, struct mem_disk *disk, const char *name)
+{
+    struct store *to;
+    assert_ok(store_mem_open(disk, name, &to));
+    struct store_batch *b = store_batch_create(to);
+    struct store_iter *it = store_iter_create(from, NULL);
+    for (store_iter_seek(it, slice_str("")); store_iter_valid(it); store_iter_next(it)) {
+        store_batch_put(b, store_iter_key(it), store_iter_value(it));
+    }
+    assert_ok(store_iter_close(it, NULL));
+    assert_ok(store_write(to, b, true));
+    store_batch_destroy(b);
+    store_close(to);
+}
+
+static void proposed(struct group_proposal *p, struct status *st)
+{
+    (void)p;
+    assert_ok(st);
+}
+
+static void propose(struct fiber *f, struct node *n)
+{
+    (void)f;
+    n->proposal.done = proposed;
+    assert_ok(group_propose(n->group, slice_str("X"), &n->proposal));
+}
+
+static void write_some(struct world *w)
+{
+    for (int i = 0; i < 3; i++) {
+        on(wait_leader(&w->c), propose);
+        pass(&w->c, 300);
+    }
+}
+
+static void start(struct world *w, unsigned id)
+{
+    boot(&w->c.nodes[id]);
+    on(&w->c.nodes[id], open_group);
+}
+
+static void begin(struct world *w)
+{
+    static const struct version newest = {.now = VERSION_TO};
+    w->c.options = (struct group_host_options){
+        .version = &newest, .witness_wait_ms = 500, .on_old_disk = refused, .ctx = w};
+    cluster_start(&w->c, 3, 3);
+    write_some(w);
+}
+
+/* All are down. Node 2 is as it was when node 1 went, which only node 3 can know. */
+static void put_a_copy_back(struct world *w)
+{
+    struct node *n = &w->c.nodes[2];
+    begin(w);
+    halt(&w->c.nodes[1], 0);
+    w->copy = mem_disk_create(9);
+    copy_store(n->log, w->copy, "log");
+    copy_store(n->state, w->copy, "state");
+    write_some(w);
+    halt(n, 0);
+    halt(&w->c.nodes[3], 0);
+    mem_disk_destroy(n->disk);
+    n->disk = w->copy;
+}
+
+static void a_slow_witness_is_waited_for(void **state)
+{
+    (void)state;
+    struct world w = {0};
+    put_a_copy_back(&w);
+    w.c.options.witness_wait_ms = 5000;
+    start(&w, 1);
+    pass(&w.c, 6000);
+    start(&w, 2);
+    pass(&w.c, 4000);
+    assert_null(leader(&w.c));
+    start(&w, 3);
+    assert_int_equal(wait_leader(&w.c)->id, 3);
+    assert_int_equal(w.refusals, 1);
+    cluster_stop(&w.c);
+}
+
+static void a_late_witness_counts_however_much_was_written(void **state)
+{
+    (void)state;
+    struct world w = {0};
+    put_a_copy_back(&w);
+    start(&w, 1);
+    start(&w, 2);
+    for (int i = 0; i < 5; i++) {
+        write_some(&w);
+    }
+    assert_int_equal(w.refusals, 0);
+    boot(&w.c.nodes[3]);
+    pass(&w.c, 100);
+    assert_int_equal(w.refusals, 1);
+    cluster_stop(&w.c);
+}
+
+static void power_cuts_refuse_nobody(void **state)
+{
+    (void)state;
+    struct world w = {0};
+    begin(&w);
+    sim_net_duplicate(w.c.net, 200);
+    for (int round = 0; round < 100; round++) {
+        for (unsigned id = 1; id <= 3; id++) {
+            halt(&w.c.nodes[id], round);
+        }
+        for (unsigned id = 1; id <= 3; id++) {
+            start(&w, id);
+        }
+        (void)wait_leader(&w.c);
+    }
+    assert_int_equal(w.refusals, 0);
+    cluster_stop(&w.c);
+}
+
+static void a_note_comes_whole_or_not_at_all(void **state)
+{
+    (void)state;
+    struct buf b = {0};
+    struct wire_reader wr;
+    wire_start(&b, 7);
+    wire_seal(&b, &(struct wire_note){1, 2, 3, 4, true});
+    assert_memory_equal(b.data,
+                        "\2\0\0\0\0\0\0\0\7"
+                        "\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0\4\1",
+                        42);
+    assert_ok(wire_open(&wr, buf_slice(&b)));
+    assert_int_equal(wr.note.your_writes, 4);
+    for (size_t i = WIRE_ENVELOPE_HEADER; i < b.len; i++) {
+        assert_true(status_consume(wire_open(&wr, slice_make(b.data, i))));
+        b.data[i] ^= 1;
+        assert_true(status_consume(wire_open(&wr, buf_slice(&b))));
+        b.data[i] ^= 1;
+    }
+    buf_deinit(&b);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_slow_witness_is_waited_for),
+        cmocka_unit_test(a_late_witness_counts_however_much_was_written),
+        cmocka_unit_test(power_cuts_refuse_nobody),
+        cmocka_unit_test(a_note_comes_whole_or_not_at_all),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
