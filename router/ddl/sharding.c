@@ -1,5 +1,5 @@
 /*
- * How a table is sharded: WITH (sharding, shards, colocate_with) of CREATE TABLE.
+ * How a table is sharded: WITH (sharding, shards, colocate_with) of CREATE and ALTER TABLE.
  *
  * range      the default: the table shares shards with others and is split by size
  * hash       the rows lie in buckets, each a shard from the start
@@ -12,7 +12,7 @@
  * A table that others are co-located with must not go before them: who adds one touches its
  * descriptor, who drops it compares it.
  */
-#include "ddl.h"
+#include "reshard.h"
 
 #include "analyze/analyze.h"
 #include "router_internal.h"
@@ -159,7 +159,9 @@ static struct status *near_table(struct ddl *d, const struct wanted *w,
     }
     if (near->hidden_primary_key || near->indexes[0]->index_id != PRIMARY_INDEX_ID) {
         return status_hint(
-            status_new(UNSUPPORTED, "table \"%s\" was created without a primary key", near->name),
+            status_new(UNSUPPORTED,
+                       "table \"%s\" was created without a primary key, or has been rewritten",
+                       near->name),
             "Others can be co-located with a table whose CREATE TABLE has the PRIMARY KEY.");
     }
     if (w->shards != 0 && w->shards != near->hash_buckets) {
@@ -168,6 +170,21 @@ static struct status *near_table(struct ddl *d, const struct wanted *w,
                            "Leave shards out: it is taken from \"%s\".", near->name);
     }
     *out = near;
+    return NULL;
+}
+
+static struct status *take_sharding(Sherd__V1__TableDesc *t, const struct wanted *w)
+{
+    t->sharding = w->sharding;
+    if (t->sharding != SHERD__V1__SHARDING__SHARDING_HASH) {
+        t->hash_buckets = 0;
+        return w->shards == 0 ? NULL
+                              : status_hint(status_new(INVALID, "shards is for hash sharding"),
+                                            "Add sharding = 'hash'.");
+    }
+    if (w->shards > 0 || t->hash_buckets == 0) {
+        t->hash_buckets = w->shards > 0 ? (uint32_t)w->shards : HASH_SHARDS_DEFAULT;
+    }
     return NULL;
 }
 
@@ -182,14 +199,33 @@ struct status *sharding_options(struct ddl *d, Sherd__V1__TableDesc *t, size_t n
     if (w.colocate != NULL) {
         return near_table(d, &w, out_near);
     }
-    t->sharding = w.sharding;
-    if (t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
-        t->hash_buckets = w.shards > 0 ? (uint32_t)w.shards : HASH_SHARDS_DEFAULT;
-    } else if (w.shards > 0) {
-        return status_hint(status_new(INVALID, "shards is for hash sharding"),
-                           "Add sharding = 'hash'.");
+    return take_sharding(t, &w);
+}
+
+struct status *sharding_alter(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
+                              PgQuery__Node *const *options, bool is_reset)
+{
+    struct wanted w = {.sharding = t->sharding};
+    for (size_t i = 0; i < n; i++) {
+        const PgQuery__DefElem *e = options[i]->def_elem;
+        if (!is_reset) {
+            TRY(take_option(d, e, &w));
+        } else if (strcmp(e->defname, "sharding") == 0) {
+            w.sharding = SHERD__V1__SHARDING__SHARDING_RANGE;
+        } else if (strcmp(e->defname, "shards") == 0) {
+            t->hash_buckets = 0;
+        }
     }
-    return NULL;
+    bool is_colocated = w.colocate != NULL || !rewrite_can_move(d, t);
+    if (is_colocated || (t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE) !=
+                            (w.sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE)) {
+        return status_hint(
+            status_new(UNSUPPORTED,
+                       "changing the sharding to or from that of a %s table is not supported",
+                       is_colocated ? "co-located" : "reference"),
+            "Create a new table and copy the rows.");
+    }
+    return take_sharding(t, &w);
 }
 
 /* Equal values have equal key bytes, and so the same bucket. */

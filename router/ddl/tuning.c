@@ -1,6 +1,7 @@
 /* See tuning.h. */
 #include "tuning.h"
 
+#include "reshard.h"
 #include "system_internal.h"
 
 #include <strings.h>
@@ -113,18 +114,28 @@ struct status *tune_column(struct ddl *d, const Sherd__V1__TableDesc *old,
 static struct status *set_options(struct ddl *d, Sherd__V1__TableDesc *t, const PgQuery__List *l,
                                   bool is_reset)
 {
+    PgQuery__Node **placing = ARENA_ARRAY(d->a, PgQuery__Node *, l->n_items);
+    PgQuery__Node **others = ARENA_ARRAY(d->a, PgQuery__Node *, l->n_items);
+    size_t nplacing = 0, nothers = 0;
     for (size_t i = 0; i < l->n_items; i++) {
         const char *name = l->items[i]->def_elem->defname;
+        if (t->partition_key != NULL && is_placement(name)) {
+            return status_hint(
+                status_new(UNSUPPORTED,
+                           "changing the sharding of a partitioned table is not supported"),
+                "Change that of its partitions.");
+        }
         if (t->partition_key != NULL && !is_reset) {
             return status_sql(INVALID, "22023", "unrecognized parameter \"%s\"", name);
         }
         if (is_placement(name)) {
-            return status_hint(
-                status_new(UNSUPPORTED, "%s of a table that is there cannot be changed", name),
-                "Create a new table WITH (%s = ...) and copy the rows.", name);
+            placing[nplacing++] = l->items[i];
+        } else {
+            others[nothers++] = l->items[i];
         }
     }
-    TRY(is_reset ? NULL : check_table_options(d, l->n_items, l->items));
+    TRY(is_reset ? NULL : check_table_options(d, nothers, others));
+    TRY(nplacing > 0 ? sharding_alter(d, t, nplacing, placing, is_reset) : NULL);
     tuning_merge(d, l->n_items, l->items, is_reset, &t->n_options, &t->options);
     return NULL;
 }
@@ -235,7 +246,8 @@ struct status *tune_table(struct ddl *d, const Sherd__V1__TableDesc *old,
     default:
         TRY(set_options(d, t, c->def->list, c->subtype == AT(ResetRelOptions)));
     }
-    return commit_table(d, t);
+    return t->hash_buckets != old->hash_buckets ? rewrite_table(d, old, t, NULL, 0)
+                                                : commit_table(d, t);
 }
 
 /* ---- indexes ---- */
