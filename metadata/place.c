@@ -14,6 +14,8 @@
  * the intent, becomes a voter, and then another voter leaves, never the leader. Each move makes
  * localities more different, or keeps them and makes the counts more alike: so they end.
  *
+ * A move by hand (by_hand.h) takes the same steps, and names both nodes. Such a shard is not spread.
+ *
  * Reference tables (PLACEMENT_REFERENCE). The shard of one has voters like every other, and a
  * learner on each further shard node, as far as a group has room: it gets the log and does not slow
  * commits down. Such a learner stands until a voter is wanted; of other shards it becomes a voter
@@ -34,6 +36,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "metadata/by_hand.h"
 
 #include <inttypes.h>
 
@@ -96,6 +99,15 @@ uint32_t sched_replication_factor(struct meta_server *s)
 }
 
 /* ---- one shard ---- */
+
+static struct shard_wish wish_of(const struct place *p, const Sherd__V1__ShardDesc *d)
+{
+    struct buf key = {0};
+    meta_key(&key, META_PREFIX_WISH, d->shard_id, 8);
+    const struct omap_entry *e = omap_get(&p->sched->server->fsm.map, buf_slice(&key));
+    buf_deinit(&key);
+    return e != NULL ? shard_wish_decode(omap_entry_value(e)) : (struct shard_wish){0};
+}
 
 static struct status *change(struct fiber *f, struct place *p, const Sherd__V1__ShardDesc *d,
                              enum change_action action, uint64_t replica_id, uint64_t node_id)
@@ -341,8 +353,12 @@ static size_t move_gain_best(const struct place *p, const Sherd__V1__ShardDesc *
 static size_t voter_surplus(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
     size_t best = SIZE_MAX, best_score = 0;
+    struct shard_wish w = wish_of(p, d);
     for (size_t i = 0; i < d->n_replicas; i++) {
         uint64_t node_id = d->replicas[i]->node_id;
+        if (node_id == w.from && is_voter(d->replicas[i]) && node_is_ready(p, w.to)) {
+            return i;
+        }
         size_t score = near_on(p, d, node_id, 0) * NEAR_WEIGHT + count_on(p, node_id);
         if (is_voter(d->replicas[i]) && node_id != leader_of(p, d) &&
             (best == SIZE_MAX || score > best_score)) {
@@ -451,8 +467,8 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
     }
     Sherd__V1__ReplicaDesc *r = d->replicas[h.learner]; /* of a move, or left over */
     bool is_move = h.good_voters == p->target && node_is_ready(p, r->node_id);
-    return is_move && move_gain_best(p, d, r->node_id) > 0 ? learner_promote(f, p, d, r)
-                                                           : replica_drop(f, p, d, h.learner);
+    bool is_wanted = wish_of(p, d).to == r->node_id || move_gain_best(p, d, r->node_id) > 0;
+    return is_move && is_wanted ? learner_promote(f, p, d, r) : replica_drop(f, p, d, h.learner);
 }
 
 /* ---- all shards ---- */
@@ -536,6 +552,7 @@ static Sherd__V1__NodeDesc *move_to(const struct place *p, const Sherd__V1__Shar
 {
     Sherd__V1__NodeDesc *best = NULL;
     *out_gain = 0;
+    struct shard_wish w = wish_of(p, d);
     for (size_t i = 0; i < p->view->node_count; i++) {
         Sherd__V1__NodeDesc *n = p->view->nodes[i];
         uint64_t node_id = n->address->node_id;
@@ -544,6 +561,9 @@ static Sherd__V1__NodeDesc *move_to(const struct place *p, const Sherd__V1__Shar
             continue;
         }
         size_t gain = move_gain_best(p, d, node_id);
+        if (w.to != 0 || w.leader != 0) {
+            gain = node_id == w.to && sched_has_replica(d, w.from) ? SIZE_MAX : 0;
+        }
         if (gain > *out_gain) {
             *out_gain = gain;
             best = n;
@@ -641,7 +661,9 @@ static const Sherd__V1__ReplicaDesc *move_target(const struct place *p, const st
 {
     const struct sched_shard *ss = sched_shard_get(p->sched, d->shard_id);
     uint64_t now = loop_now_ns(p->sched->server->loop);
-    uint64_t again_ns = node_is_spared(p, ss->leader_node) ? LEADERS_SETTLE_NS : LEADERS_AGAIN_NS;
+    uint64_t wished = wish_of(p, d).leader, preferred = wished != 0 ? wished : d->preferred_leader;
+    uint64_t again_ns =
+        wished != 0 || node_is_spared(p, ss->leader_node) ? LEADERS_SETTLE_NS : LEADERS_AGAIN_NS;
     if (ss->is_busy || ss->leader_node == 0 ||
         (ss->moved_ns != 0 && now - ss->moved_ns < again_ns)) {
         return NULL;
@@ -652,10 +674,8 @@ static const Sherd__V1__ReplicaDesc *move_target(const struct place *p, const st
             bool is_voter = d->replicas[i]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
             to = is_voter && can_lead(p, d->replicas[i]->node_id) ? d->replicas[i]->node_id : 0;
         }
-    } else if (d->preferred_leader != 0) {
-        to = d->preferred_leader == ss->leader_node || !can_lead(p, d->preferred_leader)
-                 ? 0
-                 : d->preferred_leader;
+    } else if (preferred != 0) {
+        to = preferred == ss->leader_node || !can_lead(p, preferred) ? 0 : preferred;
     } else if (l->is_known && l->most_count > l->least_count + 1 && l->least_count != SIZE_MAX &&
                p->view->shard_count > LEADERS_SHARDS_MIN &&
                ss->leader_node == p->view->nodes[l->most]->address->node_id) {

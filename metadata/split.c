@@ -446,10 +446,12 @@ static struct status *job_split(struct fiber *f, struct meta_sched *m,
                                 const Sherd__V1__JobDesc *job, struct arena *a)
 {
     if (job->right == NULL) { /* asked for by hand */
-        if (job->split_key.len == 0) {
-            return sched_job_drop(f, m, job->id);
+        Sherd__V1__ShardDesc *d = NULL;
+        TRY(shard_at(&m->server->fsm.map, pb_slice(job->split_key), a, &d));
+        struct slice key = border_near(m, d, pb_slice(job->split_key), a);
+        if (key.len > 0 && d->placement != SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE) {
+            TRY(split_do(f, m, key, job->id, 0, a));
         }
-        TRY(split_do(f, m, pb_slice(job->split_key), job->id, 0, a));
         return sched_job_drop(f, m, job->id);
     }
     struct sched_shard *ss = sched_shard_get(m, job->shard_id);

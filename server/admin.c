@@ -3,6 +3,8 @@
 #include "node.h"
 
 #include "base/check.h"
+#include "metadata/by_hand.h"
+#include "router/row_key.h"
 #include "security.h"
 
 #include "sherd/v1/admin.pb-c.h"
@@ -138,18 +140,123 @@ static struct status *change_node(struct fiber *f, struct rpc_context *ctx, cons
     return meta_call(f, n->meta, RPC_META_NODE, request, ctx->arena, out_reply);
 }
 
+/* The first release's scheduler knows no wishes, and cuts what must stay whole. */
+static struct status *may_change_shards(struct node *n)
+{
+    if (!n->is_up || n->meta == NULL) {
+        return starting();
+    }
+    return version_has(meta_version(n->meta), FEATURE_NODE_CHANGES)
+               ? NULL
+               : status_hint(
+                     status_new(UNSUPPORTED, "changing a shard by hand needs cluster version 2"),
+                     "Finish the upgrade first: \"sherd upgrade finish\".");
+}
+
+static struct status *find_middle(struct fiber *f, struct node *n, uint64_t shard_id,
+                                  struct arena *a, struct slice *out)
+{
+    Sherd__V1__SplitPointRequest q = SHERD__V1__SPLIT_POINT_REQUEST__INIT;
+    Sherd__V1__SplitPointReply *r;
+    uint64_t leader = 0;
+    q.shard_id = shard_id;
+    TRY(find_leader(f, n, shard_id, a, &leader));
+    TRY(rpc_call(f, n->rpc, leader, RPC_SHARD_SPLIT_POINT, &q, a, (void **)&r));
+    *out = slice_make(r->key.data, r->key.len);
+    return out->len > 0 ? NULL
+                        : status_hint(status_sql(INVALID, "55000",
+                                                 "shard %llu is too small to find its middle",
+                                                 (unsigned long long)shard_id),
+                                      "Name a row: --at 'table orders (5000)'.");
+}
+
+static struct status *split_shard(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    const Sherd__V1__SplitShardRequest *q = request;
+    const struct shard_info *s;
+    struct slice key = slice_make(q->key.data, q->key.len);
+    TRY(may_change_shards(n));
+    TRY(shard_named(f, n->meta, q->shard_id, &s));
+    if (key.len == 0 && q->row[0] == '\0') {
+        TRY(find_middle(f, n, q->shard_id, ctx->arena, &key));
+    } else if (key.len == 0) {
+        TRY(n->router != NULL
+                ? router_row_key(n->router, q->row, ctx->arena, &key)
+                : status_new(INVALID, "to name a row, ask a node with the role router"));
+    }
+    *out_reply = empty(ctx);
+    return shard_split_at(f, n->meta, q->shard_id, key, ctx->arena);
+}
+
+static struct status *place_shard(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    const Sherd__V1__PlaceShardRequest *q = request;
+    TRY(may_change_shards(n));
+    *out_reply = empty(ctx);
+    return shard_wish_put(f, n->meta, q->shard_id,
+                          (struct shard_wish){q->from_node, q->to_node, q->leader}, ctx->arena);
+}
+
+/* ---- calls under way: they park in the metadata client, and must end before it ---- */
+
+static const struct {
+    const char *name;
+    const ProtobufCMessageDescriptor *request; /* each has its own */
+    rpc_handler handler;
+} methods[] = {
+    {"/sherd.v1.Admin/SplitShard", &sherd__v1__split_shard_request__descriptor, split_shard},
+    {"/sherd.v1.Admin/PlaceShard", &sherd__v1__place_shard_request__descriptor, place_shard},
+    {"/sherd.v1.Admin/ChangeNode", &sherd__v1__meta_node_request__descriptor, change_node},
+    {"/sherd.v1.Admin/ClusterStatus", &sherd__v1__cluster_status_request__descriptor,
+     cluster_status},
+    {"/sherd.v1.Admin/Join", &sherd__v1__meta_join_request__descriptor, join},
+    {"/sherd.v1.Admin/Shutdown", &sherd__v1__shutdown_request__descriptor, shut_down},
+    {"/sherd.v1.Admin/TransferLeader", &sherd__v1__transfer_leader_request__descriptor,
+     transfer_leader},
+    {"/sherd.v1.Admin/FinishUpgrade", &sherd__v1__meta_upgrade_request__descriptor, finish_upgrade},
+};
+
+struct admin_call {
+    struct list link;
+    struct fiber *fiber;
+};
+
+static struct status *serve(struct fiber *f, struct rpc_context *ctx, const void *request,
+                            void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    if (n->is_stopping) {
+        return status_new(UNAVAILABLE, "the node is stopping");
+    }
+    size_t i = 0;
+    while (methods[i].request != ((const ProtobufCMessage *)request)->descriptor) {
+        i++;
+    }
+    struct admin_call call = {.fiber = f};
+    list_push_back(&n->admin_calls, &call.link);
+    struct status *st = methods[i].handler(f, ctx, request, out_reply, n);
+    list_unlink(&call.link);
+    cond_signal(&n->admin_ended);
+    return st;
+}
+
 void node_admin_register(struct node *n)
 {
-    grpc_front_unary(n->front, "/sherd.v1.Admin/ChangeNode",
-                     &sherd__v1__meta_node_request__descriptor, change_node, n);
-    grpc_front_unary(n->front, "/sherd.v1.Admin/ClusterStatus",
-                     &sherd__v1__cluster_status_request__descriptor, cluster_status, n);
-    grpc_front_unary(n->front, "/sherd.v1.Admin/Join", &sherd__v1__meta_join_request__descriptor,
-                     join, n);
-    grpc_front_unary(n->front, "/sherd.v1.Admin/Shutdown", &sherd__v1__shutdown_request__descriptor,
-                     shut_down, n);
-    grpc_front_unary(n->front, "/sherd.v1.Admin/TransferLeader",
-                     &sherd__v1__transfer_leader_request__descriptor, transfer_leader, n);
-    grpc_front_unary(n->front, "/sherd.v1.Admin/FinishUpgrade",
-                     &sherd__v1__meta_upgrade_request__descriptor, finish_upgrade, n);
+    for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
+        grpc_front_unary(n->front, methods[i].name, methods[i].request, serve, n);
+    }
+}
+
+void node_admin_stop(struct fiber *f, struct node *n)
+{
+    fiber_mask(f);
+    while (!list_is_empty(&n->admin_calls)) {
+        fiber_cancel(LIST_ITEM(n->admin_calls.next, struct admin_call, link)->fiber);
+        status_consume(cond_wait(f, &n->admin_ended));
+    }
+    fiber_unmask(f);
 }

@@ -43,6 +43,8 @@ static const char usage[] =
     "7435\n"
     "  --data DIR       with --dev: keep the data here (default: a temporary directory)\n"
     "  --sql-port PORT  with --dev: SQL on PORT, gRPC on PORT+1, Raft PORT+2, HTTP PORT+3\n"
+    "  --accept-old-disk CLUSTER  start although the data directory is an older copy: only when\n"
+    "                   all nodes were put back from copies. Acknowledged rows may be lost\n"
     "  --log-level L    overrides the levels of logger.yaml\n";
 
 /* Of jemalloc, which reads it before main(): freed memory goes back to the system after some seconds, by a
@@ -225,6 +227,7 @@ int main(int argc, char **argv)
     static const struct option options[] = {
         {"config", required_argument, NULL, 'c'},
         {"check-config", required_argument, NULL, 'k'},
+        {"accept-old-disk", required_argument, NULL, 'a'},
         {"dev", no_argument, NULL, 'd'},
         {"data", required_argument, NULL, 'D'},
         {"sql-port", required_argument, NULL, 'p'},
@@ -234,6 +237,7 @@ int main(int argc, char **argv)
         {NULL, 0, NULL, 0},
     };
     const char *config_path = NULL, *checked_path = NULL, *data_dir = NULL;
+    static struct main m;
     enum log_level level = LOG_INFO;
     bool has_level = false, is_dev = false;
     long sql_port = 7432;
@@ -242,6 +246,9 @@ int main(int argc, char **argv)
         switch (o) {
         case 'c':
             config_path = optarg;
+            break;
+        case 'a':
+            m.node.accept_old_disk = optarg;
             break;
         case 'k':
             checked_path = optarg;
@@ -290,7 +297,6 @@ int main(int argc, char **argv)
     signal(SIGHUP, SIG_IGN); /* until the loop takes it */
     tcp_raise_limit();
     account_survive_defects();
-    static struct main m;
     struct status *st = is_dev ? config_dev(data_dir, (uint16_t)sql_port, &m.node.config)
                                : config_load(config_path, &m.node.config);
     if (st == NULL) {

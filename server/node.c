@@ -18,6 +18,7 @@
 #include <string.h>
 
 #define HEARTBEAT_MS 1000
+#define WITNESS_WAIT_MS 500  /* less than it takes until the first election */
 #define HEALTH_LOST_MS 10000 /* without an answer to a heartbeat */
 #define DOUBT_AFTER_MS 2000  /* a start that takes longer asks who the others are */
 
@@ -344,6 +345,31 @@ static struct status *start_sdk_front(struct node *n)
     return NULL;
 }
 
+static struct status *of_directory(const struct node *n, struct status *st)
+{
+    return status_wrap(st, "data directory \"%s\"", n->config->data_dir);
+}
+
+/* No orderly stop: that would hand leaderships on, and answer clients meanwhile. */
+static void on_old_disk(void *ctx, struct status *st)
+{
+    st = of_directory(ctx, st);
+    fatal("%s. %s %s", st->message, st->detail, st->hint);
+}
+
+static struct status *accept_old_disk(struct node *n)
+{
+    if (strcmp(n->accept_old_disk, n->config->cluster_name) != 0) {
+        return status_new(INVALID, "--accept-old-disk names cluster \"%s\", this is \"%s\"",
+                          n->accept_old_disk, n->config->cluster_name);
+    }
+    LOGW("server",
+         "--accept-old-disk: \"%s\" is taken as it is, acknowledged rows may be lost. "
+         "Leave the option out at the next start",
+         n->config->data_dir);
+    return group_accept_old_disk(n->log, (uint64_t)loop_wall_ms(n->loop));
+}
+
 static struct status *start_groups(struct fiber *f, struct node *n)
 {
     const struct config *c = n->config;
@@ -357,8 +383,16 @@ static struct status *start_groups(struct fiber *f, struct node *n)
                                    .state = n->state,
                                    .link = n->peers,
                                    .heartbeat_ms = c->heartbeat_ms,
-                                   .election_ms = c->election_ms};
-    TRY(group_host_create(&o, &n->host));
+                                   .election_ms = c->election_ms,
+                                   .version = rpc_node_version(n->rpc),
+                                   .witness_wait_ms = WITNESS_WAIT_MS,
+                                   .on_old_disk = on_old_disk,
+                                   .ctx = n};
+    TRY(n->accept_old_disk != NULL ? accept_old_disk(n) : NULL);
+    struct status *st = group_host_create(&o, &n->host);
+    if (st != NULL) {
+        return strcmp(st->sqlstate, "55000") == 0 ? of_directory(n, st) : st;
+    }
     if (!n->identity.is_member) {
         TRY(bootstrap(f, n));
     }
@@ -416,6 +450,9 @@ static struct status *enter(struct fiber *f, struct node *n)
     struct fiber *doubt = fiber_spawn(n->loop, FIBER_STACK_LARGE, doubt_fiber, n);
     struct status *st = meta_wait_ready(f, n->meta);
     if (st == NULL) {
+        st = group_host_await_witness(f, n->host);
+    }
+    if (st == NULL) {
         st = enroll(f, n);
     }
     fiber_mask(f);
@@ -434,6 +471,8 @@ struct status *node_start(struct fiber *f, struct node *n)
 {
     struct config *c = n->config;
     gate_init(&n->heartbeat_gone);
+    list_head_init(&n->admin_calls);
+    cond_init(&n->admin_ended);
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
     TRY(open_stores(n));
@@ -521,6 +560,7 @@ void node_stop(struct fiber *f, struct node *n)
     identity_keeper_stop(f, n->keeper);
     n->keeper = NULL;
     meta_seat_close(f, n->seat);
+    node_admin_stop(f, n);
     meta_client_destroy(f, n->meta);
     n->meta = NULL;
     if (n->host != NULL) {

@@ -17,6 +17,7 @@
 struct node {
     struct loop *loop;
     struct config *config;
+    const char *accept_old_disk; /* the cluster's name as the operator gave it; or NULL */
     struct identity identity;
     struct store *log, *state;
     struct grpc_front *front;
@@ -45,6 +46,8 @@ struct node {
     struct fiber *starter;  /* in node_start() */
     struct gate doubt_gone; /* of a start that waits for the cluster */
     struct status *refusal; /* why that can never succeed, or NULL */
+    struct list admin_calls;
+    struct cond admin_ended;
     bool is_stopping;
 };
 
@@ -56,6 +59,7 @@ void node_stop(struct fiber *f, struct node *n);
 
 /* admin.c: sherd.v1.Admin. Before grpc_front_start(). */
 void node_admin_register(struct node *n);
+void node_admin_stop(struct fiber *f, struct node *n); /* ends the calls under way */
 
 /* keeper.c: keeps the cluster version and the addresses of others in the identity. */
 struct identity_keeper *identity_keeper_start(struct node *n);

@@ -18,5 +18,8 @@ int cluster_report(struct status *st);
 uint64_t cluster_node_id(const Sherd__V1__NodeStatus *n); /* 0: the reply lacks it */
 /* Groups that the node leads and serves. */
 int cluster_leads(const Sherd__V1__NodeStatus *n);
+/* The node; 0: none is known. */
+uint64_t cluster_leader_of(const Sherd__V1__MetaStatusReply *r, const Sherd__V1__ShardDesc *s);
+void cluster_print_shards(const Sherd__V1__MetaStatusReply *r);
 
 #endif

@@ -109,6 +109,24 @@ static const struct {
      "The command shows the progress and returns at the end. The cluster goes on without it.\n"
      "\n"
      "exit codes: 0 well; 1 it was refused; 2 no connection or wrong arguments\n"},
+    {"shard", "list shards; split, move or lead one by hand",
+     "usage: sherd shard list [-h HOST] [-p PORT]\n"
+     "       sherd shard split ID [--at ROW] [-h HOST] [-p PORT]\n"
+     "       sherd shard move ID --from N --to M [-h HOST] [-p PORT]\n"
+     "       sherd shard lead ID --node N [-h HOST] [-p PORT]\n"
+     "       sherd shard release ID [-h HOST] [-p PORT]\n"
+     "\n"
+     "  list      keys, leader, nodes and size of each shard\n"
+     "  split     cuts it in the middle of its data, or before a row\n"
+     "  move      its replica on node N goes to node M\n"
+     "  lead      node N leads it whenever it can\n"
+     "  release   balancing may undo move and lead\n"
+     "\n"
+     "  --at ROW         a table and values of its primary key: 'table orders (5000)'\n"
+     "  -h HOST, -p PORT any node (default 127.0.0.1, gRPC port 7433)\n"
+     "  --help           this text\n"
+     "\n"
+     "exit codes: 0 well; 1 it was refused; 2 no connection or wrong arguments\n"},
     {"backup", "take, list, verify and expire backups",
      "usage: sherd backup run ARCHIVE [--full]\n"
      "       sherd backup run [--database D] [--table T]... URL\n"
@@ -318,6 +336,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(name, "local") == 0) {
         return command_local(argc, argv);
+    }
+    if (strcmp(name, "shard") == 0) {
+        return command_shard(argc, argv);
     }
     if (strcmp(name, "node") == 0) {
         return command_node(argc, argv);

@@ -142,6 +142,13 @@ static void look_at_shard(const status_reply *r, const shard_desc *s, struct sha
     }
 }
 
+uint64_t cluster_leader_of(const status_reply *r, const shard_desc *s)
+{
+    struct shard_view v;
+    look_at_shard(r, s, &v);
+    return v.leader;
+}
+
 static const char *key_text(const Sherd__V1__KeyRange *range, bool is_end, char *out, size_t size)
 {
     ProtobufCBinaryData key = {0};
@@ -228,7 +235,7 @@ static const char *placement_name(const shard_desc *s)
     return s->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE ? "reference" : "default";
 }
 
-static void print_shards(const status_reply *r)
+void cluster_print_shards(const status_reply *r)
 {
     static const struct table_format format = {0};
     struct table *t = table_create(&format, stdout);
@@ -280,7 +287,7 @@ static void print_tables(const status_reply *r)
            leaderless, r->leader_node, r->revision);
     print_nodes(r);
     (void)fputc('\n', stdout);
-    print_shards(r);
+    cluster_print_shards(r);
 }
 
 /* One line, and the exit code that monitoring plugins have. */

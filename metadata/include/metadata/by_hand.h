@@ -1,0 +1,31 @@
+/*
+ * What an operator asks for a shard. It is written into the space, and the scheduler does it.
+ *
+ * A wish stands until it is taken back, so that balancing does not undo it. Repair goes before it.
+ *   setting/shard/<u64 id>     from node u64 | to node u64 | leading node u64       (0: none)
+ */
+#ifndef METADATA_BY_HAND_H
+#define METADATA_BY_HAND_H
+
+#include "metadata/client.h"
+
+#define META_PREFIX_WISH "setting/shard/"
+
+struct shard_wish {
+    uint64_t from, to; /* the last move */
+    uint64_t leader;
+};
+
+/* Zeros for what is none. */
+struct shard_wish shard_wish_decode(struct slice value);
+/* Adds a move or a leader to the shard's wish; with neither takes it back. Refuses what cannot be. */
+struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t shard_id,
+                              struct shard_wish more, struct arena *a) STATUS_MUST_CHECK;
+/* From the newest map; valid until the next park. */
+struct status *shard_named(struct fiber *f, struct meta_client *c, uint64_t shard_id,
+                           const struct shard_info **out) STATUS_MUST_CHECK;
+/* Parks until the shard is cut at the key, or at the edge of its bucket if tables share that. */
+struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t shard_id,
+                              struct slice key, struct arena *a) STATUS_MUST_CHECK;
+
+#endif
