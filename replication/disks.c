@@ -235,14 +235,14 @@ static void refuse_self(struct disks *d, uint64_t witness, uint64_t heard)
     }
 }
 
-/* False: invariant 3. */
+/* False: invariant 3. An envelope that is late by two restarts looks the same, and may be lost. */
 static bool hear(struct disks *d, struct heard *x, uint64_t incarnation, const struct wire_note *n)
 {
     if (incarnation != x->incarnation && n->began < x->writes) {
         if (incarnation != x->former && incarnation != x->reported) {
             x->reported = incarnation;
             metric_add(d->m_refused, 1);
-            LOGE("raft",
+            LOGW("raft",
                  "node %" PRIu64 " runs on an older copy of its disk and is ignored: it began at "
                  "log write %" PRIu64 ", %" PRIu64 " was heard before",
                  x->node_id, n->began, x->writes);
