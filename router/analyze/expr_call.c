@@ -131,7 +131,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         }
         if ((is_type_cast(name, nargs, &type) ||
              (nargs == 1 && (type = extension_type(z->env, c.schema, name)) != 0)) &&
-            !type_is_record(args[0]->type)) {
+            !type_is_record(args[0]->type) && cast_exists(args[0]->type, type, CAST_EXPLICIT)) {
             status_free(st);
             return coerce(z, args[0], type, -1, CAST_EXPLICIT, out);
         }

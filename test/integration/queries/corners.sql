@@ -56,3 +56,5 @@ SELECT 'b' ~ '{1,NULL}'
 SELECT 'b' ~ 'b{1,x}'
 SELECT 'b' ~ 'b{1'
 SELECT 'b' ~ 'b{1,2}', '{x' ~ '{x', '((' ~ '\({2}', '{1' ~ '\{1'
+SELECT money(sqrt(2))
+SELECT uuid(1)
