@@ -260,7 +260,8 @@ void audit_end(struct audit *a, bool is_routine)
 
 struct status *audit_admit(struct audit *a)
 {
-    if (a == NULL || !a->rules->refuses || a->unwritten_bytes < a->rules->queue_bytes / 4) {
+    if (a == NULL || !a->rules->refuses || a->rules->is_off ||
+        a->unwritten_bytes < a->rules->queue_bytes / 4) {
         return NULL;
     }
     return status_hint(status_sql(LIMIT, "53000", "the audit log of this node is too far behind"),

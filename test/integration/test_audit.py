@@ -135,7 +135,7 @@ def overload(s):
         await_that(lambda: "lines wait in memory" in read(f"{s.dir}/log/error.log"), "the failure is logged")
         os.rename(f"{s.dir}/aside", f"{s.log}.{how}")
         os.rmdir(s.log)
-        missing = len(done) - len(s.lines(statement=f"SELECT '{how}'"))
+        missing = len(done) - len(s.lines(statement=f"SELECT '{how}'", outcome="ok"))
         lost = sum(x["lines"] for x in s.lines(event="lost"))
         expect(lost == s.metric("sherd_audit_lines_lost_total") > 0 and missing == (lost if how == "drop" else 0), f"{missing}, {lost}")
     s.one(statement="DROP VIEW w")
