@@ -86,14 +86,16 @@ static void *writer_main(void *arg)
     pthread_mutex_lock(&a->lock);
     for (;;) {
         if (left.len == 0) {
-            buf_deinit(&taken);
             while (a->queue.len == 0 && a->lost == 0 && !a->is_stopping) {
+                buf_deinit(&taken);
+                buf_deinit(&a->queue);
                 pthread_cond_wait(&a->woken, &a->lock);
             }
             queue_loss(a);
+            struct buf used = {.data = taken.data, .cap = taken.cap};
             taken = a->queue;
             left = buf_slice(&taken);
-            a->queue = (struct buf){0};
+            a->queue = used;
             a->is_hurried = false;
         }
         is_well = left.len > 0 && write_lines(a, &left, is_well);
@@ -203,20 +205,15 @@ void audit_text(struct audit *a, const char *key, struct slice text)
 void audit_name(struct audit *a, const char *key, const char *name)
 {
     if (name != NULL) {
-        audit_text(a, key, slice_make(name, strnlen(name, NAME_BYTES)));
+        size_t len = strlen(name);
+        audit_text(a, key, slice_make(name, len < NAME_BYTES ? len : NAME_BYTES));
     }
 }
 
 void audit_number(struct audit *a, const char *key, uint64_t n)
 {
-    char digits[20];
-    size_t at = sizeof(digits);
-    do {
-        digits[--at] = (char)('0' + n % 10);
-        n /= 10;
-    } while (n > 0);
     put_key(&a->line, key);
-    buf_put(&a->line, digits + at, sizeof(digits) - at);
+    audit_put_number(&a->line, n);
 }
 
 void audit_outcome(struct audit *a, const struct status *st, bool with_message)

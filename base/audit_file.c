@@ -106,11 +106,26 @@ static struct status *head_write(const struct audit_file *f, bool is_synced)
 
 /* ---- writing ---- */
 
+void audit_put_number(struct buf *b, uint64_t n)
+{
+    char digits[20];
+    size_t at = sizeof(digits);
+    do {
+        digits[--at] = (char)('0' + n % 10);
+        n /= 10;
+    } while (n > 0);
+    buf_put(b, digits + at, sizeof(digits) - at);
+}
+
 void audit_put_event(struct buf *b, uint64_t node_id, const char *event)
 {
     buf_put_slice(b, slice_str("\"time\":\""));
     log_put_time(b);
-    buf_printf(b, "\",\"node\":%" PRIu64 ",\"event\":\"%s\"", node_id, event);
+    buf_put(b, "\"" NODE_KEY, 1 + LEN(NODE_KEY));
+    audit_put_number(b, node_id);
+    buf_put_slice(b, slice_str(",\"event\":\""));
+    buf_put_slice(b, slice_str(event));
+    buf_put_u8(b, '"');
 }
 
 /* Finds where the chain stands, and takes off half a line that a crash has left. A head that is

@@ -212,7 +212,7 @@ struct status *watch_end(struct session *s, struct status *st)
     if (w->outer == NULL) {
         usage_latency(s->router->usage, w->latency, w->duration_us);
     }
-    if (st == NULL) {
+    if (st == NULL && (w->is_utility || w->plan != NULL)) { /* PREPARE counts when it is executed */
         count(s, w);
     }
     if (w->duration_us >= s->values.slow_us && !w->is_unparsed) {

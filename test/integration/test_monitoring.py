@@ -39,7 +39,10 @@ def statistics(c):
     query(a, f"SELECT pg_stat_statements_reset(queryid => queryid), pg_stat_reset() {point}")
     gives(b, f"SELECT calls {point}")
     gives(b, counters, (0, 0, 0, 0, 0))
-    query(a, "SHOW port;" * 3 + "".join(f"RESET a.b{i};" for i in range(5100)))
+    query(a, "PREPARE p AS SELECT 1; EXECUTE p;" + "SHOW port;" * 3)
+    gives(b, "SELECT calls FROM pg_stat_statements WHERE query = 'PREPARE p AS SELECT $1'", (1,))
+    for k in range(51):
+        query(a, "".join(f"RESET a{k}.b{i};" for i in range(100)))
     gives(b, "SELECT calls, dealloc > 100 FROM pg_stat_statements, pg_stat_statements_info WHERE query = 'SHOW port'", (3, True))
 
 
