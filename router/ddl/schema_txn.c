@@ -151,11 +151,12 @@ static uint32_t next_index_id(const struct schema_txn *s, const Sherd__V1__Table
 }
 
 /* Indexes that were filled and are rolled back. */
-static void overlay_built(struct schema_txn *s)
+static void overlay_built(struct schema_txn *s, int from)
 {
-    for (int i = 0; i < s->nbuilt; i++) {
+    s->overlay_built = s->nbuilt;
+    for (int i = from; i < s->nbuilt; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(s->overlay, s->built[i].table_id);
-        if (t != NULL && t->next_index_id != next_index_id(s, t)) {
+        if (t != NULL && t->next_index_id < s->built[i].index_to) {
             Sherd__V1__TableDesc next = *t;
             next.next_index_id = next_index_id(s, t);
             catalog_overlay_put(s->overlay, key4(s, "table/", t->id), pb_pack_in(&next, s->arena));
@@ -193,7 +194,7 @@ struct catalog *schema_catalog(struct schema_txn *s)
             overlay_locks(s, now);
         }
         overlay_replay(s, from);
-        overlay_built(s);
+        overlay_built(s, is_new_base ? 0 : s->overlay_built);
     }
     catalog_unref(s->base);
     s->base = now;
@@ -418,9 +419,14 @@ static struct slice job_bytes(struct schema_txn *s, struct arena *a, Sherd__V1__
     x->n_schemas = (size_t)s->nschemas;
     x->schemas = s->schemas;
     x->n_wipe_aborted = (size_t)s->nbuilt;
-    x->wipe_aborted = ARENA_ARRAY(a, Sherd__V1__SchemaWipe *, s->nbuilt + 1);
+    x->wipe_aborted = ARENA_ARRAY(a, Sherd__V1__SchemaWipe *, s->nbuilt + s->nlocks + 1);
     for (int i = 0; i < s->nbuilt; i++) {
         x->wipe_aborted[i] = &s->built[i];
+    }
+    for (int i = 0; i < s->nlocks; i++) {
+        if (s->locks[i].ahead.index_to != 0) {
+            x->wipe_aborted[x->n_wipe_aborted++] = &s->locks[i].ahead;
+        }
     }
     return pb_pack_in(&job, a);
 }
@@ -484,6 +490,8 @@ struct status *schema_settle(struct fiber *f, struct schema_txn *s)
     case TXN_READ_COMMITTED:
         return txn_statement_begin(f, s->txn);
     case TXN_SERIALIZABLE:
+        /* A refresh undoes the statement, which may have written the rows of another table. */
+        TRY(txn_has_writes(s->txn) ? txn_statement_begin(f, s->txn) : NULL);
         return txn_start(s->txn) != 0 ? txn_refresh(f, s->txn) : NULL;
     case TXN_REPEATABLE_READ:
         s->has_old_snapshot |= txn_start(s->txn) != 0;
@@ -720,14 +728,38 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
     return busy != 0 ? schema_wait_for_job(f, s, busy) : NULL;
 }
 
+/* What is built for one partition will be built for the others. The job, which grows with their
+ * number, names all of that at once and need not be put for each. */
+static void name_ahead(struct schema_txn *s, uint32_t first, uint32_t count)
+{
+    struct catalog *c = schema_catalog(s);
+    for (int i = 0; i < s->nlocks; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, s->locks[i].table_id);
+        if (t != NULL && t->parent_id != 0 && t->id != first && s->locks[i].state == LOCK_HELD) {
+            wipe_init(&s->locks[i].ahead, t->id, t->next_index_id, t->next_index_id + count);
+        }
+    }
+    catalog_unref(c);
+}
+
 struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t table_id,
                                  uint32_t from, uint32_t to)
 {
-    ASSERT(lock_of(s, table_id) != NULL);
+    struct schema_lock *l = lock_of(s, table_id);
+    ASSERT(l != NULL);
+    bool is_named = l->ahead.index_from <= from && to <= l->ahead.index_to;
+    l->ahead.index_to = 0;
     wipe_init(built_add(s), table_id, from, to);
+    if (is_named) {
+        return NULL;
+    }
+    name_ahead(s, table_id, to - from);
     struct change c;
-    change_init(&c, arena_create(0)); /* the job grows with each partition, and is put for each */
+    change_init(&c, arena_create(0));
     struct status *st = job_put(f, s, &c);
+    for (int i = 0; i < s->nlocks && st != NULL; i++) {
+        s->locks[i].ahead.index_to = 0;
+    }
     arena_destroy(c.a);
     return st;
 }

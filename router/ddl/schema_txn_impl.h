@@ -13,7 +13,8 @@ struct schema_lock {
         LOCK_WAITS,  /* for its users, nothing is fenced (SchemaLock.waits) */
         LOCK_HELD,
     } state;
-    bool had_readers; /* under version F: it commits as F + 1 */
+    bool had_readers;            /* under version F: it commits as F + 1 */
+    Sherd__V1__SchemaWipe ahead; /* indexes that the job names before they are filled; or zero */
 };
 
 struct schema_txn {
@@ -26,7 +27,8 @@ struct schema_txn {
     int nops, cap;
     struct logged_key *keys;
     struct catalog *base, *overlay;
-    int overlay_ops; /* how many of ops the overlay has */
+    int overlay_ops;   /* how many of ops the overlay has */
+    int overlay_built; /* how many of `built` it has */
     struct schema_held held;
     uint64_t job_revision; /* 0: there is no job yet */
     struct schema_lock *locks;
