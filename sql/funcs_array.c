@@ -4,6 +4,7 @@
  */
 #include "funcs.h"
 
+#include "base/turn.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
@@ -349,6 +350,39 @@ FUNC(fn_array_fill)
     return build_as(ctx, result_element(ctx), e, &s, out);
 }
 
+enum { PAIRWISE_MAX = 16 };
+
+/* The slot that has the value, or the free one where it belongs. */
+static const struct datum **slot_for(const struct datum **slots, size_t count, type_oid type,
+                                     const struct datum *v)
+{
+    size_t at = type_hash(type, v) % count;
+    while (slots[at] != NULL && type_compare(type, slots[at], v) != 0) {
+        at = (at + 1) % count;
+    }
+    return &slots[at];
+}
+
+static struct status *count_by_hash(struct arena *a, type_oid type, const struct datum *x, int n,
+                                    const struct datum *y, int m, int *out)
+{
+    size_t count = 2 * (size_t)m + 1;
+    *out = 0;
+    TRY(arena_reserve(a, count * sizeof(struct datum *)));
+    const struct datum **slots = ARENA_ARRAY(a, const struct datum *, count);
+    for (int i = 0; i < m; i++) {
+        TRY(i % 1024 == 1023 ? turn_share_here() : NULL);
+        if (!y[i].is_null) {
+            *slot_for(slots, count, type, &y[i]) = &y[i];
+        }
+    }
+    for (int i = 0; i < n; i++) {
+        TRY(i % 1024 == 1023 ? turn_share_here() : NULL);
+        *out += !x[i].is_null && *slot_for(slots, count, type, &x[i]) != NULL;
+    }
+    return NULL;
+}
+
 /* How many elements of x are in y; NULLs are in nothing. */
 static struct status *count_common(struct eval_ctx *ctx, const struct datum *x,
                                    const struct datum *y, int *out_common, int *out_of)
@@ -358,6 +392,10 @@ static struct status *count_common(struct eval_ctx *ctx, const struct datum *x,
     TRY(elements(ctx, x, 0, &a, &n));
     TRY(elements(ctx, y, 0, &b, &m));
     type_oid type = array_element_type(x);
+    *out_of = n;
+    if (n > PAIRWISE_MAX && m > PAIRWISE_MAX) {
+        return count_by_hash(ctx->arena, type, a, n, b, m, out_common);
+    }
     for (int i = 0; i < n; i++) {
         bool hit = false;
         for (int j = 0; j < m && !hit && !a[i].is_null; j++) {
@@ -366,7 +404,6 @@ static struct status *count_common(struct eval_ctx *ctx, const struct datum *x,
         hits += hit;
     }
     *out_common = hits;
-    *out_of = n;
     return NULL;
 }
 

@@ -22,6 +22,23 @@ static struct status *units_alloc(struct arena *a, int32_t count, UChar **out)
     return NULL;
 }
 
+/* ICU sorts the marks of a letter in quadratic time. */
+static struct status *check_marks(const UNormalizer2 *form, const UChar *text, int32_t len)
+{
+    enum { MARKS_MAX = 128 };
+    for (int32_t i = 0, run = 0; i < len;) {
+        UChar32 c;
+        U16_NEXT(text, i, len, c);
+        run = unorm2_hasBoundaryBefore(form, c) ? 0 : run + 1;
+        if (run > MARKS_MAX) {
+            return status_sql(LIMIT, "54000",
+                              "cannot normalize a character with more than %d combining marks",
+                              MARKS_MAX);
+        }
+    }
+    return NULL;
+}
+
 FUNC(fn_normalize)
 {
     UErrorCode error = U_ZERO_ERROR;
@@ -35,6 +52,7 @@ FUNC(fn_normalize)
     int32_t len = (int32_t)args->len, count = len;
     TRY(units_alloc(ctx->arena, len, &from));
     u_strFromUTF8WithSub(from, count, &len, (const char *)args->p, count, 0xfffd, NULL, &error);
+    TRY(check_marks(form, from, len));
     do {
         TRY(units_alloc(ctx->arena, count, &to));
         error = U_ZERO_ERROR;
