@@ -162,6 +162,24 @@ struct status *foreign_absent(struct writer *w, const struct foreign_key *fk, st
     return st;
 }
 
+/* CASCADE also passes on a key that is equal but written otherwise: 1.00 for 1.0, another case of
+ * a citext. */
+static bool is_respelled(const struct table_write *t, const struct foreign_key *fk,
+                         const struct datum *old, const struct datum *new_row)
+{
+    for (size_t k = 0; fk->desc->on_update == 'c' && k < fk->desc->n_ref_ordinals; k++) {
+        uint32_t o = fk->desc->ref_ordinals[k];
+        enum value_class c = type_find(t->table->columns[o]->type)->value;
+        bool has_spellings = c == VALUE_FOLDED || c == VALUE_NUMERIC || c == VALUE_INTERVAL ||
+                             c == VALUE_JSONB || c == VALUE_ARRAY || c == VALUE_RANGE ||
+                             c == VALUE_RECORD;
+        if (has_spellings && !slice_eq(datum_slice(&old[o]), datum_slice(&new_row[o]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct status *foreign_children(struct writer *w, struct datum *old, const struct datum *updated)
 {
     const struct table_write *t = w->t;
@@ -176,7 +194,7 @@ struct status *foreign_children(struct writer *w, struct datum *old, const struc
             changed |=
                 new_row != NULL && !same_datum(t->table->columns[o]->type, &old[o], &new_row[o]);
         }
-        if (has_null || !changed) {
+        if (has_null || !(changed || is_respelled(t, fk, old, new_row))) {
             continue;
         }
         uint32_t action = foreign_action(fk, new_row == NULL);

@@ -209,7 +209,12 @@ static struct status *as_conflict(const struct later *l, struct status *st)
 static struct status *is_replaced(struct run *r, const struct later *l, struct arena *a, bool *out)
 {
     struct writer w;
-    *out = false;
+    *out = l->new_row != NULL; /* or this one has it still, written otherwise */
+    for (size_t k = 0; *out && k < l->fk->desc->n_ref_ordinals; k++) {
+        uint32_t o = l->fk->desc->ref_ordinals[k];
+        *out = !l->new_row[o].is_null &&
+               type_compare(l->t->table->columns[o]->type, &l->old[o], &l->new_row[o]) == 0;
+    }
     if (l->action != 'a' || l->new_row == NULL) {
         return NULL;
     }
