@@ -89,6 +89,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     TRY(copy_columns(z, s, t, spec, &ct->given));
     TRY(copy_options_columns(z, o, t, spec));
     spec->table = t->name;
+    spec->is_temporary = t->schema_id == z->env->temp_schema;
     ct->ngiven = spec->ncols;
     TRY(table_write_make(z->f, z->env, z->a, t, NULL, &ct->write));
     ct->row = ARENA_ARRAY(z->a, struct expr *, t->n_columns + 1);

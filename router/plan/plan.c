@@ -596,6 +596,19 @@ bool plan_writes(const struct plan *p)
     return p->write != NULL || p->nparts > 0;
 }
 
+bool plan_writes_within(const struct plan *p, uint32_t schema_id)
+{
+    p = p->inner != NULL ? p->inner : p;
+    bool is_within = p->write == NULL || p->write->t.table->schema_id == schema_id;
+    for (int i = 0; i < p->nparts; i++) {
+        is_within &= p->parts[i]->t.table->schema_id == schema_id;
+    }
+    for (int i = 0; p->q->has_locks && i < p->q->ndeps; i++) {
+        is_within &= p->q->deps[i]->schema_id == schema_id;
+    }
+    return is_within;
+}
+
 int plan_columns(const struct plan *p, const struct plan_column **out)
 {
     *out = p->q->ncolumns > 0 || p->tag == PLAN_SELECT ? p->q->columns : NULL;

@@ -460,7 +460,7 @@ struct status *copy_again(struct fiber *f, struct session *s, struct replay_step
 static struct status *run_from(struct fiber *f, struct copy_run *x, struct slice sql)
 {
     struct session *s = x->run.s;
-    TRY(session_may_write(s, "COPY FROM"));
+    TRY(x->spec.is_temporary ? NULL : session_may_write(s, "COPY FROM"));
     TRY(portals_settle(f, s));
     if (x->sink->copy_in == NULL) {
         return status_hint(

@@ -65,7 +65,7 @@ void execute_digest(struct digest *d, const struct plan *plan, uint64_t affected
 
 struct status *execute_may_write(struct session *s, const struct plan *p)
 {
-    if (plan_is_read_only(p)) {
+    if (plan_is_read_only(p) || (s->temp_schema != 0 && plan_writes_within(p, s->temp_schema))) {
         return NULL;
     }
     switch (plan_tag(p)) {
@@ -161,7 +161,6 @@ struct ddl {
 struct status *execute_schema_change(struct fiber *f, struct session *s, const struct parsed *p,
                                      int i, bool is_alone, const char **out_tag)
 {
-    TRY(ddl_is_read_only(p, i) ? NULL : session_may_write(s, ddl_tag(p, i)));
     replay_give_up(s);
     if (s->schema == NULL) {
         s->schema = schema_begin(s->router, s->txn, settings_values(s)->lock_timeout_ms);
@@ -195,6 +194,7 @@ static struct status *ddl_step(struct fiber *f, struct attempt *a)
     struct ddl *d = CONTAINER_OF(a, struct ddl, run);
     struct session *s = a->s;
     TRY(attempt_begin(f, a, NULL, false, NULL));
+    TRY(ddl_is_read_only(d->parsed, d->i) ? NULL : session_may_write(s, ddl_tag(d->parsed, d->i)));
     TRY(execute_schema_change(f, s, d->parsed, d->i, a->is_alone, &d->tag));
     return a->is_alone ? session_end_implicit(f, s) : NULL;
 }

@@ -420,9 +420,11 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
         return NULL;
     }
     struct session_modes m = settings_modes(s);
+    /* READ ONLY may still write temporary tables; a stale read can write nothing. */
+    bool has_own_tables = s->temp_schema != 0 && settings_values(s)->staleness_ms == 0;
     struct txn_options o = {
         .isolation = m.isolation,
-        .read_only = m.read_only || (read_only && !session_in_block(s)),
+        .read_only = (m.read_only && !has_own_tables) || (read_only && !session_in_block(s)),
         .deferrable = m.deferrable,
         .implicit = is_single_statement && !session_in_block(s),
     };
@@ -493,10 +495,10 @@ void session_drop_txn(struct fiber *f, struct session *s)
 static struct status *commit_step(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
-    TRY(temporary_before_commit(f, s));
     struct status *broken = session_judge(f, s, JUDGE_COMMIT);
     identity_censor(s, broken);
     TRY(broken);
+    TRY(temporary_before_commit(f, s));
     struct txn *t = s->txn;
     struct schema_txn *x = s->schema;
     ASSERT(t != NULL); /* nothing to commit would be an acknowledgement of nothing */

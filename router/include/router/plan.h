@@ -207,8 +207,10 @@ void plan_describe(const struct plan *p, const struct type_io *io, bool with_det
                    struct buf *out);
 enum plan_tag plan_tag(const struct plan *p);
 bool plan_is_read_only(const struct plan *p); /* no writes and no row locks */
-bool plan_notifies(const struct plan *p);     /* it calls pg_notify() */
-bool plan_writes(const struct plan *p);       /* by itself, or by a WITH query of it */
+/* All that it may write or lock lies in the schema. */
+bool plan_writes_within(const struct plan *p, uint32_t schema_id);
+bool plan_notifies(const struct plan *p); /* it calls pg_notify() */
+bool plan_writes(const struct plan *p);   /* by itself, or by a WITH query of it */
 int plan_columns(const struct plan *p, const struct plan_column **out); /* 0: no result rows */
 int plan_params(const struct plan *p, const type_oid **out);
 
@@ -263,6 +265,7 @@ enum copy_header { COPY_HEADER_NONE, COPY_HEADER_LINE, COPY_HEADER_MATCH };
 enum { COPY_FORCE_QUOTE = 1, COPY_FORCE_NULL = 2, COPY_FORCE_NOT_NULL = 4 };
 struct copy_spec {
     bool is_from;
+    bool is_temporary; /* the table */
     bool is_csv, is_binary, freeze;
     enum copy_header header; /* MATCH: its names must be the columns' */
     char delimiter, quote, escape;
