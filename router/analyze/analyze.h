@@ -462,11 +462,12 @@ struct status *foreign_mixture(const Sherd__V1__TableDesc *t,
 
 /* ---- arbiter.c ---- */
 /* What ON CONFLICT is about: d->arbiter. */
-struct status *analyze_arbiter(struct analyzer *z, struct dml *d,
+struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *alias,
                                const PgQuery__OnConflictClause *oc) STATUS_MUST_CHECK;
 
 /* ---- table.c ---- */
-/* An expression over the table's columns: EXPR_COLUMN index = ordinal. what: "check constraint". */
+/* An expression over the table's columns: EXPR_COLUMN index = ordinal. what: "check constraint".
+ * Its literals are read with the settings of env, unlike those of the catalog's texts. */
 struct status *analyze_table_node(struct fiber *f, const struct plan_env *env,
                                   const Sherd__V1__TableDesc *table, const PgQuery__Node *n,
                                   const char *what, struct arena *a,

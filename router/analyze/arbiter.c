@@ -110,7 +110,7 @@ static struct status *read_target(struct analyzer *z, const Sherd__V1__TableDesc
                                           inf->location);
 }
 
-struct status *analyze_arbiter(struct analyzer *z, struct dml *d,
+struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *alias,
                                const PgQuery__OnConflictClause *oc)
 {
     const PgQuery__InferClause *inf = oc->infer;
@@ -131,7 +131,9 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d,
     }
     bool by_name = inf->conname != NULL && inf->conname[0] != '\0';
     struct target target = {0};
-    TRY(by_name ? NULL : read_target(z, view_target_face(z, d), inf, &target));
+    Sherd__V1__TableDesc face = *view_target_face(z, d);
+    face.name = arena_strdup(z->a, alias);
+    TRY(by_name ? NULL : read_target(z, &face, inf, &target));
     for (size_t i = 0; i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
         bool is_meant =

@@ -422,7 +422,7 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
     if (oc == NULL || oc->action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_NONE) {
         return NULL;
     }
-    TRY(analyze_arbiter(z, d, oc));
+    TRY(analyze_arbiter(z, d, target->name, oc));
     d->conflict = CONFLICT_NOTHING;
     if (oc->action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_NOTHING) {
         return NULL;

@@ -3,6 +3,7 @@
  * values is a node around the cast to it (EXPR_DOMAIN), and around each column when a row is
  * written.
  */
+#include "domain.h"
 #include "analyze.h"
 
 static const Sherd__V1__TypeDesc *desc_of(const struct plan_env *env, type_oid domain)
@@ -10,22 +11,28 @@ static const Sherd__V1__TypeDesc *desc_of(const struct plan_env *env, type_oid d
     return catalog_type_by_id(env->catalog, type_user_id(domain));
 }
 
+const Sherd__V1__TableDesc *domain_as_table(struct arena *a, type_oid type, int32_t typmod)
+{
+    Sherd__V1__ColumnDesc *value = ARENA_NEW(a, Sherd__V1__ColumnDesc);
+    Sherd__V1__TableDesc *t = ARENA_NEW(a, Sherd__V1__TableDesc);
+    sherd__v1__column_desc__init(value);
+    sherd__v1__table_desc__init(t);
+    value->name = arena_strdup(a, "value");
+    value->type = type;
+    value->typmod = typmod;
+    t->columns = ARENA_NEW(a, Sherd__V1__ColumnDesc *);
+    t->columns[t->n_columns++] = value;
+    return t;
+}
+
 struct status *domain_check_expr(struct fiber *f, const struct plan_env *env, struct arena *a,
                                  type_oid type, int32_t typmod, const char *sql, struct expr **out)
 {
-    Sherd__V1__ColumnDesc value = SHERD__V1__COLUMN_DESC__INIT, *columns[1] = {&value};
-    Sherd__V1__TableDesc t = SHERD__V1__TABLE_DESC__INIT;
-    value.name = (char *)(uintptr_t) "value";
-    value.type = type;
-    value.typmod = typmod;
-    t.name = (char *)(uintptr_t) "";
-    t.columns = columns;
-    t.n_columns = 1;
     struct plan_env own = *env; /* its text is no part of the one that uses the domain */
     own.literals = NULL;
     own.trace = NULL;
     own.view = NULL;
-    return analyze_table_expr(f, &own, &t, sql, a, out);
+    return analyze_table_expr(f, &own, domain_as_table(a, type, typmod), sql, a, out);
 }
 
 static void value_for_column(struct expr **node, void *ctx)

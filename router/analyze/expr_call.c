@@ -208,6 +208,7 @@ static struct subplan *subplan_new(struct analyzer *z, enum subplan_kind kind, s
     sp->rel = b->rel;
     sp->nouts = b->nouts;
     sp->outs = b->outs;
+    sp->name = b->nouts > 0 && b->names != NULL ? b->names[0] : NULL;
     sp->nouter = sub->nouter;
     sp->outer = sub->outer;
     sp->id = q->nsubplans;

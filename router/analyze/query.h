@@ -168,6 +168,7 @@ struct subplan {
     struct rel *rel;
     int nouts;
     int *outs;
+    const char *name;  /* of the first */
     struct expr *test; /* ANY, ALL: over lhs_vars and outs */
     int nlhs;
     int *lhs_vars;

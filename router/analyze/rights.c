@@ -2,6 +2,7 @@
 #include "rights.h"
 
 #include "ddl/system.h"
+#include "view.h"
 
 /* ---- noting ---- */
 
@@ -157,14 +158,23 @@ static void settle(const struct query *q, struct rights_use *u)
     }
 }
 
-/* An INSERT through a view reads the table only if it reads the view. Where the view's condition
+static bool views_decide(const struct dml *d)
+{
+    for (const struct view_target *v = d->view; v != NULL && d->tag != PLAN_INSERT; v = v->below) {
+        if (v->query->where_clause != NULL) {
+            return true;
+        }
+    }
+    return d->view_checks != NULL;
+}
+
+/* A write through a view reads the table only if it reads the view. Where the view's condition
  * decides something, that tells of the rows, and needs SELECT. */
 static void follow_view(struct rights_use *u)
 {
     for (const struct rights_use *above = u->next; u->dml != NULL && above != NULL;
          above = above->next) {
-        if (above->dml == u->dml && u->dml->tag == PLAN_INSERT && u->dml->view_checks == NULL &&
-            (above->needs & RIGHT_SELECT) == 0) {
+        if (above->dml == u->dml && !views_decide(u->dml) && (above->needs & RIGHT_SELECT) == 0) {
             u->needs &= ~(uint32_t)RIGHT_SELECT;
         }
     }

@@ -332,11 +332,7 @@ struct status *analyze_table_node(struct fiber *f, const struct plan_env *env,
 {
     struct query *q = ARENA_NEW(a, struct query);
     q->arena = a;
-    /* The catalog's texts mean the same to everybody: their constants are read in UTC. */
-    struct type_io io = catalog_io(env);
-    struct plan_env plain = *env;
-    plain.io = &io;
-    struct analyzer z = {.q = q, .a = a, .f = f, .env = &plain, .params_fixed = true};
+    struct analyzer z = {.q = q, .a = a, .f = f, .env = env, .params_fixed = true};
     struct scope *sc;
     struct expr *e = NULL;
     TRY(scope_over(&z, table, arena_printf(a, "%ss", what), &sc));
@@ -393,16 +389,20 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
                                   const Sherd__V1__TableDesc *table, const char *sql,
                                   struct arena *a, struct expr **out)
 {
+    /* The catalog's texts mean the same to everybody: their constants are read in UTC. */
+    struct type_io io = catalog_io(env);
+    struct plan_env plain = *env;
+    plain.io = &io;
     struct parsed *p;
     char *text = arena_printf(a, "SELECT %s", sql);
     TRY(parse_sql(f, slice_str(text), &p));
     const PgQuery__Node *n = parsed_node(p, 0);
     bool is_one = parsed_count(p) == 1 && n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT &&
                   n->select_stmt->n_target_list == 1 && n->select_stmt->n_from_clause == 0;
-    struct status *st =
-        is_one ? analyze_table_node(f, env, table, n->select_stmt->target_list[0]->res_target->val,
-                                    "check constraint", a, out)
-               : status_sql(INVALID, "42601", "not a single expression: %s", sql);
+    struct status *st = is_one ? analyze_table_node(f, &plain, table,
+                                                    n->select_stmt->target_list[0]->res_target->val,
+                                                    "check constraint", a, out)
+                               : status_sql(INVALID, "42601", "not a single expression: %s", sql);
     parsed_free(p);
     return st;
 }

@@ -96,6 +96,25 @@ static struct status *all_fields(struct analyzer *z, struct scope *sc,
     return NULL;
 }
 
+/* A sub-select is named after its column, which only analysis knows if it comes from a star. */
+static const char *target_name(const struct analyzer *z, const PgQuery__Node *v,
+                               const struct expr *e)
+{
+    const PgQuery__Node *n = v;
+    while (n->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
+        n = n->type_cast->arg;
+    }
+    if (n->node_case != PG_QUERY__NODE__NODE_SUB_LINK ||
+        n->sub_link->sub_link_type != PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK) {
+        return column_name(v);
+    }
+    while (e->kind != EXPR_SUBPLAN && e->nargs > 0) {
+        e = e->args[0];
+    }
+    const char *name = e->kind == EXPR_SUBPLAN ? z->q->subplans[e->index]->name : NULL;
+    return name != NULL ? name : column_name(v);
+}
+
 struct status *analyze_target(struct analyzer *z, struct scope *sc, const PgQuery__Node *v,
                               const char *name, struct target_list *out)
 {
@@ -114,7 +133,7 @@ struct status *analyze_target(struct analyzer *z, struct scope *sc, const PgQuer
     }
     struct expr *e;
     TRY(analyze_expr(z, sc, v, &e));
-    return target_add(z, out, e, arena_strdup(z->a, name[0] != '\0' ? name : column_name(v)));
+    return target_add(z, out, e, arena_strdup(z->a, name[0] != '\0' ? name : target_name(z, v, e)));
 }
 
 struct status *analyze_targets(struct analyzer *z, struct scope *sc, PgQuery__Node *const *targets,

@@ -81,14 +81,14 @@ void trace_key(struct analyzer *z, const Sherd__V1__TableDesc *t)
 }
 
 /* A table or sequence is named by a constant, or a sequence is read. */
-static void trace_relation(struct analyzer *z, uint32_t oid)
+static void trace_relation(struct analyzer *z, uint32_t oid, const char *schema, const char *name)
 {
     if (z->env->trace == NULL) {
         return;
     }
     const Sherd__V1__TableDesc *t = catalog_table_by_id(z->env->catalog, oid);
     if (t != NULL || catalog_sequence_by_id(z->env->catalog, oid) != NULL) {
-        source_of(z->env->trace, oid, t != NULL ? t->n_columns : 0, "", "");
+        source_of(z->env->trace, oid, t != NULL ? t->n_columns : 0, schema, name);
     }
 }
 
@@ -218,8 +218,11 @@ void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node 
         table_columns(z, e, n->range_var);
     } else {
         item_columns(z, e);
-        if (e->item->rel != NULL && e->item->rel->system != NULL) {
-            trace_relation(z, e->item->rel->system->oid);
+        if (n->node_case == PG_QUERY__NODE__NODE_RANGE_VAR && e->item->rel != NULL &&
+            e->item->rel->system != NULL) {
+            e->sequence = catalog_sequence_by_id(z->env->catalog, e->item->rel->system->oid);
+            trace_relation(z, e->item->rel->system->oid, n->range_var->schemaname,
+                           n->range_var->relname);
         }
     }
     size_t next = 0;
@@ -262,7 +265,7 @@ void trace_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n, co
     note->e = e;
     note->type = e->type;
     if (e->kind == EXPR_CONST && e->type == TYPE_REGCLASS && !e->value.is_null) {
-        trace_relation(z, (uint32_t)e->value.i);
+        trace_relation(z, (uint32_t)e->value.i, "", "");
     }
     if (n->node_case != PG_QUERY__NODE__NODE_COLUMN_REF) {
         return;

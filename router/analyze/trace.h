@@ -24,6 +24,7 @@ struct from_column {
 
 /* An item of FROM, or a join of two. */
 struct from_entry {
+    const Sherd__V1__SequenceDesc *sequence; /* that it reads, or NULL */
     const PgQuery__Node *node;
     const PgQuery__Alias *alias;
     const struct nsitem *item; /* NULL: a join without a name */

@@ -117,7 +117,8 @@ type_oid type_token(const char *name)
 void literal_note(struct literals *l, const struct expr *e, type_oid to)
 {
     if (e->kind != EXPR_CONST || e->type != TYPE_UNKNOWN || e->value.is_null ||
-        !(type_is_user(to) || (type_input_reads(to) & IO_NOW) != 0) || e->location < 0) {
+        !(type_is_user(to) || to == TYPE_INTERVAL || (type_input_reads(to) & IO_NOW) != 0) ||
+        e->location < 0) {
         return;
     }
     if (l->n == l->cap) {

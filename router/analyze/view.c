@@ -5,6 +5,8 @@
 #include "rights.h"
 #include "trace.h"
 
+#include "ddl/system.h"
+
 enum { VIEW_DEPTH_MAX = 32 };
 
 const Sherd__V1__ViewSource *view_source(const Sherd__V1__TableDesc *view, uint32_t id)
@@ -83,6 +85,20 @@ const struct type_io *literal_io(struct analyzer *z, type_oid type)
 
 /* ---- tables and views ---- */
 
+static const struct system_table *sequence_as_it_was(struct analyzer *z,
+                                                     const Sherd__V1__ViewSource *s)
+{
+    const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(z->env->catalog, s->id);
+    if (q == NULL) {
+        return NULL;
+    }
+    Sherd__V1__SequenceDesc *then = ARENA_NEW(z->a, Sherd__V1__SequenceDesc);
+    *then = *q;
+    then->name = s->name;
+    query_names(z->q, s->id);
+    return system_sequence(z->a, s->schema, then);
+}
+
 struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
                            const Sherd__V1__TableDesc **out, const struct system_table **out_system)
 {
@@ -91,8 +107,8 @@ struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
         const Sherd__V1__ViewSource *s = view->sources[i];
         if (strcmp(s->name, rv->relname) == 0 && strcmp(s->schema, rv->schemaname) == 0) {
             *out = catalog_table_by_id(z->env->catalog, s->id);
-            *out_system = NULL;
-            return *out != NULL
+            *out_system = *out == NULL ? sequence_as_it_was(z, s) : NULL;
+            return *out != NULL || *out_system != NULL
                        ? NULL
                        : status_sql(INVALID, "42P01", "relation \"%s\" does not exist", s->name);
         }

@@ -83,6 +83,7 @@ static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc 
         col->default_sql = arena_strdup(d->a, given);
     }
     if (is_own) {
+        TRY(literals_fix(d, t, col->type, &col->generated_sql));
         TRY(column_generated_expr(d, t, col, &e));
     } else if (col->has_default) {
         TRY(column_default_expr(d, t, col, &e));

@@ -71,8 +71,7 @@ static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *
                                "You might need to add an explicit cast.");
         }
     }
-    struct type_io io = catalog_io(&d->x->env);
-    TRY(expr_cast(d->a, &io, e, col->type, col->typmod, CAST_ASSIGNMENT, out));
+    TRY(expr_cast(d->a, d->x->env.io, e, col->type, col->typmod, CAST_ASSIGNMENT, out));
     bool is_judged = col->domain == 0 || (col->domain == was->domain && using == NULL);
     return is_judged ? NULL : domain_value(d->f, &d->x->env, d->a, col->domain, *out, out);
 }

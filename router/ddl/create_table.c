@@ -495,11 +495,12 @@ static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDes
 {
     struct expr *e;
     for (size_t i = 0; i < t->n_columns; i++) {
-        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        Sherd__V1__ColumnDesc *c = t->columns[i];
         if (c->has_default && c->sequence_id == 0) {
             TRY(column_default_expr(d, t, c, &e));
         }
         if (column_is_generated(c)) {
+            TRY(literals_fix(d, t, c->type, &c->generated_sql));
             TRY(column_generated_expr(d, t, c, &e));
         }
     }

@@ -72,6 +72,9 @@ static struct status *check_order_class(struct ddl *d, const char *method, const
                                         const Sherd__V1__ColumnDesc *c, bool *out_default)
 {
     int nth = 0;
+    if (c->type == TYPE_HSTORE && strcmp(name, arena_printf(d->a, "%s_hstore_ops", method)) == 0) {
+        name = "hstore_ops"; /* the only type whose classes are named after their method */
+    }
     for (size_t i = 0; i < sizeof(spellings) / sizeof(*spellings); i++) {
         bool is_of_method = strcmp(spellings[i].method, method) == 0;
         const char *stem = is_of_method ? stem_in(d->a, &spellings[i], name) : NULL;

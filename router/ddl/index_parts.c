@@ -4,6 +4,7 @@
 
 #include "analyze/analyze.h"
 #include "collations.h"
+#include "literals.h"
 #include "router_internal.h"
 #include "type.h"
 
@@ -39,7 +40,8 @@ static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (expr_is_volatile(*out) || expr_is_stable(*out)) {
         return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
     }
-    return expr_text(d, t->name, n, out_sql);
+    TRY(expr_text(d, t->name, n, out_sql));
+    return literals_fix(d, t, (*out)->type, out_sql);
 }
 
 static bool is_same_text(const char *a, const char *b)

@@ -4,6 +4,7 @@
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
+#include "analyze/view.h"
 
 #include <stdlib.h>
 
@@ -55,17 +56,27 @@ struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift
     return st;
 }
 
+/* Other intervals stay as they are: their unit may stand behind them, as in interval '1' day. */
+static bool depends_on_style(struct ddl *d, struct slice text)
+{
+    struct datum own, usual;
+    return !status_consume(type_input(d->a, d->x->env.io, TYPE_INTERVAL, -1, text, &own)) &&
+           !status_consume(type_input(d->a, NULL, TYPE_INTERVAL, -1, text, &usual)) &&
+           type_compare(TYPE_INTERVAL, &own, &usual) != 0;
+}
+
 struct status *literal_fixed(void *ctx, const struct literal *x, const char **out)
 {
     struct ddl *d = ctx;
     struct buf b = {0};
     struct datum v;
     *out = NULL;
-    if (type_is_user(x->type)) {
+    if (x->type == TYPE_INTERVAL && !depends_on_style(d, x->text)) {
         return NULL;
     }
     TRY(type_input(d->a, d->x->env.io, x->type, -1, x->text, &v));
-    type_output(NULL, x->type, &v, &b);
+    struct type_io plain = catalog_io(&d->x->env);
+    type_output(&plain, x->type, &v, &b);
     if (!slice_eq(buf_slice(&b), x->text)) {
         *out = quote_literal(d->a, arena_strndup(d->a, b.data, b.len));
     }
@@ -73,23 +84,64 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
     return NULL;
 }
 
-struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
-                            char **io_sql)
+/* Passes on what is no fault of the text. */
+static struct status *unless_of_text(struct status *st)
+{
+    if (status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
+        status_is(st, STATUS_LIMIT)) {
+        return st;
+    }
+    status_free(st);
+    return NULL;
+}
+
+struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
+                                literal_fn fn, void *ctx, char **io_sql)
 {
     /* Analysis stops at a date that only the session's DateStyle can read: then once more. */
-    for (bool goes_on = strchr(*io_sql, '\'') != NULL; goes_on;) {
+    for (bool goes_on = *io_sql != NULL && strchr(*io_sql, '\'') != NULL; goes_on;) {
         struct literals found = {.a = d->a};
         struct plan_env env = d->x->env;
         const char *was = *io_sql;
         struct expr *e = NULL;
         env.literals = &found;
         TRY(arena_reserve(d->a, strlen(was)));
-        bool has_failed = status_consume(analyze_table_expr(d->f, &env, t, was, d->a, &e));
-        if (!has_failed) {
+        TRY(unless_of_text(analyze_table_expr(d->f, &env, t, was, d->a, &e)));
+        if (e != NULL) {
             literal_note(&found, e, type);
         }
-        TRY(literals_rewrite(d, &found, (int)strlen("SELECT "), literal_fixed, d, io_sql));
-        goes_on = has_failed && *io_sql != was;
+        TRY(literals_rewrite(d, &found, (int)strlen("SELECT "), fn, ctx, io_sql));
+        goes_on = e == NULL && *io_sql != was;
     }
     return NULL;
+}
+
+struct status *literals_in_query(struct ddl *d, const Sherd__V1__TableDesc *view, literal_fn fn,
+                                 void *ctx, char **io_sql)
+{
+    if (strchr(*io_sql, '\'') == NULL) {
+        return NULL;
+    }
+    struct literals found = {.a = d->a};
+    struct plan_env env = d->x->env;
+    struct query q = {.arena = arena_create(0)};
+    struct analyzer z = {.q = &q, .a = q.arena, .f = d->f, .env = &env, .params_fixed = true};
+    const PgQuery__SelectStmt *query = NULL;
+    struct block b;
+    env.literals = &found;
+    env.view = view;
+    env.is_definition = true;
+    env.role = 0; /* the text may be another's */
+    struct status *st = select_parse(&z, *io_sql, &query);
+    st = st != NULL ? st : analyze_select(&z, NULL, query, &b, NULL);
+    st = st != NULL ? st : analyze_unread_ctes(&z);
+    arena_destroy(q.arena);
+    TRY(unless_of_text(st));
+    return literals_rewrite(d, &found, 0, fn, ctx, io_sql);
+}
+
+struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
+                            char **io_sql)
+{
+    return literals_in_expr(d, t, type, literal_fixed, d, io_sql);
 }

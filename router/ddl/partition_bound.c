@@ -6,6 +6,7 @@
 #include "collations.h"
 #include "exec/exec.h"
 #include "index_method.h"
+#include "literals.h"
 #include "router_internal.h"
 #include "rows.h"
 #include "sql/partition_hash.h"
@@ -100,6 +101,7 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
         c->sql = arena_strdup(d->a, quote_name(d->a, as.name));
     } else {
         TRY(expr_text(d, t->name, def->expr, &c->sql));
+        TRY(literals_fix(d, t, e->type, &c->sql));
     }
     TRY(check_key_expression(d, t, e, c->sql));
     c->type = as.type = e->type;

@@ -5,6 +5,7 @@
 #include "access.h"
 
 #include "alter.h"
+#include "literals.h"
 #include "type.h"
 
 #include <stdlib.h>
@@ -96,6 +97,7 @@ static struct status *set_text(struct ddl *d, const Sherd__V1__TableDesc *t, PgQ
     TRY(deparse_expr(d, cond, &text));
     text = arena_printf(d->a, "SELECT FROM %s WHERE %s", qualified(d, t->schema_id, t->name), text);
     TRY(policy_try(d, text));
+    TRY(literals_in_query(d, NULL, literal_fixed, d, &text));
     TRY(parse_sql(d->f, slice_str(text), &p));
     struct status *st = view_text_of(d, (PgQuery__Node *)(uintptr_t)parsed_node(p, 0), io);
     parsed_free(p);

@@ -148,12 +148,19 @@ static bool is_in_the_way(void *ctx, const char *sql)
 {
     const struct search *s = ctx;
     bool is_bound = sql == s->table->view_sql && s->table->n_sources > 0, is_named = false;
+    bool is_table = catalog_table_by_id(s->d->catalog, s->type->id) != NULL, is_built = false;
     const char *at = sql;
     for (type_oid type = next_type(&at); type != 0; type = next_type(&at)) {
-        is_named |= type_user_id(type) == s->type->id && !is_bound;
+        bool is_meant = type_user_id(type) == s->type->id && !is_bound;
+        is_named |= is_meant;
+        is_built |= is_meant && (at - sql < 4 || strncmp(at - 4, "'::", 3) != 0);
+    }
+    if (s->field == NULL && !is_table) { /* its literals follow it: type_respell() */
+        return is_built;
     }
     if (s->field == NULL) {
-        return is_named;
+        return is_named ||
+               (!is_bound && strstr(sql, "'(") != NULL && column_with(s, s->table) != NULL);
     }
     struct ddl *d = s->d;
     return !is_bound && strstr(sql, ").") != NULL &&

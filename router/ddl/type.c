@@ -274,8 +274,8 @@ static struct status *add_value(struct ddl *d, Sherd__V1__TypeDesc *t,
 }
 
 /* Rows are shown with the new name from the commit on, by all routers: the tables' versions rise. */
-static struct status *rename_value(struct ddl *d, const Sherd__V1__TypeDesc *old,
-                                   Sherd__V1__TypeDesc *t, const PgQuery__AlterEnumStmt *s)
+static struct status *rename_value(struct ddl *d, Sherd__V1__TypeDesc *t,
+                                   const PgQuery__AlterEnumStmt *s)
 {
     TRY(check_label(s->new_val));
     size_t i = label_at(t, s->old_val);
@@ -286,7 +286,7 @@ static struct status *rename_value(struct ddl *d, const Sherd__V1__TypeDesc *old
         return label_exists(s->new_val);
     }
     t->labels[i]->name = arena_strdup(d->a, s->new_val);
-    TRY(type_rename_label(d, old, t));
+    TRY(type_respell(d, t));
     type_put(d, t);
     return ddl_apply(d);
 }
@@ -302,8 +302,7 @@ struct status *ddl_alter_enum(struct ddl *d, const PgQuery__AlterEnumStmt *s)
     }
     Sherd__V1__TypeDesc *t;
     TRY(pb_copy(old, d->a, (void **)&t));
-    return s->old_val != NULL && s->old_val[0] != '\0' ? rename_value(d, old, t, s)
-                                                       : add_value(d, t, s);
+    return s->old_val != NULL && s->old_val[0] != '\0' ? rename_value(d, t, s) : add_value(d, t, s);
 }
 
 /* ---- of all types: texts that name one have its oid ---- */

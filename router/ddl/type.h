@@ -81,10 +81,9 @@ char *type_default(struct ddl *d, const Sherd__V1__ColumnDesc *c, const PgQuery_
 /* Tables and views with a column of the type, or (not columns_only) that name it, in the arena. */
 const Sherd__V1__TableDesc **type_tables(struct ddl *d, const Sherd__V1__TypeDesc *t,
                                          bool columns_only, int *out_n);
-/* Puts the tables and views that use the enum, with the new names of its labels in their texts
- * (type_labels.c). */
-struct status *type_rename_label(struct ddl *d, const Sherd__V1__TypeDesc *old,
-                                 const Sherd__V1__TypeDesc *fresh) STATUS_MUST_CHECK;
+/* Before the enum or composite type is put: puts the tables, views and domains whose literals must
+ * be written anew for it (type_literals.c). */
+struct status *type_respell(struct ddl *d, const Sherd__V1__TypeDesc *fresh) STATUS_MUST_CHECK;
 /* Whether the domain (or array of one) is t, or over it by other domains. */
 bool domain_is_over(const struct catalog *c, type_oid domain, const Sherd__V1__TypeDesc *t);
 bool domain_refuses_null(const struct catalog *c, type_oid domain);

@@ -7,6 +7,8 @@
 #include "type.h"
 
 #include "alter.h"
+#include "analyze/collation.h"
+#include "collations.h"
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
@@ -35,6 +37,18 @@ static struct status *field_exists(const Sherd__V1__TypeDesc *t, const char *nam
                       name, t->name);
 }
 
+/* Fields sort by bytes. */
+static struct status *check_collation(struct ddl *d, type_oid type, const PgQuery__CollateClause *c)
+{
+    uint32_t oid = 0;
+    TRY(collation_declared(d, type, 0, c, &oid));
+    return oid == 0 || collation_order(d->a, collation_get(&d->x->env, d->a, oid)) == NULL
+               ? NULL
+               : status_hint(status_new(UNSUPPORTED,
+                                        "COLLATE with a language is not supported for attributes"),
+                             "Name the collation where the field is compared.");
+}
+
 static struct status *field_type(struct ddl *d, const Sherd__V1__TypeDesc *t,
                                  const PgQuery__ColumnDef *c, Sherd__V1__TypeField *f)
 {
@@ -46,6 +60,7 @@ static struct status *field_type(struct ddl *d, const Sherd__V1__TypeDesc *t,
                           type_find(type)->name);
     }
     TRY(row_type_check_member(d, t->id, type));
+    TRY(check_collation(d, type, c->coll_clause));
     type_note_use(d, domain != 0 ? domain : type);
     f->type = type;
     f->typmod = typmod;
@@ -169,6 +184,7 @@ struct status *composite_alter(struct ddl *d, const PgQuery__AlterTableStmt *s)
         }
         TRY(typed_follow(d, t, c, NULL));
     }
+    TRY(type_respell(d, t));
     type_put(d, t);
     return ddl_apply(d);
 }

@@ -8,7 +8,9 @@
 #include "type.h"
 
 #include "alter.h"
+#include "analyze/domain.h"
 #include "collations.h"
+#include "literals.h"
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
@@ -53,6 +55,7 @@ static struct status *add_check(struct ddl *d, Sherd__V1__TypeDesc *t, const PgQ
     k->kind = SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK;
     k->validated = !c->skip_validation;
     TRY(expr_text(d, "", c->raw_expr, &k->check_sql));
+    TRY(literals_fix(d, domain_as_table(d->a, t->base_type, t->typmod), TYPE_BOOL, &k->check_sql));
     struct expr *e;
     TRY(domain_check_expr(d->f, &d->x->env, d->a, t->base_type, t->typmod, k->check_sql, &e));
     if (e->type != TYPE_BOOL) {
@@ -90,8 +93,9 @@ static struct status *set_default(struct ddl *d, Sherd__V1__TypeDesc *t, PgQuery
     c.type = t->base_type;
     c.typmod = t->typmod;
     c.has_default = true;
-    c.default_sql = t->default_sql;
     none.name = (char *)(uintptr_t) "";
+    TRY(literals_fix(d, &none, t->base_type, &t->default_sql));
+    c.default_sql = t->default_sql;
     struct expr *e;
     return column_default_expr(d, &none, &c, &e);
 }

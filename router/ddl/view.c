@@ -127,10 +127,11 @@ static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
     }
     const struct plan_env *env = &q->d->x->env;
     for (int i = 0; i < env->search_path_count; i++) {
-        const Sherd__V1__TableDesc *t =
-            catalog_table(q->d->catalog, env->search_path[i], slice_str(rv->relname));
+        uint32_t schema = env->search_path[i];
+        bool is_there = catalog_table(q->d->catalog, schema, slice_str(rv->relname)) != NULL ||
+                        catalog_sequence(q->d->catalog, schema, slice_str(rv->relname)) != NULL;
         const Sherd__V1__SchemaDesc *s =
-            t != NULL ? catalog_schema_by_id(q->d->catalog, t->schema_id) : NULL;
+            is_there ? catalog_schema_by_id(q->d->catalog, schema) : NULL;
         if (s != NULL) {
             rv->schemaname = s->name;
             return NULL;
@@ -190,13 +191,16 @@ static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, co
                             type_format(d->a, cols[i].type, -1));
             break;
         }
-        st = row_type_use(d, cols[i].type);
+        st = type_is_new(cols[i].type)
+                 ? version_need(meta_version(router_meta(d->router)), FEATURE_NEW_TYPES)
+                 : NULL;
+        st = st != NULL ? st : row_type_use(d, cols[i].type);
         Sherd__V1__ColumnDesc *c = add_column(d, t);
         c->name = arena_strdup(d->a, name);
         c->type = cols[i].type == TYPE_UNKNOWN ? TYPE_TEXT : cols[i].type;
         c->typmod = cols[i].typmod;
         c->domain = cols[i].domain;
-        st = collation_derived(d, &cols[i], &c->collation);
+        st = st != NULL ? st : collation_derived(d, &cols[i], &c->collation);
         type_note_use(d, c->domain != 0 ? c->domain : c->type);
     }
     plan_unref(plan);

@@ -35,6 +35,9 @@ static const char *table(struct printer *p, const struct from_entry *e, const Pg
                    put_name(p, own));
     } else if (t != NULL) {
         name = table_text(p->env, p->a, t);
+    } else if (e->sequence != NULL) {
+        own = e->sequence->name;
+        name = relation_text(p->env, p->a, &(struct relation){.sequence = e->sequence});
     } else if (rv->schemaname[0] != '\0' &&
                (strcmp(rv->schemaname, "pg_catalog") != 0 || name_is_in(p->ctes, own))) {
         name = put(p, "%s.%s", put_name(p, rv->schemaname), name);

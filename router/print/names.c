@@ -54,8 +54,9 @@ static void name_tables(struct naming *n, struct from_entry *e)
         name_tables(n, e->right);
     }
     if (e->item != NULL) {
-        const char *name =
-            e->alias == NULL && e->source != NULL ? e->item->table->name : e->item->name;
+        const char *name = e->alias == NULL && e->source != NULL     ? e->item->table->name
+                           : e->alias == NULL && e->sequence != NULL ? e->sequence->name
+                                                                     : e->item->name;
         e->shown = name;
         for (int i = 1; name_is_in(n->p->tables, e->shown); i++) {
             e->shown = numbered(n->p, name, i);

@@ -10,6 +10,8 @@ import tempfile
 
 from google.protobuf import descriptor_pb2
 
+import psycopg2
+
 from cluster import Cluster, query
 from server import expect, run_cases
 
@@ -62,6 +64,40 @@ def old_roles_keep_their_rights(c):
     expect(query(conn, "SELECT has_table_privilege('reader', 'later', 'SELECT')") == [(False,)], "it cannot be limited")
 
 
+NEW_FORMS = [f"CREATE TABLE fresh ({x})" for x in (
+    "a jsonb", "a jsonpath", "a inet[]", "a varbit", "a money", "a timetz", "a tsvector", "a xml", "a point", "a int4range",
+    "a later", 'a text COLLATE "de-x-icu"', "a int UNIQUE DEFERRABLE", "a int REFERENCES later DEFERRABLE",
+    "a int UNIQUE NULLS NOT DISTINCT", "a int, EXCLUDE (a WITH =)", "a int REFERENCES later ON DELETE SET NULL (a)",
+)] + [
+    "CREATE TABLE fresh (a int) PARTITION BY LIST (a)", "CREATE TEMP TABLE fresh (a int)",
+    "CREATE TABLE fresh AS SELECT '1'::jsonb", "CREATE TABLE fresh AS SELECT ARRAY[[1], [2]]",
+    'CREATE TABLE fresh AS SELECT v COLLATE "de-x-icu" FROM later', "CREATE TABLE fresh AS SELECT later FROM later",
+    "CREATE TABLE fresh (a int[]); CREATE INDEX ON fresh USING gin (a)",
+    "CREATE TABLE fresh AS SELECT ARRAY[1] a; UPDATE fresh SET a[0] = 1",
+    "ALTER TABLE later ADD a jsonb", "ALTER TABLE later ALTER v TYPE jsonb USING to_jsonb(v)",
+    'ALTER TABLE later ALTER v TYPE text COLLATE "de-x-icu"', "ALTER TABLE later ENABLE ROW LEVEL SECURITY",
+    "CREATE INDEX ON later (lower(v))", "CREATE INDEX ON later (v) WHERE id > 0",
+    'CREATE INDEX ON later (v COLLATE "de-x-icu")', "CREATE POLICY p ON later USING (true)",
+    "CREATE VIEW fresh AS SELECT * FROM later WITH CHECK OPTION", "CREATE VIEW fresh AS SELECT '1'::jsonb",
+    "CREATE MATERIALIZED VIEW fresh AS SELECT 1", "CREATE EXTENSION pgcrypto", "CREATE DOMAIN fresh AS int",
+    "CREATE TYPE fresh AS ENUM ()", "CREATE TYPE fresh AS (a int)", "CREATE TYPE fresh AS RANGE (subtype = int)",
+    'CREATE COLLATION fresh FROM "C"', "SELECT pg_advisory_xact_lock(1)", "NOTIFY fresh",
+]
+
+
+def new_forms_wait(conn):
+    """Until the upgrade is finished, nothing is stored that the first release cannot read."""
+    taken = []
+    for text in NEW_FORMS:
+        try:
+            query(conn, f"BEGIN; {text}")
+            taken.append(text)
+        except psycopg2.NotSupportedError as e:
+            expect("version 2" in str(e), f"{text}: {e}")
+        query(conn, "ROLLBACK")
+    expect(not taken, f"accepted at version 1: {taken}")
+
+
 def stored(release):
     def case():
         with Stored(release) as c:
@@ -70,6 +106,7 @@ def stored(release):
             query(conn, "CREATE TABLE later (id int PRIMARY KEY, v text)")
             query(conn, "INSERT INTO later SELECT i, 'v' || i FROM generate_series(1, 1000) i")
             query(conn, "GRANT SELECT ON later TO reader")  # as before, it is not kept
+            new_forms_wait(conn)
             c.cli("upgrade", "finish", "-p", str(c.sql_port(3) + 1))
             for n in (1, 2, 3):
                 c.kill(n)

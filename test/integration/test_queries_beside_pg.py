@@ -15,7 +15,7 @@ from postgres import Postgres
 from wire import Wire, fields, row
 
 QUERIES = pathlib.Path(__file__).parent / "queries"
-FIRST_USER_OID = 16384  # each server numbers users' types in its own way
+FIRST_USER_OID = 12000  # each server numbers the types of extensions and users in its own way
 # Statements whose answer is another one, and why.
 DIFFERENT = {}
 
