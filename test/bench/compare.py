@@ -280,12 +280,34 @@ def deadlock_latency(sherd, rounds):
           f"({len(took)} times)")
 
 
+def schema_latency(name, conn, rounds):
+    """Medians of CREATE TABLE and DROP TABLE beside 1,000 other tables; DROP and TRUNCATE of 200,000 rows, once each."""
+    conn.autocommit = True
+    cur = conn.cursor()
+
+    def ms(sql):
+        begin = time.monotonic()
+        cur.execute(sql)
+        return (time.monotonic() - begin) * 1e3
+
+    ms("".join(f"CREATE TABLE IF NOT EXISTS beside{i} (id serial PRIMARY KEY);" for i in range(1000)))
+    took = [(ms("CREATE TABLE t (id serial PRIMARY KEY, a text UNIQUE, b int REFERENCES beside0, c jsonb CHECK (c ? 'k'))"),
+             ms("DROP TABLE t")) for _ in range(20 * rounds)]
+    create, drop = (statistics.median(column) for column in zip(*took))
+    for table in ("t", "u"):
+        ms(f"CREATE TABLE {table} AS SELECT i FROM generate_series(1, 200000) i")
+        ms(f"SELECT count(*) FROM {table}")
+    print(f"{name}: CREATE TABLE {create:.1f} ms, DROP TABLE {drop:.1f} ms; of 200,000 rows DROP {ms('DROP TABLE t'):.1f} ms, "
+          f"TRUNCATE {ms('TRUNCATE u'):.1f} ms")
+    ms("DROP TABLE u")
+
+
 def main():
     ap = argparse.ArgumentParser()
     ap.add_argument("--seconds", type=int, default=5)
     ap.add_argument("--rounds", type=int, default=3)
     ap.add_argument("--scale", type=int, default=10)
-    ap.add_argument("--only", default="", help="parts of the names of rows; also: commit, deadlock")
+    ap.add_argument("--only", default="", help="parts of the names of rows; also: schema, commit, deadlock")
     ap.add_argument("--against", metavar="DIRECTORY", help="binaries of another build of sherd, in place of PostgreSQL")
     a = ap.parse_args()
     slower = []
@@ -341,6 +363,11 @@ def main():
                       f"({', '.join(f'{r:.2f}' for r in ratios)}) | {cpu:.2f}{' slower' if is_slower else ''} |", flush=True)
                 if is_slower:
                     slower.append(name)
+            if is_wanted("schema") and not a.against:
+                schema_latency(other.name, connect(other), a.rounds)
+                leader = sherd.cluster.shard_leader() or 1
+                schema_latency("sherd, at the leader", sherd.cluster.connect(leader), a.rounds)
+                schema_latency("sherd, at another node", sherd.cluster.connect(leader % 3 + 1), a.rounds)
             if is_wanted("commit") or is_wanted("deadlock"):
                 env = {**os.environ, **sherd.env()}
                 sh(["psql", "-X", "-q", "-c", "CREATE TABLE bench_spread (id int PRIMARY KEY, v bigint) "
