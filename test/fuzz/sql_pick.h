@@ -8,7 +8,7 @@
 /* Never a pseudo-type; arrays included. */
 static inline const struct type_info *pick_type(uint16_t choice)
 {
-    static const struct type_info *real[128];
+    static const struct type_info *real[256];
     static size_t count;
     if (count == 0) {
         const struct type_info *all[256];

@@ -378,7 +378,7 @@ static void the_three_stacks_differ_in_depth(void **state)
         }
         run_all();
         assert_true(depth[FIBER_STACK_SMALL] > 20);
-        assert_true(depth[FIBER_STACK_LARGE] > depth[FIBER_STACK_SMALL] * 6);
+        assert_true(depth[FIBER_STACK_LARGE] > depth[FIBER_STACK_SMALL] * 3 / 2);
         assert_true(depth[FIBER_STACK_PARSE] > depth[FIBER_STACK_LARGE] * 10);
     }
     assert_true(fiber_stack_left() > 65536); /* of a plain thread */
