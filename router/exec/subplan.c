@@ -11,6 +11,7 @@
 #include "exec.h"
 
 #include "base/check.h"
+#include "base/turn.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 
@@ -162,6 +163,7 @@ static struct status *run_once(struct run *r, struct arena *a, const struct subp
                                const struct datum *lhs, struct datum *out)
 {
     struct op *op;
+    TRY(turn_share_here()); /* one over a catalog or VALUES waits for nothing */
     TRY(run_open(r, a, sp->plan, &op));
     struct status *st = NULL;
     struct batch *b = NULL;
