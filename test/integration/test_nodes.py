@@ -2,14 +2,16 @@
 """sherd node: a drain, what is refused, and all three founders replaced while a client writes."""
 import contextlib
 import json
+import os
 import signal
+import subprocess
 import sys
 import urllib.error
 import urllib.request
 
 import psycopg2
 
-from cluster import Cluster, query
+from cluster import BIN, Cluster, query
 from server import await_that, expect, run_cases
 from test_join import joining
 from writer import Writer, check_rows, make_table
@@ -94,8 +96,9 @@ def founders_leave(w):
     writer.end()
     seats = [number for number, n in w.nodes(5).items() if n["metadata_member"]]
     expect(seats == [4, 5, 6], f"members: {seats}")
-    r = w.founders.cli("local", "start", "2", "--dir", w.founders.dir, check=False)
-    expect(r.returncode == 1 and "has been removed" in r.stderr, f"a removed node comes back: {r.stdout}{r.stderr}")
+    r = subprocess.run([os.path.abspath(f"{BIN}/sherdd"), "--config", "sherd.yaml"], cwd=f"{w.founders.dir}/node2",
+                       capture_output=True, text=True, timeout=120)
+    expect(r.returncode == 3 and "has been removed" in r.stderr, f"a removed node comes back: {r.stdout}{r.stderr}")
     for s in w.joined.values():
         s.stop(signal.SIGKILL)
     for s in w.joined.values():
