@@ -43,6 +43,7 @@ bool parse_number(const char *s, long min, long max, long *out);
 /* ---- table.c: aligned, unaligned and expanded output, as psql's ---- */
 
 struct table_format {
+    bool is_csv; /* overrides is_unaligned */
     bool is_unaligned;
     bool is_tuples_only;
     bool is_expanded;
@@ -58,6 +59,8 @@ void table_cell(struct table *t, const char *text, size_t len);
 void table_finish(struct table *t, bool with_count);
 /* Instead of table_finish(): what has not been printed yet is dropped. */
 void table_drop(struct table *t);
+/* Terminal columns of the widest line. */
+size_t table_text_width(const char *s, size_t len);
 
 /* ---- split.c: statements out of text ---- */
 
@@ -70,11 +73,11 @@ struct splitter {
     bool has_text; /* something besides blanks and comments */
 };
 
-/* Looks for the ';' that ends the statement which began before or in s. Returns the length with the
- * ';', or 0 when it is not in s: then all of s belongs to it. */
+/* Looks for the ';' that ends the statement which began before or in s, or for a backslash or a
+ * single ':' outside of quotes. Returns the length with it, or 0 when s has none. */
 size_t split_statement(struct splitter *sp, const char *s, size_t len);
 void splitter_reset(struct splitter *sp);
-/* May a backslash command begin here? */
+/* No statement has begun. */
 bool splitter_is_idle(const struct splitter *sp);
 
 #endif

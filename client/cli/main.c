@@ -14,7 +14,7 @@ static const struct {
     const char *text;
 } manual[] = {
     {"sql", "SQL shell, or statements from the command line or a file",
-     "usage: sherd sql [options]\n"
+     "usage: sherd sql [options] [sherd://USER@HOST:PORT/DATABASE]\n"
      "\n"
      "Runs SQL on a cluster through any of its nodes. Without -c and -f it reads statements from "
      "the\n"
@@ -33,6 +33,8 @@ static const struct {
      "  -v NAME=VALUE  set a variable; ON_ERROR_STOP=1: a failing statement ends a script\n"
      "  -A             unaligned output      -t  rows only, no titles, no counts\n"
      "  -F SEPARATOR   of unaligned output   -x  one line for each column\n"
+     "  --csv          comma-separated output\n"
+     "  -o FILE        write the results there\n"
      "  -q             do not print what statements without rows have done\n"
      "  --help         this text\n"
      "\n"

@@ -110,12 +110,13 @@ size_t split_statement(struct splitter *sp, const char *s, size_t len)
     size_t i = 0;
     while (i < len) {
         char c = s[i];
+        bool is_pair = i + 1 < len && s[i + 1] == c;
         switch (sp->state) {
         case PLAIN:
-            if (c == ';' && sp->paren_depth == 0) {
+            if ((c == ';' && sp->paren_depth == 0) || c == '\\' || (c == ':' && !is_pair)) {
                 return i + 1;
             }
-            i += step_plain(sp, s, i, len);
+            i += step_plain(sp, s, i, len) + (c == ':');
             break;
         case SINGLE:
         case DOUBLE: /* a doubled quote ends and begins again, which comes to the same */
@@ -125,10 +126,10 @@ size_t split_statement(struct splitter *sp, const char *s, size_t len)
             i++;
             break;
         case ESCAPED:
-            if (c == '\'') {
+            if (c == '\'' && !is_pair) {
                 sp->state = PLAIN;
             }
-            i += c == '\\' ? 2 : 1;
+            i += c == '\\' || (c == '\'' && is_pair) ? 2 : 1;
             break;
         case LINE_COMMENT:
             if (c == '\n') {

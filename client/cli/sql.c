@@ -2,8 +2,8 @@
  * sherd sql: a shell over libsherd in the manner of psql.
  *
  * Input is a stack of sources (terminal, file, -c text) read line by line; the splitter finds where
- * statements end; each is sent by itself. A line that begins with a backslash where no statement
- * has begun is a command of the shell's own (sql_commands.c).
+ * statements end; each is sent by itself. Outside of quotes and comments a backslash begins
+ * a command of the shell's own (sql_commands.c), and a colon may name a variable.
  *
  * Ctrl-C: while a statement runs it asks the server to cancel it; at the prompt it drops the line.
  * SIGINT is blocked everywhere and taken by one thread with sigwait(), since cancelling is a call
@@ -12,21 +12,24 @@
 #include "sql.h"
 
 #include "base/mem.h"
-#include "cert.h"
+#include "base/scoped.h"
 
 #include <errno.h>
 #include <getopt.h>
 #include <histedit.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #define HISTORY_LINES 2000
 #define ACTIONS_MAX 64
+#define EXPANSIONS_MAX 64 /* variables within variables */
 
 struct action { /* -c or -f */
     bool is_file;
@@ -38,7 +41,10 @@ struct action { /* -c or -f */
 static pthread_mutex_t running_lock = PTHREAD_MUTEX_INITIALIZER; /* guards `running` */
 static sherd_connection *running;                                /* a statement runs on it */
 static pthread_t main_thread;
-static bool is_prompting; /* guarded too: the main thread waits for a line */
+static bool is_prompting;              /* guarded too: the main thread waits for a line */
+static enum on_interrupt on_interrupt; /* guarded too */
+static bool is_noted;                  /* and this */
+static pthread_cond_t noted = PTHREAD_COND_INITIALIZER;
 
 static void *signal_main(void *arg)
 {
@@ -46,12 +52,14 @@ static void *signal_main(void *arg)
     int signum;
     while (sigwait(set, &signum) == 0) {
         pthread_mutex_lock(&running_lock);
-        if (running != NULL) {
+        is_noted = true;
+        pthread_cond_signal(&noted);
+        if (running != NULL && on_interrupt != INTERRUPT_IS_IGNORED) {
             (void)fputs("Cancel request sent\n", stderr);
             sherd_error_free(sherd_cancel(running));
         } else if (is_prompting) {
             (void)pthread_kill(main_thread, SIGUSR1);
-        } else {
+        } else if (on_interrupt == INTERRUPT_ENDS) {
             _exit(130);
         }
         pthread_mutex_unlock(&running_lock);
@@ -94,6 +102,32 @@ static void set_prompting(bool on)
     pthread_mutex_unlock(&running_lock);
 }
 
+enum on_interrupt shell_on_interrupt(enum on_interrupt what)
+{
+    pthread_mutex_lock(&running_lock);
+    enum on_interrupt before = on_interrupt;
+    on_interrupt = what;
+    is_noted = false;
+    pthread_mutex_unlock(&running_lock);
+    return before;
+}
+
+bool shell_pause(double seconds)
+{
+    struct timespec end;
+    clock_gettime(CLOCK_MONOTONIC, &end);
+    int64_t ns = end.tv_nsec + (int64_t)(seconds * 1e9);
+    end.tv_sec += ns / 1000000000;
+    end.tv_nsec = ns % 1000000000;
+    pthread_mutex_lock(&running_lock);
+    for (int error = 0; !is_noted && error == 0;) {
+        error = pthread_cond_clockwait(&noted, &running_lock, CLOCK_MONOTONIC, &end);
+    }
+    bool is_over = !is_noted;
+    pthread_mutex_unlock(&running_lock);
+    return is_over;
+}
+
 /* ---- errors ---- */
 
 /* "LINE 2: SELECT x FRM t" and a caret below the position. */
@@ -124,7 +158,7 @@ static void print_position(const char *sql, int position)
     (void)fprintf(stderr, "%*s^\n", indent, "");
 }
 
-static void print_error(const struct shell *sh, sherd_error *e, const char *sql)
+void shell_error(const struct shell *sh, sherd_error *e, const char *sql, const char *hint)
 {
     (void)fflush(stdout);
     if (sh->source != NULL && sh->source->name != NULL) {
@@ -137,8 +171,9 @@ static void print_error(const struct shell *sh, sherd_error *e, const char *sql)
     if (sherd_error_detail(e) != NULL) {
         (void)fprintf(stderr, "DETAIL:  %s\n", sherd_error_detail(e));
     }
-    if (sherd_error_hint(e) != NULL) {
-        (void)fprintf(stderr, "HINT:  %s\n", sherd_error_hint(e));
+    hint = hint != NULL ? hint : sherd_error_hint(e);
+    if (hint != NULL) {
+        (void)fprintf(stderr, "HINT:  %s\n", hint);
     }
     if (sherd_error_context(e) != NULL) {
         (void)fprintf(stderr, "CONTEXT:  %s\n", sherd_error_context(e));
@@ -146,62 +181,15 @@ static void print_error(const struct shell *sh, sherd_error *e, const char *sql)
     sherd_error_free(e);
 }
 
-static void on_notice(void *ctx, const sherd_error *notice)
+bool shell_complain(const char *fmt, ...)
 {
-    (void)ctx;
+    va_list args;
+    va_start(args, fmt);
     (void)fflush(stdout);
-    (void)fprintf(stderr, "%s:  %s\n",
-                  strncmp(sherd_error_sqlstate(notice), "01", 2) == 0 ? "WARNING" : "NOTICE",
-                  sherd_error_message(notice));
-    if (sherd_error_detail(notice) != NULL) {
-        (void)fprintf(stderr, "DETAIL:  %s\n", sherd_error_detail(notice));
-    }
-    if (sherd_error_hint(notice) != NULL) {
-        (void)fprintf(stderr, "HINT:  %s\n", sherd_error_hint(notice));
-    }
-}
-
-/* ---- connection ---- */
-
-bool shell_connect(struct shell *sh, const char *database)
-{
-    char *endpoints = NULL;
-    char *list = mem_strdup(sh->host);
-    char *save = NULL;
-    for (char *h = strtok_r(list, ",", &save); h != NULL; h = strtok_r(NULL, ",", &save)) {
-        const char *colon = strchr(h, ':');
-        bool has_port = (h[0] == '[' && strstr(h, "]:") != NULL) ||
-                        (h[0] != '[' && colon != NULL && strchr(colon + 1, ':') == NULL);
-        bool is_bare_v6 = h[0] != '[' && colon != NULL && !has_port;
-        char *one = has_port     ? mem_strdup(h)
-                    : is_bare_v6 ? mem_printf("[%s]:%u", h, sh->port)
-                                 : mem_printf("%s:%u", h, sh->port);
-        char *all = mem_printf("%s%s%s", endpoints == NULL ? "" : endpoints,
-                               endpoints == NULL ? "" : ",", one);
-        mem_free(endpoints);
-        mem_free(one);
-        endpoints = all;
-    }
-    struct sherd_options o = SHERD_OPTIONS_INIT;
-    o.endpoints = endpoints == NULL ? "" : endpoints;
-    o.user = sh->user;
-    o.password = sh->password;
-    o.database = database;
-    o.on_notice = on_notice;
-    sherd_connection *c = NULL;
-    sherd_error *e = certs_connect_sql(o, &c);
-    mem_free(list);
-    mem_free(endpoints);
-    if (e != NULL) {
-        print_error(sh, e, NULL);
-        return false;
-    }
-    sherd_disconnect(sh->connection);
-    sh->connection = c;
-    char *copy = mem_strdup(database);
-    mem_free(sh->database);
-    sh->database = copy;
-    return true;
+    (void)vfprintf(stderr, fmt, args);
+    (void)fputc('\n', stderr);
+    va_end(args);
+    return false;
 }
 
 /* ---- statements ---- */
@@ -221,7 +209,11 @@ static bool is_numeric(uint32_t type)
 /* Reads one statement's rows into a table. A table cut short by an error is not printed. */
 static sherd_error *print_rows(struct shell *sh, sherd_result *r)
 {
-    struct table *t = table_create(&sh->format, sh->out);
+    char *text = NULL;
+    size_t size = 0;
+    bool may_page = sh->has_pager && sh->out == stdout && isatty(STDOUT_FILENO);
+    FILE *page = may_page ? open_memstream(&text, &size) : NULL;
+    struct table *t = table_create(&sh->format, page != NULL ? page : sh->out);
     int columns = sherd_column_count(r);
     for (int i = 0; i < columns; i++) {
         table_column(t, sherd_column_name(r, i), is_numeric(sherd_column_type(r, i)));
@@ -232,6 +224,10 @@ static sherd_error *print_rows(struct shell *sh, sherd_result *r)
         for (int i = 0; i < columns; i++) {
             size_t len;
             const char *v = sherd_value(r, i, &len);
+            if (v == NULL && sh->null_text != NULL) {
+                v = sh->null_text;
+                len = strlen(v);
+            }
             table_cell(t, v, len);
         }
     }
@@ -240,22 +236,31 @@ static sherd_error *print_rows(struct shell *sh, sherd_result *r)
     } else {
         table_finish(t, true);
     }
+    if (page != NULL && fclose(page) == 0) {
+        output_page(text, size);
+    }
+    free(text);
     return e;
+}
+
+static void print_tag(const struct shell *sh, const char *tag)
+{
+    if (tag != NULL && tag[0] != '\0' && !sh->is_quiet && !sh->format.is_tuples_only) {
+        (void)fprintf(sh->out, "%s\n", tag);
+    }
 }
 
 static sherd_error *print_result(struct shell *sh, sherd_result *r)
 {
     if (sherd_column_count(r) > 0) {
-        return print_rows(sh, r);
+        return sh->gset_prefix != NULL ? variables_from_row(sh, r) : print_rows(sh, r);
     }
     enum sherd_copy copy = sherd_copy_direction(r);
     sherd_error *e = copy != SHERD_COPY_NONE ? shell_copy(sh, r) : NULL;
     int has_row = 1;
     e = e == NULL ? sherd_next_row(r, &has_row) : e;
-    const char *tag = e == NULL && copy != SHERD_COPY_OUT ? sherd_tag(r) : NULL;
-    if (tag != NULL && tag[0] != '\0' && !sh->is_quiet && !sh->format.is_tuples_only) {
-        (void)fprintf(sh->out, "%s\n", tag);
-    }
+    bool is_amid_data = copy == SHERD_COPY_OUT && sh->copied.file == NULL;
+    print_tag(sh, e == NULL && !is_amid_data ? sherd_tag(r) : NULL);
     return e;
 }
 
@@ -264,6 +269,54 @@ static double now_ms(void)
     struct timespec ts;
     clock_gettime(CLOCK_MONOTONIC, &ts);
     return (double)ts.tv_sec * 1e3 + (double)ts.tv_nsec / 1e6;
+}
+
+static const char *skip_comments(const char *s)
+{
+    for (int depth = 0; *s != '\0';) {
+        if (strncmp(s, "/*", 2) == 0 || (depth > 0 && strncmp(s, "*/", 2) == 0)) {
+            depth += *s == '/' ? 1 : -1;
+            s += 2;
+        } else if (depth > 0 || strchr(BLANKS ";", *s) != NULL) {
+            s++;
+        } else if (strncmp(s, "--", 2) == 0) {
+            s += strcspn(s, "\n");
+        } else {
+            break;
+        }
+    }
+    return s;
+}
+
+static bool skip_word(const char **s, const char *word)
+{
+    size_t len = strlen(word);
+    bool is_there = name_length(*s) == len && strncasecmp(*s, word, len) == 0;
+    *s = is_there ? skip_comments(*s + len) : *s;
+    return is_there;
+}
+
+/* After a block has lost its connection the SDK takes no statement, only sherd_rollback(). A
+ * ROLLBACK that has failed so succeeds here; a COMMIT ends the block too, and keeps its error. */
+static sherd_error *end_lost_block(struct shell *sh, const char *sql, sherd_error *e)
+{
+    const char *s = skip_comments(sql);
+    bool is_rollback = skip_word(&s, "rollback") || skip_word(&s, "abort");
+    bool is_end = is_rollback || skip_word(&s, "commit") || skip_word(&s, "end");
+    if (!skip_word(&s, "work")) {
+        (void)skip_word(&s, "transaction");
+    }
+    if (!is_end || *s != '\0') {
+        return e;
+    }
+    sherd_error *again = sherd_rollback(sh->connection);
+    if (again != NULL || !is_rollback) {
+        sherd_error_free(again);
+        return e;
+    }
+    sherd_error_free(e);
+    print_tag(sh, "ROLLBACK");
+    return NULL;
 }
 
 bool shell_run(struct shell *sh, const char *sql)
@@ -280,10 +333,13 @@ bool shell_run(struct shell *sh, const char *sql)
         }
     }
     sherd_result_free(r);
+    if (e != NULL && sherd_transaction_state(sh->connection) == SHERD_IN_FAILED) {
+        e = end_lost_block(sh, sql, e);
+    }
     set_running(NULL);
     bool is_well = e == NULL;
     if (!is_well) {
-        print_error(sh, e, sql);
+        shell_error(sh, e, sql, NULL);
         sh->failed++;
     }
     (void)fflush(sh->out);
@@ -350,54 +406,128 @@ static const char *next_line(struct shell *sh, size_t *out_len, bool *is_interru
     return s->line;
 }
 
-static void drop_statement(struct shell *sh)
+void shell_drop(struct shell *sh)
 {
     buf_clear(&sh->buffer);
     splitter_reset(&sh->splitter);
 }
 
-/* Sends what has been collected. False: it failed. */
-static bool run_buffer(struct shell *sh)
+bool shell_send(struct shell *sh)
 {
     bool is_well = true;
     if (sh->splitter.has_text && memchr(sh->buffer.data, 0, sh->buffer.len) != NULL) {
-        print_error(
-            sh, sherd_error_new("22021", "a zero byte is in the statement: it was not sent"), NULL);
+        shell_error(sh,
+                    sherd_error_new("22021", "a zero byte is in the statement: it was not sent"),
+                    NULL, NULL);
         sh->failed++;
         is_well = false;
     } else if (sh->splitter.has_text) {
         buf_put_u8(&sh->buffer, 0);
-        is_well = shell_run(sh, (const char *)sh->buffer.data);
+        size_t len;
+        mem_free(sh->previous);
+        sh->previous = (char *)buf_take(&sh->buffer, &len);
+        is_well = shell_run(sh, sh->previous);
     }
-    drop_statement(sh);
+    shell_drop(sh);
     return is_well;
 }
 
-/* One line of SQL: runs each statement that ends in it. False: stop reading. */
-static bool take_sql(struct shell *sh, const char *line, size_t len)
+struct expansion { /* a variable whose value is being read */
+    const struct expansion *outer;
+    const char *name;
+    size_t len;
+};
+
+static bool take(struct shell *sh, const char *text, const char *end,
+                 const struct expansion *within);
+
+/* After a colon. A value is input like any other, but within it the variable's name is just text. */
+static bool take_variable(struct shell *sh, const char **text, const struct expansion *within)
+{
+    SCOPED_BUF(value);
+    struct expansion x = {within, *text, variable_expand(sh, *text, &value)};
+    bool is_text = x.len == 0 || sh->restricted != NULL; /* in a dump: a slice, a[1:n] */
+    for (int depth = 1; within != NULL && !is_text; within = within->outer, depth++) {
+        is_text = depth == EXPANSIONS_MAX ||
+                  (within->len == x.len && memcmp(within->name, x.name, x.len) == 0);
+    }
+    if (is_text) {
+        buf_put_u8(&sh->buffer, ':');
+        sh->splitter.has_text = true;
+        return true;
+    }
+    *text += x.len;
+    buf_put_u8(&value, 0);
+    return take(sh, (const char *)value.data, (const char *)value.data + value.len - 1, &x);
+}
+
+/* A zero byte stands at the end. */
+static bool take(struct shell *sh, const char *text, const char *end,
+                 const struct expansion *within)
 {
     struct source *s = sh->source;
-    while (len > 0) {
+    bool is_option = s->file == NULL && s->editor == NULL;
+    while (text < end && !sh->is_quitting) {
         if (sh->buffer.len == 0) { /* a statement's text begins with its first word */
-            size_t blank = strspn(line, " \t\r\n");
-            line += blank < len ? blank : len;
-            len -= blank < len ? blank : len;
+            text += strspn(text, BLANKS);
         }
         if (!sh->splitter.has_text) {
             s->statement_line = s->line_number;
         }
-        size_t n = split_statement(&sh->splitter, line, len);
+        size_t n = split_statement(&sh->splitter, text, (size_t)(end - text));
         if (n == 0) {
-            buf_put(&sh->buffer, line, len);
-            return true;
+            buf_put(&sh->buffer, text, (size_t)(end - text));
+            break;
         }
-        buf_put(&sh->buffer, line, n);
-        if (!run_buffer(sh) && sh->stop_on_error) {
+        char mark = text[n - 1];
+        bool is_well = true;
+        buf_put(&sh->buffer, text, mark == ';' ? n : n - 1);
+        text += n;
+        if (mark == ';') {
+            is_well = shell_send(sh);
+        } else if (mark == ':') {
+            is_well = take_variable(sh, &text, within);
+        } else if (*text == ';' || *text == ':') { /* without its meaning to the shell */
+            buf_put(&sh->buffer, text++, 1);
+        } else if (s->is_sql_only) {
+            buf_put_u8(&sh->buffer, '\\');
+            sh->splitter.has_text = true;
+        } else {
+            if (!sh->splitter.has_text) {
+                shell_drop(sh); /* comments that came before */
+            }
+            is_well = shell_command(sh, &text);
+        }
+        if (!is_well && (sh->stop_on_error || is_option)) {
             return false;
         }
-        line += n;
-        len -= n;
     }
+    return true;
+}
+
+bool shell_take(struct shell *sh, const char *text, size_t len)
+{
+    return take(sh, text, text + len, NULL);
+}
+
+/* What people type who do not know the backslash. Within a statement these words may be SQL. */
+static bool take_plain_word(struct shell *sh, const char *line)
+{
+    line += strspn(line, BLANKS);
+    bool is_help = skip_word(&line, "help");
+    if (!(is_help || skip_word(&line, "exit") || skip_word(&line, "quit")) || *line != '\0') {
+        return false;
+    }
+    if (!splitter_is_idle(&sh->splitter)) {
+        printf("A statement has begun: Ctrl-C drops it, Ctrl-D ends the shell.\n");
+        return false;
+    }
+    if (is_help) {
+        printf("This is the SQL shell of sherd. Statements end with a semicolon; Tab completes "
+               "words.\n"
+               "\\? lists the shell's commands, \\d the tables; \\q or exit ends it.\n");
+    }
+    sh->is_quitting = !is_help;
     return true;
 }
 
@@ -433,7 +563,7 @@ static bool read_source(struct shell *sh, struct source *s)
         const char *line = next_line(sh, &len, &is_interrupted);
         if (line == NULL && is_interrupted) {
             (void)fputc('\n', stdout);
-            drop_statement(sh);
+            shell_drop(sh);
             continue;
         }
         if (line == NULL) {
@@ -452,18 +582,16 @@ static bool read_source(struct shell *sh, struct source *s)
             len -= mark;
         }
         remember(s, line);
-        size_t blank = strspn(line, " \t");
-        if (splitter_is_idle(&sh->splitter) && line[blank] == '\\') {
-            drop_statement(sh); /* comments that came before */
-            go_on = shell_command(sh, line + blank) || !sh->stop_on_error;
-        } else {
-            go_on = take_sql(sh, line, len);
+        if (s->editor == NULL) {
+            go_on = shell_take(sh, line, len);
+        } else if (!take_plain_word(sh, line)) {
+            (void)shell_take(sh, line, strlen(line)); /* no error ends the work at a terminal */
         }
     }
-    if (go_on && !sh->is_quitting) { /* a last statement may lack its ';' */
-        go_on = run_buffer(sh) || !sh->stop_on_error;
+    if (go_on && !sh->is_quitting && s->editor == NULL) { /* a last statement may lack its ';' */
+        go_on = shell_send(sh) || !sh->stop_on_error;
     }
-    drop_statement(sh);
+    shell_drop(sh);
     sh->source = s->outer;
     mem_free(s->name);
     free(s->line);
@@ -491,9 +619,16 @@ bool shell_include(struct shell *sh, const char *path)
         return false;
     }
     struct source s = {.file = file, .name = mem_strdup(file == stdin ? "<stdin>" : path)};
+    struct buf begun = sh->buffer; /* a statement around the \i goes on after it */
+    struct splitter splitter = sh->splitter;
+    buf_init(&sh->buffer);
+    splitter_reset(&sh->splitter);
     sh->depth++;
     bool is_well = read_source(sh, &s);
     sh->depth--;
+    buf_deinit(&sh->buffer);
+    sh->buffer = begun;
+    sh->splitter = splitter;
     if (file != stdin) {
         (void)fclose(file);
     }
@@ -504,18 +639,12 @@ bool shell_include(struct shell *sh, const char *path)
 static bool run_text(struct shell *sh, const char *text)
 {
     int before = sh->failed;
-    if (text[strspn(text, " \t\n")] == '\\') {
-        return shell_command(sh, text + strspn(text, " \t\n"));
-    }
-    struct source s = {0};
+    struct source s = {.is_sql_only = text[strspn(text, BLANKS)] != '\\'};
     s.outer = sh->source;
     sh->source = &s;
-    bool stop = sh->stop_on_error;
-    sh->stop_on_error = true;
-    bool is_well = take_sql(sh, text, strlen(text)) && run_buffer(sh);
-    drop_statement(sh);
+    bool is_well = shell_take(sh, text, strlen(text)) && shell_send(sh);
+    shell_drop(sh);
     free(s.data);
-    sh->stop_on_error = stop;
     sh->source = s.outer;
     return is_well && sh->failed == before;
 }
@@ -552,6 +681,9 @@ static void interact(struct shell *sh)
     (void)el_set(s.editor, EL_EDITOR, "emacs");
     (void)el_set(s.editor, EL_SIGNAL, 0);
     (void)el_set(s.editor, EL_HIST, history, s.history);
+    (void)el_set(s.editor, EL_ADDFN, "complete", "Complete a word", shell_complete);
+    (void)el_set(s.editor, EL_BIND, "^I", "complete", NULL);
+    sh->has_pager = true;
     (void)el_source(s.editor, NULL);
     (void)read_source(sh, &s);
     if (!sh->is_quitting) {
@@ -621,16 +753,10 @@ static int run_input(struct shell *sh)
                             : EXIT_OK;
 }
 
-static bool set_variable(struct shell *sh, const char *text)
+static bool set_variable(struct shell *sh, struct arena *a, const char *text)
 {
-    const char *value = strchr(text, '=');
-    size_t len = value == NULL ? strlen(text) : (size_t)(value - text);
-    if (len != strlen("ON_ERROR_STOP") || strncmp(text, "ON_ERROR_STOP", len) != 0) {
-        return false;
-    }
-    sh->stop_on_error = value == NULL || strcmp(value, "=1") == 0 || strcmp(value, "=on") == 0 ||
-                        strcmp(value, "=true") == 0;
-    return true;
+    size_t len = strcspn(text, "=");
+    return variable_set(sh, arena_strndup(a, text, len), text + len + (text[len] == '='));
 }
 
 static const struct option long_options[] = {{"host", required_argument, NULL, 'h'},
@@ -648,95 +774,134 @@ static const struct option long_options[] = {{"host", required_argument, NULL, '
                                              {"tuples-only", no_argument, NULL, 't'},
                                              {"expanded", no_argument, NULL, 'x'},
                                              {"quiet", no_argument, NULL, 'q'},
+                                             {"csv", no_argument, NULL, 'C'},
+                                             {"output", required_argument, NULL, 'o'},
                                              {0}};
 
-int command_sql(int argc, char **argv)
-{
-    struct shell sh = {.host = HOST_DEFAULT, .port = SHERD_DEFAULT_PORT, .out = stdout};
-    const char *database = SHERD_DEFAULT_DATABASE;
+struct options {
+    const char *database, *output;
     struct action actions[ACTIONS_MAX];
-    int count = 0;
-    bool is_one = false, is_asking = false;
-    char *typed = NULL;
-    sh.user = SHERD_DEFAULT_USER;
-    sh.password = getenv("SHERD_PASSWORD");
+    int count;
+    bool is_one, is_asking;
+};
+
+static int read_options(struct shell *sh, struct arena *a, int argc, char **argv, struct options *o)
+{
     int c;
-    while ((c = getopt_long(argc, argv, "h:p:d:U:Wc:f:v:F:1Atxq", long_options, NULL)) != -1) {
+    while ((c = getopt_long(argc, argv, "h:p:d:U:Wc:f:v:F:o:1Atxq", long_options, NULL)) != -1) {
         switch (c) {
         case 'h':
-            sh.host = optarg;
+            sh->host = optarg;
             break;
         case 'p':
-            if (!parse_port(optarg, &sh.port)) {
+            if (!parse_port(optarg, &sh->port)) {
                 return usage_error("sql", "\"%s\" is not a port", optarg);
             }
             break;
         case 'd':
-            database = optarg;
+            o->database = optarg;
             break;
         case 'U':
-            sh.user = optarg;
+            sh->user = optarg;
             break;
         case 'W':
-            is_asking = true;
+            o->is_asking = true;
             break;
         case 'c':
         case 'f':
-            if (count == ACTIONS_MAX) {
+            if (o->count == ACTIONS_MAX) {
                 return usage_error("sql", "more than %d of -c and -f", ACTIONS_MAX);
             }
-            actions[count++] = (struct action){c == 'f', optarg};
+            o->actions[o->count++] = (struct action){c == 'f', optarg};
             break;
         case 'v':
-            if (!set_variable(&sh, optarg)) {
-                return usage_error("sql", "\"%s\": the only variable is ON_ERROR_STOP", optarg);
+            if (!set_variable(sh, a, optarg)) {
+                return EXIT_USAGE;
             }
             break;
         case 'F':
-            sh.format.separator = optarg;
+            sh->format.separator = optarg;
             break;
         case '1':
-            is_one = true;
+            o->is_one = true;
             break;
+        case 'o':
+            o->output = optarg;
+            break;
+        case 'C':
         case 'A':
-            sh.format.is_unaligned = true;
+            sh->format.is_csv = c == 'C';
+            sh->format.is_unaligned = true;
             break;
         case 't':
-            sh.format.is_tuples_only = true;
+            sh->format.is_tuples_only = true;
             break;
         case 'x':
-            sh.format.is_expanded = true;
+            sh->format.is_expanded = true;
             break;
         case 'q':
-            sh.is_quiet = true;
+            sh->is_quiet = true;
             break;
         default:
             return usage_error("sql", "wrong arguments");
         }
     }
+    const char *url = NULL;
+    if (url_is(o->database)) {
+        url = o->database;
+        o->database = SHERD_DEFAULT_DATABASE;
+    } else if (optind < argc && url_is(argv[optind])) {
+        url = argv[optind++];
+    }
     if (optind < argc) {
         return usage_error("sql", "unexpected argument \"%s\"", argv[optind]);
     }
-    if (is_one && count == 0) {
+    return url == NULL || url_apply(sh, a, url, &o->database) ? EXIT_OK : EXIT_USAGE;
+}
+
+static int connect_and_run(struct shell *sh, struct options *o)
+{
+    char *typed = NULL;
+    if (o->is_one && o->count == 0) {
         if (isatty(STDIN_FILENO)) {
             return usage_error("sql", "-1 needs statements: -c, -f or a file as standard input");
         }
-        actions[count++] = (struct action){true, "-"};
+        o->actions[o->count++] = (struct action){true, "-"};
     }
-    if (is_asking && (typed = password_ask(sh.user)) == NULL) {
+    if (o->is_asking && (typed = password_ask(sh->user)) == NULL) {
         return usage_error("sql", "-W needs a terminal; without one set SHERD_PASSWORD");
     }
-    sh.password = is_asking ? typed : sh.password;
+    sh->password = o->is_asking ? typed : sh->password;
     signals_init();
-    if (!shell_connect(&sh, database)) {
-        password_forget(typed);
-        return EXIT_USAGE;
+    int code = !shell_connect(sh, o->database) ? EXIT_USAGE
+               : !run_o(sh, o->output)         ? EXIT_FAILED
+               : o->count > 0                  ? run_actions(sh, o->actions, o->count, o->is_one)
+                                               : run_input(sh);
+    sherd_disconnect(sh->connection);
+    password_forget(typed);
+    return !channel_close(&sh->redirected) && code == EXIT_OK ? EXIT_FAILED : code;
+}
+
+int command_sql(int argc, char **argv)
+{
+    SCOPED_ARENA(a);
+    struct shell sh = {.host = HOST_DEFAULT,
+                       .port = SHERD_DEFAULT_PORT,
+                       .user = SHERD_DEFAULT_USER,
+                       .password = getenv("SHERD_PASSWORD"),
+                       .out = stdout};
+    struct options o = {.database = SHERD_DEFAULT_DATABASE, .output = ""};
+    int code = read_options(&sh, a, argc, argv, &o);
+    if (code == EXIT_OK) {
+        code = connect_and_run(&sh, &o);
     }
-    int code = count > 0 ? run_actions(&sh, actions, count, is_one) : run_input(&sh);
-    sherd_disconnect(sh.connection);
+    while (sh.variables != NULL) {
+        (void)variable_set(&sh, sh.variables->name, NULL);
+    }
     mem_free(sh.database);
     mem_free(sh.restricted);
-    password_forget(typed);
+    mem_free(sh.previous);
+    mem_free(sh.null_text);
     buf_deinit(&sh.buffer);
     (void)fflush(stdout);
     return code;

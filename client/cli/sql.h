@@ -1,11 +1,15 @@
-/* The shell's state, shared by sql.c (input and statements) and sql_commands.c (backslash
- * commands). */
+/* The shell's state, and what the files sql*.c offer each other. Functions that return
+ * false have failed and said why. */
 #ifndef CLIENT_SQL_H
 #define CLIENT_SQL_H
 
+#include "base/arena.h"
 #include "cli.h"
 
 #include <histedit.h>
+#include <sys/types.h>
+
+#define BLANKS " \t\r\n"
 
 struct source { /* where lines come from */
     struct source *outer;
@@ -17,8 +21,14 @@ struct source { /* where lines come from */
     size_t line_cap;
     char *data; /* a line of COPY's */
     size_t data_cap;
+    bool is_sql_only; /* -c with statements, which programs put together: no command hides in it */
     int line_number;
     int statement_line; /* where the statement at hand begins */
+};
+
+struct channel { /* a file, or a pipe to or from a command */
+    FILE *file;
+    pid_t pid; /* of the command, or 0 */
 };
 
 struct shell {
@@ -30,6 +40,12 @@ struct shell {
     sherd_connection *connection;
     struct table_format format;
     FILE *out;
+    struct channel redirected; /* by \o */
+    struct channel copied;     /* the file or program of a \copy */
+    const char *gset_prefix;   /* during \gset: the row goes into variables */
+    struct variable *variables;
+    char *null_text; /* or NULL */
+    bool has_pager;
     bool is_quiet;
     bool is_timing;
     bool stop_on_error;
@@ -41,6 +57,7 @@ struct shell {
     struct source *source;
     struct splitter splitter;
     struct buf buffer; /* the statement so far */
+    char *previous;    /* the statement before it, or NULL */
     char prompt[64];
 };
 
@@ -54,7 +71,73 @@ sherd_error *shell_copy(struct shell *sh, sherd_result *r);
 /* password.c. From the terminal, for password_forget(); NULL: there is none. */
 char *password_ask(const char *user);
 void password_forget(char *password); /* NULL is fine */
-/* A line that begins with a backslash. False: it failed. */
-bool shell_command(struct shell *sh, const char *line);
+/* Text as if it were read from the source at hand. False: stop reading. */
+bool shell_take(struct shell *sh, const char *text, size_t len);
+/* Sends the statement so far; drops it. */
+bool shell_send(struct shell *sh);
+void shell_drop(struct shell *sh);
+/* Prints e and frees it; hint, unless NULL, replaces its own. */
+void shell_error(const struct shell *sh, sherd_error *e, const char *sql, const char *hint);
+/* A line on standard error. Returns false. */
+bool shell_complain(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+
+enum on_interrupt { INTERRUPT_ENDS, INTERRUPT_IS_NOTED, INTERRUPT_IS_IGNORED };
+/* What Ctrl-C does to the shell from now on. Returns what it did before. */
+enum on_interrupt shell_on_interrupt(enum on_interrupt what);
+/* False at once when a Ctrl-C is or was noted. */
+bool shell_pause(double seconds);
+
+/* ---- sql_connect.c ---- */
+
+bool url_is(const char *text);
+/* Sets what the URL names; the texts are in a. */
+bool url_apply(struct shell *sh, struct arena *a, const char *url, const char **database);
+
+/* ---- sql_commands.c ---- */
+
+/* Runs the command whose name begins at *text, and moves *text behind its arguments. */
+bool shell_command(struct shell *sh, const char **text);
+const char *shell_command_name(size_t index); /* NULL after the last */
+
+/* ---- sql_buffer.c, sql_copy.c, sql_output.c: commands ---- */
+
+bool run_g(struct shell *sh, const char *argument);
+bool run_gx(struct shell *sh, const char *argument);
+bool run_gset(struct shell *sh, const char *argument);
+bool run_watch(struct shell *sh, const char *argument);
+bool run_e(struct shell *sh, const char *argument);
+bool run_p(struct shell *sh, const char *argument);
+bool run_r(struct shell *sh, const char *argument);
+bool run_copy(struct shell *sh, const char *argument);
+bool run_o(struct shell *sh, const char *argument);
+
+/* ---- sql_variables.c ---- */
+
+struct variable { /* in the order of their names */
+    struct variable *next;
+    char *name, *value;
+};
+
+bool variable_set(struct shell *sh, const char *name, const char *value); /* NULL removes it */
+/* text follows a colon. If it begins with name, 'name' or "name" of a variable: appends the value,
+ * quoted likewise, and returns the length of that beginning. Otherwise 0. */
+size_t variable_expand(const struct shell *sh, const char *text, struct buf *out);
+sherd_error *variables_from_row(struct shell *sh, sherd_result *r);
+size_t name_length(const char *text);
+/* Appends the word of a command that begins at text, without quotes and with the values of
+ * variables. Returns its end. */
+const char *argument_word(const struct shell *sh, const char *text, struct buf *out);
+
+/* ---- sql_output.c ---- */
+
+bool channel_open(struct channel *c, const char *name, bool is_command, bool is_written);
+bool channel_close(struct channel *c); /* a zeroed one is fine */
+/* To the terminal; through the pager unless it fits. */
+void output_page(const char *text, size_t len);
+bool output_edit(const char *path);
+
+/* ---- sql_complete.c ---- */
+
+unsigned char shell_complete(EditLine *el, int key);
 
 #endif

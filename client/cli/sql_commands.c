@@ -5,11 +5,10 @@
 #include "sql.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
 
 #include <string.h>
 #include <strings.h>
-
-#define ARGUMENT_MAX 1024
 
 struct command {
     const char *name;
@@ -36,7 +35,7 @@ static char *literal(const char *s)
 
 static bool run_quietly_titled(struct shell *sh, const char *title, const char *sql)
 {
-    if (!sh->format.is_tuples_only && title != NULL) {
+    if (!sh->format.is_tuples_only && !sh->format.is_csv && title != NULL) {
         (void)fprintf(sh->out, "%s\n", title);
     }
     return shell_run(sh, sql);
@@ -146,6 +145,30 @@ static bool run_dn(struct shell *sh, const char *argument)
         "WHERE nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1");
 }
 
+static bool run_du(struct shell *sh, const char *argument)
+{
+    char *pattern = literal(argument);
+    char *sql = mem_printf(
+        "SELECT rolname AS \"Role name\", concat_ws(', ', "
+        "CASE WHEN rolsuper THEN 'Superuser' END, "
+        "CASE WHEN NOT rolinherit THEN 'No inheritance' END, "
+        "CASE WHEN rolcreaterole THEN 'Create role' END, "
+        "CASE WHEN rolcreatedb THEN 'Create DB' END, "
+        "CASE WHEN NOT rolcanlogin THEN 'Cannot login' END, "
+        "CASE WHEN rolreplication THEN 'Replication' END, "
+        "CASE WHEN rolbypassrls THEN 'Bypass RLS' END, "
+        "nullif(rolconnlimit, -1) || ' connections', "
+        "'Password valid until ' || rolvaliduntil) AS \"Attributes\", "
+        "ARRAY(SELECT pg_catalog.pg_get_userbyid(roleid) FROM pg_catalog.pg_auth_members "
+        "WHERE member = r.oid ORDER BY 1) AS \"Member of\" FROM pg_catalog.pg_roles r "
+        "WHERE rolname %s translate(replace(%s, '_', '\\_'), '*?', '%%_') ORDER BY 1",
+        argument[0] != '\0' ? "ILIKE" : "NOT LIKE", argument[0] != '\0' ? pattern : "'pg_*'");
+    bool is_well = run_quietly_titled(sh, "List of roles", sql);
+    mem_free(sql);
+    mem_free(pattern);
+    return is_well;
+}
+
 static bool run_q(struct shell *sh, const char *argument)
 {
     (void)argument;
@@ -177,7 +200,7 @@ static void toggle(bool *value, const char *argument)
 static bool say(const struct shell *sh, const char *what, bool value)
 {
     if (!sh->is_quiet) {
-        (void)fprintf(sh->out, "%s is %s.\n", what, value ? "on" : "off");
+        printf("%s is %s.\n", what, value ? "on" : "off");
     }
     return true;
 }
@@ -190,6 +213,7 @@ static bool run_x(struct shell *sh, const char *argument)
 
 static bool run_a(struct shell *sh, const char *argument)
 {
+    sh->format.is_csv = false;
     toggle(&sh->format.is_unaligned, argument);
     return say(sh, "Unaligned output", sh->format.is_unaligned);
 }
@@ -232,20 +256,57 @@ static bool run_conninfo(struct shell *sh, const char *argument)
 
 static bool run_echo(struct shell *sh, const char *argument)
 {
-    (void)fprintf(sh->out, "%s\n", argument);
+    (void)sh;
+    printf("%s\n", argument);
     return true;
+}
+
+/* Of "NAME VALUE". */
+static const char *name_of(struct arena *a, const char *argument, const char **out_value)
+{
+    size_t len = strcspn(argument, " ");
+    *out_value = argument + len + (argument[len] == ' ');
+    return arena_strndup(a, argument, len);
 }
 
 static bool run_set(struct shell *sh, const char *argument)
 {
-    size_t len = strcspn(argument, " \t");
-    const char *value = argument + len + strspn(argument + len, " \t");
-    if (len != strlen("ON_ERROR_STOP") || strncmp(argument, "ON_ERROR_STOP", len) != 0) {
-        (void)fprintf(stderr, "\\set: the only variable is ON_ERROR_STOP\n");
-        return false;
+    SCOPED_ARENA(a);
+    const char *value, *name = name_of(a, argument, &value);
+    if (argument[0] != '\0') {
+        return variable_set(sh, name, value);
     }
-    sh->stop_on_error =
-        strcmp(value, "0") != 0 && strcasecmp(value, "off") != 0 && strcasecmp(value, "false") != 0;
+    for (const struct variable *v = sh->variables; v != NULL; v = v->next) {
+        printf("%s = '%s'\n", v->name, v->value);
+    }
+    return true;
+}
+
+static bool run_unset(struct shell *sh, const char *argument)
+{
+    return variable_set(sh, argument, NULL);
+}
+
+static bool run_pset(struct shell *sh, const char *argument)
+{
+    SCOPED_ARENA(a);
+    const char *value, *name = name_of(a, argument, &value);
+    bool is_csv = strcmp(value, "csv") == 0, is_aligned = strcmp(value, "aligned") == 0;
+    if (strcmp(name, "pager") == 0) {
+        toggle(&sh->has_pager, value);
+        return say(sh, "Pager usage", sh->has_pager);
+    }
+    if (strcmp(name, "null") == 0) {
+        mem_free(sh->null_text);
+        sh->null_text = mem_strdup(value);
+    } else if (strcmp(name, "format") == 0 &&
+               (is_csv || is_aligned || strcmp(value, "unaligned") == 0)) {
+        sh->format.is_csv = is_csv;
+        sh->format.is_unaligned = !is_aligned;
+    } else {
+        return shell_complain(
+            "\\pset: say format aligned|unaligned|csv, null TEXT or pager on|off");
+    }
     return true;
 }
 
@@ -276,6 +337,7 @@ static bool run_help(struct shell *sh, const char *argument);
 
 static const struct command commands[] = {
     {"q", "", "end", run_q},
+    {"quit", "", "the same", run_q},
     {"?", "", "this list", run_help},
     {"d", "[NAME]", "tables, views and sequences; or columns and indexes of one", run_d},
     {"dt", "", "tables", run_dt},
@@ -283,17 +345,29 @@ static const struct command commands[] = {
     {"ds", "", "sequences", run_ds},
     {"dv", "", "views", run_dv},
     {"dn", "", "schemas", run_dn},
+    {"du", "[PATTERN]", "roles", run_du},
     {"l", "", "databases", run_l},
     {"c", "[DATABASE]", "connect to another database, or anew", run_c},
     {"connect", "[DATABASE]", "the same", run_c},
     {"conninfo", "", "where the connection is", run_conninfo},
     {"i", "FILE", "run a file", run_i},
+    {"g", "[FILE | |COMMAND]", "send the statement, or the last one again", run_g},
+    {"gx", "[FILE | |COMMAND]", "the same, with one line for each column", run_gx},
+    {"gset", "[PREFIX]", "the same, and put its one row into variables", run_gset},
+    {"watch", "[SECONDS]", "repeat it until Ctrl-C or an error", run_watch},
+    {"e", "[FILE]", "edit it, or a file, and run what is saved", run_e},
+    {"p", "", "print it", run_p},
+    {"r", "", "drop the statement that has begun", run_r},
+    {"copy", "... FROM|TO FILE", "COPY with a file of this machine", run_copy},
+    {"o", "[FILE | |COMMAND]", "where results go", run_o},
+    {"pset", "NAME VALUE", "format aligned|unaligned|csv, null TEXT, pager on|off", run_pset},
     {"x", "[on|off]", "one line for each column", run_x},
     {"a", "[on|off]", "unaligned output", run_a},
     {"t", "[on|off]", "rows only", run_t},
     {"timing", "[on|off]", "tell how long statements take", run_timing},
     {"echo", "TEXT", "print a text", run_echo},
-    {"set", "ON_ERROR_STOP 1|0", "end a script at a failing statement", run_set},
+    {"set", "[NAME [VALUE]]", "set a variable, such as ON_ERROR_STOP, or list all", run_set},
+    {"unset", "NAME", "remove one", run_unset},
     {"restrict", "KEY", "refuse backslash commands up to \\unrestrict KEY", run_restrict},
     {"unrestrict", "KEY", "allow them again", run_unrestrict},
 };
@@ -302,53 +376,80 @@ static bool run_help(struct shell *sh, const char *argument)
 {
     (void)argument;
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        (void)fprintf(sh->out, "  \\%-9s %-18s %s\n", commands[i].name, commands[i].argument,
+        (void)fprintf(sh->out, "  \\%-10s %-18s %s\n", commands[i].name, commands[i].argument,
                       commands[i].text);
     }
     (void)fprintf(sh->out, "Statements end with a semicolon. Ctrl-C cancels, Ctrl-D ends.\n");
     return true;
 }
 
-bool shell_command(struct shell *sh, const char *line)
+const char *shell_command_name(size_t index)
 {
-    size_t name_len = strcspn(line + 1, " \t\r\n;");
-    const char *rest = line + 1 + name_len;
-    rest += strspn(rest, " \t");
-    char argument[ARGUMENT_MAX];
-    size_t len = strlen(rest);
-    while (len > 0 && strchr(" \t\r\n;", rest[len - 1]) != NULL) {
+    return index < sizeof(commands) / sizeof(commands[0]) ? commands[index].name : NULL;
+}
+
+/* The words up to the end of the line or the next backslash, with a blank between them; those of
+ * the value of \set without one. Returns where the input goes on. */
+static const char *read_words(const struct shell *sh, const char *s, bool is_set, struct buf *out)
+{
+    for (int count = 0; *s != '\0' && *s != '\n' && *s != '\\'; count++) {
+        if (count == 1 || (count > 1 && !is_set)) {
+            buf_put_u8(out, ' ');
+        }
+        s = argument_word(sh, s, out);
+        s += strspn(s, " \t\r");
+    }
+    return strncmp(s, "\\\\", 2) == 0 ? s + 2 : s;
+}
+
+static const char *read_argument(const struct shell *sh, const struct command *c, const char **text,
+                                 struct buf *out)
+{
+    SCOPED_ARENA(a);
+    const char *s = *text + strspn(*text, " \t\r");
+    size_t line_len = strcspn(s, "\n"), len = line_len;
+    while (len > 0 && strchr(BLANKS ";", s[len - 1]) != NULL) {
         len--;
     }
-    /* A quoted argument, as in psql scripts. */
-    if (len >= 2 && (rest[0] == '"' || rest[0] == '\'') && rest[len - 1] == rest[0]) {
-        rest++;
-        len -= 2;
+    const char *line = arena_strndup(a, s, len), *end = line + len;
+    bool may_pipe = c->run == run_o || c->run == run_g || c->run == run_gx;
+    if (c->run == run_copy || (may_pipe && *s == '|')) {
+        buf_put(out, s, line_len);
+    } else {
+        end = read_words(sh, line, c->run == run_set, out);
     }
-    if (len >= sizeof(argument)) {
-        (void)fprintf(stderr, "the argument is too long\n");
-        sh->failed++;
-        return false;
+    *text = *end == '\0' ? s + line_len : s + (end - line);
+    bool is_name = *s == '"' && out->len >= 2 && out->data[out->len - 1] == '"';
+    out->len -= is_name;
+    buf_put_u8(out, 0);
+    return (const char *)out->data + is_name;
+}
+
+bool shell_command(struct shell *sh, const char **text)
+{
+    SCOPED_BUF(argument);
+    const char *name = *text;
+    size_t len = strcspn(name, BLANKS ";\\");
+    const struct command *c = NULL;
+    for (size_t i = 0; shell_command_name(i) != NULL; i++) {
+        bool is_same = commands[i].run == run_copy ? strncasecmp("copy", name, len) == 0
+                                                   : strncmp(commands[i].name, name, len) == 0;
+        c = is_same && strlen(commands[i].name) == len ? &commands[i] : c;
     }
-    memcpy(argument, rest, len);
-    argument[len] = '\0';
-    if (sh->restricted != NULL &&
-        (name_len != strlen("unrestrict") || strncmp(line + 1, "unrestrict", name_len) != 0)) {
-        (void)fprintf(stderr, "backslash commands are restricted: only \\unrestrict is allowed\n");
-        sh->failed++;
-        return false;
+    int before = sh->failed;
+    bool is_well;
+    *text += len;
+    if (sh->restricted != NULL && (c == NULL || c->run != run_unrestrict)) {
+        is_well = shell_complain("backslash commands are restricted: only \\unrestrict is allowed");
+    } else if (c == NULL) {
+        is_well = shell_complain("invalid command \\%.*s\nTry \\? for help.", (int)len, name);
+    } else {
+        is_well = c->run(sh, read_argument(sh, c, text, &argument));
     }
-    for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        if (strlen(commands[i].name) == name_len &&
-            strncmp(commands[i].name, line + 1, name_len) == 0) {
-            int before = sh->failed;
-            bool is_well = commands[i].run(sh, argument);
-            sh->failed += !is_well && sh->failed == before;
-            (void)fflush(sh->out);
-            return is_well;
-        }
+    if (!is_well) {
+        *text += strcspn(*text, "\n");
+        sh->failed += sh->failed == before;
     }
     (void)fflush(sh->out);
-    (void)fprintf(stderr, "invalid command \\%.*s\nTry \\? for help.\n", (int)name_len, line + 1);
-    sh->failed++;
-    return false;
+    return is_well;
 }

@@ -85,8 +85,7 @@ static size_t line_len(const char *s, size_t len)
     return end == NULL ? len : (size_t)(end - s);
 }
 
-/* The widest line of s. */
-static size_t widest(const char *s, size_t len)
+size_t table_text_width(const char *s, size_t len)
 {
     size_t max = 0;
     for (;;) {
@@ -160,19 +159,54 @@ static void print_unaligned_cell(struct table *t, const char *text, size_t len)
     }
 }
 
+static void print_csv_field(struct table *t, const char *text, size_t len, bool is_last)
+{
+    bool is_quoted = len == 2 && memcmp(text, "\\.", 2) == 0; /* would end the data of a COPY */
+    for (size_t i = 0; i < len && !is_quoted; i++) {
+        is_quoted = strchr(",\"\r\n", text[i]) != NULL;
+    }
+    spaces(t->out, is_quoted, '"');
+    for (size_t i = 0; i < len; i++) {
+        spaces(t->out, text[i] == '"' ? 2 : 1, text[i]);
+    }
+    spaces(t->out, is_quoted, '"');
+    (void)fputc(is_last ? '\n' : ',', t->out);
+}
+
+static void print_csv_titles(struct table *t)
+{
+    for (size_t i = 0; !t->format.is_tuples_only && i < t->column_count; i++) {
+        const char *title = t->columns[i].title;
+        print_csv_field(t, title, strlen(title), i + 1 == t->column_count);
+    }
+}
+
+static void print_csv_cell(struct table *t, const char *text, size_t len)
+{
+    if (t->format.is_expanded) {
+        const char *title = t->columns[t->position].title;
+        print_csv_field(t, title, strlen(title), false);
+    } else if (t->rows == 0 && t->position == 0) {
+        print_csv_titles(t);
+    }
+    print_csv_field(t, text, len, t->format.is_expanded || t->position + 1 == t->column_count);
+}
+
 void table_cell(struct table *t, const char *text, size_t len)
 {
     if (text == NULL) {
         text = "";
         len = 0;
     }
-    if (t->format.is_expanded) {
+    if (t->format.is_csv) {
+        print_csv_cell(t, text, len);
+    } else if (t->format.is_expanded) {
         print_expanded_cell(t, text, len);
     } else if (t->format.is_unaligned) {
         print_unaligned_cell(t, text, len);
     } else {
         struct column *c = &t->columns[t->position];
-        size_t w = widest(text, len);
+        size_t w = table_text_width(text, len);
         c->width = w > c->width ? w : c->width;
         if (t->cell_count == t->cell_cap) {
             t->cell_cap = t->cell_cap == 0 ? 256 : t->cell_cap * 2;
@@ -287,7 +321,12 @@ void table_drop(struct table *t)
 
 void table_finish(struct table *t, bool with_count)
 {
-    if (t->format.is_unaligned && !t->format.is_expanded && t->rows == 0) {
+    if (t->format.is_csv) {
+        with_count = false;
+        if (t->rows == 0 && !t->format.is_expanded) {
+            print_csv_titles(t);
+        }
+    } else if (t->format.is_unaligned && !t->format.is_expanded && t->rows == 0) {
         print_titles_unaligned(t);
     } else if (!t->format.is_unaligned && !t->format.is_expanded) {
         print_aligned(t);

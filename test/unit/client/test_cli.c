@@ -219,9 +219,9 @@ static void sql_tells_errors_with_place_and_exit_code(void **state)
 static void sql_backslash_commands_work_in_scripts(void **state)
 {
     (void)state;
-    expect("printf '\\\\echo hello\\n\\\\x on\\n\\\\x\\n\\\\pset\\n\\\\q\\nSET' | $S sql -p $P", 1,
+    expect("printf '\\\\echo hello\\n\\\\x on\\n\\\\x\\n\\\\nope\\n\\\\q\\nSET' | $S sql -p $P", 1,
            "hello\nExpanded display is on.\nExpanded display is off.\n"
-           "invalid command \\pset\nTry \\? for help.\n");
+           "invalid command \\nope\nTry \\? for help.\n");
     expect_part("printf 'SET a;\\n' >i; printf '\\\\i i\\n\\\\i none\\nSET b;' | $S sql -p $P", 1,
                 "SET\nsherd: none: No such file");
     expect_part("printf '\\\\i loop' >loop; $S sql -p $P -f loop", 1, "too deeply");

@@ -1,0 +1,153 @@
+/* Files and other programs: \o, the pager, the editor. */
+#include "sql.h"
+
+#include "base/scoped.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define NOT_FOUND 127 /* the exit code of sh */
+
+/* Starts a command with `path` as $1 and with fd as its descriptor as_fd; 0 and errno if it fails.
+ * popen() would hand down that SIGINT is blocked and SIGPIPE ignored. */
+static pid_t spawn(const char *command, const char *path, int fd, int as_fd)
+{
+    const char *argv[] = {"sh", "-c", command, "sh", path, NULL};
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    sigset_t set;
+    pid_t pid = 0;
+    (void)fflush(NULL);
+    (void)posix_spawn_file_actions_init(&files);
+    (void)posix_spawn_file_actions_adddup2(&files, fd, as_fd);
+    (void)posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    (void)posix_spawnattr_init(&attributes);
+    sigemptyset(&set);
+    (void)posix_spawnattr_setsigmask(&attributes, &set);
+    sigaddset(&set, SIGPIPE);
+    (void)posix_spawnattr_setsigdefault(&attributes, &set);
+    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    int error = posix_spawn(&pid, "/bin/sh", &files, &attributes, (char **)argv, environ);
+    (void)posix_spawnattr_destroy(&attributes);
+    (void)posix_spawn_file_actions_destroy(&files);
+    errno = error;
+    return error == 0 ? pid : 0;
+}
+
+/* Its exit code, as sh would tell it. */
+static int await(pid_t pid)
+{
+    int status = 0;
+    while (waitpid(pid, &status, 0) < 0) {
+        if (errno != EINTR) {
+            return EXIT_FAILED;
+        }
+    }
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+bool channel_open(struct channel *c, const char *name, bool is_command, bool is_written)
+{
+    SCOPED_ARENA(a);
+    const char *mode = is_written ? "w" : "r", *home = getenv("HOME");
+    int ends[2];
+    *c = (struct channel){0};
+    if (!is_command) {
+        bool is_at_home = home != NULL && strncmp(name, "~/", 2) == 0;
+        c->file = fopen(is_at_home ? arena_printf(a, "%s%s", home, name + 1) : name, mode);
+    } else if (pipe2(ends, O_CLOEXEC) == 0) {
+        int ours = ends[is_written], theirs = ends[!is_written];
+        c->pid = spawn(name, NULL, theirs, is_written ? STDIN_FILENO : STDOUT_FILENO);
+        c->file = c->pid != 0 ? fdopen(ours, mode) : NULL;
+        (void)close(theirs);
+        if (c->file == NULL) {
+            (void)close(ours);
+        }
+    }
+    return c->file != NULL || shell_complain("%s: %s", name, strerror(errno));
+}
+
+bool channel_close(struct channel *c)
+{
+    struct channel was = *c;
+    *c = (struct channel){0};
+    if (was.file == NULL) {
+        return true;
+    }
+    bool is_whole = ferror(was.file) == 0;
+    is_whole = fclose(was.file) == 0 && is_whole;
+    if (was.pid == 0) {
+        return is_whole || shell_complain("the file could not be read or written to its end");
+    }
+    int code = await(was.pid); /* it need not have read all */
+    return code == 0 || shell_complain("the command ended with exit code %d", code);
+}
+
+bool run_o(struct shell *sh, const char *argument)
+{
+    struct channel next = {0};
+    bool is_command = argument[0] == '|';
+    if (argument[0] != '\0' && !channel_open(&next, argument + is_command, is_command, true)) {
+        return false;
+    }
+    bool is_well = channel_close(&sh->redirected);
+    sh->redirected = next;
+    sh->out = next.file != NULL ? next.file : stdout;
+    return is_well;
+}
+
+static const char *environment(const char *name, const char *otherwise)
+{
+    const char *value = getenv(name);
+    return value != NULL ? value : otherwise;
+}
+
+static bool fits_terminal(const char *text, size_t len)
+{
+    struct winsize size;
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0) {
+        return true;
+    }
+    size_t lines = 0;
+    for (size_t i = 0; i < len && lines < size.ws_row; i++) {
+        lines += text[i] == '\n';
+    }
+    return lines < size.ws_row && table_text_width(text, len) <= size.ws_col;
+}
+
+void output_page(const char *text, size_t len)
+{
+    const char *pager = environment("SHERD_PAGER", environment("PAGER", "pager"));
+    enum on_interrupt before = shell_on_interrupt(INTERRUPT_IS_IGNORED);
+    bool is_shown = false;
+    struct channel c;
+    if (pager[strspn(pager, BLANKS)] != '\0' && !fits_terminal(text, len) &&
+        channel_open(&c, pager, true, true)) {
+        (void)fwrite(text, 1, len, c.file);
+        (void)fclose(c.file);
+        is_shown = await(c.pid) != NOT_FOUND;
+    }
+    (void)shell_on_interrupt(before);
+    if (!is_shown) {
+        (void)fwrite(text, 1, len, stdout);
+    }
+}
+
+bool output_edit(const char *path)
+{
+    SCOPED_ARENA(a);
+    const char *editor = environment("EDITOR", environment("VISUAL", ""));
+    editor = editor[0] != '\0' ? editor : "editor";
+    enum on_interrupt before = shell_on_interrupt(INTERRUPT_IS_IGNORED);
+    pid_t pid = spawn(arena_printf(a, "exec %s \"$1\"", editor), path, STDIN_FILENO, STDIN_FILENO);
+    int code = pid != 0 ? await(pid) : NOT_FOUND;
+    (void)shell_on_interrupt(before);
+    return code == 0 || shell_complain("\\e: \"%s\" ended with exit code %d", editor, code);
+}

@@ -1,0 +1,210 @@
+#!/usr/bin/python3
+"""`sherd sql`: scripts give what psql gives on the same server, and what needs a terminal works through a pty."""
+import fcntl
+import os
+import pty
+import select
+import signal
+import struct
+import subprocess
+import sys
+import termios
+
+from cluster import BIN
+from server import Server, expect, expect_text, run_cases
+
+SHERD = os.path.abspath(os.path.join(BIN, "sherd"))
+SCHEMA = r"""
+CREATE TABLE orchard (id int PRIMARY KEY, harvest text, "Keeper" text);
+INSERT INTO orchard VALUES (1, 'a,b', NULL), (2, E'two\n"lines" :n \\q', '\.');
+CREATE SCHEMA shed;
+CREATE TABLE shed.ladders (height int[] CHECK (height[1:n] <> '{}'), n int);
+COMMENT ON TABLE orchard IS ':n \q';
+CREATE ROLE pickers; CREATE ROLE ann LOGIN CREATEDB IN ROLE pickers;
+"""
+SCRIPTS = [r"""
+\set odd 'it''s \\ "so"\t\x41\101;' :n
+\set t orchard \\ SELECT count(*) FROM :t, :"t" b;
+SELECT :n + 1 AS :"odd", :'odd', ':n' AS ":n", $q$:n \q$q$, 1::int, E'a''\':n' /* :n \q */; -- :n \q
+SELECT (ARRAY[1, 2, 3])[2:3], (ARRAY[1, 2, 3])[1\:n] FROM (VALUES (1)) v (n);
+\set two 'SELECT 1; SELECT :n;'
+:two
+\set loop ':loop'
+SELECT :loop;
+SELECT 5 AS a, NULL AS n \gset
+SELECT :a * 2 AS b
+\gset p_
+SELECT 9 AS a FROM orchard \gset
+SELECT 9 AS a WHERE false \gset
+\unset t
+\echo :a :n :p_b :'a' :t
+SELECT 1 \; SELECT 2 \g
+\g
+SELECT 3 \r
+\p
+""", r"""
+SELECT * FROM orchard ORDER BY id;
+\gx
+SELECT id AS "a,b" FROM orchard WHERE false;
+\pset null none
+\o out
+SELECT "Keeper" FROM orchard ORDER BY id;
+\echo not in the file
+\o
+SELECT 'piped' \g | cat - out
+""", r"""
+CREATE TEMP TABLE "from here" (LIKE orchard);
+\copy (SELECT * FROM orchard WHERE harvest <> ') to ') TO 'it''s a.csv' (FORMAT csv, HEADER)
+\COPY "from here"(id, harvest, "Keeper") from 'it''s a.csv' csv header;
+\copy "from here" (id) from program 'seq 10 3000'
+\copy "from here" (id) from stdin
+3
+\.
+\copy "from here" from missing
+\copy "from here" to program 'sort | cksum'
+\copy (SELECT 1) to pstdout
+"""]
+
+
+def run(s, *command, text=""):
+    return subprocess.run(command, input=text, cwd=s.dir, capture_output=True, text=True, timeout=60)
+
+
+def shell(s, *arguments, text="", code=0):
+    r = run(s, SHERD, "sql", "-p", str(s.ports["grpc"]), *arguments, text=text)
+    expect(r.returncode == code, f"{arguments}: exit code {r.returncode}\n{r.stdout}{r.stderr}")
+    return r.stdout + r.stderr
+
+
+def url(s, port):
+    return f"postgres://sherd@127.0.0.1:{s.ports[port]}/sherd"
+
+
+class Terminal:
+    def __init__(self, s, **environment):
+        self.pid, self.fd = pty.fork()
+        if self.pid == 0:
+            fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack("4H", 24, 200, 0, 0))
+            os.execve(SHERD, [SHERD, "sql", url(s, "grpc")], {**os.environ, "HOME": s.dir, "TERM": "dumb", **environment})
+        self.seen = ""
+
+    def type(self, keys, *awaited):
+        """Returns what was shown up to the last of the awaited texts."""
+        os.write(self.fd, keys.encode())
+        shown = ""
+        for text in awaited:
+            while text not in self.seen:
+                expect(select.select([self.fd], [], [], 20)[0], f"after {keys!r} no {text!r} in {self.seen!r}")
+                self.seen += os.read(self.fd, 4096).decode()
+            before, _, self.seen = self.seen.partition(text)
+            shown += before + text
+        return shown
+
+    def line(self, text, *awaited, prompt="sherd=> "):
+        return self.type(text + "\n", "\n", *awaited, prompt)
+
+    def __enter__(self):
+        self.type("", "sherd=> ")
+        return self
+
+    def __exit__(self, failure, *_):
+        if failure:
+            os.kill(self.pid, signal.SIGKILL)
+        else:
+            self.type("exit\n")
+        status = os.waitpid(self.pid, 0)[1]
+        os.close(self.fd)
+        expect(failure or status == 0, f"it ended with status {status}")
+
+
+def scripts_give_what_psql_gives(s):
+    for script in SCRIPTS:
+        options = ["-q", "--csv", "-v", "n=41"]
+        ours = run(s, SHERD, "sql", url(s, "grpc"), *options, text=script)
+        theirs = run(s, "psql", "-X", url(s, "sql"), *options, text=script)
+        expect(ours.returncode in (0, 1) and ours.stdout and ours.stdout == theirs.stdout,
+               f"{ours.stdout}{ours.stderr}\npsql:\n{theirs.stdout}{theirs.stderr}")
+    expect_text(shell(s, "-Atc", r"\du"), "ann|Create DB|{pickers}\npickers|Cannot login|{}\n", "sherd|Superuser")
+
+
+def a_dump_loads(s):
+    dump = run(s, "pg_dump", url(s, "sql")).stdout
+    shell(s, "-c", "CREATE DATABASE again")
+    shell(s, "-d", "again", "-v", "ON_ERROR_STOP=1", "-v", "n=)", text=dump)
+    rows = "SELECT *, obj_description('orchard'::regclass, 'pg_class') FROM orchard ORDER BY id"
+    expect(shell(s, "-d", "again", "-c", rows) == shell(s, "-c", rows), "other rows")
+
+
+def mistakes_are_told(s):
+    for script, said in ((r"\copy orchard", "FROM or TO"), (r"\copy orchard to /dev/full", "to its end"),
+                         (r"\copy orchard (id) from program 'echo 77; exit 4'", "exit code 4"),
+                         (r"\copy orchard from .", "incomplete"), (r"\o no/such", "No such file"),
+                         (r"SELECT 1 \watch soon", "seconds"), (r"SELECT 1 / 0 \watch", "division by zero"),
+                         (r"\set AUTOCOMMIT off", "BEGIN"), (r"\set a-b 1", "invalid variable name"),
+                         ("\\restrict k\nSELECT 1 \\g file", "restricted")):
+        expect_text(shell(s, text=script, code=1), said)
+    expect_text(shell(s, "-c", r"SELECT 1 \g file", code=1), "syntax error")
+    expect(shell(s, "-Atc", "SELECT count(*) FROM orchard") == "2\n", "rows of a failed program were stored")
+
+
+def urls_and_the_wrong_port(s):
+    expect(shell(s, "-d", "sherd://%61nn:p%40ss@127.0.0.1", "-Atc", "SELECT user") == "ann\n", "another user")
+    expect_text(shell(s, "sherd:///%zz", code=2), "percent-encoding")
+    expect_text(shell(s, "sherd://?sslmode=require", code=2), "sslmode")
+    expect_text(shell(s, url(s, "sql"), code=2), "for PostgreSQL clients", str(s.ports["grpc"]))
+
+
+def tab_completes(s):
+    with Terminal(s) as t:
+        for keys, shown in (("SEL", "SELECT "), ("id fr", "from "), ("orc", "orchard "), ("o wher", "where "),
+                            ("har", "harvest "), ('<> o."K', '"Keeper" ')):
+            t.type(keys + "\t", shown)
+        t.line(";", "(1 row)")
+        t.line("TABLE", prompt="sherd-> ")
+        t.type("shed\t", "shed.")
+        t.type("\t", "ladders ")
+        t.type("\\g\t", "\\gx", "\\gset")
+        t.line("", "(0 rows)")
+        t.line("SELECT\t6 * 7;", "42")
+
+
+def pager_editor_and_watch(s):
+    with Terminal(s, SHERD_PAGER="sed s/^/paged/", EDITOR="sed -i s/111/222/") as t:
+        t.line("help", "semicolon")
+        t.line("SELECT generate_series(1, 30);", "paged(30 rows)")
+        t.line("SELECT repeat('x', 300);", "paged(1 row)")
+        expect("paged" not in t.line("SELECT 111 * 2;", "222"), "a small result was paged")
+        t.line(r"\e", "444")
+        t.type("\\watch 0.05\n", "every 0.05s", "444", "444")
+        t.type("\x03", "sherd=> ")
+    with Terminal(s, SHERD_PAGER="/no/such/pager", EDITOR="true") as t:
+        t.line("SELECT generate_series(1, 30);", "(30 rows)")
+        expect("rows" not in t.line(r"\e"), "what was not saved was run")
+
+
+def a_lost_block_can_be_ended(s):
+    with Terminal(s) as a, Terminal(s) as b, Terminal(s) as c:
+        for number, t in enumerate((a, b, c), 10):
+            t.line(f"BEGIN; INSERT INTO orchard VALUES ({number});", prompt="sherd=*> ")
+        s.stop(signal.SIGKILL)
+        s.start()
+        for statement in ("SELECT 1;", "ROLLBACK TO x;", "DELETE FROM orchard;"):
+            a.line(statement, "ERROR", prompt="sherd=!> ")
+        a.line("/* now */ rollback work;", "ROLLBACK")
+        b.line("abort;", "ROLLBACK")
+        c.line("COMMIT;", "ERROR")
+        for t in (a, b, c):
+            t.line("SELECT 'rows: ' || count(*) FROM orchard;", "rows: 2")
+
+
+def main():
+    with Server() as s:
+        s.start()
+        shell(s, text=SCHEMA)
+        return run_cases([(f.__name__.replace("_", " "), lambda f=f: f(s)) for f in (
+            scripts_give_what_psql_gives, a_dump_loads, mistakes_are_told, urls_and_the_wrong_port, tab_completes,
+            pager_editor_and_watch, a_lost_block_can_be_ended)])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
