@@ -395,7 +395,8 @@ static struct status *permit_create_database(struct ddl *d, const PgQuery__Creat
             TRY(permit_acting_for(d, r->oid));
         } else if (value != NULL && strcmp(e->defname, "template") == 0 &&
                    strcmp(value, "template1") != 0) {
-            TRY(own_named(d, ACL_DATABASE, value));
+            const Sherd__V1__DatabaseDesc *from = catalog_database(d->catalog, slice_str(value));
+            TRY(from != NULL && from->is_template ? NULL : own_named(d, ACL_DATABASE, value));
         }
     }
     return NULL;
