@@ -4,6 +4,15 @@
 
 #include "base/account.h"
 
+#include <stdint.h>
+
+/* Of temp.c; all in bytes. */
+struct temp_quota {
+    struct temp_space *space; /* NULL: this account owns no files */
+    size_t share;
+    uint64_t limit, used, written;
+};
+
 struct account {
     struct account *parent;
     size_t used;
@@ -13,6 +22,7 @@ struct account {
     void (*on_defect)(void *ctx, const char *text);
     void *ctx;
     bool is_abandoned; /* an owner: none of its fibers runs any more */
+    struct temp_quota temp;
 };
 
 /* Twice the limit and more: whoever allocates does not ask. */

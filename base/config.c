@@ -113,6 +113,7 @@ static const struct conf_key sql_keys[] = {
     UINT32("connections_max", sql_connections_max, 1, 100000),
     UINT32("superuser_reserved_connections", superuser_reserved, 0, 100000),
     UINT32("session_memory_mb", session_memory_mb, 16, 1 << 30),
+    UINT32("session_temp_mb", session_temp_mb, 0, 1 << 30),
     UINT32("statement_mb", statement_mb, 1, 1024),
     UINT32("workspace_mb", workspace_mb, 1, 65536),
     UINT32("transaction_locks", transaction_locks, 100, 100000000),
@@ -274,6 +275,7 @@ static struct config *config_new(void)
     cfg->superuser_reserved = 3;
     cfg->cache_mb = 32;
     cfg->reserve_mb = 128;
+    cfg->session_temp_mb = 16384;
     cfg->write_buffer_mb = 16;
     cfg->statement_mb = 16;
     cfg->workspace_mb = 256;

@@ -69,6 +69,9 @@ sql:
   # Memory that one session may use, megabytes: its statement, open cursors, the rows that a transaction keeps. Beyond
   # it the statement ends with 53200. Default: a quarter of node.memory_mb, at most 1024.
   session_memory_mb:
+  # Temporary files that one session may have in storage.data_dir, megabytes: sorts, joins, groups and cursors beyond a
+  # quarter of session_memory_mb. Beyond it the statement ends with 53400. 0: no files, all stays in memory.
+  session_temp_mb: 16384
   # Largest text of a statement, megabytes.
   statement_mb: 16
   # Largest set of uncommitted writes of one transaction, megabytes.

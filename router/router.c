@@ -69,6 +69,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->rpc = o->rpc;
     r->meta = o->meta;
     r->config = o->config;
+    r->temp = o->temp;
     router_take_password(r, o->config);
     r->node_id = o->node_id;
     r->incarnation = o->incarnation;

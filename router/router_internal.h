@@ -29,6 +29,7 @@ struct router {
     struct meta_client *meta;
     struct catalog_cache *catalog;
     const struct config *config;
+    struct temp_space *temp;
     char *superuser_verifier; /* of sql.password_file; NULL: there is none */
     struct login_gate *gate;
     uint64_t rights_until_ns; /* the catalog's privileges are good until then (identity.c) */

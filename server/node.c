@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/release.h"
+#include "base/temp.h"
 #include "base/zone.h"
 #include "witness.h"
 
@@ -519,7 +520,10 @@ struct status *node_start(struct fiber *f, struct node *n)
     n->m_low = metric_gauge("sherd_low_on_space", NULL, "1: less free than storage.reserve_mb");
     n->heartbeat = fiber_spawn(n->loop, FIBER_STACK_SMALL, heartbeat_fiber, n);
     if (c->role_router) {
-        struct router_options o = {.rpc = n->rpc,
+        /* Twice the reserve: what others write meanwhile must not make the node low on space. */
+        n->temp = temp_space_create(n->loop, c->data_dir, 2 * ((uint64_t)c->reserve_mb << 20));
+        struct router_options o = {.temp = n->temp,
+                                   .rpc = n->rpc,
                                    .meta = n->meta,
                                    .node_id = n->identity.node_id,
                                    .incarnation = n->incarnation,
@@ -549,6 +553,8 @@ void node_stop(struct fiber *f, struct node *n)
     struct router *r = n->router;
     n->router = NULL;
     router_destroy(f, r);
+    temp_space_destroy(n->temp);
+    n->temp = NULL;
     if (n->heartbeat != NULL) {
         fiber_cancel(n->heartbeat);
         status_consume(gate_wait(f, &n->heartbeat_gone));

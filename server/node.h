@@ -29,6 +29,7 @@ struct node {
     struct meta_seat *seat;
     struct meta_client *meta;
     struct shard_server *shards;
+    struct temp_space *temp;
     struct router *router;
     struct pgwire *pgwire;
     struct http *http;

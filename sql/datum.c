@@ -197,12 +197,9 @@ struct batch *batch_create(struct arena *a, int ncols, const uint32_t *types, in
     return b;
 }
 
-struct datum datum_copy(struct arena *a, uint32_t type, const struct datum *d)
+bool value_class_has_bytes(enum value_class c)
 {
-    if (d->is_null) {
-        return *d;
-    }
-    switch (value_class_of(type)) {
+    switch (c) {
     case VALUE_BYTES:
     case VALUE_PADDED:
     case VALUE_FOLDED:
@@ -213,8 +210,15 @@ struct datum datum_copy(struct arena *a, uint32_t type, const struct datum *d)
     case VALUE_RANGE:
     case VALUE_RECORD:
     case VALUE_JSONB:
-        break;
+        return true;
     default:
+        return false;
+    }
+}
+
+struct datum datum_copy(struct arena *a, uint32_t type, const struct datum *d)
+{
+    if (d->is_null || !value_class_has_bytes(value_class_of(type))) {
         return *d;
     }
     return datum_bytes(arena_copy(a, datum_slice(d)));

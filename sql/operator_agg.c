@@ -3,7 +3,11 @@
  *
  * PARTIAL keeps at most GROUPS_PER_FLUSH groups: when there are more it gives out what it has and
  * starts over, since FINAL merges equal groups anyway. So a shard's memory is bounded whatever the
- * number of groups. COMPLETE and FINAL are bounded by the arena's budget (53200).
+ * number of groups.
+ *
+ * COMPLETE and FINAL make no more groups once they have passed their share of memory. Rows of other
+ * groups go to a split (sql/spill.h), whose groups come out later; new arguments of DISTINCT
+ * aggregates go to a tape, and are added when the input has ended. States stay in memory (53200).
  *
  * Aggregates with ORDER BY gather their rows and see them sorted at the end (operator_agg_order.c).
  * GROUPING SETS put each row into a group of every set; the set's number is a part of the key.
@@ -14,8 +18,11 @@
 #include "operator_agg.h"
 
 #include "base/check.h"
+#include "sql/spill.h"
 
 enum { GROUPS_PER_FLUSH = 32768 };
+
+#define NO_GROUP SIZE_MAX /* the row has gone to the split */
 
 struct group {
     struct row *key; /* the group columns */
@@ -37,6 +44,9 @@ struct op_aggregate {
     struct group *groups;
     size_t count, cap, at; /* groups given out: at */
     bool is_open, is_flushing, is_done;
+    struct spill spill;
+    struct split *split;  /* with sets, its rows have one more column: the set that they are for */
+    struct tape **unseen; /* by aggregate: arguments, then the group; NULL while there is room */
 };
 
 static struct status *aggs_new(struct op_aggregate *o, struct group *g)
@@ -137,7 +147,7 @@ static struct status *open_store(struct op_aggregate *o)
     }
     for (int s = 0; s < o->nsets; s++) { /* () has a row even for no input */
         size_t group;
-        if (is_empty_set(o, s)) {
+        if (is_empty_set(o, s) && o->spill.depth == 0) {
             TRY(find_group(o, set_keys(o, o->store, NULL, 1, s), 0, &group));
         }
     }
@@ -168,6 +178,154 @@ static struct status *find_groups(struct op_aggregate *o, struct arena *a, const
     return NULL;
 }
 
+/* ---- beyond the share of memory ---- */
+
+/* The first ncols columns of a batch, and a bigint. */
+static struct batch *with_number(struct arena *a, const struct batch *in, int ncols)
+{
+    uint32_t *types = ARENA_ARRAY(a, uint32_t, ncols + 1);
+    memcpy(types, in->types, sizeof(*types) * (size_t)ncols);
+    types[ncols] = TYPE_INT8;
+    struct batch *b = batch_shell(a, ncols + 1, types, in->nrows);
+    memcpy(b->cols, in->cols, sizeof(*b->cols) * (size_t)ncols);
+    b->cols[ncols] = ARENA_ARRAY(a, struct datum, in->nrows + 1);
+    return b;
+}
+
+/* Whether each row of the input is for one set only, which its last column tells. */
+static bool has_set_column(const struct op_aggregate *o)
+{
+    return o->nsets > 0 && o->spill.depth > 0;
+}
+
+/* The group of row r if it is there; else the row goes to the split. */
+static struct status *find_or_split(struct fiber *f, struct op_aggregate *o,
+                                    const struct batch *keys, const struct batch *rows, int r,
+                                    size_t *out)
+{
+    uint64_t h = row_hash_batch(keys, r, NULL, o->ngroups);
+    const struct row *row = row_table_find(&o->table, h, keys, r, o->ngroups);
+    if (row != NULL) {
+        *out = (size_t)row->count;
+        return NULL;
+    }
+    if (o->split == NULL) {
+        struct op shape = {.ncols = rows->ncols, .types = rows->types};
+        o->split = split_create(&o->spill, &shape, NULL);
+    }
+    return tape_put(f, split_tape(o->split, 0, h), rows, r);
+}
+
+/* As find_groups(), where a row may get NO_GROUP. */
+static struct status *find_some_groups(struct fiber *f, struct op_aggregate *o, struct arena *a,
+                                       const struct batch *in, size_t *out)
+{
+    int ncols = in->ncols - (has_set_column(o) ? 1 : 0);
+    const struct batch *rows = o->nsets > 0 ? with_number(a, in, ncols) : in;
+    for (int s = 0; s < (o->nsets > 0 ? o->nsets : 1); s++) {
+        TRY(arena_reserve(a, sizeof(struct datum) * (size_t)(in->nrows + 1) * 2));
+        const struct batch *keys = o->nsets > 0 ? set_keys(o, a, in, in->nrows, s) : in;
+        for (int r = 0; r < in->nrows; r++, out++) {
+            *out = NO_GROUP;
+            if (has_set_column(o) && in->cols[ncols][r].i != s) {
+                continue;
+            }
+            if (o->nsets > 0) {
+                rows->cols[ncols][r] = datum_int(s);
+            }
+            TRY(o->unseen != NULL ? find_or_split(f, o, keys, rows, r, out)
+                                  : find_group(o, keys, r, out));
+        }
+    }
+    return NULL;
+}
+
+/* Without sets: drops the rows that have no group, so that no argument is computed twice. */
+static struct status *drop_split_rows(struct arena *a, const struct batch **io_rows, size_t *groups)
+{
+    int *sel = NULL, n = 0;
+    TRY(batch_sel(a, (*io_rows)->nrows, &sel));
+    for (int r = 0; r < (*io_rows)->nrows; r++) {
+        if (groups[r] != NO_GROUP) {
+            groups[n] = groups[r];
+            sel[n++] = r;
+        }
+    }
+    struct batch *kept = NULL;
+    TRY(batch_select(a, *io_rows, sel, n, &kept));
+    *io_rows = kept;
+    return NULL;
+}
+
+/* Row r of with_number() of a DISTINCT aggregate's arguments. */
+static struct status *put_unseen(struct fiber *f, struct op_aggregate *o, size_t group, int agg,
+                                 struct batch *args, int r)
+{
+    int n = o->aggs[agg].nargs;
+    uint64_t h = row_hash_batch(args, r, NULL, n);
+    if (row_table_find(&o->groups[group].seen[agg], h, args, r, n) != NULL) {
+        return NULL;
+    }
+    if (o->unseen[agg] == NULL) {
+        o->unseen[agg] = tape_create(&o->spill, args->ncols, args->types);
+    }
+    args->cols[n][r] = datum_int((int64_t)group);
+    return tape_put(f, o->unseen[agg], args, r);
+}
+
+static inline struct status *add_to_state(struct op_aggregate *o, struct group *g, int agg,
+                                          const struct batch *args, int r)
+{
+    const struct agg_call *call = &o->aggs[agg];
+    struct datum few[8];
+    ASSERT(call->nargs <= 8);
+    for (int k = 0; k < call->nargs; k++) {
+        few[k] = args->cols[k][r];
+    }
+    return call->func->agg->add(o->store, g->states[agg], few, call->nargs);
+}
+
+static struct status *add_unseen(struct fiber *f, struct op_aggregate *o, int agg)
+{
+    struct arena *a = op_scratch(&o->base);
+    struct op *distinct = op_distinct(a, op_tape(a, o->unseen[agg]));
+    for (;;) {
+        struct batch *b = NULL;
+        TRY(op_next(f, distinct, &b));
+        if (b == NULL) {
+            return NULL;
+        }
+        for (int r = 0; r < b->nrows; r++) {
+            TRY(arena_slack(o->store));
+            TRY(add_to_state(o, &o->groups[b->cols[b->ncols - 1][r].i], agg, b, r));
+        }
+    }
+}
+
+static struct op *aggregate_of_part(struct op_base *parent, struct arena *a, struct op *in,
+                                    struct op *right, int depth)
+{
+    (void)right;
+    const struct op_aggregate *o = (struct op_aggregate *)parent;
+    struct op *op = o->nsets > 0
+                        ? op_aggregate_sets(a, parent->ctx, in, o->ngroups - 1, o->naggs, o->aggs,
+                                            o->nsets, o->sets)
+                        : op_aggregate(a, parent->ctx, in, o->ngroups, o->naggs, o->aggs, o->mode);
+    ((struct op_aggregate *)op)->spill.depth = depth;
+    return op;
+}
+
+static bool is_volatile(const struct agg_call *call)
+{
+    bool is = call->filter != NULL && expr_is_volatile(call->filter);
+    for (int k = 0; k < call->nargs + call->norder && !is; k++) {
+        is = expr_is_volatile(k < call->nargs ? call->args[k] : call->order[k - call->nargs].key);
+    }
+    return is;
+}
+
+/* ---- adding rows ---- */
+
 /* Whether these arguments are new to the group's DISTINCT aggregate. */
 static struct status *is_first(struct op_aggregate *o, struct group *g, int agg,
                                const struct batch *args, int r, bool *out)
@@ -188,7 +346,6 @@ static struct status *is_first(struct op_aggregate *o, struct group *g, int agg,
 static struct status *add_row(struct op_aggregate *o, struct group *g, int agg,
                               const struct batch *args, int r)
 {
-    const struct agg_call *call = &o->aggs[agg];
     if (g->seen != NULL && g->seen[agg].buckets != NULL) {
         bool first;
         TRY(is_first(o, g, agg, args, r, &first));
@@ -200,12 +357,7 @@ static struct status *add_row(struct op_aggregate *o, struct group *g, int agg,
     if (o->sorters[agg] != NULL) {
         return agg_rows_add(o->store, &g->sorted[agg], o->sorters[agg], args, r);
     }
-    struct datum few[8];
-    ASSERT(call->nargs <= 8);
-    for (int k = 0; k < call->nargs; k++) {
-        few[k] = args->cols[k][r];
-    }
-    return call->func->agg->add(o->store, g->states[agg], few, call->nargs);
+    return add_to_state(o, g, agg, args, r);
 }
 
 /* The arguments of the selected rows, then what they are sorted by. */
@@ -231,8 +383,8 @@ static struct status *eval_args(struct op_aggregate *o, struct arena *a, const s
     return NULL;
 }
 
-static struct status *add_batch(struct op_aggregate *o, const struct batch *in, struct arena *a,
-                                const size_t *groups)
+static struct status *add_batch(struct fiber *f, struct op_aggregate *o, const struct batch *in,
+                                struct arena *a, const size_t *groups)
 {
     struct eval_ctx ctx = op_eval_ctx(&o->base, a);
     for (int i = 0; i < o->naggs; i++) {
@@ -245,10 +397,17 @@ static struct status *add_batch(struct op_aggregate *o, const struct batch *in, 
         }
         struct batch args = {.nrows = n};
         TRY(eval_args(o, a, in, call, sel, &args));
+        bool is_later =
+            o->unseen != NULL && call->is_distinct && call->nargs > 0 && o->sorters[i] == NULL;
+        struct batch *later = is_later ? with_number(a, &args, call->nargs) : NULL;
         for (int s = 0; s < (o->nsets > 0 ? o->nsets : 1); s++) {
             const size_t *of = groups + (size_t)s * (size_t)in->nrows;
             for (int r = 0; r < n; r++) {
-                TRY(add_row(o, &o->groups[of[sel != NULL ? sel[r] : r]], i, &args, r));
+                size_t group = of[sel != NULL ? sel[r] : r];
+                if (group != NO_GROUP) {
+                    TRY(is_later ? put_unseen(f, o, group, i, later, r)
+                                 : add_row(o, &o->groups[group], i, &args, r));
+                }
             }
         }
     }
@@ -279,14 +438,22 @@ static struct status *merge_batch(struct op_aggregate *o, const struct batch *in
     return NULL;
 }
 
-static struct status *take_batch(struct op_aggregate *o, const struct batch *in)
+static struct status *take_batch(struct fiber *f, struct op_aggregate *o, const struct batch *in)
 {
     struct arena *a = op_scratch(&o->base);
     int sets = o->nsets > 0 ? o->nsets : 1;
     TRY(arena_reserve(a, sizeof(size_t) * (size_t)in->nrows * (size_t)sets));
     size_t *groups = ARENA_ARRAY(a, size_t, in->nrows * sets + 1);
-    TRY(find_groups(o, a, in, groups));
-    return o->mode == AGG_FINAL ? merge_batch(o, in, groups) : add_batch(o, in, a, groups);
+    if (o->unseen == NULL && spill_is_due(&o->spill, o->store)) {
+        o->unseen = ARENA_ARRAY(o->base.memory, struct tape *, o->naggs + 1);
+    }
+    if ((o->unseen != NULL && o->ngroups > 0) || has_set_column(o)) {
+        TRY(find_some_groups(f, o, a, in, groups));
+        TRY(o->nsets == 0 ? drop_split_rows(a, &in, groups) : NULL);
+    } else {
+        TRY(find_groups(o, a, in, groups));
+    }
+    return o->mode == AGG_FINAL ? merge_batch(o, in, groups) : add_batch(f, o, in, a, groups);
 }
 
 static struct status *put_state(struct op_aggregate *o, struct arena *a, int agg, void *state,
@@ -373,6 +540,10 @@ static struct status *aggregate_run(struct fiber *f, struct op_base *base, struc
         TRY(open_store(o));
     }
     for (;;) {
+        if (o->is_done && o->at == o->count && o->split != NULL) {
+            arena_reset(o->store);
+            return split_next(f, o->split, base, aggregate_of_part, out);
+        }
         if (o->is_flushing || o->is_done) {
             TRY(give_groups(f, o, out));
             if (*out != NULL || o->is_done) {
@@ -386,10 +557,13 @@ static struct status *aggregate_run(struct fiber *f, struct op_base *base, struc
         TRY(op_turn(f, base));
         TRY(op_next(f, base->inputs[0], &in));
         if (in == NULL) {
+            for (int i = 0; o->unseen != NULL && i < o->naggs; i++) {
+                TRY(o->unseen[i] != NULL ? add_unseen(f, o, i) : NULL);
+            }
             o->is_done = true;
             continue;
         }
-        TRY(op_budget_hint(take_batch(o, in), "aggregation"));
+        TRY(op_budget_hint(take_batch(f, o, in), "aggregation"));
         o->is_flushing = o->mode == AGG_PARTIAL && o->count >= GROUPS_PER_FLUSH;
     }
 }
@@ -414,7 +588,10 @@ static struct op_aggregate *aggregate_new(struct arena *a, struct eval_ctx *ctx,
     o->ngroups = nkeys;
     o->naggs = naggs;
     o->aggs = aggs;
-    o->store = mode == AGG_PARTIAL ? op_arena(a) : a;
+    if (mode != AGG_PARTIAL) {
+        spill_init(&o->spill, a);
+    }
+    o->store = mode == AGG_PARTIAL ? op_arena(a) : spill_store(&o->spill);
     o->sorters = ARENA_ARRAY(a, struct agg_sorter *, naggs + 1);
     for (int i = 0; i < naggs && mode == AGG_COMPLETE; i++) {
         o->sorters[i] = agg_sorter(a, &aggs[i]);
@@ -434,5 +611,10 @@ struct op *op_aggregate_sets(struct arena *a, struct eval_ctx *ctx, struct op *i
     struct op_aggregate *o = aggregate_new(a, ctx, in, ngroups, naggs, aggs, AGG_COMPLETE, true);
     o->nsets = nsets;
     o->sets = sets;
+    for (int i = 0; i < naggs; i++) {
+        if (is_volatile(&aggs[i])) { /* a split would compute it anew for each set */
+            o->spill.owner = NULL;
+        }
+    }
     return &o->base.op;
 }

@@ -5,16 +5,20 @@
  * predicate is evaluated over the pairs, and what passes is given out. Left rows remember whether
  * they matched (LEFT, FULL, SEMI, ANTI), right rows too (RIGHT, FULL: what is left over comes at
  * the end). A NULL key matches nothing. Without keys every right row is a candidate (nested loop).
+ *
+ * When the right side passes its share of memory, both sides are split by their keys and joined part
+ * by part (sql/spill.h). The right rows of one key, or of a nested loop, must fit the memory.
  */
 #include "sql/operator_impl.h"
 
 #include "base/turn.h"
 #include "funcs.h"
+#include "sql/spill.h"
 
 struct op_join {
     struct op_base base;
     enum join_kind kind;
-    struct arena *a;
+    struct arena *a; /* of the right rows */
     int nkeys;
     const int *left_keys, *right_keys;
     const uint32_t *key_types; /* of the right side's keys */
@@ -37,6 +41,9 @@ struct op_join {
     bool is_started; /* chain is set for `at` */
     bool is_tail;    /* left side done: unmatched right rows */
     size_t tail_at;
+
+    struct spill spill;
+    struct split *split; /* NULL: the right side is in memory */
 };
 
 static bool is_null_key(const struct batch *in, int r, const int *keys, int n)
@@ -76,6 +83,46 @@ static struct status *keep_right(struct op_join *o, const struct batch *in)
     return NULL;
 }
 
+/* Moves what is left of an input to the split. */
+static struct status *split_side(struct fiber *f, struct op_join *o, int side, const int *keys)
+{
+    for (uint64_t spread = 0;;) {
+        struct batch *in = NULL;
+        TRY(op_turn(f, &o->base));
+        TRY(op_next(f, o->base.inputs[side], &in));
+        if (in == NULL) {
+            return split_flush(f, o->split);
+        }
+        for (int r = 0; r < in->nrows; r++) {
+            spread += 0x9e3779b97f4a7c15u; /* what matches nothing may go to any part */
+            uint64_t hash =
+                is_null_key(in, r, keys, o->nkeys) ? spread : row_hash_batch(in, r, keys, o->nkeys);
+            TRY(tape_put(f, split_tape(o->split, side, hash), in, r));
+        }
+    }
+}
+
+static struct status *split_both(struct fiber *f, struct op_join *o)
+{
+    o->split = split_create(&o->spill, o->base.inputs[0], o->base.inputs[1]);
+    for (size_t i = 0; i < o->nall; i++) {
+        TRY(tape_put_row(f, split_tape(o->split, 1, o->all[i]->hash), o->all[i]));
+    }
+    arena_reset(o->a);
+    TRY(split_side(f, o, 1, o->right_keys));
+    return split_side(f, o, 0, o->left_keys);
+}
+
+static struct op *join_of_part(struct op_base *parent, struct arena *a, struct op *left,
+                               struct op *right, int depth)
+{
+    const struct op_join *o = (struct op_join *)parent;
+    struct op *op = op_join(a, parent->ctx, o->kind, left, right, o->nkeys, o->left_keys,
+                            o->right_keys, o->residual);
+    ((struct op_join *)op)->spill.depth = split_is_futile(o->split, 1) ? SPILL_DEPTH_MAX : depth;
+    return op;
+}
+
 static struct status *load_right(struct fiber *f, struct op_join *o)
 {
     TRY(row_table_init(&o->table, o->a));
@@ -87,6 +134,9 @@ static struct status *load_right(struct fiber *f, struct op_join *o)
             return NULL;
         }
         TRY(op_budget_hint(keep_right(o, in), "right side of the join"));
+        if (spill_is_due(&o->spill, o->a)) {
+            return split_both(f, o);
+        }
     }
 }
 
@@ -273,6 +323,9 @@ static struct status *join_run(struct fiber *f, struct op_base *base, struct bat
         TRY(load_right(f, o));
         o->is_open = true;
     }
+    if (o->split != NULL) {
+        return split_next(f, o->split, base, join_of_part, out);
+    }
     for (;;) {
         TRY(op_turn(f, base));
         struct arena *a = op_scratch(base);
@@ -340,6 +393,10 @@ struct op *op_join(struct arena *a, struct eval_ctx *ctx, enum join_kind kind, s
     o->base.inputs[1] = right;
     o->kind = kind;
     o->a = a;
+    if (nkeys > 0) {
+        spill_init(&o->spill, a);
+        o->a = spill_store(&o->spill);
+    }
     o->nkeys = nkeys;
     o->left_keys = left_keys;
     o->right_keys = right_keys;

@@ -1,11 +1,15 @@
 /*
  * Rows kept beyond their batch, tables of them; and the operators that are little else: distinct
  * and the set operations. NULLs are equal to each other here, as in DISTINCT and GROUP BY.
+ *
+ * A table that has passed its share of memory takes no more rows. It still answers for those that it
+ * has; all others, of both sides, go to a split (sql/spill.h).
  */
 #include "sql/operator_impl.h"
 
 #include "base/turn.h"
 #include "funcs.h"
+#include "sql/spill.h"
 
 struct status *row_keep(struct arena *a, const struct batch *in, int r, struct row **out)
 {
@@ -130,106 +134,72 @@ struct row *row_table_find(const struct row_table *t, uint64_t hash, const struc
     return NULL;
 }
 
-/* Finds or adds; *out_is_new tells. */
-static struct status *table_upsert(struct row_table *t, const struct batch *in, int r,
-                                   struct row **out, bool *out_is_new)
-{
-    uint64_t h = row_hash_batch(in, r, NULL, in->ncols);
-    *out = row_table_find(t, h, in, r, in->ncols);
-    *out_is_new = *out == NULL;
-    if (*out != NULL) {
-        return NULL;
-    }
-    TRY(row_keep(t->a, in, r, out));
-    (*out)->hash = h;
-    return row_table_add(t, *out);
-}
-
-/* ---- distinct ---- */
-
-struct op_distinct {
-    struct op_base base;
-    struct arena *a;
-    struct row_table seen;
-    bool is_open;
-};
-
-static struct status *distinct_run(struct fiber *f, struct op_base *base, struct batch **out)
-{
-    struct op_distinct *o = (struct op_distinct *)base;
-    if (!o->is_open) {
-        TRY(row_table_init(&o->seen, o->a));
-        o->is_open = true;
-    }
-    for (;;) {
-        struct batch *in;
-        TRY(op_turn(f, base));
-        TRY(op_next(f, base->inputs[0], &in));
-        if (in == NULL) {
-            return NULL;
-        }
-        struct arena *a = op_scratch(base);
-        int *sel, n = 0;
-        TRY(batch_sel(a, in->nrows, &sel));
-        for (int r = 0; r < in->nrows; r++) {
-            struct row *row;
-            bool is_new;
-            TRY(op_budget_hint(table_upsert(&o->seen, in, r, &row, &is_new),
-                               "set of distinct rows"));
-            if (is_new) {
-                sel[n++] = r;
-            }
-        }
-        if (n > 0) {
-            *out = in;
-            return n == in->nrows ? NULL : batch_select(a, in, sel, n, out);
-        }
-    }
-}
-
-struct op *op_distinct(struct arena *a, struct op *in)
-{
-    struct op_distinct *o = op_alloc(a, sizeof(*o), in->ncols, in->types, distinct_run);
-    o->base.inputs[0] = in;
-    o->a = a;
-    return &o->base.op;
-}
-
-/* ---- union, intersect, except ---- */
+/* ---- distinct, union, intersect, except ---- */
 
 struct op_setop {
     struct op_base base;
     enum setop_kind kind;
-    struct arena *a;
+    struct arena *store;
     struct row_table table; /* UNION: rows given; others: rows of the right side, counted */
     bool is_open;
-    int side; /* UNION: which input is read */
+    bool is_read; /* the inputs have ended */
+    int side;     /* UNION: which input is read */
+    struct spill spill;
+    struct split *split; /* NULL while the table takes rows */
 };
+
+static struct status *setop_keep(struct op_setop *o, uint64_t hash, const struct batch *in, int r,
+                                 int64_t count)
+{
+    struct row *row = NULL;
+    TRY(row_keep(o->store, in, r, &row));
+    row->hash = hash;
+    row->count = count;
+    return row_table_add(&o->table, row);
+}
+
+static struct status *setop_pull(struct fiber *f, struct op_setop *o, int side, struct batch **out)
+{
+    TRY(op_turn(f, &o->base));
+    TRY(op_next(f, o->base.inputs[side], out));
+    if (*out != NULL && o->split == NULL && spill_is_due(&o->spill, o->store)) {
+        o->split = split_create(&o->spill, &o->base.op, o->base.inputs[1]);
+    }
+    return NULL;
+}
 
 static struct status *setop_load_right(struct fiber *f, struct op_setop *o)
 {
     for (;;) {
-        struct batch *in;
-        TRY(op_turn(f, &o->base));
-        TRY(op_next(f, o->base.inputs[1], &in));
+        struct batch *in = NULL;
+        TRY(setop_pull(f, o, 1, &in));
         if (in == NULL) {
-            return NULL;
+            return o->split != NULL ? split_flush(f, o->split) : NULL;
         }
         for (int r = 0; r < in->nrows; r++) {
-            struct row *row;
-            bool is_new;
-            TRY(op_budget_hint(table_upsert(&o->table, in, r, &row, &is_new),
-                               "right side of the set operation"));
-            row->count++;
+            uint64_t h = row_hash_batch(in, r, NULL, in->ncols);
+            struct row *row = row_table_find(&o->table, h, in, r, in->ncols);
+            if (row != NULL) {
+                row->count++;
+            } else if (o->split != NULL) {
+                TRY(tape_put(f, split_tape(o->split, 1, h), in, r));
+            } else {
+                TRY(op_budget_hint(setop_keep(o, h, in, r, 1), "right side of the set operation"));
+            }
         }
     }
 }
 
 /* Whether this row of the left side is given out. Non-ALL forms mark a row as given by count -1. */
-static struct status *setop_takes(struct op_setop *o, const struct batch *in, int r, bool *out)
+static struct status *setop_takes(struct fiber *f, struct op_setop *o, const struct batch *in,
+                                  int r, bool *out)
 {
     uint64_t h = row_hash_batch(in, r, NULL, in->ncols);
     struct row *row = row_table_find(&o->table, h, in, r, in->ncols);
+    if (row == NULL && o->split != NULL) {
+        *out = false;
+        return tape_put(f, split_tape(o->split, 0, h), in, r);
+    }
     switch (o->kind) {
     case SETOP_INTERSECT:
         *out = row != NULL && row->count > 0;
@@ -251,12 +221,16 @@ static struct status *setop_takes(struct op_setop *o, const struct batch *in, in
         return NULL;
     default: /* UNION, EXCEPT: once, when not there yet */
         *out = row == NULL;
-        if (*out) {
-            bool is_new;
-            return op_budget_hint(table_upsert(&o->table, in, r, &row, &is_new), "set operation");
-        }
-        return NULL;
+        return *out ? op_budget_hint(setop_keep(o, h, in, r, 0), "set of distinct rows") : NULL;
     }
+}
+
+static struct op *setop_of_part(struct op_base *parent, struct arena *a, struct op *left,
+                                struct op *right, int depth)
+{
+    struct op *op = op_setop(a, ((struct op_setop *)parent)->kind, left, right);
+    ((struct op_setop *)op)->spill.depth = depth;
+    return op;
 }
 
 static struct status *setop_run(struct fiber *f, struct op_base *base, struct batch **out)
@@ -264,22 +238,19 @@ static struct status *setop_run(struct fiber *f, struct op_base *base, struct ba
     struct op_setop *o = (struct op_setop *)base;
     bool is_union = o->kind == SETOP_UNION || o->kind == SETOP_UNION_ALL;
     if (!o->is_open) {
-        TRY(row_table_init(&o->table, o->a));
+        TRY(row_table_init(&o->table, o->store));
         if (!is_union) {
             TRY(setop_load_right(f, o));
         }
         o->is_open = true;
     }
-    for (;;) {
-        struct batch *in;
-        TRY(op_turn(f, base));
-        TRY(op_next(f, base->inputs[o->side], &in));
+    while (!o->is_read) {
+        struct batch *in = NULL;
+        TRY(setop_pull(f, o, o->side, &in));
         if (in == NULL) {
-            if (is_union && o->side == 0) {
-                o->side = 1;
-                continue;
-            }
-            return NULL;
+            o->is_read = !is_union || o->side == 1 || base->inputs[1] == NULL;
+            o->side = 1;
+            continue;
         }
         if (o->kind == SETOP_UNION_ALL) {
             *out = in;
@@ -290,7 +261,7 @@ static struct status *setop_run(struct fiber *f, struct op_base *base, struct ba
         TRY(batch_sel(a, in->nrows, &sel));
         for (int r = 0; r < in->nrows; r++) {
             bool take;
-            TRY(setop_takes(o, in, r, &take));
+            TRY(setop_takes(f, o, in, r, &take));
             if (take) {
                 sel[n++] = r;
             }
@@ -300,6 +271,11 @@ static struct status *setop_run(struct fiber *f, struct op_base *base, struct ba
             return n == in->nrows ? NULL : batch_select(a, in, sel, n, out);
         }
     }
+    if (o->split == NULL) {
+        return NULL;
+    }
+    arena_reset(o->store);
+    return split_next(f, o->split, base, setop_of_part, out);
 }
 
 struct op *op_setop(struct arena *a, enum setop_kind kind, struct op *left, struct op *right)
@@ -308,6 +284,15 @@ struct op *op_setop(struct arena *a, enum setop_kind kind, struct op *left, stru
     o->base.inputs[0] = left;
     o->base.inputs[1] = right;
     o->kind = kind;
-    o->a = a;
+    o->store = a;
+    if (kind != SETOP_UNION_ALL) {
+        spill_init(&o->spill, a);
+        o->store = spill_store(&o->spill);
+    }
     return &o->base.op;
+}
+
+struct op *op_distinct(struct arena *a, struct op *in)
+{
+    return op_setop(a, SETOP_UNION, in, NULL);
 }

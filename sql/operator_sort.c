@@ -1,7 +1,10 @@
 /*
  * Sort, and top-N when there is a limit.
  *
- * All rows are kept in the operator's arena, whose budget bounds the sort. A top-N keeps a buffer
+ * Rows are kept in memory. Each time they pass the operator's share they are sorted and written to a
+ * tape, and the tapes are merged at the end (sql/spill.h).
+ *
+ * A top-N keeps a buffer
  * of at least twice N rows: when it is full it is sorted, the best N move to a fresh arena and the
  * old one goes, so memory follows N and not the input.
  */
@@ -10,6 +13,7 @@
 #include "base/mem.h"
 #include "base/turn.h"
 #include "sql/collator.h"
+#include "sql/spill.h"
 
 #include <stdlib.h>
 
@@ -29,6 +33,10 @@ struct op_sort {
     const struct row *worst; /* of a full top-N */
     size_t at;
     bool is_sorted;
+    struct spill spill;
+    struct tape **tapes;
+    size_t ntapes;
+    struct op *merged; /* of the tapes */
 };
 
 int sort_compare(const struct sort_key *k, const struct datum *a, const struct datum *b)
@@ -168,6 +176,7 @@ static void drop_rows(void *ctx)
         mem_free(o->runs[--o->nruns]);
     }
     mem_free(o->runs);
+    mem_free(o->tapes);
     mem_free(o->rows);
 }
 
@@ -254,6 +263,43 @@ static struct status *add_rows(struct fiber *f, struct op_sort *o, const struct 
     return NULL;
 }
 
+static struct status *sort_kept(struct fiber *f, struct op_sort *o)
+{
+    TRY(join_runs(f, o));
+    TRY(sort_rows(f, o));
+    if (o->limit >= 0 && o->count > (size_t)o->limit) {
+        o->count = (size_t)o->limit;
+    }
+    return NULL;
+}
+
+/* Moves all that is kept to a new tape. */
+static struct status *write_tape(struct fiber *f, struct op_sort *o)
+{
+    TRY(sort_kept(f, o));
+    struct tape *t = tape_create(&o->spill, o->base.op.ncols, o->base.op.types);
+    o->tapes = mem_realloc(o->tapes, (o->ntapes + 1) * sizeof(*o->tapes));
+    o->tapes[o->ntapes++] = t;
+    for (size_t i = 0; i < o->count; i++) {
+        TRY(tape_put_row(f, t, o->rows[i]));
+    }
+    mem_free(o->rows);
+    o->rows = NULL;
+    o->count = o->cap = 0;
+    o->worst = NULL;
+    arena_reset(o->store);
+    return tape_flush(f, t);
+}
+
+static struct status *merge_tapes(struct fiber *f, struct op_sort *o)
+{
+    struct op *all = NULL;
+    TRY(write_tape(f, o));
+    TRY(tapes_merge(f, &o->spill, o->tapes, o->ntapes, o->nkeys, o->keys, &all));
+    o->merged = op_limit(o->a, all, 0, o->limit);
+    return NULL;
+}
+
 static struct status *sort_run(struct fiber *f, struct op_base *base, struct batch **out)
 {
     struct op_sort *o = (struct op_sort *)base;
@@ -266,15 +312,15 @@ static struct status *sort_run(struct fiber *f, struct op_base *base, struct bat
         }
         TRY(op_next(f, base->inputs[0], &in));
         if (in == NULL) {
-            TRY(join_runs(f, o));
-            TRY(sort_rows(f, o));
-            if (o->limit >= 0 && o->count > (size_t)o->limit) {
-                o->count = (size_t)o->limit;
-            }
+            TRY(o->ntapes > 0 ? merge_tapes(f, o) : sort_kept(f, o));
             o->is_sorted = true;
             break;
         }
         TRY(op_budget_hint(add_rows(f, o, in, &seq), "sort"));
+        TRY(spill_is_due(&o->spill, o->store) ? write_tape(f, o) : NULL);
+    }
+    if (o->merged != NULL) {
+        return op_next(f, o->merged, out);
     }
     size_t n = o->count - o->at < BATCH_ROWS ? o->count - o->at : BATCH_ROWS;
     if (n == 0) {
@@ -295,7 +341,8 @@ struct op *op_sort(struct arena *a, struct op *in, int nkeys, const struct sort_
     o->keys = keys;
     /* A huge limit is no limit: its buffer would not fit anyway. */
     o->limit = limit >= 0 && limit <= 1 << 20 ? limit : -1;
-    o->store = o->limit >= 0 ? arena_create(0) : a;
+    spill_init(&o->spill, a);
+    o->store = o->limit >= 0 || o->spill.owner != NULL ? arena_create(0) : a;
     arena_on_free(a, drop_rows, o);
     arena_on_free(a, drop_store, o);
     return limit > 1 << 20 ? op_limit(a, &o->base.op, 0, limit) : &o->base.op;

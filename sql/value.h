@@ -20,6 +20,7 @@
 enum value_class value_class_of(type_oid type);
 /* Bytes of a fixed-width class, 0 = variable. */
 int value_class_width(enum value_class c);
+bool value_class_has_bytes(enum value_class c); /* its datums point at them */
 
 void value_put(struct buf *out, enum value_class c, const struct datum *d);
 /* Borrows bytes from the input. False when damaged (the reader is failed too then). element is used

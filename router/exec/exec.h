@@ -29,6 +29,7 @@ struct subplan_run {
 
 struct node_stats {
     uint64_t rows, loops, ns;
+    uint64_t temp_bytes; /* written to temporary files, by its inputs too */
 };
 
 struct run {

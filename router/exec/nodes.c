@@ -7,6 +7,7 @@
 
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
+#include "base/temp.h"
 #include "ddl/system.h"
 #include "plan/append.h"
 #include "sql/array.h"
@@ -466,7 +467,9 @@ static struct status *counted_run(struct fiber *f, struct op_base *base, struct 
 {
     struct counted *o = (struct counted *)base;
     uint64_t start = loop_clock_ns(fiber_loop(f));
+    uint64_t written = temp_written(temp_owner());
     struct status *st = op_next(f, base->inputs[0], out);
+    o->stats->temp_bytes += temp_written(temp_owner()) - written;
     o->stats->ns += loop_clock_ns(fiber_loop(f)) - start;
     if (st == NULL && *out != NULL) {
         o->stats->rows += (uint64_t)(*out)->nrows;

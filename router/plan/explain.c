@@ -321,6 +321,20 @@ static const char *title(struct explain *x, const struct pnode *n)
     return "?";
 }
 
+static uint64_t temp_bytes(const struct explain *x, const struct pnode *n)
+{
+    return n != NULL && x->r->stats != NULL ? x->r->stats[n->id].temp_bytes : 0;
+}
+
+/* What the node has written to temporary files, without its inputs. */
+static void disk_usage(struct explain *x, const struct pnode *n, int depth)
+{
+    uint64_t all = temp_bytes(x, n), inputs = temp_bytes(x, n->left) + temp_bytes(x, n->right);
+    if (all > inputs) {
+        line(x, depth, "Disk Usage: %llukB", (unsigned long long)(all - inputs + 1023) / 1024);
+    }
+}
+
 static void details(struct explain *x, const struct pnode *n, const struct pnode *outer, int depth)
 {
     struct buf b = {0};
@@ -415,6 +429,7 @@ static void node(struct explain *x, const struct pnode *n, const struct pnode *o
     int inner = depth + (is_root ? 2 : 6);
     if (!x->is_brief) {
         details(x, n, outer, inner);
+        disk_usage(x, n, inner);
     }
     if (n->kind == P_APPEND) {
         leaves(x, n->append, outer, inner);

@@ -1,7 +1,7 @@
 /*
  * SQL cursors: DECLARE, FETCH, MOVE, CLOSE. A cursor is a portal of its own name (portals.c). It is
- * read forward; SCROLL: in any direction, from memory, where all of its rows are put at once. WITH
- * HOLD: what is left goes to memory at the commit, and stays until CLOSE or the end of the session.
+ * read forward; SCROLL: in any direction, from a spool, where all of its rows are put at once. WITH
+ * HOLD: what is left goes to a spool at the commit, and stays until CLOSE or the end of the session.
  * Transactions with these two kinds are not replayed after a conflict.
  *
  * One that says neither SCROLL nor NO SCROLL remembers the rows that it has passed, while they are few,
@@ -142,13 +142,13 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
 
 /* ---- SCROLL ---- */
 
-struct status *cursor_passes(struct portal *p, const struct batch *b)
+struct status *cursor_passes(struct fiber *f, struct portal *p, const struct batch *b)
 {
     if (!p->is_scroll && arena_used(p->passed.arena) + batch_bytes(b) > PASSED_BYTES_MAX) {
         spool_deinit(&p->passed);
         return NULL;
     }
-    return spool_add(&p->passed, b);
+    return p->is_scroll ? spool_put(f, &p->passed, b) : spool_add(&p->passed, b);
 }
 
 static struct status *become_scroll(struct fiber *f, struct session *s, struct portal *p)
@@ -226,8 +226,8 @@ static struct status *scroll_fetch(struct fiber *f, struct portal *p, const PgQu
     for (int64_t done = x->ismove && m.count > 0 ? m.count - 1 : 0, n = 0; done < m.count;
          done += n) {
         int row;
-        const struct batch *b =
-            spool_find(&p->spool, m.first - 1 + (m.is_down ? -done : done), &row);
+        const struct batch *b;
+        TRY(spool_get(f, &p->spool, m.first - 1 + (m.is_down ? -done : done), &b, &row));
         n = m.is_down ? 1 : b->nrows - row;
         n = n < m.count - done ? n : m.count - done;
         struct datum **cols = mem_alloc(sizeof(*cols) * (size_t)(b->ncols + 1));

@@ -123,7 +123,8 @@ static struct status *next_rows(struct fiber *f, struct portal *p, int64_t most,
         *out_done = p->at == p->spool.rows;
         if (!*out_done) {
             int row;
-            const struct batch *b = spool_find(&p->spool, p->at, &row);
+            const struct batch *b;
+            TRY(spool_get(f, &p->spool, p->at, &b, &row));
             int64_t n = b->nrows - row < most ? b->nrows - row : most;
             *out = batch_part(b, row, (int)n, portal_cols(p, b));
             p->at += n;
@@ -266,7 +267,7 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
             p->row.values = NULL;
             return finish(f, p);
         }
-        TRY(spool_is_on(&p->passed) ? cursor_passes(p, &b) : NULL);
+        TRY(spool_is_on(&p->passed) ? cursor_passes(f, p, &b) : NULL);
         plan_take_keys(p->plan, &b, &p->row);
         if (keeps) {
             keep(p, &b);
@@ -401,7 +402,7 @@ static struct status *spool_rest(struct fiber *f, struct portal *p)
         if (st != NULL || is_end) {
             break;
         }
-        st = spool_add(&rest, &b);
+        st = spool_put(f, &rest, &b);
         if (st == NULL) {
             st = fiber_check(f);
         }

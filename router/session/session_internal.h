@@ -672,7 +672,8 @@ struct status *temporary_before_commit(struct fiber *f, struct session *s) STATU
 
 /* ---- cursors.c ---- */
 /* The portal gives these rows, and has `passed`. */
-struct status *cursor_passes(struct portal *p, const struct batch *b) STATUS_MUST_CHECK;
+struct status *cursor_passes(struct fiber *f, struct portal *p,
+                             const struct batch *b) STATUS_MUST_CHECK;
 struct status *cursor_statement(struct fiber *f, struct session *s, struct parsed *p, int i,
                                 const struct portal *bound, struct sink *sink) STATUS_MUST_CHECK;
 /* DECLARE with parameters: their types. */

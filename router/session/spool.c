@@ -1,10 +1,11 @@
-/* Rows of a cursor kept in memory: see spool.h. */
+/* Rows of a cursor: see spool.h. */
 #include "spool.h"
 
 #include "../exec/exec.h"
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "sql/spill.h"
 
 void spool_init(struct spool *s)
 {
@@ -55,4 +56,33 @@ const struct batch *spool_find(const struct spool *s, int64_t at, int *out_row)
     }
     *out_row = (int)(at - (s->ends[low] - s->batches[low]->nrows));
     return s->batches[low];
+}
+
+struct status *spool_put(struct fiber *f, struct spool *s, const struct batch *b)
+{
+    if (s->spill == NULL) {
+        s->spill = ARENA_NEW(s->arena, struct spill);
+        spill_init(s->spill, s->arena);
+    }
+    if (s->tape == NULL && spill_is_due(s->spill, s->arena)) {
+        s->tape = tape_create(s->spill, b->ncols, b->types);
+    }
+    if (s->tape == NULL) {
+        return spool_add(s, b);
+    }
+    int64_t kept = s->rows - tape_rows(s->tape);
+    struct status *st = tape_put_batch(f, s->tape, b);
+    s->rows = kept + tape_rows(s->tape);
+    return st;
+}
+
+struct status *spool_get(struct fiber *f, struct spool *s, int64_t at, const struct batch **out,
+                         int *out_row)
+{
+    int64_t kept = s->rows - (s->tape != NULL ? tape_rows(s->tape) : 0);
+    if (at >= kept) {
+        return tape_find(f, s->tape, at - kept, out, out_row);
+    }
+    *out = spool_find(s, at, out_row);
+    return NULL;
 }

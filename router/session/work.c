@@ -13,6 +13,7 @@
 #include "base/account.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/temp.h"
 #include "observe/redact.h"
 
 #define OUTCOME_PATIENCE_MS 10000
@@ -98,7 +99,10 @@ static void on_defect(void *ctx, const char *text)
 
 void session_work_init(struct session *s)
 {
-    s->account = account_create(NULL, (size_t)s->router->config->session_memory_mb << 20);
+    const struct config *c = s->router->config;
+    size_t memory = (size_t)c->session_memory_mb << 20;
+    s->account = account_create(NULL, memory);
+    temp_allow(s->account, s->router->temp, memory / 4, (uint64_t)c->session_temp_mb << 20);
     account_on_defect(s->account, on_defect, s);
     s->activity.connected_us = s->activity.ended_us = session_wall_us(s);
     s->activity.txn_number = 1;

@@ -69,6 +69,7 @@ struct config {
     uint32_t reserve_mb;                              /* less free disk space: no new rows */
     uint32_t sql_connections_max, superuser_reserved; /* the latter are a part of the former */
     uint32_t session_memory_mb;                       /* a share of memory_mb */
+    uint32_t session_temp_mb;                         /* 0: no temporary files */
     uint32_t cache_mb, write_buffer_mb;
     uint32_t statement_mb; /* largest SQL text */
     uint32_t workspace_mb; /* largest write set of a transaction */

@@ -9,6 +9,7 @@
 #include "metadata/client.h"
 
 struct router;
+struct temp_space;
 
 struct router_options {
     struct rpc_node *rpc;
@@ -16,6 +17,7 @@ struct router_options {
     uint64_t node_id;
     uint64_t incarnation;        /* names this process's transactions; from the join reply */
     const struct config *config; /* borrowed */
+    struct temp_space *temp;     /* borrowed; NULL: no temporary files */
     struct audit *audit;         /* borrowed; NULL: no audit log */
 };
 struct status *router_create(struct fiber *f, const struct router_options *o,
