@@ -170,7 +170,7 @@ static struct status *gather_range(struct scan *s, struct arena *a, int want, st
         if (is_paused) { /* many invisible keys: go on behind them in the next turn */
             own = own_until(s, a, &k, own, it.key, want, c, &last);
             if (c->count < want) {
-                last = it.key;
+                last = arena_copy(a, it.key); /* it outlives the iterator */
             }
             break;
         }
@@ -191,7 +191,7 @@ static struct status *gather_range(struct scan *s, struct arena *a, int want, st
         } else {
             own = own_until(s, a, &k, own, own->key, want, c, &last);
         }
-        if (cmp >= 0) {
+        if (cmp >= 0 && c->count < want) {
             st = mvcc_iter_next(&it, SHARD_SCAN_TURN, &is_paused);
         }
     }
