@@ -6,6 +6,7 @@
  * leading column of an index: an equality, an IN list or = ANY(array) goes on to the next column; a
  * range ends the prefix.
  */
+#include "extremes.h"
 #include "index_use.h"
 #include "sql/codec.h"
 
@@ -280,6 +281,12 @@ static bool has_known_order(const struct planner *p, const Sherd__V1__IndexDesc 
     return false;
 }
 
+static bool is_readable(const struct access *ac, const Sherd__V1__IndexDesc *ix)
+{
+    return ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->inverted &&
+           index_has_rows(ac->p, ac->table, ix, ac->nconds, ac->conds);
+}
+
 struct scan *access_path(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                          const struct rel *outer, int nsorts, const struct rel_sort *sorts,
                          bool *out_sorted, bool *out_reverse, int *out_nused, bool *used)
@@ -291,8 +298,7 @@ struct scan *access_path(struct planner *p, struct rel *table, int nconds, struc
     *out_sorted = *out_reverse = false;
     for (size_t i = 0; i < table->table->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = table->table->indexes[i];
-        if (ix->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC || ix->inverted ||
-            !index_has_rows(p, table, ix, nconds, conds)) {
+        if (!is_readable(&ac, ix)) {
             continue;
         }
         struct scan *s = ARENA_NEW(p->a, struct scan);
@@ -338,4 +344,42 @@ struct scan *access_path(struct planner *p, struct rel *table, int nconds, struc
         best->rows = estimate_scan(best, n, rest);
     }
     return best;
+}
+
+struct scan *access_extreme(struct planner *p, struct rel *table, int nconds, struct expr **conds,
+                            int var, bool is_greatest)
+{
+    const Sherd__V1__TableDesc *t = table->table;
+    struct access ac = {p, table, NULL, nconds, conds, -1, ""};
+    const struct rel_sort nulls_last = {.var = var, .is_desc = is_greatest};
+    const struct rel_sort nulls_first = {.var = var, .is_desc = is_greatest, .nulls_first = true};
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if (!is_readable(&ac, ix)) {
+            continue;
+        }
+        struct scan *s = ARENA_NEW(p->a, struct scan);
+        bool *used = ARENA_ARRAY(p->a, bool, nconds + 1);
+        try_index(&ac, ix, s, used);
+        bool fits = gives_order(&ac, s, 1, &nulls_last, &s->fragment.is_reverse) ||
+                    gives_order(&ac, s, 1, &nulls_first, &s->fragment.is_reverse);
+        for (int k = 0; k < nconds; k++) {
+            fits = fits && used[k];
+        }
+        if (!fits || !has_known_order(p, ix)) {
+            continue;
+        }
+        /* A key on the column keeps its NULLs out, and so does a range without ends. */
+        if ((size_t)s->nkeys < ix->n_columns &&
+            table->col_vars[ix->columns[s->nkeys]->ordinal] == var) {
+            s->keys[s->nkeys++] =
+                (struct span_key){.kind = SPAN_RANGE, .type = p->q->vars[var].type};
+        }
+        s->table = t;
+        s->alias = table->alias;
+        s->is_ordered = true;
+        s->rows = 1;
+        return s;
+    }
+    return NULL;
 }

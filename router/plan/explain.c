@@ -86,6 +86,8 @@ static void key_condition(struct explain *x, const struct scan *s, const struct 
                 buf_printf(&b, "%s%s", v > 0 ? ", " : "", over_input(x, k->values[v], outer));
             }
             buf_printf(&b, "%s)", k->nvalues > 10 ? ", ..." : "");
+        } else if (k->low == NULL && k->high == NULL) {
+            buf_printf(&b, "%s IS NOT NULL", col);
         } else {
             if (k->low != NULL) {
                 buf_printf(&b, "%s %s %s", col, k->low_inclusive ? ">=" : ">",

@@ -15,6 +15,7 @@
 #include "analyze/rel_facts.h"
 #include "base/check.h"
 #include "ddl/system.h"
+#include "extremes.h"
 #include "sql/collator.h"
 
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
@@ -604,8 +605,8 @@ static struct agg_call agg_over(struct planner *p, const struct agg_call *c, con
 
 static struct status *build_agg(struct planner *p, struct rel *r, struct pnode **out)
 {
-    struct pnode *in;
-    TRY(build(p, r->left, NULL, &in));
+    struct pnode *in = extremes_input(p, r);
+    TRY(in == NULL ? build(p, r->left, NULL, &in) : NULL);
     struct pnode *pushed = push_aggregate(p, r, in);
     TRY(p->st);
     struct pnode *n = pnode_new(p, P_AGG, pushed);

@@ -12,6 +12,7 @@
 #include "analyze/analyze.h"
 #include "append.h"
 #include "base/check.h"
+#include "extremes.h"
 #include "search.h"
 
 static bool needed_ordinal(const struct planner *p, const struct rel *t, int ordinal)
@@ -280,6 +281,15 @@ struct status *physical_lock(struct planner *p, const struct pnode *outer, struc
 }
 
 /* ---- limits ---- */
+
+struct pnode *physical_first_row(struct planner *p, struct rel *table, struct scan *s)
+{
+    template_init(p, table, s);
+    bind_keys(p, s, 0, NULL);
+    struct pnode *n = pnode_new(p, P_LIMIT, scan_node(p, s, scan_columns(p, table, s, 0, NULL)));
+    n->limit = s->limit = expr_const(p->a, TYPE_INT8, datum_int(1));
+    return n;
+}
 
 /* The scan below plain projections, when nothing between drops or adds rows. */
 static struct pnode *scan_below(struct pnode *n)
