@@ -9,7 +9,7 @@ import psycopg2
 
 from neighbour import Neighbour
 from server import Server, expect, run_cases
-from test_survival import MEMORY, run, sqlstate
+from test_survival import MEMORY, NO_FILES, run, sqlstate
 
 
 def beside(prepare, work, values=None):
@@ -69,7 +69,10 @@ def main():
             ("SELECT length(repeat('x', 100000000))", "53200"),
             ("SELECT count(*) FROM generate_series(1, 900000) x JOIN generate_series(1, 900000) y ON x = y", "53200"),
             ("BEGIN; DECLARE h CURSOR WITH HOLD FOR SELECT i, repeat('x', 100) FROM generate_series(1, 900000) i; COMMIT", "53200"),
-            ("ROLLBACK", "00000"), ("SELECT 1", "00000")), MEMORY),
+            ("ROLLBACK", "00000"), ("SELECT 1", "00000")), NO_FILES),
+        "temporary files": beside((), statements(
+            ("SELECT i FROM generate_series(1, 400000) i ORDER BY -i, i::text OFFSET 399999", "00000"),
+            ("SELECT count(*) FROM generate_series(1, 400000) x JOIN generate_series(1, 400000) y ON x = y", "00000")), MEMORY),
         "changes of many rows": beside(ROWS, statements(
             ("INSERT INTO t SELECT i, i, 'y' FROM generate_series(1, 25000) i ON CONFLICT DO NOTHING", "00000"),
             ("UPDATE t SET a = a + 1", "00000"), ("DELETE FROM t", "00000"))),

@@ -17,6 +17,7 @@ from server import Server, await_that, expect, run_cases
 from wire import Lost, Wire, fields
 
 MEMORY = {"node.memory_mb": 420, "sql.session_memory_mb": 48, "storage.cache_mb": 8, "storage.write_buffer_mb": 4}
+NO_FILES = {**MEMORY, "sql.session_temp_mb": 0}
 
 
 def run(conn, sql):
@@ -42,7 +43,7 @@ def statements_beyond_the_memory():
         run(conn, "INSERT INTO t SELECT i, i, repeat('x', 30) FROM generate_series(1, 60000) i")
         run(conn, "CREATE TABLE c (id int PRIMARY KEY, a int, b text)")
         large = {
-            "sort": "SELECT i FROM generate_series(1, 900000) i ORDER BY -i, i::text",
+            "window": "SELECT i, count(*) OVER () FROM generate_series(1, 2000000) i",
             "update": "UPDATE t SET a = a + 1",
             "insert select": "INSERT INTO c SELECT t.id + 100000 * i, t.a, t.b FROM t, generate_series(1, 9) i",
             "on conflict": "INSERT INTO t SELECT i, i, 'y' FROM generate_series(1, 500000) i ON CONFLICT DO NOTHING",
@@ -57,7 +58,7 @@ def statements_beyond_the_memory():
 
 def many_sort_at_once():
     """Together they pass the node's memory: some are refused, small statements go on, and the memory comes back."""
-    with Server(values=MEMORY).start() as s:
+    with Server(values=NO_FILES).start() as s:
         other, states = s.connect(), []
 
         def sort():
