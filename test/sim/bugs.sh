@@ -11,6 +11,8 @@
 set -u
 sim=$1
 failed=0
+TMPDIR=$(mktemp -d) && export TMPDIR # failed runs leave their backups there
+trap 'rm -rf "$TMPDIR"' EXIT
 
 expect() { # limit, then options
     limit=$1
@@ -39,6 +41,9 @@ expect 200 --workload txn --bug CLOSE_NO_WAIT
 expect 300 --workload count --bug READ_AFTER_LEASE
 expect 100 --workload count --bug TXN_MOVED_UNSEEN
 expect 100 --workload schema --bug SCHEMA_NO_USERS
+for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY; do
+    expect 100 --workload backup --bug BACKUP_$bug
+done
 # Not bugs: the strictly checked clients at a weaker level, to show that the checkers see the difference.
 for workload in txn list skew; do
     expect 20 --workload $workload --isolation rc
