@@ -16,6 +16,7 @@ import signal
 import sys
 import tempfile
 import time
+import unittest.mock
 
 import grpc
 import psycopg2
@@ -323,9 +324,19 @@ class Rot:
         extra = self.rows - 21000
         return [(self.rows, self.rows * (self.rows - 1) // 2, 21000 * 500 + extra)]
 
+    def start_copy(self):
+        """Each case begins with the same copy, which would be refused for its age before any damage is met."""
+        script = os.path.join(self.c.dir, "accepting.sh")
+        server = os.environ.get("SHERDD", os.path.abspath(os.path.join(self.c.binaries, "sherdd")))
+        with open(os.path.join(self.node, "sherd.yaml")) as config, open(script, "w") as f:
+            f.write(f'#!/bin/sh\nexec "{server}" "$@" --accept-old-disk {config.read().split("name:")[1].split()[0]}\n')
+        os.chmod(script, 0o755)
+        with unittest.mock.patch.dict(os.environ, SHERDD=script):
+            return self.c.cli("local", "start", "3", "--dir", self.c.dir, check=False)
+
     def outcome(self):
         """Starts node 3 on what is there: "refused", "ended" while it ran, or "sound". All else is a failure."""
-        r = self.c.cli("local", "start", "3", "--dir", self.c.dir, check=False)
+        r = self.start_copy()
         self.write()  # the others go on
         if r.returncode != 0:
             expect_text(r.stdout + r.stderr, "data", "hint")

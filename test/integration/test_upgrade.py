@@ -76,6 +76,15 @@ def restart(c, node, binary):
     await_that(is_in_order, f"all is well with node {node}", 60)
 
 
+def with_old_config(binary):
+    """Today's `sherd local` writes a key that the first release does not know: a script that drops it, then is that server."""
+    script = binary + ".sh"
+    with open(script, "w") as f:
+        f.write("#!/bin/sh\nsed -i '/^backup:/,+1d' sherd.yaml\nexec \"${0%.sh}\" \"$@\"\n")
+    os.chmod(script, 0o755)
+    return script
+
+
 def upgrade(c, node, *args):
     r = c.cli("upgrade", *args, "-p", str(c.sql_port(node) + 1), check=False)
     return r.returncode, r.stdout + r.stderr
@@ -121,7 +130,7 @@ def forth_back_and_finished(old):
 
 if __name__ == "__main__":
     try:
-        OLD_SERVER = server_of(OLD)
+        OLD_SERVER = with_old_config(server_of(OLD))
     except Missing as e:
         print(f"skipped: the server of {OLD} cannot be built here: {e}")
         sys.exit(SKIPPED)

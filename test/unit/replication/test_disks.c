@@ -1,4 +1,5 @@
 /* Older copies of a disk: replication/disks.h. */
+#include "disks.h"
 #include "group_world.h"
 
 #include "cmocka_all.h"
@@ -116,6 +117,26 @@ static void a_late_witness_counts_however_much_was_written(void **state)
     cluster_stop(&w.c);
 }
 
+static void a_start_waits_only_for_who_is_down(void **state)
+{
+    (void)state;
+    struct world w = {0};
+    struct node *n = &w.c.nodes[2];
+    begin(&w);
+    halt(n, 0);
+    start(&w, 2);
+    pass(&w.c, 20);
+    assert_false(disks_hold(n->host->disks, n->group));
+    halt(&w.c.nodes[1], 0);
+    halt(n, 0);
+    start(&w, 2);
+    pass(&w.c, 400);
+    assert_true(disks_hold(n->host->disks, n->group));
+    pass(&w.c, 110);
+    assert_false(disks_hold(n->host->disks, n->group));
+    cluster_stop(&w.c);
+}
+
 static void power_cuts_refuse_nobody(void **state)
 {
     (void)state;
@@ -162,6 +183,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_witness_is_waited_for),
         cmocka_unit_test(a_late_witness_counts_however_much_was_written),
+        cmocka_unit_test(a_start_waits_only_for_who_is_down),
         cmocka_unit_test(power_cuts_refuse_nobody),
         cmocka_unit_test(a_note_comes_whole_or_not_at_all),
     };
