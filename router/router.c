@@ -74,6 +74,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->node_id = o->node_id;
     r->incarnation = o->incarnation;
     r->catalog = catalog_cache_create(o->meta);
+    r->started_us = loop_wall_us(r->loop);
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
     cond_init(&r->background_done);

@@ -35,6 +35,7 @@ struct router {
     uint64_t rights_until_ns; /* the catalog's privileges are good until then (identity.c) */
     uint64_t node_id;
     uint64_t incarnation;
+    int64_t started_us; /* by the wall clock */
     uint64_t txn_counter;
     uint64_t object_ids, object_ids_end; /* taken from the metadata group, not given yet */
     uint32_t session_counter;

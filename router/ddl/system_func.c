@@ -721,6 +721,7 @@ static const struct {
     {"pg_partition_ancestors", fn_partition},
     {"pg_partition_root", fn_partition},
     {"pg_partition_tree", fn_partition},
+    {"pg_postmaster_start_time", call_start_time},
     {"pg_relation_filenode", fn_relation_filenode},
     {"pg_relation_filepath", fn_null},
     {"pg_relation_is_publishable", fn_false},

@@ -59,6 +59,12 @@ struct status *call_address(struct call *q)
     return NULL;
 }
 
+struct status *call_start_time(struct call *q)
+{
+    *q->out = datum_int(q->x->env.router->started_us - UNIX_SECONDS_2000 * 1000000LL);
+    return NULL;
+}
+
 /* ---- pg_stat_activity ---- */
 
 static void put_doings(struct row_maker *m, const Sherd__V1__SessionView *s, const char *lock)
