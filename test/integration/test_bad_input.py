@@ -423,10 +423,12 @@ def large_statement(w):
 
 # ---- SQL ----
 
-def sql_error(w, sql, *states, args=None):
+def sql_error(w, sql, *states, args=None, timeout_ms=None):
     """An error with one of the SQLSTATEs; the session goes on."""
     def run():
         conn = w.c.connect(1)
+        if timeout_ms is not None:
+            query(conn, f"SET statement_timeout = {timeout_ms}")
         try:
             calm(conn, sql() if callable(sql) else sql, args)
             raise Failed("no error")
@@ -548,9 +550,8 @@ def sql_cases(w):
         ("sql: a result of 10 GB", sql_error(w, "SELECT repeat('x', 2000000000) || repeat('y', 2000000000)",
                                              "54000", "53200", "22001")),
         ("sql: a pad of 2 GB", sql_error(w, "SELECT lpad('x', 2147483647, 'ab')", "54000", "53200", "22001")),
-        ("sql: a series without end", sql_error(w, "SET statement_timeout = 3000; "
-                                                "SELECT count(*) FROM (SELECT generate_series(1, 9223372036854775807) "
-                                                "ORDER BY 1) q", "53200", "54000", "57014")),
+        ("sql: a series without end", sql_error(w, "SELECT count(*) FROM (SELECT generate_series(1, 9223372036854775807) "
+                                                "ORDER BY 1) q", "57014", timeout_ms=3000)),
         ("sql: numbers at their ends", sql_error(w, "SELECT (-9223372036854775808)::bigint / (-1)::bigint", "22003")),
         ("sql: numeric without end", sql_error(w, "SELECT 10::numeric ^ 1000000", "22003", "54000")),
         ("sql: a factor of 131,073 digits", sql_error(w, lambda: "SELECT " + "9" * 131073 + "::numeric", "22003")),
