@@ -16,6 +16,7 @@ struct status *savepoint_take(struct session *s, const char *name)
     s->savepoints[s->savepoint_count].undo_count = s->undo_count;
     s->savepoints[s->savepoint_count].portals = s->portal_serial;
     s->savepoints[s->savepoint_count].advisory = s->advisory.undo_count;
+    s->savepoints[s->savepoint_count].was_read_only = settings_modes(s).read_only;
     s->savepoints[s->savepoint_count].notify = s->notify.now;
     s->savepoints[s->savepoint_count].deferred = deferred_mark(&s->deferred);
     s->savepoints[s->savepoint_count].schema_mark = s->schema != NULL ? schema_mark(s->schema) : 0;
@@ -49,6 +50,7 @@ struct status *savepoint_return(struct fiber *f, struct session *s, int at)
     advisory_undo_to(f, s, s->savepoints[at].advisory);
     notify_undo_to(s, s->savepoints[at].notify);
     savepoints_drop(s, at + 1);
+    s->modes.read_only = s->savepoints[at].was_read_only;
     return NULL;
 }
 
@@ -56,5 +58,6 @@ void savepoints_drop(struct session *s, int keep)
 {
     while (s->savepoint_count > keep) {
         mem_free(s->savepoints[--s->savepoint_count].name);
+        s->modes.read_only = s->savepoints[s->savepoint_count].was_read_only;
     }
 }

@@ -218,6 +218,7 @@ struct session_savepoint {
     int schema_mark;  /* schema changes that were made before it */
     uint64_t portals; /* serial of the newest portal before it */
     int advisory;     /* locks of the transaction that came before it */
+    bool was_read_only;
     struct notify_marks notify;
     struct deferred_mark deferred;
 };
