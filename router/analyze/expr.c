@@ -517,6 +517,9 @@ static struct status *node_in(struct analyzer *z, struct scope *sc, const PgQuer
     const struct func_def *f;
     TRY(at(z, resolve_op(z, slice_str("="), common, common, &f, &lt, &rt, &result), a->location));
     for (size_t i = 0; i <= n; i++) {
+        if (args[i]->type == TYPE_UNKNOWN && lt == TYPE_OID) { /* regclass reads names, oid not */
+            TRY(coerce(z, args[i], common, -1, CAST_IMPLICIT, &args[i]));
+        }
         TRY(coerce(z, args[i], lt, -1, CAST_IMPLICIT, &args[i]));
         if (i % EXPRS_A_TURN == EXPRS_A_TURN - 1) {
             TRY(turn_share(z->f));

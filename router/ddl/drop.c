@@ -502,14 +502,16 @@ static struct status *drop_schemas(struct ddl *d, const PgQuery__DropStmt *s)
 
 struct schemas_of {
     uint32_t database;
-    const Sherd__V1__SchemaDesc *found[256];
-    int count;
+    struct arena *a;
+    const Sherd__V1__SchemaDesc **found;
+    size_t count;
 };
 
 static bool note_schema(void *ctx, const Sherd__V1__SchemaDesc *s)
 {
     struct schemas_of *x = ctx;
-    if (s->database_id == x->database && x->count < 256) {
+    if (s->database_id == x->database) {
+        x->found = arena_grow(x->a, x->found, x->count * sizeof(s), (x->count + 1) * sizeof(s));
         x->found[x->count++] = s;
     }
     return true;
@@ -533,9 +535,9 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
         return status_sql(INVALID, "42809", "cannot drop a template database");
     }
     TRY(s->n_options > 0 ? database_end_sessions(d, db->id) : NULL); /* FORCE is the only one */
-    struct schemas_of all = {.database = db->id};
+    struct schemas_of all = {.database = db->id, .a = d->a};
     catalog_each_schema(d->catalog, note_schema, &all);
-    for (int i = 0; i < all.count; i++) {
+    for (size_t i = 0; i < all.count; i++) {
         TRY(drop_schema_contents(d, all.found[i], true));
     }
     TRY(extensions_drop_with(d, db->id, NULL, true));

@@ -427,6 +427,14 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
+/* Each statement has its own time, also when several come in one string. */
+static void start_clock(struct session *s)
+{
+    uint64_t ms = settings_values(s)->statement_timeout_ms;
+    s->statement_deadline = ms > 0 ? loop_clock_ns(s->router->loop) + ms_to_ns(ms) : 0;
+    execute_txn_begins(s);
+}
+
 void execute_enter(struct fiber *f, struct session *s, struct sink *sink)
 {
     FAILPOINT_ASSERT(FP_SESSION_STATEMENT);
@@ -439,10 +447,8 @@ void execute_enter(struct fiber *f, struct session *s, struct sink *sink)
     }
     session_tell_now(s);
     fiber_cancel_clear(f);
-    uint64_t ms = settings_values(s)->statement_timeout_ms;
-    s->statement_deadline = ms > 0 ? loop_clock_ns(s->router->loop) + ms_to_ns(ms) : 0;
     s->outer_deadline = fiber_deadline(f);
-    execute_txn_begins(s);
+    start_clock(s);
 }
 
 void execute_shows(struct session *s, const void *sql, size_t len)
@@ -517,6 +523,9 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
     st = n == 0 ? sink->empty(f, sink) : NULL;
     for (int i = 0; i < n && st == NULL; i++) {
         struct slice text = n == 1 ? sql : parsed_text(p, i);
+        if (i > 0) {
+            start_clock(s);
+        }
         session_statement_comes(s, n == 1 ? MOVE_ONE : MOVE_QUERY);
         st = execute_statement(f, s, text, p, i, NULL, sink);
     }

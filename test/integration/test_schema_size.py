@@ -34,6 +34,19 @@ def truncate_large(conn):
     run(conn, "INSERT INTO p VALUES (5, 5); INSERT INTO c VALUES (5)")
 
 
+def many_schemas():
+    with Server().start() as s:
+        conn = s.connect()
+        run(conn, "CREATE ROLE tenant")
+        run(conn, "CREATE DATABASE tenants")
+        inner = s.connect("tenants")
+        run(inner, "".join(f"CREATE SCHEMA s{i} AUTHORIZATION tenant;" for i in range(270)))
+        inner.close()
+        expect(sqlstate(conn, "DROP ROLE tenant") == "2BP01", "its schemas do not hold the role")
+        run(conn, "DROP DATABASE tenants")
+        expect(sqlstate(conn, "DROP ROLE tenant") == "00000", "schemas have outlived their database")
+
+
 def disk_comes_back():
     def state_mb():
         try:
@@ -55,7 +68,7 @@ def disk_comes_back():
 def main():
     with Server(values={"sql.transaction_locks": 2000}).start() as s:
         return run_cases([(fn.__name__, lambda fn=fn: fn(s.connect())) for fn in (many_tables, truncate_large)] +
-                         [("a dropped table gives its disk back", disk_comes_back)])
+                         [("many schemas", many_schemas), ("a dropped table gives its disk back", disk_comes_back)])
 
 
 if __name__ == "__main__":

@@ -40,3 +40,5 @@ select generate_series(1, 3) + 1 as x order by x desc;
 select generate_series(1, 3) as x, 'a' as y union all select 5, 'b';
 select (select generate_series(x, 10) limit 1) from generate_series(1, 3) x;
 select x, generate_series(1, x) from generate_series(1, 3) x order by 1, 2;
+SELECT relname FROM pg_class WHERE oid::regclass IN ('pg_class', 'pg_type')
+SET LOCAL statement_timeout = 50; SELECT pg_sleep(30)
