@@ -31,6 +31,7 @@ struct command {
 struct left { /* on the node */
     size_t replicas;
     int leads;
+    int hindered; /* other nodes that are down or low on space */
     bool is_member, has_transactions, is_draining, is_gone;
 };
 
@@ -57,6 +58,8 @@ static struct left what_is_left(const Sherd__V1__MetaStatusReply *r, uint64_t id
             l.has_transactions = n->busy;
             l.is_draining = n->draining;
             l.is_gone = n->node->state == SHERD__V1__NODE_STATE__NODE_GONE;
+        } else if (n->node != NULL && n->node->state != SHERD__V1__NODE_STATE__NODE_GONE) {
+            l.hindered += !n->alive || n->low_on_space;
         }
     }
     return l;
@@ -92,7 +95,9 @@ static void print_progress(const struct command *c, const struct left *l)
         printf(", %zu replica%s%s", l->replicas, l->replicas == 1 ? "" : "s",
                l->is_member ? ", its seat in the metadata group" : "");
     }
-    printf(" left\n");
+    printf(" left%s\n", l->hindered > 0
+                            ? "; it may wait for nodes that are down or low on space (sherd status)"
+                            : "");
     (void)fflush(stdout);
 }
 
@@ -120,8 +125,8 @@ static struct status *await(struct command *c)
         if (!now.is_draining) {
             return status_new(CANCELLED, "node %" PRIu64 " is in service again", id);
         }
-        if (now.leads != was.leads || now.replicas != was.replicas ||
-            now.is_member != was.is_member) {
+        if (now.hindered != was.hindered || now.leads != was.leads ||
+            now.replicas != was.replicas || now.is_member != was.is_member) {
             print_progress(c, &now);
             moved = time(NULL);
             was = now;
