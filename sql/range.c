@@ -1,6 +1,7 @@
 /* Ranges and multiranges as values: bytes, order, text and binary forms. See range.h. */
 #include "range.h"
 
+#include "datetime_internal.h"
 #include "type_ops.h"
 #include "value.h"
 
@@ -251,7 +252,9 @@ uint64_t range_hash(const struct datum *d)
 
 static struct status *step_up(type_oid subtype, struct datum *v)
 {
-    int64_t top = subtype == TYPE_INT8 ? INT64_MAX : INT32_MAX;
+    int64_t top = subtype == TYPE_INT8   ? INT64_MAX
+                  : subtype == TYPE_DATE ? DATE_END - 1
+                                         : INT32_MAX;
     if (v->i == top) {
         return subtype == TYPE_DATE ? status_sql(INVALID, "22008", "date out of range")
                                     : status_sql(INVALID, "22003", "%s out of range",

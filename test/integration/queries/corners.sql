@@ -58,3 +58,5 @@ SELECT 'b' ~ 'b{1'
 SELECT 'b' ~ 'b{1,2}', '{x' ~ '{x', '((' ~ '\({2}', '{1' ~ '\{1'
 SELECT money(sqrt(2))
 SELECT uuid(1)
+SELECT daterange(NULL, '5874897-12-31', '[]')
+SELECT daterange(NULL, '5874897-12-30', '[]'), daterange(NULL, 'infinity', '[]')
