@@ -20,6 +20,7 @@
       ansible.builtin.import_role:
         name: sherd
         tasks_from: restart
+      tags: [restart]
 
 - name: See that the cluster works
   hosts: sherd
@@ -30,3 +31,4 @@
       ansible.builtin.import_role:
         name: sherd
         tasks_from: verify
+      tags: [verify]

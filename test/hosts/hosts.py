@@ -168,6 +168,7 @@ class Host:
             p = subprocess.Popen(
                 ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--boot", f"--directory={self.root}",
                  f"--machine={self.namespace}", f"--network-namespace-path=/run/netns/{self.namespace}",
+                 f"--bind={self.hosts.shared}:/mnt/shared",
                  "--capability=CAP_NET_ADMIN", "--resolv-conf=off", "--timezone=off", "--link-journal=no", "--console=pipe"],
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console, preexec_fn=enter, start_new_session=True,
                 env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
@@ -264,6 +265,7 @@ class Hosts:
         self.dir = os.path.abspath(directory)
         self.base = os.path.join(self.dir, "base")
         self.key = os.path.join(self.dir, "key")
+        self.shared = os.path.join(self.dir, "shared")  # /mnt/shared of all hosts
         self.children = {}
         self.hosts = {}
         self.bridge = self.net = None
@@ -291,7 +293,8 @@ class Hosts:
     def up(self, count):
         if self.bridge is not None:
             raise RuntimeError(f"hosts of {self.dir} are up already (or were not taken down): hosts.py down")
-        os.makedirs(self.dir, exist_ok=True)
+        shutil.rmtree(self.shared, ignore_errors=True)
+        os.makedirs(self.shared)
         if not os.path.exists(self.key):
             run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key)
         if not os.path.exists(self.base):

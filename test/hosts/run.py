@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A cluster's life on real hosts: run.py [--dir DIR] [--keep]
+"""A cluster's life on real hosts: run.py [--dir DIR] [--keep] [--care] [--step NAME]...
 
 Makes hosts (hosts.py), provisions them with the playbooks of ansible/, and goes through what an operator does and what
 happens to machines, with clients at every node that insert rows all the while: first deployment, login over the network,
@@ -7,12 +7,17 @@ firewall, a second deployment that changes nothing, a server killed, a changed c
 through node by node, a fourth node, a power cut, a partition, wiping. What was acknowledged must be there once at the
 end, and nothing else than what was tried.
 
+--care is another life: a cluster with certificates, --check, drain, Debian packages (scripts/package.sh), backup and
+restore, a dead host replaced. --step runs single steps on hosts that were kept.
+
 Needs root, scripts/install-packages.sh --hosts and scripts/build.sh. Prints one line a step with its seconds, then the
-verdict; exit code 0: all as it must be. Playbooks' output is in DIR/log. --keep leaves the hosts up.
+verdict; exit code 0: all as it must be. Playbooks' output is in DIR/log. --keep leaves the hosts up
+after a failure.
 """
 import argparse
 import collections
 import contextlib
+import glob
 import importlib.util
 import json
 import os
@@ -159,7 +164,10 @@ class Life:
         self.hosts = Hosts(directory)
         self.log = os.path.join(self.hosts.dir, "log")
         self.variables = {"sherd_password": PASSWORD}
-        self.joining = set()
+        if self.hosts.hosts:  # kept by an earlier run
+            with open(os.path.join(self.hosts.dir, "inventory.json")) as f:
+                self.variables = json.load(f)["sherd"]["vars"]
+        self.joining = set(self.hosts.hosts) - {1, 2, 3}
         self.writers = []
         self.problems = load_problems()
         self.founders = 3
@@ -173,13 +181,16 @@ class Life:
 
     # -- ansible --
 
+    def inventory(self):
+        return self.hosts.inventory(self.joining, self.variables)
+
     def playbook(self, name, *arguments, code=0):
         """Its output; the numbers of its recap are in self.recap."""
         path = os.path.join(self.hosts.dir, "inventory.json")
         with open(path, "w") as f:
-            json.dump(self.hosts.inventory(self.joining, self.variables), f, indent=1)
-        r = subprocess.run(["ansible-playbook", "-i", path, os.path.join(ANSIBLE, name), *arguments], cwd=ANSIBLE,
-                           env={**os.environ, "ANSIBLE_CONFIG": os.path.join(ANSIBLE, "ansible.cfg"), "ANSIBLE_NOCOLOR": "1"},
+            json.dump(self.inventory(), f, indent=1)
+        r = subprocess.run([os.path.join(ROOT, "scripts/deploy.sh"), name, "-i", path, *arguments],
+                           env={**os.environ, "ANSIBLE_NOCOLOR": "1"},
                            capture_output=True, text=True, errors="replace", stdin=subprocess.DEVNULL)
         os.makedirs(self.log, exist_ok=True)
         with open(os.path.join(self.log, f"{len(os.listdir(self.log)) + 1:02}-{name}.log"), "w") as f:
@@ -193,7 +204,8 @@ class Life:
 
     def sherd(self, *arguments, address=None, check=True):
         return run(os.path.join(ROOT, "build/release/bin/sherd"), *arguments, "-h", address or self.address(1), check=check,
-                   env={**os.environ, "SHERD_PASSWORD": PASSWORD}, timeout=60)
+                   env={**os.environ, "SHERD_PASSWORD": PASSWORD, "SHERD_CERTS": self.variables.get("sherd_certs", "")},
+                   timeout=60)
 
     def status(self):
         """By the first node that answers; None when nobody does."""
@@ -493,18 +505,105 @@ class Life:
         ]
 
 
+class Care(Life):
+    """What an operator does to a cluster with certificates."""
+
+    UID = 743
+    PLACE = "place=file:///mnt/shared/once"
+    removed = ()
+
+    def inventory(self):
+        inventory = super().inventory()
+        inventory["sherd_removed"] = {"hosts": {name: inventory["sherd"]["hosts"].pop(name) for name in self.removed}}
+        return inventory
+
+    def expect_rows(self, number, table):
+        expect(query(self.address(number), f"SELECT count(*), sum(id) FROM {table}") == [(1000, 500500)], f"rows of {table}")
+
+    def deploy_secured(self):
+        certs = os.path.join(self.hosts.dir, "certs")
+        shutil.rmtree(certs, ignore_errors=True)
+        for what in (["create-ca"], ["create-client", "sherd"]):
+            run(os.path.join(ROOT, "build/release/bin/sherd"), "cert", *what, "--dir", certs)
+        self.variables.update(sherd_certs=certs, sherd_uid=self.UID)
+        self.deploy()
+        connect(self.address(2), sslmode="verify-full", sslrootcert=f"{certs}/ca.crt").close()
+        with contextlib.suppress(psycopg2.OperationalError):
+            connect(self.address(2), sslmode="disable")
+            raise Failed("a client without TLS was let in")
+        self.sherd("sql", "-c", "CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept SELECT generate_series(1, 1000)")
+
+    def check_mode(self):
+        self.playbook("deploy.yaml", "--check", "--diff", "-e", '{"sherd_logger": {"level": "warn"}}')
+        expect(set(self.recap.values()) == {1}, f"more or less than logger.yaml would change: {self.recap}")
+        expect("warn" not in self.hosts[1].ssh("sudo cat /etc/sherd/logger.yaml"), "it was put in place")
+
+    def drain(self):
+        self.playbook("drain.yaml", "-e", "node=h1 duration=1h")
+        expect(self.states()[1] == "paused", str(self.states()))
+        self.playbook("drain.yaml", "-e", "node=h1 undo=true")
+        self.await_whole()
+
+    def refusals(self):
+        self.playbook("remove-node.yaml", "-e", "node=h3", code=1)
+        expect(self.states()[3] == "up", "one of three nodes was removed")
+        self.playbook("finish-upgrade.yaml")
+        expect(self.recap == {"h1": 0}, f"changed: {self.recap}")
+        expect("No upgrade is under way" in self.playbook("rollback.yaml", code=1), "refused for another reason")
+
+    def packages(self):
+        """From copied binaries to packages; the same restart brings the settings for backups."""
+        newest = max(glob.glob(f"{ROOT}/build/release/packages/sherd-server_*.deb"), key=os.path.getmtime)
+        os.chown(self.hosts.shared, self.UID, -1)
+        self.variables.update(sherd_version=os.path.basename(newest).split("_")[1], sherd_backup_keys=["ab" * 32, "cd" * 32],
+                              sherd_settings={"backup": {"directories": ["/mnt/shared"]}})
+        self.playbook("deploy.yaml", "--skip-tags", "firewall,certificates")
+        for h in self.hosts.hosts.values():
+            found = h.ssh("sudo readlink /proc/$(systemctl show sherd -p MainPID --value)/exe; command -v sherd")
+            expect(found.split() == ["/usr/bin/sherdd", "/usr/bin/sherd"], found)
+
+    def backup(self):
+        self.playbook("backup.yaml", "-e", self.PLACE)
+        self.playbook("restore.yaml", "-e", self.PLACE, "-e", "table=kept new_name=again")
+        self.expect_rows(2, "again")
+
+    def replace(self):
+        """The first host, through which others would join, has died."""
+        self.away = 1
+        self.hosts[1].off()
+        self.joining = self.joining or {self.hosts.add().number}
+        self.playbook("replace-node.yaml", "-e", "node=h1 by=h4")
+        expect(self.states() == {1: "gone", 2: "up", 3: "up", 4: "up"}, str(self.states()))
+        self.expect_rows(4, "kept")
+
+    def deploy_without(self):
+        self.removed = ["h1"]
+        self.playbook("deploy.yaml")
+        expect(self.address(1) not in self.hosts[2].ssh("sudo nft list table inet sherd"), "the removed host is let in")
+
+    def steps(self):
+        return [
+            ("three hosts boot", self.make_hosts), ("deploy with certificates", self.deploy_secured),
+            ("check mode", self.check_mode), ("drain", self.drain), ("refusals", self.refusals), ("packages", self.packages),
+            ("backup and restore", self.backup), ("a dead host is replaced", self.replace),
+            ("deploy without it", self.deploy_without),
+        ]
+
+
 def main():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("--dir", default=os.environ.get("SHERD_HOSTS_DIR", "build/hosts"))
     p.add_argument("--keep", action="store_true")
+    p.add_argument("--care", action="store_true")
+    p.add_argument("--step", action="append")
     a = p.parse_args()
     if os.getuid() != 0:
         sys.exit("run.py: needs root")
-    life = Life(a.dir)
+    life = (Care if a.care else Life)(a.dir)
     shutil.rmtree(life.log, ignore_errors=True)
     begin = time.monotonic()
     failed = None
-    steps = life.steps()
+    steps = [(name, dict(life.steps())[name]) for name in a.step] if a.step else life.steps()
     for name, step in steps:
         at = time.monotonic()
         try:
@@ -516,7 +615,7 @@ def main():
             break
     for w in life.writers:
         w.is_ending.set()
-    if failed is None or not a.keep:
+    if not a.step and (failed is None or not a.keep):
         at = time.monotonic()
         life.down()
         print(f"ok      down ({time.monotonic() - at:.1f} s)", flush=True)

@@ -5,6 +5,7 @@ sherdd takes, a unit that systemd takes and rules that nft takes; the list of pa
 
 Skipped (77) where ansible is not installed.
 """
+import base64
 import copy
 import glob
 import importlib.util
@@ -24,18 +25,19 @@ from server import SHERDD, expect, expect_text, run_cases  # noqa: E402
 ANSIBLE = os.path.join(ROOT, "ansible")
 ROLE = os.path.join(ANSIBLE, "roles/sherd")
 
-# Renders what the role would write, into a folder here: the role lends its variables, its tasks are left out.
+# Prints what the role would write. It lends its variables and runs no task; no module is started, for those are slow.
 RENDER = """
 - hosts: all
   connection: local
   gather_facts: false
-  roles: [{{role: sherd, when: false}}]
   tasks:
-    - ansible.builtin.template:
-        src: {role}/templates/{{{{ item }}}}.j2
-        dest: {out}/{{{{ inventory_hostname }}}}/{{{{ item }}}}
-        mode: "0640"
-      loop: "{{{{ renders | default(['sherd.yaml', 'logger.yaml']) }}}}"
+    - ansible.builtin.import_role: {name: sherd, tasks_from: serving}
+      tags: [never]
+    - ansible.builtin.debug:
+        msg: >-
+          rendered {{ inventory_hostname }}/{{ item }}
+          {{ lookup('template', templates ~ item ~ '.j2', convert_data=false) | b64encode }}
+      loop: "{{ renders | default(['sherd.yaml', 'logger.yaml']) }}"
 """
 
 
@@ -50,9 +52,16 @@ def ansible(*arguments, cwd=ANSIBLE):
 def playbooks_are_well_formed():
     books = sorted(set(glob.glob(f"{ANSIBLE}/*.yaml")) - set(glob.glob(f"{ANSIBLE}/inventory*.yaml")))
     expect(len(books) >= 6, str(books))
-    r = ansible("-i", f"{ANSIBLE}/inventory.example.yaml", "-e", "node=db1", "--syntax-check", *books)
+    r = ansible("-i", f"{ANSIBLE}/inventory.example.yaml", "-e", "node=db1 by=db2", "--syntax-check", *books)
     expect(r.returncode == 0, r.stdout + r.stderr)
     expect("warn" not in r.stderr.lower(), r.stderr)
+
+
+def every_variable_is_specified():
+    import yaml  # comes with ansible
+    with open(f"{ROLE}/defaults/main.yaml") as defaults, open(f"{ROLE}/meta/argument_specs.yaml") as specs:
+        differ = set(yaml.safe_load(defaults)) ^ set(yaml.safe_load(specs)["argument_specs"]["main"]["options"])
+    expect(differ == {"sherd_node", "sherd_password", "sherd_uid"}, f"these have no default or no type: {differ}")
 
 
 class Rendered:
@@ -80,9 +89,11 @@ class Rendered:
                 variables.update(sherd_config_dir=f"{self.dir}/{host}", sherd_bin_dir=os.path.abspath(BIN),
                                  sherd_data_dir=f"{self.dir}/data", sherd_log_dir=f"{self.dir}/log")
         self.write("inventory.json", json.dumps(inventory))
-        self.write("render.yaml", RENDER.format(role=ROLE, out=self.dir))
-        r = ansible("-i", f"{self.dir}/inventory.json", f"{self.dir}/render.yaml")
+        self.write("render.yaml", RENDER)
+        r = ansible("-i", f"{self.dir}/inventory.json", "-e", f"templates={ROLE}/templates/", f"{self.dir}/render.yaml")
         expect(r.returncode == 0, r.stdout + r.stderr)
+        for name, text in re.findall(r'"rendered (\S+) (\S+)"', r.stdout):
+            self.write(name, base64.b64decode(text).decode(), 0o640)
 
     def write(self, name, text, mode=0o644):
         with open(os.path.join(self.dir, name), "w") as f:
@@ -160,7 +171,7 @@ def the_rules_are_sound():
 
 def loaded_packages(folder):
     """The Debian packages of the libraries that the binaries name, without those of sanitizers."""
-    packages = set()
+    files = set()
     for name in ("sherdd", "sherd"):
         path = os.path.join(os.path.abspath(folder), name)
         needed = set(re.findall(r"\(NEEDED\).*\[(.*)\]", subprocess.run(["readelf", "-d", path], capture_output=True,
@@ -168,16 +179,9 @@ def loaded_packages(folder):
         ldd = subprocess.run(["ldd", path], capture_output=True, text=True, check=True).stdout
         for soname, file in re.findall(r"(\S+) => (\S+)", ldd):
             if soname in needed and not re.match(r"lib(asan|ubsan|tsan)\.", soname):
-                packages.add(package_of(file))
-    return packages
-
-
-def package_of(file):
-    for path in (file, os.path.realpath(file), re.sub("^/usr", "", os.path.realpath(file))):
-        r = subprocess.run(["dpkg-query", "-S", path], capture_output=True, text=True)
-        if r.returncode == 0:
-            return r.stdout.split(":")[0]
-    raise RuntimeError(f"no package has {file}")
+                files.add("*/" + "/".join(file.split("/")[-2:]))  # below /lib or /usr/lib
+    owners = subprocess.run(["dpkg-query", "-S", *files], capture_output=True, text=True, check=True).stdout
+    return {line.split(":")[0] for line in owners.splitlines()}
 
 
 def packages_are_those_of_the_libraries():
@@ -229,7 +233,8 @@ def main():
         return 77
     try:
         return run_cases([(f.__name__.replace("_", " "), f) for f in (
-            playbooks_are_well_formed, templates_are_rendered, configurations_are_taken, bad_settings_are_found,
+            playbooks_are_well_formed, every_variable_is_specified,
+            templates_are_rendered, configurations_are_taken, bad_settings_are_found,
             the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told)])
     finally:
         if RENDERED is not None:

@@ -2,6 +2,10 @@
 
 # sherd_node:     number of the node, from 1 up. Required; never given to another node.
 # sherd_password: password of the superuser sherd, or its SCRAM-SHA-256 verifier. Required.
+# sherd_uid:      id of the user sherd; the same on all hosts that share a folder of backups. Default: any free one.
+
+# What the playbooks log in with. Needed where sherd_password is a verifier and there are no certificates.
+sherd_login_password: "{{ sherd_password | default('') }}"
 
 sherd_group: sherd # the inventory group that is the cluster
 sherd_cluster: sherd # its name
@@ -31,8 +35,16 @@ sherd_logger: {level: info}
 
 # The folder that holds sherdd and sherd on the machine that runs ansible: what scripts/build.sh makes.
 sherd_build_dir: "{{ playbook_dir }}/../build/release/bin"
+# Instead: the Debian packages of this version, from that folder of the machine that runs ansible (what scripts/package.sh
+# makes), or, where it is empty, from the hosts' apt repositories.
+sherd_version: ""
+sherd_package_dir: "{{ playbook_dir }}/../build/release/packages"
 
-sherd_bin_dir: /usr/local/bin
+# The keys that encrypt backups, and the text of the credentials file for S3-compatible stores (docs/BACKUP.md).
+sherd_backup_keys: []
+sherd_backup_credentials: ""
+
+sherd_bin_dir: "{{ '/usr/bin' if sherd_version else '/usr/local/bin' }}"
 sherd_config_dir: /etc/sherd
 sherd_data_dir: /var/lib/sherd
 sherd_log_dir: /var/log/sherd

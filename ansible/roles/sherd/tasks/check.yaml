@@ -2,7 +2,7 @@
   ansible.builtin.assert:
     that:
       - sherd_node is defined and (sherd_node | int) > 0
-      - sherd_members | map('extract', hostvars, 'sherd_node') | map('int') | unique | length == sherd_members | length
+      - sherd_ever | map('extract', hostvars, 'sherd_node') | map('int') | unique | length == sherd_ever | length
       - sherd_founders | length > 0
     fail_msg: >-
       Each host of group "{{ sherd_group }}" needs a number of its own, sherd_node, from 1 up; at least one

@@ -10,6 +10,17 @@
 - name: Bring the certificates
   ansible.builtin.import_tasks: certificates.yaml
   when: sherd_certs | length > 0
+  tags: [certificates]
+
+- name: Write the keys and credentials of backups
+  ansible.builtin.copy:
+    content: "{{ item.value }}\n"
+    dest: "{{ sherd_config_dir }}/backup.{{ item.key }}"
+    owner: sherd
+    group: sherd
+    mode: "0400"
+  loop: "{{ sherd_backup_secrets }}"
+  no_log: true
 
 # The first release, to which an upgrade may go back, refuses the key "insecure".
 - name: Ask whether the release has TLS

@@ -22,6 +22,13 @@
 - name: Drop the firewall rules
   ansible.builtin.include_tasks: firewall_off.yaml
 
+- name: Remove the packages
+  ansible.builtin.apt:
+    name: [sherd-server, sherd-client]
+    state: absent
+    purge: true
+  when: sherd_version is truthy
+
 - name: Remove the files
   ansible.builtin.file:
     path: "{{ item }}"
@@ -33,6 +40,8 @@
     - "{{ sherd_data_dir }}"
     - "{{ sherd_bin_dir }}/sherdd"
     - "{{ sherd_bin_dir }}/sherd"
+    - /var/cache/sherd-server.deb
+    - /var/cache/sherd-client.deb
   notify: Read the units again
 
 - name: Remove the user

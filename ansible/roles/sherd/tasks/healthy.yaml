@@ -1,13 +1,7 @@
 # Waits until this node serves, all nodes of the inventory are up, and every shard has a leader and all its replicas,
 # none far behind.
-- name: Wait until the node serves
-  ansible.builtin.uri:
-    url: "http{{ 's' if sherd_certs else '' }}://{{ sherd_host }}:{{ sherd_http_port }}/health"
-    ca_path: "{{ sherd_node_certs ~ '/ca.crt' if sherd_certs else omit }}"
-  register: sherd_health
-  until: sherd_health.status == 200
-  retries: "{{ sherd_ready_timeout_s | int }}"
-  delay: 1
+- name: Wait for the node
+  ansible.builtin.import_tasks: serving.yaml
 
 - name: Wait until every shard has its replicas
   ansible.builtin.command:
@@ -16,6 +10,7 @@
     SHERD_CERTS: "{{ sherd_node_certs }}"
   register: sherd_status
   changed_when: false
+  check_mode: false
   until: sherd_status.rc == 0 and not sherd_status.stdout | sherd_problems(sherd_running, sherd_founders | length)
   retries: "{{ sherd_caught_up_timeout_s | int }}"
   delay: 1

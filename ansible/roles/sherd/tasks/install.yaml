@@ -1,22 +1,6 @@
-- name: Find the binaries that scripts/build.sh made
-  ansible.builtin.stat:
-    path: "{{ sherd_build_dir }}/sherdd"
-    get_checksum: false
-  delegate_to: localhost
-  become: false
-  run_once: true
-  register: sherd_built
-
-- name: Check that there are binaries
-  ansible.builtin.assert:
-    that: sherd_built.stat.exists
-    fail_msg: "There is no sherdd in {{ sherd_build_dir }}: run scripts/build.sh first, or set sherd_build_dir."
-    quiet: true
-  run_once: true
-
 - name: Install the libraries
   ansible.builtin.apt:
-    name: "{{ sherd_packages + (['nftables'] if sherd_firewall | bool else []) }}"
+    name: "{{ ([] if sherd_version else sherd_packages) + ['tzdata'] + (['nftables'] if sherd_firewall | bool else []) }}"
     state: present
     install_recommends: false
     update_cache: true
@@ -30,6 +14,7 @@
 - name: Make the user of the service
   ansible.builtin.user:
     name: sherd
+    uid: "{{ sherd_uid | default(omit) }}"
     group: sherd
     system: true
     home: "{{ sherd_data_dir }}"
@@ -50,11 +35,5 @@
   loop_control:
     label: "{{ item.path }}"
 
-- name: Copy the binaries
-  ansible.builtin.copy:
-    src: "{{ sherd_build_dir }}/{{ item }}"
-    dest: "{{ sherd_bin_dir }}/{{ item }}"
-    owner: root
-    group: root
-    mode: "0755"
-  loop: [sherdd, sherd]
+- name: Install the release
+  ansible.builtin.include_tasks: "{{ 'packages' if sherd_version else 'binaries' }}.yaml"

@@ -5,6 +5,7 @@
     argv: [/usr/bin/sha256sum, --check, --status, --strict, /run/sherd/started]
   register: sherd_same
   changed_when: false
+  check_mode: false
   failed_when: false
 
 - name: Restart the node

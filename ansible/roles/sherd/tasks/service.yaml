@@ -15,3 +15,11 @@
     name: sherd.service
     enabled: true
     state: started
+
+# Only now that the unit no longer names them. In PATH they would hide those of the packages.
+- name: Remove binaries that were copied before the packages came
+  ansible.builtin.file:
+    path: /usr/local/bin/{{ item }}
+    state: absent
+  loop: [sherdd, sherd]
+  when: sherd_version and sherd_bin_dir == '/usr/bin'

@@ -8,6 +8,7 @@
     SHERD_CERTS: "{{ sherd_node_certs }}"
   register: sherd_cluster_status
   changed_when: false
+  check_mode: false
   failed_when: false
 
 - name: Tell the services

@@ -16,12 +16,13 @@
       - SELECT 6 * 7
   environment:
     SHERD_CERTS: "{{ sherd_node_certs }}"
-    SHERD_PASSWORD: "{{ sherd_password }}"
+    SHERD_PASSWORD: "{{ sherd_login_password }}"
   register: sherd_answer
   changed_when: false
+  check_mode: false
   failed_when: sherd_answer.rc != 0 or sherd_answer.stdout != '42'
   no_log: true
-  when: "'router' in sherd_roles and not sherd_password is match('SCRAM-SHA-256')"
+  when: "'router' in sherd_roles and not sherd_login_password is match('SCRAM-SHA-256')"
 
 - name: Look at the port of PostgreSQL clients
   ansible.builtin.wait_for:

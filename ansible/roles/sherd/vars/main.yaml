@@ -26,7 +26,12 @@ sherd_packages:
 
 sherd_node_certs: "{{ sherd_config_dir ~ '/certs' if sherd_certs else '' }}"
 sherd_members: "{{ groups[sherd_group] }}"
+sherd_ever: "{{ sherd_members + groups[sherd_group ~ '_removed'] | default([]) }}"
 # The nodes that form the cluster at its first start.
-sherd_founders: "{{ sherd_members | reject('in', sherd_joiners) }}"
-sherd_joiners: "{{ sherd_members | map('extract', hostvars) | selectattr('sherd_joins', 'defined')
+sherd_founders: "{{ sherd_ever | reject('in', sherd_joiners) }}"
+sherd_joiners: "{{ sherd_ever | map('extract', hostvars) | selectattr('sherd_joins', 'defined')
   | selectattr('sherd_joins') | map(attribute='inventory_hostname') }}"
+
+sherd_backup_secrets: "{{ {'key_file': sherd_backup_keys | join('\n'), 'credentials_file': sherd_backup_credentials}
+  | dict2items | selectattr('value') }}"
+sherd_scope: "{{ (['--database', database] if database is defined else []) + (['--table', table] if table is defined else []) }}"

@@ -1,0 +1,55 @@
+# Checked before the tasks of the same name. The defaults are in defaults/main.yaml.
+argument_specs:
+  main:
+    short_description: A node of a sherd cluster
+    options:
+      sherd_node: {type: int, description: Number of the node}
+      sherd_password: {type: str, no_log: true, description: Password of the superuser or its verifier}
+      sherd_login_password: {type: str, no_log: true, description: What the playbooks log in with}
+      sherd_uid: {type: int, description: Id of the user sherd}
+      sherd_group: {type: str, description: Inventory group of the cluster}
+      sherd_cluster: {type: str, description: Name of the cluster}
+      sherd_host: {type: str, description: Address at which others reach the node}
+      sherd_listen: {type: str, description: Address to listen on}
+      sherd_locality: {type: str, description: Where the node stands}
+      sherd_roles: {type: list, choices: [metadata, shard, router], description: What the node does}
+      sherd_joins: {type: bool, description: It came after the cluster was formed}
+      sherd_sql_port: {type: int, description: Port for PostgreSQL clients}
+      sherd_grpc_port: {type: int, description: Port for gRPC}
+      sherd_raft_port: {type: int, description: Port for Raft}
+      sherd_http_port: {type: int, description: Port for health and metrics}
+      sherd_certs: {type: str, description: Local folder of the certificates}
+      sherd_cert_names: {type: list, description: More names in the node's certificate}
+      sherd_settings: {type: dict, description: Other keys of sherd.yaml}
+      sherd_logger: {type: dict, description: Content of logger.yaml}
+      sherd_build_dir: {type: str, description: Local folder of the binaries}
+      sherd_version: {type: str, description: Version of the Debian packages}
+      sherd_package_dir: {type: str, description: Local folder of the packages}
+      sherd_backup_keys: {type: list, no_log: true, description: Keys that encrypt backups}
+      sherd_backup_credentials: {type: str, no_log: true, description: Credentials for S3-compatible stores}
+      sherd_bin_dir: {type: str, description: Folder of the binaries}
+      sherd_config_dir: {type: str, description: Folder of the configuration}
+      sherd_data_dir: {type: str, description: Folder of the data}
+      sherd_log_dir: {type: str, description: Folder of the logs}
+      sherd_open_files: {type: raw, description: Limit of open files}
+      sherd_stop_timeout_s: {type: int, description: Time for a stop}
+      sherd_firewall: {type: bool, description: Whether the role closes the ports}
+      sherd_admin_networks: {type: list, description: Who reaches all ports}
+      sherd_sql_networks: {type: list, description: Who reaches the SQL port}
+      sherd_ready_timeout_s: {type: int, description: Time for a node to serve}
+      sherd_caught_up_timeout_s: {type: int, description: Time for replicas to catch up}
+  backup:
+    short_description: Take a backup
+    options:
+      place: &place {type: str, required: true, description: A URL or the name of an archive}
+      database: &database {type: str, description: Only this database}
+      table: &table {type: str, description: Only this table}
+      full: {type: bool, description: A full backup of the archive}
+  restore:
+    short_description: Restore a backup
+    options:
+      place: *place
+      database: *database
+      table: *table
+      new_name: {type: str, description: Another name for the database or table}
+      moment: {type: str, description: A time or a value of sherd_snapshot()}
