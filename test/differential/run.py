@@ -169,8 +169,13 @@ def main():
     begin, log = time.monotonic(), Log()
     seeds, step = range(options.seed, options.seed + rounds), min(LIFE, -(-rounds // options.jobs))
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
-        for job in [pool.submit(run_rounds, seeds[at:at + step], options.only) for at in range(0, rounds, step)]:
-            log.add(job.result())
+        parts = [seeds[at:at + step] for at in range(0, rounds, step)]
+        for part, job in [(part, pool.submit(run_rounds, part, options.only)) for part in parts]:
+            if job.exception() is None:
+                log.add(job.result())
+            else:  # the run fails, but still tells what the other servers found
+                print(f"\n-- --seed {part[0]} --statements {len(part) * ROUND}: {job.exception()!r}", flush=True)
+                log.kinds["servers that did not start or end well"] += 1
     print(f"\n{log.counts['statements']} statements, {log.counts['errors']} of them errors; {log.counts['different']} differ; {time.monotonic() - begin:.0f} s")
     for title, counter in (("refused", log.refused), ("known", log.known), ("different", log.kinds)):
         for text, count in counter.most_common(30):
