@@ -96,7 +96,9 @@ static bool split_table(void *ctx, const Sherd__V1__TableDesc *t)
     struct buf key = {0};
     if (t->n_indexes > 0 && below(3) != 0 &&
         !status_consume(index_prefix_key(t, t->indexes[t->n_indexes - 1], 1, &first, &key))) {
-        buf_put_u8(&key, 0x60);
+        if (t->indexes[t->n_indexes - 1]->exclude_method[0] != '\0') {
+            buf_put_u8(&key, 0x60); /* behind a whole key it would cut off that key's history */
+        }
         cluster_split_later(ctx, buf_slice(&key));
     }
     buf_deinit(&key);
