@@ -261,7 +261,8 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     e->location = location;
     TRY(collate_node(z, &e));
     *out = fold(z, e);
-    if (result == TYPE_BOOL && !type_has_order(rt)) { /* no key or hash may stand in for its = */
+    bool compares = result == TYPE_BOOL && op[strspn(op, "<=>")] == '\0';
+    if (compares && !type_has_order(rt)) { /* no key or hash may stand in for its = */
         *out = collate_as(z, *out, 0);
     }
     return NULL;
