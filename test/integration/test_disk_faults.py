@@ -451,7 +451,7 @@ def main():
         with Cluster() as c:
             worlds.append(Rot(c))
             code |= run_cases(cases)
-            c.start(3)
+            worlds[0].start_copy().check_returncode()
             have = worlds[0].sum_at(3)
             if have != worlds[0].expected():
                 print(f"FAILED: at the end node 3 has {have}")

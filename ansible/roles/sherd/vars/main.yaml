@@ -20,6 +20,7 @@ sherd_packages:
   - libssl3
   - libstemmer0d
   - libuv1
+  - libxxhash0
   - libyaml-0-2
   - libzstd1
   - zlib1g
