@@ -16,4 +16,5 @@ plain=$(sed -n 's/^release://p' <<<"$needs")
 [ -z "$dev" ] || ninja -C build/dev $dev
 [ -z "$plain" ] || ninja -C build/release $plain
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0}
-ctest --test-dir build/dev --output-on-failure -j "${SHERD_TEST_JOBS:-$(nproc)}" "$@"
+# One more than there are cores: many tests mostly wait for elections and leases.
+ctest --test-dir build/dev --output-on-failure -j "${SHERD_TEST_JOBS:-$(($(nproc) + 1))}" "$@"
