@@ -570,6 +570,12 @@ FUNC(fn_cast_io)
     return st;
 }
 
+/* They count from 0, and are stored as arrays that count from 1. */
+static bool is_vector(type_oid type)
+{
+    return type == TYPE_INT2VECTOR || type == TYPE_OIDVECTOR;
+}
+
 FUNC(fn_cast_array)
 {
     type_oid from = array_element_type(&args[0]);
@@ -587,6 +593,9 @@ FUNC(fn_cast_array)
     }
     struct array_shape s;
     array_shape(&args[0], &s);
+    if (is_vector(ctx->call->type) || is_vector(func_call_arg_type(ctx, 0))) {
+        s = array_line(n, is_vector(ctx->call->type));
+    }
     *out = array_build_shape(ctx->arena, element, elems, &s);
     return NULL;
 }

@@ -170,7 +170,7 @@ OUTPUT(regtype)
         io->names->put(io->names_ctx, TYPE_REGTYPE, d->i, out)) {
         return;
     }
-    if (named != NULL) {
+    if (named != NULL && d->i < EXTENSION_FIRST_NUMBER) { /* else the catalog has no such type */
         buf_put(out, named->sql_name, strlen(named->sql_name));
     } else if (pseudo_type_name((type_oid)d->i) != NULL) {
         buf_put_slice(out, slice_str(pseudo_type_name((type_oid)d->i)));
@@ -468,8 +468,7 @@ INPUT(vector)
         }
         TRY(type_input(a, io, t->element, -1, slice_make(s.data + from, i - from), &elems[n++]));
     }
-    struct array_shape shape = array_line(n, 0);
-    *out = array_build_shape(a, t->element, elems, &shape);
+    *out = array_build(a, t->element, elems, n);
     return NULL;
 }
 

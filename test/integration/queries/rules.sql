@@ -42,3 +42,4 @@ select (select generate_series(x, 10) limit 1) from generate_series(1, 3) x;
 select x, generate_series(1, x) from generate_series(1, 3) x order by 1, 2;
 SELECT relname FROM pg_class WHERE oid::regclass IN ('pg_class', 'pg_type')
 SET LOCAL statement_timeout = 50; SELECT pg_sleep(30)
+SELECT v::int2[], v[0], v[0:1], (v::int2[])[0], array_lower(v, 1), array_position(v, 5::int2), 1633820729::regtype FROM (SELECT '4 5 6'::int2vector AS v) s
