@@ -89,3 +89,12 @@ _Noreturn void fatal(const char *fmt, ...)
     /* No exit handlers: other threads are still at work on what they would tear down. */
     _exit(EXIT_FAILURE);
 }
+
+#ifdef SHERD_ASAN
+/* A few bytes that libraries never free: libedit the names of added functions, c-ares one host name. */
+const char *__lsan_default_suppressions(void);
+__attribute__((visibility("default"))) const char *__lsan_default_suppressions(void)
+{
+    return "leak:wcsdup\nleak:libcares\n";
+}
+#endif
