@@ -231,9 +231,10 @@ FUNC(fn_array_replace)
     return build_as(ctx, type, e, &s, out);
 }
 
-static struct status *search_shape(const struct datum *array, struct array_shape *s)
+static struct status *search_shape(const struct eval_ctx *ctx, const struct datum *array,
+                                   struct array_shape *s)
 {
-    array_shape(array, s);
+    shape_of(ctx, array, s);
     return s->ndim <= 1 ? NULL
                         : status_sql(UNSUPPORTED, "0A000",
                                      "searching for elements in multidimensional arrays is not "
@@ -247,7 +248,7 @@ FUNC(fn_array_position)
     if (args[0].is_null) {
         return NULL;
     }
-    TRY(search_shape(&args[0], &s));
+    TRY(search_shape(ctx, &args[0], &s));
     type_oid type = array_element_type(&args[0]);
     bool lacks_start = nargs > 2 && args[2].is_null;
     struct array_iter it;
@@ -274,7 +275,7 @@ FUNC(fn_array_positions)
         return NULL;
     }
     struct array_shape s;
-    TRY(search_shape(&args[0], &s));
+    TRY(search_shape(ctx, &args[0], &s));
     TRY(elements(ctx, &args[0], 0, &e, &n));
     type_oid type = array_element_type(&args[0]);
     for (int i = 0; i < n; i++) {

@@ -50,9 +50,23 @@ FUNC(fn_array_subscript)
     return NULL;
 }
 
+static struct status *part_of(struct eval_ctx *ctx, const struct datum *array, int n, int64_t *from,
+                              int64_t *to, struct datum *out)
+{
+    struct array_shape stored, seen;
+    array_shape(array, &stored);
+    shape_of(ctx, 0, array, &seen);
+    if (n > 0 && stored.ndim > 0) {
+        from[0] += stored.lower[0] - seen.lower[0];
+        to[0] += stored.lower[0] - seen.lower[0];
+    }
+    return array_part(ctx->arena, array, n, from, to, out);
+}
+
 FUNC(fn_array_slice)
 {
-    return array_part(ctx->arena, &args[0], 1, &args[1].i, &args[2].i, out);
+    int64_t from = args[1].i, to = args[2].i;
+    return part_of(ctx, &args[0], 1, &from, &to, out);
 }
 
 /* array, mask, (lower, upper) each */
@@ -69,7 +83,7 @@ FUNC(fn_array_part)
         from[i] = args[1].i >> (2 * i) & 1 ? INT32_MIN : args[2 + 2 * i].i;
         to[i] = args[1].i >> (2 * i + 1) & 1 ? INT32_MAX : args[3 + 2 * i].i;
     }
-    return array_part(ctx->arena, &args[0], n, from, to, out);
+    return part_of(ctx, &args[0], n, from, to, out);
 }
 
 /* ---- assignment ---- */

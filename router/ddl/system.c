@@ -226,8 +226,7 @@ void put_ints(struct row_maker *m, const int64_t *v, int n)
     for (int i = 0; i < n; i++) {
         d[i] = datum_int(v[i]);
     }
-    struct array_shape shape = array_line(n, t->oid != TYPE_INT2VECTOR && t->oid != TYPE_OIDVECTOR);
-    put(m, array_build_shape(m->a, t->element, d, &shape));
+    put(m, array_build(m->a, t->element, d, n));
 }
 
 void put_texts(struct row_maker *m, const char *const *v, int n)
