@@ -23,7 +23,7 @@ LEAST = os.path.join(HERE, "least.json")
 
 def main():
     ap = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    ap.add_argument("--suite", default="crdb,engines")
+    ap.add_argument("--suite", default="crdb,engines,postgres,sqlite")
     ap.add_argument("--raise", action="store_true", dest="is_raised")
     ap.add_argument("--show", default="10")
     options = ap.parse_args()
