@@ -128,7 +128,8 @@ static void check_cb(uv_check_t *handle)
     list_splice_back(&u->yielded, &u->base.next_turn);
 }
 
-/* What has let others go first goes on, until it has had its share of this turn. */
+/* What has let others go first goes on, until it has had its share of this turn. What they defer
+ * runs after all of them: their proposals and messages leave together. */
 static void run_yielded(struct loop_uv *u)
 {
     struct loop *l = &u->base;
@@ -137,9 +138,10 @@ static void run_yielded(struct loop_uv *u)
     }
     uint64_t end = monotonic_ns() + ms_to_ns(TURN_SHARE_MS);
     do {
-        list_push_back(&l->deferred, list_pop_front(&u->yielded));
-        loop_run_deferred(l, TASKS_PER_TURN, NULL);
+        list_push_front(&l->deferred, list_pop_front(&u->yielded));
+        loop_run_deferred(l, 1, NULL);
     } while (!list_is_empty(&u->yielded) && monotonic_ns() < end);
+    loop_run_deferred(l, TASKS_PER_TURN, NULL);
 }
 
 /* Sets libuv's timer when ours would come earlier. A later one is left to fire and be set again:
