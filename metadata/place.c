@@ -23,7 +23,8 @@
  *
  * The order between group and map: a learner stands in the map before it is in the group, a voter
  * is removed from the group before it leaves the map: a replica that the map does not name may be
- * destroyed.
+ * destroyed. Before that it becomes a learner in the map: if the answer is lost and its node stays
+ * after all, the map must not count a voter that the group does not have.
  *
  * Leaders: one transfer a pass, when two nodes differ by more than one over more than
  * LEADERS_SHARDS_MIN shards.
@@ -159,6 +160,10 @@ static struct status *replica_drop(struct fiber *f, struct place *p, Sherd__V1__
         TRY(change(f, p, d, TRANSFER, 0, 0));
         sched_shard_get(p->sched, d->shard_id)->leader_node = 0;
         return NULL; /* the next pass finds the new leader */
+    }
+    if (d->replicas[at]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER) {
+        d->replicas[at]->role = SHERD__V1__REPLICA_ROLE__REPLICA_LEARNER;
+        TRY(desc_put(f, p, d));
     }
     TRY(change(f, p, d, REMOVE, replica_id, node_id));
     desc_remove(d, at);
