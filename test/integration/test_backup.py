@@ -237,7 +237,15 @@ def crashes(_):
             query(conn, f"RESTORE TABLE note AS note{a} FROM slow")
             same(query(conn, "TABLE note"), query(conn, f"TABLE note{a}"))
             await_that(lambda: not query(conn, JOBS), "the full backup ends")
-        same([("full",), ("changes",)], query(conn, "SELECT kind FROM sherd_backups"))
+        # After a restart timestamps are seconds ahead of the clock: until then the old chain is too young to go.
+        left = [("full",), ("changes",)]
+
+        def has_expired():
+            query(conn, "BACKUP slow")
+            left.append(("changes",))
+            return query(conn, "SELECT count(*) FROM sherd_backups WHERE kind = 'full'") == [(1,)]
+        await_that(has_expired, "the old chain goes", 120)
+        same(left, query(conn, "SELECT kind FROM sherd_backups"))
         query(conn, "VERIFY ARCHIVE slow")
 
 
