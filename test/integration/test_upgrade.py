@@ -69,10 +69,15 @@ def restart(c, node, binary):
     os.environ["SHERDD"] = binary
     c.start(node)
 
+    goal = {}  # by shard. Not its lag: beside a writer that also tells how far apart the nodes' heartbeats are
+
     def is_in_order():
         r = c.cli("status", "-p", str(c.sql_port(node) + 1), "--json", check=False)
         s = json.loads(r.stdout) if r.returncode == 0 else {"nodes": [{"state": "down"}], "shards": []}
-        return all(n["state"] == "up" for n in s["nodes"]) and all(x["leader"] and x["lag"] < 100 for x in s["shards"])
+        if any(n["state"] != "up" for n in s["nodes"]) or not all(x["leader"] for x in s["shards"]):
+            return False
+        replicas = sorted((x for n in s["nodes"] for x in n["replicas"]), key=lambda x: -x["last"])
+        return all([x["applied"] >= goal.setdefault(x["shard"], x["last"]) for x in replicas])
     await_that(is_in_order, f"all is well with node {node}", 60)
 
 
