@@ -13,7 +13,7 @@
  *
  * To bring one:
  *   1. Add a row to VERSION_FEATURES, with VERSION_TO. Only when a release with that number is out,
- *      raise VERSION_TO by one first, and VERSION_FROM so that two are left (or more).
+ *      raise VERSION_TO by one first. VERSION_FROM stays: all stored data opens in every release.
  *   2. Read the form from now on, whatever the version is.
  *   3. Where it is written, ask at that moment:
  *          if (version_has(meta_version(r->meta), FEATURE_ARRAYS_OF_ARRAYS)) { new } else { old }
@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 2u
+#define VERSION_TO 3u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -66,7 +66,14 @@
     X(DATABASE_OPTIONS, 2, "a database that limits connections or is a template")                  \
     X(TEMPORARY, 2, "a temporary table")                                                           \
     X(MATERIALIZED, 2, "a materialized view")                                                      \
-    X(CHECK_OPTION, 2, "WITH CHECK OPTION")
+    X(CHECK_OPTION, 2, "WITH CHECK OPTION")                                                        \
+    X(PIECES, 3, "a transaction or a row of this size")                                            \
+    X(BULK, 3, "loading in bulk")                                                                  \
+    X(STATISTICS, 3, "statistics of tables")                                                       \
+    X(SHARD_JOINS, 3, "a join inside a shard")                                                     \
+    X(RESCUE, 3, "a rescue")                                                                       \
+    X(SHARD_MERGE, 3, "merging of shards")                                                         \
+    X(RESHARD, 3, "resharding beside writers")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
