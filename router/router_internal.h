@@ -46,6 +46,7 @@ struct router {
     struct ended_txn *ended; /* outcome.c: by counter modulo OUTCOMES_KEPT */
     struct plan_cache *plans;
     struct usage *usage;              /* observe/usage.h */
+    struct stats *stats;              /* stats/stats.h */
     struct audit *audit;              /* or NULL */
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
     struct sequence_block *sequences; /* session/functions.c */

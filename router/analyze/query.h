@@ -157,8 +157,9 @@ struct rel {
     int *left_outs, *right_outs;
     struct cte *cte;
     int work;
-    double rows_joined;  /* estimate of the join order; 0 = none */
-    struct pnode *built; /* the plan of it, when it was made ahead of the rest */
+    double rows_joined;            /* estimate of the join order; 0 = none */
+    struct rel_estimate *estimate; /* the planner's; or NULL */
+    struct pnode *built;           /* the plan of it, when it was made ahead of the rest */
 };
 
 struct subplan {

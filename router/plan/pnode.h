@@ -89,6 +89,7 @@ struct pnode {
     struct expr *filter; /* FILTER; joins: the residual */
     enum join_kind join;
     bool is_single;
+    bool keeps_left; /* JOIN (LEFT, SEMI, ANTI): the left side is the smaller one, to be hashed */
     int nkeys;
     int *left_keys, *right_keys; /* JOIN, DISTINCT_ON (left_keys) */
     int nslots;                  /* APPLY: left column to slot */
@@ -212,6 +213,7 @@ struct plan {
     int nnodes;
     int ndeps;
     struct plan_dep *deps;
+    struct stats_used *stats; /* that it was made from (stats/stats.h); or NULL */
 };
 
 /* ---- within plan/ ---- */
@@ -226,6 +228,7 @@ struct planner {
     int repeats; /* not 0: what is rewritten now runs once for each row of something else */
     int nnodes;
     struct status *st;              /* of a sub-select planned inside of an expression */
+    struct estimates *estimates;    /* estimate.c */
     struct known_expr *index_exprs; /* index_use.c */
     bool wants_values; /* with a constant for a parameter, an index might serve that does not now */
 };
@@ -270,6 +273,7 @@ struct pnode *pnode_new(struct planner *p, enum pnode_kind kind, struct pnode *l
 struct order_wish {
     int n;
     const struct rel_sort *sorts;
+    double limit; /* so many rows will be taken; 0: all */
     bool got;
 };
 bool is_pushable(const struct planner *p, const struct expr *e);

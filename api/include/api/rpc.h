@@ -56,6 +56,7 @@ struct rpc_node;
     X(SHARD_WIPE, 35, wipe_request, empty)                                                         \
     X(SHARD_SPLIT_POINT, 36, split_point_request, split_point_reply)                               \
     X(SHARD_WAITS, 37, waits_request, waits_reply)                                                 \
+    X(SHARD_SAMPLE, 39, sample_request, sample_reply)                                              \
     X(SHARD_CLOSE, 40, close_request, close_reply)                                                 \
     X(SHARD_LOOKUP, 41, query_request, outcome_reply)                                              \
     X(SHARD_CHANGES, 42, changes_request, changes_reply)                                           \
