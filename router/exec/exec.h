@@ -25,11 +25,14 @@ struct subplan_run {
     bool has_null;
     struct row_table *set;
     struct row_memo *memo; /* SUBPLAN_ROW that is correlated */
+    struct memo *answers;  /* memo.h: of other correlated ones */
 };
 
 struct node_stats {
     uint64_t rows, loops, ns;
     uint64_t temp_bytes; /* written to temporary files, by its inputs too */
+    uint64_t sieves;     /* of a scan: how many it was given */
+    uint64_t remembered; /* of a sub-select: runs that were saved */
 };
 
 struct run {
@@ -47,6 +50,7 @@ struct run {
     struct parts *parts;                /* of several writes */
     struct node_stats *stats;           /* EXPLAIN ANALYZE */
     const struct system_wanted *wanted; /* of system relations that are being opened, a list */
+    struct reduction *reductions;       /* join.h: of the joins that are being opened, a list */
 };
 
 /* What the descriptors of the run come from. */

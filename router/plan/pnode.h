@@ -64,6 +64,7 @@ struct scan {
     bool needs_bind;             /* the filter or an aggregate has parameters or stable calls */
     struct expr *limit, *offset; /* pushed down; fragment.limit is set when opened */
     double rows;
+    const struct pnode *joined; /* with fragment.joins: the joins that it stands for */
 };
 
 struct pnode {

@@ -4,8 +4,8 @@
  * aggregation, top-N, limit, row locks. The router sends it with ReadRequest; the shard runs it
  * page by page.
  *
- * Pipeline: spans -> entries -> [index lookup of the row] -> decode `columns` -> filter -> lock ->
- * project -> {partial aggregate | top-N | limit} -> batch.
+ * Pipeline: spans -> entries -> [index lookup of the row] -> decode `columns` -> filter -> sieves ->
+ * {lock | joins} -> project -> {partial aggregate | top-N | limit} -> batch.
  *
  * With `change` it is an UPDATE or DELETE whose rows are found, computed and written in the shard
  * (sent with WriteRequest): ... -> lock -> change -> batch.
@@ -85,7 +85,9 @@ struct fragment {
                       bytea */
     struct expr
         *filter; /* over the decoded columns (EXPR_COLUMN index = position in `columns`), or NULL */
-    int nprojections; /* 0: the decoded columns as they are */
+    struct sieve *sieves;        /* sql/sieve.h: a list; they drop rows that passed the filter */
+    struct fragment_join *joins; /* sql/fragment_join.h: a list; they add to the decoded columns */
+    int nprojections;            /* 0: the decoded columns as they are */
     struct expr **projections;
     int ngroups; /* group by the first ngroups projections... */
     int naggs; /* ...and compute these partial aggregates over the projected columns: output columns
