@@ -73,6 +73,11 @@ struct status *store_flush(struct store *s)
     return s->ops->flush(s);
 }
 
+bool store_is_behind(struct store *s)
+{
+    return s->ops->is_behind(s);
+}
+
 struct store_snapshot *store_snapshot_create(struct store *s)
 {
     return s->ops->snapshot_create(s);
@@ -87,7 +92,12 @@ void store_snapshot_destroy(struct store *s, struct store_snapshot *snap)
 
 struct store_iter *store_iter_create(struct store *s, const struct store_snapshot *snap)
 {
-    return s->ops->iter_create(s, snap);
+    return s->ops->iter_create(s, snap, false);
+}
+
+struct store_iter *store_iter_create_bulk(struct store *s, const struct store_snapshot *snap)
+{
+    return s->ops->iter_create(s, snap, true);
 }
 
 struct status *store_iter_close(struct store_iter *it, struct status *st)
@@ -113,31 +123,14 @@ void store_iter_seek_prev(struct store_iter *it, struct slice key)
 
 void store_iter_next(struct store_iter *it)
 {
-    ASSERT(it->ops->iter_valid(it));
+    ASSERT(it->is_valid);
     it->ops->iter_next(it);
 }
 
 void store_iter_prev(struct store_iter *it)
 {
-    ASSERT(it->ops->iter_valid(it));
+    ASSERT(it->is_valid);
     it->ops->iter_prev(it);
-}
-
-bool store_iter_valid(const struct store_iter *it)
-{
-    return it->ops->iter_valid(it);
-}
-
-struct slice store_iter_key(const struct store_iter *it)
-{
-    ASSERT(it->ops->iter_valid(it));
-    return it->ops->iter_key(it);
-}
-
-struct slice store_iter_value(const struct store_iter *it)
-{
-    ASSERT(it->ops->iter_valid(it));
-    return it->ops->iter_value(it);
 }
 
 struct status *store_iter_status(struct store_iter *it)

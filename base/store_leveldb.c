@@ -15,6 +15,7 @@
 
 #include <errno.h>
 #include <leveldb/c.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
@@ -341,6 +342,14 @@ static struct status *ldb_flush(struct store *base)
     return st;
 }
 
+static bool ldb_is_behind(struct store *base)
+{
+    char *files = leveldb_property_value(of(base)->db, "leveldb.num-files-at-level0");
+    bool is_behind = strtol(files, NULL, 10) > 5;
+    leveldb_free(files);
+    return is_behind;
+}
+
 static struct store_snapshot *ldb_snapshot_create(struct store *base)
 {
     const void *snap = leveldb_create_snapshot(of(base)->db);
@@ -352,13 +361,14 @@ static void ldb_snapshot_destroy(struct store *base, struct store_snapshot *snap
     leveldb_release_snapshot(of(base)->db, snap_of(snap));
 }
 
-static struct store_iter *ldb_iter_create(struct store *base, const struct store_snapshot *snap)
+static struct store_iter *ldb_iter_create(struct store *base, const struct store_snapshot *snap,
+                                          bool is_bulk)
 {
     struct store_ldb *s = of(base);
     struct ldb_iter *it = MEM_NEW(struct ldb_iter);
     it->base.ops = &ldb_ops;
     it->store = s;
-    it->read = snap == NULL ? NULL : read_at(snap, true);
+    it->read = snap == NULL && !is_bulk ? NULL : read_at(snap, !is_bulk);
     it->it = leveldb_create_iterator(s->db, it->read == NULL ? s->read : it->read);
     return &it->base;
 }
@@ -373,9 +383,19 @@ static void ldb_iter_destroy(struct store_iter *base)
     mem_free(it);
 }
 
+static void moved(struct store_iter *it)
+{
+    it->is_valid = leveldb_iter_valid(iter_of(it));
+    if (it->is_valid) {
+        it->key.data = (const uint8_t *)leveldb_iter_key(iter_of(it), &it->key.len);
+        it->value.data = (const uint8_t *)leveldb_iter_value(iter_of(it), &it->value.len);
+    }
+}
+
 static void ldb_iter_seek(struct store_iter *it, struct slice key)
 {
     leveldb_iter_seek(iter_of(it), (const char *)key.data, key.len);
+    moved(it);
 }
 
 static void ldb_iter_seek_prev(struct store_iter *it, struct slice key)
@@ -386,35 +406,19 @@ static void ldb_iter_seek_prev(struct store_iter *it, struct slice key)
     } else {
         leveldb_iter_seek_to_last(iter_of(it));
     }
+    moved(it);
 }
 
 static void ldb_iter_next(struct store_iter *it)
 {
     leveldb_iter_next(iter_of(it));
+    moved(it);
 }
 
 static void ldb_iter_prev(struct store_iter *it)
 {
     leveldb_iter_prev(iter_of(it));
-}
-
-static bool ldb_iter_valid(const struct store_iter *it)
-{
-    return leveldb_iter_valid(iter_of(it)) != 0;
-}
-
-static struct slice ldb_iter_key(const struct store_iter *it)
-{
-    size_t len = 0;
-    const char *p = leveldb_iter_key(iter_of(it), &len);
-    return slice_make(p, len);
-}
-
-static struct slice ldb_iter_value(const struct store_iter *it)
-{
-    size_t len = 0;
-    const char *p = leveldb_iter_value(iter_of(it), &len);
-    return slice_make(p, len);
+    moved(it);
 }
 
 static struct status *ldb_iter_status(struct store_iter *base)
@@ -460,6 +464,7 @@ static const struct store_ops ldb_ops = {
     .batch_delete = ldb_batch_delete,
     .write = ldb_write,
     .flush = ldb_flush,
+    .is_behind = ldb_is_behind,
     .snapshot_create = ldb_snapshot_create,
     .snapshot_destroy = ldb_snapshot_destroy,
     .iter_create = ldb_iter_create,
@@ -468,9 +473,6 @@ static const struct store_ops ldb_ops = {
     .iter_seek_prev = ldb_iter_seek_prev,
     .iter_next = ldb_iter_next,
     .iter_prev = ldb_iter_prev,
-    .iter_valid = ldb_iter_valid,
-    .iter_key = ldb_iter_key,
-    .iter_value = ldb_iter_value,
     .iter_status = ldb_iter_status,
     .free_bytes = ldb_free_bytes,
     .approximate_size = ldb_approximate_size,

@@ -77,7 +77,7 @@ struct mem_disk {
     struct rng rng;
     struct list stores;
     enum status_code fail_writes; /* STATUS_OK = none */
-    bool skip_sync;
+    bool skip_sync, is_behind;
     struct buf unreadable; /* prefix of the keys that cannot be read; empty: none */
 };
 
@@ -107,8 +107,7 @@ struct mem_iter {
     struct mem_store *store;
     struct pin pin;
     const struct node *node; /* NULL: not on a key */
-    const struct version *version;
-    bool has_passed; /* a key that cannot be read */
+    bool has_passed;         /* a key that cannot be read */
 };
 
 static const struct store_ops mem_ops;
@@ -584,8 +583,10 @@ static void mem_snapshot_destroy(struct store *base, struct store_snapshot *snap
     mem_free(snap);
 }
 
-static struct store_iter *mem_iter_create(struct store *base, const struct store_snapshot *snap)
+static struct store_iter *mem_iter_create(struct store *base, const struct store_snapshot *snap,
+                                          bool is_bulk)
 {
+    (void)is_bulk;
     struct mem_store *s = of(base);
     struct mem_iter *it = MEM_NEW(struct mem_iter);
     it->base.ops = &mem_ops;
@@ -611,14 +612,14 @@ static void mem_iter_destroy(struct store_iter *base)
 /* From n on in one direction to the first key with a value at the iterator's number. */
 static void settle(struct mem_iter *it, const struct node *n, bool forward)
 {
-    it->node = NULL;
+    it->base.is_valid = false;
     while (n != NULL) {
         const struct version *v = visible(n, it->pin.number);
         if (is_unreadable(it->store->disk, key_of(n))) {
             it->has_passed = true;
         } else if (v != NULL && v->len != TOMBSTONE) {
             it->node = n;
-            it->version = v;
+            it->base = (struct store_iter){&mem_ops, true, key_of(n), slice_make(v->data, v->len)};
             return;
         }
         n = forward ? n->next[0] : find_before(it->store->data, key_of(n));
@@ -629,7 +630,7 @@ static void mem_iter_seek(struct store_iter *base, struct slice key)
 {
     struct mem_iter *it = (struct mem_iter *)base;
     pthread_mutex_lock(&it->store->disk->mutex);
-    it->node = NULL;
+    it->base.is_valid = false;
     if (it->store->data != NULL) {
         settle(it, find(it->store->data, key, NULL), true);
     }
@@ -640,7 +641,7 @@ static void mem_iter_seek_prev(struct store_iter *base, struct slice key)
 {
     struct mem_iter *it = (struct mem_iter *)base;
     pthread_mutex_lock(&it->store->disk->mutex);
-    it->node = NULL;
+    it->base.is_valid = false;
     if (it->store->data != NULL) {
         settle(it, find_before(it->store->data, key), false);
     }
@@ -652,7 +653,7 @@ static void mem_iter_next(struct store_iter *base)
     struct mem_iter *it = (struct mem_iter *)base;
     pthread_mutex_lock(&it->store->disk->mutex);
     if (it->store->data == NULL) {
-        it->node = NULL;
+        it->base.is_valid = false;
     } else {
         settle(it, it->node->next[0], true); /* the pin keeps the node in the list */
     }
@@ -664,27 +665,11 @@ static void mem_iter_prev(struct store_iter *base)
     struct mem_iter *it = (struct mem_iter *)base;
     pthread_mutex_lock(&it->store->disk->mutex);
     if (it->store->data == NULL) {
-        it->node = NULL;
+        it->base.is_valid = false;
     } else {
         settle(it, find_before(it->store->data, key_of(it->node)), false);
     }
     pthread_mutex_unlock(&it->store->disk->mutex);
-}
-
-static bool mem_iter_valid(const struct store_iter *it)
-{
-    return ((const struct mem_iter *)it)->node != NULL;
-}
-
-static struct slice mem_iter_key(const struct store_iter *it)
-{
-    return key_of(((const struct mem_iter *)it)->node);
-}
-
-static struct slice mem_iter_value(const struct store_iter *it)
-{
-    const struct version *v = ((const struct mem_iter *)it)->version;
-    return slice_make(v->data, v->len);
 }
 
 static struct status *mem_iter_status(struct store_iter *base)
@@ -947,6 +932,16 @@ void mem_disk_skip_sync(struct mem_disk *disk, bool on)
     pthread_mutex_unlock(&disk->mutex);
 }
 
+void mem_disk_set_behind(struct mem_disk *disk, bool on)
+{
+    __atomic_store_n(&disk->is_behind, on, __ATOMIC_RELAXED);
+}
+
+static bool mem_is_behind(struct store *base)
+{
+    return __atomic_load_n(&of(base)->disk->is_behind, __ATOMIC_RELAXED);
+}
+
 static const struct store_ops mem_ops = {
     .close = mem_close,
     .get = mem_get,
@@ -957,6 +952,7 @@ static const struct store_ops mem_ops = {
     .batch_delete = mem_batch_delete,
     .write = mem_write,
     .flush = mem_flush,
+    .is_behind = mem_is_behind,
     .snapshot_create = mem_snapshot_create,
     .snapshot_destroy = mem_snapshot_destroy,
     .iter_create = mem_iter_create,
@@ -965,9 +961,6 @@ static const struct store_ops mem_ops = {
     .iter_seek_prev = mem_iter_seek_prev,
     .iter_next = mem_iter_next,
     .iter_prev = mem_iter_prev,
-    .iter_valid = mem_iter_valid,
-    .iter_key = mem_iter_key,
-    .iter_value = mem_iter_value,
     .iter_status = mem_iter_status,
     .free_bytes = mem_free_bytes,
     .approximate_size = mem_approximate_size,

@@ -12,7 +12,7 @@ sherd_library(replication
     log_store.c
     log_store_load.c
     membership.c
-    propose.c
+    pace.c propose.c
     quiesce.c
     roster.c
     rules.c

@@ -19,21 +19,31 @@
 #define BASE_STORE_H
 
 #include "base/buf.h"
+#include "base/check.h"
 #include "base/slice.h"
 #include "base/status.h"
 
 struct store;
 struct store_batch;
-struct store_iter;
+struct store_ops;
 struct store_snapshot;
 
+struct store_iter { /* private; here so that looking at a row costs no call */
+    const struct store_ops *ops;
+    bool is_valid;
+    struct slice key, value;
+};
+
 struct store_options {
+    const char *name;          /* in metrics; NULL: not counted */
     size_t write_buffer_bytes; /* 0 = 16 MB */
     size_t cache_bytes;        /* 0 = 32 MB */
     bool paranoid;             /* refuse damaged records instead of dropping them: log store */
     bool compress;
-    bool bloom;      /* 10 bits a key: state store */
-    bool synced;     /* every batch is (a log): tells damage from what a power cut leaves */
+    bool bloom;  /* 10 bits a key: state store */
+    bool synced; /* every batch is (a log): tells damage from what a power cut leaves */
+    bool
+        replayed; /* unsynced batches can be made again: the end of the process may lose them, too */
     bool must_exist; /* CORRUPT when there is no store yet, instead of an empty one */
 };
 
@@ -55,6 +65,8 @@ void mem_disk_fail_writes(struct mem_disk *d, enum status_code code);
 /* Keys that begin so cannot be read (IO), as if their table file did not open; an empty prefix ends
  * it. */
 void mem_disk_fail_reads(struct mem_disk *d, struct slice prefix);
+/* What store_is_behind() answers. */
+void mem_disk_set_behind(struct mem_disk *d, bool on);
 /* Planted fault for the simulator: pretends to sync and does not. */
 void mem_disk_skip_sync(struct mem_disk *d, bool on);
 struct status *store_mem_open(struct mem_disk *d, const char *name,
@@ -81,6 +93,9 @@ struct status *store_write(struct store *s, struct store_batch *b, bool sync) ST
  * memtable is switched and flushed to a table: CompactRange over an empty range). Blocks for tens
  * to hundreds of milliseconds: call on a worker; writes go on meanwhile. */
 struct status *store_flush(struct store *s) STATUS_MUST_CHECK;
+/* Its background work is so far behind that some megabytes more would make store_write() block.
+ * That passes by itself. */
+bool store_is_behind(struct store *s);
 
 struct store_snapshot *store_snapshot_create(struct store *s);
 void store_snapshot_destroy(struct store *s, struct store_snapshot *snap);
@@ -96,14 +111,28 @@ void store_snapshot_destroy(struct store *s, struct store_snapshot *snap);
  * with the iterator over all its moves. NULL is fine.
  */
 struct store_iter *store_iter_create(struct store *s, const struct store_snapshot *snap);
+/* For a long walk: what it reads displaces nothing from the cache. */
+struct store_iter *store_iter_create_bulk(struct store *s, const struct store_snapshot *snap);
 struct status *store_iter_close(struct store_iter *it, struct status *st) STATUS_MUST_CHECK;
 void store_iter_seek(struct store_iter *it, struct slice key);      /* first key >= */
 void store_iter_seek_prev(struct store_iter *it, struct slice key); /* last key < */
 void store_iter_next(struct store_iter *it);
 void store_iter_prev(struct store_iter *it);
-bool store_iter_valid(const struct store_iter *it);
-struct slice store_iter_key(const struct store_iter *it);   /* until the next move */
-struct slice store_iter_value(const struct store_iter *it); /* until the next move */
+static inline bool store_iter_valid(const struct store_iter *it)
+{
+    return it->is_valid;
+}
+/* Both until the next move. */
+static inline struct slice store_iter_key(const struct store_iter *it)
+{
+    ASSERT(it->is_valid);
+    return it->key;
+}
+static inline struct slice store_iter_value(const struct store_iter *it)
+{
+    ASSERT(it->is_valid);
+    return it->value;
+}
 /* In the middle of a walk: for who hands on a part of it. */
 struct status *store_iter_status(struct store_iter *it) STATUS_MUST_CHECK;
 
