@@ -93,7 +93,8 @@ static struct status *visit_number(const struct walk *w, const ProtobufCMessage 
                                    const char *name, uint32_t *io)
 {
     static const char plain[] = " index_id ref_index_id next_index_id class_id modulus remainder "
-                                "connection_limit hash_buckets referenced_by_count ";
+                                "connection_limit hash_buckets referenced_by_count "
+                                "colocate_index moving_to ";
     static const char others[] =
         " colocate_with partitions referenced_by owner_table grantee grantor roles ";
     if (*io == 0 || is_among(name, plain)) {

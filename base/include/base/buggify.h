@@ -42,6 +42,9 @@
     X(BACKUP_NO_CLOSE, "a backup does not wait for commits at or below its timestamp")             \
     X(BACKUP_NO_HOLD, "versions are collected that the next backup needs")                         \
     X(BACKUP_NO_BASE, "of a new table only the rows written since the last backup are taken")      \
+    X(BACKUP_NOTES_EARLY, "notes of changes count for the time before they were begun")            \
+    X(MOVE_NO_LAST_ROUND, "rows move to new keys without what was written just before the switch") \
+    X(MOVE_ONE_PASS, "a move deletes a row's old entries after another row has taken them")        \
     X(BACKUP_NO_PAST, "changes of the catalog between two backups are not kept")                   \
     X(BACKUP_WIPE_EARLY, "a dropped table is wiped before the archives have its rows")             \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
@@ -76,6 +79,8 @@ const char *bug_text(enum bug b);
     X(INDEX_FILLED, "it is filled and not yet PUBLIC")                                             \
     X(BACKUP_NOTED, "a backup has noted how far it is")                                            \
     X(BACKUP_WRITTEN, "its manifest is written, its job is not ended")                             \
+    X(MOVE_NOTED, "a move of rows to new keys has noted how far it is")                            \
+    X(MOVE_LOCKED, "its copy is complete and its tables are locked")                               \
     X(RESTORE_NOTED, "a restore has noted how far it is")                                          \
     X(RESTORE_FENCED, "its rows are written and fenced, its tables are not visible")               \
     X(JOB_UNDONE, "a job has given its tables back and not wiped what it had built")               \
