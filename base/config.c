@@ -79,6 +79,7 @@ static const struct conf_key cluster_keys[] = {
     STRING("name", cluster_name, NAME_BYTES),
     CUSTOM("initial", parse_peers),
     STRING("join", join, HOST_BYTES + 6),
+    {"follow_after", CONF_SECONDS, AT(follow_after_s), 0, 86400, NULL, NULL},
     {"replace_after", CONF_SECONDS, AT(replace_after_s), 1, UINT64_C(365) * 86400, NULL, NULL},
     END,
 };
@@ -269,6 +270,7 @@ static struct config *config_new(void)
     cfg->heartbeat_ms = 100;
     cfg->election_ms = 500;
     cfg->replace_after_s = 300;
+    cfg->follow_after_s = 30;
     cfg->gc_ttl_s = 3600;
     cfg->shard_max_mb = 256;
     cfg->sql_connections_max = 1000;

@@ -2,6 +2,7 @@
 sherd_library(shard
   SOURCES
     admin.c
+    callers.c
     changes.c
     commit.c
     deadlock.c

@@ -450,6 +450,17 @@ static struct status *project(struct reading *rd, struct batch *in, struct batch
     return NULL;
 }
 
+/* A chunk is a turn, but the last of a read keeps its turn for the answer. It may have waited for
+ * locks. */
+static struct status *end_chunk(struct fiber *f, struct reading *rd)
+{
+    if (!scan_is_done(&rd->scan)) {
+        TRY(fiber_yield(f));
+    }
+    TRY(part_confirm(f, rd->p));
+    return check_watermark(rd);
+}
+
 /* One chunk through the pipeline. *out NULL: this page has no more candidates. */
 static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, struct batch **out)
 {
@@ -466,9 +477,7 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
             break;
         }
         if (!scan_is_done(&rd->scan)) {
-            TRY(fiber_yield(f));
-            TRY(part_confirm(f, rd->p));
-            TRY(check_watermark(rd));
+            TRY(end_chunk(f, rd));
         }
     }
     struct batch *b = batch_create(rd->scratch, rd->ncols, rd->types, rd->chunk.count);
@@ -492,9 +501,7 @@ static struct status *source_next(struct fiber *f, struct op *op, struct batch *
     struct reading *rd = CONTAINER_OF(op, struct reading, source);
     if (rd->scan.seen != 0) {
         arena_reset(rd->scratch);
-        TRY(fiber_yield(f)); /* a chunk is a turn */
-        TRY(part_confirm(f, rd->p));
-        TRY(check_watermark(rd));
+        TRY(end_chunk(f, rd));
     }
     return next_chunk(f, rd, rd->chunk.cap, out);
 }
@@ -598,9 +605,7 @@ static struct status *run_plain(struct fiber *f, struct reading *rd, struct batc
             want = (int)left; /* lock no row that is not returned */
         }
         if (!is_first) {
-            TRY(fiber_yield(f));
-            TRY(part_confirm(f, rd->p));
-            TRY(check_watermark(rd));
+            TRY(end_chunk(f, rd));
         }
         is_first = false;
         struct batch *b = NULL;

@@ -387,6 +387,7 @@ size_t shard_server_report(struct shard_server *s, struct arena *a, Sherd__V1__R
         x->checksum = group_checksum(r->group);
         x->checksum_index = x->applied;
         x->prepared = r->part != NULL ? r->part->prepared_count : 0;
+        callers_report(&r->callers, now, x);
         all[n++] = x;
     }
     buf_deinit(&start);

@@ -15,6 +15,7 @@
 #ifndef SHARD_SERVER_IMPL_H
 #define SHARD_SERVER_IMPL_H
 
+#include "callers.h"
 #include "part.h"
 #include "read.h"
 #include "shard/server.h"
@@ -41,6 +42,7 @@ struct replica {
     struct shard_state *state;
     struct part_env env;
     struct part *part; /* while leader */
+    struct callers callers;
     struct closed closed;
     struct part_env shadow_env;
     struct part *shadow; /* for follower reads: a part without locks that accepts nothing else */

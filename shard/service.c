@@ -80,6 +80,7 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
     struct at at;
     TRY(enter(f, s, q->shard_id, false, &at));
     metric_add(s->m_reads, 1);
+    callers_count(&at.replica->callers, ctx->from_node, false);
     return leave(&at, part_read(f, at.part, ctx->arena, q, r));
 }
 
@@ -147,6 +148,7 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
     struct at at;
     TRY(enter(f, s, q->shard_id, false, &at));
     metric_add(s->m_writes, 1);
+    callers_count(&at.replica->callers, ctx->from_node, true);
     struct status *space = check_space(s, at.replica, q);
     if (space != NULL) {
         return leave(&at, space);

@@ -116,6 +116,8 @@ struct rpc_link {
     void (*on_broken)(void *ctx, uint64_t node_id);
     void (*on_caller_gone)(void *ctx, uint64_t node_id);
     void (*on_gone)(void *ctx); /* the link is being freed, before its node */
+    /* Whether that node may send an answer soon, without another call. */
+    bool (*is_answer_due)(void *ctx, uint64_t node_id);
     void *ctx;
 };
 

@@ -26,6 +26,8 @@
     X(TXN_ABORT_ON_TIMEOUT, "a silent participant is taken for an abort")                          \
     X(TXN_FORGET_EARLY, "the outcome record is dropped at finalize")                               \
     X(FOLLOWER_EARLY, "a follower serves a closed timestamp before it has applied what it needs")  \
+    X(HOT_STALE, "a key range that is kept in memory misses new keys")                             \
+    X(TXN_OWN_SNAPSHOT, "a shard gives its own newest timestamp as a snapshot for all")            \
     X(CLOSE_NO_FLOOR, "a closed timestamp does not bind the leader's own commits")                 \
     X(CLOSE_NO_WAIT, "a timestamp is closed over what is in flight or prepared")                   \
     X(TXN_MOVED_UNSEEN, "a row that has got another key is taken for deleted")                     \

@@ -64,6 +64,7 @@ struct config {
     uint16_t sdk_port; /* 0: none */
     uint32_t heartbeat_ms, election_ms;
     uint32_t replace_after_s; /* a node dead so long: its replicas are made anew elsewhere */
+    uint32_t follow_after_s;  /* leaderships follow a load that has lasted so long; 0: never */
     uint32_t gc_ttl_s;
     uint32_t shard_max_mb;                            /* split above this size */
     uint32_t reserve_mb;                              /* less free disk space: no new rows */

@@ -71,6 +71,7 @@
     X(BULK, 3, "loading in bulk")                                                                  \
     X(STATISTICS, 3, "statistics of tables")                                                       \
     X(SHARD_JOINS, 3, "a join inside a shard")                                                     \
+    X(SHARD_SNAPSHOT, 3, "a snapshot that a shard fetches")                                        \
     X(RESCUE, 3, "a rescue")                                                                       \
     X(SHARD_MERGE, 3, "merging of shards")                                                         \
     X(RESHARD, 3, "resharding beside writers")

@@ -26,6 +26,7 @@ struct meta_server_options {
     bool scheduler;           /* splits, placement, rebalancing run on the leader */
     bool ends_nodes;          /* a node that leaves becomes GONE once it is empty */
     uint32_t node_dead_ms;    /* silent so long = dead; 0 = 10 s */
+    uint64_t follow_ms;       /* leaderships follow a load that has lasted so long; 0 = never */
     uint64_t node_replace_ms; /* dead so long: its replicas are made anew elsewhere; 0 = 5 min */
     uint32_t scheduler_ms;    /* pace of the scheduler; 0 = 1 s */
 };
