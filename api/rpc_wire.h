@@ -15,7 +15,7 @@
 
 #define RPC_WIRE_PROTOCOL 1
 /* The largest envelope a node accepts: one message of full size and its frame. */
-#define RPC_WIRE_ENVELOPE_MAX (((size_t)32 << 20) + 4096)
+#define RPC_WIRE_ENVELOPE_MAX (((size_t)80 << 20) + 4096)
 
 enum rpc_wire_kind { RPC_WIRE_HELLO = 1, RPC_WIRE_CALL = 2, RPC_WIRE_ANSWER = 3 };
 

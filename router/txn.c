@@ -287,6 +287,8 @@ void txn_fill_ref(struct txn *t, const struct participant *p, struct txn_ref *ou
         out->handle.term = p->term;
         out->handle.number = p->number;
         out->ref.handle = &out->handle;
+        out->ref.statement_seq = p->stmt_seq;
+        out->ref.savepoint_seq = p->savepoint_seq;
     }
     switch (t->options.isolation) {
     case TXN_SERIALIZABLE:
@@ -378,7 +380,7 @@ uint64_t txn_savepoint(struct txn *t)
     s->marks = mem_alloc(sizeof(*s->marks) * (size_t)(t->part_count + 1));
     for (int i = 0; i < t->part_count; i++) {
         s->marks[i].shard_id = t->parts[i].shard_id;
-        s->marks[i].seq = t->parts[i].seq;
+        s->marks[i].seq = t->parts[i].savepoint_seq = t->parts[i].seq;
     }
     return s->id;
 }

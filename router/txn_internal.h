@@ -22,6 +22,7 @@ struct participant {
     uint64_t group, term, number; /* the handle */
     uint64_t seq;                 /* the last write or lock request sent (W1) */
     uint64_t stmt_seq;            /* seq at the begin of the statement: W4 undoes to it */
+    uint64_t savepoint_seq;       /* seq when the last savepoint was made */
     bool has_writes;
     bool has_locks; /* lock-only keys: validated at every level */
     bool has_spans; /* read spans are recorded there (R4) */

@@ -81,7 +81,7 @@ enum rpc_method {
 const char *rpc_method_name(unsigned method);
 
 /* One message, without its envelope; a larger one is LIMIT 54000. */
-#define RPC_MESSAGE_MAX ((size_t)32 << 20)
+#define RPC_MESSAGE_MAX ((size_t)80 << 20)
 /* Calls to (and from) one node that are under way; one more is UNAVAILABLE. */
 #define RPC_IN_FLIGHT_MAX 65536u
 

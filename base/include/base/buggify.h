@@ -25,6 +25,15 @@
     X(TXN_IN_FLIGHT_INVISIBLE, "reads do not wait for in-flight entries")                          \
     X(TXN_ABORT_ON_TIMEOUT, "a silent participant is taken for an abort")                          \
     X(TXN_FORGET_EARLY, "the outcome record is dropped at finalize")                               \
+    X(PIECE_NO_LOCK, "a version in a piece does not lock its key")                                 \
+    X(PIECE_NO_WAIT, "reads do not wait for a pending transaction with pieces")                    \
+    X(PIECE_NO_READ_MAX, "pieces are committed below reads of their keys")                         \
+    X(PIECE_LOSE_PREPARED, "a new leader takes the pieces of a prepared transaction for dead")     \
+    X(PIECE_KEEP_UNDONE, "rolling back to a savepoint leaves its pieces")                          \
+    X(PIECE_NO_UNDO, "the record of dead pieces goes before they do")                              \
+    X(PIECE_RETIRE_EARLY, "the record of committed pieces goes above the watermark")               \
+    X(PIECE_NO_SPLIT_COPY, "the right half of a split gets no records of pieces")                  \
+    X(PIECE_GC_UNDER, "the history under an open piece is collected")                              \
     X(FOLLOWER_EARLY, "a follower serves a closed timestamp before it has applied what it needs")  \
     X(HOT_STALE, "a key range that is kept in memory misses new keys")                             \
     X(TXN_OWN_SNAPSHOT, "a shard gives its own newest timestamp as a snapshot for all")            \
