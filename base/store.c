@@ -9,6 +9,7 @@
 void store_close(struct store *s)
 {
     if (s != NULL) {
+        store_hot_destroy(s->hot);
         s->ops->close(s);
     }
 }
@@ -16,6 +17,9 @@ void store_close(struct store *s)
 struct status *store_get(struct store *s, const struct store_snapshot *snap, struct slice key,
                          struct buf *out, bool *out_found)
 {
+    if (s->hot != NULL && snap == NULL && store_hot_get(s->hot, key, out, out_found)) {
+        return NULL;
+    }
     return s->ops->get(s, snap, key, out, out_found);
 }
 
@@ -65,7 +69,11 @@ size_t store_batch_count(const struct store_batch *b)
 struct status *store_write(struct store *s, struct store_batch *b, bool sync)
 {
     ASSERT(s->ops == b->ops);
-    return s->ops->write(s, b, sync);
+    struct status *st = s->ops->write(s, b, sync);
+    if (s->hot != NULL) {
+        store_hot_written(s->hot, st == NULL ? b : NULL);
+    }
+    return st;
 }
 
 struct status *store_flush(struct store *s)

@@ -4,6 +4,9 @@
 
 #include "base/store.h"
 
+/* One change of a batch; value NULL: a delete. */
+typedef void (*store_change_fn)(void *ctx, struct slice key, const struct slice *value);
+
 struct store_ops {
     void (*close)(struct store *s);
     struct status *(*get)(struct store *s, const struct store_snapshot *snap, struct slice key,
@@ -13,6 +16,7 @@ struct store_ops {
     void (*batch_clear)(struct store_batch *b);
     void (*batch_put)(struct store_batch *b, struct slice key, struct slice value);
     void (*batch_delete)(struct store_batch *b, struct slice key);
+    void (*batch_walk)(struct store_batch *b, store_change_fn fn, void *ctx);
     struct status *(*write)(struct store *s, struct store_batch *b, bool sync);
     struct status *(*flush)(struct store *s);
     bool (*is_behind)(struct store *s);
@@ -33,7 +37,16 @@ struct store_ops {
 
 struct store {
     const struct store_ops *ops;
+    struct store_hot *hot; /* or NULL */
 };
+
+/* ---- store_hot.c ---- */
+
+void store_hot_destroy(struct store_hot *h);
+/* After each write. b NULL: it is not known what has changed. */
+void store_hot_written(struct store_hot *h, struct store_batch *b);
+/* As store_get(). False: the key is in no hot range. */
+bool store_hot_get(struct store_hot *h, struct slice key, struct buf *out, bool *out_found);
 
 /* ---- store_log.c: LevelDB's write-ahead log after a power cut ---- */
 

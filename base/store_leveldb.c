@@ -303,6 +303,30 @@ static void ldb_batch_delete(struct store_batch *base, struct slice key)
     leveldb_writebatch_delete(((struct ldb_batch *)base)->batch, (const char *)key.data, key.len);
 }
 
+struct walk {
+    store_change_fn fn;
+    void *ctx;
+};
+
+static void walk_put(void *arg, const char *key, size_t key_len, const char *value, size_t len)
+{
+    const struct walk *w = arg;
+    struct slice v = slice_make(value, len);
+    w->fn(w->ctx, slice_make(key, key_len), &v);
+}
+
+static void walk_delete(void *arg, const char *key, size_t key_len)
+{
+    const struct walk *w = arg;
+    w->fn(w->ctx, slice_make(key, key_len), NULL);
+}
+
+static void ldb_batch_walk(struct store_batch *base, store_change_fn fn, void *ctx)
+{
+    struct walk w = {fn, ctx};
+    leveldb_writebatch_iterate(((struct ldb_batch *)base)->batch, &w, walk_put, walk_delete);
+}
+
 static struct status *write_batch(struct store_ldb *s, leveldb_writebatch_t *batch, bool sync)
 {
     const struct status *failure = __atomic_load_n(&s->failure, __ATOMIC_ACQUIRE);
@@ -462,6 +486,7 @@ static const struct store_ops ldb_ops = {
     .batch_clear = ldb_batch_clear,
     .batch_put = ldb_batch_put,
     .batch_delete = ldb_batch_delete,
+    .batch_walk = ldb_batch_walk,
     .write = ldb_write,
     .flush = ldb_flush,
     .is_behind = ldb_is_behind,

@@ -416,6 +416,16 @@ static void put_version(struct mem_data *d, const struct record *rec, uint64_t n
     settle_node(d, n, before, was_superseded);
 }
 
+static void mem_batch_walk(struct store_batch *base, store_change_fn fn, void *ctx)
+{
+    struct reader r;
+    reader_init(&r, buf_slice(&((struct mem_batch *)base)->records));
+    struct record rec;
+    while (next_record(&r, &rec)) {
+        fn(ctx, rec.key, rec.is_put ? &rec.value : NULL);
+    }
+}
+
 static void apply(struct mem_data *d, struct slice records, uint64_t number)
 {
     struct reader r;
@@ -950,6 +960,7 @@ static const struct store_ops mem_ops = {
     .batch_clear = mem_batch_clear,
     .batch_put = mem_batch_put,
     .batch_delete = mem_batch_delete,
+    .batch_walk = mem_batch_walk,
     .write = mem_write,
     .flush = mem_flush,
     .is_behind = mem_is_behind,
