@@ -51,6 +51,7 @@ struct peer {
     struct list link;
     struct rpc_node *node;
     uint64_t node_id;
+    bool is_shunned;
     struct slot *slots;
     uint32_t slot_count;
     uint32_t slot_used; /* slots ever handed out */
@@ -216,6 +217,11 @@ static struct peer *peer_get(struct rpc_node *n, uint64_t node_id)
         list_push_back(&n->peers, &p->link);
     }
     return p;
+}
+
+void rpc_node_shun(struct rpc_node *n, uint64_t node_id)
+{
+    peer_get(n, node_id)->is_shunned = true;
 }
 
 static void peer_free(struct peer *p)
@@ -478,6 +484,9 @@ static struct status *remote_start(struct fiber *f, struct rpc_call *call, const
         return &status_timeout;
     }
     struct peer *p = peer_get(n, call->to_node);
+    if (p->is_shunned) {
+        return no_connection(p, call);
+    }
     if (p->calls.len > 0 && p->calls.len + size > RPC_MESSAGE_MAX) {
         flush_calls(p);
     }
@@ -711,6 +720,13 @@ static void on_call(struct peer *p, const struct rpc_wire_item *item)
                                          (unsigned long long)item->method),
                               "The nodes run different versions.");
         answer(p, item->tag, m, st, NULL);
+        return;
+    }
+    if (p->is_shunned) {
+        answer(p, item->tag, m,
+               status_sql(DENIED, "57P04", "node %llu was given up as lost: wipe its disk",
+                          (unsigned long long)p->node_id),
+               NULL);
         return;
     }
     if (inbound_find(p, item->tag) != NULL) {

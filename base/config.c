@@ -80,6 +80,7 @@ static const struct conf_key cluster_keys[] = {
     CUSTOM("initial", parse_peers),
     STRING("join", join, HOST_BYTES + 6),
     {"follow_after", CONF_SECONDS, AT(follow_after_s), 0, 86400, NULL, NULL},
+    {"merge_after", CONF_SECONDS, AT(merge_after_s), 0, UINT64_C(365) * 86400, NULL, NULL},
     {"replace_after", CONF_SECONDS, AT(replace_after_s), 1, UINT64_C(365) * 86400, NULL, NULL},
     END,
 };
@@ -269,6 +270,7 @@ static struct config *config_new(void)
     cfg->http_port = DEFAULT_SQL_PORT + 3;
     cfg->heartbeat_ms = 100;
     cfg->election_ms = 500;
+    cfg->merge_after_s = 600;
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;
     cfg->gc_ttl_s = 3600;

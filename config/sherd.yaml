@@ -17,6 +17,9 @@ cluster:
   # A node that has been dead for this long loses its replicas: they are made anew on others. (Dead is who has been
   # silent for ten seconds.) The same on all nodes with the role metadata: that of their leader holds.
   replace_after: 5m
+  # Small neighbouring shards that were not written for this long become one; those of dropped tables after a twentieth
+  # of it. 0: only by hand.
+  merge_after: 10m
 
 node:
   # Number of this node in the cluster, from 1 up. Required; never give it to another node.

@@ -37,6 +37,8 @@ struct rpc_node;
     X(META_UPGRADE, 10, meta_upgrade_request, meta_upgrade_reply)                                  \
     X(META_ADVISORY, 11, meta_advisory_request, meta_advisory_reply)                               \
     X(META_NODE, 12, meta_node_request, meta_node_reply)                                           \
+    X(META_MERGE, 17, meta_merge_request, meta_merge_reply)                                        \
+    X(META_RESCUE, 18, meta_rescue_request, meta_rescue_reply)                                     \
     X(META_PAST, 19, meta_past_request, meta_past_reply)                                           \
     X(SHARD_READ, 20, read_request, read_reply)                                                    \
     X(SHARD_WRITE, 21, write_request, write_reply)                                                 \
@@ -61,6 +63,8 @@ struct rpc_node;
     X(SHARD_LOOKUP, 41, query_request, outcome_reply)                                              \
     X(SHARD_CHANGES, 42, changes_request, changes_reply)                                           \
     X(SHARD_EXPORT, 43, export_request, export_reply)                                              \
+    X(SHARD_MERGE, 47, merge_request, merge_reply)                                                 \
+    X(SHARD_RESCUE, 48, rescue_request, rescue_reply)                                              \
     X(COORDINATOR_ARCHIVE, 49, archive_task, archive_piece)                                        \
     X(COORDINATOR_OUTCOME, 50, coordinator_query, outcome_reply)                                   \
     X(COORDINATOR_STATUS, 51, coordinator_query, outcome_reply)                                    \
@@ -128,6 +132,8 @@ void rpc_node_identity(struct rpc_node *n, uint64_t node_id);
 /* Own calls must have ended. Handlers that still run are cancelled; what they need of the node
  * lives until the last of them has returned. The link hears and says nothing any more. */
 void rpc_node_destroy(struct rpc_node *n);
+/* No call goes to that node any more, and its own are refused with 57P04. */
+void rpc_node_shun(struct rpc_node *n, uint64_t node_id);
 uint64_t rpc_node_id(const struct rpc_node *n);
 struct loop *rpc_node_loop(const struct rpc_node *n);
 /* The node's view of the cluster version; the metadata client keeps it fresh. */

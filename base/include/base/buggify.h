@@ -58,6 +58,10 @@
     X(MOVE_ONE_PASS, "a move deletes a row's old entries after another row has taken them")        \
     X(BACKUP_NO_PAST, "changes of the catalog between two backups are not kept")                   \
     X(BACKUP_WIPE_EARLY, "a dropped table is wiped before the archives have its rows")             \
+    X(MERGE_NO_SEAL, "shards are merged without checkpoints of both on every node")                \
+    X(MERGE_KEEP_MARK, "a shard that has grown goes on skipping keys beyond its last split")       \
+    X(MERGE_NO_CLOSE, "a shard is merged away while others may ask it for an outcome")             \
+    X(RESCUE_NO_JUMP, "rescued metadata goes on with the timestamps and ids that it has")          \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
 
 enum bug {

@@ -63,6 +63,8 @@ struct config {
     char *socket_dir;  /* or NULL */
     uint16_t sdk_port; /* 0: none */
     uint32_t heartbeat_ms, election_ms;
+    uint32_t
+        merge_after_s; /* small neighbours that are not written so long are merged; 0 = never */
     uint32_t replace_after_s; /* a node dead so long: its replicas are made anew elsewhere */
     uint32_t follow_after_s;  /* leaderships follow a load that has lasted so long; 0: never */
     uint32_t gc_ttl_s;

@@ -28,7 +28,9 @@ struct meta_server_options {
     uint32_t node_dead_ms;    /* silent so long = dead; 0 = 10 s */
     uint64_t follow_ms;       /* leaderships follow a load that has lasted so long; 0 = never */
     uint64_t node_replace_ms; /* dead so long: its replicas are made anew elsewhere; 0 = 5 min */
-    uint32_t scheduler_ms;    /* pace of the scheduler; 0 = 1 s */
+    uint64_t
+        merge_after_ms;    /* small neighbours that are not written so long are merged; 0 = never */
+    uint32_t scheduler_ms; /* pace of the scheduler; 0 = 1 s */
 };
 
 /*
