@@ -25,6 +25,7 @@
 static void grant(struct admission *a, struct admission_ticket *t)
 {
     t->state = ADMISSION_HELD;
+    t->has_conflict = false;
     t->since_ns = loop_now_ns(a->loop);
     list_push_back(&a->holders, &t->link);
     a->held++;
@@ -129,18 +130,26 @@ static void end_epoch(struct admission *a, double rate)
     }
 }
 
-static void note_end(struct admission *a, bool committed)
+/* An error costs its client more than a wait. One in ten must bring half as many commits again. */
+static double worth(const struct admission *a)
 {
+    double good = a->failed == 0 ? 1 : (double)a->committed / (a->committed + a->failed);
+    return a->committed * good * good * good * good;
+}
+
+static void note_end(struct admission *a, bool committed, bool has_conflict)
+{
+    a->failed += !committed && has_conflict;
     a->finished++;
     a->committed += committed;
     uint64_t now = loop_now_ns(a->loop), took = now - a->epoch_since_ns;
     if (a->finished < EPOCH_TXNS || took < EPOCH_NS) {
         return;
     }
-    end_epoch(a, a->committed * 1e9 / (double)took);
+    end_epoch(a, worth(a) * 1e9 / (double)took);
     metric_set(a->m_limit, a->limit);
     a->epoch_since_ns = now;
-    a->finished = a->committed = 0;
+    a->finished = a->committed = a->failed = 0;
 }
 
 /* ---- tickets ---- */
@@ -179,6 +188,7 @@ struct status *admission_enter(struct fiber *f, struct admission *a, struct admi
 
 void admission_conflict(struct admission_ticket *t)
 {
+    t->has_conflict = true;
     t->heat = t->heat + HEAT_CONFLICT < HEAT_MAX ? t->heat + HEAT_CONFLICT : HEAT_MAX;
 }
 
@@ -193,6 +203,6 @@ void admission_leave(struct admission *a, struct admission_ticket *t, bool commi
         a->held--;
     }
     t->state = ADMISSION_FREE;
-    note_end(a, committed);
+    note_end(a, committed, t->has_conflict);
     grant_waiting(a);
 }

@@ -4,8 +4,8 @@
  * Transactions that read and write the same few rows cannot commit side by side at SERIALIZABLE:
  * each commit ends all others that have read what it wrote. Run 32 at a time, most work is thrown
  * away. So a session that has met a conflict takes a ticket before each of its next transactions;
- * the router gives out as many tickets at a time as make most commits a second, which it finds by
- * trying (hill climbing). Sessions that do not conflict never wait, and never know of this.
+ * the router gives out as many tickets at a time as make most commits a second with few errors,
+ * which it finds by trying (hill climbing). Sessions that do not conflict never wait.
  *
  * A ticket is taken while the transaction holds nothing, so waiting for one cannot be part of a
  * deadlock between locks. A holder that is slow (its client thinks) stops to count after
@@ -34,12 +34,12 @@ struct admission {
 
     /* The search for the limit: what `base` brings is known, others are tried for one epoch. */
     int base;
-    double base_rate;  /* commits a second */
+    double base_rate;  /* commits a second, less the price of errors */
     bool is_trying_up; /* the next trial */
     int patience;      /* epochs between two trials; doubles while trials bring nothing */
     int epochs_left;   /* until the next one */
     uint64_t epoch_since_ns;
-    int finished, committed; /* in this epoch */
+    int finished, committed, failed; /* in this epoch; failed: by a conflict */
     struct metric *m_waits, *m_limit;
 };
 
@@ -48,7 +48,8 @@ enum admission_state { ADMISSION_FREE, ADMISSION_WAITING, ADMISSION_HELD, ADMISS
 struct admission_ticket { /* of a session */
     struct list link;
     enum admission_state state;
-    int heat; /* transactions to come that need one */
+    int heat;          /* transactions to come that need one */
+    bool has_conflict; /* since it was granted */
     uint64_t since_ns;
     struct fiber *fiber;
 };
