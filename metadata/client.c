@@ -181,6 +181,11 @@ struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_meth
     }
 }
 
+uint64_t meta_leader_hint(const struct meta_client *c)
+{
+    return c->leader;
+}
+
 struct status *meta_call(struct fiber *f, struct meta_client *c, enum rpc_method m,
                          const void *request, struct arena *arena, void **out_reply)
 {

@@ -27,7 +27,7 @@
  * after all, the map must not count a voter that the group does not have.
  *
  * Leaders: one transfer a pass, when two nodes differ by more than one over more than
- * LEADERS_SHARDS_MIN shards.
+ * LEADERS_SHARDS_MIN shards. A leader set by hand goes before that, and then the load (follow.c).
  *
  * Garbage: the watermark goes to the leader of each shard that was written since it last got one.
  */
@@ -622,6 +622,17 @@ static bool can_lead(const struct place *p, uint64_t node_id)
     return node_is_ready(p, node_id) && !node_is_spared(p, node_id);
 }
 
+bool sched_may_lead(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id)
+{
+    const struct place p = {.sched = m, .view = m->view};
+    for (size_t i = 0; i < d->n_replicas; i++) {
+        if (d->replicas[i]->node_id == node_id && is_voter(d->replicas[i])) {
+            return can_lead(&p, node_id) && wish_of(&p, d).leader == 0 && d->preferred_leader == 0;
+        }
+    }
+    return false;
+}
+
 struct leaders {
     size_t most, least; /* indexes of view.nodes */
     size_t most_count, least_count;
@@ -681,6 +692,8 @@ static const Sherd__V1__ReplicaDesc *move_target(const struct place *p, const st
         }
     } else if (preferred != 0) {
         to = preferred == ss->leader_node || !can_lead(p, preferred) ? 0 : preferred;
+    } else if (ss->pulled_to != 0) {
+        to = ss->pulled_to == ss->leader_node ? 0 : ss->pulled_to;
     } else if (l->is_known && l->most_count > l->least_count + 1 && l->least_count != SIZE_MAX &&
                p->view->shard_count > LEADERS_SHARDS_MIN &&
                ss->leader_node == p->view->nodes[l->most]->address->node_id) {

@@ -213,6 +213,7 @@ static void read_report(struct meta_sched *m, uint64_t node_id, const Sherd__V1_
     ss->leader_term = r->term;
     ss->bytes = r->bytes;
     ss->report_last = r->last;
+    ss->load = (struct follow_load){r->request_rate, r->write_rate, r->caller_node, r->caller_rate};
 }
 
 void sched_read_reports(struct meta_sched *m)
@@ -433,15 +434,11 @@ static const struct {
     const char *name;
     struct status *(*run)(struct fiber *f, struct meta_sched *m);
 } place_steps[] = {
-    {"health", sched_health},
-    {"metadata members", sched_members},
-    {"replicas", sched_repair},
-    {"leaving nodes", sched_leave},
-    {"moves", sched_spread},
-    {"leaders", sched_balance},
-    {"garbage collection", sched_collect},
-    {"fences", sched_fence},
-    {"upgrade", sched_upgrade},
+    {"health", sched_health},   {"metadata members", sched_members},
+    {"replicas", sched_repair}, {"leaving nodes", sched_leave},
+    {"moves", sched_spread},    {"load", sched_follow},
+    {"leaders", sched_balance}, {"garbage collection", sched_collect},
+    {"fences", sched_fence},    {"upgrade", sched_upgrade},
 };
 
 static void place_run(struct fiber *f, void *arg)

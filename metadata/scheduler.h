@@ -29,6 +29,9 @@ struct sched_shard {
     uint64_t leader_term;
     uint64_t bytes;
     uint64_t report_last;
+    struct follow_load load;
+    struct follow_pull pull;
+    uint64_t pulled_to; /* the node that should lead it for its load; 0 = any */
 };
 
 struct meta_sched {
@@ -42,6 +45,8 @@ struct meta_sched {
     uint64_t fenced_job; /* whose fence every shard has logged */
     struct sched_shard *shards;
     uint64_t pass;
+    struct follow_pull pull;   /* on the metadata group */
+    uint64_t followed_ns;      /* the last pass of follow.c */
     uint64_t upgrade_since_ns; /* the upgrade could be finished, and nobody does */
     struct sched_view
         *view; /* the place fiber's: made anew at the begin of a pass when the space has changed */
@@ -114,6 +119,10 @@ struct status *sched_repair(struct fiber *f, struct meta_sched *m) STATUS_MUST_C
 struct status *sched_spread(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_balance(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_collect(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* The node has a vote in the shard and is fit to lead, and no leader is set by hand. */
+bool sched_may_lead(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id);
+/* follow.c */
+struct status *sched_follow(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 /* fence.c */
 /* Makes a fence the business of the scheduler, in the batch. */
 void sched_fence_put(struct meta_batch *b, struct arena *a, uint64_t incarnation);

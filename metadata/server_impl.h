@@ -13,6 +13,7 @@
 #ifndef METADATA_SERVER_IMPL_H
 #define METADATA_SERVER_IMPL_H
 
+#include "follow.h"
 #include "fsm.h"
 #include "meta_limits.h"
 #include "metadata/client.h"
@@ -100,6 +101,7 @@ struct meta_server {
     Sherd__V1__ClusterHealth health; /* of the scheduler's last pass */
 
     struct meta_sched *sched;
+    struct follow_rest rests[FOLLOW_RESTS];
     struct advisory *advisory;
 
     struct meta_route routes[RPC_METHOD_MAX];

@@ -187,8 +187,9 @@ uint64_t txn_oldest(const struct router *r)
     LIST_FOREACH(it, &r->txns)
     {
         const struct txn *t = LIST_ITEM(it, struct txn, link);
-        if (t->start != 0 && (oldest == 0 || t->start < oldest)) {
-            oldest = t->start;
+        uint64_t start = t->start != 0 ? t->start : t->start_above;
+        if (start != 0 && (oldest == 0 || start < oldest)) {
+            oldest = start;
         }
     }
     return oldest;

@@ -56,6 +56,7 @@ struct txn {
     enum txn_state state;
     uint32_t statement;   /* number of the statement under way: W4 forgets its read spans */
     uint64_t start;       /* 0 = not taken yet */
+    uint64_t start_above; /* while a shard fetches the snapshot (T5): it will be above this */
     uint64_t commit_ts;   /* when COMMITTED */
     uint32_t attempt;     /* the newest one that was sent (C3) */
     bool single_scan;     /* R2 may apply */

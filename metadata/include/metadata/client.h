@@ -123,6 +123,8 @@ struct meta_advisory_times {
 extern struct meta_advisory_times meta_advisory_times; /* tests make them small */
 struct status *meta_status(struct fiber *f, struct meta_client *c, struct arena *arena,
                            Sherd__V1__MetaStatusReply **out) STATUS_MUST_CHECK;
+/* The node that is believed to lead the metadata group; 0 = none. */
+uint64_t meta_leader_hint(const struct meta_client *c);
 /* Any other metadata request, sent to the leader with retries. */
 struct status *meta_call(struct fiber *f, struct meta_client *c, enum rpc_method m,
                          const void *request, struct arena *arena,
