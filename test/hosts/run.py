@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A cluster's life on real hosts: run.py [--dir DIR] [--keep] [--care] [--step NAME]...
+"""A cluster's life on real hosts: run.py [--dir DIR] [--keep] [--care [--old DIR]] [--step NAME]...
 
 Makes hosts (hosts.py), provisions them with the playbooks of ansible/, and goes through what an operator does and what
 happens to machines, with clients at every node that insert rows all the while: first deployment, login over the network,
@@ -8,7 +8,9 @@ through node by node, a fourth node, a power cut, a partition, wiping. What was 
 end, and nothing else than what was tried.
 
 --care is another life: a cluster with certificates, --check, drain, Debian packages (scripts/package.sh), backup and
-restore, a dead host replaced. --step runs single steps on hosts that were kept.
+restore, a dead host replaced, all hosts lost and the backup restored on new ones. With --old, the folder of an earlier
+release's binaries, it begins with that release, upgrades, goes back and upgrades again.
+--step runs single steps on hosts that were kept.
 
 Needs root, scripts/install-packages.sh --hosts and scripts/build.sh. Prints one line a step with its seconds, then the
 verdict; exit code 0: all as it must be. Playbooks' output is in DIR/log. --keep leaves the hosts up
@@ -278,6 +280,7 @@ class Life:
         expect("User=sherd" in unit and "LimitNOFILE=65536" in unit and "UnitFileState=enabled" in unit, unit)
 
     def log_in(self):
+        self.hosts[1].ssh(f"test -S /var/run/postgresql/.s.PGSQL.{SQL}")
         for a in self.addresses():
             expect(query(a, "SELECT current_user") == [("sherd",)], f"{a}: another user")
             env = {**os.environ, "PGPASSWORD": "wrong"}
@@ -512,15 +515,22 @@ class Care(Life):
     PLACE = "place=file:///mnt/shared/once"
     removed = ()
 
+    def __init__(self, directory, old):
+        super().__init__(directory)
+        self.old = old and os.path.abspath(old)
+        self.reached_by = {}  # sherd_host by number, where it is not the IPv4 address
+
     def inventory(self):
         inventory = super().inventory()
+        for number, host in self.reached_by.items():
+            inventory["sherd"]["hosts"][f"h{number}"].update(sherd_host=host, sherd_cert_names=[self.address(number)])
         inventory["sherd_removed"] = {"hosts": {name: inventory["sherd"]["hosts"].pop(name) for name in self.removed}}
         return inventory
 
     def expect_rows(self, number, table):
         expect(query(self.address(number), f"SELECT count(*), sum(id) FROM {table}") == [(1000, 500500)], f"rows of {table}")
 
-    def deploy_secured(self):
+    def deploy_with_certificates(self):
         certs = os.path.join(self.hosts.dir, "certs")
         shutil.rmtree(certs, ignore_errors=True)
         for what in (["create-ca"], ["create-client", "sherd"]):
@@ -531,7 +541,24 @@ class Care(Life):
         with contextlib.suppress(psycopg2.OperationalError):
             connect(self.address(2), sslmode="disable")
             raise Failed("a client without TLS was let in")
+
+    def deploy_first(self):
+        if self.old:
+            self.variables["sherd_build_dir"] = self.old
+        self.deploy_with_certificates()
         self.sherd("sql", "-c", "CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept SELECT generate_series(1, 1000)")
+
+    def upgrade_and_back(self):
+        new = os.path.join(ROOT, "build/release/bin")
+        for book, binaries in (("deploy.yaml", new), ("rollback.yaml", self.old), ("deploy.yaml", new)):
+            self.variables["sherd_build_dir"] = binaries
+            self.playbook(book, "--skip-tags", "firewall,certificates")
+            for h in self.hosts.hosts.values():
+                runs = h.ssh("sudo /proc/$(systemctl show sherd -p MainPID --value)/exe --version")
+                expect(runs == run(f"{binaries}/sherdd", "--version"), f"{h.name} runs {runs}")
+            self.expect_rows(2, "kept")
+        self.playbook("finish-upgrade.yaml")
+        expect(self.recap == {"h1": 1}, f"changed: {self.recap}")
 
     def check_mode(self):
         self.playbook("deploy.yaml", "--check", "--diff", "-e", '{"sherd_logger": {"level": "warn"}}')
@@ -581,12 +608,34 @@ class Care(Life):
         self.playbook("deploy.yaml")
         expect(self.address(1) not in self.hosts[2].ssh("sudo nft list table inet sherd"), "the removed host is let in")
 
+    def lose_all(self):
+        """Only the backup's files and keys are left. The new hosts reach each other over IPv6, one of them by name."""
+        saved = os.path.join(self.hosts.dir, "saved")
+        os.rename(f"{self.hosts.shared}/once", saved)
+        self.hosts.down()
+        self.make_hosts()
+        os.rename(saved, f"{self.hosts.shared}/once")
+        self.removed, self.joining, self.away = (), set(), None
+        self.reached_by = {1: "one.test", 2: "fd00:213::2", 3: "fd00:213::3"}
+        self.variables["sherd_listen"] = "::"
+        for h in self.hosts.hosts.values():
+            run("ip", "-n", h.namespace, "addr", "add", f"fd00:213::{h.number}/64", "dev", "eth0", "nodad")
+            h.ssh("echo fd00:213::1 one.test | sudo tee -a /etc/hosts")
+        self.deploy_with_certificates()
+
+    def restore_all(self):
+        self.playbook("restore.yaml", "-e", self.PLACE)
+        for number in self.hosts.hosts:
+            self.expect_rows(number, "kept")
+
     def steps(self):
         return [
-            ("three hosts boot", self.make_hosts), ("deploy with certificates", self.deploy_secured),
+            ("three hosts boot", self.make_hosts), ("deploy with certificates", self.deploy_first),
+            *([("upgrade, back, upgrade, finish", self.upgrade_and_back)] if self.old else []),
             ("check mode", self.check_mode), ("drain", self.drain), ("refusals", self.refusals), ("packages", self.packages),
             ("backup and restore", self.backup), ("a dead host is replaced", self.replace),
-            ("deploy without it", self.deploy_without),
+            ("deploy without it", self.deploy_without), ("all hosts are lost; new ones", self.lose_all),
+            ("the cluster is restored", self.restore_all),
         ]
 
 
@@ -595,11 +644,12 @@ def main():
     p.add_argument("--dir", default=os.environ.get("SHERD_HOSTS_DIR", "build/hosts"))
     p.add_argument("--keep", action="store_true")
     p.add_argument("--care", action="store_true")
+    p.add_argument("--old")
     p.add_argument("--step", action="append")
     a = p.parse_args()
     if os.getuid() != 0:
         sys.exit("run.py: needs root")
-    life = (Care if a.care else Life)(a.dir)
+    life = Care(a.dir, a.old) if a.care else Life(a.dir)
     shutil.rmtree(life.log, ignore_errors=True)
     begin = time.monotonic()
     failed = None

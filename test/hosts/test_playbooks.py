@@ -78,7 +78,10 @@ class Rendered:
         others = {"bad_key": {"sherd_settings": {"storage": {"cash_mb": 64}}}, "bad_level": {"sherd_logger": {"level": "loud"}},
                   "closed": {"sherd_sql_networks": [], "sherd_admin_networks": [], "renders": ["firewall.nft"]},
                   "overlaps": {"sherd_sql_networks": ["0.0.0.0/0", "10.0.5.0/24"], "renders": ["firewall.nft"],
-                               "sherd_admin_networks": ["10.0.0.0/8", "10.0.0.11"]}}
+                               "sherd_admin_networks": ["10.0.0.0/8", "10.0.0.11"]},
+                  "mixed": {"sherd_host": "fd00::11", "sherd_admin_networks": ["desk"], "sherd_settings": {"ports": {"sdk": 7436}},
+                            "sherd_lookups": {"results": [{"item": "desk", "stdout_lines": ["10.0.0.11 STREAM", "fd00::7 RAW"]}]},
+                            "renders": ["sherd.yaml", "logger.yaml", "firewall.nft"]}}
         inventory = {"sherd": {"hosts": whole, "vars": {"sherd_cluster": "a \"name\": with #"}}}
         for name, variables in others.items():
             inventory[name] = {"hosts": {f"{name}_host": {"sherd_node": 1, "ansible_host": "10.0.0.11", "sherd_group": name, **variables}}}
@@ -119,7 +122,7 @@ def templates_are_rendered():
 
 def configurations_are_taken():
     r = RENDERED
-    for host in ("db1", "db2", "db3", "db4"):
+    for host in ("db1", "db2", "db3", "db4", "mixed_host"):
         expect(r.check_config(host) == (0, ""), str(r.check_config(host)))
     expect_text(r.read("db1/sherd.yaml"), "cache_mb: 64", "gc_ttl: 2h", "connections_max: 10", "auth: scram", "data_dir:",
                 "locality: region=eu,zone=a")
@@ -160,12 +163,13 @@ def nft(*command):
 def the_rules_are_sound():
     if nft("/usr/sbin/nft", "list", "ruleset").returncode != 0:
         return "no nft in a network namespace of its own here"
-    for host in ("db1", "closed_host", "overlaps_host"):
+    for host in ("db1", "closed_host", "overlaps_host", "mixed_host"):
         rules = f"{RENDERED.dir}/{host}/firewall.nft"
         done = nft("sh", "-c", f"/usr/sbin/nft -f {rules} && /usr/sbin/nft -f {rules} && /usr/sbin/nft list ruleset")
         expect(done.returncode == 0, done.stderr)
         expect(done.stdout.count("table ") == 1 and "counter packets 0 bytes 0 drop" in done.stdout, done.stdout)
         expect("10.0.0.11" in done.stdout and (host != "db1" or "10.0.0.14" in done.stdout), done.stdout)
+    expect_text(done.stdout, "fd00::11", "fd00::7", "{ 7432, 7436 } ip6")
     return None
 
 

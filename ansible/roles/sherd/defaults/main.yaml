@@ -10,9 +10,9 @@ sherd_login_password: "{{ sherd_password | default('') }}"
 sherd_group: sherd # the inventory group that is the cluster
 sherd_cluster: sherd # its name
 
-# The address at which other nodes and clients reach the node; with the firewall a numeric IPv4 address.
+# The address or name at which other nodes and clients reach the node. The firewall resolves names at each deployment.
 sherd_host: "{{ ansible_host | default(inventory_hostname) }}"
-sherd_listen: 0.0.0.0
+sherd_listen: "{{ '::' if ':' in sherd_host else '0.0.0.0' }}" # set "::" for a name with an IPv6 address
 sherd_locality: ""
 sherd_roles: [metadata, shard, router]
 # A node that came later: it joins the cluster through the others instead of forming it with them.
@@ -55,7 +55,7 @@ sherd_stop_timeout_s: 30
 # nftables rules of the role's own table: gRPC, Raft and HTTP are for the nodes and these networks, SQL for those.
 sherd_firewall: true
 sherd_admin_networks: []
-sherd_sql_networks: [0.0.0.0/0]
+sherd_sql_networks: [0.0.0.0/0] # add "::/0" for clients with IPv6
 
 # How long a node may take to serve, and its replicas to catch up.
 sherd_ready_timeout_s: 120

@@ -1,9 +1,12 @@
-"""sherd_problems: what keeps a cluster from being whole, by the JSON of `sherd status --json`.
+"""The role's filters.
+
+sherd_problems: what keeps a cluster from being whole, by the JSON of `sherd status --json`.
 
 A list of texts, empty when nothing is amiss: every node that is expected is up, the metadata group has a leader, and
 every shard has a leader and as many voters as there should be, each on a node that is up and reports it, none
 further behind than writes in flight explain, and no replica is being made or moved.
 """
+import ipaddress
 import json
 
 LAG_MAX = 1000  # log entries; reports are a second old, and a busy shard takes some hundred in that time
@@ -43,6 +46,31 @@ def sherd_problems(status, expected, founders):
     return problems
 
 
+def sherd_hosts(members, hostvars):
+    """Where these hosts of the inventory are reached: the role's defaults are not in hostvars."""
+    return [hostvars[h].get("sherd_host") or hostvars[h].get("ansible_host") or h for h in members]
+
+
+def sherd_of_family(texts, version):
+    """The addresses and networks of IP version 4 or 6; with 0, the host names."""
+    def family(text):
+        try:
+            return ipaddress.ip_network(text, strict=False).version
+        except ValueError:
+            return 0
+    return sorted({text for text in texts if family(text) == version})
+
+
+def sherd_addresses(texts, lookups):
+    """Host names are replaced by their addresses. lookups: the results of `getent ahosts` for each name."""
+    found = {r["item"]: [line.split()[0] for line in r["stdout_lines"]] for r in lookups}
+    return [address for text in texts for address in found.get(text, [text])]
+
+
+def sherd_with_port(host, port):
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
 class FilterModule:
     def filters(self):
-        return {"sherd_problems": sherd_problems}
+        return {f.__name__: f for f in (sherd_problems, sherd_hosts, sherd_of_family, sherd_addresses, sherd_with_port)}

@@ -26,12 +26,3 @@
       {{ inventory_hostname }} runs {{ ansible_distribution }} {{ ansible_distribution_version }}: the binaries
       need the libraries of Debian 12.
     quiet: true
-
-- name: Check the address
-  ansible.builtin.assert:
-    that: sherd_host is regex('^\d+\.\d+\.\d+\.\d+$')
-    fail_msg: >-
-      sherd_host is "{{ sherd_host }}": the firewall rules need numeric IPv4 addresses. Set sherd_host, or
-      sherd_firewall to false.
-    quiet: true
-  when: sherd_firewall | bool

@@ -1,3 +1,13 @@
+# Now, since the rules must load at boot, before names can be resolved.
+- name: Resolve the host names that the firewall rules need
+  ansible.builtin.command:
+    argv: [getent, ahosts, "{{ item }}"]
+  loop: "{{ (sherd_member_hosts + sherd_admin_networks + sherd_sql_networks) | sherd_of_family(0) }}"
+  register: sherd_lookups
+  changed_when: false
+  check_mode: false
+  when: sherd_firewall | bool
+
 - name: Write the firewall rules
   ansible.builtin.template:
     src: firewall.nft.j2

@@ -27,6 +27,7 @@ sherd_packages:
 
 sherd_node_certs: "{{ sherd_config_dir ~ '/certs' if sherd_certs else '' }}"
 sherd_members: "{{ groups[sherd_group] }}"
+sherd_member_hosts: "{{ sherd_members | sherd_hosts(hostvars) }}"
 sherd_ever: "{{ sherd_members + groups[sherd_group ~ '_removed'] | default([]) }}"
 # The nodes that form the cluster at its first start.
 sherd_founders: "{{ sherd_ever | reject('in', sherd_joiners) }}"
