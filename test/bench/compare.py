@@ -13,16 +13,15 @@ Server CPU: user + system time of all server processes over the run, per transac
 ended with an error at the client (40001, 40P01), sysbench's included, which runs them again. Each system runs at its
 default isolation level (PostgreSQL: READ COMMITTED, sherd: SERIALIZABLE) where the row does not say another.
 
-After the table, of sherd alone: the latency of a commit over two shards beside one in each of them, and how long a deadlock
+Then come large statements (large.py; --only large, or parts of their names). Of sherd alone: clients at a node that does
+not lead (--only elsewhere), and the same after a minute (--only follow); the latency of a commit over two shards beside one in each of them, and how long a deadlock
 between two shards stands until its victim hears 40P01.
 """
 import argparse
 import json
 import os
 import re
-import shutil
 import statistics
-import subprocess
 import sys
 import tempfile
 import threading
@@ -30,168 +29,10 @@ import time
 
 import psycopg2
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import Cluster, free_port_range  # noqa: E402
+import large
+from systems import Postgres, Sherd, await_quiet, connect, run, run_sysbench, sh, sysbench_options
 
-PG = "/usr/lib/postgresql/15/bin"
 SPREAD_SHARDS = 6  # of bench_spread: each of three nodes leads two
-
-
-def sh(args, **kw):
-    r = subprocess.run(args, capture_output=True, text=True, **kw)
-    if r.returncode != 0:
-        raise RuntimeError(f"{' '.join(args)}: {r.stdout[-800:]}{r.stderr[-800:]}")
-    return r.stdout
-
-
-def as_postgres(args, **kw):
-    return sh(["runuser", "-u", "postgres", "--", *args], **kw)
-
-
-class Postgres:
-    """A primary and two standbys; a commit waits until one standby has flushed it too: two of three copies on disk."""
-    name = "PostgreSQL"
-
-    def __enter__(self):
-        self.dir = tempfile.mkdtemp(prefix="pg-bench-")
-        shutil.chown(self.dir, "postgres", "postgres")
-        self.port = free_port_range(3)
-        primary = os.path.join(self.dir, "p0")
-        as_postgres([f"{PG}/initdb", "-D", primary, "-A", "trust", "-U", "postgres", "--locale=C.UTF-8"])
-        with open(os.path.join(primary, "postgresql.conf"), "a") as f:
-            f.write("shared_buffers = 512MB\nmax_wal_size = 4GB\nlisten_addresses = '127.0.0.1'\n"
-                    f"unix_socket_directories = '{self.dir}'\nmax_connections = 200\nwal_level = replica\n")
-        with open(os.path.join(primary, "pg_hba.conf"), "a") as f:
-            f.write("host replication all 127.0.0.1/32 trust\n")
-        self.start(0)
-        for i in (1, 2):
-            as_postgres([f"{PG}/pg_basebackup", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "-D",
-                         os.path.join(self.dir, f"p{i}"), "-R", "-c", "fast",
-                         ])
-            with open(os.path.join(self.dir, f"p{i}", "postgresql.auto.conf"), "a") as f:
-                f.write(f"primary_conninfo = 'host=127.0.0.1 port={self.port} user=postgres application_name=s{i}'\n")
-            self.start(i)
-        self.psql("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (s1,s2)'")
-        self.psql("SELECT pg_reload_conf()")
-        end = time.monotonic() + 30
-        while self.psql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'").strip() != "2":
-            if time.monotonic() > end:
-                raise RuntimeError("the standbys do not follow")
-            time.sleep(0.2)
-        self.psql("CREATE DATABASE bench")
-        return self
-
-    def start(self, i):
-        as_postgres([f"{PG}/pg_ctl", "-D", os.path.join(self.dir, f"p{i}"), "-w", "-l", os.path.join(self.dir, f"log{i}"),
-                     "-o", f"-p {self.port + i}", "start"])
-
-    def psql(self, sql):
-        return sh(["psql", "-X", "-At", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "-d", "postgres", "-c", sql])
-
-    def pids(self):
-        return [int(open(os.path.join(self.dir, f"p{i}", "postmaster.pid")).readline()) for i in range(3)]
-
-    def env(self):
-        return {"PGHOST": "127.0.0.1", "PGPORT": str(self.port), "PGUSER": "postgres", "PGDATABASE": "bench"}
-
-    def __exit__(self, *_):
-        for i in (2, 1, 0):
-            subprocess.run(["runuser", "-u", "postgres", "--", f"{PG}/pg_ctl", "-D", os.path.join(self.dir, f"p{i}"), "-m",
-                            "immediate", "stop"], capture_output=True)
-        shutil.rmtree(self.dir, ignore_errors=True)
-
-
-class Sherd:
-    def __init__(self, name="sherd", binaries=None):
-        self.name, self.binaries = name, binaries
-
-    def __enter__(self):
-        self.cluster = Cluster(binaries=self.binaries).__enter__()
-        return self
-
-    def pids(self):
-        out = []
-        for i in (1, 2, 3):
-            out.append(int(open(os.path.join(self.cluster.dir, f"node{i}", "pid")).read().split()[0]))
-        return out
-
-    def env(self):
-        # The node that leads the shard, as a connection pool that knows the cluster would choose.
-        node = self.cluster.shard_leader() or 1
-        return {"PGHOST": "127.0.0.1", "PGPORT": str(self.cluster.sql_port(node)), "PGUSER": "sherd", "PGDATABASE": "sherd"}
-
-    def __exit__(self, *args):
-        self.cluster.__exit__(*args)
-
-
-def cpu_ticks(roots):
-    """User + system ticks of the process trees, ended children included."""
-    children, total = {}, {}
-    for p in filter(str.isdigit, os.listdir("/proc")):
-        try:
-            fields = open(f"/proc/{p}/stat").read().rsplit(")", 1)[1].split()
-        except OSError:
-            continue
-        children.setdefault(int(fields[1]), []).append(int(p))
-        total[int(p)] = sum(int(x) for x in fields[11:15])
-    todo, ticks = list(roots), 0
-    while todo:
-        p = todo.pop()
-        ticks += total.get(p, 0)
-        todo += children.get(p, [])
-    return ticks
-
-
-def run(system, args, seconds):
-    a = cpu_ticks(system.pids())
-    r = subprocess.run(["pgbench", "-n", "-T", str(seconds), *args], capture_output=True, text=True,
-                       env={**os.environ, **system.env()})
-    b = cpu_ticks(system.pids())
-    if r.returncode != 0:
-        raise RuntimeError(f"{system.name}: pgbench {args}: {r.stdout[-500:]}{r.stderr[-500:]}")
-    n = int(re.search(r"actually processed: (\d+)", r.stdout).group(1))
-    failed = int(re.search(r"failed transactions: (\d+)", r.stdout).group(1))
-    return {"tps": float(re.search(r"tps = ([\d.]+)", r.stdout).group(1)),
-            "ms": float(re.search(r"latency average = ([\d.]+)", r.stdout).group(1)),
-            "cpu": (b - a) * 1e6 / os.sysconf("SC_CLK_TCK") / max(n, 1), "failed": failed}
-
-
-def run_sysbench(system, args, seconds):
-    """args: the script, the isolation level or "" for the system's default, options."""
-    env = system.env()
-    level = {"PGOPTIONS": "-c default_transaction_isolation=" + args[1].replace(" ", "\\ ")} if args[1] else {}
-    a = cpu_ticks(system.pids())
-    r = subprocess.run(["sysbench", args[0], *sysbench_options(env), *args[2:], f"--time={seconds}", "run"],
-                       capture_output=True, text=True, env={**os.environ, **level})
-    b = cpu_ticks(system.pids())
-    if r.returncode != 0:
-        raise RuntimeError(f"{system.name}: sysbench {args}: {r.stdout[-500:]}{r.stderr[-500:]}")
-    n = int(re.search(r"transactions:\s+(\d+)", r.stdout).group(1))
-    return {"tps": float(re.search(r"transactions:.*\(([\d.]+) per sec", r.stdout).group(1)),
-            "ms": float(re.search(r"avg:\s+([\d.]+)", r.stdout).group(1)),
-            "cpu": (b - a) * 1e6 / os.sysconf("SC_CLK_TCK") / max(n, 1),
-            "failed": int(re.search(r"ignored errors:\s+(\d+)", r.stdout).group(1))}
-
-
-def sysbench_options(env):
-    return ["--db-driver=pgsql", f"--pgsql-host={env['PGHOST']}", f"--pgsql-port={env['PGPORT']}", f"--pgsql-user={env['PGUSER']}",
-            f"--pgsql-db={env['PGDATABASE']}", "--tables=4", "--table-size=10000"]
-
-
-def connect(system):
-    env = system.env()
-    return psycopg2.connect(host=env["PGHOST"], port=env["PGPORT"], user=env["PGUSER"], dbname=env["PGDATABASE"])
-
-
-def load_tpcb(env, scale):
-    """What pgbench -i does, with a commit for each branch: one transaction of a million rows is another benchmark."""
-    sh(["pgbench", "-i", "-q", "-I", "dtp", "-s", str(scale)], env=env)
-    for b in range(1, scale + 1):
-        sh(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", "-c", f"INSERT INTO pgbench_branches (bid, bbalance) VALUES ({b}, 0)",
-            "-c", f"INSERT INTO pgbench_tellers (tid, bid, tbalance) SELECT i, {b}, 0 FROM generate_series({b * 10 - 9}, {b * 10}) i",
-            "-c", f"INSERT INTO pgbench_accounts (aid, bid, abalance, filler) SELECT i, {b}, 0, '' "
-                  f"FROM generate_series({b * 100000 - 99999}, {b * 100000}) i"], env=env)
-    sh(["psql", "-X", "-q", "-c", "VACUUM ANALYZE"], env=env)
 
 
 def keys_by_shard(cur):
@@ -302,12 +143,38 @@ def schema_latency(name, conn, rounds):
     ms("DROP TABLE u")
 
 
+def elsewhere(sherd, loads, rounds, seconds):
+    """The nodes take turns, so no leadership follows."""
+    print("\n| load | tps at the leader | at another node | ratio (rounds) |\n|---|---|---|---|")
+    for name, args in loads.items():
+        pairs = [[run(sherd.at(offset), args, seconds)["tps"] for offset in (0, 1 + i % 2)] for i in range(rounds)]
+        near, far = map(statistics.median, zip(*pairs))
+        ratios = [b / a for a, b in pairs]
+        print(f"| {name} | {near:,.0f} | {far:,.0f} | **{statistics.median(ratios):.2f}** "
+              f"({', '.join(f'{r:.2f}' for r in ratios)}) |", flush=True)
+
+
+def leaders_follow(sherd, loads, rounds, seconds):
+    """One client at the leader, then at another node after a minute there."""
+    single = {name: args for name, args in loads.items() if "1 client" in name}
+
+    def rates(where):
+        return [statistics.median(run(where, args, seconds)["tps"] for _ in range(rounds)) for args in single.values()]
+
+    before, far = rates(sherd), sherd.at(1)
+    for args in single.values():
+        run(far, args, 60 // len(single))
+    print(f"\nAfter a minute at node {far.node}, node {sherd.cluster.shard_leader()} leads.")
+    for name, a, b in zip(single, before, rates(far)):
+        print(f"{name}: {b:,.0f} tps, {b / a:.2f}x of the first leader's")
+
+
 def main():
     ap = argparse.ArgumentParser()
     ap.add_argument("--seconds", type=int, default=5)
     ap.add_argument("--rounds", type=int, default=3)
     ap.add_argument("--scale", type=int, default=10)
-    ap.add_argument("--only", default="", help="parts of the names of rows; also: schema, commit, deadlock")
+    ap.add_argument("--only", default="", help="parts of the names of rows; also: large, elsewhere, follow, schema, commit, deadlock")
     ap.add_argument("--against", metavar="DIRECTORY", help="binaries of another build of sherd, in place of PostgreSQL")
     a = ap.parse_args()
     slower = []
@@ -325,7 +192,7 @@ def main():
             f"TPC-B scale {a.scale}, prepared, 32 clients": ["-M", "prepared", "-c", "32", "-j", "2"],
             "one row, prepared, 64 clients": ["-f", hot.name, "-M", "prepared", "-c", "64", "-j", "2"],
         }
-        for name in ("oltp_read_write", "oltp_write_only", "oltp_update_index"):
+        for name in ("oltp_read_only", "oltp_read_write", "oltp_write_only", "oltp_update_index"):
             loads[f"sysbench {name}, 32 threads"] = [name, "", "--threads=32"]
         for level in ("read committed", "serializable"):
             loads[f"sysbench oltp_read_write, 32 threads, both {level.upper()}"] = ["oltp_read_write", level, "--threads=32"]
@@ -333,6 +200,7 @@ def main():
         def is_wanted(name):
             return not a.only or any(o in name for o in a.only.split(","))
 
+        placed = {k: v for k, v in loads.items() if "TPC-B" in k or "point read" in k}
         loads = {k: v for k, v in loads.items() if is_wanted(k)}
         with (Sherd("the other build", a.against) if a.against else Postgres()) as other, Sherd() as sherd:
             systems = (other, sherd)
@@ -341,10 +209,11 @@ def main():
                 sh(["psql", "-X", "-q", "-c", "CREATE TABLE bench_insert (id bigserial PRIMARY KEY, k int, v text)"], env=env)
                 sh(["psql", "-X", "-q", "-c", "CREATE TABLE bench_hot (id int PRIMARY KEY, v bigint)", "-c",
                     "INSERT INTO bench_hot VALUES (1, 0)"], env=env)
-                if any("TPC-B" in k or "point read" in k for k in loads):
-                    load_tpcb(env, a.scale)
+                if placed.keys() & loads.keys() or (s is sherd and (is_wanted("elsewhere") or is_wanted("follow"))):
+                    sh(["pgbench", "-i", "-q", "-s", str(a.scale)], env=env)
                 if any("sysbench" in k for k in loads):
                     sh(["sysbench", "oltp_read_write", *sysbench_options(s.env()), "prepare"])
+            await_quiet(systems)
             print(f"| load | {other.name}: tps, avg ms, CPU us | sherd: tps, avg ms, CPU us | ratio of tps (rounds) | of CPU |\n|---|---|---|---|---|")
             for name, args in loads.items():
                 got = {s: [] for s in systems}
@@ -354,8 +223,8 @@ def main():
                 cells = []
                 for s in systems:
                     m = {k: statistics.median(r[k] for r in got[s]) for k in ("tps", "ms", "cpu")}
-                    failed = sum(r["failed"] for r in got[s])
-                    cells.append(f"{m['tps']:,.0f}, {m['ms']:.2f}, {m['cpu']:.0f}" + (f" ({failed} failed)" if failed else ""))
+                    failed = sum(r["failed"] for r in got[s]) / max(1, sum(r["commits"] for r in got[s]))
+                    cells.append(f"{m['tps']:,.0f}, {m['ms']:.2f}, {m['cpu']:.0f}" + (f" ({failed:.2g} failed a commit)" if failed else ""))
                 ratios = [y["tps"] / x["tps"] for x, y in zip(got[other], got[sherd])]
                 cpu = statistics.median(y["cpu"] / x["cpu"] for x, y in zip(got[other], got[sherd]))
                 is_slower = a.against and statistics.median(ratios) < 0.95 and cpu > 1.05
@@ -363,6 +232,12 @@ def main():
                       f"({', '.join(f'{r:.2f}' for r in ratios)}) | {cpu:.2f}{' slower' if is_slower else ''} |", flush=True)
                 if is_slower:
                     slower.append(name)
+            if is_wanted("elsewhere"):
+                elsewhere(sherd, placed, a.rounds, a.seconds)
+            if is_wanted("follow"):
+                leaders_follow(sherd, placed, a.rounds, a.seconds)
+            if not a.against:
+                large.compare(other, lambda name: is_wanted("large " + name), a.rounds)
             if is_wanted("schema") and not a.against:
                 schema_latency(other.name, connect(other), a.rounds)
                 leader = sherd.cluster.shard_leader() or 1

@@ -1,12 +1,17 @@
 #!/usr/bin/python3
-"""A node that is started from an older copy of its data directory is refused, and no healthy one is."""
+"""A node that is started from an older copy of its data directory is refused, and no healthy one is.
+
+With a number as argument it does so many rounds of each instead, with random nodes and moments.
+"""
 import os
+import random
 import shutil
 import subprocess
 import sys
 
 from cluster import Cluster, query
 from server import await_that, expect, expect_text, run_cases
+from writer import Writer, check_rows, make_table
 
 
 class Nodes:
@@ -96,12 +101,52 @@ def copies_of_one_moment_pass(n):
     n.has(0, 1, 2, 3)
 
 
+def every_copy_is_refused(n, rounds):
+    rng, rows = random.Random(1), 0
+    n.start(1, 2, 3)
+    for _ in range(rounds):
+        victim, more = rng.randint(1, 2), rng.randint(1, 30)
+        n.kill(victim)
+        n.copy("data", "cold", victim)
+        n.start(victim)
+        n.kill(3 - victim)  # so that the victim must acknowledge what follows
+        n.write(more)
+        rows += more
+        n.kill(victim)
+        n.copy("data", "true", victim)
+        n.copy("cold", "data", victim)
+        n.spawn(3 - victim)
+        n.refuses(victim, "is an older copy")
+        n.has(rows, 3)
+        n.copy("true", "data", victim)
+        n.start(victim)
+    return f"{rounds} of {rounds}, {rows} rows"
+
+
+def no_restart_is_refused(n, rounds):
+    rng = random.Random(2)
+    n.kill()
+    n.start(1, 2, 3)
+    make_table(n.c)
+    w = Writer(n.c)
+    for _ in range(rounds):
+        w.await_progress("the writer goes on")
+        expect(all(p.poll() is None for p in n.running.values()), "a node has ended")
+        n.kill(*rng.sample((1, 2, 3), 3))
+        n.start(*rng.sample((1, 2, 3), 3))
+    w.end()
+    return f"{rounds} total restarts, {check_rows(n.c.connect_retry(1), w)} rows"
+
+
 def main():
     with Cluster(3) as c:
         query(c.connect(), "CREATE TABLE t (v int)")
         c.cli("local", "down", "--dir", c.dir)
         n = Nodes(c)
         try:
+            if len(sys.argv) > 1:
+                return run_cases([(fn.__name__, lambda fn=fn: fn(n, int(sys.argv[1]))) for fn in (
+                    every_copy_is_refused, no_restart_is_refused)])
             return run_cases([(fn.__name__, lambda fn=fn: fn(n)) for fn in (
                 one_copy_is_refused, copies_of_different_moments_are_accepted_on_request, copies_of_one_moment_pass)])
         finally:
