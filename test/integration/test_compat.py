@@ -17,7 +17,8 @@ from server import expect, run_cases
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 COMPAT = os.path.join(ROOT, "test", "compat")
-RELEASES = ["23d42a3"]
+FIRST = "23d42a3"
+RELEASES = [FIRST, "d8363f1"]
 
 
 def run(*command):
@@ -64,6 +65,16 @@ def old_roles_keep_their_rights(c):
     expect(query(conn, "SELECT has_table_privilege('reader', 'later', 'SELECT')") == [(False,)], "it cannot be limited")
 
 
+def old_backup_is_restored(c):
+    conn, url = c.connect_retry(1), f"file://{c.dir}/backup"
+    query(conn, "VERIFY ARCHIVE %s", (url,))
+    query(conn, "RESTORE DATABASE sherd AS again FROM %s", (url,))
+    again = c.connect_retry(2, database="again")
+    for table in ("types", "hashed", "lines", "more", "parted", "totals"):
+        rows = f"SELECT x::text FROM {table} x ORDER BY 1"
+        expect(query(again, rows) == query(conn, rows), f"other rows in {table}")
+
+
 NEW_FORMS = [f"CREATE TABLE fresh ({x})" for x in (
     "a jsonb", "a jsonpath", "a inet[]", "a varbit", "a money", "a timetz", "a tsvector", "a xml", "a point", "a int4range",
     "a later", 'a text COLLATE "de-x-icu"', "a int UNIQUE DEFERRABLE", "a int REFERENCES later DEFERRABLE",
@@ -105,8 +116,9 @@ def stored(release):
             conn = c.connect(2)
             query(conn, "CREATE TABLE later (id int PRIMARY KEY, v text)")
             query(conn, "INSERT INTO later SELECT i, 'v' || i FROM generate_series(1, 1000) i")
-            query(conn, "GRANT SELECT ON later TO reader")  # as before, it is not kept
-            new_forms_wait(conn)
+            query(conn, "GRANT SELECT ON later TO reader")  # at version 1 it is not kept
+            if release == FIRST:
+                new_forms_wait(conn)
             c.cli("upgrade", "finish", "-p", str(c.sql_port(3) + 1))
             for n in (1, 2, 3):
                 c.kill(n)
@@ -114,7 +126,10 @@ def stored(release):
                 c.start(n)
             check(c, release, 2)
             expect(query(c.connect_retry(3), "SELECT count(*), max(v) FROM later") == [(1000, "v999")], "its own rows")
-            old_roles_keep_their_rights(c)
+            if release == FIRST:
+                old_roles_keep_their_rights(c)
+            else:
+                old_backup_is_restored(c)
     return case
 
 

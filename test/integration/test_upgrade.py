@@ -3,9 +3,11 @@
 forth again, finished. Meanwhile each understands the other; afterwards the old one is refused.
 
 Its binary is built from the project's history (release.py); where that cannot be, the test is skipped and says so.
+An argument names the commit of another release to begin with.
 """
 import json
 import os
+import re
 import select
 import signal
 import sys
@@ -15,7 +17,9 @@ from release import Missing, server_of
 from server import SHERDD, await_that, expect, expect_text, run_cases
 from writer import Writer, check_rows, make_table
 
-OLD = "23d42a3"
+# commit: its cluster version, and what it says to a data directory after the upgrade
+RELEASES = {"23d42a3": (1, "has format 4, this server knows up to 3"), "d8363f1": (2, "1 to 2")}
+NEWEST = 3
 SKIPPED = 77
 
 # What routers send to shards, of the one release to the other: a table of each kind, all sorts of plans over it.
@@ -95,7 +99,7 @@ def upgrade(c, node, *args):
     return r.returncode, r.stdout + r.stderr
 
 
-def forth_back_and_finished(old):
+def forth_back_and_finished(old, version, refusal):
     os.environ["SHERDD"] = old
     with Cluster(3) as c:
         make_table(c)
@@ -108,23 +112,23 @@ def forth_back_and_finished(old):
         code, text = upgrade(c, 1, "finish")
         expect(code == 1, text)
         expect_text(text, "release")  # node 3's, or that of the metadata's leader
-        expect_text(upgrade(c, 1, "status")[1], "is at version 1", "1 node to upgrade")
+        expect_text(upgrade(c, 1, "status")[1], f"is at version {version}", "1 node to upgrade")
         restart(c, 3, SHERDD)
-        expect_text(upgrade(c, 2, "status")[1], "all nodes know 2")
+        expect_text(upgrade(c, 2, "status")[1], f"all nodes know {NEWEST}")
         restart(c, 3, old)  # the way back is there until the end
         restart(c, 3, SHERDD)
         w.await_progress("the writer goes on")
         code, text = upgrade(c, 1, "finish")
-        expect(code == 0 and "at version 2" in text, text)
+        expect(code == 0 and f"at version {NEWEST}" in text, text)
         for n in (1, 2, 3):
             path = os.path.join(c.dir, f"node{n}", "data", "identity")
-            await_that(lambda p=path: open(p).read().startswith("sherd-identity 4"), f"node {n} has noted it")
+            await_that(lambda p=path: re.match(rf"sherd-identity 4\n.*version {NEWEST}\n", open(p).read(), re.S), f"node {n} has noted it")
         expect_same(answers(c, 3), want, "after the end")
         c.kill(2)
         os.environ["SHERDD"] = old
         r = c.cli("local", "start", "2", "--dir", c.dir, check=False)
         expect(r.returncode == 1, r.stdout)
-        expect_text(r.stderr, "has format 4, this server knows up to 3")
+        expect_text(r.stderr, refusal)
         os.environ["SHERDD"] = SHERDD
         c.start(2)
         w.await_progress("the writer goes on")
@@ -134,9 +138,10 @@ def forth_back_and_finished(old):
 
 
 if __name__ == "__main__":
+    OLD = sys.argv[1] if len(sys.argv) > 1 else "23d42a3"
     try:
         OLD_SERVER = with_old_config(server_of(OLD))
     except Missing as e:
         print(f"skipped: the server of {OLD} cannot be built here: {e}")
         sys.exit(SKIPPED)
-    sys.exit(run_cases([("forth, back and finished", lambda: forth_back_and_finished(OLD_SERVER))]))
+    sys.exit(run_cases([("forth, back and finished", lambda: forth_back_and_finished(OLD_SERVER, *RELEASES[OLD]))]))
