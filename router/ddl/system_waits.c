@@ -251,6 +251,12 @@ static void put_session_locks(struct row_maker *m, const struct doings *d,
         put_lock(m, s, s->used[i], DATUM_NULL, is_written ? "RowExclusiveLock" : "AccessShareLock",
                  true);
     }
+    for (size_t i = 0; i < s->n_locked; i++) {
+        put_lock(m, s, s->locked[i], DATUM_NULL, "AccessExclusiveLock", true);
+    }
+    for (size_t i = 0; i < s->n_locking; i++) {
+        put_lock(m, s, s->locking[i], DATUM_NULL, "AccessExclusiveLock", false);
+    }
     if (s->txn != 0) {
         put_lock(m, s, 0, doings_xid(s->incarnation, s->txn), "ExclusiveLock", true);
     }

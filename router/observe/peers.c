@@ -1,6 +1,8 @@
 /* See peers.h. */
 #include "peers.h"
 
+#include "ddl/schema_txn.h"
+#include "ddl/schema_txn_impl.h"
 #include "session/session_internal.h"
 #include "txn_internal.h"
 
@@ -42,6 +44,20 @@ static void view_txn(struct arena *a, const struct txn *t, Sherd__V1__SessionVie
     }
 }
 
+static void view_schema_locks(struct arena *a, const struct schema_txn *s,
+                              Sherd__V1__SessionView *v)
+{
+    v->locked = ARENA_ARRAY(a, uint32_t, s->nlocks + 1);
+    v->locking = ARENA_ARRAY(a, uint32_t, s->nlocks + 1);
+    for (int i = 0; i < s->nlocks; i++) {
+        if (s->locks[i].state == LOCK_HELD) {
+            v->locked[v->n_locked++] = s->locks[i].table_id;
+        } else {
+            v->locking[v->n_locking++] = s->locks[i].table_id;
+        }
+    }
+}
+
 static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
 {
     const struct session_activity *doing = &s->activity;
@@ -76,6 +92,9 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     v->txn_number = doing->txn_number;
     if (s->txn != NULL) {
         view_txn(a, s->txn, v);
+    }
+    if (s->schema != NULL) {
+        view_schema_locks(a, s->schema, v);
     }
     return v;
 }

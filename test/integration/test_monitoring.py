@@ -55,6 +55,7 @@ def sessions(c):
     gives(db, f"SELECT state, mode FROM pg_stat_activity JOIN pg_locks USING (pid) WHERE relation = 't'::regclass AND pid = {h}",
           ("idle in transaction", "RowExclusiveLock"))
     doing = f"SELECT query, wait_event FROM pg_stat_activity WHERE pid = {w}"
+    exclusive = "SELECT pid, granted FROM pg_locks WHERE relation = 't'::regclass AND mode = 'AccessExclusiveLock'"
     with ThreadPoolExecutor() as pool:
         for sql, event in (("UPDATE t SET v = 2 WHERE k = 1", "transactionid"), ("SELECT pg_advisory_lock(1)", "advisory"),
                            ("DROP TABLE t", "relation"), ("SELECT pg_sleep(60)", "PgSleep")):
@@ -64,6 +65,8 @@ def sessions(c):
                 gives(db, f"SELECT pg_blocking_pids({w})", ([h],))
                 gives(db, "SELECT a.pid, b.pid FROM pg_locks a JOIN pg_locks b ON a.transactionid = b.transactionid OR "
                           "a.objid = b.objid WHERE b.granted AND NOT a.granted", (w, h))
+            if event == "relation":
+                gives(db, exclusive, (w, False))
             gives(ann, doing, ("<insufficient privilege>", None))
             fails("must be a superuser", query, ann, f"SELECT pg_cancel_backend({w})")
             gives(db, f"SELECT pg_cancel_backend({w})", (True,))
@@ -71,6 +74,9 @@ def sessions(c):
     gives(db, f"SELECT pg_terminate_backend({h}, 20000), pg_terminate_backend(0), pg_cancel_backend(9000001)", (True, False, False))
     fails("", query, holder, "COMMIT")
     query(waiter, "UPDATE t SET v = 2 WHERE k = 1")
+    query(waiter, "BEGIN; LOCK TABLE t")
+    gives(db, exclusive, (w, True))
+    query(waiter, "COMMIT")
     query(db, "CREATE DATABASE doomed")
     inside = c.login(dbname="doomed")
     query(db, "DROP DATABASE doomed WITH (FORCE)")
