@@ -26,6 +26,7 @@
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -92,6 +93,7 @@ struct tcp_listener {
     void *ctx;
     uint16_t port;
     int lock_fd; /* of a Unix socket */
+    char *lock_path;
     bool is_local;
     bool is_closing;
 };
@@ -669,7 +671,9 @@ static void listener_freed(uv_handle_t *handle)
 {
     struct tcp_listener *tl = handle->data;
     if (tl->is_local) {
+        (void)unlink(tl->lock_path);
         close(tl->lock_fd);
+        mem_free(tl->lock_path);
     }
     mem_free(tl);
 }
@@ -736,29 +740,42 @@ struct status *tcp_listen(struct loop *l, const char *host, uint16_t port,
 }
 
 /* Who holds this lock may take away a socket that a crash has left. PostgreSQL's lock file has the
- * same name and is never empty. A descriptor, or one of libuv's errors. */
-static int lock_socket(const char *path)
+ * same name and is longer; the pid in ours tells PostgreSQL whether it is stale. A descriptor, or
+ * one of libuv's errors. */
+static int lock_socket(const char *lock_path)
 {
-    char *name = mem_printf("%s.lock", path);
-    int fd = open(name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    fd = fd < 0 ? -errno : fd;
-    mem_free(name);
-    if (fd >= 0 && (flock(fd, LOCK_EX | LOCK_NB) != 0 || lseek(fd, 0, SEEK_END) != 0)) {
-        close(fd);
-        return UV_EADDRINUSE;
+    enum { PID_DIGITS = 10 };
+    int fd = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) {
+        return -errno;
     }
-    return fd;
+    struct stat file;
+    bool is_ours = flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &file) == 0 &&
+                   S_ISREG(file.st_mode) && file.st_nlink == 1 && file.st_size <= PID_DIGITS + 1;
+    if (is_ours && dprintf(fd, "%*d\n", PID_DIGITS, (int)getpid()) > 0) {
+        return fd;
+    }
+    int error = is_ours ? -errno : UV_EADDRINUSE;
+    close(fd);
+    return error;
 }
 
 struct status *tcp_listen_local(struct loop *l, const char *path,
                                 void (*on_accept)(void *ctx, struct tcp *stream), void *ctx,
                                 struct tcp_listener **out_listener)
 {
-    int rc = lock_socket(path);
-    if (rc >= 0) {
+    char *lock_path = mem_printf("%s.lock", path);
+    int rc = lock_socket(lock_path);
+    if (rc < 0) {
+        mem_free(lock_path);
+    } else {
         struct tcp_listener *tl = MEM_NEW(struct tcp_listener);
-        *tl = (struct tcp_listener){
-            .loop = l, .on_accept = on_accept, .ctx = ctx, .lock_fd = rc, .is_local = true};
+        *tl = (struct tcp_listener){.loop = l,
+                                    .on_accept = on_accept,
+                                    .ctx = ctx,
+                                    .lock_fd = rc,
+                                    .lock_path = lock_path,
+                                    .is_local = true};
         rc = uv_pipe_init(uv_loop_of(l), &tl->pipe, 0);
         ASSERT(rc == 0);
         tl->pipe.data = tl;

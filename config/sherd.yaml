@@ -88,7 +88,8 @@ sql:
   # (SCRAM-SHA-256$4096:...); the same on all nodes with the role router. It is read at start and must be
   # closed to other users of the machine (mode 0600 or 0640). Without it sherd needs a certificate, or ALTER ROLE.
   password_file:
-  # Also listen on a Unix socket in this folder. psql without -h looks in $PGHOST, else in /var/run/postgresql on Debian.
+  # The folder of the Unix socket, or off. Default: /var/run/postgresql, where Debian's psql looks without -h, if the
+  # server may write there, else /tmp; off when the node starts with tls.dir or sql.access.
   # Logins are checked as on the port, but need no TLS, and no rule that names a network fits them.
   socket_dir:
   # Rules for logins, in place of auth; the first that fits decides (docs/SECURITY.md). For example:

@@ -6,12 +6,45 @@
  */
 #include "pgwire.h"
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "frontend_limits.h"
 
 static void on_accept(void *ctx, struct tcp *tcp)
 {
     conn_accept(ctx, tcp);
+}
+
+static struct status *listen_in(struct pgwire *pg, const char *dir)
+{
+    char *path = mem_printf("%s/.s.PGSQL.%u", dir, pgwire_port(pg));
+    struct status *st = tcp_listen_local(pg->loop, path, on_accept, pg, &pg->local_listener);
+    if (st == NULL) {
+        LOGI("sql", "listening on the Unix socket \"%s\"", path);
+    }
+    mem_free(path);
+    return st;
+}
+
+/* Unasked, it listens where libpq looks: Debian's folder, then that of PostgreSQL's own builds. Not
+ * beside certificates or access rules, since a socket has neither TLS nor an address. */
+static struct status *listen_locally(struct pgwire *pg, const struct config *c)
+{
+    if (c->socket_dir != NULL) {
+        struct status *st = strcmp(c->socket_dir, "off") != 0 ? listen_in(pg, c->socket_dir) : NULL;
+        return st != NULL ? status_wrap(st, "sql.socket_dir") : NULL;
+    }
+    static const char *const usual[] = {"/var/run/postgresql", "/tmp"};
+    bool is_wanted = c->tls == NULL && c->rule_count == 0;
+    for (size_t i = 0;
+         is_wanted && pg->local_listener == NULL && i < sizeof(usual) / sizeof(*usual); i++) {
+        struct status *st = listen_in(pg, usual[i]);
+        if (st != NULL) {
+            LOGI("sql", "%s", st->message);
+            status_free(st);
+        }
+    }
+    return NULL;
 }
 
 struct status *pgwire_create(struct router *r, const char *host, uint16_t port, struct pgwire **out)
@@ -33,12 +66,7 @@ struct status *pgwire_create(struct router *r, const char *host, uint16_t port, 
     pg->m_malformed = metric_counter("sherd_pg_malformed_total", NULL,
                                      "PostgreSQL connections ended for a protocol violation");
     struct status *st = tcp_listen(pg->loop, host, port, on_accept, pg, &pg->listener);
-    if (st == NULL && router_config(r)->socket_dir != NULL) {
-        char *path = mem_printf("%s/.s.PGSQL.%u", router_config(r)->socket_dir, pgwire_port(pg));
-        st = tcp_listen_local(pg->loop, path, on_accept, pg, &pg->local_listener);
-        st = st != NULL ? status_wrap(st, "sql.socket_dir") : NULL;
-        mem_free(path);
-    }
+    st = st != NULL ? st : listen_locally(pg, router_config(r));
     if (st != NULL) {
         tcp_listener_close(pg->listener);
         mem_free(pg);

@@ -44,5 +44,21 @@ def unix_socket():
         expect(s.stop() == 0 and not os.path.exists(f"{s.dir}/.s.PGSQL.{s.ports['sql']}"), s.text())
 
 
+def default_socket():
+    folder = "/var/run/postgresql" if os.access("/var/run/postgresql", os.W_OK) else "/tmp"
+    with Server() as s:
+        path = f"{folder}/.s.PGSQL.{s.ports['sql']}"
+        s.start()
+        db = connect(s.ports["sql"], "sherd", host=folder if folder == "/tmp" else None)
+        expect(query(db, "SELECT inet_client_addr()") == [(None,)], "an address")
+        expect(s.stop() == 0 and not os.path.exists(path) and not os.path.exists(path + ".lock"), "files are left")
+        for socket_dir, access in (("off", None), (None, "[{method: reject}]")):
+            s.values.update({"sql.socket_dir": socket_dir, "sql.access": access})
+            s.start()
+            expect(not os.path.exists(path), f"a socket in spite of {socket_dir or access}")
+            s.stop()
+
+
 if __name__ == "__main__":
-    sys.exit(run_cases([("a name", lambda: two_nodes("localhost")), ("IPv6", lambda: two_nodes("::1")), ("a socket", unix_socket)]))
+    sys.exit(run_cases([("a name", lambda: two_nodes("localhost")), ("IPv6", lambda: two_nodes("::1")), ("a socket", unix_socket),
+                        ("the default socket", default_socket)]))
