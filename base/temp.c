@@ -194,6 +194,11 @@ size_t temp_share(const struct account *owner)
     return owner->temp.share;
 }
 
+uint64_t temp_limit(const struct account *owner)
+{
+    return owner->temp.limit;
+}
+
 bool temp_is_due(const struct account *owner, size_t held_bytes)
 {
     if (held_bytes <= owner->temp.share / SHORT_SHARE_DIVISOR) {

@@ -29,6 +29,7 @@ void temp_allow(struct account *a, struct temp_space *s, size_t share_bytes, uin
 /* The account that pays for files of the running fiber; NULL: it may have none. */
 struct account *temp_owner(void);
 size_t temp_share(const struct account *owner);
+uint64_t temp_limit(const struct account *owner);
 /* Whether who holds so much should move it to a file: beyond the share, and earlier when the owner or
  * the process is short of memory. */
 bool temp_is_due(const struct account *owner, size_t held_bytes);

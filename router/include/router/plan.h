@@ -285,9 +285,12 @@ struct status *plan_copy(struct fiber *f, const struct plan_env *env, const stru
 /* What stands for the INSERT: its dependencies. Lives as long as the target. */
 const struct plan *copy_plan(const struct copy_target *t);
 /* Inserts rows (datums by copy_spec.cols, typed): defaults, checks, indexes, foreign keys as INSERT
- * does. */
+ * does. x and its arena stay until copy_finish(). */
 struct status *copy_insert(struct fiber *f, struct copy_target *t, struct exec *x,
                            const struct batch *rows) STATUS_MUST_CHECK;
+/* Writes what is left, unless st is an error, which is returned then. */
+struct status *copy_finish(struct fiber *f, struct copy_target *t,
+                           struct status *st) STATUS_MUST_CHECK;
 
 /* ---- DDL (ddl/) ---- */
 
