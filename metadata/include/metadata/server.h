@@ -9,7 +9,7 @@
 #include "base/store.h"
 #include "replication/group.h"
 
-#include "sherd/v1/catalog.pb-c.h"
+#include "sherd/v1/metadata.pb-c.h"
 
 struct meta_server;
 
@@ -75,6 +75,10 @@ struct status *meta_seat_open(struct fiber *f, const struct meta_server_options 
                               struct meta_seat **out) STATUS_MUST_CHECK;
 /* From now on the replica comes and goes as the group decides. c is new, and outlives the seat. */
 void meta_seat_follow(struct meta_seat *x, struct meta_client *c);
+/* For the heartbeat; NULL: this node is no member. */
+Sherd__V1__ReplicaStatus *meta_seat_report(struct meta_seat *x, struct arena *a);
+/* What any replica tells of its group. */
+Sherd__V1__ReplicaStatus *meta_report_group(struct group *g, struct arena *a);
 void meta_seat_close(struct fiber *f, struct meta_seat *x); /* NULL is fine */
 
 #endif
