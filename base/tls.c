@@ -124,7 +124,7 @@ static struct status *make_context(struct tls *t, uint64_t node_id, const char *
     SSL_CTX_set_options(c, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     SSL_CTX_set_num_tickets(c, 0);
     SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
-    SSL_CTX_set_mode(c, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+    SSL_CTX_set_mode(c, SSL_MODE_NO_AUTO_CHAIN);
     STACK_OF(X509) *trusted = tls_parse_certificates(t->pem.ca);
     STACK_OF(X509) *between = tls_parse_certificates(t->pem.cert);
     for (int i = 0; i < sk_X509_num(trusted); i++) {

@@ -69,12 +69,12 @@ def cost(a):
     with Sherd() as plain, WithTls("TLS") as tls, Sherd("audit") as audited:
         systems = (tls, plain, audited)
         for s in systems:
-            sh(["pgbench", "-i", "-q", "-s", "4"], env={**os.environ, **s.env()})
+            sh(["pgbench", "-i", "-q", "-s", "2"], env={**os.environ, **s.env()})
         query(audited.cluster.connect(), "ALTER SYSTEM SET log_statement = 'all'")
         await_quiet(systems)
         for name, args in LOADS.items():
             for offset, where in enumerate(("at the leader", "at another node")):
-                rounds = [{s: run(s.at(offset * (1 + i % 2)), args, 1)["tps"] for s in systems} for i in range(a.rounds)]
+                rounds = [{s: run(s.at(offset * (1 + i % 2)), args, 2)["tps"] for s in systems} for i in range(a.rounds)]
                 ratios = {s.name: statistics.quantiles(r[s] / r[plain] for r in rounds) for s in (tls, audited)}
                 print(f"{name}, {where}: " + "; ".join(f"{what} {mid:.2f}x (quartiles {low:.2f}, {high:.2f})"
                                                        for what, (low, mid, high) in ratios.items()), flush=True)
