@@ -128,7 +128,7 @@ static struct status *check_move(const Sherd__V1__MetaStatusReply *r, const stru
 }
 
 struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t shard_id,
-                              struct shard_wish more, struct arena *a)
+                              struct shard_wish more, bool is_dry, struct arena *a)
 {
     Sherd__V1__MetaStatusReply *r;
     const struct shard_info *s = NULL;
@@ -157,14 +157,15 @@ struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t s
     set_u64(bytes, w.from);
     set_u64(bytes + 8, w.to);
     set_u64(bytes + 16, w.leader);
-    return replace(f, c, key, revision,
-                   slice_make(bytes, is_move || more.leader != 0 ? WISH_SIZE : 0));
+    return is_dry ? NULL
+                  : replace(f, c, key, revision,
+                            slice_make(bytes, is_move || more.leader != 0 ? WISH_SIZE : 0));
 }
 
 /* ---- splits ---- */
 
 struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t shard_id,
-                              struct slice key, struct arena *a)
+                              struct slice key, bool is_dry, struct arena *a)
 {
     const struct shard_info *s = NULL;
     TRY(shard_named(f, c, shard_id, &s));
@@ -175,6 +176,11 @@ struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t s
     if (holder != NULL && holder->shard_id != shard_id) {
         return REFUSE("this key is in shard %" PRIu64 ", not in %" PRIu64, holder->shard_id,
                       shard_id);
+    }
+    if (is_dry) {
+        return s->placement != SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE
+                   ? NULL
+                   : REFUSE("shard %" PRIu64 " is a reference table's: it stays whole", shard_id);
     }
     struct slice end = arena_copy(a, s->end), value;
     Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;

@@ -27,6 +27,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "shared_buckets.h"
 
 #include <inttypes.h>
 
@@ -319,34 +320,11 @@ static void bucket_key(struct buf *out, uint32_t table_id, uint32_t index_id, ui
     buf_put_u16(out, (uint16_t)bucket);
 }
 
-struct find_colocated {
-    uint32_t table_id;
-    struct arena *arena;
-    bool found;
-};
-
-static bool find_colocated(void *ctx, struct omap_entry *e)
-{
-    struct find_colocated *x = ctx;
-    void *message;
-    if (!status_consume(pb_unpack(&sherd__v1__table_desc__descriptor, x->arena, omap_entry_value(e),
-                                  &message))) {
-        x->found = ((Sherd__V1__TableDesc *)message)->colocate_with == x->table_id;
-    }
-    return !x->found;
-}
-
 /* Where to cut when the middle of the shard is at this key; empty: nowhere. */
 static struct slice border_near(struct meta_sched *m, const Sherd__V1__ShardDesc *d,
                                 struct slice key, struct arena *a)
 {
-    static const size_t head = 4 + 4 + 2;
-    if (key.len < head || get_u32(key.data + 4) != 1) {
-        return key;
-    }
-    struct find_colocated x = {.table_id = get_u32(key.data), .arena = a};
-    omap_scan_prefix(&m->server->fsm.map, slice_str(META_PREFIX_TABLE), find_colocated, &x);
-    if (!x.found) {
+    if (!bucket_is_shared(m, key)) {
         return key;
     }
     uint32_t bucket = get_u16(key.data + 8);
@@ -355,7 +333,7 @@ static struct slice border_near(struct meta_sched *m, const Sherd__V1__ShardDesc
     struct buf b = {0};
     struct slice border = slice_make(NULL, 0);
     for (uint32_t i = 0; i < 2 && border.len == 0; i++) {
-        bucket_key(&b, x.table_id, 1, bucket + 1 - i);
+        bucket_key(&b, get_u32(key.data), get_u32(key.data + 4), bucket + 1 - i);
         if (slice_cmp(buf_slice(&b), start) > 0 &&
             (end.len == 0 || slice_cmp(buf_slice(&b), end) < 0)) {
             border = arena_copy(a, buf_slice(&b));
@@ -514,7 +492,7 @@ static struct status *split_large(struct fiber *f, struct meta_sched *m,
     TRY(sched_call_leader(f, m, d, RPC_SHARD_SPLIT_POINT, &request, SPLIT_CALL_MS, a, &message));
     const Sherd__V1__SplitPointReply *reply = message;
     struct slice key = border_near(m, d, pb_slice(reply->key), a);
-    return key.len == 0 ? NULL : split_do(f, m, key, 0, 0, a);
+    return key.len == 0 ? buckets_grow(f, m, pb_slice(reply->key)) : split_do(f, m, key, 0, 0, a);
 }
 
 struct status *sched_split_by_size(struct fiber *f, struct meta_sched *m)

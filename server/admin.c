@@ -187,7 +187,7 @@ static struct status *split_shard(struct fiber *f, struct rpc_context *ctx, cons
                 : status_new(INVALID, "to name a row, ask a node with the role router"));
     }
     *out_reply = empty(ctx);
-    return shard_split_at(f, n->meta, q->shard_id, key, ctx->arena);
+    return shard_split_at(f, n->meta, q->shard_id, key, q->dry_run, ctx->arena);
 }
 
 static struct status *place_shard(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -198,7 +198,8 @@ static struct status *place_shard(struct fiber *f, struct rpc_context *ctx, cons
     TRY(may_change_shards(n));
     *out_reply = empty(ctx);
     return shard_wish_put(f, n->meta, q->shard_id,
-                          (struct shard_wish){q->from_node, q->to_node, q->leader}, ctx->arena);
+                          (struct shard_wish){q->from_node, q->to_node, q->leader}, q->dry_run,
+                          ctx->arena);
 }
 
 /* ---- calls under way: they park in the metadata client, and must end before it ---- */

@@ -125,6 +125,7 @@ static const struct {
      "  release   balancing may undo move and lead\n"
      "\n"
      "  --at ROW         a table and values of its primary key: 'table orders (5000)'\n"
+     "  --dry-run        checks the command, and changes nothing\n"
      "  -h HOST, -p PORT any node (default 127.0.0.1, gRPC port 7433)\n"
      "  --help           this text\n"
      "\n"

@@ -2,6 +2,8 @@
 #include "cli.h"
 #include "cluster.h"
 
+#include "base/version.h"
+
 #include <getopt.h>
 #include <inttypes.h>
 #include <string.h>
@@ -23,6 +25,14 @@ struct command {
 static struct status *call(struct command *c, const char *method, const void *request)
 {
     void *reply;
+    if (c->place.dry_run) { /* an older node would do it */
+        Sherd__V1__MetaStatusReply *r;
+        TRY(cluster_status(c->host, c->port, CALL_MS, c->arena, &r));
+        if (r->cluster_version < version_of(FEATURE_RESHARD)) {
+            return status_new(UNSUPPORTED, "--dry-run needs cluster version %u",
+                              version_of(FEATURE_RESHARD));
+        }
+    }
     return cluster_call(c->host, c->port, CALL_MS, method, request, &sherd__v1__empty__descriptor,
                         c->arena, &reply);
 }
@@ -41,7 +51,12 @@ static struct status *split(struct command *c)
     Sherd__V1__MetaStatusReply *r;
     q.shard_id = c->place.shard_id;
     q.row = c->at != NULL ? c->at : q.row;
+    q.dry_run = c->place.dry_run;
     TRY(call(c, "/sherd.v1.Admin/SplitShard", &q));
+    if (q.dry_run) {
+        printf("Shard %" PRIu64 " would be split. Nothing was changed.\n", q.shard_id);
+        return NULL;
+    }
     TRY(cluster_status(c->host, c->port, CALL_MS, c->arena, &r));
     for (size_t i = 1; i < r->n_shards; i++) { /* they are in the order of their keys */
         if (r->shards[i - 1]->shard_id == q.shard_id) {
@@ -110,6 +125,13 @@ static struct status *place(struct command *c)
 {
     const Sherd__V1__PlaceShardRequest *q = &c->place;
     TRY(call(c, "/sherd.v1.Admin/PlaceShard", q));
+    if (q->dry_run) {
+        printf("Shard %" PRIu64 " would %s. Nothing was changed.\n", q->shard_id,
+               q->leader != 0    ? arena_printf(c->arena, "be led by node %" PRIu64, q->leader)
+               : q->to_node != 0 ? arena_printf(c->arena, "move to node %" PRIu64, q->to_node)
+                                 : "be balanced with the others");
+        return NULL;
+    }
     if (q->leader == 0 && q->to_node == 0) {
         printf("Shard %" PRIu64 " is balanced with the others.\n", q->shard_id);
         return NULL;
@@ -144,6 +166,9 @@ static bool take_option(struct command *c, int option)
     case 'a':
         c->at = optarg;
         return optarg[0] != '\0';
+    case 'd':
+        c->place.dry_run = true;
+        return true;
     case 'f':
         return parse_id(optarg, &c->place.from_node);
     case 't':
@@ -157,11 +182,10 @@ static bool take_option(struct command *c, int option)
 
 int command_shard(int argc, char **argv)
 {
-    static const struct option longs[] = {{"at", required_argument, NULL, 'a'},
-                                          {"from", required_argument, NULL, 'f'},
-                                          {"to", required_argument, NULL, 't'},
-                                          {"node", required_argument, NULL, 'n'},
-                                          {0}};
+    static const struct option longs[] = {
+        {"at", required_argument, NULL, 'a'}, {"from", required_argument, NULL, 'f'},
+        {"to", required_argument, NULL, 't'}, {"node", required_argument, NULL, 'n'},
+        {"dry-run", no_argument, NULL, 'd'},  {0}};
     struct command c = {.host = HOST_DEFAULT,
                         .port = SHERD_DEFAULT_PORT,
                         .place = SHERD__V1__PLACE_SHARD_REQUEST__INIT};

@@ -110,8 +110,8 @@ static void put_bucket_head(const Sherd__V1__TableDesc *t, const Sherd__V1__Inde
                             uint32_t bucket, struct buf *out)
 {
     bool is_colocated = t->colocate_with != 0;
-    /* The other table has had its primary key from the start: index 1. */
-    key_prefix(out, is_colocated ? t->colocate_with : t->id, is_colocated ? 1 : ix->index_id);
+    uint32_t theirs = t->colocate_index != 0 ? t->colocate_index : 1;
+    key_prefix(out, is_colocated ? t->colocate_with : t->id, is_colocated ? theirs : ix->index_id);
     key_put_bucket(out, (uint16_t)bucket);
     if (is_colocated) {
         key_put_colocated(out, t->id, ix->index_id);

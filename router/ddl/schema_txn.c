@@ -407,6 +407,7 @@ static struct slice job_bytes(struct schema_txn *s, struct arena *a, Sherd__V1__
     x->incarnation = x->txn_incarnation = s->router->incarnation;
     x->txn_counter = s->txn_counter;
     x->what = (char *)(uintptr_t)s->what;
+    x->is_lenient = s->is_lenient;
     x->n_locks = (size_t)s->nlocks;
     x->locks = ARENA_ARRAY(a, Sherd__V1__SchemaLock *, s->nlocks + 1);
     for (int i = 0; i < s->nlocks; i++) {

@@ -1,4 +1,4 @@
-/* What schema_txn.c and schema_readers.c share. */
+/* What schema_txn.c shares with schema_readers.c and with the switch of a move. */
 #ifndef ROUTER_DDL_SCHEMA_TXN_IMPL_H
 #define ROUTER_DDL_SCHEMA_TXN_IMPL_H
 
@@ -39,6 +39,7 @@ struct schema_txn {
     Sherd__V1__SchemaWipe *built;
     int nbuilt;
     const char *what;
+    bool is_lenient;       /* SchemaChange.is_lenient */
     bool has_readers;      /* schema_admit_readers() is in force */
     bool has_old_snapshot; /* REPEATABLE READ, older than a lock */
     bool restarts;         /* a sequence that others use */

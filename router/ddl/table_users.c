@@ -7,6 +7,8 @@
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "metadata/jobs.h"
 
 #define ASK_MS 500
 #define POLL_MAX_MS 20
@@ -42,6 +44,21 @@ bool table_users_has(const struct txn *t, uint32_t table_id)
     return use_of(t, table_id) != NULL;
 }
 
+/* A lenient change takes all of its tables at once, and fences none while t is open. Else it would
+ * meet a deadlock with each transaction that goes from one of them to the next. */
+static bool is_waited_for(struct router *r, const struct txn *t, uint64_t job_id)
+{
+    SCOPED_ARENA(a);
+    uint64_t revision;
+    const Sherd__V1__JobDesc *job = meta_job_get(r->meta, job_id, a, &revision);
+    for (size_t i = 0; job != NULL && job->schema->is_lenient && i < job->schema->n_locks; i++) {
+        if (use_of(t, job->schema->locks[i]->table_id) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
                          const struct plan_dep *deps, int ndeps, bool only_reads, uint64_t *out,
                          int cap)
@@ -52,7 +69,7 @@ int table_users_blockers(struct router *r, const struct txn *t, const struct cat
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
         if (d != NULL && d->changing_job != 0 && use_of(t, d->id) == NULL &&
             !(cannot_write && d->readable_job == d->changing_job) &&
-            schema_job_locks(r, d->changing_job)) {
+            schema_job_locks(r, d->changing_job) && !is_waited_for(r, t, d->changing_job)) {
             out[n++] = d->changing_job;
         }
     }

@@ -18,14 +18,16 @@ struct shard_wish {
 
 /* Zeros for what is none. */
 struct shard_wish shard_wish_decode(struct slice value);
-/* Adds a move or a leader to the shard's wish; with neither takes it back. Refuses what cannot be. */
+/* Adds a move or a leader to the shard's wish; with neither takes it back. Refuses what cannot be.
+ * is_dry, here and below: it is only checked. */
 struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t shard_id,
-                              struct shard_wish more, struct arena *a) STATUS_MUST_CHECK;
+                              struct shard_wish more, bool is_dry,
+                              struct arena *a) STATUS_MUST_CHECK;
 /* From the newest map; valid until the next park. */
 struct status *shard_named(struct fiber *f, struct meta_client *c, uint64_t shard_id,
                            const struct shard_info **out) STATUS_MUST_CHECK;
 /* Parks until the shard is cut at the key, or at the edge of its bucket if tables share that. */
 struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t shard_id,
-                              struct slice key, struct arena *a) STATUS_MUST_CHECK;
+                              struct slice key, bool is_dry, struct arena *a) STATUS_MUST_CHECK;
 
 #endif
