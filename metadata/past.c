@@ -24,7 +24,7 @@ static bool is_catalog(struct slice key)
         META_PREFIX_CLUSTER, META_PREFIX_NODE, META_KEY_MEMBERS,    META_PREFIX_SHARD,
         META_PREFIX_SETTING, META_PREFIX_JOB,  META_PREFIX_COUNTER, META_PREFIX_ADVISORY,
         META_PREFIX_HOLD,    META_PREFIX_PAST, "archive/",          "name/",
-        "typeuse/"};
+        "typeuse/",          "stats/"};
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
         if (meta_key_has(key, others[i])) {
             return false;

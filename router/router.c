@@ -14,6 +14,7 @@
 #include "frontend/scram.h"
 #include "observe/peers.h"
 #include "session/session_internal.h"
+#include "stats/stats.h"
 
 static bool has_passwords(const struct config *c)
 {
@@ -112,6 +113,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     advisory_start(r);
     notify_start(r);
     archiver_start(r);
+    stats_start(r);
     schema_jobs_start(r);
     databases_start(f, r);
     temporary_sweep(r);
@@ -132,6 +134,7 @@ void router_destroy(struct fiber *f, struct router *r)
     r->is_closing = true;
     schema_jobs_wake(r);
     archiver_stop(r);
+    stats_stop(r);
     cond_broadcast(&r->advisory.woken);
     cond_broadcast(&r->notify.woken);
     while (r->background > 0) {
@@ -148,6 +151,7 @@ void router_destroy(struct fiber *f, struct router *r)
     advisory_stop(r);
     notify_stop(r);
     archiver_free(r);
+    stats_free(r);
     mem_free(r->ended);
     admission_deinit(&r->admission);
     plan_cache_destroy(r->plans);

@@ -19,6 +19,7 @@ sherd_library(shard
     recovery.c
     replica.c
     rtc.c
+    sample.c
     scan.c
     server.c
     service.c

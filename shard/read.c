@@ -30,6 +30,7 @@
 #include "bounds.h"
 #include "observe.h"
 #include "scan.h"
+#include "sql/entry_form.h"
 #include "sql/operator.h"
 
 struct reading {
@@ -472,6 +473,9 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
         TRY(scan_gather(&rd->scan, rd->scratch, want, &rd->chunk));
         if (rd->fr->is_lookup && rd->chunk.count != 0) {
             TRY(lookup_rows(f, rd));
+        } else if (rd->fr->entry != NULL) {
+            TRY(entry_form_rows(rd->scratch, rd->fr, rd->chunk.count, rd->chunk.keys,
+                                rd->chunk.rows));
         }
         if (rd->chunk.count != 0) {
             break;

@@ -8,6 +8,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "export.h"
+#include "sample.h"
 #include "server_impl.h"
 
 struct at {
@@ -297,6 +298,18 @@ static struct status *on_changes(struct fiber *f, struct rpc_context *ctx, const
     return leave(&at, part_changes(f, at.part, ctx->arena, q, r));
 }
 
+static struct status *on_sample(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__SampleRequest *q = request;
+    Sherd__V1__SampleReply *r = arena_alloc(ctx->arena, sizeof(*r));
+    sherd__v1__sample_reply__init(r);
+    *out_reply = r;
+    struct at at;
+    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    return leave(&at, part_sample(f, at.part, ctx->arena, q, r));
+}
+
 static struct status *on_export(struct fiber *f, struct rpc_context *ctx, const void *request,
                                 void **out_reply, void *handler_ctx)
 {
@@ -323,6 +336,7 @@ void service_register(struct shard_server *s)
     rpc_register(n, RPC_SHARD_FORGET, on_forget, s, false);
     rpc_register(n, RPC_SHARD_ROLLBACK, on_rollback, s, false);
     rpc_register(n, RPC_SHARD_WAITS, waits_handle, s, false);
+    rpc_register(n, RPC_SHARD_SAMPLE, on_sample, s, false);
     rpc_register(n, RPC_SHARD_CLOSE, on_close, s, false);
     rpc_register(n, RPC_SHARD_LOOKUP, on_lookup, s, false);
     rpc_register(n, RPC_SHARD_CHANGES, on_changes, s, false);
@@ -334,6 +348,7 @@ void service_unregister(struct shard_server *s)
     for (int m = RPC_SHARD_READ; m <= RPC_SHARD_WAITS; m++) {
         rpc_register(s->o.rpc, (enum rpc_method)m, NULL, NULL, false);
     }
+    rpc_register(s->o.rpc, RPC_SHARD_SAMPLE, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CLOSE, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_LOOKUP, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CHANGES, NULL, NULL, false);

@@ -4,7 +4,8 @@
  *
  * Bytes: version u8 = 1 | table u32 | index u32 | schema version u64 | flags u8 | spans | row
  * columns | wanted ordinals | [filter] | projections | groups and aggregates | sort keys | limit
- * varint + 1 | lock u8 | wait u8 | [change]. Counts are varints; a point span is only its key.
+ * varint + 1 | lock u8 | wait u8 | [change] | [more flags u8 | [entry form]].
+ * Counts are varints; a point span is only its key.
  *
  * Change: flags u8 | sets | generated | NOT NULL ordinals | checks; a set is ordinal varint and
  * expression.
@@ -12,6 +13,7 @@
 #include "sql/fragment.h"
 
 #include "funcs.h"
+#include "sql/entry_form.h"
 
 #include <string.h>
 
@@ -25,6 +27,8 @@ enum {
     FLAG_FILTER = 16,
     FLAG_CHANGE = 32,
     FLAG_JOINED = 64,
+    FLAG_MORE = 128, /* from cluster version 3 on */
+    MORE_ENTRY = 1,
     CHANGE_DELETE = 1,
     CHANGE_RETURNS = 2,
 };
@@ -88,15 +92,17 @@ static void encode_change(struct buf *out, const struct fragment_change *ch)
 
 void fragment_encode(struct buf *out, const struct fragment *fr)
 {
+    uint8_t more = fr->entry != NULL ? MORE_ENTRY : 0;
     buf_put_u8(out, FRAGMENT_VERSION);
     buf_put_u32(out, fr->table_id);
     buf_put_u32(out, fr->index_id);
     buf_put_u64(out, fr->schema_version);
     buf_put_u8(
-        out, (uint8_t)((fr->is_reverse ? FLAG_REVERSE : 0) | (fr->is_lookup ? FLAG_LOOKUP : 0) |
-                       (fr->is_keys_only ? FLAG_KEYS_ONLY : 0) |
-                       (fr->with_key ? FLAG_WITH_KEY : 0) | (fr->filter != NULL ? FLAG_FILTER : 0) |
-                       (fr->change != NULL ? FLAG_CHANGE : 0) | (fr->is_joined ? FLAG_JOINED : 0)));
+        out,
+        (uint8_t)((fr->is_reverse ? FLAG_REVERSE : 0) | (fr->is_lookup ? FLAG_LOOKUP : 0) |
+                  (fr->is_keys_only ? FLAG_KEYS_ONLY : 0) | (fr->with_key ? FLAG_WITH_KEY : 0) |
+                  (fr->filter != NULL ? FLAG_FILTER : 0) | (fr->change != NULL ? FLAG_CHANGE : 0) |
+                  (fr->is_joined ? FLAG_JOINED : 0) | (more != 0 ? FLAG_MORE : 0)));
     buf_put_varint(out, (uint64_t)fr->nspans);
     for (int i = 0; i < fr->nspans; i++) {
         buf_put_u8(out, fr->spans[i].is_point);
@@ -139,6 +145,12 @@ void fragment_encode(struct buf *out, const struct fragment *fr)
     buf_put_u8(out, (uint8_t)fr->lock_wait);
     if (fr->change != NULL) {
         encode_change(out, fr->change);
+    }
+    if (more != 0) {
+        buf_put_u8(out, more);
+    }
+    if (fr->entry != NULL) {
+        entry_form_encode(out, fr->entry);
     }
 }
 
@@ -458,6 +470,8 @@ static struct status *get_body(struct arena *a, struct reader *r, struct fragmen
     if ((flags & FLAG_CHANGE) != 0) {
         TRY(get_change(a, r, &decoded, fr));
     }
+    uint8_t more = (flags & FLAG_MORE) != 0 ? read_u8(r) : 0;
+    TRY((more & MORE_ENTRY) != 0 ? entry_form_decode(a, r, fr) : NULL);
     return reader_finish(r, "fragment");
 }
 

@@ -1,15 +1,19 @@
 /*
- * VACUUM, ANALYZE, REINDEX, CLUSTER: what they do for PostgreSQL's files is done here by itself, or
+ * VACUUM, REINDEX, CLUSTER: what they do for PostgreSQL's files is done here by itself, or
  * has no place in a store that keeps its keys in order. So nothing follows, but what they name must
- * be there. REINDEX has work only after an upgrade of ICU (index_order.c).
+ * be there. REINDEX has work only after an upgrade of ICU (index_order.c). ANALYZE takes
+ * statistics (stats/stats.h), and is no change of the schema.
  */
 #include "ddl.h"
 
 #include "router_internal.h"
 #include "system_internal.h"
 
+#include "access.h"
 #include "collations.h"
+#include "plan/partition.h"
 #include "router/session.h"
+#include "stats/stats.h"
 #include "tuning.h"
 
 static struct status *check_words(const char *what, size_t n, PgQuery__Node **options,
@@ -44,14 +48,87 @@ static bool is_table(const struct relation *r)
 
 /* ---- VACUUM, ANALYZE ---- */
 
-static bool has_word(const PgQuery__VacuumStmt *s, const char *name)
+static bool is_on(const PgQuery__VacuumStmt *s, const char *name)
 {
     for (size_t i = 0; i < s->n_options; i++) {
-        if (strcmp(s->options[i]->def_elem->defname, name) == 0) {
-            return true;
+        const PgQuery__DefElem *o = s->options[i]->def_elem;
+        if (strcmp(o->defname, name) != 0) {
+            continue;
         }
+        if (o->arg != NULL && o->arg->node_case == PG_QUERY__NODE__NODE_STRING) {
+            return strcmp(node_str(o->arg), "false") != 0 && strcmp(node_str(o->arg), "off") != 0;
+        }
+        return o->arg == NULL || o->arg->node_case != PG_QUERY__NODE__NODE_INTEGER ||
+               o->arg->integer->ival != 0;
     }
     return false;
+}
+
+/* By ordinal; NULL: all. */
+static struct status *named_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const PgQuery__VacuumRelation *v, bool **out)
+{
+    *out = v != NULL && v->n_va_cols > 0 ? ARENA_ARRAY(d->a, bool, t->n_columns + 1) : NULL;
+    for (size_t k = 0; *out != NULL && k < v->n_va_cols; k++) {
+        const char *name = node_str(v->va_cols[k]);
+        const Sherd__V1__ColumnDesc *c = find_column(t, name);
+        if (c == NULL) {
+            return status_sql(NOT_FOUND, "42703", "column \"%s\" of relation \"%s\" does not exist",
+                              name, t->name);
+        }
+        if ((*out)[c->ordinal]) {
+            return status_sql(INVALID, "42701",
+                              "column \"%s\" of relation \"%s\" appears more than once", name,
+                              t->name);
+        }
+        (*out)[c->ordinal] = true;
+    }
+    return NULL;
+}
+
+/* With its partitions, these first. v: how the statement names it; or NULL. */
+static struct status *analyze_family(struct ddl *d, const PgQuery__VacuumStmt *s,
+                                     const Sherd__V1__TableDesc *root,
+                                     const PgQuery__VacuumRelation *v)
+{
+    int n;
+    const Sherd__V1__TableDesc **family = partition_family(d->catalog, d->a, root, &n);
+    while (n-- > 0) {
+        const Sherd__V1__TableDesc *t = family[n];
+        bool *columns;
+        if (!actor_is(ddl_actor(d), role_of_owner(d->catalog, t->owner), MEMBER_INHERITS) &&
+            !actor_is(ddl_actor(d), ROLE_DATABASE_OWNER, MEMBER_INHERITS)) {
+            session_notice(d->x->env.session,
+                           status_sql(DENIED, "01000",
+                                      "skipping \"%s\" --- only table or database owner can %s it",
+                                      t->name, s->is_vacuumcmd ? "vacuum" : "analyze"),
+                           "WARNING");
+            continue;
+        }
+        TRY(named_columns(d, root, v, &columns)); /* errors name the table that was asked for */
+        TRY(named_columns(d, t, v, &columns));
+        if (is_on(s, "verbose")) {
+            session_notice(d->x->env.session,
+                           status_sql(INVALID, "00000", "analyzing \"%s.%s\"",
+                                      schema_name(d->catalog, t->schema_id), t->name),
+                           "INFO");
+        }
+        TRY(stats_analyze(d->f, d->x, t, columns));
+    }
+    return NULL;
+}
+
+static struct status *analyze_database(struct ddl *d, const PgQuery__VacuumStmt *s)
+{
+    struct table_list l = tables_of(d->catalog, d->x->env.database_id, d->a);
+    for (int i = 0; i < l.n; i++) {
+        const Sherd__V1__SchemaDesc *in = catalog_schema_by_id(d->catalog, l.v[i]->schema_id);
+        if (!table_has_view(l.v[i]) && l.v[i]->parent_id == 0 && in != NULL &&
+            (in->temp_node == 0 || in->id == d->x->env.temp_schema)) {
+            TRY(analyze_family(d, s, l.v[i], NULL));
+        }
+    }
+    return NULL;
 }
 
 struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
@@ -64,7 +141,7 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
     const char *what = s->is_vacuumcmd ? "VACUUM" : "ANALYZE";
     d->tag = what;
     TRY(check_words(what, s->n_options, s->options, s->is_vacuumcmd ? of_vacuum : of_analyze));
-    bool analyzes = !s->is_vacuumcmd || has_word(s, "analyze");
+    bool analyzes = !s->is_vacuumcmd || is_on(s, "analyze");
     for (size_t i = 0; i < s->n_rels; i++) {
         const PgQuery__VacuumRelation *v = s->rels[i]->vacuum_relation;
         struct relation r;
@@ -82,16 +159,9 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
                            "WARNING");
             continue;
         }
-        for (size_t k = 0; k < v->n_va_cols && r.table != NULL; k++) {
-            const char *column = node_str(v->va_cols[k]);
-            if (find_column(r.table, column) == NULL) {
-                return status_sql(NOT_FOUND, "42703",
-                                  "column \"%s\" of relation \"%s\" does not exist", column,
-                                  r.table->name);
-            }
-        }
+        TRY(analyzes && r.table != NULL ? analyze_family(d, s, r.table, v) : NULL);
     }
-    return NULL;
+    return analyzes && s->n_rels == 0 ? analyze_database(d, s) : NULL;
 }
 
 /* ---- REINDEX ---- */

@@ -436,7 +436,7 @@ static struct status *permit(struct ddl *d, const PgQuery__Node *n)
     case N(DROP_OWNED_STMT):
     case N(REASSIGN_OWNED_STMT):
     case N(TRUNCATE_STMT):
-    case N(VACUUM_STMT): /* changes nothing */
+    case N(VACUUM_STMT): /* skips the tables of others */
         return NULL;
     case N(DEFINE_STMT):
         return n->define_stmt->kind == O(COLLATION) ? NULL : superusers_only("define this");

@@ -5,6 +5,7 @@
 #include "ddl.h"
 #include "print/print.h"
 #include "system_internal.h"
+#include "system_stats.h"
 
 #include "analyze/analyze.h"
 #include "analyze/opclass.h"
@@ -48,7 +49,7 @@ struct class_row {
     char kind;
     int natts, checks;
     bool has_index, has_rules, has_triggers;
-    const Sherd__V1__TableDesc *options_of;
+    const Sherd__V1__TableDesc *options_of, *indexed;
     const Sherd__V1__IndexDesc *index;
     bool is_unlogged;
     bool is_unfilled, is_partition, has_partitions;
@@ -100,10 +101,9 @@ static void class_row(struct row_maker *m, const struct class_row *r)
     put_oid(m, r->am);
     put_oid(m, strchr("vcpI", r->kind) != NULL ? 0 : r->oid); /* relfilenode */
     put_oid(m, 0);                                            /* reltablespace: the database's */
-    put_int(m, 0);                                            /* relpages */
-    put_float(m, -1);                                         /* reltuples: not known */
-    put_int(m, 0);                                            /* relallvisible */
-    put_oid(m, 0);                                            /* reltoastrelid */
+    put_class_size(m, r->index != NULL ? r->indexed : r->options_of, r->index);
+    put_int(m, 0); /* relallvisible */
+    put_oid(m, 0); /* reltoastrelid */
     put_bool(m, r->has_index);
     put_bool(m, false); /* relisshared */
     const Sherd__V1__SchemaDesc *in = catalog_schema_by_id(m->c, r->schema);
@@ -187,6 +187,7 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t, c
                                   .kind = table_is_partitioned(t) ? 'I' : 'i',
                                   .is_partition = ix->parent_oid != 0,
                                   .index = ix,
+                                  .indexed = t,
                                   .is_unlogged = t->is_unlogged,
                                   .has_partitions = t->n_partitions > 0,
                                   .natts = (int)(ix->n_columns + ix->n_included)};

@@ -289,7 +289,7 @@
     T(pg_catalog, pg_statistic_ext_data, 3429, 'r', nothing, \
       C(stxoid, OID) C(stxdinherit, BOOL) C(stxdndistinct, TEXT) C(stxddependencies, TEXT) \
       C(stxdmcv, TEXT) C(stxdexpr, TEXT_ARRAY)) \
-    T(pg_catalog, pg_stats, 12053, 'v', nothing, \
+    T(pg_catalog, pg_stats, 12053, 'v', pg_stats, \
       C(schemaname, NAME) C(tablename, NAME) C(attname, NAME) C(inherited, BOOL) \
       C(null_frac, FLOAT4) C(avg_width, INT4) C(n_distinct, FLOAT4) C(most_common_vals, TEXT) \
       C(most_common_freqs, FLOAT4_ARRAY) C(histogram_bounds, TEXT) C(correlation, FLOAT4) \

@@ -4,6 +4,7 @@
 #include "observe/peers.h"
 #include "observe/watch.h"
 #include "session/identity.h"
+#include "system_stats.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -188,6 +189,8 @@ static void put_counters(struct row_maker *m, const Sherd__V1__ObserveReply *all
     put_int(m, (int64_t)own.inserted);
     put_int(m, (int64_t)own.updated);
     put_int(m, (int64_t)own.deleted);
+    put_null(m);
+    put_analyzed(m, t, (int64_t)(own.inserted - own.deleted));
 }
 
 /* all NULL: none of its counters is known. */

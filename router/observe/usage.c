@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "redact.h"
+#include "stats/stats.h"
 
 #include <stdio.h>
 
@@ -196,6 +197,7 @@ void usage_write(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag 
         *(how == PLAN_INSERT   ? &v->inserted
           : how == PLAN_UPDATE ? &v->updated
                                : &v->deleted) += rows;
+        stats_count(r, t, how, rows);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "router_internal.h"
 
 #include "base/mem.h"
+#include "stats/stats.h"
 
 #include <xxhash.h>
 
@@ -111,7 +112,7 @@ struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, st
     if (e == NULL) {
         return NULL;
     }
-    if (!plan_is_valid(e->plan, env->catalog)) {
+    if (!plan_is_valid(e->plan, env->catalog) || !stats_are_current(env->router, e->plan)) {
         entry_remove(c, e);
         return NULL;
     }

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "observe/watch.h"
+#include "stats/stats.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -85,7 +86,8 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
     session_env(s, c, &env);
     bool is_valid = p->plan != NULL && plan_is_for_role(p->plan, &env) &&
                     plan_has_path(p->plan, env.search_path, env.search_path_count) &&
-                    plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io);
+                    plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io) &&
+                    stats_are_current(s->router, p->plan);
     catalog_unref(c);
     if (is_valid) {
         return NULL;

@@ -1,0 +1,201 @@
+/* One analysis of a table: sample, summary, and where the result is kept. */
+#include "known.h"
+#include "sample.h"
+
+#include "analyze/analyze.h"
+#include "base/scoped.h"
+#include "base/turn.h"
+#include "plan/partition.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#define US_BEFORE_2000 946684800000000
+
+enum {
+    ROWS_BY_HAND = 300, /* of the sample, for each bucket */
+    ROWS_BY_ITSELF = 100,
+    SAMPLE_ROWS_MAX = 60000, /* a column is sorted in one turn */
+};
+
+static int target_of(const struct analysis *x, const Sherd__V1__ColumnDesc *c)
+{
+    return c->statistics != 0 ? (int)c->statistics - 1 : x->target;
+}
+
+static bool is_wanted(const struct analysis *x, const Sherd__V1__ColumnDesc *c)
+{
+    return !c->dropped && !table_is_hidden(x->table, c) && target_of(x, c) > 0 &&
+           (x->columns == NULL || x->columns[c->ordinal]);
+}
+
+static void choose_columns(const struct analysis *x, struct arena *a, struct sample *s)
+{
+    double target = 1;
+    s->columns = ARENA_ARRAY(a, const Sherd__V1__ColumnDesc *, x->table->n_columns + 1);
+    for (size_t i = 0; i < x->table->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = x->table->columns[i];
+        if (is_wanted(x, c)) {
+            s->columns[s->ncolumns++] = c;
+            target = fmax(target, target_of(x, c));
+        }
+    }
+    s->wanted =
+        (int)fmin(target * (x->is_by_hand ? ROWS_BY_HAND : ROWS_BY_ITSELF), SAMPLE_ROWS_MAX);
+}
+
+/* Columns that were not asked for keep what `old` has of them. */
+static struct status *summarize(struct fiber *f, const struct analysis *x, const struct sample *s,
+                                const struct table_stats *old, struct arena *a,
+                                Sherd__V1__TableStats *m)
+{
+    const char *option = table_is_partitioned(x->table) ? "n_distinct_inherited" : "n_distinct";
+    m->rows = s->total;
+    m->row_bytes = s->read > 0 ? s->read_bytes / s->read : 0;
+    m->primary_id = x->table->indexes[0]->index_id;
+    m->columns = ARENA_ARRAY(a, Sherd__V1__ColumnStats *, x->table->n_columns + 1);
+    m->n_columns = 0;
+    int sampled = 0;
+    for (size_t i = 0; i < x->table->n_columns && s->rows.n > 0; i++) {
+        const Sherd__V1__ColumnDesc *c = x->table->columns[i];
+        const struct column_stats *was = table_stats_column(old, c->ordinal, c->type);
+        if (is_wanted(x, c)) {
+            Sherd__V1__ColumnStats *now = sample_summary(s, sampled++, target_of(x, c), a);
+            double told = strtod(stats_option(c->n_options, c->options, option, "0"), NULL);
+            now->distinct = told != 0 ? (float)fmin(told, 1e18) : now->distinct;
+            m->columns[m->n_columns++] = now;
+            TRY(turn_share(f));
+        } else if (was != NULL && !c->dropped) {
+            m->columns[m->n_columns++] = (Sherd__V1__ColumnStats *)was->stored;
+        }
+    }
+    return NULL;
+}
+
+/* Unless the table is gone: nobody would delete them then. */
+static struct status *publish(struct fiber *f, const struct stats *s, uint32_t table,
+                              struct slice bytes)
+{
+    SCOPED_BUF(table_key);
+    SCOPED_BUF(key);
+    meta_key(&table_key, "table/", table, 4);
+    meta_key(&key, STATS_PREFIX, table, 4);
+    Sherd__V1__MetaCompare same = SHERD__V1__META_COMPARE__INIT, *compares = &same;
+    Sherd__V1__MetaPut put = SHERD__V1__META_PUT__INIT, *puts = &put;
+    Sherd__V1__MetaTxnRequest q = SHERD__V1__META_TXN_REQUEST__INIT;
+    same.key = (ProtobufCBinaryData){table_key.len, table_key.data};
+    put.key = (ProtobufCBinaryData){key.len, key.data};
+    put.value = (ProtobufCBinaryData){bytes.len, (uint8_t *)bytes.data};
+    q.compares = &compares;
+    q.puts = &puts;
+    q.n_compares = q.n_puts = 1;
+    uint64_t revision = 0;
+    for (bool is_done = false; !is_done;) {
+        same.mod_revision = known_revision(s, "table/", table);
+        if (same.mod_revision == 0) {
+            return NULL;
+        }
+        TRY(meta_txn(f, s->router->meta, &q, &is_done, &revision));
+    }
+    return meta_wait_revision(f, s->router->meta, revision);
+}
+
+static struct status *keep(struct fiber *f, struct stats *s, const struct analysis *x,
+                           struct slice bytes, bool is_glance)
+{
+    const Sherd__V1__SchemaDesc *in = catalog_schema_by_id(x->catalog, x->table->schema_id);
+    if (x->txn == NULL && !is_glance && in != NULL && in->temp_node == 0) {
+        return publish(f, s, x->table->id, bytes);
+    }
+    struct table_stats *stats;
+    TRY(table_stats_decode(bytes, &stats));
+    struct known *k = known_get(s, x->table->id);
+    known_set(s, k, stats);
+    k->is_glance = is_glance;
+    k->writer = x->txn != NULL ? txn_counter(x->txn) : 0;
+    return NULL;
+}
+
+/* The sample has seen so many of the table's changes. */
+static void settle(struct stats *s, const struct analysis *x, uint64_t changes, double growth)
+{
+    struct known *k = known_get(s, x->table->id);
+    if (x->txn != NULL) {
+        automatic_urge(s, k); /* for all to see, once it is known what becomes of the rows */
+    } else if (x->is_settled && !k->is_glance) {
+        k->changes -= changes < k->changes ? changes : k->changes;
+        k->due_ns = 0;
+        stats_count(s->router, x->table, PLAN_UPDATE, 0); /* is what came meanwhile enough? */
+    }
+    const Sherd__V1__TableDesc *parent = partition_parent(x->catalog, x->table);
+    if (parent != NULL) {
+        uint64_t rows = (uint64_t)fabs(growth);
+        stats_count(s->router, parent, growth > 0 ? PLAN_INSERT : PLAN_DELETE, rows);
+        stats_count(s->router, parent, PLAN_UPDATE, changes > rows ? changes - rows : 0);
+    }
+}
+
+static struct status *run(struct fiber *f, struct stats *s, const struct analysis *x)
+{
+    SCOPED_ARENA(a);
+    struct stats_view old = stats_of(s->router, x->table, a);
+    struct sample sample SCOPED(sample_deinit) = {.router = s->router, .txn = x->txn};
+    choose_columns(x, a, &sample);
+    TRY(sample_take(f, &sample, x->catalog, x->table));
+    bool is_first = old.stats == NULL || old.is_glance;
+    bool is_hidden = old.writer != 0 && (x->txn == NULL || txn_counter(x->txn) != old.writer);
+    Sherd__V1__TableStats m = SHERD__V1__TABLE_STATS__INIT;
+    if (!is_first) {
+        m = *old.stats->stored;
+    }
+    double growth = sample.total - m.rows;
+    TRY(summarize(f, x, &sample, is_first || is_hidden ? NULL : old.stats, a, &m));
+    *(x->is_by_hand ? &m.by_hand_us : &m.by_itself_us) =
+        loop_wall_us(s->router->loop) - US_BEFORE_2000;
+    *(x->is_by_hand ? &m.by_hand_count : &m.by_itself_count) += 1;
+    TRY(keep(f, s, x, pb_pack_in(&m, a), x->may_glance && is_first && m.rows < STATS_FEW_ROWS));
+    settle(s, x, old.changes, growth);
+    return NULL;
+}
+
+struct status *analysis_run(struct fiber *f, struct stats *s, const struct analysis *x)
+{
+    known_get(s, x->table->id)->samplers++;
+    struct status *st = run(f, s, x);
+    known_get(s, x->table->id)->samplers--;
+    cond_broadcast(&s->sampled);
+    return st;
+}
+
+/* Whether the transaction has other rows or columns of the table than everybody has. */
+static bool is_changed_by(const struct exec *x, const Sherd__V1__TableDesc *t)
+{
+    int n;
+    const Sherd__V1__TableDesc **family = partition_family(x->env.catalog, x->arena, t, &n);
+    struct catalog *committed = catalog_current(x->env.router->catalog);
+    bool is_own = catalog_is_overlay(catalog_revision(x->env.catalog)), is_changed = false;
+    for (int i = 0; i < n; i++) {
+        is_changed |= txn_has_written(x->txn, family[i]->id) ||
+                      (is_own && catalog_table_by_id(committed, family[i]->id) != family[i]);
+    }
+    catalog_unref(committed);
+    return is_changed;
+}
+
+struct status *stats_analyze(struct fiber *f, const struct exec *x, const Sherd__V1__TableDesc *t,
+                             const bool *columns)
+{
+    struct router *r = x->env.router;
+    if (r->stats == NULL || !version_has(meta_version(r->meta), FEATURE_STATISTICS)) {
+        return NULL;
+    }
+    const char *target = session_setting(x->env.session, "default_statistics_target");
+    struct analysis job = {.catalog = x->env.catalog,
+                           .table = t,
+                           .columns = columns,
+                           .target = (int)strtol(target, NULL, 10),
+                           .txn = is_changed_by(x, t) ? x->txn : NULL,
+                           .is_by_hand = true,
+                           .is_settled = !automatic_has_writer(r->stats, t->id, UINT64_MAX)};
+    return analysis_run(f, r->stats, &job);
+}

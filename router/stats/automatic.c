@@ -1,0 +1,237 @@
+/*
+ * When statistics are taken without being asked for.
+ *
+ * A router counts the rows that its own sessions write. A table is due after PostgreSQL's threshold
+ * (50 rows and a tenth), and sampled a minute later; one that has grown or shrunk by half is sampled
+ * at once. Rows are counted before their commit, so the transactions that made it due end first.
+ * Without a table that is due the fiber has no timer.
+ */
+#include "known.h"
+
+#include "base/log.h"
+#include "base/scoped.h"
+#include "txn_internal.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { SOON_MS = 1000, LATER_MS = 60000, JUDGE_EACH = 16, TARGET = 100, ORPHANS_MAX = 4096 };
+
+static uint64_t in_ms(const struct stats *s, uint64_t ms)
+{
+    return loop_now_ns(s->router->loop) + ms_to_ns(ms);
+}
+
+static bool is_enabled(const struct stats *s, const Sherd__V1__TableDesc *t)
+{
+    const char *text = stats_option(t->n_options, t->options, "autovacuum_enabled", "on");
+    SCOPED_ARENA(a);
+    struct datum on;
+    return version_has(meta_version(s->router->meta), FEATURE_STATISTICS) && !table_has_view(t) &&
+           (status_consume(type_input(a, NULL, TYPE_BOOL, -1, slice_str(text), &on)) || on.i != 0);
+}
+
+static void make_due(struct stats *s, struct known *k, uint64_t ms)
+{
+    if (k->due_ns == 0 || k->due_ns > in_ms(s, ms)) {
+        k->due_ns = in_ms(s, ms);
+        k->after_txn = 0;
+        cond_signal(&s->woken);
+    }
+}
+
+void automatic_urge(struct stats *s, struct known *k)
+{
+    make_due(s, k, SOON_MS);
+}
+
+static double number_of(const Sherd__V1__TableDesc *t, const char *option, const char *otherwise)
+{
+    return strtod(stats_option(t->n_options, t->options, option, otherwise), NULL);
+}
+
+static void judge(struct stats *s, struct known *k, const Sherd__V1__TableDesc *t)
+{
+    double rows = k->stats != NULL ? k->stats->stored->rows : 0;
+    bool is_replaced = k->stats != NULL && k->stats->stored->primary_id < t->indexes[0]->index_id;
+    k->judge_at = k->changes + JUDGE_EACH;
+    if (k->is_far_off) {
+        return;
+    }
+    if (is_replaced || fabs((double)k->growth) >= fmax(STATS_FEW_ROWS, rows / 2)) {
+        k->is_far_off = true;
+        k->epoch = ++s->epoch;
+        automatic_urge(s, k);
+    } else if (k->due_ns == 0 &&
+               (double)k->changes >
+                   number_of(t, "autovacuum_analyze_threshold", "50") +
+                       number_of(t, "autovacuum_analyze_scale_factor", "0.1") * rows) {
+        make_due(s, k, LATER_MS);
+    }
+}
+
+void stats_count(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag how, uint64_t rows)
+{
+    if (r == NULL || r->stats == NULL) {
+        return;
+    }
+    struct known *k = known_get(r->stats, t->id);
+    k->changes += rows;
+    k->growth += how == PLAN_INSERT ? (int64_t)rows : how == PLAN_DELETE ? -(int64_t)rows : 0;
+    if (k->changes >= k->judge_at || rows == 0) {
+        judge(r->stats, k, t);
+    }
+}
+
+bool automatic_has_writer(const struct stats *s, uint32_t table, uint64_t last_txn)
+{
+    LIST_FOREACH(it, &s->router->txns)
+    {
+        const struct txn *t = LIST_ITEM(it, struct txn, link);
+        if (t->counter <= last_txn && t->state < TXN_COMMITTED && txn_has_written(t, table)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct status *sample(struct fiber *f, struct stats *s, uint32_t table, bool is_for_plan)
+{
+    struct catalog *c = catalog_current(s->router->catalog);
+    struct analysis job = {.catalog = c,
+                           .table = catalog_table_by_id(c, table),
+                           .target = TARGET,
+                           .may_glance = is_for_plan,
+                           .is_settled = true};
+    struct status *st =
+        job.table != NULL && is_enabled(s, job.table) ? analysis_run(f, s, &job) : NULL;
+    catalog_unref(c);
+    return st;
+}
+
+/* ---- for a plan ---- */
+
+static struct status *catch_up(struct fiber *f, struct stats *s, uint32_t table)
+{
+    for (;;) {
+        const struct known *k = known_get(s, table);
+        if ((k->stats != NULL && !k->is_far_off) || k->rest_ns > in_ms(s, 0) ||
+            automatic_has_writer(s, table, UINT64_MAX)) {
+            return NULL;
+        }
+        if (k->samplers == 0) {
+            return sample(f, s, table, true);
+        }
+        TRY(cond_wait(f, &s->sampled));
+    }
+}
+
+struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
+                            uint64_t deadline_ns)
+{
+    if (r == NULL || r->stats == NULL) {
+        return NULL;
+    }
+    struct stats *s = r->stats;
+    judge(s, known_get(s, t->id), t);
+    uint64_t outer = fiber_deadline(f);
+    fiber_set_deadline(f, outer != 0 && outer < deadline_ns ? outer : deadline_ns);
+    struct status *st = catch_up(f, s, t->id);
+    fiber_set_deadline(f, outer);
+    if (status_consume(st)) { /* the fiber tries again, and logs what is wrong */
+        struct known *k = known_get(s, t->id);
+        k->rest_ns = in_ms(s, LATER_MS);
+        automatic_urge(s, k);
+    }
+    return fiber_check(f);
+}
+
+/* ---- in the background ---- */
+
+struct orphans {
+    const struct stats *s;
+    struct arena *a;
+    Sherd__V1__MetaTxnRequest q;
+};
+
+static bool see_stored(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)value;
+    (void)revision;
+    struct orphans *o = ctx;
+    if (known_revision(o->s, "table/", get_u32(key.data + key.len - 4)) == 0) {
+        o->q.deletes[o->q.n_deletes++] =
+            (ProtobufCBinaryData){key.len, (uint8_t *)arena_copy(o->a, key).data};
+    }
+    return o->q.n_deletes < ORPHANS_MAX;
+}
+
+/* What fails here is done at the next drop, or the next start. */
+static struct status *delete_orphans(struct fiber *f, struct stats *s)
+{
+    SCOPED_ARENA(a);
+    struct orphans o = {s, a, SHERD__V1__META_TXN_REQUEST__INIT};
+    o.q.deletes = ARENA_ARRAY(a, ProtobufCBinaryData, ORPHANS_MAX);
+    meta_scan(s->router->meta, slice_str(STATS_PREFIX), see_stored, &o);
+    s->has_orphans = o.q.n_deletes == ORPHANS_MAX;
+    bool is_done;
+    return o.q.n_deletes > 0 ? meta_txn(f, s->router->meta, &o.q, &is_done, NULL) : NULL;
+}
+
+/* A table to be sampled now; else NULL, and when to look again (0: not before a signal). */
+static struct known *next_due(struct stats *s, uint64_t *out_ns)
+{
+    *out_ns = 0;
+    for (struct known *k = s->tables; k != NULL; k = k->hh.next) {
+        if (k->due_ns != 0 && k->due_ns <= in_ms(s, 0)) {
+            k->after_txn = k->after_txn != 0 ? k->after_txn : s->router->txn_counter;
+            if (k->samplers == 0 && !automatic_has_writer(s, k->table, k->after_txn)) {
+                return k;
+            }
+            k->due_ns = in_ms(s, SOON_MS);
+        }
+        if (k->due_ns != 0 && (*out_ns == 0 || k->due_ns < *out_ns)) {
+            *out_ns = k->due_ns;
+        }
+    }
+    return NULL;
+}
+
+static struct status *step(struct fiber *f, struct stats *s)
+{
+    if (s->has_orphans) {
+        return delete_orphans(f, s);
+    }
+    uint64_t until_ns;
+    struct known *k = next_due(s, &until_ns);
+    if (k == NULL) {
+        fiber_set_deadline(f, until_ns);
+        status_consume(cond_wait(f, &s->woken));
+        fiber_set_deadline(f, 0);
+        return NULL;
+    }
+    uint32_t table = k->table;
+    bool is_loading = k->is_far_off && automatic_has_writer(s, table, UINT64_MAX);
+    k->due_ns = 0;
+    struct status *st = sample(f, s, table, false);
+    if (st != NULL || is_loading) { /* rows that were counted may not have been seen */
+        make_due(s, known_get(s, table), LATER_MS);
+    }
+    return st != NULL ? status_wrap(st, "table %u", table) : NULL;
+}
+
+void automatic_fiber(struct fiber *f, void *stats)
+{
+    struct stats *s = stats;
+    struct router *r = s->router;
+    while (!r->is_closing) {
+        struct status *st = step(f, s);
+        if (st != NULL && !r->is_closing) {
+            LOGI("stats", "statistics stay as they are for now: %s", st->message);
+        }
+        status_free(st);
+    }
+    s->fiber = NULL;
+    r->background--;
+    cond_broadcast(&r->background_done);
+}

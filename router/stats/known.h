@@ -1,0 +1,74 @@
+/* Within stats/: the tables that a router has written or planned for. */
+#ifndef ROUTER_STATS_KNOWN_H
+#define ROUTER_STATS_KNOWN_H
+
+#include "router_internal.h"
+#include "stats.h"
+
+#define STATS_PREFIX "stats/"
+
+/* Not to be held over a park: it goes with its table. */
+struct known {
+    UT_hash_handle hh;
+    uint32_t table;
+    bool is_loaded; /* `stats` is what the metadata has, or newer */
+    struct table_stats *stats;
+    bool is_glance;
+    uint64_t writer;
+    uint64_t epoch; /* plans from before are made again */
+
+    uint64_t changes;  /* rows written since the sample began */
+    int64_t growth;    /* inserted less deleted ones */
+    uint64_t judge_at; /* number of changes at which to see whether it is due */
+    bool is_far_off;   /* plans made from what is known may be bad ones */
+    int samplers;      /* analyses that are under way */
+    uint64_t rest_ns;  /* after a failure, no plan waits for a sample until then */
+    uint64_t due_ns;   /* 0: it is not due */
+    uint64_t
+        after_txn; /* the transactions up to this one have made it due: they have to end first */
+};
+
+struct stats {
+    struct router *router;
+    struct known *tables;
+    unsigned sweep_at; /* so many of them */
+    uint64_t epoch;
+    bool has_orphans; /* the metadata may have statistics of dropped tables */
+    struct meta_listener of_stats, of_tables;
+    struct fiber *fiber;
+    struct cond woken, sampled;
+};
+
+/* known.c */
+struct known *known_find(const struct stats *s, uint32_t table);
+/* Makes it if need be, and reads what the metadata has. */
+struct known *known_get(struct stats *s, uint32_t table);
+/* Takes the statistics, which may be NULL. */
+void known_set(struct stats *s, struct known *k, struct table_stats *stats);
+/* The revision of the key; 0: it is not there. */
+uint64_t known_revision(const struct stats *s, const char *prefix, uint32_t table);
+/* The value of "name=value" among options. */
+const char *stats_option(size_t n, char *const *options, const char *name, const char *otherwise);
+
+/* analyze.c */
+struct analysis {
+    const struct catalog *catalog;
+    const Sherd__V1__TableDesc *table;
+    const bool *columns;
+    int target;
+    struct txn *txn; /* as of a sample */
+    bool is_by_hand;
+    bool may_glance;
+    bool is_settled; /* all changes that were counted are in the shards, or undone */
+};
+struct status *analysis_run(struct fiber *f, struct stats *s,
+                            const struct analysis *x) STATUS_MUST_CHECK;
+
+/* automatic.c */
+void automatic_fiber(struct fiber *f, void *stats);
+/* The table is to be sampled soon. */
+void automatic_urge(struct stats *s, struct known *k);
+/* Whether a transaction of this router, up to that one, has uncommitted rows in the table. */
+bool automatic_has_writer(const struct stats *s, uint32_t table, uint64_t last_txn);
+
+#endif

@@ -1,0 +1,172 @@
+/* What a sample says of a column. Its values are sorted once; all else is read off the runs of equal ones. */
+#include "sample.h"
+
+#include "base/scoped.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { TABLE_VALUE_BYTES = 256 << 10 }; /* of all columns: every node keeps them in memory */
+
+struct item {
+    struct datum value;
+    type_oid type;
+    int place; /* among the items, in the order of the rows */
+};
+
+struct run {
+    int first, count;
+};
+
+struct sorted {
+    int n, nruns;
+    struct item *items;
+    struct run *runs;
+    int wide; /* values that are not among the items; they are taken to be all different */
+};
+
+static int by_value(const void *a, const void *b)
+{
+    const struct item *x = a, *y = b;
+    int order = type_compare(x->type, &x->value, &y->value);
+    return order != 0 ? order : x->place - y->place;
+}
+
+static int by_count(const void *a, const void *b)
+{
+    const struct run *x = a, *y = b;
+    return x->count != y->count ? y->count - x->count : x->first - y->first;
+}
+
+/* False: the items are not in order. */
+static bool find_runs(struct sorted *v)
+{
+    v->nruns = 0;
+    for (int i = 0; i < v->n; i++) {
+        int order =
+            i == 0 ? -1
+                   : type_compare(v->items[i].type, &v->items[i - 1].value, &v->items[i].value);
+        if (order > 0) {
+            return false;
+        }
+        if (order < 0) {
+            v->runs[v->nruns++] = (struct run){i, 0};
+        }
+        v->runs[v->nruns - 1].count++;
+    }
+    return true;
+}
+
+/* Spearman's coefficient. */
+static double correlation(const struct sorted *v)
+{
+    double squares = 0, n = v->n;
+    for (int i = 0; i < v->n; i++) {
+        squares += (double)(v->items[i].place - i) * (v->items[i].place - i);
+    }
+    return v->n < 2 ? 0 : 1 - 6 * squares / (n * (n * n - 1));
+}
+
+/* Among `total` values, by the estimator Duj1 of Haas and Stokes: those seen once tell of those not seen. */
+static double distinct(const struct sorted *v, double total)
+{
+    double n = v->n + v->wide, seen = v->nruns + v->wide, once = v->wide;
+    for (int i = 0; i < v->nruns; i++) {
+        once += v->runs[i].count == 1;
+    }
+    return round(fmin(n * seen / (n - once + once * n / total), total));
+}
+
+/* Puts the runs of common values first, and tells how many they are. */
+static int choose_common(struct sorted *v, int target, double values, bool is_whole)
+{
+    /* Unless all fit, a count must stand out from what chance gives a value of the usual kind. */
+    double usual = v->n / values;
+    double least = is_whole || values <= target ? 2 : usual + 4 * sqrt(usual) + 4;
+    int n = 0;
+    for (int i = 0; i < v->nruns; i++) {
+        if (v->runs[i].count >= least) {
+            v->runs[n++] = v->runs[i];
+        }
+    }
+    qsort(v->runs, (size_t)n, sizeof(*v->runs), by_count);
+    return n < target ? n : target;
+}
+
+/* Of the values that are not common: so many rows lie between each two bounds. */
+static void put_bounds(struct sorted *v, int ncommon, int target, struct batch *out)
+{
+    for (int i = 0; i < ncommon; i++) {
+        for (int k = 0; k < v->runs[i].count; k++) {
+            v->items[v->runs[i].first + k].place = -1;
+        }
+    }
+    int n = 0;
+    for (int i = 0; i < v->n; i++) {
+        if (v->items[i].place >= 0) {
+            v->items[n++] = v->items[i];
+        }
+    }
+    int buckets = v->nruns - ncommon - 1 < target ? v->nruns - ncommon - 1 : target;
+    for (int i = 0; buckets > 0 && i <= buckets; i++) {
+        out->cols[0][out->nrows++] = v->items[(int64_t)i * (n - 1) / buckets].value;
+    }
+}
+
+static void describe(const struct sample *s, struct sorted *v, int target,
+                     Sherd__V1__ColumnStats *m, struct batch *values)
+{
+    if (!find_runs(v)) {
+        qsort(v->items, (size_t)v->n, sizeof(*v->items), by_value);
+        find_runs(v);
+    }
+    double count = distinct(v, s->total * (v->n + v->wide) / s->rows.n);
+    m->distinct =
+        (float)(count > s->total / 10 ? -count / s->total : count); /* many grow with the table */
+    m->correlation = (float)correlation(v);
+    int ncommon = choose_common(v, target, count, s->rows.n >= s->total);
+    for (int i = 0; i < ncommon; i++) {
+        m->shares[m->n_shares++] = (float)((double)v->runs[i].count / s->rows.n);
+        values->cols[0][values->nrows++] = v->items[v->runs[i].first].value;
+    }
+    put_bounds(v, ncommon, target, values);
+}
+
+Sherd__V1__ColumnStats *sample_summary(const struct sample *s, int column, int target,
+                                       struct arena *a)
+{
+    SCOPED_ARENA(scratch);
+    Sherd__V1__ColumnStats *m = ARENA_NEW(a, Sherd__V1__ColumnStats);
+    sherd__v1__column_stats__init(m);
+    m->ordinal = s->columns[column]->ordinal;
+    m->type = s->columns[column]->type;
+    struct sorted v = {.items = ARENA_ARRAY(scratch, struct item, s->rows.n),
+                       .runs = ARENA_ARRAY(scratch, struct run, s->rows.n)};
+    double bytes = 0, widest = 8;
+    for (int i = 0; i < s->rows.n; i++) {
+        const struct datum *d = &s->rows.v[i].values[column];
+        bytes += d->len;
+        v.wide += d->is_null && d->len > 0;
+        if (!d->is_null) {
+            v.items[v.n] = (struct item){*d, m->type, v.n};
+            v.n++;
+            widest = fmax(widest, d->len);
+        }
+    }
+    int present = v.n + v.wide, fixed = type_find(m->type)->len;
+    m->nulls = (float)((double)(s->rows.n - present) / s->rows.n);
+    m->width = (uint32_t)(fixed > 0 ? fixed : present > 0 ? bytes / present + 1 : 0);
+    target = (int)fmin(target, ceil(TABLE_VALUE_BYTES / (2 * widest * s->ncolumns)));
+    m->shares = ARENA_ARRAY(a, float, target);
+    struct batch *values = batch_create(scratch, 1, &m->type, 2 * target + 1);
+    /* The fields of a composite type may change under the values that would be kept. */
+    bool has_fields = type_is_record(m->type) || type_is_record(type_element(m->type));
+    if (present > 0 && type_has_order(m->type) && m->type != TYPE_JSON && !has_fields) {
+        describe(s, &v, target, m, values);
+    }
+    SCOPED_BUF(encoded);
+    batch_encode(&encoded, values);
+    m->values =
+        (ProtobufCBinaryData){encoded.len, (uint8_t *)arena_copy(a, buf_slice(&encoded)).data};
+    return m;
+}
