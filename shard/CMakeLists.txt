@@ -10,10 +10,15 @@ sherd_library(shard
     export.c
     follower.c
     gc.c
+    hull.c
     keymap.c
     locks.c
+    long_row.c
     mvcc.c
     part.c
+    piece.c
+    piece_record.c
+    piece_rules.c
     prepared.c
     read.c
     recovery.c
@@ -26,6 +31,7 @@ sherd_library(shard
     split.c
     state.c
     sweep.c
+    undo.c
     validate.c
     waits.c
     work.c

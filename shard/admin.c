@@ -266,7 +266,7 @@ static void drop_doomed(struct part *p, const Sherd__V1__FenceRequest *q)
         for (size_t i = 0; i < w->table_count; i++) {
             is_doomed |= w->tables[i].table_id == q->table_id && w->tables[i].version < q->version;
         }
-        if (is_doomed && w->state == WORK_OPEN && w->owner.hold_count > 0) {
+        if (is_doomed && w->state == WORK_OPEN && (w->owner.hold_count > 0 || w->pieces != NULL)) {
             part_drop(p, w);
         }
     }

@@ -57,4 +57,18 @@ enum {
     SHARD_SPARE_END_MS = 5000,  /* the same when the node ends */
 };
 
+enum { /* large transactions and rows: piece.h */
+       SHARD_PIECE_BYTES =
+           1024 * 1024,         /* of writes that a workspace keeps; a longer row has chunks */
+       SHARD_PIECE_CUTS = 4,    /* an entry has that divided by this */
+       SHARD_PIECE_KEYS = 4096, /* looked at for one entry */
+       SHARD_PIECES_FLYING = 8, /* entries under way in a shard */
+       SHARD_PIECES_COSTLY = 32 * 1024 * 1024, /* from here on B17 and B18 hold */
+       SHARD_CLAIM_LOCKS = 50000,              /* more keys that are only locked become ranges */
+       SHARD_CLAIM_BYTES = 20, /* or one for so many bytes, where piece_bytes is set */
+       SHARD_LONG_ROW_BYTES_MAX =
+           65 * 1024 * 1024,               /* a value of 64 MB and its row's other columns */
+       SHARD_SCAN_BYTES = 4 * 1024 * 1024, /* of rows that are read in one turn, but for the last */
+};
+
 #endif

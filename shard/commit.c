@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/turn.h"
 #include "bounds.h"
-#include "part.h"
+#include "piece.h"
 
 #define ANSWER(r, name, attempt, commit)                                                           \
     part_answer(r, SHERD__V1__ANSWER__ANSWER_##name, attempt, commit)
@@ -146,6 +146,9 @@ static struct status *wait_landed(struct fiber *f, struct part *p, struct work *
 /* P3. */
 static bool is_above_reads(const struct part *p, const struct work *w, uint64_t commit)
 {
+    if (!piece_is_above_reads(p, w, commit)) {
+        return false;
+    }
     if (p->rtc.highest < commit && w->newest_seen < commit) {
         return true; /* the usual case of a large commit: nothing above it has been read */
     }
@@ -184,6 +187,7 @@ static void set_flying(struct part *p, struct work *w, uint32_t attempt, uint64_
     }
     lock_set_pending(&p->locks, &w->owner, pending, false);
     part_raise_written(p, commit);
+    piece_tell_watchers(p, w);
 }
 
 /* CHANGED: somebody else moved the workspace on meanwhile (the same request, come twice): P1 again.
@@ -194,6 +198,7 @@ enum verdict { VERDICT_OK, VERDICT_REFUSED, VERDICT_NEVER, VERDICT_CHANGED, VERD
 static struct status *check_commit(struct fiber *f, struct part *p, struct work *w,
                                    uint32_t attempt, uint64_t commit, enum verdict *out)
 {
+    TRY(piece_wait_own(f, p, w)); /* B11 */
     while (p->is_frozen && !p->is_dead) {
         TRY(cond_wait(f, &p->thawed));
     }
@@ -246,39 +251,35 @@ static struct status *check_commit(struct fiber *f, struct part *p, struct work 
 
 /* ---- building entries ---- */
 
-/* The version that a write displaces: as judged under the lock, or from the store. */
-static struct status *displaced(struct part *p, struct slice key, const struct lock_hold *h,
-                                struct mvcc_version *out, bool *out_found)
+/* A delete of nothing is nothing, if the transaction itself made the key. Else it leaves a mark: an
+ * index that is being filled must not get the entry afterwards. */
+static bool leaves_mark(const struct part *p, const struct work_value *v)
 {
-    bool is_known = h->is_judged && h->mode >= LOCK_SHARE;
-    if (is_known && (!h->newest_live || h->row != NULL)) {
-        *out = (struct mvcc_version){.ts = h->newest_ts,
-                                     .is_tombstone = !h->newest_live,
-                                     .is_moved = h->newest_moved,
-                                     .row = slice_make(h->row, h->row_len)};
-        *out_found = h->newest_ts != 0;
-        return NULL;
+    while (v->before != NULL) {
+        v = v->before;
     }
-    TRY(mvcc_newest(p->state->store, key, &p->scratch, out, out_found));
-    ASSERT_MSG(!is_known || (*out_found ? out->ts : 0) == h->newest_ts,
-               "a key changed under its lock");
-    return NULL;
+    return v->is_delete && version_has(p->env->version, FEATURE_BULK);
 }
 
-static struct status *put_version(struct part *p, const struct work_write *ww, uint64_t commit,
-                                  struct buf *out)
+static struct status *put_version(struct part *p, const struct work *w, const struct work_write *ww,
+                                  uint64_t commit, struct buf *out)
 {
-    struct mvcc_version v = {0};
-    bool found = false;
-    TRY(displaced(p, ww->node.key, ww->hold, &v, &found));
-    ASSERT_MSG(!found || v.ts < commit, "a version at or above the commit timestamp");
-    if (!ww->value->is_delete || (found && !v.is_tombstone)) { /* a delete of nothing is nothing */
-        entry_put_version(out, ww->node.key, commit,
-                          mvcc_flags(ww->value->is_delete, ww->value->is_moved),
-                          slice_make(ww->value->row, ww->value->len), found ? &v : NULL);
-        if (ww->value->is_moved && commit > p->newest_move) {
-            p->newest_move = commit;
-        }
+    const struct work_value *v = ww->value;
+    struct mvcc_top top;
+    TRY(part_displaced(p, w, ww->hold, &top));
+    ASSERT_MSG(top.version.ts < commit, "a version at or above the commit timestamp");
+    if (v->is_delete && (!top.is_found || top.version.is_tombstone) && !leaves_mark(p, v)) {
+        return NULL;
+    }
+    if (v->is_delete && !top.is_found) { /* collection finds a tombstone by its history */
+        top = (struct mvcc_top){.version = {.ts = commit - 1, .is_tombstone = true},
+                                .is_found = true};
+    }
+    bool is_moved = v->is_moved || (top.version.fate == MVCC_OWN && top.version.is_moved);
+    entry_put_version(out, ww->node.key, commit, mvcc_flags(v->is_delete, is_moved),
+                      slice_make(v->row, v->len), mvcc_displaced(&top));
+    if (is_moved && commit > p->newest_move) {
+        p->newest_move = commit;
     }
     return NULL;
 }
@@ -295,15 +296,16 @@ static struct status *put_versions(struct part *p, const struct work *w, uint64_
                                    struct buf *out)
 {
     for (struct keymap_node *n = keymap_first(&w->writes); n != NULL; n = keymap_next(n)) {
-        TRY(put_version(p, work_write_of(n), commit, out));
+        TRY(put_version(p, w, work_write_of(n), commit, out));
         if (out->len > SHARD_ENTRY_BYTES_MAX) {
             return too_large(SHARD_ENTRY_BYTES_MAX);
         }
     }
+    piece_put_record(p, w, commit, out);
     return NULL;
 }
 
-/* ---- commits larger than a log entry ---- */
+/* ---- commits larger than a log entry, before cluster version 3 ---- */
 
 /*
  * The versions go to the log in parts, each an entry that only stores them aside ('T' of state.h).
@@ -500,7 +502,7 @@ static struct status *stage_all(struct fiber *f, struct part *p, struct work *w,
                 break;
             }
         }
-        st = put_version(p, work_write_of(n), commit, last);
+        st = put_version(p, w, work_write_of(n), commit, last);
         s->bytes += last->len - before;
         if (st == NULL && s->bytes > SHARD_STAGED_BYTES_MAX) {
             st = too_large(SHARD_STAGED_BYTES_MAX);
@@ -550,11 +552,11 @@ static struct status *propose_commit(struct fiber *f, struct part *p, struct wor
                                      uint32_t *out_steps)
 {
     *out_steps = 0;
-    if (w->bytes < part_stage_bytes) {
+    if (w->bytes < part_stage_bytes || work_has_pieces(w)) {
         entry_begin(&p->entry);
         entry_put_outcome(&p->entry, w->id, attempt, commit);
         struct status *small = put_versions(p, w, commit, &p->entry);
-        if (!status_is(small, STATUS_LIMIT)) {
+        if (!status_is(small, STATUS_LIMIT) || work_has_pieces(w)) {
             return small != NULL ? small
                                  : flight_start(f, p, w, buf_slice(&p->entry), one_applied, out);
         }
@@ -628,6 +630,7 @@ static struct status *commit_at(struct fiber *f, struct part *p, struct work *w,
 struct status *part_commit_one(struct fiber *f, struct part *p, struct work *w, uint32_t attempt,
                                uint64_t commit, Sherd__V1__OutcomeReply *reply)
 {
+    TRY(piece_wait_own(f, p, w)); /* not between the timestamp and its check */
     for (int tries = 0; tries < SHARD_COMMIT_TRIES; tries++) {
         uint64_t ts = commit;
         if (ts == 0) {
@@ -718,6 +721,7 @@ static struct status *prepare_at(struct fiber *f, struct part *p, struct work *w
     state_key_txn(&key, p->env->shard_id, 'P', w->id);
     prepared_encode(&value, w, req->attempt, req->commit);
     entry_begin(&p->entry);
+    piece_put_record(p, w, 0, &p->entry);
     entry_put(&p->entry, buf_slice(&key), buf_slice(&value));
     buf_deinit(&key);
     buf_deinit(&value);
@@ -862,6 +866,7 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
                             (unsigned long long)req->seq, (unsigned long long)w->seq);
         } else {
             work_undo(w, &p->locks, req->to_seq);
+            piece_unlock(w, req->to_seq);
             lock_undo(&p->locks, &w->owner, req->to_seq);
             if (req->seq == w->seq + 1) {
                 w->seq = req->seq;

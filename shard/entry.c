@@ -23,9 +23,20 @@ void entry_put_version(struct buf *out, struct slice key, uint64_t ts, uint8_t f
     put_head(out, ts, flags);
     buf_put_bytes(out, row);
     if (displaced != NULL) {
-        put_head(out, displaced->ts, mvcc_flags(displaced->is_tombstone, displaced->is_moved));
+        put_head(out, displaced->ts, mvcc_version_flags(displaced));
         buf_put_bytes(out, displaced->row);
     }
+}
+
+void entry_put_first(struct buf *out, struct slice key, uint64_t ts, struct slice stamp,
+                     struct slice row)
+{
+    buf_put_u8(out, 'V');
+    buf_put_bytes(out, key);
+    put_head(out, ts, MVCC_PIECE | MVCC_KEY | MVCC_FIRST);
+    buf_put_varint(out, stamp.len + row.len);
+    buf_put_slice(out, stamp);
+    buf_put_slice(out, row);
 }
 
 void entry_put(struct buf *out, struct slice state_key, struct slice value)
@@ -86,12 +97,13 @@ struct status *entry_open(struct entry_reader *er, struct slice data)
     return NULL;
 }
 
-static bool read_flags(struct reader *r, bool *out_tombstone, bool *out_moved)
+static bool read_flags(struct reader *r, bool *out_tombstone, bool *out_moved, uint8_t *out_form)
 {
     uint8_t flags = read_u8(r);
     *out_tombstone = (flags & MVCC_TOMBSTONE) != 0;
     *out_moved = (flags & MVCC_MOVED) != 0;
-    return (flags & ~(MVCC_TOMBSTONE | MVCC_MOVED)) == 0;
+    *out_form = flags & MVCC_FORMS;
+    return (flags & ~(MVCC_TOMBSTONE | MVCC_MOVED | MVCC_FORMS)) == 0;
 }
 
 struct status *entry_next(struct entry_reader *er, struct entry_op *out, bool *out_more)
@@ -108,12 +120,13 @@ struct status *entry_next(struct entry_reader *er, struct entry_op *out, bool *o
     case 'U':
         op.key = read_bytes(r);
         op.ts = read_u64(r);
-        is_valid = read_flags(r, &op.is_tombstone, &op.is_moved);
+        is_valid = read_flags(r, &op.is_tombstone, &op.is_moved, &op.form);
         op.value = read_bytes(r);
         if (op.kind == 'U') {
             op.displaced.ts = read_u64(r);
-            is_valid =
-                read_flags(r, &op.displaced.is_tombstone, &op.displaced.is_moved) && is_valid;
+            is_valid = read_flags(r, &op.displaced.is_tombstone, &op.displaced.is_moved,
+                                  &op.displaced.form) &&
+                       is_valid;
             op.displaced.row = read_bytes(r);
             is_valid = is_valid && op.displaced.ts < op.ts; /* I3 */
         }

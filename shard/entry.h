@@ -6,7 +6,7 @@
  *
  *   'V' key bytes | ts u64 | flags u8 | row bytes      the first version of a key; flags: mvcc.h
  *   'U' as V, then ts u64 | flags u8 | row bytes       the same, and the version it displaces
- *   'P' state key bytes | value bytes                  put, for keys of the group itself
+ *   'P' state key bytes | value bytes                  put, for keys of the group and for chunks
  *   'D' state key bytes                                delete
  *   'A' incarnation u64 | counter u64 | attempt u32 | ts u64
  *                                                      outcome of a one-shard commit: state.h
@@ -43,9 +43,12 @@ static inline bool txn_id_is_none(struct txn_id a)
 }
 
 void entry_begin(struct buf *out);
-/* flags: MVCC_TOMBSTONE, MVCC_MOVED. displaced: the newest version so far, or NULL. */
+/* A stamp is part of the row here. displaced: the newest version so far, or NULL. */
 void entry_put_version(struct buf *out, struct slice key, uint64_t ts, uint8_t flags,
                        struct slice row, const struct mvcc_version *displaced);
+/* A new row in a piece. */
+void entry_put_first(struct buf *out, struct slice key, uint64_t ts, struct slice stamp,
+                     struct slice row);
 void entry_put(struct buf *out, struct slice state_key, struct slice value);
 void entry_delete(struct buf *out, struct slice state_key);
 /* The versions of a transaction's first `count` staged parts, see state.h. */
@@ -63,6 +66,7 @@ struct entry_op {
     struct slice value;
     uint64_t ts;
     bool is_tombstone, is_moved;
+    uint8_t form;
     struct mvcc_version displaced; /* U */
     struct txn_id id;              /* A, M, N */
     uint32_t attempt;              /* A */

@@ -9,11 +9,13 @@
 
 #include "base/buggify.h"
 #include "base/scoped.h"
+#include "long_row.h"
 
 enum { PAGE_BYTES = 256 << 10, TURN_STEPS = 256 };
 
 struct page {
     const Sherd__V1__ExportRequest *q;
+    struct mvcc_view view; /* of this turn */
     struct slice end;
     struct buf *key; /* where to go on */
     uint64_t below;
@@ -28,50 +30,58 @@ static bool has_room(const struct page *x)
     return x->steps_left > 0 && x->versions->len < PAGE_BYTES;
 }
 
-/* False: the key's older versions are not wanted. */
-static bool take(struct page *x, const struct row_version *v)
+/* A version of x->key. Of several that count at one timestamp, the first stands. */
+static struct status *take(struct page *x, const struct mvcc_version *m)
 {
-    bool is_change = v->ts > x->q->from;
     x->steps_left--;
-    x->bytes_read += v->key.len + v->row.len;
-    x->below = v->ts;
-    if (is_change || (x->q->with_base && !v->is_deleted)) {
-        row_version_put(x->versions, v);
+    if (m->fate == MVCC_VOID || m->ts >= x->below) {
+        return NULL;
     }
-    return is_change;
+    SCOPED_BUF(long_row);
+    struct row_version v = {buf_slice(x->key), m->row, m->ts, m->is_tombstone};
+    x->below = m->ts;
+    if (m->ts > x->q->from || (x->q->with_base && !m->is_tombstone)) {
+        if ((m->form & MVCC_LONG) != 0) {
+            TRY(long_row_load(x->view.store, v.key, m->row, &long_row));
+            v.row = buf_slice(&long_row);
+        }
+        row_version_put(x->versions, &v);
+    }
+    x->bytes_read += v.key.len + v.row.len;
+    return NULL;
 }
 
-/* Those of x->key below x->below. False: there is no room for all. */
-static bool take_history(struct page *x, struct store_iter *it, struct buf *seek)
+/* Those of x->key below x->below. *out_full: there is no room for all. */
+static struct status *take_history(struct page *x, struct store_iter *it, struct buf *seek,
+                                   bool *out_full)
 {
     mvcc_history_key(seek, buf_slice(x->key), x->below - 1);
-    struct slice prefix = slice_make(seek->data, seek->len - 8);
-    for (store_iter_seek(it, buf_slice(seek)); store_iter_valid(it); store_iter_next(it)) {
+    uint64_t begun = x->below;
+    for (store_iter_seek(it, buf_slice(seek)); x->below > x->q->from; store_iter_next(it)) {
         struct mvcc_version m;
-        if (!mvcc_parse_history(store_iter_key(it), store_iter_value(it), prefix, &m)) {
+        bool found = false;
+        TRY(mvcc_history_at(&x->view, it, buf_slice(x->key), &m, &found));
+        *out_full =
+            found && (x->versions->len >= PAGE_BYTES || (!has_room(x) && x->below != begun));
+        if (!found || *out_full) {
             break;
         }
-        if (!has_room(x)) {
-            return false;
-        }
-        if (!take(x, &(struct row_version){buf_slice(x->key), m.row, m.ts, m.is_tombstone})) {
-            break;
-        }
+        TRY(take(x, &m));
     }
-    return true;
+    return NULL;
 }
 
-static struct status *read_turn(struct page *x, struct store *store)
+static struct status *read_turn(struct page *x)
 {
     SCOPED_BUF(seek);
     struct mvcc_iter it;
-    struct store_iter *history = store_iter_create(store, NULL);
+    struct store_iter *history = store_iter_create(x->view.store, NULL);
     struct status *st = NULL;
-    mvcc_iter_init(&it, store, buf_slice(x->key), x->end, UINT64_MAX, false, true);
+    mvcc_iter_init(&it, x->view, buf_slice(x->key), x->end, UINT64_MAX, false, true);
     for (x->steps_left = TURN_STEPS;;) {
         bool is_paused;
-        st = mvcc_iter_next(&it, UINT64_MAX, &is_paused);
-        x->is_end = !it.is_valid;
+        st = mvcc_iter_next(&it, 1, &is_paused); /* paused: nothing of this key counts */
+        x->is_end = !it.is_valid && !is_paused;
         if (st != NULL || x->is_end) {
             break;
         }
@@ -83,11 +93,16 @@ static struct status *read_turn(struct page *x, struct store *store)
         if (!has_room(x)) {
             break;
         }
-        const struct mvcc_version *m = &it.version;
-        bool is_later = m->ts >= x->below;
-        x->steps_left -= is_later;
-        if ((is_later || take(x, &(struct row_version){it.key, m->row, m->ts, m->is_tombstone})) &&
-            !take_history(x, history, &seek)) {
+        if (is_paused) {
+            x->steps_left--;
+            continue;
+        }
+        bool is_full = false;
+        st = take(x, &it.version);
+        if (st == NULL && x->below > x->q->from && (it.version.form & MVCC_FIRST) == 0) {
+            st = take_history(x, history, &seek, &is_full);
+        }
+        if (st != NULL || is_full) {
             break;
         }
     }
@@ -106,7 +121,8 @@ static struct status *read_page(struct fiber *f, struct part *p, struct page *x)
         if (x->q->from < p->state->watermark && !bug_on(BUG_BACKUP_NO_HOLD)) {
             return status_sql(INVALID, "72000", "versions that the backup needs are collected");
         }
-        TRY(read_turn(x, p->state->store));
+        x->view = part_bare_view(p, NULL);
+        TRY(read_turn(x));
         if (x->is_end || x->versions->len >= PAGE_BYTES) {
             break;
         }

@@ -12,6 +12,9 @@
  */
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/scoped.h"
+#include "long_row.h"
+#include "piece.h"
 #include "server_impl.h"
 
 #define PAUSE_NS ms_to_ns(5)
@@ -39,39 +42,41 @@ static void remove_key(struct collecting *c, struct slice state_key)
 static struct status *collect_key(struct collecting *c, struct store_iter *it)
 {
     struct slice first = store_iter_key(it);
-    struct buf key = {0}, data = {0};
+    struct mvcc_view view = part_view(c->p, NULL);
+    SCOPED_BUF(key);
+    SCOPED_BUF(data);
     buf_put(&key, first.data + 1, first.len - 9);
-    struct mvcc_version newest;
-    bool found = false;
-    struct status *st =
-        mvcc_newest(c->p->state->store, buf_slice(&key), &c->p->scratch, &newest, &found);
+    struct mvcc_top top;
+    TRY(mvcc_top(view, buf_slice(&key), &c->p->scratch, &top));
     /* Whether a version at or below the watermark has been passed: what follows is garbage. */
-    bool is_covered = found && newest.ts <= c->watermark;
-    if (st == NULL && is_covered && newest.is_tombstone &&
-        lock_try(&c->p->locks, &c->owner, buf_slice(&key), LOCK_UPDATE) != NULL) {
-        mvcc_data_key(&data, buf_slice(&key));
-        remove_key(c, buf_slice(&data));
-    } else if (st == NULL && is_covered && newest.is_tombstone) {
-        is_covered = false; /* in use: its history keeps it findable for the next pass */
-        found = false;
-    }
-    while (st == NULL && store_iter_valid(it)) {
-        struct slice k = store_iter_key(it), v = store_iter_value(it);
-        if (k.len != key.len + 9 || memcmp(k.data + 1, key.data, key.len) != 0 ||
-            k.data[0] != 'h') {
-            break;
+    bool is_covered = top.is_found && top.version.ts <= c->watermark &&
+                      (!top.is_buried || bug_on(BUG_PIECE_GC_UNDER)); /* B15 */
+    bool is_kept = !top.is_found || (top.is_buried && top.version.is_tombstone);
+    if (is_covered && top.version.is_tombstone) {
+        /* In use: its history keeps it findable for the next pass. */
+        is_kept = piece_is_flying(c->p, buf_slice(&key)) ||
+                  lock_try(&c->p->locks, &c->owner, buf_slice(&key), LOCK_UPDATE) == NULL;
+        if (!is_kept) {
+            mvcc_data_key(&data, buf_slice(&key));
+            remove_key(c, buf_slice(&data));
         }
-        uint64_t ts = ~get_u64(k.data + 1 + key.len);
-        bool is_tombstone = v.len > 0 && (v.data[0] & MVCC_TOMBSTONE) != 0;
-        if (found && (is_covered || (ts <= c->watermark && is_tombstone))) {
-            remove_key(c, k);
-        }
-        is_covered = is_covered || ts <= c->watermark;
-        store_iter_next(it);
     }
-    buf_deinit(&key);
-    buf_deinit(&data);
-    return st;
+    for (;; store_iter_next(it)) {
+        struct mvcc_version v;
+        bool found = false;
+        TRY(mvcc_history_at(&view, it, buf_slice(&key), &v, &found));
+        if (!found) {
+            return NULL;
+        }
+        if (is_kept || v.fate == MVCC_VOID) { /* void ones are undo.c's */
+            continue;
+        }
+        if (is_covered || (v.ts <= c->watermark && v.is_tombstone)) {
+            remove_key(c, store_iter_key(it));
+            TRY(v.form & MVCC_LONG ? long_row_delete(&c->entry, buf_slice(&key), v.row) : NULL);
+        }
+        is_covered = is_covered || v.ts <= c->watermark;
+    }
 }
 
 /* One turn's share: fills the entry. */
@@ -83,7 +88,8 @@ static struct status *collect_turn(struct collecting *c)
     store_iter_seek(it, buf_slice(&c->pos));
     struct status *st = NULL;
     size_t keys = 0;
-    while (st == NULL && c->count < SHARD_GC_BATCH && keys++ < SHARD_SCAN_TURN) {
+    while (st == NULL && c->count < SHARD_GC_BATCH &&
+           (c->count == 0 || c->entry.len < SHARD_PIECE_BYTES) && keys++ < SHARD_SCAN_TURN) {
         if (!store_iter_valid(it) || slice_cmp(store_iter_key(it), buf_slice(&end)) >= 0) {
             c->is_end = true;
             break;
@@ -138,7 +144,7 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
     return st;
 }
 
-/* Everything below start..end in one of the two spaces, in batches. */
+/* Everything below start..end in one of the spaces, in batches. */
 static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space, struct slice start,
                                  struct slice end)
 {
@@ -147,12 +153,14 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
     mvcc_bound(&limit, space, end, true);
     struct status *st = NULL;
     bool more = true;
+    size_t batch =
+        space == 'b' ? SHARD_SCAN_BYTES / SHARD_PIECE_BYTES * SHARD_PIECE_CUTS : SHARD_WIPE_BATCH;
     while (st == NULL && more) {
         entry_begin(&entry);
         size_t count = 0;
         struct store_iter *it = store_iter_create(p->state->store, NULL);
         store_iter_seek(it, buf_slice(&pos));
-        while (count < SHARD_WIPE_BATCH && store_iter_valid(it) &&
+        while (count < batch && store_iter_valid(it) &&
                slice_cmp(store_iter_key(it), buf_slice(&limit)) < 0) {
             entry_delete(&entry, store_iter_key(it));
             buf_clear(&pos);
@@ -162,7 +170,7 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
             store_iter_next(it);
         }
         st = store_iter_close(it, NULL);
-        more = count == SHARD_WIPE_BATCH;
+        more = count == batch;
         if (st == NULL && count != 0) {
             st = p->is_dead ? p->env->not_leader(p->env->ctx)
                             : part_propose(f, p, buf_slice(&entry));
@@ -192,9 +200,9 @@ struct status *gc_wipe(struct fiber *f, struct part *p, struct slice start, stru
     struct buf s = {0}, e = {0}; /* the range may move while this parks */
     buf_put_slice(&s, start);
     buf_put_slice(&e, end);
-    struct status *st = wipe_space(f, p, 'h', buf_slice(&s), buf_slice(&e));
-    if (st == NULL) {
-        st = wipe_space(f, p, 'd', buf_slice(&s), buf_slice(&e));
+    struct status *st = NULL;
+    for (const char *space = "hdb"; *space != '\0' && st == NULL; space++) {
+        st = wipe_space(f, p, (uint8_t)*space, buf_slice(&s), buf_slice(&e));
     }
     buf_deinit(&s);
     buf_deinit(&e);
@@ -215,6 +223,7 @@ static void gc_run(struct fiber *f, struct shard_server *s, void *arg)
     uint64_t removed = 0;
     status_free(gc_pass(f, t->part, &removed)); /* what is left stays for the next watermark */
     t->replica->is_collecting = false;
+    part_tidy(t->part);
     part_unref(t->part);
     replica_leave(t->replica);
     mem_free(t);

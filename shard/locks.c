@@ -219,7 +219,7 @@ struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct sl
     struct lock *l = lock_of(keymap_find(&t->locks, key));
     if (l != NULL) {
         struct lock_hold *h = hold_in(l, o);
-        if (h != NULL && h->mode >= mode) {
+        if (h != NULL && h->mode >= mode && !h->is_imposed) {
             return h;
         }
         if (blocked_by_holds(l, o, mode) || (h == NULL && blocked_by_queue(l, o, mode))) {
@@ -229,6 +229,31 @@ struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct sl
         l = lock_get(t, key);
     }
     return grant(l, o, mode);
+}
+
+void lock_impose(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
+                 uint64_t seq)
+{
+    struct lock *l = lock_get(t, key);
+    struct lock_hold *h = grant(l, o, mode);
+    h->is_imposed = true;
+    h->is_judged = false;
+    if (h->since[mode] == 0) {
+        h->since[mode] = (uint32_t)seq;
+    }
+    LIST_FOREACH(it, &o->waits)
+    { /* as a holder it goes first */
+        struct lock_wait_item *w = LIST_ITEM(it, struct lock_wait_item, of_owner);
+        if (w->lock == l) {
+            list_unlink(&w->of_lock);
+            list_push_front(&l->queue, &w->of_lock);
+        }
+    }
+}
+
+struct status *lock_not_available(void)
+{
+    return status_sql(TIMEOUT, "55P03", "could not obtain lock on row");
 }
 
 struct status *lock_acquire(struct fiber *f, struct lock_table *t, struct lock_owner *o,
@@ -245,7 +270,7 @@ struct status *lock_acquire(struct fiber *f, struct lock_table *t, struct lock_o
         return NULL;
     }
     if (wait == LOCK_NOWAIT) {
-        return status_sql(TIMEOUT, "55P03", "could not obtain lock on row");
+        return lock_not_available();
     }
     struct lock *l = lock_get(t, key);
     struct lock_wait_item w = {.lock = l,
@@ -300,19 +325,30 @@ void lock_release(struct lock_table *t, struct lock_hold *h)
     pump(t, l);
 }
 
+enum lock_mode lock_noted_mode(const struct lock_hold *h)
+{
+    enum lock_mode mode = LOCK_UPDATE;
+    while (mode != LOCK_NONE && h->since[mode] == 0) {
+        mode--;
+    }
+    return mode;
+}
+
 void lock_undo_one(struct lock_table *t, struct lock_hold *h, uint64_t to_seq)
 {
-    enum lock_mode mode = LOCK_NONE;
     for (int m = LOCK_KEY_SHARE; m <= LOCK_UPDATE; m++) {
         if (h->since[m] > to_seq) {
             h->since[m] = 0;
-        } else if (h->since[m] != 0) {
-            mode = (enum lock_mode)m;
         }
     }
-    if (h->is_write || mode == h->mode) {
-        return;
+    if (!h->is_write && lock_noted_mode(h) != h->mode) {
+        lock_step_back(t, h);
     }
+}
+
+void lock_step_back(struct lock_table *t, struct lock_hold *h)
+{
+    enum lock_mode mode = lock_noted_mode(h);
     if (mode == LOCK_NONE) {
         lock_release(t, h);
         return;
@@ -386,7 +422,7 @@ static bool holds_up(const struct lock_owner *o, const struct key_span *span, ui
     if (who == PENDING_READ && span->is_point && o->is_known_committed) {
         return false;
     }
-    return (o->pending != 0 && o->pending <= ts) || (who != PENDING_VALIDATE && o->is_closing);
+    return lock_is_pending(o, ts, who);
 }
 
 struct lock_owner *lock_find_pending(const struct lock_table *t, const struct key_span *span,

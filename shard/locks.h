@@ -49,12 +49,15 @@ struct lock_hold {
     uint32_t
         since[LOCK_UPDATE + 1]; /* by mode: the request (W1) that asked for it first; 0 = none */
     bool is_write;
+    bool is_imposed;    /* lock_impose(): others may hold the key in a mode that conflicts */
+    bool is_buried;     /* the newest version is in the history, under a void piece */
     bool is_judged;     /* newest_* are filled: the state of the key under the lock */
     bool newest_live;   /* there is a version and it is no tombstone */
     bool newest_moved;  /* MVCC_MOVED */
     uint64_t newest_ts; /* 0 = never written */
     uint8_t *row; /* its bytes when live and small: a commit need not read them again; or NULL */
     uint32_t row_len;
+    uint32_t newest_len; /* as stored: what a write displaces */
 };
 
 enum lock_wait_state { LOCK_WAITING, LOCK_GRANTED, LOCK_DEADLOCK, LOCK_DROPPED };
@@ -101,6 +104,15 @@ struct status *lock_acquire(struct fiber *f, struct lock_table *t, struct lock_o
 struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct slice key,
                            enum lock_mode mode);
 struct lock_hold *lock_hold_of(struct lock_table *t, const struct lock_owner *o, struct slice key);
+/* B9: enters a lock that the owner has had since request `seq` without the table, whoever holds
+ * the key. Those who have just got it step back. */
+void lock_impose(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
+                 uint64_t seq);
+/* The strongest mode that has its `since`. */
+enum lock_mode lock_noted_mode(const struct lock_hold *h);
+/* Back to that mode; the hold goes if there is none. */
+void lock_step_back(struct lock_table *t, struct lock_hold *h);
+struct status *lock_not_available(void); /* 55P03 */
 /* Whether anybody holds or waits for it. */
 bool lock_is_wanted(const struct lock_table *t, struct slice key);
 void lock_set_write(struct lock_table *t, struct lock_hold *h, bool is_write);
@@ -128,6 +140,10 @@ enum pending_for {
     PENDING_REFRESH,  /* closing ones too (P6) */
     PENDING_READ,     /* the same, but a point takes what is known to be committed as it is (F3) */
 };
+static inline bool lock_is_pending(const struct lock_owner *o, uint64_t ts, enum pending_for who)
+{
+    return (o->pending != 0 && o->pending <= ts) || (who != PENDING_VALIDATE && o->is_closing);
+}
 /* Another owner with a write lock in the span that is pending at or below ts, or closing. */
 struct lock_owner *lock_find_pending(const struct lock_table *t, const struct key_span *span,
                                      uint64_t ts, enum pending_for who,

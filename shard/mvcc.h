@@ -10,6 +10,10 @@
  * waited for its lock has to look for it anew (READ COMMITTED). The mark may be there without need
  * (the row came back, or was deleted after all), but is never missing.
  *
+ * MVCC_PIECE: written before its commit (piece.h). A stamp (piece_record.h) precedes the row, and the
+ * stored timestamp only gives its place among the key's versions. MVCC_KEY: it locks the key, not
+ * just the row. MVCC_FIRST: nothing that counts lies under it. MVCC_LONG: see long_row.h.
+ *
  * A point read is one lookup; a scan walks 'd' and looks into 'h' for keys newer than its timestamp
  * only. Iterators are for one turn: they do not survive a park of their fiber.
  */
@@ -18,9 +22,19 @@
 
 #include "base/buf.h"
 #include "base/store.h"
+#include "piece_record.h"
 
-enum { MVCC_TOMBSTONE = 1, MVCC_MOVED = 2 };
-enum { MVCC_HEAD = 9 }; /* bytes before the row in a 'd' value */
+enum {
+    MVCC_TOMBSTONE = 1,
+    MVCC_MOVED = 2,
+    MVCC_PIECE = 4,
+    MVCC_KEY = 8,
+    MVCC_FIRST = 16,
+    MVCC_LONG = 32,
+    MVCC_FORMS = MVCC_PIECE | MVCC_KEY | MVCC_FIRST | MVCC_LONG,
+};
+#define MVCC_SPACES "dhb" /* of the store, that are divided by data keys */
+enum { MVCC_HEAD = 9 };   /* bytes before the row in a 'd' value */
 
 /* Each clears `out` first. */
 void mvcc_data_key(struct buf *out, struct slice key);
@@ -28,20 +42,55 @@ void mvcc_history_key(struct buf *out, struct slice key, uint64_t ts);
 /* Bounds of a span of data keys in the 'd' or 'h' space; an empty end is the end of that space. */
 void mvcc_bound(struct buf *out, uint8_t space, struct slice key, bool is_end);
 
+/* Who reads, for one turn. Without pieces `store` is all that it needs. */
+struct mvcc_view {
+    struct store *store;
+    struct pieces *records;   /* shard_state.pieces */
+    const struct pieces *own; /* or NULL */
+    const struct list *live;  /* part.large, for mvcc_top() */
+    bool is_bare;             /* long rows are not loaded */
+};
+
+enum mvcc_fate { MVCC_COUNTS, MVCC_OWN, MVCC_VOID }; /* B1 */
+
 struct mvcc_version {
-    uint64_t ts;
+    uint64_t ts; /* at which it counts; 0 for the reader's own */
     bool is_tombstone;
     bool is_moved;
+    uint8_t form; /* of MVCC_FORMS */
+    enum mvcc_fate fate;
     struct slice row; /* in the scratch */
+    struct slice stamp;
+    uint64_t stored_ts;
 };
 static inline uint8_t mvcc_flags(bool is_tombstone, bool is_moved)
 {
     return (uint8_t)((is_tombstone ? MVCC_TOMBSTONE : 0) | (is_moved ? MVCC_MOVED : 0));
 }
 
-/* key is a whole 'h' key, prefix its part without the timestamp. False: another key's. */
-bool mvcc_parse_history(struct slice key, struct slice value, struct slice prefix,
-                        struct mvcc_version *out);
+static inline uint8_t mvcc_version_flags(const struct mvcc_version *v)
+{
+    return mvcc_flags(v->is_tombstone, v->is_moved) | v->form;
+}
+/* Whether it may be the version that counted at ts: a piece sinks when its record goes (B14). */
+static inline bool mvcc_was_at(const struct mvcc_version *v, uint64_t ts)
+{
+    return v->ts == ts || (v->stamp.len != 0 && v->ts == v->stored_ts && v->ts < ts);
+}
+
+/* As stored. What a version with a stamp counts as, mvcc_resolve() tells. */
+struct status *mvcc_parse_data(struct slice value, struct mvcc_version *out) STATUS_MUST_CHECK;
+/* key is a whole 'h' key. */
+struct status *mvcc_parse_history(struct slice key, struct slice value,
+                                  struct mvcc_version *out) STATUS_MUST_CHECK;
+/* B1: sets fate and ts. */
+struct status *mvcc_resolve(const struct mvcc_view *view, struct mvcc_version *v) STATUS_MUST_CHECK;
+/* The version under a cursor, resolved, if that stands in the history of the data key. */
+struct status *mvcc_history_at(const struct mvcc_view *view, const struct store_iter *it,
+                               struct slice key, struct mvcc_version *out,
+                               bool *out_found) STATUS_MUST_CHECK;
+/* To be written again: an own version as it was stored, one that counts as if it were no piece. */
+void mvcc_as_stored(struct mvcc_version *v);
 
 /* Buffers that are reused from call to call; results point into them until the next call. */
 struct mvcc_scratch {
@@ -50,38 +99,57 @@ struct mvcc_scratch {
 };
 void mvcc_scratch_deinit(struct mvcc_scratch *s);
 
+struct mvcc_top {                /* what a writer finds at a key */
+    struct mvcc_version version; /* the newest that counts or is its own, not loaded; else zeros */
+    bool is_found;
+    bool is_buried;        /* in the history, under a void one */
+    struct pieces *locker; /* another live owner with a version above it */
+    uint8_t locker_form;
+    uint64_t locker_seq;
+};
+struct status *mvcc_top(struct mvcc_view view, struct slice key, struct mvcc_scratch *scratch,
+                        struct mvcc_top *out) STATUS_MUST_CHECK;
+/* What a new version moves into the history, or NULL. */
+static inline const struct mvcc_version *mvcc_displaced(const struct mvcc_top *top)
+{
+    return top->is_found && !top->is_buried ? &top->version : NULL;
+}
+
 /* The newest version, tombstones too. */
-struct status *mvcc_newest(struct store *s, struct slice key, struct mvcc_scratch *scratch,
+struct status *mvcc_newest(struct mvcc_view view, struct slice key, struct mvcc_scratch *scratch,
                            struct mvcc_version *out, bool *out_found) STATUS_MUST_CHECK;
 /* The newest version at or below ts, tombstones too. */
-struct status *mvcc_get(struct store *s, struct slice key, uint64_t ts,
+struct status *mvcc_get(struct mvcc_view view, struct slice key, uint64_t ts,
                         struct mvcc_scratch *scratch, struct mvcc_version *out,
                         bool *out_found) STATUS_MUST_CHECK;
 /* Whether a version of the key above `since` is marked MVCC_MOVED. */
-struct status *mvcc_moved_since(struct store *s, struct slice key, uint64_t since,
+struct status *mvcc_moved_since(struct mvcc_view view, struct slice key, uint64_t since,
                                 struct mvcc_scratch *scratch, bool *out) STATUS_MUST_CHECK;
 
 /* Walks [start, end) at a timestamp. with_tombstones: shows deleted keys too (validation,
  * collection). */
 struct mvcc_iter {
-    struct store *store;
+    struct mvcc_view view;
     struct store_iter *data;
     struct store_iter *history; /* made when a key is newer than ts */
     struct buf start, end;      /* in 'd' */
     struct buf history_key;
+    struct buf long_row;
+    struct buf stamp; /* the last one that was resolved, and to what */
+    enum mvcc_fate stamp_fate;
+    uint64_t stamp_ts;
     uint64_t ts;
     bool is_reverse;
     bool with_tombstones;
     bool is_valid;
     struct slice key; /* data key; until the next move */
     struct mvcc_version version;
-    uint64_t newest_ts; /* of this key, whatever the snapshot */
-    uint64_t seen;      /* keys passed, visible or not */
+    uint64_t seen; /* keys passed, visible or not */
 };
 
 /* ts UINT64_MAX: the newest versions. */
-void mvcc_iter_init(struct mvcc_iter *it, struct store *s, struct slice start, struct slice end,
-                    uint64_t ts, bool is_reverse, bool with_tombstones);
+void mvcc_iter_init(struct mvcc_iter *it, struct mvcc_view view, struct slice start,
+                    struct slice end, uint64_t ts, bool is_reverse, bool with_tombstones);
 /* Ends the walk as store_iter_close() does: what was seen counts only if this is NULL. */
 struct status *mvcc_iter_close(struct mvcc_iter *it, struct status *st) STATUS_MUST_CHECK;
 /* The first or the next visible key. At the end is_valid is false. Stops with is_valid false and

@@ -5,6 +5,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "bounds.h"
+#include "piece.h"
 
 #define TICK_NS ms_to_ns(250)
 
@@ -23,6 +24,9 @@ static struct part *part_create(const struct part_env *env, struct shard_state *
     gate_init(&p->serving);
     cond_init(&p->thawed);
     list_head_init(&p->works);
+    list_head_init(&p->large);
+    list_head_init(&p->flights);
+    cond_init(&p->landed);
     lock_table_init(&p->locks);
     rtc_init(&p->rtc, 0);
     p->tick.fire = tick;
@@ -65,7 +69,15 @@ void part_serve(struct part *p, uint64_t low)
     p->newest_move = low > p->newest_move ? low : p->newest_move;
     p->is_serving = true;
     part_drop_stale(p);
+    part_tidy(p);
     gate_open(&p->serving);
+}
+
+void part_tidy(struct part *p)
+{
+    if (p->env->tidy != NULL && p->is_serving && !p->is_dead) {
+        p->env->tidy(p->env->ctx);
+    }
 }
 
 struct part *part_ref(struct part *p)
@@ -115,6 +127,7 @@ static void detach(struct part *p, struct work *w)
         p->prepared_count--;
     }
     w->state = WORK_GONE;
+    piece_detach(p, w);
     lock_leave(&p->locks, &w->owner);
     bool is_rest = !lock_release_some(&p->locks, &w->owner, SHARD_RELEASE_TURN);
     lock_set_pending(&p->locks, &w->owner, 0, false);
@@ -160,6 +173,7 @@ void part_end(struct part *p)
     show(p, 0, 0, 0);
     gate_open(&p->serving);
     cond_broadcast(&p->thawed);
+    cond_broadcast(&p->landed);
 }
 
 struct status *part_enter(struct fiber *f, struct part *p)
@@ -183,6 +197,7 @@ struct status *part_confirm(struct fiber *f, struct part *p)
 
 void part_raise(struct part *p, const struct key_span *span, uint64_t ts)
 {
+    piece_raise(p, span, ts);
     if (span->is_point) {
         rtc_raise_point(&p->rtc, span->start, ts);
     } else {
@@ -209,6 +224,9 @@ struct status *part_wait_pending(struct fiber *f, struct part *p, const struct k
     while (!p->is_dead) {
         struct lock_owner *o =
             lock_find_pending(&p->locks, span, ts, who, self != NULL ? &self->owner : NULL);
+        if (o == NULL && part_has_large(p)) {
+            TRY(piece_find_pending(p, span, ts, who, self, &o));
+        }
         if (o == NULL) {
             return NULL;
         }
@@ -274,15 +292,17 @@ bool part_touches(const struct work *w, struct slice key)
             return true;
         }
     }
-    return false;
+    return piece_touches(w, key);
 }
 
-static struct work *find_irreplaceable(struct part *p, struct slice from)
+static struct work *find_irreplaceable(struct part *p, struct slice from, bool is_overdue)
 {
     LIST_FOREACH(it, &p->works)
     {
         struct work *w = LIST_ITEM(it, struct work, link);
-        if (w->cannot_rerun && w->state == WORK_OPEN && (from.len == 0 || part_touches(w, from))) {
+        bool is_costly = w->pieces != NULL && large_of(w->pieces)->bytes > SHARD_PIECES_COSTLY;
+        if ((is_costly || (w->cannot_rerun && !is_overdue)) && w->state == WORK_OPEN &&
+            (from.len == 0 || part_touches(w, from))) {
             return w;
         }
     }
@@ -304,8 +324,8 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
     struct status *st = NULL;
     struct work *w = NULL;
     while (st == NULL && !p->is_dead) {
-        w = find_irreplaceable(p, from);
-        if (w == NULL || loop_clock_ns(p->env->loop) - p->spare_since_ns >= all) {
+        w = find_irreplaceable(p, from, loop_clock_ns(p->env->loop) - p->spare_since_ns >= all);
+        if (w == NULL) {
             p->spare_since_ns = 0;
             break;
         }
@@ -339,6 +359,14 @@ struct status *part_gone(void)
         status_sql(CONFLICT, "40001",
                    "could not serialize access: the transaction's workspace is gone"),
         "The shard's leader changed or the transaction was silent for long. Run it again.");
+}
+
+struct status *part_check_open(const struct part *p, const struct work *w)
+{
+    if (p->is_dead) {
+        return p->env->not_leader(p->env->ctx);
+    }
+    return w->state == WORK_OPEN ? NULL : part_gone();
 }
 
 struct work *part_find_by_id(struct part *p, struct txn_id id)
@@ -467,28 +495,68 @@ struct status *part_check_table(const struct part *p, uint32_t table_id, uint64_
 }
 
 /* What the key holds, now that nobody else can change it (KEY SHARE: can only delete it no more).
- */
-static struct status *judge(struct part *p, struct slice key, struct lock_hold *h)
+ * An own piece may be undone: that is looked at anew each time. */
+static void judge(struct lock_hold *h, const struct mvcc_top *top)
 {
-    if (h->is_judged && h->mode >= LOCK_SHARE) {
-        return NULL;
-    }
-    struct mvcc_version v;
-    bool found = false;
-    TRY(mvcc_newest(p->state->store, key, &p->scratch, &v, &found));
-    h->newest_ts = found ? v.ts : 0;
-    h->newest_live = found && !v.is_tombstone;
-    h->newest_moved = found && v.is_moved;
-    h->is_judged = true;
+    const struct mvcc_version *v = &top->version;
+    h->newest_ts = v->ts;
+    h->newest_live = top->is_found && !v->is_tombstone;
+    h->newest_moved = v->is_moved;
+    h->newest_len = (uint32_t)v->row.len;
+    h->is_buried = top->is_buried;
+    h->is_judged = v->fate != MVCC_OWN && !h->is_imposed;
     mem_free(h->row);
     h->row = NULL;
     h->row_len = 0;
-    if (h->newest_live && h->mode >= LOCK_NO_KEY_UPDATE && v.row.len <= SHARD_ROW_KEPT) {
-        h->row = mem_alloc(v.row.len + 1);
-        memcpy(h->row, v.row.data, v.row.len);
-        h->row_len = (uint32_t)v.row.len;
+    if (h->newest_live && h->mode >= LOCK_NO_KEY_UPDATE && v->row.len <= SHARD_ROW_KEPT &&
+        (v->form & MVCC_LONG) == 0) {
+        h->row = mem_alloc(v->row.len + 1);
+        memcpy(h->row, v->row.data, v->row.len);
+        h->row_len = (uint32_t)v->row.len;
+    }
+}
+
+/* The table has granted the lock. out->work: somebody has it outside of the table (B9, B10). */
+static struct status *look_under(struct fiber *f, struct work *w, struct lock_hold *h,
+                                 enum lock_mode mode, struct piece_lock *out)
+{
+    struct part *p = w->part;
+    struct slice key = h->lock->node.key;
+    while (!piece_is_quiet(p) && piece_is_flying(p, key)) {
+        TRY(cond_wait(f, &p->landed));
+        TRY(part_check_open(p, w));
+    }
+    bool is_sure = !part_has_large(p) || (!h->is_imposed && lock_noted_mode(h) >= mode);
+    if (is_sure && h->is_judged && h->mode >= LOCK_SHARE) {
+        return NULL;
+    }
+    struct mvcc_top top;
+    TRY(mvcc_top(part_view(p, w), key, &p->scratch, &top));
+    if (is_sure || !piece_find_lock(p, w, key, &top, mode, out)) {
+        out->work = NULL;
+        judge(h, &top);
     }
     return NULL;
+}
+
+static struct status *take_lock(struct fiber *f, struct work *w, struct slice key,
+                                enum lock_mode mode, enum lock_wait wait, uint64_t timeout_ms,
+                                struct lock_hold **out)
+{
+    struct part *p = w->part;
+    *out = lock_try(&p->locks, &w->owner, key, mode);
+    if (*out != NULL) {
+        return NULL;
+    }
+    if (p->env->waiting != NULL) {
+        p->env->waiting(p->env->ctx);
+    }
+    struct status *st = lock_acquire(f, &p->locks, &w->owner, key, mode, wait, timeout_ms, out);
+    if (w->state == WORK_GONE) {
+        status_free(st);
+        st = part_check_open(p, w);
+    }
+    return st;
 }
 
 struct status *part_lock(struct fiber *f, struct part *p, struct work *w, uint64_t seq,
@@ -505,27 +573,52 @@ struct status *part_lock(struct fiber *f, struct part *p, struct work *w, uint64
             status_sql(LIMIT, "53200", "transaction holds more than %zu locks in one shard", most),
             "Change or lock fewer rows in one transaction, or raise sql.transaction_locks.");
     }
-    struct lock_hold *h = lock_try(&p->locks, &w->owner, key, mode);
-    if (h == NULL) {
-        if (p->env->waiting != NULL) {
-            p->env->waiting(p->env->ctx);
+    struct lock_hold *h = NULL;
+    *out = NULL;
+    for (;;) {
+        struct piece_lock other = {0};
+        TRY(take_lock(f, w, key, mode, wait, timeout_ms, &h));
+        if (h == NULL) {
+            return NULL;
         }
-        struct status *st = lock_acquire(f, &p->locks, &w->owner, key, mode, wait, timeout_ms, &h);
-        if (p->is_dead || w->state == WORK_GONE) {
-            status_free(st);
-            return p->is_dead ? p->env->not_leader(p->env->ctx) : part_gone();
+        struct status *st = look_under(f, w, h, mode, &other);
+        if (st == NULL && other.work == NULL) {
+            break;
         }
-        if (st != NULL || h == NULL) {
-            *out = NULL;
-            return st;
+        if (st == NULL && wait == LOCK_WAIT) {
+            lock_impose(&p->locks, &other.work->owner, key, other.mode, other.seq);
+        }
+        if (w->state != WORK_GONE) {
+            lock_step_back(&p->locks, h);
+        }
+        if (st != NULL || wait != LOCK_WAIT) {
+            return st == NULL && wait == LOCK_NOWAIT ? lock_not_available() : st;
         }
     }
     if (h->since[mode] == 0) {
         h->since[mode] = (uint32_t)seq;
     }
-    TRY(judge(p, key, h));
     w->newest_seen = h->newest_ts > w->newest_seen ? h->newest_ts : w->newest_seen;
     *out = h;
+    return NULL;
+}
+
+struct status *part_displaced(struct part *p, const struct work *w, const struct lock_hold *h,
+                              struct mvcc_top *out)
+{
+    bool is_known = h->is_judged && h->mode >= LOCK_SHARE && !h->is_buried;
+    if (is_known && (!h->newest_live || h->row != NULL)) {
+        *out = (struct mvcc_top){.version = {.ts = h->newest_ts,
+                                             .is_tombstone = !h->newest_live,
+                                             .is_moved = h->newest_moved,
+                                             .row = slice_make(h->row, h->row_len)},
+                                 .is_found = h->newest_ts != 0};
+        return NULL;
+    }
+    TRY(mvcc_top(part_view(p, w), h->lock->node.key, &p->scratch, out));
+    ASSERT_MSG(!is_known || mvcc_was_at(&out->version, h->newest_ts),
+               "a key changed under its lock");
+    mvcc_as_stored(&out->version);
     return NULL;
 }
 

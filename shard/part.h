@@ -39,10 +39,15 @@ struct part_env {
     void (*idle)(void *ctx, struct work *w);
     /* The locks' queue has got a wait: for the search across shards. May be NULL. */
     void (*waiting)(void *ctx);
+    /* Each may be NULL. group_pace(); 53100 when a replica's disk is low; undo_pass() is due. */
+    struct status *(*pace)(struct fiber *f, void *ctx);
+    struct status *(*check_space)(void *ctx);
+    void (*tidy)(void *ctx);
     void *ctx;
     uint64_t shard_id;
     size_t workspace_max;
     size_t locks_max;
+    size_t piece_bytes;         /* 0 = SHARD_PIECE_BYTES */
     struct part_gauges *gauges; /* of the node; NULL: not counted */
     const struct version *version;
 };
@@ -51,7 +56,7 @@ struct part_gauges {
     struct metric *works, *locks, *bytes;
 };
 
-/* A commit with more bytes than this is staged in parts; tests make it small. */
+/* Before cluster version 3, a commit with more bytes than this is staged in parts; tests make it small. */
 extern size_t part_stage_bytes;
 
 struct poisoned {
@@ -88,7 +93,27 @@ struct part {
     int64_t shown_works, shown_locks, shown_bytes; /* this part's share of the gauges */
     struct timer forget_timer;
     uint64_t spare_since_ns, spare_asked_ns; /* part_spare(): the first and the last time */
+    struct list large;                       /* struct pieces.link of live owners: piece.h */
+    struct list flights;                     /* their entries under way, and those of undo.c */
+    struct cond landed;
+    bool is_undoing, is_undo_due;
 };
+
+/* The versions as a workspace sees them, or with NULL as everybody does; for this turn. */
+static inline struct mvcc_view part_view(const struct part *p, const struct work *w)
+{
+    return (struct mvcc_view){.store = p->state->store,
+                              .records = p->state->pieces,
+                              .own = w != NULL ? w->pieces : NULL,
+                              .live = &p->large};
+}
+/* The same for who does not look into rows. */
+static inline struct mvcc_view part_bare_view(const struct part *p, const struct work *w)
+{
+    struct mvcc_view view = part_view(p, w);
+    view.is_bare = true;
+    return view;
+}
 
 /* env and state are borrowed until the last reference is gone. One reference. */
 struct status *part_begin(const struct part_env *env, struct shard_state *state, uint64_t term,
@@ -130,7 +155,7 @@ void part_raise_written(struct part *p, uint64_t ts);
 /* Before a split or a transfer, which end open workspaces (W5, L3): waits for those whose
  * transaction its router cannot run again, of those that have touched something at or behind `from`
  * (empty: of all), limit_ms at most. CONFLICT: some are left, come again. NULL: none is, or that
- * was said for SHARD_SPARE_ALL_MS. */
+ * was said for SHARD_SPARE_ALL_MS and none is very large (B17). */
 struct status *part_spare(struct fiber *f, struct part *p, struct slice from,
                           uint64_t limit_ms) STATUS_MUST_CHECK;
 /* Whether it has locked, waits for, or has read something at or behind the key. */
@@ -150,6 +175,10 @@ void part_handle(const struct part *p, const struct work *w, struct arena *a,
                  Sherd__V1__Handle **out);
 /* 40001: what a Read or Write hears whose workspace is gone. */
 struct status *part_gone(void);
+/* After a park: that error, or NOT_LEADER, unless the workspace is still open. */
+struct status *part_check_open(const struct part *p, const struct work *w) STATUS_MUST_CHECK;
+/* Pieces may have died, or their records be needed no more. */
+void part_tidy(struct part *p);
 /* P2's catalog part: the error, or NULL. */
 struct status *part_check_table(const struct part *p, uint32_t table_id,
                                 uint64_t version) STATUS_MUST_CHECK;
@@ -158,6 +187,9 @@ struct status *part_check_table(const struct part *p, uint32_t table_id,
 struct status *part_lock(struct fiber *f, struct part *p, struct work *w, uint64_t seq,
                          struct slice key, enum lock_mode mode, enum lock_wait wait,
                          uint64_t timeout_ms, struct lock_hold **out) STATUS_MUST_CHECK;
+/* What a write under this lock goes over, ready to be written again (mvcc_as_stored()). */
+struct status *part_displaced(struct part *p, const struct work *w, const struct lock_hold *h,
+                              struct mvcc_top *out) STATUS_MUST_CHECK;
 /* W2: the version under the lock is newer than the snapshot, at a level where that is a conflict.
  */
 bool part_is_conflict(const struct work *w, const struct lock_hold *h);
@@ -233,7 +265,7 @@ struct status *prepared_load(struct part *p) STATUS_MUST_CHECK;
 /* What a record begins with; the participants come next. False: damaged. */
 struct prepared_head {
     uint32_t attempt;
-    uint64_t commit_ts, coordinator_node, start, term, decision_job;
+    uint64_t commit_ts, coordinator_node, start, term, number, decision_job;
     size_t participant_count;
 };
 bool prepared_read_head(struct reader *r, struct prepared_head *out);

@@ -11,7 +11,7 @@
  */
 #include "base/buggify.h"
 #include "base/check.h"
-#include "part.h"
+#include "piece.h"
 
 enum { PREPARED_VERSION = 3 };
 
@@ -50,7 +50,7 @@ bool prepared_read_head(struct reader *r, struct prepared_head *out)
     out->coordinator_node = read_u64(r);
     out->start = read_u64(r);
     out->term = read_u64(r);
-    read_u64(r);
+    out->number = read_u64(r);
     out->decision_job = version >= 2 ? read_u64(r) : 0;
     out->participant_count = read_count(r, 24);
     return reader_ok(r) && version >= 1 && version <= PREPARED_VERSION && out->attempt != 0;
@@ -106,6 +106,7 @@ static struct status *decode(struct part *p, struct txn_id id, struct slice byte
         return st;
     }
     w->seq = 1;
+    piece_recover(p, w, head.number);
     w->prepared_ns = loop_now_ns(p->env->loop);
     HASH_ADD(by_id, p->by_id, id, sizeof(w->id), w);
     list_push_back(&p->works, &w->link);

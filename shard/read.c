@@ -29,6 +29,7 @@
 #include "base/check.h"
 #include "bounds.h"
 #include "observe.h"
+#include "piece.h"
 #include "scan.h"
 #include "sql/entry_form.h"
 #include "sql/operator.h"
@@ -96,6 +97,9 @@ static struct status *check_spans(const struct part *p, const struct fragment *f
 static bool has_foreign_writes(const struct reading *rd)
 {
     const struct lock_table *t = &rd->p->locks;
+    if (piece_has_foreign(rd->p, rd->fr, rd->work)) {
+        return true;
+    }
     if (t->write_count == 0) {
         return false;
     }
@@ -144,6 +148,7 @@ static struct status *check_watermark(struct reading *rd)
 static struct status *settle(struct fiber *f, struct reading *rd)
 {
     struct part *p = rd->p;
+    TRY(rd->work != NULL ? piece_wait_own(f, p, rd->work) : NULL);
     TRY(check_watermark(rd));
     TRY(part_confirm(f, p));
     struct key_span k;
@@ -223,7 +228,7 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
         } else {
             struct mvcc_version v;
             bool found = false;
-            TRY(mvcc_get(p->state->store, pk, rd->ts, &p->scratch, &v, &found));
+            TRY(mvcc_get(part_view(p, rd->work), pk, rd->ts, &p->scratch, &v, &found));
             if (!found || v.is_tombstone) {
                 continue;
             }
@@ -290,7 +295,7 @@ static struct status *judge_again(struct reading *rd, struct batch *b, int at, b
     struct mvcc_version v;
     bool found = false;
     struct slice pk = rd->chunk.pks[at];
-    TRY(mvcc_newest(rd->p->state->store, pk, &rd->p->scratch, &v, &found));
+    TRY(mvcc_newest(part_view(rd->p, NULL), pk, &rd->p->scratch, &v, &found));
     *out_keep = found && !v.is_tombstone;
     if (!*out_keep) {
         return NULL;
@@ -315,7 +320,7 @@ static struct status *has_moved(struct reading *rd, struct slice pk, bool *out)
 {
     *out = false;
     return rd->ts < rd->p->newest_move && !bug_on(BUG_TXN_MOVED_UNSEEN)
-               ? mvcc_moved_since(rd->p->state->store, pk, rd->ts, &rd->p->scratch, out)
+               ? mvcc_moved_since(part_view(rd->p, NULL), pk, rd->ts, &rd->p->scratch, out)
                : NULL;
 }
 
@@ -394,6 +399,9 @@ static struct status *change_rows(struct reading *rd, struct batch *in, struct b
                       fr->change->is_delete ? WORK_DELETE : WORK_PUT, buf_slice(&bytes));
     }
     buf_deinit(&bytes);
+    if (w->unshed_bytes > SHARD_PIECE_BYTES && w->unshed_bytes > piece_threshold(rd->p)) {
+        rd->page_end = 0; /* B2: the workspace is relieved between requests */
+    }
     if (!fr->change->returns_rows) {
         rows->ncols = 0;
     }
@@ -417,7 +425,7 @@ static struct status *lock_ahead(struct fiber *f, struct reading *rd)
     }
     struct mvcc_version v;
     bool found = false;
-    TRY(mvcc_newest(p->state->store, key, &p->scratch, &v, &found));
+    TRY(mvcc_newest(part_bare_view(p, rd->work), key, &p->scratch, &v, &found));
     if (!found || v.is_tombstone) {
         return NULL;
     }
@@ -908,6 +916,9 @@ static struct status *read_in_work(struct fiber *f, struct reading *rd, struct b
     struct status *st = w->state != WORK_OPEN ? part_gone() : is_locking ? take_seq(rd) : NULL;
     if (st == NULL) {
         st = rd->req->ts != 0 ? run_given(f, rd, out) : run_latest(f, rd, out);
+    }
+    if (st == NULL && is_locking && w->state == WORK_OPEN) {
+        st = piece_claim(f, rd->p, w);
     }
     if (st == NULL && is_locking) {
         st = part_confirm(f, rd->p); /* what was read under the locks is of this moment */

@@ -4,6 +4,7 @@
  */
 #include "base/check.h"
 #include "base/log.h"
+#include "replication/pace.h"
 #include "server_impl.h"
 
 static struct replica *replica_of(struct group_fsm *fsm)
@@ -61,6 +62,38 @@ static void env_waiting(void *ctx)
 {
     struct replica *r = ctx;
     waits_begun(r->server);
+}
+
+static struct status *env_pace(struct fiber *f, void *ctx)
+{
+    struct replica *r = ctx;
+    return r->group == NULL ? rpc_not_leader(0) : group_pace(f, r->group);
+}
+
+/* B18: a load would soon use up the reserve of a node that is low, and end it. */
+static struct status *env_check_space(void *ctx)
+{
+    const struct replica *r = ctx;
+    const struct shard_server *s = r->server;
+    struct group_replica config[GROUP_REPLICAS_MAX];
+    size_t n = r->group != NULL ? group_config(r->group, config, GROUP_REPLICAS_MAX) : 0;
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < s->low_count; k++) {
+            if (config[i].node_id == s->low_nodes[k]) {
+                return status_hint(
+                    status_sql(LIMIT, "53100",
+                               "no space left on node %llu for a transaction of this size",
+                               (unsigned long long)config[i].node_id),
+                    "Free space where storage.data_dir is, or commit in smaller steps.");
+            }
+        }
+    }
+    return NULL;
+}
+
+static void env_tidy(void *ctx)
+{
+    undo_start(ctx);
 }
 
 /* ---- the state machine ---- */
@@ -238,7 +271,11 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
                                .orphan = env_orphan,
                                .idle = env_idle,
                                .waiting = env_waiting,
+                               .pace = env_pace,
+                               .check_space = env_check_space,
+                               .tidy = env_tidy,
                                .ctx = r,
+                               .piece_bytes = s->o.piece_bytes,
                                .shard_id = shard_id,
                                .gauges = &s->gauges,
                                .version = rpc_node_version(s->o.rpc),

@@ -98,7 +98,7 @@ static struct status *gather_point(struct scan *s, struct arena *a, struct scan_
     } else {
         struct mvcc_version v;
         bool found = false;
-        TRY(mvcc_get(s->part->state->store, key, s->ts, &s->part->scratch, &v, &found));
+        TRY(mvcc_get(part_view(s->part, s->work), key, s->ts, &s->part->scratch, &v, &found));
         if (found && !v.is_tombstone) {
             add(s, a, c, key, v.row);
         }
@@ -162,7 +162,7 @@ static struct status *gather_range(struct scan *s, struct arena *a, int want, st
     ASSERT(rest);
     bool is_reverse = s->fr->is_reverse, is_paused = false, is_end = false;
     struct mvcc_iter it;
-    mvcc_iter_init(&it, s->part->state->store, k.start, k.end, s->ts, is_reverse, false);
+    mvcc_iter_init(&it, part_view(s->part, s->work), k.start, k.end, s->ts, is_reverse, false);
     struct keymap_node *own = own_within(s, &k, own_first(s, &k));
     struct slice last = {0};
     struct status *st = mvcc_iter_next(&it, SHARD_SCAN_TURN, &is_paused);

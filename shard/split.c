@@ -19,8 +19,10 @@
  * left group's checkpoint, split_resume() finds the right group's descriptor without a replica,
  * waits until the left group stands behind the entry, and goes on.
  */
+#include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "piece.h"
 #include "server_impl.h"
 
 /* ---- making the right half's replica ---- */
@@ -280,13 +282,13 @@ static struct status *settle(struct fiber *f, struct part *p, struct slice split
                 busy = w;
             }
         }
-        if (busy == NULL) {
+        if (busy == NULL && piece_is_quiet(p)) {
             break;
         }
-        if (busy->state == WORK_PREPARED) {
+        if (busy != NULL && busy->state == WORK_PREPARED) {
             p->env->orphan(p->env->ctx, busy);
         }
-        st = cond_wait(f, &busy->owner.changed);
+        st = cond_wait(f, busy != NULL ? &busy->owner.changed : &p->landed);
         if (p->is_dead) {
             status_free(st);
             st = p->env->not_leader(p->env->ctx);
@@ -329,6 +331,17 @@ static void put_right(struct buf *entry, const struct shard_state *st, uint64_t 
     buf_deinit(&key);
 }
 
+/* B17. No live owner has pieces in the right half by now. */
+static void put_pieces(struct buf *entry, const struct shard_state *st, uint64_t right_id,
+                       struct slice from)
+{
+    for (const struct pieces *x = st->pieces; x != NULL; x = x->hh.next) {
+        if (hull_meets(&x->hull, from, buf_slice(&st->end)) && !bug_on(BUG_PIECE_NO_SPLIT_COPY)) {
+            pieces_put_record(entry, right_id, x, x->commit);
+        }
+    }
+}
+
 static struct status *split_entry(struct part *p, const Sherd__V1__SplitRequest *req,
                                   struct buf *entry)
 {
@@ -358,6 +371,7 @@ static struct status *split_entry(struct part *p, const Sherd__V1__SplitRequest 
         entry_put(entry, buf_slice(&key), buf_slice(&value));
         put_right(entry, st, right->shard_id,
                   slice_make(req->right_desc.data, req->right_desc.len));
+        put_pieces(entry, st, right->shard_id, split_key);
         buf_deinit(&key);
         buf_deinit(&value);
     }

@@ -14,6 +14,7 @@
 struct shard_observer shard_observer;
 
 enum { LOST_ROUND = 0xFF, G_HEAD = 1 + 8 };
+enum { CHUNK_WEIGHT = 200 }; /* a removed chunk is worth a compaction as much as so many keys */
 
 void state_key(struct buf *out, uint64_t group_id, uint8_t kind)
 {
@@ -232,6 +233,8 @@ static bool load_one(struct shard_state *st, struct slice rest, struct slice val
     switch (kind) {
     case 'D':
         return desc_put(st, value);
+    case 'X':
+        return pieces_apply(&st->pieces, read_raw(&k, reader_left(&k)), &value);
     case 'W': {
         uint64_t w = read_u64(&v);
         st->watermark = w > st->watermark ? w : st->watermark;
@@ -304,6 +307,7 @@ static void forget_all(struct shard_state *st)
         HASH_DEL(st->routers, r);
         mem_free(r);
     }
+    pieces_forget_all(&st->pieces);
     memset(st->slots, 0, sizeof(st->slots));
     st->slots_used = 0;
     st->epoch = st->watermark = st->split_epoch = 0;
@@ -364,7 +368,7 @@ void state_free(struct shard_state *st)
     buf_deinit(&st->desc);
     buf_deinit(&st->split_start);
     buf_deinit(&st->split_end);
-    for (int space = 0; space < 2; space++) {
+    for (int space = 0; space < 3; space++) {
         buf_deinit(&st->removed[space].low);
         buf_deinit(&st->removed[space].high);
     }
@@ -398,13 +402,13 @@ static void apply_version(struct applying *a, const struct entry_op *op)
     mvcc_data_key(&a->key, op->key);
     buf_clear(&a->value);
     buf_put_u64(&a->value, op->ts);
-    buf_put_u8(&a->value, mvcc_flags(op->is_tombstone, op->is_moved));
+    buf_put_u8(&a->value, mvcc_flags(op->is_tombstone, op->is_moved) | op->form);
     buf_put_slice(&a->value, op->value);
     store_batch_put(a->batch, buf_slice(&a->key), buf_slice(&a->value));
     if (op->kind == 'U') {
         mvcc_history_key(&a->key, op->key, op->displaced.ts);
         buf_clear(&a->value);
-        buf_put_u8(&a->value, mvcc_flags(op->displaced.is_tombstone, op->displaced.is_moved));
+        buf_put_u8(&a->value, mvcc_version_flags(&op->displaced));
         buf_put_slice(&a->value, op->displaced.row);
         store_batch_put(a->batch, buf_slice(&a->key), buf_slice(&a->value));
     }
@@ -529,6 +533,10 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
         if (!load_one(st, rest, op->value)) {
             return impossible(op);
         }
+    } else if (rest.data[0] == 'X') {
+        if (!pieces_apply(&st->pieces, slice_make(rest.data + 1, rest.len - 1), NULL)) {
+            return impossible(op);
+        }
     } else if (rest.data[0] == 'C' && rest.len == 17) {
         struct txn_id id = {get_u64(rest.data + 1), get_u64(rest.data + 9)};
         struct outcome *o = outcome_find(st, id);
@@ -575,13 +583,21 @@ static struct status *apply_op(struct applying *a, const struct entry_op *op)
     if (op->key.data[0] == 'g') {
         return op->key.len > G_HEAD ? apply_group_key(a, op) : impossible(op);
     }
-    if ((op->key.data[0] != 'd' && op->key.data[0] != 'h') || op->kind != 'D') {
+    uint8_t space = op->key.data[0];
+    if (space != 'b' && ((space != 'd' && space != 'h') || op->kind != 'D')) {
         return impossible(op);
     }
-    if (!is_foreign(a->st, slice_make(op->key.data + 1, op->key.len - 1))) {
-        store_batch_delete(a->batch, op->key);
-        note_removed(&a->st->removed[op->key.data[0] == 'h'], op->key);
+    if (is_foreign(a->st, slice_make(op->key.data + 1, op->key.len - 1))) {
+        return NULL;
     }
+    if (op->kind == 'P') {
+        store_batch_put(a->batch, op->key, op->value);
+        return NULL;
+    }
+    struct removed_keys *removed = &a->st->removed[space == 'b' ? 2 : space == 'h'];
+    store_batch_delete(a->batch, op->key);
+    note_removed(removed, op->key);
+    removed->count += space == 'b' ? CHUNK_WEIGHT : 0;
     return NULL;
 }
 
@@ -630,7 +646,7 @@ size_t state_ranges(const struct shard_state *st, struct key_range *out, size_t 
         n++;
     }
     if (st->epoch != 0) { /* without a descriptor no data is ours */
-        for (const char *space = "dh"; *space != '\0'; space++) {
+        for (const char *space = MVCC_SPACES; *space != '\0'; space++) {
             if (n < max) {
                 add_range(&out[n], (uint8_t)*space, &st->start, &st->end);
             }

@@ -15,6 +15,7 @@
  *   'L' u64 incarnation   u64 highest counter (rounded up) of this router that the ring has lost
  *   'T' u64 u64 txn id | u64 ts | u32 part
  *                         an entry with versions: part of a commit too large for one log entry
+ *   'X' u64 u64 u64 owner the pieces of a large transaction: piece_record.h
  *   'S'                   u64 left group | u64 index of its entry that made this group by a split
  *   'K'                   split mark: u64 epoch | start bytes | end bytes, see split.c
  *
@@ -88,7 +89,8 @@ struct shard_state {
     struct outcome_lost *lost;
     struct table_fence *fences;
     struct router_fence *routers;
-    struct removed_keys removed[2]; /* in 'd', in 'h' */
+    struct pieces *pieces;
+    struct removed_keys removed[3]; /* in each of MVCC_SPACES */
     size_t bytes_applied;           /* since load: for rough size and load figures */
 };
 

@@ -50,7 +50,7 @@ static bool take_due(struct shard_server *s, struct removed_keys *out)
     struct replica *r, *tmp;
     HASH_ITER(hh, s->replicas, r, tmp)
     {
-        for (int space = 0; r->state != NULL && space < 2; space++) {
+        for (int space = 0; r->state != NULL && space < 3; space++) {
             struct removed_keys *k = &r->state->removed[space];
             if ((most == NULL || k->count > most->count) && is_due(s->o.state, k)) {
                 most = k;
@@ -87,7 +87,8 @@ void sweep_consider(struct replica *r)
     struct shard_server *s = r->server;
     const struct removed_keys *k = r->state->removed;
     if (!s->is_sweeping && !s->is_stopping &&
-        (k[0].count >= SHARD_SWEEP_KEYS || k[1].count >= SHARD_SWEEP_KEYS)) {
+        (k[0].count >= SHARD_SWEEP_KEYS || k[1].count >= SHARD_SWEEP_KEYS ||
+         k[2].count >= SHARD_SWEEP_KEYS)) {
         s->is_sweeping = true;
         server_spawn(s, sweep, NULL);
     }

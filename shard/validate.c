@@ -11,7 +11,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "bounds.h"
-#include "part.h"
+#include "piece.h"
 
 #define ANSWER(r, name, attempt, commit)                                                           \
     part_answer(r, SHERD__V1__ANSWER__ANSWER_##name, attempt, commit)
@@ -25,7 +25,7 @@ struct status *part_span_changed(struct fiber *f, struct part *p, const struct k
     struct mvcc_version v;
     bool found = false;
     if (span->is_point) {
-        TRY(mvcc_get(p->state->store, span->start, to, &p->scratch, &v, &found));
+        TRY(mvcc_get(part_bare_view(p, NULL), span->start, to, &p->scratch, &v, &found));
         *out_changed = found && v.ts > from;
         return NULL;
     }
@@ -36,7 +36,7 @@ struct status *part_span_changed(struct fiber *f, struct part *p, const struct k
     while (more && st == NULL && !*out_changed) {
         struct mvcc_iter it;
         bool paused = false;
-        mvcc_iter_init(&it, p->state->store, buf_slice(&next), span->end, to, false, true);
+        mvcc_iter_init(&it, part_bare_view(p, NULL), buf_slice(&next), span->end, to, false, true);
         more = false;
         while ((st = mvcc_iter_next(&it, SHARD_SCAN_TURN, &paused)) == NULL) {
             if (it.is_valid && it.version.ts > from) {
@@ -76,9 +76,9 @@ static struct status *check_lock_only(struct part *p, const struct lock_hold *h,
 {
     struct mvcc_version v;
     bool found = false;
-    TRY(mvcc_get(p->state->store, h->lock->node.key, ts, &p->scratch, &v, &found));
+    TRY(mvcc_get(part_bare_view(p, NULL), h->lock->node.key, ts, &p->scratch, &v, &found));
     *out_ok = h->mode == LOCK_KEY_SHARE ? (found && !v.is_tombstone) == h->newest_live
-                                        : (found ? v.ts : 0) == h->newest_ts;
+                                        : mvcc_was_at(&v, h->newest_ts);
     return NULL;
 }
 
@@ -147,7 +147,7 @@ struct status *part_check_reads(struct fiber *f, struct part *p, struct work *w,
         if (w->state == WORK_GONE) {
             return part_gone();
         }
-        if (w->spans[i].from < newest_write) {
+        if (w->spans[i].from < newest_write && !piece_is_watched(w, &w->spans[i])) {
             TRY(part_span_changed(f, p, &k, w->spans[i].from, ts, &changed));
         }
         if (w->state == WORK_GONE) {
@@ -182,7 +182,7 @@ bool part_is_inside(const struct part *p, const struct work *w)
             return false;
         }
     }
-    return true;
+    return !piece_touches(w, end);
 }
 
 /* No table has taken another form since it was used. */
@@ -264,7 +264,7 @@ static struct status *refresh_spans(struct fiber *f, struct part *p, struct work
         if (w->state != WORK_OPEN) {
             return part_gone();
         }
-        if (w->spans[i].from < newest_write) {
+        if (w->spans[i].from < newest_write && !piece_is_watched(w, &w->spans[i])) {
             TRY(part_span_changed(f, p, &k, w->spans[i].from, to, &changed));
         }
         if (w->state != WORK_OPEN) {

@@ -5,7 +5,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "bounds.h"
-#include "part.h"
+#include "piece.h"
 
 struct work *work_create(struct part *p, struct txn_id id, uint64_t start)
 {
@@ -17,6 +17,7 @@ struct work *work_create(struct part *p, struct txn_id id, uint64_t start)
     w->id = id;
     w->start = start;
     w->min_attempt = 1;
+    w->watermark = p->state->watermark;
     fmutex_init(&w->busy);
     keymap_init(&w->writes);
     list_head_init(&w->log);
@@ -72,6 +73,7 @@ static void free_rest(struct work *w)
     for (size_t i = 0; i < w->span_count; i++) {
         span_free(w, &w->spans[i]);
     }
+    piece_free(w);
     mem_free(w->spans);
     mem_free(w->tables);
     mem_free(w->participants);
@@ -120,6 +122,7 @@ void work_write_put(struct work *w, struct lock_table *t, struct lock_hold *h, u
         ww->hold = h;
         keymap_insert(&w->writes, &ww->node);
         w->bytes += key.len + sizeof(*ww);
+        w->unshed_bytes += key.len + sizeof(*ww) + h->newest_len;
     }
     struct work_value *v = mem_alloc(sizeof(*v) + row.len);
     *v = (struct work_value){.before = ww->value,
@@ -135,7 +138,18 @@ void work_write_put(struct work *w, struct lock_table *t, struct lock_hold *h, u
     ww->value = v;
     list_push_back(&w->log, &v->link);
     w->bytes += row.len + sizeof(*v);
+    w->unshed_bytes += row.len + sizeof(*v);
     lock_set_write(t, h, true);
+}
+
+void work_forget_write(struct work *w, struct lock_table *t, struct work_write *ww)
+{
+    for (struct work_value *v = ww->value, *before; v != NULL; v = before) {
+        before = v->before;
+        value_free(w, v);
+    }
+    lock_set_write(t, ww->hold, false);
+    write_free(w, ww);
 }
 
 void work_undo(struct work *w, struct lock_table *t, uint64_t to_seq)
@@ -143,6 +157,7 @@ void work_undo(struct work *w, struct lock_table *t, uint64_t to_seq)
     if (bug_on(BUG_TXN_KEEP_UNDONE)) {
         return;
     }
+    piece_undo(w, to_seq);
     while (!list_is_empty(&w->log)) {
         struct work_value *v = LIST_ITEM(w->log.prev, struct work_value, link);
         if (v->seq <= to_seq) {

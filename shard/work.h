@@ -58,7 +58,9 @@ struct work_span {           /* something read */
     bool is_always; /* validated at every level: foreign key checks */
     uint64_t from;  /* the timestamp it was read at */
     uint32_t statement;
+    uint32_t watch; /* B12: 0, or one of the following and above */
 };
+enum { WORK_WATCH_TRIED = 1, WORK_WATCH_FIRST };
 
 struct work_table {
     uint32_t table_id;
@@ -108,7 +110,10 @@ struct work {
     struct keymap writes;
     struct list log; /* struct work_value.link */
     size_t bytes;
-    uint64_t newest_seen; /* the highest timestamp of a version under one of its locks */
+    size_t unshed_bytes;   /* written and displaced since the last piece */
+    struct pieces *pieces; /* of a large transaction (piece.h), or NULL */
+    uint64_t watermark;    /* the shard's when it began */
+    uint64_t newest_seen;  /* the highest timestamp of a version under one of its locks */
     struct work_span *spans;
     size_t span_count, span_cap;
     uint32_t statement;
@@ -147,6 +152,8 @@ enum work_kind {
 /* Records a write under its lock. */
 void work_write_put(struct work *w, struct lock_table *t, struct lock_hold *h, uint64_t seq,
                     enum work_kind kind, struct slice row);
+/* The write is in a piece now. Its lock stays. */
+void work_forget_write(struct work *w, struct lock_table *t, struct work_write *ww);
 /* Undoes writes with seq > to_seq. The locks stay. */
 void work_undo(struct work *w, struct lock_table *t, uint64_t to_seq);
 void work_read_span(struct work *w, const struct key_span *span, uint64_t from, bool is_always);

@@ -11,7 +11,10 @@
 #include "base/check.h"
 #include "base/turn.h"
 #include "bounds.h"
+#include "piece.h"
 #include "read.h"
+
+#include <stdlib.h>
 
 struct writing {
     struct fiber *f;
@@ -93,12 +96,13 @@ static struct status *check_absent(struct writing *wr, const Sherd__V1__KeyOp *o
     struct work *w = wr->w;
     struct key_span span = {.start = slice_make(op->key.data, op->key.len),
                             .end = slice_make(op->value.data, op->value.len)};
+    TRY(piece_wait_own(wr->f, p, w));
     TRY(part_wait_pending(wr->f, p, &span, UINT64_MAX, w, PENDING_VALIDATE));
     if (w->state == WORK_GONE) {
         return part_gone();
     }
     struct mvcc_iter it;
-    mvcc_iter_init(&it, p->state->store, span.start, span.end, UINT64_MAX, false, false);
+    mvcc_iter_init(&it, part_bare_view(p, w), span.start, span.end, UINT64_MAX, false, false);
     bool found = false, paused = false;
     struct status *st;
     do {
@@ -184,10 +188,15 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
     }
 }
 
-static struct status *row_too_large(size_t len)
+static struct status *check_row(const struct part *p, size_t len)
 {
-    return status_sql(LIMIT, "54000", "row of %zu bytes: at most %d are possible", len,
-                      SHARD_ROW_BYTES_MAX);
+    if (len <= SHARD_ROW_BYTES_MAX) {
+        return NULL;
+    }
+    size_t max = piece_threshold(p) != SIZE_MAX ? SHARD_LONG_ROW_BYTES_MAX : SHARD_ROW_BYTES_MAX;
+    return len <= max
+               ? NULL
+               : status_sql(LIMIT, "54000", "row of %zu bytes: at most %zu are possible", len, max);
 }
 
 static struct status *check_budget(const struct part *p, const struct work *w)
@@ -204,14 +213,12 @@ static struct status *check_budget(const struct part *p, const struct work *w)
 struct status *part_put(struct part *p, struct work *w, struct lock_hold *h, uint64_t seq,
                         enum work_kind kind, struct slice row)
 {
-    if (row.len > SHARD_ROW_BYTES_MAX) {
-        return row_too_large(row.len);
-    }
+    TRY(check_row(p, row.len));
     work_write_put(w, &p->locks, h, seq, kind, row);
     return check_budget(p, w);
 }
 
-static struct status *check_sizes(const Sherd__V1__WriteRequest *req)
+static struct status *check_sizes(const struct part *p, const Sherd__V1__WriteRequest *req)
 {
     for (size_t i = 0; i < req->n_ops; i++) {
         const Sherd__V1__KeyOp *op = req->ops[i];
@@ -219,9 +226,7 @@ static struct status *check_sizes(const Sherd__V1__WriteRequest *req)
             return status_sql(LIMIT, "54000", "key of %zu bytes: at most %d are possible",
                               op->key.len, SHARD_KEY_BYTES_MAX);
         }
-        if (op->value.len > SHARD_ROW_BYTES_MAX) {
-            return row_too_large(op->value.len);
-        }
+        TRY(check_row(p, op->value.len));
     }
     return NULL;
 }
@@ -238,11 +243,83 @@ static struct status *run_change(struct writing *wr)
     return NULL;
 }
 
+/* ---- new keys of a large request (B2) ---- */
+
+struct sorted_op {
+    struct slice key;
+    size_t index;
+};
+
+static int compare_ops(const void *a, const void *b)
+{
+    return slice_cmp(((const struct sorted_op *)a)->key, ((const struct sorted_op *)b)->key);
+}
+
+static bool adds_row(const Sherd__V1__KeyOp *op)
+{
+    return op->kind == SHERD__V1__OP_KIND__OP_INSERT || op->kind == SHERD__V1__OP_KIND__OP_PUT;
+}
+
+static bool goes_straight(const struct writing *wr)
+{
+    size_t bytes = 0, threshold = piece_threshold(wr->p);
+    for (size_t i = 0; i < wr->req->n_ops; i++) {
+        const Sherd__V1__KeyOp *op = wr->req->ops[i];
+        if (op->kind == SHERD__V1__OP_KIND__OP_ABSENT) {
+            return false; /* it must not see later operations */
+        }
+        bytes += adds_row(op) ? op->key.len + op->value.len + sizeof(struct work_write) : 0;
+    }
+    return wr->fr == NULL && bytes > (work_has_pieces(wr->w) ? threshold / 16 : threshold);
+}
+
+/* An operation that is alone on its key may go first. *out_done: by operation. */
+static struct status *put_straight(struct writing *wr, bool **out_done)
+{
+    size_t n = wr->req->n_ops, count = 0;
+    TRY(arena_reserve(wr->arena, n * (sizeof(struct sorted_op) + sizeof(struct piece_row) + 1)));
+    struct sorted_op *ops = ARENA_ARRAY(wr->arena, struct sorted_op, n);
+    struct piece_row *rows = ARENA_ARRAY(wr->arena, struct piece_row, n);
+    bool is_sorted = true;
+    for (size_t i = 0; i < n; i++) {
+        const Sherd__V1__KeyOp *op = wr->req->ops[i];
+        ops[i] = (struct sorted_op){slice_make(op->key.data, op->key.len), i};
+        is_sorted = is_sorted && (i == 0 || compare_ops(&ops[i - 1], &ops[i]) <= 0);
+    }
+    if (!is_sorted) {
+        qsort(ops, n, sizeof(*ops), compare_ops);
+    }
+    for (size_t i = 0; i < n; i++) {
+        const Sherd__V1__KeyOp *op = wr->req->ops[ops[i].index];
+        if (adds_row(op) && (i == 0 || !slice_eq(ops[i - 1].key, ops[i].key)) &&
+            (i + 1 == n || !slice_eq(ops[i + 1].key, ops[i].key))) {
+            rows[count] = (struct piece_row){.key = ops[i].key,
+                                             .row = slice_make(op->value.data, op->value.len)};
+            ops[count++].index = ops[i].index;
+        }
+    }
+    TRY(piece_put_rows(wr->f, wr->p, wr->w, wr->seq, rows, count));
+    *out_done = ARENA_ARRAY(wr->arena, bool, n);
+    for (size_t i = 0; i < count; i++) {
+        (*out_done)[ops[i].index] = rows[i].is_put;
+    }
+    return NULL;
+}
+
+/* ---- the request ---- */
+
 static struct status *run_ops(struct writing *wr)
 {
-    for (size_t i = 0; i < wr->req->n_ops; i++) {
+    bool *is_done = NULL;
+    if (goes_straight(wr)) {
+        TRY(put_straight(wr, &is_done));
+    }
+    for (size_t i = 0, looked_at = 0; i < wr->req->n_ops; i++) {
+        if (is_done != NULL && is_done[i]) {
+            continue;
+        }
         bool is_large = wr->req->ops[i]->value.len >= SHARD_SHARE_BYTES;
-        if (i != 0 && (is_large || i % SHARD_SHARE_EACH == 0)) {
+        if (looked_at++ != 0 && (is_large || looked_at % SHARD_SHARE_EACH == 0)) {
             TRY(turn_share(wr->f));
             if (wr->w->state != WORK_OPEN) {
                 return part_gone();
@@ -302,6 +379,9 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = fr, .seq = seq};
     work_use_table(w, req->table_id, req->schema_version);
     struct status *st = run_ops(&wr);
+    if (st == NULL && !wr.answer.failed && !wr.answer.conflict) {
+        st = piece_relieve(f, p, w, req->txn);
+    }
     if (w->state == WORK_GONE) {
         answer_free(&wr.answer);
         return st != NULL ? st : part_gone();
@@ -322,7 +402,7 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
 static struct status *commit_now(struct fiber *f, struct part *p, struct work *w, bool is_auto,
                                  Sherd__V1__WriteReply *reply)
 {
-    if (is_auto && reply->change != NULL && !work_has_writes(w)) {
+    if (is_auto && reply->change != NULL && !work_has_writes(w) && !work_has_pieces(w)) {
         /* No row was there to change: a read, at the snapshot that R2 chose (C1). */
         reply->committed = reply->change->ts;
         part_drop(p, w);
@@ -400,7 +480,7 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
         return status_sql(CONFLICT, "40001",
                           "transaction is older than the shard's history"); /* W2 */
     }
-    TRY(check_sizes(req));
+    TRY(check_sizes(p, req));
     struct fragment *fr = NULL;
     if (req->change != NULL) {
         TRY(part_change_decode(p, a, req, &fr));

@@ -71,7 +71,14 @@ struct staged { /* versions of a part, until its merge */
     bool is_merged;
 };
 
+struct observed_owner { /* of pieces */
+    UT_hash_handle hh;
+    struct piece_owner owner;
+    struct buf versions; /* key bytes | era, seq: varints; until its commit */
+};
+
 static struct {
+    struct observed_owner *owners;
     struct cluster *cluster;
     struct observed_txn *txns;
     struct observed_group *groups;
@@ -400,6 +407,56 @@ static void merge(uint64_t group_id, const struct entry_op *op)
     }
 }
 
+static struct observed_owner *owner_of(const struct piece_owner *owner)
+{
+    struct observed_owner *o = NULL;
+    HASH_FIND(hh, seen.owners, owner, sizeof(*owner), o);
+    if (o == NULL) {
+        o = MEM_NEW(struct observed_owner);
+        o->owner = *owner;
+        HASH_ADD(hh, seen.owners, owner, sizeof(o->owner), o);
+    }
+    return o;
+}
+
+static void piece_version(const struct entry_op *op)
+{
+    struct stamp s = {0};
+    if (op->value.len == 0 || !stamp_decode(slice_make(op->value.data, op->value.data[0]), &s)) {
+        cluster_fail(seen.cluster, "a damaged stamp");
+    }
+    struct buf *versions = &owner_of(&s.owner)->versions;
+    buf_put_bytes(versions, op->key);
+    buf_put_varint(versions, s.era);
+    buf_put_varint(versions, s.seq);
+}
+
+/* Pieces become versions with their commit. Nobody may have read them earlier, prepared or not. */
+static void piece_record(uint64_t group_id, const struct entry_op *op)
+{
+    struct pieces *x = NULL;
+    if (!pieces_apply(&x, slice_make(op->key.data + 10, op->key.len - 10), &op->value)) {
+        cluster_fail(seen.cluster, "a damaged record of pieces");
+    }
+    struct buf *versions = &owner_of(&x->owner)->versions;
+    struct reader r;
+    for (reader_init(&r, buf_slice(versions)); x->commit != 0 && reader_left(&r) != 0;) {
+        struct slice key = read_bytes(&r);
+        struct stamp s = {.era = read_varint(&r)};
+        s.seq = read_varint(&r);
+        if (!hull_meets(&x->hull, key, key)) {
+            cluster_fail(seen.cluster, "a piece lies outside of its hull");
+        }
+        if (!undos_cover(&x->undone, &s) && key_of(key)->newest != x->commit) {
+            version(group_id, key, x->commit, true);
+        }
+    }
+    if (x->commit != 0) {
+        buf_deinit(versions);
+    }
+    pieces_forget_all(&x);
+}
+
 static uint64_t sum_of(struct slice data)
 {
     uint64_t h = 1469598103934665603u;
@@ -462,7 +519,7 @@ static void observe_entry(uint64_t group_id, uint64_t index, struct slice data)
     seen.stats.entries++;
     struct entry_reader er;
     struct entry_op op;
-    bool more = true, has_gone = false, has_versions = false;
+    bool more = true, has_gone = false, has_versions = false, is_undo = false;
     bool is_decision = ends_prepared(group_id, data);
     struct slice committed = {0};
     struct txn_id gone = {0, 0};
@@ -475,7 +532,16 @@ static void observe_entry(uint64_t group_id, uint64_t index, struct slice data)
         bool is_txn_key = (op.kind == 'P' || op.kind == 'D') && op.key.len >= 26 &&
                           op.key.data[0] == 'g' && get_u64(op.key.data + 1) == group_id;
         uint8_t kind = is_txn_key ? op.key.data[9] : 0;
-        if (op.kind == 'V' || op.kind == 'U') {
+        is_undo |= op.kind == 'D' && op.key.data[0] == 'h';
+        if ((op.form & MVCC_PIECE) != 0) {
+            piece_version(&op);
+        } else if (op.kind == 'P' && kind == 'X') {
+            piece_record(group_id, &op);
+        } else if (op.kind == 'V' && is_undo) {
+            if (op.ts > key_of(op.key)->newest) {
+                cluster_fail(seen.cluster, "B13: a version is put back that never was there");
+            }
+        } else if (op.kind == 'V' || op.kind == 'U') {
             trace_version(group_id, op.key, op.ts, op.is_tombstone);
             version(group_id, op.key, op.ts, !is_decision);
             has_versions = true;

@@ -6,9 +6,9 @@
 
 #include "nemesis.h"
 #include "observer.h"
-#include "part.h"
 #include "router_internal.h"
 #include "rows.h"
+#include "server_impl.h"
 #include "workload.h"
 
 #include "base/buggify.h"
@@ -287,7 +287,7 @@ static void print_key(int node, bool is_there, const struct store_iter *it)
     printf("\n");
 }
 
-/* The data of a shard's replicas, byte for byte: newest versions ('d') and history ('h'). */
+/* The data of a shard's replicas, byte for byte: in one of MVCC_SPACES. */
 static void compare_two(const struct shard_info *s, uint64_t first_node, uint64_t other_node,
                         uint8_t space)
 {
@@ -367,11 +367,11 @@ static void look_for_leftovers(const struct shard_info *s, uint8_t space)
 static bool compare_shard(void *ctx, const struct shard_info *s)
 {
     (void)ctx;
-    look_for_leftovers(s, 'd');
-    look_for_leftovers(s, 'h');
-    for (size_t i = 1; i < s->replica_count; i++) {
-        compare_two(s, s->replicas[0].node_id, s->replicas[i].node_id, 'd');
-        compare_two(s, s->replicas[0].node_id, s->replicas[i].node_id, 'h');
+    for (const char *space = MVCC_SPACES; *space != '\0'; space++) {
+        look_for_leftovers(s, (uint8_t)*space);
+        for (size_t i = 1; i < s->replica_count; i++) {
+            compare_two(s, s->replicas[0].node_id, s->replicas[i].node_id, (uint8_t)*space);
+        }
     }
     return true;
 }
@@ -488,6 +488,13 @@ static bool are_applied(void *ctx)
             all->items[all->count].last = r[k]->last;
             all->items[all->count].applied = r[k]->applied;
             all->items[all->count++].is_prepared = r[k]->prepared > 0;
+            const struct replica *own =
+                server_replica(world.cluster.nodes[i].shards, r[k]->shard_id);
+            for (const struct pieces *x = own->state->pieces; x != NULL; x = x->hh.next) {
+                if (x->commit == 0 || x->undone.count != 0) {
+                    behind(all, "dead pieces are left", r[k]->shard_id, (uint64_t)i);
+                }
+            }
             if (shard_map_by_id(meta, r[k]->shard_id) == NULL) {
                 behind(all, "a replica of no shard is left", r[k]->shard_id, (uint64_t)i);
             }
@@ -506,6 +513,8 @@ static void draw_bounds(void)
 {
     if (below(4) == 0) {
         part_stage_bytes = 1 + below(300); /* commits in parts */
+    } else if (below(3) != 0) {            /* all transactions are large, or some */
+        world.cluster.piece_bytes = below(3) == 0 ? 1 : 1 + below(600);
     }
     meta_advisory_times = (struct meta_advisory_times){
         .lease_ms = 600, .renew_ms = 60, .dead_ms = 800}; /* a pause may be longer */

@@ -21,6 +21,8 @@ struct fixture {
     int model[STEPS + 2][KEYS];
 };
 
+#define VIEW(s) ((struct mvcc_view){.store = (s)})
+
 static void key_of(int k, char out[16])
 {
     snprintf(out, 16, "k%03d", k);
@@ -53,7 +55,7 @@ static void fill(struct fixture *x, uint64_t seed)
             struct mvcc_version old;
             key_of(k, key);
             snprintf(row, sizeof(row), "%d", step);
-            assert_null(mvcc_newest(x->store, slice_str(key), &scratch, &old, &found));
+            assert_null(mvcc_newest(VIEW(x->store), slice_str(key), &scratch, &old, &found));
             if (found && old.ts == (uint64_t)step) {
                 continue;
             }
@@ -92,7 +94,8 @@ static void close_fixture(struct fixture *x)
 static void check_scan(struct fixture *x, uint64_t ts, bool is_reverse)
 {
     struct mvcc_iter it;
-    mvcc_iter_init(&it, x->store, slice_str("k000"), slice_str("k999"), ts, is_reverse, false);
+    mvcc_iter_init(&it, VIEW(x->store), slice_str("k000"), slice_str("k999"), ts, is_reverse,
+                   false);
     for (int i = 0; i < KEYS; i++) {
         int k = is_reverse ? KEYS - 1 - i : i;
         if (x->model[ts][k] == 0) {
@@ -125,7 +128,7 @@ static void check_all(struct fixture *x)
             struct mvcc_version v;
             bool found;
             key_of(k, key);
-            assert_null(mvcc_get(x->store, slice_str(key), ts, &scratch, &v, &found));
+            assert_null(mvcc_get(VIEW(x->store), slice_str(key), ts, &scratch, &v, &found));
             assert_int_equal(found && !v.is_tombstone ? (int)v.ts : 0, x->model[ts][k]);
         }
     }
@@ -144,18 +147,19 @@ static void marks_are_found_in_history(void **state)
     for (uint64_t ts = 1; ts <= 12; ts++) {
         struct mvcc_version old;
         bool found = false;
-        assert_null(mvcc_newest(x.store, slice_str("k"), &scratch, &old, &found));
+        assert_null(mvcc_newest(VIEW(x.store), slice_str("k"), &scratch, &old, &found));
         entry_begin(&e);
         entry_put_version(&e, slice_str("k"), ts, mvcc_flags(ts % 2 == 0, ts % 3 == 0),
                           slice_str("row"), found ? &old : NULL);
         apply(&x, buf_slice(&e));
         uint64_t newest = ts / 3 * 3;
         for (uint64_t since = 0; since <= ts + 1; since++) {
-            assert_null(mvcc_moved_since(x.store, slice_str("k"), since, &scratch, &out));
+            assert_null(mvcc_moved_since(VIEW(x.store), slice_str("k"), since, &scratch, &out));
             assert_int_equal(out, since < newest);
         }
     }
-    assert_null(mvcc_moved_since(x.store, slice_str("k0"), 0, &scratch, &out)); /* never written */
+    assert_null(
+        mvcc_moved_since(VIEW(x.store), slice_str("k0"), 0, &scratch, &out)); /* never written */
     assert_false(out);
     buf_deinit(&e);
     mvcc_scratch_deinit(&scratch);
@@ -207,7 +211,7 @@ static void a_short_value_is_reported_as_damage(void **state)
     store_batch_put(b, slice_str("dk001"), slice_str("short"));
     assert_null(store_write(x.store, b, true));
     store_batch_destroy(b);
-    struct status *st = mvcc_newest(x.store, slice_str("k001"), &scratch, &v, &found);
+    struct status *st = mvcc_newest(VIEW(x.store), slice_str("k001"), &scratch, &v, &found);
     assert_true(status_is(st, STATUS_CORRUPT));
     status_free(st);
     mvcc_scratch_deinit(&scratch);
@@ -230,7 +234,7 @@ static void many_invisible_keys_pause_a_scan(void **state)
     buf_deinit(&e);
     struct mvcc_iter it;
     bool paused = false;
-    mvcc_iter_init(&it, x.store, slice_str("k"), slice_str("l"), 10, false, false);
+    mvcc_iter_init(&it, VIEW(x.store), slice_str("k"), slice_str("l"), 10, false, false);
     assert_null(mvcc_iter_next(&it, 40, &paused));
     assert_true(paused && !it.is_valid);
     assert_int_equal(it.seen, 40);
