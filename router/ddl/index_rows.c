@@ -111,20 +111,20 @@ int index_rows_batch(const Sherd__V1__TableDesc *t, int usual)
 }
 
 static struct status *term_keys(const struct index_rows *x, const Sherd__V1__IndexDesc *ix,
-                                struct datum *row, struct slice *out_row_key, struct terms *out)
+                                struct datum *row, struct terms *out)
 {
     bool has = true;
     TRY(index_rows_has(x, out->arena, ix, row, &has));
     struct buf b = {0};
     struct status *st = table_index_key(x->t, x->t->indexes[0], row, &b);
-    *out_row_key = rows_keep(out->arena, &b);
+    struct slice row_key = rows_keep(out->arena, &b);
     buf_deinit(&b);
-    return st != NULL || !has ? st : index_term_keys(x->t, ix, row, *out_row_key, out);
+    return st != NULL || !has ? st : index_term_keys(x->t, ix, row, row_key, out);
 }
 
-struct status *index_rows_write_terms(const struct index_rows *x, struct fiber *f, struct txn *txn,
-                                      const Sherd__V1__IndexDesc *ix, Sherd__V1__OpKind kind,
-                                      const struct row_copy *rows, int n)
+struct status *index_rows_delete_terms(const struct index_rows *x, struct fiber *f, struct txn *txn,
+                                       const Sherd__V1__IndexDesc *ix, const struct row_copy *rows,
+                                       int n)
 {
     if (!ix->inverted) {
         return NULL;
@@ -137,12 +137,11 @@ struct status *index_rows_write_terms(const struct index_rows *x, struct fiber *
     int nops = 0;
     for (int r = 0; r < n && st == NULL; r++) {
         struct terms keys = {.arena = a};
-        struct slice row_key = {0};
-        st = term_keys(x, ix, rows[r].values, &row_key, &keys);
-        row_key.len = kind == SHERD__V1__OP_KIND__OP_DELETE ? 0 : row_key.len;
+        st = term_keys(x, ix, rows[r].values, &keys);
         for (int i = 0; i < keys.n && st == NULL; i++) {
-            ops[nops++] = (struct txn_write){.kind = kind, .key = keys.v[i], .value = row_key};
-            bytes += keys.v[i].len + row_key.len;
+            ops[nops++] =
+                (struct txn_write){.kind = SHERD__V1__OP_KIND__OP_DELETE, .key = keys.v[i]};
+            bytes += keys.v[i].len;
             if (nops == WRITE_OPS_MAX || bytes >= WRITE_BYTES_MAX) {
                 st = txn_write(f, txn, a, ops, nops, x->t->id, x->t->version, false, &result);
                 nops = 0;

@@ -23,8 +23,7 @@ struct rewrite {
     const Sherd__V1__TableDesc *old, *fresh;
     const struct new_value *values;
     int nvalues;
-    struct txn *own; /* or NULL: batches have their own */
-    struct index_rows *keys;
+    uint64_t rows; /* so far */
 };
 
 /* ---- values ---- */
@@ -50,13 +49,6 @@ static uint64_t draw(void *ctx)
 static struct status *compute(struct rewrite *w, struct arena *a, struct row_copy *rows, int n)
 {
     size_t ncols = w->fresh->n_columns;
-    for (int r = 0; r < n; r++) {
-        struct datum *wider = ARENA_ARRAY(a, struct datum, ncols + 1);
-        for (size_t c = 0; c < ncols; c++) {
-            wider[c] = c < w->old->n_columns ? rows[r].values[c] : DATUM_NULL;
-        }
-        rows[r].values = wider;
-    }
     if (w->nvalues == 0) {
         return NULL;
     }
@@ -84,7 +76,7 @@ static struct status *compute(struct rewrite *w, struct arena *a, struct row_cop
         }
         for (int v = 0; v < w->nvalues; v++) {
             if (w->values[v].value == NULL) {
-                int64_t id = rowids_take(w->d->f, count);
+                int64_t id = rowids_take(w->d->f, w->d->router, count);
                 for (int r = 0; r < count; r++) {
                     rows[first + r].values[w->values[v].ordinal] = datum_int(id + r);
                 }
@@ -113,43 +105,6 @@ static struct status *check_not_null(const Sherd__V1__TableDesc *t, const struct
     return NULL;
 }
 
-/* ---- rows ---- */
-
-struct put { /* what an operation is about, for its error */
-    const Sherd__V1__IndexDesc *index;
-    const struct datum *row;
-};
-
-/* *count: of the operations so far. */
-static struct status *row_ops(struct rewrite *w, struct arena *a, const struct row_column *layout,
-                              struct datum *row, struct txn_write *ops, struct put *puts,
-                              int *count)
-{
-    const Sherd__V1__TableDesc *t = w->fresh;
-    struct buf b = {0};
-    struct status *st = check_not_null(t, row);
-    row_encode(&b, layout, (int)t->n_columns, row); /* without what is only in keys */
-    struct slice stored = rows_keep(a, &b), primary = {0};
-    st = st == NULL ? index_rows_fill(w->keys, a, row) : st;
-    for (size_t k = 0; k < t->n_indexes && st == NULL; k++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[k];
-        bool has = true;
-        st = index_rows_has(w->keys, a, ix, row, &has);
-        if (st != NULL || !has || ix->inverted) {
-            continue;
-        }
-        st = table_index_key(t, ix, row, &b);
-        struct txn_write *op = &ops[*count];
-        op->kind = ix->unique ? SHERD__V1__OP_KIND__OP_INSERT : SHERD__V1__OP_KIND__OP_PUT;
-        op->key = rows_keep(a, &b);
-        primary = k == 0 ? op->key : primary;
-        op->value = k == 0 ? stored : primary;
-        puts[(*count)++] = (struct put){ix, row};
-    }
-    buf_deinit(&b);
-    return st;
-}
-
 static bool is_volatile(const struct rewrite *w)
 {
     bool is = false;
@@ -159,79 +114,18 @@ static bool is_volatile(const struct rewrite *w)
     return is;
 }
 
-static struct status *rewrite_batch(struct rewrite *w, struct slice after, struct buf *out_last,
-                                    bool *out_end)
+static struct status *change_rows(void *ctx, struct arena *a, struct row_copy *rows, int n)
 {
-    struct ddl *d = w->d;
-    struct txn_options o = {.isolation = TXN_REPEATABLE_READ};
-    struct txn *txn = w->own != NULL ? w->own : txn_begin(d->router, &o);
-    struct arena *a = arena_create(0);
-    struct row_copy *rows;
-    int n = 0, per_row = (int)w->fresh->n_indexes;
-    bool is_end = false;
-    struct status *st = read_rows(d, a, txn, w->old, w->fresh->version, after, LOCK_NONE,
-                                  index_rows_batch(w->fresh, FILL_ROWS), &rows, &n, &is_end);
-    if (st == NULL && n > 0 && (!is_end || is_volatile(w))) { /* it may take long */
-        st = schema_admit_readers(d->f, d->schema);
+    struct rewrite *w = ctx;
+    w->rows += (uint64_t)n;
+    if (w->rows >= BATCH_ROWS || is_volatile(w)) { /* it may take long */
+        TRY(schema_admit_readers(w->d->f, w->d->schema));
     }
-    if (st == NULL) {
-        st = compute(w, a, rows, n);
+    TRY(compute(w, a, rows, n));
+    for (int r = 0; r < n; r++) {
+        TRY(check_not_null(w->fresh, rows[r].values));
     }
-    struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, n * per_row + 1);
-    struct put *puts = ARENA_ARRAY(a, struct put, n * per_row + 1);
-    struct row_column *layout = row_layout(a, w->fresh);
-    int nops = 0;
-    st = st == NULL ? index_rows_make(d, a, w->fresh, &w->keys) : st;
-    for (int r = 0; r < n && st == NULL; r++) {
-        st = row_ops(w, a, layout, rows[r].values, ops, puts, &nops);
-    }
-    struct txn_write_result result = {0};
-    if (st == NULL && n > 0) {
-        st = txn_write(d->f, txn, a, ops, nops, w->fresh->id, w->fresh->version, false, &result);
-    }
-    if (st == NULL && result.failed) {
-        const struct put *p = &puts[result.conflict_op];
-        st = could_not_create(w->fresh, p->index, p->row);
-    }
-    for (int k = 0; k < per_row && st == NULL; k++) {
-        st = index_rows_write_terms(w->keys, d->f, txn, w->fresh->indexes[k],
-                                    SHERD__V1__OP_KIND__OP_PUT, rows, n);
-    }
-    st = batch_end(d, txn, w->own, st);
-    if (st == NULL) {
-        *out_end = is_end;
-        buf_clear(out_last);
-        if (n > 0) {
-            buf_put_slice(out_last, rows[n - 1].key);
-        }
-    }
-    arena_destroy(a);
-    return st;
-}
-
-static struct status *rewrite_rows(struct rewrite *w)
-{
-    struct buf last = {0}, next = {0};
-    bool is_end = false;
-    int conflicts = 0;
-    struct status *st = NULL;
-    while (!is_end && st == NULL) {
-        st = rewrite_batch(w, buf_slice(&last), &next, &is_end);
-        if (status_is(st, STATUS_CONFLICT) && w->own == NULL && ++conflicts < FILL_CONFLICTS_MAX) {
-            status_free(st); /* nobody else is here: a leader was lost, or asked too late */
-            st = fiber_sleep(w->d->f, ms_to_ns(5));
-            continue;
-        }
-        if (st == NULL) {
-            conflicts = 0;
-            buf_clear(&last);
-            buf_put_slice(&last, buf_slice(&next));
-            st = fiber_check(w->d->f);
-        }
-    }
-    buf_deinit(&last);
-    buf_deinit(&next);
-    return st;
+    return NULL;
 }
 
 /* ---- tables ---- */
@@ -335,9 +229,15 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
         return NULL;
     }
     struct rewrite w = {.d = d, .old = t, .fresh = fresh, .values = values, .nvalues = n};
-    TRY(begin_fill(d, t, t->next_index_id, fresh->next_index_id, &w.own));
-    TRY(rewrite_rows(&w));
-    return w.own == NULL ? schema_settle(d->f, d->schema) : NULL;
+    struct fill fill = {.from = t,
+                        .to = fresh,
+                        .nindexes = (int)fresh->n_indexes,
+                        .indexes = (const Sherd__V1__IndexDesc *const *)fresh->indexes,
+                        .change = change_rows,
+                        .ctx = &w};
+    TRY(begin_fill(d, t, t->next_index_id, fresh->next_index_id, &fill.own));
+    TRY(fill_indexes(d, &fill));
+    return fill.own == NULL ? schema_settle(d->f, d->schema) : NULL;
 }
 
 struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)

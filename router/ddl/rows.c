@@ -4,7 +4,6 @@
 #include "analyze/analyze.h"
 #include "router_internal.h"
 
-#include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -12,7 +11,6 @@
 #include "sherd/v1/shard.pb-c.h"
 
 #define CALLS_AT_ONCE 32             /* to different shards */
-#define FILL_ROWS_BESIDE 500         /* beside writers, who may meet the batch */
 #define FILL_BYTES ((size_t)1 << 20) /* of keys, about: ends a batch before */
 
 /* ---- the shards of a table ---- */
@@ -286,11 +284,7 @@ static struct key_span *spans_after(struct arena *a, struct key_span *spans, int
     return spans;
 }
 
-/* All columns of the rows from `start` on (the whole primary index when it is empty), with their
- * keys. */
-static struct op *scan_rows(struct arena *a, struct txn *txn, const Sherd__V1__TableDesc *t,
-                            uint64_t version, struct slice after, int64_t limit,
-                            enum lock_mode lock)
+struct fragment rows_fragment(struct arena *a, const Sherd__V1__TableDesc *t, uint64_t version)
 {
     struct fragment fr = {0};
     const Sherd__V1__IndexDesc *pk = t->indexes[0];
@@ -305,10 +299,28 @@ static struct op *scan_rows(struct arena *a, struct txn *txn, const Sherd__V1__T
         fr.columns[i] = i;
     }
     fr.with_key = true;
-    fr.limit = limit;
-    fr.lock = lock;
-    fr.spans = spans_after(a, index_spans(a, t, pk, &fr.nspans), &fr.nspans, after);
-    return txn_scan(a, txn, &fr, true);
+    fr.limit = -1;
+    fr.spans = index_spans(a, t, pk, &fr.nspans);
+    return fr;
+}
+
+struct row_copy *rows_of_batch(struct arena *a, const struct fragment *fr, const struct batch *b,
+                               size_t ncolumns)
+{
+    struct row_copy *rows = ARENA_ARRAY(a, struct row_copy, b->nrows + 1);
+    for (int r = 0; r < b->nrows; r++) {
+        rows[r].values = arena_alloc(a, sizeof(struct datum) * ncolumns);
+        for (size_t c = 0; c < ncolumns; c++) {
+            rows[r].values[c] = DATUM_NULL;
+        }
+        for (int c = 0; c < fr->ncolumns; c++) {
+            rows[r].values[fr->columns[c]] = b->cols[c][r];
+        }
+        if (fr->with_key) {
+            rows[r].key = datum_slice(&b->cols[b->ncols - 1][r]);
+        }
+    }
+    return rows;
 }
 
 struct status *read_rows(struct ddl *d, struct arena *a, struct txn *txn,
@@ -316,7 +328,11 @@ struct status *read_rows(struct ddl *d, struct arena *a, struct txn *txn,
                          enum lock_mode lock, int max, struct row_copy **out, int *out_count,
                          bool *out_end)
 {
-    struct op *op = scan_rows(a, txn, t, version, after, max, lock);
+    struct fragment fr = rows_fragment(a, t, version);
+    fr.limit = max;
+    fr.lock = lock;
+    fr.spans = spans_after(a, fr.spans, &fr.nspans, after);
+    struct op *op = txn_scan(a, txn, &fr, true);
     struct row_copy *rows = ARENA_ARRAY(a, struct row_copy, max);
     int n = 0;
     size_t bytes = 0;
@@ -382,144 +398,16 @@ struct slice rows_keep(struct arena *a, struct buf *b)
     return s;
 }
 
-struct status *batch_end(struct ddl *d, struct txn *txn, const struct txn *own, struct status *st)
-{
-    if (own != NULL) {
-        return st;
-    }
-    if (st == NULL) {
-        st = txn_commit(d->f, txn);
-        crash_at(CRASH_SCHEMA_BUILT);
-        return st;
-    }
-    txn_rollback(d->f, txn);
-    return st;
-}
-
-/* One batch of backfill in one transaction. Beside writers it locks the rows it reads: they stay as
- * they are until their entries are committed. Rows that come after the fence are their writers'
- * business, so nothing else need hold still, and a writer waits for a batch at most. */
-static struct status *backfill_batch(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                     const uint32_t *index_ids, int count, struct slice after,
-                                     struct buf *out_last, bool *out_end, struct txn *own)
-{
-    struct txn_options o = {.isolation = TXN_READ_COMMITTED};
-    struct txn *txn = own != NULL ? own : txn_begin(d->router, &o);
-    struct arena *a = arena_create(0);
-    struct row_copy *rows;
-    int n = 0;
-    bool is_end = false;
-    bool is_alone = index_by_id(t, index_ids[0])->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
-    struct status *st =
-        read_rows(d, a, txn, t, t->version, after, is_alone ? LOCK_NONE : LOCK_SHARE,
-                  index_rows_batch(t, is_alone ? FILL_ROWS : FILL_ROWS_BESIDE), &rows, &n, &is_end);
-    struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, n * count + 1);
-    int *op_row = ARENA_ARRAY(a, int, n *count + 1);
-    uint32_t *op_index = ARENA_ARRAY(a, uint32_t, n * count + 1);
-    struct buf b = {0};
-    int nops = 0;
-    struct index_rows *keys = NULL;
-    st = st == NULL ? index_rows_make(d, a, t, &keys) : st;
-    for (int r = 0; r < n && st == NULL; r++) {
-        st = index_rows_fill(keys, a, rows[r].values);
-        for (int k = 0; k < count && st == NULL; k++) {
-            const Sherd__V1__IndexDesc *ix = index_by_id(t, index_ids[k]);
-            ASSERT(ix != NULL);
-            bool has = true;
-            st = index_rows_has(keys, a, ix, rows[r].values, &has);
-            if (st != NULL || !has || ix->inverted) {
-                continue;
-            }
-            st = table_index_key(t, ix, rows[r].values, &b);
-            if (st == NULL) {
-                op_row[nops] = r;
-                op_index[nops] = index_ids[k];
-                ops[nops].kind =
-                    ix->unique ? SHERD__V1__OP_KIND__OP_INSERT : SHERD__V1__OP_KIND__OP_PUT;
-                ops[nops].key = rows_keep(a, &b);
-                ops[nops].value = rows[r].key;
-                /* A writer may have made the entry already: then it is the same row's, or a
-                 * duplicate. */
-                ops[nops].skip_conflict = ix->unique;
-                nops++;
-            }
-        }
-    }
-    struct txn_write_result result = {0};
-    if (st == NULL && nops > 0) {
-        st = txn_write(d->f, txn, a, ops, nops, t->id, t->version, false, &result);
-    }
-    for (int k = 0; k < count && st == NULL; k++) {
-        st = index_rows_write_terms(keys, d->f, txn, index_by_id(t, index_ids[k]),
-                                    SHERD__V1__OP_KIND__OP_PUT, rows, n);
-    }
-    if (st == NULL && result.nskipped > 0) {
-        /* Who holds those entries? They may be newer than the snapshot. */
-        st = own == NULL ? txn_statement_begin(d->f, txn) : NULL;
-        for (int i = 0; i < result.nskipped && st == NULL; i++) {
-            int op = result.skipped[i];
-            const Sherd__V1__IndexDesc *ix = index_by_id(t, op_index[op]);
-            struct fragment fr = {.table_id = t->id,
-                                  .index_id = ix->index_id,
-                                  .schema_version = t->version,
-                                  .is_keys_only = true,
-                                  .with_key = true,
-                                  .limit = -1,
-                                  .nspans = 1};
-            struct buf end = {0};
-            buf_put_slice(&end, ops[op].key);
-            buf_put_u8(&end, 0);
-            struct key_span span = {
-                .start = ops[op].key, .end = rows_keep(a, &end), .is_point = true};
-            buf_deinit(&end);
-            fr.spans = &span;
-            struct op *scan = txn_scan(a, txn, &fr, false);
-            struct batch *found;
-            st = op_next(d->f, scan, &found);
-            if (st == NULL && found != NULL && found->nrows > 0 &&
-                !slice_eq(datum_slice(&found->cols[found->ncols - 1][0]), ops[op].value)) {
-                st = could_not_create(t, ix, rows[op_row[op]].values);
-            }
-            op_close(scan);
-        }
-    }
-    st = batch_end(d, txn, own, st);
-    if (st == NULL) {
-        *out_end = is_end;
-        buf_clear(out_last);
-        if (n > 0) {
-            buf_put_slice(out_last, rows[n - 1].key);
-        }
-    }
-    buf_deinit(&b);
-    arena_destroy(a);
-    return st;
-}
-
 struct status *backfill(struct ddl *d, const Sherd__V1__TableDesc *t, const uint32_t *index_ids,
                         int count, struct txn *own)
 {
-    struct buf last = {0}, next = {0};
-    bool is_end = false;
-    int conflicts = 0;
-    struct status *st = NULL;
-    while (!is_end && st == NULL) {
-        st = backfill_batch(d, t, index_ids, count, buf_slice(&last), &next, &is_end, own);
-        if (status_is(st, STATUS_CONFLICT) && own == NULL && ++conflicts < FILL_CONFLICTS_MAX) {
-            status_free(st);
-            st = fiber_sleep(d->f, ms_to_ns(5));
-            continue;
-        }
-        if (st == NULL) {
-            conflicts = 0;
-            buf_clear(&last);
-            buf_put_slice(&last, buf_slice(&next));
-            st = fiber_check(d->f);
-        }
+    const Sherd__V1__IndexDesc **indexes = ARENA_ARRAY(d->a, const Sherd__V1__IndexDesc *, count);
+    for (int i = 0; i < count; i++) {
+        indexes[i] = index_by_id(t, index_ids[i]);
+        ASSERT(indexes[i] != NULL);
     }
-    buf_deinit(&last);
-    buf_deinit(&next);
-    return st;
+    return fill_indexes(
+        d, &(struct fill){.from = t, .to = t, .nindexes = count, .indexes = indexes, .own = own});
 }
 
 struct status *begin_fill(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t from, uint32_t to,
@@ -579,8 +467,7 @@ struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t, str
             }
         }
         for (size_t k = 0; k < t->n_indexes && st == NULL; k++) {
-            st = index_rows_write_terms(keys, d->f, txn, t->indexes[k],
-                                        SHERD__V1__OP_KIND__OP_DELETE, rows, n);
+            st = index_rows_delete_terms(keys, d->f, txn, t->indexes[k], rows, n);
         }
         struct txn_write_result result;
         if (st == NULL && nops > 0) {

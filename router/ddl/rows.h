@@ -1,4 +1,4 @@
-/* What rows.c and rewrite.c share: reading a table's rows with their keys, and writing them in
+/* What rows.c, fill.c and rewrite.c share: reading a table's rows with their keys, and writing them in
  * batches. */
 #ifndef ROUTER_DDL_ROWS_H
 #define ROUTER_DDL_ROWS_H
@@ -8,12 +8,23 @@
 #include "sql/codec.h"
 
 #define FILL_ROWS 3000 /* a batch, of a table that nobody else uses */
-#define FILL_CONFLICTS_MAX 50
 
 struct row_copy {
     struct datum *values; /* by ordinal */
     struct slice key;
 };
+
+/* ---- fill.c ---- */
+struct fill {
+    const Sherd__V1__TableDesc *from, *to; /* the form that is read, and that is written */
+    int nindexes;
+    const Sherd__V1__IndexDesc *const *indexes; /* of `to`; if the primary one, that first */
+    struct txn *own;                            /* NULL: batches have their own */
+    /* Gives rows the values of the new form; may be NULL. */
+    struct status *(*change)(void *ctx, struct arena *a, struct row_copy *rows, int n);
+    void *ctx;
+};
+struct status *fill_indexes(struct ddl *d, const struct fill *fill) STATUS_MUST_CHECK;
 
 /* ---- index_rows.c ---- */
 struct index_rows;
@@ -27,14 +38,19 @@ struct status *index_rows_fill(const struct index_rows *x, struct arena *a,
 struct status *index_rows_has(const struct index_rows *x, struct arena *a,
                               const Sherd__V1__IndexDesc *ix, struct datum *row,
                               bool *out) STATUS_MUST_CHECK;
-/* Puts or deletes the entries that filled rows have in an inverted index; of others: nothing. */
-struct status *index_rows_write_terms(const struct index_rows *x, struct fiber *f, struct txn *txn,
-                                      const Sherd__V1__IndexDesc *ix, Sherd__V1__OpKind kind,
-                                      const struct row_copy *rows, int n) STATUS_MUST_CHECK;
+/* Deletes the entries that filled rows have in an inverted index; of others: nothing. */
+struct status *index_rows_delete_terms(const struct index_rows *x, struct fiber *f, struct txn *txn,
+                                       const Sherd__V1__IndexDesc *ix, const struct row_copy *rows,
+                                       int n) STATUS_MUST_CHECK;
 /* How many rows make a batch: fewer than `usual` where one may have hundreds of entries. */
 int index_rows_batch(const Sherd__V1__TableDesc *t, int usual);
 
 struct row_column *row_layout(struct arena *a, const Sherd__V1__TableDesc *t);
+/* All columns of all rows, with their keys. */
+struct fragment rows_fragment(struct arena *a, const Sherd__V1__TableDesc *t, uint64_t version);
+/* Of a batch that it gave, whose bytes they borrow; columns that were not read are NULL. */
+struct row_copy *rows_of_batch(struct arena *a, const struct fragment *fr, const struct batch *b,
+                               size_t ncolumns);
 /* Up to `max` rows after the key `after` (empty: from the start). *out_end: there are no more. */
 struct status *read_rows(struct ddl *d, struct arena *a, struct txn *txn,
                          const Sherd__V1__TableDesc *t, uint64_t version, struct slice after,
@@ -42,9 +58,6 @@ struct status *read_rows(struct ddl *d, struct arena *a, struct txn *txn,
                          bool *out_end) STATUS_MUST_CHECK;
 /* Moves the buffer's bytes to the arena. */
 struct slice rows_keep(struct arena *a, struct buf *b);
-/* Ends a batch: its own transaction commits; the statement's (own) goes on. */
-struct status *batch_end(struct ddl *d, struct txn *txn, const struct txn *own,
-                         struct status *st) STATUS_MUST_CHECK;
 struct status *could_not_create(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                                 const struct datum *row) STATUS_MUST_CHECK;
 /* Before indexes [from, to) of a locked table are filled. Rows that the transaction itself has

@@ -3,12 +3,13 @@
  *
  * A table with many rows gets new keys, and a job wipes the old ones: the time is the same whatever
  * is in it. A few rows are deleted in less time than a change of the catalog takes. So are the rows
- * in a transaction that goes on: beside a schema change it could write far less (schema_txn.h), and
- * TRUNCATE followed by a large COPY is common.
+ * in a transaction that goes on, while the cluster's version has no pieces: beside a schema change it
+ * could write far less then, and TRUNCATE followed by a large COPY is common.
  */
 #include "access.h"
 #include "constraints.h"
 #include "partition.h"
+#include "router/router.h"
 #include "rows.h"
 #include "table_set.h"
 
@@ -67,18 +68,21 @@ static struct status *restart_identities(struct ddl *d, const struct table_set *
 
 static struct status *is_worth_renewing(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
 {
-    if (t->changing_job != 0) {
+    if (t->changing_job != 0 && !schema_owns(d->schema, t->id)) {
         return schema_wait_for_job(d->f, d->schema, t->changing_job);
     }
     struct txn_options o = {.isolation = TXN_READ_COMMITTED}; /* a guess conflicts with nobody */
-    struct txn *look = txn_begin(d->router, &o);
+    bool is_own = txn_has_written(d->x->txn, t->id);
+    struct txn *look = is_own ? d->x->txn : txn_begin(d->router, &o);
     struct arena *a = arena_create(0);
     struct row_copy *rows;
     int n;
     bool is_end = true;
     struct status *st = read_rows(d, a, look, t, t->version, slice_make(NULL, 0), LOCK_NONE,
                                   FEW_ROWS, &rows, &n, &is_end);
-    txn_rollback(d->f, look);
+    if (!is_own) {
+        txn_rollback(d->f, look);
+    }
     arena_destroy(a);
     *out = st == NULL && !is_end && rewrite_can_move(d, t);
     return st;
@@ -95,7 +99,7 @@ static struct status *renew_large(struct ddl *d, const struct table_set *x,
         if (t == NULL) {
             return status_new(CONFLICT, "the schema was changed by another session");
         }
-        if (d->x->is_last) {
+        if (d->x->is_last || version_has(meta_version(router_meta(d->router)), FEATURE_PIECES)) {
             TRY(is_worth_renewing(d, t, &is_large));
         }
         if (is_large) {

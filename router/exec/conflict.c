@@ -3,17 +3,22 @@
  * when they are to be updated. Rows without a match are inserted as usual; if one of their keys
  * appears in between, the insert is refused as a whole and everything is looked up again; a
  * transaction that cannot see the newcomer gets 40001.
+ *
+ * Many rows go batch by batch, each written before the next is looked up.
  */
 #include "exec.h"
 
 #include "analyze/analyze.h"
+#include "backlog.h"
 #include "base/check.h"
+#include "bulk/sorter.h"
 #include "exclusion.h"
 #include "policies.h"
 #include "routing.h"
 #include "sql/codec.h"
+#include "sql/spill.h"
 
-enum { TRIES = 3, LOOK_UP_ROWS = 16384 };
+enum { TRIES = 3, LOOK_UP_ROWS = 16384, AT_ONCE_ROWS = 4096, AT_ONCE_BYTES = 4 << 20 };
 
 enum { KEY_FREE = 0, KEY_WRITTEN = -1 }; /* by this statement */
 
@@ -385,13 +390,23 @@ struct status *gather_conflicts(struct run *r, const struct plan_write *pw, stru
     return try_once(r, pw, (int)list->rows, rows, w, out);
 }
 
-struct status *insert_conflicts(struct run *r, const struct plan_write *pw, struct batch_list *list,
-                                struct batch_list *out)
+/* A key has appeared since it was looked up, or belongs to another index. */
+static struct status *key_is_there(const struct plan_write *pw, const struct writer *w)
+{
+    const Sherd__V1__TableDesc *t = w->failed_in->table;
+    return conflict_is_about(w->r, pw->dml, t, w->failed_index->desc)
+               ? status_sql(CONFLICT, "40001",
+                            "could not serialize access due to concurrent update")
+               : unique_violation(w->r->x->env.io, t, w->failed_index->desc, w->failed_row);
+}
+
+static struct status *insert_at_once(struct run *r, const struct plan_write *pw,
+                                     struct batch_list *list, struct batch_list *out)
 {
     struct arena *a = r->arena;
     struct datum **rows;
     TRY(proposed(r, pw, list, &rows));
-    for (int attempt = 0; attempt < TRIES; attempt++) {
+    for (int attempt = 1;; attempt++) {
         struct writer w;
         struct batch_list returned = {0};
         writer_init(&w, r, &pw->t, a);
@@ -404,14 +419,130 @@ struct status *insert_conflicts(struct run *r, const struct plan_write *pw, stru
             *out = returned;
             return NULL;
         }
-        if (!conflict_is_about(r, pw->dml, w.failed_in->table, w.failed_index->desc)) {
-            return unique_violation(w.r->x->env.io, w.failed_in->table, w.failed_index->desc,
-                                    w.failed_row);
+        struct status *st = key_is_there(pw, &w);
+        if (st->code != STATUS_CONFLICT || w.calls > 0 || attempt == TRIES) {
+            return st;
         }
-        if (w.calls > 0) {
-            break;
-        }
+        status_free(st);
         TRY(txn_undo_statement(r->f, r->x->txn)); /* other shards have done their part of it */
     }
-    return status_sql(CONFLICT, "40001", "could not serialize access due to concurrent update");
+}
+
+/* ---- many rows ---- */
+
+struct upsert {
+    const struct plan_write *pw;
+    struct writer w;        /* keeps the checks for the end */
+    struct sorter *written; /* DO UPDATE: keys of rows */
+    struct batch_list *returned;
+};
+
+static struct status *insert_batch(struct upsert *u, struct batch *in)
+{
+    struct run r;
+    TRY(gather_begin(&u->w, in, &r, &in));
+    struct batch_list one = {.n = 1, .b = &in, .rows = (uint64_t)in->nrows};
+    TRY(gather_conflicts(&r, u->pw, &u->w, &one, u->returned));
+    struct writer now = {.r = &r, .t = u->w.t, .a = r.arena, .wants_conflicts = true};
+    for (int phase = PHASE_DELETE; phase <= PHASE_PUT; phase++) {
+        now.phases[phase] = u->w.phases[phase];
+        u->w.phases[phase] = (struct op_list){0};
+    }
+    for (const struct op_chunk *c = now.phases[PHASE_PUT].first; c != NULL; c = c->next) {
+        for (int i = 0; i < c->n && u->pw->dml->conflict == CONFLICT_UPDATE; i++) {
+            if (c->ops[i].index == c->ops[i].t->indexes) {
+                TRY(sorter_add(r.f, u->written, &(struct sorted){.key = c->ops[i].op.key}));
+            }
+        }
+    }
+    TRY(writer_flush(&now, false));
+    return now.failed_index != NULL ? key_is_there(u->pw, &now) : writer_move(&u->w);
+}
+
+static struct status *check_written_once(struct run *r, struct sorter *written)
+{
+    struct buf last = {0};
+    const struct sorted *x = NULL;
+    struct status *st = sorter_next(r->f, written, &x);
+    for (int i = 1; st == NULL && x != NULL; i = i % BATCH_ROWS + 1) {
+        st = slice_eq(x->key, buf_slice(&last)) ? conflict_twice() : run_turn(r, i);
+        buf_clear(&last);
+        buf_put_slice(&last, x->key);
+        st = st == NULL ? sorter_next(r->f, written, &x) : st;
+    }
+    buf_deinit(&last);
+    return st;
+}
+
+static struct status *insert_batches(struct upsert *u, const struct batch_list *first,
+                                     struct op *rest)
+{
+    struct run *r = u->w.r;
+    struct batch *b;
+    TRY(writer_move(&u->w));
+    for (int i = 0; i < first->n; i++) {
+        TRY(insert_batch(u, first->b[i]));
+    }
+    TRY(op_next(r->f, rest, &b));
+    while (b != NULL) {
+        TRY(insert_batch(u, b));
+        TRY(op_next(r->f, rest, &b));
+    }
+    TRY(check_written_once(r, u->written));
+    return writer_flush(&u->w, false);
+}
+
+/* Reads the input to its end; *io_in then gives its rows from a file. */
+static struct status *spool(struct run *r, struct op **io_in)
+{
+    struct spill *s = ARENA_NEW(r->arena, struct spill);
+    struct batch *b;
+    spill_init(s, r->arena);
+    struct tape *tape = tape_create(s, (*io_in)->ncols, (*io_in)->types);
+    TRY(op_next(r->f, *io_in, &b));
+    while (b != NULL) {
+        TRY(tape_put_batch(r->f, tape, b));
+        TRY(op_next(r->f, *io_in, &b));
+    }
+    op_close(*io_in);
+    *io_in = op_tape(r->arena, tape);
+    return tape_flush(r->f, tape);
+}
+
+/* Sub-selects of DO UPDATE must not see what earlier batches have written. */
+static bool may_go_in_batches(const struct run *r, const struct plan_write *pw)
+{
+    return !reads_own_table(r, pw) || (r->plan->q->nsubplans == 0 && temp_owner() != NULL);
+}
+
+static struct status *insert_all(struct run *r, const struct plan_write *pw, struct op **io_in,
+                                 struct batch_list *out)
+{
+    struct batch_list first = {0};
+    size_t bytes = 0;
+    while ((first.rows <= AT_ONCE_ROWS && bytes < AT_ONCE_BYTES) || !may_go_in_batches(r, pw)) {
+        struct batch *b;
+        TRY(op_next(r->f, *io_in, &b));
+        if (b == NULL) {
+            return insert_at_once(r, pw, &first, out);
+        }
+        size_t size = batch_bytes(b);
+        TRY(arena_reserve(r->arena, size));
+        bytes += size;
+        batch_list_add(r->arena, &first, batch_deep_copy(r->arena, b));
+    }
+    TRY(reads_own_table(r, pw) ? spool(r, io_in) : NULL);
+    struct upsert u = {.pw = pw, .written = sorter_create(), .returned = out};
+    writer_init(&u.w, r, &pw->t, r->arena);
+    struct status *st = insert_batches(&u, &first, *io_in);
+    sorter_destroy(u.written);
+    return st;
+}
+
+struct status *insert_conflicts(struct run *r, const struct plan_write *pw, struct op *in,
+                                struct batch_list *out)
+{
+    struct status *st = insert_all(r, pw, &in, out);
+    op_close(in);
+    return st;
 }

@@ -2,20 +2,19 @@
  * INSERT, UPDATE and DELETE at execution.
  *
  * UPDATE and DELETE are done in the shards where the plan allows it; a row that breaks a constraint
- * makes the statement run again the other way, which knows the error. Otherwise they read all the
- * rows they change (locked by their scan) before the first write, and so does an INSERT whose
- * source reads a table: a statement never sees its own writes. Other INSERTs stream in chunks. What
- * RETURNING gives is computed before the last write goes out, since that one may carry the commit.
+ * makes the statement run again the other way, which knows the error. Otherwise a statement turns
+ * its input into key operations batch by batch, and sends them when it has read all: it never sees
+ * its own writes. backlog.h keeps a large one within its memory. What RETURNING gives is computed
+ * before the last write goes out, since that one may carry the commit.
  */
-#include "exec.h"
+#include "backlog.h"
+#include "changed.h"
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "base/turn.h"
 #include "observe/usage.h"
 #include "policies.h"
-#include "routing.h"
-
-enum { ROWID_TRIES = 4 };
 
 static struct batch *columns_batch(struct arena *a, const struct table_write *t, int nrows)
 {
@@ -68,158 +67,25 @@ struct status *returning_rows(struct run *r, const struct plan_write *pw, const 
     for (int i = 0; i < n; i++) {
         TRY(expr_eval(&r->eval, pw->returning[i], &in, NULL, rows->nrows, b->cols[i]));
     }
-    TRY(arena_reserve(a, batch_bytes(b)));
-    batch_list_add(a, out, batch_deep_copy(a, b));
+    struct arena *kept = r->x->arena; /* r may be of one batch */
+    TRY(arena_reserve(kept, batch_bytes(b)));
+    batch_list_add(kept, out, batch_deep_copy(kept, b));
     return NULL;
 }
 
 /* ---- INSERT ---- */
 
-struct status *insert_rows(struct run *r, const struct table_write *t, struct writer *w,
-                           struct arena *a, struct batch *rows, bool is_last)
+static struct status *insert_batch(struct run *r, const struct plan_write *pw, struct writer *w,
+                                   const struct batch *in, struct batch_list *returned)
 {
-    for (int attempt = 0;; attempt++) {
-        for (int i = 0; i < rows->nrows; i++) {
-            TRY(run_turn(w->r, i));
-            TRY(write_insert(w, row_of(a, rows, i)));
-        }
-        bool may_retry = t->rowid >= 0 && attempt < ROWID_TRIES;
-        w->wants_conflicts = may_retry;
-        TRY(writer_flush(w, is_last));
-        if (w->failed_index == NULL) {
-            return NULL;
-        }
-        if (!w->failed_index->desc->primary) {
-            return unique_violation(w->r->x->env.io, t->table, w->failed_index->desc,
-                                    w->failed_row);
-        }
-        if (w->calls > 0) { /* a part of the rows is in already */
-            return status_sql(CONFLICT, "40001",
-                              "could not serialize access: hidden row ids have collided");
-        }
-        TRY(rows_complete(r, t, a, rows, true)); /* a hidden key was taken: draw others */
+    struct arena *a = r->arena;
+    struct batch *rows = columns_batch(a, &pw->t, in->nrows);
+    for (int c = 0; c < rows->ncols; c++) {
+        rows->cols[c] = pw->t.table->columns[c]->dropped ? null_column(a, in->nrows) : in->cols[c];
     }
-}
-
-static struct batch *insert_chunk(struct arena *a, const struct table_write *t,
-                                  const struct batch *b)
-{
-    struct batch *rows = columns_batch(a, t, b->nrows);
-    for (int c = 0; c < t->ncolumns; c++) {
-        rows->cols[c] = t->table->columns[c]->dropped ? null_column(a, b->nrows) : b->cols[c];
-    }
-    return rows;
-}
-
-static struct status *insert_one(struct run *r, const struct plan_write *pw, struct writer *w,
-                                 struct arena *a, const struct batch *b, bool is_last,
-                                 struct batch_list *returned)
-{
-    struct batch *rows = insert_chunk(a, &pw->t, b);
     TRY(rows_complete(r, &pw->t, a, rows, true));
     TRY(returning_rows(r, pw, rows, NULL, returned));
-    TRY(insert_rows(r, &pw->t, w, a, rows, is_last));
-    r->x->rows_affected += (uint64_t)rows->nrows;
-    return NULL;
-}
-
-/* Whether a later chunk may bring the parent that a row of this one refers to. */
-static bool refers_to_itself(const struct table_write *t)
-{
-    for (int i = 0; i < t->nparents; i++) {
-        if (t->parents[i].parent == t->table ||
-            (t->table->parent_id != 0 && t->parents[i].parent_tree != NULL)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* One batch is read ahead, so that the last one is known to be the last. */
-static struct status *insert_stream(struct run *r, const struct plan_write *pw, struct op *in,
-                                    struct batch_list *returned)
-{
-    struct arena *arenas[2] = {arena_create(0), arena_create(0)};
-    struct batch *next = NULL, *b = NULL;
-    struct writer w;
-    bool may_finish = r->x->is_last && !deferred_has_keys(&pw->t);
-    struct status *st = op_next(r->f, in, &b);
-    if (st == NULL && b != NULL) {
-        st = arena_reserve(arenas[0], batch_bytes(b) * 2);
-        b = st == NULL ? batch_deep_copy(arenas[0], b) : b;
-    }
-    writer_init(&w, r, &pw->t, arenas[0]);
-    for (int i = 0; st == NULL && b != NULL; i = 1 - i) {
-        st = op_next(r->f, in, &next);
-        if (st != NULL) {
-            break;
-        }
-        if (next != NULL) {
-            st = arena_reserve(arenas[1 - i], batch_bytes(next) * 2);
-            if (st != NULL) {
-                break;
-            }
-            next = batch_deep_copy(arenas[1 - i], next);
-        }
-        w.a = arenas[i];
-        st = insert_one(r, pw, &w, arenas[i], b, next == NULL && may_finish, returned);
-        writer_reset(&w);
-        arena_reset(arenas[i]);
-        b = next;
-    }
-    op_close(in);
-    arena_destroy(arenas[0]);
-    arena_destroy(arenas[1]);
-    return st;
-}
-
-static struct status *insert_all(struct run *r, const struct plan_write *pw, struct op *in,
-                                 struct batch_list *returned)
-{
-    struct batch_list rows = {0};
-    bool may_finish = r->x->is_last && !deferred_has_keys(&pw->t);
-    TRY(materialize(r, r->arena, in, &rows));
-    if (pw->dml->conflict != CONFLICT_ERROR) {
-        return insert_conflicts(r, pw, &rows, returned);
-    }
-    struct writer w;
-    writer_init(&w, r, &pw->t, r->arena);
-    for (int i = 0; i < rows.n; i++) {
-        TRY(run_turn(r, i * BATCH_ROWS));
-        struct batch *chunk = insert_chunk(r->arena, &pw->t, rows.b[i]);
-        TRY(rows_complete(r, &pw->t, r->arena, chunk, true));
-        TRY(returning_rows(r, pw, chunk, NULL, returned));
-        if (refers_to_itself(&pw->t)) { /* all at once, checks last */
-            for (int k = 0; k < chunk->nrows; k++) {
-                TRY(write_insert(&w, row_of(r->arena, chunk, k)));
-            }
-        } else {
-            TRY(insert_rows(r, &pw->t, &w, r->arena, chunk, may_finish && i == rows.n - 1));
-        }
-        r->x->rows_affected += (uint64_t)chunk->nrows;
-    }
-    return writer_flush(&w, may_finish);
-}
-
-struct status *gather_inserts(struct run *r, const struct plan_write *pw, struct writer *w,
-                              struct op *in, struct batch_list *returned)
-{
-    struct batch_list rows = {0};
-    TRY(materialize(r, r->arena, in, &rows));
-    if (pw->dml->conflict != CONFLICT_ERROR) {
-        return gather_conflicts(r, pw, w, &rows, returned);
-    }
-    for (int i = 0; i < rows.n; i++) {
-        TRY(run_turn(r, i * BATCH_ROWS));
-        struct batch *chunk = insert_chunk(r->arena, &pw->t, rows.b[i]);
-        TRY(rows_complete(r, &pw->t, r->arena, chunk, true));
-        TRY(returning_rows(r, pw, chunk, NULL, returned));
-        for (int k = 0; k < chunk->nrows; k++) {
-            TRY(write_insert(w, row_of(r->arena, chunk, k)));
-        }
-        r->x->rows_affected += (uint64_t)chunk->nrows;
-    }
-    return NULL;
+    return write_inserts(w, rows);
 }
 
 /* ---- UPDATE, DELETE ---- */
@@ -235,18 +101,12 @@ static struct batch *old_rows(struct arena *a, const struct plan_write *pw, cons
 
 /* Only the first of several rows of the input for one row of the table. */
 static struct status *drop_repeated(struct run *r, const struct plan_write *pw,
-                                    struct key_set *seen, struct batch *in)
+                                    struct changed *changed, struct batch *in)
 {
-    struct arena *a = r->arena;
-    struct batch *old = old_rows(a, pw, in);
     int n = 0;
     for (int i = 0; i < in->nrows; i++) {
-        struct buf key = {0};
-        struct datum *row = row_of(a, old, i);
-        struct status *st = row_key(&pw->t, a, row, &key);
-        bool is_new = st == NULL && key_set_add(seen, buf_slice(&key), NULL);
-        buf_deinit(&key);
-        TRY(st);
+        bool is_new = false;
+        TRY(changed_add(changed, pw, r->arena, in, i, &is_new));
         if (is_new) {
             for (int c = 0; c < in->ncols; c++) {
                 in->cols[c][n] = in->cols[c][i];
@@ -302,32 +162,89 @@ struct status *gather_batch(struct run *r, const struct plan_write *pw, struct w
     return NULL;
 }
 
-struct status *gather_changes(struct run *r, const struct plan_write *pw, struct writer *w,
-                              struct key_set *changed, struct op *in, struct batch_list *returned)
+/* ---- the statement ---- */
+
+struct status *gather_begin(struct writer *w, const struct batch *in, struct run *out_run,
+                            struct batch **out)
 {
-    struct batch_list rows = {0};
-    TRY(materialize(r, r->arena, in, &rows));
-    bool is_update = pw->dml->tag == PLAN_UPDATE;
-    for (int i = 0; i < rows.n; i++) {
-        TRY(run_turn(r, i * BATCH_ROWS));
-        if (changed != NULL) {
-            TRY(drop_repeated(r, pw, changed, rows.b[i]));
+    if (w->backlog == NULL) {
+        size_t bytes = batch_bytes(in);
+        TRY(arena_reserve(w->a, bytes));
+        w->gathered_bytes += bytes;
+        *out = batch_deep_copy(w->a, in);
+    } else { /* its operations move on before the next batch comes */
+        TRY(arena_reserve(w->a, sizeof(struct datum) * (size_t)in->ncols * (size_t)in->nrows));
+        *out = batch_create(w->a, in->ncols, in->types, in->nrows + 1);
+        (*out)->nrows = in->nrows;
+        for (int c = 0; c < in->ncols && in->nrows > 0; c++) {
+            memcpy((*out)->cols[c], in->cols[c], sizeof(struct datum) * (size_t)in->nrows);
         }
-        TRY(gather_batch(r, pw, w, is_update, rows.b[i], returned));
     }
+    *out_run = *w->r; /* sub-selects still get the run itself */
+    out_run->arena = out_run->eval.arena = w->a;
     return NULL;
 }
 
-static struct status *change_rows(struct run *r, const struct plan_write *pw, struct op *in,
-                                  struct batch_list *returned)
+static struct status *gather_one(const struct plan_write *pw, struct writer *w,
+                                 struct changed *changed, struct batch *in,
+                                 struct batch_list *returned)
 {
+    struct run r;
+    TRY(gather_begin(w, in, &r, &in));
+    if (pw->dml->tag == PLAN_INSERT) {
+        TRY(insert_batch(&r, pw, w, in, returned));
+    } else if (pw->dml->tag == PLAN_MERGE) {
+        TRY(gather_merge(&r, pw, w, changed, in));
+    } else {
+        TRY(changed != NULL ? drop_repeated(&r, pw, changed, in) : NULL);
+        TRY(gather_batch(&r, pw, w, pw->dml->tag == PLAN_UPDATE, in, returned));
+    }
+    TRY(in->nrows >= TURN_LOOK_EACH ? turn_share(r.f) : NULL);
+    return writer_make_room(w);
+}
+
+struct status *gather_all(struct run *r, const struct plan_write *pw, struct writer *w,
+                          struct changed *changed, struct op *in, struct batch_list *returned)
+{
+    struct batch *b = NULL;
+    struct status *st;
+    do {
+        st = changed != NULL ? changed_read(r, pw, changed, &in, &b) : op_next(r->f, in, &b);
+        if (st == NULL && b != NULL && b->nrows > 0) {
+            st = gather_one(pw, w, changed, b, returned);
+        }
+    } while (st == NULL && b != NULL);
+    op_close(in);
+    return st;
+}
+
+static enum write_early early_of(const struct run *r, const struct dml *d)
+{
+    if (d->tag == PLAN_INSERT) {
+        return d->reads_tables || r->plan->q->nsubplans > 0 ? EARLY_INSERTS : EARLY_ALONE;
+    }
+    /* A join may look a row up again, by an index that still has it. */
+    return d->has_from ? EARLY_UPDATED : EARLY_ROWS;
+}
+
+static struct status *write_rows(struct run *r, const struct plan_write *pw, struct op *in,
+                                 struct batch_list *returned)
+{
+    const struct dml *d = pw->dml;
     struct writer w;
-    struct key_set seen;
+    struct changed changed;
     writer_init(&w, r, &pw->t, r->arena);
-    key_set_init(&seen, r->arena);
-    TRY(gather_changes(r, pw, &w, pw->dml->has_from ? &seen : NULL, in, returned));
-    return writer_flush(&w,
-                        r->x->is_last && !foreign_is_deferred(&pw->t, pw->dml->tag == PLAN_UPDATE));
+    w.pw = pw;
+    w.early = early_of(r, d);
+    if (d->has_from) {
+        changed_init(&changed, r->arena, false);
+    }
+    bool has_more = d->tag == PLAN_INSERT ? deferred_has_keys(&pw->t)
+                                          : foreign_is_deferred(&pw->t, d->tag == PLAN_UPDATE);
+    struct status *st = gather_all(r, pw, &w, d->has_from ? &changed : NULL, in, returned);
+    st = st == NULL ? writer_flush(&w, r->x->is_last && !has_more) : st;
+    writer_abandon(r->f, &w);
+    return st;
 }
 
 /* *out_done false: nothing is changed, the rows have to be looked at here. */
@@ -390,13 +307,10 @@ struct status *run_write(struct run *r, struct op **out)
     }
     if (is_done) {
         ASSERT(in == NULL);
-    } else if (pw->dml->tag != PLAN_INSERT) {
-        TRY(change_rows(r, pw, in, &returned));
-    } else if (pw->dml->reads_tables || pw->dml->conflict != CONFLICT_ERROR ||
-               refers_to_itself(&pw->t)) {
-        TRY(insert_all(r, pw, in, &returned));
+    } else if (pw->dml->conflict != CONFLICT_ERROR) {
+        TRY(insert_conflicts(r, pw, in, &returned));
     } else {
-        TRY(insert_stream(r, pw, in, &returned));
+        TRY(write_rows(r, pw, in, &returned));
     }
     if (is_outermost && r->x->foreign != NULL) {
         TRY(foreign_finish(r));

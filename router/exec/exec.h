@@ -155,7 +155,7 @@ enum write_phase { PHASE_DELETE, PHASE_PUT, PHASE_CHECK, PHASES };
 struct write_op {
     struct txn_write op;
     const struct table_write *t;     /* the writer's, or a leaf of it */
-    const struct index_write *index; /* INSERT: whose key must be new */
+    const struct index_write *index; /* of a row, or of an entry that comes */
     const struct foreign_key *fk;    /* EXISTS, ABSENT */
     struct datum *row;
     bool is_update; /* a key that an existing row moves to: never looked up again */
@@ -173,6 +173,17 @@ struct op_list {
     struct op_chunk *first, *last;
 };
 
+/* What may be sent while the statement still reads (backlog.h). */
+enum write_early {
+    EARLY_NONE,
+    EARLY_UPDATED, /* rows that keep their key */
+    EARLY_ROWS,    /* those, and rows that go */
+    EARLY_INSERTS, /* all that an insert puts */
+    EARLY_ALONE,   /* the same, of a statement that reads no table */
+};
+
+struct changed;
+
 /* The key operations of one statement, sent in phases: what goes away, what comes, what must be so
  * at the end. */
 struct writer {
@@ -181,7 +192,10 @@ struct writer {
     struct arena *a; /* of the ops: emptied with each chunk */
     struct op_list phases[PHASES];
     struct key_set seen_parents;
-    bool may_finish;                        /* the statement's last call may carry the commit */
+    size_t gathered_bytes;
+    struct backlog *backlog; /* NULL: all is in `phases` */
+    enum write_early early;
+    const struct plan_write *pw; /* `early` holds unless this reads its own table; may be NULL */
     const struct index_write *failed_index; /* flush: an INSERT's key was there */
     const struct table_write *failed_in;
     struct datum *failed_row;
@@ -193,12 +207,17 @@ struct writer {
 
 void writer_init(struct writer *w, struct run *r, const struct table_write *t, struct arena *a);
 struct status *write_insert(struct writer *w, struct datum *row) STATUS_MUST_CHECK;
+/* Complete rows, which count as affected. */
+struct status *write_inserts(struct writer *w, const struct batch *rows) STATUS_MUST_CHECK;
 struct status *write_update(struct writer *w, struct datum *old,
                             struct datum *new_row) STATUS_MUST_CHECK;
 struct status *write_delete(struct writer *w, struct datum *old) STATUS_MUST_CHECK;
 /* Sends what has gathered. */
 struct status *writer_flush(struct writer *w, bool is_last) STATUS_MUST_CHECK;
 void writer_reset(struct writer *w);
+int writer_count(const struct writer *w); /* of the operations in its phases */
+/* What to tell when the operation's condition was not met. */
+struct status *write_op_error(const struct type_io *io, const struct write_op *op);
 struct write_op *writer_add(struct writer *w, enum write_phase ph, Sherd__V1__OpKind kind,
                             struct slice key, struct slice value);
 struct slice writer_key(struct writer *w, const Sherd__V1__IndexDesc *ix, const struct datum *row,
@@ -214,7 +233,7 @@ struct status *view_checks_judge(struct run *r, const struct plan_write *pw,
 struct datum *row_of(struct arena *a, const struct batch *rows, int i);
 struct batch *batch_of_row(struct arena *a, const Sherd__V1__TableDesc *t, struct datum *row);
 /* The first of n new hidden keys. */
-int64_t rowids_take(struct fiber *f, int n);
+int64_t rowids_take(struct fiber *f, const struct router *router, int n);
 /* The virtual columns of rows that were read: before their keys can be made. */
 struct status *rows_virtual(struct run *r, const struct table_write *t, struct arena *a,
                             struct batch *rows) STATUS_MUST_CHECK;
@@ -254,8 +273,9 @@ uint32_t foreign_action(const struct foreign_key *fk, bool is_delete); /* 'a', '
 /* Changes of the table may leave something to foreign_finish(): then its own writes are not the
  * last. */
 bool foreign_is_deferred(const struct table_write *t, bool is_update);
-void foreign_later(struct writer *w, const struct foreign_key *fk, struct datum *old,
-                   const struct datum *new_row);
+struct status *foreign_later(struct writer *w, const struct foreign_key *fk,
+                             const struct datum *old,
+                             const struct datum *new_row) STATUS_MUST_CHECK;
 struct status *foreign_finish(struct run *r) STATUS_MUST_CHECK;
 
 /* conflict.c: ON CONFLICT. gather_...: what has to be written, without sending it. */
@@ -265,27 +285,28 @@ struct status *gather_conflicts(struct run *r, const struct plan_write *pw, stru
 bool conflict_is_about(const struct run *r, const struct dml *d, const Sherd__V1__TableDesc *t,
                        const Sherd__V1__IndexDesc *ix);
 struct status *conflict_twice(void) STATUS_MUST_CHECK;
-struct status *insert_conflicts(struct run *r, const struct plan_write *pw, struct batch_list *rows,
+/* Reads and closes `in`, and writes. */
+struct status *insert_conflicts(struct run *r, const struct plan_write *pw, struct op *in,
                                 struct batch_list *out) STATUS_MUST_CHECK;
-/* Inserts a chunk of complete-able rows; used by INSERT and COPY. */
-struct status *insert_rows(struct run *r, const struct table_write *t, struct writer *w,
-                           struct arena *a, struct batch *rows, bool is_last) STATUS_MUST_CHECK;
 /* dml.c: runs the write; *out gives RETURNING's rows or is NULL. */
 struct status *run_write(struct run *r, struct op **out) STATUS_MUST_CHECK;
-/* Reads all of `in` and computes what has to be written; nothing is sent. Rows whose keys are in
- * `changed` are passed over. */
-struct status *gather_inserts(struct run *r, const struct plan_write *pw, struct writer *w,
-                              struct op *in, struct batch_list *returned) STATUS_MUST_CHECK;
-struct status *gather_changes(struct run *r, const struct plan_write *pw, struct writer *w,
-                              struct key_set *changed, struct op *in,
-                              struct batch_list *returned) STATUS_MUST_CHECK;
+/* Reads and closes `in`, and computes what has to be written; w->early says what may be sent. Rows
+ * that are in `changed` (may be NULL) are passed over. */
+struct status *gather_all(struct run *r, const struct plan_write *pw, struct writer *w,
+                          struct changed *changed, struct op *in,
+                          struct batch_list *returned) STATUS_MUST_CHECK;
+/* For one batch: a run that allocates where the writer does, and a copy of the batch there. */
+struct status *gather_begin(struct writer *w, const struct batch *in, struct run *out_run,
+                            struct batch **out) STATUS_MUST_CHECK;
 /* Rows of `in` to be changed, or deleted. */
 struct status *gather_batch(struct run *r, const struct plan_write *pw, struct writer *w,
                             bool is_update, struct batch *in,
                             struct batch_list *returned) STATUS_MUST_CHECK;
 /* merge.c */
 struct status *gather_merge(struct run *r, const struct plan_write *pw, struct writer *w,
-                            struct key_set *changed, struct op *in) STATUS_MUST_CHECK;
+                            struct changed *changed, const struct batch *in) STATUS_MUST_CHECK;
+/* Whether row i of the input has a row of the table. */
+bool merge_is_matched(const struct plan_write *pw, const struct batch *in, int i);
 struct op *returned_rows(struct run *r, const struct plan_write *pw, struct batch_list *returned);
 /* parts.c: a statement with writes in WITH queries. */
 struct status *run_parts(struct run *r, struct op **out) STATUS_MUST_CHECK;

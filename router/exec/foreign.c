@@ -202,7 +202,7 @@ struct status *foreign_children(struct writer *w, struct datum *old, const struc
             TRY(deferred_referred(w, fk, old));
         } else if (fk->child_index == NULL || (action != 'a' && action != 'r') || new_row != NULL ||
                    w->r->x->foreign != NULL) {
-            foreign_later(w, fk, old, new_row); /* behind the actions of earlier keys */
+            TRY(foreign_later(w, fk, old, new_row)); /* behind the actions of earlier keys */
         } else {
             TRY(foreign_absent(w, fk, old));
         }

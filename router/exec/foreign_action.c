@@ -5,7 +5,7 @@
  * A queue of keys that went away or changed, in the order of the changes. Each action is a
  * statement on the child in the same transaction, planned as a client's would be, so that its
  * checks, indexes and own children are kept; what that leaves to do comes to the end of the same
- * queue. There is no recursion, however deep a tree is.
+ * queue. There is no recursion, however deep a tree is; a long queue goes to a temporary file.
  *
  * When the queue is done, no child may be left that an action should have taken. Actions see the statement's snapshot; a
  * child that was committed after it makes a conflict, and the transaction is run again.
@@ -14,22 +14,37 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "base/turn.h"
+#include "bulk/key_form.h"
+#include "bulk/sorter.h"
 
-enum { COLUMNS_MAX = 32 };
+enum { COLUMNS_MAX = 32, SOME = 256 };
+
+/* A foreign key that the queue has met. */
+struct reference {
+    const struct table_write *t;
+    const struct foreign_key *fk;
+    struct key_form *form;
+    struct plan *plans[2]; /* of its actions, by is_delete; later references point into them */
+};
 
 struct later {
+    uint32_t reference;
     const struct table_write *t;
     const struct foreign_key *fk;
     uint32_t action;
     struct datum *old;
-    const struct datum *new_row; /* NULL: deleted */
+    struct datum *new_row; /* NULL: deleted */
 };
 
 struct foreign_queue {
-    struct later *items;
-    int n, cap;
-    struct plan **plans; /* the items' tables and keys are theirs */
-    int nplans, plans_cap;
+    struct arena *arena;
+    struct reference *references;
+    uint32_t nreferences;
+    /* Items have no key, so they keep their order. Value: the old key and the number of the
+     * reference; note: the new key, if any. */
+    struct sorter *coming, *going, *acted;
+    struct buf value, note;
 };
 
 uint32_t foreign_action(const struct foreign_key *fk, bool is_delete)
@@ -63,25 +78,94 @@ bool foreign_is_deferred(const struct table_write *t, bool is_update)
     return false;
 }
 
-void foreign_later(struct writer *w, const struct foreign_key *fk, struct datum *old,
-                   const struct datum *new_row)
+/* ---- the queue ---- */
+
+static void queue_free(void *ctx)
+{
+    struct foreign_queue *q = ctx;
+    sorter_destroy(q->coming);
+    sorter_destroy(q->going);
+    sorter_destroy(q->acted);
+    buf_deinit(&q->value);
+    buf_deinit(&q->note);
+}
+
+static uint32_t reference_of(struct foreign_queue *q, const struct table_write *t,
+                             const struct foreign_key *fk)
+{
+    uint32_t n = q->nreferences;
+    for (uint32_t i = n; i-- > 0;) {
+        const struct reference *x = &q->references[i];
+        if (x->t->table->id == t->table->id && x->fk->child->id == fk->child->id &&
+            (x->fk->parent_tree == NULL) == (fk->parent_tree == NULL) &&
+            strcmp(x->fk->desc->name, fk->desc->name) == 0) {
+            return i;
+        }
+    }
+    if ((n & (n - 1)) == 0) {
+        q->references = arena_grow(q->arena, q->references, sizeof(*q->references) * n,
+                                   sizeof(*q->references) * (n * 2 + 1));
+    }
+    q->references[n] =
+        (struct reference){.t = t,
+                           .fk = fk,
+                           .form = key_form_create(q->arena, t->table, fk->desc->n_ref_ordinals,
+                                                   fk->desc->ref_ordinals)};
+    return q->nreferences++;
+}
+
+static struct status *queue_put(struct fiber *f, struct foreign_queue *q, struct sorter *to,
+                                uint32_t reference, const struct datum *old,
+                                const struct datum *new_row)
+{
+    struct key_form *form = q->references[reference].form;
+    key_form_pack(form, old, &q->value);
+    buf_put_u32(&q->value, reference);
+    struct sorted item = {.value = buf_slice(&q->value)};
+    if (new_row != NULL) {
+        item.note = key_form_pack(form, new_row, &q->note);
+    }
+    return sorter_add(f, to, &item);
+}
+
+/* Fewer than SOME: those were the last. */
+static struct status *queue_take(struct fiber *f, const struct foreign_queue *q,
+                                 struct sorter *from, struct arena *a, struct later *out,
+                                 int *out_n)
+{
+    for (*out_n = 0; *out_n < SOME; ++*out_n) {
+        const struct sorted *x;
+        TRY(sorter_next(f, from, &x));
+        if (x == NULL) {
+            break;
+        }
+        struct slice old = slice_make(x->value.data, x->value.len - 4);
+        uint32_t number = get_u32(old.data + old.len);
+        const struct reference *ref = &q->references[number];
+        struct later *l = &out[*out_n];
+        *l = (struct later){.reference = number,
+                            .t = ref->t,
+                            .fk = ref->fk,
+                            .action = foreign_action(ref->fk, x->note.len == 0)};
+        TRY(key_form_unpack(ref->form, a, old, &l->old));
+        TRY(x->note.len > 0 ? key_form_unpack(ref->form, a, x->note, &l->new_row) : NULL);
+    }
+    return NULL;
+}
+
+struct status *foreign_later(struct writer *w, const struct foreign_key *fk,
+                             const struct datum *old, const struct datum *new_row)
 {
     struct exec *x = w->r->x;
-    struct arena *a = x->arena;
-    if (x->foreign == NULL) {
-        x->foreign = ARENA_NEW(a, struct foreign_queue);
-    }
     struct foreign_queue *q = x->foreign;
-    if (q->n == q->cap) {
-        q->items = arena_grow(a, q->items, sizeof(*q->items) * (size_t)q->cap,
-                              sizeof(*q->items) * (size_t)(q->cap * 2 + 8));
-        q->cap = q->cap * 2 + 8;
+    if (q == NULL) {
+        q = x->foreign = ARENA_NEW(x->arena, struct foreign_queue);
+        q->arena = x->arena;
+        q->acted = sorter_create();
+        arena_on_free(x->arena, queue_free, q);
     }
-    q->items[q->n++] = (struct later){.t = w->t,
-                                      .fk = fk,
-                                      .action = foreign_action(fk, new_row == NULL),
-                                      .old = old,
-                                      .new_row = new_row};
+    q->coming = q->coming != NULL ? q->coming : sorter_create();
+    return queue_put(w->r->f, q, q->coming, reference_of(q, w->t, fk), old, new_row);
 }
 
 /* ---- the statement of an action ---- */
@@ -139,25 +223,7 @@ static struct status *plan_action(struct run *r, const struct later *l, const ty
     return st;
 }
 
-static void keep_plan(struct exec *x, struct plan *p)
-{
-    struct foreign_queue *q = x->foreign;
-    if (q->nplans == q->plans_cap) {
-        size_t was = sizeof(*q->plans) * (size_t)q->plans_cap;
-        q->plans_cap = q->plans_cap * 2 + 4;
-        q->plans = arena_grow(x->arena, q->plans, was, sizeof(*q->plans) * (size_t)q->plans_cap);
-    }
-    q->plans[q->nplans++] = p;
-}
-
-/* One action's statement, planned once for all keys of the same foreign key that follow. */
-struct prepared_action {
-    const struct foreign_key *fk;
-    bool is_delete;
-    struct plan *plan;
-};
-
-static struct status *act(struct run *r, const struct later *l, struct prepared_action *last)
+static struct status *act(struct run *r, const struct later *l)
 {
     struct exec *x = r->x;
     const Sherd__V1__ConstraintDesc *c = l->fk->desc;
@@ -166,7 +232,7 @@ static struct status *act(struct run *r, const struct later *l, struct prepared_
         return status_new(INTERNAL, "foreign key \"%s\" has %zu columns", c->name, n);
     }
     type_oid types[2 * COLUMNS_MAX];
-    struct datum *params = ARENA_ARRAY(x->arena, struct datum, 2 * n);
+    struct datum params[2 * COLUMNS_MAX];
     bool with_new = l->action == 'c' && l->new_row != NULL;
     for (size_t i = 0; i < n; i++) {
         uint32_t o = c->ref_ordinals[i];
@@ -175,20 +241,19 @@ static struct status *act(struct run *r, const struct later *l, struct prepared_
         params[n + i] = with_new ? l->new_row[o] : DATUM_NULL;
     }
     int nparams = (int)(with_new ? 2 * n : n);
-    if (last->plan == NULL || last->fk != l->fk || last->is_delete != (l->new_row == NULL)) {
-        struct plan *p;
-        TRY(plan_action(r, l, types, nparams, &p));
-        keep_plan(x, p);
-        *last = (struct prepared_action){l->fk, l->new_row == NULL, p};
-    }
+    struct foreign_queue *q = x->foreign;
+    struct plan **plan = &q->references[l->reference].plans[l->new_row == NULL];
+    TRY(*plan == NULL ? plan_action(r, l, types, nparams, plan) : NULL);
     struct exec inner = *x;
+    inner.arena = arena_create(0);
     inner.params = params;
     inner.nparams = nparams;
     inner.is_last = false;
     struct op *none = NULL;
-    TRY(plan_open(r->f, last->plan, &inner, &none));
+    struct status *st = plan_open(r->f, *plan, &inner, &none);
     ASSERT(none == NULL); /* no RETURNING: it is done */
-    return NULL;
+    arena_destroy(inner.arena);
+    return st != NULL ? st : queue_put(r->f, q, q->acted, l->reference, l->old, l->new_row);
 }
 
 /* ---- the end ---- */
@@ -246,27 +311,45 @@ static struct status *check(struct run *r, const struct later *l)
     return as_conflict(l, st);
 }
 
-/* How many keys from q->items[first] on have no child any more; they are asked for together. */
-static struct status *check_some(struct run *r, const struct foreign_queue *q, int first, int *out)
+/* The first of these keys, and those behind it that can be asked for with it. *out_n: how many. */
+static struct status *check_some(struct run *r, struct arena *a, const struct later *l, int most,
+                                 int *out_n)
 {
-    enum { SOME = 256 };
-    struct arena *a = arena_create(0);
-    const struct later *l = &q->items[first];
-    struct status *st = NULL;
     struct writer w;
     int n = 0;
     bool holds = false;
     writer_init(&w, r, l->t, a);
-    for (; st == NULL && n < SOME && first + n < q->n && l[n].t == l->t &&
-           !is_action(l[n].action) && l[n].fk->child_index != NULL;
+    for (; n < most && l[n].t == l->t && is_action(l[n].action) == is_action(l->action) &&
+           l[n].fk->child_index != NULL;
          n++) {
-        st = foreign_absent(&w, l[n].fk, l[n].old);
+        TRY(foreign_absent(&w, l[n].fk, l[n].old));
     }
-    if (st == NULL && n > 1) {
-        st = writer_ask(&w, &holds);
+    TRY(n > 1 ? writer_ask(&w, &holds) : NULL);
+    *out_n = n > 1 ? n : 1;
+    for (int i = 0; i < *out_n && !holds; i++) {
+        TRY(check(r, &l[i]));
+    }
+    return NULL;
+}
+
+static struct status *work_off(struct run *r, struct foreign_queue *q, struct sorter *from)
+{
+    struct arena *a = arena_create(0);
+    struct later some[SOME];
+    struct status *st = NULL;
+    for (int n = SOME; n == SOME && st == NULL;) {
+        arena_reset(a);
+        st = queue_take(r->f, q, from, a, some, &n);
+        for (int i = 0; i < n && st == NULL;) {
+            int done = 1;
+            st = from != q->acted && is_action(some[i].action)
+                     ? act(r, &some[i])
+                     : check_some(r, a, &some[i], n - i, &done);
+            st = st == NULL ? turn_share(r->f) : st;
+            i += done;
+        }
     }
     arena_destroy(a);
-    *out = holds ? n : 0;
     return st;
 }
 
@@ -275,26 +358,17 @@ static struct status *check_some(struct run *r, const struct foreign_queue *q, i
 struct status *foreign_finish(struct run *r)
 {
     struct foreign_queue *q = r->x->foreign;
-    struct prepared_action last = {0};
     struct status *st = NULL;
-    for (int i = 0; st == NULL && i < q->n; i++) { /* grows meanwhile */
-        struct later l = q->items[i];
-        int n = 0;
-        if (is_action(l.action)) {
-            st = act(r, &l, &last);
-            continue;
-        }
-        st = check_some(r, q, i, &n);
-        if (st == NULL && n == 0) {
-            st = check(r, &l);
-        }
-        i += n > 0 ? n - 1 : 0;
+    while (st == NULL && q->coming != NULL) {
+        sorter_destroy(q->going);
+        q->going = q->coming;
+        q->coming = NULL;
+        st = work_off(r, q, q->going);
     }
-    for (int i = 0; st == NULL && i < q->n; i++) {
-        st = is_action(q->items[i].action) ? check(r, &q->items[i]) : NULL;
-    }
-    for (int i = 0; i < q->nplans; i++) {
-        plan_unref(q->plans[i]);
+    st = st == NULL ? work_off(r, q, q->acted) : st;
+    for (uint32_t i = 0; i < q->nreferences; i++) {
+        plan_unref(q->references[i].plans[0]);
+        plan_unref(q->references[i].plans[1]);
     }
     r->x->foreign = NULL;
     return st;

@@ -2,14 +2,13 @@
  * MERGE at execution: the rows of a batch are shared out to the WHEN clauses, in their order; each
  * clause then works on its rows as the statement would whose name it has.
  */
-#include "exec.h"
-#include "routing.h"
+#include "changed.h"
 
 struct merge {
     struct run *r;
     const struct plan_write *pw;
     struct writer *w;
-    struct key_set *changed;
+    struct changed *changed;
 };
 
 /* The selected rows of the input, columns by reference. */
@@ -50,18 +49,9 @@ static struct status *insert(struct merge *m, const struct merge_action *a, cons
 /* A row of the target is changed once. */
 static struct status *note_changed(struct merge *m, const struct batch *in)
 {
-    struct arena *a = m->r->arena;
-    const struct table_write *t = &m->pw->t;
-    struct datum *row = ARENA_ARRAY(a, struct datum, t->ncolumns + 1);
     for (int i = 0; i < in->nrows; i++) {
-        for (int c = 0; c < t->ncolumns; c++) {
-            row[c] = m->pw->old_cols[c] < 0 ? DATUM_NULL : in->cols[m->pw->old_cols[c]][i];
-        }
-        struct buf key = {0};
-        struct status *st = row_key(t, a, row, &key);
-        bool is_new = st != NULL || key_set_add(m->changed, buf_slice(&key), NULL);
-        buf_deinit(&key);
-        TRY(st);
+        bool is_new = false;
+        TRY(changed_add(m->changed, m->pw, m->r->arena, in, i, &is_new));
         if (!is_new) {
             return status_hint(
                 status_sql(INVALID, "21000", "MERGE command cannot affect row a second time"),
@@ -113,22 +103,22 @@ static struct status *take(struct run *r, const struct expr *cond, const struct 
 }
 
 /* A column of the primary key is never NULL in a row that is there. */
-static int key_column(const struct plan_write *pw)
+bool merge_is_matched(const struct plan_write *pw, const struct batch *in, int i)
 {
-    return pw->old_cols[pw->t.indexes[0].desc->columns[0]->ordinal];
+    return !in->cols[pw->old_cols[pw->t.indexes[0].desc->columns[0]->ordinal]][i].is_null;
 }
 
 static struct status *merge_batch(struct merge *m, const struct batch *in)
 {
     struct arena *a = m->r->arena;
-    int *sels[2], n[2] = {0, 0}, key = key_column(m->pw);
+    int *sels[2], n[2] = {0, 0};
     TRY(arena_reserve(a, sizeof(struct datum) * (size_t)in->nrows *
                              (size_t)(m->pw->dml->nactions + 1)));
     sels[0] = ARENA_ARRAY(a, int, in->nrows + 1);
     sels[1] = ARENA_ARRAY(a, int, in->nrows + 1);
     int *taken = ARENA_ARRAY(a, int, in->nrows + 1);
     for (int i = 0; i < in->nrows; i++) {
-        int k = in->cols[key][i].is_null ? 0 : 1;
+        int k = merge_is_matched(m->pw, in, i) ? 1 : 0;
         sels[k][n[k]++] = i;
     }
     for (int i = 0; i < m->pw->dml->nactions; i++) {
@@ -141,14 +131,7 @@ static struct status *merge_batch(struct merge *m, const struct batch *in)
 }
 
 struct status *gather_merge(struct run *r, const struct plan_write *pw, struct writer *w,
-                            struct key_set *changed, struct op *in)
+                            struct changed *changed, const struct batch *in)
 {
-    struct merge m = {r, pw, w, changed};
-    struct batch_list rows = {0};
-    TRY(materialize(r, r->arena, in, &rows));
-    for (int i = 0; i < rows.n; i++) {
-        TRY(run_turn(r, i * BATCH_ROWS));
-        TRY(merge_batch(&m, rows.b[i]));
-    }
-    return NULL;
+    return merge_batch(&(struct merge){r, pw, w, changed}, in);
 }

@@ -8,7 +8,8 @@
  * PostgreSQL would have done them; what must be so at the end (foreign keys) is looked at last. A
  * row that one part has changed is passed over by the others.
  */
-#include "exec.h"
+#include "backlog.h"
+#include "changed.h"
 
 #include "base/check.h"
 
@@ -21,9 +22,9 @@ struct part {
 
 struct parts {
     int n, nready;
-    struct part *all;       /* the WITH queries', then the statement's own, if it writes */
-    struct part **ready;    /* in the order in which they were computed */
-    struct key_set changed; /* rows */
+    struct part *all;    /* the WITH queries', then the statement's own, if it writes */
+    struct part **ready; /* in the order in which they were computed */
+    struct changed changed;
 };
 
 /* ---- computing ---- */
@@ -39,16 +40,15 @@ static struct status *compute(struct run *r, struct part *p)
     struct op *in;
     TRY(run_open(r, r->arena, pw->input, &in));
     writer_init(&p->w, r, &pw->t, r->arena);
-    struct key_set *changed = &r->parts->changed;
-    switch (pw->dml->tag) {
-    case PLAN_INSERT:
-        TRY(gather_inserts(r, pw, &p->w, in, &p->returned));
-        break;
-    case PLAN_MERGE:
-        TRY(gather_merge(r, pw, &p->w, changed, in));
-        break;
-    default:
-        TRY(gather_changes(r, pw, &p->w, changed, in, &p->returned));
+    struct changed *changed = &r->parts->changed;
+    bool may_repeat = pw->dml->tag != PLAN_INSERT &&
+                      (changed->is_shared || pw->dml->has_from || pw->dml->tag == PLAN_MERGE);
+    if (pw->dml->conflict != CONFLICT_ERROR) {
+        struct batch_list rows = {0};
+        TRY(materialize(r, r->arena, in, &rows));
+        TRY(gather_conflicts(r, pw, &p->w, &rows, &p->returned));
+    } else {
+        TRY(gather_all(r, pw, &p->w, may_repeat ? changed : NULL, in, &p->returned));
     }
     r->parts->ready[r->parts->nready++] = p;
     if (pw->cte != NULL) {
@@ -88,10 +88,9 @@ static struct status *key_is_there(struct run *r, const struct part *p, const st
 {
     const struct dml *d = p->pw->dml;
     const Sherd__V1__IndexDesc *ix = w->failed_index->desc;
-    bool is_drawn = ix->primary && p->pw->t.rowid >= 0;
     bool is_looked_up =
         d->conflict != CONFLICT_ERROR && conflict_is_about(r, d, w->failed_in->table, ix);
-    if (!is_drawn && !is_looked_up) {
+    if (!is_looked_up) {
         return unique_violation(r->x->env.io, w->failed_in->table, ix, w->failed_row);
     }
     struct buf key = {0};
@@ -107,12 +106,15 @@ static struct status *key_is_there(struct run *r, const struct part *p, const st
 }
 
 struct sending {
-    const struct part *part;
+    struct part *part;
     enum write_phase from, to;
 };
 
 static struct status *send(struct run *r, const struct sending *s, bool is_last)
 {
+    if (s->part->w.backlog != NULL) {
+        return s->from == PHASE_CHECK ? backlog_check(&s->part->w) : backlog_write(&s->part->w);
+    }
     struct writer w = s->part->w;
     for (int i = 0; i < PHASES; i++) {
         if (i < (int)s->from || i > (int)s->to) {
@@ -131,12 +133,12 @@ static struct status *send_all(struct run *r)
     int n = 0;
     for (int i = 0; i < ps->nready; i++) {
         const struct op_list *phases = ps->ready[i]->w.phases;
-        if (phases[PHASE_DELETE].n + phases[PHASE_PUT].n > 0) {
+        if (phases[PHASE_DELETE].n + phases[PHASE_PUT].n > 0 || ps->ready[i]->w.backlog != NULL) {
             all[n++] = (struct sending){ps->ready[i], PHASE_DELETE, PHASE_PUT};
         }
     }
     for (int i = 0; i < ps->nready; i++) {
-        if (ps->ready[i]->w.phases[PHASE_CHECK].n > 0) {
+        if (ps->ready[i]->w.phases[PHASE_CHECK].n > 0 || ps->ready[i]->w.backlog != NULL) {
             all[n++] = (struct sending){ps->ready[i], PHASE_CHECK, PHASE_CHECK};
         }
     }
@@ -158,10 +160,12 @@ struct status *run_parts(struct run *r, struct op **out)
     ps->n = p->nparts + (p->write != NULL ? 1 : 0);
     ps->all = ARENA_ARRAY(a, struct part, ps->n + 1);
     ps->ready = ARENA_ARRAY(a, struct part *, ps->n + 1);
-    key_set_init(&ps->changed, a);
+    int changing = 0;
     for (int i = 0; i < ps->n; i++) {
         ps->all[i].pw = i < p->nparts ? p->parts[i] : p->write;
+        changing += ps->all[i].pw->dml->tag != PLAN_INSERT;
     }
+    changed_init(&ps->changed, a, changing > 1);
     if (p->write != NULL) {
         TRY(compute(r, &ps->all[p->nparts]));
         *out = returned_rows(r, p->write, &ps->all[p->nparts].returned);

@@ -46,7 +46,7 @@ static int routed_order(const void *a, const void *b)
 static struct status *find_leaves(struct run *r, const struct partition_tree *tree, struct arena *a,
                                   struct batch *rows, struct routed *out)
 {
-    int64_t rowid = rowids_take(r->f, rows->nrows);
+    int64_t rowid = rowids_take(r->f, r->x->env.router, rows->nrows);
     for (int i = 0; i < rows->nrows; i++) {
         struct datum key[PARTITION_KEYS_MAX], *oid = &rows->cols[tree->tableoid][i];
         const struct partition *p;

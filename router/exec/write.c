@@ -12,6 +12,7 @@
 #include "analyze/analyze_limits.h"
 #include "analyze/opclass.h"
 #include "analyze/view.h"
+#include "backlog.h"
 #include "base/check.h"
 #include "base/turn.h"
 #include "base/version.h"
@@ -181,21 +182,25 @@ struct status *view_checks_judge(struct run *r, const struct plan_write *pw,
     return NULL;
 }
 
-/* Hidden keys: milliseconds, then random bits, rising on a router. One that exists (of another
- * router) makes the insert fail and is drawn again (insert_rows). */
-int64_t rowids_take(struct fiber *f, int n)
+/* Hidden keys: milliseconds | node (9 bits) | counter (12 bits), rising on a router. So routers do
+ * not draw each other's; one that is taken all the same (a clock was set back) is a conflict. */
+int64_t rowids_take(struct fiber *f, const struct router *router, int n)
 {
-    static uint64_t last; /* one loop per process; in a simulation the nodes share it, harmlessly */
-    struct loop *l = fiber_loop(f);
-    uint64_t base = ((uint64_t)loop_wall_ms(l) << 21) + loop_random_below(l, 1u << 20);
-    base = base > last ? base : last + 1;
-    last = base + (uint64_t)n;
-    return (int64_t)(base & INT64_MAX);
+    enum { COUNTS = 1 << 12, NODES = 1 << 9 };
+    static uint64_t next; /* one loop per process; in a simulation the nodes share it, harmlessly */
+    uint64_t first = (uint64_t)loop_wall_ms(fiber_loop(f)) * COUNTS;
+    first = first > next ? first : next;
+    if (first % COUNTS + (uint64_t)n > COUNTS) {
+        first += COUNTS - first % COUNTS;
+    }
+    next = first + (uint64_t)n;
+    uint64_t head = first / COUNTS * NODES + router_node_id(router) % NODES;
+    return (int64_t)((head * COUNTS + first % COUNTS) & INT64_MAX);
 }
 
 static void fill_rowids(struct run *r, struct arena *a, struct batch *rows, int ordinal)
 {
-    int64_t base = rowids_take(r->f, rows->nrows);
+    int64_t base = rowids_take(r->f, r->x->env.router, rows->nrows);
     struct datum *col = ARENA_ARRAY(a, struct datum, rows->nrows + 1);
     for (int i = 0; i < rows->nrows; i++) {
         col[i] = datum_int(base + i);
@@ -317,7 +322,7 @@ struct status *rows_complete(struct run *r, const struct table_write *t, struct 
 void writer_init(struct writer *w, struct run *r, const struct table_write *t, struct arena *a)
 {
     *w = (struct writer){.r = r, .t = t, .a = a};
-    key_set_init(&w->seen_parents, r->arena);
+    key_set_init(&w->seen_parents, a);
 }
 
 void writer_reset(struct writer *w)
@@ -325,6 +330,11 @@ void writer_reset(struct writer *w)
     for (int i = 0; i < PHASES; i++) {
         w->phases[i] = (struct op_list){0};
     }
+}
+
+int writer_count(const struct writer *w)
+{
+    return w->phases[PHASE_DELETE].n + w->phases[PHASE_PUT].n + w->phases[PHASE_CHECK].n;
 }
 
 struct write_op *writer_add(struct writer *w, enum write_phase ph, Sherd__V1__OpKind kind,
@@ -343,6 +353,7 @@ struct write_op *writer_add(struct writer *w, enum write_phase ph, Sherd__V1__Op
         l->last = c = next;
     }
     l->n++;
+    w->gathered_bytes += key.len + value.len;
     struct write_op *op = &c->ops[c->n++];
     *op = (struct write_op){
         .op = {.kind = kind, .key = key, .value = value}, .t = w->t, .is_update = w->in_update};
@@ -456,8 +467,10 @@ static struct status *write_terms(struct writer *w, const struct index_write *ix
                        slice_make(NULL, 0))
                 ->op.lock = LOCK_UPDATE;
         } else if (order > 0) {
-            writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_PUT, arena_copy(w->a, is.v[k]), pk)
-                ->op.lock = LOCK_UPDATE;
+            struct write_op *op =
+                writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_PUT, arena_copy(w->a, is.v[k]), pk);
+            op->index = ix;
+            op->op.lock = LOCK_UPDATE;
         }
         i += order <= 0;
         k += order >= 0;
@@ -500,6 +513,16 @@ struct status *write_insert(struct writer *w, struct datum *row)
     return foreign_parents(w, NULL, row);
 }
 
+struct status *write_inserts(struct writer *w, const struct batch *rows)
+{
+    for (int i = 0; i < rows->nrows; i++) {
+        TRY(run_turn(w->r, i));
+        TRY(write_insert(w, row_of(w->a, rows, i)));
+    }
+    w->r->x->rows_affected += (uint64_t)rows->nrows;
+    return NULL;
+}
+
 struct status *write_delete(struct writer *w, struct datum *old)
 {
     if (w->t->tree != NULL) {
@@ -523,6 +546,7 @@ struct status *write_delete(struct writer *w, struct datum *old)
         struct write_op *op =
             writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, key, slice_make(NULL, 0));
         op->op.lock = LOCK_UPDATE;
+        op->index = i == 0 ? t->indexes : NULL;
         op->op.is_moved = i == 0 && w->moved_row != NULL;
     }
     usage_write(w->r->x->env.router, t->table, PLAN_DELETE, 1);
@@ -547,10 +571,6 @@ static struct status *update_entry(struct writer *w, const struct index_write *i
     TRY(st);
     if (was && is && slice_eq(old_key, new_key)) {
         if (pk_moves) { /* the entry points at the row's new key */
-            writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_PUT, new_key, pk)->op.lock =
-                LOCK_UPDATE;
-        } else if (ix->desc->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC) {
-            /* The backfill may not have come here yet. */
             writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_PUT, new_key, pk)->op.lock =
                 LOCK_UPDATE;
         }
@@ -583,12 +603,14 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
             writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, old_pk, slice_make(NULL, 0));
         op->op.lock = LOCK_UPDATE;
         op->op.is_moved = true;
+        op->index = &t->indexes[0];
         op = writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_INSERT, pk, value);
         op->index = &t->indexes[0];
         op->row = new_row;
         op->op.lock = LOCK_UPDATE;
     } else {
         op = writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_PUT, pk, value);
+        op->index = &t->indexes[0];
         op->op.lock = t->lock != LOCK_NONE ? t->lock : LOCK_UPDATE;
     }
     for (int i = 1; i < t->nindexes; i++) {
@@ -615,24 +637,34 @@ struct status *write_update(struct writer *w, struct datum *old, struct datum *n
 
 /* ---- sending ---- */
 
-static struct status *op_failed(struct writer *w, const struct write_op *op)
+static bool is_hidden_key(const struct write_op *op)
+{
+    return op->t->rowid >= 0 && op->index->desc->primary;
+}
+
+struct status *write_op_error(const struct type_io *io, const struct write_op *op)
 {
     if (op->fk != NULL) {
-        return foreign_error(w->r->x->env.io, op);
+        return foreign_error(io, op);
     }
-    if (op->index == NULL) {
+    if (op->op.kind != SHERD__V1__OP_KIND__OP_INSERT) {
         return status_new(INTERNAL, "a write that cannot fail was refused");
     }
-    if (op->t != w->t && op->t->rowid >= 0 && op->index->desc->primary) {
-        return status_new(CONFLICT, "could not serialize access: hidden row ids have collided");
+    return is_hidden_key(op)
+               ? status_new(CONFLICT, "could not serialize access: hidden row ids have collided")
+               : unique_violation(io, op->t->table, op->index->desc, op->row);
+}
+
+static struct status *op_failed(struct writer *w, const struct write_op *op)
+{
+    if (!w->wants_conflicts || op->op.kind != SHERD__V1__OP_KIND__OP_INSERT || op->is_update ||
+        is_hidden_key(op)) {
+        return write_op_error(w->r->x->env.io, op);
     }
     w->failed_in = op->t;
     w->failed_index = op->index;
     w->failed_row = op->row;
-    if (w->wants_conflicts && !op->is_update) {
-        return NULL;
-    }
-    return unique_violation(w->r->x->env.io, op->t->table, op->index->desc, op->row);
+    return NULL;
 }
 
 static struct status *send_ops(struct writer *w, struct arena *a, struct txn_write *ops,
@@ -684,10 +716,11 @@ static struct status *send_all(struct writer *w, struct arena *a, int total, boo
 
 struct status *writer_flush(struct writer *w, bool is_last)
 {
-    int total = 0;
-    for (int i = 0; i < PHASES; i++) {
-        total += w->phases[i].n;
+    if (w->backlog != NULL) {
+        TRY(backlog_write(w));
+        return backlog_check(w);
     }
+    int total = writer_count(w);
     w->failed_index = NULL;
     w->calls = 0;
     if (total == 0) {

@@ -2,7 +2,7 @@
  * COPY: the target table and its columns for COPY FROM, a plan of a SELECT for COPY TO. Reading and
  * writing of the text and csv forms is the session's.
  */
-#include "exec/exec.h"
+#include "exec/backlog.h"
 
 #include "analyze/rights.h"
 #include "copy_options.h"
@@ -16,7 +16,8 @@ struct copy_target {
     struct expr **row;  /* by ordinal: default expressions; NULL where given */
     struct expr *where; /* over the whole row; or NULL */
     struct query *q;
-    struct plan plan; /* what run_create() needs */
+    struct plan plan;     /* what run_create() needs */
+    struct writer writer; /* from the first rows until copy_finish() */
 };
 
 const struct plan *copy_plan(const struct copy_target *t)
@@ -225,15 +226,9 @@ struct status *plan_copy(struct fiber *f, const struct plan_env *env, const stru
     return NULL;
 }
 
-struct status *copy_insert(struct fiber *f, struct copy_target *t, struct exec *x,
-                           const struct batch *rows)
+static struct status *insert_batch(struct run *r, struct copy_target *t, const struct batch *rows)
 {
-    struct run *r;
-    if (rows->nrows == 0) {
-        return NULL;
-    }
-    TRY(run_create(f, &t->plan, x, &r));
-    struct arena *a = x->arena;
+    struct arena *a = r->arena;
     struct batch *full = ARENA_NEW(a, struct batch);
     int n = (int)t->table->n_columns;
     full->ncols = n;
@@ -268,9 +263,30 @@ struct status *copy_insert(struct fiber *f, struct copy_target *t, struct exec *
         full->nrows = n_wanted;
     }
     TRY(rows_complete(r, &t->write, a, full, true));
-    struct writer w;
-    writer_init(&w, r, &t->write, a);
-    TRY(insert_rows(r, &t->write, &w, a, full, false));
-    x->rows_affected += (uint64_t)full->nrows;
-    return NULL;
+    return write_inserts(&t->writer, full);
+}
+
+struct status *copy_insert(struct fiber *f, struct copy_target *t, struct exec *x,
+                           const struct batch *rows)
+{
+    if (t->writer.r == NULL) {
+        struct run *whole;
+        TRY(run_create(f, &t->plan, x, &whole));
+        writer_init(&t->writer, whole, &t->write, x->arena);
+        t->writer.early = EARLY_ALONE;
+    }
+    struct run r;
+    struct batch *kept;
+    TRY(gather_begin(&t->writer, rows, &r, &kept));
+    r.eval.ctx = &r; /* what defaults ask of the session goes with the batch, too */
+    TRY(insert_batch(&r, t, kept));
+    return writer_make_room(&t->writer);
+}
+
+struct status *copy_finish(struct fiber *f, struct copy_target *t, struct status *st)
+{
+    st = st == NULL ? writer_flush(&t->writer, false) : st;
+    writer_abandon(f, &t->writer);
+    t->writer = (struct writer){0};
+    return st;
 }

@@ -17,6 +17,7 @@
 #include <stdio.h>
 
 #define ROWS_PER_INSERT 512
+#define BYTES_PER_INSERT ((size_t)1 << 20)
 #define PIECE_BYTES ((size_t)64 << 10) /* taken at a time, then others may run */
 
 struct copy_in {
@@ -33,6 +34,7 @@ struct copy_in {
     size_t unyielded;          /* bytes since others could run */
     bool is_done;              /* what still comes is no data */
     struct arena *arena;       /* of the current batch */
+    size_t empty_bytes;        /* of the arena, before the first row */
     struct batch *batch;
     uint32_t *types;
 };
@@ -46,6 +48,7 @@ static void new_batch(struct copy_in *c)
     }
     c->batch = batch_create(c->arena, c->spec->ncols, c->types, ROWS_PER_INSERT);
     c->batch->arena = c->arena;
+    c->empty_bytes = arena_used(c->arena);
 }
 
 static struct status *flush_batch(struct fiber *f, struct copy_in *c)
@@ -53,7 +56,6 @@ static struct status *flush_batch(struct fiber *f, struct copy_in *c)
     if (c->batch->nrows == 0) {
         return NULL;
     }
-    arena_reset(c->exec->arena); /* what the last batch needed is done with */
     TRY(copy_insert(f, c->target, c->exec, c->batch));
     new_batch(c);
     return fiber_check(f);
@@ -98,7 +100,8 @@ static struct status *take_rows(struct fiber *f, struct copy_in *c)
             return NULL;
         }
         TRY(put_row(c));
-        if (c->batch->nrows == c->batch->cap) {
+        if (c->batch->nrows == c->batch->cap ||
+            arena_used(c->arena) - c->empty_bytes >= BYTES_PER_INSERT) {
             TRY(flush_batch(f, c));
         }
     }
@@ -222,6 +225,7 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
     if (st == NULL) {
         st = flush_batch(f, &c);
     }
+    st = copy_finish(f, target, st);
     copy_reader_deinit(&c.reader);
     encoding_close(own);
     buf_deinit(&c.rest);

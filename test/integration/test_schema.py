@@ -676,7 +676,7 @@ CRASHES = [
     ("SCHEMA_COMMITTED", ["ALTER TABLE t ADD PRIMARY KEY (id)"], True),
     ("INDEX_ADDED", ["CREATE INDEX t_k ON t (k)"], True),
     ("INDEX_WRITABLE", ["CREATE INDEX t_k ON t (k)"], True),
-    ("SCHEMA_BUILT:3", ["CREATE UNIQUE INDEX t_k ON t (k)"], True),
+    ("SCHEMA_BUILT", ["CREATE UNIQUE INDEX t_k ON t (k)"], True),
     ("INDEX_FILLED", ["CREATE INDEX t_k ON t (k)"], True),
     ("JOB_UNDONE", ["BEGIN", "CREATE INDEX t_k ON t (k)", "ROLLBACK"], False),
     ("JOB_FINALIZED", ["DROP TABLE t"], True),

@@ -127,6 +127,11 @@ struct status *fake_nextval(uint64_t id, int64_t *out)
 
 /* ---- there is no cluster ---- */
 
+uint64_t router_node_id(const struct router *r)
+{
+    (void)r;
+    return 1;
+}
 struct meta_client *router_meta(struct router *r)
 {
     (void)r;

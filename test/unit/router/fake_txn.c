@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "bulk/txn_run.h"
 #include "router/txn.h"
 #include "sql/codec.h"
 
@@ -247,6 +248,19 @@ static bool condition_holds(const struct fake_store *s, const struct txn_write *
     default:
         return true;
     }
+}
+
+bool txn_has_runs(struct router *r)
+{
+    (void)r;
+    return false;
+}
+
+/* Few, so that statements of some hundred rows get a backlog. */
+int txn_run_least(struct router *r)
+{
+    (void)r;
+    return 8;
 }
 
 struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,

@@ -1,0 +1,105 @@
+/* See txn_run.h. */
+#include "txn_run.h"
+
+#include "txn_internal.h"
+
+#include "base/version.h"
+
+enum { LEAST_KEYS = 256, VALUE_BYTES_MAX = 64 << 10 };
+
+struct run_call {
+    struct txn *t;
+    struct arena *a;
+    const struct sorted *items;
+    int n;
+    bool *is_put;
+    int first, end; /* the items of one shard */
+    int *packed;    /* those of them that are in the run */
+    uint32_t npacked;
+    struct buf run;
+};
+
+bool txn_has_runs(struct router *r)
+{
+    return false && version_has(meta_version(r->meta), FEATURE_BULK);
+}
+
+int txn_run_least(struct router *r)
+{
+    (void)r;
+    return LEAST_KEYS;
+}
+
+static void pack(struct run_call *c, struct slice shard_end)
+{
+    buf_clear(&c->run);
+    c->npacked = 0;
+    bool is_again = false;
+    for (c->end = c->first; c->end < c->n; c->end++) {
+        const struct sorted *x = &c->items[c->end];
+        if (shard_end.len != 0 && slice_cmp(x->key, shard_end) >= 0) {
+            break;
+        }
+        bool comes_again = c->end + 1 < c->n && slice_eq(x->key, x[1].key);
+        c->is_put[c->end] = !is_again && !comes_again && x->value.len <= VALUE_BYTES_MAX;
+        is_again = comes_again;
+        if (c->is_put[c->end]) {
+            buf_put_bytes(&c->run, x->key);
+            buf_put_bytes(&c->run, x->value);
+            c->packed[c->npacked++] = c->end;
+        }
+    }
+}
+
+static struct status *send_next(struct fiber *f, struct run_call *c, Sherd__V1__WriteRequest q)
+{
+    const struct shard_info *s = shard_map_find(c->t->router->meta, c->items[c->first].key);
+    if (s == NULL) {
+        return status_new(UNAVAILABLE, "no shard holds the key");
+    }
+    pack(c, s->end);
+    if (c->npacked == 0) {
+        return NULL;
+    }
+    uint64_t shard_id = s->shard_id;
+    q.epoch = s->epoch;
+    q.run = (ProtobufCBinaryData){c->run.len, c->run.data};
+    Sherd__V1__WriteReply *reply;
+    TRY(txn_send_write(f, c->t, shard_id, &q, c->a, &reply));
+    txn_part(c->t, shard_id)->has_writes |= reply->n_skipped < c->npacked;
+    for (size_t i = 0; i < reply->n_skipped; i++) {
+        if (reply->skipped[i] >= c->npacked) {
+            return status_new(CORRUPT, "shard named key %u of %u", reply->skipped[i], c->npacked);
+        }
+        c->is_put[c->packed[reply->skipped[i]]] = false;
+    }
+    return NULL;
+}
+
+struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
+                             const struct sorted *items, int n, uint32_t table_id,
+                             uint64_t schema_version, bool *out_is_put)
+{
+    TRY(txn_may_write(t));
+    TRY(txn_snapshot(f, t));
+    txn_note_written(t, table_id);
+    struct run_call c = {.t = t, .a = a, .items = items, .n = n};
+    c.is_put = out_is_put;
+    c.packed = ARENA_ARRAY(a, int, n + 1);
+    Sherd__V1__WriteRequest q = SHERD__V1__WRITE_REQUEST__INIT;
+    q.table_id = table_id;
+    q.schema_version = schema_version;
+    struct reroute again = {0};
+    struct status *st = NULL;
+    while (c.first < n && st == NULL) {
+        st = send_next(f, &c, q);
+        if (status_is(st, STATUS_MOVED) && st->hint == NULL) { /* nothing of it was done */
+            status_free(st);
+            st = reroute(f, t->router, &again);
+        } else {
+            c.first = c.end;
+        }
+    }
+    buf_deinit(&c.run);
+    return st;
+}

@@ -1,0 +1,18 @@
+/* Runs: new keys in rising order, which a shard puts into its log as they come (shard/run.c). */
+#ifndef ROUTER_BULK_TXN_RUN_H
+#define ROUTER_BULK_TXN_RUN_H
+
+#include "router/txn.h"
+#include "sorter.h"
+
+/* Whether the cluster's version has them. */
+bool txn_has_runs(struct router *r);
+/* Fewer keys than this are not worth a run. */
+int txn_run_least(struct router *r);
+/* Puts those of the sorted items that come once and have neither a version nor a lock, as one step of
+ * the statement. It waits for no lock. out_is_put: by item. */
+struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
+                             const struct sorted *items, int n, uint32_t table_id,
+                             uint64_t schema_version, bool *out_is_put) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,223 @@
+/* See backlog.h. */
+#include "backlog.h"
+
+#include "bulk/key_form.h"
+#include "bulk/load.h"
+#include "bulk/txn_run.h"
+
+enum { GATHERED_BYTES = 4 << 20, GATHERED_RUNS = 16 };
+
+/* Operations that differ in nothing but key, value and row. */
+struct lane {
+    struct load_lane lane;
+    const struct type_io *io;
+    struct write_op like;
+    struct key_form *form; /* of what an error tells about the row; NULL: there is no such error */
+    struct lane *next;     /* of the same table */
+};
+
+struct backlog {
+    struct arena *arena, *batch;
+    struct load *writes, *checks;
+    struct lane **lanes; /* by leaf */
+    struct buf note;
+};
+
+static bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
+{
+    return x->id == y->id || (x->partition_key != NULL && y->parent_id != 0) ||
+           (y->partition_key != NULL && x->parent_id != 0);
+}
+
+bool reads_own_table(const struct run *r, const struct plan_write *pw)
+{
+    const struct query *q = r->plan->q;
+    for (int i = 0; i < q->nvars; i++) {
+        const struct rel *from = q->vars[i].table;
+        if (from != NULL && from->kind == REL_TABLE && from->col_vars != pw->dml->old_vars &&
+            is_kin(from->table, pw->t.table)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void destroy(void *ctx)
+{
+    struct backlog *b = ctx;
+    load_destroy(b->writes);
+    load_destroy(b->checks);
+    arena_destroy(b->batch);
+    buf_deinit(&b->note);
+}
+
+static struct backlog *create(struct writer *w)
+{
+    struct run *r = w->r;
+    w->early = w->pw != NULL && reads_own_table(r, w->pw) ? EARLY_NONE : w->early;
+    struct backlog *b = ARENA_NEW(r->arena, struct backlog);
+    struct load_options o = {.router = r->x->env.router, .txn = r->x->txn};
+    b->arena = r->arena;
+    b->batch = arena_create(0);
+    b->lanes = ARENA_ARRAY(b->arena, struct lane *, w->t->nleaves + 1);
+    b->checks = load_create(&o);
+    o.is_early = w->early >= EARLY_INSERTS;
+    o.is_alone = w->early == EARLY_ALONE;
+    b->writes = load_create(&o);
+    arena_on_free(b->arena, destroy, b);
+    return b;
+}
+
+/* ---- lanes ---- */
+
+static bool is_row(const struct write_op *op)
+{
+    return op->index == op->t->indexes;
+}
+
+static struct status *lane_write(struct fiber *f, struct load_lane *lane, struct txn *txn,
+                                 struct arena *a, const struct sorted *items, int n)
+{
+    struct lane *l = CONTAINER_OF(lane, struct lane, lane);
+    struct write_op op = l->like;
+    if (op.fk != NULL) { /* many rows ask the same */
+        struct sorted *distinct = ARENA_ARRAY(a, struct sorted, n);
+        int count = 0;
+        for (int i = 0; i < n; i++) {
+            if (i == 0 || !slice_eq(items[i].key, items[i - 1].key)) {
+                distinct[count++] = items[i];
+            }
+        }
+        items = distinct;
+        n = count;
+    }
+    struct txn_write_result result = {0};
+    TRY(load_write(f, lane, txn, a, op.op, items, n, &result));
+    if (!result.failed) {
+        return NULL;
+    }
+    const struct sorted *x = &items[result.conflict_op];
+    if (l->form != NULL) {
+        TRY(key_form_unpack(l->form, a, is_row(&op) ? x->value : x->note, &op.row));
+    }
+    return write_op_error(l->io, &op);
+}
+
+static struct key_form *form_of(struct arena *a, const struct write_op *op)
+{
+    const struct foreign_key *fk = op->fk;
+    switch (op->op.kind) {
+    case SHERD__V1__OP_KIND__OP_INSERT:
+        return key_form_of_index(a, op->t->table, op->index->desc);
+    case SHERD__V1__OP_KIND__OP_EXISTS:
+        return key_form_create(a, fk->child, fk->desc->n_ordinals, fk->desc->ordinals);
+    case SHERD__V1__OP_KIND__OP_ABSENT:
+        return key_form_create(a, fk->parent, fk->desc->n_ref_ordinals, fk->desc->ref_ordinals);
+    default:
+        return NULL;
+    }
+}
+
+static bool is_like(const struct write_op *x, const struct write_op *y)
+{
+    return x->index == y->index && x->fk == y->fk && x->op.kind == y->op.kind &&
+           x->op.lock == y->op.lock && x->op.is_moved == y->op.is_moved;
+}
+
+static struct lane *lane_of(struct writer *w, struct load *load, enum write_phase phase,
+                            const struct write_op *op)
+{
+    struct backlog *b = w->backlog;
+    struct lane **at = &b->lanes[w->t->tree != NULL ? op->t - w->t->leaves : 0];
+    while (*at != NULL && !is_like(&(*at)->like, op)) {
+        at = &(*at)->next;
+    }
+    if (*at != NULL) {
+        return *at;
+    }
+    struct lane *l = *at = ARENA_NEW(b->arena, struct lane);
+    bool is_entry = op->op.kind == SHERD__V1__OP_KIND__OP_PUT && op->index != NULL && !is_row(op);
+    l->lane = (struct load_lane){.table_id = op->t->table->id,
+                                 .schema_version = op->t->table->version,
+                                 .order = (uint8_t)phase,
+                                 .is_new = is_entry || op->op.kind == SHERD__V1__OP_KIND__OP_INSERT,
+                                 .write = lane_write};
+    l->io = w->r->x->env.io;
+    l->like = *op;
+    l->like.row = NULL;
+    l->form = form_of(b->arena, op);
+    load_add_lane(load, &l->lane);
+    return l;
+}
+
+/* ---- moving ---- */
+
+/* A row that the statement has found and will not meet again. Its index entries stay meanwhile. */
+static bool leaves_now(const struct writer *w, const struct write_op *op)
+{
+    if (w->early == EARLY_ROWS && op->op.kind == SHERD__V1__OP_KIND__OP_DELETE) {
+        return is_row(op);
+    }
+    return w->early != EARLY_NONE && op->op.kind == SHERD__V1__OP_KIND__OP_PUT && is_row(op);
+}
+
+static struct status *move_phase(struct writer *w, enum write_phase phase, struct writer *now)
+{
+    struct backlog *b = w->backlog;
+    struct load *load = phase == PHASE_CHECK ? b->checks : b->writes;
+    for (const struct op_chunk *c = w->phases[phase].first; c != NULL; c = c->next) {
+        for (const struct write_op *op = c->ops; op < c->ops + c->n; op++) {
+            if (leaves_now(w, op)) {
+                *writer_add(now, phase, op->op.kind, op->op.key, op->op.value) = *op;
+                continue;
+            }
+            struct lane *l = lane_of(w, load, phase, op);
+            struct slice note = {0};
+            if (l->form != NULL && !is_row(op)) {
+                note = key_form_pack(l->form, op->row, &b->note);
+            }
+            TRY(load_add(w->r->f, load, &l->lane, op->op.key, op->op.value, note));
+        }
+    }
+    return NULL;
+}
+
+struct status *writer_move(struct writer *w)
+{
+    w->backlog = w->backlog != NULL ? w->backlog : create(w);
+    struct writer now = {.r = w->r, .t = w->t, .a = w->a};
+    for (int phase = 0; phase < PHASES; phase++) {
+        TRY(move_phase(w, (enum write_phase)phase, &now));
+    }
+    TRY(writer_flush(&now, false));
+    writer_reset(w);
+    w->a = w->backlog->batch;
+    arena_reset(w->a);
+    key_set_init(&w->seen_parents, w->a);
+    return NULL;
+}
+
+struct status *writer_make_room(struct writer *w)
+{
+    bool is_large = w->backlog != NULL || w->gathered_bytes >= GATHERED_BYTES ||
+                    writer_count(w) >= GATHERED_RUNS * txn_run_least(w->r->x->env.router);
+    return is_large ? writer_move(w) : NULL;
+}
+
+void writer_abandon(struct fiber *f, struct writer *w)
+{
+    if (w->backlog != NULL) {
+        load_abandon(f, w->backlog->writes);
+    }
+}
+
+struct status *backlog_write(struct writer *w)
+{
+    TRY(writer_move(w));
+    return load_finish(w->r->f, w->backlog->writes);
+}
+
+struct status *backlog_check(struct writer *w)
+{
+    return load_finish(w->r->f, w->backlog->checks);
+}
