@@ -193,16 +193,20 @@ struct status *index_prefix_key(const Sherd__V1__TableDesc *t, const Sherd__V1__
         return status_new(INTERNAL, "part of a hashed key has no bucket");
     }
     TRY(index_order_check(ix));
-    struct buf cols = {0};
-    size_t hashed = 0;
-    for (int i = 0; i < n; i++) {
+    struct buf hashed = {0};
+    for (int i = 0; i < nhashed; i++) {
         struct key_column kc = index_key_column(t, ix->columns[i]);
-        key_put_datum(&cols, &kc, &values[i]);
-        hashed = i + 1 == nhashed ? cols.len : hashed;
+        key_put_datum(&hashed, &kc, &values[i]);
     }
-    index_head(t, ix, slice_make(cols.data, hashed), out);
-    buf_put_slice(out, buf_slice(&cols));
-    buf_deinit(&cols);
+    index_head(t, ix, buf_slice(&hashed), out);
+    if (nhashed > 0) {
+        buf_put_slice(out, buf_slice(&hashed));
+        buf_deinit(&hashed);
+    }
+    for (int i = nhashed; i < n; i++) {
+        struct key_column kc = index_key_column(t, ix->columns[i]);
+        key_put_datum(out, &kc, &values[i]);
+    }
     return NULL;
 }
 

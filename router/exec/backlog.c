@@ -192,6 +192,7 @@ struct status *writer_move(struct writer *w)
     TRY(writer_flush(&now, false));
     writer_reset(w);
     w->a = w->backlog->batch;
+    w->scratch = NULL;
     arena_reset(w->a);
     key_set_init(&w->seen_parents, w->a);
     return NULL;

@@ -193,6 +193,7 @@ struct writer {
     struct op_list phases[PHASES];
     struct key_set seen_parents;
     size_t gathered_bytes;
+    struct buf *scratch;     /* lives as long as `a`; NULL: not made yet */
     struct backlog *backlog; /* NULL: all is in `phases` */
     enum write_early early;
     const struct plan_write *pw; /* `early` holds unless this reads its own table; may be NULL */

@@ -24,7 +24,12 @@
 #include "sql/array.h"
 #include "sql/codec.h"
 
-enum { CHUNK_OPS_MIN = 16, CHUNK_OPS_MAX = 1024, LARGE_ROW_BYTES = 32 << 10 };
+enum {
+    CHUNK_OPS_MIN = 16,
+    CHUNK_OPS_MAX = 1024,
+    LARGE_ROW_BYTES = 32 << 10,
+    KEY_BYTES_MAX = 64 << 10
+};
 
 /* ---- key sets ---- */
 
@@ -360,22 +365,33 @@ struct write_op *writer_add(struct writer *w, enum write_phase ph, Sherd__V1__Op
     return op;
 }
 
+static void free_scratch(void *b)
+{
+    buf_deinit(b);
+}
+
+/* An empty buffer for one key or row. */
+static struct buf *scratch(struct writer *w)
+{
+    if (w->scratch == NULL) {
+        w->scratch = ARENA_NEW(w->a, struct buf);
+        arena_on_free(w->a, free_scratch, w->scratch);
+    }
+    buf_clear(w->scratch);
+    return w->scratch;
+}
+
 struct slice writer_key(struct writer *w, const Sherd__V1__IndexDesc *ix, const struct datum *row,
                         struct status **st)
 {
-    struct buf b = {0};
-    struct slice s = slice_make(NULL, 0);
-    *st = table_index_key(w->t->table, ix, row, &b);
-    if (*st == NULL) {
-        s = arena_copy(w->a, buf_slice(&b));
-    }
-    buf_deinit(&b);
-    return s;
+    struct buf *b = scratch(w);
+    *st = table_index_key(w->t->table, ix, row, b);
+    return *st == NULL ? arena_copy(w->a, buf_slice(b)) : slice_make(NULL, 0);
 }
 
 static struct status *row_value(struct writer *w, const struct datum *row, struct slice *out)
 {
-    struct buf b = {0};
+    struct buf *b = scratch(w);
     const struct table_write *t = w->t;
     if (t->nvirtual > 0) { /* these are for keys alone */
         struct datum *stored = ARENA_ARRAY(w->a, struct datum, t->ncolumns + 1);
@@ -385,23 +401,22 @@ static struct status *row_value(struct writer *w, const struct datum *row, struc
         }
         row = stored;
     }
-    row_encode(&b, t->row_columns, t->ncolumns, row);
-    if (b.len >= LARGE_ROW_BYTES) {
-        struct status *cancelled = turn_share(w->r->f);
-        if (cancelled != NULL) {
-            buf_deinit(&b);
-            return cancelled;
-        }
-    }
+    row_encode(b, t->row_columns, t->ncolumns, row);
     /* The keys are parts of the row: this is room for them too. */
-    struct status *st = arena_reserve(w->a, b.len * (size_t)(2 + w->t->nindexes * 2) + 8192);
-    if (st == NULL) {
-        *out = arena_copy(w->a, buf_slice(&b));
-    } else {
-        st = status_hint(st, "The statement changes too many rows at once; work on fewer.");
+    size_t key_bytes = b->len < KEY_BYTES_MAX ? b->len : KEY_BYTES_MAX;
+    struct status *st = arena_reserve(w->a, b->len + key_bytes * 2 * (size_t)t->nindexes + 8192);
+    if (st != NULL) {
+        return status_hint(st, "The statement changes too many rows at once; work on fewer.");
     }
-    buf_deinit(&b);
-    return st;
+    if (b->len < LARGE_ROW_BYTES) {
+        *out = arena_copy(w->a, buf_slice(b));
+        return NULL;
+    }
+    uint8_t *kept = arena_alloc(w->a, b->len);
+    *out = slice_make(kept, b->len);
+    st = turn_copy(kept, b->data, b->len);
+    buf_deinit(b);
+    return st != NULL ? st : turn_share(w->r->f);
 }
 
 struct status *row_is_indexed(struct writer *w, const struct index_write *ix, struct datum *row,
