@@ -94,7 +94,7 @@ struct status *grpc_unary_call(struct fiber *f, struct loop *l, const char *host
     ops[5].data.recv_status_on_client.status_details = &text;
 
     struct unary u = {.tag.done = unary_done, .fiber = f};
-    grpc_start(call, ops, 6, &u.tag);
+    grpc_start(hub, call, ops, 6, &u.tag);
     struct status *st = wait_done(f, &u, call);
     if (st == NULL) {
         st = grpc_outcome(code, &text, &trailing);

@@ -496,7 +496,7 @@ static void send_status(struct grpc_stream *s)
     op->data.send_status_from_server.status_details = &text;
     s->ops++;
     s->status_tag.done = status_done;
-    grpc_start(s->call, ops, n, &s->status_tag);
+    grpc_start(s->front->hub, s->call, ops, n, &s->status_tag);
     grpc_slice_unref(text);
     if (st != NULL) {
         grpc_slice_unref(details.value);
@@ -531,7 +531,7 @@ static void start_send(struct grpc_stream *s)
     ops[n++].data.send_message.send_message = s->sending;
     s->ops++;
     s->send_tag.done = send_done;
-    grpc_start(s->call, ops, n, &s->send_tag);
+    grpc_start(s->front->hub, s->call, ops, n, &s->send_tag);
 }
 
 static void flush_run(struct task *t)
@@ -642,7 +642,7 @@ struct status *grpc_stream_receive(struct fiber *f, struct grpc_stream *s,
         s->is_receiving = true;
         s->ops++;
         s->receive_tag.done = receive_done;
-        grpc_start(s->call, &op, 1, &s->receive_tag);
+        grpc_start(s->front->hub, s->call, &op, 1, &s->receive_tag);
     }
     while (!s->has_received) {
         s->receive_waiter = f;
@@ -781,7 +781,7 @@ static struct grpc_stream *stream_create(struct slot *slot)
     op.data.recv_close_on_server.cancelled = &s->close_cancelled;
     s->close_tag.done = close_done;
     s->ops++;
-    grpc_start(s->call, &op, 1, &s->close_tag);
+    grpc_start(s->front->hub, s->call, &op, 1, &s->close_tag);
     return s;
 }
 

@@ -1,12 +1,44 @@
-/* grpc_hub.h: the completion queue of a loop and its thread. */
+/*
+ * grpc_hub.h: the completion queue of a loop, and who polls it.
+ *
+ * gRPC reads its sockets on whichever thread asks a queue for a completion. A thread that waits
+ * there misses nothing and costs nothing while all is quiet, but each message then wakes two threads,
+ * and the wake-ups are most of what a call costs. So under load the loop polls: it watches the
+ * library's epoll set, and asks the queue without waiting.
+ *
+ *                    completions come densely
+ *   the thread polls -------------------------> the loop polls
+ *                    <-------------------------
+ *                    they have stopped; or the loop gets them only by its tick; or the loop stands
+ *                    still, and peers would take the silence for a broken connection
+ *
+ * The epoll set does not tell of everything. What the library's own threads complete (timers,
+ * handshakes, a large write) wakes nobody. And the library takes many events from the kernel at once
+ * but handles one a question, so an empty answer does not mean that none is left. The loop therefore
+ * asks a few times more before it sleeps, and at a tick. Whatever is wrong about these guesses costs
+ * time only: any thread may ask the queue at any moment, and gets each completion once.
+ */
 #include "grpc_hub.h"
 
 #include "base/check.h"
+#include "base/loop_uv.h"
 #include "base/mem.h"
+#include "base/metrics.h"
+#include "grpc_epoll.h"
 
+#include <poll.h>
 #include <pthread.h>
+#include <time.h>
 
-#define BATCH_MAX 512 /* completions handed over at once */
+#define BATCH_MAX 512  /* completions taken at once */
+#define DENSE_WAKES 32 /* of the thread, within DENSE_MS: the loop takes over */
+#define DENSE_MS 50
+#define TICK_MS 5
+#define QUIET_TICKS 4      /* in a row without a completion: the thread takes over */
+#define MISSED_TICKS 3     /* in a row that found what nothing had told of: the same, */
+#define MISSED_REST_MS 500 /* and for so long at least */
+#define STALL_MS 100       /* without a tick */
+#define EMPTY_ANSWERS 3    /* in a row, after events, before the loop sleeps */
 
 struct grpc_hub {
     struct list link; /* in hubs */
@@ -15,9 +47,24 @@ struct grpc_hub {
     struct tls *tls;
     pthread_t thread;
     int refs;
-    struct task task;     /* posted by the thread when the inbox was empty */
-    pthread_mutex_t lock; /* guards inbox */
-    struct list inbox;    /* grpc_tag.link */
+    int epoll_fd;     /* the library's; -1: not known, the thread always polls */
+    struct task task; /* posted by the thread when the inbox was empty */
+    struct metric *m_by_thread, *m_by_loop;
+
+    pthread_mutex_t lock; /* guards this group */
+    pthread_cond_t resume;
+    struct list inbox; /* grpc_tag.link */
+    bool is_thread_resting;
+    bool has_ticked;          /* since the thread has last looked */
+    uint64_t thread_until_ns; /* it does not rest before */
+
+    struct fd_watch *watch; /* not NULL: the loop polls */
+    struct timer tick;
+    struct task turn_end;
+    struct list after_turn, on_news; /* grpc_tag.link, put off */
+    bool has_events;                 /* the library may hold some that it has not handled */
+    uint64_t asked_ns;               /* the queue, last */
+    int quiet_ticks, missed_ticks;
 };
 
 /* Loops of several threads may make hubs at once (tests): the lock guards `hubs`. */
@@ -26,39 +73,200 @@ static struct list hubs = {&hubs, &hubs};
 
 /* ---- the queue's thread ---- */
 
+static struct grpc_tag *tag_of(grpc_event ev)
+{
+    struct grpc_tag *t = ev.tag;
+    GRPC_TAG_TAKE(t);
+    t->ok = ev.success != 0;
+    return t;
+}
+
+static grpc_event ask(struct grpc_hub *h)
+{
+    return grpc_completion_queue_next(h->queue, gpr_inf_past(GPR_CLOCK_MONOTONIC), NULL);
+}
+
+/* Waits for a completion, and takes what else is ready. False: the queue has ended. */
+static bool await_batch(struct grpc_hub *h, struct list *out)
+{
+    grpc_event ev = grpc_completion_queue_next(h->queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
+    for (int n = 1; ev.type == GRPC_OP_COMPLETE; n++) {
+        list_push_back(out, &tag_of(ev)->link);
+        if (n == BATCH_MAX) {
+            break;
+        }
+        ev = ask(h);
+    }
+    return ev.type != GRPC_QUEUE_SHUTDOWN;
+}
+
+/* Until the loop gives the polling back, or stands still. */
+static void thread_rest(struct grpc_hub *h)
+{
+    pthread_mutex_lock(&h->lock);
+    while (h->is_thread_resting) {
+        uint64_t due = loop_clock_ns(h->loop) + ms_to_ns(STALL_MS);
+        struct timespec until = {(time_t)(due / 1000000000), (long)(due % 1000000000)};
+        h->has_ticked = false;
+        (void)pthread_cond_clockwait(&h->resume, &h->lock, CLOCK_MONOTONIC, &until);
+        h->is_thread_resting &= h->has_ticked;
+    }
+    pthread_mutex_unlock(&h->lock);
+}
+
 static void *hub_main(void *arg)
 {
     struct grpc_hub *h = arg;
     (void)pthread_setname_np(pthread_self(), "grpc-queue");
-    gpr_timespec never = gpr_inf_future(GPR_CLOCK_MONOTONIC);
-    gpr_timespec now = gpr_inf_past(GPR_CLOCK_MONOTONIC);
-    for (;;) {
-        grpc_event ev = grpc_completion_queue_next(h->queue, never, NULL);
-        struct list batch;
-        list_head_init(&batch);
-        for (int n = 0; ev.type == GRPC_OP_COMPLETE; n++) {
-            struct grpc_tag *t = ev.tag;
-            GRPC_TAG_TAKE(t);
-            t->ok = ev.success != 0;
-            list_push_back(&batch, &t->link);
-            if (n == BATCH_MAX) {
-                break;
-            }
-            ev = grpc_completion_queue_next(h->queue, now, NULL);
+    struct list batch;
+    list_head_init(&batch);
+    uint64_t since_ns = 0, wakes = 0;
+    while (await_batch(h, &batch)) {
+        uint64_t now = loop_clock_ns(h->loop);
+        if (now - since_ns > ms_to_ns(DENSE_MS)) {
+            since_ns = now;
+            wakes = 0;
         }
-        if (!list_is_empty(&batch)) {
-            pthread_mutex_lock(&h->lock);
-            bool was_empty = list_is_empty(&h->inbox);
-            list_splice_back(&h->inbox, &batch);
-            pthread_mutex_unlock(&h->lock);
-            if (was_empty) {
-                loop_post(h->loop, &h->task);
-            }
+        pthread_mutex_lock(&h->lock);
+        bool was_empty = list_is_empty(&h->inbox);
+        list_splice_back(&h->inbox, &batch);
+        h->is_thread_resting = ++wakes >= DENSE_WAKES && now >= h->thread_until_ns;
+        pthread_mutex_unlock(&h->lock);
+        if (was_empty) {
+            loop_post(h->loop, &h->task);
         }
-        if (ev.type == GRPC_QUEUE_SHUTDOWN) {
-            return NULL;
-        }
+        thread_rest(h);
     }
+    ASSERT(list_is_empty(&batch));
+    return NULL;
+}
+
+/* ---- the loop's side. A completion may put the last reference: who runs some holds one. ---- */
+
+/* Those that are in the list now. Returns how many. */
+static int run_tags(struct list *tags)
+{
+    struct list batch;
+    list_head_init(&batch);
+    list_splice_back(&batch, tags);
+    int count = 0;
+    for (; !list_is_empty(&batch); count++) {
+        struct grpc_tag *tag = LIST_ITEM(list_pop_front(&batch), struct grpc_tag, link);
+        tag->is_put_off = false;
+        tag->done(tag, tag->ok);
+    }
+    return count;
+}
+
+/* Runs completions until so many answers in a row were empty. Returns how many. */
+static int drain(struct grpc_hub *h, int empty_max)
+{
+    int count = 0;
+    for (int empty = 0; empty < empty_max && count < BATCH_MAX;) {
+        grpc_event ev = ask(h);
+        if (ev.type != GRPC_OP_COMPLETE) {
+            empty++;
+            continue;
+        }
+        struct grpc_tag *tag = tag_of(ev);
+        tag->done(tag, tag->ok);
+        count++;
+        empty = h->quiet_ticks = 0;
+    }
+    if (count == BATCH_MAX) {
+        h->has_events = true;
+        loop_uv_defer_last(h->loop, &h->turn_end);
+    }
+    h->asked_ns = loop_now_ns(h->loop);
+    metric_add(h->m_by_loop, count);
+    return count;
+}
+
+static void tell_news(struct grpc_hub *h)
+{
+    list_splice_back(&h->after_turn, &h->on_news);
+    loop_uv_defer_last(h->loop, &h->turn_end);
+}
+
+static void on_readable(void *ctx)
+{
+    struct grpc_hub *h = ctx;
+    h->refs++;
+    h->has_events = true;
+    tell_news(h);
+    drain(h, 1);
+    grpc_hub_put(h);
+}
+
+static void turn_end_run(struct task *t)
+{
+    struct grpc_hub *h = CONTAINER_OF(t, struct grpc_hub, turn_end);
+    h->refs++;
+    run_tags(&h->after_turn);
+    if (list_is_empty(&h->after_turn)) {
+        loop_defer_cancel(t); /* what they have started is asked for now */
+    }
+    if (h->watch != NULL) {
+        int empty_max = h->has_events ? EMPTY_ANSWERS : 1;
+        h->has_events = false;
+        drain(h, empty_max);
+    }
+    grpc_hub_put(h);
+}
+
+static void give_back(struct grpc_hub *h, uint64_t at_least_ms)
+{
+    fd_watch_destroy(h->watch);
+    h->watch = NULL;
+    timer_stop(&h->tick);
+    pthread_mutex_lock(&h->lock);
+    h->is_thread_resting = false;
+    h->thread_until_ns = loop_clock_ns(h->loop) + ms_to_ns(at_least_ms);
+    pthread_cond_signal(&h->resume);
+    pthread_mutex_unlock(&h->lock);
+}
+
+/* But for the tick the loop would sleep on, and it has not asked for a while. */
+static bool is_unaware(struct grpc_hub *h)
+{
+    struct pollfd set = {.fd = h->epoll_fd, .events = POLLIN};
+    return !h->turn_end.is_queued && loop_now_ns(h->loop) - h->asked_ns > ms_to_ns(1) &&
+           poll(&set, 1, 0) == 0;
+}
+
+static void tick_fire(struct timer *t)
+{
+    struct grpc_hub *h = CONTAINER_OF(t, struct grpc_hub, tick);
+    h->refs++;
+    pthread_mutex_lock(&h->lock);
+    h->has_ticked = true;
+    bool has_stalled = !h->is_thread_resting;
+    pthread_mutex_unlock(&h->lock);
+    bool has_missed = is_unaware(h) && drain(h, EMPTY_ANSWERS) > 0;
+    h->missed_ticks = has_missed ? h->missed_ticks + 1 : 0;
+    h->has_events = true;
+    tell_news(h);
+    if (h->missed_ticks == MISSED_TICKS) {
+        give_back(h, MISSED_REST_MS);
+    } else if (has_stalled || ++h->quiet_ticks > QUIET_TICKS) {
+        give_back(h, 0);
+    } else {
+        timer_start(h->loop, t, ms_to_ns(TICK_MS));
+    }
+    grpc_hub_put(h);
+}
+
+static void take_over(struct grpc_hub *h)
+{
+    h->watch = fd_watch_create(h->loop, h->epoll_fd, on_readable, h);
+    if (h->watch == NULL) {
+        give_back(h, MISSED_REST_MS);
+        return;
+    }
+    h->quiet_ticks = h->missed_ticks = 0;
+    h->has_events = true;
+    loop_uv_defer_last(h->loop, &h->turn_end);
+    timer_start(h->loop, &h->tick, ms_to_ns(TICK_MS));
 }
 
 static void hub_run(struct task *t)
@@ -68,14 +276,52 @@ static void hub_run(struct task *t)
     list_head_init(&batch);
     pthread_mutex_lock(&h->lock);
     list_splice_back(&batch, &h->inbox);
+    bool is_thread_resting = h->is_thread_resting;
     pthread_mutex_unlock(&h->lock);
-    h->refs++; /* a completion may put the last one */
-    struct list *it;
-    while ((it = list_pop_front(&batch)) != NULL) {
-        struct grpc_tag *tag = LIST_ITEM(it, struct grpc_tag, link);
-        tag->done(tag, tag->ok);
+    if (is_thread_resting && h->watch == NULL) {
+        take_over(h);
     }
+    h->refs++;
+    metric_add(h->m_by_thread, run_tags(&batch));
     grpc_hub_put(h);
+}
+
+void grpc_start(struct grpc_hub *h, grpc_call *call, const grpc_op *ops, size_t count,
+                struct grpc_tag *tag)
+{
+    GRPC_TAG_GIVE(tag);
+    grpc_call_error e = grpc_call_start_batch(call, ops, count, tag, NULL);
+    ASSERT_MSG(e == GRPC_CALL_OK, "grpc_call_start_batch: %s", grpc_call_error_to_string(e));
+    if (h->watch != NULL) { /* most complete at once, and no socket tells */
+        loop_uv_defer_last(h->loop, &h->turn_end);
+    }
+}
+
+bool grpc_hub_is_polled(const struct grpc_hub *h)
+{
+    return h->watch != NULL;
+}
+
+void grpc_put_off(struct grpc_hub *h, struct grpc_tag *tag, enum grpc_when when)
+{
+    if (tag->is_put_off) {
+        list_unlink(&tag->link);
+    }
+    tag->is_put_off = tag->ok = true;
+    if (when == GRPC_ON_NEWS && h->watch != NULL) {
+        list_push_back(&h->on_news, &tag->link);
+    } else {
+        list_push_back(&h->after_turn, &tag->link);
+        loop_uv_defer_last(h->loop, &h->turn_end);
+    }
+}
+
+/* ---- life ---- */
+
+static struct metric *completions_metric(const char *label)
+{
+    return metric_counter("sherd_grpc_completions_total", label,
+                          "gRPC operations that have ended, by who polled for them");
 }
 
 struct grpc_hub *grpc_hub_get(struct loop *l)
@@ -90,14 +336,22 @@ struct grpc_hub *grpc_hub_get(struct loop *l)
             return h;
         }
     }
-    grpc_library_ref();
     struct grpc_hub *h = MEM_NEW(struct grpc_hub);
+    h->epoll_fd = grpc_library_ref_epoll();
+    h->thread_until_ns = h->epoll_fd < 0 ? UINT64_MAX : 0;
     h->loop = l;
     h->refs = 1;
     h->queue = grpc_completion_queue_create_for_next(NULL);
     h->task.run = hub_run;
+    h->tick.fire = tick_fire;
+    h->turn_end.run = turn_end_run;
+    h->m_by_thread = completions_metric("by=\"thread\"");
+    h->m_by_loop = completions_metric("by=\"loop\"");
     pthread_mutex_init(&h->lock, NULL);
+    pthread_cond_init(&h->resume, NULL);
     list_head_init(&h->inbox);
+    list_head_init(&h->after_turn);
+    list_head_init(&h->on_news);
     list_push_back(&hubs, &h->link);
     pthread_mutex_unlock(&hubs_lock);
     if (pthread_create(&h->thread, NULL, hub_main, h) != 0) {
@@ -115,10 +369,14 @@ void grpc_hub_put(struct grpc_hub *h)
     pthread_mutex_lock(&hubs_lock);
     list_unlink(&h->link);
     pthread_mutex_unlock(&hubs_lock);
+    ASSERT(list_is_empty(&h->after_turn) && list_is_empty(&h->on_news));
+    give_back(h, 0);
+    loop_defer_cancel(&h->turn_end);
     grpc_completion_queue_shutdown(h->queue);
     pthread_join(h->thread, NULL);
     ASSERT(list_is_empty(&h->inbox));
     grpc_completion_queue_destroy(h->queue);
+    pthread_cond_destroy(&h->resume);
     pthread_mutex_destroy(&h->lock);
     mem_free(h);
     grpc_library_unref();

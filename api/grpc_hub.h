@@ -2,9 +2,8 @@
  * What every user of gRPC C core here shares: the library's life, the completion queue of a loop
  * and its thread, byte buffers, channel arguments. Private to api/.
  *
- * gRPC's file descriptors cannot be polled by a loop, so one thread per loop blocks in the queue.
- * It decodes nothing: it takes whatever has completed, hands it to the loop as one list, and wakes
- * the loop only when that list was empty. Operations are started on the loop's thread.
+ * Operations are started, and their completions run, on the loop's thread. Who waits for them, the
+ * loop or a thread, is grpc_hub.c's business.
  *
  * Thread rule: everything on the loop, but what says otherwise.
  */
@@ -29,6 +28,7 @@ struct grpc_tag {
     struct list link;
     void (*done)(struct grpc_tag *t, bool ok);
     bool ok;
+    bool is_put_off;
 };
 
 /* To be called when a tag is handed to the library by other means than grpc_start(). The library is
@@ -58,7 +58,17 @@ void grpc_library_ref(void);
 void grpc_library_unref(void);
 
 /* Starts a batch that must be well-formed: anything else is our bug. */
-void grpc_start(grpc_call *call, const grpc_op *ops, size_t count, struct grpc_tag *tag);
+void grpc_start(struct grpc_hub *h, grpc_call *call, const grpc_op *ops, size_t count,
+                struct grpc_tag *tag);
+
+/* While the loop polls, an operation can be put off: the tag's `done` then runs without the library,
+ * with ok. A tag that waits so may be named again, and has the new time then. */
+enum grpc_when {
+    GRPC_AFTER_TURN, /* when all that this turn sends has left */
+    GRPC_ON_NEWS,    /* when anything has come in, or after a few milliseconds */
+};
+bool grpc_hub_is_polled(const struct grpc_hub *h);
+void grpc_put_off(struct grpc_hub *h, struct grpc_tag *tag, enum grpc_when when);
 
 /* A message as bytes in one piece: borrowed from the buffer when it has one slice. */
 struct grpc_bytes {

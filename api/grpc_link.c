@@ -17,6 +17,11 @@
  * One SEND_MESSAGE is outstanding per stream; what comes meanwhile is appended to one next message
  * (two envelopes in a row are an envelope), up to MERGE_MAX.
  *
+ * A RECV_MESSAGE that has to wait makes gRPC tell the peer at once that it has room again, in a packet
+ * of its own, unless a message has just taken that along. While the loop polls, the next receive is
+ * therefore started after the turn's sends; and by a caller that expects no answer, after its next
+ * call. That halves the packets of a call.
+ *
  * Invariants:
  * 1. on_broken / on_caller_gone are told exactly once per stream that had been ready.
  * 2. A stream is freed when all its batches have come back; before, it is unlinked from its peer.
@@ -208,6 +213,13 @@ static void op_done(struct node_stream *s)
     }
 }
 
+static void hurry_receive(struct node_stream *s)
+{
+    if (s->receive_tag.is_put_off) {
+        grpc_put_off(s->owner->hub, &s->receive_tag, GRPC_AFTER_TURN);
+    }
+}
+
 /* Takes the stream out of use and tells the rpc node; its batches come back by and by. */
 static void stream_break(struct node_stream *s)
 {
@@ -216,6 +228,7 @@ static void stream_break(struct node_stream *s)
     }
     s->is_broken = true;
     (void)grpc_call_cancel(s->call, NULL);
+    hurry_receive(s);
     drop_chunks(s);
     struct node_peer *p = s->peer;
     if (p == NULL) {
@@ -270,7 +283,7 @@ static void start_send(struct node_stream *s, grpc_byte_buffer *buffer, bool wit
     ops[n++].data.send_message.send_message = buffer;
     s->ops++;
     s->send_tag.done = send_done;
-    grpc_start(s->call, ops, n, &s->send_tag);
+    grpc_start(s->owner->hub, s->call, ops, n, &s->send_tag);
 }
 
 static void send_next(struct node_stream *s)
@@ -284,6 +297,7 @@ static void send_next(struct node_stream *s)
 
 static bool stream_send(struct node_stream *s, struct slice envelope)
 {
+    hurry_receive(s);
     if (s->sending == NULL) {
         start_send(s, grpc_buffer_of(envelope), false);
         return true;
@@ -387,6 +401,40 @@ static bool take_message(struct node_stream *s, struct slice message)
     return true;
 }
 
+static void receive_now(struct grpc_tag *t, bool ok)
+{
+    (void)ok;
+    struct node_stream *s = CONTAINER_OF(t, struct node_stream, receive_tag);
+    if (!s->is_broken) {
+        receive_next(s, false);
+    }
+    op_done(s);
+}
+
+static void receive_if_due(struct grpc_tag *t, bool ok)
+{
+    struct node_stream *s = CONTAINER_OF(t, struct node_stream, receive_tag);
+    const struct rpc_link *base = &s->owner->base;
+    if (s->is_broken || s->is_inbound || base->is_answer_due == NULL ||
+        base->is_answer_due(base->ctx, s->peer->node_id)) {
+        receive_now(t, ok);
+        return;
+    }
+    t->done = receive_now;
+    grpc_put_off(s->owner->hub, t, GRPC_ON_NEWS);
+}
+
+static void receive_again(struct node_stream *s)
+{
+    if (!grpc_hub_is_polled(s->owner->hub)) {
+        receive_next(s, false);
+        return;
+    }
+    s->ops++;
+    s->receive_tag.done = receive_if_due;
+    grpc_put_off(s->owner->hub, &s->receive_tag, GRPC_AFTER_TURN);
+}
+
 static void receive_done(struct grpc_tag *t, bool ok)
 {
     struct node_stream *s = CONTAINER_OF(t, struct node_stream, receive_tag);
@@ -405,7 +453,7 @@ static void receive_done(struct grpc_tag *t, bool ok)
         grpc_byte_buffer_destroy(buffer);
     }
     if (is_good && !s->is_broken && !s->is_refused) {
-        receive_next(s, false);
+        receive_again(s);
     } else if ((s->is_inbound && !s->is_refused) || s->is_ready) {
         stream_break(s);
     } /* else: a status is on its way, and the end of the stream with it */
@@ -424,7 +472,7 @@ static void receive_next(struct node_stream *s, bool with_metadata)
     ops[n++].data.recv_message.recv_message = &s->received;
     s->ops++;
     s->receive_tag.done = receive_done;
-    grpc_start(s->call, ops, n, &s->receive_tag);
+    grpc_start(s->owner->hub, s->call, ops, n, &s->receive_tag);
 }
 
 /* ---- inbound ---- */
@@ -445,7 +493,7 @@ static void accept_stream(void *ctx, grpc_call *call)
     op.data.recv_close_on_server.cancelled = &s->close_cancelled;
     s->ops++;
     s->end_tag.done = inbound_end;
-    grpc_start(call, &op, 1, &s->end_tag);
+    grpc_start(s->owner->hub, call, &op, 1, &s->end_tag);
     receive_next(s, false);
     if (l->is_stopping) {
         stream_break(s);
@@ -473,7 +521,7 @@ static void refuse(struct node_stream *s, const struct status *why)
     s->ops++;
     s->is_refused = true;
     s->send_tag.done = refused;
-    grpc_start(s->call, ops, 2, &s->send_tag);
+    grpc_start(s->owner->hub, s->call, ops, 2, &s->send_tag);
     grpc_slice_unref(text);
 }
 
@@ -592,7 +640,7 @@ static void connect_peer(struct node_peer *p)
     op.data.recv_status_on_client.status_details = &s->status_text;
     s->ops++;
     s->end_tag.done = outbound_end;
-    grpc_start(call, &op, 1, &s->end_tag);
+    grpc_start(s->owner->hub, call, &op, 1, &s->end_tag);
     send_hello(s);
     receive_next(s, true);
 }

@@ -52,13 +52,6 @@ void grpc_library_unref(void)
     grpc_shutdown();
 }
 
-void grpc_start(grpc_call *call, const grpc_op *ops, size_t count, struct grpc_tag *tag)
-{
-    GRPC_TAG_GIVE(tag);
-    grpc_call_error e = grpc_call_start_batch(call, ops, count, tag, NULL);
-    ASSERT_MSG(e == GRPC_CALL_OK, "grpc_call_start_batch: %s", grpc_call_error_to_string(e));
-}
-
 /* ---- bytes ---- */
 
 struct slice grpc_view(const grpc_slice *s)

@@ -57,7 +57,8 @@ struct peer {
     uint32_t slot_used; /* slots ever handed out */
     uint32_t free_slot; /* head of the free list, or SLOT_NONE */
     uint32_t in_flight;
-    struct list unsent; /* rpc_call.link */
+    enum rpc_method answered; /* last */
+    struct list unsent;       /* rpc_call.link */
     struct list sent;
     struct buf calls;
     struct buf answers;
@@ -147,6 +148,7 @@ static bool on_envelope(void *ctx, uint64_t from_node, struct slice envelope);
 static void on_broken(void *ctx, uint64_t node_id);
 static void on_caller_gone(void *ctx, uint64_t node_id);
 static void on_gone(void *ctx);
+static bool is_answer_due(void *ctx, uint64_t node_id);
 static void flush_run(struct task *t);
 
 struct rpc_node *rpc_node_create(struct loop *l, uint64_t node_id, struct rpc_link *link)
@@ -165,6 +167,7 @@ struct rpc_node *rpc_node_create(struct loop *l, uint64_t node_id, struct rpc_li
         link->on_broken = on_broken;
         link->on_caller_gone = on_caller_gone;
         link->on_gone = on_gone;
+        link->is_answer_due = is_answer_due;
         link->ctx = n;
     }
     return n;
@@ -265,6 +268,7 @@ void rpc_node_destroy(struct rpc_node *n)
         n->link->on_broken = NULL;
         n->link->on_caller_gone = NULL;
         n->link->on_gone = NULL;
+        n->link->is_answer_due = NULL;
         n->link = NULL;
     }
     LIST_FOREACH(it, &n->peers)
@@ -762,6 +766,7 @@ static void on_answer(struct peer *p, const struct rpc_wire_item *item)
         return; /* given up meanwhile */
     }
     slot_give(p, call);
+    p->answered = call->method;
     void *reply = NULL;
     struct status *st;
     if (item->has_error) {
@@ -792,6 +797,19 @@ static bool on_envelope(void *ctx, uint64_t from_node, struct slice envelope)
         }
     }
     return reader_ok(&r);
+}
+
+/* A watch of the metadata is always out. Its answer is not expected, but behind that of a change. */
+static bool is_answer_due(void *ctx, uint64_t node_id)
+{
+    struct peer *p = peer_get(ctx, node_id);
+    LIST_FOREACH(it, &p->sent)
+    {
+        if (LIST_ITEM(it, struct rpc_call, link)->method != RPC_META_WATCH) {
+            return true;
+        }
+    }
+    return p->answered == RPC_META_TXN;
 }
 
 static void on_broken(void *ctx, uint64_t node_id)

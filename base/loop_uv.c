@@ -28,6 +28,7 @@
 #include <uv.h>
 
 #define TASKS_PER_TURN 4096
+#define LAST_PER_TURN 4 /* what comes last may bring new work, and so on */
 #define WORKER_STACK_BYTES ((size_t)8 << 20)
 #define SIGNALS_MAX 8
 
@@ -49,6 +50,7 @@ struct loop_uv {
     bool is_asleep;        /* atomic */
     bool is_idle_on;
     struct list yielded;    /* tasks that have let a poll pass */
+    struct list last;       /* tasks of loop_uv_defer_last() */
     volatile uint64_t turn; /* of watchdog.c */
     struct rng rng;
     struct signal_watch *signals[SIGNALS_MAX];
@@ -144,6 +146,22 @@ static void run_yielded(struct loop_uv *u)
     loop_run_deferred(l, TASKS_PER_TURN, NULL);
 }
 
+void loop_uv_defer_last(struct loop *l, struct task *t)
+{
+    if (!t->is_queued) {
+        t->is_queued = true;
+        list_push_back(&uv_of(l)->last, &t->link);
+    }
+}
+
+static void run_last(struct loop_uv *u)
+{
+    for (int i = 0; i < LAST_PER_TURN && !list_is_empty(&u->last); i++) {
+        list_splice_back(&u->base.deferred, &u->last);
+        loop_run_deferred(&u->base, TASKS_PER_TURN, NULL);
+    }
+}
+
 /* Sets libuv's timer when ours would come earlier. A later one is left to fire and be set again:
  * timers that are pushed back all the time (elections, timeouts) cost nothing here. */
 static void set_timer(struct loop_uv *u)
@@ -167,8 +185,9 @@ static void prepare_cb(uv_prepare_t *handle)
         loop_take_mailbox(l);
         loop_run_deferred(l, TASKS_PER_TURN, NULL);
         run_yielded(u);
+        run_last(u);
         is_left = !list_is_empty(&l->deferred) || !list_is_empty(&l->next_turn) ||
-                  !list_is_empty(&u->yielded);
+                  !list_is_empty(&u->yielded) || !list_is_empty(&u->last);
         if (is_left) {
             break;
         }
@@ -357,6 +376,7 @@ struct loop *loop_uv_create(void)
     struct loop_uv *u = MEM_NEW(struct loop_uv);
     loop_common_init(&u->base, &uv_ops);
     list_head_init(&u->yielded);
+    list_head_init(&u->last);
     uint64_t seed = 0;
     if (getrandom(&seed, sizeof(seed), 0) != (ssize_t)sizeof(seed)) {
         fatal("could not read random bytes from the kernel: %s", strerror(errno));
@@ -395,7 +415,7 @@ void loop_uv_stop(struct loop *l)
     uv_stop(&uv_of(l)->uv);
 }
 
-static void signal_closed(uv_handle_t *handle)
+static void free_closed(uv_handle_t *handle)
 {
     mem_free(handle->data);
 }
@@ -404,7 +424,7 @@ void loop_uv_destroy(struct loop *l)
 {
     struct loop_uv *u = uv_of(l);
     for (int i = 0; i < u->signal_count; i++) {
-        uv_close((uv_handle_t *)&u->signals[i]->handle, signal_closed);
+        uv_close((uv_handle_t *)&u->signals[i]->handle, free_closed);
     }
     /* Streams that are still flushing need timers and deferred tasks: let the turn go on and only
      * not count these handles as a reason to stay. */
@@ -416,6 +436,7 @@ void loop_uv_destroy(struct loop *l)
     do {
         uv_run(&u->uv, UV_RUN_DEFAULT);
         list_splice_back(&l->deferred, &u->yielded);
+        list_splice_back(&l->deferred, &u->last);
         loop_begin_turn(l);
         loop_take_mailbox(l);
     } while (uv_loop_alive(&u->uv) || loop_run_deferred(l, TASKS_PER_TURN, NULL) > 0);
@@ -455,6 +476,41 @@ struct status *loop_uv_on_signal(struct loop *l, int signum, void (*fn)(int sign
         return status_new(INVALID, "signal %d cannot be watched: %s", signum, uv_strerror(rc));
     }
     return NULL;
+}
+
+struct fd_watch {
+    uv_poll_t handle;
+    void (*fn)(void *ctx);
+    void *ctx;
+};
+
+static void readable_cb(uv_poll_t *handle, int status, int events)
+{
+    (void)status; /* who reads it learns of an error */
+    (void)events;
+    struct fd_watch *w = handle->data;
+    w->fn(w->ctx);
+}
+
+struct fd_watch *fd_watch_create(struct loop *l, int fd, void (*fn)(void *ctx), void *ctx)
+{
+    struct fd_watch *w = MEM_NEW(struct fd_watch);
+    if (uv_poll_init(&uv_of(l)->uv, &w->handle, fd) != 0) {
+        mem_free(w);
+        return NULL;
+    }
+    w->handle.data = w;
+    w->fn = fn;
+    w->ctx = ctx;
+    must(uv_poll_start(&w->handle, UV_READABLE, readable_cb), "watch a descriptor");
+    return w;
+}
+
+void fd_watch_destroy(struct fd_watch *w)
+{
+    if (w != NULL) {
+        uv_close((uv_handle_t *)&w->handle, free_closed);
+    }
 }
 
 void *loop_uv_handle(struct loop *l)

@@ -17,6 +17,15 @@ void loop_uv_watch(struct loop *l);
 /* fn(ctx) on the loop when the signal arrives. */
 struct status *loop_uv_on_signal(struct loop *l, int signum, void (*fn)(int signum, void *ctx),
                                  void *ctx) STATUS_MUST_CHECK;
+/* As loop_defer(), but after all that the turn defers: when its answers and messages have left. */
+void loop_uv_defer_last(struct loop *l, struct task *t);
+
+/* fn(ctx) in each turn in which a library's descriptor can be read; NULL: it cannot be watched. The
+ * descriptor must stay open until the watch is destroyed, which fn may do. */
+struct fd_watch;
+struct fd_watch *fd_watch_create(struct loop *l, int fd, void (*fn)(void *ctx), void *ctx);
+void fd_watch_destroy(struct fd_watch *w);
+
 /* The uv_loop_t behind it: for base/tcp.c only. */
 void *loop_uv_handle(struct loop *l);
 
