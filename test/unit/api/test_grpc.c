@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/loop_uv.h"
+#include "base/metrics.h"
 #include "sherd/v1/admin.pb-c.h"
 #include "sherd/v1/metadata.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
@@ -791,6 +792,71 @@ static void front_link_and_node_may_go_in_any_order(void **state)
     run(order_body);
 }
 
+/* ---- the loop polls ---- */
+
+static int64_t completions(const char *by)
+{
+    return metric_value(metric_counter("sherd_grpc_completions_total", by, ""));
+}
+
+/* Calls until the loop alone has polled for some in a row. */
+static void call_densely(struct fiber *f, struct world *w)
+{
+    connect_link(f, w, 1, 2);
+    uint64_t give_up = loop_clock_ns(w->loop) + ms_to_ns(60000), v;
+    for (int in_a_row = 0; in_a_row < 100;) {
+        int64_t before = completions("by=\"thread\"");
+        assert_null(ask(f, w, 1, 2, 0, &v));
+        in_a_row = completions("by=\"thread\"") == before ? in_a_row + 1 : 0;
+        assert_true(loop_clock_ns(w->loop) < give_up);
+    }
+    w->handled = w->cancelled = 0;
+}
+
+static void stand_still(struct fiber *f, struct world *w)
+{
+    struct child c = {.w = w};
+    struct fan fan;
+    fan_init(&fan);
+    fan_spawn(f, &fan, FIBER_STACK_LARGE, child_main, &c);
+    uint64_t v;
+    assert_null(ask(f, w, 1, 2, 0, &v));
+    assert_int_equal(usleep(3500000), 0); /* longer than a ping may stay unanswered */
+    assert_null(ask(f, w, 1, 2, 0, &v));
+    assert_int_equal(c.ended_ns, 0);
+    node_down(f, w, 2);
+    fan_wait(f, &fan);
+    status_free(c.st);
+    node_up(w, 2, 0);
+}
+
+static void fall_quiet(struct fiber *f, struct world *w)
+{
+    int64_t before = completions("by=\"thread\"");
+    for (int i = 0; completions("by=\"thread\"") == before; i++) {
+        uint64_t v;
+        assert_null(ask(f, w, 1, 2, 100, &v));
+        assert_true(i < 100);
+    }
+}
+
+static void polled_body(struct fiber *f, struct world *w)
+{
+    void (*const bodies[])(struct fiber *, struct world *) = {
+        link_many_body, link_big_body, link_deadline_body, unary_body, flood_body,
+        deadline_body,  restart_body,  stand_still,        fall_quiet, order_body};
+    for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
+        call_densely(f, w);
+        bodies[i](f, w);
+    }
+}
+/* The first test: only who starts the library finds its epoll set. */
+static void all_works_while_the_loop_polls(void **state)
+{
+    (void)state;
+    run(polled_body);
+}
+
 int main(int argc, char **argv)
 {
     log_set_level(LOG_ERROR);
@@ -798,6 +864,7 @@ int main(int argc, char **argv)
         return peer_process();
     }
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_works_while_the_loop_polls),
         cmocka_unit_test(a_unary_call_gets_its_reply_or_the_whole_error),
         cmocka_unit_test(a_big_message_passes_and_one_over_the_limit_is_refused),
         cmocka_unit_test(an_unknown_method_is_answered_unimplemented),

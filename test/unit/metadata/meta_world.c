@@ -83,6 +83,7 @@ static void boot_run(struct fiber *f, void *arg)
             .shard_max_mb = w->shard_max_mb,
             .scheduler = w->scheduler,
             .scheduler_ms = 200,
+            .follow_ms = 10000,
             .node_dead_ms = 2000,
             .node_replace_ms = 3000,
         };

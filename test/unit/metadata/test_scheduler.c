@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "metadata/by_hand.h"
 #include "sherd/v1/shard.pb-c.h"
 
 #include <setjmp.h>
@@ -35,6 +36,9 @@ struct fake {
     struct fake_replica replicas[9];
     size_t count;
     uint64_t bytes;
+    struct {
+        uint32_t requests, writes, node, of_node;
+    } load; /* a second */
     uint64_t replica_id_max;
     uint64_t gc_watermark;
     uint64_t fences[16];
@@ -347,6 +351,10 @@ static void beat_once(struct fiber *f, struct world_node *n)
             rs->role = k->leader == n->id ? GROUP_LEADER_READY : GROUP_FOLLOWER;
             rs->term = k->term;
             rs->bytes = k->bytes;
+            rs->request_rate = k->load.requests;
+            rs->write_rate = k->load.writes;
+            rs->caller_node = k->load.node;
+            rs->caller_rate = k->load.of_node;
             rs->last = 10;
             rs->applied = k->replicas[p].is_added ? 10 : 0;
             r.replicas[r.n_replicas++] = rs;
@@ -896,6 +904,103 @@ static void leaders_are_spread(void **state)
     end();
 }
 
+/* ---- leaders follow the load, after 10 s ---- */
+
+static void load_for(uint64_t seconds, uint32_t requests, uint64_t node, uint32_t percent)
+{
+    for (size_t i = 0; i < fake_count; i++) {
+        fakes[i].load.requests = requests;
+        fakes[i].load.node = (uint32_t)node;
+        fakes[i].load.of_node = requests * percent / 100;
+    }
+    world_advance(&w, seconds * SECOND);
+}
+
+/* Returns a node that leads nothing. */
+static uint64_t begin_load(void)
+{
+    begin(21, 3, 3);
+    observer = 1;
+    world_advance(&w, 6 * SECOND);
+    return world_leader(&w) == 2 ? 3 : 2;
+}
+
+static void leaders_follow_their_clients_ever_more_slowly(void **state)
+{
+    (void)state;
+    uint64_t other = begin_load();
+    load_for(60, 40, other, 100);
+    load_for(8, 1000, other, 90);
+    assert_int_equal(fakes[0].leader, 1);
+    load_for(5, 1000, other, 90);
+    assert_int_equal(fakes[0].leader, other);
+    assert_int_equal(world_leader(&w), other);
+    uint64_t term = fakes[0].term;
+    for (int i = 0; i < 30; i++) {
+        load_for(20, 1000, i % 2 == 0 ? 1 : other, 100);
+    }
+    assert_in_range(fakes[0].term - term, 2, 7);
+    end();
+}
+
+static void spread_callers_draw_a_written_shard_to_the_metadata_leader(void **state)
+{
+    (void)state;
+    uint64_t other = begin_load(), oracle = world_leader(&w);
+    fakes[0].leader = other;
+    uint64_t term = ++fakes[0].term;
+    fakes[0].load.writes = 500;
+    load_for(600, 1000, other, 50);
+    assert_int_equal(fakes[0].leader, oracle);
+    assert_int_equal(fakes[0].term, term + 1);
+    assert_int_equal(world_leader(&w), oracle);
+    end();
+}
+
+static void wish_node_one(struct fiber *f, struct world_node *n)
+{
+    struct arena *a = arena_create(0);
+    OK(shard_wish_put(f, n->client, 2, (struct shard_wish){.leader = 1}, a));
+    arena_destroy(a);
+}
+
+static void the_load_yields_to_an_operator_and_to_a_full_disk(void **state)
+{
+    (void)state;
+    uint64_t other = low_node = begin_load(), term = fakes[0].term;
+    load_for(30, 1000, other, 100);
+    world_spawn(&w, observer, wish_node_one);
+    world_run(&w, 30 * SECOND);
+    low_node = 0;
+    load_for(30, 1000, other, 100);
+    assert_int_equal(fakes[0].term, term);
+    end();
+}
+
+static uint64_t terms(void)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < fake_count; i++) {
+        sum += fakes[i].term;
+    }
+    return sum;
+}
+
+static void a_node_pulls_only_its_share_and_all_comes_to_rest(void **state)
+{
+    (void)state;
+    uint64_t other = begin_load();
+    put_presplit(900, 20000, 12);
+    world_advance(&w, 20 * SECOND);
+    load_for(60, 1000, other, 100);
+    uint64_t before = terms();
+    load_for(200, 1000, other, 100);
+    assert_int_equal(terms(), before);
+    look();
+    assert_int_equal(leads[other], 5);
+    end();
+}
+
 /* It leads nothing and gets no new replica, the others learn of it, and all ends with it. */
 static void a_node_low_on_space_leads_nothing(void **state)
 {
@@ -1143,6 +1248,10 @@ int main(void)
         cmocka_unit_test(a_draining_node_is_emptied),
         cmocka_unit_test(one_node_grows_to_three),
         cmocka_unit_test(leaders_are_spread),
+        cmocka_unit_test(leaders_follow_their_clients_ever_more_slowly),
+        cmocka_unit_test(spread_callers_draw_a_written_shard_to_the_metadata_leader),
+        cmocka_unit_test(the_load_yields_to_an_operator_and_to_a_full_disk),
+        cmocka_unit_test(a_node_pulls_only_its_share_and_all_comes_to_rest),
         cmocka_unit_test(a_node_low_on_space_leads_nothing),
         cmocka_unit_test(former_incarnations_are_fenced_in_every_shard),
         cmocka_unit_test(a_large_shard_is_split),

@@ -34,6 +34,7 @@ struct world {
     int running, most;
     uint64_t commits, aborts;
     bool conflicts; /* a commit ends all transactions that began before */
+    bool is_half;   /* but half of them */
     bool is_over;
     int live;
 };
@@ -197,7 +198,8 @@ static void load(struct fiber *f, void *arg)
         w->most = w->running > w->most ? w->running : w->most;
         assert_null(fiber_sleep(f, 4000000 + loop_random_below(w->loop, 2000000)));
         w->running--;
-        bool is_ok = !w->conflicts || w->commits == seen;
+        bool is_ok = !w->conflicts || w->commits == seen ||
+                     (w->is_half && loop_random_below(w->loop, 2) == 0);
         w->commits += is_ok;
         w->aborts += !is_ok;
         if (!is_ok) {
@@ -246,13 +248,27 @@ static void the_limit_finds_the_best(void **state)
     assert_in_range(w->admission.base, 1, 3);
 }
 
+/* More at a time would commit more, and each second client would hear of a conflict. */
+static void errors_have_a_price(void **state)
+{
+    struct world *w = *state;
+    w->is_half = true;
+    run_load(w, true, 20000);
+    assert_in_range(w->commits, 3600, 6000);
+    assert_in_range(w->aborts, 0, w->commits / 10);
+}
+
 int main(void)
 {
 #define T(fn) cmocka_unit_test_setup_teardown(fn, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        T(who_has_no_conflict_never_waits), T(others_queue_in_order),
-        T(a_slow_holder_stops_to_count),    T(who_gives_up_leaves_the_queue),
-        T(a_conflict_is_forgotten),         T(the_limit_finds_the_best),
+        T(who_has_no_conflict_never_waits),
+        T(others_queue_in_order),
+        T(a_slow_holder_stops_to_count),
+        T(who_gives_up_leaves_the_queue),
+        T(a_conflict_is_forgotten),
+        T(the_limit_finds_the_best),
+        T(errors_have_a_price),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
