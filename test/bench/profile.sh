@@ -43,12 +43,8 @@ trap '"$bin/sherd" local down --dir "$dir/cluster" >/dev/null || true; rm -rf "$
 export PGHOST=127.0.0.1 PGUSER=sherd PGDATABASE=sherd PGPORT
 PGPORT=$(PYTHONPATH=$root/test/integration python3 -c 'import ports; print(ports.free_port_range(3))')
 "$bin/sherd" local up --nodes 3 --dir "$dir/cluster" --sql-port "$PGPORT" >/dev/null
-leader=0
-for _ in $(seq 100); do # until a heartbeat has told
-    leader=$(psql -XAtc 'SELECT coalesce(max(leader_node), 0) FROM sherd_shards')
-    [ "$leader" = 0 ] || break
-    sleep 0.1
-done
+# A node learns who leads by a request.
+leader=$(psql -XAtq -c 'CREATE TABLE first AS SELECT 1' -c 'SELECT max(leader_node) FROM sherd_shards')
 node=$leader
 [ -z "$elsewhere" ] || node=$((leader % 3 + 1))
 PGPORT=$((PGPORT + 10 * (node - 1)))

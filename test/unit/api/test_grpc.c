@@ -275,7 +275,7 @@ static void big_body(struct fiber *f, struct world *w)
     uint64_t v = 0;
     assert_null(unary_txn(f, w, 20u << 20, &v));
     assert_int_equal(v, 20u << 20);
-    struct status *st = unary_txn(f, w, 33u << 20, &v);
+    struct status *st = unary_txn(f, w, RPC_MESSAGE_MAX + (1u << 20), &v);
     assert_true(status_is(st, STATUS_LIMIT));
     status_free(st);
     assert_null(unary_timestamp(f, w, 1, &v)); /* it is well */
@@ -540,7 +540,7 @@ static void link_big_body(struct fiber *f, struct world *w)
     void *reply = NULL;
     assert_null(rpc_call(f, w->nodes[1], 2, RPC_SHARD_SPLIT_POINT, &q, a, &reply));
     assert_int_equal(((Sherd__V1__SplitPointReply *)reply)->key.len, 31u << 20);
-    q.shard_id = 33u << 20;
+    q.shard_id = RPC_MESSAGE_MAX + 1;
     struct status *st = rpc_call(f, w->nodes[1], 2, RPC_SHARD_SPLIT_POINT, &q, a, &reply);
     assert_true(status_is(st, STATUS_LIMIT));
     status_free(st);
