@@ -5,6 +5,7 @@
  *
  * Query and Finalize are served as soon as the locks are rebuilt (L1); all else waits for `low`.
  */
+#include "base/buggify.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "export.h"
@@ -59,6 +60,56 @@ static struct status *answered(enum failpoint fp, struct status *st)
     return st;
 }
 
+/* T5: fills in a copy of a request as its router would have. One that comes twice must not move
+ * the snapshot of its workspace. */
+static struct status *take_snapshot(struct fiber *f, struct part *p, struct arena *a,
+                                    Sherd__V1__TxnRef **txn, uint64_t *ts)
+{
+    if (bug_on(BUG_TXN_OWN_SNAPSHOT)) {
+        *ts = p->high;
+    } else {
+        TRY(p->env->timestamp(f, p->env->ctx, ts));
+    }
+    TRY(part_enter(f, p));
+    if (*txn == NULL) {
+        return NULL;
+    }
+    const struct work *w = part_find_by_id(p, txn_id_from((*txn)->id));
+    if (w != NULL && w->start != 0 && w->isolation != SHERD__V1__ISOLATION__READ_COMMITTED) {
+        *ts = w->start;
+    }
+    Sherd__V1__TxnRef *ref = arena_alloc(a, sizeof(*ref));
+    *ref = **txn;
+    ref->start = *ts;
+    *txn = ref;
+    return NULL;
+}
+
+static struct status *run_read(struct fiber *f, struct part *p, struct arena *a,
+                               const Sherd__V1__ReadRequest *q, Sherd__V1__ReadReply *r)
+{
+    Sherd__V1__ReadRequest copy;
+    if (q->takes_snapshot) {
+        copy = *q;
+        q = &copy;
+        TRY(take_snapshot(f, p, a, &copy.txn, &copy.ts));
+    }
+    return part_read(f, p, a, q, r);
+}
+
+static struct status *run_write(struct fiber *f, struct part *p, struct arena *a,
+                                const Sherd__V1__WriteRequest *q, Sherd__V1__WriteReply *r)
+{
+    if (q->change == NULL || !q->change->takes_snapshot) {
+        return part_write(f, p, a, q, r);
+    }
+    Sherd__V1__WriteRequest copy = *q;
+    Sherd__V1__ReadRequest change = *q->change;
+    copy.change = &change;
+    TRY(take_snapshot(f, p, a, &copy.txn, &change.ts));
+    return part_write(f, p, a, &copy, r);
+}
+
 static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const void *request,
                               void **out_reply, void *handler_ctx)
 {
@@ -82,7 +133,7 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
     TRY(enter(f, s, q->shard_id, false, &at));
     metric_add(s->m_reads, 1);
     callers_count(&at.replica->callers, ctx->from_node, false);
-    return leave(&at, part_read(f, at.part, ctx->arena, q, r));
+    return leave(&at, run_read(f, at.part, ctx->arena, q, r));
 }
 
 void shard_server_low_nodes(struct shard_server *s, const uint64_t *nodes, size_t count)
@@ -164,7 +215,7 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
             return leave(&at, status_new(MOVED, "keys of another shard"));
         }
     }
-    return answered(FP_SHARD_WRITE, leave(&at, part_write(f, at.part, ctx->arena, q, r)));
+    return answered(FP_SHARD_WRITE, leave(&at, run_write(f, at.part, ctx->arena, q, r)));
 }
 
 static Sherd__V1__OutcomeReply *outcome(struct rpc_context *ctx, void **out_reply)
