@@ -15,6 +15,7 @@ sherd_library(shard
     locks.c
     long_row.c
     mvcc.c
+    notes.c
     part.c
     piece.c
     piece_record.c

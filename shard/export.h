@@ -5,7 +5,7 @@
 #include "api/archive.h"
 #include "part.h"
 
-struct status *part_export(struct fiber *f, struct part *p, struct arena *a,
+struct status *part_export(struct fiber *f, struct part *p, size_t *notes_bytes, struct arena *a,
                            const Sherd__V1__ExportRequest *q,
                            Sherd__V1__ExportReply *r) STATUS_MUST_CHECK;
 

@@ -73,6 +73,7 @@ struct silent_node { /* a coordinator that could not be reached */
 struct shard_server {
     struct shard_server_options o;
     struct loop *loop;
+    size_t notes_bytes;       /* of all replicas */
     struct replica *replicas; /* by shard id */
     struct worker *worker;    /* flushes, synced marks */
     struct meta_listener listener;

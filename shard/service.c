@@ -370,7 +370,8 @@ static struct status *on_export(struct fiber *f, struct rpc_context *ctx, const 
     *out_reply = r;
     struct at at;
     TRY(enter(f, handler_ctx, q->shard_id, false, &at));
-    return leave(&at, part_export(f, at.part, ctx->arena, q, r));
+    struct shard_server *s = handler_ctx;
+    return leave(&at, part_export(f, at.part, &s->notes_bytes, ctx->arena, q, r));
 }
 
 void service_register(struct shard_server *s)

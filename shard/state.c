@@ -8,6 +8,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "notes.h"
 #include "observe.h"
 #include "sherd/v1/catalog.pb-c.h"
 
@@ -211,6 +212,7 @@ static bool desc_put(struct shard_state *st, struct slice bytes)
         return false;
     }
     if (d->epoch >= st->epoch) { /* an old entry applied again does not bring the old range back */
+        notes_drop(&st->notes);
         st->epoch = d->epoch;
         set_buf(&st->start, d->range != NULL ? d->range->start.data : NULL,
                 d->range != NULL ? d->range->start.len : 0);
@@ -238,6 +240,7 @@ static bool load_one(struct shard_state *st, struct slice rest, struct slice val
     case 'W': {
         uint64_t w = read_u64(&v);
         st->watermark = w > st->watermark ? w : st->watermark;
+        notes_collect(&st->notes, st->watermark);
         break;
     }
     case 'F':
@@ -307,6 +310,7 @@ static void forget_all(struct shard_state *st)
         HASH_DEL(st->routers, r);
         mem_free(r);
     }
+    notes_drop(&st->notes);
     pieces_forget_all(&st->pieces);
     memset(st->slots, 0, sizeof(st->slots));
     st->slots_used = 0;
@@ -398,6 +402,9 @@ static void apply_version(struct applying *a, const struct entry_op *op)
 {
     if (is_foreign(a->st, op->key)) {
         return;
+    }
+    if (a->st->notes != NULL && (op->form & MVCC_PIECE) == 0) {
+        notes_add(&a->st->notes, op->key, op->ts);
     }
     mvcc_data_key(&a->key, op->key);
     buf_clear(&a->value);

@@ -89,6 +89,7 @@ struct shard_state {
     struct outcome_lost *lost;
     struct table_fence *fences;
     struct router_fence *routers;
+    struct notes *notes; /* notes.h */
     struct pieces *pieces;
     struct removed_keys removed[3]; /* in each of MVCC_SPACES */
     size_t bytes_applied;           /* since load: for rough size and load figures */
