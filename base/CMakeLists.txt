@@ -4,10 +4,14 @@ sherd_library(base
   SOURCES
     status.c check.c mem.c account.c arena.c buf.c rng.c buggify.c failpoint.c log.c metrics.c
     loop.c loop_uv.c watchdog.c sim.c sim_loop.c fiber.c
+    ldb.cc store_table.c
     store.c store_hot.c store_leveldb.c store_log.c store_mem.c tcp.c conf.c config.c fs.c version.c zone.c
     config_access.c temp.c tls.c tls_issue.c tls_pem.c audit.c audit_file.c config_audit.c
   LINK Threads::Threads
-  PRIVATE_LINK PkgConfig::UV PkgConfig::YAML PkgConfig::OPENSSL sherd_ext_leveldb sherd_ext_fcontext)
+  PRIVATE_LINK PkgConfig::UV PkgConfig::YAML PkgConfig::OPENSSL PkgConfig::ISAL sherd_ext_leveldb sherd_ext_fcontext)
+# Programs are linked as C, without the sanitizers' parts for C++.
+set_source_files_properties(ldb.cc PROPERTIES COMPILE_OPTIONS
+  "-fno-exceptions;-fno-sanitize=vptr;$<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>")
 
 set(release ${CMAKE_CURRENT_BINARY_DIR}/release.c)
 add_custom_target(sherd_release BYPRODUCTS ${release} VERBATIM COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR}

@@ -1,5 +1,8 @@
 /*
- * The store on LevelDB, by its C interface; its types, error texts and memory stop here.
+ * The store on LevelDB, by ldb.h; its error texts stop here.
+ *
+ * In a store that is replayed, a large batch ends the write-ahead log of its memtable: Raft's log
+ * holds the same bytes. Small batches keep it, so that a process that is killed starts where it was.
  *
  * The first write that fails closes the store to writing: the tail of the write-ahead log is
  * unknown then, and LevelDB itself would append behind it (only a failed sync stops it). Every
@@ -10,13 +13,14 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/metrics.h"
 #include "fs.h"
+#include "ldb.h"
 #include "store_internal.h"
 
 #include <errno.h>
-#include <leveldb/c.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/statvfs.h>
 
 #define REBUILD_HINT                                                                               \
@@ -25,30 +29,26 @@
 #define WRITE_BUFFER_DEFAULT ((size_t)16 << 20)
 #define CACHE_DEFAULT ((size_t)32 << 20)
 #define BLOOM_BITS 10
-#define ADOPT_BYTES 2048 /* from here on a value's memory is taken over instead of copied */
+#define UNLOGGED_BYTES ((size_t)128 << 10)
+#define OPEN_FILES_MAX 1000 /* the index and the filter of each are in memory */
 
 struct store_ldb {
     struct store base;
-    leveldb_t *db;
+    struct ldb *db;
     char *path;
-    leveldb_options_t *options;
-    leveldb_cache_t *cache;
-    leveldb_filterpolicy_t *filter;
-    leveldb_readoptions_t *read;
-    leveldb_writeoptions_t *write;
-    leveldb_writeoptions_t *write_sync;
-    struct status *failure; /* atomic: of the first failed write, or NULL */
+    bool is_replayed;
+    struct metric *given_bytes; /* or NULL */
+    struct status *failure;     /* atomic: of the first failed write, or NULL */
 };
 
 struct ldb_batch {
     struct store_batch base;
-    leveldb_writebatch_t *batch;
+    struct ldb_changes *batch;
 };
 
 struct ldb_iter {
     struct store_iter base;
-    leveldb_iterator_t *it;
-    leveldb_readoptions_t *read; /* of a snapshot, or NULL */
+    struct ldb_cursor *it;
     struct store_ldb *store;
 };
 
@@ -59,14 +59,9 @@ static struct store_ldb *of(struct store *s)
     return CONTAINER_OF(s, struct store_ldb, base);
 }
 
-static leveldb_iterator_t *iter_of(const struct store_iter *it)
+static struct ldb_cursor *iter_of(const struct store_iter *it)
 {
     return ((const struct ldb_iter *)it)->it;
-}
-
-static const leveldb_snapshot_t *snap_of(const struct store_snapshot *snap)
-{
-    return (const leveldb_snapshot_t *)(const void *)snap;
 }
 
 static bool is_corruption(const char *err)
@@ -81,9 +76,7 @@ static struct status *status_take(const char *path, char *err)
     for (char *p = err; *p != '\0'; p++) { /* it may quote a damaged file */
         *p = *p < ' ' || *p > '~' ? '?' : *p;
     }
-    if (is_corruption(err) ||
-        (strstr(err, ".ldb: ") != NULL && strstr(err, strerror(EINVAL)) != NULL)) {
-        /* A table that is shorter than its index says is no valid argument to the library. */
+    if (is_corruption(err)) {
         st =
             status_hint(status_new(CORRUPT, "damaged data in \"%s\": %s", path, err), REBUILD_HINT);
     } else if (strstr(err, "create_if_missing is false") != NULL) {
@@ -99,7 +92,7 @@ static struct status *status_take(const char *path, char *err)
                                  "and its file system must be writable.");
         }
     }
-    leveldb_free(err);
+    mem_free(err);
     return st;
 }
 
@@ -128,7 +121,7 @@ static struct status *open_error(const char *path, char *err)
 {
     if (strstr(err, "LOCK") != NULL || strstr(err, "lock ") != NULL) {
         if (strstr(err, strerror(EACCES)) == NULL && strstr(err, strerror(ENOSPC)) == NULL) {
-            leveldb_free(err);
+            mem_free(err);
             return status_hint(status_sql(INVALID, "55006", "the directory \"%s\" is in use", path),
                                "Another server runs on it: stop that one, or set another "
                                "storage.data_dir.");
@@ -137,11 +130,41 @@ static struct status *open_error(const char *path, char *err)
     return status_wrap(status_take(path, err), "could not open a store");
 }
 
+static struct metric *counter(const struct store_options *o, const char *to)
+{
+    if (o->name == NULL) {
+        return NULL;
+    }
+    char *labels = mem_printf("store=\"%s\",to=\"%s\"", o->name, to);
+    struct metric *m =
+        metric_counter("sherd_store_written_bytes_total", labels,
+                       "Bytes given to a store, and written to its log and its tables");
+    mem_free(labels);
+    return m;
+}
+
+static struct ldb_options options_of(const struct store_options *o)
+{
+    struct rlimit r; /* the two stores share a fifth of it: tcp.c */
+    bool is_scarce = getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur / 10 < OPEN_FILES_MAX;
+    return (struct ldb_options){
+        .write_buffer_bytes = o->write_buffer_bytes ? o->write_buffer_bytes : WRITE_BUFFER_DEFAULT,
+        .cache_bytes = o->cache_bytes ? o->cache_bytes : CACHE_DEFAULT,
+        .open_files = is_scarce ? (int)(r.rlim_cur / 10) : OPEN_FILES_MAX,
+        .bloom_bits = o->bloom ? BLOOM_BITS : 0,
+        .create = !o->must_exist,
+        .paranoid = o->paranoid,
+        .compress = o->compress,
+        .log_bytes = counter(o, "log"),
+        .table_bytes = counter(o, "tables"),
+    };
+}
+
 /* Opens it, if need be after taking off what a power cut has left of writes that nobody relies on.
  */
 static struct status *open_db(struct store_ldb *s, const struct store_options *o)
 {
-    char *err = NULL;
+    struct ldb_options options = options_of(o);
     uint64_t cut = 0;
     if (o->synced) {
         struct status *st = store_log_judge(s->path);
@@ -149,11 +172,11 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
             return status_hint(st, REBUILD_HINT);
         }
     }
-    s->db = leveldb_open(s->options, s->path, &err);
+    char *err = ldb_open(s->path, &options, &s->db);
     if (err != NULL && is_corruption(err)) {
         struct status *st = store_log_mend(s->path, o->synced, &cut);
         if (st != NULL) {
-            leveldb_free(err);
+            mem_free(err);
             return status_hint(st, REBUILD_HINT);
         }
         if (cut != 0) {
@@ -161,9 +184,8 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
                  "the log in \"%s\" had a hole, as a power cut leaves it: the last %llu bytes "
                  "of it, which were not synced, are gone",
                  s->path, (unsigned long long)cut);
-            leveldb_free(err);
-            err = NULL;
-            s->db = leveldb_open(s->options, s->path, &err);
+            mem_free(err);
+            err = ldb_open(s->path, &options, &s->db);
         }
     }
     return err == NULL ? NULL : open_error(s->path, err);
@@ -171,17 +193,7 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
 
 static void free_parts(struct store_ldb *s)
 {
-    if (s->db != NULL) {
-        leveldb_close(s->db);
-    }
-    leveldb_options_destroy(s->options);
-    leveldb_readoptions_destroy(s->read);
-    leveldb_writeoptions_destroy(s->write);
-    leveldb_writeoptions_destroy(s->write_sync);
-    if (s->filter != NULL) {
-        leveldb_filterpolicy_destroy(s->filter);
-    }
-    leveldb_cache_destroy(s->cache);
+    ldb_free(s->db);
     status_free(s->failure);
     mem_free(s->path);
     mem_free(s);
@@ -201,24 +213,8 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
     struct store_ldb *s = MEM_NEW(struct store_ldb);
     s->base.ops = &ldb_ops;
     s->path = mem_strdup(path);
-    s->cache = leveldb_cache_create_lru(o->cache_bytes ? o->cache_bytes : CACHE_DEFAULT);
-    s->options = leveldb_options_create();
-    leveldb_options_set_create_if_missing(s->options, !o->must_exist);
-    leveldb_options_set_write_buffer_size(s->options, o->write_buffer_bytes ? o->write_buffer_bytes
-                                                                            : WRITE_BUFFER_DEFAULT);
-    leveldb_options_set_cache(s->options, s->cache);
-    leveldb_options_set_paranoid_checks(s->options, o->paranoid);
-    leveldb_options_set_compression(s->options, o->compress ? leveldb_snappy_compression
-                                                            : leveldb_no_compression);
-    if (o->bloom) {
-        s->filter = leveldb_filterpolicy_create_bloom(BLOOM_BITS);
-        leveldb_options_set_filter_policy(s->options, s->filter);
-    }
-    s->read = leveldb_readoptions_create();
-    leveldb_readoptions_set_verify_checksums(s->read, 1);
-    s->write = leveldb_writeoptions_create();
-    s->write_sync = leveldb_writeoptions_create();
-    leveldb_writeoptions_set_sync(s->write_sync, 1);
+    s->is_replayed = o->replayed;
+    s->given_bytes = counter(o, "store");
     struct status *st = open_db(s, o);
     if (st != NULL) {
         free_parts(s);
@@ -233,42 +229,12 @@ static void ldb_close(struct store *base)
     free_parts(of(base));
 }
 
-static leveldb_readoptions_t *read_at(const struct store_snapshot *snap, bool fill_cache)
-{
-    leveldb_readoptions_t *r = leveldb_readoptions_create();
-    leveldb_readoptions_set_verify_checksums(r, 1);
-    leveldb_readoptions_set_fill_cache(r, fill_cache);
-    leveldb_readoptions_set_snapshot(r, snap_of(snap));
-    return r;
-}
-
 static struct status *ldb_get(struct store *base, const struct store_snapshot *snap,
                               struct slice key, struct buf *out, bool *out_found)
 {
-    struct store_ldb *s = of(base);
-    leveldb_readoptions_t *r = snap == NULL ? s->read : read_at(snap, true);
-    char *err = NULL;
-    size_t len = 0;
-    char *value = leveldb_get(s->db, r, (const char *)key.data, key.len, &len, &err);
-    if (snap != NULL) {
-        leveldb_readoptions_destroy(r);
-    }
-    if (err != NULL) {
-        return read_failed(s, err);
-    }
     buf_clear(out);
-    *out_found = value != NULL;
-    if (value == NULL) {
-        return NULL;
-    }
-    if (len >= ADOPT_BYTES && len > out->cap) {
-        buf_deinit(out);
-        *out = (struct buf){mem_adopt(value), len, len};
-        return NULL;
-    }
-    buf_put(out, value, len);
-    leveldb_free(value);
-    return NULL;
+    char *err = ldb_read(of(base)->db, snap, key, out, out_found);
+    return err == NULL ? NULL : read_failed(of(base), err);
 }
 
 static struct store_batch *ldb_batch_create(struct store *base)
@@ -276,68 +242,46 @@ static struct store_batch *ldb_batch_create(struct store *base)
     (void)base;
     struct ldb_batch *b = MEM_NEW(struct ldb_batch);
     b->base.ops = &ldb_ops;
-    b->batch = leveldb_writebatch_create();
+    b->batch = ldb_changes_create();
     return &b->base;
 }
 
 static void ldb_batch_destroy(struct store_batch *base)
 {
     struct ldb_batch *b = (struct ldb_batch *)base;
-    leveldb_writebatch_destroy(b->batch);
+    ldb_changes_destroy(b->batch);
     mem_free(b);
 }
 
 static void ldb_batch_clear(struct store_batch *base)
 {
-    leveldb_writebatch_clear(((struct ldb_batch *)base)->batch);
+    ldb_changes_clear(((struct ldb_batch *)base)->batch);
 }
 
 static void ldb_batch_put(struct store_batch *base, struct slice key, struct slice value)
 {
-    leveldb_writebatch_put(((struct ldb_batch *)base)->batch, (const char *)key.data, key.len,
-                           (const char *)value.data, value.len);
+    ldb_changes_put(((struct ldb_batch *)base)->batch, key, value);
 }
 
 static void ldb_batch_delete(struct store_batch *base, struct slice key)
 {
-    leveldb_writebatch_delete(((struct ldb_batch *)base)->batch, (const char *)key.data, key.len);
-}
-
-struct walk {
-    store_change_fn fn;
-    void *ctx;
-};
-
-static void walk_put(void *arg, const char *key, size_t key_len, const char *value, size_t len)
-{
-    const struct walk *w = arg;
-    struct slice v = slice_make(value, len);
-    w->fn(w->ctx, slice_make(key, key_len), &v);
-}
-
-static void walk_delete(void *arg, const char *key, size_t key_len)
-{
-    const struct walk *w = arg;
-    w->fn(w->ctx, slice_make(key, key_len), NULL);
+    ldb_changes_delete(((struct ldb_batch *)base)->batch, key);
 }
 
 static void ldb_batch_walk(struct store_batch *base, store_change_fn fn, void *ctx)
 {
-    struct walk w = {fn, ctx};
-    leveldb_writebatch_iterate(((struct ldb_batch *)base)->batch, &w, walk_put, walk_delete);
+    ldb_changes_walk(((struct ldb_batch *)base)->batch, fn, ctx);
 }
 
-static struct status *write_batch(struct store_ldb *s, leveldb_writebatch_t *batch, bool sync)
+static struct status *earlier_failure(struct store_ldb *s)
 {
     const struct status *failure = __atomic_load_n(&s->failure, __ATOMIC_ACQUIRE);
-    if (failure != NULL) {
-        return status_copy(failure);
-    }
-    if (sync) {
-        failpoint_delay(FP_DISK_SYNC);
-    }
-    char *err = NULL;
-    leveldb_write(s->db, sync ? s->write_sync : s->write, batch, &err);
+    return failure != NULL ? status_copy(failure) : NULL;
+}
+
+/* Takes LevelDB's error text, if there is one. */
+static struct status *written(struct store_ldb *s, char *err)
+{
     if (err == NULL) {
         return NULL;
     }
@@ -348,41 +292,40 @@ static struct status *write_batch(struct store_ldb *s, leveldb_writebatch_t *bat
 
 static struct status *ldb_write(struct store *base, struct store_batch *batch, bool sync)
 {
-    return write_batch(of(base), ((struct ldb_batch *)batch)->batch, sync);
+    struct store_ldb *s = of(base);
+    TRY(earlier_failure(s));
+    if (sync) {
+        failpoint_delay(FP_DISK_SYNC);
+    } else if (s->is_replayed && batch->bytes >= UNLOGGED_BYTES) {
+        ldb_end_log(s->db);
+    }
+    if (s->given_bytes != NULL) {
+        metric_add(s->given_bytes, (int64_t)batch->bytes);
+    }
+    return written(s, ldb_apply(s->db, ((struct ldb_batch *)batch)->batch, batch->count, sync));
 }
 
-/*
- * Compacting a range that holds no key switches the memtable and waits until the old one is a table
- * file, synced and entered in the manifest. The C interface does not tell how that went; LevelDB
- * keeps the error of a failed flush and answers every later write with it, so an empty write tells.
- */
 static struct status *ldb_flush(struct store *base)
 {
     struct store_ldb *s = of(base);
-    leveldb_compact_range(s->db, "", 0, "", 0);
-    leveldb_writebatch_t *nothing = leveldb_writebatch_create();
-    struct status *st = write_batch(s, nothing, false);
-    leveldb_writebatch_destroy(nothing);
-    return st;
+    TRY(earlier_failure(s));
+    TRY(written(s, ldb_make_table(s->db)));
+    return earlier_failure(s);
 }
 
 static bool ldb_is_behind(struct store *base)
 {
-    char *files = leveldb_property_value(of(base)->db, "leveldb.num-files-at-level0");
-    bool is_behind = strtol(files, NULL, 10) > 5;
-    leveldb_free(files);
-    return is_behind;
+    return ldb_lags(of(base)->db);
 }
 
 static struct store_snapshot *ldb_snapshot_create(struct store *base)
 {
-    const void *snap = leveldb_create_snapshot(of(base)->db);
-    return (struct store_snapshot *)(uintptr_t)snap;
+    return ldb_pin(of(base)->db);
 }
 
 static void ldb_snapshot_destroy(struct store *base, struct store_snapshot *snap)
 {
-    leveldb_release_snapshot(of(base)->db, snap_of(snap));
+    ldb_unpin(of(base)->db, snap);
 }
 
 static struct store_iter *ldb_iter_create(struct store *base, const struct store_snapshot *snap,
@@ -392,63 +335,39 @@ static struct store_iter *ldb_iter_create(struct store *base, const struct store
     struct ldb_iter *it = MEM_NEW(struct ldb_iter);
     it->base.ops = &ldb_ops;
     it->store = s;
-    it->read = snap == NULL && !is_bulk ? NULL : read_at(snap, !is_bulk);
-    it->it = leveldb_create_iterator(s->db, it->read == NULL ? s->read : it->read);
+    it->it = ldb_cursor_create(s->db, snap, !is_bulk);
     return &it->base;
 }
 
 static void ldb_iter_destroy(struct store_iter *base)
 {
-    struct ldb_iter *it = (struct ldb_iter *)base;
-    leveldb_iter_destroy(it->it);
-    if (it->read != NULL) {
-        leveldb_readoptions_destroy(it->read);
-    }
-    mem_free(it);
-}
-
-static void moved(struct store_iter *it)
-{
-    it->is_valid = leveldb_iter_valid(iter_of(it));
-    if (it->is_valid) {
-        it->key.data = (const uint8_t *)leveldb_iter_key(iter_of(it), &it->key.len);
-        it->value.data = (const uint8_t *)leveldb_iter_value(iter_of(it), &it->value.len);
-    }
+    ldb_cursor_destroy(iter_of(base));
+    mem_free(base);
 }
 
 static void ldb_iter_seek(struct store_iter *it, struct slice key)
 {
-    leveldb_iter_seek(iter_of(it), (const char *)key.data, key.len);
-    moved(it);
+    it->is_valid = ldb_cursor_seek(iter_of(it), key, &it->key, &it->value);
 }
 
 static void ldb_iter_seek_prev(struct store_iter *it, struct slice key)
 {
-    leveldb_iter_seek(iter_of(it), (const char *)key.data, key.len);
-    if (leveldb_iter_valid(iter_of(it))) {
-        leveldb_iter_prev(iter_of(it));
-    } else {
-        leveldb_iter_seek_to_last(iter_of(it));
-    }
-    moved(it);
+    it->is_valid = ldb_cursor_seek_below(iter_of(it), key, &it->key, &it->value);
 }
 
 static void ldb_iter_next(struct store_iter *it)
 {
-    leveldb_iter_next(iter_of(it));
-    moved(it);
+    it->is_valid = ldb_cursor_next(iter_of(it), &it->key, &it->value);
 }
 
 static void ldb_iter_prev(struct store_iter *it)
 {
-    leveldb_iter_prev(iter_of(it));
-    moved(it);
+    it->is_valid = ldb_cursor_prev(iter_of(it), &it->key, &it->value);
 }
 
 static struct status *ldb_iter_status(struct store_iter *base)
 {
-    char *err = NULL;
-    leveldb_iter_get_error(iter_of(base), &err);
+    char *err = ldb_cursor_error(iter_of(base));
     return err == NULL ? NULL : read_failed(((struct ldb_iter *)base)->store, err);
 }
 
@@ -463,19 +382,12 @@ static uint64_t ldb_approximate_size(struct store *base, struct slice start, str
 {
     /* LevelDB has no word for "to the last key": a key above all that are in use. */
     static const uint8_t above[32] = {[0 ... 31] = 0xff};
-    const char *from = (const char *)start.data;
-    const char *to = end.len ? (const char *)end.data : (const char *)above;
-    size_t from_len = start.len;
-    size_t to_len = end.len ? end.len : sizeof(above);
-    uint64_t size = 0;
-    leveldb_approximate_sizes(of(base)->db, 1, &from, &from_len, &to, &to_len, &size);
-    return size;
+    return ldb_range_bytes(of(base)->db, start, end.len ? end : slice_make(above, sizeof(above)));
 }
 
 static void ldb_compact(struct store *base, struct slice start, struct slice end)
 {
-    leveldb_compact_range(of(base)->db, start.len ? (const char *)start.data : NULL, start.len,
-                          end.len ? (const char *)end.data : NULL, end.len);
+    ldb_compact_range(of(base)->db, start, end);
 }
 
 static const struct store_ops ldb_ops = {

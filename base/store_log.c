@@ -22,6 +22,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "store_internal.h"
+#include "store_table.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -34,55 +35,11 @@
 enum { BLOCK = 32768, HEAD = 7, PAGE = 4096 };
 enum { WHOLE = 1, FIRST, MIDDLE, LAST };
 
-/* ---- CRC-32C ---- */
-
-struct crc_table {
-    uint32_t at[4][256];
-};
-
-static struct crc_table *crc_table_create(void)
-{
-    struct crc_table *t = MEM_NEW(struct crc_table);
-    for (uint32_t i = 0; i < 256; i++) {
-        uint32_t c = i;
-        for (int k = 0; k < 8; k++) {
-            c = (c >> 1) ^ (c & 1 ? 0x82f63b78u : 0);
-        }
-        t->at[0][i] = c;
-    }
-    for (uint32_t i = 0; i < 256; i++) {
-        for (int k = 1; k < 4; k++) {
-            t->at[k][i] = (t->at[k - 1][i] >> 8) ^ t->at[0][t->at[k - 1][i] & 0xff];
-        }
-    }
-    return t;
-}
-
-static uint32_t get_le32(const uint8_t *p)
-{
-    return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
-}
-
-static uint32_t crc(const struct crc_table *t, const uint8_t *p, size_t len)
-{
-    uint32_t c = ~0u;
-    for (; len >= 4; p += 4, len -= 4) {
-        c ^= get_le32(p);
-        c = t->at[3][c & 0xff] ^ t->at[2][c >> 8 & 0xff] ^ t->at[1][c >> 16 & 0xff] ^
-            t->at[0][c >> 24];
-    }
-    for (; len > 0; p++, len--) {
-        c = (c >> 8) ^ t->at[0][(c ^ *p) & 0xff];
-    }
-    return ~c;
-}
-
 /* ---- fragments ---- */
 
 struct wal {
     const uint8_t *data;
     size_t len;
-    const struct crc_table *crc;
 };
 
 /* The type of the fragment at `at`, 0 when there is no whole and valid one. */
@@ -97,8 +54,7 @@ static int fragment(const struct wal *w, size_t at, size_t *out_end)
         at + HEAD + length > w->len) {
         return 0;
     }
-    uint32_t masked = get_le32(p) - 0xa282ead8u;
-    if ((masked >> 17 | masked << 15) != crc(w->crc, p + 6, length + 1)) {
+    if (!store_crc_holds(p + 6, length + 1, p)) {
         return 0;
     }
     *out_end = at + HEAD + length;
@@ -190,8 +146,7 @@ static struct status *read_all(int fd, const char *path, struct buf *out)
 }
 
 /* Looks at one log; cuts it when asked to. *out_cut: bytes taken off. */
-static struct status *look(const char *path, const struct crc_table *table, bool is_synced,
-                           bool may_cut, uint64_t *out_cut)
+static struct status *look(const char *path, bool is_synced, bool may_cut, uint64_t *out_cut)
 {
     struct buf bytes = {0};
     struct status *st = NULL;
@@ -200,7 +155,7 @@ static struct status *look(const char *path, const struct crc_table *table, bool
         return io_error("read", path);
     }
     TRY_GOTO(read_all(fd, path, &bytes), out);
-    struct wal w = {bytes.data, bytes.len, table};
+    struct wal w = {bytes.data, bytes.len};
     size_t bad = first_bad(&w);
     if (bad == w.len || !has_hole(&w, bad)) {
         goto out;
@@ -238,7 +193,6 @@ static struct status *look_at_all(const char *dir, bool is_synced, bool may_cut,
     if (d == NULL) {
         return errno == ENOENT ? NULL : io_error("read", dir);
     }
-    struct crc_table *table = crc_table_create();
     struct status *st = NULL;
     unsigned long long newest = 0;
     for (const struct dirent *e = readdir(d); st == NULL && e != NULL; e = readdir(d)) {
@@ -246,17 +200,16 @@ static struct status *look_at_all(const char *dir, bool is_synced, bool may_cut,
         newest = n > newest ? n : newest;
         if (n != 0 && may_cut) {
             char *path = mem_printf("%s/%s", dir, e->d_name);
-            st = look(path, table, is_synced, true, out_cut);
+            st = look(path, is_synced, true, out_cut);
             mem_free(path);
         }
     }
     closedir(d);
     if (newest != 0 && !may_cut) { /* older ones may be left over, and damaged as they like */
         char *path = mem_printf("%s/%06llu.log", dir, newest);
-        st = look(path, table, is_synced, false, out_cut);
+        st = look(path, is_synced, false, out_cut);
         mem_free(path);
     }
-    mem_free(table);
     return st;
 }
 

@@ -15,6 +15,9 @@ set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON) # _GNU_SOURCE interfaces of glibc
 set(CMAKE_C_VISIBILITY_PRESET hidden)
+set(CMAKE_CXX_STANDARD 17) # base/ldb.cc alone
+set(CMAKE_CXX_VISIBILITY_PRESET hidden)
+set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
@@ -22,13 +25,15 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
 endif()
 
 add_library(sherd_flags INTERFACE)
 target_compile_definitions(sherd_flags INTERFACE _GNU_SOURCE)
 target_compile_options(sherd_flags INTERFACE
-  -Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion -Wstrict-prototypes
-  -Wmissing-prototypes -Wvla -Wformat=2 -Wimplicit-fallthrough -Wundef -Wpointer-arith
+  -Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion
+  $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes -Wmissing-prototypes>
+  -Wvla -Wformat=2 -Wimplicit-fallthrough -Wundef -Wpointer-arith
   -Wcast-align -Wwrite-strings -fno-omit-frame-pointer -fno-strict-aliasing)
 if(SHERD_WERROR)
   target_compile_options(sherd_flags INTERFACE -Werror)
@@ -126,6 +131,8 @@ pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
+pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.88)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libxcrypt)
 pkg_check_modules(ICU REQUIRED IMPORTED_TARGET icu-uc icu-i18n)
@@ -149,7 +156,7 @@ function(sherd_plain_library target header lib)
   target_include_directories(sherd_ext_${target} SYSTEM INTERFACE ${${target}_INCLUDE})
   target_link_libraries(sherd_ext_${target} INTERFACE ${${target}_LIB})
 endfunction()
-sherd_plain_library(leveldb leveldb/c.h leveldb)
+sherd_plain_library(leveldb leveldb/db.h leveldb)
 sherd_plain_library(stemmer libstemmer.h stemmer)
 sherd_plain_library(pgquery pg_query.h pg_query)
 sherd_plain_library(fcontext boost/context/detail/fcontext.hpp boost_context)

@@ -12,11 +12,12 @@ sherd_library(replication
     log_store.c
     log_store_load.c
     membership.c
-    pace.c propose.c
+    pace.c
+    propose.c
     quiesce.c
     roster.c
     rules.c
     transport_tcp.c
     wire.c
   LINK sherd_base
-  PRIVATE_LINK PkgConfig::RAFT PkgConfig::XXHASH)
+  PRIVATE_LINK PkgConfig::RAFT PkgConfig::XXHASH PkgConfig::LZ4)

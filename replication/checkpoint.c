@@ -13,11 +13,52 @@
  *                          trailing ones go
  *   IDLE                   the library is told and drops them from memory
  *
+ * The library has the whole log in memory. So the groups of a node also share a bound, and a group
+ * that falls idle with a long log takes a checkpoint that keeps next to nothing.
+ *
  * A crash anywhere leaves the earlier checkpoint and the whole log behind it.
  */
 #include "rules.h"
 
 #include "base/log.h"
+
+#define RESTING_TRAILING_BYTES ((uint64_t)32 << 10)
+
+static uint64_t entry_memory(const struct group *g, uint64_t index)
+{
+    return raft_log_entry(&g->raft, index)->buf.len + ENTRY_OVERHEAD_BYTES;
+}
+
+/* What an idle group may hold. */
+static uint64_t resting_bytes(const struct group_host *h)
+{
+    return h->opt.checkpoint_log_bytes / 4 / h->group_count + 2 * RESTING_TRAILING_BYTES;
+}
+
+/* The log ends with checkpoint_nudge()'s entry: a barrier that is not the first of its term. That is
+ * how followers learn that the leader takes a checkpoint with nothing else to do. */
+static bool is_nudged(const struct group *g)
+{
+    const struct raft *r = &g->raft;
+    uint64_t last = raft_log_last(r);
+    return r->last_applied == last && last > r->log.offset &&
+           raft_log_entry(r, last)->type == RAFT_BARRIER &&
+           raft_log_term(r, last - 1) == raft_log_term(r, last);
+}
+
+static bool is_heavy(const struct group *g)
+{
+    return g->log_bytes + g->trailing_bytes > resting_bytes(g->host);
+}
+
+bool checkpoint_before_rest(struct group *g)
+{
+    if (!is_heavy(g) || is_nudged(g)) {
+        return false;
+    }
+    group_checkpoint(g);
+    return true;
+}
 
 bool checkpoint_is_due(struct group *g)
 {
@@ -25,19 +66,50 @@ bool checkpoint_is_due(struct group *g)
         g->raft.last_applied < g->kept_index) {
         return false;
     }
-    return g->checkpoint_wanted || g->log_bytes >= g->host->opt.checkpoint_log_bytes;
+    const struct group_host *h = g->host;
+    uint64_t limit = h->opt.checkpoint_log_bytes;
+    bool is_crowded = h->log_bytes / 3 >= limit / 2 && g->log_bytes >= limit / h->group_count;
+    return g->checkpoint_wanted || g->log_bytes >= limit || is_crowded ||
+           (is_heavy(g) && is_nudged(g));
 }
 
-/* Fewer than asked for when entries are large; more while a replica is being
- * installed, or it would need the next install at once. */
+/* The last entry that all members have, as far as a leader knows. */
+static uint64_t matched_by_all(const struct raft *r)
+{
+    uint64_t index = r->last_applied;
+    for (unsigned i = 0; r->state == RAFT_LEADER && i < r->configuration.n; i++) {
+        uint64_t match = r->leader_state.progress[i].match_index;
+        index = r->configuration.servers[i].id != r->id && match < index ? match : index;
+    }
+    return index;
+}
+
+/* Fewer than asked for when entries are large, or memory is wanted and no member lacks them. */
+static uint64_t trailing_that_fit(const struct group *g)
+{
+    const struct group_host *h = g->host;
+    const struct raft *r = &g->raft;
+    bool is_short = h->trailing_bytes > g->trailing_bytes + 2 * TRAILING_BYTES_MAX;
+    uint64_t spare =
+        is_short || (is_heavy(g) && is_nudged(g)) ? RESTING_TRAILING_BYTES : TRAILING_BYTES_MAX;
+    uint64_t needed = is_short ? TRAILING_BYTES_MAX / 4 : TRAILING_BYTES_MAX;
+    uint64_t matched = matched_by_all(r), bytes = 0;
+    for (uint64_t n = 0; n < h->opt.trailing_entries && r->last_applied > r->log.offset + n; n++) {
+        bytes += entry_memory(g, r->last_applied - n);
+        if (bytes >
+            (r->last_applied - n >= matched && matched < r->last_applied ? needed : spare)) {
+            return n;
+        }
+    }
+    return h->opt.trailing_entries;
+}
+
+/* More while a replica is being installed, or it would need the next install at once. */
 unsigned checkpoint_trailing(const struct group *g)
 {
-    uint64_t n = g->host->opt.trailing_entries;
+    uint64_t n = trailing_that_fit(g);
     uint64_t count = g->next_index - g->first_index;
     uint64_t entry_bytes = count > 0 ? g->log_bytes / count + 1 : 1;
-    if (g->log_bytes > TRAILING_BYTES_MAX && n > TRAILING_BYTES_MAX / entry_bytes) {
-        n = TRAILING_BYTES_MAX / entry_bytes;
-    }
     uint64_t installing = install_send_oldest(g);
     if (installing != 0 && installing < g->applied_index) {
         uint64_t needed = g->applied_index - installing + 1;
@@ -143,7 +215,14 @@ static void written(struct log_op *op)
 {
     struct group *g = op->ctx;
     struct checkpoint *c = &g->checkpoint;
-    g->log_bytes = 0;
+    g->log_bytes = g->trailing_bytes = 0;
+    for (uint64_t i = raft_log_last(&g->raft); i >= g->first_index && i > g->raft.log.offset; i--) {
+        if (i > c->snapshot.index) {
+            g->log_bytes += entry_plain_size(raft_log_entry(&g->raft, i)) + ENTRY_OVERHEAD_BYTES;
+        } else {
+            g->trailing_bytes += entry_memory(g, i);
+        }
+    }
     roster_history_trim(&g->history, c->snapshot.index);
     metric_add(g->host->m_checkpoints, 1);
     LOGD("raft", "group %llu: checkpoint at entry %llu", (unsigned long long)g->id,

@@ -198,6 +198,7 @@ static void deliver_append_result(struct group *g, uint64_t node_id, const struc
         }
         if (f != NULL && a->rejected == 0 && a->last_index > f->acked) {
             f->acked = a->last_index;
+            f->acked_ns = loop_now_ns(g->host->loop);
             cond_broadcast(&g->changed); /* who promotes a learner waits for its progress */
         }
         if (a->rejected == 0 && io_release_held(g, false)) { /* rule 5, before the delivery */
@@ -323,6 +324,7 @@ void deliver(struct group *g, uint64_t from_node, const struct wire_message *m)
         install_ack(g, m);
         break;
     case WIRE_BEAT:
+    case WIRE_BEHIND:
         break;
     }
 }

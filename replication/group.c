@@ -25,7 +25,7 @@ uint64_t raft_log_term(const struct raft *r, uint64_t index)
     if (index <= l->offset || index > raft_log_last(r)) {
         return 0;
     }
-    return l->entries[(l->front + (size_t)(index - l->offset - 1)) % l->size].term;
+    return raft_log_entry(r, index)->term;
 }
 
 /* ---- applying ---- */
@@ -47,6 +47,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
     e->term = raft_log_term(&g->raft, e->index);
     bool ok = entry_unwrap(slice_make(buf->base, buf->len), &e->data);
     ASSERT_MSG(ok, "an entry in the log is not what was checked");
+    e->unpacked_len = entry_unpacked_len(buf->base);
     return 0;
 }
 
@@ -117,17 +118,46 @@ static void apply_chunk(struct group *g, const struct applied_entry *from, size_
     propose_complete(g, &done);
 }
 
+/* Applies entries of which the compressed ones make so many bytes. */
+static void unpack_and_apply(struct group *g, struct applied_entry *from, size_t count,
+                             size_t bytes)
+{
+    uint8_t *plain = bytes != 0 ? mem_alloc(bytes) : NULL, *at = plain;
+    for (struct applied_entry *e = from; e < from + count; e++) {
+        if (e->unpacked_len == 0) {
+            continue;
+        }
+        if (!entry_unpack(e->data, at, e->unpacked_len)) {
+            host_fatal(g->host,
+                       status_new(CORRUPT, "raft log of group %llu: damaged entry %llu",
+                                  (unsigned long long)g->id, (unsigned long long)e->index));
+            g->state = GROUP_DAMAGED;
+            break;
+        }
+        e->data = slice_make(at, e->unpacked_len);
+        at += e->unpacked_len;
+    }
+    if (g->state != GROUP_DAMAGED) {
+        apply_chunk(g, from, count);
+    }
+    mem_free(plain);
+}
+
 void group_apply_pending(struct group *g)
 {
     size_t at = 0;
     while (at < g->to_apply_count && g->state != GROUP_DAMAGED) {
         size_t n = 0;
-        size_t bytes = 0;
+        size_t bytes = 0, unpacked = 0;
         while (at + n < g->to_apply_count && n < APPLY_CHUNK_ENTRIES && bytes < APPLY_CHUNK_BYTES) {
-            bytes += g->to_apply[at + n].data.len;
-            n++;
+            const struct applied_entry *e = &g->to_apply[at + n++];
+            bytes += e->unpacked_len != 0 ? e->unpacked_len : e->data.len;
+            unpacked += e->unpacked_len;
         }
-        apply_chunk(g, g->to_apply + at, n);
+        unpack_and_apply(g, g->to_apply + at, n, unpacked);
+        if (bytes >= g->host->large_bytes && g->state != GROUP_DAMAGED) {
+            pace_after_large_apply(g->host);
+        }
         at += n;
     }
     g->to_apply_count = 0;

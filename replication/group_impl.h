@@ -48,14 +48,15 @@
 #define APPEND_PART_ENTRIES_MAX 1024u               /* rule 13 */
 #define OUTBOX_BYTES_MAX ((size_t)1 << 20)          /* an envelope leaves early above this */
 #define APPLY_CHUNK_ENTRIES 256u                    /* one call of fsm.apply */
-#define APPLY_CHUNK_BYTES ((size_t)4 << 20)
-#define TRAILING_BYTES_MAX ((size_t)16 << 20)            /* kept behind a checkpoint */
+#define APPLY_CHUNK_BYTES ((size_t)192 << 10)       /* its copies stay in the processor's cache */
+#define TRAILING_BYTES_MAX ((size_t)16 << 20)       /* kept behind a checkpoint */
 #define INSTALL_TRAILING_BYTES_MAX ((uint64_t)256 << 20) /* the same, during an install */
 #define INSTALL_CHUNK_BYTES ((size_t)256 << 10)
 #define INSTALL_WINDOW 4u /* chunks on the way */
 #define INSTALL_RANGES_MAX 64u
-#define ENTRY_OVERHEAD_BYTES 128u /* memory of an entry beside its payload */
-#define PROMOTE_LAG_MAX 1024u     /* entries a learner may miss to be promoted */
+#define ENTRY_OVERHEAD_BYTES 128u            /* memory of an entry beside its payload */
+#define ENTRY_LARGE_BYTES ((size_t)16 << 10) /* compressed, and watched by pace.c */
+#define PROMOTE_LAG_MAX 1024u                /* entries a learner may miss to be promoted */
 
 struct group;
 struct group_host;
@@ -69,10 +70,11 @@ struct peer {
     uint64_t node_id;
     struct buf outbox; /* the envelope of this turn */
     unsigned outbox_items;
-    bool is_full;         /* the link refused: nothing more in this turn */
-    uint64_t sent_ns;     /* last envelope */
-    uint64_t heard_ns;    /* last envelope from there */
-    uint64_t incarnation; /* of its process */
+    bool is_full;             /* the link refused: nothing more in this turn */
+    uint64_t sent_ns;         /* last envelope */
+    uint64_t heard_ns;        /* last envelope from there */
+    uint64_t incarnation;     /* of its process */
+    uint64_t behind_until_ns; /* pace.c */
 };
 
 /* ---- a replica ---- */
@@ -113,9 +115,10 @@ struct gated_message {
 /* What the leader knows of another replica in this term, beside the library's progress. */
 struct follower {
     uint64_t replica_id;
-    uint64_t acked;   /* rule 5: highest index acknowledged in this term */
-    uint64_t echo_ns; /* newest stamp that came back: leases */
-    uint64_t pong;    /* newest ping that it answered: read barriers */
+    uint64_t acked;    /* rule 5: highest index acknowledged in this term */
+    uint64_t acked_ns; /* when that rose */
+    uint64_t echo_ns;  /* newest stamp that came back: leases */
+    uint64_t pong;     /* newest ping that it answered: read barriers */
 };
 
 struct held_result {
@@ -127,6 +130,7 @@ struct held_result {
 struct applied_entry {
     uint64_t index, term;
     struct slice data;
+    size_t unpacked_len; /* 0: the data is not compressed */
 };
 
 struct checkpoint {
@@ -171,7 +175,8 @@ struct group {
     struct log_image image; /* from LOAD until io_load() took it */
     struct log_op load_op;
     uint64_t first_index, next_index;
-    uint64_t log_bytes; /* since the last checkpoint, with overhead */
+    uint64_t log_bytes;      /* since the last checkpoint, uncompressed, with overhead */
+    uint64_t trailing_bytes; /* what that has kept in memory */
     uint64_t meta_term, meta_vote;
     struct roster_history history;
     unsigned appends_in_flight, metas_in_flight;
@@ -266,10 +271,16 @@ struct group_host {
     struct list checkpoints_waiting, checkpoints_flushing;
     struct job flush_job;
     struct status *flush_result;
+    uint64_t log_bytes, trailing_bytes; /* of all groups, at the last tick */
+    struct {                            /* pace.c: armed while a store is behind */
+        struct timer timer;
+        uint64_t since_ns, told_ns;
+    } behind;
     struct group_probe probe;
     /* The simulator makes these small, so that what is rare becomes common. */
     unsigned envelope_items_max; /* 1 lets messages overtake each other; 0 = no limit */
     unsigned part_entries_max;   /* rule 13 */
+    size_t large_bytes;          /* ENTRY_LARGE_BYTES */
     size_t chunk_bytes;          /* of an install */
     bool is_closing;
     uint64_t malformed_count;
@@ -289,6 +300,16 @@ static inline uint64_t raft_log_last(const struct raft *r)
 {
     const struct raft_log *l = &r->log;
     return l->offset + (l->front <= l->back ? l->back - l->front : l->size - l->front + l->back);
+}
+/* index: above log.offset, and not above the last. */
+static inline const struct raft_entry *raft_log_entry(const struct raft *r, uint64_t index)
+{
+    const struct raft_log *l = &r->log;
+    return &l->entries[(l->front + (size_t)(index - l->offset - 1)) % l->size];
+}
+static inline bool host_has(const struct group_host *h, enum version_feature f)
+{
+    return h->opt.version != NULL && version_has(h->opt.version, f);
 }
 /* Term of the entry (or of the snapshot that ends there); 0: not in the log. */
 uint64_t raft_log_term(const struct raft *r, uint64_t index);
@@ -383,6 +404,10 @@ void propose_complete(struct group *g, struct list *done);
 void propose_fail_all(struct group *g);
 void propose_match(struct group *g, struct group_entry *e, struct list *done);
 
+/* ---- pace.c ---- */
+void pace_after_large_apply(struct group_host *h);
+void pace_receive(struct group_host *h, uint64_t node_id, bool is_on);
+
 /* ---- lease.c ---- */
 struct read_wait {
     struct list link; /* g->readers */
@@ -410,6 +435,8 @@ void checkpoint_applied(struct group *g);
 void checkpoint_stop(struct group *g);
 /* Somebody wants one and there is nothing to apply: an entry is made. */
 void checkpoint_nudge(struct group *g);
+/* Of an idle leader whose members have all entries: true if it begins one to free their memory. */
+bool checkpoint_before_rest(struct group *g);
 bool checkpoint_is_due(struct group *g);
 unsigned checkpoint_trailing(const struct group *g);
 void checkpoint_flush_done(struct job *j);

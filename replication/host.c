@@ -76,6 +76,7 @@ struct status *group_host_create(const struct group_host_options *options,
     h->flush_task.run = host_flush;
     h->incarnation = loop_random(o.loop) | 1;
     h->part_entries_max = APPEND_PART_ENTRIES_MAX;
+    h->large_bytes = ENTRY_LARGE_BYTES;
     h->chunk_bytes = INSTALL_CHUNK_BYTES;
     h->batch = store_batch_create(o.state);
     h->entries = mem_zalloc(APPLY_CHUNK_ENTRIES * sizeof(struct group_entry));
@@ -105,6 +106,7 @@ void group_host_destroy(struct group_host *h)
     h->is_closing = true;
     h->opt.link->on_message = NULL;
     timer_stop(&h->tick_timer);
+    timer_stop(&h->behind.timer);
     loop_defer_cancel(&h->flush_task);
     LIST_FOREACH(it, &h->groups)
     {
@@ -345,7 +347,10 @@ static void host_receive(void *ctx, uint64_t from_node, struct slice message)
         if (st != NULL || !more) {
             break;
         }
-        struct group *g = m.kind == WIRE_BEAT ? NULL : host_find(h, m.group);
+        if (m.kind == WIRE_BEHIND) {
+            pace_receive(h, from_node, m.is_behind);
+        }
+        struct group *g = wire_is_of_group(m.kind) ? host_find(h, m.group) : NULL;
         /* Replica ids are never reused (rule 21): what is for an earlier replica is not for us. */
         if (g != NULL && g->replica_id == m.to && !disks_hold(h->disks, g)) {
             deliver(g, from_node, &m);
@@ -397,6 +402,7 @@ static void host_tick(struct timer *t)
     timer_start(h->loop, t, ms_to_ns(h->opt.heartbeat_ms) / 2);
     host_raft_ns(h);
     int64_t asleep = 0;
+    uint64_t log_bytes = 0, trailing_bytes = 0;
     LIST_FOREACH(it, &h->groups)
     {
         struct group *g = LIST_ITEM(it, struct group, link);
@@ -405,7 +411,11 @@ static void host_tick(struct timer *t)
             group_tick(g);
         }
         asleep += g->is_quiet;
+        log_bytes += g->log_bytes;
+        trailing_bytes += g->trailing_bytes;
     }
+    h->log_bytes = log_bytes;
+    h->trailing_bytes = trailing_bytes;
     metric_set(h->m_asleep, asleep);
     send_beats(h);
 }

@@ -228,7 +228,7 @@ static int io_append(struct raft_io *io, struct raft_io_append *req,
         if (e->type == RAFT_CHANGE && roster_decode(slice_make(e->buf.base, e->buf.len), &conf)) {
             roster_history_push(&g->history, g->next_index + i, &conf);
         }
-        g->log_bytes += e->buf.len + ENTRY_OVERHEAD_BYTES;
+        g->log_bytes += entry_plain_size(e) + ENTRY_OVERHEAD_BYTES;
     }
     g->next_index += n;
     g->appends_in_flight++;

@@ -151,7 +151,7 @@ static struct status *take_entry(struct log_image *image, uint64_t group, uint64
     ASSERT(e->buf.base != NULL);
     memcpy(e->buf.base, payload.data, payload.len);
     image->count++;
-    image->bytes += payload.len;
+    image->bytes += entry_plain_size(e);
     return NULL;
 }
 

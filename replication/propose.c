@@ -48,7 +48,13 @@ struct status *group_propose(struct group *g, struct slice data, struct group_pr
     b->len = size;
     b->base = raft_malloc(size);
     ASSERT(b->base != NULL);
-    entry_wrap(b->base, data);
+    if (data.len >= g->host->large_bytes && host_has(g->host, FEATURE_BULK)) {
+        b->len = entry_pack(b->base, data);
+        b->base = raft_realloc(b->base, b->len);
+        ASSERT(b->base != NULL);
+    } else {
+        entry_wrap(b->base, data);
+    }
     p->index = 0;
     p->term = g->raft.current_term;
     p->bytes = size + ENTRY_OVERHEAD_BYTES;

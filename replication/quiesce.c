@@ -66,7 +66,7 @@ static bool all_matched(const struct group *g)
             return false;
         }
     }
-    return r->configuration.n > 1; /* ticking alone costs next to nothing */
+    return true;
 }
 
 static void send_to_sleep(struct group *g)
@@ -125,7 +125,8 @@ void quiesce_tick(struct group *g)
         g->idle_last_index = g->state == GROUP_RUNNING ? raft_log_last(&g->raft) : 0;
         return;
     }
-    if (now - g->idle_since_ns >= ms_to_ns(g->host->opt.quiesce_after_ms) && all_matched(g)) {
+    if (now - g->idle_since_ns >= ms_to_ns(g->host->opt.quiesce_after_ms) && all_matched(g) &&
+        !checkpoint_before_rest(g) && g->raft.configuration.n > 1) { /* ticking alone is cheap */
         send_to_sleep(g);
     }
 }

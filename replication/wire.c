@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 
+#include <lz4.h>
 #include <xxhash.h>
 
 #define NOTE_SUMMED (WIRE_NOTE_SIZE - 8) /* a damaged note must not condemn a disk */
@@ -105,6 +106,9 @@ static void put_body(struct buf *b, const struct wire_message *m, const struct r
         buf_put_u64(b, m->install_ack.sequence);
         buf_put_u8(b, m->install_ack.verdict);
         break;
+    case WIRE_BEHIND:
+        buf_put_u8(b, m->is_behind);
+        break;
     case WIRE_BEAT:
         break;
     }
@@ -115,7 +119,7 @@ void wire_put(struct buf *b, const struct wire_message *m, const struct raft_ent
     size_t start = b->len;
     buf_put_u8(b, (uint8_t)m->kind);
     buf_put_u32(b, 0);
-    if (m->kind != WIRE_BEAT) {
+    if (wire_is_of_group(m->kind)) {
         buf_put_u64(b, m->group);
         buf_put_u64(b, m->from);
         buf_put_u64(b, m->to);
@@ -314,6 +318,11 @@ static bool read_body(struct reader *r, struct wire_message *m)
         m->install_ack.sequence = read_u64(r);
         m->install_ack.verdict = read_u8(r);
         return m->install_ack.verdict <= WIRE_INSTALL_REFUSED;
+    case WIRE_BEHIND: {
+        uint8_t flag = read_u8(r);
+        m->is_behind = flag == 1;
+        return flag <= 1;
+    }
     case WIRE_BEAT:
         return true;
     }
@@ -333,18 +342,18 @@ struct status *wire_next(struct wire_reader *wr, struct wire_message *out, bool 
     if (!reader_ok(&wr->r) || len > WIRE_ITEM_MAX) {
         return status_new(CORRUPT, "raft envelope: truncated item");
     }
-    if (kind < WIRE_APPEND || kind > WIRE_BEAT) {
+    if (kind < WIRE_APPEND || kind > WIRE_BEHIND) {
         return status_new(CORRUPT, "raft envelope: unknown item %u", kind);
     }
     memset(out, 0, sizeof *out);
     out->kind = (enum wire_kind)kind;
-    if (out->kind != WIRE_BEAT) {
+    if (wire_is_of_group(out->kind)) {
         out->group = read_u64(&body);
         out->from = read_u64(&body);
         out->to = read_u64(&body);
     }
     bool is_sound = read_body(&body, out);
-    if (out->kind != WIRE_BEAT && (out->from == 0 || out->to == 0)) {
+    if (wire_is_of_group(out->kind) && (out->from == 0 || out->to == 0)) {
         is_sound = false;
     }
     if (!is_sound || !reader_ok(&body) || reader_left(&body) != 0) {
@@ -395,13 +404,41 @@ void entry_wrap(uint8_t *payload, struct slice data)
     }
 }
 
+size_t entry_pack(uint8_t *payload, struct slice data)
+{
+    int len = LZ4_compress_default((const char *)data.data, (char *)payload + ENTRY_HEADER,
+                                   (int)data.len, (int)(data.len / 8 * 7));
+    if (len <= 0) {
+        entry_wrap(payload, data);
+        return entry_wrapped_size(data.len);
+    }
+    size_t size = entry_wrapped_size((size_t)len);
+    set_u32(payload, (uint32_t)len);
+    set_u32(payload + 4, (uint32_t)data.len);
+    memset(payload + ENTRY_HEADER + len, 0, size - ENTRY_HEADER - (size_t)len);
+    return size;
+}
+
+bool entry_unpack(struct slice data, uint8_t *out, size_t len)
+{
+    return LZ4_decompress_safe((const char *)data.data, (char *)out, (int)data.len, (int)len) ==
+           (int)len;
+}
+
+size_t entry_plain_size(const struct raft_entry *e)
+{
+    size_t len = e->type == RAFT_COMMAND ? entry_unpacked_len(e->buf.base) : 0;
+    return len != 0 ? entry_wrapped_size(len) : e->buf.len;
+}
+
 bool entry_unwrap(struct slice payload, struct slice *out_data)
 {
     if (payload.len < ENTRY_HEADER) {
         return false;
     }
     size_t len = get_u32(payload.data);
-    if (len > ENTRY_DATA_MAX || entry_wrapped_size(len) != payload.len) {
+    if (len > ENTRY_DATA_MAX || entry_unpacked_len(payload.data) > ENTRY_DATA_MAX ||
+        entry_wrapped_size(len) != payload.len) {
         return false;
     }
     *out_data = slice_make(payload.data + ENTRY_HEADER, len);

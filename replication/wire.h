@@ -5,7 +5,8 @@
  *              version u8 = 2 | the same | note                            (from cluster version 2)
  *   note       began u64 | writes u64 | your incarnation u64 | your writes u64 | asks u8 | sum u64
  *   item       kind u8 | body length u32 | body
- *   body       group u64 | from replica u64 | to replica u64 | fields of the kind     (BEAT: empty)
+ *   body       group u64 | from replica u64 | to replica u64 | fields of the kind
+ *              BEAT: empty. BEHIND (from cluster version 3): u8 0 or 1
  *   entry      term u64 | type u8 | payload length u32 | payload
  *
  * Integers are big-endian. Nothing here trusts a length: wire_next() checks an item wholly before
@@ -13,8 +14,9 @@
  * misbehave. Decoded messages borrow from the envelope.
  *
  * The payload of a COMMAND entry, in the log as on the wire, is
- *   data length u32 | zero u32 | data | zeros up to a multiple of 8
- * because the library wants lengths that are multiples of 8 and the data has any length.
+ *   data length u32 | plain length u32 | data | zeros up to a multiple of 8
+ * because the library wants lengths that are multiples of 8 and the data has any length. A plain
+ * length other than 0 (from cluster version 3) says that the data is an LZ4 block of so many bytes.
  */
 #ifndef REPLICATION_WIRE_H
 #define REPLICATION_WIRE_H
@@ -45,13 +47,19 @@
     X(INSTALL_BEGIN, 9, "offers a snapshot")                                                       \
     X(INSTALL_CHUNK, 10, "a part of its state")                                                    \
     X(INSTALL_ACK, 11, "asks for the next parts, or refuses")                                      \
-    X(BEAT, 12, "the node lives")
+    X(BEAT, 12, "the node lives")                                                                  \
+    X(BEHIND, 13, "whether a store of the node is behind: pace.c")
 
 enum wire_kind {
 #define X(name, number, text) WIRE_##name = number,
     WIRE_KINDS(X)
 #undef X
 };
+
+static inline bool wire_is_of_group(enum wire_kind kind)
+{
+    return kind != WIRE_BEAT && kind != WIRE_BEHIND;
+}
 
 struct wire_append {
     uint64_t term, prev_index, prev_term, commit;
@@ -120,6 +128,7 @@ struct wire_message {
         struct wire_install_begin install_begin;
         struct wire_install_chunk install_chunk;
         struct wire_install_ack install_ack;
+        bool is_behind;
     };
 };
 
@@ -177,7 +186,18 @@ static inline size_t entry_wrapped_size(size_t data_len)
 }
 /* payload has entry_wrapped_size(data.len) bytes. */
 void entry_wrap(uint8_t *payload, struct slice data);
-/* False when the payload is not what entry_wrap() writes. */
+/* The same, compressed if that saves an eighth. Returns the bytes used. */
+size_t entry_pack(uint8_t *payload, struct slice data);
+/* Of a sound payload: the length that entry_unpack() makes of its data; 0: it is not compressed. */
+static inline size_t entry_unpacked_len(const uint8_t *payload)
+{
+    return get_u32(payload + 4);
+}
+/* False: the data is damaged. */
+bool entry_unpack(struct slice data, uint8_t *out, size_t len);
+/* What a sound entry would take uncompressed: the measure of the work of applying it. */
+size_t entry_plain_size(const struct raft_entry *e);
+/* The data as it is stored. False when the payload is not what the above write. */
 bool entry_unwrap(struct slice payload, struct slice *out_data);
 /* Whether a log entry from outside may be shown to the library. */
 bool entry_is_sound(unsigned type, struct slice payload);

@@ -9,7 +9,7 @@ build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compile
        libgrpc-dev libprotobuf-c-dev libraft-dev libuv1-dev libleveldb-dev libpg-query-dev
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libstemmer-dev libicu-dev libexpat1-dev
-       libedit-dev uthash-dev libxxhash-dev libcmocka-dev libjemalloc-dev python3)
+       libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev python3)
 tests=(ansible-core iproute2 nftables postgresql-client-15 postgresql-contrib postgresql-15 python3-psycopg2 python3-psycopg python3-asyncpg python3-grpcio python3-protobuf sysbench
        python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java openjdk-17-jdk-headless)
 apps=(ruby-activerecord ruby-pg libevent-2.1-7 libc-ares2)

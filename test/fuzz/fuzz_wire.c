@@ -14,6 +14,9 @@ static void walk_entries(struct slice entries, unsigned count)
         if (e.type == RAFT_COMMAND) {
             ASSERT(entry_unwrap(e.payload, &data));
             ASSERT(entry_wrapped_size(data.len) == e.payload.len);
+            uint8_t plain[4096];
+            size_t len = entry_unpacked_len(e.payload.data);
+            (void)entry_unpack(data, plain, len < sizeof plain ? len : sizeof plain);
         }
         n++;
     }

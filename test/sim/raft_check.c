@@ -314,7 +314,7 @@ void check_message(void *ctx, uint64_t from_node, struct slice bytes)
         if (st != NULL || !more) {
             break;
         }
-        if (m.kind == WIRE_BEAT) {
+        if (!wire_is_of_group(m.kind)) {
             continue;
         }
         struct replica *r = &w->nodes[from_node].replicas[m.group];
@@ -432,7 +432,10 @@ static void check_commit(struct world *w, struct replica *r)
         t->hash = hash;
         struct slice data;
         if (e->type == RAFT_COMMAND && entry_unwrap(slice_make(e->buf.base, e->buf.len), &data)) {
-            struct entry_view v = entry_view(data);
+            uint8_t plain[512];
+            size_t len = entry_unpacked_len(e->buf.base);
+            bool is_packed = len != 0 && len <= sizeof plain && entry_unpack(data, plain, len);
+            struct entry_view v = entry_view(is_packed ? slice_make(plain, len) : data);
             if (t->is_applied && t->uid != v.uid) {
                 world_fail(w, "group %u: entry %llu was applied as another", r->group_no, ULL(i));
             }

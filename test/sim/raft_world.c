@@ -228,6 +228,7 @@ void node_start(struct node *n)
     check_status(w, group_host_create(&o, &n->host), "create a host");
     n->host->envelope_items_max = w->envelope_items;
     n->host->part_entries_max = w->part_entries;
+    n->host->large_bytes = 256; /* entries with filler are compressed */
     n->host->chunk_bytes = w->chunk_bytes;
     n->host->probe = (struct group_probe){check_after, n};
     n->host->on_fatal = on_fatal;

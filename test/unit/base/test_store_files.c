@@ -282,6 +282,75 @@ static void leveldb_refuses_a_log_that_has_lost_synced_writes(void **state)
     mem_free(gone);
 }
 
+/* How many keys a process would find that starts on the files as they are now. */
+static int keys_after_a_kill(const struct fixture *f)
+{
+    char *copy = mem_printf("%s/copy", f->dir);
+    char *command =
+        mem_printf("cd '%s' && rm -rf copy && mkdir copy && { cp [0-9CM]* copy; true; }", f->dir);
+    struct store *s = NULL;
+    struct status *st = NULL;
+    assert_int_equal(system(command), 0);
+    assert_null(store_leveldb_open(
+        copy, &(struct store_options){.paranoid = true, .must_exist = true}, &s));
+    int n = walk(s, false, &st);
+    assert_null(st);
+    store_close(s);
+    mem_free(command);
+    mem_free(copy);
+    return n;
+}
+
+static void large_batches_go_without_the_log_and_promises_hold(void **state)
+{
+    struct fixture *f = *state;
+    enum { LARGE = 200000 };
+    store_close(f->store);
+    assert_null(store_leveldb_open(f->dir, &(struct store_options){.replayed = true}, &f->store));
+    write_value(f->store, 1, 10, false);
+    write_value(f->store, 2, LARGE, false);
+    write_value(f->store, 3, 10, false);
+    assert_int_equal(keys_after_a_kill(f), 1);
+    write_value(f->store, 4, 10, true);
+    assert_int_equal(keys_after_a_kill(f), 4);
+    write_value(f->store, 5, 10, false);
+    assert_int_equal(keys_after_a_kill(f), 5);
+    write_value(f->store, 6, LARGE, false);
+    assert_null(store_flush(f->store));
+    assert_int_equal(keys_after_a_kill(f), 6);
+    write_value(f->store, 7, LARGE, false);
+    store_close(f->store);
+    f->store = NULL;
+    assert_int_equal(keys_after_a_kill(f), 7);
+}
+
+/* Tables of every release have one order, whatever the length of keys and where they differ. */
+static void keys_are_in_the_order_of_their_bytes(void **state)
+{
+    struct fixture *f = *state;
+    struct store_batch *b = store_batch_create(f->store);
+    uint8_t key[70];
+    for (size_t len = 1; len <= sizeof key; len++) {
+        for (size_t i = 0; i < 2 * len; i++) {
+            memset(key, 0x7f, len);
+            key[i / 2] = (uint8_t)(i % 2 * 0x80);
+            store_batch_put(b, slice_make(key, len), slice_str(""));
+        }
+    }
+    assert_null(store_write(f->store, b, false));
+    assert_null(store_flush(f->store));
+    struct store_iter *it = store_iter_create_bulk(f->store, NULL);
+    size_t count = 0, len = 0;
+    for (store_iter_seek(it, slice_str("")); store_iter_valid(it); store_iter_next(it), count++) {
+        assert_true(slice_cmp(slice_make(key, len), store_iter_key(it)) < 0);
+        len = store_iter_key(it).len;
+        memcpy(key, store_iter_key(it).data, len);
+    }
+    assert_null(store_iter_close(it, NULL));
+    assert_int_equal(count, store_batch_count(b));
+    store_batch_destroy(b);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -292,6 +361,8 @@ int main(void)
         TEST(leveldb_goes_on_before_a_hole_in_what_was_not_synced),
         TEST(leveldb_drops_a_synced_write_that_was_on_its_way),
         TEST(leveldb_refuses_a_log_that_has_lost_synced_writes),
+        TEST(large_batches_go_without_the_log_and_promises_hold),
+        TEST(keys_are_in_the_order_of_their_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,9 @@ sherd_packages:
   - libgmp10
   - libgrpc29
   - libicu72
+  - libisal2
   - libleveldb1d
+  - liblz4-1
   - libmicrohttpd12
   - libpcre2-8-0
   - libexpat1
@@ -18,6 +20,7 @@ sherd_packages:
   - libprotobuf-c1
   - libraft2
   - libssl3
+  - libstdc++6
   - libstemmer0d
   - libuv1
   - libxxhash0

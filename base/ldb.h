@@ -1,0 +1,68 @@
+/*
+ * LevelDB for C, in place of the library's own C interface, which cannot give a database an Env.
+ * Ours has a background thread for each database, reads tables by store_table.h, knows how far the
+ * background is behind, and can leave the write-ahead log out. The files are plain LevelDB's.
+ *
+ * A `char *` result is NULL or LevelDB's error text, for mem_free(). Threads: as base/store.h.
+ */
+#ifndef BASE_LDB_H
+#define BASE_LDB_H
+
+#include "base/slice.h"
+
+struct buf;
+struct metric;
+struct ldb;
+struct ldb_changes;
+struct ldb_cursor;
+struct store_snapshot;
+
+struct ldb_options {
+    size_t write_buffer_bytes, cache_bytes;
+    int open_files;
+    int bloom_bits; /* 0: no filters */
+    bool create, paranoid, compress;
+    struct metric *log_bytes, *table_bytes; /* written to files; may be NULL */
+};
+
+char *ldb_open(const char *path, const struct ldb_options *o, struct ldb **out);
+void ldb_free(struct ldb *db);
+/* Appends the value to out. */
+char *ldb_read(struct ldb *db, const struct store_snapshot *snap, struct slice key, struct buf *out,
+               bool *out_found);
+
+struct ldb_changes *ldb_changes_create(void);
+void ldb_changes_destroy(struct ldb_changes *c);
+void ldb_changes_clear(struct ldb_changes *c);
+void ldb_changes_put(struct ldb_changes *c, struct slice key, struct slice value);
+void ldb_changes_delete(struct ldb_changes *c, struct slice key);
+typedef void (*ldb_change_fn)(void *ctx, struct slice key, const struct slice *value_or_null);
+void ldb_changes_walk(struct ldb_changes *c, ldb_change_fn fn, void *ctx);
+/* count: of its puts and deletes. */
+char *ldb_apply(struct ldb *db, struct ldb_changes *c, size_t count, bool sync);
+/* The log of the present memtable ends here: what is written until the next one begins reaches the
+ * disk only as a table. A synced write and ldb_free() make that table. */
+void ldb_end_log(struct ldb *db);
+/* Returns when all that was written before is in synced tables. */
+char *ldb_make_table(struct ldb *db);
+bool ldb_lags(struct ldb *db);
+
+struct store_snapshot *ldb_pin(struct ldb *db);
+void ldb_unpin(struct ldb *db, struct store_snapshot *snap);
+
+struct ldb_cursor *ldb_cursor_create(struct ldb *db, const struct store_snapshot *snap,
+                                     bool fills_cache);
+void ldb_cursor_destroy(struct ldb_cursor *c);
+/* Each move tells whether it ends on a record, and which. */
+bool ldb_cursor_seek(struct ldb_cursor *c, struct slice to, struct slice *key, struct slice *value);
+bool ldb_cursor_seek_below(struct ldb_cursor *c, struct slice to, struct slice *key,
+                           struct slice *value);
+bool ldb_cursor_next(struct ldb_cursor *c, struct slice *key, struct slice *value);
+bool ldb_cursor_prev(struct ldb_cursor *c, struct slice *key, struct slice *value);
+char *ldb_cursor_error(struct ldb_cursor *c);
+
+uint64_t ldb_range_bytes(struct ldb *db, struct slice start, struct slice end);
+/* An empty bound is none. */
+void ldb_compact_range(struct ldb *db, struct slice start, struct slice end);
+
+#endif

@@ -1,0 +1,163 @@
+/*
+ * Reading LevelDB's table files: see store_table.h.
+ *
+ *   table    block ... | footer of 48 bytes
+ *   block    data | compression u8 | crc u32 LE, masked, of both
+ */
+#include "store_table.h"
+
+#include "base/mem.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <isa-l/crc.h>
+#include <limits.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { FOOTER = 48, CRC = 4, STREAMS = 16, WINDOW_BYTES = 64 << 10 };
+enum { STREAK_MIN = 3, STREAK_MAX = 64 };
+
+/* Reads that follow each other in a file. LevelDB does not say who reads, so they are known by that. */
+struct stream {
+    uint64_t table, next;
+    uint64_t worth; /* the lowest is replaced: time of last use, and more for a long one */
+    unsigned streak;
+    bool is_taken; /* by a thread, whose is then: */
+    uint8_t *window;
+    uint64_t start, end; /* of the window, in the file */
+};
+
+struct store_tables {
+    pthread_mutex_t mutex; /* guards all */
+    uint64_t clock;
+    struct stream streams[STREAMS];
+};
+
+bool store_crc_holds(const uint8_t *data, size_t len, const uint8_t *stored)
+{
+    uint32_t masked;
+    memcpy(&masked, stored, CRC);
+    uint32_t turned = le32toh(masked) - 0xa282ead8u;
+    return len <= INT_MAX &&
+           (turned >> 17 | turned << 15) == ~crc32_iscsi((uint8_t *)(uintptr_t)data, (int)len, ~0u);
+}
+
+struct store_tables *store_tables_create(void)
+{
+    struct store_tables *ts = MEM_NEW(struct store_tables);
+    pthread_mutex_init(&ts->mutex, NULL);
+    return ts;
+}
+
+void store_tables_destroy(struct store_tables *ts)
+{
+    for (int i = 0; i < STREAMS; i++) {
+        mem_free(ts->streams[i].window);
+    }
+    pthread_mutex_destroy(&ts->mutex);
+    mem_free(ts);
+}
+
+int store_table_open(struct store_tables *ts, const char *path, struct store_table *out)
+{
+    struct stat info;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return errno;
+    }
+    if (fstat(fd, &info) != 0) {
+        int error = errno;
+        close(fd);
+        return error;
+    }
+    pthread_mutex_lock(&ts->mutex);
+    *out = (struct store_table){ts, fd, ++ts->clock, (uint64_t)info.st_size};
+    pthread_mutex_unlock(&ts->mutex);
+    return 0;
+}
+
+void store_table_close(struct store_table *t)
+{
+    if (t->tables != NULL) {
+        close(t->fd);
+        t->tables = NULL;
+    }
+}
+
+static int read_exactly(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out)
+{
+    for (size_t at = 0; at < len;) {
+        ssize_t n = pread(t->fd, out + at, len - at, (off_t)(offset + at));
+        if (n == 0) {
+            return EBADMSG;
+        }
+        if (n < 0 && errno != EINTR) {
+            return errno;
+        }
+        at += n > 0 ? (size_t)n : 0;
+    }
+    return 0;
+}
+
+/* Notes the read. Returns its stream, taken, if that is long enough to read ahead for. */
+static struct stream *follow(const struct store_table *t, uint64_t offset, size_t len)
+{
+    struct store_tables *ts = t->tables;
+    struct stream *s = NULL;
+    bool is_found = false;
+    pthread_mutex_lock(&ts->mutex);
+    for (struct stream *x = ts->streams; x < ts->streams + STREAMS && !is_found; x++) {
+        if (!x->is_taken) {
+            is_found = x->table == t->id && x->next == offset;
+            s = is_found || s == NULL || x->worth < s->worth ? x : s;
+        }
+    }
+    if (s != NULL) {
+        if (!is_found) {
+            *s = (struct stream){.table = t->id, .window = s->window};
+        }
+        s->next = offset + len;
+        s->streak += s->streak < STREAK_MAX;
+        s->worth = ++ts->clock + s->streak;
+        s->is_taken = s->streak > STREAK_MIN;
+        s = s->is_taken ? s : NULL;
+    }
+    pthread_mutex_unlock(&ts->mutex);
+    return s;
+}
+
+static int read_ahead(const struct store_table *t, struct stream *s, uint64_t offset, size_t len,
+                      uint8_t *out)
+{
+    int error = 0;
+    if (offset + len > s->end) {
+        size_t ahead = len * s->streak < WINDOW_BYTES ? len * s->streak : WINDOW_BYTES;
+        ahead = ahead < t->size - offset ? ahead : t->size - offset;
+        s->window = s->window != NULL ? s->window : mem_alloc(WINDOW_BYTES);
+        error = read_exactly(t, offset, ahead, s->window);
+        s->start = offset;
+        s->end = error == 0 ? offset + ahead : offset;
+    }
+    if (error == 0) {
+        memcpy(out, s->window + (offset - s->start), len);
+    }
+    pthread_mutex_lock(&t->tables->mutex);
+    s->is_taken = false;
+    pthread_mutex_unlock(&t->tables->mutex);
+    return error;
+}
+
+int store_table_read(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out)
+{
+    bool may_follow = len <= WINDOW_BYTES / 4 && offset < t->size && len <= t->size - offset;
+    struct stream *s = may_follow ? follow(t, offset, len) : NULL;
+    int error = s != NULL ? read_ahead(t, s, offset, len, out) : read_exactly(t, offset, len, out);
+    if (error != 0 || (len == FOOTER && offset + len == t->size)) {
+        return error == EINVAL ? EBADMSG : error; /* an offset that no file has */
+    }
+    return len > CRC && store_crc_holds(out, len - CRC, out + len - CRC) ? 0 : EBADMSG;
+}

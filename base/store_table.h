@@ -1,0 +1,35 @@
+/*
+ * Reading LevelDB's table files. The library would map them, which makes all that was ever read
+ * part of the resident set, leaves its cache unused, and checks a block anew, in software, for each
+ * look at it. Here a block is read and checked once on its way into the cache, with the processor's
+ * CRC-32C, and who reads block after block gets many by one system call.
+ *
+ * Results are 0 or an errno; EBADMSG is damage. For any thread.
+ */
+#ifndef BASE_STORE_TABLE_H
+#define BASE_STORE_TABLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct store_tables; /* what the tables of one store share */
+
+struct store_table {
+    struct store_tables *tables; /* NULL: not open */
+    int fd;
+    uint64_t id, size;
+};
+
+struct store_tables *store_tables_create(void);
+void store_tables_destroy(struct store_tables *ts);
+
+int store_table_open(struct store_tables *ts, const char *path, struct store_table *out);
+void store_table_close(struct store_table *t);
+/* One block with its trailer, or the footer: LevelDB asks for nothing else. */
+int store_table_read(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out);
+
+/* stored: the four bytes in which LevelDB's files keep a checksum. */
+bool store_crc_holds(const uint8_t *data, size_t len, const uint8_t *stored);
+
+#endif
