@@ -26,6 +26,7 @@
 #include "base/metrics.h"
 #include "grpc_epoll.h"
 
+#include <dlfcn.h>
 #include <poll.h>
 #include <pthread.h>
 #include <time.h>
@@ -318,6 +319,19 @@ void grpc_put_off(struct grpc_hub *h, struct grpc_tag *tag, enum grpc_when when)
 
 /* ---- life ---- */
 
+/* Debian's Abseil keeps a graph of all locks, an aid for debugging that takes a twentieth of a call.
+ * Its switch has a C++ name only. Where that is another, the graph stays. */
+static void end_lock_graph(void)
+{
+    void *symbol = dlsym(RTLD_DEFAULT,
+                         "_ZN4absl7debian329SetMutexDeadlockDetectionModeENS0_15OnDeadlockCycleE");
+    if (symbol != NULL) {
+        void (*set_mode)(int);
+        memcpy(&set_mode, &symbol, sizeof(set_mode));
+        set_mode(0); /* kIgnore */
+    }
+}
+
 static struct metric *completions_metric(const char *label)
 {
     return metric_counter("sherd_grpc_completions_total", label,
@@ -337,6 +351,9 @@ struct grpc_hub *grpc_hub_get(struct loop *l)
         }
     }
     struct grpc_hub *h = MEM_NEW(struct grpc_hub);
+    if (!grpc_is_initialized()) { /* no thread holds a lock */
+        end_lock_graph();
+    }
     h->epoll_fd = grpc_library_ref_epoll();
     h->thread_until_ns = h->epoll_fd < 0 ? UINT64_MAX : 0;
     h->loop = l;
