@@ -49,7 +49,7 @@ ports:
 storage:
   # The directory that holds this node's data. Required; made when it is not there.
   data_dir: data/node1
-  # Cache for blocks of the state store, megabytes.
+  # Cache for blocks of the state store, megabytes. Up to half as much again holds short ranges that are often read.
   cache_mb: 32
   # Memory that collects writes before they become a table file, megabytes.
   write_buffer_mb: 16

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/release.h"
+#include "base/store_hot.h"
 #include "base/temp.h"
 #include "base/zone.h"
 #include "witness.h"
@@ -19,6 +20,7 @@
 #include <string.h>
 
 #define HEARTBEAT_MS 1000
+#define HOT_EVERY 32         /* of so many short ranges that are read from LevelDB, one is kept */
 #define WITNESS_WAIT_MS 500  /* less than it takes until the first election */
 #define HEALTH_LOST_MS 10000 /* without an answer to a heartbeat */
 #define DOUBT_AFTER_MS 2000  /* a start that takes longer asks who the others are */
@@ -330,6 +332,9 @@ static struct status *open_stores(struct node *n)
     struct status *st = store_leveldb_open(log_path, &log_options, &n->log);
     if (st == NULL) {
         st = store_leveldb_open(state_path, &state_options, &n->state);
+    }
+    if (st == NULL) {
+        store_hot_enable(n->state, ((size_t)c->cache_mb << 20) / 2, HOT_EVERY);
     }
     mem_free(log_path);
     mem_free(state_path);

@@ -3,6 +3,7 @@
 #include "mvcc.h"
 
 #include "base/check.h"
+#include "base/store_hot.h"
 #include "bounds.h"
 #include "long_row.h"
 
@@ -305,7 +306,11 @@ static struct status *look(struct mvcc_iter *it, bool *out_found)
 static void move(struct mvcc_iter *it)
 {
     if (it->data == NULL) {
-        it->data = store_iter_create(it->view.store, NULL);
+        it->data = store_hot_iter(it->view.store, buf_slice(&it->start), buf_slice(&it->end));
+        it->is_hot = it->data != NULL;
+        if (!it->is_hot) {
+            it->data = store_iter_create(it->view.store, NULL);
+        }
         if (it->is_reverse) {
             store_iter_seek_prev(it->data, buf_slice(&it->end));
         } else {
@@ -330,6 +335,9 @@ struct status *mvcc_iter_next(struct mvcc_iter *it, uint64_t budget, bool *out_p
         struct slice key = store_iter_key(it->data);
         if (it->is_reverse ? slice_cmp(key, buf_slice(&it->start)) < 0
                            : slice_cmp(key, buf_slice(&it->end)) >= 0) {
+            if (!it->is_hot && it->seen > 1 && it->seen <= STORE_HOT_KEYS) {
+                store_hot_offer(it->view.store, buf_slice(&it->start), buf_slice(&it->end));
+            }
             return NULL;
         }
         it->key = slice_make(key.data + 1, key.len - 1);

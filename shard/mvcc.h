@@ -141,6 +141,7 @@ struct mvcc_iter {
     uint64_t ts;
     bool is_reverse;
     bool with_tombstones;
+    bool is_hot; /* `data` is of a hot range: it knows no keys outside of [start, end) */
     bool is_valid;
     struct slice key; /* data key; until the next move */
     struct mvcc_version version;

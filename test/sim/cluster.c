@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/store_hot.h"
 #include "group_impl.h"
 
 #include <stdarg.h>
@@ -288,6 +289,7 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     sim_net_attach(c->net, node_id, n->loop);
     must(c, store_mem_open(log_disk, "log", &n->log), "log store");
     must(c, store_mem_open(disk, "state", &n->state), "state store");
+    store_hot_enable(n->state, 16 << 10, (uint32_t)(n->id * n->id));
     struct group_host_options o = {.loop = n->loop,
                                    .node_id = node_id,
                                    .log = n->log,
