@@ -192,8 +192,7 @@ struct status *policies_apply(struct analyzer *z, struct rights_use *u)
 
 /* ---- conditions that must not see hidden rows: their errors would tell of them ---- */
 
-/* Comparisons, and casts that only widen. */
-static bool call_cannot_fail(const struct expr *e)
+bool call_cannot_fail(const struct expr *e)
 {
     static const char *const comparisons[] = {"=", "<>", "<", "<=", ">", ">="};
     if (e->func->is_cast && e->nargs == 1) {

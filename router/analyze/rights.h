@@ -87,6 +87,8 @@ struct policy_check { /* a row that fails it is an error, not left out */
 };
 
 struct status *policies_apply(struct analyzer *z, struct rights_use *u) STATUS_MUST_CHECK;
+/* Comparisons, and casts that only widen. */
+bool call_cannot_fail(const struct expr *e);
 /* Whether the condition may look at rows that its author may not: it fails for no value. */
 bool expr_is_leakproof(const struct expr *e);
 /* The condition, looking only at rows that pass the guard, wherever the planner puts it. */

@@ -2,10 +2,10 @@
  * How a table is read: which index, what of the conditions becomes key spans, what is left to
  * filter, and whether the index gives the order that is wanted.
  *
- * Cost is counted in rows touched; a row fetched through a secondary index costs two more. Per
- * leading column of an index: an equality, an IN list or = ANY(array) goes on to the next column; a
+ * Per leading column of an index: an equality, an IN list or = ANY(array) goes on to the next column; a
  * range ends the prefix.
  */
+#include "access.h"
 #include "extremes.h"
 #include "index_use.h"
 #include "sql/codec.h"
@@ -42,7 +42,7 @@ bool is_key_type(type_oid column, type_oid value)
 struct access {
     struct planner *p;
     const struct rel *table;
-    const struct rel *outer;
+    bool is_lookup; /* its keys are equalities */
     int nconds;
     struct expr **conds;
     int expr_ordinal;   /* the index column under look is an expression; -1: it is a column */
@@ -54,7 +54,7 @@ struct access {
 static bool is_bound(const struct access *ac, const struct expr *e)
 {
     return !uses_any(e, ac->table) && !expr_is_volatile(e) &&
-           (ac->outer == NULL || !expr_has_kind(e, EXPR_SUBPLAN));
+           (!ac->is_lookup || !expr_has_kind(e, EXPR_SUBPLAN));
 }
 
 static bool is_column(const struct access *ac, const struct expr *e, int var)
@@ -172,7 +172,7 @@ static bool try_index(struct access *ac, const Sherd__V1__IndexDesc *ix, struct 
         int best = -1;
         for (int i = 0; i < ac->nconds; i++) { /* an equality before all else */
             if (key_of(ac, ac->conds[i], var, t->columns[ord]->type, &k) && k.kind != SPAN_RANGE &&
-                (best < 0 || k.kind == SPAN_EQ)) {
+                ((best < 0 && !ac->is_lookup) || k.kind == SPAN_EQ)) {
                 best = i;
                 key = k;
                 has = true;
@@ -183,7 +183,7 @@ static bool try_index(struct access *ac, const Sherd__V1__IndexDesc *ix, struct 
         }
         if (best >= 0) {
             used[best] = true;
-        } else {
+        } else if (!ac->is_lookup) {
             for (int i = 0; i < ac->nconds; i++) {
                 if (key_of(ac, ac->conds[i], var, t->columns[ord]->type, &k) &&
                     key_merge(&key, &has, &k)) {
@@ -271,10 +271,10 @@ static bool gives_order(const struct access *ac, const struct scan *s, int n,
     return true;
 }
 
-static bool has_known_order(const struct planner *p, const Sherd__V1__IndexDesc *ix)
+static bool has_known_order(const struct planner *p, const Sherd__V1__IndexDesc *ix, bool warns)
 {
     struct status *st = index_order_check(ix);
-    if (st == NULL || p->env->session == NULL) {
+    if (st == NULL || !warns || p->env->session == NULL) {
         return !status_consume(st);
     }
     session_notice(p->env->session, status_detail(st, "The index is not used."), "WARNING");
@@ -287,70 +287,89 @@ static bool is_readable(const struct access *ac, const Sherd__V1__IndexDesc *ix)
            index_has_rows(ac->p, ac->table, ix, ac->nconds, ac->conds);
 }
 
-struct scan *access_path(struct planner *p, struct rel *table, int nconds, struct expr **conds,
-                         const struct rel *outer, int nsorts, const struct rel_sort *sorts,
-                         bool *out_sorted, bool *out_reverse, int *out_nused, bool *used)
+/* Its scan is NULL when the index is of no use. */
+static struct access_path path_by(struct access *ac, const struct access_request *q,
+                                  const Sherd__V1__IndexDesc *ix)
 {
-    struct access ac = {p, table, outer, nconds, conds, -1, ""};
-    struct scan *best = NULL;
-    double best_cost = 0;
-    bool *tried = ARENA_ARRAY(p->a, bool, nconds + 1);
-    *out_sorted = *out_reverse = false;
-    for (size_t i = 0; i < table->table->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = table->table->indexes[i];
-        if (!is_readable(&ac, ix)) {
+    struct planner *p = ac->p;
+    struct scan *s = ARENA_NEW(p->estimates->a, struct scan);
+    struct access_path path = {.used = ARENA_ARRAY(p->estimates->a, bool, q->nconds + 1)};
+    s->table = q->table->table;
+    s->alias = q->table->alias;
+    try_index(ac, ix, s, path.used);
+    path.is_sorted =
+        q->wish != NULL && gives_order(ac, s, q->wish->n, q->wish->sorts, &s->fragment.is_reverse);
+    if (ix->primary && !s->is_point && !ac->is_lookup) {
+        s->search = search_plan(p, q->table, q->nconds, q->conds);
+    }
+    if (s->fragment.is_reverse &&
+        (s->search != NULL || !path.is_sorted)) { /* a search runs forwards */
+        path.is_sorted = s->fragment.is_reverse = false;
+    }
+    bool serves =
+        !ac->is_lookup && (ix->primary || s->nkeys > 0 || path.is_sorted || index_is_partial(ix));
+    for (int i = q->nconds - q->nouter; i < q->nconds; i++) {
+        serves |= path.used[i];
+    }
+    path.scan = serves ? s : NULL;
+    return path;
+}
+
+struct access_path access_path(struct planner *p, const struct access_request *q)
+{
+    struct access ac = {p, q->table, q->nouter > 0, q->nconds, q->conds, -1, ""};
+    struct access_path best = {0};
+    double share = -1;
+    for (size_t i = 0; i < q->table->table->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = q->table->table->indexes[i];
+        struct access_path path =
+            is_readable(&ac, ix) ? path_by(&ac, q, ix) : (struct access_path){0};
+        if (path.scan == NULL) {
             continue;
         }
-        struct scan *s = ARENA_NEW(p->a, struct scan);
-        memset(tried, 0, sizeof(*tried) * (size_t)(nconds + 1));
-        try_index(&ac, ix, s, tried);
-        bool reverse = false, sorted = gives_order(&ac, s, nsorts, sorts, &reverse);
-        if (ix->primary && !s->is_point && outer == NULL) {
-            s->search = search_plan(p, table, nconds, conds);
-        }
-        if (s->search != NULL && reverse) { /* a search runs forwards */
-            sorted = reverse = false;
-        }
-        double rows = estimate_scan(s, 0, NULL),
-               cost = rows * (ix->primary && s->search == NULL ? 1 : 3);
-        if (nsorts > 0 && !sorted) {
-            cost = cost * 1.5 + 10;
-        }
-        if (!ix->primary && s->nkeys == 0 && !sorted) {
-            continue;
-        }
-        if ((best == NULL || cost < best_cost) && has_known_order(p, ix)) {
-            best = s;
-            best_cost = cost;
-            *out_sorted = sorted;
-            *out_reverse = reverse;
-            *out_nused = 0;
-            for (int k = 0; k < nconds; k++) {
-                used[k] = tried[k];
-                *out_nused += tried[k];
-            }
+        share = share < 0 ? share_of(p, q->table, q->nconds, q->conds) : share;
+        access_cost(p, q, share, &path);
+        if ((best.scan == NULL || path.cost < best.cost) && has_known_order(p, ix, q->is_final)) {
+            best = path;
         }
     }
-    if (best != NULL) {
-        best->table = table->table;
-        best->alias = table->alias;
-        struct expr **rest = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
-        int n = 0;
-        for (int k = 0; k < nconds; k++) {
-            if (!used[k]) {
-                rest[n++] = conds[k];
-            }
-        }
-        best->rows = estimate_scan(best, n, rest);
+    if (best.scan != NULL && q->is_final) {
+        best.scan = memcpy(ARENA_NEW(p->a, struct scan), best.scan, sizeof(*best.scan));
+        p->estimates->dearest_scan = fmax(p->estimates->dearest_scan, best.cost);
     }
     return best;
+}
+
+bool access_is_tie(const struct expr *e, const struct rel *table)
+{
+    if (!expr_is_op(e, "=") || expr_has_kind(e, EXPR_SUBPLAN) || expr_is_volatile(e)) {
+        return false;
+    }
+    int own = uses_any(e->args[1], table);
+    return strip_column(e->args[own]) != NULL && uses_any(e->args[own], table) &&
+           !uses_any(e->args[1 - own], table);
+}
+
+struct access_request access_lookup(struct planner *p, struct rel *inner, int nties,
+                                    struct expr *const *ties)
+{
+    struct access_request q = {
+        .table = rel_table(inner), .nconds = inner->nconds + nties, .nouter = nties};
+    q.conds = ARENA_ARRAY(p->estimates->a, struct expr *, q.nconds + 1);
+    for (int i = 0; i < q.nconds; i++) {
+        q.conds[i] = i < inner->nconds ? inner->conds[i] : ties[i - inner->nconds];
+        if (i < inner->nconds && !is_pushable(p, q.conds[i])) {
+            q.nouter = 0;
+        }
+    }
+    return q;
 }
 
 struct scan *access_extreme(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                             int var, bool is_greatest)
 {
     const Sherd__V1__TableDesc *t = table->table;
-    struct access ac = {p, table, NULL, nconds, conds, -1, ""};
+    struct access ac = {p, table, false, nconds, conds, -1, ""};
     const struct rel_sort nulls_last = {.var = var, .is_desc = is_greatest};
     const struct rel_sort nulls_first = {.var = var, .is_desc = is_greatest, .nulls_first = true};
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -366,7 +385,7 @@ struct scan *access_extreme(struct planner *p, struct rel *table, int nconds, st
         for (int k = 0; k < nconds; k++) {
             fits = fits && used[k];
         }
-        if (!fits || !has_known_order(p, ix)) {
+        if (!fits || !has_known_order(p, ix, true)) {
             continue;
         }
         /* A key on the column keeps its NULLs out, and so does a range without ends. */

@@ -4,6 +4,7 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "base/turn.h"
+#include "estimate.h"
 #include "index_use.h"
 
 /* ---- conditions to prune by ---- */
@@ -217,8 +218,6 @@ static void leaf_end(const struct leaf *l, struct pnode *n, int number, struct p
                              ? APPEND_NO_ROWID
                              : layout_find(node->ncols, node->vars, n->vars[c]);
     }
-    n->rows =
-        node->rows > n->rows ? node->rows : n->rows; /* all tables are guessed to be of one size */
 }
 
 /* Whether the leaves follow each other in the order of this var. */
@@ -241,6 +240,8 @@ struct status *append_scan(struct planner *p, struct rel *table, int nconds, str
 {
     TRY(append_new(p, table, out));
     struct append *x = (*out)->append;
+    (*out)->rows =
+        fmax(estimate_table(p, table->table).rows * share_of(p, table, nconds, conds), 1);
     bool is_sorted =
         wish != NULL && wish->n > 0 && leaves_are_sorted(table, &x->tree->root, wish->sorts[0].var);
     for (int i = 0; i < x->tree->nleaves; i++) {

@@ -1,211 +1,280 @@
-/*
- * How many rows there may be. There are no statistics yet: a table has TABLE_ROWS, and conditions
- * pass shares of them by their shape alone. All guesses of the planner are here, so that one answer
- * is given everywhere.
- */
-#include "pnode.h"
+/* Rows and costs of relational trees; those of inner, left, semi and anti joins come from join_search.c. */
+#include "estimate.h"
 
-#define TABLE_ROWS 1000.0
+#include "access.h"
+#include "analyze/analyze.h"
+#include "sql/array.h"
+
 #define SYSTEM_ROWS 100.0
 #define SERIES_ROWS 500.0
 #define SET_ROWS 10.0 /* of a set-returning function, for each row */
 #define WORK_ROWS 10.0
-#define SEARCHED 0.03 /* the share of rows that inverted indexes find */
-#define EQUAL 0.02    /* the share of rows that have one value */
+#define ELEMENTS 5     /* of an array */
+#define PAGE_ROWS 50.0 /* of a LIMIT or an OFFSET that is a parameter */
+#define ROW_BYTES 100.0
+#define VALUE_BYTES_GUESS 16.0
+#define UNKNOWN_RISK 3.0 /* a table without statistics may be large: lookups are the safer choice */
+#define WAIT_MS 500      /* for statistics that are missing */
+#define WORTH_PLANNING 3e6 /* beside a scan of this cost, planning for each literal is cheap */
 
-static double at_least_one(double rows)
+static bool has_joins(const struct query *q)
 {
-    return rows < 1 ? 1 : rows;
-}
-
-static double few(int values)
-{
-    double share = EQUAL * values;
-    return share > 0.5 ? 0.5 : share;
-}
-
-double estimate_cond(const struct expr *e)
-{
-    switch (e->kind) {
-    case EXPR_CALL:
-        if (e->func->op == NULL) {
-            return 0.5;
-        }
-        return strcmp(e->func->op, "=") == 0 ? EQUAL : strcmp(e->func->op, "<>") == 0 ? 0.95 : 0.33;
-    case EXPR_IN:
-        return e->negate ? 0.95 : few(e->nargs - 1);
-    case EXPR_ANY_ARRAY:
-        return e->negate ? 0.5 : few(5);
-    case EXPR_IS_NULL:
-        return e->negate ? 0.9 : 0.1;
-    default:
-        return 0.5;
-    }
-}
-
-double estimate_filter(double rows, int n, struct expr *const *conds)
-{
-    for (int i = 0; i < n; i++) {
-        rows *= estimate_cond(conds[i]);
-    }
-    return at_least_one(rows);
-}
-
-/* The column of the table that the condition sets equal to something from outside; -1. */
-static int fixed_var(const struct rel *table, const struct expr *e)
-{
-    if (e->kind != EXPR_CALL || e->nargs != 2 || e->func->op == NULL ||
-        strcmp(e->func->op, "=") != 0) {
-        return -1;
-    }
-    for (int s = 0; s < 2; s++) {
-        const struct expr *col = strip_column(e->args[s]);
-        if (col != NULL && rel_has_var(table, col->index) && !uses_any(e->args[1 - s], table)) {
-            return col->index;
-        }
-    }
-    return -1;
-}
-
-bool is_one_row(const struct rel *table, int n, struct expr *const *conds)
-{
-    for (size_t i = 0; i < table->table->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = table->table->indexes[i];
-        bool all = ix->unique && ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
-                   (ix->where_sql == NULL || ix->where_sql[0] == '\0');
-        for (size_t k = 0; all && k < ix->n_columns; k++) {
-            bool found = false;
-            for (int c = 0; c < n && !found; c++) {
-                int var = table->col_vars[ix->columns[k]->ordinal];
-                found = var >= 0 && fixed_var(table, conds[c]) == var;
+    const struct rel *first = NULL;
+    for (int i = 0; i < q->nvars; i++) {
+        const struct rel *t = q->vars[i].table;
+        if (t != NULL && (q->tag != PLAN_INSERT || q->dml == NULL || t->table != q->dml->table)) {
+            if (first != NULL && t != first && (q->dml == NULL || t->table != first->table)) {
+                return true;
             }
-            all = found;
-        }
-        if (all) {
-            return true;
+            first = t;
         }
     }
     return false;
 }
 
-double estimate_scan(const struct scan *s, int nconds, struct expr *const *conds)
+struct status *estimates_begin(struct planner *p)
 {
-    double rows = s->is_point ? 1 : s->search != NULL ? TABLE_ROWS * SEARCHED : TABLE_ROWS;
-    for (int i = 0; i < s->nkeys; i++) {
-        const struct span_key *k = &s->keys[i];
-        int values = k->kind == SPAN_IN ? k->nvalues : k->kind == SPAN_ANY ? 5 : 1;
-        if (s->is_point) {
-            rows *= values;
-        } else if (k->kind == SPAN_RANGE) {
-            rows *= k->low != NULL && k->high != NULL ? 0.1 : 0.33;
-        } else {
-            rows *= few(values);
-        }
+    struct arena *a = arena_create(0);
+    struct estimates *x = p->estimates = ARENA_NEW(a, struct estimates);
+    struct router *r = p->env->router;
+    x->a = a;
+    x->ctes = ARENA_ARRAY(a, struct rel *, p->q->nctes + 1);
+    bool waits = r != NULL && !p->env->is_definition && has_joins(p->q);
+    uint64_t deadline_ns = waits ? loop_clock_ns(fiber_loop(p->f)) + ms_to_ns(WAIT_MS) : 0;
+    for (int i = 0; i < p->q->ndeps; i++) {
+        TRY(stats_ensure(p->f, r, p->q->deps[i], deadline_ns));
+        struct stats_view v = stats_of(r, p->q->deps[i], a);
+        x->is_informed |= (v.stats != NULL && !v.is_glance) || v.rows >= STATS_FEW_ROWS;
     }
-    return estimate_filter(rows, nconds, conds);
+    return NULL;
 }
 
-static const struct rel *base_table(const struct rel *r)
+void estimates_end(struct planner *p)
+{
+    p->wants_values |= p->estimates->misses_values && p->estimates->dearest_scan > WORTH_PLANNING;
+    arena_destroy(p->estimates->a);
+    p->estimates = NULL;
+}
+
+struct table_facts estimate_table(struct planner *p, const Sherd__V1__TableDesc *t)
+{
+    struct stats_view v =
+        stats_of(p->estimates->is_informed ? p->env->router : NULL, t, p->estimates->a);
+    double bytes = v.stats != NULL ? v.stats->stored->row_bytes : 0;
+    return (struct table_facts){.stats = v.stats,
+                                .rows = fmax(v.rows, v.stats != NULL ? 1 : STATS_FEW_ROWS),
+                                .row_bytes = bytes > 0 ? bytes : ROW_BYTES,
+                                .is_large = v.rows >= STATS_FEW_ROWS};
+}
+
+struct var_facts *estimate_var(struct planner *p, int var)
+{
+    struct estimates *x = p->estimates;
+    if (var >= x->nvars) {
+        struct var_facts *grown = ARENA_ARRAY(x->a, struct var_facts, p->q->vars_cap);
+        for (int i = 0; i < x->nvars; i++) {
+            grown[i] = x->vars[i];
+        }
+        x->vars = grown;
+        x->nvars = p->q->vars_cap;
+    }
+    return &x->vars[var];
+}
+
+struct rel *rel_table(struct rel *r)
 {
     r = r->kind == REL_FILTER ? r->left : r;
     return r->kind == REL_TABLE ? r : NULL;
 }
 
-/* Of the rows of r, how many there would be without its conditions. */
-static double all_rows(const struct rel *r, double rows)
+double estimate_send(struct planner *p, const struct rel *table)
 {
-    return base_table(r) != NULL ? TABLE_ROWS : rows;
-}
-
-static bool is_met_once(const struct rel *r, int n, struct expr *const *conds)
-{
-    const struct rel *t = base_table(r);
-    if (t != NULL) {
-        return is_one_row(t, n, conds);
-    }
-    if (r->kind != REL_DISTINCT || r->is_on || r->nkeys != 1) {
-        return false;
-    }
-    for (int i = 0; i < n; i++) {
-        if (fixed_var(r, conds[i]) == r->keys[0]) {
-            return true;
+    const struct table_stats *stats = estimate_table(p, table->table).stats;
+    double bytes = 0;
+    for (int i = 0; i < table->nvars; i++) {
+        const struct var *v = &p->q->vars[table->vars[i]];
+        if (v->reads > 0) {
+            const struct column_stats *c = table_stats_column(stats, (uint32_t)v->ordinal, v->type);
+            bytes += c != NULL ? c->stored->width : VALUE_BYTES_GUESS;
         }
     }
-    return false;
+    return COST_SEND + bytes * COST_SEND_BYTE + (table->lock != LOCK_NONE ? COST_LOCK : 0);
 }
 
-double estimate_join(const struct rel *left, double left_rows, const struct rel *right,
-                     double right_rows, int n, struct expr *const *conds)
+static bool is_number(const struct expr *e)
 {
-    if (is_met_once(right, n, conds)) {
-        return at_least_one(left_rows * right_rows / all_rows(right, right_rows));
-    }
-    if (left != NULL && is_met_once(left, n, conds)) {
-        return at_least_one(right_rows * left_rows / all_rows(left, left_rows));
-    }
-    return estimate_filter(left_rows * right_rows, n, conds);
-}
-
-static double join_rows(const struct rel *r)
-{
-    double l = estimate_rel(r->left), rr = estimate_rel(r->right);
-    if (r->join == JOIN_SEMI || r->join == JOIN_ANTI) {
-        return at_least_one(l / 2);
-    }
-    double rows = estimate_join(r->left, l, r->right, rr, r->nconds, r->conds);
-    if ((r->join == JOIN_LEFT || r->join == JOIN_FULL) && rows < l) {
-        rows = l;
-    }
-    return (r->join == JOIN_RIGHT || r->join == JOIN_FULL) && rows < rr ? rr : rows;
+    return e != NULL && e->kind == EXPR_CONST && !e->value.is_null &&
+           is_key_type(TYPE_INT8, e->type);
 }
 
 double estimate_limit(double rows, const struct expr *limit)
 {
-    bool is_known = limit != NULL && limit->kind == EXPR_CONST && !limit->value.is_null;
-    return is_known && (double)limit->value.i < rows ? (double)limit->value.i : rows;
+    return is_number(limit) ? fmin(rows, fmax((double)limit->value.i, 0)) : rows;
 }
 
-double estimate_rel(const struct rel *r)
+double estimate_taken(const struct expr *limit, const struct expr *offset)
 {
-    if (r->rows_joined > 0) {
-        return r->rows_joined;
+    if (limit == NULL || (limit->kind == EXPR_CONST && limit->value.is_null)) {
+        return 0;
     }
+    double skipped = is_number(offset) ? (double)offset->value.i : offset != NULL ? PAGE_ROWS : 0;
+    return fmax(skipped + (is_number(limit) ? (double)limit->value.i : PAGE_ROWS), 1);
+}
+
+double estimate_elements(struct planner *p, const struct expr *array)
+{
+    int n = array->kind == EXPR_ARRAY ? array->nargs : ELEMENTS;
+    if (array->kind == EXPR_CONST && !array->value.is_null) {
+        array_elements(p->estimates->a, &array->value, &n);
+    }
+    return fmax(n, 1);
+}
+
+struct rel *estimate_cte(struct planner *p, struct cte *c)
+{
+    if (p->estimates->ctes[c->id] == NULL) {
+        int repeats = p->repeats;
+        p->repeats = 0;
+        p->estimates->ctes[c->id] = optimize(p, c->rel);
+        p->repeats = repeats;
+    }
+    return p->estimates->ctes[c->id];
+}
+
+static struct rel_estimate of_scan(struct planner *p, struct rel *r)
+{
+    struct rel *t = rel_table(r);
+    struct access_path path = access_path(
+        p, &(struct access_request){.table = t, .nconds = r->nconds, .conds = r->conds});
+    double rows = path.scan != NULL ? path.scan->rows : 1, send = rows * estimate_send(p, t);
+    for (int i = 0; i < r->nconds; i++) { /* a join by a column that is fixed filters no further */
+        for (int s = 0; s < 2 && expr_is_op(r->conds[i], "="); s++) {
+            const struct expr *column = strip_column(r->conds[i]->args[s]);
+            if (column != NULL && rel_has_var(t, column->index) &&
+                !uses_any(r->conds[i]->args[1 - s], t)) {
+                estimate_var(p, column->index)->values = 1;
+            }
+        }
+    }
+    path.cost *= estimate_table(p, t->table).stats == NULL ? UNKNOWN_RISK : 1;
+    return (struct rel_estimate){
+        .rows = rows, .cost = path.cost + path.shards * COST_CALL + send, .sparable = send};
+}
+
+static double series_rows(const struct rel *r)
+{
+    for (int i = 0; i < r->nexprs; i++) {
+        if (r->exprs[i] != NULL && !is_number(r->exprs[i])) {
+            return SERIES_ROWS;
+        }
+    }
+    double step = r->nexprs > 2 && r->exprs[2] != NULL ? (double)r->exprs[2]->value.i : 1;
+    return step != 0
+               ? floor(((double)r->exprs[1]->value.i - (double)r->exprs[0]->value.i) / step) + 1
+               : 1;
+}
+
+/* Of an aggregate or a DISTINCT. */
+static double group_rows(struct planner *p, const struct rel *r, double rows)
+{
+    double values = 1;
+    for (int i = 0; i < r->ngroups + r->nkeys && values < 1e18; i++) {
+        values *= share_values(p, i < r->ngroups ? r->exprs[i]
+                                                 : query_column(p->q, r->keys[i - r->ngroups]));
+    }
+    return fmin(values, rows) * fmax(r->nsets, 1);
+}
+
+static double own_rows(struct planner *p, struct rel *r, double left, double right)
+{
     switch (r->kind) {
-    case REL_ONE:
-        return 1;
-    case REL_TABLE:
-        return TABLE_ROWS;
     case REL_SYSTEM:
         return SYSTEM_ROWS;
     case REL_VALUES:
         return r->nrows;
     case REL_SERIES:
-        return SERIES_ROWS;
+        return series_rows(r);
     case REL_WORK:
         return WORK_ROWS;
     case REL_SRF:
     case REL_RECURSE:
-        return estimate_rel(r->left) * SET_ROWS;
+        return left * SET_ROWS;
     case REL_FILTER:
-        return r->left->kind == REL_TABLE && is_one_row(r->left, r->nconds, r->conds)
-                   ? 1
-                   : estimate_filter(estimate_rel(r->left), r->nconds, r->conds);
+        return left * share_of(p, NULL, r->nconds, r->conds);
     case REL_JOIN:
-        return join_rows(r);
+        return fmax(left * right * share_of(p, NULL, r->nconds, r->conds),
+                    r->join == JOIN_FULL   ? fmax(left, right)
+                    : r->join == JOIN_LEFT ? left
+                                           : 1);
     case REL_AGG:
-        return r->ngroups == 0 ? 1 : estimate_rel(r->left) / 5 + 1;
     case REL_DISTINCT:
-        return estimate_rel(r->left) / 2 + 1;
+        return group_rows(p, r, left);
     case REL_LIMIT:
-        return estimate_limit(estimate_rel(r->left), r->limit);
+        return estimate_limit(left, r->limit);
     case REL_SETOP:
-        return estimate_rel(r->left) + estimate_rel(r->right);
+        return r->setop == SETOP_UNION || r->setop == SETOP_UNION_ALL ? left + right : left;
     case REL_CTE:
-        return estimate_rel(r->cte->dml != NULL ? r->cte->dml->block.rel : r->cte->rel);
+        return r->cte->dml != NULL ? WORK_ROWS : estimate_rel(p, estimate_cte(p, r->cte));
+    case REL_ONE:
+    case REL_TABLE:
     case REL_PROJECT:
     case REL_SORT:
     case REL_WINDOW:
-        return estimate_rel(r->left);
+        break;
     }
-    return TABLE_ROWS;
+    return left;
+}
+
+/* What is known of the vars that the node brings forth. */
+static void note_vars(struct planner *p, const struct rel *r, double rows)
+{
+    int computed = r->kind == REL_PROJECT ? r->nexprs : r->ngroups;
+    bool has_own =
+        r->left == NULL || r->kind == REL_AGG || r->left_outs != NULL || r->kind == REL_SRF;
+    for (int i = r->kind == REL_SRF ? r->srf_first : 0; i < (has_own ? r->nvars : computed); i++) {
+        const struct expr *origin = i < computed ? r->exprs[i]
+                                    : r->kind == REL_CTE && r->cte->dml == NULL
+                                        ? query_column(p->q, r->cte->outs[i])
+                                        : NULL;
+        if (origin == NULL || origin->kind != EXPR_COLUMN || origin->index != r->vars[i]) {
+            *estimate_var(p, r->vars[i]) =
+                (struct var_facts){origin, origin != NULL ? share_values(p, origin) : rows};
+        }
+    }
+}
+
+static struct rel_estimate of_operator(struct planner *p, struct rel *r)
+{
+    struct rel_estimate left = {0}, right = {0};
+    if (r->left != NULL) {
+        left = *estimate_of(p, r->left);
+    }
+    if (r->right != NULL) {
+        right = *estimate_of(p, r->right);
+    }
+    struct rel_estimate x = {.rows = fmin(fmax(own_rows(p, r, left.rows, right.rows), 1), 1e18)};
+    bool groups = r->kind == REL_AGG || r->kind == REL_DISTINCT;
+    double work = x.rows * COST_ROW + (groups ? left.rows * COST_PROBE + x.rows * COST_BUILD : 0);
+    if (r->kind == REL_AGG && rel_table(r->left) != NULL) { /* groups are sent, not rows */
+        work += x.rows * estimate_send(p, rel_table(r->left)) - left.sparable;
+    }
+    x.cost = fmin(left.cost + right.cost * (r->is_lateral ? left.rows : 1) + work, 1e30);
+    x.sparable = groups || r->kind == REL_PROJECT || r->kind == REL_FILTER
+                     ? fmax(left.sparable + work, 0)
+                     : 0;
+    note_vars(p, r, x.rows);
+    return x;
+}
+
+const struct rel_estimate *estimate_of(struct planner *p, struct rel *r)
+{
+    if (r->estimate == NULL) {
+        struct rel_estimate *x = ARENA_NEW(p->a, struct rel_estimate);
+        p->st = p->st != NULL ? p->st : analyze_stack_check();
+        *x = p->st != NULL          ? (struct rel_estimate){.rows = 1}
+             : rel_table(r) != NULL ? of_scan(p, r)
+                                    : of_operator(p, r);
+        r->estimate = x;
+    }
+    return r->estimate;
 }

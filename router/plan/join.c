@@ -1,49 +1,35 @@
 /*
- * Join order: the inputs of a tree of inner joins are joined one by one, each time the one that
- * gives the fewest rows; inputs that no condition connects come last.
- *
- * Which inputs a condition is about is a set of bits, found once, so that the order of a hundred
- * inputs takes a millisecond.
+ * The pass that goes by costs: from the bottom of a tree, each group of joins becomes a graph
+ * (join.h) and is ordered. The graph gets what its conditions imply: a = c from a = b and b = c, and
+ * for each table what all branches of an OR ask of it.
  */
-#include "pnode.h"
+#include "join.h"
 
-#include "analyze/analyze_limits.h"
+#include "analyze/analyze.h"
+#include "analyze/rel_facts.h"
+#include "analyze/rights.h"
+#include "rewrite.h"
 
-#include <float.h>
+enum { CLASS_MAX = 10, IMPLYING_MAX = 256, BRANCHES_MAX = 32 };
 
-enum { WORDS = (TABLES_MAX + 64) / 64, INPUTS_MAX = WORDS * 64 };
-
-struct input_set {
-    uint64_t w[WORDS];
-};
-
-struct join_cond {
-    struct expr *e;
-    struct input_set inputs;
-    bool is_joined;
-};
-
-struct join_inputs {
-    int n;
-    struct rel **rels;
-    double *rows;
-    struct input_set joined;
-    int nconds, cap;
-    struct join_cond *conds;
+struct gathering {
+    struct join_graph g;
+    struct arena *a;
+    int room;   /* for conditions */
+    int joins;  /* that have been opened */
     int *owner; /* by var: which input gives it, -1 = none */
 };
 
-/* ---- what a condition is about ---- */
+static bool is_equality(const struct expr *e)
+{
+    return expr_is_op(e, "=") && !expr_has_kind(e, EXPR_SUBPLAN) && !expr_is_volatile(e);
+}
 
 bool join_equality(struct planner *p, const struct expr *e, const struct rel *left,
                    const struct rel *right, struct expr **out_left, struct expr **out_right)
 {
     (void)p;
-    if (e->kind != EXPR_CALL || e->nargs != 2 || e->func->op == NULL ||
-        strcmp(e->func->op, "=") != 0 || expr_has_kind(e, EXPR_SUBPLAN) || expr_is_volatile(e)) {
-        return false;
-    }
-    for (int s = 0; s < 2; s++) {
+    for (int s = 0; s < 2 && is_equality(e); s++) {
         if (uses_any(e->args[s], left) && vars_within(e->args[s], left) &&
             uses_any(e->args[1 - s], right) && vars_within(e->args[1 - s], right)) {
             *out_left = e->args[s];
@@ -54,197 +40,408 @@ bool join_equality(struct planner *p, const struct expr *e, const struct rel *le
     return false;
 }
 
-static void set_add(struct input_set *s, int i)
-{
-    s->w[i / 64] |= UINT64_C(1) << (i % 64);
-}
-
-static bool set_has(const struct input_set *s, int i)
-{
-    return (s->w[i / 64] >> (i % 64) & 1) != 0;
-}
-
-static bool set_meets(const struct input_set *a, const struct input_set *b)
-{
-    uint64_t common = 0;
-    for (int i = 0; i < WORDS; i++) {
-        common |= a->w[i] & b->w[i];
-    }
-    return common != 0;
-}
-
-/* All of a are in b, but for one. */
-static bool set_within(const struct input_set *a, const struct input_set *b, int but)
-{
-    uint64_t other = 0;
-    for (int i = 0; i < WORDS; i++) {
-        uint64_t skip = i == but / 64 ? UINT64_C(1) << (but % 64) : 0;
-        other |= a->w[i] & ~b->w[i] & ~skip;
-    }
-    return other == 0;
-}
-
-struct cond_inputs {
-    const struct join_inputs *in;
-    struct join_cond *cond;
-};
-
-static void cond_var(void *ctx, int var)
-{
-    struct cond_inputs *c = ctx;
-    if (c->in->owner[var] >= 0) {
-        set_add(&c->cond->inputs, c->in->owner[var]);
-    }
-}
-
 /* ---- inputs ---- */
 
-static int count_inputs(const struct rel *r)
+static bool is_orderable(const struct rel *r)
 {
-    if (r->kind == REL_JOIN && r->join == JOIN_INNER && !r->is_lateral) {
-        return count_inputs(r->left) + count_inputs(r->right);
-    }
-    return 1;
+    return r->kind == REL_JOIN && !r->is_lateral && r->join != JOIN_FULL && r->join != JOIN_RIGHT;
 }
 
-static void add_cond(struct planner *p, struct join_inputs *in, struct expr *e)
+/* A left join moves only on good grounds: its conditions would meet rows that it was written to miss. */
+static bool is_movable(const struct planner *p, const struct rel *r)
 {
-    if (in->nconds == in->cap) {
-        in->cap = in->cap == 0 ? 16 : in->cap * 2;
-        struct join_cond *grown = ARENA_ARRAY(p->a, struct join_cond, in->cap);
-        if (in->nconds > 0) {
-            memcpy(grown, in->conds, sizeof(*grown) * (size_t)in->nconds);
+    for (int i = 0; r->join != JOIN_INNER && i < r->nconds; i++) {
+        if (expr_has_effects(p->q, r->conds[i])) {
+            return false;
         }
-        in->conds = grown;
     }
-    in->conds[in->nconds++].e = e;
+    return r->join != JOIN_LEFT || p->estimates->is_informed;
 }
 
-static void gather(struct planner *p, struct join_inputs *in, struct rel *r)
+/* Behind projections that only leave columns out, as those of plain views do. */
+static struct rel *unwrapped(struct rel *r)
 {
-    if (r->kind == REL_JOIN && r->join == JOIN_INNER && !r->is_lateral) {
-        gather(p, in, r->left);
-        gather(p, in, r->right);
-        for (int i = 0; i < r->nconds; i++) {
-            add_cond(p, in, r->conds[i]);
+    for (; r->kind == REL_PROJECT; r = r->left) {
+        for (int i = 0; i < r->nexprs; i++) {
+            if (r->exprs[i]->kind != EXPR_COLUMN || r->exprs[i]->index != r->vars[i] ||
+                !rel_has_var(r->left, r->vars[i])) {
+                return r;
+            }
         }
+        const struct rel *t = rel_table(r->left);
+        if (t != NULL && t->lock != LOCK_NONE) { /* all its rows are to be locked, joined or not */
+            return r;
+        }
+    }
+    return r;
+}
+
+static struct join_cond *add_cond(struct gathering *x, struct expr *e, int attaches)
+{
+    struct join_graph *g = &x->g;
+    if (g->nconds == x->room) {
+        x->room = 2 * x->room + 16;
+        g->conds = arena_grow(x->a, g->conds, sizeof(void *) * (size_t)g->nconds,
+                              sizeof(void *) * (size_t)x->room);
+    }
+    struct join_cond *c = g->conds[g->nconds++] = ARENA_NEW(x->a, struct join_cond);
+    *c = (struct join_cond){.e = e, .attaches = attaches, .sides = {-1, -1}, .class = -1};
+    return c;
+}
+
+static int add_input(struct gathering *x, struct rel *r, enum join_kind kind)
+{
+    struct join_graph *g = &x->g;
+    struct join_input in = {.rel = join_order(g->p, unwrapped(r)), .kind = kind};
+    if ((g->n & (g->n - 1)) == 0) {
+        g->inputs = arena_grow(x->a, g->inputs, sizeof(in) * (size_t)g->n,
+                               sizeof(in) * (size_t)(2 * g->n + 1));
+    }
+    g->inputs[g->n] = in;
+    return g->n++;
+}
+
+static void gather_join(struct gathering *x, struct rel *r);
+
+static void gather(struct gathering *x, struct rel *r)
+{
+    r = unwrapped(r);
+    if (is_orderable(r) && is_movable(x->g.p, r) && x->joins < INPUTS_MAX - 1) {
+        gather_join(x, r);
+    } else {
+        add_input(x, r, JOIN_INNER);
+    }
+}
+
+static void gather_join(struct gathering *x, struct rel *r)
+{
+    int attached = -1;
+    x->joins++;
+    if (is_movable(x->g.p, r)) {
+        gather(x, r->left);
+    } else {
+        add_input(x, r->left, JOIN_INNER);
+    }
+    if (r->join == JOIN_INNER) {
+        gather(x, r->right);
+    } else {
+        attached = add_input(x, r->right, r->join);
+    }
+    for (int i = 0; i < r->nconds; i++) {
+        add_cond(x, r->conds[i], attached);
+    }
+}
+
+/* ---- what a condition is about ---- */
+
+static void find_owners(struct gathering *x)
+{
+    int nvars = x->g.p->q->nvars;
+    x->owner = memset(arena_alloc(x->a, sizeof(int) * (size_t)(nvars + 1)), 0xFF,
+                      sizeof(int) * (size_t)nvars);
+    for (int i = 0; i < x->g.n; i++) {
+        const struct rel *r = x->g.inputs[i].rel;
+        for (int k = 0; k < r->nvars; k++) {
+            x->owner[r->vars[k]] = i;
+        }
+    }
+}
+
+static void add_owners(const struct gathering *x, const struct expr *e, struct input_set *s)
+{
+    if (e->kind == EXPR_COLUMN && x->owner[e->index] >= 0) {
+        set_add(s, x->owner[e->index]);
+    }
+    for (int i = 0; i < e->nargs; i++) {
+        add_owners(x, e->args[i], s);
+    }
+}
+
+static void describe(const struct gathering *x, struct join_cond *c)
+{
+    add_owners(x, c->e, &c->inputs);
+    c->share = share_of(x->g.p, NULL, 1, &c->e);
+    if (is_equality(c->e)) {
+        struct input_set second = {0};
+        add_owners(x, c->e->args[0], &c->first_side);
+        add_owners(x, c->e->args[1], &second);
+        if (set_first(&c->first_side) >= 0 && set_first(&second) >= 0) {
+            c->sides[0] = set_first(&c->first_side);
+            c->sides[1] = set_first(&second);
+        }
+    }
+    if (c->attaches >= 0) {
+        struct join_input *in = &x->g.inputs[c->attaches];
+        set_add(&c->inputs, c->attaches);
+        in->needs = set_union(in->needs, &c->inputs);
         return;
     }
-    in->rels[in->n] = join_order(p, r);
-    in->rows[in->n] = estimate_rel(in->rels[in->n]);
-    in->n++;
+    /* One that joins nothing (it is volatile, or about the rows of a left join) waits for all. */
+    struct input_set one = {0};
+    set_add(&one, set_first(&c->inputs) < 0 ? 0 : set_first(&c->inputs));
+    for (int i = set_within(&c->inputs, &one) ? 0 : x->g.n; i < x->g.n; i++) {
+        set_add(&c->inputs, i);
+    }
 }
 
-static void find_owners(struct planner *p, struct join_inputs *in)
+/* ---- what conditions imply ---- */
+
+/* An equality of the columns of two inputs of inner joins, by which equal means the same. */
+static bool is_link(const struct join_graph *g, const struct join_cond *c)
 {
-    in->owner = ARENA_ARRAY(p->a, int, p->q->nvars + 1);
-    for (int v = 0; v < p->q->nvars; v++) {
-        in->owner[v] = -1;
-    }
-    for (int i = 0; i < in->n; i++) {
-        for (int k = 0; k < in->rels[i]->nvars; k++) {
-            in->owner[in->rels[i]->vars[k]] = i;
+    return c->attaches < 0 && c->sides[0] != c->sides[1] &&
+           g->inputs[c->sides[0]].kind == JOIN_INNER && g->inputs[c->sides[1]].kind == JOIN_INNER &&
+           expr_is_link(c->e);
+}
+
+struct class
+{
+    int n;
+    struct expr *columns[CLASS_MAX];
+    bool is_linked[CLASS_MAX][CLASS_MAX];
+};
+
+static int class_find(const struct class *k, const struct expr *column)
+{
+    for (int i = 0; i < k->n; i++) {
+        if (k->columns[i]->index == column->index) {
+            return i;
         }
     }
-    for (int i = 0; i < in->nconds; i++) {
-        struct cond_inputs c = {in, &in->conds[i]};
-        expr_vars(in->conds[i].e, cond_var, &c);
-    }
+    return -1;
 }
 
-/* ---- the order ---- */
-
-/* The joined input at the other side of a condition, when there is just one. */
-static const struct rel *partner(const struct join_inputs *in, const struct join_cond *c, int k)
+/* -1: there is no room, or its input has another column in the class. */
+static int class_add(const struct gathering *x, struct class *k, struct expr *column)
 {
-    const struct rel *found = NULL;
-    for (int i = 0; i < in->n; i++) {
-        if (i != k && set_has(&c->inputs, i)) {
-            if (found != NULL) {
-                return NULL;
-            }
-            found = in->rels[i];
+    for (int i = 0; i < k->n; i++) {
+        if (x->owner[k->columns[i]->index] == x->owner[column->index]) {
+            return k->columns[i]->index == column->index ? i : -1;
         }
     }
-    return found;
+    if (k->n == CLASS_MAX) {
+        return -1;
+    }
+    k->columns[k->n] = column;
+    return k->n++;
 }
 
-/* Rows of the join of what is there so far with input k. conds: room for all conditions. */
-static double rows_with(const struct join_inputs *in, double rows, int k, struct expr **conds)
+/* Links each two columns that are equal by way of this condition. Then all of them in a tree are
+ * equal, however it was put together, and one condition is enough to join two trees. */
+static void close_class(struct gathering *x, int first, int written)
 {
-    int n = 0;
-    const struct rel *other = NULL;
-    for (int i = 0; i < in->nconds; i++) {
-        const struct join_cond *c = &in->conds[i];
-        if (!c->is_joined && set_has(&c->inputs, k) && set_meets(&c->inputs, &in->joined) &&
-            set_within(&c->inputs, &in->joined, k)) {
-            conds[n++] = c->e;
-            other = n == 1 ? partner(in, c, k) : other;
-        }
-    }
-    if (n == 0) {
-        return rows * in->rows[k] * 10; /* a product comes last */
-    }
-    return estimate_join(other, rows, in->rels[k], in->rows[k], n, conds);
-}
-
-static struct rel *join_next(struct planner *p, struct join_inputs *in, struct rel *so_far, int k,
-                             double rows)
-{
-    struct rel *r = in->rels[k];
-    if (so_far != NULL) {
-        r = rel_join(p->q, JOIN_INNER, so_far, r);
-        r->rows_joined = rows;
-    }
-    set_add(&in->joined, k);
-    for (int i = 0; i < in->nconds && so_far != NULL; i++) {
-        struct join_cond *c = &in->conds[i];
-        if (!c->is_joined && set_within(&c->inputs, &in->joined, k)) {
-            rel_add_cond(p->q, r, c->e);
-            c->is_joined = true;
-        }
-    }
-    return r;
-}
-
-static struct rel *order_inputs(struct planner *p, struct join_inputs *in)
-{
-    struct rel *r = NULL;
-    struct expr **conds = ARENA_ARRAY(p->a, struct expr *, in->nconds + 1);
-    double rows = 0;
-    for (int step = 0; step < in->n; step++) {
-        int best = -1;
-        double best_rows = DBL_MAX;
-        for (int k = 0; k < in->n; k++) {
-            if (set_has(&in->joined, k)) {
+    const struct expr *model = x->g.conds[first]->e;
+    struct class k = {.n = 1, .columns = {model->args[0]}};
+    for (int before = 0; before < k.n;) {
+        before = k.n;
+        for (int i = first; i < written; i++) {
+            struct join_cond *c = x->g.conds[i];
+            if (c->class >= 0 || c->e->func != model->func || !is_link(&x->g, c) ||
+                (class_find(&k, c->e->args[0]) < 0 && class_find(&k, c->e->args[1]) < 0)) {
                 continue;
             }
-            double n = r == NULL ? in->rows[k] : rows_with(in, rows, k, conds);
-            if (best < 0 || n < best_rows) {
-                best = k;
-                best_rows = n;
+            int a = class_add(x, &k, c->e->args[0]), b = class_add(x, &k, c->e->args[1]);
+            if (a >= 0 && b >= 0) {
+                k.is_linked[a][b] = k.is_linked[b][a] = true;
+                c->class = first;
             }
         }
-        r = join_next(p, in, r, best, best_rows);
-        rows = best_rows;
     }
-    return r;
+    for (int a = 0; a < k.n; a++) {
+        for (int b = a + 1; b < k.n; b++) {
+            if (!k.is_linked[a][b]) {
+                struct expr *e = expr_bool(x->g.p->a, EXPR_CALL, 2,
+                                           (struct expr *[]){k.columns[a], k.columns[b]});
+                e->func = model->func;
+                struct join_cond *c = add_cond(x, e, -1);
+                describe(x, c);
+                c->class = first;
+            }
+        }
+    }
+}
+
+/* What each branch asks of the table alone, as an OR; NULL: some branch asks nothing. */
+static struct expr *asked_of(struct planner *p, const struct expr *any, const struct rel *table)
+{
+    struct expr *branches[BRANCHES_MAX] = {0};
+    for (int b = 0; b < any->nargs; b++) {
+        bool is_and = any->args[b]->kind == EXPR_AND;
+        int n = is_and ? any->args[b]->nargs : 1, own = 0;
+        struct expr **terms = ARENA_ARRAY(p->estimates->a, struct expr *, n);
+        for (int i = 0; i < n; i++) {
+            struct expr *e = terms[own] = is_and ? any->args[b]->args[i] : any->args[b];
+            own += uses_any(e, table) && vars_within(e, table) && expr_is_harmless(e) &&
+                   (table->guard == NULL || expr_is_leakproof(e));
+        }
+        if (own == 0) {
+            return NULL;
+        }
+        branches[b] = conds_and(p, own, terms);
+    }
+    return expr_bool(p->a, EXPR_OR, any->nargs, branches);
+}
+
+static void narrow_by_or(struct join_graph *g, struct join_cond *c)
+{
+    struct planner *p = g->p;
+    for (int i = 0; i < g->n; i++) {
+        struct join_input *in = &g->inputs[i];
+        struct rel *table = rel_table(in->rel);
+        bool may = table != NULL && set_has(&c->inputs, i) &&
+                   (c->attaches < 0 ? in->kind == JOIN_INNER : c->attaches == i);
+        struct expr *asked = may ? asked_of(p, c->e, table) : NULL;
+        if (asked == NULL) {
+            continue;
+        }
+        c->share =
+            fmin(c->share / fmax(share_of(p, NULL, 1, &asked), 1e-9), 1); /* it counts once */
+        struct rel *filter = rel_new(p->q, REL_FILTER, table);
+        for (int k = 0; k < in->rel->nconds; k++) {
+            if (!expr_equal(in->rel->conds[k], asked)) {
+                rel_add_cond(p->q, filter, in->rel->conds[k]);
+            }
+        }
+        rel_add_cond(p->q, filter, asked);
+        in->rel = filter;
+    }
+}
+
+static double unfiltered_rows(const struct join_graph *g, int input)
+{
+    const struct rel *table = rel_table(g->inputs[input].rel);
+    return table != NULL ? estimate_table(g->p, table->table).rows
+                         : estimate_rel(g->p, g->inputs[input].rel);
+}
+
+static bool is_beside(const struct join_cond *c, const struct join_cond *d)
+{
+    return d->sides[0] >= 0 && c->attaches == d->attaches &&
+           memcmp(&c->inputs, &d->inputs, sizeof(c->inputs)) == 0;
+}
+
+/* The columns of a key are not independent: together they have no more values than there are rows. */
+static void weaken_further_columns(const struct join_graph *g, const struct join_cond *strongest)
+{
+    for (int i = 0; i < g->nconds; i++) {
+        if (is_beside(strongest, g->conds[i]) && g->conds[i]->share < strongest->share) {
+            return;
+        }
+    }
+    double share = fmax(strongest->share, 1e-18);
+    double least =
+        1 / fmin(unfiltered_rows(g, strongest->sides[0]), unfiltered_rows(g, strongest->sides[1]));
+    for (int i = 0; i < g->nconds; i++) {
+        struct join_cond *c = g->conds[i];
+        if (c != strongest && is_beside(strongest, c)) {
+            c->share = fmin(fmax(c->share, least / share), 1);
+            share *= c->share;
+        }
+    }
+}
+
+static void imply(struct gathering *x)
+{
+    struct join_graph *g = &x->g;
+    for (int i = 0, written = g->nconds; i < written; i++) {
+        struct join_cond *c = g->conds[i];
+        if (c->class < 0 && is_link(g, c)) {
+            close_class(x, i, written);
+        } else if (c->e->kind == EXPR_OR && c->e->nargs <= BRANCHES_MAX) {
+            narrow_by_or(g, c);
+        }
+    }
+    for (int i = 0; i < g->nconds; i++) {
+        if (g->conds[i]->sides[0] >= 0) {
+            weaken_further_columns(g, g->conds[i]);
+        }
+    }
+}
+
+/* A semi join by equalities with plain columns is an inner join with their different values. */
+static struct rel *distinct_keys(struct planner *p, const struct join_input *in)
+{
+    int *keys = ARENA_ARRAY(p->a, int, in->nconds + 1);
+    for (int i = 0; i < in->nconds; i++) {
+        const struct expr *e = in->conds[i]->e;
+        if (!access_is_tie(e, in->rel)) {
+            return NULL;
+        }
+        const struct expr *key = strip_column(e->args[uses_any(e->args[1], in->rel)]);
+        if (!type_has_order(key->type) || !is_key_type(key->type, e->args[0]->type) ||
+            !is_key_type(key->type, e->args[1]->type)) {
+            return NULL;
+        }
+        keys[i] = key->index;
+    }
+    struct rel *d = rel_new(p->q, REL_DISTINCT, in->rel);
+    d->keys = d->vars = keys;
+    d->nkeys = d->nvars = in->nconds;
+    return d;
+}
+
+static void list_conds(const struct gathering *x, int input)
+{
+    struct join_input *in = &x->g.inputs[input];
+    in->conds = ARENA_ARRAY(x->a, struct join_cond *, x->g.nconds + 1);
+    bool are_own = true;
+    for (int i = 0; i < x->g.nconds; i++) {
+        if (set_has(&x->g.conds[i]->inputs, input)) {
+            in->conds[in->nconds++] = x->g.conds[i];
+            are_own &= x->g.conds[i]->attaches == input;
+        }
+    }
+    if (in->kind == JOIN_SEMI && in->nconds > 0 && are_own) {
+        in->distinct = distinct_keys(x->g.p, in);
+    }
+}
+
+static struct rel *order_joins(struct planner *p, struct rel *r)
+{
+    struct gathering x = {.g.p = p, .a = p->estimates->a};
+    gather_join(&x, r);
+    for (int i = 0; i < x.g.n; i++) {
+        estimate_of(p, x.g.inputs[i].rel); /* which notes what their columns are */
+    }
+    find_owners(&x);
+    for (int i = 0; i < x.g.nconds; i++) {
+        describe(&x, x.g.conds[i]);
+    }
+    if (x.g.nconds <= IMPLYING_MAX) {
+        imply(&x);
+    }
+    for (int i = 0; i < x.g.n; i++) {
+        list_conds(&x, i);
+    }
+    return join_search(&x.g);
+}
+
+/* ---- the pass ---- */
+
+/* is_cut: a LIMIT above may take only the first rows. */
+static struct rel *order(struct planner *p, struct rel *r, bool is_cut)
+{
+    p->st = p->st != NULL ? p->st : analyze_stack_check();
+    if (r == NULL || r->estimate != NULL || p->st != NULL) {
+        return r;
+    }
+    if (is_orderable(r)) {
+        return order_joins(p, r);
+    }
+    int repeats = r->is_lateral || r->kind == REL_RECURSE;
+    r->left = order(p, r->left, r->kind == REL_LIMIT || (is_cut && r->kind != REL_AGG));
+    p->repeats += repeats;
+    r->right = order(p, r->right, is_cut);
+    p->repeats -= repeats;
+    if (!p->estimates->is_informed || p->repeats > 0 || p->st != NULL) {
+        return r;
+    }
+    return r->kind == REL_AGG                                ? aggregate_early(p, r)
+           : r->kind == REL_FILTER || r->kind == REL_PROJECT ? decorrelate(p, r, is_cut)
+                                                             : r;
 }
 
 struct rel *join_order(struct planner *p, struct rel *r)
 {
-    if (r == NULL) {
-        return NULL;
-    }
-    int n = r->kind == REL_JOIN ? count_inputs(r) : 1;
-    if (n > 1 && n <= INPUTS_MAX) {
-        struct join_inputs in = {.rels = ARENA_ARRAY(p->a, struct rel *, n),
-                                 .rows = ARENA_ARRAY(p->a, double, n)};
-        gather(p, &in, r);
-        find_owners(p, &in);
-        return order_inputs(p, &in);
-    }
-    r->left = join_order(p, r->left);
-    r->right = join_order(p, r->right);
-    return r;
+    return order(p, r, false);
 }

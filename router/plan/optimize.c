@@ -2,19 +2,21 @@
  * Rewrites of the relational tree, all of them equivalences:
  *
  *   - a WITH query used once becomes a part of the query that uses it
- *   - x IN (SELECT ...) and [NOT] EXISTS (SELECT ...) as terms of WHERE become semi and anti joins;
- *     an IN over one column becomes an inner join with the distinct values, so that the join order
- *     and lookups apply to it
+ *   - x IN (SELECT ...) and [NOT] EXISTS (SELECT ...) as terms of WHERE become semi and anti joins
+ *   - terms that all branches of an OR share are taken out of it
+ *   - a = 1 and a = b give b = 1
  *   - terms of WHERE go down to where all their columns are known; an outer join that such a term
  *     makes inner becomes inner
  *
  * Terms with volatile functions stay where they were written.
  */
-#include "pnode.h"
+#include "rewrite.h"
 
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
 #include "sql/null_call.h"
+
+enum { SHARED_TERMS_MAX = 64, CARRIED_MAX = 32 };
 
 struct var_check {
     const struct rel *r;
@@ -136,8 +138,55 @@ static bool cond_or(struct planner *p, struct cond_list *l, const struct expr *e
     return false;
 }
 
-/* Terms of an OR that all its branches share are terms of the whole: (a AND x) OR (a AND y) implies
- * a. */
+static bool has_term(int n, struct expr *const *terms, const struct expr *term)
+{
+    for (int i = 0; i < n; i++) {
+        if (terms[i]->kind == EXPR_AND ? has_term(terms[i]->nargs, terms[i]->args, term)
+                                       : expr_equal(terms[i], term)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The terms of e that are not among `but`. */
+static void add_terms(struct planner *p, struct cond_list *l, struct expr *e,
+                      const struct cond_list *but)
+{
+    for (int i = 0; e->kind == EXPR_AND && i < e->nargs; i++) {
+        add_terms(p, l, e->args[i], but);
+    }
+    if (e->kind != EXPR_AND && !has_term(but->n, but->e, e)) {
+        cond_add(p, l, e);
+    }
+}
+
+/* (a AND x) OR (a AND y) is a AND (x OR y). Returns the OR that is left; NULL: it is true. */
+static struct expr *factor_or(struct planner *p, struct cond_list *l, struct expr *e)
+{
+    struct cond_list first = {0}, shared = {0}, branches = {0};
+    add_terms(p, &first, e->args[0], &shared);
+    for (int i = 0; i < first.n && i < SHARED_TERMS_MAX; i++) {
+        bool is_shared = !expr_is_volatile(first.e[i]) && !expr_has_kind(first.e[i], EXPR_SUBPLAN);
+        for (int b = 1; is_shared && b < e->nargs; b++) {
+            is_shared = has_term(1, &e->args[b], first.e[i]);
+        }
+        if (is_shared) {
+            cond_add(p, &shared, first.e[i]);
+            cond_add(p, l, first.e[i]);
+        }
+    }
+    for (int b = 0; shared.n > 0 && b < e->nargs; b++) {
+        struct cond_list rest = {0};
+        add_terms(p, &rest, e->args[b], &shared);
+        if (rest.n == 0) {
+            return NULL;
+        }
+        cond_add(p, &branches, conds_and(p, rest.n, rest.e));
+    }
+    return shared.n > 0 ? expr_bool(p->a, EXPR_OR, branches.n, branches.e) : e;
+}
+
 static void cond_split(struct planner *p, struct cond_list *l, struct expr *e)
 {
     if (e->kind == EXPR_AND) {
@@ -152,23 +201,8 @@ static void cond_split(struct planner *p, struct cond_list *l, struct expr *e)
     if (expr_is_null_call(e)) {
         e = expr_null(p->a, TYPE_BOOL, -1);
     }
-    if (e->kind == EXPR_OR && e->args[0]->kind == EXPR_AND) {
-        for (int i = 0; i < e->args[0]->nargs; i++) {
-            struct expr *term = e->args[0]->args[i];
-            bool shared = !expr_is_volatile(term) && !expr_has_kind(term, EXPR_SUBPLAN);
-            for (int b = 1; shared && b < e->nargs; b++) {
-                bool found = expr_equal(e->args[b], term);
-                for (int k = 0; e->args[b]->kind == EXPR_AND && k < e->args[b]->nargs; k++) {
-                    found |= expr_equal(e->args[b]->args[k], term);
-                }
-                shared = found;
-            }
-            if (shared) {
-                cond_add(p, l, term);
-            }
-        }
-    }
-    if (e->kind == EXPR_OR && cond_or(p, l, e)) {
+    e = e->kind == EXPR_OR ? factor_or(p, l, e) : e;
+    if (e == NULL || (e->kind == EXPR_OR && cond_or(p, l, e))) {
         return;
     }
     cond_add(p, l, e);
@@ -194,34 +228,6 @@ static struct rel *with_filter(struct planner *p, struct rel *r, const struct co
 
 /* ---- substitution of vars ---- */
 
-struct subst {
-    struct planner *p;
-    int n;
-    const int *vars;
-    struct expr *const *exprs;
-};
-
-static struct expr *subst_fn(void *ctx, const struct expr *e)
-{
-    struct subst *s = ctx;
-    if (e->kind != EXPR_COLUMN) {
-        return NULL;
-    }
-    for (int i = 0; i < s->n; i++) {
-        if (s->vars[i] == e->index) {
-            return s->exprs[i];
-        }
-    }
-    return NULL;
-}
-
-static struct expr *substitute(struct planner *p, struct expr *e, int n, const int *vars,
-                               struct expr *const *exprs)
-{
-    struct subst s = {p, n, vars, exprs};
-    return expr_map(p->a, e, subst_fn, &s);
-}
-
 static struct expr *rename_vars(struct planner *p, struct expr *e, int n, const int *from,
                                 const int *to)
 {
@@ -229,7 +235,7 @@ static struct expr *rename_vars(struct planner *p, struct expr *e, int n, const 
     for (int i = 0; i < n; i++) {
         exprs[i] = query_column(p->q, to[i]);
     }
-    return substitute(p, e, n, from, exprs);
+    return expr_substitute(p, e, n, from, exprs);
 }
 
 /* ---- sub-selects to joins ---- */
@@ -259,7 +265,7 @@ static bool unnest(struct planner *p, const struct subplan *sp, struct expr *tes
                 }
             }
             for (int i = 0; i < on->n; i++) {
-                on->e[i] = substitute(p, on->e[i], r->nvars, r->vars, r->exprs);
+                on->e[i] = expr_substitute(p, on->e[i], r->nvars, r->vars, r->exprs);
             }
         }
         r = r->left;
@@ -287,19 +293,7 @@ static bool unnest(struct planner *p, const struct subplan *sp, struct expr *tes
 /* lhs vars of the test to the expressions of the left side. */
 static struct expr *test_with_lhs(struct planner *p, const struct subplan *sp, const struct expr *e)
 {
-    return substitute(p, sp->test, sp->nlhs, sp->lhs_vars, e->args);
-}
-
-static bool is_plain_equality(const struct planner *p, const struct subplan *sp)
-{
-    const struct expr *t = sp->test;
-    (void)p;
-    if (sp->nouts != 1 || t->kind != EXPR_CALL || t->nargs != 2 || t->func->op == NULL ||
-        strcmp(t->func->op, "=") != 0) {
-        return false;
-    }
-    const struct expr *rhs = strip_column(t->args[1]);
-    return rhs != NULL && rhs->index == sp->outs[0];
+    return expr_substitute(p, sp->test, sp->nlhs, sp->lhs_vars, e->args);
 }
 
 /* A term of WHERE over `left` as a join; NULL when it stays a term. */
@@ -325,16 +319,6 @@ static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *c
     } else if (sp->kind == SUBPLAN_ANY && !negate) {
         if (!unnest(p, sp, test_with_lhs(p, sp, e), &right, &on)) {
             return NULL;
-        }
-        if (sp->nouter == 0 && is_plain_equality(p, sp)) {
-            struct rel *d = rel_new(p->q, REL_DISTINCT, right);
-            d->keys = sp->outs;
-            d->nkeys = 1;
-            d->vars = sp->outs;
-            d->nvars = 1;
-            struct rel *j = rel_join(p->q, JOIN_INNER, left, d);
-            rel_add_cond(p->q, j, on.e[0]);
-            return j;
         }
     } else {
         return NULL;
@@ -436,6 +420,30 @@ static struct rel *push_repeated(struct planner *p, struct rel *r, int nconds, s
     return r;
 }
 
+/* What `from` fixes a column to, holds for its partner in the other side of the join, too. */
+static void carry_over(struct planner *p, const struct rel *join, const struct cond_list *from,
+                       const struct rel *side, struct cond_list *to)
+{
+    const struct rel *table = rel_table((struct rel *)side);
+    if (p->q->has_locks || (table != NULL && table->lock != LOCK_NONE)) {
+        return; /* it would lock a row that may have no partner */
+    }
+    for (int i = 0; i < join->nconds && i < CARRIED_MAX; i++) {
+        struct expr *link = join->conds[i];
+        if (!expr_is_link(link) || vars_within(link, side) || !uses_any(link, side)) {
+            continue;
+        }
+        int own = uses_any(link->args[1], side), known = link->args[1 - own]->index;
+        for (int k = 0; k < from->n && k < CARRIED_MAX; k++) {
+            struct expr *e = equality(from->e[k], known);
+            e = e != NULL ? expr_substitute(p, e, 1, &known, &link->args[own]) : NULL;
+            if (e != NULL && !has_term(to->n, to->e, e)) {
+                cond_add(p, to, e);
+            }
+        }
+    }
+}
+
 static struct rel *push_join(struct planner *p, struct rel *r, struct cond_list *conds)
 {
     struct cond_list left = {0}, right = {0}, above = {0}, on = {0};
@@ -488,6 +496,10 @@ static struct rel *push_join(struct planner *p, struct rel *r, struct cond_list 
             rel_add_cond(p->q, r, e);
         }
     }
+    carry_over(p, r, &left, r->right, &right);
+    if (inner) {
+        carry_over(p, r, &right, r->left, &left);
+    }
     r->left = rel_push(p, r->left, left.n, left.e);
     r->right = r->is_lateral ? push_repeated(p, r->right, right.n, right.e)
                              : rel_push(p, r->right, right.n, right.e);
@@ -502,7 +514,7 @@ static struct rel *push_agg(struct planner *p, struct rel *r, struct cond_list *
         bool groups_only = r->ngroups > 0 && r->nsets == 0 && !expr_is_volatile(e);
         struct rel groups = {.nvars = r->ngroups, .vars = r->vars};
         if (groups_only && needs_only(e, r, &groups) && uses_any(e, &groups)) {
-            cond_add(p, &below, substitute(p, e, r->ngroups, r->vars, r->exprs));
+            cond_add(p, &below, expr_substitute(p, e, r->ngroups, r->vars, r->exprs));
         } else {
             cond_add(p, &above, e);
         }
@@ -522,7 +534,7 @@ static struct rel *push_project(struct planner *p, struct rel *r, struct cond_li
         if (is_volatile || expr_is_volatile(conds->e[i])) {
             cond_add(p, &above, conds->e[i]);
         } else {
-            cond_add(p, &below, substitute(p, conds->e[i], r->nvars, r->vars, r->exprs));
+            cond_add(p, &below, expr_substitute(p, conds->e[i], r->nvars, r->vars, r->exprs));
         }
     }
     r->left = rel_push(p, r->left, below.n, below.e);

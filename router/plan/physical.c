@@ -5,7 +5,7 @@
  * then nodes are made from the bottom. A wish for an order goes down with the call, so that an
  * index can give it instead of a sort.
  */
-#include "pnode.h"
+#include "estimate.h"
 #include "system_keys.h"
 
 #include "analyze/analyze.h"
@@ -297,7 +297,7 @@ static struct pnode *filter_node(struct planner *p, struct pnode *in, int n, str
     }
     struct pnode *f = pnode_new(p, P_FILTER, in);
     f->filter = over(p, conds_and(p, n, conds), in);
-    f->rows = estimate_filter(in->rows, n, conds);
+    f->rows = fmax(in->rows * share_of(p, NULL, n, conds), 1);
     return f;
 }
 
@@ -394,9 +394,10 @@ static struct status *hash_join(struct planner *p, struct rel *r, struct pnode *
     }
     j->left = left;
     j->right = right;
+    j->keeps_left = j->nkeys > 0 && estimate_of(p, r)->keeps_left;
     join_layout(p, j);
     residual(p, j, nrest, rest);
-    j->rows = estimate_rel(r);
+    j->rows = estimate_rel(p, r);
     *out = j;
     return p->st;
 }
@@ -434,12 +435,7 @@ static struct status *lookup_join(struct planner *p, struct rel *r, struct pnode
                                   struct pnode **out)
 {
     *out = NULL;
-    if (is_locked(r->left) && !is_locked(r->right)) {
-        return NULL; /* the other way round reads and locks less */
-    }
-    if ((r->join != JOIN_INNER && r->join != JOIN_LEFT && r->join != JOIN_SEMI &&
-         r->join != JOIN_ANTI) ||
-        (left->rows > 200 && !is_locked(r->right))) {
+    if (!estimate_of(p, r)->is_lookup) {
         return NULL;
     }
     struct pnode *inner;
@@ -469,7 +465,7 @@ static struct status *lookup_join(struct planner *p, struct rel *r, struct pnode
     }
     join_layout(p, j);
     residual(p, j, nrest, rest);
-    j->rows = estimate_rel(r);
+    j->rows = estimate_rel(p, r);
     *out = j;
     return p->st;
 }
@@ -487,20 +483,6 @@ static struct status *build_join(struct planner *p, struct rel *r, struct pnode 
         return NULL;
     }
     TRY(build(p, r->right, NULL, &right));
-    if (r->join == JOIN_INNER) {
-        struct pnode *other = NULL; /* the same with the sides exchanged */
-        struct rel swapped = *r;
-        swapped.left = r->right;
-        swapped.right = r->left;
-        TRY(lookup_join(p, &swapped, right, &other));
-        if (other != NULL) {
-            *out = other;
-            return NULL;
-        }
-        if (left->rows < right->rows) { /* the right side is the one kept in memory */
-            return hash_join(p, &swapped, right, left, out);
-        }
-    }
     return hash_join(p, r, left, right, out);
 }
 
@@ -620,7 +602,7 @@ static struct status *build_agg(struct planner *p, struct rel *r, struct pnode *
     for (int i = 0; i < r->nvars; i++) {
         n->types[i] = p->q->vars[r->vars[i]].type;
     }
-    n->rows = estimate_rel(r);
+    n->rows = estimate_rel(p, r);
     if (pushed == NULL) { /* groups first: a projection of them and of all else */
         struct pnode *pr = pnode_new(p, P_PROJECT, in);
         int total = r->ngroups + in->ncols;
@@ -804,7 +786,8 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
         const struct var *v = &p->q->vars[r->sorts[i].var];
         TRY(collation_sorts_by(p->env, p->a, v->type, v->collation, &r->sorts[i].locale));
     }
-    struct order_wish wish = {.n = r->nsorts, .sorts = r->sorts};
+    struct order_wish wish = {
+        .n = r->nsorts, .sorts = r->sorts, .limit = estimate_taken(limit, offset)};
     struct pnode *in;
     TRY(build(p, r->left, &wish, &in));
     if (wish.got) {
@@ -881,6 +864,7 @@ static struct status *build_distinct(struct planner *p, struct rel *r, struct pn
     int *keys, n = unique_vars(p, r->nkeys, r->keys, &keys);
     if (!r->is_on) {
         *out = pnode_new(p, P_DISTINCT, pnode_columns(p, in, n, keys));
+        (*out)->rows = estimate_rel(p, r);
         return p->st;
     }
     struct pnode *d = pnode_new(p, P_DISTINCT_ON, in);
@@ -933,7 +917,7 @@ static struct status *build_srf(struct planner *p, struct rel *r, struct pnode *
         n->exprs[i] = over(p, r->exprs[i], in);
     }
     n->with_ordinality = r->with_ordinality;
-    n->rows = estimate_rel(r);
+    n->rows = estimate_rel(p, r);
     *out = n;
     return p->st;
 }
@@ -950,7 +934,7 @@ static struct status *build_series(struct planner *p, struct rel *r, struct pnod
     for (int i = 0; i < r->nexprs; i++) {
         n->exprs[i] = over(p, r->exprs[i], NULL);
     }
-    n->rows = estimate_rel(r);
+    n->rows = estimate_rel(p, r);
     *out = n;
     return p->st;
 }
@@ -959,7 +943,7 @@ static struct status *build_cte(struct planner *p, struct rel *r, struct pnode *
 {
     struct cte *c = r->cte;
     if (c->plan == NULL && c->dml == NULL) {
-        struct rel *inner = optimize(p, c->rel);
+        struct rel *inner = estimate_cte(p, c);
         for (int i = 0; i < c->nouts; i++) {
             need_var(p, c->outs[i]);
         }
@@ -975,7 +959,7 @@ static struct status *build_cte(struct planner *p, struct rel *r, struct pnode *
     for (int i = 0; i < r->nvars; i++) {
         n->types[i] = p->q->vars[r->vars[i]].type;
     }
-    n->rows = c->plan != NULL ? c->plan->rows : estimate_rel(r);
+    n->rows = c->plan != NULL ? c->plan->rows : estimate_rel(p, r);
     *out = n;
     return p->st;
 }
@@ -1010,7 +994,7 @@ static struct status *build_work(struct planner *p, struct rel *r, struct pnode 
     for (int i = 0; i < r->nvars; i++) {
         n->types[i] = p->q->vars[r->vars[i]].type;
     }
-    n->rows = estimate_rel(r);
+    n->rows = estimate_rel(p, r);
     *out = n;
     return NULL;
 }
@@ -1025,7 +1009,7 @@ static struct status *build_system(struct planner *p, struct rel *r, struct pnod
     for (int i = 0; i < r->nvars; i++) {
         n->types[i] = p->q->vars[r->vars[i]].type;
     }
-    n->rows = estimate_rel(r);
+    n->rows = estimate_rel(p, r);
     *out = n;
     return NULL;
 }
@@ -1045,6 +1029,7 @@ static bool is_never(const struct rel *filter)
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
                             struct pnode **out)
 {
+    TRY(p->st);
     TRY(check_comparable(p, r));
     TRY(analyze_stack_check());
     TRY(arena_reserve(p->a, PLAN_MARGIN / 4));

@@ -7,7 +7,7 @@
  * constants then (needs_bind). What a shard cannot run (session functions, correlated sub-selects,
  * volatile functions) stays in a filter above the scan.
  */
-#include "pnode.h"
+#include "access.h"
 
 #include "analyze/analyze.h"
 #include "append.h"
@@ -59,7 +59,7 @@ static void template_init(struct planner *p, struct rel *t, struct scan *s)
     s->fragment.index_id = s->index->index_id;
     s->fragment.schema_version = t->table->version;
     s->fragment.usable_from = s->index->usable_from;
-    s->fragment.is_lookup = !s->index->primary;
+    s->fragment.is_lookup = !s->index->primary && s->fragment.entry == NULL;
     s->fragment.is_apart = t->table->colocate_with != 0;
     s->fragment.row_columns = table_row_columns(p->a, t->table, &s->fragment.nrow_columns);
     s->fragment.limit = -1;
@@ -114,12 +114,10 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
     if (table_is_partitioned(t->table)) {
         return append_scan(p, t, nconds, conds, wish, out);
     }
-    bool sorted = false, reverse = false;
-    int nused = 0;
-    bool *used = ARENA_ARRAY(p->a, bool, nconds + 1);
-    struct scan *s =
-        access_path(p, t, nconds, conds, NULL, wish == NULL ? 0 : wish->n,
-                    wish == NULL ? NULL : wish->sorts, &sorted, &reverse, &nused, used);
+    struct access_path path = access_path(
+        p, &(struct access_request){
+               .table = t, .nconds = nconds, .conds = conds, .wish = wish, .is_final = true});
+    struct scan *s = path.scan;
     if (s == NULL) {
         return no_index(t);
     }
@@ -128,7 +126,7 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
     struct expr **above = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
     int npushed = 0, nabove = 0;
     for (int i = 0; i < nconds; i++) {
-        if (is_settled(t, s, used[i])) {
+        if (is_settled(t, s, path.used[i])) {
             continue;
         }
         if (is_pushable(p, conds[i])) {
@@ -147,10 +145,9 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
     if (!s->needs_bind) {
         s->fragment.filter = s->filter;
     }
-    s->is_ordered = sorted;
-    s->fragment.is_reverse = reverse;
+    s->is_ordered = path.is_sorted;
     if (wish != NULL) {
-        wish->got = sorted;
+        wish->got = path.is_sorted;
     }
     struct pnode *n = scan_node(p, s, l);
     if (nabove > 0) {
@@ -174,60 +171,31 @@ struct status *physical_lookup(struct planner *p, const struct rel *outer,
     if (table_is_partitioned(t->table)) {
         return append_lookup(p, outer, outer_node, inner, nconds, conds, out);
     }
-    int own = inner->kind == REL_FILTER ? inner->nconds : 0, total = nconds + own, nused = 0;
-    struct expr **all = ARENA_ARRAY(p->a, struct expr *, total + 1);
-    for (int i = 0; i < own; i++) {
-        if (!is_pushable(p, inner->conds[i])) {
-            return NULL;
-        }
-        all[i] = inner->conds[i];
-    }
-    int n = own;
-    for (int i = 0; i < nconds;
-         i++) { /* only what ties both sides by an equality can become a key */
-        struct expr *l, *r;
-        if (join_equality(p, conds[i], outer, inner, &l, &r) && strip_column(r) != NULL) {
-            all[n++] = conds[i];
+    struct expr **ties = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
+    int own = inner->nconds, nties = 0;
+    for (int i = 0; i < nconds; i++) {
+        if (access_is_tie(conds[i], inner) && uses_any(conds[i], outer)) {
+            ties[nties++] = conds[i];
         }
     }
-    if (n == own) {
+    struct access_request q = access_lookup(p, inner, nties, ties);
+    q.is_final = true;
+    struct access_path path = q.nouter > 0 ? access_path(p, &q) : (struct access_path){0};
+    struct scan *s = path.scan;
+    if (s == NULL) {
         return NULL;
     }
-    bool sorted, reverse;
-    bool *used = ARENA_ARRAY(p->a, bool, total + 1);
-    struct scan *s = access_path(p, t, n, all, outer, 0, NULL, &sorted, &reverse, &nused, used);
-    if (s == NULL || s->nkeys == 0) {
-        return NULL;
-    }
-    bool by_outer = false;
-    for (int i = own; i < n; i++) {
-        by_outer |= used[i];
-    }
-    for (int i = 0; i < s->nkeys; i++) {
-        if (s->keys[i].kind !=
-            SPAN_EQ) { /* keys after the first that is no equality are left to the filter */
-            for (int c = 0; c < n; c++) {
-                used[c] = false;
-            }
-            return NULL;
-        }
-    }
-    struct scan *alone = NULL;
-    int nalone;
-    bool *alone_used = ARENA_ARRAY(p->a, bool, own + 1);
-    alone = access_path(p, t, own, all, NULL, 0, NULL, &sorted, &reverse, &nalone, alone_used);
-    double lookups = outer_node->rows * estimate_scan(s, 0, NULL) * (s->index->primary ? 2 : 4);
-    bool locks = t->lock != LOCK_NONE; /* then rows that do not join must not be touched */
-    if (!by_outer ||
-        (alone != NULL && !locks && lookups >= alone->rows * (alone->index->primary ? 1 : 3) * 2)) {
-        return NULL;
-    }
+    /* For all outer rows together, as EXPLAIN ANALYZE counts them. */
+    s->rows = fmax(outer_node->rows * fmin(s->rows, estimate_table(p, t->table).rows *
+                                                        share_of(p, t, q.nconds, q.conds)),
+                   1);
+    p->estimates->dearest_scan = fmax(p->estimates->dearest_scan, outer_node->rows * path.cost);
     template_init(p, t, s);
     struct expr **pushed = ARENA_ARRAY(p->a, struct expr *, own + 1);
     int npushed = 0;
     for (int i = 0; i < own; i++) {
-        if (!is_settled(t, s, used[i])) {
-            pushed[npushed++] = all[i];
+        if (!is_settled(t, s, path.used[i])) {
+            pushed[npushed++] = q.conds[i];
         }
     }
     struct layout l = scan_columns(p, t, s, npushed, pushed);
@@ -436,6 +404,6 @@ struct pnode *push_aggregate(struct planner *p, struct rel *agg, struct pnode *i
     for (int i = 0; i < n->ncols; i++) {
         n->types[i] = i < agg->ngroups ? p->q->vars[agg->vars[i]].type : TYPE_BYTEA;
     }
-    n->rows = estimate_rel(agg);
+    n->rows = estimate_rel(p, agg);
     return n;
 }

@@ -2,7 +2,7 @@
  * Plans: made from a parsed statement, shared by its executions, thrown away when what they were
  * made from has changed.
  */
-#include "pnode.h"
+#include "estimate.h"
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
@@ -222,6 +222,26 @@ static void join_scans(const struct plan *p, struct pnode *root)
     }
 }
 
+static struct status *make_nodes(struct plan *p, struct planner *pl, bool is_cursor)
+{
+    struct query *q = pl->q;
+    TRY(estimates_begin(pl));
+    stats_stamp(pl->env->router, p);
+    TRY(make_parts(p, pl));
+    if (q->dml != NULL) {
+        TRY(make_write(p, pl, q->dml, &p->write));
+        p->write->in_shards = p->nparts > 0 ? NULL : p->write->in_shards;
+        p->root = p->write->input;
+    } else {
+        if (is_cursor) {
+            cursor_keys(pl, p);
+        }
+        TRY(make_rel(pl, &q->block, &p->root));
+        p->root = pnode_columns(pl, p->root, q->block.nouts, q->block.outs);
+    }
+    return NULL;
+}
+
 static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__Node *n)
 {
     struct query *q = z->q;
@@ -232,18 +252,9 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct planner pl = {.q = q, .a = p->arena, .f = z->f, .env = z->env, .nneeded = q->nvars};
     pl.needed = ARENA_ARRAY(p->arena, bool, q->nvars + 1);
-    TRY(make_parts(p, &pl));
-    if (q->dml != NULL) {
-        TRY(make_write(p, &pl, q->dml, &p->write));
-        p->write->in_shards = p->nparts > 0 ? NULL : p->write->in_shards;
-        p->root = p->write->input;
-    } else {
-        if (z->is_cursor) {
-            cursor_keys(&pl, p);
-        }
-        TRY(make_rel(&pl, &q->block, &p->root));
-        p->root = pnode_columns(&pl, p->root, q->block.nouts, q->block.outs);
-    }
+    struct status *st = make_nodes(p, &pl, z->is_cursor);
+    estimates_end(&pl);
+    TRY(st);
     for (int i = 0; i < p->nparts; i++) {
         join_scans(p, p->parts[i]->input);
     }

@@ -240,29 +240,13 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
 bool vars_within(const struct expr *e, const struct rel *r); /* all of its vars come from r */
 bool uses_any(const struct expr *e, const struct rel *r);    /* some of its vars do */
 struct expr *conds_and(struct planner *p, int n, struct expr **conds);
-/* estimate.c: how many rows there may be, never less than one; conditions by their shape. */
-double estimate_rel(const struct rel *r);
-double estimate_cond(const struct expr *e); /* the share of rows that pass */
-double estimate_filter(double rows, int n, struct expr *const *conds);
-double estimate_scan(const struct scan *s, int nconds, struct expr *const *conds);
-double estimate_limit(double rows, const struct expr *limit);
-/* left: the input that the conditions tie to right, or NULL when it is not just one. */
-double estimate_join(const struct rel *left, double left_rows, const struct rel *right,
-                     double right_rows, int n, struct expr *const *conds);
-/* Equalities with something from outside cover a unique key of the table. */
-bool is_one_row(const struct rel *table, int n, struct expr *const *conds);
-/* join.c: greedy order of a tree of inner joins. */
+/* join.c: the order and the methods of joins, and the rewrites that go by costs. */
 struct rel *join_order(struct planner *p, struct rel *r);
 /* a = b of an inner or outer join with one side in each input: *out_left over left, *out_right over
  * right. */
 bool join_equality(struct planner *p, const struct expr *cond, const struct rel *left,
                    const struct rel *right, struct expr **out_left, struct expr **out_right);
-/* access.c: the index, keys and what of the conditions is left to filter. outer: lookup join, or
- * NULL. */
-struct scan *access_path(struct planner *p, struct rel *table, int nconds, struct expr **conds,
-                         const struct rel *outer, int nsorts, const struct rel_sort *sorts,
-                         bool *out_sorted, bool *out_reverse, int *out_nused, bool *used);
-/* Types whose keys compare as values of the column's type do. */
+/* access.c: types whose keys compare as values of the column's type do. */
 bool is_key_type(type_oid column, type_oid value);
 const struct expr *
 strip_column(const struct expr *e); /* the column behind casts that keep its order, or NULL */

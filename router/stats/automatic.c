@@ -134,6 +134,9 @@ struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__
     }
     struct stats *s = r->stats;
     judge(s, known_get(s, t->id), t);
+    if (deadline_ns == 0) {
+        return NULL;
+    }
     uint64_t outer = fiber_deadline(f);
     fiber_set_deadline(f, outer != 0 && outer < deadline_ns ? outer : deadline_ns);
     struct status *st = catch_up(f, s, t->id);

@@ -30,7 +30,8 @@ struct stats_view {
 /* Valid as long as the arena. */
 struct stats_view stats_of(struct router *r, const Sherd__V1__TableDesc *t, struct arena *a);
 /* For a plan that needs them: takes statistics that are missing or far off, unless that lasts
- * beyond the deadline. The only errors are the fiber's own cancel and deadline. */
+ * beyond the deadline (0: it does not wait).
+ * The only errors are the fiber's own cancel and deadline. */
 struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
                             uint64_t deadline_ns) STATUS_MUST_CHECK;
 /* ANALYZE. columns: by ordinal; NULL: all. */

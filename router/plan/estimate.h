@@ -1,0 +1,96 @@
+/*
+ * How many rows there may be, and what they cost. By statistics (stats/stats.h) where there are
+ * some; else a table has a thousand rows, and conditions pass shares of them by their shape.
+ *
+ * No result depends on anything here: estimates choose among plans that mean the same.
+ */
+#ifndef ROUTER_PLAN_ESTIMATE_H
+#define ROUTER_PLAN_ESTIMATE_H
+
+#include "pnode.h"
+#include "stats/stats.h"
+
+#include <math.h>
+
+/* Costs, in about a nanosecond of one core. */
+#define COST_CALL 40000.0 /* to a shard, which may be led by another node */
+#define COST_SEEK 1200.0  /* to a key */
+#define COST_READ 70.0    /* the next row or entry */
+#define COST_READ_BYTE 0.3
+#define COST_SEND 30.0 /* a row from shard to router */
+#define COST_SEND_BYTE 1.5
+#define COST_BUILD 70.0 /* a row into a hash table */
+#define COST_PROBE 20.0
+#define COST_ROW 30.0     /* made by an operator */
+#define COST_COMPARE 10.0 /* or another simple condition */
+#define COST_LOCK 2000.0
+
+struct rel_estimate {
+    double rows; /* at least one */
+    double cost;
+    double sparable; /* of the cost: what a join's key filter saves if it lets nothing pass */
+    bool is_lookup;  /* of a join: the right side is looked up */
+    bool keeps_left; /* of a join: the left side is hashed */
+};
+
+struct table_facts {
+    const struct table_stats *stats; /* or NULL */
+    double rows, row_bytes;
+    bool is_large; /* known to have more than a few rows */
+};
+
+struct var_facts {
+    const struct expr *origin; /* what it is computed from; or NULL */
+    double values;             /* at most so many different ones; 0: not known */
+};
+
+struct estimates {
+    struct arena *a;    /* lives until the plan is made */
+    bool is_informed;   /* some table of the statement has statistics, or many rows */
+    bool misses_values; /* an estimate has met a parameter whose value would change it much */
+    double dearest_scan;
+    int nvars;
+    struct var_facts *vars;
+    struct rel **ctes; /* by id: optimized; or NULL */
+};
+
+/* ---- estimate.c ---- */
+
+/* Around the planning of a statement; the end follows an error, too. */
+struct status *estimates_begin(struct planner *p) STATUS_MUST_CHECK;
+void estimates_end(struct planner *p);
+
+struct table_facts estimate_table(struct planner *p, const Sherd__V1__TableDesc *t);
+/* Valid until the next call. */
+struct var_facts *estimate_var(struct planner *p, int var);
+/* Of a tree that join_order() has made; it is kept in the tree. */
+const struct rel_estimate *estimate_of(struct planner *p, struct rel *r);
+static inline double estimate_rel(struct planner *p, struct rel *r)
+{
+    return estimate_of(p, r)->rows;
+}
+double estimate_limit(double rows, const struct expr *limit);
+/* Rows that a LIMIT takes of its input; 0: all. */
+double estimate_taken(const struct expr *limit, const struct expr *offset);
+double estimate_elements(struct planner *p, const struct expr *array);
+/* What it costs to bring one row of the table to the router. */
+double estimate_send(struct planner *p, const struct rel *table);
+/* The query of a WITH, optimized at the first call. */
+struct rel *estimate_cte(struct planner *p, struct cte *c);
+/* The table that r is, with or without a filter; else NULL. */
+struct rel *rel_table(struct rel *r);
+
+/* ---- share.c ---- */
+
+/* The share of rows that pass all of the conditions. table: they are its rows; or NULL. */
+double share_of(struct planner *p, const struct rel *table, int n, struct expr *const *conds);
+/* How many different values it takes in all rows of its tables. */
+double share_values(struct planner *p, const struct expr *e);
+/* Of all pairs of rows, those in which the two are equal. */
+double share_equal(struct planner *p, const struct expr *x, const struct expr *y);
+/* Of the column that e is, through casts and projections; or NULL. */
+const struct column_stats *share_column(struct planner *p, const struct expr *e);
+/* Whether e is a call of this operator with two arguments. */
+bool expr_is_op(const struct expr *e, const char *op);
+
+#endif

@@ -1,0 +1,373 @@
+/*
+ * The cheapest tree for a graph of joins. Up to EXACT_MAX trees are joined in the best way there is,
+ * bushy ones included, by dynamic programming over their subsets. More are first brought down to so
+ * many: each time the two are joined that give the fewest rows. Products are tried only where the
+ * conditions leave no other way.
+ */
+#include "join.h"
+
+#include "analyze/analyze_limits.h"
+#include "base/check.h"
+#include "base/scoped.h"
+#include "base/turn.h"
+
+enum { EXACT_MAX = 9, TIES_MAX = 64 };
+
+/* A scan locks rows that do not join, too: a lookup is taken wherever there is one. */
+#define COST_LOCKING_SCAN 1e12
+
+struct tree {
+    struct input_set inputs;
+    struct join_input *input; /* of a leaf */
+    const struct tree *left, *right;
+    struct rel_estimate x; /* rows 0: there is no such tree */
+    bool is_by_distinct;   /* of a semi join: the left side is looked up by the keys of the right */
+};
+
+struct known_lookup {
+    struct known_lookup *next;
+    uint64_t ties; /* by bit: the input's conditions that give keys */
+    double cost;   /* for one outer row; 0: no index serves */
+    double shards;
+};
+
+struct order_search {
+    struct join_graph *g;
+    struct arena *a;
+    int nmet;
+    struct join_cond **met; /* by the two trees that were looked at last */
+};
+
+static enum join_kind kind_of(const struct tree *t)
+{
+    return t->input != NULL ? t->input->kind : JOIN_INNER;
+}
+
+/* ---- two trees ---- */
+
+/* Finds the conditions that both are needed for. */
+static void meet(struct order_search *s, const struct tree *a, const struct tree *b)
+{
+    const struct join_input *leaf =
+        b->input != NULL && (a->input == NULL || b->input->nconds < a->input->nconds) ? b->input
+                                                                                      : a->input;
+    struct join_cond **conds = leaf != NULL ? leaf->conds : s->g->conds;
+    struct input_set both = set_union(a->inputs, &b->inputs);
+    int n = leaf != NULL ? leaf->nconds : s->g->nconds;
+    if (kind_of(b) != JOIN_INNER) {
+        conds = b->input->conds;
+        n = b->input->nconds;
+    }
+    s->nmet = 0;
+    for (int i = 0; i < n; i++) {
+        struct join_cond *c = conds[i];
+        if (c->attaches >= 0
+                ? &s->g->inputs[c->attaches] != b->input
+                : !set_within(&c->inputs, &both) || set_within(&c->inputs, &a->inputs) ||
+                      set_within(&c->inputs, &b->inputs)) {
+            continue;
+        }
+        int at = c->class < 0 ? s->nmet : 0;
+        while (at < s->nmet && s->met[at]->class != c->class) {
+            at++;
+        }
+        if (at == s->nmet) {
+            s->met[s->nmet++] = c;
+        } else if (c->share > s->met[at]->share) {
+            s->met[at] = c;
+        }
+    }
+}
+
+/* Else it filters what the join has made. */
+static bool is_on(const struct join_cond *c, const struct tree *right)
+{
+    return c->attaches >= 0 || kind_of(right) == JOIN_INNER;
+}
+
+static bool is_hashed(const struct join_cond *c, const struct tree *a, const struct tree *b)
+{
+    return c->sides[0] >= 0 &&
+           ((set_within(&c->first_side, &a->inputs) && set_has(&b->inputs, c->sides[1])) ||
+            (set_within(&c->first_side, &b->inputs) && set_has(&a->inputs, c->sides[1])));
+}
+
+static const struct known_lookup *find_lookup(const struct order_search *s, struct join_input *in,
+                                              const struct tree *right)
+{
+    struct planner *p = s->g->p;
+    uint64_t bits = 0;
+    for (int i = 0; i < in->nconds && i < TIES_MAX; i++) {
+        for (int k = 0; k < s->nmet && k < TIES_MAX; k++) {
+            bits |= (uint64_t)(s->met[k] == in->conds[i] && is_on(s->met[k], right)) << i;
+        }
+    }
+    struct known_lookup *l = in->lookups;
+    while (l != NULL && l->ties != bits) {
+        l = l->next;
+    }
+    if (l != NULL) {
+        return l;
+    }
+    struct expr *ties[TIES_MAX] = {0};
+    int n = 0;
+    for (int i = 0; i < TIES_MAX; i++) {
+        if ((bits >> i & 1) != 0 && access_is_tie(in->conds[i]->e, in->rel)) {
+            ties[n++] = in->conds[i]->e;
+        }
+    }
+    struct access_request q = access_lookup(p, in->rel, n, ties);
+    struct access_path path = q.nouter > 0 ? access_path(p, &q) : (struct access_path){0};
+    l = ARENA_NEW(s->a, struct known_lookup);
+    *l = (struct known_lookup){in->lookups, bits, path.scan != NULL ? path.cost : 0, path.shards};
+    return in->lookups = l;
+}
+
+/* pairs: of rows with equal keys. */
+static double lookup_cost(const struct order_search *s, const struct rel_estimate *outer,
+                          const struct tree *inner, const struct tree *right, double pairs)
+{
+    const struct known_lookup *l = inner->input != NULL && rel_table(inner->input->rel) != NULL
+                                       ? find_lookup(s, inner->input, right)
+                                       : NULL;
+    if (l == NULL || l->cost == 0) {
+        return INFINITY;
+    }
+    double calls = fmin(ceil(outer->rows / LOOKUP_BATCH) * l->shards, outer->rows);
+    double send = inner->x.sparable / inner->x.rows;
+    return outer->cost + calls * COST_CALL + outer->rows * (l->cost + COST_PROBE) +
+           pairs * (send + COST_BUILD);
+}
+
+/* The keys of the side that is kept go to the scans of the other, which drop rows without a partner
+ * unless the join has to give those, too. */
+static double hash_cost(const struct rel_estimate *probe, const struct rel_estimate *kept,
+                        double pairs, bool drops)
+{
+    double dropped = drops ? 1 - fmin(pairs / probe->rows, 1) : 0;
+    return probe->cost - dropped * probe->sparable + kept->cost + kept->rows * COST_BUILD +
+           probe->rows * COST_PROBE;
+}
+
+static void consider(struct tree *best, struct tree other, double cost)
+{
+    if (cost < best->x.cost) {
+        other.x.rows = best->x.rows;
+        other.x.cost = cost;
+        *best = other;
+    }
+}
+
+static void choose_method(const struct order_search *s, struct tree *t, double pairs)
+{
+    const struct tree *a = t->left, *b = t->right;
+    enum join_kind kind = kind_of(b);
+    t->x.cost = hash_cost(&a->x, &b->x, pairs, kind == JOIN_INNER || kind == JOIN_SEMI);
+    consider(t, (struct tree){.left = a, .right = b, .x.is_lookup = true},
+             lookup_cost(s, &a->x, b, b, pairs));
+    if (kind == JOIN_INNER) {
+        consider(t, (struct tree){.left = b, .right = a}, hash_cost(&b->x, &a->x, pairs, true));
+        consider(t, (struct tree){.left = b, .right = a, .x.is_lookup = true},
+                 lookup_cost(s, &b->x, a, b, pairs));
+        return;
+    }
+    if (b->x.rows > STATS_FEW_ROWS && s->g->p->estimates->is_informed) {
+        consider(t, (struct tree){.left = a, .right = b, .x.keeps_left = true},
+                 hash_cost(&b->x, &a->x, pairs, true));
+    }
+    if (b->input->distinct != NULL) {
+        consider(t,
+                 (struct tree){.left = a, .right = b, .x.is_lookup = true, .is_by_distinct = true},
+                 lookup_cost(s, estimate_of(s->g->p, b->input->distinct), a, b, t->x.rows));
+    }
+}
+
+/* partners: of one left row, in the mean. */
+static double rows_of(enum join_kind kind, double left, double partners)
+{
+    return left * (kind == JOIN_INNER  ? partners
+                   : kind == JOIN_LEFT ? fmax(partners, 1)
+                   : kind == JOIN_SEMI ? fmin(partners, 1)
+                                       : fmax(1 - partners, 0.1));
+}
+
+/* False: the two cannot be joined, or only as a product. */
+static bool join_two(struct order_search *s, const struct tree *a, const struct tree *b,
+                     bool may_multiply, struct tree *out)
+{
+    if (kind_of(a) != JOIN_INNER) {
+        return kind_of(b) == JOIN_INNER && join_two(s, b, a, may_multiply, out);
+    }
+    struct input_set both = set_union(a->inputs, &b->inputs);
+    if (b->input != NULL && !set_within(&b->input->needs, &both)) {
+        return false;
+    }
+    meet(s, a, b);
+    if (s->nmet == 0 && !may_multiply) {
+        return false;
+    }
+    double hashed = 1, on = 1, after = 1;
+    bool has_keys = false;
+    for (int i = 0; i < s->nmet; i++) {
+        const struct join_cond *c = s->met[i];
+        bool is_key = is_on(c, b) && is_hashed(c, a, b);
+        *(is_key ? &hashed : is_on(c, b) ? &on : &after) *= c->share;
+        has_keys |= is_key;
+    }
+    double pairs = a->x.rows * b->x.rows * hashed;
+    *out = (struct tree){.left = a, .right = b};
+    out->x.rows =
+        fmin(fmax(rows_of(kind_of(b), a->x.rows, b->x.rows * hashed * on) * after, 1), 1e18);
+    if (has_keys) {
+        choose_method(s, out, pairs);
+    } else {
+        out->x.cost = a->x.cost + b->x.cost + pairs * COST_ROW;
+        if (kind_of(b) == JOIN_INNER &&
+            a->x.rows < b->x.rows) { /* the right side is kept in memory */
+            out->left = b;
+            out->right = a;
+        }
+    }
+    out->inputs = both;
+    out->x.cost += pairs * COST_COMPARE + out->x.rows * COST_ROW;
+    return true;
+}
+
+/* ---- many ---- */
+
+static void give_way(const struct order_search *s)
+{
+    struct planner *p = s->g->p;
+    p->st = p->st != NULL ? p->st : turn_share(p->f);
+}
+
+/* NULL: it takes a product. */
+static const struct tree *join_exactly(struct order_search *s, const struct tree **trees, int n,
+                                       bool may_multiply)
+{
+    unsigned all = (1u << n) - 1;
+    struct tree *best = ARENA_ARRAY(s->a, struct tree, all + 1);
+    for (int i = 0; i < n; i++) {
+        best[1u << i] = *trees[i];
+    }
+    for (unsigned set = 3; set <= all; set++) {
+        unsigned rest =
+            set &
+            (set -
+             1); /* the first tree stays on the left: of equal costs, the written order wins */
+        for (unsigned right = rest; right != 0; right = (right - 1) & rest) {
+            struct tree t;
+            if (best[right].x.rows > 0 && best[set ^ right].x.rows > 0 &&
+                join_two(s, &best[set ^ right], &best[right], may_multiply, &t) &&
+                (best[set].x.rows == 0 || t.x.cost < best[set].x.cost)) {
+                best[set] = t;
+            }
+        }
+        if (set % TURN_LOOK_EACH == 0) {
+            give_way(s);
+        }
+    }
+    return best[all].x.rows > 0 ? &best[all] : NULL;
+}
+
+static bool is_better(const struct tree *t, const struct tree *than)
+{
+    return than->x.rows == 0 || t->x.rows < than->x.rows ||
+           (t->x.rows == than->x.rows && t->x.cost < than->x.cost);
+}
+
+static const struct tree *tree_with(const struct tree *const *trees, int input)
+{
+    while (!set_has(&(*trees)->inputs, input)) {
+        trees++;
+    }
+    return *trees;
+}
+
+/* Makes n - 1 trees of n. */
+static void join_greedily(struct order_search *s, const struct tree **trees, int n)
+{
+    struct tree *best = ARENA_NEW(s->a, struct tree), t;
+    const struct tree *of_input[INPUTS_MAX] = {0},
+                      *smallest = trees[0]; /* the first is never attached */
+    for (int i = 0; i < s->g->n; i++) {
+        of_input[i] = tree_with(trees, i);
+        smallest = kind_of(of_input[i]) == JOIN_INNER && is_better(of_input[i], smallest)
+                       ? of_input[i]
+                       : smallest;
+    }
+    for (int i = 0; i < s->g->n; i++) {
+        const struct join_input *in = &s->g->inputs[i];
+        const struct tree *tried = NULL;
+        for (int k = 0; k < in->nconds; k++) {
+            const struct tree *other = of_input[set_first(&in->conds[k]->inputs)];
+            if (other != of_input[i] && other != tried &&
+                join_two(s, other, of_input[i], false, &t) && is_better(&t, best)) {
+                *best = t;
+            }
+            tried = other;
+        }
+    }
+    for (int i = best->x.rows > 0 ? n : 0; i < n; i++) {
+        if (trees[i] != smallest && join_two(s, smallest, trees[i], true, &t) &&
+            is_better(&t, best)) {
+            *best = t;
+        }
+    }
+    ASSERT(best->x.rows > 0);
+    bool is_placed = false;
+    for (int i = 0, kept = 0; i < n; i++) {
+        bool is_part = trees[i] == best->left || trees[i] == best->right;
+        if (!is_part || !is_placed) {
+            trees[kept++] = is_part ? best : trees[i];
+        }
+        is_placed |= is_part;
+    }
+    give_way(s);
+}
+
+static struct rel *rel_of(struct order_search *s, const struct tree *t)
+{
+    if (t->input != NULL) {
+        return t->input->rel;
+    }
+    struct query *q = s->g->p->q;
+    struct rel *left = rel_of(s, t->left), *right = rel_of(s, t->right);
+    struct rel *join = t->is_by_distinct ? rel_join(q, JOIN_INNER, t->right->input->distinct, left)
+                                         : rel_join(q, kind_of(t->right), left, right);
+    struct rel *top = join;
+    meet(s, t->left, t->right);
+    for (int i = 0; i < s->nmet; i++) {
+        if (!is_on(s->met[i], t->right) && top == join) {
+            top = rel_new(q, REL_FILTER, join);
+        }
+        rel_add_cond(q, is_on(s->met[i], t->right) ? join : top, s->met[i]->e);
+    }
+    top->estimate = join->estimate = ARENA_NEW(q->arena, struct rel_estimate);
+    *join->estimate = t->x;
+    return top;
+}
+
+struct rel *join_search(struct join_graph *g)
+{
+    SCOPED_ARENA(a);
+    struct order_search s = {
+        .g = g, .a = a, .met = ARENA_ARRAY(a, struct join_cond *, g->nconds + 1)};
+    const struct tree **trees = ARENA_ARRAY(a, const struct tree *, g->n);
+    for (int i = 0; i < g->n; i++) {
+        struct tree *leaf = ARENA_NEW(a, struct tree);
+        const struct rel *table = rel_table(g->inputs[i].rel);
+        *leaf = (struct tree){.input = &g->inputs[i], .x = *estimate_of(g->p, g->inputs[i].rel)};
+        leaf->x.cost += table != NULL && table->lock != LOCK_NONE ? COST_LOCKING_SCAN : 0;
+        set_add(&leaf->inputs, i);
+        trees[i] = leaf;
+    }
+    int n = g->n;
+    for (; n > EXACT_MAX; n--) {
+        join_greedily(&s, trees, n);
+    }
+    const struct tree *best = join_exactly(&s, trees, n, false);
+    best = best != NULL ? best : join_exactly(&s, trees, n, true);
+    ASSERT(best != NULL);
+    return rel_of(&s, best);
+}

@@ -1,0 +1,30 @@
+/* Rewrites that pay only for some data. join_order() tries them on a node whose inputs it has ordered. */
+#ifndef ROUTER_PLAN_REWRITE_H
+#define ROUTER_PLAN_REWRITE_H
+
+#include "access.h"
+
+/* decorrelate.c: of a filter or a projection. is_cut: only its first rows may be taken. */
+struct rel *decorrelate(struct planner *p, struct rel *r, bool is_cut);
+/* aggregate_early.c */
+struct rel *aggregate_early(struct planner *p, struct rel *agg);
+
+/* rewrite.c */
+/* It may be computed for rows that the statement as written would not compute it for. */
+bool expr_is_harmless(const struct expr *e);
+/* column = column, where equal values are the same: what holds of one holds of the other. */
+bool expr_is_link(const struct expr *e);
+/* With exprs[i] in the place of vars[i]. */
+struct expr *expr_substitute(struct planner *p, struct expr *e, int n, const int *vars,
+                             struct expr *const *exprs);
+/* COALESCE(e, otherwise) of a bigint. */
+struct expr *expr_or_else(struct planner *p, struct expr *e, int64_t otherwise);
+/* An aggregation by these groups, which get new vars, with room for so many calls. */
+struct rel *rel_group(struct planner *p, struct rel *in, int ngroups, struct expr **groups,
+                      int room);
+/* Adds the call; returns its column. */
+struct expr *rel_add_call(struct planner *p, struct rel *agg, const struct agg_call *call);
+/* A copy of the node alone, without its estimate. */
+struct rel *rel_copy(struct planner *p, const struct rel *r);
+
+#endif

@@ -1,0 +1,450 @@
+/*
+ * The share of rows that conditions pass. Different columns are taken to be independent. The
+ * conditions on one column are judged together: equalities by its common values, ranges by its
+ * histogram, and all others (LIKE, functions) by trying them on the values that those two hold.
+ */
+#include "estimate.h"
+
+#include "analyze/rights.h"
+#include "base/scoped.h"
+#include "sql/numeric.h"
+
+#define VALUES_GUESS 50.0 /* different ones in a column of which nothing is known */
+#define ONE_END 0.33
+#define TWO_ENDS 0.005
+#define US_A_DAY 86400e6
+
+enum {
+    DEPTH_MAX = 8,
+    TERMS_MAX = 64, /* of an AND, an OR or an IN that are looked at */
+    TRIED_WEIGHT_MAX = 64,
+};
+
+struct asking {
+    struct planner *p;
+    const struct rel *table;
+    int depth;
+};
+
+bool expr_is_op(const struct expr *e, const char *op)
+{
+    return e->kind == EXPR_CALL && e->nargs == 2 && e->func->op != NULL &&
+           strcmp(e->func->op, op) == 0;
+}
+
+/* ---- columns ---- */
+
+/* The column of a table that e is a copy of; or NULL. */
+static const struct var *source_of(struct planner *p, const struct expr *e)
+{
+    for (int depth = 0; e != NULL && depth < DEPTH_MAX; depth++) {
+        e = strip_column(e);
+        if (e != NULL && p->q->vars[e->index].table != NULL) {
+            return &p->q->vars[e->index];
+        }
+        e = e != NULL ? estimate_var(p, e->index)->origin : NULL;
+    }
+    return NULL;
+}
+
+static const struct column_stats *stats_of_var(struct planner *p, const struct var *v)
+{
+    return v == NULL ? NULL
+                     : table_stats_column(estimate_table(p, v->table->table).stats,
+                                          (uint32_t)v->ordinal, v->type);
+}
+
+const struct column_stats *share_column(struct planner *p, const struct expr *e)
+{
+    const struct var *v = source_of(p, e);
+    /* EXPLAIN is not to tell which values the rows have that a policy hides. */
+    return v != NULL && v->table->guard == NULL ? stats_of_var(p, v) : NULL;
+}
+
+static double table_values(struct planner *p, const struct var *v)
+{
+    const Sherd__V1__TableDesc *t = v->table->table;
+    double rows = estimate_table(p, t).rows;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if (ix->unique && ix->n_columns == 1 && (int)ix->columns[0]->ordinal == v->ordinal &&
+            ix->where_sql[0] == '\0') {
+            return rows;
+        }
+    }
+    const struct column_stats *c = stats_of_var(p, v);
+    double known = c != NULL ? c->stored->distinct : 0;
+    return known > 0              ? known
+           : known < 0            ? fmax(-known * rows, 1)
+           : v->type == TYPE_BOOL ? 2
+                                  : fmax(VALUES_GUESS, rows / 20);
+}
+
+double share_values(struct planner *p, const struct expr *e)
+{
+    if (e->kind == EXPR_COLUMN) {
+        const struct var *v = &p->q->vars[e->index];
+        double known = estimate_var(p, e->index)->values;
+        return known > 0 ? known : v->table != NULL ? table_values(p, v) : VALUES_GUESS;
+    }
+    double most = 1;
+    for (int i = 0; i < e->nargs && i < TERMS_MAX; i++) {
+        most = fmax(most, share_values(p, e->args[i]));
+    }
+    return e->type == TYPE_BOOL ? fmin(most, 2) : most;
+}
+
+static double not_null(struct planner *p, const struct expr *e)
+{
+    const struct column_stats *c = stats_of_var(p, source_of(p, e));
+    return c != NULL ? 1 - c->stored->nulls : 1;
+}
+
+double share_equal(struct planner *p, const struct expr *x, const struct expr *y)
+{
+    return not_null(p, x) * not_null(p, y) / fmax(share_values(p, x), share_values(p, y));
+}
+
+/* ---- values ---- */
+
+static bool is_outside(const struct asking *k, const struct expr *e)
+{
+    return k->table != NULL ? !uses_any(e, k->table) : !expr_has_kind(e, EXPR_COLUMN);
+}
+
+/* Of a constant, or of what is about the same for a while: now() - interval '1 day'. */
+static bool value_of(struct planner *p, const struct expr *e, struct datum *out)
+{
+    if (e->kind == EXPR_CONST) {
+        *out = e->value;
+        return true;
+    }
+    if (type_find(e->type)->category != 'D' || expr_has_kind(e, EXPR_COLUMN) ||
+        expr_has_kind(e, EXPR_PARAM) || expr_has_kind(e, EXPR_SUBPLAN) || !is_pushable(p, e) ||
+        p->env->io == NULL) {
+        return false;
+    }
+    struct eval_ctx ctx = {.arena = p->estimates->a,
+                           .txn_now_us = p->env->io->now_us,
+                           .stmt_now_us = p->env->io->now_us};
+    return !status_consume(expr_eval_const(&ctx, e, out));
+}
+
+static bool is_moment(type_oid t)
+{
+    return t == TYPE_DATE || t == TYPE_TIMESTAMP || t == TYPE_TIMESTAMPTZ;
+}
+
+/* Where the value lies on a line; NaN: its type has none. */
+static double position_of(type_oid type, const struct datum *d)
+{
+    return type == TYPE_DATE                            ? (double)d->i * US_A_DAY
+           : type == TYPE_NUMERIC                       ? numeric_to_double_approx(d)
+           : type == TYPE_FLOAT4 || type == TYPE_FLOAT8 ? d->f
+           : type_find(type)->is_inline                 ? (double)d->i
+                                                        : NAN;
+}
+
+struct probe { /* a value that is held against the statistics of a column */
+    const struct column_stats *c;
+    type_oid type;
+    struct datum value;
+};
+
+static bool probe_make(struct planner *p, const struct column_stats *c, const struct expr *e,
+                       struct probe *out)
+{
+    *out = (struct probe){.c = c, .type = e->type};
+    return c != NULL && c->stored->distinct != 0 &&
+           (is_key_type(c->stored->type, e->type) ||
+            (is_moment(c->stored->type) && is_moment(e->type))) &&
+           value_of(p, e, &out->value) && !out->value.is_null;
+}
+
+/* Of the i-th value of the statistics with it. */
+static int probe_order(const struct probe *x, int i)
+{
+    type_oid type = x->c->stored->type;
+    if (type == x->type || !is_moment(type)) {
+        return type_compare(type, &x->c->values[i], &x->value);
+    }
+    double distance = position_of(type, &x->c->values[i]) - position_of(x->type, &x->value);
+    return (distance > 0) - (distance < 0);
+}
+
+static double probe_below(const struct probe *x, bool or_equal)
+{
+    const struct column_stats *c = x->c;
+    double share = 0;
+    for (int i = 0; i < c->ncommon; i++) {
+        share += probe_order(x, i) < (or_equal ? 1 : 0) ? c->stored->shares[i] : 0;
+    }
+    int passed = 0;
+    while (passed < c->nbounds && probe_order(x, c->ncommon + passed) < (or_equal ? 1 : 0)) {
+        passed++;
+    }
+    if (passed == 0 || passed == c->nbounds) {
+        return share + c->others * (c->nbounds == 0 ? 0.5 : passed > 0);
+    }
+    const struct datum *bucket = &c->values[c->ncommon + passed - 1];
+    double low = position_of(c->stored->type, bucket),
+           width = position_of(c->stored->type, bucket + 1) - low;
+    double part =
+        width > 0 && isfinite(width) ? (position_of(x->type, &x->value) - low) / width : 0.5;
+    return share + c->others * (passed - 1 + part) / (c->nbounds - 1);
+}
+
+/* ---- one condition ---- */
+
+static double equal_to(const struct asking *k, const struct expr *e, const struct expr *value)
+{
+    struct planner *p = k->p;
+    const struct var *v = source_of(p, e);
+    const struct column_stats *c = share_column(p, e);
+    double values = v != NULL ? table_values(p, v) : fmax(share_values(p, e), VALUES_GUESS);
+    struct probe x;
+    if (!probe_make(p, c, value, &x)) {
+        p->estimates->misses_values |=
+            c != NULL && c->ncommon > 0 && expr_has_kind(value, EXPR_PARAM);
+        return not_null(p, e) / values;
+    }
+    for (int i = 0; i < c->ncommon; i++) {
+        if (probe_order(&x, i) == 0) {
+            return c->stored->shares[i];
+        }
+    }
+    return c->others / fmax(values - c->ncommon, 1);
+}
+
+/* Of x = y, whichever operator e has. */
+static double equal_sides(const struct asking *k, const struct expr *e)
+{
+    return is_outside(k, e->args[1])   ? equal_to(k, e->args[0], e->args[1])
+           : is_outside(k, e->args[0]) ? equal_to(k, e->args[1], e->args[0])
+                                       : share_equal(k->p, e->args[0], e->args[1]);
+}
+
+static double in_list(const struct asking *k, const struct expr *e)
+{
+    int n = e->nargs - 1, seen = n < TERMS_MAX ? n : TERMS_MAX;
+    double sum = 0;
+    for (int i = 1; i <= seen; i++) {
+        sum += equal_to(k, e->args[0], e->args[i]) * n / seen;
+    }
+    sum = fmin(sum, share_column(k->p, e->args[0]) != NULL ? 1 : 0.5);
+    return e->negate ? fmax(not_null(k->p, e->args[0]) - sum, 0) : sum;
+}
+
+static double in_array(const struct asking *k, const struct expr *e)
+{
+    if (e->negate || e->func->op == NULL || strcmp(e->func->op, "=") != 0) {
+        return 0.5;
+    }
+    return fmin(estimate_elements(k->p, e->args[1]) * equal_to(k, e->args[0], e->args[1]), 0.5);
+}
+
+static double of_all(struct asking k, int n, struct expr *const *conds);
+
+static double of_one(const struct asking *k, const struct expr *e)
+{
+    double none = 1;
+    switch (e->kind) {
+    case EXPR_CONST:
+        return !e->value.is_null && e->value.i != 0;
+    case EXPR_AND:
+        return of_all(*k, e->nargs, e->args);
+    case EXPR_OR:
+        for (int i = 0; i < e->nargs && i < TERMS_MAX; i++) {
+            none *= 1 - of_all(*k, 1, &e->args[i]);
+        }
+        return 1 - pow(none, fmax((double)e->nargs / TERMS_MAX, 1));
+    case EXPR_NOT:
+        return 1 - of_all(*k, 1, e->args);
+    case EXPR_IN:
+        return in_list(k, e);
+    case EXPR_ANY_ARRAY:
+        return in_array(k, e);
+    case EXPR_IS_NULL: /* above the table, an outer join may have added some */
+        none = k->table != NULL && share_column(k->p, e->args[0]) != NULL
+                   ? not_null(k->p, e->args[0])
+                   : 0.9;
+        return e->negate ? none : 1 - none;
+    case EXPR_CALL:
+        return expr_is_op(e, "=") ? equal_sides(k, e)
+               : expr_is_op(e, "<>")
+                   ? fmax(not_null(k->p, e->args[0]) * not_null(k->p, e->args[1]) -
+                              equal_sides(k, e),
+                          TWO_ENDS)
+               : e->func->op != NULL ? ONE_END
+                                     : 0.5;
+    default:
+        return 0.5;
+    }
+}
+
+/* ---- the conditions on one column ---- */
+
+struct on_column {
+    const struct expr *column;
+    const struct column_stats *c;
+    double equal;     /* the least of its equalities; -1: it has none */
+    double low, high; /* shares of the rows below the ends of its range */
+    bool has_end, has_blind_low, has_blind_high;
+    double rest;
+    struct expr *tried; /* or NULL */
+};
+
+/* Sets *io to the column that e is about. False: it is about several. */
+static bool find_column(const struct asking *k, const struct expr *e, const struct expr **io)
+{
+    if (e->kind == EXPR_COLUMN && !is_outside(k, e)) {
+        *io = *io == NULL ? e : *io;
+        return (*io)->index == e->index;
+    }
+    for (int i = 0; i < e->nargs; i++) {
+        if (!find_column(k, e->args[i], io)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_column(const struct expr *e)
+{
+    bool is_widened = e->kind == EXPR_CALL && e->nargs == 1 && e->func->is_cast &&
+                      is_moment(e->type) && is_moment(e->args[0]->type);
+    return strip_column(is_widened ? e->args[0] : e) != NULL;
+}
+
+/* False: e is no end of a range. */
+static bool take_end(const struct asking *k, struct on_column *x, const struct expr *e)
+{
+    if (!expr_is_op(e, "<") && !expr_is_op(e, "<=") && !expr_is_op(e, ">") &&
+        !expr_is_op(e, ">=")) {
+        return false;
+    }
+    int own = is_outside(k, e->args[0]);
+    if (!is_column(e->args[own]) || !is_outside(k, e->args[1 - own])) {
+        return false;
+    }
+    bool is_high = (e->func->op[0] == '<') == (own == 0), includes = e->func->op[1] == '=';
+    struct probe v;
+    if (!probe_make(k->p, x->c, e->args[1 - own], &v)) {
+        *(is_high ? &x->has_blind_high : &x->has_blind_low) = true;
+        k->p->estimates->misses_values |= x->c != NULL && expr_has_kind(e, EXPR_PARAM);
+        return true;
+    }
+    x->has_end = true;
+    if (is_high) {
+        x->high = fmin(x->high, probe_below(&v, includes));
+    } else {
+        x->low = fmax(x->low, probe_below(&v, !includes));
+    }
+    return true;
+}
+
+/* Only what the scan will compute for these very values, and more often unless it is cheap. */
+static bool may_try(const struct asking *k, const struct on_column *x, const struct expr *e)
+{
+    return k->table != NULL && x->c != NULL && x->c->ncommon + x->c->nbounds > 0 &&
+           x->c->stored->type == x->column->type && expr_weight(e) <= TRIED_WEIGHT_MAX &&
+           vars_within(e, k->table) && is_pushable(k->p, e) && !needs_bind(e) &&
+           (expr_is_leakproof(e) || estimate_table(k->p, k->table->table).is_large);
+}
+
+static void take(const struct asking *k, struct on_column *x, struct expr *e)
+{
+    bool is_listed = e->kind == EXPR_IN && !e->negate && is_column(e->args[0]);
+    if (is_listed || (expr_is_op(e, "=") && is_column(e->args[is_outside(k, e->args[0])]))) {
+        x->equal = fmin(fabs(x->equal), of_one(k, e));
+    } else if (take_end(k, x, e)) {
+        return;
+    } else if (e->kind != EXPR_IS_NULL && may_try(k, x, e)) {
+        x->tried = expr_and(k->p->estimates->a, x->tried, e);
+    } else {
+        x->rest *= of_one(k, e);
+    }
+}
+
+static struct expr *as_first_column(void *arena, const struct expr *e)
+{
+    return e->kind == EXPR_COLUMN ? expr_column(arena, e->type, e->typmod, 0) : NULL;
+}
+
+static double by_trying(const struct column_stats *c, struct expr *cond)
+{
+    SCOPED_ARENA(a);
+    int n = c->ncommon + c->nbounds, npassed = 0, *passed = ARENA_ARRAY(a, int, n + 1);
+    struct batch *b = batch_create(a, 1, &c->stored->type, n + 1);
+    memcpy(b->cols[0], c->values, sizeof(*c->values) * (size_t)n);
+    b->cols[0][n] = DATUM_NULL;
+    b->nrows = n + 1;
+    if (status_consume(expr_filter(&(struct eval_ctx){.arena = a},
+                                   expr_map(a, cond, as_first_column, a), b, passed, &npassed))) {
+        return ONE_END; /* the scan tells the error, if it meets that row */
+    }
+    double each = c->others / (c->nbounds + 0.5),
+           share = each / 4; /* some may lie between the bounds */
+    for (int i = 0; i < npassed; i++) {
+        share += passed[i] < c->ncommon ? c->stored->shares[passed[i]]
+                 : passed[i] < n        ? each
+                                        : c->stored->nulls;
+    }
+    return share;
+}
+
+static double of_column(const struct asking *k, const struct on_column *x)
+{
+    if (x->equal >= 0) {
+        return x->equal;
+    }
+    double share = x->has_end ? fmax(x->high - x->low, 0) : 1;
+    if (x->has_blind_low && x->has_blind_high) { /* who names both ends seldom wants many rows */
+        share *= x->c != NULL ? fmin(TWO_ENDS, STATS_FEW_ROWS / share_values(k->p, x->column))
+                              : ONE_END * ONE_END;
+    } else if (x->has_blind_low || x->has_blind_high) {
+        share *= ONE_END;
+    }
+    return share * x->rest * (x->tried != NULL ? by_trying(x->c, x->tried) : 1);
+}
+
+static double of_all(struct asking k, int n, struct expr *const *conds)
+{
+    if (k.depth++ == DEPTH_MAX) {
+        return 0.5;
+    }
+    n = n < TERMS_MAX ? n : TERMS_MAX;
+    const struct expr *columns[TERMS_MAX] = {0};
+    double share = 1;
+    for (int i = 0; i < n; i++) {
+        if (!find_column(&k, conds[i], &columns[i])) {
+            columns[i] = NULL;
+            share *= of_one(&k, conds[i]);
+        } else if (conds[i]->kind == EXPR_CONST) {
+            share *= of_one(&k, conds[i]);
+        }
+    }
+    for (int i = 0; i < n; i++) {
+        if (columns[i] == NULL) {
+            continue;
+        }
+        struct on_column x = {.column = columns[i],
+                              .c = share_column(k.p, columns[i]),
+                              .equal = -1,
+                              .high = not_null(k.p, columns[i]),
+                              .rest = 1};
+        for (int j = i; j < n; j++) {
+            if (columns[j] != NULL && columns[j]->index == x.column->index) {
+                take(&k, &x, conds[j]);
+                columns[j] = NULL;
+            }
+        }
+        share *= of_column(&k, &x);
+    }
+    return fmin(fmax(share, 0), 1);
+}
+
+double share_of(struct planner *p, const struct rel *table, int n, struct expr *const *conds)
+{
+    return of_all((struct asking){p, table, 0}, n, conds);
+}
