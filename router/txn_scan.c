@@ -27,11 +27,14 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "metadata/catalog.h"
+#include "sql/fragment_join.h"
 
 #include <stdlib.h>
 
 #define PARALLEL_MAX 8
 #define LOOKUP_KEYS 512
+#define LARGE_PAGE_ROWS 8192 /* where the request is large, and would be sent again for each page */
+#define LARGE_REQUEST_BYTES 4096
 #define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
 
 struct scan_part {
@@ -277,6 +280,9 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
         fr.limit = sc->rows_left;
     }
     fragment_encode(out, &fr);
+    if (out->len > LARGE_REQUEST_BYTES && fr.lock == LOCK_NONE && !fr.is_keys_only) {
+        q->max_rows = LARGE_PAGE_ROWS;
+    }
     q->shard_id = p->shard_id;
     q->epoch = p->epoch;
     q->fragment.data = out->data;
@@ -494,6 +500,7 @@ static void fetch_parallel(struct fiber *f, struct scan *sc)
 /* ---- giving ---- */
 
 static struct status *start_missed(struct scan *sc, const Sherd__V1__ReadReply *page);
+static void start_unjoined(struct scan *sc, struct scan_part *p);
 
 static int compare_spans(const void *a, const void *b)
 {
@@ -535,8 +542,12 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     if (b != NULL && sc->rows_left >= 0 && gives_rows(sc)) {
         sc->rows_left -= b->nrows < sc->rows_left ? b->nrows : sc->rows_left;
     }
-    take_position(sc, p, page);
-    if (page->n_missed > 0) {
+    if (page->unjoined) {
+        start_unjoined(sc, p);
+    } else {
+        take_position(sc, p, page);
+    }
+    if (page->n_missed > 0 && !page->unjoined) {
         TRY(start_missed(sc, page));
     }
     if (p->is_done) {
@@ -602,6 +613,22 @@ static struct status *start_missed(struct scan *sc, const Sherd__V1__ReadReply *
     }
     sc->missed = scan_by_keys(sc->missed_arena, sc, keys, page->n_missed, false);
     return NULL;
+}
+
+static struct op *open_within(void *sc, struct arena *a, const struct fragment *fr)
+{
+    return scan_within(a, sc, fr, false);
+}
+
+/* What is left of the part is joined here. */
+static void start_unjoined(struct scan *sc, struct scan_part *p)
+{
+    struct arena *a = sc->missed_arena = arena_create(0);
+    struct fragment outer = fragment_outer(&sc->fr);
+    outer.spans = ARENA_ARRAY(a, struct key_span, p->nspans);
+    outer.nspans = remaining_spans(sc, p, outer.spans);
+    sc->missed = fragment_join_open(a, &sc->fr, open_within(sc, a, &outer), open_within, sc);
+    p->is_done = true;
 }
 
 static void end_missed(struct scan *sc)
@@ -731,6 +758,7 @@ static struct op *ordered_lookup_create(struct scan *sc)
     fr.is_keys_only = true;
     fr.with_key = true;
     fr.filter = NULL;
+    fr.sieves = NULL;
     fr.nprojections = 0;
     fr.nrow_columns = 0;
     fr.ncolumns = 0;
@@ -811,7 +839,7 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
             if (*out != NULL) {
                 return NULL;
             }
-            sc->is_refused |= txn_change_refused(sc->missed);
+            sc->is_refused |= sc->fr.change != NULL && txn_change_refused(sc->missed);
             end_missed(sc);
         }
         if (list_is_empty(&sc->parts) || sc->rows_left == 0 || sc->is_refused) {
@@ -864,44 +892,6 @@ static void scan_close(struct op *op)
     sc->out_arena = NULL;
 }
 
-/* Column types of what the fragment gives. */
-static void output_types(struct arena *a, const struct fragment *fr, int *out_ncols,
-                         const uint32_t **out_types)
-{
-    int cap = fr->nprojections + fr->ncolumns + fr->naggs + 2;
-    uint32_t *types = ARENA_ARRAY(a, uint32_t, cap);
-    int n = 0;
-    if (fr->change != NULL) {
-        types = ARENA_ARRAY(a, uint32_t, fr->nrow_columns + 1);
-        for (; fr->change->returns_rows && n < fr->nrow_columns; n++) {
-            types[n] = fr->row_columns[n].type;
-        }
-    } else if (fr->naggs > 0 || fr->ngroups > 0) {
-        for (int i = 0; i < fr->ngroups; i++) {
-            types[n++] = fr->nprojections > 0 ? fr->projections[i]->type
-                                              : fr->row_columns[fr->columns[i]].type;
-        }
-        for (int i = 0; i < fr->naggs; i++) {
-            types[n++] = TYPE_BYTEA;
-        }
-    } else {
-        if (fr->nprojections > 0) {
-            for (int i = 0; i < fr->nprojections; i++) {
-                types[n++] = fr->projections[i]->type;
-            }
-        } else {
-            for (int i = 0; i < fr->ncolumns; i++) {
-                types[n++] = fr->row_columns[fr->columns[i]].type;
-            }
-        }
-        if (fr->with_key) {
-            types[n++] = TYPE_BYTEA;
-        }
-    }
-    *out_ncols = n;
-    *out_types = types;
-}
-
 static struct op *scan_create(struct arena *a, struct txn *t, const struct fragment *fragment,
                               bool is_ordered)
 {
@@ -914,7 +904,7 @@ static struct op *scan_create(struct arena *a, struct txn *t, const struct fragm
     sc->rows_left = fragment->nsort == 0 ? fragment->limit : -1;
     sc->a = a;
     list_head_init(&sc->parts);
-    output_types(a, fragment, &sc->op.ncols, &sc->op.types);
+    sc->op.ncols = fragment_result_types(a, fragment, &sc->op.types);
     return &sc->op;
 }
 

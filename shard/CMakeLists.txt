@@ -11,6 +11,7 @@ sherd_library(shard
     follower.c
     gc.c
     hull.c
+    join.c
     keymap.c
     locks.c
     long_row.c

@@ -28,11 +28,14 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "bounds.h"
+#include "join.h"
 #include "observe.h"
 #include "piece.h"
 #include "scan.h"
 #include "sql/entry_form.h"
-#include "sql/operator.h"
+#include "sql/fragment_join.h"
+#include "sql/fragment_rows.h"
+#include "sql/operator_impl.h"
 
 struct reading {
     struct op source; /* first: the input of the operators */
@@ -64,7 +67,7 @@ struct reading {
     uint64_t page_end;       /* scan.seen at which the page ends */
     uint64_t newest;         /* a version newer than the snapshot was met under a lock */
     bool is_deleted;         /* and it is a tombstone */
-    struct arena *scratch;   /* of one chunk; = arena when the rows are the result */
+    struct arena *scratch;   /* of one chunk; = arena for the first of a plain page */
     struct arena *filtering; /* of one evaluation of the filter */
 };
 
@@ -245,48 +248,22 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
 
 /* ---- decode, filter, lock ---- */
 
-static struct status *decode_row(struct reading *rd, struct batch *b, int at, struct slice row,
-                                 struct slice pk)
+/* A batch for n stored rows, which has the values of those that are selected. */
+static struct status *select_rows(struct reading *rd, const struct slice *rows,
+                                  const struct slice *pks, int n, struct batch **out, int *sel,
+                                  int *nsel)
 {
-    const struct fragment *fr = rd->fr;
-    struct datum one[64];
-    struct datum *out =
-        fr->ncolumns <= 64 ? one : ARENA_ARRAY(rd->scratch, struct datum, fr->ncolumns);
-    if (fr->ncolumns != 0) {
-        TRY(row_decode(row, fr->row_columns, fr->nrow_columns, fr->columns, fr->ncolumns, out));
+    struct batch *b = *out = batch_create(rd->scratch, rd->ncols, rd->types, n);
+    b->nrows = n;
+    for (int i = 0; rd->ncols > rd->fr->ncolumns && i < n; i++) {
+        b->cols[rd->fr->ncolumns][i] = datum_bytes(pks[i]);
     }
-    for (int i = 0; i < fr->ncolumns; i++) {
-        b->cols[i][at] = out[i];
-    }
-    if (rd->ncols > fr->ncolumns) {
-        b->cols[fr->ncolumns][at] = datum_bytes(pk);
-    }
-    return NULL;
-}
-
-/* Nothing but the selection is left of it: its results are not the rows'. */
-static struct status *run_filter(struct reading *rd, const struct batch *b, int *sel, int *nsel)
-{
     struct eval_ctx eval = rd->eval;
-    if (rd->filtering == NULL) {
-        rd->filtering = arena_create(0);
-        arena_on_free(rd->arena, (void (*)(void *))arena_destroy, rd->filtering);
+    if (rd->fr->filter != NULL) { /* nothing but the selection is left of it */
+        eval.arena = rd->filtering = rd->filtering != NULL ? rd->filtering : op_arena(rd->arena);
+        arena_reset(eval.arena);
     }
-    arena_reset(rd->filtering);
-    eval.arena = rd->filtering;
-    return expr_filter(&eval, rd->fr->filter, b, sel, nsel);
-}
-
-static struct status *filter_batch(struct reading *rd, struct batch *b)
-{
-    if (rd->fr->filter != NULL) {
-        return run_filter(rd, b, rd->sel, &rd->nsel);
-    }
-    for (int i = 0; i < b->nrows; i++) {
-        rd->sel[i] = i;
-    }
-    rd->nsel = b->nrows;
-    return NULL;
+    return fragment_select(&eval, rd->fr, rows, b, sel, nsel);
 }
 
 /* READ COMMITTED: the row as it is now, under the lock. *out_keep false: gone, or filtered out. */
@@ -300,15 +277,12 @@ static struct status *judge_again(struct reading *rd, struct batch *b, int at, b
     if (!*out_keep) {
         return NULL;
     }
-    struct batch *one = batch_create(rd->scratch, rd->ncols, rd->types, 1);
-    one->nrows = 1;
-    TRY(decode_row(rd, one, 0, arena_copy(rd->scratch, v.row), pk));
-    if (rd->fr->filter != NULL) {
-        int sel = 0, n = 0;
-        TRY(run_filter(rd, one, &sel, &n));
-        *out_keep = n == 1;
-    }
-    for (int c = 0; c < rd->ncols; c++) {
+    struct slice row = arena_copy(rd->scratch, v.row);
+    struct batch *one = NULL;
+    int sel = 0, n = 0;
+    TRY(select_rows(rd, &row, &pk, 1, &one, &sel, &n));
+    *out_keep = n == 1;
+    for (int c = 0; *out_keep && c < rd->ncols; c++) {
         b->cols[c][at] = one->cols[c][0];
     }
     return NULL;
@@ -438,22 +412,19 @@ static struct status *lock_ahead(struct fiber *f, struct reading *rd)
 static struct status *project(struct reading *rd, struct batch *in, struct batch **out)
 {
     const struct fragment *fr = rd->fr;
-    struct batch *b =
-        batch_create(rd->scratch, rd->nout, rd->out_types, rd->nsel > 0 ? rd->nsel : 1);
-    b->nrows = rd->nsel;
+    bool has_all = rd->nsel == in->nrows;
     if (fr->nprojections == 0) {
-        for (int c = 0; c < rd->nout; c++) {
-            for (int i = 0; i < rd->nsel; i++) {
-                b->cols[c][i] = in->cols[c][rd->sel[i]];
-            }
-        }
-    } else {
-        for (int c = 0; c < fr->nprojections; c++) {
-            TRY(expr_eval(&rd->eval, fr->projections[c], in, rd->sel, rd->nsel, b->cols[c]));
-        }
-        for (int i = 0; rd->nout > fr->nprojections && i < rd->nsel; i++) {
-            b->cols[fr->nprojections][i] = in->cols[fr->ncolumns][rd->sel[i]];
-        }
+        *out = in;
+        return has_all ? NULL : batch_select(rd->scratch, in, rd->sel, rd->nsel, out);
+    }
+    struct batch *b = batch_create(rd->scratch, rd->nout, rd->out_types, rd->nsel);
+    b->nrows = rd->nsel;
+    for (int c = 0; c < fr->nprojections; c++) {
+        TRY(expr_eval(&rd->eval, fr->projections[c], in, has_all ? NULL : rd->sel, rd->nsel,
+                      b->cols[c]));
+    }
+    for (int i = 0; rd->nout > fr->nprojections && i < rd->nsel; i++) {
+        b->cols[fr->nprojections][i] = in->cols[fr->ncolumns][rd->sel[i]];
     }
     *out = b;
     return NULL;
@@ -492,13 +463,9 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
             TRY(end_chunk(f, rd));
         }
     }
-    struct batch *b = batch_create(rd->scratch, rd->ncols, rd->types, rd->chunk.count);
-    b->nrows = rd->chunk.count;
-    for (int i = 0; i < rd->chunk.count; i++) {
-        TRY(decode_row(rd, b, i, rd->chunk.rows[i], rd->chunk.pks[i]));
-    }
+    struct batch *b = NULL;
     rd->eval.arena = rd->scratch;
-    TRY(filter_batch(rd, b));
+    TRY(select_rows(rd, rd->chunk.rows, rd->chunk.pks, rd->chunk.count, &b, rd->sel, &rd->nsel));
     if (rd->fr->lock != LOCK_NONE) {
         TRY(lock_rows(f, rd, b));
         if (rd->newest != 0) {
@@ -520,77 +487,19 @@ static struct status *source_next(struct fiber *f, struct op *op, struct batch *
 
 /* ---- results ---- */
 
-static bool is_inline(uint32_t type)
-{
-    const struct type_info *ti = type_find(type);
-    return ti == NULL || ti->is_inline;
-}
-
-/* Copies all that an operator gives into one batch. */
-static struct status *collect(struct fiber *f, struct reading *rd, struct op *op,
-                              struct batch **out)
-{
-    struct batch *all = NULL;
-    for (;;) {
-        struct batch *b = NULL;
-        TRY(op_next(f, op, &b));
-        if (b == NULL) {
-            break;
-        }
-        int have = all != NULL ? all->nrows : 0;
-        struct batch *grown = all;
-        if (all == NULL || have + b->nrows > all->cap) {
-            grown = batch_create(rd->arena, op->ncols, op->types, (have + b->nrows) * 2);
-            for (int c = 0; all != NULL && c < op->ncols; c++) {
-                memcpy(grown->cols[c], all->cols[c], (size_t)have * sizeof(struct datum));
-            }
-        }
-        for (int c = 0; c < op->ncols; c++) {
-            bool is_plain = is_inline(op->types[c]);
-            for (int i = 0; i < b->nrows; i++) {
-                const struct datum *d = &b->cols[c][i];
-                grown->cols[c][have + i] =
-                    is_plain || d->is_null ? *d : datum_copy(rd->arena, op->types[c], d);
-            }
-        }
-        grown->nrows = have + b->nrows;
-        all = grown;
-    }
-    *out = all != NULL ? all : batch_create(rd->arena, op->ncols, op->types, 1);
-    return NULL;
-}
-
 static struct status *run_operators(struct fiber *f, struct reading *rd, struct batch **out)
 {
-    struct fragment *fr = rd->fr;
     rd->source = (struct op){.next = source_next, .ncols = rd->nout, .types = rd->out_types};
-    rd->scratch = arena_create(0);
-    arena_on_free(rd->arena, (void (*)(void *))arena_destroy, rd->scratch);
-    struct op *op;
-    rd->eval.arena = rd->arena;
-    struct eval_ctx *ctx = ARENA_NEW(rd->arena, struct eval_ctx);
-    *ctx = rd->eval;
-    if (fr->naggs != 0 || fr->ngroups != 0) {
-        op = op_aggregate(rd->arena, ctx, &rd->source, fr->ngroups, fr->naggs, fr->aggs,
-                          AGG_PARTIAL);
-    } else {
-        op = op_sort(rd->arena, &rd->source, fr->nsort, fr->sort, fr->limit);
+    rd->scratch = op_arena(rd->arena);
+    struct op *op = fragment_reduce(rd->arena, rd->fr, &rd->source);
+    *out = batch_create(rd->arena, op->ncols, op->types, 0);
+    struct batch *b = NULL;
+    struct status *st = op_next(f, op, &b);
+    for (; st == NULL && b != NULL; st = op_next(f, op, &b)) {
+        batch_append(rd->arena, out, b);
     }
-    struct status *st = collect(f, rd, op, out);
     op_close(op);
     return st;
-}
-
-static size_t batch_bytes(const struct batch *b, int from)
-{
-    size_t n = 0;
-    for (int c = 0; c < b->ncols; c++) {
-        bool is_plain = is_inline(b->types[c]);
-        for (int i = from; i < b->nrows; i++) {
-            n += is_plain || b->cols[c][i].is_null ? 8 : b->cols[c][i].len + 4;
-        }
-    }
-    return n;
 }
 
 /* The plain path: chunks are appended until the page is full, and the scan goes back to just behind
@@ -611,12 +520,15 @@ static struct status *run_plain(struct fiber *f, struct reading *rd, struct batc
     while (max_rows > (all != NULL ? all->nrows : 0) && bytes < max_bytes) {
         int have = all != NULL ? all->nrows : 0;
         int64_t left = max_rows - have;
-        int64_t look = rd->fr->filter != NULL && left < 256 ? 256 : left;
+        int64_t look =
+            (rd->fr->filter != NULL || rd->fr->sieves != NULL) && left < 256 ? 256 : left;
         int want = look < rd->chunk.cap ? (int)look : rd->chunk.cap;
         if (rd->fr->lock != LOCK_NONE && left < want) {
             want = (int)left; /* lock no row that is not returned */
         }
         if (!is_first) {
+            rd->scratch = rd->scratch == rd->arena ? op_arena(rd->arena) : rd->scratch;
+            arena_reset(rd->scratch);
             TRY(end_chunk(f, rd));
         }
         is_first = false;
@@ -632,21 +544,9 @@ static struct status *run_plain(struct fiber *f, struct reading *rd, struct batc
         if (all == NULL) {
             all = b;
         } else {
-            struct batch *grown = all;
-            if (have + b->nrows > all->cap) {
-                grown = batch_create(rd->arena, rd->nout, rd->out_types, (have + b->nrows) * 2);
-                grown->nrows = have;
-                for (int c = 0; c < rd->nout; c++) {
-                    memcpy(grown->cols[c], all->cols[c], (size_t)have * sizeof(struct datum));
-                }
-            }
-            for (int c = 0; c < rd->nout; c++) {
-                memcpy(grown->cols[c] + have, b->cols[c], (size_t)b->nrows * sizeof(struct datum));
-            }
-            grown->nrows = have + b->nrows;
-            all = grown;
+            batch_append(rd->arena, &all, b);
         }
-        bytes += batch_bytes(all, have);
+        bytes += batch_reply_bytes(b);
     }
     *out = all != NULL ? all : batch_create(rd->arena, rd->nout, rd->out_types, 1);
     return NULL;
@@ -953,6 +853,9 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
     TRY(fragment_decode(a, slice_make(req->fragment.data, req->fragment.len), &rd.fr));
     if (rd.fr->change != NULL) {
         return status_new(INVALID, "a change in a read request");
+    }
+    if (rd.fr->joins != NULL) {
+        return part_read_joined(f, p, a, req, rd.fr, reply);
     }
     TRY(check_spans(p, rd.fr));
     rd.epoch = p->state->epoch;

@@ -139,7 +139,7 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
                          batch_create(a, fr->ncolumns, types, room < PAGE_KEYS ? room : PAGE_KEYS),
                      .row = ARENA_ARRAY(a, struct datum, fr->ncolumns + 1)};
     struct mvcc_iter it;
-    mvcc_iter_init(&it, p->state->store, start, end, UINT64_MAX, false, true);
+    mvcc_iter_init(&it, part_view(p, NULL), start, end, UINT64_MAX, false, true);
     TRY(mvcc_iter_close(&it, read_page(&x, &it, fiber_loop(f), q->rate)));
     if (x.next.len > 0 && q->hop > 0) {
         hop(&x, p->state->store, start, end, q->hop);

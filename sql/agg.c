@@ -8,6 +8,7 @@
  */
 #include "funcs.h"
 
+#include "agg_column.h"
 #include "base/check.h"
 #include "base/turn.h"
 #include "sql/array.h"
@@ -100,11 +101,6 @@ const struct agg_ops agg_count = {sizeof(int64_t), init_none,    count_add, coun
 
 /* ---- sums of integers ---- */
 
-struct int_sum {
-    __int128 sum;
-    int64_t n;
-};
-
 AGG_ADD(int_sum_add)
 {
     struct int_sum *s = state;
@@ -183,11 +179,6 @@ INT_SUM(agg_sum_i8, sum_i8_finish)
 INT_SUM(agg_avg_i, avg_i_finish)
 
 /* ---- sums of numerics ---- */
-
-struct num_sum {
-    struct numeric_acc acc;
-    int64_t n;
-};
 
 AGG_ADD(num_sum_add)
 {

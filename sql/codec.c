@@ -20,6 +20,7 @@
 
 #include "composite.h"
 #include "range.h"
+#include "row_walk.h"
 #include "search/letters.h"
 #include "sql/array.h"
 #include "sql/collator.h"
@@ -687,8 +688,6 @@ uint16_t key_hash_bucket(struct slice encoded_columns, uint16_t bucket_count)
 
 /* ---- rows ---- */
 
-enum { ROW_VERSION = 1 };
-
 void row_encode(struct buf *out, const struct row_column *cols, int ncols,
                 const struct datum *values)
 {
@@ -707,7 +706,7 @@ void row_encode(struct buf *out, const struct row_column *cols, int ncols,
     }
 }
 
-static struct status *bad_row(void)
+struct status *row_damaged(void)
 {
     return status_new(CORRUPT, "row: truncated or damaged");
 }
@@ -720,11 +719,11 @@ struct status *row_decode(struct slice bytes, const struct row_column *cols, int
     uint8_t version = read_u8(&r);
     uint64_t stored = read_varint(&r);
     if (!reader_ok(&r) || version != ROW_VERSION || stored > (uint64_t)ncols) {
-        return bad_row();
+        return row_damaged();
     }
     struct slice nulls = read_raw(&r, ((size_t)stored + 7) / 8);
     if (!reader_ok(&r)) {
-        return bad_row();
+        return row_damaged();
     }
     int at = 0; /* next stored column */
     for (int w = 0; w < nwant; w++) {
@@ -739,7 +738,7 @@ struct status *row_decode(struct slice bytes, const struct row_column *cols, int
         for (; at < want; at++) {
             if (!(nulls.data[at >> 3] >> (at & 7) & 1) &&
                 !value_skip(&r, value_class_of(cols[at].type))) {
-                return bad_row();
+                return row_damaged();
             }
         }
         if (w > 0 && wanted[w - 1] == want) {
@@ -754,7 +753,7 @@ struct status *row_decode(struct slice bytes, const struct row_column *cols, int
         enum value_class c = value_class_of(cols[want].type);
         type_oid element = c == VALUE_ARRAY ? type_element(cols[want].type) : 0;
         if (!value_get(&r, c, element, &out[w])) {
-            return bad_row();
+            return row_damaged();
         }
     }
     return NULL;

@@ -15,7 +15,7 @@
 #include "range.h"
 #include "sql/array.h"
 #include "sql/numeric.h"
-#include "value.h"
+#include "value_load.h"
 #include "json/jsonb.h"
 
 int value_class_width(enum value_class c)
@@ -224,6 +224,33 @@ struct datum datum_copy(struct arena *a, uint32_t type, const struct datum *d)
     return datum_bytes(arena_copy(a, datum_slice(d)));
 }
 
+/* value_put() of all that are not NULL; the common ones without a call. */
+static void values_put(struct buf *out, enum value_class c, const struct datum *col, int nrows)
+{
+    bool has_length = value_class_has_bytes(c) && value_class_width(c) == 0;
+    for (int r = 0; r < nrows; r++) {
+        const struct datum *d = &col[r];
+        if (d->is_null) {
+            continue;
+        }
+        bool has_room = out->cap - out->len > VARINT_ONE_BYTE_MAX;
+        uint8_t *p = out->data + out->len;
+        if (has_room && c == VALUE_INT4) {
+            set_u32(p, (uint32_t)d->i);
+            out->len += 4;
+        } else if (has_room && c == VALUE_INT8) {
+            set_u64(p, (uint64_t)d->i);
+            out->len += 8;
+        } else if (has_room && has_length && d->len > 0 && d->len <= VARINT_ONE_BYTE_MAX) {
+            *p = (uint8_t)d->len;
+            memmove(p + 1, d->p, d->len); /* gcc makes a slow `rep movs` of a bounded memcpy() */
+            out->len += 1 + d->len;
+        } else {
+            value_put(out, c, d);
+        }
+    }
+}
+
 static void column_encode(struct buf *out, type_oid type, const struct datum *col, int nrows)
 {
     enum value_class c = value_class_of(type);
@@ -245,11 +272,7 @@ static void column_encode(struct buf *out, type_oid type, const struct datum *co
     if (width > 0) {
         buf_reserve(out, (size_t)nrows * (size_t)width);
     }
-    for (int r = 0; r < nrows; r++) {
-        if (!col[r].is_null) {
-            value_put(out, c, &col[r]);
-        }
-    }
+    values_put(out, c, col, nrows);
 }
 
 void batch_encode(struct buf *out, const struct batch *b)
@@ -269,9 +292,13 @@ static bool column_decode(struct reader *r, type_oid type, struct datum *col, si
     for (size_t i = 0; i < nrows; i++) {
         if (nulls != NULL && (nulls[i >> 3] >> (i & 7) & 1)) {
             col[i] = DATUM_NULL;
-        } else if (!value_get(r, c, element, &col[i])) {
+            continue;
+        }
+        size_t size = value_load(r->pos, reader_left(r), c, element, &col[i]);
+        if (size == 0) {
             return false;
         }
+        r->pos += size;
     }
     return true;
 }

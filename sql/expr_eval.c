@@ -3,7 +3,7 @@
  *
  * Arguments become operands: a constant or parameter is one datum, a column is read in place
  * through the selection, anything else is evaluated into a scratch column of the arena. The
- * comparisons and the arithmetic of integers and floats run as loops over operands (kernels); every
+ * common comparisons and arithmetic operators run as loops over operands (kernel.h); every
  * other function is called row by row. What narrows (AND, OR, CASE, COALESCE) passes on only the
  * rows that still matter, so an error in a branch not taken is not raised.
  */
@@ -12,21 +12,12 @@
 #include "base/check.h"
 #include "base/fiber.h"
 #include "base/turn.h"
+#include "kernel.h"
 #include "sql/array.h"
 #include "sql/null_call.h"
+#include "value_equal.h"
 
-#include <math.h>
-
-struct operand {
-    const struct datum *base;
-    const int *index; /* or NULL */
-    bool is_single;   /* base[0] for every row */
-};
-
-static inline const struct datum *operand_at(const struct operand *o, int k)
-{
-    return o->is_single ? o->base : &o->base[o->index != NULL ? o->index[k] : k];
-}
+enum { CONSTANT_DEPTH_MAX = 8 };
 
 static struct status *column_of(const struct expr *e, const struct batch *in,
                                 const struct datum **out)
@@ -59,6 +50,19 @@ static struct status *scratch(struct eval_ctx *ctx, size_t size, void *out)
     return NULL;
 }
 
+/* Whether one value serves all rows. */
+static bool is_constant(const struct expr *e, int depth)
+{
+    if (e->kind != EXPR_CALL) {
+        return e->kind == EXPR_CONST || e->kind == EXPR_PARAM;
+    }
+    bool is = depth < CONSTANT_DEPTH_MAX && e->func->volatility != FUNC_VOLATILE;
+    for (int i = 0; is && i < e->nargs; i++) {
+        is = is_constant(e->args[i], depth + 1);
+    }
+    return is;
+}
+
 static struct status *operand_eval(struct eval_ctx *ctx, const struct expr *e,
                                    const struct batch *in, const int *sel, int nsel,
                                    struct operand *out)
@@ -78,134 +82,13 @@ static struct status *operand_eval(struct eval_ctx *ctx, const struct expr *e,
         return column_of(e, in, &out->base);
     default: {
         struct datum *d;
+        bool is_single = nsel > 1 && is_constant(e, 0);
+        nsel = is_single ? 1 : nsel;
         TRY(scratch(ctx, sizeof(*d) * (size_t)nsel, &d));
-        *out = (struct operand){.base = d};
+        *out = (struct operand){.base = d, .is_single = is_single};
         return expr_eval(ctx, e, in, sel, nsel, d);
     }
     }
-}
-
-/* ---- kernels ---- */
-
-static struct status *int_overflow(type_oid type)
-{
-    return status_sql(INVALID, "22003", "%s out of range",
-                      type == TYPE_INT2   ? "smallint"
-                      : type == TYPE_INT4 ? "integer"
-                                          : "bigint");
-}
-
-static inline int float_cmp(double x, double y)
-{
-    if (isnan(x) || isnan(y)) {
-        return isnan(x) - isnan(y);
-    }
-    return (x > y) - (x < y);
-}
-
-#define KERNEL_LOOP(result)                                                                        \
-    for (int k = 0; k < nsel; k++) {                                                               \
-        const struct datum *x = operand_at(l, k), *y = operand_at(r, k);                           \
-        if (x->is_null || y->is_null) {                                                            \
-            out[k] = DATUM_NULL;                                                                   \
-            continue;                                                                              \
-        }                                                                                          \
-        out[k] = (result);                                                                         \
-    }
-
-#define KERNEL_CMP(name, result)                                                                   \
-    static void name(const struct operand *l, const struct operand *r, int nsel,                   \
-                     struct datum *out)                                                            \
-    {                                                                                              \
-        KERNEL_LOOP(datum_bool(result))                                                            \
-    }
-
-KERNEL_CMP(kernel_i_eq, x->i == y->i)
-KERNEL_CMP(kernel_i_ne, x->i != y->i)
-KERNEL_CMP(kernel_i_lt, x->i < y->i)
-KERNEL_CMP(kernel_i_le, x->i <= y->i)
-KERNEL_CMP(kernel_i_gt, x->i > y->i)
-KERNEL_CMP(kernel_i_ge, x->i >= y->i)
-KERNEL_CMP(kernel_f_eq, float_cmp(x->f, y->f) == 0)
-KERNEL_CMP(kernel_f_ne, float_cmp(x->f, y->f) != 0)
-KERNEL_CMP(kernel_f_lt, float_cmp(x->f, y->f) < 0)
-KERNEL_CMP(kernel_f_le, float_cmp(x->f, y->f) <= 0)
-KERNEL_CMP(kernel_f_gt, float_cmp(x->f, y->f) > 0)
-KERNEL_CMP(kernel_f_ge, float_cmp(x->f, y->f) >= 0)
-KERNEL_CMP(kernel_s_eq, x->len == y->len && (x->len == 0 || memcmp(x->p, y->p, x->len) == 0))
-KERNEL_CMP(kernel_s_ne, x->len != y->len || (x->len != 0 && memcmp(x->p, y->p, x->len) != 0))
-
-struct kernel {
-    func_scalar scalar;
-    void (*run)(const struct operand *l, const struct operand *r, int nsel, struct datum *out);
-};
-
-static const struct kernel kernels[] = {
-    {cmp_i_eq, kernel_i_eq}, {cmp_i_ne, kernel_i_ne}, {cmp_i_lt, kernel_i_lt},
-    {cmp_i_le, kernel_i_le}, {cmp_i_gt, kernel_i_gt}, {cmp_i_ge, kernel_i_ge},
-    {cmp_f_eq, kernel_f_eq}, {cmp_f_ne, kernel_f_ne}, {cmp_f_lt, kernel_f_lt},
-    {cmp_f_le, kernel_f_le}, {cmp_f_gt, kernel_f_gt}, {cmp_f_ge, kernel_f_ge},
-    {cmp_s_eq, kernel_s_eq}, {cmp_s_ne, kernel_s_ne},
-};
-
-/* Integer arithmetic: one pass that remembers whether any row left the range. */
-#define KERNEL_ARITH(name, builtin, min, max)                                                      \
-    static bool name(const struct operand *l, const struct operand *r, int nsel,                   \
-                     struct datum *out)                                                            \
-    {                                                                                              \
-        bool over = false;                                                                         \
-        for (int k = 0; k < nsel; k++) {                                                           \
-            const struct datum *x = operand_at(l, k), *y = operand_at(r, k);                       \
-            if (x->is_null || y->is_null) {                                                        \
-                out[k] = DATUM_NULL;                                                               \
-                continue;                                                                          \
-            }                                                                                      \
-            int64_t v;                                                                             \
-            over |= builtin(x->i, y->i, &v) || v < (min) || v > (max);                             \
-            out[k] = datum_int(v);                                                                 \
-        }                                                                                          \
-        return !over;                                                                              \
-    }
-
-KERNEL_ARITH(kernel_i4pl, __builtin_add_overflow, INT32_MIN, INT32_MAX)
-KERNEL_ARITH(kernel_i4mi, __builtin_sub_overflow, INT32_MIN, INT32_MAX)
-KERNEL_ARITH(kernel_i4mul, __builtin_mul_overflow, INT32_MIN, INT32_MAX)
-KERNEL_ARITH(kernel_i8pl, __builtin_add_overflow, INT64_MIN, INT64_MAX)
-KERNEL_ARITH(kernel_i8mi, __builtin_sub_overflow, INT64_MIN, INT64_MAX)
-KERNEL_ARITH(kernel_i8mul, __builtin_mul_overflow, INT64_MIN, INT64_MAX)
-
-struct arith_kernel {
-    func_scalar scalar;
-    bool (*run)(const struct operand *l, const struct operand *r, int nsel, struct datum *out);
-    type_oid type;
-};
-
-static const struct arith_kernel arith_kernels[] = {
-    {fn_i4pl, kernel_i4pl, TYPE_INT4},   {fn_i4mi, kernel_i4mi, TYPE_INT4},
-    {fn_i4mul, kernel_i4mul, TYPE_INT4}, {fn_i8pl, kernel_i8pl, TYPE_INT8},
-    {fn_i8mi, kernel_i8mi, TYPE_INT8},   {fn_i8mul, kernel_i8mul, TYPE_INT8},
-};
-
-/* True when a kernel did it. */
-static bool run_kernel(const struct func_def *f, const struct operand *l, const struct operand *r,
-                       int nsel, struct datum *out, struct status **out_st)
-{
-    *out_st = NULL;
-    for (size_t i = 0; i < sizeof(kernels) / sizeof(kernels[0]); i++) {
-        if (kernels[i].scalar == f->scalar) {
-            kernels[i].run(l, r, nsel, out);
-            return true;
-        }
-    }
-    for (size_t i = 0; i < sizeof(arith_kernels) / sizeof(arith_kernels[0]); i++) {
-        if (arith_kernels[i].scalar == f->scalar) {
-            if (!arith_kernels[i].run(l, r, nsel, out)) {
-                *out_st = int_overflow(arith_kernels[i].type);
-            }
-            return true;
-        }
-    }
-    return false;
 }
 
 /* ---- calls ---- */
@@ -282,13 +165,12 @@ static struct status *eval_call(struct eval_ctx *ctx, const struct expr *e, cons
         TRY(operand_eval(ctx, e->args[i], in, sel, nsel, &ops[i]));
         varies |= !ops[i].is_single;
     }
-    struct status *st;
-    if (n == 2 && nsel > 1 && run_kernel(e->func, &ops[0], &ops[1], nsel, out, &st)) {
-        return st;
+    if (n == 2 && nsel > 1 && kernel_run(ctx->arena, e->func, ops[0], ops[1], nsel, out)) {
+        return NULL;
     }
     const struct expr *saved = ctx->call;
     ctx->call = e;
-    st = NULL;
+    struct status *st = NULL;
     for (int k = 0; k < nsel && st == NULL; k++) {
         if (k > 0 && !varies) {
             out[k] = out[0];
@@ -549,6 +431,7 @@ static struct status *eval_in(struct eval_ctx *ctx, const struct expr *e, const 
                               const int *sel, int nsel, struct datum *out)
 {
     type_oid type = e->args[0]->type;
+    enum value_class class = value_class_of(type);
     struct operand left;
     TRY(operand_eval(ctx, e->args[0], in, sel, nsel, &left));
     bool all_single = e->nargs > SET_MIN && nsel > 1;
@@ -580,7 +463,7 @@ static struct status *eval_in(struct eval_ctx *ctx, const struct expr *e, const 
                 }
                 if (y->is_null) {
                     out[k] = DATUM_NULL;
-                } else if (type_compare(type, x, y) == 0) {
+                } else if (value_equal(class, type, x, y)) {
                     out[k] = datum_bool(true);
                 }
             }
@@ -823,6 +706,19 @@ struct status *expr_eval_const(struct eval_ctx *ctx, const struct expr *e, struc
     return expr_eval(ctx, e, NULL, NULL, 1, out);
 }
 
+struct status *expr_narrow(struct eval_ctx *ctx, const struct expr *term, const struct batch *in,
+                           struct datum *values, int *sel, int *io_n)
+{
+    int n = *io_n, kept = 0;
+    TRY(expr_eval(ctx, term, in, n == in->nrows ? NULL : sel, n, values));
+    for (int k = 0; k < n; k++) { /* no branch on the result, which is hard to foresee */
+        sel[kept] = sel[k];
+        kept += values[k].is_null ? 0 : values[k].i != 0;
+    }
+    *io_n = kept;
+    return NULL;
+}
+
 struct status *expr_filter(struct eval_ctx *ctx, const struct expr *e, const struct batch *in,
                            int *out_sel, int *out_n)
 {
@@ -835,15 +731,7 @@ struct status *expr_filter(struct eval_ctx *ctx, const struct expr *e, const str
     struct datum *d;
     TRY(scratch(ctx, sizeof(*d) * (size_t)(n > 0 ? n : 1), &d));
     for (int i = 0; i < terms && n > 0; i++) {
-        const struct expr *term = e->kind == EXPR_AND ? e->args[i] : e;
-        TRY(expr_eval(ctx, term, in, i == 0 ? NULL : out_sel, n, d));
-        int left = 0;
-        for (int k = 0; k < n; k++) {
-            if (!d[k].is_null && d[k].i != 0) {
-                out_sel[left++] = out_sel[k];
-            }
-        }
-        n = left;
+        TRY(expr_narrow(ctx, e->kind == EXPR_AND ? e->args[i] : e, in, d, out_sel, &n));
     }
     *out_n = n;
     return NULL;

@@ -3,9 +3,13 @@
  * and order that the shard's pipeline relies on; what it returns can be run without further checks.
  *
  * Bytes: version u8 = 1 | table u32 | index u32 | schema version u64 | flags u8 | spans | row
- * columns | wanted ordinals | [filter] | projections | groups and aggregates | sort keys | limit
- * varint + 1 | lock u8 | wait u8 | [change] | [more flags u8 | [entry form]].
+ * columns | wanted ordinals | [filter] | [more flags u8 | [sieves] | [joins]] | projections | groups
+ * and aggregates | sort keys | limit varint + 1 | lock u8 | wait u8 | [change] | [entry form].
  * Counts are varints; a point span is only its key.
+ *
+ * Join: inner fragment | key head | buckets u16 | hashed columns u16 | is point u8 | key columns (type,
+ * flags u8, expression) | kind u8 | pairs of equal columns | has residual u8 | [residual] | another
+ * follows u8.
  *
  * Change: flags u8 | sets | generated | NOT NULL ordinals | checks; a set is ordinal varint and
  * expression.
@@ -14,6 +18,10 @@
 
 #include "funcs.h"
 #include "sql/entry_form.h"
+#include "sql/fragment_join.h"
+#include "sql/join.h"
+#include "sql/sieve.h"
+#include "value_equal.h"
 
 #include <string.h>
 
@@ -29,6 +37,10 @@ enum {
     FLAG_JOINED = 64,
     FLAG_MORE = 128, /* from cluster version 3 on */
     MORE_ENTRY = 1,
+    MORE_SIEVES = 2,
+    MORE_JOINS = 4,
+    KEY_DESC = 1,
+    KEY_NULLS_FIRST = 2,
     CHANGE_DELETE = 1,
     CHANGE_RETURNS = 2,
 };
@@ -90,9 +102,53 @@ static void encode_change(struct buf *out, const struct fragment_change *ch)
     }
 }
 
+static uint8_t key_flags(bool is_desc, bool nulls_first)
+{
+    return (uint8_t)((is_desc ? KEY_DESC : 0) | (nulls_first ? KEY_NULLS_FIRST : 0));
+}
+
+static void encode_join(struct buf *out, const struct fragment_join *j)
+{
+    fragment_encode(out, j->inner);
+    buf_put_bytes(out, j->key.head);
+    buf_put_u16(out, j->key.nbuckets);
+    buf_put_u16(out, (uint16_t)j->key.nhashed);
+    buf_put_u8(out, j->key.is_point);
+    buf_put_varint(out, (uint64_t)j->key.ncolumns);
+    for (int i = 0; i < j->key.ncolumns; i++) {
+        buf_put_varint(out, j->key.columns[i].type);
+        buf_put_u8(out, key_flags(j->key.columns[i].is_desc, j->key.columns[i].nulls_first));
+        expr_encode(out, j->key.values[i]);
+    }
+    buf_put_u8(out, (uint8_t)j->terms.kind);
+    buf_put_varint(out, (uint64_t)j->terms.nkeys);
+    for (int i = 0; i < j->terms.nkeys; i++) {
+        buf_put_varint(out, (uint64_t)j->terms.left_keys[i]);
+        buf_put_varint(out, (uint64_t)j->terms.right_keys[i]);
+    }
+    buf_put_u8(out, j->terms.residual != NULL);
+    if (j->terms.residual != NULL) {
+        expr_encode(out, j->terms.residual);
+    }
+    buf_put_u8(out, j->next != NULL);
+}
+
+static void encode_more(struct buf *out, const struct fragment *fr, uint8_t more)
+{
+    buf_put_u8(out, more);
+    if (fr->sieves != NULL) {
+        sieves_encode(out, fr->sieves);
+    }
+    for (const struct fragment_join *j = fr->joins; j != NULL; j = j->next) {
+        encode_join(out, j);
+    }
+}
+
 void fragment_encode(struct buf *out, const struct fragment *fr)
 {
-    uint8_t more = fr->entry != NULL ? MORE_ENTRY : 0;
+    uint8_t more =
+        (uint8_t)((fr->entry != NULL ? MORE_ENTRY : 0) | (fr->sieves != NULL ? MORE_SIEVES : 0) |
+                  (fr->joins != NULL ? MORE_JOINS : 0));
     buf_put_u8(out, FRAGMENT_VERSION);
     buf_put_u32(out, fr->table_id);
     buf_put_u32(out, fr->index_id);
@@ -128,6 +184,9 @@ void fragment_encode(struct buf *out, const struct fragment *fr)
     if (fr->filter != NULL) {
         expr_encode(out, fr->filter);
     }
+    if (more != 0) {
+        encode_more(out, fr, more);
+    }
     buf_put_varint(out, (uint64_t)fr->nprojections);
     for (int i = 0; i < fr->nprojections; i++) {
         expr_encode(out, fr->projections[i]);
@@ -138,16 +197,13 @@ void fragment_encode(struct buf *out, const struct fragment *fr)
         const struct sort_key *k = &fr->sort[i];
         buf_put_varint(out, (uint64_t)k->column);
         buf_put_varint(out, k->type);
-        buf_put_u8(out, (uint8_t)((k->is_desc ? 1 : 0) | (k->nulls_first ? 2 : 0)));
+        buf_put_u8(out, key_flags(k->is_desc, k->nulls_first));
     }
     buf_put_varint(out, (uint64_t)fr->limit + 1);
     buf_put_u8(out, (uint8_t)fr->lock);
     buf_put_u8(out, (uint8_t)fr->lock_wait);
     if (fr->change != NULL) {
         encode_change(out, fr->change);
-    }
-    if (more != 0) {
-        buf_put_u8(out, more);
     }
     if (fr->entry != NULL) {
         entry_form_encode(out, fr->entry);
@@ -340,8 +396,8 @@ static struct status *get_sort(struct arena *a, struct reader *r, const struct c
             return damaged("a bad sort key");
         }
         k->column = (int)column;
-        k->is_desc = (flags & 1) != 0;
-        k->nulls_first = (flags & 2) != 0;
+        k->is_desc = (flags & KEY_DESC) != 0;
+        k->nulls_first = (flags & KEY_NULLS_FIRST) != 0;
     }
     return NULL;
 }
@@ -404,7 +460,125 @@ static struct status *get_change(struct arena *a, struct reader *r, const struct
     return NULL;
 }
 
-static struct status *get_body(struct arena *a, struct reader *r, struct fragment *fr)
+static struct status *get_body(struct arena *a, struct reader *r, bool is_inner,
+                               struct fragment *fr);
+
+static bool is_held_alike(type_oid x, type_oid y)
+{
+    return type_storage(x) == type_storage(y) ||
+           (value_class_is_integer(value_class_of(x)) && value_class_is_integer(value_class_of(y)));
+}
+
+static struct status *get_key_form(struct arena *a, struct reader *r, const struct columns *outer,
+                                   struct key_form *k)
+{
+    k->head = arena_copy(a, read_bytes(r));
+    k->nbuckets = read_u16(r);
+    k->nhashed = read_u16(r);
+    k->is_point = read_u8(r) != 0;
+    TRY(get_count(a, r, 9, COLUMNS_MAX, sizeof(struct key_column), &k->ncolumns));
+    if (k->ncolumns == 0 || k->nhashed > k->ncolumns ||
+        (k->nhashed > 0 && (k->nbuckets == 0 || k->head.len < KEY_BUCKET_AT + sizeof(uint16_t)))) {
+        return damaged("a join without a key");
+    }
+    k->columns = ARENA_ARRAY(a, struct key_column, k->ncolumns);
+    k->values = ARENA_ARRAY(a, struct expr *, k->ncolumns);
+    for (int i = 0; i < k->ncolumns; i++) {
+        TRY(get_type(r, &k->columns[i].type));
+        uint8_t flags = read_u8(r);
+        k->columns[i].is_desc = (flags & KEY_DESC) != 0;
+        k->columns[i].nulls_first = (flags & KEY_NULLS_FIRST) != 0;
+        TRY(get_expr(a, r, outer, &k->values[i]));
+        if (!is_held_alike(k->columns[i].type, k->values[i]->type)) {
+            return damaged("a key of another type than its column");
+        }
+    }
+    return NULL;
+}
+
+/* pair: the outer columns, then the inner ones. */
+static struct status *get_terms(struct arena *a, struct reader *r, const struct columns *pair,
+                                int nouter, struct lookup_terms *t)
+{
+    struct columns outer = {pair->types, nouter},
+                   inner = {pair->types + nouter, pair->count - nouter};
+    t->kind = (enum join_kind)read_u8(r);
+    if (t->kind > JOIN_ANTI || join_gives_unmatched(t->kind, false)) {
+        return damaged("a join that is no lookup");
+    }
+    TRY(get_count(a, r, 2, COLUMNS_MAX, 2 * sizeof(int), &t->nkeys));
+    int *left = ARENA_ARRAY(a, int, t->nkeys), *right = ARENA_ARRAY(a, int, t->nkeys);
+    t->left_keys = left;
+    t->right_keys = right;
+    for (int i = 0; i < t->nkeys; i++) {
+        TRY(get_ordinal(r, &outer, &left[i]));
+        TRY(get_ordinal(r, &inner, &right[i]));
+        if (!is_held_alike(outer.types[left[i]], inner.types[right[i]])) {
+            return damaged("a join of different types");
+        }
+    }
+    return read_u8(r) != 0 ? get_predicate(a, r, pair, &t->residual) : NULL;
+}
+
+/* The row gets the columns that they add. */
+static struct status *get_joins(struct arena *a, struct reader *r, struct fragment *fr,
+                                struct columns *io_row)
+{
+    io_row->count = fr->ncolumns; /* they have no key */
+    struct fragment_join **end = &fr->joins;
+    for (int n = 0; n < FRAGMENT_JOINS_MAX; n++, end = &(*end)->next) {
+        struct fragment *in = ARENA_NEW(a, struct fragment);
+        TRY(get_body(a, r, true, in));
+        if (in->nprojections > 0 || in->ngroups > 0 || in->naggs > 0 || in->limit >= 0) {
+            return damaged("a join of more than rows");
+        }
+        struct fragment_join *j = *end = ARENA_NEW(a, struct fragment_join);
+        *j = (struct fragment_join){.inner = in, .terms.kind = JOIN_INNER};
+        uint32_t *types = NULL;
+        int count = fragment_row_types(a, fr, &types);
+        struct columns pair = {types, count};
+        TRY(get_key_form(a, r, io_row, &j->key));
+        TRY(get_terms(a, r, &pair, io_row->count, &j->terms));
+        *io_row = join_gives_pairs(j->terms.kind) ? pair : *io_row;
+        if (read_u8(r) == 0) {
+            return NULL;
+        }
+    }
+    return damaged("too many joins");
+}
+
+/* Projections, aggregates and the sort. */
+static struct status *get_result(struct arena *a, struct reader *r, struct columns decoded,
+                                 struct fragment *fr)
+{
+    TRY(get_count(a, r, 7, COLUMNS_MAX, sizeof(struct expr *), &fr->nprojections));
+    fr->projections = ARENA_ARRAY(a, struct expr *, fr->nprojections);
+    struct columns projected = decoded;
+    if (fr->nprojections > 0) {
+        type_oid *p = ARENA_ARRAY(a, type_oid, fr->nprojections + 1);
+        for (int i = 0; i < fr->nprojections; i++) {
+            TRY(get_expr(a, r, &decoded, &fr->projections[i]));
+            p[i] = fr->projections[i]->type;
+            fr->weight += expr_weight(fr->projections[i]);
+        }
+        p[fr->nprojections] = TYPE_BYTEA;
+        projected = (struct columns){p, fr->nprojections + (fr->with_key ? 1 : 0)};
+    }
+    uint64_t ngroups = read_varint(r);
+    if (!reader_ok(r) || ngroups > (uint64_t)projected.count) {
+        return damaged("more groups than columns");
+    }
+    fr->ngroups = (int)ngroups;
+    TRY(get_count(a, r, 4, COLUMNS_MAX, sizeof(struct agg_call), &fr->naggs));
+    fr->aggs = ARENA_ARRAY(a, struct agg_call, fr->naggs);
+    for (int i = 0; i < fr->naggs; i++) {
+        TRY(get_agg(a, r, &projected, &fr->aggs[i]));
+    }
+    return get_sort(a, r, &projected, fr);
+}
+
+static struct status *get_body(struct arena *a, struct reader *r, bool is_inner,
+                               struct fragment *fr)
 {
     if (read_u8(r) != FRAGMENT_VERSION) {
         return damaged("unknown version");
@@ -434,30 +608,13 @@ static struct status *get_body(struct arena *a, struct reader *r, struct fragmen
         TRY(get_predicate(a, r, &decoded, &fr->filter));
         fr->weight += expr_weight(fr->filter);
     }
-    TRY(get_count(a, r, 7, COLUMNS_MAX, sizeof(struct expr *), &fr->nprojections));
-    fr->projections = ARENA_ARRAY(a, struct expr *, fr->nprojections);
-    struct columns projected = decoded;
-    if (fr->nprojections > 0) {
-        type_oid *p = ARENA_ARRAY(a, type_oid, fr->nprojections + 1);
-        for (int i = 0; i < fr->nprojections; i++) {
-            TRY(get_expr(a, r, &decoded, &fr->projections[i]));
-            p[i] = fr->projections[i]->type;
-            fr->weight += expr_weight(fr->projections[i]);
-        }
-        p[fr->nprojections] = TYPE_BYTEA;
-        projected = (struct columns){p, fr->nprojections + (fr->with_key ? 1 : 0)};
+    uint8_t more = (flags & FLAG_MORE) != 0 ? read_u8(r) : 0;
+    if ((more & ~(is_inner ? 0 : MORE_ENTRY | MORE_SIEVES | MORE_JOINS)) != 0) {
+        return damaged("unknown flags");
     }
-    uint64_t ngroups = read_varint(r);
-    if (!reader_ok(r) || ngroups > (uint64_t)projected.count) {
-        return damaged("more groups than columns");
-    }
-    fr->ngroups = (int)ngroups;
-    TRY(get_count(a, r, 4, COLUMNS_MAX, sizeof(struct agg_call), &fr->naggs));
-    fr->aggs = ARENA_ARRAY(a, struct agg_call, fr->naggs);
-    for (int i = 0; i < fr->naggs; i++) {
-        TRY(get_agg(a, r, &projected, &fr->aggs[i]));
-    }
-    TRY(get_sort(a, r, &projected, fr));
+    TRY((more & MORE_SIEVES) != 0 ? sieves_decode(a, r, types, fr->ncolumns, &fr->sieves) : NULL);
+    TRY((more & MORE_JOINS) != 0 ? get_joins(a, r, fr, &decoded) : NULL);
+    TRY(get_result(a, r, decoded, fr));
     uint64_t limit = read_varint(r);
     uint8_t lock = read_u8(r), wait = read_u8(r);
     if (!reader_ok(r) || limit > (uint64_t)INT64_MAX + 1 || lock > LOCK_UPDATE ||
@@ -470,9 +627,12 @@ static struct status *get_body(struct arena *a, struct reader *r, struct fragmen
     if ((flags & FLAG_CHANGE) != 0) {
         TRY(get_change(a, r, &decoded, fr));
     }
-    uint8_t more = (flags & FLAG_MORE) != 0 ? read_u8(r) : 0;
     TRY((more & MORE_ENTRY) != 0 ? entry_form_decode(a, r, fr) : NULL);
-    return reader_finish(r, "fragment");
+    bool only_reads_rows =
+        fr->lock == LOCK_NONE && !fr->is_lookup && !fr->is_keys_only && !fr->with_key;
+    return only_reads_rows || (!is_inner && fr->joins == NULL)
+               ? NULL
+               : damaged("a join of more than rows");
 }
 
 struct status *fragment_decode(struct arena *a, struct slice bytes, struct fragment **out)
@@ -480,7 +640,8 @@ struct status *fragment_decode(struct arena *a, struct slice bytes, struct fragm
     struct reader r;
     reader_init(&r, bytes);
     struct fragment *fr = ARENA_NEW(a, struct fragment);
-    TRY(get_body(a, &r, fr));
+    TRY(get_body(a, &r, false, fr));
+    TRY(reader_finish(&r, "fragment"));
     *out = fr;
     return NULL;
 }

@@ -923,6 +923,14 @@ static struct status *like_bytes(struct slice t, struct slice p, bool in_bytes, 
             return NULL;
         }
         star_t += in_bytes ? 1 : utf8_char_len(t.data + star_t, t.len - star_t);
+        if (star_p == p.len) {
+            break;
+        }
+        uint8_t next = p.data[star_p];
+        if (next != '_' && next != '\\') { /* nothing matches before that byte comes */
+            const uint8_t *at = memchr(t.data + star_t, next, t.len - star_t);
+            star_t = at != NULL ? (size_t)(at - t.data) : t.len;
+        }
         ti = star_t;
         pi = star_p;
     }

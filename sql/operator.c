@@ -133,9 +133,10 @@ struct status *batch_select(struct arena *a, const struct batch *in, const int *
                       sizeof(struct datum) * (size_t)n * (size_t)in->ncols + ((size_t)128 << 10)));
     struct batch *b = batch_shell(a, in->ncols, in->types, n);
     for (int c = 0; c < in->ncols; c++) {
-        b->cols[c] = ARENA_ARRAY(a, struct datum, n);
+        const struct datum *from = in->cols[c];
+        struct datum *to = b->cols[c] = arena_alloc(a, sizeof(*to) * (size_t)n);
         for (int k = 0; k < n; k++) {
-            b->cols[c][k] = in->cols[c][sel[k]];
+            to[k] = from[sel[k]];
         }
     }
     *out = b;

@@ -6,18 +6,21 @@
  * number of groups.
  *
  * COMPLETE and FINAL make no more groups once they have passed their share of memory. Rows of other
- * groups go to a split (sql/spill.h), whose groups come out later; new arguments of DISTINCT
- * aggregates go to a tape, and are added when the input has ended. States stay in memory (53200).
+ * groups go to a split (sql/spill.h), whose groups come out later; arguments that would make a group
+ * grow (DISTINCT, ORDER BY, array_agg) go to a tape, and are added when the input has ended.
  *
  * Aggregates with ORDER BY gather their rows and see them sorted at the end (operator_agg_order.c).
  * GROUPING SETS put each row into a group of every set; the set's number is a part of the key.
  */
 #include "sql/operator_impl.h"
 
+#include "agg_column.h"
+#include "batch_keys.h"
 #include "funcs.h"
 #include "operator_agg.h"
 
 #include "base/check.h"
+#include "base/scoped.h"
 #include "sql/spill.h"
 
 enum { GROUPS_PER_FLUSH = 32768 };
@@ -43,6 +46,7 @@ struct op_aggregate {
     struct row_table table; /* row.count = index into groups */
     struct group *groups;
     size_t count, cap, at; /* groups given out: at */
+    bool has_late_rows;    /* groups grow as they are given out: one at a time */
     bool is_open, is_flushing, is_done;
     struct spill spill;
     struct split *split;  /* with sets, its rows have one more column: the set that they are for */
@@ -82,14 +86,20 @@ static struct status *group_new(struct op_aggregate *o, struct row *key)
         o->groups = g;
         o->cap = cap;
     }
-    size_t size = (size_t)16 << 10;
-    for (int i = 0; i < o->naggs; i++) {
-        size += (o->aggs[i].is_within ? 0 : o->aggs[i].func->agg->state_size) + 64;
-    }
-    TRY(arena_reserve(a, size));
     struct group *g = &o->groups[o->count++];
     *g = (struct group){.key = key};
     return aggs_new(o, g);
+}
+
+/* A new group for row r of the keys. */
+static struct status *add_group(struct op_aggregate *o, const struct batch *keys, int r,
+                                uint64_t hash, struct row **out)
+{
+    TRY(row_keep(o->store, keys, r, out));
+    (*out)->hash = hash;
+    (*out)->count = (int64_t)o->count;
+    TRY(row_table_add(&o->table, *out));
+    return group_new(o, *out);
 }
 
 /* The group of row r of the keys. */
@@ -98,13 +108,7 @@ static struct status *find_group(struct op_aggregate *o, const struct batch *key
 {
     uint64_t h = row_hash_batch(keys, r, NULL, o->ngroups);
     struct row *row = row_table_find(&o->table, h, keys, r, o->ngroups);
-    if (row == NULL) {
-        TRY(row_keep(o->store, keys, r, &row));
-        row->hash = h;
-        row->count = (int64_t)o->count;
-        TRY(row_table_add(&o->table, row));
-        TRY(group_new(o, row));
-    }
+    TRY(row == NULL ? add_group(o, keys, r, h, &row) : NULL);
     *out = (size_t)row->count;
     return NULL;
 }
@@ -171,8 +175,13 @@ static struct status *find_groups(struct op_aggregate *o, struct arena *a, const
     for (int s = 0; s < (o->nsets > 0 ? o->nsets : 1); s++) {
         TRY(arena_reserve(a, sizeof(struct datum) * (size_t)(in->nrows + 1) * 2 + 8192));
         const struct batch *keys = o->nsets > 0 ? set_keys(o, a, in, in->nrows, s) : &plain;
+        struct batch_keys hashed;
+        TRY(batch_keys_init(&hashed, a, keys, NULL, o->ngroups));
+        batch_keys_prefetch(&hashed, in->nrows, &o->table);
         for (int r = 0; r < in->nrows; r++) {
-            TRY(find_group(o, keys, r, out++));
+            struct row *row = batch_keys_find(&hashed, r, &o->table);
+            TRY(row == NULL ? add_group(o, keys, r, hashed.hashes[r], &row) : NULL);
+            *out++ = (size_t)row->count;
         }
     }
     return NULL;
@@ -257,19 +266,34 @@ static struct status *drop_split_rows(struct arena *a, const struct batch **io_r
     return NULL;
 }
 
-/* Row r of with_number() of a DISTINCT aggregate's arguments. */
+static const struct row_table *seen_by(const struct group *g, int agg)
+{
+    return g->seen != NULL && g->seen[agg].buckets != NULL ? &g->seen[agg] : NULL;
+}
+
+/* Whether the aggregate's rows go to its tape by now. */
+static bool is_for_later(const struct op_aggregate *o, int agg)
+{
+    const struct agg_call *call = &o->aggs[agg];
+    /* The only group's result has to fit the memory in the end. */
+    return o->unseen != NULL && ((call->is_distinct && call->nargs > 0) ||
+                                 o->sorters[agg] != NULL || (o->ngroups > 0 && agg_gathers(call)));
+}
+
+/* Row r of with_number() of an aggregate's arguments, or of its partial states. */
 static struct status *put_unseen(struct fiber *f, struct op_aggregate *o, size_t group, int agg,
                                  struct batch *args, int r)
 {
     int n = o->aggs[agg].nargs;
-    uint64_t h = row_hash_batch(args, r, NULL, n);
-    if (row_table_find(&o->groups[group].seen[agg], h, args, r, n) != NULL) {
+    const struct row_table *seen = seen_by(&o->groups[group], agg);
+    if (seen != NULL &&
+        row_table_find(seen, row_hash_batch(args, r, NULL, n), args, r, n) != NULL) {
         return NULL;
     }
     if (o->unseen[agg] == NULL) {
         o->unseen[agg] = tape_create(&o->spill, args->ncols, args->types);
     }
-    args->cols[n][r] = datum_int((int64_t)group);
+    args->cols[args->ncols - 1][r] = datum_int((int64_t)group);
     return tape_put(f, o->unseen[agg], args, r);
 }
 
@@ -287,6 +311,16 @@ static inline struct status *add_to_state(struct op_aggregate *o, struct group *
 
 static struct status *add_unseen(struct fiber *f, struct op_aggregate *o, int agg)
 {
+    if (o->sorters[agg] == NULL && !o->aggs[agg].is_distinct) {
+        o->sorters[agg] = ARENA_NEW(o->store, struct agg_sorter);
+        *o->sorters[agg] =
+            (struct agg_sorter){.call = &o->aggs[agg], .merges = o->mode == AGG_FINAL};
+    }
+    if (o->sorters[agg] != NULL) {
+        agg_sorter_read_late(o->store, o->sorters[agg], o->unseen[agg]);
+        o->has_late_rows = true;
+        return NULL;
+    }
     struct arena *a = op_scratch(&o->base);
     struct op *distinct = op_distinct(a, op_tape(a, o->unseen[agg]));
     for (;;) {
@@ -346,7 +380,7 @@ static struct status *is_first(struct op_aggregate *o, struct group *g, int agg,
 static struct status *add_row(struct op_aggregate *o, struct group *g, int agg,
                               const struct batch *args, int r)
 {
-    if (g->seen != NULL && g->seen[agg].buckets != NULL) {
+    if (seen_by(g, agg) != NULL) {
         bool first;
         TRY(is_first(o, g, agg, args, r, &first));
         if (!first || o->sorters[agg] != NULL) {
@@ -355,7 +389,7 @@ static struct status *add_row(struct op_aggregate *o, struct group *g, int agg,
     }
     TRY(arena_slack(o->store));
     if (o->sorters[agg] != NULL) {
-        return agg_rows_add(o->store, &g->sorted[agg], o->sorters[agg], args, r);
+        return agg_rows_add(o->store, &g->sorted[agg], args, r);
     }
     return add_to_state(o, g, agg, args, r);
 }
@@ -383,6 +417,19 @@ static struct status *eval_args(struct op_aggregate *o, struct arena *a, const s
     return NULL;
 }
 
+/* Every selected row has a group, and goes straight to its state. */
+static struct status *add_column(struct op_aggregate *o, struct arena *a, int agg,
+                                 const struct batch *args, const int *sel, const size_t *of)
+{
+    const struct group *groups = o->groups;
+    int n = args->nrows;
+    void **states = arena_alloc(a, sizeof(*states) * (size_t)n);
+    for (int r = 0; r < n; r++) {
+        states[r] = groups[of[sel != NULL ? sel[r] : r]].states[agg];
+    }
+    return agg_add_column(o->store, o->aggs[agg].func->agg, states, args->cols[0], n);
+}
+
 static struct status *add_batch(struct fiber *f, struct op_aggregate *o, const struct batch *in,
                                 struct arena *a, const size_t *groups)
 {
@@ -397,14 +444,19 @@ static struct status *add_batch(struct fiber *f, struct op_aggregate *o, const s
         }
         struct batch args = {.nrows = n};
         TRY(eval_args(o, a, in, call, sel, &args));
-        bool is_later =
-            o->unseen != NULL && call->is_distinct && call->nargs > 0 && o->sorters[i] == NULL;
-        struct batch *later = is_later ? with_number(a, &args, call->nargs) : NULL;
+        bool is_later = is_for_later(o, i);
+        if (!is_later && o->nsets == 0 && call->nargs <= 1 && !call->is_distinct &&
+            o->sorters[i] == NULL) {
+            TRY(add_column(o, a, i, &args, sel, groups));
+            continue;
+        }
+        struct batch *later = is_later ? with_number(a, &args, args.ncols) : NULL;
         for (int s = 0; s < (o->nsets > 0 ? o->nsets : 1); s++) {
             const size_t *of = groups + (size_t)s * (size_t)in->nrows;
             for (int r = 0; r < n; r++) {
                 size_t group = of[sel != NULL ? sel[r] : r];
-                if (group != NO_GROUP) {
+                if (group != NO_GROUP &&
+                    (o->sorters[i] == NULL || agg_sorter_takes(o->sorters[i], &args, r))) {
                     TRY(is_later ? put_unseen(f, o, group, i, later, r)
                                  : add_row(o, &o->groups[group], i, &args, r));
                 }
@@ -414,8 +466,8 @@ static struct status *add_batch(struct fiber *f, struct op_aggregate *o, const s
     return NULL;
 }
 
-static struct status *merge_batch(struct op_aggregate *o, const struct batch *in,
-                                  const size_t *groups)
+static struct status *merge_batch(struct fiber *f, struct op_aggregate *o, const struct batch *in,
+                                  struct arena *a, const size_t *groups)
 {
     if (in->ncols < o->ngroups + o->naggs) {
         return status_new(INTERNAL, "partial aggregates: %d columns, %d expected", in->ncols,
@@ -427,8 +479,14 @@ static struct status *merge_batch(struct op_aggregate *o, const struct batch *in
                               o->ngroups + i);
         }
         const struct datum *col = in->cols[o->ngroups + i];
+        struct batch states = {.nrows = in->nrows,
+                               .types = &in->types[o->ngroups + i],
+                               .cols = &in->cols[o->ngroups + i]};
+        struct batch *later = is_for_later(o, i) ? with_number(a, &states, 1) : NULL;
         for (int r = 0; r < in->nrows; r++) {
-            if (!col[r].is_null) {
+            if (!col[r].is_null && later != NULL) {
+                TRY(put_unseen(f, o, groups[r], i, later, r));
+            } else if (!col[r].is_null) {
                 TRY(arena_reserve(o->store, (size_t)col[r].len * 2 + ((size_t)128 << 10)));
                 TRY(o->aggs[i].func->agg->merge(o->store, o->groups[groups[r]].states[i],
                                                 datum_slice(&col[r])));
@@ -453,25 +511,22 @@ static struct status *take_batch(struct fiber *f, struct op_aggregate *o, const 
     } else {
         TRY(find_groups(o, a, in, groups));
     }
-    return o->mode == AGG_FINAL ? merge_batch(o, in, groups) : add_batch(f, o, in, a, groups);
+    return o->mode == AGG_FINAL ? merge_batch(f, o, in, a, groups) : add_batch(f, o, in, a, groups);
 }
 
 static struct status *put_state(struct op_aggregate *o, struct arena *a, int agg, void *state,
-                                struct datum *out)
+                                struct buf *bytes, struct datum *out)
 {
     const struct agg_ops *ops = o->aggs[agg].func->agg;
-    TRY(arena_slack(a));
     if (o->mode != AGG_PARTIAL) {
+        TRY(arena_slack(a));
         return ops->finish(a, state, out);
     }
-    struct buf b = {0};
-    ops->save(state, &b);
-    struct status *st = arena_reserve(a, b.len);
-    if (st == NULL) {
-        *out = datum_bytes(arena_copy(a, buf_slice(&b)));
-    }
-    buf_deinit(&b);
-    return st;
+    buf_clear(bytes);
+    ops->save(state, bytes);
+    TRY(arena_reserve(a, bytes->len));
+    *out = datum_bytes(arena_copy(a, buf_slice(bytes)));
+    return NULL;
 }
 
 /* The sorted aggregate i of the groups given out in b. */
@@ -496,11 +551,13 @@ static struct status *put_sorted(struct fiber *f, struct op_aggregate *o, struct
         for (int k = 0; call->is_within && k < call->nargs; k++) {
             args[k] = direct[k][r];
         }
-        const struct row_table *seen =
-            g->seen != NULL && g->seen[i].buckets != NULL ? &g->seen[i] : NULL;
+        struct agg_group one = {.number = (int64_t)o->at + r,
+                                .rows = g->sorted != NULL ? g->sorted[i] : (struct agg_rows){0},
+                                .seen = seen_by(g, i),
+                                .state = g->states[i],
+                                .direct = args};
         TRY(arena_slack(a));
-        TRY(agg_sorted_result(f, &o->base, s, seen, &g->sorted[i], o->store, g->states[i], args, a,
-                              &b->cols[o->ngroups + i][r]));
+        TRY(agg_sorted_result(f, s, &one, a, &b->cols[o->ngroups + i][r]));
     }
     return NULL;
 }
@@ -508,9 +565,11 @@ static struct status *put_sorted(struct fiber *f, struct op_aggregate *o, struct
 static struct status *give_groups(struct fiber *f, struct op_aggregate *o, struct batch **out)
 {
     size_t left = o->count - o->at;
-    int n = left < BATCH_ROWS ? (int)left : BATCH_ROWS;
+    size_t most = o->has_late_rows ? 1 : BATCH_ROWS;
+    int n = (int)(left < most ? left : most);
     struct arena *a = op_scratch(&o->base);
     struct batch *b = batch_create(a, o->base.op.ncols, o->base.op.types, n > 0 ? n : 1);
+    SCOPED_BUF(bytes);
     for (int k = 0; k < n; k++) {
         struct group *g = &o->groups[o->at + (size_t)k];
         for (int c = 0; c < o->ngroups; c++) {
@@ -518,7 +577,7 @@ static struct status *give_groups(struct fiber *f, struct op_aggregate *o, struc
         }
         for (int i = 0; i < o->naggs; i++) {
             if (o->sorters[i] == NULL) {
-                TRY(put_state(o, a, i, g->states[i], &b->cols[o->ngroups + i][k]));
+                TRY(put_state(o, a, i, g->states[i], &bytes, &b->cols[o->ngroups + i][k]));
             }
         }
     }

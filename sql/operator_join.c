@@ -1,103 +1,133 @@
 /*
- * Join: the right side is kept in memory, hashed by its key columns; the left side streams past it.
+ * Join: one side, usually the right one, is kept in memory, hashed by its key columns; the other one
+ * streams past it.
  *
- * For each left batch candidate pairs are gathered, up to a batch of them at a time, the residual
- * predicate is evaluated over the pairs, and what passes is given out. Left rows remember whether
- * they matched (LEFT, FULL, SEMI, ANTI), right rows too (RIGHT, FULL: what is left over comes at
- * the end). A NULL key matches nothing. Without keys every right row is a candidate (nested loop).
+ * For each streamed batch candidate pairs are gathered, up to a batch of them at a time, the residual
+ * predicate is evaluated over the pairs, and what passes is given out. The rows of both sides remember
+ * whether they matched; those that did not come at the end of their batch, or of all. A NULL key
+ * matches nothing. Without keys all kept rows are in one chain (nested loop).
  *
- * When the right side passes its share of memory, both sides are split by their keys and joined part
- * by part (sql/spill.h). The right rows of one key, or of a nested loop, must fit the memory.
+ * When the kept side passes its share of memory, both sides are split by their keys and joined part
+ * by part (sql/spill.h). Where that cannot help (no keys, or all the same), it is taken block by block,
+ * and the other side streams past each block from a tape.
  */
-#include "sql/operator_impl.h"
+#include "sql/join.h"
 
 #include "base/turn.h"
-#include "funcs.h"
+#include "batch_keys.h"
 #include "sql/spill.h"
+
+enum { LINKS_A_TURN = 16384 };
+
+/* row.count of kept rows */
+enum { UNMATCHED, MATCHED, NULL_KEY };
+
+enum phase { LOADING, STREAMING, GIVING_KEPT, DONE };
+
+struct side {
+    int input; /* 0: left, 1: right */
+    const int *keys;
+    int first, ncols; /* among the columns of a pair */
+    bool gives_unmatched;
+    bool matches_once; /* the left side of SEMI and ANTI: one partner decides */
+};
 
 struct op_join {
     struct op_base base;
     enum join_kind kind;
-    struct arena *a; /* of the right rows */
+    struct side kept, streamed;
     int nkeys;
-    const int *left_keys, *right_keys;
-    const uint32_t *key_types; /* of the right side's keys */
     struct expr *residual;
-    const uint32_t *pair_types; /* left columns, then right columns */
-    int nleft, nright;
+    join_watcher watcher;
+    void *watcher_ctx;
+    enum phase phase;
 
-    bool is_open;
+    struct arena *store; /* of the kept rows */
     struct row_table table;
-    struct row **all; /* right rows in order of arrival */
+    struct row **all; /* in order of arrival */
     size_t nall, cap_all;
+    size_t given; /* GIVING_KEPT: how far */
 
-    struct batch *left; /* the batch in work; borrowed from the input */
-    struct arena *side; /* per left batch: matched flags */
+    struct op *stream;
+    struct batch *batch;   /* the one in work, borrowed; or NULL */
+    struct arena *probing; /* of its keys and flags */
+    struct batch_keys keys;
     bool *matched;
-    int at;            /* left row in work */
-    struct row *chain; /* its next candidate (hash) */
-    size_t chain_at;   /* the same (nested loop) */
-    uint64_t hash;
-    bool is_started; /* chain is set for `at` */
-    bool is_tail;    /* left side done: unmatched right rows */
-    size_t tail_at;
+    int at;            /* its row in work */
+    struct row **link; /* to that row's next candidate; NULL: not begun */
 
     struct spill spill;
-    struct split *split; /* NULL: the right side is in memory */
+    struct split *split;
+    bool is_last_block;
+    struct tape *again;    /* the streamed side, when there are several blocks */
+    uint8_t *ever_matched; /* a bit for each of its rows */
+    size_t ever_size;
+    size_t position; /* of `batch` among them */
 };
 
-static bool is_null_key(const struct batch *in, int r, const int *keys, int n)
-{
-    for (int i = 0; i < n; i++) {
-        if (in->cols[keys[i]][r].is_null) {
-            return true;
-        }
-    }
-    return false;
-}
+/* ---- the kept side ---- */
 
-static struct status *keep_right(struct op_join *o, const struct batch *in)
+static struct status *keep_batch(struct op_join *o, const struct batch *in)
 {
+    if (o->nall + (size_t)in->nrows > o->cap_all) {
+        size_t cap = o->cap_all * 2 + (size_t)in->nrows;
+        TRY(arena_reserve(o->store, cap * sizeof(*o->all)));
+        struct row **all = arena_alloc(o->store, cap * sizeof(*o->all));
+        TRY(turn_copy(all, o->all, o->nall * sizeof(*o->all)));
+        o->all = all;
+        o->cap_all = cap;
+    }
+    struct batch_keys keys;
+    TRY(batch_keys_init(&keys, op_scratch(&o->base), in, o->kept.keys, o->nkeys));
     for (int r = 0; r < in->nrows; r++) {
-        bool null_key = o->nkeys > 0 && is_null_key(in, r, o->right_keys, o->nkeys);
-        bool keeps_unmatched = o->kind == JOIN_RIGHT || o->kind == JOIN_FULL;
-        if (null_key && !keeps_unmatched) {
-            continue;
-        }
-        if (o->nall == o->cap_all) {
-            size_t cap = o->cap_all == 0 ? 256 : o->cap_all * 2;
-            TRY(arena_reserve(o->a, cap * sizeof(*o->all)));
-            struct row **all = arena_alloc(o->a, cap * sizeof(*o->all));
-            TRY(turn_copy(all, o->all, o->nall * sizeof(*o->all)));
-            o->all = all;
-            o->cap_all = cap;
-        }
-        struct row *row;
-        TRY(row_keep(o->a, in, r, &row));
-        o->all[o->nall++] = row;
-        if (o->nkeys > 0 && !null_key) {
-            row->hash = row_hash_batch(in, r, o->right_keys, o->nkeys);
-            TRY(row_table_add(&o->table, row));
+        if (!keys.has_null[r] || o->kept.gives_unmatched) {
+            struct row *row = NULL;
+            TRY(row_keep(o->store, in, r, &row));
+            row->hash = keys.hashes[r];
+            row->count = keys.has_null[r] ? NULL_KEY : UNMATCHED;
+            o->all[o->nall++] = row;
         }
     }
     return NULL;
 }
 
+/* As in PostgreSQL, a nested loop meets the rows in their order and a hash join the last first. */
+static struct status *link_rows(struct fiber *f, struct op_join *o)
+{
+    size_t size = 1;
+    while (o->nkeys > 0 && size < o->nall * 2 && size <= INT32_MAX) {
+        size *= 2;
+    }
+    TRY(arena_reserve(o->store, size * sizeof(struct row *)));
+    o->table.buckets = ARENA_ARRAY(o->store, struct row *, size);
+    o->table.mask = (uint32_t)(size - 1);
+    for (size_t i = 0; i < o->nall; i++) {
+        struct row *row = o->all[o->nkeys > 0 ? i : o->nall - 1 - i];
+        if (row->count != NULL_KEY) {
+            row->next = row_table_chain(&o->table, row->hash);
+            o->table.buckets[row->hash & o->table.mask] = row;
+        }
+        TRY(i % LINKS_A_TURN == LINKS_A_TURN - 1 ? turn_share(f) : NULL);
+    }
+    return NULL;
+}
+
 /* Moves what is left of an input to the split. */
-static struct status *split_side(struct fiber *f, struct op_join *o, int side, const int *keys)
+static struct status *split_side(struct fiber *f, struct op_join *o, const struct side *s)
 {
     for (uint64_t spread = 0;;) {
         struct batch *in = NULL;
         TRY(op_turn(f, &o->base));
-        TRY(op_next(f, o->base.inputs[side], &in));
+        TRY(op_next(f, o->base.inputs[s->input], &in));
         if (in == NULL) {
             return split_flush(f, o->split);
         }
+        struct batch_keys keys;
+        TRY(batch_keys_init(&keys, op_scratch(&o->base), in, s->keys, o->nkeys));
         for (int r = 0; r < in->nrows; r++) {
             spread += 0x9e3779b97f4a7c15u; /* what matches nothing may go to any part */
-            uint64_t hash =
-                is_null_key(in, r, keys, o->nkeys) ? spread : row_hash_batch(in, r, keys, o->nkeys);
-            TRY(tape_put(f, split_tape(o->split, side, hash), in, r));
+            uint64_t hash = keys.has_null[r] ? spread : keys.hashes[r];
+            TRY(tape_put(f, split_tape(o->split, s->input, hash), in, r));
         }
     }
 }
@@ -106,271 +136,271 @@ static struct status *split_both(struct fiber *f, struct op_join *o)
 {
     o->split = split_create(&o->spill, o->base.inputs[0], o->base.inputs[1]);
     for (size_t i = 0; i < o->nall; i++) {
-        TRY(tape_put_row(f, split_tape(o->split, 1, o->all[i]->hash), o->all[i]));
+        TRY(tape_put_row(f, split_tape(o->split, o->kept.input, o->all[i]->hash), o->all[i]));
     }
-    arena_reset(o->a);
-    TRY(split_side(f, o, 1, o->right_keys));
-    return split_side(f, o, 0, o->left_keys);
+    arena_reset(o->store);
+    TRY(split_side(f, o, &o->kept));
+    return split_side(f, o, &o->streamed);
 }
 
 static struct op *join_of_part(struct op_base *parent, struct arena *a, struct op *left,
                                struct op *right, int depth)
 {
     const struct op_join *o = (struct op_join *)parent;
-    struct op *op = op_join(a, parent->ctx, o->kind, left, right, o->nkeys, o->left_keys,
-                            o->right_keys, o->residual);
-    ((struct op_join *)op)->spill.depth = split_is_futile(o->split, 1) ? SPILL_DEPTH_MAX : depth;
+    struct op *op =
+        op_join(a, parent->ctx, o->kind, left, right, o->nkeys, NULL, NULL, o->residual);
+    struct op_join *part = (struct op_join *)op;
+    part->kept = o->kept;
+    part->streamed = o->streamed;
+    part->spill.depth = split_is_futile(o->split, o->kept.input) ? SPILL_DEPTH_MAX : depth;
     return op;
 }
 
-static struct status *load_right(struct fiber *f, struct op_join *o)
+static struct status *begin_stream(struct fiber *f, struct op_join *o)
 {
-    TRY(row_table_init(&o->table, o->a));
-    for (;;) {
-        struct batch *in;
-        TRY(op_turn(f, &o->base));
-        TRY(op_next(f, o->base.inputs[1], &in));
-        if (in == NULL) {
-            return NULL;
+    o->stream = o->base.inputs[o->streamed.input];
+    if (o->again != NULL) {
+        o->stream = op_tape(o->store, o->again);
+    } else if (!o->is_last_block) {
+        o->again = tape_create(&o->spill, o->stream->ncols, o->stream->types);
+    } else if (o->watcher != NULL) {
+        o->watcher(o->watcher_ctx, o->all, o->nall);
+    }
+    o->phase = o->nall > 0 || o->streamed.gives_unmatched ? STREAMING : DONE;
+    return link_rows(f, o);
+}
+
+/* One batch of the kept side. */
+static struct status *load(struct fiber *f, struct op_join *o)
+{
+    struct batch *in = NULL;
+    TRY(op_next(f, o->base.inputs[o->kept.input], &in));
+    o->is_last_block = in == NULL;
+    if (in == NULL) {
+        return begin_stream(f, o);
+    }
+    TRY(op_budget_hint(keep_batch(o, in), "inner side of the join"));
+    if (o->nall == 0 || o->spill.owner == NULL ||
+        !temp_is_due(o->spill.owner, arena_used(o->store))) {
+        return NULL;
+    }
+    return o->nkeys > 0 && o->spill.depth < SPILL_DEPTH_MAX ? split_both(f, o) : begin_stream(f, o);
+}
+
+static void end_block(struct op_join *o)
+{
+    o->phase = o->is_last_block ? DONE : LOADING;
+    if (!o->is_last_block) {
+        arena_reset(o->store);
+        o->all = NULL;
+        o->nall = o->cap_all = o->given = o->position = 0;
+    }
+}
+
+/* ---- pairs ---- */
+
+/* A side that is NULL here is extended by NULLs. */
+struct pairs {
+    int *streamed; /* rows of the batch */
+    struct row **kept;
+    int n;
+};
+
+static void fill_column(const struct op_join *o, struct pairs p, int column, struct datum *out)
+{
+    bool is_kept = column >= o->kept.first && column < o->kept.first + o->kept.ncols;
+    if (is_kept && p.kept != NULL) {
+        for (int k = 0, c = column - o->kept.first; k < p.n; k++) {
+            out[k] = p.kept[k]->v[c];
         }
-        TRY(op_budget_hint(keep_right(o, in), "right side of the join"));
-        if (spill_is_due(&o->spill, o->a)) {
-            return split_both(f, o);
+    } else if (!is_kept && p.streamed != NULL) {
+        const struct datum *values = o->batch->cols[column - o->streamed.first];
+        for (int k = 0; k < p.n; k++) {
+            out[k] = values[p.streamed[k]];
+        }
+    } else {
+        for (int k = 0; k < p.n; k++) {
+            out[k] = DATUM_NULL;
         }
     }
 }
 
-static bool keys_equal(const struct op_join *o, const struct row *right, int l)
+/* The first ncols columns of the pairs; NULL without any. */
+static struct status *pairs_batch(const struct op_join *o, struct arena *a, struct pairs p,
+                                  int ncols, struct batch **out)
 {
-    for (int i = 0; i < o->nkeys; i++) {
-        const struct datum *x = &o->left->cols[o->left_keys[i]][l];
-        if (type_compare(o->key_types[i], x, &right->v[o->right_keys[i]]) != 0) {
+    *out = NULL;
+    if (p.n > 0) {
+        TRY(arena_reserve(a, sizeof(struct datum) * (size_t)p.n * (size_t)ncols));
+        *out = batch_create(a, ncols, o->base.op.types, p.n);
+        (*out)->nrows = p.n;
+        for (int c = 0; c < ncols; c++) {
+            fill_column(o, p, c, (*out)->cols[c]);
+        }
+    }
+    return NULL;
+}
+
+/* Candidates of the row in work. False: p is full, and there may be more. */
+static inline bool gather_row(struct op_join *o, struct pairs *p)
+{
+    int at = o->at;
+    if (o->keys.has_null[at] || (o->streamed.matches_once && o->matched[at])) {
+        return true;
+    }
+    struct row **link =
+        o->link != NULL ? o->link : &o->table.buckets[o->keys.hashes[at] & o->table.mask];
+    for (struct row *row = *link; row != NULL; row = *link) {
+        if (p->n == BATCH_ROWS) {
+            o->link = link;
             return false;
+        }
+        if (o->kept.matches_once && row->count == MATCHED) {
+            *link = row->next; /* decided: nobody needs to pass it again */
+            continue;
+        }
+        link = &row->next;
+        if (batch_keys_equal(&o->keys, at, row, o->kept.keys)) {
+            p->streamed[p->n] = at;
+            p->kept[p->n++] = row;
+            if (o->streamed.matches_once && o->residual == NULL) {
+                break;
+            }
         }
     }
     return true;
 }
 
-/* The next candidate of the left row in work; NULL: no more. */
-static struct row *next_candidate(struct op_join *o)
+/* Candidates -> pairs that are given out, with the flags set. */
+static struct status *judge(struct op_join *o, struct arena *a, struct pairs *p)
 {
-    if (o->nkeys == 0) {
-        return o->chain_at < o->nall ? o->all[o->chain_at++] : NULL;
+    int *sel = NULL, n = p->n, passed = 0;
+    if (o->residual != NULL && n > 0) {
+        struct eval_ctx ctx = op_eval_ctx(&o->base, a);
+        struct batch *b = NULL;
+        TRY(batch_sel(a, n, &sel));
+        TRY(pairs_batch(o, a, *p, o->kept.ncols + o->streamed.ncols, &b));
+        TRY(expr_filter(&ctx, o->residual, b, sel, &n));
     }
-    if (!o->is_started) {
-        o->is_started = true;
-        o->chain = NULL;
-        if (!is_null_key(o->left, o->at, o->left_keys, o->nkeys)) {
-            o->hash = row_hash_batch(o->left, o->at, o->left_keys, o->nkeys);
-            o->chain = row_table_chain(&o->table, o->hash);
-        }
+    for (int k = 0; k < n; k++) {
+        int at = p->streamed[sel != NULL ? sel[k] : k];
+        struct row *row = p->kept[sel != NULL ? sel[k] : k];
+        p->streamed[passed] = at;
+        p->kept[passed] = row;
+        passed += !(o->streamed.matches_once && o->matched[at]) &&
+                  !(o->kept.matches_once && row->count == MATCHED);
+        o->matched[at] = true;
+        row->count = MATCHED;
     }
-    while (o->chain != NULL) {
-        struct row *row = o->chain;
-        o->chain = row->next;
-        if (row->hash == o->hash && keys_equal(o, row, o->at)) {
-            return row;
-        }
-    }
+    p->n = o->kind == JOIN_ANTI ? 0 : passed;
     return NULL;
 }
 
-static void next_left(struct op_join *o)
+static struct status *give_matches(struct op_join *o, struct arena *a, struct batch **out)
 {
-    o->at++;
-    o->is_started = false;
-    o->chain_at = 0;
+    struct pairs p = {.streamed = arena_alloc(a, sizeof(int) * BATCH_ROWS),
+                      .kept = arena_alloc(a, sizeof(struct row *) * BATCH_ROWS)};
+    for (; o->at < o->batch->nrows && gather_row(o, &p); o->at++) {
+        o->link = NULL;
+    }
+    TRY(judge(o, a, &p));
+    return pairs_batch(o, a, p, o->base.op.ncols, out);
 }
 
-static struct status *pull_left(struct fiber *f, struct op_join *o)
+static struct status *give_unmatched_kept(struct op_join *o, struct arena *a, struct batch **out)
 {
-    TRY(op_next(f, o->base.inputs[0], &o->left));
-    if (o->left == NULL) {
+    if (!o->kept.gives_unmatched || o->given == o->nall) {
+        end_block(o);
         return NULL;
     }
-    arena_reset(o->side);
-    TRY(arena_reserve(o->side, (size_t)o->left->nrows));
-    o->matched = ARENA_ARRAY(o->side, bool, o->left->nrows + 1);
-    o->at = -1;
-    next_left(o);
+    struct pairs p = {.kept = arena_alloc(a, sizeof(struct row *) * BATCH_ROWS)};
+    for (; o->given < o->nall && p.n < BATCH_ROWS; o->given++) {
+        p.kept[p.n] = o->all[o->given];
+        p.n += o->all[o->given]->count != MATCHED;
+    }
+    return pairs_batch(o, a, p, o->base.op.ncols, out);
+}
+
+/* ---- the streamed side ---- */
+
+/* Brings together what the batch's rows have met in this block and in earlier ones. */
+static struct status *merge_matches(struct op_join *o)
+{
+    size_t size = (o->position + (size_t)o->batch->nrows) / 8 + 1;
+    if (size > o->ever_size) {
+        TRY(arena_reserve(o->base.memory, size * 2));
+        o->ever_matched = arena_grow(o->base.memory, o->ever_matched, o->ever_size, size * 2);
+        memset(o->ever_matched + o->ever_size, 0, size * 2 - o->ever_size);
+        o->ever_size = size * 2;
+    }
+    for (int r = 0; r < o->batch->nrows; r++) {
+        size_t at = o->position + (size_t)r;
+        o->ever_matched[at / 8] |= (uint8_t)(o->matched[r] << at % 8);
+        o->matched[r] = (o->ever_matched[at / 8] >> at % 8 & 1) != 0;
+    }
     return NULL;
 }
 
-/* Pairs of left row number and right row; right NULL: extended by NULLs. */
-struct pairs {
-    int *left;
-    struct row **right;
-    int n;
-};
-
-static struct batch *pairs_batch(struct op_join *o, struct arena *a, const struct pairs *p)
+static struct status *begin_batch(struct fiber *f, struct op_join *o)
 {
-    struct batch *b = batch_shell(a, o->nleft + o->nright, o->pair_types, p->n);
-    for (int c = 0; c < o->nleft + o->nright; c++) {
-        b->cols[c] = ARENA_ARRAY(a, struct datum, p->n);
-        for (int k = 0; k < p->n; k++) {
-            if (c < o->nleft) {
-                b->cols[c][k] = p->left[k] >= 0 ? o->left->cols[c][p->left[k]] : DATUM_NULL;
-            } else {
-                b->cols[c][k] = p->right[k] != NULL ? p->right[k]->v[c - o->nleft] : DATUM_NULL;
-            }
-        }
+    TRY(op_next(f, o->stream, &o->batch));
+    if (o->batch == NULL) {
+        o->phase = GIVING_KEPT;
+        return NULL;
     }
-    return b;
+    arena_reset(o->probing);
+    TRY(batch_keys_init(&o->keys, o->probing, o->batch, o->streamed.keys, o->nkeys));
+    batch_keys_prefetch(&o->keys, o->batch->nrows, &o->table);
+    o->matched = ARENA_ARRAY(o->probing, bool, o->batch->nrows);
+    o->at = 0;
+    if (o->again == NULL) {
+        return NULL;
+    }
+    bool is_first_block = o->stream == o->base.inputs[o->streamed.input];
+    TRY(is_first_block ? tape_put_batch(f, o->again, o->batch) : NULL);
+    return merge_matches(o);
 }
 
-/* Candidates of the left batch, at most BATCH_ROWS. */
-static void gather(struct op_join *o, struct pairs *p)
+static struct status *end_batch(struct op_join *o, struct arena *a, struct batch **out)
 {
-    bool first_is_enough = o->residual == NULL && (o->kind == JOIN_SEMI || o->kind == JOIN_ANTI);
-    bool one_is_enough = o->kind == JOIN_SEMI || o->kind == JOIN_ANTI;
-    p->n = 0;
-    while (o->at < o->left->nrows && p->n < BATCH_ROWS) {
-        if (one_is_enough && o->matched[o->at]) { /* known from an earlier round */
-            next_left(o);
-            continue;
+    TRY(o->again != NULL ? merge_matches(o) : NULL);
+    if (o->streamed.gives_unmatched && o->is_last_block) {
+        struct pairs p = {0};
+        TRY(batch_sel(a, o->batch->nrows, &p.streamed));
+        for (int r = 0; r < o->batch->nrows; r++) {
+            p.streamed[p.n] = r;
+            p.n += !o->matched[r];
         }
-        struct row *right = next_candidate(o);
-        if (right == NULL) {
-            next_left(o);
-            continue;
-        }
-        p->left[p->n] = o->at;
-        p->right[p->n++] = right;
-        if (first_is_enough) {
-            next_left(o);
-        }
+        TRY(pairs_batch(o, a, p, o->base.op.ncols, out));
     }
-}
-
-/* Candidates -> pairs that pass, with the flags set. SEMI: the first of each left row only. */
-static struct status *pass(struct op_join *o, struct arena *a, struct pairs *p)
-{
-    int *sel = ARENA_ARRAY(a, int, p->n + 1), n = p->n;
-    for (int k = 0; k < n; k++) {
-        sel[k] = k;
-    }
-    if (o->residual != NULL && p->n > 0) {
-        struct eval_ctx ctx = op_eval_ctx(&o->base, a);
-        TRY(expr_filter(&ctx, o->residual, pairs_batch(o, a, p), sel, &n));
-    }
-    int kept = 0;
-    for (int k = 0; k < n; k++) {
-        int l = p->left[sel[k]];
-        struct row *r = p->right[sel[k]];
-        bool again = o->matched[l];
-        o->matched[l] = true;
-        r->count = 1;
-        if (o->kind == JOIN_ANTI || (o->kind == JOIN_SEMI && again)) {
-            continue;
-        }
-        p->left[kept] = l;
-        p->right[kept++] = r;
-    }
-    p->n = kept;
+    o->position += (size_t)o->batch->nrows;
+    o->batch = NULL;
     return NULL;
 }
 
-static void unmatched_left(struct op_join *o, struct pairs *p)
-{
-    p->n = 0;
-    for (int l = 0; l < o->left->nrows; l++) {
-        if (!o->matched[l]) {
-            p->left[p->n] = l;
-            p->right[p->n++] = NULL;
-        }
-    }
-}
-
-static void unmatched_right(struct op_join *o, struct pairs *p)
-{
-    p->n = 0;
-    while (o->tail_at < o->nall && p->n < BATCH_ROWS) {
-        struct row *r = o->all[o->tail_at++];
-        if (r->count == 0) {
-            p->left[p->n] = -1;
-            p->right[p->n++] = r;
-        }
-    }
-}
-
-static struct status *pairs_init(struct arena *a, int cap, struct pairs *p)
-{
-    TRY(arena_reserve(a, (sizeof(int) + sizeof(struct row *)) * (size_t)cap));
-    p->left = ARENA_ARRAY(a, int, cap);
-    p->right = ARENA_ARRAY(a, struct row *, cap);
-    p->n = 0;
-    return NULL;
-}
-
-/* SEMI and ANTI give the left columns only. */
-static struct status *output(struct op_join *o, struct arena *a, const struct pairs *p,
-                             struct batch **out)
-{
-    if (o->kind == JOIN_SEMI || o->kind == JOIN_ANTI) {
-        return batch_select(a, o->left, p->left, p->n, out);
-    }
-    TRY(arena_reserve(a, sizeof(struct datum) * (size_t)p->n * (size_t)(o->nleft + o->nright) +
-                             ((size_t)128 << 10)));
-    *out = pairs_batch(o, a, p);
-    return NULL;
-}
+/* ---- the operator ---- */
 
 static struct status *join_run(struct fiber *f, struct op_base *base, struct batch **out)
 {
     struct op_join *o = (struct op_join *)base;
-    if (!o->is_open) {
-        TRY(load_right(f, o));
-        o->is_open = true;
-    }
-    if (o->split != NULL) {
-        return split_next(f, o->split, base, join_of_part, out);
-    }
-    for (;;) {
+    while (*out == NULL && o->phase != DONE) {
+        if (o->split != NULL) {
+            return split_next(f, o->split, base, join_of_part, out);
+        }
         TRY(op_turn(f, base));
-        struct arena *a = op_scratch(base);
-        struct pairs p;
-        if (o->is_tail) {
-            TRY(pairs_init(a, BATCH_ROWS, &p));
-            unmatched_right(o, &p);
-            *out = p.n > 0 ? pairs_batch(o, a, &p) : NULL;
-            return NULL;
+        if (o->phase == LOADING) {
+            TRY(load(f, o));
+        } else if (o->phase == GIVING_KEPT) {
+            TRY(give_unmatched_kept(o, op_scratch(base), out));
+        } else if (o->batch == NULL) {
+            TRY(begin_batch(f, o));
+        } else if (o->at < o->batch->nrows) {
+            TRY(give_matches(o, op_scratch(base), out));
+        } else {
+            TRY(end_batch(o, op_scratch(base), out));
         }
-        if (o->left == NULL) {
-            /* Nothing on the right: an inner or semi join gives nothing, whatever the left has. */
-            if (o->nall == 0 &&
-                (o->kind == JOIN_INNER || o->kind == JOIN_SEMI || o->kind == JOIN_RIGHT)) {
-                return NULL;
-            }
-            TRY(pull_left(f, o));
-            if (o->left == NULL) {
-                if (o->kind != JOIN_RIGHT && o->kind != JOIN_FULL) {
-                    return NULL;
-                }
-                o->is_tail = true;
-                continue;
-            }
-        }
-        if (o->at < o->left->nrows) {
-            TRY(pairs_init(a, BATCH_ROWS, &p));
-            gather(o, &p);
-            TRY(pass(o, a, &p));
-            if (p.n > 0) {
-                return output(o, a, &p, out);
-            }
-            continue;
-        }
-        bool gives_unmatched = o->kind == JOIN_LEFT || o->kind == JOIN_FULL || o->kind == JOIN_ANTI;
-        if (gives_unmatched && o->matched != NULL) {
-            TRY(pairs_init(a, o->left->nrows, &p));
-            unmatched_left(o, &p);
-            o->matched = NULL; /* given: the batch is finished at the next call */
-            if (p.n > 0) {
-                return output(o, a, &p, out);
-            }
-        }
-        o->left = NULL;
     }
+    return NULL;
 }
 
 struct op *op_join(struct arena *a, struct eval_ctx *ctx, enum join_kind kind, struct op *left,
@@ -382,29 +412,40 @@ struct op *op_join(struct arena *a, struct eval_ctx *ctx, enum join_kind kind, s
     for (int c = 0; c < n; c++) {
         types[c] = c < left->ncols ? left->types[c] : right->types[c - left->ncols];
     }
-    uint32_t *key_types = ARENA_ARRAY(a, uint32_t, nkeys + 1);
-    for (int i = 0; i < nkeys; i++) {
-        key_types[i] = right->types[right_keys[i]];
-    }
-    bool left_only = kind == JOIN_SEMI || kind == JOIN_ANTI;
-    struct op_join *o = op_alloc(a, sizeof(*o), left_only ? left->ncols : n, types, join_run);
+    struct op_join *o =
+        op_alloc(a, sizeof(*o), join_gives_pairs(kind) ? n : left->ncols, types, join_run);
     o->base.ctx = ctx;
     o->base.inputs[0] = left;
     o->base.inputs[1] = right;
     o->kind = kind;
-    o->a = a;
-    if (nkeys > 0) {
-        spill_init(&o->spill, a);
-        o->a = spill_store(&o->spill);
-    }
+    o->streamed = (struct side){.keys = left_keys,
+                                .ncols = left->ncols,
+                                .gives_unmatched = join_gives_unmatched(kind, true),
+                                .matches_once = !join_gives_pairs(kind)};
+    o->kept = (struct side){.input = 1,
+                            .keys = right_keys,
+                            .first = left->ncols,
+                            .ncols = right->ncols,
+                            .gives_unmatched = join_gives_unmatched(kind, false)};
     o->nkeys = nkeys;
-    o->left_keys = left_keys;
-    o->right_keys = right_keys;
-    o->key_types = key_types;
     o->residual = residual;
-    o->pair_types = types;
-    o->nleft = left->ncols;
-    o->nright = right->ncols;
-    o->side = op_arena(a);
+    spill_init(&o->spill, a);
+    o->store = spill_store(&o->spill);
+    o->probing = op_arena(a);
     return &o->base.op;
+}
+
+void op_join_keep_left(struct op *join)
+{
+    struct op_join *o = (struct op_join *)join;
+    struct side left = o->streamed;
+    o->streamed = o->kept;
+    o->kept = left;
+}
+
+void op_join_watch(struct op *join, join_watcher fn, void *ctx)
+{
+    struct op_join *o = (struct op_join *)join;
+    o->watcher = fn;
+    o->watcher_ctx = ctx;
 }

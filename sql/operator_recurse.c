@@ -1,78 +1,56 @@
 /*
  * Recursion: an operator that is opened again and again over the rows it gave last.
  *
- * The rows of a step are copied as they go out, into one of two arenas: while a step reads those of
+ * The rows of a step are copied as they go out, into one of two lists: while a step reads those of
  * the one before, its own gather in the other.
  */
-#include "sql/operator_impl.h"
+#include "sql/row_list.h"
 
 struct op_recurse {
     struct op_base base; /* inputs[0]: the step that runs; NULL between two */
     op_step next;
     void *ctx;
-    struct arena *step;    /* of the operators of a step */
-    struct arena *kept[2]; /* [0]: what this step gave; [1]: what it reads */
-    int n, cap;
-    struct batch **rows; /* in kept[0] */
+    struct arena *step; /* of the operators of a step */
+    struct row_list lists[2];
+    struct row_list *given, *read; /* by this step */
     bool is_distinct;
     struct arena *set; /* of seen */
     struct row_table seen;
 };
 
-static struct status *add_batch(struct op_recurse *o, struct batch *b)
-{
-    struct arena *a = o->kept[0];
-    if (o->n == o->cap) {
-        int cap = o->cap == 0 ? 8 : o->cap * 2;
-        TRY(arena_reserve(a, sizeof(struct batch *) * (size_t)cap));
-        struct batch **grown = ARENA_ARRAY(a, struct batch *, cap);
-        if (o->n > 0) {
-            memcpy(grown, o->rows, sizeof(struct batch *) * (size_t)o->n);
-        }
-        o->rows = grown;
-        o->cap = cap;
-    }
-    o->rows[o->n++] = b;
-    return NULL;
-}
-
 /* The rows that go out: all, or those that are new. */
-static struct status *keep_rows(struct op_recurse *o, const struct batch *in, struct batch **out)
+static struct status *keep_rows(struct fiber *f, struct op_recurse *o, const struct batch *in,
+                                struct batch **out)
 {
-    struct arena *a = o->kept[0];
-    struct row **rows;
-    TRY(arena_reserve(a, sizeof(struct row *) * (size_t)in->nrows));
-    rows = ARENA_ARRAY(a, struct row *, in->nrows);
-    int n = 0;
+    struct arena *a = op_scratch(&o->base);
+    int *sel = NULL, n = 0;
+    TRY(batch_sel(a, in->nrows, &sel));
     for (int i = 0; i < in->nrows; i++) {
-        if (!o->is_distinct) {
-            TRY(row_keep(a, in, i, &rows[n++]));
-            continue;
+        if (o->is_distinct) {
+            uint64_t hash = row_hash_batch(in, i, NULL, in->ncols);
+            struct row *row = row_table_find(&o->seen, hash, in, i, in->ncols);
+            if (row != NULL) {
+                continue;
+            }
+            TRY(row_keep(o->seen.a, in, i, &row));
+            row->hash = hash;
+            TRY(row_table_add(&o->seen, row));
         }
-        uint64_t hash = row_hash_batch(in, i, NULL, in->ncols);
-        if (row_table_find(&o->seen, hash, in, i, in->ncols) != NULL) {
-            continue;
-        }
-        TRY(row_keep(o->seen.a, in, i, &rows[n]));
-        rows[n]->hash = hash;
-        TRY(row_table_add(&o->seen, rows[n++]));
+        TRY(row_list_add(f, o->given, in, i));
+        sel[n++] = i;
     }
-    *out = n == 0 ? NULL : rows_batch(a, in->ncols, in->types, rows, n);
-    return *out == NULL ? NULL : add_batch(o, *out);
+    return n > 0 ? batch_select(a, in, sel, n, out) : NULL;
 }
 
 static struct status *next_step(struct op_recurse *o)
 {
-    struct arena *read = o->kept[0];
+    struct row_list *spare = o->read;
+    o->read = o->given;
+    o->given = spare;
     arena_reset(o->step);
-    arena_reset(o->kept[1]);
-    o->kept[0] = o->kept[1];
-    o->kept[1] = read;
-    struct batch **rows = o->rows;
-    int n = o->n;
-    o->rows = NULL;
-    o->n = o->cap = 0;
-    return o->next(o->ctx, o->step, rows, n, &o->base.inputs[0]);
+    arena_reset(spare->spill.memory);
+    row_list_init(spare, spare->spill.memory);
+    return o->next(o->ctx, o->step, o->read, &o->base.inputs[0]);
 }
 
 static struct status *recurse_run(struct fiber *f, struct op_base *base, struct batch **out)
@@ -85,7 +63,7 @@ static struct status *recurse_run(struct fiber *f, struct op_base *base, struct 
     for (;;) {
         TRY(op_turn(f, base));
         if (base->inputs[0] == NULL) {
-            if (o->n == 0) {
+            if (o->given->count == 0) {
                 return NULL;
             }
             TRY(next_step(o));
@@ -98,7 +76,7 @@ static struct status *recurse_run(struct fiber *f, struct op_base *base, struct 
             continue;
         }
         if (in->nrows > 0) {
-            TRY(op_budget_hint(keep_rows(o, in, out), "recursion"));
+            TRY(op_budget_hint(keep_rows(f, o, in, out), "recursion"));
         }
         if (*out != NULL) {
             return NULL;
@@ -115,7 +93,9 @@ struct op *op_recurse(struct arena *a, struct op *first, bool is_distinct, op_st
     o->is_distinct = is_distinct;
     o->set = op_arena(a);
     o->step = op_arena(a);
-    o->kept[0] = op_arena(a);
-    o->kept[1] = op_arena(a);
+    o->given = &o->lists[0];
+    o->read = &o->lists[1];
+    row_list_init(o->given, op_arena(a));
+    row_list_init(o->read, op_arena(a));
     return &o->base.op;
 }

@@ -8,43 +8,100 @@
 #include "sql/operator_impl.h"
 
 #include "base/turn.h"
+#include "batch_keys.h"
 #include "funcs.h"
 #include "sql/spill.h"
 
+enum {
+    HASH_SEED = 0x51ed270b,
+    HASH_OF_NULL = 0x6e756c6c,
+    BUCKETS_MIN = 16,
+    BUCKETS_CACHED = 4096, /* a table up to this size is likely to be in the processor's cache */
+    ROW_BYTES_USUAL = 1024,
+};
+
+static inline size_t bytes_of(const struct batch *in, int c, const struct datum *d)
+{
+    return d->is_null || d->len == 0 || type_find(in->types[c])->is_inline ? 0 : d->len;
+}
+
 struct status *row_keep(struct arena *a, const struct batch *in, int r, struct row **out)
 {
-    size_t size = sizeof(struct row) + sizeof(struct datum) * (size_t)in->ncols;
-    size_t bytes = size;
-    for (int c = 0; c < in->ncols; c++) {
+    int ncols = in->ncols;
+    size_t size = sizeof(struct row) + sizeof(struct datum) * (size_t)ncols;
+    for (int c = 0; c < ncols; c++) {
+        size += bytes_of(in, c, &in->cols[c][r]);
+    }
+    /* Asking for the same room each time costs least. */
+    TRY(arena_reserve(a, size > ROW_BYTES_USUAL ? size : ROW_BYTES_USUAL));
+    struct row *row = *out = arena_alloc(a, size);
+    *row = (struct row){0};
+    uint8_t *bytes = (uint8_t *)&row->v[ncols];
+    for (int c = 0; c < ncols; c++) {
         const struct datum *d = &in->cols[c][r];
-        if (!d->is_null && !type_find(in->types[c])->is_inline) {
-            bytes += (size_t)d->len + 16;
+        row->v[c] = *d;
+        if (d->is_null) {
+            row->v[c] = DATUM_NULL;
+        } else if (bytes_of(in, c, d) > 0) {
+            row->v[c].p = memcpy(bytes, d->p, d->len);
+            bytes += d->len;
         }
     }
-    TRY(arena_reserve(a, bytes));
-    struct row *row = arena_alloc(a, size);
-    row->next = NULL;
-    row->hash = 0;
-    row->count = 0;
-    for (int c = 0; c < in->ncols; c++) {
-        const struct datum *d = &in->cols[c][r];
-        row->v[c] = d->is_null ? DATUM_NULL : datum_copy(a, in->types[c], d);
-    }
-    *out = row;
     return NULL;
+}
+
+static inline uint64_t hash_add(uint64_t hash, uint64_t value)
+{
+    hash = (hash ^ value) * 0x9e3779b97f4a7c15u;
+    return hash ^ hash >> 29;
 }
 
 uint64_t row_hash_batch(const struct batch *in, int r, const int *cols, int n)
 {
-    uint64_t h = 0x51ed270b;
+    uint64_t h = HASH_SEED;
     for (int i = 0; i < n; i++) {
         int c = cols != NULL ? cols[i] : i;
         const struct datum *d = &in->cols[c][r];
-        uint64_t v = d->is_null ? 0x6e756c6c : type_hash(in->types[c], d);
-        h = (h ^ v) * 0x9e3779b97f4a7c15u;
-        h ^= h >> 29;
+        h = hash_add(h, d->is_null ? HASH_OF_NULL : type_hash(in->types[c], d));
     }
     return h;
+}
+
+struct status *batch_keys_init(struct batch_keys *k, struct arena *a, const struct batch *in,
+                               const int *cols, int n)
+{
+    size_t nrows = (size_t)in->nrows;
+    TRY(arena_reserve(a, (sizeof(uint64_t) + sizeof(bool)) * nrows));
+    uint64_t *hashes = arena_alloc(a, sizeof(*hashes) * nrows);
+    *k = (struct batch_keys){n, ARENA_ARRAY(a, struct batch_key, n), hashes,
+                             ARENA_ARRAY(a, bool, nrows)};
+    for (size_t r = 0; r < nrows; r++) {
+        hashes[r] = HASH_SEED;
+    }
+    for (int i = 0; i < n; i++) {
+        int c = cols != NULL ? cols[i] : i;
+        struct batch_key key = {in->cols[c], in->types[c], value_class_of(in->types[c])};
+        k->keys[i] = key;
+        for (size_t r = 0; r < nrows; r++) {
+            const struct datum *d = &key.values[r];
+            uint64_t v = HASH_OF_NULL;
+            if (d->is_null) {
+                k->has_null[r] = true;
+            } else {
+                v = value_class_is_integer(key.class) ? hash_u64((uint64_t)d->i)
+                                                      : type_hash(key.type, d);
+            }
+            hashes[r] = hash_add(hashes[r], v);
+        }
+    }
+    return NULL;
+}
+
+void batch_keys_prefetch(const struct batch_keys *k, int nrows, const struct row_table *t)
+{
+    for (int r = 0; t->mask >= BUCKETS_CACHED && r < nrows; r++) {
+        __builtin_prefetch(row_table_chain(t, k->hashes[r]));
+    }
 }
 
 bool row_equal_batch(const struct row *row, const struct batch *in, int r, int n)
@@ -79,9 +136,9 @@ struct batch *rows_batch(struct arena *a, int ncols, const uint32_t *types, stru
 
 struct status *row_table_init(struct row_table *t, struct arena *a)
 {
-    *t = (struct row_table){.a = a, .mask = 255};
-    TRY(arena_reserve(a, sizeof(struct row *) * 256));
-    t->buckets = ARENA_ARRAY(a, struct row *, 256);
+    *t = (struct row_table){.a = a, .mask = BUCKETS_MIN - 1};
+    TRY(arena_reserve(a, sizeof(struct row *) * BUCKETS_MIN));
+    t->buckets = ARENA_ARRAY(a, struct row *, BUCKETS_MIN);
     return NULL;
 }
 

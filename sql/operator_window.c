@@ -1,6 +1,6 @@
 /*
  * Window functions. The input comes sorted by partition, then by the window's order. A partition is
- * kept whole; each row has a frame of it, [from, to) by row number.
+ * kept whole (sql/row_list.h); each row has a frame of it, [from, to) by row number.
  *
  * Aggregates go along with the frame: while it only grows at its end, rows are added to one state,
  * and rows with the same frame share its result; a frame that leaves rows behind starts anew.
@@ -10,8 +10,9 @@
 #include "funcs.h"
 
 #include "base/check.h"
+#include "sql/row_list.h"
 
-enum { ROWS_PER_TURN = 4096 };
+enum { ROWS_PER_TURN = 4096, BATCH_BYTES = 1 << 20 };
 
 enum { /* ids of PostgreSQL's functions */
        ROW_NUMBER = 3100,
@@ -40,6 +41,7 @@ struct call {
     int64_t from, to; /* the rows in the state */
     bool has_result;
     struct datum result;
+    struct row_cursor cursor;
 };
 
 struct op_window {
@@ -61,8 +63,10 @@ struct op_window {
     int next; /* row of wide that comes next */
     bool is_open, is_end;
     struct arena *store; /* of the partition */
-    struct row **rows;
-    int64_t n, cap, at;
+    struct row_list rows;
+    struct row_cursor cursor, bounds[2];
+    const struct datum *here; /* the values of row `at` */
+    int64_t n, at;
     int64_t *groups; /* first row of each group of peers; then n */
     int64_t ngroups, group;
     /* The frame of row `at`: from the first row to before the last one, and what EXCLUDE leaves. */
@@ -142,46 +146,36 @@ static bool in_partition(const struct op_window *o)
 {
     for (int i = 0; i < o->nparts; i++) {
         int c = o->parts[i];
-        if (!same(o->types[c], &o->rows[0]->v[c], &o->wide->cols[c][o->next])) {
+        if (!same(o->types[c], &o->rows.v[0]->v[c], &o->wide->cols[c][o->next])) {
             return false;
         }
     }
     return true;
 }
 
-static bool is_peer(const struct op_window *o, int64_t x, int64_t y)
+static bool is_peer(const struct op_window *o, const struct datum *x, const struct datum *y)
 {
     for (int i = 0; i < o->nsort; i++) {
         int c = o->sort[i].column;
-        if (!same(o->types[c], &o->rows[x]->v[c], &o->rows[y]->v[c])) {
+        if (!same(o->types[c], &x[c], &y[c])) {
             return false;
         }
     }
     return true;
 }
 
-static struct status *add_row(struct op_window *o)
+static struct status *find_groups(struct fiber *f, struct op_window *o)
 {
-    if (o->n == o->cap) {
-        int64_t cap = o->cap == 0 ? 64 : o->cap * 2;
-        TRY(arena_reserve(o->store, sizeof(struct row *) * (size_t)cap));
-        struct row **grown = arena_alloc(o->store, sizeof(struct row *) * (size_t)cap);
-        if (o->n > 0) {
-            memcpy(grown, o->rows, sizeof(struct row *) * (size_t)o->n);
-        }
-        o->rows = grown;
-        o->cap = cap;
-    }
-    return row_keep(o->store, o->wide, o->next++, &o->rows[o->n++]);
-}
-
-static struct status *find_groups(struct op_window *o)
-{
-    TRY(arena_reserve(o->store, sizeof(int64_t) * (size_t)(o->n + 1)));
-    o->groups = arena_alloc(o->store, sizeof(int64_t) * (size_t)(o->n + 1));
-    o->ngroups = 0;
-    for (int64_t i = 0; i < o->n; i++) {
-        if (i == 0 || !is_peer(o, i - 1, i)) {
+    size_t size = sizeof(int64_t) * (size_t)((o->nsort > 0 ? o->n : 0) + 2);
+    TRY(arena_reserve(o->store, size));
+    o->groups = arena_alloc(o->store, size);
+    o->groups[0] = 0;
+    o->ngroups = 1;
+    for (int64_t i = 1; o->nsort > 0 && i < o->n; i++) {
+        const struct datum *before = NULL, *row = NULL;
+        TRY(row_list_get(f, &o->rows, &o->bounds[0], i - 1, &before));
+        TRY(row_list_get(f, &o->rows, &o->bounds[1], i, &row));
+        if (!is_peer(o, before, row)) {
             o->groups[o->ngroups++] = i;
         }
     }
@@ -193,10 +187,12 @@ static struct status *find_groups(struct op_window *o)
 static struct status *next_partition(struct fiber *f, struct op_window *o)
 {
     arena_reset(o->store);
-    o->rows = NULL;
-    o->n = o->cap = o->at = o->group = o->from = o->to = 0;
+    row_list_init(&o->rows, o->store);
+    o->cursor = o->bounds[0] = o->bounds[1] = (struct row_cursor){0};
+    o->n = o->at = o->group = o->from = o->to = 0;
     for (int i = 0; i < o->ncalls; i++) {
         o->calls[i].state = NULL;
+        o->calls[i].cursor = (struct row_cursor){0};
     }
     while (!o->is_end) {
         if (o->wide == NULL || o->next == o->wide->nrows) {
@@ -206,9 +202,10 @@ static struct status *next_partition(struct fiber *f, struct op_window *o)
         if (o->n > 0 && !in_partition(o)) {
             break;
         }
-        TRY(add_row(o));
+        TRY(row_list_add(f, &o->rows, o->wide, o->next++));
+        o->n++;
     }
-    return find_groups(o);
+    return find_groups(f, o);
 }
 
 /* ---- frames ---- */
@@ -241,12 +238,13 @@ static int64_t bound_row(const struct op_window *o, enum window_bound b, int64_t
     return o->groups[clamp(group < INT64_MAX ? group + is_end : group, o->ngroups)];
 }
 
-/* RANGE with an offset: whether row r still lies before the bound. Both bounds only move forward
+/* RANGE with an offset: whether a row still lies before the bound. Both bounds only move forward
  * within a partition. */
-static struct status *is_before(struct op_window *o, int64_t r, bool is_end, bool *out)
+static struct status *is_before(struct op_window *o, const struct datum *row, bool is_end,
+                                bool *out)
 {
     const struct sort_key *k = &o->sort[0];
-    const struct datum *x = &o->rows[r]->v[k->column], *here = &o->rows[o->at]->v[k->column];
+    const struct datum *x = &row[k->column], *here = &o->here[k->column];
     if (x->is_null || here->is_null) { /* NULLs are near each other, and far from all else */
         bool same = x->is_null && here->is_null;
         *out = same ? is_end : x->is_null == k->nulls_first;
@@ -265,7 +263,9 @@ static struct status *is_before(struct op_window *o, int64_t r, bool is_end, boo
 static struct status *range_bound(struct fiber *f, struct op_window *o, bool is_end, int64_t *io)
 {
     for (bool more = true; *io < o->n; ++*io) {
-        TRY(is_before(o, *io, is_end, &more));
+        const struct datum *row = NULL;
+        TRY(row_list_get(f, &o->rows, &o->bounds[is_end], *io, &row));
+        TRY(is_before(o, row, is_end, &more));
         if (!more) {
             return NULL;
         }
@@ -351,10 +351,11 @@ static struct status *one_offset(struct op_window *o, struct expr *e, const char
 static struct status *add_until(struct fiber *f, struct op_window *o, struct call *c, int64_t to)
 {
     while (c->to < to) {
-        const struct row *row = o->rows[c->to++];
-        if (c->filter < 0 || row->v[c->filter].i != 0) {
+        const struct datum *row = NULL;
+        TRY(row_list_get(f, &o->rows, &c->cursor, c->to++, &row));
+        if (c->filter < 0 || row[c->filter].i != 0) {
             TRY(arena_slack(c->a));
-            TRY(c->def->func->agg->add(c->a, c->state, &row->v[c->args], c->def->nargs));
+            TRY(c->def->func->agg->add(c->a, c->state, &row[c->args], c->def->nargs));
         }
         if (c->to % ROWS_PER_TURN == 0) {
             TRY(op_turn(f, &o->base));
@@ -406,7 +407,7 @@ static struct status *aggregate(struct fiber *f, struct op_window *o, struct cal
 
 static struct status *ntile(const struct op_window *o, const struct call *c, struct datum *out)
 {
-    const struct datum *buckets = &o->rows[0]->v[c->args];
+    const struct datum *buckets = &o->rows.v[0]->v[c->args];
     if (buckets->is_null) {
         *out = DATUM_NULL;
         return NULL;
@@ -421,27 +422,33 @@ static struct status *ntile(const struct op_window *o, const struct call *c, str
     return NULL;
 }
 
-/* lag() and lead(): direction -1 or 1. */
-static struct datum neighbour(const struct op_window *o, const struct call *c, int direction)
+/* The call's first argument in another row. */
+static struct status *argument_at(struct fiber *f, struct op_window *o, struct call *c, int64_t at,
+                                  struct datum *out)
 {
-    const struct row *here = o->rows[o->at];
-    struct datum offset = c->def->nargs > 1 ? here->v[c->args + 1] : datum_int(1);
-    if (offset.is_null) {
-        return DATUM_NULL;
-    }
-    int64_t row = o->at + direction * offset.i;
-    if (row >= 0 && row < o->n) {
-        return o->rows[row]->v[c->args];
-    }
-    return c->def->nargs > 2 ? here->v[c->args + 2] : DATUM_NULL;
+    const struct datum *row = NULL;
+    TRY(row_list_get(f, &o->rows, &c->cursor, at, &row));
+    *out = row[c->args];
+    return NULL;
 }
 
-static struct status *of_frame(const struct op_window *o, const struct call *c, struct datum *out)
+/* lag() and lead(): direction -1 or 1. */
+static struct status *neighbour(struct fiber *f, struct op_window *o, struct call *c, int direction,
+                                struct datum *out)
+{
+    struct datum offset = c->def->nargs > 1 ? o->here[c->args + 1] : datum_int(1);
+    *out = c->def->nargs > 2 && !offset.is_null ? o->here[c->args + 2] : DATUM_NULL;
+    int64_t row = offset.is_null ? -1 : o->at + direction * offset.i;
+    return row >= 0 && row < o->n ? argument_at(f, o, c, row, out) : NULL;
+}
+
+static struct status *of_frame(struct fiber *f, struct op_window *o, struct call *c,
+                               struct datum *out)
 {
     int64_t nth_row = 0;
     *out = DATUM_NULL;
     if (c->def->func->id == NTH_VALUE) {
-        const struct datum *nth = &o->rows[o->at]->v[c->args + 1];
+        const struct datum *nth = &o->here[c->args + 1];
         if (nth->is_null) {
             return NULL;
         }
@@ -451,14 +458,12 @@ static struct status *of_frame(const struct op_window *o, const struct call *c, 
         nth_row = nth->i - 1;
     }
     if (c->def->func->id == LAST_VALUE) {
-        *out = o->nspans == 0 ? *out : o->rows[o->spans[o->nspans - 1].to - 1]->v[c->args];
-        return NULL;
+        return o->nspans > 0 ? argument_at(f, o, c, o->spans[o->nspans - 1].to - 1, out) : NULL;
     }
     for (int i = 0; i < o->nspans; i++) {
         int64_t n = o->spans[i].to - o->spans[i].from;
         if (nth_row < n) {
-            *out = o->rows[o->spans[i].from + nth_row]->v[c->args];
-            return NULL;
+            return argument_at(f, o, c, o->spans[i].from + nth_row, out);
         }
         nth_row -= n;
     }
@@ -493,17 +498,15 @@ static struct status *value_of(struct fiber *f, struct op_window *o, struct call
     case LAG:
     case LAG_OFFSET:
     case LAG_DEFAULT:
-        *out = neighbour(o, c, -1);
-        return NULL;
+        return neighbour(f, o, c, -1, out);
     case LEAD:
     case LEAD_OFFSET:
     case LEAD_DEFAULT:
-        *out = neighbour(o, c, 1);
-        return NULL;
+        return neighbour(f, o, c, 1, out);
     case FIRST_VALUE:
     case LAST_VALUE:
     case NTH_VALUE:
-        return of_frame(o, c, out);
+        return of_frame(f, o, c, out);
     default:
         return status_new(UNSUPPORTED, "window function %s is not supported", c->def->func->name);
     }
@@ -517,13 +520,17 @@ static struct status *give_rows(struct fiber *f, struct op_window *o, struct bat
     int ncols = o->base.op.ncols, nin = ncols - o->ncalls;
     int n = o->n - o->at < BATCH_ROWS ? (int)(o->n - o->at) : BATCH_ROWS;
     struct batch *b = batch_create(a, ncols, o->base.op.types, n);
-    for (int k = 0; k < n; k++, o->at++) {
+    size_t most = arena_used(a) + BATCH_BYTES;
+    for (; b->nrows < n && arena_used(a) < most; o->at++) {
+        int k = b->nrows++;
         while (o->at >= o->groups[o->group + 1]) {
             o->group++;
         }
+        TRY(row_list_get(f, &o->rows, &o->cursor, o->at, &o->here));
         TRY(find_frame(f, o));
         for (int c = 0; c < nin; c++) {
-            b->cols[c][k] = o->rows[o->at]->v[c];
+            b->cols[c][k] =
+                o->at < o->rows.n ? o->here[c] : datum_copy(a, o->types[c], &o->here[c]);
         }
         for (int i = 0; i < o->ncalls; i++) {
             struct datum d;
@@ -532,7 +539,6 @@ static struct status *give_rows(struct fiber *f, struct op_window *o, struct bat
             b->cols[nin + i][k] = datum_copy(a, o->base.op.types[nin + i], &d);
         }
     }
-    b->nrows = n;
     *out = b;
     return NULL;
 }

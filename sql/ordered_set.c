@@ -52,9 +52,28 @@ bool func_is_hypothetical(const struct func_def *f)
 struct sorted {
     struct arena *a;
     uint32_t func;
-    struct row *const *rows;
+    type_oid type; /* of the first column */
+    struct row_list *rows;
     int64_t n;
+    struct fiber *f;
+    struct row_cursor cursors[2];
 };
+
+/* Two rows at a time: valid until the next call. */
+static struct status *get_rows(struct sorted *s, int64_t x, int64_t y, const struct datum *out[2])
+{
+    TRY(row_list_get(s->f, s->rows, &s->cursors[0], x, &out[0]));
+    return row_list_get(s->f, s->rows, &s->cursors[1], y, &out[1]);
+}
+
+static struct status *copy_value(struct sorted *s, int64_t at, struct datum *out)
+{
+    const struct datum *row = NULL;
+    TRY(row_list_get(s->f, s->rows, &s->cursors[0], at, &row));
+    TRY(arena_reserve(s->a, type_find(s->type)->is_inline ? 0 : row->len));
+    *out = datum_copy(s->a, s->type, row);
+    return NULL;
+}
 
 /* ---- percentiles ---- */
 
@@ -81,8 +100,7 @@ static struct status *check_share(const struct datum *share)
     return NULL;
 }
 
-static struct status *percentile(const struct sorted *s, const struct datum *share,
-                                 struct datum *out)
+static struct status *percentile(struct sorted *s, const struct datum *share, struct datum *out)
 {
     *out = DATUM_NULL;
     TRY(check_share(share));
@@ -91,21 +109,20 @@ static struct status *percentile(const struct sorted *s, const struct datum *sha
     }
     if (s->func == PERCENTILE_DISC || s->func == PERCENTILES_DISC) {
         int64_t row = (int64_t)ceil(share->f * (double)s->n);
-        *out = s->rows[row > 0 ? row - 1 : 0]->v[0];
-        return NULL;
+        return copy_value(s, row > 0 ? row - 1 : 0, out);
     }
     double at = share->f * (double)(s->n - 1);
     int64_t low = (int64_t)floor(at), high = (int64_t)ceil(at);
-    const struct datum *l = &s->rows[low]->v[0], *h = &s->rows[high]->v[0];
     if (low == high) {
-        *out = *l;
-        return NULL;
+        return copy_value(s, low, out);
     }
-    return between(s->a, s->func, l, h, at - (double)low, out);
+    const struct datum *rows[2] = {0};
+    TRY(get_rows(s, low, high, rows));
+    return between(s->a, s->func, rows[0], rows[1], at - (double)low, out);
 }
 
-static struct status *percentiles(const struct sorted *s, const struct datum *shares,
-                                  type_oid element, struct datum *out)
+static struct status *percentiles(struct sorted *s, const struct datum *shares, type_oid element,
+                                  struct datum *out)
 {
     *out = DATUM_NULL;
     if (shares->is_null) {
@@ -132,11 +149,13 @@ static struct status *percentiles(const struct sorted *s, const struct datum *sh
 }
 
 /* The value that is there most often; of several the first one. */
-static struct datum mode(const struct sorted *s, type_oid type)
+static struct status *mode(struct sorted *s, struct datum *out)
 {
     int64_t best = 0, best_from = 0;
     for (int64_t i = 0, from = 0; i < s->n; i++) {
-        if (type_compare(type, &s->rows[from]->v[0], &s->rows[i]->v[0]) != 0) {
+        const struct datum *rows[2] = {0};
+        TRY(get_rows(s, from, i, rows));
+        if (type_compare(s->type, rows[0], rows[1]) != 0) {
             from = i;
         }
         if (i - from + 1 > best) {
@@ -144,16 +163,17 @@ static struct datum mode(const struct sorted *s, type_oid type)
             best_from = from;
         }
     }
-    return s->n == 0 ? DATUM_NULL : s->rows[best_from]->v[0];
+    *out = DATUM_NULL;
+    return s->n > 0 ? copy_value(s, best_from, out) : NULL;
 }
 
 /* ---- where a row would stand ---- */
 
-static int compare_with(const struct agg_sorter *s, const struct row *row,
+static int compare_with(const struct agg_sorter *s, const struct datum *row,
                         const struct datum *direct)
 {
     for (int k = 0; k < s->nkeys; k++) {
-        int c = sort_compare(&s->keys[k], &row->v[k], &direct[k]);
+        int c = sort_compare(&s->keys[k], &row[k], &direct[k]);
         if (c != 0) {
             return c;
         }
@@ -161,45 +181,36 @@ static int compare_with(const struct agg_sorter *s, const struct row *row,
     return 0;
 }
 
-static bool same_rows(const struct agg_sorter *s, const struct row *x, const struct row *y)
+static struct status *hypothetical(const struct agg_sorter *s, struct sorted *r,
+                                   const struct datum *direct, struct datum *out)
 {
-    return compare_with(s, x, y->v) == 0;
+    int64_t before = 0, distinct = 0, after = 0;
+    for (; after < r->n; after++) {
+        const struct datum *rows[2] = {0};
+        TRY(get_rows(r, after > 0 ? after - 1 : 0, after, rows));
+        int order = compare_with(s, rows[1], direct);
+        if (order > 0) {
+            break;
+        }
+        distinct += order < 0 && (after == 0 || compare_with(s, rows[0], rows[1]) != 0);
+        before += order < 0;
+    }
+    *out = r->func == RANK           ? datum_int(before + 1)
+           : r->func == DENSE_RANK   ? datum_int(distinct + 1)
+           : r->func == PERCENT_RANK ? datum_float(r->n == 0 ? 0 : (double)before / (double)r->n)
+                                     : datum_float((double)(after + 1) / (double)(r->n + 1));
+    return NULL;
 }
 
-static struct datum hypothetical(const struct agg_sorter *s, const struct sorted *r,
-                                 const struct datum *direct)
+struct status *ordered_set(struct fiber *f, struct arena *a, const struct agg_sorter *s,
+                           struct row_list *rows, const struct datum *direct, struct datum *out)
 {
-    int64_t before = 0, distinct = 0, after;
-    while (before < r->n && compare_with(s, r->rows[before], direct) < 0) {
-        distinct += before == 0 || !same_rows(s, r->rows[before - 1], r->rows[before]);
-        before++;
-    }
-    after = before;
-    while (after < r->n && compare_with(s, r->rows[after], direct) == 0) {
-        after++;
-    }
-    switch (r->func) {
-    case RANK:
-        return datum_int(before + 1);
-    case DENSE_RANK:
-        return datum_int(distinct + 1);
-    case PERCENT_RANK:
-        return datum_float(r->n == 0 ? 0 : (double)before / (double)r->n);
-    default:
-        return datum_float((double)(after + 1) / (double)(r->n + 1));
-    }
-}
-
-struct status *ordered_set(struct arena *a, const struct agg_sorter *s, struct row *const *rows,
-                           int64_t n, const struct datum *direct, struct datum *out)
-{
-    const struct agg_call *c = s->call;
-    struct sorted r = {a, c->func->id, rows, n};
-    type_oid type = c->order[0].key->type;
+    type_oid type = s->call->order[0].key->type;
+    struct sorted r = {
+        .a = a, .func = s->call->func->id, .type = type, .rows = rows, .n = rows->count, .f = f};
     switch (r.func) {
     case MODE:
-        *out = mode(&r, type);
-        return NULL;
+        return mode(&r, out);
     case PERCENTILES_DISC:
     case PERCENTILES_CONT_F8:
     case PERCENTILES_CONT_IV:
@@ -209,7 +220,6 @@ struct status *ordered_set(struct arena *a, const struct agg_sorter *s, struct r
     case PERCENTILE_CONT_IV:
         return percentile(&r, &direct[0], out);
     default:
-        *out = hypothetical(s, &r, direct);
-        return NULL;
+        return hypothetical(s, &r, direct, out);
     }
 }

@@ -61,23 +61,12 @@ struct tape {
     size_t count, cap;
     struct buf pending;
     int npending;
-
-    struct arena *reading; /* of `batch` */
-    struct batch *batch;   /* the chunk read last; or NULL */
-    int64_t batch_first;
+    struct tape_reader *reader; /* of tape_find(); or NULL */
 };
-
-static void tape_release(struct tape *t)
-{
-    arena_destroy(t->reading);
-    t->reading = NULL;
-    t->batch = NULL;
-}
 
 static void drop_tape(void *tape)
 {
     struct tape *t = tape;
-    tape_release(t);
     buf_deinit(&t->pending);
 }
 
@@ -189,6 +178,28 @@ size_t tape_read_bytes(const struct tape *t)
 
 /* ---- reading a tape ---- */
 
+struct tape_reader {
+    struct tape *tape;
+    struct arena *reading; /* of `batch` */
+    struct batch *batch;   /* the chunk read last; or NULL */
+    int64_t batch_first;
+};
+
+static void release_chunk(void *reader)
+{
+    struct tape_reader *r = reader;
+    arena_destroy(r->reading);
+    *r = (struct tape_reader){.tape = r->tape};
+}
+
+struct tape_reader *tape_reader_create(struct arena *a, struct tape *t)
+{
+    struct tape_reader *r = ARENA_NEW(a, struct tape_reader);
+    r->tape = t;
+    arena_on_free(a, release_chunk, r);
+    return r;
+}
+
 static struct datum get_value(struct reader *in, bool has_bytes)
 {
     uint64_t size = read_varint(in);
@@ -206,14 +217,15 @@ static struct datum get_value(struct reader *in, bool has_bytes)
     return d;
 }
 
-static struct status *read_chunk(struct fiber *f, struct tape *t, const struct chunk *chunk)
+static struct status *read_chunk(struct fiber *f, struct tape_reader *r, const struct chunk *chunk)
 {
-    tape_release(t);
-    t->reading = arena_create(0);
-    TRY(arena_reserve(t->reading, chunk->extent.size + datums_bytes(t, chunk->nrows)));
-    uint8_t *bytes = arena_alloc(t->reading, chunk->extent.size);
+    const struct tape *t = r->tape;
+    release_chunk(r);
+    r->reading = arena_create(0);
+    TRY(arena_reserve(r->reading, chunk->extent.size + datums_bytes(t, chunk->nrows)));
+    uint8_t *bytes = arena_alloc(r->reading, chunk->extent.size);
     TRY(temp_file_read(f, t->spill->file, &chunk->extent, bytes));
-    struct batch *b = batch_create(t->reading, t->ncols, t->types, chunk->nrows);
+    struct batch *b = batch_create(r->reading, t->ncols, t->types, chunk->nrows);
     struct reader in;
     reader_init(&in, slice_make(bytes, chunk->extent.size - 1));
     for (b->nrows = 0; b->nrows < chunk->nrows; b->nrows++) {
@@ -222,16 +234,26 @@ static struct status *read_chunk(struct fiber *f, struct tape *t, const struct c
         }
     }
     TRY(reader_finish(&in, "temporary file"));
-    t->batch = b;
-    t->batch_first = chunk->first;
+    r->batch = b;
+    r->batch_first = chunk->first;
     return NULL;
 }
 
 struct status *tape_find(struct fiber *f, struct tape *t, int64_t at, const struct batch **out,
                          int *out_row)
 {
+    if (t->reader == NULL) {
+        t->reader = tape_reader_create(t->spill->memory, t);
+    }
+    return tape_reader_find(f, t->reader, at, out, out_row);
+}
+
+struct status *tape_reader_find(struct fiber *f, struct tape_reader *r, int64_t at,
+                                const struct batch **out, int *out_row)
+{
+    struct tape *t = r->tape;
     ASSERT(at >= 0 && at < t->rows);
-    if (t->batch == NULL || at < t->batch_first || at >= t->batch_first + t->batch->nrows) {
+    if (r->batch == NULL || at < r->batch_first || at >= r->batch_first + r->batch->nrows) {
         TRY(tape_flush(f, t));
         size_t low = 0, high = t->count;
         while (high - low > 1) {
@@ -242,16 +264,16 @@ struct status *tape_find(struct fiber *f, struct tape *t, int64_t at, const stru
                 high = middle;
             }
         }
-        TRY(read_chunk(f, t, &t->chunks[low]));
+        TRY(read_chunk(f, r, &t->chunks[low]));
     }
-    *out = t->batch;
-    *out_row = (int)(at - t->batch_first);
+    *out = r->batch;
+    *out_row = (int)(at - r->batch_first);
     return NULL;
 }
 
 struct op_tape {
     struct op_base base;
-    struct tape *tape;
+    struct tape_reader *reader;
     struct batch *part;
     int64_t at;
 };
@@ -259,13 +281,13 @@ struct op_tape {
 static struct status *tape_run(struct fiber *f, struct op_base *base, struct batch **out)
 {
     struct op_tape *o = (struct op_tape *)base;
-    if (o->at == o->tape->rows) {
-        tape_release(o->tape);
+    if (o->at == o->reader->tape->rows) {
+        release_chunk(o->reader);
         return NULL;
     }
     const struct batch *b = NULL;
     int row = 0;
-    TRY(tape_find(f, o->tape, o->at, &b, &row));
+    TRY(tape_reader_find(f, o->reader, o->at, &b, &row));
     for (int c = 0; c < b->ncols; c++) {
         o->part->cols[c] = b->cols[c] + row;
     }
@@ -279,7 +301,7 @@ static struct status *tape_run(struct fiber *f, struct op_base *base, struct bat
 struct op *op_tape(struct arena *a, struct tape *t)
 {
     struct op_tape *o = op_alloc(a, sizeof(*o), t->ncols, t->types, tape_run);
-    o->tape = t;
+    o->reader = tape_reader_create(a, t);
     o->part = batch_shell(a, t->ncols, t->types, 0);
     return &o->base.op;
 }

@@ -11,7 +11,7 @@
 #include "sql/numeric.h"
 #include "sql/search_settings.h"
 #include "type_ops.h"
-#include "value.h"
+#include "value_equal.h"
 #include "json/jsonb.h"
 
 #include <math.h>
@@ -194,15 +194,6 @@ int type_compare(type_oid oid, const struct datum *a, const struct datum *b)
         break;
     }
     return slice_cmp(datum_slice(a), datum_slice(b));
-}
-
-static uint64_t hash_u64(uint64_t v)
-{
-    v ^= v >> 32;
-    v *= UINT64_C(0xd6e8feb86659fd93);
-    v ^= v >> 32;
-    v *= UINT64_C(0xd6e8feb86659fd93);
-    return v ^ (v >> 32);
 }
 
 static uint64_t hash_interval(const struct datum *d)

@@ -10,9 +10,11 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/turn.h"
+#include "join.h"
 #include "plan/append.h"
 #include "router/session.h"
 #include "sql/datetime.h"
+#include "sql/row_list.h"
 
 static struct status *session_call(void *ctx, const struct func_def *fn, const struct datum *args,
                                    int nargs, struct datum *out)
@@ -61,7 +63,7 @@ struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x,
         r->subplans = ARENA_ARRAY(a, struct subplan_run, q->nsubplans);
     }
     if (q->nworks > 0) {
-        r->works = ARENA_ARRAY(a, struct batch_list, q->nworks);
+        r->works = ARENA_ARRAY(a, struct row_list *, q->nworks);
     }
     if (q->nctes > 0) {
         r->ctes = ARENA_ARRAY(a, struct with_rows *, q->nctes);
@@ -235,14 +237,12 @@ static struct status *open_sort(struct run *r, struct arena *a, const struct pno
     return NULL;
 }
 
-static struct status *open_join(struct run *r, struct arena *a, const struct pnode *n,
-                                struct op **out)
+static struct status *open_setop(struct run *r, struct arena *a, const struct pnode *n,
+                                 struct op **out)
 {
     struct op *left, *right;
     TRY(open_sides(r, a, n, &left, &right));
-    *out = n->kind == P_SETOP ? op_setop(a, n->setop, left, right)
-                              : op_join(a, &r->eval, n->join, left, right, n->nkeys, n->left_keys,
-                                        n->right_keys, n->filter);
+    *out = op_setop(a, n->setop, left, right);
     return NULL;
 }
 
@@ -270,7 +270,7 @@ static struct status *open_leaf(struct run *r, struct arena *a, const struct pno
     case P_CTE:
         return op_cte(r, a, n, out);
     case P_WORK:
-        *out = op_batches(a, n->ncols, n->types, r->works[n->work].b, r->works[n->work].n);
+        *out = op_row_list(a, r->works[n->work], n->ncols, n->types);
         return NULL;
     default:
         return status_new(INTERNAL, "plan node %d has no input", (int)n->kind);
@@ -339,8 +339,10 @@ static struct status *open_over(struct run *r, struct arena *a, const struct pno
 struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
 {
     TRY(analyze_stack_check());
-    if (n->kind == P_JOIN || n->kind == P_SETOP) {
-        TRY(open_join(r, a, n, out));
+    if (n->kind == P_JOIN) {
+        TRY(join_open(r, a, n, out));
+    } else if (n->kind == P_SETOP) {
+        TRY(open_setop(r, a, n, out));
     } else if (n->kind == P_RECURSE) {
         TRY(open_recursion(r, a, n, out));
     } else if (n->left == NULL) {

@@ -46,8 +46,8 @@ struct run {
     struct subplan_run *subplans;
     struct with_rows **ctes; /* by id */
     bool closes_ctes;        /* close_ctes() comes at the end: they are computed as they are read */
-    struct batch_list *works;           /* by recursion: the rows that came last */
-    struct parts *parts;                /* of several writes */
+    struct row_list **works; /* by recursion: the rows that came last */
+    struct parts *parts;     /* of several writes */
     struct node_stats *stats;           /* EXPLAIN ANALYZE */
     const struct system_wanted *wanted; /* of system relations that are being opened, a list */
     struct reduction *reductions;       /* join.h: of the joins that are being opened, a list */

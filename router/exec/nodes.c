@@ -11,6 +11,7 @@
 #include "ddl/system.h"
 #include "plan/append.h"
 #include "sql/array.h"
+#include "sql/lookup.h"
 #include "sql/operator_impl.h"
 
 /* ---- one row ---- */
@@ -285,46 +286,6 @@ struct op *op_apply(struct run *r, struct arena *a, const struct pnode *n, struc
 
 /* ---- lookup join ---- */
 
-struct lookup {
-    struct op_base
-        base; /* inputs: the outer side; the join of a batch of it (or a row) with the rows
-                          * looked up for it */
-    struct run *r;
-    const struct pnode *n;
-    struct arena *round;
-    const struct batch *outer;
-    int at; /* is_single: the next row of outer */
-};
-
-/* The outer rows of the next round: a batch, or a single row of it. */
-static struct status *lookup_outer(struct fiber *f, struct lookup *o, struct batch **out)
-{
-    if (o->outer == NULL || o->at == o->outer->nrows) {
-        struct batch *b;
-        do {
-            TRY(op_next(f, o->base.inputs[0], &b));
-        } while (b != NULL && b->nrows == 0);
-        o->outer = b;
-        o->at = 0;
-        if (b == NULL || !o->n->is_single) {
-            *out = b;
-            o->outer = NULL;
-            return NULL;
-        }
-    }
-    struct batch *one = ARENA_NEW(o->round, struct batch);
-    *one = *o->outer;
-    one->nrows = one->cap = 1;
-    one->arena = o->round;
-    one->cols = ARENA_ARRAY(o->round, struct datum *, one->ncols + 1);
-    for (int c = 0; c < one->ncols; c++) {
-        one->cols[c] = &o->outer->cols[c][o->at];
-    }
-    o->at++;
-    *out = one;
-    return NULL;
-}
-
 struct status *lookup_open(struct run *r, struct arena *a, const struct pnode *n,
                            const struct batch *outer, struct op **out)
 {
@@ -341,55 +302,22 @@ struct status *lookup_open(struct run *r, struct arena *a, const struct pnode *n
     return NULL;
 }
 
-static struct status *lookup_begin(struct fiber *f, struct lookup *o, bool *out_more)
+static struct status *open_inner(void *run, const void *node, struct arena *a,
+                                 const struct batch *outer, struct op **out)
 {
-    const struct pnode *n = o->n;
-    struct batch *b;
-    *out_more = false;
-    TRY(lookup_outer(f, o, &b));
-    if (b == NULL) {
-        return NULL;
-    }
-    struct op *inner;
-    TRY(lookup_open(o->r, o->round, n->right, b, &inner));
-    struct batch **one = ARENA_ARRAY(o->round, struct batch *, 1);
-    one[0] = b;
-    struct op *outer = op_batches(o->round, n->left->ncols, n->left->types, one, 1);
-    o->base.inputs[1] = op_join(o->round, &o->r->eval, n->join, outer, inner, n->nkeys,
-                                n->left_keys, n->right_keys, n->filter);
-    *out_more = true;
-    return NULL;
-}
-
-static struct status *lookup_run(struct fiber *f, struct op_base *base, struct batch **out)
-{
-    struct lookup *o = (struct lookup *)base;
-    for (;;) {
-        if (base->inputs[1] == NULL) {
-            bool more;
-            TRY(lookup_begin(f, o, &more));
-            if (!more) {
-                return NULL;
-            }
-        }
-        TRY(op_next(f, base->inputs[1], out));
-        if (*out != NULL && (*out)->nrows > 0) {
-            return NULL;
-        }
-        if (*out == NULL) {
-            end_round(base, o->round);
-        }
-    }
+    return lookup_open(run, a, node, outer, out);
 }
 
 struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, struct op *left)
 {
-    struct lookup *o = op_alloc(a, sizeof(*o), n->ncols, n->types, lookup_run);
-    o->base.inputs[0] = left;
-    o->r = r;
-    o->n = n;
-    o->round = op_arena(a);
-    return &o->base.op;
+    struct lookup l = {.terms = {n->join, n->nkeys, n->left_keys, n->right_keys, n->filter},
+                       .ncols = n->ncols,
+                       .types = n->types,
+                       .is_single = n->is_single,
+                       .open = open_inner,
+                       .ctx = r,
+                       .inner = n->right};
+    return op_lookup_join(a, &r->eval, left, l);
 }
 
 /* ---- DISTINCT ON ---- */

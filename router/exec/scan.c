@@ -13,10 +13,12 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
+#include "join.h"
 #include "observe/usage.h"
 #include "plan/search.h"
 #include "sql/array.h"
 #include "sql/codec.h"
+#include "sql/fragment_join.h"
 
 #include <stdlib.h>
 
@@ -347,35 +349,32 @@ struct status *scan_spans(struct run *r, struct arena *a, const struct scan *s,
     return NULL;
 }
 
+static struct key_form key_form_of(struct run *r, struct arena *a, const struct scan *s)
+{
+    struct span_builder b = builder_make(r, a, s);
+    struct key_form form = {.head = full_key(&b, b.prefixes[0]),
+                            .nhashed = b.nhashed,
+                            .nbuckets = (uint16_t)s->table->hash_buckets,
+                            .ncolumns = s->nkeys,
+                            .columns = ARENA_ARRAY(a, struct key_column, s->nkeys),
+                            .values = ARENA_ARRAY(a, struct expr *, s->nkeys),
+                            .is_point = s->is_point};
+    ASSERT(s->nkeys > 0 && s->nkeys >= b.nhashed);
+    for (int k = 0; k < s->nkeys; k++) {
+        form.columns[k] = index_key_column(s->table, s->index->columns[k]);
+        form.values[k] = s->keys[k].values[0];
+    }
+    return form;
+}
+
 struct status *scan_lookup_spans(struct run *r, struct arena *a, const struct scan *s,
                                  const struct batch *outer, struct span_list *out)
 {
     struct eval_ctx ev = r->eval;
     ev.arena = a;
-    struct datum **values = ARENA_ARRAY(a, struct datum *, s->nkeys);
-    for (int k = 0; k < s->nkeys; k++) {
-        values[k] = ARENA_ARRAY(a, struct datum, outer->nrows + 1);
-        TRY(expr_eval(&ev, s->keys[k].values[0], outer, NULL, outer->nrows, values[k]));
-    }
-    out->a = a;
-    for (int i = 0; i < outer->nrows; i++) {
-        struct span_builder b = builder_make(r, a, s);
-        bool has_null = false;
-        put_heads(&b, 0);
-        for (int k = 0; k < s->nkeys && !has_null; k++) {
-            struct key_column kc = index_key_column(s->table, s->index->columns[k]);
-            has_null = values[k][i].is_null;
-            if (!has_null) {
-                b.prefixes[0] = append_key(&b, b.prefixes[0], &kc, &values[k][i]);
-                put_heads(&b, k + 1);
-            }
-        }
-        if (!has_null) {
-            prefix_spans(&b, out);
-        }
-    }
-    spans_sort(out);
-    return NULL;
+    struct key_form form = key_form_of(r, a, s);
+    *out = (struct span_list){.a = a, .cap = outer->nrows};
+    return key_form_spans(&ev, &form, outer, &out->spans, &out->n);
 }
 
 /* ---- opening ---- */
@@ -425,6 +424,29 @@ static struct status *fragment_of(struct run *r, struct arena *a, const struct s
     }
     *out = fr;
     return NULL;
+}
+
+/* Puts the lookup in front of the fragment's joins. */
+static struct status *add_join(struct run *r, struct arena *a, const struct pnode *n,
+                               struct fragment *fr)
+{
+    struct fragment_join *j = ARENA_NEW(a, struct fragment_join);
+    *j = (struct fragment_join){.next = fr->joins,
+                                .key = key_form_of(r, a, n->right->scan),
+                                .terms = {n->join, n->nkeys, n->left_keys, n->right_keys, NULL}};
+    fr->joins = j;
+    TRY(fragment_of(r, a, n->right->scan, &(struct span_list){0}, &j->inner));
+    uint64_t from = j->inner->usable_from;
+    if (from != INDEX_USABLE_BY_MAKER &&
+        (from > fr->usable_from || fr->usable_from == INDEX_USABLE_BY_MAKER)) {
+        fr->usable_from = from;
+    }
+    struct status *st = NULL;
+    j->terms.residual = n->filter != NULL ? bind_expr(r, a, n->filter, &st) : NULL;
+    for (int k = 0; k < j->key.ncolumns && st == NULL; k++) {
+        j->key.values[k] = bind_expr(r, a, j->key.values[k], &st);
+    }
+    return st;
 }
 
 static struct status *bind_sets(struct run *r, struct arena *a, int n, struct fragment_set **sets)
@@ -488,6 +510,9 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
     }
     struct fragment *fr;
     TRY(fragment_of(r, a, s, given, &fr));
+    for (const struct pnode *j = s->joined; j != NULL; j = j->left->scan->joined) {
+        TRY(add_join(r, a, j, fr));
+    }
     if (s->limit != NULL) {
         int64_t limit, offset;
         TRY(eval_int(r, s->limit, "LIMIT", &limit));
@@ -504,6 +529,6 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
             fr->nsort = 0; /* top-N without N */
         }
     }
-    *out = s->search != NULL ? op_search(r, a, n, fr) : txn_scan(a, r->x->txn, fr, s->is_ordered);
+    *out = s->search != NULL ? op_search(r, a, n, fr) : reduced_scan(r, a, n, fr);
     return NULL;
 }

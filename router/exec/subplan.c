@@ -3,7 +3,7 @@
  *
  * One that uses nothing of the outer row runs once per execution; IN over one column keeps its
  * values in a hash set. One that does use it gets the values in its slots and runs again for each
- * outer row, in an arena of its own.
+ * outer row, in an arena of its own, unless its answer to those values is remembered (memo.h).
  *
  * (a, b) = (SELECT ...) has an expression for each column, and each is evaluated for all rows before
  * the next one: the rows are kept by their number, so that the sub-select runs once for each.
@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/turn.h"
+#include "memo.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 
@@ -280,6 +281,27 @@ static struct status *memo_row(struct run *r, const struct subplan *sp, struct s
     return NULL;
 }
 
+static struct status *run_correlated(struct run *r, const struct expr *e, const struct datum *outer,
+                                     struct datum *out)
+{
+    const struct subplan *sp = r->plan->q->subplans[e->index];
+    struct answer *answer = memo_find(r, e, outer);
+    if (answer != NULL && answer->is_known) {
+        if (r->stats != NULL) {
+            r->stats[sp->plan->id].remembered++;
+        }
+        *out = answer->value;
+        return NULL;
+    }
+    struct arena *a = arena_create(0);
+    struct status *st = run_once(r, a, sp, outer, out);
+    arena_destroy(a);
+    if (st == NULL && answer != NULL) {
+        *answer = (struct answer){true, *out};
+    }
+    return st;
+}
+
 struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum *outer,
                             struct datum *out)
 {
@@ -298,10 +320,7 @@ struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum 
         return NULL;
     }
     if (sp->nouter > 0) {
-        struct arena *a = arena_create(0);
-        struct status *st = run_once(r, a, sp, outer, out);
-        arena_destroy(a);
-        return st;
+        return run_correlated(r, e, outer, out);
     }
     TRY(run_cached(r, sp, sr));
     if (sp->kind != SUBPLAN_ANY && sp->kind != SUBPLAN_ALL) {

@@ -6,44 +6,43 @@
  * writes computes them all at once, as they must not show what it has written.
  *
  * A reader that runs for each outer row and compares columns with that row's finds its rows by a hash
- * table, once all are there.
+ * table, once all are there. For its sake they stay in memory; else they may go to a temporary file.
  */
 #include "exec.h"
 
 #include "base/turn.h"
-#include "sql/operator_impl.h"
+#include "sql/row_list.h"
 
 struct with_index {
     struct with_index *next;
     const struct pnode *reader;
-    struct row_table table; /* of rows without values; count: batch number << 32 | row in it */
+    struct row_table table; /* of rows without values; count: the number in the list */
 };
 
 struct with_rows {
     struct op *source; /* NULL: all rows are there */
-    struct batch_list rows;
+    struct row_list rows;
     struct with_index *indexes;
 };
 
 struct with_reader {
-    struct op_base base;
+    struct op_base base; /* inputs[0]: the list, without an index */
     struct run *r;
     struct with_rows *w;
-    int at;                  /* the next batch */
     const struct row *match; /* with an index: the next candidate */
     uint64_t hash;
 };
 
-static struct status *compute_more(struct fiber *f, struct run *r, struct with_rows *w)
+static struct status *compute_more(struct fiber *f, struct with_rows *w)
 {
     struct batch *b;
     TRY(op_next(f, w->source, &b));
     if (b == NULL) {
         op_close(w->source);
         w->source = NULL;
-    } else if (b->nrows > 0) {
-        TRY(op_budget_hint(arena_reserve(r->arena, batch_bytes(b)), "WITH query"));
-        batch_list_add(r->arena, &w->rows, batch_deep_copy(r->arena, b));
+    }
+    for (int i = 0; b != NULL && i < b->nrows; i++) {
+        TRY(op_budget_hint(row_list_add(f, &w->rows, b, i), "WITH query"));
     }
     return NULL;
 }
@@ -51,11 +50,11 @@ static struct status *compute_more(struct fiber *f, struct run *r, struct with_r
 static struct status *read_all(struct fiber *f, struct op_base *base, struct batch **out)
 {
     struct with_reader *o = (struct with_reader *)base;
-    TRY(op_turn(f, base));
-    while (o->at == o->w->rows.n && o->w->source != NULL) {
-        TRY(compute_more(f, o->r, o->w));
+    TRY(op_next(f, base->inputs[0], out));
+    while (*out == NULL && o->w->source != NULL) {
+        TRY(compute_more(f, o->w));
+        TRY(op_next(f, base->inputs[0], out));
     }
-    *out = o->at < o->w->rows.n ? o->w->rows.b[o->at++] : NULL;
     return NULL;
 }
 
@@ -70,9 +69,9 @@ static struct status *read_matches(struct fiber *f, struct op_base *base, struct
     struct batch *b = *out =
         n == 0 ? NULL : batch_create(op_scratch(base), base->op.ncols, base->op.types, n);
     for (; b != NULL && b->nrows < n; o->match = o->match->next) {
-        const struct batch *from = o->w->rows.b[o->match->count >> 32];
+        const struct row *from = o->w->rows.v[o->match->count];
         for (int c = 0; c < b->ncols; c++) {
-            b->cols[c][b->nrows] = from->cols[c][o->match->count & INT32_MAX];
+            b->cols[c][b->nrows] = from->v[c];
         }
         b->nrows += o->match->hash == o->hash;
     }
@@ -80,24 +79,27 @@ static struct status *read_matches(struct fiber *f, struct op_base *base, struct
 }
 
 /* Filled from the end and never grown, so that each chain is in the order of the rows. */
-static struct status *index_fill(struct run *r, const struct batch_list *rows, struct with_index *x)
+static struct status *index_fill(struct run *r, const struct row_list *rows, struct with_index *x)
 {
     size_t size = 16;
-    while (size < rows->rows && size <= INT32_MAX) {
+    while (size < (size_t)rows->n) {
         size *= 2;
     }
     TRY(arena_reserve(r->arena, size * (sizeof(struct row *) + sizeof(struct row))));
     x->table.buckets = ARENA_ARRAY(r->arena, struct row *, size);
     x->table.mask = (uint32_t)(size - 1);
+    const struct pnode *n = x->reader;
+    struct batch *one = batch_shell(r->arena, n->ncols, n->types, 1);
     for (int i = rows->n - 1; i >= 0; i--) {
-        TRY(turn_share(r->f));
-        for (int k = rows->b[i]->nrows - 1; k >= 0; k--) {
-            struct row *row = ARENA_NEW(r->arena, struct row);
-            row->hash = row_hash_batch(rows->b[i], k, x->reader->left_keys, x->reader->nkeys);
-            row->count = (int64_t)i << 32 | k;
-            row->next = row_table_chain(&x->table, row->hash);
-            x->table.buckets[row->hash & x->table.mask] = row;
+        TRY(i % BATCH_ROWS == 0 ? turn_share(r->f) : NULL);
+        for (int k = 0; k < n->nkeys; k++) {
+            one->cols[n->left_keys[k]] = &rows->v[i]->v[n->left_keys[k]];
         }
+        struct row *row = ARENA_NEW(r->arena, struct row);
+        row->hash = row_hash_batch(one, 0, n->left_keys, n->nkeys);
+        row->count = i;
+        row->next = row_table_chain(&x->table, row->hash);
+        x->table.buckets[row->hash & x->table.mask] = row;
     }
     return NULL;
 }
@@ -123,6 +125,17 @@ static struct status *find_matches(struct with_reader *o, struct arena *a, const
     return NULL;
 }
 
+static struct status *compute_all(struct fiber *f, struct with_rows *w)
+{
+    struct status *st = NULL;
+    while (st == NULL && w->source != NULL) {
+        st = compute_more(f, w);
+    }
+    op_close(w->source);
+    w->source = NULL;
+    return st;
+}
+
 struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
 {
     if (n->cte->dml != NULL) {
@@ -133,21 +146,21 @@ struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, str
     }
     struct with_rows *w = r->ctes[n->cte->id];
     if (w == NULL) {
-        struct op *op;
         w = ARENA_NEW(r->arena, struct with_rows);
-        TRY(run_open(r, r->arena, n->cte->plan, &op));
-        if (r->closes_ctes) {
-            w->source = op;
-        } else {
-            TRY(materialize(r, r->arena, op, &w->rows));
-        }
-        r->ctes[n->cte->id] = w;
+        row_list_init(&w->rows, op_arena(r->arena));
+        TRY(run_open(r, r->arena, n->cte->plan, &w->source));
     }
-    bool is_indexed = n->nkeys > 0 && w->source == NULL;
+    if (n->nkeys > 0 && w->rows.tape == NULL) {
+        w->rows.spill.owner = NULL;
+    }
+    TRY(r->closes_ctes ? NULL : compute_all(r->f, w));
+    r->ctes[n->cte->id] = w;
+    bool is_indexed = n->nkeys > 0 && w->source == NULL && w->rows.tape == NULL;
     struct with_reader *o =
         op_alloc(a, sizeof(*o), n->ncols, n->types, is_indexed ? read_matches : read_all);
     o->r = r;
     o->w = w;
+    o->base.inputs[0] = is_indexed ? NULL : op_row_list(a, &w->rows, n->ncols, n->types);
     TRY(is_indexed ? find_matches(o, a, n) : NULL);
     *out = &o->base.op;
     return NULL;
@@ -171,11 +184,10 @@ struct recursion {
 };
 
 /* The right side over the rows that came last. */
-static struct status *next_step(void *ctx, struct arena *a, struct batch **rows, int n,
-                                struct op **out)
+static struct status *next_step(void *ctx, struct arena *a, struct row_list *rows, struct op **out)
 {
     struct recursion *c = ctx;
-    c->r->works[c->n->work] = (struct batch_list){.n = n, .cap = n, .b = rows};
+    c->r->works[c->n->work] = rows;
     return run_open(c->r, a, c->n->right, out);
 }
 

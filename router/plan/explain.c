@@ -25,6 +25,7 @@ struct explain {
     uint64_t total_ns;
     bool is_unbound; /* without parameters: nothing can be computed */
     bool is_brief;
+    bool is_in_shards; /* the parts of a join there are not counted */
 };
 
 static void line(struct explain *x, int depth, const char *fmt, ...)
@@ -185,11 +186,10 @@ static void search_lines(struct explain *x, const struct scan *s, const struct s
          sides[!c->is_column_right]);
 }
 
-static void scan_details(struct explain *x, const struct pnode *n, const struct pnode *outer,
-                         int depth)
+/* Returns the names of the decoded columns. */
+static const char **scan_conditions(struct explain *x, const struct scan *s,
+                                    const struct pnode *outer, int depth)
 {
-    static const char *const locks[] = {"", "KEY SHARE", "SHARE", "NO KEY UPDATE", "UPDATE"};
-    const struct scan *s = n->scan;
     const struct fragment *fr = &s->fragment;
     const char **cols = ARENA_ARRAY(x->a, const char *, fr->ncolumns + 1);
     for (int i = 0; i < fr->ncolumns; i++) {
@@ -203,8 +203,20 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
     if (s->filter != NULL) {
         expr_format(&b, x->r->eval.io, s->filter, cols);
         line(x, depth, "Shard Filter: %.*s", (int)b.len, (char *)b.data);
-        buf_clear(&b);
+        buf_deinit(&b);
     }
+    return cols;
+}
+
+static void scan_details(struct explain *x, const struct pnode *n, const struct pnode *outer,
+                         int depth)
+{
+    static const char *const locks[] = {"", "KEY SHARE", "SHARE", "NO KEY UPDATE", "UPDATE"};
+    const struct scan *s = n->scan;
+    const struct fragment *fr = &s->fragment;
+    const char **cols = s->joined != NULL ? names_of(x, s->joined->ncols, s->joined->vars)
+                                          : scan_conditions(x, s, outer, depth);
+    struct buf b = {0};
     if (fr->naggs > 0 || fr->ngroups > 0) {
         for (int i = 0; i < fr->ngroups; i++) {
             buf_printf(&b, "%s", i > 0 ? ", " : "");
@@ -235,7 +247,10 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
         line(x, depth, "Columns: %.*s", (int)b.len, b.len > 0 ? (char *)b.data : "");
         buf_clear(&b);
     }
-    if (outer == NULL && !x->is_unbound) {
+    if (x->r->stats != NULL && x->r->stats[n->id].sieves > 0) {
+        line(x, depth, "Reduced by Join Keys: %llu", (unsigned long long)x->r->stats[n->id].sieves);
+    }
+    if (outer == NULL && !x->is_unbound && s->joined == NULL) {
         spans(x, s, depth);
     }
     buf_deinit(&b);
@@ -244,11 +259,11 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
 static const char *scan_title(struct explain *x, const struct pnode *n)
 {
     const struct scan *s = n->scan;
-    const char *how = s->is_point ? "Point Lookup"
-
-                      : s->nkeys > 0  ? "Index Range Scan"
-                      : s->is_ordered ? "Index Scan"
-                                      : "Full Scan";
+    const char *how = s->fragment.entry != NULL ? "Index Only Scan"
+                      : s->is_point             ? "Point Lookup"
+                      : s->nkeys > 0            ? "Index Range Scan"
+                      : s->is_ordered           ? "Index Scan"
+                                                : "Full Scan";
     const char *alias =
         strcmp(s->alias, s->table->name) == 0 ? "" : arena_printf(x->a, " %s", s->alias);
     if (s->search != NULL) {
@@ -275,7 +290,9 @@ static const char *title(struct explain *x, const struct pnode *n)
     case P_ONE:
         return "Result";
     case P_SCAN:
-        return scan_title(x, n);
+        return n->scan->joined == NULL
+                   ? scan_title(x, n)
+                   : arena_printf(x->a, "Shard Join (%s)", join_name(n->scan->joined->join));
     case P_APPEND:
         return arena_printf(x->a, "Append on %s", n->append->tree->root.table->name);
     case P_SYSTEM:
@@ -341,7 +358,13 @@ static void details(struct explain *x, const struct pnode *n, const struct pnode
 {
     struct buf b = {0};
     if (n->kind == P_SCAN) {
+        if (n->scan->joined != NULL) {
+            details(x, n->scan->joined, NULL, depth);
+        }
         scan_details(x, n, outer, depth);
+    }
+    if (n->keeps_left) {
+        line(x, depth, "Hashed Side: first");
     }
     if (n->kind == P_SORT) {
         for (int i = 0; i < n->nsort; i++) {
@@ -421,7 +444,7 @@ static void node(struct explain *x, const struct pnode *n, const struct pnode *o
     if (x->outer->explain_costs) {
         buf_printf(&b, "  (rows=%.0f)", n->rows);
     }
-    if (x->r->stats != NULL) {
+    if (x->r->stats != NULL && !x->is_in_shards) {
         const struct node_stats *s = &x->r->stats[n->id];
         buf_printf(&b, "  (actual time=%.3f ms rows=%llu loops=%llu)", (double)s->ns / 1e6,
                    (unsigned long long)s->rows, (unsigned long long)s->loops);
@@ -436,12 +459,18 @@ static void node(struct explain *x, const struct pnode *n, const struct pnode *o
     if (n->kind == P_APPEND) {
         leaves(x, n->append, outer, inner);
     }
+    bool was_in_shards = x->is_in_shards;
+    if (n->kind == P_SCAN && n->scan->joined != NULL) {
+        x->is_in_shards = true;
+        n = n->scan->joined;
+    }
     if (n->left != NULL) {
         node(x, n->left, NULL, inner, false);
     }
     if (n->right != NULL) {
         node(x, n->right, n->kind == P_LOOKUP ? n->left : NULL, inner, false);
     }
+    x->is_in_shards = was_in_shards;
 }
 
 static void write_node(struct explain *x, const struct plan_write *w, int depth)
@@ -475,6 +504,11 @@ static void subplans(struct explain *x)
         if (q->subplans[i]->plan != NULL) {
             line(x, 2, "SubPlan %d%s", i + 1,
                  q->subplans[i]->nouter > 0 ? " (for each row)" : " (once)");
+            uint64_t hits =
+                x->r->stats != NULL ? x->r->stats[q->subplans[i]->plan->id].remembered : 0;
+            if (hits > 0) {
+                line(x, 4, "Remembered Answers: %llu", (unsigned long long)hits);
+            }
             node(x, q->subplans[i]->plan, NULL, 4, false);
         }
     }

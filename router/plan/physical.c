@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "ddl/system.h"
 #include "extremes.h"
+#include "shard_work.h"
 #include "sql/collator.h"
 
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
@@ -1071,7 +1072,9 @@ static struct status *build(struct planner *p, struct rel *r, struct order_wish 
     case REL_PROJECT:
         return build_project(p, r, wish, out);
     case REL_JOIN:
-        return build_join(p, r, out);
+        TRY(build_join(p, r, &in));
+        *out = join_in_shards(p, in);
+        return NULL;
     case REL_AGG:
         return build_agg(p, r, out);
     case REL_WINDOW:

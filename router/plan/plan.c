@@ -10,6 +10,7 @@
 #include "append.h"
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "shard_work.h"
 #include "sql/extension.h"
 
 static struct status *analyze_statement(struct analyzer *z, const PgQuery__Node *n)
@@ -44,6 +45,7 @@ static int count_scans(const struct pnode *n, bool *repeated)
         return 0;
     }
     *repeated |= n->kind == P_SCAN && n->scan->search != NULL; /* entries first, then rows */
+    *repeated |= n->kind == P_SCAN && n->scan->joined != NULL;
     *repeated |= n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE ||
                  n->kind == P_RECURSE || n->kind == P_APPEND;
     return (n->kind == P_SCAN ? 1 : 0) + count_scans(n->left, repeated) +
@@ -259,6 +261,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
         join_scans(p, p->parts[i]->input);
     }
     join_scans(p, p->root);
+    blank_unused_columns(&pl, p->root);
     p->nnodes = pl.nnodes;
     p->tag = q->tag;
     p->is_single_scan = is_single_scan(p);

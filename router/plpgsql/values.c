@@ -22,10 +22,9 @@ static struct status *on_columns(struct fiber *f, struct sink *sink, const struc
 
 static struct status *on_rows(struct fiber *f, struct sink *sink, const struct batch *b)
 {
-    (void)f;
     struct pl_rows *r = CONTAINER_OF(sink, struct pl_rows, sink);
     r->count += b->nrows;
-    return r->spool.rows < r->keep ? spool_add(&r->spool, b) : NULL;
+    return r->spool.rows < r->keep ? spool_put(f, &r->spool, b) : NULL;
 }
 
 static struct status *on_complete(struct fiber *f, struct sink *sink, const char *tag)
@@ -72,13 +71,15 @@ void pl_rows_deinit(struct pl_rows *rows)
     spool_deinit(&rows->spool);
 }
 
-static void load_row(struct pl_rows *r, int64_t row)
+static struct status *load_row(struct fiber *f, struct pl_rows *r, int64_t row)
 {
     int at = 0;
-    const struct batch *b = row < r->spool.rows ? spool_find(&r->spool, row, &at) : NULL;
+    const struct batch *b = NULL;
+    TRY(row < r->spool.rows ? spool_get(f, &r->spool, row, &b, &at) : NULL);
     for (int i = 0; i < r->ncols; i++) {
         r->cols[i].value = b != NULL ? b->cols[i][at] : DATUM_NULL;
     }
+    return NULL;
 }
 
 /* ---- running ---- */
@@ -275,7 +276,9 @@ struct status *pl_eval(struct fiber *f, struct pl_frame *fr, const struct pl_sql
     } else if (st == NULL && rows.count > 1) {
         st = status_sql(INVALID, "21000", "query returned more than one row");
     } else if (st == NULL) {
-        load_row(&rows, 0);
+        st = load_row(f, &rows, 0);
+    }
+    if (st == NULL) {
         out->type = rows.cols[0].type;
         out->value = datum_copy(fr->scratch, out->type, &rows.cols[0].value);
         st = type != 0 && type != out->type ? convert(f, fr, NULL, type, out) : NULL;
@@ -337,7 +340,7 @@ struct status *pl_assign(struct fiber *f, struct pl_frame *fr, const struct pl_v
 struct status *pl_assign_row(struct fiber *f, struct pl_frame *fr, const struct pl_target *targets,
                              struct pl_rows *rows, int64_t row)
 {
-    load_row(rows, row);
+    TRY(load_row(f, rows, row));
     if (targets->variable->is_record && targets->next == NULL) {
         store(&fr->slots[targets->variable->slot], rows->cols, rows->ncols);
         return NULL;

@@ -91,12 +91,6 @@ struct window_frame {
 struct op *op_window(struct arena *a, struct eval_ctx *ctx, struct op *in, int nparts,
                      const int *parts, int nsort, const struct sort_key *sort,
                      const struct window_frame *frame, int ncalls, const struct agg_call *calls);
-/* The rows of `first`, then those of next() over the rows that came last, until none come: WITH
- * RECURSIVE. is_distinct: UNION, so rows that were there before are dropped. Keeps two steps, and of
- * UNION one copy of each row. */
-typedef struct status *(*op_step)(void *ctx, struct arena *a, struct batch **rows, int n,
-                                  struct op **out);
-struct op *op_recurse(struct arena *a, struct op *first, bool is_distinct, op_step next, void *ctx);
 /* generate_series(int/bigint/numeric/timestamp...). */
 struct op *op_series(struct arena *a, struct eval_ctx *ctx, type_oid type, struct expr *start,
                      struct expr *stop, struct expr *step);

@@ -14,7 +14,7 @@
 #include "base/temp.h"
 #include "sql/operator_impl.h"
 
-/* Parts that were split so often stay in memory: their rows have one hash. */
+/* Parts that were split so often are not split again: their rows have one hash. */
 enum { SPILL_DEPTH_MAX = 8 };
 
 struct spill {
@@ -52,7 +52,11 @@ size_t tape_read_bytes(const struct tape *t); /* the memory that reading it take
  * rows, and is valid until the next call. */
 struct status *tape_find(struct fiber *f, struct tape *t, int64_t at, const struct batch **out,
                          int *out_row) STATUS_MUST_CHECK;
-/* All its rows. A tape has one reader at a time. */
+/* The same for further readers, each with a chunk of its own. They end with their arenas. */
+struct tape_reader *tape_reader_create(struct arena *a, struct tape *t);
+struct status *tape_reader_find(struct fiber *f, struct tape_reader *r, int64_t at,
+                                const struct batch **out, int *out_row) STATUS_MUST_CHECK;
+/* All its rows, by such a reader. */
 struct op *op_tape(struct arena *a, struct tape *t);
 
 /* The rows of n > 0 sorted tapes, in order; of equal rows those of the earlier tape come first. The

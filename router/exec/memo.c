@@ -1,0 +1,77 @@
+/* See memo.h. A memo that is full goes on answering for what it has. */
+#include "memo.h"
+
+#include "analyze/rel_facts.h"
+#include "base/scoped.h"
+#include "base/temp.h"
+#include "sql/operator_impl.h"
+
+enum { MEMO_BYTES_MAX = 8 << 20, MEMO_KEY_BYTES_MAX = 1024, MEMO_SHARE_DIVISOR = 4 };
+
+struct memo {
+    struct arena *a;     /* NULL: nothing is remembered */
+    struct key_set keys; /* to the answer's number */
+    struct answer *v;
+    int n, cap;
+};
+
+static struct memo *memo_create(struct run *r, const struct subplan *sp)
+{
+    const struct query *q = r->plan->q;
+    struct memo *m = ARENA_NEW(r->arena, struct memo);
+    bool is_steady = !q->has_locks && q->nworks == 0; /* what it reads stays as it is */
+    if (is_steady && !rel_has_effects(q, sp->rel) &&
+        (sp->test == NULL || !expr_has_effects(q, sp->test))) {
+        m->a = op_arena(r->arena);
+        key_set_init(&m->keys, m->a);
+    }
+    return m;
+}
+
+/* False: it is too long. */
+static bool make_key(const struct expr *e, const struct datum *args, struct buf *key)
+{
+    for (int i = 0; i < e->nargs; i++) {
+        buf_put_u8(key, args[i].is_null);
+        if (args[i].is_null) {
+            continue;
+        }
+        if (type_find(e->args[i]->type)->is_inline) {
+            buf_put_u64(key, (uint64_t)args[i].i);
+        } else if (key->len + args[i].len <= MEMO_KEY_BYTES_MAX) {
+            buf_put_bytes(key, datum_slice(&args[i]));
+        } else {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool make_room(struct memo *m)
+{
+    const struct account *owner = temp_owner();
+    size_t used = arena_used(m->a);
+    return used < MEMO_BYTES_MAX &&
+           (owner == NULL || !temp_is_due(owner, used * MEMO_SHARE_DIVISOR)) &&
+           !status_consume(ARENA_ROOM(m->a, m));
+}
+
+struct answer *memo_find(struct run *r, const struct expr *e, const struct datum *args)
+{
+    struct subplan_run *sr = &r->subplans[e->index];
+    if (sr->answers == NULL) {
+        sr->answers = memo_create(r, r->plan->q->subplans[e->index]);
+    }
+    struct memo *m = sr->answers;
+    SCOPED_BUF(key);
+    if (m->a == NULL || !make_key(e, args, &key)) {
+        return NULL;
+    }
+    int *number = key_set_find(&m->keys, buf_slice(&key));
+    if (number == NULL && make_room(m)) {
+        (void)key_set_add(&m->keys, buf_slice(&key), &number);
+        *number = m->n;
+        m->v[m->n++] = (struct answer){0};
+    }
+    return number != NULL ? &m->v[*number] : NULL;
+}
