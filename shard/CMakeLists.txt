@@ -2,6 +2,7 @@
 sherd_library(shard
   SOURCES
     admin.c
+    ahead.c
     callers.c
     changes.c
     commit.c
@@ -9,6 +10,7 @@ sherd_library(shard
     entry.c
     export.c
     follower.c
+    gaps.c
     gc.c
     hull.c
     join.c

@@ -252,8 +252,33 @@ void mvcc_iter_init(struct mvcc_iter *it, struct mvcc_view view, struct slice st
     mvcc_bound(&it->end, 'd', end, true);
 }
 
+void mvcc_iter_use_gaps(struct mvcc_iter *it, struct gaps *gaps, uint64_t ts)
+{
+    it->walk = (struct gap_walk){
+        .gaps = gaps, .ts = ts < it->ts ? ts : it->ts, .is_reverse = it->is_reverse};
+}
+
+void mvcc_iter_restart(struct mvcc_iter *it, struct slice start, struct slice end)
+{
+    gap_walk_break(&it->walk, it->data);
+    mvcc_bound(&it->start, 'd', start, false);
+    bool is_there = it->is_past_end && !it->is_reverse && !it->is_hot &&
+                    slice_cmp(buf_slice(&it->end), buf_slice(&it->start)) <= 0 &&
+                    slice_cmp(buf_slice(&it->start), store_iter_key(it->data)) <= 0;
+    mvcc_bound(&it->end, 'd', end, true);
+    it->move = is_there ? MVCC_STAY : MVCC_SEEK;
+    it->is_past_end = false;
+    it->seen = 0;
+    if (it->is_hot) {
+        status_free(store_iter_close(it->data, NULL)); /* memory does not fail */
+        it->data = NULL;
+    }
+}
+
 struct status *mvcc_iter_close(struct mvcc_iter *it, struct status *st)
 {
+    gap_walk_break(&it->walk, it->data);
+    gap_walk_deinit(&it->walk);
     st = store_iter_close(it->data, st);
     st = store_iter_close(it->history, st);
     it->data = it->history = NULL;
@@ -281,76 +306,118 @@ static struct status *resolve_next(struct mvcc_iter *it, struct mvcc_version *v)
     return NULL;
 }
 
-/* Whether the key under the cursor has a version at the snapshot: fills it->version. */
-static struct status *look(struct mvcc_iter *it, bool *out_found)
+/* The version that lies under 'd', whether it is seen or not. */
+static inline struct status *look_at_top(struct mvcc_iter *it, struct slice key, struct slice value)
 {
     struct mvcc_version *v = &it->version;
-    TRY(mvcc_parse_data(store_iter_value(it->data), v));
-    if (v->stamp.len != 0 && it->view.records != NULL) {
-        TRY(resolve_next(it, v));
-    }
-    bool found = is_seen_at(v, it->ts);
-    if (!found && (v->form & MVCC_FIRST) == 0) {
-        struct mvcc_top top = {0};
-        if (it->history == NULL) {
-            it->history = store_iter_create(it->view.store, NULL);
-        }
-        TRY(find_older(&it->view, it->history, it->key, it->ts, &it->history_key, &top));
-        found = top.is_found;
-        *v = top.version;
-    }
-    *out_found = found && (it->with_tombstones || !v->is_tombstone);
-    return found ? load(&it->view, it->key, v, &it->long_row) : NULL;
+    it->key = slice_make(key.data + 1, key.len - 1);
+    it->seen++;
+    TRY(mvcc_parse_data(value, v));
+    return v->stamp.len != 0 && it->view.records != NULL ? resolve_next(it, v) : NULL;
 }
 
-static void move(struct mvcc_iter *it)
+static struct status *look_into_history(struct mvcc_iter *it, bool *out_found)
 {
+    struct mvcc_top top = {0};
+    if (it->history == NULL) {
+        it->history = store_iter_create(it->view.store, NULL);
+    }
+    TRY(find_older(&it->view, it->history, it->key, it->ts, &it->history_key, &top));
+    *out_found = top.is_found;
+    it->version = top.version;
+    return NULL;
+}
+
+/* From there to the key's version at the snapshot, if it has one. */
+static inline struct status *look(struct mvcc_iter *it)
+{
+    struct mvcc_version *v = &it->version;
+    bool found = is_seen_at(v, it->ts);
+    if (!found && (v->form & MVCC_FIRST) == 0) {
+        TRY(look_into_history(it, &found));
+    }
+    TRY(found ? load(&it->view, it->key, v, &it->long_row) : NULL);
+    it->is_valid = found && (it->with_tombstones || !v->is_tombstone);
+    return NULL;
+}
+
+struct status *mvcc_iter_judge(struct mvcc_iter *it, struct slice key, struct slice value,
+                               bool *out_is_sure)
+{
+    it->is_valid = false;
+    TRY(look_at_top(it, key, value));
+    *out_is_sure = it->version.fate == MVCC_COUNTS || (it->version.form & MVCC_FIRST) != 0;
+    return *out_is_sure ? look(it) : NULL;
+}
+
+static struct buf *near_bound(struct mvcc_iter *it)
+{
+    return it->is_reverse ? &it->end : &it->start;
+}
+
+/* False: nothing is left of the range. */
+static bool seek(struct mvcc_iter *it)
+{
+    gap_walk_begin(&it->walk, near_bound(it));
+    struct slice start = buf_slice(&it->start), end = buf_slice(&it->end);
+    if (slice_cmp(start, end) >= 0) {
+        return false;
+    }
     if (it->data == NULL) {
-        it->data = store_hot_iter(it->view.store, buf_slice(&it->start), buf_slice(&it->end));
+        it->data = store_hot_iter(it->view.store, start, end);
         it->is_hot = it->data != NULL;
-        if (!it->is_hot) {
-            it->data = store_iter_create(it->view.store, NULL);
-        }
-        if (it->is_reverse) {
-            store_iter_seek_prev(it->data, buf_slice(&it->end));
-        } else {
-            store_iter_seek(it->data, buf_slice(&it->start));
-        }
-    } else if (it->is_reverse) {
-        store_iter_prev(it->data);
+    }
+    if (it->data == NULL) {
+        it->data = store_iter_create(it->view.store, NULL);
+    }
+    if (it->is_reverse) {
+        store_iter_seek_prev(it->data, end);
     } else {
-        store_iter_next(it->data);
+        store_iter_seek(it->data, start);
+    }
+    return true;
+}
+
+/* False: there is no further key in the range. */
+static bool move(struct mvcc_iter *it)
+{
+    if (it->move == MVCC_STEP) {
+        (it->is_reverse ? store_iter_prev : store_iter_next)(it->data);
+    } else if (it->move == MVCC_SEEK && !seek(it)) {
+        return false;
+    }
+    it->move = MVCC_STEP;
+    if (!store_iter_valid(it->data)) {
+        return false;
+    }
+    struct slice key = store_iter_key(it->data);
+    it->is_past_end = it->is_reverse ? slice_cmp(key, buf_slice(&it->start)) < 0
+                                     : slice_cmp(key, buf_slice(&it->end)) >= 0;
+    if (it->is_past_end && !it->is_hot && it->seen > 1 && it->seen <= STORE_HOT_KEYS) {
+        store_hot_offer(it->view.store, buf_slice(&it->start), buf_slice(&it->end));
+    }
+    return !it->is_past_end;
+}
+
+static void follow_gaps(struct mvcc_iter *it)
+{
+    const struct mvcc_version *v = &it->version;
+    struct gap_walk *w = &it->walk;
+    if (v->is_tombstone && v->fate == MVCC_COUNTS && v->ts <= w->ts && w->gaps != NULL) {
+        it->move = gap_walk_dead(w, it->data, v->ts, near_bound(it)) ? MVCC_SEEK : MVCC_STEP;
+    } else if (w->is_at_bound || w->run.keys != 0) {
+        gap_walk_break(w, it->data);
     }
 }
 
 struct status *mvcc_iter_next(struct mvcc_iter *it, uint64_t budget, bool *out_paused)
 {
-    *out_paused = false;
-    it->is_valid = false;
-    for (;;) {
-        move(it);
-        if (!store_iter_valid(it->data)) {
-            return NULL;
-        }
-        struct slice key = store_iter_key(it->data);
-        if (it->is_reverse ? slice_cmp(key, buf_slice(&it->start)) < 0
-                           : slice_cmp(key, buf_slice(&it->end)) >= 0) {
-            if (!it->is_hot && it->seen > 1 && it->seen <= STORE_HOT_KEYS) {
-                store_hot_offer(it->view.store, buf_slice(&it->start), buf_slice(&it->end));
-            }
-            return NULL;
-        }
-        it->key = slice_make(key.data + 1, key.len - 1);
-        it->seen++;
-        bool found = false;
-        TRY(look(it, &found));
-        if (found) {
-            it->is_valid = true;
-            return NULL;
-        }
-        if (budget-- <= 1) {
-            *out_paused = true;
-            return NULL;
-        }
+    *out_paused = it->is_valid = false;
+    while (!it->is_valid && !*out_paused && move(it)) {
+        TRY(look_at_top(it, store_iter_key(it->data), store_iter_value(it->data)));
+        follow_gaps(it);
+        TRY(look(it));
+        *out_paused = !it->is_valid && budget-- <= 1;
     }
+    return NULL;
 }

@@ -22,6 +22,7 @@
 
 #include "base/buf.h"
 #include "base/store.h"
+#include "gaps.h"
 #include "piece_record.h"
 
 enum {
@@ -35,6 +36,14 @@ enum {
 };
 #define MVCC_SPACES "dhb" /* of the store, that are divided by data keys */
 enum { MVCC_HEAD = 9 };   /* bytes before the row in a 'd' value */
+
+/* What mvcc_parse_data() needs of a 'd' value: its head and its stamp. */
+static inline size_t mvcc_head_len(struct slice value)
+{
+    bool has_stamp = value.len > MVCC_HEAD && (value.data[MVCC_HEAD - 1] & MVCC_PIECE) != 0;
+    size_t len = MVCC_HEAD + (has_stamp ? (size_t)value.data[MVCC_HEAD] : 0);
+    return len < value.len ? len : value.len;
+}
 
 /* Each clears `out` first. */
 void mvcc_data_key(struct buf *out, struct slice key);
@@ -142,6 +151,9 @@ struct mvcc_iter {
     bool is_reverse;
     bool with_tombstones;
     bool is_hot; /* `data` is of a hot range: it knows no keys outside of [start, end) */
+    enum { MVCC_SEEK, MVCC_STEP, MVCC_STAY } move; /* to the next key */
+    bool is_past_end; /* the cursor is on the first key beyond the range */
+    struct gap_walk walk;
     bool is_valid;
     struct slice key; /* data key; until the next move */
     struct mvcc_version version;
@@ -151,6 +163,14 @@ struct mvcc_iter {
 /* ts UINT64_MAX: the newest versions. */
 void mvcc_iter_init(struct mvcc_iter *it, struct mvcc_view view, struct slice start,
                     struct slice end, uint64_t ts, bool is_reverse, bool with_tombstones);
+/* Before the first key: runs of rows deleted at or below ts are noted, and may be left out. */
+void mvcc_iter_use_gaps(struct mvcc_iter *it, struct gaps *gaps, uint64_t ts);
+/* Goes on with another range, which costs less than a new iterator. */
+void mvcc_iter_restart(struct mvcc_iter *it, struct slice start, struct slice end);
+/* In place of a move: a record of 'd' that was read earlier. Sets is_valid, key and version.
+ * *out_is_sure false: what it displaced may have been put back since, so it must be read anew. */
+struct status *mvcc_iter_judge(struct mvcc_iter *it, struct slice key, struct slice value,
+                               bool *out_is_sure) STATUS_MUST_CHECK;
 /* Ends the walk as store_iter_close() does: what was seen counts only if this is NULL. */
 struct status *mvcc_iter_close(struct mvcc_iter *it, struct status *st) STATUS_MUST_CHECK;
 /* The first or the next visible key. At the end is_valid is false. Stops with is_valid false and

@@ -50,6 +50,7 @@ struct part_env {
     size_t piece_bytes;         /* 0 = SHARD_PIECE_BYTES */
     struct part_gauges *gauges; /* of the node; NULL: not counted */
     const struct version *version;
+    struct ahead_pool *ahead; /* NULL: scans do not read ahead */
 };
 
 struct part_gauges {

@@ -263,6 +263,7 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
                                 .reloaded = fsm_reloaded,
                                 .ranges = fsm_ranges};
     r->env = (struct part_env){.loop = s->loop,
+                               .ahead = s->ahead,
                                .propose = env_propose,
                                .lease_valid = env_lease_valid,
                                .confirm = env_confirm,

@@ -1,6 +1,14 @@
-/* Gathering candidates: see scan.h. */
+/*
+ * Gathering candidates: see scan.h.
+ *
+ * Records that were read ahead are older than the turn that uses them. That is sound because the
+ * versions that count at the scan's timestamp are all there before it begins (R1) and stay while
+ * the watermark is not above it. What can change is how a piece counts and what the reader itself
+ * has written: then they are dropped, and the rest of the page is read in place.
+ */
 #include "scan.h"
 
+#include "ahead.h"
 #include "base/check.h"
 #include "bounds.h"
 
@@ -9,6 +17,9 @@ struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
                          uint32_t resume_span)
 {
     *s = (struct scan){.part = p, .work = w, .fr = fr, .ts = ts};
+    s->is_bare = fr->ncolumns == 0 && fr->change == NULL && fr->entry == NULL && !fr->is_lookup &&
+                 !fr->is_keys_only;
+    s->may_read_ahead = !fr->is_reverse && !fr->is_lookup && fr->lock == LOCK_NONE;
     s->span = fr->is_reverse ? fr->nspans - 1 : 0;
     if (resume_key.len != 0) {
         if (resume_span >= (uint32_t)fr->nspans) {
@@ -21,8 +32,22 @@ struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
     return NULL;
 }
 
+static void end_streak(struct scan *s)
+{
+    ahead_end(s->ahead);
+    s->ahead = NULL;
+    s->streak = 0;
+}
+
+static struct mvcc_view view_of(const struct scan *s)
+{
+    return s->is_bare ? part_bare_view(s->part, s->work) : part_view(s->part, s->work);
+}
+
 void scan_deinit(struct scan *s)
 {
+    end_streak(s);
+    buf_deinit(&s->streak_start);
     buf_deinit(&s->pos);
 }
 
@@ -33,6 +58,7 @@ bool scan_is_done(const struct scan *s)
 
 static void next_span(struct scan *s)
 {
+    end_streak(s);
     s->span += s->fr->is_reverse ? -1 : 1;
     s->has_pos = false;
 }
@@ -49,6 +75,7 @@ static void set_pos(struct scan *s, struct slice key)
 
 void scan_cut(struct scan *s, const struct scan_chunk *c, int index)
 {
+    end_streak(s);
     s->span = c->spans[index];
     if (s->fr->spans[s->span].is_point) {
         next_span(s);
@@ -73,15 +100,27 @@ bool scan_rest(const struct scan *s, int i, struct key_span *out)
     return true;
 }
 
+static void add_borrowed(const struct scan *s, struct scan_chunk *c, struct slice key,
+                         struct slice row)
+{
+    int at = c->count++;
+    c->keys[at] = key;
+    c->rows[at] = row;
+    c->pks[at] = s->fr->is_lookup || s->fr->is_keys_only ? row : key;
+    c->spans[at] = s->span;
+}
+
 static void add(struct scan *s, struct arena *a, struct scan_chunk *c, struct slice key,
                 struct slice row)
 {
-    c->keys[c->count] = arena_copy(a, key);
-    c->rows[c->count] = arena_copy(a, row);
-    c->pks[c->count] =
-        s->fr->is_lookup || s->fr->is_keys_only ? c->rows[c->count] : c->keys[c->count];
-    c->spans[c->count] = s->span;
-    c->count++;
+    row = s->is_bare ? slice_str("") : arena_copy(a, row);
+    s->bytes += row.len;
+    add_borrowed(s, c, arena_copy(a, key), row);
+}
+
+static bool has_room(const struct scan *s, const struct scan_chunk *c, int want)
+{
+    return c->count < want && s->bytes < SHARD_SCAN_BYTES;
 }
 
 static struct status *gather_point(struct scan *s, struct arena *a, struct scan_chunk *c)
@@ -98,7 +137,7 @@ static struct status *gather_point(struct scan *s, struct arena *a, struct scan_
     } else {
         struct mvcc_version v;
         bool found = false;
-        TRY(mvcc_get(part_view(s->part, s->work), key, s->ts, &s->part->scratch, &v, &found));
+        TRY(mvcc_get(view_of(s), key, s->ts, &s->part->scratch, &v, &found));
         if (found && !v.is_tombstone) {
             add(s, a, c, key, v.row);
         }
@@ -139,7 +178,7 @@ static struct keymap_node *own_until(struct scan *s, struct arena *a, const stru
                                      struct scan_chunk *c, struct slice *last)
 {
     bool is_reverse = s->fr->is_reverse;
-    while (own != NULL && c->count < want) {
+    while (own != NULL && has_room(s, c, want)) {
         int cmp = slice_cmp(own->key, key);
         if ((is_reverse ? -cmp : cmp) > 0) {
             break;
@@ -154,71 +193,177 @@ static struct keymap_node *own_until(struct scan *s, struct arena *a, const stru
     return own;
 }
 
-static struct status *gather_range(struct scan *s, struct arena *a, int want, struct scan_chunk *c,
-                                   bool *out_full)
+/* A chunk has ended within a span, of which it has the rows from `first` on. */
+static void note_streak(struct scan *s, const struct scan_chunk *c, int first, uint64_t seen)
+{
+    if (c->count == first) { /* gaps are noted and passed by who reads in place */
+        end_streak(s);
+        return;
+    }
+    if (s->streak == 0) {
+        mvcc_data_key(&s->streak_start, c->keys[first]);
+    }
+    s->streak += seen;
+}
+
+/* `it` is zeroed, or that of the span before. */
+static struct status *gather_range(struct scan *s, struct mvcc_iter *it, struct arena *a, int want,
+                                   struct scan_chunk *c, bool *out_full)
 {
     struct key_span k;
     bool rest = scan_rest(s, s->span, &k);
     ASSERT(rest);
     bool is_reverse = s->fr->is_reverse, is_paused = false, is_end = false;
-    struct mvcc_iter it;
-    mvcc_iter_init(&it, part_view(s->part, s->work), k.start, k.end, s->ts, is_reverse, false);
+    int before = c->count;
+    if (it->view.store == NULL) {
+        mvcc_iter_init(it, view_of(s), k.start, k.end, s->ts, is_reverse, false);
+        mvcc_iter_use_gaps(it, &s->part->state->gaps, s->ts);
+    } else {
+        mvcc_iter_restart(it, k.start, k.end);
+    }
     struct keymap_node *own = own_within(s, &k, own_first(s, &k));
     struct slice last = {0};
-    struct status *st = mvcc_iter_next(&it, SHARD_SCAN_TURN, &is_paused);
-    while (st == NULL && c->count < want && (it.seen < SHARD_SCAN_TURN || last.data == NULL)) {
+    struct status *st = mvcc_iter_next(it, SHARD_SCAN_TURN, &is_paused);
+    while (st == NULL && has_room(s, c, want) &&
+           (it->seen < SHARD_SCAN_TURN || last.data == NULL)) {
         if (is_paused) { /* many invisible keys: go on behind them in the next turn */
-            own = own_until(s, a, &k, own, it.key, want, c, &last);
-            if (c->count < want) {
-                last = arena_copy(a, it.key); /* it outlives the iterator */
+            own = own_until(s, a, &k, own, it->key, want, c, &last);
+            if (has_room(s, c, want)) {
+                last = arena_copy(a, it->key); /* it outlives the iterator */
             }
             break;
         }
-        if (!it.is_valid && own == NULL) {
+        if (!it->is_valid && own == NULL) {
             is_end = true;
             break;
         }
         int cmp = -1; /* < 0: the own write comes first */
         if (own == NULL) {
             cmp = 1;
-        } else if (it.is_valid) {
-            cmp = slice_cmp(own->key, it.key);
+        } else if (it->is_valid) {
+            cmp = slice_cmp(own->key, it->key);
             cmp = is_reverse ? -cmp : cmp;
         }
         if (cmp > 0) {
-            add(s, a, c, it.key, it.version.row);
+            add(s, a, c, it->key, it->version.row);
             last = c->keys[c->count - 1];
         } else {
             own = own_until(s, a, &k, own, own->key, want, c, &last);
         }
-        if (cmp >= 0 && c->count < want) {
-            st = mvcc_iter_next(&it, SHARD_SCAN_TURN, &is_paused);
+        if (cmp >= 0 && has_room(s, c, want)) {
+            st = mvcc_iter_next(it, SHARD_SCAN_TURN, &is_paused);
         }
     }
-    s->seen += it.seen;
-    st = mvcc_iter_close(&it, st);
+    s->seen += it->seen;
     if (st == NULL) {
         if (is_end) {
             next_span(s);
         } else {
             ASSERT(last.data != NULL);
             set_pos(s, last);
+            note_streak(s, c, before, it->seen);
         }
         *out_full = !is_end;
     }
     return st;
 }
 
+/* ---- reading ahead ---- */
+
+static bool has_own_writes(const struct scan *s)
+{
+    return s->work != NULL && (work_has_writes(s->work) || s->work->pieces != NULL);
+}
+
+static void give_up_ahead(struct scan *s)
+{
+    end_streak(s);
+    s->may_read_ahead = false;
+}
+
+static void begin_ahead(struct scan *s, uint64_t rows)
+{
+    struct buf start = {0}, end = {0};
+    mvcc_data_key(&start, buf_slice(&s->pos));
+    mvcc_bound(&end, 'd', s->fr->spans[s->span].end, true);
+    struct ahead_plan plan = {.start = buf_slice(&start),
+                              .end = buf_slice(&end),
+                              .passed = buf_slice(&s->streak_start),
+                              .passed_rows = s->streak,
+                              .rows = rows,
+                              .is_bare = s->is_bare};
+    s->ahead = ahead_begin(s->part->env->ahead, &plan);
+    s->meanings = s->part->state->meanings;
+    buf_deinit(&start);
+    buf_deinit(&end);
+}
+
+struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max)
+{
+    if (s->seen >= seen_max) {
+        return fiber_yield(f);
+    }
+    if (s->ahead == NULL && s->may_read_ahead && !has_own_writes(s) &&
+        ahead_is_due(s->part->env->ahead, s->streak)) {
+        begin_ahead(s, seen_max - s->seen);
+    }
+    return s->ahead != NULL && !ahead_is_ready(s->ahead) ? ahead_wait(f, s->ahead) : fiber_yield(f);
+}
+
+static struct status *gather_ahead(struct scan *s, struct arena *a, int want, struct scan_chunk *c)
+{
+    const struct ahead_record *records = NULL;
+    size_t count = 0, used = 0;
+    TRY(ahead_take(s->ahead, a, (size_t)want, &records, &count));
+    struct mvcc_iter it = {.view = view_of(s), .ts = s->ts};
+    struct status *st = NULL;
+    for (; used < count && has_room(s, c, want); used++) {
+        struct slice value = records[used].value;
+        bool is_sure = false;
+        st = mvcc_iter_judge(&it, records[used].key, value, &is_sure);
+        if (st != NULL || !is_sure) {
+            break;
+        }
+        if (it.is_valid && it.version.stamp.data == value.data + MVCC_HEAD) {
+            add_borrowed(s, c, it.key, it.version.row);
+        } else if (it.is_valid) { /* from the history, or a long row */
+            add(s, a, c, it.key, it.version.row);
+        }
+    }
+    TRY(mvcc_iter_close(&it, st));
+    s->seen += used;
+    if (used != 0) {
+        set_pos(s, slice_make(records[used - 1].key.data + 1, records[used - 1].key.len - 1));
+        note_streak(s, c, 0, used);
+    }
+    if (used < count) {
+        give_up_ahead(s);
+    } else if (s->ahead != NULL && ahead_is_done(s->ahead)) {
+        next_span(s);
+    }
+    return NULL;
+}
+
 struct status *scan_gather(struct scan *s, struct arena *a, int want, struct scan_chunk *out)
 {
     out->count = 0;
     want = want < out->cap ? want : out->cap;
+    s->bytes = 0;
+    if (s->ahead != NULL && (s->meanings != s->part->state->meanings || has_own_writes(s))) {
+        give_up_ahead(s);
+    }
+    if (s->ahead != NULL) {
+        return ahead_is_ready(s->ahead) ? gather_ahead(s, a, want, out) : NULL;
+    }
+    struct mvcc_iter it = {0};
+    struct status *st = NULL;
     bool is_full = false;
     bool is_points = !scan_is_done(s) && s->fr->spans[s->span].is_point;
     uint64_t limit = s->seen + (is_points ? SHARD_POINTS_TURN : SHARD_SCAN_TURN);
-    while (!is_full && !scan_is_done(s) && out->count < want && s->seen < limit) {
-        TRY(s->fr->spans[s->span].is_point ? gather_point(s, a, out)
-                                           : gather_range(s, a, want, out, &is_full));
+    while (st == NULL && !is_full && !scan_is_done(s) && has_room(s, out, want) &&
+           s->seen < limit) {
+        st = s->fr->spans[s->span].is_point ? gather_point(s, a, out)
+                                            : gather_range(s, &it, a, want, out, &is_full);
     }
-    return NULL;
+    return it.view.store != NULL ? mvcc_iter_close(&it, st) : st;
 }

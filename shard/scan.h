@@ -23,8 +23,15 @@ struct scan {
     uint64_t ts;
     int span; /* the one being walked; -1 or nspans at the end */
     bool has_pos;
-    struct buf pos; /* forward: the next key at or above; reverse: below this one */
-    uint64_t seen;  /* keys looked at */
+    struct buf pos;      /* forward: the next key at or above; reverse: below this one */
+    uint64_t seen;       /* keys looked at */
+    bool is_bare;        /* nobody looks into the rows */
+    size_t bytes;        /* copied for this chunk */
+    struct ahead *ahead; /* or NULL */
+    bool may_read_ahead;
+    uint64_t meanings;       /* the state's, when that began */
+    struct buf streak_start; /* from this key to pos the span had */
+    uint64_t streak;         /* so many rows, and no long run of dead ones */
 };
 
 /* From the start, or from a page's end. */
@@ -33,10 +40,13 @@ struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
                          uint32_t resume_span) STATUS_MUST_CHECK;
 void scan_deinit(struct scan *s);
 bool scan_is_done(const struct scan *s);
-/* Fills the chunk (at most `want` candidates; fewer or none does not mean the end). Bytes are
- * copied into the arena. Does not park. */
+/* Fills the chunk (at most `want` candidates; fewer or none does not mean the end). Bytes live
+ * as long as the arena. Does not park. */
 struct status *scan_gather(struct scan *s, struct arena *a, int want,
                            struct scan_chunk *out) STATUS_MUST_CHECK;
+/* Between two chunks: gives others their turn, and has a long scan read ahead, until `seen` is
+ * seen_max at most. All that counts at the scan's timestamp must be applied by now. */
+struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max) STATUS_MUST_CHECK;
 /* Goes back to just behind this candidate of the last chunk. */
 void scan_cut(struct scan *s, const struct scan_chunk *c, int index);
 /* What is left of span i at the present position; false: nothing. */

@@ -7,6 +7,7 @@
  * and the leader fills it. It is removed when a newer descriptor than the one that named it names
  * it no more.
  */
+#include "ahead.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/metrics.h"
@@ -296,6 +297,7 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     fmutex_init(&s->opening);
     make_metrics(s);
     s->worker = worker_create(s->loop, "shard");
+    s->ahead = ahead_pool_create(s->loop, s->o.state, s->o.ahead_rows);
     service_register(s);
     admin_register(s);
     size_t count = group_host_list(s->o.host, NULL, 0);
@@ -352,6 +354,7 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
     }
     fiber_unmask(f);
     worker_destroy(s->worker);
+    ahead_pool_destroy(s->ahead);
     recovery_forget_silence(s);
     mem_free(s);
 }

@@ -75,7 +75,8 @@ struct shard_server {
     struct loop *loop;
     size_t notes_bytes;       /* of all replicas */
     struct replica *replicas; /* by shard id */
-    struct worker *worker;    /* flushes, synced marks */
+    struct ahead_pool *ahead;
+    struct worker *worker; /* flushes, synced marks */
     struct meta_listener listener;
     bool is_listening;
     bool is_syncing; /* the map is being gone through */

@@ -213,6 +213,7 @@ static bool desc_put(struct shard_state *st, struct slice bytes)
     }
     if (d->epoch >= st->epoch) { /* an old entry applied again does not bring the old range back */
         notes_drop(&st->notes);
+        gaps_clear(&st->gaps);
         st->epoch = d->epoch;
         set_buf(&st->start, d->range != NULL ? d->range->start.data : NULL,
                 d->range != NULL ? d->range->start.len : 0);
@@ -236,6 +237,7 @@ static bool load_one(struct shard_state *st, struct slice rest, struct slice val
     case 'D':
         return desc_put(st, value);
     case 'X':
+        st->meanings++;
         return pieces_apply(&st->pieces, read_raw(&k, reader_left(&k)), &value);
     case 'W': {
         uint64_t w = read_u64(&v);
@@ -311,6 +313,8 @@ static void forget_all(struct shard_state *st)
         mem_free(r);
     }
     notes_drop(&st->notes);
+    gaps_clear(&st->gaps);
+    st->meanings++;
     pieces_forget_all(&st->pieces);
     memset(st->slots, 0, sizeof(st->slots));
     st->slots_used = 0;
@@ -407,6 +411,7 @@ static void apply_version(struct applying *a, const struct entry_op *op)
         notes_add(&a->st->notes, op->key, op->ts);
     }
     mvcc_data_key(&a->key, op->key);
+    gaps_cut(&a->st->gaps, buf_slice(&a->key));
     buf_clear(&a->value);
     buf_put_u64(&a->value, op->ts);
     buf_put_u8(&a->value, mvcc_flags(op->is_tombstone, op->is_moved) | op->form);
@@ -541,6 +546,7 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
             return impossible(op);
         }
     } else if (rest.data[0] == 'X') {
+        st->meanings++;
         if (!pieces_apply(&st->pieces, slice_make(rest.data + 1, rest.len - 1), NULL)) {
             return impossible(op);
         }

@@ -83,6 +83,8 @@ struct shard_state {
     uint64_t
         split_epoch; /* 'K': entries applied again must not touch keys outside split_start..end */
     struct buf split_start, split_end;
+    struct gaps gaps;
+    uint64_t meanings; /* rises when stored versions may have come to count otherwise */
     struct outcome *outcomes;
     struct outcome *slots[SHARD_OUTCOMES];
     size_t slots_used;

@@ -37,6 +37,7 @@ struct status *part_span_changed(struct fiber *f, struct part *p, const struct k
         struct mvcc_iter it;
         bool paused = false;
         mvcc_iter_init(&it, part_bare_view(p, NULL), buf_slice(&next), span->end, to, false, true);
+        mvcc_iter_use_gaps(&it, &p->state->gaps, from);
         more = false;
         while ((st = mvcc_iter_next(&it, SHARD_SCAN_TURN, &paused)) == NULL) {
             if (it.is_valid && it.version.ts > from) {

@@ -28,6 +28,7 @@ struct shard_server_options {
     uint32_t gc_ttl_s;
     size_t workspace_max_bytes; /* 0 = 64 MB: 54000 beyond */
     uint32_t locks_max;         /* of a transaction in a shard; 0 = 2000000: 53200 beyond */
+    uint32_t ahead_rows;        /* that a worker reads at a time for a long scan; 0 = 4096 */
     size_t piece_bytes;         /* a transaction with more in a shard writes pieces; 0 = 1 MB */
 };
 

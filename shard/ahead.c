@@ -1,0 +1,345 @@
+/*
+ * Reading ahead: see ahead.h.
+ *
+ * Nobody knows at which key a stretch will be full, so the next one begins at a guess: keys are read
+ * as numbers, and taken to go on as densely as before. A stretch that is full before its end leaves
+ * a hole, which the next one fills. Bad guesses cost the second worker, and nothing else.
+ *
+ * Invariants: stretches are listed in key order and do not overlap; unless all is done, the first
+ * one begins at `pos`. A stretch is its worker's until done() has run.
+ */
+#include "ahead.h"
+
+#include "base/mem.h"
+#include "mvcc.h"
+
+enum {
+    WORKERS = 2,
+    SCANS_MAX = 2, /* more would wait for the workers, and leave the loop idle */
+    STRETCHES_MAX = 6,
+    STRETCH_ROWS = 4096, /* that a guess aims at; there is room for twice as many */
+    STRETCH_BYTES = 1 << 20,
+    DIGITS = 64, /* bytes of a key that guesses look at */
+};
+
+struct ahead_pool {
+    struct loop *loop;
+    struct store *store;
+    struct worker *workers[WORKERS]; /* made at first use */
+    unsigned jobs[WORKERS];
+    unsigned scans;
+    uint32_t rows;
+};
+
+struct stretch {
+    struct job job;
+    struct list link;
+    struct ahead_pool *pool;
+    struct ahead *owner; /* NULL: not wanted any more */
+    unsigned refs, worker;
+    bool is_read, is_bare;
+    struct buf start, end;
+    struct buf reach; /* the first key that it has not taken */
+    struct buf bytes;
+    struct ahead_record *records;
+    size_t count, taken;
+    struct status *st;
+};
+
+struct ahead {
+    struct ahead_pool *pool;
+    struct list stretches;
+    unsigned count, count_max;
+    struct buf pos, end;
+    uint8_t stride[DIGITS]; /* from the start of a stretch to its end */
+    uint64_t stride_rows, rows_left;
+    bool is_bare;
+    struct cond read;
+};
+
+struct ahead_pool *ahead_pool_create(struct loop *l, struct store *s, uint32_t rows)
+{
+    struct ahead_pool *p = MEM_NEW(struct ahead_pool);
+    *p = (struct ahead_pool){.loop = l, .store = s, .rows = rows != 0 ? rows : STRETCH_ROWS};
+    return p;
+}
+
+void ahead_pool_destroy(struct ahead_pool *p)
+{
+    ASSERT(p == NULL || p->scans == 0);
+    for (int i = 0; p != NULL && i < WORKERS; i++) {
+        if (p->workers[i] != NULL) {
+            worker_destroy(p->workers[i]);
+        }
+    }
+    mem_free(p);
+}
+
+bool ahead_is_due(const struct ahead_pool *p, uint64_t rows)
+{
+    return p != NULL && p->scans < SCANS_MAX && rows * 4 >= p->rows;
+}
+
+static void set(struct buf *b, struct slice key)
+{
+    buf_clear(b);
+    buf_put_slice(b, key);
+}
+
+static struct slice lower(struct slice a, struct slice b)
+{
+    return slice_cmp(a, b) < 0 ? a : b;
+}
+
+/* ---- guesses ---- */
+
+static unsigned digit(struct slice key, int i)
+{
+    return (size_t)i < key.len ? key.data[i] : 0;
+}
+
+/* stride = (to - from) * wanted / rows. A leap to another prefix makes it too long for once. */
+static void measure(struct ahead *a, struct slice from, struct slice to, uint64_t rows,
+                    uint64_t wanted)
+{
+    uint64_t borrow = 0, rest = 0, carry = 0;
+    for (int i = DIGITS - 1; i >= 0; i--) {
+        uint64_t less = digit(from, i) + borrow;
+        borrow = digit(to, i) < less;
+        a->stride[i] = (uint8_t)(digit(to, i) - less);
+    }
+    for (int i = 0; i < DIGITS; i++) {
+        rest = rest << 8 | a->stride[i];
+        a->stride[i] = (uint8_t)(rest / rows);
+        rest %= rows;
+    }
+    for (int i = DIGITS - 1; i >= 0; i--, carry >>= 8) {
+        carry += a->stride[i] * wanted;
+        a->stride[i] = (uint8_t)carry;
+    }
+    a->stride_rows = wanted;
+}
+
+/* Above start, and not above limit. */
+static void guess_end(const struct ahead *a, struct slice start, struct slice limit,
+                      struct buf *out)
+{
+    uint8_t sum[DIGITS];
+    unsigned carry = 0, any = 0;
+    for (int i = DIGITS - 1; i >= 0; i--, carry >>= 8) {
+        carry += digit(start, i) + a->stride[i];
+        sum[i] = (uint8_t)carry;
+        any |= a->stride[i];
+    }
+    set(out, carry == 0 && any != 0 ? lower(slice_make(sum, DIGITS), limit) : limit);
+}
+
+/* ---- stretches ---- */
+
+static void stretch_unref(void *arg)
+{
+    struct stretch *s = arg;
+    if (--s->refs == 0) {
+        buf_deinit(&s->start);
+        buf_deinit(&s->end);
+        buf_deinit(&s->reach);
+        buf_deinit(&s->bytes);
+        mem_free(s->records);
+        status_free(s->st);
+        mem_free(s);
+    }
+}
+
+static void stretch_read(struct job *j)
+{
+    struct stretch *s = CONTAINER_OF(j, struct stretch, job);
+    size_t count = 0, count_max = (size_t)2 * s->pool->rows;
+    struct ahead_record *records = mem_alloc(count_max * sizeof *records);
+    struct buf bytes = {0};
+    buf_reserve(&bytes, STRETCH_BYTES / STRETCH_ROWS * s->pool->rows);
+    struct slice end = buf_slice(&s->end);
+    struct store_iter *it = store_iter_create_bulk(s->pool->store, NULL);
+    for (store_iter_seek(it, buf_slice(&s->start)); store_iter_valid(it); store_iter_next(it)) {
+        struct slice key = store_iter_key(it), value = store_iter_value(it);
+        value.len = s->is_bare ? mvcc_head_len(value) : value.len;
+        bool is_full =
+            count == count_max || (count != 0 && bytes.len + key.len + value.len > bytes.cap);
+        if (is_full || slice_cmp(key, end) >= 0) {
+            break;
+        }
+        uint8_t *at = buf_extend(&bytes, key.len + value.len); /* moves for the first alone */
+        memcpy(at, key.data, key.len);
+        memcpy(at + key.len, value.data, value.len);
+        records[count++] = (struct ahead_record){{at, key.len}, {at + key.len, value.len}};
+    }
+    set(&s->reach, store_iter_valid(it) ? store_iter_key(it) : slice_str("e"));
+    s->st = store_iter_close(it, NULL);
+    s->bytes = bytes;
+    s->records = records;
+    s->count = count;
+}
+
+static void stretch_done(struct job *j);
+
+static struct stretch *stretch_begin(struct ahead *a, struct slice start, struct slice limit,
+                                     struct list *before)
+{
+    struct ahead_pool *p = a->pool;
+    struct stretch *s = MEM_NEW(struct stretch);
+    *s = (struct stretch){.job = {.run = stretch_read, .done = stretch_done},
+                          .pool = p,
+                          .owner = a,
+                          .refs = 2,
+                          .is_bare = a->is_bare};
+    set(&s->start, start);
+    guess_end(a, start, limit, &s->end);
+    list_push_back(before, &s->link);
+    a->count++;
+    for (unsigned i = 1; i < WORKERS; i++) {
+        s->worker = p->jobs[i] < p->jobs[s->worker] ? i : s->worker;
+    }
+    if (p->workers[s->worker] == NULL) {
+        p->workers[s->worker] = worker_create(p->loop, "scan");
+    }
+    p->jobs[s->worker]++;
+    worker_submit(p->workers[s->worker], &s->job);
+    return s;
+}
+
+static void stretch_leave(struct ahead *a, struct stretch *s)
+{
+    list_unlink(&s->link);
+    a->count--;
+    s->owner = NULL;
+    stretch_unref(s);
+}
+
+/* Where the stretch at this place of the list begins; behind the last, the end. */
+static struct slice start_at(const struct ahead *a, struct list *at)
+{
+    return buf_slice(at != &a->stretches ? &LIST_ITEM(at, struct stretch, link)->start : &a->end);
+}
+
+/* Begins stretches in the first holes. */
+static void fill(struct ahead *a)
+{
+    struct slice from = buf_slice(&a->pos);
+    struct list *at = a->stretches.next;
+    uint64_t rows = 0;
+    do {
+        const struct stretch *s;
+        if (slice_cmp(from, start_at(a, at)) < 0) {
+            s = stretch_begin(a, from, start_at(a, at), at);
+        } else if (at != &a->stretches) {
+            s = LIST_ITEM(at, struct stretch, link);
+            at = at->next;
+        } else {
+            return;
+        }
+        from = buf_slice(&s->end);
+        rows += s->is_read ? s->count - s->taken : a->stride_rows;
+    } while (a->count < a->count_max && rows < a->rows_left);
+}
+
+static void stretch_done(struct job *j)
+{
+    struct stretch *s = CONTAINER_OF(j, struct stretch, job);
+    struct ahead *a = s->owner;
+    s->pool->jobs[s->worker]--;
+    s->is_read = true;
+    if (a != NULL) {
+        set(&s->end, lower(buf_slice(&s->reach), start_at(a, s->link.next)));
+        if (s->count != 0) {
+            uint64_t fit = s->bytes.cap * 3 / 4 / (s->bytes.len / s->count) + 1;
+            measure(a, s->records[0].key, buf_slice(&s->reach), s->count,
+                    fit < s->pool->rows ? fit : s->pool->rows);
+        }
+        fill(a);
+        cond_broadcast(&a->read);
+    }
+    stretch_unref(s);
+}
+
+/* ---- a scan ---- */
+
+struct ahead *ahead_begin(struct ahead_pool *p, const struct ahead_plan *plan)
+{
+    struct ahead *a = MEM_NEW(struct ahead);
+    *a = (struct ahead){
+        .pool = p, .count_max = WORKERS, .rows_left = plan->rows, .is_bare = plan->is_bare};
+    p->scans++;
+    list_head_init(&a->stretches);
+    cond_init(&a->read);
+    set(&a->pos, plan->start);
+    set(&a->end, plan->end);
+    measure(a, plan->passed, plan->start, plan->passed_rows, p->rows / 2 + 1);
+    fill(a);
+    return a;
+}
+
+static struct stretch *first(const struct ahead *a)
+{
+    return LIST_ITEM(a->stretches.next, struct stretch, link);
+}
+
+void ahead_end(struct ahead *a)
+{
+    if (a == NULL) {
+        return;
+    }
+    while (a->count != 0) {
+        stretch_leave(a, first(a));
+    }
+    a->pool->scans--;
+    buf_deinit(&a->pos);
+    buf_deinit(&a->end);
+    mem_free(a);
+}
+
+bool ahead_is_done(const struct ahead *a)
+{
+    return a->count == 0;
+}
+
+bool ahead_is_ready(const struct ahead *a)
+{
+    return ahead_is_done(a) || first(a)->is_read;
+}
+
+struct status *ahead_wait(struct fiber *f, struct ahead *a)
+{
+    while (!ahead_is_ready(a)) {
+        TRY(cond_wait(f, &a->read));
+    }
+    return NULL;
+}
+
+struct status *ahead_take(struct ahead *a, struct arena *arena, size_t max,
+                          const struct ahead_record **out, size_t *out_count)
+{
+    *out_count = 0;
+    if (ahead_is_done(a)) {
+        return NULL;
+    }
+    struct stretch *s = first(a);
+    ASSERT(s->is_read && slice_eq(buf_slice(&s->start), buf_slice(&a->pos)));
+    if (s->st != NULL) {
+        return status_copy(s->st);
+    }
+    size_t n = s->count - s->taken < max ? s->count - s->taken : max;
+    *out = s->records + s->taken;
+    *out_count = n;
+    s->taken += n;
+    a->rows_left -= n < a->rows_left ? n : a->rows_left;
+    if (n != 0) {
+        s->refs++;
+        arena_on_free(arena, stretch_unref, s);
+    }
+    if (s->taken == s->count) {
+        set(&a->pos, buf_slice(&s->end));
+        stretch_leave(a, s);
+        a->count_max += a->count_max < STRETCHES_MAX; /* a scan that ends early wastes little */
+        fill(a);
+    }
+    return NULL;
+}

@@ -1,0 +1,46 @@
+/*
+ * Reading ahead of a long scan, on workers: stepping through LevelDB is most of what a row costs.
+ *
+ * Workers copy stretches of the 'd' space into memory, side by side, and the scan takes the records
+ * in order. Each stretch shows the store at some moment between ahead_begin() and its use; why that
+ * is enough is the scan's matter (scan.c). Keys here are the store's.
+ */
+#ifndef SHARD_AHEAD_H
+#define SHARD_AHEAD_H
+
+#include "base/arena.h"
+#include "base/fiber.h"
+#include "base/store.h"
+
+struct ahead_pool; /* the workers of a node */
+struct ahead;
+
+struct ahead_record {
+    struct slice key, value;
+};
+
+/* rows: of a stretch; 0 = the usual number. */
+struct ahead_pool *ahead_pool_create(struct loop *l, struct store *s, uint32_t rows);
+/* After the last ahead_end(), and before the store is closed. NULL is fine. */
+void ahead_pool_destroy(struct ahead_pool *p);
+/* Whether a scan that has found so many rows should read ahead now. p may be NULL. */
+bool ahead_is_due(const struct ahead_pool *p, uint64_t rows);
+
+struct ahead_plan {
+    struct slice start, end;
+    struct slice passed;  /* the scan came from here to start, */
+    uint64_t passed_rows; /* over so many rows */
+    uint64_t rows;        /* it will stop after so many more, at the latest */
+    bool is_bare;         /* values are cut off before the row */
+};
+struct ahead *ahead_begin(struct ahead_pool *p, const struct ahead_plan *plan);
+void ahead_end(struct ahead *a); /* NULL is fine */
+
+bool ahead_is_ready(const struct ahead *a);
+struct status *ahead_wait(struct fiber *f, struct ahead *a) STATUS_MUST_CHECK;
+/* When ready: the next records, at most max, perhaps none. They live as long as the arena. */
+struct status *ahead_take(struct ahead *a, struct arena *arena, size_t max,
+                          const struct ahead_record **out, size_t *out_count) STATUS_MUST_CHECK;
+bool ahead_is_done(const struct ahead *a);
+
+#endif

@@ -1,0 +1,198 @@
+/* Scans that pass gaps, read ahead and keep their cursor find what point reads find. */
+#include "cmocka_all.h"
+
+#include "ahead.h"
+#include "part_world.h"
+#include "scan.h"
+
+#include <stdio.h>
+
+enum { KEYS = 600, CHUNK = 40, SPANS_MAX = 4 };
+
+static struct slice key_of(struct world *w, int i)
+{
+    return slice_str(arena_printf(w->arena, "k%07d", i < KEYS / 2 ? i : i * i));
+}
+
+static int below(struct world *w, int n)
+{
+    return (int)loop_random_below(w->loop, (uint64_t)n);
+}
+
+static void change(struct world *w, int from, int to, bool is_delete)
+{
+    struct buf entry = {0};
+    struct slice row = slice_str(is_delete ? "" : arena_printf(w->arena, "%d", (int)w->clock));
+    w->clock++;
+    entry_begin(&entry);
+    for (int i = from; i < to && i < KEYS; i++) {
+        struct mvcc_version old;
+        bool found = false;
+        assert_ok(
+            mvcc_newest(part_view(w->part, NULL), key_of(w, i), &w->part->scratch, &old, &found));
+        entry_put_version(&entry, key_of(w, i), w->clock, mvcc_flags(is_delete, false), row,
+                          found ? &old : NULL);
+    }
+    struct store_batch *b = store_batch_create(w->store);
+    assert_ok(state_apply(w->state, ++w->index, buf_slice(&entry), b, NULL, NULL));
+    assert_ok(store_write(w->store, b, false));
+    store_batch_destroy(b);
+    buf_deinit(&entry);
+}
+
+static void change_any(struct world *w)
+{
+    int from = below(w, KEYS);
+    change(w, from, from + 1 + below(w, 2) * below(w, 150), below(w, 2) == 0);
+}
+
+struct trial {
+    int nspans, borders[2 * SPANS_MAX];
+    uint64_t ts;
+    bool is_reverse, has_writers;
+    uint64_t seen, chunks_ahead;
+};
+
+static struct status *scan_all(struct fiber *f, struct world *w, struct trial *t, struct buf *out)
+{
+    struct key_span spans[SPANS_MAX];
+    for (int i = 0; i < 2 * t->nspans; i += 2) {
+        spans[i / 2] = (struct key_span){.start = key_of(w, t->borders[i]),
+                                         .end = key_of(w, t->borders[i + 1])};
+    }
+    struct fragment fr = {
+        .nspans = t->nspans, .spans = spans, .is_reverse = t->is_reverse, .ncolumns = 1};
+    struct slice keys[CHUNK], rows[CHUNK], pks[CHUNK];
+    int of[CHUNK];
+    struct scan_chunk c = {.cap = CHUNK, .keys = keys, .rows = rows, .pks = pks, .spans = of};
+    struct scan s;
+    struct status *st = scan_init(&s, w->part, NULL, &fr, t->ts, slice_str(""), 0);
+    while (st == NULL && !scan_is_done(&s)) {
+        t->chunks_ahead += s.ahead != NULL;
+        st = scan_gather(&s, w->arena, 1 + below(w, CHUNK), &c);
+        for (int i = 0; st == NULL && i < c.count; i++) {
+            buf_put_bytes(out, keys[i]);
+            buf_put_bytes(out, rows[i]);
+        }
+        if (t->has_writers && below(w, 8) == 0) {
+            change_any(w);
+        }
+        st = st != NULL || scan_is_done(&s) ? st : scan_yield(f, &s, KEYS);
+    }
+    t->seen = s.seen;
+    scan_deinit(&s);
+    return st;
+}
+
+static void compare(struct fiber *f, struct world *w, struct trial *t)
+{
+    struct buf have = {0}, want = {0};
+    assert_ok(scan_all(f, w, t, &have));
+    for (int n = 0; n < KEYS; n++) {
+        int i = t->is_reverse ? KEYS - 1 - n : n, passed = 0;
+        for (int k = 0; k < 2 * t->nspans; k++) {
+            passed += t->borders[k] <= i;
+        }
+        struct mvcc_version v;
+        bool found = false;
+        assert_ok(
+            mvcc_get(part_view(w->part, NULL), key_of(w, i), t->ts, &w->part->scratch, &v, &found));
+        if (passed % 2 == 1 && found && !v.is_tombstone) {
+            buf_put_bytes(&want, key_of(w, i));
+            buf_put_bytes(&want, v.row);
+        }
+    }
+    assert_true(slice_eq(buf_slice(&have), buf_slice(&want)));
+    buf_deinit(&have);
+    buf_deinit(&want);
+    arena_reset(w->arena);
+}
+
+static void random_scans(struct fiber *f, void *arg)
+{
+    struct world *w = arg;
+    struct trial t = {.has_writers = true};
+    size_t gaps = 0;
+    w->clock += 100;
+    for (int round = 0; round < 800; round++) {
+        change_any(w);
+        t.nspans = 1 + below(w, 2) * below(w, SPANS_MAX);
+        for (int i = 0, at = 0; i < 2 * t.nspans; i++) {
+            at += i % 2 ? 1 + below(w, KEYS / t.nspans) : below(w, 2) * below(w, 100);
+            t.borders[i] = at;
+        }
+        t.is_reverse = below(w, 3) == 0;
+        t.ts = w->clock - (uint64_t)(below(w, 2) * below(w, 30));
+        compare(f, w, &t);
+        gaps += w->state->gaps.map.count;
+    }
+    assert_true(gaps > 500 && t.chunks_ahead > 500);
+}
+
+static void queue(struct fiber *f, void *arg)
+{
+    struct world *w = arg;
+    for (int is_reverse = 0; is_reverse < 2; is_reverse++) {
+        int start = is_reverse ? KEYS / 2 : 0;
+        struct trial t = {
+            .nspans = 1, .borders = {start, start + KEYS / 2}, .is_reverse = is_reverse};
+        for (int n = 0; n < KEYS / 2; n += 3) {
+            int i = is_reverse ? KEYS - 3 - n : n;
+            change(w, i, i + 3, false);
+            change(w, i, i + 3, true);
+            t.ts = w->clock;
+            compare(f, w, &t);
+            t.ts -= n > 0 ? 2 : 0; /* also for who began a moment ago */
+            compare(f, w, &t);
+            assert_in_range(t.seen, 0, 70);
+        }
+    }
+}
+
+static void damage(struct fiber *f, void *arg)
+{
+    struct world *w = arg;
+    for (int is_dead = 0; is_dead < 2; is_dead++) {
+        struct buf rows = {0};
+        change(w, 0, KEYS, is_dead);
+        change(w, 200, 201, false);
+        struct trial t = {.nspans = 1, .borders = {0, KEYS}, .ts = w->clock};
+        mem_disk_fail_reads(w->disk, slice_str("dk0000200"));
+        assert_true(status_consume(scan_all(f, w, &t, &rows)));
+        mem_disk_fail_reads(w->disk, slice_str(""));
+        compare(f, w, &t);
+        buf_deinit(&rows);
+    }
+}
+
+static void run(struct world *w, void (*fn)(struct fiber *f, void *arg))
+{
+    w->env.ahead = ahead_pool_create(w->loop, w->store, 8);
+    world_run(w, fn, w);
+    ahead_pool_destroy(w->env.ahead);
+}
+
+static void scans_beside_writers_agree_with_point_reads(void **state)
+{
+    run(*state, random_scans);
+}
+
+static void a_queue_does_not_step_over_its_past(void **state)
+{
+    run(*state, queue);
+}
+
+static void what_cannot_be_read_fails_the_scan_and_is_no_gap(void **state)
+{
+    run(*state, damage);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(scans_beside_writers_agree_with_point_reads),
+        WORLD_TEST(a_queue_does_not_step_over_its_past),
+        WORLD_TEST(what_cannot_be_read_fails_the_scan_and_is_no_gap),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
