@@ -435,7 +435,7 @@ static struct status *project(struct reading *rd, struct batch *in, struct batch
 static struct status *end_chunk(struct fiber *f, struct reading *rd)
 {
     if (!scan_is_done(&rd->scan)) {
-        TRY(fiber_yield(f));
+        TRY(scan_yield(f, &rd->scan, rd->page_end));
     }
     TRY(part_confirm(f, rd->p));
     return check_watermark(rd);
