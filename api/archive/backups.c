@@ -281,7 +281,7 @@ struct status *chain_find(struct fiber *f, struct place *p, const char *label, s
 /* ---- verifying ---- */
 
 static struct status *verify_one(struct fiber *f, struct place *p, const char *name, bool is_quick,
-                                 uint64_t *io_bytes)
+                                 rows_check check, uint64_t *io_bytes)
 {
     SCOPED_ARENA(a);
     Sherd__V1__ArchiveManifest *m, *before;
@@ -295,13 +295,14 @@ static struct status *verify_one(struct fiber *f, struct place *p, const char *n
         struct rows_reader *r = rows_reader_open(scratch, p, m->spaces[i], block, VERIFY_WINDOW);
         do {
             TRY(rows_reader_next(f, r, &block, io_bytes));
+            TRY(check != NULL && block.len > 0 ? check(f, m, m->spaces[i], block) : NULL);
         } while (block.len > 0);
     }
     return NULL;
 }
 
-struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, int *out_count,
-                              uint64_t *out_bytes)
+struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, rows_check check,
+                              int *out_count, uint64_t *out_bytes)
 {
     SCOPED_ARENA(a);
     struct backups l, now;
@@ -312,7 +313,7 @@ struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, i
     *out_count = 0;
     for (int i = 0; i < l.n; i++) {
         SCOPED_ARENA(scratch);
-        struct status *st = verify_one(f, p, l.v[i].name, is_quick, out_bytes);
+        struct status *st = verify_one(f, p, l.v[i].name, is_quick, check, out_bytes);
         bool has_expired =
             status_is(st, STATUS_NOT_FOUND) && !status_consume(backups_list(f, p, scratch, &now));
         for (int k = 0; has_expired && k < now.n; k++) {

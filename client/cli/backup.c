@@ -137,7 +137,8 @@ static int show_status(struct wish *w)
         shown(w, rows_of(w, "archive, scope, window_start, window_end, lag, state, error",
                          "sherd_archives"));
     const char *jobs = shown(
-        w, "SELECT job_id, statement, node_id, percent, bytes, date_trunc('second', (now() - "
+        w, "SELECT job_id, statement, node_id, percent, bytes, round(bytes / 1e6 / greatest(1, "
+           "extract(epoch FROM now() - started)), 1) AS mb_per_s, date_trunc('second', (now() - "
            "started) * (100 - percent) / nullif(percent, 0)) AS remaining, error AS waits_for "
            "FROM pg_catalog.sherd_jobs WHERE kind IN ('backup', 'restore')");
     return shell(w, arena_printf(w->a,
@@ -196,7 +197,7 @@ static struct status *verify(const struct wish *w, struct place *p)
 {
     int count;
     uint64_t bytes;
-    TRY(backups_verify(NULL, p, w->is_quick, &count, &bytes));
+    TRY(backups_verify(NULL, p, w->is_quick, NULL, &count, &bytes));
     printf(w->is_json ? "{\"ok\": true, \"backups\": %d, \"bytes\": %" PRIu64 "}\n"
                       : "ok; backups: %d, bytes of rows: %" PRIu64 "\n",
            count, bytes);

@@ -27,6 +27,16 @@ bool database_is_empty(const struct catalog *c, uint32_t id);
 struct status *database_copy(struct ddl *d, const Sherd__V1__DatabaseDesc *from,
                              const Sherd__V1__DatabaseDesc *fresh) STATUS_MUST_CHECK;
 
+/* Moving a table's rows to new keys beside its writers (move.h). It is possible for an ALTER TABLE
+ * that is all of its transaction, and commits by itself. wanted: t with another sharding, or with a
+ * primary key. */
+bool move_is_possible(const struct ddl *d, const Sherd__V1__TableDesc *t);
+struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
+                          const Sherd__V1__TableDesc *wanted) STATUS_MUST_CHECK;
+/* Reads the rows, and tells in notices what would be written. */
+struct status *move_dry_run(struct ddl *d, const Sherd__V1__TableDesc *t,
+                            const Sherd__V1__TableDesc *wanted) STATUS_MUST_CHECK;
+
 /* Wipes what a committed schema change has dropped; or, if a backup may still need it, adds to d's
  * change that this is done later. The cache must be as new as the commit. */
 struct status *archive_wipe(struct ddl *d, const Sherd__V1__SchemaChange *x) STATUS_MUST_CHECK;

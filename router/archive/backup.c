@@ -31,12 +31,13 @@ struct backup {
 };
 
 struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool is_full,
-                            struct job_run **out)
+                            bool is_scheduled, struct job_run **out)
 {
     Sherd__V1__ArchiveJob *job;
     bool has_hold = archive->last[0] != '\0';
     TRY(job_new(d, arena_printf(d->a, "BACKUP %s%s", archive->name, is_full ? " FULL" : ""),
                 archive->url, &job));
+    job->is_scheduled = is_scheduled;
     job->archive = archive->name;
     job->scope = archive->scope;
     job->rate_mb = archive->rate_mb;
@@ -155,6 +156,7 @@ static struct status *write_file(struct fiber *f, struct backup *b, const struct
     q.from = b->m->from;
     q.to = b->m->to;
     q.with_base = e->with_base && !(bug_on(BUG_BACKUP_NO_BASE) && b->m->chain != job->id);
+    q.watch_from = job->archive[0] != '\0' ? archive_oldest_hold(b->run->router, q.from) : 0;
     task.url = job->url;
     task.key_id = place_key(b->place);
     task.job = job->id;
@@ -197,11 +199,7 @@ static void lane(struct fiber *f, void *arg)
                 st = note(f, b);
                 st = st != NULL ? st : write_file(f, b, e);
             } while (job_retries(f, b->run, &st));
-            if (b->st == NULL) {
-                b->st = st;
-            } else {
-                status_free(st);
-            }
+            keep_first(&b->st, st);
         }
         b->done++;
     }
@@ -219,13 +217,7 @@ static struct status *write_files(struct fiber *f, struct backup *b)
     b->run->job->bytes = manifest_bytes(b->m);
     uint64_t nodes[LANES_MAX / LANES_A_NODE];
     size_t n = router_nodes(b->run->router->meta, nodes, LANES_MAX / LANES_A_NODE);
-    struct fan fan;
-    fan_init(&fan);
-    for (size_t i = 1; i < n * LANES_A_NODE; i++) {
-        fan_spawn(f, &fan, FIBER_STACK_LARGE, lane, b);
-    }
-    lane(f, b);
-    fan_wait(f, &fan);
+    run_lanes(f, n * LANES_A_NODE, lane, b);
     return b->st;
 }
 

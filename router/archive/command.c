@@ -174,7 +174,7 @@ static struct status *take_rest(struct cursor_at *c, struct command *x)
     expect(c, "from");
     take_source(c, x);
     x->moment = accept_word(c, "at") ? take_value(c) : NULL;
-    return NULL;
+    return accept_word(c, "with") ? take_options(c, x) : NULL;
 }
 
 struct status *command_parse(struct arena *a, const char *text, struct command *out)

@@ -1,8 +1,11 @@
 /* Records, and the life of a job in this process: see jobs.h. */
 #include "jobs.h"
 
+#include "base/audit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "metadata/jobs.h"
+#include "metadata/timestamps.h"
 
 #include <stdio.h>
 
@@ -138,7 +141,18 @@ struct status *job_note(struct fiber *f, struct job_run *run)
     run->noted_ns = loop_now_ns(run->router->loop);
     TRY(job_own(&d, run));
     ddl_put(&d, key_id8(&d, KEY_JOB, run->job->id), run->job);
+    if (run->job->move != NULL && run->job->from != 0) {
+        hold_put(&d, run->job->id, run->job->from);
+    }
     return ddl_commit(&d);
+}
+
+void job_has_reached(struct job_run *run, uint32_t table, struct slice key)
+{
+    buf_clear(&run->key);
+    buf_put_slice(&run->key, key);
+    run->job->key = archive_bytes(buf_slice(&run->key));
+    run->job->table = table;
 }
 
 struct status *job_end(struct ddl *d, struct job_run *run)
@@ -151,7 +165,7 @@ struct status *job_end(struct ddl *d, struct job_run *run)
     for (size_t i = 0; i < job->n_claims; i++) {
         ddl_delete(d, slice_str(job->claims[i]));
     }
-    return ddl_commit(d);
+    return d->schema != NULL ? ddl_apply(d) : ddl_commit(d);
 }
 
 bool trouble_passes(const struct status *st)
@@ -180,6 +194,66 @@ bool job_retries(struct fiber *f, struct job_run *run, struct status **io)
     }
     *io = fiber_sleep(f, ms_to_ns(PAUSE_MIN_MS + (ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS)));
     return *io == NULL;
+}
+
+struct status *job_await_end(struct ddl *d, uint64_t id)
+{
+    struct slice key = key_id8(d, KEY_JOB, id), value;
+    uint64_t revision;
+    while (meta_get(d->router->meta, key, &value, &revision)) {
+        TRY(cond_wait(d->f, &d->router->archiver->changed));
+    }
+    return status_new(CONFLICT, "another job came first");
+}
+
+/* The ids of the jobs that make borders, added up: it changes with each split. */
+static uint64_t border_jobs(struct router *r)
+{
+    SCOPED_ARENA(a);
+    size_t n;
+    uint64_t sum = 0;
+    const Sherd__V1__JobDesc **jobs = meta_job_list(r->meta, a, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (jobs[i]->kind == SHERD__V1__JOB_KIND__JOB_PRESPLIT ||
+            jobs[i]->kind == SHERD__V1__JOB_KIND__JOB_SPLIT) {
+            sum += jobs[i]->id;
+        }
+    }
+    return sum;
+}
+
+struct status *job_await_borders(struct fiber *f, struct router *r)
+{
+    enum { STUCK_MS = 2000 };
+    uint64_t was = 0, now;
+    for (int ms = 0, same_ms = 0;
+         (now = border_jobs(r)) != 0 && same_ms < STUCK_MS && ms < PATIENCE_MS;
+         ms += PAUSE_MIN_MS) {
+        same_ms = now == was ? same_ms + PAUSE_MIN_MS : 0;
+        was = now;
+        TRY(fiber_sleep(f, ms_to_ns(PAUSE_MIN_MS)));
+    }
+    return NULL;
+}
+
+void run_lanes(struct fiber *f, size_t n, void (*fn)(struct fiber *f, void *arg), void *arg)
+{
+    struct fan fan;
+    fan_init(&fan);
+    for (size_t i = 1; i < n; i++) {
+        fan_spawn(f, &fan, FIBER_STACK_LARGE, fn, arg);
+    }
+    fn(f, arg);
+    fan_wait(f, &fan);
+}
+
+void keep_first(struct status **io, struct status *st)
+{
+    if (*io == NULL) {
+        *io = st;
+    } else {
+        status_free(st);
+    }
 }
 
 /* ---- life ---- */
@@ -230,6 +304,11 @@ struct status *job_create(struct ddl *d, const Sherd__V1__ArchiveJob *job, struc
     return NULL;
 }
 
+static const char *subject(const struct job_run *run)
+{
+    return run->job->move != NULL ? "ddl" : "backup";
+}
+
 /* The record says so first: whoever goes on must not build on what is being taken away. What fails
  * here is tried again when the looker finds the record. */
 static void clean_up(struct fiber *f, struct job_run *run)
@@ -239,18 +318,20 @@ static void clean_up(struct fiber *f, struct job_run *run)
         status_free(run->st);
         run->st = status_sql(INVALID, "57014", "job %" PRIu64 " was cancelled", run->job->id);
     }
-    LOGW("backup", "%s has failed: %s", run->job->what, run->st->message);
-    metric_add(run->router->archiver->m_failures, 1);
+    LOGW(subject(run), "%s has failed: %s", run->job->what, run->st->message);
+    metric_add(run->router->archiver->m_failures, run->job->move == NULL);
     run->job->is_cancelled = true;
     fiber_cancel_clear(f);
     do {
         st = job_note(f, run);
         if (st == NULL) {
-            st = run->job->is_restore ? restore_undo(f, run) : backup_undo(f, run);
+            st = run->job->move != NULL ? move_undo(f, run)
+                 : run->job->is_restore ? restore_undo(f, run)
+                                        : backup_undo(f, run);
         }
     } while (job_retries(f, run, &st));
     if (st != NULL) {
-        LOGW("backup", "cleaning up after %s: %s", run->job->what, st->message);
+        LOGW(subject(run), "cleaning up after %s: %s", run->job->what, st->message);
         status_free(st);
     }
 }
@@ -261,6 +342,22 @@ void background_leave(struct router *r)
     cond_broadcast(&r->background_done);
 }
 
+/* There may be no statement, or it may have ended long ago. */
+static void audit_job(const struct job_run *run)
+{
+    struct audit *a = run->router->audit;
+    int64_t ms = loop_wall_ms(run->router->loop) - tso_wall_ms(run->job->id);
+    if (audit_begin(a, "job")) {
+        audit_number(a, "job", run->job->id);
+        audit_name(a, "by", run->job->is_scheduled ? "schedule" : "statement");
+        audit_text(a, "what", slice_str(run->job->what));
+        audit_number(a, "bytes", run->job->bytes);
+        audit_outcome(a, run->st, run->job->move == NULL);
+        audit_number(a, "duration_us", ms > 0 ? (uint64_t)ms * 1000 : 0);
+        audit_end(a, false);
+    }
+}
+
 static void job_fiber(struct fiber *f, void *arg)
 {
     struct job_run *run = arg;
@@ -269,12 +366,16 @@ static void job_fiber(struct fiber *f, void *arg)
         run->st = &status_cancelled;
     }
     for (bool goes_on = run->st == NULL; goes_on; goes_on = job_retries(f, run, &run->st)) {
-        run->st = run->job->is_restore ? restore_run(f, run) : backup_run(f, run);
+        run->st = run->job->move != NULL ? move_run(f, run)
+                  : run->job->is_restore ? restore_run(f, run)
+                                         : backup_run(f, run);
     }
     if (run->st == NULL) {
-        LOGI("backup", "%s is done: %" PRIu64 " bytes", run->job->what, run->job->bytes);
+        LOGI(subject(run), "%s is done: %" PRIu64 " bytes", run->job->what, run->job->bytes);
+        audit_job(run);
     } else if (!run->is_lost && !r->is_closing) {
         clean_up(f, run);
+        audit_job(run);
     }
     list_unlink(&run->link);
     gate_open(&run->ended);

@@ -1,5 +1,5 @@
 /*
- * Backups and restores are jobs: a record in the metadata space names the router that does one, and
+ * Backups, restores and moves are jobs: a record in the metadata space names the router that does one, and
  * another router takes it over when that one is dead. Every step that counts compares the record,
  * so a router that only seemed dead can finish nothing.
  *
@@ -9,6 +9,7 @@
  *   archive/plan/<u64 id>      RestorePlan
  *   archive/claim/<text>       what a restore is going to make
  *   archive/wipe/<u64 ts>      SchemaChange: to be wiped when all holds have reached the timestamp
+ *   archive/grow/<u64 index>   metadata/buckets.h
  *   hold/<u64 id>              of an archive or a job: metadata/past.c
  */
 #ifndef ROUTER_ARCHIVE_JOBS_H
@@ -37,7 +38,7 @@ struct archiver {
     struct cond changed;          /* a key of archive/ has */
     struct fiber *looker, *wiper; /* while there is something for them */
     uint64_t paced_ns;            /* until then this node has used up its rate */
-    struct metric *m_failures, *m_written, *m_restored;
+    struct metric *m_failures, *m_written, *m_restored, *m_by_notes, *m_by_scan;
 };
 
 struct job_run { /* a job in this process */
@@ -103,19 +104,29 @@ struct status *job_cancel(struct fiber *f, struct router *r, uint64_t id,
 struct status *job_own(struct ddl *d, struct job_run *run) STATUS_MUST_CHECK;
 bool job_is_note_due(const struct job_run *run);
 struct status *job_note(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
-/* Commits the change, and with it the job's end. */
+/* For the next note. */
+void job_has_reached(struct job_run *run, uint32_t table, struct slice key);
+/* Commits the change, and with it the job's end; or adds both to d's transaction. */
 struct status *job_end(struct ddl *d, struct job_run *run) STATUS_MUST_CHECK;
 /* Whether the step that has given *io is to be tried again, after a pause that is over then. */
 bool job_retries(struct fiber *f, struct job_run *run, struct status **io);
 bool trouble_passes(const struct status *st);
 void background_leave(struct router *r);
+/* CONFLICT once it is gone: the statement starts over. */
+struct status *job_await_end(struct ddl *d, uint64_t id) STATUS_MUST_CHECK;
+/* Splits are cheap before the rows come: waits for those that are asked for, while they get on. */
+struct status *job_await_borders(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
+/* Runs fn on n fibers, this one among them, until all have ended. */
+void run_lanes(struct fiber *f, size_t n, void (*fn)(struct fiber *f, void *arg), void *arg);
+/* Takes st, and keeps it unless there is an earlier error. */
+void keep_first(struct status **io, struct status *st);
 
 /* ---- backup.c, task.c ---- */
 
 /* Of an archive that d has read, and that has no job of that kind: commits it with one, and
  * starts that. Changes need a hold. */
 struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool is_full,
-                            struct job_run **out) STATUS_MUST_CHECK;
+                            bool is_scheduled, struct job_run **out) STATUS_MUST_CHECK;
 struct status *backup_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 struct status *backup_undo(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 /* Of a job with a hold: the manifest of a backup up to now, with no rows read yet. */
@@ -132,19 +143,44 @@ struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a
 /* From the shard that has q->range's start. */
 struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
                            struct arena *a, Sherd__V1__ExportReply **out) STATUS_MUST_CHECK;
+/* The same for a loop: empties the arena of the page before, and moves q->range on. */
+struct status *export_next(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
+                           struct arena *a, Sherd__V1__ExportReply **out) STATUS_MUST_CHECK;
+/* After so many bytes: all tasks of a node share the rate. 0: there is none. */
+struct status *task_pace(struct fiber *f, struct router *r, uint64_t bytes,
+                         uint32_t rate_mb) STATUS_MUST_CHECK;
+struct status *task_call(struct fiber *f, struct router *r, uint64_t node,
+                         const Sherd__V1__ArchiveTask *task, struct arena *a,
+                         Sherd__V1__ArchivePiece **out) STATUS_MUST_CHECK;
 /* On the node that has the rows, if that can be. */
 struct status *task_send(struct fiber *f, struct router *r, const Sherd__V1__ArchiveTask *task,
                          struct arena *a, Sherd__V1__ArchivePiece **out) STATUS_MUST_CHECK;
 struct status *task_handle(struct fiber *f, struct rpc_context *ctx, const void *request,
                            void **out_reply, void *router);
 
-/* ---- restore.c ---- */
+/* ---- restore.c, restore_rows.c, verify.c ---- */
 
 struct status *restore_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 struct status *restore_undo(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+struct status *restore_task(struct fiber *f, struct router *r, const Sherd__V1__ArchiveTask *task,
+                            struct arena *a, Sherd__V1__ArchivePiece **out) STATUS_MUST_CHECK;
+struct status *verify_rows(struct fiber *f, const Sherd__V1__ArchiveManifest *m,
+                           const Sherd__V1__ArchiveSpace *s,
+                           struct slice versions) STATUS_MUST_CHECK;
+
+/* ---- move.c, move_plan.c ---- */
+
+struct status *move_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+struct status *move_undo(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+/* Whether its tables still have the columns and indexes that it began with. */
+struct status *move_check(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
+uint32_t move_table_id(struct arena *a, const Sherd__V1__ArchiveJob *job); /* 0: it is no move */
+/* Looks at the scheduler's wish for more buckets. */
+struct status *move_grow(struct fiber *f, struct router *r, uint64_t space) STATUS_MUST_CHECK;
 
 /* ---- schedule.c ---- */
 
+uint64_t archive_oldest_hold(struct router *r, uint64_t at_most);
 int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
 /* Adds to the change: the next backup of it is a full one, behind a hole. */
 void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why);

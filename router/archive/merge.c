@@ -6,7 +6,7 @@
 
 #include "base/turn.h"
 
-enum { AHEAD_BYTES = 8 << 20 }; /* for all of them */
+enum { AHEAD_BYTES = 4 << 20 }; /* for all of them */
 
 struct stream {
     struct rows_reader *files; /* NULL: from the shards */
@@ -27,48 +27,24 @@ struct merge {
     struct arena *page;
 };
 
-/* What backup i of the chain has of the table; NULL: it is not needed, nor any older one. */
-static const Sherd__V1__ArchiveSpace *space_at(const struct chain *c, int i,
-                                               const Sherd__V1__TableDesc *t)
-{
-    uint32_t index = t->indexes[0]->index_id;
-    if (i == c->n || (i > 0 && manifest_space(c->v[i - 1], t->id, index)->has_base)) {
-        return NULL;
-    }
-    return manifest_space(c->v[i], t->id, index);
-}
-
-uint64_t merge_bytes(const struct row_source *s, const Sherd__V1__TableDesc *t)
-{
-    const Sherd__V1__ArchiveSpace *space;
-    uint64_t bytes = 0;
-    for (int i = 0; (space = space_at(&s->chain, i, t)) != NULL; i++) {
-        bytes += space_bytes(space);
-    }
-    return bytes;
-}
-
 static struct status *next_page(struct fiber *f, struct merge *m, struct slice *out)
 {
     for (*out = slice_str(""); out->len == 0 && (m->left != NULL || m->nspans > 0);) {
-        SCOPED_ARENA(a);
         Sherd__V1__ExportRange range = SHERD__V1__EXPORT_RANGE__INIT;
         Sherd__V1__ExportRequest q = SHERD__V1__EXPORT_REQUEST__INIT;
         Sherd__V1__ExportReply *page;
         if (m->left == NULL) {
-            range.start = archive_bytes(m->spans->start);
+            bool is_begun = slice_cmp(buf_slice(&m->last), m->spans->start) > 0;
+            range.start = archive_bytes(is_begun ? buf_slice(&m->last) : m->spans->start);
             range.end = archive_bytes(m->spans->end);
             m->spans++;
             m->nspans--;
         }
         q.range = m->left != NULL ? m->left : &range;
-        q.from = q.to = m->source->chain.moment;
+        q.from = q.to = m->source->moment;
         q.with_base = true;
-        TRY(export_page(f, m->source->router, &q, a, &page));
-        arena_reset(m->page);
-        TRY(pb_copy(page, m->page, (void **)&page));
-        m->left = page->left;
-        m->source->bytes += page->versions.len;
+        TRY(export_next(f, m->source->router, &q, m->page, &page));
+        m->left = q.range;
         *out = archive_slice(page->versions);
     }
     return NULL;
@@ -78,7 +54,8 @@ static struct status *advance(struct fiber *f, struct merge *m, struct stream *s
 {
     if (s->block.pos == s->block.end) {
         struct slice block;
-        TRY(s->files != NULL ? rows_reader_next(f, s->files, &block, &m->source->bytes)
+        uint64_t bytes = 0;
+        TRY(s->files != NULL ? rows_reader_next(f, s->files, &block, &bytes)
                              : next_page(f, m, &block));
         if (block.len == 0) {
             s->at.key.len = 0;
@@ -122,18 +99,20 @@ static void merge_close(void *arg)
 struct status *merge_open(struct fiber *f, struct arena *a, struct row_source *s,
                           const Sherd__V1__TableDesc *t, struct slice after, struct merge **out)
 {
-    const Sherd__V1__ArchiveSpace *space;
     struct merge *m = *out = ARENA_NEW(a, struct merge);
     arena_on_free(a, merge_close, m);
     m->source = s;
-    m->heap = ARENA_ARRAY(a, struct stream, s->chain.n + 1);
+    m->heap = ARENA_ARRAY(a, struct stream, s->nspaces + 1);
     buf_put_slice(&m->last, after);
-    for (; (space = space_at(&s->chain, m->n, t)) != NULL; m->n++) {
-        m->heap[m->n].files = rows_reader_open(a, s->place, space, arena_copy(a, after),
-                                               AHEAD_BYTES / (size_t)s->chain.n);
+    for (; (size_t)m->n < s->nspaces; m->n++) {
+        m->heap[m->n].files = rows_reader_open(a, s->place, s->spaces[m->n], arena_copy(a, after),
+                                               AHEAD_BYTES / s->nspaces);
     }
     if (s->place == NULL) {
         m->spans = index_spans(a, t, t->indexes[0], &m->nspans);
+        for (; m->nspans > 0 && slice_cmp(m->spans->end, after) <= 0; m->nspans--) {
+            m->spans++;
+        }
         m->page = arena_create(0);
         m->n = 1;
     }
@@ -141,14 +120,14 @@ struct status *merge_open(struct fiber *f, struct arena *a, struct row_source *s
         TRY(advance(f, m, &m->heap[i]));
         sink(m, i);
     }
-    return m->n > 0 ? NULL : status_new(CORRUPT, "the backup lacks table \"%s\"", t->name);
+    return NULL;
 }
 
 struct status *merge_next(struct fiber *f, struct merge *m, const struct row_version **out)
 {
     const struct row_version *v = &m->heap[0].at;
     for (*out = NULL; v->key.len > 0; sink(m, 0)) {
-        if (v->ts <= m->source->chain.moment && slice_cmp(v->key, buf_slice(&m->last)) > 0) {
+        if (v->ts <= m->source->moment && slice_cmp(v->key, buf_slice(&m->last)) > 0) {
             buf_clear(&m->last);
             buf_put_slice(&m->last, v->key);
             if (!v->is_deleted) {

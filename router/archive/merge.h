@@ -6,13 +6,11 @@
 
 struct row_source {
     struct router *router;
-    struct place *place; /* NULL: the shards of this cluster, and the chain has only its moment */
-    struct chain chain;
-    uint64_t bytes; /* read so far */
+    uint64_t moment;
+    struct place *place;                    /* NULL: the shards of this cluster */
+    Sherd__V1__ArchiveSpace *const *spaces; /* of each backup, what it has of the table */
+    size_t nspaces;
 };
-
-/* In the files that the table needs. */
-uint64_t merge_bytes(const struct row_source *s, const Sherd__V1__TableDesc *t);
 
 struct merge;
 /* Those behind the key `after`. */

@@ -127,7 +127,7 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
     }
     if (t->colocate_with != 0 && !id_is_taken(p, t->colocate_with)) {
         archive_notice(s, "table \"%s\" is no longer co-located", t->name);
-        t->colocate_with = t->hash_columns = 0;
+        t->colocate_with = t->colocate_index = t->hash_columns = 0;
     }
     for (; t->n_statistics > 0; t->n_statistics--) {
         archive_notice(s, "statistics object \"%s\" is left out",

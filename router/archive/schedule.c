@@ -10,6 +10,7 @@
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "metadata/buckets.h"
 #include "metadata/timestamps.h"
 
 #define KEY_WIPE "archive/wipe/"
@@ -172,7 +173,7 @@ static struct status *look_at_archive(struct fiber *f, struct look *l, const cha
         return ddl_commit(&d);
     }
     bool is_full = is_full_due(l->r, x), is_due = is_full || are_changes_due(l->r, x);
-    return is_due && !x->is_paused && !l->r->is_draining ? backup_begin(&d, x, is_full, &run)
+    return is_due && !x->is_paused && !l->r->is_draining ? backup_begin(&d, x, is_full, true, &run)
                                                          : NULL;
 }
 
@@ -187,16 +188,16 @@ static bool see_hold(void *ctx, struct slice key, struct slice value, uint64_t r
     return true;
 }
 
-static uint64_t oldest_hold(struct router *r)
+uint64_t archive_oldest_hold(struct router *r, uint64_t at_most)
 {
-    uint64_t oldest = UINT64_MAX;
+    uint64_t oldest = at_most;
     meta_scan(r->meta, slice_str(KEY_HOLD), see_hold, &oldest);
     return oldest;
 }
 
 struct status *archive_wipe(struct ddl *d, const Sherd__V1__SchemaChange *x)
 {
-    if (x->n_wipe_committed == 0 || oldest_hold(d->router) == UINT64_MAX ||
+    if (x->n_wipe_committed == 0 || archive_oldest_hold(d->router, UINT64_MAX) == UINT64_MAX ||
         bug_on(BUG_BACKUP_WIPE_EARLY)) {
         return schema_wipe_all(d, x->wipe_committed, x->n_wipe_committed);
     }
@@ -228,7 +229,7 @@ static struct status *wipe_read(struct ddl *d, Sherd__V1__SchemaChange **out)
 {
     uint64_t ts = first_of(d->router, KEY_WIPE);
     *out = NULL;
-    if (ts == 0 || ts > oldest_hold(d->router)) {
+    if (ts == 0 || ts > archive_oldest_hold(d->router, UINT64_MAX)) {
         return NULL;
     }
     ddl_delete(d, key_id8(d, KEY_WIPE, ts));
@@ -280,7 +281,25 @@ static void spawn(struct router *r, struct fiber **io, void (*fn)(struct fiber *
 
 static bool has_work(struct router *r)
 {
-    return first_of(r, KEY_DESC) != 0 || first_of(r, KEY_JOB) != 0 || first_of(r, KEY_WIPE) != 0;
+    return first_of(r, KEY_DESC) != 0 || first_of(r, KEY_JOB) != 0 || first_of(r, KEY_WIPE) != 0 ||
+           first_of(r, META_PREFIX_GROW) != 0;
+}
+
+static bool see_wish(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)value;
+    (void)revision;
+    buf_put(ctx, key.data + key.len - 8, 8);
+    return true;
+}
+
+static void look_at_buckets(struct fiber *f, struct router *r)
+{
+    SCOPED_BUF(spaces);
+    meta_scan(r->meta, slice_str(META_PREFIX_GROW), see_wish, &spaces);
+    for (size_t at = 0; at < spaces.len; at += 8) {
+        pass_over(move_grow(f, r, get_u64(spaces.data + at)));
+    }
 }
 
 static void looker(struct fiber *f, void *arg)
@@ -297,6 +316,7 @@ static void looker(struct fiber *f, void *arg)
         for (int i = 0; i < archives.n; i++) {
             pass_over(look_at_archive(f, &l, ((Sherd__V1__ArchiveDesc *)archives.v[i])->name));
         }
+        look_at_buckets(f, r);
         pass_over(wipe_read(&d, &wipe));
         if (wipe != NULL && is_left_to_us(f, &l, wipe->incarnation)) {
             spawn(r, &r->archiver->wiper, wiper);
@@ -328,6 +348,9 @@ void archiver_start(struct router *r)
                                    "backups and restores that failed or were cancelled");
     x->m_written = metric_counter("sherd_archive_written_bytes_total", NULL, "in files of backups");
     x->m_restored = metric_counter("sherd_restore_rows_total", NULL, "rows restored");
+    const char *reads = "sherd_archive_reads_total", *help = "pages of changes that were read";
+    x->m_by_notes = metric_counter(reads, "how=\"notes\"", help);
+    x->m_by_scan = metric_counter(reads, "how=\"scan\"", help);
     x->listener = (struct meta_listener){.prefix = slice_str("archive/"), .changed = changed};
     meta_listen(r->meta, &x->listener);
     rpc_register(r->rpc, RPC_COORDINATOR_ARCHIVE, task_handle, r, false);

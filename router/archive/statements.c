@@ -138,7 +138,7 @@ static struct status *create_archive(struct ddl *d, struct statement *s)
     TRY(find_scope(d, s, &x.scope));
     TRY(meta_timestamp(d->f, d->router->meta, &x.id));
     TRY(place_claim(d->f, d->router, x.url, x.scope->text, x.id));
-    return backup_begin(d, &x, true, &s->run);
+    return backup_begin(d, &x, true, false, &s->run);
 }
 
 static struct status *alter_archive(struct ddl *d, const struct statement *s)
@@ -149,17 +149,6 @@ static struct status *alter_archive(struct ddl *d, const struct statement *s)
     x->is_paused = s->c.pauses || (x->is_paused && !s->c.resumes);
     ddl_put(d, archive_key(d, x->name), x);
     return ddl_commit(d);
-}
-
-/* CONFLICT once it is gone: the statement starts over. */
-static struct status *wait_for_job(struct ddl *d, uint64_t id)
-{
-    struct slice key = key_id8(d, KEY_JOB, id), value;
-    uint64_t revision;
-    while (meta_get(d->router->meta, key, &value, &revision)) {
-        TRY(cond_wait(d->f, &d->router->archiver->changed));
-    }
-    return status_new(CONFLICT, "the archive has changed");
 }
 
 static struct status *drop_archive(struct ddl *d, struct statement *s)
@@ -186,7 +175,7 @@ static struct status *drop_archive(struct ddl *d, struct statement *s)
     if (job != 0) {
         s->c.if_exists = true; /* it goes with its first backup */
         TRY(job_cancel(d->f, d->router, job, &is_found));
-        return wait_for_job(d, job);
+        return job_await_end(d, job);
     }
     TRY(s->c.with_files ? place_open_own(d->f, d->router, d->a, x->url, &p) : NULL);
     ddl_delete(d, archive_key(d, x->name));
@@ -216,7 +205,7 @@ static struct status *verify(struct ddl *d, const struct statement *s)
     struct status *st = NULL;
     TRY(find_url(d, &s->c, &url));
     TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
-    TRY(backups_verify(d->f, p, s->c.is_quick, &count, &bytes));
+    TRY(backups_verify(d->f, p, s->c.is_quick, verify_rows, &count, &bytes));
     for (bool is_due = s->c.archive != NULL; is_due; is_due = status_is(st, STATUS_CONFLICT)) {
         Sherd__V1__ArchiveDesc *x;
         Sherd__V1__ArchiveManifest *last; /* no other file would tell that it is missing */
@@ -241,13 +230,13 @@ static struct status *backup_archive(struct ddl *d, struct statement *s)
     bool is_full = s->c.is_full || x->last[0] == '\0';
     uint64_t job = is_full ? x->full_job : x->job;
     if (job != 0) {
-        return wait_for_job(d, job);
+        return job_await_end(d, job);
     }
     if (s->c.is_full && !s->is_claimed) { /* once, however often the statement starts over */
         TRY(place_claim(d->f, d->router, x->url, x->scope->text, x->id));
         s->is_claimed = true;
     }
-    return backup_begin(d, x, is_full, &s->run);
+    return backup_begin(d, x, is_full, false, &s->run);
 }
 
 static struct status *backup_once(struct ddl *d, struct statement *s)
@@ -320,12 +309,16 @@ static struct status *restore(struct ddl *d, struct statement *s)
     struct place *p;
     struct chain chain;
     Sherd__V1__ArchiveJob *job;
+    Sherd__V1__ArchiveDesc options = SHERD__V1__ARCHIVE_DESC__INIT;
+    options.rate_mb = RATE_MB_DEFAULT;
+    TRY(set_options(&options, c));
     TRY(find_moment(d, s, &at));
     TRY(find_url(d, c, &url));
     TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
     TRY(chain_find(d->f, p, c->archive != NULL ? c->archive : url, at, d->a, &chain));
     TRY(job_new(d, "", url, &job));
     job->is_restore = true;
+    job->rate_mb = options.rate_mb;
     job->claims = ARENA_ARRAY(d->a, char *, c->targets.n + 1);
     TRY(c->level == LEVEL_CLUSTER ? claim(d, s, job, (struct target){0}) : NULL);
     for (int i = 0; i < c->targets.n; i++) {

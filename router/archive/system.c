@@ -111,11 +111,17 @@ void archive_job_rows(struct row_maker *m)
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__ArchiveJob *job = l.v[i];
         put_int(m, (int64_t)job->id);
-        put_text(m, job->is_restore ? "restore" : "backup");
-        put_text(m, job->is_cancelled ? "aborted" : "running");
+        put_text(m, job->move != NULL ? "reshard" : job->is_restore ? "restore" : "backup");
+        put_text(m, job->is_cancelled                     ? "aborted"
+                    : job->move != NULL && job->from != 0 ? "switching"
+                                                          : "running");
         put_text(m, job->what);
         put_int(m, (int64_t)job->node_id);
-        put_nulls(m, 2);
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, move_table_id(m->a, job));
+        if (t != NULL) {
+            put_texts(m, (const char *[]){t->name}, 1);
+        }
+        put_nulls(m, t != NULL ? 1 : 2);
         put_unless_empty(m, job->waits_for);
         put_time(m, tso_wall_ms(job->id));
         put_int(m, job->percent);

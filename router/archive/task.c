@@ -2,6 +2,7 @@
 #include "jobs.h"
 
 enum { FILE_BYTES = 16 << 20, TASK_MS = 2000, CALL_MS = 60000, PROBE_MS = 5000 };
+enum { CREDIT_MS = 50 }; /* so much of a pause is made up for */
 
 /* ---- whose place it is ---- */
 
@@ -57,12 +58,12 @@ struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a
         "BACKUP ... FULL begins anew.");
 }
 
-static struct status *call(struct fiber *f, struct router *r, uint64_t node,
-                           const Sherd__V1__ArchiveTask *task, struct arena *a,
-                           Sherd__V1__ArchivePiece **out)
+struct status *task_call(struct fiber *f, struct router *r, uint64_t node,
+                         const Sherd__V1__ArchiveTask *task, struct arena *a,
+                         Sherd__V1__ArchivePiece **out)
 {
     uint64_t outer = fiber_deadline(f);
-    uint64_t limit = loop_clock_ns(r->loop) + ms_to_ns(task->read != NULL ? CALL_MS : PROBE_MS);
+    uint64_t limit = loop_clock_ns(r->loop) + ms_to_ns(task->job != 0 ? CALL_MS : PROBE_MS);
     fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
     struct status *st = rpc_call(f, r->rpc, node, RPC_COORDINATOR_ARCHIVE, task, a, (void **)out);
     fiber_set_deadline(f, outer);
@@ -119,7 +120,7 @@ struct status *place_claim(struct fiber *f, struct router *r, const char *url, c
     probe.url = arena_strdup(a, url);
     probe.key_id = place_key(p);
     for (size_t i = 0, n = router_nodes(r->meta, nodes, NODE_LIST_MAX); i < n; i++) {
-        struct status *st = call(f, r, nodes[i], &probe, a, &none);
+        struct status *st = task_call(f, r, nodes[i], &probe, a, &none);
         TRY(is_away(st) ? NULL : st); /* it looks before each file that it writes */
         status_free(st);
     }
@@ -144,12 +145,29 @@ struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportR
     }
 }
 
-/* All tasks of a node share the rate. */
-static struct status *pace(struct fiber *f, struct router *r, uint64_t began_ns, uint64_t bytes,
-                           uint32_t rate_mb)
+struct status *export_next(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
+                           struct arena *a, Sherd__V1__ExportReply **out)
+{
+    SCOPED_ARENA(own);
+    Sherd__V1__ExportRequest next = *q;
+    TRY(pb_copy(q->range, own, (void **)&next.range));
+    arena_reset(a);
+    TRY(export_page(f, r, &next, a, out));
+    q->range = (*out)->left;
+    if (!q->with_base && (*out)->bytes_read > 0) {
+        metric_add((*out)->is_from_notes ? r->archiver->m_by_notes : r->archiver->m_by_scan, 1);
+    }
+    return NULL;
+}
+
+struct status *task_pace(struct fiber *f, struct router *r, uint64_t bytes, uint32_t rate_mb)
 {
     uint64_t *until = &r->archiver->paced_ns, now = loop_clock_ns(r->loop);
-    *until = (*until > began_ns ? *until : began_ns) + (rate_mb > 0 ? bytes * 1000 / rate_mb : 0);
+    if (rate_mb == 0) {
+        return fiber_yield(f);
+    }
+    *until = *until + ms_to_ns(CREDIT_MS) > now ? *until : now - ms_to_ns(CREDIT_MS);
+    *until += bytes * 1000 / rate_mb;
     return *until > now + ms_to_ns(1) ? fiber_sleep(f, *until - now) : fiber_yield(f);
 }
 
@@ -170,9 +188,13 @@ static struct status *task_do(struct fiber *f, struct router *r, const Sherd__V1
                               struct arena *out_arena, Sherd__V1__ArchivePiece **out)
 {
     SCOPED_ARENA(a);
+    SCOPED_ARENA(of_page);
     struct rows_writer *w = NULL;
     Sherd__V1__ArchivePiece piece = SHERD__V1__ARCHIVE_PIECE__INIT;
     Sherd__V1__ArchiveFile *file;
+    if (task->slice != NULL) {
+        return restore_task(f, r, task, out_arena, out);
+    }
     if (task->read == NULL) {
         TRY(open_writer(f, r, a, task, &w));
         return pb_copy(&piece, out_arena, (void **)out);
@@ -181,17 +203,14 @@ static struct status *task_do(struct fiber *f, struct router *r, const Sherd__V1
     uint64_t now = loop_clock_ns(r->loop), end_ns = now + ms_to_ns(TASK_MS);
     for (size_t bytes = 0; q.range != NULL && bytes < FILE_BYTES && now < end_ns && !r->is_closing;
          now = loop_clock_ns(r->loop)) {
-        SCOPED_ARENA(scratch);
         Sherd__V1__ExportReply *page;
-        TRY(export_page(f, r, &q, scratch, &page));
+        TRY(export_next(f, r, &q, of_page, &page));
         if (page->versions.len > 0) {
             TRY(w == NULL ? open_writer(f, r, a, task, &w) : NULL);
             TRY(rows_writer_add(f, w, archive_slice(page->versions)));
             bytes += page->versions.len;
         }
-        q.range = NULL;
-        TRY(page->left != NULL ? pb_copy(page->left, a, (void **)&q.range) : NULL);
-        TRY(pace(f, r, now, page->bytes_read, task->rate_mb));
+        TRY(task_pace(f, r, page->bytes_read, task->rate_mb));
     }
     if (w != NULL) {
         TRY(rows_writer_finish(f, w, &file));
@@ -218,7 +237,7 @@ struct status *task_send(struct fiber *f, struct router *r, const Sherd__V1__Arc
 {
     const struct shard_info *s = shard_map_find(r->meta, archive_slice(task->read->range->start));
     if (s != NULL && s->leader_hint != 0 && s->leader_hint != r->node_id) {
-        struct status *st = call(f, r, s->leader_hint, task, a, out);
+        struct status *st = task_call(f, r, s->leader_hint, task, a, out);
         if (!is_away(st)) {
             return st;
         }

@@ -11,6 +11,8 @@
  */
 #include "rows.h"
 
+#include "archive/archive.h"
+#include "reshard.h"
 #include "router_internal.h"
 
 #include "exec/exec.h"
@@ -154,8 +156,8 @@ static uint32_t moved_index(const Sherd__V1__TableDesc *old, const Sherd__V1__Ta
 }
 
 /* Foreign keys know the index that they look into by its id. */
-static struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc *old,
-                                      Sherd__V1__TableDesc *fresh)
+struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc *old,
+                               Sherd__V1__TableDesc *fresh)
 {
     for (size_t i = 0; i < old->n_referenced_by; i++) {
         bool is_self = old->referenced_by[i] == old->id;
@@ -240,26 +242,51 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     return fill.own == NULL ? schema_settle(d->f, d->schema) : NULL;
 }
 
-struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
+void rekey_descriptor(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
 {
-    Sherd__V1__TableDesc *fresh;
-    TRY(copy_table(d, t, &fresh));
-    fresh->hidden_primary_key = false;
-    fresh->indexes[0] = pk;
+    t->hidden_primary_key = false;
+    t->indexes[0] = pk;
     for (size_t i = 0; i < pk->n_columns; i++) {
-        fresh->columns[pk->columns[i]->ordinal]->not_null = true;
+        t->columns[pk->columns[i]->ordinal]->not_null = true;
     }
-    for (size_t i = 0; i < fresh->n_columns; i++) {
-        if (strcmp(fresh->columns[i]->name, "sherd_rowid") == 0 && t->partition_key == NULL) {
-            fresh->columns[i]->attnum = 0; /* it leaves no gap in the catalogs */
-            fresh->columns[i]->dropped = true;
-            fresh->columns[i]->not_null = false;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (strcmp(t->columns[i]->name, "sherd_rowid") == 0 && t->partition_key == NULL) {
+            t->columns[i]->attnum = 0; /* it leaves no gap in the catalogs */
+            t->columns[i]->dropped = true;
+            t->columns[i]->not_null = false;
         }
     }
     struct slice name_key = key_rel_name(d, t->database_id, t->schema_id, pk->name);
     ddl_must_not_exist(d, name_key);
     ddl_put_bytes(d, name_key, rel_value(d, 'i', t->id));
-    return rewrite_table(d, t, fresh, NULL, 0);
+}
+
+/* Few rows are rewritten in the time that a move's switch would take. */
+static struct status *is_worth_moving(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
+{
+    enum { FEW_ROWS = 100 };
+    if (t->changing_job != 0) {
+        return schema_wait_for_job(d->f, d->schema, t->changing_job);
+    }
+    struct txn *look = txn_begin(d->router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});
+    struct row_copy *rows;
+    int n;
+    bool is_end = true;
+    struct status *st = read_rows(d, d->a, look, t, t->version, slice_str(""), LOCK_NONE, FEW_ROWS,
+                                  &rows, &n, &is_end);
+    txn_rollback(d->f, look);
+    *out = !is_end;
+    return st;
+}
+
+struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
+{
+    Sherd__V1__TableDesc *fresh;
+    bool moves = false;
+    TRY(copy_table(d, t, &fresh));
+    rekey_descriptor(d, fresh, pk);
+    TRY(move_is_possible(d, t) ? is_worth_moving(d, t, &moves) : NULL);
+    return moves ? move_table(d, t, fresh) : rewrite_table(d, t, fresh, NULL, 0);
 }
 
 struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t)

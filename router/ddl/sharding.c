@@ -14,14 +14,17 @@
  */
 #include "reshard.h"
 
+#include "alter.h"
 #include "analyze/analyze.h"
+#include "archive/archive.h"
 #include "router_internal.h"
+
+#include "metadata/buckets.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
-#define HASH_SHARDS_MAX 1024
 #define HASH_SHARDS_DEFAULT 4
 
 /* ---- WITH (...) ---- */
@@ -80,8 +83,8 @@ static struct status *take_option(struct ddl *d, const PgQuery__DefElem *e, stru
                                "Use 'range', 'hash' or 'reference'.");
         }
     } else if (strcmp(e->defname, "shards") == 0) {
-        if (o.number < 1 || o.number > HASH_SHARDS_MAX) {
-            return status_new(INVALID, "shards must be between 1 and %d", HASH_SHARDS_MAX);
+        if (o.number < 1 || o.number > META_BUCKETS_MAX) {
+            return status_new(INVALID, "shards must be between 1 and %u", META_BUCKETS_MAX);
         }
         w->shards = o.number;
     } else if (strcmp(e->defname, "colocate_with") == 0) {
@@ -157,12 +160,12 @@ static struct status *near_table(struct ddl *d, const struct wanted *w,
                   "share "
                   "shards until they are split by size.");
     }
-    if (near->hidden_primary_key || near->indexes[0]->index_id != PRIMARY_INDEX_ID) {
-        return status_hint(
-            status_new(UNSUPPORTED,
-                       "table \"%s\" was created without a primary key, or has been rewritten",
-                       near->name),
-            "Others can be co-located with a table whose CREATE TABLE has the PRIMARY KEY.");
+    if (near->hidden_primary_key) {
+        return status_hint(status_new(UNSUPPORTED, "table \"%s\" has no primary key", near->name),
+                           "Others can be co-located with a table that has one.");
+    }
+    if (near->indexes[0]->index_id != PRIMARY_INDEX_ID) {
+        TRY(version_need(meta_version(d->router->meta), FEATURE_RESHARD));
     }
     if (w->shards != 0 && w->shards != near->hash_buckets) {
         return status_hint(status_new(INVALID, "shards = %lld, but table \"%s\" has %u",
@@ -202,13 +205,44 @@ struct status *sharding_options(struct ddl *d, Sherd__V1__TableDesc *t, size_t n
     return take_sharding(t, &w);
 }
 
-struct status *sharding_alter(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
-                              PgQuery__Node *const *options, bool is_reset)
+/* Rows that share buckets move together, and only by a job. */
+static struct status *check_change(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const struct wanted *w)
+{
+    bool is_shared = !rewrite_can_move(d, t);
+    bool is_colocated =
+        w->colocate != NULL || t->colocate_with != 0 || (is_shared && w->sharding != t->sharding);
+    if (is_colocated || (t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE) !=
+                            (w->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE)) {
+        return status_hint(
+            status_new(UNSUPPORTED,
+                       "changing the sharding to or from that of a %s table is not supported",
+                       is_colocated ? "co-located" : "reference"),
+            t->colocate_with != 0
+                ? "It follows when the table that it is placed with gets another number of shards."
+                : "Create a new table and copy the rows.");
+    }
+    TRY(is_shared ? version_need(meta_version(d->router->meta), FEATURE_RESHARD) : NULL);
+    return !is_shared || move_is_possible(d, t)
+               ? NULL
+               : status_hint(
+                     status_new(UNSUPPORTED,
+                                "co-located tables cannot be resharded together with other work"),
+                     "Use an ALTER TABLE with this one command, outside of a transaction block.");
+}
+
+struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
+                              Sherd__V1__TableDesc *t, size_t n, PgQuery__Node *const *options,
+                              bool is_reset)
 {
     struct wanted w = {.sharding = t->sharding};
+    struct datum is_dry = datum_int(0);
     for (size_t i = 0; i < n; i++) {
         const PgQuery__DefElem *e = options[i]->def_elem;
-        if (!is_reset) {
+        if (strcmp(e->defname, "dry_run") == 0) {
+            TRY(type_input(d->a, d->x->env.io, TYPE_BOOL, -1, slice_str(option_text(d, e)),
+                           &is_dry));
+        } else if (!is_reset) {
             TRY(take_option(d, e, &w));
         } else if (strcmp(e->defname, "sharding") == 0) {
             w.sharding = SHERD__V1__SHARDING__SHARDING_RANGE;
@@ -216,16 +250,15 @@ struct status *sharding_alter(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
             t->hash_buckets = 0;
         }
     }
-    bool is_colocated = w.colocate != NULL || !rewrite_can_move(d, t);
-    if (is_colocated || (t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE) !=
-                            (w.sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE)) {
-        return status_hint(
-            status_new(UNSUPPORTED,
-                       "changing the sharding to or from that of a %s table is not supported",
-                       is_colocated ? "co-located" : "reference"),
-            "Create a new table and copy the rows.");
+    TRY(check_change(d, old, &w));
+    TRY(take_sharding(t, &w));
+    if (is_dry.i != 0) {
+        return move_dry_run(d, old, t);
     }
-    return take_sharding(t, &w);
+    if (t->hash_buckets == old->hash_buckets) {
+        return commit_table(d, t);
+    }
+    return move_is_possible(d, old) ? move_table(d, old, t) : rewrite_table(d, old, t, NULL, 0);
 }
 
 /* Equal values have equal key bytes, and so the same bucket. */
@@ -289,6 +322,7 @@ struct status *sharding_colocate(struct ddl *d, Sherd__V1__TableDesc *t,
     t->hash_buckets = near->hash_buckets;
     t->hash_columns = (uint32_t)theirs->n_columns;
     t->colocate_with = near->id;
+    t->colocate_index = theirs->index_id != PRIMARY_INDEX_ID ? theirs->index_id : 0;
     return ddl_touch(d, near);
 }
 

@@ -9,11 +9,11 @@
 #define AT(x) PG_QUERY__ALTER_TABLE_TYPE__AT_##x
 #define STATISTICS_MAX 10000
 
-/* The descriptor has fields of its own for these. */
+/* These are sharding.c's. */
 static bool is_placement(const char *name)
 {
     return strcmp(name, "sharding") == 0 || strcmp(name, "shards") == 0 ||
-           strcmp(name, "colocate_with") == 0;
+           strcmp(name, "colocate_with") == 0 || strcmp(name, "dry_run") == 0;
 }
 
 void tuning_merge(struct ddl *d, size_t n, PgQuery__Node *const *options, bool is_reset,
@@ -111,8 +111,8 @@ struct status *tune_column(struct ddl *d, const Sherd__V1__TableDesc *old,
 
 /* ---- tables ---- */
 
-static struct status *set_options(struct ddl *d, Sherd__V1__TableDesc *t, const PgQuery__List *l,
-                                  bool is_reset)
+static struct status *set_options(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                  Sherd__V1__TableDesc *t, const PgQuery__List *l, bool is_reset)
 {
     PgQuery__Node **placing = ARENA_ARRAY(d->a, PgQuery__Node *, l->n_items);
     PgQuery__Node **others = ARENA_ARRAY(d->a, PgQuery__Node *, l->n_items);
@@ -135,9 +135,9 @@ static struct status *set_options(struct ddl *d, Sherd__V1__TableDesc *t, const 
         }
     }
     TRY(is_reset ? NULL : check_table_options(d, nothers, others));
-    TRY(nplacing > 0 ? sharding_alter(d, t, nplacing, placing, is_reset) : NULL);
     tuning_merge(d, l->n_items, l->items, is_reset, &t->n_options, &t->options);
-    return NULL;
+    return nplacing > 0 ? sharding_alter(d, old, t, nplacing, placing, is_reset)
+                        : commit_table(d, t);
 }
 
 /* name "": none. */
@@ -244,10 +244,9 @@ struct status *tune_table(struct ddl *d, const Sherd__V1__TableDesc *old,
         TRY(set_unlogged(d, t, c->subtype == AT(SetUnLogged)));
         break;
     default:
-        TRY(set_options(d, t, c->def->list, c->subtype == AT(ResetRelOptions)));
+        return set_options(d, old, t, c->def->list, c->subtype == AT(ResetRelOptions));
     }
-    return t->hash_buckets != old->hash_buckets ? rewrite_table(d, old, t, NULL, 0)
-                                                : commit_table(d, t);
+    return commit_table(d, t);
 }
 
 /* ---- indexes ---- */

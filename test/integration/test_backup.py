@@ -1,20 +1,24 @@
 #!/usr/bin/python3
 """Backup and restore as an operator meets them: test_backup.py [CASE...]   (SHERD_BIN names the directory of the binaries)"""
+import concurrent.futures
 import difflib
 import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import sys
 import tempfile
 import threading
+import urllib.request
 
 import psycopg2
 
 import s3_store
 from cluster import Cluster, query
 from server import Failed, Server, await_that, expect, expect_text, metric, run_cases
+from test_disk_faults import Disk, why_no_disks
 from test_schema_dump import SCHEMA, load, run
 
 JOBS = "SELECT job_id FROM sherd_jobs WHERE kind IN ('backup', 'restore')"
@@ -113,6 +117,15 @@ def tables(conn, url):
     refused(conn, f"RESTORE TABLE shop.zoo.pet FROM {url}", "42804", '"mood"')
 
 
+def split_at(c, row):
+    """Whether there was no border yet. The refusal of a wrong shard names the right one."""
+    def split(shard):
+        return c.cli("shard", "split", shard, "--at", row, "-p", str(c.port + 1), check=False)
+    first = split("2")
+    other = re.search(r"is in shard (\d+)", first.stderr)
+    return (split(other[1]) if other else first).returncode == 0
+
+
 def moments(c):
     conn, stop, seen = c.connect(), threading.Event(), []
     query(conn, "CREATE TABLE acct (id int PRIMARY KEY, v int) WITH (sharding = 'hash', shards = 3); CREATE TABLE side (n serial)")
@@ -130,12 +143,14 @@ def moments(c):
     look = "(SELECT array_agg(v ORDER BY id) FROM acct{0}), (SELECT array_agg(s::text ORDER BY n) FROM side{0} s)"
     steps = ["INSERT INTO side DEFAULT VALUES", "ALTER TABLE side ADD r float8 DEFAULT random()", "BACKUP prod", "SELECT setval('side_n_seq', 1, false)",
              "TRUNCATE side", "DROP TABLE side; CREATE TABLE side (n serial); INSERT INTO side VALUES (DEFAULT), (DEFAULT)",
-             "DELETE FROM side WHERE n = 1", "BACKUP prod FULL"]
+             "DELETE FROM side WHERE n = 1", "BACKUP prod FULL", "ALTER TABLE acct SET (shards = {})"]
+    splits = 0
     writer = threading.Thread(target=transfers)
     writer.start()
     try:
         for i in range(int(os.environ.get("MOMENTS", 10))):
-            query(conn, steps[i % len(steps)])
+            query(conn, steps[i % len(steps)].format(2 + i % 2))
+            splits += i % 4 == 1 and split_at(c, f"table acct ({random.randrange(20)})")
             seen += query(conn, f"SELECT sherd_snapshot(), {look.format('')}")
     finally:
         stop.set()
@@ -166,7 +181,76 @@ def moments(c):
     query(conn, "VERIFY ARCHIVE prod")
     query(conn, "DROP ARCHIVE prod WITH FILES")
     expect(not [p for p in pathlib.Path(ROOT, "prod").rglob("*") if p.is_file()], "files are left")
-    return f"{len(seen)} moments"
+    lines = [json.loads(x) for log in pathlib.Path(c.dir).rglob("audit.log") for x in log.read_text().split("\n")[:-1]]
+    expect(any((x.get("by"), x.get("what"), x.get("outcome")) == ("schedule", "BACKUP prod", "ok") for x in lines), "the audit log")
+    return f"{len(seen)} moments, {splits} splits"
+
+
+def side_by_side(c):
+    """All routers restore, from files whose borders differ; and so do several restores."""
+    conn, url, digest = c.connect(), f"'file://{ROOT}/side'", "SELECT count(*), sum(id * v) FROM {} WHERE v >= 0"
+    query(conn, "CREATE TABLE many (id int PRIMARY KEY, v int, t text) WITH (sharding = 'hash', shards = 6); CREATE INDEX ON many (v)")
+    query(conn, "INSERT INTO many SELECT i, i, repeat('x', 2000) FROM generate_series(1, 3000) i")
+    query(conn, f"CREATE ARCHIVE side TO {url} FOR TABLE many")
+    query(conn, "DELETE FROM many WHERE id % 97 = 0; UPDATE many SET v = 0, id = -id WHERE id % 89 = 0")
+    query(conn, "BACKUP side")
+
+    def restored():
+        return [metric(c.sql_port(n) + 3, "sherd_restore_rows_total") for n in (1, 2, 3)]
+
+    def restore(node, name):
+        try:
+            return query(c.connect(node), f"RESTORE TABLE many AS {name} FROM side WITH (rate_mb = 2)") or "done"
+        except psycopg2.Error as e:
+            return "refused" if e.pgcode in ("55006", "42P07") else str(e)
+
+    before = restored()
+    same(["done"], [restore(1, "m0")])
+    expect(all(x > y for x, y in zip(restored(), before)), f"a router has done nothing: {before}, {restored()}")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        same(["done", "done", "refused"], sorted(pool.map(restore, (1, 2, 3), ("m1", "m1", "m2"))))
+    for name in "m0", "m1", "m2":
+        same(query(conn, digest.format("many")), query(conn, digest.format(name)))
+    query(conn, "DROP ARCHIVE side")
+
+
+def without_scans(_):
+    with server() as s:
+        conn = s.start().connect()
+        query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t SELECT generate_series(1, 2000)")
+        query(conn, f"CREATE ARCHIVE a TO 'file://{ROOT}/notes'")
+        for i, (sql, is_scanned) in enumerate([("UPDATE t SET v = 'a' WHERE id % 3 = 0", False), ("DELETE FROM t WHERE id = 1998", False),
+                                               ("UPDATE t SET v = repeat('x', 2000)", True)]):
+            query(conn, sql)
+            query(conn, "BACKUP a")
+            with urllib.request.urlopen(f"http://127.0.0.1:{s.ports['http']}/metrics", timeout=30) as page:
+                expect((b'sherd_archive_reads_total{how="scan"} 0' not in page.read()) == is_scanned, sql)
+            query(conn, f"RESTORE TABLE t AS t{i} FROM a")
+            same(query(conn, "SELECT id, length(v) FROM t ORDER BY 1"), query(conn, f"SELECT id, length(v) FROM t{i} ORDER BY 1"))
+
+
+def full_folder(c):
+    if reason := why_no_disks():
+        return f"SKIPPED: {reason}"
+    conn, disk, filler = c.connect(), Disk(f"{ROOT}/tight", None, 1), pathlib.Path(ROOT, "tight/filler")
+    try:
+        query(conn, "CREATE TABLE tight (a text)")
+        query(conn, f"CREATE ARCHIVE tight TO 'file://{ROOT}/tight/a' FOR TABLE tight")
+        filler.write_bytes(b"x" * (shutil.disk_usage(filler.parent).free - 4096))
+        query(conn, "INSERT INTO tight SELECT md5(i::text) FROM generate_series(1, 1000) i")
+        then = one(conn, "SELECT sherd_snapshot()")
+        refused(conn, "BACKUP tight", "53100", "No space left")
+        expect(one(conn, "SELECT state FROM sherd_archives WHERE archive = 'tight'") == "failing", "the view")
+        query(conn, "VERIFY ARCHIVE tight")
+        query(conn, "DROP TABLE tight")
+        filler.unlink()
+        query(conn, "BACKUP tight")
+        query(conn, f"RESTORE TABLE tight FROM tight AT {then}")
+        expect(one(conn, "SELECT count(*) FROM tight") == 1000, "rows from the time when it was full")
+        query(conn, "DROP ARCHIVE tight")
+    finally:
+        disk.destroy()
+    return None
 
 
 def refusals(c):
@@ -212,6 +296,11 @@ def crashes(_):
         query(conn, "RESET statement_timeout")
         query(conn, "SELECT sherd_cancel_job(job_id) FROM sherd_jobs WHERE kind = 'backup'")
         await_that(lambda: not query(conn, JOBS), "the job ends")
+        with concurrent.futures.ThreadPoolExecutor() as pool:  # the folder vanishes under a backup
+            slow = pool.submit(query, s.connect(), f"BACKUP TABLE wide TO 'file://{ROOT}/crash/gone' WITH (rate_mb = 1)")
+            await_that(lambda: query(conn, JOBS), "the backup begins")
+            os.rename(f"{ROOT}/crash/gone", f"{ROOT}/crash/away")
+            expect_text(str(slow.exception()), "crash/gone")
         for point, sql in [("BACKUP_NOTED", f"BACKUP TABLE wide TO {url} WITH (rate_mb = 1)"), ("RESTORE_FENCED", f"RESTORE TABLE wide AS w FROM {url}")]:
             s.stop()
             s.environment["SHERD_CRASH_AT"] = point
@@ -288,6 +377,7 @@ def encrypted_in_s3(c):
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT, Cluster(3) as cluster:
-        code = run_cases([(f.__name__, lambda f=f: f(cluster)) for f in (everything, moments, refusals, crashes, encrypted_in_s3)
+        code = run_cases([(f.__name__, lambda f=f: f(cluster))
+                          for f in (everything, moments, side_by_side, without_scans, full_folder, refusals, crashes, encrypted_in_s3)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)

@@ -41,9 +41,11 @@ expect 200 --workload txn --bug CLOSE_NO_WAIT
 expect 300 --workload count --bug READ_AFTER_LEASE
 expect 100 --workload count --bug TXN_MOVED_UNSEEN
 expect 100 --workload schema --bug SCHEMA_NO_USERS
-for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY; do
+for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do
     expect 100 --workload backup --bug BACKUP_$bug
 done
+expect 100 --workload reshard --bug MOVE_NO_LAST_ROUND
+expect 100 --workload reshard --bug MOVE_ONE_PASS
 # Not bugs: the strictly checked clients at a weaker level, to show that the checkers see the difference.
 for workload in txn list skew; do
     expect 20 --workload $workload --isolation rc

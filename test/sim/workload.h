@@ -43,4 +43,6 @@ extern const struct workload workload_rules;  /* wl_rules.c: constraints, partit
 extern const struct workload workload_backup; /* wl_backup.c: restores to moments that were seen */
 extern const struct workload workload_schema; /* wl_schema.c: schema changes, alone and with rows */
 
+extern const struct workload workload_reshard; /* wl_reshard.c: rows move beside their writers */
+
 #endif

@@ -150,9 +150,11 @@ struct status *chain_find(struct fiber *f, struct place *p, const char *label, s
 struct status *chain_load(struct fiber *f, struct place *p, struct arena *a,
                           struct chain *c) STATUS_MUST_CHECK;
 
-/* Reads all files; is_quick: only the manifests. */
-struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, int *out_count,
-                              uint64_t *out_bytes) STATUS_MUST_CHECK;
+typedef struct status *(*rows_check)(struct fiber *f, const Sherd__V1__ArchiveManifest *m,
+                                     const Sherd__V1__ArchiveSpace *s, struct slice versions);
+/* Reads all files; is_quick: only the manifests. check (may be NULL) gets each block of rows. */
+struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, rows_check check,
+                              int *out_count, uint64_t *out_bytes) STATUS_MUST_CHECK;
 /* Deletes the backups that no moment from that time on needs, but never the newest chain.
  * *out_begin: the first timestamp that is left. */
 struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,

@@ -1,0 +1,31 @@
+/* What a stored row becomes under a table's descriptor: its key, and its entries in all indexes. */
+#ifndef ROUTER_ARCHIVE_ENTRIES_H
+#define ROUTER_ARCHIVE_ENTRIES_H
+
+#include "jobs.h"
+
+#include "ddl/rows.h"
+
+struct entries {
+    const Sherd__V1__TableDesc *t;
+    struct row_column *layout; /* that rows are decoded by; at first the table's own */
+    /* Of the last row, until the next entries_decode(): */
+    struct arena *a;
+    struct datum *row;
+    struct slice key; /* in the primary index; also the value of each entry */
+    struct slice *v;  /* keys in the other indexes */
+    int n, cap;
+    /* Private: */
+    int *ordinals;
+    struct index_rows *expressions;
+    struct buf scratch;
+};
+
+/* Lives as long as the arena. */
+struct status *entries_open(struct ddl *d, struct arena *a, const Sherd__V1__TableDesc *t,
+                            struct entries **out) STATUS_MUST_CHECK;
+struct status *entries_decode(struct entries *e, struct slice stored) STATUS_MUST_CHECK;
+/* Of e->row. */
+struct status *entries_make(struct entries *e) STATUS_MUST_CHECK;
+
+#endif

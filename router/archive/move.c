@@ -1,0 +1,293 @@
+/* The job of a move (move.h): rounds, the switch, and the way back. */
+#include "move.h"
+
+#include "ddl/alter.h"
+#include "ddl/reshard.h"
+#include "ddl/schema_txn_impl.h"
+
+#include "base/buggify.h"
+#include "base/check.h"
+
+#include <stdio.h>
+
+enum {
+    FEW_CHANGES = 200, /* after such a round the next can be made under the lock */
+    /* Statements queue behind the switch while it waits for open transactions. So it gives up soon,
+     * and stays away for longer than it has kept them waiting. */
+    LOCK_FIRST_MS = 100,
+    LOCK_MAX_MS = 6400,
+    PAUSE_FACTOR = 4,
+};
+
+static struct status *read_plan(struct ddl *d, struct job_run *run, struct move *m)
+{
+    const Sherd__V1__MovePlan *plan = run->job->move;
+    const ProtobufCMessageDescriptor *type = &sherd__v1__table_desc__descriptor;
+    *m = (struct move){.run = run, .v = ARENA_ARRAY(d->a, struct moving, plan->n_tables + 1)};
+    for (size_t i = 0; i < plan->n_tables; i++) {
+        void *old, *fresh;
+        TRY(pb_unpack(type, d->a, archive_slice(plan->tables[i]->old), &old));
+        TRY(pb_unpack(type, d->a, archive_slice(plan->tables[i]->fresh), &fresh));
+        m->v[m->n++] = (struct moving){old, fresh};
+    }
+    return m->n > 0 ? NULL : status_new(CORRUPT, "job %" PRIu64 " has no table", run->job->id);
+}
+
+/* ---- whether the copy still fits ---- */
+
+static bool has_same_form(const Sherd__V1__TableDesc *was, const Sherd__V1__TableDesc *is)
+{
+    bool has = is != NULL && is->n_columns == was->n_columns && is->n_indexes == was->n_indexes &&
+               is->parent_id == was->parent_id;
+    for (size_t i = 0; has && i < is->n_columns; i++) {
+        has = is->columns[i]->type == was->columns[i]->type &&
+              is->columns[i]->dropped == was->columns[i]->dropped;
+    }
+    for (size_t i = 0; has && i < is->n_indexes; i++) {
+        has = is->indexes[i]->index_id == was->indexes[i]->index_id;
+    }
+    return has;
+}
+
+static bool gets_key(const struct moving *t)
+{
+    return t->old->hidden_primary_key != t->fresh->hidden_primary_key;
+}
+
+static struct status *check_fit(struct ddl *d, const struct move *m)
+{
+    struct move now;
+    TRY(move_group(d, m->v[0].old, &now));
+    for (const struct moving *t = m->v; t < m->v + m->n; t++) {
+        const Sherd__V1__TableDesc *is = catalog_table_by_id(d->catalog, t->old->id);
+        if (now.n != m->n || !has_same_form(t->old, is) ||
+            (gets_key(t) && relation_exists(d, is->schema_id, t->fresh->indexes[0]->name))) {
+            return status_sql(INVALID, MOVE_OVERTAKEN,
+                              "table \"%s\" was changed while its rows were being moved",
+                              t->old->name);
+        }
+    }
+    return NULL;
+}
+
+struct status *move_check(struct fiber *f, struct job_run *run)
+{
+    SCOPED_CHANGE(d, f, run->router);
+    struct move m;
+    TRY(read_plan(&d, run, &m));
+    return check_fit(&d, &m);
+}
+
+/* ---- rounds ---- */
+
+/* Those of the first table hold the rows of the others too. */
+static const struct key_span *new_ranges(struct ddl *d, const struct move *m)
+{
+    struct key_span *ranges = ARENA_ARRAY(d->a, struct key_span, m->n);
+    for (int i = 0; i < m->n; i++) {
+        const Sherd__V1__TableDesc *t = m->v[i].fresh;
+        ranges[i].start = key_id8(d, "", (uint64_t)t->id << 32 | t->indexes[0]->index_id);
+        ranges[i].end = key_id8(d, "", (uint64_t)t->id << 32 | t->next_index_id);
+    }
+    return ranges;
+}
+
+/* Ends the round that is stored, or the first copy. */
+static struct status *finish_round(struct ddl *d, struct move *m)
+{
+    Sherd__V1__ArchiveJob *job = m->run->job;
+    TRY(job->from == 0 ? move_copy(d, m) : job->from < job->to ? move_round(d, m) : NULL);
+    job->from = job->to;
+    job->bytes = job->move->bytes;
+    job->percent = 99;
+    m->run->trouble_ns = 0;
+    return NULL;
+}
+
+static struct status *next_round(struct fiber *f, struct move *m)
+{
+    SCOPED_CHANGE(d, f, m->run->router);
+    ASSERT(m->run->job->from == m->run->job->to);
+    TRY(check_fit(&d, m));
+    TRY(meta_timestamp(f, d.router->meta, &m->run->job->to));
+    TRY(job_note(f, m->run));
+    return finish_round(&d, m);
+}
+
+/* Until rounds are short, or get no shorter. */
+static struct status *catch_up(struct fiber *f, struct move *m)
+{
+    for (uint64_t before = UINT64_MAX;; before = m->changes) {
+        TRY(next_round(f, m));
+        if (m->changes <= FEW_CHANGES || m->changes >= before) {
+            return NULL;
+        }
+    }
+}
+
+/* ---- the switch ---- */
+
+static bool has_same_options(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
+{
+    bool has = x->n_options == y->n_options;
+    for (size_t i = 0; has && i < x->n_options; i++) {
+        has = strcmp(x->options[i], y->options[i]) == 0;
+    }
+    return has;
+}
+
+/* The table as it is now, with the new keys. */
+static struct status *put_table(struct ddl *d, const struct moving *t)
+{
+    const Sherd__V1__TableDesc *now = table_now(d, t->old->id);
+    Sherd__V1__TableDesc *next;
+    uint32_t old_first = UINT32_MAX;
+    TRY(copy_table(d, now, &next));
+    if (gets_key(t)) {
+        rekey_descriptor(d, next, t->fresh->indexes[0]);
+    }
+    if (!has_same_options(t->old, t->fresh)) {
+        next->options = t->fresh->options;
+        next->n_options = t->fresh->n_options;
+    }
+    next->sharding = t->fresh->sharding;
+    next->hash_buckets = t->fresh->hash_buckets;
+    next->colocate_index = t->fresh->colocate_index;
+    next->moving_to = 0;
+    for (size_t i = 0; i < next->n_indexes; i++) {
+        old_first = now->indexes[i]->index_id < old_first ? now->indexes[i]->index_id : old_first;
+        next->indexes[i]->index_id = t->fresh->indexes[i]->index_id;
+        next->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
+    }
+    ASSERT(next->next_index_id >= t->fresh->next_index_id);
+    TRY(move_references(d, now, next));
+    schema_wipe(d->schema, now->id, old_first, t->old->next_index_id);
+    return commit_table(d, next);
+}
+
+/* All at once, with those whose foreign keys name their indexes. */
+static struct status *lock_tables(struct ddl *d, const struct move *m)
+{
+    TRY(check_fit(d, m));
+    for (int i = 0; i < m->n; i++) {
+        const Sherd__V1__TableDesc *t = table_now(d, m->v[i].old->id);
+        ddl_compare(d, key_id4(d, "table/", t->id));
+        for (size_t k = 0; k < t->n_referenced_by; k++) {
+            ddl_compare(d, key_id4(d, "table/", t->referenced_by[k]));
+        }
+    }
+    return ddl_apply(d);
+}
+
+static struct status *prepare_switch(struct ddl *d, struct move *m)
+{
+    TRY(lock_tables(d, m));
+    TRY(bug_on(BUG_MOVE_NO_LAST_ROUND) ? NULL : next_round(d->f, m));
+    crash_at(CRASH_MOVE_LOCKED);
+    for (int i = 0; i < m->n; i++) {
+        TRY(catalog_table_by_id(d->catalog, m->v[i].old->id) != NULL
+                ? put_table(d, &m->v[i])
+                : status_new(CONFLICT, "the schema change was given up by another router"));
+    }
+    return job_end(d, m->run);
+}
+
+static struct status *try_switch(struct fiber *f, struct move *m, uint64_t patience_ms)
+{
+    SCOPED_CHANGE(d, f, m->run->router);
+    struct txn *txn = txn_begin(d.router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});
+    d.schema = schema_begin(d.router, txn, patience_ms);
+    d.tag = "ALTER TABLE";
+    d.schema->is_lenient = true;
+    ddl_refresh_catalog(&d);
+    struct status *st = prepare_switch(&d, m);
+    if (st == NULL) {
+        return schema_commit(f, d.schema);
+    }
+    schema_abort(d.schema);
+    txn_rollback(f, txn);
+    return st;
+}
+
+static bool is_kept_out(const struct move *m, const struct status *st)
+{
+    return st != NULL && m->run->job->from == m->run->job->to &&
+           (strcmp(st->sqlstate, "55P03") == 0 || strcmp(st->sqlstate, "40P01") == 0);
+}
+
+static struct status *switch_over(struct fiber *f, struct move *m)
+{
+    struct job_run *run = m->run;
+    uint64_t limit_ms = run->job->move->lock_timeout_ms, waited_ms = 0;
+    for (uint64_t ms = LOCK_FIRST_MS;; ms = ms < LOCK_MAX_MS ? ms * 2 : ms) {
+        TRY(catch_up(f, m));
+        struct status *st = try_switch(f, m, limit_ms != 0 && limit_ms < ms ? limit_ms : ms);
+        if (!is_kept_out(m, st)) {
+            return st;
+        }
+        status_free(st);
+        waited_ms += (1 + PAUSE_FACTOR) * ms;
+        if (limit_ms != 0 && waited_ms >= limit_ms) {
+            return status_hint(
+                status_sql(INVALID, "55P03", "canceling statement due to lock timeout"),
+                "Transactions that have used the table are open.");
+        }
+        (void)snprintf(run->trouble, sizeof(run->trouble),
+                       "open transactions that have used table \"%s\"", m->v[0].old->name);
+        TRY(job_note(f, run));
+        TRY(fiber_sleep(f, ms_to_ns(PAUSE_FACTOR * ms)));
+    }
+}
+
+/* ---- the job ---- */
+
+static struct status *do_move(struct fiber *f, struct job_run *run)
+{
+    SCOPED_CHANGE(d, f, run->router);
+    Sherd__V1__ArchiveJob *job = run->job;
+    struct move m;
+    TRY(read_plan(&d, run, &m));
+    TRY(check_fit(&d, &m));
+    bool is_first = job->to == 0;
+    if (is_first) {
+        TRY(job_await_borders(f, d.router));
+        TRY(move_watch(&d, &m, &job->move->bytes));
+    }
+    TRY(meta_timestamp(f, d.router->meta, &m.version));
+    job->to = is_first ? m.version : job->to;
+    TRY(job_note(f, run));
+    TRY(is_first ? NULL
+                 : fence_ranges(&d, job->move->fence_id, m.version, NULL, new_ranges(&d, &m), m.n));
+    TRY(finish_round(&d, &m));
+    return switch_over(f, &m);
+}
+
+struct status *move_run(struct fiber *f, struct job_run *run)
+{
+    struct status *st = do_move(f, run), *cause = NULL;
+    /* Rows of a newer form look damaged. */
+    if (st != NULL && !trouble_passes(st) && !status_consume(meta_refresh(f, run->router->meta))) {
+        cause = move_check(f, run);
+    }
+    keep_first(&cause, st);
+    return cause;
+}
+
+struct status *move_undo(struct fiber *f, struct job_run *run)
+{
+    SCOPED_CHANGE(d, f, run->router);
+    struct move m;
+    TRY(read_plan(&d, run, &m));
+    const struct key_span *ranges = new_ranges(&d, &m);
+    TRY(fence_ranges(&d, run->job->move->fence_id, UINT64_MAX, NULL, ranges, m.n));
+    TRY(wipe_ranges(&d, ranges, m.n));
+    ddl_refresh_catalog(&d);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, m.v[0].old->id);
+    if (t != NULL && t->changing_job == 0) { /* its empty buckets may be merged */
+        Sherd__V1__TableDesc next = *t;
+        next.moving_to = 0;
+        ddl_compare(&d, key_id4(&d, "table/", t->id));
+        ddl_put(&d, key_id4(&d, "table/", t->id), &next);
+    }
+    return job_end(&d, run);
+}

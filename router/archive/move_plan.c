@@ -1,0 +1,293 @@
+/* How a move (move.h) begins: by a statement, as a dry run, or because buckets have grown. */
+#include "move.h"
+
+#include "entries.h"
+#include "merge.h"
+
+#include "ddl/alter.h"
+#include "ddl/reshard.h"
+
+#include "base/log.h"
+#include "metadata/buckets.h"
+
+enum { GROW_AGAIN_MS = 3600000 }; /* after one that failed or was cancelled */
+
+struct gathering {
+    struct arena *a;
+    struct move *m;
+    struct status *st;
+};
+
+static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
+{
+    struct gathering *g = ctx;
+    if (g->m->n == 0 || t->colocate_with == g->m->v[0].old->id) {
+        g->st = ARENA_ROOM(g->a, g->m);
+        if (g->st == NULL) {
+            g->m->v[g->m->n++] = (struct moving){.old = t};
+        }
+    }
+    return g->st == NULL;
+}
+
+struct status *move_group(struct ddl *d, const Sherd__V1__TableDesc *t, struct move *out)
+{
+    struct gathering g = {.a = d->a, .m = out};
+    *out = (struct move){0};
+    if (see_table(&g, t) && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
+        catalog_each_table(d->catalog, see_table, &g);
+    }
+    return g.st;
+}
+
+/* wanted: the new form of t, but for the ids of its indexes. */
+static struct status *plan_tables(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                  const Sherd__V1__TableDesc *wanted, struct move *m)
+{
+    TRY(move_group(d, t, m));
+    for (int i = 0; i < m->n; i++) {
+        TRY(copy_table(d, i == 0 ? wanted : m->v[i].old, &m->v[i].fresh));
+        Sherd__V1__TableDesc *fresh = m->v[i].fresh;
+        fresh->hash_buckets = wanted->hash_buckets;
+        fresh->colocate_index = i == 0 ? 0 : wanted->next_index_id;
+        for (size_t k = 0; k < fresh->n_indexes; k++) {
+            fresh->indexes[k]->index_id = fresh->next_index_id++;
+        }
+    }
+    return NULL;
+}
+
+static const char *describe(struct ddl *d, const struct moving *t)
+{
+    return arena_printf(d->a, "ALTER TABLE %s %s", table_ref(d, t->old),
+                        t->old->hidden_primary_key != t->fresh->hidden_primary_key
+                            ? "ADD PRIMARY KEY"
+                        : t->fresh->hash_buckets == 0
+                            ? "SET (sharding = 'range')"
+                            : arena_printf(d->a, "SET (shards = %u)", t->fresh->hash_buckets));
+}
+
+/* Adds to the change: the ids are reserved, the buckets get their shards, versions are held. */
+static struct status *plan_job(struct ddl *d, const struct move *m, Sherd__V1__ArchiveJob **out)
+{
+    TRY(job_new(d, describe(d, m->v), "", out));
+    Sherd__V1__MovePlan *plan = (*out)->move = ARENA_NEW(d->a, Sherd__V1__MovePlan);
+    sherd__v1__move_plan__init(plan);
+    TRY(ddl_allocate(d, 1, &plan->fence_id));
+    plan->tables = ARENA_ARRAY(d->a, Sherd__V1__MoveTable *, m->n);
+    for (const struct moving *t = m->v; t < m->v + m->n; t++) {
+        Sherd__V1__MoveTable *x = ARENA_NEW(d->a, Sherd__V1__MoveTable);
+        Sherd__V1__TableDesc next = *t->old;
+        sherd__v1__move_table__init(x);
+        x->old = archive_bytes(pb_pack_in(t->old, d->a));
+        x->fresh = archive_bytes(pb_pack_in(t->fresh, d->a));
+        plan->tables[plan->n_tables++] = x;
+        next.next_index_id = t->fresh->next_index_id;
+        next.moving_to = t == m->v ? t->fresh->indexes[0]->index_id : 0;
+        ddl_compare(d, key_id4(d, "table/", next.id));
+        ddl_put(d, key_id4(d, "table/", next.id), &next);
+    }
+    if (m->v[0].fresh->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
+        sharding_request(d, m->v[0].fresh, plan->fence_id);
+    }
+    hold_put(d, (*out)->id, (*out)->id);
+    return NULL;
+}
+
+/* The SCHEMA job that has one of the tables; 0: none. */
+static uint64_t changing_job(const struct move *m)
+{
+    uint64_t id = 0;
+    for (int i = 0; i < m->n && id == 0; i++) {
+        id = m->v[i].old->changing_job;
+    }
+    return id;
+}
+
+uint32_t move_table_id(struct arena *a, const Sherd__V1__ArchiveJob *job)
+{
+    void *t;
+    return job->move == NULL || job->move->n_tables == 0 ||
+                   status_consume(pb_unpack(&sherd__v1__table_desc__descriptor, a,
+                                            archive_slice(job->move->tables[0]->old), &t))
+               ? 0
+               : ((Sherd__V1__TableDesc *)t)->id;
+}
+
+/* 0: none. Two that begin at once both compare the table's descriptor. */
+static uint64_t moving_job(struct ddl *d, uint32_t table_id)
+{
+    struct records l = jobs_list(d->router, d->a);
+    for (int i = 0; i < l.n; i++) {
+        if (move_table_id(d->a, l.v[i]) == table_id) {
+            return ((Sherd__V1__ArchiveJob *)l.v[i])->id;
+        }
+    }
+    return 0;
+}
+
+/* ---- by a statement ---- */
+
+bool move_is_possible(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const PgQuery__Node *n = parsed_node(d->parsed, d->index);
+    return version_has(meta_version(d->router->meta), FEATURE_RESHARD) && d->x->is_last &&
+           n->node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT &&
+           n->alter_table_stmt->n_cmds == 1 &&
+           n->alter_table_stmt->cmds[0]->alter_table_cmd->subtype !=
+               PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition &&
+           schema_mark(d->schema) == 0 && schema_job(d->schema) == 0 && t->partition_key == NULL &&
+           !table_is_temporary(d, t);
+}
+
+/* Unlike a restore, it ends with its statement; unless that ends because the server does. */
+static struct status *see_end(struct ddl *d, struct job_run *run)
+{
+    uint64_t id = run->job->id, moment;
+    struct status *st = job_wait(d->f, run, &moment);
+    bool goes_on = d->router->is_draining || d->router->is_closing, is_found = true;
+    if (st != NULL && job_find(d->router, id) != NULL && !goes_on) {
+        goes_on = status_consume(job_cancel(d->f, d->router, id, &is_found)) || !is_found;
+    }
+    if (st != NULL && goes_on) {
+        status_free(st);
+        return status_hint(
+            status_new(UNKNOWN_OUTCOME, "the statement has ended before job %" PRIu64, id),
+            "It may be done or go on; see pg_catalog.sherd_jobs.");
+    }
+    if (st != NULL && strcmp(st->sqlstate, MOVE_OVERTAKEN) == 0) {
+        ddl_notice(d, "%s; beginning anew", st->message);
+        status_free(st);
+        return status_new(CONFLICT, "the schema was changed by another session");
+    }
+    return st;
+}
+
+struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
+                          const Sherd__V1__TableDesc *wanted)
+{
+    Sherd__V1__ArchiveJob *job;
+    struct job_run *run;
+    struct move m;
+    ddl_change_init(d);
+    TRY(plan_tables(d, t, wanted, &m));
+    if (moving_job(d, t->id) != 0) {
+        return job_await_end(d, moving_job(d, t->id));
+    }
+    if (changing_job(&m) != 0) {
+        return schema_wait_for_job(d->f, d->schema, changing_job(&m));
+    }
+    TRY(plan_job(d, &m, &job));
+    job->move->lock_timeout_ms = schema_set_patience(d->schema, 0);
+    schema_set_patience(d->schema, job->move->lock_timeout_ms);
+    TRY(job_create(d, job, &run));
+    job_start(run, NULL);
+    return see_end(d, run);
+}
+
+/* ---- a dry run ---- */
+
+/* Adds the bytes of its rows to their buckets. */
+static struct status *count_table(struct ddl *d, const struct moving *t, uint64_t *buckets)
+{
+    enum { BUCKET_AT = 8 }; /* sql/codec.h */
+    SCOPED_ARENA(a);
+    struct row_source source = {.router = d->router};
+    const struct row_version *v;
+    struct entries *e;
+    struct merge *rows;
+    uint64_t count = 0, entries = 0, bytes = 0;
+    TRY(txn_read_timestamp(d->f, d->x->txn, &source.moment));
+    TRY(entries_open(d, a, t->fresh, &e));
+    TRY(merge_open(d->f, a, &source, t->old, slice_str(""), &rows));
+    for (;; count++) {
+        TRY(merge_next(d->f, rows, &v));
+        if (v == NULL) {
+            break;
+        }
+        TRY(entries_decode(e, v->row));
+        TRY(entries_make(e));
+        buckets[t->fresh->hash_buckets > 0 ? get_u16(e->key.data + BUCKET_AT) : 0] +=
+            e->key.len + v->row.len;
+        bytes += e->key.len + v->row.len;
+        for (int i = 0; i < e->n; i++, entries++) {
+            bytes += e->v[i].len + e->key.len;
+        }
+    }
+    ddl_notice(d,
+               "table \"%s\": %" PRIu64 " rows and %" PRIu64
+               " index entries would be written anew, %" PRIu64 " kB for each replica",
+               t->old->name, count, entries, (bytes + 1023) / 1024);
+    return NULL;
+}
+
+struct status *move_dry_run(struct ddl *d, const Sherd__V1__TableDesc *t,
+                            const Sherd__V1__TableDesc *wanted)
+{
+    struct move m;
+    uint64_t *buckets = ARENA_ARRAY(d->a, uint64_t, wanted->hash_buckets + 1);
+    uint64_t least = UINT64_MAX, most = 0;
+    const PgQuery__Node *n = parsed_node(d->parsed, d->index);
+    if (n->node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT && n->alter_table_stmt->n_cmds > 1) {
+        return status_new(INVALID, "dry_run cannot be combined with other commands of ALTER TABLE");
+    }
+    if (wanted->hash_buckets == t->hash_buckets) {
+        ddl_notice(d, "table \"%s\" is sharded like that already", t->name);
+        return NULL;
+    }
+    TRY(version_need(meta_version(d->router->meta), FEATURE_BACKUP));
+    TRY(plan_tables(d, t, wanted, &m));
+    for (int i = 0; i < m.n; i++) {
+        TRY(count_table(d, &m.v[i], buckets));
+    }
+    for (uint32_t i = 0; i < wanted->hash_buckets; i++) {
+        least = buckets[i] < least ? buckets[i] : least;
+        most = buckets[i] > most ? buckets[i] : most;
+    }
+    if (wanted->hash_buckets > 0) {
+        ddl_notice(d, "%u buckets would hold from %" PRIu64 " to %" PRIu64 " kB of rows",
+                   wanted->hash_buckets, (least + 1023) / 1024, (most + 1023) / 1024);
+    }
+    ddl_notice(d, "writers would %s; nothing was changed",
+               move_is_possible(d, t) ? "go on" : "wait until the transaction ends");
+    return NULL;
+}
+
+/* ---- by itself ---- */
+
+struct status *move_grow(struct fiber *f, struct router *r, uint64_t space)
+{
+    SCOPED_CHANGE(d, f, r);
+    struct slice key = key_id8(&d, META_PREFIX_GROW, space), tried;
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, (uint32_t)(space >> 32));
+    uint64_t revision, now = (uint64_t)loop_wall_ms(r->loop);
+    if (!meta_get(r->meta, key, &tried, &revision) || r->is_draining) {
+        return NULL;
+    }
+    ddl_compare_revision(&d, key, revision);
+    if (t == NULL || t->n_indexes == 0 || t->indexes[0]->index_id != (uint32_t)space ||
+        (tried.len == 8 && now > get_u64(tried.data) + GROW_AGAIN_MS)) {
+        ddl_delete(&d, key);
+        return ddl_commit(&d);
+    }
+    if (tried.len == 8 || moving_job(&d, t->id) != 0) {
+        return NULL;
+    }
+    Sherd__V1__TableDesc wanted = *t;
+    Sherd__V1__ArchiveJob *job;
+    struct job_run *run;
+    struct move m;
+    wanted.hash_buckets =
+        t->hash_buckets * 2 < META_BUCKETS_MAX ? t->hash_buckets * 2 : META_BUCKETS_MAX;
+    TRY(plan_tables(&d, t, &wanted, &m));
+    if (changing_job(&m) != 0) {
+        return NULL;
+    }
+    TRY(plan_job(&d, &m, &job));
+    job->is_scheduled = true;
+    ddl_put_bytes(&d, key, key_id8(&d, "", now));
+    TRY(job_create(&d, job, &run));
+    LOGI("ddl", "buckets have outgrown their shards: %s", job->what);
+    job_start(run, NULL);
+    return NULL;
+}

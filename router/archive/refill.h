@@ -1,0 +1,37 @@
+/*
+ * Writing rows and index entries that no statement can see yet: a load (bulk/load.h) that may be
+ * repeated. After an error some keys may still arrive; the caller fences them off, or does not mind.
+ */
+#ifndef ROUTER_ARCHIVE_REFILL_H
+#define ROUTER_ARCHIVE_REFILL_H
+
+#include "jobs.h"
+
+#include "bulk/load.h"
+
+enum refill_kind { REFILL_ROW, REFILL_ENTRY, REFILL_REPLACE, REFILL_DELETE, REFILL_KINDS };
+
+struct refill {
+    struct router *router;
+    /* The error for a REFILL_ROW whose key has another row; NULL: there can be none. */
+    struct status *(*duplicate)(struct refill *w, struct slice row);
+    struct load *load;
+    struct refill_lane {
+        struct load_lane lane;
+        struct refill *owner;
+    } lanes[REFILL_KINDS];
+};
+
+/* Shards take fence_id for the table. refill_close() must follow. */
+void refill_open(struct refill *w, struct router *r, uint32_t fence_id, uint64_t version);
+/* With st NULL all is committed when it returns NULL. Else it returns st. */
+struct status *refill_close(struct fiber *f, struct refill *w, struct status *st) STATUS_MUST_CHECK;
+
+/* Keys are written in no order. */
+static inline struct status *refill_add(struct fiber *f, struct refill *w, enum refill_kind kind,
+                                        struct slice key, struct slice value)
+{
+    return load_add(f, w->load, &w->lanes[kind].lane, key, value, (struct slice){0});
+}
+
+#endif

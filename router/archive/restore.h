@@ -1,0 +1,32 @@
+/* What the files of a restore share: restore.c (the job), restore_slices.c (who writes what),
+ * restore_rows.c (writing, on any router). */
+#ifndef ROUTER_ARCHIVE_RESTORE_H
+#define ROUTER_ARCHIVE_RESTORE_H
+
+#include "jobs.h"
+
+enum { VERSION_FILLED = 1, VERSION_VISIBLE = 2 };
+
+struct restore {
+    struct ddl *d; /* its catalog has the new objects */
+    Sherd__V1__RestorePlan *plan;
+    struct id_map ids;
+    Sherd__V1__TableDesc **old; /* of plan->tables */
+    struct place *place;        /* NULL: the rows are read in this cluster */
+};
+
+/* out->plan is NULL if the job has none, yet or any more. */
+struct status *restore_read_plan(struct ddl *d, uint64_t job,
+                                 struct restore *out) STATUS_MUST_CHECK;
+const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t i);
+
+/* All rows, from where the job has noted to be. */
+struct status *restore_slices(struct fiber *f, struct restore *x,
+                              struct job_run *run) STATUS_MUST_CHECK;
+/* Writes the task's slice for some seconds. If that is not all, (*out)->left starts at the last key
+ * that is done. */
+struct status *restore_rows(struct fiber *f, const struct restore *x,
+                            const Sherd__V1__ArchiveTask *task, struct arena *a,
+                            Sherd__V1__ArchivePiece **out) STATUS_MUST_CHECK;
+
+#endif

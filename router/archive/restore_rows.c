@@ -1,0 +1,122 @@
+/* The rows of one slice of a restore, with their index entries, under the new ids. */
+#include "restore.h"
+
+#include "entries.h"
+#include "merge.h"
+#include "refill.h"
+
+#include "sql/renumber.h"
+
+enum { TASK_MS = 3000, PACE_BYTES = 64 << 10 };
+
+struct filling {
+    const struct restore *x;
+    struct refill out;
+    struct entries *e;
+    struct row_column *layout; /* the new one */
+    bool is_recoded;           /* stored rows cannot stay as they are */
+    struct buf *bytes;
+};
+
+static struct status *recode(struct filling *w, struct slice *out)
+{
+    const struct value_ids ids = {id_map_oid, &w->x->ids};
+    struct entries *e = w->e;
+    for (size_t i = 0; i < e->t->n_columns; i++) {
+        if (e->t->columns[i]->dropped) {
+            e->row[i] = DATUM_NULL;
+        } else if (type_has_ids(e->t->columns[i]->type)) {
+            TRY(value_renumber(e->a, &ids, e->layout[i].type, &e->row[i]));
+        }
+    }
+    buf_clear(w->bytes);
+    row_encode(w->bytes, w->layout, (int)e->t->n_columns, e->row);
+    *out = buf_slice(w->bytes);
+    return NULL;
+}
+
+static struct status *put_row(struct fiber *f, struct filling *w, struct slice stored)
+{
+    struct entries *e = w->e;
+    TRY(entries_decode(e, stored));
+    TRY(w->is_recoded ? recode(w, &stored) : NULL);
+    TRY(entries_make(e));
+    TRY(refill_add(f, &w->out, REFILL_ROW, e->key, stored));
+    for (int i = 0; i < e->n; i++) {
+        TRY(refill_add(f, &w->out, REFILL_ENTRY, e->v[i], e->key));
+    }
+    metric_add(w->out.router->archiver->m_restored, 1);
+    return NULL;
+}
+
+/* *out_stop: the last key, if there may be more. */
+static struct status *put_rows(struct fiber *f, struct filling *w, struct merge *m,
+                               const Sherd__V1__ArchiveTask *task, struct slice *out_stop)
+{
+    struct router *r = w->out.router;
+    struct slice last = archive_slice(task->slice->last);
+    uint64_t end_ns = 0, bytes = 0;
+    for (;;) {
+        const struct row_version *v;
+        TRY(merge_next(f, m, &v));
+        if (v == NULL || (last.len > 0 && slice_cmp(v->key, last) > 0)) {
+            return NULL;
+        }
+        TRY(put_row(f, w, v->row));
+        bytes += v->key.len + v->row.len;
+        if (bytes < PACE_BYTES) {
+            continue;
+        }
+        TRY(task_pace(f, r, bytes, task->rate_mb));
+        bytes = 0;
+        end_ns = end_ns != 0 ? end_ns : loop_now_ns(r->loop) + ms_to_ns(TASK_MS);
+        if (loop_now_ns(r->loop) >= end_ns || r->is_closing) {
+            *out_stop = v->key;
+            return NULL;
+        }
+    }
+}
+
+struct status *restore_rows(struct fiber *f, const struct restore *x,
+                            const Sherd__V1__ArchiveTask *task, struct arena *a,
+                            Sherd__V1__ArchivePiece **out)
+{
+    SCOPED_ARENA(own);
+    SCOPED_BUF(bytes);
+    const Sherd__V1__RestoreSlice *s = task->slice;
+    const Sherd__V1__TableDesc *old = x->old[s->table], *t = restore_fresh_table(x, s->table);
+    struct ddl d = {.f = f, .router = x->d->router, .a = own, .catalog = x->d->catalog};
+    struct row_source source = {d.router, x->plan->moment, x->place, s->spaces, s->n_spaces};
+    struct filling w = {.x = x, .bytes = &bytes};
+    struct merge *m;
+    struct slice stop = {0};
+    TRY(entries_open(&d, own, t, &w.e));
+    w.layout = w.e->layout;
+    w.e->layout = row_layout(own, old);
+    for (size_t c = 0; c < t->n_columns; c++) {
+        w.is_recoded |= t->columns[c]->dropped || old->columns[c]->has_missing ||
+                        type_has_ids(t->columns[c]->type);
+    }
+    TRY(merge_open(f, own, &source, old, archive_slice(s->after), &m));
+    refill_open(&w.out, d.router, t->id, VERSION_FILLED);
+    TRY(refill_close(f, &w.out, put_rows(f, &w, m, task, &stop)));
+    Sherd__V1__ArchivePiece done = SHERD__V1__ARCHIVE_PIECE__INIT;
+    Sherd__V1__ExportRange left = SHERD__V1__EXPORT_RANGE__INIT;
+    left.start = archive_bytes(stop);
+    done.left = stop.len > 0 ? &left : NULL;
+    return pb_copy(&done, a, (void **)out);
+}
+
+struct status *restore_task(struct fiber *f, struct router *r, const Sherd__V1__ArchiveTask *task,
+                            struct arena *a, Sherd__V1__ArchivePiece **out)
+{
+    TRY(meta_refresh(f, r->meta));
+    SCOPED_CHANGE(d, f, r);
+    struct restore x;
+    TRY(restore_read_plan(&d, task->job, &x));
+    if (x.plan == NULL || task->slice->table >= x.plan->n_tables) {
+        return status_new(NOT_FOUND, "restore %" PRIu64 " has no such table", task->job);
+    }
+    TRY(place_open(f, d.a, task->url, &r->config->backup, &x.place));
+    return restore_rows(f, &x, task, a, out);
+}

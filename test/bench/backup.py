@@ -1,0 +1,106 @@
+#!/usr/bin/python3
+"""Speed of a full backup, a restore and a resharding on three nodes, and what clients feel of them.
+
+Megabytes are those of rows before compression. Each node reads a third of a backup, and writes all of a restore, since it
+has a replica of every shard. The clients read and update single rows of another table, at a fixed rate; their p99 is
+compared with that of the quiet seconds between the jobs.
+"""
+import argparse
+import contextlib
+import glob
+import signal
+import subprocess
+import tempfile
+import time
+
+from systems import cpu_ticks, await_quiet
+
+from cluster import free_port_range, query
+from server import Server, await_that, expect
+
+SCRIPT = "\\set id random(1, 10000)\nSELECT v FROM hot WHERE id = :id;\nUPDATE hot SET v = v + 1 WHERE id = :id;\n"
+
+
+class Nodes:
+    def __init__(self, stack, folder):
+        first = free_port_range(3)
+        ports = {n: first + 10 * (n - 1) for n in (1, 2, 3)}
+        initial = ", ".join(f"{{node: {n}, host: 127.0.0.1, grpc_port: {p + 1}, raft_port: {p + 2}}}" for n, p in ports.items())
+        values = {"cluster.initial": f"[{initial}]", "backup.directories": f"[{folder}]"}
+        self.servers = [stack.enter_context(Server(port=p, values={"node.id": n, **values})) for n, p in ports.items()]
+        for s in self.servers:
+            s.spawn()
+        await_that(lambda: all("sherdd: ready" in s.text() for s in self.servers), "the nodes start")
+        self.port, self.conn = first, self.servers[0].connect()
+
+    def pids(self):
+        return [s.process.pid for s in self.servers]
+
+
+def load(conn, a):
+    """Rows that compress to about a third."""
+    query(conn, "CREATE TABLE hot (id int PRIMARY KEY, v int); INSERT INTO hot SELECT generate_series(1, 10000), 0")
+    query(conn, "CREATE EXTENSION pgcrypto; CREATE TABLE big (id int PRIMARY KEY, b bytea, t text) WITH (sharding = 'hash', shards = 6)")
+    await_that(lambda: not query(conn, "TABLE sherd_jobs"), "the buckets get their shards")
+    step, noise = 10_000_000 // a.row_bytes, min(a.row_bytes // 3, 1024)
+    for i in range(a.mb // 10):
+        query(conn, f"INSERT INTO big SELECT i, gen_random_bytes({noise}), rpad(i::text, {a.row_bytes - noise - 4}, ' lorem ipsum') "
+                    f"FROM generate_series({i * step + 1}, {(i + 1) * step}) i")
+
+
+@contextlib.contextmanager
+def clients(port, folder, tps):
+    """Gives a list that ends up with (time, milliseconds) of each transaction."""
+    seen = []
+    with open(f"{folder}/script", "w") as f:
+        f.write(SCRIPT)
+    bench = subprocess.Popen(["pgbench", "-n", "-M", "prepared", "-c", "8", "-R", str(tps), "-T", "3600", "-l", "-f", "script",
+                              "-h", "127.0.0.1", "-p", str(port), "-U", "sherd", "sherd"], cwd=folder, stdout=subprocess.PIPE, text=True)
+    try:
+        yield seen
+    finally:
+        bench.send_signal(signal.SIGALRM)  # its time is over
+        said = bench.communicate()[0]
+    expect(bench.returncode == 0 and "failed transactions: 0 " in said, said)
+    with open(glob.glob(f"{folder}/pgbench_log.*")[0]) as f:
+        seen += [(int(x[4]) + int(x[5]) / 1e6, int(x[2]) / 1000) for x in map(str.split, f)]
+
+
+def percentiles(seen, spans):
+    ms = sorted(took for at, took in seen if any(begin <= at <= end for begin, end in spans))
+    return ms[len(ms) // 2], ms[len(ms) * 99 // 100], len(ms)
+
+
+def main():
+    p = argparse.ArgumentParser(description=__doc__)
+    p.add_argument("--mb", type=int, default=200)
+    p.add_argument("--row-bytes", type=int, default=1000)
+    p.add_argument("--tps", type=int, default=500)
+    p.add_argument("--rate-mb", type=int, help="of the jobs; else their default")
+    p.add_argument("jobs", nargs="*", default=["backup"] * 3 + ["restore"], help="backup, restore, reshard")
+    a = p.parse_args()
+    with contextlib.ExitStack() as stack:
+        folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-bench-"))
+        nodes, spans, ticks = Nodes(stack, folder), {}, {}
+        load(nodes.conn, a)
+        place = f"'file://{folder}/backup'" + (f" WITH (rate_mb = {a.rate_mb})" if a.rate_mb else "")
+        await_quiet([nodes], 15)
+        with clients(nodes.port, folder, a.tps) as seen:
+            time.sleep(0.5)
+            for i, job in enumerate(x for job in a.jobs for x in ("quiet", job)):
+                begin, before = time.time(), cpu_ticks(nodes.pids())
+                query(nodes.conn, {"quiet": "SELECT pg_sleep(1.5)", "backup": f"BACKUP TABLE big TO {place}",
+                                   "restore": f"RESTORE TABLE big AS big{i} FROM {place}",
+                                   "reshard": f"ALTER TABLE big SET (shards = {6 + i})"}[job])
+                if job != "quiet" or not {"restore", "reshard"} & set(spans):  # the stores go on compacting after those
+                    spans.setdefault(job, []).append((begin, time.time()))
+                    ticks[job] = ticks.get(job, 0) + cpu_ticks(nodes.pids()) - before
+    for job, its in spans.items():
+        seconds, (p50, p99, count) = sum(end - begin for begin, end in its), percentiles(seen, its)
+        rate = 0 if job == "quiet" else a.mb * len(its) / seconds
+        print(f"{job:8}{rate:5.0f} MB/s, {rate / (3 if job == 'backup' else 1):3.0f} a node, {ticks[job] / seconds:3.0f} % CPU; "
+              f"{count} transactions, p50 {p50:.2f} ms, p99 {p99:.2f} ms = {p99 / percentiles(seen, spans['quiet'])[1]:.2f}x")
+
+
+if __name__ == "__main__":
+    main()
