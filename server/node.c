@@ -20,6 +20,8 @@
 #include <string.h>
 
 #define HEARTBEAT_MS 1000
+#define SPACE_LOOK_MS 100
+#define SPACE_LOOK_BYTES ((uint64_t)4 << 20)
 #define HOT_EVERY 32         /* of so many short ranges that are read from LevelDB, one is kept */
 #define WITNESS_WAIT_MS 500  /* less than it takes until the first election */
 #define HEALTH_LOST_MS 10000 /* without an answer to a heartbeat */
@@ -261,6 +263,20 @@ static void take_low_nodes(struct node *n, const uint64_t *nodes, size_t count)
     }
 }
 
+/* Ends early while the disk fills fast: a load would use up the reserve between two heartbeats. */
+static struct status *await_heartbeat(struct fiber *f, struct node *n)
+{
+    uint64_t before = store_free_bytes(n->state);
+    for (int ms = 0; ms < HEARTBEAT_MS; ms += SPACE_LOOK_MS) {
+        TRY(fiber_sleep(f, ms_to_ns(SPACE_LOOK_MS)));
+        uint64_t left = store_free_bytes(n->state);
+        if (left < before && before - left >= SPACE_LOOK_BYTES) {
+            break;
+        }
+    }
+    return NULL;
+}
+
 static void heartbeat_fiber(struct fiber *f, void *arg)
 {
     struct node *n = arg;
@@ -295,7 +311,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         }
         tell_health(n);
         arena_destroy(a);
-        if (status_consume(fiber_sleep(f, ms_to_ns(HEARTBEAT_MS)))) {
+        if (status_consume(await_heartbeat(f, n))) {
             break;
         }
     }

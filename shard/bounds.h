@@ -64,6 +64,7 @@ enum { /* large transactions and rows: piece.h */
        SHARD_PIECE_KEYS = 4096, /* looked at for one entry */
        SHARD_PIECES_FLYING = 8, /* entries under way in a shard */
        SHARD_PIECES_COSTLY = 32 * 1024 * 1024, /* from here on B17 and B18 hold */
+       SHARD_WALK_LOCKS = 64,                  /* who has so many may be going through a table */
        SHARD_CLAIM_LOCKS = 50000,              /* more keys that are only locked become ranges */
        SHARD_CLAIM_BYTES = 20, /* or one for so many bytes, where piece_bytes is set */
        SHARD_LONG_ROW_BYTES_MAX =

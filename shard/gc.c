@@ -42,7 +42,7 @@ static void remove_key(struct collecting *c, struct slice state_key)
 static struct status *collect_key(struct collecting *c, struct store_iter *it)
 {
     struct slice first = store_iter_key(it);
-    struct mvcc_view view = part_view(c->p, NULL);
+    struct mvcc_view view = part_walk_view(c->p, NULL);
     SCOPED_BUF(key);
     SCOPED_BUF(data);
     buf_put(&key, first.data + 1, first.len - 9);

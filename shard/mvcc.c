@@ -7,6 +7,13 @@
 #include "bounds.h"
 #include "long_row.h"
 
+enum {
+    NEAR_STEPS = 6,      /* cost as much as a seek */
+    CURSOR_STREAK = 32,  /* from here on a cursor walks */
+    CURSOR_SEEKS = 3,    /* until it had to seek so often in a row */
+    CURSOR_PAUSE = 1024, /* and then not for so many keys */
+};
+
 static void key_in(struct buf *out, uint8_t space, struct slice key)
 {
     buf_clear(out);
@@ -144,6 +151,56 @@ static void note_locker(const struct mvcc_view *view, const struct mvcc_version 
     }
 }
 
+/* A seek, by steps if the key is just ahead. False: it was not. */
+static bool seek_near(struct store_iter *it, struct slice key)
+{
+    for (int i = 0; i <= NEAR_STEPS && store_iter_valid(it); i++) {
+        if (slice_cmp(store_iter_key(it), key) < 0) {
+            store_iter_next(it);
+        } else if (i > 0) {
+            return true;
+        } else {
+            break;
+        }
+    }
+    store_iter_seek(it, key);
+    return false;
+}
+
+void mvcc_cursor_close(struct mvcc_cursor *c)
+{
+    status_free(
+        store_iter_close(c->data, store_iter_close(c->history, NULL))); /* each use has asked */
+    c->data = c->history = NULL;
+}
+
+/* The value of scratch->key. */
+static struct status *get_data(const struct mvcc_view *view, struct mvcc_scratch *scratch,
+                               bool *out_found)
+{
+    struct mvcc_cursor *c = view->cursor;
+    struct slice key = buf_slice(&scratch->key);
+    if (c == NULL || c->streak < CURSOR_STREAK) {
+        TRY(store_get(view->store, NULL, key, &scratch->value, out_found));
+        if (c != NULL) {
+            c->streak = *out_found || c->streak < 0 ? c->streak + 1 : 0;
+        }
+        return NULL;
+    }
+    c->data = c->data != NULL ? c->data : store_iter_create(view->store, NULL);
+    c->seeks = seek_near(c->data, key) ? 0 : c->seeks + 1;
+    if (c->seeks == CURSOR_SEEKS) {
+        c->seeks = 0;
+        c->streak = -CURSOR_PAUSE;
+    }
+    *out_found = store_iter_valid(c->data) && slice_eq(store_iter_key(c->data), key);
+    if (*out_found) {
+        buf_clear(&scratch->value);
+        buf_put_slice(&scratch->value, store_iter_value(c->data));
+    }
+    return store_iter_status(c->data);
+}
+
 /* The newest in the key's history at ts. No version is stored above where it counts, but own ones
  * may lie above the snapshot (B8). */
 static struct status *find_older(const struct mvcc_view *view, struct store_iter *it,
@@ -151,7 +208,7 @@ static struct status *find_older(const struct mvcc_view *view, struct store_iter
                                  struct mvcc_top *top)
 {
     mvcc_history_key(seek, key, view->own != NULL ? UINT64_MAX : ts);
-    for (store_iter_seek(it, buf_slice(seek));; store_iter_next(it)) {
+    for (seek_near(it, buf_slice(seek));; store_iter_next(it)) {
         TRY(mvcc_history_at(view, it, key, &top->version, &top->is_found));
         if (!top->is_found || is_seen_at(&top->version, ts)) {
             return NULL;
@@ -169,7 +226,7 @@ static struct status *find(const struct mvcc_view *view, struct slice key, uint6
         buf_deinit(&scratch->value);
     }
     mvcc_data_key(&scratch->key, key);
-    TRY(store_get(view->store, NULL, buf_slice(&scratch->key), &scratch->value, &top->is_found));
+    TRY(get_data(view, scratch, &top->is_found));
     if (!top->is_found) {
         return NULL;
     }
@@ -179,11 +236,15 @@ static struct status *find(const struct mvcc_view *view, struct slice key, uint6
         return NULL;
     }
     note_locker(view, v, top);
-    top->is_found = false;
     top->is_buried = true;
-    struct store_iter *it =
-        (v->form & MVCC_FIRST) == 0 ? store_iter_create(view->store, NULL) : NULL;
-    struct status *st = it != NULL ? find_older(view, it, key, ts, &scratch->key, top) : NULL;
+    if ((v->form & MVCC_FIRST) != 0) {
+        top->is_found = false;
+        *v = (struct mvcc_version){0};
+        return NULL;
+    }
+    struct store_iter *it = view->cursor != NULL ? view->cursor->history : NULL;
+    it = it != NULL ? it : store_iter_create(view->store, NULL);
+    struct status *st = find_older(view, it, key, ts, &scratch->key, top);
     if (st == NULL && top->is_found) {
         buf_clear(&scratch->value);
         buf_put_slice(&scratch->value, store_iter_value(it));
@@ -192,7 +253,11 @@ static struct status *find(const struct mvcc_view *view, struct slice key, uint6
     } else {
         *v = (struct mvcc_version){0};
     }
-    return store_iter_close(it, st);
+    if (view->cursor == NULL) {
+        return store_iter_close(it, st);
+    }
+    view->cursor->history = it;
+    return st != NULL ? st : store_iter_status(it);
 }
 
 static struct status *load(const struct mvcc_view *view, struct slice key, struct mvcc_version *v,

@@ -51,13 +51,23 @@ void mvcc_history_key(struct buf *out, struct slice key, uint64_t ts);
 /* Bounds of a span of data keys in the 'd' or 'h' space; an empty end is the end of that space. */
 void mvcc_bound(struct buf *out, uint8_t space, struct slice key, bool is_end);
 
+/* Makes lookups of neighbouring keys in rising order steps of a walk. Begins zeroed; must be closed
+ * before the store changes, and may be used again afterwards. */
+struct mvcc_cursor {
+    struct store_iter *data, *history;
+    int streak; /* keys found in a row; negative after keys that were no neighbours */
+    int seeks;  /* in a row */
+};
+void mvcc_cursor_close(struct mvcc_cursor *c);
+
 /* Who reads, for one turn. Without pieces `store` is all that it needs. */
 struct mvcc_view {
     struct store *store;
-    struct pieces *records;   /* shard_state.pieces */
-    const struct pieces *own; /* or NULL */
-    const struct list *live;  /* part.large, for mvcc_top() */
-    bool is_bare;             /* long rows are not loaded */
+    struct pieces *records;     /* shard_state.pieces */
+    const struct pieces *own;   /* or NULL */
+    const struct list *live;    /* part.large, for mvcc_top() */
+    struct mvcc_cursor *cursor; /* or NULL */
+    bool is_bare;               /* long rows are not loaded */
 };
 
 enum mvcc_fate { MVCC_COUNTS, MVCC_OWN, MVCC_VOID }; /* B1 */

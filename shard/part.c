@@ -12,6 +12,26 @@
 static void tick(struct timer *t);
 static void forget_fire(struct timer *t);
 
+static void end_cursor(struct task *t)
+{
+    mvcc_cursor_close(&CONTAINER_OF(t, struct part, cursor_end)->cursor);
+}
+
+struct mvcc_view part_walk_view(struct part *p, const struct work *w)
+{
+    struct mvcc_view view = part_view(p, w);
+    if (p->is_dead || (w != NULL && w->owner.hold_count < SHARD_WALK_LOCKS)) {
+        return view;
+    }
+    if (p->cursor_applied != p->state->bytes_applied) {
+        p->cursor_applied = p->state->bytes_applied;
+        mvcc_cursor_close(&p->cursor);
+    }
+    loop_defer(p->env->loop, &p->cursor_end);
+    view.cursor = &p->cursor;
+    return view;
+}
+
 static struct part *part_create(const struct part_env *env, struct shard_state *state,
                                 uint64_t term)
 {
@@ -29,6 +49,7 @@ static struct part *part_create(const struct part_env *env, struct shard_state *
     cond_init(&p->landed);
     lock_table_init(&p->locks);
     rtc_init(&p->rtc, 0);
+    p->cursor_end.run = end_cursor;
     p->tick.fire = tick;
     p->forget_timer.fire = forget_fire;
     return p;
@@ -165,6 +186,8 @@ void part_end(struct part *p)
         return;
     }
     p->is_dead = true;
+    loop_defer_cancel(&p->cursor_end);
+    mvcc_cursor_close(&p->cursor);
     timer_stop(&p->tick);
     timer_stop(&p->forget_timer);
     while (!list_is_empty(&p->works)) {
@@ -531,7 +554,7 @@ static struct status *look_under(struct fiber *f, struct work *w, struct lock_ho
         return NULL;
     }
     struct mvcc_top top;
-    TRY(mvcc_top(part_view(p, w), key, &p->scratch, &top));
+    TRY(mvcc_top(part_walk_view(p, w), key, &p->scratch, &top));
     if (is_sure || !piece_find_lock(p, w, key, &top, mode, out)) {
         out->work = NULL;
         judge(h, &top);
@@ -615,7 +638,7 @@ struct status *part_displaced(struct part *p, const struct work *w, const struct
                                  .is_found = h->newest_ts != 0};
         return NULL;
     }
-    TRY(mvcc_top(part_view(p, w), h->lock->node.key, &p->scratch, out));
+    TRY(mvcc_top(part_walk_view(p, w), h->lock->node.key, &p->scratch, out));
     ASSERT_MSG(!is_known || mvcc_was_at(&out->version, h->newest_ts),
                "a key changed under its lock");
     mvcc_as_stored(&out->version);

@@ -97,6 +97,9 @@ struct part {
     struct list large;                       /* struct pieces.link of live owners: piece.h */
     struct list flights;                     /* their entries under way, and those of undo.c */
     struct cond landed;
+    struct mvcc_cursor cursor; /* part_walk_view() */
+    size_t cursor_applied;     /* state.bytes_applied that it shows */
+    struct task cursor_end;
     bool is_undoing, is_undo_due;
 };
 
@@ -108,6 +111,8 @@ static inline struct mvcc_view part_view(const struct part *p, const struct work
                               .own = w != NULL ? w->pieces : NULL,
                               .live = &p->large};
 }
+/* The same for who looks at many keys in their order. */
+struct mvcc_view part_walk_view(struct part *p, const struct work *w);
 /* The same for who does not look into rows. */
 static inline struct mvcc_view part_bare_view(const struct part *p, const struct work *w)
 {

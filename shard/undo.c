@@ -51,7 +51,7 @@ static struct status *parse(const struct store_iter *it, struct slice *out_key,
 static struct status *put_back(struct undoing *u, struct slice key, bool *out_found)
 {
     struct mvcc_top top;
-    TRY(mvcc_top(part_view(u->p, NULL), key, &u->p->scratch, &top));
+    TRY(mvcc_top(part_walk_view(u->p, NULL), key, &u->p->scratch, &top));
     *out_found = top.is_found;
     if (top.is_found) {
         mvcc_history_key(&u->key, key, top.version.stored_ts);

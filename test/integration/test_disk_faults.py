@@ -8,6 +8,7 @@ Full and failing disks need root, to mount; as another user those cases are skip
 
 usage: test_disk_faults.py [part of the names of the cases]
 """
+import base64
 import contextlib
 import os
 import random
@@ -103,6 +104,29 @@ def full_one():
         n = check_rows(conn, w)
         expect("53100" not in w.states or w.states["53100"] < n / 2, f"errors: {w.states}")
         return f"{n} rows, errors {w.states}"
+
+
+def full_by_load():
+    """A load that does not fit one follower's disk is refused in time, and its rows are removed."""
+    class Endless:
+        count = 0
+
+        def read(self, _size):
+            self.count += 1
+            return f"{self.count}\t{base64.b64encode(RNG.randbytes(30000)).decode()}\n" if self.count < 3000 else ""
+
+    with Disks("tmpfs") as c:
+        conn = c.connect(1)
+        query(conn, "CREATE TABLE large (a int PRIMARY KEY, b text)")
+        node = c.shard_leader() % 3 + 1
+        c.disks[node].fill((RESERVE_MB + 40) << 20)
+        try:
+            conn.cursor().copy_expert("COPY large FROM STDIN", Endless())
+            raise AssertionError("the load is taken")
+        except psycopg2.Error as e:
+            expect(e.pgcode == "53100", f"{e.pgcode}: {e}")
+        expect(query(c.connect(node), "SELECT count(*) FROM large") == [(0,)], "rows are left")
+        await_that(lambda: not is_low(c, node), "the space comes back", 60)
 
 
 def full_all():
@@ -436,6 +460,7 @@ def main():
         ("full: the leader's disk", full_one),
         ("full: every disk", full_all),
         ("full: to the last byte", full_to_the_last_byte),
+        ("full: by one load", full_by_load),
         ("failing: the leader's disk", failing_leader),
         ("power: of all nodes", power_loss()),
     ]

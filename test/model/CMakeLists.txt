@@ -10,6 +10,9 @@ target_include_directories(explore PRIVATE ${replication_dir} ${shard_dir} ${api
 # Every schedule with one deviation; one in twelve of them with sanitizers and slow assertions.
 sherd_add_test(explore COMMAND ${SHERD_PLAIN_BIN}/explore --depth 1 PLAIN explore TIMEOUT 600 LABELS sim)
 sherd_add_test(explore_checked COMMAND explore --depth 1 --every 12 NEEDS explore TIMEOUT 600 LABELS sim)
+# The same where every write goes into a piece.
+sherd_add_test(explore_pieces COMMAND ${SHERD_PLAIN_BIN}/explore --depth 1 --every 4 --pieces 1
+  PLAIN explore TIMEOUT 600 LABELS sim)
 # With a rule off, one of them must break something.
 sherd_add_test(explore_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${SHERD_PLAIN_BIN}/explore
   PLAIN explore TIMEOUT 600 LABELS sim)

@@ -4,7 +4,7 @@
  * cluster once; each run is a fork of it, so that all begin in the same state.
  *
  *   explore [--scenario NAME] [--depth N] [--every N] [--walks N] [--boots N] [--bug NAME]
- *           [--expect-failure]
+ *           [--pieces BYTES] [--expect-failure]
  *   explore --scenario NAME --boot B --replay 12k,40d --trace      one run again
  *
  * After Emmi, Qadeer and Rakamaric, "Delay-Bounded Scheduling"; the deviations are the faults of
@@ -30,7 +30,7 @@ struct options {
     const char *replay;
     const char *bug;
     int depth;
-    uint64_t walks, boot, boots, every;
+    uint64_t walks, boot, boots, every, pieces;
     bool expect_failure, trace;
 };
 
@@ -183,7 +183,7 @@ static struct counts explore_boot(const struct scenario *s)
             fprintf(stderr, "there is no bug \"%s\"\n", options.bug);
             _exit(2);
         }
-        run_boot(options.boot, options.trace);
+        run_boot(options.boot, options.pieces, options.trace);
         if (options.walks > 0) {
             walk(s, &c);
         } else {
@@ -225,7 +225,7 @@ static int replay(const struct scenario *s)
     if (options.bug != NULL) {
         bug_set(options.bug, true);
     }
-    run_boot(options.boot, options.trace);
+    run_boot(options.boot, options.pieces, options.trace);
     printf("%u choice points, no violation\n", run_schedule(s, &x));
     fflush(stdout);
     _exit(0); /* the cluster is the process's to reclaim */
@@ -286,17 +286,12 @@ static int explore(void)
 int main(int argc, char **argv)
 {
     static const struct option longs[] = {
-        {"scenario", required_argument, NULL, 's'},
-        {"depth", required_argument, NULL, 'd'},
-        {"walks", required_argument, NULL, 'w'},
-        {"boot", required_argument, NULL, 'B'},
-        {"boots", required_argument, NULL, 'n'},
-        {"bug", required_argument, NULL, 'b'},
-        {"replay", required_argument, NULL, 'r'},
-        {"expect-failure", no_argument, NULL, 'e'},
-        {"trace", no_argument, NULL, 't'},
-        {"every", required_argument, NULL, 'v'},
-        {NULL, 0, NULL, 0},
+        {"scenario", required_argument, NULL, 's'}, {"depth", required_argument, NULL, 'd'},
+        {"walks", required_argument, NULL, 'w'},    {"boot", required_argument, NULL, 'B'},
+        {"boots", required_argument, NULL, 'n'},    {"bug", required_argument, NULL, 'b'},
+        {"replay", required_argument, NULL, 'r'},   {"expect-failure", no_argument, NULL, 'e'},
+        {"trace", no_argument, NULL, 't'},          {"every", required_argument, NULL, 'v'},
+        {"pieces", required_argument, NULL, 'p'},   {NULL, 0, NULL, 0},
     };
     int c;
     while ((c = getopt_long(argc, argv, "", longs, NULL)) != -1) {
@@ -328,6 +323,9 @@ int main(int argc, char **argv)
         case 't':
             options.trace = true;
             break;
+        case 'p':
+            options.pieces = strtoull(optarg, NULL, 10);
+            break;
         case 'v':
             options.every = strtoull(optarg, NULL, 10);
             break;
@@ -335,7 +333,7 @@ int main(int argc, char **argv)
             fprintf(stderr,
                     "usage: explore [--scenario NAME] [--depth N [--every N] | --walks N] "
                     "[--boot B] [--boots N] [--bug NAME] [--expect-failure] [--replay 12k,40d] "
-                    "[--trace]\n");
+                    "[--pieces BYTES] [--trace]\n");
             return 2;
         }
     }

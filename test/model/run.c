@@ -535,13 +535,14 @@ static void disk_failed(struct cluster_node *n, void *ctx)
     fatal("a disk failed without being told to");
 }
 
-void run_boot(uint64_t seed, bool trace)
+void run_boot(uint64_t seed, size_t piece_bytes, bool trace)
 {
     struct cluster *c = &run.cluster;
     static int learned;
     run.trace = trace;
     run.history.key_count = MODEL_KEYS;
     cluster_init(c, seed, NODES);
+    c->piece_bytes = piece_bytes;
     c->on_failed = disk_failed;
     for (uint64_t i = 1; i <= NODES; i++) {
         cluster_boot(c, i);

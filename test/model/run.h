@@ -37,7 +37,7 @@ struct schedule {
 
 /* Boots the cluster and brings it to where every schedule begins. Once, then fork() for each run.
  */
-void run_boot(uint64_t seed, bool trace);
+void run_boot(uint64_t seed, size_t piece_bytes, bool trace);
 /* Ends the process when a check fails (cluster_fail(), cluster_stuck()). Returns the number of
  * choice points. */
 uint32_t run_schedule(const struct scenario *s, const struct schedule *schedule);
