@@ -30,6 +30,7 @@ struct router {
     struct catalog_cache *catalog;
     const struct config *config;
     struct temp_space *temp;
+    int run_keys;             /* txn_run_least(); 0 but in tests */
     char *superuser_verifier; /* of sql.password_file; NULL: there is none */
     struct login_gate *gate;
     uint64_t rights_until_ns; /* the catalog's privileges are good until then (identity.c) */

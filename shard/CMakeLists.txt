@@ -28,6 +28,7 @@ sherd_library(shard
     recovery.c
     replica.c
     rtc.c
+    run.c
     sample.c
     scan.c
     server.c

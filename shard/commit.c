@@ -251,14 +251,11 @@ static struct status *check_commit(struct fiber *f, struct part *p, struct work 
 
 /* ---- building entries ---- */
 
-/* A delete of nothing is nothing, if the transaction itself made the key. Else it leaves a mark: an
- * index that is being filled must not get the entry afterwards. */
-static bool leaves_mark(const struct part *p, const struct work_value *v)
+/* A delete of nothing leaves a mark: an index that is being filled must not get the entry
+ * afterwards. Also where the transaction has put the key before, which may be for another row. */
+static bool leaves_mark(const struct part *p)
 {
-    while (v->before != NULL) {
-        v = v->before;
-    }
-    return v->is_delete && version_has(p->env->version, FEATURE_BULK);
+    return version_has(p->env->version, FEATURE_BULK) && !bug_on(BUG_FILL_NO_MARK);
 }
 
 static struct status *put_version(struct part *p, const struct work *w, const struct work_write *ww,
@@ -268,7 +265,7 @@ static struct status *put_version(struct part *p, const struct work *w, const st
     struct mvcc_top top;
     TRY(part_displaced(p, w, ww->hold, &top));
     ASSERT_MSG(top.version.ts < commit, "a version at or above the commit timestamp");
-    if (v->is_delete && (!top.is_found || top.version.is_tombstone) && !leaves_mark(p, v)) {
+    if (v->is_delete && (!top.is_found || top.version.is_tombstone) && !leaves_mark(p)) {
         return NULL;
     }
     if (v->is_delete && !top.is_found) { /* collection finds a tombstone by its history */

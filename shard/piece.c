@@ -312,6 +312,7 @@ struct run {
     struct piece_row *rows;
     size_t at, count;
     uint64_t seq;
+    bool passes_locks;
     struct buf entry;
 };
 
@@ -338,7 +339,7 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
         struct piece_row *row = &r->rows[r->at++];
         enum key_state state;
         st = probe_key(&pr, row->key, &state);
-        if (st != NULL || state == KEY_OTHERS) {
+        if (st != NULL || (state == KEY_OTHERS && !r->passes_locks)) {
             r->at = r->count; /* two loads of the same keys would deadlock if one went ahead */
             break;
         }
@@ -364,7 +365,7 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
 }
 
 struct status *piece_put_rows(struct fiber *f, struct part *p, struct work *w, uint64_t seq,
-                              struct piece_row *rows, size_t count)
+                              struct piece_row *rows, size_t count, bool passes_locks)
 {
     for (size_t i = 0; i < count; i++) {
         rows[i].is_put = false;
@@ -372,7 +373,7 @@ struct status *piece_put_rows(struct fiber *f, struct part *p, struct work *w, u
     if (piece_threshold(p) == SIZE_MAX) {
         return NULL;
     }
-    struct run r = {.rows = rows, .count = count, .seq = seq};
+    struct run r = {.rows = rows, .count = count, .seq = seq, .passes_locks = passes_locks};
     struct status *st = check_space(p, w);
     while (st == NULL && r.at < count && (st = wait_turn(f, p, w, rows[count - 1].key)) == NULL) {
         struct piece_flight *fl = flight_create(p, w);

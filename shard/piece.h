@@ -66,10 +66,11 @@ struct piece_row {
     bool is_put; /* result */
 };
 /* Puts the rows, whose keys rise, straight into pieces where the key has no version and no lock.
- * The rest is left to the caller, and so is all behind a key that another transaction has locked.
- * For the request `seq`, which holds work.busy; work_undo() takes them back. */
+ * The rest is left to the caller, and so is all behind a key that another transaction has locked,
+ * unless passes_locks. For the request `seq`, which holds work.busy; work_undo() takes them back. */
 struct status *piece_put_rows(struct fiber *f, struct part *p, struct work *w, uint64_t seq,
-                              struct piece_row *rows, size_t count) STATUS_MUST_CHECK;
+                              struct piece_row *rows, size_t count,
+                              bool passes_locks) STATUS_MUST_CHECK;
 /* At the end of a request that holds work.busy: B2, B10, B12. After an error the workspace is gone
  * or has all its writes still. */
 struct status *piece_relieve(struct fiber *f, struct part *p, struct work *w,

@@ -159,7 +159,7 @@ static bool is_low(const struct shard_server *s, uint64_t node_id)
 static struct status *check_space(const struct shard_server *s, const struct replica *r,
                                   const Sherd__V1__WriteRequest *q)
 {
-    bool is_adding = false;
+    bool is_adding = s->low_count > 0 && q->run.len > 0;
     for (size_t i = 0; s->low_count > 0 && i < q->n_ops; i++) {
         is_adding |= q->ops[i]->kind == SHERD__V1__OP_KIND__OP_INSERT ||
                      q->ops[i]->kind == SHERD__V1__OP_KIND__OP_PUT;

@@ -13,8 +13,16 @@
 #include "bounds.h"
 #include "piece.h"
 #include "read.h"
+#include "run.h"
 
 #include <stdlib.h>
+
+/* What a request has as bytes. */
+struct decoded {
+    struct fragment *fr;
+    struct piece_row *run;
+    size_t run_count;
+};
 
 struct writing {
     struct fiber *f;
@@ -298,7 +306,7 @@ static struct status *put_straight(struct writing *wr, bool **out_done)
             ops[count++].index = ops[i].index;
         }
     }
-    TRY(piece_put_rows(wr->f, wr->p, wr->w, wr->seq, rows, count));
+    TRY(piece_put_rows(wr->f, wr->p, wr->w, wr->seq, rows, count, false));
     *out_done = ARENA_ARRAY(wr->arena, bool, n);
     for (size_t i = 0; i < count; i++) {
         (*out_done)[ops[i].index] = rows[i].is_put;
@@ -306,7 +314,34 @@ static struct status *put_straight(struct writing *wr, bool **out_done)
     return NULL;
 }
 
+static struct status *put_run(struct writing *wr, struct piece_row *rows, size_t count)
+{
+    TRY(piece_put_rows(wr->f, wr->p, wr->w, wr->seq, rows, count, wr->req->nowait == LOCK_SKIP));
+    for (size_t i = 0; i < count; i++) {
+        if (!rows[i].is_put) {
+            skip_op(wr, (uint32_t)i);
+        }
+    }
+    return NULL;
+}
+
 /* ---- the request ---- */
+
+static struct status *decode(struct part *p, struct arena *a, const Sherd__V1__WriteRequest *req,
+                             struct decoded *out)
+{
+    if (req->run.len == 0) {
+        return req->change != NULL ? part_change_decode(p, a, req, &out->fr) : NULL;
+    }
+    if (req->n_ops != 0 || req->change != NULL || req->commit) {
+        return status_new(INVALID, "a run must be alone in its request");
+    }
+    TRY(run_decode(a, slice_make(req->run.data, req->run.len), &out->run, &out->run_count));
+    return state_holds(p->state, out->run[0].key) &&
+                   state_holds(p->state, out->run[out->run_count - 1].key)
+               ? NULL
+               : status_new(MOVED, "keys of another shard");
+}
 
 static struct status *run_ops(struct writing *wr)
 {
@@ -366,7 +401,7 @@ static void answer_free(struct work_answer *an)
 /* The operations of one request, at their place in the order (W1). */
 static struct status *write_in_order(struct fiber *f, struct part *p, struct work *w,
                                      struct arena *a, const Sherd__V1__WriteRequest *req,
-                                     struct fragment *fr, Sherd__V1__WriteReply *reply)
+                                     const struct decoded *d, Sherd__V1__WriteReply *reply)
 {
     uint64_t seq = req->seq != 0 ? req->seq : w->seq + 1;
     if (seq == w->seq && !w->answer.is_error) {
@@ -376,9 +411,9 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
         return status_new(INVALID, "write request %llu of a transaction comes after %llu",
                           (unsigned long long)seq, (unsigned long long)w->seq);
     }
-    struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = fr, .seq = seq};
+    struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
     work_use_table(w, req->table_id, req->schema_version);
-    struct status *st = run_ops(&wr);
+    struct status *st = d->run != NULL ? put_run(&wr, d->run, d->run_count) : run_ops(&wr);
     if (st == NULL && !wr.answer.failed && !wr.answer.conflict) {
         st = piece_relieve(f, p, w, req->txn);
     }
@@ -481,10 +516,8 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
                           "transaction is older than the shard's history"); /* W2 */
     }
     TRY(check_sizes(p, req));
-    struct fragment *fr = NULL;
-    if (req->change != NULL) {
-        TRY(part_change_decode(p, a, req, &fr));
-    }
+    struct decoded d = {0};
+    TRY(decode(p, a, req, &d));
     struct work *w = NULL;
     TRY(part_workspace(p, req->txn, true, &w));
     work_ref(w);
@@ -493,7 +526,7 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
         if (w->state != WORK_OPEN) {
             st = part_gone();
         } else {
-            st = write_in_order(f, p, w, a, req, fr, reply);
+            st = write_in_order(f, p, w, a, req, &d, reply);
         }
         fmutex_unlock(&w->busy);
     }

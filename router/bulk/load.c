@@ -107,9 +107,10 @@ static struct status *step_in(struct fiber *f, const struct step *s, struct txn 
 {
     struct load_batch *b = s->batch;
     struct arena *a = arena_create(0);
-    struct status *st = s->is_run ? txn_write_run(f, txn, a, b->items, b->n, b->lane->table_id,
-                                                  b->lane->schema_version, b->is_put)
-                                  : b->lane->write(f, b->lane, txn, a, b->items + s->first, s->n);
+    struct status *st =
+        s->is_run ? txn_write_run(f, txn, a, b->items, b->n, b->lane->table_id,
+                                  b->lane->schema_version, b->load->o.txn == NULL, b->is_put)
+                  : b->lane->write(f, b->lane, txn, a, b->items + s->first, s->n);
     arena_destroy(a);
     return st;
 }
@@ -205,7 +206,7 @@ static struct status *batch_add(struct fiber *f, struct load *l, const struct so
 {
     struct load_batch *b = &l->ring[l->at];
     if (b->n > 0 &&
-        (b->lane->group != item->group || b->bytes >= BATCH_BYTES || b->n >= l->least * l->least)) {
+        (b->lane->group != item->group || b->bytes >= BATCH_BYTES || b->n > l->least * l->least)) {
         TRY(launch(f, l));
         b = &l->ring[l->at];
     }

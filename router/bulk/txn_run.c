@@ -21,13 +21,12 @@ struct run_call {
 
 bool txn_has_runs(struct router *r)
 {
-    return false && version_has(meta_version(r->meta), FEATURE_BULK);
+    return version_has(meta_version(r->meta), FEATURE_BULK);
 }
 
 int txn_run_least(struct router *r)
 {
-    (void)r;
-    return LEAST_KEYS;
+    return r->run_keys != 0 ? r->run_keys : LEAST_KEYS;
 }
 
 static void pack(struct run_call *c, struct slice shard_end)
@@ -78,7 +77,7 @@ static struct status *send_next(struct fiber *f, struct run_call *c, Sherd__V1__
 
 struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
                              const struct sorted *items, int n, uint32_t table_id,
-                             uint64_t schema_version, bool *out_is_put)
+                             uint64_t schema_version, bool passes_locks, bool *out_is_put)
 {
     TRY(txn_may_write(t));
     TRY(txn_snapshot(f, t));
@@ -87,6 +86,7 @@ struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
     c.is_put = out_is_put;
     c.packed = ARENA_ARRAY(a, int, n + 1);
     Sherd__V1__WriteRequest q = SHERD__V1__WRITE_REQUEST__INIT;
+    q.nowait = passes_locks ? LOCK_SKIP : LOCK_WAIT;
     q.table_id = table_id;
     q.schema_version = schema_version;
     struct reroute again = {0};

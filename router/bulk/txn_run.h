@@ -10,9 +10,11 @@ bool txn_has_runs(struct router *r);
 /* Fewer keys than this are not worth a run. */
 int txn_run_least(struct router *r);
 /* Puts those of the sorted items that come once and have neither a version nor a lock, as one step of
- * the statement. It waits for no lock. out_is_put: by item. */
+ * the statement. It waits for no lock. A transaction that will wait for the keys that are left
+ * does not pass locks, so that it takes its keys in order. out_is_put: by item. */
 struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
                              const struct sorted *items, int n, uint32_t table_id,
-                             uint64_t schema_version, bool *out_is_put) STATUS_MUST_CHECK;
+                             uint64_t schema_version, bool passes_locks,
+                             bool *out_is_put) STATUS_MUST_CHECK;
 
 #endif

@@ -19,6 +19,7 @@
 #include "bulk/load.h"
 #include "exec/exec.h"
 
+#include "base/buggify.h"
 #include "base/check.h"
 
 enum { ROUNDS_MAX = 5 };
@@ -197,7 +198,7 @@ static struct status *write_beside(struct fiber *f, struct load_lane *lane, stru
     memcpy(valid, items, sizeof(*items) * (size_t)n);
     TRY(keep_valid(f, l, txn, a, valid, &n));
     TRY(load_write(f, lane, txn, a, entry_op(l, true), valid, n, &result));
-    l->filling->is_contested |= l->ix->unique;
+    l->filling->is_contested |= l->ix->unique && !bug_on(BUG_FILL_NO_COUNT);
     TRY(txn_statement_begin(f, txn)); /* what is there may be newer than the snapshot */
     for (int i = 0; i < result.nskipped; i++) {
         TRY(check_holder(f, l, txn, a, &valid[result.skipped[i]]));

@@ -5,7 +5,7 @@
 #include "bulk/load.h"
 #include "bulk/txn_run.h"
 
-enum { GATHERED_BYTES = 4 << 20, GATHERED_RUNS = 16 };
+enum { GATHERED_BYTES = 4 << 20 };
 
 /* Operations that differ in nothing but key, value and row. */
 struct lane {
@@ -200,8 +200,9 @@ struct status *writer_move(struct writer *w)
 
 struct status *writer_make_room(struct writer *w)
 {
+    int least = txn_run_least(w->r->x->env.router); /* 4,096 operations; in tests, any */
     bool is_large = w->backlog != NULL || w->gathered_bytes >= GATHERED_BYTES ||
-                    writer_count(w) >= GATHERED_RUNS * txn_run_least(w->r->x->env.router);
+                    writer_count(w) >= least * least / 16;
     return is_large ? writer_move(w) : NULL;
 }
 

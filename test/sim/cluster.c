@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/store_hot.h"
 #include "group_impl.h"
+#include "router_internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -250,6 +251,7 @@ static void boot_fiber(struct fiber *f, void *arg)
     n->incarnation = r->incarnation;
     arena_destroy(a);
     must(c, router_create(f, &ro, &n->router), "router");
+    n->router->run_keys = c->run_keys;
     n->is_booted = true;
     if (c->on_booted != NULL) {
         c->on_booted(n, c->ctx);

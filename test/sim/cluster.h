@@ -52,6 +52,7 @@ struct cluster {
     struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by id, from 1 */
     struct config config;
     uint32_t gc_ttl_s;
+    int run_keys;       /* struct router */
     size_t piece_bytes; /* shard_server_options */
     /* Called on the node's loop (in a fiber) each time a node has booted. */
     void (*on_booted)(struct cluster_node *n, void *ctx);

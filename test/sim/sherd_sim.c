@@ -516,6 +516,7 @@ static void draw_bounds(void)
     } else if (below(3) != 0) {            /* all transactions are large, or some */
         world.cluster.piece_bytes = below(3) == 0 ? 1 : 1 + below(600);
     }
+    world.cluster.run_keys = below(3) == 0 ? 1 + (int)below(2) : 0; /* all writes are in bulk */
     meta_advisory_times = (struct meta_advisory_times){
         .lease_ms = 600, .renew_ms = 60, .dead_ms = 800}; /* a pause may be longer */
     if (below(3) == 0) {

@@ -62,9 +62,10 @@ static void step(struct fiber *f, struct client *c)
         note_stamp(f, c);
         return;
     }
-    if (what == 2 && extra_count < 2 && below(3) == 0) {
+    if (what == 2 && extra_count < 6 && below(2) == 0) {
         int n = extra_count++;
-        world_outcome(sql(f, c, NULL, "CREATE INDEX extra_%d ON thing (b, a)", n));
+        world_outcome(sql(f, c, NULL, "CREATE %s INDEX extra_%d ON thing (b, a)",
+                          below(2) == 0 ? "UNIQUE" : "", n));
         return;
     }
     if (what < 7) {

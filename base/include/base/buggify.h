@@ -50,6 +50,8 @@
     X(TXN_REFRESH_BLIND, "a refresh moves the snapshot without looking at what was read")          \
     X(TXN_GC_EARLY, "versions are collected that snapshots in use need")                           \
     X(TXN_EARLY_COMMIT_TS, "the commit timestamp is fetched before the locks are granted")         \
+    X(FILL_NO_MARK, "deleting an index entry that is not there yet leaves no trace")               \
+    X(FILL_NO_COUNT, "a unique index that writers have met half filled is not counted")            \
     X(BACKUP_NO_CLOSE, "a backup does not wait for commits at or below its timestamp")             \
     X(BACKUP_NO_HOLD, "versions are collected that the next backup needs")                         \
     X(BACKUP_NO_BASE, "of a new table only the rows written since the last backup are taken")      \

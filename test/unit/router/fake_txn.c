@@ -260,7 +260,7 @@ bool txn_has_runs(struct router *r)
 int txn_run_least(struct router *r)
 {
     (void)r;
-    return 8;
+    return 32;
 }
 
 struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
