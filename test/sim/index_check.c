@@ -49,20 +49,13 @@ static const Sherd__V1__TableDesc *find(const struct catalog *c, const char *nam
     return s == NULL ? NULL : catalog_table(c, s->id, slice_str(name));
 }
 
-/* All of one index (1: the rows), in key order. fr: which columns come. */
-static struct status *scan(struct fiber *f, struct arena *a, struct txn *t, struct fragment *fr,
+/* All of one index, in key order. fr: which columns come. */
+static struct status *scan(struct fiber *f, struct arena *a, struct txn *t,
+                           const Sherd__V1__TableDesc *d, const Sherd__V1__IndexDesc *ix,
+                           struct fragment *fr,
                            void (*each)(void *ctx, const struct batch *b, int row), void *ctx)
 {
-    struct buf start = {0}, end = {0};
-    key_prefix(&start, fr->table_id, fr->index_id);
-    buf_put_slice(&end, buf_slice(&start));
-    ASSERT(key_prefix_end(&end));
-    struct key_span all = {.start = arena_copy(a, buf_slice(&start)),
-                           .end = arena_copy(a, buf_slice(&end))};
-    buf_deinit(&start);
-    buf_deinit(&end);
-    fr->nspans = 1;
-    fr->spans = &all;
+    fr->spans = index_spans(a, d, ix, &fr->nspans);
     fr->with_key = true;
     fr->limit = -1;
     struct op *op = txn_scan(a, t, fr, true);
@@ -131,12 +124,12 @@ static struct status *check_index(struct fiber *f, struct arena *a, struct txn *
     struct finding keys = {a, {0}}, pks = {a, {0}};
     struct fragment fr = {
         .table_id = d->id, .index_id = ix->index_id, .schema_version = d->version};
-    TRY(scan(f, a, t, &fr, find_entry, &keys));
+    TRY(scan(f, a, t, d, ix, &fr, find_entry, &keys));
     fr = (struct fragment){.table_id = d->id,
                            .index_id = ix->index_id,
                            .schema_version = d->version,
                            .is_keys_only = true};
-    TRY(scan(f, a, t, &fr, find_entry, &pks));
+    TRY(scan(f, a, t, d, ix, &fr, find_entry, &pks));
     if (expected->count > 0) {
         qsort(expected->items, (size_t)expected->count, sizeof(*expected->items), compare_entries);
     }
@@ -182,7 +175,7 @@ struct status *index_check(struct fiber *f, struct client *c, const char *table,
         ordinals[i] = (int)i;
     }
     struct fragment fr = {.table_id = d->id,
-                          .index_id = 1,
+                          .index_id = d->indexes[0]->index_id,
                           .schema_version = d->version,
                           .nrow_columns = ncolumns,
                           .row_columns = layout,
@@ -190,7 +183,7 @@ struct status *index_check(struct fiber *f, struct client *c, const char *table,
                           .columns = ordinals};
     struct status *st = txn_statement_begin(f, t);
     if (st == NULL) {
-        st = scan(f, a, t, &fr, expect_row, &x);
+        st = scan(f, a, t, d, d->indexes[0], &fr, expect_row, &x);
     }
     for (size_t i = 1; i < d->n_indexes && st == NULL; i++) {
         /* One that is being made is complete from its PUBLIC state on, not before. */

@@ -13,13 +13,14 @@ static const char *const tables[] = {"still", "herd", "calf", "lone"};
 enum { TABLES = sizeof(tables) / sizeof(*tables) };
 static int change_count, look_count;
 
+/* Tables with a key of type int are cut at the start, which shared buckets cannot be. */
 static void setup(struct fiber *f, struct client *c)
 {
     sql_must(
         f, c, NULL,
-        "CREATE TABLE still (id int PRIMARY KEY, u int UNIQUE, v int); "
+        "CREATE TABLE still (id bigint PRIMARY KEY, u int UNIQUE, v int); "
         "CREATE TABLE herd (LIKE still INCLUDING ALL) WITH (sharding = 'hash', shards = 2); "
-        "CREATE TABLE calf (id int PRIMARY KEY REFERENCES herd ON DELETE CASCADE, u int, v int) "
+        "CREATE TABLE calf (id bigint PRIMARY KEY REFERENCES herd ON DELETE CASCADE, u int, v int) "
         "WITH (colocate_with = 'herd'); CREATE INDEX ON calf (v); "
         "CREATE TABLE lone (id int, u int UNIQUE, v int)");
     for (int i = 0; i < TABLES; i++) {
