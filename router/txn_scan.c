@@ -8,7 +8,8 @@
  *
  * Snapshot: the transaction's, but for the only scan of an implicit read-only statement whose spans
  * lie in one shard, which reads LATEST (R2) and so needs no timestamp from the oracle; its further
- * pages name the timestamp and the leader's term of the first.
+ * pages name the timestamp and the leader's term of the first. A snapshot that is not taken yet may
+ * come with the first page (T5).
  *
  * A constraint is judged on what is committed now: a timestamp of its own from the oracle, later
  * than every lock that the statement holds, and spans that are validated at every level.
@@ -61,6 +62,7 @@ struct scan {
     bool is_ordered;
     bool is_cut;
     bool is_latest;
+    bool takes_snapshot; /* with the first page */
     uint64_t snapshot;   /* READ COMMITTED: the statement's, also when it is read on after others */
     uint64_t current_ts; /* txn_scan_current(): not 0 from the first page on */
     bool is_current, is_unrecorded;
@@ -181,6 +183,46 @@ static struct status *take_snapshot(struct fiber *f, struct scan *sc)
     return NULL;
 }
 
+/* T5 saves a call where the only shard is led by the oracle's node, and that is not this one. */
+static bool may_leave_snapshot(const struct scan *sc)
+{
+    const struct txn *t = sc->t;
+    const struct router *r = t->router;
+    uint64_t oracle = meta_leader_hint(r->meta);
+    if (t->start != 0 || oracle == r->node_id || !sc->is_single || sc->is_current ||
+        t->used_latest || r->newest_ts == 0 ||
+        !version_has(meta_version(r->meta), FEATURE_SHARD_SNAPSHOT)) {
+        return false;
+    }
+    const struct scan_part *p = LIST_ITEM(sc->parts.next, struct scan_part, link);
+    const struct shard_info *s = shard_map_by_id(r->meta, p->shard_id);
+    return s != NULL && s->leader_hint == oracle;
+}
+
+/* Takes st, the end of that request. Where it has given no rows, any later snapshot will do. */
+static struct status *learn_snapshot(struct fiber *f, struct scan *sc, const struct scan_part *p,
+                                     struct status *st)
+{
+    struct txn *t = sc->t;
+    sc->takes_snapshot = false;
+    t->start_above = 0;
+    if (st == NULL && !sc->is_refused) {
+        if (p->page->ts == 0) {
+            return status_new(CORRUPT, "shard %llu does not name the snapshot",
+                              (unsigned long long)p->shard_id);
+        }
+        ASSERT(t->start == 0);
+        t->start = p->page->ts;
+        t->router->newest_ts = t->start > t->router->newest_ts ? t->start : t->router->newest_ts;
+    }
+    struct status *taken = take_snapshot(f, sc);
+    if (taken == NULL) {
+        return st;
+    }
+    status_free(st);
+    return taken;
+}
+
 static struct status *recut(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct key_span *spans = ARENA_ARRAY(sc->a, struct key_span, p->nspans);
@@ -285,6 +327,7 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
     }
     q->shard_id = p->shard_id;
     q->epoch = p->epoch;
+    q->takes_snapshot = sc->takes_snapshot;
     q->fragment.data = out->data;
     q->fragment.len = out->len;
     q->resume_key.data = p->resume_key.data;
@@ -412,7 +455,8 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
     q.table_id = sc->fr.table_id;
     q.schema_version = sc->fr.schema_version;
     q.commit = sc->with_commit;
-    q.may_move = sc->is_single && !t->options.keeps_snapshot && t->start != 0 &&
+    q.may_move = sc->is_single && !t->options.keeps_snapshot &&
+                 (t->start != 0 || sc->takes_snapshot) &&
                  t->options.isolation == TXN_SERIALIZABLE && t->options.as_of == 0 &&
                  !t->used_latest && is_alone(t, p->shard_id);
     Sherd__V1__WriteReply *reply;
@@ -434,7 +478,7 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
         return status_new(CORRUPT, "shard %llu does not say what it has changed",
                           (unsigned long long)p->shard_id);
     }
-    if (q.may_move && reply->change->ts > t->start) {
+    if (q.may_move && !sc->takes_snapshot && reply->change->ts > t->start) {
         t->start = reply->change->ts; /* moved within the shard (W4) */
         t->stats.refreshes++;
         metric_add(t->router->m_refreshes, 1);
@@ -452,6 +496,9 @@ static struct status *fetch(struct fiber *f, struct scan *sc, struct scan_part *
 {
     p->page_arena = arena_create(0);
     struct status *st = sc->fr.change != NULL ? fetch_change(f, sc, p) : fetch_read(f, sc, p);
+    if (sc->takes_snapshot) {
+        st = learn_snapshot(f, sc, p, st);
+    }
     if (st != NULL) {
         arena_destroy(p->page_arena);
         p->page_arena = NULL;
@@ -811,7 +858,10 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
         t->part_count == 0 && is_in_one_shard(sc)) {
         sc->is_latest = true;
     }
-    if (!sc->is_latest) {
+    sc->takes_snapshot = !sc->is_latest && sc->rows_left != 0 && may_leave_snapshot(sc);
+    if (sc->takes_snapshot) {
+        t->start_above = t->router->newest_ts;
+    } else if (!sc->is_latest) {
         TRY(take_snapshot(f, sc));
     }
     if (sc->is_current && sc->current_ts == 0) {
