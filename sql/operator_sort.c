@@ -12,6 +12,7 @@
 
 #include "base/mem.h"
 #include "base/turn.h"
+#include "sort_prefix.h"
 #include "sql/collator.h"
 #include "sql/spill.h"
 
@@ -138,7 +139,8 @@ struct status *rows_sort(struct fiber *f, const struct sort_key *keys, int nkeys
         if (i > 0 && f != NULL) {
             TRY(fiber_yield(f));
         }
-        qsort_r(rows + i, n - i < RUN_ROWS ? n - i : RUN_ROWS, sizeof(*rows), compare_rows, &o);
+        sort_by_prefix(rows + i, n - i < RUN_ROWS ? n - i : RUN_ROWS, nkeys > 0 ? keys : NULL,
+                       compare_rows, &o);
     }
     if (n <= RUN_ROWS) {
         return NULL;
