@@ -26,18 +26,23 @@ void buf_clear(struct buf *b)
     b->len = 0;
 }
 
-void buf_reserve(struct buf *b, size_t n)
+/* Apart, so that a put that has room makes no further call. */
+__attribute__((noinline)) static void grow(struct buf *b, size_t n)
 {
-    if (n <= b->cap - b->len) {
-        return;
-    }
     ASSERT_MSG(n <= SIZE_MAX / 4 && b->len <= SIZE_MAX / 4, "a buffer of absurd size");
     size_t cap = b->cap ? b->cap : BUF_FIRST_CAP;
     while (cap - b->len < n) {
         cap *= 2;
     }
-    b->data = mem_realloc(b->data, cap);
+    b->data = b->data == NULL ? mem_alloc(cap) : mem_realloc(b->data, cap);
     b->cap = cap;
+}
+
+void buf_reserve(struct buf *b, size_t n)
+{
+    if (n > b->cap - b->len) {
+        grow(b, n);
+    }
 }
 
 uint8_t *buf_extend(struct buf *b, size_t n)

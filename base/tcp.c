@@ -33,6 +33,7 @@
 #define BACKLOG 512
 #define READ_BYTES ((size_t)64 << 10)
 #define CHUNK_BYTES ((size_t)16 << 10) /* least size of a chunk for copies */
+#define FIRST_CHUNK_BYTES 512          /* of the first in the queue, which mostly stays alone */
 #define IOV_MAX_USED 64
 #define CLOSE_WAIT_MS 5000
 #define HANDSHAKE_MS 10000
@@ -404,7 +405,7 @@ void tcp_resume(struct tcp *t)
 
 static struct chunk *chunk_push(struct tcp *t, uint8_t *data, size_t len, size_t cap)
 {
-    struct chunk *c = MEM_NEW(struct chunk);
+    struct chunk *c = mem_alloc(sizeof(*c));
     *c = (struct chunk){.data = data, .len = len, .cap = cap};
     list_push_back(&t->chunks, &c->link);
     return c;
@@ -443,7 +444,8 @@ static void enqueue(void *ctx, struct slice bytes)
         list_is_empty(&t->chunks) ? NULL : LIST_ITEM(t->chunks.prev, struct chunk, link);
     /* What uv_write was given keeps its place and length: growing the chunk beyond is harmless. */
     if (last == NULL || last->cap < last->len || last->cap - last->len < bytes.len) {
-        size_t cap = bytes.len > CHUNK_BYTES ? bytes.len : CHUNK_BYTES;
+        size_t least = last == NULL ? FIRST_CHUNK_BYTES : CHUNK_BYTES;
+        size_t cap = bytes.len > least ? bytes.len : least;
         last = chunk_push(t, mem_alloc(cap), 0, cap);
     }
     memcpy(last->data + last->len, bytes.data, bytes.len);

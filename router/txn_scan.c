@@ -33,6 +33,7 @@
 #include <stdlib.h>
 
 #define PARALLEL_MAX 8
+#define FRAGMENT_BYTES_USUAL 512
 #define LOOKUP_KEYS 512
 #define LARGE_PAGE_ROWS 8192 /* where the request is large, and would be sent again for each page */
 #define LARGE_REQUEST_BYTES 4096
@@ -321,6 +322,7 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
     if (fr.limit >= 0 && fr.nsort == 0) {
         fr.limit = sc->rows_left;
     }
+    buf_reserve(out, FRAGMENT_BYTES_USUAL);
     fragment_encode(out, &fr);
     if (out->len > LARGE_REQUEST_BYTES && fr.lock == LOCK_NONE && !fr.is_keys_only) {
         q->max_rows = LARGE_PAGE_ROWS;

@@ -590,11 +590,12 @@ static void prepare_types(struct reading *rd)
     int turn = expr_rows_a_turn(fr->weight);
     cap = cap < 1 ? 1 : cap > turn ? turn : cap;
     rd->chunk.cap = cap;
-    rd->chunk.keys = ARENA_ARRAY(a, struct slice, cap);
-    rd->chunk.rows = ARENA_ARRAY(a, struct slice, cap);
-    rd->chunk.pks = ARENA_ARRAY(a, struct slice, cap);
-    rd->chunk.spans = ARENA_ARRAY(a, int, cap);
-    rd->sel = ARENA_ARRAY(a, int, cap);
+    /* Not zeroed: a short range uses a tenth of them. */
+    rd->chunk.keys = arena_alloc(a, sizeof(struct slice) * (size_t)cap);
+    rd->chunk.rows = arena_alloc(a, sizeof(struct slice) * (size_t)cap);
+    rd->chunk.pks = arena_alloc(a, sizeof(struct slice) * (size_t)cap);
+    rd->chunk.spans = arena_alloc(a, sizeof(int) * (size_t)cap);
+    rd->sel = arena_alloc(a, sizeof(int) * (size_t)cap);
     rd->holds = fr->lock != LOCK_NONE ? ARENA_ARRAY(a, struct lock_hold *, cap) : NULL;
 }
 
@@ -748,6 +749,7 @@ static void fill_reply(struct reading *rd, const struct batch *b)
     Sherd__V1__ReadReply *r = rd->reply;
     struct buf *out = ARENA_NEW(rd->arena, struct buf);
     arena_on_free(rd->arena, free_buf, out);
+    buf_reserve(out, batch_reply_bytes(b));
     batch_encode(out, b);
     r->batch = (ProtobufCBinaryData){out->len, out->data};
     r->ts = rd->ts;

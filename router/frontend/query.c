@@ -67,7 +67,12 @@ static struct status *sink_rows(struct fiber *f, struct sink *s, const struct ba
     struct conn *c = conn_of(s);
     struct encoding *e = session_encoding(c->session);
     for (int r = 0; r < b->nrows; r++) {
+        size_t before = c->out.len;
         TRY(put_data_row(&c->out, c->session, e, b, r, c->formats, c->nformats));
+        if (r == 0) { /* the others are much like it: the buffer grows once */
+            size_t rest = (c->out.len - before) * (size_t)(b->nrows - 1);
+            buf_reserve(&c->out, rest < OUT_FLUSH_BYTES ? rest : OUT_FLUSH_BYTES);
+        }
         TRY(conn_flush_some(f, c));
     }
     return NULL;
@@ -388,7 +393,8 @@ static struct status *bind(struct fiber *f, struct conn *c, struct slice body, s
         return no_statement(name);
     }
     TRY(type_check_text(slice_str(portal)));
-    TRY(arena_reserve(a, body.len + sizeof(struct datum) * PARAMETERS_MAX));
+    size_t most = body.len / 4 < PARAMETERS_MAX ? body.len / 4 : PARAMETERS_MAX;
+    TRY(arena_reserve(a, body.len + sizeof(struct datum) * most));
     TRY(read_formats(&r, a, &formats, &nformats));
     size_t n = read_u16(&r);
     if (!reader_ok(&r) || reader_left(&r) < n * 4) {
