@@ -87,9 +87,12 @@ struct status *key_form_spans(struct eval_ctx *ctx, const struct key_form *form,
 
 /* ---- the operator ---- */
 
+enum { SHORT_ROUNDS = 5 };
+
 struct op_lookup {
     struct op_base base; /* inputs: the outer side; the join of this round */
     struct lookup l;
+    int rounds; /* short ones so far */
     struct batch *outer;
     int at;              /* its first row that has had no round */
     struct batch *round; /* the outer rows of this one */
@@ -100,6 +103,9 @@ static struct status *begin_round(struct op_lookup *o)
     struct arena *a = op_scratch(&o->base);
     const struct op *outer = o->base.inputs[0];
     int left = o->outer->nrows - o->at, most = o->l.is_single ? 1 : BATCH_ROWS;
+    if (o->l.nsort > 0 && o->rounds < SHORT_ROUNDS) { /* a limit is likely to end it soon */
+        most = BATCH_ROWS >> (SHORT_ROUNDS - o->rounds++);
+    }
     o->round = batch_shell(a, outer->ncols, outer->types, left < most ? left : most);
     for (int c = 0; c < outer->ncols; c++) {
         o->round->cols[c] = o->outer->cols[c] + o->at;
@@ -111,6 +117,9 @@ static struct status *begin_round(struct op_lookup *o)
     o->base.inputs[1] =
         op_join(a, o->base.ctx, t->kind, op_batches(a, outer->ncols, outer->types, &o->round, 1),
                 inner, t->nkeys, t->left_keys, t->right_keys, t->residual);
+    if (o->l.nsort > 0) {
+        o->base.inputs[1] = op_sort(a, o->base.inputs[1], o->l.nsort, o->l.sort, -1);
+    }
     return NULL;
 }
 

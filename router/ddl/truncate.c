@@ -11,6 +11,7 @@
 #include "partition.h"
 #include "router/router.h"
 #include "rows.h"
+#include "stats/stats.h"
 #include "table_set.h"
 
 #define FEW_ROWS 1000
@@ -137,6 +138,8 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
         TRY(add_referrers(d, &x, x.tables[i],
                           s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
         TRY(check_nothing_pending(d, x.tables[i], "TRUNCATE"));
+        stats_count(d->router, x.tables[i], PLAN_DELETE,
+                    (uint64_t)stats_of(d->router, x.tables[i], d->a).rows);
     }
     struct table_set left = {0};
     TRY(renew_large(d, &x, &left));

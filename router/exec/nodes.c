@@ -314,6 +314,8 @@ struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, stru
                        .ncols = n->ncols,
                        .types = n->types,
                        .is_single = n->is_single,
+                       .nsort = n->nsort,
+                       .sort = n->sort,
                        .open = open_inner,
                        .ctx = r,
                        .inner = n->right};

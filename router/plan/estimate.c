@@ -237,8 +237,8 @@ static void note_vars(struct planner *p, const struct rel *r, double rows)
                                         ? query_column(p->q, r->cte->outs[i])
                                         : NULL;
         if (origin == NULL || origin->kind != EXPR_COLUMN || origin->index != r->vars[i]) {
-            *estimate_var(p, r->vars[i]) =
-                (struct var_facts){origin, origin != NULL ? share_values(p, origin) : rows};
+            *estimate_var(p, r->vars[i]) = (struct var_facts){
+                .origin = origin, .values = origin != NULL ? share_values(p, origin) : rows};
         }
     }
 }
@@ -263,6 +263,12 @@ static struct rel_estimate of_operator(struct planner *p, struct rel *r)
                      ? fmax(left.sparable + work, 0)
                      : 0;
     note_vars(p, r, x.rows);
+    for (int i = 0; r->kind == REL_AGG && i < r->naggs; i++) {
+        const struct agg_call *c = &r->aggs[i];
+        double each = strcmp(c->func->name, "sum") == 0 ? share_mean(p, c->args[0])
+                                                        : strcmp(c->func->name, "count") == 0;
+        estimate_var(p, r->vars[r->nvars - r->naggs + i])->mean = each * left.rows / x.rows;
+    }
     return x;
 }
 

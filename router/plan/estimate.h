@@ -28,9 +28,10 @@
 struct rel_estimate {
     double rows; /* at least one */
     double cost;
-    double sparable; /* of the cost: what a join's key filter saves if it lets nothing pass */
-    bool is_lookup;  /* of a join: the right side is looked up */
-    bool keeps_left; /* of a join: the left side is hashed */
+    double sparable;  /* of the cost: what a join's key filter saves if it lets nothing pass */
+    bool is_lookup;   /* of a join: the right side is looked up */
+    bool is_streamed; /* of a lookup join: a limit takes its first rows, in the left side's order */
+    bool keeps_left;  /* of a join: the left side is hashed */
 };
 
 struct table_facts {
@@ -41,6 +42,7 @@ struct table_facts {
 
 struct var_facts {
     const struct expr *origin; /* what it is computed from; or NULL */
+    double mean;               /* of a count or a sum; 0: not known */
     double values;             /* at most so many different ones; 0: not known */
 };
 
@@ -90,6 +92,8 @@ double share_values(struct planner *p, const struct expr *e);
 double share_equal(struct planner *p, const struct expr *x, const struct expr *y);
 /* Of the column that e is, through casts and projections; or NULL. */
 const struct column_stats *share_column(struct planner *p, const struct expr *e);
+/* Of a column of numbers; 0: not known. */
+double share_mean(struct planner *p, const struct expr *e);
 /* Whether e is a call of this operator with two arguments. */
 bool expr_is_op(const struct expr *e, const char *op);
 

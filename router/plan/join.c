@@ -396,9 +396,9 @@ static void list_conds(const struct gathering *x, int input)
     }
 }
 
-static struct rel *order_joins(struct planner *p, struct rel *r)
+static struct rel *order_joins(struct planner *p, struct rel *r, struct order_wish first)
 {
-    struct gathering x = {.g.p = p, .a = p->estimates->a};
+    struct gathering x = {.g = {.p = p, .first = first}, .a = p->estimates->a};
     gather_join(&x, r);
     for (int i = 0; i < x.g.n; i++) {
         estimate_of(p, x.g.inputs[i].rel); /* which notes what their columns are */
@@ -418,30 +418,39 @@ static struct rel *order_joins(struct planner *p, struct rel *r)
 
 /* ---- the pass ---- */
 
-/* is_cut: a LIMIT above may take only the first rows. */
-static struct rel *order(struct planner *p, struct rel *r, bool is_cut)
+/* Which rows are taken of the node's input, if these are of its result. */
+static struct order_wish taken_below(const struct rel *r, struct order_wish first)
+{
+    return r->kind == REL_LIMIT ? (struct order_wish){.limit = estimate_taken(r->limit, r->offset)}
+           : r->kind == REL_SORT && first.n == 0
+               ? (struct order_wish){.n = r->nsorts, .sorts = r->sorts, .limit = first.limit}
+           : r->kind == REL_PROJECT ? first
+                                    : (struct order_wish){0};
+}
+
+static struct rel *order(struct planner *p, struct rel *r, struct order_wish first)
 {
     p->st = p->st != NULL ? p->st : analyze_stack_check();
     if (r == NULL || r->estimate != NULL || p->st != NULL) {
         return r;
     }
     if (is_orderable(r)) {
-        return order_joins(p, r);
+        return order_joins(p, r, first);
     }
     int repeats = r->is_lateral || r->kind == REL_RECURSE;
-    r->left = order(p, r->left, r->kind == REL_LIMIT || (is_cut && r->kind != REL_AGG));
+    r->left = order(p, r->left, taken_below(r, first));
     p->repeats += repeats;
-    r->right = order(p, r->right, is_cut);
+    r->right = order(p, r->right, (struct order_wish){0});
     p->repeats -= repeats;
     if (!p->estimates->is_informed || p->repeats > 0 || p->st != NULL) {
         return r;
     }
     return r->kind == REL_AGG                                ? aggregate_early(p, r)
-           : r->kind == REL_FILTER || r->kind == REL_PROJECT ? decorrelate(p, r, is_cut)
+           : r->kind == REL_FILTER || r->kind == REL_PROJECT ? decorrelate(p, r, first.limit > 0)
                                                              : r;
 }
 
 struct rel *join_order(struct planner *p, struct rel *r)
 {
-    return order(p, r, false);
+    return order(p, r, (struct order_wish){0});
 }

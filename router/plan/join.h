@@ -40,6 +40,7 @@ struct join_input {
 
 struct join_graph {
     struct planner *p;
+    struct order_wish first; /* with a limit: the rows that are taken of the result */
     int n;
     struct join_input *inputs;
     int nconds;

@@ -3,6 +3,9 @@
  * bushy ones included, by dynamic programming over their subsets. More are first brought down to so
  * many: each time the two are joined that give the fewest rows. Products are tried only where the
  * conditions leave no other way.
+ *
+ * Under a LIMIT one more kind of tree is tried: a table is read in the order that is wanted and all
+ * others are looked up, until there are enough rows.
  */
 #include "join.h"
 
@@ -15,6 +18,7 @@ enum { EXACT_MAX = 9, TIES_MAX = 64 };
 
 /* A scan locks rows that do not join, too: a lookup is taken wherever there is one. */
 #define COST_LOCKING_SCAN 1e12
+#define LATE_ROWS 4.0 /* those that have partners may not be spread evenly: so many more are read */
 
 struct tree {
     struct input_set inputs;
@@ -34,6 +38,7 @@ struct known_lookup {
 struct order_search {
     struct join_graph *g;
     struct arena *a;
+    bool is_streaming; /* only lookups of the right side are allowed */
     int nmet;
     struct join_cond **met; /* by the two trees that were looked at last */
 };
@@ -162,6 +167,11 @@ static void choose_method(const struct order_search *s, struct tree *t, double p
 {
     const struct tree *a = t->left, *b = t->right;
     enum join_kind kind = kind_of(b);
+    if (s->is_streaming) {
+        t->x.is_lookup = t->x.is_streamed = true;
+        t->x.cost = lookup_cost(s, &a->x, b, b, pairs);
+        return;
+    }
     t->x.cost = hash_cost(&a->x, &b->x, pairs, kind == JOIN_INNER || kind == JOIN_SEMI);
     consider(t, (struct tree){.left = a, .right = b, .x.is_lookup = true},
              lookup_cost(s, &a->x, b, b, pairs));
@@ -218,7 +228,7 @@ static bool join_two(struct order_search *s, const struct tree *a, const struct 
     *out = (struct tree){.left = a, .right = b};
     out->x.rows =
         fmin(fmax(rows_of(kind_of(b), a->x.rows, b->x.rows * hashed * on) * after, 1), 1e18);
-    if (has_keys) {
+    if (has_keys || s->is_streaming) {
         choose_method(s, out, pairs);
     } else {
         out->x.cost = a->x.cost + b->x.cost + pairs * COST_ROW;
@@ -326,6 +336,66 @@ static void join_greedily(struct order_search *s, const struct tree **trees, int
     give_way(s);
 }
 
+/* ---- the first rows ---- */
+
+/* The leaf, of which this share is read in the order that is wanted; NULL: no index gives it. */
+static const struct tree *read_in_order(const struct order_search *s, const struct tree *leaf,
+                                        double share)
+{
+    struct rel *r = leaf->input->rel;
+    struct order_wish wish = s->g->first;
+    wish.limit = fmax(leaf->x.rows * share, 1);
+    bool may = kind_of(leaf) == JOIN_INNER && rel_table(r) != NULL;
+    for (int i = 0; may && i < wish.n; i++) {
+        may = rel_has_var(r, wish.sorts[i].var);
+    }
+    if (!may) {
+        return NULL;
+    }
+    struct access_path path = access_path(
+        s->g->p, &(struct access_request){
+                     .table = rel_table(r), .nconds = r->nconds, .conds = r->conds, .wish = &wish});
+    struct tree *t = ARENA_NEW(s->a, struct tree);
+    *t = *leaf;
+    t->x.rows = wish.limit;
+    t->x.cost = COST_CALL + path.cost * (wish.n > 0 ? 1 : share) + leaf->x.sparable * share;
+    return path.is_sorted || wish.n == 0 ? t : NULL;
+}
+
+/* NULL: some input cannot be looked up. */
+static const struct tree *look_up_others(struct order_search *s, const struct tree *leaves,
+                                         const struct tree *so_far)
+{
+    for (int step = 1; so_far != NULL && step < s->g->n; step++) {
+        struct tree *best = ARENA_NEW(s->a, struct tree), t;
+        for (int i = 0; i < s->g->n; i++) {
+            if (!set_has(&so_far->inputs, i) && join_two(s, so_far, &leaves[i], false, &t) &&
+                isfinite(t.x.cost) && is_better(&t, best)) {
+                *best = t;
+            }
+        }
+        so_far = best->x.rows > 0 ? best : NULL;
+        give_way(s);
+    }
+    return so_far;
+}
+
+static const struct tree *best_for_first(struct order_search *s, const struct tree *leaves,
+                                         const struct tree *best)
+{
+    double share = LATE_ROWS * s->g->first.limit / best->x.rows;
+    s->is_streaming = true;
+    for (int i = 0, tries = 0; share < 1 && i < s->g->n && tries < EXACT_MAX; i++) {
+        const struct tree *t = read_in_order(s, &leaves[i], share);
+        tries += t != NULL;
+        t = look_up_others(s, leaves, t);
+        best = t != NULL && t->x.cost < best->x.cost ? t : best;
+    }
+    return best;
+}
+
+/* ---- the whole ---- */
+
 static struct rel *rel_of(struct order_search *s, const struct tree *t)
 {
     if (t->input != NULL) {
@@ -354,8 +424,9 @@ struct rel *join_search(struct join_graph *g)
     struct order_search s = {
         .g = g, .a = a, .met = ARENA_ARRAY(a, struct join_cond *, g->nconds + 1)};
     const struct tree **trees = ARENA_ARRAY(a, const struct tree *, g->n);
+    struct tree *leaves = ARENA_ARRAY(a, struct tree, g->n);
     for (int i = 0; i < g->n; i++) {
-        struct tree *leaf = ARENA_NEW(a, struct tree);
+        struct tree *leaf = &leaves[i];
         const struct rel *table = rel_table(g->inputs[i].rel);
         *leaf = (struct tree){.input = &g->inputs[i], .x = *estimate_of(g->p, g->inputs[i].rel)};
         leaf->x.cost += table != NULL && table->lock != LOCK_NONE ? COST_LOCKING_SCAN : 0;
@@ -369,5 +440,6 @@ struct rel *join_search(struct join_graph *g)
     const struct tree *best = join_exactly(&s, trees, n, false);
     best = best != NULL ? best : join_exactly(&s, trees, n, true);
     ASSERT(best != NULL);
-    return rel_of(&s, best);
+    return rel_of(&s, g->first.limit > 0 && !g->p->q->has_locks ? best_for_first(&s, leaves, best)
+                                                                : best);
 }

@@ -471,15 +471,30 @@ static struct status *lookup_join(struct planner *p, struct rel *r, struct pnode
     return p->st;
 }
 
-static struct status *build_join(struct planner *p, struct rel *r, struct pnode **out)
+static struct status *sort_keys(struct planner *p, const struct rel *r, const struct pnode *in,
+                                struct sort_key **out);
+
+static struct status *build_join(struct planner *p, struct rel *r, struct order_wish *wish,
+                                 struct pnode **out)
 {
     struct pnode *left, *right;
-    TRY(build(p, r->left, NULL, &left));
+    struct order_wish below =
+        wish != NULL && estimate_of(p, r)->is_streamed ? *wish : (struct order_wish){0};
+    for (int i = 0; i < below.n; i++) {
+        below.n = rel_has_var(r->left, below.sorts[i].var) ? below.n : 0;
+    }
+    TRY(build(p, r->left, below.n > 0 ? &below : NULL, &left));
     if (r->is_lateral) {
         TRY(build(p, r->right, NULL, &right));
         return apply_join(p, r, left, right, out);
     }
     TRY(lookup_join(p, r, left, out));
+    if (*out != NULL && wish != NULL && below.got) {
+        const struct rel order = {.nsorts = below.n, .sorts = (struct rel_sort *)below.sorts};
+        wish->got = true;
+        (*out)->nsort = below.n;
+        return sort_keys(p, &order, left, &(*out)->sort);
+    }
     if (*out != NULL) {
         return NULL;
     }
@@ -1072,7 +1087,7 @@ static struct status *build(struct planner *p, struct rel *r, struct order_wish 
     case REL_PROJECT:
         return build_project(p, r, wish, out);
     case REL_JOIN:
-        TRY(build_join(p, r, &in));
+        TRY(build_join(p, r, wish, &in));
         *out = join_in_shards(p, in);
         return NULL;
     case REL_AGG:

@@ -145,6 +145,24 @@ static double position_of(type_oid type, const struct datum *d)
                                                         : NAN;
 }
 
+double share_mean(struct planner *p, const struct expr *e)
+{
+    const struct column_stats *c = share_column(p, e);
+    double mean = 0;
+    for (int i = 0; c != NULL && i < c->ncommon + c->nbounds; i++) {
+        mean += position_of(c->stored->type, &c->values[i]) *
+                (i < c->ncommon ? c->stored->shares[i] : c->others / c->nbounds);
+    }
+    return isfinite(mean) ? mean : 0;
+}
+
+/* Counts and sums are taken to spread around their mean by Rayleigh's law, but for some outliers. */
+static double above_by_mean(double mean, const struct expr *constant)
+{
+    double times = fmax(position_of(constant->type, &constant->value) / mean, 0);
+    return fmax(exp(-M_PI_4 * times * times), TWO_ENDS);
+}
+
 struct probe { /* a value that is held against the statistics of a column */
     const struct column_stats *c;
     type_oid type;
@@ -328,6 +346,11 @@ static bool take_end(const struct asking *k, struct on_column *x, const struct e
         return false;
     }
     bool is_high = (e->func->op[0] == '<') == (own == 0), includes = e->func->op[1] == '=';
+    double mean = estimate_var(k->p, x->column->index)->mean;
+    if (mean > 0 && e->args[1 - own]->kind == EXPR_CONST && !e->args[1 - own]->value.is_null) {
+        x->rest *= fabs(is_high - above_by_mean(mean, e->args[1 - own]));
+        return true;
+    }
     struct probe v;
     if (!probe_make(k->p, x->c, e->args[1 - own], &v)) {
         *(is_high ? &x->has_blind_high : &x->has_blind_low) = true;

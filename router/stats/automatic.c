@@ -85,10 +85,12 @@ void stats_count(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag 
 
 bool automatic_has_writer(const struct stats *s, uint32_t table, uint64_t last_txn)
 {
+    const struct known *k = known_find(s, table);
     LIST_FOREACH(it, &s->router->txns)
     {
         const struct txn *t = LIST_ITEM(it, struct txn, link);
-        if (t->counter <= last_txn && t->state < TXN_COMMITTED && txn_has_written(t, table)) {
+        if (t->counter <= last_txn && t->state < TXN_COMMITTED &&
+            (txn_has_written(t, table) || (k != NULL && k->writer == t->counter))) {
             return true;
         }
     }

@@ -19,7 +19,8 @@ ROUND = 100
 NUMBERS = ("id", "a", "b", "c")
 # Plans that a run has to meet, or it has not tested what it is there for.
 SHAPES = {"lookup": "Lookup Join", "semi": r"\(Semi", "anti": r"\(Anti", "index-only": "Index Only",
-          "grouped below a join": r"Join(?:(?!SubPlan).)*Shard Group Key", "for each row": "for each row"}
+          "grouped below a join": r"Join(?:(?!SubPlan).)*Shard Group Key", "for each row": "for each row",
+          "joined in order": r"^(?!.*Sort).*Limit.*Lookup Join"}
 
 
 def schema(rng):
@@ -71,7 +72,7 @@ class Maker:
         cut = self.pick(tables - 1, self.rng.randrange(1, tables))
         (x, left), (y, right) = self.source(cut), self.source(tables - cut)
         kind = self.pick(*["INNER"] * 6, *["LEFT"] * 4, "RIGHT", "FULL")
-        on = self.on(left, right) if tables < 4 else f"{self.number(left)} = {right[0]}.id"
+        on = self.on(left, right) if tables < self.pick(2, 4, 4) else f"{self.number(left)} = {right[0]}.id"
         return f"({x} {kind} JOIN {y} ON {on})", left + right
 
     def aggregate(self, scope):
@@ -94,10 +95,11 @@ class Maker:
         text, scope = self.source(self.pick(1, 1, 1, 2, 2, 2, 2, 3, 3, 4, 6, 12))
         terms = [self.pick(self.test, self.subselect)(scope) for _ in range(self.pick(0, 0, 1, 1, 2))]
         rest, x, one = f"FROM {text} WHERE {' AND '.join(terms) or 'true'}", self.number(scope), [self.pick(*scope)]
+        first = self.pick(x, f"{scope[0]}.id")
         calls = f"{self.aggregate(one)}, {self.aggregate(one)}"
         return self.pick(f"SELECT {x}, {self.number(scope)} {rest}", f"SELECT {calls} {rest}",
                          f"SELECT {x}, {calls} {rest} GROUP BY 1", f"SELECT {x}, {self.subselect(scope, True)} {rest}",
-                         f"SELECT {x} {rest} ORDER BY 1 {self.pick('ASC', 'DESC')} LIMIT {self.pick(3, 40)}")
+                         f"SELECT {first} {rest} ORDER BY 1 {self.pick('ASC', 'DESC')} LIMIT {self.pick(3, 10, 40)}")
 
 
 def ask(cursor, sql):

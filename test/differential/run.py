@@ -49,6 +49,9 @@ class Runner:
             if self.only is not None and number > self.only:
                 break
             name = f"--seed {seed} --only {number}"
+            if number % 25 == 24:  # plans change with it, and answers must not
+                for p in self.places:
+                    p.session.must("ANALYZE")
             if draw < 0.3:
                 self.judge(name, maker.scalar(), tables, None)
             elif draw < 0.75:

@@ -44,6 +44,7 @@ sherd_integration(test_copy_beside_pg)
 sherd_integration(test_queries_beside_pg)
 sherd_integration(test_search_beside_pg)
 sherd_integration(test_inverted)
+sherd_integration(test_planner)
 sherd_integration(test_placement)
 sherd_integration(test_sequences)
 sherd_integration(test_advisory)
@@ -72,5 +73,8 @@ sherd_add_test(sql_suites COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/sql/s
   LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(differential COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/run.py --statements 2000 --seed 1
   PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+sherd_add_test(differential_joins COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/joins.py
+  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql
+  ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(test_install COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_install.py PLAIN product TIMEOUT 1200
   LABELS integration ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)

@@ -34,6 +34,8 @@ struct lookup {
     int ncols; /* of the result */
     const uint32_t *types;
     bool is_single; /* one outer row at a time */
+    int nsort;      /* the outer rows come in this order, and the result keeps it */
+    const struct sort_key *sort;
     /* At least the inner rows that these outer rows may match. */
     struct status *(*open)(void *ctx, const void *inner, struct arena *a, const struct batch *outer,
                            struct op **out);
