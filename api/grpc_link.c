@@ -41,7 +41,7 @@
 #include <grpc/support/alloc.h>
 
 #define STREAM_METHOD "/sherd.v1.Node/Stream"
-#define PENDING_MAX ((size_t)64 << 20) /* bytes that wait for a slow peer */
+#define PENDING_MAX (2 * RPC_WIRE_ENVELOPE_MAX) /* bytes that wait for a slow peer */
 #define MERGE_MAX ((size_t)1 << 20)
 #define RETRY_MIN_MS 50
 #define RETRY_MAX_MS 1000

@@ -494,10 +494,41 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
     return NULL;
 }
 
+static struct status *fetch_page(struct fiber *f, struct scan *sc, struct scan_part *p)
+{
+    return sc->fr.change != NULL ? fetch_change(f, sc, p) : fetch_read(f, sc, p);
+}
+
+/* R4: an error that rows have caused tells the client of them, and it may go on from a savepoint. But
+ * an error carries no handle, so a first request must be repeated under one to be validated. */
+static bool is_unrecorded_error(struct txn *t, uint64_t shard_id, const struct status *st)
+{
+    if (t->savepoint_count == 0 || t->options.isolation != TXN_SERIALIZABLE ||
+        t->options.read_only ||
+        (st->code != STATUS_INVALID && st->code != STATUS_CONSTRAINT && st->code != STATUS_LIMIT &&
+         st->code != STATUS_UNSUPPORTED)) {
+        return false;
+    }
+    const struct participant *p = txn_part_find(t, shard_id);
+    return p != NULL && p->may_exist && strcmp(st->sqlstate, "72000") != 0;
+}
+
+static struct status *fetch_with_handle(struct fiber *f, struct scan *sc, struct scan_part *p)
+{
+    Sherd__V1__WriteRequest nothing = SHERD__V1__WRITE_REQUEST__INIT;
+    Sherd__V1__WriteReply *reply;
+    TRY(txn_send_write(f, sc->t, p->shard_id, &nothing, p->page_arena, &reply));
+    return fetch_page(f, sc, p);
+}
+
 static struct status *fetch(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     p->page_arena = arena_create(0);
-    struct status *st = sc->fr.change != NULL ? fetch_change(f, sc, p) : fetch_read(f, sc, p);
+    struct status *st = fetch_page(f, sc, p);
+    if (st != NULL && is_unrecorded_error(sc->t, p->shard_id, st)) {
+        status_free(st);
+        st = fetch_with_handle(f, sc, p);
+    }
     if (sc->takes_snapshot) {
         st = learn_snapshot(f, sc, p, st);
     }

@@ -206,7 +206,12 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
     struct part *p = rd->p;
     struct scan_chunk *c = &rd->chunk;
     int kept = 0;
+    size_t bytes = 0;
     for (int i = 0; i < c->count; i++) {
+        if (bytes >= SHARD_SCAN_BYTES) {
+            scan_cut(&rd->scan, c, kept - 1);
+            break;
+        }
         struct slice pk = c->pks[i];
         if (!state_holds(p->state, pk)) {
             miss(rd, pk);
@@ -238,6 +243,7 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
             row = v.row;
         }
         c->keys[kept] = c->keys[i];
+        bytes += row.len;
         c->pks[kept] = pk;
         c->spans[kept] = c->spans[i];
         c->rows[kept++] = arena_copy(rd->scratch, row);
@@ -648,11 +654,13 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
     }
     TRY(settle(f, rd));
     bool has_operators = fr->naggs != 0 || fr->ngroups != 0 || (fr->nsort != 0 && fr->limit >= 0);
-    TRY(has_operators ? run_operators(f, rd, out) : run_plain(f, rd, out));
-    if (rd->newest == 0 && rd->is_recording) {
+    struct status *st = has_operators ? run_operators(f, rd, out) : run_plain(f, rd, out);
+    bool has_told = st == NULL || st->code == STATUS_INVALID || st->code == STATUS_CONSTRAINT ||
+                    st->code == STATUS_LIMIT || st->code == STATUS_UNSUPPORTED; /* of rows (R4) */
+    if (has_told && rd->newest == 0 && rd->is_recording) {
         record_page(rd, begun, has_begun);
     }
-    return NULL;
+    return st;
 }
 
 static struct status *newer_version(const struct reading *rd)

@@ -130,6 +130,7 @@ static struct status *check_absent(struct writing *wr, const Sherd__V1__KeyOp *o
         found = !work_write_of(n)->value->is_delete;
     }
     if (found) {
+        work_read_span(w, &span, p->high, false); /* for who goes on from a savepoint */
         fail_op(wr, index);
     } else {
         /* Nothing above `high` is there, so this is the state at `high`; checked again at commit,
@@ -179,6 +180,7 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
         return NULL;
     case SHERD__V1__OP_KIND__OP_EXISTS:
         if (!is_live(w, h)) {
+            read_point(wr, h); /* the lock goes with ROLLBACK TO */
             fail_op(wr, index);
         }
         return NULL;

@@ -1,6 +1,27 @@
 /* Log entries of a shard: the operations that come out, put in again, are the same operations. */
 #include "entry.h"
 #include "fuzz.h"
+#include "long_row.h"
+
+/* What a put may be: the record of pieces, or a chunk. */
+static void read_put(const struct entry_op *op)
+{
+    enum { HEAD = 10 };
+    struct pieces *x = NULL;
+    struct slice key, bytes;
+    struct stamp stamp;
+    if (op->key.len > HEAD &&
+        pieces_apply(&x, slice_make(op->key.data + HEAD, op->key.len - HEAD), &op->value)) {
+        ASSERT(x->hull.count <= HULL_SPANS_MAX);
+        for (size_t i = 1; i < x->hull.count; i++) {
+            ASSERT(memcmp(x->hull.spans[i - 1].high, x->hull.spans[i].low, HULL_BOUND_BYTES) < 0);
+        }
+    }
+    pieces_forget_all(&x);
+    if (long_row_parse_key(op->key, &key, &bytes) && stamp_decode(bytes, &stamp)) {
+        ASSERT(key.len + bytes.len < op->key.len);
+    }
+}
 
 static bool write_again(struct slice data, struct buf *out)
 {
@@ -21,10 +42,12 @@ static bool write_again(struct slice data, struct buf *out)
         switch (op.kind) {
         case 'V':
         case 'U':
-            entry_put_version(out, op.key, op.ts, mvcc_flags(op.is_tombstone, op.is_moved),
-                              op.value, op.kind == 'U' ? &op.displaced : NULL);
+            entry_put_version(out, op.key, op.ts,
+                              mvcc_flags(op.is_tombstone, op.is_moved) | op.form, op.value,
+                              op.kind == 'U' ? &op.displaced : NULL);
             break;
         case 'P':
+            read_put(&op);
             entry_put(out, op.key, op.value);
             break;
         case 'D':

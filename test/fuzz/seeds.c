@@ -200,6 +200,22 @@ static void fragments(struct arena *a)
     buf_deinit(&b);
 }
 
+static void save_pieces(void)
+{
+    struct buf b = {0};
+    struct pieces x = {.owner = {2, 3, 4}};
+    undos_add(&x.undone, 1, 6);
+    hull_add(&x.hull, slice_str("a"), slice_str("b"));
+    hull_add(&x.hull, slice_str("key"), slice_str("key"));
+    entry_begin(&b);
+    entry_put_first(&b, slice_str("key"), 9, slice_str("\6\2\3\4\1\7"), slice_str("row"));
+    entry_put(&b, slice_str("bkey\6\2\3\4\1\7\1\1\1\1\6"), slice_str("chunk"));
+    pieces_put_record(&b, 2, &x, 42);
+    save("fuzz_entry", "pieces", &b);
+    pieces_deinit(&x);
+    buf_deinit(&b);
+}
+
 static void logs(void)
 {
     struct buf b = {0}, row = {0}, pairs = {0};
@@ -213,6 +229,7 @@ static void logs(void)
     entry_put_merge(&b, (struct txn_id){7, 9}, 2, 43);
     entry_put_merge_part(&b, (struct txn_id){7, 9}, 1, 43);
     save("fuzz_entry", "every-operation", &b);
+    save_pieces();
 
     static const struct roster members = {
         .count = 3, .members = {{1, 11, RAFT_VOTER}, {2, 12, RAFT_VOTER}, {7, 13, RAFT_STANDBY}}};

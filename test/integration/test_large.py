@@ -53,7 +53,7 @@ def savepoints_and_others(c):
 
 def more_than_an_entry_in_each_shard(c):
     conn = c.connect(2)
-    query(conn, "CREATE TABLE spread (id int PRIMARY KEY, n int, pad text) WITH (shards = 2)")
+    query(conn, "CREATE TABLE spread (id int PRIMARY KEY, n int, pad text) WITH (sharding = 'hash', shards = 2)")
     load(conn, "spread", 17000)
     expect_rows(c.connect(3), "SELECT count(*) FROM spread", (ROWS,))
 
