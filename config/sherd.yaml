@@ -80,9 +80,9 @@ sql:
   session_temp_mb: 16384
   # Largest text of a statement, megabytes.
   statement_mb: 16
-  # Largest set of uncommitted writes of one transaction, megabytes.
+  # Memory of one transaction in each shard, megabytes. From cluster version 3 on, writes beyond 1 MB leave it.
   workspace_mb: 256
-  # Locks that one transaction may hold in each shard.
+  # Locks that one transaction may keep in the memory of each shard. Large transactions need about 60000.
   transaction_locks: 2000000
   # How clients log in: scram (password), or trust (no password; only when listening on loopback).
   # Default: trust on loopback without password_file and tls.dir, else scram.

@@ -241,12 +241,24 @@ struct probe { /* of rising keys, for one turn */
 
 enum key_state { KEY_FREE, KEY_TAKEN, KEY_OTHERS };
 
+static bool is_of_others(const struct lock *l, const struct work *w)
+{
+    LIST_FOREACH(it, &l->holds)
+    {
+        const struct lock_owner *o = LIST_ITEM(it, struct lock_hold, of_lock)->owner;
+        if (o != &w->owner && !txn_id_is_none(o->id)) { /* none: undo or collection */
+            return true;
+        }
+    }
+    return false;
+}
+
 static void find_busy(struct probe *pr, struct slice key)
 {
-    const struct keymap_node *n = keymap_at_or_above(&pr->p->locks.locks, key);
+    struct keymap_node *n = keymap_at_or_above(&pr->p->locks.locks, key);
     pr->has_busy = true;
     pr->busy = n != NULL ? n->key : slice_make(NULL, 0);
-    pr->is_busy_own = n != NULL && lock_hold_of(&pr->p->locks, &pr->w->owner, n->key) != NULL;
+    pr->is_busy_own = n != NULL && !is_of_others(CONTAINER_OF(n, struct lock, node), pr->w);
     LIST_FOREACH(it, &pr->p->flights)
     {
         const struct piece_flight *fl = LIST_ITEM(it, struct piece_flight, link);

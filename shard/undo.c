@@ -12,7 +12,7 @@
 #include "piece.h"
 #include "server_impl.h"
 
-enum { PAUSE_MIN_MS = 20, PAUSE_MAX_MS = 5000 };
+enum { PAUSE_MIN_MS = 20, PAUSE_MAX_MS = 5000, UNSWEPT_MAX = 4 * SHARD_SWEEP_KEYS };
 
 struct undoing {
     struct part *p;
@@ -20,6 +20,7 @@ struct undoing {
     struct lock_owner owner;
     struct buf entry, key;
     struct buf pos, end; /* keys of the store */
+    size_t unswept;      /* removed since the last look at the sweep */
     bool is_end;
 };
 
@@ -85,6 +86,7 @@ static struct status *undo_one(struct undoing *u, const struct store_iter *it)
         return NULL;
     }
     bool is_replaced = false;
+    u->unswept++;
     if (u->pos.data[0] == 'd' && (v.form & MVCC_FIRST) == 0) {
         TRY(put_back(u, key, &is_replaced));
     }
@@ -121,6 +123,20 @@ static struct status *undo_turn(struct undoing *u)
     return store_iter_close(it, st);
 }
 
+/* LevelDB passes a run of removed keys in one call, which nobody can interrupt. So the run must stay
+ * short: the undo does not get far ahead of sweep.c. Where that declines, the keys are scattered. */
+static struct status *await_sweep(struct fiber *f, struct undoing *u)
+{
+    const struct removed_keys *k = u->p->state->removed;
+    for (int ms = 0; ms < 8 * SHARD_SWEEP_MS && !u->p->is_dead &&
+                     (k[0].count >= SHARD_SWEEP_KEYS || k[1].count >= SHARD_SWEEP_KEYS);
+         ms += PAUSE_MIN_MS) {
+        TRY(fiber_sleep(f, ms_to_ns(PAUSE_MIN_MS)));
+    }
+    u->unswept = 0;
+    return NULL;
+}
+
 static struct status *undo_span(struct fiber *f, struct undoing *u, uint8_t space,
                                 struct slice start, struct slice end)
 {
@@ -129,6 +145,7 @@ static struct status *undo_span(struct fiber *f, struct undoing *u, uint8_t spac
     mvcc_bound(&u->pos, space, start, false);
     mvcc_bound(&u->end, space, is_beyond ? own_end : end, true);
     for (u->is_end = false; !u->is_end;) {
+        TRY(u->unswept >= UNSWEPT_MAX ? await_sweep(f, u) : NULL);
         TRY(piece_wait_room(f, u->p));
         struct status *st = undo_turn(u);
         if (st == NULL && u->entry.len > 1) {

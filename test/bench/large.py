@@ -13,6 +13,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster, query  # noqa: E402
 from neighbour import Neighbour  # noqa: E402
+from turns import long_turns  # noqa: E402
 
 
 def proc(pid, name):
@@ -61,6 +62,8 @@ def main():
                 took = time.monotonic() - begin
             print(f"{sql:32} {took:7.2f} s, CPU {cpu_seconds(pids) - cpu:5.1f} s, peak {peak_mb(pids):4} MB, "
                   f"longest wait {beside.worst_ms:6.0f} ms {result}", flush=True)
+        for _, line in long_turns(c.dir)[:5]:
+            print(line)
 
 
 if __name__ == "__main__":
