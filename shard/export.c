@@ -12,7 +12,7 @@
 #include "long_row.h"
 #include "notes.h"
 
-enum { PAGE_BYTES = 256 << 10, TURN_STEPS = 256, LOOKUP_STEPS = 8 };
+enum { PAGE_BYTES = 256 << 10, TURN_STEPS = 256, STEP_BYTES = 512, LOOKUP_STEPS = 8 };
 
 struct page {
     const Sherd__V1__ExportRequest *q;
@@ -34,7 +34,7 @@ static bool has_room(const struct page *x)
 /* A version of x->key. Of several that count at one timestamp, the first stands. */
 static struct status *take(struct page *x, const struct mvcc_version *m)
 {
-    x->steps_left--;
+    x->steps_left -= 1 + (int)(m->row.len / STEP_BYTES);
     if (m->fate == MVCC_VOID || m->ts >= x->below) {
         return NULL;
     }
@@ -185,6 +185,7 @@ static struct status *read_page(struct fiber *f, struct part *p, struct page *x)
             return status_sql(INVALID, "72000", "versions that the backup needs are collected");
         }
         x->view = part_bare_view(p, NULL);
+        x->view.is_bulk = true;
         struct notes *notes =
             notes_covering(p->state->notes, buf_slice(x->key), x->end, x->q->from);
         x->is_from_notes &= notes != NULL;

@@ -433,7 +433,8 @@ static bool seek(struct mvcc_iter *it)
         it->is_hot = it->data != NULL;
     }
     if (it->data == NULL) {
-        it->data = store_iter_create(it->view.store, NULL);
+        it->data = it->view.is_bulk ? store_iter_create_bulk(it->view.store, NULL)
+                                    : store_iter_create(it->view.store, NULL);
     }
     if (it->is_reverse) {
         store_iter_seek_prev(it->data, end);

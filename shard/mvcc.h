@@ -68,6 +68,7 @@ struct mvcc_view {
     const struct list *live;    /* part.large, for mvcc_top() */
     struct mvcc_cursor *cursor; /* or NULL */
     bool is_bare;               /* long rows are not loaded */
+    bool is_bulk;               /* a walk displaces nothing from the cache */
 };
 
 enum mvcc_fate { MVCC_COUNTS, MVCC_OWN, MVCC_VOID }; /* B1 */

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { ROOT_BYTES_MAX = 1024 };
+enum { ROOT_BYTES_MAX = 1024, PORTION_BYTES = 512 << 10 };
 
 static struct status *refused(const char *what, const char *path)
 {
@@ -104,11 +104,17 @@ static struct status *folder_make(struct place *p)
     return make_folders(path, 0);
 }
 
+/* In portions, so that a sync of the log on the same disk never waits for a whole file. */
 static bool write_all(int fd, struct slice bytes)
 {
     for (size_t done = 0; done < bytes.len;) {
-        ssize_t n = write(fd, bytes.data + done, bytes.len - done);
-        if (n < 0 && errno != EINTR) {
+        bool is_last = bytes.len - done <= PORTION_BYTES;
+        ssize_t n = write(fd, bytes.data + done, is_last ? bytes.len - done : PORTION_BYTES);
+        if (n < 0 ? errno != EINTR
+                  : !is_last &&
+                        sync_file_range(fd, (off_t)done, n,
+                                        SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) != 0 &&
+                        errno != ENOSYS) {
             return false;
         }
         done += n > 0 ? (size_t)n : 0;

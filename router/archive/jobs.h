@@ -10,6 +10,7 @@
  *   archive/claim/<text>       what a restore is going to make
  *   archive/wipe/<u64 ts>      SchemaChange: to be wiped when all holds have reached the timestamp
  *   archive/grow/<u64 index>   metadata/buckets.h
+ *   archive/busy               put again and again while clients work beside a job
  *   hold/<u64 id>              of an archive or a job: metadata/past.c
  */
 #ifndef ROUTER_ARCHIVE_JOBS_H
@@ -26,6 +27,7 @@
 #define KEY_DESC "archive/desc/"
 #define KEY_JOB "archive/job/"
 #define KEY_PLAN "archive/plan/"
+#define KEY_BUSY "archive/busy"
 #define KEY_HOLD "hold/"
 #define RATE_MB_DEFAULT 100
 #define DAY_MS INT64_C(86400000)
@@ -38,6 +40,7 @@ struct archiver {
     struct cond changed;          /* a key of archive/ has */
     struct fiber *looker, *wiper; /* while there is something for them */
     uint64_t paced_ns;            /* until then this node has used up its rate */
+    uint64_t gentle_until_ns;     /* until then clients are known to be at work */
     struct metric *m_failures, *m_written, *m_restored, *m_by_notes, *m_by_scan;
 };
 
@@ -146,9 +149,6 @@ struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportR
 /* The same for a loop: empties the arena of the page before, and moves q->range on. */
 struct status *export_next(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
                            struct arena *a, Sherd__V1__ExportReply **out) STATUS_MUST_CHECK;
-/* After so many bytes: all tasks of a node share the rate. 0: there is none. */
-struct status *task_pace(struct fiber *f, struct router *r, uint64_t bytes,
-                         uint32_t rate_mb) STATUS_MUST_CHECK;
 struct status *task_call(struct fiber *f, struct router *r, uint64_t node,
                          const Sherd__V1__ArchiveTask *task, struct arena *a,
                          Sherd__V1__ArchivePiece **out) STATUS_MUST_CHECK;
@@ -177,6 +177,18 @@ struct status *move_check(struct fiber *f, struct job_run *run) STATUS_MUST_CHEC
 uint32_t move_table_id(struct arena *a, const Sherd__V1__ArchiveJob *job); /* 0: it is no move */
 /* Looks at the scheduler's wish for more buckets. */
 struct status *move_grow(struct fiber *f, struct router *r, uint64_t space) STATUS_MUST_CHECK;
+
+/* ---- pace.c ---- */
+
+/* After so many bytes: all tasks of a node share the rate. 0: there is none. */
+struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes,
+                          uint32_t rate_mb) STATUS_MUST_CHECK;
+/* Until when a job of this rate gives way to clients; NULL: it never does. */
+const uint64_t *pace_gentle_until(const struct router *r, uint32_t rate_mb);
+void pace_see_key(struct router *r, struct slice key); /* that was put */
+/* This router has run so many statements since its last look at the jobs. */
+struct status *pace_look(struct fiber *f, struct router *r, const Sherd__V1__ArchiveJob *job,
+                         int64_t statements) STATUS_MUST_CHECK;
 
 /* ---- schedule.c ---- */
 

@@ -36,7 +36,9 @@ static struct status *copier_open(struct ddl *d, struct move *m, const struct mo
                                   struct copier *c)
 {
     *c = (struct copier){.m = m, .table = t};
-    refill_open(&c->out, d->router, m->run->job->move->fence_id, m->version);
+    /* Rounds have to outrun the writers. */
+    refill_open(&c->out, d->router, m->run->job->move->fence_id, m->version,
+                m->run->job->from == 0 ? pace_gentle_until(d->router, RATE_MB_DEFAULT) : NULL);
     if (t->old->hidden_primary_key != t->fresh->hidden_primary_key) {
         c->out.duplicate = duplicate; /* two rows are never equal: they keep their hidden key */
     }

@@ -46,10 +46,12 @@ static struct status *write_keys(struct fiber *f, struct load_lane *lane, struct
     return NULL;
 }
 
-void refill_open(struct refill *w, struct router *r, uint32_t fence_id, uint64_t version)
+void refill_open(struct refill *w, struct router *r, uint32_t fence_id, uint64_t version,
+                 const uint64_t *gentle_until_ns)
 {
-    *w = (struct refill){
-        .router = r, .load = load_create(&(struct load_options){.router = r, .is_early = true})};
+    *w = (struct refill){.router = r,
+                         .load = load_create(&(struct load_options){
+                             .router = r, .is_early = true, .gentle_until_ns = gentle_until_ns})};
     for (int kind = 0; kind < REFILL_KINDS; kind++) {
         w->lanes[kind].owner = w;
         w->lanes[kind].lane = (struct load_lane){.table_id = fence_id,

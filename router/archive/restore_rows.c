@@ -67,7 +67,7 @@ static struct status *put_rows(struct fiber *f, struct filling *w, struct merge 
         if (bytes < PACE_BYTES) {
             continue;
         }
-        TRY(task_pace(f, r, bytes, task->rate_mb));
+        TRY(pace_after(f, r, bytes, task->rate_mb));
         bytes = 0;
         end_ns = end_ns != 0 ? end_ns : loop_now_ns(r->loop) + ms_to_ns(TASK_MS);
         if (loop_now_ns(r->loop) >= end_ns || r->is_closing) {
@@ -98,7 +98,8 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
                         type_has_ids(t->columns[c]->type);
     }
     TRY(merge_open(f, own, &source, old, archive_slice(s->after), &m));
-    refill_open(&w.out, d.router, t->id, VERSION_FILLED);
+    refill_open(&w.out, d.router, t->id, VERSION_FILLED,
+                pace_gentle_until(d.router, task->rate_mb));
     TRY(refill_close(f, &w.out, put_rows(f, &w, m, task, &stop)));
     Sherd__V1__ArchivePiece done = SHERD__V1__ARCHIVE_PIECE__INIT;
     Sherd__V1__ExportRange left = SHERD__V1__EXPORT_RANGE__INIT;

@@ -305,11 +305,15 @@ static void look_at_buckets(struct fiber *f, struct router *r)
 static void looker(struct fiber *f, void *arg)
 {
     struct router *r = arg;
+    int64_t statements = metric_value(r->m_statements);
     for (unsigned n = 1; !status_consume(fiber_sleep(f, ms_to_ns(LOOK_MS))) && has_work(r); n++) {
         SCOPED_CHANGE(d, f, r);
         struct look l = {.r = r, .a = d.a, .may_ask = n % ASK_EACH == 0};
         struct records jobs = jobs_list(r, d.a), archives = archives_list(r, d.a);
         Sherd__V1__SchemaChange *wipe;
+        int64_t before = statements;
+        statements = metric_value(r->m_statements);
+        pass_over(jobs.n > 0 ? pace_look(f, r, jobs.v[0], statements - before) : NULL);
         for (int i = 0; i < jobs.n; i++) {
             pass_over(look_at_job(f, &l, ((Sherd__V1__ArchiveJob *)jobs.v[i])->id));
         }
@@ -333,6 +337,8 @@ static void changed(struct meta_listener *l, struct slice key, struct slice valu
     (void)value;
     if (deleted && slice_has_prefix(key, desc)) {
         measure(x->router, slice_make(key.data + desc.len, key.len - desc.len), NULL);
+    } else if (!deleted) {
+        pace_see_key(x->router, key);
     }
     cond_broadcast(&x->changed);
     spawn(x->router, &x->looker, looker);

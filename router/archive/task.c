@@ -2,7 +2,6 @@
 #include "jobs.h"
 
 enum { FILE_BYTES = 16 << 20, TASK_MS = 2000, CALL_MS = 60000, PROBE_MS = 5000 };
-enum { CREDIT_MS = 50 }; /* so much of a pause is made up for */
 
 /* ---- whose place it is ---- */
 
@@ -160,17 +159,6 @@ struct status *export_next(struct fiber *f, struct router *r, Sherd__V1__ExportR
     return NULL;
 }
 
-struct status *task_pace(struct fiber *f, struct router *r, uint64_t bytes, uint32_t rate_mb)
-{
-    uint64_t *until = &r->archiver->paced_ns, now = loop_clock_ns(r->loop);
-    if (rate_mb == 0) {
-        return fiber_yield(f);
-    }
-    *until = *until + ms_to_ns(CREDIT_MS) > now ? *until : now - ms_to_ns(CREDIT_MS);
-    *until += bytes * 1000 / rate_mb;
-    return *until > now + ms_to_ns(1) ? fiber_sleep(f, *until - now) : fiber_yield(f);
-}
-
 static struct status *open_writer(struct fiber *f, struct router *r, struct arena *a,
                                   const Sherd__V1__ArchiveTask *task, struct rows_writer **out)
 {
@@ -210,7 +198,7 @@ static struct status *task_do(struct fiber *f, struct router *r, const Sherd__V1
             TRY(rows_writer_add(f, w, archive_slice(page->versions)));
             bytes += page->versions.len;
         }
-        TRY(task_pace(f, r, page->bytes_read, task->rate_mb));
+        TRY(pace_after(f, r, page->bytes_read, task->rate_mb));
     }
     if (w != NULL) {
         TRY(rows_writer_finish(f, w, &file));

@@ -13,6 +13,7 @@
 
 enum {
     BATCH_BYTES = 1 << 20,
+    GENTLE_BYTES = 128 << 10,
     RING = 4,
     LANES_MAX = 1 << 24,
     HANDED_KEYS = 2048,    /* in one call of a lane's write() */
@@ -172,6 +173,22 @@ static struct status *land(struct fiber *f, struct load_batch *b)
     return st;
 }
 
+static bool is_gentle(struct fiber *f, const struct load *l)
+{
+    return l->o.gentle_until_ns != NULL && loop_now_ns(fiber_loop(f)) < *l->o.gentle_until_ns;
+}
+
+/* The pause grows with what the batch has met on its way: a slow disk, or busy nodes. */
+static struct status *send_gently(struct fiber *f, struct load_batch *b)
+{
+    enum { PAUSE_MAX_MS = 100 };
+    uint64_t began = loop_clock_ns(fiber_loop(f));
+    send_run(f, b);
+    TRY(land(f, b));
+    uint64_t ns = loop_clock_ns(fiber_loop(f)) - began;
+    return fiber_sleep(f, ns < ms_to_ns(PAUSE_MAX_MS) ? ns : ms_to_ns(PAUSE_MAX_MS));
+}
+
 static struct status *launch(struct fiber *f, struct load *l)
 {
     struct load_batch *b = &l->ring[l->at];
@@ -181,6 +198,9 @@ static struct status *launch(struct fiber *f, struct load *l)
     l->at = (l->at + 1) % (l->flying + 1);
     TRY(land(f, &l->ring[l->at]));
     b->is_put = ARENA_ARRAY(b->arena, bool, b->n);
+    if (l->has_runs && b->lane->is_new && b->bytes >= GENTLE_BYTES && is_gentle(f, l)) {
+        return send_gently(f, b);
+    }
     if (!l->has_runs || !b->lane->is_new || b->n < l->least) {
         return land(f, b);
     }
@@ -205,8 +225,9 @@ static struct slice keep(uint8_t **io_room, struct slice bytes)
 static struct status *batch_add(struct fiber *f, struct load *l, const struct sorted *item)
 {
     struct load_batch *b = &l->ring[l->at];
-    if (b->n > 0 &&
-        (b->lane->group != item->group || b->bytes >= BATCH_BYTES || b->n > l->least * l->least)) {
+    if (b->n > 0 && (b->lane->group != item->group ||
+                     b->bytes >= (is_gentle(f, l) ? GENTLE_BYTES : BATCH_BYTES) ||
+                     b->n > l->least * l->least)) {
         TRY(launch(f, l));
         b = &l->ring[l->at];
     }

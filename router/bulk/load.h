@@ -33,6 +33,8 @@ struct load_options {
         snapshot;  /* without txn; not 0: no run is put once versions above it may be collected */
     bool is_early; /* keys may leave before load_finish(); then the lanes' order does not hold */
     bool is_alone; /* nobody else uses txn: a batch travels while the next one is made */
+    /* May be NULL. Before that time batches are small and go one by one, with pauses. */
+    const uint64_t *gentle_until_ns;
 };
 
 struct load *load_create(const struct load_options *o);
