@@ -13,8 +13,9 @@
 #include "router_internal.h"
 #include "sql/entry_form.h"
 
-#define SEARCHED 0.03 /* the share of rows that inverted indexes find */
-#define FEW 0.02      /* at most this share is expected of a key whose value is not known */
+#define SEARCHED 0.03  /* the share of rows that inverted indexes find */
+#define AVOIDED 1000.0 /* times its cost: a full scan while enable_seqscan is off */
+#define FEW 0.02       /* at most this share is expected of a key whose value is not known */
 
 /* ---- index-only reads ---- */
 
@@ -144,6 +145,9 @@ void access_cost(struct planner *p, const struct access_request *q, double share
                                      : path->cost + rows * COST_COMPARE * (log2(taken) + 1);
     }
     path->cost += COST_SEEK * (is_sure ? fmin(spans, entries) : 1);
+    if (p->env->avoids_scans && s->index->primary && s->nkeys == 0 && s->search == NULL) {
+        path->cost *= AVOIDED;
+    }
     path->shards = !index_has_bucket(s->table, s->index) ? 1
                    : s->nkeys == 0 || q->nouter > 0      ? s->table->hash_buckets
                                                          : fmin(spans, s->table->hash_buckets);

@@ -329,6 +329,7 @@ static struct plan *plan_new(const struct plan_env *env)
     for (; p->npath < env->search_path_count; p->npath++) {
         p->path[p->npath] = env->search_path[p->npath];
     }
+    p->avoids_scans = env->avoids_scans;
     p->q->role = env->role;
     p->q->refuses_policies = env->refuses_policies;
     return p;

@@ -202,11 +202,11 @@ struct plan {
     struct cursor_key *keys;
     bool is_single_scan; /* one scan, run once */
     bool reads_catalog;
-    bool reads_clock;  /* 'now' and the like are constants of it */
-    bool wants_values; /* see struct planner */
-    bool is_replica;   /* of whom it was made for */
-    uint64_t io_key;   /* type_io_key() of whom it was made for */
-    int npath;         /* and the search path */
+    bool reads_clock;              /* 'now' and the like are constants of it */
+    bool wants_values;             /* see struct planner */
+    bool is_replica, avoids_scans; /* of whom it was made for */
+    uint64_t io_key;               /* type_io_key() of whom it was made for */
+    int npath;                     /* and the search path */
     uint32_t *path;
     struct plan *inner; /* EXPLAIN */
     bool explain_analyze, explain_verbose, explain_json, explain_costs;

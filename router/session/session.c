@@ -391,6 +391,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .creates_temporary = s->creates_temporary,
         .session = s,
         .variables = s->variables,
+        .avoids_scans = settings_values(s)->avoids_scans,
         .is_replica = settings_values(s)->is_replica,
         .io = &s->io,
         .has_new_functions = version_has(meta_version(s->router->meta), FEATURE_NEW_FUNCTIONS),

@@ -220,6 +220,7 @@ const struct session_values *settings_values(struct session *s)
             .is_known = true,
             .auto_retry = is_on(s, "sherd.auto_retry"),
             .is_replica = strcmp(session_setting(s, "session_replication_role"), "replica") == 0,
+            .avoids_scans = !is_on(s, "enable_seqscan"),
             .is_past = session_setting(s, "sherd.as_of")[0] != '\0',
             .staleness_ms = settings_ms(s, "sherd.read_staleness"),
             .notices = notices_of(session_setting(s, "client_min_messages")),

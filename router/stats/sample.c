@@ -16,8 +16,9 @@
 enum {
     SAMPLE_BYTES = 16 << 20,
     WIDE_BYTES = 1024,
+    EXACT_ROWS = 250000, /* are all read */
     HOP_ROWS =
-        1 << 20, /* after each so many rows, one more page is passed over for each that is read */
+        1 << 16, /* then for each so many so far, a page is passed over behind each that is read */
 };
 
 /* A table with rows of its own. */
@@ -117,7 +118,7 @@ static struct status *read_page(struct fiber *f, struct source *x, struct buf *f
     Sherd__V1__SampleRequest q = SHERD__V1__SAMPLE_REQUEST__INIT;
     q.shard_id = shard->shard_id;
     q.fragment = (ProtobufCBinaryData){bytes.len, bytes.data};
-    q.hop = (uint32_t)fmin(s->total / HOP_ROWS, 1000);
+    q.hop = s->total < EXACT_ROWS ? 0 : (uint32_t)fmin(s->total / HOP_ROWS, 1000);
     q.rate = fmin(s->threshold * (1 + q.hop), 1);
     void *reply;
     TRY(shard_call(f, s->router, q.shard_id, RPC_SHARD_SAMPLE, &q, true, a, &reply, NULL));

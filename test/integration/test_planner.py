@@ -35,6 +35,8 @@ def analyze(a, b):
     gives(b, "SELECT n_live_tup, last_analyze > now() - interval '1h', analyze_count, last_autoanalyze"
              " FROM pg_stat_user_tables", (4000, True, 1, None))
     expect_text(plan(b, "EXECUTE p"), "Full Scan")
+    query(b, "SET enable_seqscan = off")
+    expect_text(plan(b, "EXECUTE p"), "t_skew")
     fails("more than once", query, a, "ANALYZE t (k, k)")
     query(a, "ALTER TABLE t ALTER j TYPE text")
     query(a, "ANALYZE t (k)")

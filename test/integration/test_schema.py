@@ -604,7 +604,8 @@ def alone(c):
 def beside_writers(c):
     """CREATE INDEX beside writers: index equals table while it is made (for whom it is usable) and after it."""
     a = c.connect(1)
-    query(a, "CREATE TABLE live (id int PRIMARY KEY, k int NOT NULL)")
+    # With statistics, a condition that all rows pass would not be read by the index.
+    query(a, "CREATE TABLE live (id int PRIMARY KEY, k int NOT NULL) WITH (autovacuum_enabled = off)")
     query(a, "INSERT INTO live SELECT g, g FROM generate_series(1, 4000) g")
     writers = [Writer(c, [1 + i % 3, 1 + (i + 1) % 3], "live", 1000000 * (i + 1)) for i in range(3)]
     for w in writers:
