@@ -10,7 +10,7 @@
 struct temp_quota {
     struct temp_space *space; /* NULL: this account owns no files */
     size_t share;
-    uint64_t limit, used, written;
+    uint64_t limit, used, written, read;
 };
 
 struct account {

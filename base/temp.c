@@ -16,6 +16,7 @@
 
 /* When memory is short, a share is this many times smaller. */
 enum { SHORT_SHARE_DIVISOR = 8 };
+enum { SIM_TRANSFER_NS = 200000 };
 
 /* One write or read. */
 struct transfer {
@@ -107,7 +108,9 @@ static void disk_release(struct temp_file *t)
 
 static void sim_transfer(struct fiber *f, struct transfer *x)
 {
-    (void)f;
+    if (f != NULL) {
+        status_free(fiber_sleep(f, SIM_TRANSFER_NS)); /* the caller looks for a cancel */
+    }
     struct temp_file *t = x->file;
     if (x->to != NULL) {
         memcpy(x->to, t->content.data + x->extent.offset, x->extent.size);
@@ -214,6 +217,11 @@ uint64_t temp_written(const struct account *owner)
     return owner != NULL ? owner->temp.written : 0;
 }
 
+struct temp_usage temp_usage(const struct account *owner)
+{
+    return (struct temp_usage){owner->temp.used, owner->temp.written, owner->temp.read};
+}
+
 /* ---- files ---- */
 
 struct temp_file *temp_file_create(struct account *owner)
@@ -295,6 +303,7 @@ struct status *temp_file_read(struct fiber *f, struct temp_file *t, const struct
     if (x.error != 0) {
         return status_new(IO, "could not read from a temporary file: %s", strerror(x.error));
     }
+    t->owner->temp.read += e->size;
     if (checksum(out_bytes, e->size) != e->checksum) {
         return status_new(CORRUPT, "a temporary file is damaged at byte %llu",
                           (unsigned long long)e->offset);

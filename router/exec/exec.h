@@ -21,9 +21,8 @@ struct batch_list {
 struct subplan_run {
     bool is_done; /* not correlated: the result is there */
     struct datum value;
-    struct batch_list rows;
-    bool has_null;
-    struct row_table *set;
+    struct in_set *set;    /* IN over one column */
+    struct row_list *rows; /* any other ANY or ALL */
     struct row_memo *memo; /* SUBPLAN_ROW that is correlated */
     struct memo *answers;  /* memo.h: of other correlated ones */
 };

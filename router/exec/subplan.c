@@ -2,7 +2,7 @@
  * Sub-selects in expressions that the planner did not turn into joins.
  *
  * One that uses nothing of the outer row runs once per execution; IN over one column keeps its
- * values in a hash set. One that does use it gets the values in its slots and runs again for each
+ * values in a set. One that does use it gets the values in its slots and runs again for each
  * outer row, in an arena of its own, unless its answer to those values is remembered (memo.h).
  *
  * (a, b) = (SELECT ...) has an expression for each column, and each is evaluated for all rows before
@@ -11,39 +11,12 @@
 #include "exec.h"
 
 #include "base/check.h"
+#include "base/scoped.h"
 #include "base/turn.h"
 #include "memo.h"
 #include "sql/array.h"
-#include "sql/operator_impl.h"
-
-/* The values of IN: rows of one column. */
-static struct status *set_build(struct run *r, const struct subplan *sp, struct subplan_run *sr)
-{
-    struct arena *a = r->arena;
-    struct row_table *s = ARENA_NEW(a, struct row_table);
-    TRY(row_table_init(s, a));
-    for (int i = 0; i < sr->rows.n; i++) {
-        const struct batch *b = sr->rows.b[i];
-        struct batch *v = batch_create(a, 1, &sp->hash_type, b->nrows + 1);
-        v->nrows = b->nrows;
-        TRY(expr_eval(&r->eval, sp->hash_rhs, b, NULL, b->nrows, v->cols[0]));
-        for (int k = 0; k < b->nrows; k++) {
-            if (v->cols[0][k].is_null) {
-                sr->has_null = true;
-                continue;
-            }
-            uint64_t h = row_hash_batch(v, k, NULL, 1);
-            if (row_table_find(s, h, v, k, 1) == NULL) {
-                struct row *row;
-                TRY(row_keep(a, v, k, &row));
-                row->hash = h;
-                TRY(row_table_add(s, row));
-            }
-        }
-    }
-    sr->set = s;
-    return NULL;
-}
+#include "sql/in_set.h"
+#include "sql/row_list.h"
 
 static uint32_t *lhs_types(struct run *r, struct arena *a, const struct subplan *sp)
 {
@@ -68,25 +41,13 @@ static struct status *set_probe(struct run *r, const struct subplan *sp,
                                 const struct subplan_run *sr, const struct datum *lhs,
                                 struct datum *out)
 {
-    struct arena *a = arena_create(0);
+    SCOPED_ARENA(a);
     struct eval_ctx ev = r->eval;
     ev.arena = a;
     struct batch row = one_row(a, sp->nlhs, lhs_types(r, a, sp), lhs);
     struct datum v;
-    struct status *st = expr_eval(&ev, sp->hash_lhs, &row, NULL, 1, &v);
-    if (st == NULL) {
-        *out = datum_bool(false);
-        if (v.is_null) {
-            *out = sr->rows.rows == 0 ? datum_bool(false) : DATUM_NULL;
-        } else {
-            struct batch one = one_row(a, 1, (uint32_t *)(uintptr_t)&sp->hash_type, &v);
-            uint64_t h = row_hash_batch(&one, 0, NULL, 1);
-            const struct row *e = row_table_find(sr->set, h, &one, 0, 1);
-            *out = e != NULL ? datum_bool(true) : sr->has_null ? DATUM_NULL : datum_bool(false);
-        }
-    }
-    arena_destroy(a);
-    return st;
+    TRY(expr_eval(&ev, sp->hash_lhs, &row, NULL, 1, &v));
+    return in_set_test(r->f, sr->set, v, out);
 }
 
 /* The test of ANY and ALL over a batch of the sub-select's rows: updates seen-so-far; true when
@@ -228,18 +189,57 @@ static struct status *run_once(struct run *r, struct arena *a, const struct subp
     return st;
 }
 
+static struct status *keep_rows(struct run *r, const struct subplan *sp, struct op *op,
+                                struct subplan_run *sr)
+{
+    if (sp->is_hashable && !sp->is_one_row) {
+        struct expr *value = sp->hash_rhs;
+        return in_set_build(r->f, r->arena, op_project(r->arena, &r->eval, op, 1, &value),
+                            &sr->set);
+    }
+    sr->rows = ARENA_NEW(r->arena, struct row_list);
+    row_list_init(sr->rows, op_arena(r->arena));
+    struct batch *b = NULL;
+    do {
+        TRY(op_next(r->f, op, &b));
+        for (int i = 0; b != NULL && i < b->nrows; i++) {
+            TRY(row_list_add(r->f, sr->rows, b, i));
+        }
+    } while (b != NULL);
+    return NULL;
+}
+
+static struct status *test_rows(struct run *r, const struct subplan *sp, struct row_list *rows,
+                                const struct datum *lhs, struct datum *out)
+{
+    if (sp->is_one_row && rows->count != 1) {
+        *out = DATUM_NULL;
+        return rows->count == 0 ? NULL : too_many_rows();
+    }
+    SCOPED_ARENA(reading);
+    struct op *op = op_row_list(reading, rows, sp->plan->ncols, sp->plan->types);
+    *out = datum_bool(sp->kind == SUBPLAN_ALL);
+    for (bool decided = false; !decided;) {
+        SCOPED_ARENA(a);
+        struct batch *b = NULL;
+        TRY(op_next(r->f, op, &b));
+        decided = b == NULL;
+        TRY(decided ? NULL : test_batch(r, a, sp, lhs, b, out, &decided));
+    }
+    return NULL;
+}
+
 static struct status *run_cached(struct run *r, const struct subplan *sp, struct subplan_run *sr)
 {
     if (sr->is_done) {
         return NULL;
     }
     if (sp->kind == SUBPLAN_ANY || sp->kind == SUBPLAN_ALL) {
-        struct op *op;
+        struct op *op = NULL;
         TRY(run_open(r, r->arena, sp->plan, &op));
-        TRY(materialize(r, r->arena, op, &sr->rows));
-        if (sp->is_hashable) {
-            TRY(set_build(r, sp, sr));
-        }
+        struct status *st = keep_rows(r, sp, op, sr);
+        op_close(op);
+        TRY(op_budget_hint(st, "sub-select"));
     } else {
         TRY(run_once(r, r->arena, sp, NULL, &sr->value));
     }
@@ -327,20 +327,6 @@ struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum 
         *out = sr->value;
         return NULL;
     }
-    if (sp->is_one_row && sr->rows.rows != 1) {
-        *out = DATUM_NULL;
-        return sr->rows.rows == 0 ? NULL : too_many_rows();
-    }
-    if (sr->set != NULL) {
-        return set_probe(r, sp, sr, outer, out);
-    }
-    struct arena *a = arena_create(0);
-    struct status *st = NULL;
-    bool decided = false;
-    *out = datum_bool(sp->kind == SUBPLAN_ALL);
-    for (int i = 0; i < sr->rows.n && st == NULL && !decided; i++) {
-        st = test_batch(r, a, sp, outer, sr->rows.b[i], out, &decided);
-    }
-    arena_destroy(a);
-    return st;
+    return sr->set != NULL ? set_probe(r, sp, sr, outer, out)
+                           : test_rows(r, sp, sr->rows, outer, out);
 }

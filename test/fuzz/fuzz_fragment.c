@@ -4,7 +4,8 @@
  * small memory; errors are fine, and the fragment comes back as itself.
  */
 #include "fuzz.h"
-#include "sql/fragment.h"
+#include "sql/fragment_join.h"
+#include "sql/sieve.h"
 #include "sql/types.h"
 
 #include <string.h>
@@ -54,6 +55,24 @@ static uint64_t no_random(void *ctx)
     return 4;
 }
 
+static struct op *open_rows(void *ctx, struct arena *a, const struct fragment *fr)
+{
+    (void)ctx;
+    struct batch **b = ARENA_NEW(a, struct batch *);
+    *b = rows(a, fr);
+    return op_batches(a, (*b)->ncols, (*b)->types, b, 1);
+}
+
+static void run_joins(struct arena *a, const struct fragment *fr)
+{
+    struct op *op = fragment_join_open(a, fr, open_rows(NULL, a, fr), open_rows, NULL);
+    struct batch *b = NULL;
+    while (!fuzz_refused(op_next(NULL, op, &b)) && b != NULL) {
+        ASSERT(b->ncols == op->ncols);
+    }
+    op_close(op);
+}
+
 static void run(const struct fragment *fr)
 {
     struct arena *a = arena_create((size_t)4 << 20);
@@ -67,7 +86,14 @@ static void run(const struct fragment *fr)
         expr_format(&text, NULL, fr->filter, NULL);
         ASSERT(expr_equal(fr->filter, expr_copy(a, fr->filter)));
     }
-    for (int i = 0; i < fr->nprojections; i++) {
+    for (const struct sieve *s = fr->sieves; s != NULL; s = s->next) {
+        int passed = sieve_narrow(s, in, (int[]){0, 1}, 2);
+        ASSERT(passed < 2);
+    }
+    if (fr->joins != NULL) {
+        run_joins(a, fr);
+    }
+    for (int i = 0; fr->joins == NULL && i < fr->nprojections; i++) {
         if (!fuzz_refused(expr_eval(&ctx, fr->projections[i], in, NULL, 2, out))) {
             struct arena *other = arena_create(0);
             (void)datum_copy(other, fr->projections[i]->type, &out[0]);

@@ -9,7 +9,8 @@
 #include "fuzz.h"
 #include "rpc_wire.h"
 #include "sherd/v1/metadata.pb-c.h"
-#include "sql/fragment.h"
+#include "sql/fragment_join.h"
+#include "sql/sieve.h"
 #include "sql/types.h"
 #include "wire.h"
 
@@ -129,6 +130,21 @@ static struct expr *call(struct arena *a, const char *op, struct expr *x, struct
     return expr_call(a, f, result, 2, args);
 }
 
+static void joined_fragment(struct fragment inner, struct expr *key, struct expr *residual)
+{
+    struct buf b = {0};
+    inner.with_key = false;
+    struct fragment fr = inner;
+    fr.sieves = &(struct sieve){.kind = SIEVE_BITMAP, .max = 7, .bits = slice_str("a")};
+    fr.joins = &(struct fragment_join){.inner = &inner,
+                                       .key = {slice_str("0123456789"), 1, 4, 1,
+                                               &(struct key_column){.type = key->type}, &key, true},
+                                       .terms = {JOIN_LEFT, 1, &key->index, &key->index, residual}};
+    fragment_encode(&b, &fr);
+    save("fuzz_fragment", "join", &b);
+    buf_deinit(&b);
+}
+
 static void fragments(struct arena *a)
 {
     struct buf b = {0};
@@ -155,6 +171,7 @@ static void fragments(struct arena *a)
                           .limit = -1};
     fragment_encode(&b, &fr);
     save("fuzz_fragment", "scan", &b);
+    joined_fragment(fr, i, call(a, ">", i, three));
     fr.filter = call(a, ">", i, three);
     fr.nprojections = 3;
     fr.projections = (struct expr *[]){call(a, "+", i, three), call(a, "~~", t, like), n};

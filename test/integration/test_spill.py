@@ -22,6 +22,19 @@ LARGE = {
     f"SELECT i FROM ({ROWS} EXCEPT SELECT * FROM {ROWS} a WHERE i <> 54321) q": [(54321,)],
     f"SELECT sum(b.i) FROM {ROWS} a FULL JOIN {ROWS} b USING (t) GROUP BY a.t ORDER BY a.t OFFSET {N - 1}": [(9999,)],
 }
+MORE = {
+    f"SELECT max(n), max(length(b)) FROM (SELECT count(*) OVER () n, lag(t, 40000) OVER () b FROM {ROWS} a) q": [(N, 405)],
+    f"WITH w AS MATERIALIZED {ROWS} SELECT sum(length(t) / 405) FROM (TABLE w UNION ALL TABLE w) q": [(2 * (N - 9999),)],
+    f"WITH RECURSIVE r AS ({ROWS} UNION ALL SELECT -i, t FROM r WHERE i > 1) SELECT sum(i) FROM r": [(1,)],
+    f"SELECT count(b.t) FROM (VALUES (1), (2)) a (i) LEFT JOIN {ROWS} b ON b.i > a.i": [(2 * N - 3,)],
+    f"SELECT right(percentile_disc(1) WITHIN GROUP (ORDER BY t), 5) FROM {ROWS} a": [("x9999",)],
+    f"SELECT sum(cardinality(l)) FROM (SELECT array_agg(t) l FROM {ROWS} a GROUP BY i % 50) q": [(N,)],
+    f"SELECT count(*) FROM generate_series(50001, {N + 7}) j WHERE (repeat('x', 400) || j IN (SELECT t FROM {ROWS} a)) IS FALSE":
+        [(7,)],
+    f"SELECT x > ALL (SELECT t FROM {ROWS} a) FROM (VALUES ('x'), ('y')) v (x)": [(False,), (True,)],
+    "DO $$ DECLARE r record; n int = 0; BEGIN FOR r IN WITH RECURSIVE w (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM w WHERE i < 300) "
+    "SELECT i, repeat('x', 99000 + i) FROM w LOOP n = n + r.i; END LOOP; ASSERT n = 45150; END $$": -1,
+}
 
 
 def open_files(s):
@@ -39,7 +52,7 @@ def nothing_is_left(s):
 def queries():
     with Server(values=SMALL).start() as s:
         conn = s.connect()
-        for sql, want in LARGE.items():
+        for sql, want in (LARGE | MORE).items():
             before = s.metric("sherd_temp_written_bytes_total")
             have = run(conn, sql)
             expect(have == want, f"{sql}: {have}")

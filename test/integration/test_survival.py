@@ -43,7 +43,7 @@ def statements_beyond_the_memory():
         run(conn, "INSERT INTO t SELECT i, i, repeat('x', 30) FROM generate_series(1, 60000) i")
         run(conn, "CREATE TABLE c (id int PRIMARY KEY, a int, b text)")
         large = {
-            "window": "SELECT i, count(*) OVER () FROM generate_series(1, 2000000) i",
+            "recursion": "WITH RECURSIVE r (i) AS (SELECT generate_series(1, 2000000) UNION TABLE r) SELECT max(i) FROM r",
             "update": "UPDATE t SET a = a + 1",
             "insert select": "INSERT INTO c SELECT t.id + 100000 * i, t.a, t.b FROM t, generate_series(1, 9) i",
             "on conflict": "INSERT INTO t SELECT i, i, 'y' FROM generate_series(1, 500000) i ON CONFLICT DO NOTHING",

@@ -44,5 +44,6 @@ extern const struct workload workload_backup; /* wl_backup.c: restores to moment
 extern const struct workload workload_schema; /* wl_schema.c: schema changes, alone and with rows */
 
 extern const struct workload workload_reshard; /* wl_reshard.c: rows move beside their writers */
+extern const struct workload workload_join;    /* wl_join.c: joins in shards, temporary files */
 
 #endif

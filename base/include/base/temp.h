@@ -19,7 +19,7 @@ struct temp_file;
 
 /* The directory exists and is this process's alone. No write leaves less than spare_bytes free. */
 struct temp_space *temp_space_create(struct loop *l, const char *dir, uint64_t spare_bytes);
-/* Its files need no fiber: f may be NULL. */
+/* Its files park a fiber as real ones do, but need none: f may be NULL. */
 struct temp_space *temp_space_create_sim(uint64_t size_bytes);
 void temp_space_destroy(struct temp_space *s); /* after its files; NULL is fine */
 
@@ -34,6 +34,11 @@ uint64_t temp_limit(const struct account *owner);
  * the process is short of memory. */
 bool temp_is_due(const struct account *owner, size_t held_bytes);
 uint64_t temp_written(const struct account *owner); /* bytes, ever; 0 of NULL */
+struct temp_usage {
+    uint64_t held_bytes;                /* now */
+    uint64_t written_bytes, read_bytes; /* ever */
+};
+struct temp_usage temp_usage(const struct account *owner);
 
 /* What one temp_file_append() wrote. */
 struct temp_extent {

@@ -3,6 +3,7 @@
 
 #include "account_internal.h"
 #include "base/rng.h"
+#include "sql/join.h"
 #include "sql/spill.h"
 
 enum { SEEDS = 8, NCOLS = 3, PLENTY = 1 << 30 };
@@ -84,6 +85,22 @@ static struct op *make_join(struct trial *t)
                                 1 + t->variant % 2, keys, keys, residual));
 }
 
+/* Without keys, with three values of one, with many. Every other time that there are files the left side is kept. */
+static struct op *make_block_join(struct trial *t)
+{
+    static const int keys[] = {0, 2, 0};
+    int shape = t->variant % 3;
+    struct op *left = op_limit(t->a, random_rows(t), 0, 250),
+              *right = op_limit(t->a, random_rows(t), 0, 250);
+    struct op *join = op_join(
+        t->a, &t->ctx, (enum join_kind)(t->variant / 3), left, right, shape > 0, &keys[shape],
+        &keys[shape], shape < 2 ? call2(t->a, "op:=", number(t, 0), number(t, NCOLS)) : NULL);
+    if (temp_owner() != NULL && rng_below(&t->rng, 2) == 0) {
+        op_join_keep_left(join);
+    }
+    return sorted(t->a, join);
+}
+
 static struct agg_call aggregate(struct trial *t, const char *name, int column, bool is_distinct)
 {
     struct agg_call c = {.nargs = 1, .is_distinct = is_distinct};
@@ -116,6 +133,47 @@ static struct op *make_aggregate(struct trial *t)
         return sorted(t->a, op_aggregate(t->a, &t->ctx, in, 2, 2, aggs, AGG_FINAL));
     }
     return sorted(t->a, op_aggregate(t->a, &t->ctx, in, t->variant, 4, aggs, AGG_COMPLETE));
+}
+
+/* Variants 0 to 2: so many columns are grouped by; 3: from partial states. */
+static struct op *make_gathering(struct trial *t)
+{
+    enum { MODE = 3984 };
+    struct agg_call *aggs = ARENA_ARRAY(t->a, struct agg_call, 4);
+    aggs[0] = aggregate(t, "array_agg", 1, false);
+    aggs[1] = aggregate(t, "array_agg", 1, true);
+    aggs[2] = aggs[0];
+    aggs[3] = (struct agg_call){.func = func_by_id(MODE), .result = TYPE_INT4, .is_within = true};
+    aggs[2].norder = aggs[3].norder = 1;
+    aggs[2].order = aggs[3].order = ARENA_NEW(t->a, struct agg_order);
+    aggs[2].order->key = number(t, 2);
+    struct op *in = random_rows(t);
+    if (t->variant < 3) {
+        return sorted(t->a, op_aggregate(t->a, &t->ctx, in, t->variant, 4, aggs, AGG_COMPLETE));
+    }
+    in = op_setop(t->a, SETOP_UNION_ALL, op_aggregate(t->a, &t->ctx, in, 1, 1, aggs, AGG_PARTIAL),
+                  op_aggregate(t->a, &t->ctx, random_rows(t), 1, 1, aggs, AGG_PARTIAL));
+    return sorted(t->a, op_aggregate(t->a, &t->ctx, in, 1, 1, aggs, AGG_FINAL));
+}
+
+static struct op *make_window(struct trial *t)
+{
+    static const struct sort_key order = {.type = TYPE_INT4};
+    static const char *const names[] = {"max", "lead", "first_value", "last_value"};
+    struct agg_call *calls = ARENA_ARRAY(t->a, struct agg_call, 4);
+    for (int i = 0; i < 4; i++) {
+        calls[i] = aggregate(t, names[i], 1, false);
+    }
+    struct expr *offset = value(t->a, "int8", "1");
+    struct window_frame *frame = ARENA_NEW(t->a, struct window_frame);
+    *frame = (struct window_frame){(enum window_mode)t->variant,
+                                   BOUND_PRECEDING,
+                                   BOUND_FOLLOWING,
+                                   offset,
+                                   offset,
+                                   EXCLUDE_NOTHING};
+    return op_window(t->a, &t->ctx, sorted(t->a, random_rows(t)), 0, NULL, 1, &order, frame, 4,
+                     calls);
 }
 
 static void begin(struct trial *t, struct temp_space *space, uint64_t limit, int variant,
@@ -179,12 +237,20 @@ static void joins_agree(void **state)
 {
     (void)state;
     agrees_with_memory(make_join, 2 * (JOIN_ANTI + 1));
+    agrees_with_memory(make_block_join, 3 * (JOIN_ANTI + 1));
 }
 
 static void aggregates_agree(void **state)
 {
     (void)state;
     agrees_with_memory(make_aggregate, 5);
+    agrees_with_memory(make_gathering, 4);
+}
+
+static void windows_agree(void **state)
+{
+    (void)state;
+    agrees_with_memory(make_window, FRAME_GROUPS + 1);
 }
 
 static void a_full_disk_or_the_limit_ends_the_work_and_leaves_nothing(void **state)
@@ -213,6 +279,7 @@ int main(void)
         cmocka_unit_test(distinct_and_set_operations_agree),
         cmocka_unit_test(joins_agree),
         cmocka_unit_test(aggregates_agree),
+        cmocka_unit_test(windows_agree),
         cmocka_unit_test(a_full_disk_or_the_limit_ends_the_work_and_leaves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
