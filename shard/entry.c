@@ -113,48 +113,51 @@ struct status *entry_next(struct entry_reader *er, struct entry_op *out, bool *o
         *out_more = false;
         return NULL;
     }
-    struct entry_op op = {.kind = read_u8(r)};
+    enum { HALF = sizeof(*out) / 2 }; /* in one go it becomes a slow string instruction */
+    memset(out, 0, HALF);
+    memset((char *)out + HALF, 0, sizeof(*out) - HALF);
+    out->kind = read_u8(r);
     bool is_valid = true;
-    switch (op.kind) {
+    switch (out->kind) {
     case 'V':
     case 'U':
-        op.key = read_bytes(r);
-        op.ts = read_u64(r);
-        is_valid = read_flags(r, &op.is_tombstone, &op.is_moved, &op.form);
-        op.value = read_bytes(r);
-        if (op.kind == 'U') {
-            op.displaced.ts = read_u64(r);
-            is_valid = read_flags(r, &op.displaced.is_tombstone, &op.displaced.is_moved,
-                                  &op.displaced.form) &&
+        out->key = read_bytes(r);
+        out->ts = read_u64(r);
+        is_valid = read_flags(r, &out->is_tombstone, &out->is_moved, &out->form);
+        out->value = read_bytes(r);
+        if (out->kind == 'U') {
+            out->displaced.ts = read_u64(r);
+            is_valid = read_flags(r, &out->displaced.is_tombstone, &out->displaced.is_moved,
+                                  &out->displaced.form) &&
                        is_valid;
-            op.displaced.row = read_bytes(r);
-            is_valid = is_valid && op.displaced.ts < op.ts; /* I3 */
+            out->displaced.row = read_bytes(r);
+            is_valid = is_valid && out->displaced.ts < out->ts; /* I3 */
         }
         break;
     case 'P':
-        op.key = read_bytes(r);
-        op.value = read_bytes(r);
-        is_valid = op.key.len > 0;
+        out->key = read_bytes(r);
+        out->value = read_bytes(r);
+        is_valid = out->key.len > 0;
         break;
     case 'D':
-        op.key = read_bytes(r);
-        is_valid = op.key.len > 0;
+        out->key = read_bytes(r);
+        is_valid = out->key.len > 0;
         break;
     case 'A':
-        op.id.incarnation = read_u64(r);
-        op.id.counter = read_u64(r);
-        op.attempt = read_u32(r);
-        op.ts = read_u64(r);
+        out->id.incarnation = read_u64(r);
+        out->id.counter = read_u64(r);
+        out->attempt = read_u32(r);
+        out->ts = read_u64(r);
         break;
     case 'M':
     case 'N':
-        op.id.incarnation = read_u64(r);
-        op.id.counter = read_u64(r);
-        op.end_part = read_u32(r);
-        op.ts = read_u64(r);
-        if (op.kind == 'N') {
-            is_valid = op.end_part < UINT32_MAX;
-            op.first_part = op.end_part++;
+        out->id.incarnation = read_u64(r);
+        out->id.counter = read_u64(r);
+        out->end_part = read_u32(r);
+        out->ts = read_u64(r);
+        if (out->kind == 'N') {
+            is_valid = out->end_part < UINT32_MAX;
+            out->first_part = out->end_part++;
         }
         break;
     default:
@@ -163,9 +166,8 @@ struct status *entry_next(struct entry_reader *er, struct entry_op *out, bool *o
     }
     if (!reader_ok(r) || !is_valid) {
         return status_new(CORRUPT, "damaged operation '%c' in a shard log entry",
-                          op.kind >= 32 && op.kind < 127 ? op.kind : '?');
+                          out->kind >= 32 && out->kind < 127 ? out->kind : '?');
     }
-    *out = op;
     *out_more = true;
     return NULL;
 }

@@ -103,3 +103,35 @@ struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
     buf_deinit(&c.run);
     return st;
 }
+
+struct status *txn_try_lock(struct fiber *f, struct txn *t, struct arena *a, struct slice key,
+                            uint32_t table_id, uint64_t schema_version, bool *out_has)
+{
+    *out_has = false;
+    TRY(txn_may_write(t));
+    TRY(txn_snapshot(f, t));
+    const struct shard_info *s = shard_map_find(t->router->meta, key);
+    if (s == NULL) {
+        return NULL;
+    }
+    Sherd__V1__KeyOp op = SHERD__V1__KEY_OP__INIT, *ops[1] = {&op};
+    Sherd__V1__WriteRequest q = SHERD__V1__WRITE_REQUEST__INIT;
+    Sherd__V1__WriteReply *reply;
+    op.kind = SHERD__V1__OP_KIND__OP_LOCK;
+    op.key = (ProtobufCBinaryData){key.len, (uint8_t *)(uintptr_t)key.data};
+    q.epoch = s->epoch;
+    q.n_ops = 1;
+    q.ops = ops;
+    q.nowait = LOCK_SKIP;
+    q.table_id = table_id;
+    q.schema_version = schema_version;
+    struct status *st = txn_send_write(f, t, s->shard_id, &q, a, &reply);
+    if (status_is(st, STATUS_MOVED) && st->hint == NULL) {
+        status_free(st);
+        return NULL;
+    }
+    TRY(st);
+    *out_has = reply->n_skipped == 0;
+    txn_part(t, q.shard_id)->has_locks |= *out_has;
+    return NULL;
+}

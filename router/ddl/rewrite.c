@@ -9,6 +9,7 @@
  * Rows that share their keys' head with another table's (co-located ones) cannot move like that:
  * they are changed in place, by the transaction itself, which limits their number.
  */
+#include "alter.h"
 #include "rows.h"
 
 #include "archive/archive.h"
@@ -282,11 +283,20 @@ static struct status *is_worth_moving(struct ddl *d, const Sherd__V1__TableDesc 
 struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
 {
     Sherd__V1__TableDesc *fresh;
-    bool moves = false;
+    bool is_beside = false, is_in_place;
+    TRY(move_is_possible(d, t) ? is_worth_moving(d, t, &is_beside) : NULL);
+    TRY(key_is_in_place(d, &t, pk, is_beside, &is_in_place));
     TRY(copy_table(d, t, &fresh));
     rekey_descriptor(d, fresh, pk);
-    TRY(move_is_possible(d, t) ? is_worth_moving(d, t, &moves) : NULL);
-    return moves ? move_table(d, t, fresh) : rewrite_table(d, t, fresh, NULL, 0);
+    if (is_in_place) { /* older versions of the rows may not be */
+        pk->index_id = t->indexes[0]->index_id;
+        for (size_t i = 0; i < fresh->n_indexes; i++) {
+            fresh->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
+        }
+        return commit_table(d, fresh);
+    }
+    return is_beside && move_is_possible(d, t) ? move_table(d, t, fresh)
+                                               : rewrite_table(d, t, fresh, NULL, 0);
 }
 
 struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t)

@@ -9,6 +9,7 @@
  */
 #include "backlog.h"
 #include "changed.h"
+#include "hidden_key.h"
 
 #include "analyze/analyze.h"
 #include "base/check.h"
@@ -84,6 +85,7 @@ static struct status *insert_batch(struct run *r, const struct plan_write *pw, s
         rows->cols[c] = pw->t.table->columns[c]->dropped ? null_column(a, in->nrows) : in->cols[c];
     }
     TRY(rows_complete(r, &pw->t, a, rows, true));
+    TRY(hidden_keys_follow(w, rows));
     TRY(returning_rows(r, pw, rows, NULL, returned));
     return write_inserts(w, rows);
 }

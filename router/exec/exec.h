@@ -194,6 +194,8 @@ struct writer {
     size_t gathered_bytes;
     struct buf *scratch;     /* lives as long as `a`; NULL: not made yet */
     struct backlog *backlog; /* NULL: all is in `phases` */
+    bool draws_keys;         /* hidden_key.h */
+    int64_t last_key;
     enum write_early early;
     const struct plan_write *pw; /* `early` holds unless this reads its own table; may be NULL */
     const struct index_write *failed_index; /* flush: an INSERT's key was there */

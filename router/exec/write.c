@@ -187,22 +187,6 @@ struct status *view_checks_judge(struct run *r, const struct plan_write *pw,
     return NULL;
 }
 
-/* Hidden keys: milliseconds | node (9 bits) | counter (12 bits), rising on a router. So routers do
- * not draw each other's; one that is taken all the same (a clock was set back) is a conflict. */
-int64_t rowids_take(struct fiber *f, const struct router *router, int n)
-{
-    enum { COUNTS = 1 << 12, NODES = 1 << 9 };
-    static uint64_t next; /* one loop per process; in a simulation the nodes share it, harmlessly */
-    uint64_t first = (uint64_t)loop_wall_ms(fiber_loop(f)) * COUNTS;
-    first = first > next ? first : next;
-    if (first % COUNTS + (uint64_t)n > COUNTS) {
-        first += COUNTS - first % COUNTS;
-    }
-    next = first + (uint64_t)n;
-    uint64_t head = first / COUNTS * NODES + router_node_id(router) % NODES;
-    return (int64_t)((head * COUNTS + first % COUNTS) & INT64_MAX);
-}
-
 static void fill_rowids(struct run *r, struct arena *a, struct batch *rows, int ordinal)
 {
     int64_t base = rowids_take(r->f, r->x->env.router, rows->nrows);

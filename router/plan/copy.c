@@ -3,6 +3,7 @@
  * writing of the text and csv forms is the session's.
  */
 #include "exec/backlog.h"
+#include "exec/hidden_key.h"
 
 #include "analyze/rights.h"
 #include "copy_options.h"
@@ -263,6 +264,7 @@ static struct status *insert_batch(struct run *r, struct copy_target *t, const s
         full->nrows = n_wanted;
     }
     TRY(rows_complete(r, &t->write, a, full, true));
+    TRY(hidden_keys_follow(&t->writer, full));
     return write_inserts(&t->writer, full);
 }
 

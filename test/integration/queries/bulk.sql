@@ -60,3 +60,32 @@ create table high partition of parts for values from (3000) to (maxvalue)
 with gone as (delete from m returning *) insert into parts select * from gone
 update parts set id = id + 10000 where id % 2 = 0
 select tableoid::regclass::text, count(*), sum(v::bigint * id), (select count(*) from m) from parts group by 1
+-- Hidden keys that follow a column, and a primary key that takes them over or cannot.
+create table h (t text, id int, v int)
+create index on h (v)
+insert into h select 'x', g, g % 7 from generate_series(-100, 200) g
+begin
+insert into h select 'y', g, 0 from generate_series(200, 500) g
+alter table h add primary key (id)
+rollback
+begin
+update h set id = null where id = 5
+alter table h add primary key (id)
+rollback
+begin
+update h set id = 999 where id = 5
+alter table h add primary key (id)
+select * from h where id in (5, 999)
+rollback
+alter table h add primary key (id)
+insert into h values ('z', -100, 1)
+update h set id = 300, v = 9 where id = 7
+select * from h where id between -2 and 8 order by id desc
+select id from h where v in (0, 9)
+alter table h drop constraint h_pkey
+delete from h
+begin
+insert into h select 'x', g, g % 7 from generate_series(1, 300) g
+alter table h add primary key (id)
+commit
+select * from h where id = 300
