@@ -1,7 +1,9 @@
 /* See metadata/by_hand.h. */
 #include "metadata/by_hand.h"
 
+#include "client_impl.h"
 #include "keys.h"
+#include "scheduler.h"
 
 #include <inttypes.h>
 
@@ -11,15 +13,6 @@
 static ProtobufCBinaryData bytes_of(struct slice s)
 {
     return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
-static struct slice key_of(struct arena *a, const char *prefix, uint64_t id)
-{
-    struct buf b = {0};
-    meta_key(&b, prefix, id, 8);
-    struct slice key = arena_copy(a, buf_slice(&b));
-    buf_deinit(&b);
-    return key;
 }
 
 /* An empty value deletes. The cache has the change afterwards. */
@@ -134,7 +127,7 @@ struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t s
     const struct shard_info *s = NULL;
     TRY(meta_status(f, c, a, &r));
     TRY(shard_named(f, c, shard_id, &s));
-    struct slice key = key_of(a, META_PREFIX_WISH, shard_id), value;
+    struct slice key = meta_key_in(a, META_PREFIX_WISH, shard_id, 8), value;
     uint64_t revision = 0;
     struct shard_wish w =
         meta_get(c, key, &value, &revision) ? shard_wish_decode(value) : (struct shard_wish){0};
@@ -153,6 +146,7 @@ struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t s
         }
         w.leader = more.leader;
     }
+
     uint8_t bytes[WISH_SIZE];
     set_u64(bytes, w.from);
     set_u64(bytes + 8, w.to);
@@ -162,42 +156,57 @@ struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t s
                             slice_make(bytes, is_move || more.leader != 0 ? WISH_SIZE : 0));
 }
 
+struct status *shard_balance_set(struct fiber *f, struct meta_client *c, bool is_off)
+{
+    uint64_t revision = 0;
+    TRY(meta_refresh(f, c));
+    bool was_off = meta_get(c, slice_str(META_KEY_BALANCE), NULL, &revision);
+    return was_off == is_off ? NULL
+                             : replace(f, c, slice_str(META_KEY_BALANCE), revision,
+                                       slice_str(is_off ? "off" : ""));
+}
+
 /* ---- splits ---- */
 
+static struct status *stays_whole(uint64_t shard_id)
+{
+    return status_hint(REFUSE("shard %" PRIu64 " cannot be split there", shard_id),
+                       "A reference table, and a bucket that co-located tables share, stay whole.");
+}
+
 struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t shard_id,
-                              struct slice key, bool is_dry, struct arena *a)
+                              struct slice *key, bool is_dry, struct arena *a)
 {
     const struct shard_info *s = NULL;
     TRY(shard_named(f, c, shard_id, &s));
-    const struct shard_info *holder = shard_map_find(c, key);
-    if (holder != NULL && slice_eq(holder->start, key)) {
+    const struct shard_info *holder = shard_map_find(c, *key);
+    if (holder != NULL && slice_eq(holder->start, *key)) {
         return REFUSE("shard %" PRIu64 " begins at this key already", holder->shard_id);
     }
     if (holder != NULL && holder->shard_id != shard_id) {
         return REFUSE("this key is in shard %" PRIu64 ", not in %" PRIu64, holder->shard_id,
                       shard_id);
     }
+    struct slice asked = *key;
+    *key = split_border_near(&c->cache, s->start, s->end, asked, a);
+    if (key->len == 0 || s->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE) {
+        return stays_whole(shard_id);
+    }
     if (is_dry) {
-        return s->placement != SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE
-                   ? NULL
-                   : REFUSE("shard %" PRIu64 " is a reference table's: it stays whole", shard_id);
+        return NULL;
     }
     struct slice end = arena_copy(a, s->end), value;
     Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
     job.kind = SHERD__V1__JOB_KIND__JOB_SPLIT;
     job.shard_id = shard_id;
-    job.split_key = bytes_of(key);
+    job.split_key = bytes_of(asked);
+    job.by_hand = true;
     TRY(meta_allocate(f, c, META_ID_OBJECT, 1, &job.id));
-    struct slice at = key_of(a, META_PREFIX_JOB, job.id);
+    struct slice at = meta_key_in(a, META_PREFIX_JOB, job.id, 8);
     TRY(replace(f, c, at, 0, pb_pack_in(&job, a)));
     for (uint64_t revision; meta_get(c, at, &value, &revision);) {
         TRY(meta_wait_revision(f, c, meta_revision(c) + 1));
     }
     TRY(shard_named(f, c, shard_id, &s));
-    if (slice_eq(s->end, end)) {
-        return status_hint(
-            REFUSE("shard %" PRIu64 " cannot be split there", shard_id),
-            "A reference table, and a bucket that co-located tables share, stay whole.");
-    }
-    return NULL;
+    return slice_eq(s->end, end) ? stays_whole(shard_id) : NULL;
 }

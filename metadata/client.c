@@ -20,6 +20,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "metadata/server.h"
 
 #include <inttypes.h>
 
@@ -386,6 +387,10 @@ static void watch_run(struct fiber *f, void *arg)
     while (!c->is_closing) {
         struct status *st = watch_step(f, c, a);
         arena_reset(a);
+        if (st != NULL && c->refusal == NULL && strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0) {
+            c->refusal = status_copy(st);
+            cond_broadcast(&c->changed);
+        }
         if (st != NULL && !c->is_closing) {
             LOGW("metadata", "watch: %s", st->message);
             status_consume(fiber_sleep(f, ms_to_ns(META_BACKOFF_MAX_MS)));
@@ -438,6 +443,7 @@ void meta_client_destroy(struct fiber *f, struct meta_client *c)
     cond_broadcast(&c->changed);
     shard_map_destroy(c->map);
     omap_deinit(&c->cache);
+    status_free(c->refusal);
     mem_free(c->seeds);
     mem_free(c);
 }
@@ -445,7 +451,7 @@ void meta_client_destroy(struct fiber *f, struct meta_client *c)
 struct status *meta_wait_ready(struct fiber *f, struct meta_client *c)
 {
     while (!c->is_ready) {
-        TRY(cond_wait(f, &c->changed));
+        TRY(c->refusal != NULL ? status_copy(c->refusal) : cond_wait(f, &c->changed));
     }
     return NULL;
 }

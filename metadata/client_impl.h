@@ -23,6 +23,7 @@ struct meta_client {
     struct cond changed; /* revision, ready */
     struct list listeners;
 
+    struct status *refusal; /* of the first copy: this node was given up; or NULL */
     bool is_closing;
     int fibers; /* of this client that run */
     struct cond ended;

@@ -225,7 +225,7 @@ static uint64_t choose_heir(const struct pass *p)
 struct status *sched_follow(struct fiber *f, struct meta_sched *m)
 {
     struct pass p = {.m = m, .s = m->server, .now_ns = loop_now_ns(m->server->loop)};
-    if (p.s->options.follow_ms == 0) {
+    if (p.s->options.follow_ms == 0 || !sched_may_balance(p.s)) {
         return NULL;
     }
     uint64_t elapsed_ms = (p.now_ns - m->followed_ns) / 1000000;

@@ -149,6 +149,7 @@ static struct status *entry_walk(struct slice data, struct meta_fsm *fsm, struct
     uint64_t revision = read_varint(&r);
     uint64_t visible = read_varint(&r);
     uint64_t tso_limit = read_varint(&r);
+    bool is_rescue = fsm != NULL && visible > fsm->revision + META_RESCUE_REVISIONS / 2;
     bool is_new = fsm != NULL && visible > fsm->visible;
     size_t count = read_count(&r, 3);
     for (size_t i = 0; i < count && reader_ok(&r); i++) {
@@ -197,6 +198,9 @@ static struct status *entry_walk(struct slice data, struct meta_fsm *fsm, struct
         fsm->revision = revision > fsm->revision ? revision : fsm->revision;
         fsm->visible = visible > fsm->visible ? visible : fsm->visible;
         fsm->tso_limit = tso_limit > fsm->tso_limit ? tso_limit : fsm->tso_limit;
+        if (is_rescue) { /* caches may have changes that are lost: all get a full copy */
+            ring_clear(fsm);
+        }
         if (batch != NULL) {
             store_header(fsm, batch);
         }

@@ -3,8 +3,11 @@
 
 #include "base/log.h"
 #include "base/metrics.h"
+#include "keys.h"
 
 #include <inttypes.h>
+
+#define REMIND_PASSES 600u
 
 static uint32_t voters_up(struct meta_server *s, Sherd__V1__ReplicaDesc *const *replicas, size_t n)
 {
@@ -40,11 +43,11 @@ static void look_at_nodes(struct meta_sched *m, Sherd__V1__ClusterHealth *h)
         bool is_dead = !meta_node_alive(m->server, id);
         log_death(seen, is_dead);
         h->nodes_dead += is_dead;
+        if (m->view->nodes[i]->state == SHERD__V1__NODE_STATE__NODE_DRAINING) {
+            h->replicas_left += (uint32_t)m->view->replica_counts[i];
+        }
         for (size_t k = 0; seen != NULL && !is_dead && k < seen->replica_count; k++) {
-            uint64_t last = sched_shard_get(m, seen->replicas[k].shard_id)->report_last;
-            if (last > seen->replicas[k].applied + h->lag) {
-                h->lag = last - seen->replicas[k].applied;
-            }
+            h->lag = seen->replicas[k].lag > h->lag ? seen->replicas[k].lag : h->lag;
         }
     }
 }
@@ -61,6 +64,11 @@ void meta_health_set(struct meta_server *s, const Sherd__V1__ClusterHealth *h)
          h->shards_underreplicated},
         {"sherd_meta_voters", "Members of the metadata group that are up", h->meta_voters_up},
         {"sherd_replica_lag_entries", "How far the slowest replica is behind its leader", h->lag},
+        {"sherd_node_replicas_left", "Replicas on nodes that are being removed", h->replicas_left},
+        {"sherd_replicas_differ", "Groups with replicas that differ or have stopped",
+         h->replicas_differ},
+        {"sherd_rescued_shards",
+         "Shards that may have lost commits in a rescue, until acknowledged", h->rescued},
     };
     s->health = *h;
     for (size_t i = 0; i < sizeof(gauges) / sizeof(gauges[0]); i++) {
@@ -85,6 +93,12 @@ struct status *sched_health(struct fiber *f, struct meta_sched *m)
     struct status *st = members_read(s, a, &members);
     if (st == NULL) {
         h.meta_voters_up = voters_up(s, members->replicas, members->n_replicas);
+        h.replicas_differ = sched_compare(m, members);
+        h.rescued = (uint32_t)meta_count(&s->fsm.map, META_PREFIX_RESCUED);
+        if (h.rescued > 0 && (h.rescued != s->health.rescued || m->pass % REMIND_PASSES == 0)) {
+            LOGW("scheduler", "%u shards may have lost commits in a rescue: see \"sherd status\"",
+                 h.rescued);
+        }
         meta_health_set(s, &h);
     }
     arena_destroy(a);

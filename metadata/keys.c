@@ -4,6 +4,7 @@
  */
 #include "keys.h"
 
+#include "base/scoped.h"
 #include "metadata/client.h"
 
 void meta_key(struct buf *out, const char *prefix, uint64_t id, int id_bytes)
@@ -64,4 +65,63 @@ const char *meta_counter_name(unsigned kind)
     default:
         return NULL;
     }
+}
+
+struct slice meta_key_in(struct arena *a, const char *prefix, uint64_t id, int id_bytes)
+{
+    SCOPED_BUF(key);
+    meta_key(&key, prefix, id, id_bytes);
+    return arena_copy(a, buf_slice(&key));
+}
+
+static void *message_of(const struct omap_entry *e, const ProtobufCMessageDescriptor *d,
+                        struct arena *a)
+{
+    void *message = NULL;
+    return e == NULL || status_consume(pb_unpack(d, a, omap_entry_value(e), &message)) ? NULL
+                                                                                       : message;
+}
+
+void *meta_read(const struct omap *map, struct slice key, const ProtobufCMessageDescriptor *d,
+                struct arena *a)
+{
+    return message_of(omap_get(map, key), d, a);
+}
+
+static bool count_one(void *ctx, struct omap_entry *e)
+{
+    (void)e;
+    ++*(size_t *)ctx;
+    return true;
+}
+
+size_t meta_count(const struct omap *map, const char *prefix)
+{
+    size_t count = 0;
+    omap_scan_prefix(map, slice_str(prefix), count_one, &count);
+    return count;
+}
+
+struct reading {
+    const ProtobufCMessageDescriptor *descriptor;
+    struct arena *arena;
+    void **messages;
+    size_t count;
+};
+
+static bool read_one(void *ctx, struct omap_entry *e)
+{
+    struct reading *r = ctx;
+    r->messages[r->count] = message_of(e, r->descriptor, r->arena);
+    r->count += r->messages[r->count] != NULL;
+    return true;
+}
+
+size_t meta_read_all(const struct omap *map, const char *prefix,
+                     const ProtobufCMessageDescriptor *d, struct arena *a, void *out_messages)
+{
+    struct reading r = {d, a, ARENA_ARRAY(a, void *, meta_count(map, prefix) + 1), 0};
+    omap_scan_prefix(map, slice_str(prefix), read_one, &r);
+    memcpy(out_messages, &r.messages, sizeof(r.messages));
+    return r.count;
 }

@@ -2,8 +2,10 @@
 #ifndef METADATA_KEYS_H
 #define METADATA_KEYS_H
 
+#include "api/pb.h"
 #include "base/buf.h"
 #include "base/slice.h"
+#include "omap.h"
 
 #define META_PREFIX_CLUSTER "cluster"
 #define META_PREFIX_NODE "node/"
@@ -21,6 +23,8 @@
 #define META_PREFIX_ACCESS "access/"
 #define META_PREFIX_SETTING "setting/"
 #define META_KEY_VERSION META_PREFIX_SETTING "cluster_version"
+#define META_KEY_BALANCE META_PREFIX_SETTING "balance" /* there: "off" */
+#define META_PREFIX_RESTORE "archive/plan/"
 #define META_PREFIX_JOB "job/"
 #define META_PREFIX_HOLD "hold/"
 #define META_PREFIX_PAST "past/"
@@ -37,5 +41,15 @@ void meta_key_shard(struct buf *out, struct slice start);
 void meta_key_text(struct buf *out, const char *prefix, struct slice name);
 /* Name of a counter by enum meta_id_kind; NULL for an unknown kind. */
 const char *meta_counter_name(unsigned kind);
+/* meta_key() in the arena. */
+struct slice meta_key_in(struct arena *a, const char *prefix, uint64_t id, int id_bytes);
+
+/* The message under a key, in the arena; NULL: there is none, or it is damaged. */
+void *meta_read(const struct omap *map, struct slice key, const ProtobufCMessageDescriptor *d,
+                struct arena *a);
+/* Those under a prefix: out_messages is the address of a pointer to pointers. Returns how many. */
+size_t meta_read_all(const struct omap *map, const char *prefix,
+                     const ProtobufCMessageDescriptor *d, struct arena *a, void *out_messages);
+size_t meta_count(const struct omap *map, const char *prefix);
 
 #endif

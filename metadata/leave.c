@@ -20,6 +20,7 @@
 #define PAUSE_MS_MAX (UINT64_C(7) * 24 * 3600 * 1000)
 #define GRACE_NS ms_to_ns(30000) /* for the transactions of a node that has nothing else left */
 
+#define MAJORITY_HINT "Start the nodes that are down. If they are lost, see \"sherd help rescue\"."
 #define STATE(x) SHERD__V1__NODE_STATE__NODE_##x
 #define ACTION(x) SHERD__V1__NODE_ACTION__NODE_ACTION_##x
 #define REFUSE(...) status_sql(INVALID, "55000", __VA_ARGS__)
@@ -74,12 +75,18 @@ static struct status *check_shard(struct meta_server *s, const Sherd__V1__ShardD
     if (voters == 1) {
         return status_hint(
             REFUSE("node %" PRIu64 " holds the only copy of shard %" PRIu64, id, d->shard_id),
-            "Move the data by pg_dump to a cluster that is formed of three nodes.");
+            "Let nodes join, and wait until \"sherd status\" shows three copies.");
+    }
+    if (alive == 1 && meta_node_alive(s, id)) {
+        return status_hint(REFUSE("node %" PRIu64 " holds the last copy of shard %" PRIu64
+                                  " that is up",
+                                  id, d->shard_id),
+                           MAJORITY_HINT);
     }
     if (alive <= voters / 2) {
         return status_hint(REFUSE("shard %" PRIu64 " cannot move: %u of its %u replicas are up",
                                   d->shard_id, alive, voters),
-                           "Start the nodes that are down: it needs a majority.");
+                           MAJORITY_HINT);
     }
     return NULL;
 }
@@ -93,6 +100,59 @@ static struct status *need(const char *role, uint32_t left, uint32_t least, uint
                             ", %u nodes with the role %s would be up; the cluster needs %u",
                             id, left, role, least),
                      "Let a new node join first (cluster.join), or start one that is down.");
+}
+
+/* Older releases do not tell. */
+static uint64_t room_of(struct meta_server *s, const Sherd__V1__NodeDesc *n)
+{
+    const struct meta_node_seen *seen = meta_node_seen(s, n->address->node_id);
+    return seen != NULL && seen->is_low      ? 0
+           : seen != NULL && seen->room != 0 ? seen->room
+                                             : UINT64_MAX;
+}
+
+/* Gives the replica to the node with the most room that may have it. */
+static struct status *take_room(const struct sched_view *v, uint64_t *room,
+                                const Sherd__V1__ShardDesc *d, uint64_t bytes, uint64_t id)
+{
+    uint64_t none = 0, *most = &none;
+    for (size_t k = 0; k < v->node_count; k++) {
+        most = !sched_has_replica(d, v->nodes[k]->address->node_id) && room[k] > *most ? &room[k]
+                                                                                       : most;
+    }
+    if (*most <= 2 * bytes) { /* a copy is staged before it is put in place */
+        return status_hint(REFUSE("no node has room for shard %" PRIu64 " of node %" PRIu64
+                                  ": it needs %" PRIu64 " MB, at most %" PRIu64
+                                  " MB would be free beyond storage.reserve_mb",
+                                  d->shard_id, id, (2 * bytes >> 20) + 1, *most >> 20),
+                           "Free space, or let a new node join first.");
+    }
+    *most -= bytes;
+    return NULL;
+}
+
+/* For what the node has, and what other nodes that leave still have. */
+static struct status *check_space(struct meta_server *s, const struct sched_view *v, uint64_t id)
+{
+    uint64_t *room = ARENA_ARRAY(v->arena, uint64_t, v->node_count);
+    for (size_t k = 0; k < v->node_count; k++) {
+        const Sherd__V1__NodeDesc *n = v->nodes[k];
+        bool may_take = n->role_shard && n->state == STATE(LIVE) && n->address->node_id != id &&
+                        meta_node_alive(s, n->address->node_id);
+        room[k] = may_take ? room_of(s, n) : 0;
+    }
+    for (size_t i = 0; s->sched != NULL && i < v->shard_count; i++) {
+        const Sherd__V1__ShardDesc *d = v->shards[i];
+        bool has_spare = d->n_replicas > sched_replication_factor(s);
+        for (size_t k = 0; !has_spare && k < d->n_replicas; k++) {
+            uint64_t on = d->replicas[k]->node_id;
+            const Sherd__V1__NodeDesc *n = sched_node(v, on);
+            if (on == id || (n != NULL && n->state == STATE(DRAINING))) {
+                TRY(take_room(v, room, d, sched_shard_get(s->sched, d->shard_id)->bytes, on));
+            }
+        }
+    }
+    return NULL;
 }
 
 static struct status *check_removal(struct meta_server *s, const struct sched_view *v,
@@ -118,12 +178,13 @@ static struct status *check_removal(struct meta_server *s, const struct sched_vi
     if (!can_change && members_on(members, id) != NULL) {
         return status_hint(
             REFUSE("node %" PRIu64 " belongs to a metadata group of %u", id, members->wanted),
-            "Only a cluster that was formed of three nodes or more replaces them.");
+            "The group grows to three when three nodes have the role metadata.");
     }
     /* Also of a node that holds nothing yet: another one's removal may count on it. */
     TRY(need("shard", o.shard, n->role_shard ? sched_replication_factor(s) : 0, id));
     TRY(need("metadata", o.metadata, n->role_metadata && can_change ? META_VOTERS_MIN : 0, id));
-    return need("router", o.router, n->role_router ? 1 : 0, id);
+    TRY(need("router", o.router, n->role_router ? 1 : 0, id));
+    return check_space(s, v, id);
 }
 
 /* ---- the commands ---- */
@@ -176,6 +237,7 @@ static struct status *node_evaluate(struct meta_op *base, struct meta_batch *b)
     } else if (n->state == STATE(DRAINING)) {
         n->state = STATE(GONE);
         n->paused_until_ms = 0;
+        n->gone_at_ms = (uint64_t)loop_wall_ms(base->server->loop);
     } else {
         st = status_new(CONFLICT, "node %" PRIu64 " is kept after all", op->node_id);
     }
@@ -233,7 +295,7 @@ static bool may_end_sessions(struct meta_server *s, uint64_t node_id)
 struct status *sched_leave(struct fiber *f, struct meta_sched *m)
 {
     struct meta_server *s = m->server;
-    for (size_t i = 0; s->options.ends_nodes && i < m->view->node_count; i++) {
+    for (size_t i = 0; i < m->view->node_count; i++) {
         uint64_t id = m->view->nodes[i]->address->node_id;
         if (m->view->nodes[i]->state != STATE(DRAINING) || m->view->replica_counts[i] > 0 ||
             !may_end_sessions(s, id)) {

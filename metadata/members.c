@@ -12,7 +12,8 @@
  *  1 Every replica of the group stands in `members`. Both change in one log, so a `members` without a
  *    replica is committed only after the configuration without it.
  *  2 A replica id is used once.
- *  3 No step leaves fewer than META_VOTERS_MIN voters, or a majority of them silent.
+ *  3 No voter goes if fewer than META_VOTERS_MIN would be left, or a majority of them silent.
+ *  4 A sole voter shares its vote only when two learners have caught up: two bear no failure.
  */
 #include "scheduler.h"
 
@@ -25,13 +26,19 @@
 #define VOTER SHERD__V1__REPLICA_ROLE__REPLICA_VOTER
 #define LEARNER SHERD__V1__REPLICA_ROLE__REPLICA_LEARNER
 
-static void append(Sherd__V1__MetaMembers *x, struct arena *a, struct group_replica from)
+Sherd__V1__ReplicaDesc *meta_replica_desc(struct arena *a, struct group_replica from)
 {
     Sherd__V1__ReplicaDesc *r = ARENA_NEW(a, Sherd__V1__ReplicaDesc);
     sherd__v1__replica_desc__init(r);
     r->replica_id = from.replica_id;
     r->node_id = from.node_id;
     r->role = from.is_voter ? VOTER : LEARNER;
+    return r;
+}
+
+static void append(Sherd__V1__MetaMembers *x, struct arena *a, struct group_replica from)
+{
+    Sherd__V1__ReplicaDesc *r = meta_replica_desc(a, from);
     x->replicas =
         arena_grow(a, x->replicas, x->n_replicas * sizeof(r), (x->n_replicas + 1) * sizeof(r));
     x->replicas[x->n_replicas++] = r;
@@ -169,7 +176,7 @@ static struct status *drop(struct fiber *f, struct change *c, const Sherd__V1__R
     }
     uint32_t left = c->voters - (r->role == VOTER);
     uint32_t heard = c->heard_voters - (r->role == VOTER && meta_node_heard(c->s, r->node_id));
-    if (left < META_VOTERS_MIN || heard <= left / 2) {
+    if ((r->role == VOTER && left < META_VOTERS_MIN) || heard <= left / 2) {
         return NULL;
     }
     if (c->revision == 0) { /* else the next leader would take what is left for what is wanted */
@@ -207,6 +214,47 @@ static bool forget_removed(struct change *c)
     return false;
 }
 
+static struct status *enlist(struct fiber *f, struct change *c, uint64_t node_id)
+{
+    append(c->members, c->a,
+           (struct group_replica){.replica_id = c->members->next_replica_id, .node_id = node_id});
+    return put(f, c);
+}
+
+static bool may_grow(const struct change *c)
+{
+    uint32_t ready = 0;
+    for (size_t i = 0; i < c->m->view->node_count; i++) {
+        ready += is_ready(c, c->m->view->nodes[i]->address->node_id);
+    }
+    return ready >= META_VOTERS_MIN &&
+           upgrade_version(&c->s->fsm.map) >= version_of(FEATURE_RESCUE);
+}
+
+/* Invariant 4. */
+static struct status *grow_from_one(struct fiber *f, struct change *c)
+{
+    uint32_t standing = 0;
+    for (size_t i = 0; i < c->members->n_replicas; i++) {
+        const Sherd__V1__ReplicaDesc *r = c->members->replicas[i];
+        if (r->role == VOTER) {
+            continue;
+        }
+        if (!is_good(c, r->node_id) || !meta_node_alive(c->s, r->node_id)) {
+            return drop(f, c, r);
+        }
+        TRY(group_add_learner(f, c->s->group, r->replica_id, r->node_id));
+        TRY(sched_check(f, c->m));
+        standing +=
+            meta_node_heard(c->s, r->node_id) && group_match_index(c->s->group, r->replica_id) != 0;
+    }
+    if (standing + 1 >= META_VOTERS_MIN) {
+        return promote(f, c, c->learner);
+    }
+    uint64_t node_id = c->members->n_replicas < META_VOTERS_MIN && may_grow(c) ? choose_node(c) : 0;
+    return node_id != 0 ? enlist(f, c, node_id) : NULL;
+}
+
 static struct status *step(struct fiber *f, struct change *c)
 {
     TRY(members_read(c->s, c->a, &c->members));
@@ -219,7 +267,11 @@ static struct status *step(struct fiber *f, struct change *c)
         return hand_over(f, c);
     }
     if (c->members->wanted < META_VOTERS_MIN) {
-        return NULL;
+        c->members->wanted = META_VOTERS_MIN;
+        return may_grow(c) ? put(f, c) : NULL;
+    }
+    if (c->voters == 1) {
+        return grow_from_one(f, c);
     }
     bool lacks = c->good_voters < c->members->wanted;
     if (c->learner != NULL) {
@@ -235,10 +287,7 @@ static struct status *step(struct fiber *f, struct change *c)
     }
     uint64_t node_id = lacks ? choose_node(c) : 0;
     if (node_id != 0) {
-        append(
-            c->members, c->a,
-            (struct group_replica){.replica_id = c->members->next_replica_id, .node_id = node_id});
-        return put(f, c);
+        return enlist(f, c, node_id);
     }
     /* Nobody can take its place: the group shrinks, and grows again when a node comes. */
     return c->lost != NULL && is_leaving(c, c->lost) ? drop(f, c, c->lost) : NULL;

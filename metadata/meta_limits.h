@@ -35,6 +35,10 @@
 
 #define META_ADVISORY_LOCKS_MAX 1000000u
 
+/* Beyond what a lost metadata group may have handed out. */
+#define META_RESCUE_IDS UINT64_C(1000000)
+#define META_RESCUE_REVISIONS (UINT64_C(1) << 32)
+
 /* The client. */
 #define META_CALL_GIVE_UP_MS 30000u     /* no metadata leader found for so long: UNAVAILABLE */
 #define META_ATTEMPT_MS 2000u           /* one request to one node */

@@ -370,6 +370,8 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     seen->oldest_snapshot = r->oldest_snapshot;
     seen->drains_ns = !drains ? 0 : seen->drains_ns != 0 ? seen->drains_ns : seen->heard_ns;
     seen->is_low = r->low_on_space;
+    seen->room = r->room;
+    seen->metadata = r->metadata != NULL ? *r->metadata : (Sherd__V1__ReplicaStatus){0};
     if (r->n_replicas != seen->replica_count) {
         mem_free(seen->replicas);
         seen->replicas = mem_alloc(sizeof(*seen->replicas) * (r->n_replicas + 1));
@@ -398,29 +400,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
 
 /* ---- Status ---- */
 
-struct shard_list {
-    struct arena *arena;
-    Sherd__V1__ShardDesc **shards;
-    size_t count, cap;
-};
-
-static bool shard_list_add(void *ctx, struct omap_entry *e)
-{
-    struct shard_list *l = ctx;
-    void *message;
-    if (status_consume(pb_unpack(&sherd__v1__shard_desc__descriptor, l->arena, omap_entry_value(e),
-                                 &message))) {
-        return true;
-    }
-    if (l->count == l->cap) {
-        size_t cap = l->cap == 0 ? 64 : l->cap * 2;
-        l->shards =
-            arena_grow(l->arena, l->shards, l->cap * sizeof(*l->shards), cap * sizeof(*l->shards));
-        l->cap = cap;
-    }
-    l->shards[l->count++] = message;
-    return true;
-}
+#define GONE_SHOWN_MS (INT64_C(24) * 3600 * 1000)
 
 static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a,
                                           Sherd__V1__NodeDesc *n)
@@ -436,7 +416,7 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
     out->draining = meta_node_drains(s, n);
     out->busy = out->draining && out->alive &&
                 (seen == NULL || seen->drains_ns == 0 || seen->oldest_snapshot != 0);
-    if (seen == NULL) {
+    if (seen == NULL || n->state == SHERD__V1__NODE_STATE__NODE_GONE) {
         return out;
     }
     out->replicas = ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, seen->replica_count);
@@ -468,13 +448,19 @@ struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, cons
     struct node_list nodes = node_list_make(&s->fsm, a);
     reply->nodes = ARENA_ARRAY(a, Sherd__V1__NodeStatus *, nodes.count);
     for (size_t i = 0; i < nodes.count; i++) {
-        reply->nodes[i] = node_status(s, a, nodes.nodes[i]);
+        int64_t gone_at_ms = (int64_t)nodes.nodes[i]->gone_at_ms;
+        if (gone_at_ms == 0 || loop_wall_ms(s->loop) - gone_at_ms < GONE_SHOWN_MS) {
+            reply->nodes[reply->n_nodes++] = node_status(s, a, nodes.nodes[i]);
+        }
     }
-    reply->n_nodes = nodes.count;
-    struct shard_list shards = {.arena = a};
-    omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_SHARD), shard_list_add, &shards);
-    reply->shards = shards.shards;
-    reply->n_shards = shards.count;
+    reply->n_shards = meta_read_all(&s->fsm.map, META_PREFIX_SHARD,
+                                    &sherd__v1__shard_desc__descriptor, a, &reply->shards);
+    reply->balance_off = !sched_may_balance(s);
+    if (s->sched != NULL) {
+        sched_merge_status(s->sched, a, reply);
+        sched_rescue_status(s->sched, a, reply);
+        sched_compare_status(s->sched, a, reply);
+    }
     Sherd__V1__MetaMembers *members;
     TRY(members_read(s, a, &members));
     reply->members = members->replicas;

@@ -15,6 +15,7 @@
  * localities more different, or keeps them and makes the counts more alike: so they end.
  *
  * A move by hand (by_hand.h) takes the same steps, and names both nodes. Such a shard is not spread.
+ * Two shards that are to be merged come together the same way.
  *
  * Reference tables (PLACEMENT_REFERENCE). The shard of one has voters like every other, and a
  * learner on each further shard node, as far as a group has room: it gets the log and does not slow
@@ -51,6 +52,8 @@
 #define CHANGE_CALL_MS 10000u
 /* A learner that needs longer goes on catching up and is asked for again. */
 #define PROMOTE_CALL_MS 30000u
+#define REPAIRS_MAX 4 /* shards at a time */
+#define COPIES_MAX 2u /* of them to one node */
 #define GC_STEP_MS_MIN 30000u
 #define GC_ECHO_NS (UINT64_C(5) * 1000000000u)
 
@@ -61,6 +64,11 @@ struct place {
     struct arena *arena; /* of one pass */
     const struct sched_view *view;
     uint32_t target;
+    /* Of sched_repair()'s fibers: */
+    size_t next;                   /* of view.shards */
+    uint64_t copying[REPAIRS_MAX]; /* to these nodes; 0 = free */
+    struct cond copied;
+    struct status *failed; /* first */
 };
 
 /* ---- nodes ---- */
@@ -103,6 +111,10 @@ uint32_t sched_replication_factor(struct meta_server *s)
 
 static struct shard_wish wish_of(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
+    struct shard_wish w;
+    if (sched_merge_wish(p->sched, d, &w)) {
+        return w;
+    }
     struct buf key = {0};
     meta_key(&key, META_PREFIX_WISH, d->shard_id, 8);
     const struct omap_entry *e = omap_get(&p->sched->server->fsm.map, buf_slice(&key));
@@ -198,14 +210,36 @@ static struct status *learner_start(struct fiber *f, struct place *p, Sherd__V1_
     return change(f, p, d, ADD_LEARNER, r->replica_id, r->node_id);
 }
 
+/* A free place in p->copying; NULL: the node gets as many copies as it should at a time. */
+static uint64_t *copy_slot(struct place *p, uint64_t node_id)
+{
+    uint64_t *slot = NULL;
+    unsigned count = 0;
+    for (int i = 0; i < REPAIRS_MAX; i++) {
+        count += p->copying[i] == node_id;
+        slot = p->copying[i] == 0 ? &p->copying[i] : slot;
+    }
+    return count < COPIES_MAX ? slot : NULL;
+}
+
 static struct status *learner_promote(struct fiber *f, struct place *p, Sherd__V1__ShardDesc *d,
                                       Sherd__V1__ReplicaDesc *r)
 {
     if (!node_is_ready(p, r->node_id)) {
         return NULL;
     }
-    TRY(learner_start(f, p, d, r));
-    TRY(change(f, p, d, PROMOTE, r->replica_id, r->node_id));
+    uint64_t *slot;
+    while ((slot = copy_slot(p, r->node_id)) == NULL) {
+        TRY(cond_wait(f, &p->copied));
+    }
+    *slot = r->node_id;
+    struct status *st = learner_start(f, p, d, r);
+    if (st == NULL) {
+        st = change(f, p, d, PROMOTE, r->replica_id, r->node_id);
+    }
+    *slot = 0;
+    cond_broadcast(&p->copied);
+    TRY(st);
     r->role = SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
     TRY(desc_put(f, p, d));
     LOGI("scheduler", "shard %" PRIu64 " has a new voter on node %" PRIu64, d->shard_id,
@@ -320,6 +354,9 @@ static struct status *learner_add(struct fiber *f, struct place *p, Sherd__V1__S
     all[d->n_replicas++] = r;
     d->replicas = all;
     *out = r;
+    for (size_t i = 0; i < p->view->node_count; i++) { /* or all of a pass would go to one node */
+        p->view->replica_counts[i] += p->view->nodes[i] == n;
+    }
     return desc_put(f, p, d);
 }
 
@@ -387,7 +424,7 @@ static uint32_t voters_wanted(const struct place *p)
 
 /* What the replicas of a shard are, by the nodes they are on. */
 struct health {
-    uint32_t good_voters;
+    uint32_t good_voters, learners;
     size_t lost;         /* index of a voter on a lost node; SIZE_MAX: none, as of those below */
     size_t lost_learner; /* a learner on a lost node */
     size_t learner;      /* a learner on a good one */
@@ -408,6 +445,7 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
             h.lost_learner = i;
         } else {
             h.learner = i;
+            h.learners++;
             h.waiting = learner_stands(p, d, r) ? h.waiting : i;
         }
     }
@@ -421,7 +459,7 @@ static bool has_surplus(const struct place *p, const struct health *h)
     return p->target >= MOVE_VOTERS_MIN && h->good_voters > p->target;
 }
 
-/* A reference table's learners: on every node that can have one. */
+/* One more learner that gets the log, if a node can have one. */
 static struct status *learners_spread(struct fiber *f, struct place *p, Sherd__V1__ShardDesc *d,
                                       const struct health *h)
 {
@@ -451,6 +489,11 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
         return replica_drop(f, p, d, h.lost_learner);
     }
     if (h.good_voters < voters_wanted(p)) {
+        /* Two voters bear no failure, and never become one again: both others must be there. */
+        if (d->n_replicas == h.learners + 1 && h.good_voters == 1 &&
+            (h.learners < 2 || h.waiting != SIZE_MAX)) {
+            return learners_spread(f, p, d, &h);
+        }
         Sherd__V1__ReplicaDesc *r = h.learner != SIZE_MAX ? d->replicas[h.learner] : NULL;
         if (r == NULL && d->n_replicas < GROUP_REPLICAS_MAX) {
             const Sherd__V1__NodeDesc *n = node_choose(p, d);
@@ -498,32 +541,45 @@ static bool needs_repair(const struct place *p, const Sherd__V1__ShardDesc *d)
                            : h.learner != SIZE_MAX || has_surplus(p, &h);
 }
 
-struct status *sched_repair(struct fiber *f, struct meta_sched *m)
+static void repair_some(struct fiber *f, void *arg)
 {
-    struct place p = place_make(m);
-    struct status *first = NULL;
-    for (size_t i = 0; i < p.view->shard_count && !m->is_cancelled; i++) {
-        Sherd__V1__ShardDesc *d = p.view->shards[i];
-        if (!needs_repair(&p, d) || sched_is_splitting(m, d->shard_id)) {
-            continue;
-        }
+    struct place *p = arg;
+    struct meta_sched *m = p->sched;
+    while (p->next < p->view->shard_count && !m->is_cancelled &&
+           rescue_stage_of(&m->server->fsm.map) == RESCUE_NONE) {
+        const Sherd__V1__ShardDesc *d = p->view->shards[p->next++];
         struct sched_shard *ss = sched_shard_get(m, d->shard_id);
-        if (ss->is_busy) {
+        if (!needs_repair(p, d) || ss->is_busy || sched_is_spoken_for(m, d->shard_id)) {
             continue;
         }
         ss->is_busy = true;
         /* The view may be old by now: the newest descriptor, and nodes by the newest heartbeats. */
-        Sherd__V1__ShardDesc *now = sched_shard_desc(m->server, p.arena, d->shard_id);
-        struct status *st = now == NULL || now->range == NULL ? NULL : shard_repair(f, &p, now);
+        Sherd__V1__ShardDesc *now = sched_shard_desc(m->server, p->arena, d->shard_id);
+        struct status *st = now == NULL || now->range == NULL ? NULL : shard_repair(f, p, now);
         ss->is_busy = false;
-        if (first == NULL) {
-            first = status_wrap(st, "shard %" PRIu64, ss->shard_id);
+        if (p->failed == NULL) {
+            p->failed = status_wrap(st, "shard %" PRIu64, ss->shard_id);
         } else {
             status_free(st);
         }
     }
+}
+
+struct status *sched_repair(struct fiber *f, struct meta_sched *m)
+{
+    struct place p = place_make(m);
+    struct fan fan;
+    fan_init(&fan);
+    cond_init(&p.copied);
+    while (p.next < p.view->shard_count && !needs_repair(&p, p.view->shards[p.next])) {
+        p.next++;
+    }
+    for (int i = 0; i < REPAIRS_MAX && p.next < p.view->shard_count; i++) {
+        fan_spawn(f, &fan, FIBER_STACK_SMALL, repair_some, &p);
+    }
+    fan_wait(f, &fan);
     arena_destroy(p.arena);
-    return first;
+    return p.failed;
 }
 
 /* ---- moves ---- */
@@ -548,7 +604,7 @@ static bool can_move(const struct place *p, const Sherd__V1__ShardDesc *d)
     return p->target >= MOVE_VOTERS_MIN && leader_of(p, d) != 0 && d->n_replicas == p->target &&
            d->n_replicas < GROUP_REPLICAS_MAX && !is_reference(d) &&
            !sched_shard_get(p->sched, d->shard_id)->is_busy &&
-           !sched_is_splitting(p->sched, d->shard_id);
+           !sched_is_spoken_for(p->sched, d->shard_id);
 }
 
 /* The node that gains most by a replica of the shard; *out_gain 0: none. */
@@ -566,7 +622,7 @@ static Sherd__V1__NodeDesc *move_to(const struct place *p, const Sherd__V1__Shar
             continue;
         }
         size_t gain = move_gain_best(p, d, node_id);
-        if (w.to != 0 || w.leader != 0) {
+        if (w.to != 0 || w.leader != 0 || !sched_may_balance(p->sched->server)) {
             gain = node_id == w.to && sched_has_replica(d, w.from) ? SIZE_MAX : 0;
         }
         if (gain > *out_gain) {
@@ -692,6 +748,8 @@ static const Sherd__V1__ReplicaDesc *move_target(const struct place *p, const st
         }
     } else if (preferred != 0) {
         to = preferred == ss->leader_node || !can_lead(p, preferred) ? 0 : preferred;
+    } else if (!sched_may_balance(p->sched->server)) {
+        return NULL;
     } else if (ss->pulled_to != 0) {
         to = ss->pulled_to == ss->leader_node ? 0 : ss->pulled_to;
     } else if (l->is_known && l->most_count > l->least_count + 1 && l->least_count != SIZE_MAX &&
@@ -724,7 +782,7 @@ struct status *sched_balance(struct fiber *f, struct meta_sched *m)
     for (size_t i = 0; i < p.view->shard_count; i++) {
         Sherd__V1__ShardDesc *d = p.view->shards[i];
         const Sherd__V1__ReplicaDesc *to = move_target(&p, &l, d);
-        if (to == NULL || sched_is_splitting(m, d->shard_id)) {
+        if (to == NULL || sched_is_spoken_for(m, d->shard_id)) {
             continue;
         }
         struct sched_shard *ss = sched_shard_get(m, d->shard_id);

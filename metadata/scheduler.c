@@ -2,7 +2,7 @@
  * The scheduler: runs on the metadata leader only and brings the cluster to what it should be. Two
  * fibers, so that a slow one does not hold up a quick one:
  *
- *   jobs    work asked for (job/ keys: pre-splits, splits) and splits by size; woken by a new job
+ *   jobs    work asked for (job/ keys), splits by size, merges, a rescue; woken by a new job
  *   place   replicas, leaders, garbage collection, fences; every scheduler_ms
  *
  * Everything that must survive a failover is in the key space: a descriptor that names a learner is
@@ -20,6 +20,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "keys.h"
 
 #include <inttypes.h>
@@ -28,52 +29,14 @@
 
 /* ---- the state ---- */
 
-/* Appends to a growing array of pointers in the arena. */
-static void *grow(struct arena *a, void *array, size_t count, size_t *cap)
-{
-    if (count < *cap) {
-        return array;
-    }
-    size_t old = *cap;
-    *cap = old == 0 ? 64 : old * 2;
-    return arena_grow(a, array, old * sizeof(void *), *cap * sizeof(void *));
-}
-
-static bool view_shard(void *ctx, struct omap_entry *e)
-{
-    struct sched_view *v = ctx;
-    void *message;
-    if (status_consume(pb_unpack(&sherd__v1__shard_desc__descriptor, v->arena, omap_entry_value(e),
-                                 &message))) {
-        return true;
-    }
-    v->shards = grow(v->arena, v->shards, v->shard_count, &v->shard_cap);
-    v->shards[v->shard_count++] = message;
-    return true;
-}
-
-static bool view_node(void *ctx, struct omap_entry *e)
-{
-    struct sched_view *v = ctx;
-    void *message;
-    if (status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, v->arena, omap_entry_value(e),
-                                 &message)) ||
-        ((Sherd__V1__NodeDesc *)message)->address == NULL) {
-        return true;
-    }
-    v->nodes = grow(v->arena, v->nodes, v->node_count, &v->node_cap);
-    v->nodes[v->node_count++] = message;
-    return true;
-}
-
-bool sched_has_replica(const Sherd__V1__ShardDesc *d, uint64_t node_id)
+const Sherd__V1__ReplicaDesc *sched_replica_on(const Sherd__V1__ShardDesc *d, uint64_t node_id)
 {
     for (size_t i = 0; i < d->n_replicas; i++) {
         if (d->replicas[i]->node_id == node_id) {
-            return true;
+            return d->replicas[i];
         }
     }
-    return false;
+    return NULL;
 }
 
 void sched_view_destroy(struct sched_view *v)
@@ -88,8 +51,15 @@ struct sched_view *sched_view_create(const struct omap *map)
     struct arena *a = arena_create(0);
     struct sched_view *v = ARENA_NEW(a, struct sched_view);
     v->arena = a;
-    omap_scan_prefix(map, slice_str(META_PREFIX_SHARD), view_shard, v);
-    omap_scan_prefix(map, slice_str(META_PREFIX_NODE), view_node, v);
+    v->shard_count =
+        meta_read_all(map, META_PREFIX_SHARD, &sherd__v1__shard_desc__descriptor, a, &v->shards);
+    size_t nodes =
+        meta_read_all(map, META_PREFIX_NODE, &sherd__v1__node_desc__descriptor, a, &v->nodes);
+    for (size_t i = 0; i < nodes; i++) {
+        if (v->nodes[i]->address != NULL) {
+            v->nodes[v->node_count++] = v->nodes[i];
+        }
+    }
     v->replica_counts = ARENA_ARRAY(a, size_t, v->node_count + 1);
     for (size_t i = 0; i < v->shard_count; i++) {
         for (size_t k = 0; k < v->node_count; k++) {
@@ -120,33 +90,22 @@ Sherd__V1__NodeDesc *sched_node(const struct sched_view *v, uint64_t node_id)
     return NULL;
 }
 
-static bool jobs_add(void *ctx, struct omap_entry *e)
-{
-    struct sched_jobs *j = ctx;
-    void *message;
-    if (status_consume(
-            pb_unpack(&sherd__v1__job_desc__descriptor, j->arena, omap_entry_value(e), &message))) {
-        return true;
-    }
-    j->jobs = grow(j->arena, j->jobs, j->count, &j->cap);
-    j->jobs[j->count++] = message;
-    return true;
-}
-
 struct sched_jobs sched_jobs_read(struct meta_sched *m, struct arena *a)
 {
-    struct sched_jobs j = {.arena = a};
-    omap_scan_prefix(&m->server->fsm.map, slice_str(META_PREFIX_JOB), jobs_add, &j);
+    struct sched_jobs j = {0};
+    j.count = meta_read_all(&m->server->fsm.map, META_PREFIX_JOB, &sherd__v1__job_desc__descriptor,
+                            a, &j.jobs);
     return j;
 }
 
-bool sched_is_splitting(struct meta_sched *m, uint64_t shard_id)
+bool sched_is_spoken_for(struct meta_sched *m, uint64_t shard_id)
 {
     struct arena *a = arena_create(0);
     struct sched_jobs j = sched_jobs_read(m, a);
     bool found = false;
     for (size_t i = 0; i < j.count && !found; i++) {
-        found = j.jobs[i]->right != NULL && j.jobs[i]->shard_id == shard_id;
+        found = j.jobs[i]->right != NULL &&
+                (j.jobs[i]->shard_id == shard_id || j.jobs[i]->right->shard_id == shard_id);
     }
     arena_destroy(a);
     return found;
@@ -176,6 +135,11 @@ Sherd__V1__ShardDesc *sched_shard_desc(struct meta_server *s, struct arena *a, u
     struct find_shard fs = {a, shard_id, NULL};
     omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_SHARD), find_shard, &fs);
     return fs.found;
+}
+
+bool sched_may_balance(struct meta_server *s)
+{
+    return omap_get(&s->fsm.map, slice_str(META_KEY_BALANCE)) == NULL;
 }
 
 bool sched_table_exists(struct meta_server *s, uint32_t table_id)
@@ -213,6 +177,10 @@ static void read_report(struct meta_sched *m, uint64_t node_id, const Sherd__V1_
     ss->leader_term = r->term;
     ss->bytes = r->bytes;
     ss->report_last = r->last;
+    if (ss->written_ns == 0 || r->newest_commit > ss->newest_commit) {
+        ss->newest_commit = r->newest_commit;
+        ss->written_ns = loop_now_ns(m->server->loop);
+    }
     ss->load = (struct follow_load){r->request_rate, r->write_rate, r->caller_node, r->caller_rate};
 }
 
@@ -296,6 +264,23 @@ struct status *sched_call_leader(struct fiber *f, struct meta_sched *m,
 
 /* ---- changing a descriptor ---- */
 
+struct status *sched_decide(struct fiber *f, struct meta_sched *m,
+                            struct status *(*fn)(struct meta_batch *b, void *ctx), void *ctx)
+{
+    TRY(sched_check(f, m));
+    TRY(meta_decide(f, m->server, fn, ctx));
+    return sched_check(f, m);
+}
+
+void sched_batch_shard(struct meta_batch *b, const Sherd__V1__ShardDesc *d)
+{
+    SCOPED_BUF(key);
+    SCOPED_BUF(value);
+    meta_key_shard(&key, sched_start_of(d));
+    pb_pack(d, &value);
+    meta_batch_put(b, buf_slice(&key), buf_slice(&value));
+}
+
 struct put_shard_op {
     struct meta_op op;
     const Sherd__V1__ShardDesc *desc;
@@ -339,28 +324,17 @@ struct status *sched_put_shard(struct fiber *f, struct meta_sched *m, const Sher
     return sched_check(f, m);
 }
 
-struct drop_op {
-    struct meta_op op;
-    uint64_t job_id;
-};
-
-static struct status *drop_evaluate(struct meta_op *base, struct meta_batch *b)
+static struct status *job_delete(struct meta_batch *b, void *ctx)
 {
-    struct drop_op *op = CONTAINER_OF(base, struct drop_op, op);
-    struct buf key = {0};
-    meta_key(&key, META_PREFIX_JOB, op->job_id, 8);
+    SCOPED_BUF(key);
+    meta_key(&key, META_PREFIX_JOB, *(const uint64_t *)ctx, 8);
     meta_batch_delete(b, buf_slice(&key));
-    buf_deinit(&key);
     return NULL;
 }
 
 struct status *sched_job_drop(struct fiber *f, struct meta_sched *m, uint64_t job_id)
 {
-    struct drop_op *op = meta_op_create(sizeof(*op), drop_evaluate);
-    op->job_id = job_id;
-    TRY(meta_submit(f, m->server, &op->op));
-    mem_free(op);
-    return sched_check(f, m);
+    return sched_decide(f, m, job_delete, &job_id);
 }
 
 /* ---- the fibers ---- */
@@ -410,18 +384,26 @@ static void jobs_wait(struct fiber *f, struct meta_sched *m)
     }
 }
 
+static bool is_rescuing(const struct meta_sched *m)
+{
+    return rescue_stage_of(&m->server->fsm.map) != RESCUE_NONE;
+}
+
 static void jobs_run(struct fiber *f, void *arg)
 {
     struct meta_sched *m = arg;
     tell(m, "start", meta_serving(f, m->server));
     while (!m->is_cancelled) {
         m->job_generation = m->server->fsm.job_generation;
-        struct status *st = sched_run_jobs(f, m);
+        struct status *st = is_rescuing(m) ? sched_rescue(f, m) : sched_run_jobs(f, m);
         if (st != NULL) { /* its own changes are no reason to try again at once */
             m->job_generation = m->server->fsm.job_generation;
         }
         tell(m, "jobs", st);
-        if (!m->is_cancelled) {
+        if (!m->is_cancelled && !is_rescuing(m)) {
+            tell(m, "merge", sched_merge(f, m));
+        }
+        if (!m->is_cancelled && !is_rescuing(m)) {
             tell(m, "split", sched_split_by_size(f, m));
         }
         jobs_wait(f, m);
@@ -450,7 +432,11 @@ static void place_run(struct fiber *f, void *arg)
         for (size_t i = 0; i < sizeof(place_steps) / sizeof(place_steps[0]) && !m->is_cancelled;
              i++) {
             view_refresh(m);
-            tell(m, place_steps[i].name, place_steps[i].run(f, m));
+            m->is_placing = !is_rescuing(m);
+            if (m->is_placing || place_steps[i].run == sched_health) {
+                tell(m, place_steps[i].name, place_steps[i].run(f, m));
+            }
+            m->is_placing = false;
         }
         if (!m->is_cancelled) {
             status_consume(fiber_sleep(f, pace_ns(m)));

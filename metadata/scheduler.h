@@ -4,12 +4,28 @@
 
 #include "server_impl.h"
 
+#include "metadata/by_hand.h"
+#include "metadata/rescue.h"
+#include "sherd/v1/repair.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
 
 #include <uthash.h>
 
 /* F5: all log the fence, then all forget. */
 enum sched_fence_round { SCHED_FENCE_LOG = 1, SCHED_FENCE_FORGET };
+
+/* The last checksums of a group's replicas: compare.c. */
+#define SCHED_SUMS 24
+struct sched_sums {
+    struct sched_sum {
+        uint64_t node_id, replica_id, index, checksum;
+    } ring[SCHED_SUMS], odd[2]; /* odd: two that differ */
+    unsigned next;
+    uint64_t stopped_node;
+    bool is_told;
+    Sherd__V1__ReplicaDesc *const *named; /* borrowed while they are compared */
+    size_t named_count;
+};
 
 /* What this leader remembers about a shard; volatile. */
 struct sched_shard {
@@ -22,6 +38,9 @@ struct sched_shard {
     uint64_t active_ts;    /* it was written at or before this timestamp, not later */
     uint64_t gc_watermark; /* last sent */
     uint64_t gc_ns;
+    uint64_t newest_commit, written_ns;   /* as reported, and since when */
+    uint64_t grown_bytes, grown_until_ns; /* its size just after a merge */
+    struct sched_sums sums;
     uint64_t fenced_job; /* it has answered this job in the round beside */
     enum sched_fence_round fenced_round;
     uint64_t pass;        /* from heartbeats, valid in this pass: */
@@ -45,9 +64,14 @@ struct meta_sched {
     uint64_t fenced_job; /* whose fence every shard has logged */
     struct sched_shard *shards;
     uint64_t pass;
-    struct follow_pull pull;   /* on the metadata group */
-    uint64_t followed_ns;      /* the last pass of follow.c */
-    uint64_t upgrade_since_ns; /* the upgrade could be finished, and nobody does */
+    struct follow_pull pull;            /* on the metadata group */
+    uint64_t followed_ns;               /* the last pass of follow.c */
+    uint64_t upgrade_since_ns;          /* the upgrade could be finished, and nobody does */
+    bool is_placing;                    /* the place fiber is in a step that changes something */
+    uint64_t gather_left, gather_right; /* shards that are to come to the same nodes; 0 = none */
+    uint64_t merge_from_ns;             /* nothing is looked for before */
+    uint64_t closed_ts;                 /* nothing is prepared at or below it, anywhere */
+    char merge_error[256], rescue_waits[256]; /* for the status */
     struct sched_view
         *view; /* the place fiber's: made anew at the begin of a pass when the space has changed */
 };
@@ -58,27 +82,38 @@ struct sched_view {
     struct arena *arena;
     uint64_t generation;
     Sherd__V1__ShardDesc **shards;
-    size_t shard_count, shard_cap;
+    size_t shard_count;
     Sherd__V1__NodeDesc **nodes;
-    size_t node_count, node_cap;
+    size_t node_count;
     size_t *replica_counts; /* by node */
 };
 
 struct sched_view *sched_view_create(const struct omap *map);
 void sched_view_destroy(struct sched_view *v);
 Sherd__V1__NodeDesc *sched_node(const struct sched_view *v, uint64_t node_id); /* or NULL */
-bool sched_has_replica(const Sherd__V1__ShardDesc *d, uint64_t node_id);
+const Sherd__V1__ReplicaDesc *sched_replica_on(const Sherd__V1__ShardDesc *d, uint64_t node_id);
+static inline bool sched_has_replica(const Sherd__V1__ShardDesc *d, uint64_t node_id)
+{
+    return sched_replica_on(d, node_id) != NULL;
+}
+static inline struct slice sched_start_of(const Sherd__V1__ShardDesc *d)
+{
+    return slice_make(d->range->start.data, d->range->start.len);
+}
+static inline struct slice sched_end_of(const Sherd__V1__ShardDesc *d)
+{
+    return slice_make(d->range->end.data, d->range->end.len);
+}
 
 struct sched_jobs {
-    struct arena *arena;
     Sherd__V1__JobDesc **jobs;
-    size_t count, cap;
+    size_t count;
 };
 
 /* The jobs as they are now, in the arena. */
 struct sched_jobs sched_jobs_read(struct meta_sched *m, struct arena *a);
-/* A split of the shard has been begun: its range and its replicas are spoken for. */
-bool sched_is_splitting(struct meta_sched *m, uint64_t shard_id);
+/* A split or a merge has begun: nothing else changes its range or its replicas. */
+bool sched_is_spoken_for(struct meta_sched *m, uint64_t shard_id);
 /* The shard's descriptor now, in the arena; NULL when there is none. */
 Sherd__V1__ShardDesc *sched_shard_desc(struct meta_server *s, struct arena *a, uint64_t shard_id);
 struct sched_shard *sched_shard_get(struct meta_sched *m, uint64_t shard_id);
@@ -99,6 +134,13 @@ struct status *sched_check(struct fiber *f, struct meta_sched *m) STATUS_MUST_CH
 struct status *sched_put_shard(struct fiber *f, struct meta_sched *m, const Sherd__V1__ShardDesc *d,
                                uint64_t epoch, bool *out_done) STATUS_MUST_CHECK;
 
+/* meta_decide(), unless this leader's time is over. */
+struct status *sched_decide(struct fiber *f, struct meta_sched *m,
+                            struct status *(*fn)(struct meta_batch *b, void *ctx),
+                            void *ctx) STATUS_MUST_CHECK;
+void sched_batch_shard(struct meta_batch *b, const Sherd__V1__ShardDesc *d);
+/* Not after `sherd shard balance off`. */
+bool sched_may_balance(struct meta_server *s);
 /* The catalog has the table. */
 bool sched_table_exists(struct meta_server *s, uint32_t table_id);
 
@@ -107,6 +149,9 @@ struct status *sched_job_drop(struct fiber *f, struct meta_sched *m,
                               uint64_t job_id) STATUS_MUST_CHECK;
 
 /* split.c */
+/* Where to cut when the middle of a shard is at this key; empty: nowhere. */
+struct slice split_border_near(const struct omap *map, struct slice start, struct slice end,
+                               struct slice key, struct arena *a);
 struct status *sched_run_jobs(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_split_by_size(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 /* members.c, leave.c, health.c */
@@ -123,6 +168,36 @@ struct status *sched_collect(struct fiber *f, struct meta_sched *m) STATUS_MUST_
 bool sched_may_lead(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id);
 /* follow.c */
 struct status *sched_follow(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* merge.c */
+struct status *sched_merge(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* True: a merge wants the shard to move as in *w, or to stay. */
+bool sched_merge_wish(struct meta_sched *m, const Sherd__V1__ShardDesc *d, struct shard_wish *w);
+void sched_merge_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaStatusReply *reply);
+
+/* compare.c. Of one group: its members, then each report, then a sentence; NULL: all is well. */
+void sched_sums_begin(struct sched_sums *x, Sherd__V1__ReplicaDesc *const *named, size_t count);
+void sched_sums_take(struct sched_sums *x, uint64_t node_id, const Sherd__V1__ReplicaStatus *r);
+char *sched_sums_finding(const struct sched_sums *x, uint64_t group_id, struct arena *a);
+/* Of all: how many have a finding. */
+uint32_t sched_compare(struct meta_sched *m, const Sherd__V1__MetaMembers *members);
+void sched_compare_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaStatusReply *reply);
+
+/* rescue.c, survey.c */
+enum rescue_stage rescue_stage_of(const struct omap *map);
+struct rescue_tables {
+    const struct omap *map;
+    Sherd__V1__TableDesc **all;
+    size_t count;
+};
+struct rescue_tables rescue_tables_read(const struct omap *map, struct arena *a);
+/* With the shard's id and its tables' names. */
+Sherd__V1__RescuedShard *rescue_loss(const struct rescue_tables *tables,
+                                     const Sherd__V1__ShardDesc *d, struct arena *a);
+void rescue_put_loss(struct meta_batch *b, const Sherd__V1__RescuedShard *x);
+/* One try at the rescue that is under way. */
+struct status *sched_rescue(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+void sched_rescue_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaStatusReply *reply);
+
 /* fence.c */
 /* Makes a fence the business of the scheduler, in the batch. */
 void sched_fence_put(struct meta_batch *b, struct arena *a, uint64_t incarnation);

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "replication/repair.h"
 
 #define RETRY_MS 1000
 
@@ -116,6 +117,32 @@ void meta_seat_follow(struct meta_seat *x, struct meta_client *c)
     x->client = c;
     x->listener = (struct meta_listener){.prefix = slice_str(META_KEY_MEMBERS), .changed = changed};
     meta_listen(c, &x->listener);
+}
+
+Sherd__V1__ReplicaStatus *meta_report_group(struct group *g, struct arena *a)
+{
+    Sherd__V1__ReplicaStatus *x = ARENA_NEW(a, Sherd__V1__ReplicaStatus);
+    struct group_sum now, round;
+    sherd__v1__replica_status__init(x);
+    group_take_sums(g, &now, &round);
+    x->shard_id = group_id(g);
+    x->replica_id = group_replica_id(g);
+    x->role = (uint32_t)group_role(g);
+    x->term = group_term(g);
+    x->applied = group_applied_index(g);
+    x->last = group_last_index(g);
+    x->lag = group_lag(g, false);
+    x->is_stopped = group_is_stopped(g);
+    x->checksum = now.checksum;
+    x->checksum_index = now.index;
+    x->round_checksum = round.index != 0 ? round.checksum : 0;
+    x->round_index = round.index;
+    return x;
+}
+
+Sherd__V1__ReplicaStatus *meta_seat_report(struct meta_seat *x, struct arena *a)
+{
+    return x->server != NULL ? meta_report_group(x->server->group, a) : NULL;
 }
 
 void meta_seat_close(struct fiber *f, struct meta_seat *x)

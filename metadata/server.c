@@ -202,6 +202,29 @@ struct status *meta_submit(struct fiber *f, struct meta_server *s, struct meta_o
     return st;
 }
 
+struct decision {
+    struct meta_op op;
+    struct status *(*fn)(struct meta_batch *b, void *ctx);
+    void *ctx;
+};
+
+static struct status *decision_evaluate(struct meta_op *op, struct meta_batch *b)
+{
+    struct decision *d = CONTAINER_OF(op, struct decision, op);
+    return d->fn(b, d->ctx);
+}
+
+struct status *meta_decide(struct fiber *f, struct meta_server *s,
+                           struct status *(*fn)(struct meta_batch *b, void *ctx), void *ctx)
+{
+    struct decision *d = meta_op_create(sizeof(*d), decision_evaluate);
+    d->fn = fn;
+    d->ctx = ctx;
+    TRY(meta_submit(f, s, &d->op));
+    mem_free(d);
+    return NULL;
+}
+
 /* ---- who serves ---- */
 
 struct status *meta_not_leader(const struct meta_server *s)
@@ -414,6 +437,8 @@ static const struct {
     {RPC_META_STATUS, meta_handle_status, false},
     {RPC_META_UPGRADE, meta_handle_upgrade, false},
     {RPC_META_NODE, meta_handle_node, false},
+    {RPC_META_MERGE, meta_handle_merge, false},
+    {RPC_META_RESCUE, meta_handle_rescue, false},
     {RPC_META_PAST, meta_handle_past, false},
     {RPC_META_ADVISORY, meta_handle_advisory, false},
 };

@@ -54,6 +54,8 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     bool is_low;        /* on space */
     Sherd__V1__ReplicaStatus *replicas; /* scalars only: copied as structs */
     size_t replica_count;
+    Sherd__V1__ReplicaStatus metadata; /* the same; replica_id 0: it is no member */
+    uint64_t room;                     /* bytes; 0: none, or not told */
 };
 
 typedef struct status *(*meta_handler)(struct fiber *f, struct rpc_context *ctx,
@@ -129,6 +131,10 @@ void *meta_op_create(size_t size,
 struct status *meta_submit(struct fiber *f, struct meta_server *s,
                            struct meta_op *op) STATUS_MUST_CHECK;
 
+/* The same for a function of the batch; ctx is borrowed for the call. */
+struct status *meta_decide(struct fiber *f, struct meta_server *s,
+                           struct status *(*fn)(struct meta_batch *b, void *ctx),
+                           void *ctx) STATUS_MUST_CHECK;
 /* As meta_server_stop(); with destroy the replica's log and state go. */
 struct status *meta_server_end(struct fiber *f, struct meta_server *s,
                                bool destroy) STATUS_MUST_CHECK;
@@ -199,6 +205,12 @@ bool meta_node_stays(struct meta_server *s, const Sherd__V1__NodeDesc *n);
 struct status *members_read(struct meta_server *s, struct arena *a,
                             Sherd__V1__MetaMembers **out) STATUS_MUST_CHECK;
 const Sherd__V1__ReplicaDesc *members_on(const Sherd__V1__MetaMembers *x, uint64_t node_id);
+
+/* ---- merge.c, rescue.c ---- */
+struct status *meta_handle_merge(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                 void **out_reply, struct meta_server *s);
+struct status *meta_handle_rescue(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, struct meta_server *s);
 
 /* ---- health.c ---- */
 void meta_health_set(struct meta_server *s, const Sherd__V1__ClusterHealth *h);

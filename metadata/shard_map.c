@@ -236,6 +236,9 @@ static void node_changed(struct meta_listener *l, struct slice key, struct slice
     n->node_id = id;
     n->arena = a;
     n->desc = message;
+    if (n->desc->is_lost) {
+        rpc_node_shun(m->client->rpc, id);
+    }
     HASH_ADD(hh, m->nodes, node_id, sizeof(n->node_id), n);
 }
 

@@ -33,19 +33,19 @@ static bool see_table(void *ctx, struct omap_entry *e)
     return true;
 }
 
-static struct group_of_tables tables_at(struct meta_sched *m, struct slice key)
+static struct group_of_tables tables_at(const struct omap *map, struct slice key)
 {
     struct group_of_tables g = {0};
     if (key.len >= BUCKET_HEAD) {
         g.table_id = get_u32(key.data);
-        omap_scan_prefix(&m->server->fsm.map, slice_str(META_PREFIX_TABLE), see_table, &g);
+        omap_scan_prefix(map, slice_str(META_PREFIX_TABLE), see_table, &g);
     }
     return g;
 }
 
-bool bucket_is_shared(struct meta_sched *m, struct slice key)
+bool bucket_is_shared(const struct omap *map, struct slice key)
 {
-    struct group_of_tables g = tables_at(m, key);
+    struct group_of_tables g = tables_at(map, key);
     return g.index_id != 0 &&
            (get_u32(key.data + 4) == g.index_id || get_u32(key.data + 4) == g.moving_to);
 }
@@ -87,7 +87,7 @@ struct status *buckets_grow(struct fiber *f, struct meta_sched *m, struct slice 
 {
     SCOPED_BUF(prefix);
     const struct omap *map = &m->server->fsm.map;
-    struct group_of_tables g = tables_at(m, key);
+    struct group_of_tables g = tables_at(&m->server->fsm.map, key);
     struct weighing w = {.m = m};
     if (g.index_id == 0 || g.index_id != get_u32(key.data + 4) || g.buckets >= META_BUCKETS_MAX ||
         upgrade_version(map) < version_of(FEATURE_RESHARD)) {

@@ -129,7 +129,8 @@ static bool pending_split(void *ctx, struct omap_entry *e)
     if (!status_consume(
             pb_unpack(&sherd__v1__job_desc__descriptor, p->arena, omap_entry_value(e), &message))) {
         const Sherd__V1__JobDesc *job = message;
-        p->found = job->right != NULL && job->shard_id == p->shard_id;
+        p->found = job->right != NULL &&
+                   (job->shard_id == p->shard_id || job->right->shard_id == p->shard_id);
     }
     return !p->found;
 }
@@ -151,9 +152,13 @@ static struct status *intent_evaluate(struct meta_op *base, struct meta_batch *b
     struct pending pending = {op->arena, left->shard_id, false};
     omap_scan_prefix(&b->work, slice_str(META_PREFIX_JOB), pending_split, &pending);
     if (pending.found) {
-        return status_new(CONFLICT, "shard %" PRIu64 " has a split under way", left->shard_id);
+        return status_new(CONFLICT, "shard %" PRIu64 " is being split or merged", left->shard_id);
     }
     TRY(right_make(op, left, op->arena, &right));
+    const Sherd__V1__JobDesc *asked =
+        meta_read(&b->work, meta_key_in(op->arena, META_PREFIX_JOB, op->job_id, 8),
+                  &sherd__v1__job_desc__descriptor, op->arena);
+    right->is_cut_by_hand = asked != NULL && asked->by_hand;
     right->shard_id = meta_batch_allocate(b, META_ID_SHARD, 1);
     Sherd__V1__JobDesc *job = ARENA_NEW(op->arena, Sherd__V1__JobDesc);
     sherd__v1__job_desc__init(job);
@@ -320,16 +325,13 @@ static void bucket_key(struct buf *out, uint32_t table_id, uint32_t index_id, ui
     buf_put_u16(out, (uint16_t)bucket);
 }
 
-/* Where to cut when the middle of the shard is at this key; empty: nowhere. */
-static struct slice border_near(struct meta_sched *m, const Sherd__V1__ShardDesc *d,
-                                struct slice key, struct arena *a)
+struct slice split_border_near(const struct omap *map, struct slice start, struct slice end,
+                               struct slice key, struct arena *a)
 {
-    if (!bucket_is_shared(m, key)) {
+    if (!bucket_is_shared(map, key)) {
         return key;
     }
     uint32_t bucket = get_u16(key.data + 8);
-    struct slice start = pb_slice(d->range->start);
-    struct slice end = pb_slice(d->range->end);
     struct buf b = {0};
     struct slice border = slice_make(NULL, 0);
     for (uint32_t i = 0; i < 2 && border.len == 0; i++) {
@@ -426,7 +428,8 @@ static struct status *job_split(struct fiber *f, struct meta_sched *m,
     if (job->right == NULL) { /* asked for by hand */
         Sherd__V1__ShardDesc *d = NULL;
         TRY(shard_at(&m->server->fsm.map, pb_slice(job->split_key), a, &d));
-        struct slice key = border_near(m, d, pb_slice(job->split_key), a);
+        struct slice key = split_border_near(&m->server->fsm.map, sched_start_of(d),
+                                             sched_end_of(d), pb_slice(job->split_key), a);
         if (key.len > 0 && d->placement != SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE) {
             TRY(split_do(f, m, key, job->id, 0, a));
         }
@@ -491,7 +494,8 @@ static struct status *split_large(struct fiber *f, struct meta_sched *m,
     request.shard_id = d->shard_id;
     TRY(sched_call_leader(f, m, d, RPC_SHARD_SPLIT_POINT, &request, SPLIT_CALL_MS, a, &message));
     const Sherd__V1__SplitPointReply *reply = message;
-    struct slice key = border_near(m, d, pb_slice(reply->key), a);
+    struct slice key = split_border_near(&m->server->fsm.map, sched_start_of(d), sched_end_of(d),
+                                         pb_slice(reply->key), a);
     return key.len == 0 ? buckets_grow(f, m, pb_slice(reply->key)) : split_do(f, m, key, 0, 0, a);
 }
 

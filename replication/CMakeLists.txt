@@ -12,7 +12,7 @@ sherd_library(replication
     log_store.c
     log_store_load.c
     membership.c
-    pace.c
+    pace.c repair.c
     propose.c
     quiesce.c
     roster.c

@@ -147,6 +147,7 @@ static void finish(struct group *g, int status)
     c->step = CHECKPOINT_IDLE;
     list_unlink(&c->link);
     c->cb(c->request, status);
+    cond_broadcast(&g->changed);
     if (g->state == GROUP_RUNNING) {
         group_after(g);
     } else {

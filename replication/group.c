@@ -90,6 +90,10 @@ static void apply_chunk(struct group *g, const struct applied_entry *from, size_
         propose_match(g, e, &done);
         checkpoint_applying(g, e->index);
         g->checksum = XXH3_64bits_withSeed(e->data.data, e->data.len, g->checksum ^ e->index);
+        if (g->round_index == 0 || __builtin_ctzll(e->index) >= __builtin_ctzll(g->round_index)) {
+            g->round_index = e->index;
+            g->round_checksum = g->checksum;
+        }
     }
     if (bug_on(BUG_APPLY_OUT_OF_ORDER) && count > 1) {
         struct group_entry swap = h->entries[0];
@@ -633,6 +637,13 @@ static void op_wait_run(struct fiber *f, struct group_host *h, struct op_wait *w
     }
 }
 
+struct status *host_run_op(struct fiber *f, struct group_host *h, struct log_op op)
+{
+    struct op_wait w = {.op = op};
+    op_wait_run(f, h, &w);
+    return w.op.st;
+}
+
 struct status *group_bootstrap(struct fiber *f, struct group_host *h, uint64_t group_id,
                                uint64_t replica_id, const struct group_replica *replicas,
                                size_t count)
@@ -708,7 +719,10 @@ static struct status *open_image(struct fiber *f, struct group *g)
                           (unsigned long long)g->id);
     }
     if (g->image.has_mark) {
-        TRY(install_recover(f, g)); /* reads the image again */
+        TRY(install_recover(f, g));     /* reads the image again */
+        if (g->fsm->reloaded != NULL) { /* it has read a state that was in pieces */
+            g->fsm->reloaded(g->fsm);
+        }
     }
     TRY(read_applied(g));
     if (g->image.has_snapshot && g->stored_applied < g->image.snapshot.index) {

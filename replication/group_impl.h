@@ -191,6 +191,7 @@ struct group {
     uint64_t kept_index;     /* after a re-load: what this process had applied before it */
     uint64_t stored_applied; /* what the state store said at start: rule 26 */
     uint64_t checksum;
+    uint64_t round_index, round_checksum; /* group_take_sums() */
     uint64_t conf_reported; /* index of the newest configuration reported as committed */
     struct applied_entry *to_apply;
     size_t to_apply_count, to_apply_capacity;
@@ -361,6 +362,9 @@ void host_fatal(struct group_host *h, struct status *st);
 void host_applied_key(uint8_t out[24], size_t *out_len, uint64_t group_id);
 
 /* ---- group.c ---- */
+/* Parks until the operation is durable; returns its st. */
+struct status *host_run_op(struct fiber *f, struct group_host *h,
+                           struct log_op op) STATUS_MUST_CHECK;
 void group_after(struct group *g);
 /* No ticks and no messages from here on; when all writes are back, group_drained() goes on. */
 void group_freeze(struct group *g);

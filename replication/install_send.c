@@ -74,7 +74,7 @@ void install_get(struct group *g, struct raft_io_snapshot_get *request, raft_io_
 static struct raft_snapshot *snapshot_now(struct group *g)
 {
     uint64_t index;
-    if (g->state != GROUP_RUNNING || !rule_stream_index(g, &index)) {
+    if (g->state != GROUP_RUNNING || g->fsm->withholds_state || !rule_stream_index(g, &index)) {
         return NULL;
     }
     uint64_t term = raft_log_term(&g->raft, index);

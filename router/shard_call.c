@@ -136,6 +136,23 @@ static struct status *call_node(struct fiber *f, struct router *r, uint64_t node
     return st;
 }
 
+/* The shard was merged away with no workspace and nothing prepared left. Its outcomes have gone with
+ * it, so whether a commit that was sent there before was done cannot be told. */
+static struct status *answer_for_gone(uint64_t shard_id, enum rpc_method m, struct arena *a,
+                                      void **out_reply)
+{
+    if ((!is_of_commit(m) && m != RPC_SHARD_REFRESH) || m == RPC_SHARD_FORGET) {
+        return status_new(MOVED, "shard %llu is not in the shard map",
+                          (unsigned long long)shard_id);
+    }
+    bool asks_outcome = m == RPC_SHARD_PREPARE || m == RPC_SHARD_COMMIT_ONE || m == RPC_SHARD_QUERY;
+    Sherd__V1__OutcomeReply *reply = *out_reply = ARENA_NEW(a, Sherd__V1__OutcomeReply);
+    sherd__v1__outcome_reply__init(reply);
+    reply->answer =
+        asks_outcome ? SHERD__V1__ANSWER__ANSWER_FENCED : SHERD__V1__ANSWER__ANSWER_NEVER;
+    return NULL;
+}
+
 struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, enum rpc_method m,
                           const void *request, bool retry_unknown, struct arena *a,
                           void **out_reply, uint64_t *out_node)
@@ -144,8 +161,7 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
     uint64_t pause_ms = PAUSE_MIN_MS;
     const struct shard_info *s = shard_map_by_id(r->meta, shard_id);
     if (s == NULL) {
-        return status_new(MOVED, "shard %llu is not in the shard map",
-                          (unsigned long long)shard_id);
+        return answer_for_gone(shard_id, m, a, out_reply);
     }
     struct replica_cursor cursor;
     uint64_t node = first_guess(r, s, &cursor);
@@ -195,8 +211,7 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
         pause_ms = pause_ms * 2 > PAUSE_MAX_MS ? PAUSE_MAX_MS : pause_ms * 2;
         s = shard_map_by_id(r->meta, shard_id);
         if (s == NULL) {
-            return status_new(MOVED, "shard %llu is not in the shard map any more",
-                              (unsigned long long)shard_id);
+            return answer_for_gone(shard_id, m, a, out_reply);
         }
         size_t keep = cursor.next + 1;
         uint64_t learned = first_guess(r, s, &cursor);

@@ -887,6 +887,19 @@ static struct status *validate(struct fiber *f, struct txn *t, uint32_t attempt,
     return serialization_failure();
 }
 
+/* Before anything of an attempt's C3 is sent: a shard that was merged away says Never. */
+static struct status *check_writers(struct txn *t)
+{
+    for (int i = 0; i < t->part_count; i++) {
+        if (is_target(t, &t->parts[i], TO_WRITERS) &&
+            shard_map_by_id(t->router->meta, t->parts[i].shard_id) == NULL) {
+            t->state = TXN_ABORTED;
+            return serialization_failure();
+        }
+    }
+    return txn_check_valid(t);
+}
+
 /* C3 for one write participant. */
 static struct status *commit_one(struct fiber *f, struct txn *t, bool has_readers)
 {
@@ -898,7 +911,7 @@ static struct status *commit_one(struct fiber *f, struct txn *t, bool has_reader
             TRY(commit_timestamp(f, t, attempt, &commit));
             TRY(validate(f, t, attempt, commit));
         }
-        TRY(txn_check_valid(t));
+        TRY(check_writers(t));
         t->state = TXN_COMMITTING;
         t->attempt = attempt;
         uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(OUTCOME_PATIENCE_MS);
@@ -954,7 +967,7 @@ static struct status *commit_many(struct fiber *f, struct txn *t, bool has_reade
         if (has_readers) {
             TRY_GOTO(validate(f, t, attempt, commit), out);
         }
-        TRY_GOTO(txn_check_valid(t), out);
+        TRY_GOTO(check_writers(t), out);
         t->state = TXN_COMMITTING;
         *out_attempt = t->attempt = attempt;
         uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(OUTCOME_PATIENCE_MS);

@@ -84,6 +84,9 @@ static struct status *resolve_commit(struct fiber *f, struct txn *t, uint64_t sh
                               "could not serialize access: shard %llu has changed its leader",
                               (unsigned long long)shard_id);
         }
+        if (st == NULL && reply->answer == ANSWER(FENCED)) {
+            break; /* nobody can tell any more */
+        }
         struct status *slept = fiber_sleep(f, ms_to_ns(20));
         if (slept != NULL) {
             status_free(slept);

@@ -129,14 +129,16 @@ static struct status *finish_upgrade(struct fiber *f, struct rpc_context *ctx, c
     return st;
 }
 
+static struct status *may_ask(const struct node *n, enum version_feature feature)
+{
+    return !n->is_up || n->meta == NULL ? starting() : version_need(meta_version(n->meta), feature);
+}
+
 static struct status *change_node(struct fiber *f, struct rpc_context *ctx, const void *request,
                                   void **out_reply, void *handler_ctx)
 {
     struct node *n = handler_ctx;
-    if (!n->is_up || n->meta == NULL) {
-        return starting();
-    }
-    TRY(version_need(meta_version(n->meta), FEATURE_NODE_CHANGES));
+    TRY(may_ask(n, FEATURE_NODE_CHANGES));
     return meta_call(f, n->meta, RPC_META_NODE, request, ctx->arena, out_reply);
 }
 
@@ -170,11 +172,10 @@ static struct status *find_middle(struct fiber *f, struct node *n, uint64_t shar
                                       "Name a row: --at 'table orders (5000)'.");
 }
 
-static struct status *split_shard(struct fiber *f, struct rpc_context *ctx, const void *request,
-                                  void **out_reply, void *handler_ctx)
+static struct status *split(struct fiber *f, struct rpc_context *ctx, struct node *n,
+                            const Sherd__V1__SplitShardRequest *q, bool dry_run,
+                            struct slice *out_key)
 {
-    struct node *n = handler_ctx;
-    const Sherd__V1__SplitShardRequest *q = request;
     const struct shard_info *s;
     struct slice key = slice_make(q->key.data, q->key.len);
     TRY(may_change_shards(n));
@@ -186,20 +187,69 @@ static struct status *split_shard(struct fiber *f, struct rpc_context *ctx, cons
                 ? router_row_key(n->router, q->row, ctx->arena, &key)
                 : status_new(INVALID, "to name a row, ask a node with the role router"));
     }
+    *out_key = key;
+    return shard_split_at(f, n->meta, q->shard_id, out_key, dry_run, ctx->arena);
+}
+
+static struct status *place(struct fiber *f, struct rpc_context *ctx, struct node *n,
+                            const Sherd__V1__PlaceShardRequest *q, bool dry_run)
+{
+    TRY(may_change_shards(n));
+    return shard_wish_put(f, n->meta, q->shard_id,
+                          (struct shard_wish){q->from_node, q->to_node, q->leader}, dry_run,
+                          ctx->arena);
+}
+
+static struct status *split_shard(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    struct slice key;
     *out_reply = empty(ctx);
-    return shard_split_at(f, n->meta, q->shard_id, key, q->dry_run, ctx->arena);
+    return split(f, ctx, handler_ctx, request, false, &key);
 }
 
 static struct status *place_shard(struct fiber *f, struct rpc_context *ctx, const void *request,
                                   void **out_reply, void *handler_ctx)
 {
-    struct node *n = handler_ctx;
-    const Sherd__V1__PlaceShardRequest *q = request;
-    TRY(may_change_shards(n));
     *out_reply = empty(ctx);
-    return shard_wish_put(f, n->meta, q->shard_id,
-                          (struct shard_wish){q->from_node, q->to_node, q->leader}, q->dry_run,
-                          ctx->arena);
+    return place(f, ctx, handler_ctx, request, false);
+}
+
+static struct status *try_change(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                 void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__DryRunRequest *q = request;
+    Sherd__V1__DryRunReply *r = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__DryRunReply);
+    struct slice key = {0};
+    sherd__v1__dry_run_reply__init(r);
+    TRY(q->split != NULL ? split(f, ctx, handler_ctx, q->split, true, &key) : NULL);
+    r->key = (ProtobufCBinaryData){key.len, (uint8_t *)(uintptr_t)key.data};
+    return q->place != NULL ? place(f, ctx, handler_ctx, q->place, true) : NULL;
+}
+
+static struct status *set_balance(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    TRY(may_ask(n, FEATURE_SHARD_MERGE));
+    *out_reply = empty(ctx);
+    return shard_balance_set(f, n->meta, ((const Sherd__V1__BalanceRequest *)request)->off);
+}
+
+static struct status *merge_shard(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    TRY(may_ask(n, FEATURE_SHARD_MERGE));
+    return meta_call(f, n->meta, RPC_META_MERGE, request, ctx->arena, out_reply);
+}
+
+static struct status *rescue(struct fiber *f, struct rpc_context *ctx, const void *request,
+                             void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    TRY(may_ask(n, FEATURE_RESCUE));
+    return meta_call(f, n->meta, RPC_META_RESCUE, request, ctx->arena, out_reply);
 }
 
 /* ---- calls under way: they park in the metadata client, and must end before it ---- */
@@ -211,6 +261,10 @@ static const struct {
 } methods[] = {
     {"/sherd.v1.Admin/SplitShard", &sherd__v1__split_shard_request__descriptor, split_shard},
     {"/sherd.v1.Admin/PlaceShard", &sherd__v1__place_shard_request__descriptor, place_shard},
+    {"/sherd.v1.Admin/DryRun", &sherd__v1__dry_run_request__descriptor, try_change},
+    {"/sherd.v1.Admin/Balance", &sherd__v1__balance_request__descriptor, set_balance},
+    {"/sherd.v1.Admin/MergeShard", &sherd__v1__meta_merge_request__descriptor, merge_shard},
+    {"/sherd.v1.Admin/Rescue", &sherd__v1__meta_rescue_request__descriptor, rescue},
     {"/sherd.v1.Admin/ChangeNode", &sherd__v1__meta_node_request__descriptor, change_node},
     {"/sherd.v1.Admin/ClusterStatus", &sherd__v1__cluster_status_request__descriptor,
      cluster_status},

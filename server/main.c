@@ -4,6 +4,7 @@
  *   sherdd --config FILE [--log-level LEVEL]
  *   sherdd --dev [--data DIR] [--sql-port PORT]      all roles in one process, no config
  *   sherdd --check-config FILE                       judges the config, starts nothing
+ *   sherdd --config FILE --rescue-metadata [--show]  docs/RESCUE.md
  *   sherdd --version | --help
  *
  * Exit codes: 0 stopped by a signal (or a sound config), 1 could not start (the reason is on
@@ -35,6 +36,7 @@ static const char usage[] =
     "usage: sherdd --config FILE [--log-level debug|info|warn|error]\n"
     "       sherdd --dev [--data DIR] [--sql-port PORT]\n"
     "       sherdd --check-config FILE\n"
+    "       sherdd --config FILE --rescue-metadata [--show]\n"
     "       sherdd --version\n"
     "\n"
     "  --config FILE    run the node that FILE describes (see config/sherd.yaml)\n"
@@ -45,6 +47,9 @@ static const char usage[] =
     "  --sql-port PORT  with --dev: SQL on PORT, gRPC on PORT+1, Raft PORT+2, HTTP PORT+3\n"
     "  --accept-old-disk CLUSTER  start although the data directory is an older copy: only when\n"
     "                   all nodes were put back from copies. Acknowledged rows may be lost\n"
+    "  --rescue-metadata  make this stopped node the only member of the metadata group, and end:\n"
+    "                   only when its majority is lost for good. See sherd help rescue\n"
+    "  --show           with --rescue-metadata: only tell how new this node's copy is\n"
     "  --log-level L    overrides the levels of logger.yaml\n";
 
 /* Of jemalloc, which reads it before main(): freed memory goes back to the system after some seconds, by a
@@ -67,6 +72,7 @@ struct main {
     struct node node;
     const char *config_path; /* NULL: --dev */
     int exit_code;
+    bool is_rescue, only_show;
     bool is_signalled;
     bool is_done;
     struct fiber *fiber;
@@ -109,6 +115,18 @@ static void main_fiber(struct fiber *f, void *arg)
     fiber_cancel_clear(f);
     node_stop(f, &m->node);
     m->is_done = true;
+    loop_uv_stop(m->node.loop);
+}
+
+static void rescue_fiber(struct fiber *f, void *arg)
+{
+    struct main *m = arg;
+    struct status *st = node_rescue_metadata(f, &m->node, m->only_show);
+    if (st != NULL) {
+        print_error(st);
+        status_free(st);
+        m->exit_code = 1;
+    }
     loop_uv_stop(m->node.loop);
 }
 
@@ -228,6 +246,8 @@ int main(int argc, char **argv)
         {"config", required_argument, NULL, 'c'},
         {"check-config", required_argument, NULL, 'k'},
         {"accept-old-disk", required_argument, NULL, 'a'},
+        {"rescue-metadata", no_argument, NULL, 'r'},
+        {"show", no_argument, NULL, 's'},
         {"dev", no_argument, NULL, 'd'},
         {"data", required_argument, NULL, 'D'},
         {"sql-port", required_argument, NULL, 'p'},
@@ -249,6 +269,12 @@ int main(int argc, char **argv)
             break;
         case 'a':
             m.node.accept_old_disk = optarg;
+            break;
+        case 'r':
+            m.is_rescue = true;
+            break;
+        case 's':
+            m.only_show = true;
             break;
         case 'k':
             checked_path = optarg;
@@ -281,7 +307,8 @@ int main(int argc, char **argv)
         }
     }
     int modes = (config_path != NULL) + (checked_path != NULL) + is_dev;
-    if (modes != 1 || optind != argc || sql_port < 1 || sql_port > 65532) {
+    if (modes != 1 || (m.is_rescue ? config_path == NULL : m.only_show) || optind != argc ||
+        sql_port < 1 || sql_port > 65532) {
         fputs(usage, stderr);
         return 2;
     }
@@ -342,7 +369,8 @@ int main(int argc, char **argv)
             return 1;
         }
     }
-    m.fiber = fiber_spawn(m.node.loop, FIBER_STACK_LARGE, main_fiber, &m);
+    m.fiber =
+        fiber_spawn(m.node.loop, FIBER_STACK_LARGE, m.is_rescue ? rescue_fiber : main_fiber, &m);
     loop_uv_run(m.node.loop);
     loop_uv_destroy(m.node.loop);
     log_shutdown();

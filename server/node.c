@@ -197,8 +197,8 @@ static struct status *enroll(struct fiber *f, struct node *n)
 
 /* ---- heartbeat ---- */
 
-/* Below the reserve, and then until there is a quarter more than it. */
-static void watch_space(struct node *n)
+/* Below the reserve, and then until there is a quarter more than it. Returns the bytes beyond it. */
+static uint64_t watch_space(struct node *n)
 {
     uint64_t reserve = (uint64_t)n->config->reserve_mb << 20;
     uint64_t free_log = store_free_bytes(n->log), free_state = store_free_bytes(n->state);
@@ -217,6 +217,7 @@ static void watch_space(struct node *n)
     n->is_low = is_low;
     metric_set(n->m_free, left > INT64_MAX ? INT64_MAX : (int64_t)left);
     metric_set(n->m_low, is_low);
+    return is_low ? 0 : left - reserve;
 }
 
 /* Load balancers and operators are told by HTTP and gRPC alike. A node that has lost the metadata
@@ -281,11 +282,12 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
 {
     struct node *n = arg;
     while (!n->is_stopping) {
-        watch_space(n);
         struct arena *a = arena_create(0);
         Sherd__V1__MetaHeartbeatRequest q = SHERD__V1__META_HEARTBEAT_REQUEST__INIT;
         q.node_id = n->identity.node_id;
         q.incarnation = n->incarnation;
+        q.room = watch_space(n);
+        q.metadata = meta_seat_report(n->seat, a);
         q.low_on_space = n->is_low;
         if (n->shards != NULL) {
             q.n_replicas = shard_server_report(n->shards, a, &q.replicas);
@@ -326,7 +328,7 @@ static struct status *named(const char *key, struct status *st)
     return st == NULL ? NULL : status_wrap(st, "%s", key);
 }
 
-static struct status *open_stores(struct node *n)
+struct status *node_open_stores(struct node *n)
 {
     const struct config *c = n->config;
     char *log_path = mem_printf("%s/raft", c->data_dir);
@@ -436,11 +438,13 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
                                     .node_replace_ms = c->replace_after_s * UINT64_C(1000),
                                     .shard_max_mb = c->shard_max_mb,
                                     .scheduler = true,
-                                    .ends_nodes = true};
+                                    .merge_after_ms = c->merge_after_s * UINT64_C(1000)};
     TRY(meta_seat_open(f, &o, &n->seat));
     uint64_t seeds[2 * CONFIG_PEERS_MAX + 1];
     size_t count = 0;
-    for (int i = 0; i < c->peer_count; i++) {
+    /* Once the identity has the nodes, not the founders: lost ones may have come back together. */
+    bool knows_nodes = n->identity.version >= version_of(FEATURE_RESCUE);
+    for (int i = 0; !knows_nodes && i < c->peer_count; i++) {
         seeds[count++] = c->peers[i].node_id;
     }
     for (int i = 0; i < n->identity.peer_count; i++) {
@@ -501,7 +505,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     cond_init(&n->admin_ended);
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
-    TRY(open_stores(n));
+    TRY(node_open_stores(n));
     n->audit = audit_create(c->log_dir, c->node_id, c->audit); /* the stores keep a twin out */
     witness_event(n, "start");
     if (c->http_port != 0) {

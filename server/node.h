@@ -58,6 +58,12 @@ struct status *node_start(struct fiber *f, struct node *n) STATUS_MUST_CHECK;
 /* Drains leaderships, closes everything in reverse order. Works on a half-started node. */
 void node_stop(struct fiber *f, struct node *n);
 
+struct status *node_open_stores(struct node *n) STATUS_MUST_CHECK;
+
+/* rescue.c: sherdd --rescue-metadata, instead of a start and a stop. */
+struct status *node_rescue_metadata(struct fiber *f, struct node *n,
+                                    bool only_show) STATUS_MUST_CHECK;
+
 /* admin.c: sherd.v1.Admin. Before grpc_front_start(). */
 void node_admin_register(struct node *n);
 void node_admin_stop(struct fiber *f, struct node *n); /* ends the calls under way */

@@ -14,6 +14,18 @@ void witness_event(struct node *n, const char *event)
     }
 }
 
+/* "lost=2 lost=3" */
+static void put_list(struct buf *out, const ProtobufCMessage *m, const ProtobufCFieldDescriptor *d)
+{
+    const uint64_t *numbers;
+    size_t count;
+    memcpy(&numbers, (const char *)m + d->offset, sizeof(numbers));
+    memcpy(&count, (const char *)m + d->quantifier_offset, sizeof(count));
+    for (size_t i = 0; i < count && i < NODE_LIST_MAX; i++) {
+        buf_printf(out, "%s%s=%" PRIu64, out->len > 0 ? " " : "", d->name, numbers[i]);
+    }
+}
+
 /* "node_id=3 action=NODE_DRAIN". Strings and bytes stay out: they might be secret. */
 static void put_numbers(struct buf *out, const ProtobufCMessage *m, int depth)
 {
@@ -21,6 +33,9 @@ static void put_numbers(struct buf *out, const ProtobufCMessage *m, int depth)
         const ProtobufCFieldDescriptor *d = &m->descriptor->fields[i];
         const void *at = (const char *)m + d->offset;
         const char *space = out->len > 0 ? " " : "";
+        if (d->label == PROTOBUF_C_LABEL_REPEATED && d->type == PROTOBUF_C_TYPE_UINT64) {
+            put_list(out, m, d);
+        }
         if (d->label == PROTOBUF_C_LABEL_REPEATED ||
             (d->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
             continue;

@@ -17,6 +17,7 @@ sherd_library(shard
     keymap.c
     locks.c
     long_row.c
+    merge.c
     mvcc.c
     notes.c
     part.c
@@ -27,6 +28,7 @@ sherd_library(shard
     read.c
     recovery.c
     replica.c
+    rescue.c
     rtc.c
     run.c
     sample.c

@@ -4,7 +4,7 @@
  * twice.
  */
 #include "base/log.h"
-#include "server_impl.h"
+#include "merge.h"
 
 #define FORGET_PORTION 1000u /* outcomes an entry */
 
@@ -15,7 +15,7 @@ static struct status *led(struct fiber *f, struct shard_server *s, uint64_t shar
                           struct replica **out_r, struct part **out_p)
 {
     struct replica *r = server_replica(s, shard_id);
-    if (r == NULL || r->group == NULL || s->is_stopping) {
+    if (r == NULL || r->group == NULL || s->is_stopping || merge_has_ended(r)) {
         return rpc_not_leader(0);
     }
     if (r->part == NULL) {
@@ -63,6 +63,14 @@ static struct status *on_create(struct fiber *f, struct rpc_context *ctx, const 
         }
         return status_new(INVALID, "damaged descriptor of shard %llu",
                           (unsigned long long)q->shard_id);
+    }
+    /* The rows of one that is still here would be wiped after the new one has been filled. */
+    if (!q->bootstrap && d->range != NULL &&
+        (s->destroying > 0 ||
+         server_holds(s, d->shard_id, slice_make(d->range->start.data, d->range->start.len),
+                      slice_make(d->range->end.data, d->range->end.len)))) {
+        sherd__v1__shard_desc__free_unpacked(d, NULL);
+        return status_new(CONFLICT, "another replica here has yet to give up its keys");
     }
     uint64_t epoch = d->epoch;
     struct status *st = q->bootstrap
@@ -394,6 +402,8 @@ void admin_register(struct shard_server *s)
     rpc_register(n, RPC_SHARD_CREATE_REPLICA, on_create, s, false);
     rpc_register(n, RPC_SHARD_CHANGE_REPLICA, on_change, s, false);
     rpc_register(n, RPC_SHARD_SPLIT, on_split, s, false);
+    rpc_register(n, RPC_SHARD_MERGE, merge_handle, s, false);
+    rpc_register(n, RPC_SHARD_RESCUE, rescue_handle, s, false);
     rpc_register(n, RPC_SHARD_FENCE, on_fence, s, false);
     rpc_register(n, RPC_SHARD_GC, on_gc, s, false);
     rpc_register(n, RPC_SHARD_WIPE, on_wipe, s, false);

@@ -53,7 +53,8 @@ struct status *follower_close(struct fiber *f, struct replica *r, struct part *p
 static bool shadow_is_whole(void *ctx)
 {
     const struct replica *r = ctx;
-    return !r->is_closing && r->group != NULL && !group_is_replacing(r->group);
+    return !r->is_closing && r->group != NULL && !group_is_replacing(r->group) &&
+           r->state->ends_into == 0;
 }
 
 static struct status *shadow_confirm(struct fiber *f, void *ctx)

@@ -84,6 +84,13 @@ static struct status *query_one(struct fiber *f, struct shard_server *s, const s
                                 const struct work_participant *x, uint32_t attempt, struct arena *a,
                                 Sherd__V1__OutcomeReply **out)
 {
+    TRY(shard_map_by_id(s->o.meta, x->shard_id) == NULL ? meta_refresh(f, s->o.meta) : NULL);
+    if (shard_map_by_id(s->o.meta, x->shard_id) == NULL) {
+        /* Merged away, when all that it had committed was applied everywhere (section 9). */
+        *out = ARENA_NEW(a, Sherd__V1__OutcomeReply);
+        (*out)->answer = SHERD__V1__ANSWER__ANSWER_NEVER;
+        return NULL;
+    }
     Sherd__V1__TxnId id;
     fill_id(w, &id);
     Sherd__V1__Handle h = SHERD__V1__HANDLE__INIT;

@@ -4,8 +4,9 @@
  */
 #include "base/check.h"
 #include "base/log.h"
+#include "base/scoped.h"
+#include "merge.h"
 #include "replication/pace.h"
-#include "server_impl.h"
 
 static struct replica *replica_of(struct group_fsm *fsm)
 {
@@ -17,7 +18,8 @@ static struct replica *replica_of(struct group_fsm *fsm)
 static struct status *env_propose(void *ctx, struct slice data, struct group_proposal *p)
 {
     struct replica *r = ctx;
-    return r->group == NULL ? rpc_not_leader(0) : group_propose(r->group, data, p);
+    bool has_ended = r->ending == ENDING_LOGS || r->state->ends_into != 0;
+    return r->group == NULL || has_ended ? rpc_not_leader(0) : group_propose(r->group, data, p);
 }
 
 static bool env_lease_valid(void *ctx)
@@ -107,15 +109,27 @@ static void take_right(void *ctx, uint64_t group_id, struct slice desc)
     list_push_back(&r->rights, &h->link);
 }
 
+/* Other replicas may have waited for its keys, or for it to take theirs. */
+static void range_changed(struct replica *r)
+{
+    r->fsm.withholds_state = r->state->ends_into != 0;
+    r->bytes_at_ns = 0;
+    server_sync_map(r->server);
+}
+
 static void fsm_apply(struct group_fsm *fsm, const struct group_entry *entries, size_t count,
                       struct store_batch *batch)
 {
     struct replica *r = replica_of(fsm);
+    uint64_t epoch = r->state->epoch;
     for (size_t i = 0; i < count && fsm->failed == NULL; i++) {
         if (entries[i].data.len != 0) {
             fsm->failed =
                 state_apply(r->state, entries[i].index, entries[i].data, batch, take_right, r);
         }
+    }
+    if (r->state->epoch != epoch) {
+        range_changed(r);
     }
 }
 
@@ -144,6 +158,9 @@ static void fetch_low(struct fiber *f, struct shard_server *s, void *arg)
     while (!t->part->is_dead && !s->is_stopping) {
         uint64_t low = 0;
         struct status *st = part_finish_merges(f, t->part);
+        if (st == NULL) {
+            st = rescue_check(f, t->replica);
+        }
         if (st == NULL) {
             st = meta_timestamp(f, s->o.meta, &low);
         }
@@ -204,12 +221,19 @@ static void fsm_reloaded(struct group_fsm *fsm)
         fatal("shard %llu after a snapshot: %s", (unsigned long long)r->shard_id, st->message);
     }
     cond_broadcast(&r->applied);
-    server_sync_map(r->server); /* it may have got over a split: the right half is not here then */
+    range_changed(r); /* it may have got over a split: the right half is not here then */
 }
 
 static size_t fsm_ranges(struct group_fsm *fsm, struct key_range *out, size_t max)
 {
     return state_ranges(replica_of(fsm)->state, out, max);
+}
+
+static size_t fsm_own_keys(struct group_fsm *fsm, struct key_range *out, size_t max)
+{
+    ASSERT(max > 0);
+    state_ranges(replica_of(fsm)->state, out, 1);
+    return 1;
 }
 
 /* ---- life ---- */
@@ -221,7 +245,7 @@ void replica_enter(struct replica *r)
 
 void replica_leave(struct replica *r)
 {
-    if (--r->users == 0 && r->is_closing) {
+    if ((--r->users == 0 && r->is_closing) || r->ending != ENDING_NONE) {
         cond_broadcast(&r->server->quiet);
     }
 }
@@ -285,6 +309,7 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
     st = state_load(s->o.state, shard_id, &r->state);
     if (st == NULL) {
         r->named_epoch = r->state->epoch;
+        r->fsm.withholds_state = r->state->ends_into != 0;
         HASH_ADD(hh, s->replicas, shard_id, sizeof(r->shard_id), r);
         st = group_open(f, s->o.host, shard_id, &r->fsm, &r->group);
         if (st != NULL) {
@@ -305,6 +330,26 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
     return NULL;
 }
 
+/* Its rows are another replica's, or will be. Without a descriptor it has none, also when a crash
+ * interrupts its removal. */
+static struct status *give_up_rows(struct fiber *f, struct replica *r)
+{
+    struct shard_state *state = r->state;
+    if (state->epoch == 0 ||
+        (state->ends_into == 0 &&
+         !server_holds(r->server, r->shard_id, buf_slice(&state->start), buf_slice(&state->end)))) {
+        return NULL;
+    }
+    SCOPED_BUF(key);
+    struct store_batch *batch = store_batch_create(state->store);
+    state_key(&key, r->shard_id, 'D');
+    store_batch_delete(batch, buf_slice(&key));
+    struct status *st = server_flush(f, r->server, batch);
+    store_batch_destroy(batch);
+    r->fsm.ranges = fsm_own_keys;
+    return st;
+}
+
 struct status *replica_close(struct fiber *f, struct replica *r, bool destroy)
 {
     struct shard_server *s = r->server;
@@ -312,6 +357,7 @@ struct status *replica_close(struct fiber *f, struct replica *r, bool destroy)
         return NULL;
     }
     r->is_closing = true;
+    s->destroying += destroy;
     HASH_DEL(s->replicas, r);
     part_stop(r);
     cond_broadcast(&r->applied);
@@ -320,13 +366,18 @@ struct status *replica_close(struct fiber *f, struct replica *r, bool destroy)
     while (r->users != 0) {
         status_consume(cond_wait(f, &s->quiet));
     }
-    struct status *st = NULL;
-    if (destroy) {
+    struct status *st = destroy ? give_up_rows(f, r) : NULL;
+    if (destroy && st == NULL) {
         st = group_destroy_replica(f, r->group);
     } else {
         group_close(f, r->group);
     }
     fiber_unmask(f);
+    if (destroy) {
+        s->destroying--;
+        cond_broadcast(&s->quiet);
+        server_sync_map(s);
+    }
     metric_add(s->m_replicas, -1);
     replica_free(r);
     return st;

@@ -5,13 +5,15 @@
  * The map and the replicas here: a replica is made when the map names this node and nothing here
  * still holds any of its keys (a split that this node has not applied yet would); it starts empty
  * and the leader fills it. It is removed when a newer descriptor than the one that named it names
- * it no more.
+ * it no more, or when its shard was merged away.
  */
+#include "metadata/server.h"
 #include "ahead.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/metrics.h"
-#include "server_impl.h"
+#include "merge.h"
+#include "metadata/rescue.h"
 
 struct replica *server_replica(struct shard_server *s, uint64_t shard_id)
 {
@@ -98,19 +100,16 @@ struct status *shard_bootstrap(struct fiber *f, struct group_host *host, struct 
 
 /* ---- the shard map ---- */
 
-/* A replica here holds keys of [start, end): the newcomer has to wait until it has applied the
- * split. */
-static bool is_held_here(struct shard_server *s, const struct shard_info *info)
+bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice start,
+                  struct slice end)
 {
-    struct replica *r, *tmp;
-    HASH_ITER(hh, s->replicas, r, tmp)
-    {
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
         const struct shard_state *st = r->state;
-        if (st->epoch == 0 || r->shard_id == info->shard_id) {
+        if (st->epoch == 0 || r->shard_id == but_shard) {
             continue;
         }
-        bool is_left = st->end.len != 0 && slice_cmp(buf_slice(&st->end), info->start) <= 0;
-        bool is_right = info->end.len != 0 && slice_cmp(info->end, buf_slice(&st->start)) <= 0;
+        bool is_left = st->end.len != 0 && slice_cmp(buf_slice(&st->end), start) <= 0;
+        bool is_right = end.len != 0 && slice_cmp(end, buf_slice(&st->start)) <= 0;
         if (!is_left && !is_right) {
             return true;
         }
@@ -143,7 +142,8 @@ static bool look_at_shard(void *ctx, const struct shard_info *info)
         } else if (info->epoch > r->named_epoch && m->destroy_count < 64) {
             m->destroy[m->destroy_count++] = info->shard_id;
         }
-    } else if (r == NULL && named != 0 && m->create_count < 64 && !is_held_here(s, info) &&
+    } else if (r == NULL && named != 0 && m->create_count < 64 && s->destroying + s->forcing == 0 &&
+               !server_holds(s, info->shard_id, info->start, info->end) &&
                !split_is_pending(s, info->shard_id)) {
         /* A new replica enters the map as a learner. A voter that is not here comes from a split:
          * from the left half's entry while that is under way (an empty replica would be in its
@@ -154,12 +154,38 @@ static bool look_at_shard(void *ctx, const struct shard_info *info)
     return m->create_count < 64 || m->destroy_count < 64;
 }
 
+/* Of replicas whose shard is not in the map. */
+static void look_at_strays(struct fiber *f, struct map_work *m)
+{
+    struct shard_server *s = m->server;
+    bool has_empty = false;
+    for (const struct replica *r = s->replicas; r != NULL && m->destroy_count < 64;
+         r = r->hh.next) {
+        if (r->group != NULL && shard_map_by_id(s->o.meta, r->shard_id) == NULL &&
+            merge_is_over(r)) {
+            m->destroy[m->destroy_count++] = r->shard_id;
+            has_empty |= r->state->epoch == 0;
+        }
+    }
+    /* An empty one has no epoch to tell that this copy of the map is behind. */
+    uint64_t revision = meta_revision(s->o.meta);
+    if (has_empty &&
+        (status_consume(meta_refresh(f, s->o.meta)) || meta_revision(s->o.meta) != revision)) {
+        m->destroy_count = 0;
+        s->sync_again = true;
+    }
+}
+
 static void sync_map(struct fiber *f, struct shard_server *s, void *arg)
 {
     (void)arg;
     while (s->sync_again && !s->is_stopping) {
         s->sync_again = false;
         struct map_work m = {.server = s};
+        look_at_strays(f, &m);
+        if (rescue_is_pending(s->o.meta)) {
+            break; /* its end changes the map */
+        }
         shard_map_scan(s->o.meta, slice_make(NULL, 0), slice_make(NULL, 0), look_at_shard, &m);
         for (size_t i = 0; i < m.destroy_count; i++) {
             struct replica *r = server_replica(s, m.destroy[i]);
@@ -194,7 +220,7 @@ static void sync_map(struct fiber *f, struct shard_server *s, void *arg)
 void server_sync_map(struct shard_server *s)
 {
     s->sync_again = true;
-    if (!s->is_syncing && !s->is_stopping) {
+    if (!s->is_syncing && s->is_listening && !s->is_stopping) {
         s->is_syncing = true;
         server_spawn(s, sync_map, NULL);
     }
@@ -346,10 +372,13 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
     {
         fiber_cancel(LIST_ITEM(it, struct background, link)->fiber);
     }
+    while (s->forcing > 0) { /* it opens its replica again */
+        status_consume(cond_wait(f, &s->quiet));
+    }
     while (s->replicas != NULL) { /* closing takes it out of the table */
         status_consume(replica_close(f, s->replicas, false));
     }
-    while (!list_is_empty(&s->fibers)) {
+    while (!list_is_empty(&s->fibers) || s->destroying > 0) {
         status_consume(cond_wait(f, &s->quiet));
     }
     fiber_unmask(f);
@@ -377,18 +406,10 @@ size_t shard_server_report(struct shard_server *s, struct arena *a, Sherd__V1__R
             mvcc_bound(&end, 'd', buf_slice(&r->state->end), true);
             r->bytes = store_approximate_size(s->o.state, buf_slice(&start), buf_slice(&end));
         }
-        Sherd__V1__ReplicaStatus *x = ARENA_NEW(a, Sherd__V1__ReplicaStatus);
-        sherd__v1__replica_status__init(x);
-        x->shard_id = r->shard_id;
-        x->replica_id = group_replica_id(r->group);
-        x->role = (uint32_t)group_role(r->group);
-        x->term = group_term(r->group);
-        x->applied = group_applied_index(r->group);
-        x->last = group_last_index(r->group);
+        Sherd__V1__ReplicaStatus *x = meta_report_group(r->group, a);
         x->epoch = r->state->epoch;
         x->bytes = r->bytes;
-        x->checksum = group_checksum(r->group);
-        x->checksum_index = x->applied;
+        x->newest_commit = r->state->newest_commit;
         x->prepared = r->part != NULL ? r->part->prepared_count : 0;
         callers_report(&r->callers, now, x);
         all[n++] = x;

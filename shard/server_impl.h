@@ -7,6 +7,8 @@
  *   follower.c  reads in the past on a replica that does not lead
  *   admin.c     the RPC handlers of replicas and ranges
  *   split.c     splits
+ *   merge.c     merges
+ *   rescue.c    after the loss of a majority
  *   gc.c        collection of old versions, wiping of dropped tables
  *   sweep.c     compaction of what these have removed
  *   recovery.c  orphaned transactions
@@ -55,6 +57,7 @@ struct replica {
     bool is_closing;
     bool is_collecting;
     bool is_splitting;
+    enum { ENDING_NONE, ENDING_DRAINS, ENDING_LOGS } ending; /* before its state says so: merge.c */
 };
 
 struct background { /* one fiber of the server */
@@ -83,6 +86,7 @@ struct shard_server {
     bool sync_again;
     bool is_sweeping;
     bool is_stopping;
+    int destroying, forcing; /* replicas that have left the table, and not the disk */
     struct list fibers;
     struct list halves; /* of splits from before a crash, being made: split.c */
     struct cond quiet;  /* a fiber or a user has left */
@@ -105,6 +109,9 @@ void server_spawn(struct shard_server *s,
                   void (*fn)(struct fiber *f, struct shard_server *s, void *arg), void *arg);
 /* Makes and removes replicas here as the shard map asks for, in the background. */
 void server_sync_map(struct shard_server *s);
+/* Another replica here holds keys of [start, end). */
+bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice start,
+                  struct slice end);
 struct replica *server_replica(struct shard_server *s, uint64_t shard_id);
 /* Opens the replica of a group that is on disk. One at a time. */
 struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t shard_id,
@@ -153,6 +160,14 @@ struct status *follower_close(struct fiber *f, struct replica *r, struct part *p
 struct status *split_run(struct fiber *f, struct replica *r,
                          const Sherd__V1__SplitRequest *req) STATUS_MUST_CHECK;
 void split_applied(struct replica *r);
+/* A right half of it has yet to be made here. */
+bool split_is_unfinished(const struct replica *r);
+/* Adds to an entry what the group `to` must know of the keys from `start` on, unless its state `has` it (NULL: a new group). */
+void split_hand_on(struct buf *entry, const struct shard_state *from, struct slice start,
+                   uint64_t to, const struct shard_state *has);
+/* Makes the state store durable, and then the batch, which may be NULL. */
+struct status *server_flush(struct fiber *f, struct shard_server *s,
+                            struct store_batch *batch) STATUS_MUST_CHECK;
 /* The replica of that group is about to be made from a split's entry. */
 bool split_is_pending(struct shard_server *s, uint64_t group_id);
 struct status *split_resume(struct fiber *f, struct shard_server *s) STATUS_MUST_CHECK;

@@ -4,25 +4,29 @@
  * as far as known.
  *
  * Query and Finalize are served as soon as the locks are rebuilt (L1); all else waits for `low`.
+ * A shard that ends for a merge answers only what ends transactions; others ask again until the map
+ * has changed.
  */
 #include "base/buggify.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "export.h"
+#include "merge.h"
 #include "sample.h"
-#include "server_impl.h"
 
 struct at {
     struct replica *replica;
     struct part *part;
 };
 
+enum wanted { OUTCOMES, COMMITS, ROWS };
+
 /* With a reference to both until leave(). */
-static struct status *enter(struct fiber *f, struct shard_server *s, uint64_t shard_id, bool early,
-                            struct at *out)
+static struct status *enter(struct fiber *f, struct shard_server *s, uint64_t shard_id,
+                            enum wanted what, struct at *out)
 {
     struct replica *r = server_replica(s, shard_id);
-    if (r == NULL || r->group == NULL || s->is_stopping) {
+    if (r == NULL || r->group == NULL || s->is_stopping || (what == ROWS && merge_has_ended(r))) {
         return rpc_not_leader(0);
     }
     if (r->part == NULL) {
@@ -31,7 +35,7 @@ static struct status *enter(struct fiber *f, struct shard_server *s, uint64_t sh
     out->replica = r;
     out->part = part_ref(r->part);
     replica_enter(r);
-    struct status *st = early ? NULL : part_enter(f, out->part);
+    struct status *st = what == OUTCOMES ? NULL : part_enter(f, out->part);
     if (st != NULL) {
         part_unref(out->part);
         replica_leave(r);
@@ -130,7 +134,7 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
         return st;
     }
     struct at at;
-    TRY(enter(f, s, q->shard_id, false, &at));
+    TRY(enter(f, s, q->shard_id, ROWS, &at));
     metric_add(s->m_reads, 1);
     callers_count(&at.replica->callers, ctx->from_node, false);
     return leave(&at, run_read(f, at.part, ctx->arena, q, r));
@@ -198,7 +202,7 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
     sherd__v1__write_reply__init(r);
     *out_reply = r;
     struct at at;
-    TRY(enter(f, s, q->shard_id, false, &at));
+    TRY(enter(f, s, q->shard_id, ROWS, &at));
     metric_add(s->m_writes, 1);
     callers_count(&at.replica->callers, ctx->from_node, true);
     struct status *space = check_space(s, at.replica, q);
@@ -232,7 +236,7 @@ static struct status *on_refresh(struct fiber *f, struct rpc_context *ctx, const
     const Sherd__V1__RefreshRequest *q = request;
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
     return leave(&at, part_refresh(f, at.part, q, r));
 }
 
@@ -242,7 +246,7 @@ static struct status *on_validate(struct fiber *f, struct rpc_context *ctx, cons
     const Sherd__V1__ValidateRequest *q = request;
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
     return leave(&at, part_validate(f, at.part, q, r));
 }
 
@@ -252,7 +256,7 @@ static struct status *prepare(struct fiber *f, struct rpc_context *ctx, const vo
     const Sherd__V1__PrepareRequest *q = request;
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
-    TRY(enter(f, s, q->shard_id, false, &at));
+    TRY(enter(f, s, q->shard_id, COMMITS, &at));
     metric_add(s->m_commits, 1);
     return answered(is_one ? FP_SHARD_COMMIT : FP_SHARD_PREPARE,
                     leave(&at, part_prepare(f, at.part, q, is_one, r)));
@@ -276,7 +280,7 @@ static struct status *on_query(struct fiber *f, struct rpc_context *ctx, const v
     const Sherd__V1__QueryRequest *q = request;
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, true, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, OUTCOMES, &at));
     return leave(&at, part_query(f, at.part, q, r));
 }
 
@@ -286,7 +290,7 @@ static struct status *on_lookup(struct fiber *f, struct rpc_context *ctx, const 
     const Sherd__V1__QueryRequest *q = request;
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
     return leave(&at, part_lookup(f, at.part, q, r));
 }
 
@@ -297,7 +301,7 @@ static struct status *on_finalize(struct fiber *f, struct rpc_context *ctx, cons
     const Sherd__V1__FinalizeRequest *q = request;
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
-    TRY(enter(f, s, q->shard_id, true, &at));
+    TRY(enter(f, s, q->shard_id, OUTCOMES, &at));
     metric_add(s->m_commits, 1);
     return answered(FP_SHARD_FINALIZE, leave(&at, part_finalize(f, at.part, q, r)));
 }
@@ -310,7 +314,7 @@ static struct status *on_forget(struct fiber *f, struct rpc_context *ctx, const 
     static Sherd__V1__Empty empty = SHERD__V1__EMPTY__INIT;
     *out_reply = &empty;
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, true, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, OUTCOMES, &at));
     part_forget(at.part, q);
     return leave(&at, NULL);
 }
@@ -321,7 +325,7 @@ static struct status *on_rollback(struct fiber *f, struct rpc_context *ctx, cons
     const Sherd__V1__RollbackRequest *q = request;
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, true, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, OUTCOMES, &at));
     return leave(&at, part_rollback(f, at.part, q, r));
 }
 
@@ -333,7 +337,7 @@ static struct status *on_close(struct fiber *f, struct rpc_context *ctx, const v
     sherd__v1__close_reply__init(r);
     *out_reply = r;
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
     return leave(&at, follower_close(f, at.replica, at.part, q, r));
 }
 
@@ -345,7 +349,7 @@ static struct status *on_changes(struct fiber *f, struct rpc_context *ctx, const
     sherd__v1__changes_reply__init(r);
     *out_reply = r;
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
     return leave(&at, part_changes(f, at.part, ctx->arena, q, r));
 }
 
@@ -357,7 +361,7 @@ static struct status *on_sample(struct fiber *f, struct rpc_context *ctx, const 
     sherd__v1__sample_reply__init(r);
     *out_reply = r;
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
     return leave(&at, part_sample(f, at.part, ctx->arena, q, r));
 }
 
@@ -369,7 +373,7 @@ static struct status *on_export(struct fiber *f, struct rpc_context *ctx, const 
     sherd__v1__export_reply__init(r);
     *out_reply = r;
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, false, &at));
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
     struct shard_server *s = handler_ctx;
     return leave(&at, part_export(f, at.part, &s->notes_bytes, ctx->arena, q, r));
 }
@@ -401,6 +405,8 @@ void service_unregister(struct shard_server *s)
         rpc_register(s->o.rpc, (enum rpc_method)m, NULL, NULL, false);
     }
     rpc_register(s->o.rpc, RPC_SHARD_SAMPLE, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_MERGE, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_RESCUE, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CLOSE, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_LOOKUP, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CHANGES, NULL, NULL, false);

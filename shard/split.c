@@ -42,6 +42,13 @@ static void flush_run(void *arg)
     }
 }
 
+struct status *server_flush(struct fiber *f, struct shard_server *s, struct store_batch *batch)
+{
+    struct flush_job j = {.store = s->o.state, .batch = batch};
+    fiber_run_on(f, s->worker, flush_run, &j);
+    return j.st;
+}
+
 /* The left group's mark, if the left replica is still here. */
 static struct store_batch *mark_batch(struct shard_server *s, const struct replica *left)
 {
@@ -66,18 +73,16 @@ static struct status *make_right(struct fiber *f, struct shard_server *s, struct
     }
     struct status *st = NULL;
     if (server_replica(s, d->shard_id) == NULL) {
-        struct flush_job j = {.store = s->o.state,
-                              .batch = left != NULL ? mark_batch(s, left) : NULL};
+        struct store_batch *mark = left != NULL ? mark_batch(s, left) : NULL;
         uint64_t epoch = left != NULL ? left->state->epoch : 0;
         struct buf start = {0}, end = {0};
         if (left != NULL) {
             buf_put_slice(&start, buf_slice(&left->state->start));
             buf_put_slice(&end, buf_slice(&left->state->end));
         }
-        fiber_run_on(f, s->worker, flush_run, &j);
-        st = j.st;
-        if (j.batch != NULL) {
-            store_batch_destroy(j.batch);
+        st = server_flush(f, s, mark);
+        if (mark != NULL) {
+            store_batch_destroy(mark);
         }
         if (st == NULL && left != NULL && left->state->split_epoch < epoch) {
             left->state->split_epoch = epoch;
@@ -204,6 +209,17 @@ bool split_is_pending(struct shard_server *s, uint64_t group_id)
     return false;
 }
 
+bool split_is_unfinished(const struct replica *r)
+{
+    LIST_FOREACH(it, &r->server->halves)
+    {
+        if (LIST_ITEM(it, struct orphan_half, link)->left_id == r->shard_id) {
+            return true;
+        }
+    }
+    return !list_is_empty(&r->rights);
+}
+
 /* The descriptor of a group without a replica here, and which entry of which group made it. */
 static struct status *read_orphan(struct shard_server *s, struct orphan_half *o, bool *out_is_one)
 {
@@ -242,7 +258,7 @@ struct status *split_resume(struct fiber *f, struct shard_server *s)
         group_id = get_u64(store_iter_key(it).data + 1);
         struct orphan_half o = {.group_id = group_id};
         bool is_one = false;
-        if (server_replica(s, group_id) == NULL) {
+        if (server_replica(s, group_id) == NULL && !split_is_pending(s, group_id)) {
             st = read_orphan(s, &o, &is_one);
         }
         if (is_one) {
@@ -305,41 +321,35 @@ static void put_number(struct buf *entry, const struct buf *key, uint64_t v)
     entry_put(entry, buf_slice(key), slice_make(value, sizeof(value)));
 }
 
-/* The right group begins with the left one's watermark and fences. */
-static void put_right(struct buf *entry, const struct shard_state *st, uint64_t right_id,
-                      struct slice desc)
+void split_hand_on(struct buf *entry, const struct shard_state *from, struct slice start,
+                   uint64_t to, const struct shard_state *has)
 {
     struct buf key = {0};
-    state_key(&key, right_id, 'D');
-    entry_put(entry, buf_slice(&key), desc);
-    if (st->watermark != 0) {
-        state_key(&key, right_id, 'W');
-        put_number(entry, &key, st->watermark);
+    if (from->watermark > (has != NULL ? has->watermark : 0)) {
+        state_key(&key, to, 'W');
+        put_number(entry, &key, from->watermark);
     }
-    struct table_fence *t, *tt;
-    HASH_ITER(hh, st->fences, t, tt)
-    {
-        state_key_u32(&key, right_id, 'F', t->table_id);
-        put_number(entry, &key, t->version);
-    }
-    struct router_fence *x, *xt;
-    HASH_ITER(hh, st->routers, x, xt)
-    {
-        state_key_u64(&key, right_id, 'R', x->incarnation);
-        put_number(entry, &key, 0);
-    }
-    buf_deinit(&key);
-}
-
-/* B17. No live owner has pieces in the right half by now. */
-static void put_pieces(struct buf *entry, const struct shard_state *st, uint64_t right_id,
-                       struct slice from)
-{
-    for (const struct pieces *x = st->pieces; x != NULL; x = x->hh.next) {
-        if (hull_meets(&x->hull, from, buf_slice(&st->end)) && !bug_on(BUG_PIECE_NO_SPLIT_COPY)) {
-            pieces_put_record(entry, right_id, x, x->commit);
+    for (const struct table_fence *t = from->fences; t != NULL; t = t->hh.next) {
+        if (has == NULL || state_fence(has, t->table_id) < t->version) {
+            state_key_u32(&key, to, 'F', t->table_id);
+            put_number(entry, &key, t->version);
         }
     }
+    for (const struct router_fence *x = from->routers; x != NULL; x = x->hh.next) {
+        if (has == NULL || !state_is_fenced(has, x->incarnation)) {
+            state_key_u64(&key, to, 'R', x->incarnation);
+            put_number(entry, &key, 0);
+        }
+    }
+    /* B17. No live owner has pieces among these keys by now. */
+    for (const struct pieces *x = from->pieces; x != NULL; x = x->hh.next) {
+        if (hull_meets(&x->hull, start, buf_slice(&from->end)) &&
+            (has == NULL || pieces_find(has->pieces, &x->owner) == NULL) &&
+            !bug_on(BUG_PIECE_NO_SPLIT_COPY)) {
+            pieces_put_record(entry, to, x, x->commit);
+        }
+    }
+    buf_deinit(&key);
 }
 
 static struct status *split_entry(struct part *p, const Sherd__V1__SplitRequest *req,
@@ -369,9 +379,9 @@ static struct status *split_entry(struct part *p, const Sherd__V1__SplitRequest 
         entry_begin(entry);
         state_key(&key, st->group_id, 'D');
         entry_put(entry, buf_slice(&key), buf_slice(&value));
-        put_right(entry, st, right->shard_id,
-                  slice_make(req->right_desc.data, req->right_desc.len));
-        put_pieces(entry, st, right->shard_id, split_key);
+        state_key(&key, right->shard_id, 'D');
+        entry_put(entry, buf_slice(&key), slice_make(req->right_desc.data, req->right_desc.len));
+        split_hand_on(entry, st, split_key, right->shard_id, NULL);
         buf_deinit(&key);
         buf_deinit(&value);
     }
@@ -396,6 +406,10 @@ struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__Sp
     }
     if (!state_holds(p->state, key) || slice_cmp(key, buf_slice(&p->state->start)) <= 0) {
         return status_new(INVALID, "shard %llu cannot be split at a key that is not inside of it",
+                          (unsigned long long)r->shard_id);
+    }
+    if (req->left_epoch != 0 && req->left_epoch <= p->state->epoch) { /* late: merged again since */
+        return status_new(INVALID, "shard %llu has changed since this split was asked for",
                           (unsigned long long)r->shard_id);
     }
     if (p->is_frozen) {

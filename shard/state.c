@@ -92,6 +92,7 @@ static void outcome_put(struct shard_state *st, struct txn_id id, uint32_t attem
     }
     o->attempt = attempt;
     o->ts = ts;
+    st->newest_commit = ts > st->newest_commit ? ts : st->newest_commit;
     o->slot = slot;
     o->index = index;
     if (slot >= 0 && st->slots[slot] != o) {
@@ -215,6 +216,7 @@ static bool desc_put(struct shard_state *st, struct slice bytes)
         notes_drop(&st->notes);
         gaps_clear(&st->gaps);
         st->epoch = d->epoch;
+        st->ends_into = d->ends_into;
         set_buf(&st->start, d->range != NULL ? d->range->start.data : NULL,
                 d->range != NULL ? d->range->start.len : 0);
         set_buf(&st->end, d->range != NULL ? d->range->end.data : NULL,
@@ -318,7 +320,7 @@ static void forget_all(struct shard_state *st)
     pieces_forget_all(&st->pieces);
     memset(st->slots, 0, sizeof(st->slots));
     st->slots_used = 0;
-    st->epoch = st->watermark = st->split_epoch = 0;
+    st->epoch = st->watermark = st->split_epoch = st->ends_into = 0;
     buf_clear(&st->start);
     buf_clear(&st->end);
     buf_clear(&st->desc);
@@ -506,6 +508,13 @@ static struct status *apply_merge(struct applying *a, const struct entry_op *op)
     return err == NULL && !is_valid ? impossible(op) : err;
 }
 
+/* A mark that is applied again after a later split's, or a watermark that a merge's has overtaken. */
+static bool is_outdated(const struct shard_state *st, uint8_t kind, struct slice value)
+{
+    return value.len >= 8 && ((kind == 'K' && get_u64(value.data) < st->split_epoch) ||
+                              (kind == 'W' && get_u64(value.data) < st->watermark));
+}
+
 /* A key under 'g': of this group, or of the right half that a split makes. */
 static struct status *apply_group_key(struct applying *a, const struct entry_op *op)
 {
@@ -528,6 +537,8 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
         }
     } else if (op->kind == 'P' && rest.data[0] == 'T') {
         return apply_part(a, op);
+    } else if (op->kind == 'P' && is_outdated(st, rest.data[0], op->value)) {
+        return NULL;
     } else if (op->kind == 'P') {
         if (rest.data[0] == 'D') {
             Sherd__V1__ShardDesc *d =

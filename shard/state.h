@@ -17,7 +17,7 @@
  *                         an entry with versions: part of a commit too large for one log entry
  *   'X' u64 u64 u64 owner the pieces of a large transaction: piece_record.h
  *   'S'                   u64 left group | u64 index of its entry that made this group by a split
- *   'K'                   split mark: u64 epoch | start bytes | end bytes, see split.c
+ *   'K'                   split mark: u64 epoch | start bytes | end bytes, see split.c; a merge widens it
  *
  * Who asks for the outcome of a one-shard commit after its slot was used again hears "unknown",
  * never "aborted": that is what 'L' is for.
@@ -79,7 +79,9 @@ struct shard_state {
     struct buf start, end; /* range; end empty = unbounded */
     uint64_t epoch;        /* 0: no descriptor (a replica that waits to be filled) */
     struct buf desc;       /* ShardDesc bytes */
+    uint64_t ends_into;    /* as in it: merge.c */
     uint64_t watermark;
+    uint64_t newest_commit; /* of the outcomes that it has, or has had since it was loaded */
     uint64_t
         split_epoch; /* 'K': entries applied again must not touch keys outside split_start..end */
     struct buf split_start, split_end;

@@ -26,6 +26,7 @@ int command_audit(int argc, char **argv);
 int command_local(int argc, char **argv);
 int command_node(int argc, char **argv);
 int command_shard(int argc, char **argv);
+int command_rescue(int argc, char **argv);
 int command_backup(int argc, char **argv);
 int command_restore(int argc, char **argv);
 int command_upgrade(int argc, char **argv);

@@ -21,5 +21,10 @@ int cluster_leads(const Sherd__V1__NodeStatus *n);
 /* The node; 0: none is known. */
 uint64_t cluster_leader_of(const Sherd__V1__MetaStatusReply *r, const Sherd__V1__ShardDesc *s);
 void cluster_print_shards(const Sherd__V1__MetaStatusReply *r);
+uint64_t cluster_bytes_of(const Sherd__V1__MetaStatusReply *r, const Sherd__V1__ShardDesc *s);
+/* "1.5 MB"; returns out. */
+const char *cluster_bytes_text(uint64_t n, char *out, size_t size);
+/* rescue.c: what a rescue may have lost, if anything. */
+void cluster_print_losses(const Sherd__V1__MetaStatusReply *r);
 
 #endif

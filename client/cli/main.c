@@ -8,12 +8,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct {
+static int command_version(int argc, char **argv);
+static int command_help(int argc, char **argv);
+
+static const struct command {
     const char *name;
+    int (*run)(int argc, char **argv);
     const char *summary;
     const char *text;
-} manual[] = {
-    {"sql", "SQL shell, or statements from the command line or a file",
+} commands[] = {
+    {"sql", command_sql, "SQL shell, or statements from the command line or a file",
      "usage: sherd sql [options] [sherd://USER@HOST:PORT/DATABASE]\n"
      "\n"
      "Runs SQL on a cluster through any of its nodes. Without -c and -f it reads statements from "
@@ -44,7 +48,7 @@ static const struct {
      "\n"
      "exit codes: 0 well; 1 a statement failed or a file is missing; 2 no connection or wrong\n"
      "arguments; 3 a script ended at a failing statement (ON_ERROR_STOP or -1)\n"},
-    {"status", "nodes, shards, leaders and lag of a cluster",
+    {"status", command_status, "nodes, shards, leaders and lag of a cluster",
      "usage: sherd status [-h HOST] [-p PORT] [--json | --check]\n"
      "\n"
      "Asks any node of the cluster (default 127.0.0.1, gRPC port 7433).\n"
@@ -52,7 +56,8 @@ static const struct {
      "  --json   the same as one JSON object\n"
      "  --certs DIR   connect with TLS: see \"sherd help cert\"\n"
      "  --check  one line for monitoring; exit code 0 all is well, 1 a node or a replica is\n"
-     "           missing or short of space, 2 a shard has no leader or nobody answers\n"
+     "           missing or short of space, or a rescue is not acknowledged, 2 a shard has no\n"
+     "           leader, replicas differ or nobody answers\n"
      "  --help   this text\n"
      "\n"
      "Nodes: STATE is up when the metadata leader has heard of the node lately; SILENT is since "
@@ -61,10 +66,10 @@ static const struct {
      "range\n"
      "of keys in hexadecimal, the leading node, the nodes that have a replica, LAG = log entries "
      "that\n"
-     "the slowest live replica has yet to apply.\n"
+     "the slowest live replica lacks, as its leader sees it.\n"
      "\n"
      "exit codes: 0 well; 1 the node answered with an error; 2 no connection or wrong arguments\n"},
-    {"local", "a cluster on this machine: up, status, down, kill, start",
+    {"local", command_local, "a cluster on this machine: up, status, down, kill, start",
      "usage: sherd local up [--nodes N] [--dir DIR] [--sql-port P] [--secure]\n"
      "       sherd local status [--dir DIR]\n"
      "       sherd local down [--dir DIR]\n"
@@ -93,7 +98,7 @@ static const struct {
      "log.\n"
      "\n"
      "exit codes: 0 well; 1 it failed, the message says why; 2 wrong arguments\n"},
-    {"node", "take a node out of service, for a while or for good",
+    {"node", command_node, "take a node out of service, for a while or for good",
      "usage: sherd node drain N [--for TIME] [-h HOST] [-p PORT]\n"
      "       sherd node remove N [-h HOST] [-p PORT]\n"
      "       sherd node replace N [--by M] [-h HOST] [-p PORT]\n"
@@ -111,26 +116,46 @@ static const struct {
      "The command shows the progress and returns at the end. The cluster goes on without it.\n"
      "\n"
      "exit codes: 0 well; 1 it was refused; 2 no connection or wrong arguments\n"},
-    {"shard", "list shards; split, move or lead one by hand",
+    {"shard", command_shard, "list shards; split, merge, move or lead one by hand",
      "usage: sherd shard list [-h HOST] [-p PORT]\n"
-     "       sherd shard split ID [--at ROW] [-h HOST] [-p PORT]\n"
-     "       sherd shard move ID --from N --to M [-h HOST] [-p PORT]\n"
-     "       sherd shard lead ID --node N [-h HOST] [-p PORT]\n"
+     "       sherd shard split ID [--at ROW] [--dry-run] [-h HOST] [-p PORT]\n"
+     "       sherd shard merge ID [--dry-run] [-h HOST] [-p PORT]\n"
+     "       sherd shard move ID --from N --to M [--dry-run] [-h HOST] [-p PORT]\n"
+     "       sherd shard lead ID --node N [--dry-run] [-h HOST] [-p PORT]\n"
      "       sherd shard release ID [-h HOST] [-p PORT]\n"
+     "       sherd shard balance on|off [-h HOST] [-p PORT]\n"
      "\n"
      "  list      keys, leader, nodes and size of each shard\n"
      "  split     cuts it in the middle of its data, or before a row\n"
+     "  merge     it takes in the shard after it\n"
      "  move      its replica on node N goes to node M\n"
      "  lead      node N leads it whenever it can\n"
      "  release   balancing may undo move and lead\n"
+     "  balance   off: nothing moves or is merged but by hand and for repairs\n"
      "\n"
+     "  --dry-run        checks it and tells what would be done\n"
      "  --at ROW         a table and values of its primary key: 'table orders (5000)'\n"
-     "  --dry-run        checks the command, and changes nothing\n"
      "  -h HOST, -p PORT any node (default 127.0.0.1, gRPC port 7433)\n"
      "  --help           this text\n"
      "\n"
      "exit codes: 0 well; 1 it was refused; 2 no connection or wrong arguments\n"},
-    {"backup", "take, list, verify and expire backups",
+    {"rescue", command_rescue, "go on after a majority of the copies is lost for good",
+     "usage: sherd rescue --lost N,M [--cluster NAME --accept-loss] [-h HOST] [-p PORT]\n"
+     "       sherd rescue --acknowledge [-h HOST] [-p PORT]\n"
+     "\n"
+     "The last resort. Each shard that has lost its majority goes on from its best copy that is\n"
+     "left. Commits that only the lost nodes had are lost, also parts of transactions. If the\n"
+     "metadata group has no majority, run sherdd --rescue-metadata first.\n"
+     "\n"
+     "  --lost N,M       these nodes never come back; wipe their disks\n"
+     "  --cluster NAME   the name of the cluster, to be sure\n"
+     "  --accept-loss    do it; without this the shards are only listed\n"
+     "  --acknowledge    status and alert stop telling what was rescued\n"
+     "  -h HOST, -p PORT any node that is left (default 127.0.0.1, gRPC port 7433)\n"
+     "  --help           this text\n"
+     "\n"
+     "exit codes: 0 well; 1 nothing was done; 2 no connection or wrong arguments\n"},
+    {"backup", command_backup, "take, list, verify and expire backups",
      "usage: sherd backup run ARCHIVE [--full]\n"
      "       sherd backup run [--database D] [--table T]... URL\n"
      "       sherd backup status [ARCHIVE]\n"
@@ -153,7 +178,7 @@ static const struct {
      "  --json                      the result as JSON\n"
      "\n"
      "exit codes: 0 well; 1 it failed or was refused; 2 no connection or wrong arguments\n"},
-    {"restore", "bring a cluster, a database or tables back",
+    {"restore", command_restore, "bring a cluster, a database or tables back",
      "usage: sherd restore [--database D] [--table T]... [--as NAME] [--at MOMENT] [--dry-run]\n"
      "                     ARCHIVE | URL\n"
      "\n"
@@ -169,7 +194,7 @@ static const struct {
      "  --json                      the result as JSON\n"
      "\n"
      "exit codes: 0 well; 1 it failed or was refused; 2 no connection or wrong arguments\n"},
-    {"upgrade", "how far an upgrade of the servers is, and its end",
+    {"upgrade", command_upgrade, "how far an upgrade of the servers is, and its end",
      "usage: sherd upgrade status [-h HOST] [-p PORT] [--json]\n"
      "       sherd upgrade finish [-h HOST] [-p PORT] [--without NODE]...\n"
      "\n"
@@ -187,7 +212,7 @@ static const struct {
      "\n"
      "exit codes: 0 well; 1 it was refused, the message says why; 2 no connection or wrong "
      "arguments\n"},
-    {"audit", "check that audit logs are whole",
+    {"audit", command_audit, "check that audit logs are whole",
      "usage: sherd audit verify FILE...\n"
      "\n"
      "Follows the chain of hashes through audit.log and its rotated files, in any order and of\n"
@@ -196,7 +221,7 @@ static const struct {
      "  --help   this text\n"
      "\n"
      "exit codes: 0 whole; 1 a line or a file is missing or changed; 2 wrong arguments\n"},
-    {"cert", "certificates for TLS: an authority, nodes, clients",
+    {"cert", command_cert, "certificates for TLS: an authority, nodes, clients",
      "usage: sherd cert create-ca [options]\n"
      "       sherd cert create-node ID HOST... [options]\n"
      "       sherd cert create-client ROLE [options]\n"
@@ -216,30 +241,39 @@ static const struct {
      "$SHERD_USER (default sherd), by that certificate or by $SHERD_PASSWORD.\n"
      "\n"
      "exit codes: 0 well; 1 it failed, the message says why; 2 wrong arguments\n"},
-    {"version", "the version of this program", "usage: sherd version\n"},
-    {"help", "this list, or the manual of a command", "usage: sherd help [COMMAND]\n"},
+    {"version", command_version, "the version of this program", "usage: sherd version\n"},
+    {"help", command_help, "this list, or the manual of a command",
+     "usage: sherd help [COMMAND]\n"},
 };
 
-#define MANUAL_COUNT (sizeof(manual) / sizeof(manual[0]))
+#define COMMAND_COUNT (sizeof(commands) / sizeof(commands[0]))
 
 static void print_overview(FILE *out)
 {
     (void)fprintf(out, "usage: sherd COMMAND [arguments]\n\n");
-    for (size_t i = 0; i < MANUAL_COUNT; i++) {
-        (void)fprintf(out, "  %-9s %s\n", manual[i].name, manual[i].summary);
+    for (size_t i = 0; i < COMMAND_COUNT; i++) {
+        (void)fprintf(out, "  %-9s %s\n", commands[i].name, commands[i].summary);
     }
     (void)fprintf(out, "\n\"sherd help COMMAND\" or \"sherd COMMAND --help\" tells more.\n");
 }
 
-bool help_print(FILE *out, const char *command)
+static const struct command *find(const char *name)
 {
-    for (size_t i = 0; i < MANUAL_COUNT; i++) {
-        if (strcmp(manual[i].name, command) == 0) {
-            (void)fputs(manual[i].text, out);
-            return true;
+    for (size_t i = 0; i < COMMAND_COUNT; i++) {
+        if (strcmp(commands[i].name, name) == 0) {
+            return &commands[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+bool help_print(FILE *out, const char *command)
+{
+    const struct command *c = find(command);
+    if (c != NULL) {
+        (void)fputs(c->text, out);
+    }
+    return c != NULL;
 }
 
 int usage_error(const char *command, const char *fmt, ...)
@@ -289,8 +323,10 @@ bool parse_port(const char *s, uint16_t *out)
     return true;
 }
 
-static int command_version(void)
+static int command_version(int argc, char **argv)
 {
+    (void)argc;
+    (void)argv;
     printf("sherd %s (%s)\n", release_version, release_commit);
     return EXIT_OK;
 }
@@ -325,41 +361,9 @@ int main(int argc, char **argv)
             break;
         }
     }
-    if (strcmp(name, "sql") == 0) {
-        return command_sql(argc, argv);
-    }
-    if (strcmp(name, "status") == 0) {
-        return command_status(argc, argv);
-    }
-    if (strcmp(name, "audit") == 0) {
-        return command_audit(argc, argv);
-    }
-    if (strcmp(name, "cert") == 0) {
-        return command_cert(argc, argv);
-    }
-    if (strcmp(name, "local") == 0) {
-        return command_local(argc, argv);
-    }
-    if (strcmp(name, "shard") == 0) {
-        return command_shard(argc, argv);
-    }
-    if (strcmp(name, "node") == 0) {
-        return command_node(argc, argv);
-    }
-    if (strcmp(name, "backup") == 0) {
-        return command_backup(argc, argv);
-    }
-    if (strcmp(name, "restore") == 0) {
-        return command_restore(argc, argv);
-    }
-    if (strcmp(name, "upgrade") == 0) {
-        return command_upgrade(argc, argv);
-    }
-    if (strcmp(name, "version") == 0 || strcmp(name, "--version") == 0) {
-        return command_version();
-    }
-    if (strcmp(name, "help") == 0 || strcmp(name, "--help") == 0 || strcmp(name, "-h") == 0) {
-        return command_help(argc, argv);
-    }
-    return usage_error(NULL, "there is no command \"%s\"", name);
+    bool is_help = strcmp(name, "--help") == 0 || strcmp(name, "-h") == 0;
+    const struct command *c = find(is_help                          ? "help"
+                                   : strcmp(name, "--version") == 0 ? "version"
+                                                                    : name);
+    return c != NULL ? c->run(argc, argv) : usage_error(NULL, "there is no command \"%s\"", name);
 }

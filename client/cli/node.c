@@ -30,6 +30,8 @@ struct command {
 
 struct left { /* on the node */
     size_t replicas;
+    size_t uncopied; /* of them: no other node has got its vote yet */
+    uint64_t bytes;  /* of those */
     int leads;
     int hindered; /* other nodes that are down or low on space */
     bool is_member, has_transactions, is_draining, is_gone;
@@ -44,12 +46,28 @@ static size_t count_on(Sherd__V1__ReplicaDesc *const *replicas, size_t n, uint64
     return count;
 }
 
+/* A shard at rest has an odd number of voters. */
+static bool is_replaced(const Sherd__V1__ShardDesc *s, uint64_t node_id)
+{
+    size_t others = 0;
+    for (size_t i = 0; i < s->n_replicas; i++) {
+        others += s->replicas[i]->node_id != node_id &&
+                  s->replicas[i]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
+    }
+    return others % 2 == 1;
+}
+
 static struct left what_is_left(const Sherd__V1__MetaStatusReply *r, uint64_t id)
 {
     struct left l = {.is_member = count_on(r->members, r->n_members, id) > 0,
                      .leads = r->leader_node == id};
     for (size_t i = 0; i < r->n_shards; i++) {
-        l.replicas += count_on(r->shards[i]->replicas, r->shards[i]->n_replicas, id);
+        const Sherd__V1__ShardDesc *s = r->shards[i];
+        if (count_on(s->replicas, s->n_replicas, id) > 0) {
+            l.replicas++;
+            l.uncopied += !is_replaced(s, id);
+            l.bytes += is_replaced(s, id) ? 0 : cluster_bytes_of(r, s);
+        }
     }
     for (size_t i = 0; i < r->n_nodes; i++) {
         const Sherd__V1__NodeStatus *n = r->nodes[i];
@@ -87,7 +105,25 @@ static struct status *look(struct command *c, struct command *spare, struct left
     return st;
 }
 
-static void print_progress(const struct command *c, const struct left *l)
+static void print_copied(const struct left *first, const struct left *l, time_t seconds)
+{
+    char done_text[32], all_text[32], rate_text[32];
+    if (first->uncopied <= l->uncopied) {
+        return;
+    }
+    uint64_t done = first->bytes > l->bytes ? first->bytes - l->bytes : 0;
+    printf("; %zu of %zu copied, %s of %s", first->uncopied - l->uncopied, first->uncopied,
+           cluster_bytes_text(done, done_text, sizeof(done_text)),
+           cluster_bytes_text(first->bytes, all_text, sizeof(all_text)));
+    uint64_t rate = seconds > 0 ? done / (uint64_t)seconds : 0;
+    if (rate > 0 && l->bytes > 0) {
+        printf(", %s/s, about %" PRIu64 " min",
+               cluster_bytes_text(rate, rate_text, sizeof(rate_text)), l->bytes / rate / 60 + 1);
+    }
+}
+
+static void print_progress(const struct command *c, const struct left *first, const struct left *l,
+                           time_t seconds)
 {
     printf("node %" PRIu64 ": %d leadership%s", c->request.node_id, l->leads,
            l->leads == 1 ? "" : "s");
@@ -95,18 +131,20 @@ static void print_progress(const struct command *c, const struct left *l)
         printf(", %zu replica%s%s", l->replicas, l->replicas == 1 ? "" : "s",
                l->is_member ? ", its seat in the metadata group" : "");
     }
-    printf(" left%s\n", l->hindered > 0
-                            ? "; it may wait for nodes that are down or low on space (sherd status)"
-                            : "");
+    printf(" left");
+    print_copied(first, l, seconds);
+    printf("%s\n", l->hindered > 0
+                       ? "; it may wait for nodes that are down or low on space (sherd status)"
+                       : "");
     (void)fflush(stdout);
 }
 
 static struct status *await(struct command *c)
 {
     struct command spare = *c;
-    struct left was = {.leads = -1}, now = {0};
+    struct left was = {.leads = -1}, now = {0}, first = {0};
     uint64_t id = c->request.node_id;
-    time_t moved = time(NULL);
+    time_t began = time(NULL), moved = began;
     for (int failed = 0;; (void)usleep(POLL_US)) {
         struct status *st = look(c, &spare, &now);
         if (st != NULL && ++failed == FAILED_LOOKS_MAX) {
@@ -126,8 +164,10 @@ static struct status *await(struct command *c)
             return status_new(CANCELLED, "node %" PRIu64 " is in service again", id);
         }
         if (now.hindered != was.hindered || now.leads != was.leads ||
-            now.replicas != was.replicas || now.is_member != was.is_member) {
-            print_progress(c, &now);
+            now.replicas != was.replicas || now.uncopied != was.uncopied ||
+            now.is_member != was.is_member) {
+            first = was.leads < 0 ? now : first;
+            print_progress(c, &first, &now, time(NULL) - began);
             moved = time(NULL);
             was = now;
         }

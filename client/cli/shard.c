@@ -1,8 +1,7 @@
 /* sherd shard: one call of Admin, then the cluster's status until it is done. */
+#include "base/scoped.h"
 #include "cli.h"
 #include "cluster.h"
-
-#include "base/version.h"
 
 #include <getopt.h>
 #include <inttypes.h>
@@ -18,6 +17,8 @@ struct command {
     const char *host;
     uint16_t port;
     char *at;
+    bool dry_run;
+    const char *argument; /* behind the verb */
     Sherd__V1__PlaceShardRequest place;
     struct arena *arena;
 };
@@ -25,14 +26,6 @@ struct command {
 static struct status *call(struct command *c, const char *method, const void *request)
 {
     void *reply;
-    if (c->place.dry_run) { /* an older node would do it */
-        Sherd__V1__MetaStatusReply *r;
-        TRY(cluster_status(c->host, c->port, CALL_MS, c->arena, &r));
-        if (r->cluster_version < version_of(FEATURE_RESHARD)) {
-            return status_new(UNSUPPORTED, "--dry-run needs cluster version %u",
-                              version_of(FEATURE_RESHARD));
-        }
-    }
     return cluster_call(c->host, c->port, CALL_MS, method, request, &sherd__v1__empty__descriptor,
                         c->arena, &reply);
 }
@@ -45,18 +38,66 @@ static struct status *list(struct command *c)
     return NULL;
 }
 
+static const Sherd__V1__ShardDesc *shard_of(const Sherd__V1__MetaStatusReply *r, uint64_t shard_id)
+{
+    for (size_t i = 0; i < r->n_shards; i++) {
+        if (r->shards[i]->shard_id == shard_id) {
+            return r->shards[i];
+        }
+    }
+    return NULL;
+}
+
+/* Checks the split, or else c->place, and tells what it is about. */
+static struct status *announce(struct command *c, Sherd__V1__SplitShardRequest *cut)
+{
+    Sherd__V1__DryRunRequest q = SHERD__V1__DRY_RUN_REQUEST__INIT;
+    Sherd__V1__DryRunReply *plan;
+    Sherd__V1__MetaStatusReply *r;
+    char size[32];
+    q.split = cut;
+    q.place = cut == NULL ? &c->place : NULL;
+    struct status *st =
+        cluster_call(c->host, c->port, CALL_MS, "/sherd.v1.Admin/DryRun", &q,
+                     &sherd__v1__dry_run_reply__descriptor, c->arena, (void **)&plan);
+    if (!c->dry_run &&
+        status_is(st, STATUS_UNSUPPORTED)) { /* an older server does it all the same */
+        status_free(st);
+        return NULL;
+    }
+    TRY(st);
+    TRY(cluster_status(c->host, c->port, CALL_MS, c->arena, &r));
+    const Sherd__V1__ShardDesc *s = shard_of(r, c->place.shard_id);
+    printf("Shard %" PRIu64 " (%s) %s be ", c->place.shard_id,
+           cluster_bytes_text(s != NULL ? cluster_bytes_of(r, s) : 0, size, sizeof(size)),
+           c->dry_run ? "would" : "is to");
+    if (cut != NULL) {
+        printf("cut before key ");
+        for (size_t i = 0; i < plan->key.len; i++) {
+            printf("%02x", plan->key.data[i]);
+        }
+        printf("; no rows move.\n");
+    } else if (c->place.leader != 0) {
+        printf("led by node %" PRIu64 ".\n", c->place.leader);
+    } else {
+        printf("copied to node %" PRIu64 ", and leave node %" PRIu64 ".\n", c->place.to_node,
+               c->place.from_node);
+    }
+    (void)fflush(stdout);
+    return NULL;
+}
+
 static struct status *split(struct command *c)
 {
     Sherd__V1__SplitShardRequest q = SHERD__V1__SPLIT_SHARD_REQUEST__INIT;
     Sherd__V1__MetaStatusReply *r;
     q.shard_id = c->place.shard_id;
     q.row = c->at != NULL ? c->at : q.row;
-    q.dry_run = c->place.dry_run;
-    TRY(call(c, "/sherd.v1.Admin/SplitShard", &q));
-    if (q.dry_run) {
-        printf("Shard %" PRIu64 " would be split. Nothing was changed.\n", q.shard_id);
+    TRY(announce(c, &q));
+    if (c->dry_run) {
         return NULL;
     }
+    TRY(call(c, "/sherd.v1.Admin/SplitShard", &q));
     TRY(cluster_status(c->host, c->port, CALL_MS, c->arena, &r));
     for (size_t i = 1; i < r->n_shards; i++) { /* they are in the order of their keys */
         if (r->shards[i - 1]->shard_id == q.shard_id) {
@@ -88,16 +129,15 @@ static enum step step_of(const Sherd__V1__MetaStatusReply *r, const Sherd__V1__S
 
 static struct status *look(const struct command *c, enum step *out)
 {
-    struct arena *a = arena_create(0);
+    SCOPED_ARENA(a);
     Sherd__V1__MetaStatusReply *r;
-    struct status *st = cluster_status(c->host, c->port, CALL_MS, a, &r);
-    for (size_t i = 0; st == NULL && i < r->n_shards; i++) {
-        if (r->shards[i]->shard_id == c->place.shard_id) {
-            *out = step_of(r, r->shards[i], &c->place);
-        }
+    TRY(cluster_status(c->host, c->port, CALL_MS, a, &r));
+    const Sherd__V1__ShardDesc *s = shard_of(r, c->place.shard_id);
+    if (s == NULL) {
+        return status_new(NOT_FOUND, "shard %" PRIu64 " has been merged away", c->place.shard_id);
     }
-    arena_destroy(a);
-    return st;
+    *out = step_of(r, s, &c->place);
+    return NULL;
 }
 
 static struct status *await(const struct command *c)
@@ -124,18 +164,11 @@ static struct status *await(const struct command *c)
 static struct status *place(struct command *c)
 {
     const Sherd__V1__PlaceShardRequest *q = &c->place;
+    TRY(announce(c, NULL));
+    if (c->dry_run) {
+        return NULL;
+    }
     TRY(call(c, "/sherd.v1.Admin/PlaceShard", q));
-    if (q->dry_run) {
-        printf("Shard %" PRIu64 " would %s. Nothing was changed.\n", q->shard_id,
-               q->leader != 0    ? arena_printf(c->arena, "be led by node %" PRIu64, q->leader)
-               : q->to_node != 0 ? arena_printf(c->arena, "move to node %" PRIu64, q->to_node)
-                                 : "be balanced with the others");
-        return NULL;
-    }
-    if (q->leader == 0 && q->to_node == 0) {
-        printf("Shard %" PRIu64 " is balanced with the others.\n", q->shard_id);
-        return NULL;
-    }
     struct status *st = await(c);
     if (st != NULL) {
         return status_hint(st, "The cluster goes on with it: run the command again to watch.");
@@ -145,6 +178,92 @@ static struct status *place(struct command *c)
            q->shard_id, q->leader != 0 ? "is led by" : "has moved to",
            q->leader != 0 ? q->leader : q->to_node, q->shard_id);
     return NULL;
+}
+
+static struct status *release(struct command *c)
+{
+    TRY(call(c, "/sherd.v1.Admin/PlaceShard", &c->place));
+    printf("Shard %" PRIu64 " is balanced with the others.\n", c->place.shard_id);
+    return NULL;
+}
+
+static struct status *balance(struct command *c)
+{
+    Sherd__V1__BalanceRequest q = SHERD__V1__BALANCE_REQUEST__INIT;
+    q.off = strcmp(c->argument, "off") == 0;
+    TRY(call(c, "/sherd.v1.Admin/Balance", &q));
+    printf("Balancing is %s.\n", c->argument);
+    return NULL;
+}
+
+/* NULL: the shard has no such job. */
+static const char *merge_step(const Sherd__V1__MetaStatusReply *r, uint64_t shard_id)
+{
+    static const char *const phases[] = {"the replicas come to the same nodes",
+                                         "the second shard ends", "the first shard grows",
+                                         "the second shard goes on"};
+    for (size_t i = 0; i < r->n_merges; i++) {
+        size_t phase = (size_t)r->merges[i]->phase;
+        if (r->merges[i]->shard_id == shard_id && phase < sizeof(phases) / sizeof(phases[0])) {
+            return i > 0 ? "another merge goes first" : phases[phase];
+        }
+    }
+    return NULL;
+}
+
+static struct status *await_merge(const struct command *c, const Sherd__V1__MetaMergeRequest *q)
+{
+    for (const char *was = NULL;; (void)usleep(POLL_US)) {
+        SCOPED_ARENA(a);
+        Sherd__V1__MetaStatusReply *r;
+        TRY(cluster_status(c->host, c->port, CALL_MS, a, &r));
+        if (shard_of(r, q->right) == NULL) {
+            printf("Shard %" PRIu64 " is merged into shard %" PRIu64 ".\n", q->right, q->shard_id);
+            return NULL;
+        }
+        const char *now = merge_step(r, q->shard_id);
+        if (now == NULL) {
+            return status_hint(status_new(CONFLICT, "the merge was given up: %s",
+                                          r->merge_error[0] != '\0'
+                                              ? r->merge_error
+                                              : "the metadata leader has changed"),
+                               "Both shards serve as before.");
+        }
+        if (now != was) {
+            printf("%s\n", now);
+            (void)fflush(stdout);
+            was = now;
+        }
+    }
+}
+
+static struct status *ask_merge(struct command *c, const Sherd__V1__MetaMergeRequest *q,
+                                Sherd__V1__MetaMergeReply **out)
+{
+    return cluster_call(c->host, c->port, CALL_MS, "/sherd.v1.Admin/MergeShard", q,
+                        &sherd__v1__meta_merge_reply__descriptor, c->arena, (void **)out);
+}
+
+static struct status *merge(struct command *c)
+{
+    Sherd__V1__MetaMergeRequest q = SHERD__V1__META_MERGE_REQUEST__INIT;
+    Sherd__V1__MetaMergeReply *plan;
+    char size[32];
+    q.shard_id = c->place.shard_id;
+    q.dry_run = true;
+    TRY(ask_merge(c, &q, &plan));
+    printf("Shard %" PRIu64 " %s take in shard %" PRIu64
+           ": %s together, %u replica%s to move first.\n",
+           q.shard_id, c->dry_run ? "would" : "is to", plan->right,
+           cluster_bytes_text(plan->bytes, size, sizeof(size)), plan->moves,
+           plan->moves == 1 ? "" : "s");
+    if (c->dry_run) {
+        return NULL;
+    }
+    q.dry_run = false;
+    q.right = plan->right; /* so that a call that is repeated does not take the next one too */
+    TRY(ask_merge(c, &q, &plan));
+    return await_merge(c, &q);
 }
 
 static bool parse_id(const char *text, uint64_t *out)
@@ -163,12 +282,13 @@ static bool take_option(struct command *c, int option)
         return true;
     case 'p':
         return parse_port(optarg, &c->port);
+    case 'd':
+        c->dry_run = true;
+        return true;
     case 'a':
         c->at = optarg;
         return optarg[0] != '\0';
-    case 'd':
-        c->place.dry_run = true;
-        return true;
+
     case 'f':
         return parse_id(optarg, &c->place.from_node);
     case 't':
@@ -180,12 +300,41 @@ static bool take_option(struct command *c, int option)
     }
 }
 
+static const struct verb {
+    const char *name;
+    struct status *(*run)(struct command *c);
+    enum { NOTHING, SHARD, SWITCH } takes;
+    bool has_dry_run;
+} verbs[] = {{"list", list, NOTHING, false},     {"split", split, SHARD, true},
+             {"merge", merge, SHARD, true},      {"move", place, SHARD, true},
+             {"lead", place, SHARD, true},       {"release", release, SHARD, false},
+             {"balance", balance, SWITCH, false}};
+
+/* NULL: the words are no command. */
+static const struct verb *take_words(struct command *c, int count, char **words)
+{
+    c->argument = count == 2 ? words[1] : "";
+    for (size_t i = 0; count > 0 && i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        if (strcmp(words[0], verbs[i].name) == 0) {
+            bool fits = verbs[i].takes == NOTHING ? count == 1
+                        : verbs[i].takes == SHARD
+                            ? parse_id(c->argument, &c->place.shard_id)
+                            : strcmp(c->argument, "on") == 0 || strcmp(c->argument, "off") == 0;
+            return fits ? &verbs[i] : NULL;
+        }
+    }
+    return NULL;
+}
+
 int command_shard(int argc, char **argv)
 {
-    static const struct option longs[] = {
-        {"at", required_argument, NULL, 'a'}, {"from", required_argument, NULL, 'f'},
-        {"to", required_argument, NULL, 't'}, {"node", required_argument, NULL, 'n'},
-        {"dry-run", no_argument, NULL, 'd'},  {0}};
+    static const struct option longs[] = {{"at", required_argument, NULL, 'a'},
+                                          {"from", required_argument, NULL, 'f'},
+                                          {"to", required_argument, NULL, 't'},
+
+                                          {"node", required_argument, NULL, 'n'},
+                                          {"dry-run", no_argument, NULL, 'd'},
+                                          {0}};
     struct command c = {.host = HOST_DEFAULT,
                         .port = SHERD_DEFAULT_PORT,
                         .place = SHERD__V1__PLACE_SHARD_REQUEST__INIT};
@@ -195,22 +344,22 @@ int command_shard(int argc, char **argv)
             return usage_error("shard", "unknown option or bad value: \"%s\"", argv[optind - 1]);
         }
     }
-    const char *what = optind < argc ? argv[optind] : "";
-    bool is_list = strcmp(what, "list") == 0 && optind == argc - 1;
-    bool is_split = strcmp(what, "split") == 0, is_move = strcmp(what, "move") == 0;
-    bool is_lead = strcmp(what, "lead") == 0;
-    bool has_id = optind == argc - 2 && parse_id(argv[optind + 1], &c.place.shard_id);
-    if (!is_list && !(has_id && (is_split || is_move || is_lead || strcmp(what, "release") == 0))) {
-        return usage_error("shard",
-                           "say list; or split, move, lead or release, and the number of a shard");
+    const struct verb *v = take_words(&c, argc - optind, argv + optind);
+    if (v == NULL) {
+        return usage_error("shard", "say list; balance on or off; or split, merge, move, lead or "
+                                    "release, and the number of a shard");
     }
+    if (c.dry_run && !v->has_dry_run) {
+        return usage_error("shard", "%s has no --dry-run", v->name);
+    }
+    bool is_move = strcmp(v->name, "move") == 0, is_lead = strcmp(v->name, "lead") == 0;
     if ((c.place.from_node != 0) != is_move || (c.place.to_node != 0) != is_move ||
-        (c.place.leader != 0) != is_lead || (c.at != NULL && !is_split)) {
+        (c.place.leader != 0) != is_lead || (c.at != NULL && v->run != split)) {
         return usage_error("shard",
                            "move needs --from and --to, lead needs --node; --at belongs to split");
     }
     c.arena = arena_create(0);
-    struct status *st = is_list ? list(&c) : is_split ? split(&c) : place(&c);
+    struct status *st = v->run(&c);
     arena_destroy(c.arena);
     return st == NULL ? EXIT_OK : cluster_report(st);
 }

@@ -114,26 +114,22 @@ struct shard_view {
 static void look_at_shard(const status_reply *r, const shard_desc *s, struct shard_view *v)
 {
     memset(v, 0, sizeof(*v));
-    uint64_t last = 0;
-    uint64_t lowest = UINT64_MAX;
     uint64_t term = 0;
     for (size_t i = 0; i < r->n_nodes; i++) {
         const replica_status *p = replica_of(r->nodes[i], s->shard_id);
         if (p == NULL || !r->nodes[i]->alive) {
             continue;
         }
-        last = p->last > last ? p->last : last;
-        lowest = p->applied < lowest ? p->applied : lowest;
         if (p->role == ROLE_LEADER_READY && p->term >= term) {
             term = p->term;
             v->leader = cluster_node_id(r->nodes[i]);
             v->bytes = p->bytes;
             v->prepared = p->prepared;
+            v->lag = p->lag;
         } else if (v->leader == 0 && p->bytes > v->bytes) {
             v->bytes = p->bytes;
         }
     }
-    v->lag = lowest < last ? last - lowest : 0;
     size_t at = 0;
     for (size_t i = 0; i < s->n_replicas && at + 32 < sizeof(v->nodes); i++) {
         bool is_learner = s->replicas[i]->role == SHERD__V1__REPLICA_ROLE__REPLICA_LEARNER;
@@ -147,6 +143,13 @@ uint64_t cluster_leader_of(const status_reply *r, const shard_desc *s)
     struct shard_view v;
     look_at_shard(r, s, &v);
     return v.leader;
+}
+
+uint64_t cluster_bytes_of(const status_reply *r, const shard_desc *s)
+{
+    struct shard_view v;
+    look_at_shard(r, s, &v);
+    return v.bytes;
 }
 
 static const char *key_text(const Sherd__V1__KeyRange *range, bool is_end, char *out, size_t size)
@@ -168,7 +171,7 @@ static const char *key_text(const Sherd__V1__KeyRange *range, bool is_end, char 
     return out;
 }
 
-static const char *bytes_text(uint64_t n, char *out, size_t size)
+const char *cluster_bytes_text(uint64_t n, char *out, size_t size)
 {
     static const char *units[] = {"B", "kB", "MB", "GB", "TB", "PB"};
     double v = (double)n;
@@ -224,7 +227,7 @@ static void print_nodes(const status_reply *r)
         cell_text(t, node_roles(n, text, sizeof(text)));
         cell_number(t, n->n_replicas);
         cell_number(t, (uint64_t)cluster_leads(n));
-        cell_text(t, bytes_text(bytes, text, sizeof(text)));
+        cell_text(t, cluster_bytes_text(bytes, text, sizeof(text)));
         cell_text(t, n->node->version);
     }
     table_finish(t, false);
@@ -260,7 +263,7 @@ void cluster_print_shards(const status_reply *r)
         }
         cell_text(t, v.nodes);
         cell_number(t, v.lag);
-        cell_text(t, bytes_text(v.bytes, text, sizeof(text)));
+        cell_text(t, cluster_bytes_text(v.bytes, text, sizeof(text)));
         cell_number(t, v.prepared);
         cell_text(t, placement_name(s));
     }
@@ -288,6 +291,16 @@ static void print_tables(const status_reply *r)
     print_nodes(r);
     (void)fputc('\n', stdout);
     cluster_print_shards(r);
+    if (r->balance_off) {
+        printf("\nBalancing is off.\n");
+    }
+    for (size_t i = 0; i < r->n_differences; i++) {
+        printf("%sDAMAGE: %s\n", i == 0 ? "\n" : "", r->differences[i]);
+    }
+    if (r->rescue[0] != '\0') {
+        printf("\nA rescue is under way: %s\n", r->rescue);
+    }
+    cluster_print_losses(r);
 }
 
 /* One line, and the exit code that monitoring plugins have. */
@@ -305,12 +318,17 @@ static int print_check(const status_reply *r)
         look_at_shard(r, r->shards[i], &v);
         leaderless += v.leader == 0;
     }
-    int code = leaderless > 0             ? CHECK_CRITICAL
-               : down + low + lacking > 0 ? CHECK_WARNING
-                                          : CHECK_OK;
-    printf("%s: nodes down %zu, low on space %zu; shards without a leader %zu, short of a replica "
-           "%u\n",
-           verdicts[code], down, low, leaderless, lacking);
+    bool is_rescuing = r->rescue[0] != '\0';
+    int code = leaderless + r->n_differences > 0 || is_rescuing ? CHECK_CRITICAL
+               : down + low + lacking + r->n_rescued > 0        ? CHECK_WARNING
+                                                                : CHECK_OK;
+    printf(
+        "%s: nodes down %zu, low on space %zu; shards without a leader %zu, short of a replica %u",
+        verdicts[code], down, low, leaderless, lacking);
+    if (r->n_differences + r->n_rescued > 0) {
+        printf(", with replicas that differ %zu, rescued %zu", r->n_differences, r->n_rescued);
+    }
+    printf("%s\n", is_rescuing ? "; a rescue is under way" : "");
     return code;
 }
 
@@ -423,7 +441,19 @@ static void print_json(const status_reply *r)
         printf("%s", i == 0 ? "" : ",");
         json_shard(r, r->shards[i]);
     }
-    printf("]}\n");
+    printf("],\"differences\":[");
+    for (size_t i = 0; i < r->n_differences; i++) {
+        printf("%s", i == 0 ? "" : ",");
+        json_string(r->differences[i]);
+    }
+    printf("],\"rescued\":[");
+    for (size_t i = 0; i < r->n_rescued; i++) {
+        printf("%s{\"shard\":%" PRIu64 ",\"node\":%" PRIu64 ",\"last_commit\":%" PRIu64 "}",
+               i == 0 ? "" : ",", r->rescued[i]->shard_id, r->rescued[i]->node_id,
+               r->rescued[i]->last_commit);
+    }
+    printf("],\"balance\":%s,\"metadata_voters\":%u}\n", r->balance_off ? "false" : "true",
+           r->health != NULL ? r->health->meta_voters_up : 0);
 }
 
 int command_status(int argc, char **argv)

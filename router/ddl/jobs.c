@@ -147,13 +147,8 @@ static struct status *finalize(struct ddl *d, const Sherd__V1__SchemaChange *x)
         q.attempt = x->attempt;
         q.commit = x->commit;
         void *reply;
-        struct status *st = shard_call(d->f, d->router, q.shard_id, RPC_SHARD_FINALIZE, &q, true,
-                                       d->a, &reply, NULL);
-        if (status_is(st, STATUS_MOVED)) { /* a group ends only when nothing is prepared in it */
-            status_free(st);
-            st = NULL;
-        }
-        TRY(st);
+        TRY(shard_call(d->f, d->router, q.shard_id, RPC_SHARD_FINALIZE, &q, true, d->a, &reply,
+                       NULL));
     }
     return NULL;
 }

@@ -9,6 +9,9 @@
 #include "api/pb.h"
 #include "base/check.h"
 #include "metadata/jobs.h"
+#include "metadata/rescue.h"
+#include "metadata/timestamps.h"
+#include "sql/datetime.h"
 
 #include <stdlib.h>
 
@@ -268,6 +271,44 @@ FILL(sherd_table_shards)
     return NULL;
 }
 
+static void put_moment(struct row_maker *m, int64_t wall_ms)
+{
+    put_datum(m, datum_int(wall_ms * 1000 - EPOCH_2000_US));
+}
+
+static bool put_rescued(void *ctx, struct slice key, struct slice value, uint64_t mod_revision)
+{
+    (void)key;
+    (void)mod_revision;
+    struct row_maker *m = ctx;
+    Sherd__V1__RescuedShard *s;
+    if (status_consume(
+            pb_unpack(&sherd__v1__rescued_shard__descriptor, m->a, value, (void **)&s))) {
+        return true;
+    }
+    put_int(m, (int64_t)s->shard_id);
+    put_node(m, s->node_id);
+    if (s->last_commit == 0) {
+        put_nulls(m, 2);
+    } else {
+        put_moment(m, tso_wall_ms(s->last_commit));
+        put_int(m, (int64_t)s->last_commit);
+    }
+    put_moment(m, (int64_t)s->rescued_at_ms);
+    put_texts(m, (const char *const *)s->tables, (int)s->n_tables);
+    row_end(m);
+    return true;
+}
+
+FILL(sherd_rescued_shards)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "sherd_rescued_shards");
+    meta_scan(router_meta(x->env.router), slice_str(META_PREFIX_RESCUED), put_rescued, &m);
+    return NULL;
+}
+
 static const char *job_kind(const Sherd__V1__JobDesc *job)
 {
     switch (job->kind) {
@@ -275,6 +316,8 @@ static const char *job_kind(const Sherd__V1__JobDesc *job)
         return "presplit";
     case SHERD__V1__JOB_KIND__JOB_SPLIT:
         return "split";
+    case SHERD__V1__JOB_KIND__JOB_MERGE:
+        return "merge";
     case SHERD__V1__JOB_KIND__JOB_FENCE:
         return "fence";
     case SHERD__V1__JOB_KIND__JOB_REFERENCE:

@@ -621,6 +621,9 @@
     T(pg_catalog, sherd_table_shards, 13902, 'v', sherd_table_shards, \
       C(schemaname, NAME) C(tablename, NAME) C(table_id, OID) C(shard_id, INT8) \
       C(leader_node, INT8)) \
+    T(pg_catalog, sherd_rescued_shards, 13909, 'v', sherd_rescued_shards, \
+      C(shard_id, INT8) C(node_id, INT8) C(last_commit, TIMESTAMPTZ) C(last_commit_ts, INT8) \
+      C(rescued_at, TIMESTAMPTZ) C(tables, TEXT_ARRAY)) \
     T(pg_catalog, sherd_jobs, 13910, 'v', sherd_jobs, \
       C(job_id, INT8) C(kind, TEXT) C(state, TEXT) C(statement, TEXT) C(node_id, INT8) \
       C(tables, TEXT_ARRAY) C(shard_id, INT8) C(error, TEXT) C(started, TIMESTAMPTZ) \

@@ -46,6 +46,9 @@ for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do
 done
 expect 100 --workload reshard --bug MOVE_NO_LAST_ROUND
 expect 100 --workload reshard --bug MOVE_ONE_PASS
+for bug in MERGE_NO_SEAL MERGE_KEEP_MARK RESCUE_NO_JUMP; do
+    expect 300 --bug $bug
+done
 # Not bugs: the strictly checked clients at a weaker level, to show that the checkers see the difference.
 for workload in txn list skew; do
     expect 20 --workload $workload --isolation rc

@@ -3,9 +3,11 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "base/store_hot.h"
 #include "group_impl.h"
 #include "router_internal.h"
+#include "sherd/v1/repair.pb-c.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -50,10 +52,16 @@ static void must(struct cluster *c, struct status *st, const char *what)
     }
 }
 
-/* False: the node's disk failed in its boot, and it is down. */
+static bool is_removal(const struct status *st)
+{
+    return st != NULL && strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0;
+}
+
+/* False: the node's disk failed in its boot, or it has been removed, and it is down. */
 static bool node_must(struct cluster_node *n, struct status *st, const char *what)
 {
-    if (n->is_disk_failing && st != NULL) {
+    n->is_gone |= is_removal(st);
+    if ((n->is_disk_failing || n->is_gone) && st != NULL) {
         status_free(st);
         if (n->is_up) {
             n->cluster->on_failed(n, n->cluster->ctx);
@@ -164,9 +172,18 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
         q.n_replicas = shard_server_report(n->shards, a, &q.replicas);
         q.oldest_snapshot = router_oldest_snapshot(n->router);
         fiber_set_deadline(f, loop_clock_ns(n->loop) + SECOND);
-        status_consume(meta_call(f, n->meta, RPC_META_HEARTBEAT, &q, a, (void **)&r));
+        q.metadata = meta_seat_report(n->seat, a);
+        struct status *st = meta_call(f, n->meta, RPC_META_HEARTBEAT, &q, a, (void **)&r);
         fiber_set_deadline(f, 0);
         arena_destroy(a);
+        if (is_removal(st)) {
+            node_must(n, st, "heartbeat");
+            return;
+        }
+        status_free(st);
+        if (metric_value(metric_gauge("sherd_replicas_differ", NULL, "")) != 0) {
+            cluster_fail(n->cluster, "the metadata leader says that replicas differ");
+        }
         if (status_consume(fiber_sleep(f, HEARTBEAT_NS))) {
             return;
         }
@@ -177,7 +194,7 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
  * start on, and tries to finish the upgrade, which succeeds with the last of them. */
 static bool has_old_release(const struct cluster_node *n)
 {
-    return n->cluster->seed % 4 == 3 && n->boots == 1;
+    return (n->cluster->seed % 8 == 3 || n->cluster->seed % 8 == 6) && n->boots == 1;
 }
 
 static void finish_upgrade(struct fiber *f, struct cluster_node *n)
@@ -213,6 +230,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                      .node_id = n->id,
                                      .gc_ttl_s = c->gc_ttl_s,
                                      .shard_max_mb = 1024,
+                                     .merge_after_ms = c->merge_after_ms,
                                      .scheduler = true,
                                      .scheduler_ms = 200};
     if (!node_must(n, meta_seat_open(f, &mo, &n->seat), "metadata group")) {
@@ -357,7 +375,7 @@ static bool all_booted(void *ctx)
 {
     struct cluster *c = ctx;
     for (int i = 1; i <= c->node_count; i++) {
-        if (!c->nodes[i].is_booted) {
+        if (!c->nodes[i].is_booted && !c->nodes[i].is_gone) {
             return false;
         }
     }
@@ -413,7 +431,8 @@ static struct status *put_one(struct fiber *f, struct cluster_node *n, struct sl
     return meta_txn(f, n->meta, &q, &ok, &revision);
 }
 
-static struct status *submit_split(struct fiber *f, struct cluster_node *n, struct slice split_key)
+static struct status *submit_split(struct fiber *f, struct cluster_node *n, struct slice split_key,
+                                   bool stays)
 {
     Sherd__V1__JobDesc j = SHERD__V1__JOB_DESC__INIT;
     TRY(meta_allocate(f, n->meta, META_ID_OBJECT, 1, &j.id));
@@ -423,6 +442,7 @@ static struct status *submit_split(struct fiber *f, struct cluster_node *n, stru
     }
     j.kind = SHERD__V1__JOB_KIND__JOB_SPLIT;
     j.shard_id = s->shard_id;
+    j.by_hand = stays;
     j.split_key.data = (uint8_t *)(uintptr_t)split_key.data;
     j.split_key.len = split_key.len;
     uint8_t bytes[256];
@@ -450,7 +470,7 @@ static void split_fiber(struct fiber *f, struct cluster_node *n, void *arg)
 {
     struct split_job *job = arg;
     for (int i = 0; i < job->count; i++) {
-        must(n->cluster, submit_split(f, n, job->keys[i]), "split job");
+        must(n->cluster, submit_split(f, n, job->keys[i], true), "split job");
         while (!is_cut(n, job->keys[i])) {
             must(n->cluster, fiber_sleep(f, 20000000), "sleep");
         }
@@ -481,7 +501,7 @@ static void split_later_fiber(struct fiber *f, struct cluster_node *n, void *arg
 {
     struct change x = *(struct change *)arg;
     mem_free(arg);
-    status_free(submit_split(f, n, slice_make(x.key, x.len)));
+    status_free(submit_split(f, n, slice_make(x.key, x.len), false));
 }
 
 void cluster_split_later(struct cluster_node *n, struct slice key)
@@ -491,6 +511,25 @@ void cluster_split_later(struct cluster_node *n, struct slice key)
     memcpy(x->key, key.data, key.len);
     x->len = key.len;
     cluster_spawn(n, split_later_fiber, x);
+}
+
+static void merge_fiber(struct fiber *f, struct cluster_node *n, void *arg)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaMergeRequest q = SHERD__V1__META_MERGE_REQUEST__INIT;
+    Sherd__V1__MetaStatusReply *r;
+    void *reply;
+    if (!status_consume(meta_status(f, n->meta, a, &r)) && r->n_shards > 1) {
+        size_t at = (uintptr_t)arg % (r->n_shards - 1);
+        q.shard_id = r->shards[at]->shard_id;
+        q.right = r->shards[at + 1]->shard_id;
+        status_free(meta_call(f, n->meta, RPC_META_MERGE, &q, a, &reply));
+    }
+}
+
+void cluster_merge_later(struct cluster_node *n, uint64_t border)
+{
+    cluster_spawn(n, merge_fiber, (void *)(uintptr_t)border);
 }
 
 static void drain_fiber(struct fiber *f, struct cluster_node *n, void *arg)
@@ -503,8 +542,10 @@ static void drain_fiber(struct fiber *f, struct cluster_node *n, void *arg)
     meta_key(&key, "node/", x.node_id, 8);
     if (meta_get(n->meta, buf_slice(&key), &value, &revision)) {
         Sherd__V1__NodeDesc *d = sherd__v1__node_desc__unpack(NULL, value.len, value.data);
-        d->state =
-            x.draining ? SHERD__V1__NODE_STATE__NODE_DRAINING : SHERD__V1__NODE_STATE__NODE_LIVE;
+        if (d->state != SHERD__V1__NODE_STATE__NODE_GONE) {
+            d->state = x.draining ? SHERD__V1__NODE_STATE__NODE_DRAINING
+                                  : SHERD__V1__NODE_STATE__NODE_LIVE;
+        }
         uint8_t bytes[512];
         ASSERT(sherd__v1__node_desc__get_packed_size(d) <= sizeof(bytes));
         struct slice packed = slice_make(bytes, sherd__v1__node_desc__pack(d, bytes));

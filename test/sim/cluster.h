@@ -29,6 +29,7 @@ struct cluster_node {
     bool is_up;     /* has a living loop */
     bool is_booted; /* serves */
     bool is_paused;
+    bool is_gone;         /* for good: removed or lost */
     bool is_stopping;     /* see cluster_stop() */
     bool is_disk_failing; /* its next write ends the node */
     int boots;
@@ -52,11 +53,12 @@ struct cluster {
     struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by id, from 1 */
     struct config config;
     uint32_t gc_ttl_s;
+    uint64_t merge_after_ms;
     int run_keys;       /* struct router */
     size_t piece_bytes; /* shard_server_options */
     /* Called on the node's loop (in a fiber) each time a node has booted. */
     void (*on_booted)(struct cluster_node *n, void *ctx);
-    /* A store of the node failed: the process would end now. */
+    /* A store of the node failed, or it is gone: the process would end now. */
     void (*on_failed)(struct cluster_node *n, void *ctx);
     void *ctx;
     bool trace;
@@ -76,6 +78,8 @@ void cluster_spawn(struct cluster_node *n,
 bool cluster_split(struct cluster *c, const struct slice *keys, int count, uint64_t limit_ns);
 /* One cut without waiting; errors are left to a later one. */
 void cluster_split_later(struct cluster_node *n, struct slice key);
+/* Asks for a merge at the border with this number, modulo how many there are. */
+void cluster_merge_later(struct cluster_node *n, uint64_t border);
 /* Puts the node's state into its descriptor: DRAINING moves its replicas away (when there is
  * another node for them). */
 void cluster_drain_later(struct cluster_node *n, uint64_t node_id, bool draining);

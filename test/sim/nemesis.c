@@ -27,7 +27,7 @@ static void restart_now(void *ctx)
 {
     struct restart *x = ctx;
     struct cluster_node *n = &world.cluster.nodes[x->node];
-    if (!n->is_up && n->boots == x->boots) {
+    if (!n->is_up && !n->is_gone && n->boots == x->boots) {
         cluster_boot(&world.cluster, x->node);
     }
     mem_free(x);
@@ -62,20 +62,16 @@ static void crash(uint64_t id)
     if (!n->is_up) {
         return;
     }
-    if (n->is_booted) {
-        world.clients -= WORLD_CLIENTS;
-    }
+    world.clients[n->id] = 0;
     cluster_crash(&world.cluster, id, below(3) == 0 ? 100 : (int)below(101));
     restart_later(id);
 }
 
-/* Its disk refused a write: the process ends, as after a kill. */
+/* Its disk refused a write, or it has been removed: the process ends, as after a kill. */
 void nemesis_disk_failed(struct cluster_node *n, void *ctx)
 {
     (void)ctx;
-    if (n->is_booted) {
-        world.clients -= WORLD_CLIENTS;
-    }
+    world.clients[n->id] = 0;
     cluster_stop(n->cluster, n->id);
     restart_later(n->id);
 }
@@ -274,6 +270,9 @@ static void strike(void *ctx)
         break;
     case 13:
         if (n->is_booted && c->node_count > 3) {
+            /* Three stay, among them the first, at which the checks are made. */
+            other = 2 + (c->seed / 8 + other % ((uint64_t)c->node_count - 3)) %
+                            ((uint64_t)c->node_count - 1);
             if (drained != 0 && drained != other) {
                 cluster_drain_later(n, drained, false);
             }
@@ -291,6 +290,24 @@ static void strike(void *ctx)
     sim_at(c->sim, now() + next_ns, strike, NULL);
 }
 
+/* Merges need all their nodes, and few would get through at the pace of the other faults. */
+static void reshape(void *ctx)
+{
+    (void)ctx;
+    struct cluster *c = &world.cluster;
+    struct cluster_node *n = &c->nodes[1 + below((uint64_t)c->node_count)];
+    if (world.healed_ns != 0) {
+        return;
+    }
+    if (n->is_booted && below(2) == 0) {
+        cluster_merge_later(n, below(1000));
+    } else if (n->is_booted) {
+        splits++;
+        split_somewhere(n);
+    }
+    sim_at(c->sim, now() + below(500) * 1000000, reshape, NULL);
+}
+
 void nemesis_heal(void)
 {
     struct cluster *c = &world.cluster;
@@ -299,6 +316,9 @@ void nemesis_heal(void)
     for (int i = 1; i <= c->node_count; i++) {
         struct cluster_node *n = &c->nodes[i];
         cluster_fail_disk(c, (uint64_t)i, CLUSTER_DISK_BOTH, STATUS_OK);
+        if (n->is_gone) {
+            continue;
+        }
         if (!n->is_up) {
             cluster_boot(c, (uint64_t)i);
         }
@@ -313,4 +333,7 @@ void nemesis_heal(void)
 void nemesis_start(void)
 {
     sim_at(world.cluster.sim, now() + 300000000, strike, NULL);
+    if (world.cluster.seed % 3 == 0) {
+        reshape(NULL);
+    }
 }

@@ -4,8 +4,10 @@
  */
 #include "sherd_sim.h"
 
+#include "base/scoped.h"
 #include "nemesis.h"
 #include "observer.h"
+#include "rescue.h"
 #include "router_internal.h"
 #include "rows.h"
 #include "server_impl.h"
@@ -179,14 +181,14 @@ static void client_fiber(struct fiber *f, struct cluster_node *n, void *arg)
     }
     doing[me].what = NULL;
     client_deinit(f, &c);
-    world.clients--;
+    world.clients[n->id]--;
 }
 
 static void start_clients(struct cluster_node *n, void *ctx)
 {
     (void)ctx;
     for (int i = 0; i < WORLD_CLIENTS && !world.is_ending; i++) {
-        world.clients++;
+        world.clients[n->id]++;
         cluster_spawn(n, client_fiber, NULL);
     }
 }
@@ -196,7 +198,11 @@ static void start_clients(struct cluster_node *n, void *ctx)
 static bool no_clients(void *ctx)
 {
     (void)ctx;
-    return world.clients == 0;
+    int count = 0;
+    for (int i = 1; i <= world.cluster.node_count; i++) {
+        count += world.clients[i];
+    }
+    return count == 0;
 }
 
 static bool has_progress(void *ctx)
@@ -434,6 +440,26 @@ static bool has_job(void *ctx, struct slice key, struct slice value, uint64_t mo
     return false;
 }
 
+/* A removal comes to its end. (The first release cannot take a metadata member out.) */
+static bool has_left(void *ctx, struct slice key, struct slice value, uint64_t mod_revision)
+{
+    (void)key;
+    (void)mod_revision;
+    SCOPED_ARENA(a);
+    struct cluster *c = &world.cluster;
+    Sherd__V1__NodeDesc *d;
+    if (status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&d))) {
+        cluster_fail(c, "a node's descriptor is damaged");
+    }
+    bool is_gone = d->state == SHERD__V1__NODE_STATE__NODE_GONE;
+    if (is_gone != c->nodes[d->address->node_id].is_gone || (is_gone && d->incarnation != 0) ||
+        (d->state == SHERD__V1__NODE_STATE__NODE_DRAINING &&
+         version_has(meta_version(c->nodes[1].meta), FEATURE_NODE_CHANGES))) {
+        behind(ctx, "a node has not left, or is not fenced", 0, d->address->node_id);
+    }
+    return true;
+}
+
 struct tables {
     const struct catalog *other;
     int count;
@@ -457,6 +483,9 @@ static bool are_catalogs_equal(const struct cluster *c)
     catalog_each_table(first, compare_table, &all);
     bool is_equal = true;
     for (int i = 2; i <= c->node_count && is_equal; i++) {
+        if (c->nodes[i].is_gone) {
+            continue;
+        }
         struct catalog *other = catalog_current(router_catalog(c->nodes[i].router));
         struct tables x = {.other = first, .is_equal = true};
         catalog_each_table(other, compare_table, &x);
@@ -475,13 +504,16 @@ static bool are_applied(void *ctx)
     struct reports *all = ctx;
     *all = (struct reports){.count = 0};
     meta_scan(meta, slice_str("job/"), has_job, all);
+    if (!all->is_behind) {
+        meta_scan(meta, slice_str("node/"), has_left, all);
+    }
     if (!are_catalogs_equal(c)) {
         behind(all, "routers know different tables", 0, 0);
     }
     for (int i = 1; i <= c->node_count && !all->is_behind; i++) {
         struct arena *a = arena_create(0);
         Sherd__V1__ReplicaStatus **r;
-        size_t n = shard_server_report(c->nodes[i].shards, a, &r);
+        size_t n = c->nodes[i].is_gone ? 0 : shard_server_report(c->nodes[i].shards, a, &r);
         for (size_t k = 0; k < n && all->count < REPORTS_MAX; k++) {
             all->items[all->count].node = (uint64_t)i;
             all->items[all->count].shard = r[k]->shard_id;
@@ -517,6 +549,9 @@ static void draw_bounds(void)
         world.cluster.piece_bytes = below(3) == 0 ? 1 : 1 + below(600);
     }
     world.cluster.run_keys = below(3) == 0 ? 1 + (int)below(2) : 0; /* all writes are in bulk */
+    if (world.cluster.seed % 5 < 2 && !world.calm) {
+        world.cluster.merge_after_ms = 1000;
+    }
     meta_advisory_times = (struct meta_advisory_times){
         .lease_ms = 600, .renew_ms = 60, .dead_ms = 800}; /* a pause may be longer */
     if (below(3) == 0) {
@@ -563,7 +598,7 @@ static void run_clients(void)
     world.is_ending = true;
     if (!sim_run(c->sim, now() + 60 * SECOND, no_clients, NULL)) {
         print_waiting();
-        cluster_stuck(c, "%d clients still wait 60 s after the faults", world.clients);
+        cluster_stuck(c, "clients still wait 60 s after the faults");
     }
 }
 
@@ -611,6 +646,9 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     cut_shards();
     run_clients();
     check_all();
+    if (seed % 7 == 0 && nodes >= 3 && !options->calm) {
+        rescue_run();
+    }
     if (options->trace || options->calm) {
         const struct observer_stats *o = observer_stats();
         printf("seed %llu:", (unsigned long long)seed);

@@ -16,11 +16,11 @@ struct world {
     struct rng rng;
     enum txn_isolation isolation; /* of the clients that are checked strictly */
     bool calm;
-    bool is_ending;      /* clients stop */
-    uint64_t started_ns; /* begin of the faults */
-    uint64_t healed_ns;  /* end of the faults; 0 = not yet */
-    int clients;         /* that run */
-    uint64_t shards;     /* at the start of the faults */
+    bool is_ending;                     /* clients stop */
+    uint64_t started_ns;                /* begin of the faults */
+    uint64_t healed_ns;                 /* end of the faults; 0 = not yet */
+    int clients[CLUSTER_NODES_MAX + 1]; /* that run, by node */
+    uint64_t shards;                    /* at the start of the faults */
     int committed, aborted, unknown, commits_after_heal;
 };
 

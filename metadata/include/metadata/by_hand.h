@@ -26,8 +26,11 @@ struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t s
 /* From the newest map; valid until the next park. */
 struct status *shard_named(struct fiber *f, struct meta_client *c, uint64_t shard_id,
                            const struct shard_info **out) STATUS_MUST_CHECK;
-/* Parks until the shard is cut at the key, or at the edge of its bucket if tables share that. */
+/* Parks until the shard is cut at *key, which moves to the edge of a bucket that tables share. */
 struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t shard_id,
-                              struct slice key, bool is_dry, struct arena *a) STATUS_MUST_CHECK;
+                              struct slice *key, bool is_dry, struct arena *a) STATUS_MUST_CHECK;
+/* Off: replicas and leaders move only for repairs and by hand, and nothing is merged unasked. */
+struct status *shard_balance_set(struct fiber *f, struct meta_client *c,
+                                 bool is_off) STATUS_MUST_CHECK;
 
 #endif

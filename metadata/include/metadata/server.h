@@ -24,13 +24,11 @@ struct meta_server_options {
     uint32_t gc_ttl_s;
     uint32_t shard_max_mb;
     bool scheduler;           /* splits, placement, rebalancing run on the leader */
-    bool ends_nodes;          /* a node that leaves becomes GONE once it is empty */
     uint32_t node_dead_ms;    /* silent so long = dead; 0 = 10 s */
     uint64_t follow_ms;       /* leaderships follow a load that has lasted so long; 0 = never */
     uint64_t node_replace_ms; /* dead so long: its replicas are made anew elsewhere; 0 = 5 min */
-    uint64_t
-        merge_after_ms;    /* small neighbours that are not written so long are merged; 0 = never */
-    uint32_t scheduler_ms; /* pace of the scheduler; 0 = 1 s */
+    uint64_t merge_after_ms;  /* small neighbours are merged when quiet so long; 0 = never */
+    uint32_t scheduler_ms;    /* pace of the scheduler; 0 = 1 s */
 };
 
 /*
@@ -77,8 +75,21 @@ struct status *meta_seat_open(struct fiber *f, const struct meta_server_options 
 void meta_seat_follow(struct meta_seat *x, struct meta_client *c);
 /* For the heartbeat; NULL: this node is no member. */
 Sherd__V1__ReplicaStatus *meta_seat_report(struct meta_seat *x, struct arena *a);
+void meta_seat_close(struct fiber *f, struct meta_seat *x); /* NULL is fine */
+
 /* What any replica tells of its group. */
 Sherd__V1__ReplicaStatus *meta_report_group(struct group *g, struct arena *a);
-void meta_seat_close(struct fiber *f, struct meta_seat *x); /* NULL is fine */
+Sherd__V1__ReplicaDesc *meta_replica_desc(struct arena *a, struct group_replica from);
+
+struct rescue_copy { /* of the metadata, as it was found */
+    uint64_t last_term, last_index;
+    int64_t wall_ms; /* about when it was last written */
+    size_t member_count;
+    struct group_replica members[GROUP_REPLICAS_MAX];
+};
+
+/* On the stores of a stopped node. With `force` it becomes the only member of the metadata group. */
+struct status *rescue_metadata(struct fiber *f, struct group_host_options node, bool force,
+                               struct rescue_copy *out) STATUS_MUST_CHECK;
 
 #endif

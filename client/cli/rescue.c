@@ -1,0 +1,215 @@
+/* sherd rescue: one call of Admin, then the cluster's status until the rescue has ended. */
+#include "base/scoped.h"
+#include "cli.h"
+#include "cluster.h"
+
+#include <getopt.h>
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define CALL_MS 40000
+#define POLL_US 250000
+#define LOST_MAX 256
+#define METADATA_GROUP 1
+#define COUNTER_BITS 20 /* of a timestamp, below its milliseconds */
+
+struct command {
+    const char *host;
+    uint16_t port;
+    Sherd__V1__MetaRescueRequest request;
+    uint64_t lost[LOST_MAX];
+};
+
+static void print_moment(uint64_t timestamp)
+{
+    uint64_t ms = timestamp >> COUNTER_BITS;
+    time_t seconds = (time_t)(ms / 1000);
+    struct tm tm = {0};
+    char text[32] = "";
+    (void)gmtime_r(&seconds, &tm);
+    (void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &tm);
+    printf("%s.%03u+00", text, (unsigned)(ms % 1000));
+}
+
+static void print_tables(const Sherd__V1__RescuedShard *x)
+{
+    for (size_t i = 0; i < x->n_tables; i++) {
+        printf("%s%s", i == 0 ? "; tables " : ", ", x->tables[i]);
+    }
+    printf("\n");
+}
+
+static void print_loss(const Sherd__V1__RescuedShard *x)
+{
+    if (x->shard_id == METADATA_GROUP) {
+        printf("  metadata: the copy of node %" PRIu64 ", as of about ", x->node_id);
+        print_moment(x->last_commit);
+    } else if (x->node_id == 0) {
+        printf("  shard %" PRIu64 ": NO COPY was left", x->shard_id);
+    } else if (x->last_commit == 0) {
+        printf("  shard %" PRIu64 ": the copy of node %" PRIu64 ", which knows of no recent commit",
+               x->shard_id, x->node_id);
+    } else {
+        printf("  shard %" PRIu64 ": the copy of node %" PRIu64 ", last commit at ", x->shard_id,
+               x->node_id);
+        print_moment(x->last_commit);
+    }
+    print_tables(x);
+}
+
+/* One statement for each database that has such a table. */
+static void print_restores(const Sherd__V1__MetaStatusReply *r)
+{
+    SCOPED_ARENA(a);
+    const char *told = "";
+    for (size_t i = 0; i < r->n_rescued; i++) {
+        for (size_t k = 0; k < r->rescued[i]->n_tables; k++) {
+            const char *name = r->rescued[i]->tables[k];
+            int len = (int)strcspn(name, ".");
+            const char *line = arena_printf(a,
+                                            "  RESTORE DATABASE \"%.*s\" AS \"%.*s_restored\" FROM "
+                                            "archive AT 'a moment before the rescue';\n",
+                                            len, name, len, name);
+            told =
+                len == 0 || strstr(told, line) != NULL ? told : arena_printf(a, "%s%s", told, line);
+        }
+    }
+    if (told[0] != '\0') {
+        printf(
+            "If an archive reaches further (sherd backup status), this brings back the rest:\n%s",
+            told);
+    }
+}
+
+void cluster_print_losses(const Sherd__V1__MetaStatusReply *r)
+{
+    if (r->n_rescued == 0) {
+        return;
+    }
+    printf("\nRESCUED: later commits may be lost, also parts of transactions.\n");
+    for (size_t i = 0; i < r->n_rescued; i++) {
+        print_loss(r->rescued[i]);
+    }
+    print_restores(r);
+    printf("\"sherd rescue --acknowledge\" ends this notice.\n");
+}
+
+static struct status *await(const struct command *c)
+{
+    for (char was[256] = "";; (void)usleep(POLL_US)) {
+        SCOPED_ARENA(a);
+        Sherd__V1__MetaStatusReply *r;
+        struct status *st = cluster_status(c->host, c->port, CALL_MS, a, &r);
+        if (st != NULL) {
+            return status_hint(st, "The cluster goes on with it: see \"sherd status\".");
+        }
+        if (r->rescue[0] == '\0') {
+            cluster_print_losses(r);
+            printf("\nThe cluster serves. Let new nodes join: it grows back to three copies.\n");
+            return NULL;
+        }
+        if (strcmp(was, r->rescue) != 0) {
+            (void)snprintf(was, sizeof(was), "%s", r->rescue);
+            printf("%s\n", was);
+            (void)fflush(stdout);
+        }
+    }
+}
+
+static struct status *run(const struct command *c)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaRescueReply *r;
+    struct status *st =
+        cluster_call(c->host, c->port, CALL_MS, "/sherd.v1.Admin/Rescue", &c->request,
+                     &sherd__v1__meta_rescue_reply__descriptor, a, (void **)&r);
+    if (status_is(st, STATUS_UNAVAILABLE) && strcmp(st->sqlstate, "08001") != 0) {
+        return status_hint(
+            st, "If the metadata group has lost its majority, stop a member that is left, run "
+                "\"sherdd --config FILE --rescue-metadata\", and start it again.");
+    }
+    TRY(st);
+    if (c->request.acknowledge) {
+        printf("The losses are acknowledged.\n");
+        return NULL;
+    }
+    if (c->request.accept_loss) {
+        printf("The nodes are given up. WIPE THEIR DISKS: started together, they would be a second "
+               "cluster.\n");
+        return await(c);
+    }
+    for (size_t i = 0; i < r->n_shards; i++) {
+        printf("shard %" PRIu64 " has %s", r->shards[i]->shard_id,
+               r->shards[i]->node_id != 0 ? "lost its majority" : "NO COPY left");
+        print_tables(r->shards[i]);
+    }
+    return status_hint(
+        status_new(INVALID, "nothing was done: a rescue may lose acknowledged commits"),
+        "If the nodes cannot be brought back, add --cluster NAME --accept-loss.");
+}
+
+static bool take_lost(struct command *c, char *list)
+{
+    char *rest = NULL;
+    for (const char *s = strtok_r(list, ",", &rest); s != NULL; s = strtok_r(NULL, ",", &rest)) {
+        long node;
+        if (c->request.n_lost == LOST_MAX || !parse_number(s, 1, INT32_MAX, &node)) {
+            return false;
+        }
+        c->lost[c->request.n_lost++] = (uint64_t)node;
+    }
+    return true;
+}
+
+static bool take_option(struct command *c, int option)
+{
+    switch (option) {
+    case 'h':
+        c->host = optarg;
+        return true;
+    case 'p':
+        return parse_port(optarg, &c->port);
+    case 'l':
+        return take_lost(c, optarg);
+    case 'c':
+        c->request.cluster_name = optarg;
+        return true;
+    case 'y':
+        c->request.accept_loss = true;
+        return true;
+    case 'k':
+        c->request.acknowledge = true;
+        return true;
+    default:
+        return false;
+    }
+}
+
+int command_rescue(int argc, char **argv)
+{
+    static const struct option longs[] = {{"lost", required_argument, NULL, 'l'},
+                                          {"cluster", required_argument, NULL, 'c'},
+                                          {"accept-loss", no_argument, NULL, 'y'},
+                                          {"acknowledge", no_argument, NULL, 'k'},
+                                          {0}};
+    struct command c = {
+        HOST_DEFAULT, SHERD_DEFAULT_PORT, SHERD__V1__META_RESCUE_REQUEST__INIT, {0}};
+    const Sherd__V1__MetaRescueRequest *q = &c.request;
+    c.request.lost = c.lost;
+    opterr = 0;
+    for (int option; (option = getopt_long(argc, argv, "h:p:", longs, NULL)) != -1;) {
+        if (!take_option(&c, option)) {
+            return usage_error("rescue", "unknown option or bad value: \"%s\"", argv[optind - 1]);
+        }
+    }
+    if (optind < argc || (q->n_lost > 0) == (q->acknowledge != 0)) {
+        return usage_error("rescue", "name the lost nodes, as in --lost 4,5; or say --acknowledge");
+    }
+    if (q->accept_loss && q->cluster_name[0] == '\0') {
+        return usage_error("rescue", "--accept-loss needs --cluster and the cluster's name");
+    }
+    struct status *st = run(&c);
+    return st == NULL ? EXIT_OK : cluster_report(st);
+}

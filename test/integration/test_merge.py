@@ -1,0 +1,95 @@
+#!/usr/bin/python3
+"""Shards are merged: by hand beside a writer and an archive, and by themselves. SHERD_TABLES: how many are dropped."""
+import os
+import sys
+import tempfile
+import time
+
+import psycopg2
+
+from cluster import query
+from server import expect
+from test_rescue import Nodes, run
+from writer import Writer, check_rows, make_table
+
+PATIENT = {"raft.election_ms": os.environ.get("SHERD_ELECTION_MS", 500)}
+
+
+def shards(conn):
+    return [s for s, in query(conn, "SELECT shard_id FROM sherd_shards ORDER BY start_key")]
+
+
+def split(c, shard, row, *more):
+    code, text = c.sherd(f"shard split {shard} --at", row, *more)
+    expect(code == 0, text)
+    return text
+
+
+def by_hand(stack):
+    folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
+    c = Nodes(stack, 3, {**PATIENT, "backup.directories": f"[{folder}]"})
+    c.says("shard balance off", 0)
+    c.join(4)
+    make_table(c)
+    conn, old = c.connect(1), c.connect(2)
+    query(conn, "CREATE TABLE u (id int PRIMARY KEY)")
+    expect("would be cut before key" in split(c, 2, "table kept (5)", "--dry-run"), "the dry run")
+    c.says("shard merge 2", 1, "is the last one")
+    split(c, 2, "table kept (5)")
+    c.says("shard move 3 --from 2 --to 4 --dry-run", 0, "would be copied to node 4")
+    c.says("shard move 3 --from 2 --to 4", 0, "has moved")
+    c.says("shard merge 2 --dry-run", 0, "would take in shard 3", "1 replica to move")
+    query(conn, f"CREATE ARCHIVE a TO 'file://{folder}/a'")
+    query(conn, "INSERT INTO u VALUES (1)")
+    (before,), = query(conn, "SELECT sherd_snapshot()")
+    query(old, "BEGIN; INSERT INTO u VALUES (2)")
+    c.says("shard merge 2", 0, "come to the same nodes", "Shard 3 is merged into shard 2")
+    try:
+        query(old, "COMMIT")
+        rows = 2
+    except psycopg2.errors.SerializationFailure:
+        rows = 1
+    expect(query(conn, "SELECT count(*) FROM u") == [(rows,)], "a transaction that was open has not ended as told")
+    split(c, 2, "table kept (3)")
+    writer = Writer(c, start=5)
+    try:
+        writer.await_progress("before")
+        c.says("shard merge 2", 0, "is merged")
+        writer.await_progress("after")
+    finally:
+        writer.end()
+    c.says("backup run a", 0)
+    c.says(f"restore --table u --as u_before --at {before} a", 0)
+    expect(query(conn, "SELECT id FROM u_before") == [(1,)], "a moment before the merges")
+    c.kill(1, 2, 3)
+    c.start(1, 2, 3)
+    check_rows(c.connect(3), writer)
+    return f"{len(writer.acknowledged)} rows, errors {writer.states}; the open transaction: {rows - 1} row"
+
+
+def by_themselves(stack):
+    c = Nodes(stack, 3, {**PATIENT, "cluster.merge_after": "2s"})
+    conn = c.connect(1)
+    query(conn, "CREATE TABLE stays (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
+    c.await_status(lambda s: len(s["shards"]) == 2, "the buckets")
+    c.says("shard merge 2", 1, "is a bucket")
+    query(conn, "CREATE TABLE cut (id int PRIMARY KEY)")
+    split(c, 3, "table cut (5)")
+    count = int(os.environ.get("SHERD_TABLES", 3))
+    for i in range(count):
+        query(conn, f"CREATE TABLE d{i} (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
+        query(conn, f"INSERT INTO d{i} SELECT generate_series(1, 10)")
+    query(conn, "CREATE TABLE ref (id int PRIMARY KEY) WITH (sharding = 'reference')")
+    query(conn, "CREATE TABLE last AS SELECT generate_series(1, 10) id")
+    c.await_status(lambda s: len(s["shards"]) == count + 5, "all shards")
+    c.says(f"shard merge {shards(conn)[-2]}", 1, "reference table")
+    query(conn, "DROP TABLE ref, " + ", ".join(f"d{i}" for i in range(count)))
+    began = time.monotonic()
+    c.await_status(lambda s: all(len(n["replicas"]) <= 3 for n in s["nodes"]), "the shards of dropped tables are gone")
+    expect(shards(conn) == [2, 3, 4], f"shards: {shards(conn)}")
+    expect(query(conn, "SELECT count(*) FROM last") == [(10,)], "the rows behind them")
+    return f"{count + 2} merges in {time.monotonic() - began:.1f} s"
+
+
+if __name__ == "__main__":
+    sys.exit(run((by_hand, by_themselves)))

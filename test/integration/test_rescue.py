@@ -1,0 +1,205 @@
+#!/usr/bin/python3
+"""Majorities that are lost for good, clusters that grow to three copies, and replicas that contradict each other."""
+import contextlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import time
+
+from cluster import BIN, free_port_range, query
+from server import SHERDD, Server, await_that, expect, expect_text, run_cases
+
+
+class Nodes(dict):
+    """Servers by number, with `values` in their configurations."""
+
+    def __init__(self, stack, founders, values=None):
+        super().__init__()
+        self.stack, self.common, self.port = stack, values or {}, free_port_range(6)
+        numbers = range(1, founders + 1)
+        initial = ", ".join(f"{{node: {n}, host: 127.0.0.1, grpc_port: {self.port + 10 * n - 9}, "
+                            f"raft_port: {self.port + 10 * n - 8}}}" for n in numbers)
+        for n in numbers:
+            self.add(n, {"cluster.initial": f"[{initial}]"})
+        self.start(*numbers)
+
+    def add(self, n, values):
+        self[n] = self.stack.enter_context(Server(port=self.port + 10 * n - 10, values={"node.id": n, **self.common, **values}))
+        return self[n]
+
+    def start(self, *numbers):
+        for n in numbers:
+            self[n].spawn()
+        await_that(lambda: all("ready" in self[n].text() for n in numbers), f"nodes {numbers} are ready", 120)
+
+    def join(self, n, values=None):
+        self.add(n, {"cluster.initial": None, "cluster.join": f"127.0.0.1:{self.port + 1}", **(values or {})}).start(120)
+
+    def kill(self, *numbers):
+        for n in numbers:
+            self[n].stop(signal.SIGKILL)
+
+    def connect(self, n):
+        return self[n].connect()
+
+    def sherd(self, words, *more, via=1):
+        r = subprocess.run([os.path.join(BIN, "sherd"), *words.split(), *more, "-p", str(self[via].ports["grpc"])],
+                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300, check=False)
+        return r.returncode, r.stdout
+
+    def says(self, words, code, *parts, via=1):
+        have, text = self.sherd(words, via=via)
+        expect(have == code, f"sherd {words}: {have}, {text}")
+        expect_text(text, *parts)
+        return text
+
+    def await_status(self, condition, what):
+        def holds():
+            time.sleep(0.5)  # each look is a process
+            code, text = self.sherd("status --json")
+            return code == 0 and condition(json.loads(text))
+        await_that(holds, what, 240)
+
+    def await_copies(self, *numbers):
+        self.await_status(lambda s: all(sorted(r["node"] for r in shard["replicas"] if not r["learner"]) == list(numbers)
+                                        for shard in s["shards"]), f"all shards are on nodes {numbers}")
+        self.await_status(lambda s: s["metadata_voters"] == 3, "three metadata members have a vote")
+
+    def await_equal(self):
+        self.await_status(lambda s: len({(r["shard"], r["last"]) for n in s["nodes"] for r in n["replicas"]}) == len(s["shards"]) and
+                          all(shard["leader"] and shard["lag"] == 0 for shard in s["shards"]), "no replica is behind")
+
+
+def rescue_metadata(server, code, part, *more):
+    r = subprocess.run([SHERDD, "--config", server.config(), "--rescue-metadata", *more], stdout=subprocess.PIPE,
+                       stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
+    expect(r.returncode == code and part in r.stdout, f"--rescue-metadata: {r.returncode}, {r.stdout}")
+
+
+def fill(conn):
+    query(conn, "CREATE TABLE t (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
+    query(conn, "INSERT INTO t SELECT generate_series(1, 100)")
+
+
+def two_of_three(stack):
+    c = Nodes(stack, 3)
+    fill(c.connect(1))
+    c.await_equal()
+    c.says("rescue --lost 2,3 --cluster one --accept-loss", 1, "node 2 is up")
+    rescue_metadata(c[1], 1, "sherdd: ")  # it runs
+    c.kill(1)
+    conn = c.connect(2)
+    query(conn, "INSERT INTO t VALUES (101)")
+    query(conn, "CREATE TABLE late (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
+    (late,), = query(conn, "SELECT 'late'::regclass::oid")
+    c.kill(2, 3)
+
+    began = time.monotonic()
+    rescue_metadata(c[1], 0, "members: 1 2 3", "--show")
+    rescue_metadata(c[1], 0, "ONLY member")
+    rescue_metadata(c[1], 1, "already")
+    c.start(1)
+    c.says("status --check", 2, "a rescue is under way")
+    c.says("rescue --lost 2,3", 1, "shard 3 has lost its majority; tables sherd.public.t", "nothing was done")
+    c.says("rescue --lost 2,3 --accept-loss", 2, "needs --cluster")
+    c.says("rescue --lost 2,3 --cluster other --accept-loss", 1, 'this is cluster "one"')
+    c.says("rescue --lost 2 --cluster one --accept-loss", 1, "node 3 is down too")
+    c.says("rescue --lost 2,3 --cluster one --accept-loss", 0, "WIPE", "shard 3: the copy of node 1, last commit at", "RESTORE")
+    conn = c.connect(1)
+    query(conn, "INSERT INTO t VALUES (101)")  # it was lost
+    seconds = time.monotonic() - began
+    query(conn, "CREATE TABLE late (id int PRIMARY KEY)")
+    expect(query(conn, "SELECT 'late'::regclass::oid")[0][0] > late, "an id comes twice")
+    losses = query(conn, "SELECT shard_id, node_id FROM sherd_rescued_shards WHERE last_commit <= rescued_at ORDER BY 1")
+    expect(losses == [(1, 1), (2, 1), (3, 1)], f"losses: {losses}")
+    await_that(lambda: c[1].metric("sherd_rescued_shards") == 3, "the metric", 60)
+    c.says("node remove 1", 1, "only copy")
+
+    for n in (2, 3):  # nobody has wiped them: they end, or are a cluster of their own
+        c[n].spawn()
+    await_that(lambda: any("ready" in c[n].text() or "as lost" in c[n].text() for n in (2, 3)), "the lost ones are back", 120)
+    c.kill(1)
+    c.start(1)
+    c.join(4)
+    c.join(5)
+    c.await_copies(1, 4, 5)
+    c.kill(2, 3)
+    c.says("status", 0, "RESCUED")
+    c.says("rescue --acknowledge", 0)
+    c.await_status(lambda s: not s["rescued"] and not s["differences"], "all is well")
+    c.kill(1)
+    conn = c.connect(4)
+    query(conn, "INSERT INTO t VALUES (102)")
+    expect(query(conn, "SELECT count(*) FROM t") == [(102,)], "rows on the new nodes")
+    return f"service after {seconds:.1f} s"
+
+
+def shards_only(stack):
+    """One founder: its shards grow to three copies, then two of these are lost."""
+    c = Nodes(stack, 1, {"cluster.replace_after": "1s"})
+    conn = c.connect(1)
+    fill(conn)
+    for n in (2, 3):
+        c.join(n, {"node.roles": "[shard]"})
+    c.await_status(lambda s: all([r["learner"] for r in shard["replicas"]] == [False] * 3 for shard in s["shards"]), "three copies")
+    c.join(4, {"node.roles": "[shard]", "storage.reserve_mb": 1048576})
+    c.await_status(lambda s: s["nodes"][3]["state"] == "low on space", "node 4 has no room")
+    c.says("node remove 3", 1, "no node has room for shard")
+    c.kill(2, 3)
+    c.says("rescue --lost 2,3 --cluster one --accept-loss", 1, "node 2")
+    c.await_status(lambda s: min(n["silent_ms"] for n in s["nodes"][1:3]) > 11000, "they are silent for long enough")
+    c.says("node remove 1", 1, "holds the last copy")
+    c.says("rescue --lost 2,3 --cluster one --accept-loss", 0, "shard 2: the copy of node 1")
+    query(conn, "INSERT INTO t VALUES (101)")
+    expect(query(conn, "SELECT count(*) FROM t") == [(101,)], "rows")
+
+
+def two_founders_grow(stack):
+    c = Nodes(stack, 2)
+    fill(c.connect(1))
+    c.join(3)
+    c.await_copies(1, 2, 3)
+    c.kill(1)
+    expect(query(c.connect(3), "SELECT count(*) FROM t") == [(100,)], "rows without the first node")
+
+
+def contradiction(stack):
+    """Two nodes go on from older copies. The third has applied entries that they never had."""
+    c = Nodes(stack, 3)
+    query(c.connect(1), "CREATE TABLE t (id int PRIMARY KEY)")
+    c.await_equal()
+    for n in (1, 2, 3):
+        c[n].stop()
+        shutil.copytree(c[n].data, c[n].data + ".old")
+    c.start(1, 2, 3)
+    conn = c.connect(3)
+    for i in range(20):
+        query(conn, f"INSERT INTO t VALUES ({i})")
+    c.await_equal()
+    c.kill(1, 2, 3)
+    for n in (1, 2):
+        shutil.rmtree(c[n].data)
+        os.rename(c[n].data + ".old", c[n].data)
+        c[n].prefix = ["sh", "-c", 'exec "$@" --accept-old-disk one', "sh"]
+    c.start(1, 2)
+    conn = c.connect(1)
+    for i in range(100, 200):
+        query(conn, f"INSERT INTO t VALUES ({i})")
+    c[3].spawn()
+    c.await_status(lambda s: any(d.startswith("shard 2") for d in s["differences"]), "the damage is told")
+    c.says("status --check", 2, "replicas that differ")
+    return c.says("status", 0, "DAMAGE").splitlines()[-1]
+
+
+def run(cases):
+    def one(fn):
+        with contextlib.ExitStack() as stack:
+            return fn(stack)
+    return run_cases([(fn.__name__, lambda fn=fn: one(fn)) for fn in cases if fn.__name__ in sys.argv or len(sys.argv) == 1])
+
+
+if __name__ == "__main__":
+    sys.exit(run((two_of_three, shards_only, two_founders_grow, contradiction)))
