@@ -21,7 +21,7 @@ extern "C" {
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/metrics.h"
-#include "store_table.h"
+#include "store_map.h"
 }
 
 using leveldb::Slice;
@@ -158,9 +158,35 @@ struct Output : leveldb::WritableFile {
     }
 };
 
+struct Manifest : Output {
+    store_map *map;
+    std::string unsynced;
+    uint64_t offset = 0;
+
+    Manifest(WritableFile *f, store_map *m) : Output(f, nullptr, nullptr), map(m)
+    {
+    }
+    Status Append(const Slice &data) override
+    {
+        unsynced.append(data.data(), data.size());
+        return Output::Append(data);
+    }
+    Status Sync() override
+    {
+        Status s = Output::Sync();
+        if (s.ok()) {
+            store_map_manifest(map, offset, ours(unsynced));
+            offset += unsynced.size();
+            unsynced.clear();
+        }
+        return s;
+    }
+};
+
 struct Env : leveldb::EnvWrapper {
     const ldb_options options;
     store_tables *tables = store_tables_create();
+    store_map *map;
     LogState log;
     std::mutex mutex; /* guards what follows; LevelDB is not called under it */
     std::condition_variable changed;
@@ -170,7 +196,8 @@ struct Env : leveldb::EnvWrapper {
     bool is_ending = false;
     std::thread background;
 
-    explicit Env(const ldb_options &o) : EnvWrapper(Default()), options(o)
+    Env(const char *dir, const ldb_options &o)
+        : EnvWrapper(Default()), options(o), map(store_map_create(dir, tables))
     {
         sigset_t all, old;
         sigfillset(&all);
@@ -185,6 +212,7 @@ struct Env : leveldb::EnvWrapper {
         changed.notify_all();
         lock.unlock();
         background.join();
+        store_map_destroy(map);
         store_tables_destroy(tables);
     }
     void run()
@@ -229,6 +257,9 @@ struct Env : leveldb::EnvWrapper {
             Lock lock(mutex);
             full_log_path = log_path;
             log_path = path;
+            store_map_memtable_full(map);
+        } else if (s.ok() && path.compare(path.rfind('/'), 10, "/MANIFEST-") == 0) {
+            *out = new Manifest(*out, map);
         } else if (s.ok()) {
             *out = new Output(*out, options.table_bytes, nullptr);
         }
@@ -239,6 +270,7 @@ struct Env : leveldb::EnvWrapper {
         Lock lock(mutex);
         if (path == full_log_path) {
             full_log_path.clear();
+            store_map_memtable_gone(map);
             progress++;
             changed.notify_all();
         }
@@ -299,18 +331,19 @@ struct ldb {
     std::unique_ptr<leveldb::DB> db; /* last: it goes first */
     std::mutex switching;            /* one ldb_make_table() at a time */
 
-    explicit ldb(const ldb_options &o) : env(o)
+    ldb(const char *dir, const ldb_options &o) : env(dir, o)
     {
     }
 };
 
 struct ldb_changes {
     std::unique_ptr<leveldb::WriteBatch> batch = std::make_unique<leveldb::WriteBatch>();
+    store_hulls keys = {};
 };
 
 char *ldb_open(const char *path, const ldb_options *o, ldb **out)
 {
-    auto db = std::make_unique<ldb>(*o);
+    auto db = std::make_unique<ldb>(path, *o);
     db->cache.reset(leveldb::NewLRUCache(o->cache_bytes));
     if (o->bloom_bits != 0) {
         db->filter.reset(leveldb::NewBloomFilterPolicy(o->bloom_bits));
@@ -340,6 +373,11 @@ void ldb_free(ldb *db)
     delete db;
 }
 
+store_map *ldb_map(ldb *db)
+{
+    return db->env.map;
+}
+
 char *ldb_read(ldb *db, const store_snapshot *snap, slice key, buf *out, bool *out_found)
 {
     std::string value;
@@ -358,24 +396,28 @@ ldb_changes *ldb_changes_create(void)
 
 void ldb_changes_destroy(ldb_changes *c)
 {
+    store_hulls_deinit(&c->keys);
     delete c;
 }
 
 void ldb_changes_clear(ldb_changes *c)
 {
     if (c->batch->ApproximateSize() > CHANGES_KEPT_BYTES) {
-        *c = ldb_changes(); /* Clear() would keep the memory */
+        c->batch = std::make_unique<leveldb::WriteBatch>(); /* Clear() would keep the memory */
     }
     c->batch->Clear();
+    store_hulls_clear(&c->keys);
 }
 
 void ldb_changes_put(ldb_changes *c, slice key, slice value)
 {
+    store_hulls_add(&c->keys, key);
     c->batch->Put(theirs(key), theirs(value));
 }
 
 void ldb_changes_delete(ldb_changes *c, slice key)
 {
+    store_hulls_add(&c->keys, key);
     c->batch->Delete(theirs(key));
 }
 
@@ -392,6 +434,7 @@ char *ldb_apply(ldb *db, ldb_changes *c, size_t count, bool sync)
     leveldb::WriteOptions o;
     o.sync = sync;
     Status s = db->db->Write(o, c->batch.get());
+    store_map_written(db->env.map, &c->keys); /* afterwards: never for an earlier memtable */
     log.memtable_bytes += c->batch->ApproximateSize() + count * MEMTABLE_RECORD_BYTES;
     return s.ok() && sync && log.syncs_left_out != left_out ? ldb_make_table(db) : text_of(s);
 }

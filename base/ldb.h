@@ -27,6 +27,7 @@ struct ldb_options {
 
 char *ldb_open(const char *path, const struct ldb_options *o, struct ldb **out);
 void ldb_free(struct ldb *db);
+struct store_map *ldb_map(struct ldb *db);
 /* Appends the value to out. */
 char *ldb_read(struct ldb *db, const struct store_snapshot *snap, struct slice key, struct buf *out,
                bool *out_found);

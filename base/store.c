@@ -146,6 +146,23 @@ struct status *store_iter_status(struct store_iter *it)
     return it->ops->iter_status(it);
 }
 
+struct status *store_walk(struct store *s, struct slice start, struct slice end, store_walk_fn fn,
+                          void *ctx)
+{
+    struct store_iter *it = NULL;
+    struct buf pos = {0};
+    buf_put_slice(&pos, start);
+    if (s->map == NULL || !store_merge_walk(s->map, &pos, end, fn, ctx)) {
+        it = store_iter_create_bulk(s, NULL);
+        store_iter_seek(it, buf_slice(&pos));
+        while (it->is_valid && slice_cmp(it->key, end) < 0 && fn(ctx, it->key, it->value)) {
+            store_iter_next(it);
+        }
+    }
+    buf_deinit(&pos);
+    return store_iter_close(it, NULL);
+}
+
 uint64_t store_free_bytes(struct store *s)
 {
     return s->ops->free_bytes(s);

@@ -3,6 +3,7 @@
 #define BASE_STORE_INTERNAL_H
 
 #include "base/store.h"
+#include "base/store_walk.h"
 
 /* One change of a batch; value NULL: a delete. */
 typedef void (*store_change_fn)(void *ctx, struct slice key, const struct slice *value);
@@ -37,8 +38,15 @@ struct store_ops {
 
 struct store {
     const struct store_ops *ops;
+    struct store_map *map; /* or NULL */
     struct store_hot *hot; /* or NULL */
 };
+
+/* ---- store_merge.c ---- */
+
+/* store_walk() as far as table files alone can do it. False: the rest, from pos on, is left. */
+bool store_merge_walk(struct store_map *map, struct buf *pos, struct slice end, store_walk_fn fn,
+                      void *ctx);
 
 /* ---- store_hot.c ---- */
 

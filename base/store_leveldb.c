@@ -220,6 +220,7 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
         free_parts(s);
         return st;
     }
+    s->base.map = ldb_map(s->db);
     *out_store = &s->base;
     return NULL;
 }

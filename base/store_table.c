@@ -1,7 +1,8 @@
 /*
  * Reading LevelDB's table files: see store_table.h.
  *
- *   table    block ... | footer of 48 bytes
+ *   table    block ... | footer of 48 bytes: place of the filters' index | place of the index | ...
+ *   place    offset | bytes of data (varints)
  *   block    data | compression u8 | crc u32 LE, masked, of both
  */
 #include "store_table.h"
@@ -160,4 +161,31 @@ int store_table_read(const struct store_table *t, uint64_t offset, size_t len, u
         return error == EINVAL ? EBADMSG : error; /* an offset that no file has */
     }
     return len > CRC && store_crc_holds(out, len - CRC, out + len - CRC) ? 0 : EBADMSG;
+}
+
+bool store_table_block(const struct store_table *t, struct slice place, struct buf *out)
+{
+    struct reader r;
+    reader_init(&r, place);
+    uint64_t offset = read_varint(&r), len = read_varint(&r);
+    if (!reader_ok(&r) || len > t->size || offset > t->size || offset + len + FOOTER > t->size) {
+        return false;
+    }
+    buf_clear(out);
+    int error = store_table_read(t, offset, len + 1 + CRC, buf_extend(out, len + 1 + CRC));
+    out->len = len;
+    return error == 0 && out->data[len] == 0;
+}
+
+bool store_table_index(const struct store_table *t, struct buf *out)
+{
+    uint8_t footer[FOOTER];
+    if (t->size < FOOTER || read_exactly(t, t->size - FOOTER, FOOTER, footer) != 0) {
+        return false;
+    }
+    struct reader r;
+    reader_init(&r, slice_make(footer, FOOTER));
+    read_varint(&r);
+    read_varint(&r);
+    return store_table_block(t, read_raw(&r, reader_left(&r)), out);
 }

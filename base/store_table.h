@@ -9,9 +9,9 @@
 #ifndef BASE_STORE_TABLE_H
 #define BASE_STORE_TABLE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "base/buf.h"
+
+#define STORE_KEY_TAG 8 /* bytes that LevelDB puts behind each key */
 
 struct store_tables; /* what the tables of one store share */
 
@@ -28,6 +28,10 @@ int store_table_open(struct store_tables *ts, const char *path, struct store_tab
 void store_table_close(struct store_table *t);
 /* One block with its trailer, or the footer: LevelDB asks for nothing else. */
 int store_table_read(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out);
+/* The data of a block, by its place as an index gives it, and of the index. False: it cannot be read,
+ * or is compressed. */
+bool store_table_block(const struct store_table *t, struct slice place, struct buf *out);
+bool store_table_index(const struct store_table *t, struct buf *out);
 
 /* stored: the four bytes in which LevelDB's files keep a checksum. */
 bool store_crc_holds(const uint8_t *data, size_t len, const uint8_t *stored);

@@ -11,11 +11,12 @@
 #include "ahead.h"
 
 #include "base/mem.h"
+#include "base/store_walk.h"
 #include "mvcc.h"
 
 enum {
     WORKERS = 2,
-    SCANS_MAX = 2, /* more would wait for the workers, and leave the loop idle */
+    SCANS_MAX = 8, /* bounds the memory */
     STRETCHES_MAX = 6,
     STRETCH_ROWS = 4096, /* that a guess aims at; there is room for twice as many */
     STRETCH_BYTES = 1 << 20,
@@ -38,11 +39,14 @@ struct stretch {
     struct ahead *owner; /* NULL: not wanted any more */
     unsigned refs, worker;
     bool is_read, is_bare;
+    bool is_cut_short; /* by the next one */
     struct buf start, end;
-    struct buf reach; /* the first key that it has not taken */
+    struct buf limit;  /* the end of the scan */
+    struct buf reach;  /* it has all keys below this one */
+    struct slice head; /* of the last record */
     struct buf bytes;
     struct ahead_record *records;
-    size_t count, taken;
+    size_t count, count_max, taken;
     struct status *st;
 };
 
@@ -142,6 +146,7 @@ static void stretch_unref(void *arg)
     if (--s->refs == 0) {
         buf_deinit(&s->start);
         buf_deinit(&s->end);
+        buf_deinit(&s->limit);
         buf_deinit(&s->reach);
         buf_deinit(&s->bytes);
         mem_free(s->records);
@@ -150,33 +155,50 @@ static void stretch_unref(void *arg)
     }
 }
 
+static bool stop_at(void *ctx, struct slice key, struct slice value)
+{
+    (void)value;
+    set(&((struct stretch *)ctx)->reach, key);
+    return false;
+}
+
+static bool keep(void *ctx, struct slice key, struct slice value)
+{
+    struct stretch *s = ctx;
+    struct slice head = slice_make(value.data, mvcc_head_len(value));
+    size_t len = s->is_bare ? head.len : value.len;
+    if (s->count == s->count_max || s->bytes.len + key.len + len > s->bytes.cap) {
+        if (s->count != 0) {
+            return stop_at(s, key, value);
+        }
+        buf_reserve(&s->bytes, key.len + len);
+    }
+    uint8_t *at = s->bytes.data + s->bytes.len;
+    s->bytes.len += key.len + len;
+    memcpy(at, key.data, key.len);
+    memcpy(at + key.len, value.data, len);
+    bool is_alike = slice_eq(head, s->head);
+    if (!is_alike) {
+        s->head = slice_make(at + key.len, head.len);
+    }
+    s->records[s->count++] =
+        (struct ahead_record){at, (uint32_t)key.len, len & INT32_MAX, is_alike};
+    return true;
+}
+
 static void stretch_read(struct job *j)
 {
     struct stretch *s = CONTAINER_OF(j, struct stretch, job);
-    size_t count = 0, count_max = (size_t)2 * s->pool->rows;
-    struct ahead_record *records = mem_alloc(count_max * sizeof *records);
-    struct buf bytes = {0};
-    buf_reserve(&bytes, STRETCH_BYTES / STRETCH_ROWS * s->pool->rows);
-    struct slice end = buf_slice(&s->end);
-    struct store_iter *it = store_iter_create_bulk(s->pool->store, NULL);
-    for (store_iter_seek(it, buf_slice(&s->start)); store_iter_valid(it); store_iter_next(it)) {
-        struct slice key = store_iter_key(it), value = store_iter_value(it);
-        value.len = s->is_bare ? mvcc_head_len(value) : value.len;
-        bool is_full =
-            count == count_max || (count != 0 && bytes.len + key.len + value.len > bytes.cap);
-        if (is_full || slice_cmp(key, end) >= 0) {
-            break;
-        }
-        uint8_t *at = buf_extend(&bytes, key.len + value.len); /* moves for the first alone */
-        memcpy(at, key.data, key.len);
-        memcpy(at + key.len, value.data, value.len);
-        records[count++] = (struct ahead_record){{at, key.len}, {at + key.len, value.len}};
+    struct store *store = s->pool->store;
+    s->count_max = (size_t)2 * s->pool->rows;
+    s->records = mem_alloc(s->count_max * sizeof *s->records);
+    buf_reserve(&s->bytes, (size_t)STRETCH_BYTES / STRETCH_ROWS * s->pool->rows);
+    set(&s->reach, buf_slice(&s->end));
+    s->st = store_walk(store, buf_slice(&s->start), buf_slice(&s->end), keep, s);
+    if (s->st == NULL && s->count == 0) { /* the next key may be any number of strides away */
+        set(&s->reach, buf_slice(&s->limit));
+        s->st = store_walk(store, buf_slice(&s->end), buf_slice(&s->limit), stop_at, s);
     }
-    set(&s->reach, store_iter_valid(it) ? store_iter_key(it) : slice_str("e"));
-    s->st = store_iter_close(it, NULL);
-    s->bytes = bytes;
-    s->records = records;
-    s->count = count;
 }
 
 static void stretch_done(struct job *j);
@@ -192,7 +214,9 @@ static struct stretch *stretch_begin(struct ahead *a, struct slice start, struct
                           .refs = 2,
                           .is_bare = a->is_bare};
     set(&s->start, start);
+    set(&s->limit, buf_slice(&a->end));
     guess_end(a, start, limit, &s->end);
+    s->is_cut_short = slice_eq(buf_slice(&s->end), limit);
     list_push_back(before, &s->link);
     a->count++;
     for (unsigned i = 1; i < WORKERS; i++) {
@@ -241,6 +265,18 @@ static void fill(struct ahead *a)
     } while (a->count < a->count_max && rows < a->rows_left);
 }
 
+static void learn_from(struct ahead *a, const struct stretch *s)
+{
+    bool is_full = slice_cmp(buf_slice(&s->reach), buf_slice(&s->end)) < 0;
+    if (s->count == 0 || (s->is_cut_short && !is_full)) {
+        return;
+    }
+    const struct ahead_record *r = s->records;
+    uint64_t fit = s->bytes.cap * 3 / 4 / (s->bytes.len / s->count) + 1;
+    measure(a, is_full ? slice_make(r->key, r->key_len) : buf_slice(&s->start),
+            buf_slice(&s->reach), s->count, fit < s->pool->rows ? fit : s->pool->rows);
+}
+
 static void stretch_done(struct job *j)
 {
     struct stretch *s = CONTAINER_OF(j, struct stretch, job);
@@ -248,12 +284,8 @@ static void stretch_done(struct job *j)
     s->pool->jobs[s->worker]--;
     s->is_read = true;
     if (a != NULL) {
+        learn_from(a, s);
         set(&s->end, lower(buf_slice(&s->reach), start_at(a, s->link.next)));
-        if (s->count != 0) {
-            uint64_t fit = s->bytes.cap * 3 / 4 / (s->bytes.len / s->count) + 1;
-            measure(a, s->records[0].key, buf_slice(&s->reach), s->count,
-                    fit < s->pool->rows ? fit : s->pool->rows);
-        }
         fill(a);
         cond_broadcast(&a->read);
     }

@@ -16,7 +16,10 @@ struct ahead_pool; /* the workers of a node */
 struct ahead;
 
 struct ahead_record {
-    struct slice key, value;
+    const uint8_t *key; /* the value follows it */
+    uint32_t key_len;
+    uint32_t value_len : 31;
+    uint32_t is_alike : 1; /* timestamp, flags and stamp are those of the record before */
 };
 
 /* rows: of a stretch; 0 = the usual number. */

@@ -100,8 +100,8 @@ bool scan_rest(const struct scan *s, int i, struct key_span *out)
     return true;
 }
 
-static void add_borrowed(const struct scan *s, struct scan_chunk *c, struct slice key,
-                         struct slice row)
+static inline void add_borrowed(const struct scan *s, struct scan_chunk *c, struct slice key,
+                                struct slice row)
 {
     int at = c->count++;
     c->keys[at] = key;
@@ -310,6 +310,11 @@ struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max)
     return s->ahead != NULL && !ahead_is_ready(s->ahead) ? ahead_wait(f, s->ahead) : fiber_yield(f);
 }
 
+static struct slice data_key_of(const struct ahead_record *r)
+{
+    return slice_make(r->key + 1, r->key_len - 1);
+}
+
 static struct status *gather_ahead(struct scan *s, struct arena *a, int want, struct scan_chunk *c)
 {
     const struct ahead_record *records = NULL;
@@ -317,15 +322,21 @@ static struct status *gather_ahead(struct scan *s, struct arena *a, int want, st
     TRY(ahead_take(s->ahead, a, (size_t)want, &records, &count));
     struct mvcc_iter it = {.view = view_of(s), .ts = s->ts};
     struct status *st = NULL;
+    size_t head = 0; /* of the record before, if its row was taken as it lay there */
     for (; used < count && has_room(s, c, want); used++) {
-        struct slice value = records[used].value;
-        bool is_sure = false;
-        st = mvcc_iter_judge(&it, records[used].key, value, &is_sure);
-        if (st != NULL || !is_sure) {
-            break;
+        const struct ahead_record *r = &records[used];
+        struct slice value = slice_make(r->key + r->key_len, r->value_len);
+        if (head == 0 || !r->is_alike) {
+            bool is_sure = false;
+            st = mvcc_iter_judge(&it, slice_make(r->key, r->key_len), value, &is_sure);
+            if (st != NULL || !is_sure) {
+                break;
+            }
+            bool is_there = it.is_valid && it.version.stamp.data == value.data + MVCC_HEAD;
+            head = is_there ? value.len - it.version.row.len : 0;
         }
-        if (it.is_valid && it.version.stamp.data == value.data + MVCC_HEAD) {
-            add_borrowed(s, c, it.key, it.version.row);
+        if (head != 0) {
+            add_borrowed(s, c, data_key_of(r), slice_make(value.data + head, value.len - head));
         } else if (it.is_valid) { /* from the history, or a long row */
             add(s, a, c, it.key, it.version.row);
         }
@@ -333,7 +344,7 @@ static struct status *gather_ahead(struct scan *s, struct arena *a, int want, st
     TRY(mvcc_iter_close(&it, st));
     s->seen += used;
     if (used != 0) {
-        set_pos(s, slice_make(records[used - 1].key.data + 1, records[used - 1].key.len - 1));
+        set_pos(s, data_key_of(&records[used - 1]));
         note_streak(s, c, 0, used);
     }
     if (used < count) {

@@ -1,5 +1,5 @@
 # One program per file of base/, named after it.
-foreach(subject account arena buf config defect failpoint fiber log loop sim status store store_files store_hot tcp version)
+foreach(subject account arena buf config defect failpoint fiber log loop sim status store store_files store_hot store_walk tcp version)
   sherd_test(test_base_${subject} SOURCES ${CMAKE_CURRENT_LIST_DIR}/test_${subject}.c LINK sherd::base)
 endforeach()
 
@@ -8,3 +8,4 @@ get_filename_component(source_dir ${CMAKE_CURRENT_LIST_DIR}/../../.. ABSOLUTE)
 foreach(subject config log)
   target_compile_definitions(test_base_${subject} PRIVATE SOURCE_DIR="${source_dir}")
 endforeach()
+target_include_directories(test_base_store_walk PRIVATE ${source_dir}/base)

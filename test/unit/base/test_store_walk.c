@@ -1,0 +1,155 @@
+/* Walks over table files show what LevelDB's own iterator shows, and tell of damage as it does. */
+#include "base/mem.h"
+#include "base/rng.h"
+#include "store_internal.h"
+
+#include "cmocka_all.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { KEYS = 6000 };
+/* So small that compactions run beside the walks. */
+static const struct store_options options = {.write_buffer_bytes = 64 << 10, .replayed = true};
+
+struct fixture {
+    struct store *store;
+    char dir[64];
+    struct rng rng;
+    struct buf key, end;
+};
+
+static int set_up(void **state)
+{
+    struct fixture *f = MEM_NEW(struct fixture);
+    strcpy(f->dir, "/tmp/sherd-test-walk-XXXXXX");
+    assert_non_null(mkdtemp(f->dir));
+    assert_ok(store_leveldb_open(f->dir, &options, &f->store));
+    rng_seed(&f->rng, 1);
+    *state = f;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct fixture *f = *state;
+    char *command = mem_printf("rm -rf '%s'", f->dir);
+    store_close(f->store);
+    assert_int_equal(system(command), 0);
+    buf_deinit(&f->key);
+    buf_deinit(&f->end);
+    mem_free(command);
+    mem_free(f);
+    return 0;
+}
+
+/* In rising order: short and very long ones, and some that only add zeros to the one before. */
+static struct slice key_of(struct buf *b, uint64_t i)
+{
+    static const size_t fillers[] = {0, 8, 20, 40, 900};
+    size_t filler = fillers[i / 600 % 5];
+    buf_clear(b);
+    buf_put_u8(b, (uint8_t)(1 + i / 600));
+    memset(buf_extend(b, filler), 'k', filler);
+    buf_put_u16(b, (uint16_t)(i / 3));
+    memset(buf_extend(b, i % 3), 0, i % 3);
+    return buf_slice(b);
+}
+
+static void change(struct fixture *f, uint64_t from, uint64_t to, uint64_t step, bool is_delete)
+{
+    uint64_t value[40] = {rng_next(&f->rng)};
+    struct store_batch *b = store_batch_create(f->store);
+    for (uint64_t i = from; i < to; i += step) {
+        if (is_delete) {
+            store_batch_delete(b, key_of(&f->key, i));
+        } else {
+            store_batch_put(b, key_of(&f->key, i),
+                            slice_make(value, rng_below(&f->rng, sizeof value)));
+        }
+    }
+    assert_ok(store_write(f->store, b, false));
+    store_batch_destroy(b);
+}
+
+static bool is_next(void *ctx, struct slice key, struct slice value)
+{
+    struct store_iter *it = ctx;
+    assert_true(store_iter_valid(it));
+    assert_true(slice_eq(key, store_iter_key(it)) && slice_eq(value, store_iter_value(it)));
+    store_iter_next(it);
+    return true;
+}
+
+static bool stop(void *ctx, struct slice key, struct slice value)
+{
+    (void)key;
+    (void)value;
+    assert_int_equal(++*(int *)ctx, 1);
+    return false;
+}
+
+/* Returns whether the files had its first key. */
+static bool compare(struct fixture *f, uint64_t from, uint64_t to, enum status_code code)
+{
+    struct slice start = key_of(&f->key, from), end = key_of(&f->end, to);
+    struct store_iter *it = store_iter_create(f->store, NULL);
+    store_iter_seek(it, start);
+    struct status *st = store_walk(f->store, start, end, is_next, it);
+    assert_int_equal(st != NULL ? st->code : STATUS_OK, code);
+    assert_true(!store_iter_valid(it) || slice_cmp(store_iter_key(it), end) >= 0);
+    status_free(store_iter_close(it, st));
+    int calls = 0;
+    return store_merge_walk(f->store->map, &f->key, end, stop, &calls);
+}
+
+static void walks_agree_with_the_iterator(void **state)
+{
+    struct fixture *f = *state;
+    struct store_snapshot *snap = store_snapshot_create(f->store); /* old values stay */
+    int direct = 0;
+    for (int round = 1; round <= 600; round++) {
+        uint64_t from = rng_below(&f->rng, KEYS), step = 1 + rng_below(&f->rng, 3);
+        for (uint64_t n = 1 + rng_below(&f->rng, 3); n > 0; n--) {
+            change(f, from, from + rng_below(&f->rng, 200), step, rng_below(&f->rng, 3) == 0);
+        }
+        if (round % 250 == 0) {
+            store_snapshot_destroy(f->store, snap);
+            snap = NULL;
+            store_close(f->store);
+            assert_ok(store_leveldb_open(f->dir, &options, &f->store));
+        }
+        compare(f, from - rng_below(&f->rng, from % 100 + 1), from + 100, STATUS_OK);
+        from = rng_below(&f->rng, KEYS);
+        direct += compare(f, from, from + 1 + rng_below(&f->rng, 1500), STATUS_OK);
+    }
+    assert_in_range(direct, 350, 599);
+}
+
+static void damage_is_told(void **state)
+{
+    struct fixture *f = *state;
+    change(f, 0, KEYS, 1, false);
+    assert_ok(store_flush(f->store));
+    glob_t found;
+    char *pattern = mem_printf("%s/*.ldb", f->dir);
+    assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+    int fd = open(found.gl_pathv[0], O_WRONLY);
+    assert_int_equal(pwrite(fd, "damage", 6, 300000), 6);
+    close(fd);
+    globfree(&found);
+    mem_free(pattern);
+    assert_true(compare(f, 0, KEYS, STATUS_CORRUPT));
+    assert_true(status_consume(store_flush(f->store)));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(walks_agree_with_the_iterator, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(damage_is_told, set_up, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
