@@ -144,6 +144,15 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
     return st;
 }
 
+/* Behind a split's entry, only some of the replicas would still remove keys of the right half. */
+static struct status *await_range(struct fiber *f, struct part *p, struct slice start,
+                                  struct slice end)
+{
+    TRY(part_enter(f, p));
+    return state_holds_range(p->state, start, end) ? NULL
+                                                   : status_new(MOVED, "the shard was split");
+}
+
 /* Everything below start..end in one of the spaces, in batches. */
 static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space, struct slice start,
                                  struct slice end)
@@ -156,6 +165,10 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
     size_t batch =
         space == 'b' ? SHARD_SCAN_BYTES / SHARD_PIECE_BYTES * SHARD_PIECE_CUTS : SHARD_WIPE_BATCH;
     while (st == NULL && more) {
+        st = await_range(f, p, start, end);
+        if (st != NULL) {
+            break;
+        }
         entry_begin(&entry);
         size_t count = 0;
         struct store_iter *it = store_iter_create(p->state->store, NULL);
@@ -172,8 +185,7 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
         st = store_iter_close(it, NULL);
         more = count == batch;
         if (st == NULL && count != 0) {
-            st = p->is_dead ? p->env->not_leader(p->env->ctx)
-                            : part_propose(f, p, buf_slice(&entry));
+            st = part_propose(f, p, buf_slice(&entry));
         }
         if (st == NULL && more) {
             st = fiber_sleep(f, PAUSE_NS);
