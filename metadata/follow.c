@@ -160,12 +160,12 @@ static bool has_caught_up(const struct pass *p, const struct sched_shard *ss, ui
 static void consider_staying(const struct pass *p, const Sherd__V1__ShardDesc *d)
 {
     struct sched_shard *ss = sched_shard_get(p->m, d->shard_id);
-    if (ss->pull.is_asked && ss->pull.node == ss->leader_node) {
-        ss->pull.is_asked = false;
+    if (ss->pull.asked_ns != 0 && ss->moved_ns >= ss->pull.asked_ns) { /* also a try in vain */
         rest_begin(p, d->shard_id);
-        LOGI("scheduler", "the lead of shard %" PRIu64 " has followed its load to node %" PRIu64,
-             d->shard_id, ss->leader_node);
+        LOGI("scheduler", "the lead of shard %" PRIu64 " follows its load to node %" PRIu64,
+             d->shard_id, ss->pull.node);
     }
+    ss->pull.asked_ns = 0;
     pull_note(p, &ss->pull, puller_of(p, d, ss));
     ss->pulled_to = 0;
     struct node_load *at = load_of(p, ss->leader_node);
@@ -189,7 +189,7 @@ static void consider_moving(const struct pass *p, const Sherd__V1__ShardDesc *d)
     load_of(p, node_id)->future += ss->load.request_rate;
     load_of(p, ss->leader_node)->future -= ss->load.request_rate;
     if (is_ripe(p, &ss->pull) && has_caught_up(p, ss, node_id)) {
-        ss->pull.is_asked = true;
+        ss->pull.asked_ns = p->now_ns;
         ss->pulled_to = node_id;
     }
 }

@@ -2,7 +2,6 @@
 #ifndef METADATA_FOLLOW_H
 #define METADATA_FOLLOW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FOLLOW_RESTS 64 /* groups that were moved lately; further ones wait */
@@ -14,7 +13,7 @@ struct follow_load { /* as in ReplicaStatus, of the leader */
 struct follow_pull {
     uint64_t node;        /* 0: none */
     uint64_t strength_ms; /* how long the load has spoken for it */
-    bool is_asked;        /* the leadership is to move there */
+    uint64_t asked_ns;    /* not 0: the leadership is to move there, by the pass of that time */
 };
 
 struct follow_rest {

@@ -734,8 +734,9 @@ static const Sherd__V1__ReplicaDesc *move_target(const struct place *p, const st
     const struct sched_shard *ss = sched_shard_get(p->sched, d->shard_id);
     uint64_t now = loop_now_ns(p->sched->server->loop);
     uint64_t wished = wish_of(p, d).leader, preferred = wished != 0 ? wished : d->preferred_leader;
-    uint64_t again_ns =
-        wished != 0 || node_is_spared(p, ss->leader_node) ? LEADERS_SETTLE_NS : LEADERS_AGAIN_NS;
+    uint64_t again_ns = wished != 0 || ss->pulled_to != 0 || node_is_spared(p, ss->leader_node)
+                            ? LEADERS_SETTLE_NS
+                            : LEADERS_AGAIN_NS;
     if (ss->is_busy || ss->leader_node == 0 ||
         (ss->moved_ns != 0 && now - ss->moved_ns < again_ns)) {
         return NULL;

@@ -388,6 +388,19 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
     mem_free(s);
 }
 
+/* No gain in speed is worth the end of a transaction that is large, or cannot be run again. */
+static bool may_follow_load(const struct part *p)
+{
+    LIST_FOREACH(it, &p->works)
+    {
+        const struct work *w = LIST_ITEM(it, struct work, link);
+        if (w->cannot_rerun || w->pieces != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
 size_t shard_server_report(struct shard_server *s, struct arena *a, Sherd__V1__ReplicaStatus ***out)
 {
     size_t n = 0, count = HASH_COUNT(s->replicas);
@@ -412,6 +425,9 @@ size_t shard_server_report(struct shard_server *s, struct arena *a, Sherd__V1__R
         x->newest_commit = r->state->newest_commit;
         x->prepared = r->part != NULL ? r->part->prepared_count : 0;
         callers_report(&r->callers, now, x);
+        if (r->part == NULL || !may_follow_load(r->part)) {
+            x->caller_node = x->caller_rate = x->write_rate = 0;
+        }
         all[n++] = x;
     }
     buf_deinit(&start);

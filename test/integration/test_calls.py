@@ -97,8 +97,15 @@ def the_leader_goes(nodes, sig, code):
 
 def leaders_follow(nodes):
     await_that(lambda: nodes.leaders()[0] == 2, "node 2 leads", PATIENCE)
+    once = nodes.servers[3].connect()
+    query(once, "CREATE TABLE u (i serial)")
+    query(once, "BEGIN; SELECT setval('u_i_seq', 5); INSERT INTO u DEFAULT VALUES")  # cannot be run again
     nodes.cli("shard", "release", 2)
     with nodes.load(3):
+        end = time.monotonic() + 7
+        while time.monotonic() < end:
+            expect(nodes.leaders()[0] != 3, "the lead has moved under a transaction that cannot be run again")
+        query(once, "COMMIT")
         await_that(lambda: nodes.leaders() == (3, 3), "both leads come to the client", PATIENCE)
 
 

@@ -231,6 +231,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                      .gc_ttl_s = c->gc_ttl_s,
                                      .shard_max_mb = 1024,
                                      .merge_after_ms = c->merge_after_ms,
+                                     .follow_ms = 2000,
                                      .scheduler = true,
                                      .scheduler_ms = 200};
     if (!node_must(n, meta_seat_open(f, &mo, &n->seat), "metadata group")) {
