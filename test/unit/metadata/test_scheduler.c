@@ -960,7 +960,7 @@ static void spread_callers_draw_a_written_shard_to_the_metadata_leader(void **st
 static void wish_node_one(struct fiber *f, struct world_node *n)
 {
     struct arena *a = arena_create(0);
-    OK(shard_wish_put(f, n->client, 2, (struct shard_wish){.leader = 1}, a));
+    OK(shard_wish_put(f, n->client, 2, (struct shard_wish){.leader = 1}, false, a));
     arena_destroy(a);
 }
 
