@@ -28,8 +28,9 @@ struct source {
     int *places; /* by column of the sample: which of the fragment's it is */
 };
 
-static struct status *keep(struct sample *s, double lot, const struct datum *values)
+static struct status *keep(struct sample *s, struct sample_row row)
 {
+    const struct datum *values = row.values;
     TRY(ARENA_ROOM(s->arena, &s->rows));
     struct datum *copy = arena_alloc(s->arena, sizeof(*copy) * (size_t)s->ncolumns + 1);
     for (int c = 0; c < s->ncolumns; c++) {
@@ -39,7 +40,7 @@ static struct status *keep(struct sample *s, double lot, const struct datum *val
             copy[c] = datum_copy(s->arena, s->columns[c]->type, &values[c]);
         }
     }
-    s->rows.v[s->rows.n++] = (struct sample_row){lot, copy};
+    s->rows.v[s->rows.n++] = (struct sample_row){row.lot, row.passed, copy};
     return NULL;
 }
 
@@ -55,26 +56,26 @@ static struct status *thin(struct fiber *f, struct sample *s)
     memset(&s->rows, 0, sizeof(s->rows));
     s->threshold /= 2;
     for (int i = 0; i < n; i++) {
-        TRY(rows[i].lot < s->threshold ? keep(s, rows[i].lot, rows[i].values) : NULL);
+        TRY(rows[i].lot < s->threshold ? keep(s, rows[i]) : NULL);
         TRY(i % BATCH_ROWS == 0 ? turn_share(f) : NULL);
     }
     return NULL;
 }
 
-/* The lots of these rows lie below `highest`. */
-static struct status *offer(struct fiber *f, struct source *x, const struct batch *b,
-                            double highest)
+/* rate: the chance that a row had, if it was read, to be among these. */
+static struct status *offer(struct fiber *f, struct source *x, const struct batch *b, double rate,
+                            double passed)
 {
     struct sample *s = x->s;
     SCOPED_ARENA(a);
     struct datum *row = ARENA_ARRAY(a, struct datum, s->ncolumns + 1);
     for (int i = 0; i < b->nrows; i++) {
-        double lot = (double)(loop_random(s->router->loop) >> 11) * 0x1p-53 * highest;
+        double lot = (double)(loop_random(s->router->loop) >> 11) * 0x1p-53 * rate / (1 + passed);
         if (lot < s->threshold) {
             for (int c = 0; c < s->ncolumns; c++) {
                 row[c] = b->cols[x->places[c]][i];
             }
-            TRY(keep(s, lot, row));
+            TRY(keep(s, (struct sample_row){lot, passed, row}));
         }
     }
     return thin(f, s);
@@ -125,13 +126,12 @@ static struct status *read_page(struct fiber *f, struct source *x, struct buf *f
     const Sherd__V1__SampleReply *r = reply;
     struct batch *b;
     TRY(rows_of(x, r, a, &b));
-    double stands_for = (double)r->rows + (double)r->passed;
     s->read += (double)r->rows;
     s->read_bytes += (double)r->bytes;
-    s->total += stands_for;
+    s->total += (double)r->rows + (double)r->passed;
     buf_clear(from);
     buf_put_slice(from, slice_make(r->next.data, r->next.len));
-    return offer(f, x, b, q.rate * (double)r->rows / fmax(stands_for, 1));
+    return offer(f, x, b, q.rate, (double)r->passed / fmax((double)r->rows, 1));
 }
 
 static struct status *read_span(struct fiber *f, struct source *x, const struct key_span *span)
@@ -161,7 +161,7 @@ static struct status *read_scan(struct fiber *f, struct source *x, struct op *sc
             return NULL;
         }
         x->s->total += b->nrows;
-        TRY(offer(f, x, b, 1));
+        TRY(offer(f, x, b, 1, 0));
     }
 }
 

@@ -7,6 +7,7 @@
 
 struct sample_row {
     double lot;           /* drawn evenly; the sample is the rows below `threshold` */
+    double passed;        /* rows passed over for each that was read beside it */
     struct datum *values; /* one that is too wide to be kept is a NULL with its len */
 };
 

@@ -8,8 +8,11 @@
 
 enum { TABLE_VALUE_BYTES = 256 << 10 }; /* of all columns: every node keeps them in memory */
 
+enum { SHORT_RUN_ROWS = 256, STRETCH_RUNS = 512 };
+
 struct item {
     struct datum value;
+    double passed;
     type_oid type;
     int place; /* among the items, in the order of the rows */
 };
@@ -77,6 +80,35 @@ static double distinct(const struct sorted *v, double total)
     return round(fmin(n * seen / (n - once + once * n / total), total));
 }
 
+/* Rows with one value lie side by side, as the lines of an order do. */
+static bool is_clustered(const struct sorted *v)
+{
+    int apart = 0;
+    for (int i = 0; i < v->nruns; i++) {
+        const struct item *first = &v->items[v->runs[i].first];
+        int repeats = v->runs[i].count - 1;
+        apart += first[repeats].place - first->place > repeats ? repeats : 0;
+    }
+    return apart * 10 < v->n - v->nruns;
+}
+
+/* Then what was passed over has values of its own, as densely as what was read beside it. */
+static double distinct_by_stretches(const struct sorted *v, double rows_an_item)
+{
+    double sum = 0;
+    for (int at = 0; at < v->nruns; at += STRETCH_RUNS) {
+        struct sorted part = {.runs = v->runs + at};
+        double read = 0;
+        for (; part.nruns < STRETCH_RUNS && at + part.nruns < v->nruns; part.nruns++) {
+            const struct run *r = &part.runs[part.nruns];
+            part.n += r->count;
+            read += r->count * fmax(rows_an_item / (1 + v->items[r->first].passed), 1);
+        }
+        sum += distinct(&part, read) * part.n * rows_an_item / read;
+    }
+    return round(sum);
+}
+
 /* Puts the runs of common values first, and tells how many they are. */
 static int choose_common(struct sorted *v, int target, double values, bool is_whole)
 {
@@ -121,6 +153,9 @@ static void describe(const struct sample *s, struct sorted *v, int target,
         find_runs(v);
     }
     double count = distinct(v, s->total * (v->n + v->wide) / s->rows.n);
+    if (s->read > 0 && s->read < s->total && count * SHORT_RUN_ROWS > s->read && is_clustered(v)) {
+        count = fmin(distinct_by_stretches(v, s->total / s->rows.n), s->total);
+    }
     m->distinct =
         (float)(count > s->total / 10 ? -count / s->total : count); /* many grow with the table */
     m->correlation = (float)correlation(v);
@@ -148,7 +183,7 @@ Sherd__V1__ColumnStats *sample_summary(const struct sample *s, int column, int t
         bytes += d->len;
         v.wide += d->is_null && d->len > 0;
         if (!d->is_null) {
-            v.items[v.n] = (struct item){*d, m->type, v.n};
+            v.items[v.n] = (struct item){*d, s->rows.v[i].passed, m->type, v.n};
             v.n++;
             widest = fmax(widest, d->len);
         }

@@ -60,6 +60,7 @@ def copy(conn, sql, data=""):
 
 def index_equals_table(conn, table, column, where="true"):
     """Rows by the index on the column are the rows of the table."""
+    query(conn, "SET enable_seqscan = off")
     by_table = query(conn, f"SELECT count(*), sum({column}) FROM {table} WHERE {where}")
     by_index = query(conn, f"SELECT count(*), sum({column}) FROM {table} WHERE {column} >= 0 AND {where}")
     return by_table == by_index, (by_table, by_index)
