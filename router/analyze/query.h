@@ -157,7 +157,6 @@ struct rel {
     int *left_outs, *right_outs;
     struct cte *cte;
     int work;
-    double rows_joined;            /* estimate of the join order; 0 = none */
     struct rel_estimate *estimate; /* the planner's; or NULL */
     struct pnode *built;           /* the plan of it, when it was made ahead of the rest */
 };

@@ -8,6 +8,10 @@
 
 #include <math.h>
 
+/* Ids of tables count up, and one is looked for with every row that is written. */
+#undef HASH_FUNCTION
+#define HASH_FUNCTION(key, len, hash) ((hash) = *(const uint32_t *)(key)*2654435761u >> 8)
+
 enum { SWEEP_MIN = 1024 };
 
 struct stats_used {

@@ -49,9 +49,9 @@ static struct status *thin(struct fiber *f, struct sample *s)
     if (s->rows.n <= s->wanted + s->wanted / 3 && arena_used(s->arena) <= SAMPLE_BYTES) {
         return NULL;
     }
-    struct arena *old SCOPED(scoped_arena_end) = s->arena;
-    const struct sample_row *rows = s->rows.v;
-    int n = s->rows.n;
+    struct sample old SCOPED(sample_deinit) = *s;
+    const struct sample_row *rows = old.rows.v;
+    int n = old.rows.n;
     s->arena = arena_create(0);
     memset(&s->rows, 0, sizeof(s->rows));
     s->threshold /= 2;
