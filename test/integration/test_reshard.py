@@ -59,7 +59,7 @@ def co_located(s):
 
 def primary_key(s):
     conn = s.connect()
-    query(conn, "CREATE TABLE k AS SELECT i AS id, i AS v FROM generate_series(1, 4000) i; CREATE INDEX ON k (v)")
+    query(conn, "CREATE TABLE k AS SELECT i AS id, i AS v FROM generate_series(4000, 1, -1) i; CREATE INDEX ON k (v)")
     for row, *error in ("7, 7", "23505", "(id)=(7) is duplicated"), ("NULL, 7", "23502"):
         with HeldUp(s, "k", "ADD PRIMARY KEY (id)", *error):
             query(conn, f"INSERT INTO k VALUES ({row})")
