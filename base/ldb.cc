@@ -1,5 +1,6 @@
 /* LevelDB for C: see ldb.h. The only C++ of the project; it uses the library's public headers alone. */
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <csignal>
 #include <cstring>
@@ -26,12 +27,15 @@ extern "C" {
 
 using leveldb::Slice;
 using leveldb::Status;
+using Clock = std::chrono::steady_clock;
 using Lock = std::unique_lock<std::mutex>;
 
 namespace
 {
 
-constexpr long LEVEL0_BEHIND = 6;            /* LevelDB delays every write from 8 files on */
+constexpr unsigned LEVEL0_BEHIND = 7; /* LevelDB delays every write from 8 files on */
+constexpr unsigned BURST_MEMTABLES = 12;
+constexpr std::chrono::milliseconds BURST_PAUSE(300); /* without a large batch: the burst is over */
 constexpr size_t MEMTABLE_RECORD_BYTES = 32; /* what a record takes there beyond its bytes */
 constexpr size_t CHANGES_KEPT_BYTES = 2 << 20;
 
@@ -191,8 +195,10 @@ struct Env : leveldb::EnvWrapper {
     std::mutex mutex; /* guards what follows; LevelDB is not called under it */
     std::condition_variable changed;
     std::deque<std::pair<void (*)(void *), void *>> work; /* the first one runs */
-    std::string log_path, full_log_path; /* the second: of a memtable that is no table yet */
-    uint64_t progress = 0;
+    std::string log_path, full_log_path;        /* the second: of a memtable that is no table yet */
+    uint64_t memtables = 0, memtables_gone = 0; /* begun; of these, made into tables */
+    uint64_t burst_began = 0;                   /* at which memtable */
+    Clock::time_point burst_ends;
     bool is_ending = false;
     std::thread background;
 
@@ -215,6 +221,22 @@ struct Env : leveldb::EnvWrapper {
         store_map_destroy(map);
         store_tables_destroy(tables);
     }
+    /* Whether writers would soon wait, if the memtable is full in time or not. After an error of the
+ * background it does nothing more, and they fail instead. */
+    bool would_stall(bool is_filling) const
+    {
+        bool has_full = !full_log_path.empty();
+        return !work.empty() &&
+               ((is_filling && has_full) || store_map_level0(map) + has_full >= LEVEL0_BEHIND);
+    }
+    /* A short load has processor and disk to itself as far as level 0 has room. A long one would
+ * only wait for the compactions later. */
+    bool may_compact_later() const
+    {
+        return full_log_path.empty() && Clock::now() < burst_ends &&
+               memtables - burst_began < BURST_MEMTABLES &&
+               store_map_level0(map) < LEVEL0_BEHIND - 1;
+    }
     void run()
     {
         pthread_setname_np(pthread_self(), "compaction");
@@ -224,12 +246,14 @@ struct Env : leveldb::EnvWrapper {
             if (work.empty()) {
                 return;
             }
+            while (may_compact_later()) {
+                changed.wait_until(lock, Clock::time_point(burst_ends));
+            }
             auto job = work.front();
             lock.unlock();
             job.first(job.second);
             lock.lock();
             work.pop_front();
-            progress++;
             changed.notify_all();
         }
     }
@@ -257,7 +281,10 @@ struct Env : leveldb::EnvWrapper {
             Lock lock(mutex);
             full_log_path = log_path;
             log_path = path;
+            memtables_gone = memtables > 0 ? memtables - 1 : 0; /* LevelDB has two at most */
+            memtables++;
             store_map_memtable_full(map);
+            changed.notify_all();
         } else if (s.ok() && path.compare(path.rfind('/'), 10, "/MANIFEST-") == 0) {
             *out = new Manifest(*out, map);
         } else if (s.ok()) {
@@ -270,8 +297,8 @@ struct Env : leveldb::EnvWrapper {
         Lock lock(mutex);
         if (path == full_log_path) {
             full_log_path.clear();
+            memtables_gone = memtables - 1;
             store_map_memtable_gone(map);
-            progress++;
             changed.notify_all();
         }
         lock.unlock();
@@ -439,65 +466,51 @@ char *ldb_apply(ldb *db, ldb_changes *c, size_t count, bool sync)
     return s.ok() && sync && log.syncs_left_out != left_out ? ldb_make_table(db) : text_of(s);
 }
 
-void ldb_end_log(ldb *db)
+void ldb_expect_large(ldb *db)
 {
-    db->env.log.has_ended = true;
-}
-
-/* Whether writers would soon wait, if the memtable were full in time or not. After an error of the
- * background it does nothing more, and they fail instead. */
-static bool would_stall(ldb *db, bool is_filling)
-{
-    Lock lock(db->env.mutex);
-    if (db->env.work.empty()) {
-        return false;
-    }
-    if (is_filling && !db->env.full_log_path.empty()) {
-        return true;
-    }
-    lock.unlock();
-    std::string files;
-    db->db->GetProperty("leveldb.num-files-at-level0", &files);
-    return strtol(files.c_str(), nullptr, 10) >= LEVEL0_BEHIND;
+    Env &env = db->env;
+    env.log.has_ended = true;
+    Lock lock(env.mutex);
+    Clock::time_point now = Clock::now();
+    env.burst_began = now > env.burst_ends ? env.memtables : env.burst_began;
+    env.burst_ends = now + BURST_PAUSE;
 }
 
 bool ldb_lags(ldb *db)
 {
-    return would_stall(db, db->env.log.memtable_bytes > db->env.options.write_buffer_bytes / 2);
+    Lock lock(db->env.mutex);
+    return db->env.would_stall(db->env.log.memtable_bytes > db->env.options.write_buffer_bytes / 2);
 }
 
-/* Who asks for a new memtable before there is room for one waits at the head of LevelDB's queue of
- * writers, and all others behind it. So wait here instead. */
-static void await_room(ldb *db)
-{
-    for (Lock lock(db->env.mutex);;) {
-        uint64_t seen = db->env.progress;
-        lock.unlock();
-        if (!would_stall(db, true)) {
-            return;
-        }
-        lock.lock();
-        db->env.changed.wait(lock, [&] { return db->env.progress != seen; });
-    }
-}
-
-/* Compacting a range that holds no key switches the memtable and waits until the old one is a table,
- * synced and entered in the manifest. It does not tell how that went; LevelDB answers every later
- * write with the error, so an empty write tells. */
+/*
+ * A write without a batch asks for a new memtable, as CompactRange() does it. It must not come before
+ * there is room, or all writers wait behind it. And it may have to come again: LevelDB calls it done
+ * when it has joined it to the batch of another writer.
+ */
 char *ldb_make_table(ldb *db)
 {
-    Lock lock(db->switching);
-    await_room(db);
-    Slice none;
-    db->db->CompactRange(&none, &none);
-    leveldb::WriteBatch nothing;
-    return text_of(db->db->Write(leveldb::WriteOptions(), &nothing));
+    Env &env = db->env;
+    Lock switching(db->switching), lock(env.mutex);
+    uint64_t wanted = env.memtables;
+    Status s;
+    while (s.ok() && env.memtables_gone < wanted) {
+        if (env.memtables == wanted ? env.would_stall(true) : !env.work.empty()) {
+            env.changed.wait(lock);
+            continue;
+        }
+        lock.unlock(); /* a background that has stopped short tells its error here, too */
+        s = db->db->Write(leveldb::WriteOptions(), nullptr);
+        lock.lock();
+    }
+    return text_of(s);
 }
 
 void ldb_compact_range(ldb *db, slice start, slice end)
 {
     Slice from = theirs(start), to = theirs(end);
-    await_room(db);
+    Lock lock(db->env.mutex);
+    db->env.changed.wait(lock, [db] { return !db->env.would_stall(true); });
+    lock.unlock();
     db->db->CompactRange(from.empty() ? nullptr : &from, to.empty() ? nullptr : &to);
 }
 

@@ -188,6 +188,12 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
             err = ldb_open(s->path, &options, &s->db);
         }
     }
+    if (err == NULL && o->replayed && o->paranoid) {
+        /* Its log is judged. All that paranoia would add now is a second, slow check of each block. */
+        ldb_free(s->db);
+        options.paranoid = false;
+        err = ldb_open(s->path, &options, &s->db);
+    }
     return err == NULL ? NULL : open_error(s->path, err);
 }
 
@@ -298,7 +304,7 @@ static struct status *ldb_write(struct store *base, struct store_batch *batch, b
     if (sync) {
         failpoint_delay(FP_DISK_SYNC);
     } else if (s->is_replayed && batch->bytes >= UNLOGGED_BYTES) {
-        ldb_end_log(s->db);
+        ldb_expect_large(s->db);
     }
     if (s->given_bytes != NULL) {
         metric_add(s->given_bytes, (int64_t)batch->bytes);

@@ -48,6 +48,7 @@ struct store_map {
     struct list files;
     struct list idle; /* open without a reader, the oldest first */
     size_t idle_count;
+    unsigned level0; /* atomic */
     bool is_useless;
 };
 
@@ -307,7 +308,7 @@ bool store_map_take(struct store_map *m, struct slice start, struct buf *end,
 
 static bool read_added(struct store_map *m, struct reader *r)
 {
-    read_varint(r);
+    __atomic_fetch_add(&m->level0, read_varint(r) == 0, __ATOMIC_RELAXED);
     uint64_t number = read_varint(r);
     read_varint(r);
     struct slice first = read_bytes(r), last = read_bytes(r);
@@ -324,7 +325,7 @@ static bool read_added(struct store_map *m, struct reader *r)
 
 static bool read_deleted(struct store_map *m, struct reader *r)
 {
-    read_varint(r);
+    __atomic_fetch_sub(&m->level0, read_varint(r) == 0, __ATOMIC_RELAXED);
     uint64_t number = read_varint(r);
     for (struct list *it = m->files.prev; it != &m->files; it = it->prev) { /* most die young */
         if (LIST_ITEM(it, struct live_file, link)->number == number) {
@@ -379,6 +380,11 @@ void store_map_manifest(struct store_map *m, uint64_t offset, struct slice bytes
     m->is_useless |= !ok;
     pthread_mutex_unlock(&m->files_mutex);
     buf_deinit(&fields);
+}
+
+unsigned store_map_level0(const struct store_map *m)
+{
+    return __atomic_load_n(&m->level0, __ATOMIC_RELAXED);
 }
 
 /* ---- life ---- */

@@ -31,6 +31,8 @@ void store_map_memtable_full(struct store_map *m);
 void store_map_memtable_gone(struct store_map *m);
 /* The next bytes of the manifest, once they are synced: whole records. */
 void store_map_manifest(struct store_map *m, uint64_t offset, struct slice bytes);
+/* How many files are in level 0. Waits for nobody. */
+unsigned store_map_level0(const struct store_map *m);
 
 struct store_file {
     struct store_table table;

@@ -245,6 +245,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                       .meta = n->meta,
                                       .node_id = n->id,
                                       .piece_bytes = c->piece_bytes,
+                                      .ahead_rows = 2,
                                       .gc_ttl_s = c->gc_ttl_s};
     if (!node_must(n, shard_server_start(f, &so, &n->shards), "shards") ||
         !node_must(n, meta_wait_ready(f, n->meta), "metadata client")) {

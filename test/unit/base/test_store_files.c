@@ -7,6 +7,8 @@
 
 #include "cmocka_all.h"
 
+#include <glob.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +18,7 @@
 struct fixture {
     struct store *store;
     char dir[64];
+    bool is_over; /* atomic */
 };
 
 static void fails(struct status *st, enum status_code code, const char *sqlstate)
@@ -351,6 +354,47 @@ static void keys_are_in_the_order_of_their_bytes(void **state)
     store_batch_destroy(b);
 }
 
+static void *keep_writing(void *arg)
+{
+    struct fixture *f = arg;
+    while (!__atomic_load_n(&f->is_over, __ATOMIC_RELAXED)) {
+        write_value(f->store, 0, 10, true);
+    }
+    return NULL;
+}
+
+static long newest_log(const struct fixture *f)
+{
+    glob_t found;
+    char *pattern = mem_printf("%s/*.log", f->dir);
+    assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+    long number = strtol(strrchr(found.gl_pathv[found.gl_pathc - 1], '/') + 1, NULL, 10);
+    globfree(&found);
+    mem_free(pattern);
+    return number;
+}
+
+/* LevelDB joins waiting writers, and takes a request for a new memtable among them for done. */
+static void a_flush_among_writers_is_not_left_out(void **state)
+{
+    struct fixture *f = *state;
+    pthread_t writers[3];
+    int left_out = 0;
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(pthread_create(&writers[i], NULL, keep_writing, f), 0);
+    }
+    for (int i = 0; i < 20; i++) {
+        long before = newest_log(f);
+        assert_null(store_flush(f->store));
+        left_out += newest_log(f) == before;
+    }
+    __atomic_store_n(&f->is_over, true, __ATOMIC_RELAXED);
+    for (int i = 0; i < 3; i++) {
+        pthread_join(writers[i], NULL);
+    }
+    assert_int_equal(left_out, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -363,6 +407,7 @@ int main(void)
         TEST(leveldb_refuses_a_log_that_has_lost_synced_writes),
         TEST(large_batches_go_without_the_log_and_promises_hold),
         TEST(keys_are_in_the_order_of_their_bytes),
+        TEST(a_flush_among_writers_is_not_left_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
