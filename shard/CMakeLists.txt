@@ -26,6 +26,7 @@ sherd_library(shard
     piece_rules.c
     prepared.c
     read.c
+    recent.c
     recovery.c
     replica.c
     rescue.c

@@ -186,7 +186,7 @@ static void set_flying(struct part *p, struct work *w, uint32_t attempt, uint64_
         pending = 0;
     }
     lock_set_pending(&p->locks, &w->owner, pending, false);
-    part_raise_written(p, commit);
+    part_note_written(p, w, commit);
     piece_tell_watchers(p, w);
 }
 

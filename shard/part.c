@@ -124,6 +124,7 @@ void part_unref(struct part *p)
     mvcc_scratch_deinit(&p->scratch);
     buf_deinit(&p->entry);
     mem_free(p->forgets);
+    recent_deinit(&p->recent);
     mem_free(p);
 }
 
@@ -235,10 +236,28 @@ void part_raise_high(struct part *p, uint64_t ts)
     }
 }
 
-void part_raise_written(struct part *p, uint64_t ts)
+static void raise_newest_write(struct part *p, uint64_t ts)
 {
     part_raise_high(p, ts);
     p->newest_write = ts > p->newest_write ? ts : p->newest_write;
+}
+
+void part_raise_written(struct part *p, uint64_t ts)
+{
+    raise_newest_write(p, ts);
+    recent_raise_floor(&p->recent, ts);
+}
+
+void part_note_written(struct part *p, const struct work *w, uint64_t ts)
+{
+    if (w->pieces != NULL || w->writes.count > RECENT_NOTES_MAX / 4) {
+        part_raise_written(p, ts);
+        return;
+    }
+    raise_newest_write(p, ts);
+    for (struct keymap_node *n = keymap_first(&w->writes); n != NULL; n = keymap_next(n)) {
+        recent_note(&p->recent, n->key, ts, w->number);
+    }
 }
 
 struct status *part_wait_pending(struct fiber *f, struct part *p, const struct key_span *span,

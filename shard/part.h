@@ -15,6 +15,7 @@
 
 #include "base/metrics.h"
 #include "base/version.h"
+#include "recent.h"
 #include "replication/group.h"
 #include "rtc.h"
 #include "state.h"
@@ -75,6 +76,7 @@ struct part {
     struct gate serving;
     struct lock_table locks;
     struct rtc rtc;
+    struct recent recent;
     uint64_t high;         /* H: highest timestamp of any version or pending lock, or low */
     uint64_t newest_write; /* the same without reads: nothing above it has been written, or is on
                               its way; from low on */
@@ -155,6 +157,8 @@ void part_raise(struct part *p, const struct key_span *span, uint64_t ts);
 void part_raise_high(struct part *p, uint64_t ts);
 /* A write at ts is on its way, or may be there (newest_write). */
 void part_raise_written(struct part *p, uint64_t ts);
+/* The same, of this workspace's keys only. */
+void part_note_written(struct part *p, const struct work *w, uint64_t ts);
 
 /* ---- workspaces ---- */
 

@@ -6,12 +6,15 @@
  * Order, as for a read (R1): raise the cache over all spans, wait for others' pending locks in
  * them, then look for versions. There are none to look for in a span read at or above the newest
  * write of the whole shard in the turn of the raise: whatever came before that turn is at most that
- * write, and what comes after it is kept out of the span by the cache (P3).
+ * write, and what comes after it is kept out of the span by the cache (P3). Nor are there any in a
+ * span that the recent writes lie outside of (recent.h).
  */
 #include "base/buggify.h"
 #include "base/check.h"
 #include "bounds.h"
 #include "piece.h"
+
+#define FEW_SPANS 128
 
 #define ANSWER(r, name, attempt, commit)                                                           \
     part_answer(r, SHERD__V1__ANSWER__ANSWER_##name, attempt, commit)
@@ -64,6 +67,16 @@ struct status *part_span_changed(struct fiber *f, struct part *p, const struct k
     }
     buf_deinit(&next);
     return st;
+}
+
+/* A key is soon read again, and so are the ranges of who has many: they are lookups. */
+static bool may_have_changed(struct part *p, const struct work *w, const struct work_span *s,
+                             uint64_t newest_write)
+{
+    struct key_span k = work_span_key(s);
+    uint64_t most = s->is_point || w->span_count > FEW_SPANS ? RECENT_NOTES_MIN : RECENT_NOTES_MAX;
+    return s->from < newest_write && !piece_is_watched(w, s) &&
+           recent_may_hold(&p->recent, &k, s->from, w->number, most);
 }
 
 static bool is_validated(const struct work *w, const struct work_span *s)
@@ -148,7 +161,7 @@ struct status *part_check_reads(struct fiber *f, struct part *p, struct work *w,
         if (w->state == WORK_GONE) {
             return part_gone();
         }
-        if (w->spans[i].from < newest_write && !piece_is_watched(w, &w->spans[i])) {
+        if (may_have_changed(p, w, &w->spans[i], newest_write)) {
             TRY(part_span_changed(f, p, &k, w->spans[i].from, ts, &changed));
         }
         if (w->state == WORK_GONE) {
@@ -265,7 +278,7 @@ static struct status *refresh_spans(struct fiber *f, struct part *p, struct work
         if (w->state != WORK_OPEN) {
             return part_gone();
         }
-        if (w->spans[i].from < newest_write && !piece_is_watched(w, &w->spans[i])) {
+        if (may_have_changed(p, w, &w->spans[i], newest_write)) {
             TRY(part_span_changed(f, p, &k, w->spans[i].from, to, &changed));
         }
         if (w->state != WORK_OPEN) {

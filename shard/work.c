@@ -216,6 +216,26 @@ static void join_spans(struct work *w)
     buf_deinit(&end);
 }
 
+/* The pages of a scan become one span. Not beside pieces, where spans are watched, and not while
+ * another request is in the workspace: it may be parked over the last one. */
+static bool extend_last(struct work *w, const struct key_span *span, uint64_t from, bool is_always)
+{
+    struct work_span *last = &w->spans[w->span_count - 1];
+    if (span->is_point || last->end.len == 0 || last->from != from ||
+        last->is_always != is_always || last->statement != w->statement || w->pieces != NULL ||
+        w->refs > 2 || !slice_eq(last->end, span->start) || slice_cmp(span->end, span->start) < 0 ||
+        slice_cmp(last->end, last->start) < 0) {
+        return false;
+    }
+    uint8_t *bytes =
+        mem_realloc((void *)(uintptr_t)last->start.data, last->start.len + span->end.len);
+    memcpy(bytes + last->start.len, span->end.data, span->end.len);
+    w->bytes = w->bytes - last->end.len + span->end.len;
+    last->start.data = bytes;
+    last->end = slice_make(bytes + last->start.len, span->end.len);
+    return true;
+}
+
 void work_read_span(struct work *w, const struct key_span *span, uint64_t from, bool is_always)
 {
     struct slice end = span->is_point ? slice_make(NULL, 0) : span->end;
@@ -224,6 +244,9 @@ void work_read_span(struct work *w, const struct key_span *span, uint64_t from, 
         if (last->is_point == span->is_point && last->from <= from &&
             last->is_always == is_always && slice_eq(last->start, span->start) &&
             slice_eq(last->end, end)) {
+            return;
+        }
+        if (extend_last(w, span, from, is_always)) {
             return;
         }
     }
