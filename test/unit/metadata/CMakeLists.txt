@@ -8,7 +8,11 @@ foreach(subject client)
   sherd_test(test_metadata_${subject} SOURCES test_${subject}.c ${network} LINK sherd::metadata
              PRIVATE_INCLUDE ${private})
 endforeach()
-foreach(subject node catalog scheduler cluster upgrade advisory)
+foreach(subject node catalog cluster upgrade advisory)
   sherd_test(test_metadata_${subject} SOURCES test_${subject}.c meta_world.c ${network} LINK sherd::metadata
              PRIVATE_INCLUDE ${private} TIMEOUT 600)
+endforeach()
+foreach(subject scheduler follow)
+  sherd_test(test_metadata_${subject} SOURCES test_${subject}.c fake_shards.c meta_world.c ${network}
+             LINK sherd::metadata PRIVATE_INCLUDE ${private} TIMEOUT 600)
 endforeach()

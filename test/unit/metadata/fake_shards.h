@@ -1,0 +1,69 @@
+/*
+ * The scheduler on a simulated cluster whose shards are fakes: they obey the calls like the real
+ * ones and check what those rely on (a learner exists before it is added, nobody removes the
+ * leader, a split is said the same way twice). Nodes send heartbeats with what the fakes report.
+ */
+#ifndef TEST_FAKE_SHARDS_H
+#define TEST_FAKE_SHARDS_H
+
+#include "meta_world.h"
+
+#define FAKES_MAX 128
+#define NODES WORLD_NODES_MAX
+
+struct fake_replica {
+    uint64_t id, node;
+    bool is_voter, is_created;
+    bool is_added; /* gets the log */
+};
+
+struct fake {
+    uint64_t shard_id;
+    uint64_t leader;
+    uint64_t term;
+    struct buf start, end;
+    struct fake_replica replicas[9];
+    size_t count;
+    uint64_t bytes;
+    struct {
+        uint32_t requests, writes, node, of_node;
+    } load; /* a second */
+    uint64_t replica_id_max;
+    uint64_t gc_watermark;
+    uint64_t fences[16];
+    size_t fence_count;
+    uint64_t forgotten[16]; /* incarnations */
+    size_t forgotten_count;
+};
+
+extern struct meta_world w;
+extern struct fake fakes[FAKES_MAX];
+extern size_t fake_count;
+extern size_t split_calls;
+extern bool is_beating;
+extern uint64_t lose_reply_percent;
+extern bool refuse_splits;
+extern uint64_t low_node; /* says that it is low on space; 0 = none */
+extern size_t low_heard[NODES + 1];
+extern uint64_t observer;
+extern size_t shard_count;
+extern size_t leads[NODES + 1];
+
+struct fake *fake_find(uint64_t shard_id);
+struct fake_replica *replica_find(struct fake *k, uint64_t replica_id);
+bool has_number(const uint64_t *numbers, size_t count, uint64_t x);
+bool has_fence(const struct fake *k, uint64_t incarnation);
+void on_boot(struct world_node *n);
+void fakes_clear(void);
+void begin(uint64_t seed, size_t nodes, size_t voters);
+void end(void);
+void look(void);
+void put_sized(const char *prefix, uint64_t id, int id_bytes, const void *message);
+void put_message(const char *prefix, uint64_t id, const void *message);
+void put_table(uint32_t id, uint32_t colocate_with);
+void put_presplit(uint64_t id, uint32_t table, uint32_t buckets);
+size_t jobs_left(void);
+void put_node(uint64_t node_id, Sherd__V1__NodeState state, const char *locality);
+void put_state(uint64_t node_id, Sherd__V1__NodeState state);
+
+#endif
