@@ -6,6 +6,7 @@
 #include <cstring>
 #include <deque>
 #include <endian.h>
+#include <fcntl.h>
 #include <leveldb/cache.h>
 #include <leveldb/comparator.h>
 #include <leveldb/db.h>
@@ -15,6 +16,7 @@
 #include <memory>
 #include <mutex>
 #include <thread>
+#include <unistd.h>
 
 extern "C" {
 #include "ldb.h"
@@ -37,6 +39,7 @@ constexpr unsigned LEVEL0_BEHIND = 7; /* LevelDB delays every write from 8 files
 constexpr unsigned BURST_MEMTABLES = 12;
 constexpr std::chrono::milliseconds BURST_PAUSE(300); /* without a large batch: the burst is over */
 constexpr size_t MEMTABLE_RECORD_BYTES = 32; /* what a record takes there beyond its bytes */
+constexpr size_t WRITE_BEHIND_BYTES = 256 << 10;
 constexpr size_t CHANGES_KEPT_BYTES = 2 << 20;
 
 Slice theirs(slice s)
@@ -187,6 +190,33 @@ struct Manifest : Output {
     }
 };
 
+/* A table goes to the disk while it is made. All at once, at its Sync(), it would keep the syncs of
+ * commits waiting. What fails here fails that Sync() too. */
+struct TableOutput : Output {
+    int fd;
+    size_t unsent = 0;
+
+    TableOutput(WritableFile *f, metric *m, const std::string &path)
+        : Output(f, m, nullptr), fd(open(path.c_str(), O_RDONLY | O_CLOEXEC))
+    {
+    }
+    ~TableOutput() override
+    {
+        if (fd >= 0) {
+            close(fd);
+        }
+    }
+    Status Append(const Slice &data) override
+    {
+        unsent += data.size();
+        if (unsent >= WRITE_BEHIND_BYTES && fd >= 0) {
+            unsent = 0;
+            (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
+        }
+        return Output::Append(data);
+    }
+};
+
 struct Env : leveldb::EnvWrapper {
     const ldb_options options;
     store_tables *tables = store_tables_create();
@@ -288,7 +318,7 @@ struct Env : leveldb::EnvWrapper {
         } else if (s.ok() && path.compare(path.rfind('/'), 10, "/MANIFEST-") == 0) {
             *out = new Manifest(*out, map);
         } else if (s.ok()) {
-            *out = new Output(*out, options.table_bytes, nullptr);
+            *out = new TableOutput(*out, options.table_bytes, path);
         }
         return s;
     }

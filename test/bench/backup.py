@@ -3,7 +3,7 @@
 
 Megabytes are those of rows before compression. Each node reads a third of a backup, and writes all of a restore, since it
 has a replica of every shard. The clients read and update single rows of another table, at a fixed rate; their p99 is
-compared with that of the quiet seconds between the jobs.
+compared with that of the quiet seconds between the jobs. Jobs give way to clients, so each is also timed alone.
 """
 import argparse
 import contextlib
@@ -71,6 +71,15 @@ def percentiles(seen, spans):
     return ms[len(ms) // 2], ms[len(ms) * 99 // 100], len(ms)
 
 
+def run_job(conn, job, n, place):
+    query(conn, {"quiet": "SELECT pg_sleep(1.5)", "backup": f"BACKUP TABLE big TO {place}",
+                 "restore": f"RESTORE TABLE big AS big{n} FROM {place}", "reshard": f"ALTER TABLE big SET (shards = {6 + n})"}[job])
+
+
+def speed(job, rate):
+    return f"{job:8}{rate:5.0f} MB/s, {rate / (3 if job == 'backup' else 1):3.0f} a node"
+
+
 def main():
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("--mb", type=int, default=200)
@@ -89,16 +98,21 @@ def main():
             time.sleep(0.5)
             for i, job in enumerate(x for job in a.jobs for x in ("quiet", job)):
                 begin, before = time.time(), cpu_ticks(nodes.pids())
-                query(nodes.conn, {"quiet": "SELECT pg_sleep(1.5)", "backup": f"BACKUP TABLE big TO {place}",
-                                   "restore": f"RESTORE TABLE big AS big{i} FROM {place}",
-                                   "reshard": f"ALTER TABLE big SET (shards = {6 + i})"}[job])
+                run_job(nodes.conn, job, i, place)
                 if job != "quiet" or not {"restore", "reshard"} & set(spans):  # the stores go on compacting after those
                     spans.setdefault(job, []).append((begin, time.time()))
                     ticks[job] = ticks.get(job, 0) + cpu_ticks(nodes.pids()) - before
+        end = time.time()
+        for job in dict.fromkeys(a.jobs):
+            await_quiet([nodes], 15)
+            time.sleep(max(0, end + 2 - time.time()))  # the routers forget the clients
+            begin = time.time()
+            run_job(nodes.conn, job, 0, place)
+            print(speed(job, a.mb / (time.time() - begin)) + ", alone", flush=True)
     for job, its in spans.items():
         seconds, (p50, p99, count) = sum(end - begin for begin, end in its), percentiles(seen, its)
         rate = 0 if job == "quiet" else a.mb * len(its) / seconds
-        print(f"{job:8}{rate:5.0f} MB/s, {rate / (3 if job == 'backup' else 1):3.0f} a node, {ticks[job] / seconds:3.0f} % CPU; "
+        print(f"{speed(job, rate)}, {ticks[job] / seconds:3.0f} % CPU; "
               f"{count} transactions, p50 {p50:.2f} ms, p99 {p99:.2f} ms = {p99 / percentiles(seen, spans['quiet'])[1]:.2f}x")
 
 
