@@ -27,15 +27,17 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/turn.h"
 #include "metadata/catalog.h"
 #include "sql/fragment_join.h"
+#include "sql/fragment_rows.h"
 
 #include <stdlib.h>
 
 #define PARALLEL_MAX 8
 #define FRAGMENT_BYTES_USUAL 512
 #define LOOKUP_KEYS 512
-#define LARGE_PAGE_ROWS 8192 /* where the request is large, and would be sent again for each page */
+#define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */
 #define LARGE_REQUEST_BYTES 4096
 #define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
 
@@ -76,6 +78,7 @@ struct scan {
     struct list parts;
     struct arena *a;
     struct arena *out_arena; /* of the batch given last */
+    struct batch *rest;      /* of its page; or NULL */
     struct op *missed;       /* rows of other shards, being read */
     struct arena *missed_arena;
     struct op *ordered; /* ordered lookup: does it all */
@@ -324,8 +327,8 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
     }
     buf_reserve(out, FRAGMENT_BYTES_USUAL);
     fragment_encode(out, &fr);
-    if (out->len > LARGE_REQUEST_BYTES && fr.lock == LOCK_NONE && !fr.is_keys_only) {
-        q->max_rows = LARGE_PAGE_ROWS;
+    if ((p->is_started || out->len > LARGE_REQUEST_BYTES) && fr.lock == LOCK_NONE) {
+        q->max_rows = (uint32_t)(BATCH_ROWS + LARGE_PAGE_VALUES / (sc->op.ncols + 2));
     }
     q->shard_id = p->shard_id;
     q->epoch = p->epoch;
@@ -635,7 +638,8 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
         buf_deinit(&p->resume_key);
     }
     if (b != NULL && b->nrows > 0) {
-        *out = b;
+        sc->rest = b;
+        *out = batch_take(&sc->rest, BATCH_ROWS);
     }
     return NULL;
 }
@@ -912,6 +916,10 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
     *out = NULL;
     if (!sc->is_cut) {
         TRY(scan_start(f, sc));
+    }
+    if (sc->rest != NULL) {
+        *out = batch_take(&sc->rest, BATCH_ROWS);
+        return turn_share(f);
     }
     if (sc->ordered != NULL) {
         return op_next(f, sc->ordered, out);

@@ -129,3 +129,19 @@ void batch_append(struct arena *a, struct batch **io_all, const struct batch *ro
     all->nrows = have + rows->nrows;
     *io_all = all;
 }
+
+struct batch *batch_take(struct batch **io_rest, int n)
+{
+    struct batch *rest = *io_rest;
+    if (rest->nrows <= n) {
+        *io_rest = NULL;
+        return rest;
+    }
+    struct batch *front = batch_shell(rest->arena, rest->ncols, rest->types, n);
+    for (int c = 0; c < rest->ncols; c++) {
+        front->cols[c] = rest->cols[c];
+        rest->cols[c] += n;
+    }
+    rest->cap = rest->nrows -= n;
+    return front;
+}

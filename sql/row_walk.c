@@ -3,6 +3,8 @@
 
 #include "value_load.h"
 
+enum { PREFETCH_ROWS = 16, CACHE_LINE = 64 };
+
 /* A column begins at offsets[row] + skip. */
 struct place {
     uint32_t *offsets;
@@ -58,6 +60,11 @@ struct status *row_walk_begin(struct arena *a, const struct fragment *fr, const 
     for (int r = 0; r < nrows; r++) {
         struct slice row = rows[r];
         struct head h = {0};
+        if (r + PREFETCH_ROWS < nrows) { /* another core may have read them from the disk */
+            struct slice later = rows[r + PREFETCH_ROWS];
+            __builtin_prefetch(later.data);
+            __builtin_prefetch(later.len > CACHE_LINE ? later.data + CACHE_LINE : later.data);
+        }
         size_t end = read_head(row, most, &h);
         if (end == 0) {
             return row_damaged();

@@ -44,14 +44,28 @@ static const char kinds[] = {
 bool system_table_shows_catalog(const struct system_table *t)
 {
     static const char *const others[] = {
-        "pg_cast",           "pg_opfamily",        "pg_am",
+        "pg_cast",
+        "pg_opfamily",
+        "pg_am",
 
-        "pg_language",       "pg_opclass",         "pg_operator", "pg_proc",
-        "pg_settings",       "pg_stat_activity",   "sherd_nodes", "sherd_shards",
-        "sherd_lock_waits",  "pg_tablespace",
+        "pg_language",
+        "pg_opclass",
+        "pg_operator",
+        "pg_proc",
+        "pg_settings",
+        "pg_stat_activity",
+        "sherd_nodes",
+        "sherd_shards",
+        "sherd_lock_waits",
+        "pg_tablespace",
+        "sherd_session_memory",
 
-        "character_sets",    "pg_locks",           "pg_cursors",  "pg_prepared_statements",
-        "pg_timezone_names", "pg_stat_statements",
+        "character_sets",
+        "pg_locks",
+        "pg_cursors",
+        "pg_prepared_statements",
+        "pg_timezone_names",
+        "pg_stat_statements",
     };
     bool is_other = t->fill == system_fill_nothing;
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]) && !is_other; i++) {

@@ -7,6 +7,7 @@
 #include "session/setting_rows.h"
 
 #include "base/tcp.h"
+#include "base/temp.h"
 #include "sql/datetime.h"
 #include "system_waits.h"
 
@@ -105,6 +106,27 @@ FILL(pg_stat_ssl)
         }
         put_nulls(&m, m.table->ncols - m.n);
         row_end(&m);
+    }
+    return NULL;
+}
+
+FILL(sherd_session_memory)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "sherd_session_memory");
+    LIST_FOREACH(it, &x->env.router->sessions)
+    {
+        const struct session *s = LIST_ITEM(it, struct session, link);
+        if (identity_may_watch(x->env.session, s->identity.login)) {
+            struct temp_usage files = temp_usage(s->account);
+            put_int(&m, s->id);
+            put_int(&m, (int64_t)account_used(s->account));
+            put_int(&m, (int64_t)files.held_bytes);
+            put_int(&m, (int64_t)files.written_bytes);
+            put_int(&m, (int64_t)files.read_bytes);
+            row_end(&m);
+        }
     }
     return NULL;
 }

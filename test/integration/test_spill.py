@@ -80,6 +80,8 @@ def cursors():
         fetches("BACKWARD 300 c", *range(N - 1, N - 301, -1))
         fetches("ABSOLUTE 30000 c", 30000)
         expect(open_files(s) == 2, "a file for each cursor")
+        have = run(s.connect(), "SELECT pid, temp_bytes FROM sherd_session_memory WHERE temp_read_bytes > 0")
+        expect(have == [(conn.get_backend_pid(), s.metric("sherd_temp_bytes"))], f"the progress is {have}")
         conn.close()
         nothing_is_left(s)
         for sig in (signal.SIGKILL, signal.SIGTERM):

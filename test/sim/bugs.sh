@@ -42,6 +42,7 @@ expect 100 --workload txn --bug FOLLOWER_EARLY
 expect 200 --workload txn --bug CLOSE_NO_WAIT
 expect 300 --workload count --bug READ_AFTER_LEASE
 expect 100 --workload count --bug TXN_MOVED_UNSEEN
+expect 100 --workload join --bug TXN_GAPS_UNSEEN
 expect 100 --workload schema --bug SCHEMA_NO_USERS
 for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do
     expect 100 --workload backup --bug BACKUP_$bug
