@@ -85,7 +85,7 @@ static const struct conf_key cluster_keys[] = {
     END,
 };
 static const struct conf_key node_keys[] = {
-    {"id", CONF_UINT64, AT(node_id), 1, INT64_MAX, NULL, NULL},
+    {"id", CONF_UINT64, AT(node_id), 0, INT64_MAX, NULL, NULL},
     STRING("host", host, HOST_BYTES),
     STRING("listen", listen, HOST_BYTES),
     CUSTOM("roles", parse_roles),
@@ -270,6 +270,7 @@ static struct config *config_new(void)
     cfg->http_port = DEFAULT_SQL_PORT + 3;
     cfg->heartbeat_ms = 100;
     cfg->election_ms = 500;
+    cfg->node_id = UINT64_MAX; /* not given */
     cfg->merge_after_s = 600;
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;
@@ -411,7 +412,13 @@ static struct status *check_tls(const struct conf *c, const struct config *cfg)
 
 static struct status *check_required(const struct conf *c, const struct config *cfg)
 {
-    if (cfg->node_id == 0) {
+    if (cfg->node_id == 0 && (cfg->join == NULL || cfg->tls_dir != NULL)) {
+        return status_hint(conf_error(c, NULL,
+                                      "\"node.id\" is 0: the cluster chooses one only with "
+                                      "cluster.join, and without tls.dir"),
+                           "Founders are listed by number, and a certificate names one.");
+    }
+    if (cfg->node_id == UINT64_MAX) {
         return missing(c, "node.id", "Give each node a number of its own, from 1 up.");
     }
     if (cfg->host == NULL) {

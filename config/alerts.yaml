@@ -38,6 +38,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} shards lack a replica. Add a node if none is left to take it."
+      - alert: SherdReplicasDiffer
+        expr: max by (job) (sherd_replicas_differ) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Replicas of {{ $value }} groups differ or have stopped. sherd status names them."
+      - alert: SherdShardsRescued
+        expr: max by (job) (sherd_rescued_shards) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} shards may have lost commits. See sherd status, then sherd rescue --acknowledge."
       - alert: SherdReplicaBehind
         expr: max by (job) (sherd_replica_lag_entries) > 10000
         for: 10m

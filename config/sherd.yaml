@@ -26,6 +26,7 @@ cluster:
 
 node:
   # Number of this node in the cluster, from 1 up. Required; never give it to another node.
+  # With cluster.join and without certificates, 0 lets the cluster choose.
   id: 1
   # The address at which other nodes and clients reach this node. Required.
   host: 127.0.0.1

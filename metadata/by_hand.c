@@ -156,14 +156,27 @@ struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t s
                             slice_make(bytes, is_move || more.leader != 0 ? WISH_SIZE : 0));
 }
 
-struct status *shard_balance_set(struct fiber *f, struct meta_client *c, bool is_off)
+/* ---- settings ---- */
+
+static struct status *set(struct fiber *f, struct meta_client *c, const char *key,
+                          const char *value)
 {
     uint64_t revision = 0;
     TRY(meta_refresh(f, c));
-    bool was_off = meta_get(c, slice_str(META_KEY_BALANCE), NULL, &revision);
-    return was_off == is_off ? NULL
-                             : replace(f, c, slice_str(META_KEY_BALANCE), revision,
-                                       slice_str(is_off ? "off" : ""));
+    meta_get(c, slice_str(key), NULL, &revision);
+    return replace(f, c, slice_str(key), revision, slice_str(value));
+}
+
+struct status *shard_balance_set(struct fiber *f, struct meta_client *c, bool is_off)
+{
+    return set(f, c, META_KEY_BALANCE, is_off ? "off" : "");
+}
+
+struct status *meta_voters_set(struct fiber *f, struct meta_client *c, uint32_t voters)
+{
+    return voters == 3 || voters == 5
+               ? set(f, c, META_KEY_VOTERS, voters == 3 ? "3" : "5")
+               : REFUSE("the metadata group has 3 or 5 members, not %u", voters);
 }
 
 /* ---- splits ---- */

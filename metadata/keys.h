@@ -23,7 +23,8 @@
 #define META_PREFIX_ACCESS "access/"
 #define META_PREFIX_SETTING "setting/"
 #define META_KEY_VERSION META_PREFIX_SETTING "cluster_version"
-#define META_KEY_BALANCE META_PREFIX_SETTING "balance" /* there: "off" */
+#define META_KEY_BALANCE META_PREFIX_SETTING "balance"        /* there: "off" */
+#define META_KEY_VOTERS META_PREFIX_SETTING "metadata_voters" /* "3" or "5" */
 #define META_PREFIX_RESTORE "archive/plan/"
 #define META_PREFIX_JOB "job/"
 #define META_PREFIX_HOLD "hold/"

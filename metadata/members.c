@@ -270,6 +270,11 @@ static struct status *step(struct fiber *f, struct change *c)
         c->members->wanted = META_VOTERS_MIN;
         return may_grow(c) ? put(f, c) : NULL;
     }
+    const struct omap_entry *e = omap_get(&c->s->fsm.map, slice_str(META_KEY_VOTERS));
+    if (e != NULL) {
+        c->members->wanted =
+            slice_eq(omap_entry_value(e), slice_str("5")) ? META_VOTERS_MAX : META_VOTERS_MIN;
+    }
     if (c->voters == 1) {
         return grow_from_one(f, c);
     }

@@ -373,7 +373,9 @@ static struct status *job_run(struct fiber *f, struct pair *p)
     if (st == NULL) {
         bool is_same = slice_eq(sched_end_of(p->left),
                                 slice_make(p->job.split_key.data, p->job.split_key.len));
-        st = is_same ? check(p) : REFUSE("it has another neighbour by now");
+        st = !is_same ? REFUSE("it has another neighbour by now")
+             : !p->job.by_hand && !sched_may_balance(p->m->server) ? REFUSE("balancing is off")
+                                                                   : check(p);
     }
     if (st != NULL) {
         note_failure(p, st);

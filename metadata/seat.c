@@ -11,6 +11,7 @@
 #include "replication/repair.h"
 
 #define RETRY_MS 1000
+#define HAND_OVER_MS 500
 
 struct meta_seat {
     struct meta_server_options options;
@@ -159,6 +160,12 @@ void meta_seat_close(struct fiber *f, struct meta_seat *x)
         status_consume(cond_wait(f, &x->idle));
     }
     fiber_unmask(f);
+    if (x->server != NULL && meta_server_is_leader(x->server)) { /* or all wait for an election */
+        uint64_t outer =
+            fiber_set_deadline(f, loop_now_ns(x->server->loop) + ms_to_ns(HAND_OVER_MS));
+        status_consume(group_transfer(f, x->server->group, 0));
+        fiber_set_deadline(f, outer);
+    }
     meta_server_stop(f, x->server);
     mem_free(x);
 }

@@ -302,6 +302,33 @@ static void outrun_schemas(struct meta_batch *b, struct survey *x,
     }
 }
 
+/* Rows may have values that the metadata does not know of. A short sequence gives up a hundredth. */
+static void outrun_sequences(struct meta_batch *b, struct survey *x)
+{
+    Sherd__V1__SequenceDesc **all;
+    size_t count =
+        meta_read_all(&b->work, META_PREFIX_SEQ, &sherd__v1__sequence_desc__descriptor, x->a, &all);
+    for (size_t i = 0; i < count; i++) {
+        const Sherd__V1__SequenceDesc *d = all[i];
+        struct slice key = meta_key_in(x->a, META_PREFIX_SEQSTATE, d->id, 8);
+        const Sherd__V1__SequenceState *was =
+            meta_read(&b->work, key, &sherd__v1__sequence_state__descriptor, x->a);
+        int64_t last = was != NULL ? was->last : d->start;
+        if (d->increment == 0 || last < d->min || last > d->max) {
+            continue;
+        }
+        uint64_t step = (uint64_t)d->increment;
+        uint64_t left = d->increment > 0 ? ((uint64_t)d->max - (uint64_t)last) / step
+                                         : ((uint64_t)last - (uint64_t)d->min) / (0 - step);
+        Sherd__V1__SequenceState state = SHERD__V1__SEQUENCE_STATE__INIT;
+        state.last =
+            (int64_t)((uint64_t)last +
+                      step * (left / 100 < META_RESCUE_IDS ? left / 100 : META_RESCUE_IDS));
+        state.called = true;
+        meta_batch_put(b, key, pb_pack_in(&state, x->a));
+    }
+}
+
 static struct status *put_map(struct meta_batch *b, void *ctx)
 {
     struct survey *x = ctx;
@@ -329,6 +356,7 @@ static struct status *put_map(struct meta_batch *b, void *ctx)
     }
     if (rescue_stage_of(&b->work) == RESCUE_ALL) {
         outrun_schemas(b, x, &tables);
+        outrun_sequences(b, x);
     }
     meta_batch_delete(b, slice_str(META_KEY_RESCUE));
     return NULL;

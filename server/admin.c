@@ -236,6 +236,15 @@ static struct status *set_balance(struct fiber *f, struct rpc_context *ctx, cons
     return shard_balance_set(f, n->meta, ((const Sherd__V1__BalanceRequest *)request)->off);
 }
 
+static struct status *set_members(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    TRY(may_ask(n, FEATURE_RESCUE));
+    *out_reply = empty(ctx);
+    return meta_voters_set(f, n->meta, ((const Sherd__V1__MembersRequest *)request)->voters);
+}
+
 static struct status *merge_shard(struct fiber *f, struct rpc_context *ctx, const void *request,
                                   void **out_reply, void *handler_ctx)
 {
@@ -262,6 +271,7 @@ static const struct {
     {"/sherd.v1.Admin/SplitShard", &sherd__v1__split_shard_request__descriptor, split_shard},
     {"/sherd.v1.Admin/PlaceShard", &sherd__v1__place_shard_request__descriptor, place_shard},
     {"/sherd.v1.Admin/DryRun", &sherd__v1__dry_run_request__descriptor, try_change},
+    {"/sherd.v1.Admin/SetMembers", &sherd__v1__members_request__descriptor, set_members},
     {"/sherd.v1.Admin/Balance", &sherd__v1__balance_request__descriptor, set_balance},
     {"/sherd.v1.Admin/MergeShard", &sherd__v1__meta_merge_request__descriptor, merge_shard},
     {"/sherd.v1.Admin/Rescue", &sherd__v1__meta_rescue_request__descriptor, rescue},

@@ -497,6 +497,17 @@ static struct status *enter(struct fiber *f, struct node *n)
     return st;
 }
 
+/* As soon as the node has its number. */
+static void start_audit(struct node *n)
+{
+    const struct config *c = n->config;
+    uint64_t node_id = c->node_id != 0 ? c->node_id : n->identity.node_id;
+    if (n->audit == NULL && node_id != 0) {
+        n->audit = audit_create(c->log_dir, node_id, c->audit);
+        witness_event(n, "start");
+    }
+}
+
 struct status *node_start(struct fiber *f, struct node *n)
 {
     struct config *c = n->config;
@@ -506,8 +517,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
     TRY(node_open_stores(n));
-    n->audit = audit_create(c->log_dir, c->node_id, c->audit); /* the stores keep a twin out */
-    witness_event(n, "start");
+    start_audit(n); /* the stores keep a twin out */
     if (c->http_port != 0) {
         TRY(named("ports.http", http_create(c->listen, c->http_port, c->tls, &n->http)));
     }
@@ -526,6 +536,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     }
     if (c->join != NULL) {
         TRY(formation_join(f, n->loop, c, &n->identity));
+        start_audit(n);
     }
     grpc_link_identity(n->link, n->identity.node_id, n->identity.cluster_id);
     n->rpc = rpc_node_create(n->loop, n->identity.node_id, n->link);

@@ -42,7 +42,7 @@ static struct status *rescue(struct fiber *f, struct node *n, bool only_show)
         return NULL;
     }
     LOGW("server", "rescue: this node is the only member of the metadata group from now on");
-    n->audit = audit_create(c->log_dir, c->node_id, c->audit);
+    n->audit = audit_create(c->log_dir, n->identity.node_id, c->audit);
     witness_event(n, "rescue-metadata");
     audit_destroy(n->audit);
     printf(

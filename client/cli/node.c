@@ -2,6 +2,7 @@
  * sherd node: one Admin.ChangeNode call, then the cluster's status until it is done. The cluster does
  * the work: this may be interrupted, and run again.
  */
+#include "base/scoped.h"
 #include "cli.h"
 #include "cluster.h"
 
@@ -26,6 +27,7 @@ struct command {
     char host[256];
     uint16_t port;
     Sherd__V1__MetaNodeRequest request;
+    uint32_t members; /* instead of it */
 };
 
 struct left { /* on the node */
@@ -240,6 +242,10 @@ static int parse(int argc, char **argv, struct command *c)
         }
     }
     const char *what = optind == argc - 2 ? argv[optind] : "";
+    if (strcmp(what, "members") == 0 && parse_number(argv[optind + 1], 1, INT32_MAX, &node)) {
+        c->members = (uint32_t)node;
+        return EXIT_OK;
+    }
     bool is_replace = strcmp(what, "replace") == 0;
     q->action = strcmp(what, "drain") == 0                  ? ACTION(DRAIN)
                 : strcmp(what, "keep") == 0                 ? ACTION(KEEP)
@@ -256,12 +262,30 @@ static int parse(int argc, char **argv, struct command *c)
     return EXIT_OK;
 }
 
+static int set_members(const struct command *c)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__MembersRequest q = SHERD__V1__MEMBERS_REQUEST__INIT;
+    void *reply;
+    q.voters = c->members;
+    struct status *st = cluster_call(c->host, c->port, CALL_MS, "/sherd.v1.Admin/SetMembers", &q,
+                                     &sherd__v1__empty__descriptor, a, &reply);
+    if (st != NULL) {
+        return cluster_report(st);
+    }
+    printf("The metadata group gets %u members, as far as nodes have that role.\n", q.voters);
+    return EXIT_OK;
+}
+
 int command_node(int argc, char **argv)
 {
-    struct command c = {HOST_DEFAULT, SHERD_DEFAULT_PORT, SHERD__V1__META_NODE_REQUEST__INIT};
+    struct command c = {HOST_DEFAULT, SHERD_DEFAULT_PORT, SHERD__V1__META_NODE_REQUEST__INIT, 0};
     int code = parse(argc, argv, &c);
     if (code != EXIT_OK) {
         return code;
+    }
+    if (c.members != 0) {
+        return set_members(&c);
     }
     struct arena *a = arena_create(0);
     void *reply;

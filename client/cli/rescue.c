@@ -46,6 +46,7 @@ static void print_loss(const Sherd__V1__RescuedShard *x)
     if (x->shard_id == METADATA_GROUP) {
         printf("  metadata: the copy of node %" PRIu64 ", as of about ", x->node_id);
         print_moment(x->last_commit);
+        printf("; repeat later schema changes, in their order");
     } else if (x->node_id == 0) {
         printf("  shard %" PRIu64 ": NO COPY was left", x->shard_id);
     } else if (x->last_commit == 0) {

@@ -12,8 +12,6 @@ from server import expect
 from test_rescue import Nodes, run
 from writer import Writer, check_rows, make_table
 
-PATIENT = {"raft.election_ms": os.environ.get("SHERD_ELECTION_MS", 500)}
-
 
 def shards(conn):
     return [s for s, in query(conn, "SELECT shard_id FROM sherd_shards ORDER BY start_key")]
@@ -27,7 +25,7 @@ def split(c, shard, row, *more):
 
 def by_hand(stack):
     folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
-    c = Nodes(stack, 3, {**PATIENT, "backup.directories": f"[{folder}]"})
+    c = Nodes(stack, 3, {"backup.directories": f"[{folder}]"})
     c.says("shard balance off", 0)
     c.join(4)
     make_table(c)
@@ -68,7 +66,7 @@ def by_hand(stack):
 
 
 def by_themselves(stack):
-    c = Nodes(stack, 3, {**PATIENT, "cluster.merge_after": "2s"})
+    c = Nodes(stack, 3, {"cluster.merge_after": "2s"})
     conn = c.connect(1)
     query(conn, "CREATE TABLE stays (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
     c.await_status(lambda s: len(s["shards"]) == 2, "the buckets")

@@ -12,13 +12,15 @@ import time
 from cluster import BIN, free_port_range, query
 from server import SHERDD, Server, await_that, expect, expect_text, run_cases
 
+PATIENT = {"raft.election_ms": os.environ.get("SHERD_ELECTION_MS", 500)}
+
 
 class Nodes(dict):
     """Servers by number, with `values` in their configurations."""
 
     def __init__(self, stack, founders, values=None):
         super().__init__()
-        self.stack, self.common, self.port = stack, values or {}, free_port_range(6)
+        self.stack, self.common, self.port = stack, {**PATIENT, **(values or {})}, free_port_range(6)
         numbers = range(1, founders + 1)
         initial = ", ".join(f"{{node: {n}, host: 127.0.0.1, grpc_port: {self.port + 10 * n - 9}, "
                             f"raft_port: {self.port + 10 * n - 8}}}" for n in numbers)
@@ -80,7 +82,7 @@ def rescue_metadata(server, code, part, *more):
 
 
 def fill(conn):
-    query(conn, "CREATE TABLE t (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
+    query(conn, "CREATE TABLE t (id int PRIMARY KEY, n serial UNIQUE) WITH (sharding = 'hash', shards = 2)")
     query(conn, "INSERT INTO t SELECT generate_series(1, 100)")
 
 
@@ -113,6 +115,7 @@ def two_of_three(stack):
     seconds = time.monotonic() - began
     query(conn, "CREATE TABLE late (id int PRIMARY KEY)")
     expect(query(conn, "SELECT 'late'::regclass::oid")[0][0] > late, "an id comes twice")
+    expect(query(conn, "SELECT n > 101 FROM t WHERE id = 101") == [(True,)], "a value of a sequence comes twice")
     losses = query(conn, "SELECT shard_id, node_id FROM sherd_rescued_shards WHERE last_commit <= rescued_at ORDER BY 1")
     expect(losses == [(1, 1), (2, 1), (3, 1)], f"losses: {losses}")
     await_that(lambda: c[1].metric("sherd_rescued_shards") == 3, "the metric", 60)
@@ -160,8 +163,13 @@ def shards_only(stack):
 def two_founders_grow(stack):
     c = Nodes(stack, 2)
     fill(c.connect(1))
-    c.join(3)
+    c.join(3, {"node.id": 0})
     c.await_copies(1, 2, 3)
+    c.join(4, {"node.roles": "[metadata]"})
+    c.says("node members 4", 1, "3 or 5")
+    for wanted, possible in ((5, 4), (3, 3)):
+        c.says(f"node members {wanted}", 0)
+        c.await_status(lambda s, n=possible: s["metadata_voters"] == n, f"{possible} members")
     c.kill(1)
     expect(query(c.connect(3), "SELECT count(*) FROM t") == [(100,)], "rows without the first node")
 
@@ -184,9 +192,12 @@ def contradiction(stack):
         shutil.rmtree(c[n].data)
         os.rename(c[n].data + ".old", c[n].data)
         c[n].prefix = ["sh", "-c", 'exec "$@" --accept-old-disk one', "sh"]
-    c.start(1, 2)
+    for i in (-1, -2):  # two elections: node 3 must not have the later term
+        c.kill(1, 2)
+        c.start(1, 2)
+        query(c.connect(1), f"INSERT INTO t VALUES ({i})")
     conn = c.connect(1)
-    for i in range(100, 200):
+    for i in range(100, 140):
         query(conn, f"INSERT INTO t VALUES ({i})")
     c[3].spawn()
     c.await_status(lambda s: any(d.startswith("shard 2") for d in s["differences"]), "the damage is told")

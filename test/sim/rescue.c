@@ -16,10 +16,12 @@
 #include "sherd/v1/repair.pb-c.h"
 
 #define ROWS 40
+#define ADD_COLUMN "ALTER TABLE saved ADD IF NOT EXISTS c%d int"
 #define MS (SECOND / 1000)
 
 static struct {
     uint32_t table_id;
+    int columns;                                      /* that may have been added */
     uint64_t timestamp, ids[META_ID_INCARNATION + 1]; /* the last ones before the loss */
     uint64_t lost[CLUSTER_NODES_MAX];
     size_t lost_count;
@@ -83,7 +85,7 @@ static void churn(struct fiber *f, struct cluster_node *n, void *arg)
         } else if (what < 5) {
             cluster_merge_later(n, below(1000));
         } else if (what == 5) {
-            status_free(sql(f, &c, NULL, "ALTER TABLE saved ADD c%d int", step));
+            status_free(sql(f, &c, NULL, ADD_COLUMN, run.columns++));
         }
         status_free(sql(f, &c, NULL, "UPDATE saved SET v = v + 1 WHERE id %% 5 = %d", step % 5));
         status_free(meta_timestamp(f, n->meta, &run.timestamp));
@@ -204,6 +206,9 @@ static void write_again(struct fiber *f, struct cluster_node *n, void *arg)
         cluster_fail(n->cluster, "timestamps go back after a rescue");
     }
     client_init(&c, n);
+    for (int i = 0; i < run.columns; i++) { /* rows may have columns that the metadata has lost */
+        sql_must(f, &c, NULL, ADD_COLUMN, i);
+    }
     sql_must(f, &c, &r, "SELECT count(*) FROM saved");
     if (sql_int(&r, 0, 0) != ROWS && !run.has_hole) {
         cluster_fail(n->cluster, "a rescue has lost rows that all replicas had");

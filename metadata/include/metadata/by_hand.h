@@ -29,6 +29,9 @@ struct status *shard_named(struct fiber *f, struct meta_client *c, uint64_t shar
 /* Parks until the shard is cut at *key, which moves to the edge of a bucket that tables share. */
 struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t shard_id,
                               struct slice *key, bool is_dry, struct arena *a) STATUS_MUST_CHECK;
+/* How many voters the metadata group should have, where there are nodes for them. */
+struct status *meta_voters_set(struct fiber *f, struct meta_client *c,
+                               uint32_t voters) STATUS_MUST_CHECK;
 /* Off: replicas and leaders move only for repairs and by hand, and nothing is merged unasked. */
 struct status *shard_balance_set(struct fiber *f, struct meta_client *c,
                                  bool is_off) STATUS_MUST_CHECK;
