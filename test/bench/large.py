@@ -1,70 +1,142 @@
-#!/usr/bin/python3
-"""One transaction over all rows of a large table: its time, the servers' CPU and peak memory, and the longest wait of a client beside it.
+"""compare.py's large statements. A case prepares a system, and gives `timed` what is to be measured.
 
-    SHERD_BIN=build/release/bin test/bench/large.py [--rows 2500000] [--nodes 3] [--shards 1] [--index]
+Each round runs a case on PostgreSQL, then on two new clusters of sherd: from the node that leads, and from another one.
 """
-import argparse
+import collections
+import contextlib
+import functools
+import io
 import os
-import re
-import subprocess
-import sys
+import statistics
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import Cluster, query  # noqa: E402
-from neighbour import Neighbour  # noqa: E402
-from turns import long_turns  # noqa: E402
+import tpch
+from systems import Sherd, await_quiet, connect, sh
+
+TABLE = "(id int PRIMARY KEY, k int, v text)"
 
 
-def proc(pid, name):
-    with open(f"/proc/{pid}/{name}") as f:
-        return f.read()
+@functools.cache
+def copy_text(rows):
+    return "".join(f"{i}\t{i * 7919 % 1000003}\t{i * 2654435761 % 2**32:08x} {'row of a large table':<70}\n"
+                   for i in range(rows)).encode()
 
 
-def cpu_seconds(pids):
-    return sum(int(x) for pid in pids for x in proc(pid, "stat").split()[13:15]) / os.sysconf("SC_CLK_TCK")
+class Run:
+    """One case on one system."""
+
+    def __init__(self, system, took):
+        self.system, self.took, self.env = system, took, system.env()
+        self.connection = connect(system)
+        self.connection.autocommit = True
+        self.cursor = self.connection.cursor()
+        self.sql = self.cursor.execute
+
+    def copy(self, table, rows):
+        return functools.partial(self.cursor.copy_expert, f"COPY {table} FROM STDIN", io.BytesIO(copy_text(rows)), 1 << 16)
+
+    def fill(self, table, rows):
+        self.sql(f"CREATE TABLE {table} {TABLE}")
+        self.copy(table, rows)()
+        self.sql(f"VACUUM ANALYZE {table}")
+
+    def timed(self, name, work, times=1):
+        """work: a statement or a function."""
+        await_quiet([self.system])
+        for _ in range(times):
+            begin = time.perf_counter()
+            if callable(work):
+                work()
+            else:
+                self.sql(work)
+            self.took[name].append(time.perf_counter() - begin)
+
+    def close(self):
+        self.sql("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
+        self.connection.close()
+        await_quiet([self.system])
 
 
-def peak_mb(pids):
-    return max(int(re.search(r"VmHWM:\s*(\d+)", proc(pid, "status"))[1]) for pid in pids) >> 10
+def pgbench_init(r):
+    r.timed("`pgbench -i -s 10`", lambda: sh(["pgbench", "-i", "-q", "-s", "10"], env={**os.environ, **r.env}))
 
 
-def run(conn, sql, rows):
-    with conn.cursor() as cur:
-        if "COPY" in sql:
-            with subprocess.Popen(["seq", "-f", "%.0f\t1\t" + "x" * 84, str(rows)], stdout=subprocess.PIPE) as lines:
-                cur.copy_expert(sql, lines.stdout, 1 << 16)
-        else:
-            cur.execute(sql)
-        return cur.fetchone() if cur.description else ""
+def copy_with_key(r):
+    r.sql(f"CREATE TABLE t {TABLE}")
+    r.timed("COPY of 600,000 rows into a table with its key", r.copy("t", 600_000))
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--rows", type=int, default=2_500_000)
-    parser.add_argument("--nodes", type=int, default=3)
-    parser.add_argument("--shards", type=int, default=1)
-    parser.add_argument("--index", action="store_true", help="on the column that is updated")
-    args = parser.parse_args()
-    with Cluster(args.nodes) as c:
-        pids = [c.pid(n + 1) for n in range(args.nodes)]
-        conn = c.connect()
-        query(conn, "CREATE TABLE t (id int PRIMARY KEY, n int, pad text)" +
-              (f" WITH (sharding = 'hash', shards = {args.shards})" if args.shards > 1 else ""))
-        if args.index:
-            query(conn, "CREATE INDEX ON t (n)")
-        total = "SELECT count(*), sum(n) FROM t"
-        for sql in ("BEGIN; COPY t FROM STDIN", "ROLLBACK", "COPY t FROM STDIN", "BEGIN; UPDATE t SET n = n + 1", "COMMIT",
-                    "BEGIN; DELETE FROM t; ROLLBACK", total, "DELETE FROM t", total):
-            with Neighbour(c.sql_port(1)) as beside:
-                begin, cpu = time.monotonic(), cpu_seconds(pids)
-                result = run(conn, sql, args.rows)
-                took = time.monotonic() - begin
-            print(f"{sql:32} {took:7.2f} s, CPU {cpu_seconds(pids) - cpu:5.1f} s, peak {peak_mb(pids):4} MB, "
-                  f"longest wait {beside.worst_ms:6.0f} ms {result}", flush=True)
-        for _, line in long_turns(c.dir)[:5]:
-            print(line)
+def create_index(r):
+    r.fill("t", 1_000_000)
+    r.timed("`max(pk)` of 1,000,000 rows", "SELECT max(id) FROM t", 5)
+    r.timed("CREATE INDEX on 1,000,000 rows", "CREATE INDEX ON t (k)")
 
 
-if __name__ == "__main__":
-    main()
+def truncate_and_drop(r):
+    for table, verb in (("t", "TRUNCATE"), ("u", "DROP TABLE")):
+        r.fill(table, 1_500_000)
+        r.timed(f"{verb} of 1,500,000 rows", f"{verb} {table}")
+
+
+def five_indexes(r):
+    r.fill("t", 150_000)
+    r.sql("CREATE TABLE u (id int PRIMARY KEY, k int UNIQUE, v text, a int, d date)")
+    r.sql("CREATE INDEX ON u (v); CREATE INDEX ON u (a, k); CREATE INDEX ON u (d)")
+    r.timed("INSERT ... SELECT of 150,000 rows into five indexes",
+            "INSERT INTO u SELECT id, k, v, id % 100, date '2020-01-01' + k % 2000 FROM t")
+
+
+def one_transaction(r):
+    r.sql(f"CREATE TABLE t {TABLE}")
+    r.timed("COPY of 2,500,000 rows", r.copy("t", 2_500_000))
+    r.timed("`count(*)` of them", "SELECT count(*) FROM t", 3)
+    r.timed("UPDATE of them", "UPDATE t SET k = k + 1")
+    r.timed("DELETE of them", "DELETE FROM t")
+
+
+def queue(r):
+    r.sql("CREATE TABLE jobs (id int PRIMARY KEY, state text, t text); CREATE INDEX ON jobs (state, id)")
+    r.sql("INSERT INTO jobs SELECT i, 'new', repeat('x', 50) FROM generate_series(0, 200000) i")
+    r.sql("DELETE FROM jobs WHERE id < 200000")
+    next_job = "SELECT id FROM jobs WHERE state = 'new' ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"
+    r.timed("next job of a queue after 200,000 deletes", next_job)
+    r.timed("the same again", next_job, 3)
+
+
+def queries(r):
+    tpch.load(r.env["PGPORT"], 0.1, r.env["PGUSER"], r.env["PGDATABASE"])
+    for name, text in tpch.QUERIES.items():
+        r.timed(name, text, 3)
+
+
+CASES = {"pgbench -i": pgbench_init, "COPY": copy_with_key, "CREATE INDEX": create_index, "TRUNCATE": truncate_and_drop,
+         "five indexes": five_indexes, "one transaction": one_transaction, "queue": queue, "TPC-H": queries}
+
+
+def compare_case(postgres, case, rounds):
+    """Prints its rows; the peak of a server's memory, and what one has when it is idle again."""
+    took = [collections.defaultdict(list) for _ in range(3)]
+    peak = idle = 0
+    for _ in range(rounds):
+        with contextlib.closing(Run(postgres, took[0])) as r:
+            case(r)
+        for offset in (0, 1):
+            with Sherd() as sherd:
+                case(Run(sherd.at(offset), took[1 + offset]))
+                await_quiet([sherd])
+                peak, idle = max(peak, sherd.megabytes("VmHWM")), max(idle, sherd.megabytes("VmRSS"))
+    rows = {name: [statistics.median(t[name]) * 1e3 for t in took] for name in took[0]}
+    if case is queries:
+        rows["TPC-H-like at scale 0.1, geometric mean"] = list(map(statistics.geometric_mean, zip(*rows.values())))
+    for name, (peer, near, far) in rows.items():
+        print(f"| {name} | {peer:,.1f} | {near:,.1f}, **{near / peer:.2f}** | {far:,.1f}, **{far / peer:.2f}** | "
+              f"{peak:.0f}, {idle:.0f} |", flush=True)
+
+
+def compare(postgres, is_wanted, rounds):
+    cases = [case for name, case in CASES.items() if is_wanted(name)]
+    if cases:
+        print("\n| work | PostgreSQL: ms | sherd at the leader: ms, ratio | at another node | MB of a node: peak, afterwards |"
+              "\n|---|---|---|---|---|")
+    for case in cases:
+        compare_case(postgres, case, rounds)
