@@ -314,7 +314,7 @@ static struct status *probe_key(struct probe *pr, struct slice key, enum key_sta
         *out = pr->is_busy_own ? KEY_TAKEN : KEY_OTHERS;
     } else if (may_be_stored(pr, key)) {
         struct mvcc_top top;
-        TRY(mvcc_top(part_view(pr->p, pr->w), key, &pr->p->scratch, &top));
+        TRY(mvcc_top(part_walk_view(pr->p, pr->w), key, &pr->p->scratch, &top));
         *out = top.locker != NULL ? KEY_OTHERS : top.is_found ? KEY_TAKEN : KEY_FREE;
     }
     return NULL;

@@ -149,13 +149,27 @@ static void forget(struct pieces **table, struct pieces *x)
     mem_free(x);
 }
 
+static struct piece_owner owner_in(struct slice key)
+{
+    return (struct piece_owner){get_u64(key.data), get_u64(key.data + 8), get_u64(key.data + 16)};
+}
+
+struct pieces *pieces_find_key(struct pieces *table, struct slice key)
+{
+    if (key.len != OWNER_BYTES) {
+        return NULL;
+    }
+    struct piece_owner owner = owner_in(key);
+    return pieces_find(table, &owner);
+}
+
 bool pieces_apply(struct pieces **table, struct slice key, const struct slice *value)
 {
     if (key.len != OWNER_BYTES) {
         return false;
     }
-    struct piece_owner owner = {get_u64(key.data), get_u64(key.data + 8), get_u64(key.data + 16)};
-    struct pieces *x = pieces_find(*table, &owner);
+    struct pieces *x = pieces_find_key(*table, key);
+    uint64_t bytes = x != NULL ? x->applied_bytes : 0;
     if (x != NULL) {
         forget(table, x);
     }
@@ -163,7 +177,8 @@ bool pieces_apply(struct pieces **table, struct slice key, const struct slice *v
         return true;
     }
     x = MEM_NEW(struct pieces);
-    x->owner = owner;
+    x->owner = owner_in(key);
+    x->applied_bytes = bytes;
     HASH_ADD(hh, *table, owner, sizeof(x->owner), x);
     return decode(x, *value);
 }

@@ -40,7 +40,8 @@ struct pieces {
     struct hull hull;
     /* As applied, in shard_state.pieces: */
     UT_hash_handle hh;
-    struct hull left; /* not empty: dead versions are left only here (undo.c) */
+    uint64_t applied_bytes; /* of its entries, since the state was loaded */
+    struct hull left;       /* not empty: dead versions are left only here (undo.c) */
     /* Of a live owner, in part.large: */
     struct list link;
     struct undos unlocked; /* the undos that gave their locks back, too */
@@ -70,6 +71,7 @@ void pieces_put_record(struct buf *entry, uint64_t group_id, const struct pieces
 void pieces_delete_record(struct buf *entry, uint64_t group_id, const struct piece_owner *owner);
 /* Applies one to a table: `key` is what follows the 'X', no value a deletion. False: damaged. */
 bool pieces_apply(struct pieces **table, struct slice key, const struct slice *value);
+struct pieces *pieces_find_key(struct pieces *table, struct slice key);
 void pieces_forget_all(struct pieces **table);
 
 #endif

@@ -15,6 +15,7 @@
 struct shard_observer shard_observer;
 
 enum { LOST_ROUND = 0xFF, G_HEAD = 1 + 8 };
+enum { KEY_WEIGHT_BYTES = 1024 }; /* worth a compaction as much as one removed key */
 enum { CHUNK_WEIGHT = 200 }; /* a removed chunk is worth a compaction as much as so many keys */
 
 void state_key(struct buf *out, uint64_t group_id, uint8_t kind)
@@ -392,6 +393,7 @@ struct applying {
     uint64_t index;
     struct store_batch *batch;
     struct buf key, value;
+    size_t entry_bytes;
     uint64_t entry_epoch; /* of the descriptor that this entry puts */
     state_desc_fn on_desc;
     void *ctx;
@@ -515,6 +517,24 @@ static bool is_outdated(const struct shard_state *st, uint8_t kind, struct slice
                               (kind == 'W' && get_u64(value.data) < st->watermark));
 }
 
+static struct status *apply_pieces(struct applying *a, const struct entry_op *op,
+                                   struct slice owner)
+{
+    struct shard_state *st = a->st;
+    struct pieces *x = pieces_find_key(st->pieces, owner);
+    if (x != NULL && op->kind == 'P') {
+        x->applied_bytes += a->entry_bytes;
+    } else if (x != NULL && x->commit == 0) { /* undone: few rows may have been a lot of the disk */
+        for (int i = 0; MVCC_SPACES[i] != '\0'; i++) {
+            st->removed[i].count +=
+                st->removed[i].count != 0 ? x->applied_bytes / KEY_WEIGHT_BYTES : 0;
+        }
+    }
+    st->meanings++;
+    return pieces_apply(&st->pieces, owner, op->kind == 'P' ? &op->value : NULL) ? NULL
+                                                                                 : impossible(op);
+}
+
 /* A key under 'g': of this group, or of the right half that a split makes. */
 static struct status *apply_group_key(struct applying *a, const struct entry_op *op)
 {
@@ -535,6 +555,8 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
                 a->on_desc(a->ctx, group_id, op->value);
             }
         }
+    } else if (rest.data[0] == 'X') {
+        TRY(apply_pieces(a, op, slice_make(rest.data + 1, rest.len - 1)));
     } else if (op->kind == 'P' && rest.data[0] == 'T') {
         return apply_part(a, op);
     } else if (op->kind == 'P' && is_outdated(st, rest.data[0], op->value)) {
@@ -554,11 +576,6 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
             }
         }
         if (!load_one(st, rest, op->value)) {
-            return impossible(op);
-        }
-    } else if (rest.data[0] == 'X') {
-        st->meanings++;
-        if (!pieces_apply(&st->pieces, slice_make(rest.data + 1, rest.len - 1), NULL)) {
             return impossible(op);
         }
     } else if (rest.data[0] == 'C' && rest.len == 17) {
@@ -628,7 +645,12 @@ static struct status *apply_op(struct applying *a, const struct entry_op *op)
 struct status *state_apply(struct shard_state *st, uint64_t index, struct slice data,
                            struct store_batch *batch, state_desc_fn on_desc, void *ctx)
 {
-    struct applying a = {.st = st, .index = index, .batch = batch, .on_desc = on_desc, .ctx = ctx};
+    struct applying a = {.st = st,
+                         .index = index,
+                         .entry_bytes = data.len,
+                         .batch = batch,
+                         .on_desc = on_desc,
+                         .ctx = ctx};
     struct entry_reader er;
     struct entry_op op;
     bool more = true;

@@ -43,6 +43,11 @@ static bool is_due(struct store *s, const struct removed_keys *k)
                k->count * SHARD_SWEEP_BYTES_EACH;
 }
 
+bool sweep_is_due(const struct shard_state *st)
+{
+    return is_due(st->store, &st->removed[0]) || is_due(st->store, &st->removed[1]);
+}
+
 /* Takes the range with the most removed keys from its replica. */
 static bool take_due(struct shard_server *s, struct removed_keys *out)
 {

@@ -12,7 +12,13 @@
 #include "piece.h"
 #include "server_impl.h"
 
-enum { PAUSE_MIN_MS = 20, PAUSE_MAX_MS = 5000, UNSWEPT_MAX = 4 * SHARD_SWEEP_KEYS };
+enum {
+    PAUSE_MIN_MS = 20,
+    PAUSE_MAX_MS = 5000,
+    UNSWEPT_MAX = 4 * SHARD_SWEEP_KEYS,
+    SWEEP_WAIT_MS = 60000,
+    GIVE_WAY_MS = 500,
+};
 
 struct undoing {
     struct part *p;
@@ -123,17 +129,32 @@ static struct status *undo_turn(struct undoing *u)
     return store_iter_close(it, st);
 }
 
-/* LevelDB passes a run of removed keys in one call, which nobody can interrupt. So the run must stay
- * short: the undo does not get far ahead of sweep.c. Where that declines, the keys are scattered. */
-static struct status *await_sweep(struct fiber *f, struct undoing *u)
+static bool is_written_over(const struct undoing *u)
 {
-    const struct removed_keys *k = u->p->state->removed;
-    for (int ms = 0; ms < 8 * SHARD_SWEEP_MS && !u->p->is_dead &&
-                     (k[0].count >= SHARD_SWEEP_KEYS || k[1].count >= SHARD_SWEEP_KEYS);
-         ms += PAUSE_MIN_MS) {
-        TRY(fiber_sleep(f, ms_to_ns(PAUSE_MIN_MS)));
+    LIST_FOREACH(it, &u->p->large)
+    {
+        struct pieces *x = LIST_ITEM(it, struct pieces, link);
+        if (large_of(x)->bytes > SHARD_PIECE_BYTES && hull_meets_hull(&x->hull, &u->x.hull)) {
+            return true;
+        }
     }
-    u->unswept = 0;
+    return false;
+}
+
+/* A load that is repeated does the undo's work for nothing, so it goes first. And LevelDB passes a
+ * run of removed keys in one call that nobody can interrupt, so sweep.c must keep up. */
+static struct status *give_way(struct fiber *f, struct undoing *u)
+{
+    if (is_written_over(u)) {
+        TRY(fiber_sleep(f, ms_to_ns(GIVE_WAY_MS)));
+    }
+    if (u->unswept >= UNSWEPT_MAX) {
+        u->unswept = 0;
+        for (int ms = 0; ms < SWEEP_WAIT_MS && !u->p->is_dead && sweep_is_due(u->p->state);
+             ms += PAUSE_MIN_MS) {
+            TRY(fiber_sleep(f, ms_to_ns(PAUSE_MIN_MS)));
+        }
+    }
     return NULL;
 }
 
@@ -145,7 +166,7 @@ static struct status *undo_span(struct fiber *f, struct undoing *u, uint8_t spac
     mvcc_bound(&u->pos, space, start, false);
     mvcc_bound(&u->end, space, is_beyond ? own_end : end, true);
     for (u->is_end = false; !u->is_end;) {
-        TRY(u->unswept >= UNSWEPT_MAX ? await_sweep(f, u) : NULL);
+        TRY(give_way(f, u));
         TRY(piece_wait_room(f, u->p));
         struct status *st = undo_turn(u);
         if (st == NULL && u->entry.len > 1) {

@@ -14,6 +14,7 @@ import os
 import random
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import time
@@ -126,7 +127,8 @@ def full_by_load():
         except psycopg2.Error as e:
             expect(e.pgcode == "53100", f"{e.pgcode}: {e}")
         expect(query(c.connect(node), "SELECT count(*) FROM large") == [(0,)], "rows are left")
-        await_that(lambda: not is_low(c, node), "the space comes back", 60)
+        du = ["du", "-sm", os.path.join(c.dir, f"node{node}", "data", "state")]
+        await_that(lambda: int(subprocess.run(du, capture_output=True).stdout.split()[0]) <= 2, "the rows' space comes back", 60)
 
 
 def full_all():

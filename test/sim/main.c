@@ -59,11 +59,17 @@ static int run_child(uint64_t seed, const struct sim_options *options, char *tex
 int main(int argc, char **argv)
 {
     static const struct option longs[] = {
-        {"seed", required_argument, NULL, 's'},      {"seeds", required_argument, NULL, 'n'},
-        {"nodes", required_argument, NULL, 'N'},     {"bug", required_argument, NULL, 'b'},
-        {"expect-failure", no_argument, NULL, 'e'},  {"calm", no_argument, NULL, 'c'},
-        {"isolation", required_argument, NULL, 'i'}, {"trace", no_argument, NULL, 't'},
-        {"workload", required_argument, NULL, 'w'},  {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"pieces", required_argument, NULL, 'P'},
+        {"nodes", required_argument, NULL, 'N'},
+        {"bug", required_argument, NULL, 'b'},
+        {"expect-failure", no_argument, NULL, 'e'},
+        {"calm", no_argument, NULL, 'c'},
+        {"isolation", required_argument, NULL, 'i'},
+        {"trace", no_argument, NULL, 't'},
+        {"workload", required_argument, NULL, 'w'},
+        {NULL, 0, NULL, 0},
     };
     uint64_t seed = 1, seeds = 1;
     struct sim_options o = {.isolation = TXN_SERIALIZABLE};
@@ -76,6 +82,9 @@ int main(int argc, char **argv)
             break;
         case 'n':
             seeds = strtoull(optarg, NULL, 10);
+            break;
+        case 'P':
+            o.pieces = strtoull(optarg, NULL, 10);
             break;
         case 'N':
             o.nodes = atoi(optarg);
@@ -112,7 +121,7 @@ int main(int argc, char **argv)
         default:
             fprintf(stderr, "usage: sherd_sim --seed N [--seeds COUNT] [--nodes N] [--bug NAME] "
                             "[--isolation rc|rr] [--workload NAME] [--expect-failure] "
-                            "[--calm] "
+                            "[--calm] [--pieces BYTES] "
                             "[--trace]\n");
             return 2;
         }

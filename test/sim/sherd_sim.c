@@ -630,6 +630,7 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     draw_workloads(options->workload);
     cluster_init(c, seed, nodes);
     draw_bounds();
+    c->piece_bytes = options->pieces != 0 ? options->pieces : c->piece_bytes;
     c->trace = options->trace;
     observer_start(c);
     for (int i = 1; i <= nodes; i++) {
