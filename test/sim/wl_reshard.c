@@ -24,10 +24,11 @@ static void setup(struct fiber *f, struct client *c)
         "WITH (colocate_with = 'herd'); CREATE INDEX ON calf (v); "
         "CREATE TABLE lone (id int, u int UNIQUE, v int)");
     for (int i = 0; i < TABLES; i++) {
-        sql_must(
-            f, c, NULL,
-            "INSERT INTO %s SELECT i, i, 0 FROM generate_series(0, %d) i ON CONFLICT DO NOTHING",
-            tables[i], ROWS + 100 /* a smaller table is rewritten under its lock */);
+        sql_must(f, c, NULL,
+                 "INSERT INTO %s SELECT i, i, 0 FROM generate_series(0, %d) i "
+                 "WHERE NOT EXISTS (TABLE %s)",
+                 tables[i], ROWS + 100 /* a smaller table is rewritten under its lock */,
+                 tables[i]);
     }
 }
 
