@@ -236,7 +236,7 @@ static void tell_health(struct node *n)
         http_set_ready(n->http, is_serving);
     }
     if (n->router != NULL) {
-        router_set_draining(n->router, n->is_draining);
+        router_set_draining(n->router, n->is_draining || n->is_stopping);
     }
     grpc_front_set_serving(n->front, "", is_serving);
     grpc_front_set_serving(n->front, "sherd.v1.Sql", is_serving && n->router != NULL);

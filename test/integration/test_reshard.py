@@ -101,6 +101,11 @@ def crashes(s):
         await_that(lambda: not query(conn, JOBS), "the job is taken over", 60)
         same(["sharding=hash", f"shards={n}"], options(conn, "c"))
         expect(one(conn, "SELECT count(*) FROM c WHERE u > 0") == 101 - n, "rows")
+    h = HeldUp(s, "c", "RESET (sharding)")  # a server that stops ends the statement, not the job
+    s.stop()
+    expect(h.future.exception(), "the statement is done")
+    conn = s.start().connect()
+    await_that(lambda: options(conn, "c") is None, "the job goes on", 60)
 
 
 def by_itself(_):

@@ -1,0 +1,5 @@
+# What VERIFY makes of rows whose files are whole.
+sherd_test(test_archive_verify
+  SOURCES ${CMAKE_CURRENT_LIST_DIR}/test_archive_verify.c
+  LINK sherd::router sherd_ext_pgquery
+  PRIVATE_INCLUDE ${CMAKE_SOURCE_DIR}/router ${CMAKE_CURRENT_LIST_DIR}/../base)
