@@ -22,6 +22,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
+#include "history.h"
 #include "keys.h"
 
 #include <inttypes.h>
@@ -162,6 +163,10 @@ static struct status *check(const struct pair *p)
         return REFUSE("the two shards have %" PRIu64
                       " MB and would be split again: storage.shard_max_mb is %u",
                       bytes_of_both(p) >> 20, max_mb);
+    }
+    if (history_is_short(p->m->server, p->left) || history_is_short(p->m->server, p->right)) {
+        return status_hint(REFUSE("a table there keeps less of its past than others"),
+                           "Reset its gc_ttl, and wait for storage.gc_ttl to pass.");
     }
     TRY(check_nodes(p, p->left));
     return check_nodes(p, p->right);

@@ -297,22 +297,26 @@ static bool watermark_node(void *ctx, struct omap_entry *e)
     return true;
 }
 
-uint64_t meta_gc_watermark(struct meta_server *s)
+uint64_t meta_gc_watermark_for(struct meta_server *s, uint32_t ttl_s)
 {
     /* From timestamps that were handed out, not from the clock: never above what a reader can hold.
      */
-    uint64_t ttl = tso_of_wall((int64_t)s->options.gc_ttl_s * 1000);
+    uint64_t ttl = tso_of_wall((int64_t)ttl_s * 1000);
     if (s->tso.last <= ttl) {
-        return s->gc_watermark;
+        return 0;
     }
     struct watermark w = {s, arena_create(0), s->tso.last - ttl, false};
     omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_NODE), watermark_node, &w);
     arena_destroy(w.arena);
     uint64_t hold = bug_on(BUG_BACKUP_NO_HOLD) ? UINT64_MAX : meta_oldest_hold(&s->fsm.map);
     w.oldest = hold < w.oldest ? hold : w.oldest;
-    if (!w.is_unknown && w.oldest > s->gc_watermark) {
-        s->gc_watermark = w.oldest;
-    }
+    return w.is_unknown ? 0 : w.oldest;
+}
+
+uint64_t meta_gc_watermark(struct meta_server *s)
+{
+    uint64_t now = meta_gc_watermark_for(s, s->options.gc_ttl_s);
+    s->gc_watermark = now > s->gc_watermark ? now : s->gc_watermark;
     return s->gc_watermark;
 }
 

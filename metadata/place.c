@@ -37,6 +37,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "history.h"
 #include "keys.h"
 #include "metadata/by_hand.h"
 
@@ -820,13 +821,42 @@ static void activity_note(struct meta_sched *m, struct sched_shard *ss)
     ss->last_index = ss->report_last;
 }
 
+static struct status *collect_in(struct fiber *f, struct meta_sched *m, struct arena *a,
+                                 const Sherd__V1__ShardDesc *d, uint32_t ttl_s)
+{
+    struct meta_server *s = m->server;
+    struct sched_shard *ss = sched_shard_get(m, d->shard_id);
+    bool is_early = ttl_s < s->options.gc_ttl_s;
+    uint64_t watermark = is_early ? meta_gc_watermark_for(s, ttl_s) : s->gc_watermark;
+    uint64_t step_ms = (uint64_t)ttl_s * 100;
+    uint64_t step = tso_of_wall((int64_t)(step_ms < GC_STEP_MS_MIN ? GC_STEP_MS_MIN : step_ms));
+    if (watermark <= ss->gc_watermark + step || ss->gc_watermark >= ss->active_ts || ss->is_busy) {
+        return NULL;
+    }
+    if (is_early) {
+        TRY(history_note_early(f, s, d, watermark));
+        const Sherd__V1__ShardDesc *now = sched_shard_desc(s, a, d->shard_id);
+        if (now == NULL || now->epoch != d->epoch || ss->is_busy ||
+            sched_is_spoken_for(m, d->shard_id)) {
+            return NULL; /* a merge may have begun before the note */
+        }
+    }
+    Sherd__V1__GcRequest request = SHERD__V1__GC_REQUEST__INIT;
+    void *reply;
+    request.shard_id = d->shard_id;
+    request.watermark = watermark;
+    ss->gc_ns = loop_now_ns(s->loop);
+    TRY(sched_call_leader(f, m, d, RPC_SHARD_GC, &request, CHANGE_CALL_MS, a, &reply));
+    ss->gc_watermark = watermark;
+    return NULL;
+}
+
 struct status *sched_collect(struct fiber *f, struct meta_sched *m)
 {
     struct meta_server *s = m->server;
-    uint64_t watermark = meta_gc_watermark(s);
-    uint64_t step_ms = (uint64_t)s->options.gc_ttl_s * 100;
-    uint64_t step = tso_of_wall((int64_t)(step_ms < GC_STEP_MS_MIN ? GC_STEP_MS_MIN : step_ms));
+    meta_gc_watermark(s);
     struct arena *a = arena_create(0);
+    const struct table_history *tables = history_of_tables(s, a);
     const struct sched_view *v = m->view;
     struct status *first = NULL;
     for (size_t i = 0; i < v->shard_count && !m->is_cancelled; i++) {
@@ -836,20 +866,7 @@ struct status *sched_collect(struct fiber *f, struct meta_sched *m)
             continue;
         }
         activity_note(m, ss);
-        if (watermark <= ss->gc_watermark + step || ss->gc_watermark >= ss->active_ts ||
-            ss->is_busy) {
-            continue;
-        }
-        Sherd__V1__GcRequest request = SHERD__V1__GC_REQUEST__INIT;
-        void *reply;
-        request.shard_id = d->shard_id;
-        request.watermark = watermark;
-        ss->gc_ns = loop_now_ns(s->loop);
-        struct status *st =
-            sched_call_leader(f, m, d, RPC_SHARD_GC, &request, CHANGE_CALL_MS, a, &reply);
-        if (st == NULL) {
-            ss->gc_watermark = watermark;
-        }
+        struct status *st = collect_in(f, m, a, d, history_ttl_s(s, tables, d));
         if (first == NULL) {
             first = st;
         } else {

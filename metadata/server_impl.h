@@ -190,6 +190,8 @@ struct status *meta_node_is_gone(uint64_t node_id) STATUS_MUST_CHECK; /* the err
 bool meta_node_low(struct meta_server *s, uint64_t node_id);
 /* Timestamp below which no snapshot is in use and gc_ttl is over; 0 = not known yet. */
 uint64_t meta_gc_watermark(struct meta_server *s);
+/* What it would be now for so many seconds of the past; 0: not known. */
+uint64_t meta_gc_watermark_for(struct meta_server *s, uint32_t ttl_s);
 /* "cluster": false when the value is damaged. name is borrowed from the state. */
 bool meta_cluster(const struct meta_fsm *fsm, uint64_t *out_id, struct slice *out_name);
 

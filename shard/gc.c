@@ -29,6 +29,13 @@ struct collecting {
     bool is_end;
 };
 
+/* Between two entries. */
+static struct status *give_way(struct fiber *f, struct part *p)
+{
+    TRY(fiber_sleep(f, PAUSE_NS));
+    return p->env->pace != NULL && !p->is_dead ? p->env->pace(f, p->env->ctx) : NULL;
+}
+
 static void remove_key(struct collecting *c, struct slice state_key)
 {
     if (c->count++ == 0) {
@@ -84,7 +91,7 @@ static struct status *collect_turn(struct collecting *c)
 {
     struct buf end = {0};
     mvcc_bound(&end, 'h', buf_slice(&c->p->state->end), true);
-    struct store_iter *it = store_iter_create(c->p->state->store, NULL);
+    struct store_iter *it = store_iter_create_bulk(c->p->state->store, NULL);
     store_iter_seek(it, buf_slice(&c->pos));
     struct status *st = NULL;
     size_t keys = 0;
@@ -135,7 +142,7 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
         }
         lock_release_all(&p->locks, &c.owner);
         if (st == NULL && !c.is_end) {
-            st = fiber_sleep(f, PAUSE_NS);
+            st = give_way(f, p);
         }
     }
     lock_release_all(&p->locks, &c.owner);
@@ -171,7 +178,7 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
         }
         entry_begin(&entry);
         size_t count = 0;
-        struct store_iter *it = store_iter_create(p->state->store, NULL);
+        struct store_iter *it = store_iter_create_bulk(p->state->store, NULL);
         store_iter_seek(it, buf_slice(&pos));
         while (count < batch && store_iter_valid(it) &&
                slice_cmp(store_iter_key(it), buf_slice(&limit)) < 0) {
@@ -188,7 +195,7 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
             st = part_propose(f, p, buf_slice(&entry));
         }
         if (st == NULL && more) {
-            st = fiber_sleep(f, PAUSE_NS);
+            st = give_way(f, p);
         }
     }
     buf_deinit(&pos);

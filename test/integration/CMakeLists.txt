@@ -68,6 +68,7 @@ set_property(TEST test_upgrade PROPERTY TIMEOUT 3600) # the first time it builds
 set_tests_properties(test_upgrade PROPERTIES SKIP_RETURN_CODE 77)
 sherd_integration(test_survival)
 sherd_integration(test_spill)
+sherd_integration(test_history)
 sherd_integration(test_bulk)
 sherd_integration(test_large)
 sherd_integration(test_neighbours)
