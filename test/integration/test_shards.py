@@ -26,7 +26,7 @@ def moves(w):
     w.says(1, "shard move 2 --from 1 --to 2", 1, "already")
     w.says(1, "shard lead 2 --node 4", 1, "no voting replica")
     w.says(1, "shard move 2 --from 1 --to 2 --dry-run", 1, "already")
-    w.says(1, "shard move 2 --from 1 --to 4 --dry-run", 0, "would move to node 4")
+    w.says(1, "shard move 2 --from 1 --to 4 --dry-run", 0, "would be copied to node 4")
     writer = Writer(w)
     try:
         w.says(1, "shard lead 2 --node 2", 0, "is led by node 2")
@@ -47,7 +47,7 @@ def splits(w):
     for row, part in (("s", "does not name a row"), ("table s (1, 'x", "does not name a row"), ("table no (1)", "no table"),
                       ("table s (x)", "invalid input"), ("table s (1, 2, 3)", "more values")):
         split_at(w, 2, row, 1, part)
-    expect("would be split" in w.sherd(1, "shard", "split", 2, "--at", "table s (50)", "--dry-run")[1], "a dry run")
+    expect("would be cut" in w.sherd(1, "shard", "split", 2, "--at", "table s (50)", "--dry-run")[1], "a dry run")
     split_at(w, 2, "table s (50)", 0, "shard 3 has its upper part")
     split_at(w, 2, "table s (50)", 1, "begins at this key")
     split_at(w, 2, "table s (70)", 1, "is in shard 3")
