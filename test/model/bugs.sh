@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
 # With a rule of the transaction protocol off, the explorer must find a schedule that breaks it.
 #   bugs.sh EXPLORE
-# Each line: the switch (base/buggify.h), the scenario that shows it first, the deviations needed at most.
+# Each line: the switch (base/buggify.h), the scenario that shows it first, the deviations needed at most,
+# and perhaps the size from which on transactions write pieces.
 set -euo pipefail
 explore=$1
 missed=0
-while read -r bug scenario depth; do
-    found=$("$explore" --scenario "$scenario" --depth "$depth" --boots 4 --bug "$bug" --expect-failure) ||
+while read -r bug scenario depth pieces; do
+    found=$("$explore" --scenario "$scenario" --depth "$depth" --boots 4 --pieces "${pieces:-0}" --bug "$bug" --expect-failure) ||
         # Messages may come in another order than when this list was written, and another scenario show it.
         for boot in 1 2 3; do
-            found=$("$explore" --depth "$depth" --boot $boot --bug "$bug" --expect-failure) && break
+            found=$("$explore" --depth "$depth" --boot $boot --pieces "${pieces:-0}" --bug "$bug" --expect-failure) && break
         done || true
     if grep -q FAILED <<<"$found"; then
         printf '%-26s %s\n' "$bug" "$(grep -m1 FAILED <<<"$found" | cut -c1-120)"
@@ -30,5 +31,13 @@ TXN_LOCK_ONLY_UNCHECKED  lock-only       1
 TXN_KEEP_UNDONE          savepoint       0
 TXN_READ_COLLECTED       old-reader      1
 TXN_NO_SCHEMA_FENCE      fence           1
+PIECE_NO_LOCK            cross           1 1
+PIECE_NO_READ_MAX        gaps            1 1
+PIECE_KEEP_UNDONE        savepoint       0 1
+PIECE_NO_UNDO            savepoint       0 1
+PIECE_RETIRE_EARLY       old-reader      1 1
+PIECE_LOSE_PREPARED      commit          1 1
+PIECE_NO_SPLIT_COPY      split           1 1
+PIECE_GC_UNDER           old-reader      1 1
 LIST
 exit $missed

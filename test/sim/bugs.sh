@@ -32,6 +32,9 @@ for bug in TXN_SKIP_VALIDATE TXN_NO_RTC TXN_ACK_FIRST_PREPARE TXN_IN_FLIGHT_INVI
 done
 expect 200 --bug HOT_STALE
 expect 400 --bug TXN_OWN_SNAPSHOT
+for bug in NO_LOCK NO_WAIT NO_READ_MAX RETIRE_EARLY; do # the other five: test/model/bugs.sh
+    expect 100 --pieces 1 --bug PIECE_$bug
+done
 expect 300 --bug TXN_READ_COLLECTED
 expect 300 --bug TXN_EARLY_COMMIT_TS
 expect 300 --bug TXN_LOSE_PREPARED
