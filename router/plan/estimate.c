@@ -277,9 +277,10 @@ const struct rel_estimate *estimate_of(struct planner *p, struct rel *r)
     if (r->estimate == NULL) {
         struct rel_estimate *x = ARENA_NEW(p->a, struct rel_estimate);
         p->st = p->st != NULL ? p->st : analyze_stack_check();
-        *x = p->st != NULL          ? (struct rel_estimate){.rows = 1}
-             : rel_table(r) != NULL ? of_scan(p, r)
-                                    : of_operator(p, r);
+        x->rows = 1;
+        if (p->st == NULL) {
+            *x = rel_table(r) != NULL ? of_scan(p, r) : of_operator(p, r);
+        }
         r->estimate = x;
     }
     return r->estimate;

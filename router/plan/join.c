@@ -421,11 +421,13 @@ static struct rel *order_joins(struct planner *p, struct rel *r, struct order_wi
 /* Which rows are taken of the node's input, if these are of its result. */
 static struct order_wish taken_below(const struct rel *r, struct order_wish first)
 {
-    return r->kind == REL_LIMIT ? (struct order_wish){.limit = estimate_taken(r->limit, r->offset)}
-           : r->kind == REL_SORT && first.n == 0
-               ? (struct order_wish){.n = r->nsorts, .sorts = r->sorts, .limit = first.limit}
-           : r->kind == REL_PROJECT ? first
-                                    : (struct order_wish){0};
+    struct order_wish below = {0};
+    if (r->kind == REL_LIMIT) {
+        below.limit = estimate_taken(r->limit, r->offset);
+    } else if (r->kind == REL_SORT && first.n == 0) {
+        below = (struct order_wish){.n = r->nsorts, .sorts = r->sorts, .limit = first.limit};
+    }
+    return r->kind == REL_PROJECT ? first : below;
 }
 
 static struct rel *order(struct planner *p, struct rel *r, struct order_wish first)

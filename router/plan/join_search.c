@@ -123,6 +123,14 @@ static const struct known_lookup *find_lookup(const struct order_search *s, stru
     }
     struct access_request q = access_lookup(p, in->rel, n, ties);
     struct access_path path = q.nouter > 0 ? access_path(p, &q) : (struct access_path){0};
+    if (path.scan != NULL && q.table->lock != LOCK_NONE) {
+        struct access_request alone = access_lookup(p, in->rel, 0, NULL);
+        struct access_path own = access_path(p, &alone);
+        if (own.scan != NULL &&
+            (own.scan->is_point || own.cost <= path.cost)) { /* it needs no keys */
+            path.scan = NULL;
+        }
+    }
     l = ARENA_NEW(s->a, struct known_lookup);
     *l = (struct known_lookup){in->lookups, bits, path.scan != NULL ? path.cost : 0, path.shards};
     return in->lookups = l;
@@ -150,7 +158,9 @@ static double hash_cost(const struct rel_estimate *probe, const struct rel_estim
                         double pairs, bool drops)
 {
     double dropped = drops ? 1 - fmin(pairs / probe->rows, 1) : 0;
-    return probe->cost - dropped * probe->sparable + kept->cost + kept->rows * COST_BUILD +
+    /* Should nothing be kept, the other side is not read: of two alike, the cheaper one is kept. */
+    double unread = drops && kept->rows <= 1 ? fmin(probe->cost / 1000, COST_SEEK) : 0;
+    return probe->cost - unread - dropped * probe->sparable + kept->cost + kept->rows * COST_BUILD +
            probe->rows * COST_PROBE;
 }
 

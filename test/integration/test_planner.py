@@ -74,6 +74,8 @@ def plans(a, _):
              "Join Cond.*Shard Filter.*Shard Filter", (2,))):
         expect(re.search(shape, plan(a, sql), re.DOTALL), f"{sql}:\n{plan(a, sql)}")
         gives(a, sql, *rows)
+    by_key = plan(a, "UPDATE u SET t = 0 FROM t WHERE u.k = 7 AND t.k = u.n")
+    expect("Full Scan" not in by_key, by_key)
     query(a, "BEGIN; UPDATE u SET n = -1 WHERE k = 2; DELETE FROM u WHERE k = 1")
     gives(a, "SELECT n, k FROM u WHERE n < 4 ORDER BY n", (-1, 2), (3, 3))
     query(a, "ROLLBACK")
