@@ -625,12 +625,15 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     if (b != NULL && sc->rows_left >= 0 && gives_rows(sc)) {
         sc->rows_left -= b->nrows < sc->rows_left ? b->nrows : sc->rows_left;
     }
+    if (page->unjoined && (sc->fr.joins == NULL || page->n_missed > 0)) {
+        return status_new(CORRUPT, "a shard gives back a join that it was not given");
+    }
     if (page->unjoined) {
         start_unjoined(sc, p);
     } else {
         take_position(sc, p, page);
     }
-    if (page->n_missed > 0 && !page->unjoined) {
+    if (page->n_missed > 0) {
         TRY(start_missed(sc, page));
     }
     if (p->is_done) {

@@ -23,8 +23,8 @@ static void add_integers(void *const *states, const struct datum *values, int n)
 /* False: it takes the aggregate's own function. */
 static inline bool add_short_numeric(struct num_sum *s, const struct datum *d)
 {
-    struct num_short x;
-    __int128 sum;
+    struct num_short x = {0};
+    __int128 sum = 0;
     if (d->is_null || !num_short_load(d, &x) || (s->n > 0 && x.scale > s->acc.scale) ||
         !num_short_raise(&x, s->acc.scale) || __builtin_add_overflow(s->acc.small, x.v, &sum)) {
         return d->is_null;

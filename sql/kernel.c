@@ -54,7 +54,7 @@ TEMPLATE int order_same_padded(const struct datum *x, const struct datum *y)
 
 TEMPLATE int order_numeric(const struct datum *x, const struct datum *y)
 {
-    struct num_short a, b;
+    struct num_short a = {0}, b = {0};
     bool is_short = num_short_load(x, &a) && num_short_load(y, &b) && num_short_align(&a, &b);
     return is_short ? order_of(a.v, b.v) : UNDECIDED;
 }
@@ -151,7 +151,7 @@ static bool compute_numeric(struct column_call c, int operation)
             c.out[k] = DATUM_NULL;
             continue;
         }
-        struct num_short a, b;
+        struct num_short a = {0}, b = {0};
         if (!num_short_load(x, &a) || !num_short_load(y, &b) ||
             (operation != MULTIPLY && !num_short_align(&a, &b))) {
             return false;

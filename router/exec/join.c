@@ -16,7 +16,7 @@ enum {
     REDUCED_ROWS_MIN = 256, /* of a scan: fewer come in one page anyway */
     FOLLOWED_MAX = 128,     /* nodes for one key, partitions aside */
     SPAN_KEYS_MAX = 8192,
-    ROWS_A_SEEK = 24, /* that a scan reads in the time of finding a key */
+    ROWS_A_SEEK = 64, /* that a scan reads in the time of finding a key */
 };
 
 struct target {

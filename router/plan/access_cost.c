@@ -144,7 +144,8 @@ void access_cost(struct planner *p, const struct access_request *q, double share
         path->cost = path->is_sorted ? path->cost * read_share
                                      : path->cost + rows * COST_COMPARE * (log2(taken) + 1);
     }
-    path->cost += COST_SEEK * (is_sure ? fmin(spans, entries) : 1);
+    double cold = q->nouter > 0 ? 1 - CACHED_BYTES / fmax(t.rows * t.row_bytes, CACHED_BYTES) : 0;
+    path->cost += (COST_SEEK + cold * COST_BLOCK) * (is_sure ? fmin(spans, entries) : 1);
     if (p->env->avoids_scans && s->index->primary && s->nkeys == 0 && s->search == NULL) {
         path->cost *= AVOIDED;
     }

@@ -247,7 +247,7 @@ static void blank_scan(struct planner *p, struct pnode *n, const bool *used)
 {
     struct fragment *fr = &n->scan->fragment;
     if (fr->nprojections > 0 || fr->naggs > 0 || fr->lock != LOCK_NONE || n->scan->limit != NULL ||
-        n->scan->search != NULL || memchr(used, false, (size_t)n->ncols) == NULL) {
+        n->scan->search != NULL || memchr(used, 0, (size_t)n->ncols) == NULL) {
         return;
     }
     fr->nprojections = n->ncols;

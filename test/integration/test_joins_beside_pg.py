@@ -39,12 +39,15 @@ RESULTS = ["SELECT a.k, @.t, @.d FROM #", "SELECT count(*) FROM #", "SELECT @.n,
 JOINED = "head a JOIN line b USING (k)"
 FIXED = [
     # Too large for a page of the shard: the router takes over.
-    "SELECT count(*), sum(length(x)) FROM (SELECT repeat(a.t, 3000) || b.n x FROM head a JOIN line b USING (k) GROUP BY 1) q",
+    "SELECT count(*), sum(length(x)) FROM (SELECT repeat(a.t, 2700) || b.n x FROM head a JOIN line b USING (k) GROUP BY 1) q",
     "SELECT x, (SELECT x::text || count(*) FROM note WHERE d < x) FROM (VALUES (1.0), (1.00), (1.0), (NULL)) o (x)",
     "SELECT count(DISTINCT (SELECT random() + n)) FROM note",
     "CREATE SEQUENCE s; SELECT count(*) FROM (SELECT k, nextval('s') FROM plain) a JOIN note b USING (k); SELECT currval('s')",
     f"BEGIN; DELETE FROM line WHERE n = 2; INSERT INTO line VALUES (5, 9); SELECT k, b.n FROM {JOINED}",
     f"DECLARE c CURSOR FOR SELECT 1 FROM {JOINED}; MOVE 5 c; DELETE FROM line WHERE n = 1; FETCH ALL c", "ROLLBACK",
+    # The router takes over after the first page.
+    "BEGIN; INSERT INTO head (k, t) VALUES (693, repeat('x', 3000000));"
+    "SELECT k, b.n, length(a.t) FROM line b LEFT JOIN head a USING (k)", "ROLLBACK",
 ]
 
 
