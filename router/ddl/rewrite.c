@@ -7,7 +7,7 @@
  * wipes the new, the commit the old. So a table may be larger than a transaction.
  *
  * Rows that share their keys' head with another table's (co-located ones) cannot move like that:
- * they are changed in place, by the transaction itself, which limits their number.
+ * they are changed in place, by the transaction itself.
  */
 #include "alter.h"
 #include "rows.h"

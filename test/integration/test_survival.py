@@ -44,10 +44,12 @@ def statements_beyond_the_memory():
         run(conn, "CREATE TABLE c (id int PRIMARY KEY, a int, b text)")
         large = {
             "recursion": "WITH RECURSIVE r (i) AS (SELECT generate_series(1, 2000000) UNION TABLE r) SELECT max(i) FROM r",
-            "update": "UPDATE t SET a = a + 1",
-            "insert select": "INSERT INTO c SELECT t.id + 100000 * i, t.a, t.b FROM t, generate_series(1, 9) i",
-            "on conflict": "INSERT INTO t SELECT i, i, 'y' FROM generate_series(1, 500000) i ON CONFLICT DO NOTHING",
-            "update from": "UPDATE t SET b = repeat('y', 900) || c.b FROM t c WHERE c.id = t.id",
+            "update": "UPDATE t SET a = a + 1 RETURNING repeat(b, 90)",
+            "insert select": "INSERT INTO c SELECT t.id + 100000 * i, t.a, t.b FROM t, generate_series(1, 9) i "
+                             "RETURNING repeat(b, 90)",
+            "on conflict": "INSERT INTO t SELECT i, i, 'y' FROM generate_series(1, 500000) i ON CONFLICT DO NOTHING "
+                           "RETURNING repeat(b, 9000)",
+            "update from": "UPDATE t SET b = repeat('y', 900) || c.b FROM t c WHERE c.id = t.id RETURNING repeat(t.b, 9)",
         }
         for name, sql in large.items():
             have = sqlstate(conn, sql)
