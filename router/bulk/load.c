@@ -67,7 +67,7 @@ struct load *load_create(const struct load_options *o)
 void load_add_lane(struct load *l, struct load_lane *lane)
 {
     ASSERT(l->nlanes < LANES_MAX);
-    l->lanes = mem_realloc(l->lanes, sizeof(*l->lanes) * (l->nlanes + 1));
+    l->lanes = mem_realloc(l->lanes, sizeof(struct load_lane *) * (l->nlanes + 1));
     lane->group = (uint32_t)lane->order * LANES_MAX + l->nlanes;
     l->lanes[l->nlanes++] = lane;
 }

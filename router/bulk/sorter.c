@@ -32,7 +32,8 @@ struct slot {
 struct stretch {
     size_t next, end;    /* its chunks that are not read yet */
     struct slice unread; /* of the current one */
-    struct buf bytes;
+    uint8_t *bytes;
+    size_t largest; /* of its chunks: a long record is not cut */
 };
 
 struct sorter {
@@ -44,6 +45,7 @@ struct sorter {
     bool is_reading;
     struct temp_file *file;
     uint64_t file_bytes;
+    size_t merge_bytes; /* what merging will hold: a chunk of each stretch */
     struct temp_extent *chunks;
     size_t nchunks;
     struct stretch *stretches;
@@ -74,9 +76,6 @@ struct sorter *sorter_create(void)
 
 static void clear(struct sorter *s)
 {
-    for (size_t i = 0; i < s->nstretches; i++) {
-        buf_deinit(&s->stretches[i].bytes);
-    }
     temp_file_destroy(s->file);
     buf_deinit(&s->last);
     mem_free(s->slots);
@@ -212,7 +211,12 @@ static struct status *write_chunk(struct fiber *f, struct sorter *s, struct buf 
 {
     s->chunks = one_more(s->chunks, s->nchunks, sizeof(*s->chunks));
     TRY(temp_file_append(f, s->file, buf_slice(chunk), &s->chunks[s->nchunks]));
-    s->stretches[s->nstretches - 1].end = ++s->nchunks;
+    struct stretch *x = &s->stretches[s->nstretches - 1];
+    x->end = ++s->nchunks;
+    if (chunk->len > x->largest) {
+        s->merge_bytes += chunk->len - x->largest;
+        x->largest = chunk->len;
+    }
     s->file_bytes += chunk->len;
     buf_clear(chunk);
     return NULL;
@@ -291,7 +295,7 @@ bool sorter_has_enough(const struct sorter *s)
     }
     return s->file_bytes >= ENOUGH_BYTES ||
            s->file_bytes + held_bytes(s) >= temp_limit(s->owner) / 4 ||
-           s->nstretches * CHUNK_BYTES >= temp_share(s->owner);
+           s->merge_bytes >= temp_share(s->owner);
 }
 
 /* ---- reading ---- */
@@ -299,10 +303,8 @@ bool sorter_has_enough(const struct sorter *s)
 static struct status *read_chunk(struct fiber *f, struct sorter *s, struct stretch *x)
 {
     const struct temp_extent *chunk = &s->chunks[x->next++];
-    TRY(arena_reserve(s->records, chunk->size));
-    buf_clear(&x->bytes);
-    TRY(temp_file_read(f, s->file, chunk, buf_extend(&x->bytes, chunk->size)));
-    x->unread = buf_slice(&x->bytes);
+    TRY(temp_file_read(f, s->file, chunk, x->bytes));
+    x->unread = slice_make(x->bytes, chunk->size);
     return NULL;
 }
 
@@ -329,11 +331,12 @@ static void sift_down(struct sorter *s, size_t at)
 static struct status *merge_begin(struct fiber *f, struct sorter *s)
 {
     TRY(s->count > 0 ? write_stretch(f, s) : NULL);
-    TRY(arena_reserve(s->records, s->nstretches * CHUNK_BYTES));
+    TRY(arena_reserve(s->records, s->merge_bytes));
     s->heap = ARENA_ARRAY(s->records, struct stretch *, s->nstretches);
     s->nheap = s->nstretches;
     for (size_t i = s->nheap; i-- > 0;) {
         s->heap[i] = &s->stretches[i];
+        s->heap[i]->bytes = arena_alloc(s->records, s->heap[i]->largest);
         TRY(read_chunk(f, s, s->heap[i]));
         sift_down(s, i);
     }
