@@ -70,7 +70,7 @@ void sort_by_prefix(struct row **rows, size_t n, const struct sort_key *first,
     enum value_class c =
         first != NULL && first->locale == NULL ? value_class_of(first->type) : VALUE_NOTHING;
     if (n < ROWS_MIN || !(value_class_is_integer(c) || c == VALUE_BYTES || c == VALUE_PADDED)) {
-        qsort_r(rows, n, sizeof(*rows), compare, ctx);
+        qsort_r(rows, n, sizeof(struct row *), compare, ctx);
         return;
     }
     struct entry *room = mem_alloc(2 * n * sizeof(*room));
@@ -83,7 +83,7 @@ void sort_by_prefix(struct row **rows, size_t n, const struct sort_key *first,
             rows[end] = sorted[end].row;
         }
         if (end - begin > 1) {
-            qsort_r(rows + begin, end - begin, sizeof(*rows), compare, ctx);
+            qsort_r(rows + begin, end - begin, sizeof(struct row *), compare, ctx);
         }
     }
     mem_free(room);

@@ -4,8 +4,8 @@
  * The search: an epoch is EPOCH_TXNS ended transactions and at least EPOCH_NS. Its commits a second
  * are compared with those of `base`; a trial that brings clearly more becomes the base, fewer
  * tickets for about the same number are better than more: less work is thrown away. A rate at the
- * base that is very different from before begins the search anew: it is another load. Epochs in
- * which nobody waited say nothing.
+ * base that is very different from before begins the search anew: it is another load. Tickets that
+ * nobody took say nothing: more must have been used, and fewer are counted from those that were.
  */
 #include "admission.h"
 
@@ -13,6 +13,7 @@
 
 #define HEAT_CONFLICT 64 /* one conflict counts for so many transactions */
 #define HEAT_MAX 256
+#define PROBATION 8
 
 #define EPOCH_TXNS 24
 #define EPOCH_NS 20000000
@@ -29,6 +30,7 @@ static void grant(struct admission *a, struct admission_ticket *t)
     t->since_ns = loop_now_ns(a->loop);
     list_push_back(&a->holders, &t->link);
     a->held++;
+    a->most_held = a->held > a->most_held ? a->held : a->most_held;
 }
 
 static void grant_waiting(struct admission *a)
@@ -98,7 +100,8 @@ static int step_from(int limit, bool is_up)
 
 static void end_trial(struct admission *a, double rate)
 {
-    bool is_better = a->limit > a->base ? rate > a->base_rate * GAIN : rate > a->base_rate * LOSS;
+    bool is_better = a->limit > a->base ? rate > a->base_rate * GAIN && a->most_held > a->base
+                                        : rate >= a->base_rate * LOSS;
     if (is_better) {
         a->base = a->limit;
         a->base_rate = rate;
@@ -126,7 +129,8 @@ static void end_epoch(struct admission *a, double rate)
     }
     if (--a->epochs_left <= 0) {
         a->is_trying_up |= a->base == 1;
-        a->limit = step_from(a->base, a->is_trying_up);
+        a->limit = step_from(a->is_trying_up || a->base < a->most_held ? a->base : a->most_held,
+                             a->is_trying_up);
     }
 }
 
@@ -137,18 +141,31 @@ static double worth(const struct admission *a)
     return a->committed * good * good * good * good;
 }
 
+/* Clients pay for a trial. One that fails far more often than the base need not be seen through. */
+static bool is_failing_trial(const struct admission *a)
+{
+    return a->limit > a->base && a->failed >= 2 + a->finished * (2 * a->base_failing + 0.1);
+}
+
 static void note_end(struct admission *a, bool committed, bool has_conflict)
 {
     a->failed += !committed && has_conflict;
     a->finished++;
     a->committed += committed;
     uint64_t now = loop_now_ns(a->loop), took = now - a->epoch_since_ns;
-    if (a->finished < EPOCH_TXNS || took < EPOCH_NS) {
+    if (is_failing_trial(a)) {
+        end_trial(a, 0);
+    } else if (a->finished >= EPOCH_TXNS && took >= EPOCH_NS) {
+        if (a->limit == a->base) {
+            a->base_failing = (double)a->failed / a->finished;
+        }
+        end_epoch(a, worth(a) * 1e9 / (double)took);
+    } else {
         return;
     }
-    end_epoch(a, worth(a) * 1e9 / (double)took);
     metric_set(a->m_limit, a->limit);
     a->epoch_since_ns = now;
+    a->most_held = a->held;
     a->finished = a->committed = a->failed = 0;
 }
 
@@ -159,7 +176,7 @@ struct status *admission_enter(struct fiber *f, struct admission *a, struct admi
     if (t->state != ADMISSION_FREE || t->heat == 0) {
         return NULL;
     }
-    t->heat--;
+    t->probation = --t->heat == 0 ? PROBATION : 0;
     if (a->held < a->limit && list_is_empty(&a->queue)) {
         grant(a, t);
         return NULL;
@@ -189,12 +206,14 @@ struct status *admission_enter(struct fiber *f, struct admission *a, struct admi
 void admission_conflict(struct admission_ticket *t)
 {
     t->has_conflict = true;
-    t->heat = t->heat + HEAT_CONFLICT < HEAT_MAX ? t->heat + HEAT_CONFLICT : HEAT_MAX;
+    t->heat = t->probation == 0 && t->heat + HEAT_CONFLICT < HEAT_MAX ? t->heat + HEAT_CONFLICT
+                                                                      : HEAT_MAX;
 }
 
 void admission_leave(struct admission *a, struct admission_ticket *t, bool committed)
 {
     if (t->state == ADMISSION_FREE) {
+        t->probation -= t->probation > 0;
         return;
     }
     ASSERT(t->state != ADMISSION_WAITING);

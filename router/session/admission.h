@@ -34,12 +34,14 @@ struct admission {
 
     /* The search for the limit: what `base` brings is known, others are tried for one epoch. */
     int base;
-    double base_rate;  /* commits a second, less the price of errors */
-    bool is_trying_up; /* the next trial */
-    int patience;      /* epochs between two trials; doubles while trials bring nothing */
-    int epochs_left;   /* until the next one */
+    double base_rate;    /* commits a second, less the price of errors */
+    double base_failing; /* share of transactions that ended with a conflict */
+    bool is_trying_up;   /* the next trial */
+    int patience;        /* epochs between two trials; doubles while trials bring nothing */
+    int epochs_left;     /* until the next one */
     uint64_t epoch_since_ns;
     int finished, committed, failed; /* in this epoch; failed: by a conflict */
+    int most_held;                   /* in this epoch */
     struct metric *m_waits, *m_limit;
 };
 
@@ -48,7 +50,8 @@ enum admission_state { ADMISSION_FREE, ADMISSION_WAITING, ADMISSION_HELD, ADMISS
 struct admission_ticket { /* of a session */
     struct list link;
     enum admission_state state;
-    int heat;          /* transactions to come that need one */
+    int heat;      /* transactions to come that need one */
+    int probation; /* transactions after those, in which a conflict shows that nothing has changed */
     bool has_conflict; /* since it was granted */
     uint64_t since_ns;
     struct fiber *fiber;

@@ -255,7 +255,7 @@ static void errors_have_a_price(void **state)
     w->is_half = true;
     run_load(w, true, 20000);
     assert_in_range(w->commits, 3600, 6000);
-    assert_in_range(w->aborts, 0, w->commits / 10);
+    assert_in_range(w->aborts, 0, w->commits / 20);
 }
 
 int main(void)
