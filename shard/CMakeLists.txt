@@ -34,6 +34,7 @@ sherd_library(shard
     run.c
     sample.c
     scan.c
+    scout.c
     server.c
     service.c
     split.c

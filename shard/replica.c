@@ -140,6 +140,7 @@ static void fsm_applied(struct group_fsm *fsm, const struct group_entry *entries
     struct replica *r = replica_of(fsm);
     cond_broadcast(&r->applied);
     sweep_consider(r);
+    scout_consider(r);
     if (!list_is_empty(&r->rights)) {
         split_applied(r);
     }

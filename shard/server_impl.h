@@ -182,6 +182,8 @@ void gc_start(struct replica *r);
 void undo_start(struct replica *r);
 /* Entries were applied: what they have removed may be worth a compaction. */
 void sweep_consider(struct replica *r);
+/* scout.c: after each apply. */
+void scout_consider(struct replica *r);
 /* Removed versions of this replica wait for their compaction. */
 bool sweep_is_due(const struct shard_state *st);
 

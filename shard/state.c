@@ -14,6 +14,7 @@
 
 struct shard_observer shard_observer;
 
+enum { DELETED_SAMPLE = 31 };
 enum { LOST_ROUND = 0xFF, G_HEAD = 1 + 8 };
 enum { KEY_WEIGHT_BYTES = 1024 }; /* worth a compaction as much as one removed key */
 enum { CHUNK_WEIGHT = 200 }; /* a removed chunk is worth a compaction as much as so many keys */
@@ -318,6 +319,7 @@ static void forget_all(struct shard_state *st)
     notes_drop(&st->notes);
     gaps_clear(&st->gaps);
     st->meanings++;
+    hull_deinit(&st->deleted);
     pieces_forget_all(&st->pieces);
     memset(st->slots, 0, sizeof(st->slots));
     st->slots_used = 0;
@@ -415,6 +417,9 @@ static void apply_version(struct applying *a, const struct entry_op *op)
         notes_add(&a->st->notes, op->key, op->ts);
     }
     mvcc_data_key(&a->key, op->key);
+    if (op->is_tombstone && a->st->deleted_count++ % DELETED_SAMPLE == 0) {
+        hull_add(&a->st->deleted, op->key, op->key);
+    }
     gaps_cut(&a->st->gaps, buf_slice(&a->key));
     buf_clear(&a->value);
     buf_put_u64(&a->value, op->ts);

@@ -86,6 +86,8 @@ struct shard_state {
         split_epoch; /* 'K': entries applied again must not touch keys outside split_start..end */
     struct buf split_start, split_end;
     struct gaps gaps;
+    struct hull deleted; /* around a sample of the tombstones that scout.c has not seen */
+    uint64_t deleted_count;
     uint64_t meanings; /* rises when stored versions may have come to count otherwise */
     struct outcome *outcomes;
     struct outcome *slots[SHARD_OUTCOMES];
