@@ -16,6 +16,8 @@
 
 #include <endian.h>
 
+enum { SHORT = 16 }; /* so many bytes are copied without a call */
+
 struct block {
     const uint8_t *at, *end; /* entries to come */
     struct buf key;
@@ -64,6 +66,9 @@ static bool block_open(struct block *b, struct slice bytes)
 /* Inline, unlike read_varint(). One that has no end is longer than any block. */
 static inline uint64_t length_at(const uint8_t **at, const uint8_t *end)
 {
+    if (*at < end && **at < 0x80) {
+        return *(*at)++;
+    }
     uint64_t v = 0;
     for (unsigned shift = 0; shift < 35 && *at < end; shift += 7) {
         uint8_t byte = *(*at)++;
@@ -75,7 +80,7 @@ static inline uint64_t length_at(const uint8_t **at, const uint8_t *end)
     return UINT64_MAX / 4;
 }
 
-static inline bool block_step(struct block *b)
+static inline __attribute__((always_inline)) bool block_step(struct block *b)
 {
     const uint8_t *at = b->at, *end = b->end;
     uint64_t shared = length_at(&at, end), own = length_at(&at, end), value = length_at(&at, end);
@@ -87,10 +92,14 @@ static inline bool block_step(struct block *b)
     for (size_t i = shared; is_repeat && i < len - STORE_KEY_TAG; i++) {
         is_repeat = b->key.data[i] == at[i - shared];
     }
-    if (len > b->key.cap) {
-        buf_reserve(&b->key, len);
+    if (len + SHORT > b->key.cap) {
+        buf_reserve(&b->key, len + SHORT);
     }
-    memcpy(b->key.data + shared, at, own);
+    if (own <= SHORT && end - at >= SHORT) {
+        memcpy(b->key.data + shared, at, SHORT);
+    } else {
+        memcpy(b->key.data + shared, at, own);
+    }
     b->key.len = len;
     b->is_repeat = is_repeat;
     b->value = slice_make(at + own, value);
@@ -137,7 +146,7 @@ static bool cursor_next_block(struct cursor *c)
     return !c->has_failed;
 }
 
-static inline void cursor_next(struct cursor *c)
+static inline __attribute__((always_inline)) void cursor_next(struct cursor *c)
 {
     do {
         c->is_valid = c->data.at != c->data.end || cursor_next_block(c);

@@ -162,6 +162,29 @@ static bool stop_at(void *ctx, struct slice key, struct slice value)
     return false;
 }
 
+/* Keys and heads mostly have 8 to 32 bytes, for which a call costs more than the work. */
+static inline void copy(uint8_t *to, const uint8_t *from, size_t len)
+{
+    if (len < 8 || len > 32) {
+        memcpy(to, from, len);
+    } else if (len > 16) {
+        memcpy(to, from, 16);
+        memcpy(to + len - 16, from + len - 16, 16);
+    } else {
+        memcpy(to, from, 8);
+        memcpy(to + len - 8, from + len - 8, 8);
+    }
+}
+
+static inline bool is_same_head(struct slice a, struct slice b)
+{
+    bool is_same = a.len == b.len && a.len >= 8;
+    for (size_t i = 0; is_same && i + 8 < a.len; i += 8) {
+        is_same = get_u64(a.data + i) == get_u64(b.data + i);
+    }
+    return is_same && get_u64(a.data + a.len - 8) == get_u64(b.data + a.len - 8);
+}
+
 static bool keep(void *ctx, struct slice key, struct slice value)
 {
     struct stretch *s = ctx;
@@ -175,9 +198,9 @@ static bool keep(void *ctx, struct slice key, struct slice value)
     }
     uint8_t *at = s->bytes.data + s->bytes.len;
     s->bytes.len += key.len + len;
-    memcpy(at, key.data, key.len);
-    memcpy(at + key.len, value.data, len);
-    bool is_alike = slice_eq(head, s->head);
+    copy(at, key.data, key.len);
+    copy(at + key.len, value.data, len);
+    bool is_alike = is_same_head(head, s->head);
     if (!is_alike) {
         s->head = slice_make(at + key.len, head.len);
     }

@@ -641,6 +641,11 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
     rd->newest = 0;
     rd->is_refused = false;
     rd->page_end = (uint64_t)SHARD_SCAN_PAGE / BATCH_ROWS * (uint64_t)expr_rows_a_turn(fr->weight);
+    if (fr->naggs != 0 && fr->ngroups == 0 && !fr->is_lookup && fr->joins == NULL &&
+        fr->ncolumns == 0) {
+        rd->page_end *=
+            8; /* counting holds no memory, and each page begins its reading ahead anew */
+    }
     struct key_span *begun = NULL;
     bool *has_begun = NULL;
     if (rd->is_recording) {

@@ -315,6 +315,20 @@ static struct slice data_key_of(const struct ahead_record *r)
     return slice_make(r->key + 1, r->key_len - 1);
 }
 
+/* The first record, whose row lies behind so many bytes, and all alike that follow. Returns how many. */
+static size_t add_alike(const struct scan *s, struct scan_chunk *c,
+                        const struct ahead_record *records, size_t count, size_t head)
+{
+    struct scan_chunk local = *c; /* stays in registers */
+    const struct ahead_record *r = records;
+    do {
+        add_borrowed(s, &local, data_key_of(r),
+                     slice_make(r->key + r->key_len + head, r->value_len - head));
+    } while (++r < records + count && r->is_alike);
+    c->count = local.count;
+    return (size_t)(r - records);
+}
+
 static struct status *gather_ahead(struct scan *s, struct arena *a, int want, struct scan_chunk *c)
 {
     const struct ahead_record *records = NULL;
@@ -322,24 +336,22 @@ static struct status *gather_ahead(struct scan *s, struct arena *a, int want, st
     TRY(ahead_take(s->ahead, a, (size_t)want, &records, &count));
     struct mvcc_iter it = {.view = view_of(s), .ts = s->ts};
     struct status *st = NULL;
-    size_t head = 0; /* of the record before, if its row was taken as it lay there */
-    for (; used < count && has_room(s, c, want); used++) {
+    while (used < count && has_room(s, c, want)) {
         const struct ahead_record *r = &records[used];
         struct slice value = slice_make(r->key + r->key_len, r->value_len);
-        if (head == 0 || !r->is_alike) {
-            bool is_sure = false;
-            st = mvcc_iter_judge(&it, slice_make(r->key, r->key_len), value, &is_sure);
-            if (st != NULL || !is_sure) {
-                break;
-            }
-            bool is_there = it.is_valid && it.version.stamp.data == value.data + MVCC_HEAD;
-            head = is_there ? value.len - it.version.row.len : 0;
+        bool is_sure = false;
+        st = mvcc_iter_judge(&it, slice_make(r->key, r->key_len), value, &is_sure);
+        if (st != NULL || !is_sure) {
+            break;
         }
-        if (head != 0) {
-            add_borrowed(s, c, data_key_of(r), slice_make(value.data + head, value.len - head));
-        } else if (it.is_valid) { /* from the history, or a long row */
+        if (it.is_valid && it.version.stamp.data == value.data + MVCC_HEAD) {
+            used += add_alike(s, c, r, count - used, value.len - it.version.row.len);
+            continue;
+        }
+        if (it.is_valid) { /* from the history, or a long row */
             add(s, a, c, it.key, it.version.row);
         }
+        used++;
     }
     TRY(mvcc_iter_close(&it, st));
     s->seen += used;
