@@ -306,6 +306,11 @@ class Rot:
             query(conn, f"INSERT INTO kept SELECT g, repeat('x', 500) FROM generate_series({i * 2000}, {i * 2000 + 1999}) g")
         conn.close()
         self.rows = 20000
+        lead(c, 3)  # so it has applied them
+        pid = self.pid()
+        os.kill(pid, signal.SIGTERM)  # large batches skip the state's log: an orderly end makes them a table
+        await_that(lambda: not os.path.exists(f"/proc/{pid}"), "node 3 ends", 60)
+        c.start(3)
         for _ in range(2):  # a start writes what was in the logs to tables
             self.restart()
         lead(c, 1)

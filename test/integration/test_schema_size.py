@@ -53,10 +53,11 @@ def disk_comes_back():
             return sum(f.stat().st_size for f in pathlib.Path(s.dir).glob("**/state/*")) / 2**20
         except FileNotFoundError:  # a compaction has just ended
             return state_mb()
-    with Server().start() as s:
+    with Server(values={"storage.write_buffer_mb": 1}).start() as s:
         conn = s.connect()
         run(conn, "CREATE TABLE big AS SELECT sha512(i::text::bytea) || sha512((-i)::text::bytea) FROM generate_series(1, 30000) i")
         full = state_mb()
+        expect(full > 1, f"only {full:.1f} MB have reached the disk")
         run(conn, "DROP TABLE big")
         end = time.monotonic() + 120
         while state_mb() > full * 0.4:
