@@ -38,6 +38,7 @@ namespace
 constexpr unsigned LEVEL0_BEHIND = 7; /* LevelDB delays every write from 8 files on */
 constexpr unsigned BURST_MEMTABLES = 12;
 constexpr std::chrono::milliseconds BURST_PAUSE(300); /* without a large batch: the burst is over */
+constexpr std::chrono::seconds LOG_AGAIN(1);          /* after that */
 constexpr size_t MEMTABLE_RECORD_BYTES = 32; /* what a record takes there beyond its bytes */
 constexpr size_t WRITE_BEHIND_BYTES = 256 << 10;
 constexpr size_t CHANGES_KEPT_BYTES = 2 << 20;
@@ -228,6 +229,7 @@ struct Env : leveldb::EnvWrapper {
     std::string log_path, full_log_path;        /* the second: of a memtable that is no table yet */
     uint64_t memtables = 0, memtables_gone = 0; /* begun; of these, made into tables */
     uint64_t burst_began = 0;                   /* at which memtable */
+    size_t burst_bytes = 0;
     Clock::time_point burst_ends;
     bool is_ending = false;
     std::thread background;
@@ -484,9 +486,22 @@ void ldb_changes_walk(ldb_changes *c, ldb_change_fn fn, void *ctx)
     c->batch->Iterate(&walk);
 }
 
+/* After a burst, a new memtable brings the log back. An error is told to the next write. */
+static void resume_log(ldb *db)
+{
+    Lock switching(db->switching, std::try_to_lock), lock(db->env.mutex);
+    if (switching && Clock::now() > db->env.burst_ends + LOG_AGAIN && !db->env.would_stall(true)) {
+        lock.unlock();
+        db->db->Write(leveldb::WriteOptions(), nullptr);
+    }
+}
+
 char *ldb_apply(ldb *db, ldb_changes *c, size_t count, bool sync)
 {
     LogState &log = db->env.log;
+    if (log.has_ended && !sync) {
+        resume_log(db);
+    }
     uint64_t left_out = log.syncs_left_out;
     leveldb::WriteOptions o;
     o.sync = sync;
@@ -496,14 +511,20 @@ char *ldb_apply(ldb *db, ldb_changes *c, size_t count, bool sync)
     return s.ok() && sync && log.syncs_left_out != left_out ? ldb_make_table(db) : text_of(s);
 }
 
-void ldb_expect_large(ldb *db)
+void ldb_expect_large(ldb *db, size_t bytes)
 {
     Env &env = db->env;
-    env.log.has_ended = true;
     Lock lock(env.mutex);
     Clock::time_point now = Clock::now();
-    env.burst_began = now > env.burst_ends ? env.memtables : env.burst_began;
+    if (now > env.burst_ends) {
+        env.burst_began = env.memtables;
+        env.burst_bytes = 0;
+    }
     env.burst_ends = now + BURST_PAUSE;
+    env.burst_bytes += bytes;
+    if (env.burst_bytes >= env.options.write_buffer_bytes / 4) {
+        env.log.has_ended = true;
+    }
 }
 
 bool ldb_lags(ldb *db)

@@ -41,10 +41,10 @@ typedef void (*ldb_change_fn)(void *ctx, struct slice key, const struct slice *v
 void ldb_changes_walk(struct ldb_changes *c, ldb_change_fn fn, void *ctx);
 /* count: of its puts and deletes. */
 char *ldb_apply(struct ldb *db, struct ldb_changes *c, size_t count, bool sync);
-/* Before a large batch. Compactions give way for a while.
- * The log of the present memtable ends here: what is written until the next one begins reaches the
- * disk only as a table. A synced write and ldb_free() make that table. */
-void ldb_expect_large(struct ldb *db);
+/* Before a large batch. Compactions give way to a burst of them, and from a quarter of the write buffer
+ * on, the log of the present memtable ends: what is written until the next one begins reaches the disk
+ * only as a table. A synced write and ldb_free() make that table. */
+void ldb_expect_large(struct ldb *db, size_t bytes);
 /* Returns when all that was written before is in synced tables. */
 char *ldb_make_table(struct ldb *db);
 bool ldb_lags(struct ldb *db);

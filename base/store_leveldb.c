@@ -1,7 +1,7 @@
 /*
  * The store on LevelDB, by ldb.h; its error texts stop here.
  *
- * In a store that is replayed, a large batch ends the write-ahead log of its memtable: Raft's log
+ * In a store that is replayed, a burst of large batches goes without the write-ahead log: Raft's log
  * holds the same bytes. Small batches keep it, so that a process that is killed starts where it was.
  *
  * The first write that fails closes the store to writing: the tail of the write-ahead log is
@@ -304,7 +304,7 @@ static struct status *ldb_write(struct store *base, struct store_batch *batch, b
     if (sync) {
         failpoint_delay(FP_DISK_SYNC);
     } else if (s->is_replayed && batch->bytes >= UNLOGGED_BYTES) {
-        ldb_expect_large(s->db);
+        ldb_expect_large(s->db, batch->bytes);
     }
     if (s->given_bytes != NULL) {
         metric_add(s->given_bytes, (int64_t)batch->bytes);

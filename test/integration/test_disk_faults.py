@@ -300,17 +300,17 @@ class Rot:
         self.c = c
         self.node = os.path.join(c.dir, "node3")
         self.data = os.path.join(self.node, "data")
+        with open(os.path.join(self.node, "sherd.yaml"), "r+") as f:  # these rows are too few to skip the state's log
+            config = f.read().replace("storage:\n", "storage:\n  write_buffer_mb: 64\n")
+            f.seek(0)
+            f.write(config)
+        self.restart()
         make_table(c)
         conn = c.connect(1)
         for i in range(10):
             query(conn, f"INSERT INTO kept SELECT g, repeat('x', 500) FROM generate_series({i * 2000}, {i * 2000 + 1999}) g")
         conn.close()
         self.rows = 20000
-        lead(c, 3)  # so it has applied them
-        pid = self.pid()
-        os.kill(pid, signal.SIGTERM)  # large batches skip the state's log: an orderly end makes them a table
-        await_that(lambda: not os.path.exists(f"/proc/{pid}"), "node 3 ends", 60)
-        c.start(3)
         for _ in range(2):  # a start writes what was in the logs to tables
             self.restart()
         lead(c, 1)

@@ -309,10 +309,12 @@ static void large_batches_go_without_the_log_and_promises_hold(void **state)
     struct fixture *f = *state;
     enum { LARGE = 200000 };
     store_close(f->store);
-    assert_null(store_leveldb_open(f->dir, &(struct store_options){.replayed = true}, &f->store));
+    assert_null(store_leveldb_open(
+        f->dir, &(struct store_options){.replayed = true, .write_buffer_bytes = 3 * LARGE},
+        &f->store));
     write_value(f->store, 1, 10, false);
     write_value(f->store, 2, LARGE, false);
-    write_value(f->store, 3, 10, false);
+    write_value(f->store, 3, LARGE, false);
     assert_int_equal(keys_after_a_kill(f), 1);
     write_value(f->store, 4, 10, true);
     assert_int_equal(keys_after_a_kill(f), 4);
