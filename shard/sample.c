@@ -54,8 +54,8 @@ static struct status *read_page(struct page *x, struct mvcc_iter *it, struct loo
 {
     for (int keys = 0;; keys++) {
         bool is_paused;
-        TRY(mvcc_iter_next(it, UINT64_MAX, &is_paused));
-        if (!it->is_valid) {
+        TRY(mvcc_iter_next(it, 1, &is_paused)); /* paused: a piece that does not count */
+        if (!it->is_valid && !is_paused) {
             return NULL;
         }
         if (keys == PAGE_KEYS || x->reply->bytes >= PAGE_BYTES ||
@@ -63,7 +63,7 @@ static struct status *read_page(struct page *x, struct mvcc_iter *it, struct loo
             x->next = arena_copy(x->a, it->key);
             return NULL;
         }
-        if (!it->version.is_tombstone) {
+        if (it->is_valid && !it->version.is_tombstone) {
             x->reply->rows++;
             x->reply->bytes += it->key.len + it->version.row.len;
             TRY((double)(loop_random(l) >> 11) * 0x1p-53 < rate ? take(x, it->version.row) : NULL);

@@ -109,6 +109,9 @@ static struct status *check_locks_only(struct fiber *f, struct part *p, struct w
             part_raise(p, &(struct key_span){.start = h->lock->node.key, .is_point = true}, ts);
         }
     }
+    if (work_has_pieces(w)) { /* as for its claims (B10): readers of the hull wait meanwhile */
+        return NULL;
+    }
     LIST_FOREACH(it, &w->owner.holds)
     { /* holds of a workspace in flight do not change over a park */
         struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_owner);

@@ -9,6 +9,7 @@
 #include "api/pb.h"
 #include "api/rpc.h"
 #include "base/check.h"
+#include "base/scoped.h"
 #include "base/turn.h"
 #include "bounds.h"
 #include "piece.h"
@@ -96,6 +97,28 @@ static void read_point(struct writing *wr, const struct lock_hold *h)
     work_read_span(wr->w, &point, h->newest_ts > wr->w->start ? h->newest_ts : wr->w->start, false);
 }
 
+/* A turn's share of the stored keys from *io_start on, which is empty at the end. */
+static struct status *find_live(const struct work *w, struct buf *io_start, struct slice end,
+                                bool *out_found)
+{
+    struct mvcc_iter it;
+    struct status *st = NULL;
+    bool is_paused = false;
+    mvcc_iter_init(&it, part_bare_view(w->part, w), buf_slice(io_start), end, UINT64_MAX, false,
+                   false);
+    buf_clear(io_start);
+    while (!*out_found && (st = mvcc_iter_next(&it, SHARD_SCAN_TURN, &is_paused)) == NULL &&
+           (it.is_valid || is_paused)) {
+        if (is_paused || it.seen > SHARD_SCAN_TURN) {
+            buf_put_slice(io_start, it.key);
+            break;
+        }
+        const struct work_value *own = work_find(w, it.key);
+        *out_found = own == NULL || !own->is_delete;
+    }
+    return mvcc_iter_close(&it, st);
+}
+
 /* OP_ABSENT: no live key in the span, now. Whoever is about to commit one is waited for: it has
  * released its lock on the referenced key already, where it did not need this one. */
 static struct status *check_absent(struct writing *wr, const Sherd__V1__KeyOp *op, uint32_t index)
@@ -105,23 +128,17 @@ static struct status *check_absent(struct writing *wr, const Sherd__V1__KeyOp *o
     struct key_span span = {.start = slice_make(op->key.data, op->key.len),
                             .end = slice_make(op->value.data, op->value.len)};
     TRY(piece_wait_own(wr->f, p, w));
-    TRY(part_wait_pending(wr->f, p, &span, UINT64_MAX, w, PENDING_VALIDATE));
-    if (w->state == WORK_GONE) {
-        return part_gone();
+    SCOPED_BUF(rest);
+    bool found = false;
+    uint64_t high = 0;
+    buf_put_slice(&rest, span.start);
+    while (rest.len != 0 && !found) {
+        TRY(high != 0 ? fiber_yield(wr->f) : NULL);
+        TRY(part_wait_pending(wr->f, p, &span, UINT64_MAX, w, PENDING_VALIDATE));
+        TRY(part_check_open(p, w));
+        high = high != 0 ? high : p->high;
+        TRY(find_live(w, &rest, span.end, &found));
     }
-    struct mvcc_iter it;
-    mvcc_iter_init(&it, part_bare_view(p, w), span.start, span.end, UINT64_MAX, false, false);
-    bool found = false, paused = false;
-    struct status *st;
-    do {
-        st = mvcc_iter_next(&it, UINT64_MAX, &paused);
-        if (st != NULL || !it.is_valid) {
-            break;
-        }
-        const struct work_value *own = work_find(w, it.key);
-        found = own == NULL || !own->is_delete;
-    } while (!found);
-    TRY(mvcc_iter_close(&it, st));
     for (struct keymap_node *n = keymap_at_or_above(&w->writes, span.start); n != NULL && !found;
          n = keymap_next(n)) {
         if (span.end.len != 0 && slice_cmp(n->key, span.end) >= 0) {
@@ -130,13 +147,13 @@ static struct status *check_absent(struct writing *wr, const Sherd__V1__KeyOp *o
         found = !work_write_of(n)->value->is_delete;
     }
     if (found) {
-        work_read_span(w, &span, p->high, false); /* for who goes on from a savepoint */
+        work_read_span(w, &span, high, false); /* for who goes on from a savepoint */
         fail_op(wr, index);
     } else {
         /* Nothing above `high` is there, so this is the state at `high`; checked again at commit,
          * at every level: the lock on the parent does not keep children of other shards'
          * transactions away. */
-        work_read_span(w, &span, p->high, true);
+        work_read_span(w, &span, high, true);
     }
     return NULL;
 }

@@ -193,13 +193,10 @@ def bounds(c):
     conn = table(c)
     tx = c.connect(autocommit=False)
 
-    def fill():
-        for i in range(1000, 1400):
-            query(tx, f"INSERT INTO t VALUES ({i}, 0, repeat('x', 6000000))")
-
-    e = expect("54000", fill)
-    if "MB" not in e.diag.message_primary or not e.diag.message_hint:
-        raise RuntimeError(f"the limit of the workspace is told as {e.diag.message_primary!r}, {e.diag.message_hint!r}")
+    query(tx, "INSERT INTO t VALUES (1000, 0, repeat('x', 6000000))")
+    e = expect("54000", lambda: query(tx, "INSERT INTO t VALUES (1001, 0, repeat('x', 66 << 20))"))
+    if f"at most {65 << 20}" not in e.diag.message_primary:
+        raise RuntimeError(f"the limit of a row is told as {e.diag.message_primary!r}")
     tx.rollback()
     check(query(conn, "SELECT count(*) FROM t"), [(100,)], "rows")
     until_free(c, 10, "after a transaction beyond its bounds")

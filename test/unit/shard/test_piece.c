@@ -142,6 +142,12 @@ static void an_older_cluster_gets_no_pieces(void **state)
     put(w, "+a=1");
     put(w, "a=2");
     assert_null(w->state->pieces);
+    struct txn t = txn_new(w, ++w->clock);
+    struct call c;
+    w->env.workspace_max = 10;
+    call_write(&c, &t, "a=3", false);
+    assert_string_equal(c.st->sqlstate, "54000");
+    call_free(&c);
 }
 
 /* The version is the lock; a lock from before the savepoint outlives the version. */
@@ -232,6 +238,22 @@ static void a_watched_read_is_still_validated(void **state)
         put(w, is_late ? "b=1" : "x=1");
         assert_int_equal(commit_one(&t, NULL), A(NEVER));
     }
+}
+
+static void absence_is_judged_behind_many_void_keys(void **state)
+{
+    struct world *w = in_pieces(state);
+    struct txn load = txn_new(w, ++w->clock), t = txn_new(w, ++w->clock);
+    for (int i = 0; i < SHARD_SCAN_TURN + 10; i++) {
+        char op[32];
+        snprintf(op, sizeof(op), "+children%04d=1", i);
+        write_ok(&load, op);
+    }
+    put(w, "e=1");
+    write_ok(&t, "~c..d");
+    struct call c;
+    call_write(&c, &t, "~c..f", false);
+    assert_true(c.write_reply.failed);
 }
 
 /* ---- random histories beside a plain list ---- */
@@ -364,6 +386,7 @@ int main(void)
         WORLD_TEST(a_deadlock_over_pieces_is_found),
         WORLD_TEST(a_claim_locks_the_rows_that_exist),
         WORLD_TEST(a_watched_read_is_still_validated),
+        WORLD_TEST(absence_is_judged_behind_many_void_keys),
         WORLD_TEST(random_histories_agree_with_a_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
