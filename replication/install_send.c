@@ -74,7 +74,7 @@ void install_get(struct group *g, struct raft_io_snapshot_get *request, raft_io_
 static struct raft_snapshot *snapshot_now(struct group *g)
 {
     uint64_t index;
-    if (g->state != GROUP_RUNNING || g->fsm->withholds_state || !rule_stream_index(g, &index)) {
+    if (g->state != GROUP_RUNNING || !rule_stream_index(g, &index)) {
         return NULL;
     }
     uint64_t term = raft_log_term(&g->raft, index);
@@ -105,7 +105,9 @@ void install_run_gets(struct group *g)
 {
     struct list *item;
     bool any = false;
-    while (g->state == GROUP_RUNNING && (item = list_pop_front(&g->gets)) != NULL) {
+    /* They wait: after a refusal the library would not ask again. */
+    while (g->state == GROUP_RUNNING && !g->fsm->withholds_state &&
+           (item = list_pop_front(&g->gets)) != NULL) {
         struct install_request *r = LIST_ITEM(item, struct install_request, link);
         struct raft_snapshot *s = snapshot_now(g);
         r->cb(r->request, s, s != NULL ? 0 : RAFT_BUSY);
@@ -374,6 +376,9 @@ void install_ack(struct group *g, const struct wire_message *m)
 
 void install_send_tick(struct group *g)
 {
+    if (!list_is_empty(&g->gets)) {
+        host_schedule(g->host, g);
+    }
     uint64_t now = loop_now_ns(g->host->loop);
     uint64_t timeout = ms_to_ns(g->host->opt.election_ms);
     LIST_FOREACH_SAFE(it, next, &g->installs_out)

@@ -36,6 +36,9 @@ uint64_t group_lag(struct group *g, bool of_all)
     uint64_t lag = 0, now = loop_now_ns(g->host->loop);
     for (size_t i = 0; i < count && i < GROUP_REPLICAS_MAX; i++) {
         uint64_t match = group_match_index(g, members[i].replica_id);
+        if (of_all && match == 0 && members[i].replica_id != g->replica_id) {
+            return UINT64_MAX;
+        }
         if (members[i].replica_id != g->replica_id && match + lag < g->raft.commit_index &&
             (of_all ||
              host_peer(g->host, members[i].node_id)->heard_ns + ms_to_ns(AWAY_MS) > now)) {

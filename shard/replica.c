@@ -258,6 +258,8 @@ static void replica_free(struct replica *r)
         buf_deinit(&h->desc);
         mem_free(h);
     }
+    buf_deinit(&r->expected_start);
+    buf_deinit(&r->expected_end);
     follower_deinit(r);
     state_free(r->state);
     mem_free(r);

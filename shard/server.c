@@ -105,16 +105,15 @@ bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice
 {
     for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
         const struct shard_state *st = r->state;
-        if (st->epoch == 0 || r->shard_id == but_shard) {
-            continue;
-        }
-        bool is_left = st->end.len != 0 && slice_cmp(buf_slice(&st->end), start) <= 0;
-        bool is_right = end.len != 0 && slice_cmp(end, buf_slice(&st->start)) <= 0;
-        if (!is_left && !is_right) {
+        bool meets = st->epoch != 0
+                         ? ranges_meet(start, end, buf_slice(&st->start), buf_slice(&st->end))
+                         : r->is_expected && ranges_meet(start, end, buf_slice(&r->expected_start),
+                                                         buf_slice(&r->expected_end));
+        if (meets && r->shard_id != but_shard) {
             return true;
         }
     }
-    return false;
+    return split_will_hold(s, but_shard, start, end);
 }
 
 struct map_work { /* what the map asks for, found in one turn, done on the fiber */
@@ -176,6 +175,20 @@ static void look_at_strays(struct fiber *f, struct map_work *m)
     }
 }
 
+/* The state that it gets may be from before a split that comes now. */
+static struct status *open_empty(struct fiber *f, struct shard_server *s, uint64_t shard_id)
+{
+    struct replica *r = NULL;
+    TRY(replica_open(f, s, shard_id, &r));
+    const struct shard_info *info = shard_map_by_id(s->o.meta, shard_id);
+    if (info != NULL) {
+        r->is_expected = true;
+        buf_put_slice(&r->expected_start, info->start);
+        buf_put_slice(&r->expected_end, info->end);
+    }
+    return NULL;
+}
+
 static void sync_map(struct fiber *f, struct shard_server *s, void *arg)
 {
     (void)arg;
@@ -205,7 +218,7 @@ static void sync_map(struct fiber *f, struct shard_server *s, void *arg)
                 group_bootstrap(f, s->o.host, m.create[i], m.create_replica[i], NULL, 0);
             if (st == NULL || st->code == STATUS_ALREADY_EXISTS) {
                 status_free(st);
-                st = replica_open(f, s, m.create[i], NULL);
+                st = open_empty(f, s, m.create[i]);
             }
             if (st != NULL && st->code != STATUS_ALREADY_EXISTS) {
                 LOGW("shard", "making a replica of shard %llu: %s", (unsigned long long)m.create[i],

@@ -53,6 +53,8 @@ struct replica {
     uint64_t named_epoch; /* of the newest descriptor that names this replica */
     uint64_t bytes;       /* approximate, refreshed now and then */
     uint64_t bytes_at_ns;
+    bool is_expected; /* made empty by the map, when its range was this: */
+    struct buf expected_start, expected_end;
     int users; /* fibers inside */
     bool is_closing;
     bool is_collecting;
@@ -109,7 +111,14 @@ void server_spawn(struct shard_server *s,
                   void (*fn)(struct fiber *f, struct shard_server *s, void *arg), void *arg);
 /* Makes and removes replicas here as the shard map asks for, in the background. */
 void server_sync_map(struct shard_server *s);
-/* Another replica here holds keys of [start, end). */
+/* An empty end is unbounded. */
+static inline bool ranges_meet(struct slice start, struct slice end, struct slice other_start,
+                               struct slice other_end)
+{
+    return (end.len == 0 || slice_cmp(end, other_start) > 0) &&
+           (other_end.len == 0 || slice_cmp(other_end, start) > 0);
+}
+/* Another replica here holds keys of [start, end), or is about to. */
 bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice start,
                   struct slice end);
 struct replica *server_replica(struct shard_server *s, uint64_t shard_id);
@@ -160,6 +169,9 @@ struct status *follower_close(struct fiber *f, struct replica *r, struct part *p
 struct status *split_run(struct fiber *f, struct replica *r,
                          const Sherd__V1__SplitRequest *req) STATUS_MUST_CHECK;
 void split_applied(struct replica *r);
+/* A right half with keys of [start, end) has yet to be made here. */
+bool split_will_hold(const struct shard_server *s, uint64_t but_shard, struct slice start,
+                     struct slice end);
 /* A right half of it has yet to be made here. */
 bool split_is_unfinished(const struct replica *r);
 /* Adds to an entry what the group `to` must know of the keys from `start` on, unless its state `has` it (NULL: a new group). */

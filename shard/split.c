@@ -22,6 +22,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "base/scoped.h"
 #include "piece.h"
 #include "server_impl.h"
 
@@ -138,6 +139,7 @@ static void make_rights(struct fiber *f, struct shard_server *s, void *arg)
         }
     }
     left->is_splitting = false;
+    server_sync_map(s);
     replica_leave(left);
 }
 
@@ -184,6 +186,7 @@ static void resume_half(struct fiber *f, struct shard_server *s, void *arg)
         replica_leave(left);
     }
     list_unlink(&o->link);
+    server_sync_map(s);
     buf_deinit(&o->desc);
     mem_free(o);
 }
@@ -207,6 +210,36 @@ bool split_is_pending(struct shard_server *s, uint64_t group_id)
         }
     }
     return false;
+}
+
+static bool half_meets(const struct buf *desc, uint64_t but_shard, struct slice start,
+                       struct slice end)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__ShardDesc *d;
+    return !status_consume(
+               pb_unpack(&sherd__v1__shard_desc__descriptor, a, buf_slice(desc), (void **)&d)) &&
+           d->range != NULL && d->shard_id != but_shard &&
+           ranges_meet(start, end, slice_make(d->range->start.data, d->range->start.len),
+                       slice_make(d->range->end.data, d->range->end.len));
+}
+
+bool split_will_hold(const struct shard_server *s, uint64_t but_shard, struct slice start,
+                     struct slice end)
+{
+    bool meets = false;
+    LIST_FOREACH(it, &s->halves)
+    {
+        meets |= half_meets(&LIST_ITEM(it, struct orphan_half, link)->desc, but_shard, start, end);
+    }
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        LIST_FOREACH(it, &r->rights)
+        {
+            meets |=
+                half_meets(&LIST_ITEM(it, struct right_half, link)->desc, but_shard, start, end);
+        }
+    }
+    return meets;
 }
 
 bool split_is_unfinished(const struct replica *r)

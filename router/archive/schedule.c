@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "metadata/buckets.h"
+#include "metadata/rescue.h"
 #include "metadata/timestamps.h"
 
 #define KEY_WIPE "archive/wipe/"
@@ -141,12 +142,34 @@ static uint64_t since_ms(struct router *r, int64_t wall_ms)
     return (uint64_t)imaxabs(loop_wall_ms(r->loop) - wall_ms);
 }
 
+static bool see_rescue(void *ctx, struct slice key, struct slice value, uint64_t mod_revision)
+{
+    (void)key;
+    (void)mod_revision;
+    SCOPED_ARENA(a);
+    int64_t *last_ms = ctx;
+    Sherd__V1__RescuedShard *s;
+    if (!status_consume(pb_unpack(&sherd__v1__rescued_shard__descriptor, a, value, (void **)&s)) &&
+        (int64_t)s->rescued_at_ms > *last_ms) {
+        *last_ms = (int64_t)s->rescued_at_ms;
+    }
+    return true;
+}
+
+/* The archive may have rows that the cluster has lost: later changes do not fit them. */
+static bool is_rescued_since(struct router *r, int64_t wall_ms)
+{
+    int64_t last_ms = 0;
+    meta_scan(r->meta, slice_str(META_PREFIX_RESCUED), see_rescue, &last_ms);
+    return last_ms > wall_ms && last_ms <= loop_wall_ms(r->loop) && !rescue_is_pending(r->meta);
+}
+
 static bool is_full_due(struct router *r, const Sherd__V1__ArchiveDesc *x)
 {
     return x->full_job == 0 &&
            (x->full_error[0] == '\0' || since_ms(r, x->full_tried_ms) >= RETRY_MS) &&
            (x->last[0] == '\0' || x->chain_length >= CHAIN_MAX ||
-            loop_wall_ms(r->loop) >= next_full_ms(x));
+            is_rescued_since(r, x->last_full_ms) || loop_wall_ms(r->loop) >= next_full_ms(x));
 }
 
 static bool are_changes_due(struct router *r, const Sherd__V1__ArchiveDesc *x)

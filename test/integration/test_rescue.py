@@ -7,6 +7,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 
 from cluster import BIN, free_port_range, query
@@ -87,16 +88,20 @@ def fill(conn):
 
 
 def two_of_three(stack):
-    c = Nodes(stack, 3)
+    folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
+    c = Nodes(stack, 3, {"backup.directories": f"[{folder}]"})
     fill(c.connect(1))
+    query(c.connect(1), f"CREATE ARCHIVE a TO 'file://{folder}/a'")
     c.await_equal()
     c.says("rescue --lost 2,3 --cluster one --accept-loss", 1, "node 2 is up")
     rescue_metadata(c[1], 1, "sherdd: ")  # it runs
     c.kill(1)
     conn = c.connect(2)
-    query(conn, "INSERT INTO t VALUES (101)")
+    query(conn, "INSERT INTO t VALUES (101), (200)")
     query(conn, "CREATE TABLE late (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
     (late,), = query(conn, "SELECT 'late'::regclass::oid")
+    (moment,), = query(conn, "SELECT sherd_snapshot()")
+    c.says("backup run a", 0, via=2)
     c.kill(2, 3)
 
     began = time.monotonic()
@@ -119,6 +124,11 @@ def two_of_three(stack):
     losses = query(conn, "SELECT shard_id, node_id FROM sherd_rescued_shards WHERE last_commit <= rescued_at ORDER BY 1")
     expect(losses == [(1, 1), (2, 1), (3, 1)], f"losses: {losses}")
     await_that(lambda: c[1].metric("sherd_rescued_shards") == 3, "the metric", 60)
+    await_that(lambda: query(conn, "SELECT count(*) FROM sherd_backups WHERE kind = 'full'") == [(2,)], "a new full backup", 120)
+    c.says(f"restore --table t --as t_lost --at {moment} a", 0)
+    c.says("restore --table t --as t_now a", 0)
+    rows = query(conn, "SELECT (SELECT max(id) FROM t_lost), (SELECT max(id) < 200 FROM t_now)")
+    expect(rows == [(200, True)], f"the archive before and after the rescue: {rows}")
     c.says("node remove 1", 1, "only copy")
 
     for n in (2, 3):  # nobody has wiped them: they end, or are a cluster of their own

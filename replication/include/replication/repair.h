@@ -14,7 +14,8 @@ void group_take_sums(struct group *g, struct group_sum *out_now, struct group_su
 /* It has found itself damaged, and is silent until the next start. */
 bool group_is_stopped(const struct group *g);
 uint64_t group_last_term(const struct group *g);
-/* Of a leader: committed entries that the slowest follower lacks; of_all: also one that is away. */
+/* Of a leader: committed entries that the slowest follower lacks; of_all: also one that is away,
+ * and UINT64_MAX if one may have no state. */
 uint64_t group_lag(struct group *g, bool of_all);
 
 /* No entry up to this one is applied again after a restart. */
