@@ -29,6 +29,7 @@
 #include <stdio.h>
 
 #define CALL_MS 5000u
+#define DOUBLINGS_MAX 6u
 #define DROPPED_SOONER 20u   /* than merge_after, the borders of dropped tables go */
 #define REPORTED_MS 5000u    /* until heartbeats have the size of a shard that has grown */
 #define BUCKET_KEY_BYTES 10u /* sql/codec.h: table id | index id | bucket */
@@ -319,7 +320,9 @@ static void note_failure(struct pair *p, struct status *st)
         snprintf(p->m->merge_error, sizeof(p->m->merge_error), "%s", st->message);
     }
     if (p->right != NULL) { /* it has to be quiet once more */
-        sched_shard_get(p->m, p->right->shard_id)->written_ns = loop_now_ns(p->m->server->loop);
+        struct sched_shard *ss = sched_shard_get(p->m, p->right->shard_id);
+        ss->written_ns = loop_now_ns(p->m->server->loop);
+        ss->merges_failed += ss->merges_failed < DOUBLINGS_MAX;
     }
     status_free(st);
 }
@@ -413,7 +416,7 @@ static bool is_quiet(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64
 {
     const struct sched_shard *ss = sched_shard_get(m, d->shard_id);
     return ss->leader_node != 0 && ss->written_ns != 0 &&
-           loop_now_ns(m->server->loop) - ss->written_ns >= ms_to_ns(ms);
+           loop_now_ns(m->server->loop) - ss->written_ns >= ms_to_ns(ms) << ss->merges_failed;
 }
 
 /* is_building: there may be tables and indexes that the catalog does not show yet. */

@@ -160,6 +160,17 @@ static bool boot_storage(struct fiber *f, struct cluster_node *n, struct first_c
     return ok;
 }
 
+/* As a reset would. The simulated link notices only when a node starts again, or is sent more. */
+static void miss_the_gone(struct cluster_node *n)
+{
+    for (uint64_t id = 1; id <= (uint64_t)n->cluster->node_count; id++) {
+        if (n->cluster->nodes[id].is_gone) {
+            n->link->on_broken(n->link->ctx, id);
+            n->link->on_caller_gone(n->link->ctx, id);
+        }
+    }
+}
+
 /* As server/node.c does it: replicas for the scheduler, the smallest snapshot for the watermark. */
 static void heartbeats(struct fiber *f, struct cluster_node *n)
 {
@@ -181,6 +192,7 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
             return;
         }
         status_free(st);
+        miss_the_gone(n);
         if (metric_value(metric_gauge("sherd_replicas_differ", NULL, "")) != 0) {
             cluster_fail(n->cluster, "the metadata leader says that replicas differ");
         }
@@ -317,6 +329,10 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
                                    .log = n->log,
                                    .state = n->state,
                                    .link = sim_net_link(c->net, node_id)};
+    if (c->seed % 9 == 0) { /* who was away gets over splits and merges by a streamed state */
+        o.checkpoint_log_bytes = 16 << 10;
+        o.trailing_entries = 24;
+    }
     must(c, group_host_create(&o, &n->host), "groups");
     n->host->on_fatal = node_failed;
     n->host->on_fatal_ctx = n;
