@@ -47,7 +47,9 @@ static void look_at_nodes(struct meta_sched *m, Sherd__V1__ClusterHealth *h)
             h->replicas_left += (uint32_t)m->view->replica_counts[i];
         }
         for (size_t k = 0; seen != NULL && !is_dead && k < seen->replica_count; k++) {
-            h->lag = seen->replicas[k].lag > h->lag ? seen->replicas[k].lag : h->lag;
+            const Sherd__V1__ReplicaStatus *r = &seen->replicas[k];
+            h->lag = r->lag > h->lag ? r->lag : h->lag;
+            h->lag = r->last > r->applied + h->lag ? r->last - r->applied : h->lag;
         }
     }
 }

@@ -66,7 +66,7 @@ static const struct command {
      "range\n"
      "of keys in hexadecimal, the leading node, the nodes that have a replica, LAG = log entries "
      "that\n"
-     "the slowest live replica lacks, as its leader sees it.\n"
+     "the slowest live replica has yet to get, or to apply.\n"
      "\n"
      "exit codes: 0 well; 1 the node answered with an error; 2 no connection or wrong arguments\n"},
     {"local", command_local, "a cluster on this machine: up, status, down, kill, start",

@@ -120,12 +120,14 @@ static void look_at_shard(const status_reply *r, const shard_desc *s, struct sha
         if (p == NULL || !r->nodes[i]->alive) {
             continue;
         }
+        /* Each figure is of one report: those of two nodes are up to a second apart. */
+        v->lag = p->lag > v->lag ? p->lag : v->lag;
+        v->lag = p->last > p->applied + v->lag ? p->last - p->applied : v->lag;
         if (p->role == ROLE_LEADER_READY && p->term >= term) {
             term = p->term;
             v->leader = cluster_node_id(r->nodes[i]);
             v->bytes = p->bytes;
             v->prepared = p->prepared;
-            v->lag = p->lag;
         } else if (v->leader == 0 && p->bytes > v->bytes) {
             v->bytes = p->bytes;
         }

@@ -133,8 +133,10 @@ static void durable_truncate(struct replica *r, const struct log_op *op)
     for (uint64_t i = op->index; i < m->first + m->count; i++) {
         const struct truth *t = truth_at(w, r->group_no, i);
         if (t->is_committed && t->term == mirror_term(m, i)) {
-            world_fail(w, "node %u group %u truncates the committed entry %llu", r->node->id,
-                       r->group_no, ULL(i));
+            world_fail(w,
+                       "node %u group %u truncates the committed entry %llu in term %llu; term "
+                       "%llu has committed it",
+                       r->node->id, r->group_no, ULL(i), ULL(m->term), ULL(t->commit_term));
         }
     }
     m->count = op->index <= m->first             ? 0
