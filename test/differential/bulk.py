@@ -1,0 +1,232 @@
+#!/usr/bin/python3
+"""Random large writes and schema changes beside PostgreSQL 15, on real stores with small buffers, shards and histories.
+After each step both must have given the same answer and hold the same rows, by the table and by each of its indexes.
+A seed fixes the statements up to the first conflict, and not the moments of splits, collection and kills."""
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import io
+import os
+import random
+import sys
+import time
+
+import psycopg2
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+from bulk_statements import INDEXES, SUMS, Maker  # noqa: E402
+from postgres import Postgres  # noqa: E402
+from server import Failed, expect  # noqa: E402
+from test_rescue import Nodes  # noqa: E402
+
+SMALL = {"storage.write_buffer_mb": 1, "storage.cache_mb": 1, "storage.gc_ttl": "1s", "cluster.merge_after": "2s"}
+CONFLICTS = ("40001", "40P01")
+OF_A_ROW = {"23505", "22012", "21000"}  # which comes first depends on the order of the rows
+CONTENTS = f"SELECT {SUMS} FROM t"
+Error = collections.namedtuple("Error", "code text")
+
+
+class Conflict(Exception):
+    """sherd has given the transaction up, as it may when shards change."""
+
+
+def ask(conn, sql, data=None):
+    """Rows, their number, or an Error."""
+    try:
+        cursor = conn.cursor()
+        if data is None:
+            cursor.execute(sql)
+        else:
+            cursor.copy_expert(sql, io.StringIO(data))
+    except psycopg2.Error as e:
+        return Error(e.pgcode, str(e))
+    return cursor.fetchall() if cursor.description else cursor.rowcount
+
+
+def is_conflict(answer):
+    return isinstance(answer, Error) and answer.code in CONFLICTS
+
+
+class Round:
+    def __init__(self, seed, args, nodes, connect_pg, counts):
+        self.rng, self.args, self.nodes, self.connect_pg, self.counts = random.Random(seed), args, nodes, connect_pg, counts
+        self.make = Maker(self.rng, self.rng.randint(args.rows // 2, args.rows))
+        self.pool = concurrent.futures.ThreadPoolExecutor()
+        self.log, self.main, self.other = [], (), ()
+        self.connect()
+
+    def close(self):
+        for conn in (*self.main, *self.other):
+            conn.close()
+
+    def connect(self):
+        """Two sessions, each a pair of connections: to sherd and to PostgreSQL."""
+        self.close()
+        self.main, self.other = ((self.nodes.connect(self.make.pick(*self.nodes)), self.connect_pg()) for _ in range(2))
+
+    def note(self, text):
+        self.log.append(text)
+        if self.args.verbose:
+            print(time.strftime("%T"), text, flush=True)
+
+    # ---- comparing ----
+
+    def judge(self, got, pair, sql, data=None):
+        """Whether the statement has succeeded, in PostgreSQL as in sherd."""
+        if is_conflict(got):
+            raise Conflict(got.text)
+        right = 0 if "sharding" in sql else ask(pair[1], sql, data)
+        if isinstance(got, Error) and isinstance(right, Error) and (got.code == right.code or {got.code, right.code} <= OF_A_ROW):
+            self.note(f"  -- {got.code}")
+            self.counts[got.code] += 1
+            return False
+        expect(got == right or (got, right) == (-1, 0), f"{sql}\n  sherd      {str(got)[:400]}\n  PostgreSQL {str(right)[:400]}")
+        return True
+
+    def do(self, sql, data=None, pair=None):
+        self.note(f"{'(other) ' if pair else ''}{sql};")
+        pair = pair or self.main
+        return self.judge(ask(pair[0], sql, data), pair, sql, data)
+
+    def compare(self, pair):
+        names = [name for name, in ask(pair[1], "SELECT indexname FROM pg_indexes WHERE tablename = 't' ORDER BY 1")]
+        by_index = [f"SET LOCAL enable_seqscan = off; {self.make.by_index(name)}" for name in names if name in INDEXES]
+        for sql in (CONTENTS, *by_index, self.make.read(), self.make.read()):
+            expect(self.judge(ask(pair[0], sql), pair, sql), f"{sql} fails")
+            self.counts["reads"] += 1
+
+    # ---- steps ----
+
+    def write(self):
+        self.counts["writes"] += 1
+        return self.do(*self.make.write())
+
+    def alter(self):
+        return self.do(self.make.alter())
+
+    def block(self):
+        """Savepoints, cursors, and a look from outside."""
+        self.do(f"BEGIN ISOLATION LEVEL {self.make.pick('SERIALIZABLE', 'READ COMMITTED')}")
+        may_alter = self.make.chance(0.4)
+        has_cursor = not may_alter and self.make.chance(0.4)
+        if has_cursor:
+            self.do("DECLARE c NO SCROLL CURSOR FOR SELECT id, k, v FROM t ORDER BY id, k, v; FETCH 1500 FROM c")
+        depth = 0
+        for _ in range(self.rng.randint(2, 6)):
+            if self.make.chance(0.6):
+                self.do(f"SAVEPOINT s{depth}")
+                depth += 1
+            is_done = self.alter() if may_alter and self.make.chance(0.4) else self.write()
+            if depth > 0 and (not is_done or self.make.chance(0.3)):
+                depth = self.make.pick(depth, self.rng.randint(1, depth))
+                self.do(f"ROLLBACK TO s{depth - 1}")
+            elif not is_done:
+                break
+            if has_cursor:
+                self.do("FETCH 1500 FROM c")
+            self.compare(self.main if may_alter else self.make.pick(self.main, self.main, self.other))
+        if self.make.chance(0.1):
+            self.kill()
+        else:
+            self.do(self.make.pick("COMMIT", "COMMIT", "ROLLBACK"))
+
+    def old_snapshot(self):
+        self.do("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT count(*) FROM t", pair=self.other)
+        for _ in range(3):
+            self.write()
+        self.compare(self.other)
+        self.do("COMMIT", pair=self.other)
+
+    def read_beside(self):
+        """A reader sees all of a statement or nothing of it, and never goes back."""
+        before, seen = ask(self.other[1], CONTENTS), []
+        writing = self.pool.submit(self.write)
+        while concurrent.futures.wait([writing], 0.02).not_done:
+            seen.append(ask(self.other[0], CONTENTS))
+        writing.result()
+        states = [before, ask(self.other[1], CONTENTS)]
+        seen = [x for x in seen if not is_conflict(x)]
+        expect(all(x in states for x in seen) and seen == sorted(seen, key=states.index), f"{seen} between {states}")
+
+    def alter_beside(self):
+        sql = self.make.alter_online()
+        self.note(f"(meanwhile) {sql};")
+        altering = self.pool.submit(ask, self.other[0], sql)
+        try:
+            for _ in range(3):
+                self.write()
+        finally:
+            self.judge(altering.result(), self.other, sql)
+
+    def kill(self):
+        victims = self.rng.sample(list(self.nodes), self.make.pick(1, len(self.nodes)))
+        self.note(f"-- kill -9 {victims}")
+        self.counts["kills"] += 1
+        self.check_alive()
+        self.nodes.kill(*victims)
+        self.nodes.start(*victims)
+        self.connect()
+
+    def check_alive(self):
+        for server in self.nodes.values():
+            expect(server.is_up(), f"a server has ended:\n{server.text()}")
+
+    def run(self):
+        self.do("DROP TABLE IF EXISTS t, p")
+        for sql in self.make.schema():
+            expect(self.do(sql), f"{sql} fails")
+        steps = {self.write: 8, self.alter: 4, self.block: 5, self.old_snapshot: 1, self.read_beside: 2, self.alter_beside: 1, self.kill: 1}
+        for _ in range(self.args.steps):
+            try:
+                (self.make.low, self.make.high, rows), = ask(self.main[1], "SELECT coalesce(min(id), 0), coalesce(max(id), 0), count(*) FROM t")
+                if not self.make.rows // 4 <= rows <= self.make.rows * 2:
+                    self.do(*self.make.resize(rows))
+                else:
+                    self.rng.choices(list(steps), steps.values())[0]()
+                self.compare(self.main)
+            except Conflict as e:
+                self.note(f"  -- {e}")
+                self.counts["conflicts"] += 1
+                self.connect()
+        self.check_alive()
+
+
+def run_round(seed, args, connect_pg, counts):
+    rng = random.Random(seed)
+    values = {**SMALL, "storage.shard_max_mb": rng.choice((2, 8, 256)), "sql.session_memory_mb": rng.choice((32, 256))}
+    with contextlib.ExitStack() as stack:
+        r = stack.enter_context(contextlib.closing(Round(seed, args, Nodes(stack, args.nodes, values), connect_pg, counts)))
+        try:
+            r.run()
+        except (Failed, psycopg2.Error) as e:
+            counts["different"] += 1
+            print(*r.log[-12:], f"--seed {seed}: {e}", *(server.text()[-2000:] for server in r.nodes.values()), sep="\n", flush=True)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--rounds", type=int, default=1, help="each with the next seed and a new cluster")
+    parser.add_argument("--steps", type=int, default=25)
+    parser.add_argument("--rows", type=int, default=10000, help="about so many in the table")
+    parser.add_argument("--nodes", type=int, default=1)
+    parser.add_argument("--verbose", action="store_true", help="print the statements")
+    parser.add_argument("--postgres", metavar="PORT/USER/DATABASE", help="one that runs already; its tables t and p are lost")
+    args, counts = parser.parse_args(), collections.Counter(different=0)
+    with contextlib.ExitStack() as stack:
+        port, user, database = (args.postgres or f"{stack.enter_context(Postgres()).port}/sherd/sherd").split("/")
+
+        def connect_pg():
+            conn = psycopg2.connect(host="127.0.0.1", port=port, user=user, dbname=database,
+                                    options="-c jit=off -c enable_nestloop=off -c max_parallel_workers_per_gather=0")
+            conn.autocommit = True
+            return conn
+        for seed in range(args.seed, args.seed + args.rounds):
+            run_round(seed, args, connect_pg, counts)
+    print(", ".join(f"{name}: {n}" for name, n in sorted(counts.items())))
+    return int(counts["different"] > 0 or counts["conflicts"] * 2 > args.rounds * args.steps)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
