@@ -220,6 +220,17 @@ struct status *gather_all(struct run *r, const struct plan_write *pw, struct wri
     return st;
 }
 
+static bool has_lookup(const struct pnode *n)
+{
+    return n != NULL && (n->kind == P_LOOKUP || has_lookup(n->left) || has_lookup(n->right));
+}
+
+/* Without FROM too: IN may look a row up again that has left early, and now fits other values. */
+static bool may_repeat_rows(const struct plan_write *pw)
+{
+    return pw->dml->has_from || (pw->dml->tag == PLAN_UPDATE && has_lookup(pw->input));
+}
+
 static enum write_early early_of(const struct run *r, const struct dml *d)
 {
     if (d->tag == PLAN_INSERT) {
@@ -238,12 +249,13 @@ static struct status *write_rows(struct run *r, const struct plan_write *pw, str
     writer_init(&w, r, &pw->t, r->arena);
     w.pw = pw;
     w.early = early_of(r, d);
-    if (d->has_from) {
+    bool may_repeat = may_repeat_rows(pw);
+    if (may_repeat) {
         changed_init(&changed, r->arena, false);
     }
     bool has_more = d->tag == PLAN_INSERT ? deferred_has_keys(&pw->t)
                                           : foreign_is_deferred(&pw->t, d->tag == PLAN_UPDATE);
-    struct status *st = gather_all(r, pw, &w, d->has_from ? &changed : NULL, in, returned);
+    struct status *st = gather_all(r, pw, &w, may_repeat ? &changed : NULL, in, returned);
     st = st == NULL ? writer_flush(&w, r->x->is_last && !has_more) : st;
     writer_abandon(r->f, &w);
     return st;

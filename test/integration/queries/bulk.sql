@@ -89,3 +89,7 @@ insert into h select 'x', g, g % 7 from generate_series(1, 300) g
 alter table h add primary key (id)
 commit
 select * from h where id = 300
+create table twice (id int primary key, v int, pad text)
+insert into twice select g, 0, repeat('x', 5000) from generate_series(1, 1024) g
+update twice set v = v + 1 where (id, v) in (select g % 1024 + 1, g / 1024 from generate_series(0, 2047) g where g + 0 = g)
+select count(*), sum(v) from twice
