@@ -20,7 +20,7 @@ static void set_bound(uint8_t *bound, struct slice key, uint8_t if_empty)
 
 static struct hull_span span_of(struct slice first, struct slice last)
 {
-    struct hull_span s;
+    struct hull_span s = {0};
     set_bound(s.low, first, 0);
     set_bound(s.high, last, UINT8_MAX);
     return s;

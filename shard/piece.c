@@ -491,15 +491,16 @@ static struct status *shed_write(struct shedding *s, const struct work_write *ww
     s->top.version.row = buf_slice(&s->below);
     hull_add(&s->w->pieces->hull, ww->node.key, ww->node.key);
     buf_clear(&s->chain);
+    const size_t size = sizeof(struct work_value *);
     const struct work_value *v, *after = NULL;
     for (v = ww->value; v != NULL; after = v, v = v->before) {
         if (after == NULL || may_return(s->ref, v->seq, after->seq)) {
-            buf_put(&s->chain, &v, sizeof(void *));
+            buf_put(&s->chain, &v, size);
         }
     }
     while (s->chain.len != 0) {
-        s->chain.len -= sizeof(void *);
-        memcpy(&v, s->chain.data + s->chain.len, sizeof(void *));
+        s->chain.len -= size;
+        memcpy(&v, s->chain.data + s->chain.len, size);
         if (v->is_delete && !s->top.is_found) { /* collection finds a tombstone by its history */
             TRY(shed_value(s, ww, v));
         }
