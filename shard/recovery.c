@@ -283,6 +283,11 @@ static void recover(struct fiber *f, struct shard_server *s, void *arg)
         if (status_consume(fiber_sleep(f, ms_to_ns(pause_ms)))) {
             break;
         }
+        /* The planted bug shows only when a merge overtakes a recoverer: so that one is slow. */
+        if (bug_on(BUG_MERGE_NO_CLOSE) && x->replica->ending == ENDING_NONE &&
+            loop_now_ns(s->loop) - x->work->prepared_ns < ms_to_ns(SHARD_DRAIN_MS)) {
+            continue;
+        }
         if (!is_prepared(x) || !recover_once(f, s, x)) {
             break;
         }

@@ -67,6 +67,7 @@ if [ "${2-}" = --long ]; then
     expect 2000 --bug TXN_NO_POISON
     expect 3000 --workload txn --bug TXN_NO_ATTEMPT
     expect 3000 --workload txn --bug CLOSE_NO_FLOOR
+    expect 3000 --workload txn --bug MERGE_NO_CLOSE
     expect 10000 --bug RAFT_VOTE_TWICE
 fi
 exit $failed
