@@ -113,6 +113,17 @@ static ProtobufCBinaryData bytes_of(struct slice s)
     return (ProtobufCBinaryData){s.len, (uint8_t *)s.data};
 }
 
+/* A commit over several shards is acknowledged before its rows are in the store. */
+static struct status *await_commits(struct fiber *f, struct part *p, const struct key_span *span)
+{
+    if (p->locks.pending_count == 0) {
+        return NULL;
+    }
+    uint64_t now = 0;
+    TRY(p->env->timestamp(f, p->env->ctx, &now));
+    return part_wait_pending(f, p, span, now, NULL, PENDING_READ);
+}
+
 struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
                            const Sherd__V1__SampleRequest *q, Sherd__V1__SampleReply *r)
 {
@@ -121,6 +132,7 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
     if (fr->nspans != 1 || fr->spans[0].is_point || fr->spans[0].end.len == 0) {
         return status_new(INVALID, "a sample is taken of one range of keys");
     }
+    TRY(await_commits(f, p, &fr->spans[0]));
     struct slice start = fr->spans[0].start, end = fr->spans[0].end;
     if (!state_holds(p->state, start)) {
         return status_new(MOVED, "keys of another shard");

@@ -112,7 +112,7 @@ static struct status *begin_round(struct op_lookup *o)
     }
     o->at += o->round->nrows;
     struct op *inner = NULL;
-    // cppcheck-suppress returnDanglingLifetime ; it takes the status for a pointer to `inner`
+    /* cppcheck-suppress returnDanglingLifetime ; a status holds no argument */
     TRY(o->l.open(o->l.ctx, o->l.inner, a, o->round, &inner));
     const struct lookup_terms *t = &o->l.terms;
     o->base.inputs[1] =

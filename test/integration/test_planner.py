@@ -43,6 +43,14 @@ def analyze(a, b):
     gives(a, "SELECT count(*) FROM pg_stats", (6,))
 
 
+def right_after_a_commit(a, _):
+    query(a, "CREATE TABLE spread (k int PRIMARY KEY) WITH (sharding = hash, shards = 3, autovacuum_enabled = off)")
+    for n in (100, 200, 300):
+        query(a, f"INSERT INTO spread SELECT generate_series({n - 99}, {n})")
+        query(a, "ANALYZE spread")
+        expect(tuples(a, "spread") == n, "ANALYZE missed rows that were committed")
+
+
 def estimates(a, _):
     for where in ("skew = 0", "skew = 70", "skew <> 0", "half IS NULL", "k BETWEEN 100 AND 130", "s IN ('v1', 'v2')",
                   "s LIKE 'v1%'", "day > timestamp '2029-01-01'", "k > 3000 AND s = 'v7'", "k < 50 OR s = 'v7'",
@@ -116,4 +124,5 @@ def after_truncate(a, b):
 if __name__ == "__main__":
     with Cluster(3) as cluster:
         sys.exit(run_cases([(f.__name__, lambda f=f: f(cluster.connect(1), cluster.connect(2))) for f in (
-            analyze, estimates, by_themselves, plans, own_rows_and_partitions, privileges, after_truncate)]))
+            analyze, estimates, by_themselves, plans, own_rows_and_partitions, privileges, after_truncate,
+            right_after_a_commit)]))
