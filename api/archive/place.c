@@ -5,8 +5,10 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 struct aside {
@@ -21,6 +23,35 @@ static void aside_run(void *arg)
     x->st = x->fn(x->arg);
 }
 
+/* On Linux each thread has its own priority. A simulated worker is the loop's thread. */
+static void step_back(void *loop_thread)
+{
+    enum { NICER = 5 };
+    if (!pthread_equal(pthread_self(), *(pthread_t *)loop_thread)) {
+        (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICER);
+    }
+}
+
+static void take_worker(struct fiber *f, struct place *p)
+{
+    pthread_t self = pthread_self();
+    if (p->threads != NULL && p->threads->count > 0) {
+        p->worker = p->threads->idle[--p->threads->count];
+        return;
+    }
+    p->worker = worker_create(fiber_loop(f), "backup");
+    if (p->threads != NULL) {
+        fiber_run_on(f, p->worker, step_back, &self);
+    }
+}
+
+void place_threads_end(struct place_threads *t)
+{
+    while (t->count > 0) {
+        worker_destroy(t->idle[--t->count]);
+    }
+}
+
 struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn)(void *arg),
                            void *arg)
 {
@@ -29,7 +60,7 @@ struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn
     }
     TRY(fiber_check(f));
     if (p->worker == NULL) {
-        p->worker = worker_create(fiber_loop(f), "backup");
+        take_worker(f, p);
     }
     struct aside x = {.fn = fn, .arg = arg};
     fiber_run_on(f, p->worker, aside_run, &x);
@@ -93,7 +124,10 @@ static struct status *open_now(void *arg)
 static void place_close(void *arg)
 {
     struct place *p = arg;
-    if (p->worker != NULL) {
+    struct place_threads *t = p->threads;
+    if (p->worker != NULL && t != NULL && t->count < sizeof(t->idle) / sizeof(struct worker *)) {
+        t->idle[t->count++] = p->worker;
+    } else if (p->worker != NULL) {
         worker_destroy(p->worker);
     }
     if (p->state != NULL) {
@@ -105,6 +139,13 @@ static void place_close(void *arg)
 struct status *place_open(struct fiber *f, struct arena *a, const char *url,
                           const struct config_backup *config, struct place **out)
 {
+    return place_open_on(f, NULL, a, url, config, out);
+}
+
+struct status *place_open_on(struct fiber *f, struct place_threads *t, struct arena *a,
+                             const char *url, const struct config_backup *config,
+                             struct place **out)
+{
     bool is_folder = strncmp(url, "file:///", 8) == 0;
     if (!is_folder && strncmp(url, "s3://", 5) != 0) {
         return status_hint(status_new(INVALID, "\"%s\" is no place for backups", url),
@@ -113,6 +154,7 @@ struct status *place_open(struct fiber *f, struct arena *a, const char *url,
     struct place *p = ARENA_NEW(a, struct place);
     p->url = arena_strdup(a, url);
     p->config = config;
+    p->threads = t;
     p->ops = is_folder ? &place_folder_ops : &place_s3_ops;
     arena_on_free(a, place_close, p);
     *out = p;

@@ -25,6 +25,7 @@ struct place {
     const struct place_ops *ops;
     void *state;
     struct worker *worker;
+    struct place_threads *threads; /* or NULL */
     struct block_keys keys;
     const struct block_key *key; /* that writes */
 };

@@ -41,6 +41,8 @@ struct archiver {
     struct fiber *looker, *wiper; /* while there is something for them */
     uint64_t paced_ns;            /* until then this node has used up its rate */
     uint64_t gentle_until_ns;     /* until then clients are known to be at work */
+    uint64_t newest_job;          /* that was seen */
+    struct place_threads threads;
     struct metric *m_failures, *m_written, *m_restored, *m_by_notes, *m_by_scan;
 };
 
@@ -185,7 +187,7 @@ struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes,
                           uint32_t rate_mb) STATUS_MUST_CHECK;
 /* Until when a job of this rate gives way to clients; NULL: it never does. */
 const uint64_t *pace_gentle_until(const struct router *r, uint32_t rate_mb);
-void pace_see_key(struct router *r, struct slice key); /* that was put */
+void pace_see_key(struct router *r, struct slice key, struct slice value); /* that was put */
 /* This router has run so many statements since its last look at the jobs. */
 struct status *pace_look(struct fiber *f, struct router *r, const Sherd__V1__ArchiveJob *job,
                          int64_t statements) STATUS_MUST_CHECK;

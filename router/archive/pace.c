@@ -9,7 +9,7 @@ enum {
     GENTLE_RATE_MB = 55,
     BUSY_STATEMENTS = 8, /* between two looks; fewer are somebody who watches the job */
     BUSY_MS = 2000,
-    UNKNOWN_MS = 400, /* until the routers' first look at a new job */
+    UNKNOWN_MS = 300, /* until the routers' first look at a new backup or restore */
 };
 
 static void give_way_for(struct router *r, uint64_t ms)
@@ -18,11 +18,17 @@ static void give_way_for(struct router *r, uint64_t ms)
     *until = ns > *until ? ns : *until;
 }
 
-void pace_see_key(struct router *r, struct slice key)
+void pace_see_key(struct router *r, struct slice key, struct slice value)
 {
+    SCOPED_ARENA(a);
+    Sherd__V1__ArchiveJob *job;
     if (slice_eq(key, slice_str(KEY_BUSY))) {
         give_way_for(r, BUSY_MS);
-    } else if (slice_has_prefix(key, slice_str(KEY_PLAN))) {
+    } else if (slice_has_prefix(key, slice_str(KEY_JOB)) &&
+               !status_consume(
+                   pb_unpack(&sherd__v1__archive_job__descriptor, a, value, (void **)&job)) &&
+               job->id > r->archiver->newest_job && job->url[0] != '\0') {
+        r->archiver->newest_job = job->id;
         give_way_for(r, UNKNOWN_MS);
     }
 }

@@ -118,6 +118,6 @@ struct status *restore_task(struct fiber *f, struct router *r, const Sherd__V1__
     if (x.plan == NULL || task->slice->table >= x.plan->n_tables) {
         return status_new(NOT_FOUND, "restore %" PRIu64 " has no such table", task->job);
     }
-    TRY(place_open(f, d.a, task->url, &r->config->backup, &x.place));
+    TRY(place_open_on(f, &r->archiver->threads, d.a, task->url, &r->config->backup, &x.place));
     return restore_rows(f, &x, task, a, out);
 }

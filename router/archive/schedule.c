@@ -357,11 +357,10 @@ static void changed(struct meta_listener *l, struct slice key, struct slice valu
 {
     struct archiver *x = CONTAINER_OF(l, struct archiver, listener);
     struct slice desc = slice_str(KEY_DESC);
-    (void)value;
     if (deleted && slice_has_prefix(key, desc)) {
         measure(x->router, slice_make(key.data + desc.len, key.len - desc.len), NULL);
     } else if (!deleted) {
-        pace_see_key(x->router, key);
+        pace_see_key(x->router, key, value);
     }
     cond_broadcast(&x->changed);
     spawn(x->router, &x->looker, looker);
@@ -410,5 +409,6 @@ void archiver_stop(struct router *r)
 
 void archiver_free(struct router *r)
 {
+    place_threads_end(&r->archiver->threads);
     mem_free(r->archiver);
 }

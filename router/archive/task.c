@@ -44,7 +44,7 @@ struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a
     Sherd__V1__ArchiveIdentity *found;
     uint64_t cluster = 0;
     TRY(cluster_number(f, r, &cluster));
-    TRY(place_open(f, a, url, &r->config->backup, out));
+    TRY(place_open_on(f, &r->archiver->threads, a, url, &r->config->backup, out));
     TRY(identity_get(f, *out, a, &found));
     if (found != NULL && found->cluster == cluster) {
         return NULL;

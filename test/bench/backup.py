@@ -8,6 +8,7 @@ compared with that of the quiet seconds between the jobs. Jobs give way to clien
 import argparse
 import contextlib
 import glob
+import re
 import signal
 import subprocess
 import tempfile
@@ -35,6 +36,10 @@ class Nodes:
 
     def pids(self):
         return [s.process.pid for s in self.servers]
+
+    def written_mb(self):
+        """To the disk that they share."""
+        return sum(int(re.search(r"^write_bytes: (\d+)", open(f"/proc/{p}/io").read(), re.M)[1]) for p in self.pids()) / 1e6
 
 
 def load(conn, a):
@@ -82,9 +87,9 @@ def speed(job, rate):
 
 def main():
     p = argparse.ArgumentParser(description=__doc__)
-    p.add_argument("--mb", type=int, default=200)
+    p.add_argument("--mb", type=int, default=150)
     p.add_argument("--row-bytes", type=int, default=1000)
-    p.add_argument("--tps", type=int, default=500)
+    p.add_argument("--tps", type=int, default=300)
     p.add_argument("--rate-mb", type=int, help="of the jobs; else their default")
     p.add_argument("jobs", nargs="*", default=["backup"] * 3 + ["restore"], help="backup, restore, reshard")
     a = p.parse_args()
@@ -106,9 +111,10 @@ def main():
         for job in dict.fromkeys(a.jobs):
             await_quiet([nodes], 15)
             time.sleep(max(0, end + 2 - time.time()))  # the routers forget the clients
-            begin = time.time()
+            begin, before = time.time(), nodes.written_mb()
             run_job(nodes.conn, job, 0, place)
-            print(speed(job, a.mb / (time.time() - begin)) + ", alone", flush=True)
+            seconds = time.time() - begin
+            print(f"{speed(job, a.mb / seconds)}, alone; {(nodes.written_mb() - before) / seconds:.0f} MB/s to the disk", flush=True)
     for job, its in spans.items():
         seconds, (p50, p99, count) = sum(end - begin for begin, end in its), percentiles(seen, its)
         rate = 0 if job == "quiet" else a.mb * len(its) / seconds

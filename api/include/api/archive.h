@@ -41,6 +41,16 @@ struct place;
 /* "file:///folder" or "s3://bucket/prefix?endpoint=...&region=...&credentials=...". */
 struct status *place_open(struct fiber *f, struct arena *a, const char *url,
                           const struct config_backup *config, struct place **out) STATUS_MUST_CHECK;
+/* Threads of lower priority, for places that are opened file after file. They are kept from one to the
+ * next, since the loop would have to wait for each one's end. Zeroed: none yet. */
+struct place_threads {
+    struct worker *idle[8];
+    size_t count;
+};
+void place_threads_end(struct place_threads *t);
+struct status *place_open_on(struct fiber *f, struct place_threads *t, struct arena *a,
+                             const char *url, const struct config_backup *config,
+                             struct place **out) STATUS_MUST_CHECK;
 /* Makes the folder. Nothing else does, so that one that has vanished is noticed. */
 struct status *place_make(struct fiber *f, struct place *p) STATUS_MUST_CHECK;
 /* The key that it writes with, at first that of the key file's first line; 0: none. */
