@@ -11,6 +11,7 @@ usage: test_disk_faults.py [part of the names of the cases]
 import base64
 import contextlib
 import os
+import pathlib
 import random
 import shutil
 import signal
@@ -300,11 +301,6 @@ class Rot:
         self.c = c
         self.node = os.path.join(c.dir, "node3")
         self.data = os.path.join(self.node, "data")
-        with open(os.path.join(self.node, "sherd.yaml"), "r+") as f:  # these rows are too few to skip the state's log
-            config = f.read().replace("storage:\n", "storage:\n  write_buffer_mb: 64\n")
-            f.seek(0)
-            f.write(config)
-        self.restart()
         make_table(c)
         conn = c.connect(1)
         for i in range(10):
@@ -317,7 +313,9 @@ class Rot:
         c.kill(3)
         shutil.copytree(self.data, self.data + ".old")
         c.start(3)
+        lead(c, 3)  # it has applied the load again, without the state's log
         conn = c.connect_retry(1)
+        await_that(lambda: self.is_logged(conn), "the state's log is back", 60)
         query(conn, "INSERT INTO kept SELECT g, repeat('y', 500) FROM generate_series(20000, 20999) g")
         conn.close()
         self.rows = 21000
@@ -325,6 +323,14 @@ class Rot:
         lead(c, 1)
         c.kill(3)
         shutil.copytree(self.data, self.data + ".good")
+
+    def is_logged(self, conn):
+        query(conn, "UPDATE kept SET t = repeat('w', 500) WHERE a = 0")
+        try:
+            logs = [log.read_bytes() for log in pathlib.Path(self.data, "state").glob("*.log")]
+        except FileNotFoundError:
+            return False
+        return len(logs) == 1 and b"w" * 100 in logs[0]
 
     def restart(self):
         self.c.kill(3)
