@@ -23,7 +23,7 @@ from test_rescue import Nodes  # noqa: E402
 SMALL = {"storage.write_buffer_mb": 1, "storage.cache_mb": 1, "storage.gc_ttl": "1s", "cluster.merge_after": "2s"}
 CONFLICTS = ("40001", "40P01")
 OF_A_ROW = {"23505", "22012", "21000"}  # which comes first depends on the order of the rows
-CONTENTS = f"SELECT {SUMS} FROM t"
+CONTENTS = f"SELECT {SUMS}, (SELECT sum(w) FROM p) FROM t"
 Error = collections.namedtuple("Error", "code text")
 
 
@@ -159,6 +159,46 @@ class Round:
         finally:
             self.judge(altering.result(), self.other, sql)
 
+    def write_beside(self):
+        """Two updates that give the same in either order."""
+        began = []
+        for pair in self.main, self.other:
+            sql = (f"SET TRANSACTION ISOLATION LEVEL {self.make.pick('SERIALIZABLE', 'READ COMMITTED')}; "
+                   f"UPDATE t SET v = v + 1 WHERE {self.make.where()}")
+            self.note(f"(meanwhile) {sql};")
+            began.append((self.pool.submit(ask, pair[0], sql), pair, sql))
+        for future, pair, sql in began:
+            if not is_conflict(future.result()):
+                self.judge(future.result(), pair, sql)
+
+    def interrupt(self):
+        """A statement that runs out of time leaves nothing, and its transaction goes on."""
+        self.do("BEGIN; SAVEPOINT s")
+        for _ in range(3):
+            statement = self.make.write() if self.make.chance(0.8) else (self.make.alter(),)
+            self.note(f"(interrupted) {statement[0]};")
+            ask(self.main[0], f"SET LOCAL statement_timeout = {self.make.pick(10, 30, 100, 300)}")
+            got = ask(self.main[0], *statement)
+            self.counts["timeouts"] += isinstance(got, Error) and got.code == "57014"
+            if isinstance(ask(self.main[0], "ROLLBACK TO s"), Error):
+                raise Conflict("the savepoint is gone")
+        self.write()
+        self.do("COMMIT")
+
+    def kill_beside(self):
+        """A statement without an answer has done all or nothing."""
+        statement, before = self.make.write(), ask(self.main[1], CONTENTS)
+        self.note(f"(meanwhile) {statement[0]};")
+        with contextlib.closing(self.nodes.connect(1)) as conn:
+            writing = self.pool.submit(ask, conn, *statement)
+            concurrent.futures.wait([writing], self.make.pick(0.03, 0.1, 0.3))
+            self.kill()
+            got = writing.result()
+        if not isinstance(got, Error):
+            self.judge(got, self.main, *statement)
+        elif got.code in (None, "08007") and ask(self.main[0], CONTENTS) != before:
+            ask(self.main[1], *statement)
+
     def kill(self):
         victims = self.rng.sample(list(self.nodes), self.make.pick(1, len(self.nodes)))
         self.note(f"-- kill -9 {victims}")
@@ -176,7 +216,8 @@ class Round:
         self.do("DROP TABLE IF EXISTS t, p")
         for sql in self.make.schema():
             expect(self.do(sql), f"{sql} fails")
-        steps = {self.write: 8, self.alter: 4, self.block: 5, self.old_snapshot: 1, self.read_beside: 2, self.alter_beside: 1, self.kill: 1}
+        steps = {self.write: 8, self.alter: 4, self.block: 5, self.old_snapshot: 1, self.read_beside: 2, self.alter_beside: 2,
+                 self.write_beside: 2, self.interrupt: 2, self.kill_beside: 1}
         for _ in range(self.args.steps):
             try:
                 (self.make.low, self.make.high, rows), = ask(self.main[1], "SELECT coalesce(min(id), 0), coalesce(max(id), 0), count(*) FROM t")
