@@ -327,8 +327,17 @@ static struct status *find_targets(struct run *r, const struct plan_write *pw, i
     return NULL;
 }
 
+static struct status *note_met(struct target *g, const struct datum *row, struct sorter *met)
+{
+    struct status *st = NULL;
+    struct sorted item = {.key = writer_key(&g->w, g->w.t->indexes[0].desc, row, &st)};
+    return st != NULL ? st : sorter_add(g->w.r->f, met, &item);
+}
+
+/* met: gets the keys of the rows that DO UPDATE meets; or NULL. */
 static struct status *try_once(struct run *r, const struct plan_write *pw, int n,
-                               struct datum **rows, struct writer *w, struct batch_list *returned)
+                               struct datum **rows, struct writer *w, struct sorter *met,
+                               struct batch_list *returned)
 {
     struct arena *a = r->arena;
     bool updates = pw->dml->conflict == CONFLICT_UPDATE;
@@ -346,6 +355,7 @@ static struct status *try_once(struct run *r, const struct plan_write *pw, int n
                 return conflict_twice();
             }
             if (updates) {
+                TRY(met != NULL ? note_met(all[k].target, ex.rows[hit - 1], met) : NULL);
                 TRY(do_update(r, pw, w, all[k].target, &ex, ex.rows[hit - 1], rows[k], returned));
             }
             continue;
@@ -387,7 +397,7 @@ struct status *gather_conflicts(struct run *r, const struct plan_write *pw, stru
 {
     struct datum **rows;
     TRY(proposed(r, pw, list, &rows));
-    return try_once(r, pw, (int)list->rows, rows, w, out);
+    return try_once(r, pw, (int)list->rows, rows, w, NULL, out);
 }
 
 /* A key has appeared since it was looked up, or belongs to another index. */
@@ -412,7 +422,7 @@ static struct status *insert_at_once(struct run *r, const struct plan_write *pw,
         writer_init(&w, r, &pw->t, a);
         r->x->rows_affected = 0;
         r->x->foreign = NULL;
-        TRY(try_once(r, pw, (int)list->rows, rows, &w, &returned));
+        TRY(try_once(r, pw, (int)list->rows, rows, &w, NULL, &returned));
         w.wants_conflicts = true;
         TRY(writer_flush(&w, r->x->is_last && !foreign_is_deferred(&pw->t, true)));
         if (w.failed_index == NULL) {
@@ -432,8 +442,9 @@ static struct status *insert_at_once(struct run *r, const struct plan_write *pw,
 
 struct upsert {
     const struct plan_write *pw;
-    struct writer w;        /* keeps the checks for the end */
-    struct sorter *written; /* DO UPDATE: keys of rows */
+    struct writer w; /* keeps the checks for the end */
+    /* DO UPDATE: keys of rows as they are met, and with a value as they are written. */
+    struct sorter *written;
     struct batch_list *returned;
 };
 
@@ -442,7 +453,9 @@ static struct status *insert_batch(struct upsert *u, struct batch *in)
     struct run r;
     TRY(gather_begin(&u->w, in, &r, &in));
     struct batch_list one = {.n = 1, .b = &in, .rows = (uint64_t)in->nrows};
-    TRY(gather_conflicts(&r, u->pw, &u->w, &one, u->returned));
+    struct datum **rows;
+    TRY(proposed(&r, u->pw, &one, &rows));
+    TRY(try_once(&r, u->pw, in->nrows, rows, &u->w, u->written, u->returned));
     struct writer now = {.r = &r, .t = u->w.t, .a = r.arena, .wants_conflicts = true};
     for (int phase = PHASE_DELETE; phase <= PHASE_PUT; phase++) {
         now.phases[phase] = u->w.phases[phase];
@@ -451,7 +464,8 @@ static struct status *insert_batch(struct upsert *u, struct batch *in)
     for (const struct op_chunk *c = now.phases[PHASE_PUT].first; c != NULL; c = c->next) {
         for (int i = 0; i < c->n && u->pw->dml->conflict == CONFLICT_UPDATE; i++) {
             if (c->ops[i].index == c->ops[i].t->indexes) {
-                TRY(sorter_add(r.f, u->written, &(struct sorted){.key = c->ops[i].op.key}));
+                struct sorted item = {.key = c->ops[i].op.key, .value = slice_str("w")};
+                TRY(sorter_add(r.f, u->written, &item));
             }
         }
     }
@@ -459,6 +473,7 @@ static struct status *insert_batch(struct upsert *u, struct batch *in)
     return now.failed_index != NULL ? key_is_there(u->pw, &now) : writer_move(&u->w);
 }
 
+/* No row is met after it was written. Equal keys leave the sorter as they came. */
 static struct status *check_written_once(struct run *r, struct sorter *written)
 {
     struct buf last = {0};
@@ -467,7 +482,7 @@ static struct status *check_written_once(struct run *r, struct sorter *written)
     for (int i = 1; st == NULL && x != NULL; i = i % BATCH_ROWS + 1) {
         st = slice_eq(x->key, buf_slice(&last)) ? conflict_twice() : run_turn(r, i);
         buf_clear(&last);
-        buf_put_slice(&last, x->key);
+        buf_put(&last, x->key.data, x->value.len > 0 ? x->key.len : 0);
         st = st == NULL ? sorter_next(r->f, written, &x) : st;
     }
     buf_deinit(&last);

@@ -93,3 +93,8 @@ create table twice (id int primary key, v int, pad text)
 insert into twice select g, 0, repeat('x', 5000) from generate_series(1, 1024) g
 update twice set v = v + 1 where (id, v) in (select g % 1024 + 1, g / 1024 from generate_series(0, 2047) g where g + 0 = g)
 select count(*), sum(v) from twice
+create table met (id int primary key, k int unique)
+insert into met select g, g % 4200 from generate_series(1, 4201) g on conflict (k) do update set id = excluded.id
+insert into met select g % 4200 from generate_series(1, 4201) g on conflict (id) do update set k = 1 where false
+insert into met values (1, 1)
+insert into met select 1, g from generate_series(1, 4201) g on conflict (id) do update set k = 2 where excluded.k = 4201
