@@ -73,7 +73,7 @@ def upgraded(c):
     c.connect_retry(2).close()
     old, new = (Wire(c.sql_port(n), database="shop") for n in (1, 2))
     same(new.rows("SELECT node_id FROM sherd_nodes WHERE tzdata = '2099a'"), [("2",)])
-    assert any('has tzdata' in log.read_text() for log in pathlib.Path(c.dir, "node2").rglob("*.log"))
+    assert any('has tzdata' in log.read_text() for log in pathlib.Path(c.dir, "node2", "log").glob("*.log"))
     same(states(new.query("SELECT w FROM words WHERE w > 'b' ORDER BY w"), b"N"), ["55000"])
     same(new.rows("SELECT w FROM words ORDER BY w"), IN_ORDER)
     same(states(new.query("INSERT INTO words VALUES ('x')"), b"E"), ["55000"])
