@@ -264,15 +264,17 @@ static void take_along(struct part *p, const Sherd__V1__FenceRequest *q)
 }
 
 /* W5: an open workspace with an older version will not be prepared (P2). Its locks go at once: the
- * schema change may need them, while their owner waits for the schema change. */
+ * schema change may need them, while their owner waits for the schema change. Nor will one of a
+ * fenced router, which may never answer again. */
 static void drop_doomed(struct part *p, const Sherd__V1__FenceRequest *q)
 {
     LIST_FOREACH_SAFE(it, next, &p->works)
     {
         struct work *w = LIST_ITEM(it, struct work, link);
-        bool is_doomed = false;
+        bool is_doomed = q->table_id == 0 && w->id.incarnation == q->version;
         for (size_t i = 0; i < w->table_count; i++) {
-            is_doomed |= w->tables[i].table_id == q->table_id && w->tables[i].version < q->version;
+            is_doomed |= q->table_id != 0 && w->tables[i].table_id == q->table_id &&
+                         w->tables[i].version < q->version;
         }
         if (is_doomed && w->state == WORK_OPEN && (w->owner.hold_count > 0 || w->pieces != NULL)) {
             part_drop(p, w);
@@ -312,8 +314,8 @@ static struct status *fence(struct fiber *f, struct part *p, const Sherd__V1__Fe
     }
     if (q->table_id != 0) {
         take_along(p, q);
-        drop_doomed(p, q);
     }
+    drop_doomed(p, q);
     struct status *st = propose_number(f, p, &key, q->version);
     buf_deinit(&key);
     TRY(st);
