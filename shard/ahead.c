@@ -300,6 +300,19 @@ static void learn_from(struct ahead *a, const struct stretch *s)
             buf_slice(&s->reach), s->count, fit < s->pool->rows ? fit : s->pool->rows);
 }
 
+/* Those that lie in the gap which s has found. Left there, each would keep the one before it from
+ * leaping, and a scan with a short stride would creep through the gap for ever. */
+static void leave_passed(struct ahead *a, const struct stretch *s)
+{
+    while (s->link.next != &a->stretches) {
+        struct stretch *next = LIST_ITEM(s->link.next, struct stretch, link);
+        if (slice_cmp(buf_slice(&next->end), buf_slice(&s->reach)) > 0) {
+            return;
+        }
+        stretch_leave(a, next);
+    }
+}
+
 static void stretch_done(struct job *j)
 {
     struct stretch *s = CONTAINER_OF(j, struct stretch, job);
@@ -308,6 +321,7 @@ static void stretch_done(struct job *j)
     s->is_read = true;
     if (a != NULL) {
         learn_from(a, s);
+        leave_passed(a, s);
         set(&s->end, lower(buf_slice(&s->reach), start_at(a, s->link.next)));
         fill(a);
         cond_broadcast(&a->read);
