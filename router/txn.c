@@ -216,7 +216,7 @@ struct participant *txn_part(struct txn *t, uint64_t shard_id)
         t->parts = mem_realloc(t->parts, (size_t)t->part_cap * sizeof(*t->parts));
     }
     p = &t->parts[t->part_count++];
-    *p = (struct participant){.shard_id = shard_id};
+    *p = (struct participant){.shard_id = shard_id, .epoch = txn_map_epoch(t, shard_id)};
     return p;
 }
 

@@ -18,6 +18,7 @@ enum txn_state {
 /* One shard that the transaction has touched: its workspace there. */
 struct participant {
     uint64_t shard_id;
+    uint64_t epoch; /* in the map, when the workspace was last known to have all its keys */
     bool has_handle;
     uint64_t group, term, number; /* the handle */
     uint64_t seq;                 /* the last write or lock request sent (W1) */
@@ -66,6 +67,7 @@ struct txn {
     bool used_latest;     /* a LATEST read was served: no further read in this transaction */
     struct participant *parts;
     int part_count, part_cap;
+    uint64_t map_revision; /* at which their epochs were all current */
     struct savepoint *savepoints;
     int savepoint_count, savepoint_cap;
     uint64_t savepoint_next;
@@ -108,6 +110,9 @@ void txn_note_lost(struct participant *p, const struct status *st);
 void txn_fail(struct txn *t);
 /* Before each request that changes or commits something. */
 struct status *txn_check_valid(const struct txn *t) STATUS_MUST_CHECK;
+/* txn_moved.c. Before each read or write: CONFLICT if written keys have gone to another shard. */
+struct status *txn_check_moved(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
+uint64_t txn_map_epoch(const struct txn *t, uint64_t shard_id); /* 0: not in the map */
 /* Remembers the end of a transaction, committed or rolled back: outcome.c. */
 void outcome_note(struct router *r, uint64_t counter, enum txn_state state);
 /* forget.c: every participant has finalized, the client has the outcome (F4). */

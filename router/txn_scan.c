@@ -343,6 +343,7 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
 static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct txn *t = sc->t;
+    TRY(txn_check_moved(f, t));
     Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
     struct participant *known = txn_part_find(t, p->shard_id);
     struct txn_ref ref;

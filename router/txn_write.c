@@ -149,6 +149,7 @@ struct status *txn_send_write(struct fiber *f, struct txn *t, uint64_t shard_id,
                               Sherd__V1__WriteRequest *q, struct arena *a,
                               Sherd__V1__WriteReply **out)
 {
+    TRY(txn_check_moved(f, t));
     TRY(txn_check_valid(t));
     struct participant *p = txn_part(t, shard_id);
     struct txn_ref ref;

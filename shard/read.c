@@ -825,6 +825,9 @@ static struct status *read_in_work(struct fiber *f, struct reading *rd, struct b
 {
     struct work *w = rd->work;
     bool is_locking = rd->fr->lock != LOCK_NONE;
+    if (rd->fr->nspans == 0 && !part_is_inside(rd->p, w)) { /* W7 */
+        return part_gone();
+    }
     if (is_locking) {
         TRY(fmutex_lock(f, &w->busy));
     }

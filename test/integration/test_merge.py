@@ -65,6 +65,25 @@ def by_hand(stack):
     return f"{len(writer.acknowledged)} rows, errors {writer.states}; the open transaction: {rows - 1} row"
 
 
+def own_writes(stack):
+    """A transaction whose keys go to another shard is run again. It does not go on without what it has written."""
+    c = Nodes(stack, 1)
+    conn = c.connect(1)
+    query(conn, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (7)")
+    changes = lambda: split(c, 2, "table t (5)"), lambda: c.says("shard merge 2", 0, "is merged")
+    for sql in "SELECT * FROM t WHERE id = 7", "INSERT INTO t VALUES (7)":
+        for change in changes:
+            query(conn, "BEGIN; DELETE FROM t WHERE id = 7")
+            change()
+            expect(not query(conn, sql), f"{sql} has met the deleted row")
+            query(conn, "ROLLBACK")
+    query(conn, "SET sherd.auto_retry = off")
+    query(conn, "BEGIN; INSERT INTO t VALUES (1)")
+    changes[0]()
+    expect(query(conn, "SELECT count(*) FROM t") == [(2,)], "one whose keys have stayed goes on")
+    query(conn, "COMMIT")
+
+
 def by_themselves(stack):
     c = Nodes(stack, 3, {"cluster.merge_after": "2s"})
     conn = c.connect(1)
@@ -90,4 +109,4 @@ def by_themselves(stack):
 
 
 if __name__ == "__main__":
-    sys.exit(run((by_hand, by_themselves)))
+    sys.exit(run((by_hand, own_writes, by_themselves)))

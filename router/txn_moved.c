@@ -1,0 +1,59 @@
+/*
+ * W7: a split or a merge ends the workspaces whose keys go to another shard, and that shard knows
+ * nothing of them. The commit would fail, but until then the transaction would miss its own writes.
+ */
+#include "txn_internal.h"
+
+#include "base/scoped.h"
+
+uint64_t txn_map_epoch(const struct txn *t, uint64_t shard_id)
+{
+    const struct shard_info *s = shard_map_by_id(t->router->meta, shard_id);
+    return s != NULL ? s->epoch : 0;
+}
+
+/* A read of no keys, which fails without the workspace. */
+static struct status *ask_workspace(struct fiber *f, struct txn *t, const struct participant *p)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(nothing);
+    struct txn_ref ref;
+    Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
+    void *reply;
+    fragment_encode(&nothing, &(struct fragment){.limit = -1});
+    txn_fill_ref(t, p, &ref);
+    q.shard_id = p->shard_id;
+    q.txn = &ref.ref;
+    q.ts = t->start;
+    q.fragment = (ProtobufCBinaryData){nothing.len, nothing.data};
+    t->stats.rpcs++;
+    return shard_call(f, t->router, q.shard_id, RPC_SHARD_READ, &q, true, a, &reply, NULL);
+}
+
+struct status *txn_check_moved(struct fiber *f, struct txn *t)
+{
+    uint64_t revision = meta_revision(t->router->meta);
+    if (revision == t->map_revision) {
+        return NULL;
+    }
+    for (int i = 0; i < t->part_count; i++) {
+        uint64_t shard_id = t->parts[i].shard_id, epoch = txn_map_epoch(t, shard_id);
+        if (epoch == t->parts[i].epoch) {
+            continue;
+        }
+        if (!t->parts[i].has_handle || !t->parts[i].has_writes) {
+            revision = 0; /* the answer to its first write may be on its way */
+            continue;
+        }
+        struct status *st = epoch != 0 ? ask_workspace(f, t, &t->parts[i]) : NULL;
+        if (epoch == 0 || status_is(st, STATUS_MOVED)) {
+            status_free(st);
+            return status_new(CONFLICT, "could not serialize access: shard %llu has moved",
+                              (unsigned long long)shard_id);
+        }
+        TRY(st);
+        t->parts[i].epoch = epoch;
+    }
+    t->map_revision = revision;
+    return NULL;
+}
