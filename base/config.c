@@ -281,7 +281,6 @@ static struct config *config_new(void)
     cfg->cache_mb = 32;
     cfg->reserve_mb = 128;
     cfg->session_temp_mb = 16384;
-    cfg->write_buffer_mb = 16;
     cfg->statement_mb = 16;
     cfg->workspace_mb = 256;
     cfg->transaction_locks = 2000000;
@@ -327,8 +326,12 @@ static uint64_t machine_mb(void)
 
 static void fill_memory(struct config *cfg)
 {
+    uint64_t half = machine_mb() / 2;
+    if (cfg->write_buffer_mb == 0) { /* with a larger one, loads wait for fewer compactions */
+        uint64_t memory_mb = cfg->memory_mb != 0 ? cfg->memory_mb : half;
+        cfg->write_buffer_mb = memory_mb >= (uint64_t)cfg->cache_mb + 1024 ? 32 : 16;
+    }
     if (cfg->memory_mb == 0) {
-        uint64_t half = machine_mb() / 2;
         uint32_t least = MEMORY_LEFT_MIN_MB + stores_mb(cfg);
         cfg->memory_mb = half > UINT32_MAX ? UINT32_MAX : half < least ? least : (uint32_t)half;
     }

@@ -52,8 +52,9 @@ storage:
   data_dir: data/node1
   # Cache for blocks of the state store, megabytes. Up to half as much again holds short ranges that are often read.
   cache_mb: 32
-  # Memory that collects writes before they become a table file, megabytes.
-  write_buffer_mb: 16
+  # Memory that collects writes before they become a table file, megabytes. Default: 32, or 16 where node.memory_mb
+  # leaves less than 1024 beside the cache.
+  # write_buffer_mb: 32
   # How long old row versions are kept for reads of the past: 90s, 15m, 25h, 7d.
   gc_ttl: 1h
   # A shard larger than this is split, megabytes.
