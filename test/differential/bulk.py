@@ -10,6 +10,7 @@ import io
 import os
 import random
 import sys
+import tempfile
 import time
 
 import psycopg2
@@ -109,6 +110,8 @@ class Round:
         """Savepoints, cursors, and a look from outside."""
         self.do(f"BEGIN ISOLATION LEVEL {self.make.pick('SERIALIZABLE', 'READ COMMITTED')}")
         may_alter = self.make.chance(0.4)
+        if may_alter:  # PostgreSQL has pending checks even of keys that have not changed, and would refuse
+            self.do("SET CONSTRAINTS ALL IMMEDIATE")
         has_cursor = not may_alter and self.make.chance(0.4)
         if has_cursor:
             self.do("DECLARE c NO SCROLL CURSOR FOR SELECT id, k, v FROM t ORDER BY id, k, v; FETCH 1500 FROM c")
@@ -171,6 +174,15 @@ class Round:
             if not is_conflict(future.result()):
                 self.judge(future.result(), pair, sql)
 
+    def change_shards(self):
+        """Splits and merges by hand, as far as they are possible, while a transaction runs."""
+        shards = ask(self.other[0], "SELECT shard_id FROM sherd_table_shards WHERE tablename LIKE 't%'")
+        commands = [f"shard {self.make.pick('split', 'merge')} {self.make.pick(*shards)[0]}" for _ in range(3)]
+        self.note(f"-- {commands}")
+        changing = self.pool.submit(lambda: [self.nodes.sherd(words)[0] for words in commands])
+        self.block()
+        self.counts["splits and merges"] += changing.result().count(0)
+
     def interrupt(self):
         """A statement that runs out of time leaves nothing, and its transaction goes on."""
         self.do("BEGIN; SAVEPOINT s")
@@ -212,12 +224,25 @@ class Round:
         for server in self.nodes.values():
             expect(server.is_up(), f"a server has ended:\n{server.text()}")
 
-    def run(self):
+    def restore(self, marks):
+        for n, (moment, right) in enumerate(marks):
+            for sql in "BACKUP a", f"RESTORE DATABASE sherd AS back{n} FROM a AT {moment}":
+                got = ask(self.main[0], sql)
+                expect(not isinstance(got, Error), f"{sql}: {got}")
+            with contextlib.closing(self.nodes[1].connect(f"back{n}")) as conn:
+                got = ask(conn, CONTENTS)
+            expect(got == right, f"restored at {moment}: {got}, not {right}")
+            self.counts["restores"] += 1
+
+    def run(self, folder):
+        marks, has_archive = [], self.make.chance(0.3)  # not always: it holds collection back
+        if has_archive:
+            ask(self.main[0], f"CREATE ARCHIVE a TO 'file://{folder}/a'")
         self.do("DROP TABLE IF EXISTS t, p")
         for sql in self.make.schema():
             expect(self.do(sql), f"{sql} fails")
         steps = {self.write: 8, self.alter: 4, self.block: 5, self.old_snapshot: 1, self.read_beside: 2, self.alter_beside: 2,
-                 self.write_beside: 2, self.interrupt: 2, self.kill_beside: 1}
+                 self.write_beside: 2, self.change_shards: 3, self.interrupt: 2, self.kill_beside: 1}
         for _ in range(self.args.steps):
             try:
                 (self.make.low, self.make.high, rows), = ask(self.main[1], "SELECT coalesce(min(id), 0), coalesce(max(id), 0), count(*) FROM t")
@@ -226,10 +251,15 @@ class Round:
                 else:
                     self.rng.choices(list(steps), steps.values())[0]()
                 self.compare(self.main)
+                if has_archive and self.make.chance(0.2):
+                    marks.append((ask(self.main[0], "SELECT sherd_snapshot()")[0][0], ask(self.main[1], CONTENTS)))
+                if has_archive and self.make.chance(0.2):
+                    ask(self.main[0], "BACKUP a")
             except Conflict as e:
                 self.note(f"  -- {e}")
                 self.counts["conflicts"] += 1
                 self.connect()
+        self.restore(marks)
         self.check_alive()
 
 
@@ -237,9 +267,11 @@ def run_round(seed, args, connect_pg, counts):
     rng = random.Random(seed)
     values = {**SMALL, "storage.shard_max_mb": rng.choice((2, 8, 256)), "sql.session_memory_mb": rng.choice((32, 256))}
     with contextlib.ExitStack() as stack:
+        folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
+        values["backup.directories"] = f"[{folder}]"
         r = stack.enter_context(contextlib.closing(Round(seed, args, Nodes(stack, args.nodes, values), connect_pg, counts)))
         try:
-            r.run()
+            r.run(folder)
         except (Failed, psycopg2.Error) as e:
             counts["different"] += 1
             print(*r.log[-12:], f"--seed {seed}: {e}", *(server.text()[-2000:] for server in r.nodes.values()), sep="\n", flush=True)
