@@ -132,7 +132,8 @@ static void durable_truncate(struct replica *r, const struct log_op *op)
     struct mirror *m = &r->disk;
     for (uint64_t i = op->index; i < m->first + m->count; i++) {
         const struct truth *t = truth_at(w, r->group_no, i);
-        if (t->is_committed && t->term == mirror_term(m, i)) {
+        /* A disk that has not reached the committing term was not in its majority (figure 8). */
+        if (t->is_committed && t->term == mirror_term(m, i) && m->term >= t->commit_term) {
             world_fail(w,
                        "node %u group %u truncates the committed entry %llu in term %llu; term "
                        "%llu has committed it",
