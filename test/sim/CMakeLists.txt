@@ -46,6 +46,3 @@ sherd_add_test(sherd_sim_backup COMMAND sherd_sim --seed 1 --seeds 6 --workload 
 # With a bug planted, a checker must catch a seed; for the right reason.
 sherd_add_test(sherd_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${SHERD_PLAIN_BIN}/sherd_sim
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-
-# A node is kept after all, when the answer to its replica's removal was lost.
-sherd_add_test(sherd_sim_kept COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --workload backup --seed 103 PLAIN sherd_sim TIMEOUT 600 LABELS sim)

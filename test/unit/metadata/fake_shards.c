@@ -189,6 +189,18 @@ static struct status *handle_create(struct fiber *f, struct rpc_context *ctx, co
     return maybe_lost();
 }
 
+/* The answer to a removal may be lost, so the map must have taken the vote away before. */
+static struct status *check_has_no_vote(struct fiber *f, struct world_node *n,
+                                        const Sherd__V1__ChangeReplicaRequest *r)
+{
+    TRY(meta_refresh(f, n->client));
+    const struct shard_info *s = shard_map_by_id(n->client, r->shard_id);
+    for (size_t i = 0; s != NULL && i < s->replica_count; i++) {
+        assert_false(s->replicas[i].replica_id == r->replica_id && s->replicas[i].is_voter);
+    }
+    return NULL;
+}
+
 static struct status *handle_change(struct fiber *f, struct rpc_context *ctx, const void *request,
                                     void **out_reply, void *arg)
 {
@@ -199,6 +211,7 @@ static struct status *handle_change(struct fiber *f, struct rpc_context *ctx, co
     if (r->action == 5) {
         return NULL;
     }
+    TRY(r->action == 3 ? check_has_no_vote(f, arg, r) : NULL);
     TRY(fake_lead(arg, r->shard_id, &k));
     struct fake_replica *p = replica_find(k, r->replica_id);
     size_t voters = 0;
