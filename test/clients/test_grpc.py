@@ -169,7 +169,7 @@ def an_unknown_method_is_unimplemented():
 def garbage_and_oversized_requests_are_refused():
     call = client.channel.unary_unary(SQL + "OpenSession")
     fails(grpc.StatusCode.INVALID_ARGUMENT, call, b"\xff\xff\xff", timeout=10)
-    fails(grpc.StatusCode.RESOURCE_EXHAUSTED, call, b"\x0a" + b"\x80" * (40 << 20), timeout=30)
+    fails(grpc.StatusCode.RESOURCE_EXHAUSTED, call, b"\x0a" + b"\x80" * (81 << 20), timeout=30)
     health_is_serving()
 
 

@@ -670,7 +670,8 @@ def beside_writers(c):
 CRASHES = [
     ("SCHEMA_LOCKED", ["ALTER TABLE t ADD COLUMN c int"], False),
     ("SCHEMA_FENCED", ["ALTER TABLE t ADD COLUMN c int"], False),
-    ("SCHEMA_BUILT", ["ALTER TABLE t ADD PRIMARY KEY (id, k)"], False),
+    ("SCHEMA_BUILT", ["BEGIN; ALTER TABLE t ADD PRIMARY KEY (id, k); END"], False),
+    ("SCHEMA_BUILT", ["ALTER TABLE t ADD PRIMARY KEY (id, k)"], True),  # a job that another router finishes
     ("SCHEMA_PREPARED", ["BEGIN", "ALTER TABLE t ADD COLUMN c int DEFAULT 1", "UPDATE t SET c = 2 WHERE id <= 3",
                          "CREATE TABLE n (x int)", "INSERT INTO n VALUES (1)", "COMMIT"], False),
     ("SCHEMA_COMMITTED", ["BEGIN", "ALTER TABLE t ADD COLUMN c int DEFAULT 1", "UPDATE t SET c = 2 WHERE id <= 3",
@@ -721,7 +722,8 @@ def crash(c, restart, point, statements, may_commit):
         check(f"{what}: written", state_of(lambda: query(a, "INSERT INTO t (id, k) VALUES (5000, 5000)")) is None)
         check(f"{what}: read", query(a, "SELECT count(*) FROM t") == [(3001,)])
     freed = time.monotonic()
-    wait_for(f"{what}: the job ends", lambda: query(a, "SELECT count(*) FROM pg_catalog.sherd_jobs WHERE kind = 'schema'") == [(0,)])
+    jobs = "SELECT count(*) FROM sherd_jobs WHERE kind IN ('schema', 'reshard')"
+    wait_for(f"{what}: the job ends", lambda: query(a, jobs) == [(0,)])
     ended = time.monotonic()
     if not dropped:
         same, detail = index_equals_table(a, "t", "k")
