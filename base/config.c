@@ -329,7 +329,7 @@ static void fill_memory(struct config *cfg)
     uint64_t half = machine_mb() / 2;
     if (cfg->write_buffer_mb == 0) { /* with a larger one, loads wait for fewer compactions */
         uint64_t memory_mb = cfg->memory_mb != 0 ? cfg->memory_mb : half;
-        cfg->write_buffer_mb = memory_mb >= (uint64_t)cfg->cache_mb + 1024 ? 32 : 16;
+        cfg->write_buffer_mb = memory_mb >= (uint64_t)cfg->cache_mb + 512 ? 32 : 16;
     }
     if (cfg->memory_mb == 0) {
         uint32_t least = MEMORY_LEFT_MIN_MB + stores_mb(cfg);

@@ -53,7 +53,7 @@ storage:
   # Cache for blocks of the state store, megabytes. Up to half as much again holds short ranges that are often read.
   cache_mb: 32
   # Memory that collects writes before they become a table file, megabytes. Default: 32, or 16 where node.memory_mb
-  # leaves less than 1024 beside the cache.
+  # leaves less than 512 beside the cache.
   # write_buffer_mb: 32
   # How long old row versions are kept for reads of the past: 90s, 15m, 25h, 7d.
   gc_ttl: 1h
