@@ -69,6 +69,8 @@ enum grpc_when {
 };
 bool grpc_hub_is_polled(const struct grpc_hub *h);
 void grpc_put_off(struct grpc_hub *h, struct grpc_tag *tag, enum grpc_when when);
+/* The next message may come within microseconds. As long as that proves true, the loop stays awake. */
+void grpc_hub_expect(struct grpc_hub *h);
 
 /* A message as bytes in one piece: borrowed from the buffer when it has one slice. */
 struct grpc_bytes {

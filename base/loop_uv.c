@@ -21,6 +21,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/random.h>
@@ -49,9 +50,10 @@ struct loop_uv {
     uint64_t timer_due_ns; /* what `timer` is set for, UINT64_MAX = not set */
     bool is_asleep;        /* atomic */
     bool is_idle_on;
-    struct list yielded;    /* tasks that have let a poll pass */
-    struct list last;       /* tasks of loop_uv_defer_last() */
-    volatile uint64_t turn; /* of watchdog.c */
+    uint64_t awake_until_ns; /* 0: it may sleep */
+    struct list yielded;     /* tasks that have let a poll pass */
+    struct list last;        /* tasks of loop_uv_defer_last() */
+    volatile uint64_t turn;  /* of watchdog.c */
     struct rng rng;
     struct signal_watch *signals[SIGNALS_MAX];
     int signal_count;
@@ -162,6 +164,21 @@ static void run_last(struct loop_uv *u)
     }
 }
 
+void loop_uv_stay_awake(struct loop *l, uint64_t until_ns)
+{
+    uv_of(l)->awake_until_ns = until_ns;
+}
+
+static bool stays_awake(struct loop_uv *u)
+{
+    if (u->awake_until_ns == 0 || monotonic_ns() >= u->awake_until_ns) {
+        u->awake_until_ns = 0;
+        return false;
+    }
+    (void)sched_yield();
+    return true;
+}
+
 /* Sets libuv's timer when ours would come earlier. A later one is left to fire and be set again:
  * timers that are pushed back all the time (elections, timeouts) cost nothing here. */
 static void set_timer(struct loop_uv *u)
@@ -187,7 +204,7 @@ static void prepare_cb(uv_prepare_t *handle)
         run_yielded(u);
         run_last(u);
         is_left = !list_is_empty(&l->deferred) || !list_is_empty(&l->next_turn) ||
-                  !list_is_empty(&u->yielded) || !list_is_empty(&u->last);
+                  !list_is_empty(&u->yielded) || !list_is_empty(&u->last) || stays_awake(u);
         if (is_left) {
             break;
         }

@@ -19,6 +19,9 @@ struct status *loop_uv_on_signal(struct loop *l, int signum, void (*fn)(int sign
                                  void *ctx) STATUS_MUST_CHECK;
 /* As loop_defer(), but after all that the turn defers: when its answers and messages have left. */
 void loop_uv_defer_last(struct loop *l, struct task *t);
+/* The loop does not sleep before that time of its clock: an event is expected sooner than it could
+ * be woken. Other threads that want the core get it. */
+void loop_uv_stay_awake(struct loop *l, uint64_t until_ns);
 
 /* fn(ctx) in each turn in which a library's descriptor can be read; NULL: it cannot be watched. The
  * descriptor must stay open until the watch is destroyed, which fn may do. */
