@@ -78,7 +78,7 @@ def unknown_methods_garbage_and_size():
     fails(grpc.StatusCode.UNIMPLEMENTED, call, b"", timeout=10)
     call = client.channel.unary_unary("/sherd.v1.Metadata/Txn")
     fails(grpc.StatusCode.INVALID_ARGUMENT, call, b"\xff\xff\xff", timeout=10)
-    fails(grpc.StatusCode.RESOURCE_EXHAUSTED, call, b"\x0a" + b"\x80" * (40 << 20), timeout=30)
+    fails(grpc.StatusCode.RESOURCE_EXHAUSTED, call, b"\x0a" + b"\x80" * (81 << 20), timeout=30)
     assert client.call("/sherd.v1.Metadata/Timestamp", count=1).first == 2
 
 
