@@ -35,6 +35,12 @@ static void outer_expr(void *ctx, const struct expr *e)
     expr_vars(e, outer_var, ctx);
 }
 
+/* The tree of a WITH query that is computed anew for each outer row; or NULL. */
+static const struct rel *correlated_cte(const struct rel *r)
+{
+    return r->kind == REL_CTE && r->cte->uses != NULL ? r->cte->rel : NULL;
+}
+
 bool rel_uses(const struct rel *r, int n, const int *vars)
 {
     if (r == NULL || n == 0) {
@@ -42,9 +48,8 @@ bool rel_uses(const struct rel *r, int n, const int *vars)
     }
     struct outer_check c = {n, vars, false};
     rel_exprs(r, outer_expr, &c);
-    bool used =
-        c.found || (r->kind == REL_CTE && r->cte->uses != NULL && rel_uses(r->cte->rel, n, vars));
-    return used || rel_uses(r->left, n, vars) || rel_uses(r->right, n, vars);
+    return c.found || rel_uses(correlated_cte(r), n, vars) || rel_uses(r->left, n, vars) ||
+           rel_uses(r->right, n, vars);
 }
 
 static bool selects_with_effects(const struct query *q, const struct expr *e)
@@ -77,7 +82,7 @@ bool rel_has_effects(const struct query *q, const struct rel *r)
     struct effect_check c = {.q = q};
     for (; r != NULL && !c.found; r = r->left) {
         rel_exprs(r, see_effects, &c);
-        c.found = c.found || rel_has_effects(q, r->right);
+        c.found = c.found || rel_has_effects(q, r->right) || rel_has_effects(q, correlated_cte(r));
     }
     return c.found;
 }

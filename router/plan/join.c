@@ -47,15 +47,30 @@ static bool is_orderable(const struct rel *r)
     return r->kind == REL_JOIN && !r->is_lateral && r->join != JOIN_FULL && r->join != JOIN_RIGHT;
 }
 
-/* A left join moves only on good grounds: its conditions would meet rows that it was written to miss. */
-static bool is_movable(const struct planner *p, const struct rel *r)
+static bool has_effects(const struct planner *p, const struct rel *join)
 {
-    for (int i = 0; r->join != JOIN_INNER && i < r->nconds; i++) {
-        if (expr_has_effects(p->q, r->conds[i])) {
-            return false;
+    for (int i = 0; i < join->nconds; i++) {
+        if (expr_has_effects(p->q, join->conds[i])) {
+            return true;
         }
     }
-    return r->join != JOIN_LEFT || p->estimates->is_informed;
+    return false;
+}
+
+static bool may_fail(const struct rel *join)
+{
+    for (int i = 0; i < join->nconds; i++) {
+        if (!expr_is_harmless(join->conds[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_movable(const struct planner *p, const struct rel *r)
+{
+    return r->join == JOIN_INNER ||
+           (!has_effects(p, r) && (r->join != JOIN_LEFT || p->estimates->is_informed));
 }
 
 /* Behind projections that only leave columns out, as those of plain views do. */
@@ -103,10 +118,12 @@ static int add_input(struct gathering *x, struct rel *r, enum join_kind kind)
 
 static void gather_join(struct gathering *x, struct rel *r);
 
+/* A volatile condition is about the rows of its own join: further inputs would multiply them. */
 static void gather(struct gathering *x, struct rel *r)
 {
     r = unwrapped(r);
-    if (is_orderable(r) && is_movable(x->g.p, r) && x->joins < INPUTS_MAX - 1) {
+    if (is_orderable(r) && is_movable(x->g.p, r) && !has_effects(x->g.p, r) &&
+        x->joins < INPUTS_MAX - 1) {
         gather_join(x, r);
     } else {
         add_input(x, r, JOIN_INNER);
@@ -115,7 +132,7 @@ static void gather(struct gathering *x, struct rel *r)
 
 static void gather_join(struct gathering *x, struct rel *r)
 {
-    int attached = -1;
+    int first = x->g.n, attached = -1;
     x->joins++;
     if (is_movable(x->g.p, r)) {
         gather(x, r->left);
@@ -126,6 +143,11 @@ static void gather_join(struct gathering *x, struct rel *r)
         gather(x, r->right);
     } else {
         attached = add_input(x, r->right, r->join);
+    }
+    if (r->join == JOIN_LEFT && may_fail(r)) { /* not on rows that the joins before it drop */
+        for (int i = first; i < attached; i++) {
+            set_add(&x->g.inputs[attached].needs, i);
+        }
     }
     for (int i = 0; i < r->nconds; i++) {
         add_cond(x, r->conds[i], attached);

@@ -1,0 +1,18 @@
+-- What the planner's rewrites and remembered sub-selects must not change, on tables with statistics.
+CREATE TABLE a (id int PRIMARY KEY, k int)
+CREATE TABLE b (id int, n int, PRIMARY KEY (id, n))
+INSERT INTO a SELECT g, g % 3 FROM generate_series(1, 1200) g
+INSERT INTO b SELECT g / 4, g % 4 FROM generate_series(0, 4399) g
+CREATE SEQUENCE s
+ANALYZE a, b
+-- A volatile function runs for each outer row, also inside a WITH query.
+SELECT count(DISTINCT (WITH w AS (SELECT nextval('s') + k * 0 r) SELECT r FROM w)) FROM a WHERE id < 50
+SELECT count(DISTINCT (WITH w AS (SELECT nextval('s') + k * 0 r), v AS (TABLE w) SELECT (TABLE v))) FROM a WHERE id < 50
+-- A volatile condition takes or leaves the rows of its own join, with all their later partners.
+SELECT DISTINCT count(*) FROM a x JOIN a y ON x.id = y.id AND random() < 0.5 LEFT JOIN b ON b.id = x.id WHERE x.id < 900 GROUP BY x.id
+-- The condition of a left join does not fail on rows that the joins before it drop.
+SELECT count(*) FROM a JOIN b ON b.id = a.k AND b.id + 0 > 0 LEFT JOIN a d ON d.id = 10 / a.k
+SELECT count(*) FROM a CROSS JOIN (VALUES (1), (2)) v JOIN b ON b.id = a.k AND b.id + 0 > 0 LEFT JOIN a d ON d.id = 10 / a.k
+-- With OFFSET 0, only the groups that are asked for are summed up.
+CREATE TABLE f AS SELECT k, CASE k WHEN 0 THEN 1e308::float8 ELSE 1 END v FROM a
+SELECT id, (SELECT sum(v) FROM f WHERE f.k = a.id OFFSET 0) FROM a WHERE id < 30
