@@ -276,6 +276,18 @@ static struct status *check_node(const struct order *o, const Sherd__V1__NodeDes
     return NULL;
 }
 
+/* A voter of the map whose node has missed the split waits for a leader's state, and has no vote. */
+static bool has_copy(const struct order *o, uint64_t shard_id, uint64_t node_id)
+{
+    const struct meta_node_seen *seen = meta_node_seen(o->s, node_id);
+    for (size_t i = 0; seen != NULL && i < seen->replica_count; i++) {
+        if (seen->replicas[i].shard_id == shard_id) {
+            return seen->replicas[i].last > 0 && !seen->replicas[i].is_stopped;
+        }
+    }
+    return false;
+}
+
 static void list_shards(const struct order *o, const struct omap *map, const struct sched_view *v)
 {
     struct rescue_tables tables = rescue_tables_read(map, o->a);
@@ -283,16 +295,18 @@ static void list_shards(const struct order *o, const struct omap *map, const str
     for (size_t i = 0; i < v->shard_count; i++) {
         const Sherd__V1__ShardDesc *d = v->shards[i];
         uint64_t survivor = 0;
-        size_t voters = 0, left = 0;
+        size_t voters = 0, left = 0, lost = 0;
         for (size_t k = 0; k < d->n_replicas; k++) {
             bool votes = d->replicas[k]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
             bool stays = !is_lost(o, sched_node(v, d->replicas[k]->node_id));
             /* A learner of the map may have its vote by now, or still. */
             voters += votes || (!stays && d->placement == SHERD__V1__PLACEMENT__PLACEMENT_DEFAULT);
-            left += votes && stays;
-            survivor = stays ? d->replicas[k]->node_id : survivor;
+            bool is_copy = stays && has_copy(o, d->shard_id, d->replicas[k]->node_id);
+            left += votes && is_copy;
+            lost += !stays;
+            survivor = is_copy || (stays && survivor == 0) ? d->replicas[k]->node_id : survivor;
         }
-        if (2 * left <= voters) {
+        if (lost > 0 && 2 * left <= voters) {
             Sherd__V1__RescuedShard *x = rescue_loss(&tables, d, o->a);
             x->node_id = survivor;
             o->reply->shards[o->reply->n_shards++] = x;
