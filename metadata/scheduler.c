@@ -26,6 +26,8 @@
 #include <inttypes.h>
 
 #define SCHEDULER_MS 1000u
+#define TELL_AGAIN_MS 60000u
+#define TOLD_MAX 32
 
 /* ---- the state ---- */
 
@@ -364,10 +366,35 @@ static uint64_t pace_ns(const struct meta_sched *m)
     return ms_to_ns(ms == 0 ? SCHEDULER_MS : ms);
 }
 
-static void tell(struct meta_sched *m, const char *what, struct status *st)
+/* A fiber's last warnings: a step fails in every pass for as long as a node is down. */
+struct told {
+    struct warning {
+        const char *what;
+        unsigned hash; /* of the message */
+        uint64_t again_ns;
+    } ring[TOLD_MAX];
+    unsigned next;
+};
+
+static bool note_if_new(struct told *t, const char *what, const char *message, uint64_t now)
+{
+    struct warning w = {.what = what, .again_ns = now + ms_to_ns(TELL_AGAIN_MS)};
+    HASH_VALUE(message, strlen(message), w.hash);
+    for (size_t i = 0; i < TOLD_MAX; i++) {
+        if (now < t->ring[i].again_ns && t->ring[i].hash == w.hash &&
+            strcmp(t->ring[i].what, what) == 0) {
+            return false;
+        }
+    }
+    t->ring[t->next++ % TOLD_MAX] = w;
+    return true;
+}
+
+static void tell(struct meta_sched *m, struct told *t, const char *what, struct status *st)
 {
     if (st != NULL && !m->is_cancelled) {
-        LOGW("scheduler", "%s: %s", what, st->message);
+        bool is_new = note_if_new(t, what, st->message, loop_now_ns(m->server->loop));
+        LOG_AT("scheduler", is_new ? LOG_WARN : LOG_DEBUG, "%s: %s", what, st->message);
     }
     status_free(st);
 }
@@ -392,19 +419,20 @@ static bool is_rescuing(const struct meta_sched *m)
 static void jobs_run(struct fiber *f, void *arg)
 {
     struct meta_sched *m = arg;
-    tell(m, "start", meta_serving(f, m->server));
+    struct told told = {0};
+    tell(m, &told, "start", meta_serving(f, m->server));
     while (!m->is_cancelled) {
         m->job_generation = m->server->fsm.job_generation;
         struct status *st = is_rescuing(m) ? sched_rescue(f, m) : sched_run_jobs(f, m);
         if (st != NULL) { /* its own changes are no reason to try again at once */
             m->job_generation = m->server->fsm.job_generation;
         }
-        tell(m, "jobs", st);
+        tell(m, &told, "jobs", st);
         if (!m->is_cancelled && !is_rescuing(m)) {
-            tell(m, "merge", sched_merge(f, m));
+            tell(m, &told, "merge", sched_merge(f, m));
         }
         if (!m->is_cancelled && !is_rescuing(m)) {
-            tell(m, "split", sched_split_by_size(f, m));
+            tell(m, &told, "split", sched_split_by_size(f, m));
         }
         jobs_wait(f, m);
     }
@@ -426,7 +454,8 @@ static const struct {
 static void place_run(struct fiber *f, void *arg)
 {
     struct meta_sched *m = arg;
-    tell(m, "start", meta_serving(f, m->server));
+    struct told told = {0};
+    tell(m, &told, "start", meta_serving(f, m->server));
     while (!m->is_cancelled) {
         sched_read_reports(m);
         for (size_t i = 0; i < sizeof(place_steps) / sizeof(place_steps[0]) && !m->is_cancelled;
@@ -434,7 +463,7 @@ static void place_run(struct fiber *f, void *arg)
             view_refresh(m);
             m->is_placing = !is_rescuing(m);
             if (m->is_placing || place_steps[i].run == sched_health) {
-                tell(m, place_steps[i].name, place_steps[i].run(f, m));
+                tell(m, &told, place_steps[i].name, place_steps[i].run(f, m));
             }
             m->is_placing = false;
         }
