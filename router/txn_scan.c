@@ -17,7 +17,7 @@
  * Lookups through a secondary index: the shard fetches rows that are its own; keys of rows in other
  * shards come back as `missed` and are read here. Where order matters and rows may be elsewhere,
  * the entries are read keys-only and the rows fetched and put in that order (struct
- * ordered_lookup).
+ * ordered_lookup). A lookup that took its table to be in one shard learns of a split by such keys.
  *
  * Changes (UPDATE, DELETE in the shards) are scans whose pages are Write requests. One row by its
  * key in an implicit transaction carries its commit: that it was one row is then known even when
@@ -655,6 +655,7 @@ static struct op *scan_create(struct arena *a, struct txn *t, const struct fragm
 static struct op *scan_within(struct arena *a, const struct scan *sc, const struct fragment *fr,
                               bool is_ordered)
 {
+    ASSERT(!sc->is_latest);
     struct scan *part = CONTAINER_OF(scan_create(a, sc->t, fr, is_ordered), struct scan, op);
     part->is_current = sc->is_current;
     part->is_unrecorded = sc->is_unrecorded;
@@ -858,6 +859,60 @@ static struct op *ordered_lookup_create(struct scan *sc)
     return &o->op;
 }
 
+/* ---- a table that is not in one shard any more ---- */
+
+static struct status *has_moved(const struct scan_part *p)
+{
+    return status_new(CONFLICT, "could not serialize access: shard %llu has moved",
+                      (unsigned long long)p->shard_id);
+}
+
+/* Rows from elsewhere would be of another moment (R2), or out of order. */
+static bool needs_rows_at_hand(const struct scan *sc)
+{
+    return sc->is_latest || (sc->is_ordered && sc->fr.is_lookup && sc->fr.change == NULL);
+}
+
+/* The fragment becomes what is left to read. */
+static void narrow_to_rest(struct scan *sc)
+{
+    int cap = 0, n = 0;
+    LIST_FOREACH(it, &sc->parts)
+    {
+        cap += LIST_ITEM(it, struct scan_part, link)->nspans;
+    }
+    struct key_span *spans = ARENA_ARRAY(sc->a, struct key_span, cap);
+    LIST_FOREACH(it, &sc->parts)
+    {
+        n += remaining_spans(sc, LIST_ITEM(it, struct scan_part, link), spans + n);
+    }
+    qsort(spans, (size_t)n, sizeof(*spans), compare_spans);
+    sc->fr.spans = spans;
+    sc->fr.nspans = n;
+    sc->fr.limit = sc->rows_left;
+}
+
+/* Drops the part's page, which is read again as if the split had been known. */
+static struct status *read_apart(struct fiber *f, struct scan *sc, struct scan_part *p)
+{
+    arena_destroy(p->page_arena);
+    p->page_arena = NULL;
+    p->page = NULL;
+    p->has_page = false;
+    if (sc->is_latest) {
+        if (p->resume_key.len > 0 || p->resume_span > 0) {
+            return has_moved(p);
+        }
+        sc->is_latest = sc->t->used_latest = false;
+        TRY(take_snapshot(f, sc));
+    }
+    if (needs_rows_at_hand(sc)) {
+        narrow_to_rest(sc);
+        sc->ordered = ordered_lookup_create(sc);
+    }
+    return NULL;
+}
+
 /* ---- the operator ---- */
 
 /* One row by its key, and nothing else in the transaction. */
@@ -925,10 +980,7 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
         *out = batch_take(&sc->rest, BATCH_ROWS);
         return turn_share(f);
     }
-    if (sc->ordered != NULL) {
-        return op_next(f, sc->ordered, out);
-    }
-    for (;;) {
+    while (sc->ordered == NULL) {
         if (sc->missed != NULL) {
             TRY(op_next(f, sc->missed, out));
             if (*out != NULL) {
@@ -952,8 +1004,7 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
                                 txn_part_find(sc->t, p->shard_id)->has_handle;
                 if (is_bound || (sc->is_latest && p->is_started)) {
                     status_free(st);
-                    return status_new(CONFLICT, "could not serialize access: shard %llu has moved",
-                                      (unsigned long long)p->shard_id);
+                    return has_moved(p);
                 }
                 status_free(st);
                 TRY(recut(f, sc, p));
@@ -961,11 +1012,13 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
             }
             TRY(st);
         }
-        TRY(consume(sc, p, out));
+        TRY(p->page->n_missed > 0 && needs_rows_at_hand(sc) ? read_apart(f, sc, p)
+                                                            : consume(sc, p, out));
         if (*out != NULL) {
             return NULL;
         }
     }
+    return op_next(f, sc->ordered, out);
 }
 
 static void scan_close(struct op *op)

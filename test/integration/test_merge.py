@@ -84,6 +84,37 @@ def own_writes(stack):
     query(conn, "COMMIT")
 
 
+def lookups(stack):
+    """A read through an index keeps its order and its snapshot when rows go to another shard, or are there."""
+    c = Nodes(stack, 1)
+    conn, other = c.connect(1), c.connect(1)
+    query(conn, "CREATE TABLE t (id int PRIMARY KEY, k int NOT NULL, v int); CREATE INDEX ON t (k)")
+    query(conn, "INSERT INTO t SELECT i, i * 7 % 3000, 0 FROM generate_series(1, 3000) i")
+    query(conn, "SET enable_seqscan = off; SET enable_sort = off")
+
+    def read_across(change, order):
+        sql = f"SELECT k, v FROM t WHERE k >= 0 ORDER BY {order}"
+        plan = str(query(conn, "EXPLAIN " + sql))
+        expect("t_k_idx" in plan and "Sort" not in plan, plan)
+        wanted = query(conn, sql)
+        query(conn, "BEGIN ISOLATION LEVEL READ COMMITTED")
+        query(conn, "DECLARE c NO SCROLL CURSOR FOR " + sql)
+        rows = query(conn, "FETCH 1 FROM c")
+        change()
+        rows += query(conn, "FETCH ALL FROM c")
+        query(conn, "COMMIT")
+        expect(rows == wanted, f"by {order}: {len(rows)} rows, {[p for p in zip(rows, wanted) if p[0] != p[1]][:3]}")
+
+    def update():
+        query(other, "UPDATE t SET v = v + 1 WHERE id % 100 = 0")
+        query(conn, "SELECT * FROM t WHERE id = 1")
+
+    for order in "k", "k DESC LIMIT 2500":
+        read_across(lambda: split(c, 2, "table t (1500)"), order)
+        read_across(update, order)
+        c.says("shard merge 2", 0, "is merged")
+
+
 def by_themselves(stack):
     c = Nodes(stack, 3, {"cluster.merge_after": "2s"})
     conn = c.connect(1)
@@ -109,4 +140,4 @@ def by_themselves(stack):
 
 
 if __name__ == "__main__":
-    sys.exit(run((by_hand, own_writes, by_themselves)))
+    sys.exit(run((by_hand, own_writes, lookups, by_themselves)))
