@@ -59,7 +59,8 @@ def clients(port, folder, tps):
     seen = []
     with open(f"{folder}/script", "w") as f:
         f.write(SCRIPT)
-    bench = subprocess.Popen(["pgbench", "-n", "-M", "prepared", "-c", "8", "-R", str(tps), "-T", "3600", "-l", "-f", "script",
+    bench = subprocess.Popen(["pgbench", "-n", "-M", "prepared", "-c", "8", *(["-R", str(tps)] if tps else []),
+                              "-T", "3600", "-l", "-f", "script",
                               "-h", "127.0.0.1", "-p", str(port), "-U", "sherd", "sherd"], cwd=folder, stdout=subprocess.PIPE, text=True)
     try:
         yield seen
@@ -77,7 +78,7 @@ def percentiles(seen, spans):
 
 
 def run_job(conn, job, n, place):
-    query(conn, {"quiet": "SELECT pg_sleep(1.5)", "backup": f"BACKUP TABLE big TO {place}",
+    query(conn, {"quiet": "SELECT pg_sleep(2)", "backup": f"BACKUP TABLE big TO {place}",
                  "restore": f"RESTORE TABLE big AS big{n} FROM {place}", "reshard": f"ALTER TABLE big SET (shards = {6 + n})"}[job])
 
 
@@ -89,12 +90,13 @@ def main():
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("--mb", type=int, default=150)
     p.add_argument("--row-bytes", type=int, default=1000)
-    p.add_argument("--tps", type=int, default=300)
+    p.add_argument("--tps", type=int, default=300, help="of the eight clients; 0: as fast as they can")
+    p.add_argument("--folder", help="for the backup; else it shares the disk of the nodes")
     p.add_argument("--rate-mb", type=int, help="of the jobs; else their default")
     p.add_argument("jobs", nargs="*", default=["backup"] * 3 + ["restore"], help="backup, restore, reshard")
     a = p.parse_args()
     with contextlib.ExitStack() as stack:
-        folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-bench-"))
+        folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-bench-", dir=a.folder))
         nodes, spans, ticks = Nodes(stack, folder), {}, {}
         load(nodes.conn, a)
         place = f"'file://{folder}/backup'" + (f" WITH (rate_mb = {a.rate_mb})" if a.rate_mb else "")

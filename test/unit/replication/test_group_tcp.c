@@ -199,7 +199,7 @@ static void moves(struct fiber *f, struct world *w)
     do { /* on a busy machine the time for a transfer may run out, or another election may come
             between */
         struct status *st = group_transfer(f, next->group, target);
-        assert_true(st == NULL || status_is(st, STATUS_TIMEOUT) ||
+        assert_true(st == NULL || status_is(st, STATUS_UNAVAILABLE) ||
                     status_is(st, STATUS_NOT_LEADER));
         status_free(st);
         next = wait_leader(f, w);
