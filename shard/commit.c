@@ -378,12 +378,12 @@ void part_drop_stale(struct part *p)
 
 /* One entry a part; an error only when this leader's time is over: the next one does the rest. */
 static struct status *merge_steps(struct fiber *f, struct part *p, struct txn_id id,
-                                  uint64_t commit, uint32_t count)
+                                  uint64_t commit, uint32_t first, uint32_t count)
 {
     struct buf entry = {0}, key = {0};
     struct status *st = NULL;
     state_key_part(&key, p->env->shard_id, id, commit, SHARD_PART_DECIDED);
-    for (uint32_t i = 0; i < count && st == NULL; i++) {
+    for (uint32_t i = first; i < count && st == NULL; i++) {
         for (;;) {
             entry_begin(&entry);
             entry_put_merge_part(&entry, id, i, commit);
@@ -406,15 +406,19 @@ static struct status *merge_steps(struct fiber *f, struct part *p, struct txn_id
     return st;
 }
 
-/* The first commit that has been decided and not merged: its id, timestamp, number of parts. */
+/* The first commit that has been decided and not merged: its id, timestamp, first part that is left,
+ * number of parts. None may be merged twice: a replica that applies both entries in one batch still
+ * finds the part, and would bring back what was collected in between. */
 static struct status *find_decided(struct part *p, struct txn_id *out_id, uint64_t *out_commit,
-                                   uint32_t *out_count)
+                                   uint32_t *out_first, uint32_t *out_count)
 {
     enum { REST = 8 + 8 + 8 + 4 }; /* id, timestamp, number of the part */
     struct buf prefix = {0};
     state_key(&prefix, p->env->shard_id, 'T');
     struct store_iter *it = store_iter_create(p->state->store, NULL);
     uint32_t last = 0;
+    *out_id = (struct txn_id){0, 0};
+    *out_commit = 0;
     *out_count = 0;
     for (store_iter_seek(it, buf_slice(&prefix));
          store_iter_valid(it) && *out_count == 0 &&
@@ -426,9 +430,13 @@ static struct status *find_decided(struct part *p, struct txn_id *out_id, uint64
         }
         const uint8_t *rest = key.data + prefix.len;
         uint32_t number = get_u32(rest + 24);
-        if (number == SHARD_PART_DECIDED) { /* behind the parts of the same commit */
-            *out_id = (struct txn_id){get_u64(rest), get_u64(rest + 8)};
+        struct txn_id id = {get_u64(rest), get_u64(rest + 8)};
+        if (!txn_id_eq(id, *out_id) || get_u64(rest + 16) != *out_commit) {
+            *out_id = id;
             *out_commit = get_u64(rest + 16);
+            *out_first = last = number != SHARD_PART_DECIDED ? number : 0;
+        }
+        if (number == SHARD_PART_DECIDED) { /* behind the parts of the same commit */
             *out_count = last + 1;
         }
         last = number;
@@ -442,12 +450,12 @@ struct status *part_finish_merges(struct fiber *f, struct part *p)
     while (!bug_on(BUG_TXN_LOSE_MERGES)) {
         struct txn_id id = {0, 0};
         uint64_t commit = 0;
-        uint32_t count = 0;
-        TRY(find_decided(p, &id, &commit, &count));
+        uint32_t first = 0, count = 0;
+        TRY(find_decided(p, &id, &commit, &first, &count));
         if (count == 0) {
             return NULL;
         }
-        TRY(merge_steps(f, p, id, commit, count));
+        TRY(merge_steps(f, p, id, commit, first, count));
     }
     return NULL;
 }
@@ -615,7 +623,7 @@ static struct status *commit_at(struct fiber *f, struct part *p, struct work *w,
     }
     TRY(flight_wait(f, fl));
     if (steps != 0) { /* committed, whoever merges it */
-        status_free(merge_steps(f, p, w->id, commit, steps));
+        status_free(merge_steps(f, p, w->id, commit, 0, steps));
         if (!p->is_dead) {
             one_applied(p, w);
         }

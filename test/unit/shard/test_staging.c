@@ -152,12 +152,22 @@ static void parts_applied_again_give_the_same(void **state)
     }
 }
 
+static void the_next_leader_merges_no_part_again(void **state)
+{
+    struct world *w = *state;
+    int open = 0;
+    commit_in_parts(w, &open);
+    size_t alone = apply_again(w, 0, false);
+    assert_int_equal(apply_again(w, 0, true), alone);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_commit_in_parts_is_all_there_or_not_at_all),
         WORLD_TEST(a_reader_meets_no_half_of_a_commit_in_parts),
         WORLD_TEST(parts_applied_again_give_the_same),
+        WORLD_TEST(the_next_leader_merges_no_part_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
