@@ -18,7 +18,7 @@ import subprocess
 import time
 from unittest import mock
 
-from systems import Sherd, await_quiet, cpu_ticks, run, sh
+from systems import Sherd, await_quiet, cpu_ticks, sh
 
 from cluster import query
 from server import SHERDD, expect
@@ -65,6 +65,13 @@ class WithTls(Sherd):
         return {**super().env(), "PGSSLMODE": "require", "PGPASSWORD": read(f"{self.cluster.dir}/password").split()[0]}
 
 
+def steady_rate(system, args):
+    """Without the first second, in which some clients still log in."""
+    r = subprocess.run(["pgbench", "-n", "-T", "3", "-P", "1", *args], capture_output=True, text=True, check=True,
+                       env={**os.environ, **system.env()})
+    return statistics.mean(map(float, re.findall(r"s, ([\d.]+) tps", r.stderr)[1:]))
+
+
 def cost(a):
     with Sherd() as plain, WithTls("TLS") as tls, Sherd("audit") as audited:
         systems = (tls, plain, audited)
@@ -74,7 +81,8 @@ def cost(a):
         await_quiet(systems)
         for name, args in LOADS.items():
             for offset, where in enumerate(("at the leader", "at another node")):
-                rounds = [{s: run(s.at(offset * (1 + i % 2)), args, 2)["tps"] for s in systems} for i in range(a.rounds)]
+                rounds = [{s: steady_rate(s.at(offset * (1 + i % 2)), args) for s in systems[::(-1) ** i]}
+                          for i in range(a.rounds)]
                 ratios = {s.name: statistics.quantiles(r[s] / r[plain] for r in rounds) for s in (tls, audited)}
                 print(f"{name}, {where}: " + "; ".join(f"{what} {mid:.2f}x (quartiles {low:.2f}, {high:.2f})"
                                                        for what, (low, mid, high) in ratios.items()), flush=True)
