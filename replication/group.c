@@ -727,10 +727,13 @@ static struct status *open_image(struct fiber *f, struct group *g)
     TRY(read_applied(g));
     if (g->image.has_snapshot && g->stored_applied < g->image.snapshot.index) {
         struct status *st = status_new(
-            CORRUPT, "state of group %llu ends at entry %llu, before its checkpoint %llu",
+            CORRUPT,
+            "damaged state: that of group %llu ends at entry %llu, before its checkpoint %llu",
             (unsigned long long)g->id, (unsigned long long)g->stored_applied,
             (unsigned long long)g->image.snapshot.index);
-        return status_hint(st, "The state store does not belong to the log store.");
+        return status_hint(st,
+                           "The state store is older than the log store: restore the newest, or "
+                           "let the node join with an empty data directory and an unused node.id.");
     }
     /* An entry is durable before it is committed, and committed before it is applied. */
     uint64_t last = g->image.first_index + g->image.count - 1;
@@ -742,7 +745,7 @@ static struct status *open_image(struct fiber *f, struct group *g)
             (unsigned long long)g->stored_applied);
         return status_hint(st, "It is an older copy of the log store, which has forgotten votes "
                                "and entries: restore the newest, or let the node join with an "
-                               "empty directory and an unused node.id.");
+                               "empty data directory and an unused node.id.");
     }
     return NULL;
 }
