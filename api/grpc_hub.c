@@ -223,7 +223,7 @@ static void turn_end_run(struct task *t)
     h->refs++;
     run_tags(&h->after_turn);
     if (list_is_empty(&h->after_turn)) {
-        loop_defer_cancel(t); /* what they have started is asked for now */
+        loop_defer_cancel(t); /* the poll below covers what they have started */
     }
     if (h->watch != NULL) {
         int empty_max = h->has_events ? EMPTY_ANSWERS : 1;

@@ -232,7 +232,7 @@ void automatic_fiber(struct fiber *f, void *stats)
     while (!r->is_closing) {
         struct status *st = step(f, s);
         if (st != NULL && !r->is_closing) {
-            LOGI("stats", "statistics stay as they are for now: %s", st->message);
+            LOGI("stats", "could not update statistics: %s", st->message);
         }
         status_free(st);
     }

@@ -125,7 +125,7 @@ struct key_range {
 };
 
 struct group_fsm {
-    bool withholds_state;  /* set by the state machine: it is streamed to nobody for now */
+    bool withholds_state;  /* while the state machine sets it, no install is offered */
     struct status *failed; /* NULL, or why apply() could not */
     /* Adds the entries' effect to the batch, which the host writes (with the applied index) right
      * after the call. Reads of the state store see what earlier calls wrote. What it cannot do it
