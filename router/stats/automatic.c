@@ -180,7 +180,12 @@ static struct status *delete_orphans(struct fiber *f, struct stats *s)
     meta_scan(s->router->meta, slice_str(STATS_PREFIX), see_stored, &o);
     s->has_orphans = o.q.n_deletes == ORPHANS_MAX;
     bool is_done;
-    return o.q.n_deletes > 0 ? meta_txn(f, s->router->meta, &o.q, &is_done, NULL) : NULL;
+    struct status *st =
+        o.q.n_deletes > 0 ? meta_txn(f, s->router->meta, &o.q, &is_done, NULL) : NULL;
+    if (st != NULL) { /* a refusal would only come again: the next clean-up finds them */
+        s->has_orphans = false;
+    }
+    return st;
 }
 
 /* A table to be sampled now; else NULL, and when to look again (0: not before a signal). */
