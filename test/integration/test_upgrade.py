@@ -18,8 +18,9 @@ from server import SHERDD, await_that, expect, expect_text, run_cases
 from writer import Writer, check_rows, make_table
 
 # commit: its cluster version, and what it says to a data directory after the upgrade
-RELEASES = {"23d42a3": (1, "has format 4, this server knows up to 3"), "d8363f1": (2, "1 to 2")}
-NEWEST = 3
+RELEASES = {"23d42a3": (1, "has format 4, this server knows up to 3"), "d8363f1": (2, "1 to 2"),
+            "85e77cb": (3, "1 to 3")}
+NEWEST = 4
 SKIPPED = 77
 
 # What routers send to shards, of the one release to the other: a table of each kind, all sorts of plans over it.

@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 3u
+#define VERSION_TO 4u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -74,7 +74,8 @@
     X(SHARD_SNAPSHOT, 3, "a snapshot that a shard fetches")                                        \
     X(RESCUE, 3, "a rescue")                                                                       \
     X(SHARD_MERGE, 3, "merging of shards")                                                         \
-    X(RESHARD, 3, "resharding beside writers")
+    X(RESHARD, 3, "resharding beside writers")                                                     \
+    X(INHERITANCE, 4, "table inheritance")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
