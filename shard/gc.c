@@ -78,7 +78,8 @@ static struct status *collect_key(struct collecting *c, struct store_iter *it)
         if (is_kept || v.fate == MVCC_VOID) { /* void ones are undo.c's */
             continue;
         }
-        if (is_covered || (v.ts <= c->watermark && v.is_tombstone)) {
+        /* A tombstone that stays under the plain key needs a history to be found by. */
+        if (is_covered || (v.ts <= c->watermark && v.is_tombstone && !top.version.is_tombstone)) {
             remove_key(c, store_iter_key(it));
             TRY(v.form & MVCC_LONG ? long_row_delete(&c->entry, buf_slice(&key), v.row) : NULL);
         }

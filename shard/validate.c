@@ -79,6 +79,12 @@ static bool may_have_changed(struct part *p, const struct work *w, const struct 
            recent_may_hold(&p->recent, &k, s->from, w->number, most);
 }
 
+/* Asked again after a validation: while it was parked, tombstones may have been collected. */
+static bool has_its_past(const struct part *p, const struct work *w)
+{
+    return w->start == 0 || w->start >= p->state->watermark;
+}
+
 static bool is_validated(const struct work *w, const struct work_span *s)
 {
     return s->is_always || w->isolation == SHERD__V1__ISOLATION__SERIALIZABLE;
@@ -172,6 +178,7 @@ struct status *part_check_reads(struct fiber *f, struct part *p, struct work *w,
         }
         *out_ok = !changed;
     }
+    *out_ok = *out_ok && has_its_past(p, w);
     return *out_ok ? check_locks_only(f, p, w, ts, out_ok) : NULL;
 }
 
@@ -217,8 +224,7 @@ static bool has_current_forms(const struct part *p, const struct work *w)
 /* P2. */
 bool part_is_current(const struct part *p, const struct work *w)
 {
-    return has_current_forms(p, w) && (w->start == 0 || w->start >= p->state->watermark) &&
-           part_is_inside(p, w);
+    return has_current_forms(p, w) && has_its_past(p, w) && part_is_inside(p, w);
 }
 
 /* ---- Validate and Refresh ---- */
@@ -289,6 +295,7 @@ static struct status *refresh_spans(struct fiber *f, struct part *p, struct work
         }
         *out_ok = !changed;
     }
+    *out_ok = *out_ok && has_its_past(p, w);
     for (size_t i = 0; i < w->span_count && *out_ok; i++) {
         if (w->spans[i].from < to) {
             w->spans[i].from = to;

@@ -167,6 +167,46 @@ static void a_locked_tombstone_stays_for_the_next_pass(void **state)
     world_deinit(&w);
 }
 
+/* The watermark first comes between two deletes of a key. */
+static void a_tombstone_over_a_tombstone_is_collected(void **state)
+{
+    struct world *w = *state;
+    put(w, "+a=1");
+    uint64_t first = put(w, "-a"), second = put(w, "+a=2 -a");
+    set_watermark(w, first);
+    world_run(w, pass, w);
+    set_watermark(w, second);
+    world_run(w, pass, w);
+    assert_int_equal(count_keys(w, 'd') + count_keys(w, 'h'), 0);
+}
+
+/* It waits at a, and meanwhile the tombstone goes that would tell it of b. */
+static void a_validation_that_the_watermark_overtakes_fails(void **state)
+{
+    struct world *w = *state;
+    for (int is_refresh = 0; is_refresh < 2; is_refresh++) {
+        put(w, "a=0 b=0");
+        struct txn t = txn_new(w, ++w->clock), slow = txn_new(w, ++w->clock);
+        struct call waiting, c;
+        assert_string_equal(read_in(&t, "a", "c"), "a=0 b=0");
+        write_ok(&t, "x=1");
+        uint64_t deleted = put(w, "-b");
+        write_ok(&slow, "a=1");
+        call_prepare(&c, &slow, 1, ++w->clock, false);
+        if (is_refresh) {
+            call_refresh(&waiting, &t, ++w->clock, t.seq, t.statement + 1);
+        } else {
+            call_prepare(&waiting, &t, 1, ++w->clock, true);
+        }
+        set_watermark(w, deleted);
+        world_run(w, pass, w);
+        assert_false(waiting.is_done);
+        call_finalize(&c, &slow, 1, 0, true);
+        assert_true(waiting.is_done);
+        assert_int_equal(waiting.out.answer, is_refresh ? A(CHANGED) : A(NEVER));
+    }
+}
+
 static void a_wipe_removes_a_range_with_its_history(void **state)
 {
     (void)state;
@@ -186,6 +226,8 @@ int main(void)
         cmocka_unit_test(reads_above_the_watermark_do_not_change),
         cmocka_unit_test(a_read_below_the_watermark_is_too_old),
         cmocka_unit_test(a_locked_tombstone_stays_for_the_next_pass),
+        WORLD_TEST(a_tombstone_over_a_tombstone_is_collected),
+        WORLD_TEST(a_validation_that_the_watermark_overtakes_fails),
         cmocka_unit_test(a_wipe_removes_a_range_with_its_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
