@@ -73,6 +73,9 @@ static struct status *pages_run(struct fiber *f, struct op_base *base, struct ba
         return give_up(j);
     }
     TRY(j->reply->rows_scanned >= SHARD_POINTS_TURN ? fiber_yield(f) : NULL);
+    if (!o->is_outer && part_may_have_grown(j->p, &o->next)) {
+        return give_up(j);
+    }
     struct arena *a = op_scratch(base);
     Sherd__V1__ReadReply page = SHERD__V1__READ_REPLY__INIT;
     struct status *st = part_read(f, j->p, a, &o->next, &page);

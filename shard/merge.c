@@ -5,7 +5,7 @@
  *
  *   END     R's leader lets all work end, and logs its descriptor with `ends_into` at epoch E - 1
  *   SEAL    every node takes a checkpoint of both groups beyond all that they have logged
- *   ABSORB  L's leader logs its larger range at epoch E, with R's watermark, fences and pieces
+ *   ABSORB  L's leader logs its larger range at epoch E + 1, with R's watermark, fences and pieces
  *   LIFT    or R's leader logs its descriptor at epoch E, and goes on
  *
  * Invariants
@@ -247,7 +247,7 @@ static struct status *on_absorb(struct fiber *f, struct replica *r, struct part 
             part_drop(p, w); /* its locks from before a split have guarded nothing since */
         }
     }
-    d->epoch = q->epoch;
+    d->epoch = q->epoch + 1; /* as in the map once that has the larger range (W7) */
     d->range->end = (ProtobufCBinaryData){right->state->end.len, right->state->end.data};
     entry_begin(&entry);
     merge_put_range(&entry, d);

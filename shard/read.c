@@ -213,7 +213,8 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
             break;
         }
         struct slice pk = c->pks[i];
-        if (!state_holds(p->state, pk)) {
+        if (!state_holds(p->state, pk) ||
+            (part_may_have_grown(p, rd->req) && slice_cmp(pk, c->keys[i]) > 0)) {
             miss(rd, pk);
             continue;
         }

@@ -32,4 +32,11 @@ struct status *part_change(struct fiber *f, struct part *p, struct work *w, stru
                            Sherd__V1__ReadReply *reply, enum change_end *out_end,
                            uint64_t *out_newest, bool *out_deleted) STATUS_MUST_CHECK;
 
+/* W7: the range may reach further than in the router's map. What the transaction has written there
+ * is lost, so keys that the router has not named are left to it. */
+static inline bool part_may_have_grown(const struct part *p, const Sherd__V1__ReadRequest *req)
+{
+    return req->epoch != 0 && req->epoch < p->state->epoch;
+}
+
 #endif

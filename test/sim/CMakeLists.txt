@@ -46,3 +46,10 @@ sherd_add_test(sherd_sim_backup COMMAND sherd_sim --seed 1 --seeds 6 --workload 
 # With a bug planted, a checker must catch a seed; for the right reason.
 sherd_add_test(sherd_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${SHERD_PLAIN_BIN}/sherd_sim
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+
+# One staged schedule.
+sherd_executable(late_join
+  SOURCES late_join.c cluster.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
+  LINK sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
+target_include_directories(late_join PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
+sherd_add_test(late_join COMMAND late_join NEEDS late_join TIMEOUT 60 LABELS sim)

@@ -320,6 +320,13 @@ static void an_index_lookup_fetches_rows_here_and_names_the_others(void **state)
     q.req.ts = 0;
     query_run(&q);
     assert_int_equal(q.reply.ts, before + 1);
+    /* W7: they have come back by a merge, of which the router learns later. */
+    buf_clear(&w.state->end);
+    q.req.epoch = w.state->epoch++;
+    assert_int_equal(query_run(&q)->nrows, 0);
+    assert_int_equal(q.reply.n_missed, 3);
+    q.req.epoch++;
+    assert_int_equal(query_run(&q)->nrows, 3);
     buf_deinit(&q.bytes);
     world_deinit(&w);
 }
