@@ -3,6 +3,7 @@
 sherd_library(base
   SOURCES
     status.c check.c mem.c account.c arena.c buf.c rng.c buggify.c failpoint.c log.c metrics.c
+    long_bytes.c
     loop.c loop_uv.c watchdog.c sim.c sim_loop.c fiber.c
     ldb.cc store_table.c store_map.c store_merge.c
     store.c store_hot.c store_leveldb.c store_log.c store_mem.c tcp.c conf.c config.c fs.c version.c zone.c

@@ -15,6 +15,7 @@
 
 #include "account_internal.h"
 #include "base/check.h"
+#include "base/long_bytes.h"
 #include "base/mem.h"
 #include "loop_internal.h"
 
@@ -374,4 +375,26 @@ void arena_on_free(struct arena *a, void (*fn)(void *ctx), void *ctx)
     struct cleanup *c = arena_alloc(a, sizeof(*c));
     *c = (struct cleanup){.next = a->cleanups, .fn = fn, .ctx = ctx};
     a->cleanups = c;
+}
+
+struct taken {
+    struct block bill; /* only its size */
+    struct arena *arena;
+    void *bytes;
+};
+
+static void free_taken(void *ctx)
+{
+    struct taken *t = ctx;
+    pay_back(t->arena, &t->bill);
+    mem_free(t->bytes);
+}
+
+void arena_take(struct arena *a, void *p, size_t size)
+{
+    struct taken *t = arena_alloc(a, sizeof(*t));
+    *t = (struct taken){.bill.size = size, .arena = a, .bytes = p};
+    arena_on_free(a, free_taken, t);
+    a->used += size;
+    charge(a, &t->bill);
 }

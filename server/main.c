@@ -53,10 +53,10 @@ static const char usage[] =
     "  --log-level L    overrides the levels of logger.yaml\n";
 
 /* Of jemalloc, which reads it before main(): freed memory goes back to the system after some seconds, by a
- * thread of its own. */
+ * thread of its own; 48 MB in one piece, such as a copy of a long row, at once. */
 extern const char *malloc_conf;
 const char *malloc_conf =
-    "background_thread:true,dirty_decay_ms:5000,muzzy_decay_ms:0,oversize_threshold:0";
+    "background_thread:true,dirty_decay_ms:5000,muzzy_decay_ms:0,oversize_threshold:50331648";
 
 /* jemalloc also counts what the stores hold (base/mem.c). */
 static void set_memory_limit(const struct config *c)

@@ -130,6 +130,18 @@ void batch_append(struct arena *a, struct batch **io_all, const struct batch *ro
     *io_all = all;
 }
 
+struct batch *batch_concat(struct arena *a, const struct batch *x, const struct batch *y)
+{
+    struct batch *both = batch_create(a, y->ncols, y->types, x->nrows + y->nrows);
+    both->nrows = both->cap;
+    for (int c = 0; c < both->ncols; c++) {
+        for (int r = 0; r < both->nrows; r++) {
+            both->cols[c][r] = r < x->nrows ? x->cols[c][r] : y->cols[c][r - x->nrows];
+        }
+    }
+    return both;
+}
+
 struct batch *batch_take(struct batch **io_rest, int n)
 {
     struct batch *rest = *io_rest;

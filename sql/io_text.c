@@ -5,6 +5,9 @@
  */
 #include "value.h"
 
+#include "base/long_bytes.h"
+#include "base/turn.h"
+
 /* ---- UTF-8 ---- */
 
 /* Length of the valid sequence at p (1..4), 0 when there is none. */
@@ -168,10 +171,28 @@ static struct datum pad_blanks(struct arena *a, struct slice s, size_t blanks)
     return datum_bytes(slice_make(p, s.len + blanks));
 }
 
+struct checking {
+    struct slice text;
+    size_t valid;
+};
+
+static void check_aside(void *arg)
+{
+    struct checking *c = arg;
+    c->valid = utf8_valid_prefix(c->text);
+}
+
+static struct status *check_long(struct slice s)
+{
+    struct checking c = {.text = s};
+    TRY(turn_aside(check_aside, &c));
+    return utf8_check(slice_make(s.data + c.valid, s.len - c.valid));
+}
+
 struct status *text_input(struct arena *a, type_oid type, int32_t typmod, struct slice s,
                           struct datum *out)
 {
-    TRY(utf8_check(s));
+    TRY(s.len < LONG_BYTES ? utf8_check(s) : check_long(s));
     TRY(arena_reserve(a, s.len));
     if (type == TYPE_NAME && s.len > NAME_LEN_MAX) {
         s.len = NAME_LEN_MAX;
@@ -195,8 +216,9 @@ struct status *text_input(struct arena *a, type_oid type, int32_t typmod, struct
             return NULL;
         }
     }
-    *out = datum_bytes(arena_copy(a, s));
-    return NULL;
+    uint8_t *p = arena_alloc(a, s.len);
+    *out = datum_bytes(slice_make(p, s.len));
+    return turn_copy(p, s.data, s.len);
 }
 
 /* ---- "char" ---- */
@@ -225,6 +247,8 @@ void char_output(int64_t v, struct buf *out)
 }
 
 /* ---- bytea ---- */
+
+enum { SHARE_BYTES = 256 << 10 };
 
 static int hex_value(uint8_t c)
 {
@@ -262,6 +286,7 @@ static struct status *bytea_from_hex(struct slice s, uint8_t *p, size_t *out_len
         }
         p[n++] = (uint8_t)(hi << 4 | lo);
         i += 2;
+        TRY(n % SHARE_BYTES == 0 ? turn_share_here() : NULL);
     }
     *out_len = n;
     return NULL;
@@ -285,6 +310,7 @@ static struct status *bytea_from_escape(struct slice s, uint8_t *p, size_t *out_
         } else {
             return status_sql(INVALID, "22P02", "invalid input syntax for type %s", "bytea");
         }
+        TRY(n % SHARE_BYTES == 0 ? turn_share_here() : NULL);
     }
     *out_len = n;
     return NULL;

@@ -9,6 +9,8 @@
 #include "sql/extension.h"
 #include "sql/numeric.h"
 
+#include "base/turn.h"
+
 #define INPUT(name)                                                                                \
     static struct status *in_##name(struct arena *a, const struct type_io *io,                     \
                                     const struct type_info *t, int32_t typmod, struct slice s,     \
@@ -288,8 +290,9 @@ RECV(bytea)
 {
     UNUSED_RECV;
     TRY(arena_reserve(a, b.len));
-    *out = datum_bytes(arena_copy(a, b));
-    return NULL;
+    uint8_t *p = arena_alloc(a, b.len);
+    *out = datum_bytes(slice_make(p, b.len));
+    return turn_copy(p, b.data, b.len);
 }
 
 INPUT(uuid)

@@ -13,6 +13,8 @@ struct status *fragment_select(struct eval_ctx *ctx, const struct fragment *fr,
 
 /* Appends the rows to *io_all (NULL: none yet), with copies of their bytes. */
 void batch_append(struct arena *a, struct batch **io_all, const struct batch *rows);
+/* The rows of both, whose bytes it borrows. */
+struct batch *batch_concat(struct arena *a, const struct batch *x, const struct batch *y);
 /* Takes up to n rows off the front of *io_rest, which is NULL when none are left. Copies nothing. */
 struct batch *batch_take(struct batch **io_rest, int n);
 /* About what the rows take in a reply. */
