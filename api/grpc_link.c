@@ -29,8 +29,10 @@
  */
 #include "base/check.h"
 #include "base/log.h"
+#include "base/long_bytes.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/scoped.h"
 #include "grpc_front.h"
 #include "grpc_tls.h"
 #include "rpc_wire.h"
@@ -310,10 +312,11 @@ static void note_sent(struct grpc_link *l, struct slice envelope)
     }
 }
 
-static bool stream_send(struct node_stream *s, struct slice envelope)
+/* own: the envelope's memory, to be taken; or NULL. */
+static bool stream_send(struct node_stream *s, struct slice envelope, struct buf *own)
 {
     hurry_receive(s);
-    if (s->sending == NULL) {
+    if (s->sending == NULL && own == NULL) {
         start_send(s, grpc_buffer_of(envelope), false);
         note_sent(s->owner, envelope);
         return true;
@@ -329,8 +332,16 @@ static bool stream_send(struct node_stream *s, struct slice envelope)
         c = MEM_NEW(struct chunk);
         list_push_back(&s->chunks, &c->link);
     }
-    buf_put_slice(&c->bytes, envelope);
     s->pending += envelope.len;
+    if (own != NULL && c->bytes.len == 0) {
+        c->bytes = *own;
+        buf_init(own);
+    } else {
+        buf_put_slice(&c->bytes, envelope);
+    }
+    if (s->sending == NULL) {
+        send_next(s);
+    }
     return true;
 }
 
@@ -451,10 +462,50 @@ static void receive_again(struct node_stream *s)
     grpc_put_off(s->owner->hub, &s->receive_tag, GRPC_AFTER_TURN);
 }
 
+/* Joins the slices of s->received, and frees them. */
+static bool join_received(struct fiber *f, struct node_stream *s, struct buf *out)
+{
+    grpc_byte_buffer_reader reader;
+    if (status_consume(long_reserve(f, out, grpc_byte_buffer_length(s->received))) ||
+        !grpc_byte_buffer_reader_init(&reader, s->received)) {
+        return false;
+    }
+    for (grpc_slice *next; grpc_byte_buffer_reader_peek(&reader, &next);) {
+        buf_put_slice(out, grpc_view(next));
+    }
+    grpc_byte_buffer_reader_destroy(&reader);
+    grpc_byte_buffer_destroy(s->received);
+    s->received = NULL;
+    return true;
+}
+
+/* receive_done() for a long message, over several turns. */
+static void receive_long(struct fiber *f, void *arg)
+{
+    struct node_stream *s = arg;
+    SCOPED_BUF(message);
+    SCOPED_BUF(room);
+    bool is_good =
+        join_received(f, s, &message) && !status_consume(long_reserve(f, &room, message.len));
+    s->owner->base.room = &room;
+    is_good = is_good && !s->is_broken && take_message(s, buf_slice(&message));
+    s->owner->base.room = NULL;
+    if (is_good && !s->is_broken) {
+        receive_again(s);
+    } else {
+        stream_break(s);
+    }
+    op_done(s);
+}
+
 static void receive_done(struct grpc_tag *t, bool ok)
 {
     struct node_stream *s = CONTAINER_OF(t, struct node_stream, receive_tag);
     grpc_byte_buffer *buffer = s->received;
+    if (ok && buffer != NULL && s->is_ready && grpc_byte_buffer_length(buffer) >= LONG_BYTES) {
+        fiber_spawn(s->owner->loop, FIBER_STACK_SMALL, receive_long, s);
+        return;
+    }
     s->received = NULL;
     bool is_good = ok && buffer != NULL;
     if (is_good && !s->is_broken) {
@@ -678,18 +729,18 @@ static bool link_is_connected(struct rpc_link *base, uint64_t node_id)
     return p->out != NULL && p->out->is_ready;
 }
 
-static bool link_send(struct rpc_link *base, uint64_t to_node, struct slice envelope)
+static bool send_to(struct rpc_link *base, uint64_t to_node, struct slice envelope, struct buf *own)
 {
     struct grpc_link *l = link_of(base);
     if (!rpc_wire_is_answers(envelope)) {
         struct node_peer *p = want(l, to_node);
-        return p->out != NULL && p->out->is_ready && stream_send(p->out, envelope);
+        return p->out != NULL && p->out->is_ready && stream_send(p->out, envelope, own);
     }
     struct node_peer *p = peer_get(l, to_node);
     if (p->in == NULL) {
         return false;
     }
-    if (!stream_send(p->in, envelope)) {
+    if (!stream_send(p->in, envelope, own)) {
         /* Answers must not be dropped one by one: the caller would wait for ever. Its end of the
          * stream notices, and so do we when the close comes back. */
         LOGW("link", "node %llu does not take its answers: %zu bytes wait",
@@ -698,6 +749,16 @@ static bool link_send(struct rpc_link *base, uint64_t to_node, struct slice enve
         return false;
     }
     return true;
+}
+
+static bool link_send(struct rpc_link *base, uint64_t to_node, struct slice envelope)
+{
+    return send_to(base, to_node, envelope, NULL);
+}
+
+static bool link_send_take(struct rpc_link *base, uint64_t to_node, struct buf *envelope)
+{
+    return send_to(base, to_node, buf_slice(envelope), envelope);
 }
 
 /* Nothing comes in any more. */
@@ -711,6 +772,7 @@ struct rpc_link *grpc_link_create(struct loop *loop, struct grpc_front *front, u
 {
     struct grpc_link *l = MEM_NEW(struct grpc_link);
     l->base.send = link_send;
+    l->base.send_take = link_send_take;
     l->base.is_connected = link_is_connected;
     l->loop = loop;
     l->hub = grpc_hub_get(loop);

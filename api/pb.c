@@ -6,6 +6,7 @@
 #include "api/pb.h"
 
 #include "base/check.h"
+#include "base/long_bytes.h"
 
 #include <string.h>
 
@@ -32,12 +33,20 @@ ProtobufCAllocator rpc_arena_allocator(struct arena *a)
 
 struct checked_arena {
     struct arena *arena;
+    struct buf *room;
     bool is_over_budget;
 };
 
 static void *checked_alloc(void *data, size_t size)
 {
     struct checked_arena *c = data;
+    if (c->room != NULL && size > c->room->cap / 2 && size <= c->room->cap &&
+        !status_consume(arena_reserve(c->arena, size))) {
+        void *taken = c->room->data;
+        buf_init(c->room);
+        arena_take(c->arena, taken, size);
+        return taken;
+    }
     void *p = pb_alloc(c->arena, size);
     c->is_over_budget = c->is_over_budget || p == NULL;
     return p;
@@ -46,7 +55,13 @@ static void *checked_alloc(void *data, size_t size)
 struct status *pb_unpack(const ProtobufCMessageDescriptor *d, struct arena *a, struct slice bytes,
                          void **out_message)
 {
-    struct checked_arena c = {.arena = a};
+    return pb_unpack_into(d, a, NULL, bytes, out_message);
+}
+
+struct status *pb_unpack_into(const ProtobufCMessageDescriptor *d, struct arena *a,
+                              struct buf *room, struct slice bytes, void **out_message)
+{
+    struct checked_arena c = {.arena = a, .room = room};
     ProtobufCAllocator allocator = {.alloc = checked_alloc, .free = pb_free, .allocator_data = &c};
     /* protobuf-c wants a non-NULL pointer even for no bytes. */
     const uint8_t *data = bytes.data == NULL ? (const uint8_t *)"" : bytes.data;

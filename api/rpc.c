@@ -24,7 +24,9 @@
 #include "api/status_pb.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "base/long_bytes.h"
 #include "base/metrics.h"
+#include "base/scoped.h"
 #include "rpc_wire.h"
 #include "sherd/v1/admin.pb-c.h"
 #include "sherd/v1/archive.pb-c.h"
@@ -408,13 +410,20 @@ static struct status *unknown_outcome(struct peer *p, struct rpc_call *call)
                       (unsigned long long)p->node_id, table[call->method].name);
 }
 
+static bool send_envelope(struct peer *p, struct buf *b)
+{
+    struct rpc_link *link = p->node->link;
+    return link != NULL && (b->len >= LONG_BYTES && link->send_take != NULL
+                                ? link->send_take(link, p->node_id, b)
+                                : link->send(link, p->node_id, buf_slice(b)));
+}
+
 static void flush_calls(struct peer *p)
 {
     if (p->calls.len == 0) {
         return;
     }
-    struct rpc_link *link = p->node->link;
-    bool is_sent = link != NULL && link->send(link, p->node_id, buf_slice(&p->calls));
+    bool is_sent = send_envelope(p, &p->calls);
     buf_clear(&p->calls);
     if (!is_sent) {
         fail_calls(p, &p->unsent, no_connection);
@@ -430,8 +439,7 @@ static void flush_answers(struct peer *p)
         return;
     }
     /* A refusal needs no care: the caller's side hears that its connection broke. */
-    struct rpc_link *link = p->node->link;
-    (void)(link != NULL && link->send(link, p->node_id, buf_slice(&p->answers)));
+    (void)send_envelope(p, &p->answers);
     metric_add(envelopes_metric, 1);
     buf_clear(&p->answers);
 }
@@ -451,6 +459,19 @@ static void flush_run(struct task *t)
     flush_calls(p);
     shrink(&p->answers);
     shrink(&p->calls);
+}
+
+/* Parks before a long message is put into p->calls or p->answers. */
+static struct status *make_room(struct fiber *f, struct peer *p, struct buf *queue, size_t size)
+{
+    SCOPED_BUF(room);
+    TRY(long_reserve(f, &room, size));
+    flush_run(&p->flush);
+    buf_deinit(queue);
+    *queue = room;
+    buf_init(&room);
+    loop_defer(p->node->loop, &p->flush); /* which frees it, should the message not come */
+    return NULL;
 }
 
 static void local_start(struct fiber *f, struct rpc_call *call, const void *request);
@@ -490,6 +511,10 @@ static struct status *remote_start(struct fiber *f, struct rpc_call *call, const
     struct peer *p = peer_get(n, call->to_node);
     if (p->is_shunned) {
         return no_connection(p, call);
+    }
+    if (size >= LONG_BYTES &&
+        call->method == RPC_SHARD_WRITE) { /* sent by rpc_call(), which parks */
+        TRY(make_room(f, p, &p->calls, size));
     }
     if (p->calls.len > 0 && p->calls.len + size > RPC_MESSAGE_MAX) {
         flush_calls(p);
@@ -635,10 +660,9 @@ static void local_start(struct fiber *f, struct rpc_call *call, const void *requ
 /* ---- calls in ---- */
 
 /* Takes st. */
-static void answer(struct peer *p, uint64_t tag, enum rpc_method m, struct status *st,
-                   const void *reply)
+static void answer_sized(struct peer *p, uint64_t tag, enum rpc_method m, struct status *st,
+                         const void *reply, size_t size)
 {
-    size_t size = st == NULL ? pb_packed_size(reply) : 0;
     if (size > RPC_MESSAGE_MAX) {
         st = status_sql(LIMIT, "54000", "a %s reply of %zu bytes is over the limit of %zu bytes",
                         table[m].name, size, RPC_MESSAGE_MAX);
@@ -656,6 +680,12 @@ static void answer(struct peer *p, uint64_t tag, enum rpc_method m, struct statu
     loop_defer(p->node->loop, &p->flush);
 }
 
+static void answer(struct peer *p, uint64_t tag, enum rpc_method m, struct status *st,
+                   const void *reply)
+{
+    answer_sized(p, tag, m, st, reply, st == NULL ? pb_packed_size(reply) : 0);
+}
+
 static void inbound_main(struct fiber *f, void *arg)
 {
     struct inbound *in = arg;
@@ -667,11 +697,17 @@ static void inbound_main(struct fiber *f, void *arg)
     if (st == NULL) {
         st = run_handler(f, n, p->node_id, in->method, in->request, in->arena, &reply);
     }
+    size_t size = st == NULL ? pb_packed_size(reply) : 0;
+    if (size >= LONG_BYTES && size <= RPC_MESSAGE_MAX) {
+        fiber_mask(f); /* the work is done: its answer must not become a time-out */
+        st = make_room(f, p, &p->answers, size);
+        fiber_unmask(f);
+    }
     HASH_DEL(p->inbound, in);
     if (in->is_orphan || n->is_destroyed) {
         status_free(st);
     } else {
-        answer(p, in->tag, in->method, st, reply);
+        answer_sized(p, in->tag, in->method, st, reply, size);
     }
     arena_destroy(in->arena);
     node_release(n);
@@ -746,7 +782,8 @@ static void on_call(struct peer *p, const struct rpc_wire_item *item)
     }
     struct arena *arena = arena_create(0);
     void *request = NULL;
-    struct status *st = pb_unpack(table[m].request, arena, item->body, &request);
+    struct status *st =
+        pb_unpack_into(table[m].request, arena, n->link->room, item->body, &request);
     if (st == NULL && !n->methods[m].is_inline) {
         start_handler(p, item, arena, request);
         return;
@@ -774,7 +811,8 @@ static void on_answer(struct peer *p, const struct rpc_wire_item *item)
         st = pb_unpack(&sherd__v1__error__descriptor, call->arena, item->body, &error);
         st = st == NULL ? status_from_error(error) : st;
     } else {
-        st = pb_unpack(table[call->method].reply, call->arena, item->body, &reply);
+        st = pb_unpack_into(table[call->method].reply, call->arena, p->node->link->room, item->body,
+                            &reply);
     }
     call_done(call, st, reply);
 }

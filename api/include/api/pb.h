@@ -25,6 +25,10 @@ ProtobufCAllocator rpc_arena_allocator(struct arena *a);
 /* *out_message is of the type that d describes. The bytes are copied, not kept. */
 struct status *pb_unpack(const ProtobufCMessageDescriptor *d, struct arena *a, struct slice bytes,
                          void **out_message) STATUS_MUST_CHECK;
+/* The same. If a field fills most of `room` (or NULL), the arena takes that memory for it. */
+struct status *pb_unpack_into(const ProtobufCMessageDescriptor *d, struct arena *a,
+                              struct buf *room, struct slice bytes,
+                              void **out_message) STATUS_MUST_CHECK;
 
 /* Refuses (INVALID, 22021) a message with a zero byte in a string: unpacked strings end at one, so
  * what follows would be lost without a word. For what clients send. */

@@ -16,6 +16,7 @@
 
 #include "api/pb.h"
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/fiber.h"
 #include "base/loop.h"
 #include "base/status.h"
@@ -111,6 +112,10 @@ struct rpc_link {
      * answers, never both. False: no connection now (one is being made). Neither function calls
      * back from inside. */
     bool (*send)(struct rpc_link *link, uint64_t to_node, struct slice envelope);
+    /* Or NULL. The same for a long envelope, whose memory it may take. */
+    bool (*send_take)(struct rpc_link *link, uint64_t to_node, struct buf *envelope);
+    /* During on_envelope() of a long one: as much resident memory, which may be taken. Else NULL. */
+    struct buf *room;
     bool (*is_connected)(struct rpc_link *link, uint64_t to_node);
     /* Set by the rpc node. The envelope is borrowed; false: it is damaged, the connection should
      * end. on_broken: the calls sent to that node and not answered are lost or of unknown fate.
