@@ -12,6 +12,10 @@
 
 #include "base/store.h"
 
+struct arena;
+struct fiber;
+struct part;
+
 /* Clears `out` first. */
 void long_row_chunk_key(struct buf *out, struct slice key, struct slice stamp, uint32_t number);
 /* The parts of a whole 'b' key. False: damaged. */
@@ -20,6 +24,11 @@ void long_row_put_ref(struct buf *out, size_t len, uint32_t count, struct slice 
 /* Replaces what `out` holds with the row; the reference may lie there. */
 struct status *long_row_load(struct store *s, struct slice key, struct slice ref,
                              struct buf *out) STATUS_MUST_CHECK;
+size_t long_row_size(struct slice ref);
+/* Replaces a reference with its row, and gives way between chunks. These never change, but may go
+ * meanwhile: CORRUPT means damage only if the version can be neither collected nor undone yet. */
+struct status *long_row_read(struct fiber *f, const struct part *p, struct arena *a,
+                             struct slice key, struct slice *io_row) STATUS_MUST_CHECK;
 /* Adds the deletion of its chunks to a log entry. */
 struct status *long_row_delete(struct buf *entry, struct slice key,
                                struct slice ref) STATUS_MUST_CHECK;

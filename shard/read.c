@@ -27,8 +27,10 @@
 #include "api/rpc.h"
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/long_bytes.h"
 #include "bounds.h"
 #include "join.h"
+#include "long_row.h"
 #include "observe.h"
 #include "piece.h"
 #include "scan.h"
@@ -69,6 +71,8 @@ struct reading {
     bool is_deleted;         /* and it is a tombstone */
     struct arena *scratch;   /* of one chunk; = arena for the first of a plain page */
     struct arena *filtering; /* of one evaluation of the filter */
+    struct arena *longest;   /* the chunk's rows of LONG_BYTES and more; or NULL */
+    struct buf *encoded;     /* of the reply */
 };
 
 /* ---- spans ---- */
@@ -183,6 +187,40 @@ static struct status *settle(struct fiber *f, struct reading *rd)
     return NULL;
 }
 
+/* ---- long rows ---- */
+
+static struct status *check_reader(struct fiber *f, struct reading *rd)
+{
+    TRY(part_confirm(f, rd->p));
+    TRY(rd->work != NULL ? part_check_open(rd->p, rd->work) : NULL);
+    return check_watermark(rd);
+}
+
+static struct status *load_long(struct fiber *f, struct reading *rd, struct slice key,
+                                struct slice *io_row)
+{
+    struct arena *a = rd->scratch;
+    if (long_row_size(*io_row) >= LONG_BYTES) {
+        a = rd->longest = rd->longest != NULL ? rd->longest : arena_create(0);
+    }
+    struct status *st = long_row_read(f, rd->p, a, key, io_row);
+    struct status *cause = st == NULL || st->code == STATUS_CORRUPT ? check_reader(f, rd) : NULL;
+    if (cause != NULL) {
+        status_free(st);
+        return cause;
+    }
+    return st;
+}
+
+static struct status *load_last(struct fiber *f, struct reading *rd)
+{
+    struct scan_chunk *c = &rd->chunk;
+    int at = c->count - 1;
+    TRY(load_long(f, rd, c->keys[at], &c->rows[at]));
+    c->pks[at] = rd->fr->is_lookup || rd->fr->is_keys_only ? c->rows[at] : c->keys[at];
+    return NULL;
+}
+
 /* ---- rows of index entries ---- */
 
 static void miss(struct reading *rd, struct slice pk)
@@ -229,6 +267,7 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
             own = part_committed(p, pk, rd->ts);
         }
         struct slice row;
+        bool is_long = false;
         if (own != NULL) {
             if (own->is_delete) {
                 continue;
@@ -237,17 +276,20 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
         } else {
             struct mvcc_version v;
             bool found = false;
-            TRY(mvcc_get(part_view(p, rd->work), pk, rd->ts, &p->scratch, &v, &found));
+            TRY(mvcc_get(part_bare_view(p, rd->work), pk, rd->ts, &p->scratch, &v, &found));
             if (!found || v.is_tombstone) {
                 continue;
             }
             row = v.row;
+            is_long = (v.form & MVCC_LONG) != 0;
         }
+        row = arena_copy(rd->scratch, row);
+        TRY(is_long ? load_long(f, rd, pk, &row) : NULL);
         c->keys[kept] = c->keys[i];
         bytes += row.len;
         c->pks[kept] = pk;
         c->spans[kept] = c->spans[i];
-        c->rows[kept++] = arena_copy(rd->scratch, row);
+        c->rows[kept++] = row;
     }
     c->count = kept;
     return NULL;
@@ -274,17 +316,19 @@ static struct status *select_rows(struct reading *rd, const struct slice *rows,
 }
 
 /* READ COMMITTED: the row as it is now, under the lock. *out_keep false: gone, or filtered out. */
-static struct status *judge_again(struct reading *rd, struct batch *b, int at, bool *out_keep)
+static struct status *judge_again(struct fiber *f, struct reading *rd, struct batch *b, int at,
+                                  bool *out_keep)
 {
     struct mvcc_version v;
     bool found = false;
     struct slice pk = rd->chunk.pks[at];
-    TRY(mvcc_newest(part_view(rd->p, NULL), pk, &rd->p->scratch, &v, &found));
+    TRY(mvcc_newest(part_bare_view(rd->p, NULL), pk, &rd->p->scratch, &v, &found));
     *out_keep = found && !v.is_tombstone;
     if (!*out_keep) {
         return NULL;
     }
     struct slice row = arena_copy(rd->scratch, v.row);
+    TRY((v.form & MVCC_LONG) != 0 ? load_long(f, rd, pk, &row) : NULL);
     struct batch *one = NULL;
     int sel = 0, n = 0;
     TRY(select_rows(rd, &row, &pk, 1, &one, &sel, &n));
@@ -333,7 +377,7 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
                 }
                 return NULL;
             }
-            TRY(judge_again(rd, b, at, &keep));
+            TRY(judge_again(f, rd, b, at, &keep));
             if (keep && rd->fr->is_joined && h->newest_ts > changed) {
                 changed = h->newest_ts;
             }
@@ -350,9 +394,9 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
 
 /* ---- changes ---- */
 
-/* Puts what becomes of the locked rows into the workspace. No park: the holds stay what they are.
- */
-static struct status *change_rows(struct reading *rd, struct batch *in, struct batch **out)
+/* Puts what becomes of the locked rows into the workspace. The holds stay while that is open. */
+static struct status *change_rows(struct fiber *f, struct reading *rd, struct batch *in,
+                                  struct batch **out)
 {
     const struct fragment *fr = rd->fr;
     struct work *w = rd->work;
@@ -371,8 +415,14 @@ static struct status *change_rows(struct reading *rd, struct batch *in, struct b
     for (int i = 0; i < rd->nsel && st == NULL; i++) {
         buf_clear(&bytes);
         if (!fr->change->is_delete) {
+            size_t size = 0;
             for (int c = 0; c < fr->nrow_columns; c++) {
                 row[c] = rows->cols[c][i];
+                size += row[c].is_null ? 0 : row[c].len;
+            }
+            if (size >= LONG_BYTES && ((st = long_reserve(f, &bytes, size)) != NULL ||
+                                       (st = work_reserve(f, w, size)) != NULL)) {
+                break;
             }
             row_encode(&bytes, fr->row_columns, fr->nrow_columns, row);
         }
@@ -456,7 +506,10 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
         if (scan_is_done(&rd->scan) || rd->scan.seen >= rd->page_end) {
             return NULL;
         }
+        arena_destroy(rd->longest);
+        rd->longest = NULL;
         TRY(scan_gather(&rd->scan, rd->scratch, want, &rd->chunk));
+        TRY(rd->chunk.ends_long ? load_last(f, rd) : NULL);
         if (rd->fr->is_lookup && rd->chunk.count != 0) {
             TRY(lookup_rows(f, rd));
         } else if (rd->fr->entry != NULL) {
@@ -479,7 +532,7 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
             return NULL;
         }
     }
-    return rd->fr->change != NULL ? change_rows(rd, b, out) : project(rd, b, out);
+    return rd->fr->change != NULL ? change_rows(f, rd, b, out) : project(rd, b, out);
 }
 
 static struct status *source_next(struct fiber *f, struct op *op, struct batch **out)
@@ -547,6 +600,10 @@ static struct status *run_plain(struct fiber *f, struct reading *rd, struct batc
         if (b->nrows > left) {
             b->nrows = (int)left;
             scan_cut(&rd->scan, &rd->chunk, rd->sel[left - 1]);
+        }
+        if (rd->longest != NULL) { /* the page ends, so its bytes need no copy */
+            all = all != NULL ? batch_concat(rd->arena, all, b) : b;
+            break;
         }
         if (all == NULL) {
             all = b;
@@ -632,6 +689,22 @@ static void record_page(struct reading *rd, const struct key_span *begun, const 
     buf_deinit(&scratch);
 }
 
+static void free_buf(void *ctx)
+{
+    buf_deinit(ctx);
+}
+
+static struct status *reserve_reply(struct fiber *f, struct reading *rd, const struct batch *b)
+{
+    if (rd->encoded == NULL) {
+        rd->encoded = ARENA_NEW(rd->arena, struct buf);
+        arena_on_free(rd->arena, free_buf, rd->encoded);
+    }
+    size_t size = batch_reply_bytes(b);
+    TRY(long_reserve(f, rd->encoded, size));
+    return size >= LONG_BYTES ? check_reader(f, rd) : NULL;
+}
+
 static struct status *run_page(struct fiber *f, struct reading *rd, struct batch **out)
 {
     struct fragment *fr = rd->fr;
@@ -661,6 +734,7 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
     TRY(settle(f, rd));
     bool has_operators = fr->naggs != 0 || fr->ngroups != 0 || (fr->nsort != 0 && fr->limit >= 0);
     struct status *st = has_operators ? run_operators(f, rd, out) : run_plain(f, rd, out);
+    st = st != NULL ? st : reserve_reply(f, rd, *out);
     bool has_told = st == NULL || st->code == STATUS_INVALID || st->code == STATUS_CONSTRAINT ||
                     st->code == STATUS_LIMIT || st->code == STATUS_UNSUPPORTED; /* of rows (R4) */
     if (has_told && rd->newest == 0 && rd->is_recording) {
@@ -746,11 +820,6 @@ static struct status *run_given(struct fiber *f, struct reading *rd, struct batc
     return rd->newest != 0 && !rd->fr->is_joined ? newer_version(rd) : NULL;
 }
 
-static void free_buf(void *ctx)
-{
-    buf_deinit(ctx);
-}
-
 static void fill_handle(struct reading *rd)
 {
     if (rd->work != NULL && rd->work->number != 0) {
@@ -761,9 +830,7 @@ static void fill_handle(struct reading *rd)
 static void fill_reply(struct reading *rd, const struct batch *b)
 {
     Sherd__V1__ReadReply *r = rd->reply;
-    struct buf *out = ARENA_NEW(rd->arena, struct buf);
-    arena_on_free(rd->arena, free_buf, out);
-    buf_reserve(out, batch_reply_bytes(b));
+    struct buf *out = rd->encoded;
     batch_encode(out, b);
     r->batch = (ProtobufCBinaryData){out->len, out->data};
     r->ts = rd->ts;
@@ -902,6 +969,7 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
         fill_reply(&rd, b);
     }
     scan_deinit(&rd.scan);
+    arena_destroy(rd.longest);
     work_unref(rd.work);
     return st;
 }
@@ -959,5 +1027,6 @@ struct status *part_change(struct fiber *f, struct part *p, struct work *w, stru
         }
     }
     scan_deinit(&rd.scan);
+    arena_destroy(rd.longest);
     return st;
 }

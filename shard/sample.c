@@ -9,6 +9,7 @@
 
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "long_row.h"
 
 enum {
     PAGE_KEYS = 4096,
@@ -28,7 +29,8 @@ struct page {
         uint32_t *v;
         int n, cap;
     } wide;
-    struct slice next; /* empty: the range has ended */
+    struct slice next;               /* empty: the range has ended */
+    struct slice long_key, long_ref; /* of the last row, if that is long and to be taken */
 };
 
 static struct status *take(struct page *x, struct slice row)
@@ -59,16 +61,36 @@ static struct status *read_page(struct page *x, struct mvcc_iter *it, struct loo
             return NULL;
         }
         if (keys == PAGE_KEYS || x->reply->bytes >= PAGE_BYTES ||
-            x->taken->nrows == x->taken->cap) {
+            x->taken->nrows == x->taken->cap || x->long_key.len != 0) {
             x->next = arena_copy(x->a, it->key);
             return NULL;
         }
         if (it->is_valid && !it->version.is_tombstone) {
             x->reply->rows++;
-            x->reply->bytes += it->key.len + it->version.row.len;
-            TRY((double)(loop_random(l) >> 11) * 0x1p-53 < rate ? take(x, it->version.row) : NULL);
+            struct slice row = it->version.row;
+            bool is_long = (it->version.form & MVCC_LONG) != 0;
+            bool is_taken = (double)(loop_random(l) >> 11) * 0x1p-53 < rate;
+            x->reply->bytes += it->key.len + (is_long ? long_row_size(row) : row.len);
+            TRY(is_taken && !is_long ? take(x, row) : NULL);
+            if (is_taken && is_long) {
+                x->long_key = arena_copy(x->a, it->key);
+                x->long_ref = arena_copy(x->a, row);
+            }
         }
     }
+}
+
+static struct status *take_long(struct fiber *f, const struct part *p, struct page *x)
+{
+    SCOPED_ARENA(a);
+    struct slice row = x->long_ref;
+    uint64_t watermark = p->state->watermark;
+    struct status *st = long_row_read(f, p, a, x->long_key, &row);
+    if (status_is(st, STATUS_CORRUPT) && p->state->watermark != watermark) {
+        status_free(st); /* replaced and collected meanwhile: the sample does without it */
+        return NULL;
+    }
+    return st != NULL ? st : take(x, row);
 }
 
 static uint64_t bytes_on_disk(struct store *s, struct slice start, struct slice end)
@@ -151,11 +173,12 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
                          batch_create(a, fr->ncolumns, types, room < PAGE_KEYS ? room : PAGE_KEYS),
                      .row = ARENA_ARRAY(a, struct datum, fr->ncolumns + 1)};
     struct mvcc_iter it;
-    mvcc_iter_init(&it, part_view(p, NULL), start, end, UINT64_MAX, false, true);
+    mvcc_iter_init(&it, part_bare_view(p, NULL), start, end, UINT64_MAX, false, true);
     TRY(mvcc_iter_close(&it, read_page(&x, &it, fiber_loop(f), q->rate)));
     if (x.next.len > 0 && q->hop > 0) {
         hop(&x, p->state->store, start, end, q->hop);
     }
+    TRY(x.long_key.len != 0 ? take_long(f, p, &x) : NULL);
     SCOPED_BUF(batch);
     batch_encode(&batch, x.taken);
     r->batch = bytes_of(arena_copy(a, buf_slice(&batch)));

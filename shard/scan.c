@@ -41,7 +41,7 @@ static void end_streak(struct scan *s)
 
 static struct mvcc_view view_of(const struct scan *s)
 {
-    return s->is_bare ? part_bare_view(s->part, s->work) : part_view(s->part, s->work);
+    return part_bare_view(s->part, s->work);
 }
 
 void scan_deinit(struct scan *s)
@@ -118,6 +118,16 @@ static void add(struct scan *s, struct arena *a, struct scan_chunk *c, struct sl
     add_borrowed(s, c, arena_copy(a, key), row);
 }
 
+static void add_version(struct scan *s, struct arena *a, struct scan_chunk *c, struct slice key,
+                        const struct mvcc_version *v)
+{
+    add(s, a, c, key, v->row);
+    if ((v->form & MVCC_LONG) != 0 && !s->is_bare) {
+        c->ends_long = true;
+        s->bytes = SHARD_SCAN_BYTES;
+    }
+}
+
 static bool has_room(const struct scan *s, const struct scan_chunk *c, int want)
 {
     return c->count < want && s->bytes < SHARD_SCAN_BYTES;
@@ -139,7 +149,7 @@ static struct status *gather_point(struct scan *s, struct arena *a, struct scan_
         bool found = false;
         TRY(mvcc_get(view_of(s), key, s->ts, &s->part->scratch, &v, &found));
         if (found && !v.is_tombstone) {
-            add(s, a, c, key, v.row);
+            add_version(s, a, c, key, &v);
         }
     }
     s->seen++;
@@ -245,7 +255,7 @@ static struct status *gather_range(struct scan *s, struct mvcc_iter *it, struct 
             cmp = is_reverse ? -cmp : cmp;
         }
         if (cmp > 0) {
-            add(s, a, c, it->key, it->version.row);
+            add_version(s, a, c, it->key, &it->version);
             last = c->keys[c->count - 1];
         } else {
             own = own_until(s, a, &k, own, own->key, want, c, &last);
@@ -344,12 +354,13 @@ static struct status *gather_ahead(struct scan *s, struct arena *a, int want, st
         if (st != NULL || !is_sure) {
             break;
         }
-        if (it.is_valid && it.version.stamp.data == value.data + MVCC_HEAD) {
+        if (it.is_valid && it.version.stamp.data == value.data + MVCC_HEAD &&
+            ((it.version.form & MVCC_LONG) == 0 || s->is_bare)) {
             used += add_alike(s, c, r, count - used, value.len - it.version.row.len);
             continue;
         }
         if (it.is_valid) { /* from the history, or a long row */
-            add(s, a, c, it.key, it.version.row);
+            add_version(s, a, c, it.key, &it.version);
         }
         used++;
     }
@@ -370,6 +381,7 @@ static struct status *gather_ahead(struct scan *s, struct arena *a, int want, st
 struct status *scan_gather(struct scan *s, struct arena *a, int want, struct scan_chunk *out)
 {
     out->count = 0;
+    out->ends_long = false;
     want = want < out->cap ? want : out->cap;
     s->bytes = 0;
     if (s->ahead != NULL && (s->meanings != s->part->state->meanings || has_own_writes(s))) {

@@ -14,6 +14,7 @@ struct scan_chunk {
     struct slice *rows; /* their bytes */
     struct slice *pks;  /* key of the row: = keys for the primary index */
     int *spans;         /* which span each comes from */
+    bool ends_long;     /* the last row is only a reference: long_row.h */
 };
 
 struct scan {

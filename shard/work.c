@@ -4,6 +4,7 @@
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/long_bytes.h"
 #include "bounds.h"
 #include "piece.h"
 
@@ -74,6 +75,7 @@ static void free_rest(struct work *w)
         span_free(w, &w->spans[i]);
     }
     piece_free(w);
+    buf_deinit(&w->room);
     mem_free(w->spans);
     mem_free(w->tables);
     mem_free(w->participants);
@@ -110,6 +112,12 @@ const struct work_value *work_find(const struct work *w, struct slice key)
     return ww == NULL ? NULL : ww->value;
 }
 
+struct status *work_reserve(struct fiber *f, struct work *w, size_t size)
+{
+    TRY(long_reserve(f, &w->room, sizeof(struct work_value) + size));
+    return part_check_open(w->part, w);
+}
+
 void work_write_put(struct work *w, struct lock_table *t, struct lock_hold *h, uint64_t seq,
                     enum work_kind kind, struct slice row)
 {
@@ -124,7 +132,10 @@ void work_write_put(struct work *w, struct lock_table *t, struct lock_hold *h, u
         w->bytes += key.len + sizeof(*ww);
         w->unshed_bytes += key.len + sizeof(*ww) + h->newest_len;
     }
-    struct work_value *v = mem_alloc(sizeof(*v) + row.len);
+    size_t size = sizeof(struct work_value) + row.len;
+    struct work_value *v = size >= LONG_BYTES && size <= w->room.cap
+                               ? (void *)buf_take(&w->room, &size)
+                               : mem_alloc(size);
     *v = (struct work_value){.before = ww->value,
                              .write = ww,
                              .seq = seq,

@@ -111,6 +111,7 @@ struct work {
     struct list log; /* struct work_value.link */
     size_t bytes;
     size_t unshed_bytes;   /* written and displaced since the last piece */
+    struct buf room;       /* for the next long value */
     struct pieces *pieces; /* of a large transaction (piece.h), or NULL */
     uint64_t watermark;    /* the shard's when it began */
     uint64_t newest_seen;  /* the highest timestamp of a version under one of its locks */
@@ -149,6 +150,8 @@ enum work_kind {
     WORK_MOVE, /* deletes a row that has got another key; what is written later to this key keeps
                   the mark */
 };
+/* Before a row of about `size` bytes, LONG_BYTES or more, is put. Fails unless w is still open. */
+struct status *work_reserve(struct fiber *f, struct work *w, size_t size) STATUS_MUST_CHECK;
 /* Records a write under its lock. */
 void work_write_put(struct work *w, struct lock_table *t, struct lock_hold *h, uint64_t seq,
                     enum work_kind kind, struct slice row);

@@ -9,6 +9,7 @@
 #include "api/pb.h"
 #include "api/rpc.h"
 #include "base/check.h"
+#include "base/long_bytes.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "bounds.h"
@@ -379,6 +380,8 @@ static struct status *run_ops(struct writing *wr)
                 return part_gone();
             }
         }
+        size_t size = wr->req->ops[i]->value.len;
+        TRY(size >= LONG_BYTES ? work_reserve(wr->f, wr->w, size) : NULL);
         TRY(do_op(wr, wr->req->ops[i], (uint32_t)i));
         if (wr->answer.failed || wr->answer.conflict) {
             return NULL;
@@ -433,8 +436,12 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
     work_use_table(w, req->table_id, req->schema_version);
     struct status *st = d->run != NULL ? put_run(&wr, d->run, d->run_count) : run_ops(&wr);
+    buf_deinit(&w->room);
     if (st == NULL && !wr.answer.failed && !wr.answer.conflict) {
         st = piece_relieve(f, p, w, req->txn);
+    }
+    if (st == NULL && wr.change != NULL && wr.change->batch.len >= LONG_BYTES) {
+        st = long_reserve(f, &wr.answer.change, wr.change->batch.len);
     }
     if (w->state == WORK_GONE) {
         answer_free(&wr.answer);
