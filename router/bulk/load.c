@@ -240,11 +240,11 @@ static struct status *batch_add(struct fiber *f, struct load *l, const struct so
     struct sorted *kept = &b->items[b->n++];
     kept->group = item->group;
     kept->key = keep(&room, item->key);
-    kept->value = keep(&room, item->value);
     kept->note = keep(&room, item->note);
+    kept->value = slice_make(room, item->value.len);
     b->lane = l->lanes[item->group % LANES_MAX];
     b->bytes += size + 16;
-    return NULL;
+    return turn_copy(room, item->value.data, item->value.len);
 }
 
 static struct status *share(struct fiber *f, struct load *l)

@@ -11,6 +11,7 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/check.h"
+#include "base/long_bytes.h"
 #include "base/mem.h"
 #include "base/temp.h"
 #include "base/turn.h"
@@ -234,7 +235,11 @@ static struct status *write_stretch(struct fiber *f, struct sorter *s)
     struct status *st = NULL;
     for (size_t i = 0; i < s->count && st == NULL; i++) {
         __builtin_prefetch(s->slots[i + 8 < s->count ? i + 8 : i].record);
-        buf_put(&chunk, s->slots[i].record, size_of(s->slots[i].record));
+        size_t size = size_of(s->slots[i].record);
+        if (size >= LONG_BYTES && (st = long_reserve(f, &chunk, size)) != NULL) {
+            break;
+        }
+        buf_put(&chunk, s->slots[i].record, size);
         if (chunk.len >= CHUNK_BYTES || i + 1 == s->count) {
             st = write_chunk(f, s, &chunk);
         }
@@ -280,7 +285,9 @@ struct status *sorter_add(struct fiber *f, struct sorter *s, const struct sorted
     set_u32(record + 4, (uint32_t)item->value.len);
     set_u32(record + 8, (uint32_t)item->note.len);
     set_u32(record + HEAD, item->group);
-    append(append(append(record + HEAD + 4, item->key), item->value), item->note);
+    uint8_t *value = append(record + HEAD + 4, item->key);
+    TRY(turn_copy(value, item->value.data, item->value.len));
+    append(value + item->value.len, item->note);
     if (!s->is_mixed && s->count > 0) {
         s->is_mixed = slice_cmp(key_of(s->slots[s->count - 1].record), key_of(record)) > 0;
     }
