@@ -1,11 +1,10 @@
 /* See backlog.h. */
 #include "backlog.h"
 
+#include "base/long_bytes.h"
 #include "bulk/key_form.h"
 #include "bulk/load.h"
 #include "bulk/txn_run.h"
-
-enum { GATHERED_BYTES = 4 << 20 };
 
 /* Operations that differ in nothing but key, value and row. */
 struct lane {
@@ -161,6 +160,15 @@ static bool leaves_now(const struct writer *w, const struct write_op *op)
     return w->early != EARLY_NONE && op->op.kind == SHERD__V1__OP_KIND__OP_PUT && is_row(op);
 }
 
+/* It fills a request alone: the load would only copy it. What came before it is written first. */
+static struct status *insert_long(struct writer *w, const struct write_op *op)
+{
+    struct writer one = {.r = w->r, .t = w->t, .a = w->a};
+    *writer_add(&one, PHASE_PUT, op->op.kind, op->op.key, op->op.value) = *op;
+    TRY(load_finish(w->r->f, w->backlog->writes));
+    return writer_flush(&one, false);
+}
+
 static struct status *move_phase(struct writer *w, enum write_phase phase, struct writer *now)
 {
     struct backlog *b = w->backlog;
@@ -172,6 +180,10 @@ static struct status *move_phase(struct writer *w, enum write_phase phase, struc
                 continue;
             }
             struct lane *l = lane_of(w, load, phase, op);
+            if (op->op.value.len >= LONG_BYTES && w->early >= EARLY_INSERTS && is_row(op)) {
+                TRY(insert_long(w, op));
+                continue;
+            }
             struct slice note = {0};
             if (l->form != NULL && !is_row(op)) {
                 note = key_form_pack(l->form, op->row, &b->note);

@@ -13,6 +13,8 @@
 
 #include "exec.h"
 
+enum { GATHERED_BYTES = 4 << 20 }; /* from here on writer_make_room() moves the operations */
+
 /* Whether the statement reads its table apart from finding the rows that it changes. */
 bool reads_own_table(const struct run *r, const struct plan_write *pw);
 /* Between two batches. Afterwards nothing that was in w->a may be used. */

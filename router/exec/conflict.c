@@ -544,7 +544,10 @@ static struct status *insert_all(struct run *r, const struct plan_write *pw, str
         size_t size = batch_bytes(b);
         TRY(arena_reserve(r->arena, size));
         bytes += size;
-        batch_list_add(r->arena, &first, batch_deep_copy(r->arena, b));
+        /* The batch that fills the list is written before the input moves on. */
+        TRY(bytes < AT_ONCE_BYTES || reads_own_table(r, pw) ? batch_deep_copy(r->arena, b, &b)
+                                                            : NULL);
+        batch_list_add(r->arena, &first, b);
     }
     TRY(reads_own_table(r, pw) ? spool(r, io_in) : NULL);
     struct upsert u = {.pw = pw, .written = sorter_create(), .returned = out};

@@ -13,6 +13,8 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "base/long_bytes.h"
+#include "base/scoped.h"
 #include "base/turn.h"
 #include "observe/usage.h"
 #include "policies.h"
@@ -70,7 +72,8 @@ struct status *returning_rows(struct run *r, const struct plan_write *pw, const 
     }
     struct arena *kept = r->x->arena; /* r may be of one batch */
     TRY(arena_reserve(kept, batch_bytes(b)));
-    batch_list_add(kept, out, batch_deep_copy(kept, b));
+    TRY(batch_deep_copy(kept, b, &b));
+    batch_list_add(kept, out, b);
     return NULL;
 }
 
@@ -169,11 +172,11 @@ struct status *gather_batch(struct run *r, const struct plan_write *pw, struct w
 struct status *gather_begin(struct writer *w, const struct batch *in, struct run *out_run,
                             struct batch **out)
 {
-    if (w->backlog == NULL) {
-        size_t bytes = batch_bytes(in);
+    size_t bytes = w->backlog == NULL ? batch_bytes(in) : 0;
+    w->gathered_bytes += bytes;
+    if (w->backlog == NULL && w->gathered_bytes < GATHERED_BYTES) {
         TRY(arena_reserve(w->a, bytes));
-        w->gathered_bytes += bytes;
-        *out = batch_deep_copy(w->a, in);
+        TRY(batch_deep_copy(w->a, in, out));
     } else { /* its operations move on before the next batch comes */
         TRY(arena_reserve(w->a, sizeof(struct datum) * (size_t)in->ncols * (size_t)in->nrows));
         *out = batch_create(w->a, in->ncols, in->types, in->nrows + 1);
@@ -261,17 +264,33 @@ static struct status *write_rows(struct run *r, const struct plan_write *pw, str
     return st;
 }
 
+static bool has_long_constant(const struct expr *e)
+{
+    for (int i = 0; i < e->nargs; i++) {
+        if (has_long_constant(e->args[i])) {
+            return true;
+        }
+    }
+    return e->kind == EXPR_CONST && !e->value.is_null && e->value.len >= LONG_BYTES;
+}
+
 /* *out_done false: nothing is changed, the rows have to be looked at here. */
 static struct status *change_in_shards(struct run *r, const struct plan_write *pw,
                                        struct batch_list *returned, bool *out_done)
 {
-    struct arena *a = r->arena;
+    SCOPED_ARENA(a);
     const struct pnode *n = pw->input;
     struct fragment *fr;
     *out_done = true;
     TRY(scan_change(r, a, n->scan, pw->in_shards, &fr));
     if (fr == NULL) {
         return NULL;
+    }
+    for (int i = 0; i < fr->change->nsets; i++) {
+        if (has_long_constant(fr->change->sets[i].value)) { /* each page would carry and copy it */
+            *out_done = false;
+            return NULL;
+        }
     }
     struct batch_list rows = {0};
     struct op *op = txn_change(a, r->x->txn, fr, r->x->is_last);

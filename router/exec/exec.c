@@ -9,6 +9,7 @@
 #include "analyze/analyze.h"
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/long_bytes.h"
 #include "base/turn.h"
 #include "join.h"
 #include "plan/append.h"
@@ -98,16 +99,24 @@ void batch_list_add(struct arena *a, struct batch_list *l, struct batch *b)
     l->rows += (uint64_t)b->nrows;
 }
 
-struct batch *batch_deep_copy(struct arena *a, const struct batch *b)
+struct status *batch_deep_copy(struct arena *a, const struct batch *b, struct batch **out)
 {
     struct batch *c = batch_create(a, b->ncols, b->types, b->nrows > 0 ? b->nrows : 1);
     c->nrows = b->nrows;
     for (int k = 0; k < b->ncols; k++) {
         for (int i = 0; i < b->nrows; i++) {
-            c->cols[k][i] = datum_copy(a, b->types[k], &b->cols[k][i]);
+            const struct datum *d = &b->cols[k][i];
+            if (d->is_null || d->len < LONG_BYTES || type_find(b->types[k])->is_inline) {
+                c->cols[k][i] = datum_copy(a, b->types[k], d);
+                continue;
+            }
+            uint8_t *bytes = arena_alloc(a, d->len);
+            TRY(turn_copy(bytes, d->p, d->len));
+            c->cols[k][i] = datum_bytes(slice_make(bytes, d->len));
         }
     }
-    return c;
+    *out = c;
+    return NULL;
 }
 
 size_t batch_bytes(const struct batch *b)
@@ -155,7 +164,10 @@ struct status *materialize(struct run *r, struct arena *a, struct op *op, struct
                 st, "The statement keeps too many rows in memory; work on fewer at a time.");
             break;
         }
-        batch_list_add(a, out, batch_deep_copy(a, b));
+        if ((st = batch_deep_copy(a, b, &b)) != NULL) {
+            break;
+        }
+        batch_list_add(a, out, b);
     }
     op_close(op);
     return st;

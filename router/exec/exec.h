@@ -69,7 +69,9 @@ struct status *run_turn(struct run *r, int i) STATUS_MUST_CHECK;
 /* Reads all into the arena. Closes op, also on error. 53200 beyond the budget. */
 struct status *materialize(struct run *r, struct arena *a, struct op *op,
                            struct batch_list *out) STATUS_MUST_CHECK;
-struct batch *batch_deep_copy(struct arena *a, const struct batch *b);
+/* Gives way within long values, as turn_copy() does. */
+struct status *batch_deep_copy(struct arena *a, const struct batch *b,
+                               struct batch **out) STATUS_MUST_CHECK;
 size_t batch_bytes(const struct batch *b); /* what a deep copy takes */
 struct status *eval_int(struct run *r, const struct expr *e, const char *what,
                         int64_t *out) STATUS_MUST_CHECK;

@@ -14,6 +14,7 @@
 #include "analyze/view.h"
 #include "backlog.h"
 #include "base/check.h"
+#include "base/long_bytes.h"
 #include "base/turn.h"
 #include "base/version.h"
 #include "exclusion.h"
@@ -385,6 +386,14 @@ static struct status *row_value(struct writer *w, const struct datum *row, struc
         }
         row = stored;
     }
+    size_t size = 0;
+    for (int c = 0; c < t->ncolumns; c++) {
+        size += row[c].is_null ? 0 : row[c].len;
+    }
+    if (size >= LONG_BYTES) {
+        TRY(arena_reserve(w->a, size));
+        TRY(long_reserve(w->r->f, b, size));
+    }
     row_encode(b, t->row_columns, t->ncolumns, row);
     /* The keys are parts of the row: this is room for them too. */
     size_t key_bytes = b->len < KEY_BYTES_MAX ? b->len : KEY_BYTES_MAX;
@@ -392,15 +401,14 @@ static struct status *row_value(struct writer *w, const struct datum *row, struc
     if (st != NULL) {
         return status_hint(st, "The statement changes too many rows at once; work on fewer.");
     }
-    if (b->len < LARGE_ROW_BYTES) {
+    if (size < LONG_BYTES) {
         *out = arena_copy(w->a, buf_slice(b));
-        return NULL;
+        return b->len < LARGE_ROW_BYTES ? NULL : turn_share(w->r->f);
     }
-    uint8_t *kept = arena_alloc(w->a, b->len);
-    *out = slice_make(kept, b->len);
-    st = turn_copy(kept, b->data, b->len);
-    buf_deinit(b);
-    return st != NULL ? st : turn_share(w->r->f);
+    uint8_t *kept = buf_take(b, &size);
+    arena_take(w->a, kept, size);
+    *out = slice_make(kept, size);
+    return fiber_yield(w->r->f);
 }
 
 struct status *row_is_indexed(struct writer *w, const struct index_write *ix, struct datum *row,

@@ -85,8 +85,7 @@ void put_error(struct buf *out, char type, const char *severity, const struct st
     message_end(out, at);
 }
 
-/* Format of a result column: none given means text, one goes for all. */
-static int16_t format_of(const int16_t *formats, int nformats, int column)
+int16_t format_of(const int16_t *formats, int nformats, int column)
 {
     return nformats == 0 ? 0 : nformats == 1 ? formats[0] : column < nformats ? formats[column] : 0;
 }

@@ -117,6 +117,8 @@ void put_error(struct buf *out, char type, const char *severity, const struct st
 void put_notification(struct buf *out, const struct notification *n);
 void put_parameter(struct buf *out, const char *name, const char *value);
 void put_ready(struct buf *out, char txn_status);
+/* Format of a result column: none given means text, one goes for all. */
+int16_t format_of(const int16_t *formats, int nformats, int column);
 /* e: what the client speaks, NULL = UTF-8. */
 void put_row_description(struct buf *out, struct encoding *e, const struct plan_column *cols,
                          int ncols, const int16_t *formats, int nformats);

@@ -12,7 +12,9 @@
 #include "pgwire.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "frontend_limits.h"
+#include "sql/long_value.h"
 
 static struct conn *conn_of(struct sink *s)
 {
@@ -62,11 +64,92 @@ static struct status *sink_columns(struct fiber *f, struct sink *s, const struct
     return NULL;
 }
 
+/* Sends a message from where its parts lie, as fast as the client takes it. c->out is passed by:
+ * what others put there meanwhile comes behind. A message that is begun is ended, also after a
+ * cancel. */
+static struct status *send_long(struct fiber *f, struct conn *c, char type,
+                                const struct slice *parts, int nparts)
+{
+    size_t size = 4;
+    for (int i = 0; i < nparts; i++) {
+        size += parts[i].len;
+    }
+    if (size > INT32_MAX) {
+        return status_sql(LIMIT, "54000", "a row of %zu bytes is too long to be sent", size);
+    }
+    TRY(conn_flush(f, c));
+    uint8_t head[5] = {(uint8_t)type};
+    set_u32(head + 1, (uint32_t)size);
+    tcp_write(c->tcp, slice_make(head, sizeof(head)));
+    struct status *st = NULL;
+    for (int i = 0; i < nparts; i++) {
+        for (size_t at = 0; at < parts[i].len && !c->is_gone; at += OUT_FLUSH_BYTES) {
+            size_t left = parts[i].len - at;
+            tcp_write(c->tcp, slice_make(parts[i].data + at,
+                                         left < OUT_FLUSH_BYTES ? left : OUT_FLUSH_BYTES));
+            while (st == NULL && !c->is_gone && tcp_pending(c->tcp) >= OUT_PENDING_MAX) {
+                c->is_draining = true;
+                st = fiber_park(f);
+                c->is_draining = false;
+            }
+            if (at % OUT_PENDING_MAX == 0) {
+                fiber_mask(f);
+                (void)status_consume(fiber_yield(f)); /* masked, it does not fail */
+                fiber_unmask(f);
+            }
+        }
+    }
+    return st != NULL ? st : fiber_check(f);
+}
+
+static void free_buf(void *b)
+{
+    buf_deinit(b);
+}
+
+static struct status *long_form(struct fiber *f, struct conn *c, struct arena *a, type_oid type,
+                                bool is_binary, const struct datum *d, struct slice *out)
+{
+    struct encoding *e = session_encoding(c->session);
+    if (e == NULL && long_value_is_verbatim(type, is_binary)) {
+        *out = datum_slice(d);
+        return NULL;
+    }
+    struct buf *form = ARENA_NEW(a, struct buf);
+    arena_on_free(a, free_buf, form);
+    TRY(long_value_put(f, session_io(c->session), type, is_binary, d, form));
+    TRY(encoding_write_value(e, is_binary ? type : TYPE_TEXT, form, 0));
+    *out = buf_slice(form);
+    return NULL;
+}
+
+static struct status *send_long_row(struct fiber *f, struct conn *c, const struct batch *b, int row)
+{
+    SCOPED_ARENA(a);
+    struct slice *parts = ARENA_ARRAY(a, struct slice, 1 + 2 * b->ncols);
+    uint8_t number[4];
+    set_u16(number, (uint16_t)b->ncols);
+    parts[0] = arena_copy(a, slice_make(number, 2));
+    for (int i = 0; i < b->ncols; i++) {
+        const struct datum *d = &b->cols[i][row];
+        struct slice *value = &parts[2 + 2 * i];
+        bool is_binary = format_of(c->formats, c->nformats, i) == 1;
+        TRY(d->is_null ? NULL : long_form(f, c, a, b->types[i], is_binary, d, value));
+        set_u32(number, d->is_null ? UINT32_MAX : (uint32_t)value->len);
+        parts[1 + 2 * i] = arena_copy(a, slice_make(number, 4));
+    }
+    return send_long(f, c, 'D', parts, 1 + 2 * b->ncols);
+}
+
 static struct status *sink_rows(struct fiber *f, struct sink *s, const struct batch *b)
 {
     struct conn *c = conn_of(s);
     struct encoding *e = session_encoding(c->session);
     for (int r = 0; r < b->nrows; r++) {
+        if (row_is_long(b, r)) {
+            TRY(send_long_row(f, c, b, r));
+            continue;
+        }
         size_t before = c->out.len;
         TRY(put_data_row(&c->out, c->session, e, b, r, c->formats, c->nformats));
         if (r == 0) { /* the others are much like it: the buffer grows once */
@@ -199,6 +282,9 @@ static struct status *sink_copy_out(struct fiber *f, struct sink *s, const struc
 static struct status *sink_copy_write(struct fiber *f, struct sink *s, struct slice data)
 {
     struct conn *c = conn_of(s);
+    if (data.len >= LONG_BYTES) {
+        return send_long(f, c, 'd', &data, 1);
+    }
     size_t at = message_begin(&c->out, 'd');
     buf_put_slice(&c->out, data);
     message_end(&c->out, at);
@@ -435,6 +521,10 @@ static struct status *bind_message(struct fiber *f, struct conn *c, struct slice
 {
     struct arena *a = session_bind_arena(c->session);
     struct status *st = bind(f, c, body, a);
+    if (body.len >= LONG_BYTES) { /* the portal has the values */
+        SCOPED_BUF(message);
+        input_detach(&c->in, &message);
+    }
     if (st != NULL) {
         arena_reset(session_bind_arena(c->session));
     }

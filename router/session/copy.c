@@ -12,7 +12,10 @@
 #include "../ddl/schema_txn.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "base/turn.h"
 #include "observe/watch.h"
+#include "sql/long_value.h"
 
 #include <stdio.h>
 
@@ -102,6 +105,7 @@ static struct status *take_rows(struct fiber *f, struct copy_in *c)
         TRY(put_row(c));
         if (c->batch->nrows == c->batch->cap ||
             arena_used(c->arena) - c->empty_bytes >= BYTES_PER_INSERT) {
+            copy_reader_trim(&c->reader);
             TRY(flush_batch(f, c));
         }
     }
@@ -111,6 +115,7 @@ static struct status *take_rows(struct fiber *f, struct copy_in *c)
  * error names its line. */
 static struct status *give(struct fiber *f, struct copy_in *c, struct slice piece)
 {
+    TRY(long_reserve(f, &c->reader.data, piece.len));
     if (c->encoding == NULL) {
         copy_reader_give(&c->reader, piece);
         return take_rows(f, c);
@@ -162,6 +167,7 @@ static struct status *next_piece(struct fiber *f, struct copy_in *c, struct slic
         return NULL;
     }
     TRY(c->sink->copy_read(f, c->sink, out));
+    TRY(kept != NULL ? long_reserve(f, &kept->data, out->len) : NULL);
     if (kept != NULL && out->len == 0) {
         kept->is_complete = true;
     } else if (kept != NULL && replay_copy_data(c->s, c->step, *out)) {
@@ -252,20 +258,73 @@ static void put_line(struct session *s, struct buf *out, struct buf *value,
     buf_put_u8(out, '\n');
 }
 
-static struct status *put_binary(struct session *s, struct buf *out, struct buf *value,
+static struct status *put_binary(struct fiber *f, struct session *s, struct buf *out,
                                  const struct copy_spec *sp, const struct batch *b, int row)
 {
     buf_put_u16(out, (uint16_t)sp->ncols);
     for (int i = 0; i < sp->ncols; i++) {
         const struct datum *d = &b->cols[i][row];
-        buf_clear(value);
+        buf_put_u32(out, UINT32_MAX);
         if (!d->is_null) {
-            type_send(&s->io, b->types[i], d, value);
-            TRY(encoding_write_value(session_encoding(s), b->types[i], value, 0));
+            size_t at = out->len;
+            TRY(long_reserve(f, out, d->len));
+            type_send(&s->io, b->types[i], d, out);
+            TRY(encoding_write_value(session_encoding(s), b->types[i], out, at));
+            set_u32(out->data + at - 4, (uint32_t)(out->len - at));
         }
-        buf_put_u32(out, d->is_null ? UINT32_MAX : (uint32_t)value->len);
-        buf_put_slice(out, buf_slice(value));
     }
+    return NULL;
+}
+
+struct escaping {
+    struct buf *out;
+    const struct copy_spec *spec;
+    int column;
+    struct slice text;
+};
+
+static void escape(void *arg)
+{
+    const struct escaping *x = arg;
+    copy_put_value(x->out, x->spec, x->column, &x->text);
+}
+
+static struct status *put_long_text(struct fiber *f, struct session *s, struct escaping x,
+                                    type_oid type, const struct datum *d)
+{
+    SCOPED_BUF(value);
+    if (d->is_null) {
+        copy_put_value(x.out, x.spec, x.column, NULL);
+        return NULL;
+    }
+    if (type == TYPE_BYTEA && !x.spec->is_csv && !s->io.is_bytea_escaped) {
+        x.text = slice_str(""); /* of "\x" and digits only the backslash needs an escape */
+        escape(&x);
+        buf_put_u8(x.out, '\\');
+        return long_value_put(f, &s->io, type, false, d, x.out);
+    }
+    if (long_value_is_verbatim(type, false)) {
+        x.text = datum_slice(d);
+    } else {
+        TRY(long_value_put(f, &s->io, type, false, d, &value));
+        x.text = buf_slice(&value);
+    }
+    TRY(long_reserve(f, x.out, x.text.len));
+    if (x.text.len >= LONG_BYTES) {
+        return turn_aside(escape, &x);
+    }
+    escape(&x);
+    return turn_share(f);
+}
+
+static struct status *put_long_line(struct fiber *f, struct session *s, struct buf *out,
+                                    const struct copy_spec *sp, const struct batch *b, int row)
+{
+    for (int i = 0; i < sp->ncols; i++) {
+        struct escaping x = {.out = out, .spec = sp, .column = i};
+        TRY(put_long_text(f, s, x, b->types[i], &b->cols[i][row]));
+    }
+    buf_put_u8(out, '\n');
     return NULL;
 }
 
@@ -291,7 +350,9 @@ static struct status *send_rows(struct fiber *f, struct session *s, struct sink 
 {
     for (int r = 0; r < b->nrows; r++) {
         if (sp->is_binary) {
-            TRY(put_binary(s, out, value, sp, b, r));
+            TRY(put_binary(f, s, out, sp, b, r));
+        } else if (row_is_long(b, r)) {
+            TRY(put_long_line(f, s, out, sp, b, r));
         } else {
             put_line(s, out, value, sp, b, r);
         }

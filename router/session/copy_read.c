@@ -13,7 +13,9 @@
  */
 #include "copy_text.h"
 
+#include "base/long_bytes.h"
 #include "base/mem.h"
+#include "base/turn.h"
 
 #include <string.h>
 
@@ -76,6 +78,22 @@ void copy_reader_give(struct copy_reader *r, struct slice piece)
     }
     buf_put_slice(&r->data, piece);
     check(r);
+}
+
+void copy_reader_trim(struct copy_reader *r)
+{
+    if (r->start < LONG_BYTES) {
+        return;
+    }
+    struct buf rest = {0};
+    buf_reserve(&rest, 1);
+    buf_put(&rest, r->data.data + r->start, r->data.len - r->start);
+    buf_deinit(&r->data);
+    r->data = rest;
+    r->at -= r->start;
+    r->checked -= r->start;
+    r->start = 0;
+    r->row = slice_make(NULL, 0);
 }
 
 void copy_reader_end(struct copy_reader *r)
@@ -316,9 +334,17 @@ static void put_field(struct copy_reader *r, int i, struct slice text, bool is_n
     }
 }
 
-/* Room for what escapes and quotes leave of a line: it never grows, so fields do not move. */
-static uint8_t *text_room(struct copy_reader *r, size_t line_len)
+/* Room for what escapes and quotes leave of a line: it never grows, so fields do not move.
+ * `room`: what earlier fields have left, or NULL. The fields of a long line shrink in place. */
+static uint8_t *text_room(struct copy_reader *r, size_t line_len, const uint8_t *field,
+                          uint8_t *room)
 {
+    if (line_len >= LONG_BYTES) {
+        return r->data.data + (field - r->data.data);
+    }
+    if (room != NULL) {
+        return room;
+    }
     if (r->text.cap < line_len + 1) {
         buf_reserve(&r->text, line_len + 1);
     }
@@ -369,11 +395,14 @@ static struct status *split_text(struct copy_reader *r, struct slice line, int *
             p++;
         }
         struct slice text = slice_make(from, (size_t)(p - from));
+        bool is_null = slice_eq(text, null_text);
         if (p < end && *p == '\\') {
-            room = room == NULL ? text_room(r, line.len) : room;
+            is_null = (size_t)(end - from) >= null_text.len &&
+                      memcmp(from, null_text.data, null_text.len) == 0;
+            room = text_room(r, line.len, from, room);
             uint8_t *to = room;
             bool has_bytes = false;
-            memcpy(to, from, text.len);
+            memmove(to, from, text.len);
             to += text.len;
             while (p < end && *p != delimiter) {
                 if (*p != '\\') {
@@ -384,11 +413,12 @@ static struct status *split_text(struct copy_reader *r, struct slice line, int *
             }
             text = slice_make(room, (size_t)(to - room));
             room = to;
-            if (has_bytes && !slice_eq(slice_make(from, (size_t)(p - from)), null_text)) {
+            is_null = is_null && (size_t)(p - from) == null_text.len;
+            if (has_bytes && !is_null) {
                 TRY(type_check_text(text));
             }
         }
-        put_field(r, n++, text, slice_eq(slice_make(from, (size_t)(p - from)), null_text));
+        put_field(r, n++, text, is_null);
         if (p == end) {
             *out_count = n;
             return NULL;
@@ -457,7 +487,7 @@ static struct status *split_csv(struct copy_reader *r, struct slice line, int *o
         if (behind != NULL) {
             p = behind;
         } else if (p < end && *p == (uint8_t)sp->quote) {
-            room = room == NULL ? text_room(r, line.len) : room;
+            room = text_room(r, line.len, from, room);
             uint8_t *to = room;
             p = unquote(sp, from, end, &to);
             if (p == NULL) {
@@ -484,11 +514,41 @@ static struct status *split_csv(struct copy_reader *r, struct slice line, int *o
 
 /* ---- rows ---- */
 
+struct splitting {
+    struct copy_reader *r;
+    struct slice line;
+    int count;
+    struct status *st;
+};
+
+static void split_aside(void *arg)
+{
+    struct splitting *x = arg;
+    x->st = (x->r->spec->is_csv ? split_csv : split_text)(x->r, x->line, &x->count);
+}
+
+static struct status *split_long(struct copy_reader *r, struct slice line, int *out_count)
+{
+    buf_reserve(&r->text, SHOWN_MAX + 1); /* messages show the line as it came */
+    r->row = slice_make(memcpy(r->text.data, line.data, SHOWN_MAX + 1), SHOWN_MAX + 1);
+    struct splitting x = {.r = r, .line = line};
+    struct status *st = turn_aside(split_aside, &x);
+    if (st != NULL) {
+        status_free(x.st);
+        return st;
+    }
+    *out_count = x.count;
+    return x.st;
+}
+
 static struct status *split(struct copy_reader *r, struct slice line, int *out_count)
 {
     if (r->spec->ncols == 0) { /* an empty line is a row without columns */
         *out_count = 0;
         return line.len > 0 ? bad_file("extra data after last expected column") : NULL;
+    }
+    if (line.len >= LONG_BYTES) {
+        return split_long(r, line, out_count);
     }
     return r->spec->is_csv ? split_csv(r, line, out_count) : split_text(r, line, out_count);
 }

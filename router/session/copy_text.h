@@ -1,7 +1,7 @@
 /*
  * The text, csv and binary forms of COPY: bytes in and rows of fields out, and the way back. Pure:
  * no session, no fiber, no types; a field's bytes are a value's text or, in the binary form, its
- * binary form.
+ * binary form. Only a line of many megabytes is split beside the loop (turn_aside()).
  *
  * Reading. The bytes come in pieces that end anywhere:
  *
@@ -26,7 +26,7 @@
 
 #include "base/buf.h"
 
-#define COPY_LINE_MAX ((size_t)64 << 20)
+#define COPY_LINE_MAX ((size_t)131 << 20) /* the longest row, as hexadecimal digits */
 
 struct copy_field {
     struct slice text; /* valid until the next call with this reader */
@@ -71,6 +71,8 @@ void copy_reader_deinit(struct copy_reader *r);
 void copy_reader_give(struct copy_reader *r, struct slice piece);
 void copy_reader_end(struct copy_reader *r);
 struct status *copy_reader_next(struct copy_reader *r, enum copy_event *out) STATUS_MUST_CHECK;
+/* The row's fields are not needed any more: frees the memory of a long one. */
+void copy_reader_trim(struct copy_reader *r);
 /* Adds to st, which may be NULL, where the data was wrong: column is one of the row, or -1 when the
  * whole row is meant, or -2 when it is just known to lie before this line. */
 struct status *copy_reader_where(const struct copy_reader *r, struct status *st, int column);

@@ -181,7 +181,7 @@ static struct status *tell(struct fiber *f, struct portal *p, const struct batch
     return told_rows(f, &p->run.told, b->nrows > 0 || !p->is_in_pieces ? p->sink : NULL, b);
 }
 
-static void keep(struct portal *p, const struct batch *b)
+static struct status *keep(struct portal *p, const struct batch *b)
 {
     struct kept_rows *k = &p->kept;
     if (k->n == k->cap) {
@@ -190,8 +190,10 @@ static void keep(struct portal *p, const struct batch *b)
         k->cap = k->cap * 2 + 8;
     }
     size_t before = arena_used(p->work);
-    k->b[k->n++] = batch_deep_copy(p->work, b);
+    TRY(batch_deep_copy(p->work, b, &k->b[k->n]));
+    k->n++;
     k->bytes += arena_used(p->work) - before;
+    return NULL;
 }
 
 static struct status *tell_kept(struct fiber *f, struct portal *p)
@@ -270,7 +272,7 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
         TRY(spool_is_on(&p->passed) ? cursor_passes(f, p, &b) : NULL);
         plan_take_keys(p->plan, &b, &p->row);
         if (keeps) {
-            keep(p, &b);
+            TRY(keep(p, &b));
             if (p->run.is_alone || p->kept.bytes < KEPT_BYTES) {
                 continue;
             }

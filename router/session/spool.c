@@ -36,8 +36,8 @@ struct status *spool_add(struct spool *s, const struct batch *b)
         s->batches = mem_realloc(s->batches, sizeof(*s->batches) * (size_t)s->cap);
         s->ends = mem_realloc(s->ends, sizeof(*s->ends) * (size_t)s->cap);
     }
+    TRY(batch_deep_copy(s->arena, b, &s->batches[s->count]));
     s->rows += b->nrows;
-    s->batches[s->count] = batch_deep_copy(s->arena, b);
     s->ends[s->count++] = s->rows;
     return NULL;
 }

@@ -26,7 +26,6 @@ static void digest_add(struct digest *d, const void *data, size_t len)
 void digest_row(struct digest *d, const struct batch *b, int row)
 {
     uint8_t small[1024];
-    struct buf big = {0};
     size_t n = 0;
     for (int c = 0; c < b->ncols; c++) {
         const struct datum *v = &b->cols[c][row];
@@ -37,10 +36,10 @@ void digest_row(struct digest *d, const struct batch *b, int row)
         set_u32(head + 1, (uint32_t)len);
         const void *data = is_inline ? (const void *)&v->i : v->p;
         if (n + sizeof(head) + len > sizeof(small)) {
-            buf_put(&big, small, n);
+            digest_add(d, small, n);
             n = 0;
-            buf_put(&big, head, sizeof(head));
-            buf_put(&big, data, len);
+            digest_add(d, head, sizeof(head));
+            digest_add(d, data, len);
             continue;
         }
         memcpy(small + n, head, sizeof(head));
@@ -49,13 +48,7 @@ void digest_row(struct digest *d, const struct batch *b, int row)
         }
         n += sizeof(head) + len;
     }
-    if (big.len > 0) {
-        buf_put(&big, small, n);
-        digest_add(d, big.data, big.len);
-    } else {
-        digest_add(d, small, n);
-    }
-    buf_deinit(&big);
+    digest_add(d, small, n);
 }
 
 void digest_text(struct digest *d, const char *text)

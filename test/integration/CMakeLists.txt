@@ -71,6 +71,7 @@ sherd_integration(test_spill)
 sherd_integration(test_history)
 sherd_integration(test_bulk)
 sherd_integration(test_large)
+sherd_integration(test_long_rows)
 sherd_integration(test_neighbours)
 set_property(TEST test_survival test_neighbours PROPERTY TIMEOUT 3600) # large statements, sanitized
 
