@@ -1,11 +1,12 @@
 # base: what every part needs and no part owns. The wrappers of libuv, LevelDB, libyaml and
 # Boost.Context live here and nowhere else, hence PRIVATE_LINK.
+include(leveldb)
 sherd_library(base
   SOURCES
     status.c check.c mem.c account.c arena.c buf.c rng.c buggify.c failpoint.c log.c metrics.c
     long_bytes.c
     loop.c loop_uv.c watchdog.c sim.c sim_loop.c fiber.c
-    ldb.cc store_table.c store_map.c store_merge.c
+    ldb.cc ldb_env.c ldb_patch.c store_table.c store_map.c store_merge.c
     store.c store_hot.c store_leveldb.c store_log.c store_mem.c tcp.c conf.c config.c fs.c version.c zone.c
     config_access.c temp.c tls.c tls_issue.c tls_pem.c audit.c audit_file.c config_audit.c
   LINK Threads::Threads

@@ -1,7 +1,6 @@
 /*
- * LevelDB for C, in place of the library's own C interface, which cannot give a database an Env.
- * Ours has a background thread for each database, reads tables by store_table.h, knows how far the
- * background is behind, and can leave the write-ahead log out. The files are plain LevelDB's.
+ * LevelDB for C, in place of the library's own C interface, which cannot give a database an Env
+ * (ldb_env.h). The files are plain LevelDB's.
  *
  * A `char *` result is NULL or LevelDB's error text, for mem_free(). Threads: as base/store.h.
  */
@@ -11,23 +10,20 @@
 #include "base/slice.h"
 
 struct buf;
-struct metric;
 struct ldb;
 struct ldb_changes;
 struct ldb_cursor;
 struct store_snapshot;
 
 struct ldb_options {
+    struct ldb_env *env;
     size_t write_buffer_bytes, cache_bytes;
     int open_files;
-    int bloom_bits; /* 0: no filters */
-    bool create, paranoid, compress;
-    struct metric *log_bytes, *table_bytes; /* written to files; may be NULL */
+    bool bloom, create, paranoid, compress;
 };
 
 char *ldb_open(const char *path, const struct ldb_options *o, struct ldb **out);
 void ldb_free(struct ldb *db);
-struct store_map *ldb_map(struct ldb *db);
 /* Appends the value to out. */
 char *ldb_read(struct ldb *db, const struct store_snapshot *snap, struct slice key, struct buf *out,
                bool *out_found);
@@ -39,15 +35,9 @@ void ldb_changes_put(struct ldb_changes *c, struct slice key, struct slice value
 void ldb_changes_delete(struct ldb_changes *c, struct slice key);
 typedef void (*ldb_change_fn)(void *ctx, struct slice key, const struct slice *value_or_null);
 void ldb_changes_walk(struct ldb_changes *c, ldb_change_fn fn, void *ctx);
-/* count: of its puts and deletes. */
-char *ldb_apply(struct ldb *db, struct ldb_changes *c, size_t count, bool sync);
-/* Before a large batch. Compactions give way to a burst of them, and from a quarter of the write buffer
- * on, the log of the present memtable ends: what is written until the next one begins reaches the disk
- * only as a table. A synced write and ldb_free() make that table. */
-void ldb_expect_large(struct ldb *db, size_t bytes);
-/* Returns when all that was written before is in synced tables. */
-char *ldb_make_table(struct ldb *db);
-bool ldb_lags(struct ldb *db);
+const struct store_hulls *ldb_changes_keys(const struct ldb_changes *c);
+/* Without changes it asks for a new memtable. */
+char *ldb_apply(struct ldb *db, struct ldb_changes *c, bool sync);
 
 struct store_snapshot *ldb_pin(struct ldb *db);
 void ldb_unpin(struct ldb *db, struct store_snapshot *snap);

@@ -16,6 +16,7 @@
 #include "base/metrics.h"
 #include "fs.h"
 #include "ldb.h"
+#include "ldb_env.h"
 #include "store_internal.h"
 
 #include <errno.h>
@@ -28,13 +29,13 @@
     "unused node.id (cluster.join): its replicas are rebuilt from the others."
 #define WRITE_BUFFER_DEFAULT ((size_t)16 << 20)
 #define CACHE_DEFAULT ((size_t)32 << 20)
-#define BLOOM_BITS 10
 #define UNLOGGED_BYTES ((size_t)128 << 10)
 #define OPEN_FILES_MAX 1000 /* the index and the filter of each are in memory */
 
 struct store_ldb {
     struct store base;
     struct ldb *db;
+    struct ldb_env *env;
     char *path;
     bool is_replayed;
     struct metric *given_bytes; /* or NULL */
@@ -151,13 +152,21 @@ static struct ldb_options options_of(const struct store_options *o)
         .write_buffer_bytes = o->write_buffer_bytes ? o->write_buffer_bytes : WRITE_BUFFER_DEFAULT,
         .cache_bytes = o->cache_bytes ? o->cache_bytes : CACHE_DEFAULT,
         .open_files = is_scarce ? (int)(r.rlim_cur / 10) : OPEN_FILES_MAX,
-        .bloom_bits = o->bloom ? BLOOM_BITS : 0,
+        .bloom = o->bloom,
         .create = !o->must_exist,
         .paranoid = o->paranoid,
         .compress = o->compress,
-        .log_bytes = counter(o, "log"),
-        .table_bytes = counter(o, "tables"),
     };
+}
+
+static char *open_anew(struct store_ldb *s, const struct store_options *o,
+                       struct ldb_options options)
+{
+    struct ldb_env_options env = {options.write_buffer_bytes, counter(o, "log"),
+                                  counter(o, "tables")};
+    ldb_env_close(s->env, s->db);
+    options.env = s->env = ldb_env_create(s->path, &env);
+    return ldb_open(s->path, &options, &s->db);
 }
 
 /* Opens it, if need be after taking off what a power cut has left of writes that nobody relies on.
@@ -172,7 +181,7 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
             return status_hint(st, REBUILD_HINT);
         }
     }
-    char *err = ldb_open(s->path, &options, &s->db);
+    char *err = open_anew(s, o, options);
     if (err != NULL && is_corruption(err)) {
         struct status *st = store_log_mend(s->path, o->synced, &cut);
         if (st != NULL) {
@@ -185,21 +194,20 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
                  "of it, which were not synced, are gone",
                  s->path, (unsigned long long)cut);
             mem_free(err);
-            err = ldb_open(s->path, &options, &s->db);
+            err = open_anew(s, o, options);
         }
     }
     if (err == NULL && o->replayed && o->paranoid) {
         /* Its log is judged. All that paranoia would add now is a second, slow check of each block. */
-        ldb_free(s->db);
         options.paranoid = false;
-        err = ldb_open(s->path, &options, &s->db);
+        err = open_anew(s, o, options);
     }
     return err == NULL ? NULL : open_error(s->path, err);
 }
 
 static void free_parts(struct store_ldb *s)
 {
-    ldb_free(s->db);
+    ldb_env_close(s->env, s->db);
     status_free(s->failure);
     mem_free(s->path);
     mem_free(s);
@@ -226,7 +234,7 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
         free_parts(s);
         return st;
     }
-    s->base.map = ldb_map(s->db);
+    s->base.map = ldb_env_map(s->env);
     *out_store = &s->base;
     return NULL;
 }
@@ -304,25 +312,26 @@ static struct status *ldb_write(struct store *base, struct store_batch *batch, b
     if (sync) {
         failpoint_delay(FP_DISK_SYNC);
     } else if (s->is_replayed && batch->bytes >= UNLOGGED_BYTES) {
-        ldb_expect_large(s->db, batch->bytes);
+        ldb_env_expect_large(s->env, batch->bytes);
     }
     if (s->given_bytes != NULL) {
         metric_add(s->given_bytes, (int64_t)batch->bytes);
     }
-    return written(s, ldb_apply(s->db, ((struct ldb_batch *)batch)->batch, batch->count, sync));
+    return written(s, ldb_env_write(s->env, s->db, ((struct ldb_batch *)batch)->batch, batch->count,
+                                    batch->bytes, sync));
 }
 
 static struct status *ldb_flush(struct store *base)
 {
     struct store_ldb *s = of(base);
     TRY(earlier_failure(s));
-    TRY(written(s, ldb_make_table(s->db)));
+    TRY(written(s, ldb_env_make_table(s->env, s->db)));
     return earlier_failure(s);
 }
 
 static bool ldb_is_behind(struct store *base)
 {
-    return ldb_lags(of(base)->db);
+    return ldb_env_lags(of(base)->env);
 }
 
 static struct store_snapshot *ldb_snapshot_create(struct store *base)
@@ -394,6 +403,7 @@ static uint64_t ldb_approximate_size(struct store *base, struct slice start, str
 
 static void ldb_compact(struct store *base, struct slice start, struct slice end)
 {
+    ldb_env_await_room(of(base)->env);
     ldb_compact_range(of(base)->db, start, end);
 }
 

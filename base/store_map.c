@@ -48,19 +48,28 @@ struct store_map {
     struct list files;
     struct list idle; /* open without a reader, the oldest first */
     size_t idle_count;
-    unsigned level0; /* atomic */
+    size_t removed_count; /* deleted, but with readers */
+    unsigned level0;      /* atomic */
     bool is_useless;
 };
 
 /* ---- hulls ---- */
 
-static struct point point_of(struct slice key)
+static inline uint64_t word_at(struct slice key, size_t at)
 {
-    uint8_t bytes[8 * WORDS] = {0};
-    if (key.len != 0) {
-        memcpy(bytes, key.data, key.len < sizeof bytes ? key.len : sizeof bytes);
+    uint64_t word = 0;
+    if (at + 8 <= key.len) {
+        return get_u64(key.data + at);
     }
-    return (struct point){{get_u64(bytes), get_u64(bytes + 8), get_u64(bytes + 16)}};
+    for (size_t i = at; i < key.len; i++) {
+        word |= (uint64_t)key.data[i] << (56 - 8 * (i - at));
+    }
+    return word;
+}
+
+static inline struct point point_of(struct slice key)
+{
+    return (struct point){{word_at(key, 0), word_at(key, 8), word_at(key, 16)}};
 }
 
 static bool is_below(const struct point *a, const struct point *b)
@@ -130,7 +139,12 @@ static void widen_by_all(struct store_hulls *hs, const struct store_hulls *by)
 void store_hulls_add(struct store_hulls *hs, struct slice key)
 {
     struct point p = point_of(key);
-    widen(hs, &p, &p);
+    struct point *high = hs->count > 0 ? &hs->at[hs->last].high : NULL;
+    if (high != NULL && is_alike(high, &p) && !is_below(&p, high)) { /* as in a load */
+        *high = p;
+    } else {
+        widen(hs, &p, &p);
+    }
 }
 
 void store_hulls_clear(struct store_hulls *hs)
@@ -221,6 +235,8 @@ static void file_delete(struct store_map *m, struct live_file *f)
     if (f->readers == 0) {
         leave_idle(m, f);
         file_close(f);
+    } else {
+        m->removed_count++;
     }
 }
 
@@ -246,6 +262,7 @@ void store_map_give_back(struct store_map *m, struct store_files *files)
     while (files->count != 0) {
         struct live_file *f = CONTAINER_OF(files->at[--files->count], struct live_file, file);
         if (--f->readers == 0 && f->is_deleted) {
+            m->removed_count--;
             file_close(f);
         } else if (f->readers == 0) {
             list_push_back(&m->idle, &f->open_link);
@@ -385,6 +402,14 @@ void store_map_manifest(struct store_map *m, uint64_t offset, struct slice bytes
 unsigned store_map_level0(const struct store_map *m)
 {
     return __atomic_load_n(&m->level0, __ATOMIC_RELAXED);
+}
+
+bool store_map_reads_removed(struct store_map *m)
+{
+    pthread_mutex_lock(&m->files_mutex);
+    bool reads = m->removed_count > 0 || m->is_useless;
+    pthread_mutex_unlock(&m->files_mutex);
+    return reads;
 }
 
 /* ---- life ---- */

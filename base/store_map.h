@@ -1,6 +1,6 @@
 /*
  * Where the keys of a LevelDB are: which table files are live, as its manifest says while it is being
- * written, and hulls around the keys that are in memtables. ldb.cc tells; store_merge.c asks.
+ * written, and hulls around the keys that are in memtables. ldb_env.c tells; store_merge.c asks.
  *
  * Invariant: every key of a write that has returned is within a hull, or its effect is in the live
  * files. For any thread.
@@ -33,6 +33,8 @@ void store_map_memtable_gone(struct store_map *m);
 void store_map_manifest(struct store_map *m, uint64_t offset, struct slice bytes);
 /* How many files are in level 0. Waits for nobody. */
 unsigned store_map_level0(const struct store_map *m);
+/* Whether a file that has left the manifest may still be read. */
+bool store_map_reads_removed(struct store_map *m);
 
 struct store_file {
     struct store_table table;

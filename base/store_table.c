@@ -8,12 +8,11 @@
 #include "store_table.h"
 
 #include "base/mem.h"
+#include "ldb_patch.h"
 
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <isa-l/crc.h>
-#include <limits.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -43,8 +42,7 @@ bool store_crc_holds(const uint8_t *data, size_t len, const uint8_t *stored)
     uint32_t masked;
     memcpy(&masked, stored, CRC);
     uint32_t turned = le32toh(masked) - 0xa282ead8u;
-    return len <= INT_MAX &&
-           (turned >> 17 | turned << 15) == ~crc32_iscsi((uint8_t *)(uintptr_t)data, (int)len, ~0u);
+    return (turned >> 17 | turned << 15) == ldb_crc(0, data, len);
 }
 
 struct store_tables *store_tables_create(void)

@@ -6,7 +6,7 @@
 set -euo pipefail
 
 build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compiler protobuf-c-compiler
-       libgrpc-dev libprotobuf-c-dev libraft-dev libuv1-dev libleveldb-dev libpg-query-dev
+       libgrpc-dev libprotobuf-c-dev libraft-dev libuv1-dev libleveldb-dev libsnappy-dev libpg-query-dev
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libstemmer-dev libicu-dev libexpat1-dev
        libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev python3)

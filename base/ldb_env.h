@@ -1,0 +1,58 @@
+/*
+ * What one LevelDB runs on: its background thread and the files that it writes. ldb.cc makes the
+ * library's Env of it. From the files it knows how far the background is behind.
+ *
+ * An `int` result is 0 or an errno. For any thread; a file has one writer at a time.
+ */
+#ifndef BASE_LDB_ENV_H
+#define BASE_LDB_ENV_H
+
+#include "base/slice.h"
+
+struct ldb;
+struct ldb_changes;
+struct ldb_env;
+struct ldb_file;
+struct metric;
+struct store_table;
+
+struct ldb_env_options {
+    size_t write_buffer_bytes;
+    struct metric *log_bytes, *table_bytes; /* written to files; may be NULL */
+};
+
+/* For one opening of a database, which it outlives. */
+struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o);
+struct store_map *ldb_env_map(struct ldb_env *e);
+
+/* ---- for the store; results as in ldb.h ---- */
+
+/* Before a large batch. Compactions give way to a burst of them, and from a quarter of the write buffer
+ * on, the log of the present memtable ends: what is written until the next one begins reaches the disk
+ * only as a table. A synced write and ldb_env_close() make that table. */
+void ldb_env_expect_large(struct ldb_env *e, size_t bytes);
+/* count: of its puts and deletes. */
+char *ldb_env_write(struct ldb_env *e, struct ldb *db, struct ldb_changes *c, size_t count,
+                    size_t bytes, bool sync);
+/* Returns when all that was written before is in synced tables. */
+char *ldb_env_make_table(struct ldb_env *e, struct ldb *db);
+bool ldb_env_lags(struct ldb_env *e);
+/* Until a new memtable would hold up no writer. */
+void ldb_env_await_room(struct ldb_env *e);
+/* Closes the database, if there is one, and destroys e. */
+void ldb_env_close(struct ldb_env *e, struct ldb *db);
+
+/* ---- for the library ---- */
+
+void ldb_env_schedule(struct ldb_env *e, void (*fn)(void *arg), void *arg);
+int ldb_env_open_table(struct ldb_env *e, const char *path, struct store_table *out);
+int ldb_env_remove(struct ldb_env *e, const char *path);
+
+int ldb_file_create(struct ldb_env *e, const char *path, struct ldb_file **out);
+int ldb_file_append(struct ldb_file *f, struct slice bytes);
+int ldb_file_flush(struct ldb_file *f);
+int ldb_file_sync(struct ldb_file *f);
+/* Frees it. */
+int ldb_file_close(struct ldb_file *f);
+
+#endif

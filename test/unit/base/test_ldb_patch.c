@@ -1,0 +1,178 @@
+/*
+ * What stands in for parts of LevelDB. The judge is the shared library, which has none of it: it reads
+ * the files that the store has written, with checksums and filters.
+ */
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "base/rng.h"
+#include "base/store.h"
+
+#include "cmocka_all.h"
+
+#include <dlfcn.h>
+#include <leveldb/c.h>
+#include <stdlib.h>
+
+#define STOCK(name) ((__typeof__(name) *)dlsym(library, #name))
+
+enum { KEYS = 20000, STREAMS = 3 };
+
+struct fixture {
+    struct store *store;
+    struct store_batch *batch;
+    char dir[64];
+    struct buf key;
+    uint32_t values[KEYS]; /* 0: absent */
+};
+
+static int set_up(void **state)
+{
+    struct fixture *f = *state = MEM_NEW(struct fixture);
+    struct store_options o = {.name = "test", .bloom = true, .write_buffer_bytes = 1 << 20};
+    strcpy(f->dir, "/tmp/sherd-test-store-XXXXXX");
+    assert_non_null(mkdtemp(f->dir));
+    assert_null(store_leveldb_open(f->dir, &o, &f->store));
+    f->batch = store_batch_create(f->store);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct fixture *f = *state;
+    char *command = mem_printf("rm -rf '%s'", f->dir);
+    store_batch_destroy(f->batch);
+    store_close(f->store);
+    assert_int_equal(system(command), 0);
+    mem_free(command);
+    buf_deinit(&f->key);
+    mem_free(f);
+    return 0;
+}
+
+/* They rise with n, are 2 to 173 bytes long, and many are the beginning of the next. */
+static struct slice key_of(struct fixture *f, uint32_t n)
+{
+    buf_clear(&f->key);
+    buf_put_u16(&f->key, (uint16_t)(n / 20 * 61));
+    size_t len = (size_t)(n % 20) * (1 + n / 20 % 9);
+    memset(buf_extend(&f->key, len), n / 20 % 2 == 0 ? 0 : 0xFF, len);
+    return buf_slice(&f->key);
+}
+
+static void set(struct fixture *f, uint32_t n, uint32_t value)
+{
+    f->values[n] = value;
+    if (value == 0) {
+        store_batch_delete(f->batch, key_of(f, n));
+    } else {
+        store_batch_put(f->batch, key_of(f, n), slice_make(&value, sizeof(value)));
+    }
+}
+
+static void write_batch(struct fixture *f)
+{
+    assert_null(store_write(f->store, f->batch, false));
+    store_batch_clear(f->batch);
+}
+
+static void check_all(struct fixture *f)
+{
+    struct buf value = {0};
+    struct store_iter *it = store_iter_create(f->store, NULL);
+    store_iter_seek(it, slice_str(""));
+    for (uint32_t n = 0; n < KEYS; n++) {
+        bool is_found;
+        assert_null(store_get(f->store, NULL, key_of(f, n), &value, &is_found));
+        assert_int_equal(is_found, f->values[n] != 0);
+        if (is_found) {
+            assert_memory_equal(value.data, &f->values[n], sizeof(uint32_t));
+            assert_true(store_iter_valid(it) && slice_eq(store_iter_key(it), key_of(f, n)));
+            store_iter_next(it);
+        }
+    }
+    assert_false(store_iter_valid(it));
+    assert_null(store_iter_close(it, NULL));
+    buf_deinit(&value);
+}
+
+static void check_by_the_library(struct fixture *f)
+{
+    void *library = dlopen("libleveldb.so", RTLD_NOW | RTLD_LOCAL);
+    assert_non_null(library);
+    char *error = NULL;
+    leveldb_options_t *options = STOCK(leveldb_options_create)();
+    leveldb_readoptions_t *reading = STOCK(leveldb_readoptions_create)();
+    leveldb_filterpolicy_t *filter = STOCK(leveldb_filterpolicy_create_bloom)(10);
+    STOCK(leveldb_options_set_filter_policy)(options, filter);
+    STOCK(leveldb_options_set_paranoid_checks)(options, 1);
+    STOCK(leveldb_readoptions_set_verify_checksums)(reading, 1);
+    leveldb_t *db = STOCK(leveldb_open)(options, f->dir, &error);
+    for (uint32_t n = 0; n < KEYS && error == NULL; n++) {
+        struct slice key = key_of(f, n);
+        size_t len;
+        char *value =
+            STOCK(leveldb_get)(db, reading, (const char *)key.data, key.len, &len, &error);
+        assert_memory_equal(value != NULL ? value : "\0\0\0", &f->values[n], sizeof(uint32_t));
+        free(value);
+    }
+    assert_null(error);
+    STOCK(leveldb_close)(db);
+    STOCK(leveldb_filterpolicy_destroy)(filter);
+    STOCK(leveldb_readoptions_destroy)(reading);
+    STOCK(leveldb_options_destroy)(options);
+}
+
+static void runs_that_cross_and_repeat_are_stored_as_the_library_would(void **state)
+{
+    struct fixture *f = *state;
+    struct rng rng;
+    rng_seed(&rng, 1);
+    for (uint32_t round = 1, value = 1; round <= 400; round++) {
+        uint64_t at[STREAMS], first = rng_next(&rng) % KEYS;
+        for (int s = 0; s < STREAMS; s++) {
+            at[s] = first + rng_next(&rng) % 200;
+        }
+        for (uint64_t left = rng_next(&rng) % 600; left > 0; left--) {
+            uint64_t *n = &at[rng_next(&rng) % (1 + round % STREAMS)];
+            *n += rng_next(&rng) % 4;
+            set(f, (uint32_t)(*n % KEYS), rng_next(&rng) % 8 == 0 ? 0 : value++);
+        }
+        write_batch(f);
+        if (round % 80 == 0) {
+            check_all(f);
+        }
+    }
+    store_close(f->store);
+    f->store = NULL;
+    check_by_the_library(f);
+}
+
+/* The library would after a hundred. */
+static void lookups_that_pass_a_file_do_not_have_it_compacted(void **state)
+{
+    struct fixture *f = *state;
+    struct metric *written =
+        metric_counter("sherd_store_written_bytes_total", "store=\"test\",to=\"tables\"", "");
+    for (uint32_t step = 10; step <= 1000; step *= 100) {
+        for (uint32_t n = 0; n < KEYS; n += step) {
+            set(f, n, step);
+        }
+        write_batch(f);
+        assert_null(store_flush(f->store));
+    }
+    int64_t before = metric_value(written);
+    check_all(f);
+    assert_null(store_flush(f->store));
+    assert_int_equal(metric_value(written), before);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(runs_that_cross_and_repeat_are_stored_as_the_library_would),
+        TEST(lookups_that_pass_a_file_do_not_have_it_compacted),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
