@@ -1,6 +1,6 @@
 /*
- * See base/tls.h. A stream works on two memory buffers of OpenSSL and never sees a socket. Sessions
- * are not resumed: each connection is judged by the certificates of its moment.
+ * See base/tls.h. A stream gives OpenSSL a BIO of ours and never sees a socket. Sessions are
+ * not resumed: each connection is judged by the certificates of its moment.
  */
 #include "base/tls.h"
 
@@ -30,6 +30,7 @@ struct tls_stream {
     uint64_t node;
     void (*send)(void *ctx, struct slice bytes);
     void *ctx;
+    struct slice unread; /* during tls_stream_read() */
     struct buf held;
     bool is_ready;
     struct tls_facts facts;
@@ -123,6 +124,7 @@ static struct status *make_context(struct tls *t, uint64_t node_id, const char *
     }
     SSL_CTX_set_options(c, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     SSL_CTX_set_num_tickets(c, 0);
+    SSL_CTX_set_read_ahead(c, 1);
     SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_mode(c, SSL_MODE_NO_AUTO_CHAIN);
     STACK_OF(X509) *trusted = tls_parse_certificates(t->pem.ca);
@@ -220,13 +222,55 @@ int64_t tls_expires_s(const struct tls *t)
 
 /* ---- streams ---- */
 
+static int bio_read(BIO *bio, char *out, size_t size, size_t *out_len)
+{
+    struct tls_stream *s = BIO_get_data(bio);
+    size_t len = *out_len = s->unread.len < size ? s->unread.len : size;
+    if (len == 0) {
+        return 0; /* it is always to be retried */
+    }
+    memcpy(out, s->unread.data, len);
+    s->unread = slice_make(s->unread.data + len, s->unread.len - len);
+    return 1;
+}
+
+static int bio_write(BIO *bio, const char *bytes, size_t len, size_t *out_len)
+{
+    struct tls_stream *s = BIO_get_data(bio);
+    s->send(s->ctx, slice_make(bytes, len));
+    *out_len = len;
+    return 1;
+}
+
+static long bio_control(BIO *bio, int command, long number, void *pointer)
+{
+    (void)bio, (void)number, (void)pointer;
+    return command == BIO_CTRL_FLUSH;
+}
+
+static BIO_METHOD *bio_method;
+
+static void make_bio_method(void)
+{
+    bio_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "tls_stream");
+    ASSERT_MSG(bio_method != NULL, "OpenSSL is out of memory");
+    BIO_meth_set_read_ex(bio_method, bio_read);
+    BIO_meth_set_write_ex(bio_method, bio_write);
+    BIO_meth_set_ctrl(bio_method, bio_control);
+}
+
 struct tls_stream *tls_stream_create(struct tls *t, enum tls_side side, uint64_t node,
                                      void (*send)(void *ctx, struct slice bytes), void *ctx)
 {
     struct tls_stream *s = MEM_NEW(struct tls_stream);
     *s = (struct tls_stream){.ssl = SSL_new(t->context), .node = node, .send = send, .ctx = ctx};
-    BIO *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, make_bio_method);
+    BIO *in = BIO_new(bio_method), *out = BIO_new(bio_method);
     ASSERT_MSG(s->ssl != NULL && in != NULL && out != NULL, "OpenSSL is out of memory");
+    BIO_set_data(in, s);
+    BIO_set_data(out, s);
+    BIO_set_retry_read(in);
     SSL_set_bio(s->ssl, in, out);
     SSL_set_verify(s->ssl,
                    SSL_VERIFY_PEER | (side == TLS_FOR_NODES ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
@@ -244,16 +288,9 @@ void tls_stream_destroy(struct tls_stream *s)
     }
 }
 
-/* After each call of the library: sends what it has made, alerts too. */
 static struct status *outcome(struct tls_stream *s, int rc)
 {
     int error = rc > 0 ? SSL_ERROR_NONE : SSL_get_error(s->ssl, rc);
-    char *bytes = NULL;
-    long len = BIO_get_mem_data(SSL_get_wbio(s->ssl), &bytes);
-    if (len > 0) {
-        s->send(s->ctx, slice_make(bytes, (size_t)len));
-        (void)BIO_reset(SSL_get_wbio(s->ssl));
-    }
     if (error == SSL_ERROR_NONE || error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) {
         return NULL;
     }
@@ -287,7 +324,7 @@ static struct status *become_ready(struct tls_stream *s)
     return st;
 }
 
-struct status *tls_stream_read(struct tls_stream *s, struct slice bytes, struct buf *out_plain)
+static struct status *read_all(struct tls_stream *s, struct slice bytes, struct buf *out_plain)
 {
     if (ERR_peek_error() != 0) { /* another user's, on this thread */
         ERR_clear_error();
@@ -295,20 +332,27 @@ struct status *tls_stream_read(struct tls_stream *s, struct slice bytes, struct 
     if ((SSL_get_shutdown(s->ssl) & SSL_RECEIVED_SHUTDOWN) != 0) {
         return status_sql(DENIED, "08006", "data after the end");
     }
-    BIO_write(SSL_get_rbio(s->ssl), bytes.data, (int)bytes.len);
+    s->unread = bytes;
     int rc = 1;
     if (!s->is_ready) {
         rc = SSL_do_handshake(s->ssl);
         TRY(outcome(s, rc));
         TRY(rc > 0 ? become_ready(s) : NULL);
     }
-    while (rc > 0 && BIO_ctrl_pending(SSL_get_rbio(s->ssl)) > 0) {
+    while (rc > 0 && (s->unread.len > 0 || SSL_has_pending(s->ssl))) {
         uint8_t record[RECORD_BYTES];
         rc = SSL_read(s->ssl, record, sizeof(record));
         buf_put(out_plain, record, rc > 0 ? (size_t)rc : 0);
         TRY(outcome(s, rc));
     }
     return NULL;
+}
+
+struct status *tls_stream_read(struct tls_stream *s, struct slice bytes, struct buf *out_plain)
+{
+    struct status *st = read_all(s, bytes, out_plain);
+    s->unread.len = 0; /* what is left came behind an error or the end */
+    return st;
 }
 
 struct status *tls_stream_write(struct tls_stream *s, struct slice plain)
@@ -335,8 +379,8 @@ size_t tls_stream_held(const struct tls_stream *s)
 
 void tls_stream_end(struct tls_stream *s)
 {
-    if (s->is_ready && SSL_shutdown(s->ssl) >= 0) {
-        status_free(outcome(s, 1));
+    if (s->is_ready && SSL_shutdown(s->ssl) < 0) {
+        ERR_clear_error(); /* it is being closed anyway */
     }
 }
 
