@@ -11,11 +11,14 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <time.h>
 
 #define PAUSE_NS 200000000 /* between two batches: Raft needs the disk's syncs more */
 #define NAME_BYTES 512
-#define HURRY_SHARE 8 /* so much of the queue ends a pause */
+#define KEY_BYTES 64
+#define ESCAPE_BYTES 6 /* for one byte */
+#define HURRY_SHARE 8  /* so much of the queue ends a pause */
 
 struct audit {
     const struct audit_rules *rules; /* the loop's, as is the line */
@@ -163,43 +166,54 @@ bool audit_begin(struct audit *a, const char *event)
     return true;
 }
 
-static void put_key(struct buf *b, const char *key)
+static uint8_t *key_at(uint8_t *p, const char *key)
 {
-    size_t len = strlen(key);
-    uint8_t *p = buf_extend(b, len + 4);
-    p[0] = ',';
-    p[1] = p[len + 2] = '"';
-    p[len + 3] = ':';
-    memcpy(p + 2, slice_str(key).data, len);
+    *p++ = ',';
+    *p++ = '"';
+    for (const char *end = key + KEY_BYTES; *key != '\0'; key++) {
+        ASSERT(key < end);
+        *p++ = (uint8_t)*key;
+    }
+    *p++ = '"';
+    *p++ = ':';
+    return p;
+}
+
+/* Writes the key, and makes room for a value of so many bytes. Returns where that begins. */
+static uint8_t *field_begin(struct buf *b, const char *key, size_t value_bytes)
+{
+    buf_reserve(b, KEY_BYTES + 4 + value_bytes);
+    return key_at(b->data + b->len, key);
+}
+
+static uint8_t *escape_at(uint8_t *p, uint8_t c)
+{
+    *p++ = '\\';
+    if (c == '"' || c == '\\' || c == '\n') {
+        *p++ = c == '\n' ? 'n' : c;
+        return p;
+    }
+    return p + snprintf((char *)p, ESCAPE_BYTES, "u%04x", c >= 0x80 ? 0xFFFDu : c);
 }
 
 void audit_text(struct audit *a, const char *key, struct slice text)
 {
-    struct buf *b = &a->line;
-    size_t len = text.len < AUDIT_TEXT_MAX ? text.len : AUDIT_TEXT_MAX, done = 0;
-    put_key(b, key);
-    buf_put_u8(b, '"');
-    for (size_t i = 0; i < len;) {
+    size_t len = text.len < AUDIT_TEXT_MAX ? text.len : AUDIT_TEXT_MAX;
+    uint8_t *p = field_begin(&a->line, key, ESCAPE_BYTES * len + 2);
+    *p++ = '"';
+    for (size_t i = 0, size; i < len; i++) {
         uint8_t c = text.data[i];
-        size_t plain = c >= 0x80 ? log_character_size(text.data + i, len - i)
-                                 : c >= ' ' && c != '"' && c != '\\';
-        if (plain > 0) {
-            i += plain;
-            continue;
-        }
-        buf_put(b, text.data + done, i - done);
-        if (c == '"' || c == '\\' || c == '\n') {
-            buf_put_u8(b, '\\');
-            buf_put_u8(b, c == '\n' ? 'n' : c);
+        if (c >= ' ' && c < 0x80 && c != '"' && c != '\\') {
+            *p++ = c;
+        } else if (c >= 0x80 && (size = log_character_size(text.data + i, len - i)) > 0) {
+            p = mempcpy(p, text.data + i, size);
+            i += size - 1;
         } else {
-            buf_printf(b, "\\u%04x", c >= 0x80 ? 0xFFFDu : c);
+            p = escape_at(p, c);
         }
-        done = ++i;
     }
-    if (done < len) {
-        buf_put(b, text.data + done, len - done);
-    }
-    buf_put_u8(b, '"');
+    *p++ = '"';
+    a->line.len = (size_t)(p - a->line.data);
 }
 
 void audit_name(struct audit *a, const char *key, const char *name)
@@ -212,7 +226,8 @@ void audit_name(struct audit *a, const char *key, const char *name)
 
 void audit_number(struct audit *a, const char *key, uint64_t n)
 {
-    put_key(&a->line, key);
+    const uint8_t *value = field_begin(&a->line, key, 0);
+    a->line.len = (size_t)(value - a->line.data);
     audit_put_number(&a->line, n);
 }
 

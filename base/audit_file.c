@@ -166,7 +166,9 @@ struct batch {
 static void batch_add(struct batch *b, struct slice fields)
 {
     size_t start = b->text.len;
-    buf_printf(&b->text, SEQ_KEY "%" PRIu64 ",", b->last.seq + 1);
+    buf_put(&b->text, SEQ_KEY, LEN(SEQ_KEY));
+    audit_put_number(&b->text, b->last.seq + 1);
+    buf_put_u8(&b->text, ',');
     buf_put_slice(&b->text, fields);
     link_advance(&b->last, b->hasher, b->text.data + start, b->text.len - start);
     buf_put(&b->text, HASH_KEY, LEN(HASH_KEY));
@@ -193,6 +195,7 @@ static struct status *append_some(struct audit_file *f, int fd, struct slice *li
     struct batch b = {.last = f->last, .hasher = hasher_create()};
     struct slice left = *lines;
     bool is_full = (uint64_t)size >= f->rotate_bytes;
+    buf_reserve(&b.text, left.len + left.len / 2);
     if (size == 0) {
         batch_add_border(&b, f->node_id, true);
     }

@@ -154,15 +154,28 @@ static bool is_at(const struct lexer *x, const char *lower_case)
     return lower_case[n] == '\0';
 }
 
+static uint32_t head(const char *word)
+{
+    return (uint32_t)(word[0] << 16 | word[1] << 8 | word[2]);
+}
+
 bool redact_is_needed(struct slice sql)
 {
     bool has_url = false;
-    for (struct lexer x = {.sql = sql}; x.at < sql.len; x.at++) {
-        uint8_t c = lower(sql.data[x.at]);
-        has_url |= c == ':' && is_at(&x, "://");
-        if ((c == 'p' && (is_at(&x, "passw") || is_at(&x, "passphrase"))) ||
-            (c == 'c' && is_at(&x, "crypt")) || (c == 's' && is_at(&x, "secret")) ||
-            (c == 'h' && is_at(&x, "hmac")) || (c == '@' && has_url)) {
+    uint32_t last = 0; /* three bytes, in lower case if they are letters */
+    for (size_t i = 0; i < sql.len; i++) {
+        last = (last << 8 | sql.data[i] | 0x20) & 0xFFFFFF;
+        if (sql.data[i] == '@' && has_url) {
+            return true;
+        }
+        if (last != head("pas") && last != head("cry") && last != head("sec") &&
+            last != head("hma") && last != head("://")) {
+            continue;
+        }
+        struct lexer x = {.sql = sql, .at = i - 2};
+        has_url |= is_at(&x, "://");
+        if (is_at(&x, "passw") || is_at(&x, "passphrase") || is_at(&x, "crypt") ||
+            is_at(&x, "secret") || is_at(&x, "hmac")) {
             return true;
         }
     }
