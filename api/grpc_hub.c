@@ -164,27 +164,34 @@ static int run_tags(struct list *tags)
     return count;
 }
 
+/* False: the answer was empty. */
+static bool run_one(struct grpc_hub *h)
+{
+    grpc_event ev = ask(h);
+    if (ev.type != GRPC_OP_COMPLETE) {
+        return false;
+    }
+    struct grpc_tag *tag = tag_of(ev);
+    tag->done(tag, tag->ok);
+    h->quiet_ticks = 0;
+    metric_add(h->m_by_loop, 1);
+    return true;
+}
+
 /* Runs completions until so many answers in a row were empty. Returns how many. */
 static int drain(struct grpc_hub *h, int empty_max)
 {
     int count = 0;
     for (int empty = 0; empty < empty_max && count < BATCH_MAX;) {
-        grpc_event ev = ask(h);
-        if (ev.type != GRPC_OP_COMPLETE) {
-            empty++;
-            continue;
-        }
-        struct grpc_tag *tag = tag_of(ev);
-        tag->done(tag, tag->ok);
-        count++;
-        empty = h->quiet_ticks = 0;
+        bool has_run = run_one(h);
+        count += has_run;
+        empty = has_run ? 0 : empty + 1;
     }
     if (count == BATCH_MAX) {
         h->has_events = true;
         loop_uv_defer_last(h->loop, &h->turn_end);
     }
     h->asked_ns = loop_now_ns(h->loop);
-    metric_add(h->m_by_loop, count);
     return count;
 }
 
@@ -213,7 +220,7 @@ static void on_readable(void *ctx)
     h->refs++;
     h->has_events = true;
     tell_news(h);
-    drain(h, 1);
+    run_one(h); /* whether there are more is asked once this one is answered */
     grpc_hub_put(h);
 }
 

@@ -3,6 +3,7 @@
  *
  * One struct peer per node ever spoken to. Its `calls` and `answers` buffers collect what this turn
  * produces, already encoded; a task deferred to the end of the turn hands both to the link.
+ * Only the reads of many clients may wait for a later turn (rpc_gather.h).
  *
  *   rpc_start --> peer.unsent --flush--> peer.sent --answer--> done
  *                     | link says no        | on_broken
@@ -27,6 +28,7 @@
 #include "base/long_bytes.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
+#include "rpc_gather.h"
 #include "rpc_wire.h"
 #include "sherd/v1/admin.pb-c.h"
 #include "sherd/v1/archive.pb-c.h"
@@ -45,6 +47,7 @@ _Static_assert(RPC_MESSAGE_MAX + 64 <= RPC_WIRE_ENVELOPE_MAX, "a message of full
 struct slot {
     struct rpc_call *call;
     uint32_t next_free;
+    uint32_t read_number;
 };
 
 struct inbound;
@@ -65,6 +68,9 @@ struct peer {
     struct buf calls;
     struct buf answers;
     struct task flush;
+    struct rpc_gather reads;
+    struct timer reads_late;
+    bool is_urgent;          /* `calls` has more than reads */
     struct inbound *inbound; /* handlers that run, by tag */
 };
 
@@ -152,6 +158,7 @@ static void on_caller_gone(void *ctx, uint64_t node_id);
 static void on_gone(void *ctx);
 static bool is_answer_due(void *ctx, uint64_t node_id);
 static void flush_run(struct task *t);
+static void reads_late_fire(struct timer *t);
 
 struct rpc_node *rpc_node_create(struct loop *l, uint64_t node_id, struct rpc_link *link)
 {
@@ -219,6 +226,7 @@ static struct peer *peer_get(struct rpc_node *n, uint64_t node_id)
         list_head_init(&p->unsent);
         list_head_init(&p->sent);
         p->flush.run = flush_run;
+        p->reads_late.fire = reads_late_fire;
         list_push_back(&n->peers, &p->link);
     }
     return p;
@@ -278,6 +286,7 @@ void rpc_node_destroy(struct rpc_node *n)
         struct peer *p = LIST_ITEM(it, struct peer, link);
         ASSERT(p->in_flight == 0);
         loop_defer_cancel(&p->flush);
+        timer_stop(&p->reads_late);
         orphan_all(p);
     }
     LIST_FOREACH(it, &n->locals)
@@ -349,6 +358,7 @@ static void call_done(struct rpc_call *call, struct status *st, void *reply)
 
 static bool slot_take(struct peer *p, struct rpc_call *call)
 {
+    bool is_read = call->method == RPC_SHARD_READ;
     uint32_t slot = p->free_slot;
     if (slot != SLOT_NONE) {
         p->free_slot = p->slots[slot].next_free;
@@ -361,7 +371,8 @@ static bool slot_take(struct peer *p, struct rpc_call *call)
     } else {
         return false;
     }
-    p->slots[slot] = (struct slot){call, SLOT_NONE};
+    p->slots[slot] = (struct slot){call, SLOT_NONE, is_read ? rpc_gather_begin(&p->reads) : 0};
+    p->is_urgent |= !is_read;
     p->in_flight++;
     call->tag = p->node->next_sequence++ << SLOT_BITS | slot;
     return true;
@@ -380,7 +391,7 @@ static void slot_give(struct peer *p, struct rpc_call *call)
 {
     uint32_t slot = call->tag & (RPC_IN_FLIGHT_MAX - 1);
     ASSERT(p->slots[slot].call == call);
-    p->slots[slot] = (struct slot){NULL, p->free_slot};
+    p->slots[slot] = (struct slot){.next_free = p->free_slot};
     p->free_slot = slot;
     ASSERT(p->in_flight > 0);
     p->in_flight--;
@@ -420,6 +431,9 @@ static bool send_envelope(struct peer *p, struct buf *b)
 
 static void flush_calls(struct peer *p)
 {
+    rpc_gather_sent(&p->reads);
+    timer_stop(&p->reads_late);
+    p->is_urgent = false;
     if (p->calls.len == 0) {
         return;
     }
@@ -455,10 +469,23 @@ static void shrink(struct buf *b)
 static void flush_run(struct task *t)
 {
     struct peer *p = CONTAINER_OF(t, struct peer, flush);
+    struct loop *l = p->node->loop;
     flush_answers(p);
-    flush_calls(p);
     shrink(&p->answers);
-    shrink(&p->calls);
+    if (p->is_urgent || list_is_empty(&p->unsent) || !rpc_gather_waits(&p->reads, loop_now_ns(l))) {
+        flush_calls(p);
+        shrink(&p->calls);
+    } else if (!timer_is_armed(&p->reads_late)) {
+        timer_start(l, &p->reads_late, RPC_GATHER_NS);
+    }
+}
+
+static void reads_late_fire(struct timer *t)
+{
+    struct peer *p = CONTAINER_OF(t, struct peer, reads_late);
+    rpc_gather_late(&p->reads, loop_now_ns(p->node->loop));
+    p->is_urgent = true;
+    flush_run(&p->flush);
 }
 
 /* Parks before a long message is put into p->calls or p->answers. */
@@ -466,6 +493,7 @@ static struct status *make_room(struct fiber *f, struct peer *p, struct buf *que
 {
     SCOPED_BUF(room);
     TRY(long_reserve(f, &room, size));
+    p->is_urgent = true; /* nothing may stay in the queue */
     flush_run(&p->flush);
     buf_deinit(queue);
     *queue = room;
@@ -801,6 +829,9 @@ static void on_answer(struct peer *p, const struct rpc_wire_item *item)
     struct rpc_call *call = slot_find(p, item->tag);
     if (call == NULL) {
         return; /* given up meanwhile */
+    }
+    if (call->method == RPC_SHARD_READ) {
+        rpc_gather_answered(&p->reads, p->slots[call->tag % RPC_IN_FLIGHT_MAX].read_number);
     }
     slot_give(p, call);
     p->answered = call->method;
