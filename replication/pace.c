@@ -18,7 +18,7 @@
 #define REPEAT_NS ms_to_ns(100)
 #define BELIEVED_NS ms_to_ns(500) /* a follower's last word */
 #define STUCK_NS ms_to_ns(10000)
-#define FLYING_BYTES ((size_t)2 << 20)
+#define FLYING_BYTES ((size_t)1 << 20)
 #define LAG_BYTES ((size_t)3 << 20)
 #define LAG_FAR_BYTES ((size_t)32 << 20)
 #define LAG_FAR_ENTRIES 4096u

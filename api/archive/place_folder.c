@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { ROOT_BYTES_MAX = 1024, PORTION_BYTES = 512 << 10 };
+enum { ROOT_BYTES_MAX = 1024, PORTION_BYTES = 128 << 10 };
 
 static struct status *refused(const char *what, const char *path)
 {

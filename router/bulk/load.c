@@ -13,7 +13,7 @@
 
 enum {
     BATCH_BYTES = 1 << 20,
-    GENTLE_BYTES = 128 << 10,
+    GENTLE_BYTES = 64 << 10,
     RING = 4,
     LANES_MAX = 1 << 24,
     HANDED_KEYS = 2048,    /* in one call of a lane's write() */
@@ -181,11 +181,11 @@ static bool is_gentle(struct fiber *f, const struct load *l)
 /* The pause grows with what the batch has met on its way: a slow disk, or busy nodes. */
 static struct status *send_gently(struct fiber *f, struct load_batch *b)
 {
-    enum { PAUSE_MAX_MS = 100 };
+    enum { PAUSE_TIMES = 4, PAUSE_MAX_MS = 100 };
     uint64_t began = loop_clock_ns(fiber_loop(f));
     send_run(f, b);
     TRY(land(f, b));
-    uint64_t ns = loop_clock_ns(fiber_loop(f)) - began;
+    uint64_t ns = (loop_clock_ns(fiber_loop(f)) - began) * PAUSE_TIMES;
     return fiber_sleep(f, ns < ms_to_ns(PAUSE_MAX_MS) ? ns : ms_to_ns(PAUSE_MAX_MS));
 }
 
