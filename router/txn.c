@@ -45,6 +45,7 @@ struct txn *txn_begin(struct router *r, const struct txn_options *options)
     t->counter = ++r->txn_counter;
     t->start = options->as_of != 0 ? options->as_of : options->snapshot;
     t->refs = 1;
+    fmutex_init(&t->held.sending);
     list_push_back(&r->txns, &t->link);
     metric_add(r->m_open, 1);
     if (router_observer.begun != NULL) {
@@ -68,6 +69,7 @@ static void txn_unref(struct txn *t)
     mem_free(t->parts);
     mem_free(t->written);
     mem_free(t->uses);
+    txn_kept_deinit(t);
     mem_free(t);
 }
 
@@ -353,7 +355,6 @@ void txn_fail(struct txn *t)
 
 struct status *txn_statement_begin(struct fiber *f, struct txn *t)
 {
-    (void)f;
     if (t->options.isolation == TXN_READ_COMMITTED && !t->options.implicit) {
         t->start = t->options.as_of; /* a new snapshot at the first use */
         t->used_latest = false;
@@ -363,7 +364,7 @@ struct status *txn_statement_begin(struct fiber *f, struct txn *t)
     for (int i = 0; i < t->part_count; i++) {
         t->parts[i].stmt_seq = t->parts[i].seq;
     }
-    return NULL;
+    return txn_send_held(f, t, false); /* before a schema change can fence it out */
 }
 
 /* ---- savepoints (W6) ---- */
@@ -390,6 +391,8 @@ uint64_t txn_savepoint(struct txn *t)
 static struct status *send_undo(struct fiber *f, struct txn *t, struct participant *p,
                                 uint64_t to_seq)
 {
+    TRY(txn_send_held(f, t, false));
+    txn_forget_row(t);
     struct arena *a = arena_create(0);
     struct txn_ref ref;
     txn_fill_ref(t, p, &ref);
@@ -491,6 +494,8 @@ struct status *txn_refresh(struct fiber *f, struct txn *t)
         return status_new(CONFLICT, "could not serialize access due to concurrent update");
     }
     uint64_t to;
+    TRY(txn_send_held(f, t, false));
+    txn_forget_row(t);
     TRY(meta_timestamp(f, t->router->meta, &to));
     struct arena *a = arena_create(0);
     struct status *st = NULL;
@@ -1069,24 +1074,23 @@ static void txn_end(struct txn *t)
 struct status *txn_commit(struct fiber *f, struct txn *t)
 {
     FAILPOINT_ASSERT(FP_COORDINATOR_COMMIT);
+    bool is_decided = t->decision.decide != NULL;
+    struct status *st = txn_send_held(f, t, count_targets(t, TO_ALL) == 1 && !is_decided);
     if (t->state == TXN_COMMITTED) { /* with its last write */
         finalize_later(t, 1, false, false);
         txn_end(t);
         return NULL;
     }
-    if (t->state != TXN_ACTIVE) {
-        struct status *failed = serialization_failure();
+    if (st != NULL || t->state != TXN_ACTIVE) {
         txn_rollback(f, t);
-        return failed;
+        return st != NULL ? st : serialization_failure();
     }
     int writers = count_targets(t, TO_WRITERS);
     bool has_readers = count_targets(t, TO_READERS) > 0;
     if (bug_on(BUG_TXN_LOCK_ONLY_UNCHECKED) && t->options.isolation != TXN_SERIALIZABLE) {
         has_readers = false;
     }
-    struct status *st = NULL;
     uint32_t attempt = 1;
-    bool is_decided = t->decision.decide != NULL;
     ASSERT(!is_decided || writers == 0 || t->decision.job_id != 0);
     if (writers == 0 && !is_decided) { /* C1 */
         t->state = TXN_COMMITTED;

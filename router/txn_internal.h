@@ -1,4 +1,4 @@
-/* The coordinator's view of one transaction: txn.c (life, commit), txn_scan.c, txn_write.c. */
+/* The coordinator's view of one transaction: txn.c and the files txn_*.c. */
 #ifndef ROUTER_TXN_INTERNAL_H
 #define ROUTER_TXN_INTERNAL_H
 
@@ -71,6 +71,14 @@ struct txn {
     struct savepoint *savepoints;
     int savepoint_count, savepoint_cap;
     uint64_t savepoint_next;
+    struct {
+        Sherd__V1__WriteRequest *request; /* or NULL; it has its participant's last number */
+        struct arena *arena;
+        struct fmutex sending;
+    } held; /* W8 */
+    struct {
+        struct buf key, row;
+    } changed; /* W9 */
     struct txn_stats stats;
     struct txn_decision decision; /* decide NULL: the prepares decide */
     uint32_t *written;            /* tables with rows written */
@@ -125,5 +133,26 @@ struct status *txn_may_write(const struct txn *t) STATUS_MUST_CHECK;
 struct status *txn_send_write(struct fiber *f, struct txn *t, uint64_t shard_id,
                               Sherd__V1__WriteRequest *q, struct arena *a,
                               Sherd__V1__WriteReply **out) STATUS_MUST_CHECK;
+/* The same, while nothing is held back and no shard has moved. */
+struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_id,
+                                 Sherd__V1__WriteRequest *q, struct arena *a,
+                                 Sherd__V1__WriteReply **out) STATUS_MUST_CHECK;
+
+/* ---- txn_kept.c ---- */
+
+bool txn_saves_calls(const struct txn *t, uint64_t shard_id);
+void txn_kept_deinit(struct txn *t);
+/* Copies a request whose ops are all sure. False: it has to be sent now. */
+bool txn_hold(struct txn *t, uint64_t shard_id, const Sherd__V1__WriteRequest *q);
+/* Before any request but the rollback of all. After an error the transaction has failed. */
+struct status *txn_send_held(struct fiber *f, struct txn *t, bool with_commit) STATUS_MUST_CHECK;
+bool txn_names_one_row(const struct fragment *fr);
+void txn_keep_row(struct txn *t, struct slice key, struct slice row);
+/* Before anything is written or undone. */
+void txn_forget_row(struct txn *t);
+bool txn_has_row(const struct txn *t, const struct fragment *fr);
+/* Where txn_has_row(): what the shard would answer; NULL for no row. */
+struct status *txn_read_row(const struct txn *t, const struct fragment *fr, struct arena *a,
+                            struct batch **out) STATUS_MUST_CHECK;
 
 #endif

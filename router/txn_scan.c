@@ -343,6 +343,7 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
 static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct txn *t = sc->t;
+    TRY(txn_send_held(f, t, false));
     TRY(txn_check_moved(f, t));
     Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
     struct participant *known = txn_part_find(t, p->shard_id);
@@ -456,6 +457,7 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
     struct buf bytes = {0};
     fill_fragment(sc, p, &bytes, &change);
     change.ts = sc->snapshot != 0 ? sc->snapshot : t->start;
+    change.wants_row = txn_names_one_row(&sc->fr) && txn_saves_calls(t, p->shard_id);
     q.epoch = p->epoch;
     q.change = &change;
     q.table_id = sc->fr.table_id;
@@ -495,6 +497,9 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
         txn_part(t, p->shard_id)->has_writes = had_writes;
     }
     p->page = reply->change;
+    if (change.wants_row) {
+        txn_keep_row(t, sc->fr.spans[0].start, slice_make(p->page->row.data, p->page->row.len));
+    }
     return NULL;
 }
 
@@ -930,6 +935,9 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
 {
     struct txn *t = sc->t;
     sc->is_cut = true;
+    if (!sc->is_current && txn_has_row(t, &sc->fr)) {
+        return txn_read_row(t, &sc->fr, sc->a, &sc->rest);
+    }
     if (sc->fr.change != NULL) {
         TRY(txn_may_write(t));
         txn_note_written(t, sc->fr.table_id);

@@ -149,7 +149,16 @@ struct status *txn_send_write(struct fiber *f, struct txn *t, uint64_t shard_id,
                               Sherd__V1__WriteRequest *q, struct arena *a,
                               Sherd__V1__WriteReply **out)
 {
+    TRY(txn_send_held(f, t, false));
     TRY(txn_check_moved(f, t));
+    return txn_send_numbered(f, t, shard_id, q, a, out);
+}
+
+struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_id,
+                                 Sherd__V1__WriteRequest *q, struct arena *a,
+                                 Sherd__V1__WriteReply **out)
+{
+    txn_forget_row(t);
     TRY(txn_check_valid(t));
     struct participant *p = txn_part(t, shard_id);
     struct txn_ref ref;
@@ -203,6 +212,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
     Sherd__V1__KeyOp **pointers = ARENA_ARRAY(a, Sherd__V1__KeyOp *, count);
     struct participant *p = txn_part(t, g->shard_id);
     bool had_locks = p->has_locks, had_writes = p->has_writes;
+    bool is_sure = c->ngroups == 1;
     for (int i = 0; i < count; i++) {
         const struct txn_write *w = &c->ops[g->ops[first + i]];
         Sherd__V1__KeyOp *k = &items[i];
@@ -216,6 +226,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
         k->skip_conflict = w->skip_conflict;
         k->moved = w->is_moved;
         pointers[i] = k;
+        is_sure &= w->is_sure;
         switch (k->kind) {
         case SHERD__V1__OP_KIND__OP_LOCK:
         case SHERD__V1__OP_KIND__OP_EXISTS:
@@ -233,6 +244,10 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
     q.commit = c->with_commit;
     q.table_id = c->table_id;
     q.schema_version = c->schema_version;
+    if (is_sure && txn_hold(t, g->shard_id, &q)) {
+        arena_destroy(a);
+        return NULL;
+    }
     Sherd__V1__WriteReply *reply;
     struct status *st = txn_send_write(f, t, g->shard_id, &q, a, &reply);
     if (status_is(st, STATUS_MOVED)) { /* nothing was done here */

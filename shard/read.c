@@ -66,6 +66,7 @@ struct reading {
     uint64_t lock_timeout_ms;
     uint64_t seq;            /* of the Write request that the change belongs to */
     bool is_refused;         /* the change breaks a constraint */
+    struct slice changed;    /* its row, where the router wants it (W9) */
     uint64_t page_end;       /* scan.seen at which the page ends */
     uint64_t newest;         /* a version newer than the snapshot was met under a lock */
     bool is_deleted;         /* and it is a tombstone */
@@ -429,6 +430,9 @@ static struct status *change_rows(struct fiber *f, struct reading *rd, struct ba
         st = part_put(rd->p, w, rd->holds[i], rd->seq,
                       fr->change->is_delete ? WORK_DELETE : WORK_PUT, buf_slice(&bytes));
     }
+    if (rd->req->wants_row && bytes.len <= SHARD_ROW_KEPT) {
+        rd->changed = arena_copy(rd->arena, buf_slice(&bytes));
+    }
     buf_deinit(&bytes);
     if (w->unshed_bytes > SHARD_PIECE_BYTES && w->unshed_bytes > piece_threshold(rd->p)) {
         rd->page_end = 0; /* B2: the workspace is relieved between requests */
@@ -714,6 +718,7 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
     rd->missed_count = 0;
     rd->newest = 0;
     rd->is_refused = false;
+    rd->changed.len = 0;
     rd->page_end = (uint64_t)SHARD_SCAN_PAGE / BATCH_ROWS * (uint64_t)expr_rows_a_turn(fr->weight);
     if (fr->naggs != 0 && fr->ngroups == 0 && !fr->is_lookup && fr->joins == NULL &&
         fr->ncolumns == 0) {
@@ -833,6 +838,7 @@ static void fill_reply(struct reading *rd, const struct batch *b)
     struct buf *out = rd->encoded;
     batch_encode(out, b);
     r->batch = (ProtobufCBinaryData){out->len, out->data};
+    r->row = (ProtobufCBinaryData){rd->changed.len, (uint8_t *)(uintptr_t)rd->changed.data};
     r->ts = rd->ts;
     r->term = rd->p->term;
     r->rows_scanned = rd->scan.seen;

@@ -1091,7 +1091,8 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
         return st;
     }
     catalog_unref(schema_catalog(s));
-    st = schema_fence_readers(f, s);
+    st = txn_statement_begin(f, s->txn); /* a held write must not come behind the fence (W8) */
+    st = st != NULL ? st : schema_fence_readers(f, s);
     if (st != NULL) {
         txn_rollback(f, s->txn);
     } else {

@@ -440,6 +440,7 @@ static struct status *put_entry(struct writer *w, const struct index_write *ix, 
     op->index = ix;
     op->row = row;
     op->op.lock = LOCK_UPDATE;
+    op->op.is_sure = w->t->rowid >= 0 && !w->in_update && !must_be_new;
     return NULL;
 }
 
@@ -502,6 +503,7 @@ struct status *write_insert(struct writer *w, struct datum *row)
     op->index = &t->indexes[0];
     op->row = row;
     op->op.lock = LOCK_UPDATE;
+    op->op.is_sure = t->rowid >= 0;
     for (int i = 1; i < t->nindexes; i++) {
         if (t->indexes[i].desc->inverted) {
             TRY(write_terms(w, &t->indexes[i], NULL, row));

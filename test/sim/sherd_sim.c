@@ -35,7 +35,7 @@ static const struct workload *const all_workloads[] = {
     &workload_txn,   &workload_list,    &workload_bank,   &workload_skew,  &workload_fork,
     &workload_count, &workload_unique,  &workload_refs,   &workload_index, &workload_insert,
     &workload_queue, &workload_gate,    &workload_schema, &workload_lock,  &workload_backup,
-    &workload_rules, &workload_reshard, &workload_join,
+    &workload_rules, &workload_reshard, &workload_join,   &workload_till,
 };
 enum { WORKLOADS = sizeof(all_workloads) / sizeof(all_workloads[0]) };
 enum { WORKLOADS_MIXED = WORKLOADS - 4 }; /* the last ones run only when they are asked for */

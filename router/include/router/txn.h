@@ -127,6 +127,7 @@ struct txn_write {
     enum lock_mode lock;
     bool skip_conflict;
     bool is_moved; /* OP_DELETE: the row has got another key */
+    bool is_sure;  /* nobody else can have the key, so the shard need not be asked now (W8) */
 };
 struct txn_write_result {
     bool failed;     /* an op's condition was not met; nothing of the call was done */
