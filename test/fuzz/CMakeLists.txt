@@ -18,6 +18,7 @@ endfunction()
 
 set(root ${CMAKE_SOURCE_DIR})
 sherd_fuzz(fuzz_config COUNT 20000 LINK sherd::base)
+sherd_fuzz(fuzz_table COUNT 5000 PRIVATE_INCLUDE ${root}/base)
 sherd_fuzz(fuzz_redact COUNT 30000 SOURCES ${root}/router/observe/redact.c PRIVATE_INCLUDE ${root}/router)
 sherd_fuzz(fuzz_key COUNT 100000 LINK sherd::sql)
 sherd_fuzz(fuzz_row COUNT 100000 LINK sherd::sql)

@@ -313,6 +313,29 @@ static void calls(void)
     buf_deinit(&b);
 }
 
+/* See fuzz_table.c. */
+static void table(const char *name, uint8_t flags, int files, struct slice patches)
+{
+    struct buf b = {0};
+    buf_put(&b, (uint8_t[]){flags, 2, 250, 0, 40, (uint8_t)(patches.len / 3)}, 6);
+    buf_put_slice(&b, patches);
+    for (int i = 0; i < 10 + 2 * files; i++) {
+        buf_put(&b, (uint8_t[]){(uint8_t)(i * 5 % 11), (uint8_t)(i % files), (uint8_t)(i * 29 / 2)},
+                3);
+    }
+    save("fuzz_table", name, &b);
+    buf_deinit(&b);
+}
+
+static void tables(void)
+{
+    table("sound", 2, 3, slice_str(""));
+    table("many-files", 0, 18, slice_str(""));
+    table("bad-checksum", 0, 2, slice_str("\4\1\177"));
+    table("index-count", 1, 1, slice_str("\11\376\177"));
+    table("sealed-damage", 1, 1, slice_str("\1\2d\3\4\1\6\1\177"));
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 2) {
@@ -325,6 +348,7 @@ int main(int argc, char **argv)
     fragments(a);
     logs();
     calls();
+    tables();
     arena_destroy(a);
     return 0;
 }
