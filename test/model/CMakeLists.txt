@@ -17,3 +17,11 @@ sherd_add_test(explore_pieces COMMAND ${SHERD_PLAIN_BIN}/explore --depth 1 --eve
 # With a rule off, one of them must break something.
 sherd_add_test(explore_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${SHERD_PLAIN_BIN}/explore
   PLAIN explore TIMEOUT 600 LABELS sim)
+
+# The rules of large transactions as a model: every state of its scenarios, and each rule left out.
+sherd_executable(model_pieces
+  SOURCES pieces/background.c pieces/commit.c pieces/promises.c pieces/requests.c pieces/scenarios.c pieces/search.c
+          pieces/store.c
+  LINK sherd_base)
+sherd_add_test(model_pieces COMMAND ${SHERD_PLAIN_BIN}/model_pieces PLAIN model_pieces TIMEOUT 120 LABELS sim)
+sherd_add_test(model_pieces_bugs COMMAND ${SHERD_PLAIN_BIN}/model_pieces --bugs PLAIN model_pieces TIMEOUT 120 LABELS sim)
