@@ -40,7 +40,7 @@
 #define MISSED_REST_MS 500  /* and for so long at least */
 #define STALL_MS 100        /* without a tick */
 #define EMPTY_ANSWERS 3     /* in a row, after events, before the loop sleeps */
-#define AWAKE_NS 120000     /* for a message that is expected */
+#define AWAKE_NS 500000     /* for a message that is expected */
 #define AWAKE_CREDIT_MAX 16 /* so many more waits in vain than good ones end them, */
 #define AWAKE_TRY_EACH 64   /* but for one of so many */
 
@@ -70,6 +70,7 @@ struct grpc_hub {
     uint64_t asked_ns;               /* the queue, last */
     int quiet_ticks, missed_ticks;
     uint64_t expected_until_ns; /* 0: the message has come */
+    uint64_t awake_until_ns;
     unsigned expected_count, awake_credit;
 };
 
@@ -205,7 +206,7 @@ void grpc_hub_expect(struct grpc_hub *h)
 {
     if (h->watch != NULL && (h->awake_credit > 0 || ++h->expected_count % AWAKE_TRY_EACH == 0)) {
         h->awake_credit -= h->awake_credit > 0;
-        h->expected_until_ns = loop_clock_ns(h->loop) + AWAKE_NS;
+        h->expected_until_ns = h->awake_until_ns = loop_clock_ns(h->loop) + AWAKE_NS;
         loop_uv_stay_awake(h->loop, h->expected_until_ns);
     }
 }
@@ -233,7 +234,9 @@ static void turn_end_run(struct task *t)
         loop_defer_cancel(t); /* the poll below covers what they have started */
     }
     if (h->watch != NULL) {
-        int empty_max = h->has_events ? EMPTY_ANSWERS : 1;
+        /* A loop that is awake meets events one by one, so none lie behind them. */
+        bool is_awake = loop_now_ns(h->loop) < h->awake_until_ns;
+        int empty_max = h->has_events && !is_awake ? EMPTY_ANSWERS : 1;
         h->has_events = false;
         drain(h, empty_max);
     }
