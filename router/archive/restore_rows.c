@@ -7,7 +7,7 @@
 
 #include "sql/renumber.h"
 
-enum { TASK_MS = 3000, PACE_BYTES = 64 << 10 };
+enum { TASK_MS = 3000, PACE_BYTES = 64 << 10, PAUSE_TIMES = 4 };
 
 struct filling {
     const struct restore *x;
@@ -100,6 +100,7 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     TRY(merge_open(f, own, &source, old, archive_slice(s->after), &m));
     refill_open(&w.out, d.router, t->id, VERSION_FILLED,
                 pace_gentle_until(d.router, task->rate_mb));
+    load_pause_longer(w.out.load, PAUSE_TIMES); /* no changes pile up behind a restore */
     TRY(refill_close(f, &w.out, put_rows(f, &w, m, task, &stop)));
     Sherd__V1__ArchivePiece done = SHERD__V1__ARCHIVE_PIECE__INIT;
     Sherd__V1__ExportRange left = SHERD__V1__EXPORT_RANGE__INIT;

@@ -43,6 +43,7 @@ struct load {
     struct sorter *sorter;
     struct buf highest; /* of the keys that have passed the sorter by */
     unsigned steps;
+    unsigned pause_times;
     struct load_batch ring[RING];
     int at;     /* the batch being filled */
     int flying; /* how many may travel */
@@ -52,6 +53,7 @@ struct load *load_create(const struct load_options *o)
 {
     struct load *l = MEM_NEW(struct load);
     l->o = *o;
+    l->pause_times = 1;
     l->has_runs = txn_has_runs(o->router);
     l->least = txn_run_least(o->router);
     l->flying = o->txn == NULL ? RING - 1 : o->is_alone ? 1 : 0;
@@ -70,6 +72,11 @@ void load_add_lane(struct load *l, struct load_lane *lane)
     l->lanes = mem_realloc(l->lanes, sizeof(struct load_lane *) * (l->nlanes + 1));
     lane->group = (uint32_t)lane->order * LANES_MAX + l->nlanes;
     l->lanes[l->nlanes++] = lane;
+}
+
+void load_pause_longer(struct load *l, unsigned times)
+{
+    l->pause_times = times;
 }
 
 void load_abandon(struct fiber *f, struct load *l)
@@ -181,11 +188,11 @@ static bool is_gentle(struct fiber *f, const struct load *l)
 /* The pause grows with what the batch has met on its way: a slow disk, or busy nodes. */
 static struct status *send_gently(struct fiber *f, struct load_batch *b)
 {
-    enum { PAUSE_TIMES = 4, PAUSE_MAX_MS = 100 };
+    enum { PAUSE_MAX_MS = 100 };
     uint64_t began = loop_clock_ns(fiber_loop(f));
     send_run(f, b);
     TRY(land(f, b));
-    uint64_t ns = (loop_clock_ns(fiber_loop(f)) - began) * PAUSE_TIMES;
+    uint64_t ns = (loop_clock_ns(fiber_loop(f)) - began) * b->load->pause_times;
     return fiber_sleep(f, ns < ms_to_ns(PAUSE_MAX_MS) ? ns : ms_to_ns(PAUSE_MAX_MS));
 }
 
