@@ -1,13 +1,14 @@
 #!/usr/bin/python3
-"""Speed of a full backup, a restore and a resharding on three nodes, and what clients feel of them.
+"""Speed of a full backup, a restore and a resharding on three nodes (--nodes), and what clients feel of them.
 
-Megabytes are those of rows before compression. Each node reads a third of a backup, and writes all of a restore, since it
+Megabytes are those of rows before compression. Each node reads its share of a backup, and writes all of a restore, since it
 has a replica of every shard. The clients read and update single rows of another table, at a fixed rate; their p99 is
 compared with that of the quiet seconds between the jobs. Jobs give way to clients, so each is also timed alone.
 """
 import argparse
 import contextlib
 import glob
+import os
 import re
 import signal
 import subprocess
@@ -23,9 +24,9 @@ SCRIPT = "\\set id random(1, 10000)\nSELECT v FROM hot WHERE id = :id;\nUPDATE h
 
 
 class Nodes:
-    def __init__(self, stack, folder):
-        first = free_port_range(3)
-        ports = {n: first + 10 * (n - 1) for n in (1, 2, 3)}
+    def __init__(self, stack, folder, count):
+        first = free_port_range(count)
+        ports = {n: first + 10 * (n - 1) for n in range(1, count + 1)}
         initial = ", ".join(f"{{node: {n}, host: 127.0.0.1, grpc_port: {p + 1}, raft_port: {p + 2}}}" for n, p in ports.items())
         values = {"cluster.initial": f"[{initial}]", "backup.directories": f"[{folder}]"}
         self.servers = [stack.enter_context(Server(port=p, values={"node.id": n, **values})) for n, p in ports.items()]
@@ -82,12 +83,25 @@ def run_job(conn, job, n, place):
                  "restore": f"RESTORE TABLE big AS big{n} FROM {place}", "reshard": f"ALTER TABLE big SET (shards = {6 + n})"}[job])
 
 
-def speed(job, rate):
-    return f"{job:8}{rate:5.0f} MB/s, {rate / (3 if job == 'backup' else 1):3.0f} a node"
+def disk_rate(mb=300):
+    """Of new files of 4 MB, each synced."""
+    data = os.urandom(4_000_000)
+    with tempfile.TemporaryDirectory() as folder:
+        begin = time.monotonic()
+        for i in range(mb // 4):
+            with open(f"{folder}/{i}", "wb", buffering=0) as f:
+                f.write(data)
+                os.fdatasync(f.fileno())
+        return mb / (time.monotonic() - begin)
+
+
+def speed(job, rate, nodes):
+    return f"{job:8}{rate:5.0f} MB/s, {rate / (nodes if job == 'backup' else 1):3.0f} a node"
 
 
 def main():
     p = argparse.ArgumentParser(description=__doc__)
+    p.add_argument("--nodes", type=int, default=3)
     p.add_argument("--mb", type=int, default=150)
     p.add_argument("--row-bytes", type=int, default=1000)
     p.add_argument("--tps", type=int, default=300, help="of the eight clients; 0: as fast as they can")
@@ -95,9 +109,10 @@ def main():
     p.add_argument("--rate-mb", type=int, help="of the jobs; else their default")
     p.add_argument("jobs", nargs="*", default=["backup"] * 3 + ["restore"], help="backup, restore, reshard")
     a = p.parse_args()
+    print(f"the disk takes {disk_rate():.0f} MB/s")
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-bench-", dir=a.folder))
-        nodes, spans, ticks = Nodes(stack, folder), {}, {}
+        nodes, spans, ticks = Nodes(stack, folder, a.nodes), {}, {}
         load(nodes.conn, a)
         place = f"'file://{folder}/backup'" + (f" WITH (rate_mb = {a.rate_mb})" if a.rate_mb else "")
         await_quiet([nodes], 15)
@@ -116,11 +131,11 @@ def main():
             begin, before = time.time(), nodes.written_mb()
             run_job(nodes.conn, job, 0, place)
             seconds = time.time() - begin
-            print(f"{speed(job, a.mb / seconds)}, alone; {(nodes.written_mb() - before) / seconds:.0f} MB/s to the disk", flush=True)
+            print(f"{speed(job, a.mb / seconds, a.nodes)}, alone; {(nodes.written_mb() - before) / seconds:.0f} MB/s to the disk", flush=True)
     for job, its in spans.items():
         seconds, (p50, p99, count) = sum(end - begin for begin, end in its), percentiles(seen, its)
         rate = 0 if job == "quiet" else a.mb * len(its) / seconds
-        print(f"{speed(job, rate)}, {ticks[job] / seconds:3.0f} % CPU; "
+        print(f"{speed(job, rate, a.nodes)}, {ticks[job] / seconds:3.0f} % CPU; "
               f"{count} transactions, p50 {p50:.2f} ms, p99 {p99:.2f} ms = {p99 / percentiles(seen, spans['quiet'])[1]:.2f}x")
 
 

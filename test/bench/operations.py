@@ -3,6 +3,7 @@
 
 start   from `sherd local up` to the first committed row
 idle    CPU and memory with 100 shards
+init    a node's memory when it is idle after `pgbench -i -s 10`; then `-s 100`
 cost    throughput with TLS, and with every statement audited, beside a plain cluster, in turn
 nodes   a rolling upgrade from the server --old and back, then drain, replace and remove, all under pgbench
 
@@ -50,6 +51,17 @@ def idle(_, settle=10, seconds=15):
         time.sleep(seconds)
         share = (cpu_ticks(s.pids()) - before) / os.sysconf("SC_CLK_TCK") / seconds
         print(f"idle with 100 shards: {share:.1%} of a core in all, at most {s.megabytes('VmRSS'):.0f} MB a node")
+
+
+def init(_, settle=20):
+    with Sherd() as s:
+        sh(["pgbench", "-i", "-q", "-s", "10"], env={**os.environ, **s.env()})
+        time.sleep(settle)
+        print(f"{settle} s after pgbench -i -s 10: at most {s.megabytes('VmRSS'):.0f} MB a node", flush=True)
+        begin = time.monotonic()
+        sh(["pgbench", "-i", "-q", "-s", "100"], env={**os.environ, **s.env()})
+        print(f"pgbench -i -s 100: {time.monotonic() - begin:.0f} s, a peak of {s.megabytes('VmHWM'):.0f} MB")
+        expect(query(s.cluster.connect(), "SELECT count(*) FROM pgbench_accounts") == [(10_000_000,)], "rows are missing")
 
 
 class WithTls(Sherd):
@@ -126,7 +138,7 @@ def nodes(a):
 
 
 def main():
-    parts = {f.__name__: f for f in (start, idle, cost, nodes)}
+    parts = {f.__name__: f for f in (start, idle, init, cost, nodes)}
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("--rounds", type=int, default=9)
     p.add_argument("--old", type=os.path.abspath, default=SHERDD)

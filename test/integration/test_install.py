@@ -41,7 +41,7 @@ def packages(to):
     for name, path in (("sherd-server", "sherd.service"), ("sherd-client", "usr/bin/sherd"), ("libsherd0", "libsherd.so.0"),
                        ("libsherd-dev", "sherd.h")):
         expect(path in sh(to, f"dpkg-deb --contents {name}_*.deb"), f"{name} lacks {path}")
-    expect("libleveldb" in sh(to, "dpkg-deb --field sherd-server_*.deb Depends"), "the server names no libraries")
+    expect("libraft" in sh(to, "dpkg-deb --field sherd-server_*.deb Depends"), "the server names no libraries")
 
 
 if __name__ == "__main__":
