@@ -11,7 +11,6 @@ sherd_packages:
   - libgrpc29
   - libicu72
   - libisal2
-  - libleveldb1d
   - liblz4-1
   - libmicrohttpd12
   - libpcre2-8-0
@@ -19,6 +18,7 @@ sherd_packages:
   - libpg-query1504.0
   - libprotobuf-c1
   - libraft2
+  - libsnappy1v5
   - libssl3
   - libstdc++6
   - libstemmer0d
