@@ -45,7 +45,6 @@
 #define STREAM_METHOD "/sherd.v1.Node/Stream"
 #define PENDING_MAX (2 * RPC_WIRE_ENVELOPE_MAX) /* bytes that wait for a slow peer */
 #define MERGE_MAX ((size_t)1 << 20)
-#define LONE_ENVELOPES 64
 #define RETRY_MIN_MS 50
 #define RETRY_MAX_MS 1000
 
@@ -111,7 +110,6 @@ struct grpc_link {
     struct list peers;
     struct list streams;
     bool is_stopping;
-    uint64_t lone_count; /* envelopes in a row with one call or answer each */
     struct fiber *stopper;
     struct metric *refused;
 };
@@ -299,26 +297,13 @@ static void send_next(struct node_stream *s)
     start_send(s, buffer, false);
 }
 
-/* Calls that come one by one are those of a client that waits for each: a wake-up is most of its
- * time. With many clients the core has better things to do than to wait. */
-static void note_sent(struct grpc_link *l, struct slice envelope)
-{
-    struct reader r;
-    struct rpc_wire_item item;
-    reader_init(&r, envelope);
-    l->lone_count = rpc_wire_next(&r, &item) && reader_left(&r) == 0 ? l->lone_count + 1 : 0;
-    if (l->lone_count > LONE_ENVELOPES) {
-        grpc_hub_expect(l->hub);
-    }
-}
-
 /* own: the envelope's memory, to be taken; or NULL. */
 static bool stream_send(struct node_stream *s, struct slice envelope, struct buf *own)
 {
     hurry_receive(s);
     if (s->sending == NULL && own == NULL) {
         start_send(s, grpc_buffer_of(envelope), false);
-        note_sent(s->owner, envelope);
+        grpc_hub_expect(s->owner->hub); /* the answer to calls, or the next calls */
         return true;
     }
     if (s->pending + envelope.len > PENDING_MAX) {

@@ -3,7 +3,7 @@
  *
  * One struct peer per node ever spoken to. Its `calls` and `answers` buffers collect what this turn
  * produces, already encoded; a task deferred to the end of the turn hands both to the link.
- * Only the reads of many clients may wait for a later turn (rpc_gather.h).
+ * Only the reads of many clients may leave sooner, or wait for a later turn (rpc_gather.h).
  *
  *   rpc_start --> peer.unsent --flush--> peer.sent --answer--> done
  *                     | link says no        | on_broken
@@ -553,6 +553,9 @@ static struct status *remote_start(struct fiber *f, struct rpc_call *call, const
     }
     list_push_back(&p->unsent, &call->link);
     rpc_wire_put_call(&p->calls, call->tag, call->method, request, size, left_ms);
+    if (rpc_gather_is_full(&p->reads)) {
+        flush_calls(p);
+    }
     loop_defer(n->loop, &p->flush);
     return NULL;
 }

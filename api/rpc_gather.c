@@ -20,10 +20,19 @@ void rpc_gather_answered(struct rpc_gather *g, uint32_t number)
     g->answered = number;
 }
 
+static bool has_crowd(const struct rpc_gather *g)
+{
+    return g->crowd / FRACTIONS >= CROWD_MIN;
+}
+
+bool rpc_gather_is_full(const struct rpc_gather *g)
+{
+    return has_crowd(g) && g->begun - g->sent > g->crowd / FRACTIONS / 2;
+}
+
 bool rpc_gather_waits(const struct rpc_gather *g, uint64_t now_ns)
 {
-    uint32_t crowd = g->crowd / FRACTIONS;
-    return crowd >= CROWD_MIN && g->begun - g->sent < crowd && now_ns >= g->rest_until_ns;
+    return has_crowd(g) && !rpc_gather_is_full(g) && now_ns >= g->rest_until_ns;
 }
 
 void rpc_gather_late(struct rpc_gather *g, uint64_t now_ns)
