@@ -1,5 +1,6 @@
 /* Values of composite types: made of rows, taken apart, and with another field. */
 #include "analyze.h"
+#include "plan/inherit.h"
 #include "record.h"
 #include "trace.h"
 #include "view.h"
@@ -108,6 +109,29 @@ struct expr *composite_as_record(struct analyzer *z, struct expr *e)
     return composite_fields(z, e, &l)
                ? row_unless_null(z, e, record_make(z, l.n, l.exprs, l.names, e->location))
                : e;
+}
+
+struct expr *composite_as_ancestor(struct analyzer *z, struct expr *e, type_oid to)
+{
+    const Sherd__V1__TableDesc *above = catalog_table_by_id(z->env->catalog, type_user_id(to));
+    int n = 0;
+    const Sherd__V1__TableDesc **all =
+        above != NULL ? table_and_below(z->env->catalog, z->a, above, &n) : NULL;
+    while (n > 0 && all[n - 1]->id != type_user_id(e->type)) {
+        n--;
+    }
+    if (n == 0) {
+        return NULL;
+    }
+    const Sherd__V1__TypeDesc *from = desc_of(z, e->type), *t = desc_of(z, to);
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1);
+    for (size_t i = 0; i < t->n_fields; i++) { /* a table's fields are its columns, by ordinal */
+        const Sherd__V1__TypeField *f = t->fields[i];
+        const Sherd__V1__ColumnDesc *c = f->dropped ? NULL : table_column(all[n - 1], f->name);
+        args[i] =
+            c != NULL ? field_of(z, e, from, c->ordinal) : expr_null(z->a, f->type, f->typmod);
+    }
+    return row_unless_null(z, e, row_call(z, e, ROW_MAKE, to, -1, (int)t->n_fields, args));
 }
 
 /* Whether the record has the fields of the other one: as a value of its type it can use an index. */

@@ -12,6 +12,7 @@
 #include "view.h"
 
 #include "ddl/system.h"
+#include "plan/inherit.h"
 #include "rel_facts.h"
 
 enum { CURRENT_OF = 12028 };
@@ -62,6 +63,7 @@ static struct status *open_target(struct analyzer *z, enum plan_tag tag,
 {
     const Sherd__V1__TableDesc *t;
     TRY(target_table(z, rv, &t));
+    TRY(rv->inh && tag != PLAN_INSERT ? family_make(z->env, z->a, &t) : NULL);
     struct dml *d = *out = dml_new(z, tag, t);
     const char *alias = rv->alias != NULL ? rv->alias->aliasname : t->name;
     if (table_has_view(t)) {
@@ -507,6 +509,42 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
 
 /* ---- UPDATE, DELETE ---- */
 
+/* That column i of t's primary key, the var, is as in the cursor's row. */
+static struct status *key_is_current(struct analyzer *z, const char *cursor,
+                                     const Sherd__V1__TableDesc *t, size_t i, int var,
+                                     struct expr **out)
+{
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3);
+    struct expr *column = query_column(z->q, var);
+    args[0] = expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str(arena_strdup(z->a, cursor))));
+    args[1] = expr_const(z->a, TYPE_INT8, datum_int((int64_t)t->id));
+    args[2] = expr_const(z->a, TYPE_INT4, datum_int((int64_t)i));
+    struct expr *value = expr_call(z->a, func_by_id(CURRENT_OF), column->type, 3, args);
+    value->typmod = value->location = -1;
+    return make_op(z, "=", column, value, -1, out);
+}
+
+/* Each member has a key of its own: "tableoid <> it OR key = ...", which plan/append.c resolves. */
+static struct status *current_in_family(struct analyzer *z, const char *cursor,
+                                        const struct rel *target, struct expr **io)
+{
+    const struct family *f = family_of(target->table);
+    int tableoid = target->col_vars[table_witness(target->table)];
+    for (const struct family_member *m = f->members; m < f->members + f->nmembers; m++) {
+        const Sherd__V1__IndexDesc *key = m->table->indexes[0];
+        for (size_t i = 0; i < key->n_columns; i++) {
+            struct expr *either[2];
+            TRY(make_op(z, "<>", query_column(z->q, tableoid),
+                        expr_const(z->a, TYPE_OID, datum_int(m->table->id)), -1, &either[0]));
+            TRY(key_is_current(z, cursor, m->table, i,
+                               target->col_vars[m->from_root[key->columns[i]->ordinal]],
+                               &either[1]));
+            *io = expr_and(z->a, *io, expr_bool(z->a, EXPR_OR, 2, either));
+        }
+    }
+    return NULL;
+}
+
 struct status *current_of(struct analyzer *z, struct scope *sc, const PgQuery__CurrentOfExpr *c,
                           struct expr **out)
 {
@@ -514,22 +552,19 @@ struct status *current_of(struct analyzer *z, struct scope *sc, const PgQuery__C
     if (c->cursor_param > 0 || target == NULL || target->kind != REL_TABLE) {
         return unsupported(z, -1, "WHERE CURRENT OF here");
     }
+    *out = NULL;
+    if (family_of(target->table) != NULL) {
+        return current_in_family(z, c->cursor_name, target, out);
+    }
     const Sherd__V1__IndexDesc *key = target->table->indexes[0];
     if (target->table->partition_key != NULL &&
         (target->table->hidden_primary_key || key->is_incomplete)) {
         return unsupported(z, -1, "WHERE CURRENT OF on a partitioned table without a primary key");
     }
-    *out = NULL;
     for (size_t i = 0; i < key->n_columns; i++) {
-        struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3), *eq;
-        struct expr *column = query_column(z->q, target->col_vars[key->columns[i]->ordinal]);
-        args[0] =
-            expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str(arena_strdup(z->a, c->cursor_name))));
-        args[1] = expr_const(z->a, TYPE_INT8, datum_int((int64_t)target->table->id));
-        args[2] = expr_const(z->a, TYPE_INT4, datum_int((int64_t)i));
-        struct expr *value = expr_call(z->a, func_by_id(CURRENT_OF), column->type, 3, args);
-        value->typmod = value->location = -1;
-        TRY(make_op(z, "=", column, value, -1, &eq));
+        struct expr *eq;
+        TRY(key_is_current(z, c->cursor_name, target->table, i,
+                           target->col_vars[key->columns[i]->ordinal], &eq));
         *out = expr_and(z->a, *out, eq);
     }
     return NULL;

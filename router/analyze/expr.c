@@ -113,6 +113,12 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
         *out = composite_as_record(z, e);
         return NULL;
     }
+    struct expr *above =
+        type_is_row(e->type) && type_is_row(to) ? composite_as_ancestor(z, e, to) : NULL;
+    if (above != NULL) {
+        *out = above;
+        return NULL;
+    }
     if (z->env->literals != NULL && z->view_depth == 0) {
         literal_note(z->env->literals, e, to);
     }

@@ -16,6 +16,7 @@
 #include "view.h"
 
 #include "ddl/system.h"
+#include "plan/inherit.h"
 
 static struct status *from_item(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                                 struct rel **left_io, struct rel **out);
@@ -61,7 +62,7 @@ struct rel *table_rel(struct analyzer *z, const Sherd__V1__TableDesc *t, const c
     }
     it->nhidden = hidden + 1;
     r->nvars = it->ncols = live;
-    query_depends(z->q, t);
+    query_depends(z->q, family_of(t) != NULL ? family_of(t)->members[0].table : t);
     const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(z->env->catalog, t->schema_id);
     it->schema = s == NULL ? NULL : s->name;
     *out_item = it;
@@ -206,6 +207,7 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
                                       "materialized view \"%s\" has not been populated", t->name),
                            "Use the REFRESH MATERIALIZED VIEW command.");
     }
+    TRY(rv->inh ? family_make(z->env, z->a, &t) : NULL);
     struct nsitem *it;
     struct rel *r = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &it);
     r->is_only = !rv->inh;

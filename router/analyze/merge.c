@@ -4,6 +4,7 @@
  */
 #include "dml.h"
 
+#include "plan/inherit.h"
 #include "rights.h"
 static struct status *unreachable(const PgQuery__MergeStmt *s)
 {
@@ -101,6 +102,7 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
     }
     TRY(analyze_with(z, sc, s->with_clause));
     TRY(merge_target(z, rv, &t));
+    TRY(rv->inh ? family_make(z->env, z->a, &t) : NULL);
     struct dml *d = *out = dml_new(z, PLAN_MERGE, t);
     struct nsitem *target;
     struct rel *self = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &target),

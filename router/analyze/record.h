@@ -40,6 +40,8 @@ void call_append(struct analyzer *z, struct expr *call, struct expr *arg);
 /* ---- composite.c ---- */
 /* A value of a composite type as one of none. */
 struct expr *composite_as_record(struct analyzer *z, struct expr *e);
+/* A row of a table as one of a table above it; NULL: `to` is the type of none. */
+struct expr *composite_as_ancestor(struct analyzer *z, struct expr *e, type_oid to);
 
 /* ---- whole_row.c ---- */
 /* The item of `owner` as one value, for an expression in sc. */

@@ -3,6 +3,7 @@
  * does, since rows do not lie in pages. Without REPEATABLE the seed is the statement's time.
  */
 #include "analyze.h"
+#include "plan/inherit.h"
 #include "plan/partition.h"
 
 enum { SAMPLE = 12027 };
@@ -17,12 +18,20 @@ static struct status *argument(struct analyzer *z, struct scope *sc, const PgQue
     return coerce(z, *out, type, -1, CAST_ASSIGNMENT, out);
 }
 
-/* By ordinal: the columns that tell rows apart. Partitions may have keys of their own. */
+/* By ordinal: the columns that tell rows apart. Partitions and heirs may have keys of their own. */
 static bool *key_columns(struct analyzer *z, const Sherd__V1__TableDesc *t)
 {
     int n;
     const Sherd__V1__TableDesc **all = partition_family(z->env->catalog, z->a, t, &n);
     bool *is_key = ARENA_ARRAY(z->a, bool, t->n_columns);
+    const struct family *f = family_of(t);
+    for (int i = 0; f != NULL && i < f->nmembers; i++) {
+        const Sherd__V1__IndexDesc *key = f->members[i].table->indexes[0];
+        for (size_t k = 0; k < key->n_columns; k++) {
+            is_key[f->members[i].from_root[key->columns[k]->ordinal]] = true;
+        }
+        is_key[table_witness(t)] = true;
+    }
     for (int i = 0; i < n; i++) {
         const Sherd__V1__IndexDesc *key = all[i]->indexes[0];
         for (size_t k = 0; k < key->n_columns; k++) {

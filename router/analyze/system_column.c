@@ -93,7 +93,11 @@ struct status *system_column(struct analyzer *z, struct scope *sc, struct scope 
                              struct expr **out)
 {
     const Sherd__V1__TableDesc *t = it->table;
-    if (strcmp(name, "tableoid") == 0) {
+    if (strcmp(name, "tableoid") == 0 && t != NULL && t->partition_key != NULL) { /* in a policy */
+        int var = it->rel->col_vars[table_column(t, name)->ordinal];
+        scope_outer(z, sc, owner, var);
+        *out = query_column(z->q, var);
+    } else if (strcmp(name, "tableoid") == 0) {
         *out =
             of_row(z, key_column(z, sc, owner, it, 0),
                    expr_const(z->a, TYPE_OID, datum_int(t != NULL ? t->id : it->rel->system->oid)));

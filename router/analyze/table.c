@@ -17,7 +17,8 @@
 bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
 {
     if (t->partition_key != NULL) { /* where a row is stored: plan/partition.h */
-        return strcmp(c->name, "sherd_rowid") == 0 || strcmp(c->name, "tableoid") == 0;
+        return strcmp(c->name, "sherd_rowid") == 0 || strcmp(c->name, "tableoid") == 0 ||
+               (t->n_heirs > 0 && c->name[0] == '\0'); /* carried: plan/inherit.h */
     }
     return t->hidden_primary_key && strcmp(c->name, "sherd_rowid") == 0;
 }

@@ -8,6 +8,7 @@
  */
 #include "view.h"
 
+#include "plan/inherit.h"
 #include "record.h"
 #include "rights.h"
 
@@ -252,6 +253,7 @@ static struct status *open_query(struct analyzer *z, struct dml *d, struct view_
     if (table_has_view(t)) {
         TRY(descend(z, d, t, &v->below, out_rel, &it));
     } else {
+        TRY(rv->inh && d->tag != PLAN_INSERT ? family_make(z->env, z->a, &t) : NULL);
         d->table = t;
         d->ncolumns = (int)t->n_columns;
         *out_rel = table_rel(z, t, t->name, &it);

@@ -6,6 +6,7 @@
  * row of NULLs; a witness tells, a column that is never NULL below the join. A table has one in its
  * key. Others get one when it is first needed, so plans without whole rows pay nothing.
  */
+#include "plan/inherit.h"
 #include "record.h"
 
 void items_joined(struct scope *sc, struct rel *join, int lfirst, int rfirst, int end)
@@ -69,9 +70,8 @@ static struct expr *witness_of(struct analyzer *z, struct nsitem *it)
 {
     if (it->witness == NULL) {
         const struct rel *r = it->rel;
-        int var = r != NULL && r->kind == REL_TABLE
-                      ? r->col_vars[r->table->indexes[0]->columns[0]->ordinal]
-                      : add_witness(z, it);
+        int var = r != NULL && r->kind == REL_TABLE ? r->col_vars[table_witness(r->table)]
+                                                    : add_witness(z, it);
         it->witness = expr_column(z->a, z->q->vars[var].type, z->q->vars[var].typmod, var);
     }
     return expr_copy(z->a, it->witness);

@@ -96,7 +96,7 @@ static struct status *visit_number(const struct walk *w, const ProtobufCMessage 
                                 "connection_limit hash_buckets referenced_by_count "
                                 "colocate_index moving_to ";
     static const char others[] =
-        " colocate_with partitions referenced_by owner_table grantee grantor roles ";
+        " colocate_with partitions inherits heirs referenced_by owner_table grantee grantor roles ";
     if (*io == 0 || is_among(name, plain)) {
         return NULL;
     }

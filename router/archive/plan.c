@@ -5,6 +5,7 @@
 #include "analyze/analyze.h"
 
 #include "base/turn.h"
+#include "plan/inherit.h"
 #include "sql/codec.h"
 #include "sql/collator.h"
 #include "sql/renumber.h"
@@ -368,11 +369,44 @@ static struct status *renumber_bound(struct planning *p, const Sherd__V1__TableD
     return NULL;
 }
 
+void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t)
+{
+    struct session *s = p->wish->env->session;
+    const Sherd__V1__TableDesc **parents =
+        ARENA_ARRAY(p->d->a, const Sherd__V1__TableDesc *, t->n_inherits + 1);
+    size_t n = 0;
+    for (size_t i = 0; i < t->n_inherits; i++) {
+        const struct object *o = object_with(p, t->inherits[i]);
+        if (o != NULL && o->is_taken && o->kind == KIND_TABLE) {
+            parents[n] = o->table;
+            t->inherits[n++] = t->inherits[i];
+        } else {
+            archive_notice(s, "table \"%s\" no longer inherits from a table that is not restored",
+                           t->name);
+        }
+    }
+    t->n_inherits = n;
+    inherit_keep_orphans(t, parents, n);
+    n = 0;
+    for (size_t i = 0; i < t->n_heirs; i++) {
+        t->heirs[n] = t->heirs[i];
+        n += id_is_taken(p, t->heirs[i]);
+    }
+    if (n < t->n_heirs && p->wish->level == LEVEL_TABLE) { /* else they were temporary */
+        archive_notice(s, "table \"%s\" is restored without %zu of its heirs", t->name,
+                       t->n_heirs - n);
+    }
+    t->n_heirs = n;
+}
+
 static struct status *renumber_all(struct planning *p)
 {
     TRY(give_ids(p));
     EACH_OBJECT(o, p)
     {
+        if (o->is_taken && o->kind == KIND_TABLE) {
+            cut_inheritance(p, o->table);
+        }
         if (o->is_taken && o->kind == KIND_TABLE && o->table->partition_bound != NULL) {
             TRY(renumber_bound(p, o->table));
         }

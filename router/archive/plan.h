@@ -47,6 +47,8 @@ struct object *object_with(const struct planning *p, uint32_t id);
 struct object *object_named(const struct planning *p, enum object_kind kind, uint32_t within,
                             const char *name);
 bool id_is_taken(const struct planning *p, uint32_t id);
+/* t forgets the parents and heirs that are not restored. */
+void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t);
 struct status *not_in_backup(const struct planning *p, const char *noun, const char *sqlstate,
                              const char *name);
 /* The change rests on it. */

@@ -125,6 +125,7 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
             t->indexes[i]->parent_oid = 0;
         }
     }
+    cut_inheritance(p, t);
     if (t->colocate_with != 0 && !id_is_taken(p, t->colocate_with)) {
         archive_notice(s, "table \"%s\" is no longer co-located", t->name);
         t->colocate_with = t->colocate_index = t->hash_columns = 0;

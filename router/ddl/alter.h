@@ -4,11 +4,15 @@
 
 #include "ddl.h"
 
+#define TABLE_COLUMNS_MAX 1600
+
 struct relation;
 
 /* Puts the new form of a table that the statement has changed. */
 struct status *commit_table(struct ddl *d, Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 const char *table_ref(struct ddl *d, const Sherd__V1__TableDesc *t);
+/* For a statement of our own that must not reach its heirs: with ONLY, unless it is partitioned. */
+const char *table_alone(struct ddl *d, const Sherd__V1__TableDesc *t);
 /* The present form of a table that cannot have gone: it is locked, or its parent is. */
 const Sherd__V1__TableDesc *table_now(const struct ddl *d, uint32_t id);
 bool table_is_temporary(const struct ddl *d, const Sherd__V1__TableDesc *t);
@@ -45,6 +49,9 @@ struct status *like_parent(struct ddl *d, Sherd__V1__TableDesc *t,
 struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
                           const Sherd__V1__TableDesc *src, const Sherd__V1__IndexDesc *from,
                           uint32_t *out_oid) STATUS_MUST_CHECK;
+/* Appends to t what an heir has of the column. */
+Sherd__V1__ColumnDesc *like_inherited(struct ddl *d, Sherd__V1__TableDesc *t,
+                                      const Sherd__V1__ColumnDesc *from);
 /* The PRIMARY KEY or UNIQUE that would make such an index. */
 PgQuery__Constraint like_key(struct ddl *d, const Sherd__V1__TableDesc *src,
                              const Sherd__V1__IndexDesc *ix);
@@ -80,6 +87,9 @@ struct status *alter_command(struct ddl *d, const Sherd__V1__TableDesc *t,
                              const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                                 const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
+/* Gives a partition or an heir the column that its parent has just got. */
+struct status *alter_repeat_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                   const Sherd__V1__ColumnDesc *column) STATUS_MUST_CHECK;
 struct status *alter_drop_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                                  const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_column_name(struct ddl *d, const Sherd__V1__TableDesc *t,
@@ -88,7 +98,7 @@ struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
                              const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_not_null(struct ddl *d, const Sherd__V1__TableDesc *old,
                               const PgQuery__AlterTableCmd *c, bool on) STATUS_MUST_CHECK;
-/* All of a statement at once, in the partitions too. first: the catalog at its start. */
+/* All of a statement at once, in the partitions and heirs too. first: the catalog at its start. */
 struct status *alter_column_types(struct ddl *d, const Sherd__V1__TableDesc *t,
                                   const struct catalog *first,
                                   const PgQuery__AlterTableCmd *const *cmds,

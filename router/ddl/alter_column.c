@@ -15,6 +15,7 @@
 #include "view.h"
 
 #include "base/check.h"
+#include "inherit.h"
 #include "partition.h"
 #include "sql/codec.h"
 
@@ -65,7 +66,8 @@ static struct status *fill_column(struct ddl *d, const Sherd__V1__TableDesc *old
     TRY(commit_table(d, t));
     d->has_rows = true;
     return query_has_rows(
-        d, arena_printf(d->a, "UPDATE %s SET %s = DEFAULT", table_ref(d, t), quoted(d, col->name)),
+        d,
+        arena_printf(d->a, "UPDATE %s SET %s = DEFAULT", table_alone(d, t), quoted(d, col->name)),
         &any);
 }
 
@@ -114,7 +116,21 @@ static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc 
     return any ? has_nulls(t, col->name) : NULL;
 }
 
-/* To the table and all of its partitions, which draw from the table's sequence if it has one. */
+struct status *alter_repeat_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                   const Sherd__V1__ColumnDesc *column)
+{
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    Sherd__V1__ColumnDesc *c = add_column(d, t), place = *c;
+    *c = *column;
+    c->ordinal = place.ordinal;
+    c->attnum = place.attnum;
+    c->sequence_id = 0; /* it draws from the parent's */
+    c->is_only_inherited = t->n_inherits > 0;
+    return put_last_column(d, old, t);
+}
+
+/* To the table and all below it. */
 static struct status *add_plain_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                                        const PgQuery__ColumnDef *def)
 {
@@ -124,22 +140,15 @@ static struct status *add_plain_column(struct ddl *d, const Sherd__V1__TableDesc
     TRY(copy_table(d, old, &t));
     TRY(column_from_def(d, t, def));
     Sherd__V1__ColumnDesc same = *t->columns[t->n_columns - 1];
-    if (same.identity != 0 && n > 1) {
+    if (same.identity != 0 && (n > 1 || t->n_heirs > 0)) {
         return status_sql(INVALID, "42P16",
                           "cannot recursively add identity column to table that has child tables");
     }
     TRY(put_last_column(d, old, t));
-    same.sequence_id = 0;
     for (int i = 1; i < n; i++) {
-        old = table_now(d, all[i]->id);
-        TRY(copy_table(d, old, &t));
-        Sherd__V1__ColumnDesc *c = add_column(d, t);
-        same.ordinal = c->ordinal;
-        same.attnum = c->attnum;
-        *c = same;
-        TRY(put_last_column(d, old, t));
+        TRY(alter_repeat_column(d, table_now(d, all[i]->id), &same));
     }
-    return NULL;
+    return heirs_add_column(d, t, &same);
 }
 
 struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
@@ -157,7 +166,7 @@ struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
     TRY(column_table_constraints(d, def, constraints, &n));
     TRY(add_plain_column(d, old, def));
     for (size_t i = 0; i < n; i++) { /* as if by commands of their own */
-        TRY(alter_add_constraint(d, table_now(d, old->id), &constraints[i]));
+        TRY(inherit_add_constraint(d, table_now(d, old->id), &constraints[i], false));
     }
     return NULL;
 }
@@ -246,7 +255,7 @@ static struct status *drop_dependents(struct ddl *d, uint32_t table_id, const ch
             }
             if (is_read) {
                 what = arena_printf(d->a, "column %s of table %s", g->name, t->name);
-                sql = arena_printf(d->a, "ALTER TABLE %s DROP COLUMN %s CASCADE", table_ref(d, t),
+                sql = arena_printf(d->a, "ALTER TABLE %s DROP COLUMN %s CASCADE", table_alone(d, t),
                                    quoted(d, g->name));
             }
         }

@@ -1,7 +1,6 @@
 /*
  * The commands of ALTER TABLE and its kin that change no answer: how rows are to be stored,
- * gathered statistics of, replicated. What they name must be there. And those that are refused, by
- * name.
+ * gathered statistics of, replicated. What they name must be there.
  */
 #include "alter.h"
 
@@ -19,17 +18,6 @@ static struct status *no_such(const char *what, const char *name, const char *of
     return status_sql(NOT_FOUND, "42704", "%s \"%s\" for %s \"%s\" does not exist", what, name, of,
                       t->name);
 }
-
-struct refusal {
-    PgQuery__AlterTableType type;
-    const char *what, *hint;
-};
-
-static const struct refusal refused[] = {
-    {AT(AddInherit), "INHERIT", "Tables have no parents."},
-    {AT(DropInherit), "NO INHERIT", "Tables have no parents."},
-
-};
 
 /* In PostgreSQL foreign keys are triggers, and tools that load rows in any order disable them. */
 static struct status *switch_keys(struct ddl *d, const Sherd__V1__TableDesc *t, bool is_off)
@@ -98,13 +86,6 @@ struct status *alter_option(struct ddl *d, const Sherd__V1__TableDesc *t,
         return no_such("rule", c->name, "relation", t);
     default:
         break;
-    }
-    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
-        if (refused[i].type == c->subtype) {
-            return status_hint(
-                status_new(UNSUPPORTED, "ALTER TABLE ... %s is not supported", refused[i].what),
-                "%s", refused[i].hint);
-        }
     }
     return status_new(UNSUPPORTED, "this form of ALTER TABLE (%d) is not supported",
                       (int)c->subtype);

@@ -9,6 +9,7 @@
 #include "system_internal.h"
 
 #include "base/check.h"
+#include "inherit.h"
 #include "partition.h"
 #include "rows.h"
 #include "tuning.h"
@@ -27,6 +28,11 @@ struct status *commit_table(struct ddl *d, Sherd__V1__TableDesc *t)
 const char *table_ref(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     return qualified(d, t->schema_id, t->name);
+}
+
+const char *table_alone(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    return arena_printf(d->a, "%s%s", table_is_partitioned(t) ? "" : "ONLY ", table_ref(d, t));
 }
 
 const Sherd__V1__TableDesc *table_now(const struct ddl *d, uint32_t id)
@@ -99,11 +105,11 @@ static char *null_match(struct ddl *d, const Sherd__V1__TableDesc *t,
     for (size_t i = 0; i < k->n_ordinals; i++) {
         buf_printf(&b, "%sc.%s", i > 0 ? ", " : "", quoted(d, t->columns[k->ordinals[i]]->name));
     }
-    buf_printf(&b, " FROM %s AS c WHERE ", table_ref(d, t));
+    buf_printf(&b, " FROM %s AS c WHERE ", table_alone(d, t));
     for (size_t i = 0; i < k->n_ordinals; i++) {
         buf_printf(&b, "c.%s IS NOT NULL AND ", quoted(d, t->columns[k->ordinals[i]]->name));
     }
-    buf_printf(&b, "NOT EXISTS (SELECT 1 FROM %s AS p WHERE ", table_ref(d, ref));
+    buf_printf(&b, "NOT EXISTS (SELECT 1 FROM %s AS p WHERE ", table_alone(d, ref));
     for (size_t i = 0; i < k->n_ordinals; i++) {
         buf_printf(&b, "%sp.%s = c.%s", i > 0 ? " AND " : "",
                    quoted(d, ref->columns[k->ref_ordinals[i]]->name),
@@ -120,7 +126,7 @@ static char *null_mixture(struct ddl *d, const Sherd__V1__TableDesc *t,
                           const Sherd__V1__ConstraintDesc *k)
 {
     struct buf b = {0};
-    buf_printf(&b, "SELECT 1 FROM %s WHERE num_nulls(", table_ref(d, t));
+    buf_printf(&b, "SELECT 1 FROM %s WHERE num_nulls(", table_alone(d, t));
     for (size_t i = 0; i < k->n_ordinals; i++) {
         buf_printf(&b, "%s%s", i > 0 ? ", " : "", quoted(d, t->columns[k->ordinals[i]]->name));
     }
@@ -153,7 +159,7 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
         st = query_has_rows(d,
                             arena_printf(d->a, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1",
-                                         table_ref(d, t), k->check_sql),
+                                         table_alone(d, t), k->check_sql),
                             &any);
         if (st == NULL && any) {
             st = status_about(
@@ -337,7 +343,7 @@ static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc 
     TRY(check_no_primary_key(t));
     for (size_t i = 0; c->deferrable && i < c->n_keys; i++) {
         TRY(ddl_run_text(d, arena_printf(d->a, "ALTER TABLE %s ALTER COLUMN %s SET NOT NULL",
-                                         table_ref(d, t), quoted(d, node_str(c->keys[i])))));
+                                         table_alone(d, t), quoted(d, node_str(c->keys[i])))));
     }
     if (c->deferrable) {
         return add_key(d, catalog_table_by_id(d->catalog, t->id), c);
@@ -542,6 +548,10 @@ struct status *alter_command(struct ddl *d, const Sherd__V1__TableDesc *t,
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartition:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartitionFinalize:
         return partition_detach(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit:
+        return inherit_add_parent(d, t, c->def->range_var);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit:
+        return inherit_drop_parent(d, t, c->def->range_var);
     default:
         return alter_option(d, t, c);
     }

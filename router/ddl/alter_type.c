@@ -12,6 +12,7 @@
 
 #include "constraints.h"
 #include "index_method.h"
+#include "inherit.h"
 #include "partition.h"
 #include "router_internal.h"
 
@@ -315,7 +316,7 @@ struct status *alter_column_types(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     int n;
     bool is_written = false;
-    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, t, &n);
+    const Sherd__V1__TableDesc **all = table_and_below(d->catalog, d->a, t, &n);
     if (n > 1) {
         TRY(partitions_touch(d, t));
         TRY(ddl_apply(d));

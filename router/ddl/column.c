@@ -18,8 +18,6 @@
 #include <stdio.h>
 #include <strings.h>
 
-#define COLUMNS_MAX 1600
-
 /* serial, bigserial, smallserial: 0 = none of them. */
 static type_oid serial_type(const PgQuery__TypeName *tn)
 {
@@ -307,8 +305,8 @@ struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
     if (find_column(t, def->colname) != NULL) {
         return refuse_exists(t, def->colname);
     }
-    if (t->n_columns >= COLUMNS_MAX) {
-        return status_sql(LIMIT, "54011", "tables can have at most %d columns", COLUMNS_MAX);
+    if (t->n_columns >= TABLE_COLUMNS_MAX) {
+        return status_sql(LIMIT, "54011", "tables can have at most %d columns", TABLE_COLUMNS_MAX);
     }
     if (strlen(def->colname) > 63) {
         return status_sql(LIMIT, "42622", "identifier \"%s\" is too long", def->colname);

@@ -8,6 +8,7 @@
 #include "type.h"
 
 #include "base/check.h"
+#include "inherit.h"
 #include "partition.h"
 #include "plan/pnode.h"
 #include "tuning.h"
@@ -528,11 +529,6 @@ static struct status *refuse_clauses(const PgQuery__CreateStmt *s)
     if (s->partspec != NULL && s->partbound == NULL && s->n_inh_relations > 0) {
         return status_sql(INVALID, "42P17", "cannot create partitioned table as inheritance child");
     }
-    if (s->n_inh_relations > 0 && s->partbound == NULL) {
-        return status_hint(status_new(UNSUPPORTED, "INHERITS is not supported"),
-                           "Write the columns of the parent into the table.");
-    }
-
     if (s->oncommit > PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_NOOP &&
         s->relation->relpersistence[0] != 't' && strcmp(s->relation->schemaname, "pg_temp") != 0) {
         return status_sql(INVALID, "42P16", "ON COMMIT can only be used on temporary tables");
@@ -650,6 +646,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     if (t->on_commit != ON_COMMIT_KEEP) {
         session_use_temporary(d->x->env.session, schema, true);
     }
+    TRY(s->partbound == NULL ? inherit_begin(d, t, s) : NULL);
     struct slice name_key = key_rel_name(d, t->database_id, schema, name);
     ddl_must_not_exist(d, name_key);
     ddl_put_bytes(d, name_key, rel_value(d, 'r', t->id));
@@ -661,7 +658,9 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     TRY(s->of_typename != NULL ? typed_columns(d, t, s->of_typename) : NULL);
     TRY(s->partbound != NULL ? partition_begin(d, t, s) : NULL);
     TRY(add_columns(d, t, s));
+    TRY(inherit_columns(d, t));
     TRY(add_constraints(d, t, s));
+    TRY(inherit_checks(d, t));
     bool has_primary = false;
     for (size_t i = 0; i < t->n_indexes; i++) {
         has_primary |= t->indexes[i]->primary;
@@ -677,6 +676,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     ddl_put(d, key_id4(d, "table/", t->id), t);
     sharding_request(d, t, ids + 1);
     TRY(ddl_apply(d));
+    TRY(inherit_finish(d, t));
     TRY(s->partbound != NULL ? partition_finish(d, t->id, s)
                              : partitions_follow(d, t, FOLLOW_CHANGE));
     for (size_t i = 0; i < s->n_table_elts; i++) {

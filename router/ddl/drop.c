@@ -16,6 +16,7 @@
 #include "base/turn.h"
 #include "collations.h"
 #include "extension.h"
+#include "inherit.h"
 #include "partition.h"
 
 /* Everything of a table in the metadata space: its own keys; not the other tables that refer to it.
@@ -124,10 +125,30 @@ static struct status *detach_referenced(struct ddl *d, const Sherd__V1__TableDes
     return NULL;
 }
 
-/* Adds the partitions of dropped tables. Views that read one are an error, or with CASCADE dropped
- * too (and so on). */
-static struct status *drop_readers(struct ddl *d, struct table_set *x, bool cascade,
-                                   const char *what)
+/* `other` rests on t: an error, or with CASCADE it is dropped too. */
+static struct status *drop_dependent(struct ddl *d, struct table_set *x,
+                                     const Sherd__V1__TableDesc *t,
+                                     const Sherd__V1__TableDesc *other, bool cascade)
+{
+    if (is_dropped(x, other->id)) {
+        return NULL;
+    }
+    if (!cascade) {
+        return status_hint(
+            status_detail(status_sql(CONSTRAINT, "2BP01",
+                                     "cannot drop %s %s because other objects depend on it",
+                                     kinds[kind_of(t)], t->name),
+                          "%s %s depends on %s %s", kinds[kind_of(other)], other->name,
+                          kinds[kind_of(t)], t->name),
+            "Use DROP ... CASCADE to drop the dependent objects too.");
+    }
+    ddl_notice(d, "drop cascades to %s %s", kinds[kind_of(other)], other->name);
+    table_set_add(x, d->a, other);
+    return NULL;
+}
+
+/* Adds the partitions of dropped tables, their heirs and the views that read them (and so on). */
+static struct status *drop_readers(struct ddl *d, struct table_set *x, bool cascade)
 {
     for (int i = 0; i < x->count; i++) {
         const Sherd__V1__TableDesc **views;
@@ -136,22 +157,12 @@ static struct status *drop_readers(struct ddl *d, struct table_set *x, bool casc
         for (size_t k = 0; k < x->tables[i]->n_partitions; k++) {
             table_set_add(x, d->a, table_now(d, x->tables[i]->partitions[k]));
         }
+        for (size_t k = 0; k < x->tables[i]->n_heirs; k++) {
+            TRY(drop_dependent(d, x, x->tables[i], table_now(d, x->tables[i]->heirs[k]), cascade));
+        }
         TRY(views_of(d, x->tables[i], &views, &n));
         for (int k = 0; k < n; k++) {
-            if (is_dropped(x, views[k]->id)) {
-                continue;
-            }
-            if (!cascade) {
-                return status_hint(
-                    status_detail(status_sql(CONSTRAINT, "2BP01",
-                                             "cannot drop %s %s because other objects depend on it",
-                                             what, x->tables[i]->name),
-                                  "%s %s depends on %s %s", kinds[kind_of(views[k])],
-                                  views[k]->name, kinds[kind_of(x->tables[i])], x->tables[i]->name),
-                    "Use DROP ... CASCADE to drop the dependent objects too.");
-            }
-            ddl_notice(d, "drop cascades to %s %s", kinds[kind_of(views[k])], views[k]->name);
-            table_set_add(x, d->a, views[k]);
+            TRY(drop_dependent(d, x, x->tables[i], views[k], cascade));
         }
     }
     return NULL;
@@ -182,6 +193,10 @@ static struct status *drop_set(struct ddl *d, const struct table_set *x, bool ca
         TRY(refuse_colocated(d, x->tables[i], x));
         if (x->tables[i]->parent_id != 0 && !is_dropped(x, x->tables[i]->parent_id)) {
             TRY(leave_parent(d, x->tables[i], x, cascade));
+        }
+        for (size_t k = 0; k < x->tables[i]->n_inherits; k++) {
+            uint32_t parent = x->tables[i]->inherits[k];
+            TRY(is_dropped(x, parent) ? NULL : inherit_unlist(d, parent, x->tables[i]->id));
         }
         TRY(detach_referrers(d, x->tables[i], x->tables[i]->name, x, cascade));
         TRY(check_nothing_pending(d, x->tables[i], "DROP TABLE"));
@@ -230,7 +245,7 @@ static struct status *drop_tables(struct ddl *d, const PgQuery__DropStmt *s, int
     if (x.count == 0) {
         return NULL;
     }
-    TRY(drop_readers(d, &x, cascade, kinds[kind]));
+    TRY(drop_readers(d, &x, cascade));
     TRY(drop_set(d, &x, cascade));
     return ddl_apply(d);
 }
@@ -468,7 +483,7 @@ static struct status *drop_schema_contents(struct ddl *d, const Sherd__V1__Schem
     }
     buf_deinit(&lines);
     /* Views of other schemas that read these go too. */
-    TRY(drop_readers(d, &in->set, true, "schema"));
+    TRY(drop_readers(d, &in->set, true));
     TRY(drop_set(d, &in->set, true));
     if (types > 0) {
         TRY(ddl_apply(d));

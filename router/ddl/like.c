@@ -53,6 +53,32 @@ static struct status *copy_identity(struct ddl *d, Sherd__V1__TableDesc *t,
     return st;
 }
 
+/* Without its identity. */
+static Sherd__V1__ColumnDesc *copy_column(struct ddl *d, Sherd__V1__TableDesc *t,
+                                          const Sherd__V1__ColumnDesc *from, uint32_t options)
+{
+    Sherd__V1__ColumnDesc *c = add_column(d, t), fresh = *c;
+    *c = *from;
+    c->ordinal = fresh.ordinal;
+    c->attnum = fresh.attnum;
+    c->has_missing = c->has_default = c->is_only_inherited = false;
+    c->missing = fresh.missing;
+    c->n_options = c->statistics = 0;
+    c->storage = (options & STORAGE) != 0 ? from->storage : 0;
+    c->compression = (options & COMPRESSION) != 0 ? from->compression : 0;
+    c->sequence_id = c->identity = 0;
+    c->default_sql = fresh.default_sql;
+    c->generated_sql = (options & GENERATED) != 0 ? from->generated_sql : fresh.generated_sql;
+    type_note_use(d, c->type);
+    if (from->identity == 0 && from->has_default && (options & DEFAULTS) != 0) {
+        uint64_t sequence = default_sequence(from); /* both draw from it */
+        c->has_default = true;
+        c->default_sql = sequence != 0 ? arena_strdup(d->a, default_of_sequence(d->a, sequence))
+                                       : from->default_sql;
+    }
+    return c;
+}
+
 struct status *like_columns(struct ddl *d, Sherd__V1__TableDesc *t,
                             const PgQuery__TableLikeClause *l)
 {
@@ -67,30 +93,20 @@ struct status *like_columns(struct ddl *d, Sherd__V1__TableDesc *t,
             return status_sql(ALREADY_EXISTS, "42701", "column \"%s\" specified more than once",
                               from->name);
         }
-        Sherd__V1__ColumnDesc *c = add_column(d, t), fresh = *c;
-        *c = *from;
-        c->ordinal = fresh.ordinal;
-        c->attnum = fresh.attnum;
-        c->has_missing = c->has_default = false;
-        c->missing = fresh.missing;
-        c->n_options = c->statistics = 0;
-        c->storage = (l->options & STORAGE) != 0 ? from->storage : 0;
-        c->compression = (l->options & COMPRESSION) != 0 ? from->compression : 0;
-        c->sequence_id = c->identity = 0;
-        c->default_sql = fresh.default_sql;
-        c->generated_sql =
-            (l->options & GENERATED) != 0 ? from->generated_sql : fresh.generated_sql;
-        type_note_use(d, c->type);
-        if (from->identity != 0) {
-            TRY((l->options & IDENTITY) != 0 ? copy_identity(d, t, c, from) : NULL);
-        } else if (from->has_default && (l->options & DEFAULTS) != 0) {
-            uint64_t sequence = default_sequence(from); /* both draw from it */
-            c->has_default = true;
-            c->default_sql = sequence != 0 ? arena_strdup(d->a, default_of_sequence(d->a, sequence))
-                                           : from->default_sql;
-        }
+        Sherd__V1__ColumnDesc *c = copy_column(d, t, from, l->options);
+        TRY(from->identity != 0 && (l->options & IDENTITY) != 0 ? copy_identity(d, t, c, from)
+                                                                : NULL);
     }
     return NULL;
+}
+
+Sherd__V1__ColumnDesc *like_inherited(struct ddl *d, Sherd__V1__TableDesc *t,
+                                      const Sherd__V1__ColumnDesc *from)
+{
+    Sherd__V1__ColumnDesc *c =
+        copy_column(d, t, from, DEFAULTS | GENERATED | STORAGE | COMPRESSION);
+    c->is_only_inherited = true;
+    return c;
 }
 
 PgQuery__Node *name_node(struct ddl *d, const char *s)
@@ -154,6 +170,7 @@ struct status *like_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
             k->oid = oid;
             k->validated = true;
             k->parent_oid = 0;
+            k->is_only_inherited = false;
         }
     }
     for (size_t i = 0; (l->options & INDEXES) != 0 && i < src->n_indexes; i++) {

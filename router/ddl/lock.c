@@ -8,7 +8,7 @@
  */
 #include "ddl.h"
 
-#include "plan/partition.h"
+#include "plan/inherit.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "table_users.h"
@@ -116,7 +116,7 @@ struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
         if (table_has_view(tables[0])) {
             TRY(tables_of_view(d, tables[0], tables, 256, &n));
         } else if (rv->inh) {
-            tables = partition_family(d->catalog, d->a, tables[0], &n);
+            tables = table_and_below(d->catalog, d->a, tables[0], &n);
         }
         if (lock_is_shared(s)) {
             TRY(ddl_use_tables(d, tables, n));

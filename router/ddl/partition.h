@@ -23,7 +23,7 @@ struct status *partition_bound_from_def(struct ddl *d, const Sherd__V1__TableDes
                                         Sherd__V1__PartitionBound **out) STATUS_MUST_CHECK;
 
 /* ---- partition_attach.c ---- */
-/* Adds to the change: t and all below it are locked and get new versions. */
+/* Adds to the change: t and all below it, heirs too, are locked and get new versions. */
 struct status *partitions_touch(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* The steps of CREATE TABLE ... PARTITION OF: the parent's columns and primary key; and, once the
  * table is there, its place. */
@@ -64,7 +64,7 @@ struct status *partition_attach_index(struct ddl *d, const struct relation *r,
                                       const PgQuery__PartitionCmd *c) STATUS_MUST_CHECK;
 
 /* ---- partition_alter.c ---- */
-/* alter_command() for a table that is partitioned or a partition. */
+/* alter_command() for a table that may have relatives: partitions, or by inheritance. */
 struct status *partition_command(struct ddl *d, const Sherd__V1__TableDesc *t,
                                  const PgQuery__AlterTableCmd *c, bool is_only) STATUS_MUST_CHECK;
 /* Its checks alone. */

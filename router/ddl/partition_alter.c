@@ -4,6 +4,7 @@
 
 #include "base/turn.h"
 #include "constraints.h"
+#include "inherit.h"
 
 #define AT(x) PG_QUERY__ALTER_TABLE_TYPE__AT_##x
 #define REFUSED(...) status_sql(INVALID, "42P16", __VA_ARGS__)
@@ -154,6 +155,7 @@ struct status *partition_may_alter(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     int n;
     const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, t, &n);
+    TRY(inherit_may_alter(d, t, c, is_only));
     TRY(t->parent_id != 0 ? check_in_partition(d, t, c) : NULL);
     TRY(is_only && t->n_partitions > 0 ? check_only(d, t, c) : NULL);
     for (int i = 0; i < n && (c->subtype == AT(DropColumn) || c->subtype == AT(AlterColumnType));
@@ -186,7 +188,7 @@ struct status *partition_command(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     TRY(partition_may_alter(d, t, c, is_only));
     if (!table_is_partitioned(t)) {
-        return alter_command(d, t, c);
+        return inherit_command(d, t, c, is_only);
     }
 
     switch (c->subtype) {
@@ -231,5 +233,6 @@ struct status *partition_may_rename(struct ddl *d, const Sherd__V1__TableDesc *t
     if (is_inherited) {
         return REFUSED("cannot rename inherited %s \"%s\"", what, s->subname);
     }
+    TRY(inherit_may_rename(d, t, s));
     return t->n_partitions > 0 ? partitions_touch(d, t) : NULL;
 }

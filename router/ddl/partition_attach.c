@@ -6,6 +6,7 @@
 
 #include "analyze/analyze.h"
 #include "constraints.h"
+#include "inherit.h"
 #include "plan/index_use.h"
 #include "rows.h"
 #include "system_internal.h"
@@ -13,7 +14,7 @@
 struct status *partitions_touch(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     int n;
-    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, t, &n);
+    const Sherd__V1__TableDesc **all = table_and_below(d->catalog, d->a, t, &n);
     for (int i = 0; i < n; i++) {
         TRY(schema_owns(d->schema, all[i]->id) ? NULL : ddl_touch(d, all[i]));
     }
@@ -199,56 +200,6 @@ struct status *partition_finish(struct ddl *d, uint32_t table_id, const PgQuery_
 
 /* ---- ATTACH ---- */
 
-static struct status *column_fits(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                  const Sherd__V1__ColumnDesc *wanted)
-{
-    const Sherd__V1__ColumnDesc *c = find_column(t, wanted->name);
-    if (c == NULL) {
-        return status_sql(INVALID, "42804", "child table is missing column \"%s\"", wanted->name);
-    }
-    if (c->type != wanted->type || c->typmod != wanted->typmod || c->domain != wanted->domain) {
-        return status_sql(INVALID, "42804",
-                          "child table \"%s\" has different type for column \"%s\"", t->name,
-                          c->name);
-    }
-    if (c->collation != wanted->collation) {
-        return status_sql(INVALID, "42P21",
-                          "child table \"%s\" has different collation for column \"%s\"", t->name,
-                          c->name);
-    }
-    const char *flaw = NULL;
-    if (wanted->not_null && !c->not_null) {
-        flaw = "must be marked NOT NULL";
-    } else if (column_is_generated(wanted) != column_is_generated(c)) {
-        flaw = column_is_generated(c) ? "must not be a generated column"
-                                      : "must be a generated column";
-    } else if (column_is_generated(c)) {
-        bool is_same;
-        TRY(same_expression(d, t, c->generated_sql, wanted->generated_sql, &is_same));
-        flaw = is_same ? NULL : "has a conflicting generation expression";
-    }
-    return flaw != NULL
-               ? status_sql(INVALID, "42804", "column \"%s\" in child table %s", c->name, flaw)
-               : NULL;
-}
-
-static struct status *check_fits(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                 const Sherd__V1__ConstraintDesc *wanted)
-{
-    const Sherd__V1__ConstraintDesc *k = find_constraint(t, wanted->name);
-    bool is_same;
-    if (k == NULL || k->ref_table_id != 0) {
-        return status_sql(INVALID, "42804", "child table is missing constraint \"%s\"",
-                          wanted->name);
-    }
-    TRY(same_expression(d, t, k->check_sql, wanted->check_sql, &is_same));
-    return is_same ? NULL
-                   : status_sql(
-                         INVALID, "42804",
-                         "child table \"%s\" has different definition for check constraint \"%s\"",
-                         t->name, k->name);
-}
-
 static struct status *table_fits(struct ddl *d, const Sherd__V1__TableDesc *parent,
                                  const Sherd__V1__TableDesc *t)
 {
@@ -262,15 +213,7 @@ static struct status *table_fits(struct ddl *d, const Sherd__V1__TableDesc *pare
                 "The new partition may contain only the columns present in parent.");
         }
     }
-    for (size_t i = 0; i < parent->n_columns; i++) {
-        TRY(column_is_visible(parent, parent->columns[i]) ? column_fits(d, t, parent->columns[i])
-                                                          : NULL);
-    }
-    for (size_t i = 0; i < parent->n_constraints; i++) {
-        TRY(parent->constraints[i]->ref_table_id == 0 ? check_fits(d, t, parent->constraints[i])
-                                                      : NULL);
-    }
-    return NULL;
+    return inherit_fits(d, parent, t);
 }
 
 static struct status *find_operand(struct ddl *d, const Sherd__V1__TableDesc *parent,
@@ -294,6 +237,10 @@ struct status *partition_attach(struct ddl *d, const Sherd__V1__TableDesc *paren
     TRY(find_operand(d, parent, c, &t));
     if (t->parent_id != 0) {
         return status_sql(INVALID, "42809", "\"%s\" is already a partition", t->name);
+    }
+    if (t->n_inherits > 0 || t->n_heirs > 0) {
+        return status_sql(INVALID, "42809", "cannot attach inheritance %s as partition",
+                          t->n_inherits > 0 ? "child" : "parent");
     }
     if (t->of_type != 0) {
         return status_sql(INVALID, "42809", "cannot attach a typed table as partition");
@@ -337,7 +284,7 @@ static struct status *refuse_referred(struct ddl *d, const Sherd__V1__TableDesc 
         d,
         arena_printf(d->a, "SELECT %s FROM %s WHERE (%s) IN (SELECT %s FROM %s) LIMIT 1", names,
                      table_ref(d, t), names, column_list(d, by, k->n_ordinals, k->ordinals),
-                     table_ref(d, by)),
+                     table_alone(d, by)),
         &any, &key));
     return !any ? NULL
                 : status_about(

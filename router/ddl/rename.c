@@ -4,6 +4,7 @@
 
 #include "access.h"
 #include "extension.h"
+#include "inherit.h"
 #include "partition.h"
 #include "rename_schema.h"
 #include "router_internal.h"
@@ -163,6 +164,7 @@ static struct status *rename_constraint(struct ddl *d, const PgQuery__RenameStmt
             : NULL);
     found->name = arena_strdup(d->a, s->newname);
     TRY(commit_table(d, t));
+    TRY(heritable_check(old, s->subname) != NULL ? heirs_rename_check(d, old, s) : NULL);
     return partitions_follow(d, old, FOLLOW_CHANGE);
 }
 
@@ -190,7 +192,7 @@ struct status *alter_column_name(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     const Sherd__V1__ColumnDesc *c = find_column(t, s->subname);
     int n;
-    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, t, &n);
+    const Sherd__V1__TableDesc **all = table_and_below(d->catalog, d->a, t, &n);
     if (c != NULL ? table_is_hidden(t, c) : is_system_column(s->subname)) {
         return status_new(UNSUPPORTED, "cannot rename system column \"%s\"", s->subname);
     }

@@ -13,6 +13,7 @@
 #include "exec/exclusion.h"
 #include "extension.h"
 #include "partition.h"
+#include "plan/inherit.h"
 
 /* ---- pg_namespace ---- */
 
@@ -52,7 +53,7 @@ struct class_row {
     const Sherd__V1__TableDesc *options_of, *indexed;
     const Sherd__V1__IndexDesc *index;
     bool is_unlogged;
-    bool is_unfilled, is_partition, has_partitions;
+    bool is_unfilled, is_partition, has_subclass;
     const char *bound;
 };
 
@@ -113,7 +114,7 @@ static void class_row(struct row_maker *m, const struct class_row *r)
     put_int(m, r->checks);
     put_bool(m, r->has_rules);
     put_bool(m, r->has_triggers); /* psql asks for foreign keys only then */
-    put_bool(m, r->has_partitions);
+    put_bool(m, r->has_subclass);
     put_bool(m, r->options_of != NULL && r->options_of->row_security);
     put_bool(m, r->options_of != NULL && r->options_of->force_row_security);
     put_bool(m, !r->is_unfilled); /* relispopulated */
@@ -151,7 +152,7 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t, c
                           .bound = bound,
                           .is_unlogged = t->is_unlogged,
                           .is_partition = t->parent_id != 0,
-                          .has_partitions = t->n_partitions > 0,
+                          .has_subclass = t->n_partitions > 0 || t->n_heirs > 0,
                           .am = table_is_view(t) || table_is_partitioned(t) ? 0 : AM_HEAP,
                           .owner = role_oid(m->c, t->owner),
                           .name = t->name,
@@ -189,7 +190,7 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t, c
                                   .index = ix,
                                   .indexed = t,
                                   .is_unlogged = t->is_unlogged,
-                                  .has_partitions = t->n_partitions > 0,
+                                  .has_subclass = t->n_partitions > 0,
                                   .natts = (int)(ix->n_columns + ix->n_included)};
             class_row(m, &k);
         }
@@ -266,6 +267,7 @@ struct attribute {
     int32_t typmod;
     int attnum;
     bool not_null, has_default, is_dropped, is_generated, has_missing, is_inherited;
+    int parents; /* that it has the column from; is_inherited: only from them */
     uint32_t statistics, storage, compression; /* as in a ColumnDesc */
     size_t noptions;
     char *const *options;
@@ -297,7 +299,7 @@ static void attribute_row(struct row_maker *m, const struct attribute *c)
     put_char(m, c->is_generated ? 's' : '\0');
     put_bool(m, c->is_dropped);
     put_bool(m, !c->is_inherited);
-    put_int(m, c->is_inherited);
+    put_int(m, c->parents);
     put_oid(m, c->collation != 0 ? c->collation : type_collation(c->type));
     put_acl(m, ACL_COLUMN, (uint32_t)m->v[0].i, (uint32_t)c->attnum);
     put_options(m, c->noptions, c->options);
@@ -318,26 +320,28 @@ static void attributes_of_table(struct row_maker *m, const Sherd__V1__TableDesc 
             continue;
         }
         bool is_generated = c->generated_sql != NULL && c->generated_sql[0] != '\0';
-        struct attribute a = {.relation = t->id,
-                              .name = c->dropped ? dropped_name(m, c->attnum) : c->name,
-                              .type = c->type,
-                              .domain = c->domain,
-                              .typmod = c->typmod,
-                              .attnum = (int)c->attnum,
-                              .not_null = c->not_null && !c->dropped,
-                              .has_default = !c->dropped &&
-                                             ((c->has_default && c->identity == 0) || is_generated),
-                              .is_dropped = c->dropped,
-                              .is_inherited = t->parent_id != 0 && !c->dropped,
-                              .is_generated = is_generated,
-                              .has_missing = c->has_missing,
-                              .identity = c->identity,
-                              .statistics = c->statistics,
-                              .storage = c->storage,
-                              .compression = c->compression,
-                              .noptions = c->n_options,
-                              .options = c->options,
-                              .collation = c->collation};
+        int parents = c->dropped ? 0 : t->parent_id != 0 ? 1 : column_parents(m->c, t, c->name);
+        struct attribute a = {
+            .relation = t->id,
+            .name = c->dropped ? dropped_name(m, c->attnum) : c->name,
+            .type = c->type,
+            .domain = c->domain,
+            .typmod = c->typmod,
+            .attnum = (int)c->attnum,
+            .not_null = c->not_null && !c->dropped,
+            .has_default = !c->dropped && ((c->has_default && c->identity == 0) || is_generated),
+            .is_dropped = c->dropped,
+            .parents = parents,
+            .is_inherited = parents > 0 && (t->parent_id != 0 || c->is_only_inherited),
+            .is_generated = is_generated,
+            .has_missing = c->has_missing,
+            .identity = c->identity,
+            .statistics = c->statistics,
+            .storage = c->storage,
+            .compression = c->compression,
+            .noptions = c->n_options,
+            .options = c->options,
+            .collation = c->collation};
         attribute_row(m, &a);
     }
     for (size_t k = 0; k < t->n_indexes; k++) {
@@ -522,7 +526,8 @@ FILL(pg_index)
 
 struct constraint_row {
     uint32_t oid, index, ref_table, parent;
-    bool no_inherit;
+    int heir_of; /* so many parents have the check */
+    bool no_inherit, is_only_inherited;
     const char *name, *check;
     char type, on_update, on_delete;
     Sherd__V1__Deferral deferral;
@@ -565,8 +570,8 @@ static void constraint_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
     put_char(m, is_foreign ? r->on_update : ' ');
     put_char(m, is_foreign ? r->on_delete : ' ');
     put_char(m, !is_foreign ? ' ' : r->is_full ? 'f' : 's');
-    put_bool(m, r->parent == 0); /* conislocal */
-    put_int(m, r->parent != 0);
+    put_bool(m, r->parent == 0 && !r->is_only_inherited); /* conislocal */
+    put_int(m, r->parent != 0 ? 1 : r->heir_of);
     put_bool(m, r->type == 'c' ? r->no_inherit
                                : r->parent == 0 && !(is_foreign && table_is_partitioned(t)));
     put_attnums(m, t, r->ordinals, r->n);
@@ -641,6 +646,8 @@ static void constraints_of_table(struct row_maker *m, const Sherd__V1__TableDesc
         if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
             uint32_t *ordinals = ARENA_ARRAY(m->a, uint32_t, t->n_columns + 1);
             r.type = 'c';
+            r.heir_of = check_parents(m->c, t, k->name);
+            r.is_only_inherited = k->is_only_inherited;
             r.check = node_tree(m->a, NODE_CHECK, k->oid, t->id);
             r.n = check_columns(t, k->check_sql, ordinals);
             r.ordinals = ordinals;

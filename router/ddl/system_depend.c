@@ -120,6 +120,9 @@ static void of_table(struct row_maker *m, const Sherd__V1__TableDesc *t)
     if (t->parent_id != 0) {
         depend_row(m, self, whole(CLASS_PG_CLASS, t->parent_id), 'a');
     }
+    for (size_t i = 0; i < t->n_inherits; i++) {
+        depend_row(m, self, whole(CLASS_PG_CLASS, t->inherits[i]), 'n');
+    }
     for (size_t i = 0; i < t->n_columns; i++) {
         if (column_is_visible(t, t->columns[i])) {
             of_column(m, t, t->columns[i]);
@@ -212,7 +215,7 @@ static bool may_read(const struct row_maker *m, const Sherd__V1__TableDesc *view
 
 /* ---- the relations ---- */
 
-/* The catalog finds what a relation depends on, and what depends on a table without partitions. */
+/* The catalog finds what a relation depends on, and what depends on a table with none below it. */
 static bool is_searchable(const struct row_maker *m)
 {
     const struct system_wanted *w = m->x->wanted;
@@ -220,8 +223,8 @@ static bool is_searchable(const struct row_maker *m)
     for (int i = 0; is && i < w->n; i++) {
         struct relation r;
         is = relation_by_oid(m->c, m->db, (uint32_t)w->values[i].i, m->a, &r) &&
-             (w->key == SYSTEM_KEY_OID ||
-              (r.table != NULL && r.index == NULL && r.table->n_partitions == 0));
+             (w->key == SYSTEM_KEY_OID || (r.table != NULL && r.index == NULL &&
+                                           r.table->n_partitions == 0 && r.table->n_heirs == 0));
     }
     return is;
 }

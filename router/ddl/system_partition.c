@@ -1,4 +1,4 @@
-/* Partitions in the system catalogs, and the functions that tell about them. */
+/* Partitions and heirs in the system catalogs, and the functions that tell about them. */
 #include "partition.h"
 
 #include "analyze/analyze.h"
@@ -62,12 +62,12 @@ static const char *key_definition(const struct plan_env *env, struct arena *a,
 
 /* ---- relations ---- */
 
-static void inherits_row(struct row_maker *m, uint32_t oid, uint32_t parent)
+static void inherits_row(struct row_maker *m, uint32_t oid, uint32_t parent, size_t place)
 {
     if (parent != 0) {
         put_oid(m, oid);
         put_oid(m, parent);
-        put_int(m, 1);
+        put_int(m, (int64_t)place);
         put_bool(m, false);
         row_end(m);
     }
@@ -75,9 +75,12 @@ static void inherits_row(struct row_maker *m, uint32_t oid, uint32_t parent)
 
 static void inherits_rows(struct row_maker *m, const Sherd__V1__TableDesc *t)
 {
-    inherits_row(m, t->id, t->parent_id);
+    inherits_row(m, t->id, t->parent_id, 1);
+    for (size_t i = 0; i < t->n_inherits; i++) {
+        inherits_row(m, t->id, t->inherits[i], i + 1);
+    }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        inherits_row(m, t->indexes[i]->oid, t->indexes[i]->parent_oid);
+        inherits_row(m, t->indexes[i]->oid, t->indexes[i]->parent_oid, 1);
     }
 }
 
@@ -89,8 +92,11 @@ FILL(pg_inherits)
     rows_begin(&m, x, rows, "pg_catalog", "pg_inherits");
     struct table_list l = tables_wanted(&m);
     for (int i = 0; i < l.n; i++) { /* each may be wanted as the child or as the parent */
-        if (l.v[i]->parent_id != 0) {
+        if (l.v[i]->parent_id != 0 || l.v[i]->n_inherits > 0) {
             table_set_add(&all, m.a, l.v[i]);
+        }
+        for (size_t k = 0; k < l.v[i]->n_heirs; k++) {
+            table_set_add(&all, m.a, catalog_table_by_id(m.c, l.v[i]->heirs[k]));
         }
         for (size_t k = 0; k < l.v[i]->n_partitions; k++) {
             table_set_add(&all, m.a, catalog_table_by_id(m.c, l.v[i]->partitions[k]));

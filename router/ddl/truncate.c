@@ -8,6 +8,7 @@
  */
 #include "access.h"
 #include "constraints.h"
+#include "inherit.h"
 #include "partition.h"
 #include "router/router.h"
 #include "rows.h"
@@ -132,7 +133,13 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
                 "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions "
                 "directly.");
         }
-        add_family(d, &x, t);
+        int n = 1;
+        const Sherd__V1__TableDesc **all = rv->inh ? table_and_below(d->catalog, d->a, t, &n) : &t;
+        for (int k = 0; k < n; k++) {
+            if (k == 0 || !table_is_of_others(&d->x->env, all[k])) {
+                table_set_add(&x, d->a, all[k]);
+            }
+        }
     }
     for (int i = 0; i < x.count; i++) {
         TRY(add_referrers(d, &x, x.tables[i],

@@ -12,6 +12,7 @@
 #include "analyze/type_call.h"
 #include "collations.h"
 #include "extension.h"
+#include "inherit.h"
 #include "router_internal.h"
 #include "row_type.h"
 #include "system_internal.h"
@@ -294,7 +295,7 @@ static void add(struct ddl *d, struct dependents *l, const char *what, const cha
 static void add_columns(const struct users *u, const Sherd__V1__TableDesc *t, struct dependents *l)
 {
     struct ddl *d = u->d;
-    const char *table = qualified(d, t->schema_id, t->name);
+    const char *table = table_alone(d, t);
     const char *shown = table_text(&d->x->env, d->a, t);
     for (size_t i = t->n_columns; i-- > 0;) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
@@ -390,9 +391,10 @@ static struct dependents dependents_of(struct ddl *d, struct users u)
     struct dependents l = {0};
     struct over over = {&u, &l};
     catalog_each_type(d->catalog, see_type, &over);
+    const Sherd__V1__TableDesc **tables = heirs_first(d, u.tables, u.n); /* they are dropped last */
     for (int i = 0; i < u.n; i++) {
-        if (u.tables[i]->view_sql[0] == '\0' && !table_needs(&u, u.tables[i])) {
-            add_columns(&u, u.tables[i], &l);
+        if (tables[i]->view_sql[0] == '\0' && !table_needs(&u, tables[i])) {
+            add_columns(&u, tables[i], &l);
         }
     }
     for (int i = 0; i < u.n; i++) {

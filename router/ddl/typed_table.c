@@ -82,7 +82,7 @@ struct status *typed_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
                    ? commit_table(d, t)
                    : status_sql(INVALID, "42809", "\"%s\" is not a typed table", t->name);
     }
-    if (t->parent_id != 0) {
+    if (t->parent_id != 0 || t->n_inherits > 0) {
         return status_sql(INVALID, "42809", "typed tables cannot inherit");
     }
     TRY(take_type(d, t, c->def->type_name, &type));
@@ -100,6 +100,17 @@ struct status *typed_refuse(const Sherd__V1__TableDesc *t, const PgQuery__AlterT
     return t->of_type != 0 && what != NULL
                ? status_sql(INVALID, "42809", "cannot %s typed table", what)
                : NULL;
+}
+
+/* The name of a type has no ONLY, which reads as if it had. */
+static struct status *rename_in_table(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                      const PgQuery__RenameStmt *rename)
+{
+    PgQuery__RenameStmt s = *rename;
+    PgQuery__RangeVar with_all_below = *rename->relation;
+    with_all_below.inh = true;
+    s.relation = &with_all_below;
+    return alter_column_name(d, t, &s);
 }
 
 struct status *typed_follow(struct ddl *d, const Sherd__V1__TypeDesc *type,
@@ -121,7 +132,7 @@ struct status *typed_follow(struct ddl *d, const Sherd__V1__TypeDesc *type,
                            type->name),
                 "Use ALTER ... CASCADE to alter the typed tables too.");
         }
-        TRY(c != NULL ? partition_command(d, t, c, false) : alter_column_name(d, t, rename));
+        TRY(c != NULL ? partition_command(d, t, c, false) : rename_in_table(d, t, rename));
     }
     return NULL;
 }

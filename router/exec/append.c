@@ -2,6 +2,7 @@
 #include "plan/append.h"
 
 #include "exec.h"
+#include "plan/inherit.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 
@@ -168,6 +169,10 @@ static struct status *mark_leaves(struct pruner *p, const struct append *x,
         leaves[level->number] = true;
         return NULL;
     }
+    if (family_of(level->table) != NULL) {
+        memset(leaves, true, (size_t)level->nchildren * sizeof(*leaves));
+        return NULL;
+    }
     int n = partition_null_slot(level) + 1;
     bool *slots = ARENA_ARRAY(p->eval.arena, bool, n),
          *seen = ARENA_ARRAY(p->eval.arena, bool, level->nchildren + 1);
@@ -234,6 +239,9 @@ static struct batch *as_root(struct appender *o, const struct batch *in)
         b->cols[c] = from >= 0 ? in->cols[from] : ARENA_ARRAY(a, struct datum, in->nrows + 1);
         for (int i = 0; from == APPEND_TABLEOID && i < in->nrows; i++) {
             b->cols[c][i] = datum_int(o->x->tree->leaves[o->leaf]->table->id);
+        }
+        for (int i = 0; from == APPEND_NULL && i < in->nrows; i++) {
+            b->cols[c][i] = DATUM_NULL;
         }
     }
     return b;

@@ -5,6 +5,7 @@
 #include "bulk/key_form.h"
 #include "bulk/load.h"
 #include "bulk/txn_run.h"
+#include "plan/inherit.h"
 
 /* Operations that differ in nothing but key, value and row. */
 struct lane {
@@ -22,10 +23,15 @@ struct backlog {
     struct buf note;
 };
 
+static bool may_include(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
+{
+    return family_of(x) != NULL ? y->n_inherits > 0 || family_of(y) != NULL
+                                : x->partition_key != NULL && y->parent_id != 0;
+}
+
 static bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
 {
-    return x->id == y->id || (x->partition_key != NULL && y->parent_id != 0) ||
-           (y->partition_key != NULL && x->parent_id != 0);
+    return x->id == y->id || may_include(x, y) || may_include(y, x);
 }
 
 bool reads_own_table(const struct run *r, const struct plan_write *pw)

@@ -181,7 +181,8 @@ static struct status *statement_of(const struct exec *x, const struct later *l, 
         return status_new(INTERNAL, "table \"%s\" is in no schema", child->name);
     }
     bool is_delete = l->action == 'c' && l->new_row == NULL;
-    buf_printf(b, is_delete ? "DELETE FROM " : "UPDATE ");
+    buf_printf(b, "%s %s", is_delete ? "DELETE FROM" : "UPDATE",
+               child->partition_key == NULL ? "ONLY " : ""); /* heirs do not have the key */
     analyze_put_name(b, s->name);
     buf_put_u8(b, '.');
     analyze_put_name(b, child->name);

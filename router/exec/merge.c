@@ -3,6 +3,8 @@
  * clause then works on its rows as the statement would whose name it has.
  */
 #include "changed.h"
+#include "plan/inherit.h"
+#include "plan/partition.h"
 
 struct merge {
     struct run *r;
@@ -102,10 +104,10 @@ static struct status *take(struct run *r, const struct expr *cond, const struct 
     return NULL;
 }
 
-/* A column of the primary key is never NULL in a row that is there. */
 bool merge_is_matched(const struct plan_write *pw, const struct batch *in, int i)
 {
-    return !in->cols[pw->old_cols[pw->t.indexes[0].desc->columns[0]->ordinal]][i].is_null;
+    int witness = pw->t.tree != NULL ? pw->t.tree->tableoid : (int)table_witness(pw->t.table);
+    return !in->cols[pw->old_cols[witness]][i].is_null;
 }
 
 static struct status *merge_batch(struct merge *m, const struct batch *in)

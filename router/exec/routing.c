@@ -4,6 +4,7 @@
 #include "analyze/analyze.h"
 #include "base/check.h"
 #include "base/turn.h"
+#include "plan/inherit.h"
 
 #include <stdlib.h>
 
@@ -50,7 +51,11 @@ static struct status *find_leaves(struct run *r, const struct partition_tree *tr
     for (int i = 0; i < rows->nrows; i++) {
         struct datum key[PARTITION_KEYS_MAX], *oid = &rows->cols[tree->tableoid][i];
         const struct partition *p;
-        TRY(partition_route(tree, a, rows, i, key, &p));
+        if (family_of(tree->root.table) != NULL) { /* rows stay; new ones are the parent's */
+            p = oid->is_null ? tree->leaves[0] : partition_leaf(tree, (uint32_t)oid->i);
+        } else {
+            TRY(partition_route(tree, a, rows, i, key, &p));
+        }
         if (p->key != NULL) {
             return no_partition(r, p, key);
         }

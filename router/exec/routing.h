@@ -1,7 +1,8 @@
 /*
- * Writes to a partitioned table (plan/partition.h). A statement computes rows in the layout of the
- * table that it names; here they find their leaves, are checked by them, and become their key
- * operations. All leaves share the statement's one writer, so its phases hold across them.
+ * Writes to a partitioned table (plan/partition.h) or a family (plan/inherit.h). A statement
+ * computes rows in the layout of the table that it names; here they find their leaves, are checked by
+ * them, and become their key operations. All leaves share the statement's one writer, so its phases
+ * hold across them.
  */
 #ifndef ROUTER_EXEC_ROUTING_H
 #define ROUTER_EXEC_ROUTING_H

@@ -6,6 +6,8 @@
 
 #include "base/audit.h"
 #include "base/log.h"
+#include "base/scoped.h"
+#include "ddl/table_set.h"
 #include "login.h"
 #include "redact.h"
 
@@ -98,6 +100,27 @@ static bool is_named(const struct buf *names, const struct catalog *c,
     return audit_rules_name(names, t->name) || audit_rules_name(names, full);
 }
 
+static bool inherits_from_named(const struct buf *names, const struct catalog *c,
+                                const Sherd__V1__TableDesc *t)
+{
+    SCOPED_ARENA(a);
+    struct table_set above = {0};
+    table_set_add(&above, a, t);
+    for (int i = 0; i < above.count; i++) {
+        for (size_t k = 0; k < above.tables[i]->n_inherits; k++) {
+            const Sherd__V1__TableDesc *parent =
+                catalog_table_by_id(c, above.tables[i]->inherits[k]);
+            if (parent != NULL && is_named(names, c, parent)) {
+                return true;
+            }
+            if (parent != NULL) {
+                table_set_add(&above, a, parent);
+            }
+        }
+    }
+    return false;
+}
+
 bool trail_wants_tables(struct session *s, const struct plan *p)
 {
     struct catalog *c = session_catalog(s);
@@ -105,6 +128,8 @@ bool trail_wants_tables(struct session *s, const struct plan *p)
     bool is_wanted = false;
     for (int i = 0, n = plan_deps(p, &deps); i < n && !is_wanted; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
+        is_wanted = t != NULL && t->n_inherits > 0 &&
+                    inherits_from_named(&s->router->config->audit->tables, c, t);
         for (int depth = 0; t != NULL && !is_wanted && depth < PARTITION_DEPTH_MAX; depth++) {
             is_wanted = is_named(&s->router->config->audit->tables, c, t);
             t = t->parent_id != 0 ? catalog_table_by_id(c, t->parent_id) : NULL;

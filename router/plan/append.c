@@ -6,6 +6,7 @@
 #include "base/turn.h"
 #include "estimate.h"
 #include "index_use.h"
+#include "inherit.h"
 
 /* ---- conditions to prune by ---- */
 
@@ -121,7 +122,7 @@ static struct prune *prune_of(const struct pruning *c, const struct expr *e, int
 static void plan_pruning(struct pruning c, const struct partition *level, int nconds,
                          struct expr **conds, struct append *x)
 {
-    if (level->key == NULL) {
+    if (level->key == NULL || family_of(level->table) != NULL) {
         return;
     }
     c.key = level->key;
@@ -170,11 +171,41 @@ struct leaf {
     struct rel *rel;
     struct expr **conds;
     int tableoid, rowid; /* vars that are constant in it; rowid may be -1 */
+    const struct rel *root;
+    bool *has; /* by ordinal of the root */
 };
+
+/* Whether the var is a column that the root carries for other leaves. */
+static bool leaf_lacks(const struct leaf *l, int var)
+{
+    int ordinal = l->p->q->vars[var].ordinal;
+    return var != l->tableoid && var != l->rowid && ordinal >= 0 &&
+           (size_t)ordinal < l->root->table->n_columns && l->root->col_vars[ordinal] == var &&
+           !l->has[ordinal];
+}
+
+/* "tableoid <> constant OR condition" */
+static bool is_about_one_leaf(const struct leaf *l, const struct expr *e)
+{
+    if (e->kind != EXPR_OR || e->nargs != 2 || !expr_is_op(e->args[0], "<>")) {
+        return false;
+    }
+    const struct expr *column = e->args[0]->args[0], *value = e->args[0]->args[1];
+    return column->kind == EXPR_COLUMN && column->index == l->tableoid &&
+           value->kind == EXPR_CONST && value->type == TYPE_OID && !value->value.is_null;
+}
 
 static struct expr *constant_in_leaf(void *ctx, const struct expr *e)
 {
     const struct leaf *l = ctx;
+    if (is_about_one_leaf(l, e)) {
+        return e->args[0]->args[1]->value.i == l->rel->table->id
+                   ? expr_map(l->p->a, e->args[1], constant_in_leaf, ctx)
+                   : expr_const(l->p->a, TYPE_BOOL, datum_bool(true));
+    }
+    if (e->kind == EXPR_COLUMN && leaf_lacks(l, e->index)) {
+        return expr_null(l->p->a, e->type, e->typmod);
+    }
     if (e->kind != EXPR_COLUMN || (e->index != l->tableoid && e->index != l->rowid)) {
         return NULL;
     }
@@ -192,6 +223,8 @@ static struct status *leaf_begin(struct planner *p, const struct rel *table,
         (struct leaf){.p = p,
                       .rel = ARENA_NEW(p->a, struct rel),
                       .conds = ARENA_ARRAY(p->a, struct expr *, nconds + 1),
+                      .root = table,
+                      .has = ARENA_ARRAY(p->a, bool, table->table->n_columns),
                       .tableoid = table->col_vars[tree->tableoid],
                       .rowid = leaf->table->hidden_primary_key ? -1 : table->col_vars[tree->rowid]};
     *l->rel = *table;
@@ -199,7 +232,11 @@ static struct status *leaf_begin(struct planner *p, const struct rel *table,
     l->rel->alias = leaf->table->name;
     l->rel->col_vars = ARENA_ARRAY(p->a, int, leaf->table->n_columns + 1);
     for (size_t i = 0; i < leaf->table->n_columns; i++) {
-        l->rel->col_vars[i] = leaf->from_root[i] < 0 ? -1 : table->col_vars[leaf->from_root[i]];
+        l->rel->col_vars[i] = -1;
+        if (leaf->from_root[i] >= 0) {
+            l->rel->col_vars[i] = table->col_vars[leaf->from_root[i]];
+            l->has[leaf->from_root[i]] = true;
+        }
     }
     for (int i = 0; i < nconds; i++) {
         l->conds[i] = expr_map(p->a, conds[i], constant_in_leaf, l);
@@ -214,8 +251,9 @@ static void leaf_end(const struct leaf *l, struct pnode *n, int number, struct p
     in->columns = ARENA_ARRAY(l->p->a, int, n->ncols + 1);
     for (int c = 0; c < n->ncols; c++) {
         in->columns[c] = n->vars[c] == l->tableoid ? APPEND_TABLEOID
-                         : n->vars[c] == l->rowid
-                             ? APPEND_NO_ROWID
+                         : n->vars[c] == l->rowid  ? APPEND_NO_ROWID
+                         : leaf_lacks(l, n->vars[c])
+                             ? APPEND_NULL
                              : layout_find(node->ncols, node->vars, n->vars[c]);
     }
 }

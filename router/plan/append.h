@@ -1,5 +1,5 @@
 /*
- * P_APPEND: a partitioned table read leaf by leaf.
+ * P_APPEND: a partitioned table, or a table with its heirs (inherit.h), read leaf by leaf.
  *
  * Every leaf is planned as the table that it is, with its own indexes, over the vars of the root.
  * Which leaves are read is decided when the node is opened: plans are shared between statements that
@@ -24,7 +24,7 @@ struct prune {
     struct expr *value; /* ANY: an array of them. In a lookup join: over the outer row */
 };
 
-enum { APPEND_TABLEOID = -1, APPEND_NO_ROWID = -2 };
+enum { APPEND_TABLEOID = -1, APPEND_NO_ROWID = -2, APPEND_NULL = -3 };
 
 struct append_input {
     struct pnode *node;

@@ -164,7 +164,7 @@ static struct status *copy_to(struct analyzer *z, const struct parsed *p,
             buf_printf(&sql, "%s", i > 0 ? ", " : "");
             analyze_put_name(&sql, is_table ? spec->cols[i].name : node_string(s->attlist[i]));
         }
-        buf_printf(&sql, "%s FROM ", is_table || listed > 0 ? "" : "*");
+        buf_printf(&sql, "%s FROM ONLY ", is_table || listed > 0 ? "" : "*");
         if (s->relation->schemaname[0] != '\0') {
             analyze_put_name(&sql, s->relation->schemaname);
             buf_put_u8(&sql, '.');

@@ -6,6 +6,7 @@
 #include "pnode.h"
 
 #include "analyze/analyze.h"
+#include "inherit.h"
 
 /* The columns of `below` pass through r. */
 static void pass_on(struct planner *p, struct rel *r)
@@ -52,9 +53,15 @@ static void find_keys(struct planner *p, struct rel *r, struct cursor_key **io)
         }
         return;
     case REL_TABLE: {
-        struct cursor_key *k = ARENA_NEW(p->a, struct cursor_key);
-        *k = (struct cursor_key){.next = *io, .table = r};
-        *io = k;
+        const struct family *f = family_of(r->table);
+        for (int i = 0; i < (f != NULL ? f->nmembers : 1); i++) {
+            struct cursor_key *k = ARENA_NEW(p->a, struct cursor_key);
+            *k = (struct cursor_key){.next = *io,
+                                     .rel = r,
+                                     .table = f != NULL ? f->members[i].table : r->table,
+                                     .from_root = f != NULL ? f->members[i].from_root : NULL};
+            *io = k;
+        }
         return;
     }
     default:
@@ -69,15 +76,19 @@ void cursor_keys(struct planner *p, struct plan *plan)
     find_keys(p, b->rel, &keys);
     int n = b->nouts, most = n;
     for (const struct cursor_key *k = keys; k != NULL; k = k->next) {
-        most += (int)k->table->table->indexes[0]->n_columns;
+        most += (int)k->table->indexes[0]->n_columns + 1;
     }
     int *outs = ARENA_ARRAY(p->a, int, most + 1);
     memcpy(outs, b->outs, sizeof(int) * (size_t)n);
     for (struct cursor_key *k = keys; k != NULL; k = k->next) {
-        const Sherd__V1__IndexDesc *ix = k->table->table->indexes[0];
+        const Sherd__V1__IndexDesc *ix = k->table->indexes[0];
+        if (k->from_root != NULL) {
+            outs[n++] = k->rel->col_vars[table_witness(k->rel->table)];
+        }
         k->first = n;
         for (size_t i = 0; i < ix->n_columns; i++) {
-            outs[n++] = k->table->col_vars[ix->columns[i]->ordinal];
+            int own = (int)ix->columns[i]->ordinal;
+            outs[n++] = k->rel->col_vars[k->from_root != NULL ? k->from_root[own] : own];
         }
     }
     b->outs = outs;
@@ -106,7 +117,7 @@ struct status *plan_row_key(const struct plan *p, const struct cursor_row *row, 
                             uint64_t table, int column, struct datum *out)
 {
     const struct cursor_key *k = p->keys;
-    while (k != NULL && k->table->table->id != table) {
+    while (k != NULL && k->table->id != table) {
         k = k->next;
     }
     if (k == NULL) {
@@ -118,6 +129,7 @@ struct status *plan_row_key(const struct plan *p, const struct cursor_row *row, 
     if (row->values == NULL) {
         return status_sql(INVALID, "24000", "cursor \"%s\" is not positioned on a row", cursor);
     }
-    *out = row->values[k->first + column];
+    bool is_elsewhere = k->from_root != NULL && row->values[k->first - 1].i != k->table->id;
+    *out = is_elsewhere ? DATUM_NULL : row->values[k->first + column];
     return NULL;
 }

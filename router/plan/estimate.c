@@ -3,6 +3,7 @@
 
 #include "access.h"
 #include "analyze/analyze.h"
+#include "inherit.h"
 #include "sql/array.h"
 
 #define SYSTEM_ROWS 100.0
@@ -56,8 +57,23 @@ void estimates_end(struct planner *p)
     p->estimates = NULL;
 }
 
+/* No statistics are kept of a family as a whole. */
+static struct table_facts of_family(struct planner *p, const struct family *f)
+{
+    struct table_facts all = {.row_bytes = ROW_BYTES};
+    for (int i = 0; i < f->nmembers; i++) {
+        struct table_facts one = estimate_table(p, f->members[i].table);
+        all.rows += one.rows;
+        all.is_large |= one.is_large;
+    }
+    return all;
+}
+
 struct table_facts estimate_table(struct planner *p, const Sherd__V1__TableDesc *t)
 {
+    if (family_of(t) != NULL) {
+        return of_family(p, family_of(t));
+    }
     struct stats_view v =
         stats_of(p->estimates->is_informed ? p->env->router : NULL, t, p->estimates->a);
     double bytes = v.stats != NULL ? v.stats->stored->row_bytes : 0;

@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "inherit.h"
 #include "sql/partition_hash.h"
 
 #include <stdlib.h>
@@ -335,6 +336,21 @@ static struct status *add_level(struct fiber *f, const struct plan_env *env, str
     return NULL;
 }
 
+static void add_members(struct arena *a, struct partition_tree *tree, const struct family *f)
+{
+    struct partition *root = &tree->root;
+    root->key = &f->key;
+    root->null_child = root->default_child = -1;
+    root->children = ARENA_ARRAY(a, struct partition, f->nmembers);
+    root->nchildren = tree->nleaves = f->nmembers;
+    tree->nlevels = 1;
+    for (int i = 0; i < f->nmembers; i++) {
+        root->children[i] = (struct partition){
+            .table = f->members[i].table, .number = i, .from_root = f->members[i].from_root};
+        tree->leaves[i] = tree->by_id[i] = &root->children[i];
+    }
+}
+
 static int id_from_leaf(const void *id, const void *leaf)
 {
     uint32_t x = *(const uint32_t *)id, y = (*(const struct partition *const *)leaf)->table->id;
@@ -350,13 +366,18 @@ struct status *partition_tree_make(struct fiber *f, const struct plan_env *env, 
                                    const Sherd__V1__TableDesc *t, const struct partition_tree **out)
 {
     struct partition_tree *tree = ARENA_NEW(a, struct partition_tree);
-    size_t most = family_size(env->catalog, t);
+    const struct family *heirs = family_of(t);
+    size_t most = heirs != NULL ? (size_t)heirs->nmembers : family_size(env->catalog, t);
     tree->root.table = t;
     tree->tableoid = (int)table_column(t, "tableoid")->ordinal;
     tree->rowid = (int)table_column(t, "sherd_rowid")->ordinal;
     tree->leaves = ARENA_ARRAY(a, const struct partition *, most);
     tree->by_id = ARENA_ARRAY(a, const struct partition *, most);
-    TRY(add_level(f, env, a, tree, &tree->root));
+    if (heirs != NULL) {
+        add_members(a, tree, heirs);
+    } else {
+        TRY(add_level(f, env, a, tree, &tree->root));
+    }
     qsort(tree->by_id, (size_t)tree->nleaves, sizeof(struct partition *), leaf_order);
     *out = tree;
     return NULL;

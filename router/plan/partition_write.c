@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "base/turn.h"
+#include "inherit.h"
 #include "pnode.h"
 
 struct key_reads {
@@ -74,6 +75,14 @@ struct status *table_write_family(struct fiber *f, const struct plan_env *env, s
 void query_depends_on_family(struct query *q, const struct catalog *c,
                              const Sherd__V1__TableDesc *t)
 {
+    const struct family *f = family_of(t);
+    if (f != NULL) {
+        q->shows_catalog = true; /* a member that is not read cannot tell of a new heir */
+        for (int i = 0; i < f->nmembers; i++) {
+            query_depends(q, f->members[i].table);
+        }
+        return;
+    }
     query_depends(q, t);
     for (size_t i = 0; i < t->n_partitions; i++) {
         query_depends_on_family(q, c, catalog_table_by_id(c, t->partitions[i]));

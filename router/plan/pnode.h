@@ -184,8 +184,10 @@ struct plan_write {
 /* Where the rows of a cursor have the primary key of a table (current.c). */
 struct cursor_key {
     struct cursor_key *next;
-    const struct rel *table;
-    int first; /* column */
+    const struct rel *rel;
+    const Sherd__V1__TableDesc *table; /* the rel's, or a member of that family */
+    const int *from_root;              /* of a member; else NULL */
+    int first;                         /* column; a member's key has tableoid before it */
 };
 
 struct plan {
@@ -294,7 +296,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
 /* partition_write.c: the end of table_write_make(). */
 struct status *table_write_family(struct fiber *f, const struct plan_env *env, struct arena *a,
                                   const struct dml *d, struct table_write *w) STATUS_MUST_CHECK;
-/* On t and all of its partitions. */
+/* On t and all of its partitions; on the members of a family. */
 void query_depends_on_family(struct query *q, const struct catalog *c,
                              const Sherd__V1__TableDesc *t);
 

@@ -42,7 +42,8 @@ static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
          (t->on_commit == ON_COMMIT_DELETE && (is_written || may_refer)))) {
         e->has_rows |= is_written && t->on_commit == ON_COMMIT_DELETE;
         struct buf *b = t->on_commit == ON_COMMIT_DROP ? &e->drop : &e->empty;
-        buf_printf(b, "%spg_temp_%u.", b->len > 0 ? ", " : "", t->schema_id);
+        buf_printf(b, "%s%spg_temp_%u.", b->len > 0 ? ", " : "",
+                   b == &e->empty && t->n_heirs > 0 ? "ONLY " : "", t->schema_id);
         analyze_put_name(b, t->name);
     }
     return true;
