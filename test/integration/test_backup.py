@@ -55,7 +55,7 @@ USES = ["SELECT called FROM zoo.pet WHERE called > 'a' ORDER BY called", "SELECT
         "SELECT count(*) FROM zoo.pet WHERE doc @> '{\"k\": 1}' AND ms @> '{glad}'", "SELECT * FROM zoo.glad ORDER BY id",
         "SELECT count(*) FROM zoo.pet WHERE (p).m = 'sad'", "SELECT * FROM zoo.barn WHERE n = 3", "SELECT n FROM zoo.ids WHERE c = 'zoo.pet'::regclass",
         "SELECT about FROM reader WHERE words @@ 'boat'", "INSERT INTO zoo.cage VALUES ('{sad}') RETURNING tableoid::regclass",
-        "SET LOCAL ROLE guest; SELECT count(*) FROM zoo.pet"]
+        "UPDATE shelf SET room = 'attic' RETURNING tableoid::regclass, *", "SET LOCAL ROLE guest; SELECT count(*) FROM zoo.pet"]
 
 
 def uses(conn):
@@ -72,9 +72,10 @@ def everything(c):
     query(conn, "CREATE DATABASE shop")
     load(c.port, "sherd", "shop", "SET client_min_messages = warning;" + SCHEMA + pathlib.Path(__file__).with_name("backup_schema.sql").read_text())
     shop = c.connect(2, "shop")
-    query(shop, "CREATE TEMP TABLE passing (a serial)")
+    query(shop, "CREATE TEMP TABLE passing (a serial); CREATE TEMP TABLE lamp () INHERITS (lit)")
     query(conn, "CREATE TABLE home AS SELECT 1 AS a")
     query(conn, f"BACKUP CLUSTER TO {url}")
+    query(shop, "DROP TABLE lamp")  # it would change the order of a dump
     whole, plain, used = dump(c.port, "shop", "--create"), dump(c.port, "shop"), uses(shop)
     query(conn, "CREATE DATABASE twin TEMPLATE shop")
     refused(conn, f"RESTORE DATABASE shop FROM {url}", "42P04")
@@ -107,6 +108,10 @@ def tables(conn, url):
     names = {"zoo.pet": "public.old", "zoo.barn": "zoo.b2", "public.loan": "zoo.l2", "zoo.cage_sad": "zoo.c2"}
     query(conn, f"RESTORE TABLE {', '.join(f'shop.{a} AS {b}' for a, b in names.items())} FROM {url}")
     expect_text("".join(conn.notices), 'foreign key "barn_farm_fkey"')
+    query(conn, f"RESTORE TABLE shop.public.shelf AS s2, shop.public.showcase AS s3 FROM {url}")
+    expect_text("".join(conn.notices), "no longer inherits", "without 1 of its heirs")
+    same([("s2",), ("s3",)], query(conn, "SELECT tableoid::regclass FROM s2"))
+    query(conn, "ALTER TABLE s3 DROP watts; DROP TABLE s2 CASCADE")
     query(conn, f"RESTORE TABLE shop.zoo.ids AS i2 FROM {url}")
     for a, b in {**names, "zoo.ids": "zoo.i2"}.items():
         same(query(conn, f"TABLE {a} ORDER BY 1"), query(conn, f"TABLE {b} ORDER BY 1"))

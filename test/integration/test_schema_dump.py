@@ -33,6 +33,12 @@ INSERT INTO loan (day) SELECT date '2020-01-01' + g FROM generate_series(1, 20) 
 CREATE UNLOGGED TABLE fine (loan int, day date, weeks int4range, why text, FOREIGN KEY (day, loan) REFERENCES loan,
     EXCLUDE USING gist (weeks WITH &&) WHERE (loan > 0) DEFERRABLE) WITH (fillfactor = 70);
 ALTER TABLE fine ALTER why SET STATISTICS 5, ALTER why SET STORAGE MAIN, REPLICA IDENTITY FULL;
+CREATE TABLE shelf (id serial PRIMARY KEY, room text NOT NULL DEFAULT 'hall' CHECK (room <> ''), twice int GENERATED ALWAYS AS (id * 2) STORED);
+CREATE TABLE lit (watts int, CHECK (watts > 0) NO INHERIT);
+CREATE TABLE showcase (locked bool, UNIQUE (id)) INHERITS (shelf, lit);
+ALTER TABLE showcase ALTER room SET DEFAULT 'foyer', ALTER watts SET NOT NULL;
+CREATE TABLE vault () INHERITS (showcase);
+INSERT INTO shelf DEFAULT VALUES; INSERT INTO showcase (watts) VALUES (0); INSERT INTO vault (watts, locked) VALUES (5, true);
 CREATE TYPE place AS (shelf text, n int);
 CREATE TABLE stock OF place (n NOT NULL) PARTITION BY LIST (lower(shelf));
 CREATE SCHEMA tools;
