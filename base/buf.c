@@ -21,13 +21,7 @@ void buf_deinit(struct buf *b)
     *b = (struct buf){0};
 }
 
-void buf_clear(struct buf *b)
-{
-    b->len = 0;
-}
-
-/* Apart, so that a put that has room makes no further call. */
-__attribute__((noinline)) static void grow(struct buf *b, size_t n)
+void buf_grow(struct buf *b, size_t n)
 {
     ASSERT_MSG(n <= SIZE_MAX / 4 && b->len <= SIZE_MAX / 4, "a buffer of absurd size");
     size_t cap = b->cap ? b->cap : BUF_FIRST_CAP;
@@ -38,54 +32,7 @@ __attribute__((noinline)) static void grow(struct buf *b, size_t n)
     b->cap = cap;
 }
 
-void buf_reserve(struct buf *b, size_t n)
-{
-    if (n > b->cap - b->len) {
-        grow(b, n);
-    }
-}
-
-uint8_t *buf_extend(struct buf *b, size_t n)
-{
-    buf_reserve(b, n ? n : 1);
-    uint8_t *start = b->data + b->len;
-    b->len += n;
-    return start;
-}
-
-void buf_put(struct buf *b, const void *data, size_t len)
-{
-    if (len) {
-        memcpy(buf_extend(b, len), data, len);
-    }
-}
-
-void buf_put_slice(struct buf *b, struct slice s)
-{
-    buf_put(b, s.data, s.len);
-}
-
-void buf_put_u8(struct buf *b, uint8_t v)
-{
-    *buf_extend(b, 1) = v;
-}
-
-void buf_put_u16(struct buf *b, uint16_t v)
-{
-    set_u16(buf_extend(b, 2), v);
-}
-
-void buf_put_u32(struct buf *b, uint32_t v)
-{
-    set_u32(buf_extend(b, 4), v);
-}
-
-void buf_put_u64(struct buf *b, uint64_t v)
-{
-    set_u64(buf_extend(b, 8), v);
-}
-
-void buf_put_varint(struct buf *b, uint64_t v)
+void buf_put_long_varint(struct buf *b, uint64_t v)
 {
     buf_reserve(b, 10);
     uint8_t *p = b->data + b->len;
@@ -95,12 +42,6 @@ void buf_put_varint(struct buf *b, uint64_t v)
     }
     *p++ = (uint8_t)v;
     b->len = (size_t)(p - b->data);
-}
-
-void buf_put_bytes(struct buf *b, struct slice s)
-{
-    buf_put_varint(b, s.len);
-    buf_put(b, s.data, s.len);
 }
 
 void buf_put_cstr(struct buf *b, const char *s)
@@ -142,48 +83,11 @@ void reader_init(struct reader *r, struct slice s)
     r->failed = false;
 }
 
-/* The next n bytes, or NULL after a failure. Failing consumes the rest, so that loops end. */
-static const uint8_t *take(struct reader *r, size_t n)
-{
-    if (r->failed || n > reader_left(r)) {
-        r->failed = true;
-        r->pos = r->end;
-        return NULL;
-    }
-    const uint8_t *p = r->pos;
-    r->pos += n;
-    return p;
-}
-
-uint8_t read_u8(struct reader *r)
-{
-    const uint8_t *p = take(r, 1);
-    return p ? *p : 0;
-}
-
-uint16_t read_u16(struct reader *r)
-{
-    const uint8_t *p = take(r, 2);
-    return p ? get_u16(p) : 0;
-}
-
-uint32_t read_u32(struct reader *r)
-{
-    const uint8_t *p = take(r, 4);
-    return p ? get_u32(p) : 0;
-}
-
-uint64_t read_u64(struct reader *r)
-{
-    const uint8_t *p = take(r, 8);
-    return p ? get_u64(p) : 0;
-}
-
-uint64_t read_varint(struct reader *r)
+uint64_t read_long_varint(struct reader *r)
 {
     uint64_t v = 0;
     for (unsigned shift = 0; shift < 70; shift += 7) {
-        const uint8_t *p = take(r, 1);
+        const uint8_t *p = reader_take(r, 1);
         if (p == NULL) {
             return 0;
         }
@@ -198,18 +102,6 @@ uint64_t read_varint(struct reader *r)
     r->failed = true;
     r->pos = r->end;
     return 0;
-}
-
-struct slice read_raw(struct reader *r, size_t n)
-{
-    const uint8_t *p = take(r, n);
-    return p ? slice_make(p, n) : slice_make(nothing, 0);
-}
-
-struct slice read_bytes(struct reader *r)
-{
-    uint64_t n = read_varint(r);
-    return read_raw(r, n > SIZE_MAX ? SIZE_MAX : (size_t)n);
 }
 
 const char *read_cstr(struct reader *r)

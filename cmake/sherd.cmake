@@ -35,6 +35,8 @@ target_compile_options(sherd_flags INTERFACE
   $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes -Wmissing-prototypes>
   -Wvla -Wformat=2 -Wimplicit-fallthrough -Wundef -Wpointer-arith
   -Wcast-align -Wwrite-strings -fno-omit-frame-pointer -fno-strict-aliasing)
+# GCC 12 moves the two words of a slice or a datum as one vector, which stalls when they were just stored apart.
+target_compile_options(sherd_flags INTERFACE $<$<C_COMPILER_ID:GNU>:-fno-tree-slp-vectorize>)
 if(SHERD_WERROR)
   target_compile_options(sherd_flags INTERFACE -Werror)
 endif()

@@ -20,18 +20,7 @@ struct buf {
 /* A zeroed struct buf is an empty one. */
 void buf_init(struct buf *b);
 void buf_deinit(struct buf *b);
-void buf_clear(struct buf *b);                /* keeps the memory */
-uint8_t *buf_extend(struct buf *b, size_t n); /* n more bytes, not zeroed; returns their start */
-void buf_reserve(struct buf *b, size_t n);    /* room for n more */
-void buf_put(struct buf *b, const void *data, size_t len);
-void buf_put_slice(struct buf *b, struct slice s);
-void buf_put_u8(struct buf *b, uint8_t v);
-void buf_put_u16(struct buf *b, uint16_t v); /* big-endian */
-void buf_put_u32(struct buf *b, uint32_t v);
-void buf_put_u64(struct buf *b, uint64_t v);
-void buf_put_varint(struct buf *b, uint64_t v);    /* LEB128, 1-10 bytes */
-void buf_put_bytes(struct buf *b, struct slice s); /* varint length + bytes */
-void buf_put_cstr(struct buf *b, const char *s);   /* bytes + NUL */
+void buf_put_cstr(struct buf *b, const char *s); /* bytes + NUL */
 void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 static inline struct slice buf_slice(const struct buf *b)
 {
@@ -68,6 +57,72 @@ static inline void set_u64(uint8_t *p, uint64_t v)
     set_u32(p + 4, (uint32_t)v);
 }
 
+/* What follows runs several times for each row, so only the rare cases are calls. */
+void buf_grow(struct buf *b, size_t n);
+void buf_put_long_varint(struct buf *b, uint64_t v);
+
+/* Keeps the memory. */
+static inline void buf_clear(struct buf *b)
+{
+    b->len = 0;
+}
+/* Room for n more. */
+static inline void buf_reserve(struct buf *b, size_t n)
+{
+    if (__builtin_expect(n > b->cap - b->len, 0)) {
+        buf_grow(b, n);
+    }
+}
+/* n more bytes, not zeroed; returns their start. */
+static inline uint8_t *buf_extend(struct buf *b, size_t n)
+{
+    buf_reserve(b, n ? n : 1);
+    uint8_t *start = b->data + b->len;
+    b->len += n;
+    return start;
+}
+static inline void buf_put(struct buf *b, const void *data, size_t len)
+{
+    if (len) {
+        memcpy(buf_extend(b, len), data, len);
+    }
+}
+static inline void buf_put_slice(struct buf *b, struct slice s)
+{
+    buf_put(b, s.data, s.len);
+}
+static inline void buf_put_u8(struct buf *b, uint8_t v)
+{
+    *buf_extend(b, 1) = v;
+}
+static inline void buf_put_u16(struct buf *b, uint16_t v)
+{
+    set_u16(buf_extend(b, 2), v);
+}
+static inline void buf_put_u32(struct buf *b, uint32_t v)
+{
+    set_u32(buf_extend(b, 4), v);
+}
+static inline void buf_put_u64(struct buf *b, uint64_t v)
+{
+    set_u64(buf_extend(b, 8), v);
+}
+/* LEB128, 1-10 bytes. */
+static inline void buf_put_varint(struct buf *b, uint64_t v)
+{
+    if (v < 0x80) {
+        buf_put_u8(b, (uint8_t)v);
+    } else {
+        buf_put_long_varint(b, v);
+    }
+}
+/* A varint length and the bytes. */
+static inline void buf_put_bytes(struct buf *b, struct slice s)
+{
+    buf_put_varint(b, s.len);
+    buf_put_slice(b, s);
+}
+
 struct reader {
     const uint8_t *pos;
     const uint8_t *end;
@@ -75,13 +130,6 @@ struct reader {
 };
 
 void reader_init(struct reader *r, struct slice s);
-uint8_t read_u8(struct reader *r);
-uint16_t read_u16(struct reader *r);
-uint32_t read_u32(struct reader *r);
-uint64_t read_u64(struct reader *r);
-uint64_t read_varint(struct reader *r);
-struct slice read_raw(struct reader *r, size_t n); /* borrowed from the input */
-struct slice read_bytes(struct reader *r);         /* varint length + bytes, borrowed */
 /* NUL-terminated string, borrowed; "" with failed set when there is no NUL. */
 const char *read_cstr(struct reader *r);
 /* A varint count of items of at least min_size bytes each: fails when that cannot fit the rest. */
@@ -94,6 +142,57 @@ static inline bool reader_ok(const struct reader *r)
 {
     return !r->failed;
 }
+
+/* The next n bytes, or NULL after a failure. Failing consumes the rest, so that loops end. */
+static inline const uint8_t *reader_take(struct reader *r, size_t n)
+{
+    const uint8_t *p = r->pos;
+    if (__builtin_expect(r->failed || n > reader_left(r), 0)) {
+        r->failed = true;
+        r->pos = r->end;
+        return NULL;
+    }
+    r->pos += n;
+    return p;
+}
+static inline uint8_t read_u8(struct reader *r)
+{
+    const uint8_t *p = reader_take(r, 1);
+    return p ? *p : 0;
+}
+static inline uint16_t read_u16(struct reader *r)
+{
+    const uint8_t *p = reader_take(r, 2);
+    return p ? get_u16(p) : 0;
+}
+static inline uint32_t read_u32(struct reader *r)
+{
+    const uint8_t *p = reader_take(r, 4);
+    return p ? get_u32(p) : 0;
+}
+static inline uint64_t read_u64(struct reader *r)
+{
+    const uint8_t *p = reader_take(r, 8);
+    return p ? get_u64(p) : 0;
+}
+uint64_t read_long_varint(struct reader *r);
+static inline uint64_t read_varint(struct reader *r)
+{
+    return !r->failed && r->pos < r->end && *r->pos < 0x80 ? *r->pos++ : read_long_varint(r);
+}
+/* Borrowed from the input. */
+static inline struct slice read_raw(struct reader *r, size_t n)
+{
+    const uint8_t *p = reader_take(r, n);
+    return p ? slice_make(p, n) : slice_str("");
+}
+/* A varint length and the bytes, borrowed. */
+static inline struct slice read_bytes(struct reader *r)
+{
+    uint64_t n = read_varint(r);
+    return read_raw(r, n > SIZE_MAX ? SIZE_MAX : (size_t)n);
+}
+
 /* CORRUPT "what: truncated or damaged" unless all was read without failure. */
 struct status *reader_finish(const struct reader *r, const char *what) STATUS_MUST_CHECK;
 
