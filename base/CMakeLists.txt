@@ -10,7 +10,8 @@ sherd_library(base
     store.c store_hot.c store_leveldb.c store_log.c store_mem.c tcp.c conf.c config.c fs.c version.c zone.c
     config_access.c temp.c tls.c tls_issue.c tls_pem.c audit.c audit_file.c config_audit.c
   LINK Threads::Threads
-  PRIVATE_LINK PkgConfig::UV PkgConfig::YAML PkgConfig::OPENSSL PkgConfig::ISAL sherd_ext_leveldb sherd_ext_fcontext)
+  PRIVATE_LINK PkgConfig::UV PkgConfig::YAML PkgConfig::OPENSSL PkgConfig::ISAL PkgConfig::XXHASH
+    sherd_ext_leveldb sherd_ext_fcontext)
 # Programs are linked as C, without the sanitizers' parts for C++.
 set_source_files_properties(ldb.cc PROPERTIES COMPILE_OPTIONS
   "-fno-exceptions;-fno-sanitize=vptr;$<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>")

@@ -86,6 +86,7 @@ static _Thread_local struct {
     bool is_on;
     unsigned count;
     struct gap gaps[GAPS]; /* of its last puts: an update writes a row and its history in turn */
+    const struct gap *newest;
 } writing;
 
 void ldb_write_begins(void)
@@ -138,6 +139,12 @@ static bool find_in_gap(struct gap *g, struct slice key)
         (after != NULL && compare(key_of(after->record), key) < 0)) {
         return false;
     }
+    if (g == writing.newest) { /* nothing but `last` has come, and most nodes have one level */
+        for (int level = 0; level < LEVELS && g->before[level]->next[level] == last; level++) {
+            g->before[level] = last;
+        }
+        return true;
+    }
     for (int level = 0; level < LEVELS; level++) {
         struct ldb_node *x = g->before[level];
         walk(g, level, x->next[level] == last ? last : x, g->after[level], key);
@@ -158,6 +165,9 @@ struct ldb_node *ldb_find(const struct ldb_list *list, const uint8_t *const *rec
     if (g == NULL) {
         g = remembers ? &writing.gaps[writing.count++ % GAPS] : &own;
         find_from_top(g, list, key);
+    }
+    if (remembers) {
+        writing.newest = g;
     }
     if (out_before != NULL) {
         memcpy(out_before, g->before, sizeof(g->before));

@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 /* When memory is short, a share is this many times smaller. */
 enum { SHORT_SHARE_DIVISOR = 8 };
@@ -245,19 +246,6 @@ void temp_file_destroy(struct temp_file *t)
     t->space->release(t);
 }
 
-/* Each step is reversible, so damage within one word always shows. */
-static uint64_t checksum(const uint8_t *p, size_t size)
-{
-    uint64_t sum = size, word;
-    for (; size >= sizeof(word); size -= sizeof(word), p += sizeof(word)) {
-        memcpy(&word, p, sizeof(word));
-        sum = (sum ^ (sum >> 32) ^ word) * 0x9e3779b97f4a7c15u;
-    }
-    word = 0;
-    memcpy(&word, p, size);
-    return sum ^ word;
-}
-
 static struct status *write_error(int error)
 {
     if (error == ENOSPC || error == EDQUOT) {
@@ -280,7 +268,7 @@ struct status *temp_file_append(struct fiber *f, struct temp_file *t, struct sli
                            "Work on fewer rows at a time, or raise sql.session_temp_mb.");
     }
     struct transfer x = {.file = t,
-                         .extent = {t->size, bytes.len, checksum(bytes.data, bytes.len)},
+                         .extent = {t->size, bytes.len, XXH3_64bits(bytes.data, bytes.len)},
                          .from = bytes.data};
     t->space->transfer(f, &x);
     if (x.error != 0) {
@@ -304,7 +292,7 @@ struct status *temp_file_read(struct fiber *f, struct temp_file *t, const struct
         return status_new(IO, "could not read from a temporary file: %s", strerror(x.error));
     }
     t->owner->temp.read += e->size;
-    if (checksum(out_bytes, e->size) != e->checksum) {
+    if (XXH3_64bits(out_bytes, e->size) != e->checksum) {
         return status_new(CORRUPT, "a temporary file is damaged at byte %llu",
                           (unsigned long long)e->offset);
     }
