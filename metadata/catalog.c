@@ -478,7 +478,14 @@ const Sherd__V1__DatabaseDesc *catalog_database_by_id(const struct catalog *c, u
 const Sherd__V1__SchemaDesc *catalog_schema(const struct catalog *c, uint32_t database_id,
                                             struct slice name)
 {
-    return by_name(c, NAME_SCHEMA, database_id, name);
+    return slice_eq(name, slice_str(CATALOG_LARGE_SCHEMA))
+               ? NULL
+               : by_name(c, NAME_SCHEMA, database_id, name);
+}
+
+const Sherd__V1__SchemaDesc *catalog_large_schema(const struct catalog *c, uint32_t database_id)
+{
+    return by_name(c, NAME_SCHEMA, database_id, slice_str(CATALOG_LARGE_SCHEMA));
 }
 
 const Sherd__V1__SchemaDesc *catalog_schema_by_id(const struct catalog *c, uint32_t id)

@@ -112,6 +112,16 @@ struct datum acl_array(struct arena *a, const struct acl_item *items, int n)
     return array_build(a, TYPE_ACLITEM, d, n);
 }
 
+struct acl_item *acl_array_items(struct arena *a, const struct datum *array, int *out_n)
+{
+    const struct datum *d = array_elements(a, array, out_n);
+    struct acl_item *items = ARENA_ARRAY(a, struct acl_item, *out_n + 1);
+    for (int i = 0; i < *out_n; i++) {
+        items[i] = item_of(&d[i]);
+    }
+    return items;
+}
+
 /* ---- text ---- */
 
 static bool is_name_byte(uint8_t c)

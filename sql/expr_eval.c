@@ -111,7 +111,7 @@ static struct status *call_row(struct eval_ctx *ctx, const struct expr *e, const
                 status_new(UNSUPPORTED, "%s() cannot be used in this place", f->name),
                 "It needs the session: use it in a SELECT list or a VALUES list.");
         }
-        return ctx->session_call(ctx->ctx, f, args, nargs, out);
+        return ctx->session_call(ctx->ctx, f, args, nargs, ctx->arena, out);
     }
     if (f->scalar == NULL) {
         return status_new(INTERNAL, "%s() is not a scalar function", f->name);

@@ -29,6 +29,7 @@ enum {
     ACL_FUNCTION = 'f',
     ACL_LANGUAGE = 'l',
     ACL_TABLESPACE = 't',
+    ACL_LARGE_OBJECT = 'L', /* in no AccessDesc: the object's row has its list (large/store.h) */
     ACL_SETTINGS = '=',
     ACL_DEFAULTS = 0x100,
 };

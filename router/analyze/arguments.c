@@ -20,10 +20,10 @@ struct caller {
 };
 
 static struct status *call(void *ctx, const struct func_def *fn, const struct datum *args,
-                           int nargs, struct datum *out)
+                           int nargs, struct arena *a, struct datum *out)
 {
     const struct exec *x = ((struct caller *)ctx)->x;
-    return session_function(x->env.session, &x->env, fn, args, nargs, x->arena, out);
+    return session_function(x->env.session, &x->env, fn, args, nargs, a, out);
 }
 
 static uint64_t draw(void *ctx)

@@ -173,6 +173,10 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     e->typmod = -1;
     e->location = fc->location;
     z->q->notifies |= f->id == FUNC_PG_NOTIFY;
+    st = f->needs_session ? large_note_call(&z->q->large_use, f, sc->place) : NULL;
+    if (st != NULL) {
+        return at(z, st, fc->location);
+    }
     TRY(func_takes_definitions(f) ? pass_domain(z, fc->args[0], e) : NULL);
     if (func_columns(f) != NULL) {
         return record_call(z, sc, e, func_columns(f), out);

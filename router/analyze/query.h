@@ -15,6 +15,7 @@
 #ifndef ROUTER_ANALYZE_QUERY_H
 #define ROUTER_ANALYZE_QUERY_H
 
+#include "large/use.h"
 #include "router/plan.h"
 #include "sql/expr.h"
 #include "sql/fragment.h"
@@ -262,9 +263,10 @@ struct query {
     uint32_t role;         /* of its struct plan_env, and so is the next */
     bool refuses_policies;
     bool has_locks;
-    bool wants_values;  /* a literal means something else than a parameter of its type */
-    bool notifies;      /* calls pg_notify() */
-    bool shows_catalog; /* by a system relation */
+    bool wants_values;        /* a literal means something else than a parameter of its type */
+    bool notifies;            /* calls pg_notify() */
+    bool shows_catalog;       /* by a system relation */
+    enum large_use large_use; /* the most that one of its calls does */
     int ndeps;
     const Sherd__V1__TableDesc **deps; /* tables and views it was made from */
     int noids;

@@ -46,6 +46,8 @@ struct access_list access_entries(const struct catalog *c, struct arena *a, uint
 /* Joins the item to that of the same grantee and grantor, or appends it. */
 void acl_add(struct arena *a, struct acl *list, struct acl_item item);
 void acl_sort(struct acl list);
+/* The list of an object that has got another owner. */
+struct acl acl_passed(struct arena *a, struct acl list, uint32_t from, uint32_t to);
 /* These add to the change. Items without rights are left out. */
 void access_put(struct ddl *d, struct access_id id, Sherd__V1__AccessDesc *x);
 void access_delete(struct ddl *d, struct access_id id);
@@ -61,6 +63,10 @@ struct status *grantee_named(struct ddl *d, const PgQuery__RoleSpec *r,
 /* Adds to the change: the role has nothing in x any more, nor anybody through it. */
 struct status *grants_forget_role(struct ddl *d, const Sherd__V1__AccessDesc *x,
                                   uint32_t role) STATUS_MUST_CHECK;
+
+/* The role has nothing in the list any more, nor anybody through it. */
+struct status *grants_take_from(struct ddl *d, struct acl list, uint32_t owner,
+                                uint32_t role) STATUS_MUST_CHECK;
 
 /* ---- roles.c, role_members.c, role_settings.c ---- */
 struct status *role_find(struct ddl *d, const char *name,

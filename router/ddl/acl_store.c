@@ -261,16 +261,21 @@ static void give_defaults(struct ddl *d, const struct catalog *next, const struc
     acl_put(d, o->id, list);
 }
 
+struct acl acl_passed(struct arena *a, struct acl list, uint32_t from, uint32_t to)
+{
+    struct acl is = acl_stored(a, NULL);
+    for (int i = 0; i < list.n; i++) {
+        struct acl_item item = list.v[i];
+        item.grantee = item.grantee == from ? to : item.grantee;
+        item.grantor = item.grantor == from ? to : item.grantor;
+        acl_add(a, &is, item);
+    }
+    return is;
+}
+
 static void pass_on(struct ddl *d, const struct acl_object *old, uint32_t owner)
 {
-    struct acl was = acl_get(d->a, d->catalog, old), is = acl_stored(d->a, NULL);
-    for (int i = 0; i < was.n; i++) {
-        struct acl_item item = was.v[i];
-        item.grantee = item.grantee == old->owner ? owner : item.grantee;
-        item.grantor = item.grantor == old->owner ? owner : item.grantor;
-        acl_add(d->a, &is, item);
-    }
-    acl_put(d, old->id, is);
+    acl_put(d, old->id, acl_passed(d->a, acl_get(d->a, d->catalog, old), old->owner, owner));
 }
 
 static void follow_columns(struct ddl *d, const struct acl_object *was, const struct acl_object *is)

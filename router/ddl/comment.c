@@ -4,6 +4,7 @@
 #include "access.h"
 #include "collations.h"
 #include "extension.h"
+#include "large/statements.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -204,6 +205,9 @@ struct status *ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
 {
     d->tag = "COMMENT";
     struct object o = {0};
+    if (s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT) {
+        return large_ddl_comment(d, s);
+    }
     TRY(find_object(d, s, &o));
     if (o.id == 0) {
         return NULL;

@@ -4,6 +4,7 @@
  */
 #include "access.h"
 
+#include "large/statements.h"
 #include "type.h"
 
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
@@ -55,7 +56,7 @@ static struct status *take_back(struct ddl *d, struct acl list, uint32_t owner,
     return NULL;
 }
 
-static struct status *take_all_from(struct ddl *d, struct acl list, uint32_t owner, uint32_t role)
+struct status *grants_take_from(struct ddl *d, struct acl list, uint32_t owner, uint32_t role)
 {
     for (int i = 0; i < list.n; i++) {
         TRY(list.v[i].grantee == role ? take_back(d, list, owner, list.v[i], true) : NULL);
@@ -67,7 +68,8 @@ struct status *grants_forget_role(struct ddl *d, const Sherd__V1__AccessDesc *x,
 {
     struct acl list = acl_stored(d->a, x);
     uint32_t kind = x->kind == ACL_COLUMN ? ACL_TABLE : x->kind;
-    TRY(take_all_from(d, list, acl_of(d->catalog, x->database_id, kind, x->object_id).owner, role));
+    TRY(grants_take_from(d, list, acl_of(d->catalog, x->database_id, kind, x->object_id).owner,
+                         role));
     for (int i = 0; i < list.n; i++) { /* columns that it has granted by an option on the table */
         list.v[i].rights = list.v[i].grantor == role ? 0 : list.v[i].rights;
     }
@@ -85,7 +87,7 @@ static struct status *refuse_circle(struct ddl *d, struct acl list, uint32_t own
     struct actor grantor = actor_in(&d->x->env, item.grantor);
     struct acl without = {list.n, ARENA_ARRAY(d->a, struct acl_item, list.n + 1)};
     memcpy(without.v, list.v, sizeof(item) * (size_t)list.n);
-    TRY(take_all_from(d, without, owner, item.grantee));
+    TRY(grants_take_from(d, without, owner, item.grantee));
     return (item.options & ~acl_held_in(grantor, without, owner).options) == 0
                ? NULL
                : status_sql(INVALID, "0LP01",
@@ -283,6 +285,25 @@ static struct status *on_function(const struct granting *g, const PgQuery__Objec
     return status_sql(NOT_FOUND, "42883", "function %s() does not exist", name);
 }
 
+/* Its list is in its row. */
+static struct status *on_large_object(const struct granting *g, const PgQuery__Node *n)
+{
+    struct large_store store;
+    struct large_object o;
+    TRY(large_named(g->d, n, &store, &o));
+    struct actor user = ddl_actor(g->d);
+    struct acl_item by = best_grantor(user, o.acl, o.owner, g->rights);
+    if (by.options == 0 && g->rights != 0 && acl_held_in(user, o.acl, o.owner).rights == 0) {
+        return status_sql(DENIED, "42501", "permission denied for large object %u", o.oid);
+    }
+    if (by.options == 0 || (by.options != g->rights && g->s->n_privileges > 0)) {
+        warn(g, by.options == 0, arena_printf(g->d->a, "\"large object %u\"", o.oid));
+    }
+    TRY(change_list(g, &o.acl, o.owner, by.grantor, by.options));
+    o.has_acl = true;
+    return large_update(&store, &o);
+}
+
 static struct status *on_all_in(const struct granting *g, const char *name)
 {
     struct ddl *d = g->d;
@@ -327,6 +348,8 @@ static struct status *on_object(const struct granting *g, const PgQuery__Node *n
         return on_type(g, n);
     case ACL_FUNCTION:
         return on_function(g, n->object_with_args);
+    case ACL_LARGE_OBJECT:
+        return on_large_object(g, n);
     default:
         TRY(acl_of_name(&g->d->x->env, g->kind, node_str(n), &o));
         return change_object(g, o);
@@ -351,6 +374,7 @@ static struct status *granting_init(struct granting *g, struct ddl *d, const PgQ
                  {O(PROCEDURE), ACL_FUNCTION, "procedure"},
                  {O(ROUTINE), ACL_FUNCTION, "routine"},
                  {O(LANGUAGE), ACL_LANGUAGE, "language"},
+                 {O(LARGEOBJECT), ACL_LARGE_OBJECT, "large object"},
                  {O(TABLESPACE), ACL_TABLESPACE, "tablespace"}};
     const char *noun = NULL;
     *g = (struct granting){
@@ -364,7 +388,8 @@ static struct status *granting_init(struct granting *g, struct ddl *d, const PgQ
     if (noun == NULL) {
         return status_hint(
             status_new(UNSUPPORTED, "privileges on objects of this kind are not supported"),
-            "Tables, views, columns, sequences, types, schemas and databases have them.");
+            "Tables, views, columns, sequences, types, schemas, databases and large objects have "
+            "them.");
     }
     for (size_t i = 0; i < s->n_grantees; i++) {
         TRY(grantee_named(d, s->grantees[i]->role_spec, &g->grantees[i]));

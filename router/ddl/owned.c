@@ -3,6 +3,7 @@
 
 #include "alter.h"
 #include "extension.h"
+#include "large/statements.h"
 
 #include <stddef.h>
 
@@ -158,6 +159,26 @@ static bool see_policies(void *ctx, const Sherd__V1__TableDesc *t)
     return true;
 }
 
+static struct status *see_large_object(const struct large_store *s, const struct large_object *o,
+                                       void *ctx)
+{
+    struct reasons *r = ctx;
+    reason(r, o->owner == r->role ? "owner of" : "privileges for",
+           &(struct acl_object){.id.database = s->database,
+                                .noun = "large object",
+                                .name = arena_printf(s->a, "%u", o->oid)});
+    return NULL;
+}
+
+static struct status *see_large_objects(struct reasons *r)
+{
+    struct database_list all = databases_of(r->d->catalog, r->d->a);
+    for (int i = 0; i < all.n && r->text.len < DETAIL_BYTES_MAX; i++) {
+        TRY(large_each_of_role(r->d, all.v[i]->id, r->role, see_large_object, r));
+    }
+    return NULL;
+}
+
 struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
     struct reasons why = {.d = d, .role = r->oid};
@@ -182,14 +203,14 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
         }
     }
     catalog_each_table(d->catalog, see_policies, &why);
-    struct status *st =
-        why.text.len == 0
-            ? NULL
-            : status_detail(
-                  status_sql(CONSTRAINT, "2BP01",
-                             "role \"%s\" cannot be dropped because some objects depend on it",
-                             r->name),
-                  "%.*s", (int)why.text.len, (const char *)why.text.data);
+    struct status *st = see_large_objects(&why);
+    st = st != NULL || why.text.len == 0
+             ? st
+             : status_detail(
+                   status_sql(CONSTRAINT, "2BP01",
+                              "role \"%s\" cannot be dropped because some objects depend on it",
+                              r->name),
+                   "%.*s", (int)why.text.len, (const char *)why.text.data);
     buf_deinit(&why.text);
     return st;
 }
@@ -240,7 +261,13 @@ struct status *ddl_reassign_owned(struct ddl *d, const PgQuery__ReassignOwnedStm
         TRY(refuse_first(from, "reassign ownership of"));
         TRY(owned_pass(d, d->x->env.database_id, from->name, to->name));
     }
-    return ddl_apply(d);
+    TRY(ddl_apply(d));
+    for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
+        TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
+        TRY(role_of_spec(d, s->newrole, &to));
+        TRY(large_reassign_owned(d, from->oid, to->oid));
+    }
+    return NULL;
 }
 
 /* ---- DROP OWNED ---- */
@@ -355,6 +382,11 @@ struct status *ddl_drop_owned(struct ddl *d, const PgQuery__DropOwnedStmt *s)
     }
     for (int k = 0; k < all.n; k++) {
         TRY(refuse_losses(d, kept[k]));
+    }
+    for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
+        const Sherd__V1__RoleDesc *r;
+        TRY(role_of_spec(d, s->roles[i]->role_spec, &r));
+        TRY(large_drop_owned(d, r->oid));
     }
     return NULL;
 }

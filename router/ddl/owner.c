@@ -2,6 +2,7 @@
 #include "ddl.h"
 
 #include "alter.h"
+#include "large/statements.h"
 #include "router_internal.h"
 #include "system_internal.h"
 #include "type.h"
@@ -98,6 +99,8 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
         d->tag = "ALTER DATABASE";
         return database_owner(d, name, owner);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT:
+        return large_ddl_alter_owner(d, s);
     default:
         return status_hint(
             status_new(UNSUPPORTED, "objects of this kind have no owner that could be changed"),

@@ -17,6 +17,7 @@
 #include "router_internal.h"
 
 #include "exec/exec.h"
+#include "large/use.h"
 
 #include "base/check.h"
 #include "collations.h"
@@ -31,21 +32,17 @@ struct rewrite {
 
 /* ---- values ---- */
 
-struct hooks { /* of expressions that ask the session */
-    struct ddl *d;
-    struct arena *a;
-};
-
 static struct status *call_session(void *ctx, const struct func_def *fn, const struct datum *args,
-                                   int nargs, struct datum *out)
+                                   int nargs, struct arena *a, struct datum *out)
 {
-    struct hooks *h = ctx;
-    return session_function(h->d->x->env.session, &h->d->x->env, fn, args, nargs, h->a, out);
+    struct ddl *d = ctx;
+    d->has_rows |= large_use_of_function(fn) >= LARGE_USE_MOVES;
+    return session_function(d->x->env.session, &d->x->env, fn, args, nargs, a, out);
 }
 
 static uint64_t draw(void *ctx)
 {
-    return loop_random(fiber_loop(((struct hooks *)ctx)->d->f));
+    return loop_random(fiber_loop(((struct ddl *)ctx)->f));
 }
 
 /* The rows in the new form: their old values, and the computed ones. */
@@ -55,14 +52,13 @@ static struct status *compute(struct rewrite *w, struct arena *a, struct row_cop
     if (w->nvalues == 0) {
         return NULL;
     }
-    struct hooks h = {.d = w->d, .a = a};
     struct eval_ctx ctx = {.arena = a,
                            .io = w->d->x->env.io,
                            .txn_now_us = w->d->x->txn_now_us,
                            .stmt_now_us = w->d->x->stmt_now_us,
                            .random = draw,
                            .session_call = call_session,
-                           .ctx = &h};
+                           .ctx = w->d};
     uint32_t *types = ARENA_ARRAY(a, uint32_t, ncols + 1);
     for (size_t c = 0; c < ncols; c++) {
         types[c] = (c < w->old->n_columns ? w->old : w->fresh)->columns[c]->type;

@@ -24,6 +24,8 @@ struct system_rows;
  * must live as long as the execution's arena (x->arena) or the catalog snapshot (x->env.catalog).
  */
 void system_row(struct system_rows *rows, const struct datum *values);
+/* In the place of that, for stored rows: an operator that gives them all, and is taken; or NULL. */
+void system_rows_from(struct system_rows *rows, struct op *op);
 
 struct system_table {
     const char *schema; /* "pg_catalog" or "information_schema" */

@@ -10,6 +10,8 @@
 #include "print/print.h"
 #include "system_call.h"
 
+#include "large/functions.h"
+
 #include "../session/session_internal.h"
 #include "analyze/analyze.h"
 
@@ -352,7 +354,10 @@ static struct status *fn_description(struct call *q)
                 catalog_comment(q->c, class != NULL ? class->oid : classes[i], oid_arg(q, 0), 0));
         }
     }
-    return NULL;
+    bool may_be_large = q->nargs < 2 || (class != NULL && class->oid == CLASS_PG_LARGEOBJECT);
+    return may_be_large && q->out->is_null && strcmp(q->fn->name, "obj_description") == 0
+               ? large_description(q->x->env.session, oid_arg(q, 0), q->a, q->out)
+               : NULL;
 }
 
 static struct status *fn_col_description(struct call *q)

@@ -30,6 +30,7 @@
 #define CLASS_PG_AUTHID 1260
 #define CLASS_PG_TYPE 1247
 #define CLASS_PG_REWRITE 2618
+#define CLASS_PG_LARGEOBJECT 2613
 
 #define SYSTEM_COLUMNS_MAX 96
 
@@ -94,8 +95,11 @@ struct role_list {
     int n;
     const Sherd__V1__RoleDesc **v;
 };
+/* Where large objects lie is left out, unless db is 0: all databases. */
 struct schema_list schemas_of(const struct catalog *c, uint32_t db, struct arena *a);
 struct table_list tables_of(const struct catalog *c, uint32_t db, struct arena *a); /* views too */
+/* Takes the tables of large objects out of the list. */
+struct table_list tables_shown(const struct catalog *c, uint32_t db, struct table_list all);
 /* The objects that rows are wanted about, by id (system_wanted.c). */
 struct table_list tables_wanted(const struct row_maker *m);
 struct sequence_list sequences_wanted(const struct row_maker *m);
@@ -207,5 +211,6 @@ void type_send_functions(type_oid type, uint32_t *out_output, uint32_t *out_send
 #define DECLARE(schema, name, oid, kind, fill, ...) FILL(fill);
 SYSTEM_TABLES(DECLARE)
 #undef DECLARE
+FILL(pg_description); /* the comments that the catalog has: all but those on large objects */
 
 #endif

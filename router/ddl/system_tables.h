@@ -84,7 +84,7 @@
     T(pg_catalog, pg_depend, 2608, 'r', pg_depend, \
       C(classid, OID) C(objid, OID) C(objsubid, INT4) C(refclassid, OID) C(refobjid, OID) \
       C(refobjsubid, INT4) C(deptype, CHAR)) \
-    T(pg_catalog, pg_description, 2609, 'r', pg_description, \
+    T(pg_catalog, pg_description, 2609, 'r', all_descriptions, \
       C(objoid, OID) C(classoid, OID) C(objsubid, INT4) C(description, TEXT)) \
     T(pg_catalog, pg_enum, 3501, 'r', pg_enum, \
       C(oid, OID) C(enumtypid, OID) C(enumsortorder, FLOAT4) C(enumlabel, NAME)) \
@@ -122,9 +122,9 @@
     T(pg_catalog, pg_language, 2612, 'r', pg_language, \
       C(oid, OID) C(lanname, NAME) C(lanowner, OID) C(lanispl, BOOL) C(lanpltrusted, BOOL) \
       C(lanplcallfoid, OID) C(laninline, OID) C(lanvalidator, OID) C(lanacl, ACLITEM_ARRAY)) \
-    T(pg_catalog, pg_largeobject, 2613, 'r', nothing, \
+    T(pg_catalog, pg_largeobject, 2613, 'r', pg_largeobject, \
       C(loid, OID) C(pageno, INT4) C(data, BYTEA)) \
-    T(pg_catalog, pg_largeobject_metadata, 2995, 'r', nothing, \
+    T(pg_catalog, pg_largeobject_metadata, 2995, 'r', pg_largeobject_metadata, \
       C(oid, OID) C(lomowner, OID) C(lomacl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_matviews, 12038, 'v', pg_matviews, \
       C(schemaname, NAME) C(matviewname, NAME) C(matviewowner, NAME) C(tablespace, NAME) \

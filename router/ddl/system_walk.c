@@ -68,13 +68,30 @@ WALK(role, Sherd__V1__RoleDesc, 0, oid)
 struct schema_list schemas_of(const struct catalog *c, uint32_t db, struct arena *a)
 {
     struct walk w = walk_schema(c, db, a);
-    return (struct schema_list){w.n, (const Sherd__V1__SchemaDesc **)w.v};
+    const Sherd__V1__SchemaDesc *hidden = catalog_large_schema(c, db);
+    struct schema_list l = {0, (const Sherd__V1__SchemaDesc **)w.v};
+    for (int i = 0; i < w.n; i++) {
+        l.v[l.n] = l.v[i];
+        l.n += l.v[i] != hidden;
+    }
+    return l;
+}
+
+struct table_list tables_shown(const struct catalog *c, uint32_t db, struct table_list all)
+{
+    const Sherd__V1__SchemaDesc *hidden = catalog_large_schema(c, db);
+    struct table_list l = {0, all.v};
+    for (int i = 0; i < all.n; i++) {
+        l.v[l.n] = all.v[i];
+        l.n += hidden == NULL || all.v[i]->schema_id != hidden->id;
+    }
+    return l;
 }
 
 struct table_list tables_of(const struct catalog *c, uint32_t db, struct arena *a)
 {
     struct walk w = walk_table(c, db, a);
-    return (struct table_list){w.n, (const Sherd__V1__TableDesc **)w.v};
+    return tables_shown(c, db, (struct table_list){w.n, (const Sherd__V1__TableDesc **)w.v});
 }
 
 struct sequence_list sequences_of(const struct catalog *c, uint32_t db, struct arena *a)

@@ -33,6 +33,8 @@ static const struct {
     {"pg_indexes", "tablename", SYSTEM_KEY_NAME},
     {"pg_inherits", "inhparent", SYSTEM_KEY_OID},
     {"pg_inherits", "inhrelid", SYSTEM_KEY_OID},
+    {"pg_largeobject", "loid", SYSTEM_KEY_OID},
+    {"pg_largeobject_metadata", "oid", SYSTEM_KEY_OID},
     {"pg_partitioned_table", "partrelid", SYSTEM_KEY_OID},
     {"pg_matviews", "matviewname", SYSTEM_KEY_NAME},
     {"pg_rewrite", "ev_class", SYSTEM_KEY_OID},
@@ -188,7 +190,7 @@ struct table_list tables_wanted(const struct row_maker *m)
         return wants_other_types(m->x->wanted) ? l : tables_of(m->c, m->db, m->a);
     }
     l.v = search(m, &sherd__v1__table_desc__descriptor, &l.n);
-    return l;
+    return tables_shown(m->c, m->db, l);
 }
 
 struct sequence_list sequences_wanted(const struct row_maker *m)

@@ -430,7 +430,9 @@ static struct status *insert_at_once(struct run *r, const struct plan_write *pw,
             return NULL;
         }
         struct status *st = key_is_there(pw, &w);
-        if (st->code != STATUS_CONFLICT || w.calls > 0 || attempt == TRIES) {
+        /* What its calls have done to large objects only a new try of the session does again. */
+        if (st->code != STATUS_CONFLICT || w.calls > 0 || attempt == TRIES ||
+            large_use_of_plan(r->plan) >= LARGE_USE_MOVES) {
             return st;
         }
         status_free(st);

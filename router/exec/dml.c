@@ -237,7 +237,10 @@ static bool may_repeat_rows(const struct plan_write *pw)
 static enum write_early early_of(const struct run *r, const struct dml *d)
 {
     if (d->tag == PLAN_INSERT) {
-        return d->reads_tables || r->plan->q->nsubplans > 0 ? EARLY_INSERTS : EARLY_ALONE;
+        return d->reads_tables || r->plan->q->nsubplans > 0 ||
+                       large_use_of_plan(r->plan) != LARGE_USE_NONE
+                   ? EARLY_INSERTS
+                   : EARLY_ALONE;
     }
     /* A join may look a row up again, by an index that still has it. */
     return d->has_from ? EARLY_UPDATED : EARLY_ROWS;

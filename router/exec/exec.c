@@ -18,10 +18,10 @@
 #include "sql/row_list.h"
 
 static struct status *session_call(void *ctx, const struct func_def *fn, const struct datum *args,
-                                   int nargs, struct datum *out)
+                                   int nargs, struct arena *a, struct datum *out)
 {
     struct run *r = ctx;
-    return session_function(r->x->env.session, &r->x->env, fn, args, nargs, r->arena, out);
+    return session_function(r->x->env.session, &r->x->env, fn, args, nargs, a, out);
 }
 
 static uint64_t run_random(void *ctx)

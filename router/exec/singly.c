@@ -4,6 +4,9 @@
  *
  * And for calls that see what the one beside them has done: `nextval('s'), currval('s')`. A batch
  * would make all of the first, then all of the second.
+ *
+ * And for large objects: none is changed for a row behind a LIMIT, and a batch of their contents
+ * need not fit into memory.
  */
 #include "exec.h"
 
@@ -45,18 +48,19 @@ static void singly_close(struct op *op)
     o->in = NULL;
 }
 
-/* pg_advisory_lock() and its like, by their oids. */
-static bool takes_locks(const struct expr *e)
+/* pg_advisory_lock() and its like, by their oids; lo_get() and its like. */
+static bool wants_single_rows(const struct expr *e)
 {
     if (e == NULL) {
         return false;
     }
     uint32_t id = e->kind == EXPR_CALL ? e->func->id : 0;
-    if ((id >= 2880 && id <= 2892) || (id >= 3089 && id <= 3096)) {
+    if ((id >= 2880 && id <= 2892) || (id >= 3089 && id <= 3096) ||
+        (id != 0 && large_use_of_function(e->func) != LARGE_USE_NONE)) {
         return true;
     }
     for (int i = 0; i < e->nargs; i++) {
-        if (takes_locks(e->args[i])) {
+        if (wants_single_rows(e->args[i])) {
             return true;
         }
     }
@@ -101,7 +105,7 @@ struct op *op_singly(struct arena *a, struct op *in, int nexprs, struct expr *co
     bool is_needed = false;
     struct session_calls c = {0};
     for (int i = 0; i < nexprs; i++) {
-        is_needed |= takes_locks(exprs[i]);
+        is_needed |= wants_single_rows(exprs[i]);
         count_calls(&c, exprs[i]);
     }
     is_needed |= c.has_volatile && c.nothers > 0 && c.nothers + c.nsequences > 1;

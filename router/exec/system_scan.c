@@ -22,7 +22,13 @@ struct system_rows {
     const struct pnode *n;
     struct batch_list list;
     struct batch *b;
+    struct op *op; /* in the place of the list; or NULL */
 };
+
+void system_rows_from(struct system_rows *rows, struct op *op)
+{
+    rows->op = op;
+}
 
 const struct system_table *system_rows_table(const struct system_rows *rows)
 {
@@ -173,6 +179,12 @@ struct status *op_system(struct run *r, struct arena *a, const struct pnode *n, 
         x->wanted = wanted_by_joins(r, n);
     }
     TRY(n->system->fill(r->f, x, &rows));
+    if (rows.op != NULL && large_use_of_plan(r->plan) != LARGE_USE_WRITES) {
+        *out = rows.op;
+        return NULL;
+    }
+    /* A statement never reads its own writes. */
+    TRY(rows.op != NULL ? materialize(r, a, rows.op, &rows.list) : NULL);
     *out = op_batches(a, n->ncols, n->types, rows.list.b, rows.list.n);
     return NULL;
 }

@@ -1,5 +1,5 @@
 /*
- * Messages of a logged-in client: simple queries, the extended protocol, COPY.
+ * Messages of a logged-in client: simple queries, the extended protocol, COPY, function calls.
  *
  * Extended protocol: an error is reported once, then everything up to Sync is skipped; Sync always
  * gets its ReadyForQuery. Answers gather in the output buffer until the pipeline is worked off,
@@ -414,11 +414,12 @@ static struct status *no_portal(const char *name)
 }
 
 /* count and that many format codes, each 0 or 1. */
-static struct status *read_formats(struct reader *r, struct arena *a, int16_t **out, size_t *out_n)
+static struct status *read_formats(struct reader *r, const char *message, struct arena *a,
+                                   int16_t **out, size_t *out_n)
 {
     size_t n = read_u16(r);
     if (!reader_ok(r) || reader_left(r) < n * 2) {
-        return damaged("Bind");
+        return damaged(message);
     }
     int16_t *formats = arena_alloc(a, n * sizeof *formats + 1);
     for (size_t i = 0; i < n; i++) {
@@ -481,7 +482,7 @@ static struct status *bind(struct fiber *f, struct conn *c, struct slice body, s
     TRY(type_check_text(slice_str(portal)));
     size_t most = body.len / 4 < PARAMETERS_MAX ? body.len / 4 : PARAMETERS_MAX;
     TRY(arena_reserve(a, body.len + sizeof(struct datum) * most));
-    TRY(read_formats(&r, a, &formats, &nformats));
+    TRY(read_formats(&r, "Bind", a, &formats, &nformats));
     size_t n = read_u16(&r);
     if (!reader_ok(&r) || reader_left(&r) < n * 4) {
         return damaged("Bind");
@@ -500,7 +501,7 @@ static struct status *bind(struct fiber *f, struct conn *c, struct slice body, s
     }
     struct datum *params = arena_alloc(a, n * sizeof *params + 1);
     TRY(read_parameters(&r, a, c, p, formats, nformats, params, n));
-    TRY(read_formats(&r, a, &result_formats, &nresults));
+    TRY(read_formats(&r, "Bind", a, &result_formats, &nresults));
     if (reader_left(&r) != 0) {
         return damaged("Bind");
     }
@@ -634,6 +635,136 @@ static void sync_message(struct fiber *f, struct conn *c)
     ready(c);
 }
 
+/* ---- function calls ---- */
+
+static struct status *call_columns(struct fiber *f, struct sink *s, const struct plan_column *cols,
+                                   int ncols)
+{
+    (void)f, (void)s, (void)cols, (void)ncols;
+    return NULL;
+}
+
+static struct status *call_result(struct fiber *f, struct sink *s, const struct batch *b)
+{
+    SCOPED_ARENA(a);
+    struct conn *c = conn_of(s);
+    if (b->nrows == 0) {
+        return NULL;
+    }
+    const struct datum *d = &b->cols[0][0];
+    uint8_t length[4];
+    struct slice parts[2] = {slice_make(length, sizeof(length)), slice_str("")};
+    TRY(d->is_null ? NULL : long_form(f, c, a, b->types[0], c->formats[0] == 1, d, &parts[1]));
+    set_u32(length, d->is_null ? UINT32_MAX : (uint32_t)parts[1].len);
+    if (parts[1].len >= LONG_BYTES) {
+        return send_long(f, c, 'V', parts, 2);
+    }
+    size_t at = message_begin(&c->out, 'V');
+    buf_put_slice(&c->out, parts[0]);
+    buf_put_slice(&c->out, parts[1]);
+    message_end(&c->out, at);
+    return conn_flush_some(f, c);
+}
+
+static struct status *call_complete(struct fiber *f, struct sink *s, const char *tag)
+{
+    (void)f, (void)s, (void)tag;
+    return NULL;
+}
+
+static struct status *check_callable(const struct func_def *func)
+{
+    bool is_plain = func->class == FUNC_SCALAR && !func->is_variadic;
+    for (int i = 0; i < func->nargs; i++) {
+        const struct type_info *t = type_find(func->args[i]);
+        is_plain &= t != NULL && t->category != 'P';
+    }
+    return is_plain ? NULL
+                    : status_hint(status_new(UNSUPPORTED,
+                                             "cannot call function \"%s\" via fastpath interface",
+                                             func->name),
+                                  "Call it in a SELECT.");
+}
+
+static struct status *read_arguments(struct reader *r, struct arena *a, struct conn *c,
+                                     const struct func_def *func, struct datum *args)
+{
+    int16_t *formats = NULL;
+    size_t nformats = 0;
+    TRY(read_formats(r, "FunctionCall", a, &formats, &nformats));
+    int n = read_u16(r);
+    if (!reader_ok(r)) {
+        return damaged("FunctionCall");
+    }
+    if (n != func->nargs) {
+        return status_sql(INVALID, "08P01",
+                          "function call message contains %d arguments but function requires %d", n,
+                          func->nargs);
+    }
+    if (nformats > 1 && nformats != (size_t)n) {
+        return status_sql(INVALID, "08P01",
+                          "function call message contains %zu argument formats but %d arguments",
+                          nformats, n);
+    }
+    for (int i = 0; i < n; i++) {
+        uint32_t len = read_u32(r);
+        struct slice value = read_raw(r, len != UINT32_MAX ? len : 0);
+        if (!reader_ok(r)) {
+            return damaged("FunctionCall");
+        }
+        args[i] = DATUM_NULL;
+        TRY(len != UINT32_MAX ? read_value(c, a, func->args[i],
+                                           format_of(formats, (int)nformats, i), value, &args[i])
+                              : NULL);
+    }
+    return NULL;
+}
+
+static struct status *call_function(struct fiber *f, struct conn *c, struct slice body)
+{
+    static const int16_t formats[] = {0, 1};
+    SCOPED_ARENA(a);
+    struct reader r;
+    reader_init(&r, body);
+    uint32_t oid = read_u32(&r);
+    const struct func_def *func = func_by_id(oid);
+    if (!reader_ok(&r)) {
+        return damaged("FunctionCall");
+    }
+    if (func == NULL) {
+        return status_sql(NOT_FOUND, "42883", "function with OID %u does not exist", oid);
+    }
+    TRY(check_callable(func));
+    TRY(arena_reserve(a, body.len));
+    struct datum *args = ARENA_ARRAY(a, struct datum, func->nargs + 1);
+    TRY(read_arguments(&r, a, c, func, args));
+    int16_t format = (int16_t)read_u16(&r);
+    if (!reader_ok(&r) || reader_left(&r) > 0) {
+        return damaged("FunctionCall");
+    }
+    if (format != 0 && format != 1) {
+        return status_sql(INVALID, "22023", "unsupported format code: %d", format);
+    }
+    struct sink usual = c->sink; /* notices and parameters go as ever */
+    c->sink.columns = call_columns;
+    c->sink.rows = call_result;
+    c->sink.complete = call_complete;
+    c->formats = &formats[format];
+    struct status *st = session_call_function(f, c->session, func, args, &c->sink);
+    c->sink = usual;
+    statement_done(c);
+    return st;
+}
+
+static void function_call_message(struct fiber *f, struct conn *c, struct slice body)
+{
+    struct status *st = call_function(f, c, body);
+    if (st != NULL) {
+        report(f, c, st);
+    }
+    ready(c);
+}
+
 /* ---- dispatch ---- */
 
 /* Reports an error of an extended message (consumed): all up to Sync is skipped. */
@@ -700,11 +831,7 @@ void query_message(struct fiber *f, struct conn *c, const struct message *m)
         c->is_ending = true;
         break;
     case 'F':
-        report(f, c,
-               status_hint(
-                   status_sql(UNSUPPORTED, "0A000", "the function call message is not supported"),
-                   "Call the function in a SELECT."));
-        ready(c);
+        function_call_message(f, c, m->body);
         break;
     case 'd': /* of a COPY that has failed meanwhile */
     case 'c':
@@ -727,6 +854,7 @@ void query_too_large(struct fiber *f, struct conn *c, const struct message *m)
                     "Raise sql.statement_mb in the configuration, or send less at once.");
     switch (m->type) {
     case 'Q':
+    case 'F':
         report(f, c, st);
         ready(c);
         break;

@@ -66,6 +66,7 @@ static struct status *plan_anew(struct fiber *f, struct attempt *a)
         session_drop_txn(f, s);
     } else if (a->has_begun && s->txn != NULL) {
         TRY(txn_undo_statement(f, s->txn)); /* some shards may have done their part */
+        descriptors_undo_statement(&s->descriptors);
     }
     TRY(wait_newer_catalog(f, s, *a->plan));
     return a->plan_anew(f, a);
@@ -125,6 +126,7 @@ static struct status *make(struct fiber *f, struct attempt *a, enum again rung)
         if (status_consume(txn_refresh(f, s->txn))) {
             return status_new(CONFLICT, "the snapshot cannot be moved");
         }
+        descriptors_undo_statement(&s->descriptors);
     } else {
         session_drop_txn(f, s);
     }
@@ -186,6 +188,7 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
     }
     TRY(session_need_txn(s, a->is_implicit, a->is_alone && read_only));
     a->has_begun = true;
+    descriptors_statement_begin(&s->descriptors);
     TRY(plan != NULL ? session_statement_begin(f, s, plan) : txn_statement_begin(f, s->txn));
     s->block_has_query = true;
     advisory_try(s);

@@ -9,6 +9,8 @@
 #include "copy_text.h"
 #include "session_internal.h"
 
+#include "large/use.h"
+
 #include "../ddl/schema_txn.h"
 
 #include "base/mem.h"
@@ -442,6 +444,11 @@ static const struct plan *copy_uses(const struct copy_run *x)
     return x->query != NULL ? x->query : copy_plan(x->target);
 }
 
+static bool copy_only_reads(const struct copy_run *x)
+{
+    return x->query != NULL && large_use_of_plan(x->query) != LARGE_USE_WRITES;
+}
+
 /* Opened on a catalog as new as the call, when nobody is changing its tables: once begun it cannot
  * be planned again. x is open afterwards, also on error. */
 static struct status *copy_wait(struct fiber *f, struct session *s, struct parsed *p, int i,
@@ -451,7 +458,7 @@ static struct status *copy_wait(struct fiber *f, struct session *s, struct parse
     struct status *opened = copy_open(f, s, p, i, x);
     st = st == NULL ? opened : (status_free(opened), st);
     if (st == NULL) {
-        st = session_need_txn(s, false, s->state == STATE_ONE && !x->spec.is_from);
+        st = session_need_txn(s, false, s->state == STATE_ONE && copy_only_reads(x));
     }
     for (bool is_done = false; st == NULL && !is_done;) {
         st = session_statement_begin(f, s, copy_uses(x));
@@ -470,7 +477,7 @@ static struct status *copy_step(struct fiber *f, struct attempt *a)
 {
     struct copy_run *x = CONTAINER_OF(a, struct copy_run, run);
     struct session *s = a->s;
-    TRY(attempt_begin(f, a, copy_uses(x), x->query != NULL, x->step));
+    TRY(attempt_begin(f, a, copy_uses(x), copy_only_reads(x), x->step));
     arena_reset(x->exec.arena);
     x->exec.txn = s->txn;
     x->exec.deferred = &s->deferred;

@@ -14,6 +14,7 @@
 #include "../ddl/schema_txn.h"
 #include "../ddl/system_internal.h"
 #include "identity.h"
+#include "large/functions.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -466,6 +467,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
 {
     if (s == NULL) {
         return status_new(UNSUPPORTED, "function %s needs a session", func->name);
+    }
+    if (large_use_of_function(func) != LARGE_USE_NONE) {
+        return large_function(s, func, args, a, out);
     }
     if (is_named(func, "sherd_current_of")) { /* WHERE CURRENT OF */
         const char *name = arena_strndup(a, args[0].p, args[0].len);

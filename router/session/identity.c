@@ -169,8 +169,6 @@ void identity_after_commit(struct fiber *f, struct session *s)
     }
 }
 
-typedef struct status *(*judge_fn)(struct session *s, const struct catalog *c, const void *what);
-
 static struct status *judge_once(struct session *s, judge_fn fn, const void *what)
 {
     struct catalog *c = session_catalog(s);
@@ -186,6 +184,15 @@ static struct status *judge(struct fiber *f, struct session *s, judge_fn fn, con
     }
     TRY(refresh(f, s->router));
     return judge_once(s, fn, what);
+}
+
+struct status *identity_judge(struct session *s, judge_fn fn, const void *what)
+{
+    if (s->identity.role == 0 && s->identity.revision != 0) {
+        return NULL;
+    }
+    TRY(renew(fiber_current(), s->router));
+    return judge(fiber_current(), s, fn, what);
 }
 
 struct becoming {
@@ -282,14 +289,10 @@ static struct status *judge_sequence(struct session *s, const struct catalog *c,
 
 struct status *identity_may_call(struct session *s, const char *function, uint64_t sequence)
 {
-    if (s->identity.role == 0 && s->identity.revision != 0) {
-        return NULL;
-    }
     struct drawing d = {sequence, strcmp(function, "nextval") == 0  ? RIGHTS_OF_NEXTVAL
                                   : strcmp(function, "setval") == 0 ? RIGHT_UPDATE
                                                                     : RIGHT_USAGE | RIGHT_SELECT};
-    TRY(renew(fiber_current(), s->router));
-    return judge(fiber_current(), s, judge_sequence, &d);
+    return identity_judge(s, judge_sequence, &d);
 }
 
 /* ---- other sessions, errors ---- */

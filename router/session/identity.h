@@ -40,6 +40,9 @@ struct status *identity_renew(struct fiber *f, struct session *s,
                               const struct plan *p) STATUS_MUST_CHECK;
 struct status *identity_may_run(struct fiber *f, struct session *s,
                                 const struct plan *p) STATUS_MUST_CHECK;
+/* For a function that runs: what fn says by a catalog that is new enough. A superuser may all. */
+typedef struct status *(*judge_fn)(struct session *s, const struct catalog *c, const void *what);
+struct status *identity_judge(struct session *s, judge_fn fn, const void *what) STATUS_MUST_CHECK;
 /* function: "nextval", "setval", or one that reads. */
 struct status *identity_may_call(struct session *s, const char *function,
                                  uint64_t sequence) STATUS_MUST_CHECK;

@@ -59,12 +59,17 @@ void portal_deinit(struct portal *p)
     arena_destroy(p->row.arena);
 }
 
+bool portal_only_reads(const struct plan *plan)
+{
+    return plan_is_read_only(plan) && large_use_of_plan(plan) != LARGE_USE_WRITES;
+}
+
 /* Opens it at its beginning, in the transaction of now: the one place where execution begins, and
  * where its memory is made. */
 static struct status *portal_open(struct fiber *f, struct portal *p)
 {
     struct session *s = p->run.s;
-    bool read_only = plan_is_read_only(p->plan) && !plan_notifies(p->plan);
+    bool read_only = portal_only_reads(p->plan) && !plan_notifies(p->plan);
     portal_shut(p);
     if (p->work == NULL) {
         p->work = arena_create(0);
@@ -234,8 +239,11 @@ static struct status *session_portal_check(struct fiber *f, struct portal *p)
     if (!is_new) {
         return status_new(MOVED, "a view of the statement has been changed");
     }
-    if (s->portals != NULL && !plan_is_read_only(p->plan)) {
+    if (s->portals != NULL && !portal_only_reads(p->plan)) {
         TRY(portals_settle(f, s));
+    }
+    if (p->is_in_pieces && !plan_writes(p->plan) && large_use_of_plan(p->plan) >= LARGE_USE_MOVES) {
+        replay_give_up(s); /* a replay would make its calls before those of later statements */
     }
     if (!p->run.is_alone) {
         p->step = replay_plan(s, p->plan, p->params, p->nparams, p->now_us);
@@ -258,7 +266,7 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
     if (p->state == PORTAL_READY) {
         TRY(portal_open(f, p));
     }
-    bool is_write = !plan_is_read_only(p->plan);
+    bool is_write = !portal_only_reads(p->plan);
     bool keeps =
         !p->is_in_pieces && is_write && (p->run.is_alone || plan_tag(p->plan) == PLAN_SELECT);
     while (p->left > 0) {
@@ -348,7 +356,9 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
         p->now_us = session_wall_us(s);
         p->is_in_pieces = max_rows >= 0;
         p->run.is_alone = s->state == STATE_ONE && !p->is_in_pieces;
-        p->run.is_implicit = p->run.is_alone && !plan_notifies(p->plan); /* more is written */
+        /* Not where more is read or written than the plan's operators know of. */
+        p->run.is_implicit = p->run.is_alone && !plan_notifies(p->plan) &&
+                             large_use_of_plan(p->plan) == LARGE_USE_NONE;
         p->run.plan_anew = p->replan != NULL ? portal_plan_anew : NULL;
         p->run.rungs |=
             1U << AGAIN_SAME_TXN | 1U << AGAIN_NEW_TXN | (p->replan != NULL ? 1U << AGAIN_PLAN : 0);
@@ -448,7 +458,7 @@ struct status *portals_settle(struct fiber *f, struct session *s)
     struct portal *p, *tmp;
     HASH_ITER(hh, s->portals, p, tmp)
     {
-        if (p->op != NULL && plan_is_read_only(p->plan)) {
+        if (p->op != NULL && portal_only_reads(p->plan)) {
             TRY(portal_spool(f, p));
         }
     }

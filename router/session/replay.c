@@ -291,10 +291,12 @@ static struct status *run_step(struct fiber *f, struct session *s, struct replay
         TRY(session_need_txn(s, false, false));
         uint64_t id = txn_savepoint(s->txn);
         ASSERT(id == x->savepoint); /* counted from one in each transaction */
+        descriptors_savepoint(&s->descriptors, id);
         return constraints_again(f, s, x);
     }
     case REPLAY_ROLLBACK_TO:
         TRY(txn_rollback_to(f, s->txn, x->savepoint));
+        descriptors_return(&s->descriptors, x->savepoint);
         return constraints_again(f, s, x);
     case REPLAY_CONSTRAINTS:
         TRY(session_need_txn(s, false, false));
@@ -337,7 +339,7 @@ static struct status *run_all(struct fiber *f, struct session *s, bool *out_diff
         if (x->kind == REPLAY_PLAN && x->portal == NULL && x->rows < 0) {
             replay_note_snapshot(s, x);
         }
-        if (x->kind == REPLAY_COPY || (x->kind == REPLAY_PLAN && !plan_is_read_only(x->plan))) {
+        if (x->kind == REPLAY_COPY || (x->kind == REPLAY_PLAN && !portal_only_reads(x->plan))) {
             s->replay.is_lost = false; /* the next snapshot is one under its locks */
         }
         bool is_same = digest_eq(&was, &x->result);

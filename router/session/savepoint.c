@@ -21,6 +21,7 @@ struct status *savepoint_take(struct session *s, const char *name)
     s->savepoints[s->savepoint_count].deferred = deferred_mark(&s->deferred);
     s->savepoints[s->savepoint_count].schema_mark = s->schema != NULL ? schema_mark(s->schema) : 0;
     s->savepoints[s->savepoint_count++].id = txn_savepoint(s->txn);
+    descriptors_savepoint(&s->descriptors, s->savepoints[s->savepoint_count - 1].id);
     replay_savepoint(s, REPLAY_SAVEPOINT, s->savepoints[s->savepoint_count - 1].id);
     return NULL;
 }
@@ -42,6 +43,7 @@ struct status *savepoint_return(struct fiber *f, struct session *s, int at)
                         .savepoint = s->savepoints[at].id};
     TRY(again_run(f, &undo.run));
     deferred_return(&s->deferred, s->savepoints[at].deferred);
+    descriptors_return(&s->descriptors, s->savepoints[at].id);
     replay_savepoint(s, REPLAY_ROLLBACK_TO, s->savepoints[at].id);
     if (s->schema != NULL) {
         schema_rollback_to(s->schema, s->savepoints[at].schema_mark);

@@ -491,6 +491,7 @@ void session_drop_txn(struct fiber *f, struct session *s)
         txn_rollback(f, t);
     }
     deferred_clear(&s->deferred);
+    descriptors_clear(&s->descriptors);
 }
 
 static struct status *commit_step(struct fiber *f, struct attempt *a)

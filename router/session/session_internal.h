@@ -9,6 +9,7 @@
 #include "spool.h"
 
 #include "../exec/deferred.h"
+#include "../large/descriptors.h"
 
 #include "router_internal.h"
 
@@ -349,6 +350,7 @@ struct session {
 
     struct session_advisory advisory;
     struct session_notify notify;
+    struct descriptors descriptors; /* of large objects */
     struct session_events events;
     struct session_activity activity;
     struct status *ended; /* what its client has been told; NULL: it has not ended */
@@ -593,6 +595,8 @@ struct status *execute_prepared(struct fiber *f, struct session *s, struct parse
 void portal_init(struct portal *p, struct session *s, struct plan *plan, const struct datum *params,
                  int nparams);
 void portal_deinit(struct portal *p);
+/* It neither writes nor locks, by itself or by its calls. */
+bool portal_only_reads(const struct plan *plan);
 /* The next max_rows rows; -1: all at once, which is how most statements run. */
 struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows,
                           struct sink *sink) STATUS_MUST_CHECK;

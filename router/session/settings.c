@@ -21,10 +21,11 @@
 #include <string.h>
 #include <strings.h>
 
-/* Only a superuser may switch foreign keys off, or choose what is logged. */
+/* Only a superuser may switch foreign keys or privileges off, or choose what is logged. */
 static struct status *may_set(struct session *s, const char *name)
 {
     bool is_guarded = strcasecmp(name, "session_replication_role") == 0 ||
+                      strcasecmp(name, "lo_compat_privileges") == 0 ||
                       strcasecmp(name, "log_statement") == 0 ||
                       strcasecmp(name, "log_min_duration_statement") == 0;
     return !is_guarded || identity_is_super(s)
@@ -287,7 +288,8 @@ static void changed(struct session *s, const char *name)
     if (is_role || strcmp(name, "search_path") == 0 || strcmp(name, "row_security") == 0) {
         s->search_path_revision = s->identity.revision = 0;
     }
-    if (is_role && s->replay.first != NULL) { /* what has run would run again as another */
+    if ((is_role || strcmp(name, "lo_compat_privileges") == 0) && s->replay.first != NULL) {
+        /* What has run would run again with other rights. */
         replay_give_up(s);
     }
     if (is_role && s->sink != NULL && s->sink->parameter != NULL) {

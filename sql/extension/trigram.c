@@ -276,7 +276,7 @@ FUNC(fn_set_limit)
     type_output(NULL, TYPE_FLOAT4, &args[0], &text);
     struct datum set[] = {datum_bytes(slice_str("pg_trgm.similarity_threshold")),
                           datum_bytes(buf_slice(&text)), datum_bool(false)};
-    TRY(ctx->session_call(ctx->ctx, func_by_id(FUNC_ID_SET_CONFIG), set, 3, out));
+    TRY(ctx->session_call(ctx->ctx, func_by_id(FUNC_ID_SET_CONFIG), set, 3, ctx->arena, out));
     *out = args[0];
     return NULL;
 }

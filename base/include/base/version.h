@@ -75,7 +75,8 @@
     X(RESCUE, 3, "a rescue")                                                                       \
     X(SHARD_MERGE, 3, "merging of shards")                                                         \
     X(RESHARD, 3, "resharding beside writers")                                                     \
-    X(INHERITANCE, 4, "table inheritance")
+    X(INHERITANCE, 4, "table inheritance")                                                         \
+    X(LARGE_OBJECTS, 4, "a large object")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

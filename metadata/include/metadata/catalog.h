@@ -27,6 +27,10 @@ const Sherd__V1__DatabaseDesc *catalog_database(const struct catalog *c, struct 
 const Sherd__V1__DatabaseDesc *catalog_database_by_id(const struct catalog *c, uint32_t id);
 const Sherd__V1__SchemaDesc *catalog_schema(const struct catalog *c, uint32_t database_id,
                                             struct slice name);
+/* Where the database keeps its large objects (router/large/store.h). catalog_schema() does not find
+ * this schema, so no statement can name it or its tables. */
+#define CATALOG_LARGE_SCHEMA "pg_large_objects"
+const Sherd__V1__SchemaDesc *catalog_large_schema(const struct catalog *c, uint32_t database_id);
 const Sherd__V1__SchemaDesc *catalog_schema_by_id(const struct catalog *c, uint32_t id);
 const Sherd__V1__TableDesc *catalog_table(const struct catalog *c, uint32_t schema_id,
                                           struct slice name);

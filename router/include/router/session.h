@@ -152,6 +152,12 @@ struct status *session_sync(struct fiber *f, struct session *s) STATUS_MUST_CHEC
  * block the block is marked failed. The front end calls it once for each error it reports. */
 void session_failed(struct fiber *f, struct session *s);
 
+/* The FunctionCall message: a statement of its own that gives one row of one value, as a simple
+ * query does. The arguments have the function's declared types, all of them. */
+struct status *session_call_function(struct fiber *f, struct session *s,
+                                     const struct func_def *func, const struct datum *args,
+                                     struct sink *sink) STATUS_MUST_CHECK;
+
 /* The text form of a result value: type_output(), but regclass, regnamespace and regrole by name.
  * Does not park. */
 void session_output(struct session *s, type_oid type, const struct datum *d, struct buf *out);

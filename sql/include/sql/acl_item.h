@@ -44,5 +44,7 @@ uint32_t acl_kind_rights(uint32_t kind);
 /* What an object has before any GRANT; returns how many. */
 int acl_built_in(uint32_t kind, uint32_t owner, struct acl_item out[2]);
 struct datum acl_array(struct arena *a, const struct acl_item *items, int n);
+/* The items of an aclitem[], in the arena. */
+struct acl_item *acl_array_items(struct arena *a, const struct datum *array, int *out_n);
 
 #endif

@@ -107,7 +107,7 @@ struct eval_ctx {
      * which
      * ("nextval", "current_setting", "pg_get_indexdef", ...); NULL hook: 0A000. fiber may park. */
     struct status *(*session_call)(void *ctx, const struct func_def *f, const struct datum *args,
-                                   int nargs, struct datum *out);
+                                   int nargs, struct arena *result_arena, struct datum *out);
     struct status *(*subplan)(void *ctx, const struct expr *e, const struct datum *outer,
                               struct datum *out);
     void *ctx;

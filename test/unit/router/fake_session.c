@@ -428,6 +428,18 @@ struct status *session_simple(struct fiber *f, struct session *s, struct slice s
     return st;
 }
 
+/* Whatever the function, it gives its first argument. */
+struct status *session_call_function(struct fiber *f, struct session *s,
+                                     const struct func_def *func, const struct datum *args,
+                                     struct sink *sink)
+{
+    struct datum value = func->nargs > 0 ? args[0] : DATUM_NULL, *column = &value;
+    type_oid type = func->nargs > 0 ? func->args[0] : TYPE_TEXT;
+    struct batch b = {.ncols = 1, .nrows = 1, .types = &type, .cols = &column};
+    (void)s;
+    return sink->rows(f, sink, &b);
+}
+
 /* ---- extended ---- */
 
 struct prepared *session_prepared(struct session *s, struct slice name)

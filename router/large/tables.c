@@ -1,0 +1,162 @@
+/* The tables of store.h: finding them, and making them. */
+#include "store.h"
+
+#include "archive/jobs.h"
+#include "ddl/table_users.h"
+
+#include "base/version.h"
+
+static const struct layout {
+    const char *name;
+    size_t nkeys, ncolumns;
+    struct {
+        const char *name;
+        type_oid type;
+    } columns[OBJECT_COLUMNS];
+} layouts[LARGE_TABLE_COUNT] = {
+    [LARGE_OBJECTS] = {"objects",
+                       1,
+                       OBJECT_COLUMNS,
+                       {{"oid", TYPE_OID},
+                        {"owner", TYPE_REGROLE},
+                        {"acl", TYPE_ACLITEM_ARRAY},
+                        {"size", TYPE_INT8}}},
+    [LARGE_PAGES] = {"pages",
+                     2,
+                     PAGE_COLUMNS,
+                     {{"oid", TYPE_OID}, {"number", TYPE_INT4}, {"data", TYPE_BYTEA}}},
+    [LARGE_COMMENTS] = {"comments", 1, COMMENT_COLUMNS, {{"oid", TYPE_OID}, {"text", TYPE_TEXT}}},
+};
+
+/* ---- making ---- */
+
+static void put_name(struct ddl *d, const Sherd__V1__TableDesc *t, const char *name, char kind)
+{
+    ddl_put_bytes(d, key_rel_name(d, t->database_id, t->schema_id, name),
+                  rel_value(d, kind, t->id));
+}
+
+/* It takes the id and the next one. It has no owner, so no statement about a role meets it. */
+static void put_table(struct ddl *d, const Sherd__V1__SchemaDesc *in, const struct layout *l,
+                      uint32_t id)
+{
+    Sherd__V1__TableDesc t = SHERD__V1__TABLE_DESC__INIT;
+    t.id = id;
+    t.database_id = in->database_id;
+    t.schema_id = in->id;
+    t.name = arena_strdup(d->a, l->name);
+    t.version = 1;
+    t.next_index_id = PRIMARY_INDEX_ID + 1;
+    for (size_t i = 0; i < l->ncolumns; i++) {
+        Sherd__V1__ColumnDesc *c = add_column(d, &t);
+        c->name = arena_strdup(d->a, l->columns[i].name);
+        c->type = l->columns[i].type;
+        c->not_null = i < l->nkeys;
+    }
+    Sherd__V1__IndexDesc *key = add_index(d, &t);
+    key->index_id = PRIMARY_INDEX_ID;
+    key->oid = id + 1;
+    key->name = arena_printf(d->a, "%s_pkey", l->name);
+    key->primary = key->unique = key->constraint = true;
+    key->n_columns = l->nkeys;
+    key->columns = ARENA_ARRAY(d->a, Sherd__V1__IndexColumn *, l->nkeys);
+    for (size_t i = 0; i < l->nkeys; i++) {
+        key->columns[i] = ARENA_NEW(d->a, Sherd__V1__IndexColumn);
+        sherd__v1__index_column__init(key->columns[i]);
+        key->columns[i]->ordinal = (uint32_t)i;
+    }
+    put_name(d, &t, t.name, 'r');
+    put_name(d, &t, key->name, 'i');
+    ddl_put(d, key_id4(d, "table/", id), &t);
+}
+
+/* CONFLICT: somebody else has made them, or has changed the database. */
+static struct status *make_tables(const struct large_store *s)
+{
+    SCOPED_CHANGE(d, s->f, s->router);
+    uint32_t id;
+    TRY(version_need(meta_version(s->router->meta), FEATURE_LARGE_OBJECTS));
+    if (catalog_database_by_id(d.catalog, s->database) == NULL) {
+        return status_sql(NOT_FOUND, "3D000", "the database has been dropped");
+    }
+    TRY(ddl_allocate(&d, 1 + 2 * LARGE_TABLE_COUNT, &id));
+    ddl_compare(&d, key_id4(&d, "db/", s->database));
+    const Sherd__V1__SchemaDesc *in =
+        schema_put(&d, id, s->database, CATALOG_LARGE_SCHEMA, arena_strdup(d.a, ""));
+    for (uint32_t i = 0; i < LARGE_TABLE_COUNT; i++) {
+        put_table(&d, in, &layouts[i], id + 1 + 2 * i);
+    }
+    return ddl_commit(&d);
+}
+
+/* ---- finding ---- */
+
+static bool has_layout(const Sherd__V1__TableDesc *t, const struct layout *l)
+{
+    bool has = t != NULL && t->n_columns == l->ncolumns && t->n_indexes == 1 &&
+               t->indexes[0]->index_id == PRIMARY_INDEX_ID;
+    for (size_t i = 0; has && i < l->ncolumns; i++) {
+        has = t->columns[i]->type == l->columns[i].type;
+    }
+    return has;
+}
+
+static void release_catalog(void *c)
+{
+    catalog_unref(c);
+}
+
+/* The transaction uses them from here on: DROP DATABASE, the only change that they meet, waits for
+ * it. Nothing parks (ddl/table_users.h, invariant 1). */
+static struct status *find_tables(struct large_store *s)
+{
+    struct catalog *c = catalog_current(s->router->catalog);
+    const Sherd__V1__SchemaDesc *in = catalog_large_schema(c, s->database);
+    struct plan_dep deps[LARGE_TABLE_COUNT];
+    uint64_t job;
+    arena_on_free(s->a, release_catalog, c);
+    if (in == NULL) {
+        return NULL;
+    }
+    for (int i = 0; i < LARGE_TABLE_COUNT; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table(c, in->id, slice_str(layouts[i].name));
+        if (!has_layout(t, &layouts[i])) {
+            return status_new(CORRUPT, "table \"%s.%s\" cannot hold large objects", in->name,
+                              layouts[i].name);
+        }
+        s->tables[i] = t;
+        deps[i] = (struct plan_dep){t->id, t->version};
+    }
+    if (txn_as_of(s->txn) != 0) {
+        return NULL;
+    }
+    if (table_users_blockers(s->router, s->txn, c, deps, LARGE_TABLE_COUNT, false, &job, 1) > 0) {
+        return status_sql(INVALID, "55006", "a database with large objects is being dropped");
+    }
+    table_users_note(s->txn, NULL, c, deps, LARGE_TABLE_COUNT);
+    return NULL;
+}
+
+struct status *large_open(struct large_store *s, enum large_opening how)
+{
+    uint64_t snapshot;
+    TRY(find_tables(s));
+    if (s->tables[0] != NULL || how == LARGE_AS_KNOWN) {
+        return NULL;
+    }
+    /* In this order: then there are no objects in the snapshot if there are no tables. */
+    TRY(txn_read_timestamp(s->f, s->txn, &snapshot));
+    while (s->tables[0] == NULL) {
+        TRY(meta_refresh(s->f, s->router->meta));
+        TRY(find_tables(s));
+        if (s->tables[0] != NULL || how != LARGE_MAKE) {
+            break;
+        }
+        struct status *st = make_tables(s);
+        if (st != NULL && st->code != STATUS_CONFLICT) {
+            return st;
+        }
+        status_free(st);
+    }
+    return NULL;
+}
