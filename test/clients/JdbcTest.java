@@ -318,6 +318,28 @@ public class JdbcTest {
         expect(out.toString(), "1\tone\n2\ttwo\n");
     }
 
+    static void blobs(Connection c) throws Exception {
+        run(c, "DROP TABLE IF EXISTS jdbc_blob", "CREATE TABLE jdbc_blob (body oid)");
+        byte[] data = new byte[20000];
+        new java.util.Random(1).nextBytes(data);
+        c.setAutoCommit(false);
+        try (PreparedStatement p = c.prepareStatement("INSERT INTO jdbc_blob VALUES (?)")) {
+            p.setBlob(1, new java.io.ByteArrayInputStream(data));
+            p.executeUpdate();
+        }
+        c.commit();
+        try (Statement s = c.createStatement(); ResultSet r = s.executeQuery("SELECT body FROM jdbc_blob")) {
+            r.next();
+            Blob blob = r.getBlob(1);
+            expect(java.util.Arrays.equals(blob.getBinaryStream().readAllBytes(), data), true);
+            blob.truncate(5000);
+            expect(blob.length(), 5000L);
+            expect(blob.getBytes(3001, 1)[0], data[3000]);
+        }
+        run(c, "SELECT lo_unlink(body) FROM jdbc_blob");
+        c.commit();
+    }
+
     public static void main(String[] args) throws Exception {
         url = "jdbc:postgresql://" + args[0] + ":" + args[1] + "/sherd";
         test("types", JdbcTest::types);
@@ -326,6 +348,7 @@ public class JdbcTest {
         test("metadata", JdbcTest::metadata);
         test("errors", JdbcTest::errors);
         test("copies", JdbcTest::copies);
+        test("blobs", JdbcTest::blobs);
         System.exit(failed > 0 ? 1 : 0);
     }
 }
