@@ -243,6 +243,21 @@ static struct status *see_role(void *ctx, uint32_t *id, bool is_own)
     return NULL;
 }
 
+/* Only their rows tell which roles large objects name: all are needed. */
+static void need_roles_of_large_objects(struct planning *p)
+{
+    bool has_any = false;
+    EACH_OBJECT(o, p)
+    {
+        has_any |=
+            o->is_taken && o->kind == KIND_SCHEMA && strcmp(o->name, CATALOG_LARGE_SCHEMA) == 0;
+    }
+    EACH_OBJECT(o, p)
+    {
+        need_role(p, has_any ? o : NULL);
+    }
+}
+
 static struct status *choose_rest(struct planning *p)
 {
     const char *owner = "";
@@ -266,6 +281,7 @@ static struct status *choose_rest(struct planning *p)
         }
         TRY(o->is_taken ? visit(p, o, see_role) : NULL);
     }
+    need_roles_of_large_objects(p);
     return NULL;
 }
 

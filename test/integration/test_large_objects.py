@@ -234,6 +234,9 @@ def with_their_database(_):
         conn = s.connect("shop")
         same(query(conn, CONTENTS), want)
         same(one(conn, "SELECT lo_put(7, 0, 'S')"), "")
+        query(admin, "ALTER ROLE clerk RENAME TO former")
+        query(admin, f"RESTORE DATABASE shop AS other FROM 'file://{folder}/b'")  # makes the role that is missing
+        same(query(s.connect("other"), CONTENTS), want)
         s.stop()
         same(one(s.start().connect("shop"), "SELECT lo_get(7)"), b"Seven")
 
