@@ -526,15 +526,16 @@ static struct rel *push_agg(struct planner *p, struct rel *r, struct cond_list *
 static struct rel *push_project(struct planner *p, struct rel *r, struct cond_list *conds)
 {
     struct cond_list below = {0}, above = {0};
-    bool is_volatile = false;
+    bool has_subplan = false;
     for (int i = 0; i < r->nexprs; i++) {
-        is_volatile |= expr_is_volatile(r->exprs[i]) || expr_has_kind(r->exprs[i], EXPR_SUBPLAN);
+        has_subplan |= expr_has_kind(r->exprs[i], EXPR_SUBPLAN);
     }
     for (int i = 0; i < conds->n; i++) {
-        if (is_volatile || expr_is_volatile(conds->e[i])) {
+        struct expr *e = expr_substitute(p, conds->e[i], r->nvars, r->vars, r->exprs);
+        if (has_subplan || expr_is_volatile(e)) { /* other volatile columns keep no term above */
             cond_add(p, &above, conds->e[i]);
         } else {
-            cond_add(p, &below, expr_substitute(p, conds->e[i], r->nvars, r->vars, r->exprs));
+            cond_add(p, &below, e);
         }
     }
     r->left = rel_push(p, r->left, below.n, below.e);

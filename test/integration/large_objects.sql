@@ -67,6 +67,7 @@ INSERT INTO doc VALUES (1, lo_create(120))
 INSERT INTO doc VALUES (1, lo_create(121)) ON CONFLICT (id) DO UPDATE SET body = excluded.body
 SELECT lo_unlink(body) FROM (SELECT body FROM doc ORDER BY id DESC) d LIMIT 1
 SELECT lo_put(body, 0, 'top') FROM doc WHERE id IN (2, 3, 4) ORDER BY -id LIMIT 1
+SELECT * FROM (SELECT id, lo_put(body, 1, 'in') FROM doc WHERE id IN (2, 3, 4)) d WHERE id = 3
 SELECT count(lo_from_bytea((1000 + loid::int * 10 + pageno)::oid, data)) FROM pg_largeobject WHERE loid IN (103, 104)
 ALTER TABLE doc ALTER copy TYPE oid USING lo_from_bytea(130 + id, copy)
 CREATE TABLE made AS SELECT lo_from_bytea(140, 'as') AS o
