@@ -30,7 +30,7 @@ import time
 import psycopg2
 
 import large
-from systems import Postgres, Sherd, await_quiet, connect, run, run_sysbench, sh, sysbench_options
+from systems import Postgres, Sherd, await_quiet, connect, rates_in_turn, ratio_text, run, run_sysbench, sh, sysbench_options
 
 SPREAD_SHARDS = 6  # of bench_spread: each of three nodes leads two
 
@@ -143,15 +143,15 @@ def schema_latency(name, conn, rounds):
     ms("DROP TABLE u")
 
 
-def elsewhere(sherd, loads, rounds, seconds):
-    """The nodes take turns, so no leadership follows."""
-    print("\n| load | tps at the leader | at another node | ratio (rounds) |\n|---|---|---|---|")
-    for name, args in loads.items():
-        pairs = [[run(sherd.at(offset), args, seconds)["tps"] for offset in (0, 1 + i % 2)] for i in range(rounds)]
-        near, far = map(statistics.median, zip(*pairs))
-        ratios = [b / a for a, b in pairs]
-        print(f"| {name} | {near:,.0f} | {far:,.0f} | **{statistics.median(ratios):.2f}** "
-              f"({', '.join(f'{r:.2f}' for r in ratios)}) |", flush=True)
+def elsewhere(sherd, loads, scale):
+    """On a second cluster. Its nodes take turns, so no leadership follows."""
+    print("\n| load | tps at the leader | at another node | ratio (quartiles) |\n|---|---|---|---|")
+    with Sherd() as second:
+        sh(["pgbench", "-i", "-q", "-s", str(scale)], env={**os.environ, **second.env()})
+        await_quiet([second])
+        for i, (name, args) in enumerate(loads.items()):
+            near, far = rates_in_turn([sherd.at(0), second.at(1 + i % 2)], args).values()
+            print(f"| {name} | {statistics.median(near):,.0f} | {statistics.median(far):,.0f} | {ratio_text(far, near)} |", flush=True)
 
 
 def leaders_follow(sherd, loads, rounds, seconds):
@@ -233,7 +233,7 @@ def main():
                 if is_slower:
                     slower.append(name)
             if is_wanted("elsewhere"):
-                elsewhere(sherd, placed, a.rounds, a.seconds)
+                elsewhere(sherd, placed, a.scale)
             if is_wanted("follow"):
                 leaders_follow(sherd, placed, a.rounds, a.seconds)
             if not a.against:

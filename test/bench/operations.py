@@ -19,7 +19,7 @@ import subprocess
 import time
 from unittest import mock
 
-from systems import Sherd, await_quiet, cpu_ticks, sh
+from systems import Sherd, await_quiet, cpu_ticks, rates_in_turn, ratio_text, sh
 
 from cluster import query
 from server import SHERDD, expect
@@ -73,31 +73,24 @@ class WithTls(Sherd):
         with mock.patch.dict(os.environ, SHERD_CERTS=self.cluster.certs):
             return super().leader()
 
+    def metrics(self):
+        return self.cluster.health(self.node)
+
     def env(self):
         return {**super().env(), "PGSSLMODE": "require", "PGPASSWORD": read(f"{self.cluster.dir}/password").split()[0]}
 
 
-def steady_rate(system, args):
-    """Without the first second, in which some clients still log in."""
-    r = subprocess.run(["pgbench", "-n", "-T", "3", "-P", "1", *args], capture_output=True, text=True, check=True,
-                       env={**os.environ, **system.env()})
-    return statistics.mean(map(float, re.findall(r"s, ([\d.]+) tps", r.stderr)[1:]))
-
-
-def cost(a):
+def cost(_):
     with Sherd() as plain, WithTls("TLS") as tls, Sherd("audit") as audited:
         systems = (tls, plain, audited)
         for s in systems:
             sh(["pgbench", "-i", "-q", "-s", "2"], env={**os.environ, **s.env()})
         query(audited.cluster.connect(), "ALTER SYSTEM SET log_statement = 'all'")
         await_quiet(systems)
-        for name, args in LOADS.items():
+        for i, (name, args) in enumerate(LOADS.items()):
             for offset, where in enumerate(("at the leader", "at another node")):
-                rounds = [{s: steady_rate(s.at(offset * (1 + i % 2)), args) for s in systems[::(-1) ** i]}
-                          for i in range(a.rounds)]
-                ratios = {s.name: statistics.quantiles(r[s] / r[plain] for r in rounds) for s in (tls, audited)}
-                print(f"{name}, {where}: " + "; ".join(f"{what} {mid:.2f}x (quartiles {low:.2f}, {high:.2f})"
-                                                       for what, (low, mid, high) in ratios.items()), flush=True)
+                secured, rates, noted = rates_in_turn([s.at(offset * (1 + i)) for s in systems], args).values()
+                print(f"{name}, {where}: TLS {ratio_text(secured, rates)}, audit {ratio_text(noted, rates)}", flush=True)
 
 
 @contextlib.contextmanager

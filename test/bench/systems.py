@@ -1,12 +1,16 @@
 """The systems that the benchmarks compare, and the load drivers."""
+import contextlib
 import copy
 import os
 import re
 import shutil
+import signal
+import statistics
 import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 
 import psycopg2
 
@@ -105,6 +109,12 @@ class Sherd:
         """The largest value of its servers: VmRSS, or its peak VmHWM. Both include mapped files."""
         return max(int(re.search(rf"{field}:\s+(\d+)", open(f"/proc/{p}/status").read()).group(1)) for p in self.pids()) / 1024
 
+    def metrics(self):
+        return urllib.request.urlopen(f"http://127.0.0.1:{self.cluster.sql_port(self.node) + 3}/metrics", timeout=20).read().decode()
+
+    def selects(self):
+        return int(re.search(r'^sherd_sql_statement_duration_seconds_count{kind="select"} (\d+)', self.metrics(), re.M)[1])
+
     def env(self):
         # The node that leads the shard, as a connection pool that knows the cluster would choose.
         node = self.node or self.leader()
@@ -155,6 +165,37 @@ def run(system, args, seconds):
     return {"tps": float(re.search(r"tps = ([\d.]+)", r.stdout).group(1)),
             "ms": float(re.search(r"latency average = ([\d.]+)", r.stdout).group(1)),
             "cpu": (b - a) * 1e6 / os.sysconf("SC_CLK_TCK") / max(n, 1), "failed": failed, "commits": n}
+
+
+def rates_in_turn(systems, args, rounds=31, seconds=0.2):
+    """Transactions a second of each system, by round. Each has a pgbench of its own, all but one of them stopped: a shared
+    machine changes its speed within seconds. The systems are different clusters at given nodes; a transaction has one SELECT."""
+    with contextlib.ExitStack() as stack:
+        benches, leaders, rates = {}, [s.leader() for s in systems], {s: [] for s in systems}
+        for s in systems:
+            b = benches[s] = stack.enter_context(subprocess.Popen(["pgbench", "-n", "-T", "3600", "-P", "1", *args], text=True,
+                                                                  stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                                                                  env={**os.environ, **s.env()}))
+            stack.callback(b.kill)
+            if not (line := b.stderr.readline()).startswith("progress"):
+                raise RuntimeError(f"{s.name}: pgbench {args}: {line}")
+            b.send_signal(signal.SIGSTOP)
+        for i in range(rounds):
+            for s in systems[::(-1) ** i]:
+                before, begin = s.selects(), time.monotonic()
+                benches[s].send_signal(signal.SIGCONT)
+                time.sleep(seconds)
+                benches[s].send_signal(signal.SIGSTOP)
+                took = time.monotonic() - begin
+                rates[s].append((s.selects() - before) / took)
+        if leaders != [s.leader() for s in systems] or any(b.poll() is not None for b in benches.values()):
+            raise RuntimeError("a leader has changed, or pgbench has ended")
+    return rates
+
+
+def ratio_text(rates, others):
+    low, middle, high = statistics.quantiles(a / b for a, b in zip(rates, others))
+    return f"**{middle:.2f}** ({low:.2f}, {high:.2f})"
 
 
 def run_sysbench(system, args, seconds):
