@@ -6,4 +6,5 @@ if(commit STREQUAL "")
   set(commit unknown)
 endif()
 file(CONFIGURE OUTPUT ${OUTPUT} CONTENT
-  "#include \"base/release.h\"\nconst char release_version[] = \"${VERSION}\";\nconst char release_commit[] = \"${commit}\";\n")
+  "#include \"base/release.h\"\nconst char release_version[] = \"${VERSION}\";\nconst char release_commit[] = \"${commit}\";
+const char release_server_version[] = \"15.0 (sherd ${VERSION})\";\n")

@@ -16,6 +16,7 @@
 
 #include "../login.h"
 #include "base/mem.h"
+#include "base/release.h"
 #include "frontend_limits.h"
 
 #include <strings.h>
@@ -86,7 +87,7 @@ static void put_parameters(struct conn *c)
         {"IntervalStyle", "intervalstyle", "postgres"},
         {"is_superuser", "is_superuser", "on"},
         {"server_encoding", "server_encoding", "UTF8"},
-        {"server_version", NULL, "15.0 (sherd 0.1)"},
+        {"server_version", NULL, release_server_version},
         {"session_authorization", "session_authorization", NULL},
         {"standard_conforming_strings", "standard_conforming_strings", "on"},
         {"TimeZone", "timezone", "UTC"},

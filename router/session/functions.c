@@ -543,7 +543,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         return NULL;
     }
     if (is_named(func, "version")) {
-        *out = text_datum(a, arena_printf(a, "PostgreSQL 15.0 (sherd %s)", release_version));
+        *out = text_datum(a, arena_printf(a, "PostgreSQL %s", release_server_version));
         return NULL;
     }
     if (is_named(func, "pg_backend_pid")) {

@@ -7,6 +7,7 @@
 
 #include "base/buf.h"
 #include "base/mem.h"
+#include "base/release.h"
 #include "base/zone.h"
 #include "sql/datetime.h"
 #include "sql/search.h"
@@ -207,7 +208,7 @@ static const struct setting_def defs[] = {
     OTHER("search_path", "\"$user\", public", SETTING_NAMES),
     REAL("seq_page_cost", "1", 0, REAL_END),
     {"server_encoding", "UTF8", SETTING_FIXED, true, 0, 0, NULL, NULL},
-    {"server_version", "15.0 (sherd 0.1)", SETTING_FIXED, true, 0, 0, NULL, NULL},
+    {"server_version", release_server_version, SETTING_FIXED, true, 0, 0, NULL, NULL},
     FIXED("server_version_num", "150000"),
     REPORTED("session_authorization", "sherd", SETTING_ROLE, NULL),
     ENUM("session_replication_role", "origin", "origin|replica|local"),

@@ -7,6 +7,7 @@ import sys
 import tempfile
 
 from cluster import BIN
+from cluster import Cluster, query
 from server import expect, run_cases
 
 BUILD = pathlib.Path(BIN).resolve().parent
@@ -29,6 +30,10 @@ def installed(to):
     for program in ("sherd", "sherdd"):
         expect(sh(to, f"bin/{program} --version").startswith(f"{program} {version} ("), f"the version of {program}")
         sh(to, f"grep -q 'usage: {program}' share/man/man1/{program}.1")
+    with Cluster(1, f"{to}/bin") as c:
+        conn = c.connect()
+        told = {conn.get_parameter_status("server_version"), query(conn, "SHOW server_version")[0][0]}
+        expect(told == {f"15.0 (sherd {version})"}, f"clients are told {told}")
     sh(to, f"grep -q '^## {version}' share/doc/sherd/CHANGELOG.md")
     sh(to, "protoc -I $(pkg-config --variable protodir sherd) -o /dev/null sherd/v1/sql.proto")
     sh(to, "bin/sherdd --check-config share/sherd/first.yaml")

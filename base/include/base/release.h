@@ -2,7 +2,8 @@
 #ifndef BASE_RELEASE_H
 #define BASE_RELEASE_H
 
-extern const char release_version[]; /* "1.2.3" */
-extern const char release_commit[];  /* "unknown" outside of a git checkout */
+extern const char release_version[];        /* "1.2.3" */
+extern const char release_commit[];         /* "unknown" outside of a git checkout */
+extern const char release_server_version[]; /* "15.0 (sherd 1.2.3)", for PostgreSQL's clients */
 
 #endif
