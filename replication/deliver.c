@@ -341,21 +341,48 @@ void deliver(struct group *g, uint64_t from_node, const struct wire_message *m)
  * Until a group has had its first leader (term 1 is the one of the first configuration, which has
  * none), the voter with the lowest id asks for votes at every tick, and nobody else needs to.
  */
-static void hurry_first_election(struct group *g)
+static bool stands_first(const struct group *g)
 {
-    struct raft *r = &g->raft;
+    const struct raft *r = &g->raft;
     if (r->current_term != 1 || !raft_is_voter(r, r->id) ||
         (r->state == RAFT_CANDIDATE && !r->candidate_state.in_pre_vote) ||
         (r->state != RAFT_CANDIDATE && r->state != RAFT_FOLLOWER)) {
-        return;
+        return false;
     }
     for (unsigned i = 0; i < r->configuration.n; i++) {
         if (r->configuration.servers[i].role == RAFT_VOTER &&
             r->configuration.servers[i].id < r->id) {
-            return;
+            return false;
         }
     }
-    r->election_timer_start = r->io->time(r->io) - 2 * (raft_time)r->election_timeout;
+    return true;
+}
+
+static void hurry_first_election(struct group *g)
+{
+    struct raft *r = &g->raft;
+    if (stands_first(g)) {
+        r->election_timer_start = r->io->time(r->io) - 2 * (raft_time)r->election_timeout;
+    }
+}
+
+static void early_tick_fire(struct timer *t)
+{
+    struct group *g = CONTAINER_OF(t, struct group, early_tick);
+    if (g->state == GROUP_RUNNING && stands_first(g)) {
+        group_tick_early(g);
+        group_tick(g);
+    }
+}
+
+/* Clients wait for the right half of a split, whose replicas are opened within milliseconds. */
+void group_tick_early(struct group *g)
+{
+    enum { PAUSE_MS = 4, TICKS_MAX = 25 };
+    if (stands_first(g) && g->early_ticks++ < TICKS_MAX) {
+        g->early_tick.fire = early_tick_fire;
+        timer_start(g->host->loop, &g->early_tick, ms_to_ns(PAUSE_MS));
+    }
 }
 
 /*

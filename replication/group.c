@@ -8,6 +8,7 @@
  * Checksum: XXH3 over the running checksum, the index and the data of each applied entry. A
  * checkpoint stores it with its index, so it survives the log.
  */
+#include "replication/pace.h"
 #include "rules.h"
 
 #include "base/buggify.h"
@@ -160,7 +161,7 @@ void group_apply_pending(struct group *g)
         }
         unpack_and_apply(g, g->to_apply + at, n, unpacked);
         if (bytes >= g->host->large_bytes && g->state != GROUP_DAMAGED) {
-            pace_after_large_apply(g->host);
+            group_host_tell_pace(g->host);
         }
         at += n;
     }
@@ -419,6 +420,7 @@ void group_start_library(struct group *g)
     }
     g->applied_index = g->raft.last_applied > g->kept_index ? g->raft.last_applied : g->kept_index;
     lease_at_start(g, is_fresh);
+    group_tick_early(g);
     answer_install(g);
     group_after(g);
 }
@@ -584,6 +586,7 @@ struct group *group_new(struct group_host *h, uint64_t id, struct group_fsm *fsm
 
 void group_free(struct group *g)
 {
+    timer_stop(&g->early_tick);
     list_unlink(&g->dirty_link);
     list_unlink(&g->checkpoint.link);
     io_drop_gated(g);

@@ -158,8 +158,10 @@ struct group {
     enum group_state state;
     struct group_fsm *fsm;
     bool is_closing;
-    unsigned users;      /* fibers inside a parking function */
-    struct cond changed; /* anything that a waiter may wait for */
+    unsigned users;          /* fibers inside a parking function */
+    struct cond changed;     /* anything that a waiter may wait for */
+    struct timer early_tick; /* of a new group: deliver.c */
+    unsigned early_ticks;
 
     /* the library */
     struct raft raft;
@@ -401,6 +403,7 @@ void deliver_append_result_now(struct group *g, uint64_t node_id, uint64_t from,
 void deliver_heartbeat(struct group *g, uint64_t from_node, uint64_t from, uint64_t term,
                        uint64_t prev_index, uint64_t prev_term, uint64_t stamp_ns, bool swallow);
 void group_tick(struct group *g);
+void group_tick_early(struct group *g);
 
 /* ---- propose.c ---- */
 void propose_flush(struct group *g);
@@ -409,7 +412,6 @@ void propose_fail_all(struct group *g);
 void propose_match(struct group *g, struct group_entry *e, struct list *done);
 
 /* ---- pace.c ---- */
-void pace_after_large_apply(struct group_host *h);
 void pace_receive(struct group_host *h, uint64_t node_id, bool is_on);
 
 /* ---- lease.c ---- */

@@ -100,7 +100,7 @@ static void look_again(struct timer *t)
     timer_start(h->loop, t, LOOK_AGAIN_NS);
 }
 
-void pace_after_large_apply(struct group_host *h)
+void group_host_tell_pace(struct group_host *h)
 {
     if (timer_is_armed(&h->behind.timer) || h->is_closing || !host_has(h, FEATURE_BULK) ||
         !is_behind(h)) {

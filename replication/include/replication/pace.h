@@ -15,5 +15,8 @@
 struct status *group_pace(struct fiber *f, struct group *g) STATUS_MUST_CHECK;
 /* Whether group_pace() would return without parking. */
 bool group_has_room(struct group *g);
+/* If a store of this node is behind, the other nodes hear so until it has caught up. Applying a
+ * large entry calls it. */
+void group_host_tell_pace(struct group_host *h);
 
 #endif

@@ -451,6 +451,17 @@ static void transfer_is_quick(void **state)
     cluster_stop(&c);
 }
 
+/* Sooner than the first tick of the host, which comes after 50 ms. */
+static void a_new_group_has_its_leader_at_once(void **state)
+{
+    (void)state;
+    struct cluster c = {0};
+    cluster_start(&c, 3, 3);
+    pass(&c, 25);
+    assert_ptr_equal(leader(&c), &c.nodes[1]);
+    cluster_stop(&c);
+}
+
 /* Nodes that all stand still for a while (as when they apply the same large entry) and go on: the
  * leader stays, nobody was silent. */
 static void a_stall_of_all_is_no_election(void **state)
@@ -755,6 +766,7 @@ int main(void)
         cmocka_unit_test(a_replica_moves_to_another_node),
         cmocka_unit_test(two_voters_are_not_made_one),
         cmocka_unit_test(transfer_is_quick),
+        cmocka_unit_test(a_new_group_has_its_leader_at_once),
         cmocka_unit_test(a_stall_of_all_is_no_election),
         cmocka_unit_test(a_cut_off_leader_reads_nothing),
         cmocka_unit_test(an_idle_group_sleeps_and_wakes),
