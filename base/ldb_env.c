@@ -26,7 +26,9 @@
 #include <unistd.h>
 
 enum {
-    LEVEL0_BEHIND = 7, /* LevelDB delays every write from 8 files on */
+    LEVEL0_BEHIND = 7,  /* LevelDB delays every write from 8 files on */
+    LEVEL0_HURRIED = 9, /* and stops them at 12 */
+    SHORT_TABLE_BYTES = 1 << 20,
     BURST_MEMTABLES = 12,
     BURST_PAUSE_US = 300000,    /* without a large batch: the burst is over */
     LOG_AGAIN_US = 1000000,     /* after that */
@@ -56,7 +58,7 @@ struct ldb_env {
     char *dir;
     struct store_tables *tables;
     struct store_map *map;
-    pthread_t background;
+    pthread_t background, remover;
     atomic_bool has_log_ended; /* it stays a prefix of its records, as after a crash */
     _Atomic uint64_t syncs_left_out;
     pthread_mutex_t switching; /* one request for a new memtable at a time */
@@ -72,7 +74,10 @@ struct ldb_env {
     uint64_t burst_ends_us;
     uint64_t window; /* its number */
     struct intake intake, last_intake;
-    uint64_t step_us; /* when the background's last step ended */
+    uint64_t step_us;                 /* when the background's last step ended */
+    int removed[LDB_ENV_DESCRIPTORS]; /* of files without a name */
+    unsigned removed_count;
+    unsigned hurries;
     bool is_ending;
 };
 
@@ -104,16 +109,17 @@ static void wait_until(struct ldb_env *e, uint64_t us)
 
 /* Whether writers would soon wait, if the memtable is full in time or not. After an error of the
  * background it does nothing more, and they fail instead. */
-static bool would_stall(const struct ldb_env *e, bool is_filling)
+static bool would_stall(const struct ldb_env *e, bool is_filling, unsigned level0_max)
 {
     bool has_full = e->full_log_path != NULL;
     return !list_is_empty(&e->work) &&
-           ((is_filling && has_full) || store_map_level0(e->map) + has_full >= LEVEL0_BEHIND);
+           ((is_filling && has_full) || store_map_level0(e->map) + has_full >= level0_max);
 }
 
 static bool lags(const struct ldb_env *e)
 {
-    return would_stall(e, e->memtable_bytes > e->options.write_buffer_bytes / 2);
+    return e->hurries > 0 ||
+           would_stall(e, e->memtable_bytes > e->options.write_buffer_bytes / 2, LEVEL0_BEHIND);
 }
 
 static void turn_window(struct ldb_env *e)
@@ -196,6 +202,40 @@ static bool await_step(struct ldb_env *e)
     return rate != 0 && rate <= 4 * PACE_MB;
 }
 
+/* Of a file without a name. What is left goes at once when it is closed. */
+static void shrink_in_steps(struct ldb_env *e, int fd)
+{
+    struct stat info;
+    if (fstat(fd, &info) != 0 || info.st_nlink != 0 || store_map_reads_removed(e->map)) {
+        return;
+    }
+    off_t size = info.st_size;
+    do {
+        size -= await_step(e) ? REMOVE_BYTES / 4 : REMOVE_BYTES;
+    } while (size > 0 && ftruncate(fd, size) == 0);
+}
+
+/* Freeing the inputs of a compaction takes up to 0.2 s, in which the background could make no table. */
+static void *remover_main(void *arg)
+{
+    struct ldb_env *e = arg;
+    (void)pthread_setname_np(pthread_self(), "remover");
+    pthread_mutex_lock(&e->mutex);
+    while (!e->is_ending || e->removed_count > 0) {
+        if (e->removed_count == 0) {
+            pthread_cond_wait(&e->changed, &e->mutex);
+            continue;
+        }
+        int fd = e->removed[--e->removed_count];
+        pthread_mutex_unlock(&e->mutex);
+        shrink_in_steps(e, fd);
+        close(fd);
+        pthread_mutex_lock(&e->mutex);
+    }
+    pthread_mutex_unlock(&e->mutex);
+    return NULL;
+}
+
 struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
 {
     struct ldb_env *e = MEM_NEW(struct ldb_env);
@@ -215,6 +255,7 @@ struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);
     int error = pthread_create(&e->background, NULL, background_main, e);
+    error = error != 0 ? error : pthread_create(&e->remover, NULL, remover_main, e);
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     if (error != 0) {
         fatal("could not start the thread of a store: %s", strerror(error));
@@ -236,6 +277,7 @@ void ldb_env_close(struct ldb_env *e, struct ldb *db)
     pthread_cond_broadcast(&e->changed);
     pthread_mutex_unlock(&e->mutex);
     pthread_join(e->background, NULL);
+    pthread_join(e->remover, NULL);
     store_map_destroy(e->map);
     store_tables_destroy(e->tables);
     pthread_cond_destroy(&e->changed);
@@ -277,7 +319,8 @@ static void resume_log(struct ldb_env *e, struct ldb *db)
         return;
     }
     pthread_mutex_lock(&e->mutex);
-    bool is_due = now_us() > e->burst_ends_us + LOG_AGAIN_US && !would_stall(e, true);
+    bool is_due =
+        now_us() > e->burst_ends_us + LOG_AGAIN_US && !would_stall(e, true, LEVEL0_BEHIND);
     pthread_mutex_unlock(&e->mutex);
     if (is_due) {
         mem_free(ldb_apply(db, NULL, false));
@@ -317,7 +360,8 @@ char *ldb_env_make_table(struct ldb_env *e, struct ldb *db)
     pthread_mutex_lock(&e->switching);
     pthread_mutex_lock(&e->mutex);
     for (uint64_t wanted = e->memtables; error == NULL && e->memtables_gone < wanted;) {
-        if (e->memtables == wanted ? would_stall(e, true) : !list_is_empty(&e->work)) {
+        unsigned level0_max = e->hurries > 0 ? LEVEL0_HURRIED : LEVEL0_BEHIND;
+        if (e->memtables == wanted ? would_stall(e, true, level0_max) : !list_is_empty(&e->work)) {
             pthread_cond_wait(&e->changed, &e->mutex);
             continue;
         }
@@ -328,6 +372,23 @@ char *ldb_env_make_table(struct ldb_env *e, struct ldb *db)
     pthread_mutex_unlock(&e->mutex);
     pthread_mutex_unlock(&e->switching);
     return error;
+}
+
+bool ldb_env_table_is_long(struct ldb_env *e)
+{
+    pthread_mutex_lock(&e->mutex);
+    bool is_long = e->memtable_bytes > SHORT_TABLE_BYTES || would_stall(e, true, LEVEL0_HURRIED);
+    pthread_mutex_unlock(&e->mutex);
+    return is_long;
+}
+
+void ldb_env_hurry(struct ldb_env *e, bool is_on)
+{
+    pthread_mutex_lock(&e->mutex);
+    ASSERT(is_on || e->hurries > 0);
+    e->hurries = is_on ? e->hurries + 1 : e->hurries - 1;
+    pthread_cond_broadcast(&e->changed);
+    pthread_mutex_unlock(&e->mutex);
 }
 
 bool ldb_env_lags(struct ldb_env *e)
@@ -341,7 +402,7 @@ bool ldb_env_lags(struct ldb_env *e)
 void ldb_env_await_room(struct ldb_env *e)
 {
     pthread_mutex_lock(&e->mutex);
-    while (would_stall(e, true)) {
+    while (would_stall(e, true, LEVEL0_BEHIND)) {
         pthread_cond_wait(&e->changed, &e->mutex);
     }
     pthread_mutex_unlock(&e->mutex);
@@ -354,17 +415,17 @@ int ldb_env_open_table(struct ldb_env *e, const char *path, struct store_table *
     return store_table_open(e->tables, path, out);
 }
 
-/* Of a file without a name. What is left goes at once when it is closed. */
-static void shrink_in_steps(struct ldb_env *e, int fd)
+/* False: too many wait already. */
+static bool leave_to_remover(struct ldb_env *e, int fd)
 {
-    struct stat info;
-    if (fstat(fd, &info) != 0 || info.st_nlink != 0 || store_map_reads_removed(e->map)) {
-        return;
+    pthread_mutex_lock(&e->mutex);
+    bool has_room = e->options.has_spare_descriptors && e->removed_count < LDB_ENV_DESCRIPTORS;
+    if (has_room) {
+        e->removed[e->removed_count++] = fd;
+        pthread_cond_broadcast(&e->changed);
     }
-    off_t size = info.st_size;
-    do {
-        size -= await_step(e) ? REMOVE_BYTES / 4 : REMOVE_BYTES;
-    } while (size > 0 && ftruncate(fd, size) == 0);
+    pthread_mutex_unlock(&e->mutex);
+    return has_room;
 }
 
 int ldb_env_remove(struct ldb_env *e, const char *path)
@@ -379,7 +440,7 @@ int ldb_env_remove(struct ldb_env *e, const char *path)
     }
     pthread_mutex_unlock(&e->mutex);
     int fd = open(path, O_WRONLY | O_CLOEXEC), error = unlink(path) == 0 ? 0 : errno;
-    if (fd >= 0) {
+    if (fd >= 0 && !leave_to_remover(e, fd)) {
         shrink_in_steps(e, fd);
         close(fd);
     }

@@ -16,8 +16,11 @@ struct ldb_file;
 struct metric;
 struct store_table;
 
+#define LDB_ENV_DESCRIPTORS 128 /* of removed files whose space is yet to be freed */
+
 struct ldb_env_options {
     size_t write_buffer_bytes;
+    bool has_spare_descriptors;             /* LDB_ENV_DESCRIPTORS of them */
     struct metric *log_bytes, *table_bytes; /* written to files; may be NULL */
 };
 
@@ -36,6 +39,8 @@ char *ldb_env_write(struct ldb_env *e, struct ldb *db, struct ldb_changes *c, si
                     size_t bytes, bool sync);
 /* Returns when all that was written before is in synced tables. */
 char *ldb_env_make_table(struct ldb_env *e, struct ldb *db);
+bool ldb_env_table_is_long(struct ldb_env *e);
+void ldb_env_hurry(struct ldb_env *e, bool is_on);
 bool ldb_env_lags(struct ldb_env *e);
 /* Until a new memtable would hold up no writer. */
 void ldb_env_await_room(struct ldb_env *e);

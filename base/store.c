@@ -81,6 +81,18 @@ struct status *store_flush(struct store *s)
     return s->ops->flush(s);
 }
 
+bool store_flush_is_long(struct store *s)
+{
+    return s->ops->flush_is_long(s);
+}
+
+void store_hurry(struct store *s, bool is_on)
+{
+    if (s->ops->hurry != NULL) {
+        s->ops->hurry(s, is_on);
+    }
+}
+
 bool store_is_behind(struct store *s)
 {
     return s->ops->is_behind(s);

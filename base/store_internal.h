@@ -20,6 +20,8 @@ struct store_ops {
     void (*batch_walk)(struct store_batch *b, store_change_fn fn, void *ctx);
     struct status *(*write)(struct store *s, struct store_batch *b, bool sync);
     struct status *(*flush)(struct store *s);
+    bool (*flush_is_long)(struct store *s);
+    void (*hurry)(struct store *s, bool is_on); /* may be NULL */
     bool (*is_behind)(struct store *s);
     struct store_snapshot *(*snapshot_create)(struct store *s);
     void (*snapshot_destroy)(struct store *s, struct store_snapshot *snap);

@@ -144,14 +144,19 @@ static struct metric *counter(const struct store_options *o, const char *to)
     return m;
 }
 
+/* The two stores share a fifth of the limit: tcp.c. */
+static size_t descriptors(void)
+{
+    struct rlimit r;
+    return getrlimit(RLIMIT_NOFILE, &r) == 0 ? r.rlim_cur / 10 : OPEN_FILES_MAX;
+}
+
 static struct ldb_options options_of(const struct store_options *o)
 {
-    struct rlimit r; /* the two stores share a fifth of it: tcp.c */
-    bool is_scarce = getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur / 10 < OPEN_FILES_MAX;
     return (struct ldb_options){
         .write_buffer_bytes = o->write_buffer_bytes ? o->write_buffer_bytes : WRITE_BUFFER_DEFAULT,
         .cache_bytes = o->cache_bytes ? o->cache_bytes : CACHE_DEFAULT,
-        .open_files = is_scarce ? (int)(r.rlim_cur / 10) : OPEN_FILES_MAX,
+        .open_files = descriptors() < OPEN_FILES_MAX ? (int)descriptors() : OPEN_FILES_MAX,
         .bloom = o->bloom,
         .create = !o->must_exist,
         .paranoid = o->paranoid,
@@ -162,8 +167,11 @@ static struct ldb_options options_of(const struct store_options *o)
 static char *open_anew(struct store_ldb *s, const struct store_options *o,
                        struct ldb_options options)
 {
-    struct ldb_env_options env = {options.write_buffer_bytes, counter(o, "log"),
-                                  counter(o, "tables")};
+    struct ldb_env_options env = {.write_buffer_bytes = options.write_buffer_bytes,
+                                  .has_spare_descriptors =
+                                      descriptors() >= OPEN_FILES_MAX + LDB_ENV_DESCRIPTORS,
+                                  .log_bytes = counter(o, "log"),
+                                  .table_bytes = counter(o, "tables")};
     ldb_env_close(s->env, s->db);
     options.env = s->env = ldb_env_create(s->path, &env);
     return ldb_open(s->path, &options, &s->db);
@@ -329,6 +337,16 @@ static struct status *ldb_flush(struct store *base)
     return earlier_failure(s);
 }
 
+static bool ldb_flush_is_long(struct store *base)
+{
+    return ldb_env_table_is_long(of(base)->env);
+}
+
+static void ldb_hurry(struct store *base, bool is_on)
+{
+    ldb_env_hurry(of(base)->env, is_on);
+}
+
 static bool ldb_is_behind(struct store *base)
 {
     return ldb_env_lags(of(base)->env);
@@ -418,6 +436,8 @@ static const struct store_ops ldb_ops = {
     .batch_walk = ldb_batch_walk,
     .write = ldb_write,
     .flush = ldb_flush,
+    .flush_is_long = ldb_flush_is_long,
+    .hurry = ldb_hurry,
     .is_behind = ldb_is_behind,
     .snapshot_create = ldb_snapshot_create,
     .snapshot_destroy = ldb_snapshot_destroy,

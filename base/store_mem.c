@@ -947,6 +947,13 @@ void mem_disk_set_behind(struct mem_disk *disk, bool on)
     __atomic_store_n(&disk->is_behind, on, __ATOMIC_RELAXED);
 }
 
+/* So that simulations take the longer way. */
+static bool mem_flush_is_long(struct store *base)
+{
+    (void)base;
+    return true;
+}
+
 static bool mem_is_behind(struct store *base)
 {
     return __atomic_load_n(&of(base)->disk->is_behind, __ATOMIC_RELAXED);
@@ -963,6 +970,7 @@ static const struct store_ops mem_ops = {
     .batch_walk = mem_batch_walk,
     .write = mem_write,
     .flush = mem_flush,
+    .flush_is_long = mem_flush_is_long,
     .is_behind = mem_is_behind,
     .snapshot_create = mem_snapshot_create,
     .snapshot_destroy = mem_snapshot_destroy,

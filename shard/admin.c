@@ -149,7 +149,7 @@ static struct status *on_split(struct fiber *f, struct rpc_context *ctx, const v
     *out_reply = &empty;
     TRY(led(f, handler_ctx, q->shard_id, &r, &p));
     struct slice key = slice_make(q->split_key.data, q->split_key.len);
-    struct status *st = part_spare(f, p, key, SHARD_SPARE_MS);
+    struct status *st = split_prepare(f, r, p, key);
     return done(r, p, st != NULL ? st : split_run(f, r, q));
 }
 

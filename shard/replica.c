@@ -141,6 +141,9 @@ static void fsm_applied(struct group_fsm *fsm, const struct group_entry *entries
     cond_broadcast(&r->applied);
     sweep_consider(r);
     scout_consider(r);
+    if (r->state->is_split_announced) {
+        split_announced(r);
+    }
     if (!list_is_empty(&r->rights)) {
         split_applied(r);
     }

@@ -169,6 +169,10 @@ struct status *follower_close(struct fiber *f, struct replica *r, struct part *p
 struct status *split_run(struct fiber *f, struct replica *r,
                          const Sherd__V1__SplitRequest *req) STATUS_MUST_CHECK;
 void split_applied(struct replica *r);
+void split_announced(struct replica *r);
+/* Before split_run(): waits for transactions that it would end, and has the replicas flush. */
+struct status *split_prepare(struct fiber *f, struct replica *r, struct part *p,
+                             struct slice key) STATUS_MUST_CHECK;
 /* A right half with keys of [start, end) has yet to be made here. */
 bool split_will_hold(const struct shard_server *s, uint64_t but_shard, struct slice start,
                      struct slice end);

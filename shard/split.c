@@ -15,6 +15,9 @@
  * it (state.c, is_foreign()). Before the mark is durable the right group is not here, and applying
  * again is harmless.
  *
+ * Nobody serves the right half until that flush is done. So the leader announces the split first,
+ * and replicas whose flush would be long make one while clients are still served.
+ *
  * After a crash in between: entries applied again bring the split back; if the entry is behind the
  * left group's checkpoint, split_resume() finds the right group's descriptor without a replica,
  * waits until the left group stands behind the entry, and goes on.
@@ -24,6 +27,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "piece.h"
+#include "replication/pace.h"
 #include "server_impl.h"
 
 /* ---- making the right half's replica ---- */
@@ -46,8 +50,29 @@ static void flush_run(void *arg)
 struct status *server_flush(struct fiber *f, struct shard_server *s, struct store_batch *batch)
 {
     struct flush_job j = {.store = s->o.state, .batch = batch};
+    store_hurry(j.store, true);
+    group_host_tell_pace(s->o.host);
     fiber_run_on(f, s->worker, flush_run, &j);
+    store_hurry(j.store, false);
     return j.st;
+}
+
+static void flush_ahead(struct fiber *f, struct shard_server *s, void *arg)
+{
+    (void)arg;
+    struct status *st = server_flush(f, s, NULL);
+    if (st != NULL) { /* the store tells its next writer the same, who ends the node */
+        LOGW("shard", "the flush before a split: %s", st->message);
+        status_free(st);
+    }
+}
+
+void split_announced(struct replica *r)
+{
+    r->state->is_split_announced = false;
+    if (!r->server->is_stopping && store_flush_is_long(r->state->store)) {
+        server_spawn(r->server, flush_ahead, NULL);
+    }
 }
 
 /* The left group's mark, if the left replica is still here. */
@@ -427,6 +452,37 @@ static struct status *split_entry(struct part *p, const Sherd__V1__SplitRequest 
     return err;
 }
 
+/* Followers hear of a commit with the next entry, or else with the next heartbeat. */
+static struct status *tell_followers(struct fiber *f, struct part *p)
+{
+    SCOPED_BUF(nothing);
+    entry_begin(&nothing);
+    return part_propose(f, p, buf_slice(&nothing));
+}
+
+/* Until the replicas have flushed; large writes wait as long. Earlier releases ignore the entry. */
+static struct status *announce(struct fiber *f, struct replica *r, struct part *p)
+{
+    SCOPED_BUF(key);
+    SCOPED_BUF(entry);
+    state_key(&key, r->shard_id, 'Q');
+    entry_begin(&entry);
+    entry_delete(&entry, buf_slice(&key));
+    TRY(part_propose(f, p, buf_slice(&entry)));
+    TRY(tell_followers(f, p));
+    return p->env->pace(f, p->env->ctx);
+}
+
+struct status *split_prepare(struct fiber *f, struct replica *r, struct part *p, struct slice key)
+{
+    TRY(part_spare(f, p, key, SHARD_SPARE_MS));
+    if (!state_holds(p->state, key)) {
+        return NULL; /* done before, or to be refused */
+    }
+    TRY(announce(f, r, p));
+    return part_spare(f, p, key, SHARD_SPARE_MS);
+}
+
 struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__SplitRequest *req)
 {
     struct part *p = r->part;
@@ -462,6 +518,9 @@ struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__Sp
     }
     p->is_frozen = false;
     cond_broadcast(&p->thawed);
+    if (st == NULL) {
+        status_free(tell_followers(f, p)); /* the split is done either way */
+    }
     part_unref(p);
     buf_deinit(&entry);
     return st;

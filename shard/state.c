@@ -583,6 +583,8 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
         if (!load_one(st, rest, op->value)) {
             return impossible(op);
         }
+    } else if (rest.data[0] == 'Q') {
+        st->is_split_announced = true;
     } else if (rest.data[0] == 'C' && rest.len == 17) {
         struct txn_id id = {get_u64(rest.data + 1), get_u64(rest.data + 9)};
         struct outcome *o = outcome_find(st, id);

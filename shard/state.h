@@ -17,6 +17,7 @@
  *                         an entry with versions: part of a commit too large for one log entry
  *   'X' u64 u64 u64 owner the pieces of a large transaction: piece_record.h
  *   'S'                   u64 left group | u64 index of its entry that made this group by a split
+ *   'Q'                   never stored: its deletion announces a split
  *   'K'                   split mark: u64 epoch | start bytes | end bytes, see split.c; a merge widens it
  *
  * Who asks for the outcome of a one-shard commit after its slot was used again hears "unknown",
@@ -85,6 +86,7 @@ struct shard_state {
     uint64_t
         split_epoch; /* 'K': entries applied again must not touch keys outside split_start..end */
     struct buf split_start, split_end;
+    bool is_split_announced; /* and not seen by split.c yet */
     struct gaps gaps;
     struct hull deleted; /* around a sample of the tombstones that scout.c has not seen */
     uint64_t deleted_count;

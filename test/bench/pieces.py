@@ -1,14 +1,16 @@
 #!/usr/bin/python3
 """One transaction over all rows of a large table: its time, the servers' CPU and peak memory, and the longest wait of a client beside it.
 
-    SHERD_BIN=build/release/bin test/bench/pieces.py [--rows 2500000] [--nodes 3] [--shards 1] [--index]
+    SHERD_BIN=build/release/bin test/bench/pieces.py [--rows 2500000] [--nodes 3] [--shards 1] [--index] [--splits N]
 """
 import argparse
 import os
 import re
+import statistics
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster, query  # noqa: E402
@@ -39,12 +41,37 @@ def run(conn, sql, rows):
         return cur.fetchone() if cur.description else ""
 
 
+def splits(c, conn, rows, count):
+    """The neighbour's row is in the right half each time, and a load keeps the stores busy."""
+    waits, is_over = [], False
+
+    def load():
+        while not is_over:
+            run(conn, "BEGIN; COPY t FROM STDIN; ROLLBACK", rows)
+
+    with ThreadPoolExecutor() as pool:
+        loading, other = pool.submit(load), c.connect()
+        try:
+            for i in range(count):
+                with Neighbour(c.sql_port(1)) as beside:
+                    shard = query(other, "SELECT max(shard_id) FROM sherd_table_shards WHERE tablename = 'neighbour'")[0][0]
+                    c.cli("shard", "split", str(shard), "--at", f"table neighbour ({i - count})", "-p", str(c.sql_port(1) + 1))
+                    query(other, "TABLE neighbour")
+                waits.append(beside.worst_ms)
+                time.sleep(0.5)  # the buffers fill again
+        finally:
+            is_over = True
+        loading.result()
+    print(f"{count} splits beside COPY: a client of the right half waits {statistics.median(waits):.0f} ms, at most {max(waits):.0f} ms")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--rows", type=int, default=2_500_000)
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--shards", type=int, default=1)
     parser.add_argument("--index", action="store_true", help="on the column that is updated")
+    parser.add_argument("--splits", type=int, help="in place of the statements: so many splits beside a load")
     args = parser.parse_args()
     with Cluster(args.nodes) as c:
         pids = [c.pid(n + 1) for n in range(args.nodes)]
@@ -53,6 +80,8 @@ def main():
               (f" WITH (sharding = 'hash', shards = {args.shards})" if args.shards > 1 else ""))
         if args.index:
             query(conn, "CREATE INDEX ON t (n)")
+        if args.splits:
+            return splits(c, conn, args.rows, args.splits)
         total = "SELECT count(*), sum(n) FROM t"
         for sql in ("BEGIN; COPY t FROM STDIN", "ROLLBACK", "COPY t FROM STDIN", "BEGIN; UPDATE t SET n = n + 1", "COMMIT",
                     "BEGIN; DELETE FROM t; ROLLBACK", total, "DELETE FROM t", total):

@@ -93,6 +93,11 @@ struct status *store_write(struct store *s, struct store_batch *b, bool sync) ST
  * memtable is switched and flushed to a table: CompactRange over an empty range). Blocks for tens
  * to hundreds of milliseconds: call on a worker; writes go on meanwhile. */
 struct status *store_flush(struct store *s) STATUS_MUST_CHECK;
+/* A flush now would take more than some milliseconds. */
+bool store_flush_is_long(struct store *s);
+/* While clients wait for a flush, in pairs: the background does not spare the disk for commits, and
+ * puts the flush before compactions. The store counts as behind meanwhile. */
+void store_hurry(struct store *s, bool is_on);
 /* Its background work is so far behind that some megabytes more would make store_write() block.
  * That passes by itself. */
 bool store_is_behind(struct store *s);

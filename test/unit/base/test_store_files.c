@@ -397,6 +397,41 @@ static void a_flush_among_writers_is_not_left_out(void **state)
     assert_int_equal(left_out, 0);
 }
 
+static void a_hurried_flush_holds_large_writers_and_leaves_a_short_one(void **state)
+{
+    struct fixture *f = *state;
+    write_value(f->store, 1, 1000, false);
+    assert_false(store_flush_is_long(f->store));
+    write_value(f->store, 2, 2 << 20, false);
+    assert_true(store_flush_is_long(f->store));
+    store_hurry(f->store, true);
+    assert_true(store_is_behind(f->store));
+    assert_null(store_flush(f->store));
+    store_hurry(f->store, false);
+    assert_false(store_is_behind(f->store));
+    assert_false(store_flush_is_long(f->store));
+}
+
+static size_t open_descriptors(void)
+{
+    glob_t found;
+    assert_int_equal(glob("/proc/self/fd/*", 0, NULL, &found), 0);
+    size_t count = found.gl_pathc;
+    globfree(&found);
+    return count;
+}
+
+/* A file without a name keeps its space as long as it is open. */
+static void no_removed_file_outlives_its_store(void **state)
+{
+    struct fixture *f = *state;
+    store_close(f->store);
+    size_t before = open_descriptors();
+    assert_null(store_leveldb_open(f->dir, NULL, &f->store));
+    fill_tables(f, 8);
+    assert_int_equal(open_descriptors(), before);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -410,6 +445,8 @@ int main(void)
         TEST(large_batches_go_without_the_log_and_promises_hold),
         TEST(keys_are_in_the_order_of_their_bytes),
         TEST(a_flush_among_writers_is_not_left_out),
+        TEST(a_hurried_flush_holds_large_writers_and_leaves_a_short_one),
+        TEST(no_removed_file_outlives_its_store),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
