@@ -16,7 +16,7 @@ apps=(ruby-activerecord ruby-pg libevent-2.1-7 libc-ares2)
 lint=(clang-format clang-tidy cppcheck)
 fuzz=(clang libclang-rt-14-dev)
 chaos=(e2fsprogs util-linux fiu-utils faketime)
-hosts=(ansible-core systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client-15)
+hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client-15)
 
 want=("${build[@]}")
 for arg in "$@"; do

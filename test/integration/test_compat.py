@@ -18,7 +18,7 @@ from server import expect, run_cases
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
-RELEASES = [FIRST, "d8363f1"]
+RELEASES = [FIRST, "d8363f1", "85e77cb"]
 
 
 def run(*command):
@@ -94,19 +94,23 @@ NEW_FORMS = [f"CREATE TABLE fresh ({x})" for x in (
     "CREATE TYPE fresh AS ENUM ()", "CREATE TYPE fresh AS (a int)", "CREATE TYPE fresh AS RANGE (subtype = int)",
     'CREATE COLLATION fresh FROM "C"', "SELECT pg_advisory_xact_lock(1)", "NOTIFY fresh",
 ]
+FORMS_OF_4 = [
+    "CREATE TABLE fresh () INHERITS (later)", "CREATE TABLE fresh (LIKE later); ALTER TABLE fresh INHERIT later",
+    "SELECT lo_create(0)",
+]
 
 
-def new_forms_wait(conn):
-    """Until the upgrade is finished, nothing is stored that the first release cannot read."""
+def new_forms_wait(conn, forms, version):
+    """Until the upgrade is finished, nothing is stored that the earlier release cannot read."""
     taken = []
-    for text in NEW_FORMS:
+    for text in forms:
         try:
             query(conn, f"BEGIN; {text}")
             taken.append(text)
         except psycopg2.NotSupportedError as e:
-            expect("version 2" in str(e), f"{text}: {e}")
+            expect(f"version {version}" in str(e), f"{text}: {e}")
         query(conn, "ROLLBACK")
-    expect(not taken, f"accepted at version 1: {taken}")
+    expect(not taken, f"accepted before version {version}: {taken}")
 
 
 def stored(release):
@@ -118,7 +122,8 @@ def stored(release):
             query(conn, "INSERT INTO later SELECT i, 'v' || i FROM generate_series(1, 1000) i")
             query(conn, "GRANT SELECT ON later TO reader")  # at version 1 it is not kept
             if release == FIRST:
-                new_forms_wait(conn)
+                new_forms_wait(conn, NEW_FORMS, 2)
+            new_forms_wait(conn, FORMS_OF_4, 4)
             c.cli("upgrade", "finish", "-p", str(c.sql_port(3) + 1))
             for n in (1, 2, 3):
                 c.kill(n)
