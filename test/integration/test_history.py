@@ -15,6 +15,7 @@ def short_past(stack):
     conn, past, held = c.connect(1), c.connect(1), c.connect(1)
     for table, clause in (("jobs", "WITH (gc_ttl = 5)"), ("kept", "")):
         query(conn, f"CREATE TABLE {table} (id int PRIMARY KEY, v int) {clause}")
+        expect(not conn.notices, f"{conn.notices}")
         query(conn, f"INSERT INTO {table} VALUES (1, 0), (9, 0)")
     (before,), = query(conn, "SELECT sherd_snapshot()")
     query(past, f"SET sherd.as_of = '{before}'")
