@@ -84,17 +84,30 @@ static void node_failed(void *ctx, struct status *st)
     }
 }
 
+/* A store that has failed once takes no write until its node restarts, whatever the disk does. */
+static bool has_failed(struct store *s)
+{
+    if (s == NULL) {
+        return false;
+    }
+    struct store_batch *empty = store_batch_create(s);
+    bool has = status_consume(store_write(s, empty, false));
+    store_batch_destroy(empty);
+    return has;
+}
+
 void cluster_fail_disk(struct cluster *c, uint64_t node_id, enum cluster_disk which,
                        enum status_code code)
 {
     struct cluster_node *n = &c->nodes[node_id];
-    n->is_disk_failing = code != STATUS_OK;
     if (which != CLUSTER_DISK_STATE) {
         mem_disk_fail_writes(n->log_disk, code);
     }
     if (which != CLUSTER_DISK_LOG) {
         mem_disk_fail_writes(n->disk, code);
     }
+    n->is_disk_failing = code != STATUS_OK || (n->is_disk_failing && n->is_up &&
+                                               (has_failed(n->log) || has_failed(n->state)));
 }
 
 /* ---- boot ---- */
