@@ -35,14 +35,16 @@
 #define DENSE_WAKES 32 /* of the thread, within DENSE_MS: the loop takes over */
 #define DENSE_MS 50
 #define TICK_MS 5
-#define QUIET_TICKS 4       /* in a row without a completion: the thread takes over */
-#define MISSED_TICKS 3      /* in a row that found what nothing had told of: the same, */
-#define MISSED_REST_MS 500  /* and for so long at least */
-#define STALL_MS 100        /* without a tick */
-#define EMPTY_ANSWERS 3     /* in a row, after events, before the loop sleeps */
-#define AWAKE_NS 500000     /* for a message that is expected */
-#define AWAKE_CREDIT_MAX 16 /* so many more waits in vain than good ones end them, */
-#define AWAKE_TRY_EACH 64   /* but for one of so many */
+#define QUIET_TICKS 4      /* in a row without a completion: the thread takes over */
+#define MISSED_TICKS 3     /* in a row that found what nothing had told of: the same, */
+#define MISSED_REST_MS 500 /* and for so long at least */
+#define STALL_MS 100       /* without a tick */
+#define EMPTY_ANSWERS 3    /* in a row, after events, before the loop sleeps */
+#define AWAKE_NS 500000    /* for a message that is expected */
+#define AWAKE_COST 2       /* of a wait, in credit: two in three must be good */
+#define AWAKE_GAIN 3       /* of a good one */
+#define AWAKE_CREDIT_MAX 32
+#define AWAKE_TRY_EACH 64 /* without credit, one of so many is tried */
 
 struct grpc_hub {
     struct list link; /* in hubs */
@@ -71,7 +73,8 @@ struct grpc_hub {
     int quiet_ticks, missed_ticks;
     uint64_t expected_until_ns; /* 0: the message has come */
     uint64_t awake_until_ns;
-    unsigned expected_count, awake_credit;
+    unsigned expected_count;
+    int awake_credit;
 };
 
 /* Loops of several threads may make hubs at once (tests): the lock guards `hubs`. */
@@ -205,7 +208,7 @@ static void tell_news(struct grpc_hub *h)
 void grpc_hub_expect(struct grpc_hub *h)
 {
     if (h->watch != NULL && (h->awake_credit > 0 || ++h->expected_count % AWAKE_TRY_EACH == 0)) {
-        h->awake_credit -= h->awake_credit > 0;
+        h->awake_credit = h->awake_credit > AWAKE_COST ? h->awake_credit - AWAKE_COST : 0;
         h->expected_until_ns = h->awake_until_ns = loop_clock_ns(h->loop) + AWAKE_NS;
         loop_uv_stay_awake(h->loop, h->expected_until_ns);
     }
@@ -215,7 +218,7 @@ static void on_readable(void *ctx)
 {
     struct grpc_hub *h = ctx;
     if (loop_now_ns(h->loop) < h->expected_until_ns && h->awake_credit < AWAKE_CREDIT_MAX) {
-        h->awake_credit += 2;
+        h->awake_credit += AWAKE_GAIN;
     }
     h->expected_until_ns = 0;
     h->refs++;
