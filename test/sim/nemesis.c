@@ -316,6 +316,9 @@ void nemesis_heal(void)
     for (int i = 1; i <= c->node_count; i++) {
         struct cluster_node *n = &c->nodes[i];
         cluster_fail_disk(c, (uint64_t)i, CLUSTER_DISK_BOTH, STATUS_OK);
+        if (n->is_disk_failing) { /* it would end at its next write */
+            nemesis_disk_failed(n, NULL);
+        }
         if (n->is_gone) {
             continue;
         }
