@@ -149,6 +149,7 @@ def await_quiet(systems, seconds=60):
         before = cpu_ticks(pids)
         time.sleep(0.25)
         if (cpu_ticks(pids) - before) / os.sysconf("SC_CLK_TCK") < 0.04:
+            os.sync()  # the kernel's share of it
             return
     print(f"(the servers are still busy after {seconds} s)")
 
