@@ -1,5 +1,5 @@
 /*
- * What one LevelDB runs on: its background thread and the files that it writes. ldb.cc makes the
+ * What one LevelDB runs on: its background threads and the files that it writes. ldb.cc makes the
  * library's Env of it. From the files it knows how far the background is behind.
  *
  * An `int` result is 0 or an errno. For any thread; a file has one writer at a time.
