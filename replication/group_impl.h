@@ -230,6 +230,7 @@ struct group {
 
     /* quiescence */
     bool is_quiet;
+    uint64_t slept_ns;   /* when the leader sent it to sleep */
     uint64_t quiet_node; /* whose beats stand in for its heartbeats; 0 = our own */
     uint64_t idle_since_ns;
     uint64_t idle_last_index;

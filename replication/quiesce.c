@@ -15,6 +15,8 @@
 
 /* A member looks around after this long, in case its leader is no longer a leader. */
 #define SLEEP_NS_MAX ((uint64_t)60000000000)
+/* One that still is wakes them before: they would take its silence for its end. */
+#define LEADER_SLEEP_NS_MAX (SLEEP_NS_MAX / 20 * 19)
 
 void quiesce_end(struct group *g)
 {
@@ -86,6 +88,7 @@ static void send_to_sleep(struct group *g)
     }
     g->is_quiet = true;
     g->quiet_node = 0;
+    g->slept_ns = loop_now_ns(g->host->loop);
 }
 
 /* A sleeping leader goes on sleeping only while it hears from the nodes of all members. */
@@ -113,7 +116,7 @@ void quiesce_tick(struct group *g)
         bool stays = g->quiet_node != 0
                          ? now - host_peer(g->host, g->quiet_node)->heard_ns <= timeout &&
                                now - g->idle_since_ns < SLEEP_NS_MAX
-                         : members_live(g, now, timeout);
+                         : members_live(g, now, timeout) && now - g->slept_ns < LEADER_SLEEP_NS_MAX;
         if (!stays) {
             quiesce_end(g);
         }

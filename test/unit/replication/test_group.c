@@ -451,6 +451,20 @@ static void transfer_is_quick(void **state)
     cluster_stop(&c);
 }
 
+/* Members that woke by themselves beside a sleeping leader would now and then elect another. */
+static void a_long_sleep_is_no_election(void **state)
+{
+    (void)state;
+    struct cluster c = {.options.quiesce_after_ms = 1000};
+    cluster_start(&c, 3, 3);
+    struct node *n = wait_leader(&c);
+    uint64_t term = group_term(n->group);
+    pass(&c, 3600000);
+    assert_int_equal(group_term(n->group), term);
+    assert_ptr_equal(leader(&c), n);
+    cluster_stop(&c);
+}
+
 /* Sooner than the first tick of the host, which comes after 50 ms. */
 static void a_new_group_has_its_leader_at_once(void **state)
 {
@@ -766,6 +780,7 @@ int main(void)
         cmocka_unit_test(a_replica_moves_to_another_node),
         cmocka_unit_test(two_voters_are_not_made_one),
         cmocka_unit_test(transfer_is_quick),
+        cmocka_unit_test(a_long_sleep_is_no_election),
         cmocka_unit_test(a_new_group_has_its_leader_at_once),
         cmocka_unit_test(a_stall_of_all_is_no_election),
         cmocka_unit_test(a_cut_off_leader_reads_nothing),
