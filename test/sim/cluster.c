@@ -256,7 +256,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                      .gc_ttl_s = c->gc_ttl_s,
                                      .shard_max_mb = 1024,
                                      .merge_after_ms = c->merge_after_ms,
-                                     .follow_ms = 2000,
+                                     .follow_ms = c->follow_ms,
                                      .scheduler = true,
                                      .scheduler_ms = 200};
     if (!node_must(n, meta_seat_open(f, &mo, &n->seat), "metadata group")) {
@@ -387,6 +387,7 @@ void cluster_init(struct cluster *c, uint64_t seed, int nodes)
 {
     static char name[] = "sim";
     ASSERT(nodes <= CLUSTER_NODES_MAX);
+    c->follow_ms = 2000;
     c->seed = seed;
     c->node_count = nodes;
     c->gc_ttl_s = 600;

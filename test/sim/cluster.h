@@ -55,6 +55,7 @@ struct cluster {
     uint32_t gc_ttl_s;
     uint64_t merge_after_ms;
     int run_keys;       /* struct router */
+    uint64_t follow_ms; /* meta_server_options */
     size_t piece_bytes; /* shard_server_options */
     /* Called on the node's loop (in a fiber) each time a node has booted. */
     void (*on_booted)(struct cluster_node *n, void *ctx);

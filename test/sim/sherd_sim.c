@@ -549,6 +549,9 @@ static void draw_bounds(void)
         world.cluster.piece_bytes = below(3) == 0 ? 1 : 1 + below(600);
     }
     world.cluster.run_keys = below(3) == 0 ? 1 + (int)below(2) : 0; /* all writes are in bulk */
+    if (world.calm) {
+        world.cluster.follow_ms = 0; /* a leader that moves ends transactions */
+    }
     if (world.cluster.seed % 5 < 2 && !world.calm) {
         world.cluster.merge_after_ms = 1000;
     }
