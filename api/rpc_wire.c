@@ -11,19 +11,9 @@
 
 enum { TYPE_VARINT = 0, TYPE_FIXED64 = 1, TYPE_BYTES = 2, TYPE_FIXED32 = 5 };
 
-static size_t varint_size(uint64_t v)
-{
-    size_t n = 1;
-    while (v >= 0x80) {
-        v >>= 7;
-        n++;
-    }
-    return n;
-}
-
 static size_t number_size(uint64_t v) /* with a one-byte field tag; zero is left out */
 {
-    return v == 0 ? 0 : 1 + varint_size(v);
+    return v == 0 ? 0 : 1 + varint_bytes(v);
 }
 
 static void put_number(struct buf *out, unsigned field, uint64_t v)
@@ -64,7 +54,7 @@ void rpc_wire_put_hello(struct buf *out, const struct rpc_wire_hello *h)
 void rpc_wire_put_call(struct buf *out, uint64_t tag, unsigned method, const void *request,
                        size_t request_size, uint64_t deadline_ms)
 {
-    size_t body = request_size == 0 ? 0 : 1 + varint_size(request_size) + request_size;
+    size_t body = request_size == 0 ? 0 : 1 + varint_bytes(request_size) + request_size;
     put_head(out, RPC_WIRE_CALL,
              number_size(tag) + number_size(method) + body + number_size(deadline_ms));
     put_number(out, 1, tag);
@@ -85,7 +75,7 @@ void rpc_wire_put_cancel(struct buf *out, uint64_t tag)
 
 void rpc_wire_put_reply(struct buf *out, uint64_t tag, const void *reply, size_t reply_size)
 {
-    size_t body = reply_size == 0 ? 0 : 1 + varint_size(reply_size) + reply_size;
+    size_t body = reply_size == 0 ? 0 : 1 + varint_bytes(reply_size) + reply_size;
     put_head(out, RPC_WIRE_ANSWER, number_size(tag) + body);
     put_number(out, 1, tag);
     if (reply_size > 0) {
@@ -98,7 +88,7 @@ void rpc_wire_put_error(struct buf *out, uint64_t tag, const struct status *st)
 {
     struct buf error = {0};
     status_pack_error(st, ERROR_TEXT_MAX, &error);
-    put_head(out, RPC_WIRE_ANSWER, number_size(tag) + 1 + varint_size(error.len) + error.len);
+    put_head(out, RPC_WIRE_ANSWER, number_size(tag) + 1 + varint_bytes(error.len) + error.len);
     put_number(out, 1, tag);
     buf_put_u8(out, 3 << 3 | TYPE_BYTES);
     buf_put_bytes(out, buf_slice(&error));

@@ -34,14 +34,8 @@ void buf_grow(struct buf *b, size_t n)
 
 void buf_put_long_varint(struct buf *b, uint64_t v)
 {
-    buf_reserve(b, 10);
-    uint8_t *p = b->data + b->len;
-    while (v >= 0x80) {
-        *p++ = (uint8_t)(v | 0x80);
-        v >>= 7;
-    }
-    *p++ = (uint8_t)v;
-    b->len = (size_t)(p - b->data);
+    buf_reserve(b, VARINT_BYTES_MAX);
+    b->len = (size_t)(set_varint(b->data + b->len, v) - b->data);
 }
 
 void buf_put_cstr(struct buf *b, const char *s)

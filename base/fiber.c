@@ -27,6 +27,7 @@
 
 #include "account_internal.h"
 #include "base/check.h"
+#include "base/slice.h"
 #include "base/turn.h"
 #include "loop_internal.h"
 
@@ -699,9 +700,7 @@ struct status *turn_copy(void *to, const void *from, size_t n)
         n -= piece;
         TRY(turn_share_here());
     }
-    if (n > 0) {
-        memcpy(to, from, n);
-    }
+    slice_copy(to, slice_make(from, n));
     return NULL;
 }
 

@@ -4,6 +4,7 @@
 #include <leveldb/db.h>
 #include <leveldb/env.h>
 #include <leveldb/filter_policy.h>
+#include <leveldb/table_builder.h>
 #include <leveldb/write_batch.h>
 #include <memory>
 #include <utility>
@@ -13,9 +14,12 @@ extern "C" {
 
 #include "base/buf.h"
 #include "base/mem.h"
+#include "base/store_bounds.h"
+#include "ldb_batch.h"
 #include "ldb_env.h"
+#include "ldb_key.h"
 #include "ldb_patch.h"
-#include "store_map.h"
+#include "ldb_table.h"
 }
 
 using leveldb::Slice;
@@ -25,8 +29,6 @@ static_assert(leveldb::kMajorVersion == 1 && leveldb::kMinorVersion == 23, "see 
 
 namespace
 {
-
-constexpr size_t CHANGES_KEPT_BYTES = 2 << 20;
 
 Slice theirs(slice s)
 {
@@ -47,26 +49,6 @@ Status status_of(const std::string &path, int error)
 {
     return error == 0 ? Status::OK() : Status::IOError(path, strerror(error));
 }
-
-struct Filter : leveldb::FilterPolicy {
-    std::unique_ptr<const FilterPolicy> own{leveldb::NewBloomFilterPolicy(LDB_FILTER_BITS)};
-
-    const char *Name() const override
-    {
-        return own->Name();
-    }
-    void CreateFilter(const Slice *keys, int n, std::string *out) const override
-    {
-        size_t at = out->size();
-        out->resize(at + ldb_filter_bytes(n));
-        ldb_filter_fill(reinterpret_cast<const slice *>(keys), n,
-                        reinterpret_cast<uint8_t *>(out->data()) + at);
-    }
-    bool KeyMayMatch(const Slice &key, const Slice &filter) const override
-    {
-        return own->KeyMayMatch(key, filter);
-    }
-};
 
 struct Table : leveldb::RandomAccessFile {
     std::string path;
@@ -145,23 +127,86 @@ struct Env : leveldb::EnvWrapper {
     }
 };
 
-struct Walk : leveldb::WriteBatch::Handler {
-    ldb_change_fn fn;
-    void *ctx;
+/*
+ * All entries of the database, older ones and deletions too, as the library's iterator gets them. That
+ * passes any number of deletions in one move, so they end here at the cursor's bounds. Backwards they
+ * end at any key there, whose deletion may be yet to come.
+ */
+struct Entries final : leveldb::Iterator {
+    std::unique_ptr<Iterator> all;
+    const store_bounds *bounds = nullptr;
+    slice below = {}; /* for SeekToLast() */
+    Slice current;    /* empty: none */
 
-    Walk(ldb_change_fn f, void *c) : fn(f), ctx(c)
+    void look()
     {
+        current = all->Valid() ? all->key() : Slice();
     }
-    void Put(const Slice &key, const Slice &value) override
+    void look_ahead()
     {
-        slice v = ours(value);
-        fn(ctx, ours(key), &v);
+        look();
+        if (Valid() && (ldb_tag(ours(current)) & 0xFF) == LDB_DELETE &&
+            store_bounds_end_before(bounds, ldb_untagged(ours(current)))) {
+            current.clear();
+        }
     }
-    void Delete(const Slice &key) override
+    void look_back()
     {
-        fn(ctx, ours(key), nullptr);
+        look();
+        if (Valid() && store_bounds_begin_behind(bounds, ldb_untagged(ours(current)))) {
+            current.clear();
+        }
+    }
+    void seek_before(slice key)
+    {
+        uint64_t first = htole64(LDB_FIRST_TAG);
+        all->Seek(theirs(key).ToString().append(reinterpret_cast<char *>(&first), sizeof(first)));
+    }
+    bool Valid() const override
+    {
+        return !current.empty();
+    }
+    void SeekToFirst() override
+    {
+        seek_before(buf_slice(&bounds->low));
+        look_ahead();
+    }
+    void SeekToLast() override
+    {
+        seek_before(below);
+        all->Valid() ? all->Prev() : all->SeekToLast();
+        look_back();
+    }
+    void Seek(const Slice &target) override
+    {
+        all->Seek(target);
+        look_ahead();
+    }
+    void Next() override
+    {
+        all->Next();
+        look_ahead();
+    }
+    void Prev() override
+    {
+        all->Prev();
+        look_back();
+    }
+    Slice key() const override
+    {
+        return current;
+    }
+    Slice value() const override
+    {
+        return all->value();
+    }
+    Status status() const override
+    {
+        return all->status();
     }
 };
+
+thread_local Entries *newest_entries; /* from within DB::NewIterator() to its caller */
 
 /* Blocks are checked where they are read: store_table.h. */
 leveldb::ReadOptions reading(const store_snapshot *snap, bool fills_cache)
@@ -172,33 +217,102 @@ leveldb::ReadOptions reading(const store_snapshot *snap, bool fills_cache)
     return o;
 }
 
-leveldb::Iterator *iterator(ldb_cursor *c)
-{
-    return reinterpret_cast<leveldb::Iterator *>(c);
-}
-
-bool record_at(ldb_cursor *c, slice *key, slice *value)
-{
-    if (!iterator(c)->Valid()) {
-        return false;
-    }
-    *key = ours(iterator(c)->key());
-    *value = ours(iterator(c)->value());
-    return true;
-}
-
 } // namespace
+
+/* ---- in place of the library's own: ldb_patch.h ---- */
+
+leveldb::Iterator *ldb_own_view(void *db, const void *order, leveldb::Iterator *entries,
+                                uint64_t sequence, uint32_t seed) __asm__("__real_" LDB_VIEW);
+leveldb::Iterator *ldb_view(void *db, const void *order, leveldb::Iterator *entries,
+                            uint64_t sequence, uint32_t seed) __asm__("__wrap_" LDB_VIEW);
+
+leveldb::Iterator *ldb_view(void *db, const void *order, leveldb::Iterator *entries,
+                            uint64_t sequence, uint32_t seed)
+{
+    newest_entries = new Entries;
+    newest_entries->all.reset(entries);
+    return ldb_own_view(db, order, newest_entries, sequence, seed);
+}
+
+namespace leveldb
+{
+
+class MemTable;
+
+class WriteBatchInternal
+{
+  public:
+    static Status InsertInto(const WriteBatch *b, MemTable *m);
+    static void Fill(WriteBatch *b, const ldb_changes *c)
+    {
+        ldb_changes_head(c, reinterpret_cast<uint8_t *>(b->rep_.data()));
+        b->rep_.append(theirs(buf_slice(&c->bytes)).data(), c->bytes.len);
+    }
+};
+
+Status WriteBatchInternal::InsertInto(const WriteBatch *b, MemTable *m)
+{
+    return ldb_memtable_insert(reinterpret_cast<ldb_memtable *>(m), ours(b->rep_))
+               ? Status::OK()
+               : Status::Corruption("malformed WriteBatch");
+}
+
+struct TableBuilder::Rep {
+    const Output *output;
+    ldb_table *table;
+};
+
+TableBuilder::TableBuilder(const Options &options, WritableFile *file)
+    : rep_(new Rep{static_cast<Output *>(file), nullptr})
+{
+    rep_->table = ldb_table_create(rep_->output->file, options.filter_policy != nullptr);
+}
+
+TableBuilder::~TableBuilder()
+{
+    ldb_table_destroy(rep_->table);
+    delete rep_;
+}
+
+void TableBuilder::Add(const Slice &key, const Slice &value)
+{
+    ldb_table_add(rep_->table, ours(key), ours(value));
+}
+
+Status TableBuilder::Finish()
+{
+    return status_of(rep_->output->path, ldb_table_finish(rep_->table));
+}
+
+void TableBuilder::Abandon()
+{
+}
+
+uint64_t TableBuilder::NumEntries() const
+{
+    return ldb_table_keys(rep_->table);
+}
+
+uint64_t TableBuilder::FileSize() const
+{
+    return ldb_table_bytes(rep_->table);
+}
+
+} // namespace leveldb
+
+/* ---- ldb.h ---- */
 
 struct ldb {
     Env env;
     std::unique_ptr<leveldb::Cache> cache;
-    Filter filter;
+    std::unique_ptr<const leveldb::FilterPolicy> filter{
+        leveldb::NewBloomFilterPolicy(LDB_FILTER_BITS)};
     std::unique_ptr<leveldb::DB> db; /* last: it goes first */
 };
 
-struct ldb_changes {
-    std::unique_ptr<leveldb::WriteBatch> batch = std::make_unique<leveldb::WriteBatch>();
-    store_hulls keys = {};
+struct ldb_cursor {
+    std::unique_ptr<leveldb::Iterator> it;
+    Entries *entries; /* the iterator's */
 };
 
 char *ldb_open(const char *path, const ldb_options *o, ldb **out)
@@ -209,12 +323,11 @@ char *ldb_open(const char *path, const ldb_options *o, ldb **out)
     leveldb::Options options;
     options.env = &db->env;
     options.block_cache = db->cache.get();
-    options.filter_policy = o->bloom ? &db->filter : nullptr;
+    options.filter_policy = o->bloom ? db->filter.get() : nullptr;
     options.create_if_missing = o->create;
     options.paranoid_checks = o->paranoid;
     options.write_buffer_size = o->write_buffer_bytes;
     options.max_open_files = o->open_files;
-    options.compression = o->compress ? leveldb::kSnappyCompression : leveldb::kNoCompression;
     leveldb::DB *opened = nullptr;
     Status s = leveldb::DB::Open(options, path, &opened);
     db->db.reset(opened);
@@ -236,56 +349,15 @@ char *ldb_read(ldb *db, const store_snapshot *snap, slice key, buf *out, bool *o
     return s.IsNotFound() ? nullptr : text_of(s);
 }
 
-/* ---- writing ---- */
-
-ldb_changes *ldb_changes_create(void)
-{
-    return new ldb_changes;
-}
-
-void ldb_changes_destroy(ldb_changes *c)
-{
-    store_hulls_deinit(&c->keys);
-    delete c;
-}
-
-void ldb_changes_clear(ldb_changes *c)
-{
-    if (c->batch->ApproximateSize() > CHANGES_KEPT_BYTES) {
-        c->batch = std::make_unique<leveldb::WriteBatch>(); /* Clear() would keep the memory */
-    }
-    c->batch->Clear();
-    store_hulls_clear(&c->keys);
-}
-
-void ldb_changes_put(ldb_changes *c, slice key, slice value)
-{
-    store_hulls_add(&c->keys, key);
-    c->batch->Put(theirs(key), theirs(value));
-}
-
-void ldb_changes_delete(ldb_changes *c, slice key)
-{
-    store_hulls_add(&c->keys, key);
-    c->batch->Delete(theirs(key));
-}
-
-void ldb_changes_walk(ldb_changes *c, ldb_change_fn fn, void *ctx)
-{
-    Walk walk(fn, ctx);
-    c->batch->Iterate(&walk);
-}
-
-const store_hulls *ldb_changes_keys(const ldb_changes *c)
-{
-    return &c->keys;
-}
-
-char *ldb_apply(ldb *db, ldb_changes *c, bool sync)
+char *ldb_apply(ldb *db, const ldb_changes *c, bool sync)
 {
     leveldb::WriteOptions o;
+    leveldb::WriteBatch batch;
     o.sync = sync;
-    return text_of(db->db->Write(o, c != nullptr ? c->batch.get() : nullptr));
+    if (c != nullptr) {
+        leveldb::WriteBatchInternal::Fill(&batch, c);
+    }
+    return text_of(db->db->Write(o, c != nullptr ? &batch : nullptr));
 }
 
 void ldb_compact_range(ldb *db, slice start, slice end)
@@ -307,48 +379,59 @@ void ldb_unpin(ldb *db, store_snapshot *snap)
     db->db->ReleaseSnapshot(reinterpret_cast<leveldb::Snapshot *>(snap));
 }
 
-ldb_cursor *ldb_cursor_create(ldb *db, const store_snapshot *snap, bool fills_cache)
+ldb_cursor *ldb_cursor_create(ldb *db, const store_snapshot *snap, bool fills_cache,
+                              const store_bounds *bounds)
 {
-    return reinterpret_cast<ldb_cursor *>(db->db->NewIterator(reading(snap, fills_cache)));
+    auto *c = new ldb_cursor;
+    c->it.reset(db->db->NewIterator(reading(snap, fills_cache)));
+    c->entries = std::exchange(newest_entries, nullptr);
+    c->entries->bounds = bounds;
+    return c;
 }
 
 void ldb_cursor_destroy(ldb_cursor *c)
 {
-    delete iterator(c);
+    delete c;
+}
+
+static bool record_at(ldb_cursor *c, slice *key, slice *value)
+{
+    if (!c->it->Valid()) {
+        return false;
+    }
+    *key = ours(c->it->key());
+    *value = ours(c->it->value());
+    return true;
 }
 
 bool ldb_cursor_seek(ldb_cursor *c, slice to, slice *key, slice *value)
 {
-    iterator(c)->Seek(theirs(to));
+    c->it->Seek(theirs(to));
     return record_at(c, key, value);
 }
 
 bool ldb_cursor_seek_below(ldb_cursor *c, slice to, slice *key, slice *value)
 {
-    iterator(c)->Seek(theirs(to));
-    if (iterator(c)->Valid()) {
-        iterator(c)->Prev();
-    } else {
-        iterator(c)->SeekToLast();
-    }
+    c->entries->below = to;
+    c->it->SeekToLast();
     return record_at(c, key, value);
 }
 
 bool ldb_cursor_next(ldb_cursor *c, slice *key, slice *value)
 {
-    iterator(c)->Next();
+    c->it->Next();
     return record_at(c, key, value);
 }
 
 bool ldb_cursor_prev(ldb_cursor *c, slice *key, slice *value)
 {
-    iterator(c)->Prev();
+    c->it->Prev();
     return record_at(c, key, value);
 }
 
 char *ldb_cursor_error(ldb_cursor *c)
 {
-    return text_of(iterator(c)->status());
+    return text_of(c->it->status());
 }
 
 uint64_t ldb_range_bytes(ldb *db, slice start, slice end)

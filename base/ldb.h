@@ -13,13 +13,14 @@ struct buf;
 struct ldb;
 struct ldb_changes;
 struct ldb_cursor;
+struct store_bounds;
 struct store_snapshot;
 
 struct ldb_options {
     struct ldb_env *env;
     size_t write_buffer_bytes, cache_bytes;
     int open_files;
-    bool bloom, create, paranoid, compress;
+    bool bloom, create, paranoid;
 };
 
 char *ldb_open(const char *path, const struct ldb_options *o, struct ldb **out);
@@ -28,22 +29,15 @@ void ldb_free(struct ldb *db);
 char *ldb_read(struct ldb *db, const struct store_snapshot *snap, struct slice key, struct buf *out,
                bool *out_found);
 
-struct ldb_changes *ldb_changes_create(void);
-void ldb_changes_destroy(struct ldb_changes *c);
-void ldb_changes_clear(struct ldb_changes *c);
-void ldb_changes_put(struct ldb_changes *c, struct slice key, struct slice value);
-void ldb_changes_delete(struct ldb_changes *c, struct slice key);
-typedef void (*ldb_change_fn)(void *ctx, struct slice key, const struct slice *value_or_null);
-void ldb_changes_walk(struct ldb_changes *c, ldb_change_fn fn, void *ctx);
-const struct store_hulls *ldb_changes_keys(const struct ldb_changes *c);
 /* Without changes it asks for a new memtable. */
-char *ldb_apply(struct ldb *db, struct ldb_changes *c, bool sync);
+char *ldb_apply(struct ldb *db, const struct ldb_changes *c, bool sync);
 
 struct store_snapshot *ldb_pin(struct ldb *db);
 void ldb_unpin(struct ldb *db, struct store_snapshot *snap);
 
+/* The bounds are borrowed, and may change between moves. */
 struct ldb_cursor *ldb_cursor_create(struct ldb *db, const struct store_snapshot *snap,
-                                     bool fills_cache);
+                                     bool fills_cache, const struct store_bounds *bounds);
 void ldb_cursor_destroy(struct ldb_cursor *c);
 /* Each move tells whether it ends on a record, and which. */
 bool ldb_cursor_seek(struct ldb_cursor *c, struct slice to, struct slice *key, struct slice *value);

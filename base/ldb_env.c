@@ -13,7 +13,7 @@
 #include "base/metrics.h"
 #include "fs.h"
 #include "ldb.h"
-#include "ldb_patch.h"
+#include "ldb_batch.h"
 #include "store_map.h"
 
 #include <errno.h>
@@ -32,7 +32,7 @@ enum {
     BURST_MEMTABLES = 12,
     BURST_PAUSE_US = 300000,    /* without a large batch: the burst is over */
     LOG_AGAIN_US = 1000000,     /* after that */
-    MEMTABLE_RECORD_BYTES = 32, /* what a record takes there beyond its bytes */
+    MEMTABLE_RECORD_BYTES = 36, /* what a record takes there beyond its bytes */
     BUFFER_BYTES = 64 << 10,    /* of a file; also a paced step */
     WRITE_BEHIND_BYTES = 256 << 10,
     REMOVE_BYTES = 1 << 20,
@@ -328,19 +328,17 @@ static void resume_log(struct ldb_env *e, struct ldb *db)
     pthread_mutex_unlock(&e->switching);
 }
 
-char *ldb_env_write(struct ldb_env *e, struct ldb *db, struct ldb_changes *c, size_t count,
-                    size_t bytes, bool sync)
+char *ldb_env_write(struct ldb_env *e, struct ldb *db, const struct ldb_changes *c, bool sync)
 {
     if (e->has_log_ended && !sync) {
         resume_log(e, db);
     }
+    size_t bytes = c->bytes.len;
     uint64_t left_out = e->syncs_left_out;
-    ldb_write_begins();
     char *error = ldb_apply(db, c, sync);
-    ldb_write_ends();
-    store_map_written(e->map, ldb_changes_keys(c)); /* afterwards: never for an earlier memtable */
+    store_map_written(e->map, &c->keys); /* afterwards: never for an earlier memtable */
     pthread_mutex_lock(&e->mutex);
-    e->memtable_bytes += bytes + count * MEMTABLE_RECORD_BYTES;
+    e->memtable_bytes += bytes + (size_t)c->count * MEMTABLE_RECORD_BYTES;
     turn_window(e);
     e->intake.bytes += bytes;
     e->intake.commits += bytes <= COMMIT_BYTES;

@@ -34,9 +34,7 @@ struct store_map *ldb_env_map(struct ldb_env *e);
  * on, the log of the present memtable ends: what is written until the next one begins reaches the disk
  * only as a table. A synced write and ldb_env_close() make that table. */
 void ldb_env_expect_large(struct ldb_env *e, size_t bytes);
-/* count: of its puts and deletes. */
-char *ldb_env_write(struct ldb_env *e, struct ldb *db, struct ldb_changes *c, size_t count,
-                    size_t bytes, bool sync);
+char *ldb_env_write(struct ldb_env *e, struct ldb *db, const struct ldb_changes *c, bool sync);
 /* Returns when all that was written before is in synced tables. */
 char *ldb_env_make_table(struct ldb_env *e, struct ldb *db);
 bool ldb_env_table_is_long(struct ldb_env *e);

@@ -4,11 +4,12 @@
 
 #include "base/slice.h"
 
-/* Replaced. A key ends with its tag; a record of a memtable begins with the key's length. */
+/* Replaced: the last two in ldb_batch.c and ldb.cc, which also has all of class TableBuilder. */
 #define LDB_CRC "_ZN7leveldb6crc32c6ExtendEjPKcm"
 #define LDB_KEYS "_ZNK7leveldb21InternalKeyComparator7CompareERKNS_5SliceES3_"
 /* clang-format off */
 #define LDB_FIND "_ZNK7leveldb8SkipListIPKcNS_8MemTable13KeyComparatorEE18FindGreaterOrEqualERKS2_PPNS5_4NodeE"
+#define LDB_INSERT "_ZN7leveldb18WriteBatchInternal10InsertIntoEPKNS_10WriteBatchEPNS_8MemTableE"
 /* clang-format on */
 uint32_t ldb_crc(uint32_t crc, const uint8_t *data, size_t len) __asm__(LDB_CRC);
 int ldb_compare_keys(const void *self, const struct slice *a,
@@ -18,18 +19,18 @@ struct ldb_node;
 /* The first node at or above the record. For a put it also tells the one before it on each level. */
 struct ldb_node *ldb_find(const struct ldb_list *list, const uint8_t *const *record,
                           struct ldb_node **out_before) __asm__(LDB_FIND);
-/* Around one write of this thread, whose puts all go to one memtable. */
-void ldb_write_begins(void);
-void ldb_write_ends(void);
 
-/* The library's Bloom filter, bit for bit, for a FilterPolicy: into zeroed bytes. */
-#define LDB_FILTER_BITS 10 /* a key */
-size_t ldb_filter_bytes(size_t count);
-void ldb_filter_fill(const struct slice *keys, size_t count, uint8_t *out);
+/* The library's own. */
+struct ldb_arena;
+void *ldb_own_allocate(struct ldb_arena *a,
+                       size_t bytes) __asm__("_ZN7leveldb5Arena15AllocateAlignedEm");
 uint32_t ldb_own_hash(const uint8_t *data, size_t len,
                       uint32_t seed) __asm__("_ZN7leveldb4HashEPKcmj");
 
-/* Wrapped. Either answer is always correct. */
+/* Wrapped: the first in ldb.cc. Either answer of the others is always correct. */
+/* clang-format off */
+#define LDB_VIEW "_ZN7leveldb13NewDBIteratorEPNS_6DBImplEPKNS_10ComparatorEPNS_8IteratorEmj"
+/* clang-format on */
 #define LDB_MISS "_ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE"
 #define LDB_ENDS "_ZN7leveldb10Compaction16ShouldStopBeforeERKNS_5SliceE"
 bool ldb_charge_miss(void *version, const void *lookup) __asm__("__wrap_" LDB_MISS);

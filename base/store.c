@@ -126,9 +126,34 @@ struct status *store_iter_close(struct store_iter *it, struct status *st)
         if (st == NULL) {
             st = it->ops->iter_status(it);
         }
+        buf_deinit(&it->bounds.low);
+        buf_deinit(&it->bounds.high);
         it->ops->iter_destroy(it);
     }
     return st;
+}
+
+void store_iter_begin_at(struct store_iter *it, struct slice low)
+{
+    buf_clear(&it->bounds.low);
+    buf_put_slice(&it->bounds.low, low);
+}
+
+void store_iter_end_at(struct store_iter *it, struct slice high)
+{
+    buf_clear(&it->bounds.high);
+    buf_put_slice(&it->bounds.high, high);
+}
+
+void store_iter_end_behind(struct store_iter *it, struct slice prefix)
+{
+    while (prefix.len > 0 && prefix.data[prefix.len - 1] == 0xFF) {
+        prefix.len--;
+    }
+    store_iter_end_at(it, prefix);
+    if (prefix.len > 0) {
+        it->bounds.high.data[prefix.len - 1]++;
+    }
 }
 
 void store_iter_seek(struct store_iter *it, struct slice key)
@@ -166,6 +191,7 @@ struct status *store_walk(struct store *s, struct slice start, struct slice end,
     buf_put_slice(&pos, start);
     if (s->map == NULL || !store_merge_walk(s->map, &pos, end, fn, ctx)) {
         it = store_iter_create_bulk(s, NULL);
+        store_iter_end_at(it, end);
         store_iter_seek(it, buf_slice(&pos));
         while (it->is_valid && slice_cmp(it->key, end) < 0 && fn(ctx, it->key, it->value)) {
             store_iter_next(it);

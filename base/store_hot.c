@@ -151,6 +151,7 @@ static struct run *run_read(struct store *s, struct slice start, struct slice en
     r->refs = 1;
     bool fits = true;
     struct store_iter *it = store_iter_create(s, NULL);
+    store_iter_end_at(it, end);
     for (store_iter_seek(it, start);
          fits && store_iter_valid(it) && slice_cmp(store_iter_key(it), end) < 0;
          store_iter_next(it)) {

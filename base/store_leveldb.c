@@ -16,6 +16,7 @@
 #include "base/metrics.h"
 #include "fs.h"
 #include "ldb.h"
+#include "ldb_batch.h"
 #include "ldb_env.h"
 #include "store_internal.h"
 
@@ -44,7 +45,7 @@ struct store_ldb {
 
 struct ldb_batch {
     struct store_batch base;
-    struct ldb_changes *batch;
+    struct ldb_changes changes;
 };
 
 struct ldb_iter {
@@ -160,7 +161,6 @@ static struct ldb_options options_of(const struct store_options *o)
         .bloom = o->bloom,
         .create = !o->must_exist,
         .paranoid = o->paranoid,
-        .compress = o->compress,
     };
 }
 
@@ -265,35 +265,34 @@ static struct store_batch *ldb_batch_create(struct store *base)
     (void)base;
     struct ldb_batch *b = MEM_NEW(struct ldb_batch);
     b->base.ops = &ldb_ops;
-    b->batch = ldb_changes_create();
     return &b->base;
 }
 
 static void ldb_batch_destroy(struct store_batch *base)
 {
     struct ldb_batch *b = (struct ldb_batch *)base;
-    ldb_changes_destroy(b->batch);
+    ldb_changes_deinit(&b->changes);
     mem_free(b);
 }
 
 static void ldb_batch_clear(struct store_batch *base)
 {
-    ldb_changes_clear(((struct ldb_batch *)base)->batch);
+    ldb_changes_clear(&((struct ldb_batch *)base)->changes);
 }
 
 static void ldb_batch_put(struct store_batch *base, struct slice key, struct slice value)
 {
-    ldb_changes_put(((struct ldb_batch *)base)->batch, key, value);
+    ldb_changes_put(&((struct ldb_batch *)base)->changes, key, value);
 }
 
 static void ldb_batch_delete(struct store_batch *base, struct slice key)
 {
-    ldb_changes_delete(((struct ldb_batch *)base)->batch, key);
+    ldb_changes_delete(&((struct ldb_batch *)base)->changes, key);
 }
 
 static void ldb_batch_walk(struct store_batch *base, store_change_fn fn, void *ctx)
 {
-    ldb_changes_walk(((struct ldb_batch *)base)->batch, fn, ctx);
+    ldb_changes_walk(&((struct ldb_batch *)base)->changes, fn, ctx);
 }
 
 static struct status *earlier_failure(struct store_ldb *s)
@@ -325,8 +324,7 @@ static struct status *ldb_write(struct store *base, struct store_batch *batch, b
     if (s->given_bytes != NULL) {
         metric_add(s->given_bytes, (int64_t)batch->bytes);
     }
-    return written(s, ldb_env_write(s->env, s->db, ((struct ldb_batch *)batch)->batch, batch->count,
-                                    batch->bytes, sync));
+    return written(s, ldb_env_write(s->env, s->db, &((struct ldb_batch *)batch)->changes, sync));
 }
 
 static struct status *ldb_flush(struct store *base)
@@ -369,7 +367,7 @@ static struct store_iter *ldb_iter_create(struct store *base, const struct store
     struct ldb_iter *it = MEM_NEW(struct ldb_iter);
     it->base.ops = &ldb_ops;
     it->store = s;
-    it->it = ldb_cursor_create(s->db, snap, !is_bulk);
+    it->it = ldb_cursor_create(s->db, snap, !is_bulk, &it->base.bounds);
     return &it->base;
 }
 

@@ -61,6 +61,9 @@ static inline uint64_t word_at(struct slice key, size_t at)
     if (at + 8 <= key.len) {
         return get_u64(key.data + at);
     }
+    if (at < key.len && key.len >= 8) {
+        return get_u64(key.data + key.len - 8) << 8 * (at + 8 - key.len);
+    }
     for (size_t i = at; i < key.len; i++) {
         word |= (uint64_t)key.data[i] << (56 - 8 * (i - at));
     }
@@ -141,7 +144,8 @@ void store_hulls_add(struct store_hulls *hs, struct slice key)
     struct point p = point_of(key);
     struct point *high = hs->count > 0 ? &hs->at[hs->last].high : NULL;
     if (high != NULL && is_alike(high, &p) && !is_below(&p, high)) { /* as in a load */
-        *high = p;
+        high->word[1] = p.word[1]; /* as a whole it would be read before it has been stored */
+        high->word[2] = p.word[2];
     } else {
         widen(hs, &p, &p);
     }

@@ -37,12 +37,17 @@ struct store_tables {
     struct stream streams[STREAMS];
 };
 
+uint32_t store_crc_masked(const uint8_t *data, size_t len)
+{
+    uint32_t crc = ldb_crc(0, data, len);
+    return (crc >> 15 | crc << 17) + 0xa282ead8u;
+}
+
 bool store_crc_holds(const uint8_t *data, size_t len, const uint8_t *stored)
 {
     uint32_t masked;
     memcpy(&masked, stored, CRC);
-    uint32_t turned = le32toh(masked) - 0xa282ead8u;
-    return (turned >> 17 | turned << 15) == ldb_crc(0, data, len);
+    return le32toh(masked) == store_crc_masked(data, len);
 }
 
 struct store_tables *store_tables_create(void)

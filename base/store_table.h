@@ -33,7 +33,9 @@ int store_table_read(const struct store_table *t, uint64_t offset, size_t len, u
 bool store_table_block(const struct store_table *t, struct slice place, struct buf *out);
 bool store_table_index(const struct store_table *t, struct buf *out);
 
-/* stored: the four bytes in which LevelDB's files keep a checksum. */
+/* A checksum as LevelDB's files keep it. */
+uint32_t store_crc_masked(const uint8_t *data, size_t len);
+/* stored: its four bytes. */
 bool store_crc_holds(const uint8_t *data, size_t len, const uint8_t *stored);
 
 #endif

@@ -74,6 +74,7 @@ static struct status *wipe_range(struct store *s, struct slice start, struct sli
     struct store_batch *batch = store_batch_create(s);
     struct store_iter *it = store_iter_create(s, NULL);
     struct status *st = NULL;
+    store_iter_end_at(it, end);
     store_iter_seek(it, start);
     while (st == NULL) {
         bool more = store_iter_valid(it) && slice_cmp(store_iter_key(it), end) < 0;
@@ -148,6 +149,7 @@ static struct status *copy_staging(struct store *s, uint64_t group_id)
     struct buf prefix = {NULL, 0, 0};
     struct status *st = NULL;
     staging_key(&prefix, group_id, slice_make(NULL, 0));
+    store_iter_end_behind(it, buf_slice(&prefix));
     store_iter_seek(it, buf_slice(&prefix));
     while (st == NULL) {
         bool more =

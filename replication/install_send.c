@@ -264,6 +264,7 @@ void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
 static void read_range(struct install_send *s, struct store_iter *it)
 {
     struct slice end = buf_slice(&s->ranges[s->at_range].end);
+    store_iter_end_at(it, end);
     store_iter_seek(it, buf_slice(&s->next_key));
     while (store_iter_valid(it) && slice_cmp(store_iter_key(it), end) < 0) {
         if (s->chunk.len >= s->host->chunk_bytes) {

@@ -344,6 +344,7 @@ static void drop_parts(struct part *p, struct slice prefix)
     size_t count = 0;
     struct store_iter *it = store_iter_create(p->state->store, NULL);
     entry_begin(&entry);
+    store_iter_end_behind(it, prefix);
     for (store_iter_seek(it, prefix);
          store_iter_valid(it) && slice_has_prefix(store_iter_key(it), prefix);
          store_iter_next(it)) {
@@ -420,6 +421,7 @@ static struct status *find_decided(struct part *p, struct txn_id *out_id, uint64
     *out_id = (struct txn_id){0, 0};
     *out_commit = 0;
     *out_count = 0;
+    store_iter_end_behind(it, buf_slice(&prefix));
     for (store_iter_seek(it, buf_slice(&prefix));
          store_iter_valid(it) && *out_count == 0 &&
          slice_has_prefix(store_iter_key(it), buf_slice(&prefix));

@@ -60,6 +60,7 @@ static struct status *take_history(struct page *x, struct store_iter *it, struct
 {
     mvcc_history_key(seek, buf_slice(x->key), x->below - 1);
     uint64_t begun = x->below;
+    store_iter_end_behind(it, slice_make(seek->data, 1 + x->key->len));
     for (store_iter_seek(it, buf_slice(seek)); x->below > x->q->from; store_iter_next(it)) {
         struct mvcc_version m;
         bool found = false;

@@ -93,6 +93,7 @@ static struct status *collect_turn(struct collecting *c)
     struct buf end = {0};
     mvcc_bound(&end, 'h', buf_slice(&c->p->state->end), true);
     struct store_iter *it = store_iter_create_bulk(c->p->state->store, NULL);
+    store_iter_end_at(it, buf_slice(&end));
     store_iter_seek(it, buf_slice(&c->pos));
     struct status *st = NULL;
     size_t keys = 0;
@@ -180,6 +181,7 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
         entry_begin(&entry);
         size_t count = 0;
         struct store_iter *it = store_iter_create_bulk(p->state->store, NULL);
+        store_iter_end_at(it, buf_slice(&limit));
         store_iter_seek(it, buf_slice(&pos));
         while (count < batch && store_iter_valid(it) &&
                slice_cmp(store_iter_key(it), buf_slice(&limit)) < 0) {

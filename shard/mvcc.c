@@ -188,6 +188,7 @@ static struct status *get_data(const struct mvcc_view *view, struct mvcc_scratch
         return NULL;
     }
     c->data = c->data != NULL ? c->data : store_iter_create(view->store, NULL);
+    store_iter_end_behind(c->data, key);
     c->seeks = seek_near(c->data, key) ? 0 : c->seeks + 1;
     if (c->seeks == CURSOR_SEEKS) {
         c->seeks = 0;
@@ -208,6 +209,7 @@ static struct status *find_older(const struct mvcc_view *view, struct store_iter
                                  struct mvcc_top *top)
 {
     mvcc_history_key(seek, key, view->own != NULL ? UINT64_MAX : ts);
+    store_iter_end_behind(it, slice_make(seek->data, 1 + key.len));
     for (seek_near(it, buf_slice(seek));; store_iter_next(it)) {
         TRY(mvcc_history_at(view, it, key, &top->version, &top->is_found));
         if (!top->is_found || is_seen_at(&top->version, ts)) {
@@ -331,6 +333,9 @@ void mvcc_iter_restart(struct mvcc_iter *it, struct slice start, struct slice en
                     slice_cmp(buf_slice(&it->end), buf_slice(&it->start)) <= 0 &&
                     slice_cmp(buf_slice(&it->start), store_iter_key(it->data)) <= 0;
     mvcc_bound(&it->end, 'd', end, true);
+    if (is_there) {
+        store_iter_end_at(it->data, buf_slice(&it->end));
+    }
     it->move = is_there ? MVCC_STAY : MVCC_SEEK;
     it->is_past_end = false;
     it->seen = 0;
@@ -437,8 +442,10 @@ static bool seek(struct mvcc_iter *it)
                                     : store_iter_create(it->view.store, NULL);
     }
     if (it->is_reverse) {
+        store_iter_begin_at(it->data, start);
         store_iter_seek_prev(it->data, end);
     } else {
+        store_iter_end_at(it->data, end);
         store_iter_seek(it->data, start);
     }
     return true;
@@ -453,16 +460,19 @@ static bool move(struct mvcc_iter *it)
         return false;
     }
     it->move = MVCC_STEP;
-    if (!store_iter_valid(it->data)) {
-        return false;
+    it->is_past_end = false;
+    if (store_iter_valid(it->data)) {
+        struct slice key = store_iter_key(it->data);
+        it->is_past_end = it->is_reverse ? slice_cmp(key, buf_slice(&it->start)) < 0
+                                         : slice_cmp(key, buf_slice(&it->end)) >= 0;
+        if (!it->is_past_end) {
+            return true;
+        }
     }
-    struct slice key = store_iter_key(it->data);
-    it->is_past_end = it->is_reverse ? slice_cmp(key, buf_slice(&it->start)) < 0
-                                     : slice_cmp(key, buf_slice(&it->end)) >= 0;
-    if (it->is_past_end && !it->is_hot && it->seen > 1 && it->seen <= STORE_HOT_KEYS) {
+    if (!it->is_hot && it->seen > 1 && it->seen <= STORE_HOT_KEYS) {
         store_hot_offer(it->view.store, buf_slice(&it->start), buf_slice(&it->end));
     }
-    return !it->is_past_end;
+    return false;
 }
 
 static void follow_gaps(struct mvcc_iter *it)

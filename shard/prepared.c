@@ -125,6 +125,7 @@ struct status *prepared_load(struct part *p)
     state_key(&prefix, p->state->group_id, 'P');
     struct store_iter *it = store_iter_create(p->state->store, NULL);
     struct status *st = NULL;
+    store_iter_end_behind(it, buf_slice(&prefix));
     for (store_iter_seek(it, buf_slice(&prefix)); st == NULL && store_iter_valid(it);
          store_iter_next(it)) {
         struct slice key = store_iter_key(it);

@@ -574,6 +574,8 @@ struct status *split_point(struct replica *r, struct arena *a, Sherd__V1__SplitP
     if (reply->bytes < SPLIT_BYTES_MIN) {
         goto out;
     }
+    store_iter_begin_at(it, buf_slice(&start));
+    store_iter_end_at(it, buf_slice(&end));
     store_iter_seek(it, buf_slice(&start));
     if (store_iter_valid(it)) {
         buf_put_slice(&first, store_iter_key(it));

@@ -108,6 +108,7 @@ static struct status *undo_turn(struct undoing *u)
     struct store_iter *it = store_iter_create(u->p->state->store, NULL);
     struct status *st = NULL;
     size_t keys = 0, bytes = 0;
+    store_iter_end_at(it, buf_slice(&u->end));
     entry_begin(&u->entry);
     mvcc_bound(&u->key, u->pos.data[0], buf_slice(&u->p->state->start), false);
     bool is_before = slice_cmp(buf_slice(&u->pos), buf_slice(&u->key)) < 0;

@@ -3,6 +3,7 @@
 
     test_large.py [MB of the long row: 9, at most 64] [part of a case's name]
 """
+import collections
 import hashlib
 import io
 import random
@@ -11,7 +12,8 @@ import sys
 import psycopg2
 
 from cluster import Cluster, query
-from server import await_that, expect, run_cases
+from server import await_that, expect, metric, run_cases
+from turns import long_turns
 
 ROWS, WIDTH = 2000, 2000
 ROW_MB = int(sys.argv[1]) if len(sys.argv) > 1 else 9
@@ -102,8 +104,28 @@ def leader_dies(c):
     expect_rows(other, "SELECT sum(n) FROM kept", (ROWS - 1,))
 
 
+def undone_while_it_is_wiped(_):
+    """The undo looks for histories that the wipe has removed, and must not step over all of them for each row."""
+    with Cluster(1) as c:
+        conn = c.connect()
+        rows = "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT generate_series(1, 60000)"
+        query(conn, rows)
+        query(conn, "BEGIN; UPDATE t SET n = 1; ROLLBACK; DROP TABLE t")
+        query(conn, f"BEGIN; {rows}; UPDATE t SET n = 1; ROLLBACK")
+        written = collections.deque(maxlen=25)
+
+        def is_quiet():
+            written.append(metric(c.port + 3, "sherd_store_written_bytes_total"))
+            return len(written) == written.maxlen and written[-1] - written[0] < 10000
+
+        await_that(is_quiet, "the undo ends", 120)
+        for ms, where in long_turns(c.dir):
+            expect(ms < 500, where)
+
+
 def main():
-    cases = (savepoints_and_others, long_row, errors_are_reads, more_than_an_entry_in_each_shard, leader_dies)
+    cases = (savepoints_and_others, long_row, errors_are_reads, more_than_an_entry_in_each_shard, leader_dies,
+             undone_while_it_is_wiped)
     with Cluster() as c:
         return run_cases([(fn.__name__, lambda fn=fn: fn(c)) for fn in cases if "".join(sys.argv[2:]) in fn.__name__])
 

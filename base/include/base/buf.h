@@ -57,6 +57,22 @@ static inline void set_u64(uint8_t *p, uint64_t v)
     set_u32(p + 4, (uint32_t)v);
 }
 
+/* LEB128. */
+#define VARINT_BYTES_MAX ((size_t)10)
+static inline size_t varint_bytes(uint64_t v)
+{
+    return v < 0x80 ? 1 : (size_t)(70 - __builtin_clzll(v)) / 7;
+}
+/* Returns its end. */
+static inline uint8_t *set_varint(uint8_t *p, uint64_t v)
+{
+    for (; v >= 0x80; v >>= 7) {
+        *p++ = (uint8_t)(v | 0x80);
+    }
+    *p = (uint8_t)v;
+    return p + 1;
+}
+
 /* What follows runs several times for each row, so only the rare cases are calls. */
 void buf_grow(struct buf *b, size_t n);
 void buf_put_long_varint(struct buf *b, uint64_t v);
@@ -107,7 +123,6 @@ static inline void buf_put_u64(struct buf *b, uint64_t v)
 {
     set_u64(buf_extend(b, 8), v);
 }
-/* LEB128, 1-10 bytes. */
 static inline void buf_put_varint(struct buf *b, uint64_t v)
 {
     if (v < 0x80) {

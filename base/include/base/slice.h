@@ -40,4 +40,44 @@ static inline bool slice_has_prefix(struct slice s, struct slice prefix)
     return s.len >= prefix.len && (prefix.len == 0 || memcmp(s.data, prefix.data, prefix.len) == 0);
 }
 
+/* How many bytes both begin with. */
+static inline size_t slice_shared(struct slice a, struct slice b)
+{
+    size_t len = a.len < b.len ? a.len : b.len, at = 0;
+    for (uint64_t x, y; at + 8 <= len; at += 8) {
+        memcpy(&x, a.data + at, 8);
+        memcpy(&y, b.data + at, 8);
+        if (x != y) {
+            bool is_little = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__;
+            return at + (size_t)(is_little ? __builtin_ctzll(x ^ y) : __builtin_clzll(x ^ y)) / 8;
+        }
+    }
+    while (at < len && a.data[at] == b.data[at]) {
+        at++;
+    }
+    return at;
+}
+
+/* Returns the end of the copy. For loops over keys: most are so short that a call costs more. */
+static inline uint8_t *slice_copy(uint8_t *to, struct slice s)
+{
+    if (s.len > 32) {
+        memcpy(to, s.data, s.len);
+    } else if (s.len >= 16) {
+        memcpy(to, s.data, 16);
+        memcpy(to + s.len - 16, s.data + s.len - 16, 16);
+    } else if (s.len >= 8) {
+        memcpy(to, s.data, 8);
+        memcpy(to + s.len - 8, s.data + s.len - 8, 8);
+    } else if (s.len >= 4) {
+        memcpy(to, s.data, 4);
+        memcpy(to + s.len - 4, s.data + s.len - 4, 4);
+    } else if (s.len > 0) {
+        to[0] = s.data[0];
+        to[s.len / 2] = s.data[s.len / 2];
+        to[s.len - 1] = s.data[s.len - 1];
+    }
+    return to + s.len;
+}
+
 #endif

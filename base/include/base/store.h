@@ -22,6 +22,7 @@
 #include "base/check.h"
 #include "base/slice.h"
 #include "base/status.h"
+#include "base/store_bounds.h"
 
 struct store;
 struct store_batch;
@@ -32,6 +33,7 @@ struct store_iter { /* private; here so that looking at a row costs no call */
     const struct store_ops *ops;
     bool is_valid;
     struct slice key, value;
+    struct store_bounds bounds;
 };
 
 struct store_options {
@@ -39,8 +41,7 @@ struct store_options {
     size_t write_buffer_bytes; /* 0 = 16 MB */
     size_t cache_bytes;        /* 0 = 32 MB */
     bool paranoid;             /* refuse damaged records instead of dropping them: log store */
-    bool compress;
-    bool bloom;  /* 10 bits a key: state store */
+    bool bloom;                /* 10 bits a key: state store */
     bool synced; /* every batch is (a log): tells damage from what a power cut leaves */
     bool
         replayed; /* unsynced batches can be made again: the end of the process may lose them, too */
@@ -119,6 +120,14 @@ struct store_iter *store_iter_create(struct store *s, const struct store_snapsho
 /* For a long walk: what it reads displaces nothing from the cache. */
 struct store_iter *store_iter_create_bulk(struct store *s, const struct store_snapshot *snap);
 struct status *store_iter_close(struct store_iter *it, struct status *st) STATUS_MUST_CHECK;
+/*
+ * A move passes any number of removed keys to find the next one that is there, and nobody can interrupt
+ * it. So a walk says which keys it wants: from then on the iterator MAY end before a key below `low`,
+ * at or above `high`, or beyond all that begin with `prefix`. Its user still checks each key.
+ */
+void store_iter_begin_at(struct store_iter *it, struct slice low);
+void store_iter_end_at(struct store_iter *it, struct slice high);
+void store_iter_end_behind(struct store_iter *it, struct slice prefix);
 void store_iter_seek(struct store_iter *it, struct slice key);      /* first key >= */
 void store_iter_seek_prev(struct store_iter *it, struct slice key); /* last key < */
 void store_iter_next(struct store_iter *it);

@@ -153,6 +153,26 @@ static void printf_and_take(void **state)
     buf_deinit(&b);
 }
 
+static void short_and_long_slices_are_copied_and_matched(void **state)
+{
+    (void)state;
+    uint8_t from[70], to[72];
+    for (size_t len = 0; len < sizeof(from); len++) {
+        from[len] = (uint8_t)(len + 1);
+        memset(to, 0, sizeof(to));
+        assert_ptr_equal(slice_copy(to + 1, slice_make(from, len)), to + 1 + len);
+        assert_true(to[0] == 0 && memcmp(to + 1, from, len) == 0 && to[1 + len] == 0);
+        for (size_t at = len + 1; at-- > 0; to[at] = 0) {
+            assert_int_equal(slice_shared(slice_make(from, len), slice_make(to + 1, 70)), at);
+        }
+    }
+    for (int bits = 0; bits < 64; bits++) {
+        for (uint64_t v = ((uint64_t)1 << bits) - 1; v <= (uint64_t)1 << bits; v++) {
+            assert_int_equal(set_varint(to, v) - to, varint_bytes(v));
+        }
+    }
+}
+
 static void slices_order_bytewise_and_short_first(void **state)
 {
     (void)state;
@@ -173,6 +193,7 @@ int main(void)
         cmocka_unit_test(a_failed_reader_gives_zeroes_for_ever),
         cmocka_unit_test(absurd_lengths_and_counts_are_refused),
         cmocka_unit_test(printf_and_take),
+        cmocka_unit_test(short_and_long_slices_are_copied_and_matched),
         cmocka_unit_test(slices_order_bytewise_and_short_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

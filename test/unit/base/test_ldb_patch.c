@@ -12,6 +12,7 @@
 #include <dlfcn.h>
 #include <leveldb/c.h>
 #include <stdlib.h>
+#include <time.h>
 
 #define STOCK(name) ((__typeof__(name) *)dlsym(library, #name))
 
@@ -95,6 +96,43 @@ static void check_all(struct fixture *f)
     buf_deinit(&value);
 }
 
+static bool is_at(struct fixture *f, struct store_iter *it, uint32_t n)
+{
+    return store_iter_valid(it) && slice_eq(store_iter_key(it), key_of(f, n));
+}
+
+/* Within its bounds an iterator shows all, also after it has turned round. Beyond, nothing removed. */
+static void check_within(struct fixture *f, uint32_t low, uint32_t high)
+{
+    struct store_iter *it = store_iter_create(f->store, NULL);
+    store_iter_begin_at(it, key_of(f, low));
+    store_iter_end_at(it, key_of(f, high));
+    store_iter_seek_prev(it, key_of(f, high));
+    for (uint32_t n = high, later = 0; n-- > low;) {
+        if (f->values[n] == 0) {
+            continue;
+        }
+        assert_true(is_at(f, it, n));
+        assert_memory_equal(store_iter_value(it).data, &f->values[n], sizeof(uint32_t));
+        if (later != 0) {
+            store_iter_next(it);
+            assert_true(is_at(f, it, later));
+            store_iter_prev(it);
+        }
+        later = n;
+        store_iter_prev(it);
+    }
+    assert_false(store_iter_valid(it));
+    store_iter_seek(it, key_of(f, low));
+    for (uint32_t n = low; n < KEYS && (n < high || store_iter_valid(it)); n++) {
+        if (f->values[n] != 0) {
+            assert_true(is_at(f, it, n));
+            store_iter_next(it);
+        }
+    }
+    assert_null(store_iter_close(it, NULL));
+}
+
 static void check_by_the_library(struct fixture *f)
 {
     void *library = dlopen("libleveldb.so", RTLD_NOW | RTLD_LOCAL);
@@ -138,6 +176,8 @@ static void runs_that_cross_and_repeat_are_stored_as_the_library_would(void **st
             set(f, (uint32_t)(*n % KEYS), rng_next(&rng) % 8 == 0 ? 0 : value++);
         }
         write_batch(f);
+        check_within(f, (uint32_t)first % (KEYS - 300),
+                     (uint32_t)first % (KEYS - 300) + round % 300);
         if (round % 80 == 0) {
             check_all(f);
         }
@@ -145,6 +185,42 @@ static void runs_that_cross_and_repeat_are_stored_as_the_library_would(void **st
     store_close(f->store);
     f->store = NULL;
     check_by_the_library(f);
+}
+
+static double seconds(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+}
+
+/* Moves that go from the keys at both ends towards the removed ones. */
+static double time_of_moves(struct fixture *f, int count, bool has_bounds)
+{
+    struct store_iter *it = store_iter_create(f->store, NULL);
+    double began = seconds();
+    for (int i = 0; i < count; i++) {
+        store_iter_begin_at(it, slice_str(""));
+        store_iter_end_at(it, has_bounds ? key_of(f, 10) : slice_str(""));
+        store_iter_seek(it, key_of(f, 1));
+        assert_true(store_iter_valid(it) != has_bounds);
+        store_iter_begin_at(it, has_bounds ? key_of(f, KEYS - 10) : slice_str(""));
+        store_iter_seek_prev(it, key_of(f, KEYS - 1));
+        assert_true(store_iter_valid(it) != has_bounds);
+    }
+    double took = seconds() - began;
+    assert_null(store_iter_close(it, NULL));
+    return took / count;
+}
+
+static void a_move_does_not_pass_removed_keys_beyond_its_bounds(void **state)
+{
+    struct fixture *f = *state;
+    for (uint32_t n = 0; n < KEYS; n++) {
+        set(f, n, n == 0 || n == KEYS - 1);
+    }
+    write_batch(f);
+    assert_true(time_of_moves(f, 2000, true) * 20 < time_of_moves(f, 20, false));
 }
 
 /* The library would after a hundred. */
@@ -172,6 +248,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(runs_that_cross_and_repeat_are_stored_as_the_library_would),
+        TEST(a_move_does_not_pass_removed_keys_beyond_its_bounds),
         TEST(lookups_that_pass_a_file_do_not_have_it_compacted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
