@@ -1,7 +1,11 @@
 /* Codec of log entries: see entry.h for the format. */
 #include "entry.h"
 
-enum { ENTRY_VERSION = 1 };
+enum {
+    ENTRY_VERSION = 1,
+    NEW_FORM = MVCC_PIECE | MVCC_KEY | MVCC_FIRST,
+    SHARED_MAX = 32, /* so entries are not much shorter than the work that they make */
+};
 
 void entry_begin(struct buf *out)
 {
@@ -28,15 +32,48 @@ void entry_put_version(struct buf *out, struct slice key, uint64_t ts, uint8_t f
     }
 }
 
-void entry_put_first(struct buf *out, struct slice key, uint64_t ts, struct slice stamp,
-                     struct slice row)
+static inline uint8_t *set_rest(uint8_t *at, size_t shared, struct slice s)
 {
-    buf_put_u8(out, 'V');
-    buf_put_bytes(out, key);
-    put_head(out, ts, MVCC_PIECE | MVCC_KEY | MVCC_FIRST);
-    buf_put_varint(out, stamp.len + row.len);
-    buf_put_slice(out, stamp);
-    buf_put_slice(out, row);
+    shared = shared < SHARED_MAX ? shared : SHARED_MAX;
+    *at = (uint8_t)shared;
+    return slice_copy(set_varint(at + 1, s.len - shared),
+                      slice_make(s.data + shared, s.len - shared));
+}
+
+static void put_in_run(struct entry_new_rows *n, struct slice key, size_t shared, struct slice row)
+{
+    struct buf *out = n->entry;
+    if (n->begin == 0) {
+        buf_put_u8(out, 'R');
+        buf_put_u64(out, n->ts);
+        buf_put_bytes(out, n->stamp);
+        buf_put_u32(out, 0);
+        n->begin = out->len;
+    }
+    buf_reserve(out, 2 * (1 + VARINT_BYTES_MAX) + key.len + row.len);
+    uint8_t *at = out->data + out->len;
+    const uint8_t *end = set_rest(set_rest(at, shared, key), slice_shared(n->row, row), row);
+    n->saved += key.len + MVCC_HEAD + n->stamp.len + row.len - (size_t)(end - at);
+    out->len += (size_t)(end - at);
+    set_u32(out->data + n->begin - 4, (uint32_t)(out->len - n->begin));
+}
+
+void entry_put_new_row(struct entry_new_rows *n, struct slice key, struct slice row)
+{
+    size_t shared = slice_shared(n->key, key);
+    ASSERT(shared < key.len && (shared == n->key.len || n->key.data[shared] < key.data[shared]));
+    if (n->is_run) {
+        put_in_run(n, key, shared, row);
+    } else {
+        buf_put_u8(n->entry, 'V');
+        buf_put_bytes(n->entry, key);
+        put_head(n->entry, n->ts, NEW_FORM);
+        buf_put_varint(n->entry, n->stamp.len + row.len);
+        buf_put_slice(n->entry, n->stamp);
+        buf_put_slice(n->entry, row);
+    }
+    n->key = key;
+    n->row = row;
 }
 
 void entry_put(struct buf *out, struct slice state_key, struct slice value)
@@ -134,6 +171,12 @@ struct status *entry_next(struct entry_reader *er, struct entry_op *out, bool *o
             is_valid = is_valid && out->displaced.ts < out->ts; /* I3 */
         }
         break;
+    case 'R':
+        out->ts = read_u64(r);
+        out->form = NEW_FORM;
+        out->key = read_bytes(r);
+        out->value = read_raw(r, read_u32(r));
+        break;
     case 'P':
         out->key = read_bytes(r);
         out->value = read_bytes(r);
@@ -170,4 +213,45 @@ struct status *entry_next(struct entry_reader *er, struct entry_op *out, bool *o
     }
     *out_more = true;
     return NULL;
+}
+
+void entry_run_open(struct entry_run *run, const struct entry_op *op)
+{
+    *run = (struct entry_run){0};
+    reader_init(&run->r, op->value);
+    mvcc_data_key(&run->key, slice_make(NULL, 0));
+    put_head(&run->value, op->ts, op->form);
+    buf_put_slice(&run->value, op->key);
+    run->head = run->value.len;
+}
+
+/* Of the bytes behind `head`. */
+static inline void read_rest(struct reader *r, struct buf *b, size_t head)
+{
+    size_t kept = head + read_u8(r);
+    struct slice rest = read_bytes(r);
+    if (kept > b->len) {
+        r->failed = true;
+        return;
+    }
+    b->len = kept;
+    slice_copy(buf_extend(b, rest.len), rest);
+}
+
+bool entry_run_next(struct entry_run *run)
+{
+    if (reader_left(&run->r) == 0) {
+        return false;
+    }
+    read_rest(&run->r, &run->key, 1);
+    read_rest(&run->r, &run->value, run->head);
+    return reader_ok(&run->r);
+}
+
+struct status *entry_run_close(struct entry_run *run)
+{
+    buf_deinit(&run->key);
+    buf_deinit(&run->value);
+    return reader_ok(&run->r) ? NULL
+                              : status_new(CORRUPT, "damaged operation 'R' in a shard log entry");
 }

@@ -6,6 +6,8 @@
  *
  *   'V' key bytes | ts u64 | flags u8 | row bytes      the first version of a key; flags: mvcc.h
  *   'U' as V, then ts u64 | flags u8 | row bytes       the same, and the version it displaces
+ *   'R' ts u64 | stamp bytes | length u32 | row ...    a run of new rows in a piece, whose keys rise
+ *       row: twice, for key and row: u8 bytes shared with the one before | bytes of the rest
  *   'P' state key bytes | value bytes                  put, for keys of the group and for chunks
  *   'D' state key bytes                                delete
  *   'A' incarnation u64 | counter u64 | attempt u32 | ts u64
@@ -46,9 +48,19 @@ void entry_begin(struct buf *out);
 /* A stamp is part of the row here. displaced: the newest version so far, or NULL. */
 void entry_put_version(struct buf *out, struct slice key, uint64_t ts, uint8_t flags,
                        struct slice row, const struct mvcc_version *displaced);
-/* A new row in a piece. */
-void entry_put_first(struct buf *out, struct slice key, uint64_t ts, struct slice stamp,
-                     struct slice row);
+
+/* New rows of a piece, whose keys rise, one behind the other in the entry. */
+struct entry_new_rows {
+    struct buf *entry;
+    uint64_t ts;
+    struct slice stamp;
+    bool is_run;           /* as one 'R' instead of a 'V' each: FEATURE_ENTRY_RUNS */
+    size_t saved;          /* bytes, by that */
+    size_t begin;          /* private: of the run's rows in the entry, */
+    struct slice key, row; /* and its last one, which is borrowed */
+};
+void entry_put_new_row(struct entry_new_rows *n, struct slice key, struct slice row);
+
 void entry_put(struct buf *out, struct slice state_key, struct slice value);
 void entry_delete(struct buf *out, struct slice state_key);
 /* The versions of a transaction's first `count` staged parts, see state.h. */
@@ -61,9 +73,9 @@ void entry_append(struct buf *out, struct slice entry);
 void entry_put_outcome(struct buf *out, struct txn_id id, uint32_t attempt, uint64_t ts);
 
 struct entry_op {
-    uint8_t kind;     /* 'V', 'U', 'P', 'D', 'A', 'M', 'N' */
-    struct slice key; /* data key for V and U, else the state key */
-    struct slice value;
+    uint8_t kind;       /* 'V', 'U', 'R', 'P', 'D', 'A', 'M', 'N' */
+    struct slice key;   /* data key for V and U, the stamp for R, else the state key */
+    struct slice value; /* R: its rows */
     uint64_t ts;
     bool is_tombstone, is_moved;
     uint8_t form;
@@ -80,5 +92,17 @@ struct status *entry_open(struct entry_reader *er, struct slice data) STATUS_MUS
 /* *out_more false: the end. */
 struct status *entry_next(struct entry_reader *er, struct entry_op *out,
                           bool *out_more) STATUS_MUST_CHECK;
+
+/* The rows of an 'R' as the store keeps them (mvcc.h). */
+struct entry_run {
+    struct buf key, value; /* until the next */
+    struct reader r;
+    size_t head; /* of each value */
+};
+void entry_run_open(struct entry_run *run, const struct entry_op *op);
+/* False: the end, or damage. */
+bool entry_run_next(struct entry_run *run);
+/* CORRUPT if it has met damage. */
+struct status *entry_run_close(struct entry_run *run) STATUS_MUST_CHECK;
 
 #endif

@@ -83,7 +83,7 @@ static struct gap *find(const struct gaps *gs, struct slice key, bool is_below)
 /* Each side is taken to have half of the keys, so a gap that is filled again soon costs nothing. */
 void gaps_cut(struct gaps *gs, struct slice key)
 {
-    struct gap *g = find(gs, key, false);
+    struct gap *g = keymap_is_empty(&gs->map) ? NULL : find(gs, key, false);
     if (g == NULL) {
         return;
     }

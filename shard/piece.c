@@ -232,6 +232,7 @@ static uint64_t place_above(struct work *w, uint64_t ts)
 struct probe { /* of rising keys, for one turn */
     struct part *p;
     const struct work *w;
+    struct slice last; /* of the keys */
     struct store_iter *it;
     int seeks, gets;
     bool has_busy;
@@ -270,9 +271,13 @@ static void find_busy(struct probe *pr, struct slice key)
     }
 }
 
-static int compare_cursor(const struct probe *pr, struct slice data_key)
+static int compare_cursor(const struct probe *pr, struct slice key)
 {
-    return store_iter_valid(pr->it) ? slice_cmp(store_iter_key(pr->it), data_key) : 1;
+    if (!store_iter_valid(pr->it) || store_iter_key(pr->it).data[0] != 'd') {
+        return 1;
+    }
+    struct slice at = store_iter_key(pr->it);
+    return slice_cmp(slice_make(at.data + 1, at.len - 1), key);
 }
 
 /* False: the store certainly has no version of the key. */
@@ -282,20 +287,22 @@ static bool may_be_stored(struct probe *pr, struct slice key)
         pr->gets--;
         return true;
     }
-    mvcc_data_key(&pr->p->scratch.key, key);
-    struct slice data_key = buf_slice(&pr->p->scratch.key);
+    struct buf *scratch = &pr->p->scratch.key;
     int cmp = -1;
     if (pr->it == NULL) {
         pr->it = store_iter_create(pr->p->state->store, NULL);
+        mvcc_data_key(scratch, pr->last);
+        store_iter_end_behind(pr->it, buf_slice(scratch));
     } else {
-        for (int i = 0; (cmp = compare_cursor(pr, data_key)) < 0 && i < PROBE_STEPS; i++) {
+        for (int i = 0; (cmp = compare_cursor(pr, key)) < 0 && i < PROBE_STEPS; i++) {
             store_iter_next(pr->it);
         }
     }
     pr->seeks = cmp < 0 ? pr->seeks + 1 : 0;
     if (cmp < 0) {
-        store_iter_seek(pr->it, data_key);
-        cmp = compare_cursor(pr, data_key);
+        mvcc_data_key(scratch, key);
+        store_iter_seek(pr->it, buf_slice(scratch));
+        cmp = compare_cursor(pr, key);
     }
     if (pr->seeks >= PROBE_SEEKS) {
         pr->seeks = 0;
@@ -339,15 +346,18 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
 {
     struct part *p = fl->part;
     struct hull *hull = &fl->work->pieces->hull;
-    struct probe pr = {.p = p, .w = fl->work};
+    struct probe pr = {.p = p, .w = fl->work, .last = r->rows[r->count - 1].key};
     SCOPED_BUF(stamp);
     make_stamp(large_of(fl->work->pieces), r->seq, &stamp);
-    uint64_t ts = place_above(fl->work, 0);
+    struct entry_new_rows rows = {.entry = &r->entry,
+                                  .ts = place_above(fl->work, 0),
+                                  .stamp = buf_slice(&stamp),
+                                  .is_run = version_has(p->env->version, FEATURE_ENTRY_RUNS)};
     size_t full = entry_bytes(p), end = r->at + SHARD_PIECE_KEYS;
     struct slice first = {0}, last = {0}; /* not in the hull yet */
     struct status *st = NULL;
     entry_begin(&r->entry);
-    while (r->at < r->count && r->at < end && r->entry.len < full) {
+    while (r->at < r->count && r->at < end && r->entry.len + rows.saved < full) {
         struct piece_row *row = &r->rows[r->at++];
         enum key_state state;
         st = probe_key(&pr, row->key, &state);
@@ -359,20 +369,20 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
         if (!row->is_put) {
             continue;
         }
-        ASSERT(slice_cmp(last, row->key) < 0);
         if (first.len != 0 && !is_same_index(first, row->key)) {
             hull_add(hull, first, last);
             first.len = 0;
         }
         first = first.len != 0 ? first : row->key;
         last = row->key;
-        entry_put_first(&r->entry, row->key, ts, buf_slice(&stamp), row->row);
-        buf_put_slice(&fl->keys, row->key);
+        entry_put_new_row(&rows, row->key, row->row);
+        slice_copy(buf_extend(&fl->keys, row->key.len), row->key);
         buf_put_u32(&fl->ends, (uint32_t)fl->keys.len);
     }
     if (first.len != 0) {
         hull_add(hull, first, last);
     }
+    large_of(fl->work->pieces)->bytes += rows.saved;
     return store_iter_close(pr.it, st);
 }
 

@@ -339,6 +339,7 @@ struct status *state_reload(struct shard_state *st)
     buf_put_u64(&prefix, st->group_id);
     struct store_iter *it = store_iter_create(st->store, NULL);
     struct status *err = NULL;
+    store_iter_end_behind(it, buf_slice(&prefix));
     for (store_iter_seek(it, buf_slice(&prefix)); err == NULL && store_iter_valid(it);
          store_iter_next(it)) {
         struct slice key = store_iter_key(it);
@@ -395,7 +396,7 @@ struct applying {
     uint64_t index;
     struct store_batch *batch;
     struct buf key, value;
-    size_t entry_bytes;
+    size_t entry_bytes;   /* with its runs unpacked */
     uint64_t entry_epoch; /* of the descriptor that this entry puts */
     state_desc_fn on_desc;
     void *ctx;
@@ -433,6 +434,21 @@ static void apply_version(struct applying *a, const struct entry_op *op)
         buf_put_slice(&a->value, op->displaced.row);
         store_batch_put(a->batch, buf_slice(&a->key), buf_slice(&a->value));
     }
+}
+
+static struct status *apply_run(struct applying *a, const struct entry_op *op)
+{
+    struct entry_run run;
+    size_t before = store_batch_bytes(a->batch);
+    for (entry_run_open(&run, op); entry_run_next(&run);) {
+        if (!is_foreign(a->st, slice_make(run.key.data + 1, run.key.len - 1))) {
+            gaps_cut(&a->st->gaps, buf_slice(&run.key));
+            store_batch_put(a->batch, buf_slice(&run.key), buf_slice(&run.value));
+        }
+    }
+    a->entry_bytes += store_batch_bytes(a->batch) - before;
+    a->entry_bytes -= op->value.len;
+    return entry_run_close(&run);
 }
 
 static void apply_outcome(struct applying *a, const struct entry_op *op)
@@ -619,6 +635,8 @@ static struct status *apply_op(struct applying *a, const struct entry_op *op)
     case 'U':
         apply_version(a, op);
         return NULL;
+    case 'R':
+        return apply_run(a, op);
     case 'A':
         apply_outcome(a, op);
         return NULL;

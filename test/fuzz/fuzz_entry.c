@@ -23,6 +23,17 @@ static void read_put(const struct entry_op *op)
     }
 }
 
+/* As plain versions: their keys need not rise. */
+static bool write_run(const struct entry_op *op, struct buf *out)
+{
+    struct entry_run run;
+    for (entry_run_open(&run, op); entry_run_next(&run);) {
+        entry_put_version(out, slice_make(run.key.data + 1, run.key.len - 1), op->ts, op->form,
+                          slice_make(run.value.data + MVCC_HEAD, run.value.len - MVCC_HEAD), NULL);
+    }
+    return !fuzz_refused(entry_run_close(&run));
+}
+
 static bool write_again(struct slice data, struct buf *out)
 {
     struct entry_reader er;
@@ -45,6 +56,11 @@ static bool write_again(struct slice data, struct buf *out)
             entry_put_version(out, op.key, op.ts,
                               mvcc_flags(op.is_tombstone, op.is_moved) | op.form, op.value,
                               op.kind == 'U' ? &op.displaced : NULL);
+            break;
+        case 'R':
+            if (!write_run(&op, out)) {
+                return false;
+            }
             break;
         case 'P':
             read_put(&op);

@@ -225,7 +225,12 @@ static void save_pieces(void)
     hull_add(&x.hull, slice_str("a"), slice_str("b"));
     hull_add(&x.hull, slice_str("key"), slice_str("key"));
     entry_begin(&b);
-    entry_put_first(&b, slice_str("key"), 9, slice_str("\6\2\3\4\1\7"), slice_str("row"));
+    for (int is_run = 0; is_run < 2; is_run++) {
+        struct entry_new_rows rows = {
+            .entry = &b, .ts = 9, .stamp = slice_str("\6\2\3\4\1\7"), .is_run = is_run};
+        entry_put_new_row(&rows, slice_str("key"), slice_str("row"));
+        entry_put_new_row(&rows, slice_str("keys"), slice_str("rows"));
+    }
     entry_put(&b, slice_str("bkey\6\2\3\4\1\7\1\1\1\1\6"), slice_str("chunk"));
     pieces_put_record(&b, 2, &x, 42);
     save("fuzz_entry", "pieces", &b);

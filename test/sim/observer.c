@@ -495,6 +495,20 @@ static bool is_news(uint64_t group_id, uint64_t index, struct slice data)
     return true;
 }
 
+static struct status *piece_run(const struct entry_op *op)
+{
+    struct entry_run run;
+    for (entry_run_open(&run, op); entry_run_next(&run);) {
+        piece_version(&(struct entry_op){
+            .kind = 'V',
+            .key = slice_make(run.key.data + 1, run.key.len - 1),
+            .value = slice_make(run.value.data + MVCC_HEAD, run.value.len - MVCC_HEAD),
+            .ts = op->ts,
+            .form = op->form});
+    }
+    return entry_run_close(&run);
+}
+
 /* Whether a PREPARED record goes with this entry. */
 static bool ends_prepared(uint64_t group_id, struct slice data)
 {
@@ -533,7 +547,9 @@ static void observe_entry(uint64_t group_id, uint64_t index, struct slice data)
                           op.key.data[0] == 'g' && get_u64(op.key.data + 1) == group_id;
         uint8_t kind = is_txn_key ? op.key.data[9] : 0;
         is_undo |= op.kind == 'D' && op.key.data[0] == 'h';
-        if ((op.form & MVCC_PIECE) != 0) {
+        if (op.kind == 'R') {
+            st = piece_run(&op);
+        } else if ((op.form & MVCC_PIECE) != 0) {
             piece_version(&op);
         } else if (op.kind == 'P' && kind == 'X') {
             piece_record(group_id, &op);

@@ -76,7 +76,8 @@
     X(SHARD_MERGE, 3, "merging of shards")                                                         \
     X(RESHARD, 3, "resharding beside writers")                                                     \
     X(INHERITANCE, 4, "table inheritance")                                                         \
-    X(LARGE_OBJECTS, 4, "a large object")
+    X(LARGE_OBJECTS, 4, "a large object")                                                          \
+    X(ENTRY_RUNS, 4, "a short form of loaded rows in the log")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

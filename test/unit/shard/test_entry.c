@@ -58,6 +58,56 @@ static void operations_come_back(void **state)
     buf_deinit(&b);
 }
 
+/* They rise with i, and neighbours share 0 to 99 bytes. */
+static struct slice run_key(uint8_t room[104], uint32_t i)
+{
+    size_t len = i / 3 % 100;
+    set_u16(room, (uint16_t)(i / 3));
+    memset(room + 2, 'k', len);
+    room[2 + len] = (uint8_t)(i % 3);
+    return slice_make(room, 3 + len);
+}
+
+static void a_run_gives_its_rows_back_as_they_are_stored(void **state)
+{
+    (void)state;
+    enum { COUNT = 900 };
+    static uint8_t keys[COUNT][104];
+    struct buf b = {0}, want = {0};
+    struct entry_new_rows rows = {.entry = &b, .ts = 9, .stamp = slice_str("\2s"), .is_run = true};
+    entry_begin(&b);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        struct slice key = run_key(keys[i], i);
+        entry_put_new_row(&rows, key, slice_make(key.data + 2, i % 7 == 0 ? 0 : key.len - 2));
+    }
+    struct entry_reader er;
+    struct entry_op op;
+    struct entry_run run;
+    bool more;
+    assert_null(entry_open(&er, buf_slice(&b)));
+    assert_null(entry_next(&er, &op, &more));
+    assert_true(more && op.kind == 'R' && reader_left(&er.r) == 0);
+    entry_run_open(&run, &op);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        struct slice key = run_key(keys[i], i);
+        struct mvcc_version v;
+        assert_true(entry_run_next(&run));
+        mvcc_data_key(&want, key);
+        assert_true(slice_eq(buf_slice(&run.key), buf_slice(&want)));
+        assert_null(mvcc_parse_data(buf_slice(&run.value), &v));
+        assert_true(v.ts == 9 && v.form == op.form && slice_eq(v.stamp, rows.stamp));
+        assert_true(slice_eq(v.row, slice_make(key.data + 2, i % 7 == 0 ? 0 : key.len - 2)));
+    }
+    assert_false(entry_run_next(&run));
+    assert_null(entry_run_close(&run));
+    op.value = slice_make("\0\1k\0\0\2\1l\0\0", 10); /* shares more than there was */
+    entry_run_open(&run, &op);
+    assert_true(entry_run_next(&run) && !entry_run_next(&run));
+    assert_true(status_consume(entry_run_close(&run)));
+    buf_deinit(&b);
+    buf_deinit(&want);
+}
+
 static void every_truncation_is_noticed_or_shorter(void **state)
 {
     (void)state;
@@ -115,6 +165,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(operations_come_back),
+        cmocka_unit_test(a_run_gives_its_rows_back_as_they_are_stored),
         cmocka_unit_test(every_truncation_is_noticed_or_shorter),
         cmocka_unit_test(random_bytes_do_no_harm),
         cmocka_unit_test(a_version_that_does_not_rise_is_damage),

@@ -85,8 +85,15 @@ static void stored_forms_stay(void **state)
     SCOPED_BUF(b);
     stamp_encode(&(struct stamp){{2, 3, 300}, 1, 7}, &stamp);
     assert_bytes(&stamp, "\7\2\3\254\2\1\7");
-    entry_put_first(&b, slice_str("k"), 9, buf_slice(&stamp), slice_str("row"));
+    struct entry_new_rows rows = {.entry = &b, .ts = 9, .stamp = buf_slice(&stamp)};
+    entry_put_new_row(&rows, slice_str("k"), slice_str("row"));
     assert_bytes(&b, "V\1k\0\0\0\0\0\0\0\11\34\12\7\2\3\254\2\1\7row");
+    buf_clear(&b);
+    rows = (struct entry_new_rows){.entry = &b, .ts = 9, .stamp = rows.stamp, .is_run = true};
+    entry_put_new_row(&rows, slice_str("k"), slice_str("row"));
+    entry_put_new_row(&rows, slice_str("kl"), slice_str("rot"));
+    assert_bytes(&b, "R\0\0\0\0\0\0\0\11\7\7\2\3\254\2\1\7\0\0\0\16"
+                     "\0\1k\0\3row\1\1l\2\1t");
     long_row_chunk_key(&b, slice_str("k"), buf_slice(&stamp), 5);
     assert_bytes(&b, "bk\7\2\3\254\2\1\7\0\0\0\5\7");
     buf_clear(&b);
