@@ -20,6 +20,7 @@ enum {
     STRETCHES_MAX = 6,
     STRETCH_ROWS = 4096, /* that a guess aims at; there is room for twice as many */
     STRETCH_BYTES = 1 << 20,
+    PAUSE_MS = 2000,
     DIGITS = 64, /* bytes of a key that guesses look at */
 };
 
@@ -29,6 +30,7 @@ struct ahead_pool {
     struct worker *workers[WORKERS]; /* made at first use */
     unsigned jobs[WORKERS];
     unsigned scans;
+    struct list paused; /* the oldest first */
     uint32_t rows;
 };
 
@@ -56,20 +58,36 @@ struct ahead {
     unsigned count, count_max;
     struct buf pos, end;
     uint8_t stride[DIGITS]; /* from the start of a stretch to its end */
-    uint64_t stride_rows, rows_left;
     bool is_bare;
     struct cond read;
+    struct list link; /* pool.paused */
+    struct buf name;
+    struct timer expiry;
 };
 
 struct ahead_pool *ahead_pool_create(struct loop *l, struct store *s, uint32_t rows)
 {
     struct ahead_pool *p = MEM_NEW(struct ahead_pool);
     *p = (struct ahead_pool){.loop = l, .store = s, .rows = rows != 0 ? rows : STRETCH_ROWS};
+    list_head_init(&p->paused);
     return p;
+}
+
+static void end_oldest_paused(struct ahead_pool *p)
+{
+    ahead_end(LIST_ITEM(p->paused.next, struct ahead, link));
+}
+
+void ahead_end_paused(struct ahead_pool *p)
+{
+    while (p != NULL && !list_is_empty(&p->paused)) {
+        end_oldest_paused(p);
+    }
 }
 
 void ahead_pool_destroy(struct ahead_pool *p)
 {
+    ahead_end_paused(p);
     ASSERT(p == NULL || p->scans == 0);
     for (int i = 0; p != NULL && i < WORKERS; i++) {
         if (p->workers[i] != NULL) {
@@ -81,7 +99,7 @@ void ahead_pool_destroy(struct ahead_pool *p)
 
 bool ahead_is_due(const struct ahead_pool *p, uint64_t rows)
 {
-    return p != NULL && p->scans < SCANS_MAX && rows * 4 >= p->rows;
+    return p != NULL && (p->scans < SCANS_MAX || !list_is_empty(&p->paused)) && rows * 4 >= p->rows;
 }
 
 static void set(struct buf *b, struct slice key)
@@ -121,7 +139,6 @@ static void measure(struct ahead *a, struct slice from, struct slice to, uint64_
         carry += a->stride[i] * wanted;
         a->stride[i] = (uint8_t)carry;
     }
-    a->stride_rows = wanted;
 }
 
 /* Above start, and not above limit. */
@@ -162,20 +179,6 @@ static bool stop_at(void *ctx, struct slice key, struct slice value)
     return false;
 }
 
-/* Keys and heads mostly have 8 to 32 bytes, for which a call costs more than the work. */
-static inline void copy(uint8_t *to, const uint8_t *from, size_t len)
-{
-    if (len < 8 || len > 32) {
-        memcpy(to, from, len);
-    } else if (len > 16) {
-        memcpy(to, from, 16);
-        memcpy(to + len - 16, from + len - 16, 16);
-    } else {
-        memcpy(to, from, 8);
-        memcpy(to + len - 8, from + len - 8, 8);
-    }
-}
-
 static inline bool is_same_head(struct slice a, struct slice b)
 {
     bool is_same = a.len == b.len && a.len >= 8;
@@ -198,8 +201,7 @@ static bool keep(void *ctx, struct slice key, struct slice value)
     }
     uint8_t *at = s->bytes.data + s->bytes.len;
     s->bytes.len += key.len + len;
-    copy(at, key.data, key.len);
-    copy(at + key.len, value.data, len);
+    slice_copy(slice_copy(at, key), slice_make(value.data, len));
     bool is_alike = is_same_head(head, s->head);
     if (!is_alike) {
         s->head = slice_make(at + key.len, head.len);
@@ -272,7 +274,6 @@ static void fill(struct ahead *a)
 {
     struct slice from = buf_slice(&a->pos);
     struct list *at = a->stretches.next;
-    uint64_t rows = 0;
     do {
         const struct stretch *s;
         if (slice_cmp(from, start_at(a, at)) < 0) {
@@ -284,8 +285,7 @@ static void fill(struct ahead *a)
             return;
         }
         from = buf_slice(&s->end);
-        rows += s->is_read ? s->count - s->taken : a->stride_rows;
-    } while (a->count < a->count_max && rows < a->rows_left);
+    } while (a->count < a->count_max);
 }
 
 static void learn_from(struct ahead *a, const struct stretch *s)
@@ -333,10 +333,13 @@ static void stretch_done(struct job *j)
 
 struct ahead *ahead_begin(struct ahead_pool *p, const struct ahead_plan *plan)
 {
+    if (p->scans == SCANS_MAX) {
+        end_oldest_paused(p);
+    }
     struct ahead *a = MEM_NEW(struct ahead);
-    *a = (struct ahead){
-        .pool = p, .count_max = WORKERS, .rows_left = plan->rows, .is_bare = plan->is_bare};
+    *a = (struct ahead){.pool = p, .count_max = WORKERS, .is_bare = plan->is_bare};
     p->scans++;
+    list_head_init(&a->link);
     list_head_init(&a->stretches);
     cond_init(&a->read);
     set(&a->pos, plan->start);
@@ -360,9 +363,42 @@ void ahead_end(struct ahead *a)
         stretch_leave(a, first(a));
     }
     a->pool->scans--;
+    list_unlink(&a->link);
+    timer_stop(&a->expiry);
+    buf_deinit(&a->name);
     buf_deinit(&a->pos);
     buf_deinit(&a->end);
     mem_free(a);
+}
+
+static void expire(struct timer *t)
+{
+    ahead_end(CONTAINER_OF(t, struct ahead, expiry));
+}
+
+void ahead_pause(struct ahead *a, struct slice name)
+{
+    set(&a->name, name);
+    list_push_back(&a->pool->paused, &a->link);
+    a->expiry.fire = expire;
+    timer_start(a->pool->loop, &a->expiry, ms_to_ns(PAUSE_MS));
+}
+
+struct ahead *ahead_resume(struct ahead_pool *p, struct slice name)
+{
+    if (p == NULL) {
+        return NULL;
+    }
+    LIST_FOREACH(it, &p->paused)
+    {
+        struct ahead *a = LIST_ITEM(it, struct ahead, link);
+        if (slice_eq(buf_slice(&a->name), name)) {
+            list_unlink(&a->link);
+            timer_stop(&a->expiry);
+            return a;
+        }
+    }
+    return NULL;
 }
 
 bool ahead_is_done(const struct ahead *a)
@@ -399,7 +435,6 @@ struct status *ahead_take(struct ahead *a, struct arena *arena, size_t max,
     *out = s->records + s->taken;
     *out_count = n;
     s->taken += n;
-    a->rows_left -= n < a->rows_left ? n : a->rows_left;
     if (n != 0) {
         s->refs++;
         arena_on_free(arena, stretch_unref, s);

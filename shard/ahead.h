@@ -33,11 +33,17 @@ struct ahead_plan {
     struct slice start, end;
     struct slice passed;  /* the scan came from here to start, */
     uint64_t passed_rows; /* over so many rows */
-    uint64_t rows;        /* it will stop after so many more, at the latest */
     bool is_bare;         /* values are cut off before the row */
 };
 struct ahead *ahead_begin(struct ahead_pool *p, const struct ahead_plan *plan);
 void ahead_end(struct ahead *a); /* NULL is fine */
+/* Instead of ahead_end(), between two pages: the workers go on while the router is busy with the last
+ * one. It ends by itself after a while, or when its place is needed. */
+void ahead_pause(struct ahead *a, struct slice name);
+/* The one that was paused under this name, or NULL. p may be NULL. */
+struct ahead *ahead_resume(struct ahead_pool *p, struct slice name);
+/* When names may come to mean something else. */
+void ahead_end_paused(struct ahead_pool *p);
 
 bool ahead_is_ready(const struct ahead *a);
 struct status *ahead_wait(struct fiber *f, struct ahead *a) STATUS_MUST_CHECK;

@@ -722,8 +722,7 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
     rd->page_end = (uint64_t)SHARD_SCAN_PAGE / BATCH_ROWS * (uint64_t)expr_rows_a_turn(fr->weight);
     if (fr->naggs != 0 && fr->ngroups == 0 && !fr->is_lookup && fr->joins == NULL &&
         fr->ncolumns == 0) {
-        rd->page_end *=
-            8; /* counting holds no memory, and each page begins its reading ahead anew */
+        rd->page_end *= 8; /* counting holds no memory */
     }
     struct key_span *begun = NULL;
     bool *has_begun = NULL;
@@ -857,6 +856,7 @@ static void fill_reply(struct reading *rd, const struct batch *b)
         }
         r->resume_key = (ProtobufCBinaryData){pos.len, (uint8_t *)(uintptr_t)pos.data};
         r->resume_span = (uint32_t)rd->scan.span;
+        scan_pause(&rd->scan);
     }
     if (rd->missed_count != 0) {
         r->n_missed = rd->missed_count;

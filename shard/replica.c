@@ -2,6 +2,7 @@
  * One replica: the state machine of its group, and the part of the term while it leads. The group
  * tells what has happened; whoever must wait does so on a fiber of its own.
  */
+#include "ahead.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/scoped.h"
@@ -264,6 +265,7 @@ static void replica_free(struct replica *r)
     buf_deinit(&r->expected_start);
     buf_deinit(&r->expected_end);
     follower_deinit(r);
+    ahead_end_paused(r->server->ahead);
     state_free(r->state);
     mem_free(r);
 }

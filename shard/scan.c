@@ -4,13 +4,45 @@
  * Records that were read ahead are older than the turn that uses them. That is sound because the
  * versions that count at the scan's timestamp are all there before it begins (R1) and stay while
  * the watermark is not above it. What can change is how a piece counts and what the reader itself
- * has written: then they are dropped, and the rest of the page is read in place.
+ * has written: then they are dropped, and the rest of the page is read in place. A page waits for
+ * all that is left of its spans, so the same holds for the next one, which may go on with them.
  */
 #include "scan.h"
 
 #include "ahead.h"
 #include "base/check.h"
+#include "base/scoped.h"
 #include "bounds.h"
+
+/* All that another page must have in common with the one that ended here. */
+static void put_name(const struct scan *s, struct buf *out)
+{
+    buf_put_u64(out, s->part->env->shard_id);
+    buf_put_u64(out, s->part->term);
+    buf_put_u64(out, s->meanings);
+    buf_put_u64(out, s->ts);
+    buf_put_u8(out, s->is_bare);
+    buf_put_bytes(out, buf_slice(&s->pos));
+    buf_put_bytes(out, s->fr->spans[s->span].end);
+}
+
+static void resume_ahead(struct scan *s)
+{
+    SCOPED_BUF(name);
+    s->meanings = s->part->state->meanings;
+    put_name(s, &name);
+    s->ahead = ahead_resume(s->part->env->ahead, buf_slice(&name));
+}
+
+void scan_pause(struct scan *s)
+{
+    SCOPED_BUF(name);
+    if (s->ahead != NULL) {
+        put_name(s, &name);
+        ahead_pause(s->ahead, buf_slice(&name));
+        s->ahead = NULL;
+    }
+}
 
 struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
                          const struct fragment *fr, uint64_t ts, struct slice resume_key,
@@ -28,6 +60,9 @@ struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
         s->span = (int)resume_span;
         s->has_pos = true;
         buf_put_slice(&s->pos, resume_key);
+        if (s->may_read_ahead && !fr->spans[s->span].is_point) {
+            resume_ahead(s);
+        }
     }
     return NULL;
 }
@@ -291,7 +326,7 @@ static void give_up_ahead(struct scan *s)
     s->may_read_ahead = false;
 }
 
-static void begin_ahead(struct scan *s, uint64_t rows)
+static void begin_ahead(struct scan *s)
 {
     struct buf start = {0}, end = {0};
     mvcc_data_key(&start, buf_slice(&s->pos));
@@ -300,7 +335,6 @@ static void begin_ahead(struct scan *s, uint64_t rows)
                               .end = buf_slice(&end),
                               .passed = buf_slice(&s->streak_start),
                               .passed_rows = s->streak,
-                              .rows = rows,
                               .is_bare = s->is_bare};
     s->ahead = ahead_begin(s->part->env->ahead, &plan);
     s->meanings = s->part->state->meanings;
@@ -315,7 +349,7 @@ struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max)
     }
     if (s->ahead == NULL && s->may_read_ahead && !has_own_writes(s) &&
         ahead_is_due(s->part->env->ahead, s->streak)) {
-        begin_ahead(s, seen_max - s->seen);
+        begin_ahead(s);
     }
     return s->ahead != NULL && !ahead_is_ready(s->ahead) ? ahead_wait(f, s->ahead) : fiber_yield(f);
 }

@@ -39,14 +39,16 @@ struct scan {
 struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
                          const struct fragment *fr, uint64_t ts, struct slice resume_key,
                          uint32_t resume_span) STATUS_MUST_CHECK;
+/* Before scan_deinit(), if the next page will be asked for. */
+void scan_pause(struct scan *s);
 void scan_deinit(struct scan *s);
 bool scan_is_done(const struct scan *s);
 /* Fills the chunk (at most `want` candidates; fewer or none does not mean the end). Bytes live
  * as long as the arena. Does not park. */
 struct status *scan_gather(struct scan *s, struct arena *a, int want,
                            struct scan_chunk *out) STATUS_MUST_CHECK;
-/* Between two chunks: gives others their turn, and has a long scan read ahead, until `seen` is
- * seen_max at most. All that counts at the scan's timestamp must be applied by now. */
+/* Between two chunks: gives others their turn, and has a long scan read ahead, unless `seen` is
+ * seen_max. All that counts at the scan's timestamp must be applied by now. */
 struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max) STATUS_MUST_CHECK;
 /* Goes back to just behind this candidate of the last chunk. */
 void scan_cut(struct scan *s, const struct scan_chunk *c, int index);

@@ -50,8 +50,23 @@ struct trial {
     int nspans, borders[2 * SPANS_MAX];
     uint64_t ts;
     bool is_reverse, has_writers;
-    uint64_t seen, chunks_ahead;
+    uint64_t seen, chunks_ahead, pages_ahead;
 };
+
+/* Now and then the next page is asked for late, or a twin at another time has been here. */
+static struct status *turn_page(struct fiber *f, struct world *w, struct scan *s)
+{
+    struct scan last = *s, twin;
+    struct slice pos = arena_copy(w->arena, buf_slice(&s->pos));
+    scan_pause(s);
+    scan_deinit(s);
+    change_any(w);
+    assert_ok(fiber_sleep(f, ms_to_ns(below(w, 200) == 0 ? 2500 : 1)));
+    assert_ok(scan_init(&twin, w->part, NULL, last.fr, last.ts + 1, pos, (uint32_t)last.span));
+    assert_null(twin.ahead);
+    scan_deinit(&twin);
+    return scan_init(s, w->part, NULL, last.fr, last.ts, pos, (uint32_t)last.span);
+}
 
 static struct status *scan_all(struct fiber *f, struct world *w, struct trial *t, struct buf *out)
 {
@@ -78,6 +93,10 @@ static struct status *scan_all(struct fiber *f, struct world *w, struct trial *t
             change_any(w);
         }
         st = st != NULL || scan_is_done(&s) ? st : scan_yield(f, &s, KEYS);
+        if (st == NULL && t->has_writers && !scan_is_done(&s) && s.has_pos && below(w, 4) == 0) {
+            st = turn_page(f, w, &s);
+            t->pages_ahead += s.ahead != NULL;
+        }
     }
     t->seen = s.seen;
     scan_deinit(&s);
@@ -126,7 +145,7 @@ static void random_scans(struct fiber *f, void *arg)
         compare(f, w, &t);
         gaps += w->state->gaps.map.count;
     }
-    assert_true(gaps > 500 && t.chunks_ahead > 500);
+    assert_true(gaps > 500 && t.chunks_ahead > 500 && t.pages_ahead > 100);
 }
 
 static void queue(struct fiber *f, void *arg)
