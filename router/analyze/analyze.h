@@ -484,6 +484,9 @@ bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc 
 struct status *index_prefix_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                                 int n, const struct datum *values,
                                 struct buf *out) STATUS_MUST_CHECK;
+/* That of all its columns. Unless index_excludes(), an entry's key goes on with the primary key's. */
+struct status *index_own_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                             const struct datum *row, struct buf *out) STATUS_MUST_CHECK;
 /* Whether no other row may have this one's values in the index: it is unique, and none of them is
  * NULL, or NULLs are not distinct in it. */
 bool index_excludes(const Sherd__V1__IndexDesc *ix, const struct datum *row);

@@ -221,8 +221,8 @@ bool index_excludes(const Sherd__V1__IndexDesc *ix, const struct datum *row)
     return ix->unique;
 }
 
-struct status *table_index_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
-                               const struct datum *row, struct buf *out)
+struct status *index_own_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                             const struct datum *row, struct buf *out)
 {
     struct datum values[32];
     int n = (int)ix->n_columns;
@@ -232,7 +232,13 @@ struct status *table_index_key(const Sherd__V1__TableDesc *t, const Sherd__V1__I
     for (int i = 0; i < n; i++) {
         values[i] = row[ix->columns[i]->ordinal];
     }
-    TRY(index_prefix_key(t, ix, n, values, out));
+    return index_prefix_key(t, ix, n, values, out);
+}
+
+struct status *table_index_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                               const struct datum *row, struct buf *out)
+{
+    TRY(index_own_key(t, ix, row, out));
     if (ix->primary || index_excludes(ix, row)) {
         return NULL;
     }

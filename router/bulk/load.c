@@ -221,11 +221,9 @@ static struct status *launch(struct fiber *f, struct load *l)
 
 static struct slice keep(uint8_t **io_room, struct slice bytes)
 {
-    if (bytes.len > 0) {
-        bytes.data = memcpy(*io_room, bytes.data, bytes.len);
-        *io_room += bytes.len;
-    }
-    return bytes;
+    struct slice kept = slice_make(*io_room, bytes.len);
+    *io_room = slice_copy(*io_room, bytes);
+    return kept;
 }
 
 /* Keys of a lane come in order here. */

@@ -43,8 +43,9 @@ static void pack(struct run_call *c, struct slice shard_end)
         c->is_put[c->end] = !is_again && !comes_again && x->value.len <= VALUE_BYTES_MAX;
         is_again = comes_again;
         if (c->is_put[c->end]) {
-            buf_put_bytes(&c->run, x->key);
-            buf_put_bytes(&c->run, x->value);
+            buf_reserve(&c->run, 2 * VARINT_BYTES_MAX + x->key.len + x->value.len);
+            uint8_t *at = slice_copy(set_varint(c->run.data + c->run.len, x->key.len), x->key);
+            c->run.len = (size_t)(slice_copy(set_varint(at, x->value.len), x->value) - c->run.data);
             c->packed[c->npacked++] = c->end;
         }
     }

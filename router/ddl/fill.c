@@ -37,6 +37,7 @@ struct filling {
     const struct fill *fill;
     struct index_rows *keys;
     struct row_column *layout;
+    size_t row_head;   /* bytes of a row's key before its columns */
     struct load *load; /* NULL: entries are only counted */
     int64_t missing;   /* that count, less the entries that were found */
     bool is_contested;
@@ -93,7 +94,12 @@ static struct status *entries_of(const struct index_lane *l, struct datum *row,
         return has ? index_term_keys(t, l->ix, row, row_key, out) : NULL;
     }
     buf_clear(key);
-    TRY(table_index_key(t, l->ix, row, key));
+    TRY(index_own_key(t, l->ix, row, key));
+    if (!index_excludes(l->ix, row)) { /* the row's key has the rest, encoded already */
+        struct slice rest =
+            slice_make(row_key.data + l->filling->row_head, row_key.len - l->filling->row_head);
+        slice_copy(buf_extend(key, rest.len), rest);
+    }
     out->v = arena_alloc(out->arena, sizeof(*out->v));
     out->v[out->n++] = buf_slice(key);
     return NULL;
@@ -254,13 +260,13 @@ static struct status *add_batch(struct fiber *f, struct filling *x, const struct
     return st != NULL ? st : fiber_check(f);
 }
 
-/* Plain indexes need only their own columns and those of the primary key. */
+/* Plain indexes need only their own columns. */
 static void narrow(struct arena *a, const struct fill *fill, struct fragment *fr)
 {
     bool *is_needed = ARENA_ARRAY(a, bool, fill->to->n_columns);
-    for (int k = -1; k < fill->nindexes; k++) {
-        const Sherd__V1__IndexDesc *ix = k < 0 ? fill->to->indexes[0] : fill->indexes[k];
-        if ((k >= 0 && ix->primary) || (ix->where_sql != NULL && ix->where_sql[0] != '\0')) {
+    for (int k = 0; k < fill->nindexes; k++) {
+        const Sherd__V1__IndexDesc *ix = fill->indexes[k];
+        if (ix->primary || (ix->where_sql != NULL && ix->where_sql[0] != '\0')) {
             return;
         }
         for (size_t i = 0; i < ix->n_columns; i++) {
@@ -379,6 +385,8 @@ struct status *fill_indexes(struct ddl *d, const struct fill *fill)
 {
     struct filling x = {.fill = fill, .layout = row_layout(d->a, fill->to)};
     TRY(index_rows_make(d, d->a, fill->to, &x.keys));
+    index_head(fill->to, fill->to->indexes[0], slice_make(NULL, 0), &x.row_key);
+    x.row_head = x.row_key.len;
     struct status *st = fill->own != NULL ? fill_once(d, &x, fill->own) : fill_apart(d, &x);
     buf_deinit(&x.row);
     buf_deinit(&x.row_key);
