@@ -134,6 +134,8 @@ struct Env : leveldb::EnvWrapper {
  */
 struct Entries final : leveldb::Iterator {
     std::unique_ptr<Iterator> all;
+    void *db = nullptr;
+    bool is_bulk = false;
     const store_bounds *bounds = nullptr;
     slice below = {}; /* for SeekToLast() */
     Slice current;    /* empty: none */
@@ -231,7 +233,21 @@ leveldb::Iterator *ldb_view(void *db, const void *order, leveldb::Iterator *entr
 {
     newest_entries = new Entries;
     newest_entries->all.reset(entries);
-    return ldb_own_view(db, order, newest_entries, sequence, seed);
+    newest_entries->db = db;
+    return ldb_own_view(newest_entries, order, newest_entries, sequence, seed);
+}
+
+/* All that the iterator asks of its database, in whose place it has got the entries: to compact the
+ * files that it reads often. A walk that passes once would have them written anew for nothing. */
+void ldb_own_sample(void *db, Slice key) __asm__("__real_" LDB_SAMPLE);
+void ldb_sample(void *entries, Slice key) __asm__("__wrap_" LDB_SAMPLE);
+
+void ldb_sample(void *entries, Slice key)
+{
+    const auto *e = static_cast<const Entries *>(entries);
+    if (!e->is_bulk) {
+        ldb_own_sample(e->db, key);
+    }
 }
 
 namespace leveldb
@@ -386,6 +402,7 @@ ldb_cursor *ldb_cursor_create(ldb *db, const store_snapshot *snap, bool fills_ca
     c->it.reset(db->db->NewIterator(reading(snap, fills_cache)));
     c->entries = std::exchange(newest_entries, nullptr);
     c->entries->bounds = bounds;
+    c->entries->is_bulk = !fills_cache;
     return c;
 }
 

@@ -27,10 +27,11 @@ void *ldb_own_allocate(struct ldb_arena *a,
 uint32_t ldb_own_hash(const uint8_t *data, size_t len,
                       uint32_t seed) __asm__("_ZN7leveldb4HashEPKcmj");
 
-/* Wrapped: the first in ldb.cc. Either answer of the others is always correct. */
+/* Wrapped: the first two in ldb.cc. Either answer of the others is always correct. */
 /* clang-format off */
 #define LDB_VIEW "_ZN7leveldb13NewDBIteratorEPNS_6DBImplEPKNS_10ComparatorEPNS_8IteratorEmj"
 /* clang-format on */
+#define LDB_SAMPLE "_ZN7leveldb6DBImpl16RecordReadSampleENS_5SliceE"
 #define LDB_MISS "_ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE"
 #define LDB_ENDS "_ZN7leveldb10Compaction16ShouldStopBeforeERKNS_5SliceE"
 bool ldb_charge_miss(void *version, const void *lookup) __asm__("__wrap_" LDB_MISS);

@@ -5,7 +5,7 @@ set(patch ${CMAKE_SOURCE_DIR}/base/ldb_patch.h)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${patch} ${LEVELDB_ARCHIVE})
 
 file(STRINGS ${patch} replaced REGEX "^#define LDB_(CRC|KEYS|FIND|INSERT) ")
-file(STRINGS ${patch} wrapped REGEX "^#define LDB_(VIEW|MISS|ENDS) ")
+file(STRINGS ${patch} wrapped REGEX "^#define LDB_(VIEW|SAMPLE|MISS|ENDS) ")
 list(TRANSFORM replaced REPLACE ".*\"(.*)\"" "--weaken-symbol=\\1")
 list(TRANSFORM wrapped REPLACE ".*\"(.*)\"" "LINKER:--wrap=\\1")
 

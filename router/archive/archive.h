@@ -11,6 +11,8 @@ void archiver_start(struct router *r);
 /* Its fibers end, and leave their jobs to others. Once they have: archiver_free(). */
 void archiver_stop(struct router *r);
 void archiver_free(struct router *r);
+/* Of each client's statement: jobs give way to them. */
+void archive_note_statement(struct router *r, uint64_t took_us);
 
 /* BACKUP, RESTORE, and CREATE, ALTER, DROP and VERIFY ARCHIVE. */
 struct status *archive_statement(struct fiber *f, struct session *s, const char *text,

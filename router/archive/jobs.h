@@ -21,6 +21,7 @@
 
 #include "ddl/ddl.h"
 #include "router_internal.h"
+#include "tail.h"
 
 #include <inttypes.h>
 
@@ -42,8 +43,12 @@ struct archiver {
     uint64_t paced_ns;            /* until then this node has used up its rate */
     uint64_t gentle_until_ns;     /* until then clients are known to be at work */
     uint64_t newest_job;          /* that was seen */
+    bool has_restore;             /* the cluster, at the last look */
+    uint32_t allowed_kb;          /* a second, for restores that give way; */
+    uint64_t allowed_by;          /* by this node */
+    struct tail tail;
     struct place_threads threads;
-    struct metric *m_failures, *m_written, *m_restored, *m_by_notes, *m_by_scan;
+    struct metric *m_failures, *m_written, *m_restored, *m_allowed, *m_by_notes, *m_by_scan;
 };
 
 struct job_run { /* a job in this process */
@@ -183,14 +188,15 @@ struct status *move_grow(struct fiber *f, struct router *r, uint64_t space) STAT
 /* ---- pace.c ---- */
 
 /* After so many bytes: all tasks of a node share the rate. 0: there is none. */
-struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes,
-                          uint32_t rate_mb) STATUS_MUST_CHECK;
+struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes, uint32_t rate_mb,
+                          bool is_restore) STATUS_MUST_CHECK;
 /* Until when a job of this rate gives way to clients; NULL: it never does. */
 const uint64_t *pace_gentle_until(const struct router *r, uint32_t rate_mb);
 void pace_see_key(struct router *r, struct slice key, struct slice value); /* that was put */
-/* This router has run so many statements since its last look at the jobs. */
-struct status *pace_look(struct fiber *f, struct router *r, const Sherd__V1__ArchiveJob *job,
-                         int64_t statements) STATUS_MUST_CHECK;
+/* While there are jobs, a router looks at them, and at its own statements, every quarter of a second. */
+void pace_begin_looks(struct router *r);
+struct status *pace_look(struct fiber *f, struct router *r, struct records jobs) STATUS_MUST_CHECK;
+void pace_end_looks(struct router *r);
 
 /* ---- schedule.c ---- */
 

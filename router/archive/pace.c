@@ -1,49 +1,102 @@
 /*
  * How fast jobs work. They give way while the cluster has clients: any router that sees statements
  * beside a job says so about once a second, by putting one key, and all routers watch that key.
+ *
+ * Its value is the router's node and the rate that it allows restores (tail.h), u64 and u32. Any router
+ * may lower that, and the one that did so last raises it.
  */
 #include "jobs.h"
 
 enum {
-    CREDIT_MS = 50, /* so much of a pause is made up for */
-    GENTLE_RATE_MB = 55,
+    CREDIT_MS = 50,      /* so much of a pause is made up for */
     BUSY_STATEMENTS = 8, /* between two looks; fewer are somebody who watches the job */
     BUSY_MS = 2000,
     UNKNOWN_MS = 300, /* until the routers' first look at a new backup or restore */
 };
 
+static bool is_gentle(const struct router *r, uint64_t for_ms)
+{
+    return loop_now_ns(r->loop) + ms_to_ns(for_ms) < r->archiver->gentle_until_ns;
+}
+
 static void give_way_for(struct router *r, uint64_t ms)
 {
-    uint64_t *until = &r->archiver->gentle_until_ns, ns = loop_now_ns(r->loop) + ms_to_ns(ms);
-    *until = ns > *until ? ns : *until;
+    if (!is_gentle(r, ms)) {
+        r->archiver->gentle_until_ns = loop_now_ns(r->loop) + ms_to_ns(ms);
+    }
+}
+
+static void allow(struct archiver *x, uint64_t node_id, uint32_t rate_kb)
+{
+    x->allowed_by = node_id;
+    x->allowed_kb = rate_kb > TAIL_KB_LEAST ? rate_kb : TAIL_KB_LEAST;
+    metric_set(x->m_allowed, (int64_t)x->allowed_kb * 1000);
 }
 
 void pace_see_key(struct router *r, struct slice key, struct slice value)
 {
     SCOPED_ARENA(a);
+    struct archiver *x = r->archiver;
     Sherd__V1__ArchiveJob *job;
     if (slice_eq(key, slice_str(KEY_BUSY))) {
+        struct reader said;
+        reader_init(&said, value);
+        uint64_t node_id = read_u64(&said);
+        allow(x, node_id, read_u32(&said)); /* 0 from an older release */
         give_way_for(r, BUSY_MS);
     } else if (slice_has_prefix(key, slice_str(KEY_JOB)) &&
                !status_consume(
                    pb_unpack(&sherd__v1__archive_job__descriptor, a, value, (void **)&job)) &&
-               job->id > r->archiver->newest_job && job->url[0] != '\0') {
-        r->archiver->newest_job = job->id;
+               job->id > x->newest_job && job->url[0] != '\0') {
+        x->newest_job = job->id;
+        if (job->is_restore && !x->has_restore) {
+            allow(x, 0, TAIL_KB_FIRST);
+        }
         give_way_for(r, UNKNOWN_MS);
     }
 }
 
-struct status *pace_look(struct fiber *f, struct router *r, const Sherd__V1__ArchiveJob *job,
-                         int64_t statements)
+void archive_note_statement(struct router *r, uint64_t took_us)
 {
-    if (statements < BUSY_STATEMENTS || !version_has(meta_version(r->meta), FEATURE_RESHARD) ||
-        r->archiver->gentle_until_ns > loop_now_ns(r->loop) + ms_to_ns(BUSY_MS / 2)) {
+    struct archiver *x = r->archiver;
+    tail_note(&x->tail, loop_now_ns(r->loop), took_us,
+              !x->has_restore || x->allowed_kb == TAIL_KB_LEAST);
+}
+
+void pace_begin_looks(struct router *r)
+{
+    uint64_t count;
+    tail_judge(&r->archiver->tail, 0, &count);
+}
+
+void pace_end_looks(struct router *r)
+{
+    r->archiver->has_restore = false;
+}
+
+struct status *pace_look(struct fiber *f, struct router *r, struct records jobs)
+{
+    struct archiver *x = r->archiver;
+    uint64_t count;
+    uint32_t rate_kb = tail_judge(&x->tail, x->allowed_kb, &count);
+    x->has_restore = false;
+    for (int i = 0; i < jobs.n; i++) {
+        x->has_restore |= ((Sherd__V1__ArchiveJob *)jobs.v[i])->is_restore;
+    }
+    bool is_news = x->has_restore && (x->allowed_by == r->node_id ? rate_kb != x->allowed_kb
+                                                                  : rate_kb < x->allowed_kb);
+    if (jobs.n == 0 || count < BUSY_STATEMENTS || (!is_news && is_gentle(r, BUSY_MS / 2)) ||
+        !version_has(meta_version(r->meta), FEATURE_RESHARD)) {
         return NULL;
     }
     SCOPED_CHANGE(d, f, r);
+    uint8_t *said = arena_alloc(d.a, 8 + 4);
+    set_u64(said, r->node_id);
+    set_u32(said + 8, rate_kb);
+    const Sherd__V1__ArchiveJob *job = jobs.v[0];
     Sherd__V1__ArchiveJob *now; /* the key goes when it ends */
     TRY(record_read(&d, key_id8(&d, KEY_JOB, job->id), job->base.descriptor, &now));
-    ddl_put_bytes(&d, slice_str(KEY_BUSY), key_id8(&d, "", r->node_id));
+    ddl_put_bytes(&d, slice_str(KEY_BUSY), slice_make(said, 8 + 4));
     return now != NULL ? ddl_commit(&d) : NULL;
 }
 
@@ -52,17 +105,19 @@ const uint64_t *pace_gentle_until(const struct router *r, uint32_t rate_mb)
     return rate_mb > 0 && rate_mb <= RATE_MB_DEFAULT ? &r->archiver->gentle_until_ns : NULL;
 }
 
-struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes, uint32_t rate_mb)
+struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes, uint32_t rate_mb,
+                          bool is_restore)
 {
     uint64_t *until = &r->archiver->paced_ns, now = loop_clock_ns(r->loop);
-    const uint64_t *gentle_until = pace_gentle_until(r, rate_mb);
+    uint64_t rate_kb = (uint64_t)rate_mb * 1000;
     if (rate_mb == 0) {
         return fiber_yield(f);
     }
-    if (gentle_until != NULL && now < *gentle_until && rate_mb > GENTLE_RATE_MB) {
-        rate_mb = GENTLE_RATE_MB;
+    if (pace_gentle_until(r, rate_mb) != NULL && is_gentle(r, 0)) {
+        uint64_t allowed = is_restore ? r->archiver->allowed_kb : TAIL_KB_MOST;
+        rate_kb = allowed < rate_kb ? allowed : rate_kb;
     }
     *until = *until + ms_to_ns(CREDIT_MS) > now ? *until : now - ms_to_ns(CREDIT_MS);
-    *until += bytes * 1000 / rate_mb;
+    *until += bytes * 1000000 / rate_kb;
     return *until > now + ms_to_ns(1) ? fiber_sleep(f, *until - now) : fiber_yield(f);
 }

@@ -7,7 +7,7 @@
 
 #include "sql/renumber.h"
 
-enum { TASK_MS = 3000, PACE_BYTES = 64 << 10, PAUSE_TIMES = 4 };
+enum { TASK_MS = 3000, PACE_BYTES = 64 << 10 };
 
 struct filling {
     const struct restore *x;
@@ -67,7 +67,7 @@ static struct status *put_rows(struct fiber *f, struct filling *w, struct merge 
         if (bytes < PACE_BYTES) {
             continue;
         }
-        TRY(pace_after(f, r, bytes, task->rate_mb));
+        TRY(pace_after(f, r, bytes, task->rate_mb, true));
         bytes = 0;
         end_ns = end_ns != 0 ? end_ns : loop_now_ns(r->loop) + ms_to_ns(TASK_MS);
         if (loop_now_ns(r->loop) >= end_ns || r->is_closing) {
@@ -100,7 +100,7 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     TRY(merge_open(f, own, &source, old, archive_slice(s->after), &m));
     refill_open(&w.out, d.router, t->id, VERSION_FILLED,
                 pace_gentle_until(d.router, task->rate_mb));
-    load_pause_longer(w.out.load, PAUSE_TIMES); /* no changes pile up behind a restore */
+    load_never_pause(w.out.load); /* it has a rate */
     TRY(refill_close(f, &w.out, put_rows(f, &w, m, task, &stop)));
     Sherd__V1__ArchivePiece done = SHERD__V1__ARCHIVE_PIECE__INIT;
     Sherd__V1__ExportRange left = SHERD__V1__EXPORT_RANGE__INIT;

@@ -328,15 +328,13 @@ static void look_at_buckets(struct fiber *f, struct router *r)
 static void looker(struct fiber *f, void *arg)
 {
     struct router *r = arg;
-    int64_t statements = metric_value(r->m_statements);
+    pace_begin_looks(r);
     for (unsigned n = 1; !status_consume(fiber_sleep(f, ms_to_ns(LOOK_MS))) && has_work(r); n++) {
         SCOPED_CHANGE(d, f, r);
         struct look l = {.r = r, .a = d.a, .may_ask = n % ASK_EACH == 0};
         struct records jobs = jobs_list(r, d.a), archives = archives_list(r, d.a);
         Sherd__V1__SchemaChange *wipe;
-        int64_t before = statements;
-        statements = metric_value(r->m_statements);
-        pass_over(jobs.n > 0 ? pace_look(f, r, jobs.v[0], statements - before) : NULL);
+        pass_over(pace_look(f, r, jobs));
         for (int i = 0; i < jobs.n; i++) {
             pass_over(look_at_job(f, &l, ((Sherd__V1__ArchiveJob *)jobs.v[i])->id));
         }
@@ -349,6 +347,7 @@ static void looker(struct fiber *f, void *arg)
             spawn(r, &r->archiver->wiper, wiper);
         }
     }
+    pace_end_looks(r);
     r->archiver->looker = NULL;
     background_leave(r);
 }
@@ -376,6 +375,9 @@ void archiver_start(struct router *r)
                                    "backups and restores that failed or were cancelled");
     x->m_written = metric_counter("sherd_archive_written_bytes_total", NULL, "in files of backups");
     x->m_restored = metric_counter("sherd_restore_rows_total", NULL, "rows restored");
+    x->m_allowed = metric_gauge("sherd_restore_allowed_bytes_per_second", NULL,
+                                "rate of a node in restores that give way to clients");
+    x->allowed_kb = TAIL_KB_FIRST;
     const char *reads = "sherd_archive_reads_total", *help = "pages of changes that were read";
     x->m_by_notes = metric_counter(reads, "how=\"notes\"", help);
     x->m_by_scan = metric_counter(reads, "how=\"scan\"", help);

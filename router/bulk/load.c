@@ -13,7 +13,7 @@
 
 enum {
     BATCH_BYTES = 1 << 20,
-    GENTLE_BYTES = 64 << 10,
+    GENTLE_BYTES = 128 << 10,
     RING = 4,
     LANES_MAX = 1 << 24,
     HANDED_KEYS = 2048,    /* in one call of a lane's write() */
@@ -43,7 +43,7 @@ struct load {
     struct sorter *sorter;
     struct buf highest; /* of the keys that have passed the sorter by */
     unsigned steps;
-    unsigned pause_times;
+    bool is_paced; /* by its user */
     struct load_batch ring[RING];
     int at;     /* the batch being filled */
     int flying; /* how many may travel */
@@ -53,7 +53,6 @@ struct load *load_create(const struct load_options *o)
 {
     struct load *l = MEM_NEW(struct load);
     l->o = *o;
-    l->pause_times = 1;
     l->has_runs = txn_has_runs(o->router);
     l->least = txn_run_least(o->router);
     l->flying = o->txn == NULL ? RING - 1 : o->is_alone ? 1 : 0;
@@ -74,9 +73,9 @@ void load_add_lane(struct load *l, struct load_lane *lane)
     l->lanes[l->nlanes++] = lane;
 }
 
-void load_pause_longer(struct load *l, unsigned times)
+void load_never_pause(struct load *l)
 {
-    l->pause_times = times;
+    l->is_paced = true;
 }
 
 void load_abandon(struct fiber *f, struct load *l)
@@ -192,7 +191,10 @@ static struct status *send_gently(struct fiber *f, struct load_batch *b)
     uint64_t began = loop_clock_ns(fiber_loop(f));
     send_run(f, b);
     TRY(land(f, b));
-    uint64_t ns = (loop_clock_ns(fiber_loop(f)) - began) * b->load->pause_times;
+    if (b->load->is_paced) {
+        return NULL;
+    }
+    uint64_t ns = loop_clock_ns(fiber_loop(f)) - began;
     return fiber_sleep(f, ns < ms_to_ns(PAUSE_MAX_MS) ? ns : ms_to_ns(PAUSE_MAX_MS));
 }
 

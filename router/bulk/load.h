@@ -38,8 +38,8 @@ struct load_options {
 };
 
 struct load *load_create(const struct load_options *o);
-/* While it is gentle, it pauses so many times as long as a batch took; else once. */
-void load_pause_longer(struct load *l, unsigned times);
+/* While it is gentle, it pauses as long as a batch took, unless told otherwise. */
+void load_never_pause(struct load *l);
 /* The lane is borrowed. Keys of the first one that come in rising order are not sorted. */
 void load_add_lane(struct load *l, struct load_lane *lane);
 /* note: anything; it comes back with the key. */

@@ -57,6 +57,8 @@ const Sherd__V1__TableDesc **heirs_first(struct ddl *d, const Sherd__V1__TableDe
 /* 42P16 where relatives would differ afterwards; 42501 when it would change another's heir. */
 struct status *inherit_may_alter(struct ddl *d, const Sherd__V1__TableDesc *t,
                                  const PgQuery__AlterTableCmd *c, bool is_only) STATUS_MUST_CHECK;
+/* What cannot be done to ONLY a table that has heirs or partitions. */
+struct status *refuse_only(const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 /* The same before a column or a check is renamed; adds the locks of the heirs to the change. */
 struct status *inherit_may_rename(struct ddl *d, const Sherd__V1__TableDesc *t,
                                   const PgQuery__RenameStmt *s) STATUS_MUST_CHECK;

@@ -65,7 +65,7 @@ static struct status *refuse_in_heir(struct ddl *d, const Sherd__V1__TableDesc *
     }
 }
 
-static struct status *refuse_only(const PgQuery__AlterTableCmd *c)
+struct status *refuse_only(const PgQuery__AlterTableCmd *c)
 {
     switch (c->subtype) {
     case AT(AddColumn):

@@ -83,23 +83,13 @@ static struct status *check_only(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     const Sherd__V1__ConstraintDesc *k = find_constraint(t, c->name);
     switch (c->subtype) {
-    case AT(AddColumn):
-        return REFUSED("column must be added to child tables too");
     case AT(DropColumn):
         return without_only(
             REFUSED("cannot drop column from only the partitioned table when partitions exist"));
-    case AT(AlterColumnType):
-        return REFUSED("type of inherited column \"%s\" must be changed in child tables too",
-                       c->name);
-    case AT(DropExpression):
-        return status_new(UNSUPPORTED,
-                          "ALTER TABLE / DROP EXPRESSION must be applied to child tables too");
     case AT(SetNotNull):
         return need_not_null_below(d, t, c->name);
     case AT(ValidateConstraint):
-        return k != NULL && !k->validated
-                   ? REFUSED("constraint must be validated on child tables too")
-                   : NULL;
+        return k != NULL && !k->validated ? refuse_only(c) : NULL;
     case AT(DropNotNull):
     case AT(DropConstraint):
         return c->subtype == AT(DropNotNull) || (k != NULL && k->ref_table_id == 0)
@@ -107,7 +97,7 @@ static struct status *check_only(struct ddl *d, const Sherd__V1__TableDesc *t,
                                           "table when partitions exist"))
                    : NULL;
     default:
-        return NULL;
+        return refuse_only(c);
     }
 }
 

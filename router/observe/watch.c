@@ -1,6 +1,7 @@
 /* See watch.h. */
 #include "watch.h"
 
+#include "archive/archive.h"
 #include "base/audit.h"
 #include "redact.h"
 
@@ -211,6 +212,7 @@ struct status *watch_end(struct session *s, struct status *st)
     w->duration_us = a->ended_us > w->began_us ? (uint64_t)(a->ended_us - w->began_us) : 0;
     if (w->outer == NULL) {
         usage_latency(s->router->usage, w->latency, w->duration_us);
+        archive_note_statement(s->router, w->duration_us);
     }
     if (st == NULL && (w->is_utility || w->plan != NULL)) { /* PREPARE counts when it is executed */
         count(s, w);

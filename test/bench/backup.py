@@ -107,7 +107,7 @@ def main():
     p.add_argument("--tps", type=int, default=300, help="of the eight clients; 0: as fast as they can")
     p.add_argument("--folder", help="for the backup; else it shares the disk of the nodes")
     p.add_argument("--rate-mb", type=int, help="of the jobs; else their default")
-    p.add_argument("jobs", nargs="*", default=["backup"] * 3 + ["restore"], help="backup, restore, reshard")
+    p.add_argument("jobs", nargs="*", default=["backup"] * 8 + ["restore"], help="backup, restore, reshard")
     a = p.parse_args()
     print(f"the disk takes {disk_rate():.0f} MB/s")
     with contextlib.ExitStack() as stack:

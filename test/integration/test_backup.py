@@ -216,6 +216,17 @@ def side_by_side(c):
         same(["done", "done", "refused"], sorted(pool.map(restore, (1, 2, 3), ("m1", "m1", "m2"))))
     for name in "m0", "m1", "m2":
         same(query(conn, digest.format("many")), query(conn, digest.format(name)))
+
+    def is_paced_by_clients():
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            job, client = pool.submit(restore, 1, "m3"), c.connect(2)
+            while not job.done():
+                query(client, "SELECT 1")
+        same(["done"], [job.result()])
+        query(conn, "DROP TABLE m3")
+        return metric(c.sql_port(3) + 3, "sherd_restore_allowed_bytes_per_second") != 8e6  # at which each begins
+
+    await_that(is_paced_by_clients, "node 3 hears what rate the clients of node 2 allow", 120)
     query(conn, "DROP ARCHIVE side")
 
 
