@@ -68,7 +68,7 @@ def copy_with_key(r):
 
 def create_index(r):
     r.fill("t", 1_000_000)
-    r.timed("`max(pk)` of 1,000,000 rows", "SELECT max(id) FROM t", 5)
+    r.timed("`max(pk)` of 1,000,000 rows", "SELECT max(id) FROM t", 101)
     r.timed("CREATE INDEX on 1,000,000 rows", "CREATE INDEX ON t (k)")
 
 

@@ -80,6 +80,24 @@ class WithTls(Sherd):
         return {**super().env(), "PGSSLMODE": "require", "PGPASSWORD": read(f"{self.cluster.dir}/password").split()[0]}
 
 
+@contextlib.contextmanager
+def cores_apart(systems):
+    """The last core is for the clients, whose own encryption then takes nothing from the servers."""
+    cores = os.sched_getaffinity(0)
+
+    def give(servers, clients):
+        for thread in (int(t) for s in systems for pid in s.pids() for t in os.listdir(f"/proc/{pid}/task")):
+            with contextlib.suppress(ProcessLookupError):
+                os.sched_setaffinity(thread, servers)
+        os.sched_setaffinity(0, clients)
+
+    give(cores - {max(cores)}, {max(cores)})
+    try:
+        yield
+    finally:
+        give(cores, cores)
+
+
 def cost(_):
     with Sherd() as plain, WithTls("TLS") as tls, Sherd("audit") as audited:
         systems = (tls, plain, audited)
@@ -88,8 +106,11 @@ def cost(_):
         query(audited.cluster.connect(), "ALTER SYSTEM SET log_statement = 'all'")
         await_quiet(systems)
         for i, (name, args) in enumerate(LOADS.items()):
-            for offset, where in enumerate(("at the leader", "at another node")):
-                secured, rates, noted = rates_in_turn([s.at(offset * (1 + i)) for s in systems], args).values()
+            for offset, where, cores in ((0, "at the leader", contextlib.nullcontext()),
+                                         (0, "at the leader, clients on their own core", cores_apart(systems)),
+                                         (1, "at another node", contextlib.nullcontext())):
+                with cores:
+                    secured, rates, noted = rates_in_turn([s.at(offset * (1 + i)) for s in systems], args).values()
                 print(f"{name}, {where}: TLS {ratio_text(secured, rates)}, audit {ratio_text(noted, rates)}", flush=True)
 
 
