@@ -1,6 +1,6 @@
 /*
  * Writing LevelDB's table files, behind its class TableBuilder. The library's own copies each key four
- * times and takes three times as long. Blocks are not compressed. store_merge.c has their format.
+ * times, with a call for each part. Blocks are not compressed. store_merge.c has their format.
  *
  *   table    data block ... | filters | a block that names them | index block | footer
  *   block    its bytes | 0 | masked CRC-32C u32 LE
