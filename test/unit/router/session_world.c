@@ -3,6 +3,7 @@
 
 #include "world.h"
 
+#include "archive/jobs.h"
 #include "base/mem.h"
 #include "base/sim.h"
 #include "ddl/constraints.h"
@@ -616,6 +617,7 @@ struct session_world *session_world_create(void)
     r->catalog = (struct catalog_cache *)w->catalog;
     r->plans = plan_cache_create();
     r->usage = usage_create(r->loop);
+    r->archiver = MEM_NEW(struct archiver);
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
     admission_init(&r->admission, r->loop);
@@ -646,6 +648,7 @@ void session_world_destroy(struct session_world *w)
     fake_fault = NULL;
     admission_deinit(&w->router.admission);
     usage_destroy(w->router.usage);
+    mem_free(w->router.archiver);
     plan_cache_destroy(w->router.plans);
     fake_store_destroy(w->store);
     fake_catalog_destroy(w->catalog);
