@@ -11,6 +11,7 @@
  *   key      ours | u64 LE: sequence number << 8 | 1 for a value, 0 for a deletion; the newest first
  *   index    a block; for each block of data a key at or above its last, and its place
  */
+#include "ldb_key.h"
 #include "store_internal.h"
 #include "store_map.h"
 
@@ -41,13 +42,12 @@ static uint32_t get_le32(const uint8_t *p)
 
 static struct slice key_of(const struct block *b)
 {
-    return slice_make(b->key.data, b->key.len - STORE_KEY_TAG);
+    return ldb_untagged(buf_slice(&b->key));
 }
 
 static uint64_t tag_of(const struct block *b)
 {
-    const uint8_t *tag = b->key.data + b->key.len - STORE_KEY_TAG;
-    return get_le32(tag) | (uint64_t)get_le32(tag + 4) << 32;
+    return ldb_tag(buf_slice(&b->key));
 }
 
 /* ---- blocks: false is damage, and leaves the key as it was ---- */
@@ -197,7 +197,8 @@ static enum outcome show_run(struct merge *m, struct cursor *c, struct slice lim
     const uint8_t *judged = NULL; /* the block, by its place in the index, */
     bool is_below = false;        /* and whether all of it is */
     do {
-        if ((tag_of(&c->data) & 0xff) != 0 && !m->fn(m->ctx, key_of(&c->data), c->data.value)) {
+        if ((tag_of(&c->data) & 0xff) != LDB_DELETE &&
+            !m->fn(m->ctx, key_of(&c->data), c->data.value)) {
             return ENDED;
         }
         cursor_next(c);

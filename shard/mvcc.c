@@ -441,11 +441,12 @@ static bool seek(struct mvcc_iter *it)
         it->data = it->view.is_bulk ? store_iter_create_bulk(it->view.store, NULL)
                                     : store_iter_create(it->view.store, NULL);
     }
+    if (!it->is_hot) { /* a hot range has no removed keys, and a bound costs an allocation */
+        it->is_reverse ? store_iter_begin_at(it->data, start) : store_iter_end_at(it->data, end);
+    }
     if (it->is_reverse) {
-        store_iter_begin_at(it->data, start);
         store_iter_seek_prev(it->data, end);
     } else {
-        store_iter_end_at(it->data, end);
         store_iter_seek(it->data, start);
     }
     return true;

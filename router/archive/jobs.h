@@ -187,6 +187,7 @@ struct status *move_grow(struct fiber *f, struct router *r, uint64_t space) STAT
 
 /* ---- pace.c ---- */
 
+void pace_start(struct router *r);
 /* After so many bytes: all tasks of a node share the rate. 0: there is none. */
 struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes, uint32_t rate_mb,
                           bool is_restore) STATUS_MUST_CHECK;

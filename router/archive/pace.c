@@ -29,8 +29,15 @@ static void give_way_for(struct router *r, uint64_t ms)
 static void allow(struct archiver *x, uint64_t node_id, uint32_t rate_kb)
 {
     x->allowed_by = node_id;
-    x->allowed_kb = rate_kb > TAIL_KB_LEAST ? rate_kb : TAIL_KB_LEAST;
+    x->allowed_kb = tail_rate(rate_kb);
     metric_set(x->m_allowed, (int64_t)x->allowed_kb * 1000);
+}
+
+void pace_start(struct router *r)
+{
+    r->archiver->m_allowed = metric_gauge("sherd_restore_allowed_bytes_per_second", NULL,
+                                          "rate of a node in restores that give way to clients");
+    allow(r->archiver, 0, TAIL_KB_FIRST);
 }
 
 void pace_see_key(struct router *r, struct slice key, struct slice value)

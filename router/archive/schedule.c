@@ -375,9 +375,7 @@ void archiver_start(struct router *r)
                                    "backups and restores that failed or were cancelled");
     x->m_written = metric_counter("sherd_archive_written_bytes_total", NULL, "in files of backups");
     x->m_restored = metric_counter("sherd_restore_rows_total", NULL, "rows restored");
-    x->m_allowed = metric_gauge("sherd_restore_allowed_bytes_per_second", NULL,
-                                "rate of a node in restores that give way to clients");
-    x->allowed_kb = TAIL_KB_FIRST;
+    pace_start(r);
     const char *reads = "sherd_archive_reads_total", *help = "pages of changes that were read";
     x->m_by_notes = metric_counter(reads, "how=\"notes\"", help);
     x->m_by_scan = metric_counter(reads, "how=\"scan\"", help);

@@ -57,7 +57,5 @@ uint32_t tail_judge(struct tail *t, uint32_t rate_kb, uint64_t *out_count)
     *out_count = t->count;
     t->count = t->slow_count = 0;
     t->slow_us = slow_from(t);
-    return rate < TAIL_KB_LEAST  ? TAIL_KB_LEAST
-           : rate > TAIL_KB_MOST ? TAIL_KB_MOST
-                                 : (uint32_t)rate;
+    return tail_rate((uint32_t)rate);
 }

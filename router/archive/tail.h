@@ -14,6 +14,11 @@
 enum { TAIL_BUCKETS = 256 };
 enum { TAIL_KB_LEAST = 2500, TAIL_KB_FIRST = 8000, TAIL_KB_MOST = 55000 }; /* a second and node */
 
+static inline uint32_t tail_rate(uint32_t kb) /* the nearest that is possible */
+{
+    return kb < TAIL_KB_LEAST ? TAIL_KB_LEAST : kb > TAIL_KB_MOST ? TAIL_KB_MOST : kb;
+}
+
 struct tail {                     /* zeroed: nothing is known */
     uint32_t usual[TAIL_BUCKETS]; /* eight for each doubling of the time; halved now and then */
     uint64_t halved_ns;

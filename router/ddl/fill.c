@@ -96,6 +96,9 @@ static struct status *entries_of(const struct index_lane *l, struct datum *row,
     buf_clear(key);
     TRY(index_own_key(t, l->ix, row, key));
     if (!index_excludes(l->ix, row)) { /* the row's key has the rest, encoded already */
+        if (row_key.len < l->filling->row_head) {
+            return status_new(CORRUPT, "a shard has sent a row's key of %zu bytes", row_key.len);
+        }
         struct slice rest =
             slice_make(row_key.data + l->filling->row_head, row_key.len - l->filling->row_head);
         slice_copy(buf_extend(key, rest.len), rest);

@@ -224,7 +224,9 @@ def side_by_side(c):
                 query(client, "SELECT 1")
         same(["done"], [job.result()])
         query(conn, "DROP TABLE m3")
-        return metric(c.sql_port(3) + 3, "sherd_restore_allowed_bytes_per_second") != 8e6  # at which each begins
+        allowed = metric(c.sql_port(3) + 3, "sherd_restore_allowed_bytes_per_second")
+        expect(2.5e6 <= allowed <= 55e6, f"a rate of {allowed}")
+        return allowed != 8e6  # at which each begins
 
     await_that(is_paced_by_clients, "node 3 hears what rate the clients of node 2 allow", 120)
     query(conn, "DROP ARCHIVE side")
