@@ -18,6 +18,7 @@
 #include "base/rng.h"
 #include "base/turn.h"
 #include "loop_internal.h"
+#include "outbox.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -55,6 +56,7 @@ struct loop_uv {
     struct list last;        /* tasks of loop_uv_defer_last() */
     volatile uint64_t turn;  /* of watchdog.c */
     struct rng rng;
+    struct outbox outbox;
     struct signal_watch *signals[SIGNALS_MAX];
     int signal_count;
 };
@@ -394,6 +396,7 @@ struct loop *loop_uv_create(void)
     loop_common_init(&u->base, &uv_ops);
     list_head_init(&u->yielded);
     list_head_init(&u->last);
+    list_head_init(&u->outbox.streams);
     uint64_t seed = 0;
     if (getrandom(&seed, sizeof(seed), 0) != (ssize_t)sizeof(seed)) {
         fatal("could not read random bytes from the kernel: %s", strerror(errno));
@@ -465,6 +468,7 @@ void loop_uv_destroy(struct loop *l)
     uv_run(&u->uv, UV_RUN_DEFAULT);
     watchdog_stop(&u->turn);
     ASSERT_MSG(uv_loop_close(&u->uv) == 0, "a handle of the loop is still open");
+    writes_deinit(&u->outbox.writes);
     loop_common_deinit(l);
     mem_free(u);
 }
@@ -533,4 +537,9 @@ void fd_watch_destroy(struct fd_watch *w)
 void *loop_uv_handle(struct loop *l)
 {
     return &uv_of(l)->uv;
+}
+
+struct outbox *loop_uv_outbox(struct loop *l)
+{
+    return &uv_of(l)->outbox;
 }

@@ -2,10 +2,10 @@
  * TCP over libuv: see base/tcp.h.
  *
  * Out-going bytes are a queue of chunks: copies share a chunk while it has room, memory that was
- * handed over is a chunk of its own. The first write of a turn defers a flush; the flush tries one
- * writev and hands only what the kernel did not take to uv_write, whose completion flushes again.
- * So a stream has at most one write request, embedded in it, and writes of one turn are one
- * syscall.
+ * handed over is a chunk of its own. The first write of a turn puts the stream into the loop's outbox.
+ * Its flush tries the short queues of all streams in one system call (writes.h), then one writev for
+ * each that has more, and hands only what the kernel did not take to uv_write, whose completion
+ * flushes again. So a stream has at most one write request, embedded in it.
  *
  *      tcp_close: queue empty, or 5 s later, or broken --> uv_close --> freed in its callback
  *
@@ -20,6 +20,7 @@
 #include "base/check.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
+#include "outbox.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -64,7 +65,7 @@ struct tcp {
     void *ctx;
     struct list chunks;
     size_t pending;
-    struct task flush;
+    struct list in_outbox; /* alone while it is not */
     uv_write_t write;
     bool is_writing; /* `write` is under way; the chunks it names stay first in the queue */
     size_t writing_bytes;
@@ -198,7 +199,8 @@ static uint16_t print_address(const struct sockaddr_storage *a, char out[PEER_BY
 
 /* ---- a stream ---- */
 
-static void flush_run(struct task *t);
+static void flush(struct tcp *t);
+static void outbox_run(struct task *t);
 static void closed_run(struct task *t);
 static void drain_run(struct task *t);
 static void close_timer_fire(struct timer *t);
@@ -208,7 +210,7 @@ static struct tcp *stream_make(struct loop *l, bool is_local)
     struct tcp *t = MEM_NEW(struct tcp);
     t->loop = l;
     list_head_init(&t->chunks);
-    t->flush.run = flush_run;
+    list_head_init(&t->in_outbox);
     t->closed.run = closed_run;
     t->drain.run = drain_run;
     t->close_timer.fire = close_timer_fire;
@@ -274,7 +276,7 @@ static void stream_release(struct tcp *t)
         return;
     }
     t->is_handle_closed = true;
-    loop_defer_cancel(&t->flush);
+    list_unlink(&t->in_outbox);
     loop_defer_cancel(&t->closed);
     loop_defer_cancel(&t->drain);
     loop_defer_cancel(&t->decrypt);
@@ -340,7 +342,7 @@ static void alloc_cb(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 static void end_if_failed(struct tcp *t, struct status *st)
 {
     if (st != NULL) {
-        flush_run(&t->flush);
+        flush(t);
         stream_ended(t, status_wrap(st, "TLS with %s", t->peer));
     }
 }
@@ -439,6 +441,16 @@ static struct chunk *chunk_push(struct tcp *t, uint8_t *data, size_t len, size_t
     return c;
 }
 
+static void flush_soon(struct tcp *t)
+{
+    struct outbox *o = loop_uv_outbox(t->loop);
+    if (list_is_empty(&t->in_outbox)) {
+        list_push_back(&o->streams, &t->in_outbox);
+        o->flush.run = outbox_run;
+        loop_defer(t->loop, &o->flush);
+    }
+}
+
 static void added(struct tcp *t, size_t len)
 {
     t->pending += len;
@@ -446,7 +458,7 @@ static void added(struct tcp *t, size_t len)
         t->is_above_mark = true;
     }
     if (!t->is_writing) {
-        loop_defer(t->loop, &t->flush);
+        flush_soon(t);
     }
 }
 
@@ -575,15 +587,14 @@ static void write_cb(uv_write_t *request, int rc)
     }
     sent(t, t->writing_bytes);
     if (t->pending) {
-        loop_defer(t->loop, &t->flush);
+        flush_soon(t);
     } else if (t->is_closing) {
         stream_release(t);
     }
 }
 
-static void flush_run(struct task *task)
+static void flush(struct tcp *t)
 {
-    struct tcp *t = CONTAINER_OF(task, struct tcp, flush);
     uv_buf_t bufs[IOV_MAX_USED];
     uv_stream_t *stream = (uv_stream_t *)&t->handle;
     while (t->pending && !t->is_writing && !t->is_broken) {
@@ -611,6 +622,41 @@ static void flush_run(struct task *task)
     }
     if (t->is_closing && t->pending == 0) {
         stream_release(t);
+    }
+}
+
+/* False: it has not just one short piece to send. */
+static bool as_one_write(struct tcp *t, struct one_write *out)
+{
+    if (t->pending == 0 || t->pending > CHUNK_BYTES || t->is_writing || t->is_broken) {
+        return false;
+    }
+    const struct chunk *c = LIST_ITEM(t->chunks.next, struct chunk, link);
+    out->bytes = slice_make(c->data + c->start, c->len - c->start);
+    return out->bytes.len == t->pending && uv_fileno((uv_handle_t *)&t->handle, &out->fd) == 0;
+}
+
+/* No owner is called back in here, so the streams stay as they are. */
+static void outbox_run(struct task *task)
+{
+    struct outbox *o = CONTAINER_OF(task, struct outbox, flush);
+    while (!list_is_empty(&o->streams)) {
+        struct one_write writes[WRITES_MAX];
+        struct tcp *streams[WRITES_MAX];
+        int n = 0;
+        while (n < WRITES_MAX && !list_is_empty(&o->streams)) {
+            streams[n] = LIST_ITEM(list_pop_front(&o->streams), struct tcp, in_outbox);
+            if (as_one_write(streams[n], &writes[n])) {
+                n++;
+            } else {
+                flush(streams[n]);
+            }
+        }
+        writes_try(&o->writes, writes, n);
+        for (int i = 0; i < n; i++) {
+            sent(streams[i], writes[i].sent);
+            flush(streams[i]);
+        }
     }
 }
 

@@ -9,6 +9,7 @@
 #include "cmocka_all.h"
 
 #include <arpa/inet.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -315,6 +316,124 @@ static void a_cancelled_connect_tells_nothing(void **state)
     join("127.0.0.1");
 }
 
+enum { CROWD = 70, PIECE = 9001, GONE_EACH = 10 }; /* more than go into one system call */
+
+struct member {
+    struct tcp *stream; /* NULL: it has ended */
+    int fd;             /* of the peer */
+    size_t written, read;
+};
+
+static void member_read(void *ctx, struct slice bytes)
+{
+    (void)ctx, (void)bytes;
+    fail();
+}
+
+static void member_closed(void *ctx, struct status *st)
+{
+    struct member *m = ctx;
+    assert_true(status_is(st, STATUS_UNAVAILABLE));
+    status_free(st);
+    tcp_close(m->stream);
+    m->stream = NULL;
+}
+
+static void member_accepted(void *next, struct tcp *stream)
+{
+    struct member *m = *(struct member **)next;
+    m->stream = stream;
+    tcp_start(stream, member_read, member_closed, m);
+    tcp_pause(stream); /* only a write can learn of the end */
+    loop_uv_stop(w.loop);
+}
+
+static void stop_loop(struct timer *t)
+{
+    (void)t;
+    loop_uv_stop(w.loop);
+}
+
+static void run_a_turn(void)
+{
+    struct timer timer = {.fire = stop_loop};
+    timer_start(w.loop, &timer, ms_to_ns(1));
+    loop_uv_run(w.loop);
+    timer_stop(&timer);
+}
+
+static uint8_t byte_at(const struct member *m, size_t at)
+{
+    return (uint8_t)(at * 7 + at / 251 + (size_t)m->fd);
+}
+
+/* False: its socket is full. */
+static bool write_piece(struct member *m)
+{
+    uint8_t piece[PIECE];
+    if (m->stream == NULL || tcp_pending(m->stream) > 0) {
+        return false;
+    }
+    for (size_t i = 0; i < PIECE; i++) {
+        piece[i] = byte_at(m, m->written++);
+    }
+    tcp_write(m->stream, slice_make(piece, PIECE));
+    return true;
+}
+
+static void read_pieces(struct member *m)
+{
+    uint8_t got[1 << 16];
+    for (ssize_t n; (n = recv(m->fd, got, sizeof(got), MSG_DONTWAIT)) > 0;) {
+        size_t wrong = 0;
+        for (ssize_t i = 0; i < n; i++) {
+            wrong += got[i] != byte_at(m, m->read++);
+        }
+        assert_int_equal(wrong, 0);
+    }
+}
+
+/* Short writes of one turn, until each has met a full socket or a peer that is gone. */
+static void many_streams_write_in_one_turn(void **state)
+{
+    (void)state;
+    struct member crowd[CROWD] = {0}, *m;
+    struct tcp_listener *listener;
+    assert_ok(tcp_listen(w.loop, "127.0.0.1", 0, member_accepted, &m, &listener));
+    struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(tcp_listener_port(listener))};
+    a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    for (m = crowd; m < crowd + CROWD; m++) {
+        int small = 1 << 16, segment = 1000; /* which keeps the sender's buffer small too */
+        m->fd = socket(AF_INET, SOCK_STREAM, 0);
+        assert_int_equal(setsockopt(m->fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small)), 0);
+        assert_int_equal(setsockopt(m->fd, IPPROTO_TCP, TCP_MAXSEG, &segment, sizeof(segment)), 0);
+        assert_int_equal(connect(m->fd, (struct sockaddr *)&a, sizeof(a)), 0);
+        loop_uv_run(w.loop);
+        if ((m - crowd) % GONE_EACH == 0) {
+            close(m->fd);
+        }
+    }
+    for (bool has_written = true; has_written; run_a_turn()) {
+        has_written = false;
+        for (m = crowd; m < crowd + CROWD; m++) {
+            has_written |= write_piece(m);
+        }
+    }
+    for (m = crowd; m < crowd + CROWD; m++) {
+        assert_int_equal(m->stream == NULL, (m - crowd) % GONE_EACH == 0);
+        if (m->stream == NULL) {
+            continue;
+        }
+        for (read_pieces(m); m->read < m->written; read_pieces(m)) {
+            run_a_turn();
+        }
+        assert_int_equal(m->read, m->written);
+        tcp_close(m->stream);
+        close(m->fd);
+    }
+    tcp_listener_close(listener);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -326,6 +445,7 @@ int main(void)
         T(the_other_side_hears_of_a_close_after_all_bytes),
         T(an_answer_after_the_peers_end_of_file_arrives),
         T(a_failed_write_is_told_once),
+        T(many_streams_write_in_one_turn),
         T(paused_reading_keeps_the_bytes_for_later),
         T(a_port_in_use_and_a_bad_address_are_named),
         T(a_refused_connection_is_told),
