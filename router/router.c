@@ -87,6 +87,9 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->m_retries =
         metric_counter("sherd_txn_retries_total", NULL, "statements run again by the router");
     r->m_refreshes = metric_counter("sherd_txn_refreshes_total", NULL, "snapshots moved forward");
+    r->m_early_pages =
+        metric_counter("sherd_scan_early_pages_total", NULL,
+                       "pages of long scans that another node was asked for in advance");
     r->m_statements = metric_counter("sherd_sql_statements_total", NULL, "statements executed");
     r->m_errors =
         metric_counter("sherd_sql_errors_total", NULL, "statements that ended in an error");

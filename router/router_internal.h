@@ -70,7 +70,8 @@ struct router {
     bool is_asking_waits; /* ddl/schema_waits.c has its fiber */
 
     struct metric *m_commits, *m_aborts, *m_unknown, *m_retries, *m_refreshes, *m_statements,
-        *m_errors, *m_replays, *m_replays_failed, *m_open, *m_logins_refused, *m_sessions_lost;
+        *m_errors, *m_replays, *m_replays_failed, *m_open, *m_logins_refused, *m_sessions_lost,
+        *m_early_pages;
 };
 
 /*

@@ -27,7 +27,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "base/turn.h"
+#include "early_read.h"
 #include "metadata/catalog.h"
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
@@ -56,6 +58,7 @@ struct scan_part {
     struct arena *page_arena;
     struct status *error;
     uint64_t latest_ts, latest_term; /* of a LATEST read's first page */
+    unsigned pages;                  /* consumed */
 };
 
 struct scan {
@@ -81,7 +84,8 @@ struct scan {
     struct batch *rest;      /* of its page; or NULL */
     struct op *missed;       /* rows of other shards, being read */
     struct arena *missed_arena;
-    struct op *ordered; /* ordered lookup: does it all */
+    struct op *ordered;       /* ordered lookup: does it all */
+    struct early_read *early; /* the first part's next page; or NULL */
 };
 
 /* ---- cutting ---- */
@@ -340,6 +344,41 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
     q->resume_span = p->resume_span - first;
 }
 
+static void fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
+                      Sherd__V1__ReadRequest *q)
+{
+    if (sc->is_latest) {
+        q->ts = p->latest_ts; /* 0 for the first page */
+        q->expect_term = p->latest_term;
+    } else {
+        q->ts = sc->is_current ? sc->current_ts : sc->snapshot != 0 ? sc->snapshot : sc->t->start;
+        q->current = sc->is_current;
+        q->unrecorded = sc->is_unrecorded;
+    }
+    fill_fragment(sc, p, bytes, q);
+}
+
+/* Who has used two pages will probably want the third. */
+static void ask_early(struct fiber *f, struct scan *sc, struct scan_part *p)
+{
+    struct txn *t = sc->t;
+    if (p->is_done || ++p->pages < 2 || sc->rows_left >= 0 || sc->fr.change != NULL ||
+        t->options.may_follow || wants_workspace(sc, txn_part_find(t, p->shard_id))) {
+        return;
+    }
+    const struct shard_info *s = shard_map_by_id(t->router->meta, p->shard_id);
+    if (s == NULL || s->leader_hint == 0 || s->leader_hint == t->router->node_id) {
+        return;
+    }
+    SCOPED_BUF(bytes);
+    Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
+    fill_read(sc, p, &bytes, &q);
+    if (q.ts != 0) {
+        sc->early = sc->early != NULL ? sc->early : early_read_create(sc->a);
+        early_read_start(f, sc->early, t->router, s->leader_hint, &q);
+    }
+}
+
 static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct txn *t = sc->t;
@@ -359,16 +398,8 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
             q.seq = ++known->seq;
         }
     }
-    if (sc->is_latest) {
-        q.ts = p->latest_ts; /* 0 for the first page */
-        q.expect_term = p->latest_term;
-    } else {
-        q.ts = sc->is_current ? sc->current_ts : sc->snapshot != 0 ? sc->snapshot : t->start;
-        q.current = sc->is_current;
-        q.unrecorded = sc->is_unrecorded;
-    }
     struct buf bytes = {0};
-    fill_fragment(sc, p, &bytes, &q);
+    fill_read(sc, p, &bytes, &q);
     t->stats.reads++;
     Sherd__V1__ReadReply *reply = NULL;
     struct status *st = NULL;
@@ -378,8 +409,10 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     }
     if (!is_served && st == NULL) {
         t->stats.rpcs++;
-        st = shard_call(f, t->router, p->shard_id, RPC_SHARD_READ, &q, true, p->page_arena,
-                        (void **)&reply, NULL);
+        reply = early_read_take(f, sc->early, &q, p->page_arena);
+        st = reply != NULL ? NULL
+                           : shard_call(f, t->router, p->shard_id, RPC_SHARD_READ, &q, true,
+                                        p->page_arena, (void **)&reply, NULL);
     }
     buf_deinit(&bytes);
     if (st == NULL && has_ref) {
@@ -1020,8 +1053,12 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
             }
             TRY(st);
         }
-        TRY(p->page->n_missed > 0 && needs_rows_at_hand(sc) ? read_apart(f, sc, p)
-                                                            : consume(sc, p, out));
+        if (p->page->n_missed > 0 && needs_rows_at_hand(sc)) {
+            TRY(read_apart(f, sc, p));
+            continue;
+        }
+        TRY(consume(sc, p, out));
+        ask_early(f, sc, p);
         if (*out != NULL) {
             return NULL;
         }
@@ -1035,6 +1072,7 @@ static void scan_close(struct op *op)
     if (sc->missed != NULL) {
         end_missed(sc);
     }
+    early_read_drop(sc->early);
     op_close(sc->ordered);
     sc->ordered = NULL;
     struct list *it;

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Transactions and rows that are written in pieces, on three nodes.
+"""Transactions and rows that are written in pieces, and long scans, on three nodes.
 
     test_large.py [MB of the long row: 9, at most 64] [part of a case's name]
 """
@@ -93,6 +93,32 @@ def errors_are_reads(c):
             expect(have == "40001", f"{before}; {failing}: the commit ends with {have}")
 
 
+def pages_in_advance(c):
+    """A long scan at a node that does not lead, with others' writes, its own, its end or an election between two pages."""
+    leader = c.shard_leader()
+    node, count = leader % 3 + 1, 120000
+    conn, other = c.connect(node), c.connect(node)
+    query(conn, f"CREATE TABLE paged (id int PRIMARY KEY, n int); INSERT INTO paged SELECT generate_series(1, {count}), 0")
+    rows = [(i, 0) for i in range(1, count + 1)]
+    expect(query(conn, "SELECT * FROM paged ORDER BY id DESC") == rows[::-1], "other rows backwards")
+
+    def elect():
+        c.kill(leader)
+        await_that(lambda: state_of(other, "SELECT FROM paged LIMIT 1") is None, "another node leads", 120)
+        c.start(leader)
+
+    for between in (lambda: query(other, "UPDATE paged SET n = 1 WHERE id % 1000 = 0; UPDATE paged SET n = 0 WHERE n = 1"),
+                    lambda: query(conn, "UPDATE paged SET n = 2 WHERE id % 1000 = 0"),
+                    lambda: query(conn, "DECLARE d CURSOR FOR TABLE paged; MOVE 20000 d; CLOSE d"), elect):
+        before = metric(c.sql_port(node) + 3, "sherd_scan_early_pages_total")
+        query(conn, "BEGIN ISOLATION LEVEL REPEATABLE READ; DECLARE c CURSOR FOR SELECT * FROM paged ORDER BY id")
+        first = query(conn, "FETCH 40000 c")
+        expect(metric(c.sql_port(node) + 3, "sherd_scan_early_pages_total") > before, "no page was asked for in advance")
+        between()
+        expect(first + query(conn, "FETCH ALL c") == rows, "the cursor gives other rows")
+        query(conn, "ROLLBACK")
+
+
 def leader_dies(c):
     leader = c.shard_leader()
     one, other = c.connect(leader), c.connect(leader % 3 + 1)
@@ -124,8 +150,8 @@ def undone_while_it_is_wiped(_):
 
 
 def main():
-    cases = (savepoints_and_others, long_row, errors_are_reads, more_than_an_entry_in_each_shard, leader_dies,
-             undone_while_it_is_wiped)
+    cases = (pages_in_advance, savepoints_and_others, long_row, errors_are_reads, more_than_an_entry_in_each_shard,
+             leader_dies, undone_while_it_is_wiped)
     with Cluster() as c:
         return run_cases([(fn.__name__, lambda fn=fn: fn(c)) for fn in cases if "".join(sys.argv[2:]) in fn.__name__])
 
