@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from cluster import Cluster, free_port_range  # noqa: E402
 
 PG = "/usr/lib/postgresql/15/bin"
+STOLEN_MAX = 0.03  # of the processors' time
 
 
 def sh(args, **kw):
@@ -142,6 +143,12 @@ def cpu_ticks(roots):
     return ticks
 
 
+def stolen_seconds():
+    """For which a virtual machine's host has kept its processors from it."""
+    with open("/proc/stat") as f:
+        return int(f.readline().split()[8]) / os.sysconf("SC_CLK_TCK")
+
+
 def await_quiet(systems, seconds=60):
     """Until what the last load has left in the background is done."""
     pids, end = [p for s in systems for p in s.pids()], time.monotonic() + seconds
@@ -170,9 +177,10 @@ def run(system, args, seconds):
 
 def rates_in_turn(systems, args, rounds=31, seconds=0.2):
     """Transactions a second of each system, by round. Each has a pgbench of its own, all but one of them stopped: a shared
-    machine changes its speed within seconds. The systems are different clusters at given nodes; a transaction has one SELECT."""
+    machine changes its speed within seconds. The systems are different clusters at given nodes; a transaction has one SELECT.
+    A round in which the host took more than STOLEN_MAX is repeated."""
     with contextlib.ExitStack() as stack:
-        benches, leaders, rates = {}, [s.leader() for s in systems], {s: [] for s in systems}
+        benches, leaders = {}, [s.leader() for s in systems]
         for s in systems:
             b = benches[s] = stack.enter_context(subprocess.Popen(["pgbench", "-n", "-T", "3600", "-P", "1", *args], text=True,
                                                                   stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
@@ -181,17 +189,23 @@ def rates_in_turn(systems, args, rounds=31, seconds=0.2):
             if not (line := b.stderr.readline()).startswith("progress"):
                 raise RuntimeError(f"{s.name}: pgbench {args}: {line}")
             b.send_signal(signal.SIGSTOP)
-        for i in range(rounds):
-            for s in systems[::(-1) ** i]:
+        taken = []
+        while sum(share <= STOLEN_MAX for share, _ in taken) < rounds and len(taken) < 4 * rounds:
+            stolen, of_round = stolen_seconds(), {}
+            for s in systems[::(-1) ** len(taken)]:
                 before, begin = s.selects(), time.monotonic()
                 benches[s].send_signal(signal.SIGCONT)
                 time.sleep(seconds)
                 benches[s].send_signal(signal.SIGSTOP)
                 took = time.monotonic() - begin
-                rates[s].append((s.selects() - before) / took)
+                of_round[s] = (s.selects() - before) / took
+            taken.append(((stolen_seconds() - stolen) / (seconds * len(systems) * os.cpu_count()), of_round))
         if leaders != [s.leader() for s in systems] or any(b.poll() is not None for b in benches.values()):
             raise RuntimeError("a leader has changed, or pgbench has ended")
-    return rates
+    taken = sorted(taken, key=lambda x: x[0])[:rounds]
+    if taken[-1][0] > STOLEN_MAX:
+        print(f"(not quiet: the host took up to {taken[-1][0]:.0%} of the processors)")
+    return {s: [of_round[s] for _, of_round in taken] for s in systems}
 
 
 def ratio_text(rates, others):
