@@ -5,11 +5,12 @@
  * prepare callback takes the mailbox and runs the deferred tasks until there is none. While tasks
  * are left (a bounded number runs per turn, and a fiber that yields waits for a turn, see
  * base/turn.h) an idle handle keeps the poll from sleeping. Handles: one timer for the first of our
- * heap, one async for the mailbox, prepare, check, idle; signals as asked for.
+ * heap, one eventfd for the mailbox, prepare, check, idle; signals as asked for.
  *
- * A post writes to the async handle only while the loop is asleep: the loop says so before it polls
- * and then looks at the mailbox once more; the poster pushes and then looks at the flag. Both
- * orders are sequentially consistent, so one of the two sees the other.
+ * A post writes to the eventfd only while the loop is asleep: the loop says so before it polls and
+ * then looks at the mailbox once more; the poster pushes and then takes the flag. Both orders are
+ * sequentially consistent, so one of the two sees the other. It is no uv_async_t, because with that
+ * the loop spins until the poster has left uv_async_send(), even if it has just taken the poster's core.
  */
 #include "base/loop_uv.h"
 
@@ -25,8 +26,10 @@
 #include <sched.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/random.h>
 #include <time.h>
+#include <unistd.h>
 #include <uv.h>
 
 #define TASKS_PER_TURN 4096
@@ -44,7 +47,8 @@ struct loop_uv {
     struct loop base;
     uv_loop_t uv;
     uv_timer_t timer;
-    uv_async_t async;
+    uv_poll_t wake;
+    int wake_fd;
     uv_prepare_t prepare;
     uv_check_t check;
     uv_idle_t idle;
@@ -97,8 +101,9 @@ static uint64_t op_random(struct loop *l)
 static void op_wake(struct loop *l)
 {
     struct loop_uv *u = uv_of(l);
-    if (__atomic_load_n(&u->is_asleep, __ATOMIC_SEQ_CST)) {
-        uv_async_send(&u->async);
+    if (__atomic_exchange_n(&u->is_asleep, false, __ATOMIC_SEQ_CST) &&
+        eventfd_write(u->wake_fd, 1) != 0) {
+        fatal("could not wake a loop: %s", strerror(errno));
     }
 }
 
@@ -117,9 +122,13 @@ static void timer_cb(uv_timer_t *handle)
     loop_fire_timers(&u->base);
 }
 
-static void async_cb(uv_async_t *handle)
+/* Only to end the poll: prepare takes the mailbox. */
+static void wake_cb(uv_poll_t *handle, int status, int events)
 {
-    (void)handle; /* only to end the poll: prepare takes the mailbox */
+    (void)status, (void)events;
+    const struct loop_uv *u = handle->data;
+    eventfd_t count;
+    (void)eventfd_read(u->wake_fd, &count);
 }
 
 static void idle_cb(uv_idle_t *handle)
@@ -269,8 +278,10 @@ static void *worker_main(void *arg)
             pthread_mutex_lock(&w->mutex);
             bool was_empty = list_is_empty(&w->done);
             list_push_back(&w->done, item);
-            if (was_empty) {
+            if (was_empty) { /* the loop may take this core at once, and needs the mutex */
+                pthread_mutex_unlock(&w->mutex);
                 loop_post(w->loop, &w->deliver);
+                pthread_mutex_lock(&w->mutex);
             }
         }
     }
@@ -404,12 +415,15 @@ struct loop *loop_uv_create(void)
     rng_seed(&u->rng, seed);
     must(uv_loop_init(&u->uv), "start an event loop");
     must(uv_timer_init(&u->uv, &u->timer), "make a timer");
-    must(uv_async_init(&u->uv, &u->async, async_cb), "make a wake-up handle");
+    u->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    must(u->wake_fd < 0 ? -errno : uv_poll_init(&u->uv, &u->wake, u->wake_fd),
+         "make a wake-up handle");
+    must(uv_poll_start(&u->wake, UV_READABLE, wake_cb), "watch a wake-up handle");
     uv_prepare_init(&u->uv, &u->prepare);
     uv_check_init(&u->uv, &u->check);
     uv_idle_init(&u->uv, &u->idle);
     u->uv.data = u;
-    u->timer.data = u->prepare.data = u->check.data = u->idle.data = u;
+    u->wake.data = u->timer.data = u->prepare.data = u->check.data = u->idle.data = u;
     uv_prepare_start(&u->prepare, prepare_cb);
     uv_check_start(&u->check, check_cb);
     u->timer_due_ns = UINT64_MAX;
@@ -448,7 +462,7 @@ void loop_uv_destroy(struct loop *l)
     }
     /* Streams that are still flushing need timers and deferred tasks: let the turn go on and only
      * not count these handles as a reason to stay. */
-    uv_unref((uv_handle_t *)&u->async);
+    uv_unref((uv_handle_t *)&u->wake);
     uv_unref((uv_handle_t *)&u->prepare);
     uv_unref((uv_handle_t *)&u->check);
     uv_unref((uv_handle_t *)&u->timer);
@@ -460,7 +474,7 @@ void loop_uv_destroy(struct loop *l)
         loop_begin_turn(l);
         loop_take_mailbox(l);
     } while (uv_loop_alive(&u->uv) || loop_run_deferred(l, TASKS_PER_TURN, NULL) > 0);
-    uv_close((uv_handle_t *)&u->async, NULL);
+    uv_close((uv_handle_t *)&u->wake, NULL);
     uv_close((uv_handle_t *)&u->prepare, NULL);
     uv_close((uv_handle_t *)&u->check, NULL);
     uv_close((uv_handle_t *)&u->timer, NULL);
@@ -468,6 +482,7 @@ void loop_uv_destroy(struct loop *l)
     uv_run(&u->uv, UV_RUN_DEFAULT);
     watchdog_stop(&u->turn);
     ASSERT_MSG(uv_loop_close(&u->uv) == 0, "a handle of the loop is still open");
+    close(u->wake_fd);
     writes_deinit(&u->outbox.writes);
     loop_common_deinit(l);
     mem_free(u);
