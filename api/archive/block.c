@@ -11,10 +11,11 @@
 #include <zstd.h>
 
 #include <inttypes.h>
+#include <sched.h>
 #include <stdio.h>
 
 #define MAGIC "SHERDARC"
-enum { FORMAT = 1, LEVEL = 1, SALT = 16, TAG = 16 };
+enum { FORMAT = 1, LEVEL = 1, SALT = 16, TAG = 16, STEP_BYTES = 64 << 10 };
 enum { AT_FORMAT = 8, AT_KEY = 12, AT_SALT = 20, AT_STORED = 36, AT_PLAIN = 40 };
 
 struct status *block_keys_add(struct block_keys *keys, const char *text)
@@ -98,6 +99,27 @@ static bool cipher(const struct block_key *key, struct slice context, uint8_t *d
     return is_good;
 }
 
+/* A thread that is woken may have to wait until this one offers the core, whatever their priorities.
+ * Returns the length, or 0. */
+static size_t compress_in_steps(struct slice plain, uint8_t *to, size_t room)
+{
+    ZSTD_CCtx *z = ZSTD_createCCtx();
+    ZSTD_outBuffer out = {to, room, 0};
+    ZSTD_inBuffer in = {plain.data, 0, 0};
+    bool is_good = z != NULL &&
+                   !ZSTD_isError(ZSTD_CCtx_setParameter(z, ZSTD_c_compressionLevel, LEVEL)) &&
+                   !ZSTD_isError(ZSTD_CCtx_setPledgedSrcSize(z, plain.len));
+    while (is_good && plain.len - in.size > STEP_BYTES) {
+        in.size += STEP_BYTES;
+        is_good = ZSTD_compressStream2(z, &out, &in, ZSTD_e_flush) == 0;
+        (void)sched_yield();
+    }
+    in.size = plain.len;
+    is_good = is_good && ZSTD_compressStream2(z, &out, &in, ZSTD_e_end) == 0;
+    ZSTD_freeCCtx(z);
+    return is_good ? out.pos : 0;
+}
+
 struct status *block_seal(const struct block_key *key, const char *name, struct slice plain,
                           struct buf *file)
 {
@@ -108,9 +130,9 @@ struct status *block_seal(const struct block_key *key, const char *name, struct 
     }
     buf_reserve(file, BLOCK_HEAD + room + TAG);
     uint8_t *head = file->data + file->len, *data = head + BLOCK_HEAD;
-    size_t stored = ZSTD_compress(data, room, plain.data, plain.len, LEVEL);
+    size_t stored = compress_in_steps(plain, data, room);
     memset(head, 0, BLOCK_HEAD);
-    if (ZSTD_isError(stored) || (key != NULL && RAND_bytes(head + AT_SALT, SALT) != 1)) {
+    if (stored == 0 || (key != NULL && RAND_bytes(head + AT_SALT, SALT) != 1)) {
         return status_new(INTERNAL, "could not make a block of file \"%s\"", name);
     }
     memcpy(head, MAGIC, sizeof(MAGIC));

@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -23,12 +24,14 @@ static void aside_run(void *arg)
     x->st = x->fn(x->arg);
 }
 
-/* On Linux each thread has its own priority. A simulated worker is the loop's thread. */
+/* On Linux each thread has its own priority; a batch thread takes nobody's core when it is woken.
+ * A simulated worker is the loop's thread. */
 static void step_back(void *loop_thread)
 {
-    enum { NICER = 5 };
+    enum { NICER = 10 };
     if (!pthread_equal(pthread_self(), *(pthread_t *)loop_thread)) {
         (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICER);
+        (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
     }
 }
 

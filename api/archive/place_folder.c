@@ -104,7 +104,8 @@ static struct status *folder_make(struct place *p)
     return make_folders(path, 0);
 }
 
-/* In portions, so that a sync of the log on the same disk never waits for a whole file. */
+/* In portions, so that a sync of the log on the same disk never waits for a whole file. They leave
+ * the page cache at once, where they would displace the tables. */
 static bool write_all(int fd, struct slice bytes)
 {
     for (size_t done = 0; done < bytes.len;) {
@@ -118,6 +119,7 @@ static bool write_all(int fd, struct slice bytes)
             return false;
         }
         done += n > 0 ? (size_t)n : 0;
+        (void)posix_fadvise(fd, 0, (off_t)done, POSIX_FADV_DONTNEED);
     }
     return fsync(fd) == 0;
 }

@@ -35,12 +35,27 @@ static bool tally_add(struct tally *t, struct slice versions)
     return true;
 }
 
+static struct status *no_hash(void)
+{
+    return status_new(INTERNAL, "could not compute SHA-256");
+}
+
+/* Of the file's block at that offset. */
+static struct status *hash_add(EVP_MD_CTX *hash, uint64_t offset, struct slice block)
+{
+    return hash != NULL && (offset > 0 || EVP_DigestInit(hash, EVP_sha256()) == 1) &&
+                   EVP_DigestUpdate(hash, block.data, block.len) == 1
+               ? NULL
+               : no_hash();
+}
+
 /* ---- writing ---- */
 
 struct rows_writer {
     struct place *place;
     Sherd__V1__ArchiveFile file;
     uint8_t sha256[SHA256_DIGEST_LENGTH];
+    EVP_MD_CTX *hash;
     struct buf bytes;
     struct tally tally;
     struct slice adding;
@@ -51,6 +66,7 @@ static void writer_close(void *arg)
     struct rows_writer *w = arg;
     buf_deinit(&w->bytes);
     buf_deinit(&w->tally.last_key);
+    EVP_MD_CTX_free(w->hash);
 }
 
 struct rows_writer *rows_writer_open(struct arena *a, struct place *p, uint64_t job,
@@ -58,6 +74,7 @@ struct rows_writer *rows_writer_open(struct arena *a, struct place *p, uint64_t 
 {
     struct rows_writer *w = ARENA_NEW(a, struct rows_writer);
     w->place = p;
+    w->hash = EVP_MD_CTX_new();
     sherd__v1__archive_file__init(&w->file);
     w->file.name = arena_printf(a, "d/%016" PRIx64 "/%016" PRIx64, job, random);
     arena_on_free(a, writer_close, w);
@@ -67,9 +84,12 @@ struct rows_writer *rows_writer_open(struct arena *a, struct place *p, uint64_t 
 static struct status *add_now(void *arg)
 {
     struct rows_writer *w = arg;
-    return tally_add(&w->tally, w->adding)
-               ? block_seal(w->place->key, w->file.name, w->adding, &w->bytes)
-               : status_new(CORRUPT, "a shard has sent damaged rows for a backup");
+    size_t offset = w->bytes.len;
+    if (!tally_add(&w->tally, w->adding)) {
+        return status_new(CORRUPT, "a shard has sent damaged rows for a backup");
+    }
+    TRY(block_seal(w->place->key, w->file.name, w->adding, &w->bytes));
+    return hash_add(w->hash, offset, slice_make(w->bytes.data + offset, w->bytes.len - offset));
 }
 
 struct status *rows_writer_add(struct fiber *f, struct rows_writer *w, struct slice versions)
@@ -81,7 +101,9 @@ struct status *rows_writer_add(struct fiber *f, struct rows_writer *w, struct sl
 static struct status *finish_now(void *arg)
 {
     struct rows_writer *w = arg;
-    SHA256(w->bytes.data, w->bytes.len, w->sha256);
+    if (w->bytes.len == 0 || EVP_DigestFinal(w->hash, w->sha256, NULL) != 1) {
+        return no_hash();
+    }
     return w->place->ops->put(w->place, w->file.name, buf_slice(&w->bytes));
 }
 
@@ -169,10 +191,7 @@ static struct status *next_now(void *arg)
     if (!tally_add(&r->tally, buf_slice(&r->plain))) {
         return block_damaged(file->name, "its rows are not in order");
     }
-    if (r->hash == NULL || (r->offset == 0 && EVP_DigestInit(r->hash, EVP_sha256()) != 1) ||
-        EVP_DigestUpdate(r->hash, block.data, block.len) != 1) {
-        return status_new(INTERNAL, "could not compute SHA-256");
-    }
+    TRY(hash_add(r->hash, r->offset, block));
     r->offset += block.len;
     if (r->offset < file->bytes) {
         return NULL;

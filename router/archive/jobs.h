@@ -41,6 +41,7 @@ struct archiver {
     struct cond changed;          /* a key of archive/ has */
     struct fiber *looker, *wiper; /* while there is something for them */
     uint64_t paced_ns;            /* until then this node has used up its rate */
+    uint64_t step_ns;             /* when the last step that it has allowed begins */
     uint64_t gentle_until_ns;     /* until then clients are known to be at work */
     uint64_t newest_job;          /* that was seen */
     bool has_restore;             /* the cluster, at the last look */

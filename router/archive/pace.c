@@ -8,8 +8,9 @@
 #include "jobs.h"
 
 enum {
-    CREDIT_MS = 50,      /* so much of a pause is made up for */
-    BUSY_STATEMENTS = 8, /* between two looks; fewer are somebody who watches the job */
+    CREDIT_MS = 50,         /* so much of a pause is made up for */
+    CATCH_UP_PERCENT = 125, /* of the rate: a burst on all nodes at once is what clients feel */
+    BUSY_STATEMENTS = 8,    /* between two looks; fewer are somebody who watches the job */
     BUSY_MS = 2000,
     UNKNOWN_MS = 300, /* until the routers' first look at a new backup or restore */
 };
@@ -115,16 +116,20 @@ const uint64_t *pace_gentle_until(const struct router *r, uint32_t rate_mb)
 struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes, uint32_t rate_mb,
                           bool is_restore)
 {
-    uint64_t *until = &r->archiver->paced_ns, now = loop_clock_ns(r->loop);
-    uint64_t rate_kb = (uint64_t)rate_mb * 1000;
+    struct archiver *x = r->archiver;
+    uint64_t now = loop_clock_ns(r->loop), rate_kb = (uint64_t)rate_mb * 1000;
     if (rate_mb == 0) {
         return fiber_yield(f);
     }
     if (pace_gentle_until(r, rate_mb) != NULL && is_gentle(r, 0)) {
-        uint64_t allowed = is_restore ? r->archiver->allowed_kb : TAIL_KB_MOST;
+        uint64_t allowed = is_restore ? x->allowed_kb : TAIL_KB_MOST;
         rate_kb = allowed < rate_kb ? allowed : rate_kb;
     }
-    *until = *until + ms_to_ns(CREDIT_MS) > now ? *until : now - ms_to_ns(CREDIT_MS);
-    *until += bytes * 1000000 / rate_kb;
-    return *until > now + ms_to_ns(1) ? fiber_sleep(f, *until - now) : fiber_yield(f);
+    uint64_t ns = bytes * 1000000 / rate_kb;
+    x->paced_ns =
+        (x->paced_ns + ms_to_ns(CREDIT_MS) > now ? x->paced_ns : now - ms_to_ns(CREDIT_MS)) + ns;
+    uint64_t due = x->step_ns + ns * 100 / CATCH_UP_PERCENT;
+    due = due > x->paced_ns ? due : x->paced_ns;
+    x->step_ns = due > now ? due : now;
+    return due > now + ms_to_ns(1) ? fiber_sleep(f, due - now) : fiber_yield(f);
 }
