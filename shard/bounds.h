@@ -19,6 +19,7 @@ enum {
     SHARD_POINTS_TURN = 256,       /* the same for keys that are looked for one by one */
     SHARD_SHARE_EACH = 32,         /* operations of a write request: is it others' turn? */
     SHARD_SCAN_PAGE = 65536,       /* keys looked at in one request */
+    SHARD_SHORT_PAGE_TURNS = 3,    /* or those of so many turns, where turn_rows is set */
     SHARD_SHARE_BYTES = 64 * 1024, /* the same for each with a row as long as this */
     SHARD_FREE_TURN = 4096,        /* writes of a workspace that are freed in one turn */
     SHARD_RELEASE_TURN = 2048,     /* the same for its locks */

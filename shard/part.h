@@ -48,6 +48,7 @@ struct part_env {
     uint64_t shard_id;
     size_t workspace_max;
     size_t locks_max;
+    int turn_rows;              /* shard_server_options */
     size_t piece_bytes;         /* 0 = SHARD_PIECE_BYTES */
     struct part_gauges *gauges; /* of the node; NULL: not counted */
     const struct version *version;

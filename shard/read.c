@@ -655,7 +655,7 @@ static void prepare_types(struct reading *rd)
         all_points = fr->spans[i].is_point;
     }
     int cap = all_points && fr->nspans < BATCH_ROWS ? fr->nspans : BATCH_ROWS;
-    int turn = expr_rows_a_turn(fr->weight);
+    int turn = rd->p->env->turn_rows != 0 ? rd->p->env->turn_rows : expr_rows_a_turn(fr->weight);
     cap = cap < 1 ? 1 : cap > turn ? turn : cap;
     rd->chunk.cap = cap;
     /* Not zeroed: a short range uses a tenth of them. */
@@ -719,7 +719,10 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
     rd->newest = 0;
     rd->is_refused = false;
     rd->changed.len = 0;
-    rd->page_end = (uint64_t)SHARD_SCAN_PAGE / BATCH_ROWS * (uint64_t)expr_rows_a_turn(fr->weight);
+    rd->page_end =
+        rd->p->env->turn_rows != 0
+            ? (uint64_t)rd->p->env->turn_rows * SHARD_SHORT_PAGE_TURNS
+            : (uint64_t)SHARD_SCAN_PAGE / BATCH_ROWS * (uint64_t)expr_rows_a_turn(fr->weight);
     if (fr->naggs != 0 && fr->ngroups == 0 && !fr->is_lookup && fr->joins == NULL &&
         fr->ncolumns == 0) {
         rd->page_end *= 8; /* counting holds no memory */

@@ -309,6 +309,7 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
                                .tidy = env_tidy,
                                .ctx = r,
                                .piece_bytes = s->o.piece_bytes,
+                               .turn_rows = s->o.turn_rows,
                                .shard_id = shard_id,
                                .gauges = &s->gauges,
                                .version = rpc_node_version(s->o.rpc),

@@ -271,6 +271,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                       .node_id = n->id,
                                       .piece_bytes = c->piece_bytes,
                                       .ahead_rows = 2,
+                                      .turn_rows = c->turn_rows,
                                       .gc_ttl_s = c->gc_ttl_s};
     if (!node_must(n, shard_server_start(f, &so, &n->shards), "shards") ||
         !node_must(n, meta_wait_ready(f, n->meta), "metadata client")) {

@@ -57,6 +57,7 @@ struct cluster {
     int run_keys;       /* struct router */
     uint64_t follow_ms; /* meta_server_options */
     size_t piece_bytes; /* shard_server_options */
+    int turn_rows;      /* the same */
     /* Called on the node's loop (in a fiber) each time a node has booted. */
     void (*on_booted)(struct cluster_node *n, void *ctx);
     /* A store of the node failed, or it is gone: the process would end now. */

@@ -549,6 +549,9 @@ static void draw_bounds(void)
         world.cluster.piece_bytes = below(3) == 0 ? 1 : 1 + below(600);
     }
     world.cluster.run_keys = below(3) == 0 ? 1 + (int)below(2) : 0; /* all writes are in bulk */
+    if (world.cluster.seed % 11 >= 8) {
+        world.cluster.turn_rows = (int)(world.cluster.seed % 11) - 7; /* scans have many pages */
+    }
     if (world.calm) {
         world.cluster.follow_ms = 0; /* a leader that moves ends transactions */
     }
