@@ -296,6 +296,7 @@ static void take_over(struct grpc_hub *h)
         return;
     }
     h->quiet_ticks = h->missed_ticks = 0;
+    h->expected_count = AWAKE_TRY_EACH - 1; /* the first one is tried */
     h->has_events = true;
     loop_uv_defer_last(h->loop, &h->turn_end);
     timer_start(h->loop, &h->tick, ms_to_ns(TICK_MS));
