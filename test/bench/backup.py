@@ -3,11 +3,14 @@
 
 Megabytes are those of rows before compression. Each node reads its share of a backup, and writes all of a restore, since it
 has a replica of every shard. The clients read and update single rows of another table, at a fixed rate; their p99 is
-compared with that of the quiet seconds between the jobs. Jobs give way to clients, so each is also timed alone.
+compared with that of the quiet seconds between the jobs. Jobs give way to clients, so each is also timed alone. A backup
+is repeated with its quiet seconds if the host took more than STOLEN_MAX of the processors meanwhile.
 """
 import argparse
+import collections
 import contextlib
 import glob
+import itertools
 import os
 import re
 import signal
@@ -15,7 +18,7 @@ import subprocess
 import tempfile
 import time
 
-from systems import cpu_ticks, await_quiet
+from systems import STOLEN_MAX, await_quiet, calmest, cpu_ticks, stolen_seconds
 
 from cluster import free_port_range, query
 from server import Server, await_that, expect
@@ -74,13 +77,32 @@ def clients(port, folder, tps):
 
 
 def percentiles(seen, spans):
-    ms = sorted(took for at, took in seen if any(begin <= at <= end for begin, end in spans))
+    ms = sorted(took for at, took in seen if any(x.begin <= at <= x.end for x in spans))
     return ms[len(ms) // 2], ms[len(ms) * 99 // 100], len(ms)
 
 
 def run_job(conn, job, n, place):
-    query(conn, {"quiet": "SELECT pg_sleep(2)", "backup": f"BACKUP TABLE big TO {place}",
+    query(conn, {"quiet": "SELECT pg_sleep(1)", "backup": f"BACKUP TABLE big TO {place}",
                  "restore": f"RESTORE TABLE big AS big{n} FROM {place}", "reshard": f"ALTER TABLE big SET (shards = {6 + n})"}[job])
+
+
+Span = collections.namedtuple("Span", "begin end ticks")
+
+
+def timed_job(nodes, job, n, place):
+    begin, before = time.time(), cpu_ticks(nodes.pids())
+    run_job(nodes.conn, job, n, place)
+    return Span(begin, time.time(), cpu_ticks(nodes.pids()) - before)
+
+
+def calm_rounds(nodes, job, count, numbers, place):
+    """The spans of so many jobs, each with the quiet one before it."""
+    taken = []
+    while sum(share <= STOLEN_MAX for share, _ in taken) < count and len(taken) < count * (4 if job == "backup" else 1):
+        stolen = stolen_seconds()
+        quiet, busy = timed_job(nodes, "quiet", 0, place), timed_job(nodes, job, next(numbers), place)
+        taken.append(((stolen_seconds() - stolen) / (busy.end - quiet.begin) / os.cpu_count(), (quiet, busy)))
+    return calmest(taken, count)
 
 
 def disk_rate(mb=300):
@@ -107,23 +129,22 @@ def main():
     p.add_argument("--tps", type=int, default=300, help="of the eight clients; 0: as fast as they can")
     p.add_argument("--folder", help="for the backup; else it shares the disk of the nodes")
     p.add_argument("--rate-mb", type=int, help="of the jobs; else their default")
-    p.add_argument("jobs", nargs="*", default=["backup"] * 8 + ["restore"], help="backup, restore, reshard")
+    p.add_argument("jobs", nargs="*", default=["backup"] * 12 + ["restore"], help="backup, restore, reshard")
     a = p.parse_args()
     print(f"the disk takes {disk_rate():.0f} MB/s")
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-bench-", dir=a.folder))
-        nodes, spans, ticks = Nodes(stack, folder, a.nodes), {}, {}
+        nodes, spans, numbers = Nodes(stack, folder, a.nodes), {}, itertools.count(1)
         load(nodes.conn, a)
         place = f"'file://{folder}/backup'" + (f" WITH (rate_mb = {a.rate_mb})" if a.rate_mb else "")
         await_quiet([nodes], 15)
         with clients(nodes.port, folder, a.tps) as seen:
             time.sleep(0.5)
-            for i, job in enumerate(x for job in a.jobs for x in ("quiet", job)):
-                begin, before = time.time(), cpu_ticks(nodes.pids())
-                run_job(nodes.conn, job, i, place)
-                if job != "quiet" or not {"restore", "reshard"} & set(spans):  # the stores go on compacting after those
-                    spans.setdefault(job, []).append((begin, time.time()))
-                    ticks[job] = ticks.get(job, 0) + cpu_ticks(nodes.pids()) - before
+            for job in dict.fromkeys(a.jobs):
+                for quiet, busy in calm_rounds(nodes, job, a.jobs.count(job), numbers, place):
+                    if not {"restore", "reshard"} & set(spans):  # the stores go on compacting after those
+                        spans.setdefault("quiet", []).append(quiet)
+                    spans.setdefault(job, []).append(busy)
         end = time.time()
         for job in dict.fromkeys(a.jobs):
             await_quiet([nodes], 15)
@@ -133,9 +154,9 @@ def main():
             seconds = time.time() - begin
             print(f"{speed(job, a.mb / seconds, a.nodes)}, alone; {(nodes.written_mb() - before) / seconds:.0f} MB/s to the disk", flush=True)
     for job, its in spans.items():
-        seconds, (p50, p99, count) = sum(end - begin for begin, end in its), percentiles(seen, its)
+        seconds, (p50, p99, count) = sum(x.end - x.begin for x in its), percentiles(seen, its)
         rate = 0 if job == "quiet" else a.mb * len(its) / seconds
-        print(f"{speed(job, rate, a.nodes)}, {ticks[job] / seconds:3.0f} % CPU; "
+        print(f"{speed(job, rate, a.nodes)}, {sum(x.ticks for x in its) / seconds:3.0f} % CPU; "
               f"{count} transactions, p50 {p50:.2f} ms, p99 {p99:.2f} ms = {p99 / percentiles(seen, spans['quiet'])[1]:.2f}x")
 
 

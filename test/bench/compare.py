@@ -144,7 +144,7 @@ def schema_latency(name, conn, rounds):
 
 
 def elsewhere(sherd, loads, scale):
-    """On a second cluster. Its nodes take turns, so no leadership follows."""
+    """On a second cluster, whose leader stays where it is."""
     print("\n| load | tps at the leader | at another node | ratio (quartiles) |\n|---|---|---|---|")
     with Sherd() as second:
         sh(["pgbench", "-i", "-q", "-s", str(scale)], env={**os.environ, **second.env()})

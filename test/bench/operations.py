@@ -73,6 +73,10 @@ class WithTls(Sherd):
         with mock.patch.dict(os.environ, SHERD_CERTS=self.cluster.certs):
             return super().leader()
 
+    def balance(self, switch):
+        with mock.patch.dict(os.environ, SHERD_CERTS=self.cluster.certs):
+            super().balance(switch)
+
     def metrics(self):
         return self.cluster.health(self.node)
 

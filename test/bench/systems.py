@@ -100,6 +100,9 @@ class Sherd:
     def leader(self):
         return self.cluster.shard_leader() or 1
 
+    def balance(self, switch):
+        self.cluster.cli("shard", "balance", switch, "-p", str(self.cluster.sql_port(1) + 1))
+
     def at(self, offset):
         """The same cluster for clients that stay at one node, so many after the one that leads now."""
         other = copy.copy(self)
@@ -149,6 +152,14 @@ def stolen_seconds():
         return int(f.readline().split()[8]) / os.sysconf("SC_CLK_TCK")
 
 
+def calmest(taken, count):
+    """Of pairs of the share that the host took and a measurement, the measurements with the least."""
+    taken = sorted(taken, key=lambda x: x[0])[:count]
+    if taken[-1][0] > STOLEN_MAX:
+        print(f"(not quiet: the host took up to {taken[-1][0]:.0%} of the processors)")
+    return [x for _, x in taken]
+
+
 def await_quiet(systems, seconds=60):
     """Until what the last load has left in the background is done."""
     pids, end = [p for s in systems for p in s.pids()], time.monotonic() + seconds
@@ -182,6 +193,8 @@ def rates_in_turn(systems, args, rounds=31, seconds=0.2):
     with contextlib.ExitStack() as stack:
         benches, leaders = {}, [s.leader() for s in systems]
         for s in systems:
+            s.balance("off")  # or the leader would follow the clients
+            stack.callback(s.balance, "on")
             b = benches[s] = stack.enter_context(subprocess.Popen(["pgbench", "-n", "-T", "3600", "-P", "1", *args], text=True,
                                                                   stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                                                                   env={**os.environ, **s.env()}))
@@ -202,10 +215,8 @@ def rates_in_turn(systems, args, rounds=31, seconds=0.2):
             taken.append(((stolen_seconds() - stolen) / (seconds * len(systems) * os.cpu_count()), of_round))
         if leaders != [s.leader() for s in systems] or any(b.poll() is not None for b in benches.values()):
             raise RuntimeError("a leader has changed, or pgbench has ended")
-    taken = sorted(taken, key=lambda x: x[0])[:rounds]
-    if taken[-1][0] > STOLEN_MAX:
-        print(f"(not quiet: the host took up to {taken[-1][0]:.0%} of the processors)")
-    return {s: [of_round[s] for _, of_round in taken] for s in systems}
+    taken = calmest(taken, rounds)
+    return {s: [of_round[s] for of_round in taken] for s in systems}
 
 
 def ratio_text(rates, others):
