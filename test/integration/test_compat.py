@@ -18,7 +18,7 @@ from server import expect, run_cases
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
-RELEASES = [FIRST, "d8363f1", "85e77cb"]
+RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39"]
 
 
 def run(*command):
@@ -123,7 +123,8 @@ def stored(release):
             query(conn, "GRANT SELECT ON later TO reader")  # at version 1 it is not kept
             if release == FIRST:
                 new_forms_wait(conn, NEW_FORMS, 2)
-            new_forms_wait(conn, FORMS_OF_4, 4)
+            if RELEASES.index(release) < RELEASES.index("c6b0b39"):
+                new_forms_wait(conn, FORMS_OF_4, 4)
             c.cli("upgrade", "finish", "-p", str(c.sql_port(3) + 1))
             for n in (1, 2, 3):
                 c.kill(n)
