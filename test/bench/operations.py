@@ -112,7 +112,8 @@ def cost(_):
         for i, (name, args) in enumerate(LOADS.items()):
             for offset, where, cores in ((0, "at the leader", contextlib.nullcontext()),
                                          (0, "at the leader, clients on their own core", cores_apart(systems)),
-                                         (1, "at another node", contextlib.nullcontext())):
+                                         (1, "at another node", contextlib.nullcontext()),
+                                         (1, "at another node, clients on their own core", cores_apart(systems))):
                 with cores:
                     secured, rates, noted = rates_in_turn([s.at(offset * (1 + i)) for s in systems], args).values()
                 print(f"{name}, {where}: TLS {ratio_text(secured, rates)}, audit {ratio_text(noted, rates)}", flush=True)
