@@ -62,6 +62,7 @@ struct Table : leveldb::RandomAccessFile {
     {
         int error = store_table_read(&file, offset, n, reinterpret_cast<uint8_t *>(scratch));
         *result = Slice(scratch, error == 0 ? n : 0);
+        ldb_env_has_read(n);
         if (error == EBADMSG) {
             return Status::Corruption(path, "a block is cut off or fails its checksum");
         }

@@ -19,6 +19,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <sys/stat.h>
@@ -30,17 +31,18 @@ enum {
     LEVEL0_HURRIED = 9, /* and stops them at 12 */
     SHORT_TABLE_BYTES = 1 << 20,
     BURST_MEMTABLES = 12,
-    BURST_PAUSE_US = 300000,    /* without a large batch: the burst is over */
-    LOG_AGAIN_US = 1000000,     /* after that */
-    MEMTABLE_RECORD_BYTES = 36, /* what a record takes there beyond its bytes */
-    BUFFER_BYTES = 64 << 10,    /* of a file; also a paced step */
+    BURST_PAUSE_US = 300000,     /* without a large batch: the burst is over */
+    LOG_AGAIN_US = 1000000,      /* after that */
+    MEMTABLE_RECORD_BYTES = 36,  /* what a record takes there beyond its bytes */
+    BUFFER_BYTES = 64 << 10,     /* of a file; also a paced step */
+    READ_STEP_BYTES = 256 << 10, /* a step too: who drops most keys writes little */
     WRITE_BEHIND_BYTES = 256 << 10,
     REMOVE_BYTES = 1 << 20,
     WINDOW_US = 200000, /* over which the intake is measured */
     COMMIT_BYTES = 4096,
     WINDOW_COMMITS = 8, /* fewer batches of that size are the cluster's own */
     PACE_MB = 16,       /* a second, at least */
-    PACE_INTAKES = 4,
+    PACE_INTAKES = 3,
 };
 
 struct work {
@@ -144,20 +146,33 @@ static uint64_t pace(struct ldb_env *e)
 }
 
 /* A short load has processor and disk to itself as far as level 0 has room. A long one would only
- * wait for the compactions later. */
-static bool may_compact_later(const struct ldb_env *e)
+ * wait for the compactions later, and commits beside it would then meet them at full speed. */
+static bool may_compact_later(struct ldb_env *e)
 {
-    return e->full_log_path == NULL && now_us() < e->burst_ends_us &&
+    return pace(e) == 0 && e->full_log_path == NULL && now_us() < e->burst_ends_us &&
            e->memtables - e->burst_began < BURST_MEMTABLES &&
            store_map_level0(e->map) < LEVEL0_BEHIND - 1;
 }
 
 /* ---- the background ---- */
 
+static _Thread_local struct {
+    struct ldb_env *env; /* NULL on other threads */
+    size_t read_bytes;   /* since the last step that they were counted for */
+} background;
+
+/* A batch thread has its full share of the processor, but takes nobody's core when it is woken. */
+static void begin_thread(const char *name)
+{
+    (void)pthread_setname_np(pthread_self(), name);
+    (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+}
+
 static void *background_main(void *arg)
 {
     struct ldb_env *e = arg;
-    (void)pthread_setname_np(pthread_self(), "compaction");
+    begin_thread("compaction");
+    background.env = e;
     pthread_mutex_lock(&e->mutex);
     while (!e->is_ending || !list_is_empty(&e->work)) {
         if (list_is_empty(&e->work)) {
@@ -202,6 +217,19 @@ static bool await_step(struct ldb_env *e)
     return rate != 0 && rate <= 4 * PACE_MB;
 }
 
+void ldb_env_has_read(size_t bytes)
+{
+    background.read_bytes += bytes;
+}
+
+void ldb_env_between_keys(void)
+{
+    if (background.env != NULL && background.read_bytes >= READ_STEP_BYTES) {
+        background.read_bytes = 0;
+        (void)await_step(background.env);
+    }
+}
+
 /* Of a file without a name. What is left goes at once when it is closed. */
 static void shrink_in_steps(struct ldb_env *e, int fd)
 {
@@ -219,7 +247,7 @@ static void shrink_in_steps(struct ldb_env *e, int fd)
 static void *remover_main(void *arg)
 {
     struct ldb_env *e = arg;
-    (void)pthread_setname_np(pthread_self(), "remover");
+    begin_thread("remover");
     pthread_mutex_lock(&e->mutex);
     while (!e->is_ending || e->removed_count > 0) {
         if (e->removed_count == 0) {

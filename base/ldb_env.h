@@ -49,6 +49,9 @@ void ldb_env_close(struct ldb_env *e, struct ldb *db);
 
 void ldb_env_schedule(struct ldb_env *e, void (*fn)(void *arg), void *arg);
 int ldb_env_open_table(struct ldb_env *e, const char *path, struct store_table *out);
+/* Of tables, on this thread. A compaction is paced for them between two keys, where it holds no lock. */
+void ldb_env_has_read(size_t bytes);
+void ldb_env_between_keys(void);
 int ldb_env_remove(struct ldb_env *e, const char *path);
 
 int ldb_file_create(struct ldb_env *e, const char *path, struct ldb_file **out);

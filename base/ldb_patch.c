@@ -4,6 +4,7 @@
  */
 #include "ldb_patch.h"
 
+#include "ldb_env.h"
 #include "ldb_key.h"
 
 #include <isa-l/crc.h>
@@ -49,6 +50,7 @@ bool ldb_ends_file(void *compaction, const struct slice *key)
 {
     static _Thread_local uint8_t family[FAMILY_BYTES];
     static _Thread_local size_t keys;
+    ldb_env_between_keys();
     bool ends = ldb_own_ends_file(compaction, key);
     if (key->len >= FAMILY_BYTES + STORE_KEY_TAG && memcmp(family, key->data, FAMILY_BYTES) == 0) {
         keys++;

@@ -12,6 +12,7 @@ enum {
     CATCH_UP_PERCENT = 125, /* of the rate: a burst on all nodes at once is what clients feel */
     BUSY_STATEMENTS = 8,    /* between two looks; fewer are somebody who watches the job */
     BUSY_MS = 2000,
+    COPIES = 3,       /* a node writes so many times what it reads for a restore */
     UNKNOWN_MS = 300, /* until the routers' first look at a new backup or restore */
 };
 
@@ -58,7 +59,9 @@ void pace_see_key(struct router *r, struct slice key, struct slice value)
                job->id > x->newest_job && job->url[0] != '\0') {
         x->newest_job = job->id;
         if (job->is_restore && !x->has_restore) {
-            allow(x, 0, TAIL_KB_FIRST);
+            uint64_t nodes[COPIES];
+            size_t copies = router_nodes(r->meta, nodes, COPIES);
+            allow(x, 0, TAIL_KB_FIRST / (uint32_t)(copies > 0 ? copies : 1));
         }
         give_way_for(r, UNKNOWN_MS);
     }
