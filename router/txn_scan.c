@@ -29,6 +29,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "ddl/table_users.h"
 #include "early_read.h"
 #include "metadata/catalog.h"
 #include "sql/fragment_join.h"
@@ -563,10 +564,37 @@ static struct status *fetch_with_handle(struct fiber *f, struct scan *sc, struct
     return fetch_page(f, sc, p);
 }
 
+/* An index build does not wait for readers without a workspace, and one whose client has got rows
+ * cannot be planned again. True: the scan has a version now that may pass the fence. */
+static bool passes_fence(struct fiber *f, struct scan *sc, const struct scan_part *p,
+                         uint64_t refused)
+{
+    struct router *r = sc->t->router;
+    if (sc->fr.change != NULL || sc->fr.joins != NULL ||
+        wants_workspace(sc, txn_part_find(sc->t, p->shard_id)) ||
+        !table_users_has(sc->t, sc->fr.table_id) || status_consume(meta_refresh(f, r->meta))) {
+        return false;
+    }
+    struct catalog *c = catalog_current(r->catalog);
+    uint64_t version = table_users_same_index(sc->t, c, sc->fr.table_id, sc->fr.index_id);
+    catalog_unref(c);
+    if (version > refused) {
+        sc->fr.schema_version = version;
+    }
+    return version > refused;
+}
+
 static struct status *fetch(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     p->page_arena = arena_create(0);
+    uint64_t version = sc->fr.schema_version;
     struct status *st = fetch_page(f, sc, p);
+    while (status_is(st, STATUS_MOVED) && st->hint != NULL && !sc->takes_snapshot &&
+           passes_fence(f, sc, p, version)) {
+        status_free(st);
+        version = sc->fr.schema_version;
+        st = fetch_page(f, sc, p);
+    }
     if (st != NULL && is_unrecorded_error(sc->t, p->shard_id, st)) {
         status_free(st);
         st = fetch_with_handle(f, sc, p);

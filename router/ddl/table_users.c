@@ -115,6 +115,23 @@ struct status *table_users_check(struct txn *t, const struct schema_txn *own,
     return NULL;
 }
 
+uint64_t table_users_same_index(const struct txn *t, const struct catalog *c, uint32_t table_id,
+                                uint32_t index_id)
+{
+    const struct table_use *u = use_of(t, table_id);
+    const Sherd__V1__TableDesc *d = catalog_table_by_id(c, table_id);
+    if (u == NULL || d == NULL || d->changed_at != u->changed_at) {
+        return 0;
+    }
+    for (size_t i = 0; i < d->n_indexes; i++) {
+        if (d->indexes[i]->index_id == index_id &&
+            d->indexes[i]->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC) {
+            return d->version;
+        }
+    }
+    return 0;
+}
+
 /* ---- of all transactions of this router ---- */
 
 struct holders {

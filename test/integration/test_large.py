@@ -94,7 +94,7 @@ def errors_are_reads(c):
 
 
 def pages_in_advance(c):
-    """A long scan at a node that does not lead, with others' writes, its own, its end or an election between two pages."""
+    """A long scan at a node that does not lead, with others' writes, its own, an index, its end or an election between two pages."""
     leader = c.shard_leader()
     node, count = leader % 3 + 1, 120000
     conn, other = c.connect(node), c.connect(node)
@@ -109,6 +109,7 @@ def pages_in_advance(c):
 
     for between in (lambda: query(other, "UPDATE paged SET n = 1 WHERE id % 1000 = 0; UPDATE paged SET n = 0 WHERE n = 1"),
                     lambda: query(conn, "UPDATE paged SET n = 2 WHERE id % 1000 = 0"),
+                    lambda: query(other, "CREATE INDEX ON paged (n)"),
                     lambda: query(conn, "DECLARE d CURSOR FOR TABLE paged; MOVE 20000 d; CLOSE d"), elect):
         before = metric(c.sql_port(node) + 3, "sherd_scan_early_pages_total")
         query(conn, "BEGIN ISOLATION LEVEL REPEATABLE READ; DECLARE c CURSOR FOR SELECT * FROM paged ORDER BY id")
