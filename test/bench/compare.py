@@ -154,19 +154,18 @@ def elsewhere(sherd, loads, scale):
             print(f"| {name} | {statistics.median(near):,.0f} | {statistics.median(far):,.0f} | {ratio_text(far, near)} |", flush=True)
 
 
-def leaders_follow(sherd, loads, rounds, seconds):
-    """One client at the leader, then at another node after a minute there."""
+def leaders_follow(sherd, loads, scale):
+    """One client after a minute at another node of a second cluster, in turn with one at the leader."""
     single = {name: args for name, args in loads.items() if "1 client" in name}
-
-    def rates(where):
-        return [statistics.median(run(where, args, seconds)["tps"] for _ in range(rounds)) for args in single.values()]
-
-    before, far = rates(sherd), sherd.at(1)
-    for args in single.values():
-        run(far, args, 60 // len(single))
-    print(f"\nAfter a minute at node {far.node}, node {sherd.cluster.shard_leader()} leads.")
-    for name, a, b in zip(single, before, rates(far)):
-        print(f"{name}: {b:,.0f} tps, {b / a:.2f}x of the first leader's")
+    with Sherd() as second:
+        sh(["pgbench", "-i", "-q", "-s", str(scale)], env={**os.environ, **second.env()})
+        far = second.at(1)
+        for args in single.values():
+            run(far, args, 60 // len(single))
+        print(f"\nAfter a minute at node {far.node}, node {second.leader()} leads.", flush=True)
+        for name, args in single.items():
+            near, followed = rates_in_turn([sherd.at(0), far], args).values()
+            print(f"{name}: {ratio_text(followed, near)} of the rate at a first leader", flush=True)
 
 
 def main():
@@ -235,7 +234,7 @@ def main():
             if is_wanted("elsewhere"):
                 elsewhere(sherd, placed, a.scale)
             if is_wanted("follow"):
-                leaders_follow(sherd, placed, a.rounds, a.seconds)
+                leaders_follow(sherd, placed, a.scale)
             if not a.against:
                 large.compare(other, lambda name: is_wanted("large " + name), a.rounds)
             if is_wanted("schema") and not a.against:
