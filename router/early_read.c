@@ -45,13 +45,8 @@ void early_read_start(struct fiber *f, struct early_read *e, struct router *r, u
     rpc_start(f, r->rpc, node, RPC_SHARD_READ, q, e->arena, &e->call);
 }
 
-static void destroy_cb(void *arena)
-{
-    arena_destroy(arena);
-}
-
 Sherd__V1__ReadReply *early_read_take(struct fiber *f, struct early_read *e,
-                                      const Sherd__V1__ReadRequest *q, struct arena *a)
+                                      const Sherd__V1__ReadRequest *q, struct arena **io_arena)
 {
     if (e == NULL || e->arena == NULL) {
         return NULL;
@@ -63,7 +58,8 @@ Sherd__V1__ReadReply *early_read_take(struct fiber *f, struct early_read *e,
         early_read_drop(e);
         return NULL;
     }
-    arena_on_free(a, destroy_cb, e->arena);
+    arena_destroy(*io_arena);
+    *io_arena = e->arena;
     e->arena = NULL;
     buf_deinit(&e->request);
     metric_add(e->router->m_early_pages, 1);

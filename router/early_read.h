@@ -18,9 +18,9 @@ struct early_read *early_read_create(struct arena *a);
 /* In place of the one under way. */
 void early_read_start(struct fiber *f, struct early_read *e, struct router *r, uint64_t node,
                       const Sherd__V1__ReadRequest *q);
-/* The answer, which lives as long as `a`; or NULL: q has to be sent. e may be NULL, here and below. */
+/* The answer, whose arena replaces *io_arena; or NULL: q has to be sent. e may be NULL, here and below. */
 Sherd__V1__ReadReply *early_read_take(struct fiber *f, struct early_read *e,
-                                      const Sherd__V1__ReadRequest *q, struct arena *a);
+                                      const Sherd__V1__ReadRequest *q, struct arena **io_arena);
 void early_read_drop(struct early_read *e);
 
 #endif

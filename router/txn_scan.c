@@ -410,7 +410,7 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     }
     if (!is_served && st == NULL) {
         t->stats.rpcs++;
-        reply = early_read_take(f, sc->early, &q, p->page_arena);
+        reply = early_read_take(f, sc->early, &q, &p->page_arena);
         st = reply != NULL ? NULL
                            : shard_call(f, t->router, p->shard_id, RPC_SHARD_READ, &q, true,
                                         p->page_arena, (void **)&reply, NULL);

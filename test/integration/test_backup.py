@@ -226,7 +226,7 @@ def side_by_side(c):
         query(conn, "DROP TABLE m3")
         allowed = metric(c.sql_port(3) + 3, "sherd_restore_allowed_bytes_per_second")
         expect(2.5e6 <= allowed <= 55e6, f"a rate of {allowed}")
-        return allowed != 8e6  # at which each begins
+        return allowed not in (8e6, 2666e3)  # before any restore; at which each begins on three nodes
 
     await_that(is_paced_by_clients, "node 3 hears what rate the clients of node 2 allow", 120)
     query(conn, "DROP ARCHIVE side")
