@@ -32,6 +32,7 @@ import psycopg2
 import large
 from systems import Postgres, Sherd, await_quiet, connect, rates_in_turn, ratio_text, run, run_sysbench, sh, sysbench_options
 
+FAR = ", at another node"
 SPREAD_SHARDS = 6  # of bench_spread: each of three nodes leads two
 
 
@@ -195,6 +196,7 @@ def main():
             loads[f"sysbench {name}, 32 threads"] = [name, "", "--threads=32"]
         for level in ("read committed", "serializable"):
             loads[f"sysbench oltp_read_write, 32 threads, both {level.upper()}"] = ["oltp_read_write", level, "--threads=32"]
+        loads.update({name + FAR: args for name, args in loads.items() if not a.against and ("read_only" in name or "both" in name)})
 
         def is_wanted(name):
             return not a.only or any(o in name for o in a.only.split(","))
@@ -216,9 +218,13 @@ def main():
             print(f"| load | {other.name}: tps, avg ms, CPU us | sherd: tps, avg ms, CPU us | ratio of tps (rounds) | of CPU |\n|---|---|---|---|---|")
             for name, args in loads.items():
                 got = {s: [] for s in systems}
+                if name.endswith(FAR):
+                    sherd.balance("off")  # or the leader would follow the clients
                 for _ in range(a.rounds):
                     for s in systems:
-                        got[s].append((run_sysbench if "sysbench" in name else run)(s, args, a.seconds))
+                        where = s.at(1) if s is sherd and name.endswith(FAR) else s
+                        got[s].append((run_sysbench if "sysbench" in name else run)(where, args, a.seconds))
+                sherd.balance("on")
                 cells = []
                 for s in systems:
                     m = {k: statistics.median(r[k] for r in got[s]) for k in ("tps", "ms", "cpu")}
