@@ -5,9 +5,9 @@ sherd_library(router
   LINK sherd::base sherd::api sherd::archive sherd::sql sherd::metadata
   PRIVATE_LINK sherd_ext_pgquery PkgConfig::OPENSSL PkgConfig::ICU PkgConfig::XXHASH)
 
-# A violated assertion of these ends the session that met it, not the process (docs/FAULTS.md, "A defect"). The plan
-# cache and the admission serve all sessions.
+# A violated assertion of these ends the session that met it, not the process (docs/FAULTS.md, "A defect"). The files
+# that are left out serve all sessions.
 set(client_code ${ROUTER_SOURCES})
-list(FILTER client_code INCLUDE REGEX "(frontend|session|analyze|plan|plpgsql|print|exec)/[^/]*$")
-list(FILTER client_code EXCLUDE REGEX "session/(plan_cache|admission)\\.c$")
+list(FILTER client_code INCLUDE REGEX "/(frontend|session|catalog|analyze|plan|plpgsql|print|exec)/[^/]*$")
+list(FILTER client_code EXCLUDE REGEX "/(session/(plan_cache|admission)|frontend/(grpc_[a-z]*|login)|catalog/system|exec/row_key)\\.c$")
 set_source_files_properties(${client_code} PROPERTIES COMPILE_DEFINITIONS SHERD_CLIENT_CODE=1)

@@ -4,7 +4,7 @@
  */
 #include "analyze.h"
 
-#include "collation.h"
+#include "catalog/collation.h"
 #include "comparable.h"
 #include "sql/calls.h"
 

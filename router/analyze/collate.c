@@ -3,7 +3,7 @@
  * those of columns, and these over the default. Two of columns that differ are an error only where
  * the result depends on them.
  */
-#include "collation.h"
+#include "catalog/collation.h"
 
 #include "sql/collator.h"
 

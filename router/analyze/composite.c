@@ -1,6 +1,6 @@
 /* Values of composite types: made of rows, taken apart, and with another field. */
 #include "analyze.h"
-#include "plan/inherit.h"
+#include "catalog/inherit.h"
 #include "record.h"
 #include "trace.h"
 #include "view.h"

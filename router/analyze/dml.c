@@ -11,8 +11,8 @@
 #include "rights.h"
 #include "view.h"
 
-#include "ddl/system.h"
-#include "plan/inherit.h"
+#include "catalog/system.h"
+#include "catalog/inherit.h"
 #include "rel_facts.h"
 
 enum { CURRENT_OF = 12028 };

@@ -7,14 +7,14 @@
  * for execution, where it fails only if it is reached.
  */
 #include "analyze.h"
-#include "collation.h"
+#include "catalog/collation.h"
 #include "record.h"
 #include "trace.h"
 #include "view.h"
 
 #include "analyze_limits.h"
 #include "base/turn.h"
-#include "ddl/system_internal.h"
+#include "pg_catalog/system_internal.h"
 #include "sql/array.h"
 #include "sql/null_call.h"
 #include "xml.h"

@@ -9,8 +9,8 @@
 #include "record.h"
 #include "trace.h"
 
-#include "collation.h"
-#include "extension.h"
+#include "catalog/collation.h"
+#include "catalog/extension.h"
 #include "query_argument.h"
 #include "sql/calls.h"
 #include "type_call.h"

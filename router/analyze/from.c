@@ -15,8 +15,8 @@
 #include "trace.h"
 #include "view.h"
 
-#include "ddl/system.h"
-#include "plan/inherit.h"
+#include "catalog/system.h"
+#include "catalog/inherit.h"
 
 static struct status *from_item(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                                 struct rel **left_io, struct rel **out);

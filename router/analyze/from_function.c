@@ -6,7 +6,7 @@
  */
 #include "from.h"
 
-#include "ddl/system.h"
+#include "catalog/system.h"
 #include "record.h"
 #include "sql/calls.h"
 

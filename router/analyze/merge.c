@@ -4,7 +4,7 @@
  */
 #include "dml.h"
 
-#include "plan/inherit.h"
+#include "catalog/inherit.h"
 #include "rights.h"
 static struct status *unreachable(const PgQuery__MergeStmt *s)
 {

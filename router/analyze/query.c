@@ -2,7 +2,7 @@
 #include "analyze.h"
 
 #include "base/check.h"
-#include "collation.h"
+#include "catalog/collation.h"
 
 int query_var(struct query *q, const char *name, type_oid type, int32_t typmod)
 {

@@ -1,7 +1,7 @@
 /* See rights.h. */
 #include "rights.h"
 
-#include "ddl/system.h"
+#include "catalog/system.h"
 #include "view.h"
 
 /* ---- noting ---- */

@@ -14,7 +14,7 @@
 #ifndef ROUTER_ANALYZE_RIGHTS_H
 #define ROUTER_ANALYZE_RIGHTS_H
 
-#include "acl.h"
+#include "catalog/acl.h"
 #include "analyze.h"
 
 struct rights_view {                    /* the text of a view or a policy is being analyzed */

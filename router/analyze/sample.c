@@ -3,8 +3,8 @@
  * does, since rows do not lie in pages. Without REPEATABLE the seed is the statement's time.
  */
 #include "analyze.h"
-#include "plan/inherit.h"
-#include "plan/partition.h"
+#include "catalog/inherit.h"
+#include "catalog/partition.h"
 
 enum { SAMPLE = 12027 };
 

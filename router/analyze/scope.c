@@ -11,8 +11,8 @@
 #include "rights.h"
 #include "system_column.h"
 
-#include "ddl/system_internal.h"
-#include "extension.h"
+#include "pg_catalog/system_internal.h"
+#include "catalog/extension.h"
 
 #include <stdarg.h>
 #include <stdio.h>

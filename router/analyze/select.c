@@ -13,8 +13,8 @@
 #include "trace.h"
 
 #include "base/failpoint.h"
-#include "collation.h"
-#include "ddl/system.h"
+#include "catalog/collation.h"
+#include "catalog/system.h"
 
 /* ---- ORDER BY, GROUP BY, DISTINCT ON: which target an item means ---- */
 

@@ -10,7 +10,7 @@
  */
 #include "system_column.h"
 
-#include "ddl/system.h"
+#include "catalog/system.h"
 
 bool has_system_column(const struct nsitem *it, const char *name)
 {

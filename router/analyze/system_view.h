@@ -4,7 +4,7 @@
 
 #include "analyze.h"
 
-#include "ddl/system.h"
+#include "catalog/system.h"
 
 struct status *system_view_item(struct analyzer *z, const struct system_table *view,
                                 struct nsitem **out_item, struct rel **out) STATUS_MUST_CHECK;

@@ -11,7 +11,7 @@
 #include "analyze.h"
 
 #include "base/check.h"
-#include "collation.h"
+#include "catalog/collation.h"
 #include "sql/codec.h"
 
 bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)

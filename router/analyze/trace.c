@@ -3,7 +3,7 @@
 
 #include "view.h"
 
-#include "ddl/system.h"
+#include "catalog/system.h"
 
 struct trace *trace_new(struct arena *a, size_t text_size)
 {

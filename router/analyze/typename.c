@@ -1,7 +1,7 @@
 /* TypeName nodes to type oids and typmods, and small helpers over name lists. */
 #include "analyze.h"
 
-#include "extension.h"
+#include "catalog/extension.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "rights.h"
 #include "trace.h"
 
-#include "ddl/system.h"
+#include "catalog/system.h"
 
 enum { VIEW_DEPTH_MAX = 32 };
 

@@ -8,7 +8,7 @@
  */
 #include "view.h"
 
-#include "plan/inherit.h"
+#include "catalog/inherit.h"
 #include "record.h"
 #include "rights.h"
 

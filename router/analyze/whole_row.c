@@ -6,7 +6,7 @@
  * row of NULLs; a witness tells, a column that is never NULL below the join. A table has one in its
  * key. Others get one when it is first needed, so plans without whole rows pay nothing.
  */
-#include "plan/inherit.h"
+#include "catalog/inherit.h"
 #include "record.h"
 
 void items_joined(struct scope *sc, struct rel *join, int lfirst, int rfirst, int end)

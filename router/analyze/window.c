@@ -8,7 +8,7 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 
-#include "collation.h"
+#include "catalog/collation.h"
 #include "comparable.h"
 #include "sql/calls.h"
 

@@ -2,7 +2,7 @@
 #include "entries.h"
 
 #include "analyze/analyze.h"
-#include "analyze/opclass.h"
+#include "catalog/opclass.h"
 
 static void entries_close(void *arg)
 {

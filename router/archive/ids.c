@@ -7,7 +7,7 @@
  */
 #include "objects.h"
 
-#include "analyze/acl.h"
+#include "catalog/acl.h"
 
 #include <stdlib.h>
 

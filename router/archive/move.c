@@ -1,9 +1,9 @@
 /* The job of a move (move.h): rounds, the switch, and the way back. */
 #include "move.h"
 
-#include "ddl/alter.h"
-#include "ddl/reshard.h"
-#include "ddl/schema_txn_impl.h"
+#include "ddl/table/alter.h"
+#include "ddl/table/reshard.h"
+#include "schema/schema_txn_impl.h"
 
 #include "base/buggify.h"
 #include "base/check.h"

@@ -4,8 +4,8 @@
 #include "entries.h"
 #include "merge.h"
 
-#include "ddl/alter.h"
-#include "ddl/reshard.h"
+#include "ddl/table/alter.h"
+#include "ddl/table/reshard.h"
 
 #include "base/log.h"
 #include "metadata/buckets.h"

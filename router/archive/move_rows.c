@@ -5,7 +5,7 @@
 #include "refill.h"
 
 #include "analyze/analyze.h"
-#include "ddl/alter.h"
+#include "ddl/table/alter.h"
 
 #include "base/buggify.h"
 #include "base/turn.h"

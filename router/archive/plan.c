@@ -1,11 +1,11 @@
 /* What a restore takes, and under which ids: see plan.h. */
 #include "plan.h"
 
-#include "analyze/acl.h"
+#include "catalog/acl.h"
 #include "analyze/analyze.h"
 
 #include "base/turn.h"
-#include "plan/inherit.h"
+#include "catalog/inherit.h"
 #include "sql/codec.h"
 #include "sql/collator.h"
 #include "sql/renumber.h"

@@ -1,7 +1,7 @@
 /* The keys that restored objects get in the metadata space (metadata/client.h). */
 #include "plan.h"
 
-#include "ddl/type.h"
+#include "ddl/type/type.h"
 
 static void put_name(struct ddl *d, struct slice key, struct slice value)
 {

@@ -7,8 +7,8 @@
  */
 #include "plan.h"
 
-#include "ddl/system_internal.h"
-#include "ddl/type.h"
+#include "pg_catalog/system_internal.h"
+#include "ddl/type/type.h"
 
 #define WHOLE_HINT "Restore the whole database under another name, and copy from there."
 

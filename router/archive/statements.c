@@ -2,7 +2,7 @@
  * backup holds every row and a restore can make any object. */
 #include "plan.h"
 
-#include "ddl/system_internal.h"
+#include "pg_catalog/system_internal.h"
 #include "session/identity.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* sherd_archives, sherd_backups, and the rows of backups and restores in sherd_jobs. */
 #include "jobs.h"
 
-#include "ddl/system_internal.h"
+#include "pg_catalog/system_internal.h"
 #include "session/identity.h"
 
 #include "metadata/timestamps.h"

@@ -5,7 +5,7 @@
 #include "ddl.h"
 
 #include "router_internal.h"
-#include "system_internal.h"
+#include "pg_catalog/system_internal.h"
 
 /* ---- statements ---- */
 

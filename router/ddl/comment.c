@@ -1,13 +1,13 @@
 /* COMMENT ON: which object it is, and its comment, which locks nothing and goes with the object. */
 #include "ddl.h"
 
-#include "access.h"
-#include "collations.h"
+#include "ddl/access/access.h"
+#include "ddl/type/collations.h"
 #include "extension.h"
 #include "large/statements.h"
 #include "router_internal.h"
-#include "system_internal.h"
-#include "type.h"
+#include "pg_catalog/system_internal.h"
+#include "ddl/type/type.h"
 
 struct object {
     uint32_t class_id, id, sub;

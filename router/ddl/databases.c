@@ -8,11 +8,11 @@
 #include "alter_database.h"
 #include "ddl.h"
 
-#include "access.h"
+#include "ddl/access/access.h"
 #include "archive/archive.h"
-#include "collations.h"
+#include "ddl/type/collations.h"
 #include "router_internal.h"
-#include "system_internal.h"
+#include "pg_catalog/system_internal.h"
 
 #include "base/log.h"
 

@@ -1,20 +1,20 @@
 /* Dispatch of schema changes, and what they share: see ddl.h. */
 #include "ddl.h"
-#include "access.h"
+#include "ddl/access/access.h"
 #include "alter_database.h"
-#include "row_type.h"
+#include "ddl/type/row_type.h"
 #include "session/identity.h"
-#include "statistics.h"
-#include "temporary.h"
+#include "ddl/table/statistics.h"
+#include "ddl/table/temporary.h"
 
-#include "../analyze/analyze.h"
+#include "analyze/analyze.h"
 #include "router_internal.h"
-#include "system_internal.h"
-#include "type.h"
+#include "pg_catalog/system_internal.h"
+#include "ddl/type/type.h"
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "collations.h"
+#include "ddl/type/collations.h"
 #include "extension.h"
 
 #include <stdio.h>

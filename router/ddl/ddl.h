@@ -18,7 +18,7 @@
 #include "api/pb.h"
 #include "router/plan.h"
 #include "router/session.h"
-#include "schema_txn.h"
+#include "schema/schema_txn.h"
 
 #include "sherd/v1/shard.pb-c.h"
 

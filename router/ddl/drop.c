@@ -1,23 +1,23 @@
 /* DROP of everything. */
-#include "access.h"
+#include "ddl/access/access.h"
 #include "alter_database.h"
-#include "constraints.h"
+#include "ddl/table/constraints.h"
 #include "ddl.h"
-#include "row_type.h"
-#include "view.h"
+#include "ddl/type/row_type.h"
+#include "ddl/view/view.h"
 
 #include "router_internal.h"
-#include "system_internal.h"
-#include "table_set.h"
-#include "type.h"
+#include "pg_catalog/system_internal.h"
+#include "schema/table_set.h"
+#include "ddl/type/type.h"
 
 #include "base/check.h"
 #include "base/log.h"
 #include "base/turn.h"
-#include "collations.h"
+#include "ddl/type/collations.h"
 #include "extension.h"
-#include "inherit.h"
-#include "partition.h"
+#include "ddl/partition/inherit.h"
+#include "ddl/partition/partition.h"
 
 /* Everything of a table in the metadata space: its own keys; not the other tables that refer to it.
  */

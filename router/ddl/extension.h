@@ -4,7 +4,7 @@
 
 #include "ddl.h"
 
-#include "analyze/extension.h"
+#include "catalog/extension.h"
 
 #define CLASS_PG_EXTENSION 3079
 

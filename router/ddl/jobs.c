@@ -14,7 +14,7 @@
  * changed and gives up; until then it writes nothing but what the fence shuts out or the wipe
  * removes.
  */
-#include "schema_txn.h"
+#include "schema/schema_txn.h"
 
 #include "archive/archive.h"
 #include "router_internal.h"

@@ -7,14 +7,14 @@
 #include "ddl.h"
 
 #include "router_internal.h"
-#include "system_internal.h"
+#include "pg_catalog/system_internal.h"
 
-#include "access.h"
-#include "collations.h"
-#include "plan/partition.h"
+#include "ddl/access/access.h"
+#include "ddl/type/collations.h"
+#include "catalog/partition.h"
 #include "router/session.h"
 #include "stats/stats.h"
-#include "tuning.h"
+#include "ddl/table/tuning.h"
 
 static struct status *check_words(const char *what, size_t n, PgQuery__Node **options,
                                   const char *const *known)

@@ -1,11 +1,11 @@
 /* Schemas. */
 #include "ddl.h"
 
-#include "access.h"
+#include "ddl/access/access.h"
 #include "rename_schema.h"
 #include "router_internal.h"
-#include "system_internal.h"
-#include "type.h"
+#include "pg_catalog/system_internal.h"
+#include "ddl/type/type.h"
 
 #include "base/check.h"
 

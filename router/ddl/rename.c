@@ -1,17 +1,17 @@
 /* ALTER ... RENAME and SET SCHEMA: what else has the old name in its text is written anew. */
-#include "alter.h"
+#include "ddl/table/alter.h"
 #include "alter_database.h"
 
-#include "access.h"
+#include "ddl/access/access.h"
 #include "extension.h"
-#include "inherit.h"
-#include "partition.h"
+#include "ddl/partition/inherit.h"
+#include "ddl/partition/partition.h"
 #include "rename_schema.h"
 #include "router_internal.h"
-#include "row_type.h"
-#include "system_internal.h"
-#include "type.h"
-#include "view.h"
+#include "ddl/type/row_type.h"
+#include "pg_catalog/system_internal.h"
+#include "ddl/type/type.h"
+#include "ddl/view/view.h"
 
 static struct status *name_taken(struct ddl *d, uint32_t schema, const char *name)
 {

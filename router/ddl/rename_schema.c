@@ -5,8 +5,8 @@
  */
 #include "rename_schema.h"
 
-#include "alter.h"
-#include "system_internal.h"
+#include "ddl/table/alter.h"
+#include "pg_catalog/system_internal.h"
 
 struct renaming {
     struct ddl *d;

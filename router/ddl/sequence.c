@@ -8,7 +8,7 @@
 #include "ddl.h"
 
 #include "router_internal.h"
-#include "system_internal.h"
+#include "pg_catalog/system_internal.h"
 
 #include "base/check.h"
 

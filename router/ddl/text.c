@@ -7,9 +7,9 @@
 
 #include "extension.h"
 #include "router_internal.h"
-#include "system_internal.h"
-#include "type.h"
-#include "view.h"
+#include "pg_catalog/system_internal.h"
+#include "ddl/type/type.h"
+#include "ddl/view/view.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

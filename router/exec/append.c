@@ -2,7 +2,7 @@
 #include "plan/append.h"
 
 #include "exec.h"
-#include "plan/inherit.h"
+#include "catalog/inherit.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 

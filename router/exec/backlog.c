@@ -5,7 +5,7 @@
 #include "bulk/key_form.h"
 #include "bulk/load.h"
 #include "bulk/txn_run.h"
-#include "plan/inherit.h"
+#include "catalog/inherit.h"
 
 /* Operations that differ in nothing but key, value and row. */
 struct lane {

@@ -6,7 +6,7 @@
 #include "analyze/analyze.h"
 #include "base/check.h"
 #include "exclusion.h"
-#include "plan/partition.h"
+#include "catalog/partition.h"
 #include "sql/codec.h"
 
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
-#include "plan/partition.h"
+#include "catalog/partition.h"
 #include "sql/codec.h"
 
 enum { KEY_COLUMNS_MAX = 32 };

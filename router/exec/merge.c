@@ -3,8 +3,8 @@
  * clause then works on its rows as the statement would whose name it has.
  */
 #include "changed.h"
-#include "plan/inherit.h"
-#include "plan/partition.h"
+#include "catalog/inherit.h"
+#include "catalog/partition.h"
 
 struct merge {
     struct run *r;

@@ -8,7 +8,7 @@
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
 #include "base/temp.h"
-#include "ddl/system.h"
+#include "catalog/system.h"
 #include "plan/append.h"
 #include "sql/array.h"
 #include "sql/lookup.h"

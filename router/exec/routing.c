@@ -4,7 +4,7 @@
 #include "analyze/analyze.h"
 #include "base/check.h"
 #include "base/turn.h"
-#include "plan/inherit.h"
+#include "catalog/inherit.h"
 
 #include <stdlib.h>
 

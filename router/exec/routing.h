@@ -8,7 +8,7 @@
 #define ROUTER_EXEC_ROUTING_H
 
 #include "exec.h"
-#include "plan/partition.h"
+#include "catalog/partition.h"
 
 /* The leaves' part of rows_complete(): fills tableoid, the hidden key and generated columns. */
 struct status *rows_route(struct run *r, const struct table_write *t, struct arena *a,

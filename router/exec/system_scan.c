@@ -9,7 +9,7 @@
  */
 #include "exec.h"
 
-#include "ddl/system.h"
+#include "catalog/system.h"
 #include "plan/system_keys.h"
 #include "sql/array.h"
 

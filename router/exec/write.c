@@ -10,7 +10,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
-#include "analyze/opclass.h"
+#include "catalog/opclass.h"
 #include "analyze/view.h"
 #include "backlog.h"
 #include "base/check.h"

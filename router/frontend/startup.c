@@ -14,7 +14,7 @@
  */
 #include "pgwire.h"
 
-#include "../login.h"
+#include "login.h"
 #include "base/mem.h"
 #include "base/release.h"
 #include "frontend_limits.h"

@@ -1,7 +1,7 @@
 /* See statements.h. GRANT and REVOKE are in ddl/grant.c, with the rules of their lists. */
 #include "statements.h"
 
-#include "ddl/access.h"
+#include "ddl/access/access.h"
 #include "session/session_internal.h"
 
 #include "base/scoped.h"

@@ -18,7 +18,7 @@
 #ifndef ROUTER_LARGE_STORE_H
 #define ROUTER_LARGE_STORE_H
 
-#include "analyze/acl.h"
+#include "catalog/acl.h"
 
 #define LARGE_PAGE_BYTES 2048
 #define LARGE_SIZE_MAX ((int64_t)INT32_MAX * LARGE_PAGE_BYTES)

@@ -2,7 +2,7 @@
 #include "store.h"
 
 #include "archive/jobs.h"
-#include "ddl/table_users.h"
+#include "schema/table_users.h"
 
 #include "base/version.h"
 

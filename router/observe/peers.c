@@ -1,10 +1,10 @@
 /* See peers.h. */
 #include "peers.h"
 
-#include "ddl/schema_txn.h"
-#include "ddl/schema_txn_impl.h"
+#include "schema/schema_txn.h"
+#include "schema/schema_txn_impl.h"
 #include "session/session_internal.h"
-#include "txn_internal.h"
+#include "txn/txn_internal.h"
 
 #define PIDS_A_NODE 1000000u
 #define PID_NODES 2147u /* as many as fit an integer */

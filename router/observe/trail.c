@@ -7,8 +7,8 @@
 #include "base/audit.h"
 #include "base/log.h"
 #include "base/scoped.h"
-#include "ddl/table_set.h"
-#include "login.h"
+#include "schema/table_set.h"
+#include "frontend/login.h"
 #include "redact.h"
 
 #include <stdio.h>

@@ -11,7 +11,7 @@
 #include "sql/codec.h"
 
 #include "analyze/analyze.h"
-#include "analyze/collation.h"
+#include "catalog/collation.h"
 #include "router/session.h"
 #include "search.h"
 

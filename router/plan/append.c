@@ -6,7 +6,7 @@
 #include "base/turn.h"
 #include "estimate.h"
 #include "index_use.h"
-#include "inherit.h"
+#include "catalog/inherit.h"
 
 /* ---- conditions to prune by ---- */
 

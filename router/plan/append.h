@@ -8,7 +8,7 @@
 #ifndef ROUTER_PLAN_APPEND_H
 #define ROUTER_PLAN_APPEND_H
 
-#include "partition.h"
+#include "catalog/partition.h"
 #include "pnode.h"
 
 enum prune_kind { PRUNE_AND, PRUNE_OR, PRUNE_COMPARE, PRUNE_ANY, PRUNE_NULL, PRUNE_NOT_NULL };

@@ -6,7 +6,7 @@
 #include "pnode.h"
 
 #include "analyze/analyze.h"
-#include "inherit.h"
+#include "catalog/inherit.h"
 
 /* The columns of `below` pass through r. */
 static void pass_on(struct planner *p, struct rel *r)

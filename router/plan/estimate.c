@@ -3,7 +3,7 @@
 
 #include "access.h"
 #include "analyze/analyze.h"
-#include "inherit.h"
+#include "catalog/inherit.h"
 #include "sql/array.h"
 
 #define SYSTEM_ROWS 100.0

@@ -10,7 +10,7 @@
 
 #include "analyze/analyze.h"
 #include "append.h"
-#include "ddl/system.h"
+#include "catalog/system.h"
 #include "router/router.h"
 #include "search.h"
 

@@ -3,7 +3,7 @@
  * when a row is written to the partition directly, ATTACH looks for rows that break it, and psql
  * shows it. Its terms come in the order in which PostgreSQL shows them.
  */
-#include "partition.h"
+#include "catalog/partition.h"
 
 #include "analyze/analyze.h"
 

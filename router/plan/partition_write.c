@@ -1,9 +1,9 @@
 /* What a write has to know about the partitions below its table, and about the tables above it. */
-#include "partition.h"
+#include "catalog/partition.h"
 
 #include "analyze/analyze.h"
 #include "base/turn.h"
-#include "inherit.h"
+#include "catalog/inherit.h"
 #include "pnode.h"
 
 struct key_reads {

@@ -10,11 +10,11 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
-#include "analyze/collation.h"
+#include "catalog/collation.h"
 #include "analyze/comparable.h"
 #include "analyze/rel_facts.h"
 #include "base/check.h"
-#include "ddl/system.h"
+#include "catalog/system.h"
 #include "extremes.h"
 #include "shard_work.h"
 #include "sql/collator.h"

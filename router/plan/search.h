@@ -5,7 +5,7 @@
 #ifndef ROUTER_PLAN_SEARCH_H
 #define ROUTER_PLAN_SEARCH_H
 
-#include "analyze/opclass.h"
+#include "catalog/opclass.h"
 #include "pnode.h"
 
 struct search {

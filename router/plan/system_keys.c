@@ -3,7 +3,7 @@
  * exprs comparisons of it, one of which holds for every row that passes. */
 #include "system_keys.h"
 
-#include "ddl/system.h"
+#include "catalog/system.h"
 
 enum { DEPTH_MAX = 4 }; /* of AND and OR that are looked into */
 

@@ -11,7 +11,7 @@
 #include "analyze/analyze.h"
 #include "analyze/rights.h"
 #include "analyze/view.h"
-#include "partition.h"
+#include "catalog/partition.h"
 
 const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *child,
                                                 const Sherd__V1__ConstraintDesc *c)

@@ -3,7 +3,7 @@
 
 #include "analyze/type_call.h"
 #include "ddl/extension.h"
-#include "ddl/system_internal.h"
+#include "pg_catalog/system_internal.h"
 #include "sql/calls.h"
 
 const char *print_key(struct printer *p, struct term t, const PgQuery__SortBy *sort)

@@ -3,7 +3,7 @@
 
 #include "analyze/view.h"
 #include "base/turn.h"
-#include "ddl/system_internal.h"
+#include "pg_catalog/system_internal.h"
 
 #include <ctype.h>
 

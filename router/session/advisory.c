@@ -14,7 +14,7 @@
  */
 #include "advisory.h"
 
-#include "../ddl/schema_waits.h"
+#include "schema/schema_waits.h"
 #include "session_internal.h"
 
 #include "base/check.h"

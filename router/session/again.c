@@ -11,7 +11,7 @@
  */
 #include "session_internal.h"
 
-#include "../ddl/schema_waits.h"
+#include "schema/schema_waits.h"
 
 #include "base/metrics.h"
 

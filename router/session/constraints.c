@@ -4,7 +4,7 @@
  */
 #include "session_internal.h"
 
-#include "../ddl/constraints.h"
+#include "ddl/table/constraints.h"
 
 #include "base/check.h"
 

@@ -11,7 +11,7 @@
 
 #include "large/use.h"
 
-#include "../ddl/schema_txn.h"
+#include "schema/schema_txn.h"
 
 #include "base/mem.h"
 #include "base/scoped.h"

@@ -11,7 +11,7 @@
  */
 #include "session_internal.h"
 
-#include "../exec/exec.h"
+#include "exec/exec.h"
 
 #include "base/mem.h"
 

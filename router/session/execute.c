@@ -4,8 +4,8 @@
  */
 #include "session_internal.h"
 
-#include "../ddl/schema_txn.h"
-#include "../plpgsql/plpgsql.h"
+#include "schema/schema_txn.h"
+#include "plpgsql/plpgsql.h"
 #include "archive/archive.h"
 #include "identity.h"
 

@@ -11,8 +11,8 @@
  */
 #include "session_internal.h"
 
-#include "../ddl/schema_txn.h"
-#include "../ddl/system_internal.h"
+#include "schema/schema_txn.h"
+#include "pg_catalog/system_internal.h"
 #include "identity.h"
 #include "large/functions.h"
 

@@ -15,7 +15,7 @@
 
 #include "session_internal.h"
 
-#include "analyze/acl.h"
+#include "catalog/acl.h"
 
 /* LOGIN and CONNECT. */
 struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__RoleDesc *role,

@@ -9,7 +9,7 @@
 #include "notify.h"
 
 #include "session_internal.h"
-#include "txn_internal.h"
+#include "txn/txn_internal.h"
 
 #include "base/check.h"
 #include "base/mem.h"

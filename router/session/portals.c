@@ -18,7 +18,7 @@
  */
 #include "session_internal.h"
 
-#include "../exec/exec.h"
+#include "exec/exec.h"
 
 #include "base/mem.h"
 #include "observe/watch.h"

@@ -3,7 +3,7 @@
 
 #include "session_internal.h"
 
-#include "../ddl/schema_txn.h"
+#include "schema/schema_txn.h"
 
 #include "base/mem.h"
 

@@ -7,9 +7,9 @@
 #include "savepoint.h"
 #include "session_internal.h"
 
-#include "../ddl/system_internal.h"
+#include "pg_catalog/system_internal.h"
 
-#include "../ddl/schema_txn.h"
+#include "schema/schema_txn.h"
 
 #include "base/audit.h"
 #include "base/check.h"

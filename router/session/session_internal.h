@@ -8,8 +8,8 @@
 
 #include "spool.h"
 
-#include "../exec/deferred.h"
-#include "../large/descriptors.h"
+#include "exec/deferred.h"
+#include "large/descriptors.h"
 
 #include "router_internal.h"
 

@@ -1,7 +1,7 @@
 /* Rows of a cursor: see spool.h. */
 #include "spool.h"
 
-#include "../exec/exec.h"
+#include "exec/exec.h"
 
 #include "base/check.h"
 #include "base/mem.h"

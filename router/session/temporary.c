@@ -4,7 +4,7 @@
  */
 #include "session_internal.h"
 
-#include "../ddl/temporary.h"
+#include "ddl/table/temporary.h"
 #include "identity.h"
 
 #include "analyze/analyze.h"

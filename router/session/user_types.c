@@ -6,9 +6,9 @@
  */
 #include "session_internal.h"
 
-#include "../analyze/analyze.h"
-#include "../analyze/extension.h"
-#include "../ddl/system_internal.h"
+#include "analyze/analyze.h"
+#include "catalog/extension.h"
+#include "pg_catalog/system_internal.h"
 #include "catalog_names.h"
 
 /* A newer catalog than c has come; *c is it then. */

@@ -5,8 +5,8 @@
  */
 #include "session_internal.h"
 
-#include "../ddl/schema_waits.h"
-#include "../ddl/table_users.h"
+#include "schema/schema_waits.h"
+#include "schema/table_users.h"
 #include "identity.h"
 #include "observe/watch.h"
 

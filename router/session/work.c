@@ -8,7 +8,7 @@
  */
 #include "session_internal.h"
 
-#include "../ddl/schema_txn.h"
+#include "schema/schema_txn.h"
 
 #include "base/account.h"
 #include "base/log.h"

@@ -10,7 +10,7 @@
 
 #include "base/log.h"
 #include "base/scoped.h"
-#include "txn_internal.h"
+#include "txn/txn_internal.h"
 
 #include <math.h>
 #include <stdlib.h>

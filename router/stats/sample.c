@@ -9,7 +9,7 @@
 #include "analyze/analyze.h"
 #include "base/scoped.h"
 #include "base/turn.h"
-#include "plan/partition.h"
+#include "catalog/partition.h"
 
 #include <math.h>
 

@@ -1,7 +1,7 @@
 /* See fake_session.h. */
 #include "fake_session.h"
 
-#include "../login.h"
+#include "login.h"
 #include "base/mem.h"
 #include "router/router.h"
 

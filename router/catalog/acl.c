@@ -1,0 +1,340 @@
+/* See acl.h. */
+#include "acl.h"
+
+#include "pg_catalog/system_internal.h"
+
+#define FIRST_PUBLIC_SCHEMA 16385 /* of the database that a cluster begins with */
+#define BUILT_IN_MAX 3
+
+/* ---- roles ---- */
+
+uint32_t role_of_owner(const struct catalog *c, const char *owner)
+{
+    if (owner == NULL || owner[0] == '\0') {
+        return ROLE_FIRST;
+    }
+    const Sherd__V1__RoleDesc *r = catalog_role(c, slice_str(owner));
+    return r != NULL ? r->oid : UINT32_MAX; /* a view must not gain rights by losing its owner */
+}
+
+const char *role_name(const struct catalog *c, uint32_t role)
+{
+    const Sherd__V1__RoleDesc *r = catalog_role_by_id(c, role);
+    return r != NULL ? r->name : "";
+}
+
+bool actor_is_super(struct actor a)
+{
+    return a.role == ROLE_FIRST || role_is_super(catalog_role_by_id(a.catalog, a.role));
+}
+
+bool role_is_listed(char *const *names, size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(names[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Once each, and only those that lead further. */
+static void enqueue(struct buf *queue, const Sherd__V1__RoleDesc *r, enum membership how)
+{
+    if (r == NULL || r->n_member_of == 0 || (how == MEMBER_INHERITS && r->no_inherit)) {
+        return;
+    }
+    for (size_t at = 0; at < queue->len; at += 4) {
+        if (get_u32(queue->data + at) == r->oid) {
+            return;
+        }
+    }
+    buf_put_u32(queue, r->oid);
+}
+
+bool actor_is_member(struct actor a, uint32_t role, enum membership how)
+{
+    if (role == ROLE_DATABASE_OWNER && a.role != role && how != MEMBER_ADMIN) {
+        const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(a.catalog, a.database);
+        role = db != NULL ? role_of_owner(a.catalog, db->owner) : role;
+    }
+    if (a.role == role) {
+        return how != MEMBER_ADMIN;
+    }
+    const char *name = role_name(a.catalog, role);
+    struct buf queue = {0};
+    bool found = false;
+    enqueue(&queue, catalog_role_by_id(a.catalog, a.role), how);
+    for (size_t at = 0; at < queue.len && !found; at += 4) {
+        const Sherd__V1__RoleDesc *r = catalog_role_by_id(a.catalog, get_u32(queue.data + at));
+        found = how == MEMBER_ADMIN ? role_is_listed(r->admin_of, r->n_admin_of, name)
+                                    : role_is_listed(r->member_of, r->n_member_of, name);
+        for (size_t i = 0; i < r->n_member_of && !found; i++) {
+            enqueue(&queue, catalog_role(a.catalog, slice_str(r->member_of[i])), how);
+        }
+    }
+    buf_deinit(&queue);
+    return found;
+}
+
+bool actor_is(struct actor a, uint32_t role, enum membership how)
+{
+    return actor_is_super(a) || actor_is_member(a, role, how);
+}
+
+/* ---- objects ---- */
+
+static struct acl_object object(const struct catalog *c, struct access_id id, const char *noun,
+                                const char *name, const char *owner)
+{
+    return (struct acl_object){
+        .id = id, .owner = role_of_owner(c, owner), .noun = noun, .name = name};
+}
+
+struct acl_object acl_of_table(const struct catalog *c, const Sherd__V1__TableDesc *t)
+{
+    const char *noun = t->materialized != 0 ? "materialized view"
+                       : table_has_view(t)  ? "view"
+                                            : "table";
+    struct acl_object o =
+        object(c, (struct access_id){ACL_TABLE, t->id, 0, t->database_id}, noun, t->name, t->owner);
+    o.table = t;
+    return o;
+}
+
+struct acl_object acl_of_column(const struct acl_object *table, uint32_t attnum)
+{
+    struct acl_object o = *table;
+    o.id.kind = ACL_COLUMN;
+    o.id.sub = attnum;
+    o.open = 0;
+    return o;
+}
+
+struct acl_object acl_of_system(uint32_t database, const struct system_table *t)
+{
+    /* These show passwords' verifiers, or keys of anybody's rows. */
+    static const struct {
+        const char *name;
+        uint32_t reader;
+    } closed[] = {{"pg_authid", ROLE_FIRST},
+                  {"pg_shadow", ROLE_FIRST},
+                  {"pg_statistic", ROLE_FIRST},
+                  {"pg_largeobject", ROLE_FIRST},
+                  {"pg_user_mapping", ROLE_FIRST},
+                  {"sherd_lock_waits", ROLE_READ_ALL_STATS},
+                  {"sherd_rescued_shards", ROLE_READ_ALL_STATS},
+                  {"sherd_shards", ROLE_READ_ALL_STATS},
+                  {"sherd_table_shards", ROLE_READ_ALL_STATS}};
+    const struct system_table *listed = system_table_by_oid(t->oid);
+    struct acl_object o = {.id = {ACL_TABLE, t->oid, 0, database},
+                           .owner = ROLE_FIRST,
+                           .noun = listed != NULL && system_table_kind(listed) == 'v' ? "view"
+                                                                                      : "table",
+                           .name = t->name,
+                           .open = RIGHT_SELECT};
+    for (size_t i = 0; i < sizeof(closed) / sizeof(*closed); i++) {
+        o.open_to = strcmp(t->name, closed[i].name) == 0 ? closed[i].reader : o.open_to;
+    }
+    return o;
+}
+
+static struct acl_object schema_object(const struct catalog *c, struct access_id id)
+{
+    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(c, id.object);
+    if (s == NULL && id.object != SCHEMA_OID_PG_CATALOG &&
+        id.object != SCHEMA_OID_INFORMATION_SCHEMA) {
+        return (struct acl_object){0};
+    }
+    struct acl_object o =
+        object(c, id, "schema", schema_name(c, id.object), s != NULL ? s->owner : NULL);
+    bool is_public = id.object == FIRST_PUBLIC_SCHEMA ||
+                     (o.owner == ROLE_DATABASE_OWNER && strcmp(o.name, "public") == 0);
+    o.open = s == NULL || is_public ? RIGHT_USAGE : 0;
+    return o;
+}
+
+struct acl_object acl_of(const struct catalog *c, uint32_t database, uint32_t kind, uint32_t id)
+{
+    struct access_id key = {kind, id, 0, kind == ACL_DATABASE ? 0 : database};
+    const struct acl_object none = {0};
+    switch (kind) {
+    case ACL_TABLE: {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, id);
+        const struct system_table *sys = t == NULL ? system_table_by_oid(id) : NULL;
+        return t != NULL ? acl_of_table(c, t) : sys != NULL ? acl_of_system(database, sys) : none;
+    }
+    case ACL_SEQUENCE: {
+        const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(c, id);
+        const Sherd__V1__TableDesc *t = q != NULL ? catalog_table_by_id(c, q->owner_table) : NULL;
+        key.database = q != NULL ? q->database_id : database;
+        /* Those of the first release have no owner of their own. */
+        return q == NULL ? none
+                         : object(c, key, "sequence", q->name,
+                                  t != NULL && q->owner[0] == '\0' ? t->owner : q->owner);
+    }
+    case ACL_TYPE: {
+        const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, id);
+        return t != NULL ? object(c, key,
+                                  t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION ? "collation"
+                                                                                       : "type",
+                                  t->name, t->owner)
+                         : none;
+    }
+    case ACL_DATABASE: {
+        const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, id);
+        return db != NULL ? object(c, key, "database", db->name, db->owner) : none;
+    }
+    case ACL_SCHEMA:
+        return schema_object(c, key);
+    default:
+        return none;
+    }
+}
+
+static int built_in(const struct acl_object *o, struct acl_item out[BUILT_IN_MAX])
+{
+    int n = acl_built_in(o->id.kind, o->owner, out);
+    if (o->open != 0 && o->open_to != o->owner) {
+        out[n++] = (struct acl_item){o->open_to, o->owner, o->open, 0};
+    }
+    return n;
+}
+
+static struct acl_item item_of(const Sherd__V1__AclItem *i)
+{
+    return (struct acl_item){i->grantee, i->grantor, i->rights, i->options};
+}
+
+struct acl acl_stored(struct arena *a, const Sherd__V1__AccessDesc *d)
+{
+    struct acl list = {.n = d != NULL ? (int)d->n_items : 0};
+    list.v = ARENA_ARRAY(a, struct acl_item, list.n + BUILT_IN_MAX);
+    for (int i = 0; i < list.n; i++) {
+        list.v[i] = item_of(d->items[i]);
+    }
+    return list;
+}
+
+struct acl acl_get(struct arena *a, const struct catalog *c, const struct acl_object *o)
+{
+    const Sherd__V1__AccessDesc *d = catalog_access(c, o->id);
+    struct acl list = acl_stored(a, d);
+    list.n = d != NULL ? list.n : built_in(o, list.v);
+    return list;
+}
+
+/* ---- judging ---- */
+
+static void take(struct actor a, struct acl_item item, struct held *h)
+{
+    bool adds = (item.rights & ~h->rights) != 0 || (item.options & ~h->options) != 0;
+    if (adds &&
+        (item.grantee == ROLE_PUBLIC || actor_is_member(a, item.grantee, MEMBER_INHERITS))) {
+        h->rights |= item.rights;
+        h->options |= item.options;
+    }
+}
+
+struct held acl_held_in(struct actor a, struct acl list, uint32_t owner)
+{
+    struct held h = {0, actor_is(a, owner, MEMBER_INHERITS) ? RIGHT_END - 1 : 0};
+    for (int i = 0; i < list.n; i++) {
+        take(a, list.v[i], &h);
+    }
+    return h;
+}
+
+struct held acl_held(struct actor a, const struct acl_object *o)
+{
+    uint32_t all = acl_kind_rights(o->id.kind);
+    if (actor_is_super(a)) {
+        return (struct held){all, all};
+    }
+    struct acl_item first[BUILT_IN_MAX];
+    const Sherd__V1__AccessDesc *d = catalog_access(a.catalog, o->id);
+    struct held h =
+        acl_held_in(a, (struct acl){d == NULL ? built_in(o, first) : 0, first}, o->owner);
+    for (size_t i = 0; d != NULL && i < d->n_items; i++) {
+        take(a, item_of(d->items[i]), &h);
+    }
+    uint32_t reads = 0, writes = 0;
+    if (o->id.kind == ACL_SCHEMA) {
+        reads = writes = RIGHT_USAGE;
+    } else if (o->id.kind == ACL_TABLE || o->id.kind == ACL_SEQUENCE) {
+        reads = RIGHT_SELECT;
+        writes =
+            o->id.object >= OID_FIRST_OF_USERS ? RIGHT_INSERT | RIGHT_UPDATE | RIGHT_DELETE : 0;
+    }
+    take(a, (struct acl_item){.grantee = ROLE_READ_ALL_DATA, .rights = reads}, &h);
+    take(a, (struct acl_item){.grantee = ROLE_WRITE_ALL_DATA, .rights = writes}, &h);
+    return (struct held){h.rights & all, h.options & all};
+}
+
+struct column_search {
+    struct actor actor;
+    uint32_t attnum;
+    struct held held;
+};
+
+static bool see_column(void *ctx, const Sherd__V1__AccessDesc *d)
+{
+    struct column_search *s = ctx;
+    bool is_meant =
+        d->database_id == s->actor.database && (s->attnum == 0 || s->attnum == d->sub_id);
+    for (size_t i = 0; is_meant && i < d->n_items; i++) {
+        take(s->actor, item_of(d->items[i]), &s->held);
+    }
+    return true;
+}
+
+struct held acl_held_on_column(struct actor a, const struct acl_object *table, uint32_t attnum)
+{
+    struct column_search s = {a, attnum, acl_held(a, table)};
+    catalog_each_access_of(a.catalog, ACL_COLUMN, table->id.object, see_column, &s);
+    return s.held;
+}
+
+struct status *acl_denied(const struct acl_object *o)
+{
+    return status_sql(DENIED, "42501", "permission denied for %s %s", o->noun, o->name);
+}
+
+struct status *acl_need(struct actor a, struct acl_object o, uint32_t rights)
+{
+    return o.id.kind == 0 || (acl_held(a, &o).rights & rights) != 0 ? NULL : acl_denied(&o);
+}
+
+struct status *acl_need_on(struct actor a, uint32_t kind, uint32_t id, uint32_t rights)
+{
+    return a.role == ROLE_FIRST ? NULL
+                                : acl_need(a, acl_of(a.catalog, a.database, kind, id), rights);
+}
+
+struct status *acl_need_owner(struct actor a, struct acl_object o)
+{
+    return o.id.kind == 0 || actor_is(a, o.owner, MEMBER_INHERITS)
+               ? NULL
+               : status_sql(DENIED, "42501", "must be owner of %s %s", o.noun, o.name);
+}
+
+bool acl_has_policies(struct actor a, const Sherd__V1__TableDesc *t)
+{
+    if (!t->row_security || actor_is_super(a)) {
+        return false;
+    }
+    const Sherd__V1__RoleDesc *r = catalog_role_by_id(a.catalog, a.role);
+    return (r == NULL || !r->bypass_rls) &&
+           (t->force_row_security ||
+            !actor_is_member(a, role_of_owner(a.catalog, t->owner), MEMBER_INHERITS));
+}
+
+bool acl_policy_is_for(struct actor a, const Sherd__V1__PolicyDesc *p)
+{
+    for (size_t i = 0; i < p->n_roles; i++) {
+        if (p->roles[i] == ROLE_PUBLIC || actor_is_member(a, p->roles[i], MEMBER_INHERITS)) {
+            return true;
+        }
+    }
+    return false;
+}

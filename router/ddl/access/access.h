@@ -1,0 +1,131 @@
+/* Statements about roles and rights, and the rights that schema changes need. Private to ddl/. */
+#ifndef ROUTER_DDL_ACCESS_H
+#define ROUTER_DDL_ACCESS_H
+
+#include "ddl/ddl.h"
+
+#include "catalog/acl.h"
+#include "pg_catalog/system_internal.h"
+
+#define CLASS_PG_POLICY 3256
+
+static inline struct actor ddl_actor(const struct ddl *d)
+{
+    return (struct actor){d->catalog, d->x->env.database_id, d->role != 0 ? d->role : ROLE_FIRST};
+}
+static inline bool ddl_keeps_rights(const struct ddl *d)
+{
+    return version_has(meta_version(d->router->meta), FEATURE_PRIVILEGES);
+}
+static inline struct status *ddl_need_rights(const struct ddl *d)
+{
+    return version_need(meta_version(d->router->meta), FEATURE_PRIVILEGES);
+}
+
+/* ---- permit.c ---- */
+/* ddl_run() of what a client has written, if its role may. */
+struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n) STATUS_MUST_CHECK;
+struct status *permit_creation(struct ddl *d, uint32_t schema) STATUS_MUST_CHECK;
+struct status *permit_acting_for(struct ddl *d, uint32_t role) STATUS_MUST_CHECK;
+
+/* ---- acl_store.c ---- */
+struct acl_object acl_of_relation(const struct plan_env *env, const struct relation *r);
+/* A schema, database, language or tablespace; an error when there is none. */
+struct status *acl_of_name(const struct plan_env *env, uint32_t kind, const char *name,
+                           struct acl_object *out) STATUS_MUST_CHECK;
+/* 0: there is none of that name. */
+uint32_t acl_attnum(const struct acl_object *table, const char *column);
+struct access_id access_id_of(const Sherd__V1__AccessDesc *x);
+struct access_list {
+    int n;
+    const Sherd__V1__AccessDesc **v;
+};
+/* kind 0: all there are. */
+struct access_list access_entries(const struct catalog *c, struct arena *a, uint32_t kind,
+                                  uint32_t object);
+/* Joins the item to that of the same grantee and grantor, or appends it. */
+void acl_add(struct arena *a, struct acl *list, struct acl_item item);
+void acl_sort(struct acl list);
+/* The list of an object that has got another owner. */
+struct acl acl_passed(struct arena *a, struct acl list, uint32_t from, uint32_t to);
+/* These add to the change. Items without rights are left out. */
+void access_put(struct ddl *d, struct access_id id, Sherd__V1__AccessDesc *x);
+void access_delete(struct ddl *d, struct access_id id);
+void acl_put(struct ddl *d, struct access_id id, struct acl list);
+/* Completes the change, whatever statement has made it: new objects get their default privileges,
+ * privileges follow a new owner and go with their object. */
+void acl_follow(struct ddl *d);
+
+/* ---- grant.c ---- */
+/* Its oid; ROLE_PUBLIC is one. */
+struct status *grantee_named(struct ddl *d, const PgQuery__RoleSpec *r,
+                             uint32_t *out) STATUS_MUST_CHECK;
+/* Adds to the change: the role has nothing in x any more, nor anybody through it. */
+struct status *grants_forget_role(struct ddl *d, const Sherd__V1__AccessDesc *x,
+                                  uint32_t role) STATUS_MUST_CHECK;
+
+/* The role has nothing in the list any more, nor anybody through it. */
+struct status *grants_take_from(struct ddl *d, struct acl list, uint32_t owner,
+                                uint32_t role) STATUS_MUST_CHECK;
+
+/* ---- roles.c, role_members.c, role_settings.c ---- */
+struct status *role_find(struct ddl *d, const char *name,
+                         const Sherd__V1__RoleDesc **out) STATUS_MUST_CHECK;
+struct status *role_of_spec(struct ddl *d, const PgQuery__RoleSpec *r,
+                            const Sherd__V1__RoleDesc **out) STATUS_MUST_CHECK;
+void role_put(struct ddl *d, const Sherd__V1__RoleDesc *r);
+bool ddl_may_create_roles(const struct ddl *d);
+/* A superuser is altered by superusers; others with CREATEROLE, or by themselves if by_itself. */
+struct status *role_may_alter(struct ddl *d, const Sherd__V1__RoleDesc *r,
+                              bool by_itself) STATUS_MUST_CHECK;
+struct status *role_rename(struct ddl *d, const PgQuery__RenameStmt *s) STATUS_MUST_CHECK;
+/* GRANT `of` TO member, or REVOKE; admin: WITH ADMIN OPTION, ADMIN OPTION FOR. */
+struct status *member_change(struct ddl *d, const char *of, const char *member, bool is_grant,
+                             bool admin) STATUS_MUST_CHECK;
+/* Adds to the change: the role's members follow it to its new name; NULL: it is dropped. */
+struct status *members_follow(struct ddl *d, const char *role, char *new_name) STATUS_MUST_CHECK;
+struct status *ddl_alter_role_set(struct ddl *d,
+                                  const PgQuery__AlterRoleSetStmt *s) STATUS_MUST_CHECK;
+struct status *ddl_alter_system(struct ddl *d, const PgQuery__AlterSystemStmt *s) STATUS_MUST_CHECK;
+struct status *ddl_alter_database_set(struct ddl *d,
+                                      const PgQuery__AlterDatabaseSetStmt *s) STATUS_MUST_CHECK;
+
+/* ---- owned.c ---- */
+/* 2BP01 while it owns something, or privileges or policies name it. */
+struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r) STATUS_MUST_CHECK;
+/* Adds to the change: all that `from` owns in the database (0: in all) has the owner `to`. */
+struct status *owned_pass(struct ddl *d, uint32_t database, const char *from,
+                          char *to) STATUS_MUST_CHECK;
+struct status *ddl_reassign_owned(struct ddl *d,
+                                  const PgQuery__ReassignOwnedStmt *s) STATUS_MUST_CHECK;
+struct status *ddl_drop_owned(struct ddl *d, const PgQuery__DropOwnedStmt *s) STATUS_MUST_CHECK;
+
+/* ---- policy.c, policy_follow.c ---- */
+struct status *ddl_create_policy(struct ddl *d,
+                                 const PgQuery__CreatePolicyStmt *s) STATUS_MUST_CHECK;
+struct status *ddl_alter_policy(struct ddl *d, const PgQuery__AlterPolicyStmt *s) STATUS_MUST_CHECK;
+struct status *policy_rename(struct ddl *d, const PgQuery__RenameStmt *s) STATUS_MUST_CHECK;
+struct status *policy_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_MUST_CHECK;
+/* Of COMMENT ON POLICY: ([schema,] table, name). */
+struct status *policy_oid(struct ddl *d, const PgQuery__List *names,
+                          uint32_t *out) STATUS_MUST_CHECK;
+/* ENABLE, DISABLE, FORCE and NO FORCE ROW LEVEL SECURITY. */
+struct status *policy_switch(struct ddl *d, const Sherd__V1__TableDesc *old,
+                             PgQuery__AlterTableType how) STATUS_MUST_CHECK;
+void policy_remove(struct ddl *d, Sherd__V1__TableDesc *t, size_t at);
+/* Whether a policy's text means something by the catalog as it is now. */
+struct status *policy_try(struct ddl *d, const char *sql) STATUS_MUST_CHECK;
+/* After the statement n: policies follow what it has renamed, and go with or hold what it drops. */
+struct status *policies_follow(struct ddl *d, const struct catalog *before,
+                               const PgQuery__Node *n) STATUS_MUST_CHECK;
+
+/* ---- system_rights.c, system_privileges.c ---- */
+/* A column of type aclitem[]: NULL as long as nothing was granted or revoked. */
+void put_acl(struct row_maker *m, uint32_t kind, uint32_t object, uint32_t sub);
+/* Whether information_schema lists it for the user; attnum 0: the relation. */
+bool relation_is_listed(const struct row_maker *m, const Sherd__V1__TableDesc *t, uint32_t attnum);
+/* has_*_privilege(), pg_has_role(), row_security_active(). */
+struct status *privilege_function(struct exec *x, const struct func_def *fn,
+                                  const struct datum *args, struct datum *out) STATUS_MUST_CHECK;
+
+#endif

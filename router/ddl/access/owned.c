@@ -1,0 +1,392 @@
+/* All that hangs on a role: REASSIGN OWNED, DROP OWNED, and why DROP ROLE refuses. */
+#include "access.h"
+
+#include "ddl/table/alter.h"
+#include "ddl/extension.h"
+#include "large/statements.h"
+
+#include <stddef.h>
+
+#define DETAIL_BYTES_MAX 4000
+#define KIND_EXTENSION 'x' /* it has an owner, but no privileges */
+
+struct owned {
+    struct owned *next;
+    uint32_t kind, id, database, schema;
+    struct slice key;
+    const void *descriptor;
+    size_t owner_at; /* offset of that field */
+};
+
+struct search {
+    struct ddl *d;
+    const char *role;
+    uint32_t database; /* 0: all */
+    struct owned *first, **end;
+};
+
+static bool note(struct search *s, const char *owner, const char *prefix, struct owned o)
+{
+    if (strcmp(owner, s->role) == 0 &&
+        (s->database == 0 || o.database == 0 || o.database == s->database)) {
+        o.key = prefix == NULL           ? o.key
+                : o.kind == ACL_SEQUENCE ? key_id8(s->d, prefix, o.id)
+                                         : key_id4(s->d, prefix, o.id);
+        *s->end = ARENA_NEW(s->d->a, struct owned);
+        **s->end = o;
+        s->end = &(*s->end)->next;
+    }
+    return true;
+}
+
+#define SEE(name, type, prefix, kind_, database_, schema_)                                         \
+    static bool see_##name(void *ctx, const type *x)                                               \
+    {                                                                                              \
+        return note(ctx, x->owner, prefix,                                                         \
+                    (struct owned){.kind = (kind_),                                                \
+                                   .id = (uint32_t)x->id,                                          \
+                                   .database = (database_),                                        \
+                                   .schema = (schema_),                                            \
+                                   .descriptor = x,                                                \
+                                   .owner_at = offsetof(type, owner)});                            \
+    }
+SEE(table, Sherd__V1__TableDesc, "table/", ACL_TABLE, x->database_id, x->schema_id)
+SEE(sequence, Sherd__V1__SequenceDesc, "seq/", ACL_SEQUENCE, x->database_id, x->schema_id)
+SEE(type, Sherd__V1__TypeDesc, "type/", ACL_TYPE, x->database_id, x->schema_id)
+SEE(schema, Sherd__V1__SchemaDesc, "schema/", ACL_SCHEMA, x->database_id, 0)
+SEE(database, Sherd__V1__DatabaseDesc, "db/", ACL_DATABASE, 0, 0)
+
+static bool see_extensions(void *ctx, const Sherd__V1__DatabaseDesc *db)
+{
+    struct search *s = ctx;
+    for (int i = EXTENSION_NONE + 1; i < EXTENSION_END; i++) {
+        const Sherd__V1__ExtensionDesc *e =
+            catalog_extension(s->d->catalog, db->id, extension_def((enum extension)i)->name);
+        if (e != NULL) {
+            struct buf key = {0};
+            catalog_extension_key(&key, db->id, e->name);
+            note(s, e->owner, NULL,
+                 (struct owned){.kind = KIND_EXTENSION,
+                                .database = db->id,
+                                .key = arena_copy(s->d->a, buf_slice(&key)),
+                                .descriptor = e,
+                                .owner_at = offsetof(Sherd__V1__ExtensionDesc, owner)});
+            buf_deinit(&key);
+        }
+    }
+    return true;
+}
+
+/* As it is now; kind 0 when it is gone. */
+static struct acl_object owned_object(const struct ddl *d, const struct owned *x)
+{
+    if (x->kind != KIND_EXTENSION) {
+        return acl_of(d->catalog, x->database, x->kind, x->id);
+    }
+    const char *name = ((const Sherd__V1__ExtensionDesc *)x->descriptor)->name;
+    uint32_t kind = catalog_extension(d->catalog, x->database, name) != NULL ? x->kind : 0;
+    return (struct acl_object){.id = {kind, 0, 0, x->database}, .noun = "extension", .name = name};
+}
+
+/* Databases are among them wherever one looks. */
+static struct owned *owned_by(struct ddl *d, uint32_t database, const char *role)
+{
+    struct search s = {.d = d, .role = role, .database = database, .end = &s.first};
+    catalog_each_table(d->catalog, see_table, &s);
+    catalog_each_sequence(d->catalog, see_sequence, &s);
+    catalog_each_type(d->catalog, see_type, &s);
+    catalog_each_database(d->catalog, see_extensions, &s);
+    catalog_each_schema(d->catalog, see_schema, &s);
+    catalog_each_database(d->catalog, see_database, &s);
+    return s.first;
+}
+
+static struct acl_object object_of(const struct ddl *d, const Sherd__V1__AccessDesc *x)
+{
+    struct acl_object o = acl_of(d->catalog, x->database_id,
+                                 x->kind == ACL_COLUMN ? ACL_TABLE : x->kind, x->object_id);
+    o.owner = (x->kind & ACL_DEFAULTS) != 0 ? x->object_id : o.owner;
+    return o;
+}
+
+static bool names_role(const Sherd__V1__AccessDesc *x, uint32_t role)
+{
+    bool found = (x->kind & ACL_DEFAULTS) != 0 && x->object_id == role;
+    for (size_t i = 0; i < x->n_items; i++) {
+        found |= x->items[i]->grantee == role || x->items[i]->grantor == role;
+    }
+    return found;
+}
+
+/* Where it stands in the policy's roles; n_roles: nowhere. */
+static size_t place_in(const Sherd__V1__PolicyDesc *p, uint32_t role)
+{
+    size_t at = 0;
+    while (at < p->n_roles && p->roles[at] != role) {
+        at++;
+    }
+    return at;
+}
+
+/* ---- DROP ROLE ---- */
+
+struct reasons {
+    struct ddl *d;
+    uint32_t role;
+    struct buf text;
+};
+
+static void reason(struct reasons *r, const char *what, const struct acl_object *o)
+{
+    const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(r->d->catalog, o->id.database);
+    if (r->text.len < DETAIL_BYTES_MAX) {
+        buf_printf(&r->text, "%s%s %s %s", r->text.len > 0 ? "\n" : "", what, o->noun, o->name);
+        if (db != NULL && db->id != r->d->x->env.database_id) {
+            buf_printf(&r->text, " in database %s", db->name);
+        }
+    }
+}
+
+static bool see_policies(void *ctx, const Sherd__V1__TableDesc *t)
+{
+    struct reasons *r = ctx;
+    for (size_t i = 0; i < t->n_policies; i++) {
+        if (place_in(t->policies[i], r->role) < t->policies[i]->n_roles) {
+            struct acl_object o = acl_of_table(r->d->catalog, t);
+            reason(r, arena_printf(r->d->a, "target of policy %s on", t->policies[i]->name), &o);
+        }
+    }
+    return true;
+}
+
+static struct status *see_large_object(const struct large_store *s, const struct large_object *o,
+                                       void *ctx)
+{
+    struct reasons *r = ctx;
+    reason(r, o->owner == r->role ? "owner of" : "privileges for",
+           &(struct acl_object){.id.database = s->database,
+                                .noun = "large object",
+                                .name = arena_printf(s->a, "%u", o->oid)});
+    return NULL;
+}
+
+static struct status *see_large_objects(struct reasons *r)
+{
+    struct database_list all = databases_of(r->d->catalog, r->d->a);
+    for (int i = 0; i < all.n && r->text.len < DETAIL_BYTES_MAX; i++) {
+        TRY(large_each_of_role(r->d, all.v[i]->id, r->role, see_large_object, r));
+    }
+    return NULL;
+}
+
+struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
+{
+    struct reasons why = {.d = d, .role = r->oid};
+    for (const struct owned *x = owned_by(d, 0, r->name); x != NULL; x = x->next) {
+        struct acl_object o = owned_object(d, x);
+        reason(&why, "owner of", &o);
+    }
+    struct access_list l = access_entries(d->catalog, d->a, 0, 0);
+    for (int i = 0; i < l.n; i++) {
+        if (!names_role(l.v[i], r->oid)) {
+            continue;
+        }
+        struct acl_object o = object_of(d, l.v[i]);
+        if ((l.v[i]->kind & ACL_DEFAULTS) != 0) {
+            o = (struct acl_object){
+                .id = access_id_of(l.v[i]), .noun = "role", .name = role_name(d->catalog, o.owner)};
+            reason(&why, "default privileges on new objects belonging to", &o);
+        } else if (o.id.kind != 0 && o.owner != r->oid) {
+            reason(&why,
+                   l.v[i]->kind == ACL_COLUMN ? "privileges for a column of" : "privileges for",
+                   &o);
+        }
+    }
+    catalog_each_table(d->catalog, see_policies, &why);
+    struct status *st = see_large_objects(&why);
+    st = st != NULL || why.text.len == 0
+             ? st
+             : status_detail(
+                   status_sql(CONSTRAINT, "2BP01",
+                              "role \"%s\" cannot be dropped because some objects depend on it",
+                              r->name),
+                   "%.*s", (int)why.text.len, (const char *)why.text.data);
+    buf_deinit(&why.text);
+    return st;
+}
+
+/* ---- REASSIGN OWNED ---- */
+
+struct status *owned_pass(struct ddl *d, uint32_t database, const char *from, char *to)
+{
+    for (const struct owned *x = owned_by(d, database, from); x != NULL; x = x->next) {
+        void *copy;
+        TRY(pb_copy(x->descriptor, d->a, &copy));
+        memcpy((char *)copy + x->owner_at, &to, sizeof(to));
+        if (x->kind == ACL_TABLE) {
+            ddl_raise_version(d, copy);
+        }
+        ddl_compare(d, x->key);
+        ddl_put(d, x->key, copy);
+    }
+    return NULL;
+}
+
+static struct status *role_to_act_for(struct ddl *d, const PgQuery__RoleSpec *spec,
+                                      const char *verb, const Sherd__V1__RoleDesc **out)
+{
+    TRY(role_of_spec(d, spec, out));
+    return actor_is(ddl_actor(d), (*out)->oid, MEMBER_INHERITS)
+               ? NULL
+               : status_sql(DENIED, "42501", "permission denied to %s objects", verb);
+}
+
+static struct status *refuse_first(const Sherd__V1__RoleDesc *r, const char *what)
+{
+    return r->oid != ROLE_FIRST && r->oid != ROLE_DATABASE_OWNER
+               ? NULL
+               : status_sql(CONSTRAINT, "2BP01",
+                            "cannot %s objects owned by role %s because they are required by the "
+                            "database system",
+                            what, r->name);
+}
+
+struct status *ddl_reassign_owned(struct ddl *d, const PgQuery__ReassignOwnedStmt *s)
+{
+    const Sherd__V1__RoleDesc *from, *to;
+    d->tag = "REASSIGN OWNED";
+    for (size_t i = 0; i < s->n_roles; i++) {
+        TRY(role_to_act_for(d, s->roles[i]->role_spec, "reassign", &from));
+        TRY(role_to_act_for(d, s->newrole, "reassign", &to));
+        TRY(refuse_first(from, "reassign ownership of"));
+        TRY(owned_pass(d, d->x->env.database_id, from->name, to->name));
+    }
+    TRY(ddl_apply(d));
+    for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
+        TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
+        TRY(role_of_spec(d, s->newrole, &to));
+        TRY(large_reassign_owned(d, from->oid, to->oid));
+    }
+    return NULL;
+}
+
+/* ---- DROP OWNED ---- */
+
+static struct status *leave_policies(struct ddl *d, const Sherd__V1__TableDesc *old, uint32_t role)
+{
+    Sherd__V1__TableDesc *t;
+    bool is_other = false;
+    TRY(copy_table(d, old, &t));
+    for (size_t i = t->n_policies; i-- > 0;) {
+        Sherd__V1__PolicyDesc *p = t->policies[i];
+        for (size_t at; (at = place_in(p, role)) < p->n_roles; is_other = true) {
+            p->roles[at] = p->roles[--p->n_roles];
+        }
+        if (p->n_roles == 0) {
+            policy_remove(d, t, i);
+        }
+    }
+    return is_other ? commit_table(d, t) : NULL;
+}
+
+static struct status *lose_rights(struct ddl *d, uint32_t role)
+{
+    uint32_t db = d->x->env.database_id;
+    struct access_list l = access_entries(d->catalog, d->a, 0, 0);
+    for (int i = 0; i < l.n; i++) {
+        const Sherd__V1__AccessDesc *x = l.v[i];
+        if ((x->database_id != db && x->database_id != 0) || !names_role(x, role)) {
+            continue;
+        }
+        uint32_t owner = object_of(d, x).owner;
+        if (owner == role && (x->kind & ACL_DEFAULTS) != 0) {
+            access_delete(d, access_id_of(x));
+        } else if (owner != role && actor_is(ddl_actor(d), owner, MEMBER_INHERITS)) {
+            TRY(grants_forget_role(d, x, role));
+        }
+    }
+    TRY(ddl_apply(d));
+    struct table_list tables = tables_of(d->catalog, db, d->a);
+    for (int i = 0; i < tables.n; i++) { /* nobody sheds another's restrictive policy */
+        const Sherd__V1__TableDesc *t = tables.v[i];
+        bool may = t->n_policies > 0 &&
+                   actor_is(ddl_actor(d), role_of_owner(d->catalog, t->owner), MEMBER_INHERITS);
+        TRY(may ? leave_policies(d, t, role) : NULL);
+    }
+    return NULL;
+}
+
+/* Whether dropping what the roles own has taken something of the table that is another's. */
+static bool has_lost(const Sherd__V1__TableDesc *was, const Sherd__V1__TableDesc *is)
+{
+    if (is == NULL || is->n_constraints != was->n_constraints || is->n_indexes != was->n_indexes ||
+        is->n_columns != was->n_columns) {
+        return true;
+    }
+    for (size_t i = 0; i < was->n_columns; i++) {
+        if (was->columns[i]->dropped != is->columns[i]->dropped ||
+            was->columns[i]->has_default != is->columns[i]->has_default) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct status *refuse_losses(struct ddl *d, const struct owned *others)
+{
+    for (const struct owned *x = others; x != NULL; x = x->next) {
+        struct acl_object now = owned_object(d, x);
+        if (now.id.kind == 0 || (x->kind == ACL_TABLE && has_lost(x->descriptor, now.table))) {
+            return status_hint(
+                status_sql(CONSTRAINT, "2BP01",
+                           "cannot drop desired object(s) because other objects depend on them"),
+                "Use DROP ... CASCADE to drop the dependent objects too.");
+        }
+    }
+    return NULL;
+}
+
+static struct status *drop_all(struct ddl *d, const struct owned *list)
+{
+    for (const struct owned *x = list; x != NULL; x = x->next) {
+        struct acl_object o = owned_object(d, x);
+        if (o.id.kind != 0 && x->kind != ACL_DATABASE) {
+            TRY(ddl_run_text(d, arena_printf(d->a, "DROP %s %s CASCADE", o.noun,
+                                             x->schema != 0 ? qualified(d, x->schema, o.name)
+                                                            : quoted(d, o.name))));
+        }
+    }
+    return NULL;
+}
+
+/* The objects may depend on each other in any way, so each is dropped with CASCADE; without that
+ * word the statement fails, and is undone, if that has reached something of another role. */
+struct status *ddl_drop_owned(struct ddl *d, const PgQuery__DropOwnedStmt *s)
+{
+    uint32_t db = d->x->env.database_id;
+    struct role_list all = roles_of(d->catalog, d->a);
+    struct owned **kept = ARENA_ARRAY(d->a, struct owned *, all.n + 1);
+    d->tag = "DROP OWNED";
+    for (int k = 0; s->behavior != PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE && k < all.n; k++) {
+        kept[k] = owned_by(d, db, all.v[k]->name);
+    }
+    for (size_t i = 0; i < s->n_roles; i++) {
+        const Sherd__V1__RoleDesc *r;
+        TRY(role_to_act_for(d, s->roles[i]->role_spec, "drop", &r));
+        TRY(refuse_first(r, "drop"));
+        TRY(lose_rights(d, r->oid));
+        TRY(drop_all(d, owned_by(d, db, r->name)));
+        for (int k = 0; k < all.n; k++) {
+            kept[k] = all.v[k]->oid == r->oid ? NULL : kept[k];
+        }
+    }
+    for (int k = 0; k < all.n; k++) {
+        TRY(refuse_losses(d, kept[k]));
+    }
+    for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
+        const Sherd__V1__RoleDesc *r;
+        TRY(role_of_spec(d, s->roles[i]->role_spec, &r));
+        TRY(large_drop_owned(d, r->oid));
+    }
+    return NULL;
+}

@@ -1,0 +1,556 @@
+/*
+ * Who may run which schema change. Every statement of a client passes here first; one that has no
+ * case below is for superusers. What the statement then does by itself (cascades, queries over the
+ * rows) is done with the system's rights.
+ *
+ * An object that is not found passes: the statement says so itself, or skips it. So names must be
+ * looked up here as the statements do it. CREATE on a schema is asked where the schema is chosen
+ * (permit_creation); statements about roles and privileges judge for themselves.
+ */
+#include "access.h"
+
+#include "ddl/type/collations.h"
+#include "session/identity.h"
+#include "ddl/table/statistics.h"
+#include "ddl/type/type.h"
+
+#define N(x) PG_QUERY__NODE__NODE_##x
+#define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
+
+enum { MODE_ACCESS_SHARE = 1, MODE_ROW_EXCLUSIVE = 3 };
+
+static struct status *superusers_only(const char *what)
+{
+    return status_sql(DENIED, "42501", "must be superuser to %s", what);
+}
+
+struct status *permit_creation(struct ddl *d, uint32_t schema)
+{
+    struct actor a = ddl_actor(d);
+    if (schema != d->x->env.temp_schema) {
+        return acl_need_on(a, ACL_SCHEMA, schema, RIGHT_CREATE);
+    }
+    struct acl_object db = acl_of(a.catalog, 0, ACL_DATABASE, a.database);
+    return status_consume(acl_need(a, db, RIGHT_TEMPORARY))
+               ? status_sql(DENIED, "42501",
+                            "permission denied to create temporary tables in database \"%s\"",
+                            db.name)
+               : NULL;
+}
+
+struct status *permit_acting_for(struct ddl *d, uint32_t role)
+{
+    return actor_is(ddl_actor(d), role, MEMBER_ANY)
+               ? NULL
+               : status_sql(DENIED, "42501", "must be member of role \"%s\"",
+                            role_name(d->catalog, role));
+}
+
+/* ---- objects by their names ---- */
+
+static struct type_ref ref_of(const PgQuery__RangeVar *rv)
+{
+    return (struct type_ref){rv->schemaname[0] != '\0' ? rv->schemaname : NULL, rv->relname};
+}
+
+static struct status *use_schema(struct ddl *d, const char *name)
+{
+    const Sherd__V1__SchemaDesc *s =
+        name != NULL ? plan_env_find(&d->x->env, slice_str(name)) : NULL;
+    return s == NULL || s->id == d->x->env.temp_schema
+               ? NULL
+               : acl_need_on(ddl_actor(d), ACL_SCHEMA, s->id, RIGHT_USAGE);
+}
+
+/* rights 0: the owner's. Along a search path one name may find a table, a sequence and an index,
+ * each in another schema, and a statement may take any of them: all must allow it. */
+static struct status *need_relation(struct ddl *d, struct type_ref ref, uint32_t rights)
+{
+    struct relation found[4] = {{.table = find_any_table(d, ref.schema, ref.name)},
+                                {.sequence = find_sequence(d, ref.schema, ref.name)}};
+    found[2].table = find_index(d, ref.schema, ref.name, &found[2].index);
+    relation_by_name(&d->x->env, ref.schema, ref.name, &found[3]);
+    TRY(use_schema(d, ref.schema));
+    for (int i = 0; i < 4; i++) {
+        struct acl_object o = acl_of_relation(&d->x->env, &found[i]);
+        TRY(rights != 0 ? acl_need(ddl_actor(d), o, rights) : acl_need_owner(ddl_actor(d), o));
+    }
+    return NULL;
+}
+
+static struct status *own_relation(struct ddl *d, const PgQuery__RangeVar *rv)
+{
+    return rv != NULL ? need_relation(d, ref_of(rv), 0) : NULL;
+}
+
+static struct status *need_relations(struct ddl *d, PgQuery__Node *const *list, size_t n,
+                                     uint32_t rights)
+{
+    for (size_t i = 0; i < n; i++) {
+        TRY(list[i]->node_case == N(RANGE_VAR)
+                ? need_relation(d, ref_of(list[i]->range_var), rights)
+                : NULL);
+    }
+    return NULL;
+}
+
+static const Sherd__V1__TypeDesc *type_named(struct ddl *d, struct type_ref ref)
+{
+    bool is_array;
+    return type_desc_named(&d->x->env, ref.schema, ref.name, &is_array);
+}
+
+/* The type, domain or collation that an object's name means; or NULL. */
+static const Sherd__V1__TypeDesc *type_object(struct ddl *d, PgQuery__ObjectType type,
+                                              const PgQuery__Node *n)
+{
+    const Sherd__V1__TypeDesc *t = NULL;
+    if (type == O(COLLATION)) {
+        status_free(collation_made(d, n, &t));
+    }
+    return type == O(TYPE) || type == O(DOMAIN) ? type_named(d, type_ref_node(n)) : t;
+}
+
+static struct status *own(struct ddl *d, uint32_t kind, uint32_t id)
+{
+    return acl_need_owner(ddl_actor(d), acl_of(d->catalog, d->x->env.database_id, kind, id));
+}
+
+static struct status *own_type(struct ddl *d, struct type_ref ref)
+{
+    const Sherd__V1__TypeDesc *t = type_named(d, ref);
+    TRY(use_schema(d, ref.schema));
+    return t == NULL ? NULL
+                     : own(d, catalog_table_by_id(d->catalog, t->id) != NULL ? ACL_TABLE : ACL_TYPE,
+                           t->id);
+}
+
+static struct status *own_named(struct ddl *d, uint32_t kind, const char *name)
+{
+    struct acl_object o;
+    return status_consume(acl_of_name(&d->x->env, kind, name, &o))
+               ? NULL
+               : acl_need_owner(ddl_actor(d), o);
+}
+
+static struct status *create_in_database(struct ddl *d)
+{
+    return acl_need_on(ddl_actor(d), ACL_DATABASE, d->x->env.database_id, RIGHT_CREATE);
+}
+
+static struct status *may_create_databases(struct ddl *d, const char *what)
+{
+    const Sherd__V1__RoleDesc *r = catalog_role_by_id(d->catalog, d->role);
+    return r != NULL && r->create_db
+               ? NULL
+               : status_sql(DENIED, "42501", "permission denied to %s database", what);
+}
+
+static struct status *own_extension(struct ddl *d, const char *name)
+{
+    const Sherd__V1__ExtensionDesc *e = catalog_extension(d->catalog, d->x->env.database_id, name);
+    return e == NULL || actor_is(ddl_actor(d), role_of_owner(d->catalog, e->owner), MEMBER_INHERITS)
+               ? NULL
+               : status_sql(DENIED, "42501", "must be owner of extension %s", name);
+}
+
+/* As DROP, COMMENT, OWNER TO and their like name it. */
+static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const PgQuery__Node *n)
+{
+    const PgQuery__List *l = n != NULL && n->node_case == N(LIST) ? n->list : NULL;
+    switch (type) {
+    case O(TABLE):
+    case O(VIEW):
+    case O(MATVIEW):
+    case O(SEQUENCE):
+    case O(INDEX):
+        return need_relation(d, type_ref_node(n), 0);
+    case O(COLUMN):
+    case O(TABCONSTRAINT):
+    case O(POLICY):
+    case O(TRIGGER):
+    case O(RULE):
+        return l == NULL || l->n_items < 2
+                   ? NULL
+                   : need_relation(d, type_ref_of(l->items, l->n_items - 1), 0);
+    case O(DOMCONSTRAINT):
+        return own_type(
+            d,
+            type_ref_node(l != NULL && l->items[0]->node_case == N(TYPE_NAME) ? l->items[0] : n));
+    case O(TYPE):
+    case O(DOMAIN):
+        return own_type(d, type_ref_node(n));
+    case O(COLLATION): {
+        const Sherd__V1__TypeDesc *t = type_object(d, type, n);
+        return t != NULL ? own(d, ACL_TYPE, t->id) : NULL;
+    }
+    case O(SCHEMA):
+        return own_named(d, ACL_SCHEMA, node_str(n));
+    case O(DATABASE):
+        return own_named(d, ACL_DATABASE, node_str(n));
+    case O(ROLE): {
+        const Sherd__V1__RoleDesc *r = catalog_role(d->catalog, slice_str(node_str(n)));
+        return r != NULL ? role_may_alter(d, r, false) : NULL;
+    }
+    case O(EXTENSION):
+        return own_extension(d, node_str(n));
+    case O(STATISTIC_EXT):
+        return own(d, ACL_TABLE, l != NULL ? statistics_table(d, l->n_items, l->items) : 0);
+    case O(LARGEOBJECT): /* its row tells, once it is locked (large/statements.c) */
+    case O(FUNCTION):    /* there are none of users */
+    case O(PROCEDURE):
+    case O(ROUTINE):
+    case O(AGGREGATE):
+        return NULL;
+    default:
+        return superusers_only("change objects of this kind");
+    }
+}
+
+/* ---- what may stand anywhere in a statement ---- */
+
+static struct status *may_refer(struct ddl *d, const PgQuery__Constraint *c)
+{
+    const Sherd__V1__TableDesc *t = find_any_table(d, c->pktable->schemaname, c->pktable->relname);
+    if (t == NULL || t->n_indexes == 0) {
+        return NULL;
+    }
+    struct acl_object o = acl_of_table(d->catalog, t);
+    size_t n = c->n_pk_attrs > 0 ? c->n_pk_attrs : t->indexes[0]->n_columns;
+    for (size_t i = 0; i < n; i++) {
+        uint32_t attnum = c->n_pk_attrs > 0
+                              ? acl_attnum(&o, node_str(c->pk_attrs[i]))
+                              : t->columns[t->indexes[0]->columns[i]->ordinal]->attnum;
+        if ((acl_held_on_column(ddl_actor(d), &o, attnum).rights & RIGHT_REFERENCES) == 0) {
+            return acl_denied(&o);
+        }
+    }
+    return NULL;
+}
+
+static struct status *may_use_type(struct ddl *d, const PgQuery__TypeName *name)
+{
+    if (name == NULL || name->n_names == 0) {
+        return NULL;
+    }
+    struct type_ref ref = type_ref_of(name->names, name->n_names);
+    const Sherd__V1__TypeDesc *t = type_named(d, ref);
+    TRY(use_schema(d, ref.schema));
+    return t != NULL ? acl_need_on(ddl_actor(d), ACL_TYPE, t->id, RIGHT_USAGE) : NULL;
+}
+
+static struct status *see_option(struct ddl *d, const PgQuery__DefElem *e)
+{
+    if (strcmp(e->defname, "owned_by") == 0) {
+        return own_object(d, O(COLUMN), e->arg);
+    }
+    if (strcmp(e->defname, "colocate_with") == 0 &&
+        e->arg != NULL) { /* it cannot be dropped then */
+        struct type_ref ref;
+        TRY(name_split(d->a, slice_str(option_text(d, e)), &ref.schema, &ref.name));
+        return need_relation(d, ref, RIGHT_REFERENCES);
+    }
+    return NULL;
+}
+
+static struct status *see_part(ProtobufCMessage *m, void *ctx)
+{
+    struct ddl *d = ctx;
+    const ProtobufCMessageDescriptor *is = m->descriptor;
+    if (is == &pg_query__range_var__descriptor) {
+        return use_schema(d, ref_of((PgQuery__RangeVar *)m).schema);
+    }
+    if (is == &pg_query__constraint__descriptor && ((PgQuery__Constraint *)m)->pktable != NULL) {
+        return may_refer(d, (PgQuery__Constraint *)m);
+    }
+    if (is == &pg_query__table_like_clause__descriptor) {
+        return need_relation(d, ref_of(((PgQuery__TableLikeClause *)m)->relation), RIGHT_SELECT);
+    }
+    if (is == &pg_query__partition_cmd__descriptor) {
+        return own_relation(d, ((PgQuery__PartitionCmd *)m)->name);
+    }
+    if (is == &pg_query__column_def__descriptor) {
+        return may_use_type(d, ((PgQuery__ColumnDef *)m)->type_name);
+    }
+    return is == &pg_query__def_elem__descriptor ? see_option(d, (PgQuery__DefElem *)m) : NULL;
+}
+
+/* ---- statements ---- */
+
+/* The new owner is one that the user may become, and that could have made it there. */
+static struct status *may_give(struct ddl *d, const PgQuery__RoleSpec *to, uint32_t owner,
+                               uint32_t schema)
+{
+    const Sherd__V1__RoleDesc *r;
+    TRY(role_of_spec(d, to, &r));
+    TRY(permit_acting_for(d, r->oid));
+    return r->oid == owner
+               ? NULL
+               : acl_need_on(actor_in(&d->x->env, r->oid), ACL_SCHEMA, schema, RIGHT_CREATE);
+}
+
+static struct status *permit_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
+{
+    struct type_ref ref = ref_of(s->relation);
+    struct relation r;
+    TRY(s->objtype == O(TYPE) ? own_type(d, ref) : need_relation(d, ref, 0));
+    for (size_t i = 0; i < s->n_cmds; i++) {
+        const PgQuery__AlterTableCmd *c = s->cmds[i]->alter_table_cmd;
+        if (c->newowner != NULL && relation_by_name(&d->x->env, ref.schema, ref.name, &r)) {
+            TRY(may_give(d, c->newowner, acl_of_relation(&d->x->env, &r).owner,
+                         relation_schema(&r)));
+        }
+    }
+    return NULL;
+}
+
+static struct status *permit_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
+{
+    const Sherd__V1__TypeDesc *t = type_object(d, s->object_type, s->object);
+    TRY(own_object(d, s->object_type, s->object));
+    TRY(t != NULL ? may_give(d, s->newowner, role_of_owner(d->catalog, t->owner), t->schema_id)
+                  : may_give(d, s->newowner, 0, 0));
+    return s->object_type == O(DATABASE) ? may_create_databases(d, "change owner of")
+           : s->object_type == O(SCHEMA) ? create_in_database(d)
+                                         : NULL;
+}
+
+/* For a new name in its schema. */
+static struct status *own_and_create(struct ddl *d, const PgQuery__RangeVar *rv)
+{
+    struct relation r;
+    TRY(own_relation(d, rv));
+    return relation_by_name(&d->x->env, ref_of(rv).schema, rv->relname, &r)
+               ? permit_creation(d, relation_schema(&r))
+               : NULL;
+}
+
+static struct status *permit_rename(struct ddl *d, const PgQuery__RenameStmt *s)
+{
+    switch (s->rename_type) {
+    case O(ROLE):
+        return NULL;
+    case O(SCHEMA):
+        TRY(own_named(d, ACL_SCHEMA, s->subname));
+        return create_in_database(d);
+    case O(DATABASE):
+        TRY(own_named(d, ACL_DATABASE, s->subname));
+        return may_create_databases(d, "rename");
+    case O(ATTRIBUTE):
+        return own_type(d, ref_of(s->relation));
+    default:
+        return s->relation == NULL     ? own_object(d, s->rename_type, s->object)
+               : s->subname[0] != '\0' ? own_relation(d, s->relation)
+                                       : own_and_create(d, s->relation);
+    }
+}
+
+static struct status *permit_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStmt *s)
+{
+    const Sherd__V1__SchemaDesc *to = plan_env_find(&d->x->env, slice_str(s->newschema));
+    TRY(s->relation != NULL ? own_relation(d, s->relation)
+                            : own_object(d, s->object_type, s->object));
+    return to != NULL ? permit_creation(d, to->id) : NULL;
+}
+
+/* The schema of what DROP would find; 0: none. */
+static uint32_t schema_of_dropped(struct ddl *d, PgQuery__ObjectType type, const PgQuery__Node *n)
+{
+    if (type == O(TYPE) || type == O(DOMAIN) || type == O(COLLATION)) {
+        const Sherd__V1__TypeDesc *t = type_object(d, type, n);
+        return t != NULL ? t->schema_id : 0;
+    }
+    if (type != O(TABLE) && type != O(VIEW) && type != O(MATVIEW) && type != O(SEQUENCE) &&
+        type != O(INDEX)) {
+        return 0;
+    }
+    struct type_ref r = type_ref_node(n);
+    const Sherd__V1__IndexDesc *ix;
+    const Sherd__V1__SequenceDesc *q = find_sequence(d, r.schema, r.name);
+    const Sherd__V1__TableDesc *t = type == O(INDEX) ? find_index(d, r.schema, r.name, &ix)
+                                                     : find_any_table(d, r.schema, r.name);
+    return type == O(SEQUENCE) ? (q != NULL ? q->schema_id : 0) : t != NULL ? t->schema_id : 0;
+}
+
+/* A schema's owner may drop all that is in it. */
+static struct status *permit_drop(struct ddl *d, const PgQuery__DropStmt *s)
+{
+    for (size_t i = 0; i < s->n_objects; i++) {
+        uint32_t schema = schema_of_dropped(d, s->remove_type, s->objects[i]);
+        if (schema == 0 || status_consume(own(d, ACL_SCHEMA, schema))) {
+            TRY(own_object(d, s->remove_type, s->objects[i]));
+        }
+    }
+    return NULL;
+}
+
+static struct status *permit_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s)
+{
+    TRY(may_create_databases(d, "create"));
+    for (size_t i = 0; i < s->n_options; i++) {
+        const PgQuery__DefElem *e = s->options[i]->def_elem;
+        const char *value = e->arg != NULL ? option_text(d, e) : NULL;
+        const Sherd__V1__RoleDesc *r;
+        if (value != NULL && strcmp(e->defname, "owner") == 0) {
+            TRY(role_find(d, value, &r));
+            TRY(permit_acting_for(d, r->oid));
+        } else if (value != NULL && strcmp(e->defname, "template") == 0 &&
+                   strcmp(value, "template1") != 0) {
+            const Sherd__V1__DatabaseDesc *from = catalog_database(d->catalog, slice_str(value));
+            TRY(from != NULL && from->is_template ? NULL : own_named(d, ACL_DATABASE, value));
+        }
+    }
+    return NULL;
+}
+
+static struct status *permit_replace_view(struct ddl *d, const PgQuery__RangeVar *rv)
+{
+    uint32_t schema;
+    TRY(find_creation_schema(d, rv, &schema));
+    const Sherd__V1__TableDesc *t = catalog_table(d->catalog, schema, slice_str(rv->relname));
+    return t != NULL ? own(d, ACL_TABLE, t->id) : NULL;
+}
+
+static uint32_t rights_to_lock(int mode)
+{
+    return mode == MODE_ACCESS_SHARE ? RIGHT_SELECT
+                                     : RIGHT_UPDATE | RIGHT_DELETE | RIGHT_TRUNCATE |
+                                           (mode == MODE_ROW_EXCLUSIVE ? RIGHT_INSERT : 0);
+}
+
+static struct status *permit(struct ddl *d, const PgQuery__Node *n)
+{
+    switch (n->node_case) {
+    case N(CREATE_TABLE_AS_STMT): /* permit_creation() is all */
+    case N(SELECT_STMT):
+    case N(CREATE_SEQ_STMT):
+    case N(CREATE_ENUM_STMT):
+    case N(CREATE_RANGE_STMT):
+    case N(COMPOSITE_TYPE_STMT):
+    case N(CREATE_ROLE_STMT): /* they judge for themselves */
+    case N(ALTER_ROLE_STMT):
+    case N(ALTER_ROLE_SET_STMT):
+    case N(DROP_ROLE_STMT):
+    case N(GRANT_ROLE_STMT):
+    case N(GRANT_STMT):
+    case N(ALTER_DEFAULT_PRIVILEGES_STMT):
+    case N(DROP_OWNED_STMT):
+    case N(REASSIGN_OWNED_STMT):
+    case N(TRUNCATE_STMT):
+    case N(VACUUM_STMT): /* skips the tables of others */
+        return NULL;
+    case N(DEFINE_STMT):
+        return n->define_stmt->kind == O(COLLATION) ? NULL : superusers_only("define this");
+    case N(CREATE_STMT):
+        TRY(may_use_type(d, n->create_stmt->of_typename));
+        return need_relations(d, n->create_stmt->inh_relations, n->create_stmt->n_inh_relations, 0);
+    case N(CREATE_STATS_STMT):
+        return need_relations(d, n->create_stats_stmt->relations, n->create_stats_stmt->n_relations,
+                              0);
+    case N(ALTER_STATS_STMT):
+        return own(
+            d, ACL_TABLE,
+            statistics_table(d, n->alter_stats_stmt->n_defnames, n->alter_stats_stmt->defnames));
+    case N(CREATE_DOMAIN_STMT):
+        return may_use_type(d, n->create_domain_stmt->type_name);
+    case N(VIEW_STMT):
+        return n->view_stmt->replace ? permit_replace_view(d, n->view_stmt->view) : NULL;
+    case N(INDEX_STMT):
+        return own_and_create(d, n->index_stmt->relation);
+    case N(CREATE_SCHEMA_STMT):
+        TRY(create_in_database(d));
+        return n->create_schema_stmt->authrole != NULL
+                   ? may_give(d, n->create_schema_stmt->authrole, 0, 0)
+                   : NULL;
+    case N(CREATE_EXTENSION_STMT): /* all are built in, and trusted */
+        return catalog_extension(d->catalog, d->x->env.database_id,
+                                 n->create_extension_stmt->extname) != NULL
+                   ? NULL
+                   : create_in_database(d);
+    case N(ALTER_EXTENSION_STMT):
+        return own_extension(d, n->alter_extension_stmt->extname);
+    case N(CREATEDB_STMT):
+        return permit_create_database(d, n->createdb_stmt);
+    case N(DROPDB_STMT):
+        return own_named(d, ACL_DATABASE, n->dropdb_stmt->dbname);
+    case N(ALTER_DATABASE_STMT):
+        return own_named(d, ACL_DATABASE, n->alter_database_stmt->dbname);
+    case N(ALTER_DATABASE_SET_STMT):
+        return own_named(d, ACL_DATABASE, n->alter_database_set_stmt->dbname);
+    case N(ALTER_TABLE_STMT):
+        return permit_alter_table(d, n->alter_table_stmt);
+    case N(ALTER_SEQ_STMT):
+        return own_relation(d, n->alter_seq_stmt->sequence);
+    case N(ALTER_ENUM_STMT):
+        return own_type(
+            d, type_ref_of(n->alter_enum_stmt->type_name, n->alter_enum_stmt->n_type_name));
+    case N(ALTER_DOMAIN_STMT):
+        return own_type(
+            d, type_ref_of(n->alter_domain_stmt->type_name, n->alter_domain_stmt->n_type_name));
+    case N(ALTER_OWNER_STMT):
+        return permit_alter_owner(d, n->alter_owner_stmt);
+    case N(ALTER_OBJECT_SCHEMA_STMT):
+        return permit_set_schema(d, n->alter_object_schema_stmt);
+    case N(RENAME_STMT):
+        return permit_rename(d, n->rename_stmt);
+    case N(DROP_STMT):
+        return permit_drop(d, n->drop_stmt);
+    case N(COMMENT_STMT):
+        return own_object(d, n->comment_stmt->objtype, n->comment_stmt->object);
+    case N(CREATE_POLICY_STMT):
+        return own_relation(d, n->create_policy_stmt->table);
+    case N(ALTER_POLICY_STMT):
+        return own_relation(d, n->alter_policy_stmt->table);
+    case N(REFRESH_MAT_VIEW_STMT):
+        return own_relation(d, n->refresh_mat_view_stmt->relation);
+    case N(REINDEX_STMT):
+        return n->reindex_stmt->relation != NULL
+                   ? own_relation(d, n->reindex_stmt->relation)
+                   : own_named(d,
+                               n->reindex_stmt->kind ==
+                                       PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA
+                                   ? ACL_SCHEMA
+                                   : ACL_DATABASE,
+                               n->reindex_stmt->name);
+    case N(CLUSTER_STMT):
+        return own_relation(d, n->cluster_stmt->relation);
+    case N(LOCK_STMT):
+        return need_relations(d, n->lock_stmt->relations, n->lock_stmt->n_relations,
+                              rights_to_lock(n->lock_stmt->mode));
+    default:
+        return superusers_only("run this statement");
+    }
+}
+
+/* Other nodes must have heard of these before the client does (session/identity.h). */
+static bool takes_rights(const PgQuery__Node *n)
+{
+    switch (n->node_case) {
+    case N(GRANT_STMT):
+        return !n->grant_stmt->is_grant;
+    case N(GRANT_ROLE_STMT): /* a new member comes under restrictive policies */
+    case N(ALTER_ROLE_STMT):
+    case N(DROP_ROLE_STMT):
+    case N(DROP_OWNED_STMT):
+        return true;
+    default:
+        return false;
+    }
+}
+
+struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
+{
+    const struct catalog *before = d->catalog;
+    if (d->role != 0) {
+        if (catalog_role_by_id(d->catalog, d->role) == NULL) {
+            return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
+        }
+        TRY(permit(d, n));
+        TRY(tree_each((ProtobufCMessage *)(uintptr_t)&n->base, see_part, d));
+    }
+    TRY(ddl_run(d, n));
+    if (takes_rights(n)) {
+        d->x->env.session->identity.takes_rights = true;
+    }
+    return policies_follow(d, before, n);
+}

@@ -1,0 +1,399 @@
+/*
+ * Filling indexes, the primary one too, from the rows of a table: one scan of a snapshot, whose
+ * entries are sorted and written while it goes on (bulk/load.h).
+ *
+ * Beside writers the snapshot is younger than the fence from which on they all maintain the index.
+ * A writer that takes an entry of the snapshot away leaves a tombstone or a lock on its key, whether
+ * or not the entry was there yet. So an entry whose key has neither is right, and a run may put it
+ * without a look at the row. For the others the row is locked and read again.
+ *
+ * Until a unique entry is there, a writer can give its key to a second row, and the first row's
+ * deletion then takes the second one's entry. So where writers have been at unique keys of the
+ * snapshot, entries and rows are counted afterwards, and it is filled again while they differ.
+ */
+#include "ddl/rows.h"
+
+#include "analyze/analyze.h"
+#include "catalog/opclass.h"
+#include "bulk/key_form.h"
+#include "bulk/load.h"
+#include "exec/exec.h"
+
+#include "base/buggify.h"
+#include "base/check.h"
+
+enum { ROUNDS_MAX = 5 };
+
+struct filling;
+
+struct index_lane {
+    struct load_lane lane;
+    struct filling *filling;
+    const Sherd__V1__IndexDesc *ix;
+    struct key_form *form;
+};
+
+struct filling {
+    const struct fill *fill;
+    struct index_rows *keys;
+    struct row_column *layout;
+    size_t row_head;   /* bytes of a row's key before its columns */
+    struct load *load; /* NULL: entries are only counted */
+    int64_t missing;   /* that count, less the entries that were found */
+    bool is_contested;
+    struct index_lane *lanes;
+    struct buf row, row_key, key, note;
+};
+
+/* ---- what runs have left ---- */
+
+static struct txn_write entry_op(const struct index_lane *l, bool skips)
+{
+    return (struct txn_write){.kind = l->ix->unique ? SHERD__V1__OP_KIND__OP_INSERT
+                                                    : SHERD__V1__OP_KIND__OP_PUT,
+                              .skip_conflict = skips && l->ix->unique};
+}
+
+static struct status *duplicate(const struct index_lane *l, struct arena *a, const struct sorted *x)
+{
+    struct datum *row;
+    TRY(key_form_unpack(l->form, a, l->ix->primary ? x->value : x->note, &row));
+    return could_not_create(l->filling->fill->to, l->ix, row);
+}
+
+static struct status *write_alone(struct fiber *f, struct load_lane *lane, struct txn *txn,
+                                  struct arena *a, const struct sorted *items, int n)
+{
+    struct index_lane *l = CONTAINER_OF(lane, struct index_lane, lane);
+    struct txn_write_result result;
+    TRY(load_write(f, lane, txn, a, entry_op(l, false), items, n, &result));
+    return result.failed ? duplicate(l, a, &items[result.conflict_op]) : NULL;
+}
+
+static struct slice joined(struct arena *a, struct slice x, struct slice y)
+{
+    uint8_t *both = arena_alloc(a, x.len + y.len);
+    memcpy(both, x.data, x.len);
+    memcpy(both + x.len, y.data, y.len);
+    return slice_make(both, x.len + y.len);
+}
+
+static struct key_span point(struct arena *a, struct slice key)
+{
+    return (struct key_span){key, joined(a, key, slice_make("", 1)), true};
+}
+
+/* The keys that the row has in the index; those of an inverted one in out->arena, else in `key`. */
+static struct status *entries_of(const struct index_lane *l, struct datum *row,
+                                 struct slice row_key, struct buf *key, struct terms *out)
+{
+    const Sherd__V1__TableDesc *t = l->filling->fill->to;
+    bool has;
+    TRY(index_rows_has(l->filling->keys, out->arena, l->ix, row, &has));
+    if (!has || l->ix->inverted) {
+        return has ? index_term_keys(t, l->ix, row, row_key, out) : NULL;
+    }
+    buf_clear(key);
+    TRY(index_own_key(t, l->ix, row, key));
+    if (!index_excludes(l->ix, row)) { /* the row's key has the rest, encoded already */
+        if (row_key.len < l->filling->row_head) {
+            return status_new(CORRUPT, "a shard has sent a row's key of %zu bytes", row_key.len);
+        }
+        struct slice rest =
+            slice_make(row_key.data + l->filling->row_head, row_key.len - l->filling->row_head);
+        slice_copy(buf_extend(key, rest.len), rest);
+    }
+    out->v = arena_alloc(out->arena, sizeof(*out->v));
+    out->v[out->n++] = buf_slice(key);
+    return NULL;
+}
+
+/* Sets the value of those of `entries` (key, then value) that the rows have. */
+static struct status *mark_entries(const struct index_lane *l, const struct fragment *fr,
+                                   const struct batch *b, struct key_set *entries)
+{
+    struct arena *a = arena_create(0);
+    struct row_copy *rows = rows_of_batch(a, fr, b, l->filling->fill->to->n_columns);
+    struct buf key = {0};
+    struct status *st = NULL;
+    for (int r = 0; r < b->nrows && st == NULL; r++) {
+        struct terms keys = {.arena = a};
+        st = index_rows_fill(l->filling->keys, a, rows[r].values);
+        st = st == NULL ? entries_of(l, rows[r].values, rows[r].key, &key, &keys) : st;
+        for (int i = 0; i < keys.n; i++) {
+            int *mark = key_set_find(entries, joined(a, keys.v[i], rows[r].key));
+            if (mark != NULL) {
+                *mark = 1;
+            }
+        }
+    }
+    buf_deinit(&key);
+    arena_destroy(a);
+    return st;
+}
+
+/* Locks the rows of the entries, and keeps the entries that they still have. */
+static struct status *keep_valid(struct fiber *f, const struct index_lane *l, struct txn *txn,
+                                 struct arena *a, struct sorted *items, int *io_n)
+{
+    const Sherd__V1__TableDesc *t = l->filling->fill->to;
+    struct span_list rows = {.a = a};
+    struct key_set entries;
+    int **marks = ARENA_ARRAY(a, int *, *io_n), n = 0;
+    key_set_init(&entries, a);
+    for (int i = 0; i < *io_n; i++) {
+        span_add(&rows, point(a, items[i].value));
+        key_set_add(&entries, joined(a, items[i].key, items[i].value), &marks[i]);
+    }
+    spans_sort(&rows);
+    struct fragment fr = rows_fragment(a, t, t->version);
+    fr.lock = LOCK_SHARE;
+    fr.nspans = rows.n;
+    fr.spans = rows.spans;
+    struct op *scan = txn_scan(a, txn, &fr, true);
+    struct batch *b = NULL;
+    struct status *st;
+    do {
+        st = op_next(f, scan, &b);
+        st = st == NULL && b != NULL ? mark_entries(l, &fr, b, &entries) : st;
+    } while (st == NULL && b != NULL);
+    op_close(scan);
+    for (int i = 0; i < *io_n; i++) {
+        if (*marks[i] != 0) {
+            items[n++] = items[i];
+        }
+    }
+    *io_n = n;
+    return st;
+}
+
+static struct op *scan_entries(const struct index_lane *l, struct txn *txn, struct arena *a,
+                               struct key_span *spans, int n)
+{
+    struct fragment fr = {.table_id = l->lane.table_id,
+                          .index_id = l->ix->index_id,
+                          .schema_version = l->lane.schema_version,
+                          .is_keys_only = true,
+                          .with_key = true,
+                          .limit = -1,
+                          .nspans = n,
+                          .spans = spans};
+    return txn_scan(a, txn, &fr, false);
+}
+
+/* A unique entry is there already: the same row's, or a duplicate. */
+static struct status *check_holder(struct fiber *f, const struct index_lane *l, struct txn *txn,
+                                   struct arena *a, const struct sorted *x)
+{
+    struct key_span span = point(a, x->key);
+    struct op *scan = scan_entries(l, txn, a, &span, 1);
+    struct batch *found;
+    struct status *st = op_next(f, scan, &found);
+    if (st == NULL && found == NULL) {
+        st = status_new(CONFLICT, "could not serialize access due to concurrent delete");
+    } else if (st == NULL && !slice_eq(datum_slice(&found->cols[found->ncols - 1][0]), x->value)) {
+        st = duplicate(l, a, x);
+    }
+    op_close(scan);
+    return st;
+}
+
+static struct status *write_beside(struct fiber *f, struct load_lane *lane, struct txn *txn,
+                                   struct arena *a, const struct sorted *items, int n)
+{
+    struct index_lane *l = CONTAINER_OF(lane, struct index_lane, lane);
+    struct sorted *valid = ARENA_ARRAY(a, struct sorted, n);
+    struct txn_write_result result;
+    memcpy(valid, items, sizeof(*items) * (size_t)n);
+    TRY(keep_valid(f, l, txn, a, valid, &n));
+    TRY(load_write(f, lane, txn, a, entry_op(l, true), valid, n, &result));
+    l->filling->is_contested |= l->ix->unique && !bug_on(BUG_FILL_NO_COUNT);
+    TRY(txn_statement_begin(f, txn)); /* what is there may be newer than the snapshot */
+    for (int i = 0; i < result.nskipped; i++) {
+        TRY(check_holder(f, l, txn, a, &valid[result.skipped[i]]));
+    }
+    return NULL;
+}
+
+/* ---- the scan ---- */
+
+static struct status *add_row(struct fiber *f, struct filling *x, struct arena *a,
+                              struct row_copy row)
+{
+    const Sherd__V1__TableDesc *t = x->fill->to;
+    const struct slice none = {0};
+    int first = x->lanes[0].ix->primary ? 1 : 0;
+    if (first == 1) {
+        buf_clear(&x->row);
+        buf_clear(&x->row_key);
+        row_encode(&x->row, x->layout, (int)t->n_columns, row.values);
+        TRY(table_index_key(t, t->indexes[0], row.values, &x->row_key));
+        row.key = buf_slice(&x->row_key);
+        TRY(load_add(f, x->load, &x->lanes[0].lane, row.key, buf_slice(&x->row), none));
+    }
+    TRY(index_rows_fill(x->keys, a, row.values)); /* not before: rows do not store that */
+    for (int k = first; k < x->fill->nindexes; k++) {
+        struct index_lane *l = &x->lanes[k];
+        struct terms keys = {.arena = a};
+        TRY(entries_of(l, row.values, row.key, &x->key, &keys));
+        struct slice note = l->ix->unique ? key_form_pack(l->form, row.values, &x->note) : none;
+        x->missing += keys.n;
+        for (int i = 0; i < keys.n && x->load != NULL; i++) {
+            TRY(load_add(f, x->load, &l->lane, keys.v[i], row.key, note));
+        }
+    }
+    return NULL;
+}
+
+static struct status *add_batch(struct fiber *f, struct filling *x, const struct fragment *fr,
+                                const struct batch *b)
+{
+    const struct fill *fill = x->fill;
+    struct arena *a = arena_create(0), *each = arena_create(0);
+    struct row_copy *rows = rows_of_batch(a, fr, b, fill->to->n_columns);
+    struct status *st = fill->change != NULL ? fill->change(fill->ctx, a, rows, b->nrows) : NULL;
+    for (int r = 0; r < b->nrows && st == NULL; r++) {
+        st = add_row(f, x, each, rows[r]);
+        if (r % 64 == 63) { /* a row may have thousands of terms */
+            arena_reset(each);
+        }
+    }
+    arena_destroy(each);
+    arena_destroy(a);
+    return st != NULL ? st : fiber_check(f);
+}
+
+/* Plain indexes need only their own columns. */
+static void narrow(struct arena *a, const struct fill *fill, struct fragment *fr)
+{
+    bool *is_needed = ARENA_ARRAY(a, bool, fill->to->n_columns);
+    for (int k = 0; k < fill->nindexes; k++) {
+        const Sherd__V1__IndexDesc *ix = fill->indexes[k];
+        if (ix->primary || (ix->where_sql != NULL && ix->where_sql[0] != '\0')) {
+            return;
+        }
+        for (size_t i = 0; i < ix->n_columns; i++) {
+            is_needed[ix->columns[i]->ordinal] = true;
+        }
+    }
+    for (uint32_t c = 0; c < fill->to->n_columns; c++) {
+        if (index_has_expr(fill->to, c)) {
+            return;
+        }
+    }
+    fr->ncolumns = 0;
+    for (int c = 0; c < fr->nrow_columns; c++) {
+        if (is_needed[c]) {
+            fr->columns[fr->ncolumns++] = c;
+        }
+    }
+}
+
+static struct status *scan_all(struct ddl *d, struct filling *x, struct txn *txn)
+{
+    struct arena *a = arena_create(0);
+    struct fragment fr = rows_fragment(a, x->fill->from, x->fill->to->version);
+    fr.with_key = !x->lanes[0].ix->primary;
+    narrow(a, x->fill, &fr);
+    struct op *scan = txn_scan(a, txn, &fr, true);
+    struct batch *b = NULL;
+    struct status *st;
+    do {
+        st = op_next(d->f, scan, &b);
+        st = st == NULL && b != NULL ? add_batch(d->f, x, &fr, b) : st;
+    } while (st == NULL && b != NULL);
+    op_close(scan);
+    arena_destroy(a);
+    return st;
+}
+
+static void add_lanes(struct arena *a, struct filling *x)
+{
+    const Sherd__V1__TableDesc *t = x->fill->to;
+    x->lanes = ARENA_ARRAY(a, struct index_lane, x->fill->nindexes);
+    for (int k = 0; k < x->fill->nindexes; k++) {
+        struct index_lane *l = &x->lanes[k];
+        l->filling = x;
+        l->ix = x->fill->indexes[k];
+        l->form = key_form_of_index(a, t, l->ix);
+        bool is_alone = l->ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
+        ASSERT(is_alone || (x->fill->own == NULL && x->fill->from == t));
+        l->lane = (struct load_lane){.table_id = t->id,
+                                     .schema_version = t->version,
+                                     .is_new = true,
+                                     .write = is_alone ? write_alone : write_beside};
+        load_add_lane(x->load, &l->lane);
+    }
+}
+
+static struct status *fill_once(struct ddl *d, struct filling *x, struct txn *txn)
+{
+    struct load_options o = {.router = d->router, .txn = x->fill->own, .is_early = true};
+    TRY(txn_read_timestamp(d->f, txn, &o.snapshot));
+    x->load = load_create(&o);
+    add_lanes(d->a, x);
+    struct status *st = scan_all(d, x, txn);
+    st = st == NULL ? load_finish(d->f, x->load) : st;
+    load_abandon(d->f, x->load);
+    load_destroy(x->load);
+    x->load = NULL;
+    return st;
+}
+
+static struct status *count_missing(struct ddl *d, struct filling *x, struct txn *txn)
+{
+    x->missing = 0;
+    struct status *st = scan_all(d, x, txn);
+    for (int k = 0; k < x->fill->nindexes && st == NULL; k++) {
+        int n;
+        struct key_span *spans = index_spans(d->a, x->fill->to, x->lanes[k].ix, &n);
+        struct op *scan = scan_entries(&x->lanes[k], txn, d->a, spans, n);
+        struct batch *b = NULL;
+        do {
+            st = op_next(d->f, scan, &b);
+            x->missing -= st == NULL && b != NULL ? b->nrows : 0;
+        } while (st == NULL && b != NULL);
+        op_close(scan);
+    }
+    return st;
+}
+
+/* The transaction also keeps the writers' tombstones from being collected. */
+static struct status *in_snapshot(struct ddl *d, struct filling *x,
+                                  struct status *(*work)(struct ddl *, struct filling *,
+                                                         struct txn *))
+{
+    struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
+    struct txn *txn = txn_begin(d->router, &o);
+    struct status *st = work(d, x, txn);
+    txn_rollback(d->f, txn);
+    return st;
+}
+
+static struct status *fill_apart(struct ddl *d, struct filling *x)
+{
+    for (int round = 0; round < ROUNDS_MAX; round++) {
+        TRY(in_snapshot(d, x, fill_once));
+        TRY(x->is_contested ? in_snapshot(d, x, count_missing) : NULL);
+        if (!x->is_contested || x->missing == 0) {
+            return NULL;
+        }
+    }
+    return status_detail(status_sql(CONSTRAINT, "23505", "could not create unique index \"%s\"",
+                                    x->lanes[0].ix->name),
+                         "Other sessions keep writing duplicate keys.");
+}
+
+struct status *fill_indexes(struct ddl *d, const struct fill *fill)
+{
+    struct filling x = {.fill = fill, .layout = row_layout(d->a, fill->to)};
+    TRY(index_rows_make(d, d->a, fill->to, &x.keys));
+    index_head(fill->to, fill->to->indexes[0], slice_make(NULL, 0), &x.row_key);
+    x.row_head = x.row_key.len;
+    struct status *st = fill->own != NULL ? fill_once(d, &x, fill->own) : fill_apart(d, &x);
+    buf_deinit(&x.row);
+    buf_deinit(&x.row_key);
+    buf_deinit(&x.key);
+    buf_deinit(&x.note);
+    return st;
+}

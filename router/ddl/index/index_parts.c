@@ -1,0 +1,179 @@
+/* Parts of CREATE INDEX: expressions, WHERE and INCLUDE. An expression becomes a virtual column of
+ * the table (plan/index_use.h). */
+#include "ddl/table/alter.h"
+
+#include "analyze/analyze.h"
+#include "ddl/type/collations.h"
+#include "ddl/literals.h"
+#include "router_internal.h"
+#include "ddl/type/type.h"
+
+/* What PostgreSQL calls an index's column that is an expression. */
+static const char *name_of(const PgQuery__Node *n)
+{
+    switch (n->node_case) {
+    case PG_QUERY__NODE__NODE_FUNC_CALL:
+        return node_str(n->func_call->funcname[n->func_call->n_funcname - 1]);
+    case PG_QUERY__NODE__NODE_COLUMN_REF:
+        return node_str(n->column_ref->fields[n->column_ref->n_fields - 1]);
+    case PG_QUERY__NODE__NODE_A_INDIRECTION:
+        return column_name(n)[0] != '?' ? column_name(n) : NULL;
+    case PG_QUERY__NODE__NODE_COALESCE_EXPR:
+        return "coalesce";
+    case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
+        return name_of(n->collate_clause->arg);
+    case PG_QUERY__NODE__NODE_TYPE_CAST: {
+        const char *inner = name_of(n->type_cast->arg);
+        const PgQuery__TypeName *t = n->type_cast->type_name;
+        return inner != NULL ? inner : node_str(t->names[t->n_names - 1]);
+    }
+    default:
+        return NULL;
+    }
+}
+
+static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *n,
+                                   const char *what, char **out_sql, struct expr **out)
+{
+    TRY(version_need(meta_version(d->router->meta), FEATURE_INDEX_FORMS));
+    TRY(analyze_table_node(d->f, &d->x->env, t, n, what, d->a, out));
+    if (expr_is_volatile(*out) || expr_is_stable(*out)) {
+        return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
+    }
+    TRY(expr_text(d, t->name, n, out_sql));
+    return literals_fix(d, t, (*out)->type, out_sql);
+}
+
+static bool is_same_text(const char *a, const char *b)
+{
+    return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+struct status *index_expression(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery__Node *n,
+                                const Sherd__V1__ColumnDesc **out)
+{
+    struct expr *e;
+    char *sql;
+    TRY(analyze_part(d, t, n, "index expression", &sql, &e));
+    if (e->type == TYPE_UNKNOWN || e->type == TYPE_RECORD) {
+        return status_sql(INVALID, "42P16", "column \"%s\" has pseudo-type %s",
+                          n->node_case == PG_QUERY__NODE__NODE_ROW_EXPR ? "row" : "expr",
+                          type_find(e->type)->name);
+    }
+    Sherd__V1__ColumnDesc *c = NULL;
+    for (size_t i = 0; i < t->n_columns; i++) { /* that expression, or one that no index has now */
+        Sherd__V1__ColumnDesc *old = t->columns[i];
+        if (old->is_virtual &&
+            (is_same_text(old->generated_sql, sql) || !index_has_expr(t, (uint32_t)i))) {
+            c = old;
+            break;
+        }
+    }
+    c = c != NULL ? c : add_column(d, t);
+    const char *name = name_of(n);
+    c->name = arena_strdup(d->a, name != NULL && name[0] != '\0' ? name : "expr");
+    c->generated_sql = sql;
+    c->type = e->type;
+    c->typmod = e->typmod;
+    c->collation = collation_over(d, t, e);
+    c->is_virtual = true;
+    c->dropped = true; /* for everybody who does not ask for virtual ones */
+    c->attnum = 0;
+    *out = c;
+    return NULL;
+}
+
+char *index_names(struct ddl *d, const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
+{
+    size_t n = ix->n_columns + ix->n_included;
+    const char **names = ARENA_ARRAY(d->a, const char *, n + 1);
+    struct buf b = {0};
+    for (size_t i = 0; i < n; i++) {
+        uint32_t o = i < ix->n_columns ? ix->columns[i]->ordinal : ix->included[i - ix->n_columns];
+        const char *base = t->columns[o]->name;
+        names[i] = base;
+        for (size_t k = 0, number = 0; k < i; k++) { /* another one of that name: "expr1" */
+            if (strcmp(names[k], names[i]) == 0) {
+                names[i] = arena_printf(d->a, "%s%zu", base, ++number);
+                k = (size_t)-1;
+            }
+        }
+        buf_printf(&b, "%s%s", i > 0 ? "_" : "", names[i]);
+    }
+    char *text = arena_strndup(d->a, b.data, b.len);
+    buf_deinit(&b);
+    return text;
+}
+
+struct status *index_predicate(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *n,
+                               Sherd__V1__IndexDesc *ix)
+{
+    struct expr *e;
+    char *sql;
+    if (n == NULL) {
+        return NULL;
+    }
+    TRY(analyze_part(d, t, n, "index predicate", &sql, &e));
+    if (e->type != TYPE_BOOL) {
+        return status_sql(INVALID, "42804", "argument of WHERE must be type boolean, not type %s",
+                          type_shown(d->a, d->x->env.io, e->type, -1));
+    }
+    ix->where_sql = sql;
+    return NULL;
+}
+
+struct status *index_reads_column(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                  const Sherd__V1__IndexDesc *ix, const Sherd__V1__ColumnDesc *c,
+                                  bool *out)
+{
+    *out = index_has_column(ix, c->ordinal);
+    for (size_t i = 0; i < ix->n_included; i++) {
+        *out |= ix->included[i] == c->ordinal;
+    }
+    for (size_t i = 0; i < ix->n_columns && !*out; i++) {
+        const Sherd__V1__ColumnDesc *key = t->columns[ix->columns[i]->ordinal];
+        TRY(key->is_virtual ? reads_column(d, t, key->generated_sql, c, out) : NULL);
+    }
+    return *out ? NULL : reads_column(d, t, ix->where_sql, c, out);
+}
+
+struct status *index_retype(struct ddl *d, Sherd__V1__TableDesc *t, bool *out)
+{
+    *out = false;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        Sherd__V1__ColumnDesc *c = t->columns[i];
+        struct expr *e;
+        if (index_has_expr(t, (uint32_t)i)) {
+            TRY(analyze_table_expr(d->f, &d->x->env, t, c->generated_sql, d->a, &e));
+            *out |= e->type != c->type;
+            c->type = e->type;
+            c->typmod = e->typmod;
+            c->collation = collation_over(d, t, e);
+        }
+    }
+    return NULL;
+}
+
+struct status *index_including(struct ddl *d, const Sherd__V1__TableDesc *t, size_t n,
+                               PgQuery__Node **columns, Sherd__V1__IndexDesc *ix)
+{
+    uint32_t *ordinals = ARENA_ARRAY(d->a, uint32_t, n + 1);
+    for (size_t i = 0; i < n; i++) {
+        const PgQuery__Node *c = columns[i];
+        bool is_elem = c->node_case == PG_QUERY__NODE__NODE_INDEX_ELEM;
+        const char *name = is_elem ? c->index_elem->name : node_str(c);
+        if (is_elem && c->index_elem->expr != NULL) {
+            return status_new(UNSUPPORTED, "expressions are not supported in included columns");
+        }
+        const Sherd__V1__ColumnDesc *col = find_column(t, name);
+        if (col == NULL) {
+            return status_sql(NOT_FOUND, "42703", "column \"%s\" does not exist", name);
+        }
+        ordinals[i] = col->ordinal;
+    }
+    if (n > 0 && version_has(meta_version(d->router->meta), FEATURE_INDEX_FORMS)) {
+        ix->included = ordinals; /* shown; rows are read for their columns all the same */
+        ix->n_included = n;
+    }
+    return NULL;
+}

@@ -1,0 +1,157 @@
+/*
+ * What index keys need beside the stored columns, when DDL reads and writes rows by itself: the
+ * values of expressions (virtual columns), and which rows a partial index has.
+ */
+#include "ddl/rows.h"
+
+#include "analyze/analyze.h"
+#include "analyze/analyze_limits.h"
+#include "catalog/opclass.h"
+#include "router_internal.h"
+#include "session/catalog_names.h"
+
+struct index_rows {
+    const Sherd__V1__TableDesc *t;
+    struct expr **values; /* by ordinal, of virtual columns */
+    struct expr **wheres; /* by index */
+    bool has_any;
+};
+
+/* Jobs have no session; the texts of descriptors mean the same without one. */
+static void env_of(struct ddl *d, const Sherd__V1__TableDesc *t, struct plan_env *out)
+{
+    *out = d->x != NULL ? d->x->env
+                        : (struct plan_env){.router = d->router, .database_id = t->database_id};
+    out->catalog = d->catalog;
+}
+
+struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__TableDesc *t,
+                               struct index_rows **out)
+{
+    struct index_rows *x = ARENA_NEW(a, struct index_rows);
+    struct plan_env env;
+    env_of(d, t, &env);
+    const struct type_io plain = {.names = &catalog_names, .names_ctx = d->catalog};
+    env.io = env.io != NULL ? env.io : &plain;
+    x->t = t;
+    x->values = ARENA_ARRAY(a, struct expr *, t->n_columns + 1);
+    x->wheres = ARENA_ARRAY(a, struct expr *, t->n_indexes + 1);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (index_has_expr(t, (uint32_t)i)) {
+            TRY(analyze_table_expr(d->f, &env, t, t->columns[i]->generated_sql, a, &x->values[i]));
+            x->has_any = true;
+        }
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const char *where = t->indexes[i]->where_sql;
+        if (where != NULL && where[0] != '\0') {
+            TRY(analyze_table_expr(d->f, &env, t, where, a, &x->wheres[i]));
+            x->has_any = true;
+        }
+    }
+    *out = x;
+    return NULL;
+}
+
+static struct batch row_batch(const struct index_rows *x, struct arena *a, struct datum *row)
+{
+    int n = (int)x->t->n_columns;
+    struct batch b = {.ncols = n, .nrows = 1, .cap = 1, .arena = a};
+    b.cols = ARENA_ARRAY(a, struct datum *, n + 1);
+    b.types = ARENA_ARRAY(a, uint32_t, n + 1);
+    for (int c = 0; c < n; c++) {
+        b.cols[c] = &row[c];
+        b.types[c] = x->t->columns[c]->type;
+    }
+    return b;
+}
+
+struct status *index_rows_fill(const struct index_rows *x, struct arena *a, struct datum *row)
+{
+    if (!x->has_any) {
+        return NULL;
+    }
+    struct batch b = row_batch(x, a, row);
+    struct eval_ctx ctx = {.arena = a};
+    for (size_t i = 0; i < x->t->n_columns; i++) {
+        if (x->values[i] != NULL) {
+            TRY(expr_eval(&ctx, x->values[i], &b, NULL, 1, &row[i]));
+        }
+    }
+    return NULL;
+}
+
+struct status *index_rows_has(const struct index_rows *x, struct arena *a,
+                              const Sherd__V1__IndexDesc *ix, struct datum *row, bool *out)
+{
+    *out = true;
+    for (size_t i = 0; x->has_any && i < x->t->n_indexes; i++) {
+        if (x->t->indexes[i]->index_id == ix->index_id && x->wheres[i] != NULL) {
+            struct batch b = row_batch(x, a, row);
+            struct eval_ctx ctx = {.arena = a};
+            struct datum d;
+            TRY(expr_eval(&ctx, x->wheres[i], &b, NULL, 1, &d));
+            *out = !d.is_null && d.i != 0;
+        }
+    }
+    return NULL;
+}
+
+/* ---- inverted indexes ---- */
+
+int index_rows_batch(const Sherd__V1__TableDesc *t, int usual)
+{
+    enum { TERM_ROWS = 200 };
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (t->indexes[i]->inverted) {
+            return TERM_ROWS;
+        }
+    }
+    return usual;
+}
+
+static struct status *term_keys(const struct index_rows *x, const Sherd__V1__IndexDesc *ix,
+                                struct datum *row, struct terms *out)
+{
+    bool has = true;
+    TRY(index_rows_has(x, out->arena, ix, row, &has));
+    struct buf b = {0};
+    struct status *st = table_index_key(x->t, x->t->indexes[0], row, &b);
+    struct slice row_key = rows_keep(out->arena, &b);
+    buf_deinit(&b);
+    return st != NULL || !has ? st : index_term_keys(x->t, ix, row, row_key, out);
+}
+
+struct status *index_rows_delete_terms(const struct index_rows *x, struct fiber *f, struct txn *txn,
+                                       const Sherd__V1__IndexDesc *ix, const struct row_copy *rows,
+                                       int n)
+{
+    if (!ix->inverted) {
+        return NULL;
+    }
+    struct arena *a = arena_create(0);
+    struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, WRITE_OPS_MAX);
+    struct txn_write_result result = {0};
+    struct status *st = NULL;
+    size_t bytes = 0;
+    int nops = 0;
+    for (int r = 0; r < n && st == NULL; r++) {
+        struct terms keys = {.arena = a};
+        st = term_keys(x, ix, rows[r].values, &keys);
+        for (int i = 0; i < keys.n && st == NULL; i++) {
+            ops[nops++] =
+                (struct txn_write){.kind = SHERD__V1__OP_KIND__OP_DELETE, .key = keys.v[i]};
+            bytes += keys.v[i].len;
+            if (nops == WRITE_OPS_MAX || bytes >= WRITE_BYTES_MAX) {
+                st = txn_write(f, txn, a, ops, nops, x->t->id, x->t->version, false, &result);
+                nops = 0;
+                bytes = 0;
+            }
+        }
+    }
+    if (st == NULL && nops > 0) {
+        st = txn_write(f, txn, a, ops, nops, x->t->id, x->t->version, false, &result);
+    }
+    arena_destroy(a);
+    return st;
+}

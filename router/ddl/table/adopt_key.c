@@ -1,0 +1,144 @@
+/*
+ * ADD PRIMARY KEY without writing a row: where the column equals the hidden key in every row
+ * (exec/hidden_key.h), it is unique and not NULL, and rows and index entries have their keys already.
+ *
+ * Beside writers the rows are read in a snapshot, then what has changed since, and under the lock only
+ * what has changed since that.
+ */
+#include "alter.h"
+#include "ddl/rows.h"
+
+#include "archive/jobs.h"
+#include "exec/hidden_key.h"
+
+struct adoption {
+    struct ddl *d;
+    const Sherd__V1__TableDesc *t;
+    int columns[2]; /* the hidden key and the new one, in their order */
+    bool fits;      /* so far */
+};
+
+static bool are_equal(struct datum x, struct datum y)
+{
+    return !x.is_null && !y.is_null && x.i == y.i;
+}
+
+static struct status *scan(struct adoption *x, struct txn *txn, bool is_last_only)
+{
+    SCOPED_ARENA(a);
+    struct fragment fr = rows_fragment(a, x->t, x->t->version);
+    fr.with_key = false;
+    fr.ncolumns = 2;
+    fr.columns = x->columns;
+    fr.is_reverse = is_last_only;
+    fr.limit = is_last_only ? 1 : -1;
+    struct op *rows = txn_scan(a, txn, &fr, true);
+    struct batch *b = NULL;
+    struct status *st = op_next(x->d->f, rows, &b);
+    x->fits = st == NULL && b != NULL;
+    while (st == NULL && b != NULL && x->fits) {
+        for (int i = 0; i < b->nrows; i++) {
+            x->fits &= are_equal(b->cols[0][i], b->cols[1][i]);
+        }
+        st = op_next(x->d->f, rows, &b);
+    }
+    op_close(rows);
+    return st;
+}
+
+/* Rows with drawn keys come last. */
+static struct status *check_rows(struct adoption *x, struct txn *txn)
+{
+    TRY(scan(x, txn, true));
+    return x->fits ? scan(x, txn, false) : NULL;
+}
+
+static struct status *check_versions(struct adoption *x, const struct fragment *fr,
+                                     struct slice versions)
+{
+    struct reader r;
+    reader_init(&r, versions);
+    while (reader_left(&r) > 0) {
+        struct row_version v;
+        struct datum keys[2];
+        if (!row_version_read(&r, &v)) {
+            return status_new(CORRUPT, "damaged rows");
+        }
+        if (!v.is_deleted) {
+            TRY(row_decode(v.row, fr->row_columns, fr->nrow_columns, x->columns, 2, keys));
+            x->fits &= are_equal(keys[0], keys[1]);
+        }
+    }
+    return NULL;
+}
+
+/* From *io_ts until now. From 0: only has the shards note what changes. */
+static struct status *check_changes(struct adoption *x, uint64_t *io_ts)
+{
+    struct ddl *d = x->d;
+    SCOPED_ARENA(of_page);
+    struct fragment fr = rows_fragment(d->a, x->t, x->t->version);
+    Sherd__V1__ExportRange range = SHERD__V1__EXPORT_RANGE__INIT;
+    Sherd__V1__ExportRequest q = SHERD__V1__EXPORT_REQUEST__INIT;
+    TRY(meta_timestamp(d->f, router_meta(d->router), &q.to));
+    range.start = archive_bytes(fr.spans[0].start);
+    range.end = archive_bytes(fr.spans[0].end);
+    q.close_only = *io_ts == 0;
+    q.from = q.close_only ? q.to : *io_ts;
+    q.watch_from = archive_oldest_hold(d->router, q.from);
+    for (q.range = &range; q.range != NULL && x->fits;) {
+        Sherd__V1__ExportReply *page;
+        TRY(export_next(d->f, d->router, &q, of_page, &page));
+        TRY(page->versions.len > 0 ? check_versions(x, &fr, archive_slice(page->versions)) : NULL);
+    }
+    *io_ts = q.to;
+    return NULL;
+}
+
+static struct status *lock(struct adoption *x)
+{
+    Sherd__V1__TableDesc *same;
+    TRY(copy_table(x->d, x->t, &same));
+    TRY(commit_table(x->d, same));
+    x->t = table_now(x->d, same->id);
+    return NULL;
+}
+
+/* `look` keeps the changes from being collected. */
+static struct status *check_beside(struct adoption *x, struct txn *look)
+{
+    uint64_t ts = 0;
+    TRY(check_changes(x, &ts));
+    TRY(txn_read_timestamp(x->d->f, look, &ts));
+    TRY(check_rows(x, look));
+    TRY(x->fits ? check_changes(x, &ts) : NULL);
+    TRY(x->fits ? lock(x) : NULL);
+    return x->fits ? check_changes(x, &ts) : NULL;
+}
+
+struct status *key_is_in_place(struct ddl *d, const Sherd__V1__TableDesc **io_t,
+                               const Sherd__V1__IndexDesc *pk, bool is_beside, bool *out)
+{
+    const Sherd__V1__TableDesc *t = *io_t;
+    int key = (int)pk->columns[0]->ordinal, hidden = (int)t->indexes[0]->columns[0]->ordinal;
+    *out = false;
+    if (pk->n_columns != 1 || pk->columns[0]->desc || key != hidden_key_source(t) ||
+        is_empty_new(d, t)) {
+        return NULL;
+    }
+    struct adoption x = {d, t, {key < hidden ? key : hidden, key < hidden ? hidden : key}, true};
+    if (is_beside) {
+        struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
+        struct txn *look = txn_begin(d->router, &o);
+        struct status *st = check_beside(&x, look);
+        txn_rollback(d->f, look);
+        TRY(st);
+    } else {
+        TRY(lock(&x));
+        TRY(schema_check_rows(d->schema));
+        TRY(check_rows(&x, d->x->txn));
+    }
+    *io_t = x.t;
+    *out = x.fits;
+    return NULL;
+}

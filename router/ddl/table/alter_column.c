@@ -1,0 +1,519 @@
+/*
+ * ALTER TABLE's commands about columns, but for their type (alter_type.c).
+ *
+ * A new column costs nothing when old rows all get the same value: that is kept beside the column.
+ * Where each row has its own (a generated column, a volatile default, a sequence) the rows are
+ * written anew.
+ */
+#include "alter.h"
+
+#include "ddl/literals.h"
+#include "router_internal.h"
+#include "ddl/type/row_type.h"
+#include "pg_catalog/system_internal.h"
+#include "ddl/type/type.h"
+#include "ddl/view/view.h"
+
+#include "base/check.h"
+#include "ddl/partition/inherit.h"
+#include "ddl/partition/partition.h"
+#include "sql/codec.h"
+
+static struct status *is_a(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c,
+                           const char *what)
+{
+    return status_sql(INVALID, "42601", "column \"%s\" of relation \"%s\" is %s", c->name, t->name,
+                      what);
+}
+
+/* ---- ADD COLUMN ---- */
+
+/* Old rows all get this value. */
+static struct status *keep_missing(struct ddl *d, Sherd__V1__ColumnDesc *col, const struct expr *e,
+                                   bool *out_null)
+{
+    struct eval_ctx ctx = {.arena = d->a,
+                           .io = d->x->env.io,
+                           .txn_now_us = d->x->txn_now_us,
+                           .stmt_now_us = d->x->stmt_now_us};
+    struct datum v;
+    TRY(expr_eval_const(&ctx, e, &v));
+    *out_null = v.is_null;
+    if (v.is_null) {
+        return NULL;
+    }
+    struct row_column one = {.type = col->type, .typmod = col->typmod};
+    struct buf b = {0};
+    row_encode(&b, &one, 1, &v);
+    struct slice bytes = arena_copy(d->a, buf_slice(&b));
+    buf_deinit(&b);
+    col->has_missing = true;
+    col->missing.data = (uint8_t *)(uintptr_t)bytes.data;
+    col->missing.len = bytes.len;
+    return NULL;
+}
+
+/* Every row gets its own value. */
+static struct status *fill_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                  Sherd__V1__TableDesc *t, Sherd__V1__ColumnDesc *col,
+                                  struct expr *value)
+{
+    if (rewrite_can_move(d, old)) {
+        struct new_value v = {.ordinal = col->ordinal, .value = value};
+        return rewrite_table(d, old, t, &v, 1);
+    }
+    bool any;
+    TRY(commit_table(d, t));
+    d->has_rows = true;
+    return query_has_rows(
+        d,
+        arena_printf(d->a, "UPDATE %s SET %s = DEFAULT", table_alone(d, t), quoted(d, col->name)),
+        &any);
+}
+
+/* Puts t, which is `old` with one more column, and gives that its values. */
+static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                      Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__ColumnDesc *col = t->columns[t->n_columns - 1];
+    struct expr *e = NULL;
+    bool is_own = column_is_generated(col), is_null = true;
+    const char *given = column_default_text(&d->x->env, col);
+    bool is_borrowed = !col->has_default && given != NULL; /* from its domain */
+    if (is_borrowed) {
+        col->has_default = true;
+        col->default_sql = arena_strdup(d->a, given);
+    }
+    if (is_own) {
+        TRY(literals_fix(d, t, col->type, &col->generated_sql));
+        TRY(column_generated_expr(d, t, col, &e));
+    } else if (col->has_default) {
+        TRY(column_default_expr(d, t, col, &e));
+        is_own = expr_is_volatile(e);
+    }
+    if (is_borrowed) {
+        col->has_default = false;
+        col->default_sql = arena_strdup(d->a, "");
+    }
+    TRY(row_type_check_member(d, t->id, col->type));
+    TRY(row_type_refuse_spelled(d, t->id));
+    if (e != NULL && !(e->kind == EXPR_CONST && e->value.is_null)) {
+        TRY(row_type_refuse_stored(d, t->id));
+    }
+    if (is_own) {
+        return fill_column(d, old, t, col, e);
+    }
+    if (e != NULL) {
+        TRY(keep_missing(d, col, e, &is_null));
+    }
+    TRY(commit_table(d, t));
+    bool any = false;
+    bool refuses_null = col->domain != 0 && domain_refuses_null(d->catalog, col->domain);
+    if ((col->not_null || refuses_null) && is_null) {
+        TRY(query_has_rows(d, arena_printf(d->a, "SELECT 1 FROM ONLY %s LIMIT 1", table_ref(d, t)),
+                           &any));
+    }
+    return any ? has_nulls(t, col->name) : NULL;
+}
+
+struct status *alter_repeat_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                   const Sherd__V1__ColumnDesc *column)
+{
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    Sherd__V1__ColumnDesc *c = add_column(d, t), place = *c;
+    *c = *column;
+    c->ordinal = place.ordinal;
+    c->attnum = place.attnum;
+    c->sequence_id = 0; /* it draws from the parent's */
+    c->is_only_inherited = t->n_inherits > 0;
+    return put_last_column(d, old, t);
+}
+
+/* To the table and all below it. */
+static struct status *add_plain_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                       const PgQuery__ColumnDef *def)
+{
+    Sherd__V1__TableDesc *t;
+    int n;
+    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, old, &n);
+    TRY(copy_table(d, old, &t));
+    TRY(column_from_def(d, t, def));
+    Sherd__V1__ColumnDesc same = *t->columns[t->n_columns - 1];
+    if (same.identity != 0 && (n > 1 || t->n_heirs > 0)) {
+        return status_sql(INVALID, "42P16",
+                          "cannot recursively add identity column to table that has child tables");
+    }
+    TRY(put_last_column(d, old, t));
+    for (int i = 1; i < n; i++) {
+        TRY(alter_repeat_column(d, table_now(d, all[i]->id), &same));
+    }
+    return heirs_add_column(d, t, &same);
+}
+
+struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                const PgQuery__AlterTableCmd *c)
+{
+    const PgQuery__ColumnDef *def = c->def->column_def;
+    if (find_column(old, def->colname) != NULL && c->missing_ok) {
+        ddl_notice(d, "column \"%s\" of relation \"%s\" already exists, skipping", def->colname,
+                   old->name);
+        return NULL;
+    }
+    PgQuery__Constraint *constraints =
+        ARENA_ARRAY(d->a, PgQuery__Constraint, def->n_constraints + 1);
+    size_t n = 0;
+    TRY(column_table_constraints(d, def, constraints, &n));
+    TRY(add_plain_column(d, old, def));
+    for (size_t i = 0; i < n; i++) { /* as if by commands of their own */
+        TRY(inherit_add_constraint(d, table_now(d, old->id), &constraints[i], false));
+    }
+    return NULL;
+}
+
+/* ---- DROP COLUMN ---- */
+
+struct status *reads_column(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
+                            const Sherd__V1__ColumnDesc *col, bool *out)
+{
+    *out = false;
+    if (sql != NULL && sql[0] != '\0') {
+        bool *used;
+        TRY(expr_columns(d, t, sql, &used));
+        *out = used[col->ordinal];
+    }
+    return NULL;
+}
+
+bool index_has_column(const Sherd__V1__IndexDesc *ix, uint32_t ordinal)
+{
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        if (ix->columns[i]->ordinal == ordinal) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Something depends on the column: an error, or with CASCADE `sql` takes it away. */
+static struct status *depends(struct ddl *d, const Sherd__V1__TableDesc *t, const char *column,
+                              bool cascade, const char *what, const char *sql)
+{
+    if (!cascade) {
+        return status_hint(
+            status_detail(
+                status_sql(CONSTRAINT, "2BP01",
+                           "cannot drop column %s of table %s because other objects depend on it",
+                           column, t->name),
+                "%s depends on column %s of table %s", what, column, t->name),
+            "Use DROP ... CASCADE to drop the dependent objects too.");
+    }
+    ddl_notice(d, "drop cascades to %s", what);
+    return ddl_run_text(d, sql);
+}
+
+/* A foreign key of another table that refers to the column; NULL: none. */
+static const Sherd__V1__ConstraintDesc *find_referrer(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                                      uint32_t ordinal,
+                                                      const Sherd__V1__TableDesc **out_by)
+{
+    for (size_t i = 0; i < t->n_referenced_by; i++) {
+        const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[i]);
+        for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
+            const Sherd__V1__ConstraintDesc *c = by->constraints[k];
+            for (size_t n = 0;
+                 c->ref_table_id == t->id && c->parent_oid == 0 && n < c->n_ref_ordinals; n++) {
+                if (c->ref_ordinals[n] == ordinal) {
+                    *out_by = by;
+                    return c;
+                }
+            }
+        }
+    }
+    return NULL;
+}
+
+/* What reads the column: views, generated columns, foreign keys of others. */
+static struct status *drop_dependents(struct ddl *d, uint32_t table_id, const char *column,
+                                      bool cascade)
+{
+    for (;;) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, table_id), *by;
+        const Sherd__V1__ColumnDesc *col = find_column(t, column);
+        const Sherd__V1__TableDesc *view;
+        const char *what = NULL, *sql = NULL;
+        TRY(views_reading_column(d, t, column, &view));
+        if (view != NULL) {
+            what = arena_printf(d->a, "view %s", view->name);
+            sql = view_drop_text(d, view);
+        }
+        for (size_t i = 0; i < t->n_columns && sql == NULL; i++) {
+            const Sherd__V1__ColumnDesc *g = t->columns[i];
+            bool is_read = false;
+            if (!g->dropped && g != col) {
+                TRY(reads_column(d, t, g->generated_sql, col, &is_read));
+            }
+            if (is_read) {
+                what = arena_printf(d->a, "column %s of table %s", g->name, t->name);
+                sql = arena_printf(d->a, "ALTER TABLE %s DROP COLUMN %s CASCADE", table_alone(d, t),
+                                   quoted(d, g->name));
+            }
+        }
+        const Sherd__V1__ConstraintDesc *k =
+            sql == NULL ? find_referrer(d, t, col->ordinal, &by) : NULL;
+        if (k != NULL) {
+            what = arena_printf(d->a, "constraint %s on table %s", k->name, by->name);
+            sql = arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT %s", table_ref(d, by),
+                               quoted(d, k->name));
+        }
+        if (sql == NULL) {
+            return NULL;
+        }
+        TRY(depends(d, t, column, cascade, what, sql));
+    }
+}
+
+struct status *alter_drop_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                 const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *col = find_column(old, c->name);
+    if (col == NULL) {
+        if (c->missing_ok) {
+            ddl_notice(d, "column \"%s\" of relation \"%s\" does not exist, skipping", c->name,
+                       old->name);
+            return NULL;
+        }
+        return no_column(old, c->name);
+    }
+    TRY(row_type_refuse_spelled(d, old->id));
+    TRY(row_type_refuse_named(d, old->id, c->name));
+    TRY(drop_dependents(d, old->id, c->name, c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+    old = catalog_table_by_id(d->catalog, old->id);
+    col = find_column(old, c->name);
+    if (!old->hidden_primary_key && index_has_column(old->indexes[0], col->ordinal)) {
+        TRY(unkey(d, old)); /* the key goes with its column */
+        old = catalog_table_by_id(d->catalog, old->id);
+        col = find_column(old, c->name);
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    size_t n = 0;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        bool is_about;
+        TRY(index_reads_column(d, old, t->indexes[i], col, &is_about));
+        if (!is_about) {
+            t->indexes[n++] = t->indexes[i];
+            continue;
+        }
+        ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, t->indexes[i]->name));
+        schema_wipe(d->schema, t->id, t->indexes[i]->index_id, t->indexes[i]->index_id + 1);
+    }
+    t->n_indexes = n;
+    n = 0;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        bool uses = false;
+        if (t->constraints[i]->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
+            TRY(reads_column(d, old, t->constraints[i]->check_sql, col, &uses));
+        }
+        for (size_t k = 0; k < t->constraints[i]->n_ordinals; k++) {
+            uses |= t->constraints[i]->ordinals[k] == col->ordinal;
+        }
+        if (!uses) {
+            t->constraints[n++] = t->constraints[i];
+        }
+    }
+    t->n_constraints = n;
+    TRY(unreference_lost(d, old, t));
+    Sherd__V1__ColumnDesc *gone = t->columns[col->ordinal];
+    gone->dropped = true;
+    gone->not_null = false;
+    gone->has_default = false;
+    gone->sequence_id = 0;
+    comments_forget(d, CLASS_PG_CLASS, old->id, gone->attnum);
+    int nowned;
+    const Sherd__V1__SequenceDesc **owned =
+        owned_sequences(d->catalog, d->a, old->id, (int)col->ordinal, &nowned);
+    for (int i = 0; i < nowned; i++) {
+        sequence_delete(d, owned[i]);
+    }
+    return commit_table(d, t);
+}
+
+struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
+                             const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *was = find_column(old, c->name);
+    if (was == NULL) {
+        return no_column(old, c->name);
+    }
+    if (was->identity != 0) {
+        struct status *st = is_a(old, was, "an identity column");
+        return c->def != NULL ? st
+                              : status_hint(st, "Use ALTER TABLE ... ALTER COLUMN ... DROP "
+                                                "IDENTITY instead.");
+    }
+    if (column_is_generated(was)) {
+        struct status *st = is_a(old, was, "a generated column");
+        return c->def != NULL ? st
+                              : status_hint(st, "Use ALTER TABLE ... ALTER COLUMN ... DROP "
+                                                "EXPRESSION instead.");
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    Sherd__V1__ColumnDesc *col = find_column(t, c->name);
+    col->sequence_id = 0; /* it stays the column's own, but is not asked any more */
+    if (c->def == NULL) {
+        col->has_default = false;
+        col->default_sql = arena_strdup(d->a, "");
+    } else {
+        struct expr *e;
+        TRY(check_default(c->def));
+        TRY(expr_text(d, t->name, c->def, &col->default_sql));
+        TRY(literals_fix(d, t, col->type, &col->default_sql));
+        col->default_sql = type_default(d, col, c->def, col->default_sql);
+        TRY(column_default_expr(d, t, col, &e));
+        col->has_default = !default_is_none(col, c->def);
+    }
+    return commit_table(d, t);
+}
+
+struct status *alter_not_null(struct ddl *d, const Sherd__V1__TableDesc *old,
+                              const PgQuery__AlterTableCmd *c, bool on)
+{
+    const Sherd__V1__ColumnDesc *was = find_column(old, c->name);
+    if (was == NULL) {
+        return no_column(old, c->name);
+    }
+    if (was->not_null == on) {
+        return NULL;
+    }
+    if (!on && was->identity != 0) {
+        return is_a(old, was, "an identity column");
+    }
+    if (!on && index_has_column(old->indexes[0], was->ordinal)) {
+        return status_sql(INVALID, "42P16", "column \"%s\" is in a primary key", c->name);
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    find_column(t, c->name)->not_null = on;
+    TRY(commit_table(d, t));
+    bool any = false;
+    if (on) {
+        TRY(query_has_rows(d,
+                           arena_printf(d->a, "SELECT 1 FROM ONLY %s WHERE %s IS NULL LIMIT 1",
+                                        table_ref(d, t), quoted(d, c->name)),
+                           &any));
+    }
+    return any ? has_nulls(old, c->name) : NULL;
+}
+
+/* ---- GENERATED and IDENTITY ---- */
+
+static struct status *not_so(const Sherd__V1__TableDesc *t, const char *column, const char *what)
+{
+    return status_sql(INVALID, "55000", "column \"%s\" of relation \"%s\" %s", column, t->name,
+                      what);
+}
+
+/* What IF EXISTS makes a notice of. */
+static struct status *or_skip(struct ddl *d, const PgQuery__AlterTableCmd *c, struct status *st)
+{
+    if (!c->missing_ok) {
+        return st;
+    }
+    ddl_notice(d, "%s, skipping", st->message);
+    status_free(st);
+    return NULL;
+}
+
+struct status *alter_drop_expression(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                     const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *was = find_column(old, c->name);
+    if (was == NULL) {
+        return no_column(old, c->name);
+    }
+    if (!column_is_generated(was)) {
+        return or_skip(d, c, not_so(old, c->name, "is not a stored generated column"));
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    find_column(t, c->name)->generated_sql = arena_strdup(d->a, "");
+    return commit_table(d, t);
+}
+
+struct status *alter_add_identity(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                  const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *was = find_column(old, c->name);
+    if (was == NULL) {
+        return no_column(old, c->name);
+    }
+    if (!was->not_null) {
+        return not_so(old, c->name, "must be declared NOT NULL before identity can be added");
+    }
+    if (was->identity != 0) {
+        return not_so(old, c->name, "is already an identity column");
+    }
+    if (was->has_default || column_is_generated(was)) {
+        return not_so(old, c->name, "already has a default value");
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    TRY(identity_for(d, t, find_column(t, c->name), c->def->constraint));
+    return commit_table(d, t);
+}
+
+struct status *alter_set_identity(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                  const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *was = find_column(old, c->name);
+    if (was == NULL) {
+        return no_column(old, c->name);
+    }
+    if (was->identity == 0) {
+        return not_so(old, c->name, "is not an identity column");
+    }
+    const PgQuery__List *l = c->def->list;
+    PgQuery__Node **options = ARENA_ARRAY(d->a, PgQuery__Node *, l->n_items + 1);
+    size_t n = 0;
+    uint32_t identity = was->identity;
+    for (size_t i = 0; i < l->n_items; i++) {
+        const PgQuery__DefElem *e = l->items[i]->def_elem;
+        if (strcmp(e->defname, "generated") == 0) {
+            identity = e->arg->integer->ival == 'a' ? 1 : 2;
+        } else {
+            options[n++] = l->items[i];
+        }
+    }
+    if (n > 0) {
+        TRY(sequence_change(d, catalog_sequence_by_id(d->catalog, was->sequence_id), n, options));
+    }
+    if (identity == was->identity) {
+        return n > 0 ? ddl_apply(d) : NULL;
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    find_column(t, c->name)->identity = identity;
+    return commit_table(d, t);
+}
+
+struct status *alter_drop_identity(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                   const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *was = find_column(old, c->name);
+    if (was == NULL) {
+        return no_column(old, c->name);
+    }
+    if (was->identity == 0) {
+        return or_skip(d, c, not_so(old, c->name, "is not an identity column"));
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    Sherd__V1__ColumnDesc *col = find_column(t, c->name);
+    sequence_delete(d, catalog_sequence_by_id(d->catalog, col->sequence_id));
+    col->sequence_id = col->identity = 0;
+    col->has_default = false;
+    col->default_sql = arena_strdup(d->a, "");
+    return commit_table(d, t);
+}

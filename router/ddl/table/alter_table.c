@@ -1,0 +1,708 @@
+/* ALTER TABLE: one command at a time. The first one locks the table until the end of the
+ * transaction, so what looks at rows is alone with them. */
+#include "alter.h"
+#include "constraints.h"
+#include "ddl/view/view.h"
+
+#include "analyze/analyze.h"
+#include "router_internal.h"
+#include "pg_catalog/system_internal.h"
+
+#include "base/check.h"
+#include "ddl/partition/inherit.h"
+#include "ddl/partition/partition.h"
+#include "ddl/rows.h"
+#include "tuning.h"
+
+#include <stdio.h>
+
+struct status *commit_table(struct ddl *d, Sherd__V1__TableDesc *t)
+{
+    struct slice key = key_id4(d, "table/", t->id);
+    ddl_raise_version(d, t);
+    ddl_compare(d, key);
+    ddl_put(d, key, t);
+    return ddl_apply(d);
+}
+
+const char *table_ref(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    return qualified(d, t->schema_id, t->name);
+}
+
+const char *table_alone(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    return arena_printf(d->a, "%s%s", table_is_partitioned(t) ? "" : "ONLY ", table_ref(d, t));
+}
+
+const Sherd__V1__TableDesc *table_now(const struct ddl *d, uint32_t id)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, id);
+    ASSERT(t != NULL);
+    return t;
+}
+
+bool table_is_temporary(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(d->catalog, t->schema_id);
+    return s != NULL && s->temp_node != 0;
+}
+
+/* The relation of the statement is not there. */
+struct status *missing_relation(struct ddl *d, const char *name, bool is_ok)
+{
+    if (!is_ok) {
+        return status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", name);
+    }
+    ddl_notice(d, "relation \"%s\" does not exist, skipping", name);
+    return NULL;
+}
+
+struct status *no_column(const Sherd__V1__TableDesc *t, const char *name)
+{
+    return status_sql(NOT_FOUND, "42703", "column \"%s\" of relation \"%s\" does not exist", name,
+                      t->name);
+}
+
+struct status *has_nulls(const Sherd__V1__TableDesc *t, const char *column)
+{
+    return status_about(status_sql(CONSTRAINT, "23502",
+                                   "column \"%s\" of relation \"%s\" contains null values", column,
+                                   t->name),
+                        t->name, column, NULL);
+}
+
+/* ---- constraints ---- */
+
+/* Of the descriptor's constraints: not the keys, which are indexes. NULL: none. */
+Sherd__V1__ConstraintDesc *find_constraint(const Sherd__V1__TableDesc *t, const char *name)
+{
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (strcmp(t->constraints[i]->name, name) == 0) {
+            return t->constraints[i];
+        }
+    }
+    return NULL;
+}
+
+struct status *no_constraint(const Sherd__V1__TableDesc *t, const char *name)
+{
+    return status_sql(NOT_FOUND, "42704", "constraint \"%s\" of relation \"%s\" does not exist",
+                      name, t->name);
+}
+
+struct status *constraint_exists(const Sherd__V1__TableDesc *t, const char *name)
+{
+    return status_sql(ALREADY_EXISTS, "42710",
+                      "constraint \"%s\" for relation \"%s\" already exists", name, t->name);
+}
+
+static char *null_match(struct ddl *d, const Sherd__V1__TableDesc *t,
+                        const Sherd__V1__TableDesc *ref, const Sherd__V1__ConstraintDesc *k)
+{
+    struct buf b = {0};
+    buf_printf(&b, "SELECT ");
+    for (size_t i = 0; i < k->n_ordinals; i++) {
+        buf_printf(&b, "%sc.%s", i > 0 ? ", " : "", quoted(d, t->columns[k->ordinals[i]]->name));
+    }
+    buf_printf(&b, " FROM %s AS c WHERE ", table_alone(d, t));
+    for (size_t i = 0; i < k->n_ordinals; i++) {
+        buf_printf(&b, "c.%s IS NOT NULL AND ", quoted(d, t->columns[k->ordinals[i]]->name));
+    }
+    buf_printf(&b, "NOT EXISTS (SELECT 1 FROM %s AS p WHERE ", table_alone(d, ref));
+    for (size_t i = 0; i < k->n_ordinals; i++) {
+        buf_printf(&b, "%sp.%s = c.%s", i > 0 ? " AND " : "",
+                   quoted(d, ref->columns[k->ref_ordinals[i]]->name),
+                   quoted(d, t->columns[k->ordinals[i]]->name));
+    }
+    buf_printf(&b, ") LIMIT 1");
+    char *sql = arena_strndup(d->a, b.data, b.len);
+    buf_deinit(&b);
+    return sql;
+}
+
+/* Rows with a key that is NULL in part. */
+static char *null_mixture(struct ddl *d, const Sherd__V1__TableDesc *t,
+                          const Sherd__V1__ConstraintDesc *k)
+{
+    struct buf b = {0};
+    buf_printf(&b, "SELECT 1 FROM %s WHERE num_nulls(", table_alone(d, t));
+    for (size_t i = 0; i < k->n_ordinals; i++) {
+        buf_printf(&b, "%s%s", i > 0 ? ", " : "", quoted(d, t->columns[k->ordinals[i]]->name));
+    }
+    buf_printf(&b, ") NOT IN (0, %zu) LIMIT 1", k->n_ordinals);
+    char *sql = arena_strndup(d->a, b.data, b.len);
+    buf_deinit(&b);
+    return sql;
+}
+
+const char *column_list(struct ddl *d, const Sherd__V1__TableDesc *t, size_t n,
+                        const uint32_t *ordinals)
+{
+    struct buf b = {0};
+    for (size_t i = 0; i < n; i++) {
+        buf_printf(&b, "%s%s", i > 0 ? ", " : "", quote_name(d->a, t->columns[ordinals[i]]->name));
+    }
+    char *text = arena_strndup(d->a, b.data, b.len);
+    buf_deinit(&b);
+    return text;
+}
+
+struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__ConstraintDesc *k)
+{
+    if (table_is_partitioned(t) || is_empty_new(d, t)) {
+        return NULL; /* partitions validate their own */
+    }
+    bool any = false;
+    struct status *st;
+    if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
+        st = query_has_rows(d,
+                            arena_printf(d->a, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1",
+                                         table_alone(d, t), k->check_sql),
+                            &any);
+        if (st == NULL && any) {
+            st = status_about(
+                status_sql(CONSTRAINT, "23514",
+                           "check constraint \"%s\" of relation \"%s\" is violated by some row",
+                           k->name, t->name),
+                t->name, NULL, k->name);
+        }
+    } else {
+        const Sherd__V1__TableDesc *ref = catalog_table_by_id(d->catalog, k->ref_table_id);
+        char *key = NULL;
+        st = ref == NULL ? status_new(CONFLICT, "the referenced table is gone")
+                         : query_first_row(d, null_match(d, t, ref, k), &any, &key);
+        if (st == NULL && !any && k->match_full && k->n_ordinals > 1) {
+            st = query_has_rows(d, null_mixture(d, t, k), &any);
+            if (st == NULL && any) {
+                return foreign_mixture(t, k);
+            }
+        }
+        if (st == NULL && any) {
+            st = status_about(
+                status_detail(
+                    status_sql(
+                        CONSTRAINT, "23503",
+                        "insert or update on table \"%s\" violates foreign key constraint \"%s\"",
+                        t->name, k->name),
+                    "Key (%s)=(%s) is not present in table \"%s\".",
+                    column_list(d, t, k->n_ordinals, k->ordinals), key, ref->name),
+                t->name, NULL, k->name);
+        }
+    }
+    return st;
+}
+
+PgQuery__IndexStmt index_of_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                       const PgQuery__Constraint *c)
+{
+    PgQuery__IndexStmt s = PG_QUERY__INDEX_STMT__INIT;
+    s.relation = ARENA_NEW(d->a, PgQuery__RangeVar);
+    pg_query__range_var__init(s.relation);
+    s.relation->schemaname = arena_strdup(d->a, schema_name(d->catalog, t->schema_id));
+    s.relation->relname = t->name;
+    s.idxname = c->conname;
+    s.isconstraint = true;
+    s.primary = c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY;
+    s.deferrable = c->deferrable;
+    s.initdeferred = c->initdeferred;
+    s.nulls_not_distinct = c->nulls_not_distinct;
+    s.table_space = c->indexspace;
+    s.n_options = c->n_options;
+    s.options = c->options;
+    s.n_index_including_params = c->n_including;
+    s.index_including_params = c->including;
+    return s;
+}
+
+static struct status *add_key(struct ddl *d, const Sherd__V1__TableDesc *old,
+                              const PgQuery__Constraint *c)
+{
+    PgQuery__IndexStmt s = index_of_constraint(d, old, c);
+    s.unique = true;
+    s.n_index_params = c->n_keys;
+    s.index_params = ARENA_ARRAY(d->a, PgQuery__Node *, c->n_keys);
+
+    for (size_t i = 0; i < c->n_keys; i++) {
+        PgQuery__IndexElem *e = ARENA_NEW(d->a, PgQuery__IndexElem);
+        pg_query__index_elem__init(e);
+        e->name = arena_strdup(d->a, node_str(c->keys[i]));
+        s.index_params[i] = ARENA_NEW(d->a, PgQuery__Node);
+        pg_query__node__init(s.index_params[i]);
+        s.index_params[i]->node_case = PG_QUERY__NODE__NODE_INDEX_ELEM;
+        s.index_params[i]->index_elem = e;
+    }
+    const char *tag = d->tag;
+    struct status *st = ddl_create_index(d, &s);
+    d->tag = tag;
+    return st;
+}
+
+/* A constraint's definition has no place for any other. */
+static struct status *check_default_order(const Sherd__V1__TableDesc *t,
+                                          const Sherd__V1__IndexDesc *ix)
+{
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        const Sherd__V1__IndexColumn *c = ix->columns[i];
+        if (c->desc || c->nulls_first || c->opclass[0] != '\0' ||
+            (c->collation != 0 && c->collation != t->columns[c->ordinal]->collation)) {
+            return status_sql(
+                INVALID, "42809",
+                "index \"%s\" column number %zu does not have default sorting behavior", ix->name,
+                i + 1);
+        }
+    }
+    return NULL;
+}
+
+/* ADD CONSTRAINT ... USING INDEX: the index becomes the constraint's, and takes its name. */
+static struct status *add_by_index(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                   const PgQuery__Constraint *c)
+{
+    const Sherd__V1__IndexDesc *ix = NULL;
+    for (size_t i = 0; i < old->n_indexes; i++) {
+        if (index_is_visible(old, old->indexes[i]) &&
+            strcmp(old->indexes[i]->name, c->indexname) == 0) {
+            ix = old->indexes[i];
+        }
+    }
+    if (ix == NULL) {
+        return find_index(d, NULL, c->indexname, &ix) != NULL
+                   ? status_sql(INVALID, "55000", "index \"%s\" does not belong to table \"%s\"",
+                                c->indexname, old->name)
+                   : status_sql(NOT_FOUND, "42704", "index \"%s\" does not exist", c->indexname);
+    }
+    if (ix->constraint || ix->primary) {
+        return status_sql(INVALID, "55000", "index \"%s\" is already associated with a constraint",
+                          c->indexname);
+    }
+    if (!ix->unique) {
+        return status_detail(
+            status_sql(INVALID, "42809", "\"%s\" is not a unique index", c->indexname),
+            "Cannot create a primary key or unique constraint using such an "
+            "index.");
+    }
+    bool has_expr = false;
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        has_expr |= old->columns[ix->columns[i]->ordinal]->is_virtual;
+    }
+    if (has_expr || (ix->where_sql != NULL && ix->where_sql[0] != '\0')) {
+        return status_detail(
+            status_sql(INVALID, "42809",
+                       has_expr ? "index \"%s\" contains expressions" : "\"%s\" is a partial index",
+                       c->indexname),
+            "Cannot create a primary key or unique constraint using such an "
+            "index.");
+    }
+    TRY(check_default_order(old, ix));
+    const char *name = c->conname != NULL && c->conname[0] != '\0' ? c->conname : c->indexname;
+    if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY ||
+        c->deferrable) { /* their keys differ */
+        PgQuery__Constraint anew = like_key(d, old, ix);
+        anew.contype = c->contype;
+        anew.conname = arena_strdup(d->a, name);
+        anew.deferrable = c->deferrable;
+        anew.initdeferred = c->initdeferred;
+        TRY(ddl_run_text(
+            d, arena_printf(d->a, "DROP INDEX %s", qualified(d, old->schema_id, ix->name))));
+        return alter_add_constraint(d, table_now(d, old->id), &anew);
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        t->indexes[i]->constraint |= t->indexes[i]->index_id == ix->index_id;
+    }
+    TRY(commit_table(d, t));
+    if (strcmp(name, c->indexname) == 0) {
+        return NULL;
+    }
+    ddl_notice(d, "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"%s\" to \"%s\"",
+               c->indexname, name);
+    return ddl_run_text(d,
+                        arena_printf(d->a, "ALTER TABLE %s RENAME CONSTRAINT %s TO %s",
+                                     table_ref(d, old), quoted(d, c->indexname), quoted(d, name)));
+}
+
+struct status *check_no_primary_key(const Sherd__V1__TableDesc *t)
+{
+    bool has_one = !t->hidden_primary_key;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        has_one |= t->indexes[i]->primary_later;
+    }
+    if (has_one) {
+        return status_sql(INVALID, "42P16",
+                          "multiple primary keys for table \"%s\" are not allowed", t->name);
+    }
+    return NULL;
+}
+
+static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                      const PgQuery__Constraint *c)
+{
+    TRY(check_no_primary_key(t));
+    for (size_t i = 0; c->deferrable && i < c->n_keys; i++) {
+        TRY(ddl_run_text(d, arena_printf(d->a, "ALTER TABLE %s ALTER COLUMN %s SET NOT NULL",
+                                         table_alone(d, t), quoted(d, node_str(c->keys[i])))));
+    }
+    if (c->deferrable) {
+        return add_key(d, catalog_table_by_id(d->catalog, t->id), c);
+    }
+    Sherd__V1__TableDesc *keyless;
+    TRY(copy_table(d, t, &keyless));
+    keyless->n_indexes = 0;
+    for (size_t i = 0; i < c->n_keys; i++) {
+        TRY(find_column(t, node_str(c->keys[i])) == NULL ? no_column(t, node_str(c->keys[i]))
+                                                         : NULL);
+    }
+    TRY(constraint_from_def(d, keyless, c));
+    return rekey(d, t, keyless->indexes[0]);
+}
+
+struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                    const PgQuery__Constraint *c)
+{
+    if (c->conname != NULL && c->conname[0] != '\0' && find_constraint(old, c->conname) != NULL) {
+        return constraint_exists(old, c->conname);
+    }
+    if (c->indexname != NULL && c->indexname[0] != '\0') {
+        return add_by_index(d, old, c);
+    }
+    if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY) {
+        return add_primary_key(d, old, c);
+    }
+    if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE) {
+        return add_key(d, old, c);
+    }
+    if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION) {
+        return exclusion_add(d, old, c);
+    }
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    TRY(constraint_from_def(d, t, c));
+    t->constraints[t->n_constraints - 1]->validated = !c->skip_validation;
+    const Sherd__V1__ConstraintDesc *k = t->constraints[t->n_constraints - 1];
+    if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
+        struct expr *e;
+        TRY(analyze_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &e));
+        if (e->type != TYPE_BOOL) {
+            return status_sql(INVALID, "42804",
+                              "argument of CHECK must be type boolean, not type %s",
+                              type_shown(d->a, d->x->env.io, e->type, -1));
+        }
+    }
+    TRY(commit_table(d, t));
+    return c->skip_validation ? NULL : validate_constraint(d, t, k);
+}
+
+struct status *unreference_lost(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                const Sherd__V1__TableDesc *t)
+{
+    for (size_t i = 0; i < old->n_constraints; i++) {
+        uint32_t ref = old->constraints[i]->ref_table_id;
+        bool is_lost = ref != 0 && ref != t->id;
+        for (size_t k = 0; k < t->n_constraints; k++) {
+            is_lost &= t->constraints[k]->ref_table_id != ref;
+        }
+        TRY(is_lost ? unreference(d, ref, t) : NULL);
+    }
+    return NULL;
+}
+
+struct status *drop_index_users(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                const Sherd__V1__IndexDesc *ix, const char *what, bool cascade)
+{
+    for (size_t i = 0; i < t->n_referenced_by; i++) {
+        const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[i]);
+        for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
+            const Sherd__V1__ConstraintDesc *c = by->constraints[k];
+            if (c->ref_table_id != t->id || c->ref_index_id != ix->index_id || c->parent_oid != 0) {
+                continue;
+            }
+            if (!cascade) {
+                return status_hint(
+                    status_detail(status_sql(CONSTRAINT, "2BP01",
+                                             "cannot drop %s because other objects depend on it",
+                                             what),
+                                  "constraint %s on table %s depends on index %s", c->name,
+                                  by->name, ix->name),
+                    "Use DROP ... CASCADE to drop the dependent objects too.");
+            }
+            ddl_notice(d, "drop cascades to constraint %s on table %s", c->name, by->name);
+            ddl_compare(d, key_id4(d, "table/", t->id)); /* locks it */
+            TRY(ddl_run_text(d, arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT %s",
+                                             table_ref(d, by), quoted(d, c->name))));
+        }
+    }
+    return NULL;
+}
+
+static struct status *drop_table_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                            const char *name)
+{
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    size_t n = 0;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (strcmp(t->constraints[i]->name, name) != 0) {
+            t->constraints[n++] = t->constraints[i];
+        }
+    }
+    t->n_constraints = n;
+    TRY(unreference_lost(d, old, t));
+    return commit_table(d, t);
+}
+
+static struct status *drop_constraint_command(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                              const PgQuery__AlterTableCmd *c)
+{
+    if (find_constraint(t, c->name) != NULL) {
+        return drop_table_constraint(d, t, c->name);
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (strcmp(t->indexes[i]->name, c->name) != 0 || !t->indexes[i]->constraint) {
+            continue;
+        }
+        TRY(drop_index_users(d, t, t->indexes[i],
+                             arena_printf(d->a, "constraint %s on table %s", c->name, t->name),
+                             c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+        t = table_now(d, t->id);
+        if (t->indexes[i]->primary) {
+            TRY(views_drop_naming(d, t->id, SOURCE_KEY,
+                                  arena_printf(d->a, "constraint %s on table %s", c->name, t->name),
+                                  c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+            return unkey(d, t);
+        }
+        Sherd__V1__TableDesc *next;
+        uint32_t id = t->indexes[i]->index_id;
+        TRY(copy_table(d, t, &next));
+        next->n_indexes--;
+        memmove(next->indexes + i, next->indexes + i + 1,
+                (next->n_indexes - i) * sizeof(*next->indexes));
+        ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, c->name));
+        TRY(commit_table(d, next));
+        schema_wipe(d->schema, t->id, id, id + 1);
+        return NULL;
+    }
+    if (c->missing_ok) {
+        ddl_notice(d, "constraint \"%s\" of relation \"%s\" does not exist, skipping", c->name,
+                   t->name);
+        return NULL;
+    }
+    return no_constraint(t, c->name);
+}
+
+static struct status *validate_constraint_command(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                                  const PgQuery__AlterTableCmd *c)
+{
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    Sherd__V1__ConstraintDesc *k = find_constraint(t, c->name);
+    if (k == NULL) {
+        return no_constraint(t, c->name);
+    }
+    TRY(validate_constraint(d, t, k));
+    k->validated = true;
+    return commit_table(d, t);
+}
+
+/* ---- the statement ---- */
+
+struct status *alter_command(struct ddl *d, const Sherd__V1__TableDesc *t,
+                             const PgQuery__AlterTableCmd *c)
+{
+    switch (c->subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
+        return alter_add_column(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:
+        return alter_drop_column(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault:
+        return alter_default(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetNotNull:
+        return alter_not_null(d, t, c, true);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropNotNull:
+        return alter_not_null(d, t, c, false);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropExpression:
+        return alter_drop_expression(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity:
+        return alter_add_identity(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetIdentity:
+        return alter_set_identity(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
+        return alter_drop_identity(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
+        return alter_column_types(d, t, d->catalog, &c, 1);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddOf:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf:
+        return typed_alter(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint:
+        return alter_add_constraint(d, t, c->def->constraint);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
+        return drop_constraint_command(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterConstraint:
+        return alter_constraint(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint:
+        return validate_constraint_command(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition:
+        return partition_attach(d, t, c->def->partition_cmd);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartition:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartitionFinalize:
+        return partition_detach(d, t, c);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit:
+        return inherit_add_parent(d, t, c->def->range_var);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit:
+        return inherit_drop_parent(d, t, c->def->range_var);
+    default:
+        return alter_option(d, t, c);
+    }
+}
+
+/* PostgreSQL runs the commands of a statement in passes: what goes before what comes. */
+static int pass_of(const PgQuery__AlterTableCmd *c)
+{
+    enum { DROP, TYPE, ADD, COLUMN, CHECK, KEY, REFERENCE, OTHER };
+    switch (c->subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropNotNull:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropExpression:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
+        return DROP;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault:
+        return c->def != NULL ? REFERENCE : DROP;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
+        return TYPE;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
+        return ADD;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetNotNull:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetIdentity:
+        return COLUMN;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity:
+        return REFERENCE;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint:
+        switch (c->def->constraint->contype) {
+        case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
+        case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE:
+            return KEY;
+        case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
+            return REFERENCE;
+        default:
+            return CHECK;
+        }
+    default:
+        return OTHER;
+    }
+}
+
+static const PgQuery__AlterTableCmd **in_passes(struct ddl *d, const PgQuery__AlterTableStmt *s)
+{
+    const PgQuery__AlterTableCmd **out =
+        ARENA_ARRAY(d->a, const PgQuery__AlterTableCmd *, s->n_cmds + 1);
+    for (size_t i = 0; i < s->n_cmds; i++) {
+        const PgQuery__AlterTableCmd *c = s->cmds[i]->alter_table_cmd;
+        size_t at = i;
+        for (; at > 0 && pass_of(out[at - 1]) > pass_of(c); at--) {
+            out[at] = out[at - 1];
+        }
+        out[at] = c;
+    }
+    return out;
+}
+
+/* The statement may name another kind of relation than it says: ALTER TABLE does for all. */
+static struct status *check_kind(const PgQuery__AlterTableStmt *s, const struct relation *r)
+{
+    bool is_view = r->table != NULL && r->index == NULL && table_is_view(r->table);
+    const char *what = NULL;
+    switch (s->objtype) {
+    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
+        what = is_view ? NULL : "a view";
+        break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
+        what = r->sequence != NULL ? NULL : "a sequence";
+        break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
+        what = r->index != NULL ? NULL : "an index";
+        break;
+    default:
+        break;
+    }
+    return what != NULL ? status_sql(INVALID, "42809", "\"%s\" is not %s", relation_name(r), what)
+                        : NULL;
+}
+
+static struct status *check_column_named(const Sherd__V1__TableDesc *t,
+                                         const PgQuery__AlterTableCmd *c)
+{
+    const Sherd__V1__ColumnDesc *col = find_column(t, c->name);
+    bool is_system = col != NULL ? table_is_hidden(t, col) : is_system_column(c->name);
+    if (!is_system || c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint ||
+        c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint) {
+        return NULL;
+    }
+    return status_new(UNSUPPORTED, "cannot %s system column \"%s\"",
+                      c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn ? "drop" : "alter",
+                      c->name);
+}
+
+/* Command i of cmds, which end with NULL. Changes of types are made together, with the last one. */
+static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const struct catalog *first,
+                                    const PgQuery__AlterTableCmd **cmds, size_t i, bool is_only)
+{
+    const PgQuery__AlterTableCmd *c = cmds[i];
+    TRY(check_column_named(t, c));
+    TRY(typed_refuse(t, c));
+    if (c->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType) {
+        return partition_command(d, t, c, is_only);
+    }
+    TRY(partition_may_alter(d, t, c, is_only));
+    if (cmds[i + 1] != NULL && cmds[i + 1]->subtype == c->subtype) {
+        return NULL;
+    }
+    size_t from = i;
+    while (from > 0 && cmds[from - 1]->subtype == c->subtype) {
+        from--;
+    }
+    return alter_column_types(d, t, first, cmds + from, i + 1 - from);
+}
+
+struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
+{
+    d->tag = s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW       ? "ALTER VIEW"
+             : s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW  ? "ALTER MATERIALIZED VIEW"
+             : s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE ? "ALTER SEQUENCE"
+             : s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_INDEX    ? "ALTER INDEX"
+                                                                    : "ALTER TABLE";
+    const PgQuery__RangeVar *rv = s->relation;
+    const char *schema =
+        rv->schemaname != NULL && rv->schemaname[0] != '\0' ? rv->schemaname : NULL;
+    const PgQuery__AlterTableCmd **cmds = in_passes(d, s);
+    const struct catalog *first = d->catalog;
+    for (size_t i = 0; i < s->n_cmds; i++) {
+        const PgQuery__AlterTableCmd *c = cmds[i];
+        struct relation r;
+        if (!relation_by_name(&d->x->env, schema, rv->relname, &r)) {
+            return missing_relation(d, rv->relname, s->missing_ok);
+        }
+        if (r.system != NULL) {
+            return status_sql(DENIED, "42501", "permission denied: \"%s\" is a system catalog",
+                              rv->relname);
+        }
+        TRY(check_kind(s, &r));
+        bool is_table = r.table != NULL && r.index == NULL && !table_is_view(r.table);
+        if (i == 0 && is_table) {
+            TRY(check_nothing_pending(d, r.table, "ALTER TABLE"));
+        }
+        if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner) {
+            TRY(alter_relation_owner(d, &r, c->newowner));
+        } else if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition &&
+                   r.index != NULL) {
+            TRY(partition_attach_index(d, &r, c->def->partition_cmd));
+        } else {
+            TRY(is_table ? table_command(d, r.table, first, cmds, i, !rv->inh)
+                         : alter_other_relation(d, &r, c));
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,269 @@
+/* When constraints are judged: DEFERRABLE in definitions, ALTER CONSTRAINT, SET CONSTRAINTS. */
+#include "constraints.h"
+
+#include "alter.h"
+
+#include "exec/exclusion.h"
+#include "ddl/partition/partition.h"
+#include "router_internal.h"
+#include "ddl/rows.h"
+#include "pg_catalog/system_internal.h"
+
+/* ---- SET CONSTRAINTS ---- */
+
+struct search {
+    const struct catalog *catalog;
+    const char *name;
+    uint32_t schema;
+    bool is_found, wants_deferrable, is_fixed;
+    struct arena *a;
+    struct deferred_mode *modes;
+    int n, cap;
+};
+
+/* The constraint, and what stands for it in the partitions of t. */
+static void add_mode(struct search *s, const Sherd__V1__TableDesc *t, uint32_t oid)
+{
+    if (s->n == s->cap) {
+        size_t was = sizeof(*s->modes) * (size_t)s->cap;
+        s->cap = s->cap * 2 + 4;
+        s->modes = arena_grow(s->a, s->modes, was, sizeof(*s->modes) * (size_t)s->cap);
+    }
+    s->modes[s->n++] = (struct deferred_mode){oid, s->wants_deferrable};
+    for (size_t i = 0; i < t->n_partitions; i++) {
+        const Sherd__V1__TableDesc *part = catalog_table_by_id(s->catalog, t->partitions[i]);
+        const Sherd__V1__IndexDesc *ix = partition_index(s->catalog, part, oid);
+        if (ix != NULL) {
+            add_mode(s, part, ix->oid);
+        }
+        for (size_t k = 0; k < part->n_constraints; k++) {
+            if (part->constraints[k]->parent_oid == oid) {
+                add_mode(s, part, part->constraints[k]->oid);
+            }
+        }
+    }
+}
+
+static void see(struct search *s, const Sherd__V1__TableDesc *t, const char *name, uint32_t oid,
+                Sherd__V1__Deferral d)
+{
+    if (strcmp(name, s->name) != 0) {
+        return;
+    }
+    s->is_found = true;
+    if (d == SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
+        s->is_fixed = true;
+    } else {
+        add_mode(s, t, oid);
+    }
+}
+
+static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
+{
+    struct search *s = ctx;
+    for (size_t i = 0; t->schema_id == s->schema && i < t->n_constraints; i++) {
+        see(s, t, t->constraints[i]->name, t->constraints[i]->oid, t->constraints[i]->deferral);
+    }
+    for (size_t i = 0; t->schema_id == s->schema && i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if ((ix->constraint || ix->primary) && index_is_visible(t, ix)) {
+            see(s, t, ix->name, ix->oid, ix->deferral);
+        }
+    }
+    return true;
+}
+
+struct status *constraints_named(const struct plan_env *env, struct arena *a,
+                                 const PgQuery__ConstraintsSetStmt *s, struct deferred_mode **out,
+                                 int *out_n)
+{
+    struct search found = {.catalog = env->catalog, .wants_deferrable = s->deferred, .a = a};
+    if (s->n_constraints == 0) {
+        found.modes = ARENA_NEW(a, struct deferred_mode);
+        found.modes[found.n++] = (struct deferred_mode){0, s->deferred};
+    }
+    for (size_t i = 0; i < s->n_constraints; i++) {
+        const PgQuery__RangeVar *rv = s->constraints[i]->range_var;
+        found.name = rv->relname;
+        found.is_found = found.is_fixed = false;
+        if (rv->schemaname[0] != '\0') {
+            const Sherd__V1__SchemaDesc *in = plan_env_find(env, slice_str(rv->schemaname));
+            if (in == NULL) {
+                return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist",
+                                  rv->schemaname);
+            }
+            found.schema = in->id;
+            catalog_each_table(env->catalog, see_table, &found);
+        }
+        for (int k = 0; rv->schemaname[0] == '\0' && k < env->search_path_count && !found.is_found;
+             k++) {
+            found.schema = env->search_path[k];
+            catalog_each_table(env->catalog, see_table, &found);
+        }
+        if (!found.is_found) {
+            return status_sql(NOT_FOUND, "42704", "constraint \"%s\" does not exist", rv->relname);
+        }
+        if (s->deferred && found.is_fixed) {
+            return status_sql(INVALID, "42809", "constraint \"%s\" is not deferrable", rv->relname);
+        }
+    }
+    *out = found.modes;
+    *out_n = found.n;
+    return NULL;
+}
+
+/* ---- definitions ---- */
+
+static struct status *misplaced(const char *what)
+{
+    return status_sql(INVALID, "42601", "misplaced %s clause", what);
+}
+
+struct status *constraint_with_attributes(size_t n, PgQuery__Node *const *all, size_t i,
+                                          PgQuery__Constraint *out, bool *is_attribute)
+{
+    *out = *all[i]->constraint;
+    bool can = out->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY ||
+               out->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE ||
+               out->contype == PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION ||
+               out->contype == PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN;
+    bool has_deferrable = false, has_initially = false;
+    *is_attribute = false;
+    for (size_t k = i; k < n; k++) {
+        const char *what;
+        bool *seen = &has_deferrable;
+        switch (all[k]->constraint->contype) {
+        case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRABLE:
+            what = "DEFERRABLE";
+            break;
+        case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_NOT_DEFERRABLE:
+            what = "NOT DEFERRABLE";
+            break;
+        case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRED:
+            what = "INITIALLY DEFERRED";
+            seen = &has_initially;
+            break;
+        case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_IMMEDIATE:
+            what = "INITIALLY IMMEDIATE";
+            seen = &has_initially;
+            break;
+        default:
+            if (k == i) {
+                continue;
+            }
+            return NULL;
+        }
+        if (k == i) { /* it was taken by the one before it, if that takes any */
+            *is_attribute = true;
+            return i == 0 ? misplaced(what) : NULL;
+        }
+        if (!can) {
+            return misplaced(what);
+        }
+        if (*seen) {
+            return status_sql(INVALID, "42601", "multiple %s clauses not allowed",
+                              seen == &has_initially ? "INITIALLY IMMEDIATE/DEFERRED"
+                                                     : "DEFERRABLE/NOT DEFERRABLE");
+        }
+        *seen = true;
+        bool on = what[0] == 'D' || strcmp(what, "INITIALLY DEFERRED") == 0;
+        if (seen == &has_initially) {
+            out->initdeferred = on;
+            out->deferrable |= on && !has_deferrable;
+        } else {
+            out->deferrable = on;
+        }
+        if (out->initdeferred && !out->deferrable) {
+            return status_sql(INVALID, "42601",
+                              "constraint declared INITIALLY DEFERRED must be DEFERRABLE");
+        }
+    }
+    return NULL;
+}
+
+struct status *constraint_deferral(struct ddl *d, const PgQuery__Constraint *c,
+                                   Sherd__V1__Deferral *out)
+{
+    *out = c->initdeferred ? SHERD__V1__DEFERRAL__DEFERRAL_DEFERRED
+           : c->deferrable ? SHERD__V1__DEFERRAL__DEFERRAL_IMMEDIATE
+                           : SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
+    return *out != SHERD__V1__DEFERRAL__DEFERRAL_NEVER
+               ? version_need(meta_version(d->router->meta), FEATURE_DEFERRABLE)
+               : NULL;
+}
+
+struct status *alter_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                const PgQuery__AlterTableCmd *c)
+{
+    const PgQuery__Constraint *as = c->def->constraint;
+    Sherd__V1__TableDesc *t;
+    TRY(copy_table(d, old, &t));
+    Sherd__V1__ConstraintDesc *k = find_constraint(t, as->conname);
+    bool is_there = k != NULL;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        is_there |= t->indexes[i]->constraint && strcmp(t->indexes[i]->name, as->conname) == 0;
+    }
+    if (!is_there) {
+        return no_constraint(t, as->conname);
+    }
+    if (k == NULL || k->kind != SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_FOREIGN_KEY) {
+        return status_sql(INVALID, "42809",
+                          "constraint \"%s\" of relation \"%s\" is not a foreign key constraint",
+                          as->conname, t->name);
+    }
+    Sherd__V1__Deferral was = k->deferral;
+    TRY(constraint_deferral(d, as, &k->deferral));
+    return k->deferral == was ? NULL : commit_table(d, t);
+}
+
+/* ---- what is under way ---- */
+
+struct status *check_nothing_pending(struct ddl *d, const Sherd__V1__TableDesc *t, const char *what)
+{
+    return d->x != NULL && d->x->deferred != NULL && deferred_has(d->x->deferred, t->id)
+               ? status_sql(INVALID, "55006",
+                            "cannot %s \"%s\" because it has pending trigger events", what, t->name)
+               : NULL;
+}
+
+struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__IndexDesc *ix)
+{
+    if (index_is_exclusion(ix)) {
+        return is_empty_new(d, t) ? NULL : exclusion_validate(d->f, d->x, t, ix);
+    }
+    if (ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
+        return NULL;
+    }
+    struct buf names = {0}, quoted_names = {0}, where = {0};
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        const char *name = t->columns[ix->columns[i]->ordinal]->name;
+        buf_printf(&names, "%s%s", i > 0 ? ", " : "", name);
+        buf_printf(&quoted_names, "%s%s", i > 0 ? ", " : "", quoted(d, name));
+        if (!ix->nulls_not_distinct) {
+            buf_printf(&where, "%s%s IS NOT NULL", i > 0 ? " AND " : " WHERE ", quoted(d, name));
+        }
+    }
+    buf_put_u8(&names, 0);
+    buf_put_u8(&quoted_names, 0);
+    buf_put_u8(&where, 0);
+    bool any = false;
+    char *key = NULL;
+    struct status *st = query_first_row(
+        d,
+        arena_printf(d->a, "SELECT %s FROM ONLY %s%s GROUP BY %s HAVING count(*) > 1",
+                     (char *)quoted_names.data, table_ref(d, t), (char *)where.data,
+                     (char *)quoted_names.data),
+        &any, &key);
+    if (st == NULL && any) {
+        st =
+            status_about(status_detail(status_sql(CONSTRAINT, "23505",
+                                                  "could not create unique index \"%s\"", ix->name),
+                                       "Key (%s)=(%s) is duplicated.", (char *)names.data, key),
+                         t->name, NULL, ix->name);
+    }
+    buf_deinit(&names);
+    buf_deinit(&quoted_names);
+    buf_deinit(&where);
+    return st;
+}

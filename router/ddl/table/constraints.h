@@ -1,0 +1,50 @@
+/* Deferrable constraints, for ddl/ and session/constraints.c. */
+#ifndef ROUTER_DDL_CONSTRAINTS_H
+#define ROUTER_DDL_CONSTRAINTS_H
+
+#include "exec/deferred.h"
+
+#include <pg_query/pg_query.pb-c.h>
+
+struct ddl;
+
+/* What SET CONSTRAINTS says, in the arena; names as they are found now: 42704, 42809. */
+struct status *constraints_named(const struct plan_env *env, struct arena *a,
+                                 const PgQuery__ConstraintsSetStmt *s, struct deferred_mode **out,
+                                 int *out_n) STATUS_MUST_CHECK;
+
+/* DEFERRABLE and its kin behind constraint i of a column belong to it: *out is that with them.
+ * is_attribute: constraint i is itself one of these. */
+struct status *constraint_with_attributes(size_t n, PgQuery__Node *const *all, size_t i,
+                                          PgQuery__Constraint *out,
+                                          bool *is_attribute) STATUS_MUST_CHECK;
+/* 0A000 when the cluster is too old for it. */
+struct status *constraint_deferral(struct ddl *d, const PgQuery__Constraint *c,
+                                   Sherd__V1__Deferral *out) STATUS_MUST_CHECK;
+/* 55006 when the transaction has still to judge something about the table's rows. */
+struct status *check_nothing_pending(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                     const char *what) STATUS_MUST_CHECK;
+/* What filling an index does not notice: equal keys in a deferrable unique one (23505), rows that
+ * exclude each other (23P01). */
+struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
+
+/* What an index is for its user, also when its keys are judged later. */
+static inline bool index_is_unique(const Sherd__V1__IndexDesc *ix)
+{
+    return ix->unique ||
+           (ix->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER && ix->exclude_method[0] == '\0');
+}
+static inline bool index_is_primary(const Sherd__V1__IndexDesc *ix)
+{
+    return ix->primary || ix->primary_later;
+}
+/* " DEFERRABLE INITIALLY DEFERRED" and the like. */
+static inline const char *deferral_text(Sherd__V1__Deferral d)
+{
+    return d == SHERD__V1__DEFERRAL__DEFERRAL_DEFERRED    ? " DEFERRABLE INITIALLY DEFERRED"
+           : d == SHERD__V1__DEFERRAL__DEFERRAL_IMMEDIATE ? " DEFERRABLE"
+                                                          : "";
+}
+
+#endif

@@ -1,0 +1,691 @@
+/* CREATE TABLE: columns and constraints. The primary key is index 1. */
+#include "constraints.h"
+#include "ddl/ddl.h"
+#include "ddl/literals.h"
+#include "temporary.h"
+
+#include "router_internal.h"
+#include "ddl/type/type.h"
+
+#include "base/check.h"
+#include "ddl/partition/inherit.h"
+#include "ddl/partition/partition.h"
+#include "plan/pnode.h"
+#include "tuning.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+/* ---- keys ---- */
+
+struct status *check_key_type(const Sherd__V1__ColumnDesc *c)
+{
+    if (type_has_order(c->type)) {
+        return NULL;
+    }
+    return status_hint(
+        status_sql(NOT_FOUND, "42704",
+                   "data type %s has no default operator class for access method \"btree\"",
+                   type_find(c->type)->sql_name),
+        "You must specify an operator class for the index or define a default operator class for "
+        "the "
+        "data type.");
+}
+
+static struct status *key_columns(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
+                                  PgQuery__Node **keys, Sherd__V1__IndexDesc *ix)
+{
+
+    ix->columns = ARENA_ARRAY(d->a, Sherd__V1__IndexColumn *, n);
+    for (size_t i = 0; i < n; i++) {
+        const char *name = node_str(keys[i]);
+        Sherd__V1__ColumnDesc *c = find_column(t, name);
+        if (c == NULL) {
+            return status_sql(NOT_FOUND, "42703", "column \"%s\" named in key does not exist",
+                              name);
+        }
+        TRY(check_key_type(c));
+        for (size_t k = 0; k < i; k++) {
+            if (ix->columns[k]->ordinal == c->ordinal) {
+                return status_sql(ALREADY_EXISTS, "42701",
+                                  "column \"%s\" appears twice in %s constraint", name,
+                                  index_is_primary(ix) ? "primary key" : "unique");
+            }
+        }
+        ix->columns[i] = ARENA_NEW(d->a, Sherd__V1__IndexColumn);
+        sherd__v1__index_column__init(ix->columns[i]);
+        ix->columns[i]->ordinal = c->ordinal;
+        ix->n_columns = i + 1;
+        if (index_is_primary(ix)) {
+            c->not_null = true;
+        }
+    }
+    return NULL;
+}
+
+static struct status *claim_index_name(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                       Sherd__V1__IndexDesc *ix, const char *given,
+                                       const char *label)
+{
+    if (given != NULL && given[0] != '\0') {
+        if (relation_exists(d, t->schema_id, given)) {
+            return status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists", given);
+        }
+        ix->name = arena_strdup(d->a, given);
+    } else if (index_is_primary(ix)) {
+        ix->name = choose_name(d, t->schema_id, t->name, NULL, label);
+    } else {
+        char *names = index_names(d, t, ix);
+        ix->name = choose_name(d, t->schema_id, t->name, names, label);
+    }
+    uint32_t oid;
+    TRY(ddl_allocate(d, 1, &oid));
+    ix->oid = oid;
+    struct slice key = key_rel_name(d, t->database_id, t->schema_id, ix->name);
+    ddl_must_not_exist(d, key);
+    ddl_put_bytes(d, key, rel_value(d, 'i', t->id));
+    return NULL;
+}
+
+static struct status *key_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
+                                     const PgQuery__Constraint *c, bool is_primary)
+{
+    if (is_primary) {
+        for (size_t i = 0; i < t->n_indexes; i++) {
+            if (index_is_primary(t->indexes[i])) {
+                return status_sql(INVALID, "42P16",
+                                  "multiple primary keys for table \"%s\" are not allowed",
+                                  t->name);
+            }
+        }
+    }
+    Sherd__V1__IndexDesc *ix = add_index(d, t);
+    TRY(constraint_deferral(d, c, &ix->deferral));
+    ix->unique = ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
+    ix->primary = is_primary && ix->unique;
+    ix->primary_later = is_primary && !ix->unique;
+    ix->constraint = true;
+    ix->index_id = ix->primary ? PRIMARY_INDEX_ID : t->next_index_id++;
+    TRY(set_nulls_not_distinct(d, ix, c->nulls_not_distinct));
+    TRY(check_index_options(d, c->n_options, c->options));
+    tuning_merge(d, c->n_options, c->options, false, &ix->n_options, &ix->options);
+    TRY(check_tablespace(c->indexspace));
+    TRY(index_including(d, t, c->n_including, c->including, ix));
+    TRY(key_columns(d, t, c->n_keys, c->keys, ix));
+    return claim_index_name(d, t, ix, c->conname, is_primary ? "pkey" : "key");
+}
+
+/* ---- foreign keys ---- */
+
+static struct status *refuse_deferrable_key(const Sherd__V1__TableDesc *ref, const char *what)
+{
+    return status_sql(INVALID, "55000", "cannot use a deferrable %s for referenced table \"%s\"",
+                      what, ref->name);
+}
+
+static bool has_columns(const Sherd__V1__IndexDesc *ix, const Sherd__V1__ConstraintDesc *k)
+{
+    bool is_same = ix->n_columns == k->n_ref_ordinals;
+    for (size_t i = 0; i < ix->n_columns && is_same; i++) {
+        bool has = false;
+        for (size_t j = 0; j < k->n_ref_ordinals; j++) {
+            has |= k->ref_ordinals[j] == ix->columns[i]->ordinal;
+        }
+        is_same = has;
+    }
+    return is_same;
+}
+
+static struct status *find_referenced_key(struct ddl *d, const Sherd__V1__TableDesc *ref,
+                                          const PgQuery__Constraint *c,
+                                          Sherd__V1__ConstraintDesc *out)
+{
+    const Sherd__V1__IndexDesc *found = NULL;
+    bool later = false;
+    if (c->n_pk_attrs == 0) {
+        for (size_t i = 0; i < ref->n_indexes; i++) {
+            if (ref->indexes[i]->primary && !ref->hidden_primary_key &&
+                !ref->indexes[i]->is_incomplete) {
+                found = ref->indexes[i];
+            }
+            if (ref->indexes[i]->primary_later) {
+                return refuse_deferrable_key(ref, "primary key");
+            }
+        }
+        if (found == NULL) {
+            return status_sql(NOT_FOUND, "42704",
+                              "there is no primary key for referenced table \"%s\"", ref->name);
+        }
+        out->n_ref_ordinals = found->n_columns;
+        out->ref_ordinals = ARENA_ARRAY(d->a, uint32_t, found->n_columns + 1);
+        for (size_t i = 0; i < found->n_columns; i++) {
+            out->ref_ordinals[i] = found->columns[i]->ordinal;
+        }
+    } else {
+        out->n_ref_ordinals = c->n_pk_attrs;
+        out->ref_ordinals = ARENA_ARRAY(d->a, uint32_t, c->n_pk_attrs + 1);
+        for (size_t i = 0; i < c->n_pk_attrs; i++) {
+            const Sherd__V1__ColumnDesc *col = find_column(ref, node_str(c->pk_attrs[i]));
+            if (col == NULL) {
+                return status_sql(
+                    NOT_FOUND, "42703",
+                    "column \"%s\" referenced in foreign key constraint does not exist",
+                    node_str(c->pk_attrs[i]));
+            }
+            out->ref_ordinals[i] = col->ordinal;
+        }
+        for (size_t i = 0; i < ref->n_indexes && found == NULL; i++) {
+            const Sherd__V1__IndexDesc *ix = ref->indexes[i];
+            bool fits = index_is_unique(ix) && has_columns(ix, out) && !ix->is_incomplete &&
+                        ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
+                        (ix->where_sql == NULL || ix->where_sql[0] == '\0');
+            later |= fits && !ix->unique;
+            found = fits && ix->unique ? ix : found;
+        }
+        if (found == NULL && later) {
+            return refuse_deferrable_key(ref, "unique constraint");
+        }
+        if (found == NULL) {
+            return status_sql(
+                INVALID, "42830",
+                "there is no unique constraint matching given keys for referenced table \"%s\"",
+                ref->name);
+        }
+    }
+    out->ref_index_id = found->index_id;
+    return NULL;
+}
+
+static struct status *constraint_name_free(const Sherd__V1__TableDesc *t,
+                                           const Sherd__V1__ConstraintDesc *k)
+{
+    bool is_taken = false;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        is_taken |= t->constraints[i] != k && strcmp(t->constraints[i]->name, k->name) == 0;
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        is_taken |= t->indexes[i]->constraint && strcmp(t->indexes[i]->name, k->name) == 0;
+    }
+    return is_taken ? status_sql(ALREADY_EXISTS, "42710",
+                                 "constraint \"%s\" for relation \"%s\" already exists", k->name,
+                                 t->name)
+                    : NULL;
+}
+
+/* "t_a_b_fkey", with a number when there is one. */
+static char *constraint_name(struct ddl *d, const Sherd__V1__TableDesc *t, const char *columns,
+                             const char *label)
+{
+    for (int n = 0;; n++) {
+        const char *last = n > 0 ? arena_printf(d->a, "%s%d", label, n) : label;
+        size_t tl = strlen(t->name), cl = strlen(columns), fixed = strlen(last) + 1 + (cl > 0);
+        while (tl + cl + fixed > 63) {
+            *(tl > cl ? &tl : &cl) -= 1;
+        }
+        char *name = arena_printf(
+            d->a, "%.*s%s%.*s_%s", (int)type_text_prefix(slice_make(t->name, tl)), t->name,
+            cl > 0 ? "_" : "", (int)type_text_prefix(slice_make(columns, cl)), columns, last);
+        Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
+        k.name = name;
+        struct status *st = constraint_name_free(t, &k);
+        if (st == NULL) {
+            return name;
+        }
+        status_free(st);
+    }
+}
+
+static uint32_t action_of(const char *action)
+{
+    return action == NULL || action[0] == '\0' ? 'a' : (uint8_t)action[0];
+}
+
+struct status *foreign_types_fit(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                 const Sherd__V1__TableDesc *ref,
+                                 const Sherd__V1__ConstraintDesc *k)
+{
+    for (size_t i = 0; i < k->n_ordinals; i++) {
+        const Sherd__V1__ColumnDesc *x = t->columns[k->ordinals[i]],
+                                    *y = ref->columns[k->ref_ordinals[i]];
+        const struct func_def *eq;
+        type_oid l, r, result;
+        struct status *st = func_resolve_op(slice_str("="), x->type, y->type, &eq, &l, &r, &result);
+        /* Numbers of another kind compare only by changing the parent's key. */
+        bool is_lossy =
+            type_find(x->type)->category == 'N' && x->type != y->type &&
+            !cast_exists(x->type, y->type, CAST_IMPLICIT) &&
+            !(is_key_type(y->type, x->type) || (x->type == TYPE_FLOAT8 && y->type == TYPE_FLOAT4));
+        if (st != NULL || is_lossy) {
+            status_free(st);
+            return status_detail(
+                status_sql(INVALID, "42804", "foreign key constraint \"%s\" cannot be implemented",
+                           k->name),
+                "Key columns \"%s\" and \"%s\" are of incompatible types: %s and %s.", x->name,
+                y->name, type_shown(d->a, d->x->env.io, x->type, x->typmod),
+                type_shown(d->a, d->x->env.io, y->type, y->typmod));
+        }
+    }
+    return NULL;
+}
+
+/* ON DELETE SET NULL (...): some of the key's columns. */
+static struct status *set_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                  const PgQuery__Constraint *c, Sherd__V1__ConstraintDesc *k)
+{
+    if (c->n_fk_del_set_cols > 0) {
+        TRY(version_need(meta_version(d->router->meta), FEATURE_SET_COLUMNS));
+    }
+    k->set_ordinals = ARENA_ARRAY(d->a, uint32_t, c->n_fk_del_set_cols + 1);
+    for (size_t i = 0; i < c->n_fk_del_set_cols; i++) {
+        const char *name = node_str(c->fk_del_set_cols[i]);
+        const Sherd__V1__ColumnDesc *col = find_column(t, name);
+        bool is_key = false, is_twice = false;
+        for (size_t n = 0; col != NULL && n < k->n_ordinals; n++) {
+            is_key |= k->ordinals[n] == col->ordinal;
+        }
+        if (!is_key) {
+            return col == NULL
+                       ? status_sql(NOT_FOUND, "42703",
+                                    "column \"%s\" referenced in foreign key constraint does not "
+                                    "exist",
+                                    name)
+                       : status_sql(INVALID, "42P10",
+                                    "column \"%s\" referenced in ON DELETE SET action must be part "
+                                    "of foreign key",
+                                    name);
+        }
+        for (size_t n = 0; n < k->n_set_ordinals; n++) {
+            is_twice |= k->set_ordinals[n] == col->ordinal;
+        }
+        if (!is_twice) {
+            k->set_ordinals[k->n_set_ordinals++] = col->ordinal;
+        }
+    }
+    return NULL;
+}
+
+static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
+                                  const PgQuery__Constraint *c)
+{
+    if (c->fk_matchtype != NULL && c->fk_matchtype[0] == 'p') {
+        return status_new(UNSUPPORTED, "MATCH PARTIAL not yet implemented");
+    }
+    const Sherd__V1__TableDesc *ref;
+    const Sherd__V1__SchemaDesc *in = plan_env_find(&d->x->env, slice_str(c->pktable->schemaname));
+    const Sherd__V1__TableDesc *found =
+        find_any_table(d, c->pktable->schemaname, c->pktable->relname);
+    bool is_here = in != NULL ? in->id == t->schema_id
+                              : found == NULL || t->schema_id == plan_env_schema(&d->x->env) ||
+                                    table_is_temporary(d, t);
+    bool is_self = strcmp(c->pktable->relname, t->name) == 0 && is_here &&
+                   catalog_table_by_id(d->catalog, t->id) == NULL;
+    if (is_self) {
+        ref = t;
+    } else {
+        TRY(find_table(d, c->pktable->schemaname, c->pktable->relname, false, &ref));
+    }
+    TRY(temporary_may_refer(d, t, ref));
+    Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
+    TRY(tuning_may_refer(d, t, ref));
+    TRY(find_referenced_key(d, ref, c, &k));
+    size_t n = c->n_fk_attrs;
+    k.ordinals = ARENA_ARRAY(d->a, uint32_t, n + 1);
+    k.n_ordinals = n;
+    struct buf names = {0};
+    for (size_t i = 0; i < n; i++) {
+        const char *name = node_str(c->fk_attrs[i]);
+        const Sherd__V1__ColumnDesc *col = find_column(t, name);
+        if (col == NULL) {
+            return status_sql(NOT_FOUND, "42703",
+                              "column \"%s\" referenced in foreign key constraint does not exist",
+                              name);
+        }
+        k.ordinals[i] = col->ordinal;
+        buf_printf(&names, "%s%s", i > 0 ? "_" : "", name);
+    }
+    const char *columns = arena_strndup(d->a, names.data, names.len);
+    buf_deinit(&names);
+    if (n != k.n_ref_ordinals) {
+        return status_sql(INVALID, "42830",
+                          "number of referencing and referenced columns for foreign key disagree");
+    }
+    k.name = c->conname != NULL && c->conname[0] != '\0' ? c->conname
+                                                         : constraint_name(d, t, columns, "fkey");
+    TRY(foreign_types_fit(d, t, ref, &k));
+    TRY(set_columns(d, t, c, &k));
+    uint32_t oid;
+    TRY(ddl_allocate(d, 1, &oid));
+    Sherd__V1__ConstraintDesc *out = add_constraint(d, t);
+    *out = k;
+    out->oid = oid;
+    out->kind = SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_FOREIGN_KEY;
+    out->name = arena_strdup(d->a, k.name);
+    TRY(constraint_name_free(t, out));
+    out->ref_table_id = ref->id;
+    out->on_delete = action_of(c->fk_del_action);
+    out->on_update = action_of(c->fk_upd_action);
+    out->validated = true;
+    if (n > 1 && c->fk_matchtype != NULL && c->fk_matchtype[0] == 'f') {
+        TRY(version_need(meta_version(d->router->meta), FEATURE_MATCH_FULL));
+    }
+    TRY(constraint_deferral(d, c, &out->deferral));
+    out->match_full = c->fk_matchtype != NULL && c->fk_matchtype[0] == 'f';
+    if (is_self || ref->id == t->id) {
+        uint32_t *ids = ARENA_ARRAY(d->a, uint32_t, t->n_referenced_by + 1);
+        bool has = false;
+        for (size_t i = 0; i < t->n_referenced_by; i++) {
+            ids[i] = t->referenced_by[i];
+            has |= ids[i] == t->id;
+        }
+        if (!has) {
+            ids[t->n_referenced_by++] = t->id;
+            t->referenced_by = ids;
+            t->referenced_by_count = (uint32_t)t->n_referenced_by;
+        }
+        return NULL;
+    }
+    TRY(reference(d, ref->id, t->id));
+    return ref->n_partitions > 0 ? partitions_touch(d, ref)
+                                 : NULL; /* their writers must learn of it */
+}
+
+/* ---- the other constraints ---- */
+
+/* The one column that a check is about; NULL when there are several or none. */
+static struct status *only_column(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
+                                  const char **out)
+{
+    bool *used;
+    TRY(expr_columns(d, t, sql, &used));
+    int n = 0;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (used[i]) {
+            *out = t->columns[i]->name;
+            n++;
+        }
+    }
+    if (n != 1) {
+        *out = NULL;
+    }
+    return NULL;
+}
+
+static struct status *check_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
+                                       const PgQuery__Constraint *c)
+{
+    char *sql;
+    TRY(expr_text(d, t->name, c->raw_expr, &sql));
+    TRY(literals_fix(d, t, TYPE_BOOL, &sql));
+    uint32_t oid;
+    TRY(ddl_allocate(d, 1, &oid));
+    Sherd__V1__ConstraintDesc *k = add_constraint(d, t);
+    k->oid = oid;
+    k->kind = SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK;
+    k->check_sql = sql;
+    k->no_inherit = c->is_no_inherit;
+    k->validated = true;
+    if (c->conname != NULL && c->conname[0] != '\0') {
+        k->name = arena_strdup(d->a, c->conname);
+        TRY(constraint_name_free(t, k));
+    } else {
+        const char *column = NULL;
+        TRY(only_column(d, t, sql, &column));
+        k->name = constraint_name(d, t, column != NULL ? column : "", "check");
+    }
+    return NULL;
+}
+
+struct status *constraint_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
+                                   const PgQuery__Constraint *c)
+{
+    switch (c->contype) {
+    case PG_QUERY__CONSTR_TYPE__CONSTR_CHECK:
+        return check_constraint(d, t, c);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
+        return key_constraint(d, t, c, true);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE:
+        return key_constraint(d, t, c, false);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
+        return foreign_key(d, t, c);
+
+    default:
+        return status_new(INTERNAL, "constraint of the unknown kind %d", (int)c->contype);
+    }
+}
+
+/* ---- the statement ---- */
+
+static struct status *hidden_key(struct ddl *d, Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__ColumnDesc *c = add_column(d, t);
+    c->name = arena_strdup(d->a, "sherd_rowid");
+    c->type = TYPE_INT8;
+    c->not_null = true;
+    t->hidden_primary_key = true;
+    Sherd__V1__IndexDesc *ix = add_index(d, t);
+    ix->index_id = PRIMARY_INDEX_ID;
+    ix->primary = ix->unique = true;
+    uint32_t oid;
+    TRY(ddl_allocate(d, 1, &oid));
+    ix->oid = oid;
+    ix->name = arena_printf(d->a, "%.50s_rowid", t->name); /* not a name of the schema */
+    ix->n_columns = 1;
+    ix->columns = ARENA_ARRAY(d->a, Sherd__V1__IndexColumn *, 1);
+    ix->columns[0] = ARENA_NEW(d->a, Sherd__V1__IndexColumn);
+    sherd__v1__index_column__init(ix->columns[0]);
+    ix->columns[0]->ordinal = c->ordinal;
+    return NULL;
+}
+
+static void primary_first(Sherd__V1__TableDesc *t)
+{
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        if (t->indexes[i]->primary) {
+            Sherd__V1__IndexDesc *ix = t->indexes[i];
+            memmove(t->indexes + 1, t->indexes, i * sizeof(*t->indexes));
+            t->indexes[0] = ix;
+        }
+    }
+}
+
+/* Expressions of the new table must make sense: analyzed once here, so that the user hears of a
+ * mistake now. */
+static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    struct expr *e;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        Sherd__V1__ColumnDesc *c = t->columns[i];
+        if (c->has_default && c->sequence_id == 0) {
+            TRY(column_default_expr(d, t, c, &e));
+        }
+        if (column_is_generated(c)) {
+            TRY(literals_fix(d, t, c->type, &c->generated_sql));
+            TRY(column_generated_expr(d, t, c, &e));
+        }
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (t->constraints[i]->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
+            TRY(analyze_table_expr(d->f, &d->x->env, t, t->constraints[i]->check_sql, d->a, &e));
+            if (e->type != TYPE_BOOL) {
+                return status_sql(INVALID, "42804",
+                                  "argument of CHECK must be type boolean, not type %s",
+                                  type_shown(d->a, d->x->env.io, e->type, -1));
+            }
+        }
+    }
+    return NULL;
+}
+
+static struct status *refuse_clauses(const PgQuery__CreateStmt *s)
+{
+    if (s->partspec != NULL && s->n_options > 0) {
+        return status_hint(
+            status_sql(INVALID, "22023", "unrecognized parameter \"%s\"",
+                       s->options[0]->def_elem->defname),
+            "A partitioned table has no rows: give the parameter to its partitions.");
+    }
+    if (s->partspec != NULL && s->partbound == NULL && s->n_inh_relations > 0) {
+        return status_sql(INVALID, "42P17", "cannot create partitioned table as inheritance child");
+    }
+    if (s->oncommit > PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_NOOP &&
+        s->relation->relpersistence[0] != 't' && strcmp(s->relation->schemaname, "pg_temp") != 0) {
+        return status_sql(INVALID, "42P16", "ON COMMIT can only be used on temporary tables");
+    }
+    TRY(check_tablespace(s->tablespacename));
+    return check_table_method(s->access_method);
+}
+
+static struct status *add_columns(struct ddl *d, Sherd__V1__TableDesc *t,
+                                  const PgQuery__CreateStmt *s)
+{
+    for (size_t i = 0; i < s->n_table_elts; i++) {
+        const PgQuery__Node *n = s->table_elts[i];
+        if (n->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
+            TRY(n->column_def->type_name != NULL ? column_from_def(d, t, n->column_def)
+                                                 : column_with_options(d, t, s, i));
+        } else if (n->node_case == PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE) {
+            TRY(like_columns(d, t, n->table_like_clause));
+        }
+    }
+    return NULL;
+}
+
+static bool same_names(size_t n, PgQuery__Node **x, size_t m, PgQuery__Node **y)
+{
+    bool is_same = n == m;
+    for (size_t i = 0; i < n && is_same; i++) {
+        is_same = strcmp(node_str(x[i]), node_str(y[i])) == 0;
+    }
+    return is_same;
+}
+
+/* A UNIQUE that repeats this key adds nothing, but its name if the key has none. */
+static void absorb_repeats(PgQuery__Constraint *key, PgQuery__Constraint *all, size_t n)
+{
+    for (PgQuery__Constraint *c = all; c < all + n && key->n_keys > 0; c++) {
+        if (c != key && c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE &&
+            c->deferrable == key->deferrable && c->initdeferred == key->initdeferred &&
+            c->nulls_not_distinct == key->nulls_not_distinct &&
+            same_names(c->n_keys, c->keys, key->n_keys, key->keys) &&
+            same_names(c->n_including, c->including, key->n_including, key->including)) {
+            key->conname = key->conname[0] != '\0' ? key->conname : c->conname;
+            c->contype = PG_QUERY__CONSTR_TYPE__CONSTR_NULL;
+        }
+    }
+}
+
+/* Kind by kind, as PostgreSQL: a foreign key may refer to a key that is declared behind it. EXCLUDE
+ * is added once the table is there. */
+static struct status *add_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
+                                      const PgQuery__CreateStmt *s)
+{
+    static const PgQuery__ConstrType kinds[] = {
+        PG_QUERY__CONSTR_TYPE__CONSTR_CHECK, PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY,
+        PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE, PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN};
+    size_t most = 1, n = 0;
+    for (size_t i = 0; i < s->n_table_elts; i++) {
+        const PgQuery__Node *e = s->table_elts[i];
+        most += e->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF ? e->column_def->n_constraints : 1;
+    }
+    TRY(arena_reserve(d->a, most * sizeof(PgQuery__Constraint)));
+    PgQuery__Constraint *all = ARENA_ARRAY(d->a, PgQuery__Constraint, most);
+    for (size_t i = 0; i < s->n_table_elts; i++) {
+        const PgQuery__Node *e = s->table_elts[i];
+        if (e->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
+            TRY(column_table_constraints(d, e->column_def, all, &n));
+        } else if (e->node_case == PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE) {
+            TRY(like_constraints(d, t, e->table_like_clause));
+        } else if (e->constraint->indexname[0] != '\0') {
+            return status_new(UNSUPPORTED, "cannot use an existing index in CREATE TABLE");
+        } else {
+            all[n++] = *e->constraint;
+        }
+    }
+    for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
+        for (size_t i = 0; i < n; i++) {
+            if (all[i].contype == kinds[k]) {
+                absorb_repeats(&all[i], all, n);
+                TRY(constraint_from_def(d, t, &all[i]));
+            }
+        }
+    }
+    return NULL;
+}
+
+struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
+{
+    d->tag = "CREATE TABLE";
+    TRY(refuse_clauses(s));
+    uint32_t schema;
+    TRY(find_creation_schema(d, s->relation, &schema));
+    const char *name = s->relation->relname;
+    if (relation_exists(d, schema, name)) {
+        if (s->if_not_exists) {
+            ddl_notice(d, "relation \"%s\" already exists, skipping", name);
+            return NULL;
+        }
+        return status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists", name);
+    }
+    TRY(type_refuse_taken(d, schema, name));
+    Sherd__V1__TableDesc *t = ARENA_NEW(d->a, Sherd__V1__TableDesc);
+    sherd__v1__table_desc__init(t);
+    uint32_t ids;
+    TRY(ddl_allocate(d, 2, &ids));
+    t->id = ids;
+    t->database_id = d->x->env.database_id;
+    t->schema_id = schema;
+    t->name = arena_strdup(d->a, name);
+    t->owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
+    t->next_index_id = PRIMARY_INDEX_ID + 1;
+    t->on_commit = s->oncommit == PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_DELETE_ROWS
+                       ? ON_COMMIT_DELETE
+                   : s->oncommit == PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_DROP ? ON_COMMIT_DROP
+                                                                              : ON_COMMIT_KEEP;
+    if (t->on_commit != ON_COMMIT_KEEP) {
+        session_use_temporary(d->x->env.session, schema, true);
+    }
+    TRY(s->partbound == NULL ? inherit_begin(d, t, s) : NULL);
+    struct slice name_key = key_rel_name(d, t->database_id, schema, name);
+    ddl_must_not_exist(d, name_key);
+    ddl_put_bytes(d, name_key, rel_value(d, 'r', t->id));
+    ddl_compare(d, key_id4(d, "schema/", schema));
+    const Sherd__V1__TableDesc *near;
+    TRY(sharding_options(d, t, s->n_options, s->options, &near));
+    tuning_merge(d, s->n_options, s->options, false, &t->n_options, &t->options);
+    t->is_unlogged = s->relation->relpersistence[0] == 'u';
+    TRY(s->of_typename != NULL ? typed_columns(d, t, s->of_typename) : NULL);
+    TRY(s->partbound != NULL ? partition_begin(d, t, s) : NULL);
+    TRY(add_columns(d, t, s));
+    TRY(inherit_columns(d, t));
+    TRY(add_constraints(d, t, s));
+    TRY(inherit_checks(d, t));
+    bool has_primary = false;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        has_primary |= t->indexes[i]->primary;
+    }
+    if (!has_primary) {
+        TRY(hidden_key(d, t));
+    }
+    primary_first(t);
+    TRY(sharding_colocate(d, t, near));
+    TRY(check_expressions(d, t));
+    TRY(s->partspec != NULL ? partition_key_from_def(d, t, s->partspec) : NULL);
+    t->version = 1;
+    ddl_put(d, key_id4(d, "table/", t->id), t);
+    sharding_request(d, t, ids + 1);
+    TRY(ddl_apply(d));
+    TRY(inherit_finish(d, t));
+    TRY(s->partbound != NULL ? partition_finish(d, t->id, s)
+                             : partitions_follow(d, t, FOLLOW_CHANGE));
+    for (size_t i = 0; i < s->n_table_elts; i++) {
+        if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_TABLE_LIKE_CLAUSE) {
+            TRY(like_rest(d, schema, name, s->table_elts[i]->table_like_clause));
+        } else if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_CONSTRAINT &&
+                   s->table_elts[i]->constraint->n_exclusions > 0) {
+            TRY(exclusion_add(d, table_now(d, t->id), s->table_elts[i]->constraint));
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,20 @@
+/* ALTER TABLE ... SET or RESET (sharding, shards), and what a move of rows (archive/move.h) shares
+ * with a rewrite. */
+#ifndef ROUTER_DDL_RESHARD_H
+#define ROUTER_DDL_RESHARD_H
+
+#include "ddl/ddl.h"
+
+/* sharding.c: takes the options, which are all about placement, into t, the new form of `old`, and
+ * puts it; with all rows anew if that has changed them. */
+struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
+                              Sherd__V1__TableDesc *t, size_t n, PgQuery__Node *const *options,
+                              bool is_reset) STATUS_MUST_CHECK;
+
+/* rewrite.c: pk takes the place of t's hidden key; its name is added to the change. */
+void rekey_descriptor(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk);
+/* Adds to the change: foreign keys follow the indexes of `old` to their new ids. */
+struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc *old,
+                               Sherd__V1__TableDesc *fresh) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,330 @@
+/*
+ * Writing all rows of a table anew: under another primary key, or with values that they have not
+ * had.
+ *
+ * The table is locked by the transaction, so nobody else writes it (schema_readers.c). Its rows go under new
+ * index ids, in small transactions of their own, while the old ones stay as they are: an abort
+ * wipes the new, the commit the old. So a table may be larger than a transaction.
+ *
+ * Rows that share their keys' head with another table's (co-located ones) cannot move like that:
+ * they are changed in place, by the transaction itself.
+ */
+#include "alter.h"
+#include "ddl/rows.h"
+
+#include "archive/archive.h"
+#include "reshard.h"
+#include "router_internal.h"
+
+#include "exec/exec.h"
+#include "large/use.h"
+
+#include "base/check.h"
+#include "ddl/type/collations.h"
+
+struct rewrite {
+    struct ddl *d;
+    const Sherd__V1__TableDesc *old, *fresh;
+    const struct new_value *values;
+    int nvalues;
+    uint64_t rows; /* so far */
+};
+
+/* ---- values ---- */
+
+static struct status *call_session(void *ctx, const struct func_def *fn, const struct datum *args,
+                                   int nargs, struct arena *a, struct datum *out)
+{
+    struct ddl *d = ctx;
+    d->has_rows |= large_use_of_function(fn) >= LARGE_USE_MOVES;
+    return session_function(d->x->env.session, &d->x->env, fn, args, nargs, a, out);
+}
+
+static uint64_t draw(void *ctx)
+{
+    return loop_random(fiber_loop(((struct ddl *)ctx)->f));
+}
+
+/* The rows in the new form: their old values, and the computed ones. */
+static struct status *compute(struct rewrite *w, struct arena *a, struct row_copy *rows, int n)
+{
+    size_t ncols = w->fresh->n_columns;
+    if (w->nvalues == 0) {
+        return NULL;
+    }
+    struct eval_ctx ctx = {.arena = a,
+                           .io = w->d->x->env.io,
+                           .txn_now_us = w->d->x->txn_now_us,
+                           .stmt_now_us = w->d->x->stmt_now_us,
+                           .random = draw,
+                           .session_call = call_session,
+                           .ctx = w->d};
+    uint32_t *types = ARENA_ARRAY(a, uint32_t, ncols + 1);
+    for (size_t c = 0; c < ncols; c++) {
+        types[c] = (c < w->old->n_columns ? w->old : w->fresh)->columns[c]->type;
+    }
+    for (int first = 0; first < n; first += BATCH_ROWS) {
+        int count = n - first < BATCH_ROWS ? n - first : BATCH_ROWS;
+        struct batch *b = batch_create(a, (int)ncols, types, count);
+        struct datum *out = ARENA_ARRAY(a, struct datum, count);
+        b->nrows = count;
+        for (int r = 0; r < count; r++) {
+            for (size_t c = 0; c < ncols; c++) {
+                b->cols[c][r] = rows[first + r].values[c];
+            }
+        }
+        for (int v = 0; v < w->nvalues; v++) {
+            if (w->values[v].value == NULL) {
+                int64_t id = rowids_take(w->d->f, w->d->router, count);
+                for (int r = 0; r < count; r++) {
+                    rows[first + r].values[w->values[v].ordinal] = datum_int(id + r);
+                }
+                continue;
+            }
+            TRY(expr_eval(&ctx, w->values[v].value, b, NULL, count, out));
+            for (int r = 0; r < count; r++) { /* the batch keeps the old ones */
+                rows[first + r].values[w->values[v].ordinal] = out[r];
+            }
+        }
+        TRY(fiber_check(w->d->f));
+    }
+    return NULL;
+}
+
+static struct status *check_not_null(const Sherd__V1__TableDesc *t, const struct datum *row)
+{
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (row[i].is_null && t->columns[i]->not_null && !t->columns[i]->dropped) {
+            return status_about(status_sql(CONSTRAINT, "23502",
+                                           "column \"%s\" of relation \"%s\" contains null values",
+                                           t->columns[i]->name, t->name),
+                                t->name, t->columns[i]->name, NULL);
+        }
+    }
+    return NULL;
+}
+
+static bool is_volatile(const struct rewrite *w)
+{
+    bool is = false;
+    for (int i = 0; i < w->nvalues; i++) {
+        is |= w->values[i].value != NULL && expr_is_volatile(w->values[i].value);
+    }
+    return is;
+}
+
+static struct status *change_rows(void *ctx, struct arena *a, struct row_copy *rows, int n)
+{
+    struct rewrite *w = ctx;
+    w->rows += (uint64_t)n;
+    if (w->rows >= BATCH_ROWS || is_volatile(w)) { /* it may take long */
+        TRY(schema_admit_readers(w->d->f, w->d->schema));
+    }
+    TRY(compute(w, a, rows, n));
+    for (int r = 0; r < n; r++) {
+        TRY(check_not_null(w->fresh, rows[r].values));
+    }
+    return NULL;
+}
+
+/* ---- tables ---- */
+
+static bool is_never(const void *ctx, uint32_t table_id)
+{
+    (void)ctx;
+    (void)table_id;
+    return false;
+}
+
+bool rewrite_can_move(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    return t->colocate_with == 0 && sharding_dependent(d, t, is_never, NULL) == NULL;
+}
+
+static uint32_t moved_index(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *fresh,
+                            uint32_t index_id)
+{
+    for (size_t i = 0; i < old->n_indexes; i++) {
+        if (old->indexes[i]->index_id == index_id) {
+            return fresh->indexes[i]->index_id;
+        }
+    }
+    return index_id;
+}
+
+/* Foreign keys know the index that they look into by its id. */
+struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc *old,
+                               Sherd__V1__TableDesc *fresh)
+{
+    for (size_t i = 0; i < old->n_referenced_by; i++) {
+        bool is_self = old->referenced_by[i] == old->id;
+        const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, old->referenced_by[i]);
+        Sherd__V1__TableDesc *next = fresh;
+        if (by == NULL) {
+            continue;
+        }
+        if (!is_self) {
+            TRY(copy_table(d, by, &next));
+        }
+        for (size_t k = 0; k < next->n_constraints; k++) {
+            Sherd__V1__ConstraintDesc *c = next->constraints[k];
+            if (c->ref_table_id == old->id) {
+                c->ref_index_id = moved_index(old, fresh, c->ref_index_id);
+            }
+        }
+        if (!is_self) {
+            struct slice key = key_id4(d, "table/", next->id);
+            ddl_raise_version(d, next);
+            ddl_compare(d, key);
+            ddl_put(d, key, next);
+        }
+    }
+    return NULL;
+}
+
+/* Puts `fresh` with new ids for all indexes; what lies under the old ones goes at the commit. */
+static struct status *move_keys(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                Sherd__V1__TableDesc *fresh)
+{
+    ASSERT(rewrite_can_move(d, t) && t->n_indexes == fresh->n_indexes);
+    uint32_t old_first = t->indexes[0]->index_id, old_last = t->next_index_id, job;
+    bool is_empty = is_empty_new(d, t);
+    ddl_raise_version(d, fresh);
+    for (size_t i = 0; i < fresh->n_indexes; i++) {
+        fresh->indexes[i]->index_id = fresh->next_index_id++;
+        TRY(index_set_order(d, fresh, fresh->indexes[i]));
+        if (!is_empty) {
+            fresh->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
+        }
+        old_first = t->indexes[i]->index_id < old_first ? t->indexes[i]->index_id : old_first;
+    }
+    TRY(move_references(d, t, fresh));
+    struct slice key = key_id4(d, "table/", t->id);
+    ddl_compare(d, key);
+    ddl_put(d, key, fresh);
+    if (fresh->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
+        TRY(ddl_allocate(d, 1, &job));
+        sharding_request(d, fresh, job); /* its buckets begin elsewhere now */
+    }
+    TRY(ddl_apply(d));
+    if (!is_empty) {
+        schema_wipe(d->schema, t->id, old_first, old_last);
+    }
+    return NULL;
+}
+
+struct status *renew_table(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__TableDesc *fresh;
+    TRY(copy_table(d, t, &fresh));
+    return move_keys(d, t, fresh);
+}
+
+struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
+                             Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
+{
+    TRY(move_keys(d, t, fresh));
+    if (is_empty_new(d, t)) {
+        return NULL;
+    }
+    struct rewrite w = {.d = d, .old = t, .fresh = fresh, .values = values, .nvalues = n};
+    struct fill fill = {.from = t,
+                        .to = fresh,
+                        .nindexes = (int)fresh->n_indexes,
+                        .indexes = (const Sherd__V1__IndexDesc *const *)fresh->indexes,
+                        .change = change_rows,
+                        .ctx = &w};
+    TRY(begin_fill(d, t, t->next_index_id, fresh->next_index_id, &fill.own));
+    TRY(fill_indexes(d, &fill));
+    return fill.own == NULL ? schema_settle(d->f, d->schema) : NULL;
+}
+
+void rekey_descriptor(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
+{
+    t->hidden_primary_key = false;
+    t->indexes[0] = pk;
+    for (size_t i = 0; i < pk->n_columns; i++) {
+        t->columns[pk->columns[i]->ordinal]->not_null = true;
+    }
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (strcmp(t->columns[i]->name, "sherd_rowid") == 0 && t->partition_key == NULL) {
+            t->columns[i]->attnum = 0; /* it leaves no gap in the catalogs */
+            t->columns[i]->dropped = true;
+            t->columns[i]->not_null = false;
+        }
+    }
+    struct slice name_key = key_rel_name(d, t->database_id, t->schema_id, pk->name);
+    ddl_must_not_exist(d, name_key);
+    ddl_put_bytes(d, name_key, rel_value(d, 'i', t->id));
+}
+
+/* Few rows are rewritten in the time that a move's switch would take. */
+static struct status *is_worth_moving(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
+{
+    enum { FEW_ROWS = 100 };
+    if (t->changing_job != 0) {
+        return schema_wait_for_job(d->f, d->schema, t->changing_job);
+    }
+    struct txn *look = txn_begin(d->router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});
+    struct row_copy *rows;
+    int n;
+    bool is_end = true;
+    struct status *st = read_rows(d, d->a, look, t, t->version, slice_str(""), LOCK_NONE, FEW_ROWS,
+                                  &rows, &n, &is_end);
+    txn_rollback(d->f, look);
+    *out = !is_end;
+    return st;
+}
+
+struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
+{
+    Sherd__V1__TableDesc *fresh;
+    bool is_beside = false, is_in_place;
+    TRY(move_is_possible(d, t) ? is_worth_moving(d, t, &is_beside) : NULL);
+    TRY(key_is_in_place(d, &t, pk, is_beside, &is_in_place));
+    TRY(copy_table(d, t, &fresh));
+    rekey_descriptor(d, fresh, pk);
+    if (is_in_place) { /* older versions of the rows may not be */
+        pk->index_id = t->indexes[0]->index_id;
+        for (size_t i = 0; i < fresh->n_indexes; i++) {
+            fresh->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
+        }
+        return commit_table(d, fresh);
+    }
+    return is_beside && move_is_possible(d, t) ? move_table(d, t, fresh)
+                                               : rewrite_table(d, t, fresh, NULL, 0);
+}
+
+struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__TableDesc *fresh;
+    uint32_t oid;
+    if (!rewrite_can_move(d, t)) {
+        return status_hint(status_new(UNSUPPORTED,
+                                      "dropping the primary key of a co-located table is not "
+                                      "supported"),
+                           "Create a new table and copy the rows.");
+    }
+    TRY(copy_table(d, t, &fresh));
+    TRY(ddl_allocate(d, 1, &oid));
+    Sherd__V1__IndexDesc *pk = fresh->indexes[0];
+    Sherd__V1__ColumnDesc *c =
+        t->partition_key != NULL ? find_column(fresh, "sherd_rowid") : add_column(d, fresh);
+    c->name = arena_strdup(d->a, "sherd_rowid");
+    c->type = TYPE_INT8;
+    c->not_null = true;
+    fresh->hidden_primary_key = true;
+    fresh->hash_columns = 0;
+    ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, pk->name));
+    pk->oid = oid;
+    pk->name = arena_printf(d->a, "%.50s_rowid", t->name);
+    pk->constraint = pk->is_incomplete = false;
+    pk->parent_oid = 0;
+    pk->n_included = 0;
+    pk->n_columns = 1;
+    pk->columns[0]->ordinal = c->ordinal;
+    pk->columns[0]->desc = pk->columns[0]->nulls_first = false;
+    pk->columns[0]->collation = 0;
+    struct new_value ids = {.ordinal = c->ordinal};
+    return rewrite_table(d, t, fresh, &ids, 1);
+}

@@ -1,0 +1,354 @@
+/*
+ * CREATE, ALTER, DROP and COMMENT ON STATISTICS. The planner gathers no statistics, so the objects change
+ * no plan: they are kept in their tables' descriptors, so that migrations run and dumps have them.
+ */
+#include "statistics.h"
+
+#include "alter.h"
+#include "analyze/analyze.h"
+#include "pg_catalog/system_internal.h"
+
+#define STATISTICS PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT
+
+enum { CLASS_STATISTICS = 3381, COLUMNS_MAX = 8, TARGET_MAX = 10000, KINDS = 3 };
+static const char kind_letters[] = "dfm";
+static const char *const kind_names[KINDS] = {"ndistinct", "dependencies", "mcv"};
+
+struct found {
+    const Sherd__V1__TableDesc *table; /* NULL: there is none */
+    size_t at;
+};
+
+static bool is_there(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                     const Sherd__V1__StatisticsDesc *s)
+{
+    for (size_t i = 0; i < s->n_ordinals; i++) {
+        if (s->ordinals[i] >= t->n_columns || t->columns[s->ordinals[i]]->dropped) {
+            return false;
+        }
+    }
+    return catalog_schema_by_id(c, s->schema_id) != NULL;
+}
+
+/* id: its schema's, or without a name its own. */
+static struct found find(const struct plan_env *env, struct arena *a, uint32_t id, const char *name)
+{
+    struct table_list all = tables_of(env->catalog, env->database_id, a);
+    for (int i = 0; i < all.n; i++) {
+        for (size_t k = 0; k < all.v[i]->n_statistics; k++) {
+            const Sherd__V1__StatisticsDesc *s = all.v[i]->statistics[k];
+            if ((name == NULL ? s->oid == id : s->schema_id == id && strcmp(s->name, name) == 0) &&
+                is_there(env->catalog, all.v[i], s)) {
+                return (struct found){all.v[i], k};
+            }
+        }
+    }
+    return (struct found){0};
+}
+
+static struct found find_named(struct ddl *d, size_t n, PgQuery__Node *const *names)
+{
+    const struct plan_env *env = &d->x->env;
+    struct found x = {0};
+    if (n > 1) {
+        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(node_str(names[n - 2])));
+        return s != NULL ? find(env, d->a, s->id, name_last(names, n)) : x;
+    }
+    for (int i = 0; i < env->search_path_count && x.table == NULL; i++) {
+        x = find(env, d->a, env->search_path[i], name_last(names, n));
+    }
+    return x;
+}
+
+/* ---- CREATE ---- */
+
+static struct status *read_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const PgQuery__CreateStatsStmt *c, Sherd__V1__StatisticsDesc *s)
+{
+    bool *is_named = ARENA_ARRAY(d->a, bool, t->n_columns + 1);
+    if (c->n_exprs > COLUMNS_MAX) {
+        return status_sql(LIMIT, "54011", "cannot have more than %d columns in statistics",
+                          COLUMNS_MAX);
+    }
+    for (size_t i = 0; i < c->n_exprs; i++) {
+        const PgQuery__StatsElem *e = c->exprs[i]->stats_elem;
+        if (e->expr != NULL) {
+            return status_hint(
+                status_new(UNSUPPORTED, "CREATE STATISTICS on expressions is not supported"),
+                "Leave it out: statistics change no plan here.");
+        }
+        const Sherd__V1__ColumnDesc *column = find_column(t, e->name);
+        if (column == NULL || !column_is_visible(t, column)) {
+            return status_sql(NOT_FOUND, "42703", "column \"%s\" does not exist", e->name);
+        }
+        if (is_named[column->ordinal]) {
+            return status_sql(INVALID, "42701", "duplicate column name in statistics definition");
+        }
+        is_named[column->ordinal] = true;
+    }
+    s->ordinals = ARENA_ARRAY(d->a, uint32_t, COLUMNS_MAX);
+    for (uint32_t i = 0; i < t->n_columns; i++) {
+        if (is_named[i]) {
+            s->ordinals[s->n_ordinals++] = i;
+        }
+    }
+    return s->n_ordinals > 1
+               ? NULL
+               : status_sql(INVALID, "42P17", "extended statistics require at least 2 columns");
+}
+
+static struct status *read_kinds(struct ddl *d, const PgQuery__CreateStatsStmt *c, char **out)
+{
+    bool is_named[KINDS] = {false};
+    for (size_t i = 0; i < c->n_stat_types; i++) {
+        int k = 0;
+        while (k < KINDS && strcmp(kind_names[k], node_str(c->stat_types[i])) != 0) {
+            k++;
+        }
+        if (k == KINDS) {
+            return status_sql(INVALID, "42601", "unrecognized statistics kind \"%s\"",
+                              node_str(c->stat_types[i]));
+        }
+        is_named[k] = true;
+    }
+    char *next = *out = ARENA_ARRAY(d->a, char, KINDS + 1);
+    for (int k = 0; k < KINDS; k++) {
+        if (is_named[k] || c->n_stat_types == 0) {
+            *next++ = kind_letters[k];
+        }
+    }
+    return NULL;
+}
+
+static struct status *create(struct ddl *d, const PgQuery__CreateStatsStmt *c)
+{
+    if (c->n_relations != 1 || c->relations[0]->node_case != PG_QUERY__NODE__NODE_RANGE_VAR) {
+        return status_new(UNSUPPORTED, "only a single relation is allowed in CREATE STATISTICS");
+    }
+    const PgQuery__RangeVar *from = c->relations[0]->range_var;
+    const Sherd__V1__TableDesc *old;
+    Sherd__V1__TableDesc *t;
+    Sherd__V1__StatisticsDesc *s = ARENA_NEW(d->a, Sherd__V1__StatisticsDesc);
+    PgQuery__RangeVar name = PG_QUERY__RANGE_VAR__INIT;
+    sherd__v1__statistics_desc__init(s);
+    s->target = -1;
+    s->name = name.relname = arena_strdup(d->a, name_last(c->defnames, c->n_defnames));
+    name.schemaname =
+        arena_strdup(d->a, c->n_defnames > 1 ? node_str(c->defnames[c->n_defnames - 2]) : "");
+    TRY(find_creation_schema(d, &name, &s->schema_id));
+    TRY(find_table(d, from->schemaname, from->relname, false, &old));
+    if (find(&d->x->env, d->a, s->schema_id, s->name).table != NULL) {
+        if (c->if_not_exists) {
+            ddl_notice(d, "statistics object \"%s\" already exists, skipping", s->name);
+            return NULL;
+        }
+        return status_sql(ALREADY_EXISTS, "42710", "statistics object \"%s\" already exists",
+                          s->name);
+    }
+    TRY(read_columns(d, old, c, s));
+    TRY(read_kinds(d, c, &s->kinds));
+    TRY(ddl_allocate(d, 1, &s->oid));
+    TRY(copy_table(d, old, &t));
+    size_t size = sizeof(Sherd__V1__StatisticsDesc *) * t->n_statistics;
+    t->statistics =
+        arena_grow(d->a, t->statistics, size, size + sizeof(Sherd__V1__StatisticsDesc *));
+    t->statistics[t->n_statistics++] = s;
+    return commit_table(d, t);
+}
+
+/* ---- ALTER, DROP, COMMENT ---- */
+
+static struct status *move(struct ddl *d, Sherd__V1__StatisticsDesc *s, const char *schema,
+                           char *name)
+{
+    PgQuery__RangeVar to = PG_QUERY__RANGE_VAR__INIT;
+    to.schemaname = arena_strdup(d->a, schema);
+    s->name = to.relname = name;
+    TRY(find_creation_schema(d, &to, &s->schema_id));
+    struct found x = find(&d->x->env, d->a, s->schema_id, name);
+    return x.table == NULL || x.table->statistics[x.at]->oid == s->oid
+               ? NULL
+               : status_sql(ALREADY_EXISTS, "42710",
+                            "statistics object \"%s\" already exists in schema \"%s\"", name,
+                            schema);
+}
+
+static struct status *change(struct ddl *d, const PgQuery__Node *n, Sherd__V1__TableDesc *t,
+                             size_t at)
+{
+    Sherd__V1__StatisticsDesc *s = t->statistics[at];
+    char *owner;
+    switch (n->node_case) {
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+        return move(d, s, schema_name(d->catalog, s->schema_id), n->rename_stmt->newname);
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+        return move(d, s, n->alter_object_schema_stmt->newschema, s->name);
+    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
+        TRY(role_named(d, n->alter_owner_stmt->newowner, &owner));
+        return role_oid(d->catalog, owner) == role_oid(d->catalog, t->owner)
+                   ? NULL
+                   : status_hint(
+                         status_new(UNSUPPORTED,
+                                    "a statistics object belongs to the owner of its table"),
+                         "Change the owner of the table.");
+    case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:
+        s->target = n->alter_stats_stmt->stxstattarget < TARGET_MAX
+                        ? n->alter_stats_stmt->stxstattarget
+                        : TARGET_MAX;
+        return s->target >= -1
+                   ? NULL
+                   : status_sql(INVALID, "22023", "statistics target %d is too low", s->target);
+    case PG_QUERY__NODE__NODE_COMMENT_STMT:
+        if (n->comment_stmt->comment[0] != '\0') {
+            comment_put(d, t->database_id, CLASS_STATISTICS, s->oid, n->comment_stmt->comment);
+            return NULL;
+        }
+        break;
+    default:
+        t->statistics[at] = t->statistics[--t->n_statistics];
+        break;
+    }
+    comments_forget(d, CLASS_STATISTICS, s->oid, 0);
+    return NULL;
+}
+
+static struct status *change_named(struct ddl *d, const PgQuery__Node *n, size_t nnames,
+                                   PgQuery__Node *const *names, bool missing_ok)
+{
+    struct found x = find_named(d, nnames, names);
+    Sherd__V1__TableDesc *t;
+    if (x.table == NULL && missing_ok) {
+        ddl_notice(d, "statistics object \"%s\" does not exist, skipping",
+                   name_last(names, nnames));
+        return NULL;
+    }
+    if (x.table == NULL) {
+        return status_sql(NOT_FOUND, "42704", "statistics object \"%s\" does not exist",
+                          name_last(names, nnames));
+    }
+    TRY(copy_table(d, x.table, &t));
+    TRY(change(d, n, t, x.at));
+    return commit_table(d, t);
+}
+
+/* The (first) statistics object that a statement for any kind of object names; else NULL. */
+static const PgQuery__Node *object_of(const PgQuery__Node *n)
+{
+    switch (n->node_case) {
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+        return n->rename_stmt->rename_type == STATISTICS ? n->rename_stmt->object : NULL;
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+        return n->alter_object_schema_stmt->object_type == STATISTICS
+                   ? n->alter_object_schema_stmt->object
+                   : NULL;
+    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
+        return n->alter_owner_stmt->object_type == STATISTICS ? n->alter_owner_stmt->object : NULL;
+    case PG_QUERY__NODE__NODE_COMMENT_STMT:
+        return n->comment_stmt->objtype == STATISTICS ? n->comment_stmt->object : NULL;
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+        return n->drop_stmt->remove_type == STATISTICS ? n->drop_stmt->objects[0] : NULL;
+    default:
+        return NULL;
+    }
+}
+
+uint32_t statistics_table(struct ddl *d, size_t n, PgQuery__Node *const *names)
+{
+    const Sherd__V1__TableDesc *t = find_named(d, n, names).table;
+    return t != NULL ? t->id : 0;
+}
+
+bool is_about_statistics(const PgQuery__Node *n)
+{
+    return n->node_case == PG_QUERY__NODE__NODE_CREATE_STATS_STMT ||
+           n->node_case == PG_QUERY__NODE__NODE_ALTER_STATS_STMT || object_of(n) != NULL;
+}
+
+struct status *ddl_statistics(struct ddl *d, const PgQuery__Node *n)
+{
+    d->tag = n->node_case == PG_QUERY__NODE__NODE_COMMENT_STMT ? "COMMENT" : "ALTER STATISTICS";
+    switch (n->node_case) {
+    case PG_QUERY__NODE__NODE_CREATE_STATS_STMT:
+        d->tag = "CREATE STATISTICS";
+        return create(d, n->create_stats_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:
+        return change_named(d, n, n->alter_stats_stmt->n_defnames, n->alter_stats_stmt->defnames,
+                            n->alter_stats_stmt->missing_ok);
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+        d->tag = "DROP STATISTICS";
+        for (size_t i = 0; i < n->drop_stmt->n_objects; i++) {
+            const PgQuery__List *name = n->drop_stmt->objects[i]->list;
+            TRY(change_named(d, n, name->n_items, name->items, n->drop_stmt->missing_ok));
+        }
+        return NULL;
+    default:
+        return change_named(d, n, object_of(n)->list->n_items, object_of(n)->list->items, false);
+    }
+}
+
+/* ---- the catalogs ---- */
+
+const char *statistics_text(const struct plan_env *env, struct arena *a, uint32_t oid,
+                            bool is_whole)
+{
+    struct found x = find(env, a, oid, NULL);
+    if (x.table == NULL) {
+        return NULL;
+    }
+    const Sherd__V1__StatisticsDesc *s = x.table->statistics[x.at];
+    const char *columns = "", *kinds = "";
+    for (size_t i = 0; i < s->n_ordinals; i++) {
+        columns = arena_printf(a, "%s%s%s", columns, i > 0 ? ", " : "",
+                               quote_name(a, x.table->columns[s->ordinals[i]]->name));
+    }
+    for (int k = 0; k < KINDS && strlen(s->kinds) < KINDS; k++) {
+        if (strchr(s->kinds, kind_letters[k]) != NULL) {
+            kinds = arena_printf(a, "%s%s%s", kinds, kinds[0] != '\0' ? ", " : " (", kind_names[k]);
+        }
+    }
+    return !is_whole
+               ? columns
+               : arena_printf(a, "CREATE STATISTICS %s.%s%s%s ON %s FROM %s",
+                              quote_name(a, schema_name(env->catalog, s->schema_id)),
+                              quote_name(a, s->name), kinds, kinds[0] != '\0' ? ")" : "", columns,
+                              relation_text(env, a, &(struct relation){.table = x.table}));
+}
+
+static void put_statistics(struct row_maker *m, const Sherd__V1__TableDesc *t,
+                           const Sherd__V1__StatisticsDesc *s)
+{
+    int64_t values[COLUMNS_MAX] = {0};
+    int n = 0;
+    put_oid(m, s->oid);
+    put_oid(m, t->id);
+    put_text(m, s->name);
+    put_oid(m, s->schema_id);
+    put_oid(m, role_oid(m->c, t->owner));
+    put_int(m, s->target);
+    for (; n < COLUMNS_MAX && (size_t)n < s->n_ordinals; n++) {
+        values[n] = t->columns[s->ordinals[n]]->attnum;
+    }
+    put_ints(m, values, n);
+    for (n = 0; n < KINDS && s->kinds[n] != '\0'; n++) {
+        values[n] = (uint8_t)s->kinds[n];
+    }
+    put_ints(m, values, n);
+    put_null(m);
+    row_end(m);
+}
+
+FILL(pg_statistic_ext)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_statistic_ext");
+    struct table_list all = tables_wanted(&m);
+    for (int i = 0; i < all.n; i++) {
+        for (size_t k = 0; k < all.v[i]->n_statistics; k++) {
+            if (is_there(m.c, all.v[i], all.v[i]->statistics[k])) {
+                put_statistics(&m, all.v[i], all.v[i]->statistics[k]);
+            }
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,15 @@
+/* Statistics objects. */
+#ifndef ROUTER_DDL_STATISTICS_H
+#define ROUTER_DDL_STATISTICS_H
+
+#include "ddl/ddl.h"
+
+bool is_about_statistics(const PgQuery__Node *statement);
+struct status *ddl_statistics(struct ddl *d, const PgQuery__Node *statement) STATUS_MUST_CHECK;
+/* The table that it is on, whose owner it has; 0: there is none of this name. */
+uint32_t statistics_table(struct ddl *d, size_t n, PgQuery__Node *const *names);
+/* The statement that makes it, or its columns alone; NULL: there is none of this oid. */
+const char *statistics_text(const struct plan_env *env, struct arena *a, uint32_t oid,
+                            bool is_whole);
+
+#endif

@@ -1,0 +1,132 @@
+/*
+ * Temporary tables are tables like any other, in a schema of their session: "pg_temp_" and its id.
+ * It is looked into before the search_path, and made with the first of them. When the session ends
+ * the schema is dropped in the background; its descriptor names the router and its incarnation, so
+ * that what a dead one has left is swept by the next one to start on that node.
+ */
+#include "temporary.h"
+
+#include "ddl/ddl.h"
+#include "router_internal.h"
+
+#include "base/log.h"
+#include "base/mem.h"
+
+#define TRIES_MAX 20
+
+struct status *temporary_schema(struct ddl *d, uint32_t *out)
+{
+    const struct plan_env *env = &d->x->env;
+    TRY(version_need(meta_version(d->router->meta), FEATURE_TEMPORARY));
+    if (env->temp_schema != 0 && catalog_schema_by_id(d->catalog, env->temp_schema) != NULL) {
+        *out = env->temp_schema;
+        return NULL;
+    }
+    uint32_t id;
+    TRY(ddl_allocate(d, 1, &id));
+    Sherd__V1__SchemaDesc *s =
+        schema_put(d, id, env->database_id, arena_printf(d->a, "pg_temp_%u", id),
+                   arena_strndup(d->a, env->user.data, env->user.len));
+    s->temp_node = d->router->node_id;
+    s->temp_incarnation = d->router->incarnation;
+    ddl_put(d, key_id4(d, "schema/", id), s);
+    TRY(ddl_apply(d));
+    session_use_temporary(env->session, id, false);
+    d->x->env.temp_schema = id;
+    *out = id;
+    return NULL;
+}
+
+struct status *temporary_may_refer(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__TableDesc *ref)
+{
+    bool is_temporary = t->schema_id == d->x->env.temp_schema;
+    const Sherd__V1__SchemaDesc *other = catalog_schema_by_id(d->catalog, ref->schema_id);
+    if (t->schema_id != ref->schema_id &&
+        (is_temporary || (other != NULL && other->temp_node != 0))) {
+        const char *kind = is_temporary ? "temporary" : "permanent";
+        return status_sql(INVALID, "42P16", "constraints on %s tables may reference only %s tables",
+                          kind, kind);
+    }
+    return NULL;
+}
+
+/* ---- the end ---- */
+
+struct dropping {
+    struct router *router;
+    uint32_t schema_id;
+};
+
+static struct status *drop(struct fiber *f, struct router *r, struct arena *a, uint32_t id)
+{
+    struct txn_options o = {.isolation = TXN_READ_COMMITTED};
+    TRY(meta_refresh(f, r->meta));
+    struct txn *t = txn_begin(r, &o);
+    struct schema_txn *x = schema_begin(r, t, 0);
+    struct catalog *c = schema_catalog(x);
+    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(c, id);
+    struct parsed *p = NULL;
+    struct status *st = NULL;
+    if (s != NULL) {
+        struct exec exec = {.txn = t, .schema = x, .arena = a};
+        const char *tag;
+        exec.env = (struct plan_env){.router = r, .catalog = c, .database_id = s->database_id};
+        st = parse_sql(f, slice_str(arena_printf(a, "DROP SCHEMA %s CASCADE", s->name)), &p);
+        st = st == NULL ? ddl_execute(f, &exec, p, 0, &tag) : st;
+    }
+    parsed_free(p);
+    catalog_unref(c);
+    if (st == NULL && s != NULL) {
+        return schema_commit(f, x);
+    }
+    schema_abort(x);
+    txn_rollback(f, t);
+    return st;
+}
+
+static void drop_fiber(struct fiber *f, void *arg)
+{
+    struct dropping *x = arg;
+    struct router *r = x->router;
+    for (int i = 0; i < TRIES_MAX && !r->is_closing; i++) {
+        struct arena *a = arena_create(0);
+        struct status *st = drop(f, r, a, x->schema_id);
+        arena_destroy(a);
+        if (st == NULL) {
+            break;
+        }
+        LOGD("ddl", "dropping the temporary schema %u: %s", x->schema_id, st->message);
+        status_free(st);
+        if (status_consume(fiber_sleep(f, ms_to_ns(50u << (i < 6 ? i : 6))))) {
+            break;
+        }
+    }
+    mem_free(x);
+    r->background--;
+    cond_broadcast(&r->background_done);
+}
+
+void temporary_drop(struct router *r, uint32_t schema_id)
+{
+    struct dropping *x = MEM_NEW(struct dropping);
+    *x = (struct dropping){r, schema_id};
+    r->background++;
+    fiber_spawn(r->loop, FIBER_STACK_LARGE, drop_fiber, x);
+}
+
+static bool sweep_schema(void *ctx, const Sherd__V1__SchemaDesc *s)
+{
+    struct router *r = ctx;
+    if (s->temp_node == r->node_id && s->temp_incarnation < r->incarnation) {
+        temporary_drop(r, s->id);
+    }
+    return true;
+}
+
+void temporary_sweep(struct router *r)
+{
+    struct catalog *c = catalog_current(r->catalog);
+    catalog_each_schema(c, sweep_schema, r);
+    catalog_unref(c);
+}

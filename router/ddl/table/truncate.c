@@ -1,0 +1,159 @@
+/*
+ * TRUNCATE.
+ *
+ * A table with many rows gets new keys, and a job wipes the old ones: the time is the same whatever
+ * is in it. A few rows are deleted in less time than a change of the catalog takes. So are the rows
+ * in a transaction that goes on, while the cluster's version has no pieces: beside a schema change it
+ * could write far less then, and TRUNCATE followed by a large COPY is common.
+ */
+#include "ddl/access/access.h"
+#include "constraints.h"
+#include "ddl/partition/inherit.h"
+#include "ddl/partition/partition.h"
+#include "router/router.h"
+#include "ddl/rows.h"
+#include "stats/stats.h"
+#include "schema/table_set.h"
+
+#define FEW_ROWS 1000
+
+static void add_family(struct ddl *d, struct table_set *x, const Sherd__V1__TableDesc *t)
+{
+    table_set_add(x, d->a, t);
+    for (size_t i = 0; i < t->n_partitions; i++) {
+        add_family(d, x, table_now(d, t->partitions[i]));
+    }
+}
+
+/* Tables that refer to t or to one above it: an error, or with CASCADE emptied too. */
+static struct status *add_referrers(struct ddl *d, struct table_set *x,
+                                    const Sherd__V1__TableDesc *t, bool cascade)
+{
+    for (; t != NULL; t = partition_parent(d->catalog, t)) {
+        for (size_t k = 0; k < t->n_referenced_by; k++) {
+            const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[k]);
+            if (by == NULL || table_set_has(x, by->id)) {
+                continue;
+            }
+            if (!cascade) {
+                return status_hint(
+                    status_detail(
+                        status_sql(
+                            INVALID, "0A000",
+                            "cannot truncate a table referenced in a foreign key constraint"),
+                        "Table \"%s\" references \"%s\".", by->name, t->name),
+                    "Truncate table \"%s\" at the same time, or use TRUNCATE ... CASCADE.",
+                    by->name);
+            }
+            TRY(acl_need_on(ddl_actor(d), ACL_TABLE, by->id, RIGHT_TRUNCATE));
+            ddl_notice(d, "truncate cascades to table \"%s\"", by->name);
+            add_family(d, x, by);
+        }
+    }
+    return NULL;
+}
+
+static struct status *restart_identities(struct ddl *d, const struct table_set *x)
+{
+    for (int i = 0; i < x->count; i++) {
+        int n;
+        const Sherd__V1__SequenceDesc **q =
+            owned_sequences(d->catalog, d->a, x->tables[i]->id, -1, &n);
+        for (int k = 0; k < n; k++) {
+            TRY(acl_need_owner(ddl_actor(d),
+                               acl_of(d->catalog, 0, ACL_SEQUENCE, (uint32_t)q[k]->id)));
+            restart_sequence(d, q[k], q[k]->start);
+        }
+    }
+    return ddl_apply(d);
+}
+
+static struct status *is_worth_renewing(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
+{
+    if (t->changing_job != 0 && !schema_owns(d->schema, t->id)) {
+        return schema_wait_for_job(d->f, d->schema, t->changing_job);
+    }
+    struct txn_options o = {.isolation = TXN_READ_COMMITTED}; /* a guess conflicts with nobody */
+    bool is_own = txn_has_written(d->x->txn, t->id);
+    struct txn *look = is_own ? d->x->txn : txn_begin(d->router, &o);
+    struct arena *a = arena_create(0);
+    struct row_copy *rows;
+    int n;
+    bool is_end = true;
+    struct status *st = read_rows(d, a, look, t, t->version, slice_make(NULL, 0), LOCK_NONE,
+                                  FEW_ROWS, &rows, &n, &is_end);
+    if (!is_own) {
+        txn_rollback(d->f, look);
+    }
+    arena_destroy(a);
+    *out = st == NULL && !is_end && rewrite_can_move(d, t);
+    return st;
+}
+
+/* Gives new keys to those that have many rows. *out_left: the others. */
+static struct status *renew_large(struct ddl *d, const struct table_set *x,
+                                  struct table_set *out_left)
+{
+    for (int i = 0; i < x->count; i++) {
+        /* Its foreign keys may have followed one before it. */
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, x->tables[i]->id);
+        bool is_large = false;
+        if (t == NULL) {
+            return status_new(CONFLICT, "the schema was changed by another session");
+        }
+        if (d->x->is_last || version_has(meta_version(router_meta(d->router)), FEATURE_PIECES)) {
+            TRY(is_worth_renewing(d, t, &is_large));
+        }
+        if (is_large) {
+            TRY(renew_table(d, t));
+        } else {
+            table_set_add(out_left, d->a, t);
+        }
+    }
+    for (int i = 0; i < out_left->count; i++) {
+        if (schema_owns(d->schema, out_left->tables[i]->id)) {
+            out_left->tables[i] = catalog_table_by_id(d->catalog, out_left->tables[i]->id);
+        }
+    }
+    return NULL;
+}
+
+struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
+{
+    d->tag = "TRUNCATE TABLE";
+    struct table_set x = {0};
+    for (size_t i = 0; i < s->n_relations; i++) {
+        const PgQuery__RangeVar *rv = s->relations[i]->range_var;
+        const Sherd__V1__TableDesc *t;
+        TRY(find_table(d, rv->schemaname, rv->relname, false, &t));
+        TRY(acl_need_on(ddl_actor(d), ACL_TABLE, t->id, RIGHT_TRUNCATE));
+        if (!rv->inh && table_is_partitioned(t)) {
+            return status_hint(
+                status_sql(INVALID, "42809", "cannot truncate only a partitioned table"),
+                "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions "
+                "directly.");
+        }
+        int n = 1;
+        const Sherd__V1__TableDesc **all = rv->inh ? table_and_below(d->catalog, d->a, t, &n) : &t;
+        for (int k = 0; k < n; k++) {
+            if (k == 0 || !table_is_of_others(&d->x->env, all[k])) {
+                table_set_add(&x, d->a, all[k]);
+            }
+        }
+    }
+    for (int i = 0; i < x.count; i++) {
+        TRY(add_referrers(d, &x, x.tables[i],
+                          s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+        TRY(check_nothing_pending(d, x.tables[i], "TRUNCATE"));
+        stats_count(d->router, x.tables[i], PLAN_DELETE,
+                    (uint64_t)stats_of(d->router, x.tables[i], d->a).rows);
+    }
+    struct table_set left = {0};
+    TRY(renew_large(d, &x, &left));
+    TRY(ddl_use_tables(d, left.tables, left.count)); /* as a DELETE of all rows does */
+    for (int i = 0; i < left.count; i++) {
+        d->has_rows = true;
+        TRY(delete_all_rows(d, left.tables[i], d->x->txn));
+    }
+    return s->restart_seqs ? restart_identities(d, &x) : NULL;
+}

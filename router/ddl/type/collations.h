@@ -1,0 +1,47 @@
+/* Collations in schema changes and in the system relations. Private to ddl/. */
+#ifndef ROUTER_DDL_COLLATIONS_H
+#define ROUTER_DDL_COLLATIONS_H
+
+#include "ddl/ddl.h"
+#include "pg_catalog/system_internal.h"
+
+#define CLASS_PG_COLLATION 3456
+
+/* ---- collations.c ---- */
+struct status *ddl_create_collation(struct ddl *d, const PgQuery__DefineStmt *s) STATUS_MUST_CHECK;
+struct status *collation_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_MUST_CHECK;
+/* One that a user has made, by a list of names. */
+struct status *collation_made(struct ddl *d, const PgQuery__Node *names,
+                              const Sherd__V1__TypeDesc **out) STATUS_MUST_CHECK;
+/* COLLATE of a column, a domain or an index, of that type. */
+struct status *collation_use(struct ddl *d, type_oid type, PgQuery__Node *const *names, size_t n,
+                             uint32_t *out) STATUS_MUST_CHECK;
+/* What a column or a domain keeps: its clause's collation, or its domain's; 0 for its type's. */
+struct status *collation_declared(struct ddl *d, type_oid type, type_oid domain,
+                                  const PgQuery__CollateClause *c, uint32_t *out) STATUS_MUST_CHECK;
+/* The same for a column that a query gives. 42P22 of none. */
+struct status *collation_derived(struct ddl *d, const struct plan_column *c,
+                                 uint32_t *out) STATUS_MUST_CHECK;
+/* Of an expression over the table's columns. */
+uint32_t collation_over(struct ddl *d, const Sherd__V1__TableDesc *t, const struct expr *e);
+/* In a text that the catalog keeps, a user's collation becomes "#<oid>", as a type does. */
+struct status *collation_settle(struct ddl *d, PgQuery__CollateClause *c) STATUS_MUST_CHECK;
+/* From the options of CREATE DATABASE; *out is NULL before cluster version 2. */
+bool database_option_is_locale(const char *name);
+struct status *database_locales(struct ddl *d, const PgQuery__CreatedbStmt *s,
+                                Sherd__V1__Locales **out) STATUS_MUST_CHECK;
+
+/* ---- index_order.c ---- */
+/* Gives the columns of an index whose keys are about to be written the order of their collations. */
+struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
+                               Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
+/* REINDEX: of the table, or of those of a schema, or (0) of the database. */
+struct status *reindex_table(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+struct status *reindex_tables(struct ddl *d, uint32_t schema) STATUS_MUST_CHECK;
+
+/* ---- system_collations.c ---- */
+/* Catalog, schema and name, as information_schema has them; NULLs for the default. */
+void put_collation_name(struct row_maker *m, uint32_t oid);
+void depend_on_collation(struct row_maker *m, struct object_address object, uint32_t oid);
+
+#endif

@@ -1,0 +1,69 @@
+/* Names of users' types, as people read them: alone, and in texts that the catalog keeps, where a
+ * type stands by its oid ("#<oid>", type_token()). */
+#include "pg_catalog/system_internal.h"
+
+#include "analyze/analyze.h"
+#include "ddl/extension.h"
+
+#include <stdlib.h>
+
+bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out)
+{
+    if (extension_of(type) != EXTENSION_NONE && type_find(type) != NULL) {
+        struct arena *a = arena_create(0);
+        buf_printf(out, "%s%s", extension_prefix(env, a, type), type_find(type)->sql_name);
+        arena_destroy(a);
+        return true;
+    }
+    const Sherd__V1__TypeDesc *t =
+        type_is_user(type) ? catalog_type_by_id(env->catalog, type_user_id(type)) : NULL;
+    if (t == NULL) {
+        return false;
+    }
+    bool is_array;
+    struct arena *a = arena_create(0);
+    if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION) {
+        buf_put_slice(out, slice_str(collation_shown(env, a, type)));
+        arena_destroy(a);
+        return true;
+    }
+    if (type_desc_named(env, NULL, t->name, &is_array) != t || is_array ||
+        type_find_name(slice_str(t->name)) != NULL) {
+        buf_printf(out, "%s.", quote_name(a, schema_name(env->catalog, t->schema_id)));
+    }
+    buf_printf(out, "%s", quote_name(a, t->name));
+    arena_destroy(a);
+    if (type_element(type) != 0) {
+        buf_put_slice(out, slice_str("[]"));
+    }
+    return true;
+}
+
+const char *types_shown(const struct plan_env *env, struct arena *a, const char *sql)
+{
+    sql = extensions_shown(env, a, sql);
+    struct buf b = {0};
+    const char *from = sql;
+    for (const char *p = strstr(sql, "\"#"); p != NULL; p = strstr(p + 1, "\"#")) {
+        char *end;
+        type_oid oid = (type_oid)strtoul(p + 2, &end, 10);
+        if (*end != '"') {
+            continue;
+        }
+        size_t keep = b.len;
+        buf_put(&b, from, (size_t)(p - from));
+        if (type_name_put(env, oid, &b)) {
+            from = end + 1;
+        } else {
+            b.len = keep;
+        }
+    }
+    if (from == sql) {
+        buf_deinit(&b);
+        return sql;
+    }
+    buf_printf(&b, "%s", from);
+    char *text = arena_strndup(a, b.data, b.len);
+    buf_deinit(&b);
+    return text;
+}

@@ -1,0 +1,460 @@
+/*
+ * Views: made, kept right when a table they read is renamed, and looked for when one is dropped.
+ *
+ * A view is kept as the text of its SELECT in which every table is written with its schema, so that
+ * it means the same under any search path, and with its sources (analyze/view.h). Of a view without
+ * sources, what it depends on is read off the text, and a rename of a table writes the text anew.
+ */
+#include "view.h"
+
+#include "ddl/type/row_type.h"
+#include "ddl/type/type.h"
+
+#include "analyze/view.h"
+
+#include "base/check.h"
+#include "ddl/type/collations.h"
+#include "ddl/extension.h"
+
+#include <ctype.h>
+
+/* ---- walking a parse tree ---- */
+
+struct status *tree_each(ProtobufCMessage *m, tree_visit fn, void *ctx)
+{
+    TRY(analyze_stack_check());
+    TRY(fn(m, ctx));
+    const ProtobufCMessageDescriptor *desc = m->descriptor;
+    char *base = (char *)m;
+    for (unsigned i = 0; i < desc->n_fields; i++) {
+        const ProtobufCFieldDescriptor *f = &desc->fields[i];
+        if (f->type != PROTOBUF_C_TYPE_MESSAGE) {
+            continue;
+        }
+        if (f->label == PROTOBUF_C_LABEL_REPEATED) {
+            size_t n;
+            ProtobufCMessage **items;
+            memcpy(&n, base + f->quantifier_offset, sizeof(n));
+            memcpy(&items, base + f->offset, sizeof(items));
+            for (size_t k = 0; k < n; k++) {
+                TRY(tree_each(items[k], fn, ctx));
+            }
+            continue;
+        }
+        if ((f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
+            uint32_t which;
+            memcpy(&which, base + f->quantifier_offset, sizeof(which));
+            if (which != f->id) {
+                continue;
+            }
+        }
+        ProtobufCMessage *one;
+        memcpy(&one, base + f->offset, sizeof(one));
+        if (one != NULL) {
+            TRY(tree_each(one, fn, ctx));
+        }
+    }
+    return NULL;
+}
+
+static bool is_a(const ProtobufCMessage *m, const ProtobufCMessageDescriptor *desc)
+{
+    return m->descriptor == desc;
+}
+
+/* ---- CREATE VIEW ---- */
+
+struct qualify {
+    struct ddl *d;
+    const char **ctes; /* names of WITH queries anywhere in the statement: a table of such a name is
+                          left alone */
+    int nctes, cap;
+};
+
+static struct status *note_cte(ProtobufCMessage *m, void *ctx)
+{
+    struct qualify *q = ctx;
+    if (!is_a(m, &pg_query__common_table_expr__descriptor)) {
+        return NULL;
+    }
+    if (q->nctes == q->cap) {
+        int cap = q->cap == 0 ? 8 : q->cap * 2;
+        const char **wider = ARENA_ARRAY(q->d->a, const char *, cap);
+        if (q->nctes > 0) {
+            memcpy(wider, q->ctes, sizeof(*wider) * (size_t)q->nctes);
+        }
+        q->ctes = wider;
+        q->cap = cap;
+    }
+    q->ctes[q->nctes++] = ((PgQuery__CommonTableExpr *)m)->ctename;
+    return NULL;
+}
+
+/* A result that is named after a user's type keeps that name when the type's becomes a number. */
+static void keep_name(PgQuery__ResTarget *t, struct ddl *d)
+{
+    bool is_array;
+    if (t->name[0] == '\0' && t->val != NULL &&
+        t->val->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
+        const PgQuery__TypeName *type = t->val->type_cast->type_name;
+        struct type_ref r = type_ref_of(type->names, type->n_names);
+        if (type_desc_named(&d->x->env, r.schema, r.name, &is_array) != NULL) {
+            t->name = arena_strdup(d->a, column_name(t->val));
+        }
+    }
+}
+
+static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
+{
+    struct qualify *q = ctx;
+    PgQuery__RangeVar *rv = (PgQuery__RangeVar *)m;
+    extension_settle(q->d, m);
+    TRY(sequence_settle(q->d, m));
+    if (is_a(m, &pg_query__res_target__descriptor)) {
+        keep_name((PgQuery__ResTarget *)m, q->d);
+    }
+    if (is_a(m, &pg_query__type_name__descriptor)) {
+        return type_settle(q->d, (PgQuery__TypeName *)m);
+    }
+    TRY(type_settle_other(q->d, m));
+    if (!is_a(m, &pg_query__range_var__descriptor) || rv->schemaname[0] != '\0') {
+        return NULL;
+    }
+    for (int i = 0; i < q->nctes; i++) {
+        if (strcmp(q->ctes[i], rv->relname) == 0) {
+            return NULL;
+        }
+    }
+    const struct plan_env *env = &q->d->x->env;
+    for (int i = 0; i < env->search_path_count; i++) {
+        uint32_t schema = env->search_path[i];
+        bool is_there = catalog_table(q->d->catalog, schema, slice_str(rv->relname)) != NULL ||
+                        catalog_sequence(q->d->catalog, schema, slice_str(rv->relname)) != NULL;
+        const Sherd__V1__SchemaDesc *s =
+            is_there ? catalog_schema_by_id(q->d->catalog, schema) : NULL;
+        if (s != NULL) {
+            rv->schemaname = s->name;
+            return NULL;
+        }
+    }
+    return NULL;
+}
+
+/* FOR UPDATE OF names items of FROM, not tables. */
+static struct status *unqualify_locked(ProtobufCMessage *m, void *ctx)
+{
+    const PgQuery__LockingClause *c = (PgQuery__LockingClause *)m;
+    for (size_t i = 0; is_a(m, &pg_query__locking_clause__descriptor) && i < c->n_locked_rels;
+         i++) {
+        c->locked_rels[i]->range_var->schemaname = arena_strdup(ctx, "");
+    }
+    return NULL;
+}
+
+struct status *view_text_of(struct ddl *d, PgQuery__Node *query, char **out)
+{
+    struct qualify q = {.d = d};
+    TRY(tree_each(&query->base, note_cte, &q));
+    TRY(tree_each(&query->base, qualify_table, &q));
+    TRY(tree_each(&query->base, unqualify_locked, d->a));
+    return deparse_statement(d, query, out);
+}
+
+static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, const char *sql,
+                                   Sherd__V1__TableDesc *t)
+{
+    struct parsed *p;
+    TRY(parse_sql(d->f, slice_str(sql), &p));
+    struct plan *plan = NULL;
+    struct plan_env env = d->x->env;
+    env.is_definition = true;
+    struct status *st = plan_statement(d->f, &env, p, 0, NULL, 0, &plan);
+    parsed_free(p);
+    TRY(st);
+    const struct plan_column *cols;
+    int n = plan_columns(plan, &cols);
+    if (plan_writes(plan)) {
+        st = status_sql(UNSUPPORTED, "0A000",
+                        "views must not contain data-modifying statements in WITH");
+    } else if (s->n_aliases > (size_t)n) {
+        st = status_sql(INVALID, "42601", "CREATE VIEW specifies more column names than columns");
+    }
+    for (int i = 0; i < n && st == NULL; i++) {
+        const char *name = (size_t)i < s->n_aliases ? node_str(s->aliases[i]) : cols[i].name;
+        if (find_column(t, name) != NULL) {
+            st =
+                status_sql(ALREADY_EXISTS, "42701", "column \"%s\" specified more than once", name);
+            break;
+        }
+        if (cols[i].type == TYPE_RECORD || cols[i].type == TYPE_RECORD_ARRAY) {
+            st = status_sql(INVALID, "42P16", "column \"%s\" has pseudo-type %s", name,
+                            type_format(d->a, cols[i].type, -1));
+            break;
+        }
+        st = type_is_new(cols[i].type)
+                 ? version_need(meta_version(router_meta(d->router)), FEATURE_NEW_TYPES)
+                 : NULL;
+        st = st != NULL ? st : row_type_use(d, cols[i].type);
+        Sherd__V1__ColumnDesc *c = add_column(d, t);
+        c->name = arena_strdup(d->a, name);
+        c->type = cols[i].type == TYPE_UNKNOWN ? TYPE_TEXT : cols[i].type;
+        c->typmod = cols[i].typmod;
+        c->domain = cols[i].domain;
+        st = st != NULL ? st : collation_derived(d, &cols[i], &c->collation);
+        type_note_use(d, c->domain != 0 ? c->domain : c->type);
+    }
+    plan_unref(plan);
+    return st;
+}
+
+/* CREATE OR REPLACE may only add columns at the end. The others keep their defaults. */
+static struct status *check_replacement(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                        const Sherd__V1__TableDesc *t)
+{
+    if (t->n_columns < old->n_columns) {
+        return status_sql(INVALID, "42P16", "cannot drop columns from view");
+    }
+    for (size_t i = 0; i < old->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *x = old->columns[i], *y = t->columns[i];
+        t->columns[i]->has_default = x->has_default;
+        t->columns[i]->default_sql = x->default_sql;
+        if (strcmp(x->name, y->name) != 0) {
+            return status_hint(
+                status_sql(INVALID, "42P16", "cannot change name of view column \"%s\" to \"%s\"",
+                           x->name, y->name),
+                "Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead.");
+        }
+        if (x->type != y->type || x->typmod != y->typmod) {
+            return status_sql(INVALID, "42P16",
+                              "cannot change data type of view column \"%s\" from %s to %s",
+                              x->name, type_shown(d->a, d->x->env.io, x->type, x->typmod),
+                              type_shown(d->a, d->x->env.io, y->type, y->typmod));
+        }
+        if (x->collation != y->collation && old->n_sources > 0) { /* older views have not kept it */
+            return status_sql(INVALID, "42P16", "cannot change collation of view column \"%s\"",
+                              x->name);
+        }
+    }
+    return NULL;
+}
+
+/* Text, columns, sources and options, and the schema: a view of something temporary is so too. */
+static struct status *define(struct ddl *d, const PgQuery__ViewStmt *s, Sherd__V1__TableDesc *t)
+{
+    PgQuery__RangeVar where = *s->view;
+    bool is_temporary = false;
+    if (s->query->select_stmt->into_clause != NULL) {
+        return status_new(UNSUPPORTED, "views must not contain SELECT INTO");
+    }
+    if (where.relpersistence[0] == 'u') {
+        return status_sql(INVALID, "42601",
+                          "views cannot be unlogged because they do not have storage");
+    }
+    TRY(check_name(where.relname));
+    t->name = arena_strdup(d->a, where.relname);
+    t->owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
+    TRY(view_text_of(d, s->query, &t->view_sql));
+    TRY(view_columns(d, s, t->view_sql, t));
+    TRY(view_bind(d, t, &is_temporary));
+    TRY(view_options(d, t, s));
+    if (is_temporary && where.relpersistence[0] != 't') {
+        ddl_notice(d, "view \"%s\" will be a temporary view", t->name);
+        where.relpersistence = arena_strdup(d->a, "t");
+    }
+    return find_creation_schema(d, &where, &t->schema_id);
+}
+
+struct status *ddl_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
+{
+    d->tag = "CREATE VIEW";
+    Sherd__V1__TableDesc *t = ARENA_NEW(d->a, Sherd__V1__TableDesc);
+    sherd__v1__table_desc__init(t);
+    TRY(define(d, s, t));
+    uint32_t schema = t->schema_id;
+    const Sherd__V1__TableDesc *old =
+        catalog_table(d->catalog, schema, slice_str(s->view->relname));
+    bool is_view = old != NULL && table_has_view(old);
+    if (relation_exists(d, schema, s->view->relname) && !(s->replace && is_view)) {
+        return s->replace && old != NULL
+                   ? status_sql(INVALID, "42809", "\"%s\" is not a view", s->view->relname)
+                   : status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists",
+                                s->view->relname);
+    }
+    TRY(type_refuse_taken(d, schema, t->name));
+    uint32_t id = is_view ? old->id : 0;
+    if (is_view) {
+        TRY(check_replacement(d, old, t));
+    } else {
+        TRY(ddl_allocate(d, 1, &id));
+    }
+    t->id = id;
+    t->database_id = d->x->env.database_id;
+    t->owner = is_view ? old->owner : t->owner;
+    t->version = is_view ? old->version : 1;
+    if (is_view) {
+        ddl_raise_version(d, t);
+    }
+    struct slice key = key_rel_name(d, t->database_id, schema, t->name);
+    if (is_view) {
+        ddl_compare(d, key_id4(d, "table/", id));
+    } else {
+        ddl_must_not_exist(d, key);
+        ddl_put_bytes(d, key, rel_value(d, 'v', id));
+    }
+    ddl_put(d, key_id4(d, "table/", id), t);
+    ddl_compare(d, key_id4(d, "schema/", schema));
+    return ddl_apply(d);
+}
+
+/* ---- what reads a table ---- */
+
+struct reads {
+    struct ddl *d;
+    const Sherd__V1__TableDesc *table;
+    const char *new_name, *new_schema; /* or NULL */
+    bool found;
+};
+
+static struct status *see_table(ProtobufCMessage *m, void *ctx)
+{
+    struct reads *r = ctx;
+    PgQuery__RangeVar *rv = (PgQuery__RangeVar *)m;
+    if (!is_a(m, &pg_query__range_var__descriptor) || strcmp(rv->relname, r->table->name) != 0) {
+        return NULL;
+    }
+    const Sherd__V1__SchemaDesc *s =
+        catalog_schema(r->d->catalog, r->table->database_id, slice_str(rv->schemaname));
+    if (s == NULL || s->id != r->table->schema_id) {
+        return NULL;
+    }
+    r->found = true;
+    if (r->new_schema != NULL) {
+        rv->schemaname = arena_strdup(r->d->a, r->new_schema);
+    }
+    if (r->new_name != NULL) {
+        if (rv->alias == NULL) { /* columns may be written with the old name before them */
+            rv->alias = ARENA_NEW(r->d->a, PgQuery__Alias);
+            pg_query__alias__init(rv->alias);
+            rv->alias->aliasname = rv->relname;
+        }
+        rv->relname = arena_strdup(r->d->a, r->new_name);
+    }
+    return NULL;
+}
+
+struct view_search {
+    struct ddl *d;
+    uint32_t database, id;
+    const char *name;
+    const Sherd__V1__TableDesc **views;
+    int n, cap;
+};
+
+static bool note_view(void *ctx, const Sherd__V1__TableDesc *t)
+{
+    struct view_search *w = ctx;
+    /* The name stands in the text of whoever reads it: most views are told apart without parsing.
+     */
+    if (t->database_id != w->database || t->view_sql == NULL ||
+        (t->n_sources > 0 ? view_source(t, w->id) == NULL : strstr(t->view_sql, w->name) == NULL)) {
+        return true;
+    }
+    if (w->n == w->cap) {
+        int cap = w->cap == 0 ? 8 : w->cap * 2;
+        const Sherd__V1__TableDesc **wider =
+            ARENA_ARRAY(w->d->a, const Sherd__V1__TableDesc *, cap);
+        if (w->n > 0) {
+            memcpy(wider, w->views, sizeof(*wider) * (size_t)w->n);
+        }
+        w->views = wider;
+        w->cap = cap;
+    }
+    w->views[w->n++] = t;
+    return true;
+}
+
+/* Parses the view and walks it; *out_sql (NULL: only look) is its new text when it reads the
+ * table. */
+static struct status *walk_view(struct ddl *d, const Sherd__V1__TableDesc *view, struct reads *r,
+                                char **out_sql)
+{
+    struct parsed *p;
+    TRY(parse_sql(d->f, slice_str(view->view_sql), &p));
+    PgQuery__Node *n = (PgQuery__Node *)(uintptr_t)parsed_node(p, 0);
+    r->found = false;
+    struct status *st = tree_each(&n->base, see_table, r);
+    if (st == NULL && r->found && out_sql != NULL) {
+        st = deparse_statement(d, n, out_sql);
+    }
+    parsed_free(p);
+    return st;
+}
+
+struct status *views_of(struct ddl *d, const Sherd__V1__TableDesc *t,
+                        const Sherd__V1__TableDesc ***out, int *out_n)
+{
+    struct view_search w = {.d = d, .database = t->database_id, .id = t->id, .name = t->name};
+    catalog_each_table(d->catalog, note_view, &w);
+    int n = 0;
+    for (int i = 0; i < w.n; i++) {
+        struct reads r = {.d = d, .table = t, .found = w.views[i]->n_sources > 0};
+        TRY(r.found ? NULL : walk_view(d, w.views[i], &r, NULL));
+        if (r.found) {
+            w.views[n++] = w.views[i];
+        }
+    }
+    *out = w.views;
+    *out_n = n;
+    return NULL;
+}
+
+struct status *views_follow(struct ddl *d, const Sherd__V1__TableDesc *t, const char *new_name,
+                            const char *new_schema)
+{
+    const Sherd__V1__TableDesc **views;
+    int n;
+    TRY(views_of(d, t, &views, &n));
+    for (int i = 0; i < n; i++) {
+        struct reads r = {.d = d, .table = t, .new_name = new_name, .new_schema = new_schema};
+        Sherd__V1__TableDesc *next;
+        if (views[i]->n_sources > 0) {
+            continue;
+        }
+        TRY(copy_table(d, views[i], &next));
+        TRY(walk_view(d, views[i], &r, &next->view_sql));
+        ddl_raise_version(d, next);
+        ddl_compare(d, key_id4(d, "table/", next->id));
+        ddl_put(d, key_id4(d, "table/", next->id), next);
+    }
+    return NULL;
+}
+
+/* Whether `name` stands in the text as a word: may be too often, never too seldom. */
+static bool text_mentions(const char *sql, const char *name)
+{
+    size_t len = strlen(name);
+    for (const char *p = strstr(sql, name); p != NULL && len > 0; p = strstr(p + 1, name)) {
+        bool before = p > sql && (isalnum((unsigned char)p[-1]) || p[-1] == '_');
+        bool after = isalnum((unsigned char)p[len]) || p[len] == '_';
+        if (!before && !after) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct status *views_reading_column(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const char *column, const Sherd__V1__TableDesc **out_view)
+{
+    const Sherd__V1__TableDesc **views;
+    int n;
+    *out_view = view_naming(d, t->id, find_column(t, column)->ordinal);
+    TRY(views_of(d, t, &views, &n));
+    for (int i = 0; i < n && *out_view == NULL; i++) {
+        if (views[i]->n_sources == 0 && (text_mentions(views[i]->view_sql, column) ||
+                                         strchr(views[i]->view_sql, '*') != NULL)) {
+            *out_view = views[i];
+        }
+    }
+    return NULL;
+}

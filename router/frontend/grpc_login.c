@@ -1,0 +1,203 @@
+/* See grpc_login.h. */
+#include "grpc_login.h"
+
+#include "catalog/acl.h"
+#include "base/buf.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "scram.h"
+#include "login.h"
+
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <openssl/rand.h>
+#include <openssl/sha.h>
+
+#define AUTHORIZATION_MAX 4096
+
+struct grpc_login {
+    struct loop *loop;
+    struct worker *worker; /* NULL until the first check */
+    struct list waiters;   /* checks under way: they need the router */
+    struct fiber *closer;
+    uint8_t secret[SHA256_DIGEST_LENGTH];
+    uint8_t known[256][SHA256_DIGEST_LENGTH]; /* digest() of what was right, by its first byte */
+};
+
+struct waiter {
+    struct list link;
+    struct fiber *fiber;
+};
+
+struct check { /* on the worker */
+    const char *verifier;
+    struct slice password;
+    bool is_right;
+};
+
+struct grpc_login *grpc_login_create(struct loop *l)
+{
+    struct grpc_login *g = MEM_NEW(struct grpc_login);
+    g->loop = l;
+    list_head_init(&g->waiters);
+    ASSERT_MSG(RAND_bytes(g->secret, sizeof(g->secret)) == 1, "no randomness from OpenSSL");
+    return g;
+}
+
+void grpc_login_destroy(struct fiber *f, struct grpc_login *g)
+{
+    if (g == NULL) {
+        return;
+    }
+    g->closer = f;
+    LIST_FOREACH(it, &g->waiters)
+    {
+        fiber_cancel(LIST_ITEM(it, struct waiter, link)->fiber);
+    }
+    while (!list_is_empty(&g->waiters)) {
+        fiber_park_hard(f);
+    }
+    if (g->worker != NULL) {
+        worker_destroy(g->worker);
+    }
+    OPENSSL_cleanse(g, sizeof(*g));
+    mem_free(g);
+}
+
+static void run_check(void *arg)
+{
+    struct check *c = arg;
+    c->is_right = scram_check_password(c->verifier, c->password);
+}
+
+/* Of verifier and header together: a new password makes the old one unknown. */
+static void digest(const struct grpc_login *g, const char *verifier, const char *authorization,
+                   uint8_t out[SHA256_DIGEST_LENGTH])
+{
+    struct buf b = {0};
+    buf_put_cstr(&b, verifier);
+    buf_put_cstr(&b, authorization);
+    unsigned len = SHA256_DIGEST_LENGTH;
+    ASSERT(HMAC(EVP_sha256(), g->secret, sizeof(g->secret), b.data, b.len, out, &len) != NULL);
+    OPENSSL_cleanse(b.data, b.len);
+    buf_deinit(&b);
+}
+
+/* "Basic base64(user:password)" into text, user and password pointing there. */
+static bool parse_basic(const char *authorization, uint8_t *text, struct slice *out_user,
+                        struct slice *out_password)
+{
+    if (strncasecmp(authorization, "Basic ", 6) != 0) {
+        return false;
+    }
+    const char *encoded = authorization + 6;
+    size_t len = strlen(encoded);
+    if (len == 0 || len % 4 != 0 || len > AUTHORIZATION_MAX) {
+        return false;
+    }
+    int n = EVP_DecodeBlock(text, (const uint8_t *)encoded, (int)len);
+    if (n < 0) {
+        return false;
+    }
+    n -= (encoded[len - 1] == '=') + (encoded[len - 2] == '=');
+    const uint8_t *colon = memchr(text, ':', (size_t)n);
+    if (colon == NULL) {
+        return false;
+    }
+    *out_user = slice_make(text, (size_t)(colon - text));
+    *out_password = slice_make(colon + 1, (size_t)(text + n - colon) - 1);
+    return true;
+}
+
+static struct status *refused(const char *user)
+{
+    return status_sql(DENIED, "28P01", "password authentication failed for user \"%s\"", user);
+}
+
+static bool is_right(struct fiber *f, struct grpc_login *g, const char *verifier,
+                     const char *authorization, struct slice password)
+{
+    uint8_t now[SHA256_DIGEST_LENGTH];
+    digest(g, verifier, authorization, now);
+    if (CRYPTO_memcmp(now, g->known[now[0]], sizeof(now)) == 0) {
+        return true;
+    }
+    struct check c = {.verifier = verifier, .password = password};
+    if (g->worker == NULL) {
+        g->worker = worker_create(g->loop, "login");
+    }
+    fiber_run_on(f, g->worker, run_check, &c);
+    if (c.is_right) {
+        memcpy(g->known[now[0]], now, sizeof(now));
+    }
+    return c.is_right;
+}
+
+static struct status *check_password(struct fiber *f, struct grpc_login *g, struct router *r,
+                                     const struct login *l, const char *verifier,
+                                     const char *authorization)
+{
+    if (authorization == NULL) {
+        return status_hint(status_detail(refused(l->user), "The call carries no password."),
+                           "Send it as metadata \"authorization: Basic base64(user:password)\"; "
+                           "sherd sql takes it from SHERD_PASSWORD or asks for it with -W.");
+    }
+    uint8_t text[AUTHORIZATION_MAX];
+    struct slice name, password;
+    if (!parse_basic(authorization, text, &name, &password)) {
+        return status_detail(refused(l->user),
+                             "The metadata \"authorization\" is not Basic base64(user:password).");
+    }
+    bool passes =
+        slice_eq(name, slice_str(l->user)) && is_right(f, g, verifier, authorization, password);
+    OPENSSL_cleanse(text, sizeof(text));
+    return login_verdict(f, r, l, passes);
+}
+
+struct status *grpc_login_check(struct fiber *f, struct grpc_login *g, struct router *r,
+                                const struct rpc_context *caller, const char *user,
+                                const char *database)
+{
+    const struct login l = {user, database, caller->address, caller->certified};
+    struct waiter w = {.fiber = f};
+    char *verifier = NULL;
+    list_push_back(&g->waiters, &w.link);
+    struct status *st = login_begin(f, r, &l, &verifier);
+    if (verifier != NULL) {
+        st = check_password(f, g, r, &l, verifier, caller->authorization);
+    }
+    mem_free(verifier);
+    list_unlink(&w.link);
+    if (g->closer != NULL) {
+        fiber_wake(g->closer);
+    }
+    return st;
+}
+
+const char *grpc_caller_name(const struct rpc_context *caller)
+{
+    uint8_t text[AUTHORIZATION_MAX];
+    struct slice name, password;
+    const char *user =
+        caller->authorization != NULL && parse_basic(caller->authorization, text, &name, &password)
+            ? arena_strndup(caller->arena, name.data, name.len)
+        : caller->certified != NULL ? caller->certified
+                                    : "sherd";
+    OPENSSL_cleanse(text, sizeof(text));
+    return user;
+}
+
+struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struct router *r,
+                                    const struct rpc_context *caller)
+{
+    const char *user = grpc_caller_name(caller);
+    TRY(status_hint(grpc_login_check(f, g, r, caller, user, "sherd"),
+                    "Administration needs a superuser's certificate (--certs DIR) or password "
+                    "(SHERD_PASSWORD)."));
+    struct catalog *c = catalog_current(r->catalog);
+    const Sherd__V1__RoleDesc *role = catalog_role(c, slice_str(user));
+    bool may = role_is_super(role) && role->login;
+    catalog_unref(c);
+    return may ? NULL : status_sql(DENIED, "42501", "must be superuser to administer the cluster");
+}

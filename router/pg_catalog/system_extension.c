@@ -1,0 +1,242 @@
+/* Extensions in the system catalogs. pg_dump leaves out what pg_depend calls a member of one. */
+#include "ddl/extension.h"
+
+#include "catalog/opclass.h"
+#include "base/scoped.h"
+#include "system_internal.h"
+
+enum {
+    CLASS_OF_FUNCTIONS = 1255,
+    CLASS_OF_OPERATORS = 2617,
+    CLASS_OF_OPCLASSES = 2616,
+    CLASS_OF_FAMILIES = 2753,
+    PLPGSQL_OID = 13559
+};
+
+static uint32_t schema_of(const Sherd__V1__ExtensionDesc *x)
+{
+    return x != NULL && x->schema_id != 0 ? x->schema_id : SCHEMA_OID_PG_CATALOG;
+}
+
+static uint32_t owner_of(const struct row_maker *m, const Sherd__V1__ExtensionDesc *x)
+{
+    return x != NULL ? role_oid(m->c, x->owner) : ROLE_OID_BOOTSTRAP;
+}
+
+/* ---- members ---- */
+
+const char *extension_prefix(const struct plan_env *env, struct arena *a, uint32_t member)
+{
+    enum extension e = extension_of(member);
+    const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
+    return x == NULL || extension_is_in(env, e, NULL)
+               ? ""
+               : arena_printf(a, "%s.", quote_name(a, schema_name(env->catalog, x->schema_id)));
+}
+
+const char *extensions_shown(const struct plan_env *env, struct arena *a, const char *sql)
+{
+    for (enum extension e = 1; e < EXTENSION_END && strstr(sql, "\"#") != NULL; e++) {
+        SCOPED_BUF(b);
+        const char *token = arena_printf(a, "\"#%s\".", extension_def(e)->name), *from = sql;
+        for (const char *p; (p = strstr(from, token)) != NULL; from = p + strlen(token)) {
+            buf_printf(&b, "%.*s%s", (int)(p - from), from,
+                       extension_prefix(env, a, extension_def(e)->first));
+        }
+        if (from != sql) {
+            buf_printf(&b, "%s", from);
+            sql = arena_strndup(a, b.data, b.len);
+        }
+    }
+    return sql;
+}
+
+bool member_is_listed(const struct row_maker *m, uint32_t member)
+{
+    enum extension e = extension_of(member);
+    return e == EXTENSION_NONE || extension_is_created(&m->x->env, e);
+}
+
+uint32_t member_schema(const struct plan_env *env, uint32_t member)
+{
+    return schema_of(extension_desc(env, extension_of(member)));
+}
+
+void put_member_place(struct row_maker *m, uint32_t member)
+{
+    put_oid(m, member_schema(&m->x->env, member));
+    put_oid(m, ROLE_OID_BOOTSTRAP);
+}
+
+static const char *call_words(const struct plan_env *env, struct arena *a, bool is_operator,
+                              uint32_t oid)
+{
+    const struct func_def *f = func_by_id(oid);
+    const char *name = f == NULL ? type_function_name(oid) : is_operator ? f->op : f->name;
+    const char *args = f != NULL && is_operator && f->nargs == 1 ? "NONE," : "";
+    for (int i = 0; f != NULL && i < f->nargs; i++) {
+        type_oid type = f->args[i] == TYPE_ANYROW ? TYPE_RECORD : f->args[i];
+        args = arena_printf(a, "%s%s%s", args, i > 0 ? "," : "", type_shown(a, env->io, type, -1));
+    }
+    return name == NULL ? NULL
+                        : arena_printf(a, "%s %s%s(%s)", is_operator ? "operator" : "function",
+                                       extension_prefix(env, a, oid), name, args);
+}
+
+const char *member_words(const struct plan_env *env, struct arena *a, uint32_t class_id,
+                         uint32_t oid)
+{
+    const struct opclass *c;
+    bool is_family = class_id == CLASS_OF_FAMILIES;
+    if (class_id == CLASS_OF_FUNCTIONS || class_id == CLASS_OF_OPERATORS) {
+        return call_words(env, a, class_id == CLASS_OF_OPERATORS, oid);
+    }
+    for (size_t i = 0; (is_family || class_id == CLASS_OF_OPCLASSES) && (c = opclass_at(i)) != NULL;
+         i++) {
+        if ((is_family ? c->family : c->oid) == oid) {
+            return arena_printf(a, "operator %s %s%s for access method %s",
+                                is_family ? "family" : "class", extension_prefix(env, a, oid),
+                                c->name, c->method);
+        }
+    }
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
+        type_oid type = extension_def(e)->type;
+        if (class_id == CLASS_PG_EXTENSION && x != NULL && x->id == oid) {
+            return arena_printf(a, "extension %s", x->name);
+        }
+        if (class_id == CLASS_OF_OPCLASSES && type != 0 && type_opclass(type) == oid) {
+            return arena_printf(a, "operator class %s%s for access method btree",
+                                extension_prefix(env, a, oid), type_opclass_name(type));
+        }
+    }
+    return NULL;
+}
+
+static void depends(struct row_maker *m, uint32_t class_id, uint32_t oid, uint32_t on_class,
+                    uint32_t on, char how)
+{
+    depend_row(m, (struct object_address){class_id, oid, 0},
+               (struct object_address){on_class, on, 0}, how);
+}
+
+void extension_dependencies(struct row_maker *m)
+{
+    const struct opclass *c;
+    for (size_t i = 0; (c = opclass_at(i)) != NULL; i++) {
+        const Sherd__V1__ExtensionDesc *x = extension_desc(&m->x->env, extension_of(c->oid));
+        if (x != NULL) {
+            depends(m, CLASS_OF_OPCLASSES, c->oid, CLASS_PG_EXTENSION, x->id, 'e');
+            depends(m, CLASS_OF_FAMILIES, c->family, CLASS_PG_EXTENSION, x->id, 'e');
+        }
+    }
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        const Sherd__V1__ExtensionDesc *x = extension_desc(&m->x->env, e);
+        const struct extension_def *def = extension_def(e);
+        if (x == NULL) {
+            continue;
+        }
+        if (x->schema_id != 0) {
+            depends(m, CLASS_PG_EXTENSION, x->id, CLASS_PG_NAMESPACE, x->schema_id, 'n');
+        }
+        if (def->type != 0) {
+            depends(m, CLASS_PG_TYPE, def->type, CLASS_PG_EXTENSION, x->id, 'e');
+            depends(m, CLASS_OF_OPCLASSES, type_opclass(def->type), CLASS_PG_EXTENSION, x->id, 'e');
+            depends(m, CLASS_OF_FAMILIES, type_opfamily(def->type), CLASS_PG_EXTENSION, x->id, 'e');
+        }
+        for (uint32_t id = def->first; id <= def->last; id++) {
+            const struct func_def *f = func_by_id(id);
+            if (f != NULL || type_function_name(id) != NULL) {
+                depends(m, CLASS_OF_FUNCTIONS, id, CLASS_PG_EXTENSION, x->id, 'e');
+            }
+            if (f != NULL && f->op != NULL) {
+                depends(m, CLASS_OF_OPERATORS, id, CLASS_PG_EXTENSION, x->id, 'e');
+            }
+        }
+    }
+}
+
+void extension_descriptions(struct row_maker *m)
+{
+    put_oid(m, PLPGSQL_OID);
+    put_oid(m, CLASS_PG_EXTENSION);
+    put_int(m, 0);
+    put_text(m, PLPGSQL_COMMENT);
+    row_end(m);
+}
+
+/* ---- extensions ---- */
+
+struct listed {
+    const struct extension_def *def;
+    const Sherd__V1__ExtensionDesc *desc;
+    bool is_plpgsql, is_created;
+};
+
+/* plpgsql stands in the place of EXTENSION_NONE. */
+static struct listed listed(const struct row_maker *m, enum extension e)
+{
+    static const struct extension_def plpgsql = {
+        .name = PLPGSQL_NAME, .version = "1.0", .comment = PLPGSQL_COMMENT};
+    const Sherd__V1__ExtensionDesc *x = extension_desc(&m->x->env, e);
+    return e == EXTENSION_NONE ? (struct listed){&plpgsql, NULL, true, true}
+                               : (struct listed){extension_def(e), x, false, x != NULL};
+}
+
+FILL(pg_extension)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_extension");
+    for (enum extension e = 0; e < EXTENSION_END; e++) {
+        struct listed l = listed(&m, e);
+        if (l.is_created) {
+            put_oid(&m, l.is_plpgsql ? PLPGSQL_OID : l.desc->id);
+            put_text(&m, l.def->name);
+            put_oid(&m, owner_of(&m, l.desc));
+            put_oid(&m, schema_of(l.desc));
+            put_bool(&m, !l.is_plpgsql);
+            put_text(&m, l.def->version);
+            put_nulls(&m, 2);
+            row_end(&m);
+        }
+    }
+    return NULL;
+}
+
+FILL(pg_available_extensions)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_available_extensions");
+    for (enum extension e = 0; e < EXTENSION_END; e++) {
+        struct listed l = listed(&m, e);
+        put_text(&m, l.def->name);
+        put_text(&m, l.def->version);
+        put_text(&m, l.is_created ? l.def->version : NULL);
+        put_text(&m, l.def->comment);
+        row_end(&m);
+    }
+    return NULL;
+}
+
+FILL(pg_available_extension_versions)
+{
+    FILL_UNUSED(f);
+    struct row_maker m;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_available_extension_versions");
+    for (enum extension e = 0; e < EXTENSION_END; e++) {
+        struct listed l = listed(&m, e);
+        put_text(&m, l.def->name);
+        put_text(&m, l.def->version);
+        put_bool(&m, l.is_created);
+        put_bool(&m, true); /* superuser, trusted: for whoever may create in the database */
+        put_bool(&m, true);
+        put_bool(&m, !l.is_plpgsql);
+        put_text(&m, l.is_plpgsql ? "pg_catalog" : NULL);
+        put_null(&m);
+        put_text(&m, l.def->comment);
+        row_end(&m);
+    }
+    return NULL;
+}

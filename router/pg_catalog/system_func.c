@@ -1,0 +1,799 @@
+/*
+ * Functions that look into the catalog: definitions as text, names and visibility, privileges,
+ * sizes.
+ *
+ * One table from name to handler; a name that is not there is answered by *out_known = false.
+ */
+#include "ddl/access/access.h"
+#include "analyze/view.h"
+#include "ddl/ddl.h"
+#include "print/print.h"
+#include "system_call.h"
+
+#include "large/functions.h"
+
+#include "session/session_internal.h"
+#include "analyze/analyze.h"
+
+#include "ddl/table/statistics.h"
+
+#include "base/check.h"
+#include "base/loop.h"
+#include "ddl/extension.h"
+#include "ddl/partition/partition.h"
+#include "sql/array.h"
+#include "sql/datetime.h"
+
+static struct status *find_text(struct call *q, int arg, struct relation *out, bool *out_found)
+{
+    const char *schema, *name;
+    TRY(name_split(q->a, datum_slice(&q->args[arg]), &schema, &name));
+    *out_found = relation_by_name(&q->x->env, schema, name, out);
+    return NULL;
+}
+
+static struct status *no_relation(struct call *q, int arg)
+{
+    return status_sql(NOT_FOUND, "42P01", "relation \"%.*s\" does not exist", (int)q->args[arg].len,
+                      (const char *)q->args[arg].p);
+}
+
+static struct status *fn_statistics(struct call *q)
+{
+    say(q,
+        statistics_text(&q->x->env, q->a, oid_arg(q, 0), strstr(q->fn->name, "_columns") == NULL));
+    return NULL;
+}
+
+static struct status *fn_partition(struct call *q)
+{
+    return partition_function(q->x, q->fn, q->args, q->nargs, q->out);
+}
+
+/* ---- constants ---- */
+
+static struct status *fn_null(struct call *q)
+{
+    *q->out = DATUM_NULL;
+    return NULL;
+}
+
+static struct status *fn_true(struct call *q)
+{
+    *q->out = datum_bool(true);
+    return NULL;
+}
+
+static struct status *fn_false(struct call *q)
+{
+    *q->out = datum_bool(false);
+    return NULL;
+}
+
+static struct status *fn_zero(struct call *q)
+{
+    *q->out = datum_int(0);
+    return NULL;
+}
+
+static struct status *fn_utf8(struct call *q)
+{
+    say(q, "UTF8");
+    return NULL;
+}
+
+static struct status *fn_empty(struct call *q)
+{
+    say(q, "");
+    return NULL;
+}
+
+/* ---- regclass, regproc ---- */
+
+static struct status *to_regclass(struct call *q, bool must_exist)
+{
+    struct slice s = datum_slice(&q->args[0]);
+    bool is_number = s.len > 0 && s.len < 11;
+    uint64_t number = 0;
+    for (size_t i = 0; i < s.len && is_number; i++) {
+        is_number = s.data[i] >= '0' && s.data[i] <= '9';
+        number = number * 10 + (uint64_t)(s.data[i] - '0');
+    }
+    if (is_number || slice_eq(s, slice_str("-"))) {
+        *q->out = datum_int((int64_t)(uint32_t)number);
+        return NULL;
+    }
+    struct relation r;
+    bool found;
+    TRY(find_text(q, 0, &r, &found));
+    if (!found && must_exist) {
+        const char *schema, *name;
+        TRY(name_split(q->a, s, &schema, &name));
+        if (schema != NULL) {
+            return status_sql(NOT_FOUND, "42P01", "relation \"%s.%s\" does not exist", schema,
+                              name);
+        }
+        return status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", name);
+    }
+    *q->out = found ? datum_int(relation_oid(&r)) : DATUM_NULL;
+    return NULL;
+}
+
+static struct status *fn_to_regclass(struct call *q)
+{
+    return to_regclass(q, false);
+}
+
+static struct status *fn_regclass(struct call *q)
+{
+    return to_regclass(q, true);
+}
+
+static struct status *fn_regclassout(struct call *q)
+{
+    struct relation r;
+    uint32_t oid = oid_arg(q, 0);
+    if (oid == 0) {
+        say(q, "-");
+    } else if (find_oid(q, oid, &r)) {
+        say(q, relation_text(&q->x->env, q->a, &r));
+    } else if (catalog_type_by_id(q->c, oid) != NULL) { /* a composite type is in pg_class */
+        say(q, type_shown(q->a, q->x->env.io, type_user(USER_ROW, oid), -1));
+    } else {
+        say(q, arena_printf(q->a, "%u", oid));
+    }
+    return NULL;
+}
+
+/* ---- regnamespace, regrole ---- */
+
+static struct status *to_regnamespace(struct call *q, bool must_exist)
+{
+    const char *schema, *name;
+    TRY(name_split(q->a, datum_slice(&q->args[0]), &schema, &name));
+    uint32_t oid = strcmp(name, "pg_catalog") == 0           ? SCHEMA_OID_PG_CATALOG
+                   : strcmp(name, "information_schema") == 0 ? SCHEMA_OID_INFORMATION_SCHEMA
+                                                             : 0;
+    const Sherd__V1__SchemaDesc *s = catalog_schema(q->c, q->x->env.database_id, slice_str(name));
+    oid = s != NULL ? s->id : oid;
+    if (oid == 0 && must_exist) {
+        return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", name);
+    }
+    *q->out = oid != 0 ? datum_int(oid) : DATUM_NULL;
+    return NULL;
+}
+
+static struct status *fn_to_regnamespace(struct call *q)
+{
+    return to_regnamespace(q, false);
+}
+
+static struct status *fn_regnamespace(struct call *q)
+{
+    return to_regnamespace(q, true);
+}
+
+static struct status *fn_regnamespaceout(struct call *q)
+{
+    const char *name = schema_name(q->c, oid_arg(q, 0));
+    say(q, oid_arg(q, 0) == 0 ? "-"
+           : name[0] != '\0'  ? quote_name(q->a, name)
+                              : arena_printf(q->a, "%u", oid_arg(q, 0)));
+    return NULL;
+}
+
+static struct status *to_regrole(struct call *q, bool must_exist)
+{
+    const char *schema, *name;
+    TRY(name_split(q->a, datum_slice(&q->args[0]), &schema, &name));
+    const Sherd__V1__RoleDesc *r = catalog_role(q->c, slice_str(name));
+    if (r == NULL && must_exist) {
+        return status_sql(NOT_FOUND, "42704", "role \"%s\" does not exist", name);
+    }
+    *q->out = r != NULL ? datum_int(r->oid) : DATUM_NULL;
+    return NULL;
+}
+
+static struct status *fn_to_regrole(struct call *q)
+{
+    return to_regrole(q, false);
+}
+
+static struct status *fn_regrole(struct call *q)
+{
+    return to_regrole(q, true);
+}
+
+static struct status *fn_regroleout(struct call *q)
+{
+    const Sherd__V1__RoleDesc *r = role_by_oid(q->c, oid_arg(q, 0), q->a);
+    say(q, oid_arg(q, 0) == 0 ? "-"
+           : r != NULL        ? quote_name(q->a, r->name)
+                              : arena_printf(q->a, "%u", oid_arg(q, 0)));
+    return NULL;
+}
+
+static struct status *fn_to_regproc(struct call *q)
+{
+    const char *schema, *name;
+    TRY(name_split(q->a, datum_slice(&q->args[0]), &schema, &name));
+    uint32_t oid = type_function_oid(name);
+    for (size_t i = 0; i < func_count() && oid == 0; i++) {
+        oid = strcmp(func_at(i)->name, name) == 0 ? func_at(i)->id : 0;
+    }
+    *q->out = oid != 0 ? datum_int(oid) : DATUM_NULL;
+    return NULL;
+}
+
+/* ---- definitions ---- */
+
+static struct status *fn_constraintdef(struct call *q)
+{
+    uint32_t oid = oid_arg(q, 0);
+    bool is_pretty = q->nargs > 1 && q->args[1].i != 0;
+    const Sherd__V1__TableDesc *t = catalog_table_with(q->c, oid);
+    const Sherd__V1__ConstraintDesc *k = NULL;
+    for (size_t i = 0; t != NULL && i < t->n_constraints; i++) {
+        k = t->constraints[i]->oid == oid ? t->constraints[i] : k;
+    }
+    struct relation r;
+    if (k != NULL && t->database_id == q->x->env.database_id) {
+        say(q, constraint_text(&q->x->env, q->a, t, k, is_pretty));
+    } else if (find_oid(q, oid, &r) && r.index != NULL &&
+               (r.index->primary || r.index->constraint)) {
+        say(q, key_constraint_text(&q->x->env, q->a, r.table, r.index, is_pretty));
+    } else {
+        say(q, domain_check_text(&q->x->env, q->a, oid, is_pretty));
+    }
+    return NULL;
+}
+
+static struct status *fn_indexdef(struct call *q)
+{
+    struct relation r;
+    if (!find_oid(q, oid_arg(q, 0), &r) || r.index == NULL) {
+        *q->out = DATUM_NULL;
+        return NULL;
+    }
+    int column = q->nargs > 1 ? (int)q->args[1].i : 0;
+    bool is_pretty = q->nargs > 2 && q->args[2].i != 0;
+    say(q, column != 0 ? index_key_text(&q->x->env, q->a, r.table, r.index, column, is_pretty)
+                       : index_text(&q->x->env, q->a, r.table, r.index, is_pretty));
+    return NULL;
+}
+
+static struct status *fn_viewdef(struct call *q)
+{
+    struct relation r;
+    if (takes(q, 0, TYPE_TEXT)) {
+        bool found;
+        TRY(find_text(q, 0, &r, &found));
+        if (!found) {
+            return no_relation(q, 0);
+        }
+    } else if (!find_oid(q, oid_arg(q, 0), &r)) {
+        *q->out = DATUM_NULL;
+        return NULL;
+    }
+    if (r.table == NULL || r.index != NULL ||
+        (!table_is_view(r.table) && r.table->materialized == 0)) {
+        say(q, NULL);
+        return NULL;
+    }
+    bool wraps = q->nargs > 1 && takes(q, 1, TYPE_INT4);
+    say(q, print_view(&q->x->env, q->a, r.table, wraps || (q->nargs > 1 && q->args[1].i != 0),
+                      wraps ? (int)q->args[1].i : 0));
+    return NULL;
+}
+
+/* The only rules are those of views, with their oids. */
+static struct status *fn_ruledef(struct call *q)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(q->c, oid_arg(q, 0));
+    bool is_pretty = q->nargs > 1 && q->args[1].i != 0;
+    struct plan_env env = q->x->env;
+    if (t == NULL || t->database_id != env.database_id || t->view_sql[0] == '\0') {
+        say(q, NULL);
+        return NULL;
+    }
+    const char *query = print_view(&env, q->a, t, is_pretty, 0);
+    env.search_path_count = is_pretty ? env.search_path_count : 0;
+    say(q, arena_printf(q->a, "CREATE RULE \"_RETURN\" AS\n    ON SELECT TO %s DO INSTEAD %s",
+                        table_text(&env, q->a, t), query));
+    return NULL;
+}
+
+static struct status *fn_expr(struct call *q)
+{
+    const char *tree = arena_strndup(q->a, q->args[0].p, q->args[0].len);
+    say(q, node_tree_text(&q->x->env, q->a, tree, q->nargs > 2 && q->args[2].i != 0));
+    return NULL;
+}
+
+static struct status *fn_serial_sequence(struct call *q)
+{
+    struct relation r;
+    bool found;
+    TRY(find_text(q, 0, &r, &found));
+    if (!found || r.table == NULL || r.index != NULL) {
+        return no_relation(q, 0);
+    }
+    struct slice name = datum_slice(&q->args[1]);
+    for (size_t i = 0; i < r.table->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = r.table->columns[i];
+        if (!column_is_visible(r.table, c) || !slice_eq(name, slice_str(c->name))) {
+            continue;
+        }
+        int n;
+        const Sherd__V1__SequenceDesc **s =
+            owned_sequences(q->c, q->a, r.table->id, (int)c->ordinal, &n);
+        say(q, n == 0 ? NULL
+                      : arena_printf(q->a, "%s.%s",
+                                     quote_name(q->a, schema_name(q->c, s[0]->schema_id)),
+                                     quote_name(q->a, s[0]->name)));
+        return NULL;
+    }
+    return status_sql(NOT_FOUND, "42703", "column \"%.*s\" of relation \"%s\" does not exist",
+                      (int)name.len, (const char *)name.data, r.table->name);
+}
+
+/* ---- comments ---- */
+
+/* (object, class's name); without a class: whatever has the oid. */
+static struct status *fn_description(struct call *q)
+{
+    static const uint32_t classes[] = {CLASS_PG_CLASS,    CLASS_PG_CONSTRAINT, CLASS_PG_NAMESPACE,
+                                       CLASS_PG_DATABASE, CLASS_PG_AUTHID,     CLASS_PG_TYPE,
+                                       CLASS_PG_EXTENSION};
+    const struct system_table *class =
+        q->nargs > 1 ? system_table_find(slice_str("pg_catalog"), datum_slice(&q->args[1])) : NULL;
+    say(q, class != NULL ? search_description(q->a, class->oid, oid_arg(q, 0)) : NULL);
+    for (size_t i = 0; i < sizeof(classes) / sizeof(classes[0]) && q->out->is_null; i++) {
+        if (q->nargs < 2 || class != NULL) {
+            say(q,
+                catalog_comment(q->c, class != NULL ? class->oid : classes[i], oid_arg(q, 0), 0));
+        }
+    }
+    bool may_be_large = q->nargs < 2 || (class != NULL && class->oid == CLASS_PG_LARGEOBJECT);
+    return may_be_large && q->out->is_null && strcmp(q->fn->name, "obj_description") == 0
+               ? large_description(q->x->env.session, oid_arg(q, 0), q->a, q->out)
+               : NULL;
+}
+
+static struct status *fn_col_description(struct call *q)
+{
+    say(q, q->args[1].i > 0
+               ? catalog_comment(q->c, CLASS_PG_CLASS, oid_arg(q, 0), (uint32_t)q->args[1].i)
+               : NULL);
+    return NULL;
+}
+
+/* ---- functions ---- */
+
+static struct status *function_arguments(struct call *q, bool with_defaults)
+{
+    const struct func_def *fn = func_by_id(oid_arg(q, 0));
+    if (fn == NULL) {
+        *q->out = DATUM_NULL;
+        return NULL;
+    }
+    struct buf b = {0};
+    for (int i = 0; i < fn->nargs; i++) {
+        bool is_default = with_defaults && i >= fn->nargs - fn->ndefaults;
+        buf_printf(&b, "%s%s%s%s", i > 0 ? ", " : "",
+                   fn->is_variadic && i == fn->nargs - 1 ? "VARIADIC " : "",
+                   type_format(q->a, fn->args[i], -1), is_default ? " DEFAULT NULL" : "");
+    }
+    *q->out = datum_bytes(arena_copy(q->a, buf_slice(&b)));
+    buf_deinit(&b);
+    return NULL;
+}
+
+static struct status *fn_function_arguments(struct call *q)
+{
+    return function_arguments(q, true);
+}
+
+static struct status *fn_function_identity(struct call *q)
+{
+    return function_arguments(q, false);
+}
+
+static struct status *fn_function_result(struct call *q)
+{
+    const struct func_def *fn = func_by_id(oid_arg(q, 0));
+    say(q, fn == NULL ? NULL
+                      : arena_printf(q->a, "%s%s", fn->class == FUNC_SET ? "SETOF " : "",
+                                     type_format(q->a, fn->result, -1)));
+    return NULL;
+}
+
+/* All are built in, those of extensions too. */
+static struct status *fn_functiondef(struct call *q)
+{
+    const struct func_def *fn = func_by_id(oid_arg(q, 0));
+    if (fn == NULL) {
+        return NULL;
+    }
+    if (fn->class == FUNC_AGGREGATE) {
+        return status_sql(INVALID, "42809", "\"%s\" is an aggregate function", fn->name);
+    }
+    TRY(fn_function_arguments(q));
+    struct datum arguments = *q->out;
+    TRY(fn_function_result(q));
+    say(q, arena_printf(
+               q->a,
+               "CREATE OR REPLACE FUNCTION %s.%s(%.*s)\n RETURNS %.*s\n LANGUAGE internal\n"
+               " %s%s\nAS $function$%s$function$\n",
+               quote_name(q->a, schema_name(q->c, member_schema(&q->x->env, fn->id))),
+               quote_name(q->a, fn->name), (int)arguments.len,
+               arguments.len > 0 ? (const char *)arguments.p : "", (int)q->out->len, q->out->p,
+               fn->volatility == FUNC_IMMUTABLE ? "IMMUTABLE"
+               : fn->volatility == FUNC_STABLE  ? "STABLE"
+                                                : "VOLATILE",
+               fn->is_strict ? " STRICT" : "", fn->name));
+    return NULL;
+}
+
+/* ---- visibility, owners ---- */
+
+static struct status *fn_table_is_visible(struct call *q)
+{
+    struct relation r;
+    const Sherd__V1__TypeDesc *t = catalog_type_by_id(q->c, oid_arg(q, 0)); /* composite */
+    bool is_array;
+    *q->out = find_oid(q, oid_arg(q, 0), &r) ? datum_bool(relation_is_visible(&q->x->env, &r))
+              : t != NULL ? datum_bool(type_desc_named(&q->x->env, NULL, t->name, &is_array) == t)
+                          : DATUM_NULL;
+    return NULL;
+}
+
+/* Of what is built in or of an extension. */
+static struct status *fn_member_is_visible(struct call *q)
+{
+    enum extension e = extension_of(oid_arg(q, 0));
+    *q->out = datum_bool(e == EXTENSION_NONE || extension_is_in(&q->x->env, e, NULL));
+    return NULL;
+}
+
+static struct status *fn_type_is_visible(struct call *q)
+{
+    type_oid type = oid_arg(q, 0);
+    if (extension_of(type) != EXTENSION_NONE) {
+        return fn_member_is_visible(q);
+    }
+    const Sherd__V1__TypeDesc *t =
+        type_is_user(type) ? catalog_type_by_id(q->c, type_user_id(type)) : NULL;
+    bool is_array;
+    *q->out = t != NULL ? datum_bool(type_desc_named(&q->x->env, NULL, t->name, &is_array) == t)
+              : type_find(type) != NULL && !type_is_user(type) ? datum_bool(true)
+                                                               : DATUM_NULL;
+    return NULL;
+}
+
+static struct status *fn_userbyid(struct call *q)
+{
+    const Sherd__V1__RoleDesc *r = role_by_oid(q->c, oid_arg(q, 0), q->a);
+    if (r != NULL) {
+        say(q, r->name);
+    } else if (oid_arg(q, 0) == ROLE_OID_BOOTSTRAP) {
+        say(q, "sherd");
+    } else {
+        say(q, arena_printf(q->a, "unknown (OID=%u)", oid_arg(q, 0)));
+    }
+    return NULL;
+}
+
+/* The object must exist when it is told by name: the argument before the last one. */
+static struct status *fn_privilege(struct call *q)
+{
+    return privilege_function(q->x, q->fn, q->args, q->out);
+}
+
+/* What INSERT, UPDATE and DELETE may do: bits 3, 2 and 4. */
+static struct status *fn_relation_is_updatable(struct call *q)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(q->c, oid_arg(q, 0));
+    struct view_abilities can = {0};
+    TRY(t != NULL ? view_abilities(q->f, &q->x->env, q->a, t, &can) : NULL);
+    *q->out = datum_int(can.can_update ? 28 : can.can_delete ? 16 : 0);
+    return NULL;
+}
+
+static struct status *fn_column_is_updatable(struct call *q)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(q->c, oid_arg(q, 0));
+    struct view_abilities can = {0};
+    int64_t n = q->args[1].i;
+    TRY(t != NULL ? view_abilities(q->f, &q->x->env, q->a, t, &can) : NULL);
+    *q->out =
+        datum_bool(t != NULL && can.can_update && n > 0 &&
+                   (can.columns == NULL || ((size_t)n <= t->n_columns && can.columns[n - 1])));
+    return NULL;
+}
+
+static struct status *fn_relation_filenode(struct call *q)
+{
+    struct relation r;
+    uint32_t oid = oid_arg(q, q->nargs - 1); /* a relation is its own file */
+    *q->out = find_oid(q, oid, &r) ? datum_int(oid) : DATUM_NULL;
+    return NULL;
+}
+
+/* ---- sizes: of shards by the last heartbeats, shared evenly by the tables that a shard holds ----
+ */
+
+struct sizes {
+    const Sherd__V1__MetaStatusReply *status;
+    struct table_list tables;
+    struct key_span **ranges; /* of each table */
+    int *nranges;             /* 0: a view */
+    uint32_t table, db;       /* whose size: that of all if both are 0 */
+    double bytes;
+};
+
+static double shard_bytes(const Sherd__V1__MetaStatusReply *s, uint64_t shard_id)
+{
+    uint64_t most = 0;
+    for (size_t n = 0; n < s->n_nodes; n++) {
+        for (size_t i = 0; i < s->nodes[n]->n_replicas; i++) {
+            const Sherd__V1__ReplicaStatus *r = s->nodes[n]->replicas[i];
+            if (r->shard_id == shard_id && r->bytes > most) {
+                most = r->bytes;
+            }
+        }
+    }
+    return (double)most;
+}
+
+static bool add_shard(void *ctx, const struct shard_info *s)
+{
+    struct sizes *z = ctx;
+    int here = 0, wanted = 0;
+    for (int i = 0; i < z->tables.n; i++) {
+        const Sherd__V1__TableDesc *t = z->tables.v[i];
+        bool is_here = false;
+        for (int k = 0; k < z->nranges[i] && !is_here; k++) {
+            const struct key_span *r = &z->ranges[i][k];
+            is_here = slice_cmp(s->start, r->end) < 0 &&
+                      (s->end.len == 0 || slice_cmp(s->end, r->start) > 0);
+        }
+        if (is_here) {
+            here++;
+            wanted += t->id == z->table || t->database_id == z->db || z->table + z->db == 0;
+        }
+    }
+    if (wanted > 0) {
+        z->bytes += shard_bytes(z->status, s->shard_id) * wanted / here;
+    }
+    return true;
+}
+
+static struct status *size_of(struct call *q, uint32_t table, uint32_t db)
+{
+    struct sizes z = {.table = table, .db = db, .tables = tables_of(q->c, 0, q->a)};
+    Sherd__V1__MetaStatusReply *status;
+    z.ranges = ARENA_ARRAY(q->a, struct key_span *, z.tables.n + 1);
+    z.nranges = ARENA_ARRAY(q->a, int, z.tables.n + 1);
+    for (int i = 0; i < z.tables.n; i++) {
+        if (!table_is_view(z.tables.v[i])) {
+            z.ranges[i] = table_ranges(q->a, z.tables.v[i], &z.nranges[i]);
+        }
+    }
+    TRY(meta_status(q->f, router_meta(q->x->env.router), q->a, &status));
+    z.status = status;
+    shard_map_scan(router_meta(q->x->env.router), slice_make(NULL, 0), slice_make(NULL, 0),
+                   add_shard, &z);
+    *q->out = datum_int((int64_t)z.bytes);
+    return NULL;
+}
+
+static struct status *fn_relation_size(struct call *q)
+{
+    struct relation r;
+    if (!find_oid(q, oid_arg(q, 0), &r)) {
+        *q->out = DATUM_NULL;
+        return NULL;
+    }
+    if (r.table == NULL || r.index != NULL || table_is_view(r.table)) {
+        *q->out =
+            datum_int(0); /* an index is counted with its table; the rest has no rows of its own */
+        return NULL;
+    }
+    return size_of(q, r.table->id, 0);
+}
+
+static struct status *fn_database_size(struct call *q)
+{
+    struct database_list l = databases_of(q->c, q->a);
+    for (int i = 0; i < l.n; i++) {
+        bool is_it = takes(q, 0, TYPE_OID)
+                         ? l.v[i]->id == oid_arg(q, 0)
+                         : slice_eq(slice_str(l.v[i]->name), datum_slice(&q->args[0]));
+        if (is_it) {
+            return size_of(q, 0, l.v[i]->id);
+        }
+    }
+    if (takes(q, 0, TYPE_OID)) {
+        *q->out = DATUM_NULL;
+        return NULL;
+    }
+    return status_sql(NOT_FOUND, "3D000", "database \"%.*s\" does not exist", (int)q->args[0].len,
+                      (const char *)q->args[0].p);
+}
+
+static struct status *fn_tablespace_size(struct call *q)
+{
+    const char *name = takes(q, 0, TYPE_NAME) ? arena_strndup(q->a, q->args[0].p, q->args[0].len)
+                       : oid_arg(q, 0) == TABLESPACE_DEFAULT ? "pg_default"
+                       : oid_arg(q, 0) == TABLESPACE_GLOBAL  ? "pg_global"
+                                                             : NULL;
+    if (name == NULL || strcmp(name, "pg_global") == 0) {
+        return name == NULL ? NULL : fn_zero(q);
+    }
+    TRY(check_tablespace(name));
+    return size_of(q, 0, 0);
+}
+
+/* ---- sessions ---- */
+
+/* So many seconds, for an interval, or until a time. */
+static struct status *fn_sleep(struct call *q)
+{
+    double seconds = q->args[0].f;
+    if (takes(q, 0, TYPE_INTERVAL)) {
+        struct interval span = interval_get(&q->args[0]);
+        seconds = (double)span.us / 1e6 + (span.days + 30.0 * span.months) * 86400;
+    } else if (takes(q, 0, TYPE_TIMESTAMPTZ)) {
+        seconds = ((double)q->args[0].i - (double)session_wall_us(q->x->env.session)) / 1e6;
+    }
+    *q->out = datum_int(0);
+    if (!(seconds > 0)) {
+        return NULL;
+    }
+    q->x->env.session->activity.is_asleep = true;
+    struct status *st =
+        fiber_sleep(q->f, seconds > 1e9 ? (uint64_t)1e18 : (uint64_t)(seconds * 1e9));
+    q->x->env.session->activity.is_asleep = false;
+    return st;
+}
+
+/* ---- dispatch ---- */
+
+static const struct {
+    const char *name;
+    struct status *(*run)(struct call *q);
+} handlers[] = {
+    {"_pg_index_position", call_index_position},
+    {"_pg_schema_name", call_schema_name},
+    {"col_description", fn_col_description},
+    {"getdatabaseencoding", fn_utf8},
+    {"has_any_column_privilege", fn_privilege},
+    {"has_column_privilege", fn_privilege},
+    {"has_database_privilege", fn_privilege},
+    {"has_function_privilege", fn_privilege},
+    {"has_language_privilege", fn_privilege},
+    {"has_schema_privilege", fn_privilege},
+    {"has_sequence_privilege", fn_privilege},
+    {"has_table_privilege", fn_privilege},
+    {"has_tablespace_privilege", fn_privilege},
+    {"has_type_privilege", fn_privilege},
+    {"inet_client_addr", call_address},
+    {"inet_client_port", call_address},
+    {"inet_server_addr", call_address},
+    {"inet_server_port", call_address},
+    {"obj_description", fn_description},
+    {"pg_blocking_pids", call_blocking_pids},
+    {"pg_client_encoding", fn_utf8},
+    {"pg_collation_is_visible", fn_true},
+    {"pg_column_is_updatable", fn_column_is_updatable},
+    {"pg_conversion_is_visible", fn_true},
+    {"pg_database_size", fn_database_size},
+    {"pg_describe_object", call_describe_object},
+    {"pg_filenode_relation", fn_relation_filenode},
+    {"pg_function_is_visible", fn_member_is_visible},
+    {"pg_get_constraintdef", fn_constraintdef},
+    {"pg_get_expr", fn_expr},
+    {"pg_get_function_arguments", fn_function_arguments},
+    {"pg_get_function_identity_arguments", fn_function_identity},
+    {"pg_get_function_result", fn_function_result},
+    {"pg_get_function_sqlbody", fn_null},
+    {"pg_get_functiondef", fn_functiondef},
+    {"pg_get_indexdef", fn_indexdef},
+    {"pg_get_partition_constraintdef", fn_partition},
+    {"pg_get_partkeydef", fn_partition},
+    {"pg_get_ruledef", fn_ruledef},
+    {"pg_get_serial_sequence", fn_serial_sequence},
+    {"pg_get_statisticsobjdef", fn_statistics},
+    {"pg_get_statisticsobjdef_columns", fn_statistics},
+    {"pg_get_triggerdef", fn_null},
+    {"pg_get_userbyid", fn_userbyid},
+    {"pg_get_viewdef", fn_viewdef},
+    {"pg_has_role", fn_privilege},
+    {"pg_index_column_has_property", call_index_property},
+    {"pg_index_has_property", call_index_property},
+    {"pg_indexam_has_property", call_method_property},
+    {"pg_indexes_size", fn_zero},
+    {"pg_is_in_recovery", fn_false},
+    {"pg_is_wal_replay_paused", fn_false},
+    {"pg_jit_available", fn_false},
+    {"pg_last_wal_receive_lsn", fn_null},
+    {"pg_last_wal_replay_lsn", fn_null},
+    {"pg_last_xact_replay_timestamp", fn_null},
+    {"pg_opclass_is_visible", fn_member_is_visible},
+    {"pg_operator_is_visible", fn_member_is_visible},
+    {"pg_opfamily_is_visible", fn_member_is_visible},
+    {"pg_partition_ancestors", fn_partition},
+    {"pg_partition_root", fn_partition},
+    {"pg_partition_tree", fn_partition},
+    {"pg_postmaster_start_time", call_start_time},
+    {"pg_relation_filenode", fn_relation_filenode},
+    {"pg_relation_filepath", fn_null},
+    {"pg_relation_is_publishable", fn_false},
+    {"pg_relation_is_updatable", fn_relation_is_updatable},
+    {"pg_relation_size", fn_relation_size},
+    {"pg_sequence_last_value", call_last_value},
+    {"pg_sleep", fn_sleep},
+    {"pg_sleep_for", fn_sleep},
+    {"pg_sleep_until", fn_sleep},
+    {"pg_stat_clear_snapshot", fn_zero},
+    {"pg_stat_get_dead_tuples", fn_null},
+    {"pg_stat_get_live_tuples", fn_null},
+    {"pg_stat_get_numscans", fn_null},
+    {"pg_stat_reset", call_reset_usage},
+    {"pg_stat_statements_reset", call_reset_usage},
+    {"pg_statistics_obj_is_visible", fn_true},
+    {"pg_table_is_visible", fn_table_is_visible},
+    {"pg_table_size", fn_relation_size},
+    {"pg_tablespace_location", fn_empty},
+    {"pg_tablespace_size", fn_tablespace_size},
+    {"pg_total_relation_size", fn_relation_size},
+    {"pg_trigger_depth", fn_zero},
+    {"pg_ts_config_is_visible", fn_true},
+    {"pg_ts_dict_is_visible", fn_true},
+    {"pg_ts_parser_is_visible", fn_true},
+    {"pg_ts_template_is_visible", fn_true},
+    {"pg_type_is_visible", fn_type_is_visible},
+    {"regclass", fn_regclass},
+    {"regclassout", fn_regclassout},
+    {"regnamespace", fn_regnamespace},
+    {"regnamespaceout", fn_regnamespaceout},
+    {"regrole", fn_regrole},
+    {"regroleout", fn_regroleout},
+    {"row_security_active", fn_privilege},
+    {"shobj_description", fn_description},
+    {"to_regclass", fn_to_regclass},
+    {"to_regnamespace", fn_to_regnamespace},
+    {"to_regproc", fn_to_regproc},
+    {"to_regrole", fn_to_regrole},
+};
+
+struct status *system_function(struct fiber *f, struct exec *x, const struct func_def *fn,
+                               const struct datum *args, int nargs, struct datum *out,
+                               bool *out_known)
+{
+    int low = 0, high = (int)(sizeof(handlers) / sizeof(handlers[0]));
+    *out_known = false;
+    while (low < high) {
+        int mid = (low + high) / 2, order = strcmp(fn->name, handlers[mid].name);
+        if (order == 0) {
+            struct call q = {.f = f,
+                             .x = x,
+                             .a = x->arena,
+                             .c = x->env.catalog,
+                             .fn = fn,
+                             .args = args,
+                             .nargs = nargs,
+                             .out = out};
+            *out = DATUM_NULL;
+            *out_known = true;
+            return handlers[mid].run(&q);
+        }
+        if (order < 0) {
+            high = mid;
+        } else {
+            low = mid + 1;
+        }
+    }
+    return NULL;
+}

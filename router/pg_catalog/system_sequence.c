@@ -1,0 +1,64 @@
+/*
+ * A sequence as a relation: SELECT last_value, log_cnt, is_called FROM s. The analyzer asks for one
+ * where a name is a sequence's.
+ *
+ * Routers hand values out of blocks that they have taken from the metadata group. last_value is the
+ * last one that this node has given; where it has given none lately, the end of the last block that
+ * anybody took.
+ */
+#include "system_call.h"
+
+#include "session/identity.h"
+#include "session/session_internal.h"
+
+static const struct system_column columns[] = {
+    {"last_value", TYPE_INT8}, {"log_cnt", TYPE_INT8}, {"is_called", TYPE_BOOL}};
+
+static struct status *fill(struct fiber *f, struct exec *x, struct system_rows *rows)
+{
+    const Sherd__V1__SequenceDesc *q =
+        catalog_sequence_by_id(x->env.catalog, system_rows_table(rows)->oid);
+    if (q == NULL) {
+        return status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist",
+                          system_rows_table(rows)->name);
+    }
+    int64_t last;
+    bool is_called;
+    TRY(sequence_look(f, x->env.session, x->env.catalog, q, &last, &is_called));
+    struct datum values[3] = {datum_int(last), datum_int(0), datum_bool(is_called)};
+    system_row(rows, values);
+    return NULL;
+}
+
+/* NULL where it cannot be told: none was drawn, the role may not know, or older nodes may lead. */
+struct status *call_last_value(struct call *q)
+{
+    struct session *s = q->x->env.session;
+    const Sherd__V1__SequenceDesc *sequence = catalog_sequence_by_id(q->c, oid_arg(q, 0));
+    if (sequence == NULL || sequence->database_id != s->database_id) {
+        return status_sql(INVALID, "42809", "relation %u is not a sequence", oid_arg(q, 0));
+    }
+    if (!version_has(meta_version(s->router->meta), FEATURE_SEQUENCE_LOOK) ||
+        status_consume(acl_need_on(identity_actor(s, q->c), ACL_SEQUENCE, oid_arg(q, 0),
+                                   RIGHT_SELECT | RIGHT_USAGE))) {
+        return NULL;
+    }
+    int64_t last;
+    bool is_called;
+    TRY(sequence_look(q->f, s, q->c, sequence, &last, &is_called));
+    *q->out = is_called ? datum_int(last) : DATUM_NULL;
+    return NULL;
+}
+
+const struct system_table *system_sequence(struct arena *a, const char *schema,
+                                           const Sherd__V1__SequenceDesc *q)
+{
+    struct system_table *t = ARENA_NEW(a, struct system_table);
+    *t = (struct system_table){.schema = arena_strdup(a, schema),
+                               .name = arena_strdup(a, q->name),
+                               .oid = (uint32_t)q->id,
+                               .ncols = 3,
+                               .cols = columns,
+                               .fill = fill};
+    return t;
+}
