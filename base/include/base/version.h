@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 4u
+#define VERSION_TO 5u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -77,7 +77,11 @@
     X(RESHARD, 3, "resharding beside writers")                                                     \
     X(INHERITANCE, 4, "table inheritance")                                                         \
     X(LARGE_OBJECTS, 4, "a large object")                                                          \
-    X(ENTRY_RUNS, 4, "a short form of loaded rows in the log")
+    X(ENTRY_RUNS, 4, "a short form of loaded rows in the log")                                     \
+    X(COMMAND_NUMBERS, 5, "a statement that runs inside another statement")                        \
+    X(BOUND_DEFINITIONS, 5, "a definition that is stored with resolved names and casts")           \
+    X(UNICODE_CASE, 5, "case conversion of all Unicode letters")                                   \
+    X(REPLICA_CHECKSUMS, 5, "comparing the rows of replicas")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
