@@ -24,8 +24,15 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
+  set(launcher ${CCACHE_PROGRAM})
+  # Clones in different folders share cached objects if no object names its clone: ccache makes the compiler's paths
+  # relative, and the debug information is relative to the top folder. A user's own CCACHE_BASEDIR is left alone.
+  if(NOT DEFINED ENV{CCACHE_BASEDIR} AND NOT SHERD_COVERAGE)
+    list(PREPEND launcher env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR})
+    add_compile_options(-fdebug-prefix-map=${CMAKE_SOURCE_DIR}=.)
+  endif()
+  set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 endif()
 
 add_library(sherd_flags INTERFACE)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that sherd needs. With --tests also those of the test clients, with --lint and
-# --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (docs/CHAOS.md), with
+# Installs the Debian packages that sherd needs. With --tests also those of the test clients and the linters, with
+# --lint and --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (docs/CHAOS.md), with
 # --hosts those of test/hosts, with --apps those of test/apps that CI does not need.
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
@@ -13,7 +13,7 @@ build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compile
 tests=(ansible-core iproute2 nftables postgresql-client-15 postgresql-contrib postgresql-15 python3-psycopg2 python3-psycopg python3-asyncpg python3-grpcio python3-protobuf sysbench
        python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java openjdk-17-jdk-headless)
 apps=(ruby-activerecord ruby-pg libevent-2.1-7 libc-ares2)
-lint=(clang-format clang-tidy cppcheck)
+lint=(clang-format clang-tidy cppcheck flake8 mypy shellcheck ansible-lint)
 fuzz=(clang libclang-rt-14-dev)
 chaos=(e2fsprogs util-linux fiu-utils faketime)
 hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client-15)
@@ -21,7 +21,7 @@ hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute
 want=("${build[@]}")
 for arg in "$@"; do
     case $arg in
-    --tests) want+=("${tests[@]}") ;;
+    --tests) want+=("${tests[@]}" "${lint[@]}") ;;
     --lint) want+=("${lint[@]}") ;;
     --fuzz) want+=("${fuzz[@]}") ;;
     --chaos) want+=("${chaos[@]}") ;;

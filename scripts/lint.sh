@@ -1,36 +1,15 @@
 #!/usr/bin/env bash
-# clang-tidy and cppcheck over the product's C files, on the compile database of a release build.
-#   scripts/lint.sh [file.c ...]     default: every .c below the source folders
-# Prints the findings, then their number by kind. What is looked for: .clang-tidy, and cppcheck's errors,
-# warnings and portability. Takes a core for half an hour.
+# Runs the linters on every file that is newer than release 0.4.1, and ends with 1 on a finding (docs/QUALITY.md).
+#   scripts/lint.sh [FILE...]        only these files
+#   scripts/lint.sh --follow-moves   updates the list of exempt files after one was moved or deleted
+# SHERD_LINT_BUILD names a build folder in which the server is built already; the default is to prepare build/dev.
 set -euo pipefail
-cd "$(dirname "$0")/.."
-[ -n "${SHERD_LINT_BUILD:-}" ] || scripts/install-packages.sh --lint
-build=${SHERD_LINT_BUILD:-build/release}
-[ -f "$build/compile_commands.json" ] || cmake --preset release -B "$build" >/dev/null
-cmake --build "$build" --target sherd_api_proto >/dev/null # generated headers
-out=${SHERD_LINT_OUT:-$build}
-
-files=("$@")
-if [ ${#files[@]} -eq 0 ]; then
-    mapfile -t files < <(find base api sql replication metadata shard router server client -name '*.c' | sort)
+root=$(cd "$(dirname "$0")/.." && pwd)
+build=${SHERD_LINT_BUILD:-}
+if [ -z "$build" ] && [ "${1:-}" != --follow-moves ]; then
+    build=$root/build/dev
+    "$root/scripts/install-packages.sh" --lint
+    log=$(cd "$root" && cmake --preset dev 2>&1 && cmake --build "$build" --target sherd_api_proto sherd_release 2>&1) ||
+        { echo "$log"; exit 2; }
 fi
-cppcheck_files=()
-for f in "${files[@]}"; do
-    # A file that no target compiles is no finding here: the compiler has never seen it.
-    grep -q "/$f\"" "$build/compile_commands.json" && cppcheck_files+=("$f")
-done
-
-printf '%s\n' "${cppcheck_files[@]}" |
-    xargs -P "${SHERD_LINT_JOBS:-1}" -n 4 clang-tidy -p "$build" --quiet >"$out/clang-tidy.txt" 2>/dev/null || true
-grep -E '(warning|error):.*\[' "$out/clang-tidy.txt" | sort -u >"$out/clang-tidy.found" || true
-cppcheck --quiet --std=c11 --enable=warning,portability --inline-suppr --suppress=missingIncludeSystem \
-    --suppress='*:*/pb-c.h' --template='{file}:{line}: {severity}: {message} [{id}]' \
-    -D_GNU_SOURCE -Ibase/include -Iapi/include -Isql/include -Ireplication/include -Imetadata/include \
-    -Ishard/include -Irouter/include -Iclient/include "${cppcheck_files[@]}" 2>"$out/cppcheck.found" || true
-
-cat "$out/clang-tidy.found" "$out/cppcheck.found"
-echo "---- clang-tidy, ${#cppcheck_files[@]} files"
-sed -E 's/.*\[([^]]*)\]$/\1/' "$out/clang-tidy.found" | sort | uniq -c | sort -rn
-echo "---- cppcheck"
-sed -E 's/.*\[([^]]*)\]$/\1/' "$out/cppcheck.found" | sort | uniq -c | sort -rn
+exec /usr/bin/python3 "$root/test/tidy/lint.py" --root "$root" --build "$build" "$@"
