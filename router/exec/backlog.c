@@ -59,7 +59,9 @@ static void destroy(void *ctx)
 static struct backlog *create(struct writer *w)
 {
     struct run *r = w->r;
-    w->early = w->pw != NULL && reads_own_table(r, w->pw) ? EARLY_NONE : w->early;
+    if (r->x->env.plain_writes || (w->pw != NULL && reads_own_table(r, w->pw))) {
+        w->early = EARLY_NONE;
+    }
     struct backlog *b = ARENA_NEW(r->arena, struct backlog);
     struct load_options o = {.router = r->x->env.router, .txn = r->x->txn};
     b->arena = r->arena;
@@ -147,6 +149,7 @@ static struct lane *lane_of(struct writer *w, struct load *load, enum write_phas
                                  .order = (uint8_t)phase,
                                  .is_new = is_entry || op->op.kind == SHERD__V1__OP_KIND__OP_INSERT,
                                  .write = lane_write};
+    l->lane.is_new &= !w->r->x->env.plain_writes;
     l->io = w->r->x->env.io;
     l->like = *op;
     l->like.row = NULL;

@@ -335,7 +335,7 @@ struct status *run_write(struct run *r, struct op **out)
     struct batch_list returned = {0};
     struct op *in = NULL;
     bool is_done = false, is_outermost = r->x->foreign == NULL;
-    if (pw->in_shards != NULL) {
+    if (pw->in_shards != NULL && !r->x->env.plain_writes) {
         TRY(change_in_shards(r, pw, &returned, &is_done));
     }
     if (!is_done) {

@@ -76,7 +76,7 @@ static struct status *claim_empty(struct writer *w, bool *out)
 struct status *hidden_keys_follow(struct writer *w, struct batch *rows)
 {
     struct router *router = w->r->x->env.router;
-    if (w->t->rowid < 0 || w->draws_keys) {
+    if (w->t->rowid < 0 || w->draws_keys || w->r->x->env.plain_writes) {
         return NULL;
     }
     bool is_first = w->backlog == NULL && writer_count(w) == 0;

@@ -680,6 +680,12 @@ static struct status *send_ops(struct writer *w, struct arena *a, struct txn_wri
                                const struct write_op *const *src, int n, bool is_last)
 {
     struct txn_write_result res = {.conflict_op = -1};
+    if (w->r->x->env.plain_writes) {
+        is_last = false;
+        for (int i = 0; i < n; i++) {
+            ops[i].is_sure = false;
+        }
+    }
     TRY(txn_write(w->r->f, w->r->x->txn, a, ops, n, src[0]->t->table->id, src[0]->t->table->version,
                   is_last, &res));
     if (!res.failed) {

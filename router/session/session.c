@@ -392,6 +392,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .session = s,
         .variables = s->variables,
         .avoids_scans = settings_values(s)->avoids_scans,
+        .plain_writes = settings_values(s)->plain_writes,
         .is_replica = settings_values(s)->is_replica,
         .io = &s->io,
         .has_new_functions = version_has(meta_version(s->router->meta), FEATURE_NEW_FUNCTIONS),

@@ -261,7 +261,7 @@ enum notices { NOTICES_ALL, NOTICES_WARNINGS, NOTICES_NONE };
 
 struct session_values { /* settings that each statement looks at, as they are meant */
     bool is_known;      /* else they are to be read again */
-    bool auto_retry, is_past, is_replica, avoids_scans;
+    bool auto_retry, is_past, is_replica, avoids_scans, plain_writes;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum notices notices;          /* client_min_messages */
     struct session_modes defaults; /* of transactions */

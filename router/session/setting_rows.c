@@ -215,6 +215,7 @@ static const struct setting_def defs[] = {
     FIXED("shared_preload_libraries", ""),
     OTHER("sherd.as_of", "", SETTING_PAST),
     BOOL("sherd.auto_retry", "on"),
+    BOOL("sherd.fast_writes", "on"),
     TIME("sherd.read_staleness", "0", "ms"),
     FIXED("ssl", "off"),
     REPORTED("standard_conforming_strings", "on", SETTING_ENUM, "on||off"),

@@ -222,6 +222,7 @@ const struct session_values *settings_values(struct session *s)
             .auto_retry = is_on(s, "sherd.auto_retry"),
             .is_replica = strcmp(session_setting(s, "session_replication_role"), "replica") == 0,
             .avoids_scans = !is_on(s, "enable_seqscan"),
+            .plain_writes = !is_on(s, "sherd.fast_writes"),
             .is_past = session_setting(s, "sherd.as_of")[0] != '\0',
             .staleness_ms = settings_ms(s, "sherd.read_staleness"),
             .notices = notices_of(session_setting(s, "client_min_messages")),

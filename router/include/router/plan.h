@@ -76,6 +76,7 @@ struct plan_env {
     uint32_t role;         /* whose privileges and policies count; 0: a superuser, or the system */
     bool refuses_policies; /* row_security is off: an error instead of fewer rows */
     bool avoids_scans;     /* enable_seqscan is off */
+    bool plain_writes;     /* sherd.fast_writes is off. Plans are the same; execution looks at it */
     bool is_replica;       /* session_replication_role: writes pass foreign keys over */
     const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
     int search_path_count;
