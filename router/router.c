@@ -7,12 +7,13 @@
 #include "archive/archive.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalog/scram.h"
+#include "ddl/table/temporary.h"
+#include "router_hooks.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
-#include "ddl/table/temporary.h"
-#include "frontend/scram.h"
-#include "observe/peers.h"
+#include "session/peers.h"
 #include "session/session_internal.h"
 #include "stats/stats.h"
 
@@ -107,7 +108,11 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->plans = plan_cache_create();
     r->usage = usage_create(r->loop);
     r->audit = o->audit;
-    admission_init(&r->admission, r->loop);
+    r->admission = MEM_NEW(struct admission);
+    admission_init(r->admission, r->loop);
+    r->advisory = MEM_NEW(struct router_advisory);
+    r->notify = MEM_NEW(struct router_notify);
+    router_set_hooks(r);
     txn_register(r);
     outcome_register(r);
     schema_waits_register(r);
@@ -138,8 +143,8 @@ void router_destroy(struct fiber *f, struct router *r)
     schema_jobs_wake(r);
     archiver_stop(r);
     stats_stop(r);
-    cond_broadcast(&r->advisory.woken);
-    cond_broadcast(&r->notify.woken);
+    cond_broadcast(&r->advisory->woken);
+    cond_broadcast(&r->notify->woken);
     while (r->background > 0) {
         if (status_consume(cond_wait(f, &r->background_done))) {
             break;
@@ -153,10 +158,13 @@ void router_destroy(struct fiber *f, struct router *r)
     peers_unregister(r);
     advisory_stop(r);
     notify_stop(r);
+    mem_free(r->advisory);
+    mem_free(r->notify);
     archiver_free(r);
     stats_free(r);
     mem_free(r->ended);
-    admission_deinit(&r->admission);
+    admission_deinit(r->admission);
+    mem_free(r->admission);
     plan_cache_destroy(r->plans);
     usage_destroy(r->usage);
     sequence_blocks_free(r);
@@ -165,36 +173,6 @@ void router_destroy(struct fiber *f, struct router *r)
     mem_free(r->superuser_verifier);
     mem_free(r->gate);
     mem_free(r);
-}
-
-struct loop *router_loop(struct router *r)
-{
-    return r->loop;
-}
-
-struct rpc_node *router_rpc(struct router *r)
-{
-    return r->rpc;
-}
-
-struct meta_client *router_meta(struct router *r)
-{
-    return r->meta;
-}
-
-struct catalog_cache *router_catalog(struct router *r)
-{
-    return r->catalog;
-}
-
-const struct config *router_config(struct router *r)
-{
-    return r->config;
-}
-
-uint64_t router_node_id(const struct router *r)
-{
-    return r->node_id;
 }
 
 uint64_t router_oldest_snapshot(const struct router *r)

@@ -1,14 +1,10 @@
-/* What router.c, txn.c, dispatch.c and session/ share. */
+/* The state that all layers of a router share. Each part belongs to one layer, and is opaque here. */
 #ifndef ROUTER_ROUTER_INTERNAL_H
 #define ROUTER_ROUTER_INTERNAL_H
 
 #include "base/metrics.h"
 #include "router/router.h"
-#include "router/session.h"
 #include "router/txn.h"
-#include "session/admission.h"
-#include "session/advisory.h"
-#include "session/notify.h"
 
 #define OUTCOMES_KEPT 4096
 
@@ -52,9 +48,12 @@ struct router {
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
     struct sequence_block *sequences; /* session/functions.c */
     struct archiver *archiver;
-    struct admission admission;
-    struct router_advisory advisory;
-    struct router_notify notify;
+    struct admission *admission;
+    struct router_advisory *advisory;
+    struct router_notify *notify;
+    const struct schema_hooks *schema_hooks; /* router_hooks.c sets these three. */
+    const struct ddl_hooks *ddl_hooks;
+    const struct session_hooks *session_hooks;
     struct forgotten *forgotten; /* forget.c: to be told */
     size_t forgotten_count, forgotten_cap;
     bool is_forgetting; /* a fiber will tell them */

@@ -5,6 +5,7 @@
 #include "analyze.h"
 
 #include "catalog/collation.h"
+#include "collate.h"
 #include "comparable.h"
 #include "sql/calls.h"
 

@@ -8,6 +8,7 @@
 #ifndef ROUTER_ANALYZE_ANALYZE_H
 #define ROUTER_ANALYZE_ANALYZE_H
 
+#include "catalog/names.h"
 #include "query.h"
 
 struct nsitem { /* what FROM puts into the namespace */
@@ -135,13 +136,6 @@ struct status *unsupported(struct analyzer *z, int location, const char *fmt, ..
  * TABLE. */
 struct status *typename_resolve(struct analyzer *z, const PgQuery__TypeName *t, type_oid *out_type,
                                 int32_t *out_typmod) STATUS_MUST_CHECK;
-type_oid type_desc_oid(const Sherd__V1__TypeDesc *t);
-/* A user's type by its name, along the search path when schema is NULL; *out_array: the array of it
- * is meant. NULL: none. */
-const Sherd__V1__TypeDesc *type_desc_named(const struct plan_env *env, const char *schema,
-                                           const char *name, bool *out_array);
-/* The type in a text that the catalog keeps, where others may rename it: "#<oid>"; else 0. */
-type_oid type_token(const char *name);
 void literal_note(struct literals *l, const struct expr *e, type_oid to);
 /* The same with the domain (or array of one) that it names; 0: none. *out_type is what it is over. */
 struct status *typename_declared(struct analyzer *z, const PgQuery__TypeName *t, type_oid *out_type,
@@ -192,9 +186,6 @@ struct status *resolve_op(struct analyzer *z, struct slice op, type_oid left, ty
                           type_oid *out_result) STATUS_MUST_CHECK;
 struct status *resolve_common(struct analyzer *z, const type_oid *types, int count,
                               const char *what, type_oid *out) STATUS_MUST_CHECK;
-/* "pg_catalog.int4" -> "int4": the last part of a name list. */
-const char *name_last(PgQuery__Node *const *names, size_t n);
-const char *node_string(const PgQuery__Node *n); /* NULL: not a string */
 
 /* ---- scope.c ---- */
 struct scope *scope_new(struct analyzer *z, struct scope *parent);
@@ -474,43 +465,6 @@ struct status *analyze_table_node(struct fiber *f, const struct plan_env *env,
                                   struct expr **out) STATUS_MUST_CHECK;
 struct status *table_expr(struct analyzer *z, const Sherd__V1__TableDesc *t, const char *sql,
                           struct expr **out) STATUS_MUST_CHECK;
-const Sherd__V1__ColumnDesc *table_column(const Sherd__V1__TableDesc *t, const char *name);
-const Sherd__V1__ColumnDesc *table_ordinal(const Sherd__V1__TableDesc *t, uint32_t ordinal);
-const Sherd__V1__IndexDesc *table_index(const Sherd__V1__TableDesc *t, uint32_t index_id);
-/* Row layout for fragments and row_encode(): in the arena, one entry per ordinal. */
-struct row_column *table_row_columns(struct arena *a, const Sherd__V1__TableDesc *t, int *out_n);
-bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c);
-/* Key of the leading n columns of an index, without the row's primary key. */
-struct status *index_prefix_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
-                                int n, const struct datum *values,
-                                struct buf *out) STATUS_MUST_CHECK;
-/* That of all its columns. Unless index_excludes(), an entry's key goes on with the primary key's. */
-struct status *index_own_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
-                             const struct datum *row, struct buf *out) STATUS_MUST_CHECK;
-/* Whether no other row may have this one's values in the index: it is unique, and none of them is
- * NULL, or NULLs are not distinct in it. */
-bool index_excludes(const Sherd__V1__IndexDesc *ix, const struct datum *row);
-/* "(a, b)=(1, x)", for messages. */
-void index_put_key(struct buf *out, const struct type_io *io, const Sherd__V1__TableDesc *t,
-                   const Sherd__V1__IndexDesc *ix, const struct datum *row);
-/* Whether the virtual column is one of an index. */
-bool index_has_expr(const Sherd__V1__TableDesc *t, uint32_t ordinal);
-/* Whether the text of an expression has to stand in parentheses. */
-bool has_operator(const char *s);
-struct key_column index_key_column(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexColumn *ic);
-bool index_has_bucket(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix);
-/* How many leading columns of the index make its bucket; 0 = it has none. */
-int index_hash_columns(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix);
-/* What stands before the columns of a key. hashed: the key bytes of the columns that make the
- * bucket, if there is one. */
-void index_head(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, struct slice hashed,
-                struct buf *out);
-/* All keys of the index: ascending, disjoint; in the arena. */
-struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
-                             const Sherd__V1__IndexDesc *ix, int *out_n);
-/* Where keys of the table may lie: of a co-located one its part of the buckets, and last (as of
- * every table) what begins with its id. */
-struct key_span *table_ranges(struct arena *a, const Sherd__V1__TableDesc *t, int *out_n);
 
 /* The name as it must stand in a text to be parsed: in quotes. */
 void analyze_put_name(struct buf *b, const char *name);

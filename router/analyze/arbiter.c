@@ -4,7 +4,7 @@
  */
 #include "analyze.h"
 
-#include "plan/index_use.h"
+#include "implication.h"
 #include "view.h"
 
 struct target {

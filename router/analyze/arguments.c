@@ -1,8 +1,6 @@
 /* What EXECUTE gives and PREPARE declares: expressions without columns, and names of types. */
 #include "analyze.h"
 
-#include "router/session.h"
-
 static struct status *not_coercible(struct analyzer *z, int i, const struct expr *e, type_oid to)
 {
     return at(z,
@@ -23,7 +21,7 @@ static struct status *call(void *ctx, const struct func_def *fn, const struct da
                            int nargs, struct arena *a, struct datum *out)
 {
     const struct exec *x = ((struct caller *)ctx)->x;
-    return session_function(x->env.session, &x->env, fn, args, nargs, a, out);
+    return env_call(&x->env, fn, args, nargs, a, out);
 }
 
 static uint64_t draw(void *ctx)

@@ -5,6 +5,7 @@
  */
 #include "catalog/collation.h"
 
+#include "collate.h"
 #include "sql/collator.h"
 
 enum { FUNC_ID_RELABEL = 12002, FUNC_ID_COLLATION_FOR = 3162 };

@@ -8,13 +8,14 @@
  */
 #include "analyze.h"
 #include "catalog/collation.h"
+#include "collate.h"
 #include "record.h"
 #include "trace.h"
 #include "view.h"
 
 #include "analyze_limits.h"
 #include "base/turn.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 #include "sql/array.h"
 #include "sql/null_call.h"
 #include "xml.h"

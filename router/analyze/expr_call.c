@@ -6,6 +6,7 @@
  * of outer queries that it uses.
  */
 #include "analyze.h"
+#include "collate.h"
 #include "record.h"
 #include "trace.h"
 

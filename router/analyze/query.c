@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "catalog/collation.h"
+#include "collate.h"
 
 int query_var(struct query *q, const char *name, type_oid type, int32_t typmod)
 {

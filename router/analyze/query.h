@@ -15,8 +15,8 @@
 #ifndef ROUTER_ANALYZE_QUERY_H
 #define ROUTER_ANALYZE_QUERY_H
 
-#include "large/use.h"
-#include "router/plan.h"
+#include "large_use.h"
+#include "router/parse.h"
 #include "sql/expr.h"
 #include "sql/fragment.h"
 #include "sql/operator.h"

@@ -11,8 +11,8 @@
 #include "rights.h"
 #include "system_column.h"
 
-#include "pg_catalog/system_internal.h"
 #include "catalog/extension.h"
+#include "catalog/names.h"
 
 #include <stdarg.h>
 #include <stdio.h>

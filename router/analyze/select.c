@@ -8,6 +8,7 @@
 #include "select.h"
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "collate.h"
 #include "record.h"
 #include "rel_facts.h"
 #include "trace.h"

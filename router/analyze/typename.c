@@ -2,19 +2,9 @@
 #include "analyze.h"
 
 #include "catalog/extension.h"
+#include "extension_call.h"
 
 #include <stdlib.h>
-
-const char *node_string(const PgQuery__Node *n)
-{
-    return n != NULL && n->node_case == PG_QUERY__NODE__NODE_STRING ? n->string->sval : NULL;
-}
-
-const char *name_last(PgQuery__Node *const *names, size_t n)
-{
-    const char *s = n > 0 ? node_string(names[n - 1]) : NULL;
-    return s != NULL ? s : "";
-}
 
 static struct status *unknown_type(struct analyzer *z, const PgQuery__TypeName *t)
 {
@@ -56,63 +46,6 @@ static struct status *typmods(struct analyzer *z, const PgQuery__TypeName *t, ty
 }
 
 /* ---- users' types ---- */
-
-type_oid type_desc_oid(const Sherd__V1__TypeDesc *t)
-{
-    return type_user(t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN       ? USER_DOMAIN
-                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE  ? USER_ROW
-                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_RANGE      ? USER_RANGE
-                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_MULTIRANGE ? USER_MULTIRANGE
-                     : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION  ? USER_COLLATION
-                                                                             : USER_ENUM,
-                     t->id);
-}
-
-/* A table or view has a type of its name. */
-static const Sherd__V1__TypeDesc *type_or_table(const struct catalog *c, uint32_t schema,
-                                                struct slice name)
-{
-    const Sherd__V1__TableDesc *t = catalog_table(c, schema, name);
-    const Sherd__V1__TypeDesc *d =
-        t != NULL ? catalog_type_by_id(c, t->id) : catalog_type(c, schema, name);
-    return d != NULL && d->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION ? d : NULL;
-}
-
-static const Sherd__V1__TypeDesc *in_schema(const struct plan_env *env, uint32_t schema,
-                                            const char *name, bool *out_array)
-{
-    const Sherd__V1__TypeDesc *t = type_or_table(env->catalog, schema, slice_str(name));
-    *out_array = t == NULL && name[0] == '_'; /* "_mood" is an array of them, as in pg_type */
-    return *out_array ? type_or_table(env->catalog, schema, slice_str(name + 1)) : t;
-}
-
-const Sherd__V1__TypeDesc *type_desc_named(const struct plan_env *env, const char *schema,
-                                           const char *name, bool *out_array)
-{
-    if (schema != NULL && schema[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
-        return s != NULL ? in_schema(env, s->id, name, out_array) : NULL;
-    }
-    type_oid oid = type_token(name);
-    if (oid != 0 && type_user_kind(oid) != USER_COLLATION) {
-        *out_array = type_element(oid) != 0;
-        return catalog_type_by_id(env->catalog, type_user_id(oid));
-    }
-    const Sherd__V1__TypeDesc *t = NULL;
-    for (int i = 0; i < env->search_path_count && t == NULL; i++) {
-        t = in_schema(env, env->search_path[i], name, out_array);
-    }
-    return t;
-}
-
-type_oid type_token(const char *name)
-{
-    char *end;
-    unsigned long long oid = name[0] == '#' ? strtoull(name + 1, &end, 10) : 0;
-    return oid != 0 && *end == '\0' && oid <= UINT32_MAX && type_is_user((type_oid)oid)
-               ? (type_oid)oid
-               : 0;
-}
 
 void literal_note(struct literals *l, const struct expr *e, type_oid to)
 {

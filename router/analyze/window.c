@@ -9,6 +9,7 @@
 #include "analyze_limits.h"
 
 #include "catalog/collation.h"
+#include "collate.h"
 #include "comparable.h"
 #include "sql/calls.h"
 

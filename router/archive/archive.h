@@ -2,10 +2,10 @@
 #ifndef ROUTER_ARCHIVE_ARCHIVE_H
 #define ROUTER_ARCHIVE_ARCHIVE_H
 
+#include "exec/system_rows.h"
 #include "router/session.h"
 
 struct ddl;
-struct row_maker;
 
 void archiver_start(struct router *r);
 /* Its fibers end, and leave their jobs to others. Once they have: archiver_free(). */
@@ -42,5 +42,8 @@ struct status *move_dry_run(struct ddl *d, const Sherd__V1__TableDesc *t,
 /* Wipes what a committed schema change has dropped; or, if a backup may still need it, adds to d's
  * change that this is done later. The cache must be as new as the commit. */
 struct status *archive_wipe(struct ddl *d, const Sherd__V1__SchemaChange *x) STATUS_MUST_CHECK;
+
+FILL(sherd_archives);
+FILL(sherd_backups);
 
 #endif

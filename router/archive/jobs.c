@@ -13,20 +13,6 @@ enum { NOTE_MS = 1000, PAUSE_MIN_MS = 10, PAUSE_MAX_MS = 1000, PATIENCE_MS = 300
 
 /* ---- records ---- */
 
-struct ddl change_begin(struct fiber *f, struct router *r)
-{
-    struct ddl d = {
-        .f = f, .router = r, .a = arena_create(0), .catalog = catalog_current(r->catalog)};
-    ddl_change_init(&d);
-    return d;
-}
-
-void change_end(struct ddl *d)
-{
-    catalog_unref(d->catalog);
-    arena_destroy(d->a);
-}
-
 struct status *record_read(struct ddl *d, struct slice key, const ProtobufCMessageDescriptor *type,
                            void *out)
 {

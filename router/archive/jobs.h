@@ -71,11 +71,6 @@ struct job_run { /* a job in this process */
 
 /* ---- records (jobs.c) ---- */
 
-struct ddl change_begin(struct fiber *f, struct router *r);
-void change_end(struct ddl *d);
-/* A change of the metadata space, with an arena and a catalog, until the block ends. */
-#define SCOPED_CHANGE(name, f, r) struct ddl name SCOPED(change_end) = change_begin(f, r)
-
 /* From the cache; *out NULL: there is none. The change rests on what was read. */
 struct status *record_read(struct ddl *d, struct slice key, const ProtobufCMessageDescriptor *type,
                            void *out) STATUS_MUST_CHECK;

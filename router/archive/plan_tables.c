@@ -7,7 +7,7 @@
  */
 #include "plan.h"
 
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 #include "ddl/type/type.h"
 
 #define WHOLE_HINT "Restore the whole database under another name, and copy from there."

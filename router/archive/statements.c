@@ -2,7 +2,7 @@
  * backup holds every row and a restore can make any object. */
 #include "plan.h"
 
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 #include "session/identity.h"
 
 #include <stdlib.h>

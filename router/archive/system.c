@@ -1,7 +1,8 @@
 /* sherd_archives, sherd_backups, and the rows of backups and restores in sherd_jobs. */
 #include "jobs.h"
 
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
+#include "exec/system_rows.h"
 #include "session/identity.h"
 
 #include "metadata/timestamps.h"

@@ -1,7 +1,7 @@
 /* See acl.h. */
 #include "acl.h"
 
-#include "pg_catalog/system_internal.h"
+#include "names.h"
 
 #define FIRST_PUBLIC_SCHEMA 16385 /* of the database that a cluster begins with */
 #define BUILT_IN_MAX 3

@@ -14,7 +14,7 @@
 #ifndef ROUTER_ANALYZE_ACL_H
 #define ROUTER_ANALYZE_ACL_H
 
-#include "router/plan.h"
+#include "router/env.h"
 #include "sql/acl_item.h"
 
 struct system_table;

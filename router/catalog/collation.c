@@ -10,7 +10,7 @@
  */
 #include "collation.h"
 
-#include "pg_catalog/system_internal.h"
+#include "names.h"
 #include "sql/collator.h"
 
 #include <ctype.h>

@@ -1,7 +1,8 @@
 /* Members of extensions by name. The catalog is asked only when nothing built in fits. */
 #include "extension.h"
 
-#include "analyze/analyze.h"
+#include "base/scoped.h"
+#include "names.h"
 
 const Sherd__V1__ExtensionDesc *extension_desc(const struct plan_env *env, enum extension e)
 {
@@ -54,8 +55,8 @@ type_oid extension_type(const struct plan_env *env, const char *schema, const ch
 }
 
 /* Those of the set that the schema leads to. */
-static uint32_t reached(const struct plan_env *env, uint32_t set, const char *schema,
-                        bool is_operator)
+uint32_t extensions_reached(const struct plan_env *env, uint32_t set, const char *schema,
+                            bool is_operator)
 {
     uint32_t found = 0;
     for (enum extension e = 1; e < EXTENSION_END; e++) {
@@ -68,7 +69,7 @@ static uint32_t reached(const struct plan_env *env, uint32_t set, const char *sc
     return found;
 }
 
-static bool is_system_schema(const char *schema)
+bool extension_is_system_schema(const char *schema)
 {
     return schema == NULL || strcmp(schema, "pg_catalog") == 0 ||
            strcmp(schema, "information_schema") == 0;
@@ -78,57 +79,35 @@ enum extension extension_meant(const struct plan_env *env, const char *schema, c
                                bool is_operator)
 {
     uint32_t set = extensions_offering(slice_str(name), is_operator);
-    if ((set & EXTENSION_BIT(EXTENSION_NONE)) != 0 && is_system_schema(schema)) {
+    if ((set & EXTENSION_BIT(EXTENSION_NONE)) != 0 && extension_is_system_schema(schema)) {
         return EXTENSION_NONE;
     }
-    set = reached(env, set, schema, is_operator);
+    set = extensions_reached(env, set, schema, is_operator);
     return __builtin_popcount(set) == 1 ? (enum extension)__builtin_ctz(set) : EXTENSION_NONE;
 }
 
-void extension_needed(struct analyzer *z, uint32_t member)
+const char *extension_prefix(const struct plan_env *env, struct arena *a, uint32_t member)
 {
     enum extension e = extension_of(member);
-    if (e != EXTENSION_NONE) {
-        z->q->extensions |= EXTENSION_BIT(e);
-        z->q->extensions_database = z->env->database_id;
-    }
+    const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
+    return x == NULL || extension_is_in(env, e, NULL)
+               ? ""
+               : arena_printf(a, "%s.", quote_name(a, schema_name(env->catalog, x->schema_id)));
 }
 
-struct status *extension_resolve(struct analyzer *z, const char *schema, struct slice name,
-                                 const type_oid *args, int nargs, bool star,
-                                 const struct func_def **out, type_oid *out_args,
-                                 type_oid *out_result)
+const char *extensions_shown(const struct plan_env *env, struct arena *a, const char *sql)
 {
-    uint32_t set = schema == NULL             ? extensions_of_types(args, nargs)
-                   : is_system_schema(schema) ? EXTENSION_BIT(EXTENSION_NONE)
-                                              : 0;
-    struct status *st = func_resolve_in(set, name, args, nargs, star, out, out_args, out_result);
-    uint32_t more =
-        st != NULL ? reached(z->env, extensions_offering(name, false), schema, false) : 0;
-    if (more != 0) {
-        status_free(st);
-        st = func_resolve_in(set | more, name, args, nargs, star, out, out_args, out_result);
+    for (enum extension e = 1; e < EXTENSION_END && strstr(sql, "\"#") != NULL; e++) {
+        SCOPED_BUF(b);
+        const char *token = arena_printf(a, "\"#%s\".", extension_def(e)->name), *from = sql;
+        for (const char *p; (p = strstr(from, token)) != NULL; from = p + strlen(token)) {
+            buf_printf(&b, "%.*s%s", (int)(p - from), from,
+                       extension_prefix(env, a, extension_def(e)->first));
+        }
+        if (from != sql) {
+            buf_printf(&b, "%s", from);
+            sql = arena_strndup(a, b.data, b.len);
+        }
     }
-    TRY(st);
-    extension_needed(z, (*out)->id);
-    return NULL;
-}
-
-struct status *extension_resolve_op(struct analyzer *z, struct slice op, type_oid left,
-                                    type_oid right, const struct func_def **out, type_oid *out_left,
-                                    type_oid *out_right, type_oid *out_result)
-{
-    struct status *st = func_resolve_op(op, left, right, out, out_left, out_right, out_result);
-    /* Between two literals an extension's operator of texts goes before one of other types. */
-    bool is_open =
-        st != NULL || (left == TYPE_UNKNOWN && right == TYPE_UNKNOWN && *out_left != TYPE_TEXT);
-    uint32_t more = is_open ? reached(z->env, extensions_offering(op, true), NULL, true) : 0;
-    if (more != 0) {
-        status_free(st);
-        st = func_resolve_op_in(EXTENSION_BIT(EXTENSION_NONE) | more, op, left, right, out,
-                                out_left, out_right, out_result);
-    }
-    TRY(st);
-    extension_needed(z, (*out)->id);
-    return NULL;
+    return sql;
 }

@@ -8,10 +8,13 @@
 #ifndef ROUTER_ANALYZE_EXTENSION_H
 #define ROUTER_ANALYZE_EXTENSION_H
 
-#include "router/plan.h"
+#include "router/env.h"
 #include "sql/extension.h"
-
-struct analyzer;
+/* Those extensions of the set whose members a name with this schema (NULL: none) can mean. */
+uint32_t extensions_reached(const struct plan_env *env, uint32_t set, const char *schema,
+                            bool is_operator);
+/* Whether a name with this schema (NULL: none) can mean something that is built in. */
+bool extension_is_system_schema(const char *schema);
 
 /* In the session's database; NULL: not created there, or EXTENSION_NONE. */
 const Sherd__V1__ExtensionDesc *extension_desc(const struct plan_env *env, enum extension e);
@@ -26,16 +29,15 @@ type_oid extension_type(const struct plan_env *env, const char *schema, const ch
 /* The extension whose function or operator the name means whatever the arguments are, or none. */
 enum extension extension_meant(const struct plan_env *env, const char *schema, const char *name,
                                bool is_operator);
+/* Those extensions of the set whose members a name with this schema (NULL: none) can mean. */
+uint32_t extensions_reached(const struct plan_env *env, uint32_t set, const char *schema,
+                            bool is_operator);
+/* Whether a name with this schema (NULL: none) can mean something that is built in. */
+bool extension_is_system_schema(const char *schema);
 
-/* The plan holds while the extension that has this function or type stays as it is. */
-void extension_needed(struct analyzer *z, uint32_t member);
-/* func_resolve() and func_resolve_op() with the extensions of the database. */
-struct status *extension_resolve(struct analyzer *z, const char *schema, struct slice name,
-                                 const type_oid *args, int nargs, bool star,
-                                 const struct func_def **out, type_oid *out_args,
-                                 type_oid *out_result) STATUS_MUST_CHECK;
-struct status *extension_resolve_op(struct analyzer *z, struct slice op, type_oid left,
-                                    type_oid right, const struct func_def **out, type_oid *out_left,
-                                    type_oid *out_right, type_oid *out_result) STATUS_MUST_CHECK;
+/* What stands before the name of a function, type or operator class: "" or "public.". */
+const char *extension_prefix(const struct plan_env *env, struct arena *a, uint32_t member);
+/* The kept text with the schemas of extensions, where they are needed. */
+const char *extensions_shown(const struct plan_env *env, struct arena *a, const char *sql);
 
 #endif

@@ -1,9 +1,9 @@
 /* See inherit.h. */
 #include "inherit.h"
 
-#include "analyze/analyze.h"
-#include "schema/table_set.h"
 #include "partition.h"
+#include "table.h"
+#include "table_set.h"
 
 /* ---- relatives ---- */
 

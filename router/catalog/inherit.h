@@ -22,7 +22,7 @@
 #ifndef ROUTER_PLAN_INHERIT_H
 #define ROUTER_PLAN_INHERIT_H
 
-#include "router/plan.h"
+#include "router/env.h"
 
 /* ---- relatives ---- */
 

@@ -12,7 +12,7 @@
 #ifndef ROUTER_ANALYZE_OPCLASS_H
 #define ROUTER_ANALYZE_OPCLASS_H
 
-#include "router/plan.h"
+#include "router/env.h"
 #include "sql/terms.h"
 
 struct access_method {

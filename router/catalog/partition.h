@@ -19,7 +19,7 @@
 #ifndef ROUTER_PLAN_PARTITION_H
 #define ROUTER_PLAN_PARTITION_H
 
-#include "router/plan.h"
+#include "router/env.h"
 
 #define PARTITION_KEYS_MAX 32
 #define PARTITION_DEPTH_MAX 32
@@ -102,11 +102,9 @@ int partition_slot(const struct partition *p, const struct datum *values, int n,
 /* The child that has the rows of a slot; -1: none. */
 int partition_of_slot(const struct partition *p, int slot);
 
-/* ---- trees ---- */
-struct status *partition_tree_make(struct fiber *f, const struct plan_env *env, struct arena *a,
-                                   const Sherd__V1__TableDesc *t,
-                                   const struct partition_tree **out) STATUS_MUST_CHECK;
-const struct partition *partition_leaf(const struct partition_tree *tree, uint32_t table_id);
+/* ---- trees (analyze/partition_tree.h builds them) ---- */
+/* The number of tables in the tree below t, with t itself. */
+size_t partition_family_size(const struct catalog *c, const Sherd__V1__TableDesc *t);
 /* The leaf for row i of the root's rows, or else the level that has no partition for it; `key` has
  * room for PARTITION_KEYS_MAX values and gets those of the last level. */
 struct status *partition_route(const struct partition_tree *tree, struct arena *a,

@@ -1,12 +1,15 @@
 /*
- * System relations: the registry, and the building of rows. What there is stands in
+ * System relations: the registry. What there is stands in
  * system_tables.h; the functions that fill them are in system_class.c (what pg_class and its kin
  * show), system_types.c, system_cluster.c and system_info.c (information_schema).
  *
  * A scan shows the session's database as of the statement's catalog snapshot. Hidden things stay
  * hidden: the key column of a table without a primary key, and its index.
  */
-#include "pg_catalog/system_internal.h"
+#include "system.h"
+
+#include "objects.h"
+#include "system_tables.h"
 #include "system_views.h"
 
 #include "base/check.h"
@@ -27,10 +30,11 @@ SYSTEM_VIEWS(VIEW)
 #define HEAD(schema, name, oid)                                                                    \
 #schema, #name, oid, sizeof(columns_##schema##_##name) / sizeof(struct system_column),         \
         columns_##schema##_##name
-#define ROW(schema, name, oid, kind, fill, ...) {HEAD(schema, name, oid), system_fill_##fill, NULL},
+#define ROW(schema, name, oid, kind, fill, ...)                                                    \
+    {HEAD(schema, name, oid), .is_empty = __builtin_strcmp(#fill, "nothing") == 0},
 #define X(name, type, value) "(" value ")::pg_catalog." #type " AS " #name ", "
 #define VIEW(schema, name, oid, from, columns)                                                     \
-    {HEAD(schema, name, oid), NULL, "SELECT " columns "1 FROM " from},
+    {HEAD(schema, name, oid), .query = "SELECT " columns "1 FROM " from},
 static const struct system_table tables[] = {SYSTEM_TABLES(ROW) SYSTEM_VIEWS(VIEW)};
 
 static const char kinds[] = {
@@ -67,19 +71,11 @@ bool system_table_shows_catalog(const struct system_table *t)
         "pg_timezone_names",
         "pg_stat_statements",
     };
-    bool is_other = t->fill == system_fill_nothing;
+    bool is_other = t->is_empty;
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]) && !is_other; i++) {
         is_other = strcmp(t->name, others[i]) == 0;
     }
     return !is_other;
-}
-
-FILL(nothing)
-{
-    (void)f;
-    (void)x;
-    (void)rows;
-    return NULL;
 }
 
 const struct system_table *system_table_find(struct slice schema, struct slice name)
@@ -133,130 +129,97 @@ const struct system_table *system_table_by_oid(uint32_t oid)
     return NULL;
 }
 
-/* ---- rows ---- */
+static const struct {
+    const char *relation, *column;
+    enum system_key key;
+} keys[] = {
+    {"pg_attrdef", "adrelid", SYSTEM_KEY_OID},
+    {"pg_attribute", "attrelid", SYSTEM_KEY_OID},
+    {"pg_class", "oid", SYSTEM_KEY_OID},
+    {"pg_class", "relname", SYSTEM_KEY_NAME},
+    {"pg_collation", "oid", SYSTEM_KEY_OID},
+    {"pg_constraint", "confrelid", SYSTEM_KEY_REFERRED},
+    {"pg_constraint", "conindid", SYSTEM_KEY_REFERRED},
+    {"pg_constraint", "conname", SYSTEM_KEY_NAME},
+    {"pg_constraint", "conrelid", SYSTEM_KEY_OID},
+    {"pg_constraint", "contypid", SYSTEM_KEY_OID},
+    {"pg_constraint", "oid", SYSTEM_KEY_OID},
+    {"pg_depend", "objid", SYSTEM_KEY_OID},
+    {"pg_depend", "refobjid", SYSTEM_KEY_REFERRED},
+    {"pg_description", "objoid", SYSTEM_KEY_OID},
+    {"pg_enum", "enumtypid", SYSTEM_KEY_OID},
+    {"pg_index", "indexrelid", SYSTEM_KEY_OID},
+    {"pg_index", "indrelid", SYSTEM_KEY_OID},
+    {"pg_statistic_ext", "stxrelid", SYSTEM_KEY_OID},
+    {"pg_indexes", "indexname", SYSTEM_KEY_NAME},
+    {"pg_indexes", "tablename", SYSTEM_KEY_NAME},
+    {"pg_inherits", "inhparent", SYSTEM_KEY_OID},
+    {"pg_inherits", "inhrelid", SYSTEM_KEY_OID},
+    {"pg_largeobject", "loid", SYSTEM_KEY_OID},
+    {"pg_largeobject_metadata", "oid", SYSTEM_KEY_OID},
+    {"pg_partitioned_table", "partrelid", SYSTEM_KEY_OID},
+    {"pg_matviews", "matviewname", SYSTEM_KEY_NAME},
+    {"pg_rewrite", "ev_class", SYSTEM_KEY_OID},
+    {"pg_rewrite", "oid", SYSTEM_KEY_OID},
+    {"pg_sequence", "seqrelid", SYSTEM_KEY_OID},
+    {"pg_type", "oid", SYSTEM_KEY_OID},
+    {"pg_type", "typname", SYSTEM_KEY_NAME},
+    {"pg_type", "typtype", SYSTEM_KEY_TYPE_KIND},
+    {"pg_views", "viewname", SYSTEM_KEY_NAME},
+    {"columns", "table_name", SYSTEM_KEY_NAME},
+    {"tables", "table_name", SYSTEM_KEY_NAME},
+    {"views", "table_name", SYSTEM_KEY_NAME},
+    {"key_column_usage", "constraint_name", SYSTEM_KEY_NAME},
+    {"key_column_usage", "table_name", SYSTEM_KEY_NAME},
+    {"table_constraints", "constraint_name", SYSTEM_KEY_NAME},
+    {"table_constraints", "table_name", SYSTEM_KEY_NAME},
+};
 
-void rows_begin(struct row_maker *m, struct exec *x, struct system_rows *out, const char *schema,
-                const char *name)
+enum system_key system_key(const struct system_table *t, int column)
 {
-    m->out = out;
-    m->table = system_table_find(slice_str(schema), slice_str(name));
-    ASSERT(m->table != NULL && m->table->ncols <= SYSTEM_COLUMNS_MAX);
-    m->x = x;
-    m->a = x->arena;
-    m->c = x->env.catalog;
-    m->db = x->env.database_id;
-    m->n = 0;
-}
-
-static type_oid next_type(const struct row_maker *m)
-{
-    ASSERT(m->n < m->table->ncols);
-    return m->table->cols[m->n].type;
-}
-
-static void put(struct row_maker *m, struct datum d)
-{
-    m->v[m->n++] = d;
-}
-
-void put_null(struct row_maker *m)
-{
-    (void)next_type(m);
-    put(m, DATUM_NULL);
-}
-
-void put_datum(struct row_maker *m, struct datum d)
-{
-    (void)next_type(m);
-    put(m, d);
-}
-
-void put_nulls(struct row_maker *m, int n)
-{
-    while (n-- > 0) {
-        put_null(m);
+    for (size_t i = 0; column < t->ncols && i < sizeof(keys) / sizeof(keys[0]); i++) {
+        if (strcmp(t->name, keys[i].relation) == 0 &&
+            strcmp(t->cols[column].name, keys[i].column) == 0) {
+            return keys[i].key;
+        }
     }
+    return SYSTEM_KEY_NONE;
 }
 
-void put_int(struct row_maker *m, int64_t v)
+static const struct system_column sequence_columns[] = {
+    {"last_value", TYPE_INT8}, {"log_cnt", TYPE_INT8}, {"is_called", TYPE_BOOL}};
+
+const struct system_table *system_sequence(struct arena *a, const char *schema,
+                                           const Sherd__V1__SequenceDesc *q)
 {
-    type_oid t = next_type(m);
-    if (t == TYPE_NUMERIC || t == TYPE_FLOAT4 || t == TYPE_FLOAT8) {
-        put_float(m, (double)v);
-        return;
+    struct system_table *t = ARENA_NEW(a, struct system_table);
+    *t = (struct system_table){.schema = arena_strdup(a, schema),
+                               .name = arena_strdup(a, q->name),
+                               .oid = (uint32_t)q->id,
+                               .ncols = 3,
+                               .cols = sequence_columns,
+                               .source = SYSTEM_SOURCE_SEQUENCE};
+    return t;
+}
+
+static const struct system_column keyword_columns[] = {{"word", TYPE_TEXT},
+                                                       {"catcode", TYPE_CHAR},
+                                                       {"barelabel", TYPE_BOOL},
+                                                       {"catdesc", TYPE_TEXT},
+                                                       {"baredesc", TYPE_TEXT}};
+
+const struct system_table *system_set_function(struct slice name)
+{
+    static const struct system_table keywords = {.schema = "pg_catalog",
+                                                 .name = "pg_get_keywords",
+                                                 .ncols = 5,
+                                                 .cols = keyword_columns,
+                                                 .source = SYSTEM_SOURCE_KEYWORDS};
+    if (slice_eq(name, slice_str("pg_show_all_settings"))) {
+        return system_table_find(slice_str("pg_catalog"), slice_str("pg_settings"));
     }
-    ASSERT(type_find(t)->is_inline && t != TYPE_BOOL && t != TYPE_CHAR);
-    put(m, datum_int(v));
-}
-
-void put_oid(struct row_maker *m, uint32_t v)
-{
-    ASSERT(next_type(m) == TYPE_OID);
-    put(m, datum_int(v));
-}
-
-void put_bool(struct row_maker *m, bool v)
-{
-    ASSERT(next_type(m) == TYPE_BOOL);
-    put(m, datum_bool(v));
-}
-
-void put_char(struct row_maker *m, char v)
-{
-    ASSERT(next_type(m) == TYPE_CHAR);
-    put(m, datum_int(v));
-}
-
-void put_float(struct row_maker *m, double v)
-{
-    type_oid t = next_type(m);
-    ASSERT(t == TYPE_FLOAT4 || t == TYPE_FLOAT8);
-    put(m, datum_float(v));
-}
-
-void put_text(struct row_maker *m, const char *s)
-{
-    type_oid t = next_type(m);
-    ASSERT(t == TYPE_TEXT || t == TYPE_NAME || t == TYPE_VARCHAR);
-    put(m, s == NULL ? DATUM_NULL : datum_bytes(slice_str(s)));
-}
-
-void put_bytes(struct row_maker *m, struct slice s)
-{
-    ASSERT(next_type(m) == TYPE_BYTEA);
-    put(m, datum_bytes(s));
-}
-
-void put_yes_no(struct row_maker *m, bool v)
-{
-    put_text(m, v ? "YES" : "NO");
-}
-
-void put_ints(struct row_maker *m, const int64_t *v, int n)
-{
-    const struct type_info *t = type_find(next_type(m));
-    ASSERT(t->element != 0 && type_find(t->element)->is_inline);
-    struct datum *d = ARENA_ARRAY(m->a, struct datum, n + 1);
-    for (int i = 0; i < n; i++) {
-        d[i] = datum_int(v[i]);
+    if (slice_has_prefix(name, slice_str("pg_available_extension"))) {
+        return system_table_find(slice_str("pg_catalog"), name);
     }
-    put(m, array_build(m->a, t->element, d, n));
-}
-
-void put_texts(struct row_maker *m, const char *const *v, int n)
-{
-    const struct type_info *t = type_find(next_type(m));
-    ASSERT(t->element == TYPE_TEXT || t->element == TYPE_NAME);
-    struct datum *d = ARENA_ARRAY(m->a, struct datum, n + 1);
-    for (int i = 0; i < n; i++) {
-        d[i] = datum_bytes(slice_str(v[i]));
-    }
-    put(m, array_build(m->a, t->element, d, n));
-}
-
-void row_end(struct row_maker *m)
-{
-    ASSERT(m->n == m->table->ncols);
-    system_row(m->out, m->v);
-    m->n = 0;
+    return slice_eq(name, slice_str(keywords.name)) ? &keywords : NULL;
 }

@@ -4,8 +4,8 @@
  */
 #include "ddl.h"
 
+#include "catalog/names.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
 /* ---- statements ---- */
 

@@ -2,10 +2,6 @@
  * that are there go on. */
 #include "alter_database.h"
 
-#include "observe/peers.h"
-#include "session/identity.h"
-#include "session/session_internal.h"
-
 struct status *database_set_option(struct ddl *d, Sherd__V1__DatabaseDesc *db,
                                    const PgQuery__DefElem *e)
 {
@@ -83,23 +79,4 @@ struct status *database_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     ddl_put_bytes(d, key_db_name(d, db->name), key_id4(d, "", db->id));
     ddl_put(d, key_id4(d, "db/", db->id), db);
     return ddl_apply(d);
-}
-
-struct status *database_end_sessions(struct ddl *d, uint32_t id)
-{
-    struct session *s = d->x->env.session;
-    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
-    Sherd__V1__ObserveReply all, one;
-    q.database = id;
-    TRY(peers_ask(d->f, s, &q, d->a, &all));
-    for (size_t i = 0; i < all.n_sessions; i++) { /* all of them, or none */
-        TRY(identity_may_signal(s, all.sessions[i]->role, false));
-    }
-    q.what = SHERD__V1__OBSERVE__OBSERVE_TERMINATE;
-    for (size_t i = 0; i < all.n_sessions; i++) {
-        q.pid = all.sessions[i]->pid;
-        q.connected_us = all.sessions[i]->connected_us;
-        TRY(peers_ask(d->f, s, &q, d->a, &one));
-    }
-    return NULL;
 }

@@ -9,7 +9,5 @@ struct status *database_rename(struct ddl *d, const PgQuery__RenameStmt *s) STAT
 /* An option that can be changed later, too. */
 struct status *database_set_option(struct ddl *d, Sherd__V1__DatabaseDesc *db,
                                    const PgQuery__DefElem *e) STATUS_MUST_CHECK;
-/* On all nodes: DROP DATABASE ... WITH (FORCE). */
-struct status *database_end_sessions(struct ddl *d, uint32_t id) STATUS_MUST_CHECK;
 
 #endif

@@ -1,13 +1,12 @@
 /* COMMENT ON: which object it is, and its comment, which locks nothing and goes with the object. */
 #include "ddl.h"
 
+#include "catalog/names.h"
 #include "ddl/access/access.h"
 #include "ddl/type/collations.h"
-#include "extension.h"
-#include "large/statements.h"
-#include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 #include "ddl/type/type.h"
+#include "extension.h"
+#include "router_internal.h"
 
 struct object {
     uint32_t class_id, id, sub;
@@ -145,9 +144,9 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
         const Sherd__V1__DatabaseDesc *x = catalog_database(d->catalog, slice_str(name));
         *out = (struct object){CLASS_PG_DATABASE, x != NULL ? x->id : 0, 0};
         if (x == NULL) { /* a dump may have been made under another name */
-            session_notice(d->x->env.session,
-                           status_sql(NOT_FOUND, "3D000", "database \"%s\" does not exist", name),
-                           "WARNING");
+            env_notice(&d->x->env,
+                       status_sql(NOT_FOUND, "3D000", "database \"%s\" does not exist", name),
+                       "WARNING");
         }
         return NULL;
     }
@@ -206,7 +205,7 @@ struct status *ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
     d->tag = "COMMENT";
     struct object o = {0};
     if (s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT) {
-        return large_ddl_comment(d, s);
+        return ddl_hooks(d)->large.comment(d, s);
     }
     TRY(find_object(d, s, &o));
     if (o.id == 0) {

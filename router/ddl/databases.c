@@ -8,11 +8,10 @@
 #include "alter_database.h"
 #include "ddl.h"
 
+#include "catalog/names.h"
 #include "ddl/access/access.h"
-#include "archive/archive.h"
 #include "ddl/type/collations.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
 #include "base/log.h"
 
@@ -109,7 +108,7 @@ static struct status *find_template(struct ddl *d, const PgQuery__CreatedbStmt *
                             : status_sql(NOT_FOUND, "3D000",
                                          "template database \"%s\" does not exist", name);
     }
-    if (*out != NULL && (database_is_empty(d->catalog, (*out)->id) ||
+    if (*out != NULL && (ddl_hooks(d)->archive.database_is_empty(d->catalog, (*out)->id) ||
                          !version_has(meta_version(d->router->meta), FEATURE_BACKUP))) {
         *out = NULL;
     }
@@ -157,7 +156,7 @@ struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s
     if (from != NULL) {
         TRY(check_locales(s, from, db->locales));
         db->locales = from->locales;
-        return database_copy(d, from, db);
+        return ddl_hooks(d)->archive.database_copy(d, from, db);
     }
     database_put(d, id, id + 1, db);
     return ddl_apply(d);

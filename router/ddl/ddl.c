@@ -1,16 +1,16 @@
 /* Dispatch of schema changes, and what they share: see ddl.h. */
 #include "ddl.h"
-#include "ddl/access/access.h"
 #include "alter_database.h"
-#include "ddl/type/row_type.h"
-#include "session/identity.h"
+#include "ddl/access/access.h"
 #include "ddl/table/statistics.h"
 #include "ddl/table/temporary.h"
+#include "ddl/type/row_type.h"
+#include "schema/object_ids.h"
 
 #include "analyze/analyze.h"
-#include "router_internal.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 #include "ddl/type/type.h"
+#include "router_internal.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -21,7 +21,6 @@
 #include <stdlib.h>
 
 #define ATTEMPTS_MAX 8
-#define IDS_AT_ONCE 64
 
 /* ---- the change under construction ---- */
 
@@ -98,6 +97,20 @@ void ddl_change_init(struct ddl *d)
 {
     sherd__v1__meta_txn_request__init(&d->txn);
     d->cap_compares = d->cap_puts = d->cap_deletes = 0;
+}
+
+struct ddl change_begin(struct fiber *f, struct router *r)
+{
+    struct ddl d = {
+        .f = f, .router = r, .a = arena_create(0), .catalog = catalog_current(r->catalog)};
+    ddl_change_init(&d);
+    return d;
+}
+
+void change_end(struct ddl *d)
+{
+    catalog_unref(d->catalog);
+    arena_destroy(d->a);
 }
 
 static void release_catalog(void *c)
@@ -208,25 +221,12 @@ struct slice rel_value(struct ddl *d, char kind, uint64_t id)
     return take_key(d, &b);
 }
 
+/* ---- names ---- */
+
 struct status *ddl_allocate(struct ddl *d, uint32_t count, uint32_t *out_first)
 {
-    struct router *r = d->router;
-    if (r->object_ids_end - r->object_ids < count) { /* each time is a commit: some at once */
-        uint64_t from, n = count > IDS_AT_ONCE ? count : IDS_AT_ONCE;
-        TRY(meta_allocate(d->f, r->meta, META_ID_OBJECT, (uint32_t)n, &from));
-        r->object_ids = from;
-        r->object_ids_end = from + n;
-    }
-    uint64_t first = r->object_ids;
-    r->object_ids += count;
-    if (first + count > UINT32_MAX) {
-        return status_sql(LIMIT, "54000", "no more object ids");
-    }
-    *out_first = (uint32_t)first;
-    return NULL;
+    return object_ids_take(d->f, d->router, count, out_first);
 }
-
-/* ---- names ---- */
 
 const char *node_str(const PgQuery__Node *n)
 {
@@ -240,7 +240,7 @@ void ddl_notice(struct ddl *d, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    session_notice(d->x->env.session, status_sql(INVALID, "00000", "%s", text), "NOTICE");
+    env_notice(&d->x->env, status_sql(INVALID, "00000", "%s", text), "NOTICE");
 }
 
 static struct status *creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
@@ -841,7 +841,8 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
         x->env.catalog = d.catalog;
         ddl_change_init(&d);
         d.tag = ddl_tag(p, i);
-        d.role = x->env.session != NULL ? identity_of(x->env.session, d.catalog)->role : 0;
+        d.role =
+            x->env.session != NULL ? ddl_hooks(&d)->session.role(x->env.session, d.catalog) : 0;
         x->env.role = 0;
         st = ddl_run_permitted(&d, parsed_node(p, i));
         arena_on_free(d.a, release_catalog, d.catalog);

@@ -16,8 +16,12 @@
 #define ROUTER_DDL_DDL_H
 
 #include "api/pb.h"
-#include "router/plan.h"
-#include "router/session.h"
+#include "base/scoped.h"
+#include "catalog/objects.h"
+#include "hooks.h"
+#include "router/ddl.h"
+#include "router/exec.h"
+#include "router_internal.h"
 #include "schema/schema_txn.h"
 
 #include "sherd/v1/shard.pb-c.h"
@@ -40,8 +44,17 @@ struct ddl {
     uint32_t role; /* who asks, as in struct plan_env; x->env has 0, for queries of our own */
 };
 
+static inline const struct ddl_hooks *ddl_hooks(const struct ddl *d)
+{
+    return d->router->ddl_hooks;
+}
+
 /* ---- the change under construction (ddl.c) ---- */
 void ddl_change_init(struct ddl *d);
+struct ddl change_begin(struct fiber *f, struct router *r);
+void change_end(struct ddl *d);
+/* A change of the metadata space, with an arena and a catalog, until the block ends. */
+#define SCOPED_CHANGE(name, f, r) struct ddl name SCOPED(change_end) = change_begin(f, r)
 void ddl_compare(struct ddl *d, struct slice key); /* must be as in d->catalog */
 void ddl_compare_revision(struct ddl *d, struct slice key, uint64_t revision);
 void ddl_must_not_exist(struct ddl *d, struct slice key);
@@ -131,8 +144,6 @@ struct status *expr_text(struct ddl *d, const char *table, PgQuery__Node *expr,
 /* The same of a kept one, in which the column `from` is called `to`; from NULL: as it was. */
 struct status *expr_text_renamed(struct ddl *d, const char *table, const char *sql,
                                  const char *from, const char *to, char **out) STATUS_MUST_CHECK;
-/* As it is shown: with the names of sequences. */
-const char *expr_shown(const struct plan_env *env, struct arena *a, const char *sql);
 
 /* ---- lock.c ---- */
 /* The transaction uses the tables, as a statement does that reads or writes them

@@ -6,10 +6,10 @@
 #include "ddl/type/row_type.h"
 #include "ddl/view/view.h"
 
-#include "router_internal.h"
-#include "pg_catalog/system_internal.h"
-#include "schema/table_set.h"
+#include "catalog/names.h"
+#include "catalog/table_set.h"
 #include "ddl/type/type.h"
+#include "router_internal.h"
 
 #include "base/check.h"
 #include "base/log.h"
@@ -475,11 +475,11 @@ static struct status *drop_schema_contents(struct ddl *d, const Sherd__V1__Schem
     if (in->set.count == 1) {
         ddl_notice(d, "%.*s", (int)lines.len, (const char *)lines.data);
     } else if (in->set.count > 1) {
-        session_notice(d->x->env.session,
-                       status_detail(status_sql(INVALID, "00000",
-                                                "drop cascades to %d other objects", in->set.count),
-                                     "%.*s", (int)lines.len, (const char *)lines.data),
-                       "NOTICE");
+        env_notice(&d->x->env,
+                   status_detail(status_sql(INVALID, "00000", "drop cascades to %d other objects",
+                                            in->set.count),
+                                 "%.*s", (int)lines.len, (const char *)lines.data),
+                   "NOTICE");
     }
     buf_deinit(&lines);
     /* Views of other schemas that read these go too. */
@@ -549,7 +549,8 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     if (db->is_template || strcmp(db->name, "template1") == 0) {
         return status_sql(INVALID, "42809", "cannot drop a template database");
     }
-    TRY(s->n_options > 0 ? database_end_sessions(d, db->id) : NULL); /* FORCE is the only one */
+    TRY(s->n_options > 0 ? ddl_hooks(d)->session.end_sessions(d->f, d->x->env.session, db->id, d->a)
+                         : NULL); /* FORCE is the only one */
     struct schemas_of all = {.database = db->id, .a = d->a};
     catalog_each_schema(d->catalog, note_schema, &all);
     for (size_t i = 0; i < all.count; i++) {

@@ -5,12 +5,12 @@
  */
 #include "extension.h"
 
-#include "catalog/opclass.h"
 #include "base/scoped.h"
+#include "catalog/names.h"
+#include "catalog/opclass.h"
+#include "ddl/type/type.h"
 #include "print/print.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
-#include "ddl/type/type.h"
 
 static struct slice key_of(struct ddl *d, const Sherd__V1__ExtensionDesc *x)
 {

@@ -41,25 +41,4 @@ bool extension_is_implied(struct ddl *d, enum extension e, const Sherd__V1__Tabl
 /* For each node of a tree whose text will be kept: a member gets the schema "#<extension>". */
 void extension_settle(struct ddl *d, ProtobufCMessage *m);
 
-/* ---- system_extension.c ---- */
-struct row_maker;
-/* What stands before the name of a function, type or operator class: "" or "public.". */
-const char *extension_prefix(const struct plan_env *env, struct arena *a, uint32_t member);
-/* The kept text with the schemas of extensions, where they are needed. */
-const char *extensions_shown(const struct plan_env *env, struct arena *a, const char *sql);
-/* False for a member of an extension that the database does not have. */
-bool member_is_listed(const struct row_maker *m, uint32_t member);
-uint32_t member_schema(const struct plan_env *env, uint32_t member);
-/* Puts its schema and its owner, also of what is built in. */
-void put_member_place(struct row_maker *m, uint32_t member);
-/* pg_describe_object() of an extension, function, operator or operator class; NULL: it is none. */
-const char *member_words(const struct plan_env *env, struct arena *a, uint32_t class_id,
-                         uint32_t oid);
-void extension_dependencies(struct row_maker *m);
-void extension_descriptions(struct row_maker *m);
-
-/* ---- system_search.c ---- */
-/* The comment of a built-in object of full-text search, or NULL. */
-const char *search_description(struct arena *a, uint32_t class_id, uint32_t oid);
-
 #endif

@@ -16,7 +16,6 @@
  */
 #include "schema/schema_txn.h"
 
-#include "archive/archive.h"
 #include "router_internal.h"
 #include "rows.h"
 
@@ -158,7 +157,7 @@ static struct status *finish(struct ddl *d, const Sherd__V1__JobDesc *job, uint6
     const Sherd__V1__SchemaChange *x = job->schema;
     TRY(finalize(d, x));
     crash_at(CRASH_JOB_FINALIZED);
-    TRY(archive_wipe(d, x));
+    TRY(ddl_hooks(d)->archive.wipe(d, x));
     ddl_compare_revision(d, job_key(d, job->id), revision);
     ddl_delete(d, job_key(d, job->id));
     return ddl_commit(d);

@@ -1,7 +1,7 @@
 /* See literals.h. */
 #include "literals.h"
 
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 
 #include "analyze/analyze.h"
 #include "analyze/view.h"

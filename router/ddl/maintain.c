@@ -6,15 +6,14 @@
  */
 #include "ddl.h"
 
+#include "catalog/names.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
-#include "ddl/access/access.h"
-#include "ddl/type/collations.h"
 #include "catalog/partition.h"
-#include "router/session.h"
-#include "stats/stats.h"
+#include "ddl/access/access.h"
 #include "ddl/table/tuning.h"
+#include "ddl/type/collations.h"
+#include "stats/stats.h"
 
 static struct status *check_words(const char *what, size_t n, PgQuery__Node **options,
                                   const char *const *known)
@@ -98,20 +97,20 @@ static struct status *analyze_family(struct ddl *d, const PgQuery__VacuumStmt *s
         bool *columns;
         if (!actor_is(ddl_actor(d), role_of_owner(d->catalog, t->owner), MEMBER_INHERITS) &&
             !actor_is(ddl_actor(d), ROLE_DATABASE_OWNER, MEMBER_INHERITS)) {
-            session_notice(d->x->env.session,
-                           status_sql(DENIED, "01000",
-                                      "skipping \"%s\" --- only table or database owner can %s it",
-                                      t->name, s->is_vacuumcmd ? "vacuum" : "analyze"),
-                           "WARNING");
+            env_notice(&d->x->env,
+                       status_sql(DENIED, "01000",
+                                  "skipping \"%s\" --- only table or database owner can %s it",
+                                  t->name, s->is_vacuumcmd ? "vacuum" : "analyze"),
+                       "WARNING");
             continue;
         }
         TRY(named_columns(d, root, v, &columns)); /* errors name the table that was asked for */
         TRY(named_columns(d, t, v, &columns));
         if (is_on(s, "verbose")) {
-            session_notice(d->x->env.session,
-                           status_sql(INVALID, "00000", "analyzing \"%s.%s\"",
-                                      schema_name(d->catalog, t->schema_id), t->name),
-                           "INFO");
+            env_notice(&d->x->env,
+                       status_sql(INVALID, "00000", "analyzing \"%s.%s\"",
+                                  schema_name(d->catalog, t->schema_id), t->name),
+                       "INFO");
         }
         TRY(stats_analyze(d->f, d->x, t, columns));
     }
@@ -151,12 +150,12 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
                                            "provided");
         }
         if (!is_table(&r)) {
-            session_notice(d->x->env.session,
-                           status_sql(INVALID, "01000",
-                                      "skipping \"%s\" --- cannot %s non-tables or special system "
-                                      "tables",
-                                      relation_name(&r), s->is_vacuumcmd ? "vacuum" : "analyze"),
-                           "WARNING");
+            env_notice(&d->x->env,
+                       status_sql(INVALID, "01000",
+                                  "skipping \"%s\" --- cannot %s non-tables or special system "
+                                  "tables",
+                                  relation_name(&r), s->is_vacuumcmd ? "vacuum" : "analyze"),
+                       "WARNING");
             continue;
         }
         TRY(analyzes && r.table != NULL ? analyze_family(d, s, r.table, v) : NULL);

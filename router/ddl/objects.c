@@ -1,11 +1,11 @@
 /* Schemas. */
 #include "ddl.h"
 
+#include "catalog/names.h"
 #include "ddl/access/access.h"
+#include "ddl/type/type.h"
 #include "rename_schema.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
-#include "ddl/type/type.h"
 
 #include "base/check.h"
 

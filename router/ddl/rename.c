@@ -2,16 +2,16 @@
 #include "ddl/table/alter.h"
 #include "alter_database.h"
 
+#include "catalog/names.h"
 #include "ddl/access/access.h"
-#include "extension.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
-#include "rename_schema.h"
-#include "router_internal.h"
 #include "ddl/type/row_type.h"
-#include "pg_catalog/system_internal.h"
 #include "ddl/type/type.h"
 #include "ddl/view/view.h"
+#include "extension.h"
+#include "rename_schema.h"
+#include "router_internal.h"
 
 static struct status *name_taken(struct ddl *d, uint32_t schema, const char *name)
 {

@@ -5,8 +5,8 @@
  */
 #include "rename_schema.h"
 
+#include "catalog/names.h"
 #include "ddl/table/alter.h"
-#include "pg_catalog/system_internal.h"
 
 struct renaming {
     struct ddl *d;

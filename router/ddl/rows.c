@@ -7,95 +7,30 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "schema/ranges.h"
 
 #include "sherd/v1/shard.pb-c.h"
 
-#define CALLS_AT_ONCE 32             /* to different shards */
 #define FILL_BYTES ((size_t)1 << 20) /* of keys, about: ends a batch before */
 
-/* ---- the shards of a table ---- */
-
-struct shard_part { /* what a range has in one shard, by the map */
-    uint64_t shard_id;
-    struct slice start, end;
-};
-
-struct shard_parts {
-    struct arena *a;
-    const struct key_span *range;
-    struct shard_part *items;
-    size_t count, cap;
-};
-
-static bool collect(void *ctx, const struct shard_info *s)
+struct status *fence_table(struct ddl *d, uint32_t table_id, uint64_t version,
+                           Sherd__V1__TxnId *own)
 {
-    struct shard_parts *l = ctx;
-    const struct key_span *r = l->range;
-    if (l->count == l->cap) {
-        size_t cap = l->cap == 0 ? 16 : l->cap * 2;
-        l->items = arena_grow(l->a, l->items, l->cap * sizeof(*l->items), cap * sizeof(*l->items));
-        l->cap = cap;
-    }
-    bool is_cut = s->end.len != 0 && slice_cmp(s->end, r->end) < 0;
-    struct shard_part *x = &l->items[l->count++];
-    x->shard_id = s->shard_id;
-    x->start = arena_copy(l->a, slice_cmp(s->start, r->start) > 0 ? s->start : r->start);
-    x->end = arena_copy(l->a, is_cut ? s->end : r->end);
-    return true;
+    struct range_caller by = {d->f, d->router, d->a};
+    return ranges_fence_table(&by, catalog_table_by_id(d->catalog, table_id), version, own);
 }
 
-static struct shard_parts shards_of(struct ddl *d, const struct key_span *ranges, int n)
+struct status *fence_ranges(struct ddl *d, uint32_t table_id, uint64_t version,
+                            Sherd__V1__TxnId *own, const struct key_span *ranges, int n)
 {
-    struct shard_parts l = {.a = d->a};
-    for (int i = 0; i < n; i++) {
-        l.range = &ranges[i];
-        shard_map_scan(router_meta(d->router), ranges[i].start, ranges[i].end, collect, &l);
-    }
-    return l;
+    struct range_caller by = {d->f, d->router, d->a};
+    return ranges_fence(&by, table_id, version, own, ranges, n);
 }
 
-static void fill_range(Sherd__V1__KeyRange *out, const struct shard_part *x)
+struct status *wipe_ranges(struct ddl *d, const struct key_span *ranges, int n)
 {
-    sherd__v1__key_range__init(out);
-    out->start = (ProtobufCBinaryData){x->start.len, (uint8_t *)(uintptr_t)x->start.data};
-    out->end = (ProtobufCBinaryData){x->end.len, (uint8_t *)(uintptr_t)x->end.data};
-}
-
-/* The same request to each of the shards, many at a time: each is an entry in a log of its own. */
-struct part_calls {
-    struct ddl *d;
-    const struct shard_parts *parts;
-    struct status *(*call)(struct fiber *f, struct part_calls *c, const struct shard_part *x);
-    uint32_t table_id; /* of a fence */
-    uint64_t version;
-    Sherd__V1__TxnId *own;
-    size_t next;
-    struct status *st; /* the first error: what has not begun does not begin */
-};
-
-static void call_next(struct fiber *f, void *arg)
-{
-    struct part_calls *c = arg;
-    while (c->st == NULL && c->next < c->parts->count) {
-        struct status *st = c->call(f, c, &c->parts->items[c->next++]);
-        if (c->st == NULL) {
-            c->st = st;
-        } else {
-            status_free(st);
-        }
-    }
-}
-
-static struct status *call_parts(struct part_calls *c)
-{
-    struct fan fan;
-    fan_init(&fan);
-    for (size_t i = 1; i < c->parts->count && i < CALLS_AT_ONCE; i++) {
-        fan_spawn(c->d->f, &fan, FIBER_STACK_SMALL, call_next, c);
-    }
-    call_next(c->d->f, c);
-    fan_wait(c->d->f, &fan);
-    return c->st;
+    struct range_caller by = {d->f, d->router, d->a};
+    return ranges_wipe(&by, ranges, n);
 }
 
 static struct key_span id_range(struct ddl *d, uint32_t table_id, uint32_t index_from,
@@ -107,78 +42,6 @@ static struct key_span id_range(struct ddl *d, uint32_t table_id, uint32_t index
     set_u32(end, index_to == 0 ? table_id + 1 : table_id);
     set_u32(end + 4, index_to);
     return (struct key_span){.start = slice_make(start, 8), .end = slice_make(end, 8)};
-}
-
-struct status *fence_table(struct ddl *d, uint32_t table_id, uint64_t version,
-                           Sherd__V1__TxnId *own)
-{
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, table_id);
-    if (t == NULL) {
-        return NULL; /* dropped: fenced for ever */
-    }
-    int n;
-    const struct key_span *ranges = table_ranges(d->a, t, &n);
-    return fence_ranges(d, table_id, version, own, ranges, n);
-}
-
-/* A shard that was split says MOVED for what is not its own any more: then all over again by a
- * newer map. */
-static struct status *call_ranges(struct part_calls *c, const struct key_span *ranges, int n)
-{
-    struct reroute moved = {0};
-    for (;;) {
-        struct shard_parts l = shards_of(c->d, ranges, n);
-        c->parts = &l;
-        c->next = 0;
-        c->st = NULL;
-        struct status *st = call_parts(c);
-        if (!status_is(st, STATUS_MOVED)) {
-            return st;
-        }
-        status_free(st);
-        TRY(reroute(c->d->f, c->d->router, &moved));
-    }
-}
-
-static struct status *call_fence(struct fiber *f, struct part_calls *c, const struct shard_part *x)
-{
-    Sherd__V1__KeyRange range;
-    Sherd__V1__FenceRequest q = SHERD__V1__FENCE_REQUEST__INIT;
-    void *reply;
-    fill_range(&range, x);
-    q.shard_id = x->shard_id;
-    q.table_id = c->table_id;
-    q.version = c->version;
-    q.txn = c->own;
-    q.range = &range;
-    return shard_call(f, c->d->router, q.shard_id, RPC_SHARD_FENCE, &q, true, c->d->a, &reply,
-                      NULL);
-}
-
-struct status *fence_ranges(struct ddl *d, uint32_t table_id, uint64_t version,
-                            Sherd__V1__TxnId *own, const struct key_span *ranges, int n)
-{
-    struct part_calls c = {
-        .d = d, .call = call_fence, .table_id = table_id, .version = version, .own = own};
-    return call_ranges(&c, ranges, n);
-}
-
-static struct status *call_wipe(struct fiber *f, struct part_calls *c, const struct shard_part *x)
-{
-    Sherd__V1__KeyRange range, *list[1] = {&range};
-    Sherd__V1__WipeRequest q = SHERD__V1__WIPE_REQUEST__INIT;
-    void *reply;
-    fill_range(&range, x);
-    q.shard_id = x->shard_id;
-    q.n_ranges = 1;
-    q.ranges = list;
-    return shard_call(f, c->d->router, q.shard_id, RPC_SHARD_WIPE, &q, true, c->d->a, &reply, NULL);
-}
-
-struct status *wipe_ranges(struct ddl *d, const struct key_span *ranges, int n)
-{
-    struct part_calls c = {.d = d, .call = call_wipe};
-    return call_ranges(&c, ranges, n);
 }
 
 struct status *wipe_indexes(struct ddl *d, uint32_t table_id, uint32_t index_from,

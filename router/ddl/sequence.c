@@ -7,8 +7,8 @@
  */
 #include "ddl.h"
 
+#include "catalog/names.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
 #include "base/check.h"
 

@@ -5,11 +5,11 @@
  */
 #include "ddl.h"
 
-#include "extension.h"
-#include "router_internal.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 #include "ddl/type/type.h"
 #include "ddl/view/view.h"
+#include "extension.h"
+#include "router_internal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -154,37 +154,4 @@ struct status *expr_text_renamed(struct ddl *d, const char *table, const char *s
     }
     parsed_free(p);
     return st;
-}
-
-/* ---- shown to people ---- */
-
-const char *expr_shown(const struct plan_env *env, struct arena *a, const char *sql)
-{
-    static const char cast[] = "'::regclass";
-    sql = types_shown(env, a, sql);
-    struct buf b = {0};
-    const char *from = sql;
-    for (const char *p = strchr(sql, '\''); p != NULL; p = strchr(p + 1, '\'')) {
-        char *end;
-        uint64_t id = strtoull(p + 1, &end, 10);
-        if (end == p + 1 || strncmp(end, cast, sizeof(cast) - 1) != 0) {
-            continue;
-        }
-        const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(env->catalog, id);
-        if (q != NULL) {
-            struct relation r = {.sequence = q};
-            buf_put(&b, from, (size_t)(p - from));
-            buf_printf(&b, "%s", quote_literal(a, relation_text(env, a, &r)));
-            from = end + 1;
-        }
-        p = end;
-    }
-    if (from == sql) {
-        buf_deinit(&b);
-        return sql;
-    }
-    buf_printf(&b, "%s", from);
-    char *text = arena_strndup(a, b.data, b.len);
-    buf_deinit(&b);
-    return text;
 }

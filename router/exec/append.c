@@ -1,8 +1,9 @@
 /* P_APPEND at execution (plan/append.h): prunes, then opens one leaf after the other. */
 #include "plan/append.h"
 
-#include "exec.h"
+#include "analyze/partition_tree.h"
 #include "catalog/inherit.h"
+#include "exec.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 

@@ -1,6 +1,7 @@
 /* See deferred.h. */
 #include "deferred.h"
 
+#include "analyze/partition_tree.h"
 #include "exec.h"
 
 #include "analyze/analyze.h"

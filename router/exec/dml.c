@@ -16,8 +16,8 @@
 #include "base/long_bytes.h"
 #include "base/scoped.h"
 #include "base/turn.h"
-#include "observe/usage.h"
 #include "policies.h"
+#include "stats/usage.h"
 
 static struct batch *columns_batch(struct arena *a, const struct table_write *t, int nrows)
 {

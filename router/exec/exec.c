@@ -13,7 +13,6 @@
 #include "base/turn.h"
 #include "join.h"
 #include "plan/append.h"
-#include "router/session.h"
 #include "sql/datetime.h"
 #include "sql/row_list.h"
 
@@ -21,7 +20,7 @@ static struct status *session_call(void *ctx, const struct func_def *fn, const s
                                    int nargs, struct arena *a, struct datum *out)
 {
     struct run *r = ctx;
-    return session_function(r->x->env.session, &r->x->env, fn, args, nargs, a, out);
+    return env_call(&r->x->env, fn, args, nargs, a, out);
 }
 
 static uint64_t run_random(void *ctx)

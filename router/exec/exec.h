@@ -10,6 +10,7 @@
 
 #include "deferred.h"
 #include "plan/pnode.h"
+#include "router/exec.h"
 #include "sql/operator.h"
 
 struct batch_list {

@@ -9,6 +9,7 @@
  * row that one part has changed is passed over by the others.
  */
 #include "backlog.h"
+#include "catalog/table.h"
 #include "changed.h"
 
 #include "base/check.h"

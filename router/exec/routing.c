@@ -2,6 +2,7 @@
 #include "routing.h"
 
 #include "analyze/analyze.h"
+#include "analyze/partition_tree.h"
 #include "base/check.h"
 #include "base/turn.h"
 #include "catalog/inherit.h"

@@ -14,11 +14,11 @@
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
 #include "join.h"
-#include "observe/usage.h"
 #include "plan/search.h"
 #include "sql/array.h"
 #include "sql/codec.h"
 #include "sql/fragment_join.h"
+#include "stats/usage.h"
 
 #include <stdlib.h>
 

@@ -9,9 +9,9 @@
  */
 #include "exec.h"
 
-#include "catalog/system.h"
 #include "plan/system_keys.h"
 #include "sql/array.h"
+#include "system_rows.h"
 
 #include <stdlib.h>
 
@@ -178,7 +178,7 @@ struct status *op_system(struct run *r, struct arena *a, const struct pnode *n, 
     if (x->wanted == NULL) {
         x->wanted = wanted_by_joins(r, n);
     }
-    TRY(n->system->fill(r->f, x, &rows));
+    TRY(x->env.hooks->system_rows(r->f, x, &rows));
     if (rows.op != NULL && large_use_of_plan(r->plan) != LARGE_USE_WRITES) {
         *out = rows.op;
         return NULL;

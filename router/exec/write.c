@@ -10,20 +10,20 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
-#include "catalog/opclass.h"
 #include "analyze/view.h"
 #include "backlog.h"
 #include "base/check.h"
 #include "base/long_bytes.h"
 #include "base/turn.h"
 #include "base/version.h"
+#include "catalog/opclass.h"
 #include "exclusion.h"
-#include "observe/usage.h"
 #include "policies.h"
 #include "router/router.h"
 #include "routing.h"
 #include "sql/array.h"
 #include "sql/codec.h"
+#include "stats/usage.h"
 
 enum {
     CHUNK_OPS_MIN = 16,

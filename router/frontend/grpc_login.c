@@ -1,11 +1,11 @@
 /* See grpc_login.h. */
 #include "grpc_login.h"
 
-#include "catalog/acl.h"
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "scram.h"
+#include "catalog/acl.h"
+#include "catalog/scram.h"
 #include "login.h"
 
 #include <openssl/crypto.h>

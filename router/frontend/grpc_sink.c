@@ -2,6 +2,7 @@
 #include "grpc_sink.h"
 
 #include "api/status_pb.h"
+#include "router/session.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -12,6 +12,7 @@
 #define ROUTER_GRPC_SINK_H
 
 #include "api/grpc.h"
+#include "router/session.h"
 #include "router_internal.h"
 
 #include "sherd/v1/sql.pb-c.h"

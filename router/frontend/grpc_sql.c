@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "login.h"
+#include "router/session.h"
 
 #include <uthash.h>
 

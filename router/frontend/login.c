@@ -1,9 +1,11 @@
 /* See login.h. */
 #include "login.h"
 
-#include "catalog/acl.h"
+#include "base/audit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalog/acl.h"
+#include "router/session.h"
 #include "router_internal.h"
 
 #include <xxhash.h>
@@ -182,4 +184,25 @@ struct status *login_verdict(struct fiber *f, struct router *r, const struct log
         return cut_short;
     }
     return st;
+}
+
+void login_ended(struct router *r, const struct login *l, const char *port, struct session *s,
+                 const struct status *st)
+{
+    struct audit *a = r->audit;
+    if (!audit_begin(a, "login")) {
+        return;
+    }
+    audit_name(a, "user", l->user);
+    audit_name(a, "database", l->database);
+    audit_name(a, "client", l->client);
+    audit_name(a, "port", port);
+    audit_name(a, "certificate",
+               l->certified != NULL && l->certified[0] != '\0' ? l->certified : NULL);
+    if (s != NULL) {
+        audit_number(a, "pid", session_id(s));
+        audit_name(a, "application", session_setting(s, "application_name"));
+    }
+    audit_outcome(a, st, true);
+    audit_end(a, false);
 }

@@ -19,11 +19,11 @@
 #include "base/fiber.h"
 #include "base/metrics.h"
 #include "base/tcp.h"
+#include "catalog/scram.h"
 #include "input.h"
 #include "router/encoding.h"
 #include "router/router.h"
 #include "router/session.h"
-#include "scram.h"
 
 struct pgwire {
     struct router *router;

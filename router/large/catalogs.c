@@ -1,7 +1,7 @@
 /* The system relations that show large objects: their rows are read in the statement's transaction. */
-#include "store.h"
+#include "catalogs.h"
 
-#include "pg_catalog/system_internal.h"
+#include "store.h"
 
 /* *out NULL: there are no rows. */
 static struct status *scan_wanted(struct fiber *f, struct exec *x, enum large_table table,
@@ -71,11 +71,10 @@ static void put_comment(struct row_maker *m, const struct batch *b, int row)
     put_datum(m, datum_copy(m->a, TYPE_TEXT, &b->cols[COMMENT_TEXT][row]));
 }
 
-FILL(all_descriptions)
+FILL(large_descriptions)
 {
     struct row_maker m;
     struct op *scan;
-    TRY(system_fill_pg_description(f, x, rows));
     if (catalog_large_schema(x->env.catalog, x->env.database_id) == NULL) {
         return NULL;
     }

@@ -2,7 +2,7 @@
 #ifndef ROUTER_LARGE_FUNCTIONS_H
 #define ROUTER_LARGE_FUNCTIONS_H
 
-#include "use.h"
+#include "analyze/large_use.h"
 
 /* One whose large_use_of_function() is not NONE; no argument is NULL. The result lies in `a`. */
 struct status *large_function(struct session *s, const struct func_def *fn,

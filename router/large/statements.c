@@ -13,8 +13,11 @@ static struct status *open_store(struct ddl *d, uint32_t database, struct large_
     return large_open(out, LARGE_AS_KNOWN);
 }
 
-struct status *large_named(struct ddl *d, const PgQuery__Node *number,
-                           struct large_store *out_store, struct large_object *out)
+typedef struct status *(*large_visit)(const struct large_store *s, const struct large_object *o,
+                                      void *ctx);
+
+static struct status *large_named(struct ddl *d, const PgQuery__Node *number,
+                                  struct large_store *out_store, struct large_object *out)
 {
     struct datum oid;
     if (number->node_case == PG_QUERY__NODE__NODE_INTEGER) {
@@ -85,8 +88,8 @@ static struct status *visit_batch(struct large_store s, const struct batch *b, u
     return NULL;
 }
 
-struct status *large_each_of_role(struct ddl *d, uint32_t database, uint32_t role, large_visit fn,
-                                  void *ctx)
+static struct status *large_each_of_role(struct ddl *d, uint32_t database, uint32_t role,
+                                         large_visit fn, void *ctx)
 {
     struct large_store s;
     TRY(open_store(d, database, &s));
@@ -155,4 +158,35 @@ static struct status *drop(const struct large_store *s, const struct large_objec
 struct status *large_drop_owned(struct ddl *d, uint32_t role)
 {
     return large_each_of_role(d, d->x->env.database_id, role, drop, &(struct leaving){d, role, 0});
+}
+
+struct status *large_change_privileges(struct ddl *d, const PgQuery__Node *number,
+                                       large_privileges_fn fn, void *ctx)
+{
+    struct large_store store;
+    struct large_object o;
+    TRY(large_named(d, number, &store, &o));
+    TRY(fn(ctx, &(struct large_privileges){store.database, o.oid, o.owner, &o.acl}));
+    o.has_acl = true;
+    return large_update(&store, &o);
+}
+
+struct privileges_visit {
+    large_privileges_fn fn;
+    void *ctx;
+};
+
+static struct status *show_privileges(const struct large_store *s, const struct large_object *o,
+                                      void *ctx)
+{
+    const struct privileges_visit *v = ctx;
+    struct acl acl = o->acl;
+    return v->fn(v->ctx, &(struct large_privileges){s->database, o->oid, o->owner, &acl});
+}
+
+struct status *large_privileges_of_role(struct ddl *d, uint32_t database, uint32_t role,
+                                        large_privileges_fn fn, void *ctx)
+{
+    struct privileges_visit v = {fn, ctx};
+    return large_each_of_role(d, database, role, show_privileges, &v);
 }

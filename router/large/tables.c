@@ -1,7 +1,7 @@
 /* The tables of store.h: finding them, and making them. */
 #include "store.h"
 
-#include "archive/jobs.h"
+#include "ddl/ddl.h"
 #include "schema/table_users.h"
 
 #include "base/version.h"

@@ -7,9 +7,8 @@
 #include "base/audit.h"
 #include "base/log.h"
 #include "base/scoped.h"
-#include "schema/table_set.h"
-#include "frontend/login.h"
-#include "redact.h"
+#include "catalog/table_set.h"
+#include "stats/redact.h"
 
 #include <stdio.h>
 
@@ -17,27 +16,6 @@
 #define PARTITION_DEPTH_MAX 64
 
 /* ---- sessions ---- */
-
-void login_ended(struct router *r, const struct login *l, const char *port, struct session *s,
-                 const struct status *st)
-{
-    struct audit *a = r->audit;
-    if (!audit_begin(a, "login")) {
-        return;
-    }
-    audit_name(a, "user", l->user);
-    audit_name(a, "database", l->database);
-    audit_name(a, "client", l->client);
-    audit_name(a, "port", port);
-    audit_name(a, "certificate",
-               l->certified != NULL && l->certified[0] != '\0' ? l->certified : NULL);
-    if (s != NULL) {
-        audit_number(a, "pid", s->id);
-        audit_name(a, "application", session_setting(s, "application_name"));
-    }
-    audit_outcome(a, st, true);
-    audit_end(a, false);
-}
 
 /* NULL: no log is kept. */
 static struct audit *line_of(const struct session *s, const char *event)

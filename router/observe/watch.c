@@ -3,7 +3,7 @@
 
 #include "archive/archive.h"
 #include "base/audit.h"
-#include "redact.h"
+#include "stats/redact.h"
 
 #include <pg_query/pg_query.pb-c.h>
 

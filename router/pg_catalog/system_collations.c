@@ -1,5 +1,7 @@
 /* pg_collation and information_schema.collations. */
+#include "catalog/collation.h"
 #include "ddl/type/collations.h"
+#include "system_internal.h"
 
 #define ENCODING_ANY (-1)
 #define ENCODING_UTF8 6

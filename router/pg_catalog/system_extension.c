@@ -25,32 +25,6 @@ static uint32_t owner_of(const struct row_maker *m, const Sherd__V1__ExtensionDe
 
 /* ---- members ---- */
 
-const char *extension_prefix(const struct plan_env *env, struct arena *a, uint32_t member)
-{
-    enum extension e = extension_of(member);
-    const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
-    return x == NULL || extension_is_in(env, e, NULL)
-               ? ""
-               : arena_printf(a, "%s.", quote_name(a, schema_name(env->catalog, x->schema_id)));
-}
-
-const char *extensions_shown(const struct plan_env *env, struct arena *a, const char *sql)
-{
-    for (enum extension e = 1; e < EXTENSION_END && strstr(sql, "\"#") != NULL; e++) {
-        SCOPED_BUF(b);
-        const char *token = arena_printf(a, "\"#%s\".", extension_def(e)->name), *from = sql;
-        for (const char *p; (p = strstr(from, token)) != NULL; from = p + strlen(token)) {
-            buf_printf(&b, "%.*s%s", (int)(p - from), from,
-                       extension_prefix(env, a, extension_def(e)->first));
-        }
-        if (from != sql) {
-            buf_printf(&b, "%s", from);
-            sql = arena_strndup(a, b.data, b.len);
-        }
-    }
-    return sql;
-}
-
 bool member_is_listed(const struct row_maker *m, uint32_t member)
 {
     enum extension e = extension_of(member);

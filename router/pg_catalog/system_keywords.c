@@ -75,7 +75,7 @@ static bool has_word(const char *list, const char *word, size_t len)
     return false;
 }
 
-static struct status *fill(struct fiber *f, struct exec *x, struct system_rows *rows)
+FILL(keywords)
 {
     static const struct {
         const char *words, *description;
@@ -99,26 +99,4 @@ static struct status *fill(struct fiber *f, struct exec *x, struct system_rows *
         }
     }
     return NULL;
-}
-
-static const struct system_column columns[] = {{"word", TYPE_TEXT},
-                                               {"catcode", TYPE_CHAR},
-                                               {"barelabel", TYPE_BOOL},
-                                               {"catdesc", TYPE_TEXT},
-                                               {"baredesc", TYPE_TEXT}};
-
-const struct system_table *system_set_function(struct slice name)
-{
-    static const struct system_table keywords = {.schema = "pg_catalog",
-                                                 .name = "pg_get_keywords",
-                                                 .ncols = 5,
-                                                 .cols = columns,
-                                                 .fill = fill};
-    if (slice_eq(name, slice_str("pg_show_all_settings"))) {
-        return system_table_find(slice_str("pg_catalog"), slice_str("pg_settings"));
-    }
-    if (slice_has_prefix(name, slice_str("pg_available_extension"))) {
-        return system_table_find(slice_str("pg_catalog"), name);
-    }
-    return slice_eq(name, slice_str(keywords.name)) ? &keywords : NULL;
 }

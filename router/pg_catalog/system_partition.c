@@ -3,10 +3,10 @@
 
 #include "analyze/analyze.h"
 #include "catalog/collation.h"
+#include "catalog/table_set.h"
 #include "print/print.h"
 #include "sql/array.h"
 #include "system_internal.h"
-#include "schema/table_set.h"
 
 enum { PARTKEYDEF = 3352, CONSTRAINTDEF = 3408, TREE = 3423, ROOT = 3424 };
 

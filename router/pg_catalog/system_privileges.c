@@ -5,6 +5,8 @@
 #include "ddl/access/access.h"
 
 #include "analyze/analyze.h"
+#include "catalog/type_facts.h"
+#include "system_internal.h"
 
 #include <strings.h>
 

@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "print/print.h"
+#include "system_internal.h"
 
 static void put_list(struct row_maker *m, struct acl list)
 {

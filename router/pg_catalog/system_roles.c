@@ -1,5 +1,6 @@
 /* Roles in the system relations. Verifiers stand in pg_authid and pg_shadow, which are closed. */
 #include "ddl/access/access.h"
+#include "system_internal.h"
 
 #define HIDDEN "********"
 

@@ -11,10 +11,7 @@
 #include "session/identity.h"
 #include "session/session_internal.h"
 
-static const struct system_column columns[] = {
-    {"last_value", TYPE_INT8}, {"log_cnt", TYPE_INT8}, {"is_called", TYPE_BOOL}};
-
-static struct status *fill(struct fiber *f, struct exec *x, struct system_rows *rows)
+FILL(sequence)
 {
     const Sherd__V1__SequenceDesc *q =
         catalog_sequence_by_id(x->env.catalog, system_rows_table(rows)->oid);
@@ -48,17 +45,4 @@ struct status *call_last_value(struct call *q)
     TRY(sequence_look(q->f, s, q->c, sequence, &last, &is_called));
     *q->out = is_called ? datum_int(last) : DATUM_NULL;
     return NULL;
-}
-
-const struct system_table *system_sequence(struct arena *a, const char *schema,
-                                           const Sherd__V1__SequenceDesc *q)
-{
-    struct system_table *t = ARENA_NEW(a, struct system_table);
-    *t = (struct system_table){.schema = arena_strdup(a, schema),
-                               .name = arena_strdup(a, q->name),
-                               .oid = (uint32_t)q->id,
-                               .ncols = 3,
-                               .cols = columns,
-                               .fill = fill};
-    return t;
 }

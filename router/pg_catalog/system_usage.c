@@ -1,9 +1,9 @@
 /* pg_stat_statements and the statistics of tables and indexes: the sums over all routers. */
 #include "system_call.h"
 
-#include "observe/peers.h"
 #include "observe/watch.h"
 #include "session/identity.h"
+#include "session/peers.h"
 #include "system_stats.h"
 
 #include <math.h>

@@ -2,7 +2,7 @@
 #ifndef ROUTER_DDL_SYSTEM_WAITS_H
 #define ROUTER_DDL_SYSTEM_WAITS_H
 
-#include "observe/peers.h"
+#include "session/peers.h"
 
 struct doings {
     Sherd__V1__ObserveReply all;

@@ -6,13 +6,13 @@
  * range ends the prefix.
  */
 #include "access.h"
+#include "analyze/collate.h"
 #include "extremes.h"
 #include "index_use.h"
 #include "sql/codec.h"
 
 #include "analyze/analyze.h"
 #include "catalog/collation.h"
-#include "router/session.h"
 #include "search.h"
 
 enum { RELABEL = 12002 };
@@ -277,7 +277,7 @@ static bool has_known_order(const struct planner *p, const Sherd__V1__IndexDesc 
     if (st == NULL || !warns || p->env->session == NULL) {
         return !status_consume(st);
     }
-    session_notice(p->env->session, status_detail(st, "The index is not used."), "WARNING");
+    env_notice(p->env, status_detail(st, "The index is not used."), "WARNING");
     return false;
 }
 

@@ -3,10 +3,11 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/partition_tree.h"
 #include "base/turn.h"
+#include "catalog/inherit.h"
 #include "estimate.h"
 #include "index_use.h"
-#include "catalog/inherit.h"
 
 /* ---- conditions to prune by ---- */
 

@@ -3,6 +3,7 @@
 #define ROUTER_PLAN_COPY_OPTIONS_H
 
 #include "analyze/analyze.h"
+#include "router/plan.h"
 
 #define COPY_OPTIONS_MAX 11
 

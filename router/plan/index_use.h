@@ -8,18 +8,8 @@
 #ifndef ROUTER_PLAN_INDEX_USE_H
 #define ROUTER_PLAN_INDEX_USE_H
 
+#include "analyze/implication.h"
 #include "pnode.h"
-
-static inline bool index_is_partial(const Sherd__V1__IndexDesc *ix)
-{
-    return ix->where_sql != NULL && ix->where_sql[0] != '\0';
-}
-
-/* Whether rows for which all of the conditions are true must fulfil `wanted` (NULL: nothing). All
- * over the same columns. *out_may (may be NULL): another value of a parameter might prove it. */
-bool conditions_imply(int n, struct expr *const *conds, const struct expr *wanted, bool *out_may);
-/* The same but for parameters in `e` that stand where `pattern` has a constant. */
-bool expr_fits(const struct expr *e, const struct expr *pattern);
 
 /* An expression of the table's descriptor, over the vars of its REL_TABLE; NULL: it uses none that
  * can be read. Planned once for a table. */

@@ -2,6 +2,7 @@
 #include "catalog/partition.h"
 
 #include "analyze/analyze.h"
+#include "analyze/partition_tree.h"
 #include "base/turn.h"
 #include "catalog/inherit.h"
 #include "pnode.h"

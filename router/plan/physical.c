@@ -5,6 +5,7 @@
  * then nodes are made from the bottom. A wish for an order goes down with the call, so that an
  * index can give it instead of a sort.
  */
+#include "analyze/collate.h"
 #include "estimate.h"
 #include "system_keys.h"
 

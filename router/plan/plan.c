@@ -10,6 +10,7 @@
 #include "append.h"
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "router/plan.h"
 #include "shard_work.h"
 #include "sql/extension.h"
 
@@ -228,7 +229,7 @@ static struct status *make_nodes(struct plan *p, struct planner *pl, bool is_cur
 {
     struct query *q = pl->q;
     TRY(estimates_begin(pl));
-    stats_stamp(pl->env->router, p);
+    p->stats = stats_stamp(pl->env->router, p->arena);
     TRY(make_parts(p, pl));
     if (q->dml != NULL) {
         TRY(make_write(p, pl, q->dml, &p->write));
@@ -634,4 +635,20 @@ int plan_params(const struct plan *p, const type_oid **out)
 {
     *out = p->q->param_types;
     return p->q->nparams;
+}
+
+enum large_use large_use_of_plan(const struct plan *p)
+{
+    if (p->inner != NULL) {
+        return p->explain_analyze ? large_use_of_plan(p->inner) : LARGE_USE_NONE;
+    }
+    /* Some system relations show them, and others are queries over those. */
+    return p->q->large_use == LARGE_USE_NONE && p->q->shows_catalog ? LARGE_USE_READS
+                                                                    : p->q->large_use;
+}
+
+bool plan_stats_are_current(const struct router *r, const struct plan *p)
+{
+    p = p->inner != NULL ? p->inner : p;
+    return stats_are_current(r, p->stats, p->deps, p->ndeps);
 }

@@ -1,5 +1,6 @@
 /* For whom a plan was made (analyze/rights.h). EXPLAIN needs what the statement needs. */
 #include "pnode.h"
+#include "router/plan.h"
 
 bool plan_is_for_role(const struct plan *p, const struct plan_env *env)
 {

@@ -10,6 +10,7 @@
 #define ROUTER_PLAN_PNODE_H
 
 #include "analyze/query.h"
+#include "router/plan.h"
 
 enum pnode_kind {
     P_ONE,
@@ -306,5 +307,7 @@ struct status *plan_subquery(struct fiber *f, const struct plan_env *env, const 
 /* explain.c */
 struct status *explain_open(struct fiber *f, const struct plan *p, struct exec *x,
                             struct op **out) STATUS_MUST_CHECK;
+
+enum large_use large_use_of_plan(const struct plan *p);
 
 #endif

@@ -9,6 +9,7 @@
 #include "pnode.h"
 
 #include "analyze/analyze.h"
+#include "analyze/partition_tree.h"
 #include "analyze/rights.h"
 #include "analyze/view.h"
 #include "catalog/partition.h"

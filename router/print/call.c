@@ -2,8 +2,8 @@
 #include "printer.h"
 
 #include "analyze/type_call.h"
-#include "ddl/extension.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
+#include "catalog/extension.h"
 #include "sql/calls.h"
 
 const char *print_key(struct printer *p, struct term t, const PgQuery__SortBy *sort)

@@ -3,7 +3,8 @@
 
 #include "analyze/view.h"
 #include "base/turn.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
+#include "print.h"
 
 #include <ctype.h>
 

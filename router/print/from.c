@@ -1,7 +1,7 @@
 /* Items of FROM, with the aliases that names.c has found necessary. */
 #include "printer.h"
 
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 
 static const char *item(struct printer *p, const struct from_entry *e);
 

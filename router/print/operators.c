@@ -1,7 +1,7 @@
 /* Operators, in the forms into which PostgreSQL turns IN, BETWEEN and comparisons of rows. */
 #include "printer.h"
 
-#include "ddl/extension.h"
+#include "catalog/extension.h"
 
 /* Before operands_meet(). An extension's operator outside the search path has its schema. */
 static const char *operator_text(struct printer *p, const char *op, type_oid left, type_oid right)

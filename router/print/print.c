@@ -4,7 +4,6 @@
 #include "printer.h"
 
 #include "analyze/view.h"
-#include "ddl/ddl.h"
 
 #define PRINT_BYTES_MAX ((size_t)64 << 20)
 

@@ -7,7 +7,7 @@
 #ifndef ROUTER_PRINT_PRINT_H
 #define ROUTER_PRINT_PRINT_H
 
-#include "router/plan.h"
+#include "router/parse.h"
 
 struct print_form {
     bool is_pretty;
@@ -30,5 +30,12 @@ const char *print_policy(const struct plan_env *env, struct arena *a, const char
 /* wrap: lists go on in the next line behind this column; 0: each item has a line; negative: never. */
 const char *print_view(const struct plan_env *env, struct arena *a,
                        const Sherd__V1__TableDesc *view, bool is_pretty, int wrap);
+
+/* The kept text with the names of users' types (type_names.c). */
+const char *types_shown(const struct plan_env *env, struct arena *a, const char *sql);
+/* "mood", "s.mood[]": appended; false: there is none. */
+bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out);
+/* As it is shown: with the names of sequences. */
+const char *expr_shown(const struct plan_env *env, struct arena *a, const char *sql);
 
 #endif

@@ -2,7 +2,7 @@
 #include "printer.h"
 
 #include "analyze/view.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 
 #include <stdarg.h>
 #include <stdio.h>

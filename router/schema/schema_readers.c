@@ -11,32 +11,49 @@
  */
 #include "schema_txn_impl.h"
 
-#include "ddl/ddl.h"
+#include "api/pb.h"
+#include "base/scoped.h"
+#include "ranges.h"
 #include "router_internal.h"
 #include "table_users.h"
+
+static ProtobufCBinaryData as_bytes(struct slice s)
+{
+    return (ProtobufCBinaryData){s.len, (uint8_t *)(uintptr_t)s.data};
+}
 
 static struct status *put_marks(struct fiber *f, struct schema_txn *s, uint64_t job,
                                 uint64_t *out_revision)
 {
-    struct ddl d = {.a = s->arena};
+    Sherd__V1__MetaTxnRequest q = SHERD__V1__META_TXN_REQUEST__INIT;
+    q.compares = ARENA_ARRAY(s->arena, Sherd__V1__MetaCompare *, s->nlocks);
+    q.puts = ARENA_ARRAY(s->arena, Sherd__V1__MetaPut *, s->nlocks);
     struct catalog *now = catalog_current(router_catalog(s->router));
     bool is_done = false;
-    ddl_change_init(&d);
     for (int i = 0; i < s->nlocks; i++) {
         const struct schema_lock *l = &s->locks[i];
         const Sherd__V1__TableDesc *t = catalog_table_by_id(now, l->table_id);
-        struct slice key = key_id4(&d, "table/", l->table_id);
-        ddl_compare_revision(&d, key, l->revision);
+        Sherd__V1__MetaCompare *c = ARENA_NEW(s->arena, Sherd__V1__MetaCompare);
+        SCOPED_BUF(key);
+        meta_key(&key, "table/", l->table_id, 4);
+        sherd__v1__meta_compare__init(c);
+        c->key = as_bytes(arena_copy(s->arena, buf_slice(&key)));
+        c->mod_revision = l->revision;
+        q.compares[q.n_compares++] = c;
         if (l->had_readers && t != NULL) {
             Sherd__V1__TableDesc next = *t;
             next.version = l->version;
             next.readable_job = job;
-            ddl_put(&d, key, &next);
+            Sherd__V1__MetaPut *put = ARENA_NEW(s->arena, Sherd__V1__MetaPut);
+            sherd__v1__meta_put__init(put);
+            put->key = c->key;
+            put->value = as_bytes(pb_pack_in(&next, s->arena));
+            q.puts[q.n_puts++] = put;
         }
     }
     catalog_unref(now);
     fiber_mask(f);
-    struct status *st = meta_txn(f, s->router->meta, &d.txn, &is_done, out_revision);
+    struct status *st = meta_txn(f, s->router->meta, &q, &is_done, out_revision);
     if (st == NULL && is_done) {
         for (int i = 0; i < s->nlocks; i++) {
             s->locks[i].revision = s->locks[i].had_readers ? *out_revision : s->locks[i].revision;
@@ -85,13 +102,16 @@ struct status *schema_dismiss_readers(struct fiber *f, struct schema_txn *s)
 struct status *schema_fence_readers(struct fiber *f, struct schema_txn *s)
 {
     TRY(schema_dismiss_readers(f, s)); /* of a statement that failed */
-    struct ddl d = {.f = f, .router = s->router, .a = s->arena, .catalog = s->base};
+    struct range_caller by = {f, s->router, s->arena};
     Sherd__V1__TxnId own = SHERD__V1__TXN_ID__INIT;
     own.incarnation = s->router->incarnation;
     own.counter = s->txn_counter;
     for (int i = 0; i < s->nlocks; i++) {
         const struct schema_lock *l = &s->locks[i];
-        TRY(l->had_readers ? fence_table(&d, l->table_id, l->version + 1, &own) : NULL);
+        if (l->had_readers) {
+            TRY(ranges_fence_table(&by, catalog_table_by_id(s->base, l->table_id), l->version + 1,
+                                   &own));
+        }
     }
     return NULL;
 }

@@ -1,8 +1,11 @@
 /* The schema changes of one transaction: see schema_txn.h. */
 #include "schema_txn_impl.h"
 
-#include "analyze/analyze.h"
-#include "ddl/ddl.h"
+#include "api/pb.h"
+#include "catalog/table.h"
+#include "hooks.h"
+#include "object_ids.h"
+#include "ranges.h"
 #include "router_internal.h"
 #include "schema_waits.h"
 #include "table_users.h"
@@ -435,9 +438,8 @@ static struct slice job_bytes(struct schema_txn *s, struct arena *a, Sherd__V1__
 static struct status *job_make_id(struct fiber *f, struct schema_txn *s)
 {
     if (s->held.job_id == 0) {
-        struct ddl d = {.f = f, .router = s->router};
         uint32_t id;
-        TRY(ddl_allocate(&d, 1, &id));
+        TRY(object_ids_take(f, s->router, 1, &id));
         s->held.job_id = id;
     }
     return NULL;
@@ -592,9 +594,9 @@ static void fence_next(struct fiber *f, void *arg)
         }
         struct catalog *now = catalog_current(router_catalog(s->router));
         const Sherd__V1__TableDesc *t = catalog_table_by_id(now, l->table_id);
-        struct ddl d = {.f = f, .router = s->router, .a = s->arena, .catalog = now};
+        struct range_caller by = {f, s->router, s->arena};
         struct status *st =
-            t == NULL || is_view(t) ? NULL : fence_table(&d, t->id, l->version, &id);
+            t == NULL || is_view(t) ? NULL : ranges_fence_table(&by, t, l->version, &id);
         catalog_unref(now);
         if (st == NULL) {
             l->state = LOCK_HELD;
@@ -1111,7 +1113,7 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
     struct router *r = s->router;
     schema_free(s);
     if (job != 0) { /* committed: to be cleaned up; else: to be undone */
-        schema_job_later(r, job);
+        r->schema_hooks->finish_job(r, job);
     }
     return st;
 }
@@ -1122,6 +1124,6 @@ void schema_abort(struct schema_txn *s)
     struct router *r = s->router;
     schema_free(s);
     if (job != 0) {
-        schema_job_later(r, job);
+        r->schema_hooks->finish_job(r, job);
     }
 }

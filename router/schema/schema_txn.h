@@ -27,7 +27,7 @@
 #ifndef ROUTER_DDL_SCHEMA_TXN_H
 #define ROUTER_DDL_SCHEMA_TXN_H
 
-#include "router/plan.h"
+#include "router/env.h"
 
 struct schema_txn;
 

@@ -1,6 +1,7 @@
 /* Waits for schema changes, and their part in the search for deadlocks: see schema_waits.h. */
 #include "schema_waits.h"
 
+#include "hooks.h"
 #include "txn/txn_internal.h"
 
 #include "base/mem.h"
@@ -148,7 +149,7 @@ static struct status *waits_handler(struct fiber *f, struct rpc_context *ctx, co
         kill_wait(r, q->kill);
         return NULL;
     }
-    size_t n = advisory_edge_count(r);
+    size_t n = r->schema_hooks->count_other_waits(r);
     LIST_FOREACH(it, &r->schema_waits)
     {
         const struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
@@ -169,7 +170,7 @@ static struct status *waits_handler(struct fiber *f, struct rpc_context *ctx, co
             reply->edges[reply->n_edges++] = edge_to(ctx->arena, w, h->incarnation, h->counter);
         }
     }
-    advisory_edges(r, ctx->arena, reply);
+    r->schema_hooks->add_other_waits(r, ctx->arena, reply);
     return NULL;
 }
 

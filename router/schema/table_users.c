@@ -2,7 +2,7 @@
 #include "table_users.h"
 
 #include "schema_waits.h"
-#include "txn/txn_internal.h"
+#include "txn/txn_uses.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
@@ -18,30 +18,9 @@
 
 /* ---- of one transaction ---- */
 
-/* Uses are sorted by id: a statement on a partitioned table may have thousands. */
-static int place_of(const struct txn *t, uint32_t table_id)
-{
-    int low = 0, high = t->use_count;
-    while (low < high) {
-        int middle = (low + high) / 2;
-        if (t->uses[middle].id < table_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
-static const struct table_use *use_of(const struct txn *t, uint32_t table_id)
-{
-    int at = place_of(t, table_id);
-    return at < t->use_count && t->uses[at].id == table_id ? &t->uses[at] : NULL;
-}
-
 bool table_users_has(const struct txn *t, uint32_t table_id)
 {
-    return use_of(t, table_id) != NULL;
+    return txn_use_of(t, table_id) != NULL;
 }
 
 /* A lenient change takes all of its tables at once, and fences none while t is open. Else it would
@@ -52,7 +31,7 @@ static bool is_waited_for(struct router *r, const struct txn *t, uint64_t job_id
     uint64_t revision;
     const Sherd__V1__JobDesc *job = meta_job_get(r->meta, job_id, a, &revision);
     for (size_t i = 0; job != NULL && job->schema->is_lenient && i < job->schema->n_locks; i++) {
-        if (use_of(t, job->schema->locks[i]->table_id) != NULL) {
+        if (txn_use_of(t, job->schema->locks[i]->table_id) != NULL) {
             return true;
         }
     }
@@ -67,7 +46,7 @@ int table_users_blockers(struct router *r, const struct txn *t, const struct cat
     bool cannot_write = only_reads && (t->options.implicit || t->options.read_only);
     for (int i = 0; i < ndeps && n < cap; i++) {
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
-        if (d != NULL && d->changing_job != 0 && use_of(t, d->id) == NULL &&
+        if (d != NULL && d->changing_job != 0 && txn_use_of(t, d->id) == NULL &&
             !(cannot_write && d->readable_job == d->changing_job) &&
             schema_job_locks(r, d->changing_job) && !is_waited_for(r, t, d->changing_job)) {
             out[n++] = d->changing_job;
@@ -81,14 +60,14 @@ void table_users_note(struct txn *t, const struct schema_txn *own, const struct 
 {
     for (int i = 0; i < ndeps; i++) {
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
-        if (d == NULL || use_of(t, d->id) != NULL || (own != NULL && schema_owns(own, d->id))) {
+        if (d == NULL || txn_use_of(t, d->id) != NULL || (own != NULL && schema_owns(own, d->id))) {
             continue;
         }
         if (t->use_count == t->use_cap) {
             t->use_cap = t->use_cap == 0 ? 4 : t->use_cap * 2;
             t->uses = mem_realloc(t->uses, sizeof(*t->uses) * (size_t)t->use_cap);
         }
-        int at = place_of(t, d->id);
+        int at = txn_use_place(t, d->id);
         memmove(t->uses + at + 1, t->uses + at, sizeof(*t->uses) * (size_t)(t->use_count++ - at));
         t->uses[at] = (struct table_use){d->id, d->version, d->changed_at};
     }
@@ -115,23 +94,6 @@ struct status *table_users_check(struct txn *t, const struct schema_txn *own,
     return NULL;
 }
 
-uint64_t table_users_same_index(const struct txn *t, const struct catalog *c, uint32_t table_id,
-                                uint32_t index_id)
-{
-    const struct table_use *u = use_of(t, table_id);
-    const Sherd__V1__TableDesc *d = catalog_table_by_id(c, table_id);
-    if (u == NULL || d == NULL || d->changed_at != u->changed_at) {
-        return 0;
-    }
-    for (size_t i = 0; i < d->n_indexes; i++) {
-        if (d->indexes[i]->index_id == index_id &&
-            d->indexes[i]->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC) {
-            return d->version;
-        }
-    }
-    return 0;
-}
-
 /* ---- of all transactions of this router ---- */
 
 struct holders {
@@ -156,7 +118,7 @@ static bool has_used_any(const struct txn *t, const uint32_t *tables, size_t n,
     }
     /* A fence ends its workspaces, those too that are just being made. */
     for (size_t i = 0; i < n; i++) {
-        const struct table_use *u = use_of(t, tables[i]);
+        const struct table_use *u = txn_use_of(t, tables[i]);
         if (u != NULL &&
             (below_version == 0 || (u->version < below_version && t->part_count > 0))) {
             return true;

@@ -41,11 +41,6 @@ void table_users_note(struct txn *t, const struct schema_txn *own, const struct 
 struct status *table_users_check(struct txn *t, const struct schema_txn *own,
                                  const struct catalog *c) STATUS_MUST_CHECK;
 
-/* The newest version of a table that t has used, if since then only other indexes than this one have
- * come or gone: a read of it may go on under that version. Else 0. */
-uint64_t table_users_same_index(const struct txn *t, const struct catalog *c, uint32_t table_id,
-                                uint32_t index_id);
-
 /* Whose end is waited for. */
 struct table_users {
     const struct txn *but; /* the change's own transaction, or NULL */

@@ -34,8 +34,8 @@ enum { EXCLUSIVE, SHARED, MODES };
 
 static void doubt(struct router *r)
 {
-    r->advisory.term = 0;
-    r->advisory.doubts++;
+    r->advisory->term = 0;
+    r->advisory->doubts++;
 }
 
 static Sherd__V1__AdvisoryLock *pb_lock(struct arena *a, const struct session *s,
@@ -60,7 +60,7 @@ static bool has(const struct advisory_hold *h, int mode)
 
 static void list_locks(const struct router *r, struct arena *a, Sherd__V1__MetaAdvisoryRequest *q)
 {
-    q->locks = ARENA_ARRAY(a, Sherd__V1__AdvisoryLock *, r->advisory.holds + 1);
+    q->locks = ARENA_ARRAY(a, Sherd__V1__AdvisoryLock *, r->advisory->holds + 1);
     LIST_FOREACH(it, &r->sessions)
     {
         const struct session *s = LIST_ITEM(it, struct session, link);
@@ -90,8 +90,8 @@ static struct status *send(struct fiber *f, struct router *r, Sherd__V1__MetaAdv
     *out = reply;
     uint64_t until = sent_ns + ms_to_ns(meta_advisory_times.lease_ms);
     if ((*out)->answer != SHERD__V1__ADVISORY_ANSWER__ADVISORY_UNKNOWN &&
-        until > r->advisory.until_ns) {
-        r->advisory.until_ns = until;
+        until > r->advisory->until_ns) {
+        r->advisory->until_ns = until;
     }
     return NULL;
 }
@@ -102,7 +102,7 @@ static void keep_fiber(struct fiber *f, void *arg);
 /* A3. One at a time, the others wait for it. */
 static struct status *claim(struct fiber *f, struct router *r)
 {
-    struct router_advisory *v = &r->advisory;
+    struct router_advisory *v = r->advisory;
     TRY(fmutex_lock(f, &v->claiming));
     struct status *st = NULL;
     while (st == NULL && v->term == 0) {
@@ -135,7 +135,7 @@ static struct status *request(struct fiber *f, struct router *r,
                               Sherd__V1__AdvisoryLock **locks, size_t n, struct arena *a,
                               Sherd__V1__MetaAdvisoryReply **out)
 {
-    struct router_advisory *v = &r->advisory;
+    struct router_advisory *v = r->advisory;
     for (;;) {
         if (v->term == 0) {
             TRY(claim(f, r));
@@ -162,7 +162,7 @@ static struct status *request(struct fiber *f, struct router *r,
 static void release(struct fiber *f, struct router *r, Sherd__V1__AdvisoryLock **locks, size_t n,
                     struct arena *a)
 {
-    if (n == 0 || r->advisory.term == 0) {
+    if (n == 0 || r->advisory->term == 0) {
         return; /* no leader has them */
     }
     Sherd__V1__MetaAdvisoryReply *reply;
@@ -172,7 +172,7 @@ static void release(struct fiber *f, struct router *r, Sherd__V1__AdvisoryLock *
     if (status_consume(
             request(f, r, SHERD__V1__ADVISORY_ACTION__ADVISORY_UNLOCK, locks, n, a, &reply))) {
         doubt(r);
-        cond_broadcast(&r->advisory.woken); /* it claims soon: others wait for these */
+        cond_broadcast(&r->advisory->woken); /* it claims soon: others wait for these */
     }
     fiber_set_deadline(f, outer);
     if (was_cancelled) {
@@ -198,7 +198,7 @@ static void free_holds(struct router *r, struct session *s)
     {
         HASH_DEL(s->advisory.holds, h);
         mem_free(h);
-        r->advisory.holds--;
+        r->advisory->holds--;
     }
     mem_free(s->advisory.undo);
     s->advisory = (struct session_advisory){0};
@@ -225,7 +225,7 @@ static void lost_all(struct router *r)
 
 static bool is_over(struct router *r)
 {
-    return loop_clock_ns(r->loop) >= r->advisory.until_ns;
+    return loop_clock_ns(r->loop) >= r->advisory->until_ns;
 }
 
 struct status *advisory_check(struct session *s)
@@ -240,7 +240,7 @@ struct status *advisory_check(struct session *s)
 static void keep_fiber(struct fiber *f, void *arg)
 {
     struct router *r = arg;
-    struct router_advisory *v = &r->advisory;
+    struct router_advisory *v = r->advisory;
     bool leaves = false;
     while (!leaves) {
         uint64_t now = loop_clock_ns(r->loop);
@@ -395,7 +395,7 @@ static struct advisory_hold *find_or_make(struct session *s, const struct adviso
         h = MEM_NEW(struct advisory_hold);
         h->name = *name;
         HASH_ADD(hh, s->advisory.holds, name, sizeof(h->name), h);
-        s->router->advisory.holds++;
+        s->router->advisory->holds++;
     }
     return h;
 }
@@ -405,7 +405,7 @@ static void drop_if_empty(struct session *s, struct advisory_hold *h)
     if (!has(h, EXCLUSIVE) && !has(h, SHARED)) {
         HASH_DEL(s->advisory.holds, h);
         mem_free(h);
-        s->router->advisory.holds--;
+        s->router->advisory->holds--;
     }
     if (s->advisory.holds == NULL && s->txn != NULL) {
         txn_valid_until(s->txn, NULL);
@@ -473,7 +473,7 @@ static struct status *take(struct fiber *f, struct session *s, const struct advi
     }
     h = find_or_make(s, name);
     if (s->txn != NULL) {
-        txn_valid_until(s->txn, &s->router->advisory.until_ns);
+        txn_valid_until(s->txn, &s->router->advisory->until_ns);
     }
     if (!is_txn) {
         h->session[mode]++;
@@ -683,13 +683,13 @@ struct status *advisory_list(struct fiber *f, struct router *r, struct arena *a,
 
 size_t advisory_edge_count(const struct router *r)
 {
-    return r->advisory.holds > 0 ? (size_t)r->session_count : 0;
+    return r->advisory->holds > 0 ? (size_t)r->session_count : 0;
 }
 
 /* Who waits for a session waits for what its transaction waits for. */
 void advisory_edges(const struct router *r, struct arena *a, Sherd__V1__WaitsReply *out)
 {
-    if (r->advisory.holds == 0) {
+    if (r->advisory->holds == 0) {
         return;
     }
     LIST_FOREACH(it, &r->sessions)
@@ -725,8 +725,8 @@ uint32_t advisory_session(const Sherd__V1__TxnId *id, uint64_t *out_incarnation)
 
 void advisory_start(struct router *r)
 {
-    fmutex_init(&r->advisory.claiming);
-    cond_init(&r->advisory.woken);
+    fmutex_init(&r->advisory->claiming);
+    cond_init(&r->advisory->woken);
     rpc_register(r->rpc, RPC_COORDINATOR_ADVISORY, news_handler, r, true);
 }
 

@@ -7,16 +7,16 @@
  * when a shard's leader is lost, the router reads it again from there.
  */
 #include "copy_text.h"
+#include "plan/pnode.h"
 #include "session_internal.h"
 
-#include "large/use.h"
+#include "analyze/large_use.h"
 
 #include "schema/schema_txn.h"
 
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
-#include "observe/watch.h"
 #include "sql/long_value.h"
 
 #include <stdio.h>

@@ -4,15 +4,12 @@
  */
 #include "session_internal.h"
 
-#include "schema/schema_txn.h"
-#include "plpgsql/plpgsql.h"
-#include "archive/archive.h"
 #include "identity.h"
+#include "schema/schema_txn.h"
 
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/mem.h"
-#include "observe/watch.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -280,7 +277,7 @@ static struct status *run_by_kind(struct fiber *f, struct session *s, struct sli
     case STMT_COPY:
         return copy_statement(f, s, p, i, sink);
     case STMT_DO:
-        return pl_do(f, s, n, sink);
+        return session_hooks(s)->run_do(f, s, n, sink);
     case STMT_NOTIFY:
         return notify_statement(f, s, n, sink);
     case STMT_NOOP:
@@ -317,7 +314,7 @@ static struct status *run_by_kind(struct fiber *f, struct session *s, struct sli
         return cursor_statement(f, s, p, i, bound, sink);
     case STMT_UNSUPPORTED:
         if (n != NULL && n->node_case == PG_QUERY__NODE__NODE_STRING) { /* parse_own() */
-            return archive_statement(f, s, n->string->sval, sink);
+            return session_hooks(s)->run_archive(f, s, n->string->sval, sink);
         }
         break;
     }
@@ -329,9 +326,10 @@ struct status *execute_statement(struct fiber *f, struct session *s, struct slic
                                  struct sink *sink)
 {
     struct watch w;
-    watch_begin(s, &w, sql);
-    struct status *st = watch_parsed(s, p, i);
-    return watch_end(s, st != NULL ? st : run_by_kind(f, s, sql, p, i, bound, sink));
+    session_hooks(s)->statement_begin(s, &w, sql);
+    struct status *st = session_hooks(s)->statement_parsed(s, p, i);
+    return session_hooks(s)->statement_end(
+        s, st != NULL ? st : run_by_kind(f, s, sql, p, i, bound, sink));
 }
 
 /* ---- shapes: literals lifted out ---- */
@@ -410,8 +408,8 @@ static struct status *run_known(struct fiber *f, struct session *s, struct slice
     struct status *st = NULL;
     if (plan != NULL) {
         struct watch w;
-        watch_begin(s, &w, sql);
-        st = watch_end(s, run_plan(f, s, plan, params, nparams, &t, sink));
+        session_hooks(s)->statement_begin(s, &w, sql);
+        st = session_hooks(s)->statement_end(s, run_plan(f, s, plan, params, nparams, &t, sink));
     }
     parsed_free(parsed);
     arena_destroy(a);
@@ -517,7 +515,7 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
     struct parsed *p;
     struct status *st = parse_sql(f, sql, &p);
     if (st != NULL) {
-        return watch_refused(s, sql, NULL, st);
+        return session_hooks(s)->statement_refused(s, sql, NULL, st);
     }
     int n = parsed_count(p);
     st = n == 0 ? sink->empty(f, sink) : NULL;

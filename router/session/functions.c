@@ -1,6 +1,6 @@
 /*
  * Functions that need the session: sequences, identity, settings. Those that read the catalog
- * (pg_get_indexdef and its like) are ddl/'s: system_function().
+ * (pg_get_indexdef and its like) are pg_catalog/'s: system_function().
  *
  * Sequences: a router takes blocks of values from the metadata group and hands them out to its
  * sessions, in order. A block is one value for whoever inserts by hand, and doubles up to BLOCK_MAX
@@ -11,10 +11,11 @@
  */
 #include "session_internal.h"
 
-#include "schema/schema_txn.h"
-#include "pg_catalog/system_internal.h"
+#include "analyze/large_use.h"
+#include "catalog/names.h"
+#include "catalog/type_facts.h"
 #include "identity.h"
-#include "large/functions.h"
+#include "schema/schema_txn.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -322,7 +323,8 @@ static struct status *ask_catalog(struct session *s, uint32_t func, struct arena
     struct exec x = {.arena = a};
     bool is_known = false;
     session_env(s, c, &x.env);
-    struct status *st = system_function(NULL, &x, func_by_id(func), arg, 1, out, &is_known);
+    struct status *st =
+        session_hooks(s)->catalog_function(NULL, &x, func_by_id(func), arg, 1, out, &is_known);
     catalog_unref(c);
     return st == NULL && !is_known ? status_new(INTERNAL, "function %u has no answer", func) : st;
 }
@@ -465,11 +467,8 @@ struct status *session_function(struct session *s, const struct plan_env *env,
                                 const struct func_def *func, const struct datum *args, int nargs,
                                 struct arena *a, struct datum *out)
 {
-    if (s == NULL) {
-        return status_new(UNSUPPORTED, "function %s needs a session", func->name);
-    }
     if (large_use_of_function(func) != LARGE_USE_NONE) {
-        return large_function(s, func, args, a, out);
+        return session_hooks(s)->large_function(s, func, args, a, out);
     }
     if (is_named(func, "sherd_current_of")) { /* WHERE CURRENT OF */
         const char *name = arena_strndup(a, args[0].p, args[0].len);
@@ -612,7 +611,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         return NULL;
     }
     struct exec x = {.env = *env, .arena = a};
-    TRY(system_function(fiber_current(), &x, func, args, nargs, out, &is_known));
+    TRY(session_hooks(s)->catalog_function(fiber_current(), &x, func, args, nargs, out, &is_known));
     if (!is_known) {
         return status_new(UNSUPPORTED, "function %s() is not supported", func->name);
     }

@@ -328,3 +328,18 @@ void identity_censor(const struct session *s, struct status *st)
         st->detail = NULL;
     }
 }
+
+uint32_t identity_role(struct session *s, const struct catalog *c)
+{
+    return identity_of(s, c)->role;
+}
+
+uint32_t identity_login(const struct session *s)
+{
+    return s->identity.login;
+}
+
+void identity_revokes(struct session *s)
+{
+    s->identity.takes_rights = true;
+}

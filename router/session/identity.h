@@ -25,6 +25,10 @@ void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1_
 /* After pg_reload_conf(): takes them anew, if it is between two transactions. */
 void identity_reload(struct session *s);
 const struct session_identity *identity_of(struct session *s, const struct catalog *c);
+uint32_t identity_role(struct session *s, const struct catalog *c); /* as in plan_env.role */
+uint32_t identity_login(const struct session *s);
+/* The transaction revokes privileges: see identity_after_commit(). */
+void identity_revokes(struct session *s);
 struct actor identity_actor(struct session *s, const struct catalog *c);
 /* Until it is called with 0, for work that is another's whoever asks. */
 void identity_act_as(struct session *s, uint32_t role);

@@ -314,7 +314,7 @@ static uint64_t work_on(struct fiber *f, struct router *r, struct notify_databas
 
 static bool has_news(const struct router *r)
 {
-    for (const struct notify_database *d = r->notify.databases; d != NULL; d = d->hh.next) {
+    for (const struct notify_database *d = r->notify->databases; d != NULL; d = d->hh.next) {
         if (d->has_news) {
             return true;
         }
@@ -325,7 +325,7 @@ static bool has_news(const struct router *r)
 static void read_fiber(struct fiber *f, void *arg)
 {
     struct router *r = arg;
-    struct router_notify *v = &r->notify;
+    struct router_notify *v = r->notify;
     uint64_t next = 1;
     while (next != 0 && !r->is_closing) {
         next = 0;
@@ -352,29 +352,29 @@ static void read_fiber(struct fiber *f, void *arg)
 static struct notify_database *database_of(struct router *r, uint32_t id)
 {
     struct notify_database *d = NULL;
-    HASH_FIND(hh, r->notify.databases, &id, sizeof(id), d);
+    HASH_FIND(hh, r->notify->databases, &id, sizeof(id), d);
     if (d == NULL) {
         d = MEM_NEW(struct notify_database);
         d->id = id;
-        HASH_ADD(hh, r->notify.databases, id, sizeof(d->id), d);
+        HASH_ADD(hh, r->notify->databases, id, sizeof(d->id), d);
     }
     return d;
 }
 
 static void wake(struct router *r)
 {
-    if (!r->notify.is_running && !r->is_closing) {
-        r->notify.is_running = true;
+    if (!r->notify->is_running && !r->is_closing) {
+        r->notify->is_running = true;
         r->background++;
         fiber_spawn(r->loop, FIBER_STACK_SMALL, read_fiber, r);
     }
-    cond_broadcast(&r->notify.woken);
+    cond_broadcast(&r->notify->woken);
 }
 
 void notify_listens(struct router *r, uint32_t database, uint64_t from)
 {
     struct notify_database *d = database_of(r, database);
-    if (!r->notify.is_running || d->look_ns == 0 || d->read_to == 0) {
+    if (!r->notify->is_running || d->look_ns == 0 || d->read_to == 0) {
         d->read_to = from; /* nobody here has listened until now */
     }
     d->has_news = true;
@@ -383,7 +383,7 @@ void notify_listens(struct router *r, uint32_t database, uint64_t from)
 
 void notify_wait(struct fiber *f, struct router *r)
 {
-    struct router_notify *v = &r->notify;
+    struct router_notify *v = r->notify;
     uint64_t pass = v->passes_begun + 1;
     uint64_t outer = fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(WAIT_MS));
     while (v->passes_done < pass && v->is_running && !status_consume(cond_wait(f, &v->passed))) {
@@ -451,10 +451,10 @@ static struct status *notified_handler(struct fiber *f, struct rpc_context *ctx,
     struct router *r = handler_ctx;
     struct notify_database *d = NULL;
     *out_reply = &empty;
-    HASH_FIND(hh, r->notify.databases, &q->database, sizeof(q->database), d);
+    HASH_FIND(hh, r->notify->databases, &q->database, sizeof(q->database), d);
     if (d != NULL && ctx->from_node != r->node_id) {
         d->has_news = true;
-        cond_broadcast(&r->notify.woken);
+        cond_broadcast(&r->notify->woken);
     }
     return NULL;
 }
@@ -463,8 +463,8 @@ static struct status *notified_handler(struct fiber *f, struct rpc_context *ctx,
 
 void notify_start(struct router *r)
 {
-    cond_init(&r->notify.woken);
-    cond_init(&r->notify.passed);
+    cond_init(&r->notify->woken);
+    cond_init(&r->notify->passed);
     rpc_register(r->rpc, RPC_COORDINATOR_NOTIFIED, notified_handler, r, true);
 }
 
@@ -472,9 +472,9 @@ void notify_stop(struct router *r)
 {
     rpc_register(r->rpc, RPC_COORDINATOR_NOTIFIED, NULL, NULL, false);
     struct notify_database *d, *tmp;
-    HASH_ITER(hh, r->notify.databases, d, tmp)
+    HASH_ITER(hh, r->notify->databases, d, tmp)
     {
-        HASH_DEL(r->notify.databases, d);
+        HASH_DEL(r->notify->databases, d);
         mem_free(d);
     }
 }

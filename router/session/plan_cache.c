@@ -113,7 +113,7 @@ struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, st
     if (e == NULL) {
         return NULL;
     }
-    if (!plan_is_valid(e->plan, env->catalog) || !stats_are_current(env->router, e->plan)) {
+    if (!plan_is_valid(e->plan, env->catalog) || !plan_stats_are_current(env->router, e->plan)) {
         entry_remove(c, e);
         return NULL;
     }

@@ -21,7 +21,6 @@
 #include "exec/exec.h"
 
 #include "base/mem.h"
-#include "observe/watch.h"
 
 #include <string.h>
 
@@ -343,7 +342,7 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     struct session *s = p->run.s;
     p->sink = sink;
     p->told_now = 0;
-    watch_portal(p);
+    session_hooks(s)->statement_portal(p);
     if (p->state == PORTAL_FAILED) {
         return status_sql(INVALID, "55000", "portal \"%s\" cannot be run", p->name);
     }
@@ -687,9 +686,13 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
         return sink->complete(f, sink, "SELECT 0");
     }
     struct watch w;
-    watch_begin(s, &w, portal_text(p));
+    session_hooks(s)->statement_begin(s, &w, portal_text(p));
     w.is_continued = goes_on;
-    TRY(watch_end(s, portal_run(f, p, max_rows > 0 ? max_rows : goes_on ? INT64_MAX : -1, sink)));
+    TRY(session_hooks(s)->statement_end(s, portal_run(f, p,
+                                                      max_rows > 0 ? max_rows
+                                                      : goes_on    ? INT64_MAX
+                                                                   : -1,
+                                                      sink)));
     *out_suspended = p->state != PORTAL_DONE;
     return *out_suspended ? NULL : complete(f, p, sink);
 }

@@ -7,7 +7,7 @@
 #include "savepoint.h"
 #include "session_internal.h"
 
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 
 #include "schema/schema_txn.h"
 
@@ -15,8 +15,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "observe/peers.h"
-#include "observe/watch.h"
+#include "peers.h"
 #include "sql/datetime.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -140,13 +139,13 @@ void session_close(struct fiber *f, struct session *s)
     if (s == NULL || s->is_lost) {
         return;
     }
-    trail_logout(s);
+    session_hooks(s)->logout(s);
     portals_free_all(s);
     session_drop_txn(f, s);
     advisory_close(f, s);
     notify_close(s);
     temporary_forget(s);
-    admission_leave(&s->router->admission, &s->ticket, false);
+    admission_leave(s->router->admission, &s->ticket, false);
     struct prepared *p, *tmp;
     HASH_ITER(hh, s->prepared, p, tmp)
     {
@@ -371,6 +370,16 @@ static void resolve_search_path(struct session *s, struct catalog *c)
     s->search_path_revision = catalog_revision(c);
 }
 
+static struct status *system_rows(struct fiber *f, struct exec *x, struct system_rows *rows)
+{
+    return session_hooks(x->env.session)->system_rows(f, x, rows);
+}
+
+static const struct env_hooks env_hooks = {.function = session_function,
+                                           .notice = session_notice,
+                                           .setting = session_setting,
+                                           .system_rows = system_rows};
+
 void session_env(struct session *s, struct catalog *c, struct plan_env *out)
 {
     if (s->search_path_revision != catalog_revision(c)) {
@@ -390,6 +399,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .temp_schema = s->temp_schema,
         .creates_temporary = s->creates_temporary,
         .session = s,
+        .hooks = &env_hooks,
         .variables = s->variables,
         .avoids_scans = settings_values(s)->avoids_scans,
         .plain_writes = settings_values(s)->plain_writes,
@@ -437,7 +447,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     TRY(past_choose(s, &o));
     s->txn = txn_begin(s->router, &o);
     if (s->advisory.holds != NULL) {
-        txn_valid_until(s->txn, &s->router->advisory.until_ns);
+        txn_valid_until(s->txn, &s->router->advisory->until_ns);
     }
     if (s->replay.is_given_up) {
         txn_cannot_rerun(s->txn);
@@ -461,19 +471,19 @@ struct status *session_admit(struct fiber *f, struct session *s)
     struct session_modes m = settings_modes(s);
     return m.read_only || m.isolation == TXN_READ_COMMITTED
                ? NULL
-               : admission_enter(f, &s->router->admission, &s->ticket);
+               : admission_enter(f, s->router->admission, &s->ticket);
 }
 
 static void txn_is_over(struct session *s, bool committed)
 {
-    trail_txn_end(s, "rolled back"); /* a commit has told already */
+    session_hooks(s)->txn_end(s, "rolled back"); /* a commit has told already */
     s->activity.txn_number++;
     s->block_has_query = false;
     s->has_modes = false;
     s->txn_since_ns = 0;
     s->txn_now_us = 0;
     replay_clear(s);
-    admission_leave(&s->router->admission, &s->ticket, committed);
+    admission_leave(s->router->admission, &s->ticket, committed);
     settings_txn_end(s, committed);
     savepoints_drop(s, 0);
     session_move(s, MOVE_END);
@@ -526,7 +536,7 @@ static struct status *commit(struct fiber *f, struct session *s)
     }
     struct status *st = again_run(f, &a);
     if (st == NULL || st->code == STATUS_UNKNOWN_OUTCOME) {
-        trail_txn_end(s, st == NULL ? "committed" : "unknown");
+        session_hooks(s)->txn_end(s, st == NULL ? "committed" : "unknown");
     }
     return st;
 }
@@ -558,7 +568,7 @@ void session_failed(struct fiber *f, struct session *s)
             notify_txn_end(f, s, false);
             session_close_portals(s); /* nothing to go back to: others get its locks now */
             session_drop_txn(f, s);
-            admission_leave(&s->router->admission, &s->ticket, false);
+            admission_leave(s->router->admission, &s->ticket, false);
         }
         session_move(s, MOVE_ERROR);
         return;

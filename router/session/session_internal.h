@@ -6,16 +6,21 @@
 #ifndef ROUTER_SESSION_SESSION_INTERNAL_H
 #define ROUTER_SESSION_SESSION_INTERNAL_H
 
+#include "admission.h"
+#include "advisory.h"
+#include "hooks.h"
+#include "notify.h"
 #include "spool.h"
 
+#include "descriptors.h"
 #include "exec/deferred.h"
-#include "large/descriptors.h"
 
 #include "router_internal.h"
 
 #include "base/tls.h"
 #include "base/zone.h"
 #include "router/encoding.h"
+#include "router/session.h"
 #include "sql/search_settings.h"
 
 #include <uthash.h>
@@ -388,6 +393,11 @@ struct session {
     const struct plan_variables *variables; /* while a statement of a DO is planned */
 };
 
+static inline const struct session_hooks *session_hooks(const struct session *s)
+{
+    return s->router->session_hooks;
+}
+
 void session_work_init(struct session *s); /* work.c */
 
 /* ---- plan cache (plan_cache.c): by database, search path, text and parameter types ---- */
@@ -505,6 +515,9 @@ struct status *user_type_judge(void *ctx, const struct type_field *field,
 int user_type_labels(void *ctx, type_oid type, struct arena *a, const int64_t **out);
 
 /* ---- signals.c ---- */
+/* Ends all sessions of the database, on all routers. */
+struct status *signal_end_sessions(struct fiber *f, struct session *s, uint32_t id,
+                                   struct arena *a) STATUS_MUST_CHECK;
 struct status *signal_function(struct session *s, const struct func_def *fn,
                                const struct datum *args, int nargs, struct datum *out,
                                bool *out_known) STATUS_MUST_CHECK;

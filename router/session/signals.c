@@ -1,10 +1,8 @@
 /* pg_cancel_backend() and pg_terminate_backend(), of a session on any node; pg_reload_conf(). */
 #include "session_internal.h"
 
-#include "archive/archive.h"
 #include "identity.h"
-#include "observe/peers.h"
-#include "observe/watch.h"
+#include "peers.h"
 
 #define LOOK_MS 10
 
@@ -58,7 +56,7 @@ static struct status *reload(struct fiber *f, struct session *s)
     uint32_t none;
     q.revision = meta_revision(s->router->meta);
     struct status *st = ask(s, &q, SHERD__V1__OBSERVE__OBSERVE_RELOAD, &none);
-    trail_call(s, "pg_reload_conf", 0, st);
+    session_hooks(s)->admin_call(s, "pg_reload_conf", 0, st);
     return st;
 }
 
@@ -73,8 +71,9 @@ struct status *signal_function(struct session *s, const struct func_def *fn,
     }
     if (strcmp(fn->name, "sherd_cancel_job") == 0) {
         bool is_done = true;
-        struct status *st = archive_cancel(fiber_current(), s, (uint64_t)args[0].i, &is_done);
-        trail_call(s, fn->name, (uint64_t)args[0].i, st);
+        struct status *st =
+            session_hooks(s)->cancel_job(fiber_current(), s, (uint64_t)args[0].i, &is_done);
+        session_hooks(s)->admin_call(s, fn->name, (uint64_t)args[0].i, st);
         *out_known = true;
         *out = datum_bool(is_done);
         return st;
@@ -106,6 +105,24 @@ struct status *signal_function(struct session *s, const struct func_def *fn,
                            : SHERD__V1__OBSERVE__OBSERVE_TERMINATE,
                  &role);
     }
-    trail_call(s, fn->name, q.pid, st);
+    session_hooks(s)->admin_call(s, fn->name, q.pid, st);
     return st == NULL && nargs > 1 && args[1].i > 0 ? await_end(s, &q, args[1].i, out) : st;
+}
+
+struct status *signal_end_sessions(struct fiber *f, struct session *s, uint32_t id, struct arena *a)
+{
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    Sherd__V1__ObserveReply all, one;
+    q.database = id;
+    TRY(peers_ask(f, s, &q, a, &all));
+    for (size_t i = 0; i < all.n_sessions; i++) { /* all of them, or none */
+        TRY(identity_may_signal(s, all.sessions[i]->role, false));
+    }
+    q.what = SHERD__V1__OBSERVE__OBSERVE_TERMINATE;
+    for (size_t i = 0; i < all.n_sessions; i++) {
+        q.pid = all.sessions[i]->pid;
+        q.connected_us = all.sessions[i]->connected_us;
+        TRY(peers_ask(f, s, &q, a, &one));
+    }
+    return NULL;
 }

@@ -6,7 +6,6 @@
 #include "session_internal.h"
 
 #include "base/mem.h"
-#include "observe/watch.h"
 #include "stats/stats.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -87,7 +86,7 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
     bool is_valid = p->plan != NULL && plan_is_for_role(p->plan, &env) &&
                     plan_has_path(p->plan, env.search_path, env.search_path_count) &&
                     plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io) &&
-                    stats_are_current(s->router, p->plan);
+                    plan_stats_are_current(s->router, p->plan);
     catalog_unref(c);
     if (is_valid) {
         return NULL;
@@ -195,7 +194,7 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
     HASH_ADD_KEYPTR(hh, s->prepared, p->name, name.len, p);
     return NULL;
 out:
-    st = watch_refused(s, sql, p->parsed, st);
+    st = session_hooks(s)->statement_refused(s, sql, p->parsed, st);
     prepared_unref(p);
     return st;
 }

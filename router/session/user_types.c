@@ -7,9 +7,10 @@
 #include "session_internal.h"
 
 #include "analyze/analyze.h"
+#include "catalog/catalog_names.h"
 #include "catalog/extension.h"
-#include "pg_catalog/system_internal.h"
-#include "catalog_names.h"
+#include "catalog/names.h"
+#include "print/print.h"
 
 /* A newer catalog than c has come; *c is it then. */
 static bool is_renewed(struct session *s, struct catalog **c)
@@ -24,25 +25,6 @@ static bool is_renewed(struct session *s, struct catalog **c)
     return catalog_revision(*c) != was;
 }
 
-static bool put_label(const struct catalog *c, type_oid type, int64_t number, struct buf *out)
-{
-    const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, type_user_id(type));
-    size_t low = 0, high = t != NULL ? t->n_labels : 0;
-    while (low < high) {
-        size_t mid = (low + high) / 2;
-        if (t->labels[mid]->number < number) {
-            low = mid + 1;
-        } else {
-            high = mid;
-        }
-    }
-    if (t == NULL || low == t->n_labels || t->labels[low]->number != number) {
-        return false;
-    }
-    buf_put_slice(out, slice_str(t->labels[low]->name));
-    return true;
-}
-
 bool user_type_put(struct session *s, type_oid type, int64_t id, struct buf *out)
 {
     struct catalog *c = session_catalog(s);
@@ -52,22 +34,11 @@ bool user_type_put(struct session *s, type_oid type, int64_t id, struct buf *out
         session_env(s, c, &env);
         is_put = type_name_put(&env, (type_oid)id, out);
     } else {
-        is_put = put_label(c, type, id, out) || (is_renewed(s, &c) && put_label(c, type, id, out));
+        is_put = catalog_names.put(c, type, id, out) ||
+                 (is_renewed(s, &c) && catalog_names.put(c, type, id, out));
     }
     catalog_unref(c);
     return is_put;
-}
-
-static bool find_label(const struct catalog *c, type_oid type, struct slice name, int64_t *out)
-{
-    const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, type_user_id(type));
-    for (size_t i = 0; t != NULL && i < t->n_labels; i++) {
-        if (slice_eq(slice_str(t->labels[i]->name), name)) {
-            *out = t->labels[i]->number;
-            return true;
-        }
-    }
-    return false;
 }
 
 static struct status *find_named(struct session *s, struct catalog *c, struct slice text,
@@ -104,8 +75,8 @@ struct status *user_type_find(struct session *s, type_oid type, struct slice nam
     struct status *st = NULL;
     if (type == TYPE_REGTYPE) {
         st = find_named(s, c, name, out);
-    } else if (!find_label(c, type, name, out) &&
-               !(is_renewed(s, &c) && find_label(c, type, name, out))) {
+    } else if (!catalog_find_label(c, type, name, out) &&
+               !(is_renewed(s, &c) && catalog_find_label(c, type, name, out))) {
         struct arena *a = arena_create(0);
         st = status_sql(INVALID, "22P02", "invalid input value for enum %s: \"%.*s\"",
                         type_shown(a, &s->io, type, -1), (int)(name.len > 1000 ? 1000 : name.len),
@@ -116,24 +87,10 @@ struct status *user_type_find(struct session *s, type_oid type, struct slice nam
     return st;
 }
 
-static int fields_in(void *c, type_oid type, struct arena *a, const struct type_field **out)
-{
-    const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, type_user_id(type));
-    int n = t != NULL ? (int)t->n_fields : 0;
-    struct type_field *fields = ARENA_ARRAY(a, struct type_field, n + 1);
-    for (int i = 0; i < n; i++) {
-        const Sherd__V1__TypeField *f = t->fields[i];
-        fields[i] = (struct type_field){f->type, f->typmod, f->dropped, arena_strdup(a, f->name),
-                                        f->domain};
-    }
-    *out = fields;
-    return t != NULL ? n : -1;
-}
-
 int user_type_fields(void *ctx, type_oid type, struct arena *a, const struct type_field **out)
 {
     struct catalog *c = session_catalog(ctx);
-    int n = fields_in(c, type, a, out);
+    int n = catalog_names.fields(c, type, a, out);
     catalog_unref(c);
     return n;
 }
@@ -157,49 +114,10 @@ struct status *user_type_judge(void *ctx, const struct type_field *field, const 
     return st;
 }
 
-static int labels_in(void *c, type_oid type, struct arena *a, const int64_t **out)
-{
-    const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, type_user_id(type));
-    int n = t != NULL ? (int)t->n_labels : 0;
-    int64_t *numbers = ARENA_ARRAY(a, int64_t, n + 1);
-    for (int i = 0; i < n; i++) {
-        numbers[i] = t->labels[i]->number;
-    }
-    *out = numbers;
-    return n;
-}
-
 int user_type_labels(void *ctx, type_oid type, struct arena *a, const int64_t **out)
 {
     struct catalog *c = session_catalog(ctx);
-    int n = labels_in(c, type, a, out);
+    int n = catalog_names.labels(c, type, a, out);
     catalog_unref(c);
     return n;
 }
-
-/* ---- without a session ---- */
-
-static bool put_in(void *c, type_oid type, int64_t id, struct buf *out)
-{
-    return type_is_user(type) && put_label(c, type, id, out);
-}
-
-static struct status *find_in(void *c, type_oid type, struct slice name, int64_t *out)
-{
-    return type_is_user(type) && find_label(c, type, name, out)
-               ? NULL
-               : status_new(UNSUPPORTED, "\"%.*s\" cannot be looked up without a session",
-                            (int)name.len, (const char *)name.data);
-}
-
-/* The constants of kept texts were judged when they were written. */
-static struct status *judge_in(void *c, const struct type_field *field, const struct datum *value)
-{
-    (void)c;
-    (void)field;
-    (void)value;
-    return NULL;
-}
-
-const struct type_names catalog_names = {
-    .put = put_in, .find = find_in, .labels = labels_in, .fields = fields_in, .judge = judge_in};

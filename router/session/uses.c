@@ -5,10 +5,9 @@
  */
 #include "session_internal.h"
 
+#include "identity.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
-#include "identity.h"
-#include "observe/watch.h"
 
 #define STEP_MAX_MS 10
 
@@ -39,7 +38,7 @@ static struct status *look(struct session *s, const struct plan *p, uint64_t *jo
 struct status *session_statement_begin(struct fiber *f, struct session *s, const struct plan *p)
 {
     TRY(txn_statement_begin(f, s->txn)); /* first: who is turned away here undoes nothing else */
-    TRY(watch_tables(s, p));
+    TRY(session_hooks(s)->statement_tables(s, p));
     TRY(identity_renew(f, s, p));
     struct status *denied = identity_may_run(f, s, p);
     if (denied != NULL || txn_as_of(s->txn) != 0) { /* the past does not change, but policies do */

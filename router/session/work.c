@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/temp.h"
-#include "observe/redact.h"
+#include "stats/redact.h"
 
 #define OUTCOME_PATIENCE_MS 10000
 #define LOGGED_TEXT_MAX 1000
@@ -56,7 +56,7 @@ static struct status *give_back(struct fiber *f, struct session *s)
         txn_rollback(f, t);
         st = is_sent ? outcome_told(f, r, incarnation, counter) : NULL;
     }
-    admission_leave(&r->admission, &s->ticket, false);
+    admission_leave(r->admission, &s->ticket, false);
     list_unlink(&s->link);
     r->session_count--;
     return st;

@@ -189,7 +189,7 @@ struct status *stats_analyze(struct fiber *f, const struct exec *x, const Sherd_
     if (r->stats == NULL || !version_has(meta_version(r->meta), FEATURE_STATISTICS)) {
         return NULL;
     }
-    const char *target = session_setting(x->env.session, "default_statistics_target");
+    const char *target = env_setting(&x->env, "default_statistics_target");
     struct analysis job = {.catalog = x->env.catalog,
                            .table = t,
                            .columns = columns,

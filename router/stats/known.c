@@ -4,7 +4,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "plan/pnode.h"
 
 #include <math.h>
 
@@ -197,26 +196,28 @@ const char *stats_option(size_t n, char *const *options, const char *name, const
     return otherwise;
 }
 
-void stats_stamp(const struct router *r, struct plan *p)
+struct stats_used *stats_stamp(const struct router *r, struct arena *a)
 {
-    if (r != NULL && r->stats != NULL) {
-        p->stats = ARENA_NEW(p->arena, struct stats_used);
-        p->stats->epoch = r->stats->epoch;
+    if (r == NULL || r->stats == NULL) {
+        return NULL;
     }
+    struct stats_used *used = ARENA_NEW(a, struct stats_used);
+    used->epoch = r->stats->epoch;
+    return used;
 }
 
-bool stats_are_current(const struct router *r, const struct plan *p)
+bool stats_are_current(const struct router *r, struct stats_used *used, const struct plan_dep *deps,
+                       int ndeps)
 {
-    p = p->inner != NULL ? p->inner : p;
-    if (p->stats == NULL || p->stats->epoch == r->stats->epoch) {
+    if (used == NULL || used->epoch == r->stats->epoch) {
         return true;
     }
-    for (int i = 0; i < p->ndeps; i++) {
-        const struct known *k = known_find(r->stats, p->deps[i].id);
-        if (k != NULL && k->epoch > p->stats->epoch) {
+    for (int i = 0; i < ndeps; i++) {
+        const struct known *k = known_find(r->stats, deps[i].id);
+        if (k != NULL && k->epoch > used->epoch) {
             return false;
         }
     }
-    p->stats->epoch = r->stats->epoch;
+    used->epoch = r->stats->epoch;
     return true;
 }

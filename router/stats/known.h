@@ -5,6 +5,8 @@
 #include "router_internal.h"
 #include "stats.h"
 
+#include <uthash.h>
+
 #define STATS_PREFIX "stats/"
 
 /* Not to be held over a park: it goes with its table. */

@@ -7,7 +7,7 @@
 #ifndef ROUTER_STATS_STATS_H
 #define ROUTER_STATS_STATS_H
 
-#include "router/plan.h"
+#include "router/parse.h"
 #include "table_stats.h"
 
 /* Below so many rows any plan is good enough. */
@@ -39,7 +39,8 @@ struct status *stats_analyze(struct fiber *f, const struct exec *x, const Sherd_
                              const bool *columns) STATUS_MUST_CHECK;
 
 /* Notes that the plan is made from what is known now; whether there is no news of its tables. */
-void stats_stamp(const struct router *r, struct plan *p);
-bool stats_are_current(const struct router *r, const struct plan *p);
+struct stats_used *stats_stamp(const struct router *r, struct arena *a);
+bool stats_are_current(const struct router *r, struct stats_used *used, const struct plan_dep *deps,
+                       int ndeps);
 
 #endif

@@ -29,11 +29,11 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
-#include "schema/table_users.h"
 #include "early_read.h"
 #include "metadata/catalog.h"
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
+#include "txn_uses.h"
 
 #include <stdlib.h>
 
@@ -572,11 +572,11 @@ static bool passes_fence(struct fiber *f, struct scan *sc, const struct scan_par
     struct router *r = sc->t->router;
     if (sc->fr.change != NULL || sc->fr.joins != NULL ||
         wants_workspace(sc, txn_part_find(sc->t, p->shard_id)) ||
-        !table_users_has(sc->t, sc->fr.table_id) || status_consume(meta_refresh(f, r->meta))) {
+        txn_use_of(sc->t, sc->fr.table_id) == NULL || status_consume(meta_refresh(f, r->meta))) {
         return false;
     }
     struct catalog *c = catalog_current(r->catalog);
-    uint64_t version = table_users_same_index(sc->t, c, sc->fr.table_id, sc->fr.index_id);
+    uint64_t version = txn_use_same_index(sc->t, c, sc->fr.table_id, sc->fr.index_id);
     catalog_unref(c);
     if (version > refused) {
         sc->fr.schema_version = version;

@@ -19,7 +19,7 @@ endfunction()
 set(root ${CMAKE_SOURCE_DIR})
 sherd_fuzz(fuzz_config COUNT 20000 LINK sherd::base)
 sherd_fuzz(fuzz_table COUNT 5000 PRIVATE_INCLUDE ${root}/base)
-sherd_fuzz(fuzz_redact COUNT 30000 SOURCES ${root}/router/observe/redact.c PRIVATE_INCLUDE ${root}/router)
+sherd_fuzz(fuzz_redact COUNT 30000 SOURCES ${root}/router/stats/redact.c PRIVATE_INCLUDE ${root}/router)
 sherd_fuzz(fuzz_key COUNT 100000 LINK sherd::sql)
 sherd_fuzz(fuzz_row COUNT 100000 LINK sherd::sql)
 sherd_fuzz(fuzz_batch COUNT 50000 LINK sherd::sql)
@@ -34,7 +34,7 @@ sherd_fuzz(fuzz_wire COUNT 100000 LINK sherd::replication PkgConfig::RAFT PRIVAT
 sherd_fuzz(fuzz_pb COUNT 50000 LINK sherd::api)
 sherd_fuzz(fuzz_rpc COUNT 10000 LINK sherd::api PRIVATE_INCLUDE ${root}/api)
 sherd_fuzz(fuzz_archive COUNT 3000 LINK sherd::router PRIVATE_INCLUDE ${root}/api ${root}/router)
-sherd_fuzz(fuzz_framing COUNT 50000 LINK sherd::router PRIVATE_INCLUDE ${root}/router/frontend)
+sherd_fuzz(fuzz_framing COUNT 50000 LINK sherd::router PRIVATE_INCLUDE ${root}/router/frontend ${root}/router)
 sherd_fuzz(fuzz_copy COUNT 50000 LINK sherd::router PRIVATE_INCLUDE ${root}/router)
 sherd_fuzz(fuzz_sql COUNT 8000 LINK sherd::router)
 # Not -I: analyze/ has a limits.h.
@@ -45,10 +45,10 @@ target_compile_options(fuzz_sql PRIVATE "SHELL:-iquote ${root}/router" "SHELL:-i
 set(frontend ${root}/router/frontend)
 sherd_fuzz(fuzz_pgwire COUNT 3000
   SOURCES ../unit/router/fake_session.c ${frontend}/conn.c ${frontend}/encode.c ${frontend}/input.c
-          ${frontend}/listen.c ${frontend}/query.c ${frontend}/scram.c ${frontend}/startup.c
-          ${root}/router/session/encoding.c ${root}/router/session/encoding_binary.c
+          ${frontend}/listen.c ${frontend}/query.c ${root}/router/catalog/scram.c ${frontend}/startup.c
+          ${root}/router/catalog/encoding.c ${root}/router/catalog/encoding_binary.c
   LINK sherd::sql sherd::api_proto PkgConfig::OPENSSL PkgConfig::ICU
-  PRIVATE_INCLUDE ${frontend} ${root}/router/include ${root}/metadata/include
+  PRIVATE_INCLUDE ${frontend} ${root}/router ${root}/router/include ${root}/metadata/include
                   ${root}/replication/include ${root}/api/include ${root}/test/unit/router)
 
 # The seeds of binary formats: cmake --build ... --target fuzz_seeds && bin/fuzz_seeds test/fuzz/corpus

@@ -2,7 +2,7 @@
 #include "fuzz.h"
 
 #include "base/check.h"
-#include "observe/redact.h"
+#include "stats/redact.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

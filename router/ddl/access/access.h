@@ -5,7 +5,7 @@
 #include "ddl/ddl.h"
 
 #include "catalog/acl.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 
 #define CLASS_PG_POLICY 3256
 
@@ -118,14 +118,5 @@ struct status *policy_try(struct ddl *d, const char *sql) STATUS_MUST_CHECK;
 /* After the statement n: policies follow what it has renamed, and go with or hold what it drops. */
 struct status *policies_follow(struct ddl *d, const struct catalog *before,
                                const PgQuery__Node *n) STATUS_MUST_CHECK;
-
-/* ---- system_rights.c, system_privileges.c ---- */
-/* A column of type aclitem[]: NULL as long as nothing was granted or revoked. */
-void put_acl(struct row_maker *m, uint32_t kind, uint32_t object, uint32_t sub);
-/* Whether information_schema lists it for the user; attnum 0: the relation. */
-bool relation_is_listed(const struct row_maker *m, const Sherd__V1__TableDesc *t, uint32_t attnum);
-/* has_*_privilege(), pg_has_role(), row_security_active(). */
-struct status *privilege_function(struct exec *x, const struct func_def *fn,
-                                  const struct datum *args, struct datum *out) STATUS_MUST_CHECK;
 
 #endif

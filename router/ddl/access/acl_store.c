@@ -1,8 +1,6 @@
 /* Lists of privileges in a change, and how they follow their objects (analyze/acl.h has the ids). */
 #include "access.h"
 
-#include "session/identity.h"
-
 #include <stdlib.h>
 
 /* ---- objects ---- */
@@ -314,7 +312,7 @@ static void follow_put(struct ddl *d, const struct catalog *next, struct access_
     if (id.kind == ACL_TABLE) {
         follow_columns(d, &was, &is);
     } else if (was.owner != is.owner && d->x->env.session != NULL) { /* tables have fences */
-        d->x->env.session->identity.takes_rights = true;
+        ddl_hooks(d)->session.revokes(d->x->env.session);
     }
 }
 

@@ -4,7 +4,6 @@
  */
 #include "access.h"
 
-#include "large/statements.h"
 #include "ddl/type/type.h"
 
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
@@ -142,11 +141,11 @@ static struct acl_item best_grantor(struct actor user, struct acl list, uint32_t
 static void warn(const struct granting *g, bool is_none, const char *of)
 {
     bool is_grant = g->s->is_grant;
-    session_notice(g->d->x->env.session,
-                   status_sql(INVALID, is_grant ? "01007" : "01006", "%s privileges %s for %s",
-                              is_none ? "no" : "not all",
-                              is_grant ? "were granted" : "could be revoked", of),
-                   "WARNING");
+    env_notice(&g->d->x->env,
+               status_sql(INVALID, is_grant ? "01007" : "01006", "%s privileges %s for %s",
+                          is_none ? "no" : "not all",
+                          is_grant ? "were granted" : "could be revoked", of),
+               "WARNING");
 }
 
 /* attnum 0: the object itself. column: its name; NULL when the statement does not name it. */
@@ -220,12 +219,11 @@ static struct status *change_object(const struct granting *g, struct acl_object 
         return status_sql(INVALID, "0LP01", "invalid privilege type USAGE for table");
     }
     if ((rights & ~all) != 0) { /* ON TABLE takes sequences too */
-        session_notice(
-            g->d->x->env.session,
-            status_sql(INVALID, "0LP01",
-                       "sequence \"%s\" only supports USAGE, SELECT, and UPDATE privileges",
-                       o.name),
-            "WARNING");
+        env_notice(&g->d->x->env,
+                   status_sql(INVALID, "0LP01",
+                              "sequence \"%s\" only supports USAGE, SELECT, and UPDATE privileges",
+                              o.name),
+                   "WARNING");
     }
     TRY((rights & all) != 0 ? change(g, &o, 0, NULL, rights & all) : NULL);
     return g->kind == ACL_TABLE ? change_columns(g, &o) : NULL;
@@ -286,22 +284,18 @@ static struct status *on_function(const struct granting *g, const PgQuery__Objec
 }
 
 /* Its list is in its row. */
-static struct status *on_large_object(const struct granting *g, const PgQuery__Node *n)
+static struct status *on_large_object(void *ctx, const struct large_privileges *o)
 {
-    struct large_store store;
-    struct large_object o;
-    TRY(large_named(g->d, n, &store, &o));
+    const struct granting *g = ctx;
     struct actor user = ddl_actor(g->d);
-    struct acl_item by = best_grantor(user, o.acl, o.owner, g->rights);
-    if (by.options == 0 && g->rights != 0 && acl_held_in(user, o.acl, o.owner).rights == 0) {
-        return status_sql(DENIED, "42501", "permission denied for large object %u", o.oid);
+    struct acl_item by = best_grantor(user, *o->acl, o->owner, g->rights);
+    if (by.options == 0 && g->rights != 0 && acl_held_in(user, *o->acl, o->owner).rights == 0) {
+        return status_sql(DENIED, "42501", "permission denied for large object %u", o->oid);
     }
     if (by.options == 0 || (by.options != g->rights && g->s->n_privileges > 0)) {
-        warn(g, by.options == 0, arena_printf(g->d->a, "\"large object %u\"", o.oid));
+        warn(g, by.options == 0, arena_printf(g->d->a, "\"large object %u\"", o->oid));
     }
-    TRY(change_list(g, &o.acl, o.owner, by.grantor, by.options));
-    o.has_acl = true;
-    return large_update(&store, &o);
+    return change_list(g, o->acl, o->owner, by.grantor, by.options);
 }
 
 static struct status *on_all_in(const struct granting *g, const char *name)
@@ -349,7 +343,7 @@ static struct status *on_object(const struct granting *g, const PgQuery__Node *n
     case ACL_FUNCTION:
         return on_function(g, n->object_with_args);
     case ACL_LARGE_OBJECT:
-        return on_large_object(g, n);
+        return ddl_hooks(g->d)->large.change_privileges(g->d, n, on_large_object, (void *)g);
     default:
         TRY(acl_of_name(&g->d->x->env, g->kind, node_str(n), &o));
         return change_object(g, o);
@@ -425,8 +419,7 @@ struct status *ddl_grant(struct ddl *d, const PgQuery__GrantStmt *s)
     TRY(granting_init(&g, d, s));
     struct status *too_early = ddl_need_rights(d);
     if (too_early != NULL) { /* all roles are superusers, and scripts that ran before still run */
-        session_notice(d->x->env.session, status_wrap(too_early, "%s is not kept", d->tag),
-                       "WARNING");
+        env_notice(&d->x->env, status_wrap(too_early, "%s is not kept", d->tag), "WARNING");
         return NULL;
     }
     for (size_t i = 0; i < s->n_objects; i++) {

@@ -1,9 +1,9 @@
 /* All that hangs on a role: REASSIGN OWNED, DROP OWNED, and why DROP ROLE refuses. */
 #include "access.h"
 
-#include "ddl/table/alter.h"
+#include "base/scoped.h"
 #include "ddl/extension.h"
-#include "large/statements.h"
+#include "ddl/table/alter.h"
 
 #include <stddef.h>
 
@@ -159,14 +159,14 @@ static bool see_policies(void *ctx, const Sherd__V1__TableDesc *t)
     return true;
 }
 
-static struct status *see_large_object(const struct large_store *s, const struct large_object *o,
-                                       void *ctx)
+static struct status *see_large_object(void *ctx, const struct large_privileges *o)
 {
     struct reasons *r = ctx;
+    SCOPED_ARENA(a);
     reason(r, o->owner == r->role ? "owner of" : "privileges for",
-           &(struct acl_object){.id.database = s->database,
+           &(struct acl_object){.id.database = o->database,
                                 .noun = "large object",
-                                .name = arena_printf(s->a, "%u", o->oid)});
+                                .name = arena_printf(a, "%u", o->oid)});
     return NULL;
 }
 
@@ -174,7 +174,7 @@ static struct status *see_large_objects(struct reasons *r)
 {
     struct database_list all = databases_of(r->d->catalog, r->d->a);
     for (int i = 0; i < all.n && r->text.len < DETAIL_BYTES_MAX; i++) {
-        TRY(large_each_of_role(r->d, all.v[i]->id, r->role, see_large_object, r));
+        TRY(ddl_hooks(r->d)->large.each_of_role(r->d, all.v[i]->id, r->role, see_large_object, r));
     }
     return NULL;
 }
@@ -265,7 +265,7 @@ struct status *ddl_reassign_owned(struct ddl *d, const PgQuery__ReassignOwnedStm
     for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
         TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
         TRY(role_of_spec(d, s->newrole, &to));
-        TRY(large_reassign_owned(d, from->oid, to->oid));
+        TRY(ddl_hooks(d)->large.reassign_owned(d, from->oid, to->oid));
     }
     return NULL;
 }
@@ -386,7 +386,7 @@ struct status *ddl_drop_owned(struct ddl *d, const PgQuery__DropOwnedStmt *s)
     for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
         const Sherd__V1__RoleDesc *r;
         TRY(role_of_spec(d, s->roles[i]->role_spec, &r));
-        TRY(large_drop_owned(d, r->oid));
+        TRY(ddl_hooks(d)->large.drop_owned(d, r->oid));
     }
     return NULL;
 }

@@ -1,11 +1,10 @@
 /* ALTER ... OWNER TO. permit.c says who may; privileges follow by themselves (acl_follow()). */
 #include "ddl/ddl.h"
 
+#include "catalog/names.h"
 #include "ddl/table/alter.h"
-#include "large/statements.h"
-#include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 #include "ddl/type/type.h"
+#include "router_internal.h"
 
 static bool is_same(const char *x, const char *y)
 {
@@ -100,7 +99,7 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
         d->tag = "ALTER DATABASE";
         return database_owner(d, name, owner);
     case PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT:
-        return large_ddl_alter_owner(d, s);
+        return ddl_hooks(d)->large.alter_owner(d, s);
     default:
         return status_hint(
             status_new(UNSUPPORTED, "objects of this kind have no owner that could be changed"),

@@ -9,9 +9,8 @@
  */
 #include "access.h"
 
-#include "ddl/type/collations.h"
-#include "session/identity.h"
 #include "ddl/table/statistics.h"
+#include "ddl/type/collations.h"
 #include "ddl/type/type.h"
 
 #define N(x) PG_QUERY__NODE__NODE_##x
@@ -550,7 +549,7 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
     }
     TRY(ddl_run(d, n));
     if (takes_rights(n)) {
-        d->x->env.session->identity.takes_rights = true;
+        ddl_hooks(d)->session.revokes(d->x->env.session);
     }
     return policies_follow(d, before, n);
 }

@@ -65,8 +65,8 @@ struct status *member_change(struct ddl *d, const char *of, const char *member, 
     if (is_grant) {
         ddl_notice(d, "role \"%s\" is already a member of role \"%s\"", member, of);
     } else if (!admin) {
-        session_notice(
-            d->x->env.session,
+        env_notice(
+            &d->x->env,
             status_sql(INVALID, "01000", "role \"%s\" is not a member of role \"%s\"", member, of),
             "WARNING");
     }

@@ -1,8 +1,6 @@
 /* ALTER SYSTEM, ROLE and DATABASE ... SET: what new sessions begin with (identity_begin()). */
 #include "access.h"
 
-#include "session/identity.h"
-
 #include <strings.h>
 
 /* Who may not set it may not take it away. */
@@ -13,7 +11,7 @@ static struct status *may_reset_all(struct ddl *d, const Sherd__V1__AccessDesc *
         char *none = NULL;
         reset.kind = PG_QUERY__VARIABLE_SET_KIND__VAR_RESET;
         reset.name = arena_strndup(d->a, old->settings[i], strcspn(old->settings[i], "="));
-        TRY(settings_assignment(d->x->env.session, &reset, d->a, &none));
+        TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, &reset, d->a, &none));
     }
     return NULL;
 }
@@ -27,7 +25,7 @@ static struct status *change(struct ddl *d, uint32_t role, const char *database,
     TRY(ddl_need_rights(d));
     TRY(database[0] != '\0' ? acl_of_name(&d->x->env, ACL_DATABASE, database, &db) : NULL);
     TRY(role == 0 ? acl_need_owner(ddl_actor(d), db) : NULL);
-    TRY(settings_assignment(d->x->env.session, set, d->a, &fresh));
+    TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, set, d->a, &fresh));
     struct access_id id = {ACL_SETTINGS, role, 0, db.id.object};
     const Sherd__V1__AccessDesc *old = catalog_access(d->catalog, id);
     size_t n = old != NULL && set->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL

@@ -1,8 +1,7 @@
 /* CREATE, ALTER and DROP ROLE. A password is kept as its SCRAM verifier only. */
 #include "access.h"
 
-#include "frontend/scram.h"
-#include "session/identity.h"
+#include "catalog/scram.h"
 
 #include <stdlib.h>
 
@@ -32,7 +31,7 @@ struct status *role_of_spec(struct ddl *d, const PgQuery__RoleSpec *r,
     case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CURRENT_USER:
         return role_find(d, arena_strndup(d->a, env->user.data, env->user.len), out);
     case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_SESSION_USER:
-        return role_find(d, session_setting(env->session, "session_authorization"), out);
+        return role_find(d, env_setting(env, "session_authorization"), out);
     case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC:
         return role_find(d, "public", out);
     default:
@@ -100,8 +99,8 @@ static const char *own_role(const struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
     struct session *s = d->x->env.session;
     return slice_eq(slice_str(r->name), d->x->env.user) ? "current"
-           : r->oid == s->identity.login ||
-                   strcmp(r->name, session_setting(s, "session_authorization")) == 0
+           : r->oid == ddl_hooks(d)->session.login(s) ||
+                   strcmp(r->name, env_setting(&d->x->env, "session_authorization")) == 0
                ? "session"
                : NULL;
 }
@@ -125,8 +124,11 @@ static struct status *set_password(struct ddl *d, const PgQuery__DefElem *e, She
                            "Give the password itself, or its SCRAM-SHA-256 verifier.");
     }
     if (r->oid == ROLE_FIRST && d->router->superuser_verifier != NULL) {
-        session_warn(d->x->env.session, "01000",
-                     "nodes that have sql.password_file take this role's password from there");
+        env_notice(
+            &d->x->env,
+            status_sql(INVALID, "01000",
+                       "nodes that have sql.password_file take this role's password from there"),
+            "WARNING");
     }
     struct buf b = {0};
     if (scram_is_verifier(text)) {
@@ -247,8 +249,10 @@ struct status *ddl_create_role(struct ddl *d, const PgQuery__CreateRoleStmt *s)
     TRY(check_new_name(d, s->role));
     TRY(ddl_allocate(d, 1, &r.oid));
     if (!r.is_limited && !r.superuser) {
-        session_warn(d->x->env.session, "01000",
-                     "roles made before \"sherd upgrade finish\" are superusers");
+        env_notice(&d->x->env,
+                   status_sql(INVALID, "01000",
+                              "roles made before \"sherd upgrade finish\" are superusers"),
+                   "WARNING");
     }
     return role_finish(d, &r, s->options, s->n_options, true);
 }
@@ -289,9 +293,9 @@ struct status *role_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     TRY(role_find(d, s->subname, &old));
     if (own_role(d, old) != NULL || old->oid == ROLE_FIRST) {
         return status_new(UNSUPPORTED, "%s user cannot be renamed",
-                          old->oid == d->x->env.session->identity.login ? "session"
-                          : own_role(d, old) != NULL                    ? own_role(d, old)
-                                                                        : "first");
+                          old->oid == ddl_hooks(d)->session.login(d->x->env.session) ? "session"
+                          : own_role(d, old) != NULL ? own_role(d, old)
+                                                     : "first");
     }
     TRY(old->oid < OID_FIRST_OF_USERS ? refuse_reserved(old->name) : NULL);
     TRY(check_new_name(d, s->newname));

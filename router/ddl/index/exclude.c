@@ -3,9 +3,9 @@
 #include "ddl/table/alter.h"
 
 #include "analyze/analyze.h"
+#include "catalog/names.h"
 #include "catalog/opclass.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
 struct status *exclusion_add(struct ddl *d, const Sherd__V1__TableDesc *t,
                              const PgQuery__Constraint *c)

@@ -4,10 +4,10 @@
  */
 #include "index_method.h"
 
+#include "catalog/names.h"
 #include "catalog/opclass.h"
 #include "ddl/extension.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
 enum { INDEX_COLUMNS_MAX = 32 };
 

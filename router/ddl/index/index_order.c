@@ -8,6 +8,8 @@
  */
 #include "ddl/type/collations.h"
 
+#include "analyze/collate.h"
+#include "catalog/collation.h"
 #include "sql/collator.h"
 
 struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,

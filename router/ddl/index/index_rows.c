@@ -6,9 +6,9 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "catalog/catalog_names.h"
 #include "catalog/opclass.h"
 #include "router_internal.h"
-#include "session/catalog_names.h"
 
 struct index_rows {
     const Sherd__V1__TableDesc *t;

@@ -2,13 +2,13 @@
  * heirs of the table that is named. */
 #include "inherit.h"
 
-#include "ddl/access/access.h"
 #include "analyze/analyze.h"
 #include "base/turn.h"
-#include "ddl/table/constraints.h"
+#include "catalog/table_set.h"
+#include "ddl/access/access.h"
 #include "ddl/literals.h"
+#include "ddl/table/constraints.h"
 #include "partition.h"
-#include "schema/table_set.h"
 
 #define AT(x) PG_QUERY__ALTER_TABLE_TYPE__AT_##x
 #define CONSTR(x) PG_QUERY__CONSTR_TYPE__CONSTR_##x

@@ -6,8 +6,9 @@
 
 #include "analyze/analyze.h"
 #include "catalog/collation.h"
+#include "catalog/names.h"
+#include "catalog/type_facts.h"
 #include "partition.h"
-#include "pg_catalog/system_internal.h"
 
 struct status *inherit_begin(struct ddl *d, Sherd__V1__TableDesc *t, const PgQuery__CreateStmt *s)
 {
@@ -137,8 +138,8 @@ static struct status *merge_own(struct merging *m, Sherd__V1__ColumnDesc *c,
     if (c->ordinal == own->ordinal) {
         ddl_notice(d, "merging column \"%s\" with inherited definition", c->name);
     } else {
-        session_notice(
-            d->x->env.session,
+        env_notice(
+            &d->x->env,
             status_detail(status_sql(INVALID, "00000",
                                      "moving and merging column \"%s\" with inherited definition",
                                      c->name),

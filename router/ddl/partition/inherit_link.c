@@ -1,11 +1,11 @@
 /* A table gets a parent, or loses one. No row is looked at: its definition has to fit already. */
 #include "inherit.h"
 
-#include "ddl/access/access.h"
 #include "analyze/analyze.h"
+#include "catalog/names.h"
+#include "ddl/access/access.h"
 #include "partition.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
 #include <stdlib.h>
 

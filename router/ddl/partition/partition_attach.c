@@ -5,11 +5,11 @@
 #include "partition.h"
 
 #include "analyze/analyze.h"
+#include "catalog/names.h"
+#include "ddl/rows.h"
 #include "ddl/table/constraints.h"
 #include "inherit.h"
 #include "plan/index_use.h"
-#include "ddl/rows.h"
-#include "pg_catalog/system_internal.h"
 
 struct status *partitions_touch(struct ddl *d, const Sherd__V1__TableDesc *t)
 {

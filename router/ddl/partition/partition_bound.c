@@ -2,15 +2,16 @@
 #include "partition.h"
 
 #include "analyze/analyze.h"
+#include "analyze/collate.h"
 #include "base/turn.h"
-#include "ddl/type/collations.h"
-#include "exec/exec.h"
+#include "catalog/names.h"
 #include "ddl/index/index_method.h"
 #include "ddl/literals.h"
-#include "router_internal.h"
 #include "ddl/rows.h"
+#include "ddl/type/collations.h"
+#include "exec/exec.h"
+#include "router_internal.h"
 #include "sql/partition_hash.h"
-#include "pg_catalog/system_internal.h"
 
 #include <strings.h>
 

@@ -4,8 +4,9 @@
 #include "analyze/analyze.h"
 #include "api/pb.h"
 #include "base/turn.h"
+#include "catalog/names.h"
+#include "ddl/definition_text.h"
 #include "ddl/table/constraints.h"
-#include "pg_catalog/system_internal.h"
 
 const Sherd__V1__IndexDesc *parent_index(const struct catalog *c, const Sherd__V1__TableDesc *t,
                                          uint32_t oid)

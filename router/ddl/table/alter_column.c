@@ -7,12 +7,12 @@
  */
 #include "alter.h"
 
+#include "catalog/names.h"
 #include "ddl/literals.h"
-#include "router_internal.h"
 #include "ddl/type/row_type.h"
-#include "pg_catalog/system_internal.h"
 #include "ddl/type/type.h"
 #include "ddl/view/view.h"
+#include "router_internal.h"
 
 #include "base/check.h"
 #include "ddl/partition/inherit.h"

@@ -4,11 +4,11 @@
  */
 #include "alter.h"
 
+#include "catalog/names.h"
 #include "ddl/access/access.h"
-#include "router_internal.h"
-#include "pg_catalog/system_internal.h"
-#include "tuning.h"
 #include "ddl/view/view.h"
+#include "router_internal.h"
+#include "tuning.h"
 
 #define AT(x) PG_QUERY__ALTER_TABLE_TYPE__AT_##x
 

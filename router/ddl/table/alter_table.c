@@ -5,8 +5,8 @@
 #include "ddl/view/view.h"
 
 #include "analyze/analyze.h"
+#include "catalog/names.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
 #include "base/check.h"
 #include "ddl/partition/inherit.h"

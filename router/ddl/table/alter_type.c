@@ -6,8 +6,8 @@
  * foreign keys) is judged again.
  */
 #include "alter.h"
+#include "catalog/names.h"
 #include "ddl/type/row_type.h"
-#include "pg_catalog/system_internal.h"
 #include "ddl/type/type.h"
 
 #include "constraints.h"

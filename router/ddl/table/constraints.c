@@ -3,11 +3,11 @@
 
 #include "alter.h"
 
-#include "exec/exclusion.h"
+#include "catalog/names.h"
 #include "ddl/partition/partition.h"
-#include "router_internal.h"
 #include "ddl/rows.h"
-#include "pg_catalog/system_internal.h"
+#include "exec/exclusion.h"
+#include "router_internal.h"
 
 /* ---- SET CONSTRAINTS ---- */
 

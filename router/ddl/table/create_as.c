@@ -6,10 +6,11 @@
  */
 #include "ddl/ddl.h"
 
-#include "ddl/access/access.h"
 #include "analyze/rights.h"
-#include "router_internal.h"
+#include "catalog/collation.h"
+#include "ddl/access/access.h"
 #include "ddl/type/type.h"
+#include "router_internal.h"
 
 #include "base/check.h"
 #include "ddl/type/collations.h"

@@ -644,7 +644,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
                    : s->oncommit == PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_DROP ? ON_COMMIT_DROP
                                                                               : ON_COMMIT_KEEP;
     if (t->on_commit != ON_COMMIT_KEEP) {
-        session_use_temporary(d->x->env.session, schema, true);
+        ddl_hooks(d)->session.use_temporary(d->x->env.session, schema, true);
     }
     TRY(s->partbound == NULL ? inherit_begin(d, t, s) : NULL);
     struct slice name_key = key_rel_name(d, t->database_id, schema, name);

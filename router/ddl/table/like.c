@@ -2,13 +2,13 @@
 #include "constraints.h"
 #include "ddl/ddl.h"
 
-#include "catalog/opclass.h"
 #include "api/pb.h"
-#include "exec/exclusion.h"
+#include "catalog/names.h"
+#include "catalog/opclass.h"
 #include "ddl/partition/partition.h"
-#include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 #include "ddl/type/type.h"
+#include "exec/exclusion.h"
+#include "router_internal.h"
 
 #include <inttypes.h>
 

@@ -9,8 +9,8 @@
 #include "ddl/ddl.h"
 
 #include "catalog/inherit.h"
+#include "catalog/names.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 #include "schema/table_users.h"
 
 #define MODE_ROW_EXCLUSIVE 3

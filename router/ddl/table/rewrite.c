@@ -12,12 +12,11 @@
 #include "alter.h"
 #include "ddl/rows.h"
 
-#include "archive/archive.h"
 #include "reshard.h"
 #include "router_internal.h"
 
+#include "analyze/large_use.h"
 #include "exec/exec.h"
-#include "large/use.h"
 
 #include "base/check.h"
 #include "ddl/type/collations.h"
@@ -37,7 +36,7 @@ static struct status *call_session(void *ctx, const struct func_def *fn, const s
 {
     struct ddl *d = ctx;
     d->has_rows |= large_use_of_function(fn) >= LARGE_USE_MOVES;
-    return session_function(d->x->env.session, &d->x->env, fn, args, nargs, a, out);
+    return env_call(&d->x->env, fn, args, nargs, a, out);
 }
 
 static uint64_t draw(void *ctx)
@@ -280,7 +279,7 @@ struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__In
 {
     Sherd__V1__TableDesc *fresh;
     bool is_beside = false, is_in_place;
-    TRY(move_is_possible(d, t) ? is_worth_moving(d, t, &is_beside) : NULL);
+    TRY(ddl_hooks(d)->archive.move_is_possible(d, t) ? is_worth_moving(d, t, &is_beside) : NULL);
     TRY(key_is_in_place(d, &t, pk, is_beside, &is_in_place));
     TRY(copy_table(d, t, &fresh));
     rekey_descriptor(d, fresh, pk);
@@ -291,8 +290,9 @@ struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__In
         }
         return commit_table(d, fresh);
     }
-    return is_beside && move_is_possible(d, t) ? move_table(d, t, fresh)
-                                               : rewrite_table(d, t, fresh, NULL, 0);
+    return is_beside && ddl_hooks(d)->archive.move_is_possible(d, t)
+               ? ddl_hooks(d)->archive.move_table(d, t, fresh)
+               : rewrite_table(d, t, fresh, NULL, 0);
 }
 
 struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t)

@@ -6,7 +6,7 @@
 
 #include "alter.h"
 #include "analyze/analyze.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 
 #define STATISTICS PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT
 

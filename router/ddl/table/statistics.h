@@ -3,6 +3,7 @@
 #define ROUTER_DDL_STATISTICS_H
 
 #include "ddl/ddl.h"
+#include "exec/system_rows.h"
 
 bool is_about_statistics(const PgQuery__Node *statement);
 struct status *ddl_statistics(struct ddl *d, const PgQuery__Node *statement) STATUS_MUST_CHECK;
@@ -11,5 +12,7 @@ uint32_t statistics_table(struct ddl *d, size_t n, PgQuery__Node *const *names);
 /* The statement that makes it, or its columns alone; NULL: there is none of this oid. */
 const char *statistics_text(const struct plan_env *env, struct arena *a, uint32_t oid,
                             bool is_whole);
+
+FILL(pg_statistic_ext);
 
 #endif

@@ -31,7 +31,7 @@ struct status *temporary_schema(struct ddl *d, uint32_t *out)
     s->temp_incarnation = d->router->incarnation;
     ddl_put(d, key_id4(d, "schema/", id), s);
     TRY(ddl_apply(d));
-    session_use_temporary(env->session, id, false);
+    ddl_hooks(d)->session.use_temporary(env->session, id, false);
     d->x->env.temp_schema = id;
     *out = id;
     return NULL;

@@ -6,14 +6,14 @@
  * in a transaction that goes on, while the cluster's version has no pieces: beside a schema change it
  * could write far less then, and TRUNCATE followed by a large COPY is common.
  */
-#include "ddl/access/access.h"
+#include "catalog/table_set.h"
 #include "constraints.h"
+#include "ddl/access/access.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
-#include "router/router.h"
 #include "ddl/rows.h"
+#include "router/router.h"
 #include "stats/stats.h"
-#include "schema/table_set.h"
 
 #define FEW_ROWS 1000
 

@@ -1,8 +1,8 @@
 /* See tuning.h. */
 #include "tuning.h"
 
+#include "catalog/names.h"
 #include "reshard.h"
-#include "pg_catalog/system_internal.h"
 
 #include <strings.h>
 

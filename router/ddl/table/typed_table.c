@@ -1,9 +1,9 @@
 /* Typed tables (OF): their columns are the fields of a composite type, and change only with it. */
 #include "ddl/partition/partition.h"
 
-#include "router_internal.h"
-#include "pg_catalog/system_internal.h"
+#include "catalog/names.h"
 #include "ddl/type/type.h"
+#include "router_internal.h"
 
 static struct status *take_type(struct ddl *d, Sherd__V1__TableDesc *t,
                                 const PgQuery__TypeName *name, const Sherd__V1__TypeDesc **out)

@@ -6,6 +6,8 @@
  */
 #include "collations.h"
 
+#include "analyze/collate.h"
+#include "catalog/collation.h"
 #include "router_internal.h"
 #include "type.h"
 
@@ -96,8 +98,8 @@ struct status *database_locales(struct ddl *d, const PgQuery__CreatedbStmt *s,
                           .icu_locale = given[ICU_LOCALE]};
     TRY(check_provider(given, "locale"));
     if (unknown_locale(c) != NULL) { /* as in a dump from Windows; few applications rest on it */
-        session_notice(
-            d->x->env.session,
+        env_notice(
+            &d->x->env,
             status_hint(status_sql(INVALID, "01000",
                                    "locale \"%s\" is not known: the database has C.UTF-8 instead",
                                    unknown_locale(c)),
@@ -115,11 +117,10 @@ struct status *database_locales(struct ddl *d, const PgQuery__CreatedbStmt *s,
     struct status *too_early = need_version(d);
     if (too_early != NULL) { /* the first release takes these options, and sorts by bytes */
         if (collation_order(d->a, c) != NULL) {
-            session_notice(d->x->env.session,
-                           status_sql(INVALID, "01000",
-                                      "text of the database sorts by its bytes: %s",
-                                      too_early->message),
-                           "WARNING");
+            env_notice(&d->x->env,
+                       status_sql(INVALID, "01000", "text of the database sorts by its bytes: %s",
+                                  too_early->message),
+                       "WARNING");
         }
         status_free(too_early);
         return NULL;

@@ -2,8 +2,8 @@
 #ifndef ROUTER_DDL_COLLATIONS_H
 #define ROUTER_DDL_COLLATIONS_H
 
+#include "catalog/names.h"
 #include "ddl/ddl.h"
-#include "pg_catalog/system_internal.h"
 
 #define CLASS_PG_COLLATION 3456
 
@@ -38,10 +38,5 @@ struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
 /* REINDEX: of the table, or of those of a schema, or (0) of the database. */
 struct status *reindex_table(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 struct status *reindex_tables(struct ddl *d, uint32_t schema) STATUS_MUST_CHECK;
-
-/* ---- system_collations.c ---- */
-/* Catalog, schema and name, as information_schema has them; NULLs for the default. */
-void put_collation_name(struct row_maker *m, uint32_t oid);
-void depend_on_collation(struct row_maker *m, struct object_address object, uint32_t oid);
 
 #endif

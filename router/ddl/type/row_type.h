@@ -2,8 +2,8 @@
 #ifndef ROUTER_DDL_ROW_TYPE_H
 #define ROUTER_DDL_ROW_TYPE_H
 
+#include "catalog/table_set.h"
 #include "ddl/ddl.h"
-#include "schema/table_set.h"
 
 /* The change declares something of the type, which may be any. */
 struct status *row_type_use(struct ddl *d, type_oid type) STATUS_MUST_CHECK;

@@ -8,8 +8,8 @@
  */
 #include "type.h"
 
+#include "catalog/names.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
 
 #include "base/version.h"
 #include "collations.h"

@@ -6,13 +6,13 @@
  */
 #include "type.h"
 
-#include "ddl/table/alter.h"
 #include "catalog/collation.h"
+#include "catalog/names.h"
 #include "collations.h"
+#include "ddl/table/alter.h"
+#include "ddl/view/view.h"
 #include "router_internal.h"
 #include "row_type.h"
-#include "pg_catalog/system_internal.h"
-#include "ddl/view/view.h"
 
 enum { FIELDS_MAX = 1600 };
 

@@ -7,13 +7,13 @@
  */
 #include "type.h"
 
-#include "ddl/table/alter.h"
 #include "analyze/domain.h"
+#include "catalog/names.h"
 #include "collations.h"
 #include "ddl/literals.h"
+#include "ddl/table/alter.h"
 #include "router_internal.h"
 #include "row_type.h"
-#include "pg_catalog/system_internal.h"
 
 #include <stdio.h>
 

@@ -8,11 +8,11 @@
  */
 #include "type.h"
 
-#include "ddl/table/alter.h"
+#include "catalog/names.h"
+#include "catalog/table_set.h"
 #include "ddl/literals.h"
+#include "ddl/table/alter.h"
 #include "router_internal.h"
-#include "pg_catalog/system_internal.h"
-#include "schema/table_set.h"
 
 #include "analyze/domain.h"
 #include "analyze/view.h"

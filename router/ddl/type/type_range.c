@@ -4,7 +4,9 @@
  */
 #include "type.h"
 
-#include "pg_catalog/system_internal.h"
+#include "analyze/collate.h"
+#include "catalog/collation.h"
+#include "catalog/names.h"
 
 enum { SUBTYPE, OPCLASS, COLLATION, CANONICAL, DIFF, MULTIRANGE, OPTIONS };
 

@@ -8,15 +8,15 @@
  */
 #include "type.h"
 
-#include "ddl/table/alter.h"
 #include "analyze/type_call.h"
+#include "catalog/names.h"
 #include "collations.h"
 #include "ddl/extension.h"
 #include "ddl/partition/inherit.h"
+#include "ddl/table/alter.h"
+#include "ddl/view/view.h"
 #include "router_internal.h"
 #include "row_type.h"
-#include "pg_catalog/system_internal.h"
-#include "ddl/view/view.h"
 
 #include <stdio.h>
 
@@ -436,8 +436,8 @@ static void tell_cascade(struct ddl *d, const struct dependents *l)
     for (int i = 0; i < l->n; i++) {
         buf_printf(&b, "%sdrop cascades to %s", i > 0 ? "\n" : "", l->v[i].what);
     }
-    session_notice(
-        d->x->env.session,
+    env_notice(
+        &d->x->env,
         status_detail(status_sql(INVALID, "00000", "drop cascades to %d other objects", l->n),
                       "%.*s", (int)b.len, (const char *)b.data),
         "NOTICE");

@@ -8,7 +8,6 @@
 #include "ddl/table/alter.h"
 
 #include "router_internal.h"
-#include "session/identity.h"
 #include "view.h"
 
 #define NOT_FILLED 1
@@ -48,11 +47,11 @@ static struct status *fill_as_owner(struct ddl *d, const Sherd__V1__TableDesc *t
     struct session *s = d->x->env.session;
     uint32_t user = d->role;
     d->role = role_of_owner(d->catalog, t->owner);
-    identity_act_as(s, d->role);
+    ddl_hooks(d)->session.act_as(s, d->role);
     d->x->env.view = t;
     struct status *st = fill_from_query(d, table_ref(d, t), sql, out_n);
     d->x->env.view = NULL;
-    identity_act_as(s, 0);
+    ddl_hooks(d)->session.act_as(s, 0);
     d->role = user;
     return st;
 }

@@ -8,7 +8,8 @@
 #ifndef ROUTER_SESSION_H
 #define ROUTER_SESSION_H
 
-#include "router/plan.h"
+#include "router/ddl.h"
+#include "router/exec.h"
 
 struct router;
 struct session;

@@ -3,10 +3,10 @@ set(SHERD_FRONTEND ${CMAKE_SOURCE_DIR}/router/frontend)
 sherd_test(test_pgwire
   SOURCES ${CMAKE_CURRENT_LIST_DIR}/test_pgwire.c ${CMAKE_CURRENT_LIST_DIR}/fake_session.c
           ${SHERD_FRONTEND}/conn.c ${SHERD_FRONTEND}/encode.c ${SHERD_FRONTEND}/input.c
-          ${SHERD_FRONTEND}/listen.c ${SHERD_FRONTEND}/query.c ${SHERD_FRONTEND}/scram.c
-          ${SHERD_FRONTEND}/startup.c ${CMAKE_SOURCE_DIR}/router/session/encoding.c
-          ${CMAKE_SOURCE_DIR}/router/session/encoding_binary.c
+          ${SHERD_FRONTEND}/listen.c ${SHERD_FRONTEND}/query.c ${CMAKE_SOURCE_DIR}/router/catalog/scram.c
+          ${SHERD_FRONTEND}/startup.c ${CMAKE_SOURCE_DIR}/router/catalog/encoding.c
+          ${CMAKE_SOURCE_DIR}/router/catalog/encoding_binary.c
   LINK sherd::base sherd::sql sherd::api_proto PkgConfig::OPENSSL PkgConfig::ICU
-  PRIVATE_INCLUDE ${SHERD_FRONTEND} ${CMAKE_SOURCE_DIR}/router/include
+  PRIVATE_INCLUDE ${SHERD_FRONTEND} ${CMAKE_SOURCE_DIR}/router ${CMAKE_SOURCE_DIR}/router/include
                   ${CMAKE_SOURCE_DIR}/metadata/include ${CMAKE_SOURCE_DIR}/replication/include
                   ${CMAKE_SOURCE_DIR}/api/include)

@@ -1,18 +1,19 @@
 /* See session_world.h. */
 #include "session_world.h"
 
+#include "router_hooks.h"
 #include "world.h"
 
 #include "archive/jobs.h"
 #include "base/mem.h"
 #include "base/sim.h"
 #include "ddl/table/constraints.h"
+#include "pg_catalog/system_internal.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_waits.h"
-#include "pg_catalog/system_internal.h"
 #include "schema/table_users.h"
-#include "observe/usage.h"
 #include "session/session_internal.h"
+#include "stats/usage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -620,7 +621,11 @@ struct session_world *session_world_create(void)
     r->archiver = MEM_NEW(struct archiver);
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
-    admission_init(&r->admission, r->loop);
+    router_set_hooks(r);
+    r->advisory = MEM_NEW(struct router_advisory);
+    r->notify = MEM_NEW(struct router_notify);
+    r->admission = MEM_NEW(struct admission);
+    admission_init(r->admission, r->loop);
     struct metric **metrics[] = {&r->m_retries, &r->m_statements, &r->m_errors, &r->m_replays,
                                  &r->m_replays_failed};
     for (size_t i = 0; i < sizeof(metrics) / sizeof(metrics[0]); i++) {
@@ -646,9 +651,12 @@ void session_world_destroy(struct session_world *w)
 {
     run(w, close_fiber);
     fake_fault = NULL;
-    admission_deinit(&w->router.admission);
+    admission_deinit(w->router.admission);
+    mem_free(w->router.admission);
     usage_destroy(w->router.usage);
     mem_free(w->router.archiver);
+    mem_free(w->router.advisory);
+    mem_free(w->router.notify);
     plan_cache_destroy(w->router.plans);
     fake_store_destroy(w->store);
     fake_catalog_destroy(w->catalog);

@@ -9,7 +9,7 @@
 #include "fake_session.h"
 #include "input.h"
 #include "router/router.h"
-#include "scram.h"
+#include "catalog/scram.h"
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>

@@ -4,6 +4,7 @@
 #include "base/fiber.h"
 #include "base/mem.h"
 #include "base/sim.h"
+#include "pg_catalog/system_fill.h"
 
 #include <stdio.h>
 
@@ -23,6 +24,37 @@ struct world {
     struct fiber *f;
 };
 
+static struct status *call(struct session *s, const struct plan_env *env,
+                           const struct func_def *func, const struct datum *args, int nargs,
+                           struct arena *a, struct datum *out)
+{
+    (void)s;
+    (void)env;
+    (void)nargs;
+    (void)a;
+    if (strcmp(func->name, "nextval") == 0) {
+        int64_t v;
+        TRY(fake_nextval((uint64_t)args[0].i, &v));
+        *out = datum_int(v);
+        return NULL;
+    }
+    if (strcmp(func->name, "current_user") == 0 || strcmp(func->name, "current_database") == 0) {
+        *out = datum_bytes(slice_str("sherd"));
+        return NULL;
+    }
+    return status_new(UNSUPPORTED, "function %s in this test", func->name);
+}
+
+static void notice(struct session *s, struct status *st, const char *severity)
+{
+    (void)s;
+    (void)severity;
+    status_free(st);
+}
+
+static const struct env_hooks hooks = {
+    .function = call, .notice = notice, .system_rows = system_fill};
+
 struct world *world_create(void)
 {
     struct world *w = MEM_NEW(struct world);
@@ -32,6 +64,7 @@ struct world *world_create(void)
     w->store = fake_store_create();
     w->path = 16385;
     w->env = (struct plan_env){.catalog = fake_catalog_shown(w->catalog),
+                               .hooks = &hooks,
                                .database_id = 16384,
                                .user = slice_str("sherd"),
                                .search_path = &w->path,
@@ -51,27 +84,6 @@ void world_destroy(struct world *w)
     fake_catalog_destroy(w->catalog);
     sim_destroy(w->sim);
     mem_free(w);
-}
-
-struct status *session_function(struct session *s, const struct plan_env *env,
-                                const struct func_def *func, const struct datum *args, int nargs,
-                                struct arena *a, struct datum *out)
-{
-    (void)s;
-    (void)env;
-    (void)nargs;
-    (void)a;
-    if (strcmp(func->name, "nextval") == 0) {
-        int64_t v;
-        TRY(fake_nextval((uint64_t)args[0].i, &v));
-        *out = datum_int(v);
-        return NULL;
-    }
-    if (strcmp(func->name, "current_user") == 0 || strcmp(func->name, "current_database") == 0) {
-        *out = datum_bytes(slice_str("sherd"));
-        return NULL;
-    }
-    return status_new(UNSUPPORTED, "function %s in this test", func->name);
 }
 
 /* ---- results ---- */

@@ -5,6 +5,7 @@
 #ifndef ROUTER_OBSERVE_USAGE_H
 #define ROUTER_OBSERVE_USAGE_H
 
+#include "router/env.h"
 #include "router_internal.h"
 
 #include "sherd/v1/observe.pb-c.h"

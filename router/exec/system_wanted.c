@@ -3,66 +3,9 @@
  * These are looked up in the catalog, so that the cost is that of the answer. More rows than are
  * wanted do no harm: the conditions are tested all the same.
  */
-#include "system_internal.h"
+#include "system_rows.h"
 
 #include <stdlib.h>
-
-static const struct {
-    const char *relation, *column;
-    enum system_key key;
-} keys[] = {
-    {"pg_attrdef", "adrelid", SYSTEM_KEY_OID},
-    {"pg_attribute", "attrelid", SYSTEM_KEY_OID},
-    {"pg_class", "oid", SYSTEM_KEY_OID},
-    {"pg_class", "relname", SYSTEM_KEY_NAME},
-    {"pg_collation", "oid", SYSTEM_KEY_OID},
-    {"pg_constraint", "confrelid", SYSTEM_KEY_REFERRED},
-    {"pg_constraint", "conindid", SYSTEM_KEY_REFERRED},
-    {"pg_constraint", "conname", SYSTEM_KEY_NAME},
-    {"pg_constraint", "conrelid", SYSTEM_KEY_OID},
-    {"pg_constraint", "contypid", SYSTEM_KEY_OID},
-    {"pg_constraint", "oid", SYSTEM_KEY_OID},
-    {"pg_depend", "objid", SYSTEM_KEY_OID},
-    {"pg_depend", "refobjid", SYSTEM_KEY_REFERRED},
-    {"pg_description", "objoid", SYSTEM_KEY_OID},
-    {"pg_enum", "enumtypid", SYSTEM_KEY_OID},
-    {"pg_index", "indexrelid", SYSTEM_KEY_OID},
-    {"pg_index", "indrelid", SYSTEM_KEY_OID},
-    {"pg_statistic_ext", "stxrelid", SYSTEM_KEY_OID},
-    {"pg_indexes", "indexname", SYSTEM_KEY_NAME},
-    {"pg_indexes", "tablename", SYSTEM_KEY_NAME},
-    {"pg_inherits", "inhparent", SYSTEM_KEY_OID},
-    {"pg_inherits", "inhrelid", SYSTEM_KEY_OID},
-    {"pg_largeobject", "loid", SYSTEM_KEY_OID},
-    {"pg_largeobject_metadata", "oid", SYSTEM_KEY_OID},
-    {"pg_partitioned_table", "partrelid", SYSTEM_KEY_OID},
-    {"pg_matviews", "matviewname", SYSTEM_KEY_NAME},
-    {"pg_rewrite", "ev_class", SYSTEM_KEY_OID},
-    {"pg_rewrite", "oid", SYSTEM_KEY_OID},
-    {"pg_sequence", "seqrelid", SYSTEM_KEY_OID},
-    {"pg_type", "oid", SYSTEM_KEY_OID},
-    {"pg_type", "typname", SYSTEM_KEY_NAME},
-    {"pg_type", "typtype", SYSTEM_KEY_TYPE_KIND},
-    {"pg_views", "viewname", SYSTEM_KEY_NAME},
-    {"columns", "table_name", SYSTEM_KEY_NAME},
-    {"tables", "table_name", SYSTEM_KEY_NAME},
-    {"views", "table_name", SYSTEM_KEY_NAME},
-    {"key_column_usage", "constraint_name", SYSTEM_KEY_NAME},
-    {"key_column_usage", "table_name", SYSTEM_KEY_NAME},
-    {"table_constraints", "constraint_name", SYSTEM_KEY_NAME},
-    {"table_constraints", "table_name", SYSTEM_KEY_NAME},
-};
-
-enum system_key system_key(const struct system_table *t, int column)
-{
-    for (size_t i = 0; column < t->ncols && i < sizeof(keys) / sizeof(keys[0]); i++) {
-        if (strcmp(t->name, keys[i].relation) == 0 &&
-            strcmp(t->cols[column].name, keys[i].column) == 0) {
-            return keys[i].key;
-        }
-    }
-    return SYSTEM_KEY_NONE;
-}
 
 /* What the scan wants; NULL: all objects. */
 static const struct system_wanted *objects_wanted(const struct row_maker *m)

@@ -1,7 +1,5 @@
-/* See use.h. */
-#include "use.h"
-
-#include "plan/pnode.h"
+/* See large_use.h. */
+#include "large_use.h"
 
 enum large_use large_use_of_function(const struct func_def *fn)
 {
@@ -63,14 +61,4 @@ struct status *large_note_call(enum large_use *io_use, const struct func_def *fn
     }
     *io_use = use > *io_use ? use : *io_use;
     return NULL;
-}
-
-enum large_use large_use_of_plan(const struct plan *p)
-{
-    if (p->inner != NULL) {
-        return p->explain_analyze ? large_use_of_plan(p->inner) : LARGE_USE_NONE;
-    }
-    /* Some system relations show them, and others are queries over those. */
-    return p->q->large_use == LARGE_USE_NONE && p->q->shows_catalog ? LARGE_USE_READS
-                                                                    : p->q->large_use;
 }

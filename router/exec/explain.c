@@ -6,13 +6,13 @@
  * ANALYZE runs the plan first (its writes too, as in PostgreSQL) and adds rows, loops and time per
  * node, then the transaction's counters.
  */
-#include "exec/exec.h"
+#include "exec.h"
 
 #include "analyze/analyze.h"
-#include "append.h"
 #include "catalog/system.h"
+#include "plan/append.h"
+#include "plan/search.h"
 #include "router/router.h"
-#include "search.h"
 
 #include <stdio.h>
 

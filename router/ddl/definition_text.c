@@ -2,64 +2,21 @@
  * Definitions as SQL text, as PostgreSQL's ruleutils writes them: what psql, pg_dump-like tools and
  * reflection libraries read back. Expressions in them come from print/.
  */
+#include "definition_text.h"
+
+#include "catalog/collation.h"
+#include "catalog/names.h"
+#include "ddl.h"
 #include "ddl/table/constraints.h"
-#include "ddl/ddl.h"
 #include "print/print.h"
-#include "system_internal.h"
 
 #include "analyze/analyze.h"
 
-#include "catalog/opclass.h"
 #include "base/check.h"
+#include "catalog/opclass.h"
 #include "exec/exclusion.h"
-#include "ddl/extension.h"
+#include "extension.h"
 #include "sql/expr.h"
-
-#define FUNC_QUOTE_IDENT 1282
-
-const char *quote_name(struct arena *a, const char *name)
-{
-    const struct func_def *fn = func_by_id(FUNC_QUOTE_IDENT);
-    ASSERT(fn != NULL);
-    struct eval_ctx ctx = {.arena = a};
-    struct datum in = datum_bytes(slice_str(name)), out;
-    if (status_consume(fn->scalar(&ctx, &in, 1, &out))) {
-        return name; /* only a budget that is used up: the text is for display */
-    }
-    return arena_strndup(a, out.p, out.len);
-}
-
-const char *quote_literal(struct arena *a, const char *text)
-{
-    struct buf b = {0};
-    buf_put_u8(&b, '\'');
-    for (const char *p = text; *p != '\0'; p++) {
-        if (*p == '\'') {
-            buf_put_u8(&b, '\'');
-        }
-        buf_put_u8(&b, (uint8_t)*p);
-    }
-    buf_put_u8(&b, '\'');
-    char *whole = arena_strndup(a, b.data, b.len);
-    buf_deinit(&b);
-    return whole;
-}
-
-const char *relation_text(const struct plan_env *env, struct arena *a, const struct relation *r)
-{
-    const char *name = quote_name(a, relation_name(r));
-    if (relation_is_visible(env, r)) {
-        return name;
-    }
-    return arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, relation_schema(r))),
-                        name);
-}
-
-const char *table_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t)
-{
-    struct relation r = {.table = t};
-    return relation_text(env, a, &r);
-}
 
 static const char *finish(struct arena *a, struct buf *b)
 {

@@ -1,7 +1,6 @@
 /* Walking the catalog for system relations: lists in order of id, and relations by oid or name. */
-#include "system_internal.h"
+#include "objects.h"
 
-#include "analyze/analyze.h"
 #include "base/check.h"
 
 #include <ctype.h>

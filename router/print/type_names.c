@@ -1,9 +1,10 @@
 /* Names of users' types, as people read them: alone, and in texts that the catalog keeps, where a
  * type stands by its oid ("#<oid>", type_token()). */
-#include "pg_catalog/system_internal.h"
+#include "print.h"
 
 #include "analyze/analyze.h"
-#include "ddl/extension.h"
+#include "catalog/collation.h"
+#include "catalog/extension.h"
 
 #include <stdlib.h>
 
@@ -57,6 +58,37 @@ const char *types_shown(const struct plan_env *env, struct arena *a, const char 
         } else {
             b.len = keep;
         }
+    }
+    if (from == sql) {
+        buf_deinit(&b);
+        return sql;
+    }
+    buf_printf(&b, "%s", from);
+    char *text = arena_strndup(a, b.data, b.len);
+    buf_deinit(&b);
+    return text;
+}
+
+const char *expr_shown(const struct plan_env *env, struct arena *a, const char *sql)
+{
+    static const char cast[] = "'::regclass";
+    sql = types_shown(env, a, sql);
+    struct buf b = {0};
+    const char *from = sql;
+    for (const char *p = strchr(sql, '\''); p != NULL; p = strchr(p + 1, '\'')) {
+        char *end;
+        uint64_t id = strtoull(p + 1, &end, 10);
+        if (end == p + 1 || strncmp(end, cast, sizeof(cast) - 1) != 0) {
+            continue;
+        }
+        const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(env->catalog, id);
+        if (q != NULL) {
+            struct relation r = {.sequence = q};
+            buf_put(&b, from, (size_t)(p - from));
+            buf_printf(&b, "%s", quote_literal(a, relation_text(env, a, &r)));
+            from = end + 1;
+        }
+        p = end;
     }
     if (from == sql) {
         buf_deinit(&b);

@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "redact.h"
-#include "stats/stats.h"
+#include "stats.h"
 
 #include <stdio.h>
 

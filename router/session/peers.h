@@ -6,7 +6,7 @@
 #ifndef ROUTER_OBSERVE_PEERS_H
 #define ROUTER_OBSERVE_PEERS_H
 
-#include "usage.h"
+#include "stats/usage.h"
 
 void peers_register(struct router *r);
 void peers_unregister(struct router *r);

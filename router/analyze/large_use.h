@@ -2,7 +2,7 @@
 #ifndef ROUTER_LARGE_USE_H
 #define ROUTER_LARGE_USE_H
 
-#include "router/plan.h"
+#include "router/parse.h"
 
 enum large_use { /* each includes those before it */
                  LARGE_USE_NONE,
@@ -39,6 +39,5 @@ enum large_use large_use_of_function(const struct func_def *fn);
 /* Analysis has met a call; place as in struct scope. 0A000 where it cannot be run. */
 struct status *large_note_call(enum large_use *io_use, const struct func_def *fn,
                                const char *place) STATUS_MUST_CHECK;
-enum large_use large_use_of_plan(const struct plan *p);
 
 #endif

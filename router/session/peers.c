@@ -3,7 +3,7 @@
 
 #include "schema/schema_txn.h"
 #include "schema/schema_txn_impl.h"
-#include "session/session_internal.h"
+#include "session_internal.h"
 #include "txn/txn_internal.h"
 
 #define PIDS_A_NODE 1000000u

@@ -1,0 +1,186 @@
+/*
+ * The context in which a statement is analyzed (struct plan_env) and executed (struct exec).
+ *
+ * The session fills both in, and every layer from catalog/ upwards reads them. They are the only
+ * way in which those layers reach the session.
+ */
+#ifndef ROUTER_ENV_H
+#define ROUTER_ENV_H
+
+#include "metadata/catalog.h"
+#include "router/txn.h"
+#include "sql/expr.h"
+#include "sql/operator.h"
+
+struct deferred;
+struct exec;
+struct foreign_queue;
+struct plan_env;
+struct rights;
+struct schema_txn;
+struct session;
+struct system_rows;
+struct system_wanted;
+struct trace;
+
+struct literal {  /* that has become a date, a time, or a value of a user's type */
+    int location; /* in the statement */
+    type_oid type;
+    struct slice text;
+};
+struct literals {
+    struct arena *a;
+    int n, cap;
+    struct literal *v;
+};
+
+/* What analysis, planning and execution ask of the session above them. */
+struct env_hooks {
+    /* Computes a function that needs the session, such as nextval(). It may park. */
+    struct status *(*function)(struct session *s, const struct plan_env *env,
+                               const struct func_def *func, const struct datum *args, int nargs,
+                               struct arena *a, struct datum *out);
+    /* Sends st to the client and frees it. */
+    void (*notice)(struct session *s, struct status *st, const char *severity);
+    /* The value of a setting, or NULL if there is no such setting. */
+    const char *(*setting)(struct session *s, const char *name);
+    /* Produces the rows of a system relation. */
+    struct status *(*system_rows)(struct fiber *f, struct exec *x, struct system_rows *rows);
+};
+
+struct plan_env {
+    struct router *router;
+    struct catalog *catalog;
+    uint32_t database_id;
+    struct slice user;
+    uint32_t role;         /* whose privileges and policies count; 0: a superuser, or the system */
+    bool refuses_policies; /* row_security is off: an error instead of fewer rows */
+    bool avoids_scans;     /* enable_seqscan is off */
+    bool is_replica;       /* session_replication_role: writes pass foreign keys over */
+    bool plain_writes;     /* sherd.fast_writes is off. Plans are the same; execution looks at it */
+    const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
+    int search_path_count;
+    uint32_t temp_schema;    /* of the session's temporary tables, then in the path, too; or 0 */
+    bool creates_temporary;  /* the path begins with pg_temp: so is all that is made */
+    uint32_t unseen_table;   /* the path does not lead to it: CREATE TABLE AS is filling it */
+    struct session *session; /* for session functions; may be NULL in tests */
+    const struct env_hooks *hooks; /* of the session; NULL in a job that has none */
+    const struct type_io *io; /* time zone, formats, 'now': sessions that differ in them share no
+                               * plans. NULL: the defaults */
+    bool has_new_functions;   /* FEATURE_NEW_FUNCTIONS: shards can compute them */
+    bool *looked_up;          /* set when a name is looked up in the catalog; may be NULL */
+    const Sherd__V1__TableDesc *view; /* whose text is read: its sources tell what names mean */
+    bool is_definition;        /* what is planned is not run: it may read what has no rows yet */
+    struct trace *trace;       /* notes what the parts of the text mean; may be NULL */
+    struct literals *literals; /* notes them; may be NULL */
+    const struct plan_variables *variables; /* may be NULL */
+};
+
+static inline struct status *env_call(const struct plan_env *env, const struct func_def *func,
+                                      const struct datum *args, int nargs, struct arena *a,
+                                      struct datum *out)
+{
+    if (env->hooks == NULL) {
+        return status_new(UNSUPPORTED, "function %s needs a session", func->name);
+    }
+    return env->hooks->function(env->session, env, func, args, nargs, a, out);
+}
+
+/* Takes st. A job has no client, so its notices are dropped. */
+static inline void env_notice(const struct plan_env *env, struct status *st, const char *severity)
+{
+    if (env->hooks == NULL) {
+        status_free(st);
+        return;
+    }
+    env->hooks->notice(env->session, st, severity);
+}
+
+static inline const char *env_setting(const struct plan_env *env, const char *name)
+{
+    return env->hooks != NULL ? env->hooks->setting(env->session, name) : NULL;
+}
+
+/* A schema by the name that a statement gives it: pg_temp is the session's own. NULL: none. */
+static inline const Sherd__V1__SchemaDesc *plan_env_find(const struct plan_env *env,
+                                                         struct slice name)
+{
+    if (slice_eq(name, slice_str("pg_temp"))) {
+        return env->temp_schema == 0 ? NULL : catalog_schema_by_id(env->catalog, env->temp_schema);
+    }
+    return catalog_schema(env->catalog, env->database_id, name);
+}
+
+/* Where new objects come; 0: nowhere. */
+static inline uint32_t plan_env_schema(const struct plan_env *env)
+{
+    int first = env->search_path_count > 0 && env->search_path[0] == env->temp_schema;
+    return env->search_path_count > first ? env->search_path[first] : 0;
+}
+
+/* A view: what reads it reads its query. Not a materialized one, which has rows. */
+static inline bool table_has_view(const Sherd__V1__TableDesc *t)
+{
+    return t->view_sql != NULL && t->view_sql[0] != '\0' && t->materialized == 0;
+}
+
+/* TableDesc.on_commit */
+enum { ON_COMMIT_KEEP, ON_COMMIT_DELETE, ON_COMMIT_DROP };
+
+/* Column references of the parse tree that name variables of PL/pgSQL: the i-th is $i+1. */
+struct plan_variables {
+    int n;
+    const void *const *names;
+};
+
+struct plan_column {
+    const char *name;
+    type_oid type;
+    int32_t typmod;
+    uint32_t table_oid; /* 0 = not a plain column */
+    uint16_t attnum;
+    uint32_t collation; /* an oid; 0 = that of the type */
+    type_oid domain;    /* or 0 */
+};
+
+enum plan_tag {
+    PLAN_SELECT,
+    PLAN_INSERT,
+    PLAN_UPDATE,
+    PLAN_DELETE,
+    PLAN_EXPLAIN,
+    PLAN_VALUES,
+    PLAN_MERGE,
+};
+
+/* A query inside of a schema change, with its parameters. */
+struct query_source {
+    const void *node; /* PgQuery__Node */
+    int nparams;
+    const type_oid *types;
+    const struct datum *params;
+};
+
+struct plan_dep {
+    uint32_t id;
+    uint64_t version;
+};
+
+struct exec {
+    struct plan_env env;
+    const struct query_source *source; /* CREATE TABLE AS; its node is set for AS EXECUTE only */
+    struct txn *txn;
+    struct schema_txn *schema; /* ddl_execute(): the transaction's schema changes */
+    struct arena *arena;       /* of this execution */
+    const struct datum *params;
+    int nparams;
+    int64_t txn_now_us, stmt_now_us;
+    bool is_last;           /* implicit transaction: the plan's last write may carry the commit */
+    uint64_t rows_affected; /* out: for the command tag */
+    struct foreign_queue *foreign;      /* what foreign keys still have to do (exec/) */
+    const struct system_wanted *wanted; /* what a system relation is asked about; NULL: all */
+    struct deferred *deferred; /* the transaction's constraints that are judged later; NULL: there
+                                * are none */
+};
+
+#endif

@@ -1,0 +1,42 @@
+/* Finds the function that produces the rows of a system relation. */
+#include "system_fill.h"
+
+#include "base/check.h"
+#include "large/catalogs.h"
+#include "system_internal.h"
+
+FILL(nothing)
+{
+    (void)f;
+    (void)x;
+    (void)rows;
+    return NULL;
+}
+
+FILL(all_descriptions)
+{
+    TRY(system_fill_pg_description(f, x, rows));
+    return system_fill_large_descriptions(f, x, rows);
+}
+
+struct status *system_fill(struct fiber *f, struct exec *x, struct system_rows *rows)
+{
+    /* In the order of the registry in catalog/system.c. */
+    static struct status *(*const fills[])(struct fiber *, struct exec *, struct system_rows *) = {
+#define ROW(schema, name, oid, kind, fill, ...) system_fill_##fill,
+        SYSTEM_TABLES(ROW)
+#undef ROW
+    };
+    const struct system_table *t = system_rows_table(rows);
+    switch (t->source) {
+    case SYSTEM_SOURCE_SEQUENCE:
+        return system_fill_sequence(f, x, rows);
+    case SYSTEM_SOURCE_KEYWORDS:
+        return system_fill_keywords(f, x, rows);
+    case SYSTEM_SOURCE_REGISTRY:
+        break;
+    }
+    size_t index = (size_t)(t - system_table_at(0));
+    ASSERT(index < sizeof(fills) / sizeof(fills[0]));
+    return fills[index](f, x, rows);
+}

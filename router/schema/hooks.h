@@ -1,0 +1,16 @@
+/* What schema/ asks of the layers above it. router_hooks.c fills it in. */
+#ifndef ROUTER_SCHEMA_HOOKS_H
+#define ROUTER_SCHEMA_HOOKS_H
+
+#include "router/router.h"
+#include "sherd/v1/shard.pb-c.h"
+
+struct schema_hooks {
+    /* Completes or undoes a schema change job in the background. */
+    void (*finish_job)(struct router *r, uint64_t job_id);
+    /* The waits for advisory locks, which take part in the same deadlock detection. */
+    size_t (*count_other_waits)(const struct router *r);
+    void (*add_other_waits)(const struct router *r, struct arena *a, Sherd__V1__WaitsReply *out);
+};
+
+#endif

@@ -1,0 +1,25 @@
+/* Requests that a schema change sends to every shard that holds a part of some key ranges. */
+#ifndef ROUTER_SCHEMA_RANGES_H
+#define ROUTER_SCHEMA_RANGES_H
+
+#include "router/env.h"
+
+struct range_caller {
+    struct fiber *f;
+    struct router *router;
+    struct arena *a;
+};
+
+/* From now on the shards refuse requests that were planned with a version of the table below
+ * `version`. What the transaction `own` (may be NULL) has done counts as done at that version. */
+struct status *ranges_fence(const struct range_caller *d, uint32_t table_id, uint64_t version,
+                            Sherd__V1__TxnId *own, const struct key_span *ranges,
+                            int n) STATUS_MUST_CHECK;
+/* The same for all ranges of a table. t is NULL for one that was dropped. */
+struct status *ranges_fence_table(const struct range_caller *d, const Sherd__V1__TableDesc *t,
+                                  uint64_t version, Sherd__V1__TxnId *own) STATUS_MUST_CHECK;
+/* Deletes all keys of the ranges, which nobody may read any more. */
+struct status *ranges_wipe(const struct range_caller *d, const struct key_span *ranges,
+                           int n) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,40 @@
+/* Lookups in the list of tables that a transaction has used. schema/table_users.c maintains it. */
+#include "txn_uses.h"
+
+/* Uses are sorted by id: a statement on a partitioned table may have thousands. */
+int txn_use_place(const struct txn *t, uint32_t table_id)
+{
+    int low = 0, high = t->use_count;
+    while (low < high) {
+        int middle = (low + high) / 2;
+        if (t->uses[middle].id < table_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+const struct table_use *txn_use_of(const struct txn *t, uint32_t table_id)
+{
+    int at = txn_use_place(t, table_id);
+    return at < t->use_count && t->uses[at].id == table_id ? &t->uses[at] : NULL;
+}
+
+uint64_t txn_use_same_index(const struct txn *t, const struct catalog *c, uint32_t table_id,
+                            uint32_t index_id)
+{
+    const struct table_use *u = txn_use_of(t, table_id);
+    const Sherd__V1__TableDesc *d = catalog_table_by_id(c, table_id);
+    if (u == NULL || d == NULL || d->changed_at != u->changed_at) {
+        return 0;
+    }
+    for (size_t i = 0; i < d->n_indexes; i++) {
+        if (d->indexes[i]->index_id == index_id &&
+            d->indexes[i]->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC) {
+            return d->version;
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,102 @@
+#!/usr/bin/python3
+"""Checks that each folder of router/ uses only the folders below it.
+
+    check_layers.py ROOT BUILD              the includes below ROOT/router, and the symbols of the objects below BUILD/router
+    check_layers.py --self-test             plants an upward include and an upward call, and expects both to be found
+
+There is no list of exceptions. A lower layer that needs a higher one declares a hook (router/README.md).
+"""
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+# From the bottom to the top. "top" creates the router and connects its layers.
+LAYERS = ["txn", "bulk", "catalog", "schema", "analyze", "print", "stats", "plan", "exec", "ddl", "session",
+          "large", "archive", "check", "observe", "plpgsql", "pg_catalog", "frontend", "top"]
+# The layers of the files that are in no layer's folder. router.h only declares; the symbols show who calls what.
+OUTSIDE = {
+    "router_internal.h": "txn", "router_state.c": "txn", "include/router/router.h": "txn",
+    "include/router/txn.h": "txn", "include/router/env.h": "catalog", "include/router/encoding.h": "catalog",
+    "include/router/parse.h": "analyze", "include/router/plan.h": "plan", "include/router/exec.h": "exec",
+    "include/router/row_key.h": "exec", "include/router/ddl.h": "ddl", "include/router/session.h": "session",
+    "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
+}
+
+
+def layer_of(name):
+    layer = OUTSIDE.get(name, name.split("/")[0])
+    return LAYERS.index(layer) if layer in LAYERS else None
+
+
+def upward(user, used):
+    low, high = layer_of(user), layer_of(used)
+    return f"{LAYERS[low]} may not use {LAYERS[high]}" if low is not None and high is not None and high > low else None
+
+
+def check_includes(router):
+    for path in sorted(router.rglob("*.[ch]")):
+        name = str(path.relative_to(router))
+        if layer_of(name) is None:
+            yield f"router/{name}: belongs to no layer"
+        for included in re.findall(r'(?m)^#\s*include\s*"([^"]+)"', path.read_text()):
+            found = [p for p in (path.parent / included, router / included, router / "include" / included) if p.exists()]
+            why = upward(name, str(found[0].resolve().relative_to(router))) if found else None
+            if why:
+                yield f"router/{name}: includes {included}: {why}"
+
+
+def check_symbols(router, objects):
+    """The objects are named after their sources: exec/scan.c.o."""
+    names = sorted(str(p.relative_to(router)) + ".o" for p in router.rglob("*.c"))
+    listing = subprocess.run(["nm", "-A", "--extern-only", *names], cwd=objects, check=True, capture_output=True, text=True).stdout
+    home, uses = {}, []
+    for line in listing.splitlines():
+        name, rest = line.split(".o:", 1)
+        kind, symbol = rest.split()[-2:]
+        if kind == "U":
+            uses.append((name, symbol))
+        else:
+            home[symbol] = name
+    for name, symbol in uses:
+        why = upward(name, home[symbol]) if symbol in home else None
+        if why:
+            yield f"router/{name}: uses {symbol} of {home[symbol]}: {why}"
+
+
+def self_test():
+    sources = {
+        "session/high.h": "int high(void);\n",
+        "session/high.c": '#include "txn/low.h"\nint high(void) { return low(); }\n',
+        "txn/low.h": "int low(void);\n",
+        "txn/low.c": "int high(void);\nint low(void) { return high(); }\n",
+        "plan/middle.h": '#include "session/high.h"\n',
+        "stray/file.h": "\n",
+    }
+    with tempfile.TemporaryDirectory() as folder:
+        router = pathlib.Path(folder).resolve()
+        for name, text in sources.items():
+            (router / name).parent.mkdir(exist_ok=True)
+            (router / name).write_text(text)
+        for name in ("session/high.c", "txn/low.c"):
+            subprocess.run(["cc", "-I.", "-c", name, "-o", name + ".o"], cwd=router, check=True)
+        found = [*check_includes(router), *check_symbols(router, router)]
+    assert found == ["router/plan/middle.h: includes session/high.h: plan may not use session",
+                     "router/stray/file.h: belongs to no layer",
+                     "router/txn/low.c: uses high of session/high.c: txn may not use session"], found
+
+
+def main():
+    if sys.argv[1:] == ["--self-test"]:
+        return self_test()
+    if len(sys.argv) != 3:
+        return __doc__
+    router = pathlib.Path(sys.argv[1]).resolve() / "router"
+    found = [*check_includes(router), *check_symbols(router, pathlib.Path(sys.argv[2]) / "router/CMakeFiles/sherd_router.dir")]
+    print(*found, f"{len(found)} findings", sep="\n")
+    return 1 if found else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
