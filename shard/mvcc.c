@@ -2,6 +2,7 @@
  */
 #include "mvcc.h"
 
+#include "base/buggify.h"
 #include "base/check.h"
 #include "base/store_hot.h"
 #include "bounds.h"
@@ -101,6 +102,8 @@ struct status *mvcc_resolve(const struct mvcc_view *view, struct mvcc_version *v
     const struct pieces *x = is_own ? view->own : pieces_find(view->records, &s.owner);
     if (x != NULL) {
         bool is_void = (!is_own && x->commit == 0) || undos_cover(&x->undone, &s);
+        is_void |= is_own && view->hidden_from != 0 && s.seq >= view->hidden_from &&
+                   !bug_on(BUG_VIEW_SEES_PIECE);
         v->fate = is_void ? MVCC_VOID : is_own ? MVCC_OWN : MVCC_COUNTS;
         v->ts = x->commit;
     }

@@ -65,6 +65,7 @@ struct mvcc_view {
     struct store *store;
     struct pieces *records;     /* shard_state.pieces */
     const struct pieces *own;   /* or NULL */
+    uint64_t hidden_from;       /* V2: own versions from this request on are void; 0 = none */
     const struct list *live;    /* part.large, for mvcc_top() */
     struct mvcc_cursor *cursor; /* or NULL */
     bool is_bare;               /* long rows are not loaded */

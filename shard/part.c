@@ -670,6 +670,23 @@ bool part_is_conflict(const struct work *w, const struct lock_hold *h)
            h->newest_ts > w->start;
 }
 
+struct status *part_is_rewritten(struct part *p, const struct work *w, struct slice key,
+                                 uint64_t from, bool *out)
+{
+    const struct work_value *own = work_find(w, key);
+    uint64_t seq = own != NULL ? own->seq : 0;
+    if (own == NULL && work_has_pieces(w)) {
+        struct mvcc_top top;
+        struct stamp stamp;
+        TRY(mvcc_top(part_bare_view(p, w), key, &p->scratch, &top));
+        if (top.is_found && top.version.fate == MVCC_OWN && stamp_decode(top.version.stamp, &stamp)) {
+            seq = stamp.seq;
+        }
+    }
+    *out = seq != 0 && seq >= from && !bug_on(BUG_VIEW_WRITES_OVER);
+    return NULL;
+}
+
 /* ---- housekeeping ---- */
 
 static void tick(struct timer *t)

@@ -205,6 +205,10 @@ struct status *part_displaced(struct part *p, const struct work *w, const struct
  */
 bool part_is_conflict(const struct work *w, const struct lock_hold *h);
 
+/* V3: whether request `from` or a later one of w has written the key, which w has locked. */
+struct status *part_is_rewritten(struct part *p, const struct work *w, struct slice key,
+                                 uint64_t from, bool *out) STATUS_MUST_CHECK;
+
 /* ---- requests ---- */
 
 struct status *part_write(struct fiber *f, struct part *p, struct arena *a,

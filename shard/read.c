@@ -263,10 +263,7 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
         if (rd->is_recording) {
             work_read_span(rd->work, &point, rd->ts, rd->req->current);
         }
-        const struct work_value *own = rd->work != NULL ? work_find(rd->work, pk) : NULL;
-        if (own == NULL) {
-            own = part_committed(p, pk, rd->ts);
-        }
+        const struct work_value *own = scan_find_unstored(&rd->scan, pk);
         struct slice row;
         bool is_long = false;
         if (own != NULL) {
@@ -277,7 +274,7 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
         } else {
             struct mvcc_version v;
             bool found = false;
-            TRY(mvcc_get(part_bare_view(p, rd->work), pk, rd->ts, &p->scratch, &v, &found));
+            TRY(mvcc_get(scan_view(&rd->scan), pk, rd->ts, &p->scratch, &v, &found));
             if (!found || v.is_tombstone) {
                 continue;
             }
@@ -365,6 +362,17 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
             TRY(check_watermark(rd));
         }
         bool keep = h != NULL; /* NULL: SKIP LOCKED */
+        bool is_rewritten = false;
+        if (keep && rd->req->hidden_from != 0) {
+            TRY(part_is_rewritten(rd->p, rd->work, rd->chunk.pks[at], rd->req->hidden_from,
+                                  &is_rewritten));
+        }
+        if (is_rewritten && rd->req->skips_rewritten) {
+            keep = false;
+        } else if (is_rewritten && rd->fr->change != NULL) {
+            rd->is_refused = true; /* V3 */
+            return NULL;
+        }
         if (keep && work_find(rd->work, rd->chunk.pks[at]) == NULL && h->newest_ts > rd->ts) {
             bool is_conflict = !is_committed;
             if (is_committed) {
@@ -532,7 +540,7 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
     TRY(select_rows(rd, rd->chunk.rows, rd->chunk.pks, rd->chunk.count, &b, rd->sel, &rd->nsel));
     if (rd->fr->lock != LOCK_NONE) {
         TRY(lock_rows(f, rd, b));
-        if (rd->newest != 0) {
+        if (rd->newest != 0 || rd->is_refused) {
             return NULL;
         }
     }
@@ -715,6 +723,7 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
     struct slice resume = slice_make(rd->req->resume_key.data, rd->req->resume_key.len);
     scan_deinit(&rd->scan);
     TRY(scan_init(&rd->scan, rd->p, rd->work, fr, rd->ts, resume, rd->req->resume_span));
+    rd->scan.hidden_from = rd->req->hidden_from;
     rd->missed_count = 0;
     rd->newest = 0;
     rd->is_refused = false;

@@ -18,7 +18,7 @@ struct status *part_changes(struct fiber *f, struct part *p, struct arena *a,
 
 enum change_end {
     CHANGE_DONE,
-    CHANGE_REFUSED,  /* a row would break NOT NULL or a CHECK */
+    CHANGE_REFUSED,  /* a row would break NOT NULL or a CHECK, or was written after the view */
     CHANGE_CONFLICT, /* W2 */
 };
 /* The fragment of a Write request's change, for keys and a table version that are this shard's. */

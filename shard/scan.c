@@ -74,9 +74,18 @@ static void end_streak(struct scan *s)
     s->streak = 0;
 }
 
-static struct mvcc_view view_of(const struct scan *s)
+struct mvcc_view scan_view(const struct scan *s)
 {
-    return part_bare_view(s->part, s->work);
+    struct mvcc_view view = part_bare_view(s->part, s->work);
+    view.hidden_from = s->hidden_from;
+    return view;
+}
+
+const struct work_value *scan_find_unstored(const struct scan *s, struct slice key)
+{
+    const struct work_value *own =
+        s->work != NULL ? work_seen(work_find(s->work, key), s->hidden_from) : NULL;
+    return own != NULL ? own : part_committed(s->part, key, s->ts);
 }
 
 void scan_deinit(struct scan *s)
@@ -171,10 +180,7 @@ static bool has_room(const struct scan *s, const struct scan_chunk *c, int want)
 static struct status *gather_point(struct scan *s, struct arena *a, struct scan_chunk *c)
 {
     struct slice key = s->fr->spans[s->span].start;
-    const struct work_value *own = s->work != NULL ? work_find(s->work, key) : NULL;
-    if (own == NULL) {
-        own = part_committed(s->part, key, s->ts);
-    }
+    const struct work_value *own = scan_find_unstored(s, key);
     if (own != NULL) {
         if (!own->is_delete) {
             add(s, a, c, key, slice_make(own->row, own->len));
@@ -182,7 +188,7 @@ static struct status *gather_point(struct scan *s, struct arena *a, struct scan_
     } else {
         struct mvcc_version v;
         bool found = false;
-        TRY(mvcc_get(view_of(s), key, s->ts, &s->part->scratch, &v, &found));
+        TRY(mvcc_get(scan_view(s), key, s->ts, &s->part->scratch, &v, &found));
         if (found && !v.is_tombstone) {
             add_version(s, a, c, key, &v);
         }
@@ -205,16 +211,21 @@ static struct keymap_node *own_first(const struct scan *s, const struct key_span
     return keymap_at_or_above(&s->work->writes, k->start);
 }
 
+/* Keys of which the view hides every value are passed over: the store tells what they hold. */
 static struct keymap_node *own_within(const struct scan *s, const struct key_span *k,
                                       struct keymap_node *n)
 {
-    if (n == NULL) {
-        return NULL;
+    bool is_reverse = s->fr->is_reverse;
+    for (; n != NULL; n = is_reverse ? keymap_prev(n) : keymap_next(n)) {
+        if (is_reverse ? slice_cmp(n->key, k->start) < 0
+                       : k->end.len != 0 && slice_cmp(n->key, k->end) >= 0) {
+            return NULL;
+        }
+        if (s->hidden_from == 0 || work_seen(work_write_of(n)->value, s->hidden_from) != NULL) {
+            return n;
+        }
     }
-    if (s->fr->is_reverse) {
-        return slice_cmp(n->key, k->start) >= 0 ? n : NULL;
-    }
-    return k->end.len == 0 || slice_cmp(n->key, k->end) < 0 ? n : NULL;
+    return NULL;
 }
 
 /* Own writes up to and including `key`, which the walk has passed. Returns the first one beyond. */
@@ -228,7 +239,7 @@ static struct keymap_node *own_until(struct scan *s, struct arena *a, const stru
         if ((is_reverse ? -cmp : cmp) > 0) {
             break;
         }
-        const struct work_value *v = work_write_of(own)->value;
+        const struct work_value *v = work_seen(work_write_of(own)->value, s->hidden_from);
         if (!v->is_delete) {
             add(s, a, c, own->key, slice_make(v->row, v->len));
         }
@@ -261,7 +272,7 @@ static struct status *gather_range(struct scan *s, struct mvcc_iter *it, struct 
     bool is_reverse = s->fr->is_reverse, is_paused = false, is_end = false;
     int before = c->count;
     if (it->view.store == NULL) {
-        mvcc_iter_init(it, view_of(s), k.start, k.end, s->ts, is_reverse, false);
+        mvcc_iter_init(it, scan_view(s), k.start, k.end, s->ts, is_reverse, false);
         mvcc_iter_use_gaps(it, &s->part->state->gaps, s->ts);
     } else {
         mvcc_iter_restart(it, k.start, k.end);
@@ -378,7 +389,7 @@ static struct status *gather_ahead(struct scan *s, struct arena *a, int want, st
     const struct ahead_record *records = NULL;
     size_t count = 0, used = 0;
     TRY(ahead_take(s->ahead, a, (size_t)want, &records, &count));
-    struct mvcc_iter it = {.view = view_of(s), .ts = s->ts};
+    struct mvcc_iter it = {.view = scan_view(s), .ts = s->ts};
     struct status *st = NULL;
     while (used < count && has_room(s, c, want)) {
         const struct ahead_record *r = &records[used];

@@ -20,6 +20,7 @@ struct scan_chunk {
 struct scan {
     struct part *part;
     const struct work *work; /* own writes; or NULL */
+    uint64_t hidden_from;    /* V2: of those, as in ReadRequest; set after scan_init() */
     const struct fragment *fr;
     uint64_t ts;
     int span; /* the one being walked; -1 or nspans at the end */
@@ -50,6 +51,11 @@ struct status *scan_gather(struct scan *s, struct arena *a, int want,
 /* Between two chunks: gives others their turn, and has a long scan read ahead, unless `seen` is
  * seen_max. All that counts at the scan's timestamp must be applied by now. */
 struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max) STATUS_MUST_CHECK;
+/* The stored versions as the scan sees them, for this turn. */
+struct mvcc_view scan_view(const struct scan *s);
+/* The value in memory that the scan sees of a key: its own, or one known to be committed (F3).
+ * NULL: the store tells. */
+const struct work_value *scan_find_unstored(const struct scan *s, struct slice key);
 /* Goes back to just behind this candidate of the last chunk. */
 void scan_cut(struct scan *s, const struct scan_chunk *c, int index);
 /* What is left of span i at the present position; false: nothing. */

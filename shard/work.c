@@ -112,6 +112,15 @@ const struct work_value *work_find(const struct work *w, struct slice key)
     return ww == NULL ? NULL : ww->value;
 }
 
+const struct work_value *work_seen(const struct work_value *newest, uint64_t hidden_from)
+{
+    const struct work_value *v = newest;
+    while (hidden_from != 0 && v != NULL && v->seq >= hidden_from && !bug_on(BUG_VIEW_SEES_LATER)) {
+        v = v->before;
+    }
+    return v;
+}
+
 struct status *work_reserve(struct fiber *f, struct work *w, size_t size)
 {
     TRY(long_reserve(f, &w->room, sizeof(struct work_value) + size));

@@ -144,6 +144,8 @@ void work_unref(struct work *w);
 
 /* Own value of a key: NULL = not written. */
 const struct work_value *work_find(const struct work *w, struct slice key);
+/* V2: the newest of these values that a request before `hidden_from` wrote; 0 hides nothing. */
+const struct work_value *work_seen(const struct work_value *newest, uint64_t hidden_from);
 enum work_kind {
     WORK_PUT,
     WORK_DELETE,

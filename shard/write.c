@@ -177,6 +177,18 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
         skip_op(wr, index);
         return NULL;
     }
+    bool is_rewritten = false;
+    if (op->if_unchanged) {
+        TRY(part_is_rewritten(p, w, key, wr->req->hidden_from, &is_rewritten));
+    }
+    if (is_rewritten) { /* V3 */
+        if (op->skip_conflict) {
+            skip_op(wr, index);
+        } else {
+            fail_op(wr, index);
+        }
+        return NULL;
+    }
     struct slice row = slice_make(op->value.data, op->value.len);
     switch (op->kind) {
     case SHERD__V1__OP_KIND__OP_INSERT:

@@ -46,6 +46,7 @@ struct txn *txn_begin(struct router *r, const struct txn_options *options)
     t->start = options->as_of != 0 ? options->as_of : options->snapshot;
     t->refs = 1;
     fmutex_init(&t->held.sending);
+    list_head_init(&t->views);
     list_push_back(&r->txns, &t->link);
     metric_add(r->m_open, 1);
     if (router_observer.begun != NULL) {
@@ -62,10 +63,7 @@ static void txn_unref(struct txn *t)
     }
     list_unlink(&t->link);
     metric_add(t->router->m_open, -1);
-    for (int i = 0; i < t->savepoint_count; i++) {
-        mem_free(t->savepoints[i].marks);
-    }
-    mem_free(t->savepoints);
+    txn_commands_deinit(t);
     mem_free(t->parts);
     mem_free(t->written);
     mem_free(t->uses);
@@ -180,7 +178,7 @@ struct status *txn_check_valid(const struct txn *t)
 void txn_hint_single_scan(struct txn *t)
 {
     /* In a block the scan is one of many: its spans are recorded (R4). */
-    t->single_scan = t->options.implicit;
+    t->single_scan = t->options.implicit && t->outer == NULL;
 }
 
 uint64_t txn_oldest(const struct router *r)
@@ -190,6 +188,8 @@ uint64_t txn_oldest(const struct router *r)
     {
         const struct txn *t = LIST_ITEM(it, struct txn, link);
         uint64_t start = t->start != 0 ? t->start : t->start_above;
+        uint64_t kept = txn_oldest_kept(t);
+        start = kept != 0 && (start == 0 || kept < start) ? kept : start;
         if (start != 0 && (oldest == 0 || start < oldest)) {
             oldest = start;
         }
@@ -291,7 +291,7 @@ void txn_fill_ref(struct txn *t, const struct participant *p, struct txn_ref *ou
         out->handle.number = p->number;
         out->ref.handle = &out->handle;
         out->ref.statement_seq = p->stmt_seq;
-        out->ref.savepoint_seq = p->savepoint_seq;
+        out->ref.savepoint_seq = txn_kept_seq(t, p);
     }
     switch (t->options.isolation) {
     case TXN_SERIALIZABLE:
@@ -308,7 +308,7 @@ void txn_fill_ref(struct txn *t, const struct participant *p, struct txn_ref *ou
     out->ref.read_only = t->options.read_only;
     out->ref.coordinator_node = t->router->node_id;
     out->ref.lock_timeout_ms = t->options.lock_timeout_ms;
-    out->ref.statement = t->statement;
+    out->ref.statement = txn_wire_command(t->command);
     out->ref.cannot_rerun = t->cannot_rerun;
 }
 
@@ -351,186 +351,6 @@ void txn_fail(struct txn *t)
     if (t->state == TXN_ACTIVE) {
         t->state = TXN_FAILED;
     }
-}
-
-struct status *txn_statement_begin(struct fiber *f, struct txn *t)
-{
-    if (t->options.isolation == TXN_READ_COMMITTED && !t->options.implicit) {
-        t->start = t->options.as_of; /* a new snapshot at the first use */
-        t->used_latest = false;
-    }
-    t->single_scan = false;
-    t->statement++;
-    for (int i = 0; i < t->part_count; i++) {
-        t->parts[i].stmt_seq = t->parts[i].seq;
-    }
-    return txn_send_held(f, t, false); /* before a schema change can fence it out */
-}
-
-/* ---- savepoints (W6) ---- */
-
-uint64_t txn_savepoint(struct txn *t)
-{
-    if (t->savepoint_count == t->savepoint_cap) {
-        t->savepoint_cap = t->savepoint_cap == 0 ? 4 : t->savepoint_cap * 2;
-        t->savepoints =
-            mem_realloc(t->savepoints, (size_t)t->savepoint_cap * sizeof(*t->savepoints));
-    }
-    struct savepoint *s = &t->savepoints[t->savepoint_count++];
-    s->id = ++t->savepoint_next;
-    s->count = t->part_count;
-    s->marks = mem_alloc(sizeof(*s->marks) * (size_t)(t->part_count + 1));
-    for (int i = 0; i < t->part_count; i++) {
-        s->marks[i].shard_id = t->parts[i].shard_id;
-        s->marks[i].seq = t->parts[i].savepoint_seq = t->parts[i].seq;
-    }
-    return s->id;
-}
-
-/* Without a handle, whatever the shard has of the transaction goes. */
-static struct status *send_undo(struct fiber *f, struct txn *t, struct participant *p,
-                                uint64_t to_seq)
-{
-    TRY(txn_send_held(f, t, false));
-    txn_forget_row(t);
-    struct arena *a = arena_create(0);
-    struct txn_ref ref;
-    txn_fill_ref(t, p, &ref);
-    Sherd__V1__RollbackRequest q = SHERD__V1__ROLLBACK_REQUEST__INIT;
-    q.shard_id = p->shard_id;
-    q.txn = &ref.id;
-    q.handle = ref.ref.handle;
-    q.all = !p->has_handle;
-    q.to_seq = to_seq;
-    q.seq = q.all ? 0 : ++p->seq; /* an undo takes its place in the order of writes */
-    Sherd__V1__OutcomeReply *reply = NULL;
-    t->stats.rpcs++;
-    struct status *st = shard_call(f, t->router, p->shard_id, RPC_SHARD_ROLLBACK, &q, true, a,
-                                   (void **)&reply, NULL);
-    if (st == NULL && !q.all && reply->answer == ANSWER(NEVER)) {
-        st = status_new(CONFLICT, "could not serialize access: shard %llu has changed its leader",
-                        (unsigned long long)p->shard_id);
-    }
-    arena_destroy(a);
-    return st;
-}
-
-struct status *txn_undo(struct fiber *f, struct txn *t, struct participant *p, uint64_t to_seq)
-{
-    return p->has_handle && p->seq != to_seq ? send_undo(f, t, p, to_seq) : NULL;
-}
-
-struct status *txn_undo_statement(struct fiber *f, struct txn *t)
-{
-    for (int i = 0; i < t->part_count; i++) {
-        struct participant *p = &t->parts[i];
-        if (!p->has_handle) {
-            p->seq = 0; /* nothing of it is there: a failed write that carried its commit */
-            continue;
-        }
-        struct status *st = txn_undo(f, t, p, p->stmt_seq);
-        if (st != NULL) {
-            txn_fail(t);
-            return st;
-        }
-    }
-    return NULL;
-}
-
-/* A request that failed has given its number back, but the shard has counted it and keeps its locks.
- * Unless it is undone too, the commit or the next first contact would be refused there (W1). */
-static struct status *undo_failed(struct fiber *f, struct txn *t, struct participant *p,
-                                  uint64_t to_seq)
-{
-    p->may_hold = false;
-    if (p->has_handle) {
-        return send_undo(f, t, p, to_seq);
-    }
-    if (p->may_exist) { /* nothing of it can commit, so the transaction may go on without an answer */
-        status_consume(send_undo(f, t, p, 0));
-    }
-    return NULL;
-}
-
-struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoint)
-{
-    int at = t->savepoint_count - 1;
-    while (at >= 0 && t->savepoints[at].id != savepoint) {
-        at--;
-    }
-    ASSERT_MSG(at >= 0, "savepoint %llu is unknown", (unsigned long long)savepoint);
-    struct savepoint *s = &t->savepoints[at];
-    for (int i = 0; i < t->part_count; i++) {
-        uint64_t seq = 0;
-        for (int k = 0; k < s->count; k++) {
-            if (s->marks[k].shard_id == t->parts[i].shard_id) {
-                seq = s->marks[k].seq;
-            }
-        }
-        struct participant *p = &t->parts[i];
-        struct status *st = p->may_hold ? undo_failed(f, t, p, seq) : txn_undo(f, t, p, seq);
-        if (st != NULL) {
-            txn_fail(t);
-            return st;
-        }
-    }
-    /* The savepoint itself stays and can be returned to again; later ones are gone. */
-    for (int i = at + 1; i < t->savepoint_count; i++) {
-        mem_free(t->savepoints[i].marks);
-    }
-    t->savepoint_count = at + 1;
-    return NULL;
-}
-
-/* ---- refresh (W4) ---- */
-
-struct status *txn_refresh(struct fiber *f, struct txn *t)
-{
-    /* READ ONLY: its shards do not know what it has read. At READ COMMITTED that is nothing but
-     * what constraints have looked at: the statement has its snapshot for itself. */
-    if (t->state != TXN_ACTIVE || t->options.isolation == TXN_REPEATABLE_READ ||
-        t->options.read_only || t->options.as_of != 0 || t->options.keeps_snapshot ||
-        t->used_latest || t->start == 0) {
-        return status_new(CONFLICT, "could not serialize access due to concurrent update");
-    }
-    uint64_t to;
-    TRY(txn_send_held(f, t, false));
-    txn_forget_row(t);
-    TRY(meta_timestamp(f, t->router->meta, &to));
-    struct arena *a = arena_create(0);
-    struct status *st = NULL;
-    for (int i = 0; i < t->part_count && st == NULL; i++) {
-        struct participant *p = &t->parts[i];
-        if (!p->has_handle) {
-            continue;
-        }
-        struct txn_ref ref;
-        txn_fill_ref(t, p, &ref);
-        Sherd__V1__RefreshRequest q = SHERD__V1__REFRESH_REQUEST__INIT;
-        q.shard_id = p->shard_id;
-        q.txn = &ref.id;
-        q.handle = &ref.handle;
-        q.from = t->start;
-        q.to = to;
-        q.undo_seq = p->stmt_seq;
-        q.undo_statement = t->statement;
-        Sherd__V1__OutcomeReply *reply = NULL;
-        t->stats.rpcs++;
-        st = shard_call(f, t->router, p->shard_id, RPC_SHARD_REFRESH, &q, true, a, (void **)&reply,
-                        NULL);
-        if (st == NULL && reply->answer != ANSWER(OK)) {
-            st = status_new(CONFLICT, "could not serialize access due to concurrent update");
-        }
-    }
-    arena_destroy(a);
-    if (st != NULL) {
-        txn_fail(t);
-        return st;
-    }
-    t->start = to;
-    t->stats.refreshes++;
-    metric_add(t->router->m_refreshes, 1);
-    return NULL;
 }
 
 /* ---- commit ---- */

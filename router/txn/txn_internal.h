@@ -23,7 +23,6 @@ struct participant {
     uint64_t group, term, number; /* the handle */
     uint64_t seq;                 /* the last write or lock request sent (W1) */
     uint64_t stmt_seq;            /* seq at the begin of the statement: W4 undoes to it */
-    uint64_t savepoint_seq;       /* seq when the last savepoint was made */
     bool has_writes;
     bool has_locks; /* lock-only keys: validated at every level */
     bool has_spans; /* read spans are recorded there (R4) */
@@ -35,12 +34,26 @@ struct participant {
     uint64_t answer_commit;
 };
 
-struct savepoint {
-    uint64_t id;
-    int count;
-    struct {
-        uint64_t shard_id, seq;
-    } * marks;
+/* A point in the order of the transaction's writes (V1). */
+struct txn_mark {
+    uint64_t command;
+    int count;      /* participants at that point; later ones had seq 0 */
+    uint64_t *seqs; /* the last request of each, in the order of txn.parts */
+};
+
+struct txn_view {
+    struct list link; /* txn.views, until the transaction or the view's arena ends */
+    struct txn_mark mark;
+    uint64_t snapshot; /* READ COMMITTED only */
+    bool skips_rewritten;
+};
+
+/* A statement that waits for an inner one to end. */
+struct outer_statement {
+    struct outer_statement *outer;
+    struct txn_mark begin;
+    uint64_t start, statement_start;
+    struct txn_view *view;
 };
 
 /* A table or view that its statements have used. */
@@ -55,7 +68,8 @@ struct txn {
     struct txn_options options;
     uint64_t counter; /* with the router's incarnation: the id */
     enum txn_state state;
-    uint32_t statement;   /* number of the statement under way: W4 forgets its read spans */
+    uint64_t command;     /* V1: rises at each statement, savepoint and view */
+    uint64_t statement;   /* command of the innermost statement: W4 forgets the spans from there */
     uint64_t start;       /* 0 = not taken yet */
     uint64_t start_above; /* while a shard fetches the snapshot (T5): it will be above this */
     uint64_t commit_ts;   /* when COMMITTED */
@@ -68,9 +82,14 @@ struct txn {
     struct participant *parts;
     int part_count, part_cap;
     uint64_t map_revision; /* at which their epochs were all current */
-    struct savepoint *savepoints;
+    struct txn_mark *savepoints;
     int savepoint_count, savepoint_cap;
     uint64_t savepoint_next;
+    struct outer_statement *outer; /* the nearest one; NULL: no inner statement runs */
+    struct list views;
+    struct txn_view *view;    /* in force, or NULL */
+    uint64_t statement_start; /* READ COMMITTED, while a view is in force: the statement's start */
+    bool may_refresh_outer;   /* FAILED only because an inner statement could not be refreshed */
     struct {
         Sherd__V1__WriteRequest *request; /* or NULL; it has its participant's last number */
         struct arena *arena;
@@ -137,6 +156,27 @@ struct status *txn_send_write(struct fiber *f, struct txn *t, uint64_t shard_id,
 struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_id,
                                  Sherd__V1__WriteRequest *q, struct arena *a,
                                  Sherd__V1__WriteReply **out) STATUS_MUST_CHECK;
+
+/* ---- command.c ---- */
+
+void txn_commands_deinit(struct txn *t);
+/* The command number as requests carry it. */
+static inline uint32_t txn_wire_command(uint64_t command)
+{
+    return command < UINT32_MAX ? (uint32_t)command : UINT32_MAX;
+}
+/* B4: the participant's seq at the newest savepoint, view or enclosing statement. */
+uint64_t txn_kept_seq(const struct txn *t, const struct participant *p);
+/* The oldest snapshot that a view or an enclosing statement still reads at; 0 = none. */
+uint64_t txn_oldest_kept(const struct txn *t);
+/* V2: the first request to the shard that the view hides; 0 when it hides none. */
+struct status *txn_hidden_from(struct txn *t, const struct txn_view *view, uint64_t shard_id,
+                               uint64_t *out) STATUS_MUST_CHECK;
+/* V3: the first request whose writes make an op with if_unchanged fail. */
+struct status *txn_rewritten_from(const struct txn *t, const struct participant *p,
+                                  uint64_t *out) STATUS_MUST_CHECK;
+/* Whether anything was sent after the view was opened. */
+bool txn_view_hides(const struct txn *t, const struct txn_view *view);
 
 /* ---- txn_kept.c ---- */
 

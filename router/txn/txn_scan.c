@@ -72,6 +72,7 @@ struct scan {
     bool takes_snapshot; /* with the first page */
     uint64_t snapshot;   /* READ COMMITTED: the statement's, also when it is read on after others */
     uint64_t current_ts; /* txn_scan_current(): not 0 from the first page on */
+    const struct txn_view *view; /* or NULL */
     bool is_current, is_unrecorded;
     bool is_single;    /* all in one shard */
     bool is_last;      /* a change: nothing follows in this transaction */
@@ -180,15 +181,16 @@ static struct status *take_snapshot(struct fiber *f, struct scan *sc)
     if (t->used_latest) {
         return status_new(CONFLICT, "a second read after one without a snapshot");
     }
-    TRY(txn_snapshot(f, t));
-    if (t->start < sc->fr.usable_from && sc->fr.usable_from != INDEX_USABLE_BY_MAKER) {
+    TRY(sc->snapshot == 0 ? txn_snapshot(f, t) : NULL);
+    uint64_t snapshot = sc->snapshot != 0 ? sc->snapshot : t->start;
+    if (snapshot < sc->fr.usable_from && sc->fr.usable_from != INDEX_USABLE_BY_MAKER) {
         if (t->options.as_of != 0) {
             return status_new(UNSUPPORTED, "an index was made after the time that is read");
         }
         return status_new(CONFLICT,
                           "could not serialize access: the index is newer than the snapshot");
     }
-    sc->snapshot = t->options.isolation == TXN_READ_COMMITTED ? t->start : 0;
+    sc->snapshot = t->options.isolation == TXN_READ_COMMITTED ? snapshot : 0;
     return NULL;
 }
 
@@ -199,7 +201,7 @@ static bool may_leave_snapshot(const struct scan *sc)
     const struct router *r = t->router;
     uint64_t oracle = meta_leader_hint(r->meta);
     if (t->start != 0 || oracle == r->node_id || !sc->is_single || sc->is_current ||
-        t->used_latest || r->newest_ts == 0 ||
+        sc->snapshot != 0 || t->used_latest || r->newest_ts == 0 ||
         !version_has(meta_version(r->meta), FEATURE_SHARD_SNAPSHOT)) {
         return false;
     }
@@ -386,6 +388,8 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     TRY(txn_send_held(f, t, false));
     TRY(txn_check_moved(f, t));
     Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
+    TRY(txn_hidden_from(t, sc->view, p->shard_id, &q.hidden_from));
+    q.skips_rewritten = q.hidden_from != 0 && sc->view->skips_rewritten;
     struct participant *known = txn_part_find(t, p->shard_id);
     struct txn_ref ref;
     bool has_ref = wants_workspace(sc, known);
@@ -482,11 +486,13 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
         sc->with_commit = false; /* another shard than at first */
         TRY(txn_snapshot(f, t));
     }
+    Sherd__V1__ReadRequest change = SHERD__V1__READ_REQUEST__INIT;
+    TRY(txn_hidden_from(t, sc->view, p->shard_id, &change.hidden_from));
+    change.skips_rewritten = change.hidden_from != 0 && sc->view->skips_rewritten;
     struct participant *known = txn_part(t, p->shard_id);
     bool had_writes = known->has_writes;
     known->has_writes = known->has_locks = true;
     known->has_spans |= t->options.isolation == TXN_SERIALIZABLE;
-    Sherd__V1__ReadRequest change = SHERD__V1__READ_REQUEST__INIT;
     Sherd__V1__WriteRequest q = SHERD__V1__WRITE_REQUEST__INIT;
     struct buf bytes = {0};
     fill_fragment(sc, p, &bytes, &change);
@@ -726,6 +732,8 @@ static struct op *scan_within(struct arena *a, const struct scan *sc, const stru
     part->is_current = sc->is_current;
     part->is_unrecorded = sc->is_unrecorded;
     part->current_ts = sc->current_ts;
+    part->view = sc->view;
+    part->snapshot = sc->snapshot;
     return &part->op;
 }
 
@@ -996,7 +1004,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
 {
     struct txn *t = sc->t;
     sc->is_cut = true;
-    if (!sc->is_current && txn_has_row(t, &sc->fr)) {
+    if (!sc->is_current && txn_has_row(t, &sc->fr) && !txn_view_hides(t, sc->view)) {
         return txn_read_row(t, &sc->fr, sc->a, &sc->rest);
     }
     if (sc->fr.change != NULL) {
@@ -1004,7 +1012,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
         txn_note_written(t, sc->fr.table_id);
     }
     if (sc->fr.is_lookup && sc->is_ordered && !is_in_one_shard(sc)) {
-        TRY(txn_snapshot(f, t)); /* keys and rows are read apart: never at LATEST */
+        TRY(take_snapshot(f, sc)); /* keys and rows are read apart: never at LATEST */
         TRY(sc->is_current ? meta_timestamp(f, t->router->meta, &sc->current_ts) : NULL);
         sc->ordered = ordered_lookup_create(sc);
         return NULL;
@@ -1146,13 +1154,18 @@ struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment
 
 struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragment, bool ordered)
 {
-    return scan_create(a, t, fragment, ordered);
+    struct scan *sc = CONTAINER_OF(scan_create(a, t, fragment, ordered), struct scan, op);
+    sc->view = t->view;
+    if (t->view != NULL && t->options.isolation == TXN_READ_COMMITTED) {
+        sc->snapshot = t->start; /* the view need not be in force when the scan starts */
+    }
+    return &sc->op;
 }
 
 struct op *txn_change(struct arena *a, struct txn *t, const struct fragment *fragment, bool is_last)
 {
     ASSERT(fragment->change != NULL);
-    struct op *op = scan_create(a, t, fragment, false);
+    struct op *op = txn_scan(a, t, fragment, false);
     CONTAINER_OF(op, struct scan, op)->is_last = is_last;
     return op;
 }

@@ -212,7 +212,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
     Sherd__V1__KeyOp **pointers = ARENA_ARRAY(a, Sherd__V1__KeyOp *, count);
     struct participant *p = txn_part(t, g->shard_id);
     bool had_locks = p->has_locks, had_writes = p->has_writes;
-    bool is_sure = c->ngroups == 1;
+    bool is_sure = c->ngroups == 1, is_checked = false;
     for (int i = 0; i < count; i++) {
         const struct txn_write *w = &c->ops[g->ops[first + i]];
         Sherd__V1__KeyOp *k = &items[i];
@@ -225,6 +225,8 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
         k->lock = (uint32_t)w->lock;
         k->skip_conflict = w->skip_conflict;
         k->moved = w->is_moved;
+        k->if_unchanged = w->if_unchanged;
+        is_checked |= w->if_unchanged;
         pointers[i] = k;
         is_sure &= w->is_sure;
         switch (k->kind) {
@@ -244,12 +246,13 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
     q.commit = c->with_commit;
     q.table_id = c->table_id;
     q.schema_version = c->schema_version;
-    if (is_sure && txn_hold(t, g->shard_id, &q)) {
+    struct status *st = is_checked ? txn_rewritten_from(t, p, &q.hidden_from) : NULL;
+    if (st != NULL || (is_sure && !is_checked && txn_hold(t, g->shard_id, &q))) {
         arena_destroy(a);
-        return NULL;
+        return st;
     }
     Sherd__V1__WriteReply *reply;
-    struct status *st = txn_send_write(f, t, g->shard_id, &q, a, &reply);
+    st = txn_send_write(f, t, g->shard_id, &q, a, &reply);
     if (status_is(st, STATUS_MOVED)) { /* nothing was done here */
         p = txn_part(t, g->shard_id);
         p->has_locks = had_locks;

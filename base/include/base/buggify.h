@@ -34,6 +34,10 @@
     X(PIECE_RETIRE_EARLY, "the record of committed pieces goes above the watermark")               \
     X(PIECE_NO_SPLIT_COPY, "the right half of a split gets no records of pieces")                  \
     X(PIECE_GC_UNDER, "the history under an open piece is collected")                              \
+    X(VIEW_SEES_LATER, "a read view sees later writes that are still in memory")                   \
+    X(VIEW_SEES_PIECE, "a read view sees later writes that are in pieces")                         \
+    X(VIEW_NOT_KEPT, "pieces leave out the values that an open read view needs")                   \
+    X(VIEW_WRITES_OVER, "a row that was written after a read view is written over")                \
     X(FOLLOWER_EARLY, "a follower serves a closed timestamp before it has applied what it needs")  \
     X(HOT_STALE, "a key range that is kept in memory misses new keys")                             \
     X(TXN_OWN_SNAPSHOT, "a shard gives its own newest timestamp as a snapshot for all")            \

@@ -77,12 +77,47 @@ void txn_commit_by(struct txn *t, uint64_t ns);
 /* READ COMMITTED: what is read until the next call is read in this snapshot, of a statement that
  * began earlier (a cursor). Returns what was in force; 0 = not taken yet. */
 uint64_t txn_use_snapshot(struct txn *t, uint64_t snapshot);
-/* READ COMMITTED: a new snapshot; all levels: marks where the statement's undo begins. */
+
+/* ---- statements, savepoints and read views (V1 to V3) ---- */
+
+/* Begins a statement, or begins the innermost one again. Its undo goes back to this point. At READ
+ * COMMITTED it gets a new snapshot. */
 struct status *txn_statement_begin(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
-/* Savepoints: a mark is the current write sequence of every participant. */
+/* Begins a statement inside the running one. It sees all writes so far, has no view in force, and
+ * at READ COMMITTED gets a new snapshot. Until txn_inner_end(), which must follow also after an
+ * error, txn_statement_begin(), txn_undo_statement() and txn_refresh() act on the inner statement
+ * only. Afterwards the outer statement has its undo point, snapshot and view back, and the inner
+ * writes count as its own. Neither call sends anything. Works at every cluster version. */
+void txn_inner_begin(struct txn *t);
+void txn_inner_end(struct txn *t);
+
+/* Returns the savepoint's number, which is above all earlier ones. Sends nothing. */
 uint64_t txn_savepoint(struct txn *t);
+/* Undoes later writes and locks, at the shards that have some. Later savepoints are gone. */
 struct status *txn_rollback_to(struct fiber *f, struct txn *t,
                                uint64_t savepoint) STATUS_MUST_CHECK;
+/* Forgets the savepoint and all later ones. */
+void txn_release(struct txn *t, uint64_t savepoint);
+
+/* A read view shows the transaction's own writes up to one point and hides all later ones. At READ
+ * COMMITTED it also keeps the snapshot of the statement that opened it. */
+struct txn_view;
+enum txn_view_flags {
+    TXN_VIEW_NOW = 0,
+    TXN_VIEW_STATEMENT = 1,      /* the point is the begin of the innermost statement */
+    TXN_VIEW_SKIPS_REWRITTEN = 2 /* locking scans leave out rows that were written later */
+};
+/* False until the upgrade to cluster version 5 is finished. A scan or write then fails with 0A000
+ * if its view would have to hide something. */
+bool txn_has_views(const struct txn *t);
+/* The view lasts until the arena is reset or destroyed, which may be after the transaction's end.
+ * At READ COMMITTED this takes the statement's snapshot if it has none yet. */
+struct status *txn_view_open(struct fiber *f, struct txn *t, struct arena *a, unsigned flags,
+                             struct txn_view **out) STATUS_MUST_CHECK;
+/* Puts a view in force and returns the previous one, which the caller must put back. With NULL,
+ * as at the begin of a statement, all own writes are seen. txn_scan() and txn_change() keep the
+ * view that is in force when they are called; txn_scan_current() and txn_scan_newest() have none. */
+struct txn_view *txn_use_view(struct txn *t, struct txn_view *view);
 
 /* The timestamp that the transaction reads at (the statement, at READ COMMITTED); takes it when
  * there is none yet. */
@@ -116,7 +151,7 @@ struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment
  */
 struct op *txn_change(struct arena *a, struct txn *t, const struct fragment *fragment,
                       bool is_last);
-/* After the end: a row would break a constraint. What was changed is to be undone
+/* After the end: a row would break a constraint, or was written after the view. What was changed is to be undone
  * (txn_undo_statement()) and the statement run row by row, which tells what is wrong. */
 bool txn_change_refused(const struct op *op);
 
@@ -128,6 +163,9 @@ struct txn_write {
     bool skip_conflict;
     bool is_moved; /* OP_DELETE: the row has got another key */
     bool is_sure;  /* nobody else can have the key, so the shard need not be asked now (W8) */
+    /* V3, for OP_PUT, OP_DELETE and OP_LOCK. The op's condition is that the transaction has not
+     * written the key after the view in force, or without one since the statement began. */
+    bool if_unchanged;
 };
 struct txn_write_result {
     bool failed;     /* an op's condition was not met; nothing of the call was done */

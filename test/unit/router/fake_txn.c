@@ -18,16 +18,28 @@ struct undo {
     bool was_there;
 };
 
+struct txn_view {
+    size_t mark; /* in the undo log */
+    bool skips_rewritten;
+};
+
 struct fake_store {
     struct entry *e;
     size_t n, cap;
     struct undo *undo;
     size_t nundo, undo_cap, statement;
+    struct {
+        size_t statement;
+        struct txn_view *view;
+    } outer[64];
+    int depth;
+    struct txn_view *view;
     bool is_beside;
     uint64_t scans, entries, moves;
 };
 
 struct status *(*fake_fault)(const char *call);
+bool fake_has_views = true;
 
 static struct status *fault(const char *call)
 {
@@ -233,11 +245,92 @@ void txn_hint_single_scan(struct txn *t)
     (void)t;
 }
 
+/* ---- inner statements and read views ---- */
+
+void txn_inner_begin(struct txn *t)
+{
+    struct fake_store *s = store_of(t);
+    ASSERT(s->depth < 64);
+    s->outer[s->depth].statement = s->statement;
+    s->outer[s->depth++].view = s->view;
+    s->statement = s->nundo;
+    s->view = NULL;
+}
+
+void txn_inner_end(struct txn *t)
+{
+    struct fake_store *s = store_of(t);
+    ASSERT(s->depth > 0);
+    s->statement = s->outer[--s->depth].statement;
+    s->view = s->outer[s->depth].view;
+}
+
+bool txn_has_views(const struct txn *t)
+{
+    (void)t;
+    return fake_has_views;
+}
+
+struct status *txn_view_open(struct fiber *f, struct txn *t, struct arena *a, unsigned flags,
+                             struct txn_view **out)
+{
+    (void)f;
+    struct fake_store *s = store_of(t);
+    *out = ARENA_NEW(a, struct txn_view);
+    (*out)->mark = (flags & TXN_VIEW_STATEMENT) != 0 ? s->statement : s->nundo;
+    (*out)->skips_rewritten = (flags & TXN_VIEW_SKIPS_REWRITTEN) != 0;
+    return NULL;
+}
+
+struct txn_view *txn_use_view(struct txn *t, struct txn_view *view)
+{
+    struct txn_view *previous = store_of(t)->view;
+    store_of(t)->view = view;
+    return previous;
+}
+
+static struct status *need_views(void)
+{
+    return fake_has_views ? NULL : status_new(UNSUPPORTED, "read views need cluster version 5");
+}
+
+static bool is_written_since(const struct fake_store *s, size_t mark, struct slice key)
+{
+    for (size_t i = mark; i < s->nundo; i++) {
+        if (slice_eq(s->undo[i].key, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A copy of the store as it was at a mark. */
+static struct fake_store *store_at(const struct fake_store *s, size_t mark)
+{
+    struct fake_store *past = fake_store_create();
+    for (size_t i = 0; i < s->n; i++) {
+        put_raw(past, s->e[i].key, s->e[i].value);
+    }
+    for (size_t i = s->nundo; i > mark; i--) {
+        const struct undo *u = &s->undo[i - 1];
+        if (u->was_there) {
+            put_raw(past, u->key, u->value);
+        } else {
+            delete_raw(past, u->key);
+        }
+    }
+    return past;
+}
+
 /* ---- writes ---- */
 
 static bool condition_holds(const struct fake_store *s, const struct txn_write *op)
 {
     size_t i = lower(s, op->key);
+    if (op->if_unchanged &&
+        is_written_since(s, s->view != NULL ? s->view->mark : s->statement, op->key)) {
+        return false;
+    }
     switch ((int)op->kind) {
     case SHERD__V1__OP_KIND__OP_INSERT:
         return !is_at(s, i, op->key);
@@ -268,16 +361,20 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
                          uint64_t schema_version, bool is_last, struct txn_write_result *out)
 {
     (void)f;
-    (void)a;
     (void)table_id;
     (void)schema_version;
     (void)is_last;
     struct fake_store *s = store_of(t);
     size_t mark = s->nundo;
     TRY(fault("write"));
-    *out = (struct txn_write_result){.conflict_op = -1};
+    *out = (struct txn_write_result){.conflict_op = -1, .skipped = ARENA_ARRAY(a, int, nops + 1)};
     for (int i = 0; i < nops; i++) {
         const struct txn_write *op = &ops[i];
+        TRY(op->if_unchanged ? need_views() : NULL);
+        if (op->if_unchanged && op->skip_conflict && !condition_holds(s, op)) {
+            out->skipped[out->nskipped++] = i;
+            continue;
+        }
         if (!condition_holds(s, op)) {
             while (s->nundo > mark) { /* nothing of the call is done */
                 struct undo *u = &s->undo[--s->nundo];
@@ -317,6 +414,8 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
 struct reading {
     struct arena *a;
     const struct fragment *fr;
+    const struct fake_store *present; /* with `view`: rows that it has written since are left out */
+    const struct txn_view *view;
     struct batch **list;
     struct slice *keys; /* of the rows read */
     int n, cap, nkeys, keys_cap;
@@ -337,6 +436,9 @@ static struct status *read_entry(struct fake_store *s, struct reading *r, const 
         row = s->e[i].value;
         key = e->value;
         s->entries++;
+    }
+    if (r->view != NULL && is_written_since(r->present, r->view->mark, key)) {
+        return NULL;
     }
     if (r->nkeys == r->keys_cap) {
         int cap = r->keys_cap == 0 ? 64 : r->keys_cap * 2;
@@ -374,6 +476,7 @@ struct fake_scan {
     struct arena *a;
     struct eval_ctx eval;
     struct op *in;
+    const struct txn_view *view;
     bool is_refused;
 };
 
@@ -388,6 +491,13 @@ static struct status *change_batch(struct fake_scan *o, struct reading *r, struc
     }
     if (fr->filter != NULL) {
         TRY(expr_filter(&o->eval, fr->filter, b, sel, &n));
+    }
+    for (int i = 0; i < n && o->view != NULL; i++) {
+        if (is_written_since(o->s, o->view->mark, r->keys[first + sel[i]])) {
+            o->is_refused = true;
+            *out = NULL;
+            return NULL;
+        }
     }
     TRY(fragment_change_rows(&o->eval, fr, b, sel, n, out, &o->is_refused));
     for (int i = 0; i < n && !o->is_refused; i++) {
@@ -426,11 +536,14 @@ static struct status *change_all(struct fake_scan *o, struct reading *r)
     return NULL;
 }
 
-static struct status *scan_open_all(struct fake_scan *o)
+/* s: the store as the scan sees it. */
+static struct status *scan_open_all(struct fake_scan *o, struct fake_store *s)
 {
     const struct fragment *fr = o->fr;
-    struct fake_store *s = o->s;
-    struct reading r = {.a = o->a, .fr = fr};
+    struct reading r = {.a = o->a, .fr = fr, .present = o->s};
+    if (o->view != NULL && o->view->skips_rewritten && fr->lock != LOCK_NONE) {
+        r.view = o->view;
+    }
     r.types = ARENA_ARRAY(o->a, uint32_t, fr->ncolumns + 1);
     for (int c = 0; c < fr->ncolumns; c++) {
         r.types[c] = fr->row_columns[fr->columns[c]].type;
@@ -472,8 +585,15 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
 {
     struct fake_scan *o = (struct fake_scan *)op;
     TRY(fault(o->fr->change != NULL ? "write" : "read"));
-    if (o->in == NULL) {
-        TRY(scan_open_all(o));
+    if (o->in == NULL && o->view != NULL && o->view->mark < o->s->nundo) {
+        TRY(need_views());
+        struct fake_store *past = store_at(o->s, o->view->mark);
+        struct status *st = scan_open_all(o, past);
+        o->s->entries += past->entries;
+        fake_store_destroy(past);
+        TRY(st);
+    } else if (o->in == NULL) {
+        TRY(scan_open_all(o, o->s));
     }
     return op_next(f, o->in, out);
 }
@@ -498,6 +618,7 @@ struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragm
     ASSERT_MSG(st == NULL, "%s", st == NULL ? "" : st->message);
     o->s = store_of(t);
     o->s->scans++;
+    o->view = o->s->view;
     o->fr = copy;
     o->a = a;
     o->eval = (struct eval_ctx){.arena = a};
@@ -529,7 +650,9 @@ struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragm
 
 struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragment *fragment)
 {
-    return txn_scan(a, t, fragment, false);
+    struct op *op = txn_scan(a, t, fragment, false);
+    ((struct fake_scan *)op)->view = NULL;
+    return op;
 }
 
 struct op *txn_change(struct arena *a, struct txn *t, const struct fragment *fragment, bool is_last)
