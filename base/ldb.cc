@@ -1,4 +1,8 @@
-/* LevelDB for C: see ldb.h. The only C++ of the project; it decides nothing and only passes calls on. */
+/* LevelDB for C: see ldb.h. It decides nothing and only passes calls on. */
+#include "db/filename.h"
+#include "db/write_batch_internal.h"
+#include "util/hash.h"
+
 #include <cstring>
 #include <leveldb/cache.h>
 #include <leveldb/db.h>
@@ -7,6 +11,7 @@
 #include <leveldb/table_builder.h>
 #include <leveldb/write_batch.h>
 #include <memory>
+#include <mutex>
 #include <utility>
 
 extern "C" {
@@ -18,14 +23,11 @@ extern "C" {
 #include "ldb_batch.h"
 #include "ldb_env.h"
 #include "ldb_key.h"
-#include "ldb_patch.h"
 #include "ldb_table.h"
 }
 
 using leveldb::Slice;
 using leveldb::Status;
-
-static_assert(leveldb::kMajorVersion == 1 && leveldb::kMinorVersion == 23, "see ldb_patch.h");
 
 namespace
 {
@@ -90,9 +92,40 @@ struct Output : leveldb::WritableFile {
     {
         return status_of(path, ldb_file_sync(file));
     }
+    bool ShouldBeReplaced() const override
+    {
+        return ldb_file_is_long_manifest(file);
+    }
     Status Close() override
     {
         return status_of(path, file != nullptr ? ldb_file_close(std::exchange(file, nullptr)) : 0);
+    }
+};
+
+/* The library's file LOG, which lists its compactions. When it is full, it replaces LOG.old. */
+struct InfoLog : leveldb::Logger {
+    static constexpr uint64_t BYTES_MAX = 1 << 20;
+    std::string dir;
+    std::mutex mutex;
+    std::unique_ptr<Logger> file; /* null if it could not be created; the next line tries again */
+
+    void Logv(const char *format, std::va_list arguments) override
+    {
+        std::lock_guard<std::mutex> guard(mutex);
+        leveldb::Env *system = leveldb::Env::Default();
+        std::string path = leveldb::InfoLogFileName(dir);
+        uint64_t bytes = 0;
+        if (file == nullptr || !system->GetFileSize(path, &bytes).ok() || bytes >= BYTES_MAX) {
+            Logger *fresh = nullptr;
+            if (bytes >= BYTES_MAX) {
+                system->RenameFile(path, leveldb::OldInfoLogFileName(dir));
+            }
+            system->NewLogger(path, &fresh);
+            file.reset(fresh);
+        }
+        if (file != nullptr) {
+            file->Logv(format, arguments);
+        }
     }
 };
 
@@ -122,6 +155,17 @@ struct Env : leveldb::EnvWrapper {
         *out = error == 0 ? output.release() : nullptr;
         return status_of(path, error);
     }
+    Status NewLogger(const std::string &path, leveldb::Logger **out) override
+    {
+        auto *log = new InfoLog;
+        log->dir = path.substr(0, path.rfind('/'));
+        *out = log;
+        return Status::OK();
+    }
+    Status RenameFile(const std::string &from, const std::string &to) override
+    {
+        return status_of(from, ldb_env_rename(env, from.c_str(), to.c_str()));
+    }
     Status RemoveFile(const std::string &path) override
     {
         return status_of(path, ldb_env_remove(env, path.c_str()));
@@ -135,8 +179,6 @@ struct Env : leveldb::EnvWrapper {
  */
 struct Entries final : leveldb::Iterator {
     std::unique_ptr<Iterator> all;
-    void *db = nullptr;
-    bool is_bulk = false;
     const store_bounds *bounds = nullptr;
     slice below = {}; /* for SeekToLast() */
     Slice current;    /* empty: none */
@@ -209,8 +251,6 @@ struct Entries final : leveldb::Iterator {
     }
 };
 
-thread_local Entries *newest_entries; /* from within DB::NewIterator() to its caller */
-
 /* Blocks are checked where they are read: store_table.h. */
 leveldb::ReadOptions reading(const store_snapshot *snap, bool fills_cache)
 {
@@ -222,57 +262,10 @@ leveldb::ReadOptions reading(const store_snapshot *snap, bool fills_cache)
 
 } // namespace
 
-/* ---- in place of the library's own: ldb_patch.h ---- */
-
-leveldb::Iterator *ldb_own_view(void *db, const void *order, leveldb::Iterator *entries,
-                                uint64_t sequence, uint32_t seed) __asm__("__real_" LDB_VIEW);
-leveldb::Iterator *ldb_view(void *db, const void *order, leveldb::Iterator *entries,
-                            uint64_t sequence, uint32_t seed) __asm__("__wrap_" LDB_VIEW);
-
-leveldb::Iterator *ldb_view(void *db, const void *order, leveldb::Iterator *entries,
-                            uint64_t sequence, uint32_t seed)
-{
-    newest_entries = new Entries;
-    newest_entries->all.reset(entries);
-    newest_entries->db = db;
-    return ldb_own_view(newest_entries, order, newest_entries, sequence, seed);
-}
-
-/* All that the iterator asks of its database, in whose place it has got the entries: to compact the
- * files that it reads often. A walk that passes once would have them written anew for nothing. */
-void ldb_own_sample(void *db, Slice key) __asm__("__real_" LDB_SAMPLE);
-void ldb_sample(void *entries, Slice key) __asm__("__wrap_" LDB_SAMPLE);
-
-void ldb_sample(void *entries, Slice key)
-{
-    const auto *e = static_cast<const Entries *>(entries);
-    if (!e->is_bulk) {
-        ldb_own_sample(e->db, key);
-    }
-}
+/* ---- in place of the library's table/table_builder.cc ---- */
 
 namespace leveldb
 {
-
-class MemTable;
-
-class WriteBatchInternal
-{
-  public:
-    static Status InsertInto(const WriteBatch *b, MemTable *m);
-    static void Fill(WriteBatch *b, const ldb_changes *c)
-    {
-        ldb_changes_head(c, reinterpret_cast<uint8_t *>(b->rep_.data()));
-        b->rep_.append(theirs(buf_slice(&c->bytes)).data(), c->bytes.len);
-    }
-};
-
-Status WriteBatchInternal::InsertInto(const WriteBatch *b, MemTable *m)
-{
-    return ldb_memtable_insert(reinterpret_cast<ldb_memtable *>(m), ours(b->rep_))
-               ? Status::OK()
-               : Status::Corruption("malformed WriteBatch");
-}
 
 struct TableBuilder::Rep {
     const Output *output;
@@ -372,7 +365,9 @@ char *ldb_apply(ldb *db, const ldb_changes *c, bool sync)
     leveldb::WriteBatch batch;
     o.sync = sync;
     if (c != nullptr) {
-        leveldb::WriteBatchInternal::Fill(&batch, c);
+        std::string *bytes = leveldb::WriteBatchInternal::MutableContents(&batch);
+        bytes->append(theirs(buf_slice(&c->bytes)).data(), c->bytes.len);
+        leveldb::WriteBatchInternal::SetCount(&batch, static_cast<int>(c->count));
     }
     return text_of(db->db->Write(o, c != nullptr ? &batch : nullptr));
 }
@@ -400,10 +395,16 @@ ldb_cursor *ldb_cursor_create(ldb *db, const store_snapshot *snap, bool fills_ca
                               const store_bounds *bounds)
 {
     auto *c = new ldb_cursor;
-    c->it.reset(db->db->NewIterator(reading(snap, fills_cache)));
-    c->entries = std::exchange(newest_entries, nullptr);
+    c->entries = new Entries;
     c->entries->bounds = bounds;
-    c->entries->is_bulk = !fills_cache;
+    leveldb::ReadOptions options = reading(snap, fills_cache);
+    options.wrap_context = c->entries;
+    options.wrap_entries = [](void *context, leveldb::Iterator *all) -> leveldb::Iterator * {
+        auto *entries = static_cast<Entries *>(context);
+        entries->all.reset(all);
+        return entries;
+    };
+    c->it.reset(db->db->NewIterator(options));
     return c;
 }
 
@@ -450,6 +451,11 @@ bool ldb_cursor_prev(ldb_cursor *c, slice *key, slice *value)
 char *ldb_cursor_error(ldb_cursor *c)
 {
     return text_of(c->it->status());
+}
+
+uint32_t ldb_hash(slice key, uint32_t seed)
+{
+    return leveldb::Hash(reinterpret_cast<const char *>(key.data), key.len, seed);
 }
 
 uint64_t ldb_range_bytes(ldb *db, slice start, slice end)

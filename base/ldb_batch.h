@@ -1,6 +1,5 @@
 /*
- * A batch of changes in LevelDB's own form, and its way into a memtable. The library makes some twenty
- * calls for each key, and searches its skip list from the top for each of a load's rising keys.
+ * A batch of changes in LevelDB's own form. ldb_memtable.cc puts it into a memtable.
  *
  *   batch    first sequence number u64 LE | count u32 LE | change ...
  *   change   LDB_PUT | key bytes | value bytes, or LDB_DELETE | key bytes
@@ -9,6 +8,7 @@
 #define BASE_LDB_BATCH_H
 
 #include "base/buf.h"
+#include "ldb_key.h"
 #include "store_map.h"
 
 struct ldb_changes { /* zeroed: none */
@@ -25,11 +25,20 @@ typedef void (*ldb_change_fn)(void *ctx, struct slice key, const struct slice *v
 void ldb_changes_walk(const struct ldb_changes *c, ldb_change_fn fn, void *ctx);
 
 #define LDB_BATCH_HEAD 12
-/* The head of its batch, whose sequence number the library sets. */
-void ldb_changes_head(const struct ldb_changes *c, uint8_t out[LDB_BATCH_HEAD]);
 
-struct ldb_memtable;
-/* For one writer at a time, beside any readers. False: the batch is damaged from some change on. */
-bool ldb_memtable_insert(struct ldb_memtable *m, struct slice batch);
+struct ldb_change {
+    uint8_t kind; /* LDB_PUT or LDB_DELETE */
+    struct slice key, value;
+};
+
+/* Returns false if the batch is damaged here. */
+static inline __attribute__((always_inline)) bool ldb_read_change(struct reader *r,
+                                                                  struct ldb_change *out)
+{
+    out->kind = read_u8(r);
+    out->key = read_bytes(r);
+    out->value = out->kind == LDB_PUT ? read_bytes(r) : slice_make(NULL, 0);
+    return reader_ok(r) && out->kind <= LDB_PUT;
+}
 
 #endif

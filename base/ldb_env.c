@@ -22,6 +22,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -43,6 +44,7 @@ enum {
     WINDOW_COMMITS = 8, /* fewer batches of that size are the cluster's own */
     PACE_MB = 16,       /* a second, at least */
     PACE_INTAKES = 3,
+    MANIFEST_GROWTH_BYTES = 1 << 20, /* beyond twice its first size */
 };
 
 struct work {
@@ -63,6 +65,7 @@ struct ldb_env {
     pthread_t background, remover;
     atomic_bool has_log_ended; /* it stays a prefix of its records, as after a crash */
     _Atomic uint64_t syncs_left_out;
+    atomic_int rename_error;   /* errno of a rename that may not be durable, or 0 */
     pthread_mutex_t switching; /* one request for a new memtable at a time */
 
     pthread_mutex_t mutex; /* guards what follows; LevelDB is not called under it */
@@ -92,6 +95,7 @@ struct ldb_file {
     struct buf unwritten;
     struct buf unsynced;          /* of a manifest */
     uint64_t written, sent_bytes; /* to the kernel; to the disk */
+    uint64_t first_sync_bytes;    /* of a manifest */
 };
 
 static uint64_t now_us(void)
@@ -456,6 +460,9 @@ static bool leave_to_remover(struct ldb_env *e, int fd)
 
 int ldb_env_remove(struct ldb_env *e, const char *path)
 {
+    if (e->rename_error != 0) {
+        return e->rename_error;
+    }
     pthread_mutex_lock(&e->mutex);
     if (e->full_log_path != NULL && strcmp(path, e->full_log_path) == 0) {
         mem_free(e->full_log_path);
@@ -490,6 +497,9 @@ static void memtable_begins(struct ldb_env *e, const char *log_path)
 
 int ldb_file_create(struct ldb_env *e, const char *path, struct ldb_file **out)
 {
+    if (e->rename_error != 0) {
+        return e->rename_error;
+    }
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (fd < 0) {
         return errno;
@@ -571,6 +581,23 @@ static int sync_names(const struct ldb_env *e)
     return error;
 }
 
+int ldb_env_rename(struct ldb_env *e, const char *from, const char *to)
+{
+    if (rename(from, to) != 0) {
+        return errno;
+    }
+    int error = sync_names(e);
+    if (error != 0) {
+        e->rename_error = error;
+    }
+    return error;
+}
+
+bool ldb_file_is_long_manifest(const struct ldb_file *f)
+{
+    return f->written > 2 * f->first_sync_bytes + MANIFEST_GROWTH_BYTES;
+}
+
 int ldb_file_sync(struct ldb_file *f)
 {
     if (has_ended(f)) {
@@ -583,6 +610,7 @@ int ldb_file_sync(struct ldb_file *f)
     if (error == 0 && f->kind == FILE_MANIFEST) {
         store_map_manifest(f->env->map, f->written - f->unsynced.len, buf_slice(&f->unsynced));
         buf_deinit(&f->unsynced);
+        f->first_sync_bytes = f->first_sync_bytes != 0 ? f->first_sync_bytes : f->written;
     }
     return error;
 }

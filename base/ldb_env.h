@@ -53,11 +53,16 @@ int ldb_env_open_table(struct ldb_env *e, const char *path, struct store_table *
 void ldb_env_has_read(size_t bytes);
 void ldb_env_between_keys(void);
 int ldb_env_remove(struct ldb_env *e, const char *path);
+/* The new name is durable when this returns. If that is not known, no file is created or removed any
+ * more, because the file CURRENT may then name either of two manifests after a power cut. */
+int ldb_env_rename(struct ldb_env *e, const char *from, const char *to);
 
 int ldb_file_create(struct ldb_env *e, const char *path, struct ldb_file **out);
 int ldb_file_append(struct ldb_file *f, struct slice bytes);
 int ldb_file_flush(struct ldb_file *f);
 int ldb_file_sync(struct ldb_file *f);
+/* Whether a manifest has grown so much that a new one, which lists only the live files, is due. */
+bool ldb_file_is_long_manifest(const struct ldb_file *f);
 /* Frees it. */
 int ldb_file_close(struct ldb_file *f);
 

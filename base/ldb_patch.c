@@ -1,7 +1,4 @@
-/*
- * Small functions of LevelDB that no option reaches. cmake/leveldb.cmake has the linker put these in
- * their place. The files stay plain LevelDB's.
- */
+/* See ldb_patch.h. */
 #include "ldb_patch.h"
 
 #include "ldb_env.h"
@@ -25,39 +22,31 @@ uint32_t ldb_crc(uint32_t crc, const uint8_t *data, size_t len)
     return crc;
 }
 
-/* The library makes three calls of it. */
-int ldb_compare_keys(const void *self, const struct slice *a, const struct slice *b)
-{
-    (void)self;
-    return ldb_compare(*a, *b);
-}
-
 /* ---- compactions ---- */
 
 /* The library compacts a file once some hundred lookups have gone past it, since each is a seek of a
  * hard disk. Here it is a look at a filter in memory, and a table under reads and updates was written
  * anew after each memtable. */
-bool ldb_charge_miss(void *version, const void *lookup)
+bool ldb_charges_miss(void)
 {
     static _Thread_local uint32_t draw;
     draw = draw * 1664525u + 1013904223u; /* a counter would always meet the same statement */
-    return draw < UINT32_MAX / MISSES_A_CHARGE && ldb_own_charge_miss(version, lookup);
+    return draw < UINT32_MAX / MISSES_A_CHARGE;
 }
 
 /* A file ends where a large index or bucket ends. One that reached over the gap behind it would be
  * in the way of all rows that are appended there, whose files could else just move down. */
-bool ldb_ends_file(void *compaction, const struct slice *key)
+bool ldb_ends_file(struct slice key)
 {
     static _Thread_local uint8_t family[FAMILY_BYTES];
     static _Thread_local size_t keys;
     ldb_env_between_keys();
-    bool ends = ldb_own_ends_file(compaction, key);
-    if (key->len >= FAMILY_BYTES + STORE_KEY_TAG && memcmp(family, key->data, FAMILY_BYTES) == 0) {
+    if (key.len >= FAMILY_BYTES + STORE_KEY_TAG && memcmp(family, key.data, FAMILY_BYTES) == 0) {
         keys++;
-        return ends;
+        return false;
     }
-    ends |= keys >= FAMILY_KEYS;
+    bool ends = keys >= FAMILY_KEYS;
     keys = 0;
-    memcpy(family, key->data, key->len < FAMILY_BYTES ? key->len : FAMILY_BYTES);
+    memcpy(family, key.data, key.len < FAMILY_BYTES ? key.len : FAMILY_BYTES);
     return ends;
 }

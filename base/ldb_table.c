@@ -4,9 +4,9 @@
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "ldb.h"
 #include "ldb_env.h"
 #include "ldb_key.h"
-#include "ldb_patch.h"
 
 enum {
     BLOCK_BYTES = 4096,
@@ -195,7 +195,7 @@ void ldb_table_add(struct ldb_table *t, struct slice key, struct slice value)
         block_add(&t->data, slice_shared(buf_slice(&t->last), key), key, value);
     }
     if (t->has_filters) {
-        uint32_t hash = ldb_own_hash(key.data, key.len - STORE_KEY_TAG, FILTER_SEED);
+        uint32_t hash = ldb_hash(ldb_untagged(key), FILTER_SEED);
         buf_put(&t->hashes, &hash, sizeof(hash));
     }
     buf_clear(&t->last);

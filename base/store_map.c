@@ -2,7 +2,8 @@
  * Where the keys of a LevelDB are: see store_map.h.
  *
  * The manifest is framed as the write-ahead log is (store_log.c). Each open begins a new one, with all
- * files in its first record. A record is a list of fields, numbers as varints:
+ * files in its first record. So does a manifest that has grown long; the map knows those files already.
+ * A record is a list of fields, numbers as varints:
  *     1 comparator bytes | 2, 3, 4, 9 a number | 5 level, key bytes | 6 level, file: deleted |
  *     7 level, file, size, first key bytes, last key bytes: added
  * Anything else makes the map useless, and all walks go through LevelDB.
@@ -20,6 +21,8 @@ enum {
     OPEN_MAX = 16, /* files that stay open while nobody reads them */
     LOG_BLOCK = 32768,
     LOG_HEAD = 7,
+    LOG_WHOLE = 1, /* the kinds of fragments that end a record */
+    LOG_LAST = 4,
 };
 
 struct point { /* the first bytes of a key, filled with zeros: never out of order */
@@ -51,6 +54,7 @@ struct store_map {
     size_t removed_count; /* deleted, but with readers */
     unsigned level0;      /* atomic */
     bool is_useless;
+    bool has_manifest; /* only used by the thread that writes the manifest */
 };
 
 /* ---- hulls ---- */
@@ -386,11 +390,17 @@ void store_map_manifest(struct store_map *m, uint64_t offset, struct slice bytes
 {
     struct buf fields = {0};
     struct reader r;
+    bool is_known = offset == 0 && m->has_manifest;
+    m->has_manifest = true;
     for (reader_init(&r, bytes); reader_ok(&r) && reader_left(&r) != 0;) {
         size_t room = LOG_BLOCK - (offset + bytes.len - reader_left(&r)) % LOG_BLOCK;
         struct slice head = read_raw(&r, room < LOG_HEAD ? room : LOG_HEAD);
         if (head.len == LOG_HEAD) {
             buf_put_slice(&fields, read_raw(&r, head.data[4] | (size_t)head.data[5] << 8));
+            if (is_known && (head.data[6] == LOG_WHOLE || head.data[6] == LOG_LAST)) {
+                is_known = false;
+                buf_clear(&fields);
+            }
         }
     }
     bool ok = reader_ok(&r);

@@ -1,19 +1,30 @@
-# sherd_ext_leveldb: the packaged archive of LevelDB, with the functions of base/ldb_patch.h in place of its own.
-find_library(LEVELDB_ARCHIVE libleveldb.a REQUIRED)
-find_library(SNAPPY_LIBRARY snappy REQUIRED)
-set(patch ${CMAKE_SOURCE_DIR}/base/ldb_patch.h)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${patch} ${LEVELDB_ARCHIVE})
+# LevelDB is compiled from Debian's source package, with the changes in cmake/leveldb/edits.txt (docs/STORAGE.md).
+# The archive and the edited tree lie under build/leveldb, where all presets share them.
+#
+#   sherd_ext_leveldb   its headers, the private ones too, and the definitions that they need
+#   sherd_leveldb       its object file, which becomes a part of sherd_base
+find_library(SNAPPY_LIBRARY snappy REQUIRED) # Files of the first releases have compressed blocks.
 
-file(STRINGS ${patch} replaced REGEX "^#define LDB_(CRC|KEYS|FIND|INSERT) ")
-file(STRINGS ${patch} wrapped REGEX "^#define LDB_(VIEW|SAMPLE|MISS|ENDS) ")
-list(TRANSFORM replaced REPLACE ".*\"(.*)\"" "--weaken-symbol=\\1")
-list(TRANSFORM wrapped REPLACE ".*\"(.*)\"" "LINKER:--wrap=\\1")
-
-set(archive ${CMAKE_CURRENT_BINARY_DIR}/libleveldb.a)
-execute_process(COMMAND ${CMAKE_OBJCOPY} --enable-deterministic-archives ${replaced} ${LEVELDB_ARCHIVE} ${archive}.new
-  COMMAND_ERROR_IS_FATAL ANY)
-file(COPY_FILE ${archive}.new ${archive} ONLY_IF_DIFFERENT)
+set(recipe ${CMAKE_SOURCE_DIR}/cmake/leveldb)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${recipe}/prepare.sh ${recipe}/edits.txt)
+file(SHA256 ${recipe}/prepare.sh script_hash)
+file(SHA256 ${recipe}/edits.txt edits_hash)
+string(SHA256 recipe_hash "${script_hash}${edits_hash}")
+string(SUBSTRING ${recipe_hash} 0 12 recipe_hash)
+set(LEVELDB_TREE ${CMAKE_SOURCE_DIR}/build/leveldb/1.23-${recipe_hash} CACHE INTERNAL "the edited source of LevelDB")
+execute_process(COMMAND ${recipe}/prepare.sh ${LEVELDB_TREE} COMMAND_ERROR_IS_FATAL ANY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${LEVELDB_TREE}/all.cc) # If it is removed, it is made again.
 
 add_library(sherd_ext_leveldb INTERFACE)
-target_link_libraries(sherd_ext_leveldb INTERFACE ${archive} ${SNAPPY_LIBRARY})
-target_link_options(sherd_ext_leveldb INTERFACE ${wrapped})
+target_include_directories(sherd_ext_leveldb SYSTEM INTERFACE ${LEVELDB_TREE}/include ${LEVELDB_TREE})
+target_compile_definitions(sherd_ext_leveldb INTERFACE
+  "$<$<COMPILE_LANGUAGE:CXX>:NDEBUG;LEVELDB_PLATFORM_POSIX;LEVELDB_HAS_PORT_CONFIG_H=0>")
+target_link_libraries(sherd_ext_leveldb INTERFACE ${SNAPPY_LIBRARY})
+
+# It is optimised in every preset. Only the thread sanitizer instruments it, as that has to see its atomic operations.
+add_library(sherd_leveldb OBJECT ${LEVELDB_TREE}/all.cc)
+target_link_libraries(sherd_leveldb PRIVATE sherd_ext_leveldb)
+target_include_directories(sherd_leveldb PRIVATE ${recipe} ${CMAKE_SOURCE_DIR}/base ${CMAKE_SOURCE_DIR}/base/include)
+target_compile_definitions(sherd_leveldb PRIVATE HAVE_CRC32C=1 HAVE_SNAPPY=1 HAVE_FDATASYNC=1 HAVE_O_CLOEXEC=1 HAVE_FULLFSYNC=0)
+target_compile_options(sherd_leveldb PRIVATE -O2 -g1 -fno-exceptions -fstack-protector-strong -fstack-clash-protection
+  -fcf-protection "$<IF:$<STREQUAL:${SHERD_SANITIZE},thread>,-fsanitize=thread,-D_FORTIFY_SOURCE=2>")

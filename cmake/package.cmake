@@ -16,6 +16,8 @@ install(FILES ${package}/first.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd C
 install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT server PATTERN package EXCLUDE)
 install(DIRECTORY docs TYPE DOC COMPONENT server)
 install(FILES README.md CHANGELOG.md TYPE DOC COMPONENT server)
+# sherdd contains LevelDB. Its licence does not go under share/doc, which slim container images leave out.
+install(FILES ${LEVELDB_TREE}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME leveldb.txt COMPONENT server)
 
 install(TARGETS sherd COMPONENT client)
 install(FILES ${made}/sherd.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT client)

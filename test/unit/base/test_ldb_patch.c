@@ -6,12 +6,15 @@
 #include "base/metrics.h"
 #include "base/rng.h"
 #include "base/store.h"
+#include "base/store_walk.h"
 
 #include "cmocka_all.h"
 
 #include <dlfcn.h>
+#include <glob.h>
 #include <leveldb/c.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #define STOCK(name) ((__typeof__(name) *)dlsym(library, #name))
@@ -242,6 +245,109 @@ static void lookups_that_pass_a_file_do_not_have_it_compacted(void **state)
     assert_int_equal(metric_value(written), before);
 }
 
+static struct slice number_key(struct fixture *f, uint32_t n)
+{
+    buf_clear(&f->key);
+    buf_put_u32(&f->key, n);
+    return buf_slice(&f->key);
+}
+
+static void compact_keys(struct fixture *f, uint32_t first, uint32_t last)
+{
+    uint8_t from[4], to[4];
+    set_u32(from, first);
+    set_u32(to, last);
+    store_compact(f->store, slice_make(from, sizeof(from)), slice_make(to, sizeof(to)));
+}
+
+/*
+ * Under a snapshot, each key has a deletion and then its older value. A file ends once a block has made
+ * it 2 MB long. Here the long key of each deletion fills a block, so every file ends between the two.
+ */
+static void deleted_keys_stay_deleted_when_a_file_ends_behind_their_deletion(void **state)
+{
+    enum { COUNT = 80, PADDING = 60000 };
+    struct fixture *f = *state;
+    struct store_snapshot *snapshot = NULL;
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint32_t n = 0; n < COUNT; n++) {
+            number_key(f, 2 * n);
+            memset(buf_extend(&f->key, PADDING + n * 7919 % 9000), 'x', PADDING + n * 7919 % 9000);
+            if (pass == 0) {
+                store_batch_put(f->batch, buf_slice(&f->key), slice_str("deleted"));
+            } else {
+                store_batch_delete(f->batch, buf_slice(&f->key));
+            }
+        }
+        write_batch(f);
+        snapshot = pass == 0 ? store_snapshot_create(f->store) : snapshot;
+    }
+    store_compact(f->store, slice_str(""), slice_str(""));
+    store_snapshot_destroy(f->store, snapshot);
+
+    /* Each of these compactions overlaps one file of the lowest level. */
+    for (uint32_t n = 1; n < 2 * COUNT; n += 4) {
+        store_batch_delete(f->batch, number_key(f, n));
+        write_batch(f);
+        compact_keys(f, n, n);
+    }
+    struct store_iter *it = store_iter_create(f->store, NULL);
+    store_iter_seek(it, slice_str(""));
+    bool has_key = store_iter_valid(it);
+    assert_null(store_iter_close(it, NULL));
+    assert_false(has_key);
+}
+
+static size_t bytes_of_files(const struct fixture *f, const char *pattern)
+{
+    char *path = mem_printf("%s/%s", f->dir, pattern);
+    glob_t found;
+    size_t bytes = 0;
+    assert_int_equal(glob(path, 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        struct stat info;
+        bytes += stat(found.gl_pathv[i], &info) == 0 ? (size_t)info.st_size : 0;
+    }
+    globfree(&found);
+    mem_free(path);
+    return bytes;
+}
+
+static bool count_key(void *count, struct slice key, struct slice value)
+{
+    (void)key;
+    (void)value;
+    ++*(size_t *)count;
+    return true;
+}
+
+/* A compaction writes its first and last key to both files, so long keys make them grow quickly. */
+static void the_manifest_and_the_log_of_compactions_stay_small(void **state)
+{
+    enum { ROUNDS = 30, LONG_KEY = 50000 };
+    struct fixture *f = *state;
+    struct buf long_key = {0};
+    memset(buf_extend(&long_key, LONG_KEY), 0xFF, LONG_KEY);
+    for (uint32_t round = 1; round <= ROUNDS; round++) {
+        set(f, round, round);
+        store_batch_put(f->batch, buf_slice(&long_key), slice_str(""));
+        write_batch(f);
+        store_compact(f->store, slice_str(""), buf_slice(&long_key));
+        assert_in_range(bytes_of_files(f, "MANIFEST-*"), 1, 2 << 20);
+        assert_in_range(bytes_of_files(f, "LOG*"), 1, 3 << 20);
+    }
+    assert_in_range(bytes_of_files(f, "LOG.old"), 1 << 20, 2 << 20);
+    buf_deinit(&long_key);
+
+    /* This walk reads the table files that the manifests have listed, without LevelDB. */
+    size_t count = 0;
+    assert_null(store_walk(f->store, slice_str(""), key_of(f, KEYS), count_key, &count));
+    assert_int_equal(count, ROUNDS);
+    store_close(f->store);
+    f->store = NULL;
+    check_by_the_library(f);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -250,6 +356,8 @@ int main(void)
         TEST(runs_that_cross_and_repeat_are_stored_as_the_library_would),
         TEST(a_move_does_not_pass_removed_keys_beyond_its_bounds),
         TEST(lookups_that_pass_a_file_do_not_have_it_compacted),
+        TEST(deleted_keys_stay_deleted_when_a_file_ends_behind_their_deletion),
+        TEST(the_manifest_and_the_log_of_compactions_stay_small),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,178 @@
+/*
+ * Puts a batch into a LevelDB memtable, and searches the memtable's skip list. These replace the
+ * library's own two functions (cmake/leveldb/edits.txt).
+ *
+ * The library searches from the top of the list for each key. The keys of a load rise, so here each
+ * key is first tried right behind one of the last two positions, which costs two comparisons.
+ *
+ *   record in a memtable   varint length | key and tag | varint length | value
+ *
+ * One thread writes at a time, beside any number of readers. A node is complete before a store with
+ * release order links it into a level.
+ */
+#include "db/memtable.h"
+#include "db/write_batch_internal.h"
+#include "ldb_patch.h"
+
+#include <new>
+
+extern "C" {
+#include "ldb_batch.h"
+}
+
+namespace leveldb
+{
+
+class MemTableAccess
+{
+  public:
+    using List = MemTable::Table;
+    using Node = List::Node;
+    static constexpr int LEVELS = List::kMaxHeight;
+
+    static slice key_of(const char *record)
+    {
+        const auto *at = reinterpret_cast<const uint8_t *>(record);
+        size_t len = *at & 0x7FU;
+        for (int shift = 7; *at++ >= 0x80; shift += 7) {
+            len |= static_cast<size_t>(*at & 0x7F) << shift;
+        }
+        return slice_make(at, len);
+    }
+
+    /* Returns the first node at or above the key, and tells the node before it on each level. */
+    static Node *find(const List &list, slice key, Node **out_before)
+    {
+        Node *x = list.head_;
+        Node *next = nullptr;
+        for (int level = LEVELS - 1; level >= 0; level--) {
+            next = walk(&x, level, next, key);
+            out_before[level] = x;
+        }
+        return next;
+    }
+
+    /* Returns false if the batch is damaged. The changes before the damage are inserted. */
+    static bool insert(MemTable *memtable, const WriteBatch *batch)
+    {
+        List &list = memtable->table_;
+        Slice bytes = WriteBatchInternal::Contents(batch);
+        if (bytes.size() < LDB_BATCH_HEAD) {
+            return false;
+        }
+        uint64_t sequence = WriteBatchInternal::Sequence(batch);
+        uint64_t end = sequence + static_cast<uint32_t>(WriteBatchInternal::Count(batch));
+        reader r;
+        reader_init(&r, slice_make(bytes.data() + LDB_BATCH_HEAD, bytes.size() - LDB_BATCH_HEAD));
+        Finger fingers[FINGERS];
+        ldb_change change;
+        for (unsigned made = 0; sequence < end && ldb_read_change(&r, &change); sequence++) {
+            int height = height_of(sequence);
+            Node *node = make_node(list, height, sequence, change);
+            slice key = key_of(node->key);
+            Finger *f = nullptr;
+            for (unsigned i = 1; i <= made && i <= FINGERS && f == nullptr; i++) {
+                f = &fingers[(made - i) % FINGERS];
+                f = is_just_behind(*f, key) ? f : nullptr;
+            }
+            if (f == nullptr) {
+                f = &fingers[made++ % FINGERS];
+                find(list, key, f->before);
+            }
+            link(list, f, node, height);
+        }
+        return sequence == end && reader_left(&r) == 0;
+    }
+
+  private:
+    static constexpr unsigned FINGERS = 2; /* An update writes a row and its history in turn. */
+
+    /* A recent position: on each level, a node that is not above the key that was put there last.
+     * On the upper levels, other nodes may have been linked behind it since. */
+    struct Finger {
+        Node *before[LEVELS];
+    };
+
+    static bool is_below(const Node *x, slice key)
+    {
+        return ldb_compare(key_of(x->key), key) < 0;
+    }
+
+    /* Moves *io_x along one level to the last node below the key, and returns the node behind it.
+     * `limit` is known not to be below the key. */
+    static inline __attribute__((always_inline)) Node *walk(Node **io_x, int level,
+                                                            const Node *limit, slice key)
+    {
+        Node *next = (*io_x)->Next(level);
+        while (next != nullptr && next != limit && is_below(next, key)) {
+            *io_x = next;
+            next = next->Next(level);
+        }
+        return next;
+    }
+
+    static bool is_just_behind(const Finger &f, slice key)
+    {
+        Node *next = f.before[0]->NoBarrier_Next(0);
+        return is_below(f.before[0], key) && (next == nullptr || !is_below(next, key));
+    }
+
+    /* Every fourth node reaches a level higher. Multiples of the golden ratio spread evenly. */
+    static int height_of(uint64_t sequence)
+    {
+        int height = 1 + __builtin_clzll(sequence * 0x9E3779B97F4A7C15U | 1) / 2;
+        return height < LEVELS ? height : LEVELS;
+    }
+
+    /* The record lies right behind the node's links, in the same allocation. */
+    static Node *make_node(List &list, int height, uint64_t sequence, const ldb_change &change)
+    {
+        size_t links = sizeof(Node) + static_cast<size_t>(height - 1) * sizeof(Node::next_);
+        size_t key_len = change.key.len + STORE_KEY_TAG;
+        size_t value_len = change.value.len;
+        char *memory = list.arena_->AllocateAligned(links + varint_bytes(key_len) + key_len +
+                                                    varint_bytes(value_len) + value_len);
+        auto *at = reinterpret_cast<uint8_t *>(memory + links);
+        uint64_t tag = htole64(sequence << 8 | change.kind);
+        at = slice_copy(set_varint(at, key_len), change.key);
+        memcpy(at, &tag, sizeof(tag));
+        slice_copy(set_varint(at + sizeof(tag), value_len), change.value);
+        return new (memory) Node(memory + links);
+    }
+
+    /* The finger's node on the lowest level is the one right before the new node. */
+    static void link(List &list, Finger *f, Node *node, int height)
+    {
+        if (height > list.GetMaxHeight()) {
+            list.max_height_.store(height, std::memory_order_relaxed);
+        }
+        for (int level = 0; level < height; level++) {
+            Node *next = level == 0 ? f->before[0]->NoBarrier_Next(0)
+                                    : walk(&f->before[level], level, nullptr, key_of(node->key));
+            node->NoBarrier_SetNext(level, next);
+            f->before[level]->SetNext(level, node);
+            f->before[level] = node;
+        }
+    }
+};
+
+template <typename Record, class Order>
+auto SkipList<Record, Order>::FindGreaterOrEqual(const Record &key, Node **prev) const -> Node *
+{
+    Node *unused[kMaxHeight];
+    return MemTableAccess::find(*this, MemTableAccess::key_of(key),
+                                prev != nullptr ? prev : unused);
+}
+
+template MemTableAccess::Node *
+MemTableAccess::List::FindGreaterOrEqual(const char *const &, MemTableAccess::Node **) const;
+
+Status WriteBatchInternal::InsertInto(const WriteBatch *batch, MemTable *memtable)
+{
+    if (!MemTableAccess::insert(memtable, batch)) {
+        return Status::Corruption("a batch in the write-ahead log is malformed");
+    }
+    return Status::OK();
+}
+
+} // namespace leveldb
