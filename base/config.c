@@ -101,6 +101,8 @@ static const struct conf_key storage_keys[] = {
     STRING("data_dir", data_dir, PATH_BYTES),
     UINT32("cache_mb", cache_mb, 1, 1 << 20),
     UINT32("write_buffer_mb", write_buffer_mb, 1, 4096),
+    {"replica_check_interval", CONF_SECONDS, AT(replica_check_s), 0, UINT64_C(365) * 86400, NULL,
+     NULL},
     {"gc_ttl", CONF_SECONDS, AT(gc_ttl_s), 1, UINT64_C(365) * 86400, NULL, NULL},
     UINT32("shard_max_mb", shard_max_mb, 1, 1 << 20),
     UINT32("reserve_mb", reserve_mb, 0, 1 << 20),
@@ -275,6 +277,7 @@ static struct config *config_new(void)
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;
     cfg->gc_ttl_s = 3600;
+    cfg->replica_check_s = 86400;
     cfg->shard_max_mb = 256;
     cfg->sql_connections_max = 1000;
     cfg->superuser_reserved = 3;

@@ -57,6 +57,8 @@ storage:
   # write_buffer_mb: 32
   # How long old row versions are kept for reads of the past: 90s, 15m, 25h, 7d.
   gc_ttl: 1h
+  # How often the rows of a shard's replicas are compared in the background. 0s turns that off.
+  replica_check_interval: 1d
   # A shard larger than this is split, megabytes.
   shard_max_mb: 256
   # With less than this free where data_dir is, megabytes, the node gives its leaderships away; shards with
