@@ -237,6 +237,8 @@ struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_C
 /* ---- statements ---- */
 /* A schema change that belongs to another one. */
 struct status *ddl_run(struct ddl *d, const PgQuery__Node *n) STATUS_MUST_CHECK;
+/* It can take privileges away, so all routers must know of it before its client does. */
+bool ddl_revokes(const PgQuery__Node *n);
 struct status *ddl_run_text(struct ddl *d, const char *sql) STATUS_MUST_CHECK;
 struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s) STATUS_MUST_CHECK;
 struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s) STATUS_MUST_CHECK;

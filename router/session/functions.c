@@ -463,112 +463,228 @@ static struct datum current_schemas(const struct plan_env *env, struct arena *a,
     return array_build(a, TYPE_NAME, names, n);
 }
 
+/* One call of a function that needs the session. */
+struct session_call {
+    struct session *s;
+    const struct plan_env *env;
+    const struct func_def *func;
+    const struct datum *args;
+    int nargs;
+    struct arena *a;
+    struct datum *out;
+};
+
+/* WHERE CURRENT OF */
+static struct status *current_of(const struct session_call *c)
+{
+    const char *name = arena_strndup(c->a, c->args[0].p, c->args[0].len);
+    const struct portal *p = session_portal(c->s, slice_str(name));
+    if (p != NULL && p->is_held) {
+        return status_sql(INVALID, "24000", "cursor \"%s\" is held from a previous transaction",
+                          name);
+        }
+        return p == NULL || p->plan == NULL
+                   ? status_sql(NOT_FOUND, "34000", "cursor \"%s\" does not exist", name)
+                   : plan_row_key(p->plan, &p->row, name, (uint64_t)c->args[1].i, (int)c->args[2].i,
+                                  c->out);
+}
+
+static struct status *sequence_function(const struct session_call *c)
+{
+    const Sherd__V1__SequenceDesc *d;
+    TRY(find_sequence(c->s, c->env, c->func, &c->args[0], &d));
+    TRY(identity_may_call(c->s, c->func->name, d->id));
+    if (!is_named(c->func, "currval") && d->schema_id != c->env->temp_schema) {
+        char what[32];
+        snprintf(what, sizeof(what), "%s()", c->func->name);
+        TRY(session_may_write(c->s, what));
+    }
+    if (is_named(c->func, "nextval")) {
+        return nextval(c->s, c->env->catalog, d, c->out);
+    }
+    if (is_named(c->func, "setval")) {
+        replay_give_up(c->s);
+        return setval(c->s, d, c->args, c->nargs, c->out);
+    }
+    struct session_sequence *q = NULL;
+    uint64_t id = d->id;
+    HASH_FIND(hh, c->s->sequences, &id, sizeof(id), q);
+    if (q == NULL) {
+        return status_sql(INVALID, "55000",
+                          "currval of sequence \"%s\" is not yet defined in this session", d->name);
+    }
+    *c->out = datum_int(q->value);
+    return NULL;
+}
+
+static struct status *lastval(const struct session_call *c)
+{
+    if (catalog_sequence_by_id(c->env->catalog, c->s->last_sequence) == NULL) {
+        return status_sql(INVALID, "55000", "lastval is not yet defined in this session");
+    }
+    TRY(identity_may_call(c->s, c->func->name, c->s->last_sequence));
+    *c->out = datum_int(sequence_state(c->s, c->s->last_sequence)->value);
+    return NULL;
+}
+
+static struct status *user_name(const struct session_call *c)
+{
+    *c->out = text_datum(c->a, is_named(c->func, "session_user")
+                                   ? session_setting(c->s, "session_authorization")
+                                   : identity_of(c->s, c->env->catalog)->name);
+    return NULL;
+}
+
+static struct status *database_name(const struct session_call *c)
+{
+    *c->out = text_datum(c->a, c->s->database);
+    return NULL;
+}
+
+static struct status *schema_names(const struct session_call *c)
+{
+    *c->out = current_schemas(c->env, c->a, c->nargs > 0 && c->args[0].i != 0);
+    *c->out = c->nargs > 0 ? *c->out : array_get(c->out, 1);
+    return NULL;
+}
+
+static struct status *my_temp_schema(const struct session_call *c)
+{
+    *c->out = datum_int(c->env->temp_schema);
+    return NULL;
+}
+
+static struct status *is_other_temp_schema(const struct session_call *c)
+{
+    const Sherd__V1__SchemaDesc *d = catalog_schema_by_id(c->env->catalog, (uint32_t)c->args[0].i);
+    *c->out = datum_bool(d != NULL && d->temp_node != 0 && d->id != c->env->temp_schema);
+    return NULL;
+}
+
+static struct status *version_text(const struct session_call *c)
+{
+    *c->out = text_datum(c->a, arena_printf(c->a, "PostgreSQL %s", release_server_version));
+    return NULL;
+}
+
+static struct status *backend_pid(const struct session_call *c)
+{
+    *c->out = datum_int((int64_t)c->s->id);
+    return NULL;
+}
+
+static struct status *snapshot_timestamp(const struct session_call *c)
+{
+    uint64_t ts;
+    TRY(session_need_txn(c->s, false, true));
+    TRY(txn_read_timestamp(fiber_current(), c->s->txn, &ts));
+    *c->out = datum_int((int64_t)ts);
+    return NULL;
+}
+
+static struct status *export_snapshot(const struct session_call *c)
+{
+    return snapshot_export(c->s, c->a, c->out);
+}
+
+static struct status *transaction_id(const struct session_call *c)
+{
+    uint64_t incarnation, counter;
+    TRY(session_need_txn(c->s, false, true));
+    txn_id(c->s->txn, &incarnation, &counter);
+    *c->out = text_datum(c->a, arena_printf(c->a, "%llu.%llu", (unsigned long long)incarnation,
+                                            (unsigned long long)counter));
+    return NULL;
+}
+
+static struct status *transaction_outcome(const struct session_call *c)
+{
+    return transaction_status(c->s, c->a, &c->args[0], c->out);
+}
+
+static struct status *refuse_txid(const struct session_call *c)
+{
+    (void)c;
+    return status_hint(status_new(UNSUPPORTED, "txid_current() is not supported"),
+                       "Transaction ids here are pairs; use sherd_transaction_id().");
+}
+
+static struct status *setting_function(const struct session_call *c)
+{
+    char *name = arena_strndup(c->a, c->args[0].p, c->args[0].len);
+    if (c->s->replay.is_running && c->s->replay.has_set) {
+        return replay_differs(); /* what it was then is not known any more */
+    }
+    if (is_named(c->func, "set_config")) {
+        replay_give_up(c->s);
+        TRY(settings_set_config(c->s, datum_slice(&c->args[0]),
+                                c->args[1].is_null
+                                    ? (struct slice){0}
+                                    : slice_str(arena_strndup(c->a, c->args[1].p, c->args[1].len)),
+                                c->nargs > 2 && c->args[2].i != 0));
+    }
+    const char *v = session_setting(c->s, name);
+    if (v == NULL) {
+        if (c->nargs > 1 && is_named(c->func, "current_setting") && c->args[1].i != 0) {
+            *c->out = DATUM_NULL;
+            return NULL;
+        }
+        return status_sql(NOT_FOUND, "42704", "unrecognized configuration parameter \"%s\"", name);
+    }
+    *c->out = text_datum(c->a, v);
+    return NULL;
+}
+
+struct session_function {
+    const char *name;
+    struct status *(*run)(const struct session_call *c);
+};
+
+/* Sorted by name. Advisory locks, NOTIFY, signals and the services have lists of their own. */
+static const struct session_function functions[] = {
+    {"current_catalog", database_name},
+    {"current_database", database_name},
+    {"current_role", user_name},
+    {"current_schema", schema_names},
+    {"current_schemas", schema_names},
+    {"current_setting", setting_function},
+    {"current_user", user_name},
+    {"currval", sequence_function},
+    {"lastval", lastval},
+    {"nextval", sequence_function},
+    {"pg_backend_pid", backend_pid},
+    {"pg_export_snapshot", export_snapshot},
+    {"pg_is_other_temp_schema", is_other_temp_schema},
+    {"pg_my_temp_schema", my_temp_schema},
+    {"session_user", user_name},
+    {"set_config", setting_function},
+    {"setval", sequence_function},
+    {"sherd_current_of", current_of},
+    {"sherd_snapshot", snapshot_timestamp},
+    {"sherd_transaction_id", transaction_id},
+    {"sherd_transaction_status", transaction_outcome},
+    {"txid_current", refuse_txid},
+    {"user", user_name},
+    {"version", version_text},
+};
+
+static int by_name(const void *name, const void *function)
+{
+    return strcmp(name, ((const struct session_function *)function)->name);
+}
+
 struct status *session_function(struct session *s, const struct plan_env *env,
                                 const struct func_def *func, const struct datum *args, int nargs,
                                 struct arena *a, struct datum *out)
 {
+    const struct session_function *own =
+        bsearch(func->name, functions, sizeof(functions) / sizeof(functions[0]),
+                sizeof(functions[0]), by_name);
+    if (own != NULL) {
+        return own->run(&(struct session_call){s, env, func, args, nargs, a, out});
+    }
     if (large_use_of_function(func) != LARGE_USE_NONE) {
         return session_hooks(s)->large_function(s, func, args, a, out);
-    }
-    if (is_named(func, "sherd_current_of")) { /* WHERE CURRENT OF */
-        const char *name = arena_strndup(a, args[0].p, args[0].len);
-        const struct portal *p = session_portal(s, slice_str(name));
-        if (p != NULL && p->is_held) {
-            return status_sql(INVALID, "24000", "cursor \"%s\" is held from a previous transaction",
-                              name);
-        }
-        return p == NULL || p->plan == NULL
-                   ? status_sql(NOT_FOUND, "34000", "cursor \"%s\" does not exist", name)
-                   : plan_row_key(p->plan, &p->row, name, (uint64_t)args[1].i, (int)args[2].i, out);
-    }
-    if (is_named(func, "nextval") || is_named(func, "currval") || is_named(func, "setval")) {
-        const Sherd__V1__SequenceDesc *d;
-        TRY(find_sequence(s, env, func, &args[0], &d));
-        TRY(identity_may_call(s, func->name, d->id));
-        if (!is_named(func, "currval") && d->schema_id != env->temp_schema) {
-            char what[32];
-            snprintf(what, sizeof(what), "%s()", func->name);
-            TRY(session_may_write(s, what));
-        }
-        if (is_named(func, "nextval")) {
-            return nextval(s, env->catalog, d, out);
-        }
-        if (is_named(func, "setval")) {
-            replay_give_up(s);
-            return setval(s, d, args, nargs, out);
-        }
-        struct session_sequence *q = NULL;
-        uint64_t id = d->id;
-        HASH_FIND(hh, s->sequences, &id, sizeof(id), q);
-        if (q == NULL) {
-            return status_sql(INVALID, "55000",
-                              "currval of sequence \"%s\" is not yet defined in this session",
-                              d->name);
-        }
-        *out = datum_int(q->value);
-        return NULL;
-    }
-    if (is_named(func, "lastval")) {
-        if (catalog_sequence_by_id(env->catalog, s->last_sequence) == NULL) {
-            return status_sql(INVALID, "55000", "lastval is not yet defined in this session");
-        }
-        TRY(identity_may_call(s, func->name, s->last_sequence));
-        *out = datum_int(sequence_state(s, s->last_sequence)->value);
-        return NULL;
-    }
-    if (is_named(func, "current_user") || is_named(func, "session_user") ||
-        is_named(func, "user") || is_named(func, "current_role")) {
-        *out = text_datum(a, is_named(func, "session_user")
-                                 ? session_setting(s, "session_authorization")
-                                 : identity_of(s, env->catalog)->name);
-        return NULL;
-    }
-    if (is_named(func, "current_database") || is_named(func, "current_catalog")) {
-        *out = text_datum(a, s->database);
-        return NULL;
-    }
-    if (is_named(func, "current_schema") || is_named(func, "current_schemas")) {
-        *out = current_schemas(env, a, nargs > 0 && args[0].i != 0);
-        *out = nargs > 0 ? *out : array_get(out, 1);
-        return NULL;
-    }
-    if (is_named(func, "pg_my_temp_schema")) {
-        *out = datum_int(env->temp_schema);
-        return NULL;
-    }
-    if (is_named(func, "pg_is_other_temp_schema")) {
-        const Sherd__V1__SchemaDesc *d = catalog_schema_by_id(env->catalog, (uint32_t)args[0].i);
-        *out = datum_bool(d != NULL && d->temp_node != 0 && d->id != env->temp_schema);
-        return NULL;
-    }
-    if (is_named(func, "version")) {
-        *out = text_datum(a, arena_printf(a, "PostgreSQL %s", release_server_version));
-        return NULL;
-    }
-    if (is_named(func, "pg_backend_pid")) {
-        *out = datum_int((int64_t)s->id);
-        return NULL;
-    }
-    if (is_named(func, "sherd_snapshot")) {
-        uint64_t ts;
-        TRY(session_need_txn(s, false, true));
-        TRY(txn_read_timestamp(fiber_current(), s->txn, &ts));
-        *out = datum_int((int64_t)ts);
-        return NULL;
-    }
-    if (is_named(func, "pg_export_snapshot")) {
-        return snapshot_export(s, a, out);
-    }
-    if (is_named(func, "sherd_transaction_id")) {
-        uint64_t incarnation, counter;
-        TRY(session_need_txn(s, false, true));
-        txn_id(s->txn, &incarnation, &counter);
-        *out = text_datum(a, arena_printf(a, "%llu.%llu", (unsigned long long)incarnation,
-                                          (unsigned long long)counter));
-        return NULL;
-    }
-    if (is_named(func, "sherd_transaction_status")) {
-        return transaction_status(s, a, &args[0], out);
     }
     bool is_known = false;
     TRY(advisory_function(s, func, args, nargs, out, &is_known));
@@ -579,35 +695,6 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         TRY(signal_function(s, func, args, nargs, out, &is_known));
     }
     if (is_known) {
-        return NULL;
-    }
-    if (is_named(func, "txid_current")) {
-        return status_hint(status_new(UNSUPPORTED, "txid_current() is not supported"),
-                           "Transaction ids here are pairs; use sherd_transaction_id().");
-    }
-    if (is_named(func, "current_setting") || is_named(func, "set_config")) {
-        char *name = arena_strndup(a, args[0].p, args[0].len);
-        if (s->replay.is_running && s->replay.has_set) {
-            return replay_differs(); /* what it was then is not known any more */
-        }
-        if (is_named(func, "set_config")) {
-            replay_give_up(s);
-            TRY(settings_set_config(s, datum_slice(&args[0]),
-                                    args[1].is_null
-                                        ? (struct slice){0}
-                                        : slice_str(arena_strndup(a, args[1].p, args[1].len)),
-                                    nargs > 2 && args[2].i != 0));
-        }
-        const char *v = session_setting(s, name);
-        if (v == NULL) {
-            if (nargs > 1 && is_named(func, "current_setting") && args[1].i != 0) {
-                *out = DATUM_NULL;
-                return NULL;
-            }
-            return status_sql(NOT_FOUND, "42704", "unrecognized configuration parameter \"%s\"",
-                              name);
-        }
-        *out = text_datum(a, v);
         return NULL;
     }
     struct exec x = {.env = *env, .arena = a};

@@ -9,6 +9,7 @@
  */
 #include "access.h"
 
+#include "analyze/schema_changes.h"
 #include "ddl/table/statistics.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
@@ -417,123 +418,158 @@ static uint32_t rights_to_lock(int mode)
                                            (mode == MODE_ROW_EXCLUSIVE ? RIGHT_INSERT : 0);
 }
 
+static struct status *permit_define(struct ddl *d, const PgQuery__DefineStmt *s)
+{
+    (void)d;
+    return s->kind == O(COLLATION) ? NULL : superusers_only("define this");
+}
+
+static struct status *permit_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
+{
+    TRY(may_use_type(d, s->of_typename));
+    return need_relations(d, s->inh_relations, s->n_inh_relations, 0);
+}
+
+static struct status *permit_create_statistics(struct ddl *d, const PgQuery__CreateStatsStmt *s)
+{
+    return need_relations(d, s->relations, s->n_relations, 0);
+}
+
+static struct status *permit_alter_statistics(struct ddl *d, const PgQuery__AlterStatsStmt *s)
+{
+    return own(d, ACL_TABLE, statistics_table(d, s->n_defnames, s->defnames));
+}
+
+static struct status *permit_create_domain(struct ddl *d, const PgQuery__CreateDomainStmt *s)
+{
+    return may_use_type(d, s->type_name);
+}
+
+static struct status *permit_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
+{
+    return s->replace ? permit_replace_view(d, s->view) : NULL;
+}
+
+static struct status *permit_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
+{
+    return own_and_create(d, s->relation);
+}
+
+static struct status *permit_create_schema(struct ddl *d, const PgQuery__CreateSchemaStmt *s)
+{
+    TRY(create_in_database(d));
+    return s->authrole != NULL ? may_give(d, s->authrole, 0, 0) : NULL;
+}
+
+/* All extensions are built in, and trusted. */
+static struct status *permit_create_extension(struct ddl *d, const PgQuery__CreateExtensionStmt *s)
+{
+    return catalog_extension(d->catalog, d->x->env.database_id, s->extname) != NULL
+               ? NULL
+               : create_in_database(d);
+}
+
+static struct status *permit_alter_extension(struct ddl *d, const PgQuery__AlterExtensionStmt *s)
+{
+    return own_extension(d, s->extname);
+}
+
+static struct status *permit_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
+{
+    return own_named(d, ACL_DATABASE, s->dbname);
+}
+
+static struct status *permit_alter_database(struct ddl *d, const PgQuery__AlterDatabaseStmt *s)
+{
+    return own_named(d, ACL_DATABASE, s->dbname);
+}
+
+static struct status *permit_alter_database_set(struct ddl *d,
+                                                const PgQuery__AlterDatabaseSetStmt *s)
+{
+    return own_named(d, ACL_DATABASE, s->dbname);
+}
+
+static struct status *permit_alter_sequence(struct ddl *d, const PgQuery__AlterSeqStmt *s)
+{
+    return own_relation(d, s->sequence);
+}
+
+static struct status *permit_alter_enum(struct ddl *d, const PgQuery__AlterEnumStmt *s)
+{
+    return own_type(d, type_ref_of(s->type_name, s->n_type_name));
+}
+
+static struct status *permit_alter_domain(struct ddl *d, const PgQuery__AlterDomainStmt *s)
+{
+    return own_type(d, type_ref_of(s->type_name, s->n_type_name));
+}
+
+static struct status *permit_comment(struct ddl *d, const PgQuery__CommentStmt *s)
+{
+    return own_object(d, s->objtype, s->object);
+}
+
+static struct status *permit_create_policy(struct ddl *d, const PgQuery__CreatePolicyStmt *s)
+{
+    return own_relation(d, s->table);
+}
+
+static struct status *permit_alter_policy(struct ddl *d, const PgQuery__AlterPolicyStmt *s)
+{
+    return own_relation(d, s->table);
+}
+
+static struct status *permit_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
+{
+    return own_relation(d, s->relation);
+}
+
+static struct status *permit_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
+{
+    return s->relation != NULL
+               ? own_relation(d, s->relation)
+               : own_named(d,
+                           s->kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA
+                               ? ACL_SCHEMA
+                               : ACL_DATABASE,
+                           s->name);
+}
+
+static struct status *permit_cluster(struct ddl *d, const PgQuery__ClusterStmt *s)
+{
+    return own_relation(d, s->relation);
+}
+
+static struct status *permit_lock(struct ddl *d, const PgQuery__LockStmt *s)
+{
+    return need_relations(d, s->relations, s->n_relations, rights_to_lock(s->mode));
+}
+
+static struct status *permit_later(struct ddl *d, const void *s)
+{
+    (void)d;
+    (void)s;
+    return NULL;
+}
+
+static struct status *permit_superusers(struct ddl *d, const void *s)
+{
+    (void)d;
+    (void)s;
+    return superusers_only("run this statement");
+}
+
 static struct status *permit(struct ddl *d, const PgQuery__Node *n)
 {
     switch (n->node_case) {
-    case N(CREATE_TABLE_AS_STMT): /* permit_creation() is all */
-    case N(SELECT_STMT):
-    case N(CREATE_SEQ_STMT):
-    case N(CREATE_ENUM_STMT):
-    case N(CREATE_RANGE_STMT):
-    case N(COMPOSITE_TYPE_STMT):
-    case N(CREATE_ROLE_STMT): /* they judge for themselves */
-    case N(ALTER_ROLE_STMT):
-    case N(ALTER_ROLE_SET_STMT):
-    case N(DROP_ROLE_STMT):
-    case N(GRANT_ROLE_STMT):
-    case N(GRANT_STMT):
-    case N(ALTER_DEFAULT_PRIVILEGES_STMT):
-    case N(DROP_OWNED_STMT):
-    case N(REASSIGN_OWNED_STMT):
-    case N(TRUNCATE_STMT):
-    case N(VACUUM_STMT): /* skips the tables of others */
-        return NULL;
-    case N(DEFINE_STMT):
-        return n->define_stmt->kind == O(COLLATION) ? NULL : superusers_only("define this");
-    case N(CREATE_STMT):
-        TRY(may_use_type(d, n->create_stmt->of_typename));
-        return need_relations(d, n->create_stmt->inh_relations, n->create_stmt->n_inh_relations, 0);
-    case N(CREATE_STATS_STMT):
-        return need_relations(d, n->create_stats_stmt->relations, n->create_stats_stmt->n_relations,
-                              0);
-    case N(ALTER_STATS_STMT):
-        return own(
-            d, ACL_TABLE,
-            statistics_table(d, n->alter_stats_stmt->n_defnames, n->alter_stats_stmt->defnames));
-    case N(CREATE_DOMAIN_STMT):
-        return may_use_type(d, n->create_domain_stmt->type_name);
-    case N(VIEW_STMT):
-        return n->view_stmt->replace ? permit_replace_view(d, n->view_stmt->view) : NULL;
-    case N(INDEX_STMT):
-        return own_and_create(d, n->index_stmt->relation);
-    case N(CREATE_SCHEMA_STMT):
-        TRY(create_in_database(d));
-        return n->create_schema_stmt->authrole != NULL
-                   ? may_give(d, n->create_schema_stmt->authrole, 0, 0)
-                   : NULL;
-    case N(CREATE_EXTENSION_STMT): /* all are built in, and trusted */
-        return catalog_extension(d->catalog, d->x->env.database_id,
-                                 n->create_extension_stmt->extname) != NULL
-                   ? NULL
-                   : create_in_database(d);
-    case N(ALTER_EXTENSION_STMT):
-        return own_extension(d, n->alter_extension_stmt->extname);
-    case N(CREATEDB_STMT):
-        return permit_create_database(d, n->createdb_stmt);
-    case N(DROPDB_STMT):
-        return own_named(d, ACL_DATABASE, n->dropdb_stmt->dbname);
-    case N(ALTER_DATABASE_STMT):
-        return own_named(d, ACL_DATABASE, n->alter_database_stmt->dbname);
-    case N(ALTER_DATABASE_SET_STMT):
-        return own_named(d, ACL_DATABASE, n->alter_database_set_stmt->dbname);
-    case N(ALTER_TABLE_STMT):
-        return permit_alter_table(d, n->alter_table_stmt);
-    case N(ALTER_SEQ_STMT):
-        return own_relation(d, n->alter_seq_stmt->sequence);
-    case N(ALTER_ENUM_STMT):
-        return own_type(
-            d, type_ref_of(n->alter_enum_stmt->type_name, n->alter_enum_stmt->n_type_name));
-    case N(ALTER_DOMAIN_STMT):
-        return own_type(
-            d, type_ref_of(n->alter_domain_stmt->type_name, n->alter_domain_stmt->n_type_name));
-    case N(ALTER_OWNER_STMT):
-        return permit_alter_owner(d, n->alter_owner_stmt);
-    case N(ALTER_OBJECT_SCHEMA_STMT):
-        return permit_set_schema(d, n->alter_object_schema_stmt);
-    case N(RENAME_STMT):
-        return permit_rename(d, n->rename_stmt);
-    case N(DROP_STMT):
-        return permit_drop(d, n->drop_stmt);
-    case N(COMMENT_STMT):
-        return own_object(d, n->comment_stmt->objtype, n->comment_stmt->object);
-    case N(CREATE_POLICY_STMT):
-        return own_relation(d, n->create_policy_stmt->table);
-    case N(ALTER_POLICY_STMT):
-        return own_relation(d, n->alter_policy_stmt->table);
-    case N(REFRESH_MAT_VIEW_STMT):
-        return own_relation(d, n->refresh_mat_view_stmt->relation);
-    case N(REINDEX_STMT):
-        return n->reindex_stmt->relation != NULL
-                   ? own_relation(d, n->reindex_stmt->relation)
-                   : own_named(d,
-                               n->reindex_stmt->kind ==
-                                       PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA
-                                   ? ACL_SCHEMA
-                                   : ACL_DATABASE,
-                               n->reindex_stmt->name);
-    case N(CLUSTER_STMT):
-        return own_relation(d, n->cluster_stmt->relation);
-    case N(LOCK_STMT):
-        return need_relations(d, n->lock_stmt->relations, n->lock_stmt->n_relations,
-                              rights_to_lock(n->lock_stmt->mode));
+#define X(node, field, tag, run, check, flags)                                                     \
+    case N(node##_STMT):                                                                           \
+        return check(d, n->field);
+        SCHEMA_CHANGES(X)
+#undef X
     default:
-        return superusers_only("run this statement");
-    }
-}
-
-/* Other nodes must have heard of these before the client does (session/identity.h). */
-static bool takes_rights(const PgQuery__Node *n)
-{
-    switch (n->node_case) {
-    case N(GRANT_STMT):
-        return !n->grant_stmt->is_grant;
-    case N(GRANT_ROLE_STMT): /* a new member comes under restrictive policies */
-    case N(ALTER_ROLE_STMT):
-    case N(DROP_ROLE_STMT):
-    case N(DROP_OWNED_STMT):
-        return true;
-    default:
-        return false;
+        return permit_superusers(d, n);
     }
 }
 
@@ -548,7 +584,7 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
         TRY(tree_each((ProtobufCMessage *)(uintptr_t)&n->base, see_part, d));
     }
     TRY(ddl_run(d, n));
-    if (takes_rights(n)) {
+    if (ddl_revokes(n)) {
         ddl_hooks(d)->session.revokes(d->x->env.session);
     }
     return policies_follow(d, before, n);
