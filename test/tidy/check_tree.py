@@ -33,7 +33,8 @@ MAY_INCLUDE = {
 }
 GENERATED = {"sherd/v1": "api", "grpc": "api"}
 # Folders whose README tells of the folders below them too.
-README = list(MAY_INCLUDE) + ["ansible", "config", "docs", "scripts", "router/frontend"] + ["test/" + name for name in (
+README = list(MAY_INCLUDE) + ["ansible", "config", "docs", "scripts", "router/frontend"] + ["router/" + name for name in (
+    "txn", "catalog", "schema", "ddl", "pg_catalog")] + ["test/" + name for name in (
     "bench", "chaos", "clients", "differential", "fuzz", "hosts", "integration", "isolation", "lib", "model", "sim", "sql", "tidy", "unit")]
 LINES_MAX = 1200
 # Text that is not ours to cut, or tables of rows.
