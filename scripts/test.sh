@@ -16,5 +16,9 @@ plain=$(sed -n 's/^release://p' <<<"$needs")
 [ -z "$dev" ] || ninja -C build/dev $dev
 [ -z "$plain" ] || ninja -C build/release $plain
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0}
+# A test that passes shows no output, so differences from an unverified release of PostgreSQL are collected (docs/QUALITY.md).
+export SHERD_PG_NOTES=$PWD/build/dev/postgres-notes.txt
+: >"$SHERD_PG_NOTES"
+trap 'sort "$SHERD_PG_NOTES" | uniq -c' EXIT
 # One more than there are cores: many tests mostly wait for elections and leases.
 ctest --test-dir build/dev --output-on-failure -j "${SHERD_TEST_JOBS:-$(($(nproc) + 1))}" "$@"

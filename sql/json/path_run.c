@@ -185,8 +185,8 @@ static struct status *run_sign(struct run *r, const struct path *p, struct items
 
 static struct status *run_variable(struct run *r, const struct path *p, struct items *out)
 {
-    struct slice v = jsonb_constant(JSON_NULL); /* to the operators, which have no variables */
-    if (r->variables.data != NULL && !jsonb_find(r->variables, p->bytes, &v)) {
+    struct slice v;
+    if (!jsonb_find(r->variables, p->bytes, &v)) {
         return status_new(NOT_FOUND, "could not find jsonpath variable \"%.*s\"", (int)p->bytes.len,
                           (const char *)p->bytes.data);
     }
@@ -463,13 +463,11 @@ static struct status *call(struct eval_ctx *ctx, const struct datum *args, int n
     bool is_operator = ctx->call->func->op != NULL;
     struct outcome o = {.is_silent = is_operator || (nargs > 3 && args[3].i != 0)};
     struct run r = {.ctx = *ctx, .root = datum_slice(args), .current.v = datum_slice(args)};
-    if (!is_operator) {
-        r.variables = nargs > 2 ? datum_slice(&args[2]) : jsonb_constant(JSON_OBJECT);
-        if (jsonb_kind(r.variables) != JSON_OBJECT) {
-            return status_detail(
-                status_new(INVALID, "\"vars\" argument is not an object"),
-                "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.");
-        }
+    r.variables = nargs > 2 ? datum_slice(&args[2]) : jsonb_constant(JSON_OBJECT);
+    if (jsonb_kind(r.variables) != JSON_OBJECT) {
+        return status_detail(
+            status_new(INVALID, "\"vars\" argument is not an object"),
+            "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.");
     }
     struct jsonpath path;
     struct status *st;

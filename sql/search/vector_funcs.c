@@ -74,15 +74,20 @@ FUNC(fn_tsvector_strip)
     return edited(ctx, args, 1, (struct edit){.lost = 15}, out);
 }
 
+static struct status *unrecognized_weight(int64_t letter)
+{
+    int byte = (uint8_t)letter;
+    return byte >= ' ' && byte < 0x7f
+               ? status_new(INVALID, "unrecognized weight: \"%c\"", byte)
+               : status_new(INVALID, "unrecognized weight: \"\\%03o\"", (unsigned)byte);
+}
+
 FUNC(fn_setweight)
 {
     struct edit e = {.weighs = true,
                      .weight = ts_weight_of((int)args[1].i),
                      .list = nargs > 2 ? &args[2] : NULL};
-    return e.weight >= 0 ? edited(ctx, args, 1, e, out)
-           : nargs > 2 && args[1].i >= 0 && args[1].i < 0x80
-               ? status_sql(INVALID, "XX000", "unrecognized weight: %c", (int)args[1].i)
-               : status_sql(INVALID, "XX000", "unrecognized weight: %d", (int)args[1].i);
+    return e.weight >= 0 ? edited(ctx, args, 1, e, out) : unrecognized_weight(args[1].i);
 }
 
 FUNC(fn_ts_delete)
@@ -104,8 +109,7 @@ FUNC(fn_ts_filter)
         }
         int weight = ts_weight_of((int)letter.i);
         if (weight < 0) {
-            return status_new(INVALID, "unrecognized weight: \"%c\"",
-                              letter.i > 0 && letter.i < 0x80 ? (int)letter.i : '?');
+            return unrecognized_weight(letter.i);
         }
         e.lost &= (uint8_t) ~(1 << weight);
     }

@@ -136,7 +136,7 @@ def libpq_18(servers):
     expect_same(describe(theirs, tools / "psql"), describe(ours, tools / "psql"))
     copy = servers.sherd("between")
     copy.run(tools / "psql", "-X1", "-v", "ON_ERROR_STOP=1", input=ours.run(tools / "pg_dump"))
-    expect_same(ours.contents("--data-only"), copy.contents("--data-only"))
+    expect(ours.contents("--data-only") == copy.contents("--data-only"), "the copy has other rows")
 
 
 def pgbouncer(servers):

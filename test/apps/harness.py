@@ -18,7 +18,7 @@ sys.path.insert(0, str(HERE.parent / "integration"))
 import psycopg2  # noqa: E402
 
 from cluster import BIN, Cluster, free_port_range, query  # noqa: E402,F401
-from postgres import PG, Postgres  # noqa: E402
+from postgres import PG, Postgres, report_difference  # noqa: E402
 from server import await_that, expect, run_cases  # noqa: E402,F401
 
 CACHE = pathlib.Path(os.environ.get("SHERD_APPS", HERE.parent.parent / "build" / "apps"))
@@ -40,7 +40,7 @@ def is_listening(port):
 def expect_same(theirs, ours):
     """Two lists of lines."""
     difference = list(difflib.unified_diff(theirs, ours, "PostgreSQL", "sherd", lineterm="", n=1))
-    expect(not difference, "\n".join(difference[:600]))
+    expect(not (difference and report_difference("\n".join(difference[:600]), ours)), "the lines above differ")
 
 
 class Database:

@@ -7,7 +7,7 @@ from decimal import Decimal, InvalidOperation
 from wire import Wire, fields, row
 
 FLOATS = {"700", "701"}
-BAD_VALUE = re.compile(r'cannot use "|multiple decimal points|"\w+" (must be|is incompatible)|unrecognized weight|.* in ts(query|vector)')
+BAD_VALUE = re.compile(r'cannot use "|multiple decimal points|"\w+" (must be|is incompatible)|.* in ts(query|vector)')
 # With these, any of several equal values may stand for all.
 PICKS_ONE = re.compile(r"GROUP|DISTINCT|UNION|EXCEPT|INTERSECT|LIMIT|OFFSET|FETCH FIRST|\bmin\(|\bmax\(")
 

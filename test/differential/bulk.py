@@ -17,7 +17,7 @@ import psycopg2
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from bulk_statements import INDEXES, SUMS, Maker  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from postgres import Postgres, report_difference  # noqa: E402
 from server import Failed, expect  # noqa: E402
 from test_rescue import Nodes  # noqa: E402
 
@@ -30,6 +30,10 @@ Error = collections.namedtuple("Error", "code text")
 
 class Conflict(Exception):
     """sherd has given the transaction up, as it may when shards change."""
+
+
+class Different(Exception):
+    """Its arguments: a report, and sherd's answer."""
 
 
 def ask(conn, sql, data=None):
@@ -82,7 +86,8 @@ class Round:
             self.note(f"  -- {got.code}")
             self.counts[got.code] += 1
             return False
-        expect(got == right or (got, right) == (-1, 0), f"{sql}\n  sherd      {str(got)[:400]}\n  PostgreSQL {str(right)[:400]}")
+        if got != right and (got, right) != (-1, 0):
+            raise Different(f"{sql}\n  sherd      {str(got)[:400]}\n  PostgreSQL {str(right)[:400]}", got)
         return True
 
     def do(self, sql, data=None, pair=None):
@@ -272,6 +277,9 @@ def run_round(seed, args, connect_pg, counts):
         r = stack.enter_context(contextlib.closing(Round(seed, args, Nodes(stack, args.nodes, values), connect_pg, counts)))
         try:
             r.run(folder)
+        except Different as e:
+            report = "\n".join([*r.log[-12:], f"--seed {seed}: {e.args[0]}", *(server.text()[-2000:] for server in r.nodes.values())])
+            counts["different"] += report_difference(report, e.args[1], is_defect=not all(s.is_up() for s in r.nodes.values()))
         except (Failed, psycopg2.Error) as e:
             counts["different"] += 1
             print(*r.log[-12:], f"--seed {seed}: {e}", *(server.text()[-2000:] for server in r.nodes.values()), sep="\n", flush=True)

@@ -13,7 +13,7 @@ import psycopg2
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from postgres import Postgres, report_difference  # noqa: E402
 
 ROUND = 100
 NUMBERS = ("id", "a", "b", "c")
@@ -126,8 +126,7 @@ def run_round(seed, ours, theirs, counts):
         got, plan = ask(ours, sql), str(ask(ours, f"EXPLAIN /* ORDER BY */ {sql}"))
         counts.update(["compared"] + [name for name, pattern in SHAPES.items() if re.search(pattern, plan)])
         if got != right:
-            counts["different"] += 1
-            print(f"--seed {seed}: {sql}\n  sherd      {str(got)[:200]}\n  PostgreSQL {str(right)[:200]}", flush=True)
+            counts["different"] += report_difference(f"--seed {seed}: {sql}\n  sherd      {str(got)[:200]}\n  PostgreSQL {str(right)[:200]}", got)
 
 
 def connect(port, user="sherd", database="sherd"):

@@ -17,11 +17,11 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "integration")]
 
-from answers import Session, kind  # noqa: E402
+from answers import Session, is_bad_value, kind  # noqa: E402
 from cases import Case, Place, compare  # noqa: E402
 from catalog import Catalog  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from postgres import Postgres, report_difference  # noqa: E402
 from sessions import session  # noqa: E402
 from tables import Changes, make_tables  # noqa: E402
 
@@ -115,6 +115,7 @@ class Runner:
                 log.counts["different"] += 1
                 if log.is_new(what):
                     case.print(name, self.only is not None)
+                log.counts["failures"] += report_difference(f"-- {name}: {what}", [a.error for a in ours if not is_bad_value(a.error)])
                 break
         return same
 
@@ -154,7 +155,7 @@ def run_rounds(seeds, only):
                 runner.round(seed)
             except (RuntimeError, OSError) as e:
                 print(f"\n-- --seed {seed}: {e!r}", flush=True)
-                log.counts["different"] += 1
+                log.counts.update(("different", "failures"))
                 log.kinds["a round that could not be finished"] += 1
                 for p in (runner.postgres, *runner.places):
                     p.close()
@@ -178,12 +179,13 @@ def main():
                 log.add(job.result())
             else:  # the run fails, but still tells what the other servers found
                 print(f"\n-- --seed {part[0]} --statements {len(part) * ROUND}: {job.exception()!r}", flush=True)
+                log.counts["failures"] += 1
                 log.kinds["servers that did not start or end well"] += 1
     print(f"\n{log.counts['statements']} statements, {log.counts['errors']} of them errors; {log.counts['different']} differ; {time.monotonic() - begin:.0f} s")
     for title, counter in (("refused", log.refused), ("known", log.known), ("different", log.kinds)):
         for text, count in counter.most_common(30):
             print(f"{title:10} {count:6} {text}")
-    return 1 if log.kinds else 0
+    return 1 if log.counts["failures"] else 0
 
 
 if __name__ == "__main__":

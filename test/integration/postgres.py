@@ -1,12 +1,64 @@
-"""A private PostgreSQL 15 in a temporary folder, to ask for the right answer. Needs root: it runs as user postgres."""
+"""A private PostgreSQL 15 in a temporary folder, to ask for the right answer. Needs root: it runs as user postgres.
+
+Minor releases of PostgreSQL change a few answers, and a machine gets whichever release Debian has that day. So every test hands its
+differences to report_difference() or expect_as_postgres(). They fail the test only if the installed release is one of VERIFIED, or if
+sherd's answer is wrong whatever PostgreSQL says. docs/QUALITY.md explains how to add a release.
+"""
+import functools
 import os
+import re
 import shutil
 import subprocess
+import sys
 import tempfile
 
 from ports import free_port_range
 
 PG = "/usr/lib/postgresql/15/bin"
+# The releases with which all tests were seen to pass. SHERD_PG_VERIFIED, a list with commas, replaces it.
+VERIFIED = ("15.20",)
+# The SQLSTATEs of internal errors and of damaged data, and the drivers' words for a server that has gone.
+DEFECT = re.compile(r"\bXX00[012]\b|closed the connection|connection already closed")
+
+
+@functools.cache
+def version():
+    """Of the installed PostgreSQL, such as 15.20."""
+    said = subprocess.run([f"{PG}/postgres", "--version"], capture_output=True, text=True, check=True).stdout
+    return re.search(r"\(PostgreSQL\) (\S+)", said)[1]
+
+
+def verified_versions():
+    return os.environ["SHERD_PG_VERIFIED"].split(",") if "SHERD_PG_VERIFIED" in os.environ else VERIFIED
+
+
+def is_excused(report, ours, is_defect):
+    """Whether a difference may be due to the release of PostgreSQL. Then it is printed as such, and noted in the file SHERD_PG_NOTES."""
+    if is_defect or DEFECT.search(str(ours)) or version() in verified_versions():
+        return False
+    note = f"PostgreSQL {version()} answers differently, but the tests were verified with {', '.join(verified_versions())}"
+    print(f"{report}\n-- Not counted as a failure: {note}.", flush=True)
+    if "SHERD_PG_NOTES" in os.environ:
+        with open(os.environ["SHERD_PG_NOTES"], "a") as f:
+            f.write(f"{os.path.relpath(sys.argv[0], os.path.dirname(os.path.dirname(os.path.abspath(__file__))))}: {note}\n")
+    return True
+
+
+def report_difference(report, ours, is_defect=False):
+    """Prints the report of a difference, and returns whether it fails the test. ours: sherd's answer, with its SQLSTATE if it is an
+    error. is_defect: the caller knows without PostgreSQL that sherd is wrong."""
+    if is_excused(report, ours, is_defect):
+        return False
+    print(report, flush=True)
+    return True
+
+
+def expect_as_postgres(ours, theirs, what=""):
+    """The same for a test that ends at its first failure."""
+    if ours != theirs:
+        report = f"{what}\n  sherd      {str(ours)[:4000]}\n  PostgreSQL {str(theirs)[:4000]}"
+        if not is_excused(report, ours, False):
+            raise AssertionError(report)
 
 
 class Postgres:

@@ -9,7 +9,7 @@ import sys
 import psycopg2
 
 from cluster import Cluster
-from test_statements_beside_pg import Postgres
+from postgres import Postgres, report_difference
 
 PARTS = [b"1", b"2", b"a", b"b", b"\\", b".", b"\\.", b"\\.\n", b'"', b'""', b"\n", b"\n", b"\r", b"\r\n", b",", b",", b"\t", b"\t", b"\\N",
          b"\\n", b"\\x41", b"\\101", b"\\x", b" ", "ä".encode(), b"\xff", b"'", b"NULL", b"\x01"]
@@ -73,8 +73,7 @@ def main():
         for sql, data in cases:
             want, got = (outcome(c, sql, data) for c in both)
             if want != got:
-                failed += 1
-                print(f"{sql}\n  data       {data!r}\n  PostgreSQL {want!r}\n  sherd      {got!r}")
+                failed += report_difference(f"{sql}\n  data       {data!r}\n  PostgreSQL {want!r}\n  sherd      {got!r}", got)
     print(f"{len(cases) - failed} of {len(cases)} the same (seed {seed})")
     return failed > 0
 

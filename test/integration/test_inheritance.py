@@ -6,7 +6,7 @@ import sys
 import psycopg2
 
 from cluster import Cluster, query
-from postgres import Postgres
+from postgres import Postgres, expect_as_postgres
 from server import Failed, await_that, expect, run_cases
 from test_schema_dump import run
 from wire import Wire, fields
@@ -38,7 +38,7 @@ def told(port):
 
 def notices_and_psql(c):
     with Postgres() as pg:
-        same(told(c.port), told(pg.port))
+        expect_as_postgres(told(c.port), told(pg.port))
 
 
 def plans_at_another_node(c):

@@ -11,7 +11,7 @@ import sys
 import psycopg2
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, expect_as_postgres
 from test_survival import run, sqlstate
 
 COLUMNS = "k int, n int, v bigint, t varchar, c char(6), d numeric"
@@ -115,7 +115,7 @@ def main(count=150, seed=1):
         r = random.Random(seed)
         for sql in FIXED + [random_query(r) for _ in range(count)]:
             try:
-                assert answer(ours, sql) == answer(theirs, sql), sql
+                expect_as_postgres(answer(ours, sql), answer(theirs, sql), sql)
             except psycopg2.Error as e:
                 raise AssertionError(sql) from e
         plans_show_it(ours)

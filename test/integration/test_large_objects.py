@@ -11,7 +11,7 @@ import threading
 import psycopg2
 
 from cluster import Cluster, query
-from postgres import PG, Postgres
+from postgres import PG, Postgres, report_difference
 from server import Server, await_that, expect, expect_text, run_cases
 from wire import Wire, fields
 
@@ -56,8 +56,8 @@ def beside_postgres(c):
     with Postgres() as pg:
         ours, theirs = Wire(c.sql_port(2)), Wire(pg.port)
         answers = [(sql, told(ours, sql), told(theirs, sql)) for sql in lines]
-    wrong = [f"{sql}\n  have {have}\n  want {want}" for sql, have, want in answers if have != want]
-    expect(not wrong, "\n".join(wrong))
+    wrong = sum(report_difference(f"{sql}\n  have {have}\n  want {want}", have) for sql, have, want in answers if have != want)
+    expect(not wrong, f"{wrong} lines differ")
     return f"{len(lines)} lines"
 
 

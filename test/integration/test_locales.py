@@ -8,7 +8,7 @@ import subprocess
 from unittest import mock
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, expect_as_postgres
 from wire import Wire, fields
 
 SCHEMA = """
@@ -46,7 +46,7 @@ def dumps(ours, theirs):
     tool("psql", ours, "-Xq", "-v", "ON_ERROR_STOP=1", "sherd", text=first)
     lines = [{line for line in dump.splitlines() if not line.startswith(("--", "\\"))}
              for dump in (first, tool("pg_dump", ours, "--create", "shop"))]
-    same(lines[1] - lines[0], lines[0] - lines[1])
+    expect_as_postgres(lines[1] - lines[0], lines[0] - lines[1])
 
 
 def defaults(port):
@@ -104,7 +104,7 @@ def in_latin1(port):
 
 if __name__ == "__main__":
     with Cluster(3) as cluster, Postgres() as pg:
-        same(in_latin1(cluster.port), in_latin1(pg.port))
+        expect_as_postgres(in_latin1(cluster.port), in_latin1(pg.port))
         dumps(cluster.port, pg.port)
         defaults(cluster.port)
         upgraded(cluster)

@@ -11,7 +11,7 @@ import struct
 import sys
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, report_difference
 from wire import Wire, fields, row
 
 QUERIES = pathlib.Path(__file__).parent / "queries"
@@ -65,8 +65,7 @@ def compare(sherd, postgres, only):
         count += len(lines)
         for line, ours, theirs in zip(lines, run(sherd, lines), run(postgres, lines)):
             if ours != theirs and line not in DIFFERENT:
-                wrong += 1
-                print(f"{path.stem}: {line}\n  sherd      {ours}\n  PostgreSQL {theirs}")
+                wrong += report_difference(f"{path.stem}: {line}\n  sherd      {ours}\n  PostgreSQL {theirs}", ours)
     print(f"{count} statements, {wrong} differ")
     return 1 if wrong or not count else 0
 

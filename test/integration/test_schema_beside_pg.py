@@ -7,7 +7,8 @@ Needs root: PostgreSQL runs as user postgres.
 import sys
 
 from cluster import Cluster
-from test_statements_beside_pg import Postgres, seen
+from postgres import Postgres, report_difference
+from test_statements_beside_pg import seen
 from wire import Wire
 
 COLUMNS = ("SELECT a.attname, format_type(a.atttypid, a.atttypmod), a.attnotnull, pg_get_expr(d.adbin, d.adrelid), a.attidentity, a.attgenerated "
@@ -294,8 +295,7 @@ def compare(port, other, only=()):
     wrong, used = 0, set()
     for (who, step), ours, theirs in zip(BETWEEN, run_between(port), run_between(other)) if not only else ():
         if ours != theirs:
-            wrong += 1
-            print(f"between sessions, {who}: {step}\n  sherd      {ours}\n  PostgreSQL {theirs}")
+            wrong += report_difference(f"between sessions, {who}: {step}\n  sherd      {ours}\n  PostgreSQL {theirs}", ours)
     for name, steps in CASES.items():
         if only and name not in only:
             continue
@@ -305,11 +305,9 @@ def compare(port, other, only=()):
             if (name, step) in DIFFERENT:
                 used.add((name, step))
                 continue
-            wrong += 1
-            print(f"{name}: {step}\n  sherd      {ours}\n  PostgreSQL {theirs}")
+            wrong += report_difference(f"{name}: {step}\n  sherd      {ours}\n  PostgreSQL {theirs}", ours)
     for key in DIFFERENT.keys() - used if not only else ():
-        wrong += 1
-        print(f"listed as different, but the same: {key}")
+        wrong += report_difference(f"listed as different, but the same: {key}", None)
     print(f"{sum(len(s) for s in CASES.values())} statements, {wrong} differ without a reason, {len(used)} with one")
     return min(wrong, 1)
 

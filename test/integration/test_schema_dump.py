@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, report_difference
 
 SCHEMA = """
 CREATE TABLE author (id serial PRIMARY KEY, name varchar(50) NOT NULL, born date, email text UNIQUE);
@@ -87,8 +87,10 @@ def main():
         load(pg.port, "sherd", "two", "\n".join(dump(c.port, "sherd", "one")))
         last = dump(pg.port, "sherd", "two")
     difference = list(difflib.unified_diff(first, last, "before", "after", lineterm=""))
-    print("\n".join(difference) or f"the same: {len(first)} lines")
-    return 1 if difference or len(first) < 80 else 0
+    if difference:
+        return int(report_difference("\n".join(difference), last))
+    print(f"the same: {len(first)} lines")
+    return 1 if len(first) < 80 else 0
 
 
 if __name__ == "__main__":

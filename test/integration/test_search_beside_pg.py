@@ -11,7 +11,7 @@ import random
 import sys
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, report_difference
 from test_queries_beside_pg import answer
 from wire import Wire
 
@@ -83,7 +83,7 @@ def same_answers(ours, theirs, rounds):
     for sql in setup + [s for _ in range(rounds) for s in statements()]:
         got, wanted = answer(ours.query(sql), True), answer(theirs.query(sql), True)
         if got != wanted:
-            yield f"{sql}\n  sherd      {got[1] or got}\n  PostgreSQL {wanted[1] or wanted}"
+            yield f"{sql}\n  sherd      {got[1] or got}\n  PostgreSQL {wanted[1] or wanted}", got
 
 
 def messages_cross(ours, theirs):
@@ -100,14 +100,14 @@ def messages_cross(ours, theirs):
                 if rows:
                     head, rows = answer(reader.query(f"select pgp_{kind}_decrypt(dearmor('{rows[0][0]}'), {to_open}) = {text}"), True)
                 if rows != [("t",)]:
-                    yield f"pgp_{kind} with '{options}' of {text}, written by {'sherd' if writer is ours else 'PostgreSQL'}: {head}"
+                    yield f"pgp_{kind} with '{options}' of {text}, written by {'sherd' if writer is ours else 'PostgreSQL'}: {head}", head
 
 
 def compare(sherd, postgres, args):
     r.seed(args.seed)
     ours, theirs = Wire(*sherd), Wire(*postgres)
-    wrong = [*same_answers(ours, theirs, args.rounds), *messages_cross(ours, theirs)]
-    print(*wrong, f"seed {args.seed}: {len(wrong)} differ", sep="\n")
+    wrong = sum(report_difference(*found) for found in (*same_answers(ours, theirs, args.rounds), *messages_cross(ours, theirs)))
+    print(f"seed {args.seed}: {wrong} differ")
     return 1 if wrong else 0
 
 

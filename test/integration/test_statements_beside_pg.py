@@ -4,7 +4,7 @@ kind, command tag, SQLSTATE, warning and transaction status. Needs root: Postgre
 import sys
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, report_difference
 from wire import Wire, fields, row
 
 ROUTINES = ("RevalidateCachedQuery",)  # by which clients know an error
@@ -262,12 +262,10 @@ def main():
                 if (name, text) in DIFFERENT:
                     used.add((name, text))
                     continue
-                wrong += 1
-                print(f"{name}, step {i}: {text}\n  sherd      {a}\n  PostgreSQL {b}")
+                wrong += report_difference(f"{name}, step {i}: {text}\n  sherd      {a}\n  PostgreSQL {b}", a)
         print(f"{sum(len(s) for s in CASES.values())} statements, {wrong} differ without a reason, {len(used)} with one")
     for key in DIFFERENT.keys() - used if not only else ():
-        wrong += 1
-        print(f"listed as different, but the same: {key}")
+        wrong += report_difference(f"listed as different, but the same: {key}", None)
     return min(wrong, 1)
 
 

@@ -4,7 +4,7 @@ import pathlib
 import sys
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, expect_as_postgres
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
 import tpch  # noqa: E402
@@ -24,4 +24,4 @@ with Cluster(1) as cluster, Postgres() as pg:
             query = query.replace(narrow, wide)
         ours, theirs = (tpch.run(c, query)[1] for c in connections)
         assert theirs not in ([], [("None",)]), f"{name} selects nothing"
-        assert ours == theirs, f"{name}: {ours} instead of {theirs}"
+        expect_as_postgres(ours, theirs, name)

@@ -24,6 +24,7 @@ import judge  # noqa: E402
 import spec as specs  # noqa: E402
 from runner import Stage  # noqa: E402
 from target import Dev, Nodes, Postgres, Raw, Stuck  # noqa: E402
+from postgres import report_difference  # noqa: E402
 
 
 class Differences:
@@ -104,7 +105,8 @@ class Suite:
         for i, (order, was) in enumerate(zip(spec.permutations, recorded)):
             now = self.as_recorded(spec, level, order, outcomes[i], was)
             outcomes[i] = was
-            if now.text() != was.text() and judge.projection(now) not in known:
+            if now.text() != was.text() and judge.projection(now) not in known and \
+                    report_difference(f"{spec.name} {level}: PostgreSQL gives {now.text()}", None):
                 self.fail(f"{spec.name} {level} postgres", order, "not as recorded", ("recorded", was), ("now", now))
         return outcomes
 

@@ -50,7 +50,8 @@ ALTER INDEX tuned_len ALTER 1 SET STATISTICS 50
 ALTER INDEX tuned_len SET (fillfactor = 30)
 ALTER TABLE m ADD FOREIGN KEY (u) REFERENCES tuned
 SELECT relname, relpersistence, relreplident, reloptions FROM pg_class WHERE relname LIKE 'tuned%'
-SELECT attname, attstorage, attcompression, attstattarget, attoptions FROM pg_attribute WHERE attrelid IN ('tuned'::regclass, 'tuned_len'::regclass) AND attnum > 0
+-- PostgreSQL keeps a number of its own, pg_attver, among the options.
+SELECT attname, attstorage, attcompression, attstattarget, ARRAY(SELECT o FROM unnest(attoptions) o WHERE o NOT LIKE 'pg_attver=%') FROM pg_attribute WHERE attrelid IN ('tuned'::regclass, 'tuned_len'::regclass) AND attnum > 0
 SELECT pg_get_indexdef(indexrelid), indisclustered, indisreplident FROM pg_index WHERE indrelid = 'tuned'::regclass
 -- Typed tables
 CREATE TYPE person AS (id int, name text, tags text[])

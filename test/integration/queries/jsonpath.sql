@@ -6,7 +6,12 @@ INSERT INTO texts VALUES ('$.type()'), ('$.size()'), ('$.abs().floor()'), ('$.ce
 INSERT INTO texts VALUES ('$ == null'), ('$ <> 2'), ('$[*] >= $v'), ('$[*] == $l'), ('$ > false'), ('$ < "a"'), ('$.k > 1 && $.s == "ab" || !($.k == 2)'), ('($[*] > 2) is unknown'), ('exists($.k)'), ('!exists($[1])'), ('($ > 0).type()'), ('$ starts with "A"'), ('$ ? (@ > 1)'), ('$[*] ? (@.k == 1 || @.s == 2).s'), ('$ ? (exists(@.k ? (@ > 1)))'), ('$.** ? (@ like_regex "^a.?b" flag "i")'), ('$.s like_regex "a.b" flag "s"'), ('$.s like_regex "^b" flag "m"'), ('$.s like_regex "." flag "q"')
 CREATE TABLE paths AS SELECT (m || t)::jsonpath p FROM texts, unnest('{"lax ","strict "}'::text[]) m
 SELECT p FROM paths
-SELECT p, d, jsonb_path_query_array(d, p, v, true), jsonb_path_exists(d, p, v, true), jsonb_path_match(d, p, v, true), jsonb_path_query_first(d, p, v, true), d @? p, d @@ p FROM docs, paths, (SELECT '{"v": 2, "l": [3, 4]}'::jsonb v) s
+SELECT p, d, jsonb_path_query_array(d, p, v, true), jsonb_path_exists(d, p, v, true), jsonb_path_match(d, p, v, true), jsonb_path_query_first(d, p, v, true) FROM docs, paths, (SELECT '{"v": 2, "l": [3, 4]}'::jsonb v) s
+SELECT p, d, d @? p, d @@ p FROM docs, paths WHERE p::text NOT LIKE '%$"%'
+-- The operators have no variables.
+SELECT '1'::jsonb @? '$v'
+SELECT '1'::jsonb @@ '$ == $v'
+SELECT '[]'::jsonb @? '$[*] ? (@ == $v)'
 SELECT * FROM jsonb_path_query('[1, 5, 9]', '$[*] ? (@ > $min)', vars => '{"min": 1}')
 SET TimeZone = 'Asia/Kolkata'
 CREATE TABLE times AS SELECT to_jsonb(t) t FROM unnest('{2021-03-04,10:11:12,10:11:12.5+02,04:41:12+00:00,2021-03-04 00:00:00,2021-03-04T10:11:12.25,2021-03-03 18:30:00+00,2021-03-04T01:00:00-03:30,2021-03-04 01:00:00 +3,2021-02-30,soon}'::text[]) t

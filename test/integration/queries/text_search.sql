@@ -32,6 +32,8 @@ select strip(v), length(v), ts_delete(v, 'a'), ts_delete(v, array['b', null, 'z'
 select array_to_tsvector('{b,a,b}'), 'a:99999'::tsvector, length(to_tsvector(repeat('ox ', 20000))::text), to_tsvector(repeat('x', 3000) || ' y')
 select array_to_tsvector('{""}')
 select setweight('a', 'x')
+select setweight('a', '\303', '{a}')
+select ts_filter('a', array[''::"char"])
 select ts_rank('{1}', 'a'::tsvector, 'a')
 select 'a'::tsquery && 'b' || !! 'c', 'a'::tsquery <-> '', tsquery_phrase('a', 'b', 3), numnode('a & !b'), 'a'::tsquery <@ 'a | b', 'dogs run' @@ 'dog'
 select 'a <20000> b'::tsquery
