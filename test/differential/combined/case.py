@@ -1,0 +1,258 @@
+"""A case: the script that a seed stands for.
+
+The script is made while PostgreSQL runs it, so the generator knows which statements have succeeded, which rows exist and which session
+waits. It consists of a schema, first rows and episodes. After an episode no transaction is open, and all tables are read.
+"""
+import random
+
+from changes import DEFINITIONS, Changes
+from model import ROLE, Model
+from player import RELOAD, Step
+from schema import SchemaMaker
+from statements import Statements
+from terms import Chooser
+from tree import Many, Node
+from wire import row
+
+# Each case uses a random subset of the features, with these probabilities. Fewer features meet each other more often, and a frequent
+# fault in one feature does not hide the others.
+FEATURES = {"generated": 0.5, "indexes": 0.7, "references": 0.65, "deferred": 0.35, "partitions": 0.3, "views": 0.4, "policies": 0.25,
+            "sharding": 0.15, "text": 0.3, "with": 0.5, "upsert": 0.6, "merge": 0.4, "copy": 0.4, "truncate": 0.3, "renames": 0.35,
+            "types": 0.35, "savepoints": 0.6, "cursors": 0.3, "do": 0.3, "prepared": 0.3, "sessions": 0.35, "dump": 0.06}
+LENGTH = 150  # statements
+
+
+class Deadlock(Exception):
+    """PostgreSQL chooses its victim by the clock."""
+
+
+class Case:
+    def __init__(self, seed, postgres, without=()):
+        rng = random.Random(seed)
+        self.features = {name for name, probability in FEATURES.items() if rng.random() < probability} - set(without)
+        self.postgres, self.steps, self.count = postgres, [], 0
+        self.choose, self.model = Chooser(rng, self.features), Model()
+        self.maker = SchemaMaker(self.choose, self.model, self.run)
+        self.make, self.changes = Statements(self.choose, self.model), Changes(self.maker)
+        self.prepared = []
+
+    def generate(self):
+        """Returns the steps and PostgreSQL's outcome."""
+        c = self.choose
+        self.postgres.begin()
+        self.maker.make()
+        if c.chance(0.5):
+            self.run("SET enable_seqscan = off")
+        for table in self.model.tables * 2:
+            self.run(self.make.insert(table, count=c.pick(2, 3, 4), collisions=0))
+            self.read_tables([table])
+        reload_at = c.rng.randint(LENGTH // 3, LENGTH - 20) if "dump" in self.features else None
+        while self.count < LENGTH:
+            settled = len(self.steps)
+            try:
+                if reload_at is not None and self.count >= reload_at:
+                    reload_at = None
+                    self.run(RELOAD)
+                self.episode()
+            except Deadlock:
+                del self.steps[settled:]
+                return self.steps, self.postgres.end()
+            self.read_tables(self.model.tables)
+        self.read_everything()
+        return self.steps, self.postgres.end()
+
+    def run(self, sql, session=0, **details):
+        """Returns whether it has succeeded; one that waits has not."""
+        self.steps.append(Step(sql, session, **details))
+        self.count += not self.steps[-1].is_probe
+        answer = self.postgres.play(self.steps[-1])
+        return answer is not None and answer.error is None
+
+    def status(self, session=0):
+        return self.postgres.sessions[session].status
+
+    # ---- probes: reads whose only purpose is the comparison ----
+
+    def probe(self, queries):
+        return self.run(Many(list(queries), "; "), is_probe=True)
+
+    def read_tables(self, tables):
+        m = self.model
+        if self.probe(f"SELECT * FROM {m.name(t)}" for t in tables):
+            for table, (_, rows) in zip(tables, self.postgres.outcome.answers[-1].results):
+                table.rows = [dict(zip(m.columns(table), row(body))) for body in rows]
+
+    def read_everything(self):
+        m = self.model
+        self.probe(f"SELECT * FROM {m.name(r)}" for r in m.relations())
+        self.probe(["SET LOCAL enable_seqscan = off", *(sql for t in m.tables for sql in self.make.by_indexes(t))])
+        if self.features & {"renames", "types"} and self.choose.chance(0.5):
+            self.probe(DEFINITIONS)
+
+    # ---- episodes ----
+
+    def episode(self):
+        self.choose.weighted(
+            (10, None, self.statement), (2.5, None, self.block), (0.5, None, self.change), (1, "renames", self.change),
+            (1, "types", self.change), (0.1, None, self.drop_and_undo), (2.5, "policies", self.as_tenant), (1.5, "do", self.do_block),
+            (0.5, "cursors", self.update_by_cursor), (1.5, "prepared", self.execute), (2.5, "sessions", self.two_sessions),
+            (0.03, "sessions", self.restart_sequence), (0.7, "text", lambda: self.run(self.make.match())))()
+
+    def statement(self, session=0, near=None):
+        c, make = self.choose, self.make
+        if c.chance(0.08, "copy"):
+            sql, data = make.copy(near)
+            return self.run(sql, session, data=data)
+        if c.chance(0.03, "truncate"):
+            return self.run(make.truncate(near), session)
+        if c.chance(0.1):
+            return self.run(make.read(near), session)
+        return self.run(make.write(near), session, may_pass_through_duplicates=make.may_pass_through_duplicates)
+
+    def change(self):
+        self.changes.change(self.choose.pick(*self.model.tables))
+        if self.status() == "I" and self.choose.chance(0.3):
+            self.read_everything()
+
+    def drop_and_undo(self):
+        self.run("BEGIN")
+        self.changes.drop_cascade(self.choose.pick(*self.model.tables))
+        self.probe(DEFINITIONS)
+        self.run("ROLLBACK")
+
+    def as_tenant(self):
+        self.run(f"SET ROLE {ROLE}")
+        for _ in range(self.choose.pick(2, 3, 5)):
+            self.statement()
+        self.run("RESET ROLE")
+
+    def block(self):
+        """A transaction of one session, with savepoints, a cursor and changes of the schema."""
+        c, names = self.choose, self.model.names
+        near = c.pick(*self.model.tables)
+        may_change = c.chance(0.25)
+        self.run("BEGIN" + c.pick("", " ISOLATION LEVEL READ COMMITTED", "" if may_change else " ISOLATION LEVEL REPEATABLE READ"))
+        at_begin, savepoints = dict(names), []  # savepoints: (name, the model's names then)
+        has_cursor, is_held = False, c.chance(0.2)
+
+        def restore(earlier):
+            names.clear()
+            names.update(earlier)
+
+        for _ in range(c.pick(2, 4, 6, 10)):
+            if self.status() == "E" and not savepoints:
+                break
+            if savepoints and (self.status() == "E" or c.chance(0.12)):
+                del savepoints[c.rng.randint(1, len(savepoints)):]
+                self.run(f"ROLLBACK TO {savepoints[-1][0]}")
+                restore(savepoints[-1][1])
+            elif c.chance(0.15 if savepoints else 0.6, "savepoints"):
+                savepoints.append((f"p{len(savepoints)}", dict(names)))
+                self.run(f"SAVEPOINT {savepoints[-1][0]}")
+            elif savepoints and c.chance(0.05):
+                self.run(f"RELEASE {savepoints.pop()[0]}")
+            elif c.chance(0.15, "deferred"):
+                self.run(f"SET CONSTRAINTS ALL {c.pick('DEFERRED', 'DEFERRED', 'IMMEDIATE')}")
+            elif not may_change and c.chance(0.4, "cursors"):
+                self.run(f"FETCH {c.pick('1', '2', '3', 'BACKWARD 1', 'ALL')} FROM c" if has_cursor else self.cursor(near, is_held))
+                has_cursor = True
+            elif may_change and c.chance(0.4):
+                self.changes.change(near)
+            elif c.chance(0.1, "do"):
+                self.do_block()
+            else:
+                self.statement(near=near)
+        is_kept = self.status() == "T" and c.chance(0.85)
+        if not (self.run("COMMIT" if is_kept else "ROLLBACK") and is_kept):
+            restore(at_begin)
+        if has_cursor and is_held:
+            self.statement(near=near)
+            self.run("FETCH ALL FROM c")
+            self.run("CLOSE ALL")
+
+    def cursor(self, near, is_held):
+        m = self.model
+        relation = self.make.target(near=near)
+        key = relation.primary_key
+        order = m.listed(key.columns) if key in m.indexes(relation) and not key.is_deferrable else 'x::text COLLATE "C"'
+        kind = "SCROLL CURSOR WITH HOLD" if is_held else self.choose.pick("SCROLL CURSOR", "NO SCROLL CURSOR")
+        return Node(f"DECLARE c {kind} FOR SELECT * FROM {m.name(relation)} x",
+                    self.make.where(relation, probability=0.3), f" ORDER BY {order}")
+
+    def update_by_cursor(self):
+        """The cursor is closed after one write, since sherd's FOR UPDATE cursors show later writes of their transaction."""
+        c, m = self.choose, self.model
+        table = c.pick(*m.tables)
+        if table.primary_key not in m.indexes(table) or table.primary_key.is_deferrable:
+            return
+        self.run("BEGIN")
+        self.run(f"DECLARE c CURSOR FOR SELECT * FROM {m.name(table)} ORDER BY {m.listed(table.primary_key.columns)} FOR UPDATE")
+        self.run(f"FETCH {c.pick(1, 2, 3)} FROM c")
+        self.run(Node(c.pick(Node(f"UPDATE {m.name(table)} x SET ", self.make.assignments(table)), f"DELETE FROM {m.name(table)} x"),
+                      " WHERE CURRENT OF c RETURNING *"))
+        self.run("COMMIT")
+
+    def do_block(self):
+        """Writes in a loop over a query and under exception handlers. None of them can pass through duplicates, since a handler
+        would turn that difference into other rows."""
+        c, m, make = self.choose, self.model, self.make
+        near = c.pick(*m.tables)
+
+        def write():
+            while True:
+                sql = make.write(near, returns=False)
+                if not make.may_pass_through_duplicates:
+                    return Node(sql, "; GET DIAGNOSTICS done = ROW_COUNT; RAISE INFO '%', done;")
+
+        def guarded(*body):
+            undo = c.pick("", "", " RAISE EXCEPTION 'undo';")
+            return Node("BEGIN ", Many(body, " "), f"{undo} EXCEPTION WHEN OTHERS THEN RAISE INFO 'caught'; END;")
+
+        def loop():
+            name = m.names[m.columns(near, "int")[0]]
+            change = c.pick(Node(f"UPDATE {m.name(near)} x SET ", make.assignments(near, is_plain=True)), f"DELETE FROM {m.name(near)} x")
+            return Node(f"FOR item IN SELECT DISTINCT {name}::int AS j FROM {m.name(near)} ORDER BY 1 LIMIT 3 LOOP ",
+                        guarded(Node(change, f" WHERE x.{name} = item.j;")), " END LOOP;")
+
+        parts = [c.pick(write, loop, lambda: guarded(write(), write()), lambda: guarded(write(), guarded(write())))()
+                 for _ in range(c.pick(1, 2, 3))]
+        self.run(Node("DO $$ DECLARE done int; item record; BEGIN ", Many(parts, " "), " END $$"))
+
+    def execute(self):
+        """A prepared statement, which meets the changes of the schema that were made since."""
+        if len(self.prepared) < 2 or self.choose.chance(0.2):
+            name = self.maker.new_name("q")
+            if self.run(Node(f"PREPARE {name} AS ", self.make.write())):
+                self.prepared.append((name, self.make.may_pass_through_duplicates))
+        if self.prepared:
+            name, may_pass = self.choose.pick(*self.prepared)
+            self.run(f"EXECUTE {name}", may_pass_through_duplicates=may_pass)
+
+    def two_sessions(self):
+        """Two transactions at READ COMMITTED, in a random order of their statements. When one waits, the other one ends."""
+        c = self.choose
+        near = c.pick(*self.model.tables)
+        left = [c.pick(1, 2, 3), c.pick(1, 1, 2)]  # statements before the end
+        for session in 0, 1:
+            self.run("BEGIN ISOLATION LEVEL READ COMMITTED", session)
+        while running := [s for s in (0, 1) if self.status(s) != "I" and s not in self.postgres.waiting]:
+            session = c.pick(*(s for s in running for _ in range(1 + 3 * left[s])))
+            if left[session] == 0 or self.postgres.waiting or self.status(session) == "E":
+                self.run(c.pick("COMMIT", "COMMIT", "COMMIT", "ROLLBACK"), session)
+            elif c.chance(0.15, "truncate"):
+                self.run(self.make.truncate(near), session)
+            else:
+                self.statement(session, near)
+            left[session] = max(left[session] - 1, 0)
+            if any(a is not None and a.error == "40P01" for a in self.postgres.outcome.answers[-12:]):
+                raise Deadlock
+
+    def restart_sequence(self):
+        """On a sequence of its own, because sherd's sequences have gaps where PostgreSQL's have none."""
+        name = f"{self.model.names[self.model.schemas[0]]}.{self.maker.new_name('q')}"
+        self.run(f"CREATE SEQUENCE {name}")
+        self.run("BEGIN ISOLATION LEVEL READ COMMITTED")
+        self.run(f"ALTER SEQUENCE {name} RESTART WITH {self.choose.pick(1, 50)}")
+        self.run(f"SELECT nextval('{name}')", 1)
+        self.run("COMMIT")
+        self.run(f"SELECT nextval('{name}')", 1)

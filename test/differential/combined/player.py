@@ -1,0 +1,191 @@
+"""Runs the steps of a script on one server, in two sessions, and records what comes back."""
+import os
+import re
+import select
+import socket
+import subprocess
+
+from model import ROLE
+from postgres import PG
+from wire import Lost, Wire, fields, row
+
+RELOAD = "-- pg_dump, drop the schemas, load the dump"
+ONLY_SHERD = re.compile(r"/\*sherd(.*?)\*/")
+PATIENCE_SECONDS = 120
+
+
+def only_sherd(text):
+    """A part of a statement that PostgreSQL takes for a comment."""
+    return f"/*sherd{text}*/"
+
+
+class Stuck(Exception):
+    """A step is meant for a session that still waits."""
+
+
+class Step:
+    """sql: a string or a tree.Node. data: what COPY reads."""
+
+    def __init__(self, sql, session=0, data=None, is_probe=False, may_pass_through_duplicates=False):
+        self.sql, self.session, self.data = sql, session, data
+        self.is_probe, self.may_pass_through_duplicates = is_probe, may_pass_through_duplicates
+
+    def text(self, is_sherd):
+        return ONLY_SHERD.sub(r"\1" if is_sherd else "", str(self.sql))
+
+
+class Answer:
+    """error: a SQLSTATE or None. results: (command tag, rows as they were sent) for each statement and INFO message. The rows are
+    sorted, except for those of FETCH."""
+
+    def __init__(self, error=None, message=""):
+        self.error, self.message, self.results = error, message, []
+
+    def __str__(self):
+        if self.error:
+            return f"{self.error} {self.message}"
+        return "; ".join(f"{tag} {[row(r) for r in rows]}" if rows else tag for tag, rows in self.results)
+
+
+class Outcome:
+    """answers: one for each step; None while it waits. resumed: for each step that has waited, the step that let it go on."""
+
+    def __init__(self):
+        self.answers, self.resumed = [], {}
+
+
+class Session:
+    """A connection whose answer can be awaited for a limited time."""
+
+    def __init__(self, port):
+        self.wire = Wire(port, timeout=PATIENCE_SECONDS)
+        self.wire.s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.pid = int.from_bytes(self.wire.key[:4], "big")
+        self.status, self.unread, self.answer, self.rows = "I", b"", None, []
+
+    def send(self, sql, data=None):
+        self.answer, self.rows = Answer(), []
+        self.wire.send((b"Q", sql.encode() + b"\0"), *(((b"d", data.encode()), (b"c", b"")) if data is not None else ()))
+
+    def receive(self, seconds=None):
+        """The answer; None if it is not complete and nothing more has come for so many seconds."""
+        while True:
+            if seconds is not None and not select.select([self.wire.s], [], [], seconds)[0]:
+                return None
+            piece = self.wire.s.recv(1 << 16)
+            if not piece:
+                raise Lost
+            data, at = self.unread + piece, 0
+            while at + 5 <= len(data) and (end := at + 1 + int.from_bytes(data[at + 1:at + 5], "big")) <= len(data):
+                kind, body, at = data[at:at + 1], data[at + 5:end], end
+                if kind == b"D":
+                    self.rows.append(body)
+                elif kind == b"Z":
+                    self.status, self.unread = body.decode(), data[at:]
+                    return self.answer
+                else:
+                    self.take(kind, body)
+            self.unread = data[at:]
+
+    def take(self, kind, body):
+        if kind == b"C":
+            self.answer.results.append((body[:-1].decode(), self.rows if body.startswith(b"FETCH") else sorted(self.rows)))
+            self.rows = []
+        elif kind == b"E":
+            f = fields(body)
+            self.answer.error, self.answer.message = f["C"], f["M"]
+        elif kind == b"N" and (f := fields(body))["S"] == "INFO":
+            self.answer.results.append((f"INFO {f['M']}", []))
+
+    def ask(self, sql):
+        self.send(sql)
+        return self.receive()
+
+    def must(self, sql):
+        """The rows of the last statement."""
+        answer = self.ask(sql)
+        if answer.error:
+            raise RuntimeError(f"{sql}: {answer}")
+        return [row(body) for body in answer.results[-1][1]]
+
+
+class Player:
+    """A script is played by begin(), play() for each step, and end(). It owns the schemas s0, s1, ... of the database sherd."""
+
+    def __init__(self, port, is_sherd):
+        self.port, self.is_sherd = port, is_sherd
+        self.control = Session(port)
+        self.control.must(f"SET client_min_messages = error; DROP ROLE IF EXISTS {ROLE}; CREATE ROLE {ROLE}")
+        self.sessions, self.outcome = [], None
+        self.waiting = {}  # session: the number of its step
+
+    def begin(self, settings=()):
+        self.end()
+        self.drop_schemas()
+        self.sessions, self.outcome = [Session(self.port), Session(self.port)], Outcome()
+        for session in self.sessions:
+            session.must("; ".join(["SET client_min_messages = error", "SET timezone = 'UTC'", *settings]))
+
+    def end(self):
+        """Rolls back what is open. The tables stay, so that they can be checked."""
+        for number in sorted(range(len(self.sessions)), key=lambda n: n in self.waiting):
+            session = self.sessions[number]
+            if number in self.waiting:
+                session.receive()
+            if session.status != "I":
+                session.must("ROLLBACK")
+            session.wire.close()
+        self.sessions, self.waiting = [], {}
+        return self.outcome
+
+    def drop_schemas(self):
+        names = [name for name, in self.control.must("SELECT nspname FROM pg_namespace WHERE nspname ~ '^s([0-9]|pare)'")]
+        if names:
+            self.control.must(f"DROP SCHEMA {', '.join(names)} CASCADE")
+
+    def play(self, step, suffix=""):
+        """Returns the step's answer, or None if it waits for the other session. suffix: more text for the same message."""
+        answers, number = self.outcome.answers, len(self.outcome.answers)
+        if step.session in self.waiting or step.sql == RELOAD and any(s.status != "I" for s in self.sessions):
+            raise Stuck
+        answers.append(None)
+        if step.sql == RELOAD:
+            answers[number] = self.reload()
+            return answers[number]
+        self.sessions[step.session].send(step.text(self.is_sherd) + suffix, step.data and str(step.data))
+        answers[number] = self.answer_unless_blocked(step.session)
+        other = 1 - step.session
+        if answers[number] is None:
+            self.waiting[step.session] = number
+        elif other in self.waiting and (answer := self.answer_unless_blocked(other)) is not None:
+            self.outcome.resumed[self.waiting[other]] = number
+            answers[self.waiting.pop(other)] = answer
+        return answers[number]
+
+    def answer_unless_blocked(self, number):
+        """Waits for one of two events: the answer comes, or the server says that the session waits for the other one. If that one waits
+        too, the server is about to end a deadlock."""
+        session, other = self.sessions[number], self.sessions[1 - number]
+        if other.status != "T" or 1 - number in self.waiting:
+            return session.receive()
+        seconds = 0.002
+        while seconds < PATIENCE_SECONDS:
+            answer = session.receive(seconds)
+            if answer is not None or self.control.must(f"SELECT {other.pid} = ANY (pg_blocking_pids({session.pid}))") == [("t",)]:
+                return answer
+            seconds *= 1.5
+        raise TimeoutError("a statement neither ends nor waits for a lock")
+
+    def reload(self):
+        """The case goes on in the copy, so later steps compare its definitions too."""
+        def tool(name, *arguments, text=None):
+            return subprocess.run([os.path.join(PG, name), "-h", "127.0.0.1", "-p", str(self.port), "-U", "sherd", *arguments, "sherd"],
+                                  input=text, capture_output=True, encoding="utf-8", timeout=PATIENCE_SECONDS)
+        done = tool("pg_dump", "--exclude-schema=tools", "--encoding=UTF8")
+        if done.returncode == 0:
+            self.drop_schemas()
+            done = tool("psql", "-qX", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=verbose", text=done.stdout)
+        if done.returncode == 0:
+            return Answer()
+        error = re.search(r"ERROR: +(\w{5}): (.*)", done.stderr)
+        return Answer(*error.groups()) if error else Answer("dump", done.stderr[:300])

@@ -1,0 +1,73 @@
+"""Makes a script that shows a difference shorter, and prints it."""
+import time
+
+from judge import CHECK
+from player import RELOAD
+from tree import Node, shorter, walk
+
+
+class Reducer:
+    """Drops steps, then parts of statements, as long as the same kind of difference remains and the time lasts."""
+
+    def __init__(self, judge, steps, difference, settings, seconds):
+        self.judge, self.steps, self.difference, self.settings = judge, steps[:len(judge.sherd.outcome.answers)], difference, settings
+        self.deadline = time.monotonic() + seconds
+
+    def still_differs(self, steps):
+        right = self.judge.expected(steps) if time.monotonic() < self.deadline else None
+        found = right and self.judge.first_difference(steps, right, self.settings)
+        if not found or found.kind != self.difference.kind:
+            return False
+        self.steps, self.difference = steps[:len(self.judge.sherd.outcome.answers)], found
+        return True
+
+    def drop_steps(self):
+        if self.difference.kind != CHECK:
+            self.still_differs([s for s in self.steps[:-1] if not s.is_probe] + self.steps[-1:])
+        size = max(len(self.steps) // 3, 1)
+        while size >= 1:
+            end = len(self.steps)
+            while end > 0:
+                self.still_differs(self.steps[:max(end - size, 0)] + self.steps[end:])
+                end = min(end - size, len(self.steps))
+            size //= 2
+
+    def cut_statements(self):
+        for step in reversed(self.steps):
+            for node in [n for root in (step.sql, step.data) if isinstance(root, Node) for n in walk(root)]:
+                while str(node) and self.cut(node):
+                    pass
+
+    def cut(self, node):
+        before = node.parts
+        for parts in shorter(node):
+            node.parts = parts
+            if self.still_differs(self.steps):
+                return True
+            node.parts = before
+        return False
+
+    def reduce(self):
+        """Returns the lines of the script."""
+        self.drop_steps()
+        self.cut_statements()
+        self.drop_steps()
+        right = self.judge.expected(self.steps)
+        found = right and self.judge.first_difference(self.steps, right, self.settings)
+        if not found:
+            return ["-- The difference does not show every time.", *script(self.steps, self.difference, self.settings)]
+        excuse = self.judge.excuse(self.steps, found)
+        note = [f"-- This reduced script is excused ({excuse}); --verbose prints the whole one."] if excuse else []
+        return note + script(self.steps, found, self.settings)
+
+
+def script(steps, difference, settings):
+    """As sherd gets it. With one session it can be pasted into psql."""
+    lines, has_two = [f"{s};" for s in settings], any(s.session for s in steps)
+    for at, step in enumerate(steps):
+        lines.append(f"/* {'AB'[step.session]} */ " * has_two + step.text(True) + ";" * (step.sql != RELOAD))
+        if step.data:
+            lines.append(f"{step.data}\\.")
+        if difference and at == difference.at:
+            lines += [f"--   {line}" for line in difference.text.splitlines()]
+    return lines

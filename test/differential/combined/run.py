@@ -1,0 +1,119 @@
+#!/usr/bin/python3
+"""Random scripts that combine features, on PostgreSQL 15 and on sherd. README.md explains them.
+
+  run.py --statements 200000 --jobs 3     cases from seed 1 on, until so many statements have been compared
+  run.py --seed 17 --cases 1 --verbose    one case, printed whole
+"""
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import os
+import sys
+import tempfile
+import time
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [HERE, os.path.dirname(HERE), os.path.join(HERE, "..", "..", "integration")]
+
+from case import FEATURES, LENGTH, Case  # noqa: E402
+from judge import CHECK, Judge  # noqa: E402
+from player import Player  # noqa: E402
+from postgres import Postgres, report_difference  # noqa: E402
+from reducer import Reducer, script  # noqa: E402
+from server import Server  # noqa: E402
+from wire import Lost  # noqa: E402
+
+CASES_OF_A_SERVER = 60  # the shards of dropped tables stay, so a server slows down
+POSTGRES = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "deadlock_timeout = 50ms", "synchronous_commit = off",
+            "full_page_writes = off", "wal_level = minimal", "max_wal_senders = 0", "max_wal_size = 64MB", "shared_buffers = 32MB"]
+
+
+def run_case(judge, seed, options, counts):
+    case = Case(seed, judge.postgres, options.without)
+    steps, right = case.generate()
+    if options.verbose:
+        print(f"-- seed {seed}: {' '.join(sorted(case.features))}")
+        for step, answer in zip(steps, right.answers):
+            print(*script([step], None, ()), f"--   session {step.session}: {str(answer)[:200]}", sep="\n")
+    modes = [[f"SET sherd.fast_writes = {mode}"] for mode in ("on", "off")] if judge.has_fast_writes else [[]]
+    compared = 0
+    for settings in modes:
+        difference = judge.first_difference(steps, right, settings)
+        compared = max(compared, len(judge.sherd.outcome.answers))
+        if difference is None:
+            continue
+        excuse = judge.excuse(steps, difference)
+        if excuse and not (options.explain and options.explain in excuse):
+            counts["ended early", excuse] += 1
+            if options.verbose:
+                print(f"-- ended at step {difference.at}, {steps[difference.at].sql}: {excuse}\n{difference.text}")
+            continue
+        is_new = counts["different", difference.kind] < options.examples
+        counts["different", difference.kind] += 1
+        lines = [f"-- at {str(steps[difference.at].sql)[:150]}", *(f"--   {line[:300]}" for line in difference.text.splitlines())]
+        if is_new and options.reduce > 0:
+            lines = Reducer(judge, steps, difference, settings, options.reduce).reduce()
+        report = "\n".join([f"\n-- seed {seed}: {difference.kind}", *lines])
+        counts["failures"] += report_difference(report, difference.ours, is_defect=difference.kind == CHECK)
+        break
+    played = [(s, a) for s, a in zip(steps[:compared], right.answers) if not s.is_probe]
+    counts.update(cases=1, statements=len(played), errors=sum(a.error is not None for _, a in played),
+                  waits=sum(n < compared for n in right.resumed))
+
+
+def run_cases(seeds, options):
+    """On servers of their own. If sherd is lost, the remaining cases get a new one."""
+    counts, seeds = collections.Counter(), list(seeds)
+    while seeds:
+        with Postgres(POSTGRES) as pg, Server(values={"raft.heartbeat_ms": 250, "raft.election_ms": 5000}) as server:
+            server.start()
+            judge = Judge(Player(pg.port, False), Player(server.ports["sql"], True))
+            counts["missing", "sherd_check()"] |= not judge.has_check
+            counts["missing", "sherd.fast_writes"] |= not judge.has_fast_writes
+            try:
+                while seeds:
+                    seed = seeds.pop(0)
+                    run_case(judge, seed, options, counts)
+            except (Lost, OSError, RuntimeError) as e:
+                print(f"\n-- seed {seed}: {e!r}\n{server.text()[-3000:]}", flush=True)
+                counts.update(["failures", ("different", "a server is lost, hangs or cannot drop the schemas")])
+    return counts
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--seed", type=int, default=1, help="of the first case")
+    parser.add_argument("--statements", type=int, default=5000, help="not counting the reads that only serve the comparison")
+    parser.add_argument("--cases", type=int, help="instead of --statements")
+    parser.add_argument("--jobs", type=int, default=1, help="pairs of servers at a time")
+    parser.add_argument("--without", type=lambda text: text.split(","), default=[], metavar="FEATURE,...", help=" ".join(FEATURES))
+    parser.add_argument("--reduce", type=float, default=60, metavar="SECONDS", help="the time for reducing one difference")
+    parser.add_argument("--examples", type=int, default=1, help="how many differences of a kind each pair of servers reduces")
+    parser.add_argument("--explain", metavar="TEXT", help="also reduce the cases that end early for a reason with this text")
+    parser.add_argument("--verbose", action="store_true", help="print each script with PostgreSQL's answers")
+    options = parser.parse_args()
+    if not set(options.without) <= set(FEATURES):
+        parser.error(f"the features are: {', '.join(FEATURES)}")
+    if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK):  # waiting for a disk would take most of the time
+        tempfile.tempdir = "/dev/shm"
+    begin, counts, seed = time.monotonic(), collections.Counter(), options.seed
+    with contextlib.ExitStack() as stack:
+        pool = stack.enter_context(concurrent.futures.ProcessPoolExecutor(options.jobs))
+        while (cases := options.cases or -((counts["statements"] - options.statements) // LENGTH)) > 0:
+            size = min(CASES_OF_A_SERVER, -(-cases // options.jobs))
+            parts = [range(first, min(first + size, seed + cases)) for first in range(seed, seed + cases, size)]
+            for found in pool.map(run_cases, parts, [options] * len(parts)):
+                counts.update(found)
+            seed += cases
+            if options.cases or counts["failures"]:
+                break
+    print(f"\nseeds {options.seed} to {seed - 1}: {counts['statements']} statements, of which {counts['errors']} fail and "
+          f"{counts['waits']} wait in PostgreSQL; {counts['failures']} failures; {time.monotonic() - begin:.0f} s")
+    for (title, text), count in sorted((key, n) for key, n in counts.items() if isinstance(key, tuple) and n):
+        print(f"{title:12} {count:5} {text}")
+    return int(counts["failures"] > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
