@@ -18,7 +18,7 @@ sherd_executable(sherd_sim
   SOURCES main.c child.c sherd_sim.c rows.c cluster.c client.c nemesis.c rescue.c history.c observer.c
           wl_txn.c wl_list.c wl_bank.c wl_skew.c wl_fork.c wl_count.c wl_till.c wl_unique.c wl_refs.c wl_index.c
           wl_insert.c wl_queue.c wl_gate.c wl_schema.c wl_lock.c wl_backup.c wl_rules.c index_check.c
-          wl_reshard.c wl_join.c ../lib/sim_net.c ../lib/sim_rpc.c
+          wl_reshard.c wl_join.c wl_view.c ../lib/sim_net.c ../lib/sim_rpc.c
   LINK sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(router_dir sherd_router SOURCE_DIR)

@@ -35,6 +35,11 @@ expect 400 --bug TXN_OWN_SNAPSHOT
 for bug in NO_LOCK NO_WAIT NO_READ_MAX RETIRE_EARLY; do # the other five: test/model/bugs.sh
     expect 100 --pieces 1 --bug PIECE_$bug
 done
+for bug in SEES_LATER WRITES_OVER; do
+    expect 20 --workload view --bug VIEW_$bug
+done
+expect 20 --workload view --pieces 1 --bug VIEW_SEES_PIECE
+expect 50 --workload view --pieces 400 --bug VIEW_NOT_KEPT
 expect 300 --bug TXN_READ_COLLECTED
 expect 300 --bug TXN_EARLY_COMMIT_TS
 expect 300 --bug TXN_LOSE_PREPARED

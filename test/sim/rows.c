@@ -19,7 +19,7 @@ struct slice rows_key(struct arena *a, uint8_t shard, struct slice rest)
 
 static const struct row_column layout = {.type = TYPE_BYTEA, .typmod = -1};
 
-static struct slice make_value(struct arena *a, struct slice bytes)
+struct slice rows_value(struct arena *a, struct slice bytes)
 {
     struct buf b = {0};
     struct datum d = datum_bytes(bytes);
@@ -134,7 +134,7 @@ struct status *write_one(struct fiber *f, struct arena *a, struct txn *t, struct
                          struct slice bytes, Sherd__V1__OpKind kind, bool is_last,
                          struct txn_write_result *out)
 {
-    struct txn_write w = {.kind = kind, .key = key, .value = make_value(a, bytes)};
+    struct txn_write w = {.kind = kind, .key = key, .value = rows_value(a, bytes)};
     return txn_write(f, t, a, &w, 1, ROWS_TABLE, 0, is_last, out);
 }
 

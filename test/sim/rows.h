@@ -11,6 +11,8 @@
 
 /* Keys that begin with this byte: a shard of the world has one. */
 struct slice rows_key(struct arena *a, uint8_t shard, struct slice rest);
+/* The stored form of a row with these bytes. */
+struct slice rows_value(struct arena *a, struct slice bytes);
 
 struct read_many {
     int count;

@@ -35,7 +35,7 @@ static const struct workload *const all_workloads[] = {
     &workload_txn,   &workload_list,    &workload_bank,   &workload_skew,  &workload_fork,
     &workload_count, &workload_unique,  &workload_refs,   &workload_index, &workload_insert,
     &workload_queue, &workload_gate,    &workload_schema, &workload_lock,  &workload_backup,
-    &workload_rules, &workload_reshard, &workload_join,   &workload_till,
+    &workload_view,  &workload_rules,   &workload_reshard, &workload_join, &workload_till,
 };
 enum { WORKLOADS = sizeof(all_workloads) / sizeof(all_workloads[0]) };
 enum { WORKLOADS_MIXED = WORKLOADS - 4 }; /* the last ones run only when they are asked for */
@@ -264,7 +264,8 @@ static void cut_shards(void)
     struct catalog *cat = catalog_current(router_catalog(c->nodes[1].router));
     catalog_each_table(cat, cut_table, &x);
     catalog_unref(cat);
-    for (int i = 1; i < WORLD_SHARDS && chosen[0] == &workload_txn; i++) {
+    bool has_own_keys = chosen[0] == &workload_txn || chosen[0] == &workload_view;
+    for (int i = 1; i < WORLD_SHARDS && has_own_keys; i++) {
         x.keys[x.count++] = rows_key(x.arena, (uint8_t)i, slice_str(""));
     }
     world.shards = 1 + (uint64_t)x.count;

@@ -39,6 +39,7 @@ extern const struct workload workload_insert; /* wl_insert.c: acknowledged inser
 extern const struct workload workload_queue;  /* wl_queue.c: SKIP LOCKED, NOWAIT */
 extern const struct workload workload_gate;   /* wl_gate.c: rows that are only locked */
 extern const struct workload workload_lock;   /* wl_lock.c: advisory locks */
+extern const struct workload workload_view;   /* wl_view.c: read views, inner statements */
 extern const struct workload workload_rules;  /* wl_rules.c: constraints, partitions, rewrites */
 extern const struct workload workload_backup; /* wl_backup.c: restores to moments that were seen */
 extern const struct workload workload_schema; /* wl_schema.c: schema changes, alone and with rows */

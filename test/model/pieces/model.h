@@ -39,6 +39,9 @@ enum verb {
     DO_ROLLBACK_TO = 'u',
     DO_REFRESH = 'f', /* W4: undoes the request before */
     DO_NEXT = 'n',    /* a new snapshot as in READ COMMITTED; reads are validated all the same */
+    DO_OPEN_VIEW = 'v',
+    DO_READ_VIEW = 'o',
+    DO_CHECK = 'k', /* V3: whether the key was written after the view */
     DO_ROLLBACK = 'x',
 };
 
@@ -137,7 +140,7 @@ struct shard {
 enum phase { UNBORN, RUNNING, COMMITTING, REFUSED, COMMITTED, ENDED };
 
 struct txn {
-    uint8_t phase, seq, savepoint, start, commit, attempt;
+    uint8_t phase, seq, savepoint, view, start, commit, attempt;
     uint8_t shards, writers, validated;
     /* What its client knows, for promises.c alone: */
     uint8_t written, locked; /* requests */
@@ -207,6 +210,16 @@ static inline uint8_t row_of(const struct world *w, int t, int seq)
 {
     return w->programs[t].requests[seq].verb == DO_DELETE ? 0 : (uint8_t)(1 + t * REQUESTS + seq);
 }
+/* V2: the first request whose writes the present one does not see. */
+static inline int first_hidden(const struct world *w, int t)
+{
+    const struct txn *txn = &w->s.txns[t];
+    return w->programs[t].requests[txn->seq].verb == DO_READ_VIEW ? txn->view : REQUESTS;
+}
+static inline int requests_before(int seq)
+{
+    return (1 << seq) - 1;
+}
 static inline uint8_t timestamp(struct world *w)
 {
     ASSERT(w->s.clock < NEWEST - 2 * REQUESTS);
@@ -226,6 +239,7 @@ struct top {
 
 struct top resolve(struct world *w, int t, int key, struct version v);
 struct top find(struct world *w, int t, int key, int ts);
+struct top find_in_view(struct world *w, int t, int key, int ts, int hidden_from);
 struct version as_stored(const struct top *top);
 struct work *live_work(struct world *w, int shard, int owner);
 void log_version(struct world *w, enum op_kind kind, int key, struct version v);
@@ -280,6 +294,7 @@ bool step_merge(struct world *w, int unused, int unused_too);
 /* ---- promises.c: each may set world.broken ---- */
 
 void promise_read(struct world *w, int t, int key, int ts, uint8_t row);
+void promise_rewritten(struct world *w, int t, int key, bool is_rewritten);
 void promise_lock(struct world *w, int t, int key);
 void promise_commit(struct world *w, int t);
 void promise_always(struct world *w);

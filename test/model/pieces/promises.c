@@ -33,7 +33,7 @@ static struct version truth(const struct world *w, int key, int ts)
 
 void promise_read(struct world *w, int t, int key, int ts, uint8_t row)
 {
-    int own = writes_of(w, t, key);
+    int own = writes_of(w, t, key) & requests_before(first_hidden(w, t));
     if (own != 0) {
         require(w, row == row_of(w, t, last_of(own)), "a transaction misses its own write");
         return;
@@ -42,6 +42,12 @@ void promise_read(struct world *w, int t, int key, int ts, uint8_t row)
     raise_to(&w->s.promised[key], ts);
     w->s.txns[t].read |= bit(key);
     w->s.txns[t].rows_read[key] = row;
+}
+
+void promise_rewritten(struct world *w, int t, int key, bool is_rewritten)
+{
+    int later = writes_of(w, t, key) & ~requests_before(w->s.txns[t].view);
+    require(w, is_rewritten == (later != 0), "a write after a view is misjudged");
 }
 
 void promise_lock(struct world *w, int t, int key)

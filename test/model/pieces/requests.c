@@ -75,8 +75,12 @@ static void read_key(struct world *w, int t, int key, uint8_t ts)
         x->read_at[key] = x->read_at[key] != 0 ? x->read_at[key] : ts;
         own = x->writes & w->programs[t].on_key[key];
     }
+    if (obeys(w, V2_MEMORY)) { /* work_seen() */
+        own &= requests_before(first_hidden(w, t));
+    }
     promise_read(w, t, key, ts,
-                 own != 0 ? row_of(w, t, last_of(own)) : find(w, t, key, ts).version.row);
+                 own != 0 ? row_of(w, t, last_of(own))
+                          : find_in_view(w, t, key, ts, first_hidden(w, t)).version.row);
 }
 
 /* settle(). One that has to wait has raised the cache, and is taken again. */
@@ -176,9 +180,11 @@ static void put_piece(struct world *w, int t, int key, int seq, struct top *top)
 }
 
 /* may_return() */
-static bool may_return(const struct txn *txn, int from, int to)
+static bool may_return(const struct world *w, int t, int from, int to)
 {
-    return from < to && (from < txn->savepoint || to == txn->seq);
+    const struct txn *txn = &w->s.txns[t];
+    bool is_viewed = from < txn->view && obeys(w, V2_KEPT);
+    return from < to && (from < txn->savepoint || is_viewed || to == txn->seq);
 }
 
 /* shed_write() */
@@ -188,7 +194,7 @@ static void shed_key(struct world *w, int t, int key, int chain)
     while (chain != 0) {
         int seq = __builtin_ctz((unsigned)chain);
         chain &= chain - 1;
-        if (chain != 0 && !(may_return(&w->s.txns[t], seq, __builtin_ctz((unsigned)chain)) &&
+        if (chain != 0 && !(may_return(w, t, seq, __builtin_ctz((unsigned)chain)) &&
                             obeys(w, B4_RETURN))) {
             continue;
         }
@@ -211,7 +217,7 @@ bool step_shed_end(struct world *w, int t, int shard)
     EACH (key, KEYS) {
         unsigned chain = x->writes & w->programs[t].on_key[key];
         if (chain != 0 &&
-            !(may_return(&w->s.txns[t], __builtin_ctz(x->locks[key]), __builtin_ctz(chain)) &&
+            !(may_return(w, t, __builtin_ctz(x->locks[key]), __builtin_ctz(chain)) &&
               obeys(w, B9_EARLIER))) {
             x->locks[key] = 0;
         }
@@ -291,6 +297,22 @@ static bool write_locked(struct world *w, int t, const struct request *q, bool g
         }
     }
     return gives_away || answer(w, t);
+}
+
+/* part_is_rewritten(), after part_lock() has waited for the key to land */
+static bool check_rewritten(struct world *w, int t, int key)
+{
+    if (is_flying(w, key)) {
+        return false;
+    }
+    int own = work_of(w, t, shard_of(w, key))->writes & w->programs[t].on_key[key];
+    int seq = own != 0 ? last_of(own) : NOBODY;
+    struct top top = find(w, t, key, NEWEST);
+    if (own == 0 && top.fate == OWN && obeys(w, V3_PIECE)) {
+        seq = top.version.seq;
+    }
+    promise_rewritten(w, t, key, seq >= w->s.txns[t].view);
+    return answer(w, t);
 }
 
 /* ---- going back ---- */
@@ -376,6 +398,7 @@ bool step_request(struct world *w, int t, int way)
     }
     switch (q->verb) {
     case DO_READ:
+    case DO_READ_VIEW:
     case DO_LATEST:
         ASSERT(shard_of(w, last_of(q->keys)) == shard_of(w, q->key));
         return txn->start != 0 ? read_snapshot(w, t, q) : read_latest(w, t, q);
@@ -389,6 +412,11 @@ bool step_request(struct world *w, int t, int way)
     case DO_SAVEPOINT:
         txn->savepoint = txn->seq;
         return answer(w, t);
+    case DO_OPEN_VIEW:
+        txn->view = txn->seq;
+        return answer(w, t);
+    case DO_CHECK:
+        return check_rewritten(w, t, q->key);
     case DO_ROLLBACK_TO:
         undo_from(w, t, txn->savepoint, true);
         return answer(w, t);

@@ -46,6 +46,10 @@
     X(B17_WAIT, "split", "a split waits for pieces under way")                                     \
     X(B17_DROP, "split", "it ends owners with pieces in the right half")                           \
     X(B17_COPY, "split", "it copies the records")                                                  \
+    X(V2_MEMORY, "view", "a view hides later values in memory")                                    \
+    X(V2_PIECE, "view", "and later versions in pieces")                                            \
+    X(V2_KEPT, "view", "the values that a view sees are written")                                  \
+    X(V3_PIECE, "view_undo", "a piece counts as a write after a view")                             \
     X(MERGE_DEAD, "merge", "a merge waits for the undo of the right shard")                        \
     X(MERGE_COPY, "merge", "it copies the records")                                                \
     X(P4_WATERMARK, "overtaken", "a validation looks at W again at its end")

@@ -22,6 +22,8 @@ const struct scenario scenarios[] = {
     {"overtaken", "ab", {"S ra rb wc", "S db"}, .events = {[WATERMARK] = 1}},
     {"prepared", "a", {"L wa wb s da u", "R ra rb"}, .events = {[ELECTION] = 1}, .is_split = true},
     {"two_shards", "a", {"L wa wb", "L da wb"}, .events = {[ELECTION] = 1}, .is_split = true},
+    {"view", "b", {"L wa v wa wa db oab", "S wb"}, .events = {[WATERMARK] = 1}},
+    {"view_undo", "a", {"L v wb s da u ka kb oab", "S wa"}, .events = {[WATERMARK] = 1}},
     {"split", "b", {"L wa wb", "S wb"}, .events = {[SPLIT] = 1, [WATERMARK] = 1}},
     {"merge", "b", {"L wa wb s db u", "S wb"}, .events = {[SPLIT] = 1, [MERGE] = 1}},
     {0},

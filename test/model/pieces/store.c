@@ -30,8 +30,13 @@ struct work *live_work(struct world *w, int shard, int owner)
     return t >= 0 && t < TXNS && work_of(w, t, shard)->hull != 0 ? work_of(w, t, shard) : NULL;
 }
 
-/* find(), find_older(), note_locker() */
 struct top find(struct world *w, int t, int key, int ts)
+{
+    return find_in_view(w, t, key, ts, REQUESTS);
+}
+
+/* find(), find_older(), note_locker() */
+struct top find_in_view(struct world *w, int t, int key, int ts, int hidden_from)
 {
     int shard = shard_of(w, key);
     const struct versions *all = &w->s.store[key];
@@ -47,6 +52,9 @@ struct top find(struct world *w, int t, int key, int ts)
             continue;
         }
         struct top top = resolve(w, t, key, v);
+        if (top.fate == OWN && v.seq >= hidden_from && obeys(w, V2_PIECE)) {
+            top.fate = VOID;
+        }
         if (top.fate != VOID && top.ts <= ts) {
             top.is_buried = depth > 0;
             top.is_locked = is_locked;
