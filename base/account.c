@@ -102,8 +102,32 @@ __attribute__((noinline)) static struct status *check_all(const struct account *
     return NULL;
 }
 
-struct status *account_check(const struct account *a, size_t more)
+size_t account_room(const struct account *a, size_t size)
 {
+    size_t room = SIZE_MAX;
+    if (mem_limit() != 0) {
+        size_t used = mem_used(); /* It includes the allocation itself. */
+        room = used < mem_limit() + size ? mem_limit() + size - used : 0;
+    }
+    for (; a != NULL; a = a->parent) {
+        size_t left = a->limit == 0 ? SIZE_MAX : a->used < a->limit ? a->limit - a->used : 0;
+        room = left < room ? left : room;
+    }
+    return room;
+}
+
+__attribute__((noinline)) static struct status *report_overdraft(struct account *a)
+{
+    size_t size = a->overdraft;
+    a->overdraft = 0;
+    return check_all(a, size);
+}
+
+struct status *account_check(struct account *a, size_t more)
+{
+    if (__builtin_expect(a != NULL && a->overdraft != 0, 0)) {
+        TRY(report_overdraft(a));
+    }
     if (a == NULL || (is_small_with(a, more) && !passes(a->used, more, a->limit))) {
         return NULL; /* nearly every question */
     }

@@ -17,6 +17,7 @@ struct account {
     struct account *parent;
     size_t used;
     size_t limit; /* 0 = none */
+    size_t overdraft; /* size of a buffer that passed a limit and has not been reported; or 0 */
     int refs;
     struct account *owner; /* itself or the nearest above it with on_defect; or NULL */
     void (*on_defect)(void *ctx, const char *text);
@@ -25,12 +26,15 @@ struct account {
     struct temp_quota temp;
 };
 
-/* Twice the limit and more: whoever allocates does not ask. */
-static inline bool account_is_runaway(const struct account *a)
+/* Twice the limit and more: whoever allocates does not ask. `more` is memory that is not charged. */
+static inline bool account_is_runaway(const struct account *a, size_t more)
 {
     const struct account *o = a == NULL ? NULL : a->owner;
-    return o != NULL && o->limit != 0 && o->used / 2 > o->limit + ((size_t)64 << 20);
+    return o != NULL && o->limit != 0 && (o->used + more) / 2 > o->limit + ((size_t)64 << 20);
 }
+
+/* How large an uncharged allocation may become under all limits, if it has `size` bytes now. */
+size_t account_room(const struct account *a, size_t size);
 
 /* Of the fiber that runs on this thread: fiber.c keeps it. */
 extern _Thread_local struct account *account_running;

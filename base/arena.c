@@ -147,7 +147,7 @@ static void charge(struct arena *a, const struct block *b)
     a->charged += b->size;
     a->granted = 0;
     account_charge(a->account, (ptrdiff_t)b->size);
-    if (__builtin_expect(account_is_runaway(a->account), 0) && fiber_can_be_abandoned()) {
+    if (__builtin_expect(account_is_runaway(a->account, 0), 0) && fiber_can_be_abandoned()) {
         ASSERT_MSG(false, "%zu bytes were allocated without a look at the limit",
                    account_used(a->account));
     }

@@ -1,8 +1,10 @@
 /* The byte buffer and the sticky reader of base/buf.h. */
 #include "base/buf.h"
 
+#include "account_internal.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "loop_internal.h"
 
 #include <stdio.h>
 
@@ -21,12 +23,31 @@ void buf_deinit(struct buf *b)
     *b = (struct buf){0};
 }
 
+/* The capacity for a buffer that needs `size` bytes and would double to `cap`, while the fiber works
+ * for an account. It stops at the limit, so that passing the limit takes one more call. */
+static size_t within_limits(struct buf *b, struct account *a, size_t size, size_t cap)
+{
+    size_t room = account_room(a, b->cap);
+    if (size <= room) {
+        return cap < room ? cap : room;
+    }
+    if (account_is_runaway(a, size) && fiber_can_be_abandoned()) {
+        buf_deinit(b);
+        check_abandon("a buffer has grown to twice the memory limit without a look at it");
+    }
+    a->overdraft = size;
+    return size + size / 4;
+}
+
 void buf_grow(struct buf *b, size_t n)
 {
     ASSERT_MSG(n <= SIZE_MAX / 4 && b->len <= SIZE_MAX / 4, "a buffer of absurd size");
     size_t cap = b->cap ? b->cap : BUF_FIRST_CAP;
     while (cap - b->len < n) {
         cap *= 2;
+    }
+    if (cap > ACCOUNT_SMALL && account_running != NULL) {
+        cap = within_limits(b, account_running, b->len + n, cap);
     }
     b->data = b->data == NULL ? mem_alloc(cap) : mem_realloc(b->data, cap);
     b->cap = cap;

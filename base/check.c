@@ -67,6 +67,11 @@ _Noreturn void check_failed_for_client(const char *file, int line, const char *e
     if (!fiber_can_be_abandoned()) {
         die(text);
     }
+    check_abandon(text);
+}
+
+_Noreturn void check_abandon(const char *text)
+{
     LOGE("defect", "%s", text);
     void *frames[FRAMES_MAX];
     int n = backtrace(frames, FRAMES_MAX);

@@ -1,7 +1,7 @@
 /*
  * Fibers over a loop: see base/fiber.h.
  *
- * A fiber is a stack (mmap, with a guard page below) whose top holds its struct. It is resumed only
+ * A fiber is a stack (stack.c) whose top holds its struct. It is resumed only
  * by a task of its loop's deferred queue, from the loop's own stack, and always switches back
  * there: fibers never switch to each other, so a wake-up is fair and the loop's stack stays
  * shallow.
@@ -30,12 +30,7 @@
 #include "base/slice.h"
 #include "base/turn.h"
 #include "loop_internal.h"
-
-#include <errno.h>
-#include <pthread.h>
-#include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
+#include "stack_internal.h"
 
 #ifdef SHERD_ASAN
 #include <sanitizer/asan_interface.h>
@@ -54,26 +49,6 @@ struct transfer {
 };
 fcontext_t make_fcontext(void *stack_top, size_t size, void (*fn)(struct transfer t));
 struct transfer jump_fcontext(fcontext_t to, void *data);
-
-#define STACK_KINDS 3
-#define PAGE 4096u
-
-#if defined(SHERD_ASAN) || defined(SHERD_TSAN)
-#define STACK_FACTOR 4u /* instrumented frames are larger */
-#else
-#define STACK_FACTOR 1u
-#endif
-
-static const size_t stack_bytes[STACK_KINDS] = {
-    [FIBER_STACK_SMALL] = ((size_t)256 << 10) * STACK_FACTOR,
-    [FIBER_STACK_LARGE] = ((size_t)512 << 10) * STACK_FACTOR,
-    [FIBER_STACK_PARSE] = ((size_t)8 << 20) * STACK_FACTOR,
-};
-static const int stack_keep[STACK_KINDS] = {256, 64, 2};
-/* What a cached stack may keep of the memory that it touched. */
-#define STACK_WARM_BYTES ((size_t)(32u << 10) * STACK_FACTOR)
-/* Statements end all the time, and looking is a system call: one in so many is looked at. */
-#define STACK_LARGE_LOOK_EVERY 8
 
 enum fiber_state { FIBER_READY, FIBER_RUNNING, FIBER_PARKED };
 
@@ -97,7 +72,6 @@ struct fiber {
     uint64_t deadline_ns;
     struct timer timer; /* of the deadline */
     enum fiber_state state;
-    enum fiber_stack stack_kind;
     bool is_woken;
     bool is_cancelled;
     int mask_depth;           /* > 0: cancel and deadline wait for fiber_unmask() */
@@ -105,7 +79,7 @@ struct fiber {
     uint64_t deadline_masked;
     bool is_hard; /* parked without looking at cancel and deadline */
     bool is_ended;
-    uint8_t *stack_low; /* lowest usable byte */
+    struct stack stack;
 #ifdef SHERD_ASAN
     void *fake_stack;
 #endif
@@ -136,105 +110,6 @@ struct fiber_sched {
 
 static _Thread_local struct fiber *current_fiber;
 
-/* ---- stacks ---- */
-
-struct free_stack { /* at the low end of a cached stack's top page */
-    struct free_stack *next;
-    uint8_t *low;
-};
-
-struct stack_cache {
-    struct free_stack *free[STACK_KINDS];
-    int count[STACK_KINDS];
-    unsigned large_puts;
-    bool is_registered;
-};
-
-static _Thread_local struct stack_cache stacks;
-static pthread_key_t stacks_key;
-static pthread_once_t stacks_once = PTHREAD_ONCE_INIT;
-
-static void stack_unmap(enum fiber_stack kind, uint8_t *low)
-{
-    (void)munmap(low - PAGE, stack_bytes[kind] + PAGE);
-}
-
-static void stacks_drop(void *arg)
-{
-    struct stack_cache *c = arg;
-    for (int k = 0; k < STACK_KINDS; k++) {
-        while (c->free[k] != NULL) {
-            struct free_stack *s = c->free[k];
-            c->free[k] = s->next;
-            stack_unmap((enum fiber_stack)k, s->low);
-        }
-        c->count[k] = stack_keep[k]; /* the thread is ending: keep nothing more */
-    }
-}
-
-static void stacks_key_make(void)
-{
-    ASSERT(pthread_key_create(&stacks_key, stacks_drop) == 0);
-}
-
-static uint8_t *stack_get(enum fiber_stack kind)
-{
-    struct free_stack *s = stacks.free[kind];
-    if (s != NULL) {
-        stacks.free[kind] = s->next;
-        stacks.count[kind]--;
-        return s->low;
-    }
-    size_t size = stack_bytes[kind] + PAGE;
-    uint8_t *p = mmap(NULL, size, PROT_READ | PROT_WRITE,
-                      MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
-    if (p == MAP_FAILED || mprotect(p, PAGE, PROT_NONE) != 0) {
-        fatal("could not map a fiber stack of %zu bytes: %s", size, strerror(errno));
-    }
-    return p + PAGE;
-}
-
-/* Gives back the pages of a deep excursion. */
-static void stack_cool(enum fiber_stack kind, uint8_t *low)
-{
-    size_t cold = stack_bytes[kind] > STACK_WARM_BYTES ? stack_bytes[kind] - STACK_WARM_BYTES : 0;
-    if (cold == 0 || kind == FIBER_STACK_SMALL) {
-        return;
-    }
-    if (kind == FIBER_STACK_LARGE && ++stacks.large_puts % STACK_LARGE_LOOK_EVERY != 0) {
-        return;
-    }
-    unsigned char is_resident = 0;
-    uint8_t *deepest_warm = low + cold - PAGE;
-    if (mincore(deepest_warm, PAGE, &is_resident) == 0 && (is_resident & 1) == 0) {
-        return; /* it did not get that deep */
-    }
-    (void)madvise(low, cold, MADV_DONTNEED);
-}
-
-static void stack_put(enum fiber_stack kind, uint8_t *low)
-{
-#ifdef SHERD_ASAN
-    /* The last frames were left without returning. */
-    ASAN_UNPOISON_MEMORY_REGION(low, stack_bytes[kind]);
-#endif
-    if (stacks.count[kind] >= stack_keep[kind]) {
-        stack_unmap(kind, low);
-        return;
-    }
-    if (!stacks.is_registered) {
-        stacks.is_registered = true;
-        pthread_once(&stacks_once, stacks_key_make);
-        pthread_setspecific(stacks_key, &stacks);
-    }
-    stack_cool(kind, low);
-    struct free_stack *s = (struct free_stack *)(void *)(low + stack_bytes[kind] - PAGE);
-    s->low = low;
-    s->next = stacks.free[kind];
-    stacks.free[kind] = s;
-    stacks.count[kind]++;
-}
-
 /* ---- switching ---- */
 
 static void free_fiber(struct fiber *f)
@@ -245,7 +120,7 @@ static void free_fiber(struct fiber *f)
 #ifdef SHERD_TSAN
     __tsan_destroy_fiber(f->tsan_fiber);
 #endif
-    stack_put(f->stack_kind, f->stack_low);
+    stack_put(&f->stack, f->context);
 }
 
 /* On the loop's stack: runs the fiber until it parks, yields or ends. */
@@ -257,10 +132,11 @@ static void resume(struct fiber *f)
     f->state = FIBER_RUNNING;
     sched->resumed++;
     current_fiber = f;
+    stack_switch(&f->stack);
     account_running = f->shared_depth > 0 ? NULL : f->account;
 #ifdef SHERD_ASAN
-    __sanitizer_start_switch_fiber(&sched->main_fake_stack, f->stack_low,
-                                   stack_bytes[f->stack_kind]);
+    __sanitizer_start_switch_fiber(&sched->main_fake_stack, f->stack.end,
+                                   (size_t)(f->stack.top - f->stack.end));
 #endif
 #ifdef SHERD_TSAN
     sched->main_tsan_fiber = __tsan_get_current_fiber();
@@ -272,6 +148,7 @@ static void resume(struct fiber *f)
 #endif
     (void)sched;
     current_fiber = NULL;
+    stack_switch(NULL);
     account_running = NULL;
     f->context = t.from;
     if (f->is_ended) {
@@ -348,7 +225,7 @@ void fiber_sched_destroy(struct fiber_sched *sched)
 #ifdef SHERD_TSAN
         __tsan_destroy_fiber(f->tsan_fiber);
 #endif
-        stack_put(f->stack_kind, f->stack_low);
+        stack_put(&f->stack, f->context);
     }
     mem_free(sched);
 }
@@ -358,14 +235,14 @@ static void deadline_fire(struct timer *t);
 struct fiber *fiber_spawn(struct loop *l, enum fiber_stack stack,
                           void (*fn)(struct fiber *f, void *arg), void *arg)
 {
-    uint8_t *low = stack_get(stack);
-    uint8_t *top = low + stack_bytes[stack] - FIBER_STRUCT_BYTES;
+    struct stack memory = stack_get(stack);
+    uint8_t *top = memory.top - FIBER_STRUCT_BYTES;
     struct fiber *f = (struct fiber *)(void *)top;
-    *f = (struct fiber){.loop = l, .fn = fn, .arg = arg, .stack_kind = stack, .stack_low = low};
+    *f = (struct fiber){.loop = l, .fn = fn, .arg = arg, .stack = memory};
     f->sched = sched_of(l);
     f->task.run = resume_task;
     f->timer.fire = deadline_fire;
-    f->context = make_fcontext(top, (size_t)(top - low), entry);
+    f->context = make_fcontext(top, (size_t)(top - memory.end), entry);
     list_head_init(&f->child_link);
 #ifdef SHERD_TSAN
     f->tsan_fiber = __tsan_create_fiber(0);
@@ -406,6 +283,9 @@ void fiber_set_account(struct fiber *f, struct account *a)
 {
     struct account *old = f->account;
     f->mutexes = 0;
+    if (f == current_fiber) {
+        stack_settle(&f->stack);
+    }
     f->account = a == NULL ? NULL : account_ref(a);
     if (f == current_fiber && f->shared_depth == 0) {
         account_running = a;
@@ -450,7 +330,7 @@ static void lose(struct fiber *f)
     }
     list_unlink(&f->child_link); /* a parent that works for somebody else goes on */
 #ifdef SHERD_ASAN
-    __lsan_register_root_region(f->stack_low, stack_bytes[f->stack_kind]);
+    __lsan_register_root_region(f->stack.limit, (size_t)(f->stack.top - f->stack.limit));
 #endif
 }
 
@@ -486,26 +366,6 @@ _Noreturn void fiber_abandon(const char *text)
     account_running = NULL; /* what cleans up works for nobody */
     owner->on_defect(owner->ctx, text);
     stay_away(f);
-}
-
-size_t fiber_stack_left(void)
-{
-    static _Thread_local uint8_t *thread_low;
-    uint8_t *here = __builtin_frame_address(0);
-    uint8_t *low = thread_low;
-    if (current_fiber != NULL) {
-        low = current_fiber->stack_low;
-    } else if (low == NULL) {
-        pthread_attr_t attr;
-        void *addr = here;
-        size_t size = 0;
-        if (pthread_getattr_np(pthread_self(), &attr) == 0) {
-            (void)pthread_attr_getstack(&attr, &addr, &size);
-            pthread_attr_destroy(&attr);
-        }
-        thread_low = low = addr;
-    }
-    return here > low ? (size_t)(here - low) : 0;
 }
 
 /* ---- park and wake ---- */
@@ -658,6 +518,9 @@ struct status *turn_share(struct fiber *f)
     if (f == NULL) {
         return NULL;
     }
+    if (account_running != NULL && account_running->overdraft != 0 && f->mask_depth == 0) {
+        return account_check(account_running, 0);
+    }
     struct fiber_sched *s = f->sched;
     if (!f->loop->is_now_kept) {
         return ++s->share_ns % 8 == 0 ? fiber_yield(f) : fiber_check(f);
@@ -674,20 +537,6 @@ struct status *turn_share_here(void)
 {
     bool is_for_one = account_running != NULL && account_running->owner != NULL;
     return is_for_one ? turn_share(current_fiber) : NULL;
-}
-
-struct status *turn_aside(void (*fn)(void *arg), void *arg)
-{
-    struct fiber *f = current_fiber;
-    if (f == NULL || account_running == NULL || account_running->owner == NULL) {
-        fn(arg);
-        return NULL;
-    }
-    TRY(fiber_check(f));
-    struct worker *w = worker_create(fiber_loop(f), "aside");
-    fiber_run_on(f, w, fn, arg);
-    worker_destroy(w);
-    return fiber_check(f);
 }
 
 struct status *turn_copy(void *to, const void *from, size_t n)

@@ -26,6 +26,7 @@ struct loop {
     struct list next_turn;         /* tasks that let a poll for events pass first */
     struct task *mailbox;          /* atomic; linked by link.next, newest first */
     struct fiber_sched *sched;     /* of fiber.c, made at the first fiber */
+    struct aside_pool *aside; /* or NULL */
     void (*ready)(struct loop *l); /* or NULL: the deferred queue or next_turn became non-empty */
 };
 
@@ -56,6 +57,12 @@ void watchdog_start(const volatile uint64_t *turn);
 void watchdog_turn_ended(uint64_t turn);
 /* Before *turn goes. Nothing happens when another loop is watched. */
 void watchdog_stop(const volatile uint64_t *turn);
+
+/* aside.c: ends the threads of turn_aside(). */
+void aside_pool_destroy(struct loop *l);
+
+/* check.c: logs the text and the call stack, then calls fiber_abandon(). */
+_Noreturn void check_abandon(const char *text);
 
 /* fiber.c */
 void fiber_sched_destroy(struct fiber_sched *sched);

@@ -34,7 +34,7 @@
 
 #define TASKS_PER_TURN 4096
 #define LAST_PER_TURN 4 /* what comes last may bring new work, and so on */
-#define WORKER_STACK_BYTES ((size_t)8 << 20)
+#define WORKER_STACK_BYTES ((size_t)32 << 20) /* the parser runs on workers: analyze/parse.c */
 #define SIGNALS_MAX 8
 
 struct signal_watch {
@@ -474,6 +474,7 @@ void loop_uv_destroy(struct loop *l)
         loop_begin_turn(l);
         loop_take_mailbox(l);
     } while (uv_loop_alive(&u->uv) || loop_run_deferred(l, TASKS_PER_TURN, NULL) > 0);
+    aside_pool_destroy(l);
     uv_close((uv_handle_t *)&u->wake, NULL);
     uv_close((uv_handle_t *)&u->prepare, NULL);
     uv_close((uv_handle_t *)&u->check, NULL);

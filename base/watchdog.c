@@ -11,6 +11,7 @@
  * its stack in the log; 0 is none (a profiler may want the signal).
  */
 #include "loop_internal.h"
+#include "stack_internal.h"
 
 #include "base/buf.h"
 #include "base/log.h"
@@ -31,7 +32,6 @@
 #define LOG_EACH_S 10
 #define FRAMES_MAX 40
 #define HANDLER_FRAMES 2 /* the handler's own, on top */
-#define STACK_BYTES ((size_t)64 << 10)
 
 struct watchdog {
     uint64_t turn; /* what the handler saw last */
@@ -85,12 +85,7 @@ void watchdog_start(const volatile uint64_t *turn)
                                           "Processor time of the longest turn of the loop");
     void *warm[1];
     (void)backtrace(warm, 1); /* loads what it needs */
-    stack_t old, mine = {.ss_sp = mem_alloc(STACK_BYTES), .ss_size = STACK_BYTES};
-    if (sigaltstack(NULL, &old) == 0 && (old.ss_flags & SS_DISABLE) != 0) {
-        (void)sigaltstack(&mine, NULL); /* a fiber's may be small */
-    } else {
-        mem_free(mine.ss_sp);
-    }
+    stack_for_signals(); /* a fiber's may be nearly full */
     struct sigaction act = {.sa_handler = on_tick, .sa_flags = SA_RESTART | SA_ONSTACK};
     sigemptyset(&act.sa_mask);
     struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGPROF};

@@ -19,6 +19,7 @@
 #include "base/loop_uv.h"
 #include "base/mem.h"
 #include "base/release.h"
+#include "base/stack.h"
 #include "base/tcp.h"
 #include "security.h"
 #include "witness.h"
@@ -324,6 +325,7 @@ int main(int argc, char **argv)
     signal(SIGHUP, SIG_IGN); /* until the loop takes it */
     tcp_raise_limit();
     account_survive_defects();
+    stack_catch_overflows();
     struct status *st = is_dev ? config_dev(data_dir, (uint16_t)sql_port, &m.node.config)
                                : config_load(config_path, &m.node.config);
     if (st == NULL) {

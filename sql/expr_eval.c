@@ -10,7 +10,7 @@
 #include "funcs.h"
 
 #include "base/check.h"
-#include "base/fiber.h"
+#include "base/stack.h"
 #include "base/turn.h"
 #include "kernel.h"
 #include "sql/array.h"
@@ -652,10 +652,7 @@ struct status *expr_eval(struct eval_ctx *ctx, const struct expr *e, const struc
     if (nsel == 0) {
         return NULL;
     }
-    if (fiber_stack_left() < (size_t)12 << 10) {
-        return status_hint(status_sql(LIMIT, "54001", "stack depth limit exceeded"),
-                           "The expression is nested too deeply.");
-    }
+    TRY(stack_check());
     switch (e->kind) {
     case EXPR_CONST:
     case EXPR_PARAM:

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/stack.h"
 #include "base/turn.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
@@ -22,6 +23,7 @@ static struct status *op_base_next(struct fiber *f, struct op *op, struct batch 
     struct op_base *b = (struct op_base *)op;
     FAILPOINT_ASSERT(FP_SQL_BATCH);
     *out = NULL;
+    TRY(stack_check());
     return b->run(f, b, out);
 }
 

@@ -116,7 +116,6 @@ struct analyzer {
     struct cte *union_of;      /* its UNION at the top comes next: the one that may be recursive */
     const struct place *place; /* the innermost one */
     int ntables;
-    uint32_t nexprs; /* analyzed so far: after some, others have a turn */
     size_t margin;   /* bytes that must be left in the arena; 0 = its owner's care */
     /* Expressions of descriptors: columns of this table by ordinal. */
     const Sherd__V1__TableDesc *table_expr;

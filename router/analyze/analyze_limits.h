@@ -3,12 +3,11 @@
 #define ROUTER_ANALYZE_LIMITS_H
 
 #define PARSE_BYTES_MAX ((size_t)16 << 20) /* text of one request; beyond: 54000 */
-#define PARSE_INLINE_MAX                                                                           \
-    ((size_t)128 << 10)       /* longer ones (milliseconds) are parsed on a thread of their own */
-#define PARSE_NESTING_MAX 500 /* open parentheses and CASEs; beyond: 54001 */
-#define PARSE_CHAIN_MAX 2000  /* a + b + c ..., x UNION y ...: each one is a level of the tree */
-#define PARSE_ARENA_FACTOR 64 /* an unpacked tree may take so many times the text */
-#define ANALYZE_STACK_LEFT ((size_t)40 << 10) /* recursion stops with 54001 below */
+#define PARSE_INLINE_MAX ((size_t)32 << 10) /* longer ones (milliseconds) are parsed on a thread */
+#define PARSE_INLINE_HEIGHT_MAX 400         /* and so are higher trees */
+#define PARSE_NESTING_MAX 10000             /* open parentheses and CASEs; beyond: 54001 */
+#define PARSE_CHAIN_MAX 25000               /* words and operators above each other: parse_depth.h */
+#define PARSE_TREE_BYTES_MAX ((size_t)1 << 30) /* of an unpacked tree; beyond: 53200 */
 #define PLAN_BUDGET ((size_t)512 << 20)       /* of a plan's arena */
 #define PLAN_MARGIN                                                                                \
     ((size_t)160 << 20) /* kept free for arrays that one node may need; beyond: 53200 */
@@ -16,7 +15,9 @@
     ((size_t)256 << 10)    /* for a constant expression's value while it is planned */
 #define EXPRS_A_TURN 4096  /* expressions analyzed before others have a turn: a millisecond */
 #define TARGETS_MAX 1664   /* columns of a result, as PostgreSQL */
-#define TABLES_MAX 200     /* FROM items of a statement */
+#define TABLES_MAX 20000   /* uses of tables and views in a statement, those inside views too */
+#define WITH_QUERIES_MAX 10000 /* of a statement */
+#define FROM_ITEMS_MAX 2000    /* of one FROM clause */
 #define WRITE_OPS_MAX 2048 /* key operations in one call of txn_write() */
 #define WRITE_BYTES_MAX ((size_t)1 << 20) /* ... and bytes */
 #define SPANS_MAX 4096                    /* of one fragment: IN lists beyond are filtered */

@@ -14,6 +14,7 @@
 #include "view.h"
 
 #include "analyze_limits.h"
+#include "base/stack.h"
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "sql/array.h"
@@ -22,6 +23,14 @@
 
 #include <errno.h>
 #include <stdlib.h>
+
+enum { COPIED_WEIGHT_MAX = 64, REPEATED_WEIGHT_MAX = 1 << 20 };
+
+/* For a construct that becomes a tree with several copies of e. Nested, it grows exponentially. */
+static struct status *may_repeat(const struct expr *e, size_t copies)
+{
+    return (size_t)expr_weight(e) * copies > REPEATED_WEIGHT_MAX ? stack_too_deep() : NULL;
+}
 
 /* ---- types ---- */
 
@@ -328,6 +337,8 @@ struct status *make_row_op(struct analyzer *z, const char *op, int n, struct exp
     TRY(make_op(z, op, left[n - 1], right[n - 1], location, &e));
     for (int i = n - 2; i >= 0; i--) {
         struct expr *less, *equal;
+        TRY(may_repeat(left[i], 2));
+        TRY(may_repeat(right[i], 2));
         TRY(make_op(z, strict, left[i], right[i], location, &less));
         TRY(make_op(z, "=", left[i], right[i], location, &equal));
         e = expr_bool(
@@ -515,6 +526,7 @@ static struct status *node_in(struct analyzer *z, struct scope *sc, const PgQuer
     type_oid common, lt, rt, result;
     if (status_consume(resolve_common(z, types, (int)n + 1, "IN", &common)) ||
         !type_has_order(common)) {
+        TRY(may_repeat(args[0], n));
         struct expr **terms = ARENA_ARRAY(z->a, struct expr *, n);
         for (size_t i = 0; i < n; i++) {
             TRY(make_op(z, negate ? "<>" : "=", args[0], args[i + 1], a->location, &terms[i]));
@@ -625,6 +637,41 @@ static struct status *node_distinct(struct analyzer *z, struct scope *sc, const 
     return NULL;
 }
 
+/* A placeholder for e, which once_around() defines. */
+static struct expr *placeholder(struct analyzer *z, const struct expr *e)
+{
+    struct expr *v = ARENA_NEW(z->a, struct expr);
+    *v = (struct expr){.kind = EXPR_VALUE,
+                       .type = e->type,
+                       .typmod = e->typmod,
+                       .negate = true,
+                       .collation = collation_of(z->q, e),
+                       .location = e->location};
+    return v;
+}
+
+/* What stands for e where it is used several times: itself, unless it would give other values, or is
+ * so large that nesting would multiply it. */
+static struct expr *once_value(struct analyzer *z, struct expr *e)
+{
+    return expr_weight(e) > COPIED_WEIGHT_MAX || expr_is_volatile(e) ? placeholder(z, e) : e;
+}
+
+/* `user` has `value`, which stands for e, in it. */
+static struct expr *once_around(struct analyzer *z, struct expr *e, const struct expr *value,
+                                struct expr *user)
+{
+    if (value == e) {
+        return user;
+    }
+    struct expr *once = expr_bool(z->a, EXPR_ONCE, 2, (struct expr *[]){e, user});
+    once->type = user->type;
+    once->typmod = user->typmod;
+    once->collation = collation_of(z->q, user);
+    once->location = user->location;
+    return once;
+}
+
 /* x op bound. *io_value: x, once it is analyzed. */
 static struct status *bound_test(struct analyzer *z, struct scope *sc, const char *op,
                                  const PgQuery__Node *x, struct expr **io_value,
@@ -648,7 +695,10 @@ static struct status *node_between(struct analyzer *z, struct scope *sc, const P
     const PgQuery__List *l = a->rexpr->list;
     struct expr *t[4];
     const PgQuery__Node *x = a->lexpr, *lo = l->items[0], *hi = l->items[1];
-    struct expr *value = NULL;
+    struct expr *subject = NULL;
+    TRY(as_row(x) == NULL ? analyze_expr(z, sc, x, &subject) : NULL);
+    bool is_large = subject != NULL && expr_weight(subject) > COPIED_WEIGHT_MAX;
+    struct expr *value = is_large ? placeholder(z, subject) : subject;
     const char *low_op = negate ? "<" : ">=", *high_op = negate ? ">" : "<=";
     enum expr_kind inner = negate ? EXPR_OR : EXPR_AND, outer = negate ? EXPR_AND : EXPR_OR;
     TRY(bound_test(z, sc, low_op, x, &value, lo, a->location, &t[0]));
@@ -660,35 +710,8 @@ static struct status *node_between(struct analyzer *z, struct scope *sc, const P
         struct expr *swapped = expr_bool(z->a, inner, 2, t + 2);
         *out = expr_bool(z->a, outer, 2, (struct expr *[]){*out, swapped});
     }
+    *out = is_large ? once_around(z, subject, value, *out) : *out;
     return NULL;
-}
-
-/* What stands for e where it is used several times: itself, unless it would give other values. */
-static struct expr *once_value(struct analyzer *z, struct expr *e)
-{
-    if (!expr_is_volatile(e)) {
-        return e;
-    }
-    struct expr *v = ARENA_NEW(z->a, struct expr);
-    *v = (struct expr){.kind = EXPR_VALUE,
-                       .type = e->type,
-                       .typmod = e->typmod,
-                       .negate = true,
-                       .location = e->location};
-    return v;
-}
-
-/* `user` has once_value() of e in it. */
-static struct expr *once_around(struct analyzer *z, struct expr *e, struct expr *user)
-{
-    if (!expr_is_volatile(e)) {
-        return user;
-    }
-    struct expr *once = expr_bool(z->a, EXPR_ONCE, 2, (struct expr *[]){e, user});
-    once->type = user->type;
-    once->typmod = user->typmod;
-    once->location = user->location;
-    return once;
 }
 
 static struct status *node_nullif(struct analyzer *z, struct scope *sc, const PgQuery__AExpr *a,
@@ -697,8 +720,8 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
     struct expr *l, *r, *test;
     TRY(analyze_expr(z, sc, a->lexpr, &l));
     TRY(analyze_expr(z, sc, a->rexpr, &r));
-    struct expr *subject = l;
-    l = once_value(z, subject);
+    struct expr *subject = l, *value = once_value(z, subject);
+    l = value;
     TRY(make_op(z, "=", l, r, a->location, &test));
     /* The result is the left side as the comparison takes it: varchar as text, numeric beside
      * float8 as float8. */
@@ -715,7 +738,7 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
     e->typmod = l->typmod;
     e->has_else = true;
     e->location = a->location;
-    *out = once_around(z, subject, e);
+    *out = once_around(z, subject, value, e);
     return NULL;
 }
 
@@ -813,12 +836,13 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
         TRY(analyze_expr(z, sc, c->arg, &subject));
         TRY(coerce_unknown(z, &subject));
     }
+    struct expr *value = subject != NULL ? once_value(z, subject) : NULL;
     for (int i = 0; i < n; i++) {
         const PgQuery__CaseWhen *w = c->args[i]->case_when;
         struct expr *test;
         TRY(analyze_expr(z, sc, w->expr, &test));
         if (subject != NULL) {
-            TRY(make_op(z, "=", once_value(z, subject), test, w->location, &test));
+            TRY(make_op(z, "=", value, test, w->location, &test));
         }
         TRY(coerce_bool(z, test, "CASE/WHEN", &args[2 * i]));
         TRY(analyze_expr(z, sc, w->result, &results[i + 1]));
@@ -848,7 +872,7 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
     for (int i = 0; i <= n; i++) {
         e->typmod = i == 0 || e->typmod == results[i]->typmod ? results[i]->typmod : -1;
     }
-    *out = subject != NULL ? once_around(z, subject, e) : e;
+    *out = once_around(z, subject, value, e);
     return NULL;
 }
 
@@ -1053,11 +1077,7 @@ static struct status *node_subscript(struct analyzer *z, struct scope *sc,
 static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                                 struct expr **out)
 {
-    TRY(analyze_stack_check());
-    TRY(arena_reserve(z->a, z->margin));
-    if (++z->nexprs % EXPRS_A_TURN == 0 && z->f != NULL) {
-        TRY(fiber_yield(z->f));
-    }
+    TRY(query_step(z->q, z->f, z->margin));
     if (n == NULL) {
         return unsupported(z, -1, "empty expression");
     }
@@ -1128,7 +1148,8 @@ struct status *analyze_expr(struct analyzer *z, struct scope *sc, const PgQuery_
 {
     TRY(node_expr(z, sc, n, out));
     trace_expr(z, sc, n, *out);
-    return NULL;
+    /* In a deep expression, most of the work is done on the way back up. */
+    return (*out)->nargs > 0 ? query_step(z->q, z->f, 0) : NULL;
 }
 
 struct status *analyze_cond(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,

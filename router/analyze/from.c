@@ -431,7 +431,6 @@ static struct status *join_alias(struct analyzer *z, struct scope *sc, const PgQ
 static struct status *from_join(struct analyzer *z, struct scope *sc, const PgQuery__JoinExpr *j,
                                 struct rel **out)
 {
-    TRY(analyze_stack_check());
     static const enum join_kind kinds[] = {JOIN_INNER, JOIN_INNER, JOIN_LEFT, JOIN_FULL,
                                            JOIN_RIGHT};
     if ((int)j->jointype < 1 || (int)j->jointype > 4) {
@@ -484,6 +483,10 @@ static struct status *from_item(struct analyzer *z, struct scope *sc, const PgQu
                                 struct rel **left_io, struct rel **out)
 {
     bool lateral = false;
+    TRY(query_step(z->q, z->f, z->margin));
+    if (sc->nitems >= FROM_ITEMS_MAX) {
+        return status_sql(LIMIT, "54001", "a FROM clause may have %d items", FROM_ITEMS_MAX);
+    }
     switch ((int)n->node_case) {
     case PG_QUERY__NODE__NODE_RANGE_VAR:
         TRY(from_table(z, sc, n->range_var, out));

@@ -1,22 +1,25 @@
 /*
  * Statement text to libpg_query's tree. The only file that calls libpg_query.
  *
- * The parser recurses with the nesting of the text, so (1) a scanner bounds nesting and chains
- * first (parse_depth.c), (2) the parse and the unpacking of its protobuf run on a fiber with an 8
- * MB stack, a long text's on a worker thread. The tree is unpacked into an arena with a budget by
- * the size of the text: a bump of a pointer per node, freed all at once. Fields of a newer library
- * are not kept. Nothing of libpg_query's memory survives the call.
+ * The library recurses with the height of the tree and does not look at its stack. So a scanner bounds
+ * the height first (parse_depth.c), and a high tree or a long text is parsed on a thread, whose
+ * stack has room for that bound while the loop goes on. The tree is unpacked into an arena: a bump
+ * of a pointer per node, freed all at once. Fields of a newer library are not kept. Nothing of
+ * libpg_query's memory survives the call.
  */
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "parse_depth.h"
 #include "token.h"
 
-#include "base/loop.h"
+#include "base/stack.h"
+#include "base/turn.h"
 
 #include <pg_query.h>
 
 #include <strings.h>
+
+#define STACK_BYTES_A_LEVEL ((size_t)8 << 10) /* a generous figure for the libraries */
 
 struct parsed {
     struct arena *arena;
@@ -30,15 +33,23 @@ struct parse_job {
     struct status *st;
 };
 
+struct unpacking {
+    struct arena *arena;
+    struct status *st; /* why an allocation was refused */
+};
+
+/* protobuf-c calls it at each level of its recursion, and gives up when it returns NULL. */
 static void *unpack_alloc(void *ctx, size_t size)
 {
-    struct arena *a = ctx;
-    struct status *st = arena_reserve(a, size);
-    if (st != NULL) {
-        status_free(st);
-        return NULL; /* protobuf-c gives up and returns NULL */
-    }
-    return arena_alloc(a, size);
+    struct unpacking *u = ctx;
+    u->st = u->st != NULL ? u->st : stack_check();
+    u->st = u->st != NULL ? u->st : arena_reserve(u->arena, size);
+    return u->st == NULL ? arena_alloc(u->arena, size) : NULL;
+}
+
+static struct status *unpack_error(const struct unpacking *u)
+{
+    return u->st != NULL ? u->st : status_new(INTERNAL, "the result of the parser cannot be read");
 }
 
 static void unpack_free(void *ctx, void *p)
@@ -85,8 +96,7 @@ static struct status *syntax_error(const PgQueryError *e)
     struct status *st;
     if (strstr(e->message, "memory exhausted") != NULL ||
         strstr(e->message, "stack depth") != NULL) {
-        st = status_hint(status_sql(LIMIT, "54001", "stack depth limit exceeded"),
-                         "The statement nests too deeply; split it.");
+        st = stack_too_deep();
     } else if (strncmp(e->message, "unterminated", 12) != 0 &&
                strstr(e->message, "not supported") != NULL) {
         st = status_sql(UNSUPPORTED, "0A000", "%s", e->message);
@@ -103,26 +113,45 @@ static void parse_run(struct parse_job *job)
     if (r.error != NULL) {
         job->st = syntax_error(r.error);
     } else {
-        ProtobufCAllocator alloc = {unpack_alloc, unpack_free, p->arena};
+        struct unpacking u = {.arena = p->arena};
+        ProtobufCAllocator alloc = {unpack_alloc, unpack_free, &u};
         p->tree = pg_query__parse_result__unpack(&alloc, r.parse_tree.len,
                                                  (const uint8_t *)r.parse_tree.data);
-        if (p->tree == NULL) {
-            job->st = status_hint(status_sql(LIMIT, "54000", "statement is too complex"),
-                                  "Split it into several statements.");
-        }
+        job->st = p->tree == NULL ? unpack_error(&u) : NULL;
     }
     pg_query_free_protobuf_parse_result(r);
 }
 
-static void parse_fiber(struct fiber *f, void *arg)
+static struct status *measure(struct slice sql, int *out_height)
 {
-    (void)f;
-    parse_run(arg);
+    int nesting;
+    parse_depth(sql, PARSE_NESTING_MAX, PARSE_CHAIN_MAX, &nesting, out_height);
+    if (nesting > PARSE_NESTING_MAX || *out_height > PARSE_CHAIN_MAX) {
+        return status_detail(stack_too_deep(),
+                             "A statement may nest %d parentheses, and one expression may chain %d "
+                             "words and operators.",
+                             PARSE_NESTING_MAX, PARSE_CHAIN_MAX);
+    }
+    return NULL;
 }
 
 static void parse_work(void *arg)
 {
-    parse_run(arg);
+    struct parse_job *job = arg;
+    int height;
+    job->st = measure(job->sql, &height);
+    if (job->st == NULL) {
+        parse_run(job);
+    }
+}
+
+/* Whether the text can be parsed on the caller's stack without keeping the loop busy. */
+static bool is_small(struct slice sql)
+{
+    int height = 0;
+    return sql.len <= PARSE_INLINE_MAX && !status_consume(measure(sql, &height)) &&
+           height <= PARSE_INLINE_HEIGHT_MAX &&
+           fiber_stack_left() > (size_t)(height + 16) * STACK_BYTES_A_LEVEL;
 }
 
 static struct status *parse_check(struct slice sql)
@@ -137,13 +166,6 @@ static struct status *parse_check(struct slice sql)
     if (sql.len > 0 && memchr(sql.data, 0, sql.len) != NULL) {
         return status_sql(INVALID, "22021", "invalid byte sequence for encoding \"UTF8\": 0x00");
     }
-    int nesting, chain;
-    parse_depth(sql, PARSE_NESTING_MAX, PARSE_CHAIN_MAX, &nesting, &chain);
-    if (nesting > PARSE_NESTING_MAX || chain > PARSE_CHAIN_MAX) {
-        return status_hint(status_sql(LIMIT, "54001", "stack depth limit exceeded"),
-                           "A statement may nest %d levels deep and chain %d operators.",
-                           PARSE_NESTING_MAX, PARSE_CHAIN_MAX);
-    }
     return NULL;
 }
 
@@ -157,10 +179,11 @@ bool token_is_word(const struct slice *token, const char *word)
  * just the text, for archive/command.c. */
 static bool parse_own(struct parsed *p)
 {
+    enum { OWN_BYTES_MAX = 128 << 10 };
     struct arena *a = p->arena;
     const struct slice *t = NULL;
     char *text = (char *)(uintptr_t)p->sql.data;
-    if (p->sql.len > PARSE_INLINE_MAX || status_consume(parse_tokens(a, text, &t)) || t == NULL) {
+    if (p->sql.len > OWN_BYTES_MAX || status_consume(parse_tokens(a, text, &t)) || t == NULL) {
         return false;
     }
     bool is_verb = token_is_word(t, "create") || token_is_word(t, "alter") ||
@@ -190,27 +213,20 @@ static bool parse_own(struct parsed *p)
 struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out)
 {
     TRY(parse_check(sql));
-    struct arena *a = arena_create(((size_t)1 << 20) + sql.len * PARSE_ARENA_FACTOR);
+    struct arena *a = arena_create(PARSE_TREE_BYTES_MAX);
     struct parsed *p = ARENA_NEW(a, struct parsed);
     p->arena = a;
     p->sql =
         slice_make(arena_strndup(a, sql.len == 0 ? (const void *)"" : sql.data, sql.len), sql.len);
     struct parse_job job = {.sql = p->sql, .out = p};
-    if (f != NULL && sql.len > PARSE_INLINE_MAX) {
-        /* Rare, and so long that the start of a thread does not matter; the loop goes on meanwhile.
-         */
-        struct worker *w = worker_create(fiber_loop(f), "parse");
-        fiber_run_on(f, w, parse_work, &job);
-        worker_destroy(w);
-    } else if (f == NULL || fiber_stack_left() > ((size_t)6 << 20)) {
+    if (is_small(p->sql)) {
         parse_run(&job);
+    } else if (f != NULL) {
+        turn_on_thread(f, parse_work, &job);
     } else {
-        struct fan fan;
-        fan_init(&fan);
-        fan_spawn(f, &fan, FIBER_STACK_PARSE, parse_fiber, &job);
-        fan_wait(f, &fan);
+        parse_work(&job);
     }
-    if (job.st != NULL && !parse_own(p)) {
+    if (job.st != NULL && (job.st->code == STATUS_LIMIT || !parse_own(p))) {
         arena_destroy(a);
         return job.st;
     }
@@ -227,14 +243,15 @@ struct status *parse_tokens(struct arena *a, const char *text, const struct slic
         return status_sql(LIMIT, "54000", "a block may be %d bytes long", BYTES_MAX);
     }
     PgQueryScanResult r = pg_query_scan(text);
-    ProtobufCAllocator alloc = {unpack_alloc, unpack_free, a};
+    struct unpacking u = {.arena = a};
+    ProtobufCAllocator alloc = {unpack_alloc, unpack_free, &u};
     struct status *st = r.error != NULL ? syntax_error(r.error) : NULL;
     const PgQuery__ScanResult *scan =
         st == NULL ? pg_query__scan_result__unpack(&alloc, r.pbuf.len, (uint8_t *)r.pbuf.data)
                    : NULL;
     pg_query_free_scan_result(r);
     if (scan == NULL) {
-        return st != NULL ? st : status_sql(LIMIT, "54000", "statement is too complex");
+        return st != NULL ? st : unpack_error(&u);
     }
     struct slice *tokens = ARENA_ARRAY(a, struct slice, scan->n_tokens + 1);
     for (size_t i = 0; i < scan->n_tokens; i++) {

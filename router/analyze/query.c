@@ -2,8 +2,18 @@
 #include "analyze.h"
 
 #include "base/check.h"
+#include "base/stack.h"
+#include "base/turn.h"
 #include "catalog/collation.h"
 #include "collate.h"
+
+struct status *query_step(const struct query *q, struct fiber *f, size_t margin)
+{
+    enum { SMALL_VARS = 200, SMALL_BYTES = 256 << 10 };
+    TRY(stack_check());
+    TRY(arena_reserve(q->arena, margin));
+    return q->nvars > SMALL_VARS || arena_used(q->arena) > SMALL_BYTES ? turn_share(f) : NULL;
+}
 
 int query_var(struct query *q, const char *name, type_oid type, int32_t typmod)
 {

@@ -264,6 +264,7 @@ struct query {
     bool refuses_policies;
     bool has_locks;
     bool wants_values;        /* a literal means something else than a parameter of its type */
+    bool assumes_default_io;  /* shards print or read values for it, with the default settings */
     bool notifies;            /* calls pg_notify() */
     bool shows_catalog;       /* by a system relation */
     enum large_use large_use; /* the most that one of its calls does */
@@ -278,6 +279,9 @@ struct query {
 
 /* ---- rel and expression helpers (query.c) ---- */
 
+/* Call it for each node that is made or rewritten. It checks the stack, and that the arena has
+ * `margin` bytes left. In a large statement it also lets other fibers run and reports a cancel. */
+struct status *query_step(const struct query *q, struct fiber *f, size_t margin) STATUS_MUST_CHECK;
 int query_var(struct query *q, const char *name, type_oid type, int32_t typmod);
 /* With the type, domain and collation of the expression, or of the column. */
 int query_var_of(struct query *q, const char *name, const struct expr *e);

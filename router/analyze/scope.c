@@ -11,6 +11,7 @@
 #include "rights.h"
 #include "system_column.h"
 
+#include "base/stack.h"
 #include "catalog/extension.h"
 #include "catalog/names.h"
 
@@ -31,11 +32,7 @@ struct status *at(struct analyzer *z, struct status *st, int location)
 
 struct status *analyze_stack_check(void)
 {
-    if (fiber_stack_left() < ANALYZE_STACK_LEFT) {
-        return status_hint(status_sql(LIMIT, "54001", "stack depth limit exceeded"),
-                           "The statement nests too deeply; split it.");
-    }
-    return NULL;
+    return stack_check();
 }
 
 struct status *unsupported(struct analyzer *z, int location, const char *fmt, ...)

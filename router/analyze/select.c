@@ -767,17 +767,12 @@ static struct status *setop_sides(struct analyzer *z, struct scope *sc,
     return st;
 }
 
-static struct status *setop(struct analyzer *z, struct scope *sc, const PgQuery__SelectStmt *s,
-                            struct cte *self, struct block *out)
+/* The set operation over its analyzed sides. */
+static struct status *setop_combine(struct analyzer *z, const PgQuery__SelectStmt *s,
+                                    struct cte *self, struct block l, struct block r,
+                                    struct block *out)
 {
     static const char *const names[] = {"", "", "UNION", "INTERSECT", "EXCEPT"};
-    struct block l, r;
-    if (s->n_locking_clause > 0) {
-        return status_sql(UNSUPPORTED, "0A000",
-                          "FOR UPDATE is not allowed with UNION/INTERSECT/EXCEPT");
-    }
-    TRY(setop_sides(z, sc, s, self, &l, &r));
-    TRY(self != NULL ? search_next_rows(z, self, &r) : NULL);
     bool recurses = self != NULL && self->self_location >= 0;
     if (l.nouts != r.nouts) {
         struct expr **first = r.nouts == 0 ? NULL : defining_expr(r.rel, r.outs[0]);
@@ -833,11 +828,59 @@ static struct status *setop(struct analyzer *z, struct scope *sc, const PgQuery_
     return NULL;
 }
 
+/* A UNION without clauses of its own. */
+static bool is_bare_union(const PgQuery__SelectStmt *s)
+{
+    return s->op == PG_QUERY__SET_OPERATION__SETOP_UNION && s->with_clause == NULL &&
+           s->n_sort_clause == 0 && s->limit_offset == NULL && s->limit_count == NULL &&
+           s->n_locking_clause == 0;
+}
+
+/* The grammar nests a UNION b UNION c to the left. This takes the branches in a loop instead. */
+static struct status *union_chain(struct analyzer *z, struct scope *sc,
+                                  const PgQuery__SelectStmt *top, struct block *out)
+{
+    int n = 1;
+    for (const PgQuery__SelectStmt *s = top->larg; is_bare_union(s); s = s->larg) {
+        n++;
+    }
+    const PgQuery__SelectStmt **unions = ARENA_ARRAY(z->a, const PgQuery__SelectStmt *, n);
+    for (int i = n - 1; i >= 0; i--) {
+        unions[i] = i == n - 1 ? top : unions[i + 1]->larg;
+    }
+    TRY(analyze_select_raw(z, sc, unions[0]->larg, out, NULL));
+    for (int i = 0; i < n; i++) {
+        struct block branch;
+        TRY(analyze_select_raw(z, sc, unions[i]->rarg, &branch, NULL));
+        TRY(setop_combine(z, unions[i], NULL, *out, branch, out));
+        if (unions[i] != top) {
+            trace_select(z, unions[i], out);
+        }
+    }
+    return NULL;
+}
+
+static struct status *setop(struct analyzer *z, struct scope *sc, const PgQuery__SelectStmt *s,
+                            struct cte *self, struct block *out)
+{
+    if (s->n_locking_clause > 0) {
+        return status_sql(UNSUPPORTED, "0A000",
+                          "FOR UPDATE is not allowed with UNION/INTERSECT/EXCEPT");
+    }
+    if (self == NULL && s->op == PG_QUERY__SET_OPERATION__SETOP_UNION) {
+        return union_chain(z, sc, s, out);
+    }
+    struct block l, r;
+    TRY(setop_sides(z, sc, s, self, &l, &r));
+    TRY(self != NULL ? search_next_rows(z, self, &r) : NULL);
+    return setop_combine(z, s, self, l, r, out);
+}
+
 struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
                                   const PgQuery__SelectStmt *s, struct block *out,
                                   struct scope **out_scope)
 {
-    TRY(analyze_stack_check());
+    TRY(query_step(z->q, z->f, z->margin));
     struct scope *sc = scope_new(z, parent);
     struct cte *self = z->union_of;
     z->union_of = NULL;

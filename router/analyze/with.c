@@ -17,6 +17,8 @@
 #include "analyze_limits.h"
 #include "rel_facts.h"
 
+enum { LAZY_QUERIES_MAX = 100 };
+
 static struct status *cte_analyze(struct analyzer *z, struct cte *c);
 
 static bool is_select(const PgQuery__Node *n)
@@ -50,6 +52,7 @@ struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery_
     sc->ctes = ARENA_ARRAY(z->a, struct cte *, w->n_ctes);
     for (size_t i = 0; i < w->n_ctes; i++) {
         const PgQuery__CommonTableExpr *ce = w->ctes[i]->common_table_expr;
+        TRY(query_step(z->q, z->f, z->margin));
         for (int k = 0; k < sc->nctes; k++) {
             if (strcmp(sc->ctes[k]->name, ce->ctename) == 0) {
                 return at(z,
@@ -63,10 +66,10 @@ struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery_
             TRY(check_write(z, sc, ce));
         }
 
-        if (z->q->nctes == TABLES_MAX * 4) {
+        if (z->q->nctes == WITH_QUERIES_MAX) {
             return at(
                 z,
-                status_sql(LIMIT, "54001", "a statement may have %d WITH queries", TABLES_MAX * 4),
+                status_sql(LIMIT, "54001", "a statement may have %d WITH queries", WITH_QUERIES_MAX),
                 ce->location);
         }
         if ((z->q->nctes & (z->q->nctes - 1)) == 0) {
@@ -88,8 +91,10 @@ struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery_
         z->q->ctes[z->q->nctes++] = c;
         sc->ctes[sc->nctes++] = c;
     }
+    /* In a long list each query may read the one before it. Taken in order, they do not nest. */
+    bool is_long = sc->nctes > LAZY_QUERIES_MAX && z->open_cte == NULL;
     for (int i = 0; i < sc->nctes; i++) {
-        if (!is_select(sc->ctes[i]->query)) {
+        if (is_long || !is_select(sc->ctes[i]->query)) {
             TRY(cte_analyze(z, sc->ctes[i]));
         }
     }

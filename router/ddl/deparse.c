@@ -201,7 +201,7 @@ struct status *deparse_statement(struct ddl *d, PgQuery__Node *statement, char *
     struct deparse_job job = {.d = d, .statement = statement};
     struct fan fan;
     fan_init(&fan);
-    fan_spawn(d->f, &fan, FIBER_STACK_PARSE, deparse_fiber, &job);
+    fan_spawn(d->f, &fan, FIBER_STACK_LARGE, deparse_fiber, &job);
     fan_wait(d->f, &fan);
     TRY(job.st);
     *out = job.out;

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/long_bytes.h"
+#include "base/stack.h"
 #include "base/turn.h"
 #include "join.h"
 #include "plan/append.h"
@@ -349,7 +350,11 @@ static struct status *open_over(struct run *r, struct arena *a, const struct pno
 
 struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
 {
-    TRY(analyze_stack_check());
+    enum { SMALL_PLAN_NODES = 100 };
+    TRY(stack_check());
+    if (r->plan->nnodes > SMALL_PLAN_NODES) {
+        TRY(turn_share(r->f));
+    }
     if (n->kind == P_JOIN) {
         TRY(join_open(r, a, n, out));
     } else if (n->kind == P_SETOP) {

@@ -501,7 +501,7 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
         given = &own;
     }
     bool is_never = given->n == 0;
-    if (s->needs_bind && s->filter != NULL && !is_never) {
+    if (s->filter != NULL && !is_never) {
         TRY(filter_is_never(r, a, s->filter, &is_never));
     }
     if (is_never) {

@@ -8,6 +8,7 @@
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
+#include "large_query.h"
 #include "rewrite.h"
 
 enum { CLASS_MAX = 10, IMPLYING_MAX = 256, BRANCHES_MAX = 32 };
@@ -454,8 +455,7 @@ static struct order_wish taken_below(const struct rel *r, struct order_wish firs
 
 static struct rel *order(struct planner *p, struct rel *r, struct order_wish first)
 {
-    p->st = p->st != NULL ? p->st : analyze_stack_check();
-    if (r == NULL || r->estimate != NULL || p->st != NULL) {
+    if (r == NULL || r->estimate != NULL || planner_step(p) != NULL) {
         return r;
     }
     if (is_orderable(r)) {
@@ -466,7 +466,7 @@ static struct rel *order(struct planner *p, struct rel *r, struct order_wish fir
     p->repeats += repeats;
     r->right = order(p, r->right, (struct order_wish){0});
     p->repeats -= repeats;
-    if (!p->estimates->is_informed || p->repeats > 0 || p->st != NULL) {
+    if (!p->estimates->is_informed || p->repeats > 0 || planner_step(p) != NULL) {
         return r;
     }
     return r->kind == REL_AGG                                ? aggregate_early(p, r)

@@ -10,6 +10,7 @@
  *
  * Terms with volatile functions stay where they were written.
  */
+#include "large_query.h"
 #include "rewrite.h"
 
 #include "analyze/rel_facts.h"
@@ -532,7 +533,8 @@ static struct rel *push_project(struct planner *p, struct rel *r, struct cond_li
     }
     for (int i = 0; i < conds->n; i++) {
         struct expr *e = expr_substitute(p, conds->e[i], r->nvars, r->vars, r->exprs);
-        if (has_subplan || expr_is_volatile(e)) { /* other volatile columns keep no term above */
+        /* Other volatile columns keep no term above. */
+        if (has_subplan || expr_is_volatile(e) || !planner_may_push(p, i, conds->e[i], e)) {
             cond_add(p, &above, conds->e[i]);
         } else {
             cond_add(p, &below, e);
@@ -645,6 +647,9 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
 {
     struct cond_list l = {nconds, nconds, conds};
     struct rel distinct_keys;
+    if (planner_step(p) != NULL) {
+        return r; /* the plan is given up */
+    }
     if (r->guard != NULL) {
         return push_guarded(p, r, &l);
     }
@@ -658,6 +663,7 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
     case REL_PROJECT:
         return push_project(p, r, &l);
     case REL_SETOP:
+        union_balance(p, r);
         return push_setop(p, r, &l);
     case REL_SORT:
         return push_through(p, r, &l, r);

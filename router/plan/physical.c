@@ -7,6 +7,7 @@
  */
 #include "analyze/collate.h"
 #include "estimate.h"
+#include "large_query.h"
 #include "system_keys.h"
 
 #include "analyze/analyze.h"
@@ -252,7 +253,8 @@ static void push_walk(struct push_check *c, const struct expr *e)
     is_new_form |= type_is_record(e->type) || type_is_record(type_element(e->type));
     /* A row of more fields than a call in a fragment has arguments, or of none. */
     c->bad |= e->kind == EXPR_CALL && type_is_record(e->type) && (e->nargs > 100 || e->nargs == 0);
-    if (e->kind == EXPR_DOMAIN || (!c->knows_new && (is_new_form || type_is_new(e->type)))) {
+    if (e->kind == EXPR_DOMAIN || e->kind == EXPR_ONCE || e->kind == EXPR_VALUE ||
+        (!c->knows_new && (is_new_form || type_is_new(e->type)))) {
         c->bad = true;
     }
     if (e->kind == EXPR_SUBPLAN && (e->nargs > (e->subkind == SUBPLAN_ROW ? 1 : 0) ||
@@ -275,7 +277,9 @@ bool is_pushable(const struct planner *p, const struct expr *e)
         return false;
     }
     int reads = expr_reads(e); /* shards know neither the session's formats nor its time */
-    return reads == 0 || (reads == IO_STYLE && type_io_key(p->env->io) == 0);
+    bool by_default = reads == IO_STYLE && type_io_key(p->env->io) == 0;
+    p->q->assumes_default_io |= by_default;
+    return reads == 0 || by_default;
 }
 
 bool needs_bind(const struct expr *e)
@@ -899,7 +903,6 @@ static struct status *build_distinct(struct planner *p, struct rel *r, struct pn
 
 static struct status *build_setop(struct planner *p, struct rel *r, struct pnode **out)
 {
-    TRY(analyze_stack_check());
     struct pnode *l, *rr;
     TRY(build(p, r->left, NULL, &l));
     TRY(build(p, r->right, NULL, &rr));
@@ -1043,13 +1046,10 @@ static bool is_never(const struct rel *filter)
     return false;
 }
 
-static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
-                            struct pnode **out)
+static struct status *build_node(struct planner *p, struct rel *r, struct order_wish *wish,
+                                 struct pnode **out)
 {
-    TRY(p->st);
     TRY(check_comparable(p, r));
-    TRY(analyze_stack_check());
-    TRY(arena_reserve(p->a, PLAN_MARGIN / 4));
     struct pnode *in;
     if (r->built != NULL) {
         *out = r->built;
@@ -1110,6 +1110,14 @@ static struct status *build(struct planner *p, struct rel *r, struct order_wish 
         return build_cte(p, r, out);
     }
     return status_new(INTERNAL, "unknown kind of relation %d", (int)r->kind);
+}
+
+static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
+                            struct pnode **out)
+{
+    TRY(planner_step(p));
+    TRY(build_node(p, r, wish, out));
+    return planner_step(p);
 }
 
 struct status *physical(struct planner *p, struct rel *r, struct pnode **out)

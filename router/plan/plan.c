@@ -489,7 +489,9 @@ uint64_t *plan_query_id(struct plan *p)
 
 bool plan_is_for(const struct plan *p, const struct type_io *io)
 {
-    return p->io_key == type_io_key(io);
+    /* Its literals keep the values that they were given when it was made, as in PostgreSQL. */
+    const struct plan *planned = p->inner != NULL ? p->inner : p;
+    return p->io_key == type_io_key(io) || !planned->q->assumes_default_io;
 }
 
 bool plan_is_valid(const struct plan *p, const struct catalog *c)

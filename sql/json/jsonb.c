@@ -1,7 +1,7 @@
 /* Reading jsonb values: members, the walk, and what is made of it: check, order, hash, text. */
 #include "jsonb.h"
 
-#include "base/fiber.h"
+#include "base/stack.h"
 #include "json.h"
 #include "sql/numeric.h"
 
@@ -16,12 +16,12 @@ const char *json_kind_name(enum json_kind kind)
 
 struct status *json_too_deep(void)
 {
-    return status_sql(LIMIT, "54001", "stack depth limit exceeded");
+    return stack_too_deep();
 }
 
 struct status *json_stack_check(void)
 {
-    return fiber_stack_left() < (size_t)16 << 10 ? json_too_deep() : NULL;
+    return stack_check();
 }
 
 struct slice jsonb_constant(enum json_kind kind)

@@ -77,6 +77,7 @@ sherd_integration(test_bulk)
 sherd_integration(test_large)
 sherd_integration(test_long_rows)
 sherd_integration(test_neighbours)
+sherd_integration(test_depth)
 set_property(TEST test_survival test_neighbours PROPERTY TIMEOUT 3600) # large statements, sanitized
 
 # Whole suites of recorded statements, where ../shared has them; on the release build, since it is the answers that count.

@@ -10,7 +10,7 @@
  * timeout or a lost connection ends the work wherever it waits. Who is parked takes itself off any
  * wait list before it returns the error (gate_wait() and friends do).
  *
- * Stacks have a guard page below and are recycled. Switches are annotated for ASan and TSan.
+ * Stacks are recycled, and cannot overflow (base/stack.h). Switches are annotated for ASan and TSan.
  * Thread rule: everything on the fiber's own loop.
  */
 #ifndef BASE_FIBER_H
@@ -24,9 +24,8 @@ struct account;
 struct fiber;
 
 enum fiber_stack {
-    FIBER_STACK_SMALL, /* 256 kB: request handlers, a shard's filters, background work */
-    FIBER_STACK_LARGE, /* 512 kB: planning and execution of SQL */
-    FIBER_STACK_PARSE, /* 8 MB, touched lazily: libpg_query recurses */
+    FIBER_STACK_SMALL, /* 1 MB: request handlers, a shard's filters, background work */
+    FIBER_STACK_LARGE, /* 8 MB, touched lazily: parsing, planning and execution of SQL */
 };
 
 /* Starts fn(f, arg) on the loop soon (deferred, not inside this call). It frees itself at the end.
@@ -70,7 +69,7 @@ struct status *fiber_check(struct fiber *f) STATUS_MUST_CHECK;
 /* Lets everything else that is ready run first, then goes on. */
 struct status *fiber_yield(struct fiber *f) STATUS_MUST_CHECK;
 struct status *fiber_sleep(struct fiber *f, uint64_t ns) STATUS_MUST_CHECK;
-/* Bytes left on the running fiber's stack: recursive code checks it and answers 54001. */
+/* Bytes left above the limit of the running fiber's stack. Recursive code calls stack_check(). */
 size_t fiber_stack_left(void);
 
 /* A one-shot event that many may wait for. Zeroed + gate_init = shut. */

@@ -20,8 +20,9 @@
 /* How many steps of a microsecond or so a loop takes between two looks at the clock. */
 #define TURN_LOOK_EACH 32
 
-/* As fiber_yield(): an error tells of a cancel or a deadline. f is the running fiber, or NULL for
- * code that tests call without one. */
+/* As fiber_yield(): an error tells of a cancel, a deadline, or a buffer that has outgrown the
+ * memory limit (base/account.h). f is the running fiber, or NULL for code that tests call
+ * without one. */
 struct status *turn_share(struct fiber *f) STATUS_MUST_CHECK;
 
 /* For functions and aggregates, which know no fiber: gives way in code that works for one session,
@@ -30,6 +31,8 @@ struct status *turn_share_here(void) STATUS_MUST_CHECK;
 /* Work that cannot give way: on a thread of its own where turn_share_here() would give way, else
  * at once. fn uses nothing of the loop's. A cancel is told when it has ended. */
 struct status *turn_aside(void (*fn)(void *arg), void *arg) STATUS_MUST_CHECK;
+/* The same for any fiber, whether or not it works for a session. It does not look for a cancel. */
+void turn_on_thread(struct fiber *f, void (*fn)(void *arg), void *arg);
 /* As memcpy(), in pieces with turn_share_here() in between. */
 struct status *turn_copy(void *to, const void *from, size_t n) STATUS_MUST_CHECK;
 

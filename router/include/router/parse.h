@@ -5,8 +5,8 @@
 #include "router/env.h"
 
 struct parsed; /* the tree of one statement list; owns its memory */
-/* Refuses nesting beyond 500 levels (54001) and text beyond the limit (54000) before libpg_query
- * sees it. Needs a fiber with FIBER_STACK_PARSE or runs the parse on one itself. Syntax errors:
+/* Refuses nesting beyond the limits (54001) and text beyond the limit (54000) before libpg_query
+ * sees it. A long or deep text is parsed on a thread, while f is parked. Syntax errors:
  * 42601 with position. */
 struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out) STATUS_MUST_CHECK;
 void parsed_free(struct parsed *p);

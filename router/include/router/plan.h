@@ -44,7 +44,7 @@ bool plan_reads_clock(const struct plan *p);
 /* With constants in place of its parameters it might use another index: literals are not to be
  * lifted out. */
 bool plan_wants_values(const struct plan *p);
-/* Made for sessions with this time zone and these formats. */
+/* Whether it can run in a session with this time zone and these formats. */
 bool plan_is_for(const struct plan *p, const struct type_io *io);
 /* Made for this role and this setting of row_security. */
 bool plan_is_for_role(const struct plan *p, const struct plan_env *env);

@@ -365,12 +365,12 @@ static void digs(struct fiber *f, void *arg)
     assert_true(fiber_stack_left() <= before);
 }
 
-static void the_three_stacks_differ_in_depth(void **state)
+static void the_two_stacks_differ_in_depth(void **state)
 {
     (void)state;
-    size_t depth[3] = {0};
+    size_t depth[2] = {0};
     for (int round = 0; round < 2; round++) { /* the second time on recycled stacks */
-        for (int k = 0; k < 3; k++) {
+        for (int k = 0; k < 2; k++) {
             struct body *b = MEM_NEW(struct body);
             *b = (struct body){digs, &depth[k]};
             w.live++;
@@ -379,7 +379,6 @@ static void the_three_stacks_differ_in_depth(void **state)
         run_all();
         assert_true(depth[FIBER_STACK_SMALL] > 20);
         assert_true(depth[FIBER_STACK_LARGE] > depth[FIBER_STACK_SMALL] * 3 / 2);
-        assert_true(depth[FIBER_STACK_PARSE] > depth[FIBER_STACK_LARGE] * 10);
     }
     assert_true(fiber_stack_left() > 65536); /* of a plain thread */
 }
@@ -477,7 +476,7 @@ int main(void)
         T(a_mutex_excludes_and_is_fair),
         T(a_cancelled_parent_cancels_its_children_and_waits_for_them),
         T(children_inherit_the_deadline),
-        T(the_three_stacks_differ_in_depth),
+        T(the_two_stacks_differ_in_depth),
         T(many_fibers_run_to_their_end),
         T(a_yielding_fiber_does_not_starve_timers),
         T(a_fiber_waits_for_its_work_on_a_worker),

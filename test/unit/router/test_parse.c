@@ -42,11 +42,23 @@ static void nesting_knows_strings_names_and_comments(void **state)
 static void chains_end_at_commas_and_add_up_over_levels(void **state)
 {
     (void)state;
-    assert_int_equal(chains("SELECT 1 + 2 + 3"), 2);
-    assert_int_equal(chains("SELECT 1 + 2, 3 + 4"), 1);
-    assert_int_equal(chains("SELECT 1 + (2 + 3)"), 2);
-    assert_int_equal(chains("SELECT 1 UNION SELECT 2 UNION SELECT 3"), 2);
-    assert_int_equal(chains("SELECT a = 1 AND b = 2 AND c = 3"), 1);
+    assert_int_equal(chains("1 + 2 + 3"), 2);
+    assert_int_equal(chains("1 + 2, 3 + 4"), 1);
+    assert_int_equal(chains("1 + (2 + 3)"), 4);
+    assert_int_equal(chains("(1 + 2 + 3) + 4 + 5"), 6);
+    assert_int_equal(chains("SELECT 1, 1 UNION SELECT 2, 2 UNION SELECT 3, 3"), 5);
+    assert_int_equal(chains("1 = 1 AND 2 = 2 OR 3 = 3"), 1);
+}
+
+static void nothing_hides_a_chain(void **state)
+{
+    (void)state;
+    assert_int_equal(chains("1 ? 2 ` 3"), 2);
+    assert_int_equal(chains("1 ISNULL NOTNULL ISNULL"), 3);
+    assert_int_equal(chains("t.and + t . or + t.end"), 8);
+    assert_int_equal(chains("1 BETWEEN 2 AND 3 ISNULL BETWEEN 4 AND 5"), 5);
+    assert_int_equal(chains("1 -- x\r + 2 + 3"), 2);
+    assert_int_equal(chains("E'a'\n'\\'' || 2 || 3"), 2);
 }
 
 static char *repeat(const char *before, const char *s, int n, const char *after)
@@ -80,9 +92,9 @@ static void hostile_nesting_gets_54001(void **state)
     expect_state(w, repeat("SELECT ", "NOT ", 100000, "true"), "54001");
     expect_state(w, repeat("SELECT 1", "+1", 100000, ""), "54001");
     expect_state(w, repeat("SELECT 1", " UNION SELECT 1", 50000, ""), "54001");
-    expect_state(w, repeat("SELECT ", "CASE WHEN true THEN ", 5000, "1"), "54001");
-    expect_state(w, repeat("SELECT * FROM a", " JOIN a ON true", 5000, ""), "54001");
-    expect_state(w, repeat("SELECT 1", "::int", 5000, ""), "54001");
+    expect_state(w, repeat("SELECT ", "CASE WHEN true THEN ", 50000, "1"), "54001");
+    expect_state(w, repeat("SELECT * FROM a", " JOIN a ON true", 50000, ""), "54001");
+    expect_state(w, repeat("SELECT 1", "::int", 50000, ""), "54001");
     expect_state(w, repeat("SELECT ", "- ", 100000, "1"), "54001");
     expect_state(w, repeat("SELECT ", "+", 100000, "1"), "54001");
     expect_state(w, repeat("SELECT 1 ", "/*", 50000, ""), "54001");
@@ -151,6 +163,7 @@ int main(void)
         cmocka_unit_test(nesting_counts_parentheses_brackets_and_cases),
         cmocka_unit_test(nesting_knows_strings_names_and_comments),
         cmocka_unit_test(chains_end_at_commas_and_add_up_over_levels),
+        cmocka_unit_test(nothing_hides_a_chain),
         cmocka_unit_test(hostile_nesting_gets_54001),
         cmocka_unit_test(deep_but_allowed_statements_answer),
         cmocka_unit_test(a_text_beyond_the_limit_gets_54000),
