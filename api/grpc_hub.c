@@ -22,6 +22,7 @@
 
 #include "base/check.h"
 #include "base/loop_uv.h"
+#include "base/low_latency.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "grpc_epoll.h"
@@ -387,6 +388,7 @@ struct grpc_hub *grpc_hub_get(struct loop *l)
         end_lock_graph();
     }
     h->epoll_fd = grpc_library_ref_epoll();
+    h->epoll_fd = low_latency_is_on() ? h->epoll_fd : -1;
     h->thread_until_ns = h->epoll_fd < 0 ? UINT64_MAX : 0;
     h->loop = l;
     h->refs = 1;

@@ -88,7 +88,6 @@ struct node_peer {
     struct grpc_link *owner;
     uint64_t node_id;
     grpc_channel *channel;
-    uint64_t tls_seen; /* the certificates that the channel was made with */
     char target[280];  /* what the channel is for */
     struct node_stream *out;
     struct node_stream *in;
@@ -664,21 +663,18 @@ static void connect_peer(struct node_peer *p)
     if (!l->resolve(l->resolve_ctx, p->node_id, host, sizeof(host), &port)) {
         return; /* no address: tried again when somebody asks again */
     }
-    char target[sizeof(p->target)];
-    grpc_address(target, sizeof(target), host, port);
-    struct tls_pem pem = {0};
-    bool is_other = p->channel == NULL || strcmp(target, p->target) != 0;
-    p->tls_seen = is_other ? 0 : p->tls_seen;
-    is_other |=
-        grpc_hub_tls(l->hub) != NULL && tls_copy_pem(grpc_hub_tls(l->hub), &p->tls_seen, &pem);
-    if (p->channel != NULL && is_other) {
+    /* Each attempt gets a new channel. An old one would keep the addresses of a host name for up to
+     * two minutes, and the certificates that it was made with. */
+    if (p->channel != NULL) {
         grpc_channel_destroy(p->channel);
-        p->channel = NULL;
     }
-    if (p->channel == NULL) {
-        memcpy(p->target, target, sizeof(target));
-        p->channel = grpc_channel_to(host, port, GRPC_CHANNEL_LINK, &pem);
+    struct tls_pem pem = {0};
+    uint64_t seen = 0;
+    if (grpc_hub_tls(l->hub) != NULL) {
+        (void)tls_copy_pem(grpc_hub_tls(l->hub), &seen, &pem);
     }
+    grpc_address(p->target, sizeof(p->target), host, port);
+    p->channel = grpc_channel_to(host, port, GRPC_CHANNEL_LINK, &pem);
     tls_pem_deinit(&pem);
     grpc_call *call = grpc_channel_create_call(p->channel, NULL, 0, grpc_hub_queue(l->hub),
                                                grpc_slice_from_static_string(STREAM_METHOD), NULL,

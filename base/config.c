@@ -5,6 +5,7 @@
  */
 #include "base/config.h"
 
+#include "base/cgroup.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/tls.h"
@@ -35,17 +36,29 @@ static struct status *parse_peers(struct conf *c, struct conf_node *list, const 
 static struct status *parse_roles(struct conf *c, struct conf_node *list, const char *where,
                                   void *target);
 
-static struct status *parse_insecure(struct conf *c, struct conf_node *value, const char *where,
-                                     void *target)
+static struct status *parse_bool(struct conf *c, struct conf_node *value, const char *where,
+                                 bool *out)
 {
     const char *text = NULL;
     TRY(conf_scalar(c, value, where, &text));
-    struct config *cfg = target;
-    cfg->insecure = strcmp(text, "true") == 0;
-    return cfg->insecure || strcmp(text, "false") == 0
+    *out = strcmp(text, "true") == 0;
+    return *out || strcmp(text, "false") == 0
                ? NULL
                : conf_error(c, value, "\"%s\" must be true or false, not \"%.60s\"", where, text);
 }
+
+static struct status *parse_insecure(struct conf *c, struct conf_node *value, const char *where,
+                                     void *target)
+{
+    return parse_bool(c, value, where, &((struct config *)target)->insecure);
+}
+
+static struct status *parse_low_latency(struct conf *c, struct conf_node *value, const char *where,
+                                        void *target)
+{
+    return parse_bool(c, value, where, &((struct config *)target)->low_latency);
+}
+
 static struct status *parse_directories(struct conf *c, struct conf_node *list, const char *where,
                                         void *target);
 
@@ -91,6 +104,7 @@ static const struct conf_key node_keys[] = {
     CUSTOM("roles", parse_roles),
     STRING("locality", locality, HOST_BYTES),
     UINT32("memory_mb", memory_mb, 1, 1 << 30),
+    CUSTOM("low_latency", parse_low_latency),
     END,
 };
 static const struct conf_key ports_keys[] = {
@@ -273,6 +287,7 @@ static struct config *config_new(void)
     cfg->heartbeat_ms = 100;
     cfg->election_ms = 500;
     cfg->node_id = UINT64_MAX; /* not given */
+    cfg->low_latency = true;
     cfg->merge_after_s = 600;
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;
@@ -301,30 +316,12 @@ bool config_is_exposed(const struct config *cfg)
     return cfg->tls_dir == NULL && !is_loopback(cfg->listen);
 }
 
-/* A limit that a control group sets; 0 when the file does not say one. */
-static uint64_t read_limit(const char *path)
-{
-    char text[32] = "";
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        ssize_t n = read(fd, text, sizeof(text) - 1);
-        text[n > 0 ? n : 0] = '\0';
-        close(fd);
-    }
-    return strtoull(text, NULL, 10); /* "max" is no number */
-}
-
 /* Of the machine, or of the container that this process runs in. */
 static uint64_t machine_mb(void)
 {
     uint64_t mb = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE) >> 20;
-    static const char *const paths[] = {"/sys/fs/cgroup/memory.max",
-                                        "/sys/fs/cgroup/memory/memory.limit_in_bytes"};
-    for (int i = 0; i < 2; i++) {
-        uint64_t limit_mb = read_limit(paths[i]) >> 20;
-        mb = limit_mb > 0 && limit_mb < mb ? limit_mb : mb;
-    }
-    return mb;
+    uint64_t limit_mb = cgroup_memory_limit("") >> 20;
+    return limit_mb > 0 && limit_mb < mb ? limit_mb : mb;
 }
 
 static void fill_memory(struct config *cfg)

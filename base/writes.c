@@ -2,6 +2,7 @@
 #include "writes.h"
 
 #include "base/check.h"
+#include "base/low_latency.h"
 
 #include <errno.h>
 #include <sys/syscall.h>
@@ -36,7 +37,7 @@ void writes_try(struct writes *w, struct one_write *v, int n)
     for (int i = 0; i < n; i++) {
         v[i].sent = 0;
     }
-    if (n < WRITES_MIN || !is_usable(w)) {
+    if (n < WRITES_MIN || !low_latency_is_on() || !is_usable(w)) {
         return;
     }
     for (int i = 0; i < n; i++) {

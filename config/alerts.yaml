@@ -14,6 +14,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The metadata group has no leader, so statements fail. Bring a majority of its members back."
+      - alert: SherdMajorityLost
+        expr: sherd_majority_lost == 1
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach a majority of the metadata group. sherd status at that node names the missing nodes."
       - alert: SherdDown
         expr: max by (job) (up{job="sherd"}) == 0
         for: 1m

@@ -37,8 +37,11 @@ node:
   # Where it stands, from large to small; replicas are spread over these.
   locality: region=local,zone=a
   # Memory that this node may use, megabytes. Near it, statements that need more than 1 MB are refused (53200),
-  # small ones go on. Default: half of the machine's, or of what its container may use.
+  # small ones go on. Default: half of the machine's, or of the limit of its container or systemd unit.
   memory_mb:
+  # false turns off polling gRPC's descriptor on the event loop, spinning for replies, and io_submit(). Try it if a
+  # kernel, a sandbox or a newer gRPC misbehaves. Calls between nodes then take longer. Default: true.
+  low_latency: true
 
 ports:
   sql: 7432  # PostgreSQL clients

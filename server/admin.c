@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "metadata/by_hand.h"
+#include "quorum.h"
 #include "router/row_key.h"
 #include "security.h"
 
@@ -11,6 +12,8 @@
 
 #include <signal.h>
 #include <unistd.h>
+
+#define STATUS_MARGIN_MS 500
 
 static struct status *starting(void)
 {
@@ -28,7 +31,14 @@ static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, c
         return starting();
     }
     Sherd__V1__MetaStatusReply *r;
-    TRY(meta_status(f, n->meta, ctx->arena, &r));
+    /* Stop waiting a little before the caller does, so that it hears the reason. */
+    uint64_t deadline = fiber_deadline(f), margin = ms_to_ns(STATUS_MARGIN_MS);
+    if (deadline > loop_clock_ns(n->loop) + 2 * margin) {
+        fiber_set_deadline(f, deadline - margin);
+    }
+    struct status *st = meta_status(f, n->meta, ctx->arena, &r);
+    fiber_set_deadline(f, deadline);
+    TRY(quorum_explain(n, st));
     const char *warning = security_warning(n);
     r->warning = arena_strdup(ctx->arena, warning != NULL ? warning : "");
     *out_reply = r;

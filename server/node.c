@@ -3,7 +3,9 @@
  * ends. Stop is the reverse. Roles only decide which of the parts are made.
  */
 #include "node.h"
+#include "base/low_latency.h"
 #include "formation.h"
+#include "quorum.h"
 #include "security.h"
 
 #include "base/audit.h"
@@ -312,6 +314,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             n->is_draining = r->draining;
         }
         tell_health(n);
+        quorum_watch(n);
         arena_destroy(a);
         if (status_consume(await_heartbeat(f, n))) {
             break;
@@ -514,6 +517,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     gate_init(&n->heartbeat_gone);
     list_head_init(&n->admin_calls);
     cond_init(&n->admin_ended);
+    low_latency_set(c->low_latency);
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
     TRY(node_open_stores(n));

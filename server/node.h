@@ -41,6 +41,7 @@ struct node {
     bool is_gone;      /* removed from the cluster: the starter is woken */
     bool is_up;        /* all parts have started */
     uint64_t heard_ns; /* last answer to a heartbeat */
+    uint64_t lost_logged_ns; /* when quorum.c last logged a lost majority; 0: it is not lost */
     struct metric *m_free, *m_low;
     struct fiber *heartbeat;
     struct gate heartbeat_gone;

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/tls.h"
+#include "quorum.h"
 #include "witness.h"
 
 #include <errno.h>
@@ -94,7 +95,7 @@ static bool has_roles(const struct node *n)
 static struct status *guard(struct fiber *f, const struct rpc_context *caller, const char *method,
                             const void *request, void *ctx)
 {
-    const struct node *n = ctx;
+    struct node *n = ctx;
     struct slice name = slice_str(method);
     bool has_tls = n->config->tls != NULL;
     uint64_t node = tls_node_of(caller->certified);
@@ -112,12 +113,15 @@ static struct status *guard(struct fiber *f, const struct rpc_context *caller, c
                    ? NULL
                    : status_sql(DENIED, "28000", "%s needs the calling node's certificate", method);
     }
-    if (node != 0 ||
-        (!has_tls && (strcmp(method, "/sherd.v1.Admin/ClusterStatus") == 0 || !has_roles(n)))) {
+    bool is_status = strcmp(method, "/sherd.v1.Admin/ClusterStatus") == 0;
+    if (is_status) { /* This comes first because most logins need the metadata group, too. */
+        TRY(quorum_check(n));
+    }
+    if (node != 0 || (!has_tls && (is_status || !has_roles(n)))) {
         return NULL;
     }
     if (n->router != NULL) {
-        return grpc_sql_superuser(f, caller);
+        return grpc_sql_superuser(f, caller, is_status);
     }
     return caller->certified != NULL && strcmp(caller->certified, "sherd") == 0
                ? NULL

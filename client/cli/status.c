@@ -4,6 +4,7 @@
  */
 #include "api/grpc_sync.h"
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/mem.h"
 #include "cert.h"
 #include "cli.h"
@@ -19,7 +20,7 @@
 
 /* Of replication/group.h's enum group_role: part of the wire format. */
 enum { ROLE_LEADER_READY = 3 };
-enum { CHECK_OK, CHECK_WARNING, CHECK_CRITICAL };
+enum { CHECK_OK, CHECK_WARNING, CHECK_CRITICAL, CHECK_UNKNOWN };
 
 typedef Sherd__V1__MetaStatusReply status_reply;
 typedef Sherd__V1__NodeStatus node_status;
@@ -272,6 +273,44 @@ void cluster_print_shards(const status_reply *r)
     table_finish(t, false);
 }
 
+/* Names the shards that have lost the majority of their voters, and the nodes that they wait for. */
+static void print_lost_majorities(const status_reply *r)
+{
+    enum { SHOWN_MAX = 10 };
+    size_t lost = 0;
+    for (size_t i = 0; i < r->n_shards; i++) {
+        const shard_desc *s = r->shards[i];
+        struct buf down = {0};
+        size_t voters = 0, up = 0;
+        for (size_t k = 0; k < s->n_replicas; k++) {
+            bool is_up = false;
+            if (s->replicas[k]->role == SHERD__V1__REPLICA_ROLE__REPLICA_LEARNER) {
+                continue;
+            }
+            for (size_t n = 0; n < r->n_nodes; n++) {
+                is_up |=
+                    r->nodes[n]->alive && cluster_node_id(r->nodes[n]) == s->replicas[k]->node_id;
+            }
+            if (!is_up) {
+                buf_printf(&down, "%s%" PRIu64, down.len > 0 ? ", " : "", s->replicas[k]->node_id);
+            }
+            voters++;
+            up += is_up;
+        }
+        if (up * 2 <= voters && ++lost <= SHOWN_MAX) {
+            printf("%sShard %" PRIu64 " has lost its majority. Nodes that are down: %.*s.\n",
+                   lost == 1 ? "\n" : "", s->shard_id, (int)down.len, (const char *)down.data);
+        }
+        buf_deinit(&down);
+    }
+    if (lost > SHOWN_MAX) {
+        printf("So have %zu more shards.\n", lost - SHOWN_MAX);
+    }
+    if (lost > 0) {
+        printf("Start those nodes. If their disks are lost for good, see \"sherd help rescue\".\n");
+    }
+}
+
 static void print_tables(const status_reply *r)
 {
     size_t up = 0, nodes = 0;
@@ -293,6 +332,7 @@ static void print_tables(const status_reply *r)
     print_nodes(r);
     (void)fputc('\n', stdout);
     cluster_print_shards(r);
+    print_lost_majorities(r);
     if (r->balance_off) {
         printf("\nBalancing is off.\n");
     }
@@ -494,7 +534,9 @@ int command_status(int argc, char **argv)
     struct status *st = cluster_status(host, port, CONNECT_TIMEOUT_MS, a, &reply);
     int code = EXIT_OK;
     if (st != NULL) {
-        code = is_check ? report(st, CHECK_CRITICAL) : cluster_report(st);
+        /* A refused login says nothing about the health of the cluster. */
+        int verdict = status_is(st, STATUS_DENIED) ? CHECK_UNKNOWN : CHECK_CRITICAL;
+        code = is_check ? report(st, verdict) : cluster_report(st);
     } else if (is_check) {
         code = print_check(reply);
     } else if (is_json) {

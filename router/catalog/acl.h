@@ -35,6 +35,7 @@ enum {
 };
 
 enum { /* predefined roles that mean something here */
+       ROLE_MONITOR = 3373,
        ROLE_READ_ALL_STATS = 3375,
        ROLE_SIGNAL_BACKEND = 4200,
        ROLE_CHECKPOINT = 4544,

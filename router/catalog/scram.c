@@ -126,6 +126,19 @@ void scram_make_verifier(struct slice password, struct buf *out)
     put_base64(out, server_key, KEY_LEN);
 }
 
+void scram_make_decoy(struct slice secret, struct slice user, struct buf *out)
+{
+    uint8_t salt[KEY_LEN], key[KEY_LEN];
+    hmac(secret.data, secret.len, user, salt);
+    buf_printf(out, "SCRAM-SHA-256$%d:", ITERATIONS);
+    put_base64(out, salt, SALT_LEN);
+    for (int i = 0; i < 2; i++) {
+        random_bytes(key, sizeof key);
+        buf_put_u8(out, i == 0 ? '$' : ':');
+        put_base64(out, key, KEY_LEN);
+    }
+}
+
 /* Up to the next `end` byte; cuts it off the front of *s. */
 static bool cut(struct slice *s, uint8_t end, struct slice *out)
 {

@@ -20,7 +20,6 @@
 #define MADE_KEY "setting/default-databases" /* there when they have been made */
 #define ROLE_KEY "setting/default-roles"
 #define ROLE_POSTGRES 12 /* below those of users' objects */
-#define ROLE_MONITOR 3373
 #define MAKE_PATIENCE_MS 2000
 
 Sherd__V1__SchemaDesc *schema_put(struct ddl *d, uint32_t id, uint32_t database, const char *name,

@@ -189,7 +189,7 @@ const char *grpc_caller_name(const struct rpc_context *caller)
 }
 
 struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struct router *r,
-                                    const struct rpc_context *caller)
+                                    const struct rpc_context *caller, bool or_monitor)
 {
     const char *user = grpc_caller_name(caller);
     TRY(status_hint(grpc_login_check(f, g, r, caller, user, "sherd"),
@@ -197,7 +197,13 @@ struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struc
                     "(SHERD_PASSWORD)."));
     struct catalog *c = catalog_current(r->catalog);
     const Sherd__V1__RoleDesc *role = catalog_role(c, slice_str(user));
-    bool may = role_is_super(role) && role->login;
+    bool may = role != NULL && role->login &&
+               (role_is_super(role) ||
+                (or_monitor && actor_is((struct actor){c, 0, role->oid}, ROLE_MONITOR, MEMBER_INHERITS)));
     catalog_unref(c);
-    return may ? NULL : status_sql(DENIED, "42501", "must be superuser to administer the cluster");
+    return may ? NULL
+               : status_sql(DENIED, "42501", "must be superuser %s",
+                            or_monitor
+                                ? "or a member of pg_monitor to see the status of the cluster"
+                                : "to administer the cluster");
 }

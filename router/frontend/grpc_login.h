@@ -23,6 +23,7 @@ struct status *grpc_login_check(struct fiber *f, struct grpc_login *g, struct ro
                                 const char *database) STATUS_MUST_CHECK;
 /* The same for whom its metadata or certificate names; 42501 unless that is a superuser. */
 struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struct router *r,
-                                    const struct rpc_context *caller) STATUS_MUST_CHECK;
+                                    const struct rpc_context *caller,
+                                    bool or_monitor) STATUS_MUST_CHECK;
 
 #endif

@@ -406,10 +406,11 @@ void grpc_sql_register(struct grpc_front *front, struct loop *l, struct router *
     grpc_sql_serve(front);
 }
 
-struct status *grpc_sql_superuser(struct fiber *f, const struct rpc_context *caller)
+struct status *grpc_sql_superuser(struct fiber *f, const struct rpc_context *caller,
+                                  bool or_monitor)
 {
     TRY(ready(service));
-    return grpc_login_superuser(f, service->login, *service->router, caller);
+    return grpc_login_superuser(f, service->login, *service->router, caller, or_monitor);
 }
 
 void grpc_sql_serve(struct grpc_front *front)

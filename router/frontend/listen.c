@@ -102,20 +102,3 @@ void pgwire_destroy(struct fiber *f, struct pgwire *pg)
     }
     mem_free(pg);
 }
-
-/* The protocol's cancel key has 32 bits: they are compared here, with the low half of the
- * session's. */
-void pgwire_cancel(struct pgwire *pg, uint32_t pid, uint32_t key)
-{
-    LIST_FOREACH(it, &pg->conns)
-    {
-        struct conn *c = LIST_ITEM(it, struct conn, link);
-        if (c->session == NULL || session_id(c->session) != pid) {
-            continue;
-        }
-        uint64_t secret = session_secret(c->session);
-        /* A wrong key is passed on as one: the session counts it. */
-        session_cancel(pg->router, pid, (uint32_t)secret == key ? secret : ~secret);
-        return;
-    }
-}

@@ -4,7 +4,9 @@
 #include "base/audit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "catalog/acl.h"
+#include "catalog/scram.h"
 #include "router/session.h"
 #include "router_internal.h"
 
@@ -110,6 +112,17 @@ static const char *verifier_of(struct router *r, const Sherd__V1__RoleDesc *role
     return is_valid ? role->scram_verifier : "";
 }
 
+/* The secret is the cluster's random id, which a client that has not logged in cannot learn. */
+static char *decoy_for(struct router *r, const char *user)
+{
+    SCOPED_BUF(text);
+    struct slice cluster = slice_str("");
+    uint64_t revision;
+    (void)meta_get(r->meta, slice_str("cluster"), &cluster, &revision);
+    scram_make_decoy(cluster, slice_str(user), &text);
+    return mem_strndup((const char *)text.data, text.len);
+}
+
 struct status *login_begin(struct fiber *f, struct router *r, const struct login *l,
                            char **out_verifier)
 {
@@ -125,7 +138,8 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
     struct catalog *c = catalog_current(r->catalog);
     enum login_method method = method_of(r->config, c, l, host);
     if (method == LOGIN_SCRAM) {
-        *out_verifier = mem_strdup(verifier_of(r, catalog_role(c, slice_str(l->user))));
+        const char *verifier = verifier_of(r, catalog_role(c, slice_str(l->user)));
+        *out_verifier = verifier[0] != '\0' ? mem_strdup(verifier) : decoy_for(r, l->user);
     }
     catalog_unref(c);
     if (method == LOGIN_CERT && !is_certified(l)) {

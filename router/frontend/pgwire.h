@@ -100,7 +100,6 @@ void startup_message(struct fiber *f, struct conn *c, const struct message *m);
 void startup_free(struct startup *s);
 
 /* ---- listen.c ---- */
-void pgwire_cancel(struct pgwire *pg, uint32_t pid, uint32_t key);
 
 /* ---- query.c ---- */
 void query_init(struct conn *c); /* fills the sink */

@@ -447,7 +447,7 @@ static void startup_packet(struct fiber *f, struct conn *c, struct slice body)
         return;
     case CODE_CANCEL:
         if (rest.len == 8) {
-            pgwire_cancel(c->pg, get_u32(rest.data), get_u32(rest.data + 4));
+            session_cancel_by_key(f, c->pg->router, get_u32(rest.data), get_u32(rest.data + 4));
         }
         c->is_ending = true;
         return;

@@ -102,8 +102,11 @@ static struct status *create(struct call *q, uint32_t wanted, struct slice data)
 {
     struct catalog *c = session_catalog(q->s);
     struct large_object o = {.owner = identity_of(q->s, c)->current};
-    bool is_taken = true;
+    bool is_taken = true, has_role = identity_of(q->s, c)->name[0] != '\0';
     catalog_unref(c);
+    if (!has_role) {
+        return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
+    }
     TRY(large_open(&q->store, LARGE_MAKE));
     for (int i = 0; is_taken && i < (wanted != 0 ? 1 : DRAWS_MAX); i++) {
         o.oid = wanted != 0 ? wanted : draw_oid(q->s);

@@ -15,12 +15,15 @@
  */
 #include "session_internal.h"
 
+#include "analyze/rights.h"
+#include "identity.h"
 #include "metadata/timestamps.h"
 #include "sql/datetime.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define EPOCH_2000_MS INT64_C(946684800000)
 
@@ -107,6 +110,70 @@ struct status *past_choose(struct session *s, struct txn_options *o)
     o->may_follow = o->as_of != 0;
     o->read_only |= o->as_of != 0;
     return NULL;
+}
+
+enum past_reads { PAST_READS_UNSET, PAST_READS_ON, PAST_READS_OFF };
+
+/* The table's storage parameter past_reads, which has been validated as a Boolean. */
+static enum past_reads past_reads_of(const Sherd__V1__TableDesc *t)
+{
+    static const char prefix[] = "past_reads=";
+    for (size_t i = 0; t != NULL && i < t->n_options; i++) {
+        if (strncmp(t->options[i], prefix, sizeof(prefix) - 1) == 0) {
+            const char *value = t->options[i] + sizeof(prefix) - 1;
+            return strchr("tTyY1", value[0]) != NULL || strcasecmp(value, "on") == 0
+                       ? PAST_READS_ON
+                       : PAST_READS_OFF;
+        }
+    }
+    return PAST_READS_UNSET;
+}
+
+static struct status *may_read_tables(const struct plan *p, const struct catalog *c)
+{
+    const struct plan_dep *deps;
+    int n = plan_deps(p, &deps);
+    for (int i = 0; i < n; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
+        if (past_reads_of(t) == PAST_READS_OFF) {
+            return status_hint(
+                status_sql(DENIED, "42501", "permission denied to read table \"%s\" in the past",
+                           t->name),
+                "The table has past_reads = off. Reset sherd.as_of and sherd.read_staleness.");
+        }
+    }
+    const struct rights *r = plan_rights(p);
+    for (const struct rights_use *u = r != NULL ? r->first : NULL; u != NULL; u = u->next) {
+        if (u->has_policies &&
+            past_reads_of(catalog_table_by_id(c, u->table->id)) != PAST_READS_ON) {
+            struct status *st =
+                status_sql(DENIED, "42501",
+                           "table \"%s\" has row-level security and cannot be read in the past",
+                           u->table->name);
+            st = status_detail(st, "Its policies would be evaluated on old rows, and could grant "
+                                   "access that has been withdrawn since.");
+            return status_hint(st,
+                               "Reset sherd.as_of and sherd.read_staleness. The table's owner can "
+                               "accept the risk with ALTER TABLE ... SET (past_reads = on).");
+        }
+    }
+    return NULL;
+}
+
+struct status *past_may_read(struct session *s, const struct plan *p)
+{
+    if (txn_as_of(s->txn) == 0 || identity_is_super(s)) {
+        return NULL;
+    }
+    if (strcmp(session_setting(s, "sherd.past_reads"), "on") != 0) {
+        return status_hint(status_sql(DENIED, "42501", "permission denied to read the past"),
+                           "sherd.past_reads is off for this session. Reset sherd.as_of and "
+                           "sherd.read_staleness.");
+    }
+    struct catalog *c = session_catalog(s);
+    struct status *st = may_read_tables(p, c);
+    catalog_unref(c);
+    return st;
 }
 
 struct status *past_check_plan(const struct session *s, const struct plan *p)

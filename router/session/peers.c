@@ -1,14 +1,17 @@
 /* See peers.h. */
 #include "peers.h"
 
+#include "base/scoped.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_txn_impl.h"
 #include "session_internal.h"
+#include "stats/redact.h"
 #include "txn/txn_internal.h"
 
 #define PIDS_A_NODE 1000000u
 #define PID_NODES 2147u /* as many as fit an integer */
 #define PATIENCE_MS 2000
+#define QUERY_SHOWN_BYTES 1023
 
 uint32_t peers_new_pid(struct router *r)
 {
@@ -58,6 +61,17 @@ static void view_schema_locks(struct arena *a, const struct schema_txn *s,
     }
 }
 
+/* A statement that may hold a password or a key is shown without its constants, as in the logs. */
+static char *query_shown(struct arena *a, const char *sql)
+{
+    if (!redact_is_needed(slice_str(sql))) {
+        return arena_strdup(a, sql);
+    }
+    SCOPED_BUF(text);
+    redact(slice_str(sql), QUERY_SHOWN_BYTES, &text);
+    return arena_strndup(a, text.data, text.len);
+}
+
 static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
 {
     const struct session_activity *doing = &s->activity;
@@ -86,7 +100,8 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     v->wait_type = arena_strdup(a, is_idle ? "Client" : doing->is_asleep ? "Timeout" : "");
     v->wait = arena_strdup(a, is_idle ? "ClientRead" : doing->is_asleep ? "PgSleep" : "");
     v->query_id = doing->query_id;
-    v->query = arena_strdup(a, doing->query);
+    v->query = query_shown(a, doing->query);
+    v->exported = s->exported_snapshot != 0 ? s->exported_snapshot : UINT64_MAX;
     v->node_id = s->router->node_id;
     v->incarnation = s->router->incarnation;
     v->txn_number = doing->txn_number;
@@ -122,6 +137,20 @@ static void answer_sessions(struct router *r, const Sherd__V1__ObserveRequest *q
     }
 }
 
+/* A CancelRequest carries the low half of the session's secret. A wrong key is passed on as a wrong
+ * secret, so that it is counted. */
+static void cancel_here(struct router *r, uint32_t pid, uint32_t key)
+{
+    LIST_FOREACH(it, &r->sessions)
+    {
+        const struct session *s = LIST_ITEM(it, struct session, link);
+        if (s->id == pid) {
+            session_cancel(r, pid, (uint32_t)s->secret == key ? s->secret : ~s->secret);
+            return;
+        }
+    }
+}
+
 /* Privileges have been checked by the router that asks. */
 static struct status *answer(struct fiber *f, struct rpc_context *ctx, const void *request,
                              void **out_reply, void *router)
@@ -137,6 +166,8 @@ static struct status *answer(struct fiber *f, struct rpc_context *ctx, const voi
         {
             LIST_ITEM(it, struct session, link)->identity.reload_at = q->revision;
         }
+    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL_BY_KEY) {
+        cancel_here(router, q->pid, q->key);
     } else {
         usage_answer(router, q, ctx->arena, reply);
     }
@@ -193,6 +224,25 @@ static size_t routers_for(struct router *r, uint32_t pid, uint64_t out[NODE_LIST
         }
     }
     return n;
+}
+
+void session_cancel_by_key(struct fiber *f, struct router *r, uint32_t pid, uint32_t key)
+{
+    uint64_t nodes[NODE_LIST_MAX + 1];
+    size_t n = pid != 0 ? routers_for(r, pid, nodes) : 0;
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    q.what = SHERD__V1__OBSERVE__OBSERVE_CANCEL_BY_KEY;
+    q.pid = pid;
+    q.key = key;
+    SCOPED_ARENA(a);
+    uint64_t outer = fiber_deadline(f);
+    fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(PATIENCE_MS));
+    for (size_t i = 0; i < n; i++) {
+        void *reply;
+        /* The protocol has no answer to a CancelRequest, so there is nobody to tell of an error. */
+        status_consume(rpc_call(f, r->rpc, nodes[i], RPC_COORDINATOR_OBSERVE, &q, a, &reply));
+    }
+    fiber_set_deadline(f, outer);
 }
 
 struct status *peers_ask(struct fiber *f, struct session *s, const Sherd__V1__ObserveRequest *q,

@@ -478,6 +478,7 @@ static void txn_is_over(struct session *s, bool committed)
 {
     session_hooks(s)->txn_end(s, "rolled back"); /* a commit has told already */
     s->activity.txn_number++;
+    s->exported_snapshot = 0;
     s->block_has_query = false;
     s->has_modes = false;
     s->txn_since_ns = 0;

@@ -368,6 +368,7 @@ struct session {
     struct session_modes modes; /* of the block, or of several statements before their commit */
     bool has_modes;             /* the transaction has begun to have them */
     uint64_t imported_snapshot; /* of the transaction that is being made; 0 = its own */
+    uint64_t exported_snapshot; /* the oldest that this transaction has exported; 0 = none */
     bool block_has_query;       /* SET TRANSACTION must come before any query */
     int64_t txn_now_us;         /* now(): of its first message; 0 = none came yet */
     uint64_t txn_since_ns;      /* 0 = no transaction: for transaction_timeout */
@@ -533,6 +534,8 @@ struct status *snapshot_import(struct fiber *f, struct session *s,
 struct status *past_check(const char *value) STATUS_MUST_CHECK;
 /* What sherd.as_of and sherd.read_staleness say for a transaction that begins. */
 struct status *past_choose(struct session *s, struct txn_options *o) STATUS_MUST_CHECK;
+/* 42501 if the transaction reads the past, and the session or one of the plan's tables forbids it. */
+struct status *past_may_read(struct session *s, const struct plan *p) STATUS_MUST_CHECK;
 /* uses.c: before the transaction does anything with the plan: what is undone from here on is this
  * statement (txn_statement_begin()). Waits for the schema changes of others that have its tables.
  * MOVED: it is not of the newest catalog: to be planned again. */

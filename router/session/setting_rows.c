@@ -216,6 +216,7 @@ static const struct setting_def defs[] = {
     OTHER("sherd.as_of", "", SETTING_PAST),
     BOOL("sherd.auto_retry", "on"),
     BOOL("sherd.fast_writes", "on"),
+    BOOL("sherd.past_reads", "on"),
     TIME("sherd.read_staleness", "0", "ms"),
     FIXED("ssl", "off"),
     REPORTED("standard_conforming_strings", "on", SETTING_ENUM, "on||off"),

@@ -26,6 +26,7 @@ static struct status *may_set(struct session *s, const char *name)
 {
     bool is_guarded = strcasecmp(name, "session_replication_role") == 0 ||
                       strcasecmp(name, "lo_compat_privileges") == 0 ||
+                      strcasecmp(name, "sherd.past_reads") == 0 ||
                       strcasecmp(name, "log_statement") == 0 ||
                       strcasecmp(name, "log_min_duration_statement") == 0;
     return !is_guarded || identity_is_super(s)

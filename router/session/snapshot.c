@@ -4,6 +4,9 @@
  * exports it, too, since that keeps its history (docs/PROTOCOL.md, section 8) until another one
  * has it.
  */
+#include "base/scoped.h"
+#include "identity.h"
+#include "peers.h"
 #include "session_internal.h"
 
 #include <stdio.h>
@@ -18,6 +21,9 @@ struct status *snapshot_export(struct session *s, struct arena *a, struct datum 
     TRY(session_need_txn(s, false, true));
     TRY(txn_read_timestamp(fiber_current(), s->txn, &ts));
     txn_id(s->txn, &incarnation, &counter);
+    if (s->exported_snapshot == 0 && txn_as_of(s->txn) == 0) {
+        s->exported_snapshot = ts;
+    }
     *out = datum_bytes(
         slice_str(arena_printf(a, "%08llX-%08llX-%016llX", (unsigned long long)incarnation,
                                (unsigned long long)counter, (unsigned long long)ts)));
@@ -37,6 +43,23 @@ static bool read_name(const char *name, uint64_t *incarnation, uint64_t *counter
     return *end == '\0' && *incarnation != 0 && *counter != 0 && *ts != 0;
 }
 
+/* A name with an older timestamp than was exported would read the past without the checks of past.c.
+ * So would the snapshot of a transaction that reads the past itself; only superusers may take that. */
+static struct status *was_exported(struct fiber *f, struct session *s, uint64_t incarnation,
+                                   uint64_t counter, uint64_t ts, bool *out)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    Sherd__V1__ObserveReply all;
+    TRY(peers_ask(f, s, &q, a, &all));
+    *out = false;
+    for (size_t i = 0; i < all.n_sessions; i++) {
+        const Sherd__V1__SessionView *v = all.sessions[i];
+        *out |= v->incarnation == incarnation && v->txn == counter && ts >= v->exported;
+    }
+    return NULL;
+}
+
 struct status *snapshot_import(struct fiber *f, struct session *s, const char *name)
 {
     uint64_t incarnation, counter, ts;
@@ -53,7 +76,11 @@ struct status *snapshot_import(struct fiber *f, struct session *s, const char *n
     if (read_name(name, &incarnation, &counter, &ts)) {
         TRY(txn_outcome(f, s->router, incarnation, counter, &state));
     }
-    if (state == NULL || strcmp(state, "in progress") != 0) {
+    bool is_valid = state != NULL && strcmp(state, "in progress") == 0;
+    if (is_valid && !identity_is_super(s)) {
+        TRY(was_exported(f, s, incarnation, counter, ts, &is_valid));
+    }
+    if (!is_valid) {
         return status_sql(INVALID, "22023", "invalid snapshot identifier: \"%s\"", name);
     }
     replay_give_up(s); /* in another snapshot it would be another transaction */

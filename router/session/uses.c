@@ -41,6 +41,9 @@ struct status *session_statement_begin(struct fiber *f, struct session *s, const
     TRY(session_hooks(s)->statement_tables(s, p));
     TRY(identity_renew(f, s, p));
     struct status *denied = identity_may_run(f, s, p);
+    if (denied == NULL) {
+        denied = past_may_read(s, p);
+    }
     if (denied != NULL || txn_as_of(s->txn) != 0) { /* the past does not change, but policies do */
         struct catalog *c = session_catalog(s);
         bool is_old = plan_rights(p) != NULL && !plan_is_same(p, c);

@@ -43,6 +43,7 @@ struct config {
     char *data_dir;
     char *log_dir;      /* default <data_dir>/log */
     char *logger;       /* path of logger.yaml or NULL */
+    bool low_latency;   /* see base/low_latency.h */
     char *locality;     /* "region=...,zone=..." or "" */
     uint32_t memory_mb; /* what the process may use */
     bool role_metadata, role_shard, role_router;

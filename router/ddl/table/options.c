@@ -19,6 +19,7 @@ struct parameter {
 
 static const struct parameter of_tables[] = {
     {"gc_ttl", NUMBER, 5, 31536000}, /* ours, and it has an effect: metadata/history.h */
+    {"past_reads", BOOLEAN, 0, 0},   /* likewise: session/past.c */
     {"fillfactor", NUMBER, 10, 100},
     {"toast_tuple_target", NUMBER, 128, 8160},
     {"parallel_workers", NUMBER, 0, 1024},

@@ -43,9 +43,10 @@ void pgwire_destroy(struct fiber *f, struct pgwire *p);
 void grpc_sql_register(struct grpc_front *front, struct loop *l, struct router **r);
 /* And on one more front. */
 void grpc_sql_serve(struct grpc_front *front);
-/* For administration: the caller logs in as it would for SQL, and must be a superuser. */
-struct status *grpc_sql_superuser(struct fiber *f,
-                                  const struct rpc_context *caller) STATUS_MUST_CHECK;
+/* For administration: the caller logs in as it would for SQL, and must be a superuser. With
+ * or_monitor, a member of pg_monitor passes too. */
+struct status *grpc_sql_superuser(struct fiber *f, const struct rpc_context *caller,
+                                  bool or_monitor) STATUS_MUST_CHECK;
 /* Who it says it is, by its metadata or certificate. */
 const char *grpc_caller_name(const struct rpc_context *caller);
 void grpc_sql_shutdown(struct fiber *f);

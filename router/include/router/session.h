@@ -83,6 +83,8 @@ uint32_t session_id(const struct session *s);     /* the "pid" of BackendKeyData
 uint64_t session_secret(const struct session *s); /* cancel key */
 /* By id and secret, from another connection; a wrong secret is ignored and counted. */
 void session_cancel(struct router *r, uint32_t id, uint64_t secret);
+/* PostgreSQL's CancelRequest, for a session of any router. Returns when that router has got it. */
+void session_cancel_by_key(struct fiber *f, struct router *r, uint32_t pid, uint32_t key);
 struct status *session_set(struct session *s, struct slice name,
                            struct slice value) STATUS_MUST_CHECK;
 /* NULL: no such setting. */

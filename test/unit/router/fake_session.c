@@ -193,12 +193,13 @@ uint64_t session_secret(const struct session *s)
     return s->secret;
 }
 
-void session_cancel(struct router *r, uint32_t id, uint64_t secret)
+void session_cancel_by_key(struct fiber *f, struct router *r, uint32_t id, uint32_t key)
 {
+    (void)f;
     LIST_FOREACH(it, &r->sessions)
     {
         struct session *s = LIST_ITEM(it, struct session, link);
-        if (s->id == id && s->secret == secret && s->running != NULL) {
+        if (s->id == id && (uint32_t)s->secret == key && s->running != NULL) {
             fake_counts.cancelled++;
             fiber_cancel(s->running);
         }

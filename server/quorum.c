@@ -1,0 +1,110 @@
+/* See quorum.h. */
+#include "quorum.h"
+
+#include "api/pb.h"
+#include "base/log.h"
+#include "base/scoped.h"
+
+#include <inttypes.h>
+
+#define LOST_AFTER_MS 5000 /* without an answer to a heartbeat; an election takes less */
+#define LOG_EVERY_MS 60000
+#define NAMES_MAX 20
+
+struct census {
+    struct node *node;
+    int missing, missing_metadata;
+    struct buf names; /* "2, 3" */
+};
+
+static bool count_node(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)revision;
+    struct census *c = ctx;
+    SCOPED_ARENA(a);
+    Sherd__V1__NodeDesc *d = NULL;
+    if (status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&d)) ||
+        d->address == NULL || d->state == SHERD__V1__NODE_STATE__NODE_GONE) {
+        return true;
+    }
+    uint64_t id = d->address->node_id;
+    if (id == c->node->identity.node_id || c->node->link->is_connected(c->node->link, id)) {
+        return true;
+    }
+    if (c->missing < NAMES_MAX) {
+        buf_printf(&c->names, "%s%" PRIu64, c->missing > 0 ? ", " : "", id);
+    } else if (c->missing == NAMES_MAX) {
+        buf_printf(&c->names, " and more");
+    }
+    c->missing++;
+    c->missing_metadata += d->role_metadata != 0;
+    return true;
+}
+
+static uint64_t silence_ms(const struct node *n)
+{
+    return n->is_up && !n->is_stopping ? (loop_clock_ns(n->loop) - n->heard_ns) / 1000000 : 0;
+}
+
+/* NULL if all metadata nodes can be reached. Asking for a connection also opens it. */
+static struct status *diagnose(struct node *n, int *out_missing)
+{
+    struct census c = {.node = n};
+    struct status *st = NULL;
+    meta_scan(n->meta, slice_str("node/"), count_node, &c);
+    if (c.missing_metadata > 0) {
+        st = status_new(UNAVAILABLE,
+                        "the metadata group has lost its majority, or node %" PRIu64
+                        " is cut off from it: cannot reach node%s %.*s",
+                        n->identity.node_id, c.missing > 1 ? "s" : "", (int)c.names.len,
+                        (const char *)c.names.data);
+        st = status_hint(
+            st, "Start those nodes or repair the network, and the cluster goes on by itself. If "
+                "their disks are lost for good, follow docs/RESCUE.md (\"sherd help rescue\").");
+    }
+    *out_missing = c.missing;
+    buf_deinit(&c.names);
+    return st;
+}
+
+struct status *quorum_check(struct node *n)
+{
+    int missing = 0;
+    return silence_ms(n) >= LOST_AFTER_MS ? diagnose(n, &missing) : NULL;
+}
+
+struct status *quorum_explain(struct node *n, struct status *st)
+{
+    int missing = 0;
+    bool is_silence = status_is(st, STATUS_TIMEOUT) || status_is(st, STATUS_UNAVAILABLE);
+    struct status *why = is_silence && n->is_up && !n->is_stopping ? diagnose(n, &missing) : NULL;
+    if (why == NULL) {
+        return st;
+    }
+    status_free(st);
+    return why;
+}
+
+void quorum_watch(struct node *n)
+{
+    int missing = 0;
+    uint64_t silent = silence_ms(n), now = loop_clock_ns(n->loop);
+    /* The first unanswered heartbeat opens the connections, so that later ones can judge by them. */
+    struct status *st = silent >= LOST_AFTER_MS / 2 ? diagnose(n, &missing) : NULL;
+    bool is_lost = st != NULL && silent >= LOST_AFTER_MS;
+    metric_set(metric_gauge("sherd_majority_lost", NULL,
+                            "1: this node cannot reach a majority of the metadata group"),
+               is_lost);
+    metric_set(metric_gauge("sherd_nodes_unreachable", NULL,
+                            "Nodes that this node cannot reach while the majority is lost"),
+               is_lost ? missing : 0);
+    if (is_lost && (n->lost_logged_ns == 0 || now - n->lost_logged_ns >= ms_to_ns(LOG_EVERY_MS))) {
+        LOGE("server", "%s. %s", st->message, st->hint);
+        n->lost_logged_ns = now;
+    } else if (n->lost_logged_ns != 0 && n->heard_ns > n->lost_logged_ns) {
+        LOGI("server", "the metadata group has a majority again");
+        n->lost_logged_ns = 0;
+    }
+    status_free(st);
+}

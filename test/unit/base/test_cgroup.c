@@ -1,0 +1,86 @@
+/* The memory limit of the process's control group, read from a tree that imitates /proc and /sys. */
+#include "base/cgroup.h"
+
+#include <ftw.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include <cmocka.h>
+
+static char root[64];
+
+static int make_root(void **state)
+{
+    (void)state;
+    snprintf(root, sizeof(root), "/tmp/sherd-cgroup-XXXXXX");
+    return mkdtemp(root) == NULL;
+}
+
+static int remove_entry(const char *path, const struct stat *info, int kind, struct FTW *where)
+{
+    (void)info;
+    (void)kind;
+    (void)where;
+    return remove(path);
+}
+
+static int remove_root(void **state)
+{
+    (void)state;
+    return nftw(root, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+static void put(const char *name, const char *text)
+{
+    char path[256];
+    snprintf(path, sizeof(path), "%s%s", root, name);
+    for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        mkdir(path, 0700); /* It may exist; fopen() below tells if it does not. */
+        *slash = '/';
+    }
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    fputs(text, file);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void finds_the_limit_of_a_systemd_unit_or_its_slice(void **state)
+{
+    (void)state;
+    assert_int_equal(cgroup_memory_limit(root), UINT64_MAX);
+    put("/proc/self/cgroup", "0::/system.slice/sherd.service\n");
+    put("/sys/fs/cgroup/system.slice/memory.max", "max\n");
+    put("/sys/fs/cgroup/system.slice/other.service/memory.max", "1000\n");
+    assert_int_equal(cgroup_memory_limit(root), UINT64_MAX);
+    put("/sys/fs/cgroup/system.slice/sherd.service/memory.max", "5000\n");
+    assert_int_equal(cgroup_memory_limit(root), 5000);
+    put("/sys/fs/cgroup/system.slice/memory.max", "4000\n");
+    assert_int_equal(cgroup_memory_limit(root), 4000);
+}
+
+static void finds_the_limit_of_a_container_in_version_1(void **state)
+{
+    (void)state;
+    put("/proc/self/cgroup", "3:cpu,cpuacct:/a\n2:hugetlb,memory:/docker/b\n0::/\n");
+    put("/sys/fs/cgroup/memory/a/memory.limit_in_bytes", "1000\n");
+    put("/sys/fs/cgroup/memory/memory.limit_in_bytes", "7000\n");
+    assert_int_equal(cgroup_memory_limit(root), 7000);
+    put("/sys/fs/cgroup/memory/docker/b/memory.limit_in_bytes", "6000\n");
+    assert_int_equal(cgroup_memory_limit(root), 6000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(finds_the_limit_of_a_systemd_unit_or_its_slice, make_root,
+                                        remove_root),
+        cmocka_unit_test_setup_teardown(finds_the_limit_of_a_container_in_version_1, make_root,
+                                        remove_root),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
