@@ -18,7 +18,8 @@ from wire import row
 # fault in one feature does not hide the others.
 FEATURES = {"generated": 0.5, "indexes": 0.7, "references": 0.65, "deferred": 0.35, "partitions": 0.3, "views": 0.4, "policies": 0.25,
             "sharding": 0.15, "text": 0.3, "with": 0.5, "upsert": 0.6, "merge": 0.4, "copy": 0.4, "truncate": 0.3, "renames": 0.35,
-            "types": 0.35, "savepoints": 0.6, "cursors": 0.3, "do": 0.3, "prepared": 0.3, "sessions": 0.35, "dump": 0.06}
+            "types": 0.35, "savepoints": 0.6, "cursors": 0.3, "do": 0.3, "prepared": 0.3, "sessions": 0.35, "dump": 0.06,
+            "extended": 0.25, "large": 0.03}
 LENGTH = 150  # statements
 
 
@@ -27,9 +28,11 @@ class Deadlock(Exception):
 
 
 class Case:
-    def __init__(self, seed, postgres, without=()):
+    def __init__(self, seed, postgres, features=(), without=()):
+        """features: these instead of a random subset."""
         rng = random.Random(seed)
-        self.features = {name for name, probability in FEATURES.items() if rng.random() < probability} - set(without)
+        drawn = {name for name, probability in FEATURES.items() if rng.random() < probability}
+        self.features = set(features or drawn) - set(without)
         self.postgres, self.steps, self.count = postgres, [], 0
         self.choose, self.model = Chooser(rng, self.features), Model()
         self.maker = SchemaMaker(self.choose, self.model, self.run)
@@ -53,17 +56,22 @@ class Case:
                 if reload_at is not None and self.count >= reload_at:
                     reload_at = None
                     self.run(RELOAD)
+                for table in self.model.tables:
+                    table.hot_rows = c.some(table.rows, 1, 1)
                 self.episode()
             except Deadlock:
                 del self.steps[settled:]
                 return self.steps, self.postgres.end()
             self.read_tables(self.model.tables)
+        if "large" in self.features:
+            self.many_rows()
         self.read_everything()
         return self.steps, self.postgres.end()
 
     def run(self, sql, session=0, **details):
         """Returns whether it has succeeded; one that waits has not."""
         self.steps.append(Step(sql, session, **details))
+        self.steps[-1].is_extended = "extended" in self.features and not isinstance(sql, Many) and "data" not in details
         self.count += not self.steps[-1].is_probe
         answer = self.postgres.play(self.steps[-1])
         return answer is not None and answer.error is None
@@ -93,10 +101,11 @@ class Case:
 
     def episode(self):
         self.choose.weighted(
-            (10, None, self.statement), (2.5, None, self.block), (0.5, None, self.change), (1, "renames", self.change),
-            (1, "types", self.change), (0.1, None, self.drop_and_undo), (2.5, "policies", self.as_tenant), (1.5, "do", self.do_block),
-            (0.5, "cursors", self.update_by_cursor), (1.5, "prepared", self.execute), (2.5, "sessions", self.two_sessions),
-            (0.03, "sessions", self.restart_sequence), (0.7, "text", lambda: self.run(self.make.match())))()
+            (10, None, self.statement), (0.7, None, self.message), (2.5, None, self.block), (0.5, None, self.change),
+            (1, "renames", self.change), (1, "types", self.change), (0.1, None, self.drop_and_undo), (2.5, "policies", self.as_tenant),
+            (1.5, "do", self.do_block), (0.5, "cursors", self.update_by_cursor), (1.5, "prepared", self.execute),
+            (2.5, "sessions", self.two_sessions), (0.03, "sessions", self.restart_sequence),
+            (0.7, "text", lambda: self.run(self.make.match())))()
 
     def statement(self, session=0, near=None):
         c, make = self.choose, self.make
@@ -108,6 +117,21 @@ class Case:
         if c.chance(0.1):
             return self.run(make.read(near), session)
         return self.run(make.write(near), session, may_pass_through_duplicates=make.may_pass_through_duplicates)
+
+    def message(self):
+        """Several writes in one message, which is one transaction."""
+        near, writes, may_pass = self.choose.pick(*self.model.tables), [], False
+        for _ in range(self.choose.pick(2, 3)):
+            writes.append(self.make.write(near))
+            may_pass |= self.make.may_pass_through_duplicates
+        self.run(Many(writes, "; "), may_pass_through_duplicates=may_pass)
+
+    def many_rows(self):
+        for table in self.model.tables:
+            self.run(self.make.insert_many(table))
+        for _ in range(4):
+            self.read_tables(self.model.tables)
+            self.statement()
 
     def change(self):
         self.changes.change(self.choose.pick(*self.model.tables))

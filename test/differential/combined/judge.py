@@ -9,7 +9,7 @@ from wire import row
 # reached twice.
 FAULTS_OF_ROWS = ("21", "22", "23", "27", "44", "42501")
 # Follows a statement that sherd may accept although PostgreSQL has refused it, so that both servers go on from the same state.
-UNDO = "; SELECT 'undo'::int"
+UNDO = ["SELECT 'undo'::int"]
 # Stores the rows of all tables anew: by their first columns (1), the reverse of that (-1), or in the order of a hash.
 REARRANGE = """
 CREATE SCHEMA tools; GRANT USAGE ON SCHEMA tools TO PUBLIC;
@@ -93,17 +93,19 @@ class Judge:
         return self.check(len(self.sherd.outcome.answers) - 1) or difference
 
     def play(self, steps, right):
-        answers = self.sherd.outcome.answers
+        """After a difference it goes on to the next probe, so that an excuse has to explain the rows too."""
+        answers, found = self.sherd.outcome.answers, None
         for at, step in enumerate(steps):
             waiting = list(self.sherd.waiting.values())
             try:
-                self.sherd.play(step, UNDO if may_be_accepted(step, right.answers[at]) and step.data is None else "")
+                self.sherd.play(step, UNDO if not found and may_be_accepted(step, right.answers[at]) and step.data is None else ())
             except Stuck:
-                return Difference(waiting[0], WAITS, verb(steps[waiting[0]]), None)
+                return found or Difference(waiting[0], WAITS, verb(steps[waiting[0]]), None)
             for done in at, *waiting:
-                if answers[done] is not None and (found := compare(done, steps[done], right.answers[done], answers[done])):
-                    return found
-        return None
+                found = found or answers[done] and compare(done, steps[done], right.answers[done], answers[done])
+            if found and step.is_probe:
+                break
+        return found
 
     def check(self, at):
         if not self.has_check:
@@ -128,6 +130,10 @@ class Judge:
         if any(n > since for n in ours.resumed):
             if self.agrees(steps, completed, ours):
                 return "a statement that waited has run again, after the other transaction"
+        if steps[difference.at].sql == "COMMIT" and any(steps[n].session for n in order[since:]):
+            serial = sorted(order[since + 1:], key=lambda n: (steps[n].is_probe, steps[n].session != steps[difference.at].session))
+            if self.agrees(steps, order[:since + 1] + serial, ours):
+                return "of two transactions with the same deferred key, the first to commit has won"
         for way in ARRANGEMENTS:
             if self.agrees(steps, completed if way % 2 == 0 else order, ours, since, way):
                 return "PostgreSQL gives this outcome when its rows are stored in another order"

@@ -65,6 +65,7 @@ class Relation:
         self.bound = None  # of a partition
         self.is_hashed = self.is_colocated = False
         self.rows = []  # as last read: dictionaries from column to text
+        self.hot_rows = []  # a few of them, which the statements of an episode prefer
 
 
 class Model:

@@ -24,11 +24,12 @@ class Stuck(Exception):
 
 
 class Step:
-    """sql: a string or a tree.Node. data: what COPY reads."""
+    """sql: a string or a tree.Node. data: what COPY reads. is_extended: it is sent by the extended protocol."""
 
     def __init__(self, sql, session=0, data=None, is_probe=False, may_pass_through_duplicates=False):
         self.sql, self.session, self.data = sql, session, data
         self.is_probe, self.may_pass_through_duplicates = is_probe, may_pass_through_duplicates
+        self.is_extended = False
 
     def text(self, is_sherd):
         return ONLY_SHERD.sub(r"\1" if is_sherd else "", str(self.sql))
@@ -63,9 +64,13 @@ class Session:
         self.pid = int.from_bytes(self.wire.key[:4], "big")
         self.status, self.unread, self.answer, self.rows = "I", b"", None, []
 
-    def send(self, sql, data=None):
+    def send(self, statements, data=None, is_extended=False):
+        """In one transaction, unless a block is open."""
         self.answer, self.rows = Answer(), []
-        self.wire.send((b"Q", sql.encode() + b"\0"), *(((b"d", data.encode()), (b"c", b"")) if data is not None else ()))
+        if is_extended:
+            self.wire.send(*(message for sql in statements for message in Wire.statement(sql)), (b"S", b""))
+        else:
+            self.wire.send((b"Q", "; ".join(statements).encode() + b"\0"), *([(b"d", str(data).encode()), (b"c", b"")] if data else []))
 
     def receive(self, seconds=None):
         """The answer; None if it is not complete and nothing more has come for so many seconds."""
@@ -98,7 +103,7 @@ class Session:
             self.answer.results.append((f"INFO {f['M']}", []))
 
     def ask(self, sql):
-        self.send(sql)
+        self.send([sql])
         return self.receive()
 
     def must(self, sql):
@@ -143,8 +148,8 @@ class Player:
         if names:
             self.control.must(f"DROP SCHEMA {', '.join(names)} CASCADE")
 
-    def play(self, step, suffix=""):
-        """Returns the step's answer, or None if it waits for the other session. suffix: more text for the same message."""
+    def play(self, step, more=()):
+        """Returns the step's answer, or None if it waits for the other session. more: statements to send with it."""
         answers, number = self.outcome.answers, len(self.outcome.answers)
         if step.session in self.waiting or step.sql == RELOAD and any(s.status != "I" for s in self.sessions):
             raise Stuck
@@ -152,7 +157,7 @@ class Player:
         if step.sql == RELOAD:
             answers[number] = self.reload()
             return answers[number]
-        self.sessions[step.session].send(step.text(self.is_sherd) + suffix, step.data and str(step.data))
+        self.sessions[step.session].send([step.text(self.is_sherd), *more], step.data, step.is_extended)
         answers[number] = self.answer_unless_blocked(step.session)
         other = 1 - step.session
         if answers[number] is None:

@@ -1,7 +1,6 @@
 """Makes a script that shows a difference shorter, and prints it."""
 import time
 
-from judge import CHECK
 from player import RELOAD
 from tree import Node, shorter, walk
 
@@ -10,7 +9,7 @@ class Reducer:
     """Drops steps, then parts of statements, as long as the same kind of difference remains and the time lasts."""
 
     def __init__(self, judge, steps, difference, settings, seconds):
-        self.judge, self.steps, self.difference, self.settings = judge, steps[:len(judge.sherd.outcome.answers)], difference, settings
+        self.judge, self.steps, self.difference, self.settings = judge, steps, difference, settings
         self.deadline = time.monotonic() + seconds
 
     def still_differs(self, steps):
@@ -18,12 +17,15 @@ class Reducer:
         found = right and self.judge.first_difference(steps, right, self.settings)
         if not found or found.kind != self.difference.kind:
             return False
-        self.steps, self.difference = steps[:len(self.judge.sherd.outcome.answers)], found
+        self.steps, self.difference = steps, found
         return True
 
     def drop_steps(self):
-        if self.difference.kind != CHECK:
-            self.still_differs([s for s in self.steps[:-1] if not s.is_probe] + self.steps[-1:])
+        at = self.difference.at
+        end = next((n for n in range(at, len(self.steps)) if self.steps[n].is_probe), len(self.steps))
+        rest = self.steps[at:end + 1]
+        if not self.still_differs([s for s in self.steps[:at] if not s.is_probe] + rest):
+            self.still_differs(self.steps[:at] + rest)
         size = max(len(self.steps) // 3, 1)
         while size >= 1:
             end = len(self.steps)
@@ -64,6 +66,8 @@ class Reducer:
 def script(steps, difference, settings):
     """As sherd gets it. With one session it can be pasted into psql."""
     lines, has_two = [f"{s};" for s in settings], any(s.session for s in steps)
+    if any(s.is_extended for s in steps):
+        lines.append("-- Single statements were sent by the extended protocol.")
     for at, step in enumerate(steps):
         lines.append(f"/* {'AB'[step.session]} */ " * has_two + step.text(True) + ";" * (step.sql != RELOAD))
         if step.data:

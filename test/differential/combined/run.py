@@ -7,7 +7,6 @@
 import argparse
 import collections
 import concurrent.futures
-import contextlib
 import os
 import sys
 import tempfile
@@ -17,11 +16,11 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.dirname(HERE), os.path.join(HERE, "..", "..", "integration")]
 
 from case import FEATURES, LENGTH, Case  # noqa: E402
+from cluster import Cluster  # noqa: E402
 from judge import CHECK, Judge  # noqa: E402
 from player import Player  # noqa: E402
 from postgres import Postgres, report_difference  # noqa: E402
 from reducer import Reducer, script  # noqa: E402
-from server import Server  # noqa: E402
 from wire import Lost  # noqa: E402
 
 CASES_OF_A_SERVER = 60  # the shards of dropped tables stay, so a server slows down
@@ -30,7 +29,7 @@ POSTGRES = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = of
 
 
 def run_case(judge, seed, options, counts):
-    case = Case(seed, judge.postgres, options.without)
+    case = Case(seed, judge.postgres, options.features, options.without)
     steps, right = case.generate()
     if options.verbose:
         print(f"-- seed {seed}: {' '.join(sorted(case.features))}")
@@ -66,19 +65,28 @@ def run_cases(seeds, options):
     """On servers of their own. If sherd is lost, the remaining cases get a new one."""
     counts, seeds = collections.Counter(), list(seeds)
     while seeds:
-        with Postgres(POSTGRES) as pg, Server(values={"raft.heartbeat_ms": 250, "raft.election_ms": 5000}) as server:
-            server.start()
-            judge = Judge(Player(pg.port, False), Player(server.ports["sql"], True))
-            counts["missing", "sherd_check()"] |= not judge.has_check
-            counts["missing", "sherd.fast_writes"] |= not judge.has_fast_writes
-            try:
+        seed = None
+        try:
+            with Postgres(POSTGRES) as pg, Cluster(options.nodes) as sherd:
+                judge = Judge(Player(pg.port, False), Player(sherd.sql_port(options.nodes), True))
+                counts["missing", "sherd_check()"] |= not judge.has_check
+                counts["missing", "sherd.fast_writes"] |= not judge.has_fast_writes
                 while seeds:
                     seed = seeds.pop(0)
                     run_case(judge, seed, options, counts)
-            except (Lost, OSError, RuntimeError) as e:
-                print(f"\n-- seed {seed}: {e!r}\n{server.text()[-3000:]}", flush=True)
-                counts.update(["failures", ("different", "a server is lost, hangs or cannot drop the schemas")])
+                    judge.sherd.drop_schemas()
+        except (Lost, OSError, RuntimeError) as e:
+            if seed is None:
+                raise
+            print(f"\n-- seed {seed}: {e!r}", flush=True)
+            counts.update(["failures", ("different", "a server is lost, hangs or cannot drop the schemas")])
     return counts
+
+
+def features(text):
+    if not set(text.split(",")) <= set(FEATURES):
+        raise argparse.ArgumentTypeError(f"the features are: {', '.join(FEATURES)}")
+    return text.split(",")
 
 
 def main():
@@ -87,19 +95,19 @@ def main():
     parser.add_argument("--statements", type=int, default=5000, help="not counting the reads that only serve the comparison")
     parser.add_argument("--cases", type=int, help="instead of --statements")
     parser.add_argument("--jobs", type=int, default=1, help="pairs of servers at a time")
-    parser.add_argument("--without", type=lambda text: text.split(","), default=[], metavar="FEATURE,...", help=" ".join(FEATURES))
+    parser.add_argument("--nodes", type=int, default=1, help="of sherd; the sessions connect to the last one")
+    parser.add_argument("--features", type=features, default=[], help=f"these in every case; a list with commas of: {' '.join(FEATURES)}")
+    parser.add_argument("--without", type=features, default=[], metavar="FEATURES", help="these in no case")
     parser.add_argument("--reduce", type=float, default=60, metavar="SECONDS", help="the time for reducing one difference")
     parser.add_argument("--examples", type=int, default=1, help="how many differences of a kind each pair of servers reduces")
     parser.add_argument("--explain", metavar="TEXT", help="also reduce the cases that end early for a reason with this text")
     parser.add_argument("--verbose", action="store_true", help="print each script with PostgreSQL's answers")
     options = parser.parse_args()
-    if not set(options.without) <= set(FEATURES):
-        parser.error(f"the features are: {', '.join(FEATURES)}")
+    os.environ.setdefault("SHERD_ELECTION_MS", "5000")  # an election would cause a 40001
     if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK):  # waiting for a disk would take most of the time
         tempfile.tempdir = "/dev/shm"
     begin, counts, seed = time.monotonic(), collections.Counter(), options.seed
-    with contextlib.ExitStack() as stack:
-        pool = stack.enter_context(concurrent.futures.ProcessPoolExecutor(options.jobs))
+    with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
         while (cases := options.cases or -((counts["statements"] - options.statements) // LENGTH)) > 0:
             size = min(CASES_OF_A_SERVER, -(-cases // options.jobs))
             parts = [range(first, min(first + size, seed + cases)) for first in range(seed, seed + cases, size)]

@@ -27,10 +27,13 @@ class Statements:
 
     # ---- values and conditions ----
 
+    def stored_row(self, table):
+        """One that the table had when it was last read."""
+        rows = table.hot_rows if table.hot_rows and self.choose.chance(0.7) else table.rows
+        return self.choose.rng.choice(rows) if rows else {}
+
     def stored(self, relation, column):
-        """A value that the column had when the table was last read."""
-        rows = relation.table.rows
-        return (rows and self.choose.pick(*rows).get(column.base)) or self.choose.value(column.kind)
+        return self.stored_row(relation.table).get(column.base) or self.choose.value(column.kind)
 
     def unused(self, rows, column):
         taken = {row.get(column) for row in rows}
@@ -47,11 +50,11 @@ class Statements:
                 fresh = [p for p in parents if all(r.get(key.columns[0]) != p.get(key.targets[0]) for r in table.rows + rows)]
                 is_unique = any(i.is_unique and key.columns[0] in i.columns for i in table.indexes)
                 if c.chance(0.97):
-                    parent = c.pick(*(is_unique and fresh or parents)) if parents else {}
+                    parent = c.pick(*(is_unique and fresh or parents + key.parent.hot_rows * 4)) if parents else {}
                     row.update((x, parent.get(t)) for x, t in zip(key.columns, key.targets))
             keys = [i for i in table.indexes if i.is_unique]
             if keys and table.rows and c.chance(collisions):
-                other = c.pick(*table.rows, *rows)
+                other = c.pick(*rows) if rows and c.chance(0.15) else self.stored_row(table)
                 row.update((x, other.get(x)) for x in c.pick(keys[0], *keys).columns)
             rows.append(row)
         return rows
@@ -63,7 +66,7 @@ class Statements:
         x, value = f"x.{self.names[number]}", self.stored(relation, number)
         indexes, draw = m.indexes(relation), c.rng.random()
         if draw < 0.35 and indexes and relation.table.rows:  # one row by its key, or the rows of an index entry
-            index, row = c.pick(indexes[0], *indexes), c.pick(*relation.table.rows)
+            index, row = c.pick(indexes[0], *indexes), self.stored_row(relation.table)
             tests = [f"{m.text(t, relation, 'x.')} = " + (literal(t.kind, row.get(t.columns[0])) if t.is_column else
                                                           literal(t.kind, c.value(t.kind))) for t in index.terms]
             return " AND ".join(tests + ([m.text(index.predicate, relation, "x.")] if index.predicate else []))
@@ -105,8 +108,9 @@ class Statements:
         c, m = self.choose, self.model
         x, other = f"x.{self.names[column]}", f"x.{self.names[c.pick(*m.columns(relation, column.kind))]}"
         if column.kind == "int":
+            is_small = len(relation.table.rows) < 100
             return c.pick(f"{x} + 1", f"{x} + 1", f"{x} - 1", f"{x} - 1", f"17 - {x}", f"({x} + 16) % 32", x, other,
-                          f"(SELECT count(*) FROM {m.name(relation)} z WHERE z.{self.names[column]} <= {x})")
+                          f"(SELECT count(*) FROM {m.name(relation)} z WHERE z.{self.names[column]} <= {x})" if is_small else x)
         return c.pick(*{"text": (f"lower({x})", f"upper({x})", f"left({x} || 'b', 6)", x), "bool": (f"NOT {x}",),
                         "time": (f"{x} + interval '11 hours'",), "net": (x,)}[column.kind])
 
@@ -148,17 +152,25 @@ class Statements:
         return Node(head, "VALUES ", Many(["(" + ", ".join("DEFAULT" if c.chance(0.02) else literal(x.kind, row[x.base]) for x in columns)
                                            + ")" for row in rows]))
 
+    def insert_many(self, table):
+        """More rows than sherd handles in one batch. All tables get the same numbers, so that their foreign keys hold."""
+        m = self.model
+        columns = m.writable(table)
+        values = ", ".join({"int": "j", "text": "j::text"}.get(x.kind) or literal(x.kind, self.stored(table, x)) for x in columns)
+        return f"INSERT INTO {m.name(table)} ({m.listed(columns)}) SELECT {values} FROM generate_series(100, 1200) j"
+
     def upsert(self, relation, after=None, source=None):
         c, m = self.choose, self.model
-        keys = [i for i in m.indexes(relation) if i.is_unique and not i.is_deferrable]
+        # ON CONFLICT over a deferrable key is an error, which sherd raises earlier than PostgreSQL (docs/SQL.md).
+        deferrable = [set(i.columns) for i in relation.table.indexes if i.is_deferrable]
+        keys = [i for i in m.indexes(relation) if i.is_unique and {t.columns[0] for t in i.terms} not in deferrable]
         insert = self.insert(relation, after, source, collisions=0.6)
         if not keys:
             return insert
         key = c.pick(keys[0], *keys)
         arbiter = f"({m.elements(key, relation)}){m.where(key, relation)}"
         if c.chance(0.3):
-            has_deferrable = any(i.is_deferrable for i in relation.table.indexes)
-            return Node(insert, f" ON CONFLICT {arbiter if has_deferrable else c.pick('', arbiter)} DO NOTHING")
+            return Node(insert, f" ON CONFLICT {arbiter if deferrable else c.pick('', arbiter)} DO NOTHING")
         self.may_pass_through_duplicates = True
         return Node(insert, f" ON CONFLICT {arbiter} DO UPDATE SET ", self.assignments(relation, lambda x: f"excluded.{self.names[x]}"),
                     self.where(relation, probability=0.2))

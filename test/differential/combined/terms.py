@@ -27,7 +27,7 @@ TEXT_EXPRESSIONS = [("text", "initcap({0})"), ("text", r"regexp_replace({0}, '[\
 TEXT_CONDITIONS = ["{0} ILIKE '%ș%'", "{0} NOT ILIKE 'trư%'", "{0} ~* '^[șжԑa]'", r"{0} !~ '[\u0400-\u04FF]'", "{0} ~ '^[[:lower:]]'"]
 # Few rows fail these.
 CHECKS = {
-    "int": ["{0} <> 13", "{0} >= 0", "{0} / 2 <> 7", "{0} < 30"],
+    "int": ["{0} <> 13", "{0} >= 0", "{0} / 2 <> 7", "{0} NOT BETWEEN 28 AND 99"],
     "text": ["length({0}) < 8", "lower({0}) <> 'q'", "{0} NOT BETWEEN 'Y' AND '['"],
     "bool": ["{0} IS NOT NULL"],
     "time": ["{0}::date > '2019-12-31'"],
