@@ -5,12 +5,13 @@ import os
 import socket
 import tempfile
 
+LOCKS = tempfile.gettempdir()  # also for a test that then keeps its own files elsewhere
 _kept = {}  # by first port, the locks of this process
 
 
 def _lock(base):
     """Whether no other test has this range."""
-    f = open(os.path.join(tempfile.gettempdir(), f"sherd-test-ports-{base}"), "w")  # noqa: SIM115
+    f = open(os.path.join(LOCKS, f"sherd-test-ports-{base}"), "w")  # noqa: SIM115
     try:
         fcntl.flock(f, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError:

@@ -120,7 +120,7 @@ class Judge:
         answers too."""
         if difference.kind in (REFUSED, WAITS):
             return f"{difference.kind}: {difference.text}"
-        if difference.kind == CHECK or (difference.ours.error or "").startswith("XX"):
+        if difference.kind == CHECK or difference.ours.error and not difference.ours.error.startswith(FAULTS_OF_ROWS):
             return None
         ours = self.sherd.outcome
         order = list(range(len(ours.answers)))

@@ -64,14 +64,14 @@ def run_case(judge, seed, options, counts):
 def run_cases(seeds, options):
     """On servers of their own. If sherd is lost, the remaining cases get a new one."""
     counts, seeds = collections.Counter(), list(seeds)
-    while seeds:
+    while seeds and time.monotonic() < options.deadline:
         seed = None
         try:
             with Postgres(POSTGRES) as pg, Cluster(options.nodes) as sherd:
                 judge = Judge(Player(pg.port, False), Player(sherd.sql_port(options.nodes), True))
                 counts["missing", "sherd_check()"] |= not judge.has_check
                 counts["missing", "sherd.fast_writes"] |= not judge.has_fast_writes
-                while seeds:
+                while seeds and time.monotonic() < options.deadline:
                     seed = seeds.pop(0)
                     run_case(judge, seed, options, counts)
                     judge.sherd.drop_schemas()
@@ -94,6 +94,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1, help="of the first case")
     parser.add_argument("--statements", type=int, default=5000, help="not counting the reads that only serve the comparison")
     parser.add_argument("--cases", type=int, help="instead of --statements")
+    parser.add_argument("--seconds", type=float, default=float("inf"), help="begin no case after this time")
     parser.add_argument("--jobs", type=int, default=1, help="pairs of servers at a time")
     parser.add_argument("--nodes", type=int, default=1, help="of sherd; the sessions connect to the last one")
     parser.add_argument("--features", type=features, default=[], help=f"these in every case; a list with commas of: {' '.join(FEATURES)}")
@@ -107,6 +108,7 @@ def main():
     if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK):  # waiting for a disk would take most of the time
         tempfile.tempdir = "/dev/shm"
     begin, counts, seed = time.monotonic(), collections.Counter(), options.seed
+    options.deadline = begin + options.seconds
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
         while (cases := options.cases or -((counts["statements"] - options.statements) // LENGTH)) > 0:
             size = min(CASES_OF_A_SERVER, -(-cases // options.jobs))
@@ -114,9 +116,9 @@ def main():
             for found in pool.map(run_cases, parts, [options] * len(parts)):
                 counts.update(found)
             seed += cases
-            if options.cases or counts["failures"]:
+            if options.cases or counts["failures"] or time.monotonic() > options.deadline:
                 break
-    print(f"\nseeds {options.seed} to {seed - 1}: {counts['statements']} statements, of which {counts['errors']} fail and "
+    print(f"\n{counts['cases']} cases, {counts['statements']} statements, of which {counts['errors']} fail and "
           f"{counts['waits']} wait in PostgreSQL; {counts['failures']} failures; {time.monotonic() - begin:.0f} s")
     for (title, text), count in sorted((key, n) for key, n in counts.items() if isinstance(key, tuple) and n):
         print(f"{title:12} {count:5} {text}")
