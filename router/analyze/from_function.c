@@ -297,22 +297,47 @@ static void lateral_var(void *ctx, int var)
     }
 }
 
-/* Functions without arguments that are tables of the catalog. */
+/* Functions that are tables of the catalog. */
 static const struct system_table *system_table_of(const PgQuery__RangeFunction *rf)
 {
     const PgQuery__Node *n = rf->functions[0]->list->items[0];
     bool is_bare = rf->n_functions == 1 && !rf->ordinality && rf->n_coldeflist == 0 &&
-                   n->node_case == PG_QUERY__NODE__NODE_FUNC_CALL && n->func_call->n_args == 0;
-    return is_bare ? system_set_function(slice_str(column_name(n))) : NULL;
+                   n->node_case == PG_QUERY__NODE__NODE_FUNC_CALL;
+    const struct system_table *sys =
+        is_bare ? system_set_function(slice_str(column_name(n))) : NULL;
+    return sys != NULL && (n->func_call->n_args == 0 || sys->argument_type != 0) ? sys : NULL;
+}
+
+static struct status *from_system_function(struct analyzer *z, struct scope *sc,
+                                           const PgQuery__RangeFunction *rf, bool *out_lateral,
+                                           struct rel **out)
+{
+    const struct system_table *sys = system_table_of(rf);
+    const PgQuery__Node *n = rf->functions[0]->list->items[0];
+    const PgQuery__FuncCall *call = n->func_call;
+    struct scope *inner = scope_new(z, sc);
+    struct lateral_search search = {.z = z, .sc = sc};
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, call->n_args + 1);
+    inner->place = inner->srf_place = "functions in FROM";
+    for (size_t i = 0; i < call->n_args; i++) {
+        TRY(analyze_expr(z, inner, call->args[i], &args[i]));
+        TRY(coerce(z, args[i], sys->argument_type, -1, CAST_IMPLICIT, &args[i]));
+        expr_vars(args[i], lateral_var, &search);
+    }
+    *out_lateral = search.found;
+    scope_inherit(z, sc, inner);
+    TRY(from_system(z, sc, sys, rf->alias, node_location(n), out));
+    (*out)->nexprs = (int)call->n_args;
+    (*out)->exprs = args;
+    return NULL;
 }
 
 struct status *from_function(struct analyzer *z, struct scope *sc, const PgQuery__RangeFunction *rf,
                              bool *out_lateral, struct rel **out)
 {
     const PgQuery__Node *first = rf->functions[0]->list->items[0];
-    const struct system_table *sys = system_table_of(rf);
-    if (sys != NULL) {
-        return from_system(z, sc, sys, rf->alias, node_location(first), out);
+    if (system_table_of(rf) != NULL) {
+        return from_system_function(z, sc, rf, out_lateral, out);
     }
     struct functions fs = {.z = z, .scope = scope_new(z, sc)};
     struct lateral_search search = {.z = z, .sc = sc};

@@ -208,13 +208,26 @@ static const struct system_column keyword_columns[] = {{"word", TYPE_TEXT},
                                                        {"catdesc", TYPE_TEXT},
                                                        {"baredesc", TYPE_TEXT}};
 
+static const struct system_column check_columns[] = {
+    {"table_name", TYPE_TEXT}, {"object_name", TYPE_TEXT}, {"problem", TYPE_TEXT},
+    {"row_key", TYPE_TEXT},    {"detail", TYPE_TEXT},      {"remedy", TYPE_TEXT}};
+
 const struct system_table *system_set_function(struct slice name)
 {
+    static const struct system_table check = {.schema = "pg_catalog",
+                                              .name = "sherd_check",
+                                              .ncols = 6,
+                                              .cols = check_columns,
+                                              .source = SYSTEM_SOURCE_CHECK,
+                                              .argument_type = TYPE_REGCLASS};
     static const struct system_table keywords = {.schema = "pg_catalog",
                                                  .name = "pg_get_keywords",
                                                  .ncols = 5,
                                                  .cols = keyword_columns,
                                                  .source = SYSTEM_SOURCE_KEYWORDS};
+    if (slice_eq(name, slice_str(check.name))) {
+        return &check;
+    }
     if (slice_eq(name, slice_str("pg_show_all_settings"))) {
         return system_table_find(slice_str("pg_catalog"), slice_str("pg_settings"));
     }

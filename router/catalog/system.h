@@ -22,6 +22,7 @@ enum system_source {
     SYSTEM_SOURCE_REGISTRY, /* a relation of system_tables.h or system_views.h */
     SYSTEM_SOURCE_SEQUENCE, /* a sequence that is read as a relation */
     SYSTEM_SOURCE_KEYWORDS, /* pg_get_keywords() */
+    SYSTEM_SOURCE_CHECK,    /* sherd_check() */
 };
 
 struct system_table {
@@ -33,6 +34,7 @@ struct system_table {
     const char *query; /* of a view: a SELECT whose first columns these are; else NULL */
     bool is_empty;     /* it never has rows */
     enum system_source source;
+    type_oid argument_type; /* of a function that takes any number of arguments; else 0 */
 };
 
 /* Columns that name an object: with their values known, only its rows need be made. */
@@ -53,8 +55,7 @@ struct system_wanted {
     const struct system_wanted *next; /* and what is wanted of others */
 };
 
-/* What a function without arguments gives, when that is rows of several columns; NULL: another one.
- */
+/* What a function gives, when that is a system relation; NULL: another function. */
 const struct system_table *system_set_function(struct slice name);
 /* A sequence as a relation of one row, in the arena. */
 const struct system_table *system_sequence(struct arena *a, const char *schema,

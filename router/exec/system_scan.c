@@ -23,6 +23,7 @@ struct system_rows {
     struct batch_list list;
     struct batch *b;
     struct op *op; /* in the place of the list; or NULL */
+    struct datum *args;
 };
 
 void system_rows_from(struct system_rows *rows, struct op *op)
@@ -33,6 +34,12 @@ void system_rows_from(struct system_rows *rows, struct op *op)
 const struct system_table *system_rows_table(const struct system_rows *rows)
 {
     return rows->n->system;
+}
+
+int system_rows_arguments(const struct system_rows *rows, const struct datum **out)
+{
+    *out = rows->args;
+    return rows->n->nargs;
 }
 
 void system_row(struct system_rows *rows, const struct datum *values)
@@ -172,6 +179,10 @@ struct status *op_system(struct run *r, struct arena *a, const struct pnode *n, 
     struct exec *x = ARENA_NEW(a, struct exec);
     *x = *r->x;
     x->wanted = NULL;
+    rows.args = ARENA_ARRAY(a, struct datum, n->nargs + 1);
+    for (int i = 0; i < n->nargs; i++) {
+        TRY(expr_eval_const(&r->eval, n->args[i], &rows.args[i]));
+    }
     if (n->nkeys > 0) {
         TRY(wanted_by_conditions(r, a, n, &x->wanted));
     }

@@ -2,6 +2,7 @@
 #include "system_fill.h"
 
 #include "base/check.h"
+#include "check/check.h"
 #include "large/catalogs.h"
 #include "system_internal.h"
 
@@ -33,6 +34,8 @@ struct status *system_fill(struct fiber *f, struct exec *x, struct system_rows *
         return system_fill_sequence(f, x, rows);
     case SYSTEM_SOURCE_KEYWORDS:
         return system_fill_keywords(f, x, rows);
+    case SYSTEM_SOURCE_CHECK:
+        return system_fill_check(f, x, rows);
     case SYSTEM_SOURCE_REGISTRY:
         break;
     }

@@ -1023,6 +1023,11 @@ static struct status *build_system(struct planner *p, struct rel *r, struct pnod
 {
     struct pnode *n = pnode_new(p, P_SYSTEM, NULL);
     n->system = r->system;
+    n->nargs = r->nexprs;
+    n->args = ARENA_ARRAY(p->a, struct expr *, r->nexprs + 1);
+    for (int i = 0; i < r->nexprs; i++) {
+        n->args[i] = over(p, r->exprs[i], NULL);
+    }
     n->ncols = r->nvars;
     n->vars = r->vars;
     n->types = ARENA_ARRAY(p->a, type_oid, r->nvars + 1);

@@ -80,6 +80,8 @@ struct pnode {
     struct scan *scan;
     struct append *append;
     const struct system_table *system;
+    int nargs; /* SYSTEM that is a function */
+    struct expr **args;
     int *system_cols;
     int nrows;
     struct expr ***values;
