@@ -18,7 +18,7 @@ from server import expect, run_cases
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
-RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39"]
+RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008"]
 
 
 def run(*command):
@@ -65,14 +65,25 @@ def old_roles_keep_their_rights(c):
     expect(query(conn, "SELECT has_table_privilege('reader', 'later', 'SELECT')") == [(False,)], "it cannot be limited")
 
 
-def old_backup_is_restored(c):
+def nothing_is_damaged(conn):
+    findings = query(conn, "SELECT * FROM sherd_check()")
+    expect(not findings, f"sherd_check() finds {findings[:3]}")
+
+
+def old_backup_is_restored(c, release):
     conn, url = c.connect_retry(1), f"file://{c.dir}/backup"
     query(conn, "VERIFY ARCHIVE %s", (url,))
     query(conn, "RESTORE DATABASE sherd AS again FROM %s", (url,))
     again = c.connect_retry(2, database="again")
-    for table in ("types", "hashed", "lines", "more", "parted", "totals"):
+    tables = ["types", "hashed", "lines", "more", "parted", "totals"]
+    if release == "e0bc008":
+        tables = ["shop." + t for t in ("people", "orders", "stays", "animals", "over_former", "spent", "moods", "rest")]
+        log = "SELECT count(*) FROM shop.log"
+        expect((query(again, log), query(conn, log)) == ([(60,)], [(61,)]), "the row written after the backup")
+    for table in tables:
         rows = f"SELECT x::text FROM {table} x ORDER BY 1"
         expect(query(again, rows) == query(conn, rows), f"other rows in {table}")
+    nothing_is_damaged(again)
 
 
 NEW_FORMS = [f"CREATE TABLE fresh ({x})" for x in (
@@ -117,10 +128,12 @@ def stored(release):
     def case():
         with Stored(release) as c:
             check(c, release, 1)
+            nothing_is_damaged(c.connect_retry(1))
             conn = c.connect(2)
             query(conn, "CREATE TABLE later (id int PRIMARY KEY, v text)")
             query(conn, "INSERT INTO later SELECT i, 'v' || i FROM generate_series(1, 1000) i")
-            query(conn, "GRANT SELECT ON later TO reader")  # at version 1 it is not kept
+            role = "clerk" if release == "e0bc008" else "reader"
+            query(conn, f"GRANT SELECT ON later TO {role}")  # at version 1 it is not kept
             if release == FIRST:
                 new_forms_wait(conn, NEW_FORMS, 2)
             if RELEASES.index(release) < RELEASES.index("c6b0b39"):
@@ -131,11 +144,12 @@ def stored(release):
             for n in (1, 2, 3):
                 c.start(n)
             check(c, release, 2)
+            nothing_is_damaged(c.connect_retry(2))
             expect(query(c.connect_retry(3), "SELECT count(*), max(v) FROM later") == [(1000, "v999")], "its own rows")
             if release == FIRST:
                 old_roles_keep_their_rights(c)
             else:
-                old_backup_is_restored(c)
+                old_backup_is_restored(c, release)
     return case
 
 
