@@ -1,0 +1,160 @@
+/*
+ * The costs of the store on LevelDB, one workload at a time. docs/STORAGE.md has the figures.
+ *
+ *   store_bench DIRECTORY load|update|get|scan|mixed|backup|append
+ *
+ * The directory must not exist. The program prints the bytes that were written to table files. For
+ * instructions, run it under `valgrind --tool=callgrind`; the difference to `load` is the workload's.
+ */
+#include "base/check.h"
+#include "base/metrics.h"
+#include "base/rng.h"
+#include "base/store.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { ROWS = 200000, BATCH_ROWS = 1000, ROW_BYTES = 100, STREAMS = 8 };
+
+struct bench {
+    struct store *store;
+    struct store_batch *batch;
+    struct buf key, value;
+    struct rng rng;
+};
+
+static void must(struct status *st)
+{
+    if (st != NULL) {
+        fatal("%s", st->message);
+    }
+}
+
+/* As in the state store: space, table, index, bucket and an integer. */
+static struct slice key_of(struct bench *b, uint8_t space, uint32_t table, uint64_t row)
+{
+    buf_clear(&b->key);
+    buf_put_u8(&b->key, space);
+    buf_put_u32(&b->key, table);
+    buf_put_u32(&b->key, 1);
+    buf_put_u16(&b->key, 0);
+    buf_put_u64(&b->key, row);
+    return buf_slice(&b->key);
+}
+
+static void put(struct bench *b, uint8_t space, uint32_t table, uint64_t row)
+{
+    static const uint8_t bytes[ROW_BYTES];
+    store_batch_put(b->batch, key_of(b, space, table, row), slice_make(bytes, sizeof(bytes)));
+}
+
+static void commit(struct bench *b)
+{
+    must(store_write(b->store, b->batch, false));
+    store_batch_clear(b->batch);
+}
+
+static void append_rows(struct bench *b, uint32_t table, uint64_t first, uint64_t count)
+{
+    for (uint64_t row = first; row < first + count; row++) {
+        put(b, 'd', table, row);
+        if (store_batch_count(b->batch) == BATCH_ROWS) {
+            commit(b);
+        }
+    }
+    commit(b);
+}
+
+static void update(struct bench *b, int count)
+{
+    for (int i = 0; i < count; i++) {
+        uint64_t row = rng_next(&b->rng) % ROWS;
+        put(b, 'd', 1, row);
+        put(b, 'h', 1, row);
+        commit(b);
+    }
+}
+
+static void get(struct bench *b, int count)
+{
+    for (int i = 0; i < count; i++) {
+        bool is_found = false;
+        struct slice key = key_of(b, 'd', 1, rng_next(&b->rng) % ROWS);
+        must(store_get(b->store, NULL, key, &b->value, &is_found));
+        ASSERT(is_found);
+    }
+}
+
+static void scan(struct bench *b, bool is_bulk)
+{
+    struct store_iter *it =
+        is_bulk ? store_iter_create_bulk(b->store, NULL) : store_iter_create(b->store, NULL);
+    size_t count = 0;
+    for (store_iter_seek(it, slice_str("")); store_iter_valid(it); store_iter_next(it)) {
+        count++;
+    }
+    must(store_iter_close(it, NULL));
+    ASSERT(count >= ROWS);
+}
+
+static bool run(struct bench *b, const char *workload)
+{
+    append_rows(b, 1, 0, ROWS);
+    must(store_flush(b->store));
+    if (strcmp(workload, "update") == 0) {
+        update(b, 10000);
+    } else if (strcmp(workload, "get") == 0) {
+        update(b, 2000);
+        get(b, 50000);
+    } else if (strcmp(workload, "scan") == 0) {
+        scan(b, false);
+        scan(b, false);
+    } else if (strcmp(workload, "mixed") == 0 || strcmp(workload, "backup") == 0) {
+        for (int round = 0; round < 3; round++) {
+            update(b, 1000);
+            must(store_flush(b->store));
+            if (workload[0] == 'm') {
+                get(b, 20000);
+            }
+            for (int pass = 0; workload[0] == 'b' && pass < 10; pass++) {
+                scan(b, true);
+            }
+        }
+    } else if (strcmp(workload, "append") == 0) {
+        for (uint64_t first = 0; first < ROWS; first += ROWS / 20) {
+            for (uint32_t table = 2; table < 2 + STREAMS; table++) {
+                append_rows(b, table, first, ROWS / 20);
+            }
+        }
+    } else if (strcmp(workload, "load") != 0) {
+        return false;
+    }
+    must(store_flush(b->store));
+    return true;
+}
+
+int main(int argc, char **argv)
+{
+    struct bench b = {0};
+    struct store_options options = {.name = "bench", .bloom = true, .write_buffer_bytes = 4 << 20};
+    bool is_known = argc == 3;
+    if (is_known) {
+        rng_seed(&b.rng, 1);
+        must(store_leveldb_open(argv[1], &options, &b.store));
+        b.batch = store_batch_create(b.store);
+        is_known = run(&b, argv[2]);
+        store_batch_destroy(b.batch);
+        store_close(b.store);
+        buf_deinit(&b.key);
+        buf_deinit(&b.value);
+    }
+    if (!is_known) {
+        (void)fputs("usage: store_bench DIRECTORY load|update|get|scan|mixed|backup|append\n",
+                    stderr);
+        return 2;
+    }
+    struct metric *written =
+        metric_counter("sherd_store_written_bytes_total", "store=\"bench\",to=\"tables\"", "");
+    printf("%s: %.1f MB written to tables\n", argv[2], (double)metric_value(written) / 1e6);
+    return 0;
+}
