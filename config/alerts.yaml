@@ -49,6 +49,17 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Replicas of {{ $value }} groups differ or have stopped. sherd status names them."
+      - alert: SherdReplicaDiverged
+        expr: max by (job) (sherd_replicas_diverged) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} replicas had wrong rows within the last day and are replaced. See sherd status, and check their nodes' hardware."
+      - alert: SherdGroupsInOneRegion
+        expr: max by (job) (sherd_groups_in_one_region) > 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "The loss of one region would stop {{ $value }} groups. Turn balancing on, and release shards that were placed by hand."
       - alert: SherdShardsRescued
         expr: max by (job) (sherd_rescued_shards) > 0
         labels: {severity: critical}

@@ -111,7 +111,9 @@ uint32_t sched_compare(struct meta_sched *m, const Sherd__V1__MetaMembers *membe
     uint32_t count = 0;
     for (struct sched_shard *ss = m->shards; ss != NULL; ss = ss->hh.next) {
         struct sched_sums *x = &ss->sums;
-        const char *finding = x->named_count > 0 ? sched_sums_finding(x, ss->shard_id, a) : NULL;
+        bool is_judged =
+            x->named_count > 0 && ss->diverged_pass != m->pass; /* else diverged.c tells */
+        const char *finding = is_judged ? sched_sums_finding(x, ss->shard_id, a) : NULL;
         if (finding != NULL && !x->is_told) {
             LOGE("scheduler", "%s", finding);
         }

@@ -3,7 +3,9 @@
 
 #include "base/log.h"
 #include "base/metrics.h"
+#include "diverged.h"
 #include "keys.h"
+#include "locality.h"
 
 #include <inttypes.h>
 
@@ -69,6 +71,12 @@ void meta_health_set(struct meta_server *s, const Sherd__V1__ClusterHealth *h)
         {"sherd_node_replicas_left", "Replicas on nodes that are being removed", h->replicas_left},
         {"sherd_replicas_differ", "Groups with replicas that differ or have stopped",
          h->replicas_differ},
+        {"sherd_replicas_diverged",
+         "Replicas whose rows were found to differ from the majority within the last day",
+         h->replicas_diverged},
+        {"sherd_groups_in_one_region",
+         "Groups that the loss of one region would stop, in a cluster with three or more",
+         h->groups_in_one_region},
         {"sherd_rescued_shards",
          "Shards that may have lost commits in a rescue, until acknowledged", h->rescued},
     };
@@ -84,18 +92,25 @@ struct status *sched_health(struct fiber *f, struct meta_sched *m)
     struct meta_server *s = m->server;
     Sherd__V1__ClusterHealth h = SHERD__V1__CLUSTER_HEALTH__INIT;
     uint32_t factor = sched_replication_factor(s);
+    bool has_regions = locality_has_three_regions(m, false);
     look_at_nodes(m, &h);
     for (size_t i = 0; i < m->view->shard_count; i++) {
         const Sherd__V1__ShardDesc *d = m->view->shards[i];
         h.shards_leaderless += sched_shard_get(m, d->shard_id)->leader_node == 0;
         h.shards_underreplicated += voters_up(s, d->replicas, d->n_replicas) < factor;
+        h.groups_in_one_region +=
+            has_regions && locality_depends_on_one_region(m, d->replicas, d->n_replicas);
     }
     struct arena *a = arena_create(0);
     Sherd__V1__MetaMembers *members;
     struct status *st = members_read(s, a, &members);
     if (st == NULL) {
         h.meta_voters_up = voters_up(s, members->replicas, members->n_replicas);
-        h.replicas_differ = sched_compare(m, members);
+        h.groups_in_one_region +=
+            locality_has_three_regions(m, true) &&
+            locality_depends_on_one_region(m, members->replicas, members->n_replicas);
+        sched_diverged_health(m, &h);
+        h.replicas_differ += sched_compare(m, members);
         h.rescued = (uint32_t)meta_count(&s->fsm.map, META_PREFIX_RESCUED);
         if (h.rescued > 0 && (h.rescued != s->health.rescued || m->pass % REMIND_PASSES == 0)) {
             LOGW("scheduler", "%u shards may have lost commits in a rescue: see \"sherd status\"",

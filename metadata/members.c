@@ -1,5 +1,6 @@
 /*
  * The members of the metadata group: one that leaves or is lost is replaced, as a shard's replica is.
+ * So is one in whose place another node would spread the voters better over the localities.
  *
  * The key `members` is the intent. It is absent until the first change: the group's configuration
  * stands for it. One step a pass, each of which can be repeated by the next leader:
@@ -19,6 +20,7 @@
 
 #include "base/log.h"
 #include "keys.h"
+#include "locality.h"
 
 #include <inttypes.h>
 
@@ -116,7 +118,66 @@ static void take_stock(struct change *c)
     }
 }
 
-/* The successor that was named, else one in the locality with the fewest members; 0: none. */
+static uint64_t closeness(const struct change *c, uint64_t node_id, uint64_t without,
+                          bool with_learners)
+{
+    return locality_closeness_to(c->m, c->members->replicas, c->members->n_replicas, node_id,
+                                 without, with_learners);
+}
+
+static bool may_join(const struct change *c, uint64_t node_id)
+{
+    return is_ready(c, node_id) && !meta_node_low(c->s, node_id) &&
+           members_on(c->members, node_id) == NULL;
+}
+
+/* By how much the voters would be less close to each other if the node replaced one of them. */
+static uint64_t spread_gain(const struct change *c, uint64_t node_id)
+{
+    uint64_t best = 0;
+    for (size_t i = 0; sched_may_balance(c->s) && i < c->members->n_replicas; i++) {
+        const Sherd__V1__ReplicaDesc *r = c->members->replicas[i];
+        uint64_t before = closeness(c, r->node_id, 0, false);
+        uint64_t after = closeness(c, node_id, r->node_id, false);
+        if (r->role == VOTER && before > after + best) {
+            best = before - after;
+        }
+    }
+    return best;
+}
+
+/* The node with the largest such gain, while all voters are well; 0: none. */
+static uint64_t choose_further_node(const struct change *c)
+{
+    uint64_t best = 0, best_gain = 0;
+    bool is_well = c->good_voters == c->voters && c->heard_voters == c->voters;
+    for (size_t i = 0; is_well && i < c->m->view->node_count; i++) {
+        uint64_t id = c->m->view->nodes[i]->address->node_id;
+        uint64_t gain = may_join(c, id) ? spread_gain(c, id) : 0;
+        if (gain > best_gain) {
+            best = id;
+            best_gain = gain;
+        }
+    }
+    return best;
+}
+
+/* The voter that is closest to the others. The leader is chosen only if no other is as close. */
+static const Sherd__V1__ReplicaDesc *choose_surplus(const struct change *c)
+{
+    const Sherd__V1__ReplicaDesc *best = c->heir;
+    for (size_t i = 0; best != NULL && i < c->members->n_replicas; i++) {
+        const Sherd__V1__ReplicaDesc *r = c->members->replicas[i];
+        uint64_t own = closeness(c, r->node_id, 0, false);
+        uint64_t most = closeness(c, best->node_id, 0, false);
+        if (own > most || (own == most && best->node_id == c->s->options.node_id)) {
+            best = r;
+        }
+    }
+    return best;
+}
+
+/* The successor that was named, else the node that is furthest from the members; 0: none. */
 static uint64_t choose_node(const struct change *c)
 {
     const struct sched_view *v = c->m->view;
@@ -124,17 +185,15 @@ static uint64_t choose_node(const struct change *c)
     size_t best_near = SIZE_MAX;
     for (size_t i = 0; i < v->node_count; i++) {
         uint64_t id = v->nodes[i]->address->node_id;
-        if (!is_ready(c, id) || meta_node_low(c->s, id) || members_on(c->members, id) != NULL) {
+        if (!may_join(c, id)) {
             continue;
         }
-        size_t near = 0;
+        size_t near = closeness(c, id, 0, true);
         for (size_t k = 0; k < c->members->n_replicas; k++) {
             const Sherd__V1__NodeDesc *n = sched_node(v, c->members->replicas[k]->node_id);
             if (n != NULL && n->successor == id) {
                 return id;
             }
-            near += n != NULL && meta_node_stays(c->s, n) &&
-                    strcmp(n->locality, v->nodes[i]->locality) == 0;
         }
         if (near < best_near) {
             best = id;
@@ -281,16 +340,17 @@ static struct status *step(struct fiber *f, struct change *c)
     bool lacks = c->good_voters < c->members->wanted;
     if (c->learner != NULL) {
         uint64_t id = c->learner->node_id;
-        if (!lacks || !is_good(c, id) || !meta_node_alive(c->s, id)) {
+        bool is_wanted = lacks || spread_gain(c, id) > 0;
+        if (!is_wanted || !is_good(c, id) || !meta_node_alive(c->s, id)) {
             return drop(f, c, c->learner);
         }
         return meta_node_heard(c->s, id) ? promote(f, c, c->learner) : NULL;
     }
     if (c->voters > c->members->wanted) { /* replaced; or it came back, and one is too many */
-        const Sherd__V1__ReplicaDesc *r = c->lost != NULL ? c->lost : c->heir;
+        const Sherd__V1__ReplicaDesc *r = c->lost != NULL ? c->lost : choose_surplus(c);
         return r != NULL ? drop(f, c, r) : NULL;
     }
-    uint64_t node_id = lacks ? choose_node(c) : 0;
+    uint64_t node_id = lacks ? choose_node(c) : choose_further_node(c);
     if (node_id != 0) {
         return enlist(f, c, node_id);
     }

@@ -20,6 +20,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "diverged.h"
 #include "keys.h"
 #include "past.h"
 
@@ -464,6 +465,7 @@ struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, cons
         sched_merge_status(s->sched, a, reply);
         sched_rescue_status(s->sched, a, reply);
         sched_compare_status(s->sched, a, reply);
+        sched_diverged_status(s->sched, a, reply);
     }
     Sherd__V1__MetaMembers *members;
     TRY(members_read(s, a, &members));

@@ -13,6 +13,7 @@
 #include "base/buggify.h"
 #include "base/scoped.h"
 #include "keys.h"
+#include "metadata/replica_check.h"
 #include "metadata/rescue.h"
 
 enum { KEY_HEAD = sizeof(META_PREFIX_PAST) - 1 + 8, VALUE_HEAD = 9 };
@@ -25,7 +26,8 @@ static bool is_catalog(struct slice key)
         META_PREFIX_CLUSTER, META_PREFIX_NODE, META_KEY_MEMBERS,    META_PREFIX_SHARD,
         META_PREFIX_SETTING, META_PREFIX_JOB,  META_PREFIX_COUNTER, META_PREFIX_ADVISORY,
         META_PREFIX_HOLD,    META_PREFIX_PAST, "archive/",          "name/",
-        "typeuse/",          "stats/",         META_KEY_RESCUE,     META_PREFIX_RESCUED};
+        "typeuse/",          "stats/",         META_KEY_RESCUE,     META_PREFIX_RESCUED,
+        META_PREFIX_DIVERGED};
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
         if (meta_key_has(key, others[i])) {
             return false;

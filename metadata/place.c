@@ -7,11 +7,12 @@
  * voters than it should have gets a new one: learner first (the descriptor names it: that is the
  * intent), caught up, promoted; then a lost one is removed. A lost voter leaves only when the good
  * ones are as many as the setting asks for, so nothing shrinks for lack of nodes. The number is
- * odd: two voters bear no more failures than one.
+ * odd: two voters bear no more failures than one. A replica whose rows have diverged is removed first,
+ * so that its node can get the new one.
  *
  * Moves. A shard that lacks nothing moves from a full node to an emptier one (two replicas fewer at
- * least), or to one in a locality that has none of it, one shard at a time: a learner stands for
- * the intent, becomes a voter, and then another voter leaves, never the leader. Each move makes
+ * least), or to one that is further from its other voters (locality.h), one shard at a time:
+ * a learner stands for the intent, becomes a voter, and then another voter leaves, never the leader. Each move makes
  * localities more different, or keeps them and makes the counts more alike: so they end.
  *
  * A move by hand (by_hand.h) takes the same steps, and names both nodes. Such a shard is not spread.
@@ -19,8 +20,8 @@
  *
  * Reference tables (PLACEMENT_REFERENCE). The shard of one has voters like every other, and a
  * learner on each further shard node, as far as a group has room: it gets the log and does not slow
- * commits down. Such a learner stands until a voter is wanted; of other shards it becomes a voter
- * or goes. When the table is gone its shard is one like any other.
+ * commits down. Such a learner stands until a voter is wanted, or until its vote spreads the
+ * voters better; of other shards it becomes a voter or goes. When the table is gone its shard is one like any other.
  *
  * The order between group and map: a learner stands in the map before it is in the group, a voter
  * is removed from the group before it leaves the map: a replica that the map does not name may be
@@ -37,8 +38,10 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "diverged.h"
 #include "history.h"
 #include "keys.h"
+#include "locality.h"
 #include "metadata/by_hand.h"
 
 #include <inttypes.h>
@@ -182,8 +185,10 @@ static struct status *replica_drop(struct fiber *f, struct place *p, Sherd__V1__
     desc_remove(d, at);
     TRY(desc_put(f, p, d));
     LOGI("scheduler", "shard %" PRIu64 " left node %" PRIu64, d->shard_id, node_id);
-    if (meta_node_alive(p->sched->server, node_id)) {
-        /* The node would find out by the shard map; this only makes it sooner. */
+    if (meta_node_alive(p->sched->server, node_id) &&
+        !sched_is_diverged(p->sched, d->shard_id, replica_id)) {
+        /* The node would find out by the shard map; this only makes it sooner. Of a diverged replica
+         * it must have heard first, to keep a copy. */
         status_consume(change(f, p, d, DESTROY, replica_id, node_id));
         return sched_check(f, p->sched);
     }
@@ -290,19 +295,11 @@ static size_t count_on(const struct place *p, uint64_t node_id)
     return 0;
 }
 
-/* How many replicas of the shard, but for the one on `without`, are in the node's locality. */
+/* How close the node is to the shard's voters, but for the one on `without`. */
 static size_t near_on(const struct place *p, const Sherd__V1__ShardDesc *d, uint64_t node_id,
                       uint64_t without)
 {
-    const Sherd__V1__NodeDesc *n = sched_node(p->view, node_id);
-    size_t near = 0;
-    for (size_t i = 0; n != NULL && n->locality[0] != '\0' && i < d->n_replicas; i++) {
-        uint64_t other_id = d->replicas[i]->node_id;
-        const Sherd__V1__NodeDesc *other = sched_node(p->view, other_id);
-        near += other_id != node_id && other_id != without && other != NULL &&
-                strcmp(n->locality, other->locality) == 0;
-    }
-    return near;
+    return locality_closeness_to(p->sched, d->replicas, d->n_replicas, node_id, without, false);
 }
 
 static bool is_successor(const struct place *p, const Sherd__V1__ShardDesc *d, uint64_t node_id)
@@ -331,7 +328,8 @@ static Sherd__V1__NodeDesc *node_choose(const struct place *p, const Sherd__V1__
         if (is_successor(p, d, n->address->node_id)) {
             return n;
         }
-        size_t near = near_on(p, d, n->address->node_id, 0);
+        size_t near = locality_closeness_to(p->sched, d->replicas, d->n_replicas,
+                                            n->address->node_id, 0, true);
         size_t score = near * NEAR_WEIGHT + p->view->replica_counts[i];
         if (score < best_score) {
             best = n;
@@ -428,24 +426,35 @@ struct health {
     uint32_t good_voters, learners;
     size_t lost;         /* index of a voter on a lost node; SIZE_MAX: none, as of those below */
     size_t lost_learner; /* a learner on a lost node */
-    size_t learner;      /* a learner on a good one */
+    size_t diverged;     /* a voter or a learner whose rows differ from the majority's */
+    size_t learner;      /* of the learners on good nodes, the furthest from the voters */
     size_t waiting;      /* one that does not get the log yet */
 };
 
 static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
-    struct health h = {
-        .lost = SIZE_MAX, .lost_learner = SIZE_MAX, .learner = SIZE_MAX, .waiting = SIZE_MAX};
+    struct health h = {.lost = SIZE_MAX,
+                       .lost_learner = SIZE_MAX,
+                       .diverged = SIZE_MAX,
+                       .learner = SIZE_MAX,
+                       .waiting = SIZE_MAX};
+    size_t learner_near = SIZE_MAX;
     for (size_t i = d->n_replicas; i-- > 0;) {
         const Sherd__V1__ReplicaDesc *r = d->replicas[i];
         bool is_good = node_is_good(p, r->node_id);
-        if (is_voter(r)) {
+        if (sched_is_diverged(p->sched, d->shard_id, r->replica_id)) {
+            h.diverged = i;
+        } else if (is_voter(r)) {
             h.good_voters += is_good;
             h.lost = is_good ? h.lost : i;
         } else if (!is_good) {
             h.lost_learner = i;
         } else {
-            h.learner = i;
+            size_t near = near_on(p, d, r->node_id, 0);
+            if (near <= learner_near) {
+                h.learner = i;
+                learner_near = near;
+            }
             h.learners++;
             h.waiting = learner_stands(p, d, r) ? h.waiting : i;
         }
@@ -458,6 +467,32 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
 static bool has_surplus(const struct place *p, const struct health *h)
 {
     return p->target >= MOVE_VOTERS_MIN && h->good_voters > p->target;
+}
+
+/* Of a reference table's shard: the learner whose vote would spread the voters best, or NULL. */
+static Sherd__V1__ReplicaDesc *learner_to_vote(const struct place *p, const Sherd__V1__ShardDesc *d,
+                                               const struct health *h)
+{
+    if (p->target < MOVE_VOTERS_MIN || h->good_voters != p->target || leader_of(p, d) == 0 ||
+        !sched_may_balance(p->sched->server)) {
+        return NULL;
+    }
+    Sherd__V1__ReplicaDesc *best = NULL;
+    size_t best_gain = NEAR_WEIGHT - 1;
+    for (size_t i = 0; i < d->n_replicas; i++) {
+        Sherd__V1__ReplicaDesc *r = d->replicas[i];
+        if (is_voter(r) && !node_is_ready(p, r->node_id)) {
+            return NULL;
+        }
+        bool may_vote = !is_voter(r) && node_is_ready(p, r->node_id) &&
+                        !node_is_spared(p, r->node_id) && learner_stands(p, d, r);
+        size_t gain = may_vote ? move_gain_best(p, d, r->node_id) : 0;
+        if (gain > best_gain) {
+            best = r;
+            best_gain = gain;
+        }
+    }
+    return best;
 }
 
 /* One more learner that gets the log, if a node can have one. */
@@ -486,6 +521,10 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
         return desc_put(f, p, d);
     }
     struct health h = health_of(p, d);
+    if (h.diverged != SIZE_MAX) { /* if it leads, it hands that over by itself */
+        bool leads = leader_of(p, d) == d->replicas[h.diverged]->node_id;
+        return leads ? NULL : replica_drop(f, p, d, h.diverged);
+    }
     if (h.lost_learner != SIZE_MAX) {
         return replica_drop(f, p, d, h.lost_learner);
     }
@@ -505,11 +544,12 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
     if (h.lost != SIZE_MAX && h.good_voters >= p->target && d->n_replicas > 2) {
         return replica_drop(f, p, d, h.lost);
     }
-    if (is_reference(d)) {
-        return learners_spread(f, p, d, &h);
-    }
     if (has_surplus(p, &h)) {
         return replica_drop(f, p, d, voter_surplus(p, d));
+    }
+    if (is_reference(d)) {
+        Sherd__V1__ReplicaDesc *r = learner_to_vote(p, d, &h);
+        return r != NULL ? learner_promote(f, p, d, r) : learners_spread(f, p, d, &h);
     }
     if (h.learner == SIZE_MAX) {
         return NULL;
@@ -534,12 +574,14 @@ static struct place place_make(struct meta_sched *m)
 static bool needs_repair(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
     struct health h = health_of(p, d);
-    if (h.lost != SIZE_MAX || h.lost_learner != SIZE_MAX || h.good_voters < voters_wanted(p)) {
+    if (h.lost != SIZE_MAX || h.lost_learner != SIZE_MAX || h.diverged != SIZE_MAX ||
+        h.good_voters < voters_wanted(p) || has_surplus(p, &h)) {
         return true;
     }
     return is_reference(d) ? h.waiting != SIZE_MAX || has_lost_table(p, d) ||
+                                 learner_to_vote(p, d, &h) != NULL ||
                                  (d->n_replicas < GROUP_REPLICAS_MAX && node_choose(p, d) != NULL)
-                           : h.learner != SIZE_MAX || has_surplus(p, &h);
+                           : h.learner != SIZE_MAX;
 }
 
 static void repair_some(struct fiber *f, void *arg)

@@ -21,6 +21,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "diverged.h"
 #include "keys.h"
 
 #include <inttypes.h>
@@ -444,11 +445,17 @@ static const struct {
     const char *name;
     struct status *(*run)(struct fiber *f, struct meta_sched *m);
 } place_steps[] = {
-    {"health", sched_health},   {"metadata members", sched_members},
-    {"replicas", sched_repair}, {"leaving nodes", sched_leave},
-    {"moves", sched_spread},    {"load", sched_follow},
-    {"leaders", sched_balance}, {"garbage collection", sched_collect},
-    {"fences", sched_fence},    {"upgrade", sched_upgrade},
+    {"health", sched_health},
+    {"metadata members", sched_members},
+    {"replicas", sched_repair},
+    {"leaving nodes", sched_leave},
+    {"moves", sched_spread},
+    {"load", sched_follow},
+    {"leaders", sched_balance},
+    {"garbage collection", sched_collect},
+    {"fences", sched_fence},
+    {"upgrade", sched_upgrade},
+    {"diverged replicas", sched_diverged_expire},
 };
 
 static void place_run(struct fiber *f, void *arg)

@@ -42,6 +42,7 @@ struct sched_shard {
     uint64_t grown_bytes, grown_until_ns; /* its size just after a merge */
     unsigned merges_failed;               /* each doubles how long it must be quiet */
     struct sched_sums sums;
+    uint64_t diverged_pass; /* the last pass in which it had an open record: diverged.h */
     uint64_t fenced_job; /* it has answered this job in the round beside */
     enum sched_fence_round fenced_round;
     uint64_t pass;        /* from heartbeats, valid in this pass: */

@@ -24,6 +24,14 @@ bool group_is_stopped(const struct group *g)
     return g->state == GROUP_DAMAGED;
 }
 
+bool group_stop(struct group *g, const char *why)
+{
+    if (g->state == GROUP_RUNNING && !install_is_replacing(g)) {
+        group_fail_damaged(g, why);
+    }
+    return group_is_stopped(g);
+}
+
 uint64_t group_last_term(const struct group *g)
 {
     return g->state == GROUP_RUNNING ? raft_log_term(&g->raft, raft_log_last(&g->raft)) : 0;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "metadata/by_hand.h"
+#include "metadata/replica_check.h"
 #include "quorum.h"
 #include "router/row_key.h"
 #include "security.h"
@@ -271,6 +272,16 @@ static struct status *rescue(struct fiber *f, struct rpc_context *ctx, const voi
     return meta_call(f, n->meta, RPC_META_RESCUE, request, ctx->arena, out_reply);
 }
 
+static struct status *check_replicas(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                     void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    const Sherd__V1__CheckReplicasRequest *q = request;
+    TRY(may_ask(n, FEATURE_REPLICA_CHECKSUMS));
+    return replica_check_run(f, n->meta, q->shard_id, false, ctx->arena,
+                             (Sherd__V1__CheckReplicasReply **)out_reply);
+}
+
 /* ---- calls under way: they park in the metadata client, and must end before it ---- */
 
 static const struct {
@@ -285,6 +296,8 @@ static const struct {
     {"/sherd.v1.Admin/Balance", &sherd__v1__balance_request__descriptor, set_balance},
     {"/sherd.v1.Admin/MergeShard", &sherd__v1__meta_merge_request__descriptor, merge_shard},
     {"/sherd.v1.Admin/Rescue", &sherd__v1__meta_rescue_request__descriptor, rescue},
+    {"/sherd.v1.Admin/CheckReplicas", &sherd__v1__check_replicas_request__descriptor,
+     check_replicas},
     {"/sherd.v1.Admin/ChangeNode", &sherd__v1__meta_node_request__descriptor, change_node},
     {"/sherd.v1.Admin/ClusterStatus", &sherd__v1__cluster_status_request__descriptor,
      cluster_status},

@@ -5,6 +5,7 @@ sherd_library(shard
     ahead.c
     callers.c
     changes.c
+    checksum.c
     commit.c
     deadlock.c
     entry.c
@@ -25,6 +26,7 @@ sherd_library(shard
     piece_record.c
     piece_rules.c
     prepared.c
+    quarantine.c
     read.c
     recent.c
     recovery.c
@@ -45,4 +47,5 @@ sherd_library(shard
     waits.c
     work.c
     write.c
-  LINK sherd::base sherd::api sherd::sql sherd::replication sherd::metadata)
+  LINK sherd::base sherd::api sherd::sql sherd::replication sherd::metadata
+  PRIVATE_LINK PkgConfig::XXHASH)

@@ -53,7 +53,7 @@ struct status *follower_close(struct fiber *f, struct replica *r, struct part *p
 static bool shadow_is_whole(void *ctx)
 {
     const struct replica *r = ctx;
-    return !r->is_closing && r->group != NULL && !group_is_replacing(r->group) &&
+    return !r->is_closing && !r->is_diverged && r->group != NULL && !group_is_replacing(r->group) &&
            r->state->ends_into == 0;
 }
 
@@ -167,7 +167,7 @@ struct status *follower_read(struct fiber *f, struct replica *r, struct arena *a
                              const Sherd__V1__ReadRequest *req, Sherd__V1__ReadReply *reply)
 {
     struct shard_server *s = r->server;
-    if (req->ts == 0 || (req->txn != NULL && !req->txn->read_only)) {
+    if (r->is_diverged || req->ts == 0 || (req->txn != NULL && !req->txn->read_only)) {
         return replica_not_leader(r);
     }
     struct status *st = reach(f, r, req->ts);

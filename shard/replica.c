@@ -6,7 +6,9 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "checksum.h"
 #include "merge.h"
+#include "quarantine.h"
 #include "replication/pace.h"
 
 static struct replica *replica_of(struct group_fsm *fsm)
@@ -113,7 +115,7 @@ static void take_right(void *ctx, uint64_t group_id, struct slice desc)
 /* Other replicas may have waited for its keys, or for it to take theirs. */
 static void range_changed(struct replica *r)
 {
-    r->fsm.withholds_state = r->state->ends_into != 0;
+    r->fsm.withholds_state = r->state->ends_into != 0 || r->is_diverged;
     r->bytes_at_ns = 0;
     server_sync_map(r->server);
 }
@@ -127,6 +129,9 @@ static void fsm_apply(struct group_fsm *fsm, const struct group_entry *entries, 
         if (entries[i].data.len != 0) {
             fsm->failed =
                 state_apply(r->state, entries[i].index, entries[i].data, batch, take_right, r);
+        }
+        if (fsm->failed == NULL) {
+            fsm->failed = checksum_after_entry(r, &entries[i], batch);
         }
     }
     if (r->state->epoch != epoch) {
@@ -195,13 +200,21 @@ static void part_stop(struct replica *r)
     }
 }
 
+void replica_stop_serving(struct replica *r)
+{
+    r->is_diverged = true;
+    r->fsm.withholds_state = true;
+    part_stop(r);
+}
+
 static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64_t term)
 {
     struct replica *r = replica_of(fsm);
     if (r->part != NULL && (role != GROUP_LEADER_READY || r->part->term != term)) {
         part_stop(r);
     }
-    if (role != GROUP_LEADER_READY || r->part != NULL || r->is_closing || r->server->is_stopping) {
+    if (role != GROUP_LEADER_READY || r->part != NULL || r->is_closing || r->is_diverged ||
+        r->server->is_stopping) {
         return;
     }
     struct status *st = part_begin(&r->env, r->state, term, &r->part);
@@ -221,6 +234,7 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
 static void fsm_reloaded(struct group_fsm *fsm)
 {
     struct replica *r = replica_of(fsm);
+    checksum_forget(r);
     struct status *st = state_reload(r->state);
     if (st != NULL) {
         fatal("shard %llu after a snapshot: %s", (unsigned long long)r->shard_id, st->message);
@@ -333,6 +347,7 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
         return status_wrap(st, "shard %llu", (unsigned long long)shard_id);
     }
     metric_add(s->m_replicas, 1);
+    quarantine_resume(r);
     if (out != NULL) {
         *out = r;
     }
@@ -366,6 +381,7 @@ struct status *replica_close(struct fiber *f, struct replica *r, bool destroy)
         return NULL;
     }
     r->is_closing = true;
+    checksum_forget(r);
     s->destroying += destroy;
     HASH_DEL(s->replicas, r);
     part_stop(r);

@@ -12,8 +12,11 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "checksum.h"
 #include "merge.h"
+#include "metadata/replica_check.h"
 #include "metadata/rescue.h"
+#include "quarantine.h"
 
 struct replica *server_replica(struct shard_server *s, uint64_t shard_id)
 {
@@ -136,6 +139,7 @@ static bool look_at_shard(void *ctx, const struct shard_info *info)
         }
     }
     if (r != NULL && r->group != NULL) {
+        quarantine_consider(r);
         if (named == group_replica_id(r->group)) {
             r->named_epoch = info->epoch > r->named_epoch ? info->epoch : r->named_epoch;
         } else if (info->epoch > r->named_epoch && m->destroy_count < 64) {
@@ -247,6 +251,13 @@ static void map_changed(struct meta_listener *l, struct slice key, struct slice 
     server_sync_map(CONTAINER_OF(l, struct shard_server, listener));
 }
 
+static void divergence_changed(struct meta_listener *l, struct slice key, struct slice value,
+                               bool deleted)
+{
+    map_changed(&CONTAINER_OF(l, struct shard_server, diverged_listener)->listener, key, value,
+                deleted);
+}
+
 /* ---- requests to other shards ---- */
 
 struct status *server_call(struct fiber *f, struct shard_server *s, uint64_t shard_id,
@@ -320,6 +331,8 @@ static void make_metrics(struct shard_server *s)
                                          "reads in the past served by a replica that did not lead");
     s->m_closes = metric_counter("sherd_shard_closes_total", NULL,
                                  "timestamps closed by leaders for reads of followers");
+    s->m_checksums = metric_counter("sherd_replica_checksums_total", NULL,
+                                    "checksums of the rows of a replica that this node computed");
     s->m_replicas = metric_gauge("sherd_shard_replicas", NULL, "shard replicas on this node");
 }
 
@@ -331,6 +344,7 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     s->loop = rpc_node_loop(options->rpc);
     list_head_init(&s->fibers);
     list_head_init(&s->halves);
+    list_head_init(&s->checksums);
     cond_init(&s->quiet);
     cond_init(&s->search_wake);
     fmutex_init(&s->opening);
@@ -339,6 +353,7 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     s->ahead = ahead_pool_create(s->loop, s->o.state, s->o.ahead_rows);
     service_register(s);
     admin_register(s);
+    rpc_register(s->o.rpc, RPC_SHARD_CHECKSUM, checksum_handle, s, false);
     size_t count = group_host_list(s->o.host, NULL, 0);
     uint64_t *ids = mem_alloc((count + 1) * sizeof(*ids));
     count = group_host_list(s->o.host, ids, count);
@@ -363,6 +378,10 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     s->listener.prefix = slice_str("shard/");
     s->listener.changed = map_changed;
     meta_listen(s->o.meta, &s->listener);
+    s->diverged_listener.prefix = slice_str(META_PREFIX_DIVERGED);
+    s->diverged_listener.changed = divergence_changed;
+    meta_listen(s->o.meta, &s->diverged_listener);
+    checksum_start(s);
     s->is_listening = true;
     map_changed(&s->listener, slice_str(""), slice_str(""), false);
     *out = s;
@@ -377,8 +396,10 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
     s->is_stopping = true;
     if (s->is_listening) {
         meta_unlisten(&s->listener);
+        meta_unlisten(&s->diverged_listener);
     }
     service_unregister(s);
+    rpc_register(s->o.rpc, RPC_SHARD_CHECKSUM, NULL, NULL, false);
     timer_stop(&s->waits_timer);
     fiber_mask(f);
     LIST_FOREACH(it, &s->fibers)

@@ -9,6 +9,7 @@
  *   split.c     splits
  *   merge.c     merges
  *   rescue.c    after the loss of a majority
+ *   checksum.c  comparing the rows of replicas; quarantine.c stops one that differs
  *   gc.c        collection of old versions, wiping of dropped tables
  *   sweep.c     compaction of what these have removed
  *   recovery.c  orphaned transactions
@@ -56,6 +57,8 @@ struct replica {
     bool is_expected; /* made empty by the map, when its range was this: */
     struct buf expected_start, expected_end;
     int users; /* fibers inside */
+    uint64_t checked_interval, check_again_ns; /* the schedule of checksum.c */
+    bool is_diverged;                          /* it serves nothing any more: quarantine.h */
     bool is_closing;
     bool is_collecting;
     bool is_splitting;
@@ -82,7 +85,7 @@ struct shard_server {
     struct replica *replicas; /* by shard id */
     struct ahead_pool *ahead;
     struct worker *worker; /* flushes, synced marks */
-    struct meta_listener listener;
+    struct meta_listener listener, diverged_listener;
     bool is_listening;
     bool is_syncing; /* the map is being gone through */
     bool sync_again;
@@ -90,6 +93,7 @@ struct shard_server {
     bool is_stopping;
     int destroying, forcing; /* replicas that have left the table, and not the disk */
     struct list fibers;
+    struct list checksums; /* sessions of checksum.c */
     struct list halves; /* of splits from before a crash, being made: split.c */
     struct cond quiet;  /* a fiber or a user has left */
     struct fmutex opening;
@@ -101,7 +105,7 @@ struct shard_server {
     struct metric *m_reads, *m_writes, *m_commits, *m_conflicts, *m_recovered, *m_deadlocks,
         *m_deadlock_searches, *m_prepared;
     struct part_gauges gauges;
-    struct metric *m_replicas, *m_follower_reads, *m_closes;
+    struct metric *m_replicas, *m_follower_reads, *m_closes, *m_checksums;
     uint64_t low_nodes[SHARD_LOW_NODES_MAX];
     size_t low_count;
 };
@@ -127,6 +131,8 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
                             struct replica **out) STATUS_MUST_CHECK;
 /* Waits for who is inside, closes the group. With destroy: removes log and state. */
 struct status *replica_close(struct fiber *f, struct replica *r, bool destroy) STATUS_MUST_CHECK;
+/* From now on it does not lead, answers no read, and sends its state to nobody. */
+void replica_stop_serving(struct replica *r);
 struct status *replica_not_leader(const struct replica *r);
 void replica_enter(struct replica *r);
 void replica_leave(struct replica *r);

@@ -311,6 +311,11 @@ static void print_lost_majorities(const status_reply *r)
     }
 }
 
+static uint32_t groups_in_one_region(const status_reply *r)
+{
+    return r->health != NULL ? r->health->groups_in_one_region : 0;
+}
+
 static void print_tables(const status_reply *r)
 {
     size_t up = 0, nodes = 0;
@@ -338,6 +343,13 @@ static void print_tables(const status_reply *r)
     }
     for (size_t i = 0; i < r->n_differences; i++) {
         printf("%sDAMAGE: %s\n", i == 0 ? "\n" : "", r->differences[i]);
+    }
+    for (size_t i = 0; i < r->n_rebuilt; i++) {
+        printf("%sREPLACED: %s.\n", i == 0 ? "\n" : "", r->rebuilt[i]);
+    }
+    if (groups_in_one_region(r) > 0) {
+        printf("\nThe loss of one region would stop %u groups of replicas.\n",
+               groups_in_one_region(r));
     }
     if (r->rescue[0] != '\0') {
         printf("\nA rescue is under way: %s\n", r->rescue);
@@ -488,7 +500,12 @@ static void print_json(const status_reply *r)
         printf("%s", i == 0 ? "" : ",");
         json_string(r->differences[i]);
     }
-    printf("],\"rescued\":[");
+    printf("],\"replaced\":[");
+    for (size_t i = 0; i < r->n_rebuilt; i++) {
+        printf("%s", i == 0 ? "" : ",");
+        json_string(r->rebuilt[i]);
+    }
+    printf("],\"groups_in_one_region\":%u,\"rescued\":[", groups_in_one_region(r));
     for (size_t i = 0; i < r->n_rescued; i++) {
         printf("%s{\"shard\":%" PRIu64 ",\"node\":%" PRIu64 ",\"last_commit\":%" PRIu64 "}",
                i == 0 ? "" : ",", r->rescued[i]->shard_id, r->rescued[i]->node_id,

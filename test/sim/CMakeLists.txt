@@ -15,7 +15,7 @@ sherd_add_test(raft_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/raft_sim_bugs.s
 
 # Whole clusters: metadata, shards and routers of every node on simulated loops, disks, network.
 sherd_executable(sherd_sim
-  SOURCES main.c child.c sherd_sim.c rows.c cluster.c client.c nemesis.c rescue.c history.c observer.c
+  SOURCES main.c child.c sherd_sim.c rows.c cluster.c client.c nemesis.c replicas.c rescue.c history.c observer.c
           wl_txn.c wl_list.c wl_bank.c wl_skew.c wl_fork.c wl_count.c wl_till.c wl_unique.c wl_refs.c wl_index.c
           wl_insert.c wl_queue.c wl_gate.c wl_schema.c wl_lock.c wl_backup.c wl_rules.c index_check.c
           wl_reshard.c wl_join.c wl_view.c ../lib/sim_net.c ../lib/sim_rpc.c

@@ -206,7 +206,9 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
         }
         status_free(st);
         miss_the_gone(n);
-        if (metric_value(metric_gauge("sherd_replicas_differ", NULL, "")) != 0) {
+        if (!n->cluster->has_wrong_row &&
+            (metric_value(metric_gauge("sherd_replicas_differ", NULL, "")) != 0 ||
+             metric_value(metric_gauge("sherd_replicas_diverged", NULL, "")) != 0)) {
             cluster_fail(n->cluster, "the metadata leader says that replicas differ");
         }
         if (status_consume(fiber_sleep(f, HEARTBEAT_NS))) {
@@ -270,6 +272,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                       .meta = n->meta,
                                       .node_id = n->id,
                                       .piece_bytes = c->piece_bytes,
+                                      .replica_check_ms = c->replica_check_ms,
                                       .ahead_rows = 2,
                                       .turn_rows = c->turn_rows,
                                       .gc_ttl_s = c->gc_ttl_s};

@@ -58,6 +58,8 @@ struct cluster {
     uint64_t follow_ms; /* meta_server_options */
     size_t piece_bytes; /* shard_server_options */
     int turn_rows;      /* the same */
+    uint64_t replica_check_ms; /* the same */
+    bool has_wrong_row;        /* one was planted, so replicas may be found to differ */
     /* Called on the node's loop (in a fiber) each time a node has booted. */
     void (*on_booted)(struct cluster_node *n, void *ctx);
     /* A store of the node failed, or it is gone: the process would end now. */

@@ -7,6 +7,7 @@
 #include "base/scoped.h"
 #include "nemesis.h"
 #include "observer.h"
+#include "replicas.h"
 #include "rescue.h"
 #include "router_internal.h"
 #include "rows.h"
@@ -559,6 +560,9 @@ static void draw_bounds(void)
     if (world.cluster.seed % 5 < 2 && !world.calm) {
         world.cluster.merge_after_ms = 1000;
     }
+    if (world.cluster.seed % 3 == 1) {
+        world.cluster.replica_check_ms = 500; /* replicas are compared during the faults */
+    }
     meta_advisory_times = (struct meta_advisory_times){
         .lease_ms = 600, .renew_ms = 60, .dead_ms = 800}; /* a pause may be longer */
     if (below(3) == 0) {
@@ -622,6 +626,7 @@ static void check_all(void)
         cluster_stuck(c, "30 s later: %s", found.why);
     }
     compare_replicas();
+    replicas_check_all();
     observer_finish();
 }
 
@@ -656,6 +661,8 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     check_all();
     if (seed % 7 == 0 && nodes >= 3 && !options->calm) {
         rescue_run();
+    } else if (seed % 7 < 3 && nodes >= 3) {
+        replicas_plant_and_repair();
     }
     if (options->trace || options->calm) {
         const struct observer_stats *o = observer_stats();

@@ -28,6 +28,7 @@
  *                                    (shard_id, split_key), FENCE of a former router incarnation,
  *                                    SCHEMA: a schema change of several steps (jobs.h), by a router
  *   hold/, past/, archive/           of backups: past.c, router/archive/jobs.h
+ *   diverged/<u64 shard><u64 replica>  Divergence: replica_check.h
  *   counter/<kind>                   last allocated id (not in the watch)
  *   advisory/<u64 incarnation>       u64 node id of a router that may have advisory locks (not in the watch)
  * Uniqueness of a name is the compare "must not exist" on its name/ key.

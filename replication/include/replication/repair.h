@@ -13,6 +13,8 @@ struct group_sum {
 void group_take_sums(struct group *g, struct group_sum *out_now, struct group_sum *out_round);
 /* It has found itself damaged, and is silent until the next start. */
 bool group_is_stopped(const struct group *g);
+/* Makes it so, and logs why. Returns false while it loads its log or receives a snapshot. */
+bool group_stop(struct group *g, const char *why);
 uint64_t group_last_term(const struct group *g);
 /* Of a leader: committed entries that the slowest follower lacks; of_all: also one that is away,
  * and UINT64_MAX if one may have no state. */

@@ -26,6 +26,8 @@ struct shard_server_options {
     struct meta_client *meta;
     uint64_t node_id;
     uint32_t gc_ttl_s;
+    uint64_t replica_check_ms;  /* between comparisons of a shard's replicas; 0 = only on request */
+    const char *data_dir;       /* gets the copies of diverged replicas; NULL = none are kept */
     size_t workspace_max_bytes; /* 0 = 64 MB: 54000 beyond */
     uint32_t locks_max;         /* of a transaction in a shard; 0 = 2000000: 53200 beyond */
     uint32_t ahead_rows;        /* that a worker reads at a time for a long scan; 0 = 4096 */

@@ -246,6 +246,42 @@ static void a_node_elsewhere_gets_a_replica(void **state)
     end();
 }
 
+/* All localities differ as whole strings, and every shard begins with two replicas in region 0. */
+static void each_shard_gets_one_replica_in_each_region(void **state)
+{
+    (void)state;
+    begin(25, 3, 3);
+    observer = 1;
+    world_advance(&w, 2 * SECOND);
+    put_presplit(900, 20000, 24);
+    world_advance(&w, 10 * SECOND);
+    w.node_count = 6;
+    for (uint64_t i = 1; i <= 6; i++) {
+        char locality[32];
+        snprintf(locality, sizeof(locality), "region=%d,%szone=%d", (int)(i - 1) / 2,
+                 i % 2 == 0 ? " " : "", (int)i);
+        put_node(i, SHERD__V1__NODE_STATE__NODE_LIVE, locality);
+        if (i > 3) {
+            w.nodes[i].disk = mem_disk_create(100 + i);
+            world_boot(&w, i);
+        }
+    }
+    world_advance(&w, 90 * SECOND);
+    look();
+    assert_true(fake_count >= 24);
+    for (size_t i = 0; i < fake_count; i++) {
+        replicas_agree(fakes[i].shard_id, 3);
+        for (uint64_t first = 1; first <= 5; first += 2) {
+            assert_true(has_node(fakes[i].shard_id, first) !=
+                        has_node(fakes[i].shard_id, first + 1));
+        }
+    }
+    for (uint64_t i = 1; i <= 6; i++) {
+        assert_in_range(replicas_on(i), fake_count / 2, (fake_count + 1) / 2);
+    }
+    end();
+}
+
 static void without_a_spare_node_nothing_shrinks(void **state)
 {
     (void)state;
@@ -554,6 +590,7 @@ int main(void)
         cmocka_unit_test(without_a_spare_node_nothing_shrinks),
         cmocka_unit_test(a_new_node_takes_its_part),
         cmocka_unit_test(a_node_elsewhere_gets_a_replica),
+        cmocka_unit_test(each_shard_gets_one_replica_in_each_region),
         cmocka_unit_test(a_node_that_dies_holds_up_no_move),
         cmocka_unit_test(a_draining_node_is_emptied),
         cmocka_unit_test(one_node_grows_to_three),

@@ -1,0 +1,107 @@
+/* See check_replicas.h. The shards are checked one after the other, with one call each. */
+#include "check_replicas.h"
+
+#include "base/scoped.h"
+#include "cli.h"
+#include "cluster.h"
+
+#include <inttypes.h>
+
+#define VERDICT(x) SHERD__V1__REPLICA_VERDICT__REPLICA_VERDICT_##x
+
+enum {
+    STATUS_MS = 10000,
+    SHARD_MS = 3600 * 1000, /* The server gives up on a replica that does not answer. */
+    TRIES = 3,              /* of a shard that is split or moved meanwhile */
+};
+
+struct totals {
+    size_t equal, different, unchecked;
+    uint64_t bytes;
+};
+
+static struct status *call_check(const char *host, uint16_t port, uint64_t shard_id,
+                                 struct arena *a, Sherd__V1__CheckReplicasReply **out)
+{
+    Sherd__V1__CheckReplicasRequest q = SHERD__V1__CHECK_REPLICAS_REQUEST__INIT;
+    q.shard_id = shard_id;
+    for (int tries = 1;; tries++) {
+        struct status *st =
+            cluster_call(host, port, SHARD_MS, "/sherd.v1.Admin/CheckReplicas", &q,
+                         &sherd__v1__check_replicas_reply__descriptor, a, (void **)out);
+        if (!status_is(st, STATUS_CONFLICT) || tries == TRIES) {
+            return st;
+        }
+        status_free(st);
+    }
+}
+
+static void print_reply(const Sherd__V1__CheckReplicasReply *reply, struct totals *totals)
+{
+    for (size_t i = 0; i < reply->n_findings; i++) {
+        printf("%s\n", reply->findings[i]);
+    }
+    if (reply->verdict == VERDICT(DIVERGED)) {
+        printf("  Each replica that differs is now stopped, copied aside on its node, and rebuilt."
+               " \"sherd status\" shows the progress.\n");
+    } else if (reply->verdict == VERDICT(NO_MAJORITY)) {
+        printf("  Nothing is repaired, because it is not known which replica is right.\n");
+    }
+    totals->bytes += reply->bytes;
+    totals->equal += reply->verdict == VERDICT(EQUAL);
+    totals->unchecked += reply->verdict == VERDICT(INCOMPLETE);
+    totals->different +=
+        reply->verdict == VERDICT(DIVERGED) || reply->verdict == VERDICT(NO_MAJORITY);
+}
+
+/* Returns an error only if the other shards need not be tried. */
+static struct status *check_shard(const char *host, uint16_t port, uint64_t shard_id,
+                                  struct totals *totals)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__CheckReplicasReply *reply = NULL;
+    struct status *st = call_check(host, port, shard_id, a, &reply);
+    if (st == NULL) {
+        print_reply(reply, totals);
+    } else if (status_is(st, STATUS_UNSUPPORTED) || status_is(st, STATUS_DENIED) ||
+               strcmp(st->sqlstate, "08001") == 0) {
+        return st;
+    } else {
+        printf("shard %" PRIu64 " was not checked: %s\n", shard_id, st->message);
+        totals->unchecked++;
+        status_free(st);
+    }
+    (void)fflush(stdout);
+    return NULL;
+}
+
+static struct status *check_all(const char *host, uint16_t port, struct totals *totals)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaStatusReply *cluster = NULL;
+    TRY(cluster_status(host, port, STATUS_MS, a, &cluster));
+    for (size_t i = 0; i < cluster->n_shards; i++) {
+        TRY(check_shard(host, port, cluster->shards[i]->shard_id, totals));
+    }
+    return NULL;
+}
+
+int check_replicas(const char *host, uint16_t port, uint64_t only_shard)
+{
+    struct totals totals = {0};
+    struct status *st = only_shard != 0 ? check_shard(host, port, only_shard, &totals)
+                                        : check_all(host, port, &totals);
+    if (st != NULL) {
+        return report(st, EXIT_USAGE);
+    }
+    char size[32];
+    printf(
+        "shards with equal replicas: %zu, with replicas that differ: %zu, not fully compared: %zu"
+        " (%s in each copy)\n",
+        totals.equal, totals.different, totals.unchecked,
+        cluster_bytes_text(totals.bytes, size, sizeof(size)));
+    if (totals.different > 0) {
+        return EXIT_FAILED;
+    }
+    return totals.unchecked > 0 ? EXIT_USAGE : EXIT_OK;
+}

@@ -1,0 +1,146 @@
+/* See replicas.h. */
+#include "replicas.h"
+
+#include "base/scoped.h"
+#include "metadata/replica_check.h"
+#include "mvcc.h"
+#include "world.h"
+
+#include <stdio.h>
+
+#define VERDICT(x) SHERD__V1__REPLICA_VERDICT__REPLICA_VERDICT_##x
+
+static char waits_for[256];
+
+/* Checks the shard that holds the key until all of its replicas take part. Replicas may still be
+ * moving, and shards may still be split and merged. */
+static Sherd__V1__ReplicaVerdict check_at(struct fiber *f, struct cluster_node *n, struct slice key)
+{
+    for (;;) {
+        SCOPED_ARENA(a);
+        Sherd__V1__CheckReplicasReply *reply = NULL;
+        uint64_t shard_id = shard_map_find(n->meta, key)->shard_id;
+        struct status *st = replica_check_run(f, n->meta, shard_id, false, a, &reply);
+        if (st == NULL && reply->verdict != VERDICT(INCOMPLETE)) {
+            return reply->verdict;
+        }
+        (void)snprintf(waits_for, sizeof(waits_for), "%s",
+                       st != NULL ? st->message : reply->findings[0]);
+        status_free(st);
+        if (status_consume(fiber_sleep(f, SECOND / 5))) {
+            cluster_fail(n->cluster, "the node that compares replicas has stopped");
+        }
+    }
+}
+
+static void check_each(struct fiber *f, struct cluster_node *n, void *is_done)
+{
+    SCOPED_BUF(start);
+    do {
+        if (check_at(f, n, buf_slice(&start)) != VERDICT(EQUAL)) {
+            cluster_fail(n->cluster, "by their checksums, replicas differ");
+        }
+        struct slice end = shard_map_find(n->meta, buf_slice(&start))->end;
+        buf_clear(&start);
+        buf_put_slice(&start, end);
+    } while (start.len > 0);
+    *(bool *)is_done = true;
+}
+
+static struct {
+    uint32_t row;
+    uint64_t node_id;
+    bool was_found;
+} planted;
+
+static void plant_and_check(struct fiber *f, struct cluster_node *n, void *is_done)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(stored);
+    planted.row = (uint32_t)below(WORLD_SHARDS);
+    struct slice key = world_row_key(a, 'z', planted.row);
+    const struct shard_info *shard = shard_map_find(n->meta, key);
+    planted.node_id = shard->replicas[below(shard->replica_count)].node_id;
+    struct store *store = n->cluster->nodes[planted.node_id].state;
+    struct store_batch *batch = store_batch_create(store);
+    static const uint8_t version[MVCC_HEAD] = {0};
+    mvcc_data_key(&stored, key);
+    store_batch_put(batch, buf_slice(&stored), slice_make(version, sizeof(version)));
+    if (status_consume(store_write(store, batch, true))) {
+        cluster_fail(n->cluster, "a store cannot be written");
+    }
+    store_batch_destroy(batch);
+    planted.was_found = check_at(f, n, key) == VERDICT(DIVERGED);
+    *(bool *)is_done = true;
+}
+
+/* A move or a background check may have taken the replica away before the check above saw it. */
+static void expect_repair(struct fiber *f, struct cluster_node *n, void *is_done)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(stored);
+    SCOPED_BUF(value);
+    struct slice key = world_row_key(a, 'z', planted.row);
+    mvcc_data_key(&stored, key);
+    bool is_wrong = check_at(f, n, key) != VERDICT(EQUAL);
+    const struct shard_info *shard = shard_map_find(n->meta, key);
+    for (size_t i = 0; i < shard->replica_count; i++) {
+        bool is_there = false;
+        struct store *state = n->cluster->nodes[shard->replicas[i].node_id].state;
+        is_wrong |= status_consume(store_get(state, NULL, buf_slice(&stored), &value, &is_there));
+        is_wrong |= is_there;
+    }
+    if (is_wrong) {
+        cluster_fail(n->cluster, "a wrong row on node %d was %s", (int)planted.node_id,
+                     planted.was_found ? "found, but not removed" : "not found");
+    }
+    *(bool *)is_done = true;
+}
+
+static bool is_set(void *flag)
+{
+    return *(bool *)flag;
+}
+
+static void run(void (*fn)(struct fiber *f, struct cluster_node *n, void *is_done))
+{
+    struct cluster *c = &world.cluster;
+    bool is_done = false;
+    cluster_spawn(&c->nodes[1], fn, &is_done);
+    if (!sim_run(c->sim, now() + 120 * SECOND, is_set, &is_done)) {
+        cluster_stuck(c, "the comparison of replicas does not end: %s", waits_for);
+    }
+}
+
+/* Some seeds run a cluster whose upgrade is not finished. */
+static bool can_compare(void)
+{
+    return version_has(meta_version(world.cluster.nodes[1].meta), FEATURE_REPLICA_CHECKSUMS);
+}
+
+void replicas_check_all(void)
+{
+    if (can_compare()) {
+        run(check_each);
+    }
+}
+
+void replicas_plant_and_repair(void)
+{
+    struct cluster *c = &world.cluster;
+    if (!can_compare()) {
+        return;
+    }
+    c->has_wrong_row = true;
+    run(plant_and_check);
+    if (below(2) == 0) { /* The node loses its power at some point of the repair. */
+        bool never = false;
+        (void)sim_run(c->sim, now() + below(SECOND / 5), is_set, &never);
+        cluster_crash(c, planted.node_id, 50);
+        cluster_boot(c, planted.node_id);
+        if (!cluster_wait_booted(c, 20 * SECOND)) {
+            cluster_stuck(c, "the node with the wrong row does not start again");
+        }
+    }
+    run(expect_repair);
+}
