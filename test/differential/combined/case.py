@@ -19,7 +19,7 @@ from wire import row
 FEATURES = {"generated": 0.5, "indexes": 0.7, "references": 0.65, "deferred": 0.35, "partitions": 0.3, "views": 0.4, "policies": 0.25,
             "sharding": 0.15, "text": 0.3, "with": 0.5, "upsert": 0.6, "merge": 0.4, "copy": 0.4, "truncate": 0.3, "renames": 0.35,
             "types": 0.35, "savepoints": 0.6, "cursors": 0.3, "do": 0.3, "prepared": 0.3, "sessions": 0.35, "dump": 0.06,
-            "extended": 0.25, "large": 0.03}
+            "extended": 0.25, "large": 0.02, "domains": 0.2, "search_path": 0.3}
 LENGTH = 150  # statements
 
 
@@ -34,7 +34,7 @@ class Case:
         drawn = {name for name, probability in FEATURES.items() if rng.random() < probability}
         self.features = set(features or drawn) - set(without)
         self.postgres, self.steps, self.count = postgres, [], 0
-        self.choose, self.model = Chooser(rng, self.features), Model()
+        self.choose, self.model = Chooser(rng, self.features), Model("search_path" in self.features)
         self.maker = SchemaMaker(self.choose, self.model, self.run)
         self.make, self.changes = Statements(self.choose, self.model), Changes(self.maker)
         self.prepared = []
@@ -104,7 +104,7 @@ class Case:
             (10, None, self.statement), (0.7, None, self.message), (2.5, None, self.block), (0.5, None, self.change),
             (1, "renames", self.change), (1, "types", self.change), (0.1, None, self.drop_and_undo), (2.5, "policies", self.as_tenant),
             (1.5, "do", self.do_block), (0.5, "cursors", self.update_by_cursor), (1.5, "prepared", self.execute),
-            (2.5, "sessions", self.two_sessions), (0.03, "sessions", self.restart_sequence),
+            (2.5, "sessions", self.two_sessions), (0.02, "sessions", self.restart_sequence),
             (0.7, "text", lambda: self.run(self.make.match())))()
 
     def statement(self, session=0, near=None):

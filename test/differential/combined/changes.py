@@ -53,7 +53,8 @@ class Changes:
 
     def rename_relation(self, _):
         m = self.model
-        self.rename_or_swap(lambda r: f"ALTER {r.kind} {m.name(r)} RENAME", m.relations() + m.sequences, ("t0", "t1", "t2", "v0", "t9"))
+        things = m.relations() + m.sequences + m.domains
+        self.rename_or_swap(lambda r: f"ALTER {r.kind} {m.name(r)} RENAME", things, ("t0", "t1", "t2", "v0", "t9"))
 
     def rename_column(self, table):
         m = self.model
@@ -66,7 +67,7 @@ class Changes:
 
     def set_schema(self, _):
         m = self.model
-        relation, schema = self.choose.pick(*m.relations(), *m.sequences), self.choose.pick(*m.schemas)
+        relation, schema = self.choose.pick(*m.relations(), *m.sequences, *m.domains), self.choose.pick(*m.schemas)
         if self.run(f"ALTER {relation.kind} {m.name(relation)} SET SCHEMA {self.names[schema]}"):
             self.names[relation, "schema"] = schema
 
@@ -104,7 +105,7 @@ class Changes:
     def drop_cascade(self, table):
         """The model does not follow this statement, so it has to be rolled back."""
         c, m = self.choose, self.model
-        relation = c.pick(*m.relations(), *m.sequences)
+        relation = c.pick(*m.relations(), *m.sequences, *m.domains)
         if relation.is_colocated or table.is_colocated:  # sherd drops the first of these only together with the others
             return
         column = self.names[c.pick(*m.columns(table))]

@@ -16,8 +16,8 @@ CREATE SCHEMA tools; GRANT USAGE ON SCHEMA tools TO PUBLIC;
 CREATE FUNCTION tools.rearrange(way int) RETURNS void LANGUAGE plpgsql SECURITY DEFINER AS $$
 DECLARE t record; place tid;
 BEGIN
-    FOR t IN SELECT c.oid::regclass AS name, attname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum = 1
-             WHERE relkind = 'r' AND c.oid >= 16384 AND NOT attisdropped LOOP
+    FOR t IN SELECT DISTINCT ON (c.oid) c.oid::regclass AS name, attname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+             WHERE relkind = 'r' AND c.oid >= 16384 AND attnum > 0 AND NOT attisdropped ORDER BY c.oid, attnum LOOP
         FOR place IN EXECUTE format('SELECT ctid FROM %s x ORDER BY %s', t.name,
                                     CASE way WHEN 1 THEN 'x' WHEN -1 THEN 'x DESC' ELSE format('md5(x::text || %s)', way) END) LOOP
             EXECUTE format('UPDATE %s SET %I = %2$I WHERE ctid = $1', t.name, t.attname) USING place;

@@ -55,7 +55,7 @@ class Index:
 
 
 class Relation:
-    """kind: TABLE, VIEW, MATERIALIZED VIEW or SEQUENCE. table: where the rows are that a write to this relation reaches."""
+    """kind: TABLE, VIEW, MATERIALIZED VIEW, SEQUENCE or DOMAIN. table: where the rows are that a write to it reaches."""
 
     def __init__(self, kind, table=None):
         self.kind, self.table = kind, table or self
@@ -69,12 +69,16 @@ class Relation:
 
 
 class Model:
-    def __init__(self):
+    def __init__(self, uses_search_path):
+        self.uses_search_path = uses_search_path
         self.names = {}  # object: its name; (relation, "schema"): its schema
-        self.schemas, self.tables, self.views, self.materialized, self.sequences = [], [], [], [], []
+        self.schemas, self.tables, self.views, self.materialized, self.sequences, self.domains = [], [], [], [], [], []
+
+    def full_name(self, relation):
+        return f"{self.names[self.names[relation, 'schema']]}.{self.names[relation]}"
 
     def name(self, relation):
-        return f"{self.names[self.names[relation, 'schema']]}.{self.names[relation]}"
+        return self.names[relation] if self.uses_search_path else self.full_name(relation)
 
     def existing(self, objects):
         return [o for o in objects if self.names.get(o)]

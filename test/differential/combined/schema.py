@@ -1,5 +1,5 @@
 """The schema of a case: a few small tables in which the features meet, with views and policies over them."""
-from model import ROLE, Column, ForeignKey, Index, Relation, Schema, term_of
+from model import ROLE, SCHEMA_NAMES, Column, ForeignKey, Index, Relation, Schema, term_of
 from player import only_sherd
 from tree import Many, Maybe, Node
 
@@ -29,9 +29,14 @@ class SchemaMaker:
             m.schemas.append(Schema())
             self.names[m.schemas[-1]] = name
             self.run(f"CREATE SCHEMA {name}")
+        for session in (0, 1) if m.uses_search_path else ():
+            self.run(f"SET search_path = {', '.join(SCHEMA_NAMES)}", session)
+        if "domains" in c.features:
+            m.domains.append(self.relation("DOMAIN", "d"))
+            self.run(f"CREATE DOMAIN {m.full_name(m.domains[0])} AS int {c.pick('CHECK (VALUE <> 17)', 'NOT NULL DEFAULT 2')}")
         if c.chance(0.4, "renames"):
             m.sequences.append(self.relation("SEQUENCE", "q"))
-            self.run(f"CREATE SEQUENCE {m.name(m.sequences[0])}")
+            self.run(f"CREATE SEQUENCE {m.full_name(m.sequences[0])}")
         for number in range(c.pick(2, 3, 3, 4) if "references" in c.features else c.pick(1, 2)):
             self.table(f"t{number}")
         for number in range(c.pick(1, 2, 3) if "views" in c.features else 0):
@@ -62,7 +67,10 @@ class SchemaMaker:
             rest = f" DEFAULT least(nextval('{self.model.name(self.model.sequences[0])}'), 1)"
         elif kind == "text" and c.chance(0.3):
             rest = f" DEFAULT lower('{c.value(kind)}')"
-        return Node(f"{name} {TYPES[kind]}", Maybe(rest), Maybe(" NOT NULL" if c.chance(0.05) else ""))
+        declared = TYPES[kind]
+        if kind in ("int", "text") and c.chance(0.25, "domains"):
+            declared = self.model.name(self.model.domains[0]) if kind == "int" else "varchar(6)"
+        return Node(f"{name} {declared}", Maybe(rest), Maybe(" NOT NULL" if c.chance(0.05) else ""))
 
     def columns(self, table):
         c = self.choose
@@ -156,7 +164,7 @@ class SchemaMaker:
         parts += [Node(f"CHECK ({m.text(c.check(x))})") for x in c.some(table.columns, 0, 2)]
         strategy = c.pick(*BOUNDS)
         rest = f" PARTITION BY {strategy} ({self.names[table.partition_column]})" if table.partition_column else self.placement(table)
-        if not self.run(Node(f"CREATE TABLE {m.name(table)} (", Many(parts), ")", Maybe(rest))):
+        if not self.run(Node(f"CREATE TABLE {m.full_name(table)} (", Many(parts), ")", Maybe(rest))):
             return
         m.tables.append(table)
         for at, bound in enumerate(BOUNDS[strategy] if table.partition_column else ()):
@@ -169,15 +177,21 @@ class SchemaMaker:
         partition = self.relation("TABLE", name, table)
         partition.columns, partition.bound = table.columns, bound
         table.partitions.append(partition)
-        self.run(Node(f"CREATE TABLE {m.name(partition)} PARTITION OF {m.name(table)} {bound}",
-                      Maybe(HASHED if c.chance(0.2, "sharding") else "")))
+        placement = Maybe(HASHED if c.chance(0.2, "sharding") else "")
+        if c.chance(0.75):
+            self.run(Node(f"CREATE TABLE {m.full_name(partition)} PARTITION OF {m.name(table)} {bound}", placement))
+            return
+        # Its columns get other numbers than those of its parent.
+        self.run(Node(f"CREATE TABLE {m.full_name(partition)} (gone int, LIKE {m.name(table)} INCLUDING ALL EXCLUDING INDEXES)", placement))
+        self.run(f"ALTER TABLE {m.name(partition)} DROP gone")
+        self.run(f"ALTER TABLE {m.name(table)} ATTACH PARTITION {m.name(partition)} {bound}")
 
     def index(self, table):
         c, m = self.choose, self.model
         columns = m.columns(table)
         terms = [c.expression(x) if c.chance(0.55) else term_of(x) for x in c.some(columns, 1, c.pick(1, 1, 2))]
         is_unique = c.chance(0.35) and any(t.columns[0].kind in ("int", "text") for t in terms)
-        if is_unique and table.partition_column:
+        if is_unique and table.partition_column and not any(t.is_column and table.partition_column in t.columns for t in terms):
             terms.append(term_of(table.partition_column))
         index = Index(terms, c.condition(c.pick(*columns)) if c.chance(0.4) else None, is_unique)
         name = self.new_name("i")
@@ -218,7 +232,7 @@ class SchemaMaker:
             items.append(f"{m.text(term)} AS {self.names[view.columns[-1]]}")
         options = c.pick("", "", " WITH (security_barrier)", " WITH (security_invoker)")
         where = f" WHERE {self.filter(below)}" if c.chance(0.85) else ""
-        if self.run(Node(f"CREATE VIEW {m.name(view)}", Maybe(options), " AS SELECT ", Many(items), f" FROM {m.name(below)}", Maybe(where),
+        if self.run(Node(f"CREATE VIEW {m.full_name(view)}", Maybe(options), " AS SELECT ", Many(items), f" FROM {m.name(below)}", Maybe(where),
                          Maybe(c.pick("", "", " WITH CHECK OPTION", " WITH LOCAL CHECK OPTION")))):
             m.views.append(view)
             first = m.writable(view)[0]
@@ -233,8 +247,9 @@ class SchemaMaker:
         x, y = (self.names[c.pick(*m.columns(r, "int"))] for r in (a, b))
         view.columns = [Column("int", is_writable=False) for _ in range(2)]
         self.names.update(zip(view.columns, ("j", "total")))
-        if self.run(f"CREATE {view.kind} {m.name(view)} AS SELECT a.{x} AS j, count(b.{y}) AS total FROM {m.name(a)} a "
-                    f"LEFT JOIN {m.name(b)} b ON a.{x} = b.{y} WHERE '{m.name(b)}'::regclass = b.tableoid OR b.{y} IS NULL GROUP BY 1"):
+        if self.run(f"CREATE {view.kind} {m.full_name(view)} AS SELECT a.{x} AS j, count(b.{y}) AS total "
+                    f"FROM {m.name(a)} a LEFT JOIN {m.name(b)} b ON a.{x} = b.{y} "
+                    f"WHERE '{m.name(b)}'::regclass = b.tableoid OR b.{y} IS NULL GROUP BY 1"):
             m.materialized.append(view)
 
     def policies(self):
