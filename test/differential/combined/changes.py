@@ -1,6 +1,7 @@
 """Changes of the schema between the writes. New names come from small pools, so a name that one object gives up soon means another."""
 from model import SCHEMA_NAMES, Column, ForeignKey
 from player import only_sherd
+from schema import TYPES
 from tree import Many, Maybe, Node
 
 NEW_TYPES = {
@@ -76,12 +77,17 @@ class Changes:
         if table.is_colocated:  # sherd refuses to rewrite these
             return
         indexed = [x for i in m.indexes(table) for x in i.columns]
-        commands = []
+        commands, types = [], {}
         for column in dict.fromkeys(c.pick(*m.columns(table), *indexed) for _ in range(c.pick(1, 1, 1, 2))):
             name = self.names[column]
             using = f" USING {CONVERSIONS[column.kind].format(name)}" if column.is_writable and c.chance(0.2) else ""
-            commands.append(Node(f"ALTER {name} TYPE {c.pick(*NEW_TYPES[column.kind])}", Maybe(using)))
-        self.run(Node(f"ALTER TABLE {m.name(table)} ", Many(commands)))
+            # Not the type that it has: sherd accepts that even where a view uses the column (docs/SQL.md).
+            others = [t for t in NEW_TYPES[column.kind] if t != self.names.get((column, "type"), TYPES[column.kind])]
+            if others:
+                types[column, "type"] = c.pick(*others)
+                commands.append(Node(f"ALTER {name} TYPE {types[column, 'type']}", Maybe(using)))
+        if commands and self.run(Node(f"ALTER TABLE {m.name(table)} ", Many(commands))):
+            self.names.update(types)
 
     def add_column(self, table):
         c, m = self.choose, self.model

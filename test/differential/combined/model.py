@@ -51,7 +51,8 @@ class Index:
 
     @property
     def can_be_referenced(self):
-        return self.is_unique and not self.is_deferrable and not self.predicate and all(t.is_column for t in self.terms)
+        is_plain = not self.predicate and all(t.is_column for t in self.terms) and len(set(self.columns)) == len(self.terms)
+        return self.is_unique and not self.is_deferrable and is_plain
 
 
 class Relation:
@@ -71,7 +72,7 @@ class Relation:
 class Model:
     def __init__(self, uses_search_path):
         self.uses_search_path = uses_search_path
-        self.names = {}  # object: its name; (relation, "schema"): its schema
+        self.names = {}  # object: its name; (relation, "schema"): its schema; (column, "type"): its type, if changed
         self.schemas, self.tables, self.views, self.materialized, self.sequences, self.domains = [], [], [], [], [], []
 
     def full_name(self, relation):
