@@ -128,9 +128,10 @@ static struct status *refuse_deferrable_key(const Sherd__V1__TableDesc *ref, con
 static bool has_columns(const Sherd__V1__IndexDesc *ix, const Sherd__V1__ConstraintDesc *k)
 {
     bool is_same = ix->n_columns == k->n_ref_ordinals;
-    for (size_t i = 0; i < ix->n_columns && is_same; i++) {
+    /* The referenced columns are distinct, while an index may name a column twice. */
+    for (size_t j = 0; j < k->n_ref_ordinals && is_same; j++) {
         bool has = false;
-        for (size_t j = 0; j < k->n_ref_ordinals; j++) {
+        for (size_t i = 0; i < ix->n_columns; i++) {
             has |= k->ref_ordinals[j] == ix->columns[i]->ordinal;
         }
         is_same = has;
@@ -175,6 +176,13 @@ static struct status *find_referenced_key(struct ddl *d, const Sherd__V1__TableD
                     node_str(c->pk_attrs[i]));
             }
             out->ref_ordinals[i] = col->ordinal;
+            for (size_t j = 0; j < i; j++) {
+                if (out->ref_ordinals[j] == col->ordinal) {
+                    return status_sql(
+                        INVALID, "42830",
+                        "foreign key referenced-columns list must not contain duplicates");
+                }
+            }
         }
         for (size_t i = 0; i < ref->n_indexes && found == NULL; i++) {
             const Sherd__V1__IndexDesc *ix = ref->indexes[i];

@@ -1,0 +1,10 @@
+-- An index that names a column twice is no key for a foreign key, which would leave one of its own columns unchecked.
+CREATE TABLE parent (k int, j int)
+CREATE UNIQUE INDEX ON parent (k, k)
+CREATE TABLE child (a int, b int, FOREIGN KEY (a, b) REFERENCES parent (k, k))
+CREATE TABLE child (a int, b int, FOREIGN KEY (a, b) REFERENCES parent (k, j))
+CREATE UNIQUE INDEX ON parent (j, k)
+CREATE TABLE child (a int, b int, FOREIGN KEY (a, b) REFERENCES parent (k, j))
+INSERT INTO parent VALUES (1, 2)
+INSERT INTO child VALUES (1, 2)
+INSERT INTO child VALUES (1, 3)
