@@ -451,7 +451,7 @@ struct status *foreign_mixture(const Sherd__V1__TableDesc *t,
                                const Sherd__V1__ConstraintDesc *c) STATUS_MUST_CHECK;
 
 /* ---- arbiter.c ---- */
-/* What ON CONFLICT is about: d->arbiter. */
+/* What ON CONFLICT is about: d->arbiters. */
 struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *alias,
                                const PgQuery__OnConflictClause *oc) STATUS_MUST_CHECK;
 

@@ -1,5 +1,5 @@
 /*
- * ON CONFLICT (...): the unique index that is meant. Its columns and expressions are those that are
+ * ON CONFLICT (...): the unique indexes that are meant. Their columns and expressions are those that are
  * named, in any order, and a partial one is meant when the WHERE of the target implies its own.
  */
 #include "analyze.h"
@@ -134,6 +134,7 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *al
     Sherd__V1__TableDesc face = *view_target_face(z, d);
     face.name = arena_strdup(z->a, alias);
     TRY(by_name ? NULL : read_target(z, &face, inf, &target));
+    d->arbiters = ARENA_ARRAY(z->a, const Sherd__V1__IndexDesc *, t->n_indexes + 1);
     for (size_t i = 0; i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
         bool is_meant =
@@ -145,9 +146,12 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *al
                               "ON CONFLICT DO UPDATE not supported with exclusion constraints");
         }
         if (is_meant) {
-            d->arbiter = ix;
-            return refuse_later(t, ix);
+            TRY(refuse_later(t, ix));
+            d->arbiters[d->narbiters++] = ix;
         }
+    }
+    if (d->narbiters > 0) {
+        return NULL;
     }
     return by_name ? at(z,
                         status_sql(NOT_FOUND, "42704",

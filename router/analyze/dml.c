@@ -430,6 +430,7 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
         return NULL;
     }
     d->conflict = CONFLICT_UPDATE;
+    TRY(view_target_conflicts(z, d));
     struct scope *sc = scope_beside(z, in->sc);
     struct nsitem *ex = ARENA_NEW(z->a, struct nsitem);
     *ex = *target;

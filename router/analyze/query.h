@@ -228,8 +228,9 @@ struct dml {
     enum conflict_action conflict;
     int nactions; /* MERGE */
     struct merge_action *actions;
-    const Sherd__V1__IndexDesc *arbiter; /* NULL: any */
-    int *excluded_vars;                  /* DO UPDATE: the row proposed */
+    int narbiters; /* 0: any */
+    const Sherd__V1__IndexDesc **arbiters;
+    int *excluded_vars; /* DO UPDATE: the row proposed */
     struct expr *conflict_where;
     struct expr
         *xmax; /* DO UPDATE: the var by which RETURNING asks whether it has updated; or NULL */

@@ -138,8 +138,8 @@ static void need_writes(struct rights_use *u)
     for (int i = 0; i < d->ninserted; i++) {
         need_column(u, d->inserted[i], RIGHT_INSERT);
     }
-    for (size_t i = 0; d->arbiter != NULL && i < d->arbiter->n_columns; i++) {
-        need_column(u, (int)d->arbiter->columns[i]->ordinal, RIGHT_SELECT);
+    for (size_t i = 0; d->narbiters > 0 && i < d->arbiters[0]->n_columns; i++) {
+        need_column(u, (int)d->arbiters[0]->columns[i]->ordinal, RIGHT_SELECT);
     }
 }
 

@@ -71,6 +71,7 @@ struct view_check { /* WITH CHECK OPTION: true for each new row, over dml.old_va
     struct view_check *next;
     const char *view;
     struct expr *cond;
+    bool is_for_conflict; /* instead: true for each row that ON CONFLICT DO UPDATE meets */
 };
 
 /* Makes d, of which only the tag is set, write the table behind the view: *out_rel scans it, and
@@ -85,6 +86,8 @@ const Sherd__V1__TableDesc *view_target_face(struct analyzer *z, const struct dm
 /* UPDATE, DELETE: adds the views' conditions to that of the statement, which may be NULL. */
 struct status *view_target_where(struct analyzer *z, const struct view_target *v,
                                  struct expr **io_cond) STATUS_MUST_CHECK;
+/* ON CONFLICT DO UPDATE may only meet rows that the views show. */
+struct status *view_target_conflicts(struct analyzer *z, struct dml *d) STATUS_MUST_CHECK;
 /* The column of the target in the row that an INSERT proposes. */
 int excluded_var(struct analyzer *z, const struct dml *d, int var);
 

@@ -226,7 +226,21 @@ static struct status *add_checks(struct analyzer *z, struct dml *d)
                                                                        : NULL);
         if (cond != NULL) {
             struct view_check *c = ARENA_NEW(z->a, struct view_check);
-            *c = (struct view_check){d->view_checks, v->view->name, cond};
+            *c = (struct view_check){d->view_checks, v->view->name, cond, false};
+            d->view_checks = c;
+        }
+    }
+    return NULL;
+}
+
+struct status *view_target_conflicts(struct analyzer *z, struct dml *d)
+{
+    for (const struct view_target *v = d->view; v != NULL; v = v->below) {
+        struct expr *cond = NULL;
+        TRY(condition(z, v, &cond));
+        if (cond != NULL) {
+            struct view_check *c = ARENA_NEW(z->a, struct view_check);
+            *c = (struct view_check){d->view_checks, v->view->name, cond, true};
             d->view_checks = c;
         }
     }

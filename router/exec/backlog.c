@@ -29,7 +29,7 @@ static bool may_include(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDes
                                 : x->partition_key != NULL && y->parent_id != 0;
 }
 
-static bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
+bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
 {
     return x->id == y->id || may_include(x, y) || may_include(y, x);
 }
@@ -59,9 +59,7 @@ static void destroy(void *ctx)
 static struct backlog *create(struct writer *w)
 {
     struct run *r = w->r;
-    if (r->x->env.plain_writes || (w->pw != NULL && reads_own_table(r, w->pw))) {
-        w->early = EARLY_NONE;
-    }
+    w->early = w->pw != NULL && reads_own_table(r, w->pw) ? EARLY_NONE : w->early;
     struct backlog *b = ARENA_NEW(r->arena, struct backlog);
     struct load_options o = {.router = r->x->env.router, .txn = r->x->txn};
     b->arena = r->arena;
@@ -149,7 +147,7 @@ static struct lane *lane_of(struct writer *w, struct load *load, enum write_phas
                                  .order = (uint8_t)phase,
                                  .is_new = is_entry || op->op.kind == SHERD__V1__OP_KIND__OP_INSERT,
                                  .write = lane_write};
-    l->lane.is_new &= !w->r->x->env.plain_writes;
+    l->lane.is_new &= run_is_fast(w->r);
     l->io = w->r->x->env.io;
     l->like = *op;
     l->like.row = NULL;

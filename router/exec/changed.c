@@ -2,6 +2,7 @@
 #include "changed.h"
 
 #include "base/temp.h"
+#include "pipeline.h"
 #include "routing.h"
 
 enum { KEY_BYTES = 128 }; /* what a key takes in a set, about */

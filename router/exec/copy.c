@@ -3,7 +3,8 @@
  * writing of the text and csv forms is the session's.
  */
 #include "backlog.h"
-#include "hidden_key.h"
+#include "foreign.h"
+#include "pipeline.h"
 
 #include "analyze/rights.h"
 #include "plan/copy_options.h"
@@ -11,14 +12,15 @@
 struct copy_target {
     struct arena *arena;
     const Sherd__V1__TableDesc *table;
-    struct table_write write;
+    struct dml dml;
+    struct plan_write write;
     int ngiven;
     int *given;         /* ordinals, by column of the input */
     struct expr **row;  /* by ordinal: default expressions; NULL where given */
     struct expr *where; /* over the whole row; or NULL */
     struct query *q;
-    struct plan plan;     /* what run_create() needs */
-    struct writer writer; /* from the first rows until copy_finish() */
+    struct plan plan;         /* what run_create() needs */
+    struct pipeline pipeline; /* from the first rows until copy_finish() */
 };
 
 const struct plan *copy_plan(const struct copy_target *t)
@@ -93,7 +95,9 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     spec->table = t->name;
     spec->is_temporary = t->schema_id == z->env->temp_schema;
     ct->ngiven = spec->ncols;
-    TRY(table_write_make(z->f, z->env, z->a, t, NULL, &ct->write));
+    ct->dml = (struct dml){.tag = PLAN_INSERT, .table = t, .ncolumns = (int)t->n_columns};
+    ct->write.dml = &ct->dml;
+    TRY(table_write_make(z->f, z->env, z->a, t, NULL, &ct->write.t));
     ct->row = ARENA_ARRAY(z->a, struct expr *, t->n_columns + 1);
     for (size_t i = 0; i < t->n_columns; i++) {
         bool given = false;
@@ -111,7 +115,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     ct->plan = (struct plan){
         .refs = 1, .arena = z->a, .q = z->q, .catalog = z->env->catalog, .tag = PLAN_INSERT};
     query_depends(z->q, t);
-    plan_depends_on_keys(&ct->plan, &ct->write, PLAN_INSERT);
+    plan_depends_on_keys(&ct->plan, &ct->write.t, PLAN_INSERT);
     plan_dependencies(&ct->plan);
     *out = ct;
     return NULL;
@@ -230,16 +234,10 @@ struct status *plan_copy(struct fiber *f, const struct plan_env *env, const stru
 static struct status *insert_batch(struct run *r, struct copy_target *t, const struct batch *rows)
 {
     struct arena *a = r->arena;
-    struct batch *full = ARENA_NEW(a, struct batch);
-    int n = (int)t->table->n_columns;
-    full->ncols = n;
-    full->nrows = full->cap = rows->nrows;
-    full->arena = a;
-    full->cols = ARENA_ARRAY(a, struct datum *, n + 1);
-    full->types = ARENA_ARRAY(a, uint32_t, n + 1);
+    struct batch *full = table_batch(a, &t->write.t, rows->nrows);
+    int n = full->ncols;
     struct batch none = {.nrows = rows->nrows, .cap = rows->nrows, .arena = a};
     for (int c = 0; c < n; c++) {
-        full->types[c] = t->table->columns[c]->type;
         if (t->row[c] != NULL) {
             full->cols[c] = ARENA_ARRAY(a, struct datum, rows->nrows + 1);
             TRY(expr_eval(&r->eval, t->row[c], &none, NULL, rows->nrows, full->cols[c]));
@@ -263,32 +261,35 @@ static struct status *insert_batch(struct run *r, struct copy_target *t, const s
         }
         full->nrows = n_wanted;
     }
-    TRY(rows_complete(r, &t->write, a, full, true));
-    TRY(hidden_keys_follow(&t->writer, full));
-    return write_inserts(&t->writer, full);
+    return pipeline_push(&t->pipeline,
+                         &(struct row_change){.event = PLAN_INSERT, .new_rows = full});
 }
 
 struct status *copy_insert(struct fiber *f, struct copy_target *t, struct exec *x,
                            const struct batch *rows)
 {
-    if (t->writer.r == NULL) {
+    struct pipeline *p = &t->pipeline;
+    if (p->pw == NULL) {
         struct run *whole;
         TRY(run_create(f, &t->plan, x, &whole));
-        writer_init(&t->writer, whole, &t->write, x->arena);
-        t->writer.early = EARLY_ALONE;
+        pipeline_init(p, whole, &t->write);
+        p->w.early = run_is_fast(whole) ? EARLY_ALONE : EARLY_NONE;
     }
-    struct run r;
     struct batch *kept;
-    TRY(gather_begin(&t->writer, rows, &r, &kept));
-    r.eval.ctx = &r; /* what defaults ask of the session goes with the batch, too */
-    TRY(insert_batch(&r, t, kept));
-    return writer_make_room(&t->writer);
+    TRY(pipeline_begin_batch(p, rows, &kept));
+    p->batch.eval.ctx = &p->batch; /* what defaults ask of the session goes with the batch, too */
+    TRY(insert_batch(&p->batch, t, kept));
+    return writer_make_room(&p->w);
 }
 
 struct status *copy_finish(struct fiber *f, struct copy_target *t, struct status *st)
 {
-    st = st == NULL ? writer_flush(&t->writer, false) : st;
-    writer_abandon(f, &t->writer);
-    t->writer = (struct writer){0};
+    struct writer *w = &t->pipeline.w;
+    st = st == NULL ? writer_flush(w, false) : st;
+    writer_abandon(f, w);
+    if (w->r != NULL) {
+        st = foreign_finish(w->r, st);
+    }
+    t->pipeline = (struct pipeline){0};
     return st;
 }

@@ -2,15 +2,13 @@
 #include "deferred.h"
 
 #include "analyze/partition_tree.h"
-#include "exec.h"
+#include "foreign.h"
 
 #include "analyze/analyze.h"
 #include "base/check.h"
 #include "exclusion.h"
 #include "catalog/partition.h"
 #include "sql/codec.h"
-
-#include <stdlib.h>
 
 enum { JUDGED_AT_ONCE = 512, COLUMNS_MAX = 32 };
 
@@ -23,6 +21,7 @@ struct deferred_check {
     uint32_t written;    /* table whose row was written */
     uint32_t constraint; /* oid */
     bool is_done;
+    uint64_t done_by;     /* the judgement, if it is done */
     struct datum *values; /* in the order of the constraint's columns on the written side */
     struct slice id;
 };
@@ -47,7 +46,7 @@ static void begin(struct deferred *q)
 
 struct deferred_mark deferred_mark(const struct deferred *q)
 {
-    return (struct deferred_mark){q->n, q->nmodes};
+    return (struct deferred_mark){q->n, q->nmodes, q->judgements};
 }
 
 void deferred_return(struct deferred *q, struct deferred_mark m)
@@ -56,7 +55,7 @@ void deferred_return(struct deferred *q, struct deferred_mark m)
     q->nmodes = m.modes < q->nmodes ? m.modes : q->nmodes;
     q->statement_from = q->n;
     for (int i = 0; i < q->n; i++) {
-        q->checks[i].is_done = false;
+        q->checks[i].is_done &= q->checks[i].done_by <= m.judgements;
     }
 }
 
@@ -117,6 +116,8 @@ static struct status *add(struct deferred *q, struct deferred_check c,
     key_set_add(q->seen, buf_slice(&id), &slot);
     const struct deferred_check *same = *slot > 0 && *slot <= q->n ? &q->checks[*slot - 1] : NULL;
     bool is_there = same != NULL && !same->is_done && slice_eq(same->id, buf_slice(&id));
+    /* The end of this statement looks only at the statement's own checks. */
+    is_there &= *slot > q->statement_from || is_later(q, c.constraint, c.deferral);
     if (!is_there) {
         c.id = arena_copy(q->arena, buf_slice(&id));
         c.values = ARENA_ARRAY(q->arena, struct datum, n + 1);
@@ -141,7 +142,7 @@ static struct status *add(struct deferred *q, struct deferred_check c,
 bool deferred_is_later(const struct writer *w, const Sherd__V1__ConstraintDesc *c)
 {
     const struct exec *x = w->r->x;
-    return c->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER && !x->is_last &&
+    return c->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER && !w->ends_transaction &&
            x->deferred != NULL && is_later(x->deferred, c->oid, c->deferral);
 }
 
@@ -198,22 +199,6 @@ struct status *deferred_unique(struct writer *w, const Sherd__V1__IndexDesc *ix,
     return add(w->r->x->deferred, check, w->t->table, n, ordinals, row);
 }
 
-bool deferred_has_keys(const struct table_write *t)
-{
-    for (int i = 0; i < t->nleaves; i++) {
-        if (deferred_has_keys(&t->leaves[i])) {
-            return true;
-        }
-    }
-    for (int i = 0; i < t->nindexes; i++) {
-        if (t->indexes[i].desc->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER ||
-            index_is_exclusion(t->indexes[i].desc)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* ---- judging ---- */
 
 struct judge {
@@ -237,97 +222,21 @@ static struct datum *row_with(struct arena *a, const Sherd__V1__TableDesc *t, si
     return row;
 }
 
-struct status *writer_ask(struct writer *w, bool *out_holds)
+static struct status *judge_foreign(struct judge *j, struct arena *a,
+                                    struct deferred_check *const *c, int n)
 {
-    const struct op_list *l = &w->phases[PHASE_CHECK];
-    struct txn_write *ops = ARENA_ARRAY(w->a, struct txn_write, l->n + 1);
-    int n = 0;
-    for (const struct op_chunk *c = l->first; c != NULL; c = c->next) {
-        for (int i = 0; i < c->n; i++) {
-            ops[n++] = c->ops[i].op;
-        }
-    }
-    struct txn_write_result res = {.conflict_op = -1};
-    TRY(n == 0 ? NULL
-               : txn_write(w->r->f, w->r->x->txn, w->a, ops, n, w->t->table->id,
-                           w->t->table->version, false, &res));
-    *out_holds = !res.failed;
-    return NULL;
-}
-
-static struct status *is_missing(struct judge *j, struct arena *a, const struct datum *child)
-{
-    struct writer w;
-    bool holds = false;
-    struct datum *parent;
-    writer_init(&w, &j->r, &j->parent, a);
-    TRY(foreign_parent_row(&w, &j->fk, child, &parent));
-    if (j->fk.child_index != NULL) {
-        TRY(foreign_absent(&w, &j->fk, parent));
-        TRY(writer_ask(&w, &holds));
-    } else {
-        struct status *st = foreign_scan(&j->r, &j->parent, a, &j->fk, parent);
-        if (st != NULL && !status_is(st, STATUS_CONSTRAINT)) {
-            return st;
-        }
-        holds = st == NULL;
-        status_free(st);
-    }
-    return holds ? NULL
-                 : foreign_missing(j->r.x->env.io, &j->fk,
-                                   child); /* no row refers with it any more */
-}
-
-static struct status *is_referred(struct judge *j, struct arena *a, struct datum *parent)
-{
-    struct writer w;
-    bool holds = false;
-    writer_init(&w, &j->r, &j->parent, a);
-    TRY(foreign_exists(&w, &j->fk, parent, NULL));
-    TRY(writer_ask(&w, &holds)); /* another row may have got the key */
-    if (holds) {
-        return NULL;
-    }
-    return j->fk.child_index != NULL ? foreign_still_referenced(j->r.x->env.io, &j->fk, parent)
-                                     : foreign_scan(&j->r, &j->parent, a, &j->fk, parent);
-}
-
-/* All at once; where that does not hold by halves, down to the key that is to blame. */
-static struct status *judge_foreign(struct judge *j, struct deferred_check *const *c, int n)
-{
-    struct arena *a = arena_create(0);
     const Sherd__V1__ConstraintDesc *k = j->fk.desc;
-    bool is_child = c[0]->kind == CHECK_REFERENCE, holds = false;
-    struct datum *row = NULL;
-    struct status *st = NULL;
-    struct writer w;
-    writer_init(&w, &j->r, is_child ? &j->child : &j->parent, a);
-    for (int i = 0; i < n && st == NULL; i++) {
-        if (is_child) {
-            struct datum *parent;
-            row = row_with(a, j->fk.child, k->n_ordinals, k->ordinals, c[i]->values);
-            st = foreign_parent_row(&w, &j->fk, row, &parent);
-            st = st == NULL ? foreign_exists(&w, &j->fk, parent, row) : st;
-        } else {
-            row = row_with(a, j->fk.parent, k->n_ref_ordinals, k->ref_ordinals, c[i]->values);
-            st = j->fk.child_index != NULL ? foreign_absent(&w, &j->fk, row) : NULL;
-        }
+    struct key_check *checks = ARENA_ARRAY(a, struct key_check, n);
+    for (int i = 0; i < n; i++) {
+        checks[i] = c[i]->kind == CHECK_REFERENCE
+                        ? (struct key_check){KEY_HAS_PARENT, &j->child, &j->fk,
+                                             row_with(a, j->fk.child, k->n_ordinals, k->ordinals,
+                                                      c[i]->values)}
+                        : (struct key_check){KEY_LEAVES_NO_ORPHAN, &j->parent, &j->fk,
+                                             row_with(a, j->fk.parent, k->n_ref_ordinals,
+                                                      k->ref_ordinals, c[i]->values)};
     }
-    bool is_scan = !is_child && j->fk.child_index == NULL;
-    if (st == NULL && !is_scan) {
-        st = writer_ask(&w, &holds);
-    }
-    if (st == NULL && !holds && n == 1) {
-        st = is_child ? is_missing(j, a, row) : is_referred(j, a, row);
-        holds = true;
-    }
-    arena_destroy(a);
-    if (st != NULL || holds) {
-        return st;
-    }
-    TRY(fiber_yield(j->r.f));
-    TRY(judge_foreign(j, c, n / 2));
-    return judge_foreign(j, c + n / 2, n - n / 2);
+    return foreign_judge(&j->r, checks, n);
 }
 
 static struct status *count_keys(struct judge *j, struct arena *a, const struct batch *b,
@@ -352,11 +261,6 @@ static struct status *count_keys(struct judge *j, struct arena *a, const struct 
         }
     }
     return NULL;
-}
-
-static int compare_spans(const void *a, const void *b)
-{
-    return slice_cmp(((const struct key_span *)a)->start, ((const struct key_span *)b)->start);
 }
 
 /* Reads the rows that have the keys: no two may have the same. */
@@ -394,7 +298,9 @@ static struct status *judge_unique(struct judge *j, struct arena *a,
         buf_deinit(&key);
         TRY(st);
     }
-    qsort(fr.spans, (size_t)n, sizeof(*fr.spans), compare_spans);
+    struct span_list distinct = {.n = n, .spans = fr.spans}; /* a key may be queued twice */
+    spans_sort(&distinct);
+    fr.nspans = distinct.n;
     struct key_set seen;
     key_set_init(&seen, a);
     struct op *op = txn_scan_current(a, j->r.x->txn, &fr);
@@ -438,11 +344,9 @@ static bool find_constraint(struct judge *j, const struct deferred_check *c)
 
 static struct status *judge_some(struct judge *j, struct deferred_check *const *c, int n)
 {
-    if (c[0]->kind != CHECK_UNIQUE) {
-        return judge_foreign(j, c, n);
-    }
     struct arena *a = arena_create(0);
-    struct status *st = judge_unique(j, a, c, n);
+    struct status *st =
+        c[0]->kind == CHECK_UNIQUE ? judge_unique(j, a, c, n) : judge_foreign(j, a, c, n);
     arena_destroy(a);
     return st;
 }
@@ -459,7 +363,10 @@ static struct status *judge_exclusion(struct judge *j, struct deferred *q, int f
     }
     TRY(exclusion_judge(&j->r, j->child.table, j->index, n, keys));
     for (int i = first; i < q->n; i++) {
-        q->checks[i].is_done |= q->checks[i].constraint == j->index->oid;
+        if (!q->checks[i].is_done && q->checks[i].constraint == j->index->oid) {
+            q->checks[i].is_done = true;
+            q->checks[i].done_by = q->judgements;
+        }
     }
     return NULL;
 }
@@ -486,6 +393,7 @@ static struct status *judge_constraint(struct judge *j, struct deferred *q, int 
             TRY(is_there ? judge_some(j, some, n) : NULL);
             for (int k = 0; k < n; k++) {
                 some[k]->is_done = true;
+                some[k]->done_by = q->judgements;
             }
             n = 0;
             TRY(fiber_yield(j->r.f));
@@ -502,6 +410,7 @@ struct status *deferred_judge(struct fiber *f, struct exec *x, enum deferred_whe
     }
     int from = when == JUDGE_STATEMENT ? q->statement_from : 0;
     struct judge *j = NULL;
+    q->judgements++;
     for (int i = from; i < q->n; i++) {
         const struct deferred_check *c = &q->checks[i];
         if (c->is_done || (when != JUDGE_COMMIT && is_later(q, c->constraint, c->deferral))) {

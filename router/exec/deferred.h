@@ -5,8 +5,8 @@
  * A transaction keeps the keys that are still to be judged, each once, and what SET CONSTRAINTS has
  * said. A check asks what is there now, not what was done: is there a row that refers to the key,
  * and none that has it? Do two rows have it? So it does not matter how often a key is judged, nor
- * what became of the rows that brought it here, and after ROLLBACK TO all that is left is judged
- * again. What is asked is locked or recorded, and holds at the commit.
+ * what became of the rows that brought it here, and after ROLLBACK TO what was judged since the
+ * savepoint is judged again. What is asked is locked or recorded, and holds at the commit.
  *
  *   at the end of a statement   deferrable keys that are IMMEDIATE now
  *   SET CONSTRAINTS             what became IMMEDIATE
@@ -15,8 +15,8 @@
  * A deferrable UNIQUE is stored like an index that is not unique, so that two rows may share a key
  * for a while. A deferrable foreign key that is IMMEDIATE now is judged like every other.
  *
- * A statement that is alone in its transaction has nothing to wait for: its foreign keys are judged
- * with it.
+ * A statement that is alone in its transaction and has no cascades has nothing to wait for: its
+ * foreign keys are judged with it.
  */
 #ifndef ROUTER_EXEC_DEFERRED_H
 #define ROUTER_EXEC_DEFERRED_H
@@ -27,7 +27,6 @@
 
 struct writer;
 struct foreign_key;
-struct table_write;
 struct deferred_check;
 
 struct deferred_mode {   /* of SET CONSTRAINTS */
@@ -39,6 +38,7 @@ struct deferred { /* of a transaction; all zero: nothing */
     struct arena *arena;
     struct deferred_check *checks;
     int n, cap;
+    uint64_t judgements; /* counts the calls of deferred_judge() */
     int statement_from; /* the first of the statement under way */
     struct deferred_mode *modes;
     int nmodes, modes_cap;
@@ -47,6 +47,7 @@ struct deferred { /* of a transaction; all zero: nothing */
 
 struct deferred_mark { /* of a savepoint */
     int checks, modes;
+    uint64_t judgements;
 };
 
 void deferred_clear(struct deferred *q);
@@ -73,7 +74,5 @@ struct status *deferred_referred(struct writer *w, const struct foreign_key *fk,
 /* A row has come into a deferrable unique index. */
 struct status *deferred_unique(struct writer *w, const Sherd__V1__IndexDesc *ix,
                                const struct datum *row) STATUS_MUST_CHECK;
-/* The table has such an index: a write is not the last thing to do. */
-bool deferred_has_keys(const struct table_write *t);
 
 #endif

@@ -4,7 +4,9 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "base/turn.h"
+#include "pending.h"
 #include "sql/operator_impl.h"
+#include "writer.h"
 
 enum { NEIGHBOURS_MAX = 64 }; /* for more keys than these, whole groups are read */
 
@@ -34,6 +36,7 @@ struct exclusion {
     struct expr **computed;  /* by column of the index: its expression, or NULL */
     struct key_set prefixes; /* to their places in groups */
     struct group *groups;
+    const struct pending *pending; /* or NULL */
 };
 
 const Sherd__V1__IndexDesc *index_as_declared(struct arena *a, const Sherd__V1__IndexDesc *ix)
@@ -226,6 +229,9 @@ out:
 static struct status *keep_member(struct exclusion *x, struct member m)
 {
     struct group *g;
+    if (x->pending != NULL && (pending_state(x->pending, m.entry) & PENDING_DELETED) != 0) {
+        return NULL;
+    }
     TRY(group_of(x, m.key, &g));
     return group_add(x->a, g, m);
 }
@@ -258,11 +264,12 @@ static struct status *read_neighbours(struct exclusion *x, const struct datum *k
 
 struct status *exclusion_open(struct run *r, const Sherd__V1__TableDesc *t,
                               const Sherd__V1__IndexDesc *ix, int n, struct datum *const *keys,
-                              struct exclusion **out)
+                              const struct pending *pending, struct exclusion **out)
 {
     struct exclusion *x = *out = ARENA_NEW(r->arena, struct exclusion);
     struct span_list spans = {.a = r->arena};
     TRY(prepare(r, t, ix, x));
+    x->pending = pending != NULL && pending->has_deletes ? pending : NULL;
     TRY(exclusion_lock(r, t, ix, x->neq, x->is_range, n, keys));
     TRY(arena_reserve(x->a, (size_t)n * (sizeof(struct group) + 4 * sizeof(struct key_span))));
     key_set_init(&x->prefixes, x->a);
@@ -271,7 +278,7 @@ struct status *exclusion_open(struct run *r, const Sherd__V1__TableDesc *t,
         struct key_span group;
         TRY(run_turn(r, i));
         TRY(span_of_group(x, keys[i], &group));
-        if (x->is_range && n <= NEIGHBOURS_MAX) {
+        if (x->is_range && n <= NEIGHBOURS_MAX && x->pending == NULL) { /* none is left out */
             TRY(read_neighbours(x, keys[i], group));
         } else {
             span_add(&spans, group);
@@ -358,7 +365,7 @@ struct status *exclusion_judge(struct run *r, const Sherd__V1__TableDesc *t,
 {
     struct exclusion *x;
     do { /* ends, because the locks let no new rival in */
-        TRY(exclusion_open(r, t, ix, n, keys, &x));
+        TRY(exclusion_open(r, t, ix, n, keys, NULL, &x));
         TRY(judge_keys(x, n, keys));
     } while (x->is_stale);
     return NULL;
@@ -373,8 +380,7 @@ struct status *exclusion_is_taken(struct exclusion *x, struct datum *key, bool *
     TRY(find_rival(x, g, place_in(g, entry), false, key, &rival));
     *out = rival != NULL;
     TRY(rival != NULL && rival->is_stored ? hold(x, rival) : NULL);
-    return x->is_stale ? status_new(CONFLICT, "could not serialize access due to concurrent update")
-                       : NULL;
+    return x->is_stale ? concurrent_update() : NULL;
 }
 
 struct status *exclusion_take(struct exclusion *x, struct datum *key)

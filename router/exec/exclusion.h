@@ -26,6 +26,7 @@
 #include "exec.h"
 
 struct exclusion;
+struct pending;
 
 static inline bool index_is_exclusion(const Sherd__V1__IndexDesc *ix)
 {
@@ -44,9 +45,11 @@ struct status *exclusion_validate(struct fiber *f, struct exec *x, const Sherd__
                                   const Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
 
 /* ---- ON CONFLICT DO NOTHING, before the rows are written ---- */
-/* Locks the keys and reads what may conflict with them. */
+/* Locks the keys and reads what may conflict with them. Rows that `pending` (may be NULL) deletes
+ * are left out. */
 struct status *exclusion_open(struct run *r, const Sherd__V1__TableDesc *t,
                               const Sherd__V1__IndexDesc *ix, int n, struct datum *const *keys,
+                              const struct pending *pending,
                               struct exclusion **out) STATUS_MUST_CHECK;
 /* Whether one of those keys conflicts; the row in its way then stays until the transaction ends. */
 struct status *exclusion_is_taken(struct exclusion *x, struct datum *key,

@@ -47,7 +47,7 @@ struct run {
     struct with_rows **ctes; /* by id */
     bool closes_ctes;        /* close_ctes() comes at the end: they are computed as they are read */
     struct row_list **works; /* by recursion: the rows that came last */
-    struct parts *parts;     /* of several writes */
+    struct parts *parts;     /* of a statement that writes */
     struct node_stats *stats;           /* EXPLAIN ANALYZE */
     const struct system_wanted *wanted; /* of system relations that are being opened, a list */
     struct reduction *reductions;       /* join.h: of the joins that are being opened, a list */
@@ -140,7 +140,7 @@ struct expr *bind_expr(struct run *r, struct arena *a, struct expr *e, struct st
 struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum *outer,
                             struct datum *out) STATUS_MUST_CHECK;
 
-/* ---- writes (write.c, dml.c, conflict.c, foreign.c) ---- */
+/* ---- writes (pipeline.h) ---- */
 
 struct key_set { /* of byte strings */
     struct arena *a;
@@ -152,174 +152,16 @@ void key_set_init(struct key_set *s, struct arena *a);
 bool key_set_add(struct key_set *s, struct slice key, int **slot);
 int *key_set_find(const struct key_set *s, struct slice key);
 
-enum write_phase { PHASE_DELETE, PHASE_PUT, PHASE_CHECK, PHASES };
-
-struct write_op {
-    struct txn_write op;
-    const struct table_write *t;     /* the writer's, or a leaf of it */
-    const struct index_write *index; /* of a row, or of an entry that comes */
-    const struct foreign_key *fk;    /* EXISTS, ABSENT */
-    struct datum *row;
-    bool is_update; /* a key that an existing row moves to: never looked up again */
-};
-
-struct op_chunk {
-    struct op_chunk *next;
-    int n, cap;
-    struct write_op ops[];
-};
-
-/* In chunks: a statement may have a million, and nothing is moved when it grows. */
-struct op_list {
-    int n; /* of all chunks */
-    struct op_chunk *first, *last;
-};
-
-/* What may be sent while the statement still reads (backlog.h). */
-enum write_early {
-    EARLY_NONE,
-    EARLY_UPDATED, /* rows that keep their key */
-    EARLY_ROWS,    /* those, and rows that go */
-    EARLY_INSERTS, /* all that an insert puts */
-    EARLY_ALONE,   /* the same, of a statement that reads no table */
-};
-
-struct changed;
-
-/* The key operations of one statement, sent in phases: what goes away, what comes, what must be so
- * at the end. */
-struct writer {
-    struct run *r;
-    const struct table_write *t;
-    struct arena *a; /* of the ops: emptied with each chunk */
-    struct op_list phases[PHASES];
-    struct key_set seen_parents;
-    size_t gathered_bytes;
-    struct buf *scratch;     /* lives as long as `a`; NULL: not made yet */
-    struct backlog *backlog; /* NULL: all is in `phases` */
-    bool draws_keys;         /* hidden_key.h */
-    int64_t last_key;
-    enum write_early early;
-    const struct plan_write *pw; /* `early` holds unless this reads its own table; may be NULL */
-    const struct index_write *failed_index; /* flush: an INSERT's key was there */
-    const struct table_write *failed_in;
-    struct datum *failed_row;
-    const struct datum *moved_row; /* what the row being deleted becomes in another partition */
-    bool in_update;
-    int calls;            /* made by the flush before the one that failed */
-    bool wants_conflicts; /* report it through failed_index instead of an error */
-};
-
-void writer_init(struct writer *w, struct run *r, const struct table_write *t, struct arena *a);
-struct status *write_insert(struct writer *w, struct datum *row) STATUS_MUST_CHECK;
-/* Complete rows, which count as affected. */
-struct status *write_inserts(struct writer *w, const struct batch *rows) STATUS_MUST_CHECK;
-struct status *write_update(struct writer *w, struct datum *old,
-                            struct datum *new_row) STATUS_MUST_CHECK;
-struct status *write_delete(struct writer *w, struct datum *old) STATUS_MUST_CHECK;
-/* Sends what has gathered. */
-struct status *writer_flush(struct writer *w, bool is_last) STATUS_MUST_CHECK;
-void writer_reset(struct writer *w);
-int writer_count(const struct writer *w); /* of the operations in its phases */
-/* What to tell when the operation's condition was not met. */
-struct status *write_op_error(const struct type_io *io, const struct write_op *op);
-struct write_op *writer_add(struct writer *w, enum write_phase ph, Sherd__V1__OpKind kind,
-                            struct slice key, struct slice value);
-struct slice writer_key(struct writer *w, const Sherd__V1__IndexDesc *ix, const struct datum *row,
-                        struct status **st);
-
-/* Fills the hidden key and generated columns, then NOT NULL and CHECK. rows: one column per
- * ordinal; columns may be replaced by others of the arena. */
-struct status *rows_complete(struct run *r, const struct table_write *t, struct arena *a,
-                             struct batch *rows, bool is_insert) STATUS_MUST_CHECK;
-/* 44000 for a new row that a view WITH CHECK OPTION would not show. returning_rows() asks it. */
-struct status *view_checks_judge(struct run *r, const struct plan_write *pw,
-                                 const struct batch *rows) STATUS_MUST_CHECK;
 struct datum *row_of(struct arena *a, const struct batch *rows, int i);
 struct batch *batch_of_row(struct arena *a, const Sherd__V1__TableDesc *t, struct datum *row);
 /* The first of n new hidden keys. */
 int64_t rowids_take(struct fiber *f, const struct router *router, int n);
-/* The virtual columns of rows that were read: before their keys can be made. */
-struct status *rows_virtual(struct run *r, const struct table_write *t, struct arena *a,
-                            struct batch *rows) STATUS_MUST_CHECK;
-/* Whether the row belongs to a partial index. */
-struct status *row_is_indexed(struct writer *w, const struct index_write *ix, struct datum *row,
-                              bool *out) STATUS_MUST_CHECK;
 
-/* foreign.c */
-struct status *foreign_parents(struct writer *w, const struct datum *old,
-                               struct datum *row) STATUS_MUST_CHECK;
-struct status *foreign_children(struct writer *w, struct datum *old,
-                                const struct datum *new_row) STATUS_MUST_CHECK;
-struct status *foreign_error(const struct type_io *io, const struct write_op *op);
-struct status *foreign_missing(const struct type_io *io, const struct foreign_key *fk,
-                               const struct datum *child);
-struct status *foreign_still_referenced(const struct type_io *io, const struct foreign_key *fk,
-                                        const struct datum *parent);
-/* The child's key as a row of the parent, of which the rest is NULL. */
-struct status *foreign_parent_row(struct writer *w, const struct foreign_key *fk,
-                                  const struct datum *child, struct datum **out) STATUS_MUST_CHECK;
-/* The operation that the parent has the key; child: the row that refers with it, for the error. */
-struct status *foreign_exists(struct writer *w, const struct foreign_key *fk,
-                              const struct datum *parent, struct datum *child) STATUS_MUST_CHECK;
-/* The operation that the key of `old` has no child any more; with an index on the child's columns.
- */
-struct status *foreign_absent(struct writer *w, const struct foreign_key *fk,
-                              struct datum *old) STATUS_MUST_CHECK;
-/* The same without an index: a scan of the child. */
-struct status *foreign_scan(struct run *r, const struct table_write *t, struct arena *a,
-                            const struct foreign_key *fk, struct datum *old) STATUS_MUST_CHECK;
-
-/* Sends the checks that w has gathered, and nothing else: whether all hold. */
-struct status *writer_ask(struct writer *w, bool *out_holds) STATUS_MUST_CHECK;
-
-/* foreign_action.c: what is done when the statement's own writes are. */
-uint32_t foreign_action(const struct foreign_key *fk, bool is_delete); /* 'a', 'r', 'c', 'n', 'd' */
-/* Changes of the table may leave something to foreign_finish(): then its own writes are not the
- * last. */
-bool foreign_is_deferred(const struct table_write *t, bool is_update);
-struct status *foreign_later(struct writer *w, const struct foreign_key *fk,
-                             const struct datum *old,
-                             const struct datum *new_row) STATUS_MUST_CHECK;
-struct status *foreign_finish(struct run *r) STATUS_MUST_CHECK;
-
-/* conflict.c: ON CONFLICT. gather_...: what has to be written, without sending it. */
-struct status *gather_conflicts(struct run *r, const struct plan_write *pw, struct writer *w,
-                                struct batch_list *rows, struct batch_list *out) STATUS_MUST_CHECK;
-/* Whether ON CONFLICT means this index of t, which is the table of the statement or a leaf of it. */
-bool conflict_is_about(const struct run *r, const struct dml *d, const Sherd__V1__TableDesc *t,
-                       const Sherd__V1__IndexDesc *ix);
-struct status *conflict_twice(void) STATUS_MUST_CHECK;
-/* Reads and closes `in`, and writes. */
-struct status *insert_conflicts(struct run *r, const struct plan_write *pw, struct op *in,
-                                struct batch_list *out) STATUS_MUST_CHECK;
-/* dml.c: runs the write; *out gives RETURNING's rows or is NULL. */
+/* parts.c: runs a statement that writes; *out gives its rows or is NULL. */
 struct status *run_write(struct run *r, struct op **out) STATUS_MUST_CHECK;
-/* Reads and closes `in`, and computes what has to be written; w->early says what may be sent. Rows
- * that are in `changed` (may be NULL) are passed over. */
-struct status *gather_all(struct run *r, const struct plan_write *pw, struct writer *w,
-                          struct changed *changed, struct op *in,
-                          struct batch_list *returned) STATUS_MUST_CHECK;
-/* For one batch: a run that allocates where the writer does, and a copy of the batch there. */
-struct status *gather_begin(struct writer *w, const struct batch *in, struct run *out_run,
-                            struct batch **out) STATUS_MUST_CHECK;
-/* Rows of `in` to be changed, or deleted. */
-struct status *gather_batch(struct run *r, const struct plan_write *pw, struct writer *w,
-                            bool is_update, struct batch *in,
-                            struct batch_list *returned) STATUS_MUST_CHECK;
-/* merge.c */
-struct status *gather_merge(struct run *r, const struct plan_write *pw, struct writer *w,
-                            struct changed *changed, const struct batch *in) STATUS_MUST_CHECK;
-/* Whether row i of the input has a row of the table. */
-bool merge_is_matched(const struct plan_write *pw, const struct batch *in, int i);
-struct op *returned_rows(struct run *r, const struct plan_write *pw, struct batch_list *returned);
-/* parts.c: a statement with writes in WITH queries. */
-struct status *run_parts(struct run *r, struct op **out) STATUS_MUST_CHECK;
 /* The rows that a WITH query's write returns; it is computed when they are first asked for. */
 struct status *part_rows(struct run *r, const struct cte *c,
                          const struct batch_list **out) STATUS_MUST_CHECK;
-struct status *returning_rows(struct run *r, const struct plan_write *pw, const struct batch *rows,
-                              const struct batch *input, struct batch_list *out) STATUS_MUST_CHECK;
 void batch_list_add(struct arena *a, struct batch_list *l, struct batch *b);
 
 #endif

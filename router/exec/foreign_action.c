@@ -1,50 +1,78 @@
 /*
- * Foreign keys, after the statement's own writes: CASCADE, SET NULL and SET DEFAULT, and children
- * without an index that must be looked for by a scan.
+ * The queue of what foreign keys have to do after the statement's own writes: CASCADE, SET NULL and
+ * SET DEFAULT, and the checks that must not come before those or need a scan.
  *
- * A queue of keys that went away or changed, in the order of the changes. Each action is a
- * statement on the child in the same transaction, planned as a client's would be, so that its
- * checks, indexes and own children are kept; what that leaves to do comes to the end of the same
- * queue. There is no recursion, however deep a tree is; a long queue goes to a temporary file.
+ * Events are worked off in the order of the changes, as in PostgreSQL: what an earlier event's action
+ * has taken away is no child for a later check, but the other way round it is. Each action is a
+ * statement on the child in the same transaction, planned as a client's would be, so its rows go
+ * through the pipeline; the events of these come to the end of the same queue. There is no recursion,
+ * however deep a tree is; a long queue goes to a temporary file.
  *
- * When the queue is done, no child may be left that an action should have taken. Actions see the statement's snapshot; a
- * child that was committed after it makes a conflict, and the transaction is run again.
+ * Invariants
+ *  1 One statement may give a parent the key that another parent had. So the *moves* of one foreign
+ *    key (ON UPDATE CASCADE) that one statement causes are a single inner statement, which finds the
+ *    children of all old keys before it writes any. It takes the place of the first of them, behind
+ *    that statement's deletes for the same foreign key.
+ *  2 An action has reached all children. It sees a snapshot; a child that was committed after that
+ *    makes a conflict, and the statement is run again. An action that gives children a new key counts
+ *    them before it writes. The keys of the others wait in `acted` until they are checked together,
+ *    which is before any action could give them a child again.
  */
-#include "exec.h"
+#include "foreign.h"
 
 #include "analyze/analyze.h"
+#include "backlog.h"
 #include "base/check.h"
+#include "base/scoped.h"
 #include "base/turn.h"
 #include "bulk/key_form.h"
 #include "bulk/sorter.h"
+#include "pipeline.h"
+#include "sql/operator_impl.h"
 
-enum { COLUMNS_MAX = 32, SOME = 256 };
+enum { CHECKED_AT_ONCE = 256, MOVES_IN_MEMORY = 1024 };
 
-/* A foreign key that the queue has met. */
+/* One side of a foreign key, in the table whose rows were written. */
 struct reference {
     const struct table_write *t;
     const struct foreign_key *fk;
+    bool is_child;
     struct key_form *form;
+    /* The partitions of a parent have a reference each. The first one has the fields below. */
+    struct reference *first;
     struct plan *plans[2]; /* of its actions, by is_delete; later references point into them */
+    uint64_t moves_statement, moves_place; /* the last statement with moves, and where they are */
 };
 
-struct later {
+struct event {
     uint32_t reference;
-    const struct table_write *t;
-    const struct foreign_key *fk;
-    uint32_t action;
-    struct datum *old;
-    struct datum *new_row; /* NULL: deleted */
+    uint64_t place;
+    uint32_t action;        /* 0: a child has got a key */
+    struct key_check check; /* its row has the child's key, or the parent's old one */
+    struct datum *new_row;  /* of the parent; NULL: deleted */
+};
+
+/* An inner statement whose operations are gathered for several keys and sent together. */
+struct gathering {
+    struct exec x; /* its arena is NULL while none is open */
+    struct pipeline pipeline;
+    struct arena *keys; /* the parameters, which gathered rows point into */
+    uint64_t place;
+    int nkeys;
 };
 
 struct foreign_queue {
     struct arena *arena;
-    struct reference *references;
+    struct reference **references;
     uint32_t nreferences;
-    /* Items have no key, so they keep their order. Value: the old key and the number of the
-     * reference; note: the new key, if any. */
+    /* An item's key is its place, and then whether it is a move. Value: the key of the row and the
+     * number of the reference; note: the parent's new key, if any. */
     struct sorter *coming, *going, *acted;
     struct buf value, note;
+    uint64_t last_place;
+    uint64_t statement; /* the one that is running: 1 for the client's, then the actions */
+    bool has_acted;
+    struct gathering gathering;
 };
 
 uint32_t foreign_action(const struct foreign_key *fk, bool is_delete)
@@ -58,20 +86,16 @@ static bool is_action(uint32_t action)
     return action == 'c' || action == 'n' || action == 'd';
 }
 
-bool foreign_is_deferred(const struct table_write *t, bool is_update)
+bool foreign_has_actions(const struct table_write *t)
 {
     for (int i = 0; i < t->nleaves; i++) {
-        if (foreign_is_deferred(&t->leaves[i], is_update)) {
+        if (foreign_has_actions(&t->leaves[i])) {
             return true;
         }
     }
-    if (deferred_has_keys(t) || (is_update && t->nchildren > 0)) {
-        return true;
-    }
     for (int i = 0; i < t->nchildren; i++) {
         const struct foreign_key *fk = &t->children[i];
-        if (fk->child_index == NULL || is_action(foreign_action(fk, true)) ||
-            is_action(foreign_action(fk, false))) {
+        if (is_action(foreign_action(fk, true)) || is_action(foreign_action(fk, false))) {
             return true;
         }
     }
@@ -90,92 +114,128 @@ static void queue_free(void *ctx)
     buf_deinit(&q->note);
 }
 
-static uint32_t reference_of(struct foreign_queue *q, const struct table_write *t,
-                             const struct foreign_key *fk)
+static struct foreign_queue *queue_of(struct exec *x)
 {
+    struct foreign_queue *q = x->foreign;
+    if (q == NULL) {
+        q = x->foreign = ARENA_NEW(x->arena, struct foreign_queue);
+        q->arena = x->arena;
+        q->acted = sorter_create();
+        q->statement = 1;
+        arena_on_free(x->arena, queue_free, q);
+    }
+    q->coming = q->coming != NULL ? q->coming : sorter_create();
+    return q;
+}
+
+static uint32_t reference_of(struct foreign_queue *q, const struct table_write *t,
+                             const struct foreign_key *fk, bool is_child)
+{
+    const Sherd__V1__ConstraintDesc *c = fk->desc;
+    struct reference *first = NULL;
     uint32_t n = q->nreferences;
     for (uint32_t i = n; i-- > 0;) {
-        const struct reference *x = &q->references[i];
-        if (x->t->table->id == t->table->id && x->fk->child->id == fk->child->id &&
-            (x->fk->parent_tree == NULL) == (fk->parent_tree == NULL) &&
-            strcmp(x->fk->desc->name, fk->desc->name) == 0) {
-            return i;
+        struct reference *x = q->references[i];
+        if (x->is_child == is_child && x->fk->child->id == fk->child->id &&
+            strcmp(x->fk->desc->name, c->name) == 0) {
+            if (x->t->table->id == t->table->id &&
+                (x->fk->parent_tree == NULL) == (fk->parent_tree == NULL)) {
+                return i;
+            }
+            first = x;
         }
     }
     if ((n & (n - 1)) == 0) {
         q->references = arena_grow(q->arena, q->references, sizeof(*q->references) * n,
                                    sizeof(*q->references) * (n * 2 + 1));
     }
-    q->references[n] =
-        (struct reference){.t = t,
-                           .fk = fk,
-                           .form = key_form_create(q->arena, t->table, fk->desc->n_ref_ordinals,
-                                                   fk->desc->ref_ordinals)};
+    struct reference *made = q->references[n] = ARENA_NEW(q->arena, struct reference);
+    *made = (struct reference){.t = t,
+                               .fk = fk,
+                               .is_child = is_child,
+                               .form = key_form_create(q->arena, t->table, c->n_ordinals,
+                                                       is_child ? c->ordinals : c->ref_ordinals),
+                               .first = first != NULL ? first : made};
     return q->nreferences++;
 }
 
-static struct status *queue_put(struct fiber *f, struct foreign_queue *q, struct sorter *to,
-                                uint32_t reference, const struct datum *old,
-                                const struct datum *new_row)
+static bool is_move(const struct event *e)
 {
-    struct key_form *form = q->references[reference].form;
-    key_form_pack(form, old, &q->value);
-    buf_put_u32(&q->value, reference);
-    struct sorted item = {.value = buf_slice(&q->value)};
-    if (new_row != NULL) {
-        item.note = key_form_pack(form, new_row, &q->note);
+    return e->action == 'c' && e->new_row != NULL;
+}
+
+static struct status *queue_put(struct fiber *f, struct foreign_queue *q, struct sorter *to,
+                                const struct event *e)
+{
+    struct key_form *form = q->references[e->reference]->form;
+    uint8_t key[9];
+    set_u64(key, e->place);
+    key[8] = is_move(e);
+    key_form_pack(form, e->check.row, &q->value);
+    buf_put_u32(&q->value, e->reference);
+    struct sorted item = {.key = slice_make(key, sizeof(key)), .value = buf_slice(&q->value)};
+    if (e->new_row != NULL) {
+        item.note = key_form_pack(form, e->new_row, &q->note);
     }
     return sorter_add(f, to, &item);
 }
 
-/* Fewer than SOME: those were the last. */
-static struct status *queue_take(struct fiber *f, const struct foreign_queue *q,
-                                 struct sorter *from, struct arena *a, struct later *out,
-                                 int *out_n)
+static struct status *event_of(const struct foreign_queue *q, const struct sorted *item,
+                               struct arena *a, struct event *out)
 {
-    for (*out_n = 0; *out_n < SOME; ++*out_n) {
-        const struct sorted *x;
-        TRY(sorter_next(f, from, &x));
-        if (x == NULL) {
-            break;
-        }
-        struct slice old = slice_make(x->value.data, x->value.len - 4);
-        uint32_t number = get_u32(old.data + old.len);
-        const struct reference *ref = &q->references[number];
-        struct later *l = &out[*out_n];
-        *l = (struct later){.reference = number,
-                            .t = ref->t,
-                            .fk = ref->fk,
-                            .action = foreign_action(ref->fk, x->note.len == 0)};
-        TRY(key_form_unpack(ref->form, a, old, &l->old));
-        TRY(x->note.len > 0 ? key_form_unpack(ref->form, a, x->note, &l->new_row) : NULL);
-    }
-    return NULL;
+    struct slice row = slice_make(item->value.data, item->value.len - 4);
+    uint32_t number = get_u32(row.data + row.len);
+    const struct reference *ref = q->references[number];
+    uint32_t action = ref->is_child ? 0 : foreign_action(ref->fk, item->note.len == 0);
+    *out = (struct event){.reference = number,
+                          .place = get_u64(item->key.data),
+                          .action = action,
+                          .check = {.rule = ref->is_child                    ? KEY_HAS_PARENT
+                                            : action == 'r'                  ? KEY_IS_UNUSED
+                                            : action == 'c' || action == 'n' ? KEY_WAS_ACTED_ON
+                                                                             : KEY_LEAVES_NO_ORPHAN,
+                                    .t = ref->t,
+                                    .fk = ref->fk}};
+    TRY(key_form_unpack(ref->form, a, row, &out->check.row));
+    return item->note.len > 0 ? key_form_unpack(ref->form, a, item->note, &out->new_row) : NULL;
 }
 
-struct status *foreign_later(struct writer *w, const struct foreign_key *fk,
-                             const struct datum *old, const struct datum *new_row)
+struct status *foreign_queue_reference(struct writer *w, const struct foreign_key *fk,
+                                       struct datum *child)
 {
-    struct exec *x = w->r->x;
-    struct foreign_queue *q = x->foreign;
-    if (q == NULL) {
-        q = x->foreign = ARENA_NEW(x->arena, struct foreign_queue);
-        q->arena = x->arena;
-        q->acted = sorter_create();
-        arena_on_free(x->arena, queue_free, q);
+    struct foreign_queue *q = queue_of(w->r->x);
+    struct event e = {
+        .reference = reference_of(q, w->t, fk, true), .place = ++q->last_place, .check.row = child};
+    return queue_put(w->r->f, q, q->coming, &e);
+}
+
+struct status *foreign_queue_change(struct writer *w, const struct foreign_key *fk,
+                                    struct datum *old, struct datum *new_row)
+{
+    struct foreign_queue *q = queue_of(w->r->x);
+    struct event e = {.reference = reference_of(q, w->t, fk, false),
+                      .place = ++q->last_place,
+                      .action = foreign_action(fk, new_row == NULL),
+                      .check.row = old,
+                      .new_row = new_row};
+    struct reference *first = q->references[e.reference]->first;
+    if (first->moves_statement == q->statement) { /* invariant 1 */
+        e.place = first->moves_place;
+    } else if (is_move(&e)) {
+        first->moves_statement = q->statement;
+        first->moves_place = e.place;
     }
-    q->coming = q->coming != NULL ? q->coming : sorter_create();
-    return queue_put(w->r->f, q, q->coming, reference_of(q, w->t, fk), old, new_row);
+    return queue_put(w->r->f, q, q->coming, &e);
 }
 
 /* ---- the statement of an action ---- */
 
 /* DELETE FROM child WHERE a = $1 ..., or UPDATE child SET a = NULL | DEFAULT | $n+1 ... WHERE ...
  */
-static struct status *statement_of(const struct exec *x, const struct later *l, struct buf *b)
+static struct status *statement_of(const struct exec *x, const struct event *l, struct buf *b)
 {
-    const Sherd__V1__ConstraintDesc *c = l->fk->desc;
-    const Sherd__V1__TableDesc *child = l->fk->child;
+    const Sherd__V1__ConstraintDesc *c = l->check.fk->desc;
+    const Sherd__V1__TableDesc *child = l->check.fk->child;
     const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(x->env.catalog, child->schema_id);
     if (s == NULL) {
         return status_new(INTERNAL, "table \"%s\" is in no schema", child->name);
@@ -205,7 +265,7 @@ static struct status *statement_of(const struct exec *x, const struct later *l, 
     return NULL;
 }
 
-static struct status *plan_action(struct run *r, const struct later *l, const type_oid *types,
+static struct status *plan_action(struct run *r, const struct event *l, const type_oid *types,
                                   int ntypes, struct plan **out)
 {
     struct buf text = {0};
@@ -224,152 +284,206 @@ static struct status *plan_action(struct run *r, const struct later *l, const ty
     return st;
 }
 
-static struct status *act(struct run *r, const struct later *l)
+/* The parameters of the action: the old key, and for a move the new one. Returns how many. */
+static int params_of(const struct event *e, type_oid *out_types, struct datum *out)
 {
-    struct exec *x = r->x;
-    const Sherd__V1__ConstraintDesc *c = l->fk->desc;
-    size_t n = c->n_ordinals;
-    if (n > COLUMNS_MAX || c->n_ref_ordinals != n) {
-        return status_new(INTERNAL, "foreign key \"%s\" has %zu columns", c->name, n);
-    }
-    type_oid types[2 * COLUMNS_MAX];
-    struct datum params[2 * COLUMNS_MAX];
-    bool with_new = l->action == 'c' && l->new_row != NULL;
+    const Sherd__V1__ConstraintDesc *c = e->check.fk->desc;
+    size_t n = c->n_ref_ordinals;
+    ASSERT(n <= FOREIGN_COLUMNS_MAX);
     for (size_t i = 0; i < n; i++) {
         uint32_t o = c->ref_ordinals[i];
-        types[i] = types[n + i] = l->t->table->columns[o]->type;
-        params[i] = l->old[o];
-        params[n + i] = with_new ? l->new_row[o] : DATUM_NULL;
+        out_types[i] = out_types[n + i] = e->check.t->table->columns[o]->type;
+        out[i] = e->check.row[o];
+        out[n + i] = is_move(e) ? e->new_row[o] : DATUM_NULL;
     }
-    int nparams = (int)(with_new ? 2 * n : n);
-    struct foreign_queue *q = x->foreign;
-    struct plan **plan = &q->references[l->reference].plans[l->new_row == NULL];
-    TRY(*plan == NULL ? plan_action(r, l, types, nparams, plan) : NULL);
-    struct exec inner = *x;
-    inner.arena = arena_create(0);
-    inner.params = params;
-    inner.nparams = nparams;
-    inner.is_last = false;
-    struct op *none = NULL;
-    struct status *st = plan_open(r->f, *plan, &inner, &none);
-    ASSERT(none == NULL); /* no RETURNING: it is done */
-    arena_destroy(inner.arena);
-    return st != NULL ? st : queue_put(r->f, q, q->acted, l->reference, l->old, l->new_row);
+    return (int)(is_move(e) ? 2 * n : n);
 }
 
-/* ---- the end ---- */
-
-/* A child that an action has not seen was committed after the snapshot. */
-static struct status *as_conflict(const struct later *l, struct status *st)
+/* Makes the execution of an inner statement, which action_end() ends unless this fails. */
+static struct status *action_begin(struct run *r, const struct event *e, struct exec *out,
+                                   const struct plan **out_plan)
 {
-    bool is_missed = (l->action == 'c' || l->action == 'n') && status_is(st, STATUS_CONSTRAINT);
-    if (!is_missed) {
-        return st;
-    }
-    status_free(st);
-    return status_hint(status_new(CONFLICT, "could not serialize access due to concurrent update"),
-                       "The transaction might succeed if retried.");
-}
-
-/* Another row of the parent may have got the key that this one had: then nothing is missing. */
-static struct status *is_replaced(struct run *r, const struct later *l, struct arena *a, bool *out)
-{
-    struct writer w;
-    *out = l->new_row != NULL; /* or this one has it still, written otherwise */
-    for (size_t k = 0; *out && k < l->fk->desc->n_ref_ordinals; k++) {
-        uint32_t o = l->fk->desc->ref_ordinals[k];
-        *out = !l->new_row[o].is_null &&
-               type_compare(l->t->table->columns[o]->type, &l->old[o], &l->new_row[o]) == 0;
-    }
-    if (l->action != 'a' || l->new_row == NULL) {
-        return NULL;
-    }
-    writer_init(&w, r, l->t, a);
-    TRY(foreign_exists(&w, l->fk, l->old, NULL));
-    return writer_ask(&w, out);
-}
-
-static struct status *check(struct run *r, const struct later *l)
-{
-    struct arena *a = arena_create(0);
-    bool is_fine;
-    struct status *st = is_replaced(r, l, a, &is_fine);
-    if (st != NULL || is_fine) {
-        arena_destroy(a);
-        return st;
-    }
-    if (l->fk->child_index == NULL) {
-        st = foreign_scan(r, l->t, a, l->fk, l->old);
-    } else {
-        struct writer w;
-        writer_init(&w, r, l->t, a);
-        st = foreign_absent(&w, l->fk, l->old);
-        if (st == NULL) {
-            st = writer_flush(&w, false);
-        }
-    }
-    arena_destroy(a);
-    return as_conflict(l, st);
-}
-
-/* The first of these keys, and those behind it that can be asked for with it. *out_n: how many. */
-static struct status *check_some(struct run *r, struct arena *a, const struct later *l, int most,
-                                 int *out_n)
-{
-    struct writer w;
-    int n = 0;
-    bool holds = false;
-    writer_init(&w, r, l->t, a);
-    for (; n < most && l[n].t == l->t && is_action(l[n].action) == is_action(l->action) &&
-           l[n].fk->child_index != NULL;
-         n++) {
-        TRY(foreign_absent(&w, l[n].fk, l[n].old));
-    }
-    TRY(n > 1 ? writer_ask(&w, &holds) : NULL);
-    *out_n = n > 1 ? n : 1;
-    for (int i = 0; i < *out_n && !holds; i++) {
-        TRY(check(r, &l[i]));
-    }
+    struct foreign_queue *q = r->x->foreign;
+    type_oid types[2 * FOREIGN_COLUMNS_MAX];
+    struct datum values[2 * FOREIGN_COLUMNS_MAX];
+    int n = params_of(e, types, values);
+    struct plan **plan = &q->references[e->reference]->first->plans[e->new_row == NULL];
+    TRY(*plan == NULL ? plan_action(r, e, types, n, plan) : NULL);
+    *out_plan = *plan;
+    *out = *r->x;
+    out->arena = arena_create(0);
+    out->params =
+        memcpy(ARENA_ARRAY(out->arena, struct datum, n), values, sizeof(*values) * (size_t)n);
+    out->nparams = n;
+    out->is_last = false;
+    q->statement++;
+    txn_inner_begin(out->txn);
     return NULL;
 }
 
-static struct status *work_off(struct run *r, struct foreign_queue *q, struct sorter *from)
+static void action_end(struct exec *inner)
 {
-    struct arena *a = arena_create(0);
-    struct later some[SOME];
-    struct status *st = NULL;
-    for (int n = SOME; n == SOME && st == NULL;) {
-        arena_reset(a);
-        st = queue_take(r->f, q, from, a, some, &n);
-        for (int i = 0; i < n && st == NULL;) {
-            int done = 1;
-            st = from != q->acted && is_action(some[i].action)
-                     ? act(r, &some[i])
-                     : check_some(r, a, &some[i], n - i, &done);
-            st = st == NULL ? turn_share(r->f) : st;
-            i += done;
-        }
+    if (inner->arena != NULL) {
+        arena_destroy(inner->arena);
+        txn_inner_end(inner->txn);
+        inner->arena = NULL;
     }
-    arena_destroy(a);
+}
+
+/* ---- actions that take children away from a key ---- */
+
+static struct status *release_children(struct run *r, const struct event *e)
+{
+    struct foreign_queue *q = r->x->foreign;
+    const struct plan *plan;
+    struct exec inner;
+    struct op *none = NULL;
+    TRY(action_begin(r, e, &inner, &plan));
+    struct status *st = plan_open(r->f, plan, &inner, &none);
+    ASSERT(none == NULL); /* no RETURNING: it is done */
+    action_end(&inner);
+    q->has_acted = true;
+    return st != NULL ? st : queue_put(r->f, q, q->acted, e);
+}
+
+/* ---- actions that give children another key ---- */
+
+static struct status *gathering_begin(struct run *r, struct gathering *g, const struct event *e)
+{
+    const struct plan *plan;
+    struct run *inner;
+    TRY(action_begin(r, e, &g->x, &plan));
+    g->keys = op_arena(g->x.arena);
+    g->place = e->place;
+    g->nkeys = 0;
+    TRY(run_create(r->f, plan, &g->x, &inner));
+    pipeline_init(&g->pipeline, inner, plan->write);
+    return NULL;
+}
+
+/* Gathers the changes of the children of one key. */
+static struct status *gathering_add(struct gathering *g, const struct event *e)
+{
+    SCOPED_ARENA(a);
+    struct pipeline *p = &g->pipeline;
+    struct run *r = p->w.r;
+    if (++g->nkeys % MOVES_IN_MEMORY == 0) {
+        TRY(writer_move(&p->w));
+        arena_reset(g->keys);
+    }
+    type_oid types[2 * FOREIGN_COLUMNS_MAX];
+    struct datum values[2 * FOREIGN_COLUMNS_MAX];
+    for (int i = params_of(e, types, values); i-- > 0;) {
+        TRY(arena_reserve(g->keys, 0));
+        r->params[i] = datum_copy(g->keys, types[i], &values[i]);
+    }
+    struct op *in;
+    uint64_t count;
+    g->x.rows_affected = 0;
+    TRY(run_open(r, a, p->pw->input, &in));
+    TRY(feed_rows(p, in));
+    TRY(foreign_count_children(r, e->check.fk, e->check.row, &count));
+    return count == g->x.rows_affected ? NULL : concurrent_update(); /* invariant 2 */
+}
+
+static struct status *gathering_send(struct gathering *g)
+{
+    struct status *st = g->x.arena != NULL ? writer_flush(&g->pipeline.w, false) : NULL;
+    action_end(&g->x);
     return st;
 }
 
-/* In the order of the keys' making, as PostgreSQL: what an earlier key's action has taken away is no
- * child for a later one, but the other way round it is. */
-struct status *foreign_finish(struct run *r)
+/* ---- working it off ---- */
+
+static struct status *work_off(struct run *r, struct sorter *from);
+
+/* SET NULL may change a generated column that refers to something. */
+static bool may_give_keys(const struct event *e)
+{
+    const Sherd__V1__TableDesc *child = e->check.fk->child;
+    for (size_t i = 0; e->action == 'n' && i < child->n_columns; i++) {
+        if (!child->columns[i]->is_virtual && child->columns[i]->generated_sql[0] != '\0') {
+            return true;
+        }
+    }
+    return is_move(e) || e->action == 'd';
+}
+
+static struct status *check_acted(struct run *r)
 {
     struct foreign_queue *q = r->x->foreign;
-    struct status *st = NULL;
+    bool has_acted = q->has_acted;
+    q->has_acted = false;
+    return has_acted ? work_off(r, q->acted) : NULL;
+}
+
+static struct status *act(struct run *r, const struct event *e)
+{
+    struct gathering *g = &r->x->foreign->gathering;
+    TRY(may_give_keys(e) ? check_acted(r) : NULL);
+    if (!is_move(e) && e->action != 'd') {
+        return release_children(r, e);
+    }
+    TRY(g->x.arena == NULL ? gathering_begin(r, g, e) : NULL);
+    TRY(gathering_add(g, e));
+    if (is_move(e)) {
+        return NULL;
+    }
+    TRY(gathering_send(g));
+    return foreign_judge(r, &e->check, 1); /* the default may be the very key that went away */
+}
+
+/* Checks that follow each other are judged together. */
+static struct status *work_off(struct run *r, struct sorter *from)
+{
+    SCOPED_ARENA(a);
+    struct arena *rows = op_arena(a);
+    struct foreign_queue *q = r->x->foreign;
+    struct key_check *checks = ARENA_ARRAY(a, struct key_check, CHECKED_AT_ONCE);
+    int nchecks = 0;
+    for (;;) {
+        const struct sorted *item;
+        struct event e = {0};
+        TRY(sorter_next(r->f, from, &item));
+        TRY(item != NULL ? event_of(q, item, rows, &e) : NULL);
+        bool acts = from != q->acted && is_action(e.action);
+        if (e.place != q->gathering.place) {
+            TRY(gathering_send(&q->gathering));
+        }
+        if (item != NULL && !acts) {
+            checks[nchecks++] = e.check;
+            if (nchecks < CHECKED_AT_ONCE) {
+                continue;
+            }
+        }
+        TRY(foreign_judge(r, checks, nchecks));
+        if (item == NULL) {
+            return NULL;
+        }
+        TRY(acts ? act(r, &e) : NULL);
+        nchecks = 0;
+        arena_reset(rows);
+        TRY(turn_share(r->f));
+    }
+}
+
+struct status *foreign_finish(struct run *r, struct status *st)
+{
+    struct foreign_queue *q = r->x->foreign;
+    if (q == NULL) {
+        return st;
+    }
     while (st == NULL && q->coming != NULL) {
         sorter_destroy(q->going);
         q->going = q->coming;
         q->coming = NULL;
-        st = work_off(r, q, q->going);
+        st = work_off(r, q->going);
     }
-    st = st == NULL ? work_off(r, q, q->acted) : st;
+    st = st == NULL ? check_acted(r) : st;
+    action_end(&q->gathering.x);
     for (uint32_t i = 0; i < q->nreferences; i++) {
-        plan_unref(q->references[i].plans[0]);
-        plan_unref(q->references[i].plans[1]);
+        plan_unref(q->references[i]->plans[0]);
+        plan_unref(q->references[i]->plans[1]);
     }
     r->x->foreign = NULL;
     return st;

@@ -76,12 +76,11 @@ static struct status *claim_empty(struct writer *w, bool *out)
 struct status *hidden_keys_follow(struct writer *w, struct batch *rows)
 {
     struct router *router = w->r->x->env.router;
-    if (w->t->rowid < 0 || w->draws_keys || w->r->x->env.plain_writes) {
+    if (w->t->rowid < 0 || w->draws_keys || w->early < EARLY_INSERTS) {
         return NULL;
     }
     bool is_first = w->backlog == NULL && writer_count(w) == 0;
-    bool follows = !is_first || (w->early >= EARLY_INSERTS && txn_has_runs(router) &&
-                                 rows->nrows >= txn_run_least(router));
+    bool follows = !is_first || (txn_has_runs(router) && rows->nrows >= txn_run_least(router));
     int source = follows ? hidden_key_source(w->t->table) : -1;
     follows = source >= 0 &&
               are_rising(rows->cols[source], rows->nrows, is_first ? INT64_MIN : w->last_key,

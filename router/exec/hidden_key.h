@@ -12,7 +12,7 @@
 #ifndef ROUTER_EXEC_HIDDEN_KEY_H
 #define ROUTER_EXEC_HIDDEN_KEY_H
 
-#include "exec.h"
+#include "writer.h"
 
 /* The ordinal of that column; -1 when the table has none, or keys of another kind. */
 int hidden_key_source(const Sherd__V1__TableDesc *t);

@@ -3,14 +3,15 @@
  * clause then works on its rows as the statement would whose name it has.
  */
 #include "changed.h"
+#include "pipeline.h"
+
 #include "catalog/inherit.h"
 #include "catalog/partition.h"
 
 struct merge {
     struct run *r;
     const struct plan_write *pw;
-    struct writer *w;
-    struct changed *changed;
+    struct pipeline *pipeline;
 };
 
 /* The selected rows of the input, columns by reference. */
@@ -31,21 +32,12 @@ static struct status *insert(struct merge *m, const struct merge_action *a, cons
 {
     struct run *r = m->r;
     const struct table_write *t = &m->pw->t;
-    uint32_t *types = ARENA_ARRAY(r->arena, uint32_t, t->ncolumns + 1);
+    struct batch *rows = table_batch(r->arena, t, n);
     for (int c = 0; c < t->ncolumns; c++) {
-        types[c] = t->table->columns[c]->type;
-    }
-    struct batch *rows = batch_create(r->arena, t->ncolumns, types, n);
-    rows->nrows = n;
-    for (int c = 0; c < t->ncolumns; c++) {
+        rows->cols[c] = ARENA_ARRAY(r->arena, struct datum, n + 1);
         TRY(expr_eval(&r->eval, a->row[c], in, sel, n, rows->cols[c]));
     }
-    TRY(rows_complete(r, t, r->arena, rows, true));
-    for (int i = 0; i < n; i++) {
-        TRY(write_insert(m->w, row_of(r->arena, rows, i)));
-    }
-    r->x->rows_affected += (uint64_t)n;
-    return NULL;
+    return pipeline_push(m->pipeline, &(struct row_change){.event = PLAN_INSERT, .new_rows = rows});
 }
 
 /* A row of the target is changed once. */
@@ -53,7 +45,7 @@ static struct status *note_changed(struct merge *m, const struct batch *in)
 {
     for (int i = 0; i < in->nrows; i++) {
         bool is_new = false;
-        TRY(changed_add(m->changed, m->pw, m->r->arena, in, i, &is_new));
+        TRY(changed_add(m->pipeline->changed, m->pw, m->r->arena, in, i, &is_new));
         if (!is_new) {
             return status_hint(
                 status_sql(INVALID, "21000", "MERGE command cannot affect row a second time"),
@@ -74,13 +66,9 @@ static struct status *act(struct merge *m, const struct merge_action *a, const s
     if (a->tag == PLAN_INSERT) {
         return insert(m, a, in, n, sel);
     }
-    struct plan_write one = *m->pw;
-    one.nsets = a->nsets;
-    one.sets = a->sets;
     struct batch *rows = part_of(m->r->arena, in, n, sel);
-    struct batch_list none = {0};
     TRY(note_changed(m, rows));
-    return gather_batch(m->r, &one, m->w, a->tag == PLAN_UPDATE, rows, &none);
+    return change_rows(m->pipeline, a->tag, rows, a->nsets, a->sets);
 }
 
 /* The rows of sel for which the condition is true, to *out; the others stay. */
@@ -132,8 +120,7 @@ static struct status *merge_batch(struct merge *m, const struct batch *in)
     return NULL;
 }
 
-struct status *gather_merge(struct run *r, const struct plan_write *pw, struct writer *w,
-                            struct changed *changed, const struct batch *in)
+struct status *merge_rows(struct pipeline *p, const struct batch *in)
 {
-    return merge_batch(&(struct merge){r, pw, w, changed}, in);
+    return merge_batch(&(struct merge){&p->batch, p->pw, p}, in);
 }

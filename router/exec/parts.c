@@ -1,188 +1,298 @@
 /*
- * Statements with several writes: WITH d AS (DELETE ... RETURNING ...) INSERT ...; MERGE; and those
- * that return sub-selects.
+ * Runs a statement that writes. Its *parts* are the writes of its WITH queries and its own; each has
+ * a row pipeline.
  *
  * All of them, and the query that reads their rows, see what was there before. So first everything
  * is read and computed: a part when its rows are asked for, the others at the end, the last one
  * first. Then the operations are sent, part by part in the order in which they were computed, as
  * PostgreSQL would have done them; what must be so at the end (foreign keys) is looked at last. A
- * row that one part has changed is passed over by the others.
+ * row that one part has changed is passed over by the others. Only ON CONFLICT sees what other parts
+ * write (pending.h).
  */
 #include "backlog.h"
-#include "catalog/table.h"
 #include "changed.h"
+#include "foreign.h"
+#include "pending.h"
+#include "pipeline.h"
 
 #include "base/check.h"
 
 struct part {
-    const struct plan_write *pw;
-    struct writer w;
-    struct batch_list returned;
+    struct pipeline pipeline;
+    struct part *caller; /* the part that was being computed when this one was asked for */
     bool is_begun;
+    bool has_early_deletes;
 };
-
-struct parts {
-    int n, nready;
-    struct part *all;    /* the WITH queries', then the statement's own, if it writes */
-    struct part **ready; /* in the order in which they were computed */
-    struct changed changed;
-};
-
-/* ---- computing ---- */
-
-static struct status *compute(struct run *r, struct part *p)
-{
-    const struct plan_write *pw = p->pw;
-    if (p->is_begun) {
-        return NULL;
-    }
-    p->is_begun = true;
-    uint64_t affected = r->x->rows_affected;
-    struct op *in;
-    TRY(run_open(r, r->arena, pw->input, &in));
-    writer_init(&p->w, r, &pw->t, r->arena);
-    struct changed *changed = &r->parts->changed;
-    bool may_repeat = pw->dml->tag != PLAN_INSERT &&
-                      (changed->is_shared || pw->dml->has_from || pw->dml->tag == PLAN_MERGE);
-    if (pw->dml->conflict != CONFLICT_ERROR) {
-        struct batch_list rows = {0};
-        TRY(materialize(r, r->arena, in, &rows));
-        TRY(gather_conflicts(r, pw, &p->w, &rows, &p->returned));
-    } else {
-        TRY(gather_all(r, pw, &p->w, may_repeat ? changed : NULL, in, &p->returned));
-    }
-    r->parts->ready[r->parts->nready++] = p;
-    if (pw->cte != NULL) {
-        r->x->rows_affected = affected; /* the command tag counts the statement's own rows */
-    }
-    return NULL;
-}
-
-struct status *part_rows(struct run *r, const struct cte *c, const struct batch_list **out)
-{
-    struct part *p = r->parts->all;
-    while (p->pw->cte != c) {
-        p++;
-        ASSERT(p < r->parts->all + r->parts->n);
-    }
-    TRY(compute(r, p));
-    *out = &p->returned;
-    return NULL;
-}
-
-/* ---- sending ---- */
-
-static bool puts_key(const struct part *p, struct slice key)
-{
-    for (const struct op_chunk *c = p->w.phases[PHASE_PUT].first; c != NULL; c = c->next) {
-        for (int i = 0; i < c->n; i++) {
-            if (slice_eq(c->ops[i].op.key, key)) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-/* An INSERT's key is there: put by another part, or by another transaction since it was looked up. */
-static struct status *key_is_there(struct run *r, const struct part *p, const struct writer *w)
-{
-    const struct dml *d = p->pw->dml;
-    const Sherd__V1__IndexDesc *ix = w->failed_index->desc;
-    bool is_looked_up =
-        d->conflict != CONFLICT_ERROR && conflict_is_about(r, d, w->failed_in->table, ix);
-    if (!is_looked_up) {
-        return unique_violation(r->x->env.io, w->failed_in->table, ix, w->failed_row);
-    }
-    struct buf key = {0};
-    struct status *st = table_index_key(w->failed_in->table, ix, w->failed_row, &key);
-    for (int i = 0; st == NULL && d->conflict == CONFLICT_UPDATE && r->parts->ready[i] != p; i++) {
-        if (puts_key(r->parts->ready[i], buf_slice(&key))) {
-            st = conflict_twice();
-        }
-    }
-    buf_deinit(&key);
-    TRY(st);
-    return status_sql(CONFLICT, "40001", "could not serialize access due to concurrent update");
-}
 
 struct sending {
     struct part *part;
     enum write_phase from, to;
 };
 
-static struct status *send(struct run *r, const struct sending *s, bool is_last)
+struct parts {
+    int n;
+    struct part *all;       /* the WITH queries', then the statement's own, if it writes */
+    struct part *computing; /* the innermost one, or NULL */
+    int nsendings;
+    struct sending *sendings; /* in their order; at most three for a part */
+    struct changed changed;
+};
+
+/* ---- setting up ---- */
+
+static bool has_lookup(const struct pnode *n)
 {
-    if (s->part->w.backlog != NULL) {
-        return s->from == PHASE_CHECK ? backlog_check(&s->part->w) : backlog_write(&s->part->w);
-    }
-    struct writer w = s->part->w;
-    for (int i = 0; i < PHASES; i++) {
-        if (i < (int)s->from || i > (int)s->to) {
-            w.phases[i] = (struct op_list){0};
-        }
-    }
-    w.wants_conflicts = true;
-    TRY(writer_flush(&w, is_last));
-    return w.failed_index == NULL ? NULL : key_is_there(r, s->part, &w);
+    return n != NULL && (n->kind == P_LOOKUP || has_lookup(n->left) || has_lookup(n->right));
 }
 
-static struct status *send_all(struct run *r)
+/* Without FROM too: IN may look a row up again that has left early, and now fits other values. */
+static bool may_repeat_rows(const struct plan_write *pw)
 {
-    const struct parts *ps = r->parts;
-    struct sending *all = ARENA_ARRAY(r->arena, struct sending, ps->nready * 2 + 1);
-    int n = 0;
-    for (int i = 0; i < ps->nready; i++) {
-        const struct op_list *phases = ps->ready[i]->w.phases;
-        if (phases[PHASE_DELETE].n + phases[PHASE_PUT].n > 0 || ps->ready[i]->w.backlog != NULL) {
-            all[n++] = (struct sending){ps->ready[i], PHASE_DELETE, PHASE_PUT};
-        }
+    const struct dml *d = pw->dml;
+    return d->has_from || d->tag == PLAN_MERGE || (d->tag == PLAN_UPDATE && has_lookup(pw->input));
+}
+
+static bool changes_stored_rows(const struct dml *d)
+{
+    return d->tag != PLAN_INSERT || d->conflict == CONFLICT_UPDATE;
+}
+
+/* Nothing else of the statement reads while its one part writes. */
+static bool is_lone_write(const struct plan *p)
+{
+    return p->nparts == 0 && !p->write->returns_selects;
+}
+
+static enum write_early early_of(const struct run *r, const struct dml *d)
+{
+    if (!run_is_fast(r) || !is_lone_write(r->plan) || d->tag == PLAN_MERGE ||
+        d->conflict != CONFLICT_ERROR) {
+        return EARLY_NONE;
     }
-    for (int i = 0; i < ps->nready; i++) {
-        if (ps->ready[i]->w.phases[PHASE_CHECK].n > 0 || ps->ready[i]->w.backlog != NULL) {
-            all[n++] = (struct sending){ps->ready[i], PHASE_CHECK, PHASE_CHECK};
-        }
+    if (d->tag == PLAN_INSERT) {
+        return d->reads_tables || r->plan->q->nsubplans > 0 ||
+                       large_use_of_plan(r->plan) != LARGE_USE_NONE
+                   ? EARLY_INSERTS
+                   : EARLY_ALONE;
     }
-    bool may_finish = r->x->is_last && r->x->foreign == NULL;
+    /* A join may look a row up again, by an index that still has it. */
+    return d->has_from ? EARLY_UPDATED : EARLY_ROWS;
+}
+
+static void share_changed(struct parts *ps, struct arena *a)
+{
+    int changing = 0;
     for (int i = 0; i < ps->n; i++) {
-        may_finish &= !deferred_has_keys(&ps->all[i].pw->t);
+        changing += changes_stored_rows(ps->all[i].pipeline.pw->dml);
     }
-    for (int i = 0; i < n; i++) {
-        TRY(send(r, &all[i], may_finish && i == n - 1));
+    for (int i = 0; i < ps->n; i++) {
+        struct pipeline *p = &ps->all[i].pipeline;
+        if (changes_stored_rows(p->pw->dml) && (changing > 1 || may_repeat_rows(p->pw))) {
+            if (ps->changed.keys.a == NULL) {
+                changed_init(&ps->changed, a, changing > 1);
+            }
+            p->changed = &ps->changed;
+        }
     }
+}
+
+static void share_pending(struct parts *ps, struct arena *a)
+{
+    struct pending *pending = NULL;
+    for (int i = 0; i < ps->n; i++) {
+        struct pipeline *upsert = &ps->all[i].pipeline;
+        if (upsert->pw->dml->conflict == CONFLICT_ERROR) {
+            continue;
+        }
+        upsert->w.upsert = upsert->pw->dml;
+        pending = pending != NULL ? pending : pending_create(a);
+        for (int k = 0; k < ps->n; k++) {
+            struct pipeline *p = &ps->all[k].pipeline;
+            if (is_kin(p->pw->t.table, upsert->pw->t.table)) {
+                p->w.pending = pending;
+            }
+        }
+    }
+}
+
+static struct parts *parts_create(struct run *r)
+{
+    const struct plan *plan = r->plan;
+    struct parts *ps = ARENA_NEW(r->arena, struct parts);
+    ps->n = plan->nparts + (plan->write != NULL ? 1 : 0);
+    ps->all = ARENA_ARRAY(r->arena, struct part, ps->n);
+    ps->sendings = ARENA_ARRAY(r->arena, struct sending, ps->n * 3);
+    for (int i = 0; i < ps->n; i++) {
+        const struct plan_write *pw = i < plan->nparts ? plan->parts[i] : plan->write;
+        struct pipeline *p = &ps->all[i].pipeline;
+        pipeline_init(p, r, pw);
+        p->w.pw = pw;
+        p->w.early = early_of(r, pw->dml);
+        p->w.only_deletes = ps->n == 1 && pw->dml->tag == PLAN_DELETE;
+        p->w.ends_transaction = ps->n == 1 && r->x->is_last && run_is_fast(r) &&
+                                (!changes_stored_rows(pw->dml) || !foreign_has_actions(&pw->t));
+    }
+    share_changed(ps, r->arena);
+    share_pending(ps, r->arena);
+    return ps;
+}
+
+/* ---- computing ---- */
+
+static bool has_ops(const struct part *p, enum write_phase from, enum write_phase to)
+{
+    int n = 0;
+    for (int phase = (int)from; phase <= (int)to; phase++) {
+        n += p->pipeline.w.phases[phase].n;
+    }
+    return n > 0 || p->pipeline.w.backlog != NULL;
+}
+
+static bool schedule(struct parts *ps, struct part *p, enum write_phase from, enum write_phase to)
+{
+    if (!has_ops(p, from, to)) {
+        return false;
+    }
+    ASSERT(ps->nsendings < ps->n * 3);
+    ps->sendings[ps->nsendings++] = (struct sending){p, from, to};
+    return true;
+}
+
+/* An upsert may take a key that an unfinished part has deleted. That delete must be sent first. */
+static void schedule_early_deletes(struct parts *ps)
+{
+    for (struct part *p = ps->computing; p != NULL; p = p->caller) {
+        if (!p->has_early_deletes && p->pipeline.w.pending != NULL) {
+            p->has_early_deletes = schedule(ps, p, PHASE_DELETE, PHASE_DELETE);
+        }
+    }
+}
+
+static struct status *compute(struct run *r, struct part *p)
+{
+    struct parts *ps = r->parts;
+    const struct plan_write *pw = p->pipeline.pw;
+    bool is_upsert = pw->dml->conflict != CONFLICT_ERROR;
+    if (p->is_begun) {
+        return NULL;
+    }
+    p->is_begun = true;
+    p->pipeline.batch = *r;
+    if (is_upsert) {
+        schedule_early_deletes(ps);
+    }
+    p->caller = ps->computing;
+    ps->computing = p;
+    struct op *in;
+    TRY(run_open(r, r->arena, pw->input, &in));
+    TRY(is_upsert ? feed_upserts(&p->pipeline, in, is_lone_write(r->plan))
+                  : feed_rows(&p->pipeline, in));
+    ps->computing = p->caller;
+    schedule(ps, p, PHASE_DELETE, PHASE_PUT);
     return NULL;
 }
 
-struct status *run_parts(struct run *r, struct op **out)
+struct status *part_rows(struct run *r, const struct cte *c, const struct batch_list **out)
+{
+    struct part *p = r->parts->all;
+    while (p->pipeline.pw->cte != c) {
+        p++;
+        ASSERT(p < r->parts->all + r->parts->n);
+    }
+    TRY(compute(r, p));
+    *out = &p->pipeline.returned;
+    return NULL;
+}
+
+static struct op *returned_rows(struct run *r, const struct plan_write *pw,
+                                struct batch_list *returned)
+{
+    if (pw->nreturning == 0) {
+        return NULL;
+    }
+    uint32_t *types = ARENA_ARRAY(r->arena, uint32_t, pw->nreturning);
+    for (int i = 0; i < pw->nreturning; i++) {
+        types[i] = pw->returning[i]->type;
+    }
+    return op_batches(r->arena, pw->nreturning, types, returned->b, returned->n);
+}
+
+static struct status *compute_all(struct run *r, struct op **out)
 {
     const struct plan *p = r->plan;
-    struct arena *a = r->arena;
-    struct parts *ps = r->parts = ARENA_NEW(a, struct parts);
-    ps->n = p->nparts + (p->write != NULL ? 1 : 0);
-    ps->all = ARENA_ARRAY(a, struct part, ps->n + 1);
-    ps->ready = ARENA_ARRAY(a, struct part *, ps->n + 1);
-    int changing = 0;
-    for (int i = 0; i < ps->n; i++) {
-        ps->all[i].pw = i < p->nparts ? p->parts[i] : p->write;
-        changing += ps->all[i].pw->dml->tag != PLAN_INSERT;
-    }
-    changed_init(&ps->changed, a, changing > 1);
+    struct parts *ps = r->parts;
     if (p->write != NULL) {
         TRY(compute(r, &ps->all[p->nparts]));
-        *out = returned_rows(r, p->write, &ps->all[p->nparts].returned);
+        *out = returned_rows(r, p->write, &ps->all[p->nparts].pipeline.returned);
     } else {
         struct op *in;
         struct batch_list rows = {0};
-        TRY(run_open(r, a, p->root, &in));
-        TRY(materialize(r, a, in, &rows));
-        *out = op_batches(a, p->root->ncols, p->root->types, rows.b, rows.n);
+        TRY(run_open(r, r->arena, p->root, &in));
+        TRY(materialize(r, r->arena, in, &rows));
+        *out = op_batches(r->arena, p->root->ncols, p->root->types, rows.b, rows.n);
     }
     for (int i = p->nparts - 1; i >= 0; i--) {
         TRY(compute(r, &ps->all[i]));
     }
-    TRY(send_all(r));
-    if (r->x->foreign != NULL) {
-        TRY(foreign_finish(r));
+    return NULL;
+}
+
+/* ---- sending ---- */
+
+static struct status *send(const struct sending *s, bool is_last)
+{
+    struct writer *w = &s->part->pipeline.w;
+    if (w->backlog != NULL) {
+        return s->from == PHASE_CHECK ? backlog_check(w) : backlog_write(w);
     }
+    return writer_flush_phases(w, s->from, s->to, is_last);
+}
+
+/* Nothing is left that could fail once the operations are sent. */
+static bool may_carry_commit(const struct run *r)
+{
+    const struct exec *x = r->x;
+    return x->is_last && run_is_fast(r) && x->foreign == NULL &&
+           (x->deferred == NULL || x->deferred->n == 0);
+}
+
+static struct status *send_all(struct run *r)
+{
+    struct parts *ps = r->parts;
+    if (ps->n == 1) {
+        return writer_flush(&ps->all->pipeline.w, may_carry_commit(r));
+    }
+    for (int i = 0, writes = ps->nsendings; i < writes; i++) {
+        if (ps->sendings[i].to == PHASE_PUT) {
+            schedule(ps, ps->sendings[i].part, PHASE_CHECK, PHASE_CHECK);
+        }
+    }
+    for (int i = 0; i < ps->nsendings; i++) {
+        TRY(send(&ps->sendings[i], may_carry_commit(r) && i == ps->nsendings - 1));
+    }
+    return NULL;
+}
+
+struct status *run_write(struct run *r, struct op **out)
+{
+    const struct plan_write *pw = r->plan->write;
+    if (run_is_fast(r) && is_lone_write(r->plan) && pw->in_shards != NULL) {
+        struct batch_list returned = {0};
+        bool is_done = false;
+        TRY(change_in_shards(r, pw, &returned, &is_done));
+        if (is_done) {
+            *out = returned_rows(r, pw, &returned);
+            return NULL;
+        }
+    }
+    bool is_action = r->x->foreign != NULL; /* its events join the queue that runs it */
+    r->parts = parts_create(r);
+    struct status *st = compute_all(r, out);
+    st = st == NULL ? send_all(r) : st;
+    writer_abandon(r->f, &r->parts->all->pipeline.w);
+    if (is_action) {
+        return st;
+    }
+    TRY(foreign_finish(r, st));
     return deferred_judge(r->f, r->x, JUDGE_STATEMENT);
 }

@@ -69,8 +69,8 @@ static struct status *find_leaves(struct run *r, const struct partition_tree *tr
     return NULL;
 }
 
-static struct status *complete_in_leaf(struct run *r, const struct table_write *t, struct arena *a,
-                                       struct batch *rows, const struct routed *some, int n)
+static struct leaf_rows rows_of_leaf(const struct table_write *t, struct arena *a,
+                                     const struct batch *rows, const struct routed *some, int n)
 {
     const struct table_write *leaf = &t->leaves[some->leaf];
     const int *from = t->tree->leaves[some->leaf]->from_root;
@@ -85,18 +85,11 @@ static struct status *complete_in_leaf(struct run *r, const struct table_write *
             own->cols[c][i] = from[c] < 0 ? DATUM_NULL : rows->cols[from[c]][some[i].row];
         }
     }
-    TRY(rows_complete(r, leaf, a, own, false));
-    for (int g = 0; g < leaf->ngenerated - leaf->nvirtual; g++) {
-        int c = leaf->generated[g].ordinal;
-        for (int i = 0; i < n; i++) {
-            rows->cols[from[c]][some[i].row] = own->cols[c][i];
-        }
-    }
-    return NULL;
+    return (struct leaf_rows){leaf, own};
 }
 
 struct status *rows_route(struct run *r, const struct table_write *t, struct arena *a,
-                          struct batch *rows)
+                          struct batch *rows, struct routed_rows *out)
 {
     size_t size = sizeof(struct datum) * (size_t)rows->nrows;
     TRY(arena_reserve(a, size * 3 * (size_t)rows->ncols));
@@ -106,13 +99,30 @@ struct status *rows_route(struct run *r, const struct table_write *t, struct are
     struct routed *all = ARENA_ARRAY(a, struct routed, rows->nrows + 1);
     TRY(find_leaves(r, t->tree, a, rows, all));
     qsort(all, (size_t)rows->nrows, sizeof(*all), routed_order);
-    for (int first = 0, i = 1; i <= rows->nrows; i++) {
-        if (i == rows->nrows || all[i].leaf != all[first].leaf) {
-            TRY(complete_in_leaf(r, t, a, rows, all + first, i - first));
-            first = i;
+    int most = rows->nrows < t->nleaves ? rows->nrows : t->nleaves;
+    *out = (struct routed_rows){.leaves = ARENA_ARRAY(a, struct leaf_rows, most + 1),
+                                .places = ARENA_ARRAY(a, struct row_place, rows->nrows + 1)};
+    for (int first = 0, i = 0; i < rows->nrows; i++) {
+        out->places[all[i].row] = (struct row_place){out->nleaves, i - first};
+        if (i + 1 == rows->nrows || all[i + 1].leaf != all[first].leaf) {
+            out->leaves[out->nleaves++] = rows_of_leaf(t, a, rows, all + first, i + 1 - first);
+            first = i + 1;
         }
     }
     return NULL;
+}
+
+void rows_take_generated(const struct table_write *t, const struct routed_rows *routed,
+                         struct batch *rows)
+{
+    for (int i = 0; i < rows->nrows; i++) {
+        const struct leaf_rows *own = &routed->leaves[routed->places[i].leaf];
+        const int *from = t->tree->leaves[own->t - t->leaves]->from_root;
+        for (int g = 0; g < own->t->ngenerated - own->t->nvirtual; g++) {
+            int c = own->t->generated[g].ordinal;
+            rows->cols[from[c]][i] = own->rows->cols[c][routed->places[i].row];
+        }
+    }
 }
 
 /* ---- layouts ---- */
@@ -169,6 +179,12 @@ struct datum *row_of_stored(const struct table_write *t, struct arena *a, struct
     return out;
 }
 
+struct datum *row_in_leaf(const struct table_write *t, struct arena *a, struct stored_row row,
+                          const struct table_write *leaf)
+{
+    return in_layout(a, t->tree->leaves[leaf - t->leaves], row_of_stored(t, a, row));
+}
+
 struct status *row_key(const struct table_write *t, struct arena *a, const struct datum *row,
                        struct buf *out)
 {
@@ -179,35 +195,6 @@ struct status *row_key(const struct table_write *t, struct arena *a, const struc
 }
 
 /* ---- operations ---- */
-
-static struct status *write_in_leaves(struct writer *w, struct datum *old, struct datum *new_row)
-{
-    const struct table_write *root = w->t;
-    struct stored_row from = {0}, to = {0};
-    TRY(old != NULL ? row_stored(w->r, root, w->a, old, &from) : NULL);
-    TRY(new_row != NULL ? row_stored(w->r, root, w->a, new_row, &to) : NULL);
-    if (old != NULL) {
-        w->t = from.t;
-        if (from.t == to.t) {
-            return write_update(w, from.values, to.values);
-        }
-        w->moved_row = new_row != NULL ? in_layout(w->a, leaf_of(root, old), new_row) : NULL;
-        TRY(write_delete(w, from.values));
-    }
-    w->t = to.t;
-    w->in_update = old != NULL;
-    return new_row != NULL ? write_insert(w, to.values) : NULL;
-}
-
-struct status *write_routed(struct writer *w, struct datum *old, struct datum *new_row)
-{
-    const struct table_write *root = w->t;
-    struct status *st = write_in_leaves(w, old, new_row);
-    w->t = root;
-    w->moved_row = NULL;
-    w->in_update = false;
-    return st;
-}
 
 /* A counting sort: it keeps the order within a leaf. */
 static struct status *group_phase(struct writer *w, struct op_list *l)

@@ -2,26 +2,20 @@
  * Rows to key operations: the primary row and its index entries, sent in phases so that a statement
  * that moves keys about (SET id = id + 1) deletes before it inserts, and foreign keys are looked at
  * when everything else is there.
- *
- * Values the descriptor demands come first: hidden key, generated columns, NOT NULL, CHECK. Errors
- * are PostgreSQL's, with table, column and constraint fields.
  */
-#include "exec.h"
+#include "writer.h"
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
-#include "analyze/view.h"
 #include "backlog.h"
 #include "base/check.h"
 #include "base/long_bytes.h"
 #include "base/turn.h"
-#include "base/version.h"
 #include "catalog/opclass.h"
 #include "exclusion.h"
-#include "policies.h"
-#include "router/router.h"
+#include "foreign.h"
+#include "pending.h"
 #include "routing.h"
-#include "sql/array.h"
 #include "sql/codec.h"
 #include "stats/usage.h"
 
@@ -134,175 +128,16 @@ struct datum *row_of(struct arena *a, const struct batch *rows, int i)
     return row;
 }
 
-static struct status *failing_row(const struct type_io *io, struct status *st,
-                                  const struct table_write *t, const struct batch *rows, int i)
-{
-    struct buf b = {0};
-    bool first = true;
-    const Sherd__V1__TableDesc *named = t->root != NULL ? t->root->table : t->table;
-    for (size_t k = 0; k < named->n_columns; k++) {
-        const Sherd__V1__ColumnDesc *col = named->columns[k];
-        if (col->dropped || table_is_hidden(named, col)) {
-            continue;
-        }
-        uint32_t c = table_column(t->table, col->name)->ordinal;
-        buf_printf(&b, "%s", first ? "" : ", ");
-        first = false;
-        const struct datum *d = &rows->cols[c][i];
-        if (d->is_null) {
-            buf_put(&b, "null", 4);
-            continue;
-        }
-        struct buf v = {0};
-        type_output(io, col->type, d, &v);
-        if (v.len > 64) { /* long values are cut, as in PostgreSQL */
-            v.len = 64;
-            buf_put(&v, "...", 3);
-        }
-        buf_put_slice(&b, buf_slice(&v));
-        buf_deinit(&v);
-    }
-    st = status_detail(st, "Failing row contains (%.*s).", (int)b.len,
-                       b.len > 0 ? (const char *)b.data : "");
-    buf_deinit(&b);
-    return st;
-}
-
-struct status *view_checks_judge(struct run *r, const struct plan_write *pw,
-                                 const struct batch *rows)
-{
-    for (const struct view_check *c = pw->view_checks; c != NULL && rows->nrows > 0; c = c->next) {
-        TRY(arena_reserve(r->arena, sizeof(struct datum) * (size_t)rows->nrows));
-        struct datum *holds = ARENA_ARRAY(r->arena, struct datum, rows->nrows);
-        TRY(expr_eval(&r->eval, c->cond, rows, NULL, rows->nrows, holds));
-        for (int i = 0; i < rows->nrows; i++) {
-            if (holds[i].is_null || holds[i].i == 0) {
-                return failing_row(r->x->env.io,
-                                   status_sql(CONSTRAINT, "44000",
-                                              "new row violates check option for view \"%s\"",
-                                              c->view),
-                                   &pw->t, rows, i);
-            }
-        }
-    }
-    return NULL;
-}
-
-static void fill_rowids(struct run *r, struct arena *a, struct batch *rows, int ordinal)
-{
-    int64_t base = rowids_take(r->f, r->x->env.router, rows->nrows);
-    struct datum *col = ARENA_ARRAY(a, struct datum, rows->nrows + 1);
-    for (int i = 0; i < rows->nrows; i++) {
-        col[i] = datum_int(base + i);
-    }
-    rows->cols[ordinal] = col;
-}
-
-/* Older nodes could not read them. */
-static struct status *check_arrays(const struct run *r, const struct table_write *t,
-                                   const struct batch *rows)
-{
-    const struct version *v = meta_version(router_meta(r->x->env.router));
-    for (int c = 0; c < t->ncolumns && !version_has(v, FEATURE_ARRAY_SHAPES); c++) {
-        for (int i = 0; i < rows->nrows && type_element(t->row_columns[c].type) != 0; i++) {
-            struct array_shape s = {0};
-            if (!rows->cols[c][i].is_null) {
-                array_shape(&rows->cols[c][i], &s);
-            }
-            if (!array_is_plain(&s)) {
-                return version_need(v, FEATURE_ARRAY_SHAPES);
-            }
-        }
-    }
-    return NULL;
-}
-
-static struct status *check_not_null(const struct type_io *io, const struct table_write *t,
-                                     const struct batch *rows)
-{
-    for (int c = 0; c < t->ncolumns; c++) {
-        const Sherd__V1__ColumnDesc *col = t->table->columns[c];
-        if (!col->not_null || col->dropped) {
-            continue;
-        }
-        for (int i = 0; i < rows->nrows; i++) {
-            if (rows->cols[c][i].is_null) {
-                struct status *st = status_sql(
-                    CONSTRAINT, "23502",
-                    "null value in column \"%s\" of relation \"%s\" violates not-null constraint",
-                    col->name, t->table->name);
-                return status_about(failing_row(io, st, t, rows, i), t->table->name, col->name,
-                                    NULL);
-            }
-        }
-    }
-    return NULL;
-}
-
-static struct status *check_bound(struct eval_ctx *ev, const struct table_write *t,
-                                  const struct batch *rows)
-{
-    struct datum *v = ARENA_ARRAY(ev->arena, struct datum, rows->nrows + 1);
-    TRY(expr_eval(ev, t->bound, rows, NULL, rows->nrows, v));
-    for (int i = 0; i < rows->nrows; i++) {
-        if (v[i].is_null || v[i].i == 0) {
-            struct status *st = status_sql(
-                CONSTRAINT, "23514", "new row for relation \"%s\" violates partition constraint",
-                t->table->name);
-            return status_about(failing_row(ev->io, st, t, rows, i), t->table->name, NULL, NULL);
-        }
-    }
-    return NULL;
-}
-
 struct status *rows_virtual(struct run *r, const struct table_write *t, struct arena *a,
                             struct batch *rows)
 {
     struct eval_ctx ev = r->eval;
     ev.arena = a;
-    ev.io = NULL; /* as in rows_complete() */
+    ev.io = NULL; /* what is stored is the same whoever writes it: in UTC */
     for (int g = t->ngenerated - t->nvirtual; g < t->ngenerated; g++) {
         struct datum *col = ARENA_ARRAY(a, struct datum, rows->nrows + 1);
         TRY(expr_eval(&ev, t->generated[g].value, rows, NULL, rows->nrows, col));
         rows->cols[t->generated[g].ordinal] = col;
-    }
-    return NULL;
-}
-
-struct status *rows_complete(struct run *r, const struct table_write *t, struct arena *a,
-                             struct batch *rows, bool is_insert)
-{
-    if (is_insert && t->rowid >= 0) {
-        fill_rowids(r, a, rows, t->rowid);
-    }
-    struct eval_ctx ev = r->eval;
-    ev.arena = a;
-    ev.io = NULL; /* what is stored is the same whoever writes it: in UTC */
-    for (int g = 0; g < t->ngenerated; g++) {
-        struct datum *col = ARENA_ARRAY(a, struct datum, rows->nrows + 1);
-        TRY(expr_eval(&ev, t->generated[g].value, rows, NULL, rows->nrows, col));
-        rows->cols[t->generated[g].ordinal] = col;
-    }
-    ev.io = r->eval.io;
-    TRY(policies_judge(r, t, a, rows, is_insert ? ROW_INSERTED : ROW_UPDATED));
-    TRY(t->tree == NULL ? check_not_null(r->x->env.io, t, rows) : NULL);
-    TRY(t->bound != NULL ? check_bound(&ev, t, rows) : NULL);
-    TRY(t->tree != NULL ? rows_route(r, t, a, rows) : NULL);
-    TRY(check_arrays(r, t, rows));
-    struct datum *v = t->nchecks > 0 ? ARENA_ARRAY(a, struct datum, rows->nrows + 1) : NULL;
-    for (int c = 0; c < t->nchecks; c++) {
-        TRY(expr_eval(&ev, t->check_exprs[c], rows, NULL, rows->nrows, v));
-        for (int i = 0; i < rows->nrows; i++) {
-            if (!v[i].is_null && v[i].i == 0) {
-                const char *name = t->checks[c]->name;
-                struct status *st =
-                    status_sql(CONSTRAINT, "23514",
-                               "new row for relation \"%s\" violates check constraint \"%s\"",
-                               t->table->name, name);
-                return status_about(failing_row(r->x->env.io, st, t, rows, i), t->table->name, NULL,
-                                    name);
-            }
-        }
     }
     return NULL;
 }
@@ -344,6 +179,9 @@ struct write_op *writer_add(struct writer *w, enum write_phase ph, Sherd__V1__Op
     }
     l->n++;
     w->gathered_bytes += key.len + value.len;
+    if (w->pending != NULL && ph != PHASE_CHECK) {
+        pending_add_key(w->pending, key, ph == PHASE_DELETE);
+    }
     struct write_op *op = &c->ops[c->n++];
     *op = (struct write_op){
         .op = {.kind = kind, .key = key, .value = value}, .t = w->t, .is_update = w->in_update};
@@ -420,7 +258,7 @@ struct status *row_is_indexed(struct writer *w, const struct index_write *ix, st
     }
     struct eval_ctx ev = w->r->eval;
     ev.arena = w->a;
-    ev.io = NULL; /* as in rows_complete() */
+    ev.io = NULL; /* as in rows_virtual() */
     struct datum d;
     TRY(expr_eval(&ev, ix->where, batch_of_row(w->a, w->t->table, row), NULL, 1, &d));
     *out = !d.is_null && d.i != 0;
@@ -433,6 +271,9 @@ static struct status *put_entry(struct writer *w, const struct index_write *ix, 
     if (ix->desc->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER || index_is_exclusion(ix->desc)) {
         TRY(deferred_unique(w, ix->desc, row));
     }
+    if (w->pending != NULL && index_is_exclusion(ix->desc)) {
+        TRY(pending_add_exclusion(w->pending, w->t->table, ix->desc, row));
+    }
     bool must_be_new = index_excludes(ix->desc, row);
     struct write_op *op = writer_add(
         w, PHASE_PUT, must_be_new ? SHERD__V1__OP_KIND__OP_INSERT : SHERD__V1__OP_KIND__OP_PUT, key,
@@ -440,7 +281,7 @@ static struct status *put_entry(struct writer *w, const struct index_write *ix, 
     op->index = ix;
     op->row = row;
     op->op.lock = LOCK_UPDATE;
-    op->op.is_sure = w->t->rowid >= 0 && !w->in_update && !must_be_new;
+    op->op.is_sure = w->t->rowid >= 0 && !w->in_update && !must_be_new && run_is_fast(w->r);
     return NULL;
 }
 
@@ -488,11 +329,8 @@ static struct status *write_terms(struct writer *w, const struct index_write *ix
     return st;
 }
 
-struct status *write_insert(struct writer *w, struct datum *row)
+static struct status *insert_ops(struct writer *w, struct datum *row)
 {
-    if (w->t->tree != NULL) {
-        return write_routed(w, NULL, row);
-    }
     struct status *st = NULL;
     const struct table_write *t = w->t;
     struct slice value;
@@ -503,7 +341,7 @@ struct status *write_insert(struct writer *w, struct datum *row)
     op->index = &t->indexes[0];
     op->row = row;
     op->op.lock = LOCK_UPDATE;
-    op->op.is_sure = t->rowid >= 0;
+    op->op.is_sure = t->rowid >= 0 && run_is_fast(w->r);
     for (int i = 1; i < t->nindexes; i++) {
         if (t->indexes[i].desc->inverted) {
             TRY(write_terms(w, &t->indexes[i], NULL, row));
@@ -519,24 +357,11 @@ struct status *write_insert(struct writer *w, struct datum *row)
         TRY(put_entry(w, &t->indexes[i], key, pk, row));
     }
     usage_write(w->r->x->env.router, t->table, PLAN_INSERT, 1);
-    return foreign_parents(w, NULL, row);
-}
-
-struct status *write_inserts(struct writer *w, const struct batch *rows)
-{
-    for (int i = 0; i < rows->nrows; i++) {
-        TRY(run_turn(w->r, i));
-        TRY(write_insert(w, row_of(w->a, rows, i)));
-    }
-    w->r->x->rows_affected += (uint64_t)rows->nrows;
     return NULL;
 }
 
-struct status *write_delete(struct writer *w, struct datum *old)
+static struct status *delete_ops(struct writer *w, struct datum *old, bool is_moved)
 {
-    if (w->t->tree != NULL) {
-        return write_routed(w, old, NULL);
-    }
     struct status *st = NULL;
     const struct table_write *t = w->t;
     TRY(arena_reserve(w->a, 16384));
@@ -556,10 +381,10 @@ struct status *write_delete(struct writer *w, struct datum *old)
             writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, key, slice_make(NULL, 0));
         op->op.lock = LOCK_UPDATE;
         op->index = i == 0 ? t->indexes : NULL;
-        op->op.is_moved = i == 0 && w->moved_row != NULL;
+        op->op.is_moved = i == 0 && is_moved;
     }
     usage_write(w->r->x->env.router, t->table, PLAN_DELETE, 1);
-    return foreign_children(w, old, NULL);
+    return NULL;
 }
 
 static struct status *update_entry(struct writer *w, const struct index_write *ix,
@@ -629,18 +454,34 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
         }
     }
     usage_write(w->r->x->env.router, t->table, PLAN_UPDATE, 1);
-    TRY(foreign_parents(w, old, new_row));
-    return foreign_children(w, old, new_row);
+    return NULL;
 }
 
-struct status *write_update(struct writer *w, struct datum *old, struct datum *new_row)
+static struct status *row_ops(struct writer *w, struct stored_row from, struct stored_row to)
 {
-    if (w->t->tree != NULL) {
-        return write_routed(w, old, new_row);
+    if (from.t == to.t) {
+        w->t = to.t;
+        return update_ops(w, from.values, to.values);
     }
-    w->in_update = true;
-    struct status *st = update_ops(w, old, new_row);
+    if (from.t != NULL) {
+        w->t = from.t;
+        TRY(delete_ops(w, from.values, to.t != NULL));
+    }
+    if (to.t != NULL) {
+        w->t = to.t;
+        TRY(insert_ops(w, to.values));
+    }
+    return NULL;
+}
+
+struct status *write_row(struct writer *w, struct stored_row from, struct stored_row to)
+{
+    const struct table_write *named = w->t;
+    ASSERT(from.t != NULL || to.t != NULL);
+    w->in_update = from.t != NULL && to.t != NULL;
+    struct status *st = row_ops(w, from, to);
     w->in_update = false;
+    w->t = named;
     return st;
 }
 
@@ -649,6 +490,24 @@ struct status *write_update(struct writer *w, struct datum *old, struct datum *n
 static bool is_hidden_key(const struct write_op *op)
 {
     return op->t->rowid >= 0 && op->index->desc->primary;
+}
+
+struct status *concurrent_update(void)
+{
+    return status_hint(status_new(CONFLICT, "could not serialize access due to concurrent update"),
+                       "The transaction might succeed if retried.");
+}
+
+bool is_arbiter(const struct run *r, const struct dml *d, const Sherd__V1__TableDesc *t,
+                const Sherd__V1__IndexDesc *ix)
+{
+    for (int i = 0; i < d->narbiters; i++) {
+        if (d->arbiters[i] == ix ||
+            (t != d->table && partition_index(run_catalog(r), t, d->arbiters[i]->oid) == ix)) {
+            return true;
+        }
+    }
+    return d->narbiters == 0;
 }
 
 struct status *write_op_error(const struct type_io *io, const struct write_op *op)
@@ -664,28 +523,24 @@ struct status *write_op_error(const struct type_io *io, const struct write_op *o
                : unique_violation(io, op->t->table, op->index->desc, op->row);
 }
 
-static struct status *op_failed(struct writer *w, const struct write_op *op)
+/* An upsert has found this key free. Unless the statement itself puts it twice, another transaction
+ * has inserted it since. */
+static bool has_lost_race(const struct writer *w, const struct write_op *op)
 {
-    if (!w->wants_conflicts || op->op.kind != SHERD__V1__OP_KIND__OP_INSERT || op->is_update ||
-        is_hidden_key(op)) {
-        return write_op_error(w->r->x->env.io, op);
-    }
-    w->failed_in = op->t;
-    w->failed_index = op->index;
-    w->failed_row = op->row;
-    return NULL;
+    return w->upsert != NULL && op->op.kind == SHERD__V1__OP_KIND__OP_INSERT && !op->is_update &&
+           is_arbiter(w->r, w->upsert, op->t->table, op->index->desc) &&
+           (pending_state(w->pending, op->op.key) & PENDING_PUT_TWICE) == 0;
+}
+
+static struct status *op_failed(const struct writer *w, const struct write_op *op)
+{
+    return has_lost_race(w, op) ? concurrent_update() : write_op_error(w->r->x->env.io, op);
 }
 
 static struct status *send_ops(struct writer *w, struct arena *a, struct txn_write *ops,
                                const struct write_op *const *src, int n, bool is_last)
 {
     struct txn_write_result res = {.conflict_op = -1};
-    if (w->r->x->env.plain_writes) {
-        is_last = false;
-        for (int i = 0; i < n; i++) {
-            ops[i].is_sure = false;
-        }
-    }
     TRY(txn_write(w->r->f, w->r->x->txn, a, ops, n, src[0]->t->table->id, src[0]->t->table->version,
                   is_last, &res));
     if (!res.failed) {
@@ -703,7 +558,7 @@ static struct status *send_all(struct writer *w, struct arena *a, int total, boo
     int most = total < WRITE_OPS_MAX ? total : WRITE_OPS_MAX;
     int phase = 0, at = 0;
     const struct op_chunk *chunk = w->phases[0].first;
-    for (int left = total; left > 0 && w->failed_index == NULL;) {
+    for (int left = total; left > 0;) {
         const struct write_op **src = ARENA_ARRAY(a, const struct write_op *, most);
         struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, most);
         size_t bytes = 0;
@@ -721,7 +576,6 @@ static struct status *send_all(struct writer *w, struct arena *a, int total, boo
             bytes += ops[n].key.len + ops[n].value.len + 16;
         }
         TRY(send_ops(w, a, ops, src, n, is_last && left == 0));
-        w->calls += w->failed_index == NULL;
         if (a != w->a) {
             arena_reset(a);
         }
@@ -736,8 +590,6 @@ struct status *writer_flush(struct writer *w, bool is_last)
         return backlog_check(w);
     }
     int total = writer_count(w);
-    w->failed_index = NULL;
-    w->calls = 0;
     if (total == 0) {
         return NULL;
     }
@@ -750,4 +602,16 @@ struct status *writer_flush(struct writer *w, bool is_last)
     TRY(st);
     writer_reset(w);
     return NULL;
+}
+
+struct status *writer_flush_phases(struct writer *w, enum write_phase from, enum write_phase to,
+                                   bool is_last)
+{
+    struct writer some = {
+        .r = w->r, .t = w->t, .a = w->a, .upsert = w->upsert, .pending = w->pending};
+    for (int phase = (int)from; phase <= (int)to; phase++) {
+        some.phases[phase] = w->phases[phase];
+        w->phases[phase] = (struct op_list){0};
+    }
+    return writer_flush(&some, is_last);
 }

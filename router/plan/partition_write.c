@@ -68,8 +68,7 @@ struct status *table_write_family(struct fiber *f, const struct plan_env *env, s
                              &w->leaves[i]));
     }
     w->rowid = -1; /* all of this is done by the leaves */
-    w->ngenerated -= w->nvirtual;
-    w->nvirtual = w->nchecks = 0;
+    w->ngenerated = w->nvirtual = w->nchecks = 0;
     return NULL;
 }
 

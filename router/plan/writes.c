@@ -37,12 +37,18 @@ const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *chil
     return NULL;
 }
 
-static bool touches(const struct dml *d, size_t n, const uint32_t *ordinals)
+/* Whether one of the columns may get another value. Generated ones are computed anew each time. */
+static bool touches(const struct dml *d, const Sherd__V1__TableDesc *t, size_t n,
+                    const uint32_t *ordinals)
 {
     if (d == NULL || d->nsets == 0) {
         return true; /* INSERT, DELETE */
     }
     for (size_t i = 0; i < n; i++) {
+        const char *sql = t->columns[ordinals[i]]->generated_sql;
+        if (sql != NULL && sql[0] != '\0') {
+            return true;
+        }
         for (int s = 0; s < d->nsets; s++) {
             if (d->sets[s].ordinal == (int)ordinals[i]) {
                 return true;
@@ -108,12 +114,15 @@ static void add_child(const struct catalog *cat, struct arena *a, const struct d
         fk.parent_index = partition_index(cat, w->table, fk.parent_index->oid);
         fk.follows_moves = w->root != NULL && partition_is_within(cat, w->root->table, to->id);
     }
-    if (!touches(d, fk.desc->n_ref_ordinals, fk.desc->ref_ordinals)) {
+    if (!touches(d, w->table, fk.desc->n_ref_ordinals, fk.desc->ref_ordinals)) {
         return;
     }
     size_t n = (size_t)w->nchildren++;
     if ((n & (n - 1)) == 0) {
         w->children = arena_grow(a, w->children, n * sizeof(fk), (n == 0 ? 1 : 2 * n) * sizeof(fk));
+    }
+    for (; n > 0 && w->children[n - 1].desc->oid > fk.desc->oid; n--) {
+        w->children[n] = w->children[n - 1]; /* the oldest key acts first, as in PostgreSQL */
     }
     w->children[n] = fk;
 }
@@ -147,9 +156,7 @@ static bool key_changes(const struct dml *d, const Sherd__V1__TableDesc *t,
     const Sherd__V1__IndexDesc *both[2] = {ix, t->indexes[0]};
     for (int b = 0; b < 2; b++) {
         for (size_t k = 0; k < both[b]->n_columns; k++) {
-            uint32_t ord = both[b]->columns[k]->ordinal;
-            const Sherd__V1__ColumnDesc *c = t->columns[ord];
-            if (touches(d, 1, &ord) || (c->generated_sql != NULL && c->generated_sql[0] != '\0')) {
+            if (touches(d, t, 1, &both[b]->columns[k]->ordinal)) {
                 return true;
             }
         }
@@ -263,14 +270,8 @@ static bool touches_foreign_key(const struct dml *d, const struct table_write *t
 {
     for (int i = 0; i < t->nparents; i++) {
         const Sherd__V1__ConstraintDesc *c = t->parents[i].desc;
-        if (touches(d, c->n_ordinals, c->ordinals)) {
+        if (touches(d, t->table, c->n_ordinals, c->ordinals)) {
             return true;
-        }
-        for (size_t k = 0; k < c->n_ordinals; k++) {
-            const char *sql = t->table->columns[c->ordinals[k]]->generated_sql;
-            if (sql != NULL && sql[0] != '\0') {
-                return true;
-            }
         }
     }
     return t->nchildren > 0;
@@ -340,8 +341,8 @@ static struct change_plan *change_in_shards(struct planner *p, const struct plan
 {
     const struct table_write *t = &w->t;
     bool is_delete = w->dml->tag == PLAN_DELETE;
-    if (t->policy_checks != NULL || w->view_checks != NULL || !is_rows_only(w->dml, t, is_delete) ||
-        !is_row_scan(w, input)) {
+    if (t->policy_checks != NULL || w->view_checks != NULL || t->tree != NULL ||
+        !is_rows_only(w->dml, t, is_delete) || !is_row_scan(w, input)) {
         return NULL;
     }
     for (int i = 0; i < w->nreturning; i++) {
@@ -418,8 +419,8 @@ static void take_view_checks(struct planner *p, const struct dml *d, struct plan
     struct view_check **end = &w->view_checks;
     for (const struct view_check *c = d->view_checks; c != NULL; c = c->next) {
         *end = ARENA_NEW(p->a, struct view_check);
-        **end =
-            (struct view_check){NULL, c->view, to_positions(p, c->cond, d->ncolumns, d->old_vars)};
+        **end = (struct view_check){
+            NULL, c->view, to_positions(p, c->cond, d->ncolumns, d->old_vars), c->is_for_conflict};
         w->returns_selects |= expr_has_kind(c->cond, EXPR_SUBPLAN);
         end = &(*end)->next;
     }
