@@ -1,6 +1,7 @@
 """Makes a script that shows a difference shorter, and prints it."""
 import time
 
+from excuses import excuse
 from player import RELOAD
 from tree import Node, shorter, walk
 
@@ -58,8 +59,8 @@ class Reducer:
         found = right and self.judge.first_difference(self.steps, right, self.settings)
         if not found:
             return ["-- The difference does not show every time.", *script(self.steps, self.difference, self.settings)]
-        excuse = self.judge.excuse(self.steps, found)
-        note = [f"-- This reduced script is excused ({excuse}); --verbose prints the whole one."] if excuse else []
+        reason = excuse(self.judge, self.steps, found)
+        note = [f"-- This reduced script is excused ({reason}); --verbose prints the whole one."] if reason else []
         return note + script(self.steps, found, self.settings)
 
 

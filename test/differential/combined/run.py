@@ -17,6 +17,7 @@ sys.path[:0] = [HERE, os.path.dirname(HERE), os.path.join(HERE, "..", "..", "int
 
 from case import FEATURES, LENGTH, Case  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from excuses import TOOLS, excuse  # noqa: E402
 from judge import CHECK, Judge  # noqa: E402
 from player import Player  # noqa: E402
 from postgres import Postgres, report_difference  # noqa: E402
@@ -42,11 +43,11 @@ def run_case(judge, seed, options, counts):
         compared = max(compared, len(judge.sherd.outcome.answers))
         if difference is None:
             continue
-        excuse = judge.excuse(steps, difference)
-        if excuse and not (options.explain and options.explain in excuse):
-            counts["ended early", excuse] += 1
+        reason = excuse(judge, steps, difference)
+        if reason and not (options.explain and options.explain in reason):
+            counts["ended early", reason] += 1
             if options.verbose:
-                print(f"-- ended at step {difference.at}, {steps[difference.at].sql}: {excuse}\n{difference.text}")
+                print(f"-- ended at step {difference.at}, {steps[difference.at].sql}: {reason}\n{difference.text}")
             continue
         is_new = counts["different", difference.kind] < options.examples
         counts["different", difference.kind] += 1
@@ -69,6 +70,7 @@ def run_cases(seeds, options):
         try:
             with Postgres(POSTGRES) as pg, Cluster(options.nodes) as sherd:
                 judge = Judge(Player(pg.port, False), Player(sherd.sql_port(options.nodes), True))
+                judge.postgres.control.must(TOOLS)
                 counts["missing", "sherd_check()"] |= not judge.has_check
                 counts["missing", "sherd.fast_writes"] |= not judge.has_fast_writes
                 while seeds and time.monotonic() < options.deadline:

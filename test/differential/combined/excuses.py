@@ -1,0 +1,96 @@
+"""Outcomes of sherd that are right although PostgreSQL's was another one (README.md lists them).
+
+An excuse needs a proof: PostgreSQL runs the script again under the circumstances that the excuse names, and must then give all of
+sherd's answers.
+"""
+from judge import CHECK, FAULTS_OF_ROWS, REFUSED, WAITS, compare
+from player import Step, Stuck
+
+# rearrange() stores the rows of all tables anew: in ascending order (1), in descending order (-1), or in the order of a hash.
+# with_foreign_keys() runs a command for each foreign key that is checked at once; it is given the table, the schema and the name.
+TOOLS = """
+CREATE SCHEMA tools;
+GRANT USAGE ON SCHEMA tools TO PUBLIC;
+CREATE PROCEDURE tools.rearrange(way int) LANGUAGE plpgsql SECURITY DEFINER AS $$
+DECLARE t record; place tid;
+BEGIN
+    FOR t IN SELECT DISTINCT ON (c.oid) c.oid::regclass AS name, attname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+             WHERE relkind = 'r' AND c.oid >= 16384 AND attnum > 0 AND NOT attisdropped ORDER BY c.oid, attnum LOOP
+        FOR place IN EXECUTE format('SELECT ctid FROM %s x ORDER BY %s', t.name,
+                                    CASE way WHEN 1 THEN 'x' WHEN -1 THEN 'x DESC' ELSE format('md5(x::text || %s)', way) END) LOOP
+            EXECUTE format('UPDATE %s SET %I = %2$I WHERE ctid = $1', t.name, t.attname) USING place;
+        END LOOP;
+    END LOOP;
+END $$;
+CREATE PROCEDURE tools.with_foreign_keys(command text) LANGUAGE plpgsql SECURITY DEFINER AS $$
+DECLARE k record;
+BEGIN
+    FOR k IN SELECT * FROM pg_constraint WHERE contype = 'f' AND conparentid = 0 AND NOT condeferred LOOP
+        EXECUTE format(command, k.conrelid::regclass, k.connamespace::regnamespace, k.conname);
+    END LOOP;
+END $$"""
+ARRANGEMENTS = (1, -1, *range(2, 14))
+MAKE_DEFERRABLE = "CALL tools.with_foreign_keys('ALTER TABLE %s ALTER CONSTRAINT %3$I DEFERRABLE')"
+SET_CONSTRAINTS = "CALL tools.with_foreign_keys('SET CONSTRAINTS %2$s.%3$I {}')"
+
+
+def excuse(judge, steps, difference):
+    """Why the difference that sherd has just shown is none, or None."""
+    if difference.kind in (REFUSED, WAITS):
+        return f"{difference.kind}: {difference.text}"
+    if difference.kind == CHECK or difference.ours.error and not difference.ours.error.startswith(FAULTS_OF_ROWS):
+        return None
+    trial = Trial(judge.postgres, steps, judge.sherd.outcome, difference.at)
+    ours, since = trial.ours, trial.since
+    order = list(range(len(ours.answers)))
+    completed = sorted((n for n in order if ours.answers[n]), key=lambda n: ours.resumed[n] + 0.5 if n in ours.resumed else n)
+    if any(n > since for n in ours.resumed) and trial.agrees(completed):
+        return "a statement that waited has run again, after the other transaction"
+    if steps[difference.at].sql == "COMMIT" and any(steps[n].session for n in order[since:]):
+        serial = sorted(order[since + 1:], key=lambda n: (steps[n].is_probe, steps[n].session != steps[difference.at].session))
+        if trial.agrees(order[:since + 1] + serial):
+            return "of two transactions with the same deferred key, the first to commit has won"
+    checks_last = difference.right.error == "23503"
+    if checks_last and trial.agrees(order, checks_last=True):
+        return "foreign keys are checked after all of the statement's cascades"
+    for way in ARRANGEMENTS:
+        if trial.agrees(completed if way % 2 == 0 else order, way, checks_last and way % 3 == 0):
+            return "PostgreSQL gives this outcome when its rows are stored in another order"
+    return None
+
+
+class Trial:
+    """ours: sherd's outcome, which first differs at step at."""
+
+    def __init__(self, postgres, steps, ours, at):
+        self.postgres, self.steps, self.ours, self.at = postgres, steps, ours, at
+        self.since = max((n for n in range(at) if steps[n].is_probe), default=0)  # all rows were the same up to this step
+
+    def agrees(self, order, way=None, checks_last=False):
+        """Whether PostgreSQL, given the steps in this order, answers as sherd did. way: how its rows are rearranged before each statement
+        in question. checks_last: the differing step checks its foreign keys when all else is done."""
+        pg, places = self.postgres, {}
+        pg.begin()
+        try:
+            for n in order:
+                step, prepare = self.steps[n], []
+                is_alone = pg.sessions[1 - step.session].status == "I" and pg.sessions[step.session].status != "E" and not pg.waiting
+                if checks_last and self.since < n <= self.at and is_alone and pg.sessions[step.session].status == "I":
+                    prepare.append(MAKE_DEFERRABLE)
+                if way is not None and n > self.since and is_alone and not step.is_probe:
+                    prepare += ["SET enable_indexscan = off", "SET enable_bitmapscan = off", f"CALL tools.rearrange({way})"]
+                if prepare:
+                    pg.play(Step("; ".join(prepare), step.session))
+                if checks_last and n == self.at:
+                    step = Step(f"{SET_CONSTRAINTS.format('DEFERRED')}; {step.sql}; {SET_CONSTRAINTS.format('IMMEDIATE')}", step.session,
+                                step.data)
+                places[n] = len(pg.outcome.answers)
+                pg.play(step)
+        except Stuck:
+            return False
+        finally:
+            answers = pg.end().answers
+        for answer in filter(None, answers):
+            answer.results = [result for result in answer.results if result[0] != "CALL"]
+        return all(self.ours.answers[n] is None or answers[at] and not compare(n, self.steps[n], answers[at], self.ours.answers[n])
+                   for n, at in places.items())
