@@ -4,7 +4,9 @@
 
 #include "router/session.h"
 
-struct status *pl_do(struct fiber *f, struct session *s, const void *node,
+struct parsed;
+
+struct status *pl_do(struct fiber *f, struct session *s, const struct parsed *p, int i,
                      struct sink *sink) STATUS_MUST_CHECK;
 
 #endif

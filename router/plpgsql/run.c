@@ -1,16 +1,85 @@
-/* DO: walks the tree of a block. */
+/*
+ * DO: walks the tree of a block.
+ *
+ * A block is a call (session/inner.h), which may have to run again after a conflict: from its start,
+ * or from its last COMMIT. So COMMIT leaves the walk, and each statement that it lies in notes its
+ * place. After the commit those places and a copy of the variables are the checkpoint from which
+ * every try of the next transaction enters the tree.
+ */
 #include "plpgsql.h"
 #include "values.h"
 
-#include "session/savepoint.h"
+#include "base/mem.h"
 #include "sql/array.h"
 
 #define STACK_NEEDED ((size_t)256 << 10) /* for the SQL of a statement: a DO may run a DO */
 
-struct walk {
-    struct pl_frame frame;
-    enum pl_kind leaving; /* PL_EXIT, PL_CONTINUE or PL_RETURN on its way out; else PL_NULL */
+/* What a loop goes over, or the error that a handler has caught. Shared with checkpoints. */
+struct subject {
+    int refs;
+    struct pl_rows rows;
+    struct arena *arena;
+    const struct datum *elements;
+    type_oid element_type;
+    struct status *error;
 };
+
+/* How far a running statement has come. */
+struct pl_place {
+    const struct pl_statement *statement;
+    const struct pl_branch *branch; /* the arm of an IF, or the handler of a block */
+    int64_t at, last, step;         /* of a loop */
+    struct subject *subject;        /* or NULL */
+    bool is_resumed;                /* it goes on behind a COMMIT that lies in it */
+};
+
+struct pl_places { /* innermost first */
+    struct pl_place *v;
+    int count;
+};
+
+struct checkpoint {
+    struct pl_places places;
+    struct pl_value *slots;
+    int64_t row_count;
+};
+
+struct walk {
+    struct call call;
+    struct pl_frame frame;
+    const struct pl_statement *block;
+    int slot_count;
+    enum pl_kind leaving;     /* PL_EXIT, PL_CONTINUE, PL_RETURN or PL_COMMIT on its way out */
+    struct pl_places stopped; /* by that COMMIT */
+    struct checkpoint checkpoint;
+    int unresumed; /* places of the checkpoint that this try has yet to enter */
+};
+
+static struct subject *subject_create(void)
+{
+    struct subject *subject = MEM_NEW(struct subject);
+    subject->refs = 1;
+    return subject;
+}
+
+static void subject_unref(struct subject *subject)
+{
+    if (subject != NULL && --subject->refs == 0) {
+        pl_rows_deinit(&subject->rows);
+        arena_destroy(subject->arena);
+        status_free(subject->error);
+        mem_free(subject);
+    }
+}
+
+static void places_clear(struct pl_places *places)
+{
+    for (int i = 0; i < places->count; i++) {
+        subject_unref(places->v[i].subject);
+    }
+    mem_free(places->v);
+    *places = (struct pl_places){0};
+}
 
 static struct status *run_all(struct fiber *f, struct walk *w, const struct pl_statement *s);
 
@@ -23,96 +92,102 @@ static struct status *holds(struct fiber *f, struct walk *w, const struct pl_sql
     return NULL;
 }
 
-static struct status *run_if(struct fiber *f, struct walk *w, const struct pl_statement *s)
+static struct status *run_if(struct fiber *f, struct walk *w, struct pl_place *here)
 {
-    for (const struct pl_branch *b = s->branches; b != NULL; b = b->next) {
+    for (const struct pl_branch *b = here->statement->branches; b != NULL && here->branch == NULL;
+         b = b->next) {
         bool is_it = false;
         TRY(holds(f, w, b->test, &is_it));
-        if (is_it) {
-            return run_all(f, w, b->body);
-        }
+        here->branch = is_it ? b : NULL;
     }
-    return NULL;
+    return here->branch != NULL ? run_all(f, w, here->branch->body) : NULL;
 }
 
 /* ---- blocks ---- */
 
-static struct status *handle(struct fiber *f, struct walk *w, const struct pl_statement *s,
-                             const struct pl_branch *handler, const struct status *error)
+static struct status *run_handler(struct fiber *f, struct walk *w, const struct pl_place *here)
 {
-    TRY(pl_assign(f, &w->frame, s->targets->variable, TYPE_TEXT,
-                  datum_bytes(slice_str(error->sqlstate))));
-    TRY(pl_assign(f, &w->frame, s->targets->next->variable, TYPE_TEXT,
-                  datum_bytes(slice_str(error->message))));
     const struct status *outer = w->frame.handled;
-    w->frame.handled = error;
-    struct status *st = run_all(f, w, handler->body);
+    w->frame.handled = here->subject->error;
+    struct status *st = run_all(f, w, here->branch->body);
     w->frame.handled = outer;
     return st;
 }
 
-static struct status *run_block(struct fiber *f, struct walk *w, const struct pl_statement *s)
+static struct status *run_guarded(struct fiber *f, struct walk *w, struct pl_place *here)
 {
-    TRY(run_all(f, w, s->declarations));
-    if (s->branches == NULL) {
-        return run_all(f, w, s->body);
-    }
-    struct session *session = w->frame.s;
-    int mark = session->savepoint_count;
-    TRY(savepoint_take(session, ""));
+    const struct pl_statement *s = here->statement;
+    struct inner_block block;
+    TRY(inner_block_begin(f, w->frame.s, &block));
     struct status *error = run_all(f, w, s->body);
-    const struct pl_branch *handler = error != NULL && session->txn != NULL ? s->branches : NULL;
-    while (handler != NULL && !pl_catches(handler->conditions, error)) {
-        handler = handler->next;
+    here->branch = error != NULL ? s->branches : NULL;
+    while (here->branch != NULL && !pl_catches(here->branch->conditions, error)) {
+        here->branch = here->branch->next;
     }
-    struct status *st = handler != NULL ? savepoint_return(f, session, mark) : NULL;
-    savepoints_drop(session, mark);
-    if (handler == NULL) {
+    struct status *st = here->branch != NULL ? inner_block_undo(f, w->frame.s, &block) : NULL;
+    inner_block_end(w->frame.s, &block);
+    if (here->branch == NULL) {
         return error;
     }
-    st = st != NULL ? st : handle(f, w, s, handler, error);
-    status_free(error);
-    return st;
+    here->subject = subject_create();
+    here->subject->error = error;
+    TRY(st);
+    TRY(pl_assign(f, &w->frame, s->targets->variable, TYPE_TEXT,
+                  datum_bytes(slice_str(error->sqlstate))));
+    TRY(pl_assign(f, &w->frame, s->targets->next->variable, TYPE_TEXT,
+                  datum_bytes(slice_str(error->message))));
+    return run_handler(f, w, here);
 }
 
-static struct status *run_commit(struct fiber *f, struct pl_frame *fr)
+static struct status *run_block(struct fiber *f, struct walk *w, struct pl_place *here)
 {
-    if (!fr->may_commit || fr->s->savepoint_count > 0) {
-        return status_sql(INVALID, "2D000", "%s",
-                          fr->may_commit ? "cannot commit while a subtransaction is active"
-                                         : "invalid transaction termination");
+    const struct pl_statement *s = here->statement;
+    if (here->is_resumed) { /* a body that has handlers cannot commit */
+        return here->branch != NULL ? run_handler(f, w, here) : run_all(f, w, s->body);
     }
-    TRY(session_end_implicit(f, fr->s));
-    session_statement_comes(fr->s, MOVE_QUERY);
+    TRY(run_all(f, w, s->declarations));
+    return s->branches != NULL ? run_guarded(f, w, here) : run_all(f, w, s->body);
+}
+
+static struct status *run_commit(struct walk *w)
+{
+    if (!w->frame.may_commit || w->frame.s->inner.blocks > 0) {
+        return status_sql(INVALID, "2D000", "%s",
+                          w->frame.may_commit ? "cannot commit while a subtransaction is active"
+                                              : "invalid transaction termination");
+    }
+    w->leaving = PL_COMMIT;
     return NULL;
 }
 
 /* ---- loops ---- */
 
-static struct status *turn(struct fiber *f, struct walk *w, const struct pl_statement *loop,
+static struct status *turn(struct fiber *f, struct walk *w, struct pl_place *loop,
                            bool *out_goes_on)
 {
-    TRY(run_all(f, w, loop->body));
+    loop->is_resumed = false;
+    TRY(run_all(f, w, loop->statement->body));
     *out_goes_on = w->leaving == PL_NULL || w->leaving == PL_CONTINUE;
-    w->leaving = w->leaving == PL_RETURN ? PL_RETURN : PL_NULL;
+    w->leaving = w->leaving == PL_EXIT || w->leaving == PL_CONTINUE ? PL_NULL : w->leaving;
     arena_reset(w->frame.scratch);
     TRY(fiber_yield(f));
     return fiber_check(f);
 }
 
-static struct status *run_while(struct fiber *f, struct walk *w, const struct pl_statement *s)
+static struct status *run_while(struct fiber *f, struct walk *w, struct pl_place *here)
 {
     for (bool goes_on = true; goes_on;) {
-        TRY(holds(f, w, s->sql, &goes_on));
-        TRY(goes_on ? turn(f, w, s, &goes_on) : NULL);
+        TRY(here->is_resumed ? NULL : holds(f, w, here->statement->sql, &goes_on));
+        TRY(goes_on ? turn(f, w, here, &goes_on) : NULL);
     }
     return NULL;
 }
 
-static struct status *run_range(struct fiber *f, struct walk *w, const struct pl_statement *s)
+static struct status *open_range(struct fiber *f, struct walk *w, struct pl_place *here)
 {
     static const char *const names[] = {"lower bound", "upper bound", "BY value"};
-    int64_t v[3] = {0, 0, 1}, sign = s->is_reverse ? -1 : 1;
+    const struct pl_statement *s = here->statement;
+    int64_t v[3] = {0, 0, 1};
     const struct pl_sql *q = s->arguments;
     for (int i = 0; i < 3 && q != NULL; i++, q = q->next) {
         struct pl_field given = {0};
@@ -125,32 +200,25 @@ static struct status *run_range(struct fiber *f, struct walk *w, const struct pl
     if (v[2] <= 0) {
         return status_sql(INVALID, "22023", "BY value of FOR loop must be greater than zero");
     }
-    bool goes_on = true;
-    for (int64_t i = v[0]; goes_on && sign * i <= sign * v[1]; i += sign * v[2]) {
-        TRY(pl_assign(f, &w->frame, s->targets->variable, TYPE_INT4, datum_int(i)));
-        TRY(turn(f, w, s, &goes_on));
-    }
-    pl_set_found(&w->frame, sign * v[0] <= sign * v[1]);
+    here->at = v[0];
+    here->last = v[1];
+    here->step = s->is_reverse ? -v[2] : v[2];
     return NULL;
 }
 
-static struct status *over_rows(struct fiber *f, struct walk *w, const struct pl_statement *s,
-                                struct pl_rows *rows)
+static struct status *open_rows(struct fiber *f, struct walk *w, struct pl_place *here)
 {
-    bool goes_on = true;
-    TRY(rows->spool.rows == 0 ? pl_assign_row(f, &w->frame, s->targets, rows, 0) : NULL);
-    for (int64_t i = 0; goes_on && i < rows->spool.rows; i++) {
-        TRY(pl_assign_row(f, &w->frame, s->targets, rows, i));
-        TRY(turn(f, w, s, &goes_on));
-    }
-    pl_set_found(&w->frame, rows->spool.rows > 0);
-    return NULL;
+    struct pl_rows *rows = &here->subject->rows;
+    rows->keep = INT64_MAX;
+    TRY(pl_query(f, &w->frame, here->statement, rows));
+    here->last = rows->spool.rows - 1;
+    return here->last < 0 ? pl_assign_row(f, &w->frame, here->statement->targets, rows, 0) : NULL;
 }
 
-static struct status *run_foreach(struct fiber *f, struct walk *w, const struct pl_statement *s)
+static struct status *open_array(struct fiber *f, struct walk *w, struct pl_place *here)
 {
     struct pl_field given = {0};
-    TRY(pl_eval(f, &w->frame, s->sql, 0, &given));
+    TRY(pl_eval(f, &w->frame, here->statement->sql, 0, &given));
     if (given.value.is_null) {
         return status_sql(INVALID, "22004", "FOREACH expression must not be null");
     }
@@ -158,19 +226,55 @@ static struct status *run_foreach(struct fiber *f, struct walk *w, const struct 
         return status_sql(INVALID, "42804", "FOREACH expression must yield an array, not type %s",
                           type_shown(w->frame.scratch, &w->frame.s->io, given.type, -1));
     }
-    struct arena *a = arena_create(0);
-    struct datum array = datum_copy(a, given.type, &given.value);
+    struct subject *subject = here->subject;
+    subject->arena = arena_create(0);
+    struct datum array = datum_copy(subject->arena, given.type, &given.value);
     int n;
-    const struct datum *elements = array_elements(a, &array, &n);
-    struct status *st = NULL;
-    bool goes_on = true;
-    for (int i = 0; i < n && goes_on && st == NULL; i++) {
-        st = pl_assign(f, &w->frame, s->targets->variable, type_element(given.type), elements[i]);
-        st = st != NULL ? st : turn(f, w, s, &goes_on);
+    subject->elements = array_elements(subject->arena, &array, &n);
+    subject->element_type = type_element(given.type);
+    here->last = n - 1;
+    return NULL;
+}
+
+static struct status *open_for(struct fiber *f, struct walk *w, struct pl_place *here)
+{
+    if (here->statement->kind == PL_FOR_RANGE) {
+        return open_range(f, w, here);
     }
-    arena_destroy(a);
-    pl_set_found(&w->frame, n > 0);
-    return st;
+    here->step = 1;
+    here->subject = subject_create();
+    return here->statement->kind == PL_FOR_ROWS ? open_rows(f, w, here) : open_array(f, w, here);
+}
+
+static struct status *assign_next(struct fiber *f, struct pl_frame *fr, const struct pl_place *here)
+{
+    const struct pl_target *targets = here->statement->targets;
+    switch (here->statement->kind) {
+    case PL_FOR_RANGE:
+        return pl_assign(f, fr, targets->variable, TYPE_INT4, datum_int(here->at));
+    case PL_FOR_ROWS:
+        return pl_assign_row(f, fr, targets, &here->subject->rows, here->at);
+    default:
+        return pl_assign(f, fr, targets->variable, here->subject->element_type,
+                         here->subject->elements[here->at]);
+    }
+}
+
+/* FOR over integers or rows, and FOREACH. */
+static struct status *run_for(struct fiber *f, struct walk *w, struct pl_place *here)
+{
+    bool is_found = false, goes_on = true;
+    TRY(here->is_resumed ? NULL : open_for(f, w, here));
+    while (goes_on && (here->step > 0 ? here->at <= here->last : here->at >= here->last)) {
+        is_found = true;
+        TRY(here->is_resumed ? NULL : assign_next(f, &w->frame, here));
+        TRY(turn(f, w, here, &goes_on));
+        here->at += goes_on ? here->step : 0;
+    }
+    if (w->leaving != PL_COMMIT) {
+        pl_set_found(&w->frame, is_found);
+    }
+    return NULL;
 }
 
 /* ---- SQL ---- */
@@ -208,11 +312,10 @@ static struct status *take_result(struct fiber *f, struct pl_frame *fr,
 
 static struct status *run_sql(struct fiber *f, struct walk *w, const struct pl_statement *s)
 {
-    struct pl_rows rows = {.keep = s->kind == PL_FOR_ROWS ? INT64_MAX : s->targets != NULL};
+    struct pl_rows rows = {.keep = s->targets != NULL};
     struct status *st = pl_query(f, &w->frame, s, &rows);
     if (st == NULL) {
-        st = s->kind == PL_FOR_ROWS ? over_rows(f, w, s, &rows)
-                                    : take_result(f, &w->frame, s, &rows);
+        st = take_result(f, &w->frame, s, &rows);
     }
     pl_rows_deinit(&rows);
     return st;
@@ -314,26 +417,26 @@ static struct status *run_assert(struct fiber *f, struct walk *w, const struct p
 
 /* ---- statements ---- */
 
-static struct status *run_one(struct fiber *f, struct walk *w, const struct pl_statement *s)
+static struct status *run_one(struct fiber *f, struct walk *w, struct pl_place *here)
 {
+    const struct pl_statement *s = here->statement;
     struct pl_frame *fr = &w->frame;
     struct pl_field v = {.type = TYPE_UNKNOWN, .value = DATUM_NULL};
     bool leaves = false;
     switch (s->kind) {
     case PL_BLOCK:
-        return run_block(f, w, s);
+        return run_block(f, w, here);
     case PL_ASSIGN:
         TRY(s->sql != NULL ? pl_eval(f, fr, s->sql, 0, &v) : NULL);
         return pl_assign(f, fr, s->targets->variable, v.type, v.value);
     case PL_IF:
-        return run_if(f, w, s);
+        return run_if(f, w, here);
     case PL_WHILE:
-        return run_while(f, w, s);
+        return run_while(f, w, here);
     case PL_FOR_RANGE:
-        return run_range(f, w, s);
     case PL_FOREACH:
-        return run_foreach(f, w, s);
     case PL_FOR_ROWS:
+        return run_for(f, w, here);
     case PL_SQL:
     case PL_PERFORM:
         return run_sql(f, w, s);
@@ -350,23 +453,80 @@ static struct status *run_one(struct fiber *f, struct walk *w, const struct pl_s
     case PL_ROW_COUNT:
         return pl_assign(f, fr, s->targets->variable, TYPE_INT8, datum_int(fr->row_count));
     case PL_COMMIT:
-        return run_commit(f, fr);
+        return here->is_resumed ? NULL : run_commit(w);
     case PL_NULL:
         break;
     }
     return NULL;
 }
 
+static struct status *at_line(struct status *st, const struct pl_statement *s)
+{
+    return st != NULL && st->context == NULL
+               ? status_context(st, "PL/pgSQL function inline_code_block line %d", s->line)
+               : st;
+}
+
+/* The place at which a list of statements goes on: `next`, unless the checkpoint lies in it. */
+static struct pl_place enter(struct walk *w, const struct pl_statement *next)
+{
+    if (w->unresumed == 0) {
+        return (struct pl_place){.statement = next};
+    }
+    struct pl_place place = w->checkpoint.places.v[--w->unresumed];
+    place.is_resumed = true;
+    if (place.subject != NULL) {
+        place.subject->refs++;
+    }
+    return place;
+}
+
 static struct status *run_all(struct fiber *f, struct walk *w, const struct pl_statement *s)
 {
-    for (; s != NULL && w->leaving == PL_NULL; s = s->next) {
+    while (s != NULL && w->leaving == PL_NULL) {
+        struct pl_place here = enter(w, s);
         arena_reset(w->frame.scratch);
-        struct status *st = run_one(f, w, s);
-        if (st != NULL && st->context == NULL) {
-            st = status_context(st, "PL/pgSQL function inline_code_block line %d", s->line);
+        struct status *st = at_line(run_one(f, w, &here), here.statement);
+        if (st == NULL && w->leaving == PL_COMMIT) {
+            struct pl_places *p = &w->stopped;
+            p->v = mem_realloc(p->v, sizeof(*p->v) * (size_t)(p->count + 1));
+            p->v[p->count++] = here;
+        } else {
+            subject_unref(here.subject);
         }
         TRY(st);
+        s = here.statement->next;
     }
+    return NULL;
+}
+
+/* ---- the call ---- */
+
+/* One try of one transaction. */
+static struct status *run_from_checkpoint(struct fiber *f, struct call *call)
+{
+    struct walk *w = CONTAINER_OF(call, struct walk, call);
+    pl_copy_values(w->frame.slots, w->checkpoint.slots, w->slot_count);
+    w->frame.row_count = w->checkpoint.row_count;
+    w->leaving = PL_NULL;
+    w->unresumed = w->checkpoint.places.count;
+    places_clear(&w->stopped);
+    return run_all(f, w, w->block);
+}
+
+static struct status *run_transactions(struct fiber *f, struct walk *w)
+{
+    do {
+        places_clear(&w->checkpoint.places);
+        w->checkpoint.places = w->stopped;
+        w->stopped = (struct pl_places){0};
+        pl_copy_values(w->checkpoint.slots, w->frame.slots, w->slot_count);
+        w->checkpoint.row_count = w->frame.row_count;
+        struct status *st = call_run(f, w->frame.s, &w->call);
+        if (st != NULL) {
+            return w->stopped.count > 0 ? at_line(st, w->stopped.v[0].statement) : st;
+        }
+    } while (w->leaving == PL_COMMIT);
     return NULL;
 }
 
@@ -391,38 +551,39 @@ static struct status *body_of(const PgQuery__DoStmt *d, const char **out)
 static struct status *run_body(struct fiber *f, struct walk *w, struct arena *a, const char *text)
 {
     struct pl_statement *block = NULL;
-    int slots = 0;
-    TRY(pl_parse(f, a, text, &block, &slots));
+    TRY(pl_parse(f, a, text, &block, &w->slot_count));
     TRY(meta_refresh(f, w->frame.s->router->meta)); /* types of variables are looked up unplanned */
-    w->frame.slots = ARENA_ARRAY(a, struct pl_value, slots);
+    w->block = block;
+    w->frame.slots = ARENA_ARRAY(a, struct pl_value, w->slot_count);
+    w->checkpoint.slots = ARENA_ARRAY(a, struct pl_value, w->slot_count);
     w->frame.scratch = arena_create(0);
     pl_set_found(&w->frame, false);
-    struct status *st = run_all(f, w, block);
-    for (int i = 0; i < slots; i++) {
+    struct status *st = run_transactions(f, w);
+    places_clear(&w->stopped);
+    places_clear(&w->checkpoint.places);
+    for (int i = 0; i < w->slot_count; i++) {
         arena_destroy(w->frame.slots[i].arena);
+        arena_destroy(w->checkpoint.slots[i].arena);
     }
     arena_destroy(w->frame.scratch);
     return st;
 }
 
-struct status *pl_do(struct fiber *f, struct session *s, const void *node, struct sink *sink)
+struct status *pl_do(struct fiber *f, struct session *s, const struct parsed *p, int i,
+                     struct sink *sink)
 {
     const char *text = NULL;
-    TRY(body_of(((const PgQuery__Node *)node)->do_stmt, &text));
+    TRY(body_of(((const PgQuery__Node *)parsed_node(p, i))->do_stmt, &text));
     if (fiber_stack_left() < STACK_NEEDED) {
         return status_sql(LIMIT, "54001", "stack depth limit exceeded");
     }
-    bool is_alone = s->state == STATE_ONE;
-    if (is_alone) { /* its statements are one transaction, as those of one query are */
-        session_move(s, MOVE_QUERY);
-    }
-    struct walk w = {.frame = {.s = s, .client = sink, .may_commit = is_alone}};
+    struct walk w = {.call = {.sql = parsed_text(p, i), .run = run_from_checkpoint},
+                     .frame = {.s = s, .client = sink, .may_commit = call_is_alone(s)}};
     struct arena *a = arena_create(0);
     struct status *st = run_body(f, &w, a, text);
     arena_destroy(a);
     if (st != NULL) {
         return status_at(st, 0); /* a position is not one in the client's text */
     }
-    TRY(is_alone ? session_end_implicit(f, s) : NULL);
     return sink->complete(f, sink, "DO");
 }

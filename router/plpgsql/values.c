@@ -1,6 +1,5 @@
 /* SQL on behalf of a block: variables go in as parameters, rows come back through a sink. */
 #include "values.h"
-#include "observe/watch.h"
 
 #include <stdlib.h>
 
@@ -84,73 +83,34 @@ static struct status *load_row(struct fiber *f, struct pl_rows *r, int64_t row)
 
 /* ---- running ---- */
 
-struct call {
-    struct portal portal;
-    struct parsed *parsed;
-    int i;
-    struct slice cache_key;
-    struct plan_variables variables;
-    int n;
+struct query_call {
+    struct inner_statement statement;
     type_oid *types;
     struct datum *values;
 };
 
-static struct call *call_new(struct arena *a, int n)
+static struct query_call *call_new(struct arena *a, int n)
 {
-    struct call *c = ARENA_NEW(a, struct call);
-    c->types = ARENA_ARRAY(a, type_oid, n + 1);
-    c->values = ARENA_ARRAY(a, struct datum, n + 1);
+    struct query_call *c = ARENA_NEW(a, struct query_call);
+    c->statement.types = c->types = ARENA_ARRAY(a, type_oid, n + 1);
+    c->statement.values = c->values = ARENA_ARRAY(a, struct datum, n + 1);
     return c;
 }
 
-static void call_add(struct call *c, const struct pl_field *parameter)
+static void call_add(struct query_call *c, const struct pl_field *parameter)
 {
-    c->types[c->n] = parameter->type;
-    c->values[c->n++] = parameter->value;
+    c->types[c->statement.nparams] = parameter->type;
+    c->values[c->statement.nparams++] = parameter->value;
 }
 
-static struct status *call_plan(struct fiber *f, struct portal *p)
+static struct status *run_inner(struct fiber *f, struct pl_frame *fr, const struct query_call *c,
+                                struct pl_rows *rows)
 {
-    struct call *c = CONTAINER_OF(p, struct call, portal);
-    struct session *s = p->run.s;
-    struct plan *plan;
-    s->variables = &c->variables;
-    struct status *st = session_plan(f, s, c->cache_key, &c->parsed, c->i, c->types, c->n, &plan);
-    s->variables = NULL;
-    TRY(st);
-    plan_unref(p->plan);
-    p->plan = plan;
-    return NULL;
-}
-
-static struct status *call_run(struct fiber *f, struct pl_frame *fr, struct call *c,
-                               struct pl_rows *rows)
-{
-    enum stmt_kind kind = parsed_kind(c->parsed, c->i);
-    if (kind == STMT_TXN || kind == STMT_COPY) {
-        return status_new(UNSUPPORTED, "%s in PL/pgSQL",
-                          kind == STMT_TXN ? "unsupported transaction command"
-                                           : "cannot COPY to/from client");
-    }
-    struct slice text = fr->s->text;
-    struct status *st;
     rows_restart(rows, fr->client);
-    if (kind == STMT_QUERY) {
-        struct watch w;
-        watch_begin(fr->s, &w, parsed_text(c->parsed, c->i));
-        portal_init(&c->portal, fr->s, NULL, c->values, c->n);
-        c->portal.replan = call_plan;
-        st = call_plan(f, &c->portal);
-        st = watch_end(fr->s, st != NULL ? st : portal_run_all(f, &c->portal, &rows->sink));
-    } else {
-        st = execute_statement(f, fr->s, parsed_text(c->parsed, c->i), c->parsed, c->i, NULL,
-                               &rows->sink);
-    }
-    fr->s->text = text;
-    return st;
+    return inner_run(f, fr->s, &c->statement, &rows->sink);
 }
 
-static struct status *add_variable(struct call *c, const struct pl_frame *fr,
+static struct status *add_variable(struct query_call *c, const struct pl_frame *fr,
                                    const struct pl_variable *v, const PgQuery__ColumnRef *ref)
 {
     const struct pl_value *value = &fr->slots[v->slot];
@@ -170,14 +130,14 @@ static struct status *add_variable(struct call *c, const struct pl_frame *fr,
 static struct status *run_static(struct fiber *f, struct pl_frame *fr, const struct pl_sql *q,
                                  struct pl_rows *rows)
 {
-    struct call *c = call_new(fr->scratch, q->nuses);
-    c->parsed = q->parsed;
-    c->cache_key = q->cache_key;
-    c->variables = (struct plan_variables){q->nuses, (const void *const *)q->names};
+    struct query_call *c = call_new(fr->scratch, q->nuses);
+    c->statement.parsed = q->parsed;
+    c->statement.cache_key = q->cache_key;
+    c->statement.variables = (struct plan_variables){q->nuses, (const void *const *)q->names};
     for (int i = 0; i < q->nuses; i++) {
         TRY(add_variable(c, fr, q->uses[i], q->names[i]));
     }
-    return call_run(f, fr, c, rows);
+    return run_inner(f, fr, c, rows);
 }
 
 static struct status *run_dynamic(struct fiber *f, struct pl_frame *fr,
@@ -192,19 +152,20 @@ static struct status *run_dynamic(struct fiber *f, struct pl_frame *fr,
     for (const struct pl_sql *q = s->arguments; q != NULL; q = q->next) {
         n++;
     }
-    struct call *c = call_new(fr->scratch, n);
+    struct query_call *c = call_new(fr->scratch, n);
     for (const struct pl_sql *q = s->arguments; q != NULL; q = q->next) {
         struct pl_field argument = {0};
         TRY(pl_eval(f, fr, q, 0, &argument));
         call_add(c, &argument);
     }
-    TRY(parse_sql(f, slice_str(text), &c->parsed));
+    struct inner_statement *q = &c->statement;
+    TRY(parse_sql(f, slice_str(text), &q->parsed));
     struct status *st = NULL;
-    for (; c->i < parsed_count(c->parsed) && st == NULL; c->i++) {
-        c->cache_key = parsed_text(c->parsed, c->i);
-        st = call_run(f, fr, c, rows);
+    for (; q->index < parsed_count(q->parsed) && st == NULL; q->index++) {
+        q->cache_key = parsed_text(q->parsed, q->index);
+        st = run_inner(f, fr, c, rows);
     }
-    parsed_free(c->parsed);
+    parsed_free(q->parsed);
     return st;
 }
 
@@ -307,6 +268,17 @@ static void store(struct pl_value *v, const struct pl_field *fields, int n)
     for (int i = 0; i < n; i++) {
         v->fields[i] = (struct pl_field){arena_strdup(v->arena, fields[i].name), fields[i].type,
                                          datum_copy(v->arena, fields[i].type, &fields[i].value)};
+    }
+}
+
+void pl_copy_values(struct pl_value *to, const struct pl_value *from, int count)
+{
+    for (int i = 0; i < count; i++) {
+        if (from[i].fields != NULL) {
+            store(&to[i], from[i].fields, from[i].n);
+        } else {
+            to[i].fields = NULL;
+        }
     }
 }
 

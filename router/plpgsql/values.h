@@ -4,7 +4,7 @@
 
 #include "tree.h"
 
-#include "session/session_internal.h"
+#include "session/inner.h"
 
 struct pl_field {
     const char *name;
@@ -55,6 +55,7 @@ struct status *pl_assign(struct fiber *f, struct pl_frame *fr, const struct pl_v
 /* A row that is not there is all NULL. */
 struct status *pl_assign_row(struct fiber *f, struct pl_frame *fr, const struct pl_target *targets,
                              struct pl_rows *rows, int64_t row) STATUS_MUST_CHECK;
+void pl_copy_values(struct pl_value *to, const struct pl_value *from, int count);
 void pl_set_found(struct pl_frame *fr, bool is_found);
 
 #endif

@@ -451,6 +451,10 @@ static struct status *take(struct fiber *f, struct session *s, const struct advi
                            int mode, bool is_txn, bool waits, bool *out_got)
 {
     struct advisory_hold *h = find(s, name);
+    if (!is_txn) {
+        s->advisory.takes++;
+        replay_effect(s, mode == EXCLUSIVE ? "lock" : "share", slice_make(name, sizeof(*name)));
+    }
     if (has(h, mode) && s->replay.is_running) {
         *out_got = true; /* as the first time */
         return NULL;

@@ -40,6 +40,7 @@ struct session_advisory {
     struct advisory_hold *holds;
     struct advisory_undo *undo;
     int undo_count, undo_cap;
+    uint64_t takes; /* requests for locks of the session, so far */
     bool has_taken; /* some hold's taken[] or spare[] is not 0 */
 };
 

@@ -8,11 +8,15 @@
  *
  * The lowest rung that may help is taken; one that does not hold leads to the next. Once the client
  * has been told something of the statement only REPLAY is left, which leaves out what it knows.
+ *
+ * An inner statement (inner.h) takes only PLAN and SAME_TXN. What those do not mend goes to the
+ * client's statement, which then runs again with all its inner statements.
  */
 #include "session_internal.h"
 
 #include "schema/schema_waits.h"
 
+#include "base/check.h"
 #include "base/metrics.h"
 
 #define TRIES_MAX 30
@@ -74,9 +78,27 @@ static struct status *plan_anew(struct fiber *f, struct attempt *a)
 
 /* ---- the rungs ---- */
 
+/* Whether the rung can take back what inner statements have done. */
+static bool can_undo_inner(const struct attempt *a, enum again rung)
+{
+    const struct session *s = a->s;
+    if (a->is_inner && (rung > AGAIN_SAME_TXN || s->advisory.takes != a->start.advisory_takes)) {
+        return false; /* only the client's statement knows which locks earlier tries have taken */
+    }
+    if (s->inner.count == a->start.inner_count) {
+        return true;
+    }
+    /* Schema changes and descriptors of large objects are undone only with the transaction. */
+    return !s->inner.is_unrepeatable &&
+           (rung > AGAIN_SAME_TXN || (s->schema == NULL && s->descriptors.n == 0));
+}
+
 static bool may_take(const struct attempt *a, const struct status *st, enum again rung)
 {
     const struct session *s = a->s;
+    if (!can_undo_inner(a, rung)) {
+        return false;
+    }
     bool is_free = (a->rungs & 1U << rung) != 0 && !a->told.has_sent && a->tries < TRIES_MAX;
     bool is_conflict =
         st->code == STATUS_CONFLICT && settings_values(a->s)->auto_retry && !a->told.is_different;
@@ -134,6 +156,37 @@ static struct status *make(struct fiber *f, struct attempt *a, enum again rung)
     return pause(f, a);
 }
 
+static struct attempt_start note_start(const struct session *s)
+{
+    const struct replay_step *step = s->replay.drawing;
+    return (struct attempt_start){.settings = s->undo_count,
+                                  .deferred_modes = s->deferred.nmodes,
+                                  .notify = s->notify.now,
+                                  .inner_count = s->inner.count,
+                                  .notice_at = s->told != NULL ? s->told->notice_at : 0,
+                                  .drawn_at = s->replay.drawn_at,
+                                  .effects = step != NULL ? step->effects : (struct digest){0},
+                                  .advisory_takes = s->advisory.takes};
+}
+
+/* Takes back what the last try has done to the session. */
+static void return_to_start(const struct attempt *a)
+{
+    struct session *s = a->s;
+    settings_undo_to(s, a->start.settings);
+    notify_undo_to(s, a->start.notify);
+    if (s->deferred.nmodes > a->start.deferred_modes) {
+        s->deferred.nmodes = a->start.deferred_modes;
+    }
+    if (a->is_inner) {
+        s->told->notice_at = a->start.notice_at;
+        s->replay.drawn_at = a->start.drawn_at;
+        if (s->replay.drawing != NULL) {
+            s->replay.drawing->effects = a->start.effects;
+        }
+    }
+}
+
 static struct status *climb(struct fiber *f, struct attempt *a)
 {
     struct status *st = a->step(f, a);
@@ -154,6 +207,7 @@ static struct status *climb(struct fiber *f, struct attempt *a)
                 continue;
             }
         }
+        return_to_start(a);
         st = a->step(f, a);
         rung = AGAIN_NO;
     }
@@ -164,17 +218,44 @@ struct status *again_run(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
     struct told *outer = s->told;
-    s->told = &a->told;
-    if (outer == NULL) {
-        notify_statement_begin(s);
+    a->is_inner = s->inner.depth > 0;
+    s->inner.count += a->is_inner;
+    a->start = note_start(s);
+    if (a->is_inner) {
+        ASSERT(outer != NULL); /* its notices count as those of the client's statement */
+    } else {
+        s->told = &a->told;
     }
     struct status *st = climb(f, a);
+    if (a->has_entered) {
+        txn_inner_end(s->txn);
+        a->has_entered = false;
+    }
     if (outer == NULL) {
         advisory_tried(f, s);
+        replay_rewind(s, NULL);
+        s->inner.is_unrepeatable = false;
     }
     told_deinit(&a->told);
     s->told = outer;
     return st;
+}
+
+void again_forbid(struct session *s)
+{
+    s->inner.count++;
+    s->inner.is_unrepeatable = true;
+    replay_give_up(s);
+}
+
+void attempt_try(struct attempt *a, struct replay_step *step)
+{
+    a->has_begun = true;
+    told_try(&a->told);
+    if (!a->is_inner) {
+        advisory_try(a->s);
+        replay_rewind(a->s, step);
+    }
 }
 
 struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct plan *plan,
@@ -187,14 +268,15 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
         session_move(s, MOVE_ONE);
     }
     TRY(session_need_txn(s, a->is_implicit, a->is_alone && read_only));
+    if (a->is_inner && !a->has_entered) {
+        txn_inner_begin(s->txn);
+        a->has_entered = true;
+    }
     a->has_begun = true;
     descriptors_statement_begin(&s->descriptors);
     TRY(plan != NULL ? session_statement_begin(f, s, plan) : txn_statement_begin(f, s->txn));
     s->block_has_query = true;
-    advisory_try(s);
-    notify_try(s);
-    told_try(&a->told);
-    replay_rewind(s, step);
+    attempt_try(a, step);
     replay_use_snapshot(s, step);
     return plan != NULL ? past_check_plan(s, plan) : NULL;
 }

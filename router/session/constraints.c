@@ -97,25 +97,8 @@ struct status *constraints_statement(struct fiber *f, struct session *s, const v
 
 /* ---- in a replay ---- */
 
-struct status *constraints_again(struct fiber *f, struct session *s, struct replay_step *x)
+struct status *constraints_again(struct fiber *f, struct session *s, const struct replay_step *x)
 {
-    if (x->kind == REPLAY_CONSTRAINTS) {
-        return set_modes(f, s, x->modes, x->nmodes);
-    }
-    if (x->kind == REPLAY_SAVEPOINT) {
-        x->deferred = deferred_mark(&s->deferred);
-        for (int i = 0; i < s->savepoint_count; i++) {
-            if (s->savepoints[i].id == x->savepoint) {
-                s->savepoints[i].deferred = x->deferred;
-            }
-        }
-        return NULL;
-    }
-    ASSERT(x->kind == REPLAY_ROLLBACK_TO);
-    for (const struct replay_step *y = s->replay.first; y != x; y = y->next) {
-        if (y->kind == REPLAY_SAVEPOINT && y->savepoint == x->savepoint) {
-            deferred_return(&s->deferred, y->deferred);
-        }
-    }
-    return NULL;
+    ASSERT(x->kind == REPLAY_CONSTRAINTS);
+    return set_modes(f, s, x->modes, x->nmodes);
 }

@@ -206,7 +206,7 @@ static struct status *run_ddl(struct fiber *f, struct session *s, struct parsed 
     struct ddl d = {.run = {.s = s,
                             .step = ddl_step,
                             .rungs = 1U << AGAIN_NEW_TXN,
-                            .is_alone = s->state == STATE_ONE,
+                            .is_alone = s->state == STATE_ONE && s->inner.depth == 0,
                             .is_schema_change = true},
                     .parsed = p,
                     .i = i,
@@ -277,7 +277,7 @@ static struct status *run_by_kind(struct fiber *f, struct session *s, struct sli
     case STMT_COPY:
         return copy_statement(f, s, p, i, sink);
     case STMT_DO:
-        return session_hooks(s)->run_do(f, s, n, sink);
+        return session_hooks(s)->run_do(f, s, p, i, sink);
     case STMT_NOTIFY:
         return notify_statement(f, s, n, sink);
     case STMT_NOOP:
@@ -473,18 +473,22 @@ void execute_txn_begins(struct session *s)
     fiber_set_deadline(s->running, at);
 }
 
+struct status *execute_changed_table(struct status *st)
+{
+    status_free(st);
+    return status_hint(status_new(CONFLICT, "could not serialize access: a table was changed "
+                                            "while the statement ran"),
+                       "The transaction might succeed if retried.");
+}
+
 struct status *execute_leave(struct fiber *f, struct session *s, struct status *st)
 {
     s->running = NULL;
     s->sink = NULL;
     fiber_set_deadline(f, s->outer_deadline);
     identity_censor(s, st);
-    if (status_is(st,
-                  STATUS_MOVED)) { /* too late to plan it again: rows of it were sent or taken */
-        status_free(st);
-        return status_hint(status_new(CONFLICT, "could not serialize access: a table was changed "
-                                                "while the statement ran"),
-                           "The transaction might succeed if retried.");
+    if (status_is(st, STATUS_MOVED)) {
+        return execute_changed_table(st);
     }
     if (status_is(st, STATUS_TIMEOUT) &&
         strcmp(st->sqlstate, "57014") == 0) { /* lock_timeout is 55P03 */

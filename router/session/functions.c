@@ -612,11 +612,7 @@ static struct status *refuse_txid(const struct session_call *c)
 static struct status *setting_function(const struct session_call *c)
 {
     char *name = arena_strndup(c->a, c->args[0].p, c->args[0].len);
-    if (c->s->replay.is_running && c->s->replay.has_set) {
-        return replay_differs(); /* what it was then is not known any more */
-    }
     if (is_named(c->func, "set_config")) {
-        replay_give_up(c->s);
         TRY(settings_set_config(c->s, datum_slice(&c->args[0]),
                                 c->args[1].is_null
                                     ? (struct slice){0}

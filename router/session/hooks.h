@@ -50,7 +50,7 @@ struct session_hooks {
     void (*logout)(struct session *s);
 
     /* Statements that a service runs. */
-    struct status *(*run_do)(struct fiber *f, struct session *s, const void *node,
+    struct status *(*run_do)(struct fiber *f, struct session *s, const struct parsed *p, int i,
                              struct sink *sink);
     struct status *(*run_archive)(struct fiber *f, struct session *s, const char *text,
                                   struct sink *sink);

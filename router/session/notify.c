@@ -57,16 +57,15 @@ static struct status *want(struct session *s, struct slice channel, struct slice
         return status_sql(INVALID, "22023", "payload string too long");
     }
     TRY(version_need(meta_version(s->router->meta), FEATURE_NOTIFY));
-    uint64_t id = hash_of(channel, payload);
+    replay_effect(s, "notify", channel);
+    replay_effect(s, "payload", payload);
     if (s->replay.is_running) {
-        int64_t ignored;
-        return replay_draw(s, id, &ignored) ? NULL : replay_differs();
+        return NULL;
     }
     if (n->wanted_bytes > NOTIFY_PENDING_BYTES) {
         return status_hint(status_sql(LIMIT, "54000", "too many notifications in one transaction"),
                            "A transaction can send %zu MB of them.", NOTIFY_PENDING_BYTES >> 20);
     }
-    replay_drawn(s, id, 0);
     if (n->now.wanted == n->wanted_cap) {
         n->wanted_cap = n->wanted_cap * 2 + 4;
         n->wanted = mem_realloc(n->wanted, sizeof(*n->wanted) * (size_t)n->wanted_cap);
@@ -81,6 +80,10 @@ static struct status *want(struct session *s, struct slice channel, struct slice
 static void change(struct session *s, const char *channel, bool is_on)
 {
     struct session_notify *n = &s->notify;
+    replay_effect(s, is_on ? "listen" : "unlisten", slice_str(channel != NULL ? channel : ""));
+    if (s->replay.is_running) {
+        return;
+    }
     if (n->now.changes == n->changes_cap) {
         n->changes_cap = n->changes_cap * 2 + 4;
         n->changes = mem_realloc(n->changes, sizeof(*n->changes) * (size_t)n->changes_cap);
@@ -100,18 +103,6 @@ void notify_undo_to(struct session *s, struct notify_marks to)
     }
     while (n->now.changes > to.changes) {
         mem_free(n->changes[--n->now.changes].channel);
-    }
-}
-
-void notify_statement_begin(struct session *s)
-{
-    s->notify.statement = s->notify.now;
-}
-
-void notify_try(struct session *s)
-{
-    if (!s->replay.is_running) {
-        notify_undo_to(s, s->notify.statement);
     }
 }
 

@@ -67,8 +67,7 @@ struct session_notify {
     struct note_wanted *wanted;
     size_t wanted_bytes;
     struct listen_change *changes;
-    struct notify_marks now;       /* how many there are */
-    struct notify_marks statement; /* how many there were before the statement under way */
+    struct notify_marks now; /* how many there are */
     int wanted_cap, changes_cap;
     bool is_written; /* in the transaction that commits */
     uint64_t from;   /* of the LISTENs that are about to be committed */
@@ -103,9 +102,6 @@ struct status *notify_statement(struct fiber *f, struct session *s, const void *
 struct status *notify_function(struct session *s, const struct func_def *fn,
                                const struct datum *args, struct arena *a, struct datum *out,
                                bool *out_known) STATUS_MUST_CHECK;
-/* Before the first try of a statement; before each. */
-void notify_statement_begin(struct session *s);
-void notify_try(struct session *s);
 void notify_undo_to(struct session *s, struct notify_marks to);
 /* Before the commit; as part of it, each time that it is tried; after it or a rollback. */
 struct status *notify_before_commit(struct fiber *f, struct session *s) STATUS_MUST_CHECK;

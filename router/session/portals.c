@@ -11,9 +11,10 @@
  * locks until all are locked, if they are not too many.
  *
  * A portal that is read in pieces gives what was there when it was opened, also when its own
- * transaction writes later: the rows that are left are then read into memory first
- * (portals_settle). Not so FOR UPDATE and SHARE: their rows are locked and read when they are
- * fetched, as PostgreSQL's are. A replay opens it anew in its place and reads up to where the
+ * transaction writes later: it reads in a view (V2). Rows FOR UPDATE and SHARE are locked when they
+ * are fetched, and left out if the transaction has written them since, as in PostgreSQL. Without a
+ * view, which needs cluster version 5, the rows that are left are read into memory before a write
+ * (portals_settle_for_write). A replay opens a portal anew in its place and reads up to where the
  * client stands.
  */
 #include "session_internal.h"
@@ -40,6 +41,7 @@ static void portal_shut(struct portal *p)
 {
     op_close(p->op);
     p->op = NULL;
+    p->view = NULL;
     p->pending = NULL;
     p->kept = (struct kept_rows){0};
     if (p->exec.env.catalog != NULL) {
@@ -61,6 +63,13 @@ void portal_deinit(struct portal *p)
 bool portal_only_reads(const struct plan *plan)
 {
     return plan_is_read_only(plan) && large_use_of_plan(plan) != LARGE_USE_WRITES;
+}
+
+/* Not where functions read large objects: a descriptor must see the latest writes. */
+static bool wants_view(const struct portal *p)
+{
+    return p->is_in_pieces && !plan_writes(p->plan) &&
+           large_use_of_plan(p->plan) == LARGE_USE_NONE && txn_has_views(p->exec.txn);
 }
 
 /* Opens it at its beginning, in the transaction of now: the one place where execution begins, and
@@ -92,7 +101,14 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
         TRY(txn_read_timestamp(f, s->txn, &ts));
         p->snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED ? ts : 0;
     }
-    TRY(plan_open(f, p->plan, &p->exec, &p->op));
+    if (wants_view(p)) {
+        TRY(txn_view_open(f, s->txn, p->work, TXN_VIEW_SKIPS_REWRITTEN, &p->view));
+        p->snapshot = 0;
+    }
+    struct txn_view *outer = txn_use_view(s->txn, p->view);
+    struct status *st = plan_open(f, p->plan, &p->exec, &p->op);
+    txn_use_view(p->exec.txn, outer);
+    TRY(st);
     p->state = PORTAL_OPEN;
     return NULL;
 }
@@ -137,7 +153,11 @@ static struct status *next_rows(struct fiber *f, struct portal *p, int64_t most,
     }
     if (p->pending == NULL && p->op != NULL) {
         uint64_t was = p->snapshot != 0 ? txn_use_snapshot(p->exec.txn, p->snapshot) : 0;
+        struct txn_view *outer = p->view != NULL ? txn_use_view(p->exec.txn, p->view) : NULL;
         struct status *st = op_next(f, p->op, &p->pending);
+        if (p->view != NULL) {
+            txn_use_view(p->exec.txn, outer);
+        }
         if (p->snapshot != 0) {
             txn_use_snapshot(p->exec.txn, was);
         }
@@ -239,12 +259,12 @@ static struct status *session_portal_check(struct fiber *f, struct portal *p)
         return status_new(MOVED, "a view of the statement has been changed");
     }
     if (s->portals != NULL && !portal_only_reads(p->plan)) {
-        TRY(portals_settle(f, s));
+        TRY(portals_settle_for_write(f, s));
     }
     if (p->is_in_pieces && !plan_writes(p->plan) && large_use_of_plan(p->plan) >= LARGE_USE_MOVES) {
         replay_give_up(s); /* a replay would make its calls before those of later statements */
     }
-    if (!p->run.is_alone) {
+    if (!p->run.is_alone && !p->run.is_inner) {
         p->step = replay_plan(s, p->plan, p->params, p->nparams, p->now_us);
         p->run.told.is_kept = p->step != NULL;
         if (p->is_in_pieces && p->step != NULL) {
@@ -265,7 +285,7 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
     if (p->state == PORTAL_READY) {
         TRY(portal_open(f, p));
     }
-    bool is_write = !portal_only_reads(p->plan);
+    bool is_write = !portal_only_reads(p->plan) || plan_notifies(p->plan);
     bool keeps =
         !p->is_in_pieces && is_write && (p->run.is_alone || plan_tag(p->plan) == PLAN_SELECT);
     while (p->left > 0) {
@@ -352,9 +372,9 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     p->run.rungs = 1U << AGAIN_REPLAY;
     if (p->state == PORTAL_READY && !p->is_checked) { /* nothing has come between its tries */
         metric_add(s->router->m_statements, 1);
-        p->now_us = session_wall_us(s);
+        p->now_us = s->inner.now_us != 0 ? s->inner.now_us : session_wall_us(s);
         p->is_in_pieces = max_rows >= 0;
-        p->run.is_alone = s->state == STATE_ONE && !p->is_in_pieces;
+        p->run.is_alone = s->state == STATE_ONE && !p->is_in_pieces && s->inner.depth == 0;
         /* Not where more is read or written than the plan's operators know of. */
         p->run.is_implicit = p->run.is_alone && !plan_notifies(p->plan) &&
                              large_use_of_plan(p->plan) == LARGE_USE_NONE;
@@ -370,8 +390,9 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
                                   : p->is_in_pieces ? p->told_now
                                                     : p->run.told.rows;
     }
-    s->replay.under_way = NULL;
-    replay_rewind(s, NULL);
+    if (!p->run.is_inner) {
+        s->replay.under_way = NULL;
+    }
     if (st != NULL) {
         p->state = PORTAL_FAILED;
     }
@@ -446,22 +467,35 @@ struct status *portal_spool(struct fiber *f, struct portal *p)
     if (p->state != PORTAL_OPEN || spool_is_on(&p->spool)) {
         return NULL;
     }
+    if (p->run.s->inner.depth > 0) { /* a retry of the call would forget that these were read */
+        again_forbid(p->run.s);
+    }
     p->is_spooled = true; /* a replay does it too */
     struct spooling x = {.run = {.s = p->run.s, .step = spool_step, .rungs = 1U << AGAIN_REPLAY},
                          .portal = p};
     return again_run(f, &x.run);
 }
 
-struct status *portals_settle(struct fiber *f, struct session *s)
+static struct status *settle(struct fiber *f, struct session *s, bool with_views)
 {
     struct portal *p, *tmp;
     HASH_ITER(hh, s->portals, p, tmp)
     {
-        if (p->op != NULL && portal_only_reads(p->plan)) {
+        if (p->op != NULL && portal_only_reads(p->plan) && (with_views || p->view == NULL)) {
             TRY(portal_spool(f, p));
         }
     }
     return NULL;
+}
+
+struct status *portals_settle(struct fiber *f, struct session *s)
+{
+    return settle(f, s, true);
+}
+
+struct status *portals_settle_for_write(struct fiber *f, struct session *s)
+{
+    return settle(f, s, false);
 }
 
 /* ---- running again for a replay: nobody gets the rows, their digest tells ---- */

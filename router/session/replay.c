@@ -8,9 +8,13 @@
  * and the session goes on; else the client hears the 40001.
  *
  * The same at the second time: now() and its like (kept times), values drawn from sequences (they
- * belong to this transaction: drawn again from `drawn`), the ids of savepoints (counted from one in
- * each transaction). Not the same: random() and other volatile functions; where their values were
- * sent the digests differ.
+ * belong to this transaction: drawn again from `drawn`), the role and all settings (each step runs
+ * under those that it had). Not the same: random() and other volatile functions; where their values
+ * were sent the digests differ.
+ *
+ * A statement that runs code (DO) is one step, and its inner statements are none. It may read other
+ * rows and take another path, because the client has seen only how it ended. What a step has done to
+ * the session, such as set_config() or NOTIFY, stands already and has to come out the same.
  *
  * Below SERIALIZABLE a transaction that was lost with a workspace (another leader, silence) has met
  * nobody: it is run again as one that was slow, in the snapshot that it had, so that also what was
@@ -19,7 +23,7 @@
  * its locks, which others may have had meanwhile. Should that not do, because somebody has changed
  * what it had locked, or the history is collected, then in new snapshots like the others.
  *
- * Never replayed: what has effects outside of the transaction (setval, set_config), statements that
+ * Never replayed: what has effects outside of the transaction (setval), statements that
  * are not plans (COPY TO, schema changes), plans of a schema that has changed since, and whatever
  * is beyond the bounds below (COPY FROM: sql.statement_mb of data in a transaction). An unknown
  * outcome (08007) is no conflict.
@@ -31,8 +35,12 @@
  */
 #include "session_internal.h"
 
+#include "inner.h"
+#include "savepoint.h"
+
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 
 #include <string.h>
 
@@ -89,7 +97,7 @@ void replay_deinit(struct session *s)
 static struct replay_step *add_step(struct session *s, enum replay_kind kind)
 {
     struct replay *r = &s->replay;
-    if (r->is_given_up || r->is_running) {
+    if (r->is_given_up || r->is_running || s->inner.depth > 0) {
         return NULL;
     }
     if (r->count >= STEPS_MAX || (r->arena != NULL && arena_used(r->arena) > BYTES_MAX) ||
@@ -101,7 +109,11 @@ static struct replay_step *add_step(struct session *s, enum replay_kind kind)
         r->arena = arena_create(0);
     }
     struct replay_step *x = ARENA_NEW(r->arena, struct replay_step);
+    if (r->settings == NULL) {
+        r->settings = ARENA_NEW(r->arena, struct settings_image);
+    }
     x->kind = kind;
+    x->settings = r->settings;
     if (r->last != NULL) {
         r->last->next = x;
     } else {
@@ -168,6 +180,36 @@ bool replay_copy_data(struct session *s, struct replay_step *x, struct slice pie
     return true;
 }
 
+struct replay_step *replay_call(struct session *s, struct slice sql, int64_t now_us)
+{
+    if (sql.len > BYTES_MAX) {
+        replay_give_up(s);
+    }
+    struct replay_step *x = add_step(s, REPLAY_CALL);
+    if (x != NULL) {
+        x->now_us = now_us;
+        x->sql = arena_copy(s->replay.arena, sql);
+    }
+    return x;
+}
+
+void replay_keep_settings(struct session *s)
+{
+    struct replay *r = &s->replay;
+    if (r->settings != NULL && !r->is_running && !r->is_given_up) {
+        settings_save(s, r->arena, r->settings);
+        r->settings = NULL;
+    }
+}
+
+void replay_effect(struct session *s, const char *kind, struct slice what)
+{
+    if (s->replay.drawing != NULL) {
+        digest_text(&s->replay.drawing->effects, kind);
+        digest_bytes(&s->replay.drawing->effects, what);
+    }
+}
+
 void replay_savepoint(struct session *s, enum replay_kind kind, uint64_t id)
 {
     struct replay_step *x = add_step(s, kind);
@@ -230,6 +272,9 @@ void replay_rewind(struct session *s, struct replay_step *x)
 {
     s->replay.drawing = x;
     s->replay.drawn_at = 0;
+    if (x != NULL) {
+        x->effects = (struct digest){0};
+    }
 }
 
 bool replay_draw(struct session *s, uint64_t sequence, int64_t *out)
@@ -287,22 +332,17 @@ static bool may_replay(struct session *s, const struct status *st)
 static struct status *run_step(struct fiber *f, struct session *s, struct replay_step *x)
 {
     switch (x->kind) {
-    case REPLAY_SAVEPOINT: {
-        TRY(session_need_txn(s, false, false));
-        uint64_t id = txn_savepoint(s->txn);
-        ASSERT(id == x->savepoint); /* counted from one in each transaction */
-        descriptors_savepoint(&s->descriptors, id);
-        return constraints_again(f, s, x);
-    }
+    case REPLAY_SAVEPOINT:
+        return savepoint_take_again(s, x);
     case REPLAY_ROLLBACK_TO:
-        TRY(txn_rollback_to(f, s->txn, x->savepoint));
-        descriptors_return(&s->descriptors, x->savepoint);
-        return constraints_again(f, s, x);
+        return savepoint_return_again(f, s, x);
     case REPLAY_CONSTRAINTS:
         TRY(session_need_txn(s, false, false));
         return constraints_again(f, s, x);
     case REPLAY_COPY:
-        return s->replay.has_set ? replay_differs() : copy_again(f, s, x); /* it is planned anew */
+        return copy_again(f, s, x);
+    case REPLAY_CALL:
+        return call_replay(f, s, x);
     case REPLAY_PLAN:
         break;
     }
@@ -315,20 +355,33 @@ static struct status *run_step(struct fiber *f, struct session *s, struct replay
     return is_valid ? portal_replay(f, s, x) : replay_differs();
 }
 
-static struct status *run_all(struct fiber *f, struct session *s, bool *out_differs)
+static struct status *run_steps(struct fiber *f, struct session *s,
+                                const struct settings_image *present, bool *out_differs)
 {
+    const struct settings_image *in_force = present;
+    int undo_count = s->undo_count;
     *out_differs = false;
     for (struct replay_step *x = s->replay.first; x != NULL; x = x->next) {
         if (x == s->replay.under_way) { /* the statement that met the conflict: its caller's */
             ASSERT(x->next == NULL);
             break;
         }
-        struct digest was = x->result;
+        const struct settings_image *settings = x->settings->values != NULL ? x->settings : present;
+        if (settings != in_force) {
+            settings_restore(s, settings);
+            in_force = settings;
+        }
+        struct digest was = x->result, effects = x->effects;
         x->result = (struct digest){0};
         struct status *st = run_step(f, s, x);
+        replay_rewind(s, NULL);
+        settings_undo_to(s, undo_count); /* the next step has its own */
+        bool has_same_effects = digest_eq(&effects, &x->effects);
+        x->effects = effects;
         if (st != NULL && !is_conflict(st)) {
-            bool is_told = (x->kind == REPLAY_PLAN || x->kind == REPLAY_COPY) &&
-                           st->code != STATUS_CANCELLED && st->code != STATUS_TIMEOUT;
+            bool is_told =
+                (x->kind == REPLAY_PLAN || x->kind == REPLAY_COPY || x->kind == REPLAY_CALL) &&
+                st->code != STATUS_CANCELLED && st->code != STATUS_TIMEOUT;
             if (!is_told) {
                 return st;
             }
@@ -339,10 +392,11 @@ static struct status *run_all(struct fiber *f, struct session *s, bool *out_diff
         if (x->kind == REPLAY_PLAN && x->portal == NULL && x->rows < 0) {
             replay_note_snapshot(s, x);
         }
-        if (x->kind == REPLAY_COPY || (x->kind == REPLAY_PLAN && !portal_only_reads(x->plan))) {
+        if (x->kind == REPLAY_COPY || x->kind == REPLAY_CALL ||
+            (x->kind == REPLAY_PLAN && !portal_only_reads(x->plan))) {
             s->replay.is_lost = false; /* the next snapshot is one under its locks */
         }
-        bool is_same = digest_eq(&was, &x->result);
+        bool is_same = digest_eq(&was, &x->result) && has_same_effects;
         x->result = was;
         TRY(st);
         if (!is_same || s->replay.is_given_up) {
@@ -351,6 +405,16 @@ static struct status *run_all(struct fiber *f, struct session *s, bool *out_diff
         }
     }
     return NULL;
+}
+
+static struct status *run_all(struct fiber *f, struct session *s, bool *out_differs)
+{
+    SCOPED_ARENA(a);
+    struct settings_image present;
+    settings_save(s, a, &present);
+    struct status *st = run_steps(f, s, &present, out_differs);
+    settings_restore(s, &present);
+    return st;
 }
 
 void replay_lost(struct session *s, enum txn_isolation isolation, uint64_t snapshot)

@@ -7,52 +7,78 @@
 
 #include "base/mem.h"
 
-struct status *savepoint_take(struct session *s, const char *name)
+/* ---- points ---- */
+
+struct status *point_take(struct session *s, struct session_savepoint *out)
 {
     TRY(session_need_txn(s, false, false));
+    *out = (struct session_savepoint){.command = txn_savepoint(s->txn),
+                                      .undo_count = s->undo_count,
+                                      .schema_mark = s->schema != NULL ? schema_mark(s->schema) : 0,
+                                      .portals = s->portal_serial,
+                                      .advisory = s->advisory.undo_count,
+                                      .was_read_only = settings_modes(s).read_only,
+                                      .notify = s->notify.now,
+                                      .deferred = deferred_mark(&s->deferred)};
+    descriptors_savepoint(&s->descriptors, out->command);
+    return NULL;
+}
+
+void point_restore(struct fiber *f, struct session *s, const struct session_savepoint *point)
+{
+    deferred_return(&s->deferred, point->deferred);
+    descriptors_return(&s->descriptors, point->command);
+    if (s->schema != NULL) {
+        schema_rollback_to(s->schema, point->schema_mark);
+    }
+    settings_undo_to(s, point->undo_count);
+    advisory_undo_to(f, s, point->advisory);
+    notify_undo_to(s, point->notify);
+    s->modes.read_only = point->was_read_only;
+}
+
+void point_release(struct session *s, const struct session_savepoint *point)
+{
+    if (s->txn != NULL) {
+        txn_release(s->txn, point->command);
+    }
+    s->modes.read_only = point->was_read_only;
+}
+
+/* ---- SAVEPOINT ---- */
+
+struct status *savepoint_take(struct session *s, const char *name)
+{
+    struct session_savepoint point;
+    TRY(point_take(s, &point));
     s->savepoints =
         mem_realloc(s->savepoints, sizeof(*s->savepoints) * (size_t)(s->savepoint_count + 1));
-    s->savepoints[s->savepoint_count].name = mem_strdup(name);
-    s->savepoints[s->savepoint_count].undo_count = s->undo_count;
-    s->savepoints[s->savepoint_count].portals = s->portal_serial;
-    s->savepoints[s->savepoint_count].advisory = s->advisory.undo_count;
-    s->savepoints[s->savepoint_count].was_read_only = settings_modes(s).read_only;
-    s->savepoints[s->savepoint_count].notify = s->notify.now;
-    s->savepoints[s->savepoint_count].deferred = deferred_mark(&s->deferred);
-    s->savepoints[s->savepoint_count].schema_mark = s->schema != NULL ? schema_mark(s->schema) : 0;
-    s->savepoints[s->savepoint_count++].id = txn_savepoint(s->txn);
-    descriptors_savepoint(&s->descriptors, s->savepoints[s->savepoint_count - 1].id);
-    replay_savepoint(s, REPLAY_SAVEPOINT, s->savepoints[s->savepoint_count - 1].id);
+    point.name = mem_strdup(name);
+    point.id = ++s->savepoint_serial;
+    s->savepoints[s->savepoint_count++] = point;
+    replay_savepoint(s, REPLAY_SAVEPOINT, s->savepoint_serial);
     return NULL;
 }
 
 struct undo {
     struct attempt run;
-    uint64_t savepoint;
+    const struct session_savepoint *point;
 };
 
 static struct status *undo_step(struct fiber *f, struct attempt *a)
 {
-    return txn_rollback_to(f, a->s->txn, CONTAINER_OF(a, struct undo, run)->savepoint);
+    return txn_rollback_to(f, a->s->txn, CONTAINER_OF(a, struct undo, run)->point->command);
 }
 
 struct status *savepoint_return(struct fiber *f, struct session *s, int at)
 {
-    portals_rollback_to(s, s->savepoints[at].portals);
     struct undo undo = {.run = {.s = s, .step = undo_step, .rungs = 1U << AGAIN_REPLAY},
-                        .savepoint = s->savepoints[at].id};
+                        .point = &s->savepoints[at]};
+    portals_rollback_to(s, undo.point->portals);
     TRY(again_run(f, &undo.run));
-    deferred_return(&s->deferred, s->savepoints[at].deferred);
-    descriptors_return(&s->descriptors, s->savepoints[at].id);
     replay_savepoint(s, REPLAY_ROLLBACK_TO, s->savepoints[at].id);
-    if (s->schema != NULL) {
-        schema_rollback_to(s->schema, s->savepoints[at].schema_mark);
-    }
-    settings_undo_to(s, s->savepoints[at].undo_count);
-    advisory_undo_to(f, s, s->savepoints[at].advisory);
-    notify_undo_to(s, s->savepoints[at].notify);
     savepoints_drop(s, at + 1);
-    s->modes.read_only = s->savepoints[at].was_read_only;
+    point_restore(f, s, undo.point);
     return NULL;
 }
 
@@ -60,6 +86,36 @@ void savepoints_drop(struct session *s, int keep)
 {
     while (s->savepoint_count > keep) {
         mem_free(s->savepoints[--s->savepoint_count].name);
-        s->modes.read_only = s->savepoints[s->savepoint_count].was_read_only;
+        point_release(s, &s->savepoints[s->savepoint_count]);
     }
+}
+
+/* ---- in a replay ---- */
+
+struct status *savepoint_take_again(struct session *s, struct replay_step *x)
+{
+    TRY(session_need_txn(s, false, false));
+    x->command = txn_savepoint(s->txn);
+    x->deferred = deferred_mark(&s->deferred);
+    descriptors_savepoint(&s->descriptors, x->command);
+    for (int i = 0; i < s->savepoint_count; i++) {
+        if (s->savepoints[i].id == x->savepoint) {
+            s->savepoints[i].command = x->command;
+            s->savepoints[i].deferred = x->deferred;
+        }
+    }
+    return NULL;
+}
+
+struct status *savepoint_return_again(struct fiber *f, struct session *s,
+                                      const struct replay_step *x)
+{
+    const struct replay_step *taken = s->replay.first;
+    while (taken->kind != REPLAY_SAVEPOINT || taken->savepoint != x->savepoint) {
+        taken = taken->next;
+    }
+    TRY(txn_rollback_to(f, s->txn, taken->command));
+    descriptors_return(&s->descriptors, taken->command);
+    deferred_return(&s->deferred, taken->deferred);
+    return NULL;
 }

@@ -1,13 +1,28 @@
-/* Savepoints of a session's transaction, for SAVEPOINT and for blocks with EXCEPTION. They are
- * counted from 0, the oldest. */
+/* Savepoints of a session's transaction. A point is a mark in everything that the transaction can
+ * undo; SAVEPOINT gives one a name, and blocks with exception handlers keep their own (inner.h). */
 #ifndef ROUTER_SESSION_SAVEPOINT_H
 #define ROUTER_SESSION_SAVEPOINT_H
 
 #include "router/session.h"
 
+struct replay_step;
+struct session_savepoint;
+
+struct status *point_take(struct session *s, struct session_savepoint *out) STATUS_MUST_CHECK;
+/* The session's part of a rollback to the point, once txn_rollback_to() has succeeded. */
+void point_restore(struct fiber *f, struct session *s, const struct session_savepoint *point);
+/* Forgets the point and all later ones. */
+void point_release(struct session *s, const struct session_savepoint *point);
+
+/* Named savepoints are counted from 0, the oldest. */
 struct status *savepoint_take(struct session *s, const char *name) STATUS_MUST_CHECK;
 /* Undoes all that came after it; it stays. */
 struct status *savepoint_return(struct fiber *f, struct session *s, int at) STATUS_MUST_CHECK;
 void savepoints_drop(struct session *s, int keep);
+
+/* The steps REPLAY_SAVEPOINT and REPLAY_ROLLBACK_TO. */
+struct status *savepoint_take_again(struct session *s, struct replay_step *x) STATUS_MUST_CHECK;
+struct status *savepoint_return_again(struct fiber *f, struct session *s,
+                                      const struct replay_step *x) STATUS_MUST_CHECK;
 
 #endif

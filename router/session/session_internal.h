@@ -35,12 +35,18 @@ struct session_setting {
     char *kept;     /* what it is after a commit: `value`, but for SET LOCAL */
     char *start;    /* what the connection asked for */
     bool is_stored; /* or what ALTER SYSTEM, DATABASE or ROLE did */
+    bool is_absent; /* during a replay: it did not exist yet at the step that runs */
     UT_hash_handle hh;
 };
 
 struct setting_undo { /* what a setting was before a SET of the transaction */
     struct session_setting *setting;
     char *value, *kept;
+};
+
+struct settings_image { /* the values of all settings, in the order of session.settings */
+    int count;
+    const char **values; /* NULL: not saved, because they are still the present ones */
 };
 
 struct prepared {
@@ -70,6 +76,7 @@ struct digest { /* of what was sent */
 enum replay_kind {
     REPLAY_PLAN,
     REPLAY_COPY,
+    REPLAY_CALL,
     REPLAY_SAVEPOINT,
     REPLAY_ROLLBACK_TO,
     REPLAY_CONSTRAINTS
@@ -98,7 +105,11 @@ struct replay_step {
     struct portal *portal;      /* being read: a replay opens it anew */
     struct replay_drawn *drawn; /* nextval() in order */
     int drawn_count, drawn_cap;
-    uint64_t savepoint;
+    const struct settings_image *settings; /* under which it ran */
+    struct digest effects; /* on the session: settings, notifications, session-level locks */
+    struct slice sql;      /* CALL */
+    uint64_t savepoint;    /* session_savepoint.id */
+    uint64_t command;      /* SAVEPOINT: its number in the transaction that runs now */
     uint64_t snapshot; /* READ COMMITTED: the statement's; 0 = not known */
     struct replay_copy *copy;
     struct deferred_mark deferred;     /* SAVEPOINT */
@@ -114,11 +125,11 @@ struct replay {
     size_t copy_bytes; /* kept of COPY */
     bool is_given_up;  /* something of it cannot be run again */
     bool is_running;
-    bool has_set;                  /* a setting was changed in the transaction */
+    struct settings_image *settings; /* of the newest steps, until a setting changes */
     bool is_lost;                  /* what is run again has met nobody: it keeps its snapshot */
     uint64_t snapshot;             /* above READ COMMITTED: the transaction's, if it is_lost */
     struct replay_step *under_way; /* the statement that runs for the client now */
-    struct replay_step *drawing;   /* the one that nextval() belongs to */
+    struct replay_step *drawing;   /* the one that nextval() and other effects belong to */
     int drawn_at;
 };
 
@@ -147,6 +158,24 @@ enum again {
     AGAIN_COUNT
 };
 
+struct attempt_start { /* the session before the first try: what a retry goes back to */
+    int settings, deferred_modes;
+    struct notify_marks notify;
+    uint64_t inner_count; /* session_inner.count */
+    /* Of an inner statement, whose call counts these: */
+    int notice_at, drawn_at;
+    struct digest effects;
+    uint64_t advisory_takes;
+};
+
+struct session_inner {    /* inner.h */
+    int depth;            /* of the inner statements that run now */
+    int blocks;           /* with exception handlers, that are open */
+    uint64_t count;       /* of all that have run */
+    int64_t now_us;       /* statement_timestamp() of their call; or 0 */
+    bool is_unrepeatable; /* the client's statement has done something that cannot be undone */
+};
+
 struct attempt { /* of anything that the session runs */
     struct session *s;
     /* One try, from where a rung of the ladder has put it. */
@@ -158,7 +187,10 @@ struct attempt { /* of anything that the session runs */
     bool is_implicit;      /* and its calls may carry the commit */
     bool is_schema_change; /* others need longer: no second try at once */
     bool has_begun;        /* the transaction has marked where its undo begins */
+    bool is_inner;         /* it runs inside another statement */
+    bool has_entered;      /* and the transaction knows that: txn_inner_begin() */
     int tries;
+    struct attempt_start start;
     struct told told;
 };
 
@@ -188,7 +220,8 @@ struct portal {
     int nformats;
     struct exec exec;
     struct op *op;
-    uint64_t snapshot;     /* READ COMMITTED, in pieces: of its statement; 0 = the transaction's */
+    struct txn_view *view; /* in pieces: hides the transaction's later writes; or NULL */
+    uint64_t snapshot;     /* READ COMMITTED, in pieces without a view: of its statement; or 0 */
     struct batch *pending; /* rows fetched, not given */
     int pending_at;
     struct kept_rows kept;
@@ -217,9 +250,10 @@ struct portal {
     UT_hash_handle hh;
 };
 
-struct session_savepoint {
-    char *name;
-    uint64_t id;
+struct session_savepoint { /* a mark in everything that a transaction can undo: savepoint.h */
+    char *name;            /* NULL for a block with exception handlers */
+    uint64_t id;           /* of a named one; stays the same in a replay, which renews `command` */
+    uint64_t command;      /* txn_savepoint() */
     int undo_count;   /* of the settings' undo log */
     int schema_mark;  /* schema changes that were made before it */
     uint64_t portals; /* serial of the newest portal before it */
@@ -374,6 +408,8 @@ struct session {
     uint64_t txn_since_ns;      /* 0 = no transaction: for transaction_timeout */
     struct session_savepoint *savepoints;
     int savepoint_count;
+    uint64_t savepoint_serial;
+    struct session_inner inner;
     struct replay replay;
     struct admission_ticket ticket;
 
@@ -391,7 +427,7 @@ struct session {
     void *lost_ctx;
     struct sink *sink;                      /* of the call under way: notices go there */
     struct told *told;                      /* of what runs; NULL: nothing that could run again */
-    const struct plan_variables *variables; /* while a statement of a DO is planned */
+    const struct plan_variables *variables; /* while an inner statement is planned */
 };
 
 static inline const struct session_hooks *session_hooks(const struct session *s)
@@ -486,6 +522,9 @@ void settings_txn_end(struct session *s, bool committed);
 struct status *settings_set_config(struct session *s, struct slice name, struct slice value,
                                    bool is_local) STATUS_MUST_CHECK;
 void settings_undo_to(struct session *s, int undo_count); /* ROLLBACK TO */
+/* For a replay. Restoring tells the client nothing, and is not logged for undo. */
+void settings_save(struct session *s, struct arena *a, struct settings_image *out);
+void settings_restore(struct session *s, const struct settings_image *image);
 struct status *settings_statement(struct fiber *f, struct session *s, const void *node,
                                   struct sink *sink) STATUS_MUST_CHECK;
 /* Of the transaction under way, or what the next one begins with. */
@@ -557,6 +596,7 @@ bool told_notice(struct told *t, const struct status *st);
 void told_deinit(struct told *t);
 void digest_row(struct digest *d, const struct batch *b, int row);
 void digest_text(struct digest *d, const char *text);
+void digest_bytes(struct digest *d, struct slice bytes);
 bool digest_eq(const struct digest *a, const struct digest *b);
 
 /* ---- again.c ---- */
@@ -565,8 +605,14 @@ struct status *again_run(struct fiber *f, struct attempt *a) STATUS_MUST_CHECK;
 /* At the begin of each try: its transaction, its place in it. plan NULL: it has none. */
 struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct plan *plan,
                              bool read_only, struct replay_step *step) STATUS_MUST_CHECK;
+/* The part of attempt_begin() that needs no transaction. */
+void attempt_try(struct attempt *a, struct replay_step *step);
+/* Neither the client's statement that runs now nor its transaction may run again. */
+void again_forbid(struct session *s);
 
 /* ---- execute.c ---- */
+/* Turns a MOVED that comes too late for a new plan into the conflict that is told. Consumes st. */
+struct status *execute_changed_table(struct status *st);
 void execute_tag(const struct plan *p, uint64_t affected, uint64_t sent, char *out, size_t size);
 void execute_digest(struct digest *d, const struct plan *plan, uint64_t affected);
 struct status *execute_failed_block(void);
@@ -630,8 +676,10 @@ void portals_free_all(struct session *s);      /* held ones too */
 void session_close_portals(struct session *s); /* all but those that are held */
 /* Reads what is left into memory. */
 struct status *portal_spool(struct fiber *f, struct portal *p) STATUS_MUST_CHECK;
-/* Before the transaction writes: open cursors read to their end, so that they do not see it. */
+/* Before a schema change: open cursors are read to their end, as their tables may go. */
 struct status *portals_settle(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
+/* Before a write: the same for those that have no read view, so that they do not see it. */
+struct status *portals_settle_for_write(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 /* Before a commit: WITH HOLD is read to its end, the others are closed. */
 struct status *portals_before_commit(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 /* After it, or after the transaction was given up. */
@@ -650,6 +698,12 @@ struct replay_step *replay_plan(struct session *s, struct plan *plan, const stru
 /* The same for a COPY FROM. Its data is added as it comes; false: too much, it is not kept. */
 struct replay_step *replay_copy(struct session *s, struct slice sql, int64_t now_us);
 bool replay_copy_data(struct session *s, struct replay_step *x, struct slice piece);
+/* The same for a statement that runs code (inner.h). */
+struct replay_step *replay_call(struct session *s, struct slice sql, int64_t now_us);
+/* Before a setting changes: the steps so far keep the values under which they ran. */
+void replay_keep_settings(struct session *s);
+/* The running step does something to the session that a replay must do in the same way. */
+void replay_effect(struct session *s, const char *kind, struct slice what);
 void replay_savepoint(struct session *s, enum replay_kind kind, uint64_t id);
 void replay_constraints(struct session *s, const struct deferred_mode *modes, int n);
 /* The statement ended with st, which the client hears. */
@@ -681,9 +735,9 @@ struct status *session_judge(struct fiber *f, struct session *s,
                              enum deferred_when when) STATUS_MUST_CHECK;
 struct status *constraints_statement(struct fiber *f, struct session *s, const void *node,
                                      struct sink *sink) STATUS_MUST_CHECK;
-/* SET CONSTRAINTS, SAVEPOINT and ROLLBACK TO, in a replay. */
+/* SET CONSTRAINTS, in a replay. */
 struct status *constraints_again(struct fiber *f, struct session *s,
-                                 struct replay_step *x) STATUS_MUST_CHECK;
+                                 const struct replay_step *x) STATUS_MUST_CHECK;
 
 /* ---- temporary.c ---- */
 /* Drops its temporary tables. */

@@ -146,7 +146,7 @@ const char *session_setting(struct session *s, const char *name)
     }
     const struct setting_def *d = setting_find(name);
     /* One of the client's own that was reset, or whose SET was undone, is empty from then on. */
-    return d != NULL ? d->value : v != NULL ? "" : NULL;
+    return d != NULL ? d->value : v != NULL && !v->is_absent ? "" : NULL;
 }
 
 static enum txn_isolation isolation_of(struct session *s, const char *name)
@@ -290,14 +290,16 @@ static void changed(struct session *s, const char *name)
     if (is_role || strcmp(name, "search_path") == 0 || strcmp(name, "row_security") == 0) {
         s->search_path_revision = s->identity.revision = 0;
     }
-    if ((is_role || strcmp(name, "lo_compat_privileges") == 0) && s->replay.first != NULL) {
-        /* What has run would run again with other rights. */
-        replay_give_up(s);
+    if (strcmp(name, "client_encoding") == 0 && s->replay.first != NULL) {
+        replay_give_up(s); /* a COPY under way uses the converter that a replay would replace */
+    }
+    read_io(s);
+    if (s->replay.is_running) {
+        return; /* the client's values do not change */
     }
     if (is_role && s->sink != NULL && s->sink->parameter != NULL) {
         s->sink->parameter(s->sink, "is_superuser", session_setting(s, "is_superuser"));
     }
-    read_io(s);
     const struct setting_def *d = setting_find(name);
     if (d != NULL && d->is_reported && s->sink != NULL && s->sink->parameter != NULL) {
         s->sink->parameter(s->sink, d->name, session_setting(s, name));
@@ -391,10 +393,14 @@ static struct status *set_value(struct session *s, const char *name, const char 
     if (value != NULL && d != NULL) {
         TRY(setting_check(d, name, value, session_setting(s, name), &checked));
     }
+    replay_keep_settings(s);
     struct session_setting *v = setting_of(s, name);
     if (d == NULL || value == NULL) {
         checked = copy_value(value != NULL ? value : v->start);
     }
+    v->is_absent = false;
+    replay_effect(s, scope == SET_LOCAL_TO_TXN ? "set local" : "set", slice_str(v->name));
+    replay_effect(s, checked != NULL ? "to" : "default", slice_str(checked != NULL ? checked : ""));
     if (scope != SET_AT_ONCE) {
         remember(s, v);
     }
@@ -450,6 +456,7 @@ struct status *settings_set_config(struct session *s, struct slice name, struct 
 void settings_undo_to(struct session *s, int undo_count)
 {
     while (s->undo_count > undo_count) {
+        replay_keep_settings(s);
         struct setting_undo *u = &s->undo[--s->undo_count];
         struct session_setting *v = u->setting;
         bool is_other = !is_same(v->value, u->value);
@@ -458,6 +465,30 @@ void settings_undo_to(struct session *s, int undo_count)
         v->value = u->value;
         v->kept = u->kept;
         if (is_other) {
+            changed(s, v->name);
+        }
+    }
+}
+
+void settings_save(struct session *s, struct arena *a, struct settings_image *out)
+{
+    out->count = 0;
+    out->values = ARENA_ARRAY(a, const char *, HASH_COUNT(s->settings) + 1);
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        out->values[out->count++] = v->value != NULL ? arena_strdup(a, v->value) : NULL;
+    }
+}
+
+/* Settings are only ever added, so those behind the image's last one did not exist then. */
+void settings_restore(struct session *s, const struct settings_image *image)
+{
+    int i = 0;
+    for (struct session_setting *v = s->settings; v != NULL; v = v->hh.next, i++) {
+        const char *value = i < image->count ? image->values[i] : NULL;
+        v->is_absent = i >= image->count;
+        if (!is_same(v->value, value)) {
+            mem_free(v->value);
+            v->value = copy_value(value);
             changed(s, v->name);
         }
     }
@@ -689,7 +720,6 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
     switch (n->node_case) {
     case PG_QUERY__NODE__NODE_VARIABLE_SET_STMT:
         TRY(set_statement(s, n->variable_set_stmt));
-        s->replay.has_set = s->replay.first != NULL;
         return sink->complete(
             f, sink,
             n->variable_set_stmt->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET ||

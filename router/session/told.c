@@ -56,6 +56,11 @@ void digest_text(struct digest *d, const char *text)
     digest_add(d, text, strlen(text) + 1);
 }
 
+void digest_bytes(struct digest *d, struct slice bytes)
+{
+    digest_add(d, bytes.data, bytes.len);
+}
+
 bool digest_eq(const struct digest *a, const struct digest *b)
 {
     return a->low == b->low && a->high == b->high;

@@ -310,7 +310,6 @@ uint64_t txn_savepoint(struct txn *t)
             mem_realloc(t->savepoints, (size_t)t->savepoint_cap * sizeof(*t->savepoints));
     }
     t->savepoints[t->savepoint_count] = mark_take(t, AT_PRESENT);
-    t->savepoints[t->savepoint_count].command = ++t->savepoint_next;
     return t->savepoints[t->savepoint_count++].command;
 }
 

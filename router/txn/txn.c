@@ -44,6 +44,7 @@ struct txn *txn_begin(struct router *r, const struct txn_options *options)
     t->options = *options;
     t->counter = ++r->txn_counter;
     t->start = options->as_of != 0 ? options->as_of : options->snapshot;
+    t->command = t->statement = 1;
     t->refs = 1;
     fmutex_init(&t->held.sending);
     list_head_init(&t->views);

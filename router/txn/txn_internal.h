@@ -84,7 +84,6 @@ struct txn {
     uint64_t map_revision; /* at which their epochs were all current */
     struct txn_mark *savepoints;
     int savepoint_count, savepoint_cap;
-    uint64_t savepoint_next;
     struct outer_statement *outer; /* the nearest one; NULL: no inner statement runs */
     struct list views;
     struct txn_view *view;    /* in force, or NULL */

@@ -200,6 +200,14 @@ uint64_t txn_savepoint(struct txn *t)
     return world->savepoints;
 }
 
+void txn_release(struct txn *t, uint64_t savepoint)
+{
+    (void)t;
+    while (world->nmarks > 0 && world->marks[world->nmarks - 1].id >= savepoint) {
+        world->nmarks--;
+    }
+}
+
 struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoint)
 {
     (void)f;
@@ -747,16 +755,6 @@ void advisory_close(struct fiber *f, struct session *s)
 struct status *advisory_check(struct session *s)
 {
     return session_ended(s);
-}
-
-void notify_statement_begin(struct session *s)
-{
-    (void)s;
-}
-
-void notify_try(struct session *s)
-{
-    (void)s;
 }
 
 void notify_undo_to(struct session *s, struct notify_marks to)

@@ -1,0 +1,77 @@
+/*
+ * Statements that code runs on the server: those of a DO block today, and of functions, procedures
+ * and triggers later.
+ *
+ * A *call* is a statement of the client that runs code. An *inner statement* is one that the code
+ * runs. It has its own undo point, sees all earlier writes of the transaction, and at READ
+ * COMMITTED gets its own snapshot (txn_inner_begin()).
+ *
+ *   call_run()                the client's statement: one replay step, one set of retries
+ *     call.run()              the code
+ *       inner_run()           an inner statement, which may run code again
+ *       inner_block_begin()   a block with exception handlers
+ *
+ * The client sees nothing of an inner statement, so a replay does not keep or compare it. After a
+ * conflict, an inner statement that has given no rows to its caller runs again by itself. In every
+ * other case the conflict is returned, and the code must pass it on without handling it: the call
+ * then runs again from its start, or from its last COMMIT.
+ *
+ * Code that is called in the middle of a plan may use inner_run() too. That plan must then read in
+ * a view of its statement (txn_view_open()), and must not commit together with its last write.
+ */
+#ifndef ROUTER_SESSION_INNER_H
+#define ROUTER_SESSION_INNER_H
+
+#include "session_internal.h"
+
+/* ---- calls ---- */
+
+struct call {
+    struct slice sql; /* the client's statement, which a replay runs again */
+    /* Runs the code until it ends or comes to a COMMIT. After a conflict everything that it did in
+     * the transaction and the session is undone, and it is called again. */
+    struct status *(*run)(struct fiber *f, struct call *call);
+};
+
+/* Whether a call that begins now is all that its transaction has, so that it may use COMMIT. */
+bool call_is_alone(const struct session *s);
+/* If the call is alone, this also commits. To go on after a COMMIT, call it again. */
+struct status *call_run(struct fiber *f, struct session *s, struct call *call) STATUS_MUST_CHECK;
+/* Runs a REPLAY_CALL step again. */
+struct status *call_replay(struct fiber *f, struct session *s,
+                           struct replay_step *step) STATUS_MUST_CHECK;
+
+/* ---- inner statements ---- */
+
+/* All of it is borrowed for the time of inner_run(). */
+struct inner_statement {
+    struct parsed *parsed;
+    int index;                       /* of the statement in `parsed` */
+    struct slice cache_key;          /* equal keys with equal types must mean equal plans */
+    struct plan_variables variables; /* the names that stand for the parameters; none: $1, $2 */
+    int nparams;
+    const type_oid *types;
+    const struct datum *values;
+};
+
+/* Plans and runs a statement of any kind but transaction control and COPY. The sink gets its
+ * columns, rows and command tag; notices go to the client. */
+struct status *inner_run(struct fiber *f, struct session *s, const struct inner_statement *q,
+                         struct sink *sink) STATUS_MUST_CHECK;
+
+/* ---- blocks with exception handlers ---- */
+
+/* A savepoint in the caller's memory. It sends no request and is no replay step. */
+struct inner_block {
+    struct session_savepoint point;
+};
+
+/* After success, inner_block_end() must follow on every path, innermost block first. */
+struct status *inner_block_begin(struct fiber *f, struct session *s,
+                                 struct inner_block *out) STATUS_MUST_CHECK;
+/* Undoes everything since the begin, before a handler runs. */
+struct status *inner_block_undo(struct fiber *f, struct session *s,
+                                const struct inner_block *block) STATUS_MUST_CHECK;
+void inner_block_end(struct session *s, const struct inner_block *block);
+
+#endif
