@@ -8,8 +8,8 @@
  *
  * Snapshot: the transaction's, but for the only scan of an implicit read-only statement whose spans
  * lie in one shard, which reads LATEST (R2) and so needs no timestamp from the oracle; its further
- * pages name the timestamp and the leader's term of the first. A snapshot that is not taken yet may
- * come with the first page (T5).
+ * pages name the timestamp of the first, wherever their keys are by then. A snapshot that is not
+ * taken yet may come with the first page (T5).
  *
  * A constraint is judged on what is committed now: a timestamp of its own from the oracle, later
  * than every lock that the statement holds, and spans that are validated at every level.
@@ -58,7 +58,7 @@ struct scan_part {
     Sherd__V1__ReadReply *page;
     struct arena *page_arena;
     struct status *error;
-    uint64_t latest_ts, latest_term; /* of a LATEST read's first page */
+    uint64_t latest_ts; /* of the first page of a LATEST lookup */
     unsigned pages;                  /* consumed */
 };
 
@@ -352,7 +352,6 @@ static void fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
 {
     if (sc->is_latest) {
         q->ts = p->latest_ts; /* 0 for the first page */
-        q->expect_term = p->latest_term;
     } else {
         q->ts = sc->is_current ? sc->current_ts : sc->snapshot != 0 ? sc->snapshot : sc->t->start;
         q->current = sc->is_current;
@@ -444,9 +443,12 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     }
     if (sc->is_latest) {
         p->latest_ts = reply->ts;
-        p->latest_term = reply->term;
         t->latest_ts = reply->ts;
         t->used_latest = true;
+    }
+    if (sc->is_latest && !sc->fr.is_lookup) { /* R2: all its spans are settled at that timestamp */
+        sc->is_latest = false;
+        sc->snapshot = reply->ts;
     }
     p->page = reply;
     return NULL;
@@ -1077,14 +1079,11 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
                 st = fetch(f, sc, p);
             }
             if (status_is(st, STATUS_MOVED) && st->hint == NULL) {
-                bool is_bound = txn_part_find(sc->t, p->shard_id) != NULL &&
-                                txn_part_find(sc->t, p->shard_id)->has_handle;
-                if (is_bound || (sc->is_latest && p->is_started)) {
-                    status_free(st);
+                status_free(st);
+                if (sc->is_latest && p->is_started) {
                     return has_moved(p);
                 }
-                status_free(st);
-                TRY(recut(f, sc, p));
+                TRY(recut(f, sc, p)); /* the next request finds out if own writes were lost (W7) */
                 continue;
             }
             TRY(st);

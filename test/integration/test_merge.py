@@ -10,6 +10,7 @@ import psycopg2
 from cluster import query
 from server import expect
 from test_rescue import Nodes, run
+from wire import Wire, row
 from writer import Writer, check_rows, make_table
 
 
@@ -115,6 +116,26 @@ def lookups(stack):
         c.says("shard merge 2", 0, "is merged")
 
 
+def reads_across_a_split(stack):
+    """A read that cannot run again, because its client has got rows, follows its keys to the new shard."""
+    c = Nodes(stack, 1)
+    conn = c.connect(1)
+    query(conn, "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t SELECT generate_series(1, 4000), 0")
+    w = Wire(conn.info.port)
+    w.send((b"Q", b"SELECT id, v, repeat('x', 10000) FROM t\0"))  # far more than the connection buffers
+    messages = w.until(b"D")
+    split(c, 2, "table t (3900)")
+    query(conn, "UPDATE t SET v = 1 WHERE id = 4000")
+    rows = [row(body)[:2] for kind, body in messages + w.until(b"Z") if kind == b"D"]
+    expect([tuple(r) for r in rows] == [(str(i), "0") for i in range(1, 4001)], f"{len(rows)} rows, the last {rows[-1]}")
+    w.close()
+    query(conn, "SET sherd.auto_retry = off")
+    query(conn, "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = 1 WHERE id = 1; DECLARE c CURSOR FOR TABLE t; FETCH 1 FROM c")
+    split(c, 2, "table t (3000)")
+    expect(len(query(conn, "FETCH ALL FROM c")) == 3999, "a transaction with writes in the left half misses rows")
+    query(conn, "COMMIT")
+
+
 def by_themselves(stack):
     c = Nodes(stack, 3, {"cluster.merge_after": "2s"})
     conn = c.connect(1)
@@ -140,4 +161,4 @@ def by_themselves(stack):
 
 
 if __name__ == "__main__":
-    sys.exit(run((by_hand, own_writes, lookups, by_themselves)))
+    sys.exit(run((by_hand, own_writes, lookups, reads_across_a_split, by_themselves)))
