@@ -141,7 +141,8 @@ class MemTableAccess
     }
 
     /* The finger's node on the lowest level is the one right before the new node. */
-    static void link(List &list, Finger *f, Node *node, int height)
+    static inline __attribute__((always_inline)) void link(List &list, Finger *f, Node *node,
+                                                           int height)
     {
         if (height > list.GetMaxHeight()) {
             list.max_height_.store(height, std::memory_order_relaxed);

@@ -18,10 +18,11 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${LEVELDB_TREE}/a
 add_library(sherd_ext_leveldb INTERFACE)
 target_include_directories(sherd_ext_leveldb SYSTEM INTERFACE ${LEVELDB_TREE}/include ${LEVELDB_TREE})
 target_compile_definitions(sherd_ext_leveldb INTERFACE
-  "$<$<COMPILE_LANGUAGE:CXX>:NDEBUG;LEVELDB_PLATFORM_POSIX;LEVELDB_HAS_PORT_CONFIG_H=0>")
+  "$<$<COMPILE_LANGUAGE:CXX>:LEVELDB_PLATFORM_POSIX;LEVELDB_HAS_PORT_CONFIG_H=0>")
 target_link_libraries(sherd_ext_leveldb INTERFACE ${SNAPPY_LIBRARY})
 
-# It is optimised in every preset. Only the thread sanitizer instruments it, as that has to see its atomic operations.
+# It is optimised in every preset, and keeps its assertions, as in Debian's build. Only the thread sanitizer instruments it,
+# as that has to see its atomic operations.
 add_library(sherd_leveldb OBJECT ${LEVELDB_TREE}/all.cc)
 target_link_libraries(sherd_leveldb PRIVATE sherd_ext_leveldb)
 target_include_directories(sherd_leveldb PRIVATE ${recipe} ${CMAKE_SOURCE_DIR}/base ${CMAKE_SOURCE_DIR}/base/include)

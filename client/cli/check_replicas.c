@@ -54,7 +54,7 @@ static void print_reply(const Sherd__V1__CheckReplicasReply *reply, struct total
         reply->verdict == VERDICT(DIVERGED) || reply->verdict == VERDICT(NO_MAJORITY);
 }
 
-/* Returns an error only if the other shards need not be tried. */
+/* Returns an error only if the shard does not exist, or if no other shard could be checked either. */
 static struct status *check_shard(const char *host, uint16_t port, uint64_t shard_id,
                                   struct totals *totals)
 {
@@ -64,7 +64,7 @@ static struct status *check_shard(const char *host, uint16_t port, uint64_t shar
     if (st == NULL) {
         print_reply(reply, totals);
     } else if (status_is(st, STATUS_UNSUPPORTED) || status_is(st, STATUS_DENIED) ||
-               strcmp(st->sqlstate, "08001") == 0) {
+               status_is(st, STATUS_NOT_FOUND) || strcmp(st->sqlstate, "08001") == 0) {
         return st;
     } else {
         printf("shard %" PRIu64 " was not checked: %s\n", shard_id, st->message);
@@ -75,13 +75,50 @@ static struct status *check_shard(const char *host, uint16_t port, uint64_t shar
     return NULL;
 }
 
+/* A shard keeps its first key for life, so its id and its end name a range. */
+static bool has_range(const Sherd__V1__MetaStatusReply *cluster, const Sherd__V1__ShardDesc *shard)
+{
+    for (size_t i = 0; cluster != NULL && i < cluster->n_shards; i++) {
+        const Sherd__V1__ShardDesc *other = cluster->shards[i];
+        if (other->shard_id == shard->shard_id && other->range != NULL && shard->range != NULL) {
+            return slice_eq(slice_make(other->range->end.data, other->range->end.len),
+                            slice_make(shard->range->end.data, shard->range->end.len));
+        }
+    }
+    return false;
+}
+
+/* Each further round checks the shards that splits and merges have made during the round before. */
 static struct status *check_all(const char *host, uint16_t port, struct totals *totals)
 {
     SCOPED_ARENA(a);
-    Sherd__V1__MetaStatusReply *cluster = NULL;
-    TRY(cluster_status(host, port, STATUS_MS, a, &cluster));
-    for (size_t i = 0; i < cluster->n_shards; i++) {
-        TRY(check_shard(host, port, cluster->shards[i]->shard_id, totals));
+    const Sherd__V1__MetaStatusReply *before = NULL;
+    for (int round = 0; round <= TRIES; round++) {
+        Sherd__V1__MetaStatusReply *cluster = NULL;
+        TRY(cluster_status(host, port, STATUS_MS, a, &cluster));
+        size_t count = 0;
+        for (size_t i = 0; i < cluster->n_shards; i++) {
+            uint64_t shard_id = cluster->shards[i]->shard_id;
+            if (has_range(before, cluster->shards[i])) {
+                continue;
+            }
+            count++;
+            if (round == TRIES) {
+                printf("shard %" PRIu64 " was not checked: it has just been split or merged\n",
+                       shard_id);
+                totals->unchecked++;
+                continue;
+            }
+            struct status *st = check_shard(host, port, shard_id, totals);
+            if (st != NULL && !status_is(st, STATUS_NOT_FOUND)) {
+                return st;
+            }
+            status_free(st);
+        }
+        if (count == 0) {
+            break;
+        }
+        before = cluster;
     }
     return NULL;
 }

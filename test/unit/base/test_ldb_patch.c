@@ -13,6 +13,8 @@
 #include <dlfcn.h>
 #include <glob.h>
 #include <leveldb/c.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -298,6 +300,55 @@ static void deleted_keys_stay_deleted_when_a_file_ends_behind_their_deletion(voi
     assert_false(has_key);
 }
 
+struct compactor {
+    struct store *store;
+    atomic_bool is_done;
+};
+
+static void *compact_everything(void *arg)
+{
+    struct compactor *c = arg;
+    store_compact(c->store, slice_str(""), slice_str(""));
+    c->is_done = true;
+    return NULL;
+}
+
+/* Levels 1 and 2 have files with low keys and files with high keys. While they are compacted into files
+ * that span the gap, keys in the gap are flushed. */
+static void keys_that_are_flushed_beside_a_compaction_hide_no_others(void **state)
+{
+    enum { RUN = 15000, GAP = 1000000, ROUNDS = 3 };
+    struct fixture *f = *state;
+    struct buf value = {0};
+    for (uint32_t low = 0; low < ROUNDS * 3 * GAP; low += 3 * GAP) {
+        for (uint32_t file = 0; file < 4; file++) {
+            for (uint32_t n = 0; n < RUN; n++) {
+                store_batch_put(f->batch, number_key(f, low + file % 2 * 2 * GAP + n),
+                                slice_str(""));
+            }
+            write_batch(f);
+            assert_null(store_flush(f->store));
+        }
+        struct compactor c = {.store = f->store};
+        pthread_t thread;
+        assert_int_equal(pthread_create(&thread, NULL, compact_everything, &c), 0);
+        uint32_t flushed = 0;
+        for (; !c.is_done; flushed++) {
+            store_batch_put(f->batch, number_key(f, low + GAP + flushed), slice_str(""));
+            write_batch(f);
+            assert_null(store_flush(f->store));
+        }
+        assert_int_equal(pthread_join(thread, NULL), 0);
+        for (uint32_t n = 0; n < RUN + flushed; n += n < RUN ? 100 : 1) {
+            bool is_found = false;
+            struct slice key = number_key(f, n < RUN ? low + n : low + GAP + n - RUN);
+            assert_null(store_get(f->store, NULL, key, &value, &is_found));
+            assert_true(is_found);
+        }
+    }
+    buf_deinit(&value);
+}
+
 static size_t bytes_of_files(const struct fixture *f, const char *pattern)
 {
     char *path = mem_printf("%s/%s", f->dir, pattern);
@@ -357,6 +408,7 @@ int main(void)
         TEST(a_move_does_not_pass_removed_keys_beyond_its_bounds),
         TEST(lookups_that_pass_a_file_do_not_have_it_compacted),
         TEST(deleted_keys_stay_deleted_when_a_file_ends_behind_their_deletion),
+        TEST(keys_that_are_flushed_beside_a_compaction_hide_no_others),
         TEST(the_manifest_and_the_log_of_compactions_stay_small),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
