@@ -295,7 +295,7 @@ void expr_encode(struct buf *out, const struct expr *e)
     buf_put_varint(out, (uint64_t)e->index);
     buf_put_u8(out, e->subkind);
     if (e->func != NULL) {
-        buf_put_varint(out, e->func->id);
+        buf_put_varint(out, func_code(e->func));
     }
     if (e->kind == EXPR_CONST && !is_null) {
         if (type_find(e->type)->is_inline) {
@@ -451,7 +451,7 @@ static struct status *decode_at(struct arena *a, struct reader *r, int depth, st
     e->has_else = (flags & FLAG_ELSE) != 0;
     e->location = -1;
     if ((flags & FLAG_FUNC) != 0) {
-        e->func = func_by_id((uint32_t)func);
+        e->func = func_by_code((uint32_t)func);
         if (e->func == NULL) {
             return status_hint(status_new(UNSUPPORTED, "function %" PRIu64 " is not known", func),
                                "The node that sent it is of a newer version.");

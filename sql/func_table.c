@@ -85,6 +85,42 @@ static uint16_t ordered[ROW_COUNT];
 static uint16_t heads[2][BUCKETS]; /* [0] by name, [1] by operator */
 static uint16_t nexts[2][ROW_COUNT];
 
+/* The functions that have a twin: see func_def.is_legacy_text. */
+/* clang-format off */
+static const func_scalar with_text_rules[] = {
+    fn_lower, fn_upper, fn_initcap, fn_ilike, fn_notilike,
+    fn_regexeq, fn_regexne, fn_iregexeq, fn_iregexne, fn_regexp_like, fn_regexp_substring,
+    fn_regexp_match, fn_regexp_matches, fn_regexp_replace, fn_regexp_count, fn_regexp_instr,
+    fn_regexp_substr, fn_regexp_split_to_array, fn_similar_escape, fn_substring_similar,
+    fn_citext_match, fn_citext_matches, fn_citext_regexp_replace, fn_citext_split,
+    fn_citext_replace, fn_citext_split_part, fn_citext_strpos, fn_citext_translate,
+    fn_jsonb_path_exists, fn_jsonb_path_match, fn_jsonb_path_query, fn_jsonb_path_query_array,
+    fn_jsonb_path_query_first,
+};
+/* clang-format on */
+
+enum { TWINS_MAX = 160, UNICODE_CODE = 1 << 16 /* added to the id: see func_code() */ };
+static struct func_def twins[TWINS_MAX];
+static uint8_t twin_by_id[FUNC_ID_MAX]; /* index + 1; 0 = none */
+
+static void make_twins(void)
+{
+    uint8_t n = 0;
+    for (size_t i = 0; i < ROW_COUNT; i++) {
+        for (size_t k = 0; k < sizeof(with_text_rules) / sizeof(*with_text_rules); k++) {
+            if (rows[i].scalar != with_text_rules[k]) {
+                continue;
+            }
+            if (n == TWINS_MAX) {
+                abort(); /* a bug that every start shows */
+            }
+            twins[n] = rows[i];
+            twins[n].is_legacy_text = true;
+            twin_by_id[rows[i].id] = ++n;
+        }
+    }
+}
+
 static uint32_t bucket_of(struct slice s)
 {
     uint32_t h = 2166136261u;
@@ -122,11 +158,38 @@ __attribute__((constructor)) static void func_table_build(void)
             chain(1, row, rows[row].op);
         }
     }
+    make_twins();
 }
 
 const struct func_def *func_by_id(uint32_t id)
 {
     return id < FUNC_ID_MAX && by_id[id] != 0 ? &rows[by_id[id] - 1] : NULL;
+}
+
+static bool has_twin(uint32_t id)
+{
+    return id < FUNC_ID_MAX && twin_by_id[id] != 0;
+}
+
+const struct func_def *func_with_text_rules(const struct func_def *f, bool is_legacy)
+{
+    if (!has_twin(f->id)) {
+        return f;
+    }
+    return is_legacy ? &twins[twin_by_id[f->id] - 1] : func_by_id(f->id);
+}
+
+uint32_t func_code(const struct func_def *f)
+{
+    return has_twin(f->id) && !f->is_legacy_text ? UNICODE_CODE + f->id : f->id;
+}
+
+const struct func_def *func_by_code(uint32_t code)
+{
+    if (code >= UNICODE_CODE) {
+        return has_twin(code - UNICODE_CODE) ? func_by_id(code - UNICODE_CODE) : NULL;
+    }
+    return has_twin(code) ? &twins[twin_by_id[code] - 1] : func_by_id(code);
 }
 
 const struct func_column *func_columns(const struct func_def *f)

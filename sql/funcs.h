@@ -126,6 +126,11 @@ static inline const struct zone *func_zone(const struct eval_ctx *ctx)
 {
     return ctx->io != NULL ? ctx->io->zone : NULL;
 }
+/* Whether the running call has to give the results of release 0.4: see func_def.is_legacy_text. */
+static inline bool func_call_is_legacy_text(const struct eval_ctx *ctx)
+{
+    return ctx->call != NULL && ctx->call->func != NULL && ctx->call->func->is_legacy_text;
+}
 /* Type of the i-th argument of the running call, by the expression tree. */
 type_oid func_call_arg_type(const struct eval_ctx *ctx, int i);
 
@@ -141,9 +146,5 @@ size_t text_char_count(struct slice s);
 size_t utf8_offset(struct slice s, size_t n);
 /* False: *out_bad is where it is damaged. */
 bool text_is_utf8(struct slice s, size_t *out_bad);
-
-/* LIKE, in characters; escape '\\'. 22025 when the pattern ends with the escape. */
-struct status *like_match(struct slice text, struct slice pattern, bool fold_case,
-                          bool *out) STATUS_MUST_CHECK;
 
 #endif

@@ -2,13 +2,15 @@
  * Text functions, counted in characters of UTF-8; LIKE; casts between string types.
  *
  * Damaged UTF-8 (bytes that a client sent as bytea and cast) is never out of bounds: a byte that
- * starts no character counts as one. Case mapping knows ASCII, Latin, Greek, Cyrillic and Armenian.
+ * starts no character counts as one. Case conversion is in text/case.c.
  */
 #include "funcs.h"
 #include "value.h"
 
 #include "base/check.h"
-#include "base/turn.h"
+#include "base/scoped.h"
+#include "text/case.h"
+#include "text/pace.h"
 
 #include <inttypes.h>
 
@@ -137,158 +139,6 @@ bool text_is_utf8(struct slice s, size_t *out_bad)
         i += len;
     }
     return true;
-}
-
-/* ---- case ---- */
-
-static uint32_t char_lower(uint32_t c)
-{
-    if (c < 0x80) {
-        return c >= 'A' && c <= 'Z' ? c + 32 : c;
-    }
-    if ((c >= 0xc0 && c <= 0xde && c != 0xd7) || (c >= 0x391 && c <= 0x3ab && c != 0x3a2) ||
-        (c >= 0x410 && c <= 0x42f)) {
-        return c + 32;
-    }
-    if ((c >= 0x100 && c <= 0x137 && c != 0x130 && c != 0x131) || (c >= 0x14a && c <= 0x177) ||
-        (c >= 0x460 && c <= 0x481) || (c >= 0x48a && c <= 0x4bf) || (c >= 0x4d0 && c <= 0x52f) ||
-        (c >= 0x1e00 && c <= 0x1e95) || (c >= 0x1ea0 && c <= 0x1eff)) {
-        return c | 1;
-    }
-    if ((c >= 0x139 && c <= 0x148) || (c >= 0x179 && c <= 0x17e)) {
-        return (c & 1) != 0 ? c + 1 : c;
-    }
-    if (c == 0x178) {
-        return 0xff;
-    }
-    if (c >= 0x400 && c <= 0x40f) {
-        return c + 80;
-    }
-    if (c >= 0x531 && c <= 0x556) {
-        return c + 48;
-    }
-    switch (c) {
-    case 0x386:
-        return 0x3ac;
-    case 0x388:
-    case 0x389:
-    case 0x38a:
-        return c + 37;
-    case 0x38c:
-        return 0x3cc;
-    case 0x38e:
-    case 0x38f:
-        return c + 63;
-    case 0x130:
-        return 'i';
-    default:
-        return c;
-    }
-}
-
-static uint32_t char_upper(uint32_t c)
-{
-    if (c < 0x80) {
-        return c >= 'a' && c <= 'z' ? c - 32 : c;
-    }
-    if ((c >= 0xe0 && c <= 0xfe && c != 0xf7) || (c >= 0x3b1 && c <= 0x3cb && c != 0x3c2) ||
-        (c >= 0x430 && c <= 0x44f)) {
-        return c - 32;
-    }
-    if ((c >= 0x100 && c <= 0x137 && c != 0x131 && c != 0x130) || (c >= 0x14a && c <= 0x177) ||
-        (c >= 0x460 && c <= 0x481) || (c >= 0x48a && c <= 0x4bf) || (c >= 0x4d0 && c <= 0x52f) ||
-        (c >= 0x1e00 && c <= 0x1e95) || (c >= 0x1ea0 && c <= 0x1eff)) {
-        return c & ~(uint32_t)1;
-    }
-    if ((c >= 0x139 && c <= 0x148) || (c >= 0x179 && c <= 0x17e)) {
-        return (c & 1) == 0 ? c - 1 : c;
-    }
-    if (c >= 0x450 && c <= 0x45f) {
-        return c - 80;
-    }
-    if (c >= 0x561 && c <= 0x586) {
-        return c - 48;
-    }
-    switch (c) {
-    case 0xff:
-        return 0x178;
-    case 0x3c2:
-        return 0x3a3;
-    case 0x3ac:
-        return 0x386;
-    case 0x3ad:
-    case 0x3ae:
-    case 0x3af:
-        return c - 37;
-    case 0x3cc:
-        return 0x38c;
-    case 0x3cd:
-    case 0x3ce:
-        return c - 63;
-    default:
-        return c;
-    }
-}
-
-static bool char_is_alnum(uint32_t c)
-{
-    if (c < 0x80) {
-        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    }
-    return c >= 0xaa && c != 0xd7 && c != 0xf7 && (c < 0x2000 || c >= 0x2c00) &&
-           (c < 0x3000 || c >= 0x3040);
-}
-
-static void put_mapped(struct buf *b, struct slice s, uint32_t (*map)(uint32_t))
-{
-    buf_reserve(b, s.len);
-    for (size_t i = 0; i < s.len;) {
-        if (s.data[i] < 0x80) {
-            buf_put_u8(b, (uint8_t)map(s.data[i++]));
-            continue;
-        }
-        size_t len;
-        uint32_t c = utf8_decode(s.data + i, s.len - i, &len);
-        if (len == 1) {
-            buf_put_u8(b, s.data[i]);
-        } else {
-            utf8_encode(b, map(c));
-        }
-        i += len;
-    }
-}
-
-FUNC(fn_lower)
-{
-    struct buf b = {0};
-    put_mapped(&b, datum_slice(&args[0]), char_lower);
-    return func_buf(ctx, &b, out);
-}
-
-FUNC(fn_upper)
-{
-    struct buf b = {0};
-    put_mapped(&b, datum_slice(&args[0]), char_upper);
-    return func_buf(ctx, &b, out);
-}
-
-FUNC(fn_initcap)
-{
-    struct slice s = datum_slice(&args[0]);
-    struct buf b = {0};
-    bool in_word = false;
-    for (size_t i = 0; i < s.len;) {
-        size_t len;
-        uint32_t c = utf8_decode(s.data + i, s.len - i, &len);
-        if (len == 1 && c >= 0x80) {
-            buf_put_u8(&b, (uint8_t)c);
-        } else {
-            utf8_encode(&b, in_word ? char_lower(c) : char_upper(c));
-        }
-        in_word = char_is_alnum(c);
-        i += len;
-    }
-    return func_buf(ctx, &b, out);
 }
 
 /* ---- lengths and parts ---- */
@@ -938,28 +788,20 @@ static struct status *like_bytes(struct slice t, struct slice p, bool in_bytes, 
     return NULL;
 }
 
-struct status *like_match(struct slice text, struct slice pattern, bool fold_case, bool *out)
-{
-    if (!fold_case) {
-        return like_bytes(text, pattern, false, out);
-    }
-    struct buf t = {0}, p = {0};
-    put_mapped(&t, text, char_lower);
-    put_mapped(&p, pattern, char_lower);
-    struct status *st = like_bytes(buf_slice(&t), buf_slice(&p), false, out);
-    buf_deinit(&t);
-    buf_deinit(&p);
-    return st;
-}
-
 static struct status *like(struct eval_ctx *ctx, const struct datum *args, bool fold, bool negate,
                            struct datum *out)
 {
+    struct slice text = datum_slice(&args[0]), pattern = datum_slice(&args[1]);
     bool hit;
-    if (!fold && func_call_arg_type(ctx, 0) == TYPE_BYTEA) {
-        TRY(like_bytes(datum_slice(&args[0]), datum_slice(&args[1]), true, &hit));
+    if (fold) {
+        SCOPED_BUF(t);
+        SCOPED_BUF(p);
+        TRY(arena_reserve(ctx->arena, text.len + pattern.len));
+        TRY(case_convert(&t, text, CASE_LOWER, func_call_is_legacy_text(ctx)));
+        TRY(case_convert(&p, pattern, CASE_LOWER, func_call_is_legacy_text(ctx)));
+        TRY(like_bytes(buf_slice(&t), buf_slice(&p), false, &hit));
     } else {
-        TRY(like_match(datum_slice(&args[0]), datum_slice(&args[1]), fold, &hit));
+        TRY(like_bytes(text, pattern, func_call_arg_type(ctx, 0) == TYPE_BYTEA, &hit));
     }
     *out = datum_bool(hit != negate);
     return NULL;

@@ -6,6 +6,7 @@
 
 #include "implication.h"
 #include "view.h"
+#include "catalog/text_rules.h"
 
 struct target {
     int n;
@@ -13,6 +14,16 @@ struct target {
     struct expr **exprs; /* over ordinals */
     struct expr *where;
 };
+
+/* An expression of an index as this statement would write it. An index with the legacy text rules is
+ * an arbiter all the same. */
+static struct status *as_in_statement(struct analyzer *z, const Sherd__V1__TableDesc *t,
+                                      const char *sql, struct expr **out)
+{
+    TRY(table_expr(z, t, sql, out));
+    *out = expr_with_text_rules(z->a, *out, z->env->is_legacy_text);
+    return NULL;
+}
 
 static bool names_column(struct analyzer *z, const Sherd__V1__TableDesc *t,
                          const struct target *target, const Sherd__V1__ColumnDesc *c,
@@ -27,7 +38,7 @@ static bool names_column(struct analyzer *z, const Sherd__V1__TableDesc *t,
         return false;
     }
     struct expr *own;
-    *st = table_expr(z, t, c->generated_sql, &own);
+    *st = as_in_statement(z, t, c->generated_sql, &own);
     for (int i = 0; i < target->n && *st == NULL; i++) {
         if (target->exprs[i] != NULL && expr_equal(target->exprs[i], own)) {
             return true;
@@ -49,7 +60,7 @@ static struct status *fits(struct analyzer *z, const Sherd__V1__TableDesc *t,
     TRY(st);
     if (*out && index_is_partial(ix)) {
         struct expr *where;
-        TRY(table_expr(z, t, ix->where_sql, &where));
+        TRY(as_in_statement(z, t, ix->where_sql, &where));
         *out = target->where != NULL && conditions_imply(1, &target->where, where, NULL);
     }
     return NULL;

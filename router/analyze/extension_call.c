@@ -30,6 +30,7 @@ struct status *extension_resolve(struct analyzer *z, const char *schema, struct 
     }
     TRY(st);
     extension_needed(z, (*out)->id);
+    *out = func_with_text_rules(*out, z->env->is_legacy_text);
     return NULL;
 }
 
@@ -50,5 +51,6 @@ struct status *extension_resolve_op(struct analyzer *z, struct slice op, type_oi
     }
     TRY(st);
     extension_needed(z, (*out)->id);
+    *out = func_with_text_rules(*out, z->env->is_legacy_text);
     return NULL;
 }

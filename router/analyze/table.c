@@ -2,6 +2,7 @@
 #include "analyze.h"
 
 #include "base/check.h"
+#include "catalog/text_rules.h"
 #include "catalog/collation.h"
 #include "sql/codec.h"
 
@@ -106,6 +107,7 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
     struct type_io io = catalog_io(env);
     struct plan_env plain = *env;
     plain.io = &io;
+    plain.is_legacy_text = table_expr_is_legacy_text(env, table, sql);
     struct parsed *p;
     char *text = arena_printf(a, "SELECT %s", sql);
     TRY(parse_sql(f, slice_str(text), &p));

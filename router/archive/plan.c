@@ -8,6 +8,7 @@
 #include "catalog/inherit.h"
 #include "sql/codec.h"
 #include "sql/collator.h"
+#include "sql/search.h"
 #include "sql/renumber.h"
 
 #include <stdlib.h>
@@ -65,10 +66,13 @@ static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
         Sherd__V1__IndexDesc *ix = t->indexes[n] = t->indexes[i];
         n += ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
         ix->usable_from = 0;
+        ix->icu_major = ix->icu_major != 0 ? collator_icu_major() : 0;
+        ix->stemmer = ix->stemmer[0] != '\0' ? arena_strdup(a, stemmer_fingerprint()) : ix->stemmer;
         for (size_t k = 0; k < ix->n_columns; k++) {
             Sherd__V1__IndexColumn *c = ix->columns[k];
             if (c->locale[0] != '\0') {
                 c->locale_version = arena_strdup(a, collator_version(c->locale));
+                ix->icu_major = collator_icu_major();
             }
         }
     }

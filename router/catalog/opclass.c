@@ -1,6 +1,7 @@
 /* See opclass.h. */
 #include "opclass.h"
 
+#include "collation.h"
 #include "base/turn.h"
 #include "sql/codec.h"
 
@@ -134,7 +135,7 @@ struct status *index_term_keys(const Sherd__V1__TableDesc *t, const Sherd__V1__I
                                const struct datum *row, struct slice row_key, struct terms *out)
 {
     struct buf key = {0};
-    struct status *st = NULL;
+    struct status *st = index_order_check(ix);
     for (size_t c = 0; c < ix->n_columns && st == NULL; c++) {
         uint32_t ordinal = ix->columns[c]->ordinal;
         int first = out->n;

@@ -14,6 +14,7 @@
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
 #include "join.h"
+#include "plan/index_use.h"
 #include "plan/search.h"
 #include "sql/array.h"
 #include "sql/codec.h"
@@ -336,6 +337,10 @@ struct status *scan_spans(struct run *r, struct arena *a, const struct scan *s,
             TRY(key_value(r, a, k->values[v], &values[v]));
         }
         if (k->kind == SPAN_ANY) {
+            if (one.is_null && span_has_legacy_keys(k)) { /* too many: every value is read */
+                TRY(range_spans(&b, &(struct span_key){.kind = SPAN_RANGE}, &kc, out));
+                spans_sort(out);
+            }
             if (one.is_null) {
                 return NULL;
             }

@@ -89,6 +89,15 @@ static bool key_of(const struct access *ac, const struct expr *e, int var, type_
         *k = (struct span_key){.kind = SPAN_ANY, .type = type, .nvalues = 1, .values = &e->args[1]};
         return true;
     }
+    struct expr *keys = ac->expr_ordinal >= 0 && !ac->is_lookup
+                            ? index_legacy_keys(ac->p, ac->table, (uint32_t)ac->expr_ordinal, e)
+                            : NULL;
+    if (keys != NULL && is_bound(ac, keys)) {
+        *k = (struct span_key){.kind = SPAN_ANY, .type = type, .nvalues = 1};
+        k->values = ARENA_NEW(ac->p->a, struct expr *);
+        k->values[0] = keys;
+        return true;
+    }
     if (type == TYPE_BOOL &&
         (is_column(ac, e, var) || (e->kind == EXPR_NOT && is_column(ac, e->args[0], var)))) {
         struct expr **v = ARENA_ARRAY(ac->p->a, struct expr *, 1);
@@ -196,7 +205,7 @@ static bool try_index(struct access *ac, const Sherd__V1__IndexDesc *ix, struct 
             break;
         }
         s->keys[s->nkeys++] = key;
-        if (key.kind == SPAN_RANGE) {
+        if (key.kind == SPAN_RANGE || span_has_legacy_keys(&key)) {
             all_eq = false;
             break;
         }
@@ -271,16 +280,6 @@ static bool gives_order(const struct access *ac, const struct scan *s, int n,
     return true;
 }
 
-static bool has_known_order(const struct planner *p, const Sherd__V1__IndexDesc *ix, bool warns)
-{
-    struct status *st = index_order_check(ix);
-    if (st == NULL || !warns || p->env->session == NULL) {
-        return !status_consume(st);
-    }
-    env_notice(p->env, status_detail(st, "The index is not used."), "WARNING");
-    return false;
-}
-
 static bool is_readable(const struct access *ac, const Sherd__V1__IndexDesc *ix)
 {
     return ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->inverted &&
@@ -300,7 +299,7 @@ static struct access_path path_by(struct access *ac, const struct access_request
     path.is_sorted =
         q->wish != NULL && gives_order(ac, s, q->wish->n, q->wish->sorts, &s->fragment.is_reverse);
     if (ix->primary && !s->is_point && !ac->is_lookup) {
-        s->search = search_plan(p, q->table, q->nconds, q->conds);
+        s->search = search_plan(p, q->table, q->nconds, q->conds, q->is_final);
     }
     if (s->fragment.is_reverse &&
         (s->search != NULL || !path.is_sorted)) { /* a search runs forwards */
@@ -329,9 +328,13 @@ struct access_path access_path(struct planner *p, const struct access_request *q
         }
         share = share < 0 ? share_of(p, q->table, q->nconds, q->conds) : share;
         access_cost(p, q, share, &path);
-        if ((best.scan == NULL || path.cost < best.cost) && has_known_order(p, ix, q->is_final)) {
+        if ((best.scan == NULL || path.cost < best.cost) && index_is_usable(p, ix, q->is_final)) {
             best = path;
         }
+    }
+    if (best.scan != NULL && best.scan->nkeys > 0 &&
+        span_has_legacy_keys(&best.scan->keys[best.scan->nkeys - 1])) {
+        memset(best.used, 0, sizeof(*best.used) * (size_t)q->nconds); /* all are checked again */
     }
     if (best.scan != NULL && q->is_final) {
         best.scan = memcpy(ARENA_NEW(p->a, struct scan), best.scan, sizeof(*best.scan));
@@ -385,7 +388,7 @@ struct scan *access_extreme(struct planner *p, struct rel *table, int nconds, st
         for (int k = 0; k < nconds; k++) {
             fits = fits && used[k];
         }
-        if (!fits || !has_known_order(p, ix, true)) {
+        if (!fits || !index_is_usable(p, ix, true)) {
             continue;
         }
         /* A key on the column keeps its NULLs out, and so does a range without ends. */

@@ -14,11 +14,20 @@
 /* An expression of the table's descriptor, over the vars of its REL_TABLE; NULL: it uses none that
  * can be read. Planned once for a table. */
 const struct expr *index_expr(struct planner *p, const struct rel *table, const char *sql);
+/* False if this node's ICU or stemmer is not the one that the index was built with. */
+bool index_is_usable(const struct planner *p, const Sherd__V1__IndexDesc *ix, bool warns);
 /* All rows that the conditions select are in the index. */
 bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1__IndexDesc *ix,
                     int nconds, struct expr *const *conds);
 /* The virtual column's value is what e computes. */
 bool index_expr_is(struct planner *p, const struct rel *table, uint32_t ordinal,
                    const struct expr *e);
+
+/* If the virtual column is the legacy lower() or upper() and `cond` compares the Unicode one with
+ * values: the index keys to scan (sql/legacy_keys.h), as an array. Otherwise NULL. The rows that are
+ * found must still be checked against `cond`. */
+struct expr *index_legacy_keys(struct planner *p, const struct rel *table, uint32_t ordinal,
+                               const struct expr *cond);
+bool span_has_legacy_keys(const struct span_key *k);
 
 #endif

@@ -331,6 +331,7 @@ static struct plan *plan_new(const struct plan_env *env)
         p->path[p->npath] = env->search_path[p->npath];
     }
     p->avoids_scans = env->avoids_scans;
+    p->is_legacy_text = env->is_legacy_text;
     p->q->role = env->role;
     p->q->refuses_policies = env->refuses_policies;
     return p;

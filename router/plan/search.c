@@ -8,6 +8,7 @@ enum { DEPTH_MAX = 16 };
 struct finder {
     struct planner *p;
     const struct rel *table;
+    bool warns; /* of an index that would serve but is not usable */
     int nindexes;
     const Sherd__V1__IndexDesc **indexes; /* those that have all rows of the scan */
 };
@@ -51,7 +52,8 @@ static struct search *of_operator(const struct finder *f, const struct expr *e, 
             const Sherd__V1__ColumnDesc *c = t->columns[s.index->columns[s.column]->ordinal];
             s.condition.column_type = c->type;
             if (index_term_class(t, s.index, s.column)->serves(&s.condition) &&
-                is_indexed(f, c, searched(&s, t, e->args[side]))) {
+                is_indexed(f, c, searched(&s, t, e->args[side])) &&
+                index_is_usable(f->p, s.index, f->warns)) {
                 return memcpy(ARENA_NEW(f->p->a, struct search), &s, sizeof(s));
             }
         }
@@ -93,10 +95,11 @@ static struct search *of_list(const struct finder *f, int n, struct expr *const 
 }
 
 struct search *search_plan(struct planner *p, const struct rel *table, int nconds,
-                           struct expr **conds)
+                           struct expr **conds, bool warns)
 {
     const Sherd__V1__TableDesc *t = table->table;
-    struct finder f = {p, table, 0, ARENA_ARRAY(p->a, const Sherd__V1__IndexDesc *, t->n_indexes)};
+    struct finder f = {p, table, warns, 0,
+                       ARENA_ARRAY(p->a, const Sherd__V1__IndexDesc *, t->n_indexes)};
     for (size_t i = 0; i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
         if (ix->inverted && ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&

@@ -22,7 +22,7 @@ struct search {
 
 /* NULL: no inverted index helps. */
 struct search *search_plan(struct planner *p, const struct rel *table, int nconds,
-                           struct expr **conds);
+                           struct expr **conds, bool warns);
 /* to_positions() of its values. */
 void search_bind(struct planner *p, struct search *s);
 

@@ -406,6 +406,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .is_replica = settings_values(s)->is_replica,
         .io = &s->io,
         .has_new_functions = version_has(meta_version(s->router->meta), FEATURE_NEW_FUNCTIONS),
+        .is_legacy_text = !version_has(meta_version(s->router->meta), FEATURE_UNICODE_CASE),
     };
 }
 

@@ -105,7 +105,7 @@ enum path_truth { PATH_FALSE, PATH_UNKNOWN, PATH_TRUE };
 /* A comparison, `starts with`, or like_regex (which has no y). */
 struct status *path_test(struct eval_ctx *ctx, const struct path *p, const struct path_item *x,
                          const struct path_item *y, enum path_truth *out) STATUS_MUST_CHECK;
-struct status *path_regex_test(const struct path *p, struct slice text,
+struct status *path_regex_test(const struct eval_ctx *ctx, const struct path *p, struct slice text,
                                bool *out) STATUS_MUST_CHECK;
 /* Signs, and the methods that make one item of one: all but size() and keyvalue(). */
 struct status *path_convert(struct arena *a, const struct path *p, const struct path_item *x,

@@ -18,7 +18,8 @@ struct path_item path_scalar(struct arena *a, enum json_kind kind, struct slice 
 
 /* ---- predicates ---- */
 
-struct status *path_regex_test(const struct path *p, struct slice text, bool *out)
+struct status *path_regex_test(const struct eval_ctx *ctx, const struct path *p, struct slice text,
+                               bool *out)
 {
     /* XQuery's s and m, as the four ways of regexp_like() to treat newlines. */
     const char *newlines = (p->flags & PATH_FLAG_M) != 0 ? "nw" : "ps";
@@ -32,7 +33,7 @@ struct status *path_regex_test(const struct path *p, struct slice text, bool *ou
     const struct datum args[] = {datum_bytes(text), datum_bytes(p->bytes),
                                  datum_bytes(slice_make(flags, 2))};
     struct datum found;
-    TRY(fn_regexp_like(&(struct eval_ctx){0}, args, 3, &found));
+    TRY(fn_regexp_like(&(struct eval_ctx){.call = ctx != NULL ? ctx->call : NULL}, args, 3, &found));
     *out = found.i != 0;
     return NULL;
 }
@@ -94,7 +95,7 @@ struct status *path_test(struct eval_ctx *ctx, const struct path *p, const struc
     bool holds = false, is_known = true;
     if (p->kind == PATH_LIKE_REGEX) {
         is_known = path_item_is(x, JSON_STRING);
-        TRY(is_known ? path_regex_test(p, jsonb_string(x->v), &holds) : NULL);
+        TRY(is_known ? path_regex_test(ctx, p, jsonb_string(x->v), &holds) : NULL);
     } else if (p->kind == PATH_STARTS_WITH) {
         is_known = path_item_is(x, JSON_STRING) && path_item_is(y, JSON_STRING);
         holds = slice_has_prefix(x->v, y->v);

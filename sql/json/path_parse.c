@@ -399,7 +399,8 @@ static struct status *parse_regex(struct parser *z, struct path *p)
                           "XQuery \"x\" flag (expanded regular expressions) is not implemented");
     }
     bool matches;
-    return path_regex_test(p, slice_str(""), &matches); /* a bad pattern is an error of the path */
+    /* A bad pattern is an error of the path. */
+    return path_regex_test(NULL, p, slice_str(""), &matches);
 }
 
 /* Takes an operator of two operands that binds at least so tightly; -1: none comes. */

@@ -68,6 +68,11 @@ const char *collator_version(const char *locale)
     return checked(locale)->version;
 }
 
+uint32_t collator_icu_major(void)
+{
+    return U_ICU_VERSION_MAJOR_NUM; /* it is a part of the name of every symbol that is linked */
+}
+
 const char *collator_locale_at(int index)
 {
     return index < uloc_countAvailable() ? uloc_getAvailable(index) : NULL;

@@ -2,17 +2,16 @@
 #include "letters.h"
 
 #include "../funcs.h"
+#include "../text/unicode.h"
 #include "../value.h"
 #include "base/scoped.h"
 
-#include <unicode/uchar.h>
 #include <xxhash.h>
 #include <zlib.h>
 
 bool letter_is_alpha(uint32_t c)
 {
-    return c < 0x80 ? (c | 32) >= 'a' && (c | 32) <= 'z'
-                    : u_isUAlphabetic((UChar32)c) || u_isdigit((UChar32)c);
+    return c < 0x80 ? (c | 32) >= 'a' && (c | 32) <= 'z' : unicode_is(c, UNICODE_ALPHA);
 }
 
 bool letter_is_alnum(uint32_t c)
@@ -22,17 +21,17 @@ bool letter_is_alnum(uint32_t c)
 
 bool letter_is_space(uint32_t c)
 {
-    return c < 0x80 ? is_blank((uint8_t)c) : u_isWhitespace((UChar32)c);
+    return c < 0x80 ? is_blank((uint8_t)c) : unicode_is(c, UNICODE_SPACE);
 }
 
 bool letter_is_mark(uint32_t c)
 {
-    return c >= 0x300 && (U_GET_GC_MASK((UChar32)c) & U_GC_M_MASK) != 0;
+    return c >= 0x300 && unicode_is(c, UNICODE_MARK);
 }
 
 uint32_t letter_lower(uint32_t c)
 {
-    return c < 0x80 ? ascii_lower((uint8_t)c) : (uint32_t)u_tolower((UChar32)c);
+    return c < 0x80 ? ascii_lower((uint8_t)c) : unicode_lower(c);
 }
 
 static uint32_t next_lower(struct slice s, size_t *at)

@@ -61,10 +61,11 @@ struct status *index_expression(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery_
                           type_find(e->type)->name);
     }
     Sherd__V1__ColumnDesc *c = NULL;
+    bool unicode_text = !d->x->env.is_legacy_text;
     for (size_t i = 0; i < t->n_columns; i++) { /* that expression, or one that no index has now */
         Sherd__V1__ColumnDesc *old = t->columns[i];
-        if (old->is_virtual &&
-            (is_same_text(old->generated_sql, sql) || !index_has_expr(t, (uint32_t)i))) {
+        bool is_same = is_same_text(old->generated_sql, sql) && old->unicode_text == unicode_text;
+        if (old->is_virtual && (is_same || !index_has_expr(t, (uint32_t)i))) {
             c = old;
             break;
         }
@@ -73,6 +74,7 @@ struct status *index_expression(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery_
     const char *name = name_of(n);
     c->name = arena_strdup(d->a, name != NULL && name[0] != '\0' ? name : "expr");
     c->generated_sql = sql;
+    c->unicode_text = unicode_text;
     c->type = e->type;
     c->typmod = e->typmod;
     c->collation = collation_over(d, t, e);
@@ -119,6 +121,7 @@ struct status *index_predicate(struct ddl *d, const Sherd__V1__TableDesc *t, PgQ
                           type_shown(d->a, d->x->env.io, e->type, -1));
     }
     ix->where_sql = sql;
+    ix->unicode_text = !d->x->env.is_legacy_text;
     return NULL;
 }
 

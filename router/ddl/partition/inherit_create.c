@@ -153,6 +153,7 @@ static struct status *merge_own(struct merging *m, Sherd__V1__ColumnDesc *c,
         c->has_default = own->has_default;
         c->default_sql = own->default_sql;
         c->generated_sql = own->generated_sql;
+        c->unicode_text = own->unicode_text;
         c->sequence_id = own->sequence_id;
         c->identity = own->identity;
         m->is_disputed[c->ordinal] = false;

@@ -104,6 +104,7 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
         TRY(expr_text(d, t->name, def->expr, &c->sql));
         TRY(literals_fix(d, t, e->type, &c->sql));
     }
+    c->unicode_text = !d->x->env.is_legacy_text;
     TRY(check_key_expression(d, t, e, c->sql));
     c->type = as.type = e->type;
     c->typmod = e->typmod;

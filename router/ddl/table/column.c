@@ -173,6 +173,7 @@ static struct status *column_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
         char *sql;
         TRY(expr_text(d, t->name, c->raw_expr, &sql));
         col->generated_sql = sql;
+        col->unicode_text = !d->x->env.is_legacy_text;
         break;
     }
     default: /* column_table_constraints() has them */

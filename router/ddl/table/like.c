@@ -69,6 +69,7 @@ static Sherd__V1__ColumnDesc *copy_column(struct ddl *d, Sherd__V1__TableDesc *t
     c->sequence_id = c->identity = 0;
     c->default_sql = fresh.default_sql;
     c->generated_sql = (options & GENERATED) != 0 ? from->generated_sql : fresh.generated_sql;
+    c->unicode_text = !d->x->env.is_legacy_text;
     type_note_use(d, c->type);
     if (from->identity == 0 && from->has_default && (options & DEFAULTS) != 0) {
         uint64_t sequence = default_sequence(from); /* both draw from it */

@@ -68,6 +68,7 @@ struct plan_env {
     const struct type_io *io; /* time zone, formats, 'now': sessions that differ in them share no
                                * plans. NULL: the defaults */
     bool has_new_functions;   /* FEATURE_NEW_FUNCTIONS: shards can compute them */
+    bool is_legacy_text;      /* no FEATURE_UNICODE_CASE yet: see catalog/text_rules.h */
     bool *looked_up;          /* set when a name is looked up in the catalog; may be NULL */
     const Sherd__V1__TableDesc *view; /* whose text is read: its sources tell what names mean */
     bool is_definition;        /* what is planned is not run: it may read what has no rows yet */

@@ -16,6 +16,8 @@ enum { COLLATOR_LOCALE_MAX = 160 }; /* bytes, with the NUL */
 struct status *collator_check(const char *locale) STATUS_MUST_CHECK;
 /* "153.120"; valid until the next call of this header. */
 const char *collator_version(const char *locale);
+/* ICU's major version. Two of them can give other sort keys under the same collator_version(). */
+uint32_t collator_icu_major(void);
 /* Whether values of the type have an order by locale: texts and arrays of them. */
 bool collator_orders(type_oid type);
 int collator_compare(const char *locale, type_oid type, const struct datum *x,

@@ -154,6 +154,10 @@ struct func_def {
     bool is_cast;
     bool needs_session; /* goes through eval_ctx.session_call */
     bool is_new;        /* the shards of the first release may not know it */
+    /* Case conversion and regular expressions gave other results up to release 0.4. Each function
+     * that uses them has a twin with this flag, which still gives those. The twins serve a cluster
+     * before FEATURE_UNICODE_CASE, and the indexes and generated columns that were made then. */
+    bool is_legacy_text;
     uint8_t reads;      /* IO_ bits, whatever its arguments' types */
     type_oid result;    /* TYPE_..., or polymorphic: func_resolve() tells the real one */
     int nargs;          /* declared; the last one repeats when is_variadic */
@@ -190,6 +194,13 @@ enum {
 
 /* Ids are PostgreSQL's pg_proc oids (and from 12000 ours). NULL: no such function. */
 const struct func_def *func_by_id(uint32_t id);
+/* The twin of f that has this value of is_legacy_text, or f if it has no twin. Twins share their id,
+ * and func_by_id() and resolution give the one that is not legacy. */
+const struct func_def *func_with_text_rules(const struct func_def *f, bool is_legacy);
+/* The number of a function in an encoded expression. Older releases know a legacy twin by the id, so
+ * the other twin has another number. */
+uint32_t func_code(const struct func_def *f);
+const struct func_def *func_by_code(uint32_t code);
 /* All of them in order of id, for pg_proc and pg_operator. Returns how many; index from 0. */
 size_t func_count(void);
 const struct func_def *func_at(size_t index);

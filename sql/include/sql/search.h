@@ -64,4 +64,10 @@ const struct ts_language *ts_language_named(type_oid type, struct slice name);
 /* Whose dictionary the configuration uses for such tokens; NULL: it ignores them. */
 const struct ts_language *ts_dictionary_for(const struct ts_language *l, enum token_kind kind);
 
+/* Changes when the system's libstemmer gives other stems: 16 hexadecimal digits. */
+const char *stemmer_fingerprint(void);
+struct func_def;
+/* Whether the function may stem words, if an index can call it. */
+bool func_uses_stemmer(const struct func_def *f);
+
 #endif

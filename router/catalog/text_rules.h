@@ -1,0 +1,23 @@
+/*
+ * Which rules of case conversion and regular expressions an expression of a table follows.
+ *
+ * Release 0.5 corrected the results of these functions (func_def.is_legacy_text). Statements get the
+ * new results once the cluster has FEATURE_UNICODE_CASE. An expression whose values are stored must
+ * not change its results: that of an index, an index predicate, a generated column or a partition
+ * key. Its descriptor has the field unicode_text, which is set if it was created or rebuilt with the
+ * feature. Without the field it keeps the legacy rules.
+ */
+#ifndef ROUTER_CATALOG_TEXT_RULES_H
+#define ROUTER_CATALOG_TEXT_RULES_H
+
+#include "router/env.h"
+
+/* `sql` is a field of t, or a key of a partition below t. Its address tells which, since an old and
+ * a new index may have the same text. Any other expression follows the statement. */
+bool table_expr_is_legacy_text(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                               const char *sql);
+
+/* A copy of e in which every function follows these rules. */
+struct expr *expr_with_text_rules(struct arena *a, const struct expr *e, bool is_legacy);
+
+#endif

@@ -1,0 +1,79 @@
+/* lower(), upper() and initcap() under the collations that convert one character at a time. */
+#include "case.h"
+
+#include "../funcs.h"
+#include "base/scoped.h"
+#include "pace.h"
+#include "unicode.h"
+
+static uint32_t converted(uint32_t c, bool to_upper, bool is_legacy)
+{
+    if (is_legacy) {
+        return to_upper ? legacy_upper(c) : legacy_lower(c);
+    }
+    return to_upper ? unicode_upper(c) : unicode_lower(c);
+}
+
+/* Converts the ASCII characters at the start of the text, and returns how many there are. */
+static size_t convert_ascii(struct buf *out, struct slice text, bool to_upper)
+{
+    uint8_t first = to_upper ? 'a' : 'A';
+    size_t n = 0;
+    buf_reserve(out, text.len);
+    uint8_t *to = out->data + out->len;
+    for (; n < text.len && text.data[n] < 0x80; n++) {
+        to[n] = (uint8_t)(text.data[n] - first) < 26 ? text.data[n] ^ 0x20 : text.data[n];
+    }
+    out->len += n;
+    return n;
+}
+
+struct status *case_convert(struct buf *out, struct slice text, enum text_case to, bool is_legacy)
+{
+    struct pace pace = {0};
+    bool to_upper = to != CASE_LOWER;
+    buf_reserve(out, text.len);
+    for (size_t at = 0, len = 0; at < text.len; at += len) {
+        size_t left = text.len - at;
+        if (to != CASE_INITCAP && text.data[at] < 0x80) {
+            struct slice piece = slice_make(text.data + at, left < PACE_WORK ? left : PACE_WORK);
+            len = convert_ascii(out, piece, to_upper);
+        } else {
+            uint32_t c = utf8_decode(text.data + at, left, &len);
+            if (len == 1 && c >= 0x80) { /* a damaged byte stays as it is */
+                buf_put_u8(out, (uint8_t)c);
+            } else {
+                utf8_encode(out, converted(c, to_upper, is_legacy));
+            }
+            if (to == CASE_INITCAP) {
+                to_upper = !(is_legacy ? legacy_is_alnum(c) : unicode_is(c, UNICODE_ALNUM));
+            }
+        }
+        TRY(pace_add(&pace, len + 4));
+    }
+    return NULL;
+}
+
+static struct status *convert(struct eval_ctx *ctx, const struct datum *text, enum text_case to,
+                              struct datum *out)
+{
+    SCOPED_BUF(b);
+    TRY(arena_reserve(ctx->arena, text->len));
+    TRY(case_convert(&b, datum_slice(text), to, func_call_is_legacy_text(ctx)));
+    return func_bytes(ctx, buf_slice(&b), out);
+}
+
+FUNC(fn_lower)
+{
+    return convert(ctx, &args[0], CASE_LOWER, out);
+}
+
+FUNC(fn_upper)
+{
+    return convert(ctx, &args[0], CASE_UPPER, out);
+}
+
+FUNC(fn_initcap)
+{
+    return convert(ctx, &args[0], CASE_INITCAP, out);
+}
