@@ -1,5 +1,6 @@
 /* to_char() of timestamps and intervals: formatting by picture. */
 #include "datetime_picture.h"
+#include "text/pace.h"
 
 #include <stdlib.h>
 
@@ -319,30 +320,32 @@ static void put_date_pattern(struct buf *out, const struct step *s, const struct
     }
 }
 
-static void to_char(const struct shown *t, struct slice picture, struct buf *out)
+static struct status *to_char(const struct shown *t, struct slice picture, struct buf *out)
 {
     struct picture pic = {.p = picture.data, .end = picture.data + picture.len};
     struct step s;
-    while (next_step(&pic, &s)) {
+    for (struct pace pace = {0}; next_step(&pic, &s);) {
+        TRY(pace_add(&pace, STEP_WORK));
         if (s.pattern == P_NONE) {
             buf_put_slice(out, s.text);
         } else if (!put_time_pattern(out, &s, t) && !put_year_pattern(out, &s, t)) {
             put_date_pattern(out, &s, t);
         }
     }
+    return NULL;
 }
 
-void timestamp_to_char(int64_t ts, const struct zone_span *span, struct slice picture,
-                       struct buf *out)
+struct status *timestamp_to_char(int64_t ts, const struct zone_span *span, struct slice picture,
+                                 struct buf *out)
 {
     struct shown t = {.zone = span};
     if (!timestamp_is_finite(ts)) {
-        return; /* the caller makes it NULL, as PostgreSQL does */
+        return NULL; /* the caller makes it NULL, as PostgreSQL does */
     }
     timestamp_to_fields(ts, &t.f);
     t.hour = t.f.hour;
     t.date = floor_div(ts, USECS_PER_DAY);
-    to_char(&t, picture, out);
+    return to_char(&t, picture, out);
 }
 
 /* Patterns that only a date has. */
@@ -355,7 +358,9 @@ static bool is_of_calendar(enum pattern p)
 struct status *interval_to_char(const struct interval *iv, struct slice picture, struct buf *out)
 {
     struct picture pic = {.p = picture.data, .end = picture.data + picture.len};
+    struct pace pace = {0};
     for (struct step s; next_step(&pic, &s);) {
+        TRY(pace_add(&pace, STEP_WORK));
         if (is_of_calendar(s.pattern)) {
             return status_hint(
                 status_sql(INVALID, "22007", "invalid format specification for an interval value"),
@@ -371,6 +376,5 @@ struct status *interval_to_char(const struct interval *iv, struct slice picture,
     t.f.second = (int)(iv->us / USECS_PER_SEC % 60);
     t.f.usec = (int)(iv->us % USECS_PER_SEC);
     t.date = date_from_ymd(t.f.year, t.f.month, t.f.day);
-    to_char(&t, picture, out);
-    return NULL;
+    return to_char(&t, picture, out);
 }

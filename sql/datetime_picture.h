@@ -116,5 +116,6 @@ struct pictured {
 };
 struct status *datetime_from_picture(struct slice text, struct slice picture,
                                      struct pictured *out) STATUS_MUST_CHECK;
+enum { STEP_WORK = 256 }; /* what next_step() costs, for text/pace.h */
 
 #endif

@@ -6,6 +6,7 @@
  * digits may follow, else with the last digit. What the fields mean together is found out at the end.
  */
 #include "datetime_picture.h"
+#include "text/pace.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -430,7 +431,9 @@ static struct status *scan_steps(struct scan *s, struct picture *pic)
     struct step step;
     s->pic = pic;
     s->step = &step;
+    struct pace pace = {0};
     for (bool is_first = true; *s->p != 0 && next_step(pic, &step); is_first = false) {
+        TRY(pace_add(&pace, STEP_WORK));
         if (!s->is_exact && step.pattern != P_FX && (step.kind == STEP_PATTERN || is_first)) {
             skip_spaces(s);
         }
@@ -639,7 +642,9 @@ static struct status *type_of_picture(struct slice picture, struct pictured *out
     struct picture pic = {.p = picture.data, .end = picture.data + picture.len};
     bool has_date = false, has_time = false;
     *out = (struct pictured){0};
+    struct pace pace = {0};
     for (struct step step; next_step(&pic, &step);) {
+        TRY(pace_add(&pace, STEP_WORK));
         if (step.kind == STEP_PATTERN) {
             out->has_zone |= step.pattern >= P_TZH;
             has_time |= step.pattern <= P_P_M_LOWER && step.pattern != P_FX;

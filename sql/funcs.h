@@ -141,6 +141,9 @@ size_t utf8_char_len(const uint8_t *s, size_t n);
 uint32_t utf8_decode(const uint8_t *s, size_t n, size_t *out_len);
 /* Appends the code point. */
 void utf8_encode(struct buf *b, uint32_t c);
+/* Where the character starts that ends at byte `at` (at > 0). */
+size_t utf8_char_before(struct slice s, size_t at);
+/* This and the next two may yield in a text of more than a megabyte. */
 size_t text_char_count(struct slice s);
 /* Byte offset of the n-th character (0-based), s.len when there are fewer. */
 size_t utf8_offset(struct slice s, size_t n);

@@ -3,6 +3,9 @@
  */
 #include "funcs.h"
 
+#include "base/scoped.h"
+#include "text/pace.h"
+
 #include <ctype.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -71,17 +74,22 @@ static void put_escape(struct buf *b, struct slice s)
 
 FUNC(fn_encode)
 {
+    enum { PIECE = 57 * 256 }; /* whole lines of base64 */
     struct slice s = datum_slice(&args[0]);
-    TRY(arena_reserve(ctx->arena, s.len * 4));
-    struct buf b = {0};
-    if (is_encoding(&args[1], "hex")) {
-        put_hex(&b, s);
-    } else if (is_encoding(&args[1], "base64")) {
-        put_base64(&b, s);
-    } else if (is_encoding(&args[1], "escape")) {
-        put_escape(&b, s);
-    } else {
+    void (*put)(struct buf *, struct slice) = is_encoding(&args[1], "hex")      ? put_hex
+                                              : is_encoding(&args[1], "base64") ? put_base64
+                                              : is_encoding(&args[1], "escape") ? put_escape
+                                                                                : NULL;
+    if (put == NULL) {
         return unknown_encoding(&args[1]);
+    }
+    TRY(arena_reserve(ctx->arena, s.len * 4));
+    SCOPED_BUF(b);
+    struct pace pace = {0};
+    for (size_t at = 0, n; at < s.len; at += n) {
+        n = s.len - at < PIECE ? s.len - at : PIECE;
+        put(&b, slice_make(s.data + at, n));
+        TRY(pace_add(&pace, 4 * n));
     }
     return func_buf(ctx, &b, out);
 }
@@ -94,7 +102,9 @@ static bool is_blank(uint8_t c)
 static struct status *get_hex(struct slice s, struct buf *b)
 {
     int high = -1;
+    struct pace pace = {0};
     for (size_t i = 0; i < s.len; i++) {
+        TRY(pace_add(&pace, 8));
         uint8_t c = s.data[i];
         if (is_blank(c) && high < 0) { /* between bytes, not within */
             continue;
@@ -122,7 +132,9 @@ static struct status *get_base64(struct slice s, struct buf *b)
 {
     uint32_t v = 0;
     int n = 0, pad = 0;
+    struct pace pace = {0};
     for (size_t i = 0; i < s.len; i++) {
+        TRY(pace_add(&pace, 8));
         uint8_t c = s.data[i];
         if (is_blank(c)) {
             continue;
@@ -162,7 +174,9 @@ static struct status *get_base64(struct slice s, struct buf *b)
 
 static struct status *get_escape(struct slice s, struct buf *b)
 {
+    struct pace pace = {0};
     for (size_t i = 0; i < s.len;) {
+        TRY(pace_add(&pace, 4));
         const uint8_t *p = s.data + i;
         size_t n = s.len - i;
         if (p[0] != '\\') {
@@ -203,12 +217,25 @@ FUNC(fn_decode)
     return func_buf(ctx, &b, out);
 }
 
+static void end_digest(EVP_MD_CTX *const *state)
+{
+    EVP_MD_CTX_free(*state);
+}
+
 static struct status *digest(struct eval_ctx *ctx, const EVP_MD *md, struct slice s, bool as_hex,
                              struct datum *out)
 {
     uint8_t sum[EVP_MAX_MD_SIZE];
     unsigned n = 0;
-    if (EVP_Digest(s.data != NULL ? s.data : (const uint8_t *)"", s.len, sum, &n, md, NULL) != 1) {
+    struct pace pace = {0};
+    EVP_MD_CTX *state SCOPED(end_digest) = EVP_MD_CTX_new();
+    bool ok = state != NULL && EVP_DigestInit_ex(state, md, NULL) == 1;
+    for (size_t at = 0, len; ok && at < s.len; at += len) {
+        len = s.len - at < PACE_WORK ? s.len - at : PACE_WORK;
+        ok = EVP_DigestUpdate(state, s.data + at, len) == 1;
+        TRY(pace_add(&pace, len));
+    }
+    if (!ok || EVP_DigestFinal_ex(state, sum, &n) != 1) {
         return status_new(UNSUPPORTED, "the digest is not available in this build of the library");
     }
     if (!as_hex) {
@@ -271,8 +298,7 @@ FUNC(fn_get_bit)
 static struct status *writable_copy(struct eval_ctx *ctx, const struct datum *d, uint8_t **out)
 {
     TRY(func_alloc(ctx, d->len, out));
-    memcpy(*out, d->p, d->len);
-    return NULL;
+    return turn_copy(*out, d->p, d->len);
 }
 
 FUNC(fn_set_byte)
@@ -307,7 +333,9 @@ FUNC(fn_set_bit)
 FUNC(fn_bit_count)
 {
     int64_t n = 0;
+    struct pace pace = {0};
     for (uint32_t i = 0; i < args[0].len; i++) {
+        TRY(pace_add(&pace, 1));
         n += __builtin_popcount(args[0].p[i]);
     }
     *out = datum_int(n);
@@ -336,8 +364,10 @@ FUNC(fn_convert_from)
 {
     struct slice s = datum_slice(&args[0]);
     if (is_latin1_name(&args[1])) {
-        struct buf b = {0};
+        SCOPED_BUF(b);
+        struct pace pace = {0};
         for (size_t i = 0; i < s.len; i++) {
+            TRY(pace_add(&pace, 4));
             utf8_encode(&b, s.data[i]);
         }
         return func_buf(ctx, &b, out);
@@ -364,12 +394,13 @@ FUNC(fn_convert_to)
 {
     struct slice s = datum_slice(&args[0]);
     if (is_latin1_name(&args[1])) {
-        struct buf b = {0};
+        SCOPED_BUF(b);
+        struct pace pace = {0};
         for (size_t i = 0; i < s.len;) {
+            TRY(pace_add(&pace, 4));
             size_t n;
             uint32_t c = utf8_decode(s.data + i, s.len - i, &n);
             if (c > 0xff) {
-                buf_deinit(&b);
                 return status_sql(INVALID, "22P05",
                                   "character with code point U+%04X in encoding \"UTF8\" has no "
                                   "equivalent in encoding \"LATIN1\"",

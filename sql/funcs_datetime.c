@@ -5,6 +5,7 @@
 #include "datetime_internal.h"
 #include "funcs.h"
 
+#include "base/scoped.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 
@@ -55,10 +56,10 @@ FUNC(fn_localtimestamp)
 
 FUNC(fn_timeofday)
 {
-    struct buf b = {0};
+    SCOPED_BUF(b);
     struct zone_span span;
     int64_t local = timestamp_to_local(func_zone(ctx), clock_of(ctx), &span);
-    timestamp_to_char(local, &span, slice_str("Dy Mon DD HH24:MI:SS.US YYYY TZ"), &b);
+    TRY(timestamp_to_char(local, &span, slice_str("Dy Mon DD HH24:MI:SS.US YYYY TZ"), &b));
     return func_buf(ctx, &b, out);
 }
 
@@ -588,11 +589,11 @@ FUNC(fn_to_char_ts)
         *out = DATUM_NULL;
         return NULL;
     }
-    struct buf b = {0};
+    SCOPED_BUF(b);
     struct zone_span span;
     bool is_zoned = func_call_arg_type(ctx, 0) == TYPE_TIMESTAMPTZ;
     int64_t local = timestamp_to_local(is_zoned ? func_zone(ctx) : NULL, args[0].i, &span);
-    timestamp_to_char(local, is_zoned ? &span : NULL, datum_slice(&args[1]), &b);
+    TRY(timestamp_to_char(local, is_zoned ? &span : NULL, datum_slice(&args[1]), &b));
     return func_buf(ctx, &b, out);
 }
 

@@ -1,6 +1,9 @@
 /* quote_ident(), quote_literal(), quote_nullable() and format(): text that is SQL again. */
 #include "funcs.h"
 
+#include "base/scoped.h"
+#include "text/pace.h"
+
 #include <stdlib.h>
 
 /* Every keyword that is not unreserved, sorted. */
@@ -32,65 +35,60 @@ static int keyword_compare(const void *key, const void *item)
     return slice_cmp(*s, slice_str(*(const char *const *)item));
 }
 
-static bool needs_quotes(struct slice s)
+/* Doubles each quote, and with doubles_backslash each backslash. */
+static struct status *put_quoted(struct buf *b, struct slice s, uint8_t quote,
+                                 bool doubles_backslash)
 {
-    if (s.len == 0 || !((s.data[0] >= 'a' && s.data[0] <= 'z') || s.data[0] == '_')) {
-        return true;
-    }
+    struct pace pace = {0};
+    buf_put_u8(b, quote);
     for (size_t i = 0; i < s.len; i++) {
-        uint8_t c = s.data[i];
-        if (!((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_')) {
-            return true;
-        }
-    }
-    return bsearch(&s, keywords, sizeof(keywords) / sizeof(keywords[0]), sizeof(keywords[0]),
-                   keyword_compare) != NULL;
-}
-
-static void put_ident(struct buf *b, struct slice s)
-{
-    if (!needs_quotes(s)) {
-        buf_put_slice(b, s);
-        return;
-    }
-    buf_put_u8(b, '"');
-    for (size_t i = 0; i < s.len; i++) {
-        if (s.data[i] == '"') {
-            buf_put_u8(b, '"');
+        if (s.data[i] == quote || (doubles_backslash && s.data[i] == '\\')) {
+            buf_put_u8(b, s.data[i]);
         }
         buf_put_u8(b, s.data[i]);
+        TRY(pace_add(&pace, 2));
     }
-    buf_put_u8(b, '"');
+    buf_put_u8(b, quote);
+    return NULL;
 }
 
-static void put_literal(struct buf *b, struct slice s)
+static struct status *put_ident(struct buf *b, struct slice s)
+{
+    struct pace pace = {0};
+    bool is_plain = s.len > 0;
+    for (size_t i = 0; is_plain && i < s.len; i++) {
+        uint8_t c = s.data[i];
+        is_plain = (c >= 'a' && c <= 'z') || (i > 0 && c >= '0' && c <= '9') || c == '_';
+        TRY(pace_add(&pace, 1));
+    }
+    if (!is_plain || bsearch(&s, keywords, sizeof(keywords) / sizeof(keywords[0]),
+                             sizeof(keywords[0]), keyword_compare) != NULL) {
+        return put_quoted(b, s, '"', false);
+    }
+    return turn_copy(buf_extend(b, s.len), s.data, s.len);
+}
+
+static struct status *put_literal(struct buf *b, struct slice s)
 {
     if (s.len > 0 && memchr(s.data, '\\', s.len) != NULL) {
         buf_put_u8(b, 'E');
     }
-    buf_put_u8(b, '\'');
-    for (size_t i = 0; i < s.len; i++) {
-        if (s.data[i] == '\'' || s.data[i] == '\\') {
-            buf_put_u8(b, s.data[i]);
-        }
-        buf_put_u8(b, s.data[i]);
-    }
-    buf_put_u8(b, '\'');
+    return put_quoted(b, s, '\'', true);
 }
 
 FUNC(fn_quote_ident)
 {
-    struct buf b = {0};
-    put_ident(&b, datum_slice(&args[0]));
+    SCOPED_BUF(b);
+    TRY(put_ident(&b, datum_slice(&args[0])));
     return func_buf(ctx, &b, out);
 }
 
 FUNC(fn_quote_literal)
 {
-    struct buf text = {0}, b = {0};
+    SCOPED_BUF(text);
+    SCOPED_BUF(b);
     func_put_text(ctx, &text, func_call_arg_type(ctx, 0), &args[0]);
-    put_literal(&b, buf_slice(&text));
-    buf_deinit(&text);
+    TRY(put_literal(&b, buf_slice(&text)));
     return func_buf(ctx, &b, out);
 }
 
@@ -183,7 +181,8 @@ static struct status *format_parse(struct slice f, size_t *i, struct format_spec
 static struct status *format_value(struct eval_ctx *ctx, const struct datum *d, type_oid type,
                                    const struct format_spec *spec, struct buf *b)
 {
-    struct buf text = {0}, shown = {0};
+    SCOPED_BUF(text);
+    SCOPED_BUF(shown);
     if (!d->is_null) {
         type_output(ctx->io, type, d, &text);
     }
@@ -193,37 +192,29 @@ static struct status *format_value(struct eval_ctx *ctx, const struct datum *d, 
         break;
     case 'I':
         if (d->is_null) {
-            buf_deinit(&text);
             return status_sql(INVALID, "22004",
                               "null values cannot be formatted as an SQL identifier");
         }
-        put_ident(&shown, buf_slice(&text));
+        TRY(put_ident(&shown, buf_slice(&text)));
         break;
     default:
         if (d->is_null) {
             buf_put_slice(&shown, slice_str("NULL"));
         } else {
-            put_literal(&shown, buf_slice(&text));
+            TRY(put_literal(&shown, buf_slice(&text)));
         }
         break;
     }
     buf_deinit(&text);
     size_t have = text_char_count(buf_slice(&shown)), want = (size_t)spec->width;
     size_t blanks = want > have ? want - have : 0;
-    struct status *st = blanks > TEXT_SIZE_MAX
-                            ? format_error("number is out of range")
-                            : arena_reserve(ctx->arena, b->len + shown.len + blanks);
-    if (st == NULL) {
-        if (!spec->left) {
-            memset(buf_extend(b, blanks), ' ', blanks);
-        }
-        buf_put_slice(b, buf_slice(&shown));
-        if (spec->left) {
-            memset(buf_extend(b, blanks), ' ', blanks);
-        }
+    if (blanks > TEXT_SIZE_MAX) {
+        return format_error("number is out of range");
     }
-    buf_deinit(&shown);
-    return st;
+    TRY(arena_reserve(ctx->arena, b->len + shown.len + blanks));
+    uint8_t *to = buf_extend(b, shown.len + blanks);
+    TRY(pace_fill(spec->left ? to + shown.len : to, ' ', blanks));
+    return turn_copy(spec->left ? to : to + blanks, shown.data, shown.len);
 }
 
 static struct status *format_into(struct eval_ctx *ctx, const struct datum *args, int nargs,
@@ -231,7 +222,9 @@ static struct status *format_into(struct eval_ctx *ctx, const struct datum *args
 {
     struct slice f = datum_slice(&args[0]);
     int next = 1;
+    struct pace pace = {0};
     for (size_t i = 0; i < f.len;) {
+        TRY(pace_add(&pace, 2));
         if (f.data[i] != '%') {
             buf_put_u8(b, f.data[i++]);
             continue;
@@ -275,7 +268,9 @@ static struct status *format_into(struct eval_ctx *ctx, const struct datum *args
             return format_error("too few arguments for format()");
         }
         next = at + 1;
+        size_t before = b->len;
         TRY(format_value(ctx, &args[at], func_call_arg_type(ctx, at), &spec, b));
+        TRY(pace_add(&pace, 64 + b->len - before));
     }
     return NULL;
 }

@@ -2,6 +2,7 @@
 #include "funcs.h"
 
 #include "sql/array.h"
+#include "text/pace.h"
 
 struct ident_reader {
     const uint8_t *at, *end;
@@ -65,10 +66,11 @@ FUNC(fn_parse_ident)
     struct datum *parts = ARENA_ARRAY(ctx->arena, struct datum, most);
     const char *fault;
     int n = 0;
-    for (;; r.at++) {
+    for (struct pace pace = {0};; r.at++) {
         const uint8_t *start = r.out;
         fault = read_part(&r, n == 0);
         parts[n++] = datum_bytes(slice_make(start, (size_t)(r.out - start)));
+        TRY(pace_add(&pace, 16 + (size_t)parts[n - 1].len));
         if (fault != NULL || peek(&r) != '.') {
             break;
         }

@@ -7,6 +7,7 @@
  * picture has behind them is not written. C locale: D is '.', G is ',', L is blank.
  */
 #include "funcs.h"
+#include "text/pace.h"
 
 #include "base/mem.h"
 #include "sql/numeric.h"
@@ -186,7 +187,7 @@ static struct status *count_item(struct picture *p, enum item_kind kind)
 }
 
 /* The text from the quote at f[i] on. A backslash takes the next character as it is. */
-static void parse_quoted(struct slice f, size_t *i, struct picture *p)
+static struct status *parse_quoted(struct slice f, size_t *i, struct picture *p, struct pace *pace)
 {
     size_t at = *i + 1;
     while (at < f.len && f.data[at] != '"') {
@@ -194,14 +195,18 @@ static void parse_quoted(struct slice f, size_t *i, struct picture *p)
         size_t n = utf8_char_len(f.data + at, f.len - at);
         put_item(p, ITEM_TEXT, false, slice_make(f.data + at, n));
         at += n;
+        TRY(pace_add(pace, 16));
     }
     *i = at + 1;
+    return NULL;
 }
 
 static struct status *parse_picture(struct slice f, struct picture *p)
 {
+    struct pace pace = {0};
     p->zero_from = -1;
     for (size_t i = 0; i < f.len;) {
+        TRY(pace_add(&pace, 64));
         const char *at = (const char *)f.data + i;
         size_t left = f.len - i, w = 0, nwords = sizeof(words) / sizeof(words[0]), n = 0;
         for (; w < nwords; w++) {
@@ -216,7 +221,7 @@ static struct status *parse_picture(struct slice f, struct picture *p)
             put_item(p, words[w].kind, islower((unsigned char)*at) != 0, slice_make(at, n));
             i += n;
         } else if (*at == '"') {
-            parse_quoted(f, &i, p);
+            TRY(parse_quoted(f, &i, p, &pace));
         } else {
             i += *at == '\\' && left > 1 && at[1] == '"' ? 1 : 0;
             n = utf8_char_len(f.data + i, f.len - i);
@@ -351,7 +356,9 @@ static void put_sign_item(const struct pen *k, enum item_kind kind)
 
 static struct status *put_items(struct pen *k)
 {
+    struct pace pace = {0};
     for (int i = 0; i < k->p->n && !k->is_over; i++) {
+        TRY(pace_add(&pace, 8));
         const struct item *item = &k->p->items[i];
         switch (item->kind) {
         case ITEM_NINE:
@@ -577,7 +584,7 @@ static struct status *get_picture(struct eval_ctx *ctx, const struct datum *form
 {
     TRY(arena_reserve(ctx->arena, sizeof(**out) + sizeof(struct item) * format->len));
     *out = ARENA_NEW(ctx->arena, struct picture);
-    (*out)->items = ARENA_ARRAY(ctx->arena, struct item, format->len);
+    (*out)->items = arena_alloc(ctx->arena, sizeof(struct item) * format->len);
     return parse_picture(datum_slice(format), *out);
 }
 

@@ -14,6 +14,8 @@
 
 #include <inttypes.h>
 
+enum { PIECE = 1 << 20 }; /* bytes that a fast loop takes between two offers to yield */
+
 /* ---- results ---- */
 
 struct status *func_alloc(struct eval_ctx *ctx, size_t size, uint8_t **out)
@@ -30,9 +32,7 @@ struct status *func_bytes(struct eval_ctx *ctx, struct slice s, struct datum *ou
 {
     uint8_t *p = NULL;
     TRY(func_alloc(ctx, s.len, &p));
-    if (s.len > 0) {
-        memcpy(p, s.data, s.len);
-    }
+    TRY(turn_copy(p, s.data, s.len));
     *out = datum_bytes(slice_make(p, s.len));
     return NULL;
 }
@@ -117,18 +117,33 @@ size_t text_char_count(struct slice s)
     return count;
 }
 
+size_t utf8_char_before(struct slice s, size_t at)
+{
+    size_t n = 1;
+    while (n < 4 && n < at && (s.data[at - n] & 0xc0) == 0x80) {
+        n++;
+    }
+    return utf8_char_len(s.data + at - n, n) == n ? at - n : at - 1;
+}
+
 size_t utf8_offset(struct slice s, size_t n)
 {
     size_t i = 0;
     for (; n > 0 && i < s.len; n--) {
         i += utf8_char_len(s.data + i, s.len - i);
+        if (n % PIECE == 0) {
+            (void)status_consume(turn_share_here()); /* a cancel is seen by the next look */
+        }
     }
     return i;
 }
 
 bool text_is_utf8(struct slice s, size_t *out_bad)
 {
-    for (size_t i = 0; i < s.len;) {
+    for (size_t i = 0, count = 1; i < s.len; count++) {
+        if (count % PIECE == 0) {
+            (void)status_consume(turn_share_here()); /* a cancel is seen by the next look */
+        }
         *out_bad = i;
         size_t len;
         uint32_t c = utf8_decode(s.data + i, s.len - i, &len);
@@ -152,7 +167,9 @@ FUNC(fn_length)
 static struct slice without_blanks(struct slice s)
 {
     while (s.len > 0 && s.data[s.len - 1] == ' ') {
-        s.len--;
+        if (s.len-- % PIECE == 0) {
+            (void)status_consume(turn_share_here()); /* a cancel is seen by the next look */
+        }
     }
     return s;
 }
@@ -246,30 +263,47 @@ FUNC(fn_right)
     return NULL;
 }
 
-/* Byte offset of needle at or after from; SIZE_MAX: none. */
-static size_t find(struct slice hay, struct slice needle, size_t from)
+/* *out is the byte offset of needle at or after from; SIZE_MAX: none. */
+static struct status *find(struct slice hay, struct slice needle, size_t from, struct pace *pace,
+                           size_t *out)
 {
-    if (from > hay.len || needle.len > hay.len - from) {
-        return SIZE_MAX;
+    size_t step = needle.len > PACE_WORK ? needle.len : PACE_WORK;
+    *out = needle.len == 0 && from <= hay.len ? from : SIZE_MAX;
+    for (; *out == SIZE_MAX && from <= hay.len && needle.len <= hay.len - from; from += step) {
+        size_t n = hay.len - from < step + needle.len ? hay.len - from : step + needle.len;
+        const uint8_t *hit = memmem(hay.data + from, n, needle.data, needle.len);
+        *out = hit != NULL ? (size_t)(hit - hay.data) : SIZE_MAX;
+        TRY(pace_add(pace, 32 + needle.len + (hit != NULL ? *out - from : n)));
     }
-    if (needle.len == 0) {
-        return from;
+    return NULL;
+}
+
+/* The occurrences that do not overlap. The needle is not empty. */
+static struct status *count_hits(struct slice hay, struct slice needle, size_t *out)
+{
+    struct pace pace = {0};
+    *out = 0;
+    for (size_t at = 0;; at += needle.len, ++*out) {
+        TRY(find(hay, needle, at, &pace, &at));
+        if (at == SIZE_MAX) {
+            return NULL;
+        }
     }
-    const uint8_t *hit = memmem(hay.data + from, hay.len - from, needle.data, needle.len);
-    return hit != NULL ? (size_t)(hit - hay.data) : SIZE_MAX;
 }
 
 FUNC(fn_strpos)
 {
     struct slice s = datum_slice(&args[0]);
-    size_t at = find(s, datum_slice(&args[1]), 0);
+    size_t at;
+    TRY(find(s, datum_slice(&args[1]), 0, &(struct pace){0}, &at));
     *out = datum_int(at == SIZE_MAX ? 0 : (int64_t)text_char_count(slice_make(s.data, at)) + 1);
     return NULL;
 }
 
 FUNC(fn_bposition)
 {
-    size_t at = find(datum_slice(&args[0]), datum_slice(&args[1]), 0);
+    size_t at;
+    TRY(find(datum_slice(&args[0]), datum_slice(&args[1]), 0, &(struct pace){0}, &at));
     *out = datum_int(at == SIZE_MAX ? 0 : (int64_t)at + 1);
     return NULL;
 }
@@ -292,19 +326,19 @@ FUNC(fn_split_part)
         return NULL;
     }
     if (n < 0) { /* from the end: count the fields first */
-        int64_t fields = 1;
-        for (size_t at = 0; (at = find(s, sep, at)) != SIZE_MAX; at += sep.len) {
-            fields++;
-        }
-        n = fields + n + 1;
+        size_t separators;
+        TRY(count_hits(s, sep, &separators));
+        n += (int64_t)separators + 2;
         if (n < 1) {
             *out = datum_bytes(slice_make(s.data, 0));
             return NULL;
         }
     }
     size_t from = 0;
+    struct pace pace = {0};
     for (int64_t field = 1;; field++) {
-        size_t at = find(s, sep, from);
+        size_t at;
+        TRY(find(s, sep, from, &pace, &at));
         if (field == n) {
             size_t end = at == SIZE_MAX ? s.len : at;
             *out = datum_bytes(slice_make(s.data + from, end - from));
@@ -320,93 +354,81 @@ FUNC(fn_split_part)
 
 /* ---- trimming and padding ---- */
 
-static bool set_has(struct slice set, const uint8_t *c, size_t len)
+/* Whether the character, or with in_bytes the byte, is in the set. */
+static struct status *set_has(struct slice set, struct slice c, bool in_bytes, struct pace *pace,
+                              bool *out)
 {
-    for (size_t i = 0; i < set.len;) {
-        size_t n = utf8_char_len(set.data + i, set.len - i);
-        if (n == len && memcmp(set.data + i, c, len) == 0) {
-            return true;
-        }
-        i += n;
+    *out = false;
+    for (size_t i = 0, n; i < set.len && !*out; i += n) {
+        n = in_bytes ? 1 : utf8_char_len(set.data + i, set.len - i);
+        *out = set.data[i] == c.data[0] && slice_eq(slice_make(set.data + i, n), c);
+        TRY(pace_add(pace, 4));
     }
-    return false;
+    return NULL;
 }
 
-static struct slice trim(struct slice s, struct slice set, bool left, bool right)
-{
-    while (left && s.len > 0) {
-        size_t n = utf8_char_len(s.data, s.len);
-        if (!set_has(set, s.data, n)) {
-            break;
-        }
-        s = slice_make(s.data + n, s.len - n);
-    }
-    while (right && s.len > 0) {
-        size_t n = 1; /* back to the start of the last character */
-        while (n < 4 && n < s.len && (s.data[s.len - n] & 0xc0) == 0x80) {
-            n++;
-        }
-        if (utf8_char_len(s.data + s.len - n, n) != n) {
-            n = 1;
-        }
-        if (!set_has(set, s.data + s.len - n, n)) {
-            break;
-        }
-        s.len -= n;
-    }
-    return s;
-}
+enum { TRIM_LEFT = 1, TRIM_RIGHT = 2, TRIM_BYTES = 4 };
 
-static struct slice trim_set(const struct datum *args, int nargs)
+static struct status *trim(const struct datum *args, int nargs, int how, struct datum *out)
 {
-    return nargs > 1 ? datum_slice(&args[1]) : slice_str(" ");
+    struct slice s = datum_slice(&args[0]);
+    struct slice set = nargs > 1 ? datum_slice(&args[1]) : slice_str(" ");
+    struct pace pace = {0};
+    bool in_bytes = (how & TRIM_BYTES) != 0;
+    for (bool goes = (how & TRIM_LEFT) != 0; goes && s.len > 0;) {
+        size_t n = in_bytes ? 1 : utf8_char_len(s.data, s.len);
+        TRY(set_has(set, slice_make(s.data, n), in_bytes, &pace, &goes));
+        s = goes ? slice_make(s.data + n, s.len - n) : s;
+    }
+    for (bool goes = (how & TRIM_RIGHT) != 0; goes && s.len > 0;) {
+        size_t last = in_bytes ? s.len - 1 : utf8_char_before(s, s.len);
+        TRY(set_has(set, slice_make(s.data + last, s.len - last), in_bytes, &pace, &goes));
+        s.len = goes ? last : s.len;
+    }
+    *out = datum_bytes(s);
+    return NULL;
 }
 
 FUNC(fn_btrim)
 {
-    *out = datum_bytes(trim(datum_slice(&args[0]), trim_set(args, nargs), true, true));
-    return NULL;
+    return trim(args, nargs, TRIM_LEFT | TRIM_RIGHT, out);
 }
 
 FUNC(fn_ltrim)
 {
-    *out = datum_bytes(trim(datum_slice(&args[0]), trim_set(args, nargs), true, false));
-    return NULL;
+    return trim(args, nargs, TRIM_LEFT, out);
 }
 
 FUNC(fn_rtrim)
 {
-    *out = datum_bytes(trim(datum_slice(&args[0]), trim_set(args, nargs), false, true));
-    return NULL;
-}
-
-static struct slice btrim_bytes(struct slice s, struct slice set, bool left, bool right)
-{
-    while (left && s.len > 0 && set.len > 0 && memchr(set.data, s.data[0], set.len) != NULL) {
-        s = slice_make(s.data + 1, s.len - 1);
-    }
-    while (right && s.len > 0 && set.len > 0 &&
-           memchr(set.data, s.data[s.len - 1], set.len) != NULL) {
-        s.len--;
-    }
-    return s;
+    return trim(args, nargs, TRIM_RIGHT, out);
 }
 
 FUNC(fn_bbtrim)
 {
-    *out = datum_bytes(btrim_bytes(datum_slice(&args[0]), datum_slice(&args[1]), true, true));
-    return NULL;
+    return trim(args, nargs, TRIM_BYTES | TRIM_LEFT | TRIM_RIGHT, out);
 }
 
 FUNC(fn_bltrim)
 {
-    *out = datum_bytes(btrim_bytes(datum_slice(&args[0]), datum_slice(&args[1]), true, false));
-    return NULL;
+    return trim(args, nargs, TRIM_BYTES | TRIM_LEFT, out);
 }
 
 FUNC(fn_brtrim)
 {
-    *out = datum_bytes(btrim_bytes(datum_slice(&args[0]), datum_slice(&args[1]), false, true));
+    return trim(args, nargs, TRIM_BYTES | TRIM_RIGHT, out);
+}
+
+/* Writes `size` bytes: the unit again and again, the last time perhaps a part of it. */
+static struct status *put_repeated(uint8_t *to, struct slice unit, size_t size)
+{
+    size_t done = unit.len < size ? unit.len : size;
+    TRY(turn_copy(to, unit.data, done));
+    while (done < size) {
+        size_t more = size - done < done ? size - done : done;
+        TRY(turn_copy(to + done, to, more));
+        done += more;
+    }
     return NULL;
 }
 
@@ -430,19 +452,8 @@ static struct status *pad(struct eval_ctx *ctx, const struct datum *args, int na
     uint8_t *p = NULL;
     TRY(func_alloc(ctx, pad_size + s.len, &p));
     *out = datum_bytes(slice_make(p, pad_size + s.len));
-    if (!left && s.len > 0) {
-        memcpy(p, s.data, s.len);
-        p += s.len;
-    }
-    for (size_t i = 0; i < whole; i++) {
-        memcpy(p, fill.data, fill.len);
-        p += fill.len;
-    }
-    memcpy(p, fill.data, rest);
-    if (left && s.len > 0) {
-        memcpy(p + rest, s.data, s.len);
-    }
-    return NULL;
+    TRY(turn_copy(left ? p + pad_size : p, s.data, s.len));
+    return put_repeated(left ? p : p + s.len, fill, pad_size);
 }
 
 FUNC(fn_lpad)
@@ -463,16 +474,9 @@ FUNC(fn_repeat)
         return status_sql(LIMIT, "54000", "requested length too large");
     }
     uint8_t *p = NULL;
-    size_t size = s.len * n, done = s.len;
+    size_t size = s.len * n;
     TRY(func_alloc(ctx, size, &p));
-    if (size > 0) {
-        memcpy(p, s.data, s.len);
-    }
-    while (done < size) { /* what is there, again and again */
-        size_t more = size - done < done ? size - done : done;
-        TRY(turn_copy(p + done, p, more));
-        done += more;
-    }
+    TRY(put_repeated(p, s, size));
     *out = datum_bytes(slice_make(p, size));
     return NULL;
 }
@@ -483,13 +487,14 @@ FUNC(fn_replace)
 {
     struct slice s = datum_slice(&args[0]), from = datum_slice(&args[1]),
                  to = datum_slice(&args[2]);
-    if (from.len == 0 || find(s, from, 0) == SIZE_MAX) {
+    size_t hits = 0;
+    struct pace pace = {0};
+    if (from.len > 0) {
+        TRY(count_hits(s, from, &hits));
+    }
+    if (hits == 0) {
         *out = args[0];
         return NULL;
-    }
-    size_t hits = 0;
-    for (size_t at = 0; (at = find(s, from, at)) != SIZE_MAX; at += from.len) {
-        hits++;
     }
     if (to.len > 0 && hits > TEXT_SIZE_MAX / to.len) {
         return status_sql(LIMIT, "54000", "requested length too large");
@@ -499,14 +504,15 @@ FUNC(fn_replace)
     TRY(func_alloc(ctx, size, &start));
     p = start;
     for (size_t i = 0; i < s.len;) {
-        size_t at = find(s, from, i), end = at == SIZE_MAX ? s.len : at;
-        memcpy(p, s.data + i, end - i);
+        size_t at;
+        TRY(find(s, from, i, &pace, &at));
+        size_t end = at == SIZE_MAX ? s.len : at;
+        TRY(turn_copy(p, s.data + i, end - i));
         p += end - i;
         i = end;
         if (at != SIZE_MAX) {
-            if (to.len > 0) {
-                memcpy(p, to.data, to.len);
-            }
+            TRY(turn_copy(p, to.data, to.len));
+            TRY(pace_add(&pace, to.len));
             p += to.len;
             i += from.len;
         }
@@ -519,8 +525,10 @@ FUNC(fn_reverse)
 {
     struct slice s = datum_slice(&args[0]);
     uint8_t *p = NULL;
+    struct pace pace = {0};
     TRY(func_alloc(ctx, s.len, &p));
     for (size_t i = 0; i < s.len;) {
+        TRY(pace_add(&pace, 4));
         size_t n = utf8_char_len(s.data + i, s.len - i);
         memcpy(p + s.len - i - n, s.data + i, n);
         i += n;
@@ -533,11 +541,14 @@ FUNC(fn_translate)
 {
     struct slice s = datum_slice(&args[0]), from = datum_slice(&args[1]),
                  to = datum_slice(&args[2]);
-    struct buf b = {0};
+    SCOPED_BUF(b);
+    struct pace pace = {0};
     for (size_t i = 0; i < s.len;) {
         size_t n = utf8_char_len(s.data + i, s.len - i), t = 0;
         bool found = false;
+        TRY(pace_add(&pace, 4));
         for (size_t f = 0; f < from.len && !found;) {
+            TRY(pace_add(&pace, 4));
             size_t fn = utf8_char_len(from.data + f, from.len - f);
             size_t tn = t < to.len ? utf8_char_len(to.data + t, to.len - t) : 0;
             if (fn == n && memcmp(from.data + f, s.data + i, n) == 0) {
@@ -555,21 +566,19 @@ FUNC(fn_translate)
     return func_buf(ctx, &b, out);
 }
 
-static struct status *overlay(struct eval_ctx *ctx, struct slice s, struct slice with, size_t from,
-                              size_t until, struct datum *out)
+/* The texts one after the other. */
+static struct status *joined(struct eval_ctx *ctx, const struct slice *parts, size_t n,
+                             struct datum *out)
 {
-    until = until < from ? from : until;
+    size_t size = 0;
     uint8_t *p = NULL;
-    TRY(func_alloc(ctx, from + with.len + (s.len - until), &p));
-    *out = datum_bytes(slice_make(p, from + with.len + (s.len - until)));
-    if (from > 0) {
-        memcpy(p, s.data, from);
+    for (size_t i = 0; i < n; i++) {
+        size += parts[i].len;
     }
-    if (with.len > 0) {
-        memcpy(p + from, with.data, with.len);
-    }
-    if (s.len > until) {
-        memcpy(p + from + with.len, s.data + until, s.len - until);
+    TRY(func_alloc(ctx, size, &p));
+    *out = datum_bytes(slice_make(p, size));
+    for (size_t i = 0; i < n; p += parts[i++].len) {
+        TRY(turn_copy(p, parts[i].data, parts[i].len));
     }
     return NULL;
 }
@@ -592,14 +601,9 @@ static struct status *overlay_parts(struct eval_ctx *ctx, const struct datum *ar
                           : ((size_t)start - 1 > s.len ? s.len : (size_t)start - 1);
     size_t from = resume <= 0 ? 0 : (size_t)resume;
     size_t right = is_text ? utf8_offset(s, from) : (from > s.len ? s.len : from);
-    if (right >= left) {
-        return overlay(ctx, s, with, left, right, out);
-    }
-    struct buf b = {0};
-    buf_put(&b, s.data, left);
-    buf_put_slice(&b, with);
-    buf_put(&b, s.data + right, s.len - right);
-    return func_buf(ctx, &b, out);
+    const struct slice parts[] = {slice_make(s.data, left), with,
+                                  slice_make(s.data + right, s.len - right)};
+    return joined(ctx, parts, 3, out);
 }
 
 FUNC(fn_overlay)
@@ -614,17 +618,8 @@ FUNC(fn_boverlay)
 
 FUNC(fn_cat)
 {
-    uint8_t *p = NULL;
-    size_t n = (size_t)args[0].len + args[1].len;
-    TRY(func_alloc(ctx, n, &p));
-    if (args[0].len > 0) {
-        memcpy(p, args[0].p, args[0].len);
-    }
-    if (args[1].len > 0) {
-        memcpy(p + args[0].len, args[1].p, args[1].len);
-    }
-    *out = datum_bytes(slice_make(p, n));
-    return NULL;
+    const struct slice parts[] = {datum_slice(&args[0]), datum_slice(&args[1])};
+    return joined(ctx, parts, 2, out);
 }
 
 /* As a cast to text shows it: bool as true/false, inet always with its mask. */
@@ -661,9 +656,11 @@ FUNC(fn_anytextcat)
 
 FUNC(fn_concat)
 {
-    struct buf b = {0};
+    SCOPED_BUF(b);
+    struct pace pace = {0};
     for (int i = 0; i < nargs; i++) {
         if (!args[i].is_null) {
+            TRY(pace_add(&pace, 64 + (size_t)args[i].len));
             type_output(ctx->io, func_call_arg_type(ctx, i), &args[i], &b);
         }
     }
@@ -676,12 +673,14 @@ FUNC(fn_concat_ws)
         *out = DATUM_NULL;
         return NULL;
     }
-    struct buf b = {0};
+    SCOPED_BUF(b);
+    struct pace pace = {0};
     bool first = true;
     for (int i = 1; i < nargs; i++) {
         if (args[i].is_null) {
             continue;
         }
+        TRY(pace_add(&pace, 64 + (size_t)args[0].len + args[i].len));
         if (!first) {
             buf_put_slice(&b, datum_slice(&args[0]));
         }
@@ -737,8 +736,10 @@ FUNC(fn_to_hex)
 static struct status *like_bytes(struct slice t, struct slice p, bool in_bytes, bool *out)
 {
     size_t ti = 0, pi = 0, star_p = SIZE_MAX, star_t = 0;
+    struct pace pace = {0};
     *out = false;
     while (ti < t.len || pi < p.len) {
+        TRY(pace_add(&pace, 2));
         if (pi < p.len && p.data[pi] == '%') {
             star_p = ++pi;
             star_t = ti;
@@ -840,9 +841,11 @@ FUNC(fn_like_escape)
         *out = args[0];
         return NULL;
     }
-    struct buf b = {0};
+    SCOPED_BUF(b);
+    struct pace pace = {0};
     bool after_escape = false;
     for (size_t i = 0; i < p.len;) {
+        TRY(pace_add(&pace, 8));
         size_t n = in_bytes ? 1 : utf8_char_len(p.data + i, p.len - i);
         struct slice c = slice_make(p.data + i, n);
         if (esc.len > 0 && slice_eq(c, esc) && !after_escape) {
@@ -916,7 +919,9 @@ static struct status *fit(struct slice s, int64_t max, bool may_cut, const char 
                           size_t *out_len)
 {
     size_t len = utf8_offset(s, (size_t)max);
+    struct pace pace = {0};
     for (size_t i = len; i < s.len && !may_cut; i++) {
+        TRY(pace_add(&pace, 1));
         if (s.data[i] != ' ') {
             return status_sql(INVALID, "22001", "value too long for type %s(%" PRId64 ")", type,
                               max);

@@ -2,6 +2,7 @@
 #include "funcs.h"
 
 #include "base/mem.h"
+#include "text/pace.h"
 
 static struct status *bad_escape(void)
 {
@@ -49,7 +50,9 @@ static struct status *take_escape(struct slice s, size_t *at, uint32_t *out)
 static struct status *unistr(struct slice s, struct buf *out)
 {
     uint32_t first = 0; /* of a surrogate pair */
+    struct pace pace = {0};
     for (size_t i = 0; i < s.len;) {
+        TRY(pace_add(&pace, 4));
         bool is_escape = s.data[i] == '\\' && !(i + 1 < s.len && s.data[i + 1] == '\\');
         if (!is_escape) {
             if (first != 0) {

@@ -2,6 +2,7 @@
  * those of its value class, VALUE_FOLDED. */
 #include "../funcs.h"
 #include "../search/letters.h"
+#include "../text/pace.h"
 #include "base/scoped.h"
 #include "sql/array.h"
 
@@ -50,9 +51,11 @@ FUNC(fn_citext_split)
 /* The regular expression that matches just this text. */
 static struct status *as_pattern(struct eval_ctx *ctx, const struct datum *text, struct datum *out)
 {
-    struct buf b = {0};
+    SCOPED_BUF(b);
+    struct pace pace = {0};
     TRY(arena_reserve(ctx->arena, (size_t)text->len * 2));
     for (uint32_t i = 0; i < text->len; i++) {
+        TRY(pace_add(&pace, 4));
         if (text->p[i] < 0x80 && !letter_is_alnum(text->p[i])) {
             buf_put_u8(&b, '\\');
         }

@@ -3,6 +3,7 @@
 #include "unaccent.h"
 
 #include "../funcs.h"
+#include "../text/pace.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "sql/array.h"
@@ -70,7 +71,9 @@ struct status *unaccent(struct arena *a, struct slice text, struct datum *out)
 {
     SCOPED_BUF(plain);
     TRY(arena_reserve(a, text.len * 3));
+    struct pace pace = {0};
     for (size_t at = 0, len; at < text.len; at += len) {
+        TRY(pace_add(&pace, 16));
         uint32_t c = utf8_decode(text.data + at, text.len - at, &len);
         if (c < 0x80 || c > 0xffff) {
             buf_put(&plain, text.data + at, len);

@@ -109,15 +109,6 @@ static bool anchor_holds(enum regex_anchor anchor, enum context left, enum conte
     return false;
 }
 
-size_t regex_char_before(struct slice text, size_t at)
-{
-    size_t n = 1;
-    while (n < 4 && n < at && (text.data[at - n] & 0xc0) == 0x80) {
-        n++;
-    }
-    return utf8_char_len(text.data + at - n, n) == n ? at - n : at - 1;
-}
-
 /* The character that a scan reads next at this position. *out_next is the position after it. */
 static uint32_t char_at(struct slice text, size_t at, bool is_backward, size_t *out_next)
 {
@@ -126,7 +117,7 @@ static uint32_t char_at(struct slice text, size_t at, bool is_backward, size_t *
         *out_next = at;
         return NO_CHAR;
     }
-    size_t start = is_backward ? regex_char_before(text, at) : at;
+    size_t start = is_backward ? utf8_char_before(text, at) : at;
     uint32_t c = utf8_decode(text.data + start, text.len - start, &len);
     *out_next = is_backward ? start : start + len;
     return c;

@@ -188,8 +188,6 @@ size_t regex_dfa_size(const struct regex_dfa *dfa);
 /* *out_hit is the hit that was found last, or REGEX_NOWHERE. */
 struct status *regex_scan(struct regex_search *s, const struct regex_scan *scan,
                           size_t *out_hit) STATUS_MUST_CHECK;
-/* The start of the character that ends at byte `at`, which is greater than 0. */
-size_t regex_char_before(struct slice text, size_t at);
 
 /* ---- matching (regex_match.c) ---- */
 

@@ -113,7 +113,7 @@ static struct status *next_end(struct regex_search *s, const struct regex_node *
         if (scan.stops_at_first) {
             scan.hits_from = *io_end + 1;
         } else {
-            scan.limit = regex_char_before(s->text, *io_end);
+            scan.limit = utf8_char_before(s->text, *io_end);
         }
     }
     return regex_scan(s, &scan, io_end);

@@ -2,6 +2,7 @@
 #include "sql/collator.h"
 
 #include "../funcs.h"
+#include "../text/pace.h"
 #include "../value.h"
 
 #include "base/check.h"
@@ -12,7 +13,7 @@
 #include <unicode/ucol.h>
 #include <unicode/ustring.h>
 
-enum { OPEN_MAX = 16 };
+enum { OPEN_MAX = 16, ASIDE_SIZE_MIN = 256 << 10 };
 
 struct open_collator {
     char locale[COLLATOR_LOCALE_MAX];
@@ -258,8 +259,10 @@ static struct status *ascii_case(struct eval_ctx *ctx, uint32_t func, struct sli
 {
     uint8_t *p;
     bool in_word = false;
+    struct pace pace = {0};
     TRY(func_alloc(ctx, s.len, &p));
     for (size_t i = 0; i < s.len; i++) {
+        TRY(pace_add(&pace, 2));
         uint8_t c = ascii_lower(s.data[i]);
         bool is_letter = c >= 'a' && c <= 'z';
         bool is_upper =
@@ -271,22 +274,30 @@ static struct status *ascii_case(struct eval_ctx *ctx, uint32_t func, struct sli
     return NULL;
 }
 
-/* The size of the result, which is in `to` if it fits. */
-static int32_t map_case(const char *locale, uint32_t func, struct slice s, char *to, int32_t room,
-                        UErrorCode *error)
+struct case_mapping {
+    const char *locale;
+    uint32_t func;
+    struct slice text;
+    char *to;
+    int32_t size; /* the room at `to`; afterwards the size of the result, which is there if it fits */
+    UErrorCode error;
+};
+
+static void map_case(void *arg)
 {
-    *error = U_ZERO_ERROR;
-    UCaseMap *map = ucasemap_open(locale, 0, error);
-    const char *from = (const char *)s.data;
-    int32_t len = (int32_t)s.len;
-    if (U_SUCCESS(*error)) {
-        len = func == FUNC_ID_COLLATED_LOWER ? ucasemap_utf8ToLower(map, to, room, from, len, error)
-              : func == FUNC_ID_COLLATED_UPPER
-                  ? ucasemap_utf8ToUpper(map, to, room, from, len, error)
-                  : ucasemap_utf8ToTitle(map, to, room, from, len, error);
+    struct case_mapping *m = arg;
+    m->error = U_ZERO_ERROR;
+    UCaseMap *map = ucasemap_open(m->locale, 0, &m->error);
+    const char *from = (const char *)m->text.data;
+    int32_t len = (int32_t)m->text.len;
+    if (U_SUCCESS(m->error)) {
+        m->size = m->func == FUNC_ID_COLLATED_LOWER
+                      ? ucasemap_utf8ToLower(map, m->to, m->size, from, len, &m->error)
+                  : m->func == FUNC_ID_COLLATED_UPPER
+                      ? ucasemap_utf8ToUpper(map, m->to, m->size, from, len, &m->error)
+                      : ucasemap_utf8ToTitle(map, m->to, m->size, from, len, &m->error);
     }
     ucasemap_close(map);
-    return len;
 }
 
 FUNC(fn_collated_case)
@@ -297,15 +308,23 @@ FUNC(fn_collated_case)
     }
     char locale[COLLATOR_LOCALE_MAX];
     TRY(locale_argument(TYPE_TEXT, &args[1], locale));
-    UErrorCode error = U_BUFFER_OVERFLOW_ERROR;
-    int32_t size = (int32_t)args->len;
+    struct case_mapping m = {.locale = locale,
+                             .func = func,
+                             .text = datum_slice(args),
+                             .size = (int32_t)args->len,
+                             .error = U_BUFFER_OVERFLOW_ERROR};
     uint8_t *p = NULL;
-    while (error == U_BUFFER_OVERFLOW_ERROR) {
-        TRY(func_alloc(ctx, (size_t)size + 1, &p));
-        size = map_case(locale, func, datum_slice(args), (char *)p, size + 1, &error);
+    while (m.error == U_BUFFER_OVERFLOW_ERROR) {
+        TRY(func_alloc(ctx, (size_t)++m.size, &p));
+        m.to = (char *)p;
+        if (m.text.len < ASIDE_SIZE_MIN) {
+            map_case(&m);
+        } else { /* a letter's case depends on its neighbours, so the text cannot be cut */
+            TRY(turn_aside(map_case, &m));
+        }
     }
-    *out = datum_bytes(slice_make(p, (size_t)size));
-    return U_SUCCESS(error)
+    *out = datum_bytes(slice_make(p, (size_t)m.size));
+    return U_SUCCESS(m.error)
                ? NULL
-               : status_sql(LIMIT, "54000", "case conversion failed: %s", u_errorName(error));
+               : status_sql(LIMIT, "54000", "case conversion failed: %s", u_errorName(m.error));
 }

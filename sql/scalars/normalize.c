@@ -1,7 +1,9 @@
 /* normalize() and IS NORMALIZED: Unicode's normal forms, by ICU. They never change for characters
  * that are assigned. */
 #include "../funcs.h"
+#include "../text/pace.h"
 #include "../value.h"
+#include "base/scoped.h"
 
 #include <unicode/unorm2.h>
 #include <unicode/ustring.h>
@@ -39,6 +41,44 @@ static struct status *check_marks(const UNormalizer2 *form, const UChar *text, i
     return NULL;
 }
 
+/* Where the piece ends that starts at `from`: before a character that nothing earlier combines with.
+ * A text without one for PIECE bytes is cut anyway, since check_marks() refuses it. */
+static size_t piece_end(const UNormalizer2 *form, struct slice s, size_t from)
+{
+    enum { PIECE = 4096 };
+    size_t at = from + PIECE, len;
+    for (; at < s.len && at < from + 2 * PIECE; at++) {
+        if ((s.data[at] & 0xc0) != 0x80 &&
+            unorm2_hasBoundaryBefore(form, (UChar32)utf8_decode(s.data + at, s.len - at, &len))) {
+            break;
+        }
+    }
+    return at < s.len ? at : s.len;
+}
+
+static struct status *put_normalized(struct arena *a, const UNormalizer2 *form, struct slice s,
+                                     struct buf *out)
+{
+    UErrorCode error = U_ZERO_ERROR;
+    UChar *from = NULL, *to = NULL;
+    int32_t len = (int32_t)s.len, count = len;
+    TRY(units_alloc(a, len, &from));
+    u_strFromUTF8WithSub(from, count, &len, (const char *)s.data, count, 0xfffd, NULL, &error);
+    TRY(check_marks(form, from, len));
+    do {
+        TRY(units_alloc(a, count, &to));
+        error = U_ZERO_ERROR;
+        count = unorm2_normalize(form, from, len, to, count, &error);
+    } while (error == U_BUFFER_OVERFLOW_ERROR);
+    buf_reserve(out, (size_t)count * 3 + 1);
+    u_strToUTF8((char *)out->data + out->len, count * 3, &len, to, count, &error);
+    if (U_FAILURE(error)) {
+        return status_sql(LIMIT, "54000", "normalization failed: %s", u_errorName(error));
+    }
+    out->len += (size_t)len;
+    return NULL;
+}
+
 FUNC(fn_normalize)
 {
     UErrorCode error = U_ZERO_ERROR;
@@ -48,23 +88,17 @@ FUNC(fn_normalize)
         return status_sql(INVALID, "22023", "invalid normalization form: %.*s", (int)name.len,
                           (const char *)name.data);
     }
-    UChar *from = NULL, *to = NULL;
-    int32_t len = (int32_t)args->len, count = len;
-    TRY(units_alloc(ctx->arena, len, &from));
-    u_strFromUTF8WithSub(from, count, &len, (const char *)args->p, count, 0xfffd, NULL, &error);
-    TRY(check_marks(form, from, len));
-    do {
-        TRY(units_alloc(ctx->arena, count, &to));
-        error = U_ZERO_ERROR;
-        count = unorm2_normalize(form, from, len, to, count, &error);
-    } while (error == U_BUFFER_OVERFLOW_ERROR);
-    uint8_t *p = NULL;
-    TRY(func_alloc(ctx, (size_t)count * 3, &p));
-    u_strToUTF8((char *)p, count * 3, &len, to, count, &error);
-    *out = datum_bytes(slice_make(p, (size_t)len));
-    return U_SUCCESS(error)
-               ? NULL
-               : status_sql(LIMIT, "54000", "normalization failed: %s", u_errorName(error));
+    SCOPED_ARENA(scratch);
+    SCOPED_BUF(normal);
+    struct pace pace = {0};
+    struct slice s = datum_slice(&args[0]);
+    for (size_t at = 0, end; at < s.len; at = end) {
+        end = piece_end(form, s, at);
+        arena_reset(scratch);
+        TRY(put_normalized(scratch, form, slice_make(s.data + at, end - at), &normal));
+        TRY(pace_add(&pace, 16 * (end - at)));
+    }
+    return func_buf(ctx, &normal, out);
 }
 
 FUNC(fn_is_normalized)

@@ -7,6 +7,8 @@
 
 #include "base/turn.h"
 
+#include <string.h>
+
 enum { PACE_WORK = 1 << 14 }; /* between two looks at the clock */
 
 /* A zeroed struct is ready for use. */
@@ -23,6 +25,18 @@ static inline STATUS_MUST_CHECK struct status *pace_add(struct pace *p, size_t w
     }
     p->work = 0;
     return turn_share_here();
+}
+
+/* As memset(), in pieces. */
+static inline STATUS_MUST_CHECK struct status *pace_fill(uint8_t *to, uint8_t byte, size_t n)
+{
+    const size_t piece = (size_t)1 << 20;
+    for (; n > piece; to += piece, n -= piece) {
+        memset(to, byte, piece);
+        TRY(turn_share_here());
+    }
+    memset(to, byte, n);
+    return NULL;
 }
 
 #endif

@@ -156,8 +156,8 @@ struct status *timestamp_from_unix(double seconds, int64_t *out) STATUS_MUST_CHE
 /* YYYY YY Q MM Mon Month DD DDD D HH HH24 HH12 MI SS MS US AM PM TZ IW WW W J CC Day Dy ID IYYY BC
  * AD FM, TH and quoted text. */
 /* span: of a timestamptz, which ts shows as a clock there does; else NULL. */
-void timestamp_to_char(int64_t ts, const struct zone_span *span, struct slice picture,
-                       struct buf *out);
+struct status *timestamp_to_char(int64_t ts, const struct zone_span *span, struct slice picture,
+                                 struct buf *out) STATUS_MUST_CHECK;
 /* 22007 for what only a date has. */
 struct status *interval_to_char(const struct interval *iv, struct slice picture,
                                 struct buf *out) STATUS_MUST_CHECK;

@@ -272,17 +272,18 @@ static void huge_results_are_refused_not_built(void **state)
     arena_destroy(a);
 }
 
-static void a_regex_that_explodes_is_stopped(void **state)
+static void only_the_legacy_engine_refuses_nested_repetitions(void **state)
 {
     (void)state;
     struct arena *a = arena_create(0);
     struct eval_ctx ctx = {.arena = a};
     struct datum d;
-    REFUSED("54001",
-            expr_eval_const(&ctx,
-                            call2(a, "op:~", value(a, "text", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab"),
-                                  value(a, "text", "^(a|aa)+$")),
-                            &d));
+    struct expr *e = call2(a, "op:~", value(a, "text", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab"),
+                           value(a, "text", "^(a|aa)+$"));
+    MUST(expr_eval_const(&ctx, e, &d));
+    assert_false(d.i);
+    e->func = func_with_text_rules(e->func, true);
+    REFUSED("54001", expr_eval_const(&ctx, e, &d));
     arena_destroy(a);
 }
 
@@ -306,7 +307,7 @@ int main(void)
         cmocka_unit_test(damaged_utf8_stays_within_bounds),
         cmocka_unit_test(no_function_stumbles_over_extreme_values),
         cmocka_unit_test(huge_results_are_refused_not_built),
-        cmocka_unit_test(a_regex_that_explodes_is_stopped),
+        cmocka_unit_test(only_the_legacy_engine_refuses_nested_repetitions),
         cmocka_unit_test(session_functions_need_a_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

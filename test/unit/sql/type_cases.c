@@ -127,7 +127,7 @@ static struct status *run_timestamp(const struct type_case *t, struct buf *out)
     }
     TRY(timestamp_parse(&io, str(t->a), false, &x));
     if (is_op(t, "char")) {
-        timestamp_to_char(x, NULL, str(t->b), out);
+        TRY(timestamp_to_char(x, NULL, str(t->b), out));
     } else if (is_op(t, "tadd") || is_op(t, "tsub")) {
         TRY(interval_parse(&io, str(t->b), -1, &iv));
         TRY((t->op[1] == 'a' ? timestamp_add : timestamp_sub_interval)(x, &iv, &x));
