@@ -217,9 +217,10 @@ static void in_block(struct fiber *f, struct client *c, int n)
     char text[4][160];
     int count = statements(n, false, text);
     bool log_first = below(2) == 0;
-    /* TRUNCATE deletes rows: at the weaker levels others may insert some meanwhile. */
-    enum txn_isolation level =
-        changes[n].kind == TRUNCATE ? world.isolation : (enum txn_isolation)below(3);
+    /* Before cluster version 3, TRUNCATE in a block takes no lock and needs SERIALIZABLE. */
+    bool is_locked =
+        changes[n].kind != TRUNCATE || version_has(meta_version(c->node->meta), FEATURE_PIECES);
+    enum txn_isolation level = is_locked ? (enum txn_isolation)below(3) : world.isolation;
     struct status *st = sql(f, c, NULL, "BEGIN %s", sql_level(level));
     if (st == NULL && below(4) == 0) { /* given up while others use the tables */
         st = sql(f, c, NULL, "SET LOCAL lock_timeout = '%dms'", 1 + (int)below(40));

@@ -1,11 +1,14 @@
 /*
  * TRUNCATE.
  *
- * A table with many rows gets new keys, and a job wipes the old ones: the time is the same whatever
- * is in it. A few rows are deleted in less time than a change of the catalog takes. So are the rows
- * in a transaction that goes on, while the cluster's version has no pieces: beside a schema change it
- * could write far less then, and TRUNCATE followed by a large COPY is common.
+ * The tables are locked as by any schema change, so that nobody adds a row beside it. One with many
+ * rows then gets new keys, and a job wipes the old ones:
+ * the time is the same whatever is in it. A few rows are deleted, which leaves the table's shards as
+ * they are. While the cluster's version has no pieces, a transaction that goes on deletes the rows
+ * without a lock: beside a schema change it could write far less then, and TRUNCATE followed by a
+ * large COPY is common.
  */
+#include "alter.h"
 #include "catalog/table_set.h"
 #include "constraints.h"
 #include "ddl/access/access.h"
@@ -68,6 +71,52 @@ static struct status *restart_identities(struct ddl *d, const struct table_set *
     return ddl_apply(d);
 }
 
+static bool may_change_schema(struct ddl *d)
+{
+    return d->x->is_last || version_has(meta_version(router_meta(d->router)), FEATURE_PIECES);
+}
+
+/* No other session can use a temporary table. */
+static struct status *lock_all(struct ddl *d, struct table_set *x)
+{
+    for (int i = 0; i < x->count; i++) {
+        if (!table_is_temporary(d, x->tables[i])) {
+            ddl_compare(d, key_id4(d, "table/", x->tables[i]->id));
+        }
+    }
+    TRY(ddl_apply(d));
+    for (int i = 0; i < x->count; i++) {
+        x->tables[i] = catalog_table_by_id(d->catalog, x->tables[i]->id);
+        if (x->tables[i] == NULL) {
+            return status_new(CONFLICT, "the schema was changed by another session");
+        }
+    }
+    return NULL;
+}
+
+/* At REPEATABLE READ: rows may have been added between the snapshot and the lock. */
+static bool has_old_snapshot(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    return !table_is_temporary(d, t) && !schema_is_new(d->schema, t->id) &&
+           status_consume(schema_check_rows(d->schema));
+}
+
+static struct status *check_none_left(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    struct fragment rows = rows_fragment(d->a, t, t->version);
+    rows.limit = 1;
+    struct op *scan = txn_scan_newest(d->a, d->x->txn, &rows);
+    struct batch *left = NULL;
+    struct status *st = op_next(d->f, scan, &left);
+    op_close(scan);
+    TRY(st);
+    return left == NULL ? NULL
+                        : status_new(CONFLICT,
+                                     "could not serialize access: rows were added to table \"%s\" "
+                                     "after the transaction's snapshot",
+                                     t->name);
+}
+
 static struct status *is_worth_renewing(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
 {
     if (t->changing_job != 0 && !schema_owns(d->schema, t->id)) {
@@ -86,7 +135,7 @@ static struct status *is_worth_renewing(struct ddl *d, const Sherd__V1__TableDes
         txn_rollback(d->f, look);
     }
     arena_destroy(a);
-    *out = st == NULL && !is_end && rewrite_can_move(d, t);
+    *out = st == NULL && (!is_end || (n > 0 && has_old_snapshot(d, t))) && rewrite_can_move(d, t);
     return st;
 }
 
@@ -101,7 +150,7 @@ static struct status *renew_large(struct ddl *d, const struct table_set *x,
         if (t == NULL) {
             return status_new(CONFLICT, "the schema was changed by another session");
         }
-        if (d->x->is_last || version_has(meta_version(router_meta(d->router)), FEATURE_PIECES)) {
+        if (may_change_schema(d)) {
             TRY(is_worth_renewing(d, t, &is_large));
         }
         if (is_large) {
@@ -149,11 +198,13 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
                     (uint64_t)stats_of(d->router, x.tables[i], d->a).rows);
     }
     struct table_set left = {0};
+    TRY(may_change_schema(d) ? lock_all(d, &x) : NULL);
     TRY(renew_large(d, &x, &left));
     TRY(ddl_use_tables(d, left.tables, left.count)); /* as a DELETE of all rows does */
     for (int i = 0; i < left.count; i++) {
         d->has_rows = true;
         TRY(delete_all_rows(d, left.tables[i], d->x->txn));
+        TRY(has_old_snapshot(d, left.tables[i]) ? check_none_left(d, left.tables[i]) : NULL);
     }
     return s->restart_seqs ? restart_identities(d, &x) : NULL;
 }
