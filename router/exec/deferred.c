@@ -402,6 +402,33 @@ static struct status *judge_constraint(struct judge *j, struct deferred *q, int 
     return NULL;
 }
 
+static struct judge *judge_new(struct fiber *f, struct exec *x)
+{
+    struct judge *j = ARENA_NEW(x->arena, struct judge);
+    j->r = (struct run){.x = x, .f = f, .arena = x->arena};
+    j->r.eval = (struct eval_ctx){.arena = x->arena, .io = x->env.io};
+    return j;
+}
+
+struct status *deferred_settle_keys(struct fiber *f, struct exec *x, uint32_t table_id)
+{
+    struct deferred *q = x->deferred;
+    q->judgements++;
+    for (int i = 0; i < q->n; i++) {
+        const struct deferred_check *c = &q->checks[i];
+        if (c->is_done || c->kind != CHECK_UNIQUE || c->written != table_id) {
+            continue;
+        }
+        struct status *st = judge_constraint(judge_new(f, x), q, i);
+        if (status_is(st, STATUS_CONSTRAINT)) { /* The transaction may still repair it. */
+            status_free(st);
+            return NULL;
+        }
+        TRY(st);
+    }
+    return NULL;
+}
+
 struct status *deferred_judge(struct fiber *f, struct exec *x, enum deferred_when when)
 {
     struct deferred *q = x->deferred;
@@ -417,9 +444,7 @@ struct status *deferred_judge(struct fiber *f, struct exec *x, enum deferred_whe
             continue;
         }
         if (j == NULL) {
-            j = ARENA_NEW(x->arena, struct judge);
-            j->r = (struct run){.x = x, .f = f, .arena = x->arena};
-            j->r.eval = (struct eval_ctx){.arena = x->arena, .io = x->env.io};
+            j = judge_new(f, x);
         }
         TRY(judge_constraint(j, q, i));
     }

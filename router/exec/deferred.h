@@ -61,6 +61,10 @@ enum deferred_when { JUDGE_STATEMENT, JUDGE_SET, JUDGE_COMMIT };
 /* 23503, 23505. MOVED: with a newer catalog in x->env once more. */
 struct status *deferred_judge(struct fiber *f, struct exec *x,
                               enum deferred_when when) STATUS_MUST_CHECK;
+/* Checks the table's deferred unique and exclusion keys early. Those that hold are no longer
+ * pending; a violated one stays pending and is no error yet. */
+struct status *deferred_settle_keys(struct fiber *f, struct exec *x,
+                                    uint32_t table_id) STATUS_MUST_CHECK;
 
 /* ---- for exec/ ---- */
 

@@ -220,7 +220,12 @@ struct status *alter_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
 
 struct status *check_nothing_pending(struct ddl *d, const Sherd__V1__TableDesc *t, const char *what)
 {
-    return d->x != NULL && d->x->deferred != NULL && deferred_has(d->x->deferred, t->id)
+    if (d->x == NULL || d->x->deferred == NULL) {
+        return NULL;
+    }
+    /* PostgreSQL defers a unique check only for a key that had a duplicate. */
+    TRY(deferred_settle_keys(d->f, d->x, t->id));
+    return deferred_has(d->x->deferred, t->id)
                ? status_sql(INVALID, "55006",
                             "cannot %s \"%s\" because it has pending trigger events", what, t->name)
                : NULL;
