@@ -56,6 +56,7 @@ class Case:
                 if reload_at is not None and self.count >= reload_at:
                     reload_at = None
                     self.run(RELOAD)
+                    self.prepared.clear()  # their result types may have been dropped
                 for table in self.model.tables:
                     table.hot_rows = c.some(table.rows, 1, 1)
                 self.episode()

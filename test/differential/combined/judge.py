@@ -37,6 +37,8 @@ def compare(at, step, right, ours):
             return None
     if ours.error == "0A000":
         return Difference(at, REFUSED, ours.message, ours)
+    if ours.error == "40P01":  # The scripts have no deadlock in PostgreSQL.
+        return Difference(at, WAITS, "a deadlock")
     if right.error or ours.error:
         kind = f"{verb(step)}: {ours.error or 'success'} instead of {right.error or 'success'}"
         return Difference(at, kind, f"sherd:      {ours}\nPostgreSQL: {right}", ours, right)
@@ -54,8 +56,8 @@ def compare(at, step, right, ours):
 class Judge:
     def __init__(self, postgres, sherd):
         self.postgres, self.sherd = postgres, sherd
-        self.has_check = sherd.control.ask("SELECT * FROM sherd_check()").error != "42883"
-        self.has_fast_writes = sherd.control.ask("SHOW sherd.fast_writes").error is None
+        # Releases before 0.5.0 have neither sherd_check() nor sherd.fast_writes.
+        self.is_old = re.search(r"sherd 0\.[0-4]\.", sherd.control.must("SELECT version()")[0][0]) is not None
 
     def expected(self, steps):
         """PostgreSQL's outcome; None if the steps are no complete script."""
@@ -92,7 +94,7 @@ class Judge:
         return found
 
     def check(self, at):
-        if not self.has_check:
+        if self.is_old:
             return None
         answer = self.sherd.control.ask("SELECT * FROM sherd_check()")
         return Difference(at, CHECK, str(answer)[:600], answer) if answer.error or answer.results[0][1] else None

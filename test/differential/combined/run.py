@@ -36,7 +36,7 @@ def run_case(judge, seed, options, counts):
         print(f"-- seed {seed}: {' '.join(sorted(case.features))}")
         for step, answer in zip(steps, right.answers):
             print(*script([step], None, ()), f"--   session {step.session}: {str(answer)[:200]}", sep="\n")
-    modes = [[f"SET sherd.fast_writes = {mode}"] for mode in ("on", "off")] if judge.has_fast_writes else [[]]
+    modes = [[]] if judge.is_old else [[f"SET sherd.fast_writes = {mode}"] for mode in ("on", "off")]
     compared = 0
     for settings in modes:
         difference = judge.first_difference(steps, right, settings)
@@ -71,8 +71,6 @@ def run_cases(seeds, options):
             with Postgres(POSTGRES) as pg, Cluster(options.nodes) as sherd:
                 judge = Judge(Player(pg.port, False), Player(sherd.sql_port(options.nodes), True))
                 judge.postgres.control.must(TOOLS)
-                counts["missing", "sherd_check()"] |= not judge.has_check
-                counts["missing", "sherd.fast_writes"] |= not judge.has_fast_writes
                 while seeds and time.monotonic() < options.deadline:
                     seed = seeds.pop(0)
                     run_case(judge, seed, options, counts)

@@ -232,8 +232,8 @@ class SchemaMaker:
             items.append(f"{m.text(term)} AS {self.names[view.columns[-1]]}")
         options = c.pick("", "", " WITH (security_barrier)", " WITH (security_invoker)")
         where = f" WHERE {self.filter(below)}" if c.chance(0.85) else ""
-        if self.run(Node(f"CREATE VIEW {m.full_name(view)}", Maybe(options), " AS SELECT ", Many(items), f" FROM {m.name(below)}", Maybe(where),
-                         Maybe(c.pick("", "", " WITH CHECK OPTION", " WITH LOCAL CHECK OPTION")))):
+        if self.run(Node(f"CREATE VIEW {m.full_name(view)}", Maybe(options), " AS SELECT ", Many(items), f" FROM {m.name(below)}",
+                         Maybe(where), Maybe(c.pick("", "", " WITH CHECK OPTION", " WITH LOCAL CHECK OPTION")))):
             m.views.append(view)
             first = m.writable(view)[0]
             if c.chance(0.2):
