@@ -1,7 +1,7 @@
 /*
- * VACUUM, REINDEX, CLUSTER: what they do for PostgreSQL's files is done here by itself, or
- * has no place in a store that keeps its keys in order. So nothing follows, but what they name must
- * be there. REINDEX has work only after an upgrade of ICU (index_order.c). ANALYZE takes
+ * VACUUM, REINDEX, CLUSTER. What VACUUM and CLUSTER do for PostgreSQL's files is done here by itself,
+ * or has no place in a store that keeps its keys in order. So nothing follows, but what they name must
+ * be there. REINDEX rebuilds indexes (index/reindex.c). ANALYZE takes
  * statistics (stats/stats.h), and is no change of the schema.
  */
 #include "ddl.h"
@@ -11,8 +11,8 @@
 
 #include "catalog/partition.h"
 #include "ddl/access/access.h"
+#include "ddl/index/reindex.h"
 #include "ddl/table/tuning.h"
-#include "ddl/type/collations.h"
 #include "stats/stats.h"
 
 static struct status *check_words(const char *what, size_t n, PgQuery__Node **options,
@@ -47,10 +47,10 @@ static bool is_table(const struct relation *r)
 
 /* ---- VACUUM, ANALYZE ---- */
 
-static bool is_on(const PgQuery__VacuumStmt *s, const char *name)
+static bool is_on(size_t n, PgQuery__Node *const *options, const char *name)
 {
-    for (size_t i = 0; i < s->n_options; i++) {
-        const PgQuery__DefElem *o = s->options[i]->def_elem;
+    for (size_t i = 0; i < n; i++) {
+        const PgQuery__DefElem *o = options[i]->def_elem;
         if (strcmp(o->defname, name) != 0) {
             continue;
         }
@@ -106,7 +106,7 @@ static struct status *analyze_family(struct ddl *d, const PgQuery__VacuumStmt *s
         }
         TRY(named_columns(d, root, v, &columns)); /* errors name the table that was asked for */
         TRY(named_columns(d, t, v, &columns));
-        if (is_on(s, "verbose")) {
+        if (is_on(s->n_options, s->options, "verbose")) {
             env_notice(&d->x->env,
                        status_sql(INVALID, "00000", "analyzing \"%s.%s\"",
                                   schema_name(d->catalog, t->schema_id), t->name),
@@ -140,7 +140,7 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
     const char *what = s->is_vacuumcmd ? "VACUUM" : "ANALYZE";
     d->tag = what;
     TRY(check_words(what, s->n_options, s->options, s->is_vacuumcmd ? of_vacuum : of_analyze));
-    bool analyzes = !s->is_vacuumcmd || is_on(s, "analyze");
+    bool analyzes = !s->is_vacuumcmd || is_on(s->n_options, s->options, "analyze");
     for (size_t i = 0; i < s->n_rels; i++) {
         const PgQuery__VacuumRelation *v = s->rels[i]->vacuum_relation;
         struct relation r;
@@ -171,21 +171,27 @@ struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
     struct relation r;
     d->tag = "REINDEX";
     TRY(check_words("REINDEX", s->n_params, s->params, known));
+    /* What cannot be part of a transaction block need not be atomic, and keeps no table locked. */
+    struct reindex_options options = {.is_online = reindex_forbids_block(s) != NULL,
+                                      .is_verbose = is_on(s->n_params, s->params, "verbose")};
     switch (s->kind) {
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX:
         TRY(find(d, s->relation, &r));
         return r.index != NULL
-                   ? reindex_table(d, r.table)
+                   ? reindex_table(d, r.table, r.index, options)
                    : status_sql(INVALID, "42809", "\"%s\" is not an index", relation_name(&r));
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_TABLE:
         TRY(find(d, s->relation, &r));
+        if (r.system != NULL) {
+            return NULL;
+        }
         return is_table(&r)
-                   ? reindex_table(d, r.table)
+                   ? reindex_table(d, r.table, NULL, options)
                    : status_sql(INVALID, "42809", "\"%s\" is not a table or materialized view",
                                 relation_name(&r));
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA:
         return plan_env_find(&d->x->env, slice_str(s->name)) != NULL
-                   ? reindex_tables(d, plan_env_find(&d->x->env, slice_str(s->name))->id)
+                   ? reindex_schema(d, plan_env_find(&d->x->env, slice_str(s->name))->id, options)
                    : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", s->name);
     default: {
         const Sherd__V1__DatabaseDesc *db = catalog_database(d->catalog, slice_str(s->name));
@@ -193,7 +199,7 @@ struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
                        (db != NULL && db->id == d->x->env.database_id)
                    ? (s->kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SYSTEM
                           ? NULL
-                          : reindex_tables(d, 0))
+                          : reindex_schema(d, 0, options))
                    : status_new(UNSUPPORTED, "can only reindex the currently open database");
     }
     }

@@ -20,6 +20,7 @@
 #include "ddl/ddl.h"
 
 #include "index_method.h"
+#include "reindex.h"
 #include "router_internal.h"
 #include "schema/table_users.h"
 
@@ -222,8 +223,8 @@ struct status *index_build(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_
 }
 
 /* Puts the index and its job. */
-static struct status *create_online(struct ddl *d, Sherd__V1__TableDesc *t,
-                                    const Sherd__V1__IndexDesc *ix)
+struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__IndexDesc *ix)
 {
     struct router *r = d->router;
     struct schema_held held = {0};
@@ -351,7 +352,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
                                              : "excl");
     TRY(s->n_exclude_op_names > 0 ? exclusion_define(d, next, s, ix) : NULL);
     if (is_alone(d, t)) {
-        return create_online(d, next, ix);
+        return index_create_online(d, next, ix);
     }
     TRY(index_add_locked(d, next, ix));
     /* ALTER TABLE sees to the partitions for a constraint. */

@@ -1,5 +1,5 @@
 /*
- * Indexes in the order of a language, and REINDEX.
+ * Indexes in the order of a language.
  *
  * Such keys are ICU's, and may change with its version; each column of the index says which it was
  * made with (index_order_check()). Keys of PRIMARY KEY and UNIQUE constraints stay in the order of
@@ -76,56 +76,37 @@ struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-struct status *index_has_old_text_rules(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                        const Sherd__V1__IndexDesc *ix, bool *out)
+/* Another index may share the virtual column, and its entries stay as they are. */
+static uint32_t with_new_text_rules(struct ddl *d, Sherd__V1__TableDesc *t,
+                                    const Sherd__V1__ColumnDesc *old)
+{
+    for (uint32_t i = 0; i < t->n_columns; i++) {
+        if (index_has_expr(t, i) && t->columns[i]->unicode_text &&
+            strcmp(t->columns[i]->generated_sql, old->generated_sql) == 0) {
+            return i;
+        }
+    }
+    Sherd__V1__ColumnDesc *c = add_column(d, t);
+    uint32_t ordinal = c->ordinal;
+    *c = *old;
+    c->ordinal = ordinal;
+    c->generated_sql = arena_strdup(d->a, old->generated_sql);
+    c->unicode_text = true;
+    return ordinal;
+}
+
+struct status *index_renew_rules(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *ix)
 {
     struct index_calls calls;
     TRY(index_calls(d, t, ix, &calls));
-    *out = calls.legacy_text && !d->x->env.is_legacy_text;
-    return NULL;
-}
-
-void indexes_renew_text_rules(const struct ddl *d, Sherd__V1__TableDesc *t)
-{
-    for (size_t i = 0; i < t->n_columns; i++) {
-        t->columns[i]->unicode_text |= t->columns[i]->is_virtual && !d->x->env.is_legacy_text;
+    if (calls.legacy_text && !d->x->env.is_legacy_text) {
+        ix->unicode_text = true;
+        for (size_t i = 0; i < ix->n_columns; i++) {
+            const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
+            if (c->is_virtual && !c->unicode_text) {
+                ix->columns[i]->ordinal = with_new_text_rules(d, t, c);
+            }
+        }
     }
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        t->indexes[i]->unicode_text |= !d->x->env.is_legacy_text;
-    }
-}
-
-struct status *reindex_table(struct ddl *d, const Sherd__V1__TableDesc *t)
-{
-    bool is_current = true;
-    for (size_t i = 0; t != NULL && i < t->n_indexes; i++) {
-        bool is_old;
-        TRY(index_has_old_text_rules(d, t, t->indexes[i], &is_old));
-        is_current &= !is_old && !status_consume(index_order_check(t->indexes[i]));
-    }
-    if (is_current) {
-        return NULL;
-    }
-    if (!rewrite_can_move(d, t)) {
-        return status_hint(
-            status_new(UNSUPPORTED, "REINDEX of co-located table \"%s\" is not supported", t->name),
-            "Drop its indexes on text and create them again.");
-    }
-    Sherd__V1__TableDesc *fresh;
-    TRY(copy_table(d, t, &fresh));
-    indexes_renew_text_rules(d, fresh);
-    return rewrite_table(d, t, fresh, NULL, 0);
-}
-
-struct status *reindex_tables(struct ddl *d, uint32_t schema)
-{
-    struct table_list l = tables_of(d->catalog, d->x->env.database_id, d->a);
-    uint32_t *ids = ARENA_ARRAY(d->a, uint32_t, l.n + 1);
-    for (int i = 0; i < l.n; i++) { /* each rewrite brings another catalog */
-        ids[i] = schema == 0 || l.v[i]->schema_id == schema ? l.v[i]->id : 0;
-    }
-    for (int i = 0; i < l.n; i++) {
-        TRY(reindex_table(d, catalog_table_by_id(d->catalog, ids[i])));
-    }
-    return NULL;
+    return index_set_order(d, t, ix);
 }

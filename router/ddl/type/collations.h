@@ -35,13 +35,9 @@ struct status *database_locales(struct ddl *d, const PgQuery__CreatedbStmt *s,
 /* Gives the columns of an index whose keys are about to be written the order of their collations. */
 struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
                                Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
-/* Whether a rebuild would move the index from the legacy text rules (catalog/text_rules.h). */
-struct status *index_has_old_text_rules(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                        const Sherd__V1__IndexDesc *ix, bool *out) STATUS_MUST_CHECK;
-/* Gives all indexes the text rules of the cluster. All of them must then be rebuilt. */
-void indexes_renew_text_rules(const struct ddl *d, Sherd__V1__TableDesc *t);
-/* REINDEX: of the table, or of those of a schema, or (0) of the database. */
-struct status *reindex_table(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
-struct status *reindex_tables(struct ddl *d, uint32_t schema) STATUS_MUST_CHECK;
+/* The same for an index that is about to be rebuilt. It also gets the cluster's text rules
+ * (catalog/text_rules.h), for which t may get virtual columns. */
+struct status *index_renew_rules(struct ddl *d, Sherd__V1__TableDesc *t,
+                                 Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
 
 #endif
