@@ -5,8 +5,16 @@
 #include "catalog/acl.h"
 #include "catalog/partition.h"
 #include "checker.h"
+#include "router_internal.h"
+#include "session/session_internal.h"
 
 #include <stdlib.h>
+
+enum {
+    FENCE_WAIT_MS = 5000, /* for the schema change that has fenced a table to end */
+    FENCE_LOOK_EACH_MS = 10,
+    TRIES_MAX = 8, /* one CREATE INDEX fences a table twice */
+};
 
 struct table_choice {
     const Sherd__V1__TableDesc **v; /* ascending by id, each once */
@@ -115,46 +123,43 @@ static struct status *choose_tables(struct exec *x, const struct datum *oids, in
 
 /* ---- one table ---- */
 
-/* The check takes no locks, so that it never holds up a schema change. Instead a table is passed
- * over if its descriptor does not describe the snapshot: here if it was changed before the call,
- * and by the shards' fence if it is changed while it is read. */
-static struct status *describes_snapshot(const struct checker *c, const Sherd__V1__TableDesc *root)
+/* Whether the table, or one of its partitions, had another definition at the snapshot. */
+static bool is_changed(const struct checker *c, const Sherd__V1__TableDesc *root)
 {
     int n;
     const Sherd__V1__TableDesc **family =
         partition_family(c->x->env.catalog, c->table_arena, root, &n);
     for (int i = 0; i < n; i++) {
-        const Sherd__V1__TableDesc *t = family[i];
-        bool is_newer = t->changed_at > c->snapshot;
-        for (size_t k = 0; k < t->n_indexes; k++) {
-            uint64_t from = t->indexes[k]->usable_from;
-            is_newer |= from > c->snapshot && from != INDEX_USABLE_BY_MAKER;
-        }
-        if (is_newer) {
-            return status_new(MOVED, "table \"%s\" was changed after the snapshot", t->name);
+        if (family[i]->changed_at > c->snapshot) {
+            return true;
         }
     }
-    return NULL;
+    return false;
+}
+
+static struct status *report_changed(struct checker *c, const Sherd__V1__TableDesc *t,
+                                     const char *object)
+{
+    const char *detail = "A table was altered or locked after the check had begun.";
+    return check_report(
+        c, (struct finding){
+               .problem = PROBLEM_CHANGED, .table = t, .object = object, .detail = detail});
 }
 
 /* Turns an error that ends only one part of the check into a finding. */
 static struct status *report_stop(struct checker *c, const Sherd__V1__TableDesc *t,
                                   const char *object, struct status *st)
 {
-    struct finding found = {.table = t, .object = object};
-    if (status_is(st, STATUS_MOVED)) {
-        status_free(st);
-        found.problem = PROBLEM_CHANGED;
-        found.detail = "The definition of a table was changed after the snapshot of the check.";
-        return check_report(c, found);
+    if (!status_is(st, STATUS_DENIED) && !status_is(st, STATUS_CORRUPT)) {
+        return st;
     }
-    if (status_is(st, STATUS_DENIED) || status_is(st, STATUS_CORRUPT)) {
-        found.problem = st->code == STATUS_DENIED ? PROBLEM_DENIED : PROBLEM_UNREADABLE;
-        found.detail = arena_strdup(c->table_arena, st->message);
-        status_free(st);
-        return check_report(c, found);
-    }
-    return st;
+    struct finding found = {.problem =
+                                st->code == STATUS_DENIED ? PROBLEM_DENIED : PROBLEM_UNREADABLE,
+                            .table = t,
+                            .object = object,
+                            .detail = arena_strdup(c->table_arena, st->message)};
+    status_free(st);
+    return check_report(c, found);
 }
 
 static struct status *check_reference(struct checker *c, const Sherd__V1__TableDesc *t,
@@ -168,8 +173,9 @@ static struct status *check_reference(struct checker *c, const Sherd__V1__TableD
                                                 .detail = "The referenced table does not exist."});
     }
     TRY(may_read(&c->x->env, parent));
-    TRY(describes_snapshot(c, t));
-    TRY(describes_snapshot(c, parent));
+    if (is_changed(c, t) || is_changed(c, parent)) {
+        return report_changed(c, t, key->name);
+    }
     return check_foreign_key(c, t, key);
 }
 
@@ -189,7 +195,9 @@ static struct status *check_table(struct checker *c, const struct table_choice *
 {
     TRY(may_read(&c->x->env, t));
     if (!table_is_partitioned(t)) {
-        TRY(describes_snapshot(c, t));
+        if (is_changed(c, t)) {
+            return report_changed(c, t, NULL);
+        }
         TRY(check_table_rows(c, t));
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
@@ -200,6 +208,60 @@ static struct status *check_table(struct checker *c, const struct table_choice *
         }
     }
     return NULL;
+}
+
+/* ---- beside schema changes ---- */
+
+static void release_catalog(void *catalog)
+{
+    catalog_unref(catalog);
+}
+
+/* Waits until the catalog has a newer version of the table whose shard has refused a read, and
+ * makes that the catalog of the check. */
+static struct status *follow_fence(struct checker *c, bool *out_followed)
+{
+    struct plan_env *env = &c->x->env;
+    const Sherd__V1__TableDesc *fenced = catalog_table_by_id(env->catalog, c->last_read_id);
+    for (int waited_ms = 0; waited_ms < FENCE_WAIT_MS; waited_ms += FENCE_LOOK_EACH_MS) {
+        TRY(meta_refresh(c->f, router_meta(env->router)));
+        struct catalog *newest = session_catalog(env->session);
+        const Sherd__V1__TableDesc *now = catalog_table_by_id(newest, fenced->id);
+        if (now == NULL || now->version != fenced->version) {
+            arena_on_free(c->x->arena, release_catalog, newest);
+            env->catalog = newest;
+            *out_followed = true;
+            return NULL;
+        }
+        catalog_unref(newest);
+        TRY(fiber_sleep(c->f, ms_to_ns(FENCE_LOOK_EACH_MS)));
+    }
+    *out_followed = false;
+    return NULL;
+}
+
+/* The check takes no locks, so that it never holds up a schema change. The shards refuse its reads
+ * once a change has fenced the table. If that change was rolled back, or has only added an index,
+ * the newer descriptor describes the snapshot too, and the table is read again. */
+static struct status *check_table_by_id(struct checker *c, const struct table_choice *chosen,
+                                        uint32_t id)
+{
+    bool is_followed = true;
+    for (int tries = 0; is_followed && tries < TRIES_MAX; tries++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c->x->env.catalog, id);
+        if (t == NULL) {
+            return NULL; /* it has been dropped */
+        }
+        c->table = t;
+        check_restart_table(c);
+        struct status *st = report_stop(c, t, NULL, check_table(c, chosen, t));
+        if (!status_is(st, STATUS_MOVED)) {
+            return st;
+        }
+        status_free(st);
+        TRY(follow_fence(c, &is_followed));
+    }
+    return report_changed(c, c->table, NULL);
 }
 
 struct status *system_fill_check(struct fiber *f, struct exec *x, struct system_rows *rows)
@@ -214,9 +276,10 @@ struct status *system_fill_check(struct fiber *f, struct exec *x, struct system_
     TRY(choose_tables(x, oids, noids, &chosen));
     TRY(txn_read_timestamp(f, x->txn, &c.snapshot));
     check_pace_init(&c);
-    for (c.tables_count = chosen.n; c.tables_done < chosen.n; c.tables_done++) {
-        c.table = chosen.v[c.tables_done];
-        TRY(report_stop(&c, c.table, NULL, check_table(&c, &chosen, c.table)));
+    c.tables_count = chosen.n;
+    for (int i = 0; i < chosen.n; i++) {
+        c.tables_done = i;
+        TRY(check_table_by_id(&c, &chosen, chosen.v[i]->id));
         check_end_table(&c);
         arena_reset(table_arena);
         arena_reset(row_arena);

@@ -12,6 +12,7 @@ struct checker {
     struct exec *x;
     struct system_rows *out;
     uint64_t snapshot;
+    uint32_t last_read_id;     /* of the table that was read last */
     struct arena *table_arena; /* emptied after each table */
     struct arena *row_arena;   /* emptied for each row or sorted item */
     struct tally *tallies;     /* the findings of the current table, counted by kind */
@@ -57,6 +58,8 @@ struct finding {
 
 /* Adds a result row, unless the same one was added before or too many of its kind were. */
 struct status *check_report(struct checker *c, struct finding found) STATUS_MUST_CHECK;
+/* Before a table is read again. The findings that are listed stay, and are not repeated. */
+void check_restart_table(struct checker *c);
 /* Says how many findings of the current table were left out, and resets the counts. */
 void check_end_table(struct checker *c);
 /* Reports an error that the stored data or definitions have caused as this finding, with the

@@ -193,11 +193,16 @@ static void add_row(struct checker *c, const struct finding *found, const char *
     system_row(c->out, values);
 }
 
+static bool is_same_name(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
 static struct tally *tally_of(struct checker *c, const struct finding *found)
 {
     for (struct tally *t = c->tallies; t != NULL; t = t->next) {
-        if (t->kind.problem == found->problem && t->kind.table == found->table &&
-            t->kind.object == found->object) {
+        if (t->kind.problem == found->problem && t->kind.table->id == found->table->id &&
+            is_same_name(t->kind.object, found->object)) {
             return t;
         }
     }
@@ -243,6 +248,14 @@ struct status *check_report_error(struct checker *c, struct finding found, struc
     found.detail = arena_strdup(c->row_arena, st->message);
     status_free(st);
     return check_report(c, found);
+}
+
+void check_restart_table(struct checker *c)
+{
+    for (struct tally *t = c->tallies; t != NULL; t = t->next) {
+        c->findings_count -= t->left_out;
+        t->left_out = 0;
+    }
 }
 
 void check_end_table(struct checker *c)

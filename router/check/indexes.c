@@ -79,6 +79,13 @@ static struct status *add_index(struct index_checks *all, const struct table_wri
     return NULL;
 }
 
+/* An index that was still being built at the snapshot lacks entries there, which is no damage. */
+static bool is_complete_at(const Sherd__V1__IndexDesc *ix, uint64_t snapshot)
+{
+    return ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
+           (ix->usable_from <= snapshot || ix->usable_from == INDEX_USABLE_BY_MAKER);
+}
+
 struct status *index_checks_create(struct checker *c, const struct table_write *rules,
                                    struct index_checks **out)
 {
@@ -88,7 +95,7 @@ struct status *index_checks_create(struct checker *c, const struct table_write *
     all->v = ARENA_ARRAY(c->table_arena, struct index_check, rules->nindexes);
     all->expected = check_sorter_create(c->table_arena);
     for (int i = 1; i < rules->nindexes; i++) {
-        if (rules->indexes[i].desc->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC) {
+        if (is_complete_at(rules->indexes[i].desc, c->snapshot)) {
             TRY(add_index(all, rules, &rules->indexes[i]));
         }
     }

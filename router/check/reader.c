@@ -1,15 +1,17 @@
 /*
  * All reading of the check goes through this file, which is therefore also where the check gives
- * way to other work, sees a cancel, keeps to its rate and tells of its progress.
+ * way to other work, sees a cancel, keeps to sherd.check_rate and tells of its progress.
  */
 #include "checker.h"
 
+#include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "exec/exec.h"
+#include "router/session.h"
+#include "session/setting_rows.h"
 
 enum {
-    BYTES_PER_SECOND = 32 << 20,
     CREDIT_MS = 100, /* the rate may be exceeded for so long, which spares small checks all sleep */
     FIRST_NOTICE_MS = 1000,
     NOTICE_EACH_MS = 10000,
@@ -19,7 +21,11 @@ enum {
 
 void check_pace_init(struct checker *c)
 {
-    c->bytes_per_second = BYTES_PER_SECOND;
+    static const char name[] = "sherd.check_rate";
+    double kb = 0;
+    bool is_size = setting_in_unit(setting_find(name), env_setting(&c->x->env, name), &kb);
+    ASSERT(is_size);
+    c->bytes_per_second = (uint64_t)kb * 1024;
     c->next_notice_ns = loop_clock_ns(fiber_loop(c->f)) + ms_to_ns(FIRST_NOTICE_MS);
 }
 
@@ -134,6 +140,7 @@ void check_read_entries(struct checker *c, const Sherd__V1__TableDesc *t,
 struct status *check_reader_next(struct checker *c, struct check_reader *r)
 {
     while (!r->is_at_end && (r->batch == NULL || r->next == r->batch->nrows)) {
+        c->last_read_id = r->fragment.table_id;
         TRY(op_next(c->f, r->scan, &r->batch));
         r->next = 0;
         r->is_at_end = r->batch == NULL;

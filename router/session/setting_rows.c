@@ -215,6 +215,7 @@ static const struct setting_def defs[] = {
     FIXED("shared_preload_libraries", ""),
     OTHER("sherd.as_of", "", SETTING_PAST),
     BOOL("sherd.auto_retry", "on"),
+    MEMORY("sherd.check_rate", "32MB", "kB", 0),
     BOOL("sherd.fast_writes", "on"),
     BOOL("sherd.past_reads", "on"),
     TIME("sherd.read_staleness", "0", "ms"),
