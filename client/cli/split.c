@@ -132,7 +132,7 @@ size_t split_statement(struct splitter *sp, const char *s, size_t len)
             i += c == '\\' || (c == '\'' && is_pair) ? 2 : 1;
             break;
         case LINE_COMMENT:
-            if (c == '\n') {
+            if (c == '\n' || c == '\r') {
                 sp->state = PLAIN;
             }
             i++;

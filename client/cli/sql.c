@@ -11,6 +11,7 @@
  */
 #include "sql.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 
@@ -138,7 +139,7 @@ static void print_position(const char *sql, int position)
     const char *line = sql;
     int number = 1;
     while (*s != '\0' && left > 0) {
-        if (*s == '\n') {
+        if (*s == '\n' || (*s == '\r' && s[1] != '\n')) {
             line = s + 1;
             number++;
         }
@@ -148,7 +149,7 @@ static void print_position(const char *sql, int position)
         }
         left--;
     }
-    int len = (int)strcspn(line, "\n");
+    int len = (int)strcspn(line, "\r\n");
     int prefix = fprintf(stderr, "LINE %d: ", number);
     (void)fprintf(stderr, "%.*s\n", len, line);
     int indent = prefix;
@@ -280,7 +281,7 @@ static const char *skip_comments(const char *s)
         } else if (depth > 0 || strchr(BLANKS ";", *s) != NULL) {
             s++;
         } else if (strncmp(s, "--", 2) == 0) {
-            s += strcspn(s, "\n");
+            s += strcspn(s, "\r\n");
         } else {
             break;
         }
@@ -380,6 +381,36 @@ static char *edit_prompt(EditLine *el)
     return (char *)prompt_text(data);
 }
 
+ssize_t source_read_line(struct source *s, FILE *file, char **line, size_t *cap)
+{
+    if (s->line_ends == ENDS_WITH_LF) {
+        return getline(line, cap, file);
+    }
+    SCOPED_BUF(text);
+    int c;
+    while ((c = getc(file)) != EOF) {
+        buf_put_u8(&text, (uint8_t)c);
+        if (c == '\n' || (c == '\r' && ungetc(getc(file), file) != '\n')) {
+            break;
+        }
+    }
+    if (text.len == 0) {
+        return -1;
+    }
+    if (s->line_ends == ENDS_UNKNOWN) {
+        s->line_ends = c == '\r' ? ENDS_WITH_CR : ENDS_WITH_LF;
+    }
+    buf_put_u8(&text, 0);
+    free(*line);
+    *cap = text.len;
+    *line = malloc(*cap); /* as getline() would */
+    if (*line == NULL) {
+        fatal("out of memory");
+    }
+    memcpy(*line, text.data, text.len);
+    return (ssize_t)text.len - 1;
+}
+
 /* The next line with its end, or NULL at the end of input; *is_interrupted tells of Ctrl-C. */
 static const char *next_line(struct shell *sh, size_t *out_len, bool *is_interrupted)
 {
@@ -398,7 +429,7 @@ static const char *next_line(struct shell *sh, size_t *out_len, bool *is_interru
         *out_len = (size_t)count;
         return line;
     }
-    ssize_t n = getline(&s->line, &s->line_cap, s->file);
+    ssize_t n = source_read_line(s, s->file, &s->line, &s->line_cap);
     if (n < 0) {
         return NULL;
     }

@@ -22,6 +22,7 @@ struct source { /* where lines come from */
     char *data; /* a line of COPY's */
     size_t data_cap;
     bool is_sql_only; /* -c with statements, which programs put together: no command hides in it */
+    enum { ENDS_UNKNOWN, ENDS_WITH_LF, ENDS_WITH_CR } line_ends; /* as the first line shows */
     int line_number;
     int statement_line; /* where the statement at hand begins */
 };
@@ -66,6 +67,8 @@ bool shell_connect(struct shell *sh, const char *database);
 /* Runs and prints; false when it failed (which has been printed and counted). */
 bool shell_run(struct shell *sh, const char *sql);
 bool shell_include(struct shell *sh, const char *path);
+/* As getline(), but lines may also end with a carriage return alone if the first one does. */
+ssize_t source_read_line(struct source *s, FILE *file, char **line, size_t *cap);
 /* sql_copy.c: the data of the COPY that r stands on, from the source at hand or to the output. */
 sherd_error *shell_copy(struct shell *sh, sherd_result *r);
 /* password.c. From the terminal, for password_forget(); NULL: there is none. */

@@ -17,7 +17,7 @@
 static bool is_end_mark(const char *line, size_t len)
 {
     return len >= 2 && memcmp(line, "\\.", 2) == 0 &&
-           (len == 2 || (len == 3 && line[2] == '\n') || (len == 4 && line[2] == '\r'));
+           (len == 2 || (len == 3 && line[2] == '\n') || (len <= 4 && line[2] == '\r'));
 }
 
 /* Reads to the end of the data also when the server has refused it: what follows is SQL again. */
@@ -32,7 +32,7 @@ static sherd_error *copy_in(struct shell *sh, sherd_result *r)
                "End with a backslash and a period on a line by itself, or an EOF signal.\n");
     }
     for (;;) {
-        ssize_t n = getline(&s->data, &s->data_cap, file);
+        ssize_t n = source_read_line(s, file, &s->data, &s->data_cap);
         bool is_end = n < 0 || is_end_mark(s->data, (size_t)n);
         s->line_number += n >= 0;
         if (!is_end) {
