@@ -6,6 +6,7 @@
  * block's). What the client sends is kept up to a bound (replay.c), so that after a conflict, or
  * when a shard's leader is lost, the router reads it again from there.
  */
+#include "copy_hint.h"
 #include "copy_text.h"
 #include "plan/pnode.h"
 #include "session_internal.h"
@@ -34,6 +35,7 @@ struct copy_in {
     struct copy_target *target;
     struct exec *exec;
     struct copy_reader reader;
+    struct copy_sample sample;
     struct encoding *encoding; /* of the data; NULL: UTF-8 */
     struct buf rest, text;     /* the begin of a character; what was converted */
     size_t unyielded;          /* bytes since others could run */
@@ -119,6 +121,7 @@ static struct status *give(struct fiber *f, struct copy_in *c, struct slice piec
 {
     TRY(long_reserve(f, &c->reader.data, piece.len));
     if (c->encoding == NULL) {
+        copy_sample_add(&c->sample, piece);
         copy_reader_give(&c->reader, piece);
         return take_rows(f, c);
     }
@@ -128,6 +131,7 @@ static struct status *give(struct fiber *f, struct copy_in *c, struct slice piec
     struct status *bad = encoding_read(c->encoding, buf_slice(&c->rest), &left, &c->text);
     memmove(c->rest.data, c->rest.data + c->rest.len - left, left);
     c->rest.len = left;
+    copy_sample_add(&c->sample, buf_slice(&c->text));
     copy_reader_give(&c->reader, buf_slice(&c->text));
     struct status *st = take_rows(f, c);
     if (st != NULL || bad == NULL) {
@@ -230,10 +234,15 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
         }
         st = take_piece(f, &c, piece);
     }
+    st = copy_add_hint(spec, &c.sample, c.reader.line, st);
     if (st == NULL) {
         st = flush_batch(f, &c);
     }
     st = copy_finish(f, target, st);
+    struct status *warning = st == NULL ? copy_header_warning(spec, &c.sample) : NULL;
+    if (warning != NULL) {
+        session_notice(s, warning, "WARNING");
+    }
     copy_reader_deinit(&c.reader);
     encoding_close(own);
     buf_deinit(&c.rest);

@@ -1,0 +1,170 @@
+/* See copy_hint.h. */
+#include "copy_hint.h"
+
+#include "base/scoped.h"
+
+#include <strings.h>
+
+enum { LINES_MAX = 8 }; /* a table that begins further down is not looked for */
+
+struct line_shape {
+    int fields, filled; /* all fields, and those that are not empty */
+    bool names_columns; /* the fields are the names of the columns, in order */
+};
+
+/* What the first lines say about the data. */
+struct csv_guess {
+    bool has_sep_line;
+    char delimiter; /* with which a line has one field for each column; 0: there is none */
+    int first_line; /* the first such line, from 1 */
+    bool has_header;
+};
+
+void copy_sample_add(struct copy_sample *sample, struct slice piece)
+{
+    size_t room = sizeof(sample->bytes) - sample->len;
+    piece.len = piece.len < room ? piece.len : room;
+    slice_copy(sample->bytes + sample->len, piece);
+    sample->len += piece.len;
+}
+
+/* Removes the text up to the next line end or delimiter outside of quotes, and returns it. */
+static struct slice cut_until(struct slice *text, char quote, char end, char other_end)
+{
+    size_t n = 0;
+    for (bool in_quotes = false; n < text->len; n++) {
+        char c = (char)text->data[n];
+        in_quotes ^= c == quote;
+        if (!in_quotes && (c == end || c == other_end)) {
+            break;
+        }
+    }
+    struct slice head = slice_make(text->data, n);
+    *text = slice_make(text->data + n, text->len - n);
+    return head;
+}
+
+static bool skip(struct slice *text, const char *prefix)
+{
+    size_t n = strlen(prefix);
+    if (!slice_has_prefix(*text, slice_str(prefix))) {
+        return false;
+    }
+    *text = slice_make(text->data + n, text->len - n);
+    return true;
+}
+
+static struct slice unquoted(struct slice field, char quote)
+{
+    bool is_quoted =
+        field.len >= 2 && (char)field.data[0] == quote && (char)field.data[field.len - 1] == quote;
+    return is_quoted ? slice_make(field.data + 1, field.len - 2) : field;
+}
+
+static struct line_shape shape_of(const struct copy_spec *spec, struct slice line, char delimiter)
+{
+    struct line_shape shape = {.names_columns = true};
+    const char separator[] = {delimiter, '\0'};
+    do {
+        struct slice field =
+            unquoted(cut_until(&line, spec->quote, delimiter, delimiter), spec->quote);
+        const char *name = shape.fields < spec->ncols ? spec->cols[shape.fields].name : "";
+        shape.names_columns &= field.len > 0 && field.len == strlen(name) &&
+                               strncasecmp((const char *)field.data, name, field.len) == 0;
+        shape.fields++;
+        shape.filled += field.len > 0;
+    } while (skip(&line, separator));
+    return shape;
+}
+
+static bool is_sep_line(struct slice line, char quote)
+{
+    line = unquoted(line, quote);
+    return line.len == strlen("sep=;") && strncasecmp((const char *)line.data, "sep=", 4) == 0;
+}
+
+/* A line with at most one value is taken for a title, or for an empty line below one. */
+static struct csv_guess guess(const struct copy_spec *spec, const struct copy_sample *sample)
+{
+    const char delimiters[] = {spec->delimiter, ';', ',', '\t', '|'};
+    struct slice text = slice_make(sample->bytes, sample->len);
+    struct csv_guess found = {0};
+    skip(&text, "\xef\xbb\xbf");
+    for (int number = 1; number <= LINES_MAX && text.len > 0; number++) {
+        struct slice line = cut_until(&text, spec->quote, '\r', '\n');
+        skip(&text, "\r");
+        skip(&text, "\n");
+        if (number == 1 && is_sep_line(line, spec->quote)) {
+            found.has_sep_line = true;
+            continue;
+        }
+        for (size_t i = 0; i < sizeof(delimiters); i++) {
+            struct line_shape shape = shape_of(spec, line, delimiters[i]);
+            if (shape.fields == spec->ncols && (shape.filled > 1 || spec->ncols == 1)) {
+                found.delimiter = delimiters[i];
+                found.first_line = number;
+                found.has_header = shape.names_columns;
+                return found;
+            }
+        }
+        if (shape_of(spec, line, spec->delimiter).filled > 1) {
+            break;
+        }
+    }
+    return found;
+}
+
+static void explain_lines_above(struct csv_guess found, struct buf *out)
+{
+    if (found.has_sep_line) {
+        buf_printf(out, " Remove the first line: \"sep=\" is meant for spreadsheets.");
+    }
+    if (found.first_line > 1 + found.has_sep_line) {
+        buf_printf(out, " The table seems to begin at line %d: remove the title lines above it.",
+                   found.first_line);
+    }
+}
+
+struct status *copy_add_hint(const struct copy_spec *spec, const struct copy_sample *sample,
+                             uint64_t line, struct status *st)
+{
+    if (st == NULL || !spec->is_csv || st->hint != NULL || strncmp(st->sqlstate, "22", 2) != 0) {
+        return st;
+    }
+    SCOPED_BUF(hint);
+    struct csv_guess found = guess(spec, sample);
+    bool is_other_delimiter = found.delimiter != 0 && found.delimiter != spec->delimiter;
+    /* An error further down has another cause, because the first rows were read. */
+    if (line > (uint64_t)found.first_line + is_other_delimiter && !found.has_sep_line) {
+        return st;
+    }
+    explain_lines_above(found, &hint);
+    if (is_other_delimiter && found.delimiter == '\t') {
+        buf_printf(&hint, " The fields seem to be separated by tabs: add DELIMITER E'\\t'.");
+    } else if (is_other_delimiter) {
+        buf_printf(&hint, " The fields seem to be separated by \"%c\": add DELIMITER '%c'.",
+                   found.delimiter, found.delimiter);
+    }
+    if (found.has_header && spec->header == COPY_HEADER_NONE) {
+        buf_printf(&hint, " Line %d names the columns: add HEADER.", found.first_line);
+    }
+    return hint.len > 0 ? status_hint(st, "%.*s", (int)hint.len - 1, (const char *)hint.data + 1)
+                        : st;
+}
+
+struct status *copy_header_warning(const struct copy_spec *spec, const struct copy_sample *sample)
+{
+    if (!spec->is_csv || spec->header == COPY_HEADER_NONE) {
+        return NULL;
+    }
+    SCOPED_BUF(hint);
+    struct csv_guess found = guess(spec, sample);
+    if (!found.has_header || found.first_line == 1) {
+        return NULL;
+    }
+    explain_lines_above(found, &hint);
+    return status_hint(
+        status_sql(INVALID, "01000", "line %d names the columns, but was loaded as a row",
+                   found.first_line),
+        "HEADER skips only the first line.%.*s", (int)hint.len, (const char *)hint.data);
+}
