@@ -2,6 +2,7 @@
 #include "base/tls.h"
 
 #include "base/mem.h"
+#include "base/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -27,6 +28,8 @@ static struct status *read_open(int fd, const char *path, bool is_key, char **ou
     if (read(fd, *out, (size_t)s.st_size) < 0) {
         return status_new(INVALID, "cannot read \"%s\": %s", path, strerror(errno));
     }
+    size_t len = (size_t)s.st_size;
+    TRY(text_file_drop_mark(path, *out, &len));
     return strstr(*out, is_key ? "PRIVATE KEY-----" : "BEGIN CERTIFICATE-----") != NULL
                ? NULL
                : status_new(INVALID, "\"%s\" holds no %s in PEM form", path,
