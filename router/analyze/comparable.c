@@ -3,7 +3,8 @@
 
 struct status *comparable_check(struct arena *a, type_oid type, bool is_sorted)
 {
-    if (type_has_order(type)) {
+    /* Release 0.1 sorted and grouped json by its text, and programs may rely on that. */
+    if (type_has_order(type) || type == TYPE_JSON || type_element(type) == TYPE_JSON) {
         return NULL;
     }
     struct status *st =
