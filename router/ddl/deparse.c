@@ -10,6 +10,7 @@
 #include "analyze/same_tree.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "ddl/table/alter.h"
 
 #include <pg_query.h>
 
@@ -72,12 +73,78 @@ static void add_gap(struct ddl *d, PgQuery__LockingClause *c)
     c->locked_rels = rels;
 }
 
+/* NULLIF is left out of FROM altogether, so it becomes the argument of a COALESCE. */
+static void keep_nullif(struct ddl *d, PgQuery__RangeFunction *from, PgQuery__Node *call)
+{
+    PgQuery__CoalesceExpr *same = ARENA_NEW(d->a, PgQuery__CoalesceExpr);
+    *same = (PgQuery__CoalesceExpr)PG_QUERY__COALESCE_EXPR__INIT;
+    same->n_args = 1;
+    same->args = ARENA_NEW(d->a, PgQuery__Node *);
+    same->args[0] = ARENA_NEW(d->a, PgQuery__Node);
+    *same->args[0] = *call;
+    call->node_case = PG_QUERY__NODE__NODE_COALESCE_EXPR;
+    call->coalesce_expr = same;
+    if (from->alias == NULL && from->n_functions == 1) {
+        from->alias = ARENA_NEW(d->a, PgQuery__Alias);
+        *from->alias = (PgQuery__Alias)PG_QUERY__ALIAS__INIT;
+        from->alias->aliasname = arena_strdup(d->a, "nullif");
+    }
+}
+
+/* Only the cast of an operator's result is written as CAST(...), and FROM takes no other form. So
+ * the value gets a prefix operator, which is blanked out later too. */
+#define GAP_OPERATOR "OPERATOR(" GAP_NAME ")"
+
+static void keep_calls(struct ddl *d, PgQuery__RangeFunction *from)
+{
+    for (size_t i = 0; i < from->n_functions; i++) {
+        PgQuery__Node *call = from->functions[i]->list->items[0];
+        if (call->node_case == PG_QUERY__NODE__NODE_A_EXPR) {
+            keep_nullif(d, from, call);
+        }
+        if (call->node_case != PG_QUERY__NODE__NODE_TYPE_CAST) {
+            continue;
+        }
+        PgQuery__AExpr *op = ARENA_NEW(d->a, PgQuery__AExpr);
+        PgQuery__Node *arg = ARENA_NEW(d->a, PgQuery__Node);
+        *op = (PgQuery__AExpr)PG_QUERY__A__EXPR__INIT;
+        op->kind = PG_QUERY__A__EXPR__KIND__AEXPR_OP;
+        op->n_name = 1;
+        op->name = ARENA_NEW(d->a, PgQuery__Node *);
+        op->name[0] = name_node(d, GAP_NAME);
+        op->rexpr = call->type_cast->arg;
+        *arg = (PgQuery__Node)PG_QUERY__NODE__INIT;
+        arg->node_case = PG_QUERY__NODE__NODE_A_EXPR;
+        arg->a_expr = op;
+        call->type_cast->arg = arg;
+    }
+}
+
+static void blank_out(char *text, const char *gap)
+{
+    for (char *at = strstr(text, gap); at != NULL; at = strstr(at, gap)) {
+        memset(at, ' ', strlen(gap));
+    }
+}
+
+/* LIMIT and OFFSET take any expression, but libpg_query writes only some kinds of them. */
+static void enclose_count(struct ddl *d, PgQuery__Node *n)
+{
+    if (n != NULL && n->node_case != PG_QUERY__NODE__NODE_A_CONST) {
+        enclose(d, n);
+    }
+}
+
 static struct status *make_explicit(ProtobufCMessage *m, void *ctx)
 {
     struct ddl *d = ctx;
     if (m->descriptor == &pg_query__window_def__descriptor) { /* its name is written as it is */
         PgQuery__WindowDef *w = (PgQuery__WindowDef *)m;
         w->name = w->name[0] != '\0' ? arena_strdup(d->a, quoted(d, w->name)) : w->name;
+    }
+    if (m->descriptor == &pg_query__select_stmt__descriptor) {
+        enclose_count(d, ((PgQuery__SelectStmt *)m)->limit_count);
+        enclose_count(d, ((PgQuery__SelectStmt *)m)->limit_offset);
     }
     if (m->descriptor != &pg_query__node__descriptor) {
         return NULL;
@@ -95,7 +162,8 @@ static struct status *make_explicit(ProtobufCMessage *m, void *ctx)
         operands(d, 1, &n->boolean_test->arg);
         break;
     case PG_QUERY__NODE__NODE_TYPE_CAST:
-        operands(d, 1, &n->type_cast->arg);
+        operands(d, n->type_cast->arg->node_case != PG_QUERY__NODE__NODE_A_EXPR,
+                 &n->type_cast->arg);
         break;
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
         operands(d, 1, &n->collate_clause->arg);
@@ -109,6 +177,15 @@ static struct status *make_explicit(ProtobufCMessage *m, void *ctx)
     case PG_QUERY__NODE__NODE_LOCKING_CLAUSE:
         if (n->locking_clause->n_locked_rels > 0) {
             add_gap(d, n->locking_clause);
+        }
+        break;
+    case PG_QUERY__NODE__NODE_RANGE_FUNCTION:
+        keep_calls(d, n->range_function);
+        break;
+    case PG_QUERY__NODE__NODE_JOIN_EXPR:
+        if (n->join_expr->join_using_alias != NULL) { /* written as it is */
+            char **name = &n->join_expr->join_using_alias->aliasname;
+            *name = arena_strdup(d->a, quoted(d, *name));
         }
         break;
     case PG_QUERY__NODE__NODE_A_INDIRECTION:
@@ -146,9 +223,8 @@ static void write_text(struct deparse_job *job)
             status_new(INTERNAL, "expression cannot be written back: %s", text.error->message);
     } else {
         job->out = arena_strdup(job->d->a, text.query);
-        for (char *gap = strstr(job->out, GAP); gap != NULL; gap = strstr(gap, GAP)) {
-            memset(gap, ' ', strlen(GAP));
-        }
+        blank_out(job->out, GAP);
+        blank_out(job->out, GAP_OPERATOR);
     }
     pg_query_free_deparse_result(text);
     mem_free(bytes);
@@ -180,9 +256,10 @@ static void deparse_fiber(struct fiber *f, void *arg)
 {
     struct deparse_job *job = arg;
     write_text(job);
-    if (job->st != NULL || is_faithful(f, job)) {
+    if (job->st == NULL && is_faithful(f, job)) {
         return;
     }
+    status_free(job->st);
     ProtobufCAllocator alloc = {tree_alloc, tree_free, job->d->a};
     uint8_t *bytes =
         tree_alloc(job->d->a, protobuf_c_message_get_packed_size(&job->statement->base));
@@ -194,6 +271,15 @@ static void deparse_fiber(struct fiber *f, void *arg)
     if (job->st == NULL) {
         write_text(job);
     }
+    struct parsed *p = NULL;
+    struct status *st = job->st == NULL ? parse_sql(f, slice_str(job->out), &p) : NULL;
+    if (st != NULL && strcmp(st->sqlstate, "42601") == 0) {
+        job->st = status_hint(
+            status_new(UNSUPPORTED, "this definition cannot be stored: %s", st->message),
+            "Write that part in another way, for example without a type name.");
+    }
+    status_free(st);
+    parsed_free(p);
 }
 
 struct status *deparse_statement(struct ddl *d, PgQuery__Node *statement, char **out)
