@@ -3,6 +3,9 @@
 
 #include "analyze.h"
 
+#include "base/scoped.h"
+#include "sql/array.h"
+
 static bool is_op(const struct expr *e, const char *op)
 {
     return e->kind == EXPR_CALL && e->nargs == 2 && e->func->op != NULL &&
@@ -127,9 +130,67 @@ static bool list_implies(const struct expr *in, const struct comparison *w, bool
     return true;
 }
 
+/* Whether each value of the IN list `part` is in the list `all`. */
+static bool list_is_subset(const struct expr *part, const struct expr *all)
+{
+    bool is_subset = expr_equal(part->args[0], all->args[0]);
+    for (int i = 1; is_subset && i < part->nargs; i++) {
+        is_subset = false;
+        for (int k = 1; !is_subset && k < all->nargs; k++) {
+            is_subset =
+                part->args[i]->kind == EXPR_CONST && expr_equal(part->args[i], all->args[k]);
+        }
+    }
+    return is_subset;
+}
+
+static bool is_constant(const struct expr *e)
+{
+    bool is = e->kind == EXPR_CONST || e->kind == EXPR_ARRAY ||
+              (e->kind == EXPR_CALL && e->func->is_cast && !expr_is_stable(e));
+    for (int i = 0; is && i < e->nargs; i++) {
+        is = is_constant(e->args[i]);
+    }
+    return is;
+}
+
+/* PostgreSQL prints x IN (1, 2) as x = ANY (ARRAY[1, 2]), so a predicate has that form after a dump
+ * or a change of type. Returns the IN list that e stands for, or e itself. */
+static const struct expr *as_list(struct arena *a, const struct expr *e)
+{
+    if (e->kind != EXPR_ANY_ARRAY || !is_constant(e->args[1]) || e->func->op == NULL ||
+        strcmp(e->func->op, e->negate ? "<>" : "=") != 0) {
+        return e;
+    }
+    type_oid type = e->args[0]->type;
+    type_oid element = type_element(e->args[1]->type);
+    bool is_widened = (type == TYPE_INT8 && element == TYPE_INT4) ||
+                      ((type == TYPE_INT8 || type == TYPE_INT4) && element == TYPE_INT2);
+    struct datum array;
+    if ((type != element && !is_widened) || !type_has_order(type) ||
+        status_consume(expr_eval_const(&(struct eval_ctx){.arena = a}, e->args[1], &array)) ||
+        array.is_null || array_count(&array) == 0) {
+        return e;
+    }
+    int n = 0;
+    const struct datum *values = array_elements(a, &array, &n);
+    struct expr **args = ARENA_ARRAY(a, struct expr *, n + 1);
+    args[0] = e->args[0];
+    for (int i = 0; i < n; i++) {
+        args[i + 1] = expr_const(a, type, values[i]);
+    }
+    struct expr *list = expr_bool(a, EXPR_IN, n + 1, args);
+    list->negate = e->negate;
+    return list;
+}
+
 static bool comparison_implies(const struct expr *given, const struct expr *wanted, bool *may)
 {
     struct comparison g, w;
+    if (given->kind == EXPR_IN && wanted->kind == EXPR_IN && given->negate == wanted->negate) {
+        *may |= expr_has_kind(given, EXPR_PARAM) && expr_equal(given->args[0], wanted->args[0]);
+        return given->negate ? list_is_subset(wanted, given) : list_is_subset(given, wanted);
+    }
     if (wanted->kind == EXPR_IN && !wanted->negate && compares(given, &g) && g.op[0] == '=' &&
         expr_equal(g.value, wanted->args[0])) {
         for (int i = 1; i < wanted->nargs; i++) {
@@ -217,7 +278,11 @@ static bool implies(const struct expr *given, const struct expr *wanted, bool *m
     if (!expr_equal(given, wanted) && expr_fits(given, wanted)) {
         *may = true;
     }
-    return comparison_implies(given, wanted, may);
+    if (given->kind != EXPR_ANY_ARRAY && wanted->kind != EXPR_ANY_ARRAY) {
+        return comparison_implies(given, wanted, may);
+    }
+    SCOPED_ARENA(a);
+    return comparison_implies(as_list(a, given), as_list(a, wanted), may);
 }
 
 bool conditions_imply(int n, struct expr *const *conds, const struct expr *wanted, bool *out_may)
