@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalog/scram.h"
+#include "ddl/binding.h"
 #include "ddl/table/temporary.h"
 #include "router_hooks.h"
 #include "schema/schema_txn.h"
@@ -125,6 +126,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     schema_jobs_start(r);
     databases_start(f, r);
     temporary_sweep(r);
+    definitions_convert_later(r);
     *out = r;
     return NULL;
 }

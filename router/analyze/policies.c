@@ -6,6 +6,7 @@
  */
 #include "rights.h"
 
+#include "catalog/definition.h"
 #include "view.h"
 enum { FOR_ALL = '*', FOR_SELECT = 'r', FOR_INSERT = 'a', FOR_UPDATE = 'w', FOR_DELETE = 'd' };
 
@@ -20,7 +21,7 @@ static struct nsitem *own_item(struct applying *p, const PgQuery__RangeVar *rv)
     const Sherd__V1__TableDesc *t = p->u->table;
     struct nsitem *it = ARENA_NEW(p->z->a, struct nsitem);
     *it = (struct nsitem){.schema = rv->schemaname,
-                          .name = rv->alias != NULL ? rv->alias->aliasname : rv->relname,
+                          .name = rv->relname,
                           .table = t,
                           .rel = p->u->rel,
                           .cols = ARENA_ARRAY(p->z->a, const char *, t->n_columns + 1),
@@ -34,9 +35,11 @@ static struct nsitem *own_item(struct applying *p, const PgQuery__RangeVar *rv)
     return it;
 }
 
-static struct status *condition(struct applying *p, const char *sql, struct expr **out)
+static struct status *condition(struct applying *p, const Sherd__V1__PolicyDesc *policy,
+                                bool is_check, struct expr **out)
 {
     struct analyzer *z = p->z;
+    const char *sql = is_check ? policy->check_sql : policy->using_sql;
     const PgQuery__SelectStmt *s = NULL;
     TRY(select_parse(z, sql, &s));
     if (s->where_clause == NULL || s->n_from_clause != 1 ||
@@ -44,7 +47,7 @@ static struct status *condition(struct applying *p, const char *sql, struct expr
         return status_new(CORRUPT, "a policy of \"%s\" is damaged", p->u->table->name);
     }
     struct scope *sc = scope_new(z, NULL);
-    TRY(scope_add(z, sc, own_item(p, s->from_clause[0]->range_var), -1));
+    const PgQuery__RangeVar *own = s->from_clause[0]->range_var;
     const struct rights_view inside = {p->u->as.role, p->u};
     const char *text = z->sql;
     z->sql = NULL;
@@ -53,9 +56,12 @@ static struct status *condition(struct applying *p, const char *sql, struct expr
     struct type_io io =
         catalog_io(users); /* no setting of the user changes what its constants mean */
     env.io = &io;
+    env.view = is_check ? sources_as_view(z->a, policy->check_sources, policy->n_check_sources)
+                        : sources_as_view(z->a, policy->using_sources, policy->n_using_sources);
     z->env = &env;
     z->rights_view = &inside;
-    struct status *st = analyze_cond(z, sc, s->where_clause, "POLICY", out);
+    struct status *st = source_add(z, sc, own_item(p, own), own);
+    st = st != NULL ? st : analyze_cond(z, sc, s->where_clause, "POLICY", out);
     z->env = users;
     z->rights_view = NULL;
     z->sql = text;
@@ -73,9 +79,9 @@ static struct status *gather(struct applying *p, uint32_t command, bool is_new_r
     int n = 0;
     for (size_t i = 0; i < t->n_policies; i++) {
         const Sherd__V1__PolicyDesc *d = t->policies[i];
-        const char *sql = is_new_row && d->check_sql[0] != '\0' ? d->check_sql : d->using_sql;
+        bool is_check = is_new_row && d->check_sql[0] != '\0';
         if (!p->u->is_applied[i] || (d->command != command && d->command != FOR_ALL) ||
-            sql[0] == '\0') {
+            (!is_check && d->using_sql[0] == '\0')) {
             continue;
         }
         if (d->restrictive) {
@@ -83,7 +89,7 @@ static struct status *gather(struct applying *p, uint32_t command, bool is_new_r
             last = last->next;
             last->name = d->name;
         }
-        TRY(condition(p, sql, d->restrictive ? &last->cond : &any[n++]));
+        TRY(condition(p, d, is_check, d->restrictive ? &last->cond : &any[n++]));
     }
     first->cond = n == 0   ? expr_const(a, TYPE_BOOL, datum_bool(false))
                   : n == 1 ? any[0]

@@ -108,6 +108,7 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
     struct plan_env plain = *env;
     plain.io = &io;
     plain.is_legacy_text = table_expr_is_legacy_text(env, table, sql);
+    plain.view = NULL; /* the statement may have reached the table through one */
     struct parsed *p;
     char *text = arena_printf(a, "SELECT %s", sql);
     TRY(parse_sql(f, slice_str(text), &p));

@@ -262,6 +262,7 @@ void trace_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n, co
         return;
     }
     struct trace_note *note = note_new(t, n);
+    t->extensions |= z->q->extensions;
     note->e = e;
     note->type = e->type;
     if (e->kind == EXPR_CONST && e->type == TYPE_REGCLASS && !e->value.is_null) {

@@ -66,6 +66,7 @@ struct trace {
     size_t nslots;
     struct trace_note **slots;
     struct trace_source *sources;
+    uint32_t extensions; /* whose members the text uses, by EXTENSION_BIT() */
 };
 
 /* For a text of about that many bytes. */

@@ -1,6 +1,7 @@
 /* TypeName nodes to type oids and typmods, and small helpers over name lists. */
 #include "analyze.h"
 
+#include "catalog/definition.h"
 #include "catalog/extension.h"
 #include "extension_call.h"
 
@@ -50,7 +51,8 @@ static struct status *typmods(struct analyzer *z, const PgQuery__TypeName *t, ty
 void literal_note(struct literals *l, const struct expr *e, type_oid to)
 {
     if (e->kind != EXPR_CONST || e->type != TYPE_UNKNOWN || e->value.is_null ||
-        !(type_is_user(to) || to == TYPE_INTERVAL || (type_input_reads(to) & IO_NOW) != 0) ||
+        !(type_is_user(to) || type_names_object(to) || to == TYPE_INTERVAL ||
+          (type_input_reads(to) & IO_NOW) != 0) ||
         e->location < 0) {
         return;
     }

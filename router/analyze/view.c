@@ -99,21 +99,43 @@ static const struct system_table *sequence_as_it_was(struct analyzer *z,
     return system_sequence(z->a, s->schema, then);
 }
 
+/* Up to release 0.4.1, ALTER SCHEMA RENAME wrote the new name into the text of a view but not into
+ * its sources. Such a text still means the source that has the name of the table. */
+static const Sherd__V1__ViewSource *source_named(const struct plan_env *env,
+                                                 const PgQuery__RangeVar *rv)
+{
+    const Sherd__V1__ViewSource *found = NULL;
+    for (size_t i = 0; env->view != NULL && i < env->view->n_sources; i++) {
+        const Sherd__V1__ViewSource *s = env->view->sources[i];
+        if (strcmp(s->name, rv->relname) != 0) {
+            continue;
+        }
+        if (strcmp(s->schema, rv->schemaname) == 0) {
+            return s;
+        }
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(env->catalog, s->id);
+        if (found == NULL ||
+            (t != NULL && strcmp(schema_name(env->catalog, t->schema_id), rv->schemaname) == 0)) {
+            found = s;
+        }
+    }
+    bool is_of_user = found != NULL && rv->schemaname[0] != '\0' &&
+                      system_table_find(slice_str(rv->schemaname), slice_str(rv->relname)) == NULL;
+    return is_of_user ? found : NULL;
+}
+
 struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
                            const Sherd__V1__TableDesc **out, const struct system_table **out_system)
 {
-    const Sherd__V1__TableDesc *view = z->env->view;
-    for (size_t i = 0; view != NULL && i < view->n_sources; i++) {
-        const Sherd__V1__ViewSource *s = view->sources[i];
-        if (strcmp(s->name, rv->relname) == 0 && strcmp(s->schema, rv->schemaname) == 0) {
-            *out = catalog_table_by_id(z->env->catalog, s->id);
-            *out_system = *out == NULL ? sequence_as_it_was(z, s) : NULL;
-            return *out != NULL || *out_system != NULL
-                       ? NULL
-                       : status_sql(INVALID, "42P01", "relation \"%s\" does not exist", s->name);
-        }
+    const Sherd__V1__ViewSource *s = source_named(z->env, rv);
+    if (s == NULL) {
+        return relation_find(z, rv, out, out_system);
     }
-    return relation_find(z, rv, out, out_system);
+    *out = catalog_table_by_id(z->env->catalog, s->id);
+    *out_system = *out == NULL ? sequence_as_it_was(z, s) : NULL;
+    return *out != NULL || *out_system != NULL
+               ? NULL
+               : status_sql(INVALID, "42P01", "relation \"%s\" does not exist", s->name);
 }
 
 /* A column that has been dropped since keeps its place, for aliases, and is NULL. */

@@ -5,8 +5,7 @@
  * id, each with the names that its columns had when the view was made. While the text is analyzed
  * (plan_env.view) they look as they did then. So '*' and NATURAL keep their meaning, and a rename
  * changes no view. A view without sources is from before cluster version 2: names in it mean what
- * they mean now.
- */
+ * they mean now. The conditions of policies have sources too. */
 #ifndef ROUTER_ANALYZE_VIEW_H
 #define ROUTER_ANALYZE_VIEW_H
 

@@ -8,10 +8,7 @@
 #include "objects.h"
 
 #include "catalog/acl.h"
-
-#include <stdlib.h>
-
-#define DIGITS "0123456789"
+#include "catalog/definition.h"
 
 struct walk {
     struct arena *a;
@@ -47,38 +44,23 @@ static struct status *visit_oid(const struct walk *w, uint32_t *io, bool is_own)
     return NULL;
 }
 
-/* ---- texts: "#<oid>" is a type, '<oid>'::regclass a relation ---- */
-
-/* Where the oid begins in what is quoted from `open` to `close`; NULL: it is none. */
-static const char *oid_in(const char *text, const char *open, const char *close)
-{
-    const char *digits = open + 1 + (*open == '"');
-    size_t before = (size_t)(open - text);
-    if (digits >= close || digits + strspn(digits, DIGITS) != close) {
-        return NULL;
-    }
-    if (*open == '"') {
-        return open[1] == '#' && type_is_user((type_oid)strtoul(digits, NULL, 10)) ? digits : NULL;
-    }
-    bool is_relation = strncmp(close, "'::regclass", 11) == 0 ||
-                       strncmp(close, "'::pg_catalog.regclass", 22) == 0 ||
-                       ends_with(text, before, "nextval(") || ends_with(text, before, "currval(") ||
-                       ends_with(text, before, "setval(");
-    return is_relation ? digits : NULL;
-}
+/* ---- texts ---- */
 
 static struct status *visit_text(const struct walk *w, char **io)
 {
     SCOPED_BUF(out);
-    const char *done = *io, *open = strpbrk(done, "'\""), *close;
-    for (; open != NULL && (close = strchr(open + 1, *open)) != NULL;
-         open = strpbrk(close + 1, "'\"")) {
-        const char *digits = oid_in(*io, open, close);
-        uint32_t old = digits != NULL ? (uint32_t)strtoul(digits, NULL, 10) : 0, oid = old;
-        TRY(visit_oid(w, &oid, false));
-        if (oid != old) {
+    const char *done = *io;
+    struct id_scanner scanner = {.sql = *io};
+    struct id_token token;
+    while (id_scanner_next(&scanner, &token)) {
+        const char *digits = (const char *)token.text.data;
+        uint32_t oid = token.oid;
+        if (token.class != OBJECT_TYPE || type_is_user(oid)) {
+            TRY(visit_oid(w, &oid, false));
+        }
+        if (oid != token.oid) {
             buf_printf(&out, "%.*s%u", (int)(digits - done), done, oid);
-            done = close;
+            done = digits + token.text.len;
         }
     }
     if (out.len > 0) {

@@ -126,6 +126,7 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
         }
     }
     cut_inheritance(p, t);
+    t->colocate_later_id = id_is_taken(p, t->colocate_later_id) ? t->colocate_later_id : 0;
     if (t->colocate_with != 0 && !id_is_taken(p, t->colocate_with)) {
         archive_notice(s, "table \"%s\" is no longer co-located", t->name);
         t->colocate_with = t->colocate_index = t->hash_columns = 0;
@@ -457,7 +458,7 @@ static struct status *name_all(struct naming *n)
     return NULL;
 }
 
-/* ---- policies: their texts have tables by name ---- */
+/* ---- policies: without sources, their texts have tables by name ---- */
 
 static const char *schema_here(const struct planning *p, const struct object *table)
 {
@@ -513,8 +514,9 @@ struct status *place_tables(struct planning *p)
     {
         p->at = o;
         for (size_t i = 0; o->is_taken && o->kind == KIND_TABLE && i < o->table->n_policies; i++) {
-            TRY(follow_text(p, &o->table->policies[i]->using_sql));
-            TRY(follow_text(p, &o->table->policies[i]->check_sql));
+            Sherd__V1__PolicyDesc *policy = o->table->policies[i];
+            TRY(policy->n_using_sources == 0 ? follow_text(p, &policy->using_sql) : NULL);
+            TRY(policy->n_check_sources == 0 ? follow_text(p, &policy->check_sql) : NULL);
         }
     }
     return NULL;

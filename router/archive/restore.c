@@ -11,6 +11,7 @@
 #include "analyze/analyze.h"
 
 #include "base/buggify.h"
+#include "ddl/binding.h"
 
 const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t i)
 {
@@ -141,7 +142,11 @@ struct status *restore_run(struct fiber *f, struct job_run *run)
     TRY(fence_tables(f, &x, run));
     crash_at(CRASH_RESTORE_FENCED);
     run->moment = x.plan->moment;
-    return publish(f, &x, run);
+    TRY(publish(f, &x, run));
+    if (version_has(meta_version(run->router->meta), FEATURE_BOUND_DEFINITIONS)) {
+        definitions_convert_later(run->router); /* the backup may be that of an earlier release */
+    }
+    return NULL;
 }
 
 struct status *restore_undo(struct fiber *f, struct job_run *run)

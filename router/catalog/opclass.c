@@ -156,3 +156,17 @@ struct status *index_term_keys(const Sherd__V1__TableDesc *t, const Sherd__V1__I
     out->n = keys_sort_unique(out->v, out->n);
     return turn_share_here();
 }
+
+enum extension extension_of_method(const char *method)
+{
+    return strcmp(method, "gin") == 0    ? EXTENSION_BTREE_GIN
+           : strcmp(method, "gist") == 0 ? EXTENSION_BTREE_GIST
+                                         : EXTENSION_NONE;
+}
+
+enum extension extension_of_class(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                                  size_t column)
+{
+    const struct opclass *c = index_opclass(t, ix, column);
+    return c != NULL ? extension_of(c->oid) : extension_of_method(ix->method);
+}

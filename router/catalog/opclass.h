@@ -13,6 +13,7 @@
 #define ROUTER_ANALYZE_OPCLASS_H
 
 #include "router/env.h"
+#include "sql/extension.h"
 #include "sql/terms.h"
 
 struct access_method {
@@ -50,5 +51,11 @@ struct status *index_term_keys(const Sherd__V1__TableDesc *t, const Sherd__V1__I
                                struct terms *out) STATUS_MUST_CHECK;
 /* Sorts them and drops the repeated ones; returns how many are left. */
 int keys_sort_unique(struct slice *keys, int n);
+
+/* The one that gives the access method its classes for plain types, or none. */
+enum extension extension_of_method(const char *method);
+/* Whose operator class a column of an index has. */
+enum extension extension_of_class(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                                  size_t column);
 
 #endif

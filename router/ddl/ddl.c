@@ -79,6 +79,19 @@ void ddl_put(struct ddl *d, struct slice key, const void *message)
     ddl_put_bytes(d, key, pb_pack_in(message, d->a));
 }
 
+void ddl_put_descriptor(struct ddl *d, ProtobufCMessage *copy)
+{
+    if (copy->descriptor != &sherd__v1__table_desc__descriptor) {
+        type_put(d, (Sherd__V1__TypeDesc *)copy);
+        return;
+    }
+    Sherd__V1__TableDesc *t = (Sherd__V1__TableDesc *)copy;
+    struct slice key = key_id4(d, "table/", t->id);
+    ddl_raise_version(d, t);
+    ddl_compare(d, key);
+    ddl_put(d, key, t);
+}
+
 void ddl_delete(struct ddl *d, struct slice key)
 {
     if ((int)d->txn.n_deletes == d->cap_deletes) {

@@ -59,6 +59,8 @@ void ddl_compare(struct ddl *d, struct slice key); /* must be as in d->catalog *
 void ddl_compare_revision(struct ddl *d, struct slice key, uint64_t revision);
 void ddl_must_not_exist(struct ddl *d, struct slice key);
 void ddl_put(struct ddl *d, struct slice key, const void *message);
+/* Compares and puts a changed copy of a TableDesc, whose version it raises, or of a TypeDesc. */
+void ddl_put_descriptor(struct ddl *d, ProtobufCMessage *copy);
 void ddl_put_bytes(struct ddl *d, struct slice key, struct slice value);
 void ddl_delete(struct ddl *d, struct slice key);
 /* Adds it to the transaction and empties it; d->catalog has it then. CONFLICT: start over. */
@@ -311,12 +313,6 @@ char *index_names(struct ddl *d, const Sherd__V1__TableDesc *t, const Sherd__V1_
 /* WHERE; n may be NULL. */
 struct status *index_predicate(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *n,
                                Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
-/* Whether the column is in the index, or in one of its expressions. */
-struct status *index_reads_column(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                  const Sherd__V1__IndexDesc *ix, const Sherd__V1__ColumnDesc *c,
-                                  bool *out) STATUS_MUST_CHECK;
-/* Columns of t have got other types: so may its expressions. *out: one has. */
-struct status *index_retype(struct ddl *d, Sherd__V1__TableDesc *t, bool *out) STATUS_MUST_CHECK;
 /* INCLUDE. */
 struct status *index_including(struct ddl *d, const Sherd__V1__TableDesc *t, size_t n,
                                PgQuery__Node **columns, Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
@@ -329,17 +325,6 @@ struct status *index_build(struct ddl *d, const Sherd__V1__JobDesc *job,
 /* ---- views (view.c): their text names tables with their schema ---- */
 /* Changes the tree, too. */
 struct status *view_text_of(struct ddl *d, PgQuery__Node *query, char **out) STATUS_MUST_CHECK;
-/* Views that read the table (or view), in the arena. */
-struct status *views_of(struct ddl *d, const Sherd__V1__TableDesc *t,
-                        const Sherd__V1__TableDesc ***out, int *out_n) STATUS_MUST_CHECK;
-/* Adds to the change: the views that read t follow it to its new name or schema
- * (NULL: the old one). */
-struct status *views_follow(struct ddl *d, const Sherd__V1__TableDesc *t, const char *new_name,
-                            const char *new_schema) STATUS_MUST_CHECK;
-/* A view that may read the column; NULL: none. */
-struct status *views_reading_column(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                    const char *column,
-                                    const Sherd__V1__TableDesc **out_view) STATUS_MUST_CHECK;
 
 /* Adds a schema to the change; what it returns is put already. */
 Sherd__V1__SchemaDesc *schema_put(struct ddl *d, uint32_t id, uint32_t database, const char *name,
@@ -354,8 +339,6 @@ const Sherd__V1__SequenceDesc **owned_sequences(const struct catalog *c, struct 
 /* The sequence whose next value is the column's default, and nothing else; 0: none. */
 uint64_t default_sequence(const Sherd__V1__ColumnDesc *c);
 const char *default_of_sequence(struct arena *a, uint64_t id);
-/* Whether the column's default asks the sequence. */
-bool default_asks(struct arena *a, const Sherd__V1__ColumnDesc *c, uint64_t sequence);
 /* Adds to the change: defaults that call it by its name, as older descriptors do, do so by its oid.
  */
 struct status *defaults_by_id(struct ddl *d, uint64_t sequence) STATUS_MUST_CHECK;
@@ -401,6 +384,5 @@ struct status *foreign_types_fit(struct ddl *d, const Sherd__V1__TableDesc *t,
                                  const Sherd__V1__ConstraintDesc *k) STATUS_MUST_CHECK;
 /* Whether its values have an order: 42704. */
 struct status *check_key_type(const Sherd__V1__ColumnDesc *c) STATUS_MUST_CHECK;
-void drop_table_keys(struct ddl *d, const Sherd__V1__TableDesc *t);
 
 #endif

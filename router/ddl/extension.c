@@ -1,7 +1,6 @@
 /*
  * CREATE, ALTER and DROP EXTENSION. The code of all extensions is always there; a descriptor says
- * that a database uses one, and in which schema. What depends on it is found as for a type
- * (type_users.c).
+ * that a database uses one, and in which schema.
  */
 #include "extension.h"
 
@@ -9,10 +8,10 @@
 #include "catalog/names.h"
 #include "catalog/opclass.h"
 #include "ddl/type/type.h"
-#include "print/print.h"
+#include "drop_objects.h"
 #include "router_internal.h"
 
-static struct slice key_of(struct ddl *d, const Sherd__V1__ExtensionDesc *x)
+struct slice extension_key(struct ddl *d, const Sherd__V1__ExtensionDesc *x)
 {
     SCOPED_BUF(key);
     catalog_extension_key(&key, x->database_id, x->name);
@@ -110,8 +109,8 @@ struct status *ddl_create_extension(struct ddl *d, const PgQuery__CreateExtensio
     x.owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
     TRY(place(d, &x, schema));
     TRY(ddl_allocate(d, 1, &x.id));
-    ddl_must_not_exist(d, key_of(d, &x));
-    ddl_put(d, key_of(d, &x), &x);
+    ddl_must_not_exist(d, extension_key(d, &x));
+    ddl_put(d, extension_key(d, &x), &x);
     comment_put(d, x.database_id, CLASS_PG_EXTENSION, x.id, def->comment);
     return ddl_apply(d);
 }
@@ -140,8 +139,8 @@ struct status *extension_set_schema(struct ddl *d, const PgQuery__AlterObjectSch
     TRY(find(d, node_str(s->object), &old));
     Sherd__V1__ExtensionDesc moved = *old;
     TRY(place(d, &moved, s->newschema));
-    ddl_compare(d, key_of(d, old));
-    ddl_put(d, key_of(d, old), &moved);
+    ddl_compare(d, extension_key(d, old));
+    ddl_put(d, extension_key(d, old), &moved);
     return ddl_apply(d);
 }
 
@@ -160,17 +159,10 @@ struct status *extension_commented(struct ddl *d, const PgQuery__CommentStmt *s,
 
 /* ---- DROP ---- */
 
-static struct status *drop_one(struct ddl *d, const Sherd__V1__ExtensionDesc *x, bool cascade)
-{
-    TRY(extension_drop_users(d, x, cascade));
-    ddl_compare(d, key_of(d, x));
-    ddl_delete(d, key_of(d, x));
-    comments_forget(d, CLASS_PG_EXTENSION, x->id, 0);
-    return ddl_apply(d);
-}
-
 struct status *extension_drop(struct ddl *d, const PgQuery__DropStmt *s)
 {
+    struct object_ref *targets = ARENA_ARRAY(d->a, struct object_ref, s->n_objects);
+    int n = 0;
     d->tag = "DROP EXTENSION";
     for (size_t i = 0; i < s->n_objects; i++) {
         const Sherd__V1__ExtensionDesc *x;
@@ -181,94 +173,19 @@ struct status *extension_drop(struct ddl *d, const PgQuery__DropStmt *s)
             continue;
         }
         TRY(st);
-        TRY(drop_one(d, x, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+        targets[n++] = (struct object_ref){OBJECT_EXTENSION, x->id, 0};
     }
-    return NULL;
-}
-
-struct status *extensions_drop_with(struct ddl *d, uint32_t database,
-                                    const Sherd__V1__SchemaDesc *schema, bool cascade)
-{
-    for (enum extension e = 1; e < EXTENSION_END; e++) {
-        const Sherd__V1__ExtensionDesc *x =
-            catalog_extension(d->catalog, database, extension_def(e)->name);
-        if (x == NULL || (schema != NULL && x->schema_id != schema->id)) {
-            continue;
-        }
-        if (schema != NULL && !cascade) {
-            struct status *st = status_sql(
-                CONSTRAINT, "2BP01", "cannot drop schema %s because other objects depend on it",
-                schema->name);
-            st = status_detail(st, "extension %s depends on schema %s", x->name, schema->name);
-            return status_hint(st, "Use DROP ... CASCADE to drop the dependent objects too.");
-        }
-        if (schema != NULL) {
-            ddl_notice(d, "drop cascades to extension %s", x->name);
-        }
-        TRY(ddl_apply(d)); /* what has gone with the schema so far does not depend on it any more */
-        TRY(drop_one(d, x, true));
-    }
-    return NULL;
+    return drop_objects(d, targets, n, s->behavior);
 }
 
 /* ---- using one ---- */
-
-enum extension extension_of_method(const char *method)
-{
-    return strcmp(method, "gin") == 0    ? EXTENSION_BTREE_GIN
-           : strcmp(method, "gist") == 0 ? EXTENSION_BTREE_GIST
-                                         : EXTENSION_NONE;
-}
-
-enum extension extension_of_class(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
-                                  size_t column)
-{
-    const struct opclass *c = index_opclass(t, ix, column);
-    return c != NULL ? extension_of(c->oid) : extension_of_method(ix->method);
-}
 
 void extension_note_use(struct ddl *d, enum extension e)
 {
     const Sherd__V1__ExtensionDesc *x = extension_desc(&d->x->env, e);
     if (x != NULL) {
-        object_note_use(d, key_of(d, x), x->id);
+        object_note_use(d, extension_key(d, x), x->id);
     }
-}
-
-static bool has_operator_of(struct arena *a, const struct extension_def *def, const char *sql)
-{
-    for (uint32_t id = def->first; id <= def->last; id++) {
-        const struct func_def *f = func_by_id(id);
-        if (f != NULL && f->op != NULL && strstr(sql, arena_printf(a, " %s ", f->op)) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static const char *printed(const struct plan_env *env, struct arena *a,
-                           const Sherd__V1__TableDesc *t, const char *sql)
-{
-    return t != NULL && sql == t->view_sql ? print_view(env, a, t, false, 0)
-                                           : print_expr(env, a, t, sql, (struct print_form){0});
-}
-
-/* Which % or <-> is meant depends on types: the text needs the extension if it reads otherwise in a
- * catalog without it. Operators of an extension's type are found by that type. */
-bool extension_is_implied(struct ddl *d, enum extension e, const Sherd__V1__TableDesc *t,
-                          const char *sql)
-{
-    SCOPED_ARENA(a);
-    struct plan_env with = d->x->env, without = with;
-    const Sherd__V1__ExtensionDesc *x = extension_desc(&with, e);
-    if (x == NULL || extension_def(e)->type != 0 || !has_operator_of(a, extension_def(e), sql)) {
-        return false;
-    }
-    without.catalog = catalog_overlay(with.catalog);
-    catalog_overlay_delete(without.catalog, key_of(d, x));
-    bool differs = strcmp(printed(&with, a, t, sql), printed(&without, a, t, sql)) != 0;
-    catalog_unref(without.catalog);
-    return differs;
 }
 
 static const char *schema_of(PgQuery__Node *const *names, size_t n)

@@ -24,20 +24,9 @@ struct status *extension_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_
 /* Of COMMENT ON; 0: there is nothing to change. */
 struct status *extension_commented(struct ddl *d, const PgQuery__CommentStmt *s,
                                    uint32_t *out_oid) STATUS_MUST_CHECK;
-/* Those in a schema that is dropped, or with NULL in a database: 2BP01 without CASCADE. */
-struct status *extensions_drop_with(struct ddl *d, uint32_t database,
-                                    const Sherd__V1__SchemaDesc *schema,
-                                    bool cascade) STATUS_MUST_CHECK;
-/* The one that gives the access method its classes for plain types, or none. */
-enum extension extension_of_method(const char *method);
-/* Whose operator class a column of an index has. */
-enum extension extension_of_class(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
-                                  size_t column);
+struct slice extension_key(struct ddl *d, const Sherd__V1__ExtensionDesc *x);
 /* As type_note_use(); nothing for EXTENSION_NONE. */
 void extension_note_use(struct ddl *d, enum extension e);
-/* Whether a kept text of t (or NULL) uses an operator of it that no schema marks. */
-bool extension_is_implied(struct ddl *d, enum extension e, const Sherd__V1__TableDesc *t,
-                          const char *sql);
 /* For each node of a tree whose text will be kept: a member gets the schema "#<extension>". */
 void extension_settle(struct ddl *d, ProtobufCMessage *m);
 

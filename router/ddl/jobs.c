@@ -407,7 +407,7 @@ static void changed(struct meta_listener *l, struct slice key, struct slice valu
     (void)key;
     (void)value;
     if (!deleted) {
-        cond_signal(&CONTAINER_OF(l, struct router, jobs_listener)->jobs_wake);
+        cond_broadcast(&CONTAINER_OF(l, struct router, jobs_listener)->jobs_wake);
     }
 }
 

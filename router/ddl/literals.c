@@ -5,6 +5,11 @@
 
 #include "analyze/analyze.h"
 #include "analyze/view.h"
+#include "base/scoped.h"
+#include "catalog/definition.h"
+#include "ddl/type/type.h"
+#include "router_internal.h"
+#include "sql/array.h"
 
 #include <stdlib.h>
 
@@ -44,8 +49,10 @@ struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift
         st = is_next ? fn(ctx, &found->v[i], &text) : NULL;
         if (st == NULL && text != NULL) {
             buf_put(&b, from, (size_t)(at - from));
-            buf_printf(&b, "%s", text);
             from = literal_end(at);
+            const char *cast = strrchr(text, '\'') + 1; /* left out if it stands there already */
+            bool has_cast = strncmp(from, cast, strlen(cast)) == 0;
+            buf_put(&b, text, has_cast ? (size_t)(cast - text) : strlen(text));
         }
     }
     if (st == NULL && from != *io_sql) {
@@ -55,6 +62,101 @@ struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift
     buf_deinit(&b);
     return st;
 }
+
+/* ---- names of objects ---- */
+
+static uint32_t type_named(struct ddl *d, const char *name)
+{
+    struct parsed *p = NULL;
+    struct query q = {.arena = d->a};
+    struct analyzer z = {.q = &q, .a = d->a, .f = d->f, .env = &d->x->env};
+    type_oid type = 0, domain = 0;
+    int32_t typmod;
+    if (status_consume(parse_sql(d->f, slice_str(arena_printf(d->a, "DROP TYPE %s", name)), &p))) {
+        return 0;
+    }
+    const PgQuery__DropStmt *s = ((const PgQuery__Node *)parsed_node(p, 0))->drop_stmt;
+    bool is_type =
+        parsed_count(p) == 1 && s->n_objects == 1 &&
+        !status_consume(typename_declared(&z, s->objects[0]->type_name, &type, &typmod, &domain));
+    parsed_free(p);
+    return !is_type ? 0 : domain != 0 ? domain : type;
+}
+
+/* 0: there is no such object. */
+static uint32_t object_named(struct ddl *d, type_oid type, struct slice text)
+{
+    char *whole = arena_strndup(d->a, text.data, text.len), *end;
+    const char *schema, *name;
+    struct relation r;
+    unsigned long oid = strtoul(whole, &end, 10);
+    if (end != whole && *end == '\0' && oid <= UINT32_MAX) {
+        return (uint32_t)oid;
+    }
+    if (type == TYPE_REGTYPE) {
+        return type_named(d, whole);
+    }
+    if (status_consume(name_split(d->a, text, &schema, &name))) {
+        return 0;
+    }
+    if (type == TYPE_REGCLASS) {
+        return relation_by_name(&d->x->env, schema, name, &r) ? relation_oid(&r) : 0;
+    }
+    const Sherd__V1__SchemaDesc *s = plan_env_find(&d->x->env, slice_str(name));
+    return s != NULL && schema == NULL               ? s->id
+           : strcmp(name, "pg_catalog") == 0         ? SCHEMA_OID_PG_CATALOG
+           : strcmp(name, "information_schema") == 0 ? SCHEMA_OID_INFORMATION_SCHEMA
+                                                     : 0;
+}
+
+/* Appends the oids in an array of names; false if one of them names nothing. */
+static bool put_oids(struct ddl *d, type_oid element, struct slice text, struct buf *out)
+{
+    struct datum array;
+    int n;
+    if (status_consume(type_input(d->a, NULL, TYPE_TEXT_ARRAY, -1, text, &array))) {
+        return false;
+    }
+    struct array_shape shape;
+    array_shape(&array, &shape);
+    struct datum *names = array_elements(d->a, &array, &n);
+    for (int i = 0; i < n; i++) {
+        uint32_t oid = names[i].is_null ? 0 : object_named(d, element, datum_slice(&names[i]));
+        if (oid == 0 && !names[i].is_null) {
+            return false;
+        }
+        names[i] = oid != 0 ? datum_bytes(slice_str(arena_printf(d->a, "%u", oid))) : DATUM_NULL;
+    }
+    array = array_build_shape(d->a, TYPE_TEXT, names, &shape);
+    type_output(NULL, TYPE_TEXT_ARRAY, &array, out);
+    return true;
+}
+
+struct status *literal_bound(void *ctx, const struct literal *x, const char **out)
+{
+    SCOPED_BUF(oids);
+    struct ddl *d = ctx;
+    type_oid element = type_element(x->type);
+    *out = NULL;
+    if (!type_names_object(x->type) ||
+        (x->type != TYPE_REGCLASS &&
+         !version_has(meta_version(d->router->meta), FEATURE_BOUND_DEFINITIONS))) {
+        return NULL;
+    }
+    uint32_t oid = element == 0 ? object_named(d, x->type, x->text) : 0;
+    if (oid != 0) {
+        *out = arena_printf(d->a, "'%u'::%s", oid, type_find(x->type)->name);
+    } else if (element != 0 && put_oids(d, element, x->text, &oids)) {
+        *out = arena_printf(d->a, "'%.*s'::%s[]", (int)oids.len, (const char *)oids.data,
+                            type_find(element)->name);
+    }
+    if (oid != 0 && x->type == TYPE_REGTYPE && d->schema != NULL) {
+        type_note_use(d, oid);
+    }
+    return NULL;
+}
+
+/* ---- dates and times ---- */
 
 /* Other intervals stay as they are: their unit may stand behind them, as in interval '1' day. */
 static bool depends_on_style(struct ddl *d, struct slice text)
@@ -71,6 +173,9 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
     struct buf b = {0};
     struct datum v;
     *out = NULL;
+    if (type_names_object(x->type)) {
+        return literal_bound(d, x, out);
+    }
     if (x->type == TYPE_INTERVAL && !depends_on_style(d, x->text)) {
         return NULL;
     }
@@ -114,30 +219,6 @@ struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, ty
         goes_on = e == NULL && *io_sql != was;
     }
     return NULL;
-}
-
-struct status *literals_in_query(struct ddl *d, const Sherd__V1__TableDesc *view, literal_fn fn,
-                                 void *ctx, char **io_sql)
-{
-    if (strchr(*io_sql, '\'') == NULL) {
-        return NULL;
-    }
-    struct literals found = {.a = d->a};
-    struct plan_env env = d->x->env;
-    struct query q = {.arena = arena_create(0)};
-    struct analyzer z = {.q = &q, .a = q.arena, .f = d->f, .env = &env, .params_fixed = true};
-    const PgQuery__SelectStmt *query = NULL;
-    struct block b;
-    env.literals = &found;
-    env.view = view;
-    env.is_definition = true;
-    env.role = 0; /* the text may be another's */
-    struct status *st = select_parse(&z, *io_sql, &query);
-    st = st != NULL ? st : analyze_select(&z, NULL, query, &b, NULL);
-    st = st != NULL ? st : analyze_unread_ctes(&z);
-    arena_destroy(q.arena);
-    TRY(unless_of_text(st));
-    return literals_rewrite(d, &found, 0, fn, ctx, io_sql);
 }
 
 struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,

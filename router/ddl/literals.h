@@ -9,14 +9,15 @@ typedef struct status *(*literal_fn)(void *ctx, const struct literal *x, const c
 /* shift: where the text begins in the one that was analysed. */
 struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift, literal_fn fn,
                                 void *ctx, char **io_sql) STATUS_MUST_CHECK;
-/* Finds and rewrites those of an expression over t, whose value is of the type; and those of a
- * SELECT, which is the text of `view` unless that is NULL. A text's errors are left to who reads it. */
+/* Finds and rewrites those of an expression over t, whose value is of the type. A text's
+ * errors are left to who reads it. */
 struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
                                 literal_fn fn, void *ctx, char **io_sql) STATUS_MUST_CHECK;
-struct status *literals_in_query(struct ddl *d, const Sherd__V1__TableDesc *view, literal_fn fn,
-                                 void *ctx, char **io_sql) STATUS_MUST_CHECK;
 
-/* Dates and times get the value that they have for this session now, in a form that means the same
+/* Names of relations, types and schemas become their oids. ctx is the struct ddl. */
+struct status *literal_bound(void *ctx, const struct literal *x,
+                             const char **out) STATUS_MUST_CHECK;
+/* The same, and dates and times get the value that they have for this session now, in a form that means the same
  * under any time zone and DateStyle. ctx is the struct ddl. */
 struct status *literal_fixed(void *ctx, const struct literal *x,
                              const char **out) STATUS_MUST_CHECK;

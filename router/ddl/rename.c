@@ -2,13 +2,12 @@
 #include "ddl/table/alter.h"
 #include "alter_database.h"
 
+#include "binding.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
-#include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
-#include "ddl/view/view.h"
 #include "extension.h"
 #include "rename_schema.h"
 #include "router_internal.h"
@@ -31,33 +30,26 @@ static void move_name(struct ddl *d, uint32_t db, uint32_t schema, const char *f
     ddl_put_bytes(d, key, rel_value(d, kind, id));
 }
 
-/* Checks and generated columns: of the column's new name, or (from NULL) without the table's. */
+struct renaming {
+    struct ddl *d;
+    const char *from, *to;
+};
+
+static struct status *rename_in_text(void *ctx, const struct definition *def)
+{
+    const struct renaming *r = ctx;
+    bool is_default = def->owner.class == OBJECT_DEFAULT &&
+                      !column_is_generated(def->table->columns[def->owner.part]);
+    return def->sources != NULL || def->is_repeated || is_default
+               ? NULL
+               : expr_text_renamed(r->d, def->table->name, *def->sql, r->from, r->to, def->sql);
+}
+
+/* Expressions over the table get the column's new name, or (from NULL) lose the table's. */
 static struct status *rename_in_texts(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
                                       const char *to)
 {
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        Sherd__V1__ConstraintDesc *k = t->constraints[i];
-        if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
-            TRY(expr_text_renamed(d, t->name, k->check_sql, from, to, &k->check_sql));
-        }
-    }
-    for (size_t i = 0; i < t->n_columns; i++) {
-        Sherd__V1__ColumnDesc *c = t->columns[i];
-        if ((!c->dropped || c->is_virtual) && column_is_generated(c)) {
-            TRY(expr_text_renamed(d, t->name, c->generated_sql, from, to, &c->generated_sql));
-        }
-    }
-    for (size_t i = 0; table_is_partitioned(t) && i < t->partition_key->n_columns; i++) {
-        char **sql = &t->partition_key->columns[i]->sql;
-        TRY(expr_text_renamed(d, t->name, *sql, from, to, sql));
-    }
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        char **where = &t->indexes[i]->where_sql;
-        if (*where != NULL && (*where)[0] != '\0') {
-            TRY(expr_text_renamed(d, t->name, *where, from, to, where));
-        }
-    }
-    return NULL;
+    return definitions_each(&t->base, rename_in_text, &(struct renaming){d, from, to});
 }
 
 static struct status *rename_sequence(struct ddl *d, const PgQuery__RenameStmt *s)
@@ -128,7 +120,6 @@ static struct status *rename_relation(struct ddl *d, const PgQuery__RenameStmt *
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
     move_name(d, t->database_id, t->schema_id, t->name, s->newname, was_view ? 'v' : 'r', t->id);
-    TRY(views_follow(d, old, s->newname, NULL));
     /* Unless a column has it too, its name in a check means the whole row. */
     TRY(rename_in_texts(d, t, find_column(t, t->name) == NULL ? t->name : NULL, s->newname));
     t->name = arena_strdup(d->a, s->newname);
@@ -178,10 +169,10 @@ static struct status *rename_one_column(struct ddl *d, const Sherd__V1__TableDes
         return status_sql(ALREADY_EXISTS, "42701",
                           "column \"%s\" of relation \"%s\" already exists", s->newname, old->name);
     }
-    TRY(row_type_refuse_named(d, old->id, s->subname));
-    TRY(views_bind_readers(d, old, s->subname));
+    struct object_ref column = {OBJECT_COLUMN, old->id, find_column(old, s->subname)->ordinal};
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
+    TRY(field_follow_rename(d, column, s->newname, t));
     TRY(rename_in_texts(d, t, s->subname, s->newname));
     find_column(t, s->subname)->name = arena_strdup(d->a, s->newname);
     return commit_table(d, t);
@@ -275,7 +266,6 @@ static struct status *table_to_schema(struct ddl *d, const Sherd__V1__TableDesc 
             t->columns[i]->default_sql = arena_strdup(d->a, default_of_sequence(d->a, sequence));
         }
     }
-    TRY(views_follow(d, old, NULL, to->name));
     t->schema_id = to->id;
     ddl_compare(d, key_id4(d, "schema/", to->id));
     return commit_table(d, t);

@@ -1,7 +1,6 @@
 /*
- * Objects know their schema by its id, but views name it in their texts, and plans were made from texts
- * that name it. So the views are written anew, and all that is in the schema is put again: that locks
- * the tables, keeps new views of them away, and makes the plans void.
+ * Objects know their schema by its id, but plans were made from texts that name it. So all that is in
+ * the schema is put again: that locks the tables, and makes the plans void.
  */
 #include "rename_schema.h"
 
@@ -12,38 +11,7 @@ struct renaming {
     struct ddl *d;
     const Sherd__V1__SchemaDesc *schema;
     char *to;
-    bool is_named; /* by the view under look */
 };
-
-static struct status *rename_in_node(ProtobufCMessage *m, void *ctx)
-{
-    struct renaming *r = ctx;
-    char **name = NULL;
-    if (m->descriptor == &pg_query__range_var__descriptor) {
-        name = &((PgQuery__RangeVar *)m)->schemaname;
-    } else if (m->descriptor == &pg_query__column_ref__descriptor) {
-        PgQuery__ColumnRef *c = (PgQuery__ColumnRef *)m;
-        name = c->n_fields >= 3 ? &c->fields[c->n_fields - 3]->string->sval : NULL;
-    }
-    if (name != NULL && strcmp(*name, r->schema->name) == 0) {
-        *name = r->to;
-        r->is_named = true;
-    }
-    return NULL;
-}
-
-static struct status *rename_in_view(struct renaming *r, Sherd__V1__TableDesc *view)
-{
-    struct parsed *p;
-    TRY(parse_sql(r->d->f, slice_str(view->view_sql), &p));
-    PgQuery__Node *n = (PgQuery__Node *)(uintptr_t)parsed_node(p, 0);
-    struct status *st = tree_each(&n->base, rename_in_node, r);
-    if (st == NULL && r->is_named) {
-        st = deparse_statement(r->d, n, &view->view_sql);
-    }
-    parsed_free(p);
-    return st;
-}
 
 static void put_again(struct ddl *d, struct slice key, const void *descriptor)
 {
@@ -75,9 +43,7 @@ static struct status *put_contents(struct renaming *r)
     struct table_list tables = tables_of(d->catalog, r->schema->database_id, d->a);
     for (int i = 0; i < tables.n; i++) {
         Sherd__V1__TableDesc next = *tables.v[i];
-        r->is_named = false;
-        TRY(next.view_sql[0] != '\0' ? rename_in_view(r, &next) : NULL);
-        if (r->is_named || next.schema_id == r->schema->id) {
+        if (next.schema_id == r->schema->id) {
             ddl_raise_version(d, &next);
             put_again(d, key_id4(d, "table/", next.id), &next);
         }

@@ -169,13 +169,6 @@ const char *default_of_sequence(struct arena *a, uint64_t id)
     return arena_printf(a, "nextval('%" PRIu64 "'::regclass)", id);
 }
 
-bool default_asks(struct arena *a, const Sherd__V1__ColumnDesc *c, uint64_t sequence)
-{
-    return default_sequence(c) == sequence ||
-           (c->has_default && c->default_sql != NULL &&
-            strstr(c->default_sql, arena_printf(a, "'%" PRIu64 "'::regclass", sequence)) != NULL);
-}
-
 struct default_search {
     struct ddl *d;
     uint64_t sequence;

@@ -80,9 +80,11 @@ static void put_reloptions(struct row_maker *m, const Sherd__V1__TableDesc *t)
         v[n++] = "sharding=reference";
     }
     const Sherd__V1__TableDesc *near =
-        t != NULL && t->colocate_with != 0 ? catalog_table_by_id(m->c, t->colocate_with) : NULL;
+        t != NULL ? catalog_table_by_id(m->c, t->colocate_with != 0 ? t->colocate_with
+                                                                    : t->colocate_later_id)
+                  : NULL;
     if (near != NULL) {
-        v[n++] = arena_printf(m->a, "colocate_with=%s", near->name);
+        v[n++] = arena_printf(m->a, "colocate_with=%s", table_text(&m->x->env, m->a, near));
     }
     if (n == 0) {
         put_null(m);

@@ -99,10 +99,3 @@ void put_collation_name(struct row_maker *m, uint32_t oid)
         put_whole_name(m, collation_get(&m->x->env, m->a, oid));
     }
 }
-
-void depend_on_collation(struct row_maker *m, struct object_address object, uint32_t oid)
-{
-    if (type_is_user(oid)) {
-        depend_row(m, object, (struct object_address){CLASS_PG_COLLATION, oid, 0}, 'n');
-    }
-}

@@ -37,8 +37,6 @@ const char *node_tree_text(const struct plan_env *env, struct arena *a, const ch
 uint32_t type_opfamily(type_oid type); /* of that class */
 /* Of users' types (system_usertypes.c): pg_type, pg_constraint. */
 void user_type_rows(struct row_maker *m);
-/* Of pg_depend: pg_dump writes a type behind those that it is made of. */
-void user_type_dependencies(struct row_maker *m);
 void domain_constraint_rows(struct row_maker *m);
 /* pg_get_constraintdef() of a domain's check; NULL: the oid is none's. */
 const char *domain_check_text(const struct plan_env *env, struct arena *a, uint32_t oid,
@@ -56,7 +54,6 @@ struct status *privilege_function(struct exec *x, const struct func_def *fn,
 /* ---- system_collations.c ---- */
 /* Catalog, schema and name, as information_schema has them; NULLs for the default. */
 void put_collation_name(struct row_maker *m, uint32_t oid);
-void depend_on_collation(struct row_maker *m, struct object_address object, uint32_t oid);
 
 /* ---- system_extension.c ---- */
 /* False for a member of an extension that the database does not have. */

@@ -166,9 +166,10 @@ FILL(info_usage_privileges)
 
 /* ---- policies ---- */
 
-static void put_condition(struct row_maker *m, const char *sql)
+static void put_condition(struct row_maker *m, const Sherd__V1__PolicyDesc *p, bool is_check)
 {
-    put_text(m, sql[0] != '\0' ? print_policy(&m->x->env, m->a, sql) : NULL);
+    const char *sql = is_check ? p->check_sql : p->using_sql;
+    put_text(m, sql[0] != '\0' ? print_policy(&m->x->env, m->a, p, is_check) : NULL);
 }
 
 static void put_by_oids(struct row_maker *m, const Sherd__V1__TableDesc *t,
@@ -221,8 +222,8 @@ FILL(pg_policy)
         for (size_t k = 0; k < l.v[i]->n_policies; k++) {
             const Sherd__V1__PolicyDesc *p = l.v[i]->policies[k];
             (m.table->oid == CLASS_PG_POLICY ? put_by_oids : put_by_names)(&m, l.v[i], p);
-            put_condition(&m, p->using_sql);
-            put_condition(&m, p->check_sql);
+            put_condition(&m, p, false);
+            put_condition(&m, p, true);
             row_end(&m);
         }
     }

@@ -161,40 +161,6 @@ void user_type_rows(struct row_maker *m)
     }
 }
 
-static void type_needs(struct row_maker *m, const Sherd__V1__TypeDesc *t, type_oid other)
-{
-    if (type_is_user(other)) {
-        depend_row(m, (struct object_address){CLASS_PG_TYPE, type_desc_oid(t), 0},
-                   (struct object_address){CLASS_PG_TYPE, other, 0}, 'n');
-    }
-}
-
-static bool see_needs(void *ctx, const Sherd__V1__TypeDesc *t)
-{
-    struct row_maker *m = ctx;
-    if (t->database_id == m->db && t->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION) {
-        struct object_address self = {CLASS_PG_TYPE, type_desc_oid(t), 0};
-        if (range_multi(self.oid) == self.oid) {
-            depend_row(m, self, (struct object_address){CLASS_PG_TYPE, range_single(self.oid), 0},
-                       'i');
-        }
-        depend_on_collation(m, self, t->collation);
-        depend_row(m, self, (struct object_address){CLASS_PG_NAMESPACE, t->schema_id, 0}, 'n');
-        depend_row(m, (struct object_address){CLASS_PG_TYPE, type_array(self.oid), 0}, self, 'i');
-        type_needs(m, t, t->below != 0 ? t->below : t->base_type);
-        for (size_t i = 0; i < t->n_fields; i++) {
-            const Sherd__V1__TypeField *f = t->fields[i];
-            type_needs(m, t, f->dropped ? 0 : f->domain != 0 ? f->domain : f->type);
-        }
-    }
-    return true;
-}
-
-void user_type_dependencies(struct row_maker *m)
-{
-    each_type_wanted(m, see_needs);
-}
-
 static bool see_checks(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct row_maker *m = ctx;

@@ -4,6 +4,7 @@
 #include "printer.h"
 
 #include "analyze/view.h"
+#include "catalog/definition.h"
 
 #define PRINT_BYTES_MAX ((size_t)64 << 20)
 
@@ -108,12 +109,16 @@ const char *print_domain_check(const struct plan_env *env, struct arena *a,
     return print_test(env, a, &t, sql, is_pretty);
 }
 
-const char *print_policy(const struct plan_env *env, struct arena *a, const char *sql)
+const char *print_policy(const struct plan_env *env, struct arena *a,
+                         const Sherd__V1__PolicyDesc *policy, bool is_check)
 {
+    const char *sql = is_check ? policy->check_sql : policy->using_sql;
     struct printing x;
     const PgQuery__SelectStmt *s = begin(&x, env, "", sql, false);
     const char *text = NULL, *where = strstr(sql, " WHERE ");
     struct block b;
+    x.env.view = is_check ? sources_as_view(x.p.a, policy->check_sources, policy->n_check_sources)
+                          : sources_as_view(x.p.a, policy->using_sources, policy->n_using_sources);
     if (s != NULL && s->where_clause != NULL &&
         !status_consume(analyze_select(&x.z, NULL, s, &b, NULL)) &&
         !status_consume(analyze_unread_ctes(&x.z))) {
@@ -128,8 +133,8 @@ const char *print_policy(const struct plan_env *env, struct arena *a, const char
                               expr_shown(env, a, where != NULL ? where + strlen(" WHERE ") : sql));
 }
 
-const char *print_view(const struct plan_env *env, struct arena *a,
-                       const Sherd__V1__TableDesc *view, bool is_pretty, int wrap)
+static const char *view_text(const struct plan_env *env, struct arena *a,
+                             const Sherd__V1__TableDesc *view, bool is_pretty, int wrap)
 {
     struct printing x;
     const PgQuery__SelectStmt *s = begin(&x, env, "", view->view_sql, is_pretty);
@@ -147,6 +152,18 @@ const char *print_view(const struct plan_env *env, struct arena *a,
             &x.p, "%s;",
             print_select(&x.p, s, (struct result_form){.names = names, .are_names_seen = true}));
     }
-    text = end(&x, a, text);
+    return end(&x, a, text);
+}
+
+const char *print_query(const struct plan_env *env, struct arena *a,
+                        const Sherd__V1__TableDesc *view)
+{
+    return view_text(env, a, view, false, 0);
+}
+
+const char *print_view(const struct plan_env *env, struct arena *a,
+                       const Sherd__V1__TableDesc *view, bool is_pretty, int wrap)
+{
+    const char *text = view_text(env, a, view, is_pretty, wrap);
     return text != NULL ? text : arena_printf(a, " %s;", expr_shown(env, a, view->view_sql));
 }

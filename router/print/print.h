@@ -26,7 +26,11 @@ const char *print_test(const struct plan_env *env, struct arena *a, const Sherd_
 const char *print_domain_check(const struct plan_env *env, struct arena *a,
                                const Sherd__V1__TypeDesc *domain, const char *sql, bool is_pretty);
 /* The condition of "SELECT FROM table WHERE condition". */
-const char *print_policy(const struct plan_env *env, struct arena *a, const char *sql);
+const char *print_policy(const struct plan_env *env, struct arena *a,
+                         const Sherd__V1__PolicyDesc *policy, bool is_check);
+/* The query of a view with today's names, or NULL if it cannot be printed. */
+const char *print_query(const struct plan_env *env, struct arena *a,
+                        const Sherd__V1__TableDesc *view);
 /* wrap: lists go on in the next line behind this column; 0: each item has a line; negative: never. */
 const char *print_view(const struct plan_env *env, struct arena *a,
                        const Sherd__V1__TableDesc *view, bool is_pretty, int wrap);

@@ -258,10 +258,7 @@ CASES = {
 }
 
 # (case, statement): why sherd answers otherwise.
-DIFFERENT = {
-    ("column types", COLUMNS): "a literal default shows the type that the column has now, not the one that it had when the default was given",
-}
-
+DIFFERENT = {}
 
 def run_case(port, steps):
     w = Wire(port)
@@ -271,7 +268,6 @@ def run_case(port, steps):
     w.close()
     return out
 
-
 # What two sessions say in turn: locks of the one in the way of the other.
 BETWEEN = [
     ("a", "CREATE TABLE t (a int)"), ("b", "SET lock_timeout = '200ms'"),
@@ -279,7 +275,6 @@ BETWEEN = [
     ("a", "BEGIN"), ("a", "LOCK t"), ("b", "SELECT * FROM t"), ("b", "BEGIN"), ("b", "LOCK t IN ACCESS SHARE MODE"), ("b", "ROLLBACK"), ("a", "INSERT INTO t VALUES (1)"), ("a", "COMMIT"), ("b", "SELECT * FROM t"),
     ("a", "BEGIN"), ("a", "LOCK t IN SHARE ROW EXCLUSIVE MODE"), ("b", "INSERT INTO t VALUES (2)"), ("b", "BEGIN"), ("b", "LOCK t IN SHARE MODE NOWAIT"), ("b", "ROLLBACK"), ("a", "ROLLBACK"), ("b", "INSERT INTO t VALUES (3)"),
     ("a", "SELECT * FROM t ORDER BY a")]
-
 
 def run_between(port):
     sessions = {"a": Wire(port), "b": Wire(port)}
@@ -289,7 +284,6 @@ def run_between(port):
     for w in sessions.values():
         w.close()
     return out
-
 
 def compare(port, other, only=()):
     wrong, used = 0, set()
@@ -310,7 +304,6 @@ def compare(port, other, only=()):
         wrong += report_difference(f"listed as different, but the same: {key}", None)
     print(f"{sum(len(s) for s in CASES.values())} statements, {wrong} differ without a reason, {len(used)} with one")
     return min(wrong, 1)
-
 
 if __name__ == "__main__":
     with Cluster(1) as c, Postgres() as pg:

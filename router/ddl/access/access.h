@@ -113,10 +113,5 @@ struct status *policy_oid(struct ddl *d, const PgQuery__List *names,
 struct status *policy_switch(struct ddl *d, const Sherd__V1__TableDesc *old,
                              PgQuery__AlterTableType how) STATUS_MUST_CHECK;
 void policy_remove(struct ddl *d, Sherd__V1__TableDesc *t, size_t at);
-/* Whether a policy's text means something by the catalog as it is now. */
-struct status *policy_try(struct ddl *d, const char *sql) STATUS_MUST_CHECK;
-/* After the statement n: policies follow what it has renamed, and go with or hold what it drops. */
-struct status *policies_follow(struct ddl *d, const struct catalog *before,
-                               const PgQuery__Node *n) STATUS_MUST_CHECK;
 
 #endif

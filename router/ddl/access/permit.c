@@ -10,6 +10,7 @@
 #include "access.h"
 
 #include "analyze/schema_changes.h"
+#include "ddl/binding.h"
 #include "ddl/table/statistics.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
@@ -587,5 +588,5 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
     if (ddl_revokes(n)) {
         ddl_hooks(d)->session.revokes(d->x->env.session);
     }
-    return policies_follow(d, before, n);
+    return unbound_queries_follow(d, before, n);
 }

@@ -4,8 +4,8 @@
  */
 #include "access.h"
 
+#include "ddl/binding.h"
 #include "ddl/table/alter.h"
-#include "ddl/literals.h"
 #include "ddl/type/type.h"
 
 #include <stdlib.h>
@@ -53,7 +53,7 @@ static struct status *commit_policies(struct ddl *d, Sherd__V1__TableDesc *t)
     return commit_table(d, t);
 }
 
-struct status *policy_try(struct ddl *d, const char *sql)
+static struct status *policy_try(struct ddl *d, const char *sql)
 {
     struct parsed *p;
     struct plan *plan = NULL;
@@ -84,12 +84,13 @@ static struct status *pin_table(ProtobufCMessage *m, void *ctx)
     return NULL;
 }
 
-/* cond NULL: *io stays. */
-static struct status *set_text(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *cond,
-                               char **io)
+/* cond NULL: the text stays. */
+static struct status *set_text(struct ddl *d, const struct definition *def, PgQuery__Node *cond)
 {
+    const Sherd__V1__TableDesc *t = def->table;
     struct parsed *p;
     char *text;
+    bool is_temporary;
     if (cond == NULL) {
         return NULL;
     }
@@ -97,11 +98,11 @@ static struct status *set_text(struct ddl *d, const Sherd__V1__TableDesc *t, PgQ
     TRY(deparse_expr(d, cond, &text));
     text = arena_printf(d->a, "SELECT FROM %s WHERE %s", qualified(d, t->schema_id, t->name), text);
     TRY(policy_try(d, text));
-    TRY(literals_in_query(d, NULL, literal_fixed, d, &text));
     TRY(parse_sql(d->f, slice_str(text), &p));
-    struct status *st = view_text_of(d, (PgQuery__Node *)(uintptr_t)parsed_node(p, 0), io);
+    struct status *st = view_text_of(d, (PgQuery__Node *)(uintptr_t)parsed_node(p, 0), def->sql);
     parsed_free(p);
-    return st;
+    TRY(st);
+    return query_bind(d, def, FEATURE_BOUND_DEFINITIONS, &is_temporary);
 }
 
 static struct status *set_roles(struct ddl *d, Sherd__V1__PolicyDesc *p,
@@ -129,8 +130,15 @@ static struct status *set_conditions(struct ddl *d, const Sherd__V1__TableDesc *
     if (using != NULL && p->command == 'a') {
         return status_sql(INVALID, "42601", "only WITH CHECK expression allowed for INSERT");
     }
-    TRY(set_text(d, t, using, &p->using_sql));
-    return set_text(d, t, check, &p->check_sql);
+    struct definition def = {.table = t,
+                             .sql = &p->using_sql,
+                             .sources = &p->using_sources,
+                             .n_sources = &p->n_using_sources};
+    TRY(set_text(d, &def, using));
+    def.sql = &p->check_sql;
+    def.sources = &p->check_sources;
+    def.n_sources = &p->n_check_sources;
+    return set_text(d, &def, check);
 }
 
 struct status *ddl_create_policy(struct ddl *d, const PgQuery__CreatePolicyStmt *s)

@@ -125,38 +125,6 @@ struct status *index_predicate(struct ddl *d, const Sherd__V1__TableDesc *t, PgQ
     return NULL;
 }
 
-struct status *index_reads_column(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                  const Sherd__V1__IndexDesc *ix, const Sherd__V1__ColumnDesc *c,
-                                  bool *out)
-{
-    *out = index_has_column(ix, c->ordinal);
-    for (size_t i = 0; i < ix->n_included; i++) {
-        *out |= ix->included[i] == c->ordinal;
-    }
-    for (size_t i = 0; i < ix->n_columns && !*out; i++) {
-        const Sherd__V1__ColumnDesc *key = t->columns[ix->columns[i]->ordinal];
-        TRY(key->is_virtual ? reads_column(d, t, key->generated_sql, c, out) : NULL);
-    }
-    return *out ? NULL : reads_column(d, t, ix->where_sql, c, out);
-}
-
-struct status *index_retype(struct ddl *d, Sherd__V1__TableDesc *t, bool *out)
-{
-    *out = false;
-    for (size_t i = 0; i < t->n_columns; i++) {
-        Sherd__V1__ColumnDesc *c = t->columns[i];
-        struct expr *e;
-        if (index_has_expr(t, (uint32_t)i)) {
-            TRY(analyze_table_expr(d->f, &d->x->env, t, c->generated_sql, d->a, &e));
-            *out |= e->type != c->type;
-            c->type = e->type;
-            c->typmod = e->typmod;
-            c->collation = collation_over(d, t, e);
-        }
-    }
-    return NULL;
-}
-
 struct status *index_including(struct ddl *d, const Sherd__V1__TableDesc *t, size_t n,
                                PgQuery__Node **columns, Sherd__V1__IndexDesc *ix)
 {

@@ -49,9 +49,6 @@ struct status *inherit_add_parent(struct ddl *d, const Sherd__V1__TableDesc *t,
                                   const PgQuery__RangeVar *rv) STATUS_MUST_CHECK;
 struct status *inherit_drop_parent(struct ddl *d, const Sherd__V1__TableDesc *t,
                                    const PgQuery__RangeVar *rv) STATUS_MUST_CHECK;
-/* The same tables, each before its parents; in the arena. */
-const Sherd__V1__TableDesc **heirs_first(struct ddl *d, const Sherd__V1__TableDesc *const *tables,
-                                         int n);
 
 /* ---- inherit_alter.c ---- */
 /* 42P16 where relatives would differ afterwards; 42501 when it would change another's heir. */

@@ -201,14 +201,9 @@ struct status *heirs_add_column(struct ddl *d, const Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-/* Whether the column or check that the command drops is there only for a parent that has lost it. */
+/* Whether the check that the command drops is there only for a parent that has lost it. */
 static bool is_orphan(struct ddl *d, const Sherd__V1__TableDesc *t, const PgQuery__AlterTableCmd *c)
 {
-    if (c->subtype == AT(DropColumn)) {
-        const Sherd__V1__ColumnDesc *column = find_column(t, c->name);
-        return column != NULL && column->is_only_inherited &&
-               column_parents(d->catalog, t, c->name) == 0;
-    }
     const Sherd__V1__ConstraintDesc *k = find_constraint(t, c->name);
     return k != NULL && k->is_only_inherited && check_parents(d->catalog, t, c->name) == 0;
 }
@@ -231,7 +226,36 @@ static struct status *keep_dropped(struct ddl *d, const Sherd__V1__TableDesc *he
     return inherit_commit(d, t);
 }
 
-/* DROP COLUMN and DROP CONSTRAINT */
+/* Whether the heir has the column only from parents that are in the set. */
+static bool loses_column(struct ddl *d, const Sherd__V1__TableDesc *heir, const char *name,
+                         const struct table_set *losing)
+{
+    bool loses = find_column(heir, name)->is_only_inherited;
+    for (size_t i = 0; loses && i < heir->n_inherits; i++) {
+        loses = table_set_has(losing, heir->inherits[i]) ||
+                heritable_column(table_now(d, heir->inherits[i]), name) == NULL;
+    }
+    return loses;
+}
+
+/* All copies of a column go at once: those of the heirs may depend on its sequence. */
+static struct status *drop_inherited_column(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                            const PgQuery__AlterTableCmd *c)
+{
+    struct table_set losing = {0};
+    table_set_add(&losing, d->a, t);
+    for (int i = 0; i < losing.count; i++) {
+        for (size_t k = 0; k < losing.tables[i]->n_heirs; k++) {
+            const Sherd__V1__TableDesc *heir = table_now(d, losing.tables[i]->heirs[k]);
+            if (loses_column(d, heir, c->name, &losing)) {
+                table_set_add(&losing, d->a, heir);
+            }
+        }
+    }
+    return drop_column_in(d, losing.tables, losing.count, c);
+}
+
+/* DROP CONSTRAINT, and DROP COLUMN with ONLY */
 static struct status *drop_in_heirs(struct ddl *d, const Sherd__V1__TableDesc *t,
                                     const PgQuery__AlterTableCmd *c, bool is_only)
 {
@@ -410,6 +434,9 @@ struct status *inherit_command(struct ddl *d, const Sherd__V1__TableDesc *t,
     }
     if (c->subtype == AT(AddConstraint)) {
         return inherit_add_constraint(d, t, c->def->constraint, is_only);
+    }
+    if (reaches && c->subtype == AT(DropColumn) && !is_only) {
+        return drop_inherited_column(d, t, c);
     }
     TRY(alter_command(d, t, c));
     if (!reaches || c->subtype == AT(AddColumn) || c->subtype == AT(AlterColumnType)) {

@@ -7,8 +7,6 @@
 #include "partition.h"
 #include "router_internal.h"
 
-#include <stdlib.h>
-
 /* ---- who may have which parent ---- */
 
 static struct status *refuse_kind(const Sherd__V1__TableDesc *parent, bool is_new)
@@ -273,35 +271,4 @@ struct status *inherit_drop_parent(struct ddl *d, const Sherd__V1__TableDesc *t,
     TRY(ddl_touch(d, parent));
     TRY(inherit_commit(d, next));
     return inherit_unlist(d, parent->id, t->id);
-}
-
-/* ---- order ---- */
-
-struct ranked {
-    const Sherd__V1__TableDesc *table;
-    int below, place; /* a parent has more below it than any of its heirs */
-};
-
-static int rank_order(const void *a, const void *b)
-{
-    const struct ranked *x = a, *y = b;
-    return x->below != y->below ? x->below - y->below : x->place - y->place;
-}
-
-const Sherd__V1__TableDesc **heirs_first(struct ddl *d, const Sherd__V1__TableDesc *const *tables,
-                                         int n)
-{
-    struct ranked *all = ARENA_ARRAY(d->a, struct ranked, n + 1);
-    for (int i = 0; i < n; i++) {
-        all[i] = (struct ranked){tables[i], 0, i};
-        if (tables[i]->n_heirs > 0) {
-            table_and_below(d->catalog, d->a, tables[i], &all[i].below);
-        }
-    }
-    qsort(all, (size_t)n, sizeof(*all), rank_order);
-    const Sherd__V1__TableDesc **out = ARENA_ARRAY(d->a, const Sherd__V1__TableDesc *, n + 1);
-    for (int i = 0; i < n; i++) {
-        out[i] = all[i].table;
-    }
-    return out;
 }

@@ -156,7 +156,7 @@ struct status *partition_may_alter(struct ddl *d, const Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-/* Commands about one column. ADD COLUMN and TYPE go through the family by themselves. */
+/* Commands about one column. ADD COLUMN, DROP COLUMN and TYPE go through the family by themselves. */
 static struct status *alter_family(struct ddl *d, const Sherd__V1__TableDesc *t,
                                    const PgQuery__AlterTableCmd *c)
 {
@@ -165,7 +165,8 @@ static struct status *alter_family(struct ddl *d, const Sherd__V1__TableDesc *t,
 
     TRY(partitions_touch(d, t));
     TRY(ddl_apply(d));
-    bool is_once = c->subtype == AT(AlterColumnType) || find_column(t, c->name) == NULL;
+    bool is_once = c->subtype == AT(AlterColumnType) || c->subtype == AT(DropColumn) ||
+                   find_column(t, c->name) == NULL;
     for (int i = 0; i < (is_once ? 1 : n); i++) {
         TRY(turn_share(d->f));
         TRY(alter_command(d, table_now(d, all[i]->id), c));

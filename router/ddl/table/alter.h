@@ -31,11 +31,6 @@ struct status *check_default(PgQuery__Node *n) STATUS_MUST_CHECK;
  * room for all of its constraints. */
 struct status *column_table_constraints(struct ddl *d, const PgQuery__ColumnDef *def,
                                         PgQuery__Constraint *out, size_t *io_n) STATUS_MUST_CHECK;
-/* Foreign keys that look into the index: 2BP01, or with cascade they are dropped. what: the thing
- * that is to go, for the message. */
-struct status *drop_index_users(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                const Sherd__V1__IndexDesc *ix, const char *what,
-                                bool cascade) STATUS_MUST_CHECK;
 /* A definition without a type, of a column that the new table has from elsewhere. */
 struct status *column_with_options(struct ddl *d, Sherd__V1__TableDesc *t,
                                    const PgQuery__CreateStmt *s, size_t element) STATUS_MUST_CHECK;
@@ -92,6 +87,9 @@ struct status *alter_repeat_column(struct ddl *d, const Sherd__V1__TableDesc *ol
                                    const Sherd__V1__ColumnDesc *column) STATUS_MUST_CHECK;
 struct status *alter_drop_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                                  const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
+/* Drops the column from all of these tables at once; each of them has it. */
+struct status *drop_column_in(struct ddl *d, const Sherd__V1__TableDesc *const *tables, int n,
+                              const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_column_name(struct ddl *d, const Sherd__V1__TableDesc *t,
                                  const PgQuery__RenameStmt *s) STATUS_MUST_CHECK;
 struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,

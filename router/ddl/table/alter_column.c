@@ -11,10 +11,10 @@
 #include "ddl/literals.h"
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
-#include "ddl/view/view.h"
 #include "router_internal.h"
 
 #include "base/check.h"
+#include "ddl/drop_objects.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
 #include "sql/codec.h"
@@ -195,82 +195,15 @@ bool index_has_column(const Sherd__V1__IndexDesc *ix, uint32_t ordinal)
     return false;
 }
 
-/* Something depends on the column: an error, or with CASCADE `sql` takes it away. */
-static struct status *depends(struct ddl *d, const Sherd__V1__TableDesc *t, const char *column,
-                              bool cascade, const char *what, const char *sql)
+struct status *drop_column_in(struct ddl *d, const Sherd__V1__TableDesc *const *tables, int n,
+                              const PgQuery__AlterTableCmd *c)
 {
-    if (!cascade) {
-        return status_hint(
-            status_detail(
-                status_sql(CONSTRAINT, "2BP01",
-                           "cannot drop column %s of table %s because other objects depend on it",
-                           column, t->name),
-                "%s depends on column %s of table %s", what, column, t->name),
-            "Use DROP ... CASCADE to drop the dependent objects too.");
+    struct object_ref *targets = ARENA_ARRAY(d->a, struct object_ref, n);
+    for (int i = 0; i < n; i++) {
+        targets[i] = (struct object_ref){OBJECT_COLUMN, tables[i]->id,
+                                         find_column(tables[i], c->name)->ordinal};
     }
-    ddl_notice(d, "drop cascades to %s", what);
-    return ddl_run_text(d, sql);
-}
-
-/* A foreign key of another table that refers to the column; NULL: none. */
-static const Sherd__V1__ConstraintDesc *find_referrer(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                                      uint32_t ordinal,
-                                                      const Sherd__V1__TableDesc **out_by)
-{
-    for (size_t i = 0; i < t->n_referenced_by; i++) {
-        const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[i]);
-        for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
-            const Sherd__V1__ConstraintDesc *c = by->constraints[k];
-            for (size_t n = 0;
-                 c->ref_table_id == t->id && c->parent_oid == 0 && n < c->n_ref_ordinals; n++) {
-                if (c->ref_ordinals[n] == ordinal) {
-                    *out_by = by;
-                    return c;
-                }
-            }
-        }
-    }
-    return NULL;
-}
-
-/* What reads the column: views, generated columns, foreign keys of others. */
-static struct status *drop_dependents(struct ddl *d, uint32_t table_id, const char *column,
-                                      bool cascade)
-{
-    for (;;) {
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, table_id), *by;
-        const Sherd__V1__ColumnDesc *col = find_column(t, column);
-        const Sherd__V1__TableDesc *view;
-        const char *what = NULL, *sql = NULL;
-        TRY(views_reading_column(d, t, column, &view));
-        if (view != NULL) {
-            what = arena_printf(d->a, "view %s", view->name);
-            sql = view_drop_text(d, view);
-        }
-        for (size_t i = 0; i < t->n_columns && sql == NULL; i++) {
-            const Sherd__V1__ColumnDesc *g = t->columns[i];
-            bool is_read = false;
-            if (!g->dropped && g != col) {
-                TRY(reads_column(d, t, g->generated_sql, col, &is_read));
-            }
-            if (is_read) {
-                what = arena_printf(d->a, "column %s of table %s", g->name, t->name);
-                sql = arena_printf(d->a, "ALTER TABLE %s DROP COLUMN %s CASCADE", table_alone(d, t),
-                                   quoted(d, g->name));
-            }
-        }
-        const Sherd__V1__ConstraintDesc *k =
-            sql == NULL ? find_referrer(d, t, col->ordinal, &by) : NULL;
-        if (k != NULL) {
-            what = arena_printf(d->a, "constraint %s on table %s", k->name, by->name);
-            sql = arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT %s", table_ref(d, by),
-                               quoted(d, k->name));
-        }
-        if (sql == NULL) {
-            return NULL;
-        }
-        TRY(depends(d, t, column, cascade, what, sql));
-    }
+    return drop_objects(d, targets, n, c->behavior);
 }
 
 struct status *alter_drop_column(struct ddl *d, const Sherd__V1__TableDesc *old,
@@ -285,58 +218,9 @@ struct status *alter_drop_column(struct ddl *d, const Sherd__V1__TableDesc *old,
         }
         return no_column(old, c->name);
     }
-    TRY(row_type_refuse_spelled(d, old->id));
-    TRY(row_type_refuse_named(d, old->id, c->name));
-    TRY(drop_dependents(d, old->id, c->name, c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
-    old = catalog_table_by_id(d->catalog, old->id);
-    col = find_column(old, c->name);
-    if (!old->hidden_primary_key && index_has_column(old->indexes[0], col->ordinal)) {
-        TRY(unkey(d, old)); /* the key goes with its column */
-        old = catalog_table_by_id(d->catalog, old->id);
-        col = find_column(old, c->name);
-    }
-    Sherd__V1__TableDesc *t;
-    TRY(copy_table(d, old, &t));
-    size_t n = 0;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        bool is_about;
-        TRY(index_reads_column(d, old, t->indexes[i], col, &is_about));
-        if (!is_about) {
-            t->indexes[n++] = t->indexes[i];
-            continue;
-        }
-        ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, t->indexes[i]->name));
-        schema_wipe(d->schema, t->id, t->indexes[i]->index_id, t->indexes[i]->index_id + 1);
-    }
-    t->n_indexes = n;
-    n = 0;
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        bool uses = false;
-        if (t->constraints[i]->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
-            TRY(reads_column(d, old, t->constraints[i]->check_sql, col, &uses));
-        }
-        for (size_t k = 0; k < t->constraints[i]->n_ordinals; k++) {
-            uses |= t->constraints[i]->ordinals[k] == col->ordinal;
-        }
-        if (!uses) {
-            t->constraints[n++] = t->constraints[i];
-        }
-    }
-    t->n_constraints = n;
-    TRY(unreference_lost(d, old, t));
-    Sherd__V1__ColumnDesc *gone = t->columns[col->ordinal];
-    gone->dropped = true;
-    gone->not_null = false;
-    gone->has_default = false;
-    gone->sequence_id = 0;
-    comments_forget(d, CLASS_PG_CLASS, old->id, gone->attnum);
-    int nowned;
-    const Sherd__V1__SequenceDesc **owned =
-        owned_sequences(d->catalog, d->a, old->id, (int)col->ordinal, &nowned);
-    for (int i = 0; i < nowned; i++) {
-        sequence_delete(d, owned[i]);
-    }
-    return commit_table(d, t);
+    int n;
+    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, old, &n);
+    return drop_column_in(d, all, n, c);
 }
 
 struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,

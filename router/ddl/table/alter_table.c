@@ -2,16 +2,17 @@
  * transaction, so what looks at rows is alone with them. */
 #include "alter.h"
 #include "constraints.h"
-#include "ddl/view/view.h"
 
 #include "analyze/analyze.h"
 #include "catalog/names.h"
 #include "router_internal.h"
 
 #include "base/check.h"
+#include "ddl/drop_objects.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
 #include "ddl/rows.h"
+#include "reshard.h"
 #include "tuning.h"
 
 #include <stdio.h>
@@ -356,7 +357,7 @@ static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc 
                                                          : NULL);
     }
     TRY(constraint_from_def(d, keyless, c));
-    return rekey(d, t, keyless->indexes[0]);
+    return sharding_add_key(d, t, keyless->indexes[0]);
 }
 
 struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
@@ -409,80 +410,19 @@ struct status *unreference_lost(struct ddl *d, const Sherd__V1__TableDesc *old,
     return NULL;
 }
 
-struct status *drop_index_users(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                const Sherd__V1__IndexDesc *ix, const char *what, bool cascade)
-{
-    for (size_t i = 0; i < t->n_referenced_by; i++) {
-        const Sherd__V1__TableDesc *by = catalog_table_by_id(d->catalog, t->referenced_by[i]);
-        for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
-            const Sherd__V1__ConstraintDesc *c = by->constraints[k];
-            if (c->ref_table_id != t->id || c->ref_index_id != ix->index_id || c->parent_oid != 0) {
-                continue;
-            }
-            if (!cascade) {
-                return status_hint(
-                    status_detail(status_sql(CONSTRAINT, "2BP01",
-                                             "cannot drop %s because other objects depend on it",
-                                             what),
-                                  "constraint %s on table %s depends on index %s", c->name,
-                                  by->name, ix->name),
-                    "Use DROP ... CASCADE to drop the dependent objects too.");
-            }
-            ddl_notice(d, "drop cascades to constraint %s on table %s", c->name, by->name);
-            ddl_compare(d, key_id4(d, "table/", t->id)); /* locks it */
-            TRY(ddl_run_text(d, arena_printf(d->a, "ALTER TABLE %s DROP CONSTRAINT %s",
-                                             table_ref(d, by), quoted(d, c->name))));
-        }
-    }
-    return NULL;
-}
-
-static struct status *drop_table_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
-                                            const char *name)
-{
-    Sherd__V1__TableDesc *t;
-    TRY(copy_table(d, old, &t));
-    size_t n = 0;
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        if (strcmp(t->constraints[i]->name, name) != 0) {
-            t->constraints[n++] = t->constraints[i];
-        }
-    }
-    t->n_constraints = n;
-    TRY(unreference_lost(d, old, t));
-    return commit_table(d, t);
-}
-
 static struct status *drop_constraint_command(struct ddl *d, const Sherd__V1__TableDesc *t,
                                               const PgQuery__AlterTableCmd *c)
 {
-    if (find_constraint(t, c->name) != NULL) {
-        return drop_table_constraint(d, t, c->name);
+    const Sherd__V1__ConstraintDesc *k = find_constraint(t, c->name);
+    if (k != NULL) {
+        return drop_objects(d, &(struct object_ref){OBJECT_CONSTRAINT, t->id, k->oid}, 1,
+                            c->behavior);
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (strcmp(t->indexes[i]->name, c->name) != 0 || !t->indexes[i]->constraint) {
-            continue;
+        if (strcmp(t->indexes[i]->name, c->name) == 0 && t->indexes[i]->constraint) {
+            return drop_objects(d, &(struct object_ref){OBJECT_KEY, t->id, t->indexes[i]->oid}, 1,
+                                c->behavior);
         }
-        TRY(drop_index_users(d, t, t->indexes[i],
-                             arena_printf(d->a, "constraint %s on table %s", c->name, t->name),
-                             c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
-        t = table_now(d, t->id);
-        if (t->indexes[i]->primary) {
-            TRY(views_drop_naming(d, t->id, SOURCE_KEY,
-                                  arena_printf(d->a, "constraint %s on table %s", c->name, t->name),
-                                  c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
-            return unkey(d, t);
-        }
-        Sherd__V1__TableDesc *next;
-        uint32_t id = t->indexes[i]->index_id;
-        TRY(copy_table(d, t, &next));
-        next->n_indexes--;
-        memmove(next->indexes + i, next->indexes + i + 1,
-                (next->n_indexes - i) * sizeof(*next->indexes));
-        ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, c->name));
-        TRY(commit_table(d, next));
-        schema_wipe(d->schema, t->id, id, id + 1);
-        return NULL;
     }
     if (c->missing_ok) {
         ddl_notice(d, "constraint \"%s\" of relation \"%s\" does not exist, skipping", c->name,

@@ -11,6 +11,11 @@ struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
                               Sherd__V1__TableDesc *t, size_t n, PgQuery__Node *const *options,
                               bool is_reset) STATUS_MUST_CHECK;
 
+/* rekey(), and then the co-locations that have waited for this key. */
+struct status *sharding_add_key(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                Sherd__V1__IndexDesc *pk) STATUS_MUST_CHECK;
+bool sharding_waits_for_key(struct ddl *d, const Sherd__V1__TableDesc *t);
+
 /* rewrite.c: pk takes the place of t's hidden key; its name is added to the change. */
 void rekey_descriptor(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk);
 /* Adds to the change: foreign keys follow the indexes of `old` to their new ids. */

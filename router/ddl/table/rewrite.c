@@ -234,6 +234,10 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                         .change = change_rows,
                         .ctx = &w};
     TRY(begin_fill(d, t, t->next_index_id, fresh->next_index_id, &fill.own));
+    if (fresh->colocate_with != 0) { /* an abort would not wipe the buckets of another table */
+        fill.own = d->x->txn;
+        d->has_rows = true;
+    }
     TRY(fill_indexes(d, &fill));
     return fill.own == NULL ? schema_settle(d->f, d->schema) : NULL;
 }
@@ -279,7 +283,9 @@ struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__In
 {
     Sherd__V1__TableDesc *fresh;
     bool is_beside = false, is_in_place;
-    TRY(ddl_hooks(d)->archive.move_is_possible(d, t) ? is_worth_moving(d, t, &is_beside) : NULL);
+    TRY(ddl_hooks(d)->archive.move_is_possible(d, t) && !sharding_waits_for_key(d, t)
+            ? is_worth_moving(d, t, &is_beside)
+            : NULL);
     TRY(key_is_in_place(d, &t, pk, is_beside, &is_in_place));
     TRY(copy_table(d, t, &fresh));
     rekey_descriptor(d, fresh, pk);

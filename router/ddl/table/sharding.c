@@ -18,6 +18,7 @@
 #include "analyze/analyze.h"
 #include "router_internal.h"
 
+#include "catalog/table_set.h"
 #include "metadata/buckets.h"
 
 #include <stdio.h>
@@ -29,7 +30,7 @@
 /* ---- WITH (...) ---- */
 
 struct option {
-    char text[160];
+    char text[272]; /* two quoted names */
     int64_t number;
 };
 
@@ -129,20 +130,21 @@ static const char *sharding_name(Sherd__V1__Sharding s)
 static struct status *near_table(struct ddl *d, const struct wanted *w,
                                  const Sherd__V1__TableDesc **out)
 {
-    char *schema = NULL, *name = w->colocate;
-    char *dot = strrchr(name, '.');
-    if (dot != NULL) {
-        schema = arena_strndup(d->a, name, (size_t)(dot - name));
-        name = dot + 1;
+    /* The name is taken as it is spelled, or else as SQL would read it, which is how it is shown. */
+    const char *dot = strrchr(w->colocate, '.'), *name = dot != NULL ? dot + 1 : w->colocate;
+    const char *schema =
+        dot != NULL ? arena_strndup(d->a, w->colocate, (size_t)(dot - w->colocate)) : NULL;
+    if (find_any_table(d, schema, name) == NULL && strchr(w->colocate, '"') != NULL) {
+        TRY(name_split(d->a, slice_str(w->colocate), &schema, &name));
     }
     const Sherd__V1__TableDesc *near;
     TRY(find_table(d, schema, name, false, &near));
-    const Sherd__V1__TableDesc *root =
-        near->colocate_with != 0 ? catalog_table_by_id(d->catalog, near->colocate_with) : NULL;
-    if (near->colocate_with != 0) {
+    const Sherd__V1__TableDesc *root = catalog_table_by_id(
+        d->catalog, near->colocate_with != 0 ? near->colocate_with : near->colocate_later_id);
+    if (root != NULL) {
         return status_hint(
             status_new(INVALID, "table \"%s\" is itself co-located with another", near->name),
-            "Use colocate_with = '%s'.", root != NULL ? root->name : "...");
+            "Use colocate_with = '%s'.", root->name);
     }
     if (w->has_sharding && w->sharding != SHERD__V1__SHARDING__SHARDING_HASH) {
         return status_hint(status_new(INVALID,
@@ -160,10 +162,6 @@ static struct status *near_table(struct ddl *d, const struct wanted *w,
                 : "Tables with sharding = 'hash' can be co-located with. Range-sharded tables "
                   "share "
                   "shards until they are split by size.");
-    }
-    if (near->hidden_primary_key) {
-        return status_hint(status_new(UNSUPPORTED, "table \"%s\" has no primary key", near->name),
-                           "Others can be co-located with a table that has one.");
     }
     if (near->indexes[0]->index_id != PRIMARY_INDEX_ID) {
         TRY(version_need(meta_version(d->router->meta), FEATURE_RESHARD));
@@ -293,11 +291,35 @@ static struct status *check_whole(struct ddl *d, const Sherd__V1__TableDesc *nea
     return NULL;
 }
 
+/* pg_dump creates all tables without their keys, and adds those after the rows. */
+static struct status *colocate_later(struct ddl *d, Sherd__V1__TableDesc *t,
+                                     const Sherd__V1__TableDesc *near)
+{
+    if (!t->hidden_primary_key) {
+        return status_hint(status_new(UNSUPPORTED, "table \"%s\" has no primary key", near->name),
+                           "Others can be co-located with a table that has one.");
+    }
+    t->sharding = SHERD__V1__SHARDING__SHARDING_HASH;
+    t->hash_buckets = near->hash_buckets;
+    if (!version_has(meta_version(d->router->meta), FEATURE_BOUND_DEFINITIONS)) {
+        ddl_notice(d, "table \"%s\" is not co-located: the upgrade of the cluster is not finished",
+                   t->name);
+        return NULL;
+    }
+    ddl_notice(d, "table \"%s\" will be co-located with table \"%s\" once both have a primary key",
+               t->name, near->name);
+    t->colocate_later_id = near->id;
+    return NULL;
+}
+
 struct status *sharding_colocate(struct ddl *d, Sherd__V1__TableDesc *t,
                                  const Sherd__V1__TableDesc *near)
 {
     if (near == NULL) {
         return NULL;
+    }
+    if (near->hidden_primary_key) {
+        return colocate_later(d, t, near);
     }
     const Sherd__V1__IndexDesc *key = t->indexes[0], *theirs = near->indexes[0];
     bool fits = !t->hidden_primary_key && key->n_columns >= theirs->n_columns;
@@ -328,6 +350,83 @@ struct status *sharding_colocate(struct ddl *d, Sherd__V1__TableDesc *t,
     t->colocate_index = theirs->index_id != PRIMARY_INDEX_ID ? theirs->index_id : 0;
     return ddl_touch(d, near);
 }
+
+/* ---- co-location that waits for primary keys ---- */
+
+struct waiting_search {
+    struct arena *a;
+    const Sherd__V1__TableDesc *table;
+    struct table_set found;
+};
+
+static bool see_waiting(void *ctx, const Sherd__V1__TableDesc *t)
+{
+    struct waiting_search *s = ctx;
+    if (t->colocate_later_id != 0 &&
+        (t->id == s->table->id || t->colocate_later_id == s->table->id)) {
+        table_set_add(&s->found, s->a, t);
+    }
+    return true;
+}
+
+/* t itself if it waits, or the tables that wait for t. */
+static struct table_set waiting_tables(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    struct waiting_search s = {.a = d->a, .table = t};
+    if (t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
+        catalog_each_table(d->catalog, see_waiting, &s);
+    }
+    return s.found;
+}
+
+bool sharding_waits_for_key(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    return waiting_tables(d, t).count > 0;
+}
+
+/* If the table does not fit any more, it keeps its key and stays where it is. */
+static struct status *colocate_now(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__TableDesc *near = catalog_table_by_id(d->catalog, t->colocate_later_id);
+    Sherd__V1__TableDesc *fresh;
+    if (t->hidden_primary_key || (near != NULL && near->hidden_primary_key)) {
+        return NULL;
+    }
+    TRY(copy_table(d, t, &fresh));
+    fresh->colocate_later_id = 0;
+    struct status *st =
+        near != NULL && near->sharding == SHERD__V1__SHARDING__SHARDING_HASH
+            ? sharding_colocate(d, fresh, near)
+            : status_new(INVALID, "the other table is gone or is no longer sharded by hash");
+    if (!status_is(st, STATUS_INVALID)) {
+        TRY(st);
+        return rewrite_table(d, t, fresh, NULL, 0);
+    }
+    env_notice(
+        &d->x->env,
+        status_sql(INVALID, "01000", "table \"%s\" is not co-located: %s", t->name, st->message),
+        "WARNING");
+    status_free(st);
+    return commit_table(d, fresh);
+}
+
+struct status *sharding_add_key(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                Sherd__V1__IndexDesc *pk)
+{
+    /* With this lock, the later of two transactions that add the two keys sees the earlier one. */
+    if (catalog_table_by_id(d->catalog, t->colocate_later_id) != NULL) {
+        ddl_compare(d, key_id4(d, "table/", t->colocate_later_id));
+    }
+    bool waits = sharding_waits_for_key(d, t);
+    TRY(rekey(d, t, pk));
+    struct table_set waiting = waits ? waiting_tables(d, t) : (struct table_set){0};
+    for (int i = 0; i < waiting.count; i++) {
+        TRY(colocate_now(d, table_now(d, waiting.tables[i]->id)));
+    }
+    return NULL;
+}
+
+/* ---- tables that are co-located with one ---- */
 
 struct find_dependent {
     uint32_t id;

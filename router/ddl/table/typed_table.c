@@ -117,7 +117,8 @@ struct status *typed_follow(struct ddl *d, const Sherd__V1__TypeDesc *type,
                             const PgQuery__AlterTableCmd *c, const PgQuery__RenameStmt *rename)
 {
     int n;
-    const Sherd__V1__TableDesc **users = type_tables(d, type, false, &n);
+    const Sherd__V1__TableDesc **users;
+    TRY(type_tables(d, type, &users, &n));
     ddl_compare(d, key_id4(d, "type/", type->id)); /* as it is before any table is waited for */
     type_forget_uses(d, type->id);
     for (int i = 0; i < n; i++) {

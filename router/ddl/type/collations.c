@@ -11,6 +11,7 @@
 #include "router_internal.h"
 #include "type.h"
 
+#include "ddl/drop_objects.h"
 #include "sql/collator.h"
 
 #include <strings.h>
@@ -239,6 +240,8 @@ struct status *collation_made(struct ddl *d, const PgQuery__Node *names,
 
 struct status *collation_drop(struct ddl *d, const PgQuery__DropStmt *s)
 {
+    struct object_ref *targets = ARENA_ARRAY(d->a, struct object_ref, s->n_objects);
+    int n = 0;
     d->tag = "DROP COLLATION";
     for (size_t i = 0; i < s->n_objects; i++) {
         const Sherd__V1__TypeDesc *t = NULL;
@@ -250,9 +253,9 @@ struct status *collation_drop(struct ddl *d, const PgQuery__DropStmt *s)
             continue;
         }
         TRY(st);
-        TRY(type_drop_one(d, t, s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+        targets[n++] = (struct object_ref){OBJECT_TYPE, t->id, type_desc_oid(t)};
     }
-    return NULL;
+    return drop_objects(d, targets, n, s->behavior);
 }
 
 /* ---- using one ---- */

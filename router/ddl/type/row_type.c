@@ -7,10 +7,9 @@
  */
 #include "row_type.h"
 
+#include "catalog/definition.h"
 #include "router_internal.h"
 #include "type.h"
-
-#include <stdlib.h>
 
 static const Sherd__V1__TypeDesc *row_desc(struct ddl *d, type_oid type)
 {
@@ -74,9 +73,9 @@ struct status *row_type_check_member(struct ddl *d, uint32_t id, type_oid type)
 struct search {
     struct ddl *d;
     const Sherd__V1__TypeDesc *type;
-    const char *field;                 /* or NULL */
     const Sherd__V1__TableDesc *table; /* found */
     const char *column;
+    struct status *st;
 };
 
 static const char *column_with(const struct search *s, const Sherd__V1__TableDesc *t)
@@ -113,143 +112,42 @@ struct status *row_type_refuse_stored(struct ddl *d, uint32_t id)
 
 /* ---- texts ---- */
 
-/* The next type that a text names ("#<oid>"), from *io_at on; 0: none. */
-static type_oid next_type(const char **io_at)
-{
-    for (const char *p = strstr(*io_at, "\"#"); p != NULL; p = strstr(p + 1, "\"#")) {
-        type_oid type = (type_oid)strtoul(p + 2, NULL, 10);
-        if (type_is_user(type)) {
-            *io_at = p + 1;
-            return type;
-        }
-    }
-    return 0;
-}
-
-static bool any_text(const Sherd__V1__TableDesc *t, bool (*fn)(void *ctx, const char *sql),
-                     void *ctx)
-{
-    bool found = fn(ctx, t->view_sql);
-    for (size_t i = 0; i < t->n_columns; i++) {
-        const Sherd__V1__ColumnDesc *c = t->columns[i];
-        found |= (!c->dropped || index_has_expr(t, c->ordinal)) &&
-                 (fn(ctx, c->generated_sql) || fn(ctx, c->default_sql));
-    }
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        found |= fn(ctx, t->constraints[i]->check_sql);
-    }
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        found |= fn(ctx, t->indexes[i]->where_sql);
-    }
-    return found;
-}
-
-static bool is_in_the_way(void *ctx, const char *sql)
+/* Queries know the fields as they were. Literals of a composite type follow it (type_respell()). */
+static struct status *refuse_if_spelled(void *ctx, const struct definition *def)
 {
     const struct search *s = ctx;
-    bool is_bound = sql == s->table->view_sql && s->table->n_sources > 0, is_named = false;
-    bool is_table = catalog_table_by_id(s->d->catalog, s->type->id) != NULL, is_built = false;
-    const char *at = sql;
-    for (type_oid type = next_type(&at); type != 0; type = next_type(&at)) {
-        bool is_meant = type_user_id(type) == s->type->id && !is_bound;
-        is_named |= is_meant;
-        is_built |= is_meant && (at - sql < 4 || strncmp(at - 4, "'::", 3) != 0);
+    bool is_table = catalog_table_by_id(s->d->catalog, s->type->id) != NULL;
+    bool is_spelled =
+        is_table && strstr(*def->sql, "'(") != NULL && column_with(s, def->table) != NULL;
+    struct id_scanner scanner = {.sql = *def->sql};
+    struct id_token token;
+    while (id_scanner_next(&scanner, &token)) {
+        const char *id = (const char *)token.text.data;
+        if (type_user_id(token.oid) == s->type->id && id[-1] == '#') {
+            is_spelled |= is_table || id - *def->sql < 5 || strncmp(id - 5, "'::\"#", 5) != 0;
+        }
     }
-    if (s->field == NULL && !is_table) { /* its literals follow it: type_respell() */
-        return is_built;
+    if (!is_spelled || def->sources != NULL) {
+        return NULL;
     }
-    if (s->field == NULL) {
-        return is_named ||
-               (!is_bound && strstr(sql, "'(") != NULL && column_with(s, s->table) != NULL);
-    }
-    struct ddl *d = s->d;
-    return !is_bound && strstr(sql, ").") != NULL &&
-           (is_named || column_with(s, s->table) != NULL) &&
-           (strstr(sql, arena_printf(d->a, ".%s", s->field)) != NULL ||
-            strstr(sql, arena_printf(d->a, ".%s", quoted(d, s->field))) != NULL);
+    return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                  "type %s cannot change because \"%s\" may read its values",
+                                  s->type->name, def->table->name),
+                       "Drop the constraint, default or index, and make it again.");
 }
 
 static bool see_texts(void *ctx, const Sherd__V1__TableDesc *t)
 {
     struct search *s = ctx;
-    s->table = t;
-    s->table = any_text(t, is_in_the_way, s) ? t : NULL;
-    return s->table == NULL;
-}
-
-struct status *row_type_refuse_named(struct ddl *d, uint32_t id, const char *field)
-{
-    struct search s = {.d = d, .type = catalog_type_by_id(d->catalog, id), .field = field};
-    if (s.type != NULL) {
-        catalog_each_table(d->catalog, see_texts, &s);
-    }
-    return s.table == NULL
-               ? NULL
-               : status_hint(status_sql(CONSTRAINT, "2BP01",
-                                        "type %s cannot change because \"%s\" may read its values",
-                                        s.type->name, s.table->name),
-                             "Drop the view, constraint, default or index, and make it again.");
+    s->st = definitions_each(&t->base, refuse_if_spelled, s);
+    return s->st == NULL;
 }
 
 struct status *row_type_refuse_spelled(struct ddl *d, uint32_t id)
 {
-    return row_type_refuse_named(d, id, NULL);
-}
-
-/* ---- DROP TABLE ---- */
-
-struct dropped { /* one pass over the catalog finds the few whose types are used */
-    struct ddl *d;
-    const struct table_set *all;
-    struct table_set used;
-};
-
-static void note_type(struct dropped *x, type_oid type)
-{
-    if (type_is_user(type) && table_set_has(x->all, type_user_id(type))) {
-        table_set_add(&x->used, x->d->a, catalog_table_by_id(x->d->catalog, type_user_id(type)));
+    struct search s = {.d = d, .type = catalog_type_by_id(d->catalog, id)};
+    if (s.type != NULL) {
+        catalog_each_table(d->catalog, see_texts, &s);
     }
-}
-
-static bool note_text(void *ctx, const char *sql)
-{
-    for (type_oid type = next_type(&sql); type != 0; type = next_type(&sql)) {
-        note_type(ctx, type);
-    }
-    return false;
-}
-
-static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
-{
-    for (size_t i = 0; i < t->n_columns; i++) {
-        note_type(ctx, t->columns[i]->type);
-    }
-    return !any_text(t, note_text, ctx);
-}
-
-static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
-{
-    note_type(ctx, t->base_type);
-    for (size_t i = 0; i < t->n_fields; i++) {
-        note_type(ctx, t->fields[i]->type);
-    }
-    return true;
-}
-
-struct status *row_types_drop(struct ddl *d, const struct table_set *x, bool cascade)
-{
-    struct dropped s = {.d = d, .all = x};
-    catalog_each_table(d->catalog, see_table, &s);
-    catalog_each_type(d->catalog, see_type, &s);
-    for (int i = 0; i < s.used.count; i++) {
-        const Sherd__V1__TableDesc *t = s.used.tables[i];
-        const Sherd__V1__TypeDesc *type = catalog_type_by_id(d->catalog, t->id);
-        TRY(type != NULL
-                ? type_drop_dependents(d, type, table_has_view(t) ? "view" : "table", x, cascade)
-                : NULL);
-    }
-    for (int i = 0; i < x->count; i++) {
-        type_forget_uses(d, x->tables[i]->id);
-    }
-    return NULL;
+    return s.st;
 }

@@ -64,9 +64,6 @@ struct status *domain_check_oid(struct ddl *d, const PgQuery__List *l,
 void type_note_use(struct ddl *d, type_oid type);
 /* The same for the descriptor under this key: of a type or an extension. */
 void object_note_use(struct ddl *d, struct slice key, uint32_t id);
-/* Drops what uses a member of it, or refuses (2BP01). */
-struct status *extension_drop_users(struct ddl *d, const Sherd__V1__ExtensionDesc *x,
-                                    bool cascade) STATUS_MUST_CHECK;
 /* The change rests on nobody's having begun to use the type, or table, meanwhile. */
 void type_forget_uses(struct ddl *d, uint32_t id);
 /* Every users' type that the tree names becomes "#<oid>" (type_token()), and is noted. */
@@ -78,9 +75,9 @@ bool default_is_none(const Sherd__V1__ColumnDesc *c, const PgQuery__Node *value)
 /* A plain literal becomes one of the column's type, when a user has made that. */
 char *type_default(struct ddl *d, const Sherd__V1__ColumnDesc *c, const PgQuery__Node *value,
                    char *sql);
-/* Tables and views with a column of the type, or (not columns_only) that name it, in the arena. */
-const Sherd__V1__TableDesc **type_tables(struct ddl *d, const Sherd__V1__TypeDesc *t,
-                                         bool columns_only, int *out_n);
+/* The tables and views that depend on the type, directly or through domains over it; in the arena. */
+struct status *type_tables(struct ddl *d, const Sherd__V1__TypeDesc *t,
+                           const Sherd__V1__TableDesc ***out, int *out_n) STATUS_MUST_CHECK;
 /* Before the enum or composite type is put: puts the tables, views and domains whose literals must
  * be written anew for it (type_literals.c). */
 struct status *type_respell(struct ddl *d, const Sherd__V1__TypeDesc *fresh) STATUS_MUST_CHECK;
@@ -89,10 +86,5 @@ bool domain_is_over(const struct catalog *c, type_oid domain, const Sherd__V1__T
 bool domain_refuses_null(const struct catalog *c, type_oid domain);
 /* DROP TYPE and DROP DOMAIN. */
 struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_MUST_CHECK;
-struct status *type_drop_one(struct ddl *d, const Sherd__V1__TypeDesc *t,
-                             bool cascade) STATUS_MUST_CHECK;
-/* Those of a schema that is dropped. */
-int types_in_schema(struct ddl *d, uint32_t schema);
-struct status *types_drop_schema(struct ddl *d, uint32_t schema) STATUS_MUST_CHECK;
 
 #endif

@@ -9,8 +9,9 @@
 #include "catalog/collation.h"
 #include "catalog/names.h"
 #include "collations.h"
+#include "ddl/binding.h"
+#include "ddl/drop_objects.h"
 #include "ddl/table/alter.h"
-#include "ddl/view/view.h"
 #include "router_internal.h"
 #include "row_type.h"
 
@@ -129,9 +130,17 @@ static struct status *retype_field(struct ddl *d, Sherd__V1__TypeDesc *t,
         return no_field(t, c->name);
     }
     TRY(row_type_refuse_stored(d, t->id));
-    TRY(row_type_refuse_named(d, t->id, c->name));
-    if (view_naming(d, t->id, (uint32_t)i) != NULL) {
-        return status_new(UNSUPPORTED, "cannot alter type of a column used by a view or rule");
+    struct dependency_list users;
+    TRY(dependencies_on(dependencies_in(&d->x->env), d->a,
+                        (struct object_ref){OBJECT_COLUMN, t->id, (uint32_t)i}, &users));
+    if (users.n > 0) {
+        struct object_ref user = users.v[0].dependent;
+        const char *use = user.class == OBJECT_RULE     ? "by a view or rule"
+                          : user.class == OBJECT_POLICY ? "in a policy definition"
+                                                        : "in an expression";
+        return status_detail(status_new(UNSUPPORTED, "cannot alter type of a column used %s", use),
+                             "%s depends on column \"%s\"",
+                             object_description(&d->x->env, d->a, user), c->name);
     }
     type_forget_uses(d, t->id);
     return field_type(d, t, c->def->column_def, t->fields[i]);
@@ -149,10 +158,7 @@ static struct status *drop_field(struct ddl *d, Sherd__V1__TypeDesc *t,
     if (i == t->n_fields) {
         return no_field(t, c->name);
     }
-    TRY(row_type_refuse_named(d, t->id, c->name));
-    TRY(views_drop_naming(d, t->id, (uint32_t)i,
-                          arena_printf(d->a, "column %s of composite type %s", c->name, t->name),
-                          c->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+    TRY(drop_dependents(d, (struct object_ref){OBJECT_COLUMN, t->id, (uint32_t)i}, c->behavior));
     t->fields[i]->dropped = true;
     return NULL;
 }
@@ -201,8 +207,9 @@ struct status *composite_rename_field(struct ddl *d, const PgQuery__RenameStmt *
     if (field_at(t, s->newname) < t->n_fields) {
         return field_exists(t, s->newname);
     }
-    TRY(row_type_refuse_named(d, t->id, s->subname));
     TRY(typed_follow(d, t, NULL, s));
+    TRY(field_follow_rename(d, (struct object_ref){OBJECT_COLUMN, t->id, (uint32_t)i}, s->newname,
+                            NULL));
     t->fields[i]->name = arena_strdup(d->a, s->newname);
     type_put(d, t);
     return ddl_apply(d);

@@ -195,7 +195,8 @@ static struct status *judge_rows(struct ddl *d, const Sherd__V1__TypeDesc *t,
                                  const Sherd__V1__ConstraintDesc *k)
 {
     int n;
-    const Sherd__V1__TableDesc **tables = type_tables(d, t, true, &n);
+    const Sherd__V1__TableDesc **tables;
+    TRY(type_tables(d, t, &tables, &n));
     TRY(row_type_refuse_stored(d, t->id));
     const char *sql = k != NULL ? arena_printf(d->a, "NOT (%s)", k->check_sql) : "value IS NULL";
     for (int i = 0; i < n; i++) {
@@ -223,7 +224,8 @@ static struct status *judge_rows(struct ddl *d, const Sherd__V1__TypeDesc *t,
 static struct status *change(struct ddl *d, const Sherd__V1__TypeDesc *t)
 {
     int n;
-    const Sherd__V1__TableDesc **tables = type_tables(d, t, true, &n);
+    const Sherd__V1__TableDesc **tables;
+    TRY(type_tables(d, t, &tables, &n));
     for (int i = 0; i < n; i++) {
         TRY(ddl_touch(d, tables[i]));
     }

@@ -14,9 +14,10 @@
 #include "ddl/table/alter.h"
 #include "router_internal.h"
 
-#include "analyze/domain.h"
+#include "analyze/uses.h"
 #include "analyze/view.h"
 #include "api/pb.h"
+#include "base/scoped.h"
 #include "base/turn.h"
 
 struct respelling {
@@ -84,40 +85,30 @@ static struct status *respelled(void *ctx, const struct literal *x, const char *
     return NULL;
 }
 
-static struct status *in_expr(struct respelling *r, const Sherd__V1__TableDesc *t, type_oid type,
-                              char **io_sql)
+/* A query knows the fields of a composite type as they were. */
+static struct status *in_definition(void *ctx, const struct definition *def)
 {
-    return literals_in_expr(r->d, t, type, respelled, r, io_sql);
+    SCOPED_ARENA(a);
+    struct respelling *r = ctx;
+    struct analyzed_definition found;
+    if (def->is_repeated || strchr(*def->sql, '\'') == NULL ||
+        (def->sources != NULL && r->fresh->n_labels == 0)) {
+        return NULL;
+    }
+    TRY(definition_analyze(&r->d->x->env, a, def, &found));
+    r->view = def->sources != NULL ? sources_as_view(a, *def->sources, *def->n_sources) : NULL;
+    return literals_rewrite(r->d, &found.literals, 0, respelled, r, def->sql);
 }
 
-static struct status *in_table(struct respelling *r, const Sherd__V1__TableDesc *old,
-                               Sherd__V1__TableDesc *t)
+static struct status *in_descriptor(struct respelling *r, const ProtobufCMessage *old, bool is_user)
 {
-    if (r->fresh->n_labels > 0) { /* a view knows fields as they were */
-        r->view = old;
-        TRY(literals_in_query(r->d, old, respelled, r, &t->view_sql));
-        r->view = NULL;
-    }
-    for (size_t i = 0; i < t->n_columns; i++) {
-        Sherd__V1__ColumnDesc *c = t->columns[i];
-        if (!c->dropped || index_has_expr(t, c->ordinal)) {
-            TRY(in_expr(r, old, c->type, &c->default_sql));
-            TRY(in_expr(r, old, c->type, &c->generated_sql));
-        }
-    }
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        TRY(in_expr(r, old, TYPE_BOOL, &t->constraints[i]->check_sql));
-    }
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        TRY(in_expr(r, old, TYPE_BOOL, &t->indexes[i]->where_sql));
-    }
-    for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
-        Sherd__V1__PartitionColumn *c = t->partition_key->columns[i];
-        TRY(in_expr(r, old, c->type, &c->sql));
-    }
-    for (size_t i = 0; i < t->n_policies; i++) {
-        TRY(literals_in_query(r->d, NULL, respelled, r, &t->policies[i]->using_sql));
-        TRY(literals_in_query(r->d, NULL, respelled, r, &t->policies[i]->check_sql));
+    ProtobufCMessage *copy;
+    TRY(turn_share(r->d->f));
+    TRY(pb_copy(old, r->d->a, (void **)&copy));
+    r->is_changed = is_user;
+    TRY(definitions_each(copy, in_definition, r));
+    if (r->is_changed) {
+        ddl_put_descriptor(r->d, copy);
     }
     return NULL;
 }
@@ -131,49 +122,25 @@ static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
     return true;
 }
 
-static struct status *in_domain(struct respelling *r, uint32_t id)
-{
-    Sherd__V1__TypeDesc *t;
-    TRY(turn_share(r->d->f));
-    TRY(pb_copy(catalog_type_by_id(r->d->catalog, id), r->d->a, (void **)&t));
-    const Sherd__V1__TableDesc *over = domain_as_table(r->d->a, t->base_type, t->typmod);
-    r->is_changed = false;
-    TRY(in_expr(r, over, t->base_type, &t->default_sql));
-    for (size_t i = 0; i < t->n_checks; i++) {
-        TRY(in_expr(r, over, TYPE_BOOL, &t->checks[i]->check_sql));
-    }
-    if (r->is_changed) {
-        type_put(r->d, t);
-    }
-    return NULL;
-}
-
 struct status *type_respell(struct ddl *d, const Sherd__V1__TypeDesc *fresh)
 {
     struct respelling r = {.d = d, .fresh = fresh};
     struct table_list all = tables_of(d->catalog, d->x->env.database_id, d->a);
     struct table_set users = {0}; /* of an enum: no router may go on with its old labels */
     int n;
-    const Sherd__V1__TableDesc **tables = type_tables(d, fresh, false, &n);
+    const Sherd__V1__TableDesc **tables;
+    TRY(type_tables(d, fresh, &tables, &n));
     for (int i = 0; i < n && fresh->n_labels > 0; i++) {
         table_set_add(&users, d->a, tables[i]);
     }
     for (int i = 0; i < all.n; i++) {
-        Sherd__V1__TableDesc *t;
-        r.is_changed = table_set_has(&users, all.v[i]->id);
-        TRY(turn_share(d->f));
-        TRY(pb_copy(all.v[i], d->a, (void **)&t));
-        TRY(in_table(&r, all.v[i], t));
-        if (r.is_changed) {
-            ddl_raise_version(d, t);
-            ddl_compare(d, key_id4(d, "table/", t->id));
-            ddl_put(d, key_id4(d, "table/", t->id), t);
-        }
+        TRY(in_descriptor(&r, &all.v[i]->base, table_set_has(&users, all.v[i]->id)));
     }
     struct status *st = NULL;
     catalog_each_type(d->catalog, see_domain, &r);
     for (size_t at = 0; at < r.domains.len && st == NULL; at += sizeof(uint32_t)) {
-        st = in_domain(&r, get_u32(r.domains.data + at));
+        uint32_t id = get_u32(r.domains.data + at);
+        st = in_descriptor(&r, &catalog_type_by_id(d->catalog, id)->base, false);
     }
     buf_deinit(&r.domains);
     return st;

@@ -1,9 +1,6 @@
 /*
- * Views: made, kept right when a table they read is renamed, and looked for when one is dropped.
- *
- * A view is kept as the text of its SELECT in which every table is written with its schema, so that
- * it means the same under any search path, and with its sources (analyze/view.h). Of a view without
- * sources, what it depends on is read off the text, and a rename of a table writes the text anew.
+ * CREATE VIEW. A view is kept as the text of its SELECT, in which every table is written with its
+ * schema, and with its sources (analyze/view.h).
  */
 #include "view.h"
 
@@ -13,10 +10,9 @@
 #include "analyze/view.h"
 
 #include "base/check.h"
-#include "ddl/type/collations.h"
+#include "ddl/binding.h"
 #include "ddl/extension.h"
-
-#include <ctype.h>
+#include "ddl/type/collations.h"
 
 /* ---- walking a parse tree ---- */
 
@@ -109,7 +105,6 @@ static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
     struct qualify *q = ctx;
     PgQuery__RangeVar *rv = (PgQuery__RangeVar *)m;
     extension_settle(q->d, m);
-    TRY(sequence_settle(q->d, m));
     if (is_a(m, &pg_query__res_target__descriptor)) {
         keep_name((PgQuery__ResTarget *)m, q->d);
     }
@@ -158,6 +153,13 @@ struct status *view_text_of(struct ddl *d, PgQuery__Node *query, char **out)
     TRY(tree_each(&query->base, qualify_table, &q));
     TRY(tree_each(&query->base, unqualify_locked, d->a));
     return deparse_statement(d, query, out);
+}
+
+struct status *view_bind(struct ddl *d, Sherd__V1__TableDesc *view, bool *out_temporary)
+{
+    struct definition query = {
+        .sql = &view->view_sql, .sources = &view->sources, .n_sources = &view->n_sources};
+    return query_bind(d, &query, FEATURE_BOUND_VIEWS, out_temporary);
 }
 
 static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, const char *sql,
@@ -304,157 +306,4 @@ struct status *ddl_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
     ddl_put(d, key_id4(d, "table/", id), t);
     ddl_compare(d, key_id4(d, "schema/", schema));
     return ddl_apply(d);
-}
-
-/* ---- what reads a table ---- */
-
-struct reads {
-    struct ddl *d;
-    const Sherd__V1__TableDesc *table;
-    const char *new_name, *new_schema; /* or NULL */
-    bool found;
-};
-
-static struct status *see_table(ProtobufCMessage *m, void *ctx)
-{
-    struct reads *r = ctx;
-    PgQuery__RangeVar *rv = (PgQuery__RangeVar *)m;
-    if (!is_a(m, &pg_query__range_var__descriptor) || strcmp(rv->relname, r->table->name) != 0) {
-        return NULL;
-    }
-    const Sherd__V1__SchemaDesc *s =
-        catalog_schema(r->d->catalog, r->table->database_id, slice_str(rv->schemaname));
-    if (s == NULL || s->id != r->table->schema_id) {
-        return NULL;
-    }
-    r->found = true;
-    if (r->new_schema != NULL) {
-        rv->schemaname = arena_strdup(r->d->a, r->new_schema);
-    }
-    if (r->new_name != NULL) {
-        if (rv->alias == NULL) { /* columns may be written with the old name before them */
-            rv->alias = ARENA_NEW(r->d->a, PgQuery__Alias);
-            pg_query__alias__init(rv->alias);
-            rv->alias->aliasname = rv->relname;
-        }
-        rv->relname = arena_strdup(r->d->a, r->new_name);
-    }
-    return NULL;
-}
-
-struct view_search {
-    struct ddl *d;
-    uint32_t database, id;
-    const char *name;
-    const Sherd__V1__TableDesc **views;
-    int n, cap;
-};
-
-static bool note_view(void *ctx, const Sherd__V1__TableDesc *t)
-{
-    struct view_search *w = ctx;
-    /* The name stands in the text of whoever reads it: most views are told apart without parsing.
-     */
-    if (t->database_id != w->database || t->view_sql == NULL ||
-        (t->n_sources > 0 ? view_source(t, w->id) == NULL : strstr(t->view_sql, w->name) == NULL)) {
-        return true;
-    }
-    if (w->n == w->cap) {
-        int cap = w->cap == 0 ? 8 : w->cap * 2;
-        const Sherd__V1__TableDesc **wider =
-            ARENA_ARRAY(w->d->a, const Sherd__V1__TableDesc *, cap);
-        if (w->n > 0) {
-            memcpy(wider, w->views, sizeof(*wider) * (size_t)w->n);
-        }
-        w->views = wider;
-        w->cap = cap;
-    }
-    w->views[w->n++] = t;
-    return true;
-}
-
-/* Parses the view and walks it; *out_sql (NULL: only look) is its new text when it reads the
- * table. */
-static struct status *walk_view(struct ddl *d, const Sherd__V1__TableDesc *view, struct reads *r,
-                                char **out_sql)
-{
-    struct parsed *p;
-    TRY(parse_sql(d->f, slice_str(view->view_sql), &p));
-    PgQuery__Node *n = (PgQuery__Node *)(uintptr_t)parsed_node(p, 0);
-    r->found = false;
-    struct status *st = tree_each(&n->base, see_table, r);
-    if (st == NULL && r->found && out_sql != NULL) {
-        st = deparse_statement(d, n, out_sql);
-    }
-    parsed_free(p);
-    return st;
-}
-
-struct status *views_of(struct ddl *d, const Sherd__V1__TableDesc *t,
-                        const Sherd__V1__TableDesc ***out, int *out_n)
-{
-    struct view_search w = {.d = d, .database = t->database_id, .id = t->id, .name = t->name};
-    catalog_each_table(d->catalog, note_view, &w);
-    int n = 0;
-    for (int i = 0; i < w.n; i++) {
-        struct reads r = {.d = d, .table = t, .found = w.views[i]->n_sources > 0};
-        TRY(r.found ? NULL : walk_view(d, w.views[i], &r, NULL));
-        if (r.found) {
-            w.views[n++] = w.views[i];
-        }
-    }
-    *out = w.views;
-    *out_n = n;
-    return NULL;
-}
-
-struct status *views_follow(struct ddl *d, const Sherd__V1__TableDesc *t, const char *new_name,
-                            const char *new_schema)
-{
-    const Sherd__V1__TableDesc **views;
-    int n;
-    TRY(views_of(d, t, &views, &n));
-    for (int i = 0; i < n; i++) {
-        struct reads r = {.d = d, .table = t, .new_name = new_name, .new_schema = new_schema};
-        Sherd__V1__TableDesc *next;
-        if (views[i]->n_sources > 0) {
-            continue;
-        }
-        TRY(copy_table(d, views[i], &next));
-        TRY(walk_view(d, views[i], &r, &next->view_sql));
-        ddl_raise_version(d, next);
-        ddl_compare(d, key_id4(d, "table/", next->id));
-        ddl_put(d, key_id4(d, "table/", next->id), next);
-    }
-    return NULL;
-}
-
-/* Whether `name` stands in the text as a word: may be too often, never too seldom. */
-static bool text_mentions(const char *sql, const char *name)
-{
-    size_t len = strlen(name);
-    for (const char *p = strstr(sql, name); p != NULL && len > 0; p = strstr(p + 1, name)) {
-        bool before = p > sql && (isalnum((unsigned char)p[-1]) || p[-1] == '_');
-        bool after = isalnum((unsigned char)p[len]) || p[len] == '_';
-        if (!before && !after) {
-            return true;
-        }
-    }
-    return false;
-}
-
-struct status *views_reading_column(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                    const char *column, const Sherd__V1__TableDesc **out_view)
-{
-    const Sherd__V1__TableDesc **views;
-    int n;
-    *out_view = view_naming(d, t->id, find_column(t, column)->ordinal);
-    TRY(views_of(d, t, &views, &n));
-    for (int i = 0; i < n && *out_view == NULL; i++) {
-        if (views[i]->n_sources == 0 && (text_mentions(views[i]->view_sql, column) ||
-                                         strchr(views[i]->view_sql, '*') != NULL)) {
-            *out_view = views[i];
-        }
-    }
-    return NULL;
 }

@@ -1,0 +1,185 @@
+/* See uses.h. */
+#include "uses.h"
+
+#include "domain.h"
+#include "view.h"
+
+#include "base/scoped.h"
+#include "base/turn.h"
+#include "catalog/extension.h"
+
+#define EXPRESSION_HEAD "SELECT "
+
+static void free_parsed(void *parsed)
+{
+    parsed_free(parsed);
+}
+
+static struct status *analyze_query_text(struct analyzer *z, struct analyzed_definition *out)
+{
+    struct block block;
+    TRY(analyze_select(z, NULL, out->tree->select_stmt, &block, NULL));
+    return analyze_unread_ctes(z);
+}
+
+static struct status *analyze_expression_text(const struct analyzer *z,
+                                              const struct definition *def,
+                                              struct analyzed_definition *out)
+{
+    const Sherd__V1__TableDesc *table = def->table;
+    if (table == NULL) {
+        table = domain_as_table(z->a, def->domain->base_type, def->domain->typmod);
+    }
+    if (out->tree->select_stmt->n_target_list != 1) {
+        return status_new(CORRUPT, "a stored text is not an expression");
+    }
+    out->tree = out->tree->select_stmt->target_list[0]->res_target->val;
+    TRY(analyze_table_node(z->f, z->env, table, out->tree, "definition", z->a, &out->value));
+    literal_note(&out->literals, out->value, def->type);
+    return NULL;
+}
+
+static struct status *analyze_text(struct analyzer *z, const struct definition *def,
+                                   const char *head, struct analyzed_definition *out)
+{
+    struct parsed *parsed = NULL;
+    TRY(parse_sql(z->f, slice_str(arena_printf(z->a, "%s%s", head, *def->sql)), &parsed));
+    arena_on_free(z->a, free_parsed, parsed);
+    PgQuery__Node *n = parsed_count(parsed) == 1 ? (PgQuery__Node *)parsed_node(parsed, 0) : NULL;
+    if (n == NULL || n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
+        return status_new(CORRUPT, "a stored text is not a query");
+    }
+    out->tree = n;
+    return def->sources != NULL ? analyze_query_text(z, out) : analyze_expression_text(z, def, out);
+}
+
+struct status *definition_analyze(const struct plan_env *env, struct arena *a,
+                                  const struct definition *def, struct analyzed_definition *out)
+{
+    bool is_query = def->sources != NULL;
+    const char *head = is_query ? "" : EXPRESSION_HEAD;
+    struct type_io io = catalog_io(env);
+    struct plan_env own = *env;
+    struct query q = {.arena = a};
+    struct analyzer z = {.q = &q, .a = a, .f = fiber_current(), .env = &own, .params_fixed = true};
+
+    TRY(turn_share_here());
+    *out = (struct analyzed_definition){.trace = trace_new(a, strlen(*def->sql)), .literals.a = a};
+    own.io = &io;
+    own.role = 0; /* The text may be that of another role. */
+    own.is_definition = true;
+    own.trace = out->trace;
+    own.literals = &out->literals;
+    own.view = is_query ? sources_as_view(a, *def->sources, *def->n_sources) : NULL;
+
+    struct status *st = analyze_text(&z, def, head, out);
+    for (int i = 0; i < out->literals.n; i++) {
+        out->literals.v[i].location -= (int)strlen(head);
+    }
+    out->is_valid = st == NULL;
+    if (status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
+        status_is(st, STATUS_LIMIT)) {
+        return st;
+    }
+    status_free(st);
+    return NULL;
+}
+
+/* ---- sources ---- */
+
+static Sherd__V1__ViewSource *source_new(const struct catalog *c, struct arena *a,
+                                         const struct trace_source *from)
+{
+    const Sherd__V1__TableDesc *table = catalog_table_by_id(c, from->id);
+    const Sherd__V1__TypeDesc *type = catalog_type_by_id(c, from->id);
+    Sherd__V1__ViewSource *s = ARENA_NEW(a, Sherd__V1__ViewSource);
+    sherd__v1__view_source__init(s);
+    s->id = from->id;
+    s->schema = arena_strdup(a, from->schema);
+    s->name = arena_strdup(a, from->name);
+    s->needs_key = from->needs_key;
+    if (table != NULL) {
+        s->n_columns = table->n_columns;
+    } else if (type != NULL) {
+        s->n_columns = type->n_fields;
+    }
+    s->columns = ARENA_ARRAY(a, char *, s->n_columns + 1);
+    s->used = ARENA_ARRAY(a, uint32_t, s->n_columns + 1);
+    for (uint32_t i = 0; i < s->n_columns; i++) {
+        const char *name = NULL;
+        if (table == NULL) {
+            name = view_field(NULL, type, i);
+        } else if (column_is_visible(table, table->columns[i])) {
+            name = table->columns[i]->name;
+        }
+        s->columns[i] = arena_strdup(a, name != NULL ? name : "");
+        if (from->used[i]) {
+            s->used[s->n_used++] = i;
+        }
+    }
+    return s;
+}
+
+Sherd__V1__ViewSource **trace_sources(const struct catalog *c, struct arena *a,
+                                      const struct trace *trace, size_t *out_n)
+{
+    size_t n = 0;
+    for (const struct trace_source *s = trace->sources; s != NULL; s = s->next) {
+        n++;
+    }
+    Sherd__V1__ViewSource **sources = ARENA_ARRAY(a, Sherd__V1__ViewSource *, n + 1);
+    *out_n = 0;
+    for (const struct trace_source *s = trace->sources; s != NULL; s = s->next) {
+        sources[(*out_n)++] = source_new(c, a, s);
+    }
+    return sources;
+}
+
+/* ---- the reader of the dependency walker ---- */
+
+struct column_report {
+    uint32_t table_id;
+    object_visit fn;
+    void *ctx;
+};
+
+static void report_column(void *ctx, int var)
+{
+    const struct column_report *r = ctx;
+    r->fn(r->ctx, (struct object_ref){OBJECT_COLUMN, r->table_id, (uint32_t)var});
+}
+
+static struct status *read_definition(const struct plan_env *env, const struct definition *def,
+                                      object_visit fn, void *ctx)
+{
+    SCOPED_ARENA(a);
+    struct analyzed_definition found;
+    size_t n = 0;
+    TRY(definition_analyze(env, a, def, &found));
+
+    if (found.value != NULL && def->table != NULL) {
+        expr_vars(found.value, report_column, &(struct column_report){def->table->id, fn, ctx});
+    }
+    Sherd__V1__ViewSource **sources = trace_sources(env->catalog, a, found.trace, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (sources[i]->n_used == 0 && sources[i]->name[0] != '\0') {
+            fn(ctx, (struct object_ref){OBJECT_RELATION, sources[i]->id, 0});
+        }
+        for (size_t k = 0; k < sources[i]->n_used; k++) {
+            fn(ctx, (struct object_ref){OBJECT_COLUMN, sources[i]->id, sources[i]->used[k]});
+        }
+    }
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        const Sherd__V1__ExtensionDesc *x =
+            (found.trace->extensions & EXTENSION_BIT(e)) != 0 ? extension_desc(env, e) : NULL;
+        if (x != NULL) {
+            fn(ctx, (struct object_ref){OBJECT_EXTENSION, x->id, 0});
+        }
+    }
+    return NULL;
+}
+
+struct dependency_source dependencies_in(const struct plan_env *env)
+{
+    return (struct dependency_source){env, read_definition};
+}

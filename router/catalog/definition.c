@@ -1,0 +1,236 @@
+/* Where descriptors store SQL text, and where ids stand in such a text. See definition.h. */
+#include "definition.h"
+
+#include <stdlib.h>
+
+#define DIGITS "0123456789"
+
+/* ---- the definitions of a descriptor ---- */
+
+struct visit {
+    struct definition common;
+    uint32_t id;
+    definition_visit fn;
+    void *ctx;
+};
+
+static struct status *visit_text(const struct visit *v, enum object_class class, uint32_t part,
+                                 char **sql, type_oid type)
+{
+    if (*sql == NULL || (*sql)[0] == '\0') {
+        return NULL;
+    }
+    struct definition def = v->common;
+    def.owner = (struct object_ref){class, v->id, part};
+    def.sql = sql;
+    def.type = type;
+    return v->fn(v->ctx, &def);
+}
+
+static struct status *visit_query(struct visit v, enum object_class class, uint32_t part,
+                                  char **sql, Sherd__V1__ViewSource ***sources, size_t *n_sources)
+{
+    v.common.sources = sources;
+    v.common.n_sources = n_sources;
+    return visit_text(&v, class, part, sql, 0);
+}
+
+/* Whether a key before key `column` of index `index` is the same column. */
+static bool is_earlier_key(const Sherd__V1__TableDesc *t, size_t index, size_t column)
+{
+    uint32_t ordinal = t->indexes[index]->columns[column]->ordinal;
+    for (size_t i = 0; i <= index; i++) {
+        for (size_t k = 0; k < (i < index ? t->indexes[i]->n_columns : column); k++) {
+            if (t->indexes[i]->columns[k]->ordinal == ordinal) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static struct status *visit_index(struct visit v, const Sherd__V1__TableDesc *t, size_t index)
+{
+    Sherd__V1__IndexDesc *ix = t->indexes[index];
+    TRY(visit_text(&v, OBJECT_INDEX, ix->oid, &ix->where_sql, TYPE_BOOL));
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
+        if (c->is_virtual) {
+            v.common.is_repeated = is_earlier_key(t, index, i);
+            TRY(visit_text(&v, OBJECT_INDEX, ix->oid, &c->generated_sql, c->type));
+        }
+    }
+    return NULL;
+}
+
+static struct status *visit_checks(const struct visit *v, Sherd__V1__ConstraintDesc **checks,
+                                   size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        TRY(visit_text(v, OBJECT_CONSTRAINT, checks[i]->oid, &checks[i]->check_sql, TYPE_BOOL));
+    }
+    return NULL;
+}
+
+static struct status *visit_table(const struct visit *v, Sherd__V1__TableDesc *t)
+{
+    TRY(visit_query(*v, OBJECT_RULE, 0, &t->view_sql, &t->sources, &t->n_sources));
+    for (size_t i = 0; i < t->n_columns; i++) {
+        Sherd__V1__ColumnDesc *c = t->columns[i];
+        if (!c->dropped && c->has_default && c->identity == 0) {
+            TRY(visit_text(v, OBJECT_DEFAULT, c->ordinal, &c->default_sql, c->type));
+        }
+        if (!c->dropped) {
+            TRY(visit_text(v, OBJECT_DEFAULT, c->ordinal, &c->generated_sql, c->type));
+        }
+    }
+    TRY(visit_checks(v, t->constraints, t->n_constraints));
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        TRY(visit_index(*v, t, i));
+    }
+    for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
+        Sherd__V1__PartitionColumn *c = t->partition_key->columns[i];
+        TRY(visit_text(v, OBJECT_RELATION, 0, &c->sql, c->type));
+    }
+    for (size_t i = 0; i < t->n_policies; i++) {
+        Sherd__V1__PolicyDesc *p = t->policies[i];
+        TRY(visit_query(*v, OBJECT_POLICY, p->oid, &p->using_sql, &p->using_sources,
+                        &p->n_using_sources));
+        TRY(visit_query(*v, OBJECT_POLICY, p->oid, &p->check_sql, &p->check_sources,
+                        &p->n_check_sources));
+    }
+    return NULL;
+}
+
+struct status *definitions_each(const ProtobufCMessage *descriptor, definition_visit fn, void *ctx)
+{
+    if (descriptor->descriptor == &sherd__v1__table_desc__descriptor) {
+        Sherd__V1__TableDesc *t = (Sherd__V1__TableDesc *)descriptor;
+        return visit_table(&(struct visit){{.table = t}, t->id, fn, ctx}, t);
+    }
+    Sherd__V1__TypeDesc *t = (Sherd__V1__TypeDesc *)descriptor;
+    struct visit v = {{.domain = t}, t->id, fn, ctx};
+    TRY(visit_text(&v, OBJECT_TYPE, type_user(USER_DOMAIN, t->id), &t->default_sql, t->base_type));
+    return visit_checks(&v, t->checks, t->n_checks);
+}
+
+bool definition_is_unbound(const struct definition *def)
+{
+    return def->sources != NULL && *def->n_sources == 0 && strstr(*def->sql, " FROM ") != NULL;
+}
+
+const Sherd__V1__TableDesc *sources_as_view(struct arena *a, Sherd__V1__ViewSource **sources,
+                                            size_t n)
+{
+    Sherd__V1__TableDesc *view = ARENA_NEW(a, Sherd__V1__TableDesc);
+    sherd__v1__table_desc__init(view);
+    view->sources = sources;
+    view->n_sources = n;
+    return view;
+}
+
+/* ---- ids in a text ---- */
+
+static bool skip_prefix(const char **io_text, const char *prefix)
+{
+    bool has_it = strncmp(*io_text, prefix, strlen(prefix)) == 0;
+    *io_text += has_it ? strlen(prefix) : 0;
+    return has_it;
+}
+
+static bool follows(const char *sql, size_t at, const char *word)
+{
+    return at >= strlen(word) && memcmp(sql + at - strlen(word), word, strlen(word)) == 0;
+}
+
+/* Whether the literal between the quotes at `open` and `close` holds ids, and of which class. */
+static bool is_id_literal(const char *sql, size_t open, size_t close, enum object_class *out)
+{
+    const char *cast = sql + close + 1;
+    if (open + 1 + strspn(sql + open + 1, DIGITS "{,}NUL") != close) {
+        return false;
+    }
+    *out = OBJECT_RELATION;
+    if (!skip_prefix(&cast, "::")) { /* Earlier releases left the cast out here. */
+        return follows(sql, open, "nextval(") || follows(sql, open, "currval(") ||
+               follows(sql, open, "setval(");
+    }
+    skip_prefix(&cast, "pg_catalog.");
+    if (skip_prefix(&cast, "regtype")) {
+        *out = OBJECT_TYPE;
+    } else if (skip_prefix(&cast, "regnamespace")) {
+        *out = OBJECT_SCHEMA;
+    } else {
+        return skip_prefix(&cast, "regclass");
+    }
+    return true;
+}
+
+static struct id_token number_token(enum object_class class, const char *digits)
+{
+    return (struct id_token){class, slice_make(digits, strspn(digits, DIGITS)),
+                             (uint32_t)strtoul(digits, NULL, 10),
+                             digits[-1] == '{' || digits[-1] == ','};
+}
+
+static bool next_in_list(struct id_scanner *s, struct id_token *out)
+{
+    s->at += strcspn(s->sql + s->at, DIGITS "'");
+    if (s->at == s->list_end) {
+        s->at++;
+        s->list_end = 0;
+        return false;
+    }
+    *out = number_token(s->class, s->sql + s->at);
+    s->at += out->text.len;
+    return true;
+}
+
+/* Whether the quoted name between `open` and `close` stands for a type or an extension. */
+static bool is_id_name(const char *open, const char *close, struct id_token *out)
+{
+    if (open[1] != '#') {
+        return false;
+    }
+    *out = number_token(OBJECT_TYPE, open + 2);
+    if (out->text.len > 0) {
+        return open + 2 + out->text.len == close && type_is_user(out->oid);
+    }
+    *out = (struct id_token){OBJECT_EXTENSION, slice_make(open + 2, (size_t)(close - open - 2)), 0,
+                             false};
+    return close[1] == '.';
+}
+
+/* A doubled quote continues the name or the literal. Returns NULL if it is not closed. */
+static const char *closing_quote(const char *open)
+{
+    const char *close = strchr(open + 1, *open);
+    while (close != NULL && close[1] == *open) {
+        close = strchr(close + 2, *open);
+    }
+    return close;
+}
+
+bool id_scanner_next(struct id_scanner *s, struct id_token *out)
+{
+    for (;;) {
+        if (s->list_end != 0 && next_in_list(s, out)) {
+            return true;
+        }
+        const char *open = strpbrk(s->sql + s->at, "'\"");
+        const char *close = open != NULL ? closing_quote(open) : NULL;
+        if (close == NULL) {
+            return false;
+        }
+        size_t first = (size_t)(open - s->sql);
+        size_t last = (size_t)(close - s->sql);
+        s->at = last + 1;
+        if (*open == '"' && is_id_name(open, close, out)) {
+            return true;
+        }
+        if (*open == '\'' && is_id_literal(s->sql, first, last, &s->class)) {
+            s->at = first + 1;
+            s->list_end = last;
+        }
+    }
+}

@@ -1,0 +1,464 @@
+/* Reads the dependencies of each kind of descriptor. See dependency.h. */
+#include "dependency.h"
+
+#include "extension.h"
+#include "names.h"
+#include "opclass.h"
+#include "table.h"
+
+#include "base/scoped.h"
+
+static bool is_wanted(const struct dependency_walk *w, uint32_t id)
+{
+    return w->is_wanted == NULL || w->is_wanted(w->ctx, id);
+}
+
+static void emit(const struct dependency_walk *w, struct object_ref dependent,
+                 struct object_ref referenced, enum dependency_kind kind)
+{
+    if (referenced.id != 0 && is_wanted(w, referenced.id)) {
+        w->visit(w->ctx, &(struct dependency){dependent, referenced, kind});
+    }
+}
+
+static struct object_ref relation_ref(uint32_t id)
+{
+    return (struct object_ref){OBJECT_RELATION, id, 0};
+}
+
+static struct object_ref schema_ref(uint32_t id)
+{
+    return (struct object_ref){OBJECT_SCHEMA, id, 0};
+}
+
+static struct object_ref column_ref(uint32_t id, uint32_t ordinal)
+{
+    return (struct object_ref){OBJECT_COLUMN, id, ordinal};
+}
+
+/* Its id is 0 if the database does not have the extension. */
+static struct object_ref extension_ref(const struct dependency_walk *w, enum extension e)
+{
+    const Sherd__V1__ExtensionDesc *x = extension_desc(w->source.env, e);
+    return (struct object_ref){OBJECT_EXTENSION, x != NULL ? x->id : 0, 0};
+}
+
+/* Of a type or a collation. Its id is 0 if that is built in. */
+static struct object_ref type_ref(const struct dependency_walk *w, type_oid oid)
+{
+    if (type_is_user(oid)) {
+        return (struct object_ref){OBJECT_TYPE, type_user_id(oid), oid};
+    }
+    return extension_ref(w, w->wants_extensions ? extension_of(oid) : EXTENSION_NONE);
+}
+
+/* ---- definitions ---- */
+
+/* The objects that one definition uses, each once. */
+struct uses {
+    const struct dependency_walk *w;
+    const struct definition *def;
+    struct buf seen; /* of struct object_ref */
+    bool reads_own_column;
+};
+
+static void see_use(void *ctx, struct object_ref object)
+{
+    struct uses *u = ctx;
+    struct object_ref owner = u->def->owner;
+    bool is_own_column = object.class == OBJECT_COLUMN && object.id == owner.id;
+    u->reads_own_column |= is_own_column;
+    if (!is_wanted(u->w, object.id)) {
+        return;
+    }
+    for (size_t at = 0; at < u->seen.len; at += sizeof(object)) {
+        if (memcmp(u->seen.data + at, &object, sizeof(object)) == 0) {
+            return;
+        }
+    }
+    buf_put(&u->seen, &object, sizeof(object));
+
+    if (is_own_column && (owner.class == OBJECT_INDEX || owner.class == OBJECT_CONSTRAINT)) {
+        emit(u->w, owner, object, DEPENDS_AUTO);
+    }
+    if (is_own_column && owner.class == OBJECT_RELATION) { /* a partition key */
+        emit(u->w, owner, object, DEPENDS_UNLISTED);
+    } else if (!is_own_column || owner.class != OBJECT_INDEX) {
+        emit(u->w, owner, object, DEPENDS_NORMAL);
+    }
+}
+
+static void see_token(struct uses *u, const struct id_token *token)
+{
+    const struct plan_env *env = u->w->source.env;
+    struct relation r;
+    if (token->class == OBJECT_TYPE) {
+        see_use(u, type_ref(u->w, token->oid));
+    } else if (token->class == OBJECT_SCHEMA) {
+        if (catalog_schema_by_id(env->catalog, token->oid) != NULL) {
+            see_use(u, schema_ref(token->oid));
+        }
+    } else if (token->class == OBJECT_EXTENSION) {
+        SCOPED_ARENA(a);
+        const char *name = arena_strndup(a, token->text.data, token->text.len);
+        see_use(u, extension_ref(u->w, extension_named(name)));
+    } else if (relation_by_oid(env->catalog, env->database_id, token->oid, NULL, &r) &&
+               r.system == NULL) {
+        see_use(u, r.index != NULL ? (struct object_ref){OBJECT_INDEX, r.table->id, token->oid}
+                                   : relation_ref(token->oid));
+    }
+}
+
+static void see_source(struct uses *u, const Sherd__V1__ViewSource *s)
+{
+    const struct catalog *c = u->w->source.env->catalog;
+    if (!is_wanted(u->w, s->id)) {
+        return;
+    }
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, s->id);
+    if (t != NULL && s->needs_key) {
+        see_use(u, (struct object_ref){OBJECT_KEY, t->id, t->indexes[0]->oid});
+    }
+    if (s->n_used == 0) {
+        bool is_type = t == NULL && catalog_type_by_id(c, s->id) != NULL;
+        see_use(u, is_type ? type_ref(u->w, type_user(USER_ROW, s->id)) : relation_ref(s->id));
+    }
+    for (size_t i = 0; i < s->n_used; i++) {
+        see_use(u, column_ref(s->id, s->used[i]));
+    }
+}
+
+static bool is_generation(const struct definition *def)
+{
+    return def->owner.class == OBJECT_DEFAULT &&
+           def->sql == &def->table->columns[def->owner.part]->generated_sql;
+}
+
+static bool needs_analysis(const struct dependency_walk *w, const struct definition *def)
+{
+    if (w->wants_extensions) {
+        return true;
+    }
+    if (def->sources != NULL) {
+        return definition_is_unbound(def);
+    }
+    bool has_columns =
+        def->table != NULL && (def->owner.class != OBJECT_DEFAULT || is_generation(def));
+    bool has_fields = strstr(*def->sql, ").") != NULL || strstr(*def->sql, "].") != NULL;
+    return w->wants_columns && (has_fields || (has_columns && is_wanted(w, def->owner.id)));
+}
+
+/* How a definition belongs to the object that has it. */
+static void emit_owner(const struct uses *u)
+{
+    struct object_ref owner = u->def->owner;
+    if (owner.class == OBJECT_DEFAULT) {
+        emit(u->w, owner, column_ref(owner.id, owner.part),
+             is_generation(u->def) ? DEPENDS_INTERNAL : DEPENDS_AUTO);
+    } else if (owner.class == OBJECT_RULE) {
+        emit(u->w, owner, relation_ref(owner.id), DEPENDS_INTERNAL);
+    } else if (owner.class == OBJECT_CONSTRAINT && u->def->domain != NULL) {
+        emit(u->w, owner, type_ref(u->w, type_desc_oid(u->def->domain)), DEPENDS_AUTO);
+    } else if (owner.class == OBJECT_CONSTRAINT && !u->reads_own_column) {
+        emit(u->w, owner, relation_ref(owner.id), DEPENDS_AUTO);
+    }
+}
+
+static struct status *of_definition(void *ctx, const struct definition *def)
+{
+    const struct dependency_walk *w = ctx;
+    struct uses u = {.w = w, .def = def};
+    struct id_scanner scanner = {.sql = *def->sql};
+    struct id_token token;
+    struct status *st = NULL;
+
+    for (size_t i = 0; def->sources != NULL && i < *def->n_sources; i++) {
+        see_source(&u, (*def->sources)[i]);
+    }
+    while (id_scanner_next(&scanner, &token)) {
+        if (!token.is_element) { /* As in PostgreSQL, an array may outlive what it names. */
+            see_token(&u, &token);
+        }
+    }
+    if (def->owner.class == OBJECT_DEFAULT) { /* The first release wrote the sequence's name. */
+        see_use(&u, relation_ref((uint32_t)def->table->columns[def->owner.part]->sequence_id));
+    }
+    if (needs_analysis(w, def)) {
+        st = w->source.reader(w->source.env, def, see_use, &u);
+    }
+    emit_owner(&u);
+    buf_deinit(&u.seen);
+    return st;
+}
+
+/* ---- tables and views ---- */
+
+static void of_column(const struct dependency_walk *w, const Sherd__V1__TableDesc *t,
+                      const Sherd__V1__ColumnDesc *c)
+{
+    struct object_ref self = column_ref(t->id, c->ordinal);
+    emit(w, self, type_ref(w, c->domain != 0 ? c->domain : c->type), DEPENDS_NORMAL);
+    if (type_is_user(c->collation)) {
+        emit(w, self, type_ref(w, c->collation), DEPENDS_NORMAL);
+    }
+}
+
+static void of_index(const struct dependency_walk *w, const Sherd__V1__TableDesc *t,
+                     const Sherd__V1__IndexDesc *ix)
+{
+    struct object_ref index = {OBJECT_INDEX, t->id, ix->oid};
+    struct object_ref holder = index;
+    bool has_column = false;
+    if (ix->parent_oid != 0) {
+        emit(w, index, (struct object_ref){OBJECT_INDEX, t->parent_id, ix->parent_oid},
+             DEPENDS_PARTITION_INDEX);
+        emit(w, index, relation_ref(t->id), DEPENDS_PARTITION_TABLE);
+    }
+    if (ix->primary || ix->constraint) {
+        holder.class = OBJECT_KEY;
+        emit(w, index, holder, DEPENDS_INTERNAL);
+    }
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        const Sherd__V1__IndexColumn *key = ix->columns[i];
+        if (!t->columns[key->ordinal]->is_virtual) {
+            emit(w, holder, column_ref(t->id, key->ordinal), DEPENDS_AUTO);
+            has_column = true;
+        }
+        if (type_is_user(key->collation)) {
+            emit(w, index, type_ref(w, key->collation), DEPENDS_NORMAL);
+        }
+        if (w->wants_extensions) {
+            emit(w, index, extension_ref(w, extension_of_class(t, ix, i)), DEPENDS_NORMAL);
+        }
+    }
+    for (size_t i = 0; i < ix->n_included; i++) {
+        emit(w, holder, column_ref(t->id, ix->included[i]), DEPENDS_AUTO);
+    }
+    if (!has_column) {
+        emit(w, holder, relation_ref(t->id), DEPENDS_AUTO);
+    }
+}
+
+static void of_foreign_key(const struct dependency_walk *w, const Sherd__V1__TableDesc *t,
+                           const Sherd__V1__ConstraintDesc *k)
+{
+    struct object_ref self = {OBJECT_CONSTRAINT, t->id, k->oid};
+    const Sherd__V1__TableDesc *target =
+        catalog_table_by_id(w->source.env->catalog, k->ref_table_id);
+    const Sherd__V1__IndexDesc *key = target != NULL ? table_index(target, k->ref_index_id) : NULL;
+    for (size_t i = 0; i < k->n_ordinals; i++) {
+        emit(w, self, column_ref(t->id, k->ordinals[i]), DEPENDS_AUTO);
+        if (target != NULL) {
+            emit(w, self, column_ref(target->id, k->ref_ordinals[i]), DEPENDS_NORMAL);
+        }
+    }
+    if (key != NULL) {
+        emit(w, self, (struct object_ref){OBJECT_INDEX, target->id, key->oid}, DEPENDS_NORMAL);
+    }
+}
+
+/* A foreign key to a partitioned table depends on the rows of each partition. */
+static void on_partition(const struct dependency_walk *w, const Sherd__V1__TableDesc *partition)
+{
+    const struct catalog *c = w->source.env->catalog;
+    for (const Sherd__V1__TableDesc *above = catalog_table_by_id(c, partition->parent_id);
+         above != NULL; above = catalog_table_by_id(c, above->parent_id)) {
+        for (size_t i = 0; i < above->n_referenced_by; i++) {
+            const Sherd__V1__TableDesc *by = catalog_table_by_id(c, above->referenced_by[i]);
+            for (size_t k = 0; by != NULL && k < by->n_constraints; k++) {
+                if (by->constraints[k]->ref_table_id == above->id) {
+                    emit(w, (struct object_ref){OBJECT_CONSTRAINT, by->id, by->constraints[k]->oid},
+                         relation_ref(partition->id), DEPENDS_UNLISTED);
+                }
+            }
+        }
+    }
+}
+
+static void of_table(const struct dependency_walk *w, const Sherd__V1__TableDesc *t)
+{
+    struct object_ref self = relation_ref(t->id);
+    emit(w, self, schema_ref(t->schema_id), DEPENDS_NORMAL);
+    emit(w, self, relation_ref(t->parent_id), DEPENDS_AUTO);
+    emit(w, self, relation_ref(t->colocate_with), DEPENDS_COLOCATED);
+    if (catalog_table_by_id(w->source.env->catalog, t->colocate_later_id) != NULL) {
+        emit(w, self, relation_ref(t->colocate_later_id), DEPENDS_COLOCATED);
+    }
+    if (t->of_type != 0) {
+        emit(w, self, type_ref(w, t->of_type), DEPENDS_NORMAL);
+    }
+    for (size_t i = 0; i < t->n_inherits; i++) {
+        emit(w, self, relation_ref(t->inherits[i]), DEPENDS_NORMAL);
+    }
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (column_is_visible(t, t->columns[i])) {
+            of_column(w, t, t->columns[i]);
+        }
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (index_is_visible(t, t->indexes[i])) {
+            of_index(w, t, t->indexes[i]);
+        }
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (t->constraints[i]->ref_table_id != 0) {
+            of_foreign_key(w, t, t->constraints[i]);
+        }
+    }
+    for (size_t i = 0; i < t->n_policies; i++) {
+        emit(w, (struct object_ref){OBJECT_POLICY, t->id, t->policies[i]->oid}, self, DEPENDS_AUTO);
+    }
+    for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
+        const Sherd__V1__PartitionColumn *key = t->partition_key->columns[i];
+        emit(w, self, type_ref(w, key->type), DEPENDS_UNLISTED);
+        if (type_is_user(key->collation)) {
+            emit(w, self, type_ref(w, key->collation), DEPENDS_NORMAL);
+        }
+    }
+    if (t->parent_id != 0 && is_wanted(w, t->id)) {
+        on_partition(w, t);
+    }
+}
+
+/* ---- other descriptors ---- */
+
+static void of_sequence(const struct dependency_walk *w, const Sherd__V1__SequenceDesc *q)
+{
+    struct object_ref self = relation_ref((uint32_t)q->id);
+    emit(w, self, schema_ref(q->schema_id), DEPENDS_NORMAL);
+    if (q->owner_table == 0 || !is_wanted(w, q->owner_table)) {
+        return;
+    }
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(w->source.env->catalog, q->owner_table);
+    if (t != NULL && q->owner_ordinal < t->n_columns) {
+        emit(w, self, column_ref(t->id, q->owner_ordinal),
+             t->columns[q->owner_ordinal]->identity != 0 ? DEPENDS_INTERNAL : DEPENDS_AUTO);
+    }
+}
+
+static void of_type(const struct dependency_walk *w, const Sherd__V1__TypeDesc *t)
+{
+    type_oid oid = type_desc_oid(t);
+    struct object_ref self = type_ref(w, oid);
+    emit(w, self, schema_ref(t->schema_id), DEPENDS_NORMAL);
+    if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_MULTIRANGE) {
+        emit(w, self, type_ref(w, range_single(oid)), DEPENDS_INTERNAL);
+    }
+    if (t->base_type != 0) {
+        emit(w, self, type_ref(w, t->below != 0 ? t->below : t->base_type), DEPENDS_NORMAL);
+    }
+    if (type_is_user(t->collation)) {
+        emit(w, self, type_ref(w, t->collation), DEPENDS_NORMAL);
+    }
+    for (uint32_t i = 0; i < t->n_fields; i++) {
+        const Sherd__V1__TypeField *f = t->fields[i];
+        if (!f->dropped) {
+            emit(w, column_ref(t->id, i), type_ref(w, f->domain != 0 ? f->domain : f->type),
+                 DEPENDS_NORMAL);
+        }
+    }
+}
+
+struct status *dependencies_of(const struct dependency_walk *w, const ProtobufCMessage *descriptor)
+{
+    if (descriptor->descriptor == &sherd__v1__sequence_desc__descriptor) {
+        of_sequence(w, (const Sherd__V1__SequenceDesc *)descriptor);
+        return NULL;
+    }
+    if (descriptor->descriptor == &sherd__v1__table_desc__descriptor) {
+        of_table(w, (const Sherd__V1__TableDesc *)descriptor);
+    } else {
+        of_type(w, (const Sherd__V1__TypeDesc *)descriptor);
+    }
+    return definitions_each(descriptor, of_definition, (void *)w);
+}
+
+/* ---- the whole database ---- */
+
+struct database_walk {
+    const struct dependency_walk *w;
+    struct status *st;
+};
+
+static bool see_descriptor(struct database_walk *x, uint32_t database, const ProtobufCMessage *m)
+{
+    if (database == x->w->source.env->database_id) {
+        x->st = dependencies_of(x->w, m);
+    }
+    return x->st == NULL;
+}
+
+static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
+{
+    return see_descriptor(ctx, t->database_id, &t->base);
+}
+
+static bool see_sequence(void *ctx, const Sherd__V1__SequenceDesc *q)
+{
+    return see_descriptor(ctx, q->database_id, &q->base);
+}
+
+static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
+{
+    return see_descriptor(ctx, t->database_id, &t->base);
+}
+
+struct status *dependencies_each(const struct dependency_walk *w)
+{
+    const struct plan_env *env = w->source.env;
+    struct database_walk x = {.w = w};
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        const Sherd__V1__ExtensionDesc *desc = extension_desc(env, e);
+        if (desc != NULL) {
+            emit(w, extension_ref(w, e), schema_ref(desc->schema_id), DEPENDS_NORMAL);
+        }
+    }
+    catalog_each_type(env->catalog, see_type, &x);
+    TRY(x.st);
+    catalog_each_table(env->catalog, see_table, &x);
+    TRY(x.st);
+    catalog_each_sequence(env->catalog, see_sequence, &x);
+    return x.st;
+}
+
+struct direct_search {
+    struct arena *a;
+    struct object_ref object;
+    struct dependency_list found;
+};
+
+static bool is_searched(void *ctx, uint32_t id)
+{
+    return id == ((struct direct_search *)ctx)->object.id;
+}
+
+static void add_direct(void *ctx, const struct dependency *dep)
+{
+    struct direct_search *s = ctx;
+    struct dependency_list *l = &s->found;
+    if (!object_is_whole(s->object) &&
+        (dep->referenced.class != s->object.class || dep->referenced.part != s->object.part)) {
+        return;
+    }
+    if (l->n == l->cap) {
+        int cap = l->cap * 2 + 8;
+        l->v = arena_grow(s->a, l->v, sizeof(*l->v) * (size_t)l->cap, sizeof(*l->v) * (size_t)cap);
+        l->cap = cap;
+    }
+    l->v[l->n++] = *dep;
+}
+
+struct status *dependencies_on(struct dependency_source source, struct arena *a,
+                               struct object_ref object, struct dependency_list *out)
+{
+    struct direct_search s = {.a = a, .object = object};
+    struct dependency_walk w = {.source = source,
+                                .is_wanted = is_searched,
+                                .wants_columns = object.class == OBJECT_COLUMN,
+                                .wants_extensions = object.class == OBJECT_EXTENSION,
+                                .visit = add_direct,
+                                .ctx = &s};
+    TRY(dependencies_each(&w));
+    *out = s.found;
+    return NULL;
+}

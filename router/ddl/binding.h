@@ -1,0 +1,34 @@
+/*
+ * Binding makes the text of a definition independent of names (catalog/definition.h). text.c binds
+ * types, collations and extensions, and literals.c binds the names within literals.
+ */
+#ifndef ROUTER_DDL_BINDING_H
+#define ROUTER_DDL_BINDING_H
+
+#include "ddl.h"
+
+#include "analyze/uses.h"
+
+/* ---- binding.c ---- */
+
+/* Binds the literals of a new query and records its sources, if the cluster has `feature`. The
+ * sources cannot change until the transaction ends. *out_temporary tells whether one is temporary. */
+struct status *query_bind(struct ddl *d, const struct definition *def, enum version_feature feature,
+                          bool *out_temporary) STATUS_MUST_CHECK;
+
+/* Adds to the change the expressions that read this field of a composite type or of a table's row
+ * type, with its new name. `own`, if not NULL, is the caller's copy of that table: it is changed in
+ * place and left for the caller to put. */
+struct status *field_follow_rename(struct ddl *d, struct object_ref field, const char *name,
+                                   Sherd__V1__TableDesc *own) STATUS_MUST_CHECK;
+
+/* ---- conversion.c: definitions that earlier releases stored ---- */
+
+/* Binds them in the background, as soon as the cluster's version allows. */
+void definitions_convert_later(struct router *r);
+
+/* After a statement: queries without sources keep the meaning that they had in `before`. */
+struct status *unbound_queries_follow(struct ddl *d, const struct catalog *before,
+                                      const PgQuery__Node *statement) STATUS_MUST_CHECK;
+
+#endif
