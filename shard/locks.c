@@ -468,6 +468,20 @@ void lock_set_committed(struct lock_owner *o)
     cond_broadcast(&o->changed);
 }
 
+bool lock_has_writer(const struct lock_table *t, struct slice key)
+{
+    const struct lock *l = span_first(t, &(struct key_span){.start = key, .is_point = true});
+    if (l != NULL) {
+        LIST_FOREACH(it, &l->holds)
+        {
+            if (LIST_ITEM(it, struct lock_hold, of_lock)->is_write) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 bool lock_has_foreign_write(const struct lock_table *t, const struct key_span *span,
                             const struct lock_owner *self)
 {

@@ -115,6 +115,8 @@ void lock_step_back(struct lock_table *t, struct lock_hold *h);
 struct status *lock_not_available(void); /* 55P03 */
 /* Whether anybody holds or waits for it. */
 bool lock_is_wanted(const struct lock_table *t, struct slice key);
+/* Some holder of the key has written it. */
+bool lock_has_writer(const struct lock_table *t, struct slice key);
 void lock_set_write(struct lock_table *t, struct lock_hold *h, bool is_write);
 /* pending 0 = open again. Wakes who waits for the owner. */
 void lock_set_pending(struct lock_table *t, struct lock_owner *o, uint64_t pending,

@@ -347,6 +347,17 @@ static struct status *has_moved(struct reading *rd, struct slice pk, bool *out)
                : NULL;
 }
 
+/* How to ask for the lock of a row. LOCK_WAIT_WRITERS does not wait for who has only locked it. */
+static enum lock_wait wait_for_row(const struct reading *rd, struct slice pk)
+{
+    if (rd->fr->lock_wait != LOCK_WAIT_WRITERS) {
+        return rd->fr->lock_wait;
+    }
+    return lock_has_writer(&rd->p->locks, pk) || piece_has_foreign(rd->p, rd->fr, rd->work)
+               ? LOCK_WAIT
+               : LOCK_SKIP;
+}
+
 static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batch *b)
 {
     bool is_committed = rd->work->isolation == SHERD__V1__ISOLATION__READ_COMMITTED;
@@ -356,8 +367,8 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
         int at = rd->sel[i];
         struct lock_hold *h = NULL;
         uint64_t seq = rd->fr->change != NULL ? rd->seq : rd->work->seq;
-        TRY(part_lock(f, rd->p, rd->work, seq, rd->chunk.pks[at], rd->fr->lock, rd->fr->lock_wait,
-                      rd->lock_timeout_ms, &h));
+        TRY(part_lock(f, rd->p, rd->work, seq, rd->chunk.pks[at], rd->fr->lock,
+                      wait_for_row(rd, rd->chunk.pks[at]), rd->lock_timeout_ms, &h));
         if (rd->ts < rd->p->state->watermark) { /* what it waited for may be collected */
             TRY(check_watermark(rd));
         }
@@ -390,6 +401,13 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
             if (keep && rd->fr->is_joined && h->newest_ts > changed) {
                 changed = h->newest_ts;
             }
+        }
+        if (rd->fr->lock_wait == LOCK_WAIT_WRITERS && h != NULL) {
+            lock_undo_one(&rd->p->locks, h, seq - 1);
+            h = NULL;
+        } else if (rd->fr->lock_wait == LOCK_WAIT_WRITERS) { /* another has only locked it */
+            keep = true;
+            TRY(is_committed ? judge_again(f, rd, b, at, &keep) : NULL);
         }
         if (keep) {
             rd->holds[kept] = h;

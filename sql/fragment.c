@@ -618,7 +618,7 @@ static struct status *get_body(struct arena *a, struct reader *r, bool is_inner,
     uint64_t limit = read_varint(r);
     uint8_t lock = read_u8(r), wait = read_u8(r);
     if (!reader_ok(r) || limit > (uint64_t)INT64_MAX + 1 || lock > LOCK_UPDATE ||
-        wait > LOCK_SKIP) {
+        wait > ((flags & FLAG_CHANGE) != 0 ? LOCK_SKIP : LOCK_WAIT_WRITERS)) {
         return damaged("truncated or damaged");
     }
     fr->limit = limit == 0 ? -1 : (int64_t)(limit - 1);

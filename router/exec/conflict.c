@@ -14,10 +14,12 @@
 #include "backlog.h"
 #include "base/check.h"
 #include "base/scoped.h"
+#include "base/version.h"
 #include "bulk/sorter.h"
 #include "changed.h"
 #include "exclusion.h"
 #include "pending.h"
+#include "router/router.h"
 #include "sql/codec.h"
 #include "sql/spill.h"
 
@@ -75,19 +77,16 @@ static struct status *arbiter_key(struct writer *w, const struct index_write *ix
     return *can ? table_index_key(w->t->table, ix->desc, row, out) : NULL;
 }
 
-/* DO NOTHING must not keep its locks: two sessions that both go on to lock the row for update would
- * deadlock. */
-static struct status *read_locked(struct run *r, const struct fragment *fr, struct batch_list *out)
+/* Shards before cluster version 5 cannot wait without locking. DO NOTHING then goes by its snapshot,
+ * which orders it before the transaction that is deleting the row. */
+static void choose_lock(const struct run *r, enum conflict_action action, struct fragment *fr)
 {
-    struct txn *txn = r->x->txn;
-    bool gives_back = fr->lock == LOCK_KEY_SHARE && !r->x->is_last;
-    uint64_t savepoint = gives_back ? txn_savepoint(txn) : 0;
-    struct status *st = materialize(r, r->arena, txn_scan(r->arena, txn, fr, false), out);
-    if (gives_back) {
-        st = st == NULL && out->rows > 0 ? txn_rollback_to(r->f, txn, savepoint) : st;
-        txn_release(txn, savepoint);
+    if (action == CONFLICT_UPDATE) {
+        fr->lock = LOCK_UPDATE;
+    } else if (version_has(meta_version(router_meta(r->x->env.router)), FEATURE_COMMAND_NUMBERS)) {
+        fr->lock = LOCK_KEY_SHARE;
+        fr->lock_wait = LOCK_WAIT_WRITERS;
     }
-    return st;
 }
 
 static struct status *existing_add(struct existing *ex, struct writer *w,
@@ -113,7 +112,8 @@ static struct status *existing_add(struct existing *ex, struct writer *w,
 
 /* Reads the rows of the table that have one of the keys in this index. */
 static struct status *look_up(struct writer *w, const struct index_write *iw, int n,
-                              struct datum **rows, enum lock_mode lock, struct existing *out)
+                              struct datum **rows, enum conflict_action action,
+                              struct existing *out)
 {
     struct run *r = w->r;
     const Sherd__V1__IndexDesc *ix = iw->desc;
@@ -153,11 +153,11 @@ static struct status *look_up(struct writer *w, const struct index_write *iw, in
     }
     fr->ncolumns = t->ncolumns;
     fr->limit = -1;
-    fr->lock = lock;
+    choose_lock(r, action, fr);
     fr->nspans = spans.n;
     fr->spans = spans.spans;
     struct batch_list found = {0};
-    TRY(read_locked(r, fr, &found));
+    TRY(materialize(r, a, txn_scan(a, r->x->txn, fr, false), &found));
     for (int i = 0; i < found.n; i++) {
         TRY(rows_virtual(r, t, a, found.b[i]));
         for (int k = 0; k < found.b[i]->nrows; k++) {
@@ -224,9 +224,7 @@ static struct status *look_up_all(struct upsert *u, struct target *g)
         g->is_arbiter[i] = ix->unique && !(ix->primary && t->rowid >= 0); /* no user's key */
         for (int from = 0; g->is_arbiter[i] && from < g->n; from += LOOK_UP_ROWS) {
             int some = g->n - from < LOOK_UP_ROWS ? g->n - from : LOOK_UP_ROWS;
-            TRY(look_up(&g->w, &t->indexes[i], some, g->rows + from,
-                        d->conflict == CONFLICT_UPDATE ? LOCK_UPDATE : LOCK_KEY_SHARE,
-                        &u->existing));
+            TRY(look_up(&g->w, &t->indexes[i], some, g->rows + from, d->conflict, &u->existing));
         }
     }
     return NULL;

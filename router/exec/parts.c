@@ -20,6 +20,7 @@
 struct part {
     struct pipeline pipeline;
     struct part *caller; /* the part that was being computed when this one was asked for */
+    struct status *error; /* of computing it; whoever asks for its rows again gets a copy */
     bool is_begun;
     bool has_early_deletes;
 };
@@ -168,13 +169,18 @@ static void schedule_early_deletes(struct parts *ps)
     }
 }
 
+static void free_error(void *st)
+{
+    status_free(st);
+}
+
 static struct status *compute(struct run *r, struct part *p)
 {
     struct parts *ps = r->parts;
     const struct plan_write *pw = p->pipeline.pw;
     bool is_upsert = pw->dml->conflict != CONFLICT_ERROR;
     if (p->is_begun) {
-        return NULL;
+        return p->error != NULL ? status_copy(p->error) : NULL;
     }
     p->is_begun = true;
     p->pipeline.batch = *r;
@@ -184,10 +190,17 @@ static struct status *compute(struct run *r, struct part *p)
     p->caller = ps->computing;
     ps->computing = p;
     struct op *in;
-    TRY(run_open(r, r->arena, pw->input, &in));
-    TRY(is_upsert ? feed_upserts(&p->pipeline, in, is_lone_write(r->plan))
-                  : feed_rows(&p->pipeline, in));
+    struct status *st = run_open(r, r->arena, pw->input, &in);
+    if (st == NULL) {
+        st = is_upsert ? feed_upserts(&p->pipeline, in, is_lone_write(r->plan))
+                       : feed_rows(&p->pipeline, in);
+    }
     ps->computing = p->caller;
+    if (st != NULL) { /* the caller may drop it, as bind_expr() does, and ask again later */
+        p->error = status_copy(st);
+        arena_on_free(r->arena, free_error, p->error);
+        return st;
+    }
     schedule(ps, p, PHASE_DELETE, PHASE_PUT);
     return NULL;
 }

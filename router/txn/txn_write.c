@@ -18,7 +18,8 @@
 
 struct write_group {
     uint64_t shard_id, epoch;
-    int *ops; /* indexes */
+    struct slice start, end; /* of the shard, where a span crosses them; else empty */
+    int *ops;                /* indexes */
     int nops;
     int ndone; /* of them in requests that were answered */
     struct status *error;
@@ -203,6 +204,13 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
     return NULL;
 }
 
+/* The span of an OP_ABSENT goes on behind the end of a shard. */
+static bool reaches_beyond(const struct txn_write *w, struct slice end)
+{
+    return w->kind == SHERD__V1__OP_KIND__OP_ABSENT && end.len != 0 &&
+           (w->value.len == 0 || slice_cmp(w->value, end) > 0);
+}
+
 static struct status *send_chunk(struct fiber *f, struct write_call *c, struct write_group *g,
                                  int first, int count)
 {
@@ -222,6 +230,12 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
         k->key.len = w->key.len;
         k->value.data = (uint8_t *)(uintptr_t)w->value.data;
         k->value.len = w->value.len;
+        if (g->start.len != 0 && slice_cmp(w->key, g->start) < 0) {
+            k->key = (ProtobufCBinaryData){g->start.len, (uint8_t *)(uintptr_t)g->start.data};
+        }
+        if (reaches_beyond(w, g->end)) {
+            k->value = (ProtobufCBinaryData){g->end.len, (uint8_t *)(uintptr_t)g->end.data};
+        }
         k->lock = (uint32_t)w->lock;
         k->skip_conflict = w->skip_conflict;
         k->moved = w->is_moved;
@@ -311,44 +325,55 @@ static void send_group_fiber(struct fiber *f, void *arg)
     x->group->error = send_group(f, x->call, x->group);
 }
 
-/* Groups the ops named in `pending` by shard. */
+/* The group of the shard; it is made with room for `most` ops if there is none. */
+static struct write_group *group_of(struct write_call *c, const struct shard_info *s, int most)
+{
+    for (int k = 0; k < c->ngroups; k++) {
+        if (c->groups[k].shard_id == s->shard_id) {
+            return &c->groups[k];
+        }
+    }
+    size_t n = (size_t)c->ngroups++;
+    if (n >= 4 && (n & (n - 1)) == 0) {
+        c->groups = arena_grow(c->a, c->groups, sizeof(*c->groups) * n, sizeof(*c->groups) * n * 2);
+    }
+    struct write_group *g = &c->groups[n];
+    *g = (struct write_group){.shard_id = s->shard_id, .epoch = s->epoch};
+    g->ops = mem_alloc(sizeof(int) * (size_t)most);
+    g->skipped = mem_alloc(sizeof(int) * (size_t)most);
+    arena_on_free(c->a, mem_free, g->ops);
+    arena_on_free(c->a, mem_free, g->skipped);
+    return g;
+}
+
+/* Groups the ops named in `pending` by shard. An OP_ABSENT goes to each shard that its span meets. */
 static struct status *group_ops(struct write_call *c, const int *pending, int npending)
 {
     struct meta_client *meta = c->t->router->meta;
     c->ngroups = 0;
     c->groups = ARENA_ARRAY(c->a, struct write_group, 4);
-    int cap = 4;
     struct write_group *last = NULL;
     const struct shard_info *s = NULL;
     for (int i = 0; i < npending; i++) {
         const struct txn_write *w = &c->ops[pending[i]];
-        if (s == NULL || slice_cmp(w->key, s->start) < 0 ||
-            (s->end.len != 0 && slice_cmp(w->key, s->end) >= 0)) {
-            s = shard_map_find(meta, w->key);
-            if (s == NULL) {
-                return status_new(UNAVAILABLE, "no shard holds the key");
-            }
-            last = NULL;
-            for (int k = 0; k < c->ngroups; k++) {
-                if (c->groups[k].shard_id == s->shard_id) {
-                    last = &c->groups[k];
+        for (struct slice key = w->key;; key = s->end) {
+            if (s == NULL || slice_cmp(key, s->start) < 0 ||
+                (s->end.len != 0 && slice_cmp(key, s->end) >= 0)) {
+                s = shard_map_find(meta, key);
+                if (s == NULL) {
+                    return status_new(UNAVAILABLE, "no shard holds the key");
                 }
+                last = group_of(c, s, npending);
             }
-            if (last == NULL) {
-                if (c->ngroups == cap) {
-                    c->groups = arena_grow(c->a, c->groups, sizeof(*c->groups) * (size_t)cap,
-                                           sizeof(*c->groups) * (size_t)cap * 2);
-                    cap *= 2;
-                }
-                last = &c->groups[c->ngroups++];
-                *last = (struct write_group){.shard_id = s->shard_id, .epoch = s->epoch};
-                last->ops = mem_alloc(sizeof(int) * (size_t)npending);
-                last->skipped = mem_alloc(sizeof(int) * (size_t)npending);
-                arena_on_free(c->a, mem_free, last->ops);
-                arena_on_free(c->a, mem_free, last->skipped);
+            last->ops[last->nops++] = pending[i];
+            if (key.data != w->key.data && last->start.len == 0) {
+                last->start = arena_copy(c->a, key);
             }
+            if (!reaches_beyond(w, s->end)) {
+                break;
+            }
+            last->end = last->end.len != 0 ? last->end : arena_copy(c->a, s->end);
         }
-        last->ops[last->nops++] = pending[i];
     }
     return NULL;
 }
@@ -463,14 +488,19 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
             fan_wait(f, &fan);
         }
         struct status *first = NULL;
+        bool *is_pending = NULL; /* by op; one with a span may be in several groups */
         npending = 0;
         for (int i = 0; i < c.ngroups; i++) {
             struct write_group *g = &c.groups[i];
             if (g->error != NULL && g->error->code == STATUS_MOVED && g->error->hint == NULL) {
                 /* Nothing of the refused request was done; what was before it stands. */
                 status_free(g->error);
+                is_pending = is_pending != NULL ? is_pending : ARENA_ARRAY(a, bool, nops);
                 for (int k = g->ndone; k < g->nops; k++) {
-                    pending[npending++] = g->ops[k];
+                    if (!is_pending[g->ops[k]]) {
+                        is_pending[g->ops[k]] = true;
+                        pending[npending++] = g->ops[k];
+                    }
                 }
                 g->nops = g->ndone;
                 g->error = NULL;

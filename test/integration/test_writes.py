@@ -12,9 +12,10 @@ import argparse
 import contextlib
 import pathlib
 import random
+import subprocess
 import sys
 
-from cluster import Cluster
+from cluster import BIN, Cluster
 from postgres import Postgres, report_difference
 from test_queries_beside_pg import answer
 from wire import Wire
@@ -32,6 +33,7 @@ class Trio:
         self.plain.rows("SET sherd.auto_retry = off; SET sherd.fast_writes = off")
         self.postgres.rows("SET jit = off")
         self.all = (self.fast, self.plain, self.postgres)
+        self.sherd_port = sherd_port
         self.count = self.wrong = 0
 
     @staticmethod
@@ -217,8 +219,24 @@ def bulk(trio, _):
     trio.same("SELECT count(*), sum(id) FROM big WHERE u BETWEEN -6000 AND 200")
 
 
+def split(trio, _):
+    """The children of one parent lie in two shards."""
+    trio.same("CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1), (2);"
+              "CREATE TABLE spread (id int REFERENCES parent ON UPDATE CASCADE, n int, PRIMARY KEY (id, n));"
+              "INSERT INTO spread VALUES (1, 1), (1, 9), (2, 1)")
+    for w, database in ((trio.fast, "fast"), (trio.plain, "plain")):
+        shard = w.rows("SELECT shard_id FROM sherd_table_shards WHERE tablename = 'spread'")[0][0]
+        subprocess.run([f"{BIN}/sherd", "shard", "split", shard, "--at", f"table {database}.public.spread (1, 5)",
+                        "-p", str(trio.sherd_port + 1)], check=True, stdout=subprocess.DEVNULL, timeout=120)
+        w.rows("SET sherd.auto_retry = on")  # a shard that is new may cause conflicts
+    for sql in ("DELETE FROM parent WHERE id = 1", "DELETE FROM spread WHERE n = 1", "DELETE FROM parent",
+                "UPDATE parent SET id = 3 WHERE id = 1", "TABLE spread", "DELETE FROM spread", "INSERT INTO parent VALUES (1)",
+                "DELETE FROM parent"):
+        trio.same(sql)
+
+
 def main():
-    cases = {"scripts": scripts, "random": random_statements, "bulk": bulk}
+    cases = {"scripts": scripts, "random": random_statements, "bulk": bulk, "split": split}
     parser = argparse.ArgumentParser()
     parser.add_argument("--servers")
     parser.add_argument("--seed", type=int, default=1)
@@ -234,6 +252,9 @@ def main():
         for name in options.cases or cases:
             with contextlib.closing(Trio(*ports)) as trio:
                 cases[name](trio, options)
+                for w in (trio.fast, trio.plain):
+                    damage = w.rows("SELECT * FROM sherd_check()")
+                    assert not damage, damage
             print(f"{name}: {trio.count} statements, {trio.wrong} differ")
             wrong += trio.wrong
     return 1 if wrong else 0

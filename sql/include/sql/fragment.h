@@ -24,7 +24,14 @@ enum lock_mode { /* PostgreSQL's four row locks, weakest first */
                  LOCK_UPDATE,
 };
 
-enum lock_wait { LOCK_WAIT, LOCK_NOWAIT, LOCK_SKIP };
+enum lock_wait {
+    LOCK_WAIT,
+    LOCK_NOWAIT,
+    LOCK_SKIP,
+    /* Of a read, from cluster version 5 on: it waits only for a transaction that has written the row,
+     * judges the row as a locking read does, and keeps no lock. */
+    LOCK_WAIT_WRITERS,
+};
 
 struct key_span {
     struct slice start; /* inclusive */

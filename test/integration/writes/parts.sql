@@ -33,6 +33,9 @@ select id from t where a between -1 and 200; select id from t where u between 0 
 with u as (update t set a = 3 where id = 1 returning id) merge into t using u on t.id = u.id when matched then update set a = 4;
 with i as (insert into t values (1, 0, 0) on conflict (id) do update set a = 77) merge into t using (values (1)) v (id) on t.id = v.id when matched then delete;
 table t;
+-- The error of a part is not lost in the condition that asks for its rows.
+with i as (insert into t values (null, 0, 0) returning id) update t set a = 0 where (select count(*) from i) >= 0;
+with i as (insert into t values (null, 0, 0) returning id) select * from t where id = -(select count(*) from i);
 -- Partitions, named by their parent in one part and directly in the other.
 create table p (id int primary key, a int) partition by range (id); create table p1 partition of p for values from (0) to (10); create table p2 (a int, id int not null); alter table p attach partition p2 for values from (10) to (20); create index on p (a);
 insert into p values (1, 1), (2, 2), (11, 11);
