@@ -116,18 +116,8 @@ size_t account_room(const struct account *a, size_t size)
     return room;
 }
 
-__attribute__((noinline)) static struct status *report_overdraft(struct account *a)
+struct status *account_check(const struct account *a, size_t more)
 {
-    size_t size = a->overdraft;
-    a->overdraft = 0;
-    return check_all(a, size);
-}
-
-struct status *account_check(struct account *a, size_t more)
-{
-    if (__builtin_expect(a != NULL && a->overdraft != 0, 0)) {
-        TRY(report_overdraft(a));
-    }
     if (a == NULL || (is_small_with(a, more) && !passes(a->used, more, a->limit))) {
         return NULL; /* nearly every question */
     }

@@ -17,7 +17,6 @@ struct account {
     struct account *parent;
     size_t used;
     size_t limit; /* 0 = none */
-    size_t overdraft; /* size of a buffer that passed a limit and has not been reported; or 0 */
     int refs;
     struct account *owner; /* itself or the nearest above it with on_defect; or NULL */
     void (*on_defect)(void *ctx, const char *text);

@@ -1,7 +1,7 @@
 /*
- * The threads behind turn_aside(). A loop starts them when they are needed and keeps them, because
- * some libraries take a resource for each thread that they never give back: libpg_query takes a
- * pthread key, of which a process has 1,024.
+ * Long work on threads beside the loop. A loop starts the threads of turn_on_thread() when they are
+ * needed and keeps them, because some libraries take a resource for each thread that they never give
+ * back: libpg_query takes a pthread key, of which a process has 1,024.
  */
 #include "account_internal.h"
 #include "base/mem.h"
@@ -58,13 +58,18 @@ static void run_job(void *arg)
     stack_shrink_thread();
 }
 
+static void on_new_worker(struct fiber *f, void (*fn)(void *arg), void *arg)
+{
+    struct worker *w = worker_create(fiber_loop(f), "aside");
+    fiber_run_on(f, w, fn, arg);
+    worker_destroy(w);
+}
+
 void turn_on_thread(struct fiber *f, void (*fn)(void *arg), void *arg)
 {
     struct loop *l = fiber_loop(f);
     if (!l->is_now_kept) { /* The workers of a simulated loop are not threads. */
-        struct worker *w = worker_create(l, "aside");
-        fiber_run_on(f, w, fn, arg);
-        worker_destroy(w);
+        on_new_worker(f, fn, arg);
         return;
     }
     struct aside_thread *t = least_busy(l);
@@ -81,6 +86,6 @@ struct status *turn_aside(void (*fn)(void *arg), void *arg)
         return NULL;
     }
     TRY(fiber_check(f));
-    turn_on_thread(f, fn, arg);
+    on_new_worker(f, fn, arg); /* It may take minutes, so it does not hold a thread of the pool. */
     return fiber_check(f);
 }

@@ -2,9 +2,11 @@
 #include "base/buf.h"
 
 #include "account_internal.h"
+#include "base/arena.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "loop_internal.h"
+#include "stack_internal.h"
 
 #include <stdio.h>
 
@@ -35,7 +37,19 @@ static size_t within_limits(struct buf *b, struct account *a, size_t size, size_
         buf_deinit(b);
         check_abandon("a buffer has grown to twice the memory limit without a look at it");
     }
-    a->overdraft = size;
+    stack_defer_error(account_check(a, size));
+    return size + size / 4;
+}
+
+/* The same where a shard evaluates a client's expression. The limit is that of its arenas. */
+static size_t within_default(size_t size, size_t cap)
+{
+    if (size <= ARENA_BUDGET_DEFAULT) {
+        return cap < ARENA_BUDGET_DEFAULT ? cap : ARENA_BUDGET_DEFAULT;
+    }
+    stack_defer_error(status_detail(status_sql(LIMIT, "53200", "out of memory for this request"),
+                                    "A value that a shard computes may take %zu MB.",
+                                    ARENA_BUDGET_DEFAULT >> 20));
     return size + size / 4;
 }
 
@@ -48,6 +62,8 @@ void buf_grow(struct buf *b, size_t n)
     }
     if (cap > ACCOUNT_SMALL && account_running != NULL) {
         cap = within_limits(b, account_running, b->len + n, cap);
+    } else if (cap > ACCOUNT_SMALL && fiber_evaluates()) {
+        cap = within_default(b->len + n, cap);
     }
     b->data = b->data == NULL ? mem_alloc(cap) : mem_realloc(b->data, cap);
     b->cap = cap;

@@ -79,6 +79,8 @@ struct fiber {
     uint64_t deadline_masked;
     bool is_hard; /* parked without looking at cancel and deadline */
     bool is_ended;
+    bool evaluates;           /* see turn_evaluation_begin() */
+    uint64_t evaluates_since; /* sched->resumed then */
     struct stack stack;
 #ifdef SHERD_ASAN
     void *fake_stack;
@@ -518,8 +520,8 @@ struct status *turn_share(struct fiber *f)
     if (f == NULL) {
         return NULL;
     }
-    if (account_running != NULL && account_running->overdraft != 0 && f->mask_depth == 0) {
-        return account_check(account_running, 0);
+    if (f->stack.deferred != NULL && f->mask_depth == 0 && (f->shared_depth == 0 || f->evaluates)) {
+        return stack_deferred_error(&f->stack);
     }
     struct fiber_sched *s = f->sched;
     if (!f->loop->is_now_kept) {
@@ -536,7 +538,31 @@ struct status *turn_share(struct fiber *f)
 struct status *turn_share_here(void)
 {
     bool is_for_one = account_running != NULL && account_running->owner != NULL;
-    return is_for_one ? turn_share(current_fiber) : NULL;
+    return is_for_one || fiber_evaluates() ? turn_share(current_fiber) : NULL;
+}
+
+bool fiber_evaluates(void)
+{
+    return current_fiber != NULL && current_fiber->evaluates;
+}
+
+void turn_evaluation_begin(void)
+{
+    struct fiber *f = current_fiber;
+    if (f != NULL) {
+        f->evaluates = true;
+        f->evaluates_since = f->sched->resumed;
+    }
+}
+
+bool turn_evaluation_end(void)
+{
+    struct fiber *f = current_fiber;
+    if (f == NULL) {
+        return false;
+    }
+    f->evaluates = false;
+    return f->evaluates_since != f->sched->resumed;
 }
 
 struct status *turn_copy(void *to, const void *from, size_t n)

@@ -58,7 +58,7 @@ void watchdog_turn_ended(uint64_t turn);
 /* Before *turn goes. Nothing happens when another loop is watched. */
 void watchdog_stop(const volatile uint64_t *turn);
 
-/* aside.c: ends the threads of turn_aside(). */
+/* aside.c: ends the threads of turn_on_thread(). */
 void aside_pool_destroy(struct loop *l);
 
 /* check.c: logs the text and the call stack, then calls fiber_abandon(). */
@@ -66,6 +66,8 @@ _Noreturn void check_abandon(const char *text);
 
 /* fiber.c */
 void fiber_sched_destroy(struct fiber_sched *sched);
+/* Whether the running fiber is between turn_evaluation_begin() and its end. */
+bool fiber_evaluates(void);
 /* Whether the running fiber works for an account whose defects are survived (account_on_defect), in
  * code for that account alone. */
 bool fiber_can_be_abandoned(void);

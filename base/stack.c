@@ -199,6 +199,9 @@ void stack_shrink(struct stack *s)
 {
     pay_back(s);
     s->paid = NULL;
+    status_free(s->deferred);
+    s->deferred = NULL;
+    s->is_output_cut = false;
     s->has_overflowed = false;
     uint8_t *in_use = s->top - WARM_BYTES;
     if (s == stack_running) {
@@ -269,6 +272,10 @@ struct status *stack_check_slowly(void)
 {
     struct stack *s = stack_running;
     const uint8_t *here = __builtin_frame_address(0);
+    if (s != NULL && s->deferred != NULL) {
+        s->is_output_cut = false;
+        return stack_deferred_error(s);
+    }
     if ((uintptr_t)here <= limit_here()) {
         if (s != NULL) {
             s->paid = s->paid != NULL ? s->paid : s->top - STACK_FREE_BYTES;
@@ -286,6 +293,40 @@ struct status *stack_check_slowly(void)
         return stack_too_deep();
     }
     return pay_down_to(s, here);
+}
+
+/* ---- deferred errors ---- */
+
+void stack_defer_error(struct status *st)
+{
+    struct stack *s = stack_running;
+    if (s == NULL || s->deferred != NULL) {
+        status_free(st);
+        return;
+    }
+    s->deferred = st;
+    stack_switch(s);
+}
+
+struct status *stack_deferred_error(struct stack *s)
+{
+    if (s->is_output_cut) {
+        return status_copy(s->deferred);
+    }
+    struct status *st = s->deferred;
+    s->deferred = NULL;
+    stack_switch(s);
+    return st;
+}
+
+bool stack_cuts_output(size_t printed)
+{
+    struct stack *s = stack_running;
+    if (printed <= ACCOUNT_SMALL || s == NULL || s->deferred == NULL) {
+        return false;
+    }
+    s->is_output_cut = true;
+    return true;
 }
 
 /* ---- overflows ---- */

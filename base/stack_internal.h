@@ -15,6 +15,8 @@ struct stack {
     enum fiber_stack kind;
     struct account *payer;        /* NULL while nothing is charged */
     volatile bool has_overflowed; /* the next stack_check() has to report it */
+    struct status *deferred;      /* and this error too; or NULL */
+    bool is_output_cut;           /* because of it: only stack_check() may clear it */
 };
 
 /* The stack of the fiber that runs on this thread, or NULL. */
@@ -30,7 +32,7 @@ void stack_shrink(struct stack *s);
 /* Call it when a piece of work has ended. It pays back the account and returns deep pages. */
 static inline void stack_settle(struct stack *s)
 {
-    if (__builtin_expect(s->paid != NULL, 0)) {
+    if (__builtin_expect(s->paid != NULL || s->deferred != NULL, 0)) {
         stack_shrink(s);
     }
 }
@@ -42,12 +44,17 @@ static inline void stack_settle(struct stack *s)
 static inline void stack_switch(struct stack *s)
 {
     stack_running = s;
-    if (s == NULL || s->has_overflowed) {
+    if (s == NULL || s->has_overflowed || s->deferred != NULL) {
         stack_mark = UINTPTR_MAX;
     } else {
         stack_mark = (uintptr_t)(s->paid != NULL ? s->paid : s->top - STACK_FREE_BYTES);
     }
 }
+
+/* Takes an error that cannot be returned from where it was found, for the running fiber to report. */
+void stack_defer_error(struct status *st);
+/* Returns that error for turn_share(). */
+struct status *stack_deferred_error(struct stack *s);
 
 /* Gives the calling thread an alternate signal stack unless it has one. */
 void stack_for_signals(void);

@@ -28,6 +28,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/long_bytes.h"
+#include "base/turn.h"
 #include "bounds.h"
 #include "join.h"
 #include "long_row.h"
@@ -296,7 +297,13 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
 /* ---- decode, filter, lock ---- */
 
 /* A batch for n stored rows, which has the values of those that are selected. */
-static struct status *select_rows(struct reading *rd, const struct slice *rows,
+/* A slow function lets other fibers run, after which the read may have lost its right to go on. */
+static struct status *end_evaluation(struct fiber *f, struct reading *rd, struct status *st)
+{
+    return turn_evaluation_end() && st == NULL ? check_reader(f, rd) : st;
+}
+
+static struct status *select_rows(struct fiber *f, struct reading *rd, const struct slice *rows,
                                   const struct slice *pks, int n, struct batch **out, int *sel,
                                   int *nsel)
 {
@@ -310,7 +317,8 @@ static struct status *select_rows(struct reading *rd, const struct slice *rows,
         eval.arena = rd->filtering = rd->filtering != NULL ? rd->filtering : op_arena(rd->arena);
         arena_reset(eval.arena);
     }
-    return fragment_select(&eval, rd->fr, rows, b, sel, nsel);
+    turn_evaluation_begin();
+    return end_evaluation(f, rd, fragment_select(&eval, rd->fr, rows, b, sel, nsel));
 }
 
 /* READ COMMITTED: the row as it is now, under the lock. *out_keep false: gone, or filtered out. */
@@ -329,7 +337,7 @@ static struct status *judge_again(struct fiber *f, struct reading *rd, struct ba
     TRY((v.form & MVCC_LONG) != 0 ? load_long(f, rd, pk, &row) : NULL);
     struct batch *one = NULL;
     int sel = 0, n = 0;
-    TRY(select_rows(rd, &row, &pk, 1, &one, &sel, &n));
+    TRY(select_rows(f, rd, &row, &pk, 1, &one, &sel, &n));
     *out_keep = n == 1;
     for (int c = 0; *out_keep && c < rd->ncols; c++) {
         b->cols[c][at] = one->cols[c][0];
@@ -431,7 +439,10 @@ static struct status *change_rows(struct fiber *f, struct reading *rd, struct ba
         return part_gone();
     }
     struct batch *rows;
-    TRY(fragment_change_rows(&rd->eval, fr, in, rd->sel, rd->nsel, &rows, &rd->is_refused));
+    turn_evaluation_begin();
+    struct status *computed =
+        fragment_change_rows(&rd->eval, fr, in, rd->sel, rd->nsel, &rows, &rd->is_refused);
+    TRY(end_evaluation(f, rd, computed));
     if (rd->is_refused) {
         *out = NULL;
         return NULL;
@@ -496,7 +507,8 @@ static struct status *lock_ahead(struct fiber *f, struct reading *rd)
 
 /* ---- the source ---- */
 
-static struct status *project(struct reading *rd, struct batch *in, struct batch **out)
+static struct status *project(struct fiber *f, struct reading *rd, struct batch *in,
+                              struct batch **out)
 {
     const struct fragment *fr = rd->fr;
     bool has_all = rd->nsel == in->nrows;
@@ -507,8 +519,10 @@ static struct status *project(struct reading *rd, struct batch *in, struct batch
     struct batch *b = batch_create(rd->scratch, rd->nout, rd->out_types, rd->nsel);
     b->nrows = rd->nsel;
     for (int c = 0; c < fr->nprojections; c++) {
-        TRY(expr_eval(&rd->eval, fr->projections[c], in, has_all ? NULL : rd->sel, rd->nsel,
-                      b->cols[c]));
+        turn_evaluation_begin();
+        struct status *st = expr_eval(&rd->eval, fr->projections[c], in, has_all ? NULL : rd->sel,
+                                      rd->nsel, b->cols[c]);
+        TRY(end_evaluation(f, rd, st));
     }
     for (int i = 0; rd->nout > fr->nprojections && i < rd->nsel; i++) {
         b->cols[fr->nprojections][i] = in->cols[fr->ncolumns][rd->sel[i]];
@@ -555,24 +569,27 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
     }
     struct batch *b = NULL;
     rd->eval.arena = rd->scratch;
-    TRY(select_rows(rd, rd->chunk.rows, rd->chunk.pks, rd->chunk.count, &b, rd->sel, &rd->nsel));
+    TRY(select_rows(f, rd, rd->chunk.rows, rd->chunk.pks, rd->chunk.count, &b, rd->sel, &rd->nsel));
     if (rd->fr->lock != LOCK_NONE) {
         TRY(lock_rows(f, rd, b));
         if (rd->newest != 0 || rd->is_refused) {
             return NULL;
         }
     }
-    return rd->fr->change != NULL ? change_rows(f, rd, b, out) : project(rd, b, out);
+    return rd->fr->change != NULL ? change_rows(f, rd, b, out) : project(f, rd, b, out);
 }
 
 static struct status *source_next(struct fiber *f, struct op *op, struct batch **out)
 {
     struct reading *rd = CONTAINER_OF(op, struct reading, source);
+    (void)turn_evaluation_end(); /* end_chunk() checks the reader anyway */
     if (rd->scan.seen != 0) {
         arena_reset(rd->scratch);
         TRY(end_chunk(f, rd));
     }
-    return next_chunk(f, rd, rd->chunk.cap, out);
+    TRY(next_chunk(f, rd, rd->chunk.cap, out));
+    turn_evaluation_begin(); /* of the aggregates' arguments */
+    return NULL;
 }
 
 /* ---- results ---- */
@@ -588,6 +605,7 @@ static struct status *run_operators(struct fiber *f, struct reading *rd, struct 
     for (; st == NULL && b != NULL; st = op_next(f, op, &b)) {
         batch_append(rd->arena, out, b);
     }
+    (void)turn_evaluation_end(); /* all rows have been read */
     op_close(op);
     return st;
 }

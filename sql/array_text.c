@@ -2,6 +2,7 @@
 #include "sql/array.h"
 
 #include "value.h"
+#include "base/stack.h"
 
 struct array_text {
     struct arena *a;
@@ -332,7 +333,7 @@ void array_format(const struct type_io *io, const struct datum *d, struct buf *o
     if (it.count == 0) {
         buf_put_slice(out, slice_str("{}"));
     }
-    while (array_next(&it, &e)) {
+    while (array_next(&it, &e) && !stack_cuts_output(out->len)) {
         int at = it.index - 1, opens = array_opens(&s, at);
         if (at > 0) {
             buf_put_u8(out, (uint8_t)type_delimiter(it.element));
@@ -345,6 +346,9 @@ void array_format(const struct type_io *io, const struct datum *d, struct buf *o
         } else {
             buf_clear(&text);
             type_output(io, it.element, &e, &text);
+            if (stack_cuts_output(text.len)) {
+                break;
+            }
             put_element(out, it.element, buf_slice(&text));
         }
         for (int i = array_opens(&s, at + 1); i > 0; i--) {

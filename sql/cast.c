@@ -5,6 +5,7 @@
  */
 #include "funcs.h"
 
+#include "base/turn.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
@@ -590,6 +591,7 @@ FUNC(fn_cast_array)
     bool is_explicit = ctx->call->func->id != FUNC_ID_FIT_ARRAY;
     for (int i = 0; i < n; i++) {
         TRY(cast_one(ctx, from, element, typmod, is_explicit, &elems[i], &elems[i]));
+        TRY(i % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 ? turn_share_here() : NULL);
     }
     struct array_shape s;
     array_shape(&args[0], &s);

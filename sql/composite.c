@@ -6,6 +6,7 @@
 #include "value.h"
 
 #include "base/fiber.h"
+#include "base/stack.h"
 #include "sql/array.h"
 
 enum { FIELDS_MAX = 1664 };
@@ -335,8 +336,11 @@ static struct status *composite_input(struct arena *a, const struct type_io *io,
 
 void composite_put_text(struct buf *out, struct slice field)
 {
+    if (stack_cuts_output(field.len)) {
+        return; /* each level of nesting would double it */
+    }
     bool is_quoted = field.len == 0;
-    for (size_t i = 0; i < field.len; i++) {
+    for (size_t i = 0; i < field.len && !is_quoted; i++) {
         is_quoted |= strchr("\"\\(), \t\n\r\v\f", field.data[i]) != NULL;
     }
     if (is_quoted) {
@@ -373,7 +377,7 @@ static void composite_output(const struct type_io *io, const struct type_info *t
     struct arena *a = open_value(io, t, d, &c);
     struct buf text = {0};
     buf_put_u8(out, '(');
-    for (int i = 0; i < c.n; i++) {
+    for (int i = 0; i < c.n && !stack_cuts_output(out->len); i++) {
         if (i > 0) {
             buf_put_u8(out, ',');
         }

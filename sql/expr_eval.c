@@ -13,11 +13,12 @@
 #include "base/stack.h"
 #include "base/turn.h"
 #include "kernel.h"
+#include "slow_value.h"
 #include "sql/array.h"
 #include "sql/null_call.h"
 #include "value_equal.h"
 
-enum { CONSTANT_DEPTH_MAX = 8 };
+enum { CONSTANT_DEPTH_MAX = 8, DECODED_BYTES_MAX = 8 << 20 };
 
 static struct status *column_of(const struct expr *e, const struct batch *in,
                                 const struct datum **out)
@@ -50,11 +51,18 @@ static struct status *scratch(struct eval_ctx *ctx, size_t size, void *out)
     return NULL;
 }
 
+/* Before argument i of a node that may have thousands. */
+static inline struct status *share_among(int i)
+{
+    return i % 64 == 63 ? turn_share_here() : NULL;
+}
+
 /* Whether one value serves all rows. */
 static bool is_constant(const struct expr *e, int depth)
 {
-    if (e->kind != EXPR_CALL) {
-        return e->kind == EXPR_CONST || e->kind == EXPR_PARAM;
+    if (e->kind != EXPR_CALL) { /* a sub-select without arguments runs once */
+        return e->kind == EXPR_CONST || e->kind == EXPR_PARAM ||
+               (e->kind == EXPR_SUBPLAN && e->nargs == 0);
     }
     bool is = depth < CONSTANT_DEPTH_MAX && e->func->volatility != FUNC_VOLATILE;
     for (int i = 0; is && i < e->nargs; i++) {
@@ -144,6 +152,60 @@ static struct status *call_spread(struct eval_ctx *ctx, const struct expr *e,
     return call_row(ctx, e, all, n - 1 + count, out);
 }
 
+/* Whether the call may have taken far more than a microsecond. */
+static inline bool has_long(const struct expr *e, const struct datum *args,
+                            const struct datum *result)
+{
+    bool has = value_is_slow(e->type, result);
+    for (int i = 0; i < e->nargs; i++) {
+        has |= value_is_slow(e->args[i]->type, &args[i]);
+    }
+    return has;
+}
+
+static bool is_same_array(const struct datum *x, const struct datum *y)
+{
+    return y != NULL && !y->is_null && x->p == y->p && x->len == y->len;
+}
+
+static bool is_plain_subscript(const struct expr *e)
+{
+    return e->func->scalar == fn_array_subscript && e->args[0]->type != TYPE_INT2VECTOR &&
+           e->args[0]->type != TYPE_OIDVECTOR;
+}
+
+/* array[i]. Elements are found by walking, so an array that several rows share is decoded once. */
+static struct status *eval_subscripts(struct eval_ctx *ctx, struct operand arrays,
+                                      struct operand subscripts, int nsel, struct datum *out)
+{
+    enum { WALKED_MAX = 64 };
+    const struct datum *decoded = NULL, *elements = NULL;
+    for (int k = 0; k < nsel; k++) {
+        const struct datum *a = operand_at(&arrays, k), *i = operand_at(&subscripts, k);
+        struct array_shape s = {0};
+        if (!a->is_null && !i->is_null) {
+            array_shape(a, &s);
+        }
+        int64_t at = s.ndim == 1 ? i->i - s.lower[0] : -1;
+        if (at < 0 || at >= s.len[0]) {
+            out[k] = DATUM_NULL;
+            continue;
+        }
+        if (at > WALKED_MAX && !is_same_array(a, decoded)) {
+            TRY(turn_share_here());
+            if (k + 1 < nsel && is_same_array(a, operand_at(&arrays, k + 1)) &&
+                arena_used(ctx->arena) < DECODED_BYTES_MAX) {
+                int count;
+                TRY(arena_reserve(ctx->arena, sizeof(*elements) * (size_t)s.len[0]));
+                elements = array_elements(ctx->arena, a, &count);
+                decoded = a;
+            }
+        }
+        out[k] = is_same_array(a, decoded) ? elements[at] : array_get(a, at + 1);
+    }
+    return NULL;
+}
+
 static struct status *eval_call(struct eval_ctx *ctx, const struct expr *e, const struct batch *in,
                                 const int *sel, int nsel, struct datum *out)
 {
@@ -168,6 +230,9 @@ static struct status *eval_call(struct eval_ctx *ctx, const struct expr *e, cons
     if (n == 2 && nsel > 1 && kernel_run(ctx->arena, e->func, ops[0], ops[1], nsel, out)) {
         return NULL;
     }
+    if (n == 2 && nsel > 1 && is_plain_subscript(e)) {
+        return eval_subscripts(ctx, ops[0], ops[1], nsel, out);
+    }
     const struct expr *saved = ctx->call;
     ctx->call = e;
     struct status *st = NULL;
@@ -180,12 +245,17 @@ static struct status *eval_call(struct eval_ctx *ctx, const struct expr *e, cons
             args[i] = *operand_at(&ops[i], k);
         }
         st = e->negate ? call_spread(ctx, e, args, n, &out[k]) : call_row(ctx, e, args, n, &out[k]);
-        if (st == NULL && k % TURN_LOOK_EACH == TURN_LOOK_EACH - 1) {
+        if (st == NULL && (k % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 || has_long(e, args, &out[k]))) {
             st = turn_share_here();
         }
     }
     ctx->call = saved;
-    return st;
+    struct status *deferred = stack_check(); /* the function's output may have been cut */
+    if (deferred == NULL) {
+        return st;
+    }
+    status_free(st);
+    return deferred;
 }
 
 /* ---- narrowing nodes ---- */
@@ -229,6 +299,7 @@ static struct status *eval_and_or(struct eval_ctx *ctx, const struct expr *e,
         out[k] = datum_bool(is_and);
     }
     for (int i = 0; i < e->nargs && v.n > 0; i++) {
+        TRY(share_among(i));
         TRY(expr_eval(ctx, e->args[i], in, v.rows, v.n, d));
         int left = 0;
         for (int k = 0; k < v.n; k++) {
@@ -257,6 +328,7 @@ static struct status *eval_case(struct eval_ctx *ctx, const struct expr *e, cons
     TRY(scratch(ctx, sizeof(int) * (size_t)nsel * 2, &hit_rows));
     hit_slots = hit_rows + nsel;
     for (int i = 0; i + 1 < e->nargs && v.n > 0; i += 2) {
+        TRY(share_among(i + 1));
         TRY(expr_eval(ctx, e->args[i], in, v.rows, v.n, d));
         int left = 0, hits = 0;
         for (int k = 0; k < v.n; k++) {
@@ -323,6 +395,7 @@ static struct status *eval_coalesce(struct eval_ctx *ctx, const struct expr *e,
         out[k] = DATUM_NULL;
     }
     for (int i = 0; i < e->nargs && v.n > 0; i++) {
+        TRY(share_among(i));
         TRY(expr_eval(ctx, e->args[i], in, v.rows, v.n, d));
         int left = 0;
         for (int k = 0; k < v.n; k++) {
@@ -455,6 +528,7 @@ static struct status *eval_in(struct eval_ctx *ctx, const struct expr *e, const 
         }
         for (int i = 1; i < e->nargs; i++) {
             struct operand o;
+            TRY(share_among(i));
             TRY(operand_eval(ctx, e->args[i], in, sel, nsel, &o));
             for (int k = 0; k < nsel; k++) {
                 const struct datum *x = operand_at(&left, k), *y = operand_at(&o, k);
@@ -489,6 +563,9 @@ static struct status *any_row(struct eval_ctx *ctx, const struct expr *e, const 
     for (int i = 0; i < n; i++) {
         struct datum args[2] = {*left, elems[i]}, d;
         TRY(call_row(ctx, e, args, 2, &d));
+        if (i % 256 == 255 || value_is_slow(e->args[0]->type, left)) {
+            TRY(turn_share_here());
+        }
         if (d.is_null) {
             *out = DATUM_NULL;
         } else if ((d.i != 0) != e->negate) {
@@ -521,7 +598,7 @@ static struct status *eval_any_array(struct eval_ctx *ctx, const struct expr *e,
             out[k] = DATUM_NULL;
             continue;
         }
-        if (a != last) {
+        if (!is_same_array(a, last)) {
             st = arena_reserve(ctx->arena, sizeof(*elems) * (size_t)array_count(a));
             if (st != NULL) {
                 break;
@@ -529,11 +606,13 @@ static struct status *eval_any_array(struct eval_ctx *ctx, const struct expr *e,
             elems = array_elements(ctx->arena, a, &n);
             last = a;
             use_set = false;
-            if (array.is_single && nsel > 1 && n >= SET_MIN && !e->negate &&
+            bool is_shared = k + 1 < nsel && is_same_array(a, operand_at(&array, k + 1));
+            if (is_shared && n >= SET_MIN && !e->negate &&
                 element == e->args[0]->type && is_equality(e->func)) {
                 st = set_init(ctx, &set, element, n);
                 for (int i = 0; i < n && st == NULL; i++) {
                     set_add(&set, &elems[i]);
+                    st = i % 4096 == 4095 ? turn_share_here() : NULL;
                 }
                 use_set = true;
             }
@@ -545,6 +624,7 @@ static struct status *eval_any_array(struct eval_ctx *ctx, const struct expr *e,
             out[k] = set_test(&set, x);
         } else {
             st = any_row(ctx, e, x, elems, n, &out[k]);
+            st = st == NULL && k % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 ? turn_share_here() : st;
         }
     }
     ctx->call = saved;

@@ -4,12 +4,20 @@
  */
 #include "funcs.h"
 
+#include "base/scoped.h"
 #include "base/turn.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 
 #include <inttypes.h>
+
+enum { STEP_ELEMENTS = 4096, STEP_BYTES = 64 << 10 }; /* between two offers to let others run */
+
+static inline struct status *share_at(int64_t i)
+{
+    return i % STEP_ELEMENTS == STEP_ELEMENTS - 1 ? turn_share_here() : NULL;
+}
 
 static struct status *elements(struct eval_ctx *ctx, const struct datum *array, int extra,
                                struct datum **out, int *out_count)
@@ -21,6 +29,7 @@ static struct status *elements(struct eval_ctx *ctx, const struct datum *array, 
         struct array_iter it;
         array_iter_init(&it, array);
         for (int i = 0; i < count && array_next(&it, &e[i]); i++) {
+            TRY(share_at(i));
         }
     }
     *out = e;
@@ -203,6 +212,7 @@ FUNC(fn_array_remove)
     TRY(elements(ctx, &args[0], 0, &e, &n));
     type_oid type = result_element(ctx);
     for (int i = 0; i < n; i++) {
+        TRY(share_at(i));
         if (!same(type, &e[i], &args[1])) {
             e[kept++] = e[i];
         }
@@ -222,6 +232,7 @@ FUNC(fn_array_replace)
     TRY(elements(ctx, &args[0], 0, &e, &n));
     type_oid type = result_element(ctx);
     for (int i = 0; i < n; i++) {
+        TRY(share_at(i));
         if (same(type, &e[i], &args[1])) {
             e[i] = args[2];
         }
@@ -255,6 +266,7 @@ FUNC(fn_array_position)
     struct datum d;
     array_iter_init(&it, &args[0]);
     for (int64_t i = s.lower[0]; array_next(&it, &d); i++) {
+        TRY(share_at(it.index));
         if (lacks_start && (d.is_null || !args[1].is_null)) { /* only if something could match */
             return status_sql(INVALID, "22004", "initial position must not be null");
         }
@@ -279,6 +291,7 @@ FUNC(fn_array_positions)
     TRY(elements(ctx, &args[0], 0, &e, &n));
     type_oid type = array_element_type(&args[0]);
     for (int i = 0; i < n; i++) {
+        TRY(share_at(i));
         if (same(type, &e[i], &args[1])) {
             e[hits++] = datum_int(i + s.lower[0]);
         }
@@ -399,7 +412,9 @@ static struct status *count_common(struct eval_ctx *ctx, const struct datum *x,
     }
     for (int i = 0; i < n; i++) {
         bool hit = false;
+        TRY(share_at(i));
         for (int j = 0; j < m && !hit && !a[i].is_null; j++) {
+            TRY(share_at(j));
             hit = !b[j].is_null && type_compare(type, &a[i], &b[j]) == 0;
         }
         hits += hit;
@@ -441,10 +456,14 @@ FUNC(fn_array_to_string)
     type_oid type = array_element_type(&args[0]);
     struct array_iter it;
     struct datum d;
-    struct buf b = {0};
+    SCOPED_BUF(b);
     bool first = true;
     array_iter_init(&it, &args[0]);
-    while (array_next(&it, &d)) {
+    for (size_t shared_at = 0; array_next(&it, &d);) {
+        if (b.len - shared_at > STEP_BYTES || it.index % STEP_ELEMENTS == 0) {
+            TRY(turn_share_here());
+            shared_at = b.len;
+        }
         if (d.is_null && (nargs < 3 || args[2].is_null)) {
             continue;
         }
@@ -469,6 +488,7 @@ struct pieces {
 static struct status *piece_add(struct eval_ctx *ctx, struct pieces *p, struct slice s,
                                 const struct datum *null_text)
 {
+    TRY(share_at((int64_t)p->n));
     if (p->n == p->cap) {
         size_t cap = p->cap == 0 ? 16 : p->cap * 2;
         TRY(arena_reserve(ctx->arena, cap * sizeof(*p->e)));

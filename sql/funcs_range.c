@@ -347,13 +347,17 @@ FUNC(fn_range_minus)
     struct spans s;
     TRY(read_pair(ctx, args, &p));
     TRY(spans_begin(ctx, p.subtype, p.x.n + p.y.n, &s));
-    for (int i = 0; i < p.x.n; i++) {
+    for (int i = 0, first = 0; i < p.x.n; i++) {
         struct span left = p.x.v[i];
         bool is_left = true;
-        for (int k = 0; k < p.y.n && is_left; k++) {
+        while (first < p.y.n &&
+               bound_compare(p.subtype, &p.y.v[first].upper, false, &left.lower, true) < 0) {
+            first++;
+        }
+        for (int k = first; k < p.y.n && is_left; k++) {
             const struct span *y = &p.y.v[k];
             if (!meet(&p, &left, y)) {
-                continue;
+                break; /* it lies beyond, and so do the rest */
             }
             struct span before = {.lower = left.lower, .upper = flipped(&y->lower)};
             if (!y->lower.is_open && lowers(&p, &left.lower, &y->lower) < 0 &&

@@ -16,7 +16,7 @@
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 
-enum { TURNS_PER_YIELD = 16 };
+enum { TURNS_PER_YIELD = 16, QUICK_TURNS = 2, SERIES_BATCH_BYTES = 1 << 20 };
 
 static struct status *op_base_next(struct fiber *f, struct op *op, struct batch **out)
 {
@@ -24,7 +24,8 @@ static struct status *op_base_next(struct fiber *f, struct op *op, struct batch 
     FAILPOINT_ASSERT(FP_SQL_BATCH);
     *out = NULL;
     TRY(stack_check());
-    return b->run(f, b, out);
+    TRY(b->run(f, b, out));
+    return stack_check(); /* an aggregate's output may have been cut */
 }
 
 static void op_base_close(struct op *op)
@@ -92,7 +93,10 @@ struct status *op_turn(struct fiber *f, struct op_base *b)
     if (f == NULL) {
         return NULL;
     }
-    return ++b->turns % TURNS_PER_YIELD == 0 ? fiber_yield(f) : fiber_check(f);
+    if (++b->turns % TURNS_PER_YIELD == 0) {
+        return fiber_yield(f);
+    }
+    return b->turns > QUICK_TURNS ? turn_share(f) : fiber_check(f); /* batches may be slow */
 }
 
 struct status *op_budget_hint(struct status *st, const char *what)
@@ -562,6 +566,9 @@ static struct status *series_run(struct fiber *f, struct op_base *base, struct b
         b->cols[0][b->nrows++] = o->at;
         TRY(arena_slack(a));
         TRY(series_advance(o, a));
+        if (o->type == TYPE_NUMERIC && arena_used(a) > SERIES_BATCH_BYTES) {
+            break;
+        }
     }
     if (o->type == TYPE_NUMERIC && !o->is_done) { /* the next value must survive this batch */
         arena_reset(o->spare);

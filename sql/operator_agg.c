@@ -17,10 +17,12 @@
 #include "agg_column.h"
 #include "batch_keys.h"
 #include "funcs.h"
+#include "slow_value.h"
 #include "operator_agg.h"
 
 #include "base/check.h"
 #include "base/scoped.h"
+#include "base/turn.h"
 #include "sql/spill.h"
 
 enum { GROUPS_PER_FLUSH = 32768 };
@@ -305,6 +307,7 @@ static inline struct status *add_to_state(struct op_aggregate *o, struct group *
     ASSERT(call->nargs <= 8);
     for (int k = 0; k < call->nargs; k++) {
         few[k] = args->cols[k][r];
+        TRY(value_is_slow(args->types[k], &few[k]) ? turn_share_here() : NULL);
     }
     return call->func->agg->add(o->store, g->states[agg], few, call->nargs);
 }

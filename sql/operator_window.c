@@ -3,16 +3,21 @@
  * kept whole (sql/row_list.h); each row has a frame of it, [from, to) by row number.
  *
  * Aggregates go along with the frame: while it only grows at its end, rows are added to one state,
- * and rows with the same frame share its result; a frame that leaves rows behind starts anew.
+ * and rows with the same frame share its result; a frame that leaves rows behind starts anew. Where
+ * that would be slow and the aggregate is exact, the frame is a queue made of two stacks: for each row
+ * of its older part there is the partial state from that row to the part's end, and the newer part is
+ * one state. When the older part is used up, the whole frame becomes the older part.
  */
 #include "operator_window.h"
 
 #include "funcs.h"
 
 #include "base/check.h"
+#include "base/scoped.h"
+#include "base/turn.h"
 #include "sql/row_list.h"
 
-enum { ROWS_PER_TURN = 4096, BATCH_BYTES = 1 << 20 };
+enum { ROWS_PER_TURN = 4096, BATCH_BYTES = 1 << 20, SLIDING_ROWS_MIN = 24 };
 
 enum { /* ids of PostgreSQL's functions */
        ROW_NUMBER = 3100,
@@ -42,6 +47,9 @@ struct call {
     bool has_result;
     struct datum result;
     struct row_cursor cursor;
+    /* The older part of a sliding frame: rows `first` to before `from`. NULL: it does not slide. */
+    struct slice *older;
+    int64_t first;
 };
 
 struct op_window {
@@ -192,6 +200,7 @@ static struct status *next_partition(struct fiber *f, struct op_window *o)
     o->n = o->at = o->group = o->from = o->to = 0;
     for (int i = 0; i < o->ncalls; i++) {
         o->calls[i].state = NULL;
+        o->calls[i].older = NULL;
         o->calls[i].cursor = (struct row_cursor){0};
     }
     while (!o->is_end) {
@@ -369,6 +378,7 @@ static struct status *aggregate_anew(struct fiber *f, struct op_window *o, struc
                                      struct datum *out)
 {
     arena_reset(c->a);
+    c->older = NULL;
     c->state = agg_state(c->a, op_eval_ctx(&o->base, c->a).io, c->def);
     for (int i = 0; i < o->nspans; i++) {
         c->to = o->spans[i].from;
@@ -380,6 +390,61 @@ static struct status *aggregate_anew(struct fiber *f, struct op_window *o, struc
     return NULL;
 }
 
+/* Whether the result depends neither on the order of the rows nor on how they are split. */
+static bool is_exact(const struct agg_call *def)
+{
+    const struct agg_ops *ops = def->func->agg;
+    if (ops == &agg_min || ops == &agg_max) { /* 1.0 and 1.00, or 0 and -0, would tie */
+        type_oid t = def->result;
+        return t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8 || t == TYPE_DATE ||
+               t == TYPE_TIMESTAMP || t == TYPE_TIMESTAMPTZ;
+    }
+    return ops == &agg_count_star || ops == &agg_count || ops == &agg_sum_i4 ||
+           ops == &agg_sum_i8 || ops == &agg_avg_i || ops == &agg_sum_num || ops == &agg_avg_num;
+}
+
+/* Makes the rows [from, to) the older part, and the newer part empty. */
+static struct status *restack(struct fiber *f, struct op_window *o, struct call *c, int64_t from,
+                              int64_t to)
+{
+    const struct type_io *io = op_eval_ctx(&o->base, c->a).io;
+    SCOPED_BUF(partial);
+    arena_reset(c->a);
+    TRY(arena_reserve(c->a, sizeof(*c->older) * (size_t)(to - from)));
+    c->older = ARENA_ARRAY(c->a, struct slice, to - from);
+    c->state = agg_state(c->a, io, c->def);
+    for (int64_t i = to - 1; i >= from; i--) {
+        c->to = i;
+        TRY(add_until(f, o, c, i + 1));
+        buf_clear(&partial);
+        c->def->func->agg->save(c->state, &partial);
+        TRY(arena_reserve(c->a, partial.len));
+        c->older[i - from] = arena_copy(c->a, buf_slice(&partial));
+    }
+    c->state = agg_state(c->a, io, c->def);
+    c->first = from;
+    c->from = c->to = to;
+    return NULL;
+}
+
+static struct status *slide(struct fiber *f, struct op_window *o, struct call *c, int64_t from,
+                            int64_t to, struct datum *out)
+{
+    const struct agg_ops *ops = c->def->func->agg;
+    if (c->older == NULL || from < c->first || from >= c->from || to < c->to) {
+        TRY(restack(f, o, c, from, to));
+    }
+    TRY(add_until(f, o, c, to));
+    struct arena *a = o->base.scratch;
+    SCOPED_BUF(newer);
+    ops->save(c->state, &newer);
+    TRY(arena_slack(a));
+    void *whole = agg_state(a, op_eval_ctx(&o->base, a).io, c->def);
+    TRY(ops->merge(a, whole, c->older[from - c->first]));
+    TRY(ops->merge(a, whole, buf_slice(&newer)));
+    return ops->finish(a, whole, out);
+}
+
 static struct status *aggregate(struct fiber *f, struct op_window *o, struct call *c,
                                 struct datum *out)
 {
@@ -388,8 +453,13 @@ static struct status *aggregate(struct fiber *f, struct op_window *o, struct cal
         return aggregate_anew(f, o, c, out);
     }
     int64_t from = o->spans[0].from, to = o->spans[0].to;
-    if (c->state == NULL || from != c->from || to < c->to) {
+    bool has_moved = c->older != NULL || (c->state != NULL && from != c->from);
+    if (has_moved && to - from >= SLIDING_ROWS_MIN && o->rows.n == o->n && is_exact(c->def)) {
+        return slide(f, o, c, from, to, out);
+    }
+    if (c->state == NULL || has_moved || to < c->to) {
         arena_reset(c->a);
+        c->older = NULL;
         c->state = agg_state(c->a, op_eval_ctx(&o->base, c->a).io, c->def);
         c->from = c->to = from;
         c->has_result = false;
@@ -527,6 +597,7 @@ static struct status *give_rows(struct fiber *f, struct op_window *o, struct bat
             o->group++;
         }
         TRY(row_list_get(f, &o->rows, &o->cursor, o->at, &o->here));
+        TRY(k % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 ? turn_share(f) : NULL);
         TRY(find_frame(f, o));
         for (int c = 0; c < nin; c++) {
             b->cols[c][k] =

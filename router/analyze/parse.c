@@ -223,10 +223,11 @@ struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out)
         parse_run(&job);
     } else if (f != NULL) {
         turn_on_thread(f, parse_work, &job);
+        job.st = job.st != NULL ? job.st : fiber_check(f);
     } else {
         parse_work(&job);
     }
-    if (job.st != NULL && (job.st->code == STATUS_LIMIT || !parse_own(p))) {
+    if (job.st != NULL && (p->tree != NULL || job.st->code == STATUS_LIMIT || !parse_own(p))) {
         arena_destroy(a);
         return job.st;
     }

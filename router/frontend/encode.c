@@ -4,6 +4,7 @@
  *   type u8 | length u32 (itself and the body) | body
  */
 #include "pgwire.h"
+#include "base/stack.h"
 
 size_t message_begin(struct buf *out, char type)
 {
@@ -156,6 +157,7 @@ struct status *put_data_row(struct buf *out, struct session *s, struct encoding 
         }
         set_u32(out->data + len_at, (uint32_t)(out->len - len_at - 4));
     }
+    st = st != NULL ? st : stack_check(); /* a value may have been cut at the memory limit */
     if (st != NULL) { /* half a message is none */
         out->len = at;
         return st;

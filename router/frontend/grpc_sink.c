@@ -31,6 +31,12 @@ struct status *grpc_sink_flush(struct fiber *f, struct grpc_sink *g)
     return g->notice_count > 0 ? send(f, g, &m) : NULL;
 }
 
+static struct status *sink_send_notices(struct fiber *f, struct sink *s)
+{
+    struct grpc_sink *g = CONTAINER_OF(s, struct grpc_sink, sink);
+    return arena_used(g->notice_arena) >= LINES_BYTES ? grpc_sink_flush(f, g) : NULL;
+}
+
 static void sink_notice(struct sink *s, const struct status *st, const char *severity)
 {
     struct grpc_sink *g = CONTAINER_OF(s, struct grpc_sink, sink);
@@ -267,7 +273,8 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_stream *stream, struct sess
                  .rows = sink_rows,
                  .complete = sink_complete,
                  .empty = sink_empty,
-                 .notice = sink_notice},
+                 .notice = sink_notice,
+                 .send_notices = sink_send_notices},
         .stream = stream,
         .session = s,
         .feed = feed,

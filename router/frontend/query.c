@@ -183,6 +183,11 @@ static void sink_notice(struct sink *s, const struct status *st, const char *sev
     conn_put_error(conn_of(s), 'N', severity, st);
 }
 
+static struct status *sink_send_notices(struct fiber *f, struct sink *s)
+{
+    return conn_flush_some(f, conn_of(s));
+}
+
 static void sink_parameter(struct sink *s, const char *name, const char *value)
 {
     struct conn *c = conn_of(s);
@@ -305,6 +310,7 @@ void query_init(struct conn *c)
                             .complete = sink_complete,
                             .empty = sink_empty,
                             .notice = sink_notice,
+                            .send_notices = sink_send_notices,
                             .parameter = sink_parameter,
                             .copy_in = sink_copy_in,
                             .copy_read = sink_copy_read,

@@ -14,7 +14,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 
-enum { EXACT_MAX = 9, TIES_MAX = 64 };
+enum { EXACT_MAX = 9, TIES_MAX = 64, REMEMBERED_MAX = 8 };
 
 /* A scan locks rows that do not join, too: a lookup is taken wherever there is one. */
 #define COST_LOCKING_SCAN 1e12
@@ -35,12 +35,20 @@ struct known_lookup {
     double shards;
 };
 
+/* The outcome of join_two() for two trees, which the next greedy step will mostly ask for again. */
+struct tried_pair {
+    const struct tree *a, *b;
+    bool is_joined;
+    struct tree joined;
+};
+
 struct order_search {
     struct join_graph *g;
     struct arena *a;
     bool is_streaming; /* only lookups of the right side are allowed */
     int nmet;
     struct join_cond **met; /* by the two trees that were looked at last */
+    struct tried_pair **tried; /* by input, then by its conditions; or NULL */
 };
 
 static enum join_kind kind_of(const struct tree *t)
@@ -304,6 +312,18 @@ static const struct tree *tree_with(const struct tree *const *trees, int input)
     return *trees;
 }
 
+/* NULL: the two cannot be joined. */
+static const struct tree *join_remembered(struct order_search *s, struct tried_pair *pair,
+                                          const struct tree *a, const struct tree *b)
+{
+    if (pair->a != a || pair->b != b) {
+        pair->a = a;
+        pair->b = b;
+        pair->is_joined = join_two(s, a, b, false, &pair->joined);
+    }
+    return pair->is_joined ? &pair->joined : NULL;
+}
+
 /* Makes n - 1 trees of n. */
 static void join_greedily(struct order_search *s, const struct tree **trees, int n)
 {
@@ -319,11 +339,17 @@ static void join_greedily(struct order_search *s, const struct tree **trees, int
     for (int i = 0; i < s->g->n; i++) {
         const struct join_input *in = &s->g->inputs[i];
         const struct tree *tried = NULL;
+        if (s->tried[i] == NULL) {
+            s->tried[i] = ARENA_ARRAY(s->a, struct tried_pair, REMEMBERED_MAX);
+        }
         for (int k = 0; k < in->nconds; k++) {
             const struct tree *other = of_input[set_first(&in->conds[k]->inputs)];
-            if (other != of_input[i] && other != tried &&
-                join_two(s, other, of_input[i], false, &t) && is_better(&t, best)) {
-                *best = t;
+            const struct tree *joined =
+                other != of_input[i] && other != tried
+                    ? join_remembered(s, &s->tried[i][k % REMEMBERED_MAX], other, of_input[i])
+                    : NULL;
+            if (joined != NULL && is_better(joined, best)) {
+                *best = *joined;
             }
             tried = other;
         }
@@ -444,6 +470,7 @@ struct rel *join_search(struct join_graph *g)
         trees[i] = leaf;
     }
     int n = g->n;
+    s.tried = ARENA_ARRAY(a, struct tried_pair *, n);
     for (; n > EXACT_MAX; n--) {
         join_greedily(&s, trees, n);
     }

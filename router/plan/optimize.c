@@ -380,7 +380,11 @@ struct part_check {
 static void part_var(void *ctx, int var)
 {
     struct part_check *c = ctx;
-    c->is_beyond |= !rel_has_var(c->part, var) && rel_has_var(c->whole, var);
+    if (c->whole->nvars < c->part->nvars) { /* the short list first: the other may have thousands */
+        c->is_beyond |= rel_has_var(c->whole, var) && !rel_has_var(c->part, var);
+    } else {
+        c->is_beyond |= !rel_has_var(c->part, var) && rel_has_var(c->whole, var);
+    }
 }
 
 /* Of the columns of `whole` it uses those of `part` only. Others are an outer query's, and known

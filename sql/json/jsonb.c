@@ -315,7 +315,7 @@ static void put_visited(const struct jsonb_walk *w, bool is_pretty, struct buf *
 void jsonb_format(struct slice v, struct buf *out)
 {
     struct jsonb_walk w;
-    for (jsonb_walk_init(&w, v); jsonb_walk_next(&w);) {
+    for (jsonb_walk_init(&w, v); jsonb_walk_next(&w) && !stack_cuts_output(out->len);) {
         put_visited(&w, false, out);
     }
 }

@@ -338,6 +338,7 @@ static struct status *put_shown(const struct text *t, struct buf *out)
             buf_put(out, s->stop.data, p->is_hit ? s->stop.len : 0);
         }
         TRY(arena_reserve(t->a, out->len));
+        TRY(p->is_hit ? turn_share_here() : NULL);
     }
     return NULL;
 }

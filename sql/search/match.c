@@ -6,6 +6,8 @@
 
 #include <stdlib.h>
 
+enum { POSITIONS_A_STEP = 256 };
+
 struct document {
     struct arena *a;
     const struct ts_vector *vector; /* or: */
@@ -100,7 +102,8 @@ static struct status *ends_of(const struct document *d, const struct ts_node *q,
     struct ends sides[2] = {{0}};
     TRY(ts_check_depth(0));
     if (q->kind == TS_WORD) {
-        return word_ends(d, q, true, out);
+        TRY(word_ends(d, q, true, out));
+        return out->n > POSITIONS_A_STEP ? turn_share_here() : NULL;
     }
     if (q->kind == TS_NOT) {
         TRY(ends_of(d, q->right, out));

@@ -1,14 +1,14 @@
 #!/usr/bin/python3
 """Statements of any depth or length get an answer or a refusal, and the session goes on.
 
-test_depth.py [--all] [CASE...]. Each nesting construct is tried at depths that grow until it is refused. With --all the depth at which the
+test_depth.py [--all] [CASE...]. Each nesting construct is tried at depths that grow until it is stopped. With --all the depth at which the
 refusals begin is found by bisection too, which takes minutes. No turn of the server's loop may be long meanwhile (turns.py)."""
 import sys
 
 import psycopg2
 
 from server import Server, expect, run_cases
-from test_survival import run
+from test_survival import MEMORY, run
 
 REFUSALS = ("54001", "54000", "53200")
 DEPTHS = (3, 40, 300, 1500, 7000, 40000)
@@ -120,7 +120,7 @@ def sweep(server, name, make):
             state = outcome(conn, make(n))
             expect(state in ("00000", "57014", errors.get(name), *REFUSALS), f"depth {n}: {state}")
             expect(n > DEPTHS[0] or state not in REFUSALS, f"depth {n} is refused with {state}")
-            return state not in REFUSALS
+            return state not in (*REFUSALS, "57014")
 
         low, high = 0, DEPTHS[-1]
         for n in DEPTHS:
@@ -132,7 +132,7 @@ def sweep(server, name, make):
             middle = (low + high) // 2
             low, high = (middle, high) if works(middle) else (low, middle)
         conn.close()
-        return f"refused from {high} at the latest" if low < high else "never refused"
+        return f"works at {low}, is stopped at {high}" if low < high else f"works at {low}"
     return case
 
 
@@ -182,9 +182,65 @@ CHAINS = {
                          f"WHERE {listed('t{i}.id = t{before}.id', ' AND ', 1000)}", [("a",)]),
     "1,000 joins": (f"SELECT t1000.s FROM t t0 {listed('JOIN t t{i} ON t{i}.id = t0.a', ' ', 1000)}", [("a",)]),
     "10,000 statements": ("select 1;" * 9999 + "select 2", [(2,)]),
+    "ANY over a sub-select's array": ("SELECT count(*) FROM generate_series(0, 30000) g "
+                                      "WHERE g = ANY (ARRAY(SELECT generate_series(1, 30000)))", [(30000,)]),
+    "subscripts of a long array": ("SELECT sum(a[i]), count(a[i + 9]) FROM (SELECT '[-9:-9]={0}'::int[] || array_agg(g) a FROM "
+                                   "generate_series(1, 30000) g) d, generate_subscripts(a, 1) i", [(30000 * 30001 // 2, 29992)]),
+    "difference of long multiranges": ("SELECT range_agg(int4range(4 * g, 4 * g + 3)) - range_agg(int4range(4 * g + 1, 4 * g + 5)) = "
+                                       "'{[4,5)}' FROM generate_series(1, 20000) g", [(True,)]),
     "nested NULLIF": (nest("nullif(", "s", ", 'x')", "SELECT {} FROM t WHERE {} = 'a'")(100), [("a",)]),
     "nested CASE operands": (nest("CASE ", "a", listed(" WHEN {before} THEN {i}", "", 10) + " END")(8), [(9,)]),
 }
+
+
+SLOW_TEST = "polygon(20000 * a, circle '((0,0),1)') @> polygon(20000, circle '((0,0),0.9)')"
+LONG_WORK = {  # Each would take minutes or gigabytes. "t" makes a shard compute it.
+    "array_to_string": "SELECT length(array_to_string(array_fill(1, ARRAY[100000]), repeat('b', 100000)))",
+    "array_to_string in a shard": "SELECT id FROM t WHERE array_to_string(array_fill(a, ARRAY[100000]), repeat(s, 100000)) = ''",
+    "a filter in a shard": f"SELECT id FROM t WHERE {SLOW_TEST}",
+    "an aggregate in a shard": f"SELECT count({SLOW_TEST}) FROM t",
+    "an UPDATE in a shard": f"UPDATE t SET a = ({SLOW_TEST})::int",
+    "ALL over an array": "SELECT count(*) FROM generate_series(1, 100000) g WHERE g > ALL (ARRAY(SELECT -generate_series(1, 100000)))",
+    "long numerics in a series": "SELECT count(*) FROM generate_series(1e131000, 1e131001, 1)",
+    "long numerics in an aggregate": "SELECT stddev(1e60000 + g) FROM generate_series(1, 1000000) g",
+    "long numerics in calls": "SELECT count(factorial(32000 - g % 2)) FROM generate_series(1, 1000000) g",
+    "a phrase of prefixes": "SELECT count(v @@ q) FROM (SELECT to_tsvector('simple', string_agg('w' || g, ' ')) v FROM "
+                            "generate_series(1, 16000) g) x, (SELECT string_agg('w:*', ' <-> ')::tsquery q FROM generate_series(1, 900)) y",
+}
+
+
+def is_stopped(server, sql):
+    def case():
+        conn = server.connect()
+        run(conn, "SET statement_timeout = 200")
+        state = outcome(conn, sql)
+        conn.close()
+        expect(state in ("57014", "53200"), f"{state} instead of a timeout or a refusal")
+    return case
+
+
+def memory_is_bounded():
+    """Without a timeout, the memory limit ends what would take gigabytes."""
+    with Server(values={**MEMORY, "sql.session_memory_mb": 16}).start() as server:
+        conn = server.connect()
+        run(conn, "CREATE TABLE t (id int PRIMARY KEY, a int, s text); INSERT INTO t VALUES (1, 1, 'a')")
+        rows = "ROW(" * 14 + "repeat('\"', 100000)" + ")" * 14  # Each level doubles the quotes.
+        for sql in (LONG_WORK["array_to_string"], f"SELECT length({rows}::text)", f"SELECT {rows}"):
+            expect(outcome(conn, sql) == "53200", f"not refused: {sql}")
+
+
+def sliding_frames(server):
+    """Aggregates over long moving frames equal those over arrays of the same frames, which are made row by row."""
+    conn = server.connect()
+    frames = ("ROWS 40 PRECEDING", "ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING", "RANGE BETWEEN 9 PRECEDING AND 12 FOLLOWING",
+              "GROUPS BETWEEN 30 PRECEDING AND 3 PRECEDING", "ROWS BETWEEN 30 PRECEDING AND 30 FOLLOWING EXCLUDE GROUP")
+    calls = ("count(*)", "count(v)", "sum(v)", "avg(v)", "min(v)", "max(v)", "sum(v / 8.0)", "sum(v) FILTER (WHERE v % 3 = 0)")
+    for frame in frames:
+        wrong = run(conn, f"""SELECT count(*) FILTER (WHERE r::text <> (SELECT ROW({', '.join(calls)})::text FROM unnest(vs) v)), count(*)
+                              FROM (SELECT ROW({', '.join(c + ' OVER w' for c in calls)}) r, array_agg(v) OVER w vs
+                                    FROM (SELECT g, nullif(g * 7919 % 101, 5) v FROM generate_series(1, 400) g) x
+                                    WINDOW w AS (PARTITION BY g / 250 ORDER BY g / 2 {frame})) y""")
+        expect(wrong == [(0, 400)], f"{frame}: {wrong}")
 
 
 def main():
@@ -194,7 +250,9 @@ def main():
         run(conn, "CREATE TABLE t (id int PRIMARY KEY, a int, s text, j jsonb); INSERT INTO t VALUES (1, 1, 'a', '[1]')")
         cases = [(name, chain(server, *x)) for name, x in CHAINS.items()]
         cases += [(name, sweep(server, name, make)) for name, make in CONSTRUCTS.items()]
-        cases.append(("stacked objects", lambda: stacked_objects(server)))
+        cases += [(name, is_stopped(server, sql)) for name, sql in LONG_WORK.items()]
+        cases += [("stacked objects", lambda: stacked_objects(server)), ("sliding frames", lambda: sliding_frames(server)),
+                  ("memory", memory_is_bounded)]
         code = run_cases([c for c in cases if not wanted or c[0] in wanted])
         expect(server.is_up() and server.metric("sherd_sessions_lost_total") == 0, f"a session or the server has ended:\n{server.text()}")
     return code

@@ -17,9 +17,9 @@
  * now and then, by account_check(). Who has taken twice the limit without a question has a defect.
  *
  * A struct buf is not charged, since buffers change hands freely, but its growth is compared with
- * the limits. A buffer that passes one still grows, and the next question answers 53200; for this,
- * turn_share() is a question too. So a loop that lets others run is also bounded in memory. Code
- * that appends a large amount at once asks first, by account_check().
+ * the limits. A buffer that passes one still grows, and the fiber's next turn_share() or
+ * stack_check() answers 53200. So a loop that lets others run is also bounded in memory. Code that
+ * appends a large amount at once asks first, by account_check().
  *
  * An account that is over its limit is refused. Where only an account above it, or the process, is
  * over, those that use more than ACCOUNT_SMALL pay for it: a ROLLBACK or a point read goes on while
@@ -65,7 +65,7 @@ void account_charge(struct account *a, ptrdiff_t bytes); /* NULL is fine */
 
 /* LIMIT 53200 when `more` bytes would pass the limit of this account, of one above it or of the
  * process. With more = 0: whether a limit has been passed. An account of NULL has none. */
-struct status *account_check(struct account *a, size_t more) STATUS_MUST_CHECK;
+struct status *account_check(const struct account *a, size_t more) STATUS_MUST_CHECK;
 
 /* The account of the running fiber; NULL when there is none. */
 struct account *account_current(void);

@@ -15,12 +15,17 @@
  *
  * The area is address space only. Pages become resident when they are touched, and are returned to
  * the kernel when the fiber ends or changes its account. Steps 2 and 3 need stack_catch_overflows().
+ *
+ * stack_check() also reports a buffer that has outgrown the memory limit (base/account.h), which is
+ * found in code that returns no status just as an overflow is.
  */
 #ifndef BASE_STACK_H
 #define BASE_STACK_H
 
 #include "base/status.h"
 
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* Frames above this address need no further look. Only stack_check() reads it. */
@@ -34,6 +39,12 @@ STATUS_MUST_CHECK static inline struct status *stack_check(void)
     uintptr_t here = (uintptr_t)__builtin_frame_address(0);
     return __builtin_expect(here > stack_mark, 1) ? NULL : stack_check_slowly();
 }
+
+/* For a function that prints a value, returns no status, and has `printed` bytes so far. True means
+ * that these are more than a megabyte, that a buffer has outgrown the memory limit, and that the
+ * function should return. Its output is then incomplete, and the fiber's next stack_check() fails:
+ * there is one after every SQL function and around every batch. */
+bool stack_cuts_output(size_t printed);
 
 /* The error 54001, for code that counts levels by itself. */
 struct status *stack_too_deep(void);

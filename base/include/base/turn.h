@@ -26,12 +26,16 @@
 struct status *turn_share(struct fiber *f) STATUS_MUST_CHECK;
 
 /* For functions and aggregates, which know no fiber: gives way in code that works for one session,
- * and does nothing elsewhere (fiber_shared_begin, a shard's scan with an open iterator). */
+ * or between the next two calls, and does nothing elsewhere (fiber_shared_begin). */
 struct status *turn_share_here(void) STATUS_MUST_CHECK;
+/* Around the evaluation of a client's expressions in code for all, at a place where the fiber may
+ * park. They do not nest. The end returns whether other fibers have run since the beginning. */
+void turn_evaluation_begin(void);
+bool turn_evaluation_end(void);
 /* Work that cannot give way: on a thread of its own where turn_share_here() would give way, else
  * at once. fn uses nothing of the loop's. A cancel is told when it has ended. */
 struct status *turn_aside(void (*fn)(void *arg), void *arg) STATUS_MUST_CHECK;
-/* The same for any fiber, whether or not it works for a session. It does not look for a cancel. */
+/* The same for any fiber, on one of a few threads that the loop keeps. It ignores a cancel. */
 void turn_on_thread(struct fiber *f, void (*fn)(void *arg), void *arg);
 /* As memcpy(), in pieces with turn_share_here() in between. */
 struct status *turn_copy(void *to, const void *from, size_t n) STATUS_MUST_CHECK;

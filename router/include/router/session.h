@@ -25,6 +25,9 @@ struct sink {
     struct status *(*complete)(struct fiber *f, struct sink *s, const char *tag); /* "SELECT 3" */
     struct status *(*empty)(struct fiber *f, struct sink *s);                     /* empty query */
     void (*notice)(struct sink *s, const struct status *st, const char *severity);
+    /* notice() cannot park. Code that gives notices without bound calls this after each one: it
+     * sends them once there are many, and waits for a slow client. May be NULL. */
+    struct status *(*send_notices)(struct fiber *f, struct sink *s);
     /* A setting that clients watch changed (client_encoding, TimeZone, ...). */
     void (*parameter)(struct sink *s, const char *name, const char *value);
     /* COPY FROM: tells the client to send; copy_read gives the next bytes (valid until the next

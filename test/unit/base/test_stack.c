@@ -1,5 +1,6 @@
 /* Recursion of any depth ends a statement or a session, and never the process: base/stack.h. */
 #include "base/account.h"
+#include "base/arena.h"
 #include "base/buf.h"
 #include "base/fiber.h"
 #include "base/loop_uv.h"
@@ -163,10 +164,29 @@ static void fill_buffer_blindly(struct fiber *f)
     }
 }
 
+static void fill_buffer_in_shard(struct fiber *f)
+{
+    (void)f;
+    struct buf b = {0};
+    fiber_shared_begin();
+    turn_evaluation_begin();
+    buf_reserve(&b, ARENA_BUDGET_DEFAULT + 1);
+    assert_false(stack_cuts_output(100));
+    assert_true(stack_cuts_output(2 * MB));
+    assert_state(turn_share_here(), "53200");
+    assert_state(stack_check(),
+                 "53200"); /* Cut output is reported even if that error was dropped. */
+    assert_state(stack_check(), "00000");
+    (void)turn_evaluation_end();
+    fiber_shared_end();
+    buf_deinit(&b);
+}
+
 static void a_buffer_cannot_outgrow_the_limit(void **state)
 {
     (void)state;
     run(FIBER_STACK_LARGE, 10 * MB, fill_buffer);
+    run(FIBER_STACK_SMALL, 0, fill_buffer_in_shard);
     assert_int_equal(defects, 0);
     run(FIBER_STACK_LARGE, 10 * MB, fill_buffer_blindly);
     assert_int_equal(defects, 1);
@@ -180,10 +200,9 @@ static void count_on_thread(void *arg)
 
 static void work_aside(struct fiber *f)
 {
-    (void)f;
     for (int i = 1; i <= 3; i++) {
         int jobs = 0;
-        assert_state(turn_aside(count_on_thread, &jobs), "00000");
+        turn_on_thread(f, count_on_thread, &jobs);
         assert_int_equal(jobs, i);
     }
 }
