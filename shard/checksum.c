@@ -40,6 +40,7 @@ enum {
     STEP_PAUSE_MS = 16, /* A paced check reads at most 32 MB a second. */
     LOOK_MS_MAX = 60000,
     RETRIES_AN_INTERVAL = 24,
+    RETRY_MS_MIN = 1000,
 };
 
 static_assert(sizeof(MVCC_SPACES) - 1 == CHECKSUM_TRANSACTIONS, "each space is one part");
@@ -238,6 +239,18 @@ static struct replica *find_due(struct shard_server *s)
     return most_overdue;
 }
 
+void checksum_check_again(struct replica *r)
+{
+    uint64_t pause_ms = r->server->o.replica_check_ms / RETRIES_AN_INTERVAL + RETRY_MS_MIN;
+    r->check_again_ns = loop_now_ns(r->server->loop) + ms_to_ns(pause_ms);
+}
+
+static void note_checked(struct replica *r)
+{
+    r->checked_interval = current_interval(r);
+    r->check_again_ns = 0;
+}
+
 static void check_in_background(struct fiber *f, struct shard_server *s, uint64_t shard_id)
 {
     SCOPED_ARENA(a);
@@ -257,9 +270,10 @@ static void check_in_background(struct fiber *f, struct shard_server *s, uint64_
     status_free(st);
     struct replica *r = server_replica(s, shard_id);
     if (r != NULL) {
-        uint64_t retry_ns = ms_to_ns(s->o.replica_check_ms / RETRIES_AN_INTERVAL + 1000);
-        r->checked_interval = current_interval(r);
-        r->check_again_ns = is_equal ? 0 : loop_now_ns(s->loop) + retry_ns;
+        note_checked(r);
+        if (!is_equal) {
+            checksum_check_again(r);
+        }
     }
 }
 
@@ -373,7 +387,7 @@ static struct status *collect(struct shard_server *s, const Sherd__V1__ChecksumR
         }
         struct replica *r = server_replica(s, x->shard_id);
         if (x->is_complete && r != NULL) {
-            r->checked_interval = current_interval(r);
+            note_checked(r);
         }
         x->is_collected = x->is_complete || x->failure != NULL;
         cond_broadcast(&x->changed);

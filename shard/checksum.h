@@ -9,6 +9,9 @@
 
 void checksum_start(struct shard_server *s);
 
+/* Has the shard checked again soon, if this replica leads it by then. */
+void checksum_check_again(struct replica *r);
+
 /* The handler of RPC_SHARD_CHECKSUM. */
 struct status *checksum_handle(struct fiber *f, struct rpc_context *ctx, const void *request,
                                void **out_reply, void *handler_ctx);

@@ -254,8 +254,15 @@ static void map_changed(struct meta_listener *l, struct slice key, struct slice 
 static void divergence_changed(struct meta_listener *l, struct slice key, struct slice value,
                                bool deleted)
 {
-    map_changed(&CONTAINER_OF(l, struct shard_server, diverged_listener)->listener, key, value,
-                deleted);
+    (void)value;
+    struct shard_server *s = CONTAINER_OF(l, struct shard_server, diverged_listener);
+    size_t id_at = strlen(META_PREFIX_DIVERGED);
+    struct replica *r = key.len >= id_at + 8 ? server_replica(s, get_u64(key.data + id_at)) : NULL;
+    if (r != NULL &&
+        !deleted) { /* a diverged leader may have filled a replica that was not compared */
+        checksum_check_again(r);
+    }
+    server_sync_map(s);
 }
 
 /* ---- requests to other shards ---- */
