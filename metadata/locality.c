@@ -32,6 +32,19 @@ uint64_t locality_closeness(const char *a, const char *b)
     return closeness;
 }
 
+uint64_t locality_common_closeness(Sherd__V1__NodeDesc *const *nodes, size_t count)
+{
+    const char *first = NULL;
+    uint64_t common = UINT64_MAX;
+    for (size_t i = 0; i < count; i++) {
+        if (nodes[i]->locality[0] != '\0' && nodes[i]->state != SHERD__V1__NODE_STATE__NODE_GONE) {
+            first = first != NULL ? first : nodes[i]->locality;
+            common &= locality_closeness(first, nodes[i]->locality);
+        }
+    }
+    return common;
+}
+
 static bool is_voter(const Sherd__V1__ReplicaDesc *r)
 {
     return r->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
@@ -50,7 +63,7 @@ uint64_t locality_closeness_to(const struct meta_sched *m, Sherd__V1__ReplicaDes
         }
         const Sherd__V1__NodeDesc *other = sched_node(m->view, other_id);
         if (other != NULL && meta_node_stays(m->server, other)) {
-            sum += locality_closeness(node->locality, other->locality);
+            sum += locality_closeness(node->locality, other->locality) & ~m->view->common_closeness;
         }
     }
     return sum;

@@ -14,6 +14,10 @@
 /* The closeness of two nodes. It is 0 if they differ in the first level, or if one has no locality. */
 uint64_t locality_closeness(const char *a, const char *b);
 
+/* The closeness that all nodes with a locality have to each other. Placement does not count it, or
+ * a node without a locality would look further away than any other and draw replicas of all groups. */
+uint64_t locality_common_closeness(Sherd__V1__NodeDesc *const *nodes, size_t count);
+
 /* The sum of the closeness of a node to the other replicas, but for the one on the node `without`.
  * Replicas on lost nodes do not count, nor do learners unless with_learners is set. */
 uint64_t locality_closeness_to(const struct meta_sched *m, Sherd__V1__ReplicaDesc *const *replicas,

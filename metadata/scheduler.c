@@ -23,6 +23,7 @@
 #include "base/scoped.h"
 #include "diverged.h"
 #include "keys.h"
+#include "locality.h"
 
 #include <inttypes.h>
 
@@ -63,6 +64,7 @@ struct sched_view *sched_view_create(const struct omap *map)
             v->nodes[v->node_count++] = v->nodes[i];
         }
     }
+    v->common_closeness = locality_common_closeness(v->nodes, v->node_count);
     v->replica_counts = ARENA_ARRAY(a, size_t, v->node_count + 1);
     for (size_t i = 0; i < v->shard_count; i++) {
         for (size_t k = 0; k < v->node_count; k++) {

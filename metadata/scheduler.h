@@ -87,7 +87,8 @@ struct sched_view {
     size_t shard_count;
     Sherd__V1__NodeDesc **nodes;
     size_t node_count;
-    size_t *replica_counts; /* by node */
+    size_t *replica_counts;    /* by node */
+    uint64_t common_closeness; /* locality.h */
 };
 
 struct sched_view *sched_view_create(const struct omap *map);

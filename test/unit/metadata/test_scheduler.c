@@ -246,6 +246,26 @@ static void a_node_elsewhere_gets_a_replica(void **state)
     end();
 }
 
+static void a_node_without_a_locality_is_not_another_region(void **state)
+{
+    (void)state;
+    static const char *const localities[] = {"region=a,zone=1", "region=a,zone=2",
+                                             "region=a,zone=3", ""};
+    begin(26, 3, 3);
+    observer = 1;
+    world_advance(&w, 2 * SECOND);
+    w.node_count = 4;
+    w.nodes[4].disk = mem_disk_create(104);
+    for (uint64_t i = 1; i <= 4; i++) {
+        put_node(i, SHERD__V1__NODE_STATE__NODE_LIVE, localities[i - 1]);
+    }
+    world_boot(&w, 4);
+    world_advance(&w, 30 * SECOND);
+    look();
+    assert_false(has_node(2, 4));
+    end();
+}
+
 /* All localities differ as whole strings, and every shard begins with two replicas in region 0. */
 static void each_shard_gets_one_replica_in_each_region(void **state)
 {
@@ -590,6 +610,7 @@ int main(void)
         cmocka_unit_test(without_a_spare_node_nothing_shrinks),
         cmocka_unit_test(a_new_node_takes_its_part),
         cmocka_unit_test(a_node_elsewhere_gets_a_replica),
+        cmocka_unit_test(a_node_without_a_locality_is_not_another_region),
         cmocka_unit_test(each_shard_gets_one_replica_in_each_region),
         cmocka_unit_test(a_node_that_dies_holds_up_no_move),
         cmocka_unit_test(a_draining_node_is_emptied),
