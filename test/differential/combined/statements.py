@@ -125,6 +125,9 @@ class Statements:
         return Node(f"(SELECT {j}::int, count({v})::int FROM {m.name(other)} x", self.where(other), " GROUP BY 1) y (j, v)")
 
     def returning(self, relation):
+        if relation.kind == "VIEW" and "policies" in self.choose.features:
+            # A view's condition brings in the policies for SELECT only in sherd (docs/sql/roles.md); RETURNING does so in both.
+            return " RETURNING x.*"
         return Maybe(self.choose.pick("", " RETURNING x.*", f" RETURNING x.{self.names[self.choose.pick(*self.model.columns(relation))]}"))
 
     # ---- writes; after: a condition that makes an earlier part of a WITH run first ----
@@ -172,8 +175,10 @@ class Statements:
         if c.chance(0.3):
             return Node(insert, f" ON CONFLICT {arbiter if deferrable else c.pick('', arbiter)} DO NOTHING")
         self.may_pass_through_duplicates = True
+        # sherd applies the policies to the stored row before this WHERE clause, and PostgreSQL after it (docs/sql/roles.md).
+        where = "" if "policies" in c.features else self.where(relation, probability=0.2)
         return Node(insert, f" ON CONFLICT {arbiter} DO UPDATE SET ", self.assignments(relation, lambda x: f"excluded.{self.names[x]}"),
-                    self.where(relation, probability=0.2))
+                    where)
 
     def joined(self, relation, word, after, source):
         """The FROM or USING clause, if any, and the WHERE clause."""
