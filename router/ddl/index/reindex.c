@@ -80,7 +80,6 @@ static struct status *rebuild_primary(struct ddl *d, const Sherd__V1__TableDesc 
         return NULL;
     }
     Sherd__V1__TableDesc *fresh;
-    TRY(check_nothing_pending(d, t, "REINDEX"));
     TRY(copy_table(d, t, &fresh));
     TRY(rewrite_table(d, t, fresh, NULL, 0));
     tell_done(d, name, options);
@@ -123,7 +122,6 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
     if (n == 0) {
         return NULL;
     }
-    TRY(check_nothing_pending(d, t, "REINDEX"));
     TRY(move_references(d, t, fresh));
     TRY(put_table(d, fresh));
     if (has_rows) {
