@@ -8,30 +8,6 @@
 #include "router_internal.h"
 #include "ddl/type/type.h"
 
-/* What PostgreSQL calls an index's column that is an expression. */
-static const char *name_of(const PgQuery__Node *n)
-{
-    switch (n->node_case) {
-    case PG_QUERY__NODE__NODE_FUNC_CALL:
-        return node_str(n->func_call->funcname[n->func_call->n_funcname - 1]);
-    case PG_QUERY__NODE__NODE_COLUMN_REF:
-        return node_str(n->column_ref->fields[n->column_ref->n_fields - 1]);
-    case PG_QUERY__NODE__NODE_A_INDIRECTION:
-        return column_name(n)[0] != '?' ? column_name(n) : NULL;
-    case PG_QUERY__NODE__NODE_COALESCE_EXPR:
-        return "coalesce";
-    case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
-        return name_of(n->collate_clause->arg);
-    case PG_QUERY__NODE__NODE_TYPE_CAST: {
-        const char *inner = name_of(n->type_cast->arg);
-        const PgQuery__TypeName *t = n->type_cast->type_name;
-        return inner != NULL ? inner : node_str(t->names[t->n_names - 1]);
-    }
-    default:
-        return NULL;
-    }
-}
-
 static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *n,
                                    const char *what, char **out_sql, struct expr **out)
 {
@@ -71,8 +47,8 @@ struct status *index_expression(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery_
         }
     }
     c = c != NULL ? c : add_column(d, t);
-    const char *name = name_of(n);
-    c->name = arena_strdup(d->a, name != NULL && name[0] != '\0' ? name : "expr");
+    const char *name = column_name(n);
+    c->name = arena_strdup(d->a, strcmp(name, "?column?") != 0 ? name : "expr");
     c->generated_sql = sql;
     c->unicode_text = unicode_text;
     c->type = e->type;

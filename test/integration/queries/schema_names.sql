@@ -43,3 +43,8 @@ CREATE TEMP TABLE owner AS SELECT 'temporary' who
 EXECUTE whose
 DROP SCHEMA one, two CASCADE
 CREATE SCHEMA three CREATE TEMP TABLE t ()
+-- An index is named after its expressions as a query's columns are.
+CREATE TABLE named_by_expression (a int, b int)
+CREATE INDEX ON named_by_expression (nullif(a, 3), greatest(a, b), (a + 1), (CASE WHEN a > 0 THEN 1 END), (ARRAY[a]))
+CREATE INDEX ON named_by_expression (((a + 1)::bigint::text), (a::text), coalesce(a, b))
+SELECT indexname FROM pg_indexes WHERE tablename = 'named_by_expression'
