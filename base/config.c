@@ -145,6 +145,7 @@ static const struct conf_key backup_keys[] = {
     CUSTOM("directories", parse_directories),
     STRING("key_file", backup.key_file, PATH_BYTES),
     STRING("credentials_file", backup.credentials_file, PATH_BYTES),
+    STRING("ca_file", backup.ca_file, PATH_BYTES),
     END,
 };
 static const struct conf_key log_keys[] = {
@@ -653,6 +654,7 @@ void config_free(struct config *cfg)
     mem_free(cfg->backup.directories);
     mem_free(cfg->backup.key_file);
     mem_free(cfg->backup.credentials_file);
+    mem_free(cfg->backup.ca_file);
     mem_free(cfg->cluster_name);
     mem_free(cfg->host);
     mem_free(cfg->listen);

@@ -116,11 +116,16 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Archive {{ $labels.archive }} has missed three rounds of changes."
+      - alert: SherdArchiveDamaged
+        expr: max by (job, archive) (sherd_archive_damaged) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Archive {{ $labels.archive }} has a missing or damaged file. sherd backup status names it."
       - alert: SherdBackupFailed
         expr: increase(sherd_archive_failures_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A backup or restore on {{ $labels.instance }} failed or was cancelled."
+          summary: "A backup, restore or verification on {{ $labels.instance }} failed or was cancelled."
       - alert: SherdCertificateEndsSoon
         expr: sherd_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}

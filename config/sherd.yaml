@@ -120,6 +120,8 @@ backup:
   key_file:
   # For S3-compatible stores: [profile], aws_access_key_id = ..., aws_secret_access_key = ...
   credentials_file:
+  # The certificate authorities of https:// endpoints, in PEM. Default: those of the system (ca-certificates).
+  ca_file:
 
 log:
   # Directory of system.log, error.log and audit.log. Default: <data_dir>/log.

@@ -91,7 +91,12 @@ struct status *sched_health(struct fiber *f, struct meta_sched *m)
     (void)f;
     struct meta_server *s = m->server;
     Sherd__V1__ClusterHealth h = SHERD__V1__CLUSTER_HEALTH__INIT;
-    uint32_t factor = sched_replication_factor(s);
+    /* A cluster that has never had more shard nodes lacks nothing. Those that are gone count. */
+    uint32_t factor = sched_replication_factor(s), shard_nodes = 0;
+    for (size_t i = 0; i < m->view->node_count; i++) {
+        shard_nodes += m->view->nodes[i]->role_shard != 0;
+    }
+    factor = shard_nodes < factor ? shard_nodes : factor;
     bool has_regions = locality_has_three_regions(m, false);
     look_at_nodes(m, &h);
     for (size_t i = 0; i < m->view->shard_count; i++) {

@@ -2,6 +2,7 @@
  * leader. */
 #include "node.h"
 
+#include "api/archive.h"
 #include "base/check.h"
 #include "metadata/by_hand.h"
 #include "metadata/replica_check.h"
@@ -15,12 +16,46 @@
 #include <unistd.h>
 
 #define STATUS_MARGIN_MS 500
+#define START_WAIT_MS 8000
+#define START_STEP_MS 20
 
 static struct status *starting(void)
 {
     return status_hint(
         status_new(UNAVAILABLE, "the node is starting or waits for the metadata group"),
         "A majority of the metadata nodes must be up.");
+}
+
+struct archive_listing {
+    struct arena *a;
+    Sherd__V1__MetaStatusReply *reply;
+};
+
+static bool list_archive(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)revision;
+    const struct archive_listing *l = ctx;
+    Sherd__V1__MetaStatusReply *r = l->reply;
+    Sherd__V1__ArchiveDesc *x;
+    if (status_consume(pb_unpack(&sherd__v1__archive_desc__descriptor, l->a, value, (void **)&x)) ||
+        x->scope == NULL) {
+        return true;
+    }
+    Sherd__V1__ArchiveStatus *s = ARENA_NEW(l->a, Sherd__V1__ArchiveStatus);
+    sherd__v1__archive_status__init(s);
+    s->name = x->name;
+    s->damage = x->damage;
+    s->needs_full = archive_needs_full(x);
+    s->has_only_tables = x->scope->n_tables > 0;
+    s->databases = ARENA_ARRAY(l->a, char *, x->scope->n_databases + 1);
+    for (; s->n_databases < x->scope->n_databases; s->n_databases++) {
+        s->databases[s->n_databases] = x->scope->databases[s->n_databases]->name;
+    }
+    size_t size = r->n_archives * sizeof(s);
+    r->archives = arena_grow(l->a, r->archives, size, size + sizeof(s));
+    r->archives[r->n_archives++] = s;
+    return true;
 }
 
 static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -40,6 +75,8 @@ static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, c
     struct status *st = meta_status(f, n->meta, ctx->arena, &r);
     fiber_set_deadline(f, deadline);
     TRY(quorum_explain(n, st));
+    meta_scan(n->meta, slice_str("archive/desc/"), list_archive,
+              &(struct archive_listing){ctx->arena, r});
     const char *warning = security_warning(n);
     r->warning = arena_strdup(ctx->arena, warning != NULL ? warning : "");
     *out_reply = r;
@@ -268,6 +305,10 @@ static struct status *rescue(struct fiber *f, struct rpc_context *ctx, const voi
                              void **out_reply, void *handler_ctx)
 {
     struct node *n = handler_ctx;
+    /* A node that was started after --rescue-metadata answers "sherd status" a little before it is up. */
+    for (int ms = 0; n->meta != NULL && !n->is_up && ms < START_WAIT_MS; ms += START_STEP_MS) {
+        TRY(fiber_sleep(f, ms_to_ns(START_STEP_MS)));
+    }
     TRY(may_ask(n, FEATURE_RESCUE));
     return meta_call(f, n->meta, RPC_META_RESCUE, request, ctx->arena, out_reply);
 }

@@ -10,6 +10,7 @@
 
 #define COUNTER_BITS 20 /* of a timestamp, below its milliseconds */
 #define DAY_TS (UINT64_C(86400000) << COUNTER_BITS)
+#define CLOCK_LEAD_TS (UINT64_C(10000) << COUNTER_BITS) /* more than timestamps run ahead */
 enum { DIGITS = 16, VERIFY_WINDOW = 4 << 20 };
 
 const char *archive_time(struct arena *a, uint64_t ts)
@@ -26,7 +27,7 @@ struct moment moment_of_wall(int64_t wall_ms)
 {
     const int64_t most = INT64_MAX >> COUNTER_BITS;
     uint64_t first = (uint64_t)(wall_ms < 0 ? 0 : wall_ms > most ? most : wall_ms) << COUNTER_BITS;
-    return (struct moment){first, first + (1u << COUNTER_BITS) - 1};
+    return (struct moment){.first = first, .last = first + (1u << COUNTER_BITS) - 1};
 }
 
 uint64_t archive_duration_ms(const char *text)
@@ -263,16 +264,93 @@ static struct status *out_of_reach(struct arena *a, const struct backups *l, con
                        "Choose a moment inside. BACKUP brings an archive up to the present.");
 }
 
+/* Chooses among the first n backups. */
+static void choose(const struct backups *l, int n, struct moment at, struct chain *out)
+{
+    *out = (struct chain){0};
+    for (int i = 0; i < n && out->moment < at.last; i++) {
+        if (l->v[i].from <= at.last && l->v[i].to >= at.first) {
+            out->name = l->v[i].name;
+            out->moment = l->v[i].to < at.last ? l->v[i].to : at.last;
+        }
+    }
+}
+
+/* Counts the backups that precede the first one which is marked with a rescue at `since` or later.
+ * Timestamps alone cannot tell: the cluster's clock may have been ahead when it was lost. */
+static struct status *count_before(struct fiber *f, struct place *p, const struct backups *l,
+                                   uint64_t since, int *out)
+{
+    for (*out = 0; *out < l->n; ++*out) {
+        SCOPED_ARENA(a);
+        Sherd__V1__ArchiveManifest *m;
+        if (l->v[*out].to >= since) {
+            TRY(manifest_get(f, p, l->v[*out].name, a, &m));
+            if (m->rescued_at >= since) {
+                break;
+            }
+        }
+    }
+    return NULL;
+}
+
+static struct status *choose_before_rescue(struct fiber *f, struct place *p,
+                                           const struct backups *l, const char *label,
+                                           uint64_t rescue, struct chain *out)
+{
+    SCOPED_ARENA(a);
+    int n = 0;
+    TRY(count_before(f, p, l, rescue, &n));
+    if (n == 0 || l->v[n - 1].to > rescue + CLOCK_LEAD_TS) {
+        return status_new(INVALID, "archive \"%s\" has no backup that a rescue at %s has followed",
+                          label, archive_time(a, rescue));
+    }
+    choose(l, n, MOMENT_NEWEST, out);
+    return NULL;
+}
+
+static struct status *ambiguous(struct arena *a, const char *label, uint64_t before, uint64_t after)
+{
+    struct status *st = status_sql(INVALID, "55000",
+                                   "the moment is ambiguous: it lies between the last backup of "
+                                   "\"%s\" before a rescue, and that rescue",
+                                   label);
+    return status_hint(st,
+                       "AT %" PRIu64
+                       " (%s) restores what the archive had before the loss. AT %" PRIu64
+                       " (%s) restores what the rescue has kept, which may be less.",
+                       before, archive_time(a, before), after, archive_time(a, after));
+}
+
 struct status *chain_find(struct fiber *f, struct place *p, const char *label, struct moment at,
                           struct arena *a, struct chain *out)
 {
+    SCOPED_ARENA(scratch);
     struct backups l;
+    Sherd__V1__ArchiveManifest *m;
     TRY(backups_list(f, p, a, &l));
-    *out = (struct chain){0};
-    for (int i = 0; i < l.n && out->moment < at.last; i++) {
-        if (l.v[i].from <= at.last && l.v[i].to >= at.first) {
-            out->name = l.v[i].name;
-            out->moment = l.v[i].to < at.last ? l.v[i].to : at.last;
+    if (at.is_rescue) {
+        TRY(choose_before_rescue(f, p, &l, label, at.first, out));
+        return chain_load(f, p, a, out);
+    }
+    choose(&l, l.n, at, out);
+    if (out->name == NULL) {
+        return out_of_reach(a, &l, label, at);
+    }
+    TRY(manifest_get(f, p, out->name, scratch, &m));
+    int before = 0;
+    if (m->rescued_at != 0) {
+        TRY(count_before(f, p, &l, m->rescued_at < m->to ? m->rescued_at : m->to, &before));
+    }
+    if (before > 0 && before < l.n) {
+        /* The rescued history begins with the rescue, and after the end of the old one. */
+        uint64_t old_end = l.v[before - 1].to,
+                 begin = m->rescued_at > old_end ? m->rescued_at : old_end + 1;
+        begin = begin < m->to ? begin : m->to;
+        if (at.first <= old_end && at.last != UINT64_MAX) {
+            choose(&l, before, at, out);
+        } else if (out->moment < begin) {
+            return ambiguous(a, label, old_end, begin);
         }
     }
     return out->name != NULL ? chain_load(f, p, a, out) : out_of_reach(a, &l, label, at);
@@ -280,23 +358,57 @@ struct status *chain_find(struct fiber *f, struct place *p, const char *label, s
 
 /* ---- verifying ---- */
 
+static uint64_t newest_chain(const struct backups *l)
+{
+    uint64_t newest = 0;
+    for (int i = 0; i < l->n; i++) {
+        newest = l->v[i].chain > newest ? l->v[i].chain : newest;
+    }
+    return newest;
+}
+
 static struct status *verify_one(struct fiber *f, struct place *p, const char *name, bool is_quick,
-                                 rows_check check, uint64_t *io_bytes)
+                                 struct verification *v)
 {
     SCOPED_ARENA(a);
     Sherd__V1__ArchiveManifest *m, *before;
     TRY(manifest_get(f, p, name, a, &m));
     TRY(m->chain != m->job ? get_previous(f, p, m, a, &before) : NULL);
     TRY(manifest_find_files(f, p, m));
-    *io_bytes += is_quick ? manifest_bytes(m) : 0;
+    v->bytes += is_quick ? manifest_bytes(m) : 0;
     for (size_t i = 0; i < m->n_spaces && !is_quick; i++) {
         SCOPED_ARENA(scratch);
         struct slice block = {0};
         struct rows_reader *r = rows_reader_open(scratch, p, m->spaces[i], block, VERIFY_WINDOW);
         do {
-            TRY(rows_reader_next(f, r, &block, io_bytes));
-            TRY(check != NULL && block.len > 0 ? check(f, m, m->spaces[i], block) : NULL);
+            TRY(rows_reader_next(f, r, &block, &v->bytes));
+            TRY(v->check != NULL && block.len > 0 ? v->check(f, m, m->spaces[i], block) : NULL);
+            TRY(v->pace != NULL ? v->pace(f, v->ctx, block.len) : NULL);
         } while (block.len > 0);
+    }
+    return NULL;
+}
+
+struct status *backups_verify_as(struct fiber *f, struct place *p, struct verification *v)
+{
+    SCOPED_ARENA(a);
+    struct backups l, now;
+    void *identity;
+    TRY(backups_list(f, p, a, &l));
+    TRY(place_get(f, p, ARCHIVE_IDENTITY, &sherd__v1__archive_identity__descriptor, a, &identity));
+    for (int i = l.n - 1; i >= 0; i--) {
+        SCOPED_ARENA(scratch);
+        uint64_t chain = v->failed_chain = l.v[i].chain;
+        bool is_read = !v->is_quick || chain == v->reads_chain ||
+                       (v->reads_newest && chain == newest_chain(&l));
+        struct status *st = verify_one(f, p, l.v[i].name, !is_read, v);
+        bool has_expired =
+            status_is(st, STATUS_NOT_FOUND) && !status_consume(backups_list(f, p, scratch, &now));
+        for (int k = 0; has_expired && k < now.n; k++) {
+            has_expired = now.v[k].job != l.v[i].job;
+        }
+        TRY(has_expired ? NULL : st);
+        v->count += !status_consume(st);
     }
     return NULL;
 }
@@ -304,24 +416,10 @@ static struct status *verify_one(struct fiber *f, struct place *p, const char *n
 struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, rows_check check,
                               int *out_count, uint64_t *out_bytes)
 {
-    SCOPED_ARENA(a);
-    struct backups l, now;
-    void *identity;
-    TRY(backups_list(f, p, a, &l));
-    TRY(place_get(f, p, ARCHIVE_IDENTITY, &sherd__v1__archive_identity__descriptor, a, &identity));
-    *out_bytes = 0;
-    *out_count = 0;
-    for (int i = 0; i < l.n; i++) {
-        SCOPED_ARENA(scratch);
-        struct status *st = verify_one(f, p, l.v[i].name, is_quick, check, out_bytes);
-        bool has_expired =
-            status_is(st, STATUS_NOT_FOUND) && !status_consume(backups_list(f, p, scratch, &now));
-        for (int k = 0; has_expired && k < now.n; k++) {
-            has_expired = now.v[k].job != l.v[i].job;
-        }
-        TRY(has_expired ? NULL : st);
-        *out_count += !status_consume(st);
-    }
+    struct verification v = {.is_quick = is_quick, .check = check};
+    TRY(backups_verify_as(f, p, &v));
+    *out_count = v.count;
+    *out_bytes = v.bytes;
     return NULL;
 }
 
@@ -362,10 +460,7 @@ struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
     SCOPED_ARENA(a);
     struct backups l, kept = {0};
     TRY(backups_list(f, p, a, &l));
-    uint64_t newest = 0;
-    for (int i = 0; i < l.n; i++) {
-        newest = l.v[i].chain > newest ? l.v[i].chain : newest;
-    }
+    uint64_t newest = newest_chain(&l);
     for (int i = l.n - 1; i >= 0; i--) { /* newest first: what is left is always whole */
         bool stays =
             kept.n == 0 || l.v[i].chain == newest || l.v[i].to >= moment_of_wall(wall_ms).first;

@@ -1,6 +1,7 @@
 /* Places of any kind: their keys, their thread, and files that hold a message. */
 #include "place.h"
 
+#include "base/mem.h"
 #include "base/scoped.h"
 
 #include <ctype.h>
@@ -11,6 +12,17 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+    PAUSE_FIRST_MS = 100,
+    PAUSE_MAX_MS = 4000,
+    PATIENCE_SHORT_MS = 10000,
+    PATIENCE_LONG_MS = 300000
+};
+
+#define SECRETS_BYTES_MAX (1 << 20)
 
 struct aside {
     struct status *(*fn)(void *arg);
@@ -55,8 +67,8 @@ void place_threads_end(struct place_threads *t)
     }
 }
 
-struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn)(void *arg),
-                           void *arg)
+static struct status *run_once(struct fiber *f, struct place *p, struct status *(*fn)(void *arg),
+                               void *arg)
 {
     if (f == NULL) {
         return fn(arg);
@@ -68,6 +80,45 @@ struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn
     struct aside x = {.fn = fn, .arg = arg};
     fiber_run_on(f, p->worker, aside_run, &x);
     return x.st;
+}
+
+static uint64_t clock_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+/* A store that has never answered may be misspelled, which should be told soon. A job shows what it
+ * waits for and then resumes by itself (job_retries()). All others wait here. */
+static uint64_t patience_ms(const struct place *p)
+{
+    return p->has_answered && p->threads == NULL ? PATIENCE_LONG_MS : PATIENCE_SHORT_MS;
+}
+
+struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn)(void *arg),
+                           void *arg)
+{
+    uint64_t since_ms = 0;
+    for (uint64_t most_ms = PAUSE_FIRST_MS;;
+         most_ms = most_ms * 2 < PAUSE_MAX_MS ? most_ms * 2 : PAUSE_MAX_MS) {
+        struct status *st = run_once(f, p, fn, arg);
+        if (!status_is(st, STATUS_UNAVAILABLE)) {
+            return st;
+        }
+        since_ms = since_ms != 0 ? since_ms : clock_ms();
+        if (clock_ms() - since_ms >= patience_ms(p)) {
+            return st;
+        }
+        status_free(st);
+        /* The jitter keeps the routers of a cluster from coming back all at once. */
+        uint64_t pause_ms = most_ms / 2 + arc4random_uniform((uint32_t)most_ms / 2);
+        if (f == NULL) {
+            (void)usleep((useconds_t)pause_ms * 1000);
+        } else {
+            TRY(fiber_sleep(f, ms_to_ns(pause_ms)));
+        }
+    }
 }
 
 struct status *place_missing(const struct place *p, const char *name)
@@ -90,8 +141,14 @@ struct status *secrets_read(const char *path, struct status *(*fn)(void *ctx, co
         st = status_hint(status_new(DENIED, "\"%s\" is open to all users of the machine", path),
                          "Take their rights away: chmod o-rwx.");
     }
-    char line[4096];
-    for (int number = 1; st == NULL && fgets(line, sizeof(line), file) != NULL; number++) {
+    /* No line is longer than the file, so the buffer is never moved and can be wiped. */
+    if (st == NULL && s.st_size > SECRETS_BYTES_MAX) {
+        st = status_new(
+            LIMIT, "\"%s\" is larger than 1 MB, which no file of keys or credentials is", path);
+    }
+    int size = st == NULL && s.st_size > 0 ? (int)s.st_size + 2 : 4096;
+    char *line = mem_alloc((size_t)size);
+    for (int number = 1; st == NULL && fgets(line, size, file) != NULL; number++) {
         size_t n = 0;
         for (const char *c = line; *c != '\0'; c++) {
             if (!isspace((unsigned char)*c)) {
@@ -101,7 +158,8 @@ struct status *secrets_read(const char *path, struct status *(*fn)(void *ctx, co
         line[n] = '\0';
         st = n == 0 || line[0] == '#' ? NULL : status_wrap(fn(ctx, line), "%s:%d", path, number);
     }
-    explicit_bzero(line, sizeof(line));
+    explicit_bzero(line, (size_t)size);
+    mem_free(line);
     (void)fclose(file);
     return st;
 }
@@ -238,6 +296,7 @@ struct status *place_remove(struct fiber *f, struct place *p, const char *name)
 static struct status *list_now(void *arg)
 {
     const struct request *q = arg;
+    buf_clear(q->bytes);
     return q->p->ops->list(q->p, q->name, q->bytes);
 }
 

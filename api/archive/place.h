@@ -28,6 +28,7 @@ struct place {
     struct place_threads *threads; /* or NULL */
     struct block_keys keys;
     const struct block_key *key; /* that writes */
+    bool has_answered;           /* a remote store has, at least once */
 };
 
 struct place_file {
@@ -43,7 +44,8 @@ struct place_files {
 struct status *place_list(struct fiber *f, struct place *p, const char *folder, struct arena *a,
                           struct place_files *out) STATUS_MUST_CHECK;
 const struct place_file *place_files_find(const struct place_files *l, const char *name);
-/* Runs fn on the place's thread. */
+/* Runs fn on the place's thread. UNAVAILABLE means a failure that may pass: fn is then run again,
+ * with exponential backoff, and must allow that. */
 struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn)(void *arg),
                            void *arg) STATUS_MUST_CHECK;
 struct status *place_missing(const struct place *p, const char *name);

@@ -11,20 +11,22 @@
 #include "base/scoped.h"
 
 #include <curl/curl.h>
+#include <openssl/evp.h>
 #include <openssl/sha.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"
-enum { TRIES = 4, PAUSE_US = 100000, CONNECT_S = 10, SILENT_S = 20 };
+enum { CONNECT_S = 10, SILENT_S = 20, MESSAGE_BYTES_MAX = 300 };
 
 struct s3 {
     CURL *curl;
+    const char *ca_file;   /* or NULL */
     char *bucket, *prefix; /* the prefix is empty or ends with a slash */
     char *endpoint, *region, *profile;
     char *key_id, *secret, *token;
+    bool has_expired;   /* the token has: the credentials are read again */
     bool is_in_profile; /* while the credentials are read */
 };
 
@@ -88,6 +90,34 @@ static bool read_url(struct s3 *s, char *query)
            is_made_of(s->prefix, PLAIN "/") && strstr(s->prefix, "./") == NULL;
 }
 
+static void forget(char **secret)
+{
+    if (*secret != NULL) {
+        explicit_bzero(*secret, strlen(*secret));
+    }
+    mem_free(*secret);
+    *secret = NULL;
+}
+
+static struct status *read_credentials(const struct place *p)
+{
+    struct s3 *s = p->state;
+    forget(&s->key_id);
+    forget(&s->secret);
+    forget(&s->token);
+    s->is_in_profile = false;
+    if (p->config->credentials_file != NULL) {
+        TRY(secrets_read(p->config->credentials_file, take_credential, s));
+    }
+    if (s->key_id == NULL || s->secret == NULL) {
+        return status_hint(
+            status_sql(DENIED, "28000", "backup.credentials_file has no credentials \"%s\"",
+                       s->profile),
+            "Write aws_access_key_id and aws_secret_access_key below a line [%s].", s->profile);
+    }
+    return NULL;
+}
+
 static struct status *s3_open(struct place *p, const char *rest)
 {
     struct s3 *s = p->state = MEM_NEW(struct s3);
@@ -99,15 +129,8 @@ static struct status *s3_open(struct place *p, const char *rest)
                            "Write s3://bucket/prefix?endpoint=https://host[:port][&region=name]"
                            "[&credentials=profile], with letters, digits and -._ in the names.");
     }
-    if (p->config->credentials_file != NULL) {
-        TRY(secrets_read(p->config->credentials_file, take_credential, s));
-    }
-    if (s->key_id == NULL || s->secret == NULL) {
-        return status_hint(
-            status_sql(DENIED, "28000", "backup.credentials_file has no credentials \"%s\"",
-                       s->profile),
-            "Write aws_access_key_id and aws_secret_access_key below a line [%s].", s->profile);
-    }
+    TRY(read_credentials(p));
+    s->ca_file = p->config->ca_file;
     s->curl = curl_easy_init();
     return s->curl != NULL ? NULL : status_new(INTERNAL, "could not start libcurl");
 }
@@ -115,13 +138,10 @@ static struct status *s3_open(struct place *p, const char *rest)
 static void s3_close(void *state)
 {
     struct s3 *s = state;
-    char *texts[] = {s->bucket,  s->prefix, s->endpoint, s->region,
-                     s->profile, s->key_id, s->secret,   s->token};
+    char **texts[] = {&s->bucket,  &s->prefix, &s->endpoint, &s->region,
+                      &s->profile, &s->key_id, &s->secret,   &s->token};
     for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
-        if (texts[i] != NULL) {
-            explicit_bzero(texts[i], strlen(texts[i]));
-        }
-        mem_free(texts[i]);
+        forget(texts[i]);
     }
     curl_easy_cleanup(s->curl);
     mem_free(s);
@@ -179,7 +199,18 @@ static struct curl_slist *headers_of(const struct s3 *s, struct slice body)
         l = curl_slist_append(l, token);
         mem_free(token);
     }
-    return body.len > 0 ? curl_slist_append(l, "Content-Type: application/octet-stream") : l;
+    if (body.len == 0) {
+        return l;
+    }
+    /* Buckets with Object Lock refuse an upload without Content-MD5. */
+    uint8_t md5[EVP_MAX_MD_SIZE];
+    char header[64] = "Content-MD5: ";
+    unsigned md5_len = 0;
+    if (EVP_Digest(body.data, body.len, md5, &md5_len, EVP_md5(), NULL) == 1) {
+        EVP_EncodeBlock((uint8_t *)header + strlen(header), md5, (int)md5_len);
+        l = curl_slist_append(l, header);
+    }
+    return curl_slist_append(l, "Content-Type: application/octet-stream");
 }
 
 static CURLcode send_once(const struct s3 *s, struct exchange *x)
@@ -205,6 +236,10 @@ static CURLcode send_once(const struct s3 *s, struct exchange *x)
     curl_easy_setopt(c, CURLOPT_RANGE, x->range);
     curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(c, CURLOPT_WRITEDATA, x->answer);
+    if (s->ca_file != NULL) {
+        curl_easy_setopt(c, CURLOPT_CAINFO, s->ca_file);
+        curl_easy_setopt(c, CURLOPT_CAPATH, NULL);
+    }
     if (x->body.len > 0) {
         curl_easy_setopt(c, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)x->body.len);
         curl_easy_setopt(c, CURLOPT_POSTFIELDS, x->body.data);
@@ -218,21 +253,88 @@ static CURLcode send_once(const struct s3 *s, struct exchange *x)
     return result;
 }
 
-/* All requests may be repeated. */
+static struct status *unreachable(const struct s3 *s, CURLcode result)
+{
+    const char *why = curl_easy_strerror(result);
+    switch (result) {
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_SSL_CONNECT_ERROR:
+    case CURLE_OPERATION_TIMEDOUT:
+    case CURLE_SEND_ERROR:
+    case CURLE_RECV_ERROR:
+    case CURLE_GOT_NOTHING:
+    case CURLE_PARTIAL_FILE:
+    case CURLE_HTTP2:
+    case CURLE_HTTP2_STREAM:
+        return status_sql(UNAVAILABLE, "58030", "could not reach \"%s\": %s", s->endpoint, why);
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CACERT_BADFILE:
+        return status_hint(status_new(IO, "could not reach \"%s\": %s", s->endpoint, why),
+                           "Name the store's certificate authority in backup.ca_file (--ca-file on "
+                           "the command line), or install the package ca-certificates.");
+    default:
+        return status_new(IO, "could not reach \"%s\": %s", s->endpoint, why);
+    }
+}
+
+static bool is_one_of(struct slice code, const char *const *names)
+{
+    while (*names != NULL && !slice_eq(code, slice_str(*names))) {
+        names++;
+    }
+    return *names != NULL;
+}
+
+/* The store's error code and message, as one line without control characters. */
+static void put_reason(struct buf *out, const struct buf *answer)
+{
+    struct slice parts[] = {first_element(answer, "<Code>"), first_element(answer, "<Message>")};
+    for (size_t i = 0; i < 2 && parts[i].len > 0; i++) {
+        buf_printf(out, "%s", i == 0 ? " " : ": ");
+        for (size_t k = 0; k < parts[i].len && k < MESSAGE_BYTES_MAX; k++) {
+            uint8_t c = parts[i].data[k];
+            buf_put_u8(out, c >= ' ' && c <= '~' ? c : '?');
+        }
+    }
+    buf_put_u8(out, 0);
+}
+
+static struct status *refusal(struct s3 *s, const struct exchange *x)
+{
+    static const char *const expired[] = {"ExpiredToken", "TokenRefreshRequired", "InvalidToken",
+                                          NULL};
+    static const char *const passing[] = {"RequestTimeout", "SlowDown",       "OperationAborted",
+                                          "BadDigest",      "IncompleteBody", NULL};
+    SCOPED_BUF(reason);
+    put_reason(&reason, x->answer);
+    struct slice code = first_element(x->answer, "<Code>");
+    bool is_expired = is_one_of(code, expired);
+    bool may_pass = is_expired || is_one_of(code, passing) || x->code == 408 || x->code == 429 ||
+                    (x->code >= 500 && x->code != 501);
+    const char *sqlstate = is_expired || x->code == 403 ? "28000" : "58030";
+    char *text = mem_printf("\"%s\" has refused %s of \"%s\": %ld%s", s->endpoint, x->method,
+                            x->name, x->code, (const char *)reason.data);
+    struct status *st = may_pass ? status_sql(UNAVAILABLE, sqlstate, "%s", text)
+                                 : status_sql(IO, sqlstate, "%s", text);
+    mem_free(text);
+    s->has_expired = is_expired;
+    return is_expired ? status_hint(st, "Write a new token into backup.credentials_file.") : st;
+}
+
+/* All requests may be repeated. UNAVAILABLE asks place_aside() to do so. */
 static struct status *exchange(struct place *p, struct exchange *x)
 {
-    const struct s3 *s = p->state;
+    struct s3 *s = p->state;
+    if (s->has_expired) {
+        TRY(read_credentials(p));
+        s->has_expired = false;
+    }
     CURLcode result = send_once(s, x);
-    for (unsigned i = 1; i < TRIES && result != CURLE_OPERATION_TIMEDOUT &&
-                         (result != CURLE_OK || x->code >= 500 || x->code == 429);
-         i++) {
-        usleep((unsigned)PAUSE_US << i);
-        result = send_once(s, x);
-    }
     if (result != CURLE_OK) {
-        return status_new(IO, "could not reach \"%s\": %s", s->endpoint,
-                          curl_easy_strerror(result));
+        return unreachable(s, result);
     }
+    p->has_answered = true;
     if (x->code / 100 == 2) {
         return NULL;
     }
@@ -240,9 +342,7 @@ static struct status *exchange(struct place *p, struct exchange *x)
     if (x->code == 404 && x->query == NULL && !slice_eq(why, slice_str("NoSuchBucket"))) {
         return place_missing(p, x->name);
     }
-    return status_sql(IO, x->code == 403 ? "28000" : "58030",
-                      "\"%s\" has refused %s of \"%s\": %ld %.*s", s->endpoint, x->method, x->name,
-                      x->code, (int)strspn((const char *)why.data, PLAIN), (const char *)why.data);
+    return refusal(s, x);
 }
 
 /* ---- operations ---- */

@@ -104,6 +104,12 @@ static struct status *finish_now(void *arg)
     if (w->bytes.len == 0 || EVP_DigestFinal(w->hash, w->sha256, NULL) != 1) {
         return no_hash();
     }
+    return NULL;
+}
+
+static struct status *put_now(void *arg)
+{
+    const struct rows_writer *w = arg;
     return w->place->ops->put(w->place, w->file.name, buf_slice(&w->bytes));
 }
 
@@ -111,6 +117,7 @@ struct status *rows_writer_finish(struct fiber *f, struct rows_writer *w,
                                   Sherd__V1__ArchiveFile **out)
 {
     TRY(place_aside(f, w->place, finish_now, w));
+    TRY(place_aside(f, w->place, put_now, w));
     w->file.bytes = w->bytes.len;
     w->file.sha256 = (ProtobufCBinaryData){sizeof(w->sha256), w->sha256};
     w->file.versions = w->tally.count;

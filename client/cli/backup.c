@@ -58,6 +58,7 @@ static bool read_options(struct wish *w, int argc, char **argv)
                                             {"key-file", required_argument, NULL, 'k'},
                                             {"json", no_argument, NULL, 'j'},
                                             {"credentials-file", required_argument, NULL, 'c'},
+                                            {"ca-file", required_argument, NULL, 'r'},
                                             {"full", no_argument, NULL, 'f'},
                                             {"quick", no_argument, NULL, 'q'},
                                             {"dry-run", no_argument, NULL, 'n'},
@@ -83,6 +84,7 @@ static bool read_options(struct wish *w, int argc, char **argv)
         w->keep = c == 'e' ? optarg : w->keep;
         w->config.key_file = c == 'k' ? optarg : w->config.key_file;
         w->config.credentials_file = c == 'c' ? optarg : w->config.credentials_file;
+        w->config.ca_file = c == 'r' ? optarg : w->config.ca_file;
         w->is_json |= c == 'j';
         w->is_full |= c == 'f';
         w->is_quick |= c == 'q';
@@ -141,11 +143,24 @@ static int show_status(struct wish *w)
            "extract(epoch FROM now() - started)), 1) AS mb_per_s, date_trunc('second', (now() - "
            "started) * (100 - percent) / nullif(percent, 0)) AS remaining, error AS waits_for "
            "FROM pg_catalog.sherd_jobs WHERE kind IN ('backup', 'restore')");
-    return shell(w, arena_printf(w->a,
-                                 w->is_json
-                                     ? "SELECT json_build_object('archives', (%s), 'jobs', (%s))"
-                                     : "%s; %s",
-                                 archives, jobs));
+    int arguments = w->nshell;
+    int code = shell(
+        w, arena_printf(w->a,
+                        w->is_json ? "SELECT json_build_object('archives', (%s), 'jobs', (%s))"
+                                   : "%s; %s",
+                        archives, jobs));
+    if (code != EXIT_OK) {
+        return code;
+    }
+    /* A damaged archive is an error, so that a script need only look at the exit code. */
+    const char *block = arena_printf(
+        w->a,
+        "DECLARE a record; BEGIN FOR a IN %s AND state = 'damaged' LOOP "
+        "RAISE EXCEPTION 'archive \"%%\" is damaged: %%', a.archive, a.error; END LOOP; END",
+        rows_of(w, "archive, error", "sherd_archives"));
+    w->nshell = arguments;
+    pass_on(w, "-q", NULL);
+    return shell(w, arena_printf(w->a, "DO %s", in_quotes(w->a, block, '\'', false)));
 }
 
 static const char *place_sql(const struct wish *w)
@@ -217,6 +232,11 @@ static struct status *expire(const struct wish *w, struct place *p)
 /* A timestamp of the cluster, or ISO 8601; UTC unless it says otherwise. */
 static bool read_moment(const char *text, struct moment *out)
 {
+    if (strncmp(text, MOMENT_BEFORE, strlen(MOMENT_BEFORE)) == 0) {
+        bool is_read = read_moment(text + strlen(MOMENT_BEFORE), out);
+        out->is_rescue = true;
+        return is_read;
+    }
     if (text[0] != '\0' && text[strspn(text, DIGITS)] == '\0') {
         out->first = out->last = strtoull(text, NULL, 10);
         return true;

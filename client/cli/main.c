@@ -176,10 +176,12 @@ static const struct command {
      "  expire   deletes what is not needed for the last TIME (14d), never the newest backup\n"
      "\n"
      "  -h HOST, -p PORT, -U USER   any node (default 127.0.0.1, gRPC port 7433); a superuser\n"
-     "  --key-file FILE, --credentials-file FILE   without a cluster: as backup.* of a server\n"
+     "  --key-file FILE, --credentials-file FILE, --ca-file FILE\n"
+     "                              without a cluster: as backup.* of a server\n"
      "  --json                      the result as JSON\n"
      "\n"
-     "exit codes: 0 well; 1 it failed or was refused; 2 no connection or wrong arguments\n"},
+     "exit codes: 0 well; 1 it failed or was refused, or status has found a damaged archive;\n"
+     "2 no connection or wrong arguments\n"},
     {"restore", command_restore, "bring a cluster, a database or tables back",
      "usage: sherd restore [--database D] [--table T]... [--as NAME] [--at MOMENT] [--dry-run]\n"
      "                     ARCHIVE | URL\n"

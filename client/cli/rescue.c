@@ -1,4 +1,5 @@
 /* sherd rescue: one call of Admin, then the cluster's status until the rescue has ended. */
+#include "api/archive.h"
 #include "base/scoped.h"
 #include "cli.h"
 #include "cluster.h"
@@ -33,12 +34,48 @@ static void print_moment(uint64_t timestamp)
     printf("%s.%03u+00", text, (unsigned)(ms % 1000));
 }
 
+static bool is_control(const char *c)
+{
+    unsigned char first = (unsigned char)c[0], second = (unsigned char)c[1];
+    return first < ' ' || first == 0x7F || (first == 0xC2 && second >= 0x80 && second <= 0x9F);
+}
+
+/* Names are chosen by users, and must not move the cursor or start a line. Control characters are
+ * written as in an SQL name with U&; so is the backslash. */
+static void put_escaped(struct buf *out, const char *name, size_t len, bool doubles_quotes)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (is_control(name + i)) {
+            i += (unsigned char)name[i] == 0xC2;
+            buf_printf(out, "\\%04X", (unsigned char)name[i]);
+            continue;
+        }
+        if (name[i] == '\\' || (name[i] == '"' && doubles_quotes)) {
+            buf_put_u8(out, (uint8_t)name[i]);
+        }
+        buf_put_u8(out, (uint8_t)name[i]);
+    }
+}
+
+static const char *sql_name(struct arena *a, const char *name, size_t len, const char *suffix)
+{
+    SCOPED_BUF(text);
+    put_escaped(&text, name, len, true);
+    buf_put_u8(&text, 0);
+    const char *escaped = (const char *)text.data;
+    return arena_printf(a, "%s\"%s%s\"", strchr(escaped, '\\') != NULL ? "U&" : "", escaped,
+                        suffix);
+}
+
 static void print_tables(const Sherd__V1__RescuedShard *x)
 {
+    SCOPED_BUF(line);
     for (size_t i = 0; i < x->n_tables; i++) {
-        printf("%s%s", i == 0 ? "; tables " : ", ", x->tables[i]);
+        buf_printf(&line, "%s", i == 0 ? "; tables " : ", ");
+        put_escaped(&line, x->tables[i], strlen(x->tables[i]), false);
     }
-    printf("\n");
+    buf_put_u8(&line, 0);
+    printf("%s\n", (const char *)line.data);
 }
 
 static void print_loss(const Sherd__V1__RescuedShard *x)
@@ -46,7 +83,8 @@ static void print_loss(const Sherd__V1__RescuedShard *x)
     if (x->shard_id == METADATA_GROUP) {
         printf("  metadata: the copy of node %" PRIu64 ", as of about ", x->node_id);
         print_moment(x->last_commit);
-        printf("; repeat later schema changes, in their order");
+        printf("; repeat later schema changes, in their order. Roles, passwords and grants have "
+               "gone back too: check who may log in");
     } else if (x->node_id == 0) {
         printf("  shard %" PRIu64 ": NO COPY was left", x->shard_id);
     } else if (x->last_commit == 0) {
@@ -60,27 +98,51 @@ static void print_loss(const Sherd__V1__RescuedShard *x)
     print_tables(x);
 }
 
-/* One statement for each database that has such a table. */
+static bool covers(const Sherd__V1__ArchiveStatus *archive, const char *database, size_t len)
+{
+    bool is_named = archive->n_databases == 0;
+    for (size_t i = 0; i < archive->n_databases; i++) {
+        is_named |= strlen(archive->databases[i]) == len &&
+                    strncmp(archive->databases[i], database, len) == 0;
+    }
+    return is_named && !archive->has_only_tables;
+}
+
+/* One statement for each archive of each database that has a table in a rescued shard. */
 static void print_restores(const Sherd__V1__MetaStatusReply *r)
 {
     SCOPED_ARENA(a);
     const char *told = "";
+    uint64_t rescued_ms = UINT64_MAX;
+    for (size_t i = 0; i < r->n_rescued; i++) {
+        rescued_ms =
+            r->rescued[i]->rescued_at_ms < rescued_ms ? r->rescued[i]->rescued_at_ms : rescued_ms;
+    }
+    const char *time = archive_time(a, moment_of_wall((int64_t)rescued_ms).first);
     for (size_t i = 0; i < r->n_rescued; i++) {
         for (size_t k = 0; k < r->rescued[i]->n_tables; k++) {
             const char *name = r->rescued[i]->tables[k];
-            int len = (int)strcspn(name, ".");
-            const char *line = arena_printf(a,
-                                            "  RESTORE DATABASE \"%.*s\" AS \"%.*s_restored\" FROM "
-                                            "archive AT 'a moment before the rescue';\n",
-                                            len, name, len, name);
-            told =
-                len == 0 || strstr(told, line) != NULL ? told : arena_printf(a, "%s%s", told, line);
+            size_t len = strcspn(name, ".");
+            for (size_t n = 0; len > 0 && n < r->n_archives; n++) {
+                const char *archive = r->archives[n]->name;
+                const char *line = arena_printf(
+                    a, "  RESTORE DATABASE %s AS %s FROM %s AT '" MOMENT_BEFORE "%s';\n",
+                    sql_name(a, name, len, ""), sql_name(a, name, len, "_restored"),
+                    sql_name(a, archive, strlen(archive), ""), time);
+                if (covers(r->archives[n], name, len) && strstr(told, line) == NULL) {
+                    told = arena_printf(a, "%s%s", told, line);
+                }
+            }
         }
     }
     if (told[0] != '\0') {
-        printf(
-            "If an archive reaches further (sherd backup status), this brings back the rest:\n%s",
-            told);
+        printf("If an archive reaches further than these commits, this restores what it had before "
+               "the loss:\n%s",
+               told);
+    } else {
+        printf("If you have backups that reach further than these commits, RESTORE them AT "
+               "'" MOMENT_BEFORE "%s'.\n",
+               time);
     }
 }
 

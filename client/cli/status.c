@@ -351,6 +351,11 @@ static void print_tables(const status_reply *r)
         printf("\nThe loss of one region would stop %u groups of replicas.\n",
                groups_in_one_region(r));
     }
+    for (size_t i = 0; i < r->n_archives; i++) {
+        if (r->archives[i]->damage[0] != '\0') {
+            printf("\nDAMAGE: archive \"%s\": %s\n", r->archives[i]->name, r->archives[i]->damage);
+        }
+    }
     if (r->rescue[0] != '\0') {
         printf("\nA rescue is under way: %s\n", r->rescue);
     }
@@ -372,15 +377,23 @@ static int print_check(const status_reply *r)
         look_at_shard(r, r->shards[i], &v);
         leaderless += v.leader == 0;
     }
+    size_t damaged = 0, unusable = 0;
+    for (size_t i = 0; i < r->n_archives; i++) {
+        damaged += r->archives[i]->damage[0] != '\0';
+        unusable += r->archives[i]->needs_full != 0;
+    }
     bool is_rescuing = r->rescue[0] != '\0';
-    int code = leaderless + r->n_differences > 0 || is_rescuing ? CHECK_CRITICAL
-               : down + low + lacking + r->n_rescued > 0        ? CHECK_WARNING
-                                                                : CHECK_OK;
+    int code = leaderless + unusable + r->n_differences > 0 || is_rescuing ? CHECK_CRITICAL
+               : down + low + lacking + damaged + r->n_rescued > 0         ? CHECK_WARNING
+                                                                           : CHECK_OK;
     printf(
         "%s: nodes down %zu, low on space %zu; shards without a leader %zu, short of a replica %u",
         verdicts[code], down, low, leaderless, lacking);
     if (r->n_differences + r->n_rescued > 0) {
         printf(", with replicas that differ %zu, rescued %zu", r->n_differences, r->n_rescued);
+    }
+    if (damaged > 0) {
+        printf("; damaged archives %zu", damaged);
     }
     printf("%s\n", is_rescuing ? "; a rescue is under way" : "");
     return code;

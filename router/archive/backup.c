@@ -6,6 +6,7 @@
  */
 #include "jobs.h"
 
+#include "metadata/rescue.h"
 #include "session/session_internal.h"
 
 #include "base/buggify.h"
@@ -88,6 +89,22 @@ static struct status *trim_sequence(struct router *r, struct arena *a, Sherd__V1
     return NULL;
 }
 
+/* Marks the backups that follow a rescue, up to and including the first full one. */
+static struct status *note_rescue(struct fiber *f, const struct job_run *run,
+                                  Sherd__V1__ArchiveManifest *m)
+{
+    struct router *r = run->router;
+    SCOPED_CHANGE(d, f, r);
+    Sherd__V1__ArchiveDesc *x = NULL;
+    if (run->job->archive[0] != '\0') {
+        TRY(archive_read(&d, run->job->archive, &x));
+    }
+    int64_t ms = rescue_is_pending(r->meta) ? loop_wall_ms(r->loop) : archive_rescued_ms(r, x);
+    uint64_t ts = moment_of_wall(ms).first;
+    m->rescued_at = x != NULL && (ts > m->from || ms > x->last_full_ms) ? ts : 0;
+    return NULL;
+}
+
 struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena *a,
                              const Sherd__V1__ArchiveManifest *previous,
                              Sherd__V1__ArchiveManifest **out)
@@ -113,6 +130,7 @@ struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena 
     for (size_t i = 0; i < m->n_catalog; i++) {
         TRY(trim_sequence(r, a, m->catalog[i]));
     }
+    TRY(note_rescue(f, run, m));
     m->cluster_version = meta_version(r->meta)->now;
     return scope_apply(f, r->meta, a, previous, m);
 }
@@ -223,6 +241,17 @@ static struct status *write_files(struct fiber *f, struct backup *b)
 
 /* ---- the end ---- */
 
+/* True also when the place cannot be listed. */
+static bool may_have_chain(struct ddl *d, struct place *p, uint64_t chain)
+{
+    struct backups l;
+    bool has = status_consume(backups_list(d->f, p, d->a, &l));
+    for (int i = 0; !has && i < l.n; i++) {
+        has = l.v[i].chain == chain;
+    }
+    return has;
+}
+
 /* Its trouble is shown, and does not undo the backup. */
 static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
 {
@@ -234,6 +263,9 @@ static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
         x->error = arena_printf(d->a, "old backups stay: %s", st->message);
         LOGW("backup", "archive \"%s\": %s", x->name, x->error);
         status_free(st);
+    }
+    if (x->damage[0] != '\0' && !may_have_chain(d, p, x->damaged_chain)) {
+        x->verify_tried_ms = 0; /* The damage has expired: verify again now. */
     }
 }
 

@@ -40,6 +40,7 @@ struct archiver {
     struct meta_listener listener;
     struct cond changed;          /* a key of archive/ has */
     struct fiber *looker, *wiper; /* while there is something for them */
+    struct fiber *verifier;       /* runs one scheduled verification */
     uint64_t paced_ns;            /* until then this node has used up its rate */
     uint64_t step_ns;             /* when the last step that it has allowed begins */
     uint64_t gentle_until_ns;     /* until then clients are known to be at work */
@@ -198,6 +199,8 @@ void pace_end_looks(struct router *r);
 /* ---- schedule.c ---- */
 
 uint64_t archive_oldest_hold(struct router *r, uint64_t at_most);
+/* The wall clock time of the last rescue that the cluster or the archive (may be NULL) knows; or 0. */
+int64_t archive_rescued_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
 int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
 /* Adds to the change: the next backup of it is a full one, behind a hole. */
 void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why);

@@ -3,7 +3,7 @@
  * have waited for the archives. Every router looks, and compare-and-set decides who acts. A cluster
  * without archives and jobs has no such fiber.
  */
-#include "jobs.h"
+#include "health.h"
 
 #include "ddl/rows.h"
 
@@ -84,7 +84,7 @@ static void measure(struct router *r, struct slice name, const Sherd__V1__Archiv
         {"sherd_archive_hold_seconds", "age of the versions that are kept for the archive"},
         {"sherd_archive_window_seconds", "from the first moment of the archive to its last"},
         {"sherd_archive_full_seconds", "since its last full backup"},
-        {"sherd_archive_verified_seconds", "since all its files were read, or it was made"},
+        {"sherd_archive_verified_seconds", "since it passed a verification, or was made"},
     };
     int64_t now = loop_wall_ms(r->loop), ms[sizeof(gauges) / sizeof(*gauges)] = {0};
     if (x != NULL) {
@@ -99,6 +99,8 @@ static void measure(struct router *r, struct slice name, const Sherd__V1__Archiv
     for (size_t i = 0; i < sizeof(gauges) / sizeof(*gauges); i++) {
         metric_set(metric_gauge(gauges[i][0], label, gauges[i][1]), ms[i] > 0 ? ms[i] / 1000 : 0);
     }
+    metric_set(metric_gauge("sherd_archive_damaged", label, "1: verification has found damage"),
+               x != NULL && x->damage[0] != '\0');
     mem_free(label);
 }
 
@@ -156,20 +158,27 @@ static bool see_rescue(void *ctx, struct slice key, struct slice value, uint64_t
     return true;
 }
 
-/* The archive may have rows that the cluster has lost: later changes do not fit them. */
-static bool is_rescued_since(struct router *r, int64_t wall_ms)
+int64_t archive_rescued_ms(struct router *r, const Sherd__V1__ArchiveDesc *x)
 {
-    int64_t last_ms = 0;
+    int64_t last_ms = x != NULL ? x->rescued_ms : 0;
     meta_scan(r->meta, slice_str(META_PREFIX_RESCUED), see_rescue, &last_ms);
-    return last_ms > wall_ms && last_ms <= loop_wall_ms(r->loop) && !rescue_is_pending(r->meta);
+    return last_ms;
+}
+
+/* The archive may have rows that the cluster has lost: later changes do not fit them. */
+static bool is_rescued_since_full(struct router *r, const Sherd__V1__ArchiveDesc *x)
+{
+    int64_t last_ms = archive_rescued_ms(r, x);
+    return last_ms > x->last_full_ms && last_ms <= loop_wall_ms(r->loop) &&
+           !rescue_is_pending(r->meta);
 }
 
 static bool is_full_due(struct router *r, const Sherd__V1__ArchiveDesc *x)
 {
     return x->full_job == 0 &&
            (x->full_error[0] == '\0' || since_ms(r, x->full_tried_ms) >= RETRY_MS) &&
-           (x->last[0] == '\0' || x->chain_length >= CHAIN_MAX ||
-            is_rescued_since(r, x->last_full_ms) || loop_wall_ms(r->loop) >= next_full_ms(x));
+           (x->last[0] == '\0' || x->chain_length >= CHAIN_MAX || is_rescued_since_full(r, x) ||
+            archive_needs_full(x) || loop_wall_ms(r->loop) >= next_full_ms(x));
 }
 
 static bool are_changes_due(struct router *r, const Sherd__V1__ArchiveDesc *x)
@@ -187,6 +196,11 @@ static struct status *look_at_archive(struct fiber *f, struct look *l, const cha
     struct job_run *run;
     TRY(archive_read(&d, name, &x));
     measure(l->r, slice_str(name), x);
+    if (archive_rescued_ms(l->r, x) != x->rescued_ms) {
+        x->rescued_ms = archive_rescued_ms(l->r, x);
+        ddl_put(&d, archive_key(&d, name), x);
+        return ddl_commit(&d);
+    }
     if (x->job != 0) {
         return NULL;
     }
@@ -196,8 +210,10 @@ static struct status *look_at_archive(struct fiber *f, struct look *l, const cha
         return ddl_commit(&d);
     }
     bool is_full = is_full_due(l->r, x), is_due = is_full || are_changes_due(l->r, x);
-    return is_due && !x->is_paused && !l->r->is_draining ? backup_begin(&d, x, is_full, true, &run)
-                                                         : NULL;
+    if (x->is_paused || l->r->is_draining) {
+        return NULL;
+    }
+    return is_due ? backup_begin(&d, x, is_full, true, &run) : health_look(&d, x);
 }
 
 /* ---- wipes ---- */
@@ -371,8 +387,9 @@ void archiver_start(struct router *r)
     x->router = r;
     list_head_init(&x->runs);
     cond_init(&x->changed);
-    x->m_failures = metric_counter("sherd_archive_failures_total", NULL,
-                                   "backups and restores that failed or were cancelled");
+    x->m_failures =
+        metric_counter("sherd_archive_failures_total", NULL,
+                       "backups, restores and verifications that failed or were cancelled");
     x->m_written = metric_counter("sherd_archive_written_bytes_total", NULL, "in files of backups");
     x->m_restored = metric_counter("sherd_restore_rows_total", NULL, "rows restored");
     pace_start(r);
@@ -401,6 +418,7 @@ void archiver_stop(struct router *r)
     meta_unlisten(&x->listener);
     cancel(x->looker);
     cancel(x->wiper);
+    cancel(x->verifier);
     LIST_FOREACH(it, &x->runs)
     {
         cancel(LIST_ITEM(it, struct job_run, link)->fiber);

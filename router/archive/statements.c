@@ -1,11 +1,13 @@
 /* What the statements do. None of them is part of a transaction; all are for superusers, since a
  * backup holds every row and a restore can make any object. */
+#include "health.h"
 #include "plan.h"
 
 #include "catalog/names.h"
 #include "session/identity.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
 #define DIGITS "0123456789"
 
@@ -22,11 +24,12 @@ static struct status *set_option(Sherd__V1__ArchiveDesc *x, const struct command
 {
     const char *v = o->value, *hint;
     unsigned long n = strtoul(v, NULL, 10);
-    uint64_t *ms = strcmp(o->name, "changes") == 0 ? &x->changes_ms
-                   : strcmp(o->name, "full") == 0  ? &x->full_ms
-                   : strcmp(o->name, "keep") == 0  ? &x->keep_ms
-                   : strcmp(o->name, "hold") == 0  ? &x->hold_ms
-                                                   : NULL;
+    uint64_t *ms = strcmp(o->name, "changes") == 0  ? &x->changes_ms
+                   : strcmp(o->name, "full") == 0   ? &x->full_ms
+                   : strcmp(o->name, "keep") == 0   ? &x->keep_ms
+                   : strcmp(o->name, "hold") == 0   ? &x->hold_ms
+                   : strcmp(o->name, "verify") == 0 ? &x->verify_ms
+                                                    : NULL;
     bool is_good, has_schedule = x->name[0] != '\0';
     if (ms != NULL && has_schedule) {
         *ms = archive_duration_ms(v);
@@ -199,26 +202,12 @@ static struct status *find_url(struct ddl *d, const struct command *c, const cha
 static struct status *verify(struct ddl *d, const struct statement *s)
 {
     const char *url;
-    struct place *p;
-    uint64_t bytes;
-    int count;
-    struct status *st = NULL;
+    struct verification v = {.is_quick = s->c.is_quick};
     TRY(find_url(d, &s->c, &url));
-    TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
-    TRY(backups_verify(d->f, p, s->c.is_quick, verify_rows, &count, &bytes));
-    for (bool is_due = s->c.archive != NULL; is_due; is_due = status_is(st, STATUS_CONFLICT)) {
-        Sherd__V1__ArchiveDesc *x;
-        Sherd__V1__ArchiveManifest *last; /* no other file would tell that it is missing */
-        status_free(st);
-        TRY(archive_read(d, s->c.archive, &x));
-        TRY(x->last[0] != '\0' ? manifest_get(d->f, p, x->last, d->a, &last) : NULL);
-        x->verified_ms = loop_wall_ms(d->router->loop);
-        ddl_put(d, archive_key(d, x->name), x);
-        st = s->c.is_quick ? NULL : ddl_commit(d);
-    }
-    archive_notice(s->env.session, "backups: %d; their %" PRIu64 " bytes of rows are %s", count,
-                   bytes, s->c.is_quick ? "there" : "whole");
-    return st;
+    TRY(health_verify(d->f, d->router, url, &v));
+    archive_notice(s->env.session, "backups: %d; their %" PRIu64 " bytes of rows are %s", v.count,
+                   v.bytes, s->c.is_quick ? "there" : "whole");
+    return NULL;
 }
 
 /* ---- backups and restores ---- */
@@ -227,7 +216,7 @@ static struct status *backup_archive(struct ddl *d, struct statement *s)
 {
     Sherd__V1__ArchiveDesc *x;
     TRY(archive_read(d, s->c.archive, &x));
-    bool is_full = s->c.is_full || x->last[0] == '\0';
+    bool is_full = s->c.is_full || x->last[0] == '\0' || archive_needs_full(x);
     uint64_t job = is_full ? x->full_job : x->job;
     if (job != 0) {
         return job_await_end(d, job);
@@ -260,6 +249,8 @@ static struct status *find_moment(struct ddl *d, const struct statement *s, stru
 {
     const char *text = s->c.moment;
     struct datum time;
+    bool is_before = text != NULL && strncasecmp(text, MOMENT_BEFORE, strlen(MOMENT_BEFORE)) == 0;
+    text = is_before ? text + strlen(MOMENT_BEFORE) : text;
     if (text == NULL) {
         *out = MOMENT_NEWEST;
     } else if (text[0] != '\0' && text[strspn(text, DIGITS)] == '\0') {
@@ -268,6 +259,7 @@ static struct status *find_moment(struct ddl *d, const struct statement *s, stru
         TRY(type_input(d->a, s->env.io, TYPE_TIMESTAMPTZ, -1, slice_str(text), &time));
         *out = moment_of_wall(time.i / 1000 + EPOCH_2000_MS);
     }
+    out->is_rescue = is_before;
     return NULL;
 }
 

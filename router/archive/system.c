@@ -1,5 +1,5 @@
 /* sherd_archives, sherd_backups, and the rows of backups and restores in sherd_jobs. */
-#include "jobs.h"
+#include "health.h"
 
 #include "catalog/names.h"
 #include "exec/system_rows.h"
@@ -43,14 +43,16 @@ FILL(sherd_archives)
         const Sherd__V1__ArchiveDesc *a = l.v[i];
         uint32_t at = a->at_minute - 1;
         uint64_t job = a->full_job != 0 ? a->full_job : a->job;
-        const char *error = a->error[0] != '\0' ? a->error : a->full_error;
+        bool is_damaged = a->damage[0] != '\0';
+        const char *error = is_damaged ? a->damage : a->error[0] != '\0' ? a->error : a->full_error;
         put_text(&m, a->name);
         put_text(&m, a->scope->text);
         put_text(&m, a->url);
         put_time(&m, tso_wall_ms(a->begin));
         put_time(&m, tso_wall_ms(a->end));
         put_span(&m, (uint64_t)archive_lag_ms(x->env.router, a));
-        put_text(&m, a->is_paused       ? "paused"
+        put_text(&m, is_damaged         ? "damaged"
+                     : a->is_paused     ? "paused"
                      : error[0] != '\0' ? "failing"
                      : a->end == 0      ? "starting"
                                         : "ok");
@@ -63,6 +65,7 @@ FILL(sherd_archives)
         put_span(&m, a->keep_ms);
         put_span(&m, a->hold_ms);
         put_int(&m, a->rate_mb);
+        put_span(&m, health_period_ms(a));
         row_end(&m);
     }
     return NULL;

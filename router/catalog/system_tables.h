@@ -635,7 +635,7 @@
       C(archive, TEXT) C(scope, TEXT) C(url, TEXT) C(window_start, TIMESTAMPTZ) \
       C(window_end, TIMESTAMPTZ) C(lag, INTERVAL) C(state, TEXT) C(job_id, INT8) C(error, TEXT) \
       C(verified, TIMESTAMPTZ) C(changes_every, INTERVAL) C(full_every, INTERVAL) C(full_at, TEXT) \
-      C(keep, INTERVAL) C(hold, INTERVAL) C(rate_mb, INT4)) \
+      C(keep, INTERVAL) C(hold, INTERVAL) C(rate_mb, INT4) C(verify_every, INTERVAL)) \
     T(pg_catalog, sherd_backups, 13932, 'v', sherd_backups, \
       C(archive, TEXT) C(kind, TEXT) C(from_time, TIMESTAMPTZ) C(to_time, TIMESTAMPTZ) \
       C(from_ts, INT8) C(to_ts, INT8) C(manifest, TEXT))

@@ -1,5 +1,6 @@
 """An S3 store in memory, on loopback, that checks every signature (version 4). It lists three keys at a time, and says
-"slow down" to every `busy`-th request."""
+"slow down" to every `busy`-th request. It demands Content-MD5, as a bucket with Object Lock does. `trouble` is a function
+of the request that may return another answer."""
 import base64
 import hashlib
 import hmac
@@ -47,6 +48,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         store.count += 1
         if not self.is_signed(path, query, body):
             return 403, "SignatureDoesNotMatch"
+        trouble = store.trouble(self)
+        if trouble:
+            return trouble
         if store.count % store.busy == 0:
             return 503, "SlowDown"
         if bucket != BUCKET:
@@ -56,6 +60,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.command == "PUT":
             if store.is_full:
                 return 400, "QuotaExceeded"
+            if self.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
+                return 400, "InvalidRequest"
             store.objects[name] = body
             return 200, b""
         if self.command == "DELETE":
@@ -66,7 +72,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         code, body = self.answer()
-        body = body if code < 400 else f"<Error><Code>{body}</Code></Error>".encode()
+        body = body if code < 400 else f"<Error><Code>{body}</Code><Message>The store\x1b says {code}.</Message></Error>".encode()
         self.send_response(code)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -76,13 +82,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Store(http.server.ThreadingHTTPServer):
-    def __init__(self, busy=40):
+    def __init__(self, busy=40, tls=None):
         super().__init__(("127.0.0.1", 0), Handler)
+        self.scheme, self.trouble = "https" if tls else "http", lambda request: None
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.objects, self.count, self.busy, self.is_full = {}, 0, busy, False
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def url(self, prefix, profile="store"):
-        return f"s3://{BUCKET}/{prefix}?endpoint=http://127.0.0.1:{self.server_port}&region={REGION}&credentials={profile}"
+        return f"s3://{BUCKET}/{prefix}?endpoint={self.scheme}://127.0.0.1:{self.server_port}&region={REGION}&credentials={profile}"
 
     def __exit__(self, *args):
         self.shutdown()

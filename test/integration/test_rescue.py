@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import subprocess
+import re
 import sys
 import tempfile
 import time
@@ -91,6 +92,7 @@ def two_of_three(stack):
     folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
     c = Nodes(stack, 3, {"backup.directories": f"[{folder}]"})
     fill(c.connect(1))
+    query(c.connect(1), 'CREATE TABLE "odd\x1b\nname" ()')
     query(c.connect(1), f"CREATE ARCHIVE a TO 'file://{folder}/a'")
     c.await_equal()
     c.says("rescue --lost 2,3 --cluster one --accept-loss", 1, "node 2 is up")
@@ -102,7 +104,9 @@ def two_of_three(stack):
     (late,), = query(conn, "SELECT 'late'::regclass::oid")
     (moment,), = query(conn, "SELECT sherd_snapshot()")
     c.says("backup run a", 0, via=2)
+    (last, listed), = query(conn, "SELECT max(to_ts), max(to_time)::text FROM sherd_backups")
     c.kill(2, 3)
+    await_that(lambda: time.time() * 1000 > (last >> 20) + 1, "the wall clock has caught up with the cluster's")
 
     began = time.monotonic()
     rescue_metadata(c[1], 0, "members: 1 2 3", "--show")
@@ -114,7 +118,8 @@ def two_of_three(stack):
     c.says("rescue --lost 2,3 --accept-loss", 2, "needs --cluster")
     c.says("rescue --lost 2,3 --cluster other --accept-loss", 1, 'this is cluster "one"')
     c.says("rescue --lost 2 --cluster one --accept-loss", 1, "node 3 is down too")
-    c.says("rescue --lost 2,3 --cluster one --accept-loss", 0, "WIPE", "shard 3: the copy of node 1, last commit at", "RESTORE")
+    said = c.says("rescue --lost 2,3 --cluster one --accept-loss", 0, "WIPE", "shard 3: the copy of node 1, last commit at",
+                  "grants have gone back", r"sherd.public.odd\001B\000Aname")
     conn = c.connect(1)
     query(conn, "INSERT INTO t VALUES (101)")  # it was lost
     seconds = time.monotonic() - began
@@ -129,6 +134,13 @@ def two_of_three(stack):
     c.says("restore --table t --as t_now a", 0)
     rows = query(conn, "SELECT (SELECT max(id) FROM t_lost), (SELECT max(id) < 200 FROM t_now)")
     expect(rows == [(200, True)], f"the archive before and after the rescue: {rows}")
+    query(conn, re.search("RESTORE DATABASE .*;", said)[0])
+    query(conn, f"RESTORE TABLE t AS t_listed FROM a AT '{listed}'")
+    expect(query(c[1].connect("sherd_restored"), "SELECT max(id) FROM t") == [(200,)], "the advised restore has the rescued copy")
+    expect(query(conn, "SELECT max(id) FROM t_listed") == [(200,)], "a listed time restores the rescued copy")
+    said = c.says(f"restore --table t --as t_kept --at {last + 1} a", 1, "ambiguous", f"AT {last} (")
+    c.says(f"restore --table t --as t_kept --at {re.findall('AT ([0-9]+)', said)[1]} a", 0)
+    expect(query(conn, "SELECT max(id) < 200 FROM t_kept") == [(True,)], "the second choice is not the rescued copy")
     c.says("node remove 1", 1, "only copy")
 
     for n in (2, 3):  # nobody has wiped them: they end, or are a cluster of their own

@@ -109,6 +109,12 @@ struct rows_reader *rows_reader_open(struct arena *a, struct place *p,
 struct status *rows_reader_next(struct fiber *f, struct rows_reader *r, struct slice *out,
                                 uint64_t *io_bytes) STATUS_MUST_CHECK;
 
+/* Verification has found damage, and no full backup has begun and ended since. */
+static inline bool archive_needs_full(const Sherd__V1__ArchiveDesc *x)
+{
+    return x->damage[0] != '\0' && x->last_full_ms <= x->damaged_ms;
+}
+
 /* ---- the backups of a place ---- */
 
 struct backup_name {
@@ -143,9 +149,12 @@ struct status *backups_list(struct fiber *f, struct place *p, struct arena *a,
 /* Of a restore: the latest timestamp from `first` to `last` that the backups have. */
 struct moment {
     uint64_t first, last;
+    bool is_rescue; /* instead: the end of the last backup before the rescue at `first` */
 };
-#define MOMENT_NEWEST ((struct moment){0, UINT64_MAX})
+#define MOMENT_NEWEST ((struct moment){.last = UINT64_MAX})
 struct moment moment_of_wall(int64_t wall_ms);
+/* AT 'before rescue at <time>', as "sherd rescue" prints it. */
+#define MOMENT_BEFORE "before rescue at "
 
 struct chain {        /* what a restore reads */
     const char *name; /* of v[0] */
@@ -153,7 +162,8 @@ struct chain {        /* what a restore reads */
     Sherd__V1__ArchiveManifest **v; /* newest first; only that one has its catalog */
     int n, cap;
 };
-/* label: what messages call the place. */
+/* label: what messages call the place. A moment between the last backup before a rescue and the
+ * rescue is ambiguous, and is refused with both choices. */
 struct status *chain_find(struct fiber *f, struct place *p, const char *label, struct moment at,
                           struct arena *a, struct chain *out) STATUS_MUST_CHECK;
 /* By its name. */
@@ -165,6 +175,20 @@ typedef struct status *(*rows_check)(struct fiber *f, const Sherd__V1__ArchiveMa
 /* Reads all files; is_quick: only the manifests. check (may be NULL) gets each block of rows. */
 struct status *backups_verify(struct fiber *f, struct place *p, bool is_quick, rows_check check,
                               int *out_count, uint64_t *out_bytes) STATUS_MUST_CHECK;
+/* The same, newest backup first, with more control. */
+struct verification {
+    bool is_quick;
+    bool reads_newest;    /* with is_quick: the newest chain is read in full all the same, */
+    uint64_t reads_chain; /* and so is this one */
+    rows_check check;
+    struct status *(*pace)(struct fiber *f, void *ctx, uint64_t bytes); /* after a block; or NULL */
+    void *ctx;
+    int count; /* results */
+    uint64_t bytes;
+    uint64_t failed_chain; /* of the backup that gave the error; 0: the place as a whole */
+};
+struct status *backups_verify_as(struct fiber *f, struct place *p,
+                                 struct verification *v) STATUS_MUST_CHECK;
 /* Deletes the backups that no moment from that time on needs, but never the newest chain.
  * *out_begin: the first timestamp that is left. */
 struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,

@@ -32,7 +32,7 @@ struct config_rule { /* of sql.access */
 struct config_backup {
     char **directories; /* folders of backups must lie below one of them */
     int directory_count;
-    char *key_file, *credentials_file; /* or NULL */
+    char *key_file, *credentials_file, *ca_file; /* or NULL */
 };
 
 struct config {
