@@ -25,6 +25,23 @@ bool has_system_column(const struct nsitem *it, const char *name)
     return false;
 }
 
+/* A table's own column of such a name also hides the system columns of tables in sub-selects. */
+static bool is_hidden_from_outside(const struct scope *sc, const char *name)
+{
+    for (sc = sc->parent; sc != NULL; sc = sc->parent) {
+        for (int i = sc->first; i < sc->nitems; i++) {
+            const struct nsitem *it = sc->items[i];
+            const Sherd__V1__ColumnDesc *c =
+                it->table != NULL && has_system_column(it, name) ? table_column(it->table, name)
+                                                                 : NULL;
+            if (c != NULL && !table_is_hidden(it->table, c)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 struct status *system_column_item(const struct scope *sc, const char *name,
                                   const struct nsitem **out)
 {
@@ -32,6 +49,9 @@ struct status *system_column_item(const struct scope *sc, const char *name,
     for (int i = sc->first; i < sc->nitems; i++) {
         if (sc->items[i]->hides_columns || !has_system_column(sc->items[i], name)) {
             continue;
+        }
+        if (is_hidden_from_outside(sc, name)) {
+            return NULL;
         }
         if (*out != NULL) {
             return status_sql(INVALID, "42702", "column reference \"%s\" is ambiguous", name);

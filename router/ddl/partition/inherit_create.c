@@ -293,6 +293,7 @@ static struct status *place_sequences(struct ddl *d, const Sherd__V1__TableDesc 
 
 struct status *inherit_finish(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
+    TRY(t->n_inherits > 0 ? check_keeps_tableoid(t) : NULL);
     TRY(t->n_inherits > 0 ? place_sequences(d, t) : NULL);
     for (size_t i = 0; i < t->n_inherits; i++) {
         TRY(inherit_list(d, t->inherits[i], t->id));

@@ -154,6 +154,7 @@ static struct status *check_fits(struct ddl *d, const Sherd__V1__TableDesc *t,
 struct status *inherit_fits(struct ddl *d, const Sherd__V1__TableDesc *parent,
                             const Sherd__V1__TableDesc *t)
 {
+    TRY(check_keeps_tableoid(t));
     for (size_t i = 0; i < parent->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = parent->columns[i];
         TRY(column_is_visible(parent, c) ? column_fits(d, parent, t, c) : NULL);

@@ -27,7 +27,7 @@ static struct status *key_expression(struct ddl *d, const Sherd__V1__TableDesc *
                                   out);
     }
     const Sherd__V1__ColumnDesc *c = find_column(t, e->name);
-    if (is_system_column(e->name)) {
+    if (c != NULL ? table_is_hidden(t, c) : is_system_column(e->name)) {
         return status_sql(INVALID, "42P17", "cannot use system column \"%s\" in partition key",
                           e->name);
     }
@@ -160,6 +160,7 @@ struct status *partition_key_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
         return status_sql(INVALID, "42P17",
                           "cannot use \"list\" partition strategy with more than one column");
     }
+    TRY(check_keeps_tableoid(t));
     t->partition_key = key;
     add_hidden(d, t, "sherd_rowid", TYPE_INT8);
     add_hidden(d, t, "tableoid", TYPE_OID);

@@ -291,18 +291,48 @@ bool is_system_column(const char *name)
     return false;
 }
 
-struct status *check_column_name(const char *name)
+static struct status *name_is_taken(const char *name)
 {
-    return is_system_column(name)
-               ? status_sql(ALREADY_EXISTS, "42701",
-                            "column name \"%s\" conflicts with a system column name", name)
-               : NULL;
+    return status_sql(ALREADY_EXISTS, "42701",
+                      "column name \"%s\" conflicts with a system column name", name);
+}
+
+static struct status *tableoid_is_needed(void)
+{
+    return status_hint(name_is_taken("tableoid"),
+                       "Partitions and inheritance need the system column. Choose another name.");
+}
+
+struct status *check_keeps_tableoid(const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__ColumnDesc *c = find_column(t, "tableoid");
+    return c != NULL && !table_is_hidden(t, c) ? tableoid_is_needed() : NULL;
+}
+
+struct status *check_column_name(struct ddl *d, const Sherd__V1__TableDesc *t, const char *name)
+{
+    if (!is_system_column(name)) {
+        return NULL;
+    }
+    if (strcmp(name, "sherd_rowid") == 0) {
+        return name_is_taken(name);
+    }
+    if (strcmp(name, "tableoid") == 0 &&
+        (t->partition_key != NULL || t->parent_id != 0 || t->n_inherits > 0 || t->n_heirs > 0)) {
+        return tableoid_is_needed();
+    }
+    env_notice(&d->x->env,
+               status_hint(status_sql(INVALID, "01000",
+                                      "column \"%s\" hides the system column of that name", name),
+                           "PostgreSQL refuses this name, so a dump will not load there."),
+               "WARNING");
+    return NULL;
 }
 
 struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
                                const PgQuery__ColumnDef *def)
 {
-    TRY(check_column_name(def->colname));
+    TRY(check_column_name(d, t, def->colname));
     if (find_column(t, def->colname) != NULL) {
         return refuse_exists(t, def->colname);
     }

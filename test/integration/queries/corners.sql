@@ -13,15 +13,15 @@ SELECT (SELECT c.n), count(*) FROM c
 SELECT n IN (SELECT 1), count(*) FROM c
 SELECT count(*) FILTER (WHERE max(n) > 1) FROM c
 -- Types without an order.
-SELECT j FROM c ORDER BY j
-SELECT j FROM c GROUP BY j
-SELECT DISTINCT j FROM c
-SELECT j FROM c UNION SELECT j FROM c
+SELECT j FROM (SELECT k, point(k, k) AS j FROM c) c ORDER BY j
+SELECT j FROM (SELECT k, point(k, k) AS j FROM c) c GROUP BY j
+SELECT DISTINCT j FROM (SELECT k, point(k, k) AS j FROM c) c
+SELECT j FROM (SELECT k, point(k, k) AS j FROM c) c UNION SELECT j FROM (SELECT k, point(k, k) AS j FROM c) c
 SELECT j FROM c UNION ALL SELECT j FROM c
-SELECT count(DISTINCT j) FROM c
-SELECT array_agg(k ORDER BY j) FROM c
-SELECT rank() OVER (PARTITION BY j) FROM c
-SELECT rank() OVER (ORDER BY j) FROM c
+SELECT count(DISTINCT j) FROM (SELECT k, point(k, k) AS j FROM c) c
+SELECT array_agg(k ORDER BY j) FROM (SELECT k, point(k, k) AS j FROM c) c
+SELECT rank() OVER (PARTITION BY j) FROM (SELECT k, point(k, k) AS j FROM c) c
+SELECT rank() OVER (ORDER BY j) FROM (SELECT k, point(k, k) AS j FROM c) c
 SELECT greatest(j, j) FROM c
 SELECT j, p, count(*) FROM c GROUP BY k
 SELECT DISTINCT ON (n) j FROM c
