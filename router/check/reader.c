@@ -8,7 +8,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "exec/exec.h"
-#include "router/session.h"
+#include "session/session_internal.h"
 #include "session/setting_rows.h"
 
 enum {
@@ -44,7 +44,8 @@ static struct status *tell_progress(struct checker *c)
                           (unsigned long long)c->records_read,
                           (unsigned long long)c->findings_count),
                "NOTICE");
-    return NULL;
+    struct sink *sink = c->x->env.session->sink;
+    return sink != NULL && sink->flush_notices != NULL ? sink->flush_notices(c->f, sink) : NULL;
 }
 
 static struct status *pace(struct checker *c, size_t bytes)

@@ -37,6 +37,11 @@ static struct status *sink_send_notices(struct fiber *f, struct sink *s)
     return arena_used(g->notice_arena) >= LINES_BYTES ? grpc_sink_flush(f, g) : NULL;
 }
 
+static struct status *sink_flush_notices(struct fiber *f, struct sink *s)
+{
+    return grpc_sink_flush(f, CONTAINER_OF(s, struct grpc_sink, sink));
+}
+
 static void sink_notice(struct sink *s, const struct status *st, const char *severity)
 {
     struct grpc_sink *g = CONTAINER_OF(s, struct grpc_sink, sink);
@@ -274,7 +279,8 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_stream *stream, struct sess
                  .complete = sink_complete,
                  .empty = sink_empty,
                  .notice = sink_notice,
-                 .send_notices = sink_send_notices},
+                 .send_notices = sink_send_notices,
+                 .flush_notices = sink_flush_notices},
         .stream = stream,
         .session = s,
         .feed = feed,

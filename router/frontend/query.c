@@ -188,6 +188,11 @@ static struct status *sink_send_notices(struct fiber *f, struct sink *s)
     return conn_flush_some(f, conn_of(s));
 }
 
+static struct status *sink_flush_notices(struct fiber *f, struct sink *s)
+{
+    return conn_flush(f, conn_of(s));
+}
+
 static void sink_parameter(struct sink *s, const char *name, const char *value)
 {
     struct conn *c = conn_of(s);
@@ -311,6 +316,7 @@ void query_init(struct conn *c)
                             .empty = sink_empty,
                             .notice = sink_notice,
                             .send_notices = sink_send_notices,
+                            .flush_notices = sink_flush_notices,
                             .parameter = sink_parameter,
                             .copy_in = sink_copy_in,
                             .copy_read = sink_copy_read,

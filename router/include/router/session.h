@@ -28,6 +28,8 @@ struct sink {
     /* notice() cannot park. Code that gives notices without bound calls this after each one: it
      * sends them once there are many, and waits for a slow client. May be NULL. */
     struct status *(*send_notices)(struct fiber *f, struct sink *s);
+    /* Sends all that have gathered, so that the client sees a statement's progress. May be NULL. */
+    struct status *(*flush_notices)(struct fiber *f, struct sink *s);
     /* A setting that clients watch changed (client_encoding, TimeZone, ...). */
     void (*parameter)(struct sink *s, const char *name, const char *value);
     /* COPY FROM: tells the client to send; copy_read gives the next bytes (valid until the next
