@@ -403,7 +403,7 @@ static struct status *run_raise(struct fiber *f, struct pl_frame *fr, const stru
         return st;
     }
     session_notice(fr->s, st, s->level);
-    return NULL;
+    return fr->client->send_notices != NULL ? fr->client->send_notices(f, fr->client) : NULL;
 }
 
 static struct status *run_assert(struct fiber *f, struct walk *w, const struct pl_statement *s)

@@ -44,6 +44,12 @@ static void on_notice(struct sink *sink, const struct status *st, const char *se
     }
 }
 
+static struct status *on_send_notices(struct fiber *f, struct sink *sink)
+{
+    struct sink *client = CONTAINER_OF(sink, struct pl_rows, sink)->client;
+    return client->send_notices != NULL ? client->send_notices(f, client) : NULL;
+}
+
 static void on_parameter(struct sink *sink, const char *name, const char *value)
 {
     struct sink *client = CONTAINER_OF(sink, struct pl_rows, sink)->client;
@@ -62,6 +68,7 @@ static void rows_restart(struct pl_rows *r, struct sink *client)
                                    .rows = on_rows,
                                    .complete = on_complete,
                                    .notice = on_notice,
+                                   .send_notices = on_send_notices,
                                    .parameter = on_parameter}};
 }
 

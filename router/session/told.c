@@ -129,6 +129,10 @@ struct status *told_end(struct told *t)
 
 bool told_notice(struct told *t, const struct status *st)
 {
+    enum { REMEMBERED_MAX = 1 << 20 }; /* later ones are sent again by another try */
+    if (t->notice_at == REMEMBERED_MAX) {
+        return true;
+    }
     uint64_t h = XXH3_64bits(st->message, strlen(st->message));
     if (t->notice_at < t->notice_count && t->notices[t->notice_at] == h) {
         t->notice_at++;

@@ -220,13 +220,18 @@ def is_stopped(server, sql):
 
 
 def memory_is_bounded():
-    """Without a timeout, the memory limit ends what would take gigabytes."""
+    """Without a timeout, the memory limit ends what would take gigabytes. Notices leave while their block runs."""
     with Server(values={**MEMORY, "sql.session_memory_mb": 16}).start() as server:
         conn = server.connect()
         run(conn, "CREATE TABLE t (id int PRIMARY KEY, a int, s text); INSERT INTO t VALUES (1, 1, 'a')")
         rows = "ROW(" * 14 + "repeat('\"', 100000)" + ")" * 14  # Each level doubles the quotes.
         for sql in (LONG_WORK["array_to_string"], f"SELECT length({rows}::text)", f"SELECT {rows}"):
             expect(outcome(conn, sql) == "53200", f"not refused: {sql}")
+        block = "DO $$ BEGIN FOR i IN 1..300 LOOP RAISE NOTICE '% %', i, repeat('x', 100000); END LOOP; END $$"
+        for sql in (block, f"DO $outer$ BEGIN {block}; END $outer$"):
+            conn.notices.clear()
+            run(conn, sql)
+            expect(conn.notices[-1].startswith("NOTICE:  300 x"), "the last notice has not come")
 
 
 def sliding_frames(server):
