@@ -71,7 +71,11 @@ const char *collator_version(const char *locale)
 
 uint32_t collator_icu_major(void)
 {
-    return U_ICU_VERSION_MAJOR_NUM; /* it is a part of the name of every symbol that is linked */
+    static _Thread_local UVersionInfo version;
+    if (version[0] == 0) {
+        u_getVersion(version);
+    }
+    return version[0];
 }
 
 const char *collator_locale_at(int index)

@@ -22,6 +22,14 @@ INSERT INTO words SELECT w, w, '[1,2]', '::1/64', '101', '1,2', '<a/>', 1.5, '10
 """
 IN_ORDER = [("a10",), ("a9",), ("Äste",), ("bach",), ("Zug",)]
 NEWER_ICU = "#include <unicode/ucol.h>\nvoid ucol_getVersion(const UCollator *c, UVersionInfo v) { v[0] = v[1] = v[2] = v[3] = 9; }"
+NEWER_LIBRARIES = """
+void u_getVersion(UVersionInfo v) { v[0] = 99; }
+int sb_stemmer_length(void *stemmer) { return 1; }
+"""
+BY_LIBRARIES = """
+CREATE TABLE folded (w text); CREATE INDEX ON folded (lower(w) text_pattern_ops); INSERT INTO folded VALUES ('Zug');
+CREATE TABLE stemmed (w text); CREATE INDEX ON stemmed USING gin (to_tsvector('english', w)); INSERT INTO stemmed VALUES ('running');
+CREATE TABLE plain (w text COLLATE "C"); CREATE INDEX ON plain (lower(w))"""
 TEXTS = ["array['ä', null, 'öü']", "row('ß', 200, array['é'])::pair", "'{[ä,ö]}'::textmultirange", "'{\"ä\": 1}'::jsonb",
          "'ä:200A b'::tsvector", "'ä <200> !ö:*'::tsquery", "array['né'::mood]", "array['\\xe4'::bytea]", "'<ä/>'::text"]
 
@@ -63,8 +71,10 @@ def defaults(port):
 
 
 def upgraded(c):
-    """Node 2 starts again with a library that gives ICU's orders another version, and with other tzdata."""
-    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", f"{c.dir}/icu.so"], input=NEWER_ICU, text=True, check=True)
+    """Node 2 starts again with a library that gives ICU, its orders and the stemmer other versions, and with other tzdata."""
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", f"{c.dir}/icu.so"], input=NEWER_ICU + NEWER_LIBRARIES, text=True,
+                   check=True)
+    Wire(c.port, database="shop").rows(BY_LIBRARIES)
     pathlib.Path(c.dir, "tzdata.zi").write_text("# version 2099a\n")
     c.kill(2)
     with mock.patch.dict(os.environ, LD_PRELOAD=f"{c.dir}/icu.so", TZDIR=c.dir,
@@ -77,7 +87,16 @@ def upgraded(c):
     same(states(new.query("SELECT w FROM words WHERE w > 'b' ORDER BY w"), b"N"), ["55000"])
     same(new.rows("SELECT w FROM words ORDER BY w"), IN_ORDER)
     same(states(new.query("INSERT INTO words VALUES ('x')"), b"E"), ["55000"])
+    searches = {"folded": "lower(w) = 'zug'", "stemmed": "to_tsvector('english', w) @@ to_tsquery('english', 'runs')"}
+    new.rows("SET enable_seqscan = off; INSERT INTO plain VALUES ('x')")
+    for table, condition in searches.items():
+        same(states(new.query(f"SELECT w FROM {table} WHERE {condition}"), b"N"), ["55000"])
+        same(new.rows(f"SELECT count(*) FROM {table} WHERE {condition}"), [("1",)])
+        same(states(new.query(f"INSERT INTO {table} VALUES ('x')"), b"E"), ["55000"])
     new.rows("REINDEX DATABASE shop")
+    for table, condition in searches.items():
+        same(states(new.query(f"INSERT INTO {table} SELECT w FROM {table} WHERE {condition}"), b"N"), [])
+        same(new.rows(f"SELECT count(*) FROM {table} WHERE {condition}"), [("2",)])
     new.rows("INSERT INTO words VALUES ('x')")
     same(new.rows("SELECT w FROM words WHERE w > 'b' ORDER BY w"), [("bach",), ("x",), ("Zug",)])
     same(states(old.query("DELETE FROM words"), b"E"), ["55000"])

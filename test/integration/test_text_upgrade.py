@@ -74,6 +74,7 @@ def writes_keep_the_old_rules(w):
     same(w.rows("INSERT INTO parted VALUES (1, 'Ștefan') RETURNING tableoid::regclass"), [("parted_rest",)])
     w.rows("CREATE TABLE parted_2 PARTITION OF parted FOR VALUES IN (2); INSERT INTO parted VALUES (2, 'Ștefan')")
     same(w.rows("SELECT count(*) FROM parted WHERE lower(name) = 'ștefan'"), [("4",)])
+    same(w.rows("SELECT * FROM sherd_check()"), [])
 
 
 def new_objects_get_the_new_rules(w):
@@ -103,10 +104,11 @@ def reindex_brings_the_new_rules(w):
     same(state_of(w, "INSERT INTO member VALUES (2, 'ștefan')"), "23505")
     same(ids(w, f"{CJK} = 'ab'", "member_latin"), [10])
     same(ids(w, "lower(name) > 'ș' AND lower(name) < 'ț'", "member_lower"), [9])
+    same(w.rows("SELECT * FROM sherd_check()"), [])
 
 
 def main():
-    with Stored("c6b0b39") as c:
+    with Stored("e0bc008") as c:
         Wire(c.port, timeout=120).rows("CREATE DATABASE words")
         w = Wire(c.port, database="words", timeout=120)
 
