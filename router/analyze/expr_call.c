@@ -12,6 +12,7 @@
 
 #include "catalog/collation.h"
 #include "catalog/extension.h"
+#include "catalog/text_rules.h"
 #include "query_argument.h"
 #include "sql/calls.h"
 #include "type_call.h"
@@ -82,9 +83,32 @@ static struct status *pass_domain(struct analyzer *z, const PgQuery__Node *first
     return NULL;
 }
 
+static bool is_legacy_text_call(const struct analyzer *z, const PgQuery__FuncCall *fc)
+{
+    return !z->env->is_legacy_text && fc->n_funcname == 1 && fc->n_args == 1 &&
+           strcmp(node_string(fc->funcname[0]), LEGACY_TEXT_CALL) == 0 && fc->over == NULL &&
+           fc->agg_filter == NULL && fc->n_agg_order == 0 && !fc->agg_distinct &&
+           !fc->func_variadic && fc->args[0]->node_case != PG_QUERY__NODE__NODE_NAMED_ARG_EXPR;
+}
+
+static struct status *legacy_text_call(struct analyzer *z, struct scope *sc,
+                                       const PgQuery__FuncCall *fc, struct expr **out)
+{
+    const struct plan_env *around = z->env;
+    struct plan_env legacy = *around;
+    legacy.is_legacy_text = true;
+    z->env = &legacy;
+    struct status *st = analyze_expr(z, sc, fc->args[0], out);
+    z->env = around;
+    return st;
+}
+
 struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
                             struct expr **out)
 {
+    if (is_legacy_text_call(z, fc)) {
+        return legacy_text_call(z, sc, fc, out);
+    }
     if (type_called(z->env, fc) != NULL) {
         return type_call(z, sc, fc, out);
     }

@@ -12,6 +12,10 @@
 
 #include "router/env.h"
 
+/* In SQL, sherd_legacy_text(expression) is the expression under the legacy rules. It exists only
+ * where these do not apply anyway. */
+#define LEGACY_TEXT_CALL "sherd_legacy_text"
+
 /* `sql` is a field of t, or a key of a partition below t. Its address tells which, since an old and
  * a new index may have the same text. Any other expression follows the statement. */
 bool table_expr_is_legacy_text(const struct plan_env *env, const Sherd__V1__TableDesc *t,

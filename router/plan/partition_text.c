@@ -6,11 +6,13 @@
 #include "catalog/partition.h"
 
 #include "analyze/analyze.h"
+#include "catalog/text_rules.h"
 
 struct text {
     struct buf b;
     const struct type_io *io;
     const Sherd__V1__PartitionKey *key;
+    bool is_legacy_text; /* of the statement that will read the text */
 };
 
 static const char *text_end(struct arena *a, struct buf *b)
@@ -71,10 +73,19 @@ static void put_joint(struct text *x, const char *word)
     }
 }
 
+/* A key's expression keeps the text rules by which rows were routed. */
+static void put_key(struct text *x, size_t column)
+{
+    const Sherd__V1__PartitionColumn *c = x->key->columns[column];
+    bool differs = c->attnum == 0 && !c->unicode_text && !x->is_legacy_text;
+    buf_printf(&x->b, "%s(%s)", differs ? LEGACY_TEXT_CALL : "", c->sql);
+}
+
 static void put_term(struct text *x, size_t column, const char *op, const struct bound_value *v)
 {
     put_joint(x, "AND");
-    buf_printf(&x->b, "(%s) %s ", x->key->columns[column]->sql, op);
+    put_key(x, column);
+    buf_printf(&x->b, " %s ", op);
     if (v != NULL) {
         put_value(x, column, v);
         if (op[0] != '=' && x->key->columns[column]->collation != 0) {
@@ -134,8 +145,9 @@ static void put_list(struct text *x, const struct bound_value *v, size_t n)
     buf_printf(&x->b, "%s", nulls > 0 ? "(" : "");
     put_term(x, 0, nulls > 0 ? "IS NULL" : "IS NOT NULL", NULL);
     if (n > nulls) {
-        buf_printf(&x->b, "%s (%s) %s (", nulls > 0 ? "OR" : "AND", x->key->columns[0]->sql,
-                   n - nulls > 1 ? "IN" : "=");
+        buf_printf(&x->b, "%s ", nulls > 0 ? "OR" : "AND");
+        put_key(x, 0);
+        buf_printf(&x->b, " %s (", n - nulls > 1 ? "IN" : "=");
     }
     for (size_t i = 0; i < n; i++) {
         if (!v[i].d.is_null) {
@@ -180,7 +192,8 @@ struct status *bound_condition(const struct plan_env *env, struct arena *a,
                                const Sherd__V1__PartitionBound *b, const char **out)
 {
     struct type_io io = catalog_io(env);
-    struct text x = {.io = &io, .key = parent->partition_key};
+    struct text x = {
+        .io = &io, .key = parent->partition_key, .is_legacy_text = env->is_legacy_text};
     struct bound_value *v;
     TRY(bound_read(a, x.key, b, &v));
     if (b->is_default) {
@@ -196,7 +209,8 @@ struct status *bound_condition(const struct plan_env *env, struct arena *a,
         buf_printf(&x.b, "satisfies_hash_partition('%u'::oid, %u, %u", parent->id, b->modulus,
                    b->remainder);
         for (size_t i = 0; i < x.key->n_columns; i++) {
-            buf_printf(&x.b, ", %s", x.key->columns[i]->sql);
+            buf_printf(&x.b, ", ");
+            put_key(&x, i);
         }
         buf_put_u8(&x.b, ')');
     }

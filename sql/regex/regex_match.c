@@ -138,10 +138,13 @@ static struct status *dissect_sequence(struct regex_search *s, const struct rege
     struct feasible rest SCOPED(feasible_deinit) = {0};
     size_t middle = REGEX_NOWHERE;
     TRY(stack_check());
-    TRY(feasible_init(s, first->exit, exit, span, &rest));
+    bool has_one_end = (first->traits & (TRAIT_PREFERENCE | TRAIT_MIXED | TRAIT_REFERENCES)) == 0;
+    if (!has_one_end) {
+        TRY(feasible_init(s, first->exit, exit, span, &rest));
+    }
     for (*out_matches = false; !*out_matches;) {
         forget_groups(s->regex, first->groups_from, first->groups_to);
-        TRY(next_end(s, first, span, &rest.marks, &middle));
+        TRY(next_end(s, first, span, has_one_end ? NULL : &rest.marks, &middle));
         if (middle == REGEX_NOWHERE) {
             break;
         }

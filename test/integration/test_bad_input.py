@@ -524,8 +524,8 @@ def sql_cases(w):
         ("sql: JSON 100000 deep", sql_error(w, lambda: "SELECT '" + "[" * many + "'::jsonb", "22P02", *deep, "42704", "0A000")),
         ("sql: a regular expression of 20000 groups",
          sql_error(w, lambda: "SELECT 'a' ~ '" + "(" * 20000 + "a" + ")" * 20000 + "'", "2201B", *deep)),
-        ("sql: a regular expression that would take for ever",
-         sql_error(w, lambda: "SELECT repeat('a', 10000) || 'b' ~ '^((a+)+)+$'", "54001", "54000", "2201B")),
+        ("sql: a regular expression on which backtracking would take for ever",
+         sql_answer(w, lambda: "SELECT repeat('a', 10000) || 'b' ~ '^((a+)+)+$'", [(False,)])),
         ("sql: IN with 100000 values", sql_answer(
             w, lambda: "SELECT count(*) > 0 FROM kept WHERE a IN (" + ",".join(map(str, range(100000))) + ")", [(True,)])),
         ("sql: 10 MB of text", sql_answer(w, lambda: "SELECT length('" + "x" * (10 << 20) + "')", [(10 << 20,)])),

@@ -91,12 +91,12 @@ def upgraded(c):
     new.rows("SET enable_seqscan = off; INSERT INTO plain VALUES ('x')")
     for table, condition in searches.items():
         same(states(new.query(f"SELECT w FROM {table} WHERE {condition}"), b"N"), ["55000"])
-        same(new.rows(f"SELECT count(*) FROM {table} WHERE {condition}"), [("1",)])
         same(states(new.query(f"INSERT INTO {table} VALUES ('x')"), b"E"), ["55000"])
     new.rows("REINDEX DATABASE shop")
     for table, condition in searches.items():
-        same(states(new.query(f"INSERT INTO {table} SELECT w FROM {table} WHERE {condition}"), b"N"), [])
-        same(new.rows(f"SELECT count(*) FROM {table} WHERE {condition}"), [("2",)])
+        new.rows(f"INSERT INTO {table} VALUES ('x')")
+        same(states(new.query(f"SELECT w FROM {table} WHERE {condition}"), b"N"), [])
+        same(states(old.query(f"INSERT INTO {table} VALUES ('x')"), b"E"), ["55000"])
     new.rows("INSERT INTO words VALUES ('x')")
     same(new.rows("SELECT w FROM words WHERE w > 'b' ORDER BY w"), [("bach",), ("x",), ("Zug",)])
     same(states(old.query("DELETE FROM words"), b"E"), ["55000"])

@@ -61,6 +61,7 @@ def queries_find_all_rows(w):
     same(ids(w, f"'{MANY_KEYS.lower()}' = lower(name)", "member_lower"), [6])
     same(ids(w, "upper(name) = 'ȘTEFAN' AND id > 1 - 1 + visits", "member_upper"), [1, 2])
     same(ids(w, f"{CJK} = 'ab'"), [4])
+    same(ids(w, f"sherd_legacy_text({CJK}) = '中'", "member_latin"), [4])
     same(ids(w, "name ILIKE 'ș%' AND visits = 0"), [1, 2])
     same(w.rows("SELECT count(*) FROM parted WHERE lower(name) = 'ștefan'"), [("2",)])
 
@@ -72,6 +73,14 @@ def writes_keep_the_old_rules(w):
     same(ids(w, "lower(name) = 'ștefan'", "member_lower"), [2, 9])
     same(state_of(w, "INSERT INTO tagged VALUES (2, 'Ștefan')"), "23505")
     same(w.rows("INSERT INTO parted VALUES (1, 'Ștefan') RETURNING tableoid::regclass"), [("parted_rest",)])
+    w.rows("UPDATE parted_rest SET name = name; UPDATE parted SET name = name")
+    same(state_of(w, "INSERT INTO parted_named VALUES (1, 'Ștefan')"), "23514")
+    w.rows("ALTER TABLE parted_1 DETACH PARTITION parted_rest; ALTER TABLE parted_1 ATTACH PARTITION parted_rest DEFAULT")
+    shown = w.rows("SELECT pg_get_partition_constraintdef('parted_named'::regclass)")[0][0]
+    expect("(lower(name) = 'ștefan'::text)" in shown, shown)
+    w.rows("CREATE VIEW by_tag AS SELECT id FROM tagged WHERE tag = sherd_legacy_text(lower('Ștefan'))")
+    same(w.rows("SELECT * FROM by_tag"), [("1",)])
+    same(w.rows(w.rows("SELECT pg_get_viewdef('by_tag')")[0][0]), [("1",)])
     w.rows("CREATE TABLE parted_2 PARTITION OF parted FOR VALUES IN (2); INSERT INTO parted VALUES (2, 'Ștefan')")
     same(w.rows("SELECT count(*) FROM parted WHERE lower(name) = 'ștefan'"), [("4",)])
     same(w.rows("SELECT * FROM sherd_check()"), [])
