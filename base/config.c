@@ -8,6 +8,7 @@
 #include "base/cgroup.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "base/tls.h"
 #include "conf.h"
 #include "config_access.h"
@@ -563,15 +564,18 @@ static struct status *read_password(const char *path, char **out)
         (void)snprintf(what, sizeof(what), "cannot be read: %s", strerror(errno));
         return password_error(path, what, hint);
     }
-    char text[PASSWORD_BYTES + 2];
+    char text[BYTE_ORDER_MARK_BYTES + PASSWORD_BYTES + 2];
     struct status *st = check_password_file(path, fd);
     ssize_t n = st == NULL ? read(fd, text, sizeof(text)) : 0;
     if (n < 0) {
         st = password_error(path, "cannot be read", hint);
     }
     close(fd);
+    size_t len = n > 0 ? (size_t)n : 0;
     if (st == NULL) {
-        size_t len = n > 0 ? (size_t)n : 0;
+        st = status_wrap(text_file_drop_mark(path, text, &len), "\"sql.password_file\"");
+    }
+    if (st == NULL) {
         const char *end = memchr(text, '\n', len);
         len = end != NULL ? (size_t)(end - text) : len;
         len -= len > 0 && text[len - 1] == '\r';

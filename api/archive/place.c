@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "base/text_file.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -149,6 +150,10 @@ struct status *secrets_read(const char *path, struct status *(*fn)(void *ctx, co
     int size = st == NULL && s.st_size > 0 ? (int)s.st_size + 2 : 4096;
     char *line = mem_alloc((size_t)size);
     for (int number = 1; st == NULL && fgets(line, size, file) != NULL; number++) {
+        size_t len = strlen(line);
+        if (number == 1 && (st = text_file_drop_mark(path, line, &len)) != NULL) {
+            break;
+        }
         size_t n = 0;
         for (const char *c = line; *c != '\0'; c++) {
             if (!isspace((unsigned char)*c)) {
