@@ -69,6 +69,25 @@ static const struct command {
      "the slowest live replica has yet to get, or to apply.\n"
      "\n"
      "exit codes: 0 well; 1 the node answered with an error; 2 no connection or wrong arguments\n"},
+    {"check", command_check, "compare indexes with their tables, and verify constraints",
+     "usage: sherd check [options] [-d DATABASE] [TABLE...]\n"
+     "       sherd check [options] --all\n"
+     "\n"
+     "Looks for damaged data in the named tables, or in the whole database. It reads one snapshot,\n"
+     "takes no locks and changes nothing. For each finding it prints the row and the remedy. A\n"
+     "TABLE is written as in SQL, such as shop.orders or '\"Order\"'.\n"
+     "\n"
+     "  -d DATABASE      default sherd\n"
+     "  --all            every database that takes connections, one after the other\n"
+     "  --rate SIZE      how much it reads in a second (default 32MB); 0 is no limit\n"
+     "  -q               do not print progress and other notices\n"
+     "  -h HOST, -p PORT the node that does the work (default 127.0.0.1, gRPC port 7433)\n"
+     "  -U USER          default $SHERD_USER or sherd; the password is $SHERD_PASSWORD\n"
+     "  --certs DIR      connect with TLS: see \"sherd help cert\"\n"
+     "  --help           this text\n"
+     "\n"
+     "exit codes: 0 no damage; 1 damage was found; 2 no damage was found, but something could not\n"
+     "be checked, or there is no connection, or the arguments are wrong\n"},
     {"local", command_local, "a cluster on this machine: up, status, down, kill, start",
      "usage: sherd local up [--nodes N] [--dir DIR] [--sql-port P] [--secure]\n"
      "       sherd local status [--dir DIR]\n"
