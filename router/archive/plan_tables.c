@@ -7,6 +7,7 @@
  */
 #include "plan.h"
 
+#include "catalog/definition.h"
 #include "catalog/names.h"
 #include "ddl/type/type.h"
 
@@ -166,9 +167,16 @@ static uint32_t namesake(const struct planning *p, const struct object *o)
     }
 }
 
+struct set_aside {
+    struct set_aside *next;
+    Sherd__V1__ViewSource *source;
+    uint32_t id;
+};
+
 struct needing {
     struct planning *p;
     struct id_map seen;
+    struct set_aside *aside;
 };
 
 static struct status *need(void *ctx, uint32_t *id, bool is_own);
@@ -302,6 +310,57 @@ static struct status *need(void *ctx, uint32_t *id, bool is_own)
     return ids_each(x->p->d->a, o->message, need, x);
 }
 
+/* A policy reads a table that stays behind. Its columns are found by the names in the backup. */
+static struct status *rebind_source(struct planning *p, const struct object *o,
+                                    Sherd__V1__ViewSource *s)
+{
+    struct ddl *d = p->d;
+    const Sherd__V1__TableDesc *here = catalog_table_by_id(d->catalog, id_map_get(&p->ids, o->id));
+    if (here == NULL) {
+        return lacking(o);
+    }
+    char **names = ARENA_ARRAY(d->a, char *, here->n_columns + 1);
+    for (size_t i = 0; i < here->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *was =
+            here->columns[i]->dropped ? NULL : table_column(o->table, here->columns[i]->name);
+        names[i] = was != NULL && was->ordinal < s->n_columns ? s->columns[was->ordinal]
+                                                              : arena_strdup(d->a, "");
+    }
+    for (size_t i = 0; i < s->n_used; i++) {
+        const Sherd__V1__ColumnDesc *was = table_ordinal(o->table, s->used[i]);
+        const Sherd__V1__ColumnDesc *is = was != NULL ? table_column(here, was->name) : NULL;
+        if (is == NULL) {
+            return status_hint(status_sql(NOT_FOUND, "42703",
+                                          "a policy needs column \"%s\" of table \"%s\"",
+                                          was != NULL ? was->name : "", o->name),
+                               WHOLE_HINT);
+        }
+        s->used[i] = is->ordinal;
+    }
+    s->columns = names;
+    s->n_columns = here->n_columns;
+    ddl_compare(d, key_id4(d, "table/", here->id));
+    return NULL;
+}
+
+/* Such a table need not have the row type that it had, so need() is kept from looking at it. */
+static struct status *set_aside_sources(void *ctx, const struct definition *def)
+{
+    struct needing *x = ctx;
+    for (size_t i = 0; def->sources != NULL && i < *def->n_sources; i++) {
+        Sherd__V1__ViewSource *s = (*def->sources)[i];
+        const struct object *o = object_with(x->p, s->id);
+        if (o != NULL && o->kind == KIND_TABLE && !o->is_taken && s->name[0] != '\0') {
+            TRY(rebind_source(x->p, o, s));
+            struct set_aside *a = ARENA_NEW(x->p->d->a, struct set_aside);
+            *a = (struct set_aside){x->aside, s, s->id};
+            x->aside = a;
+            s->id = 0;
+        }
+    }
+    return NULL;
+}
+
 struct status *choose_tables(struct planning *p)
 {
     struct needing x = {.p = p, .seen.a = p->d->a};
@@ -325,9 +384,18 @@ struct status *choose_tables(struct planning *p)
     }
     EACH_OBJECT(o, p)
     {
+        if (o->is_taken && o->kind == KIND_TABLE) {
+            TRY(definitions_each(o->message, set_aside_sources, &x));
+        }
+    }
+    EACH_OBJECT(o, p)
+    {
         if (o->is_taken || (o->kind == KIND_EXTENSION && o->database_id == database)) {
             TRY(need(&x, &o->id, false));
         }
+    }
+    for (; x.aside != NULL; x.aside = x.aside->next) {
+        x.aside->source->id = x.aside->id;
     }
     return NULL;
 }

@@ -151,9 +151,12 @@ static bool is_id_literal(const char *sql, size_t open, size_t close, enum objec
         return false;
     }
     *out = OBJECT_RELATION;
-    if (!skip_prefix(&cast, "::")) { /* Earlier releases left the cast out here. */
-        return follows(sql, open, "nextval(") || follows(sql, open, "currval(") ||
-               follows(sql, open, "setval(");
+    if (follows(sql, open, "nextval(") || follows(sql, open, "currval(") ||
+        follows(sql, open, "setval(")) {
+        return true; /* Earlier releases wrote an id here with any cast, or with none. */
+    }
+    if (!skip_prefix(&cast, "::")) {
+        return false;
     }
     skip_prefix(&cast, "pg_catalog.");
     if (skip_prefix(&cast, "regtype")) {

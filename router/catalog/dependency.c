@@ -134,6 +134,21 @@ static bool is_generation(const struct definition *def)
            def->sql == &def->table->columns[def->owner.part]->generated_sql;
 }
 
+/* A field is read from a value that is cast to a user's type, or from a column of such a type. */
+static bool may_read_fields(const struct definition *def, bool has_columns)
+{
+    if (strpbrk(*def->sql, "([") == NULL) {
+        return false;
+    }
+    bool has_row = strstr(*def->sql, "\"#") != NULL ||
+                   (def->domain != NULL && type_is_user(def->domain->base_type));
+    for (size_t i = 0; has_columns && !has_row && i < def->table->n_columns; i++) {
+        type_oid type = def->table->columns[i]->type;
+        has_row = type_is_row(type) || type_is_row(type_element(type));
+    }
+    return has_row;
+}
+
 static bool needs_analysis(const struct dependency_walk *w, const struct definition *def)
 {
     if (w->wants_extensions) {
@@ -144,8 +159,8 @@ static bool needs_analysis(const struct dependency_walk *w, const struct definit
     }
     bool has_columns =
         def->table != NULL && (def->owner.class != OBJECT_DEFAULT || is_generation(def));
-    bool has_fields = strstr(*def->sql, ").") != NULL || strstr(*def->sql, "].") != NULL;
-    return w->wants_columns && (has_fields || (has_columns && is_wanted(w, def->owner.id)));
+    return w->wants_columns &&
+           ((has_columns && is_wanted(w, def->owner.id)) || may_read_fields(def, has_columns));
 }
 
 /* How a definition belongs to the object that has it. */

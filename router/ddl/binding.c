@@ -73,10 +73,34 @@ static uint32_t field_named(const Sherd__V1__TypeDesc *t, const char *name)
     return i;
 }
 
+/* Turns field(value) into (value).field, which no function of the new name can be taken for. */
+static void call_to_path(struct field_renaming *r, PgQuery__Node *n)
+{
+    PgQuery__FuncCall *call = n->func_call;
+    const struct trace_note *arg = call->n_args == 1 ? trace_find(r->trace, call->args[0]) : NULL;
+    if (arg == NULL || !type_is_row(arg->type) || type_user_id(arg->type) != r->field.id ||
+        trace_find(r->trace, call) != NULL || call->n_funcname != 1 ||
+        field_named(catalog_type_by_id(r->d->catalog, r->field.id), node_str(call->funcname[0])) !=
+            r->field.part) {
+        return;
+    }
+    PgQuery__AIndirection *path = ARENA_NEW(r->d->a, PgQuery__AIndirection);
+    pg_query__a__indirection__init(path);
+    path->arg = call->args[0];
+    path->n_indirection = 1;
+    path->indirection = call->funcname;
+    n->node_case = PG_QUERY__NODE__NODE_A_INDIRECTION;
+    n->a_indirection = path;
+}
+
 /* Follows the types along (value).a[1].b, and renames the steps that select the field. */
 static struct status *rename_in_path(ProtobufCMessage *m, void *ctx)
 {
     struct field_renaming *r = ctx;
+    if (m->descriptor == &pg_query__node__descriptor &&
+        ((PgQuery__Node *)m)->node_case == PG_QUERY__NODE__NODE_FUNC_CALL) {
+        call_to_path(r, (PgQuery__Node *)m);
+    }
     if (m->descriptor != &pg_query__a__indirection__descriptor) {
         return NULL;
     }

@@ -22,6 +22,16 @@ struct status *query_bind(struct ddl *d, const struct definition *def, enum vers
 struct status *field_follow_rename(struct ddl *d, struct object_ref field, const char *name,
                                    Sherd__V1__TableDesc *own) STATUS_MUST_CHECK;
 
+/* ---- text.c: each is called on a copy of the table, before that gets the name ---- */
+
+struct status *exprs_rename_table(struct ddl *d, Sherd__V1__TableDesc *t,
+                                  const char *name) STATUS_MUST_CHECK;
+struct status *exprs_rename_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
+                                   const char *to) STATUS_MUST_CHECK;
+/* A column that is named like its table must not take the place of the whole row. */
+struct status *exprs_expect_column(struct ddl *d, Sherd__V1__TableDesc *t,
+                                   const char *name) STATUS_MUST_CHECK;
+
 /* ---- conversion.c: definitions that earlier releases stored ---- */
 
 /* Binds them in the background, as soon as the cluster's version allows. */

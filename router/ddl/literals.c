@@ -200,11 +200,11 @@ static struct status *unless_of_text(struct status *st)
     return NULL;
 }
 
-struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
-                                literal_fn fn, void *ctx, char **io_sql)
+static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
+                                       literal_fn fn, void *ctx, char **io_sql)
 {
     /* Analysis stops at a date that only the session's DateStyle can read: then once more. */
-    for (bool goes_on = *io_sql != NULL && strchr(*io_sql, '\'') != NULL; goes_on;) {
+    for (bool goes_on = true; goes_on;) {
         struct literals found = {.a = d->a};
         struct plan_env env = d->x->env;
         const char *was = *io_sql;
@@ -221,8 +221,39 @@ struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, ty
     return NULL;
 }
 
+/* The catalog with the relations that the statement is creating: t, and the sequences of its columns.
+ * Only their names and ids are needed, so a sequence stands in for t. */
+static struct catalog *with_new_relations(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    struct catalog *c = catalog_overlay(d->x->env.catalog);
+    for (size_t i = 0; i < d->txn.n_puts; i++) {
+        const Sherd__V1__MetaPut *put = d->txn.puts[i];
+        struct slice key = slice_make(put->key.data, put->key.len);
+        if (slice_has_prefix(key, slice_str("seq/"))) {
+            catalog_overlay_put(c, key, slice_make(put->value.data, put->value.len));
+        }
+    }
+    if (t->id != 0 && catalog_table_by_id(c, t->id) == NULL) {
+        Sherd__V1__SequenceDesc self = SHERD__V1__SEQUENCE_DESC__INIT;
+        self.id = t->id;
+        self.database_id = t->database_id;
+        self.schema_id = t->schema_id;
+        self.name = t->name;
+        catalog_overlay_put(c, key_id8(d, "seq/", t->id), pb_pack_in(&self, d->a));
+    }
+    return c;
+}
+
 struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
                             char **io_sql)
 {
-    return literals_in_expr(d, t, type, literal_fixed, d, io_sql);
+    if (*io_sql == NULL || strchr(*io_sql, '\'') == NULL) {
+        return NULL;
+    }
+    struct catalog *given = d->x->env.catalog, *wider = with_new_relations(d, t);
+    d->x->env.catalog = wider;
+    struct status *st = literals_in_expr(d, t, type, literal_fixed, d, io_sql);
+    d->x->env.catalog = given;
+    catalog_unref(wider);
+    return st;
 }

@@ -9,10 +9,6 @@ typedef struct status *(*literal_fn)(void *ctx, const struct literal *x, const c
 /* shift: where the text begins in the one that was analysed. */
 struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift, literal_fn fn,
                                 void *ctx, char **io_sql) STATUS_MUST_CHECK;
-/* Finds and rewrites those of an expression over t, whose value is of the type. A text's
- * errors are left to who reads it. */
-struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
-                                literal_fn fn, void *ctx, char **io_sql) STATUS_MUST_CHECK;
 
 /* Names of relations, types and schemas become their oids. ctx is the struct ddl. */
 struct status *literal_bound(void *ctx, const struct literal *x,
@@ -21,7 +17,8 @@ struct status *literal_bound(void *ctx, const struct literal *x,
  * under any time zone and DateStyle. ctx is the struct ddl. */
 struct status *literal_fixed(void *ctx, const struct literal *x,
                              const char **out) STATUS_MUST_CHECK;
-/* literals_in_expr() with that. */
+/* Does that to the literals of an expression over t, whose value is of the type. A text's errors are
+ * left to who reads it. */
 struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
                             char **io_sql) STATUS_MUST_CHECK;
 

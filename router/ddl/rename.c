@@ -30,28 +30,6 @@ static void move_name(struct ddl *d, uint32_t db, uint32_t schema, const char *f
     ddl_put_bytes(d, key, rel_value(d, kind, id));
 }
 
-struct renaming {
-    struct ddl *d;
-    const char *from, *to;
-};
-
-static struct status *rename_in_text(void *ctx, const struct definition *def)
-{
-    const struct renaming *r = ctx;
-    bool is_default = def->owner.class == OBJECT_DEFAULT &&
-                      !column_is_generated(def->table->columns[def->owner.part]);
-    return def->sources != NULL || def->is_repeated || is_default
-               ? NULL
-               : expr_text_renamed(r->d, def->table->name, *def->sql, r->from, r->to, def->sql);
-}
-
-/* Expressions over the table get the column's new name, or (from NULL) lose the table's. */
-static struct status *rename_in_texts(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
-                                      const char *to)
-{
-    return definitions_each(&t->base, rename_in_text, &(struct renaming){d, from, to});
-}
-
 static struct status *rename_sequence(struct ddl *d, const PgQuery__RenameStmt *s)
 {
     const Sherd__V1__SequenceDesc *old =
@@ -120,8 +98,7 @@ static struct status *rename_relation(struct ddl *d, const PgQuery__RenameStmt *
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
     move_name(d, t->database_id, t->schema_id, t->name, s->newname, was_view ? 'v' : 'r', t->id);
-    /* Unless a column has it too, its name in a check means the whole row. */
-    TRY(rename_in_texts(d, t, find_column(t, t->name) == NULL ? t->name : NULL, s->newname));
+    TRY(exprs_rename_table(d, t, s->newname));
     t->name = arena_strdup(d->a, s->newname);
     return commit_table(d, t);
 }
@@ -173,7 +150,7 @@ static struct status *rename_one_column(struct ddl *d, const Sherd__V1__TableDes
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
     TRY(field_follow_rename(d, column, s->newname, t));
-    TRY(rename_in_texts(d, t, s->subname, s->newname));
+    TRY(exprs_rename_column(d, t, s->subname, s->newname));
     find_column(t, s->subname)->name = arena_strdup(d->a, s->newname);
     return commit_table(d, t);
 }

@@ -5,7 +5,10 @@
  */
 #include "ddl.h"
 
+#include "binding.h"
+#include "catalog/definition.h"
 #include "catalog/names.h"
+#include "ddl/table/alter.h"
 #include "ddl/type/type.h"
 #include "extension.h"
 #include "router_internal.h"
@@ -14,7 +17,23 @@ struct settle {
     struct ddl *d;
     const char *table;     /* columns may be written with it before them */
     const char *from, *to; /* a column and its new name, or NULL */
+    const Sherd__V1__TableDesc *row; /* whose whole row is written as row_name; or NULL */
+    const char *row_name;
+    bool needs_star; /* a column has that name too */
 };
+
+static void name_row(const struct settle *s, PgQuery__ColumnRef *c)
+{
+    PgQuery__Node **fields = ARENA_ARRAY(s->d->a, PgQuery__Node *, 2);
+    fields[0] = name_node(s->d, s->row_name);
+    fields[1] = ARENA_NEW(s->d->a, PgQuery__Node);
+    pg_query__node__init(fields[1]);
+    fields[1]->node_case = PG_QUERY__NODE__NODE_A_STAR;
+    fields[1]->a_star = ARENA_NEW(s->d->a, PgQuery__AStar);
+    pg_query__a__star__init(fields[1]->a_star);
+    c->fields = fields;
+    c->n_fields = s->needs_star ? 2 : 1;
+}
 
 static struct status *settle_node(ProtobufCMessage *m, void *ctx)
 {
@@ -30,14 +49,18 @@ static struct status *settle_node(ProtobufCMessage *m, void *ctx)
     PgQuery__ColumnRef *c = (PgQuery__ColumnRef *)m;
     size_t n = c->n_fields;
     if (n > 1 && c->fields[n - 1]->node_case == PG_QUERY__NODE__NODE_A_STAR) {
-        if (s->from != NULL && strcmp(s->from, s->table) == 0) { /* the table is renamed */
-            c->fields[n - 2]->string->sval = arena_strdup(s->d->a, s->to);
+        if (s->row != NULL) {
+            c->fields[n - 2]->string->sval = arena_strdup(s->d->a, s->row_name);
         }
         return NULL;
     }
     if (n > 1 && strcmp(node_str(c->fields[n - 2]), s->table) == 0) {
         c->fields += n - 1;
         c->n_fields = 1;
+    }
+    if (n == 1 && s->row != NULL && strcmp(node_str(c->fields[0]), s->table) == 0 &&
+        find_column(s->row, s->table) == NULL) {
+        name_row(s, c);
     }
     if (c->n_fields == 1 && s->from != NULL && strcmp(node_str(c->fields[0]), s->from) == 0) {
         c->fields[0]->string->sval = arena_strdup(s->d->a, s->to);
@@ -52,11 +75,10 @@ struct status *expr_text(struct ddl *d, const char *table, PgQuery__Node *expr, 
     return deparse_expr(d, expr, out);
 }
 
-struct status *expr_text_renamed(struct ddl *d, const char *table, const char *sql,
-                                 const char *from, const char *to, char **out)
+static struct status *settle_text(struct settle s, const char *sql, char **out)
 {
+    struct ddl *d = s.d;
     struct parsed *p;
-    struct settle s = {.d = d, .table = table, .from = from, .to = to};
     TRY(parse_sql(d->f, slice_str(arena_printf(d->a, "SELECT %s", sql)), &p));
     PgQuery__Node *n = (PgQuery__Node *)(uintptr_t)parsed_node(p, 0);
     struct status *st = tree_each(&n->base, settle_node, &s);
@@ -65,4 +87,41 @@ struct status *expr_text_renamed(struct ddl *d, const char *table, const char *s
     }
     parsed_free(p);
     return st;
+}
+
+struct status *expr_text_renamed(struct ddl *d, const char *table, const char *sql,
+                                 const char *from, const char *to, char **out)
+{
+    return settle_text((struct settle){.d = d, .table = table, .from = from, .to = to}, sql, out);
+}
+
+/* Defaults have no columns, and queries have their sources. */
+static struct status *settle_definition(void *ctx, const struct definition *def)
+{
+    bool is_default = def->owner.class == OBJECT_DEFAULT &&
+                      !column_is_generated(def->table->columns[def->owner.part]);
+    return def->sources != NULL || def->is_repeated || is_default
+               ? NULL
+               : settle_text(*(struct settle *)ctx, *def->sql, def->sql);
+}
+
+struct status *exprs_rename_table(struct ddl *d, Sherd__V1__TableDesc *t, const char *name)
+{
+    struct settle s = {.d = d, .table = t->name, .row = t, .row_name = name};
+    s.needs_star = find_column(t, name) != NULL;
+    return definitions_each(&t->base, settle_definition, &s);
+}
+
+struct status *exprs_expect_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *name)
+{
+    struct settle s = {.d = d, .table = t->name, .row = t, .row_name = name, .needs_star = true};
+    return strcmp(name, t->name) == 0 ? definitions_each(&t->base, settle_definition, &s) : NULL;
+}
+
+struct status *exprs_rename_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
+                                   const char *to)
+{
+    struct settle s = {.d = d, .table = t->name, .from = from, .to = to};
+    TRY(exprs_expect_column(d, t, to));
+    return definitions_each(&t->base, settle_definition, &s);
 }

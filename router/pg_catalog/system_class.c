@@ -8,12 +8,13 @@
 #include "system_stats.h"
 
 #include "analyze/analyze.h"
-#include "catalog/opclass.h"
 #include "base/check.h"
-#include "exec/exclusion.h"
+#include "base/scoped.h"
+#include "catalog/inherit.h"
+#include "catalog/opclass.h"
 #include "ddl/extension.h"
 #include "ddl/partition/partition.h"
-#include "catalog/inherit.h"
+#include "exec/exclusion.h"
 
 /* ---- pg_namespace ---- */
 
@@ -591,24 +592,25 @@ static char action_char(uint32_t action)
     return action == 0 ? 'a' : (char)action;
 }
 
-/* Which columns a check mentions is not kept: those whose name stands in its text as a word. */
-static size_t check_columns(const Sherd__V1__TableDesc *t, const char *sql, uint32_t *out)
+static void see_check_column(void *ctx, int ordinal)
 {
+    ((bool *)ctx)[ordinal] = true;
+}
+
+/* The columns that a check reads; none if it cannot be analyzed. */
+static size_t check_columns(struct row_maker *m, const Sherd__V1__TableDesc *t, const char *sql,
+                            uint32_t *out)
+{
+    SCOPED_ARENA(a);
+    bool *is_read = ARENA_ARRAY(a, bool, t->n_columns + 1);
+    struct expr *e;
     size_t n = 0;
-    for (size_t i = 0; i < t->n_columns; i++) {
-        if (!column_is_visible(t, t->columns[i])) {
-            continue;
-        }
-        const char *name = t->columns[i]->name;
-        size_t len = strlen(name);
-        for (const char *p = strstr(sql, name); p != NULL && len > 0; p = strstr(p + 1, name)) {
-            const char *around = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
-            bool before = p > sql && strchr(around, p[-1]) != NULL;
-            bool after = p[len] != '\0' && strchr(around, p[len]) != NULL;
-            if (!before && !after) {
-                out[n++] = t->columns[i]->ordinal;
-                break;
-            }
+    if (!status_consume(analyze_table_expr(fiber_current(), &m->x->env, t, sql, a, &e))) {
+        expr_vars(e, see_check_column, is_read);
+    }
+    for (uint32_t i = 0; i < t->n_columns; i++) {
+        if (is_read[i] && column_is_visible(t, t->columns[i])) {
+            out[n++] = i;
         }
     }
     return n;
@@ -651,7 +653,7 @@ static void constraints_of_table(struct row_maker *m, const Sherd__V1__TableDesc
             r.heir_of = check_parents(m->c, t, k->name);
             r.is_only_inherited = k->is_only_inherited;
             r.check = node_tree(m->a, NODE_CHECK, k->oid, t->id);
-            r.n = check_columns(t, k->check_sql, ordinals);
+            r.n = check_columns(m, t, k->check_sql, ordinals);
             r.ordinals = ordinals;
         } else {
             const Sherd__V1__TableDesc *ref = catalog_table_by_id(m->c, k->ref_table_id);

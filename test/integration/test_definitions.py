@@ -122,7 +122,11 @@ def new_backup_and_template(c):
     for database in ("second", "copied"):
         check_bound(c.connect(database=database))
         check_policy(c.connect(database=database), "doc")
+    query(conn, "ALTER TABLE crew RENAME TO former; CREATE TABLE crew (other text, who text); GRANT SELECT ON crew TO reader")
+    expect_error(conn, f"RESTORE TABLE doc AS doc_again FROM '{url}'", "42703")
+    query(conn, "ALTER TABLE crew ADD squad int, ADD gang int; INSERT INTO crew VALUES ('x', 'y', 2, 1)")
     query(conn, "RESTORE TABLE doc AS doc_again FROM %s", (url,))
+    expect_error(conn, "ALTER TABLE crew DROP gang", "2BP01")
     query(conn, "DELETE FROM doc")
     check_policy(conn, "doc_again")
     query(conn, "INSERT INTO doc TABLE doc_again")

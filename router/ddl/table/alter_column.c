@@ -14,6 +14,7 @@
 #include "router_internal.h"
 
 #include "base/check.h"
+#include "ddl/binding.h"
 #include "ddl/drop_objects.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
@@ -121,6 +122,7 @@ struct status *alter_repeat_column(struct ddl *d, const Sherd__V1__TableDesc *ol
 {
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
+    TRY(exprs_expect_column(d, t, column->name));
     Sherd__V1__ColumnDesc *c = add_column(d, t), place = *c;
     *c = *column;
     c->ordinal = place.ordinal;
@@ -138,6 +140,7 @@ static struct status *add_plain_column(struct ddl *d, const Sherd__V1__TableDesc
     int n;
     const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, old, &n);
     TRY(copy_table(d, old, &t));
+    TRY(exprs_expect_column(d, t, def->colname));
     TRY(column_from_def(d, t, def));
     Sherd__V1__ColumnDesc same = *t->columns[t->n_columns - 1];
     if (same.identity != 0 && (n > 1 || t->n_heirs > 0)) {
@@ -395,9 +398,10 @@ struct status *alter_drop_identity(struct ddl *d, const Sherd__V1__TableDesc *ol
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
     Sherd__V1__ColumnDesc *col = find_column(t, c->name);
-    sequence_delete(d, catalog_sequence_by_id(d->catalog, col->sequence_id));
+    struct object_ref sequence = {OBJECT_RELATION, (uint32_t)col->sequence_id, 0};
     col->sequence_id = col->identity = 0;
     col->has_default = false;
     col->default_sql = arena_strdup(d->a, "");
-    return commit_table(d, t);
+    TRY(commit_table(d, t));
+    return drop_objects(d, &sequence, 1, PG_QUERY__DROP_BEHAVIOR__DROP_RESTRICT);
 }

@@ -129,9 +129,6 @@ struct status *retype_default(struct ddl *d, const Sherd__V1__TableDesc *old,
                           is_generated ? "generation expression" : "default", column->name,
                           type_shown(d->a, d->x->env.io, column->type, -1));
     }
-    if (is_generated) {
-        return column_generated_expr(d, fresh, column, &e);
-    }
     return expr_cast(d->a, &io, e, column->type, column->typmod, CAST_ASSIGNMENT, &e);
 }
 

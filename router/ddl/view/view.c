@@ -10,6 +10,7 @@
 #include "analyze/view.h"
 
 #include "base/check.h"
+#include "catalog/system.h"
 #include "ddl/binding.h"
 #include "ddl/extension.h"
 #include "ddl/type/collations.h"
@@ -123,6 +124,11 @@ static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
     const struct plan_env *env = &q->d->x->env;
     for (int i = 0; i < env->search_path_count; i++) {
         uint32_t schema = env->search_path[i];
+        if (schema == SCHEMA_OID_INFORMATION_SCHEMA &&
+            system_table_find(slice_str("information_schema"), slice_str(rv->relname)) != NULL) {
+            rv->schemaname = arena_strdup(q->d->a, "information_schema");
+            return NULL;
+        }
         bool is_there = catalog_table(q->d->catalog, schema, slice_str(rv->relname)) != NULL ||
                         catalog_sequence(q->d->catalog, schema, slice_str(rv->relname)) != NULL;
         const Sherd__V1__SchemaDesc *s =
