@@ -7,7 +7,7 @@ import random
 
 from changes import DEFINITIONS, Changes
 from model import ROLE, Model
-from player import RELOAD, Step
+from player import AFTER_WRITE, RELOAD, Step
 from schema import SchemaMaker
 from statements import Statements
 from terms import Chooser
@@ -223,11 +223,14 @@ class Case:
         c, m, make = self.choose, self.model, self.make
         near = c.pick(*m.tables)
 
+        def counted(sql):
+            return Node(sql, f"; {AFTER_WRITE} RAISE INFO '%', done;")
+
         def write():
             while True:
                 sql = make.write(near, returns=False)
                 if not make.may_pass_through_duplicates:
-                    return Node(sql, "; GET DIAGNOSTICS done = ROW_COUNT; RAISE INFO '%', done;")
+                    return counted(sql)
 
         def guarded(*body):
             undo = c.pick("", "", " RAISE EXCEPTION 'undo';")
@@ -237,7 +240,7 @@ class Case:
             name = m.names[m.columns(near, "int")[0]]
             change = c.pick(Node(f"UPDATE {m.name(near)} x SET ", make.assignments(near, is_plain=True)), f"DELETE FROM {m.name(near)} x")
             return Node(f"FOR item IN SELECT DISTINCT {name}::int AS j FROM {m.name(near)} ORDER BY 1 LIMIT 3 LOOP ",
-                        guarded(Node(change, f" WHERE x.{name} = item.j;")), " END LOOP;")
+                        guarded(counted(Node(change, f" WHERE x.{name} = item.j"))), " END LOOP;")
 
         parts = [c.pick(write, loop, lambda: guarded(write(), write()), lambda: guarded(write(), guarded(write())))()
                  for _ in range(c.pick(1, 2, 3))]

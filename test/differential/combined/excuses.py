@@ -4,7 +4,7 @@ An excuse needs a proof: PostgreSQL runs the script again under the circumstance
 sherd's answers.
 """
 from judge import CHECK, FAULTS_OF_ROWS, REFUSED, WAITS, compare
-from player import Step, Stuck
+from player import AFTER_WRITE, Step, Stuck
 
 # rearrange() stores the rows of all tables anew: in ascending order (1), in descending order (-1), or in the order of a hash.
 # with_foreign_keys() runs a command for each foreign key that is checked at once; it is given the table, the schema and the name.
@@ -31,7 +31,7 @@ BEGIN
 END $$"""
 ARRANGEMENTS = (1, -1, *range(2, 14))
 MAKE_DEFERRABLE = "CALL tools.with_foreign_keys('ALTER TABLE %s ALTER CONSTRAINT %3$I DEFERRABLE')"
-SET_CONSTRAINTS = "CALL tools.with_foreign_keys('SET CONSTRAINTS %2$s.%3$I {}')"
+DEFER, CHECK_NOW = (f"CALL tools.with_foreign_keys('SET CONSTRAINTS %2$s.%3$I {mode}')" for mode in ("DEFERRED", "IMMEDIATE"))
 
 
 def excuse(judge, steps, difference):
@@ -50,7 +50,7 @@ def excuse(judge, steps, difference):
         serial = sorted(order[since + 1:], key=lambda n: (steps[n].is_probe, steps[n].session != steps[difference.at].session))
         if trial.agrees(order[:since + 1] + serial):
             return "of two transactions with the same deferred key, the first to commit has won"
-    checks_last = difference.right.error == "23503"
+    checks_last = difference.right.error == "23503" or AFTER_WRITE in str(steps[difference.at].sql)
     if checks_last and trial.agrees(order, checks_last=True):
         return "foreign keys are checked after all of the statement's cascades"
     for way in ARRANGEMENTS:
@@ -82,8 +82,8 @@ class Trial:
                 if prepare:
                     pg.play(Step("; ".join(prepare), step.session))
                 if checks_last and n == self.at:
-                    step = Step(f"{SET_CONSTRAINTS.format('DEFERRED')}; {step.sql}; {SET_CONSTRAINTS.format('IMMEDIATE')}", step.session,
-                                step.data)
+                    sql = str(step.sql).replace(AFTER_WRITE, f"{AFTER_WRITE} {CHECK_NOW}; {DEFER};")
+                    step = Step(f"{DEFER}; {sql}; {CHECK_NOW}", step.session, step.data)
                 places[n] = len(pg.outcome.answers)
                 pg.play(step)
         except Stuck:

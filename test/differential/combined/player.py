@@ -10,6 +10,7 @@ from postgres import PG
 from wire import Lost, Wire, fields, row
 
 RELOAD = "-- pg_dump, drop the schemas, load the dump"
+AFTER_WRITE = "GET DIAGNOSTICS done = ROW_COUNT;"  # follows each write in a DO block
 ONLY_SHERD = re.compile(r"/\*sherd(.*?)\*/")
 PATIENCE_SECONDS = 120
 
