@@ -118,7 +118,8 @@ class Statements:
         """A FROM item y (j, v) of numbers, with distinct values of j that are likely to occur in the column."""
         c, m = self.choose, self.model
         if c.chance(0.6):
-            keys = dict.fromkeys(self.stored(relation, column) if c.chance(0.6) else c.value("int") for _ in range(c.pick(1, 2, 3, 4)))
+            values = [self.stored(relation, column) if c.chance(0.6) else c.value("int") for _ in range(c.pick(1, 2, 3, 4))]
+            keys = dict.fromkeys(int(float(v)) for v in values)  # 9 and 9.0 are one key
             return Node("(VALUES ", Many([f"({j}, {c.value('int')})" for j in keys]), ") y (j, v)")
         other = self.target(near=relation.table)
         j, v = (self.names[c.pick(*m.columns(other, "int"))] for _ in range(2))
@@ -273,6 +274,8 @@ class Statements:
         c = self.choose
         text = c.pick("", " ").join(c.value("text") for _ in range(c.pick(1, 3, 14)))
         pattern = c.pick("", "", "^") + c.pattern() + c.pick("", "", "$")
+        if c.chance(0.25):  # as people validate input; a backtracking engine needs exponential time to reject a long text
+            text, pattern = text * 2 + "!", "^(?:" + c.pick(r"\w", "[^ !]", r"[\w.-]") + c.pick("+ ?)+$", r"+\s*)*$")
         return Node("SELECT ", Many([f"'{text}' ~ '{pattern}'", f"'{text}' ~* '{pattern}'", f"lower('{text}')", f"upper('{text}')",
                                      f"regexp_replace('{text}', '{pattern}', '<\\&>', 'g')"]))
 
