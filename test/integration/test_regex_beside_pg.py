@@ -3,7 +3,6 @@
 
     test_regex_beside_pg.py [--patterns N] [--seed N] [--servers SHERD_PORT,POSTGRES_PORT]
 
-Other seeds can meet the one known difference: with back references, PostgreSQL may miss an empty match at the end of the text.
 Needs root: PostgreSQL runs as user postgres.
 """
 import argparse
@@ -41,6 +40,8 @@ class Pattern:
         self.closed = []
         self.has_references = r.random() < 0.3
         self.text = self.choice(r.randint(1, 3), False)
+        if self.has_references:  # PostgreSQL can then miss an empty match at the end of the text, which sherd finds
+            self.text = rf"(?!\Z)(?:{self.text})"
 
     def choice(self, depth, in_look):
         return "|".join(self.branch(depth, in_look) for _ in range(r.choice((1, 1, 1, 2, 2, 3))))

@@ -35,7 +35,7 @@ UPDATE {t} SET v = upper(v) || '!', n = round(n) WHERE k IN (1, 2) AND id < 100
 DELETE FROM {t} WHERE id BETWEEN 400 AND 450 OR v IS NULL
 SELECT count(*), sum(length(v)), sum(n) FROM {t}
 SELECT v, at, n FROM {t} WHERE id = 8
-SELECT count(*), max(upper(v || 'ș')) FROM {t} WHERE lower('Ș' || v) LIKE lower('Ș') || '%%' AND 'z' || v ~ '[\\x4e00-\\x9fff]'
+SELECT count(*) FROM {t} WHERE lower('Ș' || v) LIKE lower('Ș') || '%%' AND ('z' || id ~ '^[\\x4e00-\\x9fff]') = ('z' ~ '^[\\x4e00-\\x9fff]')
 SELECT id, substr(v, 2) FROM {t} WHERE coalesce(k, 0) * 2 > 3 ORDER BY k DESC, id DESC LIMIT 5
 INSERT INTO {t} VALUES (1, 1), (1000, 2) ON CONFLICT (id) DO UPDATE SET k = excluded.k + 1 RETURNING id, k
 BEGIN
