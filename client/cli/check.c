@@ -3,8 +3,10 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "check_replicas.h"
 
 #include <getopt.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +17,8 @@ struct check_command {
     struct shell shell; /* for its connection and its way to print errors */
     const char *database, *rate;
     bool is_all, is_quiet;
+    bool is_replicas;
+    long shard_id; /* of --replicas; 0 means all */
     const char *const *tables;
     int ntables;
     long damage_count;
@@ -171,8 +175,12 @@ static int read_options(struct check_command *c, int argc, char **argv)
                                             {"all", no_argument, NULL, 'a'},
                                             {"rate", required_argument, NULL, 'r'},
                                             {"quiet", no_argument, NULL, 'q'},
+                                            {"replicas", no_argument, NULL, 'R'},
+                                            {"shard", required_argument, NULL, 'S'},
                                             {0}};
+    bool has_table_option = false;
     for (int option; (option = getopt_long(argc, argv, "h:p:U:d:q", options, NULL)) != -1;) {
+        has_table_option |= strchr("Udar", option) != NULL;
         switch (option) {
         case 'h':
             c->shell.host = optarg;
@@ -200,12 +208,27 @@ static int read_options(struct check_command *c, int argc, char **argv)
         case 'q':
             c->is_quiet = true;
             break;
+        case 'R':
+            c->is_replicas = true;
+            break;
+        case 'S':
+            if (!parse_number(optarg, 1, LONG_MAX, &c->shard_id)) {
+                return usage_error("check", "\"%s\" is not the id of a shard", optarg);
+            }
+            break;
         default:
             return usage_error("check", "wrong arguments");
         }
     }
     c->tables = (const char *const *)argv + optind;
     c->ntables = argc - optind;
+    if (c->is_replicas && (has_table_option || c->ntables > 0)) {
+        return usage_error("check", "--replicas compares whole shards, and takes no tables, -d, "
+                                    "--all, --rate or -U");
+    }
+    if (c->shard_id != 0 && !c->is_replicas) {
+        return usage_error("check", "--shard needs --replicas");
+    }
     if (c->is_all && c->ntables > 0) {
         return usage_error("check", "--all checks whole databases, and takes no tables");
     }
@@ -223,6 +246,9 @@ int command_check(int argc, char **argv)
     int code = read_options(&c, argc, argv);
     if (code != EXIT_OK) {
         return code;
+    }
+    if (c.is_replicas) {
+        return check_replicas(c.shell.host, c.shell.port, (uint64_t)c.shard_id);
     }
     if (c.is_all) {
         check_all_databases(&c);

@@ -72,6 +72,7 @@ static const struct command {
     {"check", command_check, "compare indexes with their tables, and verify constraints",
      "usage: sherd check [options] [-d DATABASE] [TABLE...]\n"
      "       sherd check [options] --all\n"
+     "       sherd check --replicas [--shard ID] [-h HOST] [-p PORT]\n"
      "\n"
      "Looks for damaged data in the named tables, or in the whole database. It reads one snapshot,\n"
      "takes no locks and changes nothing. For each finding it prints the row and the remedy. A\n"
@@ -80,6 +81,9 @@ static const struct command {
      "  -d DATABASE      default sherd\n"
      "  --all            every database that takes connections, one after the other\n"
      "  --rate SIZE      how much it reads in a second (default 32MB); 0 is no limit\n"
+     "  --replicas       instead, compare the rows of each shard's replicas, as $SHERD_USER. A\n"
+     "                   replica that differs from the majority is stopped, copied aside and rebuilt\n"
+     "  --shard ID       with --replicas: only this shard\n"
      "  -q               do not print progress and other notices\n"
      "  -h HOST, -p PORT the node that does the work (default 127.0.0.1, gRPC port 7433)\n"
      "  -U USER          default $SHERD_USER or sherd; the password is $SHERD_PASSWORD\n"

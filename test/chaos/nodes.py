@@ -260,6 +260,13 @@ class Cluster:
                 continue
         return None
 
+    def check_replicas(self):
+        """The exit code and the output of `sherd check --replicas`."""
+        n = self.nodes[0]
+        r = subprocess.run([os.path.join(BIN, "sherd"), "check", "--replicas", "-h", n.host, "-p", str(n.grpc_port)],
+                           capture_output=True, text=True, timeout=300, check=False)
+        return r.returncode, r.stdout + r.stderr
+
     def leader(self, what, rng):
         """Number of the node that leads the metadata group, or some shard; None when nobody can tell."""
         s = self.status()

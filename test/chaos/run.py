@@ -104,6 +104,14 @@ def settle(run, verdict):
         for index, different in sums.items():
             if len(different) > 1:
                 verdict.fail(f"replicas of shard {shard} differ at index {index}: {different}")
+    for text in s["differences"] + s["replaced"]:
+        verdict.fail(text)
+    code, text = run.cluster.check_replicas()
+    end = time.monotonic() + 30
+    while code == 2 and time.monotonic() < end:  # A replica that is being moved has no rows to compare yet.
+        code, text = run.cluster.check_replicas()
+    if code != 0:
+        verdict.fail(f"sherd check --replicas ended with {code}:\n{text}")
 
 
 def run_row(row, args):
