@@ -736,6 +736,9 @@ static bool is_same_value(const struct conf_key *k, const struct config *a, cons
     case CONF_BYTES:
         return memcmp(x, y, sizeof(uint64_t)) == 0;
     case CONF_CUSTOM:
+        if (k->parse == parse_low_latency) {
+            return a->low_latency == b->low_latency;
+        }
         if (k->parse == parse_directories) {
             return are_same_directories(&a->backup, &b->backup);
         }
