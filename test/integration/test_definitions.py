@@ -145,7 +145,8 @@ def dump_and_load(c):
         INSERT INTO far."A" SELECT generate_series(1, 300);
         CREATE EXTENSION unaccent;
         CREATE TABLE zebra (a serial);
-        CREATE TABLE ant (a text DEFAULT unaccent('unaccent', 'é') CHECK (a <> 'zebra'::regtype::text), b regclass DEFAULT 'zebra_a_seq')""")
+        CREATE TABLE ant (a text DEFAULT unaccent('unaccent', 'é') CHECK (a <> 'zebra'::regtype::text),
+                          b regclass DEFAULT 'zebra_a_seq')""")
     query(conn, "ALTER TABLE items ALTER block TYPE inet")
     expect_rows(conn, "SET enable_seqscan = off; SELECT line FROM items WHERE abbrev(block) = '10.1.0.0/16'", [(1,)])
     query(conn, "CREATE DATABASE loaded")
