@@ -356,7 +356,8 @@ static struct status *do_update(struct upsert *u, const struct proposal *x, stru
         return conflict_twice();
     }
     TRY(u->met != NULL ? sorter_add(r->f, u->met, &(struct sorted){.key = key}) : NULL);
-    struct row_change c = {.event = PLAN_UPDATE, .nsets = pw->nsets, .sets = pw->sets};
+    struct row_change c = {
+        .event = PLAN_UPDATE, .nsets = pw->nsets, .sets = pw->sets, .stays_in = was.t};
     c.old_rows = batch_of_row(r->arena, pw->t.table, row_of_stored(&pw->t, r->arena, was));
     c.input = both_rows(r->arena, c.old_rows, x);
     TRY(pipeline_may_see(p, c.input)); /* WHERE must not see a hidden row */
@@ -371,11 +372,6 @@ static struct status *do_update(struct upsert *u, const struct proposal *x, stru
         return NULL; /* a sub-select of WHERE has run another part, which has changed the row */
     }
     TRY(pipeline_prepare(p, &c));
-    if (pw->t.tree != NULL && c.routed.leaves[0].t != was.t) {
-        return status_detail(
-            status_new(UNSUPPORTED, "invalid ON UPDATE specification"),
-            "The result tuple would appear in a different partition than the original tuple.");
-    }
     set_xmax(r, pw, true);
     return pipeline_apply(p, &c, 0, 1);
 }

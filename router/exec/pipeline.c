@@ -190,13 +190,11 @@ static struct status *check_arrays(const struct run *r, const struct table_write
     return NULL;
 }
 
-/* The order decides which error a row gets that breaks several rules. It is PostgreSQL's. */
+/* The order decides which error a row gets that breaks several rules. It is PostgreSQL's, which
+ * looks at the bound first for an update (find_partitions()) and last for an insert. */
 static struct status *check_stored(struct run *r, const struct table_write *t,
                                    const struct batch *rows, enum plan_tag event)
 {
-    if (event == PLAN_UPDATE) {
-        TRY(check_bound(r, t, rows));
-    }
     TRY(check_not_null(r, t, rows));
     TRY(check_conditions(r, t, rows));
     if (event == PLAN_INSERT) {
@@ -229,6 +227,29 @@ static struct status *apply_sets(struct run *r, const struct table_write *t, str
     return NULL;
 }
 
+static struct status *find_partitions(struct run *r, const struct table_write *t,
+                                      struct row_change *c)
+{
+    if (c->event == PLAN_UPDATE || t->tree != NULL) {
+        TRY(check_bound(r, t, c->new_rows));
+    }
+    return t->tree != NULL ? rows_route(r, t, r->arena, c->new_rows, &c->routed) : NULL;
+}
+
+/* Takes st, the result of find_partitions() for a row that must stay in its partition. */
+static struct status *check_stays(const struct row_change *c, struct status *st)
+{
+    bool leaves = st != NULL ? strcmp(st->sqlstate, "23514") == 0
+                             : c->routed.nleaves > 0 && c->routed.leaves[0].t != c->stays_in;
+    if (!leaves) {
+        return st;
+    }
+    status_free(st);
+    return status_detail(
+        status_new(UNSUPPORTED, "invalid ON UPDATE specification"),
+        "The result tuple would appear in a different partition than the original tuple.");
+}
+
 static struct status *stage_before(struct pipeline *p, struct row_change *c)
 {
     struct run *r = &p->batch;
@@ -241,11 +262,11 @@ static struct status *stage_before(struct pipeline *p, struct row_change *c)
     if (c->event == PLAN_UPDATE) {
         TRY(apply_sets(r, t, c));
     }
-    if (c->event == PLAN_DELETE || t->tree == NULL) {
+    if (c->event == PLAN_DELETE) {
         return NULL;
     }
-    TRY(check_bound(r, t, c->new_rows));
-    return rows_route(r, t, r->arena, c->new_rows, &c->routed);
+    struct status *st = find_partitions(r, t, c);
+    return c->stays_in != NULL ? check_stays(c, st) : st;
 }
 
 static struct status *stage_complete(struct pipeline *p, struct row_change *c)

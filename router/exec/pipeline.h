@@ -43,6 +43,7 @@ struct row_change {
     const struct batch *input; /* what SET and RETURNING read beside them; may be NULL */
     int nsets;
     const struct set_item *sets;
+    const struct table_write *stays_in; /* DO UPDATE of one row: the table that it must not leave */
     struct routed_rows routed; /* computed: the new rows by leaf, if the table is partitioned */
 };
 

@@ -43,6 +43,9 @@ with d as (delete from p1 returning *) insert into p select id, a + 100 from d o
 with m as (update p set id = 12 where id = 1 returning *) insert into p2 (id, a) select id, 0 from m on conflict do nothing;
 with m as (update p set id = 13 where id = 2 returning *) insert into p1 select 2, 0 from m on conflict do nothing;
 with d as (delete from p2) insert into p values (11, 5) on conflict (id) do update set a = 5;
+insert into p values (2, 0) on conflict (id) do update set id = 15;
+insert into p values (2, 0) on conflict (id) do update set id = 99;
+insert into p1 values (2, 0) on conflict (id) do update set id = null;
 select tableoid::regclass::text, * from p; select id from p where a between -5 and 500;
 -- EXCLUDE as the arbiter.
 create table booking (id int primary key, during int4range, exclude using gist (during with &&)); insert into booking values (1, '[0,5)'), (2, '[5,10)'), (3, '[10,15)');
