@@ -43,6 +43,17 @@ static void key_of_parent(const struct foreign_key *fk, const struct datum *row,
     key_of_row(fk->parent, fk->desc->n_ref_ordinals, fk->desc->ref_ordinals, row, out);
 }
 
+/* Only MATCH FULL checks such a key. No parent can have it. */
+static bool is_partly_null(const struct key *key)
+{
+    for (int k = 0; k < key->n; k++) {
+        if (key->values[k].is_null) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool same_datum(type_oid type, const struct datum *a, const struct datum *b)
 {
     return a->is_null == b->is_null && (a->is_null || type_compare(type, a, b) == 0);
@@ -212,7 +223,8 @@ static struct status *add_exists(struct writer *w, const struct foreign_key *fk,
     const Sherd__V1__TableDesc *t = fk->parent;
     const Sherd__V1__IndexDesc *ix = fk->parent_index;
     struct datum values[FOREIGN_COLUMNS_MAX];
-    TRY(key_for_index(w, key, t, fk->desc->ref_ordinals, ix, values, out_fits));
+    *out_fits = !is_partly_null(key);
+    TRY(*out_fits ? key_for_index(w, key, t, fk->desc->ref_ordinals, ix, values, out_fits) : NULL);
     if (!*out_fits) {
         return NULL;
     }
@@ -309,10 +321,15 @@ static struct status *filter_by_key(struct arena *a, const struct foreign_key *f
                 fr->columns[fr->ncolumns++] = (int)o;
             }
             type_oid type = fk->child->columns[o]->type, lt, rt, result;
+            struct expr *column = expr_column(a, type, -1, fr->ncolumns - 1);
+            if (key->values[k].is_null) {
+                fr->filter = expr_and(a, fr->filter, expr_bool(a, EXPR_IS_NULL, 1, &column));
+                continue;
+            }
             const struct func_def *eq;
             TRY(func_resolve_op(slice_str("="), type, key->types[k], &eq, &lt, &rt, &result));
             struct expr **args = ARENA_ARRAY(a, struct expr *, 2);
-            args[0] = expr_column(a, type, -1, fr->ncolumns - 1);
+            args[0] = column;
             args[1] = expr_const(a, key->types[k], key->values[k]);
             args[1]->typmod = -1;
             TRY(expr_cast(a, NULL, args[0], lt, -1, CAST_IMPLICIT, &args[0]));
@@ -459,6 +476,9 @@ static struct status *judge_one(struct run *r, const struct key_check *c)
     if (c->rule == KEY_HAS_PARENT) {
         TRY(has_parent(r, a, c, &key, &is_there));
         TRY(is_there ? NULL : has_children(r, a, c, &key, &is_referred));
+        if (is_referred && is_partly_null(&key)) {
+            return foreign_mixture(c->fk->child, c->fk->desc);
+        }
         return is_referred ? foreign_missing(r->x->env.io, c->fk, c->row) : NULL;
     }
     TRY(has_children(r, a, c, &key, &is_referred));
@@ -510,10 +530,7 @@ static struct status *foreign_parents(struct writer *w, const struct datum *old,
             changed |= old != NULL && !same_datum(t->table->columns[c->ordinals[k]]->type,
                                                   &old[c->ordinals[k]], d);
         }
-        if (c->match_full && has_null && has_value && changed) {
-            return foreign_mixture(t->table, c);
-        }
-        if (has_null || !changed) {
+        if (!changed || !has_value || (has_null && !c->match_full)) {
             continue;
         }
         if (deferred_is_later(w, c)) {
