@@ -27,7 +27,7 @@ create table a (id int primary key, b int); create table b (id int primary key r
 with i as (insert into b values (1), (2)) insert into a values (2, 1), (1, 2);
 update a set id = id + 1;
 table a; table b;
-do $$ begin begin delete from a; perform 1 / count(*) from b; exception when division_by_zero then update a set id = id + 1; end; end $$;
+do $$ begin begin delete from a; perform 1 / count(*) from b; exception when division_by_zero then update a set id = id + 10; end; end $$;
 table a; table b;
 -- A deferred key of several columns may be partly NULL for a while.
 create table pair (x int, y int, primary key (x, y)); create table whole (x int, y int, foreign key (x, y) references pair match full deferrable initially deferred); insert into pair values (1, 2);
