@@ -16,6 +16,7 @@
 #include "base/store_hot.h"
 #include "base/temp.h"
 #include "base/zone.h"
+#include "router/history.h"
 #include "witness.h"
 
 #include <stdio.h>
@@ -312,6 +313,9 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             n->heard_ns = loop_clock_ns(n->loop);
             take_low_nodes(n, r->low_nodes, r->n_low_nodes);
             n->is_draining = r->draining;
+            if (n->router != NULL) {
+                router_history_collected(n->router, r->gc_watermark);
+            }
         }
         tell_health(n);
         quorum_watch(n);

@@ -334,6 +334,23 @@ static struct status *on_fence(struct fiber *f, struct rpc_context *ctx, const v
     return done(r, p, fence(f, p, q));
 }
 
+static struct status *raise_watermark(struct fiber *f, struct part *p, uint64_t watermark)
+{
+    struct status *st = NULL;
+    if (watermark > p->high) {
+        /* Reads at H would be below it. */
+        part_raise_high(p, watermark);
+        rtc_raise_floor(&p->rtc, watermark);
+    }
+    if (watermark > p->state->watermark) {
+        struct buf key = {0};
+        state_key(&key, p->env->shard_id, 'W');
+        st = propose_number(f, p, &key, watermark);
+        buf_deinit(&key);
+    }
+    return st;
+}
+
 static struct status *on_gc(struct fiber *f, struct rpc_context *ctx, const void *request,
                             void **out_reply, void *handler_ctx)
 {
@@ -343,18 +360,7 @@ static struct status *on_gc(struct fiber *f, struct rpc_context *ctx, const void
     (void)ctx;
     *out_reply = &empty;
     TRY(led(f, handler_ctx, q->shard_id, &r, &p));
-    struct status *st = NULL;
-    if (q->watermark > p->high) {
-        /* Reads at H would be below it. */
-        part_raise_high(p, q->watermark);
-        rtc_raise_floor(&p->rtc, q->watermark);
-    }
-    if (q->watermark > p->state->watermark) {
-        struct buf key = {0};
-        state_key(&key, p->env->shard_id, 'W');
-        st = propose_number(f, p, &key, q->watermark);
-        buf_deinit(&key);
-    }
+    struct status *st = raise_watermark(f, p, q->watermark);
     if (st == NULL) {
         gc_start(r);
     }
@@ -370,7 +376,7 @@ static struct status *on_wipe(struct fiber *f, struct rpc_context *ctx, const vo
     (void)ctx;
     *out_reply = &empty;
     TRY(led(f, handler_ctx, q->shard_id, &r, &p));
-    struct status *st = NULL;
+    struct status *st = raise_watermark(f, p, q->watermark);
     for (size_t i = 0; i < q->n_ranges && st == NULL; i++) {
         st = check_range(p, q->ranges[i]);
         if (st != NULL) {

@@ -18,6 +18,7 @@
 
 #include "router_internal.h"
 #include "rows.h"
+#include "table/kept_rows.h"
 
 #include "api/pb.h"
 #include "base/buggify.h"
@@ -157,6 +158,7 @@ static struct status *finish(struct ddl *d, const Sherd__V1__JobDesc *job, uint6
     const Sherd__V1__SchemaChange *x = job->schema;
     TRY(finalize(d, x));
     crash_at(CRASH_JOB_FINALIZED);
+    TRY(kept_rows_record(d, x, &x));
     TRY(ddl_hooks(d)->archive.wipe(d, x));
     ddl_compare_revision(d, job_key(d, job->id), revision);
     ddl_delete(d, job_key(d, job->id));

@@ -20,6 +20,7 @@
 #include "sql/array.h"
 #include "sql/codec.h"
 #include "sql/operator_impl.h"
+#include "txn/old_keys.h"
 
 #include <stdlib.h>
 
@@ -346,11 +347,12 @@ static struct status *find_rows(struct op_search *o, struct span_list *out)
 static struct status *next_round(struct op_search *o)
 {
     struct span_list rows = {.a = op_scratch(&o->base)};
-    struct fragment fr = o->fragment;
     if (!o->is_open) {
         o->is_open = true;
+        txn_move_to_old_keys(o->r->x->txn, o->base.memory, &o->fragment);
         TRY(of_search(o, o->scan->search, &o->root));
     }
+    struct fragment fr = o->fragment;
     if (o->root == NULL) {
         o->is_done = true;
     } else {

@@ -60,6 +60,7 @@ struct part_calls {
     struct status *(*call)(struct fiber *f, struct part_calls *c, const struct shard_part *x);
     uint32_t table_id; /* of a fence */
     uint64_t version;
+    uint64_t watermark; /* of a wipe */
     Sherd__V1__TxnId *own;
     size_t next;
     struct status *st; /* the first error: what has not begun does not begin */
@@ -141,6 +142,7 @@ static struct status *call_wipe(struct fiber *f, struct part_calls *c, const str
     q.shard_id = x->shard_id;
     q.n_ranges = 1;
     q.ranges = list;
+    q.watermark = c->watermark;
     return shard_call(f, c->d->router, q.shard_id, RPC_SHARD_WIPE, &q, true, c->d->a, &reply, NULL);
 }
 
@@ -148,6 +150,13 @@ struct status *ranges_wipe(const struct range_caller *d, const struct key_span *
 {
     struct part_calls c = {.d = d, .call = call_wipe};
     return call_ranges(&c, ranges, n);
+}
+
+struct status *ranges_wipe_history(const struct range_caller *d, const struct key_span *range,
+                                   uint64_t watermark)
+{
+    struct part_calls c = {.d = d, .call = call_wipe, .watermark = watermark};
+    return call_ranges(&c, range, 1);
 }
 
 struct status *ranges_fence_table(const struct range_caller *d, const Sherd__V1__TableDesc *t,

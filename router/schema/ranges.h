@@ -21,5 +21,9 @@ struct status *ranges_fence_table(const struct range_caller *d, const Sherd__V1_
 /* Deletes all keys of the ranges, which nobody may read any more. */
 struct status *ranges_wipe(const struct range_caller *d, const struct key_span *ranges,
                            int n) STATUS_MUST_CHECK;
+/* The same for keys that are read only below `watermark`, which the cluster's GC watermark has
+ * passed. The shards refuse such reads first. */
+struct status *ranges_wipe_history(const struct range_caller *d, const struct key_span *range,
+                                   uint64_t watermark) STATUS_MUST_CHECK;
 
 #endif

@@ -8,7 +8,9 @@
 #include "ranges.h"
 #include "router_internal.h"
 #include "schema_waits.h"
+#include "sequence_locks.h"
 #include "table_users.h"
+#include "truncations.h"
 
 #include "base/buggify.h"
 #include "base/check.h"
@@ -102,6 +104,7 @@ static void schema_free(struct schema_txn *s)
     mem_free(s->locks);
     mem_free(s->schemas);
     mem_free(s->schema_revisions);
+    mem_free(s->sequences);
     mem_free(s->built);
     mem_free(s->ops);
     HASH_CLEAR(hh, s->keys);
@@ -316,6 +319,12 @@ void schema_wipe(struct schema_txn *s, uint32_t table_id, uint32_t from, uint32_
     wipe_init(&log_add(s, SCHEMA_WIPE)->wipe, table_id, from, to);
 }
 
+void schema_keep_wiped(struct schema_txn *s)
+{
+    ASSERT(s->nops > 0 && s->ops[s->nops - 1].kind == SCHEMA_WIPE);
+    s->ops[s->nops - 1].wipe.is_kept = s->keeps_rows = true;
+}
+
 void schema_wipe_table(struct schema_txn *s, const Sherd__V1__TableDesc *t)
 {
     wipe_init_table(s, &log_add(s, SCHEMA_WIPE)->wipe, t);
@@ -422,6 +431,8 @@ static struct slice job_bytes(struct schema_txn *s, struct arena *a, Sherd__V1__
     }
     x->n_schemas = (size_t)s->nschemas;
     x->schemas = s->schemas;
+    x->n_sequences = (size_t)s->nsequences;
+    x->sequences = s->sequences;
     x->n_wipe_aborted = (size_t)s->nbuilt;
     x->wipe_aborted = ARENA_ARRAY(a, Sherd__V1__SchemaWipe *, s->nbuilt + s->nlocks + 1);
     for (int i = 0; i < s->nbuilt; i++) {
@@ -731,6 +742,40 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
     return busy != 0 ? schema_wait_for_job(f, s, busy) : NULL;
 }
 
+/* Before `value` is put as a sequence's descriptor: takes its lock if others may use it and it will
+ * give other values. */
+static struct status *lock_sequence(struct fiber *f, struct schema_txn *s, struct slice value)
+{
+    void *message;
+    TRY(pb_unpack(&sherd__v1__sequence_desc__descriptor, s->arena, value, &message));
+    const Sherd__V1__SequenceDesc *q = message, *old = catalog_sequence_by_id(s->base, q->id);
+    if (old == NULL || (schema_sequence(s, q->id) == NULL && q->increment == old->increment &&
+                        q->min == old->min && q->max == old->max && q->cycle == old->cycle)) {
+        return NULL;
+    }
+    uint64_t other = sequence_locked_by(s->router, q->id, s->held.job_id);
+    if (other != 0) {
+        return schema_wait_for_job(f, s, other);
+    }
+    if (sequence_locked_by(s->router, q->id, 0) == 0) {
+        s->sequences = mem_realloc(s->sequences, sizeof(q->id) * (size_t)(s->nsequences + 1));
+        s->sequences[s->nsequences++] = q->id;
+    }
+    return NULL;
+}
+
+/* Puts the sequence locks into the job, and waits until every router has seen them. */
+static struct status *tell_sequence_locks(struct fiber *f, struct schema_txn *s)
+{
+    struct change c;
+    change_init(&c, s->arena);
+    TRY(job_make_id(f, s));
+    TRY(job_put(f, s, &c));
+    struct table_users nobody = {
+        .but = s->txn, .revision = s->job_revision, .timeout_ms = s->lock_timeout_ms};
+    return table_users_wait(f, s->router, &nobody, NULL);
+}
+
 /* What is built for one partition will be built for the others. The job, which grows with their
  * number, names all of that at once and need not be put for each. */
 static void name_ahead(struct schema_txn *s, uint32_t first, uint32_t count)
@@ -780,6 +825,12 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
         }
     }
     TRY(lock_tables(f, s, x));
+    int had_sequences = s->nsequences;
+    for (size_t i = 0; i < x->n_puts; i++) {
+        bool is_sequence = slice_has_prefix(bytes_of(x->puts[i]->key), slice_str("seq/"));
+        TRY(is_sequence ? lock_sequence(f, s, bytes_of(x->puts[i]->value)) : NULL);
+    }
+    TRY(s->nsequences > had_sequences ? tell_sequence_locks(f, s) : NULL);
     for (size_t i = 0; i < x->n_compares; i++) {
         struct slice key = bytes_of(x->compares[i]->key);
         uint32_t table = id_in(key, "table/");
@@ -809,6 +860,23 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
 
 /* ---- commit ---- */
 
+/* Lets reads in the past reach behind the commit of t, if none of its old keys are wiped at once.
+ * That holds for the tables that refer to a truncated one, too. Keys that nobody could read go. */
+static struct status *note_truncation(struct schema_txn *s, Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__TableDesc *old = catalog_table_by_id(s->base, t->id);
+    bool is_kept = old != NULL;
+    for (int i = 0; i < s->nops; i++) {
+        const struct schema_op *op = &s->ops[i];
+        is_kept &= op->kind != SCHEMA_WIPE || op->wipe.table_id != t->id || op->wipe.is_kept;
+    }
+    TRY(is_kept ? truncation_add(s->arena, old, t, &is_kept) : NULL);
+    for (int i = 0; i < s->nops; i++) {
+        s->ops[i].wipe.is_kept &= is_kept || s->ops[i].wipe.table_id != t->id;
+    }
+    return NULL;
+}
+
 /* The descriptor as it is committed: in this form, and its indexes made over rows usable, from the
  * commit on. */
 static struct status *finish_table(struct schema_txn *s, struct slice value, uint64_t commit,
@@ -828,6 +896,7 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
             t->indexes[i]->usable_from = commit;
         }
     }
+    TRY(s->keeps_rows ? note_truncation(s, t) : NULL);
     *out = pb_pack_in(t, s->arena);
     return NULL;
 }

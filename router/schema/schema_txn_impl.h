@@ -36,6 +36,8 @@ struct schema_txn {
     uint32_t *schemas;
     uint64_t *schema_revisions;
     int nschemas;
+    uint64_t *sequences; /* that it has locked: sequence_locks.h */
+    int nsequences;
     Sherd__V1__SchemaWipe *built;
     int nbuilt;
     const char *what;
@@ -43,6 +45,7 @@ struct schema_txn {
     bool has_readers;      /* schema_admit_readers() is in force */
     bool has_old_snapshot; /* REPEATABLE READ, older than a lock */
     bool restarts;         /* a sequence that others use */
+    bool keeps_rows;       /* schema_keep_wiped() was called */
     bool has_decided;      /* committed: */
     uint64_t decided_revision;
 };

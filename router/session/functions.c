@@ -16,6 +16,7 @@
 #include "catalog/type_facts.h"
 #include "identity.h"
 #include "schema/schema_txn.h"
+#include "schema/sequence_locks.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -202,6 +203,28 @@ static Sherd__V1__SequenceState *own_state(struct session *s, uint64_t id)
     return s->schema != NULL ? schema_sequence(s->schema, id) : NULL;
 }
 
+/* Waits for a transaction that is altering the sequence, and follows what it has committed. */
+static struct status *await_unlocked(struct session *s, struct sequence_block *b)
+{
+    struct router *r = s->router;
+    if (b->unlocked_at == meta_revision(r->meta)) {
+        return NULL;
+    }
+    if (sequence_locked_by(r, b->id, 0) == 0) {
+        b->unlocked_at = meta_revision(r->meta);
+    } else {
+        struct sequence_user user = {.txn = s->txn,
+                                     .own_job = s->schema != NULL ? schema_job(s->schema) : 0,
+                                     .session = s->id,
+                                     .lock_timeout_ms = settings_values(s)->lock_timeout_ms};
+        TRY(sequence_await(fiber_current(), r, b->id, &user));
+    }
+    struct catalog *c = catalog_current(r->catalog);
+    void_if_altered(b, c);
+    catalog_unref(c);
+    return NULL;
+}
+
 static struct status *nextval(struct session *s, const struct catalog *c,
                               const Sherd__V1__SequenceDesc *d, struct datum *out)
 {
@@ -217,6 +240,7 @@ static struct status *nextval(struct session *s, const struct catalog *c,
         return NULL;
     }
     struct sequence_block *b = block_of(s->router, d->id);
+    TRY(await_unlocked(s, b));
     void_if_altered(b, c);
     uint64_t since = loop_clock_ns(s->router->loop);
     while (!has_values(s, b, since)) {
@@ -252,6 +276,7 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
     r.value = v;
     r.called = nargs < 3 || args[2].i != 0;
     Sherd__V1__SequenceState *own = own_state(s, d->id);
+    TRY(own == NULL ? await_unlocked(s, block_of(s->router, d->id)) : NULL);
     if (own != NULL) {
         own->last = v;
         own->called = r.called;

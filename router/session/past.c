@@ -12,12 +12,14 @@
  * The catalog is that of today. A table that was made or changed after the time that is read is
  * refused (0A000) rather than read in a form that it did not have. Likewise with the snapshot of an
  * ordinary transaction (40001, where a younger one does not help): half of a change would show.
+ * TRUNCATE changes no form, so a read in the past reaches behind it (schema/truncations.h).
  */
 #include "session_internal.h"
 
 #include "analyze/rights.h"
 #include "identity.h"
 #include "metadata/timestamps.h"
+#include "schema/truncations.h"
 #include "sql/datetime.h"
 
 #include <ctype.h>
@@ -176,7 +178,31 @@ struct status *past_may_read(struct session *s, const struct plan *p)
     return st;
 }
 
-struct status *past_check_plan(const struct session *s, const struct plan *p)
+static struct status *find_old_keys(struct txn *txn, const struct plan_dep *dep,
+                                    const struct catalog *c)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, dep->id);
+    if (t == NULL || t->version != dep->version) {
+        return status_new(MOVED, "a table of the statement has been changed");
+    }
+    if (t->changed_at <= txn_as_of(txn)) {
+        return NULL;
+    }
+    const Sherd__V1__Truncation *then = truncation_at(t, txn_as_of(txn));
+    if (then == NULL) {
+        return status_hint(
+            status_new(UNSUPPORTED, "table \"%s\" was made or changed after the time that is read",
+                       t->name),
+            "Its form at that time is not kept; read it as of a later time.");
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        txn_read_old_index(txn, &(struct txn_old_index){t->id, t->indexes[i]->index_id,
+                                                        then->index_ids[i], then->usable_from[i]});
+    }
+    return NULL;
+}
+
+struct status *past_check_plan(struct session *s, const struct plan *p)
 {
     uint64_t as_of = txn_as_of(s->txn);
     /* READ COMMITTED takes a new snapshot for each statement. */
@@ -192,8 +218,12 @@ struct status *past_check_plan(const struct session *s, const struct plan *p)
                           "transaction's snapshot",
                           table);
     }
-    return status_hint(status_new(UNSUPPORTED,
-                                  "table \"%s\" was made or changed after the time that is read",
-                                  table),
-                       "Its form at that time is not kept; read it as of a later time.");
+    const struct plan_dep *deps;
+    struct catalog *c = session_catalog(s);
+    struct status *st = NULL;
+    for (int i = 0, n = plan_deps(p, &deps); i < n && st == NULL; i++) {
+        st = find_old_keys(s->txn, &deps[i], c);
+    }
+    catalog_unref(c);
+    return st;
 }

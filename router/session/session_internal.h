@@ -325,6 +325,7 @@ struct sequence_block { /* values that this router may hand out */
     uint64_t ticket; /* of the request that got it */
     uint64_t
         revision; /* of the descriptor it was fetched under: ALTER SEQUENCE makes a block void */
+    uint64_t unlocked_at; /* the revision of the metadata at which nobody had it locked */
     struct fmutex mutex; /* of who fetches */
     UT_hash_handle hh;
 };
@@ -582,7 +583,7 @@ struct status *session_statement_begin(struct fiber *f, struct session *s,
                                        const struct plan *p) STATUS_MUST_CHECK;
 /* After the statement's begin. One of the plan's tables had another form at the time that is read:
  * 0A000, CONFLICT for the snapshot of an ordinary transaction. */
-struct status *past_check_plan(const struct session *s, const struct plan *p) STATUS_MUST_CHECK;
+struct status *past_check_plan(struct session *s, const struct plan *p) STATUS_MUST_CHECK;
 
 /* ---- told.c ---- */
 void told_try(struct told *t); /* a try begins */

@@ -68,6 +68,7 @@ static void txn_unref(struct txn *t)
     mem_free(t->parts);
     mem_free(t->written);
     mem_free(t->uses);
+    mem_free(t->old_indexes);
     txn_kept_deinit(t);
     mem_free(t);
 }

@@ -97,6 +97,8 @@ struct txn {
     struct {
         struct buf key, row;
     } changed; /* W9 */
+    struct txn_old_index *old_indexes;
+    int old_index_count;
     struct txn_stats stats;
     struct txn_decision decision; /* decide NULL: the prepares decide */
     uint32_t *written;            /* tables with rows written */

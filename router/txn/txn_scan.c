@@ -30,6 +30,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "early_read.h"
+#include "old_keys.h"
 #include "metadata/catalog.h"
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
@@ -1013,6 +1014,12 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
         TRY(txn_may_write(t));
         txn_note_written(t, sc->fr.table_id);
     }
+    if (sc->fr.joins != NULL && t->old_index_count > 0) { /* a shard would make present keys */
+        struct fragment outer = fragment_outer(&sc->fr);
+        sc->ordered = fragment_join_open(
+            sc->a, &sc->fr, scan_within(sc->a, sc, &outer, sc->is_ordered), open_within, sc);
+        return NULL;
+    }
     if (sc->fr.is_lookup && sc->is_ordered && !is_in_one_shard(sc)) {
         TRY(take_snapshot(f, sc)); /* keys and rows are read apart: never at LATEST */
         TRY(sc->is_current ? meta_timestamp(f, t->router->meta, &sc->current_ts) : NULL);
@@ -1129,6 +1136,7 @@ static struct op *scan_create(struct arena *a, struct txn *t, const struct fragm
     sc->op.close = scan_close;
     sc->t = t;
     sc->fr = *fragment;
+    txn_move_to_old_keys(t, a, &sc->fr);
     sc->is_ordered = is_ordered;
     sc->rows_left = fragment->nsort == 0 ? fragment->limit : -1;
     sc->a = a;

@@ -4,6 +4,7 @@ import sys
 import threading
 
 from cluster import Cluster, query
+from test_replay import expect
 
 
 def setval_is_followed(cluster):
@@ -23,6 +24,22 @@ def setval_is_followed(cluster):
     assert min(got) == 7000000 and len(set(got)) == 3, got
     for c in conns:
         c.close()
+
+
+def alter_is_waited_for(cluster):
+    """At every router, also one that has values in hand, until the transaction ends in either way."""
+    one, other = cluster.connect(1), cluster.connect(2)
+    query(one, "CREATE SEQUENCE ticket START 1000")
+    query(other, "SET lock_timeout = '100ms'")
+    for end, first in (("ROLLBACK", 1000), ("COMMIT", 1)):
+        query(other, "SELECT max(nextval('ticket')) FROM generate_series(1, 40)")
+        query(one, "BEGIN; ALTER SEQUENCE ticket MINVALUE 1 RESTART WITH 1")
+        for sql in ("SELECT nextval('ticket')", "SELECT setval('ticket', 5)", "ALTER SEQUENCE ticket INCREMENT 2"):
+            expect("55P03", lambda sql=sql: query(other, sql))
+        query(one, end)
+        got = query(cluster.connect(2), "SELECT nextval('ticket')")[0][0]
+        assert first <= got < first + 200, (end, got)
+    query(one, "BEGIN; ALTER SEQUENCE ticket INCREMENT 2; SELECT nextval('ticket'); COMMIT")  # it does not wait for itself
 
 
 def nothing_twice(cluster):
@@ -65,6 +82,7 @@ def rest_of_a_block(cluster):
 def main():
     with Cluster(3) as cluster:
         setval_is_followed(cluster)
+        alter_is_waited_for(cluster)
         nothing_twice(cluster)
         rest_of_a_block(cluster)
     print("test_sequences: ok")

@@ -80,6 +80,7 @@
     X(ENTRY_RUNS, 4, "a short form of loaded rows in the log")                                     \
     X(COMMAND_NUMBERS, 5, "a statement that runs inside another statement")                        \
     X(BOUND_DEFINITIONS, 5, "a definition that is stored with resolved names and casts")           \
+    X(KEPT_TRUNCATE, 5, "reading the past behind a TRUNCATE")                                      \
     X(UNICODE_CASE, 5, "case conversion of all Unicode letters")                                   \
     X(REPLICA_CHECKSUMS, 5, "comparing the rows of replicas")
 

@@ -2,7 +2,7 @@
  * TRUNCATE.
  *
  * The tables are locked as by any schema change, so that nobody adds a row beside it. One with many
- * rows then gets new keys, and a job wipes the old ones:
+ * rows then gets new keys, and a job wipes the old ones once reads in the past no longer reach them:
  * the time is the same whatever is in it. A few rows are deleted, which leaves the table's shards as
  * they are. While the cluster's version has no pieces, a transaction that goes on deletes the rows
  * without a lock: beside a schema change it could write far less then, and TRUNCATE followed by a
@@ -154,7 +154,12 @@ static struct status *renew_large(struct ddl *d, const struct table_set *x,
             TRY(is_worth_renewing(d, t, &is_large));
         }
         if (is_large) {
+            bool is_kept = !table_is_temporary(d, t) && !schema_is_new(d->schema, t->id) &&
+                           version_has(meta_version(router_meta(d->router)), FEATURE_KEPT_TRUNCATE);
             TRY(renew_table(d, t));
+            if (is_kept) {
+                schema_keep_wiped(d->schema);
+            }
         } else {
             table_set_add(out_left, d->a, t);
         }

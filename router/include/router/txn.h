@@ -128,6 +128,15 @@ struct status *txn_read_timestamp(struct fiber *f, struct txn *t, uint64_t *out)
  * block it changes nothing. */
 void txn_hint_single_scan(struct txn *t);
 
+/* At the past time that the transaction reads, this index had another id. */
+struct txn_old_index {
+    uint32_t table_id, index_id;
+    uint32_t old_id;
+    uint64_t usable_from; /* at that time */
+};
+/* From here on, scans of the index read the keys of the old one. */
+void txn_read_old_index(struct txn *t, const struct txn_old_index *index);
+
 /* IndexDesc.usable_from while the transaction that makes the index is open: its own snapshot will
  * do; the commit puts its timestamp there. */
 #define INDEX_USABLE_BY_MAKER UINT64_MAX

@@ -8,6 +8,7 @@
 #include "bulk/txn_run.h"
 #include "router/txn.h"
 #include "sql/codec.h"
+#include "txn/old_keys.h"
 
 struct entry {
     struct slice key, value;
@@ -243,6 +244,14 @@ struct status *txn_undo_statement(struct fiber *f, struct txn *t)
 void txn_hint_single_scan(struct txn *t)
 {
     (void)t;
+}
+
+/* There is no past here. */
+void txn_move_to_old_keys(const struct txn *t, struct arena *a, struct fragment *fr)
+{
+    (void)t;
+    (void)a;
+    (void)fr;
 }
 
 /* ---- inner statements and read views ---- */

@@ -1,0 +1,166 @@
+/* See kept_rows.h. */
+#include "kept_rows.h"
+
+#include "router/history.h"
+#include "router_internal.h"
+#include "schema/ranges.h"
+#include "schema/schema_txn.h"
+
+#include "api/pb.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "metadata/timestamps.h"
+
+#define KEY_TRUNCATED "truncated/"
+#define WIPER_ID UINT64_MAX /* in router.held_jobs while this router wipes; no job has it */
+
+enum { TAKE_OVER_MS = 60000 };
+
+static Sherd__V1__SchemaChange *select_wipes(struct arena *a, const Sherd__V1__SchemaChange *all,
+                                             bool is_kept)
+{
+    Sherd__V1__SchemaChange *x = ARENA_NEW(a, Sherd__V1__SchemaChange);
+    *x = *all;
+    x->n_wipe_committed = 0;
+    x->wipe_committed = ARENA_ARRAY(a, Sherd__V1__SchemaWipe *, all->n_wipe_committed + 1);
+    for (size_t i = 0; i < all->n_wipe_committed; i++) {
+        if ((all->wipe_committed[i]->is_kept != 0) == is_kept) {
+            x->wipe_committed[x->n_wipe_committed++] = all->wipe_committed[i];
+        }
+    }
+    return x;
+}
+
+struct status *kept_rows_record(struct ddl *d, const Sherd__V1__SchemaChange *change,
+                                const Sherd__V1__SchemaChange **out_rest)
+{
+    const Sherd__V1__SchemaChange *kept = select_wipes(d->a, change, true);
+    if (kept->n_wipe_committed > 0) {
+        /* A backup above the commit may have read the catalog before the commit was decided. */
+        uint64_t now = 0;
+        TRY(meta_timestamp(d->f, d->router->meta, &now));
+        ddl_put(d, key_id8(d, KEY_TRUNCATED, now), kept);
+    }
+    *out_rest = select_wipes(d->a, change, false);
+    return NULL;
+}
+
+/* ---- wiping ---- */
+
+struct due_record {
+    const struct router *router;
+    uint64_t watermark;
+    struct arena *arena;
+    uint64_t ts; /* 0: none was found */
+    const Sherd__V1__SchemaChange *change;
+    struct status *error;
+};
+
+static bool see_record(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)revision;
+    struct due_record *due = ctx;
+    uint64_t ts = get_u64(key.data + key.len - 8);
+    void *message = NULL;
+    if (ts > due->watermark) {
+        return false;
+    }
+    due->error = pb_unpack(&sherd__v1__schema_change__descriptor, due->arena,
+                           arena_copy(due->arena, value), &message);
+    due->change = message;
+    if (due->error == NULL && (due->change->incarnation == due->router->incarnation ||
+                               due->watermark - ts > tso_of_wall(TAKE_OVER_MS))) {
+        due->ts = ts;
+    }
+    return due->error == NULL && due->ts == 0;
+}
+
+/* The oldest record that this router is to wipe now. */
+static struct due_record find_due(struct router *r, uint64_t watermark, struct arena *a)
+{
+    struct due_record due = {.router = r, .watermark = watermark, .arena = a};
+    meta_scan(r->meta, slice_str(KEY_TRUNCATED), see_record, &due);
+    return due;
+}
+
+static struct status *wipe_keys(struct ddl *d, const Sherd__V1__SchemaWipe *w, uint64_t ts)
+{
+    uint8_t start[8], end[8];
+    set_u32(start, w->table_id);
+    set_u32(start + 4, w->index_from);
+    set_u32(end, w->table_id);
+    set_u32(end + 4, w->index_to);
+    struct key_span range = {.start = slice_make(start, 8), .end = slice_make(end, 8)};
+    return ranges_wipe_history(&(struct range_caller){d->f, d->router, d->a}, &range, ts);
+}
+
+static struct status *wipe_due(struct fiber *f, struct router *r, uint64_t watermark)
+{
+    uint64_t now =
+        0; /* the watermark follows the timestamps, of which an idle cluster takes none */
+    TRY(meta_timestamp(f, r->meta, &now));
+    while (!r->is_closing) {
+        SCOPED_CHANGE(d, f, r);
+        struct due_record due = find_due(r, watermark, d.a);
+        if (due.ts == 0) {
+            return due.error;
+        }
+        for (size_t i = 0; i < due.change->n_wipe_committed; i++) {
+            TRY(wipe_keys(&d, due.change->wipe_committed[i], due.ts));
+        }
+        ddl_delete(&d, key_id8(&d, KEY_TRUNCATED, due.ts));
+        TRY(ddl_commit(&d));
+    }
+    return NULL;
+}
+
+struct wiper {
+    struct schema_held held;
+    struct router *router;
+    uint64_t watermark;
+};
+
+static void wiper_fiber(struct fiber *f, void *arg)
+{
+    struct wiper *w = arg;
+    struct router *r = w->router;
+    struct status *st = wipe_due(f, r, w->watermark);
+    if (st != NULL) { /* the next heartbeat tries again */
+        LOGW("ddl", "wiping the old rows of a truncated table: %s", st->message);
+        status_free(st);
+    }
+    list_unlink(&w->held.link);
+    mem_free(w);
+    r->background--;
+    cond_broadcast(&r->background_done);
+}
+
+static bool see_oldest(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)value;
+    (void)revision;
+    *(uint64_t *)ctx = get_u64(key.data + key.len - 8);
+    return false;
+}
+
+void router_history_collected(struct router *r, uint64_t watermark)
+{
+    LIST_FOREACH(it, &r->held_jobs)
+    {
+        if (LIST_ITEM(it, struct schema_held, link)->job_id == WIPER_ID) {
+            return;
+        }
+    }
+    uint64_t oldest = 0;
+    meta_scan(r->meta, slice_str(KEY_TRUNCATED), see_oldest, &oldest);
+    int64_t age_ms = loop_wall_us(r->loop) / 1000 - (int64_t)tso_wall_ms(oldest);
+    bool may_be_due = oldest <= watermark || age_ms >= (int64_t)r->config->gc_ttl_s * 1000;
+    if (r->is_closing || oldest == 0 || !may_be_due) {
+        return;
+    }
+    struct wiper *w = MEM_NEW(struct wiper);
+    *w = (struct wiper){.held.job_id = WIPER_ID, .router = r, .watermark = watermark};
+    list_push_back(&r->held_jobs, &w->held.link);
+    r->background++;
+    fiber_spawn(r->loop, FIBER_STACK_LARGE, wiper_fiber, w);
+}
