@@ -542,7 +542,7 @@ static struct status *run_from(struct fiber *f, struct copy_run *x, struct slice
 {
     struct session *s = x->run.s;
     TRY(x->spec.is_temporary ? NULL : session_may_write(s, "COPY FROM"));
-    TRY(portals_settle(f, s));
+    TRY(portals_settle_for_write(f, s));
     if (x->sink->copy_in == NULL) {
         return status_hint(
             status_new(UNSUPPORTED, "COPY FROM STDIN is not possible over this interface"),

@@ -616,7 +616,7 @@ static struct status *apply_mode(struct session *s, const PgQuery__DefElem *d,
         is_on = (c->val_case == PG_QUERY__A__CONST__VAL_IVAL && c->ival->ival != 0) ||
                 (c->val_case == PG_QUERY__A__CONST__VAL_BOOLVAL && c->boolval->boolval);
     }
-    bool is_sub = s->savepoint_count > 0;
+    bool is_sub = s->savepoint_count > 0 || s->inner.blocks > 0;
     if (strcmp(d->defname, "transaction_isolation") == 0) {
         enum txn_isolation i;
         if (!settings_parse_isolation(slice_str(text), &i)) {
