@@ -7,14 +7,15 @@
 whose server CPU rises by more than 5 % is marked "slower", and the exit status is 1.
 
 Needs root (PostgreSQL runs as user postgres) and the packages of scripts/install-packages.sh --tests, for its rows also
-sysbench. Both systems have three nodes on loopback and share the cores with the load driver (pgbench, sysbench). Rounds
-alternate; medians and ratios are printed as a Markdown table. SHERD_BIN names the directory of the release binaries.
+sysbench. Both systems have three nodes on loopback and share the cores with the load driver (pgbench, sysbench). The order
+alternates from round to round, and none is dropped; medians and the range of the ratios are printed as a Markdown table.
+SHERD_BIN names the directory of the release binaries.
 Server CPU: user + system time of all server processes over the run, per transaction. "failed" counts transactions that
 ended with an error at the client (40001, 40P01), sysbench's included, which runs them again. Each system runs at its
 default isolation level (PostgreSQL: READ COMMITTED, sherd: SERIALIZABLE) where the row does not say another.
 
 Then come large statements (large.py; --only large, or parts of their names). Of sherd alone: clients at a node that does
-not lead (--only elsewhere), and the same after a minute (--only follow); the latency of a commit over two shards beside one in each of them, and how long a deadlock
+not lead (--only elsewhere), and how long it takes until that node leads (--only follow); the latency of a commit over two shards beside one in each of them, and how long a deadlock
 between two shards stands until its victim hears 40P01.
 """
 import argparse
@@ -30,7 +31,7 @@ import time
 import psycopg2
 
 import large
-from systems import Postgres, Sherd, await_quiet, connect, rates_in_turn, ratio_text, run, run_sysbench, sh, sysbench_options
+from systems import Postgres, Sherd, await_quiet, connect, in_turn, run, run_sysbench, sh, spread_text, sysbench_options
 
 FAR = ", at another node"
 SPREAD_SHARDS = 6  # of bench_spread: each of three nodes leads two
@@ -144,35 +145,39 @@ def schema_latency(name, conn, rounds):
     ms("DROP TABLE u")
 
 
-def elsewhere(sherd, loads, scale):
-    """On a second cluster, whose leader stays where it is."""
-    print("\n| load | tps at the leader | at another node | ratio (quartiles) |\n|---|---|---|---|")
-    with Sherd() as second:
-        sh(["pgbench", "-i", "-q", "-s", str(scale)], env={**os.environ, **second.env()})
-        await_quiet([second])
-        for i, (name, args) in enumerate(loads.items()):
-            near, far = rates_in_turn([sherd.at(0), second.at(1 + i % 2)], args).values()
-            print(f"| {name} | {statistics.median(near):,.0f} | {statistics.median(far):,.0f} | {ratio_text(far, near)} |", flush=True)
+def rates_at(nodes, args, a):
+    """Plain pgbench runs on one cluster, at each of the nodes in turn. The leader stays where it is."""
+    rates = {node: [] for node in nodes}
+    nodes[0].balance("off")
+    leader = nodes[0].leader()
+    for i in range(a.rounds):
+        for node in in_turn(nodes, i):
+            rates[node].append(run(node, args, a.seconds)["tps"])
+    if nodes[0].leader() != leader:
+        raise RuntimeError("the leader has changed")
+    nodes[0].balance("on")
+    return rates.values()
 
 
-def leaders_follow(sherd, loads, scale):
-    """One client after a minute at another node of a second cluster, in turn with one at the leader."""
-    single = {name: args for name, args in loads.items() if "1 client" in name}
-    with Sherd() as second:
-        sh(["pgbench", "-i", "-q", "-s", str(scale)], env={**os.environ, **second.env()})
-        far = second.at(1)
-        for args in single.values():
-            run(far, args, 60 // len(single))
-        print(f"\nAfter a minute at node {far.node}, node {second.leader()} leads.", flush=True)
-        for name, args in single.items():
-            near, followed = rates_in_turn([sherd.at(0), far], args).values()
-            print(f"{name}: {ratio_text(followed, near)} of the rate at a first leader", flush=True)
+def elsewhere(sherd, loads, a):
+    print("\n| load | tps at the leader | at another node | ratio (range) |\n|---|---|---|---|")
+    for name, args in loads.items():
+        near, far = rates_at([sherd.at(0), sherd.at(1)], args, a)
+        print(f"| {name} | {statistics.median(near):,.0f} | {statistics.median(far):,.0f} | {spread_text(far, near)} |", flush=True)
+
+
+def leaders_follow(sherd, loads):
+    """How long one client works at another node until that node leads."""
+    far, begin = sherd.at(1), time.monotonic()
+    while sherd.leader() != far.node and time.monotonic() - begin < 300:
+        run(far, loads["point read, prepared, 1 client"], 2)
+    print(f"\nAfter {time.monotonic() - begin:.0f} s of one reader at node {far.node}, node {sherd.leader()} leads.", flush=True)
 
 
 def main():
     ap = argparse.ArgumentParser()
-    ap.add_argument("--seconds", type=int, default=5)
-    ap.add_argument("--rounds", type=int, default=3)
+    ap.add_argument("--seconds", type=int, default=2)
+    ap.add_argument("--rounds", type=int, default=7)
     ap.add_argument("--scale", type=int, default=10)
     ap.add_argument("--only", default="", help="parts of the names of rows; also: large, elsewhere, follow, schema, commit, deadlock")
     ap.add_argument("--against", metavar="DIRECTORY", help="binaries of another build of sherd, in place of PostgreSQL")
@@ -215,13 +220,13 @@ def main():
                 if any("sysbench" in k for k in loads):
                     sh(["sysbench", "oltp_read_write", *sysbench_options(s.env()), "prepare"])
             await_quiet(systems)
-            print(f"| load | {other.name}: tps, avg ms, CPU us | sherd: tps, avg ms, CPU us | ratio of tps (rounds) | of CPU |\n|---|---|---|---|---|")
+            print(f"| load | {other.name}: tps, avg ms, CPU us | sherd: tps, avg ms, CPU us | ratio of tps (range) | of CPU |\n|---|---|---|---|---|")
             for name, args in loads.items():
                 got = {s: [] for s in systems}
                 if name.endswith(FAR):
                     sherd.balance("off")  # or the leader would follow the clients
-                for _ in range(a.rounds):
-                    for s in systems:
+                for i in range(a.rounds):
+                    for s in in_turn(systems, i):
                         where = s.at(1) if s is sherd and name.endswith(FAR) else s
                         got[s].append((run_sysbench if "sysbench" in name else run)(where, args, a.seconds))
                 sherd.balance("on")
@@ -233,16 +238,15 @@ def main():
                 ratios = [y["tps"] / x["tps"] for x, y in zip(got[other], got[sherd])]
                 cpu = statistics.median(y["cpu"] / x["cpu"] for x, y in zip(got[other], got[sherd]))
                 is_slower = a.against and statistics.median(ratios) < 0.95 and cpu > 1.05
-                print(f"| {name} | {cells[0]} | {cells[1]} | **{statistics.median(ratios):.2f}** "
-                      f"({', '.join(f'{r:.2f}' for r in ratios)}) | {cpu:.2f}{' slower' if is_slower else ''} |", flush=True)
+                print(f"| {name} | {cells[0]} | {cells[1]} | {spread_text(ratios, [1] * a.rounds)} | {cpu:.2f}"
+                      f"{' slower' if is_slower else ''} |", flush=True)
                 if is_slower:
                     slower.append(name)
             if is_wanted("elsewhere"):
-                elsewhere(sherd, placed, a.scale)
+                elsewhere(sherd, placed, a)
             if is_wanted("follow"):
-                leaders_follow(sherd, placed, a.scale)
-            if not a.against:
-                large.compare(other, lambda name: is_wanted("large " + name), a.rounds)
+                leaders_follow(sherd, placed)
+            slower += large.compare(other, lambda name: is_wanted("large " + name), a.rounds)
             if is_wanted("schema") and not a.against:
                 schema_latency(other.name, connect(other), a.rounds)
                 leader = sherd.cluster.shard_leader() or 1

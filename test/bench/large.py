@@ -1,6 +1,7 @@
 """compare.py's large statements. A case prepares a system, and gives `timed` what is to be measured.
 
-Each round runs a case on PostgreSQL, then on two new clusters of sherd: from the node that leads, and from another one.
+Each round runs a case on PostgreSQL and on two new clusters of sherd, from the node that leads and from another one. The order
+rotates. Against another build, both run at the leader.
 """
 import collections
 import contextlib
@@ -11,7 +12,7 @@ import statistics
 import time
 
 import tpch
-from systems import Sherd, await_quiet, connect, sh
+from systems import Postgres, Sherd, await_quiet, connect, in_turn, sh, spread_text
 
 TABLE = "(id int PRIMARY KEY, k int, v text)"
 
@@ -113,30 +114,45 @@ CASES = {"pgbench -i": pgbench_init, "COPY": copy_with_key, "CREATE INDEX": crea
          "five indexes": five_indexes, "one transaction": one_transaction, "queue": queue, "TPC-H": queries}
 
 
-def compare_case(postgres, case, rounds):
-    """Prints its rows; the peak of a server's memory, and what one has when it is idle again."""
-    took = [collections.defaultdict(list) for _ in range(3)]
-    peak = idle = 0
-    for _ in range(rounds):
-        with contextlib.closing(Run(postgres, took[0])) as r:
+def measure(other, offset, case):
+    """One round on PostgreSQL, or on a new cluster. Returns the seconds by name, and a server's peak and idle megabytes."""
+    took, memory = collections.defaultdict(list), (0, 0)
+    if isinstance(other, Postgres):
+        with contextlib.closing(Run(other, took)) as r:
             case(r)
-        for offset in (0, 1):
-            with Sherd() as sherd:
-                case(Run(sherd.at(offset), took[1 + offset]))
-                await_quiet([sherd])
-                peak, idle = max(peak, sherd.megabytes("VmHWM")), max(idle, sherd.megabytes("VmRSS"))
-    rows = {name: [statistics.median(t[name]) * 1e3 for t in took] for name in took[0]}
+    else:
+        with Sherd(binaries=other and other.binaries) as sherd:
+            case(Run(sherd.at(offset), took))
+            await_quiet([sherd])
+            memory = sherd.megabytes("VmHWM"), sherd.megabytes("VmRSS")
+    seconds = {name: statistics.median(times) for name, times in took.items()}
     if case is queries:
-        rows["TPC-H-like at scale 0.1, geometric mean"] = list(map(statistics.geometric_mean, zip(*rows.values())))
-    for name, (peer, near, far) in rows.items():
-        print(f"| {name} | {peer:,.1f} | {near:,.1f}, **{near / peer:.2f}** | {far:,.1f}, **{far / peer:.2f}** | "
-              f"{peak:.0f}, {idle:.0f} |", flush=True)
+        seconds = {"TPC-H-like at scale 0.1, geometric mean": statistics.geometric_mean(seconds.values())}
+    return seconds, memory
 
 
-def compare(postgres, is_wanted, rounds):
+def compare_case(other, case, rounds):
+    """Prints its rows, and returns the names of those that are more than 5 % slower than another build of sherd."""
+    is_build = not isinstance(other, Postgres)
+    sides = [(other, 0), (None, 0)] + [(None, 1)] * (not is_build)
+    got = {side: [] for side in sides}
+    for i in range(rounds):
+        for side in in_turn(sides, i):
+            got[side].append(measure(*side, case))
+    peak, idle = map(max, zip(*(memory for side in sides[1:] for _, memory in got[side])))
+    slower = []
+    for name in got[sides[0]][0][0]:
+        peer, *ours = ([seconds[name] * 1e3 for seconds, _ in got[side]] for side in sides)
+        cells = [f"{statistics.median(ms):,.1f}, {spread_text(ms, peer)}" for ms in ours] + ["-"] * is_build
+        is_slower = is_build and statistics.median(a / b for a, b in zip(ours[0], peer)) > 1.05
+        print(f"| {name} | {statistics.median(peer):,.1f} | {' | '.join(cells)} | {peak:.0f}, {idle:.0f}{' slower' * is_slower} |", flush=True)
+        slower += [name] * is_slower
+    return slower
+
+
+def compare(other, is_wanted, rounds):
     cases = [case for name, case in CASES.items() if is_wanted(name)]
     if cases:
-        print("\n| work | PostgreSQL: ms | sherd at the leader: ms, ratio | at another node | MB of a node: peak, afterwards |"
+        print(f"\n| work | {other.name}: ms | sherd at the leader: ms, ratio (range) | at another node | MB of a node: peak, afterwards |"
               "\n|---|---|---|---|---|")
-    for case in cases:
-        compare_case(postgres, case, rounds)
+    return [name for case in cases for name in compare_case(other, case, rounds)]

@@ -224,6 +224,18 @@ def ratio_text(rates, others):
     return f"**{middle:.2f}** ({low:.2f}, {high:.2f})"
 
 
+def in_turn(items, round_number):
+    """The order for one round: each item is first equally often."""
+    first = round_number % len(items)
+    return [*items[first:], *items[:first]]
+
+
+def spread_text(values, others):
+    """The median of the ratios round by round, with the lowest and the highest."""
+    ratios = [a / b for a, b in zip(values, others)]
+    return f"**{statistics.median(ratios):.2f}** ({min(ratios):.2f} to {max(ratios):.2f})"
+
+
 def run_sysbench(system, args, seconds):
     """args: the script, the isolation level or "" for the system's default, options."""
     env = system.env()
