@@ -254,6 +254,7 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
     struct relation r;
     bool is_view = s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW;
     d->tag = is_view                                                    ? "ALTER VIEW"
+             : s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW  ? "ALTER MATERIALIZED VIEW"
              : s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE ? "ALTER SEQUENCE"
                                                                         : "ALTER TABLE";
     if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE ||

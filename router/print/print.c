@@ -80,7 +80,9 @@ const char *print_expr(const struct plan_env *env, struct arena *a, const Sherd_
             (r.type != form.type || (form.typmod > 0 && e->typmod != form.typmod))) {
             r.text = term_inside(&x.p, r, TERM_CAST, true); /* of the cast that is not shown */
         }
-        text = form.is_key && r.kind != TERM_CALL && r.kind != TERM_LIKE_CALL
+        bool is_column =
+            r.kind == TERM_COLUMN && r.value != NULL; /* below a cast to its own type */
+        text = form.is_key && !is_column && r.kind != TERM_CALL && r.kind != TERM_LIKE_CALL
                    ? put(&x.p, "(%s)", r.text)
                    : r.text;
     }

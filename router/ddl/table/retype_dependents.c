@@ -246,16 +246,10 @@ struct status *retype_in_place(struct ddl *d, const Sherd__V1__TableDesc *old,
 
 /* ---- validation ---- */
 
-static struct status *validate_user(struct ddl *d, struct object_ref user, bool may_differ)
+static struct status *validate_user(struct ddl *d, struct object_ref user)
 {
     const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, user.id);
     const Sherd__V1__ConstraintDesc *k = constraint_of(d, user);
-    if (k != NULL && k->ref_table_id != 0) {
-        TRY(foreign_types_fit(d, t, table_now(d, k->ref_table_id), k));
-    }
-    if (!may_differ) {
-        return NULL;
-    }
     if (user.class == OBJECT_CONSTRAINT) {
         return k != NULL && k->validated ? validate_constraint(d, t, k) : NULL;
     }
@@ -268,13 +262,20 @@ struct status *retype_validate(struct ddl *d, const Sherd__V1__TableDesc *old,
     const Sherd__V1__TableDesc *fresh = table_now(d, old->id);
     for (int i = 0; i < users->n; i++) {
         struct object_ref user = users->v[i].dependent;
+        const Sherd__V1__ConstraintDesc *k = constraint_of(d, user);
+        if (k != NULL && k->ref_table_id != 0) {
+            TRY(foreign_types_fit(d, table_now(d, user.id), table_now(d, k->ref_table_id), k));
+        }
+    }
+    for (int i = 0; i < users->n; i++) {
+        struct object_ref user = users->v[i].dependent;
         bool is_first = true;
         for (int k = 0; k < i; k++) {
             is_first &= !is_same_object(users->v[k].dependent, user);
         }
-        if (is_first) {
-            bool has_other_type = change_for(old, fresh, users, user) == COLUMN_OTHER_TYPE;
-            TRY(validate_user(d, user, is_rewritten || has_other_type));
+        if (is_first &&
+            (is_rewritten || change_for(old, fresh, users, user) == COLUMN_OTHER_TYPE)) {
+            TRY(validate_user(d, user));
         }
     }
     return NULL;
