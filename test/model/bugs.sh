@@ -31,6 +31,8 @@ TXN_LOCK_ONLY_UNCHECKED  lock-only       1
 TXN_KEEP_UNDONE          savepoint       0
 TXN_READ_COLLECTED       old-reader      1
 TXN_NO_SCHEMA_FENCE      fence           1
+VIEW_SEES_LATER          view            0
+VIEW_SEES_PIECE          view            0 1
 PIECE_NO_LOCK            cross           1 1
 PIECE_NO_READ_MAX        gaps            1 1
 PIECE_KEEP_UNDONE        savepoint       0 1

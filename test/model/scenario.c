@@ -60,6 +60,11 @@ const struct scenario scenarios[] = {
      "dbkKpt",
      STRICT,
      {{SER, false, 1, 0, "(Uy) Ux"}, {SER, false, 2, 200, "Uy Rx"}}},
+    {"view",
+     "a read view beside the writes of an inner statement, and a reader (V1, V2)",
+     "dbkKpt",
+     STRICT,
+     {{SER, false, 1, 0, "Ux v {Ux Uy} o"}, {SER, false, 2, 200, "Ry Rx"}}},
     {"lock-only",
      "READ COMMITTED: FOR UPDATE on one shard holds until the commit on the other (section 8)",
      "dbkKpt",
@@ -245,6 +250,42 @@ static struct status *statement(struct fiber *f, struct arena *a, struct txn *t,
     return st;
 }
 
+struct view {
+    struct txn_view *view;
+    struct read_many first; /* x and y, as it showed them when it was opened */
+};
+
+static struct status *read_in_view(struct fiber *f, struct arena *a, struct txn *t,
+                                   struct txn_view *view, struct read_many *out)
+{
+    *out = (struct read_many){.count = 2,
+                              .keys = {key_bytes(a, key_of('x')), key_bytes(a, key_of('y'))}};
+    struct txn_view *previous = txn_use_view(t, view);
+    struct status *st = read_keys(f, a, t, out, LOCK_NONE);
+    txn_use_view(t, previous);
+    return st;
+}
+
+static struct status *open_view(struct fiber *f, struct arena *a, struct txn *t, struct view *v)
+{
+    TRY(txn_statement_begin(f, t));
+    TRY(txn_view_open(f, t, a, TXN_VIEW_NOW, &v->view));
+    return read_in_view(f, a, t, v->view, &v->first);
+}
+
+static struct status *check_view(struct fiber *f, struct arena *a, struct txn *t,
+                                 const struct view *v, struct cluster *cluster)
+{
+    struct read_many now;
+    TRY(read_in_view(f, a, t, v->view, &now));
+    for (int i = 0; i < now.count; i++) {
+        if (!slice_eq(now.values[i], v->first.values[i])) {
+            cluster_fail(cluster, "a view sees a later write");
+        }
+    }
+    return NULL;
+}
+
 static enum told outcome_of(struct status *st)
 {
     enum told o = st == NULL ? TOLD_COMMITTED
@@ -267,12 +308,21 @@ void program_run(struct fiber *f, struct cluster_node *n, const struct program *
     struct status *st = NULL;
     uint64_t savepoint = 0;
     int ops_at_savepoint = 0;
+    struct view view = {0};
     for (const char *s = p->steps; *s != '\0' && st == NULL; s++) {
         if (*s == ' ') {
             continue;
         }
         if (*s == '.') {
             st = fiber_sleep(f, SECOND);
+        } else if (*s == 'v') {
+            st = open_view(f, a, t, &view);
+        } else if (*s == 'o') {
+            st = check_view(f, a, t, &view, n->cluster);
+        } else if (*s == '{') {
+            txn_inner_begin(t);
+        } else if (*s == '}') {
+            txn_inner_end(t);
         } else if (*s == '(') {
             savepoint = txn_savepoint(t);
             ops_at_savepoint = h->op_count;

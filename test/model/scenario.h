@@ -10,6 +10,8 @@
  *   Sk   read k FOR SHARE                    Ik  insert k, which must be absent
  *   G    read the gaps: all that is in the ranges of n and of m
  *   (    savepoint                           )   roll back to it: what follows counts alone
+ *   v    open a read view, and read x and y  o   read them in it again: they must be the same
+ *   {    an inner statement begins           }   it ends
  *   .    a second passes
  */
 #ifndef TEST_MODEL_SCENARIO_H
