@@ -36,7 +36,7 @@ def run_case(judge, seed, options, counts):
         print(f"-- seed {seed}: {' '.join(sorted(case.features))}")
         for step, answer in zip(steps, right.answers):
             print(*script([step], None, ()), f"--   session {step.session}: {str(answer)[:200]}", sep="\n")
-    modes = [[]] if judge.is_old else [[f"SET sherd.fast_writes = {mode}"] for mode in ("on", "off")]
+    modes = [[]] if judge.is_old else [[f"SET sherd.fast_writes = {mode}"] for mode in options.fast_writes.split(",")]
     compared = 0
     for settings in modes:
         difference = judge.first_difference(steps, right, settings)
@@ -45,7 +45,7 @@ def run_case(judge, seed, options, counts):
             continue
         reason = excuse(judge, steps, difference)
         if reason and not (options.explain and options.explain in reason):
-            counts["ended early", reason] += 1
+            counts["ended early", reason] += settings is modes[0]
             if options.verbose:
                 print(f"-- ended at step {difference.at}, {steps[difference.at].sql}: {reason}\n{difference.text}")
             continue
@@ -99,6 +99,7 @@ def main():
     parser.add_argument("--nodes", type=int, default=1, help="of sherd; the sessions connect to the last one")
     parser.add_argument("--features", type=features, default=[], help=f"these in every case; a list with commas of: {' '.join(FEATURES)}")
     parser.add_argument("--without", type=features, default=[], metavar="FEATURES", help="these in no case")
+    parser.add_argument("--fast-writes", choices=("on,off", "on", "off"), default="on,off", help="sherd runs each case with these")
     parser.add_argument("--reduce", type=float, default=60, metavar="SECONDS", help="the time for reducing one difference")
     parser.add_argument("--examples", type=int, default=1, help="how many differences of a kind each pair of servers reduces")
     parser.add_argument("--explain", metavar="TEXT", help="also reduce the cases that end early for a reason with this text")
