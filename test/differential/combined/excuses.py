@@ -3,7 +3,7 @@
 An excuse needs a proof: PostgreSQL runs the script again under the circumstances that the excuse names, and must then give all of
 sherd's answers.
 """
-from judge import CHECK, FAULTS_OF_ROWS, REFUSED, WAITS, compare
+from judge import CHECK, REFUSED, WAITS, compare, is_fault_of_row
 from player import AFTER_WRITE, Step, Stuck
 
 # rearrange() stores the rows of all tables anew: in ascending order (1), in descending order (-1), or in the order of a hash.
@@ -38,7 +38,7 @@ def excuse(judge, steps, difference):
     """Why the difference that sherd has just shown is none, or None."""
     if difference.kind in (REFUSED, WAITS):
         return f"{difference.kind}: {difference.text}"
-    if difference.kind == CHECK or difference.ours.error and not difference.ours.error.startswith(FAULTS_OF_ROWS):
+    if difference.kind == CHECK or difference.ours.error and not is_fault_of_row(difference.ours):
         return None
     trial = Trial(judge.postgres, steps, judge.sherd.outcome, difference.at)
     ours, since = trial.ours, trial.since

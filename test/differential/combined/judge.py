@@ -16,6 +16,11 @@ Difference = collections.namedtuple("Difference", "at kind text ours right", def
 REFUSED, WAITS, CHECK = "refused", "waits", "sherd_check() finds damage"
 
 
+def is_fault_of_row(answer):
+    """ON CONFLICT DO UPDATE that would move a row to another partition is one too."""
+    return answer.error.startswith(FAULTS_OF_ROWS) or answer.message == "invalid ON UPDATE specification"
+
+
 def may_be_accepted(step, right):
     """Whether PostgreSQL's error comes from a restriction that sherd does not have (docs/SQL.md): uniqueness is checked row by row, a
     table cannot be changed under a cursor or with deferred checks pending, and a row that was waited for cannot have moved to another
@@ -31,11 +36,11 @@ def verb(step):
 def compare(at, step, right, ours):
     """The Difference between two answers, or None."""
     if right.error and ours.error:
-        if right.error == ours.error or right.error.startswith(FAULTS_OF_ROWS) and ours.error.startswith(FAULTS_OF_ROWS):
+        if right.error == ours.error or is_fault_of_row(right) and is_fault_of_row(ours):
             return None
         if may_be_accepted(step, right) and not ours.error.startswith(("XX", "40")):
             return None
-    if ours.error == "0A000":
+    if ours.error == "0A000" and not is_fault_of_row(ours):
         return Difference(at, REFUSED, ours.message, ours)
     if ours.error == "40P01":  # The scripts have no deadlock in PostgreSQL.
         return Difference(at, WAITS, "a deadlock")
