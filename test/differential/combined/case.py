@@ -159,6 +159,7 @@ class Case:
         self.run("BEGIN" + c.pick("", " ISOLATION LEVEL READ COMMITTED", "" if may_change else " ISOLATION LEVEL REPEATABLE READ"))
         at_begin, savepoints = dict(names), []  # savepoints: (name, the model's names then)
         has_cursor, is_held = False, c.chance(0.2)
+        may_fetch = not may_change  # Not after a failure, which ends a cursor only in PostgreSQL (docs/SQL.md).
 
         def restore(earlier):
             names.clear()
@@ -178,8 +179,8 @@ class Case:
                 self.run(f"RELEASE {savepoints.pop()[0]}")
             elif c.chance(0.15, "deferred"):
                 self.run(f"SET CONSTRAINTS ALL {c.pick('DEFERRED', 'DEFERRED', 'IMMEDIATE')}")
-            elif not may_change and c.chance(0.4, "cursors"):
-                self.run(f"FETCH {c.pick('1', '2', '3', 'BACKWARD 1', 'ALL')} FROM c" if has_cursor else self.cursor(near, is_held))
+            elif may_fetch and c.chance(0.4, "cursors"):
+                may_fetch = self.run(f"FETCH {c.pick(1, 2, 3, 'BACKWARD 1', 'ALL')} FROM c" if has_cursor else self.cursor(near, is_held))
                 has_cursor = True
             elif may_change and c.chance(0.4):
                 self.changes.change(near)

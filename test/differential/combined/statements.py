@@ -220,7 +220,7 @@ class Statements:
                                     (5, None, self.update), (0.5 if size < 4 else 2, None, self.delete))
 
     def writing_with(self, near):
-        """Each part either reads all of the part before it first, or no part reads another. The order of the parts is then the same
+        """Each part either reads all of the parts before it first, or no part reads another. The order of the parts is then the same
         whatever plan PostgreSQL chooses."""
         c, m = self.choose, self.model
         self.may_pass_through_duplicates = True
@@ -231,7 +231,7 @@ class Statements:
             column = c.pick(m.columns(relation, "int")[0], *m.columns(relation, "int"))
             parts.append(Node(f"c{at} AS (", write(relation, after, source), f" RETURNING x.{self.names[column]} AS j)"))
             if is_chained:
-                after = f"(SELECT count(*) FROM c{at}) >= 0"
+                after = " AND ".join(f"(SELECT count(*) FROM c{earlier}) >= 0" for earlier in range(at + 1))
                 source = c.pick(None, f"(SELECT j::int, count(*)::int FROM c{at} GROUP BY 1) y (j, v)")
         relation = self.target(near=near)
         if c.chance(0.25):
