@@ -343,6 +343,35 @@ static bool has_index(const Sherd__V1__TableDesc *t, uint32_t index_id)
     return false;
 }
 
+struct kept_search {
+    uint32_t table_id, index_id;
+    bool is_found;
+};
+
+static bool see_truncation(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)revision;
+    struct kept_search *k = ctx;
+    Sherd__V1__SchemaChange *x = sherd__v1__schema_change__unpack(NULL, value.len, value.data);
+    ASSERT(x != NULL);
+    for (size_t i = 0; i < x->n_wipe_committed; i++) {
+        const Sherd__V1__SchemaWipe *w = x->wipe_committed[i];
+        k->is_found |=
+            w->table_id == k->table_id && w->index_from <= k->index_id && k->index_id < w->index_to;
+    }
+    sherd__v1__schema_change__free_unpacked(x, NULL);
+    return !k->is_found;
+}
+
+/* TRUNCATE keeps the old rows for gc_ttl, with a record that has them wiped then (kept_rows.h). */
+static bool is_kept(uint32_t table_id, uint32_t index_id)
+{
+    struct kept_search k = {.table_id = table_id, .index_id = index_id};
+    meta_scan(world.cluster.nodes[1].meta, slice_str("truncated/"), see_truncation, &k);
+    return k.is_found;
+}
+
 /* Nothing is left of tables and indexes that were dropped, or that never came to be. */
 static void look_for_leftovers(const struct shard_info *s, uint8_t space)
 {
@@ -358,7 +387,9 @@ static void look_for_leftovers(const struct shard_info *s, uint8_t space)
         struct slice k = store_iter_key(it);
         ASSERT(k.len >= 9);
         uint32_t table_id = get_u32(k.data + 1), index_id = get_u32(k.data + 5);
-        if (table_id != ROWS_TABLE && !has_index(catalog_table_by_id(cat, table_id), index_id)) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(cat, table_id);
+        if (table_id != ROWS_TABLE && !has_index(t, index_id) &&
+            !(t != NULL && is_kept(table_id, index_id))) {
             print_key((int)s->replicas[0].node_id, true, it);
             cluster_fail(c, "shard %d has keys of index %u of table %u, which is not there",
                          (int)s->shard_id, index_id, table_id);
