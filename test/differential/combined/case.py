@@ -117,15 +117,15 @@ class Case:
             return self.run(make.truncate(near), session)
         if c.chance(0.1):
             return self.run(make.read(near), session)
-        return self.run(make.write(near), session, may_pass_through_duplicates=make.may_pass_through_duplicates)
+        return self.run(make.write(near), session, avoidable=make.avoidable)
 
     def message(self):
         """Several writes in one message, which is one transaction."""
-        near, writes, may_pass = self.choose.pick(*self.model.tables), [], False
+        near, writes, avoidable = self.choose.pick(*self.model.tables), [], frozenset()
         for _ in range(self.choose.pick(2, 3)):
             writes.append(self.make.write(near))
-            may_pass |= self.make.may_pass_through_duplicates
-        self.run(Many(writes, "; "), may_pass_through_duplicates=may_pass)
+            avoidable |= self.make.avoidable
+        self.run(Many(writes, "; "), avoidable=avoidable)
 
     def many_rows(self):
         for table in self.model.tables:
@@ -230,7 +230,7 @@ class Case:
         def write():
             while True:
                 sql = make.write(near, returns=False)
-                if not make.may_pass_through_duplicates:
+                if not make.avoidable:
                     return counted(sql)
 
         def guarded(*body):
@@ -252,10 +252,10 @@ class Case:
         if len(self.prepared) < 2 or self.choose.chance(0.2):
             name = self.maker.new_name("q")
             if self.run(Node(f"PREPARE {name} AS ", self.make.write())):
-                self.prepared.append((name, self.make.may_pass_through_duplicates))
+                self.prepared.append((name, self.make.avoidable))
         if self.prepared:
-            name, may_pass = self.choose.pick(*self.prepared)
-            self.run(f"EXECUTE {name}", may_pass_through_duplicates=may_pass)
+            name, avoidable = self.choose.pick(*self.prepared)
+            self.run(f"EXECUTE {name}", avoidable=avoidable)
 
     def two_sessions(self):
         """Two transactions at READ COMMITTED, in a random order of their statements. When one waits, the other one ends."""

@@ -12,9 +12,10 @@ NEW_TYPES = {
     "net": ["inet", "inet", "cidr"],
 }
 CONVERSIONS = {"int": "{0} + 1", "text": "lower({0})", "bool": "NOT {0}", "time": "{0} + interval '2 hours'", "net": "{0}"}
-# What exists, and how it is printed. PostgreSQL has constraints of its own for the partitions of a referenced table.
+# What exists, and how it is printed. PostgreSQL has constraints of its own for the partitions of a referenced table, and it
+# names their indexes anew when a type changes (docs/SQL.md).
 DEFINITIONS = [
-    "SELECT indexdef FROM pg_indexes WHERE schemaname ~ '^s[0-9]'",
+    "SELECT regexp_replace(indexdef, '[^ ]*_(idx|key|pkey)[0-9]* ON', 'ON') FROM pg_indexes WHERE schemaname ~ '^s[0-9]'",
     "SELECT schemaname, viewname, definition FROM pg_views WHERE schemaname ~ '^s[0-9]'",
     "SELECT conrelid::regclass, pg_get_constraintdef(c.oid) FROM pg_constraint c JOIN pg_namespace n ON n.oid = connamespace "
     "WHERE nspname ~ '^s[0-9]' AND (contype <> 'f' OR conparentid = 0)",
@@ -46,7 +47,8 @@ class Changes:
         thing, name = self.choose.pick(*things), self.choose.pick(*pool)
         holder, former = next((x for x in things if x is not thing and self.names[x] == name), None), self.names[thing]
         if holder is not None:
-            self.rename(prefix, holder, next(n for n in (*pool, "spare") if all(self.names[x] != n for x in things)))
+            free = [n for n in pool if all(self.names[x] != n for x in things)]
+            self.rename(prefix, holder, free[0] if free else self.maker.new_name("spare"))
         if name != former:
             self.rename(prefix, thing, name)
         if holder is not None and self.choose.chance(0.7):

@@ -3,7 +3,9 @@
 An excuse needs a proof: PostgreSQL runs the script again under the circumstances that the excuse names, and must then give all of
 sherd's answers.
 """
-from judge import CHECK, REFUSED, WAITS, compare, is_fault_of_row
+import itertools
+
+from judge import CHECK, REFUSED, WAITS, compare, is_fault_of_row, verb
 from player import AFTER_WRITE, Step, Stuck
 
 # rearrange() stores the rows of all tables anew: in ascending order (1), in descending order (-1), or in the order of a hash.
@@ -46,17 +48,20 @@ def excuse(judge, steps, difference):
     completed = sorted((n for n in order if ours.answers[n]), key=lambda n: ours.resumed[n] + 0.5 if n in ours.resumed else n)
     if any(n > since for n in ours.resumed) and trial.agrees(completed):
         return "a statement that waited has run again, after the other transaction"
-    if steps[difference.at].sql == "COMMIT" and any(steps[n].session for n in order[since:]):
-        serial = sorted(order[since + 1:], key=lambda n: (steps[n].is_probe, steps[n].session != steps[difference.at].session))
-        if trial.agrees(order[:since + 1] + serial):
-            return "of two transactions with the same deferred key, the first to commit has won"
+    if "23505" in (difference.right.error, difference.ours.error) and any(steps[n].session for n in order[since:]):
+        for first, defers in itertools.product((0, 1), (False, True)):
+            serial = sorted(order[since + 1:], key=lambda n: (steps[n].is_probe, steps[n].session != first))
+            if trial.agrees(order[:since + 1] + serial, defers=defers):
+                return "of two transactions with the same deferrable key, the first to commit has won"
     checks_last = difference.right.error == "23503" or AFTER_WRITE in str(steps[difference.at].sql)
     if checks_last and trial.agrees(order, checks_last=True):
         return "foreign keys are checked after all of the statement's cascades"
     for way in ARRANGEMENTS:
         if trial.agrees(completed if way % 2 == 0 else order, way, checks_last and way % 3 == 0):
             return "PostgreSQL gives this outcome when its rows are stored in another order"
-    return None
+    # After a wait that PostgreSQL does not have, the statement has met other rows, and there is nothing to compare with.
+    waits = [n for n in judge.extra_waits if since < n <= difference.at]
+    return f"{WAITS}: {verb(steps[waits[0]])}" if waits else None
 
 
 class Trial:
@@ -66,9 +71,10 @@ class Trial:
         self.postgres, self.steps, self.ours, self.at = postgres, steps, ours, at
         self.since = max((n for n in range(at) if steps[n].is_probe), default=0)  # all rows were the same up to this step
 
-    def agrees(self, order, way=None, checks_last=False):
+    def agrees(self, order, way=None, checks_last=False, defers=False):
         """Whether PostgreSQL, given the steps in this order, answers as sherd did. way: how its rows are rearranged before each statement
-        in question. checks_last: the differing step checks its foreign keys when all else is done."""
+        in question. checks_last: the differing step checks its foreign keys when all else is done. defers: the transactions in question
+        check their deferrable keys at the commit."""
         pg, places = self.postgres, {}
         pg.begin()
         try:
@@ -86,11 +92,19 @@ class Trial:
                     step = Step(f"{DEFER}; {sql}; {CHECK_NOW}", step.session, step.data)
                 places[n] = len(pg.outcome.answers)
                 pg.play(step)
+                if defers and n > self.since and str(step.sql).startswith("BEGIN"):
+                    pg.play(Step("SET CONSTRAINTS ALL DEFERRED", step.session))
         except Stuck:
             return False
         finally:
             answers = pg.end().answers
         for answer in filter(None, answers):
             answer.results = [result for result in answer.results if result[0] != "CALL"]
-        return all(self.ours.answers[n] is None or answers[at] and not compare(n, self.steps[n], answers[at], self.ours.answers[n])
-                   for n, at in places.items())
+        return all(self.is_same(n, answers[at], defers) for n, at in places.items() if self.ours.answers[n] is not None)
+
+    def is_same(self, number, right, defers):
+        step, ours = self.steps[number], self.ours.answers[number]
+        if right is None:
+            return False
+        # The loser over a deferrable key may be told of a conflict (docs/SQL.md).
+        return defers and (step.sql, right.error, ours.error) == ("COMMIT", "23505", "40001") or not compare(number, step, right, ours)

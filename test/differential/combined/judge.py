@@ -23,9 +23,9 @@ def is_fault_of_row(answer):
 
 def may_be_accepted(step, right):
     """Whether PostgreSQL's error comes from a restriction that sherd does not have (docs/SQL.md): uniqueness is checked row by row, a
-    table cannot be changed under a cursor or with deferred checks pending, and a row that was waited for cannot have moved to another
-    partition."""
-    return right.error == "23505" and step.may_pass_through_duplicates or right.error in ("55006", "40001")
+    table cannot be changed under a cursor or with deferred checks pending, a row that was waited for cannot have moved to another
+    partition, and a policy cannot lead back to a table that has any policy with a sub-select."""
+    return right.error in (*step.avoidable, "55006", "40001") or right.message.startswith("infinite recursion detected in policy")
 
 
 def verb(step):
@@ -37,6 +37,8 @@ def compare(at, step, right, ours):
     """The Difference between two answers, or None."""
     if right.error and ours.error:
         if right.error == ours.error or is_fault_of_row(right) and is_fault_of_row(ours):
+            return None
+        if {right.error, ours.error} == {"42P01", "42703"}:  # A prepared statement has lost both a table and a column.
             return None
         if may_be_accepted(step, right) and not ours.error.startswith(("XX", "40")):
             return None
@@ -85,6 +87,7 @@ class Judge:
 
     def play(self, steps, right):
         """After a difference it goes on to the next probe, so that an excuse has to explain the rows too."""
+        self.extra_waits = []  # steps that wait only in sherd
         answers, found = self.sherd.outcome.answers, None
         for at, step in enumerate(steps):
             waiting = list(self.sherd.waiting.values())
@@ -94,6 +97,7 @@ class Judge:
                 return found or Difference(waiting[0], WAITS, verb(steps[waiting[0]]))
             for done in at, *waiting:
                 found = found or answers[done] and compare(done, steps[done], right.answers[done], answers[done])
+            self.extra_waits += [n for n in self.sherd.waiting.values() if n == at and n not in right.resumed]
             if found and step.is_probe:
                 break
         return found

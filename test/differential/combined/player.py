@@ -25,11 +25,12 @@ class Stuck(Exception):
 
 
 class Step:
-    """sql: a string or a tree.Node. data: what COPY reads. is_extended: it is sent by the extended protocol."""
+    """sql: a string or a tree.Node. data: what COPY reads. is_extended: it is sent by the extended protocol.
+    avoidable: SQLSTATEs that PostgreSQL may raise where sherd need not."""
 
-    def __init__(self, sql, session=0, data=None, is_probe=False, may_pass_through_duplicates=False):
+    def __init__(self, sql, session=0, data=None, is_probe=False, avoidable=()):
         self.sql, self.session, self.data = sql, session, data
-        self.is_probe, self.may_pass_through_duplicates = is_probe, may_pass_through_duplicates
+        self.is_probe, self.avoidable = is_probe, avoidable
         self.is_extended = False
 
     def text(self, is_sherd):
@@ -145,7 +146,7 @@ class Player:
         return self.outcome
 
     def drop_schemas(self):
-        names = [name for name, in self.control.must("SELECT nspname FROM pg_namespace WHERE nspname ~ '^s([0-9]|pare)'")]
+        names = [name for name, in self.control.must("SELECT nspname FROM pg_namespace WHERE nspname ~ '^s[0-9]'")]
         if names:
             self.control.must(f"DROP SCHEMA {', '.join(names)} CASCADE")
 

@@ -4,13 +4,18 @@ from model import LOWEST
 from terms import literal
 from tree import Many, Maybe, Node
 
+# A row may get a key before another row gives it up.
+DUPLICATE = frozenset({"23505"})
+# PostgreSQL checks the new version of a row before it finds that an earlier part of the WITH has written the row, and skips it.
+SKIPPED_ROW = frozenset({"22001", "23502", "23514", "42501"})
+
 
 class Statements:
-    """may_pass_through_duplicates: whether the last statement made may give a key to one row before another row gives it up."""
+    """avoidable: the errors that PostgreSQL may raise for the last statement made, and sherd need not."""
 
     def __init__(self, choose, model):
         self.choose, self.model, self.names = choose, model, model.names
-        self.may_pass_through_duplicates = False
+        self.avoidable = frozenset()
 
     def target(self, takes_views=True, near=None):
         """near: a table; the target is then that one or one that a foreign key connects with it."""
@@ -98,9 +103,9 @@ class Statements:
             if c.chance(0.05):
                 value = "DEFAULT"
             elif extra and extra(column) and c.chance(0.5):
-                value, self.may_pass_through_duplicates = extra(column), True
+                value, self.avoidable = extra(column), self.avoidable | DUPLICATE
             elif not is_plain and c.chance(0.55):
-                value, self.may_pass_through_duplicates = self.computed(relation, column), True
+                value, self.avoidable = self.computed(relation, column), self.avoidable | DUPLICATE
             items.append(f"{name} = {value}")
         return Many(items)
 
@@ -175,7 +180,7 @@ class Statements:
         arbiter = f"({m.elements(key, relation)}){m.where(key, relation)}"
         if c.chance(0.3):
             return Node(insert, f" ON CONFLICT {arbiter if deferrable else c.pick('', arbiter)} DO NOTHING")
-        self.may_pass_through_duplicates = True
+        self.avoidable |= DUPLICATE
         # sherd applies the policies to the stored row before this WHERE clause, and PostgreSQL after it (docs/sql/roles.md).
         where = "" if "policies" in c.features else self.where(relation, probability=0.2)
         return Node(insert, f" ON CONFLICT {arbiter} DO UPDATE SET ", self.assignments(relation, lambda x: f"excluded.{self.names[x]}"),
@@ -200,7 +205,7 @@ class Statements:
 
     def merge(self, relation, source=None):
         c, m = self.choose, self.model
-        self.may_pass_through_duplicates = True
+        self.avoidable |= DUPLICATE
         key = c.pick(m.columns(relation, "int")[0], *m.columns(relation, "int"))
         clauses = []
         for is_last in c.pick((True,), (False, True), (True,), ()):
@@ -223,11 +228,13 @@ class Statements:
         """Each part either reads all of the parts before it first, or no part reads another. The order of the parts is then the same
         whatever plan PostgreSQL chooses."""
         c, m = self.choose, self.model
-        self.may_pass_through_duplicates = True
+        self.avoidable |= DUPLICATE
         is_chained, parts, after, source = c.chance(0.75), [], None, None
+        writes = []
         for at in range(c.pick(1, 1, 2)):
             relation = self.target(near=near)
             write = c.pick(self.delete, self.some_write(relation), self.some_write(relation))
+            writes.append((write, relation.table))
             column = c.pick(m.columns(relation, "int")[0], *m.columns(relation, "int"))
             parts.append(Node(f"c{at} AS (", write(relation, after, source), f" RETURNING x.{self.names[column]} AS j)"))
             if is_chained:
@@ -238,13 +245,17 @@ class Statements:
             main = "SELECT " + ", ".join(f"(SELECT sum(j) FROM c{at})" for at in range(len(parts)))
             main += f", (SELECT count(*) FROM {m.name(relation)})"
         else:
-            main = Node(self.some_write(relation)(relation, after, source), self.returning(relation))
+            writes.append((self.some_write(relation), relation.table))
+            main = Node(writes[-1][0](relation, after, source), self.returning(relation))
+        changed = [table for write, table in writes if write != self.insert]
+        if any(write == self.update and changed.count(table) > 1 for write, table in writes):
+            self.avoidable |= SKIPPED_ROW
         return Node("WITH ", Many(parts), " ", main)
 
     def write(self, near=None, returns=True):
         """Any statement that writes rows, except for COPY and TRUNCATE."""
         c = self.choose
-        self.may_pass_through_duplicates = False
+        self.avoidable = frozenset()
         relation = self.target(near=near)
         if returns and c.chance(0.2, "with"):
             return self.writing_with(relation.table)
