@@ -8,6 +8,8 @@ from wire import row
 # A statement whose rows break several rules may report any of them: integrity, a view's or a policy's check, a bad value, a row that is
 # reached twice, a conflict with a row that a view hides.
 FAULTS_OF_ROWS = ("21", "22", "23", "27", "44", "42501", "55000")
+# After renames, a prepared statement may be wrong in several places: a name, a type, a literal.
+FAULTS_OF_TEXT = ("42", "22P02", "22007")
 # Follows a statement that sherd may accept although PostgreSQL has refused it, so that both servers go on from the same state.
 UNDO = ["SELECT 'undo'::int"]
 
@@ -38,7 +40,7 @@ def compare(at, step, right, ours):
     if right.error and ours.error:
         if right.error == ours.error or is_fault_of_row(right) and is_fault_of_row(ours):
             return None
-        if {right.error, ours.error} == {"42P01", "42703"}:  # A prepared statement has lost both a table and a column.
+        if verb(step) == "EXECUTE" and right.error.startswith(FAULTS_OF_TEXT) and ours.error.startswith(FAULTS_OF_TEXT):
             return None
         if may_be_accepted(step, right) and not ours.error.startswith(("XX", "40")):
             return None
