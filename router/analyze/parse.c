@@ -10,6 +10,7 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "parse_depth.h"
+#include "schema_changes.h"
 #include "token.h"
 
 #include "base/stack.h"
@@ -312,6 +313,18 @@ static bool is_select_into(const PgQuery__SelectStmt *s)
     return s->into_clause != NULL;
 }
 
+static bool is_schema_change(const PgQuery__Node *n)
+{
+    switch (n->node_case) {
+#define X(node, field, tag, run, check, flags) case PG_QUERY__NODE__NODE_##node##_STMT:
+        SCHEMA_CHANGES(X)
+#undef X
+        return true;
+    default:
+        return false;
+    }
+}
+
 enum stmt_kind parsed_kind(const struct parsed *p, int i)
 {
     const PgQuery__Node *n = p->tree->stmts[i]->stmt;
@@ -354,57 +367,12 @@ enum stmt_kind parsed_kind(const struct parsed *p, int i)
     case PG_QUERY__NODE__NODE_NOTIFY_STMT:
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
         return STMT_NOTIFY;
-    case PG_QUERY__NODE__NODE_CREATE_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT:
-    case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT:
-    case PG_QUERY__NODE__NODE_DROP_STMT:
-    case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
-    case PG_QUERY__NODE__NODE_INDEX_STMT:
-    case PG_QUERY__NODE__NODE_RENAME_STMT:
-    case PG_QUERY__NODE__NODE_VIEW_STMT:
-    case PG_QUERY__NODE__NODE_CREATEDB_STMT:
-    case PG_QUERY__NODE__NODE_DROPDB_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_SEQ_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_SEQ_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_SCHEMA_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_ROLE_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
-    case PG_QUERY__NODE__NODE_DROP_ROLE_STMT:
-    case PG_QUERY__NODE__NODE_DROP_OWNED_STMT:
-    case PG_QUERY__NODE__NODE_REASSIGN_OWNED_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_POLICY_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_POLICY_STMT:
-    case PG_QUERY__NODE__NODE_GRANT_STMT:
-    case PG_QUERY__NODE__NODE_GRANT_ROLE_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_DEFAULT_PRIVILEGES_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_DATABASE_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_DATABASE_SET_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_EXTENSION_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_SYSTEM_STMT:
-    case PG_QUERY__NODE__NODE_COMMENT_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_STATS_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:
-    case PG_QUERY__NODE__NODE_LOCK_STMT:
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
-    case PG_QUERY__NODE__NODE_VACUUM_STMT: /* ANALYZE too */
-    case PG_QUERY__NODE__NODE_REINDEX_STMT:
-    case PG_QUERY__NODE__NODE_CLUSTER_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_ENUM_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_RANGE_STMT:
-    case PG_QUERY__NODE__NODE_COMPOSITE_TYPE_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
-    case PG_QUERY__NODE__NODE_CREATE_DOMAIN_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_DOMAIN_STMT:
         return STMT_DDL;
     case PG_QUERY__NODE__NODE_DEFINE_STMT:
         return n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION ? STMT_DDL
                                                                                : STMT_UNSUPPORTED;
     default:
-        return STMT_UNSUPPORTED;
+        return is_schema_change(n) ? STMT_DDL : STMT_UNSUPPORTED;
     }
 }
