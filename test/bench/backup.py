@@ -3,8 +3,8 @@
 
 Megabytes are those of rows before compression. Each node reads its share of a backup, and writes all of a restore, since it
 has a replica of every shard. The clients read and update single rows of another table, at a fixed rate; their p99 is
-compared with that of the quiet seconds between the jobs. Jobs give way to clients, so each is also timed alone. A backup
-is repeated with its quiet seconds if the host took more than STOLEN_MAX of the processors meanwhile.
+compared with that of the quiet seconds before each job. Jobs are throttled in favor of clients, so each is also timed alone.
+Figures are medians with the range of all rounds.
 """
 import argparse
 import collections
@@ -12,13 +12,13 @@ import contextlib
 import glob
 import itertools
 import os
-import re
 import signal
+import statistics
 import subprocess
 import tempfile
 import time
 
-from systems import STOLEN_MAX, await_quiet, calmest, cpu_ticks, stolen_seconds
+from systems import await_quiet, cpu_ticks, spread_text
 
 from cluster import free_port_range, query
 from server import Server, await_that, expect
@@ -40,10 +40,6 @@ class Nodes:
 
     def pids(self):
         return [s.process.pid for s in self.servers]
-
-    def written_mb(self):
-        """To the disk that they share."""
-        return sum(int(re.search(r"^write_bytes: (\d+)", open(f"/proc/{p}/io").read(), re.M)[1]) for p in self.pids()) / 1e6
 
 
 def load(conn, a):
@@ -76,9 +72,9 @@ def clients(port, folder, tps):
         seen += [(int(x[4]) + int(x[5]) / 1e6, int(x[2]) / 1000) for x in map(str.split, f)]
 
 
-def percentiles(seen, spans):
-    ms = sorted(took for at, took in seen if any(x.begin <= at <= x.end for x in spans))
-    return ms[len(ms) // 2], ms[len(ms) * 99 // 100], len(ms)
+def p99(seen, span):
+    ms = sorted(took for at, took in seen if span.begin <= at <= span.end)
+    return ms[len(ms) * 99 // 100]
 
 
 def run_job(conn, job, n, place):
@@ -95,16 +91,6 @@ def timed_job(nodes, job, n, place):
     return Span(begin, time.time(), cpu_ticks(nodes.pids()) - before)
 
 
-def calm_rounds(nodes, job, count, numbers, place):
-    """The spans of so many jobs, each with the quiet one before it."""
-    taken = []
-    while sum(share <= STOLEN_MAX for share, _ in taken) < count and len(taken) < count * (4 if job == "backup" else 1):
-        stolen = stolen_seconds()
-        quiet, busy = timed_job(nodes, "quiet", 0, place), timed_job(nodes, job, next(numbers), place)
-        taken.append(((stolen_seconds() - stolen) / (busy.end - quiet.begin) / os.cpu_count(), (quiet, busy)))
-    return calmest(taken, count)
-
-
 def disk_rate(mb=300):
     """Of new files of 4 MB, each synced."""
     data = os.urandom(4_000_000)
@@ -117,8 +103,10 @@ def disk_rate(mb=300):
         return mb / (time.monotonic() - begin)
 
 
-def speed(job, rate, nodes):
-    return f"{job:8}{rate:5.0f} MB/s, {rate / (nodes if job == 'backup' else 1):3.0f} a node"
+def speed(job, spans, a):
+    rates = [a.mb / (x.end - x.begin) / (a.nodes if job == "backup" else 1) for x in spans]
+    cpu = sum(x.ticks for x in spans) / sum(x.end - x.begin for x in spans)
+    return f"{job}: {statistics.median(rates):.0f} MB/s a node ({min(rates):.0f} to {max(rates):.0f}), {cpu:.0f} % CPU"
 
 
 def main():
@@ -129,7 +117,8 @@ def main():
     p.add_argument("--tps", type=int, default=300, help="of the eight clients; 0: as fast as they can")
     p.add_argument("--folder", help="for the backup; else it shares the disk of the nodes")
     p.add_argument("--rate-mb", type=int, help="of the jobs; else their default")
-    p.add_argument("jobs", nargs="*", default=["backup"] * 12 + ["restore"], help="backup, restore, reshard")
+    p.add_argument("--rounds", type=int, default=7)
+    p.add_argument("jobs", nargs="*", default=["backup", "restore"], help="backup, restore, reshard")
     a = p.parse_args()
     print(f"the disk takes {disk_rate():.0f} MB/s")
     with contextlib.ExitStack() as stack:
@@ -140,24 +129,21 @@ def main():
         await_quiet([nodes], 15)
         with clients(nodes.port, folder, a.tps) as seen:
             time.sleep(0.5)
-            for job in dict.fromkeys(a.jobs):
-                for quiet, busy in calm_rounds(nodes, job, a.jobs.count(job), numbers, place):
-                    if not {"restore", "reshard"} & set(spans):  # the stores go on compacting after those
-                        spans.setdefault("quiet", []).append(quiet)
-                    spans.setdefault(job, []).append(busy)
+            for job in a.jobs:
+                spans[job] = [(timed_job(nodes, "quiet", 0, place), timed_job(nodes, job, next(numbers), place))
+                              for _ in range(a.rounds)]
         end = time.time()
-        for job in dict.fromkeys(a.jobs):
-            await_quiet([nodes], 15)
-            time.sleep(max(0, end + 2 - time.time()))  # the routers forget the clients
-            begin, before = time.time(), nodes.written_mb()
-            run_job(nodes.conn, job, 0, place)
-            seconds = time.time() - begin
-            print(f"{speed(job, a.mb / seconds, a.nodes)}, alone; {(nodes.written_mb() - before) / seconds:.0f} MB/s to the disk", flush=True)
-    for job, its in spans.items():
-        seconds, (p50, p99, count) = sum(x.end - x.begin for x in its), percentiles(seen, its)
-        rate = 0 if job == "quiet" else a.mb * len(its) / seconds
-        print(f"{speed(job, rate, a.nodes)}, {sum(x.ticks for x in its) / seconds:3.0f} % CPU; "
-              f"{count} transactions, p50 {p50:.2f} ms, p99 {p99:.2f} ms = {p99 / percentiles(seen, spans['quiet'])[1]:.2f}x")
+        for job, rounds in spans.items():
+            quiet, busy = zip(*rounds)
+            print(f"{speed(job, busy, a)}; p99 of clients {statistics.median(p99(seen, x) for x in busy):.1f} ms, "
+                  f"{spread_text([p99(seen, x) for x in busy], [p99(seen, x) for x in quiet])}", flush=True)
+        time.sleep(max(0, end + 2 - time.time()))  # the routers forget the clients
+        for job in a.jobs:
+            alone = []
+            for _ in range(a.rounds):
+                await_quiet([nodes], 15)
+                alone.append(timed_job(nodes, job, next(numbers), place))
+            print(f"{speed(job, alone, a)}, without clients", flush=True)
 
 
 if __name__ == "__main__":

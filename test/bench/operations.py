@@ -19,7 +19,7 @@ import subprocess
 import time
 from unittest import mock
 
-from systems import Sherd, await_quiet, cpu_ticks, rates_in_turn, ratio_text, sh
+from systems import Sherd, await_quiet, cpu_ticks, in_turn, run, sh, spread_text
 
 from cluster import query
 from server import SHERDD, expect
@@ -38,7 +38,7 @@ def start(a):
         with Sherd() as s:
             query(s.cluster.connect(), "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
             took.append(time.monotonic() - begin)
-    print(f"to the first committed row: {statistics.median(took):.2f} s, at most {max(took):.2f} s")
+    print(f"to the first committed row: {statistics.median(took):.2f} s ({min(took):.2f} to {max(took):.2f})")
 
 
 def idle(_, settle=10, seconds=15):
@@ -77,46 +77,26 @@ class WithTls(Sherd):
         with mock.patch.dict(os.environ, SHERD_CERTS=self.cluster.certs):
             super().balance(switch)
 
-    def metrics(self):
-        return self.cluster.health(self.node)
-
     def env(self):
         return {**super().env(), "PGSSLMODE": "require", "PGPASSWORD": read(f"{self.cluster.dir}/password").split()[0]}
 
 
-@contextlib.contextmanager
-def cores_apart(systems):
-    """The last core is for the clients, whose own encryption then takes nothing from the servers."""
-    cores = os.sched_getaffinity(0)
-
-    def give(servers, clients):
-        for thread in (int(t) for s in systems for pid in s.pids() for t in os.listdir(f"/proc/{pid}/task")):
-            with contextlib.suppress(ProcessLookupError):
-                os.sched_setaffinity(thread, servers)
-        os.sched_setaffinity(0, clients)
-
-    give(cores - {max(cores)}, {max(cores)})
-    try:
-        yield
-    finally:
-        give(cores, cores)
-
-
-def cost(_):
+def cost(a):
     with Sherd() as plain, WithTls("TLS") as tls, Sherd("audit") as audited:
         systems = (tls, plain, audited)
         for s in systems:
             sh(["pgbench", "-i", "-q", "-s", "2"], env={**os.environ, **s.env()})
+            s.balance("off")  # or the leader would follow the clients
         query(audited.cluster.connect(), "ALTER SYSTEM SET log_statement = 'all'")
         await_quiet(systems)
-        for i, (name, args) in enumerate(LOADS.items()):
-            for offset, where, cores in ((0, "at the leader", contextlib.nullcontext()),
-                                         (0, "at the leader, clients on their own core", cores_apart(systems)),
-                                         (1, "at another node", contextlib.nullcontext()),
-                                         (1, "at another node, clients on their own core", cores_apart(systems))):
-                with cores:
-                    secured, rates, noted = rates_in_turn([s.at(offset * (1 + i)) for s in systems], args).values()
-                print(f"{name}, {where}: TLS {ratio_text(secured, rates)}, audit {ratio_text(noted, rates)}", flush=True)
+        for name, args in LOADS.items():
+            for offset, where in enumerate(("at the leader", "at another node")):
+                rates = {s.at(offset): [] for s in systems}
+                for i in range(a.rounds):
+                    for node in in_turn(list(rates), i):
+                        rates[node].append(run(node, args, 1)["tps"])
+                secured, unsecured, noted = rates.values()
+                print(f"{name}, {where}: TLS {spread_text(secured, unsecured)}, audit {spread_text(noted, unsecured)}", flush=True)
 
 
 @contextlib.contextmanager
@@ -159,7 +139,7 @@ def nodes(a):
 def main():
     parts = {f.__name__: f for f in (start, idle, init, cost, nodes)}
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    p.add_argument("--rounds", type=int, default=9)
+    p.add_argument("--rounds", type=int, default=7)
     p.add_argument("--old", type=os.path.abspath, default=SHERDD)
     p.add_argument("part", nargs="*", choices=[[], *parts])
     a = p.parse_args()

@@ -1,16 +1,13 @@
 """The systems that the benchmarks compare, and the load drivers."""
-import contextlib
 import copy
 import os
 import re
 import shutil
-import signal
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
-import urllib.request
 
 import psycopg2
 
@@ -18,7 +15,6 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from cluster import Cluster, free_port_range  # noqa: E402
 
 PG = "/usr/lib/postgresql/15/bin"
-STOLEN_MAX = 0.03  # of the processors' time
 
 
 def sh(args, **kw):
@@ -113,12 +109,6 @@ class Sherd:
         """The largest value of its servers: VmRSS, or its peak VmHWM. Both include mapped files."""
         return max(int(re.search(rf"{field}:\s+(\d+)", open(f"/proc/{p}/status").read()).group(1)) for p in self.pids()) / 1024
 
-    def metrics(self):
-        return urllib.request.urlopen(f"http://127.0.0.1:{self.cluster.sql_port(self.node) + 3}/metrics", timeout=20).read().decode()
-
-    def selects(self):
-        return int(re.search(r'^sherd_sql_statement_duration_seconds_count{kind="select"} (\d+)', self.metrics(), re.M)[1])
-
     def env(self):
         # The node that leads the shard, as a connection pool that knows the cluster would choose.
         node = self.node or self.leader()
@@ -146,20 +136,6 @@ def cpu_ticks(roots):
     return ticks
 
 
-def stolen_seconds():
-    """For which a virtual machine's host has kept its processors from it."""
-    with open("/proc/stat") as f:
-        return int(f.readline().split()[8]) / os.sysconf("SC_CLK_TCK")
-
-
-def calmest(taken, count):
-    """Of pairs of the share that the host took and a measurement, the measurements with the least."""
-    taken = sorted(taken, key=lambda x: x[0])[:count]
-    if taken[-1][0] > STOLEN_MAX:
-        print(f"(not quiet: the host took up to {taken[-1][0]:.0%} of the processors)")
-    return [x for _, x in taken]
-
-
 def await_quiet(systems, seconds=60):
     """Until what the last load has left in the background is done."""
     pids, end = [p for s in systems for p in s.pids()], time.monotonic() + seconds
@@ -184,44 +160,6 @@ def run(system, args, seconds):
     return {"tps": float(re.search(r"tps = ([\d.]+)", r.stdout).group(1)),
             "ms": float(re.search(r"latency average = ([\d.]+)", r.stdout).group(1)),
             "cpu": (b - a) * 1e6 / os.sysconf("SC_CLK_TCK") / max(n, 1), "failed": failed, "commits": n}
-
-
-def rates_in_turn(systems, args, rounds=31, seconds=0.2):
-    """Transactions a second of each system, by round. Each has a pgbench of its own, all but one of them stopped: a shared
-    machine changes its speed within seconds. The systems are different clusters at given nodes; a transaction has one SELECT.
-    A round in which the host took more than STOLEN_MAX is repeated."""
-    with contextlib.ExitStack() as stack:
-        benches, leaders = {}, [s.leader() for s in systems]
-        for s in systems:
-            s.balance("off")  # or the leader would follow the clients
-            stack.callback(s.balance, "on")
-            b = benches[s] = stack.enter_context(subprocess.Popen(["pgbench", "-n", "-T", "3600", "-P", "1", *args], text=True,
-                                                                  stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
-                                                                  env={**os.environ, **s.env()}))
-            stack.callback(b.kill)
-            if not (line := b.stderr.readline()).startswith("progress"):
-                raise RuntimeError(f"{s.name}: pgbench {args}: {line}")
-            b.send_signal(signal.SIGSTOP)
-        taken = []
-        while sum(share <= STOLEN_MAX for share, _ in taken) < rounds and len(taken) < 4 * rounds:
-            stolen, of_round = stolen_seconds(), {}
-            for s in systems[::(-1) ** len(taken)]:
-                before, begin = s.selects(), time.monotonic()
-                benches[s].send_signal(signal.SIGCONT)
-                time.sleep(seconds)
-                benches[s].send_signal(signal.SIGSTOP)
-                took = time.monotonic() - begin
-                of_round[s] = (s.selects() - before) / took
-            taken.append(((stolen_seconds() - stolen) / (seconds * len(systems) * os.cpu_count()), of_round))
-        if leaders != [s.leader() for s in systems] or any(b.poll() is not None for b in benches.values()):
-            raise RuntimeError("a leader has changed, or pgbench has ended")
-    taken = calmest(taken, rounds)
-    return {s: [of_round[s] for of_round in taken] for s in systems}
-
-
-def ratio_text(rates, others):
-    low, middle, high = statistics.quantiles(a / b for a, b in zip(rates, others))
-    return f"**{middle:.2f}** ({low:.2f}, {high:.2f})"
 
 
 def in_turn(items, round_number):
