@@ -23,11 +23,11 @@ enum { KEY_HEAD = sizeof(META_PREFIX_PAST) - 1 + 8, VALUE_HEAD = 9 };
 static bool is_catalog(struct slice key)
 {
     static const char *const others[] = {
-        META_PREFIX_CLUSTER, META_PREFIX_NODE, META_KEY_MEMBERS,    META_PREFIX_SHARD,
-        META_PREFIX_SETTING, META_PREFIX_JOB,  META_PREFIX_COUNTER, META_PREFIX_ADVISORY,
-        META_PREFIX_HOLD,    META_PREFIX_PAST, "archive/",          "name/",
-        "typeuse/",          "stats/",         META_KEY_RESCUE,     META_PREFIX_RESCUED,
-        META_PREFIX_DIVERGED};
+        META_PREFIX_CLUSTER,  META_PREFIX_NODE, META_KEY_MEMBERS,    META_PREFIX_SHARD,
+        META_PREFIX_SETTING,  META_PREFIX_JOB,  META_PREFIX_COUNTER, META_PREFIX_ADVISORY,
+        META_PREFIX_HOLD,     META_PREFIX_PAST, "archive/",          "name/",
+        "typeuse/",           "stats/",         META_KEY_RESCUE,     META_PREFIX_RESCUED,
+        META_PREFIX_DIVERGED, META_KEY_EARLY,   "truncated/"};
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
         if (meta_key_has(key, others[i])) {
             return false;
@@ -166,7 +166,9 @@ static bool gather_past(void *ctx, struct omap_entry *e)
 {
     struct gathering *g = ctx;
     g->is_damaged |= e->key_len <= KEY_HEAD || e->value_len < VALUE_HEAD;
-    if (!g->is_damaged && ts_of(e) > g->from) {
+    /* Earlier releases also kept the past of META_KEY_EARLY. */
+    if (!g->is_damaged && ts_of(e) > g->from &&
+        is_catalog(slice_make(omap_entry_key(e).data + KEY_HEAD, e->key_len - KEY_HEAD))) {
         Sherd__V1__ArchiveEntry *x = gather(g, e, KEY_HEAD, VALUE_HEAD);
         x->until = ts_of(e);
         x->is_absent = omap_entry_value(e).data[8] != 0;

@@ -247,6 +247,21 @@ def without_scans(_):
             same(query(conn, "SELECT id, length(v) FROM t ORDER BY 1"), query(conn, f"SELECT id, length(v) FROM t{i} ORDER BY 1"))
 
 
+def beside_kept_history(_):
+    """What the metadata group records about old row versions is no part of a backup's catalog."""
+    with server() as s:
+        conn = s.start().connect()
+        query(conn, "CREATE TABLE emptied AS SELECT generate_series(1, 20000) AS id")
+        then = one(conn, "SELECT sherd_snapshot()")
+        query(conn, "TRUNCATE emptied")
+        query(conn, "INSERT INTO emptied VALUES (-1)")
+        query(conn, f"BACKUP DATABASE sherd TO 'file://{ROOT}/kept'")
+        query(conn, f"RESTORE TABLE emptied AS again FROM 'file://{ROOT}/kept'")
+        same(query(conn, "TABLE again"), [(-1,)])
+        query(conn, f"SET sherd.as_of = '{then}'")
+        same(query(conn, "SELECT count(*) FROM emptied"), [(20000,)])
+
+
 def full_folder(c):
     if reason := why_no_disks():
         return f"SKIPPED: {reason}"
@@ -396,6 +411,7 @@ def encrypted_in_s3(c):
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT, Cluster(3) as cluster:
         code = run_cases([(f.__name__, lambda f=f: f(cluster))
-                          for f in (everything, moments, side_by_side, without_scans, full_folder, refusals, crashes, encrypted_in_s3)
+                          for f in (everything, moments, side_by_side, without_scans, beside_kept_history, full_folder, refusals, crashes,
+                                    encrypted_in_s3)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)

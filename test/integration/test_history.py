@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A table with a gc_ttl of its own loses its past early; its neighbours and open transactions do not."""
 import sys
+import tempfile
 
 import psycopg2
 
@@ -11,7 +12,8 @@ from test_rescue import Nodes, run
 
 
 def short_past(stack):
-    c = Nodes(stack, 1, {})
+    backups = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
+    c = Nodes(stack, 1, {"backup.directories": f"[{backups}]"})
     conn, past, held = c.connect(1), c.connect(1), c.connect(1)
     for table, clause in (("jobs", "WITH (gc_ttl = 5)"), ("kept", "")):
         query(conn, f"CREATE TABLE {table} (id int PRIMARY KEY, v int) {clause}")
@@ -39,6 +41,9 @@ def short_past(stack):
     expect(query(held, "SELECT v FROM jobs") == [(1,), (1,)], "what an open transaction reads")
     expect(query(past, "SELECT v FROM kept UNION ALL SELECT v FROM jobs WHERE id = 9") == [(0,)] * 3, "a shared shard")
     c.says("shard merge 3", 1, "gc_ttl")
+    query(conn, f"BACKUP DATABASE sherd TO 'file://{backups}/a'")
+    query(conn, f"RESTORE TABLE kept AS again FROM 'file://{backups}/a'")
+    expect(query(conn, "SELECT count(*) FROM again") == [(3,)], "a backup beside an early GC threshold")
 
 
 if __name__ == "__main__":

@@ -29,9 +29,11 @@
  *                                    SCHEMA: a schema change of several steps (jobs.h), by a router
  *   hold/, past/, archive/           of backups: past.c, router/archive/jobs.h
  *   diverged/<u64 shard><u64 replica>  Divergence: replica_check.h
+ *   truncated/<u64 timestamp>        SchemaChange: router/ddl/table/kept_rows.h
  *   counter/<kind>                   last allocated id (not in the watch)
  *   advisory/<u64 incarnation>       u64 node id of a router that may have advisory locks (not in the watch)
  * Uniqueness of a name is the compare "must not exist" on its name/ key.
+ * A new key that is not a descriptor must be listed in is_catalog() (past.c), or backups fail.
  *
  * Thread rule: all on the node's loop. Pointers returned by meta_get/meta_scan are valid until the
  * next park of the calling fiber: copy, or use the decoded catalog (catalog.h) which is reference
