@@ -267,6 +267,8 @@ class Statements:
         """The statement and its data."""
         relation = self.target(takes_views=False, near=near)
         columns = self.insert_columns(relation)
+        if "domains" in self.choose.features:  # PostgreSQL's COPY leaves an omitted column NULL against its domain (docs/SQL.md).
+            columns = self.model.writable(relation)
         rows = self.new_rows(relation.table, self.choose.pick(1, 2, 4), 0.04)
         return (f"COPY {self.model.name(relation)} ({self.model.listed(columns)}) FROM STDIN",
                 Many(["\t".join(r"\N" if row[x] is None else row[x] for x in columns) + "\n" for row in rows], ""))
