@@ -130,10 +130,19 @@ static bool list_implies(const struct expr *in, const struct comparison *w, bool
     return true;
 }
 
+/* IN casts a smallint to the integer type of its list, and ANY does not. */
+static const struct expr *list_operand(const struct expr *list)
+{
+    const struct expr *e = list->args[0];
+    bool is_widened = e->kind == EXPR_CALL && e->func->is_cast && e->nargs == 1 &&
+                      e->type == TYPE_INT4 && e->args[0]->type == TYPE_INT2;
+    return is_widened ? e->args[0] : e;
+}
+
 /* Whether each value of the IN list `part` is in the list `all`. */
 static bool list_is_subset(const struct expr *part, const struct expr *all)
 {
-    bool is_subset = expr_equal(part->args[0], all->args[0]);
+    bool is_subset = expr_equal(list_operand(part), list_operand(all));
     for (int i = 1; is_subset && i < part->nargs; i++) {
         is_subset = false;
         for (int k = 1; !is_subset && k < all->nargs; k++) {
@@ -164,6 +173,9 @@ static const struct expr *as_list(struct arena *a, const struct expr *e)
     }
     type_oid type = e->args[0]->type;
     type_oid element = type_element(e->args[1]->type);
+    if (type == TYPE_INT2 && element == TYPE_INT4) {
+        type = element;
+    }
     bool is_widened = (type == TYPE_INT8 && element == TYPE_INT4) ||
                       ((type == TYPE_INT8 || type == TYPE_INT4) && element == TYPE_INT2);
     struct datum array;
