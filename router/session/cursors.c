@@ -88,6 +88,23 @@ struct status *cursor_params(struct fiber *f, struct session *s, struct prepared
     return NULL;
 }
 
+struct declaration {
+    struct parsed *parsed;
+    int index;
+    const type_oid *types; /* of the portal's parameters */
+};
+
+/* A table has changed between the planning of the cursor's query and its opening. */
+static struct status *replan(struct fiber *f, struct portal *p)
+{
+    const struct declaration *d = p->declaration;
+    struct plan *plan = NULL;
+    TRY(plan_query(f, p->run.s, d->parsed, d->index, d->types, p->nparams, &plan));
+    plan_unref(p->plan);
+    p->plan = plan;
+    return NULL;
+}
+
 static struct status *declare(struct fiber *f, struct session *s, struct parsed *p, int i,
                               const struct portal *bound)
 {
@@ -136,7 +153,14 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
     if (is_scroll || is_hold) {
         replay_give_up(s);
     }
-    TRY(portal_run(f, portal, 0, NULL)); /* opens it: the snapshot is of now */
+    const struct declaration declaration = {p, i,
+                                            bound != NULL ? bound->prepared->param_types : NULL};
+    portal->declaration = &declaration;
+    portal->replan = replan;
+    struct status *st = portal_run(f, portal, 0, NULL); /* opens it: the snapshot is of now */
+    portal->declaration = NULL;
+    portal->replan = NULL;
+    TRY(st);
     return is_scroll || !session_in_block(s) ? portal_spool(f, portal) : NULL;
 }
 

@@ -210,6 +210,7 @@ struct portal {
     char *name;
     struct prepared *prepared;     /* or NULL */
     const struct query_text *text; /* of a simple query; or NULL */
+    const struct declaration *declaration; /* of a cursor, while DECLARE opens it; or NULL */
     struct plan *plan;
     struct status *(*replan)(struct fiber *f, struct portal *p); /* NULL: it cannot */
     struct arena *arena; /* in which a named one and its parameters lie */
