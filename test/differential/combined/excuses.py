@@ -32,6 +32,7 @@ BEGIN
     END LOOP;
 END $$"""
 ARRANGEMENTS = (1, -1, *range(2, 14))
+FIRST_COMMIT = "of two transactions with the same deferrable key, the first to commit has won"
 MAKE_DEFERRABLE = "CALL tools.with_foreign_keys('ALTER TABLE %s ALTER CONSTRAINT %3$I DEFERRABLE')"
 DEFER, CHECK_NOW = (f"CALL tools.with_foreign_keys('SET CONSTRAINTS %2$s.%3$I {mode}')" for mode in ("DEFERRED", "IMMEDIATE"))
 
@@ -52,7 +53,11 @@ def excuse(judge, steps, difference):
         for first, defers in itertools.product((0, 1), (False, True)):
             serial = sorted(order[since + 1:], key=lambda n: (steps[n].is_probe, steps[n].session != first))
             if trial.agrees(order[:since + 1] + serial, defers=defers):
-                return "of two transactions with the same deferrable key, the first to commit has won"
+                return FIRST_COMMIT
+        # Transactions that have read each other's past have no serial order. The other one must then have failed in this one's place.
+        commits = [ours.answers[n] for n in order[difference.at:] if steps[n].sql == "COMMIT" and ours.answers[n]]
+        if steps[difference.at].sql == "COMMIT" and [a.error for a in commits] in ([None, "23505"], [None, "40001"]):
+            return FIRST_COMMIT
     checks_last = difference.right.error == "23503" or AFTER_WRITE in str(steps[difference.at].sql)
     if checks_last and trial.agrees(order, checks_last=True):
         return "foreign keys are checked after all of the statement's cascades"
