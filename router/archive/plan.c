@@ -62,6 +62,7 @@ static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
     size_t n = 0;
     t->version = t->changed_at = t->changing_job = t->readable_job = 0;
     t->moving_to = 0;
+    t->n_truncations = 0;
     for (size_t i = 0; i < t->n_indexes; i++) {
         Sherd__V1__IndexDesc *ix = t->indexes[n] = t->indexes[i];
         n += ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;

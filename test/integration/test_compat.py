@@ -18,7 +18,8 @@ from server import expect, run_cases
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
-RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008"]
+RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008", "87fa256"]
+SHOPS = RELEASES[4:]  # their tables are in the schema "shop"
 
 
 def run(*command):
@@ -76,7 +77,7 @@ def old_backup_is_restored(c, release):
     query(conn, "RESTORE DATABASE sherd AS again FROM %s", (url,))
     again = c.connect_retry(2, database="again")
     tables = ["types", "hashed", "lines", "more", "parted", "totals"]
-    if release == "e0bc008":
+    if release in SHOPS:
         tables = ["shop." + t for t in ("people", "orders", "stays", "animals", "over_former", "spent", "moods", "rest")]
         log = "SELECT count(*) FROM shop.log"
         expect((query(again, log), query(conn, log)) == ([(60,)], [(61,)]), "the row written after the backup")
@@ -132,7 +133,7 @@ def stored(release):
             conn = c.connect(2)
             query(conn, "CREATE TABLE later (id int PRIMARY KEY, v text)")
             query(conn, "INSERT INTO later SELECT i, 'v' || i FROM generate_series(1, 1000) i")
-            role = "clerk" if release == "e0bc008" else "reader"
+            role = "clerk" if release in SHOPS else "reader"
             query(conn, f"GRANT SELECT ON later TO {role}")  # at version 1 it is not kept
             if release == FIRST:
                 new_forms_wait(conn, NEW_FORMS, 2)

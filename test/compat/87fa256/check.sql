@@ -1,0 +1,37 @@
+-- Each line of the answer must be that of answers.txt, whatever release reads the data.
+\set VERBOSITY sqlstate
+SET TimeZone = 'UTC';
+SELECT count(*), md5(string_agg(p::text, ',' ORDER BY id)) FROM shop.people p;
+SELECT id FROM shop.people WHERE lower(name) = lower('Ștefan 2');
+SELECT id FROM shop.people WHERE lower(name) = lower('TRƯƠNG 3');
+SELECT id FROM shop.people WHERE mail = 'ZOË1@example.ORG';
+SELECT id FROM shop.people WHERE mail = 'Ștefan2@example.ORG';
+SELECT string_agg(sorted, ' ') FROM (SELECT sorted FROM shop.people WHERE sorted > 'anna99' ORDER BY sorted LIMIT 4) s;
+SELECT count(*) FROM shop.people WHERE doc @> '{"n": 7}';
+SELECT count(*) FROM shop.people WHERE to_tsvector('english', doc->>'note') @@ to_tsquery('english', 'run & 77');
+SELECT count(*) FROM shop.people WHERE name LIKE '%tefan 11%';
+SELECT count(*), sum(total) FROM shop.orders;
+SELECT * FROM shop.spent ORDER BY rank, id LIMIT 2;
+SELECT * FROM shop.moods ORDER BY 1;
+SELECT * FROM shop.over_former;
+SELECT tableoid::regclass::text, count(*) FROM shop.log GROUP BY 1 ORDER BY 1;
+SELECT * FROM shop.animals;
+SELECT obj_description('shop.people'::regclass), md5(lo_get(80001));
+SET ROLE clerk; SELECT count(*) FROM shop.orders; SELECT count(*) FROM shop.people; RESET ROLE;
+INSERT INTO shop.stays VALUES (1, '[2026-01-04,2026-01-06)');
+INSERT INTO shop.people (name, mail) VALUES ('twin', 'ANNA4@example.org');
+INSERT INTO shop.people (name, paid) VALUES ('poor', -1);
+INSERT INTO shop.renamed VALUES (2, '', '', 0, 0);
+INSERT INTO shop.orders VALUES (99999, 1, 1);
+SELECT * FROM shop.bound;
+SELECT * FROM shop.emptied;
+SELECT qual FROM pg_policies WHERE policyname = 'known';
+INSERT INTO shop.bound (name) VALUES ('ștefan');
+INSERT INTO shop.bound (name) VALUES ('anna');
+BEGIN;
+INSERT INTO shop.bound (name) VALUES ('ȘI') RETURNING mood, folded, source;
+UPDATE shop.people SET name = 'other' WHERE id = 2; DELETE FROM shop.people WHERE id = 3;
+SELECT count(*) FROM shop.people WHERE lower(name) IN (lower('Ștefan 2'), lower('TRƯƠNG 3'));
+SELECT count(*) FROM shop.orders WHERE who = 3;
+INSERT INTO shop.people (name) VALUES ('new') RETURNING id > 1200, mood, initial;
+ROLLBACK;
