@@ -329,6 +329,31 @@ static struct status *write_terms(struct writer *w, const struct index_write *ix
     return st;
 }
 
+static struct status *insert_entry(struct writer *w, const struct index_write *ix,
+                                   struct datum *row, struct slice pk)
+{
+    if (ix->desc->inverted) {
+        return write_terms(w, ix, NULL, row);
+    }
+    bool wanted;
+    TRY(row_is_indexed(w, ix, row, &wanted));
+    if (!wanted || ix->desc->state == SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY) {
+        return NULL;
+    }
+    struct status *st = NULL;
+    struct slice key = writer_key(w, ix->desc, row, &st);
+    TRY(st);
+    return put_entry(w, ix, key, pk, row);
+}
+
+/* The first operation that fails decides the outcome. So the indexes that ON CONFLICT names come
+ * first: a concurrent insert of the same row is then its conflict, and no unique violation. */
+static bool is_written_first(const struct writer *w, const struct index_write *ix)
+{
+    return w->upsert != NULL && w->upsert->narbiters > 0 &&
+           is_arbiter(w->r, w->upsert, w->t->table, ix->desc);
+}
+
 static struct status *insert_ops(struct writer *w, struct datum *row)
 {
     struct status *st = NULL;
@@ -337,24 +362,20 @@ static struct status *insert_ops(struct writer *w, struct datum *row)
     TRY(row_value(w, row, &value));
     struct slice pk = writer_key(w, t->indexes[0].desc, row, &st);
     TRY(st);
+    for (int i = 1; i < t->nindexes; i++) {
+        if (is_written_first(w, &t->indexes[i])) {
+            TRY(insert_entry(w, &t->indexes[i], row, pk));
+        }
+    }
     struct write_op *op = writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_INSERT, pk, value);
     op->index = &t->indexes[0];
     op->row = row;
     op->op.lock = LOCK_UPDATE;
     op->op.is_sure = t->rowid >= 0 && run_is_fast(w->r);
     for (int i = 1; i < t->nindexes; i++) {
-        if (t->indexes[i].desc->inverted) {
-            TRY(write_terms(w, &t->indexes[i], NULL, row));
-            continue;
+        if (!is_written_first(w, &t->indexes[i])) {
+            TRY(insert_entry(w, &t->indexes[i], row, pk));
         }
-        bool wanted;
-        TRY(row_is_indexed(w, &t->indexes[i], row, &wanted));
-        if (!wanted || t->indexes[i].desc->state == SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY) {
-            continue;
-        }
-        struct slice key = writer_key(w, t->indexes[i].desc, row, &st);
-        TRY(st);
-        TRY(put_entry(w, &t->indexes[i], key, pk, row));
     }
     usage_write(w->r->x->env.router, t->table, PLAN_INSERT, 1);
     return NULL;
