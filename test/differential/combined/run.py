@@ -15,6 +15,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.dirname(HERE), os.path.join(HERE, "..", "..", "integration")]
 
+from backups import restore_differences  # noqa: E402
 from case import FEATURES, LENGTH, Case  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from excuses import TOOLS, excuse  # noqa: E402
@@ -25,6 +26,7 @@ from reducer import Reducer, script  # noqa: E402
 from wire import Lost  # noqa: E402
 
 CASES_OF_A_SERVER = 60  # the shards of dropped tables stay, so a server slows down
+CASES_OF_A_BACKUP = 8
 POSTGRES = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "deadlock_timeout = 50ms", "synchronous_commit = off",
             "full_page_writes = off", "wal_level = minimal", "max_wal_senders = 0", "max_wal_size = 64MB", "shared_buffers = 32MB"]
 
@@ -74,6 +76,9 @@ def run_cases(seeds, options):
                 while seeds and time.monotonic() < options.deadline:
                     seed = seeds.pop(0)
                     run_case(judge, seed, options, counts)
+                    if seed % CASES_OF_A_BACKUP == 0 and not judge.is_old and (lines := restore_differences(judge.sherd, sherd.dir)):
+                        print(f"\n-- seed {seed}: a restored backup differs", *lines[:20], sep="\n", flush=True)
+                        counts.update(["failures", ("different", "a restored backup")])
                     judge.sherd.drop_schemas()
         except (Lost, OSError, RuntimeError) as e:
             if seed is None:

@@ -1,0 +1,35 @@
+"""Backs up what a case has left, restores it under another name, and compares the copy with the original."""
+import difflib
+import os
+import subprocess
+import tempfile
+
+from player import PATIENCE_SECONDS
+from postgres import PG
+
+# Sequences continue after their reserved values, and a dump has a random key.
+VARYING = ("SELECT pg_catalog.setval", "\\restrict", "\\unrestrict")
+
+
+def client(name, port, database, *arguments):
+    done = subprocess.run([os.path.join(PG, name), "-h", "127.0.0.1", "-p", str(port), "-U", "sherd", *arguments, database],
+                          capture_output=True, encoding="utf-8", timeout=PATIENCE_SECONDS)
+    return (done.stdout + done.stderr).splitlines()
+
+
+def dump(port, database):
+    """The lines are sorted, because rows without a key come in any order."""
+    return sorted(x for x in client("pg_dump", port, database, "--schema=s[0-9]*", "--encoding=UTF8") if not x.startswith(VARYING))
+
+
+def restore_differences(sherd, directory):
+    """Returns the lines of a report, which is empty if all is well. The cluster must allow backups below the directory."""
+    with tempfile.TemporaryDirectory(dir=directory) as location:
+        for sql in (f"BACKUP DATABASE sherd TO 'file://{location}/b'", f"RESTORE DATABASE sherd AS again FROM 'file://{location}/b'"):
+            answer = sherd.control.ask(sql)
+            if answer.error:
+                return [f"{sql}: {answer}"]
+    lines = list(difflib.unified_diff(dump(sherd.port, "sherd"), dump(sherd.port, "again"), n=0, lineterm=""))
+    lines += client("psql", sherd.port, "again", "-qXAt", "-c", "SET client_min_messages = error; SELECT * FROM sherd_check()")
+    sherd.control.must("DROP DATABASE again")
+    return lines
