@@ -169,6 +169,7 @@ struct status *check_index_options(struct ddl *d, size_t n,
 struct status *check_view_options(struct ddl *d, size_t n,
                                   PgQuery__Node **options) STATUS_MUST_CHECK;
 bool table_option_is_known(const PgQuery__DefElem *e);
+bool table_option_has_effect(const PgQuery__DefElem *e); /* the others are only stored */
 const char *option_text(struct ddl *d, const PgQuery__DefElem *e);
 struct status *check_tablespace(const char *name) STATUS_MUST_CHECK;
 struct status *check_table_method(const char *name) STATUS_MUST_CHECK;

@@ -56,7 +56,7 @@ static void fill_range(Sherd__V1__KeyRange *out, const struct shard_part *x)
 /* The same request to each of the shards, many at a time: each is an entry in a log of its own. */
 struct part_calls {
     const struct range_caller *d;
-    const struct shard_parts *parts;
+    struct shard_parts parts;
     struct status *(*call)(struct fiber *f, struct part_calls *c, const struct shard_part *x);
     uint32_t table_id; /* of a fence */
     uint64_t version;
@@ -69,8 +69,8 @@ struct part_calls {
 static void call_next(struct fiber *f, void *arg)
 {
     struct part_calls *c = arg;
-    while (c->st == NULL && c->next < c->parts->count) {
-        struct status *st = c->call(f, c, &c->parts->items[c->next++]);
+    while (c->st == NULL && c->next < c->parts.count) {
+        struct status *st = c->call(f, c, &c->parts.items[c->next++]);
         if (c->st == NULL) {
             c->st = st;
         } else {
@@ -83,7 +83,7 @@ static struct status *call_parts(struct part_calls *c)
 {
     struct fan fan;
     fan_init(&fan);
-    for (size_t i = 1; i < c->parts->count && i < CALLS_AT_ONCE; i++) {
+    for (size_t i = 1; i < c->parts.count && i < CALLS_AT_ONCE; i++) {
         fan_spawn(c->d->f, &fan, FIBER_STACK_SMALL, call_next, c);
     }
     call_next(c->d->f, c);
@@ -97,8 +97,7 @@ static struct status *call_ranges(struct part_calls *c, const struct key_span *r
 {
     struct reroute moved = {0};
     for (;;) {
-        struct shard_parts l = shards_of(c->d, ranges, n);
-        c->parts = &l;
+        c->parts = shards_of(c->d, ranges, n);
         c->next = 0;
         c->st = NULL;
         struct status *st = call_parts(c);

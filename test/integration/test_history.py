@@ -15,7 +15,7 @@ def short_past(stack):
     backups = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
     c = Nodes(stack, 1, {"backup.directories": f"[{backups}]"})
     conn, past, held = c.connect(1), c.connect(1), c.connect(1)
-    for table, clause in (("jobs", "WITH (gc_ttl = 5)"), ("kept", "")):
+    for table, clause in (("jobs", "WITH (gc_ttl = 5, autovacuum_enabled = off)"), ("kept", "")):
         query(conn, f"CREATE TABLE {table} (id int PRIMARY KEY, v int) {clause}")
         expect(not conn.notices, f"{conn.notices}")
         query(conn, f"INSERT INTO {table} VALUES (1, 0), (9, 0)")

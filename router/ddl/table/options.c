@@ -132,6 +132,20 @@ static struct status *check_options(struct ddl *d, const struct parameter *known
     return NULL;
 }
 
+bool table_option_has_effect(const PgQuery__DefElem *e)
+{
+    static const char *const used[] = {"gc_ttl", "past_reads", "autovacuum_enabled",
+                                       "autovacuum_analyze_threshold",
+                                       "autovacuum_analyze_scale_factor"};
+    bool is_toast = e->defnamespace != NULL && e->defnamespace[0] != '\0';
+    for (size_t i = 0; !is_toast && i < sizeof(used) / sizeof(*used); i++) {
+        if (strcmp(e->defname, used[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool table_option_is_known(const PgQuery__DefElem *e)
 {
     for (const struct parameter *p = of_tables; p->name != NULL; p++) {

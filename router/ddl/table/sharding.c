@@ -103,8 +103,7 @@ static struct status *take_option(struct ddl *d, const PgQuery__DefElem *e, stru
         n.node_case = PG_QUERY__NODE__NODE_DEF_ELEM;
         n.def_elem = (PgQuery__DefElem *)(uintptr_t)e;
         TRY(check_table_options(d, 1, one));
-        if (!w->has_no_effect && strcmp(e->defname, "gc_ttl") != 0 &&
-            strcmp(e->defname, "past_reads") != 0) {
+        if (!w->has_no_effect && !table_option_has_effect(e)) {
             ddl_notice(d, "storage parameter \"%s\" is accepted and has no effect", e->defname);
             w->has_no_effect = true;
         }
