@@ -423,15 +423,15 @@ def large_statement(w):
 
 # ---- SQL ----
 
-def sql_error(w, sql, *states, args=None, timeout_ms=None):
-    """An error with one of the SQLSTATEs; the session goes on."""
+def sql_error(w, sql, *states, args=None, timeout_ms=None, or_rows=None):
+    """An error with one of the SQLSTATEs; the session goes on. or_rows: the answer, if the stack of this build is large enough."""
     def run():
         conn = w.c.connect(1)
         if timeout_ms is not None:
             query(conn, f"SET statement_timeout = {timeout_ms}")
         try:
-            calm(conn, sql() if callable(sql) else sql, args)
-            raise Failed("no error")
+            rows = calm(conn, sql() if callable(sql) else sql, args)
+            expect(or_rows is not None and rows == or_rows, "no error")
         except psycopg2.Error as e:
             expect(e.pgcode in states, f"{e.pgcode}: {str(e)[:300]}")
         expect(query(conn, "SELECT 1") == [(1,)], "the session does not go on")
@@ -523,7 +523,7 @@ def sql_cases(w):
         ("sql: 50000 comments side by side", sql_error(w, nested("SELECT 1 ", "/**/", 50000), *deep)),
         ("sql: JSON 100000 deep", sql_error(w, lambda: "SELECT '" + "[" * many + "'::jsonb", "22P02", *deep, "42704", "0A000")),
         ("sql: a regular expression of 20000 groups",
-         sql_error(w, lambda: "SELECT 'a' ~ '" + "(" * 20000 + "a" + ")" * 20000 + "'", "2201B", *deep)),
+         sql_error(w, lambda: "SELECT 'a' ~ '" + "(" * 20000 + "a" + ")" * 20000 + "'", "2201B", *deep, or_rows=[(True,)])),
         ("sql: a regular expression on which backtracking would take for ever",
          sql_answer(w, lambda: "SELECT repeat('a', 10000) || 'b' ~ '^((a+)+)+$'", [(False,)])),
         ("sql: IN with 100000 values", sql_answer(
