@@ -333,9 +333,9 @@ bool stack_cuts_output(size_t printed)
 
 static struct sigaction earlier_action;
 
-/* The linker defines both. */
-extern const char executable_start[] __asm__("__executable_start");
-extern const char executable_end[] __asm__("etext");
+/* The linker defines both, in a program and in a shared library. */
+extern const char executable_start[] __asm__("__ehdr_start") __attribute__((visibility("hidden")));
+extern const char executable_end[] __asm__("etext") __attribute__((visibility("hidden")));
 
 /* Whether the signal interrupted our own code. A shared library, such as the allocator, may be
  * holding a lock that the rest of the process needs. */
