@@ -299,9 +299,10 @@ static void list_shards(const struct order *o, const struct omap *map, const str
         for (size_t k = 0; k < d->n_replicas; k++) {
             bool votes = d->replicas[k]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
             bool stays = !is_lost(o, sched_node(v, d->replicas[k]->node_id));
-            /* A learner of the map may have its vote by now, or still. */
-            voters += votes || (!stays && d->placement == SHERD__V1__PLACEMENT__PLACEMENT_DEFAULT);
             bool is_copy = stays && has_copy(o, d->shard_id, d->replicas[k]->node_id);
+            /* A learner of the map may have its vote by now, or still. */
+            voters +=
+                votes || (!is_copy && d->placement == SHERD__V1__PLACEMENT__PLACEMENT_DEFAULT);
             left += votes && is_copy;
             lost += !stays;
             survivor = is_copy || (stays && survivor == 0) ? d->replicas[k]->node_id : survivor;

@@ -25,6 +25,8 @@ get_target_property(router_dir sherd_router SOURCE_DIR)
 target_include_directories(sherd_sim PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
 sherd_add_test(sherd_sim COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 200 PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_checked COMMAND sherd_sim --seed 1000001 --seeds 40 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+# A rescue meets a shard that was split off while a voter was being removed, and that voter has missed the split.
+sherd_add_test(sherd_sim_rescue_after_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 6111 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
 
 # The checker of list-append histories, on hand-made ones.
 sherd_test(test_history
