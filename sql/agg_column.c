@@ -3,6 +3,9 @@
 
 #include "funcs.h"
 #include "numeric_short.h"
+#include "slow_value.h"
+
+#include "base/turn.h"
 
 static void add_counts(void *const *states, const struct datum *values, int n)
 {
@@ -36,7 +39,7 @@ static inline bool add_short_numeric(struct num_sum *s, const struct datum *d)
 }
 
 struct status *agg_add_column(struct arena *a, const struct agg_ops *ops, void *const *states,
-                              const struct datum *values, int n)
+                              type_oid type, const struct datum *values, int n)
 {
     if (ops == &agg_count_star || ops == &agg_count) {
         add_counts(states, values, n);
@@ -49,6 +52,7 @@ struct status *agg_add_column(struct arena *a, const struct agg_ops *ops, void *
     bool is_numeric_sum = ops->add == agg_sum_num.add;
     for (int k = 0; k < n; k++) {
         if (!is_numeric_sum || !add_short_numeric(states[k], &values[k])) {
+            TRY(value_is_slow(type, &values[k]) ? turn_share_here() : NULL);
             TRY(arena_slack(a));
             TRY(ops->add(a, states[k], &values[k], 1));
         }

@@ -18,6 +18,6 @@ struct num_sum {
 /* As ops->add() of values[k] to states[k], in order. For aggregates of one argument, or of none with
  * values NULL. */
 struct status *agg_add_column(struct arena *a, const struct agg_ops *ops, void *const *states,
-                              const struct datum *values, int n) STATUS_MUST_CHECK;
+                              type_oid type, const struct datum *values, int n) STATUS_MUST_CHECK;
 
 #endif

@@ -17,8 +17,8 @@
 #include "agg_column.h"
 #include "batch_keys.h"
 #include "funcs.h"
-#include "slow_value.h"
 #include "operator_agg.h"
+#include "slow_value.h"
 
 #include "base/check.h"
 #include "base/scoped.h"
@@ -430,7 +430,8 @@ static struct status *add_column(struct op_aggregate *o, struct arena *a, int ag
     for (int r = 0; r < n; r++) {
         states[r] = groups[of[sel != NULL ? sel[r] : r]].states[agg];
     }
-    return agg_add_column(o->store, o->aggs[agg].func->agg, states, args->cols[0], n);
+    return agg_add_column(o->store, o->aggs[agg].func->agg, states,
+                          args->ncols > 0 ? args->types[0] : 0, args->cols[0], n);
 }
 
 static struct status *add_batch(struct fiber *f, struct op_aggregate *o, const struct batch *in,
