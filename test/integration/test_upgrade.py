@@ -57,6 +57,8 @@ def answers(c, node):
     out = []
     for how in ("sharding = 'range'", "sharding = 'hash', shards = 4", "sharding = 'reference'"):
         for s in MAKE.split(";") + WORK.strip().split("\n"):
+            if OLD == "23d42a3" and s.startswith(("DECLARE", "DO", "FETCH")):  # the first release has no cursors and no DO
+                continue
             rows = query(conn, s.replace("%%", "%").format(t="work", how=how))
             out.append((how, s.strip(), rows if rows is None or "ORDER" in s else sorted(rows, key=str)))
     conn.close()
