@@ -1,7 +1,7 @@
 #!/bin/sh
 # Proves that the simulator of whole clusters notices what it is for: with a bug planted, a seed must
 # fail a consistency check or an assertion within the stated number of seeds. That a run gets stuck
-# does not count. docs/SIMULATION.md has the figures.
+# does not count. docs/SIMULATION.md describes the bugs.
 #
 #   bugs.sh path/to/sherd_sim          the short list, for every build
 #   bugs.sh path/to/sherd_sim --long   also the rare ones: thousands of seeds, in a release build

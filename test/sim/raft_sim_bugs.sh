@@ -1,6 +1,6 @@
 #!/bin/sh
 # Proves that the Raft simulator notices what it is for: with one hardening rule off, or one planted
-# bug on, a seed must fail within the stated number of seeds. docs/SIMULATION.md has the figures.
+# bug on, a seed must fail within the stated number of seeds. docs/SIMULATION.md describes the bugs.
 #
 #   raft_sim_bugs.sh path/to/raft_sim          every rule, where it is noticed soonest
 #   raft_sim_bugs.sh path/to/raft_sim --long   the same with all kinds of trouble drawn, in a release build
