@@ -33,6 +33,8 @@ import psycopg2
 import large
 from systems import Postgres, Sherd, await_quiet, connect, in_turn, run, run_sysbench, sh, spread_text, sysbench_options
 
+from server import await_that
+
 FAR = ", at another node"
 SPREAD_SHARDS = 6  # of bench_spread: each of three nodes leads two
 
@@ -257,6 +259,7 @@ def main():
                 sh(["psql", "-X", "-q", "-c", "CREATE TABLE bench_spread (id int PRIMARY KEY, v bigint) "
                     f"WITH (sharding = 'hash', shards = {SPREAD_SHARDS})",
                     "-c", "INSERT INTO bench_spread SELECT i, 0 FROM generate_series(0, 399) i"], env=env)
+                await_that(lambda: not sh(["psql", "-XAtc", "TABLE sherd_jobs"], env=env).strip(), "the buckets get their shards")
             if is_wanted("commit"):
                 commit_latency(sherd, a.rounds)
             if is_wanted("deadlock"):
