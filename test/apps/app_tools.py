@@ -110,7 +110,7 @@ def catalogs(servers):
 def catalog_keys(servers):
     """Looking an object up gives the rows that a scan of all has for it."""
     db = filled(servers.sherd("tools"))
-    keys = re.findall(r'\{"(\w+)", "(\w+)", SYSTEM_KEY', (HERE / "../../router/exec/system_wanted.c").read_text())
+    keys = re.findall(r'\{"(\w+)", "(\w+)", SYSTEM_KEY', (HERE / "../../router/catalog/system.c").read_text())
     for relation, key in keys:
         name = relation if relation.startswith("pg_") else f"information_schema.{relation}"
         counts = db.query(f"SELECT quote_literal({key}::text), count(*) FROM {name} GROUP BY {key}")
