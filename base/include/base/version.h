@@ -82,7 +82,12 @@
     X(BOUND_DEFINITIONS, 5, "a definition that is stored with resolved names and casts")           \
     X(KEPT_TRUNCATE, 5, "reading the past behind a TRUNCATE")                                      \
     X(UNICODE_CASE, 5, "case conversion of all Unicode letters")                                   \
-    X(REPLICA_CHECKSUMS, 5, "comparing the rows of replicas")
+    X(REPLICA_CHECKSUMS, 5, "comparing the rows of replicas")                                      \
+    X(SCAN_FORMS, 5, "a scan that skips keys or rows in the shard")                                \
+    X(COLUMN_READS, 5, "validating the columns that a transaction read")                           \
+    X(LOCK_MODES, 5, "a table lock that lets other transactions pass")                             \
+    X(ROUTINES, 5, "a function or a procedure")                                                    \
+    X(TRIGGERS, 5, "a trigger")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
