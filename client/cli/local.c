@@ -222,8 +222,11 @@ static struct status *write_config(const struct cluster *c, int number)
 
 /* ---- processes ---- */
 
-/* Start time of a process in clock ticks since boot; 0 = there is none, or it is a zombie. */
-static unsigned long long start_time(pid_t pid)
+enum { STAT_FLAGS = 9, STAT_START_TIME = 22 }; /* fields of /proc/PID/stat */
+#define STAT_FLAG_EXITING 4u                   /* the kernel's PF_EXITING */
+
+/* A numeric field of a process's status, or 0 if there is no such process. */
+static unsigned long long stat_field(pid_t pid, int number)
 {
     char path[64];
     char text[1024];
@@ -236,11 +239,11 @@ static unsigned long long start_time(pid_t pid)
     (void)fclose(f);
     text[n] = '\0';
     char *p = strrchr(text, ')'); /* the name may hold anything */
-    if (p == NULL || p[1] == '\0' || p[2] == 'Z' || p[2] == 'X') {
+    if (p == NULL || p[1] == '\0') {
         return 0;
     }
     p += 2;
-    for (int field = 3; field < 22 && p != NULL; field++) {
+    for (int field = 3; field < number && p != NULL; field++) {
         p = strchr(p, ' ');
         p = p == NULL ? NULL : p + 1;
     }
@@ -250,36 +253,6 @@ static unsigned long long start_time(pid_t pid)
 static int open_pidfd(pid_t pid)
 {
     return (int)syscall(SYS_pidfd_open, pid, 0);
-}
-
-/* Finds the node's process, if it runs. */
-static void find_process(const struct cluster *c, struct node *n)
-{
-    n->pid = 0;
-    n->pidfd = -1;
-    char *path = node_path(c, n->number, "pid");
-    char text[64];
-    const char *p = read_small(path, text, sizeof(text));
-    mem_free(path);
-    uint64_t number = 0;
-    uint64_t started = 0;
-    if (p == NULL || !take_number(&p, "", INT32_MAX, &number) ||
-        !take_number(&p, "", UINT64_MAX, &started) || number <= 1) {
-        return;
-    }
-    pid_t pid = (pid_t)number;
-    int fd = open_pidfd(pid);
-    if (fd >= 0 && start_time(pid) == started && started != 0) {
-        n->pid = pid;
-        n->pidfd = fd;
-    } else if (fd >= 0) {
-        (void)close(fd);
-    }
-}
-
-static bool is_running(const struct node *n)
-{
-    return n->pid != 0;
 }
 
 /* True when the process has ended within timeout_ms. */
@@ -297,6 +270,43 @@ static bool await_end(struct node *n, int timeout_ms)
         (void)waitpid(n->pid, NULL, 0);
     }
     return true;
+}
+
+/* Finds the node's process, if it runs. A process that is exiting keeps its ports and file locks
+ * until its last thread has ended, so this waits for that. */
+static void find_process(const struct cluster *c, struct node *n)
+{
+    n->pid = 0;
+    n->pidfd = -1;
+    char *path = node_path(c, n->number, "pid");
+    char text[64];
+    const char *p = read_small(path, text, sizeof(text));
+    mem_free(path);
+    uint64_t number = 0;
+    uint64_t started = 0;
+    if (p == NULL || !take_number(&p, "", INT32_MAX, &number) ||
+        !take_number(&p, "", UINT64_MAX, &started) || number <= 1) {
+        return;
+    }
+    pid_t pid = (pid_t)number;
+    int fd = open_pidfd(pid);
+    if (fd < 0) {
+        return;
+    }
+    bool is_exiting = (stat_field(pid, STAT_FLAGS) & STAT_FLAG_EXITING) != 0;
+    n->pidfd = fd;
+    if (started == 0 || stat_field(pid, STAT_START_TIME) != started ||
+        (is_exiting && await_end(n, KILL_TIMEOUT_MS))) {
+        (void)close(fd);
+        n->pidfd = -1;
+        return;
+    }
+    n->pid = pid;
+}
+
+static bool is_running(const struct node *n)
+{
+    return n->pid != 0;
 }
 
 static void forget_process(const struct cluster *c, struct node *n)
@@ -338,7 +348,8 @@ static char *server_program(void)
 static struct status *record_pid(const struct cluster *c, const struct node *n)
 {
     char text[64];
-    (void)snprintf(text, sizeof(text), "%d %llu\n", (int)n->pid, start_time(n->pid));
+    unsigned long long started = stat_field(n->pid, STAT_START_TIME);
+    (void)snprintf(text, sizeof(text), "%d %llu\n", (int)n->pid, started);
     char *path = node_path(c, n->number, "pid");
     struct status *st = write_file(path, text);
     mem_free(path);

@@ -1,16 +1,26 @@
 /*
  * What `sherd local` starts in its tests in place of a server: reads the configuration as a server
  * does, answers gRPC by fake_sql.h, ends at SIGTERM. With a file "die" in its folder it ends at
- * once, with a file "deaf" it takes no notice of SIGTERM.
+ * once, with a file "deaf" it takes no notice of SIGTERM. With a file "lingers" its main thread
+ * ends at SIGTERM and the others keep the port for a while, as when a large process is killed.
  */
 #include "fake_sql.h"
 
 #include "base/config.h"
 
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+
+static void *end_later(void *unused)
+{
+    (void)usleep(500000);
+    (void)kill(getpid(), SIGKILL);
+    return unused;
+}
 
 int main(int argc, char **argv)
 {
@@ -38,6 +48,10 @@ int main(int argc, char **argv)
     do {
         (void)sigwait(&set, &signum);
     } while (access("deaf", F_OK) == 0);
+    pthread_t last;
+    if (unlink("lingers") == 0 && pthread_create(&last, NULL, end_later, NULL) == 0) {
+        (void)syscall(SYS_exit, 0);
+    }
     fake_sql_stop(s);
     config_free(config);
     return 0;

@@ -333,6 +333,11 @@ static void local_up_down_kill_start(void **state)
     expect_part("$S local status --dir c", 0, "    2 | down ");
     expect_part("$S local start 2 --dir c", 0, "Node 2 is started");
     expect_part("$S local start 2 --dir c", 0, "is running already");
+    /* A process that is still exiting holds its ports, so the start waits for it. */
+    expect_part("touch c/node2/lingers; read pid rest <c/node2/pid; kill $pid;"
+                "while grep -qs '^State:.[RSD]' /proc/$pid/status; do sleep 0.01; done;"
+                "$S local start 2 --dir c",
+                0, "Node 2 is started");
     expect_part("$S local kill 3 --dir c", 1, "there is no node 3");
     expect_part("$S local down --dir c", 0, "is down (2 nodes)");
     expect_part("$S local down --dir c", 0, "is not running");
