@@ -401,6 +401,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .session = s,
         .hooks = &env_hooks,
         .variables = s->variables,
+        .transitions = s->transitions,
         .avoids_scans = settings_values(s)->avoids_scans,
         .plain_writes = settings_values(s)->plain_writes,
         .is_replica = settings_values(s)->is_replica,

@@ -399,6 +399,8 @@ struct session {
     struct txn *txn;
     struct schema_txn *schema; /* schema changes of txn; NULL: none */
     struct deferred deferred;  /* constraints that txn still has to keep */
+    struct transition_tables *transitions; /* of the innermost running function: router/trigger.h */
+    int trigger_depth;                     /* pg_trigger_depth() */
     enum session_state state;
     bool expects_sync;          /* after the next Execute */
     struct session_modes modes; /* of the block, or of several statements before their commit */

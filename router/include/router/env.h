@@ -22,6 +22,7 @@ struct session;
 struct system_rows;
 struct system_wanted;
 struct trace;
+struct transition_tables;
 
 struct literal {  /* that has become a date, a time, or a value of a user's type */
     int location; /* in the statement */
@@ -75,6 +76,7 @@ struct plan_env {
     struct trace *trace;       /* notes what the parts of the text mean; may be NULL */
     struct literals *literals; /* notes them; may be NULL */
     const struct plan_variables *variables; /* may be NULL */
+    struct transition_tables *transitions;  /* of the trigger whose statement this is; or NULL */
 };
 
 static inline struct status *env_call(const struct plan_env *env, const struct func_def *func,
