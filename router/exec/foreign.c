@@ -12,6 +12,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/partition.h"
+#include "foreign_group.h"
 #include "routing.h"
 #include "sql/codec.h"
 
@@ -307,10 +308,29 @@ static struct status *add_absent(struct writer *w, const struct foreign_key *fk,
     return NULL;
 }
 
-/* Makes the fragment read the child's columns of the key, and compare them with it. */
-static struct status *filter_by_key(struct arena *a, const struct foreign_key *fk,
-                                    const struct key *key, struct fragment *fr)
+/* The condition that the child's column has the value which one of the keys has at position k. */
+static struct status *is_among(struct writer *w, struct expr *column, const struct key *keys,
+                               int nkeys, int k, struct expr **out)
 {
+    struct expr **args = ARENA_ARRAY(w->a, struct expr *, nkeys + 1);
+    args[0] = column;
+    for (int i = 0; i < nkeys; i++) {
+        struct datum value;
+        bool fits;
+        TRY(convert(w, keys[i].types[k], column->type, keys[i].values[k], &value, &fits));
+        args[i + 1] = expr_const(w->a, column->type, fits ? value : DATUM_NULL);
+        args[i + 1]->typmod = -1;
+    }
+    *out = expr_bool(w->a, EXPR_IN, nkeys + 1, args);
+    return NULL;
+}
+
+/* Makes the fragment read the child's columns of the key, and compare them with it. With several
+ * keys each column is compared on its own, so mixtures of the keys pass too. */
+static struct status *filter_by_keys(struct writer *w, const struct foreign_key *fk,
+                                     const struct key *key, int nkeys, struct fragment *fr)
+{
+    struct arena *a = w->a;
     fr->columns = ARENA_ARRAY(a, int, key->n + 1);
     for (size_t o = 0; o < fk->child->n_columns; o++) {
         for (int k = 0; k < key->n; k++) {
@@ -322,6 +342,11 @@ static struct status *filter_by_key(struct arena *a, const struct foreign_key *f
             }
             type_oid type = fk->child->columns[o]->type, lt, rt, result;
             struct expr *column = expr_column(a, type, -1, fr->ncolumns - 1);
+            if (nkeys > 1) {
+                TRY(is_among(w, column, key, nkeys, k, &column));
+                fr->filter = expr_and(a, fr->filter, column);
+                continue;
+            }
             if (key->values[k].is_null) {
                 fr->filter = expr_and(a, fr->filter, expr_bool(a, EXPR_IS_NULL, 1, &column));
                 continue;
@@ -340,9 +365,11 @@ static struct status *filter_by_key(struct arena *a, const struct foreign_key *f
     return NULL;
 }
 
-/* Counts the rows that have the key now, up to `limit` (-1: all). The child is not partitioned. */
+/* Counts the rows that have the key now, up to `limit` (-1: all). The child is not partitioned.
+ * There may be several keys if it has no index on them. */
 static struct status *scan_children(struct writer *w, const struct foreign_key *fk,
-                                    const struct key *key, int64_t limit, uint64_t *io_count)
+                                    const struct key *key, int nkeys, int64_t limit,
+                                    uint64_t *io_count)
 {
     const Sherd__V1__TableDesc *t = fk->child;
     const Sherd__V1__IndexDesc *ix = fk->child_index != NULL ? fk->child_index : t->indexes[0];
@@ -365,7 +392,7 @@ static struct status *scan_children(struct writer *w, const struct foreign_key *
         }
     }
     fr.row_columns = table_row_columns(w->a, t, &fr.nrow_columns);
-    TRY(filter_by_key(w->a, fk, key, &fr));
+    TRY(filter_by_keys(w, fk, key, nkeys, &fr));
     struct op *op = txn_scan_current(w->a, w->r->x->txn, &fr);
     struct batch *b = NULL;
     struct status *st;
@@ -412,7 +439,7 @@ static struct status *has_children(struct run *r, struct arena *a, const struct 
     writer_init(&w, r, c->t, a);
     for (int i = 0; i < n && count == 0; i++) {
         TRY(all[i].child_index != NULL ? add_absent(&w, &all[i], key, NULL)
-                                       : scan_children(&w, &all[i], key, 1, &count));
+                                       : scan_children(&w, &all[i], key, 1, 1, &count));
     }
     TRY(count == 0 ? writer_ask(&w, &has_none) : NULL);
     *out = !has_none;
@@ -430,7 +457,7 @@ struct status *foreign_count_children(struct run *r, const struct foreign_key *f
     key_of_parent(fk, parent, &key);
     *out = 0;
     for (int i = 0; i < n; i++) {
-        TRY(scan_children(&w, &all[i], &key, -1, out));
+        TRY(scan_children(&w, &all[i], &key, 1, -1, out));
     }
     return NULL;
 }
@@ -446,25 +473,77 @@ static void key_of_check(const struct key_check *c, struct key *out)
     }
 }
 
-/* Whether one request shows that all checks hold. False does not mean that one is violated. */
-static struct status *hold_at_once(struct run *r, const struct key_check *checks, int n, bool *out)
+/* One operation on a key or span answers the check. */
+static bool is_direct(const struct key_check *c)
 {
-    SCOPED_ARENA(a);
-    struct writer w;
-    writer_init(&w, r, checks->t, a);
-    *out = true;
+    return c->rule == KEY_HAS_PARENT || c->fk->child_index != NULL;
+}
+
+static struct status *hold_directly(struct writer *w, const struct key_check *checks, int n,
+                                    bool *out)
+{
     for (const struct key_check *c = checks; c < checks + n && *out; c++) {
         struct key key;
         key_of_check(c, &key);
-        if (c->t != checks->t || (c->rule != KEY_HAS_PARENT && c->fk->child_index == NULL)) {
-            *out = false;
-        } else if (c->rule == KEY_HAS_PARENT) {
-            TRY(add_exists(&w, c->fk, &key, NULL, out));
+        TRY(c->rule == KEY_HAS_PARENT ? add_exists(w, c->fk, &key, NULL, out)
+                                      : add_absent(w, c->fk, &key, NULL));
+    }
+    return *out ? writer_ask(w, out) : NULL;
+}
+
+/* The checks are of one foreign key whose child is partitioned or has no index on it. Each table that
+ * stores children is asked, or scanned, once for all keys. */
+static struct status *hold_by_table(struct writer *w, const struct key_check *checks, int n,
+                                    bool *out)
+{
+    int ntables;
+    const struct foreign_key *tables = stored_children(w->r, w->a, checks->fk, &ntables);
+    struct key *keys = ARENA_ARRAY(w->a, struct key, n);
+    for (int i = 0; i < n; i++) {
+        key_of_check(&checks[i], &keys[i]);
+    }
+    for (const struct foreign_key *fk = tables; fk < tables + ntables && *out; fk++) {
+        SCOPED_ARENA(a);
+        struct writer one;
+        writer_init(&one, w->r, w->t, a);
+        if (fk->child_index != NULL) {
+            for (int i = 0; i < n; i++) {
+                TRY(add_absent(&one, fk, &keys[i], NULL));
+            }
+            TRY(writer_ask(&one, out));
+        } else if (n == 1 || foreign_has_plain_types(checks->fk)) {
+            uint64_t count = 0;
+            TRY(scan_children(&one, fk, keys, n, 1, &count));
+            *out = count == 0;
         } else {
-            TRY(add_absent(&w, c->fk, &key, NULL));
+            *out = false;
         }
     }
-    return *out ? writer_ask(&w, out) : NULL;
+    return NULL;
+}
+
+struct status *foreign_hold(struct run *r, const struct key_check *checks, int n, bool *out)
+{
+    SCOPED_ARENA(a);
+    struct key_check *left = ARENA_ARRAY(a, struct key_check, n);
+    struct key_check *alike = ARENA_ARRAY(a, struct key_check, n);
+    *out = true;
+    while (n > 0 && *out) {
+        struct key_check first = checks[0];
+        int nalike = 0, nleft = 0;
+        for (const struct key_check *c = checks; c < checks + n; c++) {
+            bool is_alike = c->t == first.t && is_direct(c) == is_direct(&first) &&
+                            (is_direct(c) || c->fk == first.fk);
+            *(is_alike ? &alike[nalike++] : &left[nleft++]) = *c;
+        }
+        struct writer w;
+        writer_init(&w, r, first.t, a);
+        TRY(is_direct(&first) ? hold_directly(&w, alike, nalike, out)
+                              : hold_by_table(&w, alike, nalike, out));
+        checks = left;
+        n = nleft;
+    }
+    return NULL;
 }
 
 static struct status *judge_one(struct run *r, const struct key_check *c)
@@ -499,7 +578,7 @@ struct status *foreign_judge(struct run *r, const struct key_check *checks, int 
         return n == 1 ? judge_one(r, checks) : NULL;
     }
     bool holds = false;
-    TRY(hold_at_once(r, checks, n, &holds));
+    TRY(foreign_hold(r, checks, n, &holds));
     if (holds) {
         return NULL;
     }
@@ -606,6 +685,7 @@ struct status *foreign_row_changed(struct writer *w, struct stored_row from, str
     const struct table_write *named = w->t;
     bool stays = from.t == to.t;
     struct status *st = NULL;
+    foreign_note_cause(w, from);
     if (from.t != NULL && from.t->nchildren > 0) {
         w->t = from.t;
         st = foreign_children(w, from.values, stays ? to.values : NULL,

@@ -35,6 +35,9 @@ struct status *foreign_row_changed(struct writer *w, struct stored_row from,
 /* Judges the checks by what is there now, and returns the error of the first that is violated. */
 struct status *foreign_judge(struct run *r, const struct key_check *checks,
                              int n) STATUS_MUST_CHECK;
+/* Whether a few requests show that all checks hold. False does not mean that one is violated. */
+struct status *foreign_hold(struct run *r, const struct key_check *checks, int n,
+                            bool *out) STATUS_MUST_CHECK;
 /* Counts the rows that refer to the parent's key now, whatever the snapshot is. */
 struct status *foreign_count_children(struct run *r, const struct foreign_key *fk,
                                       const struct datum *parent, uint64_t *out) STATUS_MUST_CHECK;
@@ -47,6 +50,8 @@ struct status *foreign_error(const struct type_io *io, const struct write_op *op
 uint32_t foreign_action(const struct foreign_key *fk, bool is_delete);
 /* Whether a change of the table's rows can change other rows. */
 bool foreign_has_actions(const struct table_write *t);
+/* Comes before the events of each row: in an action, they are ordered by the key that it had. */
+void foreign_note_cause(struct writer *w, struct stored_row from);
 /* Queues that a child has got a key. */
 struct status *foreign_queue_reference(struct writer *w, const struct foreign_key *fk,
                                        struct datum *child) STATUS_MUST_CHECK;

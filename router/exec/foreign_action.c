@@ -8,6 +8,10 @@
  * through the pipeline; the events of these come to the end of the same queue. There is no recursion,
  * however deep a tree is; a long queue goes to a temporary file.
  *
+ * Events are taken from the queue in *windows*. A *release* is an action that takes children away from
+ * a key: the CASCADE of a delete, or SET NULL. Where the result is the same, all checks of a window are
+ * judged first, and then its releases run as one statement for each foreign key (foreign_group.h).
+ *
  * Invariants
  *  1 One statement may give a parent the key that another parent had. So the *moves* of one foreign
  *    key (ON UPDATE CASCADE) that one statement causes are a single inner statement, which finds the
@@ -17,6 +21,8 @@
  *    makes a conflict, and the statement is run again. An action that gives children a new key counts
  *    them before it writes. The keys of the others wait in `acted` until they are checked together,
  *    which is before any action could give them a child again.
+ *  3 The events that an action causes are ordered by their *cause*, the event whose child they are
+ *    about. So they come in the same order whether releases run together or one by one.
  */
 #include "foreign.h"
 
@@ -27,10 +33,11 @@
 #include "base/turn.h"
 #include "bulk/key_form.h"
 #include "bulk/sorter.h"
+#include "foreign_group.h"
 #include "pipeline.h"
 #include "sql/operator_impl.h"
 
-enum { CHECKED_AT_ONCE = 256, MOVES_IN_MEMORY = 1024 };
+enum { WINDOW_EVENTS = 2048, WINDOW_BYTES = 256 << 10, MOVES_IN_MEMORY = 1024 };
 
 /* One side of a foreign key, in the table whose rows were written. */
 struct reference {
@@ -40,16 +47,29 @@ struct reference {
     struct key_form *form;
     /* The partitions of a parent have a reference each. The first one has the fields below. */
     struct reference *first;
-    struct plan *plans[2]; /* of its actions, by is_delete; later references point into them */
-    uint64_t moves_statement, moves_place; /* the last statement with moves, and where they are */
+    /* Of its actions, by is_delete and by 1 + the varying column of a key group. Later references
+     * point into them. */
+    struct plan *plans[2][FOREIGN_COLUMNS_MAX + 1];
+    uint64_t moves_statement; /* the last statement with moves */
+    uint64_t moves_cause, moves_place; /* where they are */
 };
 
 struct event {
     uint32_t reference;
-    uint64_t place;
+    uint64_t cause, place;
+    uint64_t number;        /* in the order of working off; the cause of what its action queues */
     uint32_t action;        /* 0: a child has got a key */
     struct key_check check; /* its row has the child's key, or the parent's old one */
     struct datum *new_row;  /* of the parent; NULL: deleted */
+};
+
+struct event_window {
+    struct arena *rows;
+    struct event *events; /* checks and releases */
+    int n;
+    size_t bytes;
+    int nkinds;
+    int *kinds; /* the first release of each foreign key and action, as indexes into `events` */
 };
 
 /* An inner statement whose operations are gathered for several keys and sent together. */
@@ -65,11 +85,13 @@ struct foreign_queue {
     struct arena *arena;
     struct reference **references;
     uint32_t nreferences;
-    /* An item's key is its place, and then whether it is a move. Value: the key of the row and the
-     * number of the reference; note: the parent's new key, if any. */
+    /* An item's key is its cause, its place, and whether it is a move. Value: the key of the row and
+     * the number of the reference; note: the parent's new key, if any. */
     struct sorter *coming, *going, *acted;
     struct buf value, note;
-    uint64_t last_place;
+    uint64_t last_place, last_number;
+    uint64_t cause;          /* of the row that is being written; 0 in the client's statement */
+    struct key_group *group; /* of the running action, if it has several keys */
     uint64_t statement; /* the one that is running: 1 for the client's, then the actions */
     bool has_acted;
     struct gathering gathering;
@@ -168,9 +190,10 @@ static struct status *queue_put(struct fiber *f, struct foreign_queue *q, struct
                                 const struct event *e)
 {
     struct key_form *form = q->references[e->reference]->form;
-    uint8_t key[9];
-    set_u64(key, e->place);
-    key[8] = is_move(e);
+    uint8_t key[17];
+    set_u64(key, e->cause);
+    set_u64(key + 8, e->place);
+    key[16] = is_move(e);
     key_form_pack(form, e->check.row, &q->value);
     buf_put_u32(&q->value, e->reference);
     struct sorted item = {.key = slice_make(key, sizeof(key)), .value = buf_slice(&q->value)};
@@ -188,7 +211,8 @@ static struct status *event_of(const struct foreign_queue *q, const struct sorte
     const struct reference *ref = q->references[number];
     uint32_t action = ref->is_child ? 0 : foreign_action(ref->fk, item->note.len == 0);
     *out = (struct event){.reference = number,
-                          .place = get_u64(item->key.data),
+                          .cause = get_u64(item->key.data),
+                          .place = get_u64(item->key.data + 8),
                           .action = action,
                           .check = {.rule = ref->is_child                    ? KEY_HAS_PARENT
                                             : action == 'r'                  ? KEY_IS_UNUSED
@@ -200,12 +224,22 @@ static struct status *event_of(const struct foreign_queue *q, const struct sorte
     return item->note.len > 0 ? key_form_unpack(ref->form, a, item->note, &out->new_row) : NULL;
 }
 
+void foreign_note_cause(struct writer *w, struct stored_row from)
+{
+    struct foreign_queue *q = w->r->x->foreign;
+    if (q != NULL && q->group != NULL && from.t != NULL) {
+        q->cause = key_group_cause(q->group, from);
+    }
+}
+
 struct status *foreign_queue_reference(struct writer *w, const struct foreign_key *fk,
                                        struct datum *child)
 {
     struct foreign_queue *q = queue_of(w->r->x);
-    struct event e = {
-        .reference = reference_of(q, w->t, fk, true), .place = ++q->last_place, .check.row = child};
+    struct event e = {.reference = reference_of(q, w->t, fk, true),
+                      .cause = q->cause,
+                      .place = ++q->last_place,
+                      .check.row = child};
     return queue_put(w->r->f, q, q->coming, &e);
 }
 
@@ -214,15 +248,18 @@ struct status *foreign_queue_change(struct writer *w, const struct foreign_key *
 {
     struct foreign_queue *q = queue_of(w->r->x);
     struct event e = {.reference = reference_of(q, w->t, fk, false),
+                      .cause = q->cause,
                       .place = ++q->last_place,
                       .action = foreign_action(fk, new_row == NULL),
                       .check.row = old,
                       .new_row = new_row};
     struct reference *first = q->references[e.reference]->first;
     if (first->moves_statement == q->statement) { /* invariant 1 */
+        e.cause = first->moves_cause;
         e.place = first->moves_place;
     } else if (is_move(&e)) {
         first->moves_statement = q->statement;
+        first->moves_cause = e.cause;
         first->moves_place = e.place;
     }
     return queue_put(w->r->f, q, q->coming, &e);
@@ -231,8 +268,9 @@ struct status *foreign_queue_change(struct writer *w, const struct foreign_key *
 /* ---- the statement of an action ---- */
 
 /* DELETE FROM child WHERE a = $1 ..., or UPDATE child SET a = NULL | DEFAULT | $n+1 ... WHERE ...
- */
-static struct status *statement_of(const struct exec *x, const struct event *l, struct buf *b)
+ * The column `varying` of the key, unless that is -1, is compared with ANY($n). */
+static struct status *statement_of(const struct exec *x, const struct event *l, int varying,
+                                   struct buf *b)
 {
     const Sherd__V1__ConstraintDesc *c = l->check.fk->desc;
     const Sherd__V1__TableDesc *child = l->check.fk->child;
@@ -260,17 +298,17 @@ static struct status *statement_of(const struct exec *x, const struct event *l, 
     for (size_t i = 0; i < c->n_ordinals; i++) {
         buf_printf(b, i == 0 ? " WHERE " : " AND ");
         analyze_put_name(b, child->columns[c->ordinals[i]]->name);
-        buf_printf(b, " = $%zu", i + 1);
+        buf_printf(b, (int)i == varying ? " = ANY($%zu)" : " = $%zu", i + 1);
     }
     return NULL;
 }
 
-static struct status *plan_action(struct run *r, const struct event *l, const type_oid *types,
-                                  int ntypes, struct plan **out)
+static struct status *plan_action(struct run *r, const struct event *l, int varying,
+                                  const type_oid *types, int ntypes, struct plan **out)
 {
     struct buf text = {0};
     struct parsed *p = NULL;
-    struct status *st = statement_of(r->x, l, &text);
+    struct status *st = statement_of(r->x, l, varying, &text);
     if (st == NULL) {
         st = parse_sql(r->f, buf_slice(&text), &p);
     }
@@ -307,8 +345,14 @@ static struct status *action_begin(struct run *r, const struct event *e, struct 
     type_oid types[2 * FOREIGN_COLUMNS_MAX];
     struct datum values[2 * FOREIGN_COLUMNS_MAX];
     int n = params_of(e, types, values);
-    struct plan **plan = &q->references[e->reference]->first->plans[e->new_row == NULL];
-    TRY(*plan == NULL ? plan_action(r, e, types, n, plan) : NULL);
+    int varying = q->group != NULL ? q->group->varying : -1;
+    if (varying >= 0) {
+        types[varying] = type_array(types[varying]);
+        values[varying] = key_group_close(q->group);
+    }
+    struct plan **plan =
+        &q->references[e->reference]->first->plans[e->new_row == NULL][varying + 1];
+    TRY(*plan == NULL ? plan_action(r, e, varying, types, n, plan) : NULL);
     *out_plan = *plan;
     *out = *r->x;
     out->arena = arena_create(0);
@@ -332,9 +376,9 @@ static void action_end(struct exec *inner)
 
 /* ---- actions that take children away from a key ---- */
 
-static struct status *release_children(struct run *r, const struct event *e)
+/* Runs the action of e, for its key or for all keys of the queue's group. */
+static struct status *run_release(struct run *r, const struct event *e)
 {
-    struct foreign_queue *q = r->x->foreign;
     const struct plan *plan;
     struct exec inner;
     struct op *none = NULL;
@@ -342,8 +386,49 @@ static struct status *release_children(struct run *r, const struct event *e)
     struct status *st = plan_open(r->f, plan, &inner, &none);
     ASSERT(none == NULL); /* no RETURNING: it is done */
     action_end(&inner);
+    return st;
+}
+
+static bool is_same_action(const struct foreign_queue *q, const struct event *x,
+                           const struct event *y)
+{
+    return q->references[x->reference]->first == q->references[y->reference]->first &&
+           (x->new_row == NULL) == (y->new_row == NULL);
+}
+
+/* Runs the releases among the events, each key group as one statement. */
+static struct status *release_children(struct run *r, const struct event *events, int n)
+{
+    SCOPED_ARENA(a);
+    struct foreign_queue *q = r->x->foreign;
+    bool *is_done = ARENA_ARRAY(a, bool, n);
+    for (int i = 0; i < n; i++) {
+        const struct event *e = &events[i];
+        if (!is_action(e->action) || is_done[i]) {
+            continue;
+        }
+        struct key_group group;
+        key_group_init(&group, a, &e->check, e->number);
+        for (int k = i + 1; k < n; k++) {
+            if (is_same_action(q, e, &events[k])) {
+                if (!key_group_add(&group, &events[k].check, events[k].number)) {
+                    break;
+                }
+                is_done[k] = true;
+            }
+        }
+        q->cause = e->number;
+        q->group = group.varying >= 0 ? &group : NULL;
+        struct status *st = run_release(r, e);
+        q->group = NULL;
+        TRY(st);
+        TRY(turn_share(r->f));
+    }
     q->has_acted = true;
-    return st != NULL ? st : queue_put(r->f, q, q->acted, e);
+    for (int i = 0; i < n; i++) {
+        TRY(is_action(events[i].action) ? queue_put(r->f, q, q->acted, &events[i]) : NULL);
+    }
+    return NULL;
 }
 
 /* ---- actions that give children another key ---- */
@@ -422,8 +507,9 @@ static struct status *act(struct run *r, const struct event *e)
     struct gathering *g = &r->x->foreign->gathering;
     TRY(may_give_keys(e) ? check_acted(r) : NULL);
     if (!is_move(e) && e->action != 'd') {
-        return release_children(r, e);
+        return release_children(r, e, 1);
     }
+    r->x->foreign->cause = e->number;
     TRY(g->x.arena == NULL ? gathering_begin(r, g, e) : NULL);
     TRY(gathering_add(g, e));
     if (is_move(e)) {
@@ -433,37 +519,112 @@ static struct status *act(struct run *r, const struct event *e)
     return foreign_judge(r, &e->check, 1); /* the default may be the very key that went away */
 }
 
-/* Checks that follow each other are judged together. */
+/* Judges the checks and runs the releases, with the result that one after the other would have. A
+ * release gives no key a child, so a parent's check that holds before it also holds after it. */
+static struct status *run_events(struct run *r, const struct event *events, int n)
+{
+    SCOPED_ARENA(a);
+    struct key_check *checks = ARENA_ARRAY(a, struct key_check, n + 1);
+    int nchecks = 0;
+    for (; n > 0 && !is_action(events->action); events++, n--) {
+        checks[nchecks++] = events->check;
+    }
+    TRY(foreign_judge(r, checks, nchecks));
+    nchecks = 0;
+    for (int i = 0; i < n; i++) {
+        if (!is_action(events[i].action)) {
+            checks[nchecks++] = events[i].check;
+        }
+    }
+    bool holds = true;
+    TRY(nchecks > 0 ? foreign_hold(r, checks, nchecks, &holds) : NULL);
+    if (holds) {
+        return n > 0 ? release_children(r, events, n) : NULL;
+    }
+    TRY(run_events(r, events, n / 2));
+    return run_events(r, events + n / 2, n - n / 2);
+}
+
+/* Whether the event may be worked off together with those that are in the window. */
+static bool window_takes(const struct foreign_queue *q, const struct event_window *w,
+                         const struct event *e)
+{
+    if (!is_action(e->action)) { /* a release may delete the parent that a new key needs */
+        return e->check.rule != KEY_HAS_PARENT || w->nkinds == 0;
+    }
+    for (int i = 0; i < w->nkinds; i++) {
+        const struct event *other = &w->events[w->kinds[i]];
+        if (!is_same_action(q, e, other) &&
+            !foreign_actions_commute(e->check.fk, e->action, other->check.fk, other->action)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void window_add(const struct foreign_queue *q, struct event_window *w, const struct event *e)
+{
+    size_t n = (size_t)w->n;
+    if ((n & (n - 1)) == 0) {
+        w->events = arena_grow(w->rows, w->events, sizeof(*e) * n, sizeof(*e) * (n * 2 + 1));
+        w->kinds = arena_grow(w->rows, w->kinds, sizeof(int) * n, sizeof(int) * (n * 2 + 1));
+    }
+    bool is_new_kind = is_action(e->action);
+    for (int i = 0; i < w->nkinds && is_new_kind; i++) {
+        is_new_kind = !is_same_action(q, e, &w->events[w->kinds[i]]);
+    }
+    if (is_new_kind) {
+        w->kinds[w->nkinds++] = w->n;
+    }
+    w->events[w->n++] = *e;
+}
+
+static struct status *window_run(struct run *r, struct event_window *w)
+{
+    TRY(w->n > 0 ? run_events(r, w->events, w->n) : NULL);
+    arena_reset(w->rows);
+    *w = (struct event_window){.rows = w->rows};
+    return turn_share(r->f);
+}
+
+static struct status *work_off_item(struct run *r, struct event_window *w,
+                                    const struct sorted *item, bool has_acted)
+{
+    struct foreign_queue *q = r->x->foreign;
+    struct event e;
+    TRY(event_of(q, item, w->rows, &e));
+    if (e.place != q->gathering.place) {
+        TRY(gathering_send(&q->gathering));
+    }
+    bool is_alone = !has_acted && is_action(e.action) && (may_give_keys(&e) || !run_is_fast(r));
+    if (w->n > 0 && (is_alone || (!has_acted && !window_takes(q, w, &e)))) {
+        TRY(window_run(r, w));
+        TRY(event_of(q, item, w->rows, &e)); /* its rows went with the window's */
+    }
+    e.number = ++q->last_number;
+    e.action = has_acted ? 'a' : e.action; /* only its check is left */
+    if (is_alone) {
+        TRY(act(r, &e));
+        return window_run(r, w);
+    }
+    window_add(q, w, &e);
+    w->bytes += item->value.len + item->note.len + e.check.t->table->n_columns;
+    return w->n == WINDOW_EVENTS || w->bytes >= WINDOW_BYTES ? window_run(r, w) : NULL;
+}
+
 static struct status *work_off(struct run *r, struct sorter *from)
 {
     SCOPED_ARENA(a);
-    struct arena *rows = op_arena(a);
     struct foreign_queue *q = r->x->foreign;
-    struct key_check *checks = ARENA_ARRAY(a, struct key_check, CHECKED_AT_ONCE);
-    int nchecks = 0;
+    struct event_window w = {.rows = op_arena(a)};
     for (;;) {
         const struct sorted *item;
-        struct event e = {0};
         TRY(sorter_next(r->f, from, &item));
-        TRY(item != NULL ? event_of(q, item, rows, &e) : NULL);
-        bool acts = from != q->acted && is_action(e.action);
-        if (e.place != q->gathering.place) {
-            TRY(gathering_send(&q->gathering));
-        }
-        if (item != NULL && !acts) {
-            checks[nchecks++] = e.check;
-            if (nchecks < CHECKED_AT_ONCE) {
-                continue;
-            }
-        }
-        TRY(foreign_judge(r, checks, nchecks));
         if (item == NULL) {
-            return NULL;
+            TRY(gathering_send(&q->gathering));
+            return window_run(r, &w);
         }
-        TRY(acts ? act(r, &e) : NULL);
-        nchecks = 0;
-        arena_reset(rows);
-        TRY(turn_share(r->f));
+        TRY(work_off_item(r, &w, item, from == q->acted));
     }
 }
 
@@ -482,8 +643,10 @@ struct status *foreign_finish(struct run *r, struct status *st)
     st = st == NULL ? check_acted(r) : st;
     action_end(&q->gathering.x);
     for (uint32_t i = 0; i < q->nreferences; i++) {
-        plan_unref(q->references[i]->plans[0]);
-        plan_unref(q->references[i]->plans[1]);
+        for (int k = 0; k <= FOREIGN_COLUMNS_MAX; k++) {
+            plan_unref(q->references[i]->plans[0][k]);
+            plan_unref(q->references[i]->plans[1][k]);
+        }
     }
     r->x->foreign = NULL;
     return st;

@@ -7,11 +7,12 @@ Needs root: PostgreSQL runs as user postgres.
 
     test_writes.py [--servers SHERD_PORT,POSTGRES_PORT] [--seed N] [--count N] [case ...]
 
---servers: servers that run already; their databases fast and plain are lost. Cases: scripts, random, bulk, split."""
+--servers: servers that run already; their databases fast and plain are lost. Cases: scripts, random, bulk, cascades, split."""
 import argparse
 import contextlib
 import pathlib
 import random
+import re
 import subprocess
 import sys
 
@@ -219,6 +220,24 @@ def bulk(trio, _):
     trio.same("SELECT count(*), sum(id) FROM big WHERE u BETWEEN -6000 AND 200")
 
 
+def cascades(trio, _):
+    """The calls of a cascade and of its checks do not grow with the number of parents."""
+    trio.same("CREATE TABLE shop (id int PRIMARY KEY); INSERT INTO shop SELECT generate_series(1, 120);"
+              "CREATE TABLE sale (shop int REFERENCES shop ON DELETE CASCADE, n int, PRIMARY KEY (shop, n));"
+              "CREATE TABLE item (shop int, n int, FOREIGN KEY (shop, n) REFERENCES sale ON DELETE CASCADE);"
+              "CREATE TABLE note (id int PRIMARY KEY, shop bigint REFERENCES shop ON DELETE CASCADE); CREATE INDEX ON note (shop);"
+              "CREATE TABLE reply (note int REFERENCES note ON DELETE SET NULL); CREATE TABLE unindexed (shop int REFERENCES shop);"
+              "INSERT INTO sale SELECT id, 1 FROM shop; INSERT INTO item TABLE sale; INSERT INTO unindexed VALUES (120);"
+              "INSERT INTO note SELECT g, g % 120 + 1 FROM generate_series(1, 360) g; INSERT INTO reply SELECT id FROM note")
+    sql = "DELETE FROM shop WHERE id <= 100"
+    plan = "\n".join(row[0] for row in trio.fast.rows(f"EXPLAIN ANALYZE {sql}"))
+    assert int(re.search(r"(\d+) RPCs", plan)[1]) <= 25, plan
+    trio.plain.rows(sql)
+    trio.postgres.rows(sql)
+    trio.same("SELECT count(*), sum(shop) FROM item UNION ALL SELECT count(note), sum(note) FROM reply")
+    trio.same("DELETE FROM shop")
+
+
 def split(trio, _):
     """The children of one parent lie in two shards."""
     trio.same("CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1), (2);"
@@ -236,7 +255,7 @@ def split(trio, _):
 
 
 def main():
-    cases = {"scripts": scripts, "random": random_statements, "bulk": bulk, "split": split}
+    cases = {"scripts": scripts, "random": random_statements, "bulk": bulk, "cascades": cascades, "split": split}
     parser = argparse.ArgumentParser()
     parser.add_argument("--servers")
     parser.add_argument("--seed", type=int, default=1)
