@@ -119,6 +119,28 @@ struct status *status_context(struct status *st, const char *fmt, ...)
     return st;
 }
 
+struct status *status_add_context(struct status *st, const char *fmt, ...)
+{
+    if (st == NULL) {
+        return NULL;
+    }
+    st = own(st);
+    va_list args;
+    va_start(args, fmt);
+    char *line = format(fmt, args);
+    va_end(args);
+    if (st->context == NULL) {
+        st->context = line;
+        return st;
+    }
+    size_t had = strlen(st->context), more = strlen(line);
+    st->context = mem_realloc(st->context, had + more + 2);
+    st->context[had] = '\n';
+    memcpy(st->context + had + 1, line, more + 1);
+    mem_free(line);
+    return st;
+}
+
 struct status *status_at(struct status *st, int position)
 {
     if (st == NULL) {
@@ -182,6 +204,9 @@ struct status *status_copy(const struct status *st)
     copy->constraint = dup_or_null(st->constraint);
     copy->table = dup_or_null(st->table);
     copy->column = dup_or_null(st->column);
+    copy->schema = dup_or_null(st->schema);
+    copy->datatype = dup_or_null(st->datatype);
+    copy->query = dup_or_null(st->query);
     return copy;
 }
 
@@ -197,6 +222,9 @@ void status_free(struct status *st)
     mem_free(st->constraint);
     mem_free(st->table);
     mem_free(st->column);
+    mem_free(st->schema);
+    mem_free(st->datatype);
+    mem_free(st->query);
     mem_free(st);
 }
 

@@ -18,7 +18,7 @@
  */
 #include "sql/codec.h"
 
-#include "composite.h"
+#include "sql/composite.h"
 #include "range.h"
 #include "row_walk.h"
 #include "search/letters.h"

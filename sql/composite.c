@@ -1,5 +1,5 @@
 /* Composite values: bytes, order, text and binary forms, and the functions behind fields. */
-#include "composite.h"
+#include "sql/composite.h"
 
 #include "funcs.h"
 #include "type_ops.h"

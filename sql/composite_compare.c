@@ -5,7 +5,7 @@
  * Two values of one composite type have the same fields. Records may have any fields, so what does not
  * match is found when the comparison gets there.
  */
-#include "composite.h"
+#include "sql/composite.h"
 
 #include "funcs.h"
 

@@ -11,7 +11,7 @@
  */
 #include "sql/datum.h"
 
-#include "composite.h"
+#include "sql/composite.h"
 #include "range.h"
 #include "sql/array.h"
 #include "sql/numeric.h"

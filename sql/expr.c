@@ -9,7 +9,7 @@
  * Decoding trusts nothing: kinds, counts, depth, types of arguments against the function's, and the
  * inner form of numerics, arrays and intervals are checked, so that evaluation needs no checks.
  */
-#include "composite.h"
+#include "sql/composite.h"
 #include "funcs.h"
 #include "range.h"
 #include "json/jsonb.h"

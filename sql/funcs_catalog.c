@@ -1,7 +1,7 @@
 /* Functions that tools describe a schema with, as far as they need no catalog. */
 #include "sql/type_measures.h"
 
-#include "composite.h"
+#include "sql/composite.h"
 #include "funcs.h"
 #include "sql/array.h"
 

@@ -1,7 +1,7 @@
 /* See sql/renumber.h. Values nest no deeper than composite_check() has let them. */
 #include "sql/renumber.h"
 
-#include "composite.h"
+#include "sql/composite.h"
 
 #include "sql/array.h"
 

@@ -3,7 +3,7 @@
  */
 #include "sql/types.h"
 
-#include "composite.h"
+#include "sql/composite.h"
 #include "range.h"
 #include "search/letters.h"
 #include "sql/array.h"

@@ -155,10 +155,6 @@ struct status *part_assign(struct analyzer *z, struct scope *sc, const PgQuery__
 /* parse.c: the tokens of the text, without comments, and an empty one behind them. */
 struct status *parse_tokens(struct arena *a, const char *text,
                             const struct slice **out) STATUS_MUST_CHECK;
-/* variable.c */
-struct status *column_or_variable(struct analyzer *z, struct scope *sc,
-                                  const PgQuery__ColumnRef *ref,
-                                  struct expr **out) STATUS_MUST_CHECK;
 
 /* ---- domain.c ---- */
 /* A check of a domain: over a column `value` of that type. */

@@ -9,6 +9,7 @@
 #include "dml.h"
 #include "record.h"
 #include "rights.h"
+#include "variable.h"
 #include "view.h"
 
 #include "catalog/system.h"
@@ -511,13 +512,13 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
 /* ---- UPDATE, DELETE ---- */
 
 /* That column i of t's primary key, the var, is as in the cursor's row. */
-static struct status *key_is_current(struct analyzer *z, const char *cursor,
+static struct status *key_is_current(struct analyzer *z, const struct expr *cursor,
                                      const Sherd__V1__TableDesc *t, size_t i, int var,
                                      struct expr **out)
 {
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3);
     struct expr *column = query_column(z->q, var);
-    args[0] = expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str(arena_strdup(z->a, cursor))));
+    args[0] = expr_copy(z->a, cursor);
     args[1] = expr_const(z->a, TYPE_INT8, datum_int((int64_t)t->id));
     args[2] = expr_const(z->a, TYPE_INT4, datum_int((int64_t)i));
     struct expr *value = expr_call(z->a, func_by_id(CURRENT_OF), column->type, 3, args);
@@ -526,7 +527,7 @@ static struct status *key_is_current(struct analyzer *z, const char *cursor,
 }
 
 /* Each member has a key of its own: "tableoid <> it OR key = ...", which plan/append.c resolves. */
-static struct status *current_in_family(struct analyzer *z, const char *cursor,
+static struct status *current_in_family(struct analyzer *z, const struct expr *cursor,
                                         const struct rel *target, struct expr **io)
 {
     const struct family *f = family_of(target->table);
@@ -553,9 +554,15 @@ struct status *current_of(struct analyzer *z, struct scope *sc, const PgQuery__C
     if (c->cursor_param > 0 || target == NULL || target->kind != REL_TABLE) {
         return unsupported(z, -1, "WHERE CURRENT OF here");
     }
+    struct expr *cursor;
+    TRY(variable_find(z, sc, &c->base, &cursor));
+    if (cursor == NULL) {
+        cursor =
+            expr_const(z->a, TYPE_TEXT, datum_bytes(arena_copy(z->a, slice_str(c->cursor_name))));
+    }
     *out = NULL;
     if (family_of(target->table) != NULL) {
-        return current_in_family(z, c->cursor_name, target, out);
+        return current_in_family(z, cursor, target, out);
     }
     const Sherd__V1__IndexDesc *key = target->table->indexes[0];
     if (target->table->partition_key != NULL &&
@@ -564,7 +571,7 @@ struct status *current_of(struct analyzer *z, struct scope *sc, const PgQuery__C
     }
     for (size_t i = 0; i < key->n_columns; i++) {
         struct expr *eq;
-        TRY(key_is_current(z, c->cursor_name, target->table, i,
+        TRY(key_is_current(z, cursor, target->table, i,
                            target->col_vars[key->columns[i]->ordinal], &eq));
         *out = expr_and(z->a, *out, eq);
     }

@@ -11,6 +11,7 @@
 #include "collate.h"
 #include "record.h"
 #include "trace.h"
+#include "variable.h"
 #include "view.h"
 
 #include "analyze_limits.h"
@@ -1087,7 +1088,8 @@ static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQu
     case PG_QUERY__NODE__NODE_COLUMN_REF:
         return column_or_variable(z, sc, n->column_ref, out);
     case PG_QUERY__NODE__NODE_PARAM_REF:
-        return node_param(z, n->param_ref, out);
+        TRY(variable_find(z, sc, &n->param_ref->base, out));
+        return *out != NULL ? NULL : node_param(z, n->param_ref, out);
     case PG_QUERY__NODE__NODE_A_EXPR:
         return node_a_expr(z, sc, n->a_expr, out);
     case PG_QUERY__NODE__NODE_BOOL_EXPR:

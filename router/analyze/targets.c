@@ -2,6 +2,7 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "trace.h"
+#include "variable.h"
 
 struct status *target_add(struct analyzer *z, struct target_list *t, struct expr *e,
                           const char *name)
@@ -52,6 +53,11 @@ static struct status *star(struct analyzer *z, struct scope *sc, const PgQuery__
                 TRY(star_item(z, sc, sc, sc->items[i], t));
             }
         }
+        return NULL;
+    }
+    bool is_variable;
+    TRY(variable_star(z, sc, c, t, &is_variable));
+    if (is_variable) {
         return NULL;
     }
     const char *schema = c->n_fields > 2 ? node_string(c->fields[c->n_fields - 3]) : NULL;

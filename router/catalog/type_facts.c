@@ -32,6 +32,7 @@
       "oidsend")                                                                                   \
     X(OIDVECTOR, 0, "", 0, 'p', 54, "oidvectorin", 55, "oidvectorout", 2420, "oidvectorrecv",      \
       2421, "oidvectorsend")                                                                       \
+    X(REFCURSOR, 0, "", 0, 'x', 46, "textin", 47, "textout", 2414, "textrecv", 2415, "textsend")   \
     X(JSON, 0, "", 0, 'x', 321, "json_in", 322, "json_out", 323, "json_recv", 324, "json_send")    \
     X(JSONB, 10088, "jsonb_ops", 4033, 'x', 3806, "jsonb_in", 3804, "jsonb_out", 3805,             \
       "jsonb_recv", 3803, "jsonb_send")                                                            \

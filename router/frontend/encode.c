@@ -73,11 +73,14 @@ void put_error(struct buf *out, char type, const char *severity, const struct st
     put_field(out, 'D', st->detail);
     put_field(out, 'H', st->hint);
     if (st->position > 0) {
-        buf_put_u8(out, 'P');
+        buf_put_u8(out, st->query != NULL ? 'p' : 'P');
         buf_printf(out, "%d", st->position);
         buf_put_u8(out, 0);
     }
+    put_field(out, 'q', st->query);
     put_field(out, 'W', st->context);
+    put_field(out, 's', st->schema);
+    put_field(out, 'd', st->datatype);
     put_field(out, 't', st->table);
     put_field(out, 'c', st->column);
     put_field(out, 'n', st->constraint);

@@ -5,6 +5,7 @@
 #include "estimate.h"
 
 #include "analyze/analyze.h"
+#include "analyze/variable.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/rights.h"
 #include "append.h"
@@ -416,7 +417,7 @@ struct status *plan_statement(struct fiber *f, const struct plan_env *env, const
                               int i, const type_oid *param_types, int nparams, struct plan **out)
 {
     const PgQuery__Node *n = parsed_node(p, i);
-    bool is_cursor = false;
+    bool is_cursor = env->variables != NULL && env->variables->is_cursor;
     if (n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT) {
         n = n->create_table_as_stmt->query;
     }

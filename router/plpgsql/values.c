@@ -1,6 +1,8 @@
 /* SQL on behalf of a block: variables go in as parameters, rows come back through a sink. */
 #include "values.h"
 
+#include "analyze/variable.h"
+
 #include <stdlib.h>
 
 /* ---- rows ---- */
@@ -134,13 +136,33 @@ static struct status *add_variable(struct query_call *c, const struct pl_frame *
     return status_sql(INVALID, "42703", "record \"%s\" has no field \"%s\"", v->name, field);
 }
 
+struct names {
+    struct plan_variables hook;
+    const struct pl_sql *q;
+    const type_oid *types;
+};
+
+static struct status *find_name(const struct plan_variables *v, struct analyzer *z,
+                                struct scope *sc, const ProtobufCMessage *name, struct expr **out)
+{
+    (void)sc;
+    const struct names *n = (const struct names *)v;
+    for (int i = 0; i < n->q->nuses; i++) {
+        if (&n->q->names[i]->base == name) {
+            return variable_param(z, i, n->types[i], n->q->names[i]->location, out);
+        }
+    }
+    return NULL;
+}
+
 static struct status *run_static(struct fiber *f, struct pl_frame *fr, const struct pl_sql *q,
                                  struct pl_rows *rows)
 {
     struct query_call *c = call_new(fr->scratch, q->nuses);
     c->statement.parsed = q->parsed;
     c->statement.cache_key = q->cache_key;
-    c->statement.variables = (struct plan_variables){q->nuses, (const void *const *)q->names};
+    struct names names = {{.find = find_name}, q, c->types};
+    c->statement.variables = &names.hook;
     for (int i = 0; i < q->nuses; i++) {
         TRY(add_variable(c, fr, q->uses[i], q->names[i]));
     }

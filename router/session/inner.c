@@ -122,7 +122,7 @@ static struct status *plan_inner(struct fiber *f, struct portal *p)
     struct session *s = p->run.s;
     struct parsed *parsed = q->parsed;
     struct plan *plan = NULL;
-    s->variables = &q->variables;
+    s->variables = q->variables;
     struct status *st =
         session_plan(f, s, q->cache_key, &parsed, q->index, q->types, q->nparams, &plan);
     s->variables = NULL;

@@ -48,7 +48,7 @@ struct inner_statement {
     struct parsed *parsed;
     int index;                       /* of the statement in `parsed` */
     struct slice cache_key;          /* equal keys with equal types must mean equal plans */
-    struct plan_variables variables; /* the names that stand for the parameters; none: $1, $2 */
+    const struct plan_variables *variables; /* analyze/variable.h; NULL: only $1, $2 */
     int nparams;
     const type_oid *types;
     const struct datum *values;

@@ -1,5 +1,5 @@
 /* hstore's functions and operators. */
-#include "../composite.h"
+#include "sql/composite.h"
 #include "../datums.h"
 #include "../json/json.h"
 #include "../value.h"

@@ -4,7 +4,7 @@
  */
 #include "json.h"
 
-#include "../composite.h"
+#include "sql/composite.h"
 #include "../extension/hstore.h"
 #include "../value.h"
 #include "sql/array.h"

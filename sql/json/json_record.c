@@ -7,7 +7,7 @@
  */
 #include "json.h"
 
-#include "../composite.h"
+#include "sql/composite.h"
 #include "sql/array.h"
 
 /* What a row is made from, besides the object. */

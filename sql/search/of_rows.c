@@ -1,6 +1,6 @@
 /* The functions that take the text of a query. Analysis has put an array of its rows in the place of
  * that argument (router/analyze/query_argument.c). */
-#include "../composite.h"
+#include "sql/composite.h"
 #include "../datums.h"
 #include "text_search.h"
 

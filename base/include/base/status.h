@@ -57,6 +57,9 @@ struct status {
     char *constraint; /* or NULL: name of the constraint that failed */
     char *table;      /* or NULL */
     char *column;     /* or NULL */
+    char *schema;     /* or NULL */
+    char *datatype;   /* or NULL */
+    char *query;      /* or NULL: the text that `position` is in, if it is not the client's */
     const char
         *routine;     /* PostgreSQL's name for the place, where clients go by it; static or NULL */
     const char *file; /* where it was made */
@@ -80,6 +83,9 @@ struct status *status_detail(struct status *st, const char *fmt, ...)
 struct status *status_hint(struct status *st, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 struct status *status_context(struct status *st, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Appends a line to the context. Code that runs other code adds its line while the error passes. */
+struct status *status_add_context(struct status *st, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 struct status *status_at(struct status *st, int position);
 struct status *status_routine(struct status *st, const char *routine); /* borrowed for ever */

@@ -16,6 +16,7 @@ struct deferred;
 struct exec;
 struct foreign_queue;
 struct plan_env;
+struct plan_variables;
 struct rights;
 struct schema_txn;
 struct session;
@@ -75,7 +76,7 @@ struct plan_env {
     bool is_definition;        /* what is planned is not run: it may read what has no rows yet */
     struct trace *trace;       /* notes what the parts of the text mean; may be NULL */
     struct literals *literals; /* notes them; may be NULL */
-    const struct plan_variables *variables; /* may be NULL */
+    const struct plan_variables *variables; /* analyze/variable.h; may be NULL */
     struct transition_tables *transitions;  /* of the trigger whose statement this is; or NULL */
 };
 
@@ -129,12 +130,6 @@ static inline bool table_has_view(const Sherd__V1__TableDesc *t)
 
 /* TableDesc.on_commit */
 enum { ON_COMMIT_KEEP, ON_COMMIT_DELETE, ON_COMMIT_DROP };
-
-/* Column references of the parse tree that name variables of PL/pgSQL: the i-th is $i+1. */
-struct plan_variables {
-    int n;
-    const void *const *names;
-};
 
 struct plan_column {
     const char *name;

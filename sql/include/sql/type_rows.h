@@ -62,6 +62,7 @@
     X(LINE, 628, 629, "line", "line", 'G', false, 24, 'd', false, BYTES, figure)                   \
     X(CIRCLE, 718, 719, "circle", "circle", 'G', false, 24, 'd', false, BYTES, figure)             \
     X(PG_LSN, 3220, 3221, "pg_lsn", "pg_lsn", 'U', false, 8, 'd', false, BYTES, lsn)               \
+    X(REFCURSOR, 1790, 2201, "refcursor", "refcursor", 'U', false, -1, 'i', false, BYTES, text)    \
     X(NUMERIC, 1700, 1231, "numeric", "numeric", 'N', false, -1, 'i', false, NUMERIC, numeric)     \
     X(REGPROCEDURE, 2202, 2207, "regprocedure", "regprocedure", 'N', false, 4, 'i', false, UINT4,  \
       reg)                                                                                         \

@@ -1,5 +1,5 @@
 /* Composite values: text and binary forms, order, keys, older values, damaged bytes. */
-#include "composite.h"
+#include "sql/composite.h"
 #include "sql/codec.h"
 
 #include <setjmp.h>

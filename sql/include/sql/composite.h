@@ -1,5 +1,5 @@
 /*
- * Row values: of composite types, of tables' row types, and records, which have no type. Private to sql/.
+ * Row values: of composite types, of tables' row types, and records, which have no type.
  *
  * Byte form: fields varint | type oid varint each | null bitmap, (fields + 7) / 8 bytes | the
  * non-NULL values, each as in a row. Fields stand by their ordinals, which are never used again: a
