@@ -30,6 +30,7 @@ enum name_kind {
     NAME_SEQUENCE = 'q',
     NAME_INDEX = 'i',
     NAME_TYPE = 'y',
+    NAME_ROUTINE = 'f', /* its database is the scope */
     NAME_ANY = 'n',
     NAME_OID = 'o',
     NAME_COMMENTED = 'c',
@@ -39,6 +40,7 @@ enum name_kind {
 struct catalog {
     uint32_t refs;
     uint64_t revision;
+    uint64_t routines_stamp;
     struct omap map;
     struct omap_entry *
         *retired; /* what an overlay has replaced: lookups live as long as the snapshot */
@@ -66,6 +68,7 @@ static const struct kind kinds[] = {
     {META_PREFIX_SEQ, &sherd__v1__sequence_desc__descriptor},
     {META_PREFIX_EXTENSION, &sherd__v1__extension_desc__descriptor},
     {META_PREFIX_TYPE, &sherd__v1__type_desc__descriptor},
+    {META_PREFIX_ROUTINE, &sherd__v1__routine_desc__descriptor},
     {META_PREFIX_ROLE, &sherd__v1__role_desc__descriptor},
     {META_PREFIX_COMMENT, &sherd__v1__comment_desc__descriptor},
     {META_PREFIX_ACCESS, &sherd__v1__access_desc__descriptor},
@@ -239,6 +242,9 @@ static void each_term(const struct terms *t, const void *desc)
         for (size_t i = 0; i < d->n_checks; i++) {
             object_terms(t, d->checks[i]->oid, d->checks[i]->name);
         }
+    } else if (meta_key_has(t->key, META_PREFIX_ROUTINE)) {
+        const Sherd__V1__RoutineDesc *d = desc;
+        term(t, NAME_ROUTINE, d->database_id, d->name);
     } else if (meta_key_has(t->key, META_PREFIX_COMMENT)) {
         term(t, NAME_COMMENTED, ((const Sherd__V1__CommentDesc *)desc)->object_id, "");
     }
@@ -285,6 +291,17 @@ static void each_name(struct catalog *c, const struct omap_entry *e, name_fn fn)
 
 /* ---- changing a snapshot that is being made, or an overlay ---- */
 
+uint64_t catalog_routine_stamp(const Sherd__V1__RoutineDesc *d)
+{
+    return (d->version + d->id) * UINT64_C(0x9E3779B97F4A7C15);
+}
+
+static uint64_t stamp_of(const struct omap_entry *e)
+{
+    return meta_key_has(omap_entry_key(e), META_PREFIX_ROUTINE) ? catalog_routine_stamp(e->object)
+                                                                : 0;
+}
+
 static void drop_key(struct catalog *c, struct slice key)
 {
     struct omap_entry *e = omap_get(&c->map, key);
@@ -294,6 +311,7 @@ static void drop_key(struct catalog *c, struct slice key)
     c->retired = mem_realloc(c->retired, (c->retired_count + 1) * sizeof(struct omap_entry *));
     c->retired[c->retired_count++] = omap_entry_ref(e);
     each_name(c, e, name_remove);
+    c->routines_stamp ^= stamp_of(e);
     omap_delete(&c->map, key);
 }
 
@@ -310,6 +328,7 @@ static void put_entry_take(struct catalog *c, struct omap_entry *e)
 {
     drop_key(c, omap_entry_key(e));
     each_name(c, e, name_add);
+    c->routines_stamp ^= stamp_of(e);
     omap_put_take(&c->map, e);
 }
 
@@ -322,6 +341,7 @@ static struct catalog *catalog_derive(const struct catalog *from)
     } else {
         omap_copy(&c->map, &from->map);
         c->revision = from->revision;
+        c->routines_stamp = from->routines_stamp;
     }
     return c;
 }
@@ -685,6 +705,45 @@ CATALOG_EACH(type, META_PREFIX_TYPE, Sherd__V1__TypeDesc)
 CATALOG_EACH(role, META_PREFIX_ROLE, Sherd__V1__RoleDesc)
 
 CATALOG_EACH(comment, META_PREFIX_COMMENT, Sherd__V1__CommentDesc)
+
+/* ---- routines ---- */
+
+CATALOG_EACH(routine, META_PREFIX_ROUTINE, Sherd__V1__RoutineDesc)
+
+const Sherd__V1__RoutineDesc *catalog_routine_by_id(const struct catalog *c, uint32_t id)
+{
+    return by_id(c, META_PREFIX_ROUTINE, id, 4);
+}
+
+struct routine_search {
+    const struct catalog *c;
+    struct each_routine each;
+};
+
+static bool routine_hit(void *ctx, struct omap_entry *e)
+{
+    const struct routine_search *s = ctx;
+    return s->each.fn(s->each.ctx, by_key(s->c, omap_entry_value(e)));
+}
+
+void catalog_each_routine_named(const struct catalog *c, uint32_t database_id, const char *name,
+                                bool (*fn)(void *ctx, const Sherd__V1__RoutineDesc *d), void *ctx)
+{
+    if (c->routines_stamp == 0) {
+        return;
+    }
+    struct buf prefix = {0};
+    struct routine_search s = {c, {fn, ctx}};
+    name_key(&prefix, NAME_ROUTINE, database_id, slice_str(name));
+    buf_put_u8(&prefix, 0);
+    omap_scan_prefix(&c->map, buf_slice(&prefix), routine_hit, &s);
+    buf_deinit(&prefix);
+}
+
+uint64_t catalog_routines_stamp(const struct catalog *c)
+{
+    return c->routines_stamp;
+}
 
 /* ---- comments ---- */
 

@@ -16,6 +16,7 @@
 #define META_PREFIX_TABLE "table/"
 #define META_PREFIX_SEQ "seq/"
 #define META_PREFIX_TYPE "type/"
+#define META_PREFIX_ROUTINE "routine/"
 #define META_PREFIX_EXTENSION "extension/"
 #define META_PREFIX_SEQSTATE "seqstate/"
 #define META_PREFIX_ROLE "role/"

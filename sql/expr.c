@@ -90,6 +90,13 @@ static bool value_equal(type_oid type, const struct datum *x, const struct datum
     return slice_eq(datum_slice(x), datum_slice(y));
 }
 
+/* Each call of a user's function may have a func_def of its own. */
+static bool is_same_function(const struct func_def *f, const struct func_def *g)
+{
+    return f == g ||
+           (f != NULL && g != NULL && f->routine_id != 0 && f->routine_id == g->routine_id);
+}
+
 bool expr_equal(const struct expr *a, const struct expr *b)
 {
     if (a == b) {
@@ -97,7 +104,8 @@ bool expr_equal(const struct expr *a, const struct expr *b)
     }
     if (a->kind != b->kind || a->type != b->type || a->typmod != b->typmod ||
         a->index != b->index || a->negate != b->negate || a->has_else != b->has_else ||
-        a->subkind != b->subkind || a->func != b->func || a->nargs != b->nargs) {
+        a->subkind != b->subkind || !is_same_function(a->func, b->func) ||
+        a->nargs != b->nargs) {
         return false;
     }
     if (a->collation != b->collation &&

@@ -10,11 +10,14 @@
 
 #include "base/check.h"
 #include "sql/extension.h"
+#include "sql/signature.h"
 
 enum { CANDIDATES_MAX = 256 };
 
 struct candidate {
-    const struct func_def *f;
+    const struct func_def *f; /* or NULL */
+    struct signature signature;
+    int index; /* among the caller's, without f */
 };
 
 type_oid func_arg_type(const struct func_def *f, int i)
@@ -30,12 +33,33 @@ static bool takes_count(const struct func_def *f, int nargs)
     return nargs <= f->nargs && nargs >= f->nargs - f->ndefaults;
 }
 
+static struct signature signature_of(const struct func_def *f)
+{
+    return (struct signature){f->args, f->nargs};
+}
+
+static type_oid declared_type(struct signature s, int i)
+{
+    return s.args[i < s.nargs ? i : s.nargs - 1];
+}
+
+static bool is_anycompatible(type_oid t)
+{
+    return t == TYPE_ANYCOMPATIBLE || t == TYPE_ANYCOMPATIBLEARRAY ||
+           t == TYPE_ANYCOMPATIBLENONARRAY || t == TYPE_ANYCOMPATIBLERANGE ||
+           t == TYPE_ANYCOMPATIBLEMULTIRANGE;
+}
+
+bool type_is_polymorphic(type_oid type)
+{
+    return type == TYPE_ANYENUM || type == TYPE_ANYRANGE || type == TYPE_ANYMULTIRANGE ||
+           type == TYPE_ANYELEMENT || type == TYPE_ANYARRAY || type == TYPE_ANYNONARRAY ||
+           is_anycompatible(type);
+}
+
 static bool is_polymorphic(type_oid t)
 {
-    return t == TYPE_ANY || t == TYPE_ANYENUM || t == TYPE_ANYROW || t == TYPE_ANYRANGE ||
-           t == TYPE_ANYMULTIRANGE || t == TYPE_ANYELEMENT || t == TYPE_ANYARRAY ||
-           t == TYPE_ANYNONARRAY || t == TYPE_ANYCOMPATIBLE || t == TYPE_ANYCOMPATIBLEARRAY ||
-           t == TYPE_ANYCOMPATIBLENONARRAY;
+    return t == TYPE_ANY || t == TYPE_ANYROW || type_is_polymorphic(t);
 }
 
 static char category_of(type_oid t)
@@ -64,19 +88,20 @@ struct poly {
     type_oid elem;   /* what anyelement stands for */
     type_oid compat; /* the common type of the anycompatible ones */
     type_oid range;  /* anyrange: several types may have one subtype */
+    type_oid compat_range;
 };
 
 /* The real types behind polymorphic arguments. False when the arguments contradict each other. */
-static bool poly_resolve(const struct func_def *f, const type_oid *args, int nargs,
+static bool poly_resolve(struct signature s, const type_oid *args, int nargs,
                          struct poly *out)
 {
-    type_oid elem = 0, range = 0;
+    type_oid elem = 0, range = 0, compat_range = 0;
     type_oid compat[FUNC_ARGS_MAX];
     int ncompat = 0;
     bool has_poly = false, has_compat = false, needs_scalar = false, needs_enum = false,
-         needs_row = false;
+         needs_row = false, needs_compat_scalar = false;
     for (int i = 0; i < nargs; i++) {
-        type_oid want = func_arg_type(f, i), have = args[i];
+        type_oid want = declared_type(s, i), have = args[i];
         switch (want) {
         case TYPE_ANYELEMENT:
         case TYPE_ANYNONARRAY:
@@ -121,7 +146,22 @@ static bool poly_resolve(const struct func_def *f, const type_oid *args, int nar
         case TYPE_ANYCOMPATIBLE:
         case TYPE_ANYCOMPATIBLENONARRAY:
             has_compat = true;
+            needs_compat_scalar |= want == TYPE_ANYCOMPATIBLENONARRAY;
             compat[ncompat++] = have;
+            break;
+        case TYPE_ANYCOMPATIBLERANGE:
+        case TYPE_ANYCOMPATIBLEMULTIRANGE:
+            has_compat = true;
+            if (have == TYPE_UNKNOWN) {
+                break;
+            }
+            if (have !=
+                    (want == TYPE_ANYCOMPATIBLERANGE ? range_single(have) : range_multi(have)) ||
+                (compat_range != 0 && compat_range != range_single(have))) {
+                return false;
+            }
+            compat_range = range_single(have);
+            compat[ncompat++] = range_subtype(have);
             break;
         case TYPE_ANYCOMPATIBLEARRAY:
             has_compat = true;
@@ -153,7 +193,9 @@ static bool poly_resolve(const struct func_def *f, const type_oid *args, int nar
             return false;
         }
     }
-    return true;
+    out->compat_range = compat_range;
+    return (compat_range == 0 || range_subtype(compat_range) == out->compat) &&
+           (!needs_compat_scalar || element_of(out->compat) == 0);
 }
 
 static type_oid poly_type(type_oid declared, type_oid have, const struct poly *p)
@@ -182,19 +224,22 @@ static type_oid poly_type(type_oid declared, type_oid have, const struct poly *p
         return compat;
     case TYPE_ANYCOMPATIBLEARRAY:
         return array_of(compat);
+    case TYPE_ANYCOMPATIBLERANGE:
+        return p->compat_range;
+    case TYPE_ANYCOMPATIBLEMULTIRANGE:
+        return range_multi(p->compat_range);
     default:
         return declared;
     }
 }
 
 /* All arguments that would tell what a polymorphic type stands for are untyped. */
-static bool lacks_type(const struct func_def *f, const type_oid *args, int nargs)
+static bool lacks_type(struct signature s, const type_oid *args, int nargs)
 {
     bool has_poly = false;
     for (int i = 0; i < nargs; i++) {
-        type_oid want = func_arg_type(f, i);
-        bool tells = is_polymorphic(want) && want != TYPE_ANY && want != TYPE_ANYCOMPATIBLE &&
-                     want != TYPE_ANYCOMPATIBLEARRAY && want != TYPE_ANYCOMPATIBLENONARRAY;
+        type_oid want = declared_type(s, i);
+        bool tells = is_polymorphic(want) && want != TYPE_ANY && !is_anycompatible(want);
         if (want == TYPE_ANYENUM || want == TYPE_ANYROW || (tells && args[i] != TYPE_UNKNOWN)) {
             return false;
         }
@@ -204,11 +249,11 @@ static bool lacks_type(const struct func_def *f, const type_oid *args, int nargs
 }
 
 /* Whether implicit casts get every argument there. */
-static bool is_reachable(const struct func_def *f, const type_oid *args, int nargs)
+static bool is_reachable(struct signature s, const type_oid *args, int nargs)
 {
     bool has_poly = false;
     for (int i = 0; i < nargs; i++) {
-        type_oid want = func_arg_type(f, i);
+        type_oid want = declared_type(s, i);
         if (args[i] == TYPE_UNKNOWN || want == args[i] || want == TYPE_ANY) {
             has_poly |= is_polymorphic(want);
             continue;
@@ -221,15 +266,15 @@ static bool is_reachable(const struct func_def *f, const type_oid *args, int nar
             return false;
         }
     }
-    if (!has_poly || lacks_type(f, args, nargs)) {
+    if (!has_poly || lacks_type(s, args, nargs)) {
         return true;
     }
     struct poly poly = {0};
-    if (!poly_resolve(f, args, nargs, &poly)) {
+    if (!poly_resolve(s, args, nargs, &poly)) {
         return false;
     }
     for (int i = 0; i < nargs; i++) {
-        type_oid want = poly_type(func_arg_type(f, i), args[i], &poly);
+        type_oid want = poly_type(declared_type(s, i), args[i], &poly);
         if (want == 0) {
             return false; /* an array of a type that has none */
         }
@@ -269,7 +314,7 @@ static int keep_by_category(struct candidate *c, int n, const type_oid *args, in
         }
         bool conflict = false;
         for (int k = 0; k < n; k++) {
-            type_oid t = func_arg_type(c[k].f, i);
+            type_oid t = declared_type(c[k].signature, i);
             char cat = category_of(t);
             if (category[i] == 0) {
                 category[i] = cat;
@@ -293,7 +338,7 @@ static int keep_by_category(struct candidate *c, int n, const type_oid *args, in
         bool keep = true;
         for (int i = 0; i < nargs && keep; i++) {
             if (args[i] == TYPE_UNKNOWN) {
-                type_oid t = func_arg_type(c[k].f, i);
+                type_oid t = declared_type(c[k].signature, i);
                 keep = category_of(t) == category[i] && (!has_preferred[i] || is_preferred(t));
             }
         }
@@ -330,7 +375,7 @@ static int keep_by_known_type(struct candidate *c, int n, const type_oid *args, 
     }
     int hit = -1;
     for (int k = 0; k < n; k++) {
-        if (is_reachable(c[k].f, assumed, nargs)) {
+        if (is_reachable(c[k].signature, assumed, nargs)) {
             if (hit >= 0) {
                 return n;
             }
@@ -355,7 +400,7 @@ static int select_candidate(struct candidate *c, int n, const type_oid *args, in
     for (int k = 0; k < n; k++) {
         score[k] = 0;
         for (int i = 0; i < nargs; i++) {
-            score[k] += args[i] != TYPE_UNKNOWN && args[i] == func_arg_type(c[k].f, i);
+            score[k] += args[i] != TYPE_UNKNOWN && args[i] == declared_type(c[k].signature, i);
         }
     }
     n = keep_best(c, n, score);
@@ -365,7 +410,7 @@ static int select_candidate(struct candidate *c, int n, const type_oid *args, in
     for (int k = 0; k < n; k++) {
         score[k] = 0;
         for (int i = 0; i < nargs; i++) {
-            type_oid t = func_arg_type(c[k].f, i);
+            type_oid t = declared_type(c[k].signature, i);
             if (args[i] != TYPE_UNKNOWN) {
                 score[k] +=
                     args[i] == t || (is_preferred(t) && category_of(t) == category_of(args[i]));
@@ -380,11 +425,65 @@ static int select_candidate(struct candidate *c, int n, const type_oid *args, in
     return n == 1 ? n : keep_by_known_type(c, n, args, nargs);
 }
 
+int signature_choose(const struct signature *candidates, int count, const type_oid *args, int nargs,
+                     int *out_index)
+{
+    struct candidate c[CANDIDATES_MAX];
+    int n = 0;
+    for (int k = 0; k < count; k++) {
+        if (is_reachable(candidates[k], args, nargs)) {
+            if (n == CANDIDATES_MAX) {
+                return n;
+            }
+            c[n++] = (struct candidate){.signature = candidates[k], .index = k};
+        }
+    }
+    n = n > 1 ? select_candidate(c, n, args, nargs) : n;
+    if (n == 1) {
+        *out_index = c[0].index;
+    }
+    return n;
+}
+
+struct status *signature_bind(const struct type_io *io, const struct signature *s,
+                              const type_oid *args, type_oid declared, type_oid *out)
+{
+    struct poly poly = {0};
+    if (!is_anycompatible(declared) && lacks_type(*s, args, s->nargs)) {
+        return status_sql(INVALID, "42804",
+                          "could not determine polymorphic type because input has type unknown");
+    }
+    if (!poly_resolve(*s, args, s->nargs, &poly)) {
+        return status_sql(INVALID, "42804", "arguments declared polymorphic are not all alike");
+    }
+    *out = poly_type(declared, 0, &poly);
+    type_oid element = is_anycompatible(declared) ? poly.compat : poly.elem;
+    if (*out != 0 && (element_of(*out) == 0 ||
+                      (declared != TYPE_ANYNONARRAY && declared != TYPE_ANYCOMPATIBLENONARRAY))) {
+        return NULL;
+    }
+    struct arena *a = arena_create(0);
+    struct status *st;
+    if (*out != 0) {
+        st = status_sql(INVALID, "42804", "type matched to %s is an array type: %s",
+                        type_format(a, declared, -1), type_shown(a, io, element, -1));
+    } else if (declared == TYPE_ANYARRAY || declared == TYPE_ANYCOMPATIBLEARRAY) {
+        st = status_sql(INVALID, "42704", "could not find array type for data type %s",
+                        type_shown(a, io, element, -1));
+    } else {
+        st = status_sql(INVALID, "42804",
+                        "could not determine polymorphic type %s because input has type unknown",
+                        type_format(a, declared, -1));
+    }
+    arena_destroy(a);
+    return st;
+}
+
 static void take(const struct func_def *f, const type_oid *args, int nargs,
                  const struct func_def **out, type_oid *out_args, type_oid *out_result)
 {
     struct poly poly = {0};
-    bool ok = poly_resolve(f, args, nargs, &poly);
+    bool ok = poly_resolve(signature_of(f), args, nargs, &poly);
     ASSERT(ok);
     for (int i = 0; i < nargs; i++) {
         out_args[i] = poly_type(func_arg_type(f, i), args[i], &poly);
@@ -402,7 +501,7 @@ bool func_accepts(const struct func_def *f, const type_oid *args, int nargs, typ
         return false;
     }
     struct poly poly = {0};
-    if (!poly_resolve(f, args, nargs, &poly)) {
+    if (!poly_resolve(signature_of(f), args, nargs, &poly)) {
         return false;
     }
     for (int i = 0; i < nargs; i++) {
@@ -520,7 +619,7 @@ struct status *func_resolve_in(uint32_t extensions, struct slice name, const typ
             return NULL;
         }
         if (n < CANDIDATES_MAX) {
-            c[n++].f = f;
+            c[n++] = (struct candidate){.f = f, .signature = signature_of(f)};
         }
     }
     if (star && exists) {
@@ -539,7 +638,7 @@ struct status *func_resolve_in(uint32_t extensions, struct slice name, const typ
     }
     int reachable = 0;
     for (int k = 0; k < n; k++) {
-        if (is_reachable(c[k].f, args, nargs)) {
+        if (is_reachable(c[k].signature, args, nargs)) {
             c[reachable++] = c[k];
         }
     }
@@ -547,7 +646,7 @@ struct status *func_resolve_in(uint32_t extensions, struct slice name, const typ
     if (n != 1) {
         return func_unknown(NULL, name, args, nargs, n > 1);
     }
-    if (lacks_type(c[0].f, args, nargs)) {
+    if (lacks_type(c[0].signature, args, nargs)) {
         return status_sql(INVALID, "42804",
                           "could not determine polymorphic type because input has type unknown");
     }
@@ -613,8 +712,8 @@ struct status *func_resolve_op_in(uint32_t extensions, struct slice op, type_oid
         }
         if (exact[0] == f->args[0] && (nargs == 1 || exact[1] == f->args[1])) {
             hit = f;
-        } else if (is_reachable(f, args, nargs) && n < CANDIDATES_MAX) {
-            c[n++].f = f;
+        } else if (is_reachable(signature_of(f), args, nargs) && n < CANDIDATES_MAX) {
+            c[n++] = (struct candidate){.f = f, .signature = signature_of(f)};
         }
     }
     if (hit == NULL) {

@@ -203,7 +203,9 @@ static const struct {
               {4537, "anymultirange"},
               {5077, "anycompatible"},
               {5078, "anycompatiblearray"},
-              {5079, "anycompatiblenonarray"}};
+              {5079, "anycompatiblenonarray"},
+              {5080, "anycompatiblerange"},
+              {4538, "anycompatiblemultirange"}};
 
 type_oid pseudo_type_at(size_t i)
 {

@@ -115,6 +115,7 @@ struct analyzer {
     struct cte *open_cte;                  /* the innermost WITH query being analyzed */
     struct cte *union_of;      /* its UNION at the top comes next: the one that may be recursive */
     const struct place *place; /* the innermost one */
+    struct inlining *inlining; /* the innermost function whose body is being inlined */
     int ntables;
     size_t margin;   /* bytes that must be left in the arena; 0 = its owner's care */
     /* Expressions of descriptors: columns of this table by ordinal. */

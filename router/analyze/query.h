@@ -274,6 +274,7 @@ struct query {
     int noids;
     uint32_t *oids;                           /* relations that literals of regclass name */
     uint32_t extensions, extensions_database; /* whose members it names, as bits */
+    const struct routine *procedure;          /* of a CALL; the block computes its arguments */
     int ntypes;
     const Sherd__V1__TypeDesc **types; /* users' types that it names */
 };

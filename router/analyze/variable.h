@@ -16,6 +16,8 @@ struct plan_variables {
      * are analyzed with the same hook, so it must answer only for nodes of its own parse tree. */
     struct status *(*find)(const struct plan_variables *v, struct analyzer *z, struct scope *sc,
                            const ProtobufCMessage *name, struct expr **out);
+    /* Called when the whole statement has been analyzed. It may change the result columns. Or NULL. */
+    struct status *(*analyzed)(const struct plan_variables *v, struct analyzer *z);
     enum variable_conflict conflict;
     bool is_cursor; /* the query is planned for a cursor, as by DECLARE */
 };

@@ -214,6 +214,7 @@ struct plan {
     uint64_t io_key;               /* type_io_key() of whom it was made for */
     int npath;                     /* and the search path */
     uint32_t *path;
+    struct routine_uses *routines; /* catalog/routine_uses.h */
     struct plan *inner; /* EXPLAIN */
     bool explain_analyze, explain_verbose, explain_json, explain_costs;
     uint64_t query_id;

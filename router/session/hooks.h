@@ -8,6 +8,7 @@
 #include "router/session.h"
 #include "stats/usage.h"
 
+struct routine_language;
 struct system_rows;
 
 enum watch_event {
@@ -54,6 +55,8 @@ struct session_hooks {
                              struct sink *sink);
     struct status *(*run_archive)(struct fiber *f, struct session *s, const char *text,
                                   struct sink *sink);
+
+    const struct routine_language *plpgsql; /* routine_frame.h */
 
     /* Functions and relations that a service provides. */
     struct status *(*cancel_job)(struct fiber *f, struct session *s, uint64_t job_id, bool *out);

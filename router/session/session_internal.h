@@ -221,6 +221,7 @@ struct portal {
     int nformats;
     struct exec exec;
     struct op *op;
+    struct routine_call *procedure; /* of a CALL that has begun; or NULL */
     struct txn_view *view; /* in pieces: hides the transaction's later writes; or NULL */
     uint64_t snapshot;     /* READ COMMITTED, in pieces without a view: of its statement; or 0 */
     struct batch *pending; /* rows fetched, not given */
@@ -301,7 +302,7 @@ enum notices { NOTICES_ALL, NOTICES_WARNINGS, NOTICES_NONE };
 
 struct session_values { /* settings that each statement looks at, as they are meant */
     bool is_known;      /* else they are to be read again */
-    bool auto_retry, is_past, is_replica, avoids_scans, plain_writes;
+    bool auto_retry, is_past, is_replica, avoids_scans, plain_writes, avoids_inlining;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum notices notices;          /* client_min_messages */
     struct session_modes defaults; /* of transactions */
@@ -414,6 +415,7 @@ struct session {
     int savepoint_count;
     uint64_t savepoint_serial;
     struct session_inner inner;
+    struct routine_frame *frame; /* of the innermost running routine; or NULL */
     struct replay replay;
     struct admission_ticket ticket;
 

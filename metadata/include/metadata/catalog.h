@@ -81,6 +81,19 @@ void catalog_each_type(const struct catalog *c, bool (*fn)(void *ctx, const Sher
 void catalog_each_role(const struct catalog *c, bool (*fn)(void *ctx, const Sherd__V1__RoleDesc *d),
                        void *ctx);
 
+/* Functions, procedures, aggregates, operators and casts that users have created. */
+const Sherd__V1__RoutineDesc *catalog_routine_by_id(const struct catalog *c, uint32_t id);
+/* Those of all databases, in order of id. */
+void catalog_each_routine(const struct catalog *c,
+                          bool (*fn)(void *ctx, const Sherd__V1__RoutineDesc *d), void *ctx);
+/* Those with this name in all schemas of the database, in order of id. */
+void catalog_each_routine_named(const struct catalog *c, uint32_t database_id, const char *name,
+                                bool (*fn)(void *ctx, const Sherd__V1__RoutineDesc *d), void *ctx);
+/* A hash of the routine's id and version. */
+uint64_t catalog_routine_stamp(const Sherd__V1__RoutineDesc *d);
+/* The exclusive or of that over all routines. Snapshots with the same stamp have the same routines. */
+uint64_t catalog_routines_stamp(const struct catalog *c);
+
 /* Comments: of an object by its class (the oid of the system relation that lists it) and oid; sub_id
  * is a column's number, or 0. They are not its descriptor's, so that COMMENT locks nothing. */
 void catalog_comment_key(struct buf *out, uint32_t class_id, uint32_t object_id, uint32_t sub_id);

@@ -12,12 +12,16 @@
 #include "sql/expr.h"
 #include "sql/operator.h"
 
+struct analyzer;
 struct deferred;
 struct exec;
 struct foreign_queue;
 struct plan_env;
 struct plan_variables;
 struct rights;
+struct routine;
+struct routine_call;
+struct routine_uses;
 struct schema_txn;
 struct session;
 struct system_rows;
@@ -48,6 +52,10 @@ struct env_hooks {
     const char *(*setting)(struct session *s, const char *name);
     /* Produces the rows of a system relation. */
     struct status *(*system_rows)(struct fiber *f, struct exec *x, struct system_rows *rows);
+    /* routine_run() and routine_language.inline_call of session/routine_frame.h. */
+    struct status *(*run_routine)(struct fiber *f, struct session *s, struct routine_call *call);
+    struct status *(*inline_routine)(struct analyzer *z, const struct routine *r,
+                                     struct expr *const *args, struct expr **out);
 };
 
 struct plan_env {
@@ -77,6 +85,8 @@ struct plan_env {
     struct trace *trace;       /* notes what the parts of the text mean; may be NULL */
     struct literals *literals; /* notes them; may be NULL */
     const struct plan_variables *variables; /* analyze/variable.h; may be NULL */
+    struct routine_uses *routines; /* notes the users' functions that are called; may be NULL */
+    bool avoids_inlining;          /* sherd.inline_functions is off */
     struct transition_tables *transitions;  /* of the trigger whose statement this is; or NULL */
 };
 

@@ -167,6 +167,9 @@ struct func_def {
      * itself); op_set() unpacks it. NULL for aggregates. */
     func_scalar scalar;
     const struct agg_ops *agg;
+    /* Not 0: this is no built-in function but a user's, with this oid (router/catalog/routine.h).
+     * Its `id` is 0, and its name is never that of a built-in function. */
+    uint32_t routine_id;
 };
 
 /* Functions whose rows have several columns: their names and types, the last one without a name; NULL
@@ -190,6 +193,10 @@ enum {
     TYPE_ANYCOMPATIBLE = 5077,
     TYPE_ANYCOMPATIBLEARRAY = 5078,
     TYPE_ANYCOMPATIBLENONARRAY = 5079,
+    TYPE_ANYCOMPATIBLERANGE = 5080,
+    TYPE_ANYCOMPATIBLEMULTIRANGE = 4538,
+    TYPE_TRIGGER = 2279, /* these two are results only */
+    TYPE_EVENT_TRIGGER = 3838,
 };
 
 /* Ids are PostgreSQL's pg_proc oids (and from 12000 ours). NULL: no such function. */
