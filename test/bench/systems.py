@@ -2,12 +2,14 @@
 import copy
 import os
 import re
+import shlex
 import shutil
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+from unittest import mock
 
 import psycopg2
 
@@ -31,6 +33,7 @@ def as_postgres(args, **kw):
 class Postgres:
     """A primary and two standbys; a commit waits until one standby has flushed it too: two of three copies on disk."""
     name = "PostgreSQL"
+    CACHE_MB = 512
 
     def __enter__(self):
         self.dir = tempfile.mkdtemp(prefix="pg-bench-")
@@ -39,7 +42,7 @@ class Postgres:
         primary = os.path.join(self.dir, "p0")
         as_postgres([f"{PG}/initdb", "-D", primary, "-A", "trust", "-U", "postgres", "--locale=C.UTF-8"])
         with open(os.path.join(primary, "postgresql.conf"), "a") as f:
-            f.write("shared_buffers = 512MB\nmax_wal_size = 4GB\nlisten_addresses = '127.0.0.1'\n"
+            f.write(f"shared_buffers = {self.CACHE_MB}MB\nmax_wal_size = 4GB\nlisten_addresses = '127.0.0.1'\n"
                     f"unix_socket_directories = '{self.dir}'\nmax_connections = 200\nwal_level = replica\n")
         with open(os.path.join(primary, "pg_hba.conf"), "a") as f:
             f.write("host replication all 127.0.0.1/32 trust\n")
@@ -82,13 +85,24 @@ class Postgres:
 
 
 class Sherd:
-    def __init__(self, name="sherd", binaries=None):
-        self.name, self.binaries = name, binaries
+    def __init__(self, name="sherd", binaries=None, cache_mb=None):
+        self.name, self.binaries, self.cache_mb = name, binaries, cache_mb
         self.node = None  # that clients connect to
 
     def __enter__(self):
-        self.cluster = Cluster(binaries=self.binaries).__enter__()
+        self.cluster = Cluster(binaries=self.binaries)
+        with mock.patch.dict(os.environ, {"SHERDD": self.server_with_cache()} if self.cache_mb else {}):
+            self.cluster.__enter__()
         return self
+
+    def server_with_cache(self):
+        """`sherd local` writes each node's configuration, so a script sets the size before it starts the server."""
+        path = os.path.join(self.cluster.dir, "sherdd.sh")
+        server = shlex.quote(os.path.abspath(os.path.join(self.cluster.binaries, "sherdd")))
+        with open(path, "w") as f:
+            f.write(f"#!/bin/sh\nsed -i '/^storage:/a\\  cache_mb: {self.cache_mb}' sherd.yaml && exec {server} \"$@\"\n")
+        os.chmod(path, 0o700)
+        return path
 
     def pids(self):
         return [self.cluster.pid(i) for i in (1, 2, 3)]
@@ -116,6 +130,25 @@ class Sherd:
 
     def __exit__(self, *args):
         self.cluster.__exit__(*args)
+
+
+class Running:
+    """A server on loopback that somebody else has started. Unless is_loaded, its database `bench` is made anew."""
+
+    def __init__(self, name, port, user, is_loaded):
+        self.name, self.port, self.user = name, port, user
+        if not is_loaded:
+            sh(["psql", "-X", "-d", "postgres", "-c", "DROP DATABASE IF EXISTS bench", "-c", "CREATE DATABASE bench"],
+               env={**os.environ, **self.env()})
+
+    def pids(self):
+        return []
+
+    def at(self, _):
+        return self
+
+    def env(self):
+        return {"PGHOST": "127.0.0.1", "PGPORT": self.port, "PGUSER": self.user, "PGDATABASE": "bench"}
 
 
 def cpu_ticks(roots):
