@@ -159,6 +159,23 @@ static struct status *check_absent(struct writing *wr, const Sherd__V1__KeyOp *o
     return NULL;
 }
 
+/* W11: an update that turns out to change a key must strengthen its row lock. If that has to wait,
+ * it gives up the lock that its statement has taken, so that the holder can still update the row.
+ * Returns the timestamp of the version that the statement has seen, or 0 if the lock stays. */
+static uint64_t release_before_upgrade(struct writing *wr, struct lock_hold *h, enum lock_mode mode)
+{
+    uint64_t before = wr->req->txn->statement_seq;
+    if (h == NULL || mode != LOCK_UPDATE || h->mode != LOCK_NO_KEY_UPDATE || h->is_write ||
+        !h->is_judged || h->since[LOCK_NO_KEY_UPDATE] <= before ||
+        h->since[LOCK_NO_KEY_UPDATE] <= wr->req->txn->savepoint_seq || part_has_large(wr->p) ||
+        lock_try(&wr->p->locks, &wr->w->owner, h->lock->node.key, mode) != NULL) {
+        return 0;
+    }
+    uint64_t seen = h->newest_ts;
+    lock_undo_one(&wr->p->locks, h, h->since[LOCK_NO_KEY_UPDATE] - 1);
+    return seen;
+}
+
 static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint32_t index)
 {
     struct part *p = wr->p;
@@ -167,14 +184,19 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
     if (op->kind == SHERD__V1__OP_KIND__OP_ABSENT) {
         return check_absent(wr, op, index);
     }
-    bool is_new = lock_hold_of(&p->locks, &w->owner, key) == NULL;
-    struct lock_hold *h = NULL;
+    struct lock_hold *h = lock_hold_of(&p->locks, &w->owner, key);
+    bool is_new = h == NULL;
+    uint64_t seen = release_before_upgrade(wr, h, op_mode(op));
     enum lock_wait wait =
         wr->req->nowait <= LOCK_SKIP ? (enum lock_wait)wr->req->nowait : LOCK_WAIT;
     TRY(part_lock(wr->f, p, w, wr->seq, key, op_mode(op), wait,
                   wr->req->txn != NULL ? wr->req->txn->lock_timeout_ms : 0, &h));
     if (h == NULL) {
         skip_op(wr, index);
+        return NULL;
+    }
+    if (seen != 0 && h->newest_ts != seen) {
+        conflict_op(wr, index, h);
         return NULL;
     }
     bool is_rewritten = false;

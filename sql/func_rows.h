@@ -865,6 +865,7 @@
     F(3094, "pg_advisory_xact_lock_shared", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(VOID), ARGS(T(INT4), T(INT4)), fn_none) \
     F(2026, "pg_backend_pid", NULL, SCALAR, STABLE, NS | STRICT, 0, T(INT4), ARGS(), fn_none) \
     F(2561, "pg_blocking_pids", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(INT4_ARRAY), ARGS(T(INT4)), fn_none) \
+    F(3378, "pg_isolation_test_session_is_blocked", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(BOOL), ARGS(T(INT4), T(INT4_ARRAY)), fn_none) \
     F(2274, "pg_stat_reset", NULL, SCALAR, VOLATILE, NS, 0, T(VOID), ARGS(), fn_none) \
     F(2621, "pg_reload_conf", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(BOOL), ARGS(), fn_none) \
     F(2171, "pg_cancel_backend", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(BOOL), ARGS(T(INT4)), fn_none) \

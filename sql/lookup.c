@@ -102,7 +102,7 @@ static struct status *begin_round(struct op_lookup *o)
 {
     struct arena *a = op_scratch(&o->base);
     const struct op *outer = o->base.inputs[0];
-    int left = o->outer->nrows - o->at, most = o->l.is_single ? 1 : BATCH_ROWS;
+    int left = o->outer->nrows - o->at, most = BATCH_ROWS;
     if (o->l.nsort > 0 && o->rounds < SHORT_ROUNDS) { /* a limit is likely to end it soon */
         most = BATCH_ROWS >> (SHORT_ROUNDS - o->rounds++);
     }

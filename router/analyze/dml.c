@@ -702,23 +702,6 @@ struct status *set_list(struct analyzer *z, struct scope *sc, struct dml *d,
     return NULL;
 }
 
-/* The weakest row lock under which the changed columns may change: keys that others may refer to
- * need the strong one. */
-static enum lock_mode update_lock(const struct dml *d)
-{
-    for (size_t i = 0; i < d->table->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = d->table->indexes[i];
-        for (size_t k = 0; k < ix->n_columns && ix->unique; k++) {
-            for (int s = 0; s < d->nsets; s++) {
-                if (d->sets[s].ordinal == (int)ix->columns[k]->ordinal) {
-                    return LOCK_UPDATE;
-                }
-            }
-        }
-    }
-    return LOCK_NO_KEY_UPDATE;
-}
-
 /* The parts that UPDATE and DELETE have alike. */
 struct change {
     enum plan_tag tag;
@@ -764,8 +747,10 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
     TRY(c->where != NULL ? analyze_cond(z, sc, c->where, "WHERE", &cond) : NULL);
     TRY(view_target_where(z, d->view, &cond));
     r = rel_filter(z->q, r, cond);
-    self->lock = is_update ? update_lock(d) : LOCK_UPDATE;
+    self->lock = is_update ? LOCK_NO_KEY_UPDATE : LOCK_UPDATE; /* see update_ops() for keys */
     TRY(returning(z, sc, d, c->returning, c->nreturning));
+    r = rel_new(z->q, REL_LOCK, r);
+    r->has_table_columns = !d->has_from;
     d->block = (struct block){.rel = r, .nouts = r->nvars, .outs = r->vars};
     return NULL;
 }

@@ -1,6 +1,7 @@
 /*
- * FOR UPDATE, NO KEY UPDATE, SHARE and KEY SHARE: the scans of the tables that a clause is about lock
- * what they read. A clause reaches through sub-selects and views of FROM, but not into WITH queries.
+ * FOR UPDATE, NO KEY UPDATE, SHARE and KEY SHARE: marks the tables that a clause is about. A clause
+ * reaches through sub-selects and views of FROM, but not into WITH queries. The planner decides where
+ * the rows are locked (plan/row_locks.h).
  */
 #include "select.h"
 
@@ -25,6 +26,11 @@ static struct status *lock_tree(struct analyzer *z, const struct locking *l, str
             r->lock_wait =
                 r->lock_wait == LOCK_NOWAIT || l->wait == LOCK_WAIT ? r->lock_wait : l->wait;
             z->q->has_locks = true;
+            break;
+        case REL_LIMIT: /* of a sub-select: rows that SKIP LOCKED leaves out do not count */
+            if ((r->limit != NULL || r->offset != NULL) && r->left->kind != REL_LOCK) {
+                r->left = rel_new(z->q, REL_LOCK, r->left);
+            }
             break;
         case REL_DISTINCT:
             return not_with(l, "DISTINCT clause");

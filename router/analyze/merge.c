@@ -122,7 +122,6 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
         }
         TRY(scope_add(z, sc, from->items[i], -1));
     }
-    self->lock = LOCK_UPDATE;
     self->is_only = !rv->inh;
     bool has_unmatched = false;
     for (size_t i = 0; i < s->n_merge_when_clauses; i++) {

@@ -60,6 +60,7 @@ enum rel_kind {
     REL_CTE,      /* a materialized WITH query: cte */
     REL_RECURSE,  /* left, then right again and again over the rows that came last; as REL_SETOP */
     REL_WORK,     /* those rows, in the right side of the REL_RECURSE with this number: work */
+    REL_LOCK,     /* the place to lock rows of the tables below it that have a `lock`; keys */
 };
 
 struct rel_sort {
@@ -122,6 +123,9 @@ struct rel {
     int *col_vars; /* by ordinal; -1 = dropped */
     enum lock_mode lock;
     enum lock_wait lock_wait;
+    struct row_lock *row_locks; /* LOCK: the planner's (plan/row_locks.h) */
+    bool has_table_columns;     /* LOCK: what is above it uses only plain columns of one table */
+    bool gives_all_rows;        /* SORT: rows may be dropped between it and the LIMIT above */
     bool is_only; /* ONLY: not the rows of its partitions */
     const struct system_table *system;
     struct expr *guard; /* TABLE: only rows for which it is true may be looked at; or NULL */
@@ -159,7 +163,6 @@ struct rel {
     struct cte *cte;
     int work;
     struct rel_estimate *estimate; /* the planner's; or NULL */
-    struct pnode *built;           /* the plan of it, when it was made ahead of the rest */
 };
 
 struct subplan {

@@ -332,7 +332,7 @@ static struct status *limit_expr(struct analyzer *z, struct scope *sc, const PgQ
 static struct status *with_ties(struct analyzer *z, const PgQuery__SelectStmt *s, struct rel *limit)
 {
     const struct rel *sort = limit->left;
-    while (sort->kind == REL_DISTINCT && sort->is_on) {
+    while ((sort->kind == REL_DISTINCT && sort->is_on) || sort->kind == REL_LOCK) {
         sort = sort->left;
     }
     for (size_t i = 0; i < s->n_locking_clause; i++) {
@@ -446,9 +446,43 @@ static int *project_keys(struct select_state *q)
     return vars;
 }
 
+/* With FOR UPDATE, rows are locked after the sort. The select list is computed from the rows as they
+ * are under their locks, except for sort keys that must be computed only once. */
+static struct status *locked_result_rels(struct select_state *q, int **out_vars)
+{
+    struct query *qy = q->z->q;
+    const struct rel *from = q->rel->kind == REL_FILTER ? q->rel->left : q->rel;
+    struct expr **written = ARENA_ARRAY(qy->arena, struct expr *, q->t.n + 1);
+    for (int i = 0; i < q->t.n; i++) {
+        written[i] = q->t.exprs[i];
+    }
+    sort_rel(q, project_keys(q));
+    q->rel = rel_new(qy, REL_LOCK, q->rel);
+    q->rel->has_table_columns = from->kind == REL_TABLE;
+    bool has_effects = false;
+    for (int i = 0; i < q->t.n; i++) {
+        if (!expr_has_effects(qy, written[i])) {
+            q->t.exprs[i] = written[i];
+        } else if (!is_key(q, i)) {
+            has_effects = true;
+        }
+    }
+    /* Rows that OFFSET passes over have their effects. */
+    bool cuts_first = !has_effects || q->s->limit_offset == NULL ||
+                      q->s->limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES;
+    if (cuts_first) {
+        TRY(limit_rel(q->z, q->sc, q->s, &q->rel));
+    }
+    *out_vars = project(q);
+    return cuts_first ? NULL : limit_rel(q->z, q->sc, q->s, &q->rel);
+}
+
 /* The select list, DISTINCT, ORDER BY and LIMIT. */
 static struct status *result_rels(struct select_state *q, int **out_vars)
 {
+    if (q->s->n_locking_clause > 0) {
+        return locked_result_rels(q, out_vars);
+    }
     struct late l = find_late(q);
     bool is_late = l.has_effects || l.has_selects || l.has_sets;
     /* Rows that OFFSET passes over have their effects. */
@@ -576,7 +610,7 @@ static struct expr **defining_expr(struct rel *r, int var)
             }
         }
         if (r->kind != REL_PROJECT && r->kind != REL_SORT && r->kind != REL_DISTINCT &&
-            r->kind != REL_LIMIT) {
+            r->kind != REL_LIMIT && r->kind != REL_LOCK) {
             return NULL;
         }
     }

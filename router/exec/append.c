@@ -196,11 +196,7 @@ static struct status *prune(struct pruner *p, struct arena *a, const struct appe
     p->eval = p->r->eval;
     p->eval.arena = a;
     *out = ARENA_ARRAY(a, bool, x->tree->nleaves + 1);
-    if (x->leaf_column < 0 || p->outer == NULL) {
-        return mark_leaves(p, x, &x->tree->root, *out);
-    }
-    (*out)[partition_leaf(x->tree, (uint32_t)p->outer->cols[x->leaf_column][0].i)->number] = true;
-    return NULL;
+    return mark_leaves(p, x, &x->tree->root, *out);
 }
 
 struct status *append_foresee(struct run *r, struct arena *a, const struct append *x, bool **out)

@@ -82,7 +82,7 @@ static struct status *arbiter_key(struct writer *w, const struct index_write *ix
 static void choose_lock(const struct run *r, enum conflict_action action, struct fragment *fr)
 {
     if (action == CONFLICT_UPDATE) {
-        fr->lock = LOCK_UPDATE;
+        fr->lock = LOCK_NO_KEY_UPDATE; /* the write takes the stronger lock if a key changes */
     } else if (version_has(meta_version(router_meta(r->x->env.router)), FEATURE_COMMAND_NUMBERS)) {
         fr->lock = LOCK_KEY_SHARE;
         fr->lock_wait = LOCK_WAIT_WRITERS;

@@ -6,13 +6,19 @@
 
 #include "analyze/analyze.h"
 #include "base/check.h"
+#include "base/scoped.h"
 #include "exclusion.h"
 #include "catalog/partition.h"
 #include "sql/codec.h"
 
-enum { JUDGED_AT_ONCE = 512, COLUMNS_MAX = 32 };
+enum {
+    JUDGED_AT_ONCE = 512,
+    COLUMNS_MAX = 32,
+    LOCKED_KEYS_MAX = 4096, /* a transaction with more checks locks no further keys */
+};
 
-enum check_kind { CHECK_REFERENCE = 1, CHECK_REFERRED, CHECK_UNIQUE };
+/* CHECK_REMOVED checks nothing: it locks a deferrable key that a row has given up. */
+enum check_kind { CHECK_REFERENCE = 1, CHECK_REFERRED, CHECK_UNIQUE, CHECK_REMOVED };
 
 struct deferred_check {
     enum check_kind kind;
@@ -178,8 +184,8 @@ static size_t key_ordinals(const Sherd__V1__IndexDesc *ix, uint32_t *out)
     return ix->n_columns;
 }
 
-struct status *deferred_unique(struct writer *w, const Sherd__V1__IndexDesc *ix,
-                               const struct datum *row)
+static struct status *add_key(struct writer *w, enum check_kind kind,
+                              const Sherd__V1__IndexDesc *ix, const struct datum *row)
 {
     uint32_t ordinals[COLUMNS_MAX];
     size_t n = ix->n_columns <= COLUMNS_MAX ? key_ordinals(ix, ordinals) : 0;
@@ -191,12 +197,31 @@ struct status *deferred_unique(struct writer *w, const Sherd__V1__IndexDesc *ix,
     if (w->r->x->deferred == NULL) {
         return status_new(INTERNAL, "nobody would judge the constraint \"%s\"", ix->name);
     }
-    struct deferred_check check = {.kind = CHECK_UNIQUE,
-                                   .deferral = ix->deferral,
+    struct deferred_check check = {.kind = kind,
+                                   .deferral = kind == CHECK_UNIQUE
+                                                   ? ix->deferral
+                                                   : SHERD__V1__DEFERRAL__DEFERRAL_NEVER,
                                    .owner = w->t->table->id,
                                    .written = w->t->table->id,
                                    .constraint = ix->oid};
     return add(w->r->x->deferred, check, w->t->table, n, ordinals, row);
+}
+
+struct status *deferred_unique(struct writer *w, const Sherd__V1__IndexDesc *ix,
+                               const struct datum *row)
+{
+    return add_key(w, CHECK_UNIQUE, ix, row);
+}
+
+struct status *deferred_removed(struct writer *w, const Sherd__V1__IndexDesc *ix,
+                                const struct datum *row)
+{
+    const struct exec *x = w->r->x;
+    if (ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER || index_is_exclusion(ix) ||
+        x->is_last || x->deferred == NULL || x->deferred->n >= LOCKED_KEYS_MAX) {
+        return NULL;
+    }
+    return add_key(w, CHECK_REMOVED, ix, row);
 }
 
 /* ---- judging ---- */
@@ -263,12 +288,43 @@ static struct status *count_keys(struct judge *j, struct arena *a, const struct 
     return NULL;
 }
 
+/* The entries of a deferrable key differ by their rows' primary keys, so their locks do not make two
+ * writers of one value meet. The value itself is therefore locked too: without waiting when it is
+ * written, and with waiting when it is checked. The check of the second writer then sees how the
+ * first has ended. Correctness does not depend on this lock, because the check is validated. */
+static struct status *lock_values(struct judge *j, struct arena *a, struct deferred_check *const *c,
+                                  int n, bool waits)
+{
+    const Sherd__V1__TableDesc *t = j->child.table;
+    if (j->r.x->deferred->n > LOCKED_KEYS_MAX) {
+        return NULL;
+    }
+    struct span_list values = {.a = a};
+    for (int i = 0; i < n; i++) {
+        SCOPED_BUF(key);
+        TRY(index_prefix_key(t, j->index, (int)j->index->n_columns, c[i]->values, &key));
+        span_add(&values,
+                 (struct key_span){.start = arena_copy(a, buf_slice(&key)), .is_point = true});
+    }
+    spans_sort(&values);
+    struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, values.n);
+    for (int i = 0; i < values.n; i++) {
+        ops[i] = (struct txn_write){.kind = SHERD__V1__OP_KIND__OP_LOCK,
+                                    .key = values.spans[i].start,
+                                    .lock = LOCK_UPDATE,
+                                    .skips_locked = !waits};
+    }
+    struct txn_write_result result;
+    return txn_write(j->r.f, j->r.x->txn, a, ops, values.n, t->id, t->version, false, &result);
+}
+
 /* Reads the rows that have the keys: no two may have the same. */
 static struct status *judge_unique(struct judge *j, struct arena *a,
                                    struct deferred_check *const *c, int n)
 {
     const Sherd__V1__TableDesc *t = j->child.table;
     const Sherd__V1__IndexDesc *ix = j->index;
+    TRY(lock_values(j, a, c, n, true));
     struct fragment fr = {.table_id = t->id,
                           .index_id = ix->index_id,
                           .schema_version = t->version,
@@ -322,13 +378,14 @@ static bool find_constraint(struct judge *j, const struct deferred_check *c)
     const struct catalog *cat = j->r.x->env.catalog;
     const Sherd__V1__TableDesc *t = catalog_table_by_id(cat, c->owner);
     j->child = j->parent = (struct table_write){.table = t};
-    for (size_t i = 0; t != NULL && c->kind == CHECK_UNIQUE && i < t->n_indexes; i++) {
+    bool is_key = c->kind == CHECK_UNIQUE || c->kind == CHECK_REMOVED;
+    for (size_t i = 0; t != NULL && is_key && i < t->n_indexes; i++) {
         if (t->indexes[i]->oid == c->constraint) {
             j->index = t->indexes[i];
             return true;
         }
     }
-    for (size_t i = 0; t != NULL && c->kind != CHECK_UNIQUE && i < t->n_constraints; i++) {
+    for (size_t i = 0; t != NULL && !is_key && i < t->n_constraints; i++) {
         const Sherd__V1__ConstraintDesc *k = t->constraints[i];
         if (k->oid == c->constraint) {
             const Sherd__V1__TableDesc *p = catalog_table_by_id(cat, k->ref_table_id);
@@ -345,8 +402,9 @@ static bool find_constraint(struct judge *j, const struct deferred_check *c)
 static struct status *judge_some(struct judge *j, struct deferred_check *const *c, int n)
 {
     struct arena *a = arena_create(0);
-    struct status *st =
-        c[0]->kind == CHECK_UNIQUE ? judge_unique(j, a, c, n) : judge_foreign(j, a, c, n);
+    struct status *st = c[0]->kind == CHECK_UNIQUE    ? judge_unique(j, a, c, n)
+                        : c[0]->kind == CHECK_REMOVED ? lock_values(j, a, c, n, false)
+                                                      : judge_foreign(j, a, c, n);
     arena_destroy(a);
     return st;
 }
@@ -380,7 +438,7 @@ static struct status *judge_constraint(struct judge *j, struct deferred *q, int 
     if (is_there && f->kind == CHECK_UNIQUE && index_is_exclusion(j->index)) {
         return judge_exclusion(j, q, first);
     }
-    if (is_there && f->kind != CHECK_UNIQUE && table_is_partitioned(j->fk.parent)) {
+    if (is_there && f->kind < CHECK_UNIQUE && table_is_partitioned(j->fk.parent)) {
         TRY(partition_tree_make(j->r.f, &j->r.x->env, j->r.arena, j->fk.parent,
                                 &j->fk.parent_tree));
     }
@@ -408,6 +466,36 @@ static struct judge *judge_new(struct fiber *f, struct exec *x)
     j->r = (struct run){.x = x, .f = f, .arena = x->arena};
     j->r.eval = (struct eval_ctx){.arena = x->arena, .io = x->env.io};
     return j;
+}
+
+/* Locks the values of deferrable keys that the statement has written and that are checked later. */
+static struct status *lock_unchecked(struct fiber *f, struct exec *x, int from)
+{
+    struct deferred *q = x->deferred;
+    if (x->is_last || q->n > LOCKED_KEYS_MAX) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    struct deferred_check **some = ARENA_ARRAY(a, struct deferred_check *, q->n - from + 1);
+    bool *is_taken = ARENA_ARRAY(a, bool, q->n - from + 1);
+    for (int i = from; i < q->n; i++) {
+        const struct deferred_check *first = &q->checks[i];
+        if (first->is_done || first->kind != CHECK_UNIQUE || is_taken[i - from]) {
+            continue;
+        }
+        int n = 0;
+        for (int k = i; k < q->n; k++) {
+            if (q->checks[k].constraint == first->constraint && q->checks[k].kind == CHECK_UNIQUE) {
+                some[n++] = &q->checks[k];
+                is_taken[k - from] = true;
+            }
+        }
+        struct judge *j = judge_new(f, x);
+        if (find_constraint(j, first) && !index_is_exclusion(j->index)) {
+            TRY(lock_values(j, a, some, n, false));
+        }
+    }
+    return NULL;
 }
 
 struct status *deferred_settle_keys(struct fiber *f, struct exec *x, uint32_t table_id)
@@ -447,6 +535,9 @@ struct status *deferred_judge(struct fiber *f, struct exec *x, enum deferred_whe
             j = judge_new(f, x);
         }
         TRY(judge_constraint(j, q, i));
+    }
+    if (when == JUDGE_STATEMENT) {
+        TRY(lock_unchecked(f, x, from));
     }
     q->statement_from = q->n;
     return NULL;

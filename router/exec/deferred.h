@@ -78,5 +78,9 @@ struct status *deferred_referred(struct writer *w, const struct foreign_key *fk,
 /* A row has come into a deferrable unique index. */
 struct status *deferred_unique(struct writer *w, const Sherd__V1__IndexDesc *ix,
                                const struct datum *row) STATUS_MUST_CHECK;
+/* The row gives up its key in the index. If that is a deferrable one, the check of another
+ * transaction that takes the key waits for this one. */
+struct status *deferred_removed(struct writer *w, const Sherd__V1__IndexDesc *ix,
+                                const struct datum *row) STATUS_MUST_CHECK;
 
 #endif

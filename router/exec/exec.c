@@ -14,6 +14,7 @@
 #include "base/turn.h"
 #include "join.h"
 #include "plan/append.h"
+#include "row_locks.h"
 #include "sql/datetime.h"
 #include "sql/row_list.h"
 
@@ -340,6 +341,8 @@ static struct status *open_over(struct run *r, struct arena *a, const struct pno
     case P_LOOKUP:
         *out = op_lookup(r, a, n, in);
         return NULL;
+    case P_LOCK:
+        return row_locks_open(r, a, n, in, out);
     case P_APPLY:
         *out = op_apply(r, a, n, in);
         return NULL;

@@ -11,6 +11,7 @@
 #include "analyze/analyze.h"
 #include "catalog/system.h"
 #include "plan/append.h"
+#include "plan/row_locks.h"
 #include "plan/search.h"
 #include "router/router.h"
 
@@ -208,10 +209,11 @@ static const char **scan_conditions(struct explain *x, const struct scan *s,
     return cols;
 }
 
+static const char *const locks[] = {"", "KEY SHARE", "SHARE", "NO KEY UPDATE", "UPDATE"};
+
 static void scan_details(struct explain *x, const struct pnode *n, const struct pnode *outer,
                          int depth)
 {
-    static const char *const locks[] = {"", "KEY SHARE", "SHARE", "NO KEY UPDATE", "UPDATE"};
     const struct scan *s = n->scan;
     const struct fragment *fr = &s->fragment;
     const char **cols = s->joined != NULL ? names_of(x, s->joined->ncols, s->joined->vars)
@@ -311,8 +313,9 @@ static const char *title(struct explain *x, const struct pnode *n)
         return arena_printf(x->a, "%s Join (%s)", n->nkeys > 0 ? "Hash" : "Nested Loop",
                             join_name(n->join));
     case P_LOOKUP:
-        return n->is_single ? "Lock Rows"
-                            : arena_printf(x->a, "Lookup Join (%s)", join_name(n->join));
+        return arena_printf(x->a, "Lookup Join (%s)", join_name(n->join));
+    case P_LOCK:
+        return "Lock Rows";
     case P_APPLY:
         return arena_printf(x->a, "Lateral Join (%s)", join_name(n->join));
     case P_AGG:
@@ -362,6 +365,9 @@ static void details(struct explain *x, const struct pnode *n, const struct pnode
             details(x, n->scan->joined, NULL, depth);
         }
         scan_details(x, n, outer, depth);
+    }
+    for (const struct row_lock *l = n->row_locks; l != NULL; l = l->next) {
+        line(x, depth, "Lock: FOR %s OF %s", locks[l->mode], l->rel->alias);
     }
     if (n->keeps_left) {
         line(x, depth, "Hashed Side: first");

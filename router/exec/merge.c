@@ -4,6 +4,7 @@
  */
 #include "changed.h"
 #include "pipeline.h"
+#include "row_locks.h"
 
 #include "catalog/inherit.h"
 #include "catalog/partition.h"
@@ -68,6 +69,8 @@ static struct status *act(struct merge *m, const struct merge_action *a, const s
     }
     struct batch *rows = part_of(m->r->arena, in, n, sel);
     TRY(note_changed(m, rows));
+    TRY(row_locks_for_merge(m->r, m->pw, a->tag == PLAN_DELETE ? LOCK_UPDATE : LOCK_NO_KEY_UPDATE,
+                            rows));
     return change_rows(m->pipeline, a->tag, rows, a->nsets, a->sets);
 }
 

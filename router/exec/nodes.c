@@ -313,7 +313,6 @@ struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, stru
     struct lookup l = {.terms = {n->join, n->nkeys, n->left_keys, n->right_keys, n->filter},
                        .ncols = n->ncols,
                        .types = n->types,
-                       .is_single = n->is_single,
                        .nsort = n->nsort,
                        .sort = n->sort,
                        .open = open_inner,

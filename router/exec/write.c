@@ -396,6 +396,7 @@ static struct status *delete_ops(struct writer *w, struct datum *old, bool is_mo
         if (!wanted) {
             continue;
         }
+        TRY(deferred_removed(w, t->indexes[i].desc, old));
         struct slice key = writer_key(w, t->indexes[i].desc, old, &st);
         TRY(st);
         struct write_op *op =
@@ -408,10 +409,24 @@ static struct status *delete_ops(struct writer *w, struct datum *old, bool is_mo
     return NULL;
 }
 
-static struct status *update_entry(struct writer *w, const struct index_write *ix,
-                                   struct datum *old, struct datum *new_row, struct slice pk,
-                                   bool pk_moves)
+/* Whether the index is a key for row locks: as in PostgreSQL, a unique one on plain columns. */
+static bool is_row_key(const struct writer *w, const struct index_write *ix)
 {
+    bool is_deferrable = ix->desc->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
+    bool is_key =
+        (ix->desc->unique || is_deferrable) && !index_is_exclusion(ix->desc) && ix->where == NULL;
+    for (size_t i = 0; is_key && i < ix->desc->n_columns; i++) {
+        is_key = !index_has_expr(w->t->table, ix->desc->columns[i]->ordinal);
+    }
+    return is_key;
+}
+
+/* row_op writes the row. It gets the strongest lock if a key changes that others may refer to. */
+static struct status *update_entry(struct writer *w, const struct index_write *ix,
+                                   struct datum *old, struct datum *new_row,
+                                   struct txn_write *row_op, bool pk_moves)
+{
+    struct slice pk = row_op->key;
     if (ix->desc->inverted) {
         return write_terms(w, ix, old, new_row);
     }
@@ -431,7 +446,11 @@ static struct status *update_entry(struct writer *w, const struct index_write *i
         }
         return NULL;
     }
+    if (is_row_key(w, ix)) {
+        row_op->lock = LOCK_UPDATE;
+    }
     if (was) {
+        TRY(deferred_removed(w, ix->desc, old));
         writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, old_key, slice_make(NULL, 0))
             ->op.lock = LOCK_UPDATE;
     }
@@ -466,12 +485,12 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
     } else {
         op = writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_PUT, pk, value);
         op->index = &t->indexes[0];
-        op->op.lock = t->lock != LOCK_NONE ? t->lock : LOCK_UPDATE;
+        op->op.lock = LOCK_NO_KEY_UPDATE;
     }
     for (int i = 1; i < t->nindexes; i++) {
         if (moves || t->indexes[i].is_key_changed ||
             t->indexes[i].desc->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC) {
-            TRY(update_entry(w, &t->indexes[i], old, new_row, pk, moves));
+            TRY(update_entry(w, &t->indexes[i], old, new_row, &op->op, moves));
         }
     }
     usage_write(w->r->x->env.router, t->table, PLAN_UPDATE, 1);

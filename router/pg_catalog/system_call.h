@@ -48,6 +48,7 @@ struct status *call_start_time(struct call *q);
 struct status *call_last_value(struct call *q);
 /* system_waits.c */
 struct status *call_blocking_pids(struct call *q);
+struct status *call_session_is_blocked(struct call *q);
 /* system_usage.c */
 struct status *call_reset_usage(struct call *q);
 

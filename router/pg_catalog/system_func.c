@@ -716,6 +716,7 @@ static const struct {
     {"pg_indexes_size", fn_zero},
     {"pg_is_in_recovery", fn_false},
     {"pg_is_wal_replay_paused", fn_false},
+    {"pg_isolation_test_session_is_blocked", call_session_is_blocked},
     {"pg_jit_available", fn_false},
     {"pg_last_wal_receive_lsn", fn_null},
     {"pg_last_wal_replay_lsn", fn_null},

@@ -218,6 +218,26 @@ struct status *call_blocking_pids(struct call *q)
     return st;
 }
 
+/* Whether the session waits for one of the sessions in the array. */
+struct status *call_session_is_blocked(struct call *q)
+{
+    TRY(call_blocking_pids(q));
+    int nholders = 0, nwanted = 0;
+    const struct datum *holders = array_elements(q->a, q->out, &nholders);
+    const struct datum *wanted = array_elements(q->a, &q->args[1], &nwanted);
+    bool is_blocked = false;
+    for (int i = 0; i < nwanted; i++) {
+        if (wanted[i].is_null) {
+            return status_sql(INVALID, "22004", "array must not contain nulls");
+        }
+        for (int k = 0; k < nholders; k++) {
+            is_blocked |= holders[k].i == wanted[i].i;
+        }
+    }
+    *q->out = datum_bool(is_blocked);
+    return NULL;
+}
+
 /* ---- pg_locks ---- */
 
 /* On a table, or else on a transaction. */

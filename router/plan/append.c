@@ -152,7 +152,6 @@ static struct status *append_new(struct planner *p, const struct rel *table, str
     TRY(partition_tree_make(p->f, p->env, p->a, t, &x->tree));
     x->inputs = ARENA_ARRAY(p->a, struct append_input, x->tree->nleaves + 1);
     x->prunes = ARENA_ARRAY(p->a, struct prune *, x->tree->nlevels);
-    x->leaf_column = -1;
     n->rows = 1;
     n->vars = ARENA_ARRAY(p->a, int, table->nvars + 1);
     n->types = ARENA_ARRAY(p->a, type_oid, table->nvars + 1);
@@ -334,22 +333,6 @@ struct status *append_lookup(struct planner *p, const struct rel *outer,
                  own + nconds, all, n->append);
     *out = n;
     return p->st;
-}
-
-struct status *append_lock(struct planner *p, const struct pnode *outer, struct rel *table,
-                           int nconds, struct expr **conds, struct pnode **out)
-{
-    TRY(append_new(p, table, out));
-    struct append *x = (*out)->append;
-    x->leaf_column = layout_find(outer->ncols, outer->vars, table->col_vars[x->tree->tableoid]);
-    for (int i = 0; i < x->tree->nleaves; i++) {
-        struct leaf l;
-        struct pnode *node;
-        TRY(leaf_begin(p, table, x->tree, i, nconds, conds, &l));
-        TRY(physical_lock(p, outer, l.rel, nconds, l.conds, &node));
-        leaf_end(&l, *out, i, node);
-    }
-    return NULL;
 }
 
 /* ---- what is pushed into the leaves ---- */

@@ -37,17 +37,14 @@ struct append {
     struct append_input *inputs; /* by leaf */
     struct prune **prunes;       /* by level; NULL: all of its partitions */
     bool is_reverse;
-    int leaf_column; /* of the outer row, which names the one leaf to look into; -1: none */
 };
 
-/* As physical_scan(), physical_lookup(), physical_lock(), push_topn() and push_aggregate(). */
+/* As physical_scan(), physical_lookup(), push_topn() and push_aggregate(). */
 struct status *append_scan(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                            struct order_wish *wish, struct pnode **out) STATUS_MUST_CHECK;
 struct status *append_lookup(struct planner *p, const struct rel *outer,
                              const struct pnode *outer_node, struct rel *inner, int nconds,
                              struct expr **conds, struct pnode **out) STATUS_MUST_CHECK;
-struct status *append_lock(struct planner *p, const struct pnode *outer, struct rel *table,
-                           int nconds, struct expr **conds, struct pnode **out) STATUS_MUST_CHECK;
 void append_topn(struct planner *p, const struct pnode *sort, const struct append *x);
 struct pnode *append_aggregate(struct planner *p, struct rel *agg, const struct pnode *in);
 

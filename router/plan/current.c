@@ -39,6 +39,7 @@ static void find_keys(struct planner *p, struct rel *r, struct cursor_key **io)
     case REL_FILTER:
     case REL_SORT:
     case REL_LIMIT:
+    case REL_LOCK:
     case REL_PROJECT:
         find_keys(p, r->left, io);
         pass_on(p, r);

@@ -200,7 +200,8 @@ static struct expr *join_instead(void *ctx, const struct expr *e)
 static bool may_join(const struct rel *r)
 {
     return r == NULL || r->kind == REL_AGG ||
-           (r->kind != REL_SORT && r->kind != REL_CTE && r->lock == LOCK_NONE && r->guard == NULL &&
+           (r->kind != REL_SORT && r->kind != REL_CTE && r->kind != REL_LOCK &&
+            r->lock == LOCK_NONE && r->guard == NULL &&
             may_join(r->left) && may_join(r->right));
 }
 

@@ -235,6 +235,7 @@ static double own_rows(struct planner *p, struct rel *r, double left, double rig
     case REL_TABLE:
     case REL_PROJECT:
     case REL_SORT:
+    case REL_LOCK:
     case REL_WINDOW:
         break;
     }

@@ -450,7 +450,7 @@ static struct order_wish taken_below(const struct rel *r, struct order_wish firs
     } else if (r->kind == REL_SORT && first.n == 0) {
         below = (struct order_wish){.n = r->nsorts, .sorts = r->sorts, .limit = first.limit};
     }
-    return r->kind == REL_PROJECT ? first : below;
+    return r->kind == REL_PROJECT || r->kind == REL_LOCK ? first : below;
 }
 
 static struct rel *order(struct planner *p, struct rel *r, struct order_wish first)

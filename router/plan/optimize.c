@@ -12,6 +12,7 @@
  */
 #include "large_query.h"
 #include "rewrite.h"
+#include "row_locks.h"
 
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
@@ -635,6 +636,16 @@ static struct rel *inline_cte(struct planner *p, struct rel *r)
     return pr;
 }
 
+/* Rows that fail a term are not to be locked. */
+static struct rel *push_lock(struct planner *p, struct rel *r, const struct cond_list *conds)
+{
+    struct cond_list below = {0}, above = {0};
+    for (int i = 0; i < conds->n; i++) {
+        cond_add(p, expr_is_volatile(conds->e[i]) ? &above : &below, conds->e[i]);
+    }
+    return with_filter(p, row_locks_push(p, r, below.n, below.e), &above);
+}
+
 /* A table with policies. Its guard comes first; other terms see only rows that pass it. */
 static struct rel *push_guarded(struct planner *p, struct rel *r, const struct cond_list *conds)
 {
@@ -681,6 +692,8 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
         return push_through(p, r, &l, r->left);
     case REL_LIMIT:
         return push_through(p, r, &l, r->is_barrier ? r : NULL);
+    case REL_LOCK:
+        return push_lock(p, r, &l);
     case REL_RECURSE: /* each step needs all that came before */
         r->left = rel_push(p, r->left, 0, NULL);
         r->right = push_repeated(p, r->right, 0, NULL);

@@ -8,6 +8,7 @@
 #include "analyze/collate.h"
 #include "estimate.h"
 #include "large_query.h"
+#include "row_locks.h"
 #include "system_keys.h"
 
 #include "analyze/analyze.h"
@@ -431,12 +432,6 @@ static struct status *apply_join(struct planner *p, struct rel *r, struct pnode 
     return p->st;
 }
 
-static bool is_locked(const struct rel *r)
-{
-    const struct rel *t = r->kind == REL_FILTER ? r->left : r;
-    return t->kind == REL_TABLE && t->lock != LOCK_NONE;
-}
-
 static struct status *lookup_join(struct planner *p, struct rel *r, struct pnode *left,
                                   struct pnode **out)
 {
@@ -740,66 +735,6 @@ static struct status *sort_node(struct planner *p, struct rel *r, struct pnode *
     return NULL;
 }
 
-/* The table below plain projections that is locked, if all that is sorted by are its columns. */
-static struct rel *locked_base(const struct rel *sort)
-{
-    struct rel *base = sort->left;
-    while (base->kind == REL_PROJECT) {
-        base = base->left;
-    }
-    for (int i = 0; is_locked(base) && i < sort->nsorts; i++) {
-        if (!rel_has_var(base, sort->sorts[i].var)) {
-            return NULL;
-        }
-    }
-    return is_locked(base) ? base : NULL;
-}
-
-/* LIMIT over a sort of rows to be locked: only rows that are returned may be locked, so they are
- * read and sorted without a lock, then locked and tested again one by one, until there are enough.
- * Sets base->built; leaves it NULL where that cannot be done. */
-static struct status *lock_in_order(struct planner *p, struct rel *r, struct rel *base)
-{
-    struct rel *t = base->kind == REL_FILTER ? base->left : base;
-    int nconds = base->kind == REL_FILTER ? base->nconds : 0;
-    const Sherd__V1__IndexDesc *primary = t->table->indexes[0];
-    for (size_t i = 0; i < primary->n_columns; i++) {
-        need_var(p, t->col_vars[primary->columns[i]->ordinal]);
-    }
-    for (int i = 0; t->table->partition_key != NULL && i < t->nvars; i++) {
-        need_var(p, t->vars[i]); /* each leaf may have another key */
-    }
-    enum lock_mode lock = t->lock;
-    struct pnode *outer, *inner;
-    t->lock = LOCK_NONE;
-    struct status *st = physical_scan(p, t, nconds, base->conds, NULL, &outer);
-    t->lock = lock;
-    TRY(st);
-    TRY(sort_node(p, r, outer, NULL, NULL, &outer));
-    TRY(physical_lock(p, outer, t, nconds, base->conds, &inner));
-    if (inner == NULL) {
-        return p->st;
-    }
-    struct pnode *j = pnode_new(p, P_LOOKUP, NULL);
-    j->left = outer;
-    j->right = inner;
-    j->join = JOIN_INNER;
-    j->is_single = true;
-    join_layout(p, j);
-    struct pnode *locked = pnode_new(p, P_PROJECT, j); /* the rows as they are under the lock */
-    locked->is_permutation = true;
-    locked->ncols = locked->nexprs = inner->ncols;
-    locked->types = inner->types;
-    locked->vars = inner->vars;
-    locked->exprs = ARENA_ARRAY(p->a, struct expr *, inner->ncols + 1);
-    for (int i = 0; i < inner->ncols; i++) {
-        locked->exprs[i] =
-            expr_column(p->a, inner->types[i], p->q->vars[inner->vars[i]].typmod, outer->ncols + i);
-    }
-    base->built = locked;
-    return p->st;
-}
-
 static struct status *build_sort(struct planner *p, struct rel *r, struct expr *limit,
                                  struct expr *offset, struct pnode **out)
 {
@@ -815,14 +750,14 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
         *out = in;
         return NULL;
     }
-    struct rel *base = limit != NULL ? locked_base(r) : NULL;
-    if (base != NULL) {
-        TRY(lock_in_order(p, r, base));
-        if (base->built != NULL) {
-            return build(p, r->left, NULL, out);
-        }
-    }
-    return sort_node(p, r, in, limit, offset, out);
+    return sort_node(p, r, in, r->gives_all_rows ? NULL : limit, offset, out);
+}
+
+struct status *physical_sort(struct planner *p, struct rel *r, struct expr *limit,
+                             struct expr *offset, struct pnode **out)
+{
+    TRY(check_comparable(p, r));
+    return build_sort(p, r, limit, offset, out);
 }
 
 /* The rows after the last one count, too: the input is not cut. */
@@ -830,7 +765,8 @@ static struct status *limit_ties(struct planner *p, struct rel *r, struct expr *
                                  struct expr *offset, struct pnode **out)
 {
     struct pnode *in;
-    TRY(build(p, r->left, NULL, &in));
+    TRY(r->left->kind == REL_LOCK ? row_locks_build(p, r->left, limit, offset, &in)
+                                  : build(p, r->left, NULL, &in));
     struct pnode *n = pnode_new(p, P_LIMIT, in);
     n->limit = limit;
     n->offset = offset;
@@ -850,8 +786,9 @@ static struct status *build_limit(struct planner *p, struct rel *r, struct pnode
         return limit_ties(p, r, limit, offset, out);
     }
     if (r->left->kind == REL_SORT) {
-        TRY(check_comparable(p, r->left));
-        TRY(build_sort(p, r->left, limit, offset, &in));
+        TRY(physical_sort(p, r->left, limit, offset, &in));
+    } else if (r->left->kind == REL_LOCK) {
+        TRY(row_locks_build(p, r->left, limit, offset, &in));
     } else {
         TRY(build(p, r->left, NULL, &in));
     }
@@ -1056,10 +993,6 @@ static struct status *build_node(struct planner *p, struct rel *r, struct order_
 {
     TRY(check_comparable(p, r));
     struct pnode *in;
-    if (r->built != NULL) {
-        *out = r->built;
-        return NULL;
-    }
     switch (r->kind) {
     case REL_ONE:
         *out = pnode_new(p, P_ONE, NULL);
@@ -1113,6 +1046,8 @@ static struct status *build_node(struct planner *p, struct rel *r, struct order_
         return build_work(p, r, out);
     case REL_CTE:
         return build_cte(p, r, out);
+    case REL_LOCK:
+        return row_locks_build(p, r, NULL, NULL, out);
     }
     return status_new(INTERNAL, "unknown kind of relation %d", (int)r->kind);
 }
@@ -1123,6 +1058,11 @@ static struct status *build(struct planner *p, struct rel *r, struct order_wish 
     TRY(planner_step(p));
     TRY(build_node(p, r, wish, out));
     return planner_step(p);
+}
+
+struct status *physical_node(struct planner *p, struct rel *r, struct pnode **out)
+{
+    return build(p, r, NULL, out);
 }
 
 struct status *physical(struct planner *p, struct rel *r, struct pnode **out)

@@ -209,45 +209,6 @@ struct status *physical_lookup(struct planner *p, const struct rel *outer,
     return p->st;
 }
 
-struct status *physical_lock(struct planner *p, const struct pnode *outer, struct rel *table,
-                             int nconds, struct expr **conds, struct pnode **out)
-{
-    *out = NULL;
-    for (int i = 0; i < nconds; i++) {
-        if (!is_pushable(p, conds[i])) {
-            return NULL;
-        }
-    }
-    if (table_is_partitioned(table->table)) {
-        return append_lock(p, outer, table, nconds, conds, out);
-    }
-    struct scan *s = ARENA_NEW(p->a, struct scan);
-    s->table = table->table;
-    s->alias = table->alias;
-    s->index = table->table->indexes[0];
-    s->is_point = true;
-    s->rows = 1;
-    s->nkeys = (int)s->index->n_columns;
-    s->keys = ARENA_ARRAY(p->a, struct span_key, s->nkeys);
-    for (int i = 0; i < s->nkeys; i++) {
-        int var = table->col_vars[s->index->columns[i]->ordinal];
-        struct expr **value = ARENA_ARRAY(p->a, struct expr *, 1);
-        value[0] = query_column(p->q, var);
-        s->keys[i] = (struct span_key){
-            .kind = SPAN_EQ, .type = p->q->vars[var].type, .nvalues = 1, .values = value};
-    }
-    template_init(p, table, s);
-    struct layout l = scan_columns(p, table, s, nconds, conds);
-    s->filter = to_positions(p, conds_and(p, nconds, conds), l.n, l.vars);
-    s->needs_bind = s->filter != NULL && needs_bind(s->filter);
-    if (!s->needs_bind) {
-        s->fragment.filter = s->filter;
-    }
-    bind_keys(p, s, outer->ncols, outer->vars);
-    *out = scan_node(p, s, l);
-    return p->st;
-}
-
 /* ---- limits ---- */
 
 struct pnode *physical_first_row(struct planner *p, struct rel *table, struct scan *s)
@@ -265,12 +226,17 @@ static struct pnode *scan_below(struct pnode *n)
     while (n != NULL && n->kind == P_PROJECT) {
         n = n->left;
     }
-    return n != NULL && (n->kind == P_SCAN || n->kind == P_APPEND) ? n : NULL;
+    return n != NULL && (n->kind == P_SCAN || n->kind == P_APPEND || n->kind == P_LOCK) ? n : NULL;
 }
 
 bool push_limit(struct pnode *n, struct expr *limit, struct expr *offset)
 {
     struct pnode *s = scan_below(n);
+    if (s != NULL && s->kind == P_LOCK) {
+        s->limit = limit;
+        s->offset = offset;
+        return true;
+    }
     if (s != NULL && s->kind == P_APPEND) {
         for (int i = 0; i < s->append->tree->nleaves; i++) {
             push_limit(s->append->inputs[i].node, limit, offset);

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "router/plan.h"
+#include "row_locks.h"
 #include "shard_work.h"
 #include "sql/extension.h"
 
@@ -59,6 +60,9 @@ static void note_joined(struct pnode *n)
     if (n != NULL) {
         if (n->kind == P_SCAN) {
             n->scan->fragment.is_joined = n->scan->fragment.lock != LOCK_NONE;
+        }
+        for (struct row_lock *l = n->row_locks; l != NULL; l = l->next) {
+            l->rechecks = false;
         }
         for (int i = 0; n->kind == P_APPEND && i < n->append->tree->nleaves; i++) {
             note_joined(n->append->inputs[i].node);

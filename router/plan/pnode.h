@@ -23,8 +23,7 @@ enum pnode_kind {
     P_FILTER,
     P_PROJECT, /* exprs; is_permutation: plain columns only, nothing is copied */
     P_JOIN,
-    P_LOOKUP, /* left: outer; right: a P_SCAN whose keys come from the outer row; is_single: one
-               * outer row at a time */
+    P_LOOKUP, /* left: outer; right: a P_SCAN whose keys come from the outer row */
     P_APPLY,  /* lateral join: right once for each row of left */
     P_AGG,
     P_WINDOW, /* aggs over partitions (left_keys), sort and frame; adds a column for each */
@@ -36,6 +35,7 @@ enum pnode_kind {
     P_CTE,     /* may leave out rows whose left_keys are not equal to exprs */
     P_RECURSE, /* left, then right over the rows that came last, until none come */
     P_WORK,    /* those rows */
+    P_LOCK,    /* row_locks.h; filter: the recheck; limit, offset: how many rows will be taken */
 };
 
 enum span_kind { SPAN_EQ, SPAN_IN, SPAN_ANY, SPAN_RANGE };
@@ -79,6 +79,7 @@ struct pnode {
 
     struct scan *scan;
     struct append *append;
+    struct row_lock *row_locks;
     const struct system_table *system;
     int nargs; /* SYSTEM that is a function */
     struct expr **args;
@@ -92,7 +93,6 @@ struct pnode {
     bool with_ordinality;
     struct expr *filter; /* FILTER; joins: the residual */
     enum join_kind join;
-    bool is_single;
     bool keeps_left; /* JOIN (LEFT, SEMI, ANTI): the left side is the smaller one, to be hashed */
     int nkeys;
     int *left_keys, *right_keys; /* JOIN, DISTINCT_ON (left_keys) */
@@ -157,8 +157,6 @@ struct table_write {
     int nleaves;
     struct table_write *leaves;
     const struct table_write *root; /* of one of those */
-
-    enum lock_mode lock;
 };
 
 /* UPDATE, DELETE that the shards can do by themselves. */
@@ -259,6 +257,11 @@ const struct expr *
 strip_column(const struct expr *e); /* the column behind casts that keep its order, or NULL */
 /* physical.c */
 struct status *physical(struct planner *p, struct rel *r, struct pnode **out) STATUS_MUST_CHECK;
+/* The same for a node within a tree that physical() is working on. */
+struct status *physical_node(struct planner *p, struct rel *r,
+                             struct pnode **out) STATUS_MUST_CHECK;
+struct status *physical_sort(struct planner *p, struct rel *r, struct expr *limit,
+                             struct expr *offset, struct pnode **out) STATUS_MUST_CHECK;
 struct expr *to_positions(struct planner *p, struct expr *e, int ncols, const int *vars);
 struct pnode *pnode_new(struct planner *p, enum pnode_kind kind, struct pnode *left);
 /* An order that the parent would like. *got: the node gives it. */
@@ -274,10 +277,6 @@ bool needs_bind(const struct expr *e);
 struct status *physical_scan(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                              struct order_wish *wish, struct pnode **out) STATUS_MUST_CHECK;
 /* The inner side of a lookup join, or NULL when no index fits. */
-/* A scan that locks the rows whose primary keys `outer` gives, and tests the conditions again.
- * NULL: they cannot be tested in the shards. */
-struct status *physical_lock(struct planner *p, const struct pnode *outer, struct rel *table,
-                             int nconds, struct expr **conds, struct pnode **out) STATUS_MUST_CHECK;
 struct status *physical_lookup(struct planner *p, const struct rel *outer,
                                const struct pnode *outer_node, struct rel *inner, int nconds,
                                struct expr **conds, struct pnode **out) STATUS_MUST_CHECK;

@@ -258,6 +258,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
     q.n_ops = (size_t)count;
     q.ops = pointers;
     q.commit = c->with_commit;
+    q.nowait = c->ops[0].skips_locked ? LOCK_SKIP : LOCK_WAIT;
     q.table_id = c->table_id;
     q.schema_version = c->schema_version;
     struct status *st = is_checked ? txn_rewritten_from(t, p, &q.hidden_from) : NULL;

@@ -170,6 +170,7 @@ struct txn_write {
     struct slice value;
     enum lock_mode lock;
     bool skip_conflict;
+    bool skips_locked; /* OP_LOCK: it is skipped if it would wait; the same for all ops of a call */
     bool is_moved; /* OP_DELETE: the row has got another key */
     bool is_sure;  /* nobody else can have the key, so the shard need not be asked now (W8) */
     /* V3, for OP_PUT, OP_DELETE and OP_LOCK. The op's condition is that the transaction has not

@@ -33,7 +33,6 @@ struct lookup {
     struct lookup_terms terms;
     int ncols; /* of the result */
     const uint32_t *types;
-    bool is_single; /* one outer row at a time */
     int nsort;      /* the outer rows come in this order, and the result keeps it */
     const struct sort_key *sort;
     /* At least the inner rows that these outer rows may match. */

@@ -1,0 +1,272 @@
+/* See row_locks.h. */
+#include "row_locks.h"
+
+#include "analyze/analyze.h"
+#include "analyze/analyze_limits.h"
+#include "analyze/partition_tree.h"
+#include "estimate.h"
+#include "large_query.h"
+
+/* ---- finding the tables ---- */
+
+static void add_key(struct planner *p, struct rel *lock, int var)
+{
+    if (layout_find(lock->nkeys, lock->keys, var) < 0) {
+        size_t size = sizeof(int) * (size_t)lock->nkeys;
+        lock->keys = arena_grow(p->a, lock->keys, size, size + sizeof(int));
+        lock->keys[lock->nkeys++] = var;
+    }
+}
+
+/* from_root maps the ordinals of a partition to those of the table, and is NULL for the table. */
+static void add_primary_key(struct planner *p, struct rel *lock, const struct rel *table,
+                            const Sherd__V1__TableDesc *stored, const int *from_root)
+{
+    const Sherd__V1__IndexDesc *primary = stored->indexes[0];
+    for (size_t i = 0; i < primary->n_columns; i++) {
+        int ordinal = (int)primary->columns[i]->ordinal;
+        add_key(p, lock, table->col_vars[from_root != NULL ? from_root[ordinal] : ordinal]);
+    }
+}
+
+/* Moves the table's lock from its scan to the REL_LOCK. */
+static void take_over(struct planner *p, struct rel *lock, struct rel *table)
+{
+    struct row_lock *l = ARENA_NEW(p->a, struct row_lock);
+    *l = (struct row_lock){
+        .rel = table, .table = table->table, .mode = table->lock, .wait = table->lock_wait};
+    struct row_lock **end = &lock->row_locks;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = l;
+    table->lock = LOCK_NONE;
+    table->lock_wait = LOCK_WAIT;
+}
+
+static void give_back(const struct row_lock *l)
+{
+    l->rel->lock = l->mode;
+    l->rel->lock_wait = l->wait;
+}
+
+static bool passes_rows(const struct rel *r)
+{
+    return r->kind == REL_FILTER || r->kind == REL_PROJECT || r->kind == REL_SORT ||
+           r->kind == REL_JOIN || (r->kind == REL_LIMIT && r->limit == NULL && r->offset == NULL);
+}
+
+/* Makes r give all columns of the table below it. Those that nothing needs are pruned later. */
+static void pass_columns(struct planner *p, struct rel *r, const struct rel *table)
+{
+    bool is_projection = r->kind == REL_PROJECT;
+    int *vars = ARENA_ARRAY(p->a, int, r->nvars + table->nvars + 1);
+    struct expr **exprs = ARENA_ARRAY(p->a, struct expr *, r->nvars + table->nvars + 1);
+    int n = r->nvars;
+    for (int i = 0; i < n; i++) {
+        vars[i] = r->vars[i];
+        exprs[i] = is_projection ? r->exprs[i] : NULL;
+    }
+    for (int i = 0; i < table->nvars; i++) {
+        if (!rel_has_var(r, table->vars[i])) {
+            const struct var *v = &p->q->vars[table->vars[i]];
+            vars[n] = table->vars[i];
+            exprs[n++] = expr_column(p->a, v->type, v->typmod, table->vars[i]);
+        }
+    }
+    r->vars = vars;
+    r->nvars = n;
+    if (is_projection) {
+        r->exprs = exprs;
+        r->nexprs = n;
+    }
+}
+
+/* The nodes between the REL_LOCK and the one that is visited. */
+struct path {
+    struct rel *rel;
+    const struct path *above;
+};
+
+static void find_tables(struct planner *p, struct rel *lock, struct rel *r,
+                        const struct path *above)
+{
+    if (r == NULL || planner_step(p) != NULL) {
+        return;
+    }
+    if (r->kind == REL_TABLE && r->lock != LOCK_NONE) {
+        take_over(p, lock, r);
+        for (const struct path *at = above; at != NULL; at = at->above) {
+            pass_columns(p, at->rel, r);
+        }
+    } else if (passes_rows(r)) {
+        find_tables(p, lock, r->left, &(struct path){r, above});
+        find_tables(p, lock, r->right, &(struct path){r, above});
+    }
+}
+
+static struct status *need_keys(struct planner *p, struct rel *lock, struct row_lock *l)
+{
+    if (!table_is_partitioned(l->table)) {
+        add_primary_key(p, lock, l->rel, l->table, NULL);
+        return NULL;
+    }
+    TRY(partition_tree_make(p->f, p->env, p->a, l->table, &l->tree));
+    add_key(p, lock, l->rel->col_vars[l->tree->tableoid]);
+    for (int i = 0; i < l->tree->nleaves; i++) {
+        const struct partition *leaf = l->tree->leaves[i];
+        add_primary_key(p, lock, l->rel, leaf->table, leaf->from_root);
+    }
+    return NULL;
+}
+
+/* ---- where a scan can lock ---- */
+
+/* The one locked table, or the filter over it, if only projections lie between r and it. */
+static struct rel *lone_scan(const struct rel *lock, struct rel *r)
+{
+    while (r->kind == REL_PROJECT) {
+        r = r->left;
+    }
+    return lock->row_locks->next == NULL && rel_table(r) == lock->row_locks->rel ? r : NULL;
+}
+
+static bool shards_test_all(const struct planner *p, const struct rel *scan)
+{
+    for (int i = 0; i < scan->nconds; i++) {
+        if (!is_pushable(p, scan->conds[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct rel *row_locks_push(struct planner *p, struct rel *r, int nconds, struct expr **conds)
+{
+    bool is_new = r->row_locks == NULL;
+    if (is_new) {
+        find_tables(p, r, r->left, NULL);
+    }
+    r->left = rel_push(p, r->left, nconds, conds);
+    if (r->row_locks == NULL) {
+        return r->left;
+    }
+    const struct rel *scan = lone_scan(r, r->left);
+    if (is_new && scan != NULL && shards_test_all(p, scan)) {
+        give_back(r->row_locks);
+        r->row_locks = NULL;
+        return r->left;
+    }
+    for (struct row_lock *l = r->row_locks; is_new && l != NULL && p->st == NULL; l = l->next) {
+        p->st = need_keys(p, r, l);
+    }
+    return r;
+}
+
+static struct pnode *below_projections(struct pnode *n)
+{
+    while (n->kind == P_PROJECT) {
+        n = n->left;
+    }
+    return n;
+}
+
+/* Sets *out to a locking scan that gives the order by itself, or to NULL if no index does. */
+static struct status *lock_in_ordered_scan(struct planner *p, struct rel *r, struct expr *limit,
+                                           struct expr *offset, struct pnode **out)
+{
+    struct row_lock *l = r->row_locks;
+    give_back(l);
+    struct status *st = physical_sort(p, r->left, limit, offset, out);
+    l->rel->lock = LOCK_NONE;
+    l->rel->lock_wait = LOCK_WAIT;
+    TRY(st);
+    enum pnode_kind kind = below_projections(*out)->kind;
+    if (kind != P_SCAN && kind != P_APPEND) {
+        *out = NULL;
+    }
+    return NULL;
+}
+
+static bool is_in_primary_key(const struct rel *table, int var)
+{
+    const Sherd__V1__IndexDesc *primary = table->table->indexes[0];
+    for (size_t i = 0; i < primary->n_columns; i++) {
+        if (table->col_vars[primary->columns[i]->ordinal] == var) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If the last step is an inner join that looks the rows up by their primary key and tests nothing
+ * else, every row that the lookup finds is a result. The lookup then locks, which saves a call. */
+static bool lock_in_lookup(const struct row_lock *l, struct pnode *in)
+{
+    const struct pnode *join = below_projections(in);
+    if (l->next != NULL || l->tree != NULL || join->kind != P_LOOKUP || join->join != JOIN_INNER ||
+        join->filter != NULL || join->right->kind != P_SCAN) {
+        return false;
+    }
+    const struct pnode *inner = join->right;
+    bool is_exact = inner->scan->index->primary && inner->scan->is_point && inner->ncols > 0 &&
+                    rel_has_var(l->rel, inner->vars[0]);
+    for (int i = 0; i < join->nkeys && is_exact; i++) {
+        is_exact = is_in_primary_key(l->rel, inner->vars[join->right_keys[i]]);
+    }
+    if (is_exact) {
+        inner->scan->fragment.lock = l->mode;
+        inner->scan->fragment.lock_wait = l->wait;
+        inner->scan->fragment.is_joined = true;
+    }
+    return is_exact;
+}
+
+/* ---- the node ---- */
+
+static void find_columns(struct planner *p, struct row_lock *l, const struct pnode *in)
+{
+    int *columns = ARENA_ARRAY(p->a, int, l->table->n_columns + 1);
+    for (size_t i = 0; i < l->table->n_columns; i++) {
+        int var = l->rel->col_vars[i];
+        columns[i] = var < 0 ? -1 : layout_find(in->ncols, in->vars, var);
+    }
+    l->columns = columns;
+}
+
+struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *limit,
+                               struct expr *offset, struct pnode **out)
+{
+    bool is_sorted = r->left->kind == REL_SORT;
+    const struct rel *scan = lone_scan(r, is_sorted ? r->left->left : r->left);
+    if (is_sorted && scan != NULL && shards_test_all(p, scan)) {
+        TRY(lock_in_ordered_scan(p, r, limit, offset, out));
+        if (*out != NULL) {
+            return NULL;
+        }
+    }
+    struct pnode *in;
+    if (is_sorted) {
+        r->left->gives_all_rows = true;
+        TRY(physical_sort(p, r->left, limit, offset, &in));
+    } else {
+        TRY(physical_node(p, r->left, &in));
+    }
+    if (!is_sorted && limit == NULL && lock_in_lookup(r->row_locks, in)) {
+        *out = in;
+        return NULL;
+    }
+    struct pnode *n = *out = pnode_new(p, P_LOCK, in);
+    n->row_locks = r->row_locks;
+    n->limit = limit;
+    n->offset = offset;
+    for (struct row_lock *l = n->row_locks; l != NULL; l = l->next) {
+        find_columns(p, l, in);
+        l->is_ordered = is_sorted && l->wait == LOCK_WAIT;
+        l->rechecks = scan != NULL && r->has_table_columns;
+    }
+    if (scan != NULL && r->has_table_columns) {
+        n->filter = to_positions(p, conds_and(p, scan->nconds, scan->conds), in->ncols, in->vars);
+    }
+    return p->st;
+}
