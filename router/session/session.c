@@ -572,7 +572,7 @@ void session_failed(struct fiber *f, struct session *s)
             session_close_portals(s); /* nothing to go back to: others get its locks now */
             session_drop_txn(f, s);
             admission_leave(s->router->admission, &s->ticket, false);
-        } else if (s->txn != NULL) {
+        } else if (s->txn != NULL && s->state == STATE_BLOCK) {
             /* Only a rollback can follow, so the locks go now. If this fails, so does that. */
             uint64_t savepoint = s->savepoints[s->savepoint_count - 1].command;
             (void)status_consume(txn_rollback_to(f, s->txn, savepoint));

@@ -335,6 +335,10 @@ struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoin
             return st;
         }
     }
+    /* Nothing stands between the savepoint and the present, so another return need send nothing. */
+    mem_free(t->savepoints[at].seqs);
+    t->savepoints[at] = mark_take(t, AT_PRESENT);
+    t->savepoints[at].command = savepoint;
     return NULL;
 }
 

@@ -457,7 +457,7 @@ static struct status *read_entry(struct fake_store *s, struct reading *r, const 
     }
     r->keys[r->nkeys++] = arena_copy(r->a, key);
     if (r->b == NULL || r->b->nrows == r->b->cap) {
-        r->b = batch_create(r->a, fr->ncolumns, r->types, BATCH_ROWS);
+        r->b = batch_create(r->a, fr->ncolumns + fr->with_key, r->types, BATCH_ROWS);
         if (r->n == r->cap) {
             r->cap = r->cap == 0 ? 8 : r->cap * 2;
             struct batch **grown = ARENA_ARRAY(r->a, struct batch *, r->cap);
@@ -473,6 +473,9 @@ static struct status *read_entry(struct fake_store *s, struct reading *r, const 
     TRY(row_decode(copy, fr->row_columns, fr->nrow_columns, fr->columns, fr->ncolumns, d));
     for (int c = 0; c < fr->ncolumns; c++) {
         r->b->cols[c][r->b->nrows] = d[c];
+    }
+    if (fr->with_key) {
+        r->b->cols[fr->ncolumns][r->b->nrows] = datum_bytes(r->keys[r->nkeys - 1]);
     }
     r->b->nrows++;
     return NULL;
@@ -557,6 +560,7 @@ static struct status *scan_open_all(struct fake_scan *o, struct fake_store *s)
     for (int c = 0; c < fr->ncolumns; c++) {
         r.types[c] = fr->row_columns[fr->columns[c]].type;
     }
+    r.types[fr->ncolumns] = TYPE_BYTEA;
     for (int k = 0; k < fr->nspans; k++) {
         const struct key_span *sp = &fr->spans[fr->is_reverse ? fr->nspans - 1 - k : k];
         if (k > 0) {
@@ -572,7 +576,7 @@ static struct status *scan_open_all(struct fake_scan *o, struct fake_store *s)
     if (fr->change != NULL) {
         return change_all(o, &r);
     }
-    struct op *in = op_batches(o->a, fr->ncolumns, r.types, r.list, r.n);
+    struct op *in = op_batches(o->a, fr->ncolumns + fr->with_key, r.types, r.list, r.n);
     if (fr->filter != NULL) {
         in = op_filter(o->a, &o->eval, in, fr->filter);
     }
@@ -652,7 +656,9 @@ struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragm
                    : copy->nprojections > 0 ? copy->projections[i]->type
                                             : copy->row_columns[copy->columns[i]].type;
     }
-    o->op.ncols = n;
+    ASSERT(!copy->with_key || copy->nprojections == 0);
+    types[n] = TYPE_BYTEA;
+    o->op.ncols = n + copy->with_key;
     o->op.types = types;
     return &o->op;
 }
