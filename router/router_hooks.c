@@ -11,6 +11,7 @@
 #include "plpgsql/plpgsql.h"
 #include "schema/hooks.h"
 #include "session/identity.h"
+#include "session/routine_frame.h"
 
 static const struct schema_hooks for_schema = {
     .finish_job = schema_job_later,
@@ -25,6 +26,7 @@ static const struct ddl_hooks for_ddl = {
     .session.end_sessions = signal_end_sessions,
     .session.act_as = identity_act_as,
     .session.use_temporary = session_use_temporary,
+    .session.validate_routine = routine_validate,
     .session.check_setting = settings_assignment,
     .archive.database_is_empty = database_is_empty,
     .archive.database_copy = database_copy,

@@ -42,6 +42,7 @@ struct scope {
     int *outer;            /* vars of ancestors used here or below */
     const char *place;     /* "WHERE": where aggregates are refused; NULL: they are welcome */
     const char *srf_place; /* where set functions are refused, or NULL */
+    bool refuses_sublinks;
     bool in_agg;
     bool has_agg;
     struct dml *inserted;                        /* this is the RETURNING of that INSERT; or NULL */
@@ -116,6 +117,7 @@ struct analyzer {
     struct cte *union_of;      /* its UNION at the top comes next: the one that may be recursive */
     const struct place *place; /* the innermost one */
     struct inlining *inlining; /* the innermost function whose body is being inlined */
+    const PgQuery__FuncCall *from_call; /* the item of FROM that is being analyzed */
     int ntables;
     size_t margin;   /* bytes that must be left in the arena; 0 = its owner's care */
     /* Expressions of descriptors: columns of this table by ordinal. */
@@ -136,6 +138,7 @@ struct status *unsupported(struct analyzer *z, int location, const char *fmt, ..
  * TABLE. */
 struct status *typename_resolve(struct analyzer *z, const PgQuery__TypeName *t, type_oid *out_type,
                                 int32_t *out_typmod) STATUS_MUST_CHECK;
+void literal_add(struct literals *l, struct literal x);
 void literal_note(struct literals *l, const struct expr *e, type_oid to);
 /* The same with the domain (or array of one) that it names; 0: none. *out_type is what it is over. */
 struct status *typename_declared(struct analyzer *z, const PgQuery__TypeName *t, type_oid *out_type,
@@ -266,6 +269,12 @@ struct call_args {
     bool has_names;
     bool is_spread; /* VARIADIC */
 };
+/* Makes room for the arguments, and checks the qualified name. */
+struct status *call_begin(struct analyzer *z, const PgQuery__FuncCall *fc, int nargs,
+                          struct call_args *out) STATUS_MUST_CHECK;
+/* 42809 if the call has a clause that only an aggregate takes. */
+struct status *no_such_aggregate_use(struct analyzer *z, const PgQuery__FuncCall *fc,
+                                     const char *name) STATUS_MUST_CHECK;
 /* Analyzes one more argument. */
 struct status *call_arg(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                         struct call_args *c) STATUS_MUST_CHECK;

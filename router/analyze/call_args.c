@@ -6,25 +6,49 @@
  */
 #include "analyze.h"
 
+#include "routines.h"
 #include "sql/calls.h"
 
 static struct status *no_function(struct analyzer *z, const struct call_args *c)
 {
-    struct buf b = {0};
-    for (int i = 0; i < c->n; i++) {
-        buf_printf(&b, "%s", i > 0 ? ", " : "");
-        if (c->names[i] != NULL) {
-            buf_printf(&b, "%s => ", c->names[i]);
-        }
-        buf_printf(&b, "%s", type_text(z, c->args[i]->type, -1));
+    return routine_unknown(z, c, "function");
+}
+
+static struct status *check_qualifiers(struct analyzer *z, const PgQuery__FuncCall *fc,
+                                       const char *schema)
+{
+    if (fc->n_funcname > 3) {
+        return status_sql(INVALID, "42601", "improper qualified name (too many dotted names)");
     }
-    struct status *st =
-        status_hint(status_sql(INVALID, "42883", "function %s(%.*s) does not exist", c->name,
-                               (int)b.len, b.len > 0 ? (const char *)b.data : ""),
-                    "No function matches the given name and argument types. You might need to add "
-                    "explicit type casts.");
-    buf_deinit(&b);
-    return st;
+    if (fc->n_funcname == 3) {
+        const char *database = node_string(fc->funcname[0]);
+        if (strcmp(database, catalog_database_by_id(z->env->catalog, z->env->database_id)->name) != 0) {
+            return status_new(UNSUPPORTED, "cross-database references are not implemented: %s.%s.%s",
+                              database, schema, name_last(fc->funcname, fc->n_funcname));
+        }
+    }
+    if (schema == NULL || schema[0] == '#' || strcmp(schema, "pg_catalog") == 0 ||
+        strcmp(schema, "information_schema") == 0 || plan_env_find(z->env, slice_str(schema)) != NULL) {
+        return NULL;
+    }
+    looks_up(z);
+    return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", schema);
+}
+
+struct status *call_begin(struct analyzer *z, const PgQuery__FuncCall *fc, int nargs,
+                          struct call_args *out)
+{
+    if (nargs > ROUTINE_ARGS_MAX) {
+        return status_sql(LIMIT, "54023", "cannot pass more than 100 arguments to a function");
+    }
+    *out = (struct call_args){
+        .name = name_last(fc->funcname, fc->n_funcname),
+        .schema = fc->n_funcname > 1 ? node_string(fc->funcname[fc->n_funcname - 2]) : NULL,
+        .args = ARENA_ARRAY(z->a, struct expr *, nargs + 1),
+        .types = ARENA_ARRAY(z->a, type_oid, nargs + 1),
+        .names = ARENA_ARRAY(z->a, const char *, nargs + 1),
+        .is_spread = fc->func_variadic};
+    return check_qualifiers(z, fc, out->schema);
 }
 
 struct status *call_arg(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,

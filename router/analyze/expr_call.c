@@ -13,7 +13,9 @@
 #include "catalog/collation.h"
 #include "catalog/extension.h"
 #include "catalog/text_rules.h"
+#include "catalog/routine_uses.h"
 #include "query_argument.h"
+#include "routines.h"
 #include "sql/calls.h"
 #include "type_call.h"
 
@@ -32,8 +34,8 @@ static bool is_type_cast(const char *name, int nargs, type_oid *out)
     return true;
 }
 
-static struct status *no_such_aggregate_use(struct analyzer *z, const PgQuery__FuncCall *fc,
-                                            const char *name)
+struct status *no_such_aggregate_use(struct analyzer *z, const PgQuery__FuncCall *fc,
+                                     const char *name)
 {
     const char *what = NULL;
     if (fc->agg_star) {
@@ -103,6 +105,16 @@ static struct status *legacy_text_call(struct analyzer *z, struct scope *sc,
     return st;
 }
 
+/* Whether the schema of the call, if it has one, may hold a built-in function of that name. */
+static bool may_be_built_in(const struct analyzer *z, const struct call_args *c)
+{
+    const char *schema = c->schema != NULL ? c->schema : "pg_catalog";
+    bool is_information = strncmp(c->name, "_pg_", 4) == 0; /* what its views use */
+    return strcmp(schema, is_information ? "information_schema" : "pg_catalog") == 0 ||
+           extensions_offering(slice_str(c->name), false) > EXTENSION_BIT(EXTENSION_NONE) ||
+           extension_type(z->env, schema, c->name) != 0;
+}
+
 struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
                             struct expr **out)
 {
@@ -112,37 +124,26 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     if (type_called(z->env, fc) != NULL) {
         return type_call(z, sc, fc, out);
     }
-    const char *name = name_last(fc->funcname, fc->n_funcname);
-    const char *schema = fc->n_funcname > 1 ? node_string(fc->funcname[0]) : "pg_catalog";
-    bool is_information = strncmp(name, "_pg_", 4) == 0; /* what its views use */
-    if (strcmp(schema, is_information ? "information_schema" : "pg_catalog") != 0 &&
-        extensions_offering(slice_str(name), false) <= EXTENSION_BIT(EXTENSION_NONE) &&
-        extension_type(z->env, schema, name) == 0) {
-        return at(
-            z,
-            status_hint(status_sql(INVALID, "42883", "function %s.%s does not exist", schema, name),
-                        "There are no user-defined functions."),
-            fc->location);
-    }
     int nargs = (int)fc->n_args, norder = fc->agg_within_group ? (int)fc->n_agg_order : 0;
     nargs += norder; /* the sort keys of WITHIN GROUP are arguments, too */
-    if (nargs > 100) {
-        return at(z,
-                  status_sql(LIMIT, "54023", "cannot pass more than 100 arguments to a function"),
-                  fc->location);
-    }
-    struct call_args c = {.name = name,
-                          .schema = fc->n_funcname > 1 ? schema : NULL,
-                          .args = ARENA_ARRAY(z->a, struct expr *, nargs + 1),
-                          .types = ARENA_ARRAY(z->a, type_oid, nargs + 1),
-                          .names = ARENA_ARRAY(z->a, const char *, nargs + 1),
-                          .is_spread = fc->func_variadic};
+    struct call_args c;
+    TRY(at(z, call_begin(z, fc, nargs, &c), fc->location));
+    const char *name = c.name;
     type_oid want[100], result = 0;
     const int *outer = sc->parent != NULL ? outer_counts(z, sc) : NULL;
     for (int i = 0; i < nargs; i++) {
         const PgQuery__Node *arg =
             i < nargs - norder ? fc->args[i] : fc->agg_order[i - (nargs - norder)]->sort_by->node;
         TRY(call_arg(z, sc, arg, &c));
+    }
+    struct routine_match match;
+    TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));
+    if (match.desc != NULL) {
+        return analyze_routine(z, sc, fc, &c, &match, out);
+    }
+    if (!may_be_built_in(z, &c)) {
+        looks_up(z);
+        return at(z, routine_unknown(z, &c, "function"), fc->location);
     }
     const struct func_def *f;
     struct status *st = call_resolve(z, &c, fc->agg_star, &f, want, &result);
@@ -160,8 +161,10 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
             status_free(st);
             return coerce(z, args[0], type, -1, CAST_EXPLICIT, out);
         }
+        looks_up(z); /* a newer catalog may have such a routine */
         return at(z, st, fc->location);
     }
+    routine_uses_right(z->env, f->id);
     struct expr **raw = ARENA_ARRAY(z->a, struct expr *, nargs + 1);
     for (int i = 0; i < nargs; i++) {
         bool is_like_key = func_is_hypothetical(f) && i < nargs - norder &&
@@ -326,6 +329,9 @@ struct status *analyze_sublink(struct analyzer *z, struct scope *sc, const PgQue
 {
     if (sl->subselect == NULL || sl->subselect->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
         return unsupported(z, sl->location, "this kind of sub-select");
+    }
+    if (sc->refuses_sublinks) {
+        return at(z, status_new(UNSUPPORTED, "cannot use subquery in %s", sc->place), sl->location);
     }
     struct block b;
     struct scope *sub;

@@ -8,6 +8,7 @@
 
 #include "catalog/system.h"
 #include "record.h"
+#include "routines.h"
 #include "sql/calls.h"
 
 struct functions {
@@ -18,6 +19,8 @@ struct functions {
     struct target_list checks, checked; /* the same for records that must be as they were defined */
     struct target_list columns;         /* of the item */
     type_oid type;                      /* of the last call */
+    bool is_alone;                      /* one call, without ORDINALITY */
+    struct rel *inlined;                /* the query that stands for that call; or NULL */
 };
 
 /* A new var for the value of e; both join their lists. */
@@ -130,6 +133,47 @@ static struct status *call_behind(const struct functions *fs, struct expr *e, st
     return coerce_unknown(fs->z, out);
 }
 
+/* The columns of a function whose query takes the place of its call. */
+static struct status *add_inlined(struct functions *fs, const struct routine *r,
+                                  const struct block *b, const char *name)
+{
+    fs->inlined = b->rel;
+    for (int i = 0, field = 0; i < b->nouts; i++, field++) {
+        while (r->columns != NULL && r->columns[field].is_dropped) {
+            field++;
+        }
+        TRY(target_add(fs->z, &fs->columns, query_column(fs->z->q, b->outs[i]),
+                       r->columns != NULL ? r->columns[field].name : name));
+    }
+    return NULL;
+}
+
+static struct status *add_routine(struct functions *fs, const PgQuery__Node *n, struct expr *call,
+                                  const PgQuery__List *defs)
+{
+    struct analyzer *z = fs->z;
+    const struct routine *r = routine_of(call->func);
+    const char *flaw = list_flaw(call->type, r->noutputs > 1, defs != NULL);
+    if (flaw != NULL) {
+        return at(z, status_sql(INVALID, "42601", "a column definition list is %s", flaw),
+                  node_location(n));
+    }
+    const char *name = r->noutputs == 1 ? r->params[r->outputs[0]].name : "";
+    if (name[0] == '\0') {
+        name = arena_strdup(z->a, fs->alias != NULL ? fs->alias : column_name(n));
+    }
+    if (defs != NULL) {
+        TRY(routine_define_columns(z, call, defs));
+        return add_defined(fs, call, name, defs);
+    }
+    struct block b = {0};
+    TRY(fs->is_alone ? inline_query(z, call, &b) : NULL);
+    if (b.rel != NULL) {
+        return add_inlined(fs, r, &b, name);
+    }
+    return r->columns != NULL ? add_row(fs, call, name) : add_value(fs, call, name);
+}
+
 static struct status *add_call(struct functions *fs, const PgQuery__Node *n,
                                const PgQuery__List *defs)
 {
@@ -137,8 +181,17 @@ static struct status *add_call(struct functions *fs, const PgQuery__Node *n,
     struct expr *e;
     struct target_list fields = {0};
     fs->scope->nsrfs = 0;
-    TRY(analyze_expr(z, fs->scope, n, &e));
+    const PgQuery__FuncCall *around = z->from_call;
+    z->from_call = n->node_case == PG_QUERY__NODE__NODE_FUNC_CALL ? n->func_call : NULL;
+    struct status *st = analyze_expr(z, fs->scope, n, &e);
+    z->from_call = around;
+    TRY(st);
     fs->type = e->type;
+    const struct srf *set = e->kind == EXPR_COLUMN ? srf_find(fs->scope, e->index) : NULL;
+    if (routine_of((set != NULL ? set->e : e)->func) != NULL) {
+        TRY(call_behind(fs, e, &e));
+        return add_routine(fs, n, e, defs);
+    }
     /* func_columns(): record_call() has made a call for each. */
     bool has_columns =
         e->kind == EXPR_CALL && e->func->id == RECORD_MAKE && record_fields(z, e, &fields);
@@ -227,6 +280,7 @@ static struct status *add_calls(struct functions *fs, const PgQuery__RangeFuncti
     const PgQuery__List outer = {.n_items = rf->n_coldeflist, .items = rf->coldeflist};
     TRY(outer.n_items > 0 ? check_outer_list(rf) : NULL);
     fs->scope->place = "functions in FROM";
+    fs->is_alone = rf->n_functions == 1 && !rf->ordinality;
     fs->alias = rf->n_functions == 1 && rf->alias != NULL ? rf->alias->aliasname : NULL;
     for (size_t i = 0; i < rf->n_functions; i++) {
         const PgQuery__List *call = rf->functions[i]->list;
@@ -308,6 +362,16 @@ static const struct system_table *system_table_of(const PgQuery__RangeFunction *
     return sys != NULL && (n->func_call->n_args == 0 || sys->argument_type != 0) ? sys : NULL;
 }
 
+/* Whether the call's schema has a user's routine of that name. */
+static bool names_routine(struct analyzer *z, const PgQuery__FuncCall *fc)
+{
+    const char *schema = fc->n_funcname > 1 ? node_string(fc->funcname[fc->n_funcname - 2]) : NULL;
+    const Sherd__V1__SchemaDesc *s = schema != NULL ? plan_env_find(z->env, slice_str(schema)) : NULL;
+    return routine_token(schema) != 0 ||
+           (s != NULL &&
+            routines_named(z->env, z->a, s->id, name_last(fc->funcname, fc->n_funcname)).n > 0);
+}
+
 static struct status *from_system_function(struct analyzer *z, struct scope *sc,
                                            const PgQuery__RangeFunction *rf, bool *out_lateral,
                                            struct rel **out)
@@ -336,7 +400,7 @@ struct status *from_function(struct analyzer *z, struct scope *sc, const PgQuery
                              bool *out_lateral, struct rel **out)
 {
     const PgQuery__Node *first = rf->functions[0]->list->items[0];
-    if (system_table_of(rf) != NULL) {
+    if (system_table_of(rf) != NULL && !names_routine(z, first->func_call)) {
         return from_system_function(z, sc, rf, out_lateral, out);
     }
     struct functions fs = {.z = z, .scope = scope_new(z, sc)};
@@ -354,9 +418,10 @@ struct status *from_function(struct analyzer *z, struct scope *sc, const PgQuery
     }
     struct nsitem *it = ARENA_NEW(z->a, struct nsitem);
     it->name = arena_strdup(z->a, column_name(first));
-    it->is_value = fs.results.n == 1 && !type_is_record(fs.type);
-    it->row_type = fs.results.n == 1 && type_is_row(fs.type) ? fs.type : 0;
-    *out = rel_of_columns(&fs, rel_of_calls(&fs, rf->ordinality), it);
+    bool is_one = fs.results.n == 1 || fs.inlined != NULL;
+    it->is_value = is_one && !type_is_record(fs.type);
+    it->row_type = is_one && type_is_row(fs.type) ? fs.type : 0;
+    *out = rel_of_columns(&fs, fs.inlined != NULL ? fs.inlined : rel_of_calls(&fs, rf->ordinality), it);
     TRY(item_alias(z, it, rf->alias, -1));
     return scope_add(z, sc, it, -1);
 }

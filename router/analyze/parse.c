@@ -338,6 +338,7 @@ enum stmt_kind parsed_kind(const struct parsed *p, int i)
     case PG_QUERY__NODE__NODE_UPDATE_STMT:
     case PG_QUERY__NODE__NODE_MERGE_STMT:
     case PG_QUERY__NODE__NODE_DELETE_STMT:
+    case PG_QUERY__NODE__NODE_CALL_STMT:
         return STMT_QUERY;
     case PG_QUERY__NODE__NODE_EXPLAIN_STMT:
         return n->explain_stmt->query->node_case == PG_QUERY__NODE__NODE_EXECUTE_STMT

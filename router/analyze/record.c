@@ -8,6 +8,7 @@
  */
 #include "record.h"
 
+#include "routines.h"
 #include "trace.h"
 
 enum { ALL_NULL = 12900 };
@@ -200,6 +201,10 @@ bool row_field_named(struct analyzer *z, struct expr *row, const char *name, str
 bool row_function(struct analyzer *z, struct expr *row, const char *name, struct expr **out)
 {
     struct expr *e = NULL;
+    if (!status_consume(routine_attribute(z, row, name, &e)) && e != NULL) {
+        *out = e;
+        return true;
+    }
     if (status_consume(make_call(z, name, 1, &row, row->location, &e)) ||
         (e->kind == EXPR_CALL && e->func->class != FUNC_SCALAR)) {
         return false;
@@ -234,7 +239,7 @@ struct expr *null_test(struct analyzer *z, struct expr *e, bool negate)
     if (!type_is_record(e->type)) {
         return value_is_null(z, e, negate);
     }
-    if (!record_fields(z, e, &l) || l.n == 0) {
+    if (routine_of(e->func) != NULL || !record_fields(z, e, &l) || l.n == 0) { /* one call */
         struct expr **args = ARENA_ARRAY(z->a, struct expr *, 2);
         args[0] = e;
         args[1] = expr_const(z->a, TYPE_BOOL, datum_bool(!negate));

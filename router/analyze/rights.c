@@ -1,6 +1,7 @@
 /* See rights.h. */
 #include "rights.h"
 
+#include "catalog/routine_uses.h"
 #include "catalog/system.h"
 #include "view.h"
 
@@ -33,6 +34,13 @@ struct status *rights_of_schema(struct analyzer *z, uint32_t schema)
     }
     use_add(z, ACL_SCHEMA, schema, RIGHT_USAGE);
     return acl_need_on(actor_in(z->env, z->env->role), ACL_SCHEMA, schema, RIGHT_USAGE);
+}
+
+void rights_of_functions(struct analyzer *z)
+{
+    for (const struct routine_right *r = z->env->routines->rights; r != NULL; r = r->next) {
+        use_add(z, ACL_FUNCTION, r->oid, RIGHT_EXECUTE);
+    }
 }
 
 struct rights_use *rights_of_item(struct analyzer *z, const struct nsitem *it)

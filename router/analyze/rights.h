@@ -65,6 +65,8 @@ const struct rights_view *rights_inside(struct analyzer *z, const Sherd__V1__Tab
 /* The view's rows, behind a barrier if it has one. */
 struct rel *rights_barrier(struct analyzer *z, const Sherd__V1__TableDesc *view, struct rel *rows);
 void rights_note_inserted(struct analyzer *z, struct dml *d, const int *ordinals, int n);
+/* EXECUTE on the functions in z->env->routines. They are the user's calls, even inside a view. */
+void rights_of_functions(struct analyzer *z);
 struct status *rights_finish(struct analyzer *z) STATUS_MUST_CHECK;
 /* All of it for COPY FROM. */
 struct status *rights_of_copy(struct analyzer *z, const Sherd__V1__TableDesc *t,

@@ -25,6 +25,7 @@ enum schema_change_flag {
     X(ALTER_DOMAIN, alter_domain_stmt, "ALTER DOMAIN", ddl_alter_domain, permit_alter_domain, 0) \
     X(ALTER_ENUM, alter_enum_stmt, "ALTER TYPE", ddl_alter_enum, permit_alter_enum, 0) \
     X(ALTER_EXTENSION, alter_extension_stmt, "ALTER EXTENSION", ddl_update_extension, permit_alter_extension, 0) \
+    X(ALTER_FUNCTION, alter_function_stmt, "ALTER FUNCTION", ddl_alter_function, permit_later, 0) \
     X(ALTER_OBJECT_SCHEMA, alter_object_schema_stmt, "ALTER", ddl_set_schema, permit_set_schema, 0) \
     X(ALTER_OWNER, alter_owner_stmt, "ALTER", ddl_alter_owner, permit_alter_owner, 0) \
     X(ALTER_POLICY, alter_policy_stmt, "ALTER POLICY", ddl_alter_policy, permit_alter_policy, 0) \
@@ -41,6 +42,7 @@ enum schema_change_flag {
     X(CREATE_DOMAIN, create_domain_stmt, "CREATE DOMAIN", ddl_create_domain, permit_create_domain, 0) \
     X(CREATE_ENUM, create_enum_stmt, "CREATE TYPE", ddl_create_enum, permit_later, 0) \
     X(CREATE_EXTENSION, create_extension_stmt, "CREATE EXTENSION", ddl_create_extension, permit_create_extension, 0) \
+    X(CREATE_FUNCTION, create_function_stmt, "CREATE FUNCTION", ddl_create_function, permit_later, 0) \
     X(CREATE_POLICY, create_policy_stmt, "CREATE POLICY", ddl_create_policy, permit_create_policy, 0) \
     X(CREATE_RANGE, create_range_stmt, "CREATE TYPE", ddl_create_range, permit_later, 0) \
     X(CREATE_ROLE, create_role_stmt, "CREATE ROLE", ddl_create_role, permit_later, 0) \

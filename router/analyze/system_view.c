@@ -14,9 +14,15 @@ struct status *system_view_item(struct analyzer *z, const struct system_table *v
     z->sql = NULL;
     z->view_depth++;
     const struct rights_view *around = z->rights_view, system = {0};
+    const struct plan_env *env = z->env;
+    struct plan_env *own = ARENA_NEW(z->a, struct plan_env);
+    *own = *env;
+    own->is_stored_text = true; /* no user's function takes the place of one that it calls */
+    z->env = own;
     z->rights_view = &system;
     struct status *st = analyze_select(z, NULL, query, &b, NULL);
     z->view_depth--;
+    z->env = env;
     z->rights_view = around;
     z->sql = sql;
     TRY(st);

@@ -108,6 +108,7 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
     struct plan_env plain = *env;
     plain.io = &io;
     plain.is_legacy_text = table_expr_is_legacy_text(env, table, sql);
+    plain.is_stored_text = true;
     plain.view = NULL; /* the statement may have reached the table through one */
     struct parsed *p;
     char *text = arena_printf(a, "SELECT %s", sql);
@@ -126,5 +127,8 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
 struct status *table_expr(struct analyzer *z, const Sherd__V1__TableDesc *t, const char *sql,
                           struct expr **out)
 {
-    return analyze_table_expr(z->f, z->env, t, sql, z->a, out);
+    struct plan_env own = *z->env; /* its text is no part of the statement's */
+    own.literals = NULL;
+    own.trace = NULL;
+    return analyze_table_expr(z->f, &own, t, sql, z->a, out);
 }

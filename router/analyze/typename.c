@@ -48,6 +48,16 @@ static struct status *typmods(struct analyzer *z, const PgQuery__TypeName *t, ty
 
 /* ---- users' types ---- */
 
+void literal_add(struct literals *l, struct literal x)
+{
+    if (l->n == l->cap) {
+        int cap = l->cap == 0 ? 8 : l->cap * 2;
+        l->v = arena_grow(l->a, l->v, sizeof(*l->v) * (size_t)l->cap, sizeof(*l->v) * (size_t)cap);
+        l->cap = cap;
+    }
+    l->v[l->n++] = x;
+}
+
 void literal_note(struct literals *l, const struct expr *e, type_oid to)
 {
     if (e->kind != EXPR_CONST || e->type != TYPE_UNKNOWN || e->value.is_null ||
@@ -56,12 +66,7 @@ void literal_note(struct literals *l, const struct expr *e, type_oid to)
         e->location < 0) {
         return;
     }
-    if (l->n == l->cap) {
-        int cap = l->cap == 0 ? 8 : l->cap * 2;
-        l->v = arena_grow(l->a, l->v, sizeof(*l->v) * (size_t)l->cap, sizeof(*l->v) * (size_t)cap);
-        l->cap = cap;
-    }
-    l->v[l->n++] = (struct literal){e->location, to, arena_copy(l->a, datum_slice(&e->value))};
+    literal_add(l, (struct literal){e->location, to, arena_copy(l->a, datum_slice(&e->value)), 0});
 }
 
 const char *type_text(struct analyzer *z, type_oid type, int32_t typmod)

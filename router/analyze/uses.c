@@ -2,6 +2,7 @@
 #include "uses.h"
 
 #include "domain.h"
+#include "sql_body.h"
 #include "view.h"
 
 #include "base/scoped.h"
@@ -15,11 +16,19 @@ static void free_parsed(void *parsed)
     parsed_free(parsed);
 }
 
-static struct status *analyze_query_text(struct analyzer *z, struct analyzed_definition *out)
+struct status *definition_enter(struct plan_env *env, struct arena *a, const struct definition *def)
 {
-    struct block block;
-    TRY(analyze_select(z, NULL, out->tree->select_stmt, &block, NULL));
-    return analyze_unread_ctes(z);
+    struct routine *r = NULL;
+    env->variables = NULL;
+    if (def->routine == NULL || def->sources == NULL) {
+        return NULL;
+    }
+    TRY(routine_bind(env, a, def->routine, NULL, &r));
+    struct sql_variables *v = ARENA_NEW(a, struct sql_variables);
+    *v = sql_variables_of(r);
+    v->base.sources = env->view;
+    env->variables = &v->base;
+    return NULL;
 }
 
 static struct status *analyze_expression_text(const struct analyzer *z,
@@ -27,7 +36,9 @@ static struct status *analyze_expression_text(const struct analyzer *z,
                                               struct analyzed_definition *out)
 {
     const Sherd__V1__TableDesc *table = def->table;
-    if (table == NULL) {
+    if (def->routine != NULL) {
+        table = sources_as_view(z->a, NULL, 0); /* A default sees no columns. */
+    } else if (table == NULL) {
         table = domain_as_table(z->a, def->domain->base_type, def->domain->typmod);
     }
     if (out->tree->select_stmt->n_target_list != 1) {
@@ -46,11 +57,11 @@ static struct status *analyze_text(struct analyzer *z, const struct definition *
     TRY(parse_sql(z->f, slice_str(arena_printf(z->a, "%s%s", head, *def->sql)), &parsed));
     arena_on_free(z->a, free_parsed, parsed);
     PgQuery__Node *n = parsed_count(parsed) == 1 ? (PgQuery__Node *)parsed_node(parsed, 0) : NULL;
-    if (n == NULL || n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
+    if (n == NULL || (n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT && def->routine == NULL)) {
         return status_new(CORRUPT, "a stored text is not a query");
     }
     out->tree = n;
-    return def->sources != NULL ? analyze_query_text(z, out) : analyze_expression_text(z, def, out);
+    return def->sources != NULL ? analyze_stored(z, n) : analyze_expression_text(z, def, out);
 }
 
 struct status *definition_analyze(const struct plan_env *env, struct arena *a,
@@ -68,9 +79,12 @@ struct status *definition_analyze(const struct plan_env *env, struct arena *a,
     own.io = &io;
     own.role = 0; /* The text may be that of another role. */
     own.is_definition = true;
+    own.is_stored_text = true;
     own.trace = out->trace;
     own.literals = &out->literals;
     own.view = is_query ? sources_as_view(a, *def->sources, *def->n_sources) : NULL;
+    TRY(definition_enter(&own, a, def));
+    z.params_fixed = own.variables == NULL;
 
     struct status *st = analyze_text(&z, def, head, out);
     for (int i = 0; i < out->literals.n; i++) {

@@ -27,4 +27,8 @@ Sherd__V1__ViewSource **trace_sources(const struct catalog *c, struct arena *a,
 /* What the functions of catalog/dependency.h need. env must outlive their calls. */
 struct dependency_source dependencies_in(const struct plan_env *env);
 
+/* Gives env the variables that the definition can name: the parameters, in a routine's statement. */
+struct status *definition_enter(struct plan_env *env, struct arena *a,
+                                const struct definition *def) STATUS_MUST_CHECK;
+
 #endif

@@ -18,6 +18,7 @@ struct plan_variables {
                            const ProtobufCMessage *name, struct expr **out);
     /* Called when the whole statement has been analyzed. It may change the result columns. Or NULL. */
     struct status *(*analyzed)(const struct plan_variables *v, struct analyzer *z);
+    const Sherd__V1__TableDesc *sources; /* of a stored statement, for plan_env.view; or NULL */
     enum variable_conflict conflict;
     bool is_cursor; /* the query is planned for a cursor, as by DECLARE */
 };

@@ -2,6 +2,7 @@
 #include "acl.h"
 
 #include "names.h"
+#include "routine.h"
 
 #define FIRST_PUBLIC_SCHEMA 16385 /* of the database that a cluster begins with */
 #define BUILT_IN_MAX 3
@@ -154,6 +155,22 @@ static struct acl_object schema_object(const struct catalog *c, struct access_id
     return o;
 }
 
+static struct acl_object function_object(const struct catalog *c, struct access_id id)
+{
+    if (id.object < OID_FIRST_OF_USERS) {
+        const struct func_def *f = func_by_id(id.object);
+        return f != NULL ? object(c, id, f->class == FUNC_AGGREGATE ? "aggregate" : "function",
+                                  f->name, NULL)
+                         : (struct acl_object){0};
+    }
+    const Sherd__V1__RoutineDesc *d = catalog_routine_by_id(c, id.object);
+    if (d == NULL) {
+        return (struct acl_object){0};
+    }
+    id.database = d->database_id;
+    return object(c, id, routine_noun(d), d->name, d->owner);
+}
+
 struct acl_object acl_of(const struct catalog *c, uint32_t database, uint32_t kind, uint32_t id)
 {
     struct access_id key = {kind, id, 0, kind == ACL_DATABASE ? 0 : database};
@@ -185,6 +202,8 @@ struct acl_object acl_of(const struct catalog *c, uint32_t database, uint32_t ki
         const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, id);
         return db != NULL ? object(c, key, "database", db->name, db->owner) : none;
     }
+    case ACL_FUNCTION:
+        return function_object(c, key);
     case ACL_SCHEMA:
         return schema_object(c, key);
     default:

@@ -102,8 +102,24 @@ static struct status *visit_table(const struct visit *v, Sherd__V1__TableDesc *t
     return NULL;
 }
 
+static struct status *visit_routine(const struct visit *v, const Sherd__V1__RoutineDesc *r)
+{
+    for (size_t i = 0; i < r->n_params; i++) {
+        TRY(visit_text(v, OBJECT_ROUTINE, 0, &r->params[i]->default_sql, r->params[i]->type));
+    }
+    for (size_t i = 0; i < r->n_statements; i++) {
+        Sherd__V1__RoutineStatement *s = r->statements[i];
+        TRY(visit_query(*v, OBJECT_ROUTINE, 0, &s->query_sql, &s->sources, &s->n_sources));
+    }
+    return NULL;
+}
+
 struct status *definitions_each(const ProtobufCMessage *descriptor, definition_visit fn, void *ctx)
 {
+    if (descriptor->descriptor == &sherd__v1__routine_desc__descriptor) {
+        const Sherd__V1__RoutineDesc *r = (const Sherd__V1__RoutineDesc *)descriptor;
+        return visit_routine(&(struct visit){{.routine = r}, r->id, fn, ctx}, r);
+    }
     if (descriptor->descriptor == &sherd__v1__table_desc__descriptor) {
         Sherd__V1__TableDesc *t = (Sherd__V1__TableDesc *)descriptor;
         return visit_table(&(struct visit){{.table = t}, t->id, fn, ctx}, t);
@@ -116,7 +132,8 @@ struct status *definitions_each(const ProtobufCMessage *descriptor, definition_v
 
 bool definition_is_unbound(const struct definition *def)
 {
-    return def->sources != NULL && *def->n_sources == 0 && strstr(*def->sql, " FROM ") != NULL;
+    return def->sources != NULL && *def->n_sources == 0 && def->routine == NULL &&
+           strstr(*def->sql, " FROM ") != NULL;
 }
 
 const Sherd__V1__TableDesc *sources_as_view(struct arena *a, Sherd__V1__ViewSource **sources,
@@ -189,7 +206,7 @@ static bool next_in_list(struct id_scanner *s, struct id_token *out)
     return true;
 }
 
-/* Whether the quoted name between `open` and `close` stands for a type or an extension. */
+/* Whether the quoted name between `open` and `close` stands for a type, a routine or an extension. */
 static bool is_id_name(const char *open, const char *close, struct id_token *out)
 {
     if (open[1] != '#') {
@@ -197,7 +214,9 @@ static bool is_id_name(const char *open, const char *close, struct id_token *out
     }
     *out = number_token(OBJECT_TYPE, open + 2);
     if (out->text.len > 0) {
-        return open + 2 + out->text.len == close && type_is_user(out->oid);
+        bool is_call = !type_is_user(out->oid) && close[1] == '.';
+        out->class = is_call ? OBJECT_ROUTINE : OBJECT_TYPE;
+        return open + 2 + out->text.len == close && (is_call || type_is_user(out->oid));
     }
     *out = (struct id_token){OBJECT_EXTENSION, slice_make(open + 2, (size_t)(close - open - 2)), 0,
                              false};

@@ -9,6 +9,7 @@
  * Both name every other object by its id:
  *
  *     "#<oid>"                   a type or a collation
+ *     "#<oid>".name(...)         a call of a routine; the name is the one that it had then
  *     "#<name>".                 the schema of an extension
  *     '<oid>'::regclass          a relation; likewise regtype and regnamespace
  *     '{<oid>,...}'::regclass[]  several of them
@@ -18,11 +19,12 @@
 
 #include "router/env.h"
 
-/* The first four classes are descriptors, the others are parts of one. */
+/* The first five classes are descriptors, the others are parts of one. */
 enum object_class {
     OBJECT_SCHEMA,
     OBJECT_EXTENSION,
     OBJECT_RELATION,   /* a table, view or sequence */
+    OBJECT_ROUTINE,    /* a function or procedure, or what is stored as one */
     OBJECT_TYPE,       /* or a collation; part: its oid, which may be that of its array type */
     OBJECT_COLUMN,     /* or a field of a composite type; part: its ordinal */
     OBJECT_DEFAULT,    /* or a generation expression; part: the ordinal of the column */
@@ -49,6 +51,7 @@ struct definition {
     struct object_ref owner;
     const Sherd__V1__TableDesc *table; /* NULL in a domain */
     const Sherd__V1__TypeDesc *domain; /* NULL in a table */
+    const Sherd__V1__RoutineDesc *routine; /* of a parameter's default or a statement; or NULL */
     char **sql;
     type_oid type;                    /* of the value of an expression */
     Sherd__V1__ViewSource ***sources; /* of a query; NULL for an expression */
@@ -58,7 +61,7 @@ struct definition {
 
 typedef struct status *(*definition_visit)(void *ctx, const struct definition *def);
 
-/* Visits the definitions of a TableDesc or a TypeDesc. */
+/* Visits the definitions of a TableDesc, a TypeDesc or a RoutineDesc. */
 struct status *definitions_each(const ProtobufCMessage *descriptor, definition_visit fn,
                                 void *ctx) STATUS_MUST_CHECK;
 

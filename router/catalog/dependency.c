@@ -4,6 +4,7 @@
 #include "extension.h"
 #include "names.h"
 #include "opclass.h"
+#include "routine.h"
 #include "table.h"
 
 #include "base/scoped.h"
@@ -29,6 +30,11 @@ static struct object_ref relation_ref(uint32_t id)
 static struct object_ref schema_ref(uint32_t id)
 {
     return (struct object_ref){OBJECT_SCHEMA, id, 0};
+}
+
+static struct object_ref routine_ref(uint32_t id)
+{
+    return (struct object_ref){OBJECT_ROUTINE, id, 0};
 }
 
 static struct object_ref column_ref(uint32_t id, uint32_t ordinal)
@@ -94,6 +100,10 @@ static void see_token(struct uses *u, const struct id_token *token)
     struct relation r;
     if (token->class == OBJECT_TYPE) {
         see_use(u, type_ref(u->w, token->oid));
+    } else if (token->class == OBJECT_ROUTINE) {
+        if (catalog_routine_by_id(env->catalog, token->oid) != NULL) {
+            see_use(u, routine_ref(token->oid));
+        }
     } else if (token->class == OBJECT_SCHEMA) {
         if (catalog_schema_by_id(env->catalog, token->oid) != NULL) {
             see_use(u, schema_ref(token->oid));
@@ -374,6 +384,24 @@ static void of_type(const struct dependency_walk *w, const Sherd__V1__TypeDesc *
     }
 }
 
+static void of_routine(const struct dependency_walk *w, const Sherd__V1__RoutineDesc *r)
+{
+    struct object_ref self = routine_ref(r->id);
+    type_oid result = r->result_domain != 0 ? r->result_domain : r->result_type;
+    emit(w, self, schema_ref(r->schema_id), DEPENDS_NORMAL);
+    emit(w, self, type_ref(w, result), DEPENDS_NORMAL);
+    for (size_t i = 0; i < r->n_params; i++) {
+        type_oid type = param_declared_type(r->params[i]);
+        bool is_new = type != result;
+        for (size_t k = 0; k < i; k++) {
+            is_new &= type != param_declared_type(r->params[k]);
+        }
+        if (is_new) {
+            emit(w, self, type_ref(w, type), DEPENDS_NORMAL);
+        }
+    }
+}
+
 struct status *dependencies_of(const struct dependency_walk *w, const ProtobufCMessage *descriptor)
 {
     if (descriptor->descriptor == &sherd__v1__sequence_desc__descriptor) {
@@ -382,6 +410,8 @@ struct status *dependencies_of(const struct dependency_walk *w, const ProtobufCM
     }
     if (descriptor->descriptor == &sherd__v1__table_desc__descriptor) {
         of_table(w, (const Sherd__V1__TableDesc *)descriptor);
+    } else if (descriptor->descriptor == &sherd__v1__routine_desc__descriptor) {
+        of_routine(w, (const Sherd__V1__RoutineDesc *)descriptor);
     } else {
         of_type(w, (const Sherd__V1__TypeDesc *)descriptor);
     }
@@ -418,6 +448,11 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
     return see_descriptor(ctx, t->database_id, &t->base);
 }
 
+static bool see_routine(void *ctx, const Sherd__V1__RoutineDesc *r)
+{
+    return see_descriptor(ctx, r->database_id, &r->base);
+}
+
 struct status *dependencies_each(const struct dependency_walk *w)
 {
     const struct plan_env *env = w->source.env;
@@ -431,6 +466,8 @@ struct status *dependencies_each(const struct dependency_walk *w)
     catalog_each_type(env->catalog, see_type, &x);
     TRY(x.st);
     catalog_each_table(env->catalog, see_table, &x);
+    TRY(x.st);
+    catalog_each_routine(env->catalog, see_routine, &x);
     TRY(x.st);
     catalog_each_sequence(env->catalog, see_sequence, &x);
     return x.st;

@@ -58,7 +58,7 @@ struct dependency_walk {
     void *ctx;
 };
 
-/* Visits what one TableDesc, SequenceDesc or TypeDesc and its parts depend on. */
+/* Visits what one TableDesc, SequenceDesc, TypeDesc or RoutineDesc and its parts depend on. */
 struct status *dependencies_of(const struct dependency_walk *w,
                                const ProtobufCMessage *descriptor) STATUS_MUST_CHECK;
 /* The same for all descriptors of the database. */

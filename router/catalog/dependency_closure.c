@@ -9,6 +9,7 @@
 #include "collation.h"
 #include "extension.h"
 #include "names.h"
+#include "routine.h"
 
 #include "base/check.h"
 #include "base/turn.h"
@@ -329,6 +330,9 @@ const char *object_description(const struct plan_env *env, struct arena *a,
         return arena_printf(a, "extension %s", extension_with_id(env, object.id)->name);
     case OBJECT_RELATION:
         return describe_relation(env, a, object.id);
+    case OBJECT_ROUTINE:
+        return arena_printf(a, "function %s",
+                            routine_signature(env, a, catalog_routine_by_id(env->catalog, object.id)));
     case OBJECT_TYPE:
         return describe_type(env, a, object.part);
     default:

@@ -51,6 +51,15 @@ static inline type_oid param_declared_type(const Sherd__V1__RoutineParam *p)
     return p->domain != 0 ? p->domain : p->type;
 }
 
+/* The type of the arguments that a VARIADIC parameter of this type takes; 0 if it is no array. */
+static inline type_oid variadic_element(type_oid type)
+{
+    if (type == TYPE_ANYARRAY) {
+        return TYPE_ANYELEMENT;
+    }
+    return type == TYPE_ANYCOMPATIBLEARRAY ? TYPE_ANYCOMPATIBLE : type_element(type);
+}
+
 static inline bool routine_is_procedure(const Sherd__V1__RoutineDesc *d)
 {
     return d->kind == SHERD__V1__ROUTINE_KIND__ROUTINE_PROCEDURE;
@@ -102,6 +111,9 @@ const char *routine_signature(const struct plan_env *env, struct arena *a,
 struct routine_cache {
     void *data;
     void (*release)(void *data);
+    /* The session layer's: this role had EXECUTE in the catalog of this revision. */
+    uint32_t allowed_role;
+    uint64_t allowed_revision;
 };
 
 /* It is valid as long as its arena and the catalog snapshot of `desc` are. */

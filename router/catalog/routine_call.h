@@ -42,7 +42,7 @@ struct status *routine_return(struct fiber *f, struct routine_call *call,
 struct status *routine_return_fields(struct fiber *f, struct routine_call *call,
                                      const struct datum *values) STATUS_MUST_CHECK;
 
-/* It does not check EXECUTE: that is done with the other privileges of the calling statement. */
+/* routine_run(), after a check that the session's current role may execute the routine. */
 struct status *env_run_routine(struct fiber *f, const struct plan_env *env,
                                struct routine_call *call) STATUS_MUST_CHECK;
 

@@ -5,11 +5,17 @@
 #include "table/alter.h"
 #include "type/type.h"
 
+#include "analyze/sql_body.h"
 #include "analyze/view.h"
 #include "base/scoped.h"
 #include "router_internal.h"
 
 /* ---- queries ---- */
+
+static void free_parsed(void *parsed)
+{
+    parsed_free(parsed);
+}
 
 struct status *query_bind(struct ddl *d, const struct definition *def, enum version_feature feature,
                           bool *out_temporary)
@@ -17,16 +23,17 @@ struct status *query_bind(struct ddl *d, const struct definition *def, enum vers
     struct plan_env env = d->x->env;
     struct query q = {.arena = d->a};
     struct analyzer z = {.q = &q, .a = d->a, .f = d->f, .env = &env, .params_fixed = true};
-    struct literals found = {.a = d->a};
-    const PgQuery__SelectStmt *query = NULL;
-    struct block block;
+    struct literals found = {.a = d->a, .binds_calls = true};
+    struct parsed *parsed = NULL;
 
     env.literals = &found;
     env.is_definition = true;
     env.trace = trace_new(d->a, strlen(*def->sql));
-    TRY(select_parse(&z, *def->sql, &query));
-    TRY(analyze_select(&z, NULL, query, &block, NULL));
-    TRY(analyze_unread_ctes(&z));
+    TRY(definition_enter(&env, d->a, def));
+    z.params_fixed = env.variables == NULL;
+    TRY(parse_sql(d->f, slice_str(*def->sql), &parsed));
+    arena_on_free(d->a, free_parsed, parsed);
+    TRY(analyze_stored(&z, parsed_node(parsed, 0)));
     TRY(literals_rewrite(d, &found, 0, literal_fixed, d, def->sql));
 
     *out_temporary = false;
@@ -147,8 +154,11 @@ static struct status *rename_in_descriptor(struct field_renaming *r, uint32_t id
     struct ddl *d = r->d;
     const Sherd__V1__TableDesc *table = catalog_table_by_id(d->catalog, id);
     ProtobufCMessage *copy = NULL;
-    TRY(pb_copy(table != NULL ? &table->base : &catalog_type_by_id(d->catalog, id)->base, d->a,
-                (void **)&copy));
+    const Sherd__V1__RoutineDesc *routine = catalog_routine_by_id(d->catalog, id);
+    TRY(pb_copy(table != NULL     ? &table->base
+                : routine != NULL ? &routine->base
+                                  : &catalog_type_by_id(d->catalog, id)->base,
+                d->a, (void **)&copy));
     r->is_changed = false;
     TRY(definitions_each(copy, rename_in_expression, r));
     if (r->is_changed) {

@@ -2,6 +2,7 @@
 #include "ddl.h"
 #include "alter_database.h"
 #include "ddl/access/access.h"
+#include "ddl/routine/routine.h"
 #include "ddl/table/statistics.h"
 #include "ddl/table/temporary.h"
 #include "ddl/type/row_type.h"
@@ -81,6 +82,11 @@ void ddl_put(struct ddl *d, struct slice key, const void *message)
 
 void ddl_put_descriptor(struct ddl *d, ProtobufCMessage *copy)
 {
+    if (copy->descriptor == &sherd__v1__routine_desc__descriptor) {
+        Sherd__V1__RoutineDesc *r = (Sherd__V1__RoutineDesc *)copy;
+        routine_put(d, catalog_routine_by_id(d->catalog, r->id), r);
+        return;
+    }
     if (copy->descriptor != &sherd__v1__table_desc__descriptor) {
         type_put(d, (Sherd__V1__TypeDesc *)copy);
         return;

@@ -59,7 +59,7 @@ void ddl_compare(struct ddl *d, struct slice key); /* must be as in d->catalog *
 void ddl_compare_revision(struct ddl *d, struct slice key, uint64_t revision);
 void ddl_must_not_exist(struct ddl *d, struct slice key);
 void ddl_put(struct ddl *d, struct slice key, const void *message);
-/* Compares and puts a changed copy of a TableDesc, whose version it raises, or of a TypeDesc. */
+/* Compares and puts a changed copy of a TableDesc, whose version it raises, or of a type or routine. */
 void ddl_put_descriptor(struct ddl *d, ProtobufCMessage *copy);
 void ddl_put_bytes(struct ddl *d, struct slice key, struct slice value);
 void ddl_delete(struct ddl *d, struct slice key);
@@ -240,6 +240,7 @@ struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_C
 /* ---- statements ---- */
 /* A schema change that belongs to another one. */
 struct status *ddl_run(struct ddl *d, const PgQuery__Node *n) STATUS_MUST_CHECK;
+const char *ddl_node_tag(const PgQuery__Node *n);
 /* It can take privileges away, so all routers must know of it before its client does. */
 bool ddl_revokes(const PgQuery__Node *n);
 struct status *ddl_run_text(struct ddl *d, const char *sql) STATUS_MUST_CHECK;

@@ -15,6 +15,7 @@
 #include "ddl/type/collations.h"
 #include "drop_objects.h"
 #include "extension.h"
+#include "routine/routine.h"
 
 /* As DROP calls them. */
 static const char *const kinds[] = {"table", "view", "materialized view"};
@@ -232,6 +233,6 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
         return type_drop(d, s);
     default:
-        return drop_absent(d, s);
+        return object_type_is_routine(s->remove_type) ? routine_drop(d, s) : drop_absent(d, s);
     }
 }

@@ -12,6 +12,7 @@
 #include "extension.h"
 #include "partition/inherit.h"
 #include "partition/partition.h"
+#include "routine/routine.h"
 #include "table/constraints.h"
 #include "type/collations.h"
 #include "type/row_type.h"
@@ -319,6 +320,8 @@ static void delete_descriptor(struct ddl *d, const struct plan_env *env, struct 
         delete_key(d, key_id4(d, "type/", t->id));
         ddl_delete(d, type_name_key(d, t));
         comments_forget(d, is_collation ? CLASS_PG_COLLATION : CLASS_PG_TYPE, type_desc_oid(t), 0);
+    } else if (o.class == OBJECT_ROUTINE) {
+        routine_delete(d, catalog_routine_by_id(env->catalog, o.id));
     } else if (o.class == OBJECT_EXTENSION) {
         delete_key(d, extension_key(d, extension_with_id(env, o.id)));
         comments_forget(d, CLASS_PG_EXTENSION, o.id, 0);
@@ -337,7 +340,7 @@ enum stage {
     STAGE_TABLES,
     STAGE_FIELDS,
     STAGE_COLUMNS,
-    STAGE_DESCRIPTORS, /* sequences, types, extensions and schemas */
+    STAGE_DESCRIPTORS, /* sequences, routines, types, extensions and schemas */
     STAGE_COUNT
 };
 

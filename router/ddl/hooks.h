@@ -21,8 +21,8 @@ struct ddl_session_hooks {
     uint32_t (*role)(struct session *s, const struct catalog *c);
     /* The oid of the role that logged in. */
     uint32_t (*login)(const struct session *s);
-    /* The session acts as `role` until this is called with 0. */
-    void (*act_as)(struct session *s, uint32_t role);
+    /* The session acts as `role` until this is called with what it returns. */
+    uint32_t (*act_as)(struct session *s, uint32_t role);
     /* The transaction revokes privileges, so its commit waits until every router knows. */
     void (*revokes)(struct session *s);
     /* The session has temporary tables in that schema; ends_by_commit: one has ON COMMIT. */
@@ -30,6 +30,9 @@ struct ddl_session_hooks {
     /* Validates a VariableSetStmt without applying it, and gives it as "name=value". */
     struct status *(*check_setting)(struct session *s, const void *set, struct arena *a,
                                     char **out);
+    /* Checks the body of a routine that the transaction's catalog has, by check_function_bodies. */
+    struct status *(*validate_routine)(struct fiber *f, struct session *s,
+                                       const Sherd__V1__RoutineDesc *r);
     /* Ends all sessions of a database on all routers, or none if s may not end one of them. */
     struct status *(*end_sessions)(struct fiber *f, struct session *s, uint32_t database,
                                    struct arena *a);

@@ -7,6 +7,7 @@
 #include "analyze/view.h"
 #include "base/scoped.h"
 #include "catalog/definition.h"
+#include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
 #include "sql/array.h"
@@ -33,6 +34,43 @@ static int by_place(const void *x, const void *y)
     return (a->location > b->location) - (a->location < b->location);
 }
 
+/* Behind the identifier that begins there. */
+static const char *identifier_end(const char *p)
+{
+    if (*p != '"') {
+        return p + strcspn(p, ".( ,)");
+    }
+    while (*p == '"') {
+        p = strchr(p + 1, '"') + 1;
+    }
+    return p;
+}
+
+/* Writes the name of the call at `at` with the routine's id as its schema, or t.f as such a call. Returns
+ * where the text goes on, or NULL if it is (value).f, whose beginning is not known. */
+static const char *bind_call(struct ddl *d, const struct literal *call, const char *at, struct buf *out)
+{
+    const char *name = at;
+    while (*identifier_end(name) == '.') {
+        name = identifier_end(name) + 1;
+    }
+    routine_note_use(d, call->routine);
+    buf_printf(out, "\"#%u\".", call->routine);
+    if (call->text.len == 0) {
+        return name;
+    }
+    buf_printf(out, "%.*s(%.*s*)", (int)(identifier_end(name) - name), name, (int)(name - at), at);
+    return name > at ? identifier_end(name) : NULL;
+}
+
+static struct status *refuse_attribute(const struct literal *call)
+{
+    int len = (int)call->text.len;
+    return status_hint(status_new(UNSUPPORTED, "(value).%.*s cannot call a function in a definition",
+                                  len, (const char *)call->text.data),
+                       "Write %.*s(value).", len, (const char *)call->text.data);
+}
+
 struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift, literal_fn fn,
                                 void *ctx, char **io_sql)
 {
@@ -44,6 +82,14 @@ struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift
     }
     for (int i = 0; i < found->n && st == NULL; i++) {
         const char *at = *io_sql + found->v[i].location - shift, *text = NULL;
+        if (found->v[i].routine != 0) {
+            if (at >= from && at < end && strncmp(at, "\"#", 2) != 0 && (i == 0 || by_place(&found->v[i - 1], &found->v[i]) != 0)) {
+                buf_put(&b, from, (size_t)(at - from));
+                from = bind_call(d, &found->v[i], at, &b);
+                st = from != NULL ? NULL : refuse_attribute(&found->v[i]);
+            }
+            continue;
+        }
         bool is_next =
             at >= from && at < end && (at[0] == '\'' || at[1] == '\''); /* one may be noted twice */
         st = is_next ? fn(ctx, &found->v[i], &text) : NULL;
@@ -55,7 +101,7 @@ struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift
             buf_put(&b, text, has_cast ? (size_t)(cast - text) : strlen(text));
         }
     }
-    if (st == NULL && from != *io_sql) {
+    if (st == NULL && b.len > 0) {
         buf_printf(&b, "%s", from);
         *io_sql = arena_strndup(d->a, b.data, b.len);
     }
@@ -205,7 +251,7 @@ static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc
 {
     /* Analysis stops at a date that only the session's DateStyle can read: then once more. */
     for (bool goes_on = true; goes_on;) {
-        struct literals found = {.a = d->a};
+        struct literals found = {.a = d->a, .binds_calls = true};
         struct plan_env env = d->x->env;
         const char *was = *io_sql;
         struct expr *e = NULL;
@@ -247,7 +293,8 @@ static struct catalog *with_new_relations(struct ddl *d, const Sherd__V1__TableD
 struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
                             char **io_sql)
 {
-    if (*io_sql == NULL || strchr(*io_sql, '\'') == NULL) {
+    bool may_call = catalog_routines_stamp(d->x->env.catalog) != 0;
+    if (*io_sql == NULL || (strchr(*io_sql, '\'') == NULL && !may_call)) {
         return NULL;
     }
     struct catalog *given = d->x->env.catalog, *wider = with_new_relations(d, t);

@@ -11,6 +11,7 @@
 #include "extension.h"
 #include "rename_schema.h"
 #include "router_internal.h"
+#include "routine/routine.h"
 
 static struct status *name_taken(struct ddl *d, uint32_t schema, const char *name)
 {
@@ -262,6 +263,9 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
         s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION) {
         return type_set_schema(d, s);
     }
+    if (object_type_is_routine(s->object_type)) {
+        return routine_set_schema(d, s);
+    }
     if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION) {
         return extension_set_schema(d, s);
     }
@@ -312,6 +316,9 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
 struct status *ddl_rename(struct ddl *d, const PgQuery__RenameStmt *s)
 {
     d->tag = "ALTER TABLE";
+    if (object_type_is_routine(s->rename_type)) {
+        return routine_rename(d, s);
+    }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_ROLE) {
         return role_rename(d, s);
     }

@@ -62,8 +62,9 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, ch
     struct plan *plan = NULL;
     struct op *op = NULL;
     struct arena *a = arena_create(0);
-    struct status *st = plan_statement(d->f, &d->x->env, p, 0, NULL, 0, &plan);
     struct exec x = *d->x; /* the operators keep its address */
+    x.env.is_stored_text = true;
+    struct status *st = plan_statement(d->f, &x.env, p, 0, NULL, 0, &plan);
     x.arena = a;
     x.is_last = false;
     if (st == NULL) {

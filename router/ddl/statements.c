@@ -4,6 +4,7 @@
 #include "analyze/schema_changes.h"
 #include "ddl.h"
 #include "extension.h"
+#include "routine/routine.h"
 #include "table/statistics.h"
 #include "type/collations.h"
 #include "type/row_type.h"
@@ -55,7 +56,7 @@ static struct kind kind_of(const PgQuery__Node *n)
             return kinds[i];
         }
     }
-    return (struct kind){.tag = "schema change"};
+    return (struct kind){.tag = "this statement"};
 }
 
 static bool detaches_concurrently(const PgQuery__AlterTableStmt *s)
@@ -89,7 +90,11 @@ static const char *standalone_form(const PgQuery__Node *n)
 
 const char *ddl_tag(const struct parsed *p, int i)
 {
-    const PgQuery__Node *n = parsed_node(p, i);
+    return ddl_node_tag(parsed_node(p, i));
+}
+
+const char *ddl_node_tag(const PgQuery__Node *n)
+{
     const char *form = standalone_form(n);
     return form != NULL ? form : kind_of(n).tag;
 }

@@ -87,6 +87,7 @@ struct op *op_one(struct arena *a);
 struct op *op_singly(struct arena *a, struct op *in, int nexprs, struct expr *const *exprs);
 struct op *op_permute(struct arena *a, struct op *in, int n, struct expr *const *exprs,
                       const uint32_t *types);
+/* set_functions.c */
 struct op *op_srf(struct run *r, struct arena *a, const struct pnode *n, struct op *in);
 struct op *op_apply(struct run *r, struct arena *a, const struct pnode *n, struct op *left);
 struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, struct op *left);

@@ -5,6 +5,8 @@
  * And for calls that see what the one beside them has done: `nextval('s'), currval('s')`. A batch
  * would make all of the first, then all of the second.
  *
+ * And for users' functions, which may have any effect.
+ *
  * And for large objects: none is changed for a row behind a LIMIT, and a batch of their contents
  * need not fit into memory.
  */
@@ -48,14 +50,14 @@ static void singly_close(struct op *op)
     o->in = NULL;
 }
 
-/* pg_advisory_lock() and its like, by their oids; lo_get() and its like. */
+/* Users' functions; pg_advisory_lock() and its like, by their oids; lo_get() and its like. */
 static bool wants_single_rows(const struct expr *e)
 {
     if (e == NULL) {
         return false;
     }
     uint32_t id = e->kind == EXPR_CALL ? e->func->id : 0;
-    if ((id >= 2880 && id <= 2892) || (id >= 3089 && id <= 3096) ||
+    if ((e->func != NULL && e->func->routine_id != 0) || (id >= 2880 && id <= 2892) || (id >= 3089 && id <= 3096) ||
         (id != 0 && large_use_of_function(e->func) != LARGE_USE_NONE)) {
         return true;
     }

@@ -13,6 +13,7 @@
 #include "ddl/access/access.h"
 #include "ddl/extension.h"
 #include "ddl/type/collations.h"
+#include "catalog/routine.h"
 
 void depend_row(struct row_maker *m, struct object_address object, struct object_address on,
                 char kind)
@@ -39,6 +40,8 @@ static struct object_address address_of(const struct row_maker *m, struct object
     switch (o.class) {
     case OBJECT_SCHEMA:
         return (struct object_address){CLASS_PG_NAMESPACE, o.id, 0};
+    case OBJECT_ROUTINE:
+        return (struct object_address){CLASS_PG_PROC, o.id, 0};
     case OBJECT_TYPE:
         return type_address(o.part);
     case OBJECT_COLUMN:

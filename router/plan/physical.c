@@ -241,8 +241,19 @@ static bool is_session_value(const struct push_check *c, const struct expr *e)
                            : e->args[1]->kind == EXPR_CONST && e->args[1]->value.i != 0));
 }
 
+/* A user's function that gives the same for all rows is computed by the router too. */
+static bool is_fixed_call(const struct push_check *c, const struct expr *e)
+{
+    return e->kind == EXPR_CALL && e->func->routine_id != 0 && e->func->class == FUNC_SCALAR &&
+           c->branches == 0 && !expr_has_kind(e, EXPR_COLUMN) && !expr_has_kind(e, EXPR_SUBPLAN) &&
+           !type_is_record(e->type) && !type_is_record(type_element(e->type));
+}
+
 static void push_walk(struct push_check *c, const struct expr *e)
 {
+    if (is_fixed_call(c, e)) {
+        return;
+    }
     c->depth++;
     c->max_depth = c->depth > c->max_depth ? c->depth : c->max_depth;
     if (e->kind == EXPR_CALL &&
@@ -286,7 +297,8 @@ bool is_pushable(const struct planner *p, const struct expr *e)
 bool needs_bind(const struct expr *e)
 {
     if (e->kind == EXPR_PARAM || e->kind == EXPR_SUBPLAN ||
-        (e->kind == EXPR_CALL && expr_call_volatility(e) == FUNC_STABLE)) {
+        (e->kind == EXPR_CALL &&
+         (expr_call_volatility(e) == FUNC_STABLE || e->func->routine_id != 0))) {
         return true;
     }
     for (int i = 0; i < e->nargs; i++) {

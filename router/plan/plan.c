@@ -8,9 +8,12 @@
 #include "analyze/variable.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/rights.h"
+#include "analyze/routines.h"
+#include "analyze/variable.h"
 #include "append.h"
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "catalog/routine_uses.h"
 #include "router/plan.h"
 #include "row_locks.h"
 #include "shard_work.h"
@@ -26,6 +29,8 @@ static struct status *analyze_statement(struct analyzer *z, const PgQuery__Node 
     case PG_QUERY__NODE__NODE_DELETE_STMT:
     case PG_QUERY__NODE__NODE_MERGE_STMT:
         return analyze_dml(z, n);
+    case PG_QUERY__NODE__NODE_CALL_STMT:
+        return analyze_call(z, n->call_stmt);
     default:
         return unsupported(z, -1, "this kind of statement");
     }
@@ -163,7 +168,7 @@ void plan_dependencies(struct plan *p)
 {
     struct query *q = p->q;
     p->ndeps = q->ndeps;
-    p->reads_catalog = q->shows_catalog;
+    p->reads_catalog = q->shows_catalog || (p->routines != NULL && p->routines->has_routines);
     p->deps = ARENA_ARRAY(p->arena, struct plan_dep, q->ndeps + 1);
     for (int i = 0; i < q->ndeps; i++) {
         p->deps[i] = (struct plan_dep){q->deps[i]->id, q->deps[i]->version};
@@ -253,7 +258,11 @@ static struct status *make_nodes(struct plan *p, struct planner *pl, bool is_cur
 static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__Node *n)
 {
     struct query *q = z->q;
+    const struct plan_variables *variables = z->env->variables;
     TRY(analyze_statement(z, n));
+    if (variables != NULL && variables->analyzed != NULL) {
+        TRY(variables->analyzed(variables, z));
+    }
     TRY(analyze_unread_ctes(z));
     TRY(rights_finish(z));
     TRY(params_known(q));
@@ -270,7 +279,8 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     blank_unused_columns(&pl, p->root);
     p->nnodes = pl.nnodes;
     p->tag = q->tag;
-    p->is_single_scan = is_single_scan(p);
+    rights_of_functions(z);
+    p->is_single_scan = is_single_scan(p) && p->routines->ncalls == 0;
     p->wants_values = pl.wants_values || q->wants_values;
     plan_dependencies(p);
     return NULL;
@@ -335,6 +345,8 @@ static struct plan *plan_new(const struct plan_env *env)
     for (; p->npath < env->search_path_count; p->npath++) {
         p->path[p->npath] = env->search_path[p->npath];
     }
+    p->routines = routine_uses_create(env, a);
+    p->avoids_inlining = env->avoids_inlining;
     p->avoids_scans = env->avoids_scans;
     p->is_legacy_text = env->is_legacy_text;
     p->q->role = env->role;
@@ -374,6 +386,10 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
     }
     io.reads_now = &p->reads_clock;
     env->io = &io;
+    env->routines = p->routines;
+    if (env->variables != NULL && env->variables->sources != NULL) {
+        env->view = env->variables->sources;
+    }
     p->io_key = type_io_key(&io);
     p->is_replica = env->is_replica;
     struct query *q = p->q;
@@ -531,6 +547,9 @@ static bool is_shadowed(const struct plan *p, const struct catalog *c,
 
 bool plan_is_same(const struct plan *p, const struct catalog *c)
 {
+    if (p->routines != NULL && !routine_uses_are_current(p->routines, c)) {
+        return false;
+    }
     for (int i = 0; i < p->ndeps; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, p->deps[i].id);
         if (t == NULL || t->version != p->deps[i].version || is_shadowed(p, c, t)) {
@@ -565,6 +584,19 @@ bool plan_is_same(const struct plan *p, const struct catalog *c)
 bool plan_reads_catalog(const struct plan *p)
 {
     return p->reads_catalog || (p->inner != NULL && plan_reads_catalog(p->inner));
+}
+
+struct routine_uses *plan_routine_calls(const struct plan *p)
+{
+    if (p->inner != NULL) {
+        return p->explain_analyze ? plan_routine_calls(p->inner) : NULL;
+    }
+    return p->routines != NULL && p->routines->ncalls > 0 ? p->routines : NULL;
+}
+
+const struct routine *plan_procedure(const struct plan *p)
+{
+    return p->q->procedure;
 }
 
 bool plan_notifies(const struct plan *p)
@@ -635,7 +667,8 @@ bool plan_writes_within(const struct plan *p, uint32_t schema_id)
 
 int plan_columns(const struct plan *p, const struct plan_column **out)
 {
-    *out = p->q->ncolumns > 0 || p->tag == PLAN_SELECT ? p->q->columns : NULL;
+    bool is_select = p->tag == PLAN_SELECT && p->q->procedure == NULL;
+    *out = p->q->ncolumns > 0 || is_select ? p->q->columns : NULL;
     return p->q->ncolumns;
 }
 

@@ -208,6 +208,7 @@ struct plan {
     bool reads_clock;              /* 'now' and the like are constants of it */
     bool wants_values;             /* see struct planner */
     bool is_replica, avoids_scans; /* of whom it was made for */
+    bool avoids_inlining;          /* likewise */
     bool is_legacy_text;           /* as in the plan_env that it was made with */
     uint64_t io_key;               /* type_io_key() of whom it was made for */
     int npath;                     /* and the search path */

@@ -102,6 +102,9 @@ static bool may_take(const struct attempt *a, const struct status *st, enum agai
     bool is_free = (a->rungs & 1U << rung) != 0 && !a->told.has_sent && a->tries < TRIES_MAX;
     bool is_conflict =
         st->code == STATUS_CONFLICT && settings_values(a->s)->auto_retry && !a->told.is_different;
+    if (s->inner.needs_writable_txn) {
+        return is_free && a->is_alone && rung == AGAIN_NEW_TXN;
+    }
     switch (rung) {
     case AGAIN_PLAN:
         return is_free && st->code == STATUS_MOVED;
@@ -163,6 +166,7 @@ static struct attempt_start note_start(const struct session *s)
                                   .deferred_modes = s->deferred.nmodes,
                                   .notify = s->notify.now,
                                   .inner_count = s->inner.count,
+                                  .portals = s->portal_serial,
                                   .notice_at = s->told != NULL ? s->told->notice_at : 0,
                                   .drawn_at = s->replay.drawn_at,
                                   .effects = step != NULL ? step->effects : (struct digest){0},
@@ -235,6 +239,7 @@ struct status *again_run(struct fiber *f, struct attempt *a)
         advisory_tried(f, s);
         replay_rewind(s, NULL);
         s->inner.is_unrepeatable = false;
+        s->inner.needs_writable_txn = false;
     }
     told_deinit(&a->told);
     s->told = outer;

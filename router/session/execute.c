@@ -5,6 +5,7 @@
 #include "session_internal.h"
 
 #include "identity.h"
+#include "routine_frame.h"
 #include "schema/schema_txn.h"
 
 #include "base/check.h"
@@ -49,7 +50,11 @@ void execute_tag(const struct plan *p, uint64_t affected, uint64_t sent, char *o
         snprintf(out, size, "EXPLAIN");
         break;
     default:
-        snprintf(out, size, "SELECT %llu", (unsigned long long)sent);
+        if (plan_procedure(p) != NULL) {
+            snprintf(out, size, "CALL");
+        } else {
+            snprintf(out, size, "SELECT %llu", (unsigned long long)sent);
+        }
     }
 }
 
@@ -60,25 +65,33 @@ void execute_digest(struct digest *d, const struct plan *plan, uint64_t affected
     digest_text(d, tag);
 }
 
-struct status *execute_may_write(struct session *s, const struct plan *p)
+static const char *write_tag(const struct plan *p)
 {
-    if (plan_is_read_only(p) || (s->temp_schema != 0 && plan_writes_within(p, s->temp_schema))) {
-        return NULL;
-    }
     switch (plan_tag(p)) {
     case PLAN_INSERT:
-        return session_may_write(s, "INSERT");
+        return "INSERT";
     case PLAN_UPDATE:
-        return session_may_write(s, "UPDATE");
+        return "UPDATE";
     case PLAN_DELETE:
-        return session_may_write(s, "DELETE");
+        return "DELETE";
     case PLAN_EXPLAIN:
-        return session_may_write(s, "EXPLAIN ANALYZE of a write");
+        return "EXPLAIN ANALYZE of a write";
     case PLAN_MERGE:
-        return session_may_write(s, "MERGE");
+        return "MERGE";
     default:
-        return session_may_write(s, plan_writes(p) ? "SELECT" : "SELECT FOR UPDATE");
+        return plan_writes(p) ? "SELECT" : "SELECT FOR UPDATE";
     }
+}
+
+struct status *execute_may_write(struct session *s, const struct plan *p)
+{
+    if (plan_is_read_only(p)) {
+        return plan_procedure(p) != NULL ? routine_may_write(s, "CALL") : NULL;
+    }
+    TRY(routine_may_write(s, write_tag(p)));
+    return s->temp_schema != 0 && plan_writes_within(p, s->temp_schema)
+               ? NULL
+               : session_may_write(s, write_tag(p));
 }
 
 /* ---- queries ---- */
@@ -199,6 +212,7 @@ static struct status *ddl_step(struct fiber *f, struct attempt *a)
 static struct status *run_ddl(struct fiber *f, struct session *s, struct parsed *p, int i,
                               struct sink *sink)
 {
+    TRY(routine_may_write(s, ddl_tag(p, i)));
     TRY(portals_settle(f, s));
     if ((session_in_txn(s) || s->txn != NULL) && ddl_forbids_block(p, i)) {
         return forbidden_in_block(ddl_tag(p, i));

@@ -15,6 +15,7 @@
 #include "catalog/names.h"
 #include "catalog/type_facts.h"
 #include "identity.h"
+#include "routine_frame.h"
 #include "schema/schema_txn.h"
 #include "schema/sequence_locks.h"
 
@@ -698,6 +699,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
                                 const struct func_def *func, const struct datum *args, int nargs,
                                 struct arena *a, struct datum *out)
 {
+    if (routine_of(func) != NULL) {
+        return routine_evaluate(s, routine_of(func), args, a, out);
+    }
     const struct session_function *own =
         bsearch(func->name, functions, sizeof(functions) / sizeof(functions[0]),
                 sizeof(functions[0]), by_name);

@@ -117,10 +117,12 @@ struct actor identity_actor(struct session *s, const struct catalog *c)
     return (struct actor){c, s->database_id, role != 0 ? role : ROLE_FIRST};
 }
 
-void identity_act_as(struct session *s, uint32_t role)
+uint32_t identity_act_as(struct session *s, uint32_t role)
 {
+    uint32_t before = s->identity.deputy;
     s->identity.deputy = role;
     s->search_path_revision = s->identity.revision = 0;
+    return before;
 }
 
 bool identity_is(struct session *s, uint32_t role, enum membership how)
@@ -218,8 +220,8 @@ struct status *identity_may_become(struct session *s, const char *setting, const
     struct becoming b = {strcmp(setting, "role") == 0, value};
     if (s->identity.deputy != 0) {
         return status_sql(DENIED, "42501",
-                          "cannot set parameter \"%s\" within security-restricted operation",
-                          setting);
+                          "cannot set parameter \"%s\" within security-%s", setting,
+                          s->frame != NULL ? "definer function" : "restricted operation");
     }
     if (strcmp(value, b.is_set_role ? "none" : s->user) == 0) {
         return NULL;

@@ -30,8 +30,8 @@ uint32_t identity_login(const struct session *s);
 /* The transaction revokes privileges: see identity_after_commit(). */
 void identity_revokes(struct session *s);
 struct actor identity_actor(struct session *s, const struct catalog *c);
-/* Until it is called with 0, for work that is another's whoever asks. */
-void identity_act_as(struct session *s, uint32_t role);
+/* For work that is another's whoever asks. It lasts until this is called with what it returns. */
+uint32_t identity_act_as(struct session *s, uint32_t role);
 /* By the session's catalog. */
 bool identity_is(struct session *s, uint32_t role, enum membership how);
 bool identity_is_super(struct session *s);

@@ -19,7 +19,9 @@
  */
 #include "session_internal.h"
 
+#include "catalog/routine_uses.h"
 #include "exec/exec.h"
+#include "procedure.h"
 
 #include "base/mem.h"
 
@@ -42,6 +44,7 @@ static void portal_shut(struct portal *p)
     op_close(p->op);
     p->op = NULL;
     p->view = NULL;
+    p->procedure = NULL;
     p->pending = NULL;
     p->kept = (struct kept_rows){0};
     if (p->exec.env.catalog != NULL) {
@@ -55,21 +58,42 @@ void portal_deinit(struct portal *p)
     portal_shut(p);
     spool_deinit(&p->passed);
     spool_deinit(&p->spool);
-    plan_unref(p->plan);
     arena_destroy(p->work);
+    plan_unref(p->plan);
     arena_destroy(p->row.arena);
+}
+
+/* Apart from what its routines may do. */
+static bool reads_itself(const struct plan *plan)
+{
+    return plan_is_read_only(plan) && large_use_of_plan(plan) != LARGE_USE_WRITES;
 }
 
 bool portal_only_reads(const struct plan *plan)
 {
-    return plan_is_read_only(plan) && large_use_of_plan(plan) != LARGE_USE_WRITES;
+    const struct routine_uses *calls = plan_routine_calls(plan);
+    return reads_itself(plan) && (calls == NULL || !calls->may_write);
 }
 
 /* Not where functions read large objects: a descriptor must see the latest writes. */
 static bool wants_view(const struct portal *p)
 {
-    return p->is_in_pieces && !plan_writes(p->plan) &&
+    return (p->is_in_pieces || plan_routine_calls(p->plan) != NULL) && !plan_writes(p->plan) &&
            large_use_of_plan(p->plan) == LARGE_USE_NONE && txn_has_views(p->exec.txn);
+}
+
+/* A statement of STABLE code reads in that code's view. A cursor copies it, as it may last longer. */
+static struct status *open_view(struct fiber *f, struct portal *p)
+{
+    struct session *s = p->run.s;
+    TRY(routine_read_view(f, s, &p->view));
+    if (p->view != NULL && p->is_in_pieces) {
+        p->view = txn_view_copy(s->txn, p->work, p->view);
+    } else if (p->view == NULL && wants_view(p)) {
+        TRY(txn_view_open(f, s->txn, p->work, TXN_VIEW_SKIPS_REWRITTEN, &p->view));
+    }
+    p->snapshot = p->view != NULL ? 0 : p->snapshot;
+    return NULL;
 }
 
 /* Opens it at its beginning, in the transaction of now: the one place where execution begins, and
@@ -101,14 +125,18 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
         TRY(txn_read_timestamp(f, s->txn, &ts));
         p->snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED ? ts : 0;
     }
-    if (wants_view(p)) {
-        TRY(txn_view_open(f, s->txn, p->work, TXN_VIEW_SKIPS_REWRITTEN, &p->view));
-        p->snapshot = 0;
+    TRY(open_view(f, p));
+    if (p->run.is_alone) {
+        s->inner.needs_writable_txn = false;
+        s->inner.read_only_calls = read_only ? plan_routine_calls(p->plan) : NULL;
     }
     struct txn_view *outer = txn_use_view(s->txn, p->view);
     struct status *st = plan_open(f, p->plan, &p->exec, &p->op);
     txn_use_view(p->exec.txn, outer);
     TRY(st);
+    if (plan_procedure(p->plan) != NULL && !p->gives_arguments) {
+        p->op = procedure_open(p, p->op);
+    }
     p->state = PORTAL_OPEN;
     return NULL;
 }
@@ -229,13 +257,28 @@ static struct status *tell_kept(struct fiber *f, struct portal *p)
     return tell(f, p, NULL);
 }
 
+/* The transaction of a statement that is alone. Code that it has run may have opened cursors. */
+static struct status *end_transaction(struct fiber *f, struct portal *p)
+{
+    struct session *s = p->run.s;
+    s->inner.read_only_calls = NULL;
+    if (p->procedure != NULL && p->procedure->suspended != NULL && p->procedure->rolls_back) {
+        session_abort_implicit(f, s);
+        return NULL;
+    }
+    if (s->inner.count != p->run.start.inner_count || s->portal_serial != p->run.start.portals) {
+        session_statement_comes(s, MOVE_QUERY);
+    }
+    return session_end_implicit(f, s);
+}
+
 /* No more rows: what belongs to the statement beside them. */
 static struct status *finish(struct fiber *f, struct portal *p)
 {
     op_close(p->op);
     p->op = NULL;
     if (p->run.is_alone) {
-        TRY(session_end_implicit(f, p->run.s));
+        TRY(end_transaction(f, p));
     }
     TRY(tell_kept(f, p));
     TRY(told_end(&p->run.told));
@@ -261,7 +304,10 @@ static struct status *session_portal_check(struct fiber *f, struct portal *p)
     if (s->portals != NULL && !portal_only_reads(p->plan)) {
         TRY(portals_settle_for_write(f, s));
     }
-    if (p->is_in_pieces && !plan_writes(p->plan) && large_use_of_plan(p->plan) >= LARGE_USE_MOVES) {
+    const struct routine_uses *calls = plan_routine_calls(p->plan);
+    bool has_effects = large_use_of_plan(p->plan) >= LARGE_USE_MOVES ||
+                       (calls != NULL && calls->may_write && !p->run.is_inner);
+    if (p->is_in_pieces && !plan_writes(p->plan) && has_effects) {
         replay_give_up(s); /* a replay would make its calls before those of later statements */
     }
     if (!p->run.is_alone && !p->run.is_inner) {
@@ -285,9 +331,10 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
     if (p->state == PORTAL_READY) {
         TRY(portal_open(f, p));
     }
-    bool is_write = !portal_only_reads(p->plan) || plan_notifies(p->plan);
+    bool is_write = !reads_itself(p->plan) || plan_notifies(p->plan);
+    bool may_be_write = is_write || (!p->run.is_inner && plan_routine_calls(p->plan) != NULL);
     bool keeps =
-        !p->is_in_pieces && is_write && (p->run.is_alone || plan_tag(p->plan) == PLAN_SELECT);
+        !p->is_in_pieces && may_be_write && (p->run.is_alone || plan_tag(p->plan) == PLAN_SELECT);
     while (p->left > 0) {
         struct batch b;
         bool is_end;
@@ -300,7 +347,7 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
         plan_take_keys(p->plan, &b, &p->row);
         if (keeps) {
             TRY(keep(p, &b));
-            if (p->run.is_alone || p->kept.bytes < KEPT_BYTES) {
+            if ((p->run.is_alone && is_write) || p->kept.bytes < KEPT_BYTES) {
                 continue;
             }
             keeps = false;
@@ -316,7 +363,16 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
 static struct status *portal_step(struct fiber *f, struct attempt *a)
 {
     struct portal *p = CONTAINER_OF(a, struct portal, run);
+    struct session_inner *inner = &a->s->inner;
+    int64_t now_us = inner->now_us;
+    inner->now_us = now_us != 0 ? now_us : p->now_us; /* of the code that it runs */
+    p->is_running = true;
     struct status *st = portal_try(f, p);
+    p->is_running = false;
+    inner->now_us = now_us;
+    if (a->is_alone) {
+        inner->read_only_calls = NULL;
+    }
     if (st != NULL) { /* a replay opens it again if it is read in pieces */
         portal_shut(p);
         p->state = PORTAL_READY;
@@ -333,7 +389,9 @@ static struct status *portal_plan_anew(struct fiber *f, struct attempt *a)
         a->s->replay.under_way = NULL;
     }
     p->is_checked = false;
-    return p->replan(f, p);
+    TRY(p->replan(f, p));
+    a->is_implicit &= plan_routine_calls(p->plan) == NULL;
+    return NULL;
 }
 
 /* What a replay has to find again: st NULL: all of it. */
@@ -369,14 +427,19 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     if (p->state == PORTAL_DONE) {
         return NULL;
     }
+    if (p->is_running) {
+        return status_sql(INVALID, "55000", "portal \"%s\" cannot be run", p->name);
+    }
     p->run.rungs = 1U << AGAIN_REPLAY;
     if (p->state == PORTAL_READY && !p->is_checked) { /* nothing has come between its tries */
         metric_add(s->router->m_statements, 1);
         p->now_us = s->inner.now_us != 0 ? s->inner.now_us : session_wall_us(s);
+        max_rows = plan_procedure(p->plan) != NULL ? -1 : max_rows;
         p->is_in_pieces = max_rows >= 0;
         p->run.is_alone = s->state == STATE_ONE && !p->is_in_pieces && s->inner.depth == 0;
         /* Not where more is read or written than the plan's operators know of. */
         p->run.is_implicit = p->run.is_alone && !plan_notifies(p->plan) &&
+                             plan_routine_calls(p->plan) == NULL &&
                              large_use_of_plan(p->plan) == LARGE_USE_NONE;
         p->run.plan_anew = p->replan != NULL ? portal_plan_anew : NULL;
         p->run.rungs |=
@@ -384,6 +447,11 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     }
     p->left = max_rows >= 0 ? max_rows : INT64_MAX;
     struct status *st = again_run(f, &p->run);
+    if (st == NULL && p->procedure != NULL && p->procedure->suspended != NULL) {
+        struct batch *row = NULL;
+        st = procedure_finish(f, p, &row);
+        st = st == NULL && row != NULL ? sink->rows(f, sink, row) : st;
+    }
     if (s->activity.watch != NULL) {
         bool is_query = plan_tag(p->plan) == PLAN_SELECT || p->exec.rows_affected == 0;
         s->activity.watch->rows = !is_query         ? p->exec.rows_affected
@@ -481,7 +549,8 @@ static struct status *settle(struct fiber *f, struct session *s, bool with_views
     struct portal *p, *tmp;
     HASH_ITER(hh, s->portals, p, tmp)
     {
-        if (p->op != NULL && portal_only_reads(p->plan) && (with_views || p->view == NULL)) {
+        if (p->op != NULL && !p->is_running && reads_itself(p->plan) &&
+            (with_views || p->view == NULL)) {
             TRY(portal_spool(f, p));
         }
     }
@@ -722,13 +791,18 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
     struct watch w;
     session_hooks(s)->statement_begin(s, &w, portal_text(p));
     w.is_continued = goes_on;
-    TRY(session_hooks(s)->statement_end(s, portal_run(f, p,
-                                                      max_rows > 0 ? max_rows
-                                                      : goes_on    ? INT64_MAX
-                                                                   : -1,
-                                                      sink)));
-    *out_suspended = p->state != PORTAL_DONE;
-    return *out_suspended ? NULL : complete(f, p, sink);
+    p->is_active = true; /* Code that it runs may close it, or end the transaction. */
+    struct status *st = portal_run(f, p, max_rows > 0 ? max_rows : goes_on ? INT64_MAX : -1, sink);
+    st = session_hooks(s)->statement_end(s, st);
+    *out_suspended = st == NULL && p->state != PORTAL_DONE;
+    if (st == NULL && !*out_suspended) {
+        st = complete(f, p, sink);
+    }
+    p->is_active = false;
+    if (p->is_closed) {
+        portal_free(s, p);
+    }
+    return st;
 }
 
 struct status *session_execute(struct fiber *f, struct session *s, struct portal *p,

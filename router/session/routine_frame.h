@@ -17,6 +17,8 @@
 
 #include "catalog/routine_call.h"
 
+struct inner_statement;
+
 struct routine_language {
     /* CREATE FUNCTION, unless check_function_bodies is off. env->catalog has the descriptor, and its
      * SET clauses are in force. Its types may be polymorphic. The position of an error counts
@@ -40,10 +42,12 @@ struct routine_language {
 struct routine_frame {
     struct routine_frame *outer;
     const Sherd__V1__RoutineDesc *desc;
-    int depth;             /* 1 for the outermost frame */
-    bool is_read_only;     /* STABLE or IMMUTABLE */
-    struct txn_view *view; /* in which the statements of a read-only frame read */
+    int depth;                   /* 1 for the outermost frame */
+    bool is_read_only;           /* STABLE or IMMUTABLE */
+    struct txn_view *view;       /* in which the statements of a read-only frame read */
+    struct txn_view *entry_view; /* that was in force when the frame began */
     /* What routine_leave() restores: */
+    struct buf written;
     struct transition_tables *transitions;
     uint32_t deputy;
     struct saved_settings *settings;
@@ -63,5 +67,27 @@ void routine_leave(struct session *s, struct routine_frame *frame);
 /* 0A000 "<tag> is not allowed in a non-volatile function" if the innermost frame is read-only. Portals
  * call it for what they run; inner_run() has to for statements that have no plan. */
 struct status *routine_may_write(const struct session *s, const char *tag) STATUS_MUST_CHECK;
+
+/* For a portal whose statement has begun: the view that the innermost frame reads in, or NULL. */
+struct status *routine_read_view(struct fiber *f, struct session *s,
+                                 struct txn_view **out) STATUS_MUST_CHECK;
+
+/* Resolves an inner CALL statement and computes its arguments, but does not run the procedure. Sets the
+ * routine, the arguments and the arena of *out, which are valid until that arena ends. */
+struct status *call_arguments(struct fiber *f, struct session *s, const struct inner_statement *q,
+                              struct arena *a, struct routine_call *out) STATUS_MUST_CHECK;
+
+/* ---- hooks of the layers below ---- */
+
+struct status *routine_run_permitted(struct fiber *f, struct session *s,
+                                     struct routine_call *call) STATUS_MUST_CHECK;
+/* A call in an expression. */
+struct status *routine_evaluate(struct session *s, const struct routine *r,
+                                const struct datum *args, struct arena *a,
+                                struct datum *out) STATUS_MUST_CHECK;
+struct status *routine_inline(struct analyzer *z, const struct routine *r, struct expr *const *args,
+                              struct expr **out) STATUS_MUST_CHECK;
+struct status *routine_validate(struct fiber *f, struct session *s,
+                                const Sherd__V1__RoutineDesc *d) STATUS_MUST_CHECK;
 
 #endif

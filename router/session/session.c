@@ -4,6 +4,7 @@
  * A transaction object is made when the first statement needs one, so that BEGIN is free.
  */
 #include "identity.h"
+#include "routine_frame.h"
 #include "savepoint.h"
 #include "session_internal.h"
 
@@ -378,6 +379,8 @@ static struct status *system_rows(struct fiber *f, struct exec *x, struct system
 static const struct env_hooks env_hooks = {.function = session_function,
                                            .notice = session_notice,
                                            .setting = session_setting,
+                                           .run_routine = routine_run_permitted,
+                                           .inline_routine = routine_inline,
                                            .system_rows = system_rows};
 
 void session_env(struct session *s, struct catalog *c, struct plan_env *out)
@@ -403,6 +406,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .variables = s->variables,
         .transitions = s->transitions,
         .avoids_scans = settings_values(s)->avoids_scans,
+        .avoids_inlining = settings_values(s)->avoids_inlining,
         .plain_writes = settings_values(s)->plain_writes,
         .is_replica = settings_values(s)->is_replica,
         .io = &s->io,
@@ -580,6 +584,11 @@ void session_failed(struct fiber *f, struct session *s)
         session_move(s, MOVE_ERROR);
         return;
     }
+    session_abort_implicit(f, s);
+}
+
+void session_abort_implicit(struct fiber *f, struct session *s)
+{
     session_close_portals(s);
     session_drop_txn(f, s);
     advisory_undo_to(f, s, 0);

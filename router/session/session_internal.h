@@ -162,6 +162,7 @@ struct attempt_start { /* the session before the first try: what a retry goes ba
     int settings, deferred_modes;
     struct notify_marks notify;
     uint64_t inner_count; /* session_inner.count */
+    uint64_t portals;     /* session.portal_serial */
     /* Of an inner statement, whose call counts these: */
     int notice_at, drawn_at;
     struct digest effects;
@@ -173,6 +174,9 @@ struct session_inner {    /* inner.h */
     int blocks;           /* with exception handlers, that are open */
     uint64_t count;       /* of all that have run */
     int64_t now_us;       /* statement_timestamp() of their call; or 0 */
+    /* The calls of the client's statement, if it has begun a read-only transaction for them. */
+    struct routine_uses *read_only_calls;
+    bool needs_writable_txn; /* that was wrong, and the statement has to start again */
     bool is_unrepeatable; /* the client's statement has done something that cannot be undone */
 };
 
@@ -237,6 +241,8 @@ struct portal {
     struct cursor_row row; /* the row there */
     uint64_t serial;       /* in order of making: ROLLBACK TO closes younger ones */
     bool is_active;        /* it runs a statement that may close it */
+    bool is_running;       /* its operators are computing rows, and may have called a routine */
+    bool gives_arguments;  /* of a CALL: the procedure is not run, see call_arguments() */
     bool is_closed;        /* while it was active: freed by who runs it */
     bool is_cursor;        /* made by DECLARE */
     const char *declared;  /* that statement */
@@ -495,6 +501,8 @@ struct status *session_need_txn(struct session *s, bool is_single_statement,
 /* Before the first statement of a transaction of several makes it: waits for admission. */
 struct status *session_admit(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 struct status *session_end_implicit(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
+/* Rolls back a transaction that is no block, and everything in the session that belongs to it. */
+void session_abort_implicit(struct fiber *f, struct session *s);
 void session_drop_txn(struct fiber *f, struct session *s);
 struct status *session_txn_statement(struct fiber *f, struct session *s, const void *node,
                                      struct sink *sink) STATUS_MUST_CHECK;
@@ -528,6 +536,11 @@ void settings_txn_end(struct session *s, bool committed);
 struct status *settings_set_config(struct session *s, struct slice name, struct slice value,
                                    bool is_local) STATUS_MUST_CHECK;
 void settings_undo_to(struct session *s, int undo_count); /* ROLLBACK TO */
+/* The SET clause of a routine, as "name=value". settings_pop() ends all that were pushed on the list. */
+struct saved_settings;
+struct status *settings_push(struct session *s, struct arena *a, const char *setting,
+                             struct saved_settings **io_list) STATUS_MUST_CHECK;
+void settings_pop(struct session *s, struct saved_settings *list);
 /* For a replay. Restoring tells the client nothing, and is not logged for undo. */
 void settings_save(struct session *s, struct arena *a, struct settings_image *out);
 void settings_restore(struct session *s, const struct settings_image *image);

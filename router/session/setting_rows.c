@@ -217,6 +217,7 @@ static const struct setting_def defs[] = {
     BOOL("sherd.auto_retry", "on"),
     MEMORY("sherd.check_rate", "32MB", "kB", 0),
     BOOL("sherd.fast_writes", "on"),
+    BOOL("sherd.inline_functions", "on"),
     BOOL("sherd.past_reads", "on"),
     TIME("sherd.read_staleness", "0", "ms"),
     FIXED("ssl", "off"),

@@ -223,6 +223,7 @@ const struct session_values *settings_values(struct session *s)
             .auto_retry = is_on(s, "sherd.auto_retry"),
             .is_replica = strcmp(session_setting(s, "session_replication_role"), "replica") == 0,
             .avoids_scans = !is_on(s, "enable_seqscan"),
+            .avoids_inlining = !is_on(s, "sherd.inline_functions"),
             .plain_writes = !is_on(s, "sherd.fast_writes"),
             .is_past = session_setting(s, "sherd.as_of")[0] != '\0',
             .staleness_ms = settings_ms(s, "sherd.read_staleness"),
@@ -470,6 +471,66 @@ void settings_undo_to(struct session *s, int undo_count)
     }
 }
 
+struct saved_settings {
+    struct saved_settings *next; /* the one that was pushed before */
+    struct session_setting *setting;
+    char *value, *kept; /* as they were */
+    int undo_count;
+};
+
+/* The client is not told of a value that lasts only for a call. */
+static void change_quietly(struct session *s, struct session_setting *v, char *value)
+{
+    struct sink *sink = s->sink;
+    bool is_other = !is_same(v->value, value);
+    replay_keep_settings(s);
+    mem_free(v->value);
+    v->value = value;
+    s->sink = NULL;
+    if (is_other) {
+        changed(s, v->name);
+    }
+    s->sink = sink;
+}
+
+struct status *settings_push(struct session *s, struct arena *a, const char *setting,
+                             struct saved_settings **io_list)
+{
+    const char *value = strchr(setting, '=') + 1;
+    const char *name = arena_strndup(a, setting, (size_t)(value - setting) - 1);
+    const struct setting_def *d = setting_find(name);
+    char *checked = NULL;
+    TRY(may_set(s, name));
+    if (d != NULL) {
+        TRY(d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);
+        TRY(setting_check(d, name, value, session_setting(s, name), &checked));
+    }
+    struct saved_settings *saved = ARENA_NEW(a, struct saved_settings);
+    struct session_setting *v = setting_of(s, name);
+    *saved = (struct saved_settings){*io_list, v, copy_value(v->value), copy_value(v->kept),
+                                     s->undo_count};
+    *io_list = saved;
+    change_quietly(s, v, d != NULL ? checked : copy_value(value));
+    return NULL;
+}
+
+/* As in PostgreSQL, a plain SET in the routine outlasts the call, and a SET LOCAL does not. */
+void settings_pop(struct session *s, struct saved_settings *list)
+{
+    for (; list != NULL; list = list->next) {
+        struct session_setting *v = list->setting;
+        for (int i = list->undo_count; i < s->undo_count; i++) {
+            if (s->undo[i].setting == v) { /* A rollback must not bring the routine's value back. */
+                mem_free(s->undo[i].value);
+                s->undo[i].value = copy_value(list->value);
+            }
+        }
+        change_quietly(s, v, copy_value(is_same(v->kept, list->kept) ? list->value : v->kept));
+        mem_free(list->value);
+        mem_free(list->kept);
+    }
+}
+
 void settings_save(struct session *s, struct arena *a, struct settings_image *out)
 {
     out->count = 0;
@@ -697,7 +758,7 @@ static struct status *set_statement(struct session *s, const PgQuery__VariableSe
     if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE) {
         struct buf text = {0};
         struct status *st = args_text(x, &text);
-        if (x->is_local && !session_in_txn(s)) {
+        if (x->is_local && !session_in_txn(s) && s->frame == NULL) {
             session_warn(s, "25P01", "SET LOCAL can only be used in transaction blocks");
         }
         if (st == NULL && is_mode(x->name)) {

@@ -193,6 +193,17 @@ struct status *txn_view_open(struct fiber *f, struct txn *t, struct arena *a, un
     return NULL;
 }
 
+struct txn_view *txn_view_copy(struct txn *t, struct arena *a, const struct txn_view *view)
+{
+    struct txn_view *copy = ARENA_NEW(a, struct txn_view);
+    size_t size = sizeof(*view->mark.seqs) * (size_t)view->mark.count;
+    *copy = *view;
+    copy->mark.seqs = size > 0 ? memcpy(mem_alloc(size), view->mark.seqs, size) : NULL;
+    list_push_back(&t->views, &copy->link);
+    arena_on_free(a, view_close, copy);
+    return copy;
+}
+
 struct txn_view *txn_use_view(struct txn *t, struct txn_view *view)
 {
     struct txn_view *previous = t->view;

@@ -1,6 +1,8 @@
 /* Lists of privileges in a change, and how they follow their objects (analyze/acl.h has the ids). */
 #include "access.h"
 
+#include "catalog/routine.h"
+
 #include <stdlib.h>
 
 /* ---- objects ---- */
@@ -207,6 +209,7 @@ static struct access_id id_of_key(const struct ddl *d, ProtobufCBinaryData key)
     } kinds[] = {{"table/", ACL_TABLE},
                  {"seq/", ACL_SEQUENCE},
                  {"type/", ACL_TYPE},
+                 {"routine/", ACL_FUNCTION},
                  {"schema/", ACL_SCHEMA},
                  {"db/", ACL_DATABASE}};
     for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
@@ -241,6 +244,7 @@ static void give_defaults(struct ddl *d, const struct catalog *next, const struc
     uint32_t schema = kind == ACL_TABLE      ? o->table->schema_id
                       : kind == ACL_SEQUENCE ? catalog_sequence_by_id(next, o->id.object)->schema_id
                       : kind == ACL_TYPE     ? catalog_type_by_id(next, o->id.object)->schema_id
+                      : kind == ACL_FUNCTION ? catalog_routine_by_id(next, o->id.object)->schema_id
                                              : 0;
     struct access_id id = {ACL_DEFAULTS | kind, o->owner, 0, o->id.database};
     const Sherd__V1__AccessDesc *anywhere = catalog_access(next, id);
@@ -298,7 +302,8 @@ static void follow_put(struct ddl *d, const struct catalog *next, struct access_
 {
     struct acl_object was = acl_of(d->catalog, id.database, id.kind, id.object);
     struct acl_object is = acl_of(next, id.database, id.kind, id.object);
-    if (is.id.kind == 0) {
+    if (is.id.kind == 0 ||
+        (id.kind == ACL_FUNCTION && !routine_is_in_pg_proc(catalog_routine_by_id(next, id.object)))) {
         return;
     }
     if (was.id.kind == 0) {

@@ -4,6 +4,8 @@
  */
 #include "access.h"
 
+#include "catalog/extension.h"
+#include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
 
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
@@ -267,20 +269,38 @@ static struct status *on_type(const struct granting *g, const PgQuery__Node *n)
     return change_object(g, acl_of(env->catalog, env->database_id, ACL_TYPE, t->id));
 }
 
-/* All are built in, and everybody may call them. */
-static struct status *on_function(const struct granting *g, const PgQuery__ObjectWithArgs *f)
+static struct status *change_function(const struct granting *g, uint32_t oid)
 {
-    const char *name = name_last(f->objname, f->n_objname);
-    for (size_t i = 0; i < func_count(); i++) {
-        if (strcmp(func_at(i)->name, name) == 0) {
-            return g->s->is_grant
-                       ? NULL
-                       : status_hint(status_new(UNSUPPORTED,
-                                                "REVOKE on a built-in function is not supported"),
-                                     "Revoke the privileges on what it reads or changes.");
+    return change_object(g, acl_of(g->d->catalog, g->d->x->env.database_id, ACL_FUNCTION, oid));
+}
+
+static struct status *on_function(const struct granting *g, const PgQuery__ObjectWithArgs *name)
+{
+    struct named_routine found;
+    TRY(routine_find(g->d, g->s->objtype, name, &found));
+    return change_function(g, found.desc != NULL ? found.desc->id : found.built_in->id);
+}
+
+static struct status *on_functions_in(const struct granting *g, uint32_t schema)
+{
+    const struct plan_env *env = &g->d->x->env;
+    struct routine_list all = routines_of(env->catalog, env->database_id, g->d->a);
+    for (int i = 0; i < all.n; i++) {
+        bool is_meant = g->s->objtype == O(ROUTINE) ||
+                        (g->s->objtype == O(PROCEDURE)) == routine_is_procedure(all.v[i]);
+        if (is_meant && all.v[i]->schema_id == schema && routine_is_in_pg_proc(all.v[i])) {
+            TRY(change_function(g, all.v[i]->id));
         }
     }
-    return status_sql(NOT_FOUND, "42883", "function %s() does not exist", name);
+    for (size_t i = 0; g->s->objtype != O(PROCEDURE) && i < func_count(); i++) {
+        enum extension e = extension_of(func_at(i)->id);
+        const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
+        uint32_t home = x != NULL && x->schema_id != 0 ? x->schema_id : SCHEMA_OID_PG_CATALOG;
+        if (home == schema && (x != NULL || e == EXTENSION_NONE)) {
+            TRY(change_function(g, func_at(i)->id));
+        }
+    }
+    return NULL;
 }
 
 /* Its list is in its row. */
@@ -305,10 +325,8 @@ static struct status *on_all_in(const struct granting *g, const char *name)
     uint32_t db = d->x->env.database_id;
     TRY(acl_of_name(&d->x->env, ACL_SCHEMA, name, &schema));
     TRY(acl_need(ddl_actor(d), schema, RIGHT_USAGE));
-    if (schema.id.object < OID_FIRST_OF_USERS &&
-        catalog_schema_by_id(d->catalog, schema.id.object) == NULL && g->kind == ACL_FUNCTION &&
-        !g->s->is_grant) {
-        return status_new(UNSUPPORTED, "REVOKE on built-in functions is not supported");
+    if (g->kind == ACL_FUNCTION) {
+        return on_functions_in(g, schema.id.object);
     }
     struct table_list tables = tables_of(d->catalog, db, d->a);
     struct sequence_list sequences = sequences_of(d->catalog, db, d->a);

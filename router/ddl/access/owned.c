@@ -2,7 +2,9 @@
 #include "access.h"
 
 #include "base/scoped.h"
+#include "ddl/drop_objects.h"
 #include "ddl/extension.h"
+#include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
 
 #include <stddef.h>
@@ -53,6 +55,7 @@ static bool note(struct search *s, const char *owner, const char *prefix, struct
 SEE(table, Sherd__V1__TableDesc, "table/", ACL_TABLE, x->database_id, x->schema_id)
 SEE(sequence, Sherd__V1__SequenceDesc, "seq/", ACL_SEQUENCE, x->database_id, x->schema_id)
 SEE(type, Sherd__V1__TypeDesc, "type/", ACL_TYPE, x->database_id, x->schema_id)
+SEE(routine, Sherd__V1__RoutineDesc, "routine/", ACL_FUNCTION, x->database_id, x->schema_id)
 SEE(schema, Sherd__V1__SchemaDesc, "schema/", ACL_SCHEMA, x->database_id, 0)
 SEE(database, Sherd__V1__DatabaseDesc, "db/", ACL_DATABASE, 0, 0)
 
@@ -95,6 +98,7 @@ static struct owned *owned_by(struct ddl *d, uint32_t database, const char *role
     catalog_each_table(d->catalog, see_table, &s);
     catalog_each_sequence(d->catalog, see_sequence, &s);
     catalog_each_type(d->catalog, see_type, &s);
+    catalog_each_routine(d->catalog, see_routine, &s);
     catalog_each_database(d->catalog, see_extensions, &s);
     catalog_each_schema(d->catalog, see_schema, &s);
     catalog_each_database(d->catalog, see_database, &s);
@@ -139,8 +143,12 @@ struct reasons {
 static void reason(struct reasons *r, const char *what, const struct acl_object *o)
 {
     const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(r->d->catalog, o->id.database);
+    const Sherd__V1__RoutineDesc *routine =
+        o->id.kind == ACL_FUNCTION ? catalog_routine_by_id(r->d->catalog, o->id.object) : NULL;
     if (r->text.len < DETAIL_BYTES_MAX) {
-        buf_printf(&r->text, "%s%s %s %s", r->text.len > 0 ? "\n" : "", what, o->noun, o->name);
+        buf_printf(&r->text, "%s%s %s %s", r->text.len > 0 ? "\n" : "", what,
+                   routine != NULL ? "function" : o->noun,
+                   routine != NULL ? routine_signature(&r->d->x->env, r->d->a, routine) : o->name);
         if (db != NULL && db->id != r->d->x->env.database_id) {
             buf_printf(&r->text, " in database %s", db->name);
         }
@@ -223,6 +231,10 @@ struct status *owned_pass(struct ddl *d, uint32_t database, const char *from, ch
         void *copy;
         TRY(pb_copy(x->descriptor, d->a, &copy));
         memcpy((char *)copy + x->owner_at, &to, sizeof(to));
+        if (x->kind == ACL_FUNCTION) {
+            routine_put(d, x->descriptor, copy);
+            continue;
+        }
         if (x->kind == ACL_TABLE) {
             ddl_raise_version(d, copy);
         }
@@ -350,7 +362,10 @@ static struct status *drop_all(struct ddl *d, const struct owned *list)
 {
     for (const struct owned *x = list; x != NULL; x = x->next) {
         struct acl_object o = owned_object(d, x);
-        if (o.id.kind != 0 && x->kind != ACL_DATABASE) {
+        if (o.id.kind == ACL_FUNCTION) {
+            TRY(drop_objects(d, &(struct object_ref){OBJECT_ROUTINE, x->id, 0}, 1,
+                             PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+        } else if (o.id.kind != 0 && x->kind != ACL_DATABASE) {
             TRY(ddl_run_text(d, arena_printf(d->a, "DROP %s %s CASCADE", o.noun,
                                              x->schema != 0 ? qualified(d, x->schema, o.name)
                                                             : quoted(d, o.name))));

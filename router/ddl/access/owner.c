@@ -2,6 +2,7 @@
 #include "ddl/ddl.h"
 
 #include "catalog/names.h"
+#include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
@@ -89,6 +90,9 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
         s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN ||
         s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION) {
         return type_set_owner(d, s);
+    }
+    if (object_type_is_routine(s->object_type)) {
+        return routine_set_owner(d, s);
     }
     TRY(role_named(d, s->newowner, &owner));
     switch (s->object_type) {

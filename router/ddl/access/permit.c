@@ -198,7 +198,7 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     case O(STATISTIC_EXT):
         return own(d, ACL_TABLE, l != NULL ? statistics_table(d, l->n_items, l->items) : 0);
     case O(LARGEOBJECT): /* its row tells, once it is locked (large/statements.c) */
-    case O(FUNCTION):    /* there are none of users */
+    case O(FUNCTION):    /* the statement checks, once it has found the routine */
     case O(PROCEDURE):
     case O(ROUTINE):
     case O(AGGREGATE):

@@ -27,6 +27,8 @@ static struct status *refuse_user(struct ddl *d, const Sherd__V1__TableDesc *t,
     const char *use = "in an expression over its row type";
     if (user.class == OBJECT_RULE) {
         use = "by a view or rule";
+    } else if (user.class == OBJECT_ROUTINE) {
+        use = "by a function or procedure";
     } else if (user.class == OBJECT_POLICY) {
         use = "in a policy definition";
     }

@@ -19,6 +19,7 @@
 #include "api/pb.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "catalog/routine.h"
 
 struct respelling {
     struct ddl *d;
@@ -135,6 +136,10 @@ struct status *type_respell(struct ddl *d, const Sherd__V1__TypeDesc *fresh)
     }
     for (int i = 0; i < all.n; i++) {
         TRY(in_descriptor(&r, &all.v[i]->base, table_set_has(&users, all.v[i]->id)));
+    }
+    struct routine_list routines = routines_of(d->catalog, fresh->database_id, d->a);
+    for (int i = 0; i < routines.n; i++) {
+        TRY(in_descriptor(&r, &routines.v[i]->base, false));
     }
     struct status *st = NULL;
     catalog_each_type(d->catalog, see_domain, &r);

@@ -47,11 +47,11 @@ static struct status *fill_as_owner(struct ddl *d, const Sherd__V1__TableDesc *t
     struct session *s = d->x->env.session;
     uint32_t user = d->role;
     d->role = role_of_owner(d->catalog, t->owner);
-    ddl_hooks(d)->session.act_as(s, d->role);
+    uint32_t deputy = ddl_hooks(d)->session.act_as(s, d->role);
     d->x->env.view = t;
     struct status *st = fill_from_query(d, table_ref(d, t), sql, out_n);
     d->x->env.view = NULL;
-    ddl_hooks(d)->session.act_as(s, 0);
+    ddl_hooks(d)->session.act_as(s, deputy);
     d->role = user;
     return st;
 }

@@ -33,9 +33,11 @@ struct literal {  /* that has become a date, a time, or a value of a user's type
     int location; /* in the statement */
     type_oid type;
     struct slice text;
+    uint32_t routine; /* not 0: no literal but a call of this routine; with a text, written as t.f */
 };
 struct literals {
     struct arena *a;
+    bool binds_calls; /* the text is about to be stored, so calls of routines are noted too */
     int n, cap;
     struct literal *v;
 };
@@ -86,6 +88,7 @@ struct plan_env {
     struct literals *literals; /* notes them; may be NULL */
     const struct plan_variables *variables; /* analyze/variable.h; may be NULL */
     struct routine_uses *routines; /* notes the users' functions that are called; may be NULL */
+    bool is_stored_text;           /* it is a descriptor's, so its routines are named by id */
     bool avoids_inlining;          /* sherd.inline_functions is off */
     struct transition_tables *transitions;  /* of the trigger whose statement this is; or NULL */
 };

@@ -65,6 +65,10 @@ enum plan_tag plan_tag(const struct plan *p);
 bool plan_is_read_only(const struct plan *p); /* no writes and no row locks */
 /* All that it may write or lock lies in the schema. */
 bool plan_writes_within(const struct plan *p, uint32_t schema_id);
+/* NULL unless running it calls users' routines, which may run statements of their own. */
+struct routine_uses *plan_routine_calls(const struct plan *p);
+/* Of a CALL, whose operators give one row of arguments; else NULL. */
+const struct routine *plan_procedure(const struct plan *p);
 bool plan_notifies(const struct plan *p); /* it calls pg_notify() */
 bool plan_writes(const struct plan *p);   /* by itself, or by a WITH query of it */
 int plan_columns(const struct plan *p, const struct plan_column **out); /* 0: no result rows */

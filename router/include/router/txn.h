@@ -114,6 +114,8 @@ bool txn_has_views(const struct txn *t);
  * At READ COMMITTED this takes the statement's snapshot if it has none yet. */
 struct status *txn_view_open(struct fiber *f, struct txn *t, struct arena *a, unsigned flags,
                              struct txn_view **out) STATUS_MUST_CHECK;
+/* The same view, for as long as this arena lasts. */
+struct txn_view *txn_view_copy(struct txn *t, struct arena *a, const struct txn_view *view);
 /* Puts a view in force and returns the previous one, which the caller must put back. With NULL,
  * as at the begin of a statement, all own writes are seen. txn_scan() and txn_change() keep the
  * view that is in force when they are called; txn_scan_current() and txn_scan_newest() have none. */

@@ -1,0 +1,93 @@
+/* See routine_uses.h. */
+#include "routine_uses.h"
+
+#include "acl.h"
+
+struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a)
+{
+    struct routine_uses *u = ARENA_NEW(a, struct routine_uses);
+    u->arena = a;
+    u->database = env->database_id;
+    u->stamp = catalog_routines_stamp(env->catalog);
+    return u;
+}
+
+static bool add_stamp(void *ctx, const Sherd__V1__RoutineDesc *d)
+{
+    *(uint64_t *)ctx ^= catalog_routine_stamp(d);
+    return true;
+}
+
+static uint64_t stamp_of_name(const struct catalog *c, uint32_t database, const char *name)
+{
+    uint64_t stamp = 0;
+    catalog_each_routine_named(c, database, name, add_stamp, &stamp);
+    return stamp;
+}
+
+void routine_uses_name(const struct plan_env *env, const char *name)
+{
+    struct routine_uses *u = env->routines;
+    if (u == NULL) {
+        return;
+    }
+    for (const struct routine_name *n = u->names; n != NULL; n = n->next) {
+        if (strcmp(n->name, name) == 0) {
+            return;
+        }
+    }
+    struct routine_name *n = ARENA_NEW(u->arena, struct routine_name);
+    *n = (struct routine_name){u->names, arena_strdup(u->arena, name),
+                               stamp_of_name(env->catalog, u->database, name)};
+    u->names = n;
+    u->has_routines |= n->stamp != 0;
+}
+
+void routine_uses_right(const struct plan_env *env, uint32_t oid)
+{
+    struct routine_uses *u = env->routines;
+    if (u == NULL || env->role == 0) {
+        return;
+    }
+    for (const struct routine_right *r = u->rights; r != NULL; r = r->next) {
+        if (r->oid == oid) {
+            return;
+        }
+    }
+    struct routine_right *r = ARENA_NEW(u->arena, struct routine_right);
+    *r = (struct routine_right){u->rights, oid};
+    u->rights = r;
+}
+
+void routine_uses_call(const struct plan_env *env, const Sherd__V1__RoutineDesc *d)
+{
+    routine_uses_name(env, d->name);
+    routine_uses_right(env, d->id);
+    if (env->routines != NULL) {
+        env->routines->ncalls++;
+        env->routines->may_write |= routine_volatility(d) == FUNC_VOLATILE;
+    }
+}
+
+bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c)
+{
+    if (u->names == NULL || u->stamp == catalog_routines_stamp(c)) {
+        return true;
+    }
+    for (const struct routine_name *n = u->names; n != NULL; n = n->next) {
+        if (n->stamp != stamp_of_name(c, u->database, n->name)) {
+            return false;
+        }
+    }
+    u->stamp = catalog_routines_stamp(c);
+    return true;
+}
+
+struct status *routine_uses_check(const struct routine_uses *u, const struct catalog *c,
+                                  uint32_t role)
+{
+    for (const struct routine_right *r = u->rights; r != NULL && role != 0; r = r->next) {
+        TRY(acl_need_on((struct actor){c, u->database, role}, ACL_FUNCTION, r->oid, RIGHT_EXECUTE));
+    }
+    return NULL;
+}

@@ -1,0 +1,47 @@
+/*
+ * What an analyzed statement or expression has to do with routines.
+ *
+ * Analysis notes every function name that it looks up, whatever it finds: a routine that is created
+ * later may be a better match. The result stays valid for as long as the routines of those names are the
+ * same. It also notes the functions that need the EXECUTE privilege, built-in and inlined ones too.
+ */
+#ifndef ROUTER_CATALOG_ROUTINE_USES_H
+#define ROUTER_CATALOG_ROUTINE_USES_H
+
+#include "routine.h"
+
+struct routine_name {
+    struct routine_name *next;
+    const char *name;
+    uint64_t stamp; /* of the routines that had this name */
+};
+
+struct routine_right {
+    struct routine_right *next;
+    uint32_t oid;
+};
+
+struct routine_uses {
+    struct arena *arena;
+    uint32_t database;
+    uint64_t stamp; /* catalog_routines_stamp() of a catalog in which the names mean the same */
+    struct routine_name *names;
+    struct routine_right *rights; /* not noted for a superuser */
+    bool has_routines;            /* some name is that of a user's routine */
+    int ncalls;                   /* calls of routines that were not inlined */
+    bool may_write; /* one of them is VOLATILE, or has been seen to call one that is */
+};
+
+struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a);
+
+/* These do nothing without env->routines. */
+void routine_uses_name(const struct plan_env *env, const char *name);
+void routine_uses_right(const struct plan_env *env, uint32_t oid);
+void routine_uses_call(const struct plan_env *env, const Sherd__V1__RoutineDesc *d);
+
+bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c);
+/* 42501 unless the role, as in plan_env.role, may execute all of the functions. */
+struct status *routine_uses_check(const struct routine_uses *u, const struct catalog *c,
+                                  uint32_t role) STATUS_MUST_CHECK;
+
+#endif

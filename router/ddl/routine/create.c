@@ -1,0 +1,405 @@
+/* CREATE [OR REPLACE] FUNCTION and PROCEDURE. The checks and their order are PostgreSQL's. */
+#include "routine.h"
+
+#include "base/mem.h"
+#include "ddl/access/access.h"
+#include "ddl/type/type.h"
+
+#define MODE(x) PG_QUERY__FUNCTION_PARAMETER_MODE__FUNC_PARAM_##x
+#define bad_definition(...) status_sql(INVALID, "42P13", __VA_ARGS__)
+
+enum { USER_FUNCTION_ROWS = 1000 };
+
+static const PgQuery__DefElem *option_named(const PgQuery__CreateFunctionStmt *s, const char *name)
+{
+    for (size_t i = 0; i < s->n_options; i++) {
+        if (strcmp(s->options[i]->def_elem->defname, name) == 0) {
+            return s->options[i]->def_elem;
+        }
+    }
+    return NULL;
+}
+
+static const char *shown(struct ddl *d, type_oid type)
+{
+    return type_shown(d->a, d->x->env.io, type, -1);
+}
+
+static struct status *read_language(struct ddl *d, const PgQuery__CreateFunctionStmt *s,
+                                    Sherd__V1__RoutineDesc *r)
+{
+    const PgQuery__DefElem *e = option_named(s, "language");
+    if (e == NULL && s->sql_body == NULL) {
+        return bad_definition("no language specified");
+    }
+    const char *name = e != NULL ? node_str(e->arg) : "sql";
+    const char *hint = "Functions and procedures can be written in SQL and in PL/pgSQL.";
+    if (strcmp(name, "c") == 0 || strcmp(name, "internal") == 0) {
+        return status_hint(status_new(UNSUPPORTED, "language \"%s\" is not supported", name), "%s",
+                           hint);
+    }
+    struct acl_object language;
+    struct status *st = acl_of_name(&d->x->env, ACL_LANGUAGE, name, &language);
+    if (st != NULL) {
+        return status_hint(st, "%s", hint);
+    }
+    r->language = language.id.object;
+    return acl_need(ddl_actor(d), language, RIGHT_USAGE);
+}
+
+/* ---- parameters and the result ---- */
+
+static struct status *use_type(struct ddl *d, const PgQuery__TypeName *name, type_oid *out_type,
+                               type_oid *out_domain)
+{
+    TRY(routine_type(d, name, out_type, out_domain));
+    type_oid declared = *out_domain != 0 ? *out_domain : *out_type;
+    type_note_use(d, declared);
+    return type_is_user(declared)
+               ? acl_need_on(ddl_actor(d), ACL_TYPE, type_user_id(declared), RIGHT_USAGE)
+               : NULL;
+}
+
+static uint32_t mode_of(const PgQuery__FunctionParameter *p)
+{
+    switch (p->mode) {
+    case MODE(OUT):
+        return PARAM_OUT;
+    case MODE(INOUT):
+        return PARAM_INOUT;
+    case MODE(VARIADIC):
+        return PARAM_VARIADIC;
+    case MODE(TABLE):
+        return PARAM_TABLE;
+    default:
+        return PARAM_IN;
+    }
+}
+
+/* What the parameters before p forbid. */
+static struct status *check_order(const Sherd__V1__RoutineDesc *r, const Sherd__V1__RoutineParam *p)
+{
+    bool is_procedure = routine_is_procedure(r);
+    for (size_t i = 0; i < r->n_params; i++) {
+        const Sherd__V1__RoutineParam *before = r->params[i];
+        if (before->mode == PARAM_VARIADIC && (param_is_input(p) || is_procedure)) {
+            return bad_definition("VARIADIC parameter must be the last %sparameter",
+                                  param_is_input(p) ? "input " : "");
+        }
+        bool may_share = param_is_input(before) != param_is_input(p) &&
+                         param_is_output(before) != param_is_output(p);
+        if (p->name[0] != '\0' && strcmp(before->name, p->name) == 0 && !may_share) {
+            return bad_definition("parameter name \"%s\" used more than once", p->name);
+        }
+        if (before->default_sql[0] == '\0' || p->default_sql[0] != '\0') {
+            continue;
+        }
+        if (param_is_input(p)) {
+            return bad_definition(
+                "input parameters after one with a default value must also have defaults");
+        }
+        if (is_procedure) {
+            return bad_definition(
+                "procedure OUT parameters cannot appear after one with a default value");
+        }
+    }
+    return NULL;
+}
+
+static struct status *add_param(struct ddl *d, Sherd__V1__RoutineDesc *r,
+                                const PgQuery__FunctionParameter *written)
+{
+    Sherd__V1__RoutineParam *p = ARENA_NEW(d->a, Sherd__V1__RoutineParam);
+    sherd__v1__routine_param__init(p);
+    p->name = written->name;
+    p->mode = mode_of(written);
+    TRY(use_type(d, written->arg_type, &p->type, &p->domain));
+    if (written->arg_type->setof) {
+        return bad_definition("%ss cannot accept set arguments", routine_noun(r));
+    }
+    if (p->mode == PARAM_VARIADIC && p->type != TYPE_ANY && variadic_element(p->type) == 0) {
+        return bad_definition("VARIADIC parameter must be an array");
+    }
+    if (written->defexpr != NULL && !param_is_input(p)) {
+        return bad_definition("only input parameters can have default values");
+    }
+    if (written->defexpr != NULL) {
+        TRY(routine_bind_default(d, p, written->defexpr));
+    }
+    TRY(check_order(r, p));
+    r->params[r->n_params++] = p;
+    return NULL;
+}
+
+static struct status *read_result(struct ddl *d, const PgQuery__CreateFunctionStmt *s,
+                                  Sherd__V1__RoutineDesc *r)
+{
+    int noutputs = 0;
+    r->result_type = TYPE_VOID;
+    for (size_t i = 0; i < r->n_params; i++) {
+        if (param_is_output(r->params[i])) {
+            bool is_record = ++noutputs > 1 || s->is_procedure;
+            r->result_type = is_record ? TYPE_RECORD : r->params[i]->type;
+            r->result_domain = is_record ? 0 : r->params[i]->domain;
+        }
+    }
+    if (s->return_type == NULL) {
+        return noutputs > 0 || s->is_procedure
+                   ? NULL
+                   : bad_definition("function result type must be specified");
+    }
+    type_oid type = 0;
+    type_oid domain = 0;
+    TRY(use_type(d, s->return_type, &type, &domain));
+    if (noutputs > 0 && (type != r->result_type || domain != r->result_domain)) {
+        return bad_definition("function result type must be %s because of OUT parameters",
+                              shown(d, r->result_domain != 0 ? r->result_domain : r->result_type));
+    }
+    r->result_type = type;
+    r->result_domain = domain;
+    r->returns_set = s->return_type->setof;
+    r->rows = r->returns_set ? USER_FUNCTION_ROWS : 0;
+    return NULL;
+}
+
+/* A polymorphic result needs an input that determines it. */
+static struct status *check_determined(struct ddl *d, const Sherd__V1__RoutineDesc *r,
+                                       type_oid result)
+{
+    static const struct {
+        type_oid types[6];
+        const char *text;
+    } families[] = {
+        {{TYPE_ANYRANGE, TYPE_ANYMULTIRANGE}, "anyrange or anymultirange"},
+        {{TYPE_ANYCOMPATIBLERANGE, TYPE_ANYCOMPATIBLEMULTIRANGE},
+         "anycompatiblerange or anycompatiblemultirange"},
+        {{TYPE_ANYELEMENT, TYPE_ANYARRAY, TYPE_ANYNONARRAY, TYPE_ANYENUM, TYPE_ANYRANGE,
+          TYPE_ANYMULTIRANGE},
+         "anyelement, anyarray, anynonarray, anyenum, anyrange, or anymultirange"},
+        {{TYPE_ANYCOMPATIBLE, TYPE_ANYCOMPATIBLEARRAY, TYPE_ANYCOMPATIBLENONARRAY,
+          TYPE_ANYCOMPATIBLERANGE, TYPE_ANYCOMPATIBLEMULTIRANGE},
+         "anycompatible, anycompatiblearray, anycompatiblenonarray, anycompatiblerange, or "
+         "anycompatiblemultirange"}};
+    type_oid inputs[ROUTINE_ARGS_MAX];
+    int ninputs = routine_input_types(r, inputs);
+    for (size_t f = 0; f < sizeof(families) / sizeof(families[0]); f++) {
+        bool has_result = false;
+        bool has_input = false;
+        for (size_t k = 0; k < sizeof(families[f].types) / sizeof(type_oid); k++) {
+            has_result |= families[f].types[k] == result;
+            for (int i = 0; i < ninputs; i++) {
+                has_input |= families[f].types[k] == inputs[i];
+            }
+        }
+        if (has_result) {
+            return has_input ? NULL
+                             : status_detail(
+                                   bad_definition("cannot determine result data type"),
+                                   "A result of type %s requires at least one input of type %s.",
+                                   shown(d, result), families[f].text);
+        }
+    }
+    return NULL;
+}
+
+/* The other pseudo-types have no values that a body could compute with. */
+static bool has_values(type_oid type)
+{
+    return type_is_polymorphic(type) ||
+           (type_find(type) != NULL && type != TYPE_UNKNOWN && type != TYPE_VOID);
+}
+
+static struct status *check_pseudo_types(struct ddl *d, const Sherd__V1__RoutineDesc *r)
+{
+    bool is_sql = r->language == LANGUAGE_SQL;
+    bool is_trigger = r->result_type == TYPE_TRIGGER || r->result_type == TYPE_EVENT_TRIGGER;
+    TRY(check_determined(d, r, r->result_type));
+    if (!has_values(r->result_type) && r->result_type != TYPE_VOID && (is_sql || !is_trigger)) {
+        const char *type = shown(d, r->result_type);
+        return is_sql ? bad_definition("SQL functions cannot return type %s", type)
+                      : status_new(UNSUPPORTED, "PL/pgSQL functions cannot return type %s", type);
+    }
+    for (size_t i = 0; i < r->n_params; i++) {
+        const Sherd__V1__RoutineParam *p = r->params[i];
+        TRY(param_is_output(p) ? check_determined(d, r, p->type) : NULL);
+        bool is_record = p->type == TYPE_RECORD || p->type == TYPE_RECORD_ARRAY;
+        if (is_sql && (!has_values(p->type) || (is_record && param_is_input(p)))) {
+            return bad_definition("SQL functions cannot have arguments of type %s",
+                                  shown(d, p->type));
+        }
+        if (!has_values(p->type)) {
+            return status_new(UNSUPPORTED, "PL/pgSQL functions cannot accept type %s",
+                              shown(d, p->type));
+        }
+    }
+    if (r->result_type == TYPE_EVENT_TRIGGER && r->n_params > 0) {
+        return bad_definition("event trigger functions cannot have declared arguments");
+    }
+    if (is_trigger && r->n_params > 0) {
+        return status_hint(
+            bad_definition("trigger functions cannot have declared arguments"),
+            "The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead.");
+    }
+    return NULL;
+}
+
+static struct status *read_body(struct ddl *d, const PgQuery__CreateFunctionStmt *s,
+                                Sherd__V1__RoutineDesc *r)
+{
+    const PgQuery__DefElem *as = option_named(s, "as");
+    if ((as == NULL) == (s->sql_body == NULL)) {
+        return bad_definition(as == NULL ? "no function body specified"
+                                         : "duplicate function body specified");
+    }
+    if (as == NULL && r->language != LANGUAGE_SQL) {
+        return bad_definition("inline SQL function body only valid for language SQL");
+    }
+    if (as == NULL) {
+        return routine_is_polymorphic(r)
+                   ? bad_definition("SQL function with unquoted function body cannot have "
+                                    "polymorphic arguments")
+                   : routine_bind_body(d, r, s->sql_body);
+    }
+    if (as->arg->list->n_items != 1) {
+        return bad_definition("only one AS item needed for language \"%s\"",
+                              r->language == LANGUAGE_SQL ? "sql" : "plpgsql");
+    }
+    r->body = as->arg->list->items[0]->string->sval;
+    return NULL;
+}
+
+/* ---- OR REPLACE ---- */
+
+/* The inputs or the outputs, one after the other; NULL behind the last. */
+static const Sherd__V1__RoutineParam *next_param(const Sherd__V1__RoutineDesc *r, bool is_input,
+                                                 size_t *io_at)
+{
+    while (*io_at < r->n_params) {
+        const Sherd__V1__RoutineParam *p = r->params[(*io_at)++];
+        if (is_input ? param_is_input(p) : param_is_output(p)) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
+static bool has_same_outputs(const Sherd__V1__RoutineDesc *old, const Sherd__V1__RoutineDesc *r)
+{
+    for (size_t i = 0, k = 0;;) {
+        const Sherd__V1__RoutineParam *was = next_param(old, false, &i);
+        const Sherd__V1__RoutineParam *is = next_param(r, false, &k);
+        if (was == NULL || is == NULL) {
+            return was == is;
+        }
+        if (param_declared_type(was) != param_declared_type(is) ||
+            strcmp(was->name, is->name) != 0) {
+            return false;
+        }
+    }
+}
+
+/* Calls that are stored or prepared must stay valid. */
+static struct status *check_replacement(const Sherd__V1__RoutineDesc *old,
+                                        const Sherd__V1__RoutineDesc *r)
+{
+    if (old->result_type != r->result_type || old->result_domain != r->result_domain ||
+        old->returns_set != r->returns_set) {
+        return bad_definition(routine_is_procedure(r)
+                                  ? "cannot change whether a procedure has output parameters"
+                                  : "cannot change return type of existing function");
+    }
+    if (r->result_type == TYPE_RECORD && !has_same_outputs(old, r)) {
+        return status_detail(bad_definition("cannot change return type of existing function"),
+                             "Row type defined by OUT parameters is different.");
+    }
+    const Sherd__V1__RoutineParam *was = NULL;
+    for (size_t i = 0, k = 0; (was = next_param(old, true, &i)) != NULL;) {
+        const Sherd__V1__RoutineParam *is = next_param(r, true, &k);
+        if (was->name[0] != '\0' && strcmp(was->name, is->name) != 0) {
+            return bad_definition("cannot change name of input parameter \"%s\"", was->name);
+        }
+        if (was->default_sql[0] != '\0' && is->default_sql[0] == '\0') {
+            return bad_definition("cannot remove parameter defaults from existing function");
+        }
+    }
+    return NULL;
+}
+
+static struct status *take_place_of(struct ddl *d, const PgQuery__CreateFunctionStmt *s,
+                                    const Sherd__V1__RoutineDesc *old, Sherd__V1__RoutineDesc *r)
+{
+    if (!s->replace) {
+        return status_sql(ALREADY_EXISTS, "42723",
+                          "function \"%s\" already exists with same argument types", r->name);
+    }
+    struct acl_object o = acl_of(d->catalog, old->database_id, ACL_FUNCTION, old->id);
+    o.noun = "function";
+    TRY(acl_need_owner(ddl_actor(d), o));
+    if (old->kind != r->kind) {
+        return status_detail(status_sql(INVALID, "42809", "cannot change routine kind"),
+                             old->kind == SHERD__V1__ROUTINE_KIND__ROUTINE_AGGREGATE
+                                 ? "\"%s\" is an %s function."
+                                 : "\"%s\" is a %s.",
+                             old->name, routine_noun(old));
+    }
+    struct status *st = check_replacement(old, r);
+    if (st != NULL) {
+        return status_hint(st, "Use DROP %s %s first.", s->is_procedure ? "PROCEDURE" : "FUNCTION",
+                           routine_signature(&d->x->env, d->a, old));
+    }
+    r->id = old->id;
+    r->owner = old->owner;
+    return NULL;
+}
+
+/* ---- the statement ---- */
+
+/* Moves the position of an error from the body to the client's text, if that has the body verbatim. */
+static struct status *locate_in_statement(struct ddl *d, const Sherd__V1__RoutineDesc *r,
+                                          struct status *st)
+{
+    if (st == NULL || st->position == 0 || (st->query != NULL && strcmp(st->query, r->body) != 0)) {
+        return st;
+    }
+    const char *sql = (const char *)parsed_sql(d->parsed).data;
+    const char *body = strstr((const char *)parsed_text(d->parsed, d->index).data, r->body);
+    int in_body = st->position;
+    mem_free(st->query);
+    st->query = body == NULL ? mem_strdup(r->body) : NULL;
+    if (body != NULL) {
+        st->position = 0;
+        st = routine_error_at(d, st, (int)(body - sql));
+        st->position += in_body - 1;
+    }
+    return st;
+}
+
+struct status *ddl_create_function(struct ddl *d, const PgQuery__CreateFunctionStmt *s)
+{
+    Sherd__V1__RoutineDesc *r = NULL;
+    d->tag = s->is_procedure ? "CREATE PROCEDURE" : "CREATE FUNCTION";
+    TRY(routine_begin(d, s->funcname, s->n_funcname, &r));
+    r->kind = s->is_procedure ? SHERD__V1__ROUTINE_KIND__ROUTINE_PROCEDURE
+                              : SHERD__V1__ROUTINE_KIND__ROUTINE_FUNCTION;
+    TRY(read_language(d, s, r));
+    r->params = ARENA_ARRAY(d->a, Sherd__V1__RoutineParam *, s->n_parameters + 1);
+    for (size_t i = 0, npassed = 0; i < s->n_parameters; i++) {
+        TRY(add_param(d, r, s->parameters[i]->function_parameter));
+        npassed += param_is_input(r->params[i]) || s->is_procedure;
+        if (npassed > ROUTINE_ARGS_MAX) {
+            return status_sql(LIMIT, "54023", "functions cannot have more than %d arguments",
+                              ROUTINE_ARGS_MAX);
+        }
+    }
+    TRY(read_result(d, s, r));
+    TRY(routine_options(d, r, s->options, s->n_options));
+    TRY(check_pseudo_types(d, r));
+    TRY(read_body(d, s, r));
+
+    const Sherd__V1__RoutineDesc *old = routine_namesake(d, r);
+    TRY(old != NULL ? take_place_of(d, s, old, r) : ddl_allocate(d, 1, &r->id));
+    routine_put(d, old, r);
+    TRY(ddl_apply(d));
+    return locate_in_statement(d, r,
+                               ddl_hooks(d)->session.validate_routine(d->f, d->x->env.session, r));
+}
