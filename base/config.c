@@ -29,6 +29,7 @@
 #define PASSWORD_BYTES 1000
 #define DEFAULT_SQL_PORT 7432
 #define LOG_STORE_MB 40        /* two write buffers, a small cache */
+#define UNCACHED_MB 1024       /* of memory_mb: the default cache is a share of the rest */
 #define MEMORY_LEFT_MIN_MB 128 /* beside the stores: less would refuse ordinary statements */
 #define SESSION_MEMORY_MB 1024 /* default, where there is enough */
 
@@ -267,10 +268,16 @@ static void set_default(char **field, const char *value)
     }
 }
 
+uint32_t config_cache_mb(const struct config *cfg)
+{
+    uint32_t share = cfg->memory_mb > UNCACHED_MB ? (cfg->memory_mb - UNCACHED_MB) / 3 : 0;
+    return cfg->cache_mb != 0 ? cfg->cache_mb : share > CONFIG_CACHE_MB ? share : CONFIG_CACHE_MB;
+}
+
 /* The state store: its cache, a buffer that fills and one that is written. The log's has its own. */
 static uint32_t stores_mb(const struct config *cfg)
 {
-    return cfg->cache_mb + 2 * cfg->write_buffer_mb + LOG_STORE_MB;
+    return config_cache_mb(cfg) + 2 * cfg->write_buffer_mb + LOG_STORE_MB;
 }
 
 uint32_t config_memory_left_mb(const struct config *cfg)
@@ -298,7 +305,6 @@ static struct config *config_new(void)
     cfg->shard_max_mb = 256;
     cfg->sql_connections_max = 1000;
     cfg->superuser_reserved = 3;
-    cfg->cache_mb = 32;
     cfg->reserve_mb = 128;
     cfg->session_temp_mb = 16384;
     cfg->statement_mb = 16;
@@ -331,7 +337,7 @@ static void fill_memory(struct config *cfg)
     uint64_t half = machine_mb() / 2;
     if (cfg->write_buffer_mb == 0) { /* with a larger one, loads wait for fewer compactions */
         uint64_t memory_mb = cfg->memory_mb != 0 ? cfg->memory_mb : half;
-        cfg->write_buffer_mb = memory_mb >= (uint64_t)cfg->cache_mb + 512 ? 32 : 16;
+        cfg->write_buffer_mb = memory_mb >= (uint64_t)config_cache_mb(cfg) + 512 ? 32 : 16;
     }
     if (cfg->memory_mb == 0) {
         uint32_t least = MEMORY_LEFT_MIN_MB + stores_mb(cfg);

@@ -1,10 +1,10 @@
 /* LevelDB for C: see ldb.h. It decides nothing and only passes calls on. */
 #include "db/filename.h"
 #include "db/write_batch_internal.h"
+#include "ldb_reader.h"
 #include "util/hash.h"
 
 #include <cstring>
-#include <leveldb/cache.h>
 #include <leveldb/db.h>
 #include <leveldb/env.h>
 #include <leveldb/filter_policy.h>
@@ -21,6 +21,7 @@ extern "C" {
 #include "base/mem.h"
 #include "base/store_bounds.h"
 #include "ldb_batch.h"
+#include "ldb_block.h"
 #include "ldb_env.h"
 #include "ldb_key.h"
 #include "ldb_table.h"
@@ -31,16 +32,6 @@ using leveldb::Status;
 
 namespace
 {
-
-Slice theirs(slice s)
-{
-    return s.len != 0 ? Slice(reinterpret_cast<const char *>(s.data), s.len) : Slice();
-}
-
-slice ours(Slice s)
-{
-    return slice_make(s.data(), s.size());
-}
 
 char *text_of(const Status &s)
 {
@@ -314,7 +305,7 @@ uint64_t TableBuilder::FileSize() const
 
 struct ldb {
     Env env;
-    std::unique_ptr<leveldb::Cache> cache;
+    std::unique_ptr<ldb_cache, void (*)(ldb_cache *)> cache{nullptr, ldb_cache_destroy};
     std::unique_ptr<const leveldb::FilterPolicy> filter{
         leveldb::NewBloomFilterPolicy(LDB_FILTER_BITS)};
     std::unique_ptr<leveldb::DB> db; /* last: it goes first */
@@ -329,10 +320,10 @@ char *ldb_open(const char *path, const ldb_options *o, ldb **out)
 {
     auto db = std::make_unique<ldb>();
     db->env.env = o->env;
-    db->cache.reset(leveldb::NewLRUCache(o->cache_bytes));
+    db->cache.reset(ldb_cache_create(o->cache_bytes));
     leveldb::Options options;
     options.env = &db->env;
-    options.block_cache = db->cache.get();
+    options.decoded_blocks = db->cache.get();
     options.filter_policy = o->bloom ? db->filter.get() : nullptr;
     options.create_if_missing = o->create;
     options.paranoid_checks = o->paranoid;
@@ -357,6 +348,16 @@ char *ldb_read(ldb *db, const store_snapshot *snap, slice key, buf *out, bool *o
     *out_found = s.ok();
     buf_put_slice(out, ours(value));
     return s.IsNotFound() ? nullptr : text_of(s);
+}
+
+char *ldb_read_many(ldb *db, const slice *keys, size_t count, store_found_fn found, void *ctx)
+{
+    return text_of(ldb_look_up_many(db->db.get(), keys, count, found, ctx));
+}
+
+ldb_cache *ldb_cache_of(ldb *db)
+{
+    return db->cache.get();
 }
 
 char *ldb_apply(ldb *db, const ldb_changes *c, bool sync)

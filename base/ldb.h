@@ -8,6 +8,7 @@
 #define BASE_LDB_H
 
 #include "base/slice.h"
+#include "base/store_many.h"
 
 struct buf;
 struct ldb;
@@ -28,6 +29,9 @@ void ldb_free(struct ldb *db);
 /* Appends the value to out. */
 char *ldb_read(struct ldb *db, const struct store_snapshot *snap, struct slice key, struct buf *out,
                bool *out_found);
+char *ldb_read_many(struct ldb *db, const struct slice *keys, size_t count, store_found_fn found,
+                    void *ctx);
+struct ldb_cache *ldb_cache_of(struct ldb *db);
 
 /* Without changes it asks for a new memtable. */
 char *ldb_apply(struct ldb *db, const struct ldb_changes *c, bool sync);

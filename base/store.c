@@ -2,6 +2,7 @@
 #include "base/store.h"
 
 #include "base/check.h"
+#include "ldb_block.h"
 #include "store_internal.h"
 
 #define RECORD_HEAD_BYTES 8
@@ -21,6 +22,36 @@ struct status *store_get(struct store *s, const struct store_snapshot *snap, str
         return NULL;
     }
     return s->ops->get(s, snap, key, out, out_found);
+}
+
+struct status *store_get_many(struct store *s, const struct slice *keys, size_t count,
+                              store_found_fn found, void *ctx)
+{
+    if (s->ops->get_many != NULL) {
+        return s->ops->get_many(s, keys, count, found, ctx);
+    }
+    struct buf value = {0};
+    struct status *st = NULL;
+    bool goes_on = true;
+    for (size_t i = count; i-- > 0 && goes_on && st == NULL;) { /* callers must not need an order */
+        bool is_there = false;
+        st = store_get(s, NULL, keys[i], &value, &is_there);
+        goes_on = st != NULL || !is_there || found(ctx, i, buf_slice(&value));
+    }
+    buf_deinit(&value);
+    return st;
+}
+
+void store_cache_resize(struct store *s, size_t bytes)
+{
+    if (s->cache != NULL) {
+        ldb_cache_resize(s->cache, bytes);
+    }
+}
+
+size_t store_cache_bytes(struct store *s)
+{
+    return s->cache != NULL ? ldb_cache_bytes(s->cache) : 0;
 }
 
 struct store_batch *store_batch_create(struct store *s)

@@ -3,6 +3,7 @@
 #define BASE_STORE_INTERNAL_H
 
 #include "base/store.h"
+#include "base/store_many.h"
 #include "base/store_walk.h"
 
 /* One change of a batch; value NULL: a delete. */
@@ -12,6 +13,8 @@ struct store_ops {
     void (*close)(struct store *s);
     struct status *(*get)(struct store *s, const struct store_snapshot *snap, struct slice key,
                           struct buf *out, bool *out_found);
+    struct status *(*get_many)(struct store *s, const struct slice *keys, size_t count,
+                               store_found_fn found, void *ctx); /* may be NULL */
     struct store_batch *(*batch_create)(struct store *s);
     void (*batch_destroy)(struct store_batch *b);
     void (*batch_clear)(struct store_batch *b);
@@ -42,6 +45,7 @@ struct store {
     const struct store_ops *ops;
     struct store_map *map; /* or NULL */
     struct store_hot *hot; /* or NULL */
+    struct ldb_cache *cache; /* or NULL */
 };
 
 /* ---- store_merge.c ---- */

@@ -243,6 +243,7 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
         return st;
     }
     s->base.map = ldb_env_map(s->env);
+    s->base.cache = ldb_cache_of(s->db);
     *out_store = &s->base;
     return NULL;
 }
@@ -257,6 +258,13 @@ static struct status *ldb_get(struct store *base, const struct store_snapshot *s
 {
     buf_clear(out);
     char *err = ldb_read(of(base)->db, snap, key, out, out_found);
+    return err == NULL ? NULL : read_failed(of(base), err);
+}
+
+static struct status *ldb_get_many(struct store *base, const struct slice *keys, size_t count,
+                                   store_found_fn found, void *ctx)
+{
+    char *err = ldb_read_many(of(base)->db, keys, count, found, ctx);
     return err == NULL ? NULL : read_failed(of(base), err);
 }
 
@@ -426,6 +434,7 @@ static void ldb_compact(struct store *base, struct slice start, struct slice end
 static const struct store_ops ldb_ops = {
     .close = ldb_close,
     .get = ldb_get,
+    .get_many = ldb_get_many,
     .batch_create = ldb_batch_create,
     .batch_destroy = ldb_batch_destroy,
     .batch_clear = ldb_batch_clear,

@@ -53,8 +53,10 @@ ports:
 storage:
   # The directory that holds this node's data. Required; made when it is not there.
   data_dir: data/node1
-  # Cache for blocks of the state store, megabytes. Up to half as much again holds short ranges that are often read.
-  cache_mb: 32
+  # The most that the cache for blocks of the state store may hold, megabytes. It grows only with the data that is read.
+  # Default: a third of what node.memory_mb has beyond 1024, and at least 32. Up to half as much again, or 16 by default,
+  # holds short ranges that are often read.
+  # cache_mb: 512
   # Memory that collects writes before they become a table file, megabytes. Default: 32, or 16 where node.memory_mb
   # leaves less than 512 beside the cache.
   # write_buffer_mb: 32

@@ -20,6 +20,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/stack.h"
+#include "base/store_many.h"
 #include "base/tcp.h"
 #include "security.h"
 #include "witness.h"
@@ -170,6 +171,9 @@ static struct status *reload(struct main *m)
         config_reload(c, fresh, tell_restart);
         security_reloaded(&m->node);
         set_memory_limit(c);
+        if (m->node.state != NULL) {
+            store_cache_resize(m->node.state, (size_t)config_cache_mb(c) << 20);
+        }
         if (m->node.router != NULL) {
             router_take_password(m->node.router, fresh);
         }

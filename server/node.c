@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/store_hot.h"
+#include "base/store_many.h"
 #include "base/temp.h"
 #include "base/zone.h"
 #include "router/history.h"
@@ -235,6 +236,8 @@ static void tell_health(struct node *n)
         (int64_t)mem_used());
     metric_set(metric_gauge("sherd_memory_limit_bytes", NULL, "Beyond it statements are refused"),
                (int64_t)mem_limit());
+    metric_set(metric_gauge("sherd_cache_bytes", NULL, "Blocks of the state store in memory"),
+               n->state != NULL ? (int64_t)store_cache_bytes(n->state) : 0);
     if (n->http != NULL) {
         http_set_ready(n->http, is_serving);
     }
@@ -349,7 +352,7 @@ struct status *node_open_stores(struct node *n)
         .must_exist = n->identity.is_member}; /* a member without its votes must not vote */
     struct store_options state_options = {.name = "state",
                                           .write_buffer_bytes = (size_t)c->write_buffer_mb << 20,
-                                          .cache_bytes = (size_t)c->cache_mb << 20,
+                                          .cache_bytes = (size_t)config_cache_mb(c) << 20,
                                           .paranoid = true,
                                           .bloom = true,
                                           .replayed = true,
@@ -359,7 +362,8 @@ struct status *node_open_stores(struct node *n)
         st = store_leveldb_open(state_path, &state_options, &n->state);
     }
     if (st == NULL) {
-        store_hot_enable(n->state, ((size_t)c->cache_mb << 20) / 2, HOT_EVERY);
+        size_t cache_mb = c->cache_mb != 0 ? c->cache_mb : CONFIG_CACHE_MB;
+        store_hot_enable(n->state, (cache_mb << 20) / 2, HOT_EVERY);
     }
     mem_free(log_path);
     mem_free(state_path);

@@ -74,7 +74,7 @@ sed -n 's/^== //p' "$here/edits.txt" | while read -r file; do
 done
 
 # One translation unit compiles in a third of the time, and lets the compiler inline across files.
-# base/ldb.cc replaces table_builder.cc. The other files that are left out are tests, tools and the C interface.
+# base/ldb*.cc replace table_builder.cc, table.cc and merger.cc. The other files that are left out are tests, tools and the C interface.
 printf '#include "%s"\n' db/*.cc table/*.cc util/*.cc |
-    grep -Ev '_test\.|/(c|dumpfile|leveldbutil|repair|table_builder|env_windows|histogram|testutil)\.cc' >all.cc
+    grep -Ev '_test\.|/(c|dumpfile|leveldbutil|repair|table_builder|table|merger|env_windows|histogram|testutil)\.cc' >all.cc
 mv "$work/tree" "$tree"

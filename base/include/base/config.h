@@ -102,6 +102,10 @@ bool config_rule_covers(const struct config_rule *r, const char *host);
 /* It listens beyond loopback without TLS. */
 bool config_is_exposed(const struct config *c);
 
+/* How large the block cache may grow, megabytes: cache_mb, or if that is 0 a share of memory_mb, but
+ * at least CONFIG_CACHE_MB. */
+#define CONFIG_CACHE_MB 32
+uint32_t config_cache_mb(const struct config *c);
 /* What is left of memory_mb beside the caches and buffers of the stores, megabytes. */
 uint32_t config_memory_left_mb(const struct config *c);
 

@@ -166,9 +166,12 @@ static void a_running_server_takes_what_it_can(void **state)
     assert_int_equal(running->sql_connections_max, 7);
     assert_int_equal(running->superuser_reserved, 1);
     assert_int_equal(running->session_memory_mb, 99);
-    assert_int_equal(running->cache_mb, 32);
+    assert_int_equal(config_cache_mb(running), 32);
+    running->memory_mb = 4096;
+    assert_int_equal(config_cache_mb(running), 1024);
+    assert_int_equal(config_cache_mb(fresh), 33);
     told[0] = '\0';
-    fresh->cache_mb = 32;
+    fresh->cache_mb = 0;
     fresh->gc_ttl_s = 3600;
     fresh->role_metadata = fresh->role_shard = true;
     config_reload(running, fresh, note_key);

@@ -105,6 +105,50 @@ static bool compare(struct fixture *f, uint64_t from, uint64_t to, enum status_c
     return store_merge_walk(f->store->map, &f->key, end, stop, &calls);
 }
 
+enum { MANY = 300 };
+
+struct many {
+    struct buf keys[MANY], values[MANY];
+    bool is_found[MANY];
+};
+
+static bool keep_value(void *ctx, size_t index, struct slice value)
+{
+    struct many *m = ctx;
+    assert_false(m->is_found[index]);
+    m->is_found[index] = true;
+    buf_put_slice(&m->values[index], value);
+    return true;
+}
+
+/* Keys of a range, in no order and with repeats: each is what a get and the iterator find. */
+static void compare_many(struct fixture *f, uint64_t from, uint64_t width)
+{
+    struct many *m = MEM_NEW(struct many);
+    struct slice keys[MANY];
+    size_t count = 1 + rng_below(&f->rng, MANY);
+    for (size_t i = 0; i < count; i++) {
+        keys[i] = key_of(&m->keys[i], from + rng_below(&f->rng, width));
+    }
+    assert_ok(store_get_many(f->store, keys, count, keep_value, m));
+    struct store_iter *it = store_iter_create(f->store, NULL);
+    for (size_t i = 0; i < count; i++) {
+        bool found = false;
+        assert_ok(store_get(f->store, NULL, keys[i], &f->end, &found));
+        assert_int_equal(m->is_found[i], found);
+        assert_true(slice_eq(buf_slice(&m->values[i]), buf_slice(&f->end)));
+        if (i % 32 == 0) { /* back, and forward again */
+            store_iter_seek_prev(it, keys[i]);
+            store_iter_valid(it) ? store_iter_next(it) : store_iter_seek(it, keys[i]);
+            assert_int_equal(store_iter_valid(it) && slice_eq(store_iter_key(it), keys[i]), found);
+        }
+        buf_deinit(&m->keys[i]);
+        buf_deinit(&m->values[i]);
+    }
+    assert_ok(store_iter_close(it, NULL));
+    mem_free(m);
+}
+
 static void walks_agree_with_the_iterator(void **state)
 {
     struct fixture *f = *state;
@@ -122,10 +166,49 @@ static void walks_agree_with_the_iterator(void **state)
             assert_ok(store_leveldb_open(f->dir, &options, &f->store));
         }
         compare(f, from - rng_below(&f->rng, from % 100 + 1), from + 100, STATUS_OK);
+        if (round % 4 == 0) {
+            compare_many(f, round % 8 == 0 ? from : 0, round % 8 == 0 ? 200 : KEYS);
+        }
         from = rng_below(&f->rng, KEYS);
         direct += compare(f, from, from + 1 + rng_below(&f->rng, 1500), STATUS_OK);
     }
     assert_in_range(direct, 350, 599);
+}
+
+static bool ignore_value(void *ctx, size_t index, struct slice value)
+{
+    (void)ctx;
+    (void)index;
+    (void)value;
+    return true;
+}
+
+static struct status *read_all(struct fixture *f)
+{
+    struct status *st = NULL;
+    for (uint64_t i = 0; i < KEYS && st == NULL; i++) {
+        struct slice key = key_of(&f->key, i);
+        st = store_get_many(f->store, &key, 1, ignore_value, NULL);
+    }
+    return st;
+}
+
+/* However often the rows are written anew, the cache has only the blocks of the present files. */
+static void the_cache_follows_the_data(void **state)
+{
+    struct fixture *f = *state;
+    size_t first = 0;
+    for (int round = 0; round < 3; round++) {
+        change(f, 0, KEYS, 1, false);
+        store_compact(f->store, slice_make(NULL, 0), slice_make(NULL, 0));
+        assert_ok(read_all(f));
+        first = round == 0 ? store_cache_bytes(f->store) : first;
+        assert_in_range(store_cache_bytes(f->store), KEYS * 150, first + first / 4);
+    }
+    store_cache_resize(f->store, first / 4);
+    assert_in_range(store_cache_bytes(f->store), first / 5, first / 4);
+    assert_ok(read_all(f));
+    assert_in_range(store_cache_bytes(f->store), first / 5, first / 4);
 }
 
 static void damage_is_told(void **state)
@@ -142,6 +225,9 @@ static void damage_is_told(void **state)
     globfree(&found);
     mem_free(pattern);
     assert_true(compare(f, 0, KEYS, STATUS_CORRUPT));
+    struct status *st = read_all(f);
+    assert_true(status_is(st, STATUS_CORRUPT));
+    status_free(st);
     assert_true(status_consume(store_flush(f->store)));
 }
 
@@ -149,6 +235,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(walks_agree_with_the_iterator, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_cache_follows_the_data, set_up, tear_down),
         cmocka_unit_test_setup_teardown(damage_is_told, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,293 @@
+/* See ldb_block.h. store_merge.c describes the format of a block in a file. */
+#include "ldb_block.h"
+
+#include "base/buf.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "ldb_key.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+enum { LINE_BYTES = 64, DIRECTORY_LINES = 8 };
+
+struct ldb_cache {
+    pthread_mutex_t mutex; /* guards all of this, the slots, and the links of the blocks */
+    size_t bytes, capacity;
+    struct ldb_block *oldest; /* of a ring; the clock's hand */
+};
+
+/* ---- decoding ---- */
+
+struct stored_entry {
+    uint64_t shared, own, value;
+};
+
+/* A length that has no end is longer than any block. */
+static inline uint64_t read_length(const uint8_t **at, const uint8_t *end)
+{
+    uint64_t v = 0;
+    for (unsigned shift = 0; shift < 35 && *at < end; shift += 7) {
+        uint8_t byte = *(*at)++;
+        v |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80) {
+            return v;
+        }
+    }
+    return UINT64_MAX / 4;
+}
+
+static inline struct stored_entry read_entry(const uint8_t **at, const uint8_t *end)
+{
+    struct stored_entry e;
+    e.shared = read_length(at, end);
+    e.own = read_length(at, end);
+    e.value = read_length(at, end);
+    return e;
+}
+
+/* Checks the entries, and tells how many there are and what their whole keys and values take. */
+static bool measure(const uint8_t *at, const uint8_t *end, uint32_t *out_count, uint64_t *out_bytes)
+{
+    uint64_t key_len = 0;
+    while (at < end && *out_bytes < INT32_MAX) {
+        struct stored_entry e = read_entry(&at, end);
+        if (e.shared > key_len || e.own + e.value > (size_t)(end - at) ||
+            e.shared + e.own < STORE_KEY_TAG) {
+            return false;
+        }
+        key_len = e.shared + e.own;
+        at += e.own + e.value;
+        *out_bytes += key_len + e.value + sizeof(struct ldb_entry);
+        ++*out_count;
+    }
+    return *out_bytes < INT32_MAX;
+}
+
+/* Bytes beyond the end of the key count as zeros. The word may reach into the tag. */
+static inline uint32_t head_of(struct slice key, uint32_t prefix_len)
+{
+    size_t len = key.len - STORE_KEY_TAG;
+    if (len <= prefix_len) {
+        return 0;
+    }
+    uint32_t head = (uint32_t)(be64toh(ldb_word(key.data + prefix_len)) >> 32);
+    return len - prefix_len >= 4 ? head : head & ~(UINT32_MAX >> 8 * (len - prefix_len));
+}
+
+static void fill_heads(struct ldb_block *b, struct ldb_entry *entries)
+{
+    struct slice first = ldb_untagged(ldb_block_key(b, 0));
+    size_t shared = slice_shared(first, ldb_untagged(ldb_block_key(b, b->count - 1)));
+    b->prefix_len = shared < LDB_PREFIX_MAX ? (uint32_t)shared : LDB_PREFIX_MAX;
+    memcpy(b->prefix, first.data, b->prefix_len);
+    for (uint32_t i = 0; i < b->count; i++) {
+        entries[i].head = head_of(ldb_block_key(b, i), b->prefix_len);
+    }
+}
+
+struct ldb_block *ldb_block_decode(struct slice bytes)
+{
+    uint32_t restarts = 0;
+    if (bytes.len < sizeof(restarts)) {
+        return NULL;
+    }
+    memcpy(&restarts, bytes.data + bytes.len - sizeof(restarts), sizeof(restarts));
+    if (le32toh(restarts) >= bytes.len / sizeof(restarts)) {
+        return NULL;
+    }
+    const uint8_t *at = bytes.data;
+    const uint8_t *end = at + bytes.len - sizeof(restarts) * ((size_t)le32toh(restarts) + 1);
+    uint32_t count = 0;
+    uint64_t size = sizeof(struct ldb_block) + sizeof(struct ldb_entry);
+    if (!measure(at, end, &count, &size)) {
+        return NULL;
+    }
+    struct ldb_block *b = malloc(size);
+    ASSERT(b != NULL);
+    *b = (struct ldb_block){.count = count, .refs = 1};
+    struct ldb_entry *entries = (struct ldb_entry *)(b + 1);
+    uint8_t *base = (uint8_t *)b;
+    uint8_t *to = (uint8_t *)(entries + count + 1);
+    const uint8_t *previous = at;
+    for (uint32_t i = 0; i < count; i++) {
+        struct stored_entry e = read_entry(&at, end);
+        entries[i].key_at = (uint32_t)(to - base);
+        entries[i].value_at = (uint32_t)(entries[i].key_at + e.shared + e.own);
+        memcpy(to, previous, e.shared);
+        memcpy(to + e.shared, at, e.own + e.value);
+        previous = to;
+        to += e.shared + e.own + e.value;
+        at += e.own + e.value;
+    }
+    entries[count] = (struct ldb_entry){.key_at = (uint32_t)size, .value_at = (uint32_t)size};
+    if (count > 0) {
+        fill_heads(b, entries);
+    }
+    return b;
+}
+
+void ldb_block_unref(struct ldb_block *b)
+{
+    if (b != NULL && __atomic_sub_fetch(&b->refs, 1, __ATOMIC_ACQ_REL) == 0) {
+        free(b);
+    }
+}
+
+/* ---- searching ---- */
+
+uint32_t ldb_block_seek_begin(const struct ldb_block *b, struct slice key)
+{
+    struct slice start = ldb_untagged(key);
+    start.len = start.len < b->prefix_len ? start.len : b->prefix_len;
+    int order = slice_cmp(start, slice_make(b->prefix, b->prefix_len));
+    if (order != 0) {
+        return order < 0 ? 0 : b->count;
+    }
+    const struct ldb_entry *entries = ldb_block_entries(b);
+    uint32_t head = head_of(key, b->prefix_len);
+    uint32_t low = 0;
+    for (uint32_t n = b->count + 1; n > 1; n -= n / 2) {
+        low += entries[low + n / 2 - 1].head < head ? n / 2 : 0;
+    }
+    const uint8_t *record = (const uint8_t *)b + entries[low].key_at;
+    __builtin_prefetch(record);
+    __builtin_prefetch((const uint8_t *)b + entries[low].value_at + LINE_BYTES / 2);
+    return low;
+}
+
+uint32_t ldb_block_seek_end(const struct ldb_block *b, struct slice key, uint32_t begun)
+{
+    if (begun == b->count || ldb_compare(ldb_block_key(b, begun), key) >= 0) {
+        return begun;
+    }
+    const struct ldb_entry *entries = ldb_block_entries(b);
+    uint32_t low = begun + 1;
+    for (uint32_t high = b->count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        if (entries[middle].head == entries[begun].head &&
+            ldb_compare(ldb_block_key(b, middle), key) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+uint32_t ldb_block_seek(const struct ldb_block *b, struct slice key)
+{
+    return ldb_block_seek_end(b, key, ldb_block_seek_begin(b, key));
+}
+
+/* ---- the cache ---- */
+
+static size_t size_of(const struct ldb_block *b)
+{
+    return ldb_block_entries(b)[b->count].key_at;
+}
+
+static void evict(struct ldb_cache *c, struct ldb_block *b)
+{
+    if (c->oldest == b) {
+        c->oldest = b->newer != b ? b->newer : NULL;
+    }
+    b->older->newer = b->newer;
+    b->newer->older = b->older;
+    c->bytes -= size_of(b);
+    __atomic_store_n(b->slot, NULL, __ATOMIC_RELAXED);
+    ldb_block_unref(b);
+}
+
+static void trim(struct ldb_cache *c, size_t room)
+{
+    while (c->oldest != NULL && c->bytes + room > c->capacity) {
+        if (c->oldest->is_used) {
+            c->oldest->is_used = false;
+            c->oldest = c->oldest->newer;
+        } else {
+            evict(c, c->oldest);
+        }
+    }
+}
+
+struct ldb_cache *ldb_cache_create(size_t capacity_bytes)
+{
+    struct ldb_cache *c = MEM_NEW(struct ldb_cache);
+    pthread_mutex_init(&c->mutex, NULL);
+    c->capacity = capacity_bytes;
+    return c;
+}
+
+void ldb_cache_destroy(struct ldb_cache *c)
+{
+    ASSERT(c->bytes == 0);
+    pthread_mutex_destroy(&c->mutex);
+    mem_free(c);
+}
+
+void ldb_cache_resize(struct ldb_cache *c, size_t capacity_bytes)
+{
+    pthread_mutex_lock(&c->mutex);
+    c->capacity = capacity_bytes;
+    trim(c, 0);
+    pthread_mutex_unlock(&c->mutex);
+}
+
+size_t ldb_cache_bytes(struct ldb_cache *c)
+{
+    pthread_mutex_lock(&c->mutex);
+    size_t bytes = c->bytes;
+    pthread_mutex_unlock(&c->mutex);
+    return bytes;
+}
+
+bool ldb_cache_peek(struct ldb_block *const *slot)
+{
+    const uint8_t *b = (const uint8_t *)__atomic_load_n(slot, __ATOMIC_RELAXED);
+    for (size_t i = 0; b != NULL && i < DIRECTORY_LINES; i++) {
+        __builtin_prefetch(b + i * LINE_BYTES); /* harmless if the block has been freed */
+    }
+    return b != NULL;
+}
+
+struct ldb_block *ldb_cache_get(struct ldb_cache *c, struct ldb_block *const *slot)
+{
+    pthread_mutex_lock(&c->mutex);
+    struct ldb_block *b = *slot;
+    if (b != NULL) {
+        b->is_used = true;
+        __atomic_add_fetch(&b->refs, 1, __ATOMIC_RELAXED);
+    }
+    pthread_mutex_unlock(&c->mutex);
+    return b;
+}
+
+void ldb_cache_put(struct ldb_cache *c, struct ldb_block **slot, struct ldb_block *b)
+{
+    pthread_mutex_lock(&c->mutex);
+    if (*slot == NULL && size_of(b) <= c->capacity / 8) {
+        trim(c, size_of(b));
+        b->newer = c->oldest != NULL ? c->oldest : b;
+        b->older = c->oldest != NULL ? c->oldest->older : b;
+        b->older->newer = b;
+        b->newer->older = b;
+        b->slot = slot;
+        c->oldest = b->newer;
+        c->bytes += size_of(b);
+        __atomic_add_fetch(&b->refs, 1, __ATOMIC_RELAXED);
+        __atomic_store_n(slot, b, __ATOMIC_RELAXED);
+    }
+    pthread_mutex_unlock(&c->mutex);
+}
+
+void ldb_cache_empty(struct ldb_cache *c, struct ldb_block **slots, size_t count)
+{
+    pthread_mutex_lock(&c->mutex);
+    for (size_t i = 0; i < count; i++) {
+        if (slots[i] != NULL) {
+            evict(c, slots[i]);
+        }
+    }
+    pthread_mutex_unlock(&c->mutex);
+}

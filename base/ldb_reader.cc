@@ -1,0 +1,534 @@
+/*
+ * Reads LevelDB's table files through the cache of ldb_block.h, in place of the library's
+ * table/table.cc, and looks up many keys at once.
+ *
+ * A lookup of many keys sorts them, and then passes once through each memtable and level, from the
+ * newest to the oldest, with the keys that are still open. Within a file it works on groups of keys
+ * in stages, each of which prefetches for the next, because most of its time is the wait for memory.
+ */
+#include "db/db_impl.h"
+#include "db/memtable.h"
+#include "db/table_cache.h"
+#include "db/version_set.h"
+#include "ldb_patch.h"
+#include "table/block.h"
+#include "table/filter_block.h"
+#include "table/format.h"
+#include "util/mutexlock.h"
+
+#include <algorithm>
+#include <leveldb/filter_policy.h>
+#include <leveldb/table.h>
+#include <memory>
+#include <vector>
+
+extern "C" {
+#include "ldb_block.h"
+}
+
+#include "ldb_reader.h"
+
+namespace leveldb
+{
+namespace
+{
+
+struct BlockUnref {
+    void operator()(ldb_block *b) const
+    {
+        ldb_block_unref(b);
+    }
+};
+using BlockRef = std::unique_ptr<ldb_block, BlockUnref>;
+
+/* The bytes of a block as a file has them. */
+struct StoredBlock {
+    BlockContents contents = {};
+
+    StoredBlock() = default;
+    StoredBlock(const StoredBlock &) = delete;
+    StoredBlock &operator=(const StoredBlock &) = delete;
+    ~StoredBlock()
+    {
+        if (contents.heap_allocated) {
+            delete[] contents.data.data();
+        }
+    }
+    /* The file verifies the checksum: store_table.h. */
+    Status read(RandomAccessFile *file, const BlockHandle &place)
+    {
+        return ReadBlock(file, ReadOptions(), place, &contents);
+    }
+};
+
+Status read_block(RandomAccessFile *file, const BlockHandle &place, BlockRef *out)
+{
+    StoredBlock stored;
+    Status s = stored.read(file, place);
+    out->reset(s.ok() ? ldb_block_decode(ours(stored.contents.data)) : nullptr);
+    return s.ok() && *out == nullptr ? Status::Corruption("bad entry in block") : s;
+}
+
+/* An open table file. Its blocks are numbered by their entries in the index. */
+struct TableFile {
+    RandomAccessFile *file = nullptr;
+    ldb_cache *cache = nullptr;
+    uint64_t data_end = 0;
+    BlockRef index;
+    std::vector<ldb_block *> slots;
+    StoredBlock filter_bytes;
+    std::unique_ptr<FilterBlockReader> filter; /* or null */
+
+    bool place_of(uint32_t number, BlockHandle *out) const
+    {
+        Slice bytes = theirs(ldb_block_value(index.get(), number));
+        return out->DecodeFrom(&bytes).ok();
+    }
+
+    /* A file can be read without its filters, so an error is no failure. */
+    void read_filter(const FilterPolicy *policy, const BlockHandle &names_place)
+    {
+        BlockContents contents;
+        if (!ReadBlock(file, ReadOptions(), names_place, &contents).ok()) {
+            return;
+        }
+        Block names(contents);
+        std::unique_ptr<Iterator> it(names.NewIterator(BytewiseComparator()));
+        std::string name = std::string("filter.") + policy->Name();
+        it->Seek(name);
+        Slice bytes = it->Valid() && it->key() == name ? it->value() : Slice();
+        BlockHandle place;
+        if (place.DecodeFrom(&bytes).ok() && filter_bytes.read(file, place).ok()) {
+            filter = std::make_unique<FilterBlockReader>(policy, filter_bytes.contents.data);
+        }
+    }
+
+    /* Whether the key may be in that block. Searching a cached block is cheaper than the filter. */
+    bool may_have(uint32_t number, slice key) const
+    {
+        BlockHandle place;
+        return number < index->count &&
+               (ldb_cache_peek(&slots[number]) || filter == nullptr || !place_of(number, &place) ||
+                filter->KeyMayMatch(place.offset(), theirs(key)));
+    }
+
+    Status load(uint32_t number, bool fills_cache, BlockRef *out)
+    {
+        out->reset(ldb_cache_get(cache, &slots[number]));
+        if (*out != nullptr) {
+            return Status::OK();
+        }
+        BlockHandle place;
+        Status s = place_of(number, &place) ? read_block(file, place, out)
+                                            : Status::Corruption("bad block handle");
+        if (s.ok() && fills_cache) {
+            ldb_cache_put(cache, &slots[number], out->get());
+        }
+        return s;
+    }
+};
+
+/* Passes over blocks that it cannot read, and keeps the first error. */
+class TableIterator final : public Iterator
+{
+  public:
+    TableIterator(TableFile *table, bool fills_cache) : table_(table), fills_cache_(fills_cache)
+    {
+    }
+    TableFile *table() const
+    {
+        return table_;
+    }
+    bool Valid() const override
+    {
+        return block_ != nullptr;
+    }
+    void SeekToFirst() override
+    {
+        first_from(0);
+    }
+    void SeekToLast() override
+    {
+        last_before(table_->index->count);
+    }
+    void Seek(const Slice &target) override
+    {
+        uint32_t number = ldb_block_seek(table_->index.get(), ours(target));
+        if (Valid() && number == number_) {
+            entry_ = 0;
+        } else {
+            first_from(number);
+        }
+        if (Valid() && number == number_) {
+            entry_ = ldb_block_seek(block_.get(), ours(target));
+            if (entry_ == block_->count) {
+                first_from(number + 1);
+            }
+        }
+    }
+    void Next() override
+    {
+        if (++entry_ == block_->count) {
+            first_from(number_ + 1);
+        }
+    }
+    void Prev() override
+    {
+        if (entry_-- == 0) {
+            last_before(number_);
+        }
+    }
+    Slice key() const override
+    {
+        return theirs(ldb_block_key(block_.get(), entry_));
+    }
+    Slice value() const override
+    {
+        return theirs(ldb_block_value(block_.get(), entry_));
+    }
+    Status status() const override
+    {
+        return status_;
+    }
+
+  private:
+    bool enter(uint32_t number)
+    {
+        Status s = table_->load(number, fills_cache_, &block_);
+        if (status_.ok()) {
+            status_ = s;
+        }
+        number_ = number;
+        return block_ != nullptr && block_->count > 0;
+    }
+    void first_from(uint32_t number)
+    {
+        entry_ = 0;
+        for (; number < table_->index->count; number++) {
+            if (enter(number)) {
+                return;
+            }
+        }
+        block_.reset();
+    }
+    void last_before(uint32_t number)
+    {
+        while (number-- > 0) {
+            if (enter(number)) {
+                entry_ = block_->count - 1;
+                return;
+            }
+        }
+        block_.reset();
+    }
+
+    TableFile *table_;
+    bool fills_cache_;
+    BlockRef block_;
+    uint32_t number_ = 0, entry_ = 0;
+    Status status_;
+};
+
+} // namespace
+
+/* ---- the library's class Table ---- */
+
+struct Table::Rep : TableFile {
+};
+
+Status Table::Open(const Options &options, RandomAccessFile *file, uint64_t file_size,
+                   Table **table)
+{
+    *table = nullptr;
+    if (file_size < Footer::kEncodedLength) {
+        return Status::Corruption("a table file is shorter than its footer");
+    }
+    char space[Footer::kEncodedLength];
+    Slice bytes;
+    Footer footer;
+    auto rep = std::make_unique<Rep>();
+    Status s = file->Read(file_size - sizeof(space), sizeof(space), &bytes, space);
+    s = s.ok() ? footer.DecodeFrom(&bytes) : s;
+    s = s.ok() ? read_block(file, footer.index_handle(), &rep->index) : s;
+    if (!s.ok()) {
+        return s;
+    }
+    rep->file = file;
+    rep->cache = static_cast<ldb_cache *>(options.decoded_blocks);
+    rep->data_end = footer.metaindex_handle().offset();
+    rep->slots.resize(rep->index->count);
+    if (options.filter_policy != nullptr) {
+        rep->read_filter(options.filter_policy, footer.metaindex_handle());
+    }
+    *table = new Table(rep.release());
+    return s;
+}
+
+Table::~Table()
+{
+    ldb_cache_empty(rep_->cache, rep_->slots.data(), rep_->slots.size());
+    delete rep_;
+}
+
+Iterator *Table::NewIterator(const ReadOptions &options) const
+{
+    return new TableIterator(rep_, options.fill_cache);
+}
+
+Status Table::InternalGet(const ReadOptions &options, const Slice &key, void *arg,
+                          void (*handle_result)(void *, const Slice &, const Slice &))
+{
+    uint32_t number = ldb_block_seek(rep_->index.get(), ours(key));
+    BlockRef b;
+    Status s =
+        rep_->may_have(number, ours(key)) ? rep_->load(number, options.fill_cache, &b) : Status();
+    uint32_t entry = b != nullptr ? ldb_block_seek(b.get(), ours(key)) : 0;
+    if (b != nullptr && entry < b->count) {
+        handle_result(arg, theirs(ldb_block_key(b.get(), entry)),
+                      theirs(ldb_block_value(b.get(), entry)));
+    }
+    return s;
+}
+
+uint64_t Table::ApproximateOffsetOf(const Slice &key) const
+{
+    uint32_t number = ldb_block_seek(rep_->index.get(), ours(key));
+    BlockHandle place;
+    return number < rep_->index->count && rep_->place_of(number, &place) ? place.offset()
+                                                                         : rep_->data_end;
+}
+
+/* ---- many keys ---- */
+
+class ManyLookup
+{
+  public:
+    ManyLookup(DB *db, store_found_fn found, void *ctx)
+        : db_(static_cast<DBImpl *>(db)), found_(found), ctx_(ctx)
+    {
+        MutexLock lock(&db_->mutex_);
+        sequence_ = db_->versions_->LastSequence();
+        version_ = db_->versions_->current();
+        version_->Ref();
+        for (MemTable *m : {db_->mem_, db_->imm_}) {
+            if (m != nullptr) {
+                m->Ref();
+                memtables_.push_back(m);
+            }
+        }
+    }
+    ManyLookup(const ManyLookup &) = delete;
+    ManyLookup &operator=(const ManyLookup &) = delete;
+    ~ManyLookup()
+    {
+        MutexLock lock(&db_->mutex_);
+        version_->Unref();
+        for (MemTable *m : memtables_) {
+            m->Unref();
+        }
+    }
+
+    Status run(const slice *keys, size_t count)
+    {
+        sort_keys(keys, count);
+        for (MemTable *m : memtables_) {
+            search_memtable(m);
+        }
+        std::vector<FileMetaData *> newest = version_->files_[0];
+        std::sort(newest.begin(), newest.end(), [](const FileMetaData *a, const FileMetaData *b) {
+            return a->number > b->number;
+        });
+        for (FileMetaData *const &file : newest) {
+            search_level(&file, &file + 1);
+        }
+        for (int level = 1; level < config::kNumLevels; level++) {
+            const std::vector<FileMetaData *> &files = version_->files_[level];
+            search_level(files.data(), files.data() + files.size());
+        }
+        return status_;
+    }
+
+  private:
+    static constexpr size_t GROUP = 16;
+
+    struct Wanted {
+        uint64_t head; /* eight bytes from where the keys begin to differ */
+        slice key;     /* with the tag of the sequence; empty once it is settled */
+        size_t index;
+    };
+
+    void sort_keys(const slice *keys, size_t count)
+    {
+        size_t bytes = 0;
+        slice prefix = keys[0];
+        for (size_t i = 0; i < count; i++) {
+            bytes += keys[i].len + STORE_KEY_TAG;
+            prefix.len = slice_shared(prefix, keys[i]);
+        }
+        tagged_.resize(bytes);
+        open_.reserve(count);
+        uint64_t tag = htole64(sequence_ << 8 | LDB_PUT);
+        uint8_t *at = tagged_.data();
+        for (size_t i = 0; i < count; i++) {
+            memset(slice_copy(at, keys[i]), 0, STORE_KEY_TAG);
+            slice key = slice_make(at, keys[i].len + STORE_KEY_TAG);
+            open_.push_back({be64toh(ldb_word(at + prefix.len)), key, i});
+            memcpy(at + keys[i].len, &tag, sizeof(tag));
+            at += key.len;
+        }
+        auto is_below = [](const Wanted &a, const Wanted &b) {
+            return a.head != b.head ? a.head < b.head : ldb_compare(a.key, b.key) < 0;
+        };
+        if (!std::is_sorted(open_.begin(), open_.end(), is_below)) {
+            std::sort(open_.begin(), open_.end(), is_below);
+        }
+    }
+
+    /* The entry is the first one at or above the wanted key. */
+    void judge(Wanted *w, slice key, slice value)
+    {
+        if (is_ended_ || !slice_eq(ldb_untagged(key), ldb_untagged(w->key))) {
+            return;
+        }
+        w->key.len = 0;
+        has_settled_ = true;
+        is_ended_ = (ldb_tag(key) & 0xFF) != LDB_DELETE && !found_(ctx_, w->index, value);
+    }
+
+    void drop_settled()
+    {
+        if (is_ended_) {
+            open_.clear();
+        } else if (has_settled_) {
+            auto is_settled = [](const Wanted &w) { return w.key.len == 0; };
+            open_.erase(std::remove_if(open_.begin(), open_.end(), is_settled), open_.end());
+        }
+        has_settled_ = false;
+    }
+
+    /* The first key of a sorted range that is above this one. */
+    static Wanted *first_above(Wanted *from, Wanted *to, slice key)
+    {
+        return std::partition_point(
+            from, to, [key](const Wanted &w) { return ldb_compare(w.key, key) <= 0; });
+    }
+
+    /* The first key of a sorted range whose bytes are not below those of this one. */
+    static Wanted *first_from(Wanted *from, Wanted *to, slice key)
+    {
+        auto is_below = [key](const Wanted &w) {
+            return slice_cmp(ldb_untagged(w.key), ldb_untagged(key)) < 0;
+        };
+        return from == to || !is_below(*from) ? from : std::partition_point(from, to, is_below);
+    }
+
+    void search_memtable(MemTable *memtable)
+    {
+        std::unique_ptr<Iterator> it(memtable->NewIterator());
+        Wanted *end = open_.data() + open_.size();
+        for (Wanted *w = open_.data(); w != end && !is_ended_;) {
+            it->Seek(theirs(w->key));
+            if (!it->Valid()) {
+                break;
+            }
+            judge(w, ours(it->key()), ours(it->value()));
+            w = first_from(w + 1, end, ours(it->key()));
+        }
+        drop_settled();
+    }
+
+    /* The files are in key order and do not overlap. */
+    void search_level(FileMetaData *const *file, FileMetaData *const *files_end)
+    {
+        Wanted *end = open_.data() + open_.size();
+        for (Wanted *w = open_.data(); w != end && !is_ended_;) {
+            file = std::partition_point(file, files_end, [w](const FileMetaData *f) {
+                return ldb_compare(ours(f->largest.Encode()), w->key) < 0;
+            });
+            if (file == files_end) {
+                break;
+            }
+            w = first_from(w, end, ours((*file)->smallest.Encode()));
+            Wanted *beyond = first_above(w, end, ours((*file)->largest.Encode()));
+            if (w != beyond) {
+                search_file(**file, w, beyond);
+            }
+            w = beyond;
+        }
+        drop_settled();
+    }
+
+    void search_file(const FileMetaData &file, Wanted *from, const Wanted *to)
+    {
+        Table *table = nullptr;
+        std::unique_ptr<Iterator> pin(
+            db_->table_cache_->NewIterator(ReadOptions(), file.number, file.file_size, &table));
+        if (table == nullptr) {
+            fail(pin->status());
+        }
+        while (from != to && !is_ended_) {
+            size_t count = std::min(static_cast<size_t>(to - from), GROUP);
+            search_group(static_cast<TableIterator *>(pin.get())->table(), from, count);
+            from += count;
+        }
+    }
+
+    void search_group(TableFile *table, Wanted *wanted, size_t count)
+    {
+        constexpr uint32_t NONE = UINT32_MAX;
+        const ldb_block *index = table->index.get();
+        uint32_t numbers[GROUP];
+        uint32_t entries[GROUP];
+        const ldb_block *blocks[GROUP];
+        BlockRef held[GROUP];
+        for (size_t i = 0; i < count; i++) {
+            bool is_same = i > 0 && numbers[i - 1] != NONE &&
+                           ldb_compare(wanted[i].key, ldb_block_key(index, numbers[i - 1])) <= 0;
+            numbers[i] = is_same ? numbers[i - 1] : ldb_block_seek(index, wanted[i].key);
+            numbers[i] = is_same || table->may_have(numbers[i], wanted[i].key) ? numbers[i] : NONE;
+        }
+        for (size_t i = 0; i < count; i++) {
+            bool is_same = i > 0 && numbers[i] == numbers[i - 1];
+            if (!is_same && numbers[i] != NONE) {
+                fail(table->load(numbers[i], true, &held[i]));
+            }
+            blocks[i] = is_same ? blocks[i - 1] : held[i].get();
+            entries[i] = blocks[i] != nullptr ? ldb_block_seek_begin(blocks[i], wanted[i].key) : 0;
+        }
+        for (size_t i = 0; i < count; i++) {
+            const ldb_block *b = blocks[i];
+            uint32_t entry = b != nullptr ? ldb_block_seek_end(b, wanted[i].key, entries[i]) : 0;
+            if (b != nullptr && entry < b->count) {
+                judge(&wanted[i], ldb_block_key(b, entry), ldb_block_value(b, entry));
+            }
+        }
+    }
+
+    /* An older file must not answer for a key whose newer one cannot be read. */
+    void fail(const Status &s)
+    {
+        if (!s.ok()) {
+            status_ = s;
+            is_ended_ = true;
+        }
+    }
+
+    DBImpl *db_;
+    store_found_fn found_;
+    void *ctx_;
+    SequenceNumber sequence_;
+    Version *version_;
+    std::vector<MemTable *> memtables_; /* the newer one first */
+    std::vector<uint8_t> tagged_;
+    std::vector<Wanted> open_; /* in key order */
+    bool has_settled_ = false, is_ended_ = false;
+    Status status_;
+};
+
+} // namespace leveldb
+
+leveldb::Status ldb_look_up_many(leveldb::DB *db, const slice *keys, size_t count,
+                                 store_found_fn found, void *ctx)
+{
+    return count > 0 ? leveldb::ManyLookup(db, found, ctx).run(keys, count) : leveldb::Status();
+}
