@@ -17,6 +17,7 @@ enum {
     SHARD_READ_BYTES_MAX = 16 * 1024 * 1024,
     SHARD_SCAN_TURN = 1024,        /* keys looked at before other fibers get their turn */
     SHARD_POINTS_TURN = 256,       /* the same for keys that are looked for one by one */
+    SHARD_FIRST_PAGE_DELAY = 8,    /* a scan's first page reads ahead so many times later */
     SHARD_SHARE_EACH = 32,         /* operations of a write request: is it others' turn? */
     SHARD_SCAN_PAGE = 65536,       /* keys looked at in one request */
     SHARD_SHORT_PAGE_TURNS = 3,    /* or those of so many turns, where turn_rows is set */

@@ -4,7 +4,9 @@
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/mem.h"
 #include "base/store_hot.h"
+#include "base/store_many.h"
 #include "bounds.h"
 #include "long_row.h"
 
@@ -89,7 +91,9 @@ struct status *mvcc_parse_history(struct slice key, struct slice value, struct m
                : parse(~get_u64(key.data + key.len - 8), value.data, value.len, out);
 }
 
-struct status *mvcc_resolve(const struct mvcc_view *view, struct mvcc_version *v)
+/* *io_last: the record that the call before has found, or NULL. */
+static struct status *resolve(const struct mvcc_view *view, struct mvcc_version *v,
+                              const struct pieces **io_last)
 {
     struct stamp s;
     if (v->stamp.len == 0 || view->records == NULL) {
@@ -99,7 +103,10 @@ struct status *mvcc_resolve(const struct mvcc_view *view, struct mvcc_version *v
         return damaged(v->row.len);
     }
     bool is_own = view->own != NULL && piece_owner_eq(&view->own->owner, &s.owner);
-    const struct pieces *x = is_own ? view->own : pieces_find(view->records, &s.owner);
+    if (!is_own && (*io_last == NULL || !piece_owner_eq(&(*io_last)->owner, &s.owner))) {
+        *io_last = pieces_find(view->records, &s.owner);
+    }
+    const struct pieces *x = is_own ? view->own : *io_last;
     if (x != NULL) {
         bool is_void = (!is_own && x->commit == 0) || undos_cover(&x->undone, &s);
         is_void |= is_own && view->hidden_from != 0 && s.seq >= view->hidden_from &&
@@ -108,6 +115,12 @@ struct status *mvcc_resolve(const struct mvcc_view *view, struct mvcc_version *v
         v->ts = x->commit;
     }
     return NULL;
+}
+
+struct status *mvcc_resolve(const struct mvcc_view *view, struct mvcc_version *v)
+{
+    const struct pieces *last = NULL;
+    return resolve(view, v, &last);
 }
 
 struct status *mvcc_history_at(const struct mvcc_view *view, const struct store_iter *it,
@@ -296,6 +309,65 @@ struct status *mvcc_get(struct mvcc_view view, struct slice key, uint64_t ts,
     *out = top.version;
     *out_found = top.is_found;
     return load(&view, key, out, &scratch->value);
+}
+
+struct row_gathering {
+    struct mvcc_view view;
+    uint64_t ts;
+    struct arena *arena;
+    size_t bytes, bytes_max;
+    const struct pieces *last;
+    struct mvcc_row *rows;
+    struct status *error;
+};
+
+static bool gather_row(void *ctx, size_t index, struct slice value)
+{
+    struct row_gathering *g = ctx;
+    struct mvcc_row *row = &g->rows[index];
+    struct mvcc_version v = {0};
+    g->error = mvcc_parse_data(value, &v);
+    g->error = g->error != NULL ? g->error : resolve(&g->view, &v, &g->last);
+    if (g->error != NULL) {
+        return false;
+    }
+    if (!is_seen_at(&v, g->ts)) {
+        row->state = MVCC_ROW_UNKNOWN;
+    } else if (!v.is_tombstone) {
+        row->state = (v.form & MVCC_LONG) != 0 ? MVCC_ROW_LONG : MVCC_ROW_FOUND;
+        row->bytes = g->arena != NULL ? arena_copy(g->arena, v.row) : slice_str("");
+    }
+    g->bytes += value.len;
+    return g->bytes < g->bytes_max;
+}
+
+struct status *mvcc_get_many(struct mvcc_view view, const struct slice *keys, int n, uint64_t ts,
+                             struct arena *a, size_t bytes_max, struct mvcc_row *out)
+{
+    ASSERT(view.is_bare);
+    size_t size = sizeof(struct slice) * (size_t)n;
+    for (int i = 0; i < n; i++) {
+        size += 1 + keys[i].len;
+    }
+    struct slice *data_keys = mem_alloc(size);
+    uint8_t *at = (uint8_t *)(data_keys + n);
+    for (int i = 0; i < n; i++) {
+        data_keys[i] = slice_make(at, 1 + keys[i].len);
+        *at = 'd';
+        at = slice_copy(at + 1, keys[i]);
+        out[i] = (struct mvcc_row){MVCC_ROW_NONE};
+    }
+    struct row_gathering g = {
+        .view = view, .ts = ts, .arena = a, .bytes_max = bytes_max, .rows = out};
+    struct status *st = store_get_many(view.store, data_keys, (size_t)n, gather_row, &g);
+    mem_free(data_keys);
+    for (int i = 0; i < n && g.bytes >= bytes_max; i++) {
+        out[i].state = out[i].state == MVCC_ROW_NONE ? MVCC_ROW_UNKNOWN : out[i].state;
+    }
+    if (st != NULL) {
+        status_free(g.error);
+    }
+    return st != NULL ? st : g.error;
 }
 
 struct status *mvcc_moved_since(struct mvcc_view view, struct slice key, uint64_t since,

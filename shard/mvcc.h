@@ -20,6 +20,7 @@
 #ifndef SHARD_MVCC_H
 #define SHARD_MVCC_H
 
+#include "base/arena.h"
 #include "base/buf.h"
 #include "base/store.h"
 #include "gaps.h"
@@ -143,6 +144,19 @@ struct status *mvcc_newest(struct mvcc_view view, struct slice key, struct mvcc_
 struct status *mvcc_get(struct mvcc_view view, struct slice key, uint64_t ts,
                         struct mvcc_scratch *scratch, struct mvcc_version *out,
                         bool *out_found) STATUS_MUST_CHECK;
+
+/* A key's row at a timestamp. */
+struct mvcc_row {
+    enum { MVCC_ROW_NONE, MVCC_ROW_FOUND, MVCC_ROW_LONG, MVCC_ROW_UNKNOWN } state;
+    struct slice bytes; /* of a long row, its reference */
+};
+/* Looks up many keys at once, and copies their rows into the arena; with a NULL arena rows are
+ * empty. It leaves to mvcc_get() the keys whose row is in the history, and all that are left once it
+ * has copied bytes_max: those are MVCC_ROW_UNKNOWN. */
+struct status *mvcc_get_many(struct mvcc_view view, const struct slice *keys, int n, uint64_t ts,
+                             struct arena *a, size_t bytes_max,
+                             struct mvcc_row *out) STATUS_MUST_CHECK;
+
 /* Whether a version of the key above `since` is marked MVCC_MOVED. */
 struct status *mvcc_moved_since(struct mvcc_view view, struct slice key, uint64_t since,
                                 struct mvcc_scratch *scratch, bool *out) STATUS_MUST_CHECK;

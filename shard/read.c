@@ -125,11 +125,22 @@ static bool has_foreign_writes(const struct reading *rd)
     return false;
 }
 
+/* H says nothing about the rows of a lookup that lie in another shard, and a later page may be the
+ * first to meet one. */
+static bool holds_all_rows(const struct reading *rd)
+{
+    uint8_t first[8] = {0}, beyond[4];
+    set_u32(first, rd->fr->table_id);
+    set_u32(beyond, rd->fr->table_id + 1);
+    return !rd->fr->is_lookup ||
+           state_holds_range(rd->p->state, slice_make(first, 8), slice_make(beyond, 4));
+}
+
 /* R2, R3: H is good only while no other transaction has a write lock in the span, prepared ones
  * included. */
 static struct status *choose_ts(struct fiber *f, struct reading *rd, bool may_use_high)
 {
-    rd->is_latest = may_use_high && !has_foreign_writes(rd);
+    rd->is_latest = may_use_high && holds_all_rows(rd) && !has_foreign_writes(rd);
     if (rd->is_latest) {
         rd->ts = rd->p->high;
         return NULL;
@@ -239,56 +250,76 @@ static void miss(struct reading *rd, struct slice pk)
     rd->missed[rd->missed_count++] = arena_copy(rd->arena, pk);
 }
 
-/* Each looked-up row is a point read of its own: R1 for it, too. Rows that are gone or elsewhere
- * leave the chunk. */
-static struct status *lookup_rows(struct fiber *f, struct reading *rd)
+static bool is_row_here(const struct reading *rd, int i)
+{
+    const struct scan_chunk *c = &rd->chunk;
+    return state_holds(rd->p->state, c->pks[i]) &&
+           !(part_may_have_grown(rd->p, rd->req) && slice_cmp(c->pks[i], c->keys[i]) > 0);
+}
+
+/* Each looked-up row is a point read of its own: R1 for it, too. Gives the keys of the rows that are
+ * here, and the entries that they belong to. */
+static struct status *settle_rows(struct fiber *f, struct reading *rd, struct slice *out_keys,
+                                  int *out_entries, int *out_n)
 {
     struct part *p = rd->p;
+    uint64_t epoch;
+    do { /* a wait may have let the shard split */
+        epoch = p->state->epoch;
+        *out_n = 0;
+        for (int i = 0; i < rd->chunk.count; i++) {
+            if (is_row_here(rd, i)) {
+                struct key_span point = {.start = rd->chunk.pks[i], .is_point = true};
+                part_raise(p, &point, rd->ts);
+                TRY(part_wait_pending(f, p, &point, rd->ts, rd->work, PENDING_READ));
+                out_keys[*out_n] = point.start;
+                out_entries[(*out_n)++] = i;
+            }
+        }
+    } while (epoch != p->state->epoch);
+    return NULL;
+}
+
+/* Replaces the chunk's entries by their rows. Rows that are gone or elsewhere leave the chunk. */
+static struct status *lookup_rows(struct fiber *f, struct reading *rd)
+{
     struct scan_chunk *c = &rd->chunk;
+    struct slice *keys = c->rows; /* the entries' values are in c->pks, too */
+    int *entries = rd->sel;       /* not in use before the filter */
+    int here = 0;
+    TRY(settle_rows(f, rd, keys, entries, &here));
+    int fetched = here;
+    TRY(here > 0 ? scan_fetch(&rd->scan, rd->scratch, keys, &fetched, c->fetched) : NULL);
     int kept = 0;
     size_t bytes = 0;
-    for (int i = 0; i < c->count; i++) {
+    for (int i = 0, k = 0; i < c->count; i++) {
         if (bytes >= SHARD_SCAN_BYTES) {
             scan_cut(&rd->scan, c, kept - 1);
             break;
         }
         struct slice pk = c->pks[i];
-        if (!state_holds(p->state, pk) ||
-            (part_may_have_grown(p, rd->req) && slice_cmp(pk, c->keys[i]) > 0)) {
+        if (k == here || entries[k] != i) {
             miss(rd, pk);
             continue;
         }
-        struct key_span point = {.start = pk, .is_point = true};
-        part_raise(p, &point, rd->ts);
-        TRY(part_wait_pending(f, p, &point, rd->ts, rd->work, PENDING_READ));
+        ASSERT(k < fetched);
+        struct mvcc_row *row = &c->fetched[k++];
         if (rd->is_recording) {
-            work_read_span(rd->work, &point, rd->ts, rd->req->current);
+            work_read_span(rd->work, &(struct key_span){.start = pk, .is_point = true}, rd->ts,
+                           rd->req->current);
         }
-        const struct work_value *own = scan_find_unstored(&rd->scan, pk);
-        struct slice row;
-        bool is_long = false;
-        if (own != NULL) {
-            if (own->is_delete) {
-                continue;
-            }
-            row = slice_make(own->row, own->len);
-        } else {
-            struct mvcc_version v;
-            bool found = false;
-            TRY(mvcc_get(scan_view(&rd->scan), pk, rd->ts, &p->scratch, &v, &found));
-            if (!found || v.is_tombstone) {
-                continue;
-            }
-            row = v.row;
-            is_long = (v.form & MVCC_LONG) != 0;
+        if (row->state == MVCC_ROW_NONE) {
+            continue;
         }
-        row = arena_copy(rd->scratch, row);
-        TRY(is_long ? load_long(f, rd, pk, &row) : NULL);
+        bytes += row->bytes.len;
+        if (row->state == MVCC_ROW_LONG) {
+            TRY(load_long(f, rd, pk, &row->bytes));
+            bytes += row->bytes.len;
+        }
         c->keys[kept] = c->keys[i];
-        bytes += row.len;
         c->pks[kept] = pk;
         c->spans[kept] = c->spans[i];
-        c->rows[kept++] = row;
+        c->rows[kept++] = row->bytes;
     }
     c->count = kept;
     return NULL;
@@ -694,10 +725,11 @@ static void prepare_types(struct reading *rd)
         }
         rd->out_types[fr->nprojections] = TYPE_BYTEA;
     }
-    bool all_points = true;
-    for (int i = 0; i < fr->nspans && all_points; i++) {
-        all_points = fr->spans[i].is_point;
+    int points = 0;
+    for (int i = 0; i < fr->nspans; i++) {
+        points += fr->spans[i].is_point;
     }
+    bool all_points = points == fr->nspans;
     int cap = all_points && fr->nspans < BATCH_ROWS ? fr->nspans : BATCH_ROWS;
     int turn = rd->p->env->turn_rows != 0 ? rd->p->env->turn_rows : expr_rows_a_turn(fr->weight);
     cap = cap < 1 ? 1 : cap > turn ? turn : cap;
@@ -707,6 +739,8 @@ static void prepare_types(struct reading *rd)
     rd->chunk.rows = arena_alloc(a, sizeof(struct slice) * (size_t)cap);
     rd->chunk.pks = arena_alloc(a, sizeof(struct slice) * (size_t)cap);
     rd->chunk.spans = arena_alloc(a, sizeof(int) * (size_t)cap);
+    int fetched = fr->is_lookup || points > cap ? cap : points;
+    rd->chunk.fetched = arena_alloc(a, sizeof(struct mvcc_row) * (size_t)fetched);
     rd->sel = arena_alloc(a, sizeof(int) * (size_t)cap);
     rd->holds = fr->lock != LOCK_NONE ? ARENA_ARRAY(a, struct lock_hold *, cap) : NULL;
 }

@@ -52,6 +52,7 @@ struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
     s->is_bare = fr->ncolumns == 0 && fr->change == NULL && fr->entry == NULL && !fr->is_lookup &&
                  !fr->is_keys_only;
     s->may_read_ahead = !fr->is_reverse && !fr->is_lookup && fr->lock == LOCK_NONE;
+    s->is_first_page = resume_key.len == 0;
     s->span = fr->is_reverse ? fr->nspans - 1 : 0;
     if (resume_key.len != 0) {
         if (resume_span >= (uint32_t)fr->nspans) {
@@ -74,14 +75,17 @@ static void end_streak(struct scan *s)
     s->streak = 0;
 }
 
-struct mvcc_view scan_view(const struct scan *s)
+/* The stored versions as the scan sees them, for this turn. */
+static struct mvcc_view scan_view(const struct scan *s)
 {
     struct mvcc_view view = part_bare_view(s->part, s->work);
     view.hidden_from = s->hidden_from;
     return view;
 }
 
-const struct work_value *scan_find_unstored(const struct scan *s, struct slice key)
+/* The value in memory that the scan sees of a key: its own, or one known to be committed (F3).
+ * NULL: the store tells. */
+static const struct work_value *scan_find_unstored(const struct scan *s, struct slice key)
 {
     const struct work_value *own =
         s->work != NULL ? work_seen(work_find(s->work, key), s->hidden_from) : NULL;
@@ -177,24 +181,69 @@ static bool has_room(const struct scan *s, const struct scan_chunk *c, int want)
     return c->count < want && s->bytes < SHARD_SCAN_BYTES;
 }
 
-static struct status *gather_point(struct scan *s, struct arena *a, struct scan_chunk *c)
+/* Completes what mvcc_get_many() has found of a key. */
+static struct status *fetch_one(struct scan *s, struct arena *a, struct slice key,
+                                struct mvcc_row *io)
 {
-    struct slice key = s->fr->spans[s->span].start;
     const struct work_value *own = scan_find_unstored(s, key);
+    struct mvcc_version v;
+    bool found = true;
     if (own != NULL) {
-        if (!own->is_delete) {
-            add(s, a, c, key, slice_make(own->row, own->len));
-        }
-    } else {
-        struct mvcc_version v;
-        bool found = false;
+        v = (struct mvcc_version){.is_tombstone = own->is_delete,
+                                  .row = slice_make(own->row, own->len)};
+    } else if (io->state == MVCC_ROW_UNKNOWN) {
         TRY(mvcc_get(scan_view(s), key, s->ts, &s->part->scratch, &v, &found));
-        if (found && !v.is_tombstone) {
-            add_version(s, a, c, key, &v);
-        }
+    } else {
+        return NULL;
     }
-    s->seen++;
-    next_span(s);
+    *io = (struct mvcc_row){MVCC_ROW_NONE};
+    if (found && !v.is_tombstone) {
+        io->state = (v.form & MVCC_LONG) != 0 ? MVCC_ROW_LONG : MVCC_ROW_FOUND;
+        io->bytes = s->is_bare ? slice_str("") : arena_copy(a, v.row);
+    }
+    return NULL;
+}
+
+struct status *scan_fetch(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
+                          struct mvcc_row *out)
+{
+    out[0].state = MVCC_ROW_UNKNOWN;
+    if (*io_n > 1) {
+        TRY(mvcc_get_many(scan_view(s), keys, *io_n, s->ts, s->is_bare ? NULL : a,
+                          SHARD_SCAN_BYTES, out));
+    }
+    size_t bytes = 0;
+    int n = 0;
+    for (; n < *io_n && bytes < SHARD_SCAN_BYTES; n++) {
+        TRY(fetch_one(s, a, keys[n], &out[n]));
+        bytes += out[n].bytes.len;
+    }
+    *io_n = n;
+    return NULL;
+}
+
+/* The point spans that follow each other from the present one on, at most `most` of them. */
+static struct status *gather_points(struct scan *s, struct arena *a, int want, uint64_t most,
+                                    struct scan_chunk *c)
+{
+    struct slice *keys = c->keys + c->count; /* each is read before a row takes its place */
+    int step = s->fr->is_reverse ? -1 : 1, n = 0;
+    for (int i = s->span; i >= 0 && i < s->fr->nspans && s->fr->spans[i].is_point &&
+                          n < want - c->count && (uint64_t)n < most;
+         i += step) {
+        keys[n++] = s->fr->spans[i].start;
+    }
+    TRY(scan_fetch(s, a, keys, &n, c->fetched));
+    for (int i = 0; i < n && has_room(s, c, want); i++) {
+        const struct mvcc_row *row = &c->fetched[i];
+        if (row->state != MVCC_ROW_NONE) {
+            add_borrowed(s, c, keys[i], row->bytes);
+            c->ends_long = row->state == MVCC_ROW_LONG && !s->is_bare;
+            s->bytes = c->ends_long ? SHARD_SCAN_BYTES : s->bytes + row->bytes.len;
+        }
+        s->seen++;
+        next_span(s);
+    }
     return NULL;
 }
 
@@ -358,8 +407,10 @@ struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max)
     if (s->seen >= seen_max) {
         return fiber_yield(f);
     }
+    /* A scan of some thousand rows is faster from the block cache, which the workers bypass. */
+    uint64_t streak = s->is_first_page ? s->streak / SHARD_FIRST_PAGE_DELAY : s->streak;
     if (s->ahead == NULL && s->may_read_ahead && !has_own_writes(s) &&
-        ahead_is_due(s->part->env->ahead, s->streak)) {
+        ahead_is_due(s->part->env->ahead, streak)) {
         begin_ahead(s);
     }
     return s->ahead != NULL && !ahead_is_ready(s->ahead) ? ahead_wait(f, s->ahead) : fiber_yield(f);
@@ -442,7 +493,7 @@ struct status *scan_gather(struct scan *s, struct arena *a, int want, struct sca
     uint64_t limit = s->seen + (is_points ? SHARD_POINTS_TURN : SHARD_SCAN_TURN);
     while (st == NULL && !is_full && !scan_is_done(s) && has_room(s, out, want) &&
            s->seen < limit) {
-        st = s->fr->spans[s->span].is_point ? gather_point(s, a, out)
+        st = s->fr->spans[s->span].is_point ? gather_points(s, a, want, limit - s->seen, out)
                                             : gather_range(s, &it, a, want, out, &is_full);
     }
     return it.view.store != NULL ? mvcc_iter_close(&it, st) : st;

@@ -14,6 +14,7 @@ struct scan_chunk {
     struct slice *rows; /* their bytes */
     struct slice *pks;  /* key of the row: = keys for the primary index */
     int *spans;         /* which span each comes from */
+    struct mvcc_row *fetched; /* room for scan_fetch() */
     bool ends_long;     /* the last row is only a reference: long_row.h */
 };
 
@@ -31,6 +32,7 @@ struct scan {
     size_t bytes;        /* copied for this chunk */
     struct ahead *ahead; /* or NULL */
     bool may_read_ahead;
+    bool is_first_page;
     uint64_t meanings;       /* the state's, when that began */
     struct buf streak_start; /* from this key to pos the span had */
     uint64_t streak;         /* so many rows, and no long run of dead ones */
@@ -51,11 +53,10 @@ struct status *scan_gather(struct scan *s, struct arena *a, int want,
 /* Between two chunks: gives others their turn, and has a long scan read ahead, unless `seen` is
  * seen_max. All that counts at the scan's timestamp must be applied by now. */
 struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max) STATUS_MUST_CHECK;
-/* The stored versions as the scan sees them, for this turn. */
-struct mvcc_view scan_view(const struct scan *s);
-/* The value in memory that the scan sees of a key: its own, or one known to be committed (F3).
- * NULL: the store tells. */
-const struct work_value *scan_find_unstored(const struct scan *s, struct slice key);
+/* The rows of *io_n keys as the scan sees them, own writes included. Lowers *io_n, but not below 1,
+ * if they are too many bytes for one turn. Bytes live as long as the arena. Does not park. */
+struct status *scan_fetch(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
+                          struct mvcc_row *out) STATUS_MUST_CHECK;
 /* Goes back to just behind this candidate of the last chunk. */
 void scan_cut(struct scan *s, const struct scan_chunk *c, int index);
 /* What is left of span i at the present position; false: nothing. */

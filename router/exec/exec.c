@@ -223,15 +223,26 @@ struct op *op_empty(struct arena *a, int ncols, const uint32_t *types)
 /* ---- nodes to operators ---- */
 
 static struct status *open_limit(struct run *r, struct arena *a, const struct pnode *n,
-                                 struct op *in, struct op **out)
+                                 struct op **out)
 {
-    int64_t limit, offset;
+    int64_t limit;
+    struct scan_offset own = {.scan = n->left};
     TRY(eval_int(r, n->limit, "LIMIT", &limit));
-    TRY(eval_int(r, n->offset, "OFFSET", &offset));
+    TRY(eval_int(r, n->offset, "OFFSET", &own.rows));
     if (n->nsort > 0 && limit < 0) {
         return status_sql(INVALID, "2201W",
                           "row count cannot be null in FETCH FIRST ... WITH TIES clause");
     }
+    while (own.scan->kind == P_PROJECT && own.scan->is_permutation) {
+        own.scan = own.scan->left;
+    }
+    struct scan_offset *outer = r->offset;
+    struct op *in = NULL;
+    r->offset = &own;
+    struct status *st = run_open(r, a, n->left, &in);
+    r->offset = outer;
+    TRY(st);
+    int64_t offset = own.rows;
     *out = n->nsort > 0 ? op_limit_ties(a, in, offset < 0 ? 0 : offset, limit, n->nsort, n->sort)
                         : op_limit(a, in, offset < 0 ? 0 : offset, limit);
     return NULL;
@@ -330,8 +341,6 @@ static struct status *open_over(struct run *r, struct arena *a, const struct pno
         return NULL;
     case P_SORT:
         return open_sort(r, a, n, in, out);
-    case P_LIMIT:
-        return open_limit(r, a, n, in, out);
     case P_DISTINCT:
         *out = op_distinct(a, in);
         return NULL;
@@ -362,6 +371,8 @@ struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, s
         TRY(join_open(r, a, n, out));
     } else if (n->kind == P_SETOP) {
         TRY(open_setop(r, a, n, out));
+    } else if (n->kind == P_LIMIT) {
+        TRY(open_limit(r, a, n, out));
     } else if (n->kind == P_RECURSE) {
         TRY(open_recursion(r, a, n, out));
     } else if (n->left == NULL) {

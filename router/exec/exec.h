@@ -35,6 +35,12 @@ struct node_stats {
     uint64_t remembered; /* of a sub-select: runs that were saved */
 };
 
+/* The OFFSET of a LIMIT that is being opened. The scan sets `rows` to 0 if it leaves them out. */
+struct scan_offset {
+    const struct pnode *scan;
+    int64_t rows;
+};
+
 struct run {
     struct exec *x;
     const struct plan *plan;
@@ -50,6 +56,7 @@ struct run {
     struct parts *parts;     /* of a statement that writes */
     struct node_stats *stats;           /* EXPLAIN ANALYZE */
     const struct system_wanted *wanted; /* of system relations that are being opened, a list */
+    struct scan_offset *offset;         /* or NULL */
     struct reduction *reductions;       /* join.h: of the joins that are being opened, a list */
 };
 

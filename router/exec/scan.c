@@ -20,6 +20,7 @@
 #include "sql/codec.h"
 #include "sql/fragment_join.h"
 #include "stats/usage.h"
+#include "txn/scan_offset.h"
 
 #include <stdlib.h>
 
@@ -535,5 +536,8 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
         }
     }
     *out = s->search != NULL ? op_search(r, a, n, fr) : reduced_scan(r, a, n, fr);
+    if (r->offset != NULL && r->offset->scan == n && txn_scan_skips(*out, r->offset->rows)) {
+        r->offset->rows = 0;
+    }
     return NULL;
 }

@@ -8,7 +8,8 @@
  * order: they are read at once and sorted.
  *
  * The rows found go through the scan's own fragment, which has all conditions. So a part that would
- * cost too much may stand for all rows (a stream that is NULL); if all do, the table is read.
+ * cost too much may stand for all rows (a stream that is NULL); if all do, the table is read. Likewise
+ * a term leaves a group that needs all its parts once it has proved far more common than the others.
  *
  * Entries are read by the transaction like any keys. A row that would have been found has an entry
  * in a span that was read, so validation sees phantoms.
@@ -30,11 +31,13 @@ enum {
     STREAMS_MAX = 512,     /* of one scan */
     GATHERED_MAX = 100000, /* entries that are read at once */
     DEPTH_MAX = 64,
+    ENTRIES_A_ROW = 4, /* reading so many costs as much as fetching a row and testing it */
 };
 
 struct stream {
     struct slice key; /* where it stands; empty before the first */
     bool is_done;
+    int64_t read; /* entries so far, of all its parts */
     /* A group: */
     int least, nparts;
     struct stream **parts;
@@ -107,6 +110,7 @@ static struct status *read_entries(struct op_search *o, struct stream *s, struct
         st = keep_keys(s, b, &cap);
     }
     op_close(entries);
+    s->read += s->n;
     return st;
 }
 
@@ -143,6 +147,23 @@ static int stream_compare(const void *px, const void *py)
     return x->is_done != y->is_done ? x->is_done - y->is_done : slice_cmp(x->key, y->key);
 }
 
+/* Counts what the group has read, and drops a part that costs more than the rows that it excludes. */
+static void drop_common_part(struct stream *group)
+{
+    int most = 0;
+    group->read = 0;
+    for (int i = 0; i < group->nparts; i++) {
+        group->read += group->parts[i]->read;
+        most = group->parts[i]->read > group->parts[most]->read ? i : most;
+    }
+    int64_t others = group->read - group->parts[most]->read;
+    if (group->least == group->nparts && others > 0 && group->parts[most]->nparts == 0 &&
+        group->parts[most]->head.len > 0 && group->parts[most]->read > ENTRIES_A_ROW * others) {
+        group->parts[most] = group->parts[--group->nparts];
+        group->least--;
+    }
+}
+
 /* To its first key that is not below `from`. A key's bytes last until its stream moves. */
 static struct status *seek(struct op_search *o, struct stream *s, struct slice from)
 {
@@ -159,6 +180,7 @@ static struct status *seek(struct op_search *o, struct stream *s, struct slice f
                 break;
             }
         }
+        drop_common_part(s);
         qsort(s->parts, (size_t)s->nparts, sizeof(struct stream *), stream_compare);
         s->is_done = s->parts[s->least - 1]->is_done;
         s->key = from = s->parts[s->least - 1]->key;

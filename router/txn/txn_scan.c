@@ -16,8 +16,10 @@
  *
  * Lookups through a secondary index: the shard fetches rows that are its own; keys of rows in other
  * shards come back as `missed` and are read here. Where order matters and rows may be elsewhere,
- * the entries are read keys-only and the rows fetched and put in that order (struct
- * ordered_lookup). A lookup that took its table to be in one shard learns of a split by such keys.
+ * the entries are read keys-only and the rows fetched and put in that order (ordered_lookup.h). A
+ * lookup that took its table to be in one shard learns of a split by such keys.
+ *
+ * OFFSET: the pages before it only count entries, without looking up or decoding rows.
  *
  * Changes (UPDATE, DELETE in the shards) are scans whose pages are Write requests. One row by its
  * key in an implicit transaction carries its commit: that it was one row is then known even when
@@ -31,7 +33,9 @@
 #include "base/turn.h"
 #include "early_read.h"
 #include "old_keys.h"
+#include "ordered_lookup.h"
 #include "metadata/catalog.h"
+#include "scan_offset.h"
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
 #include "txn_uses.h"
@@ -40,7 +44,7 @@
 
 #define PARALLEL_MAX 8
 #define FRAGMENT_BYTES_USUAL 512
-#define LOOKUP_KEYS 512
+#define SKIPPED_MIN 128 /* a smaller OFFSET is not worth a call of its own */
 #define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */
 #define LARGE_REQUEST_BYTES 4096
 #define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
@@ -70,6 +74,8 @@ struct scan {
     bool is_ordered;
     bool is_cut;
     bool is_latest;
+    bool is_pinned; /* `snapshot` is that of a LATEST lookup's first page */
+    int64_t skip;   /* rows that are still to be left out */
     bool takes_snapshot; /* with the first page */
     uint64_t snapshot;   /* READ COMMITTED: the statement's, also when it is read on after others */
     uint64_t current_ts; /* txn_scan_current(): not 0 from the first page on */
@@ -179,6 +185,9 @@ static int remaining_spans(struct scan *sc, const struct scan_part *p, struct ke
 static struct status *take_snapshot(struct fiber *f, struct scan *sc)
 {
     struct txn *t = sc->t;
+    if (sc->is_pinned) {
+        return NULL;
+    }
     if (t->used_latest) {
         return status_new(CONFLICT, "a second read after one without a snapshot");
     }
@@ -333,6 +342,11 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
     if (fr.limit >= 0 && fr.nsort == 0) {
         fr.limit = sc->rows_left;
     }
+    if (sc->skip > 0) {
+        fr.is_lookup = fr.is_keys_only = fr.with_key = false;
+        fr.entry = NULL;
+        fr.ncolumns = fr.nprojections = 0;
+    }
     buf_reserve(out, FRAGMENT_BYTES_USUAL);
     fragment_encode(out, &fr);
     if ((p->is_started || out->len > LARGE_REQUEST_BYTES) && fr.lock == LOCK_NONE) {
@@ -341,6 +355,9 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
     q->shard_id = p->shard_id;
     q->epoch = p->epoch;
     q->takes_snapshot = sc->takes_snapshot;
+    if (sc->skip > 0) {
+        q->max_rows = (uint32_t)(sc->skip < LARGE_PAGE_VALUES ? sc->skip : LARGE_PAGE_VALUES);
+    }
     q->fragment.data = out->data;
     q->fragment.len = out->len;
     q->resume_key.data = p->resume_key.data;
@@ -447,7 +464,10 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
         t->latest_ts = reply->ts;
         t->used_latest = true;
     }
-    if (sc->is_latest && !sc->fr.is_lookup) { /* R2: all its spans are settled at that timestamp */
+    sc->is_pinned |= sc->is_latest && sc->fr.is_lookup &&
+                     version_has(meta_version(t->router->meta), FEATURE_SCAN_FORMS);
+    if (sc->is_latest && (!sc->fr.is_lookup || sc->is_pinned)) {
+        /* R2: all its spans are settled at that timestamp, and for a lookup the whole table. */
         sc->is_latest = false;
         sc->snapshot = reply->ts;
     }
@@ -716,6 +736,11 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
         list_unlink(&p->link);
         buf_deinit(&p->resume_key);
     }
+    if (b != NULL && sc->skip > 0) {
+        sc->skip -= b->nrows;
+        return sc->skip < 0 ? status_new(CORRUPT, "a shard passed more rows than it was asked to")
+                            : NULL;
+    }
     if (b != NULL && b->nrows > 0) {
         sc->rest = b;
         *out = batch_take(&sc->rest, BATCH_ROWS);
@@ -737,6 +762,7 @@ static struct op *scan_within(struct arena *a, const struct scan *sc, const stru
     part->current_ts = sc->current_ts;
     part->view = sc->view;
     part->snapshot = sc->snapshot;
+    part->is_pinned = sc->is_pinned;
     return &part->op;
 }
 
@@ -807,92 +833,9 @@ static void end_missed(struct scan *sc)
 
 /* ---- ordered lookup over several shards ---- */
 
-struct ordered_lookup {
-    struct op op;
-    struct scan *sc;
-    struct op *keys; /* entries, keys only, in order */
-    struct arena *a; /* of the batch given last */
-    struct batch *out;
-};
-
-static struct batch *reorder(struct arena *a, const struct op *op, const struct slice *keys,
-                             int nkeys, struct batch **found, int nfound)
+static struct op *open_rows(void *sc, struct arena *a, const struct slice *keys, size_t count)
 {
-    int total = 0;
-    for (int i = 0; i < nfound; i++) {
-        total += found[i]->nrows;
-    }
-    struct batch *out = batch_create(a, op->ncols, op->types, total > 0 ? total : 1);
-    for (int k = 0; k < nkeys; k++) {
-        bool is_hit = false;
-        for (int i = 0; i < nfound && !is_hit; i++) {
-            int key_col = found[i]->ncols - 1;
-            for (int r = 0; r < found[i]->nrows && !is_hit; r++) {
-                if (!slice_eq(datum_slice(&found[i]->cols[key_col][r]), keys[k])) {
-                    continue;
-                }
-                for (int c = 0; c < op->ncols; c++) {
-                    out->cols[c][out->nrows] = found[i]->cols[c][r];
-                }
-                out->nrows++;
-                is_hit = true;
-            }
-        }
-    }
-    return out;
-}
-
-static struct status *ordered_next(struct fiber *f, struct op *op, struct batch **out)
-{
-    struct ordered_lookup *o = CONTAINER_OF(op, struct ordered_lookup, op);
-    for (;;) {
-        struct batch *entries;
-        TRY(op_next(f, o->keys, &entries));
-        if (entries == NULL) {
-            *out = NULL;
-            return NULL;
-        }
-        arena_destroy(o->a);
-        o->a = arena_create(0);
-        struct slice *keys = ARENA_ARRAY(o->a, struct slice, entries->nrows);
-        for (int r = 0; r < entries->nrows; r++) {
-            keys[r] = arena_copy(o->a, datum_slice(&entries->cols[entries->ncols - 1][r]));
-        }
-        struct op *rows = scan_by_keys(o->a, o->sc, keys, (size_t)entries->nrows, true);
-        struct batch **found = ARENA_ARRAY(o->a, struct batch *, entries->nrows + 1);
-        int nfound = 0;
-        struct status *st;
-        for (;;) {
-            struct batch *b;
-            st = op_next(f, rows, &b);
-            if (st != NULL || b == NULL) {
-                break;
-            }
-            struct batch *copy = batch_create(o->a, b->ncols, b->types, b->nrows);
-            for (int c = 0; c < b->ncols; c++) {
-                for (int r = 0; r < b->nrows; r++) {
-                    copy->cols[c][r] = datum_copy(o->a, b->types[c], &b->cols[c][r]);
-                }
-            }
-            copy->nrows = b->nrows;
-            found[nfound++] = copy;
-        }
-        op_close(rows);
-        TRY(st);
-        o->out = reorder(o->a, op, keys, entries->nrows, found, nfound);
-        if (o->out->nrows > 0) {
-            *out = o->out;
-            return NULL;
-        }
-    }
-}
-
-static void ordered_close(struct op *op)
-{
-    struct ordered_lookup *o = CONTAINER_OF(op, struct ordered_lookup, op);
-    op_close(o->keys);
-    arena_destroy(o->a);
-    o->a = NULL;
+    return scan_by_keys(a, sc, keys, count, true);
 }
 
 /* Do all of the table's and the index's keys of this scan lie in one shard? */
@@ -913,12 +856,6 @@ static bool is_in_one_shard(struct scan *sc)
 
 static struct op *ordered_lookup_create(struct scan *sc)
 {
-    struct ordered_lookup *o = ARENA_NEW(sc->a, struct ordered_lookup);
-    o->op.next = ordered_next;
-    o->op.close = ordered_close;
-    o->op.ncols = sc->op.ncols;
-    o->op.types = sc->op.types;
-    o->sc = sc;
     struct fragment fr = sc->fr;
     fr.is_lookup = false;
     fr.is_keys_only = true;
@@ -932,8 +869,9 @@ static struct op *ordered_lookup_create(struct scan *sc)
     bool keeps_all = sc->fr.filter == NULL && sc->fr.lock == LOCK_NONE && sc->fr.nsort == 0;
     fr.limit = keeps_all ? fr.limit : -1;
     fr.lock = LOCK_NONE;
-    o->keys = scan_within(sc->a, sc, &fr, true);
-    return &o->op;
+    struct op *keys = scan_within(sc->a, sc, &fr, true);
+    CONTAINER_OF(keys, struct scan, op)->skip = sc->skip;
+    return ordered_lookup_open(sc->a, keys, &sc->op, open_rows, sc);
 }
 
 /* ---- a table that is not in one shard any more ---- */
@@ -1035,9 +973,9 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     }
     sc->is_latest = is_single && t->options.implicit && t->single_scan &&
                     sc->fr.lock == LOCK_NONE && !sc->fr.is_lookup && t->start == 0 &&
-                    t->part_count == 0;
+                    t->part_count == 0 && !sc->is_pinned;
     if (sc->fr.is_lookup && is_single && t->options.implicit && t->single_scan && t->start == 0 &&
-        t->part_count == 0 && is_in_one_shard(sc)) {
+        t->part_count == 0 && sc->skip == 0 && is_in_one_shard(sc)) {
         sc->is_latest = true;
     }
     sc->takes_snapshot = !sc->is_latest && sc->rows_left != 0 && may_leave_snapshot(sc);
@@ -1143,6 +1081,20 @@ static struct op *scan_create(struct arena *a, struct txn *t, const struct fragm
     list_head_init(&sc->parts);
     sc->op.ncols = fragment_result_types(a, fragment, &sc->op.types);
     return &sc->op;
+}
+
+bool txn_scan_skips(struct op *op, int64_t rows)
+{
+    if (op->next != scan_next || rows < SKIPPED_MIN) {
+        return false;
+    }
+    struct scan *sc = CONTAINER_OF(op, struct scan, op);
+    const struct fragment *fr = &sc->fr;
+    bool keeps_all = fr->filter == NULL && fr->sieves == NULL && fr->joins == NULL &&
+                     fr->lock == LOCK_NONE && gives_rows(sc);
+    ASSERT(!sc->is_cut);
+    sc->skip = keeps_all && sc->rows_left > rows && !txn_names_one_row(fr) ? rows : 0;
+    return sc->skip > 0;
 }
 
 struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragment *fragment)

@@ -9,6 +9,7 @@
 #include "router/txn.h"
 #include "sql/codec.h"
 #include "txn/old_keys.h"
+#include "txn/scan_offset.h"
 
 struct entry {
     struct slice key, value;
@@ -661,6 +662,13 @@ struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragm
     o->op.ncols = n + copy->with_key;
     o->op.types = types;
     return &o->op;
+}
+
+bool txn_scan_skips(struct op *op, int64_t rows)
+{
+    (void)op;
+    (void)rows;
+    return false;
 }
 
 struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragment *fragment)

@@ -79,7 +79,9 @@ static struct status *scan_all(struct fiber *f, struct world *w, struct trial *t
         .nspans = t->nspans, .spans = spans, .is_reverse = t->is_reverse, .ncolumns = 1};
     struct slice keys[CHUNK], rows[CHUNK], pks[CHUNK];
     int of[CHUNK];
-    struct scan_chunk c = {.cap = CHUNK, .keys = keys, .rows = rows, .pks = pks, .spans = of};
+    struct mvcc_row fetched[CHUNK];
+    struct scan_chunk c = {
+        .cap = CHUNK, .keys = keys, .rows = rows, .pks = pks, .spans = of, .fetched = fetched};
     struct scan s;
     struct status *st = scan_init(&s, w->part, NULL, &fr, t->ts, slice_str(""), 0);
     while (st == NULL && !scan_is_done(&s)) {

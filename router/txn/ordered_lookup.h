@@ -1,0 +1,18 @@
+/*
+ * An index lookup whose rows must come in the order of the index, and may lie in other shards than
+ * its entries. For each batch of entries it fetches the rows, and puts them into the entries' order.
+ */
+#ifndef ROUTER_TXN_ORDERED_LOOKUP_H
+#define ROUTER_TXN_ORDERED_LOOKUP_H
+
+#include "sql/operator.h"
+
+/* Opens a scan of the rows with these keys. They come in any order, with their key as the last column. */
+typedef struct op *(*rows_by_keys_fn)(void *ctx, struct arena *a, const struct slice *keys,
+                                      size_t count);
+
+/* Takes `entries`, whose last column is the key of the row. The result has the columns of `like`. */
+struct op *ordered_lookup_open(struct arena *a, struct op *entries, const struct op *like,
+                               rows_by_keys_fn open_rows, void *ctx);
+
+#endif

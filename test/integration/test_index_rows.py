@@ -1,0 +1,89 @@
+#!/usr/bin/python3
+"""Rows that are read through an index: in batches, behind an OFFSET, through an inverted index, and while their shard splits."""
+import contextlib
+import re
+import sys
+
+from cluster import Cluster
+from server import expect
+from wire import Wire, row
+
+ROWS = 6000
+KEY = "id * 7919 % 6007"  # unique, and in another order than id
+
+
+def create(w, table):
+    """Returns its rows in the order of the index."""
+    w.rows(f"CREATE TABLE {table} (id int PRIMARY KEY, k int, v text); CREATE INDEX ON {table} (k);"
+           f"INSERT INTO {table} SELECT id, {KEY}, 'v' || id FROM generate_series(1, {ROWS}) id; SET enable_seqscan = off")
+    return [(str(i), f"v{i}") for i in sorted(range(1, ROWS + 1), key=lambda i: i * 7919 % 6007)]
+
+
+def split(cluster, w, table, key):
+    shard = w.rows(f"SELECT shard_id FROM sherd_table_shards WHERE tablename = '{table}'")[0][0]
+    cluster.cli("shard", "split", shard, "--at", f"table sherd.public.{table} ({key})", "-p", str(cluster.port + 1))
+
+
+def explain(w, sql, unit):
+    plan = "\n".join(line[0] for line in w.rows(f"EXPLAIN ANALYZE {sql}"))
+    return int(re.search(rf"Transaction: .*?(\d+) {unit}", plan)[1]), plan
+
+
+def pages(w, rows):
+    for offset in (0, 127, 128, 2500, len(rows) - 3, len(rows) + 1):
+        for order, expected in (("k", rows), ("k DESC", rows[::-1]), ("id", sorted(rows, key=lambda r: int(r[0])))):
+            sql = f"SELECT id, v FROM paged ORDER BY {order} LIMIT 7 OFFSET {offset}"
+            expect(w.rows(sql) == expected[offset:offset + 7], sql)
+    expect(w.rows("SELECT id, v FROM paged WHERE v <> 'v0' ORDER BY k LIMIT 7 OFFSET 2500") == rows[2500:2507], "with a filter")
+
+
+def offset(cluster, w):
+    rows = create(w, "paged")
+    size, plan = explain(w, "SELECT id, v FROM paged ORDER BY k LIMIT 7 OFFSET 2500", "bytes")
+    expect(size < 1000, plan)
+    pages(w, rows)
+    w.rows("BEGIN; DELETE FROM paged WHERE id % 100 = 0; UPDATE paged SET v = 'own' WHERE id % 100 = 1")
+    pages(w, [(i, "own" if int(i) % 100 == 1 else v) for i, v in rows if int(i) % 100 != 0])
+    w.rows("ROLLBACK")
+    split(cluster, w, "paged", ROWS // 2)
+    pages(w, rows)
+
+
+def split_under_lookup(cluster, w):
+    """The statement has sent rows, so it cannot run again. It goes on at its snapshot."""
+    for table, order in (("unordered", ""), ("ordered", "ORDER BY k")):
+        rows = create(w, table)
+        sql = f"SELECT id, v, repeat('x', 1000000 * (k < 16)::int) FROM {table} WHERE k >= 0 {order}"
+        expect(f"{table}_k_idx" in str(w.rows(f"EXPLAIN {sql}")), w.rows(f"EXPLAIN {sql}"))
+        w.send((b"Q", sql.encode() + b"\0"))
+        messages = w.until(b"D")  # the long rows fill the socket, so the scan waits within its first page
+        with contextlib.closing(Wire(cluster.port)) as other:
+            split(cluster, other, table, ROWS // 2)
+            other.rows(f"UPDATE {table} SET v = 'later' WHERE id % 50 = 0; DELETE FROM {table} WHERE id % 50 = 1")
+        messages += w.until(b"Z")
+        expect(messages[-2][0] == b"C", messages[-2])
+        got = [row(body)[:2] for kind, body in messages if kind == b"D"]
+        expect(got == rows if order else sorted(got) == sorted(rows), f"{sql}: {len(got)} rows")
+
+
+def common_term(_, w):
+    """A term that most rows have is not read to its end when a rare one comes with it."""
+    w.rows("CREATE TABLE tagged (id int PRIMARY KEY, tags int[]); CREATE INDEX ON tagged USING gin (tags); SET enable_seqscan = off;"
+           f"INSERT INTO tagged SELECT id, ARRAY[-(id % 50), sign(id % 7)::int + 1] FROM generate_series(1, {ROWS}) id")
+    sql = "SELECT id FROM tagged WHERE tags @> '{-3, 2}' ORDER BY id"
+    expect(w.rows(sql) == [(str(i),) for i in range(3, ROWS, 50) if i % 7], sql)
+    count, plan = explain(w, sql, "rows")
+    expect(count < ROWS // 4, plan)
+
+
+def main():
+    with Cluster(1) as cluster:
+        for case in (common_term, offset, split_under_lookup):
+            if case.__name__ in sys.argv[1:] or len(sys.argv) == 1:
+                with contextlib.closing(Wire(cluster.port, timeout=120)) as w:
+                    case(cluster, w)
+                print(f"{case.__name__}: ok")
+
+
+if __name__ == "__main__":
+    main()
