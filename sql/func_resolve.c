@@ -275,7 +275,8 @@ static bool is_reachable(struct signature s, const type_oid *args, int nargs)
     }
     for (int i = 0; i < nargs; i++) {
         type_oid want = poly_type(declared_type(s, i), args[i], &poly);
-        if (want == 0) {
+        if (want == 0 && (args[i] != TYPE_UNKNOWN || poly.compat_range != 0 ||
+                          !is_anycompatible(declared_type(s, i)))) {
             return false; /* an array of a type that has none */
         }
         if (args[i] != TYPE_UNKNOWN && want != args[i] &&

@@ -8,6 +8,7 @@
 
 #include "catalog/definition.h"
 #include "view.h"
+#include "catalog/routine.h"
 enum { FOR_ALL = '*', FOR_SELECT = 'r', FOR_INSERT = 'a', FOR_UPDATE = 'w', FOR_DELETE = 'd' };
 
 struct applying {
@@ -227,6 +228,9 @@ bool expr_is_leakproof(const struct expr *e)
     case EXPR_IN:
         break;
     default:
+        if (routine_of(e->func) != NULL && routine_of(e->func)->desc->is_leakproof) {
+            break;
+        }
         if ((e->kind != EXPR_CALL && e->kind != EXPR_ANY_ARRAY) || !call_cannot_fail(e)) {
             return !expr_has_kind(e, EXPR_COLUMN) && !expr_is_volatile(e);
         }

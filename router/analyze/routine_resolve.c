@@ -295,7 +295,7 @@ static struct status *find_routines(struct analyzer *z, const struct call_args *
     }
     routine_uses_name(env, c->name);
     *out = routines_named(env, z->a, schema != NULL ? schema->id : 0, c->name);
-    return schema != NULL && out->n > 0 ? rights_of_schema(z, schema->id) : NULL;
+    return schema != NULL ? rights_of_schema(z, schema->id) : NULL;
 }
 
 bool is_stored_text(const struct plan_env *env)

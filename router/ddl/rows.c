@@ -10,6 +10,7 @@
 #include "schema/ranges.h"
 
 #include "sherd/v1/shard.pb-c.h"
+#include "catalog/routine_uses.h"
 
 #define FILL_BYTES ((size_t)1 << 20) /* of keys, about: ends a batch before */
 
@@ -68,6 +69,7 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, ch
     x.arena = a;
     x.is_last = false;
     if (st == NULL) {
+        d->has_rows |= plan_routine_calls(plan) != NULL && plan_routine_calls(plan)->may_write;
         st = plan_open(d->f, plan, &x, &op);
     }
     while (st == NULL && op != NULL && !*out_any) {

@@ -223,7 +223,7 @@ struct status *identity_may_become(struct session *s, const char *setting, const
                           "cannot set parameter \"%s\" within security-%s", setting,
                           s->frame != NULL ? "definer function" : "restricted operation");
     }
-    if (strcmp(value, b.is_set_role ? "none" : s->user) == 0) {
+    if (value == NULL || strcmp(value, b.is_set_role ? "none" : s->user) == 0) {
         return NULL;
     }
     TRY(renew(fiber_current(), s->router));

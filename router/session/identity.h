@@ -36,7 +36,7 @@ uint32_t identity_act_as(struct session *s, uint32_t role);
 bool identity_is(struct session *s, uint32_t role, enum membership how);
 bool identity_is_super(struct session *s);
 
-/* Whether the setting role or session_authorization may take the value. */
+/* Whether the setting role or session_authorization may take the value; NULL is RESET. */
 struct status *identity_may_become(struct session *s, const char *setting,
                                    const char *value) STATUS_MUST_CHECK;
 /* Before the plan's tables are looked at; when that is done. */

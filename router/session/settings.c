@@ -384,7 +384,7 @@ static struct status *set_value(struct session *s, const char *name, const char 
                           d->name);
     }
     if (d != NULL && d->kind == SETTING_ROLE) {
-        TRY(value != NULL ? identity_may_become(s, d->name, value) : NULL);
+        TRY(identity_may_become(s, d->name, value));
         TRY(strcmp(d->name, "role") != 0
                 ? set_value(s, "role", value != NULL ? "none" : NULL, scope)
                 : NULL);

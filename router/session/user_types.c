@@ -104,10 +104,10 @@ struct status *user_type_judge(void *ctx, const struct type_field *field, const 
     session_env(ctx, c, &env);
     struct status *st = domain_value(fiber_current(), &env, a, field->domain, e, &e);
     if (st == NULL) {
-        struct eval_ctx eval = {
-            .arena = a, .io = env.io, .txn_now_us = env.io->now_us, .stmt_now_us = env.io->now_us};
+        struct exec x = {
+            .env = env, .arena = a, .txn_now_us = env.io->now_us, .stmt_now_us = env.io->now_us};
         struct datum same;
-        st = expr_eval_const(&eval, e, &same);
+        st = plan_constant(fiber_current(), &x, e, &same);
     }
     arena_destroy(a);
     catalog_unref(c);

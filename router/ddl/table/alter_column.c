@@ -33,12 +33,8 @@ static struct status *is_a(const Sherd__V1__TableDesc *t, const Sherd__V1__Colum
 static struct status *keep_missing(struct ddl *d, Sherd__V1__ColumnDesc *col, const struct expr *e,
                                    bool *out_null)
 {
-    struct eval_ctx ctx = {.arena = d->a,
-                           .io = d->x->env.io,
-                           .txn_now_us = d->x->txn_now_us,
-                           .stmt_now_us = d->x->stmt_now_us};
     struct datum v;
-    TRY(expr_eval_const(&ctx, e, &v));
+    TRY(plan_constant(d->f, d->x, e, &v));
     *out_null = v.is_null;
     if (v.is_null) {
         return NULL;

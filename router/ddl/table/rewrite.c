@@ -35,7 +35,8 @@ static struct status *call_session(void *ctx, const struct func_def *fn, const s
                                    int nargs, struct arena *a, struct datum *out)
 {
     struct ddl *d = ctx;
-    d->has_rows |= large_use_of_function(fn) >= LARGE_USE_MOVES;
+    d->has_rows |= large_use_of_function(fn) >= LARGE_USE_MOVES ||
+                   (fn->routine_id != 0 && fn->volatility == FUNC_VOLATILE);
     return env_call(&d->x->env, fn, args, nargs, a, out);
 }
 
