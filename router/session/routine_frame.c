@@ -191,13 +191,17 @@ static struct status *run_outside_of_statement(struct fiber *f, struct session *
                                                struct routine_call *call)
 {
     struct lone_call lone = {.run = {.s = s, .step = lone_step}, .call = call};
+    bool is_between_messages = s->running == NULL; /* as when a parameter is bound */
+    if (is_between_messages) {
+        execute_enter(f, s, NULL);
+    }
+    session_statement_comes(s, s->state == STATE_QUERY ? MOVE_QUERY : MOVE_PIPE);
     uint64_t statements = s->inner.count;
     struct status *st = again_run(f, &lone.run);
     if (s->inner.count != statements) {
         replay_give_up(s);
-        session_statement_comes(s, s->state == STATE_PIPE ? MOVE_PIPE : MOVE_QUERY);
     }
-    return st;
+    return is_between_messages ? execute_leave(f, s, st) : st;
 }
 
 struct status *routine_run(struct fiber *f, struct session *s, struct routine_call *call)
