@@ -9,6 +9,7 @@
 #include "dml.h"
 #include "record.h"
 #include "rights.h"
+#include "select.h"
 #include "variable.h"
 #include "view.h"
 
@@ -342,6 +343,7 @@ static struct status *insert_values(struct insert_state *in, const PgQuery__Sele
     in->sc->srf_place = r->nrows > 1 ? "VALUES" : NULL; /* a single row is a SELECT without FROM */
     for (int i = 0; i < r->nrows; i++) {
         const PgQuery__List *l = s->values_lists[i]->list;
+        TRY(values_spread(z, in->sc, &l));
         int n = (int)l->n_items;
         if (width >= 0 && n != width) {
             return at(z, status_sql(INVALID, "42601", "VALUES lists must all be the same length"),

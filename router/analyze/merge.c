@@ -6,6 +6,7 @@
 
 #include "catalog/inherit.h"
 #include "rights.h"
+#include "select.h"
 static struct status *unreachable(const PgQuery__MergeStmt *s)
 {
     bool is_closed[2] = {false, false};
@@ -27,16 +28,18 @@ static struct status *insert_action(struct analyzer *z, struct scope *sc, struct
     const PgQuery__InsertStmt columns = {
         .n_cols = w->n_target_list, .cols = w->target_list, .override = w->override};
     struct insert_state in = {.z = z, .d = d, .s = &columns, .t = d->table, .sc = sc};
-    int n = (int)w->n_values;
+    const PgQuery__List *values = &(PgQuery__List){.n_items = w->n_values, .items = w->values};
+    TRY(values_spread(z, sc, &values));
+    int n = (int)values->n_items;
     out->row = ARENA_ARRAY(z->a, struct expr *, d->ncolumns + 1);
     TRY(row_defaults(z, d->table, 0, NULL, NULL, out->row));
     if (n == 0) { /* DEFAULT VALUES */
         return NULL;
     }
     TRY(insert_columns(&in));
-    TRY(insert_count(&in, n, n > in.ncols ? node_location(w->values[in.ncols]) : -1));
+    TRY(insert_count(&in, n, n > in.ncols ? node_location(values->items[in.ncols]) : -1));
     sc->place = sc->srf_place = "MERGE";
-    struct status *st = insert_row(&in, n, w->values, out->row);
+    struct status *st = insert_row(&in, n, values->items, out->row);
     sc->place = sc->srf_place = NULL;
     return st;
 }

@@ -64,4 +64,8 @@ struct status *search_next_rows(struct analyzer *z, const struct cte *c,
 struct status *search_end(struct analyzer *z, const struct cte *c,
                           struct block *all) STATUS_MUST_CHECK;
 
+/* targets.c: replaces each r.* in a row of VALUES by one item for each field. */
+struct status *values_spread(struct analyzer *z, struct scope *sc,
+                             const PgQuery__List **io) STATUS_MUST_CHECK;
+
 #endif

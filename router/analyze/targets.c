@@ -1,6 +1,7 @@
 /* Select lists: what '*', t.* and (row).* stand for, and the names of results. */
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "select.h"
 #include "trace.h"
 #include "variable.h"
 
@@ -150,4 +151,55 @@ struct status *analyze_targets(struct analyzer *z, struct scope *sc, PgQuery__No
         TRY(analyze_target(z, sc, rt->val, rt->name != NULL ? rt->name : "", out));
     }
     return NULL;
+}
+
+static bool is_star(const PgQuery__Node *n)
+{
+    return is_all_fields(n) || (n->node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
+                                node_string(n->column_ref->fields[n->column_ref->n_fields - 1]) == NULL);
+}
+
+/* (r.*).name for r.*, and (value).name for (value).* */
+static PgQuery__Node *field_node(struct arena *a, PgQuery__Node *star, const char *name)
+{
+    PgQuery__Node *nodes = ARENA_ARRAY(a, PgQuery__Node, 2);
+    PgQuery__AIndirection *path = ARENA_NEW(a, PgQuery__AIndirection);
+    *path = is_all_fields(star) ? *star->a_indirection
+                                : (PgQuery__AIndirection){.arg = star, .n_indirection = 1};
+    path->indirection = ARENA_ARRAY(a, PgQuery__Node *, path->n_indirection);
+    for (size_t i = 0; i + 1 < path->n_indirection; i++) {
+        path->indirection[i] = star->a_indirection->indirection[i];
+    }
+    nodes[0] = (PgQuery__Node){.node_case = PG_QUERY__NODE__NODE_A_INDIRECTION, .a_indirection = path};
+    nodes[1] = (PgQuery__Node){.node_case = PG_QUERY__NODE__NODE_STRING,
+                               .string = ARENA_NEW(a, PgQuery__String)};
+    nodes[1].string->sval = arena_strdup(a, name);
+    path->indirection[path->n_indirection - 1] = &nodes[1];
+    return &nodes[0];
+}
+
+struct status *values_spread(struct analyzer *z, struct scope *sc, const PgQuery__List **io)
+{
+    const PgQuery__List *written = *io;
+    PgQuery__List *spread = NULL;
+    for (size_t i = 0; i < written->n_items; i++) {
+        struct target_list fields = {0};
+        if (!is_star(written->items[i])) {
+            continue;
+        }
+        TRY(analyze_target(z, sc, written->items[i], "", &fields));
+        size_t before = (*io)->n_items - (written->n_items - i), after = written->n_items - i - 1;
+        spread = ARENA_NEW(z->a, PgQuery__List);
+        spread->n_items = before + (size_t)fields.n + after;
+        spread->items = ARENA_ARRAY(z->a, PgQuery__Node *, spread->n_items + 1);
+        memcpy(spread->items, (*io)->items, sizeof(PgQuery__Node *) * before);
+        for (int k = 0; k < fields.n; k++) {
+            spread->items[before + (size_t)k] = field_node(z->a, written->items[i], fields.names[k]);
+        }
+        memcpy(spread->items + before + fields.n, written->items + i + 1, sizeof(PgQuery__Node *) * after);
+        *io = spread;
+    }
+    return (*io)->n_items > 0 || written->n_items == 0
+               ? NULL
+               : status_sql(INVALID, "42601", "VALUES lists must have at least one column");
 }

@@ -18,6 +18,11 @@ SELECT sum(v) FROM t
 CREATE FUNCTION nothing() RETURNS void LANGUAGE sql AS 'SELECT 1'
 CREATE FUNCTION empty() RETURNS void LANGUAGE sql AS ''
 SELECT nothing() IS NULL, empty()
+CREATE FUNCTION add_row(r t) RETURNS t LANGUAGE sql AS 'INSERT INTO t VALUES (r.*) RETURNING *'
+CREATE FUNCTION spread(r t) RETURNS text LANGUAGE sql AS 'SELECT v::text FROM (VALUES (0, r.*, 0, ($1).*)) v'
+CREATE FUNCTION bound_spread(r t) RETURNS t BEGIN ATOMIC INSERT INTO t VALUES ((r).*) RETURNING *; END
+BEGIN; SELECT add_row((7, 70)), bound_spread((8, 80)), spread(t), (SELECT count(*) FROM (VALUES (t.*)) v(a, b)) FROM t WHERE id = 1; ROLLBACK
+DROP FUNCTION add_row, spread, bound_spread
 -- A column wins over a parameter.
 CREATE FUNCTION shadow(v int) RETURNS text LANGUAGE sql AS $$SELECT v || '/' || shadow.v || '/' || $1 FROM t WHERE id = 1$$
 SELECT shadow(5)
