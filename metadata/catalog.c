@@ -40,6 +40,7 @@ enum name_kind {
 struct catalog {
     uint32_t refs;
     uint64_t revision;
+    uint64_t newest_index; /* see catalog_newest_index() */
     uint64_t routines_stamp;
     struct omap map;
     struct omap_entry *
@@ -328,6 +329,12 @@ static void put_entry_take(struct catalog *c, struct omap_entry *e)
 {
     drop_key(c, omap_entry_key(e));
     each_name(c, e, name_add);
+    const Sherd__V1__TableDesc *t =
+        meta_key_has(omap_entry_key(e), META_PREFIX_TABLE) ? e->object : NULL;
+    for (size_t i = 0; t != NULL && i < t->n_indexes; i++) {
+        uint64_t from = t->indexes[i]->usable_from;
+        c->newest_index = from != UINT64_MAX && from > c->newest_index ? from : c->newest_index;
+    }
     c->routines_stamp ^= stamp_of(e);
     omap_put_take(&c->map, e);
 }
@@ -341,6 +348,7 @@ static struct catalog *catalog_derive(const struct catalog *from)
     } else {
         omap_copy(&c->map, &from->map);
         c->revision = from->revision;
+        c->newest_index = from->newest_index;
         c->routines_stamp = from->routines_stamp;
     }
     return c;
@@ -364,6 +372,11 @@ void catalog_unref(struct catalog *c)
 uint64_t catalog_revision(const struct catalog *c)
 {
     return c->revision;
+}
+
+uint64_t catalog_newest_index(const struct catalog *c)
+{
+    return c->newest_index;
 }
 
 /* ---- the cache ---- */

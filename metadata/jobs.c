@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "keys.h"
 
-static const Sherd__V1__JobDesc *decode(struct slice value, struct arena *a)
+const Sherd__V1__JobDesc *meta_job_decode(struct slice value, struct arena *a)
 {
     void *message;
     if (status_consume(pb_unpack(&sherd__v1__job_desc__descriptor, a, value, &message))) {
@@ -28,7 +28,7 @@ const Sherd__V1__JobDesc *meta_job_get(struct meta_client *c, uint64_t job_id, s
     meta_key(&key, META_PREFIX_JOB, job_id, 8);
     bool found = meta_get(c, buf_slice(&key), &value, out_revision);
     buf_deinit(&key);
-    const Sherd__V1__JobDesc *job = found ? decode(value, a) : NULL;
+    const Sherd__V1__JobDesc *job = found ? meta_job_decode(value, a) : NULL;
     return job != NULL && meta_job_is_schema(job) ? job : NULL;
 }
 
@@ -43,7 +43,7 @@ static bool list_one(void *ctx, struct slice key, struct slice value, uint64_t m
     struct job_list *l = ctx;
     (void)key;
     (void)mod_revision;
-    const Sherd__V1__JobDesc *job = decode(value, l->a);
+    const Sherd__V1__JobDesc *job = meta_job_decode(value, l->a);
     if (job == NULL) {
         return true;
     }

@@ -391,6 +391,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     Sherd__V1__MetaHeartbeatReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaHeartbeatReply);
     sherd__v1__meta_heartbeat_reply__init(reply);
     reply->revision = s->fsm.visible;
+    reply->is_confirmed = group_lease_valid(s->group);
     reply->draining = drains;
     reply->gc_watermark = meta_gc_watermark(s);
     reply->low_nodes = ARENA_ARRAY(ctx->arena, uint64_t, s->seen_count);

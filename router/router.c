@@ -11,6 +11,7 @@
 #include "ddl/binding.h"
 #include "ddl/table/temporary.h"
 #include "router_hooks.h"
+#include "schema/lock_queue.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
@@ -117,6 +118,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     txn_register(r);
     outcome_register(r);
     schema_waits_register(r);
+    lock_queue_start(r);
     table_users_register(r);
     peers_register(r);
     advisory_start(r);
@@ -156,6 +158,7 @@ void router_destroy(struct fiber *f, struct router *r)
     rpc_register(r->rpc, RPC_COORDINATOR_STATUS, NULL, NULL, false);
     mem_free(r->forgotten);
     schema_waits_unregister(r);
+    lock_queue_stop(r);
     table_users_unregister(r);
     peers_unregister(r);
     advisory_stop(r);

@@ -302,7 +302,8 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             q.oldest_snapshot = router_oldest_snapshot(n->router);
         }
         Sherd__V1__MetaHeartbeatReply *r = NULL;
-        fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(HEARTBEAT_MS * 3));
+        uint64_t sent_ns = loop_clock_ns(n->loop);
+        fiber_set_deadline(f, sent_ns + ms_to_ns(HEARTBEAT_MS * 3));
         struct status *st = meta_call(f, n->meta, RPC_META_HEARTBEAT, &q, a, (void **)&r);
         fiber_set_deadline(f, 0);
         if (st != NULL) {
@@ -318,6 +319,9 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             n->is_draining = r->draining;
             if (n->router != NULL) {
                 router_history_collected(n->router, r->gc_watermark);
+            }
+            if (n->router != NULL && r->is_confirmed) {
+                router_lease_granted(n->router, sent_ns, r->revision);
             }
         }
         tell_health(n);

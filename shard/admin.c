@@ -325,13 +325,14 @@ static struct status *fence(struct fiber *f, struct part *p, const Sherd__V1__Fe
 static struct status *on_fence(struct fiber *f, struct rpc_context *ctx, const void *request,
                                void **out_reply, void *handler_ctx)
 {
-    const Sherd__V1__FenceRequest *q = request;
+    Sherd__V1__FenceRequest q = *(const Sherd__V1__FenceRequest *)request;
     struct replica *r;
     struct part *p;
     (void)ctx;
     *out_reply = &empty;
-    TRY(led(f, handler_ctx, q->shard_id, &r, &p));
-    return done(r, p, fence(f, p, q));
+    q.table_id = q.only_writes ? state_writes_of(q.table_id) : q.table_id;
+    TRY(led(f, handler_ctx, q.shard_id, &r, &p));
+    return done(r, p, fence(f, p, &q));
 }
 
 static struct status *raise_watermark(struct fiber *f, struct part *p, uint64_t watermark)

@@ -123,6 +123,11 @@ size_t state_ranges(const struct shard_state *st, struct key_range *out, size_t 
 bool state_holds(const struct shard_state *st, struct slice key);
 /* [start, end) lies within the range; empty end = to the last key. */
 bool state_holds_range(const struct shard_state *st, struct slice start, struct slice end);
+/* The fence for only the writes of a table is kept like that of a table with this id. */
+static inline uint32_t state_writes_of(uint32_t table_id)
+{
+    return table_id != 0 ? table_id | UINT32_C(1) << 31 : 0;
+}
 uint64_t state_fence(const struct shard_state *st, uint32_t table_id);
 /* A leader fences from its proposal on. */
 void state_fence_put(struct shard_state *st, uint32_t table_id, uint64_t version);

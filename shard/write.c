@@ -454,6 +454,19 @@ static void answer_free(struct work_answer *an)
     buf_deinit(&an->change);
 }
 
+/* What a fence for writes is compared with. The id is 0 if the request only locks or checks keys. */
+static struct work_table written_table(const Sherd__V1__WriteRequest *req, const struct decoded *d)
+{
+    if (d->fr != NULL) {
+        return (struct work_table){state_writes_of(d->fr->table_id), d->fr->schema_version};
+    }
+    bool writes = d->run != NULL;
+    for (size_t i = 0; i < req->n_ops && !writes; i++) {
+        writes = req->ops[i]->kind <= SHERD__V1__OP_KIND__OP_DELETE;
+    }
+    return (struct work_table){writes ? state_writes_of(req->table_id) : 0, req->schema_version};
+}
+
 /* The operations of one request, at their place in the order (W1). */
 static struct status *write_in_order(struct fiber *f, struct part *p, struct work *w,
                                      struct arena *a, const Sherd__V1__WriteRequest *req,
@@ -469,6 +482,8 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     }
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
     work_use_table(w, req->table_id, req->schema_version);
+    struct work_table written = written_table(req, d);
+    work_use_table(w, written.table_id, written.version);
     struct status *st = d->run != NULL ? put_run(&wr, d->run, d->run_count) : run_ops(&wr);
     buf_deinit(&w->room);
     if (st == NULL && !wr.answer.failed && !wr.answer.conflict) {
@@ -578,6 +593,8 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
     TRY(check_sizes(p, req));
     struct decoded d = {0};
     TRY(decode(p, a, req, &d));
+    struct work_table written = written_table(req, &d);
+    TRY(part_check_table(p, written.table_id, written.version));
     struct work *w = NULL;
     TRY(part_workspace(p, req->txn, true, &w));
     work_ref(w);

@@ -271,6 +271,7 @@ struct query {
     bool assumes_default_io;  /* shards print or read values for it, with the default settings */
     bool notifies;            /* calls pg_notify() */
     bool shows_catalog;       /* by a system relation */
+    bool needs_lease;         /* it uses descriptors that no shard fences: schema/catalog_lease.h */
     enum large_use large_use; /* the most that one of its calls does */
     int ndeps;
     const Sherd__V1__TableDesc **deps; /* tables and views it was made from */

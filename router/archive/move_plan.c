@@ -178,8 +178,7 @@ struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
         return schema_wait_for_job(d->f, d->schema, changing_job(&m));
     }
     TRY(plan_job(d, &m, &job));
-    job->move->lock_timeout_ms = schema_set_patience(d->schema, 0);
-    schema_set_patience(d->schema, job->move->lock_timeout_ms);
+    job->move->lock_timeout_ms = schema_patience(d->schema);
     TRY(job_create(d, job, &run));
     job_start(run, NULL);
     return see_end(d, run);

@@ -61,6 +61,7 @@ static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
 {
     size_t n = 0;
     t->version = t->changed_at = t->changing_job = t->readable_job = 0;
+    t->readable_since = t->form_stamp = t->detached_at = 0;
     t->moving_to = 0;
     t->n_truncations = 0;
     for (size_t i = 0; i < t->n_indexes; i++) {

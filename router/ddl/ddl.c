@@ -47,7 +47,18 @@ static void set_bytes(ProtobufCBinaryData *out, struct slice s)
 
 void ddl_compare_revision(struct ddl *d, struct slice key, uint64_t revision)
 {
+    size_t had_room = (size_t)d->cap_compares;
     grow(d, (void ***)&d->txn.compares, d->txn.n_compares, &d->cap_compares);
+    if ((size_t)d->cap_compares != had_room) {
+        enum table_mode *modes = ARENA_ARRAY(d->a, enum table_mode, d->cap_compares);
+        for (size_t i = 0; i < had_room; i++) {
+            modes[i] = d->compare_modes[i];
+        }
+        d->compare_modes = modes;
+    }
+    bool is_other = d->locking.only_table != 0 &&
+                    !slice_eq(key, key_id4(d, "table/", d->locking.only_table));
+    d->compare_modes[d->txn.n_compares] = is_other ? TABLE_ACCESS_EXCLUSIVE : d->locking.mode;
     Sherd__V1__MetaCompare *c = ARENA_NEW(d->a, Sherd__V1__MetaCompare);
     sherd__v1__meta_compare__init(c);
     set_bytes(&c->key, key);
@@ -152,7 +163,7 @@ void ddl_refresh_catalog(struct ddl *d)
 struct status *ddl_apply(struct ddl *d)
 {
     acl_follow(d);
-    struct status *st = schema_add(d->f, d->schema, &d->txn, d->tag);
+    struct status *st = schema_add(d->f, d->schema, &d->txn, d->compare_modes, d->tag);
     ddl_change_init(d);
     TRY(st);
     ddl_refresh_catalog(d);
@@ -161,7 +172,7 @@ struct status *ddl_apply(struct ddl *d)
 
 void ddl_raise_version(struct ddl *d, Sherd__V1__TableDesc *t)
 {
-    if (!schema_owns(d->schema, t->id)) {
+    if (!schema_has_changed(d->schema, t->id)) {
         t->version++;
     }
 }
@@ -573,7 +584,9 @@ struct status *reference(struct ddl *d, uint32_t ref_table_id, uint32_t by)
     ddl_raise_version(d, t);
     struct slice key = key_id4(d, "table/", t->id);
     if (!is_taken_in_change(d, key)) {
+        struct ddl_locking outer = ddl_lock_in(d, TABLE_SHARE_ROW_EXCLUSIVE);
         ddl_compare(d, key);
+        d->locking = outer;
         ddl_put(d, key, t);
     }
     return NULL;
@@ -583,6 +596,7 @@ struct status *ddl_touch(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     struct slice key = key_id4(d, "table/", t->id);
     if (is_taken_in_change(d, key)) {
+        ddl_compare(d, key); /* The mode may be a stronger one now. */
         return NULL;
     }
     Sherd__V1__TableDesc *next;
@@ -598,7 +612,7 @@ struct status *unreference(struct ddl *d, uint32_t ref_table_id, const Sherd__V1
     const Sherd__V1__TableDesc *old = catalog_table_by_id(d->catalog, ref_table_id);
     struct slice key = key_id4(d, "table/", ref_table_id);
     if (old == NULL || is_taken_in_change(d, key)) {
-        return NULL;
+        return old == NULL ? NULL : ddl_touch(d, old);
     }
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));

@@ -3,9 +3,9 @@
  *
  * A statement looks descriptors up in the catalog of its transaction, notes which of them its
  * change rests on (ddl_compare) and what it puts and deletes, and adds the change to the
- * transaction (ddl_apply). That locks the tables the change rests on (schema_txn.h): from then on
- * nobody else uses them, so what follows, validation of rows or filling of an index, is alone with
- * them. When somebody else was quicker to change a descriptor, the answer is CONFLICT, and the
+ * transaction (ddl_apply). That locks the tables the change rests on (schema_txn.h), in the mode of
+ * the statement (table/lock.c). What follows, validation of rows or filling of an index, meets no
+ * writer that does not obey the change. When somebody else was quicker to change a descriptor, the answer is CONFLICT, and the
  * statement starts over with a fresh catalog.
  *
  * Two things go another way. CREATE INDEX as a statement of its own works beside writers (index.c):
@@ -28,6 +28,12 @@
 
 #include <pg_query/pg_query.pb-c.h>
 
+/* How the tables that a change compares are locked. Zeroed: all in ACCESS EXCLUSIVE mode. */
+struct ddl_locking {
+    enum table_mode mode;
+    uint32_t only_table; /* if not 0, all other tables are locked in ACCESS EXCLUSIVE mode */
+};
+
 struct ddl {
     struct fiber *f;
     struct exec *x; /* NULL: a job's */
@@ -38,6 +44,8 @@ struct ddl {
     bool has_rows;             /* rows were written in the transaction: no second attempt */
     Sherd__V1__MetaTxnRequest txn;
     int cap_compares, cap_puts, cap_deletes;
+    struct ddl_locking locking;     /* for the compares that are added from now on */
+    enum table_mode *compare_modes; /* one for each of txn.compares */
     const char *tag;
     const struct parsed *parsed;
     int index;     /* of the statement in parsed */
@@ -148,7 +156,21 @@ struct status *expr_text_renamed(struct ddl *d, const char *table, const char *s
                                  const char *from, const char *to, char **out) STATUS_MUST_CHECK;
 
 /* ---- lock.c ---- */
-/* The transaction uses the tables, as a statement does that reads or writes them
+/* The mode in which PostgreSQL locks the tables that the statement changes. */
+enum table_mode statement_lock_mode(struct ddl *d, const PgQuery__Node *n);
+/* Sets d->locking, and returns what the caller must put back. */
+struct ddl_locking ddl_lock_in(struct ddl *d, enum table_mode mode);
+/* For the referenced table of a new foreign key: its writers, and those of its partitions, wait. */
+struct status *lock_referenced(struct ddl *d, uint32_t table_id) STATUS_MUST_CHECK;
+/* Before work beside writers: CONFLICT, after waiting, if a lock or another change was in the way. */
+struct status *await_turn_beside_writers(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                         enum table_mode mode) STATUS_MUST_CHECK;
+/* Lets the long transactions that use the table end, so that a lock after it is short. */
+struct status *await_quiet_moment(struct ddl *d, uint32_t table_id) STATUS_MUST_CHECK;
+/* The same as ddl_use_tables() in one of the three weak modes. */
+struct status *ddl_use_tables_in(struct ddl *d, const Sherd__V1__TableDesc *const *tables, int n,
+                                 enum table_mode mode) STATUS_MUST_CHECK;
+/* The transaction uses the tables, as a statement does that reads them
  * (session/uses.c). */
 struct status *ddl_use_tables(struct ddl *d, const Sherd__V1__TableDesc *const *tables,
                               int n) STATUS_MUST_CHECK;
@@ -191,10 +213,10 @@ const Sherd__V1__TableDesc *sharding_dependent(struct ddl *d, const Sherd__V1__T
                                                const void *ctx);
 
 /* ---- work on rows (rows.c) ---- */
-/* Every shard that has keys of the table refuses versions below `version` from now on. What `own`
- * (may be NULL) has done already counts as done at it. */
+/* Every shard that has keys of the table refuses versions below `version` from now on: all
+ * requests, or only those that write. */
 struct status *fence_table(struct ddl *d, uint32_t table_id, uint64_t version,
-                           Sherd__V1__TxnId *own) STATUS_MUST_CHECK;
+                           bool only_writes) STATUS_MUST_CHECK;
 /* The same for a table that the catalog does not know any more. */
 struct status *fence_ranges(struct ddl *d, uint32_t table_id, uint64_t version,
                             Sherd__V1__TxnId *own, const struct key_span *ranges,
@@ -203,7 +225,8 @@ struct status *fence_ranges(struct ddl *d, uint32_t table_id, uint64_t version,
 struct status *wipe_ranges(struct ddl *d, const struct key_span *ranges, int n) STATUS_MUST_CHECK;
 struct status *wipe_indexes(struct ddl *d, uint32_t table_id, uint32_t index_from,
                             uint32_t index_to) STATUS_MUST_CHECK;
-/* Runs a query of our own in the transaction; *out_any tells whether it gave a row. */
+/* Runs a query of our own over the newest committed rows and those that the transaction has
+ * written; *out_any tells whether it gave a row. */
 struct status *query_has_rows(struct ddl *d, const char *sql, bool *out_any) STATUS_MUST_CHECK;
 /* The same; *out_row: the first row's values as text, "1, abc". */
 struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any,

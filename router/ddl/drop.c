@@ -110,6 +110,9 @@ static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
                            name, name, t->name),
                 "You can drop constraint %s on table %s instead.", name, t->name);
         }
+        if (s->concurrent) {
+            TRY(await_quiet_moment(d, t->id));
+        }
         targets[n++] = (struct object_ref){OBJECT_INDEX, t->id, ix->oid};
     }
     return drop_objects(d, targets, n, s->behavior);

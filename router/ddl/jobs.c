@@ -124,8 +124,9 @@ static struct status *undo(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_
     for (size_t i = 0; i < x->n_locks; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, x->locks[i]->table_id);
         bool has_rows = has_table(t, job->id) && !table_has_view(t);
-        if (has_rows && !x->locks[i]->waits) {
-            TRY(fence_table(d, t->id, t->version, NULL));
+        uint32_t mode = x->locks[i]->mode != 0 ? x->locks[i]->mode : TABLE_ACCESS_EXCLUSIVE;
+        if (has_rows && !x->locks[i]->waits && mode >= TABLE_SHARE) {
+            TRY(fence_table(d, t->id, t->version, mode != TABLE_ACCESS_EXCLUSIVE));
         }
     }
     crash_at(CRASH_JOB_UNDONE);

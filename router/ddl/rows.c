@@ -7,30 +7,31 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalog/partition.h"
 #include "schema/ranges.h"
+#include "table/alter.h"
 
 #include "sherd/v1/shard.pb-c.h"
 #include "catalog/routine_uses.h"
 
 #define FILL_BYTES ((size_t)1 << 20) /* of keys, about: ends a batch before */
 
-struct status *fence_table(struct ddl *d, uint32_t table_id, uint64_t version,
-                           Sherd__V1__TxnId *own)
+struct status *fence_table(struct ddl *d, uint32_t table_id, uint64_t version, bool only_writes)
 {
-    struct range_caller by = {d->f, d->router, d->a};
-    return ranges_fence_table(&by, catalog_table_by_id(d->catalog, table_id), version, own);
+    struct range_caller by = {d->f, d->router, d->a, only_writes};
+    return ranges_fence_table(&by, catalog_table_by_id(d->catalog, table_id), version, NULL);
 }
 
 struct status *fence_ranges(struct ddl *d, uint32_t table_id, uint64_t version,
                             Sherd__V1__TxnId *own, const struct key_span *ranges, int n)
 {
-    struct range_caller by = {d->f, d->router, d->a};
+    struct range_caller by = {d->f, d->router, d->a, false};
     return ranges_fence(&by, table_id, version, own, ranges, n);
 }
 
 struct status *wipe_ranges(struct ddl *d, const struct key_span *ranges, int n)
 {
-    struct range_caller by = {d->f, d->router, d->a};
+    struct range_caller by = {d->f, d->router, d->a, false};
     return ranges_wipe(&by, ranges, n);
 }
 
@@ -54,11 +55,35 @@ struct status *wipe_indexes(struct ddl *d, uint32_t table_id, uint32_t index_fro
 
 /* ---- queries of our own ---- */
 
+bool has_fixed_snapshot(const struct ddl *d)
+{
+    return txn_isolation(d->x->txn) == TXN_REPEATABLE_READ && txn_start(d->x->txn) != 0;
+}
+
+/* Its snapshot is younger than the locks, and what it reads is not validated at the commit, so
+ * writers that a weak lock lets pass cannot make the schema change fail. */
+static struct txn *begin_reading(const struct ddl *d)
+{
+    struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
+    return txn_begin(d->router, &o);
+}
+
+/* The statements of a user's function always run in the session's transaction. */
+static bool needs_own_txn(const struct ddl *d, const struct plan *plan)
+{
+    const struct plan_dep *deps;
+    int n = plan_deps(plan, &deps);
+    bool needs = plan_writes(plan) || plan_routine_calls(plan) != NULL;
+    for (int i = 0; i < n && !needs; i++) {
+        needs = txn_has_written(d->x->txn, deps[i].id);
+    }
+    return needs;
+}
+
 struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, char **out_row)
 {
     struct parsed *p;
     *out_any = false;
-    TRY(schema_check_rows(d->schema));
     TRY(parse_sql(d->f, slice_str(sql), &p));
     struct plan *plan = NULL;
     struct op *op = NULL;
@@ -70,6 +95,11 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, ch
     x.is_last = false;
     if (st == NULL) {
         d->has_rows |= plan_routine_calls(plan) != NULL && plan_routine_calls(plan)->may_write;
+        if (needs_own_txn(d, plan)) {
+            txn_read_newest(x.txn, has_fixed_snapshot(d) && !plan_writes(plan));
+        } else {
+            x.txn = begin_reading(d);
+        }
         st = plan_open(d->f, plan, &x, &op);
     }
     while (st == NULL && op != NULL && !*out_any) {
@@ -94,6 +124,10 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, ch
         }
     }
     op_close(op);
+    txn_read_newest(d->x->txn, false);
+    if (x.txn != d->x->txn) {
+        txn_rollback(d->f, x.txn);
+    }
     plan_unref(plan);
     arena_destroy(a);
     parsed_free(p);
@@ -279,8 +313,8 @@ struct status *backfill(struct ddl *d, const Sherd__V1__TableDesc *t, const uint
 struct status *begin_fill(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t from, uint32_t to,
                           struct txn **out_own)
 {
-    TRY(schema_check_rows(d->schema));
-    *out_own = txn_has_written(d->x->txn, t->id) ? d->x->txn : NULL;
+    /* Entries that others commit would be newer than a snapshot that cannot move. */
+    *out_own = txn_has_written(d->x->txn, t->id) || has_fixed_snapshot(d) ? d->x->txn : NULL;
     if (*out_own != NULL) {
         d->has_rows = true;
         return NULL;
@@ -293,9 +327,69 @@ bool is_empty_new(const struct ddl *d, const Sherd__V1__TableDesc *t)
     return schema_is_new(d->schema, t->id) && !txn_has_written(d->x->txn, t->id);
 }
 
+struct status *table_is_empty(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
+{
+    *out = is_empty_new(d, t) || table_is_partitioned(t);
+    if (*out || txn_has_written(d->x->txn, t->id)) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    struct fragment fr = rows_fragment(a, t, table_now(d, t->id)->version);
+    fr.ncolumns = 0;
+    fr.limit = 1;
+    struct txn *look = begin_reading(d);
+    struct op *scan = txn_scan(a, look, &fr, true);
+    struct batch *b = NULL;
+    struct status *st = op_next(d->f, scan, &b);
+    *out = st == NULL && b == NULL;
+    op_close(scan);
+    txn_rollback(d->f, look);
+    if (status_is(st, STATUS_MOVED)) { /* Another change has fenced it, before our lock. */
+        status_free(st);
+        return status_new(CONFLICT, "the schema was changed by another session");
+    }
+    return st;
+}
+
+static struct status *count_rows(struct ddl *d, struct op *scan, int64_t *out)
+{
+    struct batch *b = NULL;
+    struct status *st = NULL;
+    do {
+        st = op_next(d->f, scan, &b);
+        *out += st == NULL && b != NULL ? b->nrows : 0;
+    } while (st == NULL && b != NULL);
+    op_close(scan);
+    return st;
+}
+
+struct status *check_no_newer_rows(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    struct fragment fr = rows_fragment(d->a, t, t->version);
+    int64_t seen = 0, newest = 0;
+    fr.ncolumns = 0;
+    TRY(count_rows(d, txn_scan(d->a, d->x->txn, &fr, true), &seen));
+    TRY(count_rows(d, txn_scan_newest(d->a, d->x->txn, &fr), &newest));
+    return seen == newest ? NULL
+                          : status_new(CONFLICT,
+                                       "could not serialize access: rows were added to table "
+                                       "\"%s\" after the transaction's snapshot",
+                                       t->name);
+}
+
+void note_index_of_newest_rows(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    if (schema_has_old_snapshot(d->schema) && !schema_is_new(d->schema, t->id)) {
+        schema_hide_indexes(d->schema);
+    }
+}
+
 struct status *fill_locked(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t index_id)
 {
-    if (is_empty_new(d, t)) {
+    bool is_empty = false;
+    TRY(table_is_empty(d, t, &is_empty));
+    note_index_of_newest_rows(d, t);
+    if (is_empty) {
         return NULL;
     }
     struct txn *own;

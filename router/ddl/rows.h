@@ -78,4 +78,14 @@ struct status *schema_wipe_all(struct ddl *d, Sherd__V1__SchemaWipe **wipes,
 /* Made by this transaction, and without rows so far. */
 bool is_empty_new(const struct ddl *d, const Sherd__V1__TableDesc *t);
 
+/* At REPEATABLE READ, once it is taken: the transaction cannot see what is committed later. */
+bool has_fixed_snapshot(const struct ddl *d);
+/* Whether the table has no rows now. False if the transaction has written any. */
+struct status *table_is_empty(struct ddl *d, const Sherd__V1__TableDesc *t,
+                              bool *out) STATUS_MUST_CHECK;
+/* After all rows of the snapshot were updated or deleted: 40001 if others have added any since. */
+struct status *check_no_newer_rows(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+/* A secondary index of t has the newest rows, which may not be those of the snapshot. */
+void note_index_of_newest_rows(struct ddl *d, const Sherd__V1__TableDesc *t);
+
 #endif

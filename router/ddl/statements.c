@@ -18,7 +18,7 @@ static struct status *run_alter_table(struct ddl *d, const PgQuery__AlterTableSt
                                                             : ddl_alter_table(d, s);
 }
 
-struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
+static struct status *run_by_kind(struct ddl *d, const PgQuery__Node *n)
 {
     /* DROP, RENAME and others have one parse node for all kinds of objects. */
     if (is_about_statistics(n)) {
@@ -36,6 +36,14 @@ struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
     default:
         return ddl_refuse(d->parsed, d->index);
     }
+}
+
+struct status *ddl_run(struct ddl *d, const PgQuery__Node *n)
+{
+    struct ddl_locking outer = ddl_lock_in(d, statement_lock_mode(d, n));
+    struct status *st = run_by_kind(d, n);
+    d->locking = outer;
+    return st;
 }
 
 struct kind {

@@ -113,7 +113,7 @@ static struct status *find_tables(struct large_store *s)
     struct catalog *c = catalog_current(s->router->catalog);
     const Sherd__V1__SchemaDesc *in = catalog_large_schema(c, s->database);
     struct plan_dep deps[LARGE_TABLE_COUNT];
-    uint64_t job;
+    struct lock_blockers blockers;
     arena_on_free(s->a, release_catalog, c);
     if (in == NULL) {
         return NULL;
@@ -125,12 +125,13 @@ static struct status *find_tables(struct large_store *s)
                               layouts[i].name);
         }
         s->tables[i] = t;
-        deps[i] = (struct plan_dep){t->id, t->version};
+        deps[i] = (struct plan_dep){t->id, t->version, TABLE_ROW_EXCLUSIVE};
     }
     if (txn_as_of(s->txn) != 0) {
         return NULL;
     }
-    if (table_users_blockers(s->router, s->txn, c, deps, LARGE_TABLE_COUNT, false, &job, 1) > 0) {
+    table_users_blockers(s->router, s->txn, c, deps, LARGE_TABLE_COUNT, &blockers);
+    if (blockers.njobs > 0) {
         return status_sql(INVALID, "55006", "a database with large objects is being dropped");
     }
     table_users_note(s->txn, NULL, c, deps, LARGE_TABLE_COUNT);

@@ -2,6 +2,7 @@
  * pg_locks and pg_blocking_pids(): the same by sessions. */
 #include "system_call.h"
 
+#include "schema/lock_queue.h"
 #include "session/session_internal.h"
 
 #include "api/rpc.h"
@@ -259,9 +260,8 @@ static void put_lock(struct row_maker *m, const Sherd__V1__SessionView *s, uint3
     row_end(m);
 }
 
-/* As in PostgreSQL rows are not listed: who waits for one waits for its holder's transaction. */
-static void put_session_locks(struct row_maker *m, const struct doings *d,
-                              const Sherd__V1__SessionView *s)
+/* A router of an older release does not tell the modes. */
+static void put_locks_without_modes(struct row_maker *m, const Sherd__V1__SessionView *s)
 {
     for (size_t i = 0; i < s->n_used; i++) {
         bool is_written = false;
@@ -277,11 +277,26 @@ static void put_session_locks(struct row_maker *m, const struct doings *d,
     for (size_t i = 0; i < s->n_locking; i++) {
         put_lock(m, s, s->locking[i], DATUM_NULL, "AccessExclusiveLock", false);
     }
+}
+
+/* As in PostgreSQL rows are not listed: who waits for one waits for its holder's transaction. */
+static void put_session_locks(struct row_maker *m, const struct doings *d,
+                              const Sherd__V1__SessionView *s)
+{
+    bool waits_for_table = false;
+    for (size_t i = 0; i < s->n_table_locks; i++) {
+        const Sherd__V1__TableLockView *l = s->table_locks[i];
+        put_lock(m, s, l->table_id, DATUM_NULL, mode_name(l->mode), l->is_granted);
+        waits_for_table |= !l->is_granted;
+    }
+    if (s->n_table_locks == 0) {
+        put_locks_without_modes(m, s);
+    }
     if (s->txn != 0) {
         put_lock(m, s, 0, doings_xid(s->incarnation, s->txn), "ExclusiveLock", true);
     }
     const struct wait *w = wait_of(d->waits, s);
-    if (w != NULL && advisory_holder(w) == 0) {
+    if (w != NULL && advisory_holder(w) == 0 && !waits_for_table) {
         const Sherd__V1__TxnId *by = w->edge->holder;
         put_lock(m, s, 0, by != NULL ? doings_xid(by->incarnation, by->counter) : DATUM_NULL,
                  "ShareLock", false);

@@ -282,7 +282,7 @@ static bool gives_order(const struct access *ac, const struct scan *s, int n,
 
 static bool is_readable(const struct access *ac, const Sherd__V1__IndexDesc *ix)
 {
-    return ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->inverted &&
+    return plan_env_may_scan(ac->p->env, ix) && !ix->inverted &&
            index_has_rows(ac->p, ac->table, ix, ac->nconds, ac->conds);
 }
 

@@ -77,7 +77,7 @@ void query_depends_on_family(struct query *q, const struct catalog *c,
 {
     const struct family *f = family_of(t);
     if (f != NULL) {
-        q->shows_catalog = true; /* a member that is not read cannot tell of a new heir */
+        q->needs_lease = true; /* a member that is not read cannot tell of a new heir */
         for (int i = 0; i < f->nmembers; i++) {
             query_depends(q, f->members[i].table);
         }

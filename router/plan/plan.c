@@ -103,7 +103,8 @@ static void depend_on_child(struct plan *p, const Sherd__V1__TableDesc *child,
                             struct reached **all)
 {
     uint32_t action = is_delete ? c->on_delete : c->on_update;
-    query_depends_on_family(p->q, p->catalog, child);
+    plan_locks_family(p, child,
+                      action == 'a' || action == 'r' ? TABLE_ROW_SHARE : TABLE_ROW_EXCLUSIVE);
     if (action == 'c' && is_delete) {
         depend_on_actions(p, child, true, all);
         return;
@@ -118,7 +119,7 @@ static void depend_on_child(struct plan *p, const Sherd__V1__TableDesc *child,
                 ? catalog_table_by_id(p->catalog, k->ref_table_id)
                 : NULL;
         if (parent != NULL) {
-            query_depends_on_family(p->q, p->catalog, parent);
+            plan_locks_family(p, parent, TABLE_ROW_SHARE);
         }
     }
     depend_on_actions(p, child, false, all);
@@ -156,7 +157,7 @@ static void depend_on_keys(struct plan *p, const struct table_write *w, bool is_
         depend_on_keys(p, &w->leaves[i], is_delete);
     }
     for (int i = 0; i < w->nparents; i++) {
-        query_depends_on_family(p->q, p->catalog, w->parents[i].parent);
+        plan_locks_family(p, w->parents[i].parent, TABLE_ROW_SHARE);
     }
     struct reached *all = NULL;
     for (int i = 0; i < w->nchildren; i++) {
@@ -168,17 +169,20 @@ void plan_dependencies(struct plan *p)
 {
     struct query *q = p->q;
     p->ndeps = q->ndeps;
-    p->reads_catalog = q->shows_catalog || (p->routines != NULL && p->routines->has_routines);
+    p->reads_catalog = q->shows_catalog;
+    p->needs_lease = q->needs_lease || (p->routines != NULL && p->routines->has_routines);
     p->deps = ARENA_ARRAY(p->arena, struct plan_dep, q->ndeps + 1);
     for (int i = 0; i < q->ndeps; i++) {
-        p->deps[i] = (struct plan_dep){q->deps[i]->id, q->deps[i]->version};
-        p->reads_catalog |= table_has_view(q->deps[i]) || table_is_partitioned(q->deps[i]);
+        p->deps[i] = (struct plan_dep){q->deps[i]->id, q->deps[i]->version,
+                                       q->has_locks ? TABLE_ROW_SHARE : TABLE_ACCESS_SHARE};
+        p->needs_lease |= table_has_view(q->deps[i]) || table_is_partitioned(q->deps[i]);
     }
+    plan_set_lock_modes(p);
 }
 
 void plan_depends_on_keys(struct plan *p, const struct table_write *w, enum plan_tag tag)
 {
-    query_depends_on_family(p->q, p->catalog, w->table);
+    plan_locks_family(p, w->table, TABLE_ROW_EXCLUSIVE);
     depend_on_keys(p, w, tag == PLAN_DELETE || tag == PLAN_MERGE);
     if (tag == PLAN_MERGE) {
         depend_on_keys(p, w, false);
@@ -348,6 +352,7 @@ static struct plan *plan_new(const struct plan_env *env)
     p->routines = routine_uses_create(env, a);
     p->avoids_inlining = env->avoids_inlining;
     p->avoids_scans = env->avoids_scans;
+    p->old_snapshot = env->old_snapshot;
     p->is_legacy_text = env->is_legacy_text;
     p->q->role = env->role;
     p->q->refuses_policies = env->refuses_policies;
@@ -599,6 +604,11 @@ const struct routine *plan_procedure(const struct plan *p)
     return p->q->procedure;
 }
 
+bool plan_needs_lease(const struct plan *p)
+{
+    return p->needs_lease || (p->inner != NULL && plan_needs_lease(p->inner));
+}
+
 bool plan_notifies(const struct plan *p)
 {
     return p->q->notifies || (p->inner != NULL && p->inner->q->notifies);
@@ -623,15 +633,18 @@ int plan_deps(const struct plan *p, const struct plan_dep **out)
     return p->ndeps;
 }
 
-const char *plan_changed_after(const struct plan *p, uint64_t timestamp)
+const char *plan_changed_after(const struct plan *p, uint64_t timestamp, bool allows_additions)
 {
     for (int i = 0; i < p->ndeps; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(p->catalog, p->deps[i].id);
-        if (t != NULL && t->changed_at > timestamp) {
+        bool is_readable =
+            t == NULL || t->changed_at <= timestamp ||
+            (allows_additions && t->readable_since != 0 && t->readable_since - 1 <= timestamp);
+        if (!is_readable) {
             return t->name;
         }
     }
-    return p->inner != NULL ? plan_changed_after(p->inner, timestamp) : NULL;
+    return p->inner != NULL ? plan_changed_after(p->inner, timestamp, allows_additions) : NULL;
 }
 
 enum plan_tag plan_tag(const struct plan *p)

@@ -204,7 +204,9 @@ struct plan {
     struct plan_write **parts;
     struct cursor_key *keys;
     bool is_single_scan; /* one scan, run once */
-    bool reads_catalog;
+    bool reads_catalog, needs_lease;
+    uint64_t old_snapshot;    /* as in the plan_env that it was made for */
+    struct stronger_lock *stronger; /* while it is made: tables that it does more with than read */
     bool reads_clock;              /* 'now' and the like are constants of it */
     bool wants_values;             /* see struct planner */
     bool is_replica, avoids_scans; /* of whom it was made for */
@@ -304,6 +306,11 @@ struct status *table_write_family(struct fiber *f, const struct plan_env *env, s
 /* On t and all of its partitions; on the members of a family. */
 void query_depends_on_family(struct query *q, const struct catalog *c,
                              const Sherd__V1__TableDesc *t);
+
+/* table_modes.c: the plan depends on the family, and locks it in this mode at least. */
+void plan_locks_family(struct plan *p, const Sherd__V1__TableDesc *t, enum table_mode mode);
+/* Raises the modes of p->deps accordingly. */
+void plan_set_lock_modes(struct plan *p);
 
 /* plan.c: a statement inside of another (COPY). */
 struct status *plan_subquery(struct fiber *f, const struct plan_env *env, const PgQuery__Node *n,

@@ -102,7 +102,7 @@ struct search *search_plan(struct planner *p, const struct rel *table, int ncond
                        ARENA_ARRAY(p->a, const Sherd__V1__IndexDesc *, t->n_indexes)};
     for (size_t i = 0; i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (ix->inverted && ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
+        if (ix->inverted && plan_env_may_scan(p->env, ix) &&
             index_has_rows(p, table, ix, nconds, conds)) {
             f.indexes[f.nindexes++] = ix;
         }

@@ -16,7 +16,7 @@ struct status *object_ids_take(struct fiber *f, struct router *r, uint32_t count
     }
     uint64_t first = r->object_ids;
     r->object_ids += count;
-    if (first + count > UINT32_MAX) {
+    if (first + count > INT32_MAX) { /* Shards use the highest bit for fences of writes. */
         return status_sql(LIMIT, "54000", "no more object ids");
     }
     *out_first = (uint32_t)first;

@@ -119,6 +119,7 @@ static struct status *call_fence(struct fiber *f, struct part_calls *c, const st
     q.table_id = c->table_id;
     q.version = c->version;
     q.txn = c->own;
+    q.only_writes = c->d->only_writes;
     q.range = &range;
     return shard_call(f, c->d->router, q.shard_id, RPC_SHARD_FENCE, &q, true, c->d->a, &reply,
                       NULL);

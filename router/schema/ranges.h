@@ -8,6 +8,7 @@ struct range_caller {
     struct fiber *f;
     struct router *router;
     struct arena *a;
+    bool only_writes; /* A fence lets reads and row locks pass. */
 };
 
 /* From now on the shards refuse requests that were planned with a version of the table below

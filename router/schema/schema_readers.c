@@ -72,7 +72,7 @@ struct status *schema_admit_readers(struct fiber *f, struct schema_txn *s)
     bool is_news = false;
     for (int i = 0; i < s->nlocks; i++) {
         struct schema_lock *l = &s->locks[i];
-        if (l->state == LOCK_HELD) {
+        if (l->state == LOCK_HELD && l->mode == TABLE_ACCESS_EXCLUSIVE) {
             is_news |= !l->had_readers || !s->has_readers;
             l->had_readers = true;
         }
@@ -102,7 +102,7 @@ struct status *schema_dismiss_readers(struct fiber *f, struct schema_txn *s)
 struct status *schema_fence_readers(struct fiber *f, struct schema_txn *s)
 {
     TRY(schema_dismiss_readers(f, s)); /* of a statement that failed */
-    struct range_caller by = {f, s->router, s->arena};
+    struct range_caller by = {f, s->router, s->arena, false};
     Sherd__V1__TxnId own = SHERD__V1__TXN_ID__INIT;
     own.incarnation = s->router->incarnation;
     own.counter = s->txn_counter;

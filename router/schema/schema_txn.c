@@ -3,12 +3,13 @@
 
 #include "api/pb.h"
 #include "catalog/table.h"
+#include "catalog_lease.h"
 #include "hooks.h"
-#include "object_ids.h"
-#include "ranges.h"
 #include "router_internal.h"
+#include "schema_job.h"
 #include "schema_waits.h"
 #include "sequence_locks.h"
+#include "table_changes.h"
 #include "table_users.h"
 #include "truncations.h"
 
@@ -22,13 +23,19 @@
 
 #include <uthash.h>
 
-#define FENCES_AT_ONCE 32
-#define POLL_MS 5
+#define POLL_MS 100 /* A change of a job ends the pause earlier. */
 #define DECIDE_PATIENCE_MS 20000
 
 #define STATE(x) SHERD__V1__SCHEMA_STATE__SCHEMA_##x
 
-enum schema_op_kind { SCHEMA_COMPARE, SCHEMA_PUT, SCHEMA_DELETE, SCHEMA_WIPE, SCHEMA_SEQUENCE };
+enum schema_op_kind {
+    SCHEMA_COMPARE,
+    SCHEMA_PUT,
+    SCHEMA_DELETE,
+    SCHEMA_WIPE,
+    SCHEMA_SEQUENCE,
+    SCHEMA_LOCK,
+};
 
 struct logged_key {
     UT_hash_handle hh;
@@ -46,41 +53,6 @@ struct schema_op {
     Sherd__V1__SequenceState *state;
 };
 
-static struct slice bytes_of(ProtobufCBinaryData b)
-{
-    return slice_make(b.data, b.len);
-}
-
-static ProtobufCBinaryData binary(struct slice s)
-{
-    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
-static struct slice key4(struct schema_txn *s, const char *prefix, uint32_t id)
-{
-    struct buf b = {0};
-    meta_key(&b, prefix, id, 4);
-    struct slice key = arena_copy(s->arena, buf_slice(&b));
-    buf_deinit(&b);
-    return key;
-}
-
-static struct slice key8(struct schema_txn *s, const char *prefix, uint64_t id)
-{
-    struct buf b = {0};
-    meta_key(&b, prefix, id, 8);
-    struct slice key = arena_copy(s->arena, buf_slice(&b));
-    buf_deinit(&b);
-    return key;
-}
-
-/* The id in a key of this prefix; 0: another key. */
-static uint32_t id_in(struct slice key, const char *prefix)
-{
-    size_t n = strlen(prefix);
-    return key.len == n + 4 && memcmp(key.data, prefix, n) == 0 ? get_u32(key.data + n) : 0;
-}
-
 /* ---- life ---- */
 
 struct schema_txn *schema_begin(struct router *r, struct txn *t, uint64_t lock_timeout_ms)
@@ -92,6 +64,7 @@ struct schema_txn *schema_begin(struct router *r, struct txn *t, uint64_t lock_t
     s->arena = arena_create(0);
     s->lock_timeout_ms = lock_timeout_ms;
     s->what = "";
+    s->has_modes = version_has(meta_version(r->meta), FEATURE_LOCK_MODES);
     list_push_back(&r->held_jobs, &s->held.link);
     return s;
 }
@@ -101,7 +74,7 @@ static void schema_free(struct schema_txn *s)
     list_unlink(&s->held.link);
     catalog_unref(s->overlay);
     catalog_unref(s->base);
-    mem_free(s->locks);
+    schema_locks_deinit(s);
     mem_free(s->schemas);
     mem_free(s->schema_revisions);
     mem_free(s->sequences);
@@ -117,11 +90,14 @@ struct txn *schema_of_txn(const struct schema_txn *s)
     return s->txn;
 }
 
-uint64_t schema_set_patience(struct schema_txn *s, uint64_t lock_timeout_ms)
+uint64_t schema_patience(const struct schema_txn *s)
 {
-    uint64_t was = s->lock_timeout_ms;
+    return s->lock_timeout_ms;
+}
+
+void schema_set_patience(struct schema_txn *s, uint64_t lock_timeout_ms)
+{
     s->lock_timeout_ms = lock_timeout_ms;
-    return was;
 }
 
 uint64_t schema_job(const struct schema_txn *s)
@@ -165,7 +141,7 @@ static void overlay_built(struct schema_txn *s, int from)
         if (t != NULL && t->next_index_id < s->built[i].index_to) {
             Sherd__V1__TableDesc next = *t;
             next.next_index_id = next_index_id(s, t);
-            catalog_overlay_put(s->overlay, key4(s, "table/", t->id), pb_pack_in(&next, s->arena));
+            catalog_overlay_put(s->overlay, schema_key4(s, "table/", t->id), pb_pack_in(&next, s->arena));
         }
     }
 }
@@ -180,7 +156,7 @@ static void overlay_locks(struct schema_txn *s, const struct catalog *base)
             Sherd__V1__TableDesc next = *t;
             next.version = s->locks[i].state == LOCK_WAITS ? t->version : s->locks[i].version;
             next.changing_job = 0;
-            catalog_overlay_put(s->overlay, key4(s, "table/", t->id), pb_pack_in(&next, s->arena));
+            catalog_overlay_put(s->overlay, schema_key4(s, "table/", t->id), pb_pack_in(&next, s->arena));
         }
     }
 }
@@ -236,6 +212,9 @@ static bool log_has(const struct schema_txn *s, struct slice key)
 /* A PUT or DELETE. */
 static struct schema_op *log_key(struct schema_txn *s, enum schema_op_kind kind, struct slice key)
 {
+    if (slice_has_prefix(key, slice_str("routine/"))) {
+        schema_announce(s);
+    }
     struct schema_op *op = log_add(s, kind);
     op->key = arena_copy(s->arena, key);
     op->logged = log_find(s, key);
@@ -264,29 +243,45 @@ void schema_rollback_to(struct schema_txn *s, int mark)
         }
         s->overlay_ops = -1; /* from the base again */
     }
+    bool keeps_locks = false;
+    for (int i = s->nrequests - 1; i >= 0 && s->requests[i].mark >= mark; i--) {
+        s->requests[i].mark = mark;
+        keeps_locks = true;
+    }
+    if (keeps_locks) {
+        schema_log_lock(s);
+    }
 }
 
-static struct schema_lock *lock_of(const struct schema_txn *s, uint32_t table_id)
+void schema_return_to(struct fiber *f, struct schema_txn *s, int mark)
 {
-    for (int i = 0; i < s->nlocks; i++) {
-        if (s->locks[i].table_id == table_id) {
-            return &s->locks[i];
-        }
-    }
-    return NULL;
+    schema_unlock_from(f, s, mark);
+    schema_rollback_to(s, mark);
+}
+
+void schema_log_lock(struct schema_txn *s)
+{
+    log_add(s, SCHEMA_LOCK);
 }
 
 bool schema_is_new(const struct schema_txn *s, uint32_t table_id)
 {
     uint8_t key[10] = "table/";
     set_u32(key + 6, table_id);
-    return log_has(s, slice_make(key, sizeof(key))) && lock_of(s, table_id) == NULL;
+    return log_has(s, slice_make(key, sizeof(key))) && schema_lock_of(s, table_id) == NULL;
+}
+
+bool schema_has_changed(const struct schema_txn *s, uint32_t table_id)
+{
+    const struct schema_lock *l = schema_lock_of(s, table_id);
+    return l != NULL ? l->state != LOCK_WAITS : schema_is_new(s, table_id);
 }
 
 bool schema_owns(const struct schema_txn *s, uint32_t table_id)
 {
-    const struct schema_lock *l = lock_of(s, table_id);
-    return l != NULL ? l->state != LOCK_WAITS : schema_is_new(s, table_id);
+    const struct schema_lock *l = schema_lock_of(s, table_id);
+    return l != NULL ? l->state != LOCK_WAITS && l->mode == TABLE_ACCESS_EXCLUSIVE
+                     : schema_is_new(s, table_id);
 }
 
 static void wipe_init(Sherd__V1__SchemaWipe *w, uint32_t table_id, uint32_t from, uint32_t to)
@@ -355,136 +350,12 @@ void schema_restart_sequence(struct schema_txn *s, uint64_t id, int64_t value)
     op->state->last = value;
 }
 
-/* ---- the job ---- */
-
-struct change {
-    Sherd__V1__MetaTxnRequest txn;
-    struct arena *a;
-    size_t cap_compares, cap_puts, cap_deletes;
-};
-
-static void change_init(struct change *c, struct arena *a)
-{
-    *c = (struct change){.a = a};
-    sherd__v1__meta_txn_request__init(&c->txn);
-}
-
-static void *grown(struct arena *a, void *items, size_t n, size_t *cap, size_t size)
-{
-    if (n < *cap) {
-        return items;
-    }
-    size_t wider = *cap == 0 ? 16 : *cap * 2;
-    void *out = arena_grow(a, items, *cap * size, wider * size);
-    *cap = wider;
-    return out;
-}
-
-static void change_compare(struct change *c, struct slice key, uint64_t revision)
-{
-    Sherd__V1__MetaTxnRequest *t = &c->txn;
-    t->compares = grown(c->a, t->compares, t->n_compares, &c->cap_compares, sizeof(*t->compares));
-    Sherd__V1__MetaCompare *x = t->compares[t->n_compares++] =
-        ARENA_NEW(c->a, Sherd__V1__MetaCompare);
-    sherd__v1__meta_compare__init(x);
-    x->key = binary(key);
-    x->mod_revision = revision;
-}
-
-static void change_put(struct change *c, struct slice key, struct slice value)
-{
-    Sherd__V1__MetaTxnRequest *t = &c->txn;
-    t->puts = grown(c->a, t->puts, t->n_puts, &c->cap_puts, sizeof(*t->puts));
-    Sherd__V1__MetaPut *x = t->puts[t->n_puts++] = ARENA_NEW(c->a, Sherd__V1__MetaPut);
-    sherd__v1__meta_put__init(x);
-    x->key = binary(key);
-    x->value = binary(value);
-}
-
-static void change_delete(struct change *c, struct slice key)
-{
-    Sherd__V1__MetaTxnRequest *t = &c->txn;
-    t->deletes = grown(c->a, t->deletes, t->n_deletes, &c->cap_deletes, sizeof(*t->deletes));
-    t->deletes[t->n_deletes++] = binary(key);
-}
-
-/* The job's bytes as things stand now. */
-static struct slice job_bytes(struct schema_txn *s, struct arena *a, Sherd__V1__SchemaChange *x)
-{
-    Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
-    job.id = s->held.job_id;
-    job.kind = SHERD__V1__JOB_KIND__JOB_SCHEMA;
-    job.schema = x;
-    x->node_id = s->router->node_id;
-    x->incarnation = x->txn_incarnation = s->router->incarnation;
-    x->txn_counter = s->txn_counter;
-    x->what = (char *)(uintptr_t)s->what;
-    x->is_lenient = s->is_lenient;
-    x->n_locks = (size_t)s->nlocks;
-    x->locks = ARENA_ARRAY(a, Sherd__V1__SchemaLock *, s->nlocks + 1);
-    for (int i = 0; i < s->nlocks; i++) {
-        Sherd__V1__SchemaLock *l = x->locks[i] = ARENA_NEW(a, Sherd__V1__SchemaLock);
-        sherd__v1__schema_lock__init(l);
-        l->table_id = s->locks[i].table_id;
-        l->version = s->locks[i].version;
-        l->waits = s->locks[i].state == LOCK_WAITS;
-    }
-    x->n_schemas = (size_t)s->nschemas;
-    x->schemas = s->schemas;
-    x->n_sequences = (size_t)s->nsequences;
-    x->sequences = s->sequences;
-    x->n_wipe_aborted = (size_t)s->nbuilt;
-    x->wipe_aborted = ARENA_ARRAY(a, Sherd__V1__SchemaWipe *, s->nbuilt + s->nlocks + 1);
-    for (int i = 0; i < s->nbuilt; i++) {
-        x->wipe_aborted[i] = &s->built[i];
-    }
-    for (int i = 0; i < s->nlocks; i++) {
-        if (s->locks[i].ahead.index_to != 0) {
-            x->wipe_aborted[x->n_wipe_aborted++] = &s->locks[i].ahead;
-        }
-    }
-    return pb_pack_in(&job, a);
-}
-
-static struct status *job_make_id(struct fiber *f, struct schema_txn *s)
-{
-    if (s->held.job_id == 0) {
-        uint32_t id;
-        TRY(object_ids_take(f, s->router, 1, &id));
-        s->held.job_id = id;
-    }
-    return NULL;
-}
-
-/* Sends a change that puts the job too. CONFLICT: it was not done. Masked: once sent we must know
- * what has become of it. */
-static struct status *job_put(struct fiber *f, struct schema_txn *s, struct change *c)
-{
-    Sherd__V1__SchemaChange x = SHERD__V1__SCHEMA_CHANGE__INIT;
-    struct slice key = key8(s, "job/", s->held.job_id);
-    x.state = STATE(PENDING);
-    change_compare(c, key, s->job_revision);
-    change_put(c, key, job_bytes(s, c->a, &x));
-    bool is_done = false;
-    uint64_t revision = 0;
-    fiber_mask(f);
-    struct status *st = meta_txn(f, s->router->meta, &c->txn, &is_done, &revision);
-    if (st == NULL && is_done) {
-        s->job_revision = revision;
-        st = meta_wait_revision(f, s->router->meta, revision);
-    }
-    fiber_unmask(f);
-    TRY(st);
-    TRY(fiber_check(f));
-    return is_done ? NULL : status_new(CONFLICT, "the schema was changed by another session");
-}
-
 /* ---- locks ---- */
 
 struct status *schema_wait_for_job(struct fiber *f, struct schema_txn *s, uint64_t job_id)
 {
     struct schema_wait w;
-    struct slice key = key8(s, "job/", job_id), value;
+    struct slice key = schema_key8(s, "job/", job_id), value;
     uint64_t revision;
     struct status *st = NULL;
     schema_wait_begin(&w, s->router, s->txn, s->lock_timeout_ms);
@@ -514,188 +385,25 @@ struct status *schema_settle(struct fiber *f, struct schema_txn *s)
     return NULL;
 }
 
-struct status *schema_check_rows(const struct schema_txn *s)
+bool schema_has_old_snapshot(const struct schema_txn *s)
 {
-    return s->has_old_snapshot
-               ? status_hint(
-                     status_new(UNSUPPORTED, "this schema change must look at rows that are newer "
-                                             "than the transaction's snapshot"),
-                     "Make it the first statement of the transaction, or use SERIALIZABLE or READ "
-                     "COMMITTED.")
-               : NULL;
+    return s->has_old_snapshot;
 }
 
-static bool is_view(const Sherd__V1__TableDesc *t)
+void schema_hide_indexes(struct schema_txn *s)
 {
-    return table_has_view(t);
+    s->hides_indexes = true;
 }
 
-/* Tells it to the job. Where that is not certain the lock counts as one that waits: it is fenced
- * only when the job is known to say that it may be. */
-static struct status *set_state(struct fiber *f, struct schema_txn *s, enum lock_state from,
-                                enum lock_state to)
+bool schema_hides_indexes(const struct schema_txn *s)
 {
-    bool is_any = false;
-    for (int i = 0; i < s->nlocks; i++) {
-        if (s->locks[i].state == from) {
-            s->locks[i].state = to;
-            is_any = true;
-        }
-    }
-    if (!is_any) {
-        return NULL;
-    }
-    struct change c;
-    change_init(&c, s->arena);
-    s->overlay_ops = -1; /* with its version */
-    struct status *st = job_put(f, s, &c);
-    for (int i = 0; i < s->nlocks && st != NULL; i++) {
-        if (s->locks[i].state == to) {
-            s->locks[i].state = LOCK_WAITS;
-        }
-    }
-    return st;
+    return s->hides_indexes;
 }
 
-/* Those who have used them go first. While they are waited for the job says so: given up then, the
- * change leaves the tables, and their users, as they were. */
-static struct status *wait_for_users(struct fiber *f, struct schema_txn *s)
+bool schema_announce(struct schema_txn *s)
 {
-    uint32_t *tables = ARENA_ARRAY(s->arena, uint32_t, s->nlocks + 1);
-    int n = 0;
-    for (int i = 0; i < s->nlocks; i++) {
-        if (s->locks[i].state != LOCK_HELD) {
-            tables[n++] = s->locks[i].table_id;
-        }
-    }
-    if (n == 0) {
-        return NULL;
-    }
-    struct table_users users = {.but = s->txn,
-                                .tables = tables,
-                                .ntables = n,
-                                .revision = s->job_revision,
-                                .timeout_ms = s->lock_timeout_ms};
-    bool is_done;
-    TRY(table_users_wait(f, s->router, &users, &is_done));
-    if (!is_done) {
-        TRY(set_state(f, s, LOCK_MARKED, LOCK_WAITS));
-        TRY(table_users_wait(f, s->router, &users, NULL));
-    }
-    return set_state(f, s, LOCK_WAITS, LOCK_MARKED);
-}
-
-struct fencing {
-    struct schema_txn *s;
-    int next;          /* of its locks */
-    struct status *st; /* the first error: what has not begun does not begin */
-};
-
-static void fence_next(struct fiber *f, void *arg)
-{
-    struct fencing *x = arg;
-    struct schema_txn *s = x->s;
-    Sherd__V1__TxnId id = SHERD__V1__TXN_ID__INIT;
-    id.incarnation = s->router->incarnation;
-    id.counter = s->txn_counter;
-    while (x->st == NULL && x->next < s->nlocks) {
-        struct schema_lock *l = &s->locks[x->next++];
-        if (l->state == LOCK_HELD) {
-            continue;
-        }
-        struct catalog *now = catalog_current(router_catalog(s->router));
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(now, l->table_id);
-        struct range_caller by = {f, s->router, s->arena};
-        struct status *st =
-            t == NULL || is_view(t) ? NULL : ranges_fence_table(&by, t, l->version, &id);
-        catalog_unref(now);
-        if (st == NULL) {
-            l->state = LOCK_HELD;
-        } else if (x->st == NULL) {
-            x->st = st;
-        } else {
-            status_free(st);
-        }
-    }
-}
-
-/* Of the tables that are marked as locked by it: waits for those who have used them, and fences
- * them. What an error leaves undone is done when the transaction changes one of them again. */
-static struct status *hold_tables(struct fiber *f, struct schema_txn *s)
-{
-    int count = 0;
-    for (int i = 0; i < s->nlocks; i++) {
-        count += s->locks[i].state != LOCK_HELD;
-    }
-    if (count == 0) {
-        return NULL;
-    }
-    TRY(wait_for_users(f, s));
-    struct fencing x = {.s = s};
-    struct fan fan;
-    fan_init(&fan);
-    for (int i = 1; i < count && i < FENCES_AT_ONCE; i++) { /* they share the logs' syncs */
-        fan_spawn(f, &fan, FIBER_STACK_SMALL, fence_next, &x);
-    }
-    fence_next(f, &x);
-    fan_wait(f, &fan);
-    TRY(x.st);
-    crash_at(CRASH_SCHEMA_FENCED);
-    return schema_settle(f, s);
-}
-
-/* Takes the tables that the change compares and that are not ours yet. The compared revisions are
- * those that the statement has seen. */
-static struct status *lock_tables(struct fiber *f, struct schema_txn *s,
-                                  const Sherd__V1__MetaTxnRequest *x)
-{
-    int first = s->nlocks;
-    struct change c;
-    change_init(&c, s->arena);
-    struct catalog *now = catalog_current(router_catalog(s->router));
-    struct status *st = NULL;
-    uint64_t busy = 0;
-    for (size_t i = 0; i < x->n_compares; i++) {
-        struct slice key = bytes_of(x->compares[i]->key);
-        uint32_t id = id_in(key, "table/");
-        if (id == 0 || x->compares[i]->mod_revision == 0 || schema_is_new(s, id) ||
-            lock_of(s, id) != NULL) {
-            continue;
-        }
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(now, id);
-        if (t == NULL || catalog_mod_revision(now, key) != x->compares[i]->mod_revision) {
-            st = status_new(CONFLICT, "the schema was changed by another session");
-            break;
-        }
-        if (t->changing_job != 0) {
-            busy = t->changing_job;
-            break;
-        }
-        TRY_GOTO(job_make_id(f, s), out);
-        Sherd__V1__TableDesc next = *t;
-        next.changing_job = s->held.job_id;
-        change_compare(&c, key, x->compares[i]->mod_revision);
-        change_put(&c, key, pb_pack_in(&next, s->arena));
-        s->locks = mem_realloc(s->locks, sizeof(*s->locks) * (size_t)(s->nlocks + 1));
-        s->locks[s->nlocks++] = (struct schema_lock){.table_id = id, .version = t->version + 1};
-    }
-    if (st == NULL && busy == 0 && s->nlocks > first) {
-        st = job_put(f, s, &c);
-    }
-out:
-    catalog_unref(now);
-    if (st != NULL || busy != 0) {
-        s->nlocks = first;
-        return st != NULL ? st : schema_wait_for_job(f, s, busy);
-    }
-    if (s->nlocks > first) {
-        crash_at(CRASH_SCHEMA_LOCKED);
-        for (int i = first; i < s->nlocks; i++) {
-            s->locks[i].revision = s->job_revision;
-        }
-        s->overlay_ops = -1; /* with their versions */
-    }
-    return hold_tables(f, s);
+    s->wants_announcement = catalog_lease_is_possible(s->router);
+    return s->wants_announcement;
 }
 
 struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_t schema_id,
@@ -706,7 +414,7 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
             return NULL;
         }
     }
-    struct slice key = key4(s, "schema/", schema_id);
+    struct slice key = schema_key4(s, "schema/", schema_id);
     if (log_has(s, key)) {
         return NULL; /* made here */
     }
@@ -716,21 +424,21 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
     uint64_t busy = was != NULL ? was->changing_job : 0;
     struct status *st =
         was == NULL ? status_new(CONFLICT, "the schema was changed by another session") : NULL;
-    struct change c;
-    change_init(&c, s->arena);
+    struct job_change c;
+    job_change_init(&c, s->arena);
     if (st == NULL && busy == 0) {
-        st = job_make_id(f, s);
+        st = schema_job_make_id(f, s);
     }
     if (st == NULL && busy == 0) {
         Sherd__V1__SchemaDesc next = *was;
         next.changing_job = s->held.job_id;
-        change_compare(&c, key, catalog_mod_revision(now, key));
-        change_put(&c, key, pb_pack_in(&next, s->arena));
+        job_change_compare(&c, key, catalog_mod_revision(now, key));
+        job_change_put(&c, key, pb_pack_in(&next, s->arena));
         s->schemas = mem_realloc(s->schemas, sizeof(*s->schemas) * (size_t)(s->nschemas + 1));
         s->schema_revisions = mem_realloc(s->schema_revisions,
                                           sizeof(*s->schema_revisions) * (size_t)(s->nschemas + 1));
         s->schemas[s->nschemas++] = schema_id;
-        st = job_put(f, s, &c);
+        st = schema_job_put(f, s, &c);
         if (st != NULL) {
             s->nschemas--;
         } else {
@@ -764,13 +472,13 @@ static struct status *lock_sequence(struct fiber *f, struct schema_txn *s, struc
     return NULL;
 }
 
-/* Puts the sequence locks into the job, and waits until every router has seen them. */
-static struct status *tell_sequence_locks(struct fiber *f, struct schema_txn *s)
+/* Puts the job as it stands, and waits until every router has seen it. */
+static struct status *tell_routers(struct fiber *f, struct schema_txn *s)
 {
-    struct change c;
-    change_init(&c, s->arena);
-    TRY(job_make_id(f, s));
-    TRY(job_put(f, s, &c));
+    struct job_change c;
+    job_change_init(&c, s->arena);
+    TRY(schema_job_make_id(f, s));
+    TRY(schema_job_put(f, s, &c));
     struct table_users nobody = {
         .but = s->txn, .revision = s->job_revision, .timeout_ms = s->lock_timeout_ms};
     return table_users_wait(f, s->router, &nobody, NULL);
@@ -793,7 +501,7 @@ static void name_ahead(struct schema_txn *s, uint32_t first, uint32_t count)
 struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t table_id,
                                  uint32_t from, uint32_t to)
 {
-    struct schema_lock *l = lock_of(s, table_id);
+    struct schema_lock *l = schema_lock_of(s, table_id);
     ASSERT(l != NULL);
     bool is_named = l->ahead.index_from <= from && to <= l->ahead.index_to;
     l->ahead.index_to = 0;
@@ -802,9 +510,9 @@ struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t
         return NULL;
     }
     name_ahead(s, table_id, to - from);
-    struct change c;
-    change_init(&c, arena_create(0));
-    struct status *st = job_put(f, s, &c);
+    struct job_change c;
+    job_change_init(&c, arena_create(0));
+    struct status *st = schema_job_put(f, s, &c);
     for (int i = 0; i < s->nlocks && st != NULL; i++) {
         s->locks[i].ahead.index_to = 0;
     }
@@ -813,28 +521,28 @@ struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t
 }
 
 struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1__MetaTxnRequest *x,
-                          const char *what)
+                          const enum table_mode *modes, const char *what)
 {
     s->what = what;
     catalog_unref(schema_catalog(s));
     for (size_t i = 0; i < x->n_compares; i++) {
-        uint32_t id = id_in(bytes_of(x->compares[i]->key), "schema/");
+        uint32_t id = schema_id_in(bytes_of(x->compares[i]->key), "schema/");
         const Sherd__V1__SchemaDesc *d = id != 0 ? catalog_schema_by_id(s->base, id) : NULL;
         if (d != NULL && d->changing_job != 0 && d->changing_job != s->held.job_id) {
             return schema_wait_for_job(f, s, d->changing_job);
         }
     }
-    TRY(lock_tables(f, s, x));
+    TRY(schema_lock_compared(f, s, x, modes));
     int had_sequences = s->nsequences;
     for (size_t i = 0; i < x->n_puts; i++) {
         bool is_sequence = slice_has_prefix(bytes_of(x->puts[i]->key), slice_str("seq/"));
         TRY(is_sequence ? lock_sequence(f, s, bytes_of(x->puts[i]->value)) : NULL);
     }
-    TRY(s->nsequences > had_sequences ? tell_sequence_locks(f, s) : NULL);
+    TRY(s->nsequences > had_sequences ? tell_routers(f, s) : NULL);
     for (size_t i = 0; i < x->n_compares; i++) {
         struct slice key = bytes_of(x->compares[i]->key);
-        uint32_t table = id_in(key, "table/");
-        if ((table != 0 && schema_owns(s, table)) || log_has(s, key)) {
+        uint32_t table = schema_id_in(key, "table/");
+        if ((table != 0 && schema_has_changed(s, table)) || log_has(s, key)) {
             continue; /* nobody else can change it */
         }
         struct schema_op *op = log_add(s, SCHEMA_COMPARE);
@@ -886,9 +594,9 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
     TRY(pb_unpack(&sherd__v1__table_desc__descriptor, s->arena, value, &message));
     Sherd__V1__TableDesc *t = message;
     t->changing_job = 0;
-    t->changed_at = commit;
+    const struct schema_lock *l = schema_lock_of(s, t->id);
+    table_stamp_change(s, t, commit);
     t->readable_job = 0;
-    const struct schema_lock *l = lock_of(s, t->id);
     t->version += l != NULL && l->had_readers;
     t->next_index_id = next_index_id(s, t);
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -902,13 +610,13 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
 }
 
 /* The last thing the log does to each key. */
-static struct status *add_log(struct schema_txn *s, struct change *c, uint64_t commit)
+static struct status *add_log(struct schema_txn *s, struct job_change *c, uint64_t commit)
 {
     for (int i = s->nops - 1; i >= 0; i--) {
         const struct schema_op *op = &s->ops[i];
         switch (op->kind) {
         case SCHEMA_COMPARE:
-            change_compare(c, op->key, op->revision);
+            job_change_compare(c, op->key, op->revision);
             break;
         case SCHEMA_PUT:
         case SCHEMA_DELETE:
@@ -916,13 +624,13 @@ static struct status *add_log(struct schema_txn *s, struct change *c, uint64_t c
                 break;
             }
             if (op->kind == SCHEMA_DELETE) {
-                change_delete(c, op->key);
-            } else if (id_in(op->key, "table/") != 0) {
+                job_change_delete(c, op->key);
+            } else if (schema_id_in(op->key, "table/") != 0) {
                 struct slice value;
                 TRY(finish_table(s, op->value, commit, &value));
-                change_put(c, op->key, value);
+                job_change_put(c, op->key, value);
             } else {
-                change_put(c, op->key, op->value);
+                job_change_put(c, op->key, op->value);
             }
             break;
         case SCHEMA_SEQUENCE:
@@ -930,13 +638,14 @@ static struct status *add_log(struct schema_txn *s, struct change *c, uint64_t c
                 struct catalog *now = schema_catalog(s);
                 if (catalog_sequence_by_id(now, op->sequence) != NULL) {
                     s->restarts |= catalog_sequence_by_id(s->base, op->sequence) != NULL;
-                    change_put(c, key8(s, "seqstate/", op->sequence),
+                    job_change_put(c, schema_key8(s, "seqstate/", op->sequence),
                                pb_pack_in(op->state, s->arena));
                 }
                 catalog_unref(now);
             }
             break;
         case SCHEMA_WIPE:
+        case SCHEMA_LOCK:
             break;
         }
     }
@@ -1015,19 +724,19 @@ static struct status *learn_outcome(struct fiber *f, struct schema_txn *s, struc
     }
 }
 
-/* The one change that commits (txn_decide_by). The job stays, COMMITTED, even when nothing is to be
- * cleaned up: a lost answer is told from it. */
+/* The one change that commits (txn_decide_by). The job stays, COMMITTED, if there are rows to
+ * finalize or keys to wipe. Otherwise it goes at once, which saves a write of the log. */
 static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint64_t commit)
 {
     struct schema_txn *s = ctx;
-    struct change c;
-    change_init(&c, s->arena);
+    struct job_change c;
+    job_change_init(&c, s->arena);
     crash_at(CRASH_SCHEMA_PREPARED);
     TRY(add_log(s, &c, commit));
     c.txn.commit = commit;
     for (int i = 0; i < s->nlocks; i++) {
-        struct slice key = key4(s, "table/", s->locks[i].table_id);
-        change_compare(&c, key, s->locks[i].revision);
+        struct slice key = schema_key4(s, "table/", s->locks[i].table_id);
+        job_change_compare(&c, key, s->locks[i].revision);
         if (log_has(s, key)) {
             continue;
         }
@@ -1042,28 +751,35 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
                            ? t->version
                            : s->locks[i].version + s->locks[i].had_readers;
         next.next_index_id = next_index_id(s, t);
-        change_put(&c, key, pb_pack_in(&next, s->arena));
+        job_change_put(&c, key, pb_pack_in(&next, s->arena));
     }
     for (int i = 0; i < s->nschemas; i++) {
-        struct slice key = key4(s, "schema/", s->schemas[i]);
-        change_compare(&c, key, s->schema_revisions[i]);
+        struct slice key = schema_key4(s, "schema/", s->schemas[i]);
+        job_change_compare(&c, key, s->schema_revisions[i]);
         const Sherd__V1__SchemaDesc *d = catalog_schema_by_id(s->base, s->schemas[i]);
         if (!log_has(s, key) && d != NULL) {
             Sherd__V1__SchemaDesc next = *d;
             next.changing_job = 0;
-            change_put(&c, key, pb_pack_in(&next, s->arena));
+            job_change_put(&c, key, pb_pack_in(&next, s->arena));
         }
     }
-    ASSERT(s->job_revision != 0);
     Sherd__V1__SchemaChange x = SHERD__V1__SCHEMA_CHANGE__INIT;
-    struct slice key = key8(s, "job/", s->held.job_id);
-    change_compare(&c, key, s->job_revision);
     fill_cleanup(s, &x, attempt, commit);
-    change_put(&c, key, job_bytes(s, c.a, &x));
+    s->has_cleanup = x.n_shards > 0 || x.n_wipe_committed > 0;
+    ASSERT(s->job_revision != 0 || !s->has_cleanup);
+    if (s->job_revision != 0) {
+        struct slice key = schema_key8(s, "job/", s->held.job_id);
+        job_change_compare(&c, key, s->job_revision);
+        if (s->has_cleanup) {
+            job_change_put(&c, key, schema_job_bytes(s, c.a, &x));
+        } else {
+            job_change_delete(&c, key);
+        }
+    }
     bool is_done = false;
     struct status *st = meta_txn(f, s->router->meta, &c.txn, &is_done, &s->decided_revision);
     if (st != NULL) {
-        return learn_outcome(f, s, st);
+        return s->has_cleanup ? learn_outcome(f, s, st) : st;
     }
     if (!is_done) {
         return status_hint(status_new(CONFLICT, "could not serialize access: the schema was "
@@ -1075,16 +791,20 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
     return NULL;
 }
 
-/* Rows that are to be prepared or wiped hang on the job; and a lost answer is learned from it. */
+/* Rows that are to be prepared or wiped hang on the job. */
 static struct status *need_job(struct fiber *f, struct schema_txn *s)
 {
-    if (s->job_revision != 0) {
+    bool is_needed = txn_write_shards(s->txn, NULL, 0) > 0;
+    for (int i = 0; i < s->nops; i++) {
+        is_needed |= s->ops[i].kind == SCHEMA_WIPE;
+    }
+    if (s->job_revision != 0 || !is_needed) {
         return NULL;
     }
-    TRY(job_make_id(f, s));
-    struct change c;
-    change_init(&c, s->arena);
-    return job_put(f, s, &c);
+    TRY(schema_job_make_id(f, s));
+    struct job_change c;
+    job_change_init(&c, s->arena);
+    return schema_job_put(f, s, &c);
 }
 
 /* Whether all rows that it has written are in tables that it has made, which nobody else can see.
@@ -1114,11 +834,11 @@ static struct status *commit_rows_first(struct fiber *f, struct schema_txn *s)
             wipe_init_table(s, built_add(s), t);
         }
     }
-    struct change c;
-    change_init(&c, s->arena);
-    struct status *st = job_make_id(f, s);
+    struct job_change c;
+    job_change_init(&c, s->arena);
+    struct status *st = schema_job_make_id(f, s);
     if (st == NULL) {
-        st = job_put(f, s, &c);
+        st = schema_job_put(f, s, &c);
     }
     struct txn *t = s->txn;
     s->txn = NULL;
@@ -1164,6 +884,10 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
     catalog_unref(schema_catalog(s));
     st = txn_statement_begin(f, s->txn); /* a held write must not come behind the fence (W8) */
     st = st != NULL ? st : schema_fence_readers(f, s);
+    if (st == NULL && s->wants_announcement) {
+        s->is_announced = true;
+        st = tell_routers(f, s);
+    }
     if (st != NULL) {
         txn_rollback(f, s->txn);
     } else {
@@ -1178,7 +902,12 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
         }
         fiber_unmask(f);
     }
-    uint64_t job = s->job_revision != 0 ? s->held.job_id : 0;
+    if (s->has_decided && s->detached_table != 0) { /* A timeout cannot undo the commit. */
+        s->txn = NULL;
+        status_consume(schema_await_users(f, s, s->detached_table));
+    }
+    bool is_gone = s->job_revision == 0 || (s->has_decided && !s->has_cleanup);
+    uint64_t job = is_gone ? 0 : s->held.job_id;
     struct router *r = s->router;
     schema_free(s);
     if (job != 0) { /* committed: to be cleaned up; else: to be undone */

@@ -7,11 +7,11 @@
  * descriptors become visible together or not at all.
  *
  * Tables that were there before are locked when they are first changed, until the end of the
- * transaction, as by PostgreSQL's ACCESS EXCLUSIVE: the table's descriptor names the SCHEMA job
- * (metadata/jobs.h) that has it, so that statements of others wait; transactions that have used the
- * table are waited for (table_users.h); then its shards are fenced at the version it will have,
- * which keeps out what is late. Whatever happens to this router, the job is found by the others,
- * who commit or undo it (jobs.c).
+ * transaction (table_locks.c). The lock is an entry of the transaction's SCHEMA job
+ * (metadata/jobs.h), and the table's descriptor names that job, so that nobody else changes it.
+ * Transactions whose use of the table conflicts with the lock are waited for (table_users.h); then
+ * its shards are fenced at the version it will have, which keeps out what is late. Whatever happens
+ * to this router, the job is found by the others, who commit or undo it (jobs.c).
  *
  * Invariants
  *  1 What is in the log rests on descriptors that this transaction has locked or made, or whose
@@ -40,9 +40,16 @@ struct catalog *schema_catalog(struct schema_txn *s);
 struct status *schema_commit(struct fiber *f, struct schema_txn *s) STATUS_MUST_CHECK;
 /* Gives everything back, in the background, and frees s. The caller rolls t back. */
 void schema_abort(struct schema_txn *s);
-/* Savepoints: how far the log goes, and back to there. Locks stay. */
+/* How far the log goes, and back to there. Locks stay. */
 int schema_mark(const struct schema_txn *s);
 void schema_rollback_to(struct schema_txn *s, int mark);
+/* The same for ROLLBACK TO, which also releases later locks of tables that were not changed. */
+void schema_return_to(struct fiber *f, struct schema_txn *s, int mark);
+/* The transaction changes something that is used under the catalog lease, and that no table lock
+ * protects (catalog_lease.h). False before cluster version 5, when there are no leases. */
+bool schema_announce(struct schema_txn *s);
+/* Whether its plans must avoid the indexes that it has filled: see schema_hide_indexes(). */
+bool schema_hides_indexes(const struct schema_txn *s);
 /* Where a sequence stands that this transaction has made or restarted; NULL: any other. */
 Sherd__V1__SequenceState *schema_sequence(struct schema_txn *s, uint64_t id);
 
@@ -51,16 +58,32 @@ Sherd__V1__SequenceState *schema_sequence(struct schema_txn *s, uint64_t id);
 /* The SCHEMA job of its locks; 0: none yet. */
 uint64_t schema_job(const struct schema_txn *s);
 struct txn *schema_of_txn(const struct schema_txn *s);
-/* Locked by this transaction or made in it: its version is not raised again. */
+/* Made by this transaction, or changed under ACCESS EXCLUSIVE: nobody else uses it. */
 bool schema_owns(const struct schema_txn *s, uint32_t table_id);
+/* Made by this transaction, or changed under any lock: its version is not raised again. */
+bool schema_has_changed(const struct schema_txn *s, uint32_t table_id);
 bool schema_is_new(const struct schema_txn *s, uint32_t table_id);
-/* How long it waits for a lock from here on; returns how long it did. */
-uint64_t schema_set_patience(struct schema_txn *s, uint64_t lock_timeout_ms);
-/* Adds a change (d->txn's form) to the log. Locks the tables that it compares. CONFLICT: a
- * descriptor it rests on has changed: run the statement again with a fresh catalog. */
+/* How long it waits for a lock. */
+uint64_t schema_patience(const struct schema_txn *s);
+void schema_set_patience(struct schema_txn *s, uint64_t lock_timeout_ms);
+/* While this is on, schema_add() fails with 55P03 instead of waiting for a table. */
+void schema_set_nowait(struct schema_txn *s, bool is_on);
+/* Adds a change (d->txn's form) to the log. Locks the tables that it compares, in the mode that
+ * `modes` has for each compare; NULL or 0 means ACCESS EXCLUSIVE. CONFLICT: a descriptor it rests
+ * on has changed: run the statement again with a fresh catalog. */
 struct status *schema_add(struct fiber *f, struct schema_txn *s,
-                          const Sherd__V1__MetaTxnRequest *change,
+                          const Sherd__V1__MetaTxnRequest *change, const enum table_mode *modes,
                           const char *what) STATUS_MUST_CHECK;
+/* Locks tables without changing them, in SHARE UPDATE EXCLUSIVE mode or a stronger one. 55P03 if
+ * that needs a wait and `nowait` is set. CONFLICT as for schema_add(). */
+struct status *schema_lock_tables(struct fiber *f, struct schema_txn *s,
+                                  const struct plan_dep *tables, int n, bool nowait,
+                                  const char *what) STATUS_MUST_CHECK;
+/* Waits for the transactions that have used the table so far. New ones are not held up. */
+struct status *schema_await_users(struct fiber *f, struct schema_txn *s,
+                                  uint32_t table_id) STATUS_MUST_CHECK;
+/* The same once more after the commit, before the client is answered. */
+void schema_await_users_later(struct schema_txn *s, uint32_t table_id);
 /* Nothing new may come into the schema from here on. */
 struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_t schema_id,
                                   const char *what) STATUS_MUST_CHECK;
@@ -84,8 +107,10 @@ struct status *schema_settle(struct fiber *f, struct schema_txn *s) STATUS_MUST_
  * as they are committed (schema_readers.c). */
 struct status *schema_admit_readers(struct fiber *f, struct schema_txn *s) STATUS_MUST_CHECK;
 struct status *schema_dismiss_readers(struct fiber *f, struct schema_txn *s) STATUS_MUST_CHECK;
-/* 0A000 at REPEATABLE READ with an older snapshot than the lock: rows cannot be looked at. */
-struct status *schema_check_rows(const struct schema_txn *s) STATUS_MUST_CHECK;
+/* At REPEATABLE READ: rows may have changed between the snapshot and one of the locks. */
+bool schema_has_old_snapshot(const struct schema_txn *s);
+/* It has filled an index from such rows, so the index does not fit what its snapshot sees. */
+void schema_hide_indexes(struct schema_txn *s);
 void schema_restart_sequence(struct schema_txn *s, uint64_t id, int64_t value);
 
 /* ---- databases.c ---- */

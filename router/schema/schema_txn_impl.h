@@ -1,4 +1,4 @@
-/* What schema_txn.c shares with schema_readers.c and with the switch of a move. */
+/* What the files of a schema transaction share with each other and with the switch of a move. */
 #ifndef ROUTER_DDL_SCHEMA_TXN_IMPL_H
 #define ROUTER_DDL_SCHEMA_TXN_IMPL_H
 
@@ -13,8 +13,17 @@ struct schema_lock {
         LOCK_WAITS,  /* for its users, nothing is fenced (SchemaLock.waits) */
         LOCK_HELD,
     } state;
+    enum table_mode mode;        /* the strongest under which the descriptor was changed */
     bool had_readers;            /* under version F: it commits as F + 1 */
     Sherd__V1__SchemaWipe ahead; /* indexes that the job names before they are filled; or zero */
+};
+
+/* A lock that the transaction has in the queue (lock_queue.h). */
+struct lock_request {
+    uint32_t table_id;
+    enum table_mode mode;
+    uint64_t since; /* TableLock.since */
+    int mark;       /* schema_mark() before it was requested */
 };
 
 struct schema_txn {
@@ -33,6 +42,14 @@ struct schema_txn {
     uint64_t job_revision; /* 0: there is no job yet */
     struct schema_lock *locks;
     int nlocks;
+    struct lock_request *requests; /* oldest first; the first ngranted are held */
+    int nrequests, ngranted;
+    struct locked_table *tables; /* table_locks.c: what it has of each table, by id */
+    bool has_modes;              /* FEATURE_LOCK_MODES was there when it began */
+    bool wants_announcement, is_announced;
+    uint32_t detached_table; /* schema_await_users_later(); or 0 */
+    bool never_waits;        /* schema_set_nowait() */
+    bool hides_indexes; /* schema_hide_indexes() was called */
     uint32_t *schemas;
     uint64_t *schema_revisions;
     int nschemas;
@@ -46,9 +63,27 @@ struct schema_txn {
     bool has_old_snapshot; /* REPEATABLE READ, older than a lock */
     bool restarts;         /* a sequence that others use */
     bool keeps_rows;       /* schema_keep_wiped() was called */
+    bool has_cleanup;      /* its job outlives the commit */
     bool has_decided;      /* committed: */
     uint64_t decided_revision;
 };
+
+/* Appends an entry without effect to the log, so that a later savepoint has a later mark. */
+void schema_log_lock(struct schema_txn *s);
+
+/* ---- table_locks.c ---- */
+
+/* NULL if the transaction has not marked the table's descriptor. */
+struct schema_lock *schema_lock_of(const struct schema_txn *s, uint32_t table_id);
+/* Locks, marks and fences the tables that the change compares. modes is as for schema_add(). */
+struct status *schema_lock_compared(struct fiber *f, struct schema_txn *s,
+                                    const Sherd__V1__MetaTxnRequest *change,
+                                    const enum table_mode *modes) STATUS_MUST_CHECK;
+/* Releases the locks that were requested from the mark on, except those of marked tables. */
+void schema_unlock_from(struct fiber *f, struct schema_txn *s, int mark);
+void schema_locks_deinit(struct schema_txn *s);
+
+/* ---- schema_readers.c ---- */
 
 /* Before the commit. */
 struct status *schema_fence_readers(struct fiber *f, struct schema_txn *s) STATUS_MUST_CHECK;

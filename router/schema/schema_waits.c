@@ -54,6 +54,7 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
         }
     }
     fiber_set_deadline(f, outer);
+    w->has_news &= w->njobs == 0; /* A job has changed, and the caller now looks at it. */
     TRY(fiber_check(f));
     if (w->is_victim) {
         return status_hint(
@@ -69,16 +70,6 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
                 : "A schema change has the table; see pg_catalog.sherd_jobs and sherd_lock_waits.");
     }
     return NULL;
-}
-
-bool schema_job_locks(struct router *r, uint64_t job_id)
-{
-    struct arena *a = arena_create(0);
-    uint64_t revision;
-    const Sherd__V1__JobDesc *job = meta_job_get(r->meta, job_id, a, &revision);
-    bool locks = job != NULL && job->schema->state != SHERD__V1__SCHEMA_STATE__SCHEMA_BUILDING;
-    arena_destroy(a);
-    return locks;
 }
 
 /* ---- told to others ---- */

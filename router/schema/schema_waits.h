@@ -15,9 +15,8 @@
 #ifndef ROUTER_DDL_SCHEMA_WAITS_H
 #define ROUTER_DDL_SCHEMA_WAITS_H
 
+#include "lock_queue.h"
 #include "router_internal.h"
-
-#define SCHEMA_WAIT_JOBS_MAX 16
 
 struct schema_holder {
     uint64_t incarnation, counter;
@@ -32,6 +31,8 @@ struct schema_wait {
     uint64_t
         jobs[SCHEMA_WAIT_JOBS_MAX]; /* set by the waiter; what is beyond comes when others end */
     int njobs;
+    uint32_t table_id; /* for pg_locks: the lock that a statement waits for; or 0 */
+    enum table_mode mode;
     struct schema_holder *holders; /* set by the waiter: transactions whose end is waited for */
     int nholders;
     struct cond woken;
@@ -48,8 +49,13 @@ void schema_wait_end(struct schema_wait *w);
 struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w,
                                  uint64_t ms) STATUS_MUST_CHECK;
 
-/* The job keeps readers and writers out of its tables; CREATE INDEX beside them does not. */
-bool schema_job_locks(struct router *r, uint64_t job_id);
+static inline void schema_wait_behind(struct schema_wait *w, const struct lock_blockers *b)
+{
+    memcpy(w->jobs, b->jobs, sizeof(b->jobs[0]) * (size_t)b->njobs);
+    w->njobs = b->njobs;
+    w->table_id = b->table_id;
+    w->mode = b->mode;
+}
 
 void schema_waits_register(struct router *r);
 void schema_waits_unregister(struct router *r);

@@ -2,80 +2,98 @@
 #include "table_users.h"
 
 #include "schema_waits.h"
+#include "table_changes.h"
 #include "txn/txn_uses.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "metadata/jobs.h"
 
 #define ASK_MS 500
 #define POLL_MAX_MS 20
-#define SILENCE_MS                                                                                 \
-    3000 /* a router that does not answer and has not been heard of for so long is dead */
 #define LOOK_MS 200
 
 /* ---- of one transaction ---- */
 
-bool table_users_has(const struct txn *t, uint32_t table_id)
+void table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
+                          const struct plan_dep *deps, int ndeps, struct lock_blockers *out)
 {
-    return txn_use_of(t, table_id) != NULL;
-}
-
-/* A lenient change takes all of its tables at once, and fences none while t is open. Else it would
- * meet a deadlock with each transaction that goes from one of them to the next. */
-static bool is_waited_for(struct router *r, const struct txn *t, uint64_t job_id)
-{
-    SCOPED_ARENA(a);
-    uint64_t revision;
-    const Sherd__V1__JobDesc *job = meta_job_get(r->meta, job_id, a, &revision);
-    for (size_t i = 0; job != NULL && job->schema->is_lenient && i < job->schema->n_locks; i++) {
-        if (txn_use_of(t, job->schema->locks[i]->table_id) != NULL) {
-            return true;
-        }
+    out->njobs = 0;
+    if (lock_queue_is_empty(r)) {
+        return;
     }
-    return false;
-}
-
-int table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
-                         const struct plan_dep *deps, int ndeps, bool only_reads, uint64_t *out,
-                         int cap)
-{
-    int n = 0;
-    bool cannot_write = only_reads && (t->options.implicit || t->options.read_only);
-    for (int i = 0; i < ndeps && n < cap; i++) {
+    bool cannot_write = t->options.implicit || t->options.read_only;
+    for (int i = 0; i < ndeps; i++) {
+        cannot_write &= deps[i].mode == TABLE_ACCESS_SHARE;
+    }
+    for (int i = 0; i < ndeps; i++) {
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
-        if (d != NULL && d->changing_job != 0 && txn_use_of(t, d->id) == NULL &&
-            !(cannot_write && d->readable_job == d->changing_job) &&
-            schema_job_locks(r, d->changing_job) && !is_waited_for(r, t, d->changing_job)) {
-            out[n++] = d->changing_job;
+        if (d != NULL) {
+            struct lock_asker asker = {t, UINT64_MAX, cannot_write ? d->readable_job : 0};
+            lock_queue_add_blockers(r, &asker, d->id, deps[i].mode, out);
         }
     }
-    return n;
+}
+
+static struct table_use *add_use(struct txn *t, int at, const Sherd__V1__TableDesc *d)
+{
+    if (t->use_count == t->use_cap) {
+        t->use_cap = t->use_cap == 0 ? 4 : t->use_cap * 2;
+        t->uses = mem_realloc(t->uses, sizeof(*t->uses) * (size_t)t->use_cap);
+    }
+    memmove(t->uses + at + 1, t->uses + at, sizeof(*t->uses) * (size_t)(t->use_count++ - at));
+    t->uses[at] = (struct table_use){.id = d->id,
+                                     .version = d->version,
+                                     .changed_at = d->changed_at,
+                                     .form_stamp = table_form_stamp(d)};
+    return &t->uses[at];
 }
 
 void table_users_note(struct txn *t, const struct schema_txn *own, const struct catalog *c,
                       const struct plan_dep *deps, int ndeps)
 {
     for (int i = 0; i < ndeps; i++) {
-        const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
-        if (d == NULL || txn_use_of(t, d->id) != NULL || (own != NULL && schema_owns(own, d->id))) {
-            continue;
+        int at = txn_use_place(t, deps[i].id);
+        struct table_use *u =
+            at < t->use_count && t->uses[at].id == deps[i].id ? &t->uses[at] : NULL;
+        if (u == NULL) {
+            const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
+            if (d == NULL || (own != NULL && schema_owns(own, d->id))) {
+                continue;
+            }
+            u = add_use(t, at, d);
         }
-        if (t->use_count == t->use_cap) {
-            t->use_cap = t->use_cap == 0 ? 4 : t->use_cap * 2;
-            t->uses = mem_realloc(t->uses, sizeof(*t->uses) * (size_t)t->use_cap);
+        if (deps[i].mode == TABLE_ROW_EXCLUSIVE && (u->modes & mode_bit(deps[i].mode)) == 0) {
+            u->write_version = deps[i].version;
         }
-        int at = txn_use_place(t, d->id);
-        memmove(t->uses + at + 1, t->uses + at, sizeof(*t->uses) * (size_t)(t->use_count++ - at));
-        t->uses[at] = (struct table_use){d->id, d->version, d->changed_at};
+        u->modes |= mode_bit(deps[i].mode);
     }
 }
 
-struct status *table_users_check(struct txn *t, const struct schema_txn *own,
-                                 const struct catalog *c)
+/* The rows of a detached partition would vanish from a snapshot that has seen them. */
+static struct status *check_partitions(const struct txn *t, const struct catalog *c,
+                                       const struct plan_dep *deps, int ndeps)
 {
+    for (int i = 0; i < ndeps && t->options.isolation != TXN_READ_COMMITTED; i++) {
+        const struct table_use *u = txn_use_of(t, deps[i].id);
+        const Sherd__V1__TableDesc *d =
+            u != NULL && u->version != deps[i].version ? catalog_table_by_id(c, u->id) : NULL;
+        if (d != NULL && d->detached_at > u->changed_at && d->detached_at != DETACHED_AT_COMMIT) {
+            return status_hint(status_new(CONFLICT,
+                                          "could not serialize access: a partition was detached "
+                                          "from table \"%s\", which the transaction has used",
+                                          d->name),
+                               "The transaction might succeed if retried.");
+        }
+    }
+    return NULL;
+}
+
+struct status *table_users_check(struct txn *t, const struct schema_txn *own,
+                                 const struct catalog *c, const struct plan_dep *deps, int ndeps)
+{
+    TRY(check_partitions(t, c, deps, ndeps));
     if (t->uses_revision == catalog_revision(c) || bug_on(BUG_SCHEMA_NO_USERS)) {
         return NULL;
     }
@@ -83,7 +101,7 @@ struct status *table_users_check(struct txn *t, const struct schema_txn *own,
     for (int i = 0; i < t->use_count; i++) {
         const struct table_use *u = &t->uses[i];
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, u->id);
-        if ((d == NULL || d->changed_at != u->changed_at) &&
+        if ((d == NULL || table_form_stamp(d) != u->form_stamp) &&
             (own == NULL || !schema_owns(own, u->id))) {
             t->uses_revision = 0; /* the same again for who asks again */
             return status_hint(status_new(CONFLICT, "could not serialize access: a table that the "
@@ -110,47 +128,85 @@ static void add_holder(struct holders *h, uint64_t incarnation, uint64_t counter
     h->items[h->n++] = (struct schema_holder){incarnation, counter};
 }
 
-static bool has_used_any(const struct txn *t, const uint32_t *tables, size_t n,
-                         uint64_t below_version)
+static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
 {
     if (t->state != TXN_ACTIVE && t->state != TXN_COMMITTING) {
         return false; /* it will not use them again */
     }
     /* A fence ends its workspaces, those too that are just being made. */
-    for (size_t i = 0; i < n; i++) {
-        const struct table_use *u = txn_use_of(t, tables[i]);
-        if (u != NULL &&
-            (below_version == 0 || (u->version < below_version && t->part_count > 0))) {
+    for (size_t i = 0; i < q->n_tables && t->use_count > 0; i++) {
+        const struct table_use *u = txn_use_of(t, q->tables[i]);
+        unsigned modes = i < q->n_modes ? q->modes[i] : ~0U;
+        if (u == NULL || (u->modes & modes) == 0) {
+            continue;
+        }
+        uint64_t version = modes == mode_bit(TABLE_ROW_EXCLUSIVE) ? u->write_version : u->version;
+        if (q->below_version == 0 || (version < q->below_version && t->part_count > 0)) {
             return true;
         }
     }
     return false;
 }
 
-static void collect_own(const struct router *r, const struct txn *but, const uint32_t *tables,
-                        size_t n, uint64_t below_version, struct holders *out)
+static void collect_own(const struct router *r, const struct txn *but,
+                        const Sherd__V1__UsersRequest *q, struct holders *out)
 {
     LIST_FOREACH(it, &r->txns)
     {
         const struct txn *t = LIST_ITEM(it, struct txn, link);
-        if (t != but && has_used_any(t, tables, n, below_version)) {
+        if (t != but && has_used_any(t, q)) {
             add_holder(out, r->incarnation, t->counter);
         }
     }
 }
 
+static Sherd__V1__UsersRequest request_for(const struct table_users *u)
+{
+    Sherd__V1__UsersRequest q = SHERD__V1__USERS_REQUEST__INIT;
+    q.revision = u->revision;
+    q.n_tables = (size_t)u->ntables;
+    q.tables = (uint32_t *)(uintptr_t)u->tables;
+    q.n_modes = u->modes != NULL ? q.n_tables : 0;
+    q.modes = (uint32_t *)(uintptr_t)u->modes;
+    q.below_version = u->below_version;
+    return q;
+}
+
+bool table_users_are_here(const struct router *r, const struct table_users *u)
+{
+    Sherd__V1__UsersRequest q = request_for(u);
+    struct holders h = {0};
+    collect_own(r, u->but, &q, &h);
+    mem_free(h.items);
+    return h.n > 0;
+}
+
+/* The watch is about to bring the revision. Waiting for it here saves the caller a pause. */
+static void await_revision(struct fiber *f, struct router *r, uint64_t revision)
+{
+    if (meta_revision(r->meta) >= revision || r->is_closing) {
+        return;
+    }
+    r->background++;
+    uint64_t outer = fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(ASK_MS / 2));
+    status_consume(meta_wait_revision(f, r->meta, revision)); /* The reply tells if it is behind. */
+    fiber_set_deadline(f, outer);
+    r->background--;
+    cond_broadcast(&r->background_done);
+}
+
 static struct status *users_handler(struct fiber *f, struct rpc_context *ctx, const void *request,
                                     void **out_reply, void *handler_ctx)
 {
-    (void)f;
     struct router *r = handler_ctx;
     const Sherd__V1__UsersRequest *q = request;
     Sherd__V1__UsersReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__UsersReply);
     sherd__v1__users_reply__init(reply);
     *out_reply = reply;
+    await_revision(f, r, q->revision);
     reply->is_behind = meta_revision(r->meta) < q->revision;
     struct holders h = {0};
-    collect_own(r, NULL, q->tables, q->n_tables, q->below_version, &h);
+    collect_own(r, NULL, q, &h);
     reply->users = ARENA_ARRAY(ctx->arena, Sherd__V1__TxnId *, h.n + 1);
     for (int i = 0; i < h.n; i++) {
         Sherd__V1__TxnId *id = ARENA_NEW(ctx->arena, Sherd__V1__TxnId);
@@ -165,7 +221,7 @@ static struct status *users_handler(struct fiber *f, struct rpc_context *ctx, co
 
 void table_users_register(struct router *r)
 {
-    rpc_register(r->rpc, RPC_COORDINATOR_USERS, users_handler, r, true);
+    rpc_register(r->rpc, RPC_COORDINATOR_USERS, users_handler, r, false);
 }
 
 void table_users_unregister(struct router *r)
@@ -179,6 +235,7 @@ struct others {
     uint64_t nodes[NODE_LIST_MAX]; /* routers that may have users still */
     size_t count;
     uint64_t look_ns; /* when to look next whether those that do not answer are dead */
+    bool has_skipped;
 };
 
 static void others_init(struct others *o, struct router *r)
@@ -243,12 +300,13 @@ static struct status *drop_dead(struct fiber *f, struct router *r, struct others
     for (size_t k = 0; st == NULL && k < all->n_nodes; k++) {
         const Sherd__V1__NodeStatus *n = all->nodes[k];
         uint64_t id = n->node != NULL && n->node->address != NULL ? n->node->address->node_id : 0;
-        for (size_t i = 0; i < silent && n->silent_ms >= SILENCE_MS; i++) {
+        for (size_t i = 0; i < silent && n->silent_ms >= ROUTER_SILENCE_MS; i++) {
             if (o->nodes[i] == id) {
                 LOGW("router",
                      "node %llu does not answer: a schema change goes on without it, and fences "
                      "off its transactions that have used the table",
                      (unsigned long long)id);
+                o->has_skipped = true;
                 o->nodes[i] = o->nodes[--silent];
                 o->nodes[silent] = o->nodes[--o->count];
                 break;
@@ -257,6 +315,22 @@ static struct status *drop_dead(struct fiber *f, struct router *r, struct others
     }
     arena_destroy(a);
     return st;
+}
+
+/* Keeps those of `now` that were waited for in the round before. */
+static void keep_earlier(struct holders *now, const struct schema_wait *w)
+{
+    int kept = 0;
+    for (int i = 0; i < now->n; i++) {
+        for (int k = 0; k < w->nholders; k++) {
+            if (w->holders[k].incarnation == now->items[i].incarnation &&
+                w->holders[k].counter == now->items[i].counter) {
+                now->items[kept++] = now->items[i];
+                break;
+            }
+        }
+    }
+    now->n = kept;
 }
 
 struct status *table_users_wait(struct fiber *f, struct router *r, const struct table_users *u,
@@ -269,11 +343,7 @@ struct status *table_users_wait(struct fiber *f, struct router *r, const struct 
         return NULL;
     }
     struct others others;
-    Sherd__V1__UsersRequest q = SHERD__V1__USERS_REQUEST__INIT;
-    q.revision = u->revision;
-    q.n_tables = (size_t)u->ntables;
-    q.tables = (uint32_t *)(uintptr_t)u->tables;
-    q.below_version = u->below_version;
+    Sherd__V1__UsersRequest q = request_for(u);
     others_init(&others, r);
     struct schema_wait w;
     struct status *st = NULL;
@@ -281,12 +351,15 @@ struct status *table_users_wait(struct fiber *f, struct router *r, const struct 
     for (uint64_t step = 1; st == NULL; step = step * 2 < POLL_MAX_MS ? step * 2 : POLL_MAX_MS) {
         struct holders now = {0};
         size_t silent = ask_others(f, r, &others, &q, &now);
-        collect_own(r, u->but, u->tables, (size_t)u->ntables, u->below_version, &now);
+        collect_own(r, u->but, &q, &now);
+        if (u->only_present && step > 1) {
+            keep_earlier(&now, &w);
+        }
         mem_free(w.holders);
         w.holders = now.items;
         w.nholders = now.n;
         st = drop_dead(f, r, &others, silent);
-        if (st != NULL || (now.n == 0 && others.count == 0)) {
+        if (st != NULL || (now.n == 0 && (others.count == 0 || u->only_present))) {
             break;
         }
         if (out_done != NULL) {
@@ -297,5 +370,8 @@ struct status *table_users_wait(struct fiber *f, struct router *r, const struct 
     }
     schema_wait_end(&w);
     mem_free(w.holders);
+    if (u->has_skipped != NULL) {
+        *u->has_skipped |= others.has_skipped;
+    }
     return st != NULL ? st : fiber_check(f);
 }

@@ -17,6 +17,8 @@ static struct status *differs_only_in_keys(struct arena *a, const Sherd__V1__Tab
     Sherd__V1__TableDesc *copy = message;
     copy->version = old->version;
     copy->changed_at = old->changed_at;
+    copy->form_stamp = old->form_stamp;
+    copy->readable_since = old->readable_since;
     copy->changing_job = old->changing_job;
     copy->readable_job = old->readable_job;
     copy->next_index_id = old->next_index_id;

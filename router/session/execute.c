@@ -175,6 +175,7 @@ struct status *execute_schema_change(struct fiber *f, struct session *s, const s
     if (s->schema == NULL) {
         s->schema = schema_begin(s->router, s->txn, settings_values(s)->lock_timeout_ms);
     }
+    schema_set_patience(s->schema, settings_values(s)->lock_timeout_ms);
     struct catalog *c = session_catalog(s);
     struct exec exec = {0};
     session_env(s, c, &exec.env);

@@ -1,6 +1,8 @@
 /* See identity.h. */
 #include "identity.h"
 
+#include "schema/catalog_lease.h"
+
 #include "analyze/rights.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -153,6 +155,9 @@ static struct status *refresh(struct fiber *f, struct router *r)
 
 static struct status *renew(struct fiber *f, struct router *r)
 {
+    if (catalog_lease_is_possible(r)) {
+        return catalog_lease_renew(f, r);
+    }
     return loop_clock_ns(r->loop) < r->rights_until_ns ? NULL : refresh(f, r);
 }
 

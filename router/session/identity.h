@@ -7,8 +7,9 @@
  * A node's catalog may be a little behind. That must neither refuse what was granted nor allow what
  * was revoked before the statement began:
  *   - a refusal is judged again by a catalog as new as the leader's;
- *   - a statement that needs privileges runs only within RIGHTS_LEASE_MS of asking for such a
- *     catalog, and a commit that takes rights away is answered only after that long.
+ *   - a statement that needs privileges runs under the catalog lease (schema/catalog_lease.h), and
+ *     a commit that takes rights away is announced. Before cluster version 5 it runs only within
+ *     RIGHTS_LEASE_MS of asking for such a catalog, and the commit is answered after that long.
  */
 #ifndef ROUTER_SESSION_IDENTITY_H
 #define ROUTER_SESSION_IDENTITY_H

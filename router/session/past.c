@@ -208,7 +208,7 @@ struct status *past_check_plan(struct session *s, const struct plan *p)
     /* READ COMMITTED takes a new snapshot for each statement. */
     uint64_t start = txn_isolation(s->txn) == TXN_READ_COMMITTED ? 0 : txn_start(s->txn);
     uint64_t at = as_of != 0 ? as_of : start;
-    const char *table = at != 0 ? plan_changed_after(p, at) : NULL;
+    const char *table = at != 0 ? plan_changed_after(p, at, as_of == 0) : NULL;
     if (table == NULL) {
         return NULL;
     }

@@ -4,6 +4,7 @@
 #include "base/scoped.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_txn_impl.h"
+#include "schema/schema_waits.h"
 #include "session_internal.h"
 #include "stats/redact.h"
 #include "txn/txn_internal.h"
@@ -61,6 +62,47 @@ static void view_schema_locks(struct arena *a, const struct schema_txn *s,
     }
 }
 
+static void view_lock(struct buf *all, struct arena *a, uint32_t table_id, enum table_mode mode,
+                      bool is_granted)
+{
+    Sherd__V1__TableLockView *l = ARENA_NEW(a, Sherd__V1__TableLockView);
+    sherd__v1__table_lock_view__init(l);
+    l->table_id = table_id;
+    l->mode = mode;
+    l->is_granted = is_granted;
+    buf_put(all, &l, sizeof(void *));
+}
+
+static void view_table_locks(struct arena *a, const struct session *s, Sherd__V1__SessionView *v)
+{
+    SCOPED_BUF(all);
+    for (int i = 0; i < s->txn->use_count; i++) {
+        for (enum table_mode m = TABLE_ACCESS_SHARE; m <= TABLE_ROW_EXCLUSIVE; m++) {
+            if ((s->txn->uses[i].modes & mode_bit(m)) != 0) {
+                view_lock(&all, a, s->txn->uses[i].id, m, true);
+            }
+        }
+    }
+    const struct schema_txn *x = s->schema;
+    for (int i = 0; x != NULL && i < x->nrequests; i++) {
+        view_lock(&all, a, x->requests[i].table_id, x->requests[i].mode, i < x->ngranted);
+    }
+    for (int i = 0; x != NULL && !x->has_modes && i < x->nlocks; i++) {
+        view_lock(&all, a, x->locks[i].table_id, TABLE_ACCESS_EXCLUSIVE,
+                  x->locks[i].state == LOCK_HELD);
+    }
+    LIST_FOREACH(it, &s->router->schema_waits)
+    {
+        const struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
+        if (w->txn == s->txn && w->table_id != 0) {
+            view_lock(&all, a, w->table_id, w->mode, false);
+        }
+    }
+    v->n_table_locks = all.len / sizeof(void *);
+    v->table_locks = ARENA_ARRAY(a, Sherd__V1__TableLockView *, v->n_table_locks + 1);
+    slice_copy((uint8_t *)v->table_locks, buf_slice(&all));
+}
+
 /* A statement that may hold a password or a key is shown without its constants, as in the logs. */
 static char *query_shown(struct arena *a, const char *sql)
 {
@@ -107,6 +149,7 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     v->txn_number = doing->txn_number;
     if (s->txn != NULL) {
         view_txn(a, s->txn, v);
+        view_table_locks(a, s, v);
     }
     if (s->schema != NULL) {
         view_schema_locks(a, s->schema, v);

@@ -15,6 +15,7 @@
 #include "router_internal.h"
 
 #include "base/mem.h"
+#include "schema/catalog_lease.h"
 #include "stats/stats.h"
 
 #include <xxhash.h>
@@ -78,6 +79,7 @@ static void make_key(struct buf *b, const struct plan_env *env, struct slice sql
     buf_put_u32(b, env->database_id);
     buf_put_u64(b, (uint64_t)env->role << 1 | env->refuses_policies);
     buf_put_u8(b, env->is_replica);
+    buf_put_u64(b, env->old_snapshot);
     buf_put_u8(b, (uint8_t)(env->avoids_scans | env->avoids_inlining << 1));
     buf_put_u8(b, env->is_legacy_text);
     buf_put_u64(b, type_io_key(env->io));
@@ -155,8 +157,9 @@ struct status *session_plan_is_new(struct fiber *f, struct session *s, const str
                                    bool *out)
 {
     *out = true;
-    if (plan_reads_catalog(p)) {
-        TRY(meta_refresh(f, s->router->meta));
+    if (plan_reads_catalog(p) || plan_needs_lease(p)) {
+        TRY(plan_reads_catalog(p) ? meta_refresh(f, s->router->meta)
+                                  : catalog_lease_renew(f, s->router));
         struct catalog *c = session_catalog(s);
         *out = plan_is_valid(p, c);
         catalog_unref(c);

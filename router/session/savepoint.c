@@ -29,7 +29,7 @@ void point_restore(struct fiber *f, struct session *s, const struct session_save
     deferred_return(&s->deferred, point->deferred);
     descriptors_return(&s->descriptors, point->command);
     if (s->schema != NULL) {
-        schema_rollback_to(s->schema, point->schema_mark);
+        schema_return_to(f, s->schema, point->schema_mark);
     }
     settings_undo_to(s, point->undo_count);
     advisory_undo_to(f, s, point->advisory);

@@ -413,6 +413,11 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .has_new_functions = version_has(meta_version(s->router->meta), FEATURE_NEW_FUNCTIONS),
         .is_legacy_text = !version_has(meta_version(s->router->meta), FEATURE_UNICODE_CASE),
     };
+    if (s->txn != NULL && txn_start(s->txn) < catalog_newest_index(c) && txn_as_of(s->txn) == 0 &&
+        txn_isolation(s->txn) != TXN_READ_COMMITTED) {
+        out->old_snapshot = txn_start(s->txn);
+    }
+    out->hides_own_indexes = s->schema != NULL && schema_hides_indexes(s->schema);
 }
 
 const struct type_io *session_io(const struct session *s)
@@ -525,6 +530,9 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
     TRY(notify_write(f, s));
     enum txn_isolation isolation = txn_isolation(t);
     uint64_t snapshot = txn_start(t);
+    if (x != NULL && s->identity.takes_rights && schema_announce(x)) {
+        s->identity.takes_rights = false; /* No router can use them after the commit. */
+    }
     s->txn = NULL;
     s->schema = NULL;
     struct status *st = x != NULL ? schema_commit(f, x) : txn_commit(f, t);

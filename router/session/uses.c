@@ -9,21 +9,20 @@
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
 
-#define STEP_MAX_MS 10
+#define LOOK_AGAIN_MS 100 /* The end of a lock wakes the statement earlier. */
 
-/* One look, which does not park. *out_njobs: the changes that are to be waited for. */
-static struct status *look(struct session *s, const struct plan *p, uint64_t *jobs, int *out_njobs)
+/* One look, which does not park. It sets out->njobs if there are locks to wait for. */
+static struct status *look(struct session *s, const struct plan *p, struct lock_blockers *out)
 {
     const struct plan_dep *deps;
     int n = plan_deps(p, &deps);
     struct catalog *c = session_catalog(s);
-    struct status *st = table_users_check(s->txn, s->schema, c);
-    *out_njobs = st != NULL
-                     ? 0
-                     : table_users_blockers(s->router, s->txn, c, deps, n,
-                                            plan_tag(p) != PLAN_INSERT && plan_is_read_only(p),
-                                            jobs, SCHEMA_WAIT_JOBS_MAX);
-    if (st == NULL && *out_njobs == 0) {
+    struct status *st = table_users_check(s->txn, s->schema, c, deps, n);
+    out->njobs = 0;
+    if (st == NULL) {
+        table_users_blockers(s->router, s->txn, c, deps, n, out);
+    }
+    if (st == NULL && out->njobs == 0) {
         if (plan_is_same(p, c)) {
             table_users_note(s->txn, s->schema, c, deps, n);
         } else {
@@ -51,22 +50,19 @@ struct status *session_statement_begin(struct fiber *f, struct session *s, const
         status_free(is_old ? denied : NULL);
         return is_old ? status_new(MOVED, "a table of the statement has been changed") : denied;
     }
-    struct schema_wait w = {0};
-    uint64_t jobs[SCHEMA_WAIT_JOBS_MAX];
-    int njobs;
-    struct status *st = look(s, p, jobs, &njobs);
-    if (njobs == 0) {
+    struct lock_blockers blockers;
+    struct status *st = look(s, p, &blockers);
+    if (blockers.njobs == 0) {
         return st;
     }
+    struct schema_wait w;
     schema_wait_begin(&w, s->router, s->txn, settings_values(s)->lock_timeout_ms);
     w.session = s->id;
-    for (uint64_t step = 1; st == NULL && njobs > 0;
-         step = step * 2 < STEP_MAX_MS ? step * 2 : STEP_MAX_MS) {
-        memcpy(w.jobs, jobs, sizeof(jobs[0]) * (size_t)njobs);
-        w.njobs = njobs;
-        st = schema_wait_pause(f, &w, step);
+    while (st == NULL && blockers.njobs > 0) {
+        schema_wait_behind(&w, &blockers);
+        st = schema_wait_pause(f, &w, LOOK_AGAIN_MS);
         if (st == NULL) {
-            st = look(s, p, jobs, &njobs);
+            st = look(s, p, &blockers);
         }
     }
     schema_wait_end(&w);

@@ -151,6 +151,11 @@ void txn_decide_by(struct txn *t, const struct txn_decision *d)
     t->decision = *d;
 }
 
+void txn_read_newest(struct txn *t, bool is_on)
+{
+    t->reads_newest = is_on;
+}
+
 void txn_cannot_rerun(struct txn *t)
 {
     t->cannot_rerun = true;

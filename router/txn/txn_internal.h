@@ -59,7 +59,10 @@ struct outer_statement {
 /* A table or view that its statements have used. */
 struct table_use {
     uint32_t id;
+    unsigned modes;               /* bits of enum table_mode */
     uint64_t version, changed_at; /* TableDesc's, at the first use */
+    uint64_t form_stamp;          /* likewise table_form_stamp() */
+    uint64_t write_version;       /* at the first use in ROW EXCLUSIVE mode */
 };
 
 struct txn {
@@ -76,6 +79,7 @@ struct txn {
     uint32_t attempt;     /* the newest one that was sent (C3) */
     bool single_scan;     /* R2 may apply */
     bool cannot_rerun;    /* a lost workspace is its end */
+    bool reads_newest;    /* txn_read_newest() */
     bool is_past_checked; /* as_of: it is no timestamp of the future (T4) */
     uint64_t latest_ts;   /* of a LATEST read */
     bool used_latest;     /* a LATEST read was served: no further read in this transaction */

@@ -193,7 +193,8 @@ static struct status *take_snapshot(struct fiber *f, struct scan *sc)
     }
     TRY(sc->snapshot == 0 ? txn_snapshot(f, t) : NULL);
     uint64_t snapshot = sc->snapshot != 0 ? sc->snapshot : t->start;
-    if (snapshot < sc->fr.usable_from && sc->fr.usable_from != INDEX_USABLE_BY_MAKER) {
+    if (snapshot < sc->fr.usable_from && sc->fr.usable_from != INDEX_USABLE_BY_MAKER &&
+        !sc->is_current) {
         if (t->options.as_of != 0) {
             return status_new(UNSUPPORTED, "an index was made after the time that is read");
         }
@@ -1114,6 +1115,7 @@ struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment
 struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragment, bool ordered)
 {
     struct scan *sc = CONTAINER_OF(scan_create(a, t, fragment, ordered), struct scan, op);
+    sc->is_current = sc->is_unrecorded = t->reads_newest;
     sc->view = t->view;
     if (t->view != NULL && t->options.isolation == TXN_READ_COMMITTED) {
         sc->snapshot = t->start; /* the view need not be in force when the scan starts */

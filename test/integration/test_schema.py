@@ -48,7 +48,7 @@ def wait_for(what, fn, seconds=40):
 
 def waits(conn):
     """Who waits for a schema change, in all routers."""
-    return query(conn, "SELECT count(*) FROM sherd_lock_waits WHERE shard_id IS NULL")[0][0]
+    return query(conn, "SELECT count(DISTINCT coalesce(waiter, '')) FROM sherd_lock_waits WHERE shard_id IS NULL")[0][0]
 
 
 def copy(conn, sql, data=""):

@@ -6,6 +6,7 @@
 #include "base/scoped.h"
 #include "base/store_hot.h"
 #include "group_impl.h"
+#include "router/history.h"
 #include "router_internal.h"
 #include "sherd/v1/repair.pb-c.h"
 
@@ -195,10 +196,14 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
         q.incarnation = n->incarnation;
         q.n_replicas = shard_server_report(n->shards, a, &q.replicas);
         q.oldest_snapshot = router_oldest_snapshot(n->router);
-        fiber_set_deadline(f, loop_clock_ns(n->loop) + SECOND);
+        uint64_t sent_ns = loop_clock_ns(n->loop);
+        fiber_set_deadline(f, sent_ns + SECOND);
         q.metadata = meta_seat_report(n->seat, a);
         struct status *st = meta_call(f, n->meta, RPC_META_HEARTBEAT, &q, a, (void **)&r);
         fiber_set_deadline(f, 0);
+        if (st == NULL && r->is_confirmed) {
+            router_lease_granted(n->router, sent_ns, r->revision);
+        }
         arena_destroy(a);
         if (is_removal(st)) {
             node_must(n, st, "heartbeat");

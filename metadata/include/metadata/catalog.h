@@ -21,6 +21,8 @@ catalog_current(struct catalog_cache *cc); /* a reference; never NULL after meta
 struct catalog *catalog_ref(struct catalog *c);
 void catalog_unref(struct catalog *c);
 uint64_t catalog_revision(const struct catalog *c);
+/* A snapshot from this timestamp on can use every committed index (IndexDesc.usable_from). */
+uint64_t catalog_newest_index(const struct catalog *c);
 
 /* Lookups: NULL when there is none. Everything returned lives as long as the snapshot. */
 const Sherd__V1__DatabaseDesc *catalog_database(const struct catalog *c, struct slice name);

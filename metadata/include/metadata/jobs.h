@@ -17,6 +17,8 @@
 
 #include "metadata/client.h"
 
+/* The value of a job/ key, decoded into the arena; NULL if it is damaged. */
+const Sherd__V1__JobDesc *meta_job_decode(struct slice value, struct arena *a);
 bool meta_job_is_schema(const Sherd__V1__JobDesc *job);
 /* The SCHEMA job as this node's cache has it, decoded into the arena, with its revision; NULL:
  * none. */

@@ -384,13 +384,21 @@ static struct status *fill_apart(struct ddl *d, struct filling *x)
                          "Other sessions keep writing duplicate keys.");
 }
 
+static struct status *fill_own(struct ddl *d, struct filling *x)
+{
+    txn_read_newest(x->fill->own, has_fixed_snapshot(d));
+    struct status *st = fill_once(d, x, x->fill->own);
+    txn_read_newest(x->fill->own, false);
+    return st;
+}
+
 struct status *fill_indexes(struct ddl *d, const struct fill *fill)
 {
     struct filling x = {.fill = fill, .layout = row_layout(d->a, fill->to)};
     TRY(index_rows_make(d, d->a, fill->to, &x.keys));
     index_head(fill->to, fill->to->indexes[0], slice_make(NULL, 0), &x.row_key);
     x.row_head = x.row_key.len;
-    struct status *st = fill->own != NULL ? fill_once(d, &x, fill->own) : fill_apart(d, &x);
+    struct status *st = fill->own != NULL ? fill_own(d, &x) : fill_apart(d, &x);
     buf_deinit(&x.row);
     buf_deinit(&x.row_key);
     buf_deinit(&x.key);

@@ -10,14 +10,15 @@
  * time. Whoever finds the job without its router goes on from its state; filling twice does no
  * harm.
  *
- * Inside a larger transaction, and for ALTER TABLE ... ADD UNIQUE, the table is locked as by any
- * other change, and the index is filled at once.
+ * Inside a larger transaction, for an empty table, and for ALTER TABLE ... ADD UNIQUE, the table is
+ * locked as by any other change, and the index is filled at once.
  *
  * Entries carry the timestamps of their filling: a snapshot from before must not use the index
  * (IndexDesc.usable_from).
  */
 #include "ddl/table/constraints.h"
 #include "ddl/ddl.h"
+#include "ddl/rows.h"
 
 #include "index_method.h"
 #include "reindex.h"
@@ -76,6 +77,11 @@ static Sherd__V1__IndexDesc *index_of(const Sherd__V1__TableDesc *t, uint32_t in
     return NULL;
 }
 
+static bool has_lock_modes(const struct ddl *d)
+{
+    return version_has(meta_version(d->router->meta), FEATURE_LOCK_MODES);
+}
+
 static struct slice job_key(struct ddl *d, uint64_t id)
 {
     return key_id8(d, "job/", id);
@@ -127,6 +133,7 @@ static struct status *take_back(struct ddl *d, const Sherd__V1__JobDesc *job, ui
         next->n_indexes = n;
         lock.table_id = t->id;
         lock.version = next->version++;
+        lock.mode = has_lock_modes(d) ? TABLE_SHARE : 0;
         wipe.table_id = t->id;
         wipe.index_from = x.index_id;
         wipe.index_to = x.index_id + 1;
@@ -148,12 +155,16 @@ static bool may_pass(const struct status *st)
            st->code == STATUS_CONFLICT || st->code == STATUS_TIMEOUT;
 }
 
-/* From here on nobody works with an older version of the table. A transaction that does is waited
- * for, but not for ever: then it is refused at its commit. */
+/* From here on nobody writes with an older version of the table. A transaction that does is waited
+ * for, but not for ever: then it is refused at its commit. Before cluster version 5 the shards
+ * refuse readers too. */
 static struct status *fence_version(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     struct router *r = d->router;
+    bool only_writers = has_lock_modes(d);
+    uint32_t writing = mode_bit(TABLE_ROW_EXCLUSIVE);
     struct table_users users = {.tables = &t->id,
+                                .modes = only_writers ? &writing : NULL,
                                 .ntables = 1,
                                 .below_version = t->version,
                                 .revision = meta_revision(r->meta),
@@ -163,7 +174,7 @@ static struct status *fence_version(struct ddl *d, const Sherd__V1__TableDesc *t
         return st;
     }
     status_free(st);
-    return fence_table(d, t->id, t->version, NULL);
+    return fence_table(d, t->id, t->version, only_writers);
 }
 
 /* Every writer deletes its entries; from now on they may make them. *t: the new descriptor. */
@@ -228,7 +239,9 @@ struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
 {
     struct router *r = d->router;
     struct schema_held held = {0};
-    TRY(meta_allocate(d->f, r->meta, META_ID_OBJECT, 1, &held.job_id));
+    uint32_t id;
+    TRY(ddl_allocate(d, 1, &id));
+    held.job_id = id;
     Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
     Sherd__V1__SchemaChange x = SHERD__V1__SCHEMA_CHANGE__INIT;
     job.id = held.job_id;
@@ -289,6 +302,21 @@ struct status *set_nulls_not_distinct(struct ddl *d, Sherd__V1__IndexDesc *ix, b
     return NULL;
 }
 
+/* An empty table is indexed under a lock, which takes half as many log writes. If that lock would
+ * have to wait, the statement starts again; it then has a job, and works beside writers. */
+static struct status *add_if_unused(struct ddl *d, Sherd__V1__TableDesc *t,
+                                    Sherd__V1__IndexDesc *ix)
+{
+    schema_set_nowait(d->schema, true);
+    struct status *st = index_add_locked(d, t, ix);
+    schema_set_nowait(d->schema, false);
+    if (st != NULL && strcmp(st->sqlstate, "55P03") == 0) {
+        status_free(st);
+        return status_new(CONFLICT, "the table is in use");
+    }
+    return st;
+}
+
 struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
 {
     d->tag = "CREATE INDEX";
@@ -317,8 +345,12 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
         }
         return status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists", s->idxname);
     }
-    if (is_alone(d, t) && t->changing_job != 0) {
-        return schema_wait_for_job(d->f, d->schema, t->changing_job);
+    bool is_online = is_alone(d, t), is_empty = false;
+    if (is_online) {
+        TRY(await_turn_beside_writers(d, t, d->locking.mode));
+    }
+    if (is_online && !s->concurrent && has_lock_modes(d) && schema_job(d->schema) == 0) {
+        TRY(table_is_empty(d, t, &is_empty));
     }
     Sherd__V1__TableDesc *next;
     TRY(copy_table(d, t, &next));
@@ -351,8 +383,8 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
                           : s->unique        ? "key"
                                              : "excl");
     TRY(s->n_exclude_op_names > 0 ? exclusion_define(d, next, s, ix) : NULL);
-    if (is_alone(d, t)) {
-        return index_create_online(d, next, ix);
+    if (is_online) {
+        return is_empty ? add_if_unused(d, next, ix) : index_create_online(d, next, ix);
     }
     TRY(index_add_locked(d, next, ix));
     /* ALTER TABLE sees to the partitions for a constraint. */

@@ -91,6 +91,7 @@ static struct status *fill_rebuilt(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     struct txn *own;
     TRY(begin_fill(d, t, ids[0], t->next_index_id, &own));
+    note_index_of_newest_rows(d, t);
     TRY(backfill(d, t, ids, n, own));
     if (own == NULL) {
         TRY(schema_settle(d->f, d->schema));
@@ -142,9 +143,7 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
 static struct status *build_copy(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t index_oid,
                                  uint32_t copy_oid)
 {
-    if (t->changing_job != 0) {
-        return schema_wait_for_job(d->f, d->schema, t->changing_job);
-    }
+    TRY(await_turn_beside_writers(d, t, TABLE_SHARE_UPDATE_EXCLUSIVE));
     Sherd__V1__TableDesc *next, *spare;
     TRY(copy_table(d, t, &next));
     TRY(copy_table(d, t, &spare));
@@ -201,8 +200,8 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
 static struct status *swap_in_own_transaction(struct ddl *statement, struct reindex_target target,
                                               uint32_t copy_oid)
 {
-    uint64_t lock_timeout_ms = schema_set_patience(statement->schema, 0);
-    schema_set_patience(statement->schema, lock_timeout_ms);
+    uint64_t lock_timeout_ms = schema_patience(statement->schema);
+    TRY(await_quiet_moment(statement, target.table_id));
     SCOPED_CHANGE(d, statement->f, statement->router);
     struct txn *txn = txn_begin(d.router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});
     d.schema = schema_begin(d.router, txn, lock_timeout_ms);

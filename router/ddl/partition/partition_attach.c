@@ -10,6 +10,7 @@
 #include "ddl/table/constraints.h"
 #include "inherit.h"
 #include "plan/index_use.h"
+#include "schema/table_changes.h"
 
 struct status *partitions_touch(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
@@ -252,6 +253,8 @@ struct status *partition_attach(struct ddl *d, const Sherd__V1__TableDesc *paren
     TRY(check_lifetimes(d, "attach", parent, t));
     TRY(partition_bound_from_def(d, parent, t->name, c->bound, &bound));
     TRY(table_fits(d, parent, t));
+    schema_announce(d->schema);
+    d->locking.only_table = parent->id;
     return join(d, parent, t, bound);
 }
 
@@ -268,7 +271,18 @@ struct status *partition_unlist(struct ddl *d, const Sherd__V1__TableDesc *t)
         n += parent->partitions[i] != t->id;
     }
     parent->n_partitions = n;
+    if (!schema_owns(d->schema, parent->id)) {
+        parent->detached_at = DETACHED_AT_COMMIT;
+    }
     return commit_table(d, parent);
+}
+
+static struct status *lock_referring(struct ddl *d, const Sherd__V1__TableDesc *by)
+{
+    struct ddl_locking outer = ddl_lock_in(d, TABLE_SHARE);
+    struct status *st = partitions_touch(d, table_now(d, by->id));
+    d->locking = outer;
+    return st != NULL ? st : ddl_apply(d);
 }
 
 /* A row of `by` that refers, through an ancestor, to a row of t. */
@@ -280,6 +294,9 @@ static struct status *refuse_referred(struct ddl *d, const Sherd__V1__TableDesc 
         column_list(d, table_now(d, k->ref_table_id), k->n_ref_ordinals, k->ref_ordinals);
     char *key = NULL;
     bool any;
+    if (!schema_owns(d->schema, t->id)) { /* Writers of `by` could still refer to its rows. */
+        TRY(lock_referring(d, by));
+    }
     TRY(query_first_row(
         d,
         arena_printf(d->a, "SELECT %s FROM %s WHERE (%s) IN (SELECT %s FROM %s) LIMIT 1", names,
@@ -337,6 +354,11 @@ struct status *partition_detach(struct ddl *d, const Sherd__V1__TableDesc *paren
             "There's no pending concurrent detach.");
     }
     TRY(lock_around(d, parent, old));
+    if (!schema_owns(d->schema, parent->id)) { /* CONCURRENTLY */
+        TRY(schema_await_users(d->f, d->schema, parent->id));
+        schema_announce(d->schema);
+        schema_await_users_later(d->schema, old->id);
+    }
     TRY(check_unreferred(d, old));
     TRY(partition_unlist(d, old));
     TRY(copy_table(d, table_now(d, old->id), &t));

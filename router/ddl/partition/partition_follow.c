@@ -215,6 +215,9 @@ static struct status *follow_constraint(struct ddl *d, const Sherd__V1__TableDes
             wanted.name = arena_printf(d->a, "%.55s%d", above->name, n);
         }
         TRY(ddl_allocate(d, 1, &wanted.oid));
+        if (above->ref_table_id != 0) {
+            TRY(lock_referenced(d, above->ref_table_id));
+        }
         k = add_constraint(d, t);
         *k = wanted;
     }

@@ -136,8 +136,8 @@ struct status *key_is_in_place(struct ddl *d, const Sherd__V1__TableDesc **io_t,
         TRY(st);
     } else {
         TRY(lock(&x));
-        TRY(schema_check_rows(d->schema));
-        TRY(check_rows(&x, d->x->txn));
+        x.fits = !schema_has_old_snapshot(d->schema); /* Its own rows may not fit. */
+        TRY(x.fits ? check_rows(&x, d->x->txn) : NULL);
     }
     *io_t = x.t;
     *out = x.fits;

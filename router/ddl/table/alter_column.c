@@ -18,6 +18,7 @@
 #include "ddl/drop_objects.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
+#include "ddl/rows.h"
 #include "sql/codec.h"
 
 static struct status *is_a(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c,
@@ -62,10 +63,11 @@ static struct status *fill_column(struct ddl *d, const Sherd__V1__TableDesc *old
     bool any;
     TRY(commit_table(d, t));
     d->has_rows = true;
-    return query_has_rows(
+    TRY(query_has_rows(
         d,
         arena_printf(d->a, "UPDATE %s SET %s = DEFAULT", table_alone(d, t), quoted(d, col->name)),
-        &any);
+        &any));
+    return schema_has_old_snapshot(d->schema) ? check_no_newer_rows(d, table_now(d, t->id)) : NULL;
 }
 
 /* Puts t, which is `old` with one more column, and gives that its values. */

@@ -1,5 +1,5 @@
 /* ALTER TABLE: one command at a time. The first one locks the table until the end of the
- * transaction, so what looks at rows is alone with them. */
+ * transaction, in the strongest mode that any of them needs (lock.c). */
 #include "alter.h"
 #include "constraints.h"
 
@@ -441,9 +441,14 @@ static struct status *validate_constraint_command(struct ddl *d, const Sherd__V1
     if (k == NULL) {
         return no_constraint(t, c->name);
     }
-    TRY(validate_constraint(d, t, k));
+    bool was_valid = k->validated;
     k->validated = true;
-    return commit_table(d, t);
+    TRY(commit_table(d, t));
+    const Sherd__V1__TableDesc *ref = catalog_table_by_id(d->catalog, k->ref_table_id);
+    if (ref != NULL && !was_valid) {
+        TRY(ddl_use_tables_in(d, &ref, 1, TABLE_ROW_SHARE));
+    }
+    return was_valid ? NULL : validate_constraint(d, t, k);
 }
 
 /* ---- the statement ---- */

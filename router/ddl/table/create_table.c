@@ -395,8 +395,7 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
         return NULL;
     }
     TRY(reference(d, ref->id, t->id));
-    return ref->n_partitions > 0 ? partitions_touch(d, ref)
-                                 : NULL; /* their writers must learn of it */
+    return lock_referenced(d, ref->id);
 }
 
 /* ---- the other constraints ---- */

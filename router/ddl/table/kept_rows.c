@@ -91,7 +91,7 @@ static struct status *wipe_keys(struct ddl *d, const Sherd__V1__SchemaWipe *w, u
     set_u32(end, w->table_id);
     set_u32(end + 4, w->index_to);
     struct key_span range = {.start = slice_make(start, 8), .end = slice_make(end, 8)};
-    return ranges_wipe_history(&(struct range_caller){d->f, d->router, d->a}, &range, ts);
+    return ranges_wipe_history(&(struct range_caller){d->f, d->router, d->a, false}, &range, ts);
 }
 
 static struct status *wipe_due(struct fiber *f, struct router *r, uint64_t watermark)

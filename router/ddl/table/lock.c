@@ -1,41 +1,231 @@
 /*
- * LOCK TABLE, and what TRUNCATE shares with it: tables that the transaction uses without a plan.
+ * Which lock each statement takes, and LOCK TABLE.
  *
- * There are two locks on a table here: its users (table_users.h) and the one change that keeps all
- * others out (schema_txn.h). ACCESS SHARE, ROW SHARE and ROW EXCLUSIVE, which go together with each
- * other, make the transaction a user. All stronger modes keep something out that those allow, so
- * they take the other lock: it keeps out all that they promise to, and more, for as long.
+ * ACCESS SHARE, ROW SHARE and ROW EXCLUSIVE make the transaction a user of the table
+ * (table_users.h). The stronger modes are requests in the lock queue (schema_txn.h).
  */
 #include "ddl/ddl.h"
 
 #include "catalog/inherit.h"
 #include "catalog/names.h"
+#include "ddl/partition/partition.h"
 #include "router_internal.h"
+#include "schema/schema_waits.h"
 #include "schema/table_users.h"
+#include "statistics.h"
+#include "tuning.h"
 
-#define MODE_ROW_EXCLUSIVE 3
-#define NOWAIT_MS 1
+#define AT(x) PG_QUERY__ALTER_TABLE_TYPE__AT_##x
+#define LOOK_AGAIN_MS 100 /* The end of a lock wakes the statement earlier. */
+#define QUIET_MS 100
+#define QUIET_ROUNDS_MAX 5
 
-struct status *ddl_use_tables(struct ddl *d, const Sherd__V1__TableDesc *const *tables, int n)
+/* ---- the modes of statements ---- */
+
+static enum table_mode options_mode(const PgQuery__List *options)
+{
+    for (size_t i = 0; i < options->n_items; i++) {
+        const char *name = options->items[i]->def_elem->defname;
+        if (is_placement(name) || strcmp(name, "user_catalog_table") == 0) {
+            return TABLE_ACCESS_EXCLUSIVE;
+        }
+    }
+    return TABLE_SHARE_UPDATE_EXCLUSIVE;
+}
+
+static enum table_mode command_mode(const PgQuery__AlterTableCmd *c, bool is_view)
+{
+    switch (c->subtype) {
+    case AT(SetStatistics):
+    case AT(SetOptions):
+    case AT(ResetOptions):
+    case AT(ClusterOn):
+    case AT(DropCluster):
+    case AT(ValidateConstraint):
+    case AT(AttachPartition):
+    case AT(DetachPartitionFinalize):
+        return TABLE_SHARE_UPDATE_EXCLUSIVE;
+    case AT(DetachPartition):
+        return c->def->partition_cmd->concurrent ? TABLE_SHARE_UPDATE_EXCLUSIVE
+                                                 : TABLE_ACCESS_EXCLUSIVE;
+    case AT(SetRelOptions):
+    case AT(ResetRelOptions):
+        return is_view ? TABLE_ACCESS_EXCLUSIVE : options_mode(c->def->list);
+    case AT(AddConstraint):
+        return c->def->constraint->contype == PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN
+                   ? TABLE_SHARE_ROW_EXCLUSIVE
+                   : TABLE_ACCESS_EXCLUSIVE;
+    case AT(EnableTrig):
+    case AT(EnableAlwaysTrig):
+    case AT(EnableReplicaTrig):
+    case AT(EnableTrigAll):
+    case AT(EnableTrigUser):
+    case AT(DisableTrig):
+    case AT(DisableTrigAll):
+    case AT(DisableTrigUser):
+        return TABLE_SHARE_ROW_EXCLUSIVE;
+    default:
+        return TABLE_ACCESS_EXCLUSIVE;
+    }
+}
+
+static enum table_mode alter_table_mode(struct ddl *d, const PgQuery__AlterTableStmt *s)
+{
+    const Sherd__V1__TableDesc *t = find_any_table(d, s->relation->schemaname, s->relation->relname);
+    enum table_mode mode = TABLE_SHARE_UPDATE_EXCLUSIVE;
+    for (size_t i = 0; i < s->n_cmds; i++) {
+        enum table_mode m = command_mode(s->cmds[i]->alter_table_cmd, t != NULL && table_has_view(t));
+        mode = m > mode ? m : mode;
+    }
+    return mode;
+}
+
+static bool renames_index(struct ddl *d, const PgQuery__RenameStmt *s)
+{
+    const Sherd__V1__IndexDesc *ix = NULL;
+    return s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_INDEX &&
+           find_any_table(d, s->relation->schemaname, s->relation->relname) == NULL &&
+           find_index(d, s->relation->schemaname, s->relation->relname, &ix) != NULL;
+}
+
+enum table_mode statement_lock_mode(struct ddl *d, const PgQuery__Node *n)
+{
+    if (is_about_statistics(n)) {
+        return TABLE_SHARE_UPDATE_EXCLUSIVE;
+    }
+    switch (n->node_case) {
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+        return alter_table_mode(d, n->alter_table_stmt);
+    case PG_QUERY__NODE__NODE_INDEX_STMT:
+        return n->index_stmt->concurrent ? TABLE_SHARE_UPDATE_EXCLUSIVE : TABLE_SHARE;
+    case PG_QUERY__NODE__NODE_CREATE_TRIG_STMT:
+        return TABLE_SHARE_ROW_EXCLUSIVE;
+    case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT:
+        return n->refresh_mat_view_stmt->concurrent ? TABLE_EXCLUSIVE : TABLE_ACCESS_EXCLUSIVE;
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+        return renames_index(d, n->rename_stmt) ? TABLE_SHARE_UPDATE_EXCLUSIVE
+                                                : TABLE_ACCESS_EXCLUSIVE;
+    case PG_QUERY__NODE__NODE_CREATE_STATS_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:
+        return TABLE_SHARE_UPDATE_EXCLUSIVE;
+    default:
+        return TABLE_ACCESS_EXCLUSIVE;
+    }
+}
+
+struct ddl_locking ddl_lock_in(struct ddl *d, enum table_mode mode)
+{
+    struct ddl_locking outer = d->locking;
+    d->locking = (struct ddl_locking){.mode = mode};
+    return outer;
+}
+
+struct status *lock_referenced(struct ddl *d, uint32_t table_id)
+{
+    int n;
+    const Sherd__V1__TableDesc **all =
+        partition_family(d->catalog, d->a, catalog_table_by_id(d->catalog, table_id), &n);
+    struct ddl_locking outer = ddl_lock_in(d, TABLE_SHARE_ROW_EXCLUSIVE);
+    struct status *st = NULL;
+    for (int i = 0; i < n && st == NULL; i++) {
+        st = schema_owns(d->schema, all[i]->id) ? NULL : ddl_touch(d, all[i]);
+    }
+    d->locking = outer;
+    return st;
+}
+
+/* ---- beside other transactions ---- */
+
+struct status *await_turn_beside_writers(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                         enum table_mode mode)
+{
+    struct lock_blockers blockers = {.njobs = 0};
+    struct lock_asker asker = {d->x->txn, UINT64_MAX, 0};
+    lock_queue_add_blockers(d->router, &asker, t->id, mode, &blockers);
+    if (t->changing_job != 0) {
+        lock_blockers_add(&blockers, t->changing_job);
+    }
+    return blockers.njobs > 0 ? schema_wait_for_job(d->f, d->schema, blockers.jobs[0]) : NULL;
+}
+
+struct status *await_quiet_moment(struct ddl *d, uint32_t table_id)
+{
+    for (int round = 0; round < QUIET_ROUNDS_MAX; round++) {
+        uint64_t began_ns = loop_clock_ns(d->router->loop);
+        TRY(schema_await_users(d->f, d->schema, table_id));
+        if (loop_clock_ns(d->router->loop) - began_ns < ms_to_ns(QUIET_MS)) {
+            break;
+        }
+    }
+    return NULL;
+}
+
+/* ---- the weak modes ---- */
+
+static struct plan_dep *deps_of(struct ddl *d, const Sherd__V1__TableDesc *const *tables, int n,
+                                enum table_mode mode)
 {
     struct plan_dep *deps = ARENA_ARRAY(d->a, struct plan_dep, n + 1);
+    for (int i = 0; i < n; i++) {
+        deps[i] = (struct plan_dep){tables[i]->id, tables[i]->version, mode};
+    }
+    return deps;
+}
+
+/* One look, which does not park. It notes the use unless it finds blockers. */
+static struct status *try_use(struct ddl *d, const struct plan_dep *deps, int n,
+                              struct lock_blockers *out)
+{
     struct catalog *now = schema_catalog(d->schema);
-    uint64_t job;
     bool is_same = true;
     for (int i = 0; i < n; i++) {
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(now, tables[i]->id);
-        deps[i] = (struct plan_dep){tables[i]->id, tables[i]->version};
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(now, deps[i].id);
         is_same &= t != NULL && t->version == deps[i].version;
     }
-    bool is_blocked = table_users_blockers(d->router, d->x->txn, now, deps, n, false, &job, 1) > 0;
-    if (is_same && !is_blocked) {
+    table_users_blockers(d->router, d->x->txn, now, deps, n, out);
+    if (is_same && out->njobs == 0) {
         table_users_note(d->x->txn, d->schema, now, deps, n);
     }
     catalog_unref(now);
-    return is_blocked ? schema_wait_for_job(d->f, d->schema, job)
-           : is_same  ? NULL
-                      : status_new(CONFLICT, "the schema was changed by another session");
+    return is_same || out->njobs > 0
+               ? NULL
+               : status_new(CONFLICT, "the schema was changed by another session");
 }
+
+static struct status *use_tables(struct ddl *d, const struct plan_dep *deps, int n, bool nowait)
+{
+    struct lock_blockers blockers;
+    struct status *st = try_use(d, deps, n, &blockers);
+    if (blockers.njobs == 0) {
+        return st;
+    }
+    if (nowait) {
+        return status_sql(UNAVAILABLE, "55P03", "could not obtain lock on relation \"%s\"",
+                          catalog_table_by_id(d->catalog, blockers.table_id)->name);
+    }
+    struct schema_wait w;
+    schema_wait_begin(&w, d->router, d->x->txn, schema_patience(d->schema));
+    while (st == NULL && blockers.njobs > 0) {
+        schema_wait_behind(&w, &blockers);
+        st = schema_wait_pause(d->f, &w, LOOK_AGAIN_MS);
+        st = st != NULL ? st : try_use(d, deps, n, &blockers);
+    }
+    schema_wait_end(&w);
+    return st;
+}
+
+struct status *ddl_use_tables_in(struct ddl *d, const Sherd__V1__TableDesc *const *tables, int n,
+                                 enum table_mode mode)
+{
+    return use_tables(d, deps_of(d, tables, n, mode), n, false);
+}
+
+struct status *ddl_use_tables(struct ddl *d, const Sherd__V1__TableDesc *const *tables, int n)
+{
+    return ddl_use_tables_in(d, tables, n, TABLE_ACCESS_SHARE);
+}
+
+/* ---- LOCK TABLE ---- */
 
 /* The tables that a view reads are locked with it. */
 static struct status *tables_of_view(struct ddl *d, const Sherd__V1__TableDesc *view,
@@ -76,28 +266,6 @@ static struct status *refuse_relation(struct ddl *d, const PgQuery__RangeVar *rv
                                             r.index != NULL ? "indexes" : "sequences");
 }
 
-static struct status *keep_others_out(struct ddl *d, const Sherd__V1__TableDesc *t, bool nowait)
-{
-    uint64_t patience = nowait ? schema_set_patience(d->schema, NOWAIT_MS) : 0;
-    ddl_compare(d, key_id4(d, "table/", t->id));
-    struct status *st = ddl_apply(d);
-    if (nowait) {
-        schema_set_patience(d->schema, patience);
-    }
-    if (nowait && st != NULL && strcmp(st->sqlstate, "55P03") == 0) {
-        status_free(st);
-        return status_sql(UNAVAILABLE, "55P03", "could not obtain lock on relation \"%s\"",
-                          t->name);
-    }
-    return st;
-}
-
-/* In a mode that goes together with reading and writing. */
-static bool lock_is_shared(const PgQuery__LockStmt *s)
-{
-    return s->mode <= MODE_ROW_EXCLUSIVE;
-}
-
 struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
 {
     d->tag = "LOCK TABLE";
@@ -118,13 +286,12 @@ struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
         } else if (rv->inh) {
             tables = table_and_below(d->catalog, d->a, tables[0], &n);
         }
-        if (lock_is_shared(s)) {
-            TRY(ddl_use_tables(d, tables, n));
-            continue;
-        }
-        for (int k = 0; k < n; k++) {
-            TRY(keep_others_out(d, tables[k], s->nowait));
-        }
+        enum table_mode mode = (enum table_mode)s->mode;
+        const struct plan_dep *deps = deps_of(d, tables, n, mode);
+        TRY(mode <= TABLE_ROW_EXCLUSIVE
+                ? use_tables(d, deps, n, s->nowait)
+                : schema_lock_tables(d->f, d->schema, deps, n, s->nowait, d->tag));
+        ddl_refresh_catalog(d);
     }
     return NULL;
 }

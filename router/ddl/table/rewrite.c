@@ -223,8 +223,10 @@ struct status *renew_table(struct ddl *d, const Sherd__V1__TableDesc *t)
 struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                              Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
 {
+    bool is_empty = false;
     TRY(move_keys(d, t, fresh));
-    if (is_empty_new(d, t)) {
+    TRY(table_is_empty(d, t, &is_empty));
+    if (is_empty) {
         return NULL;
     }
     struct rewrite w = {.d = d, .old = t, .fresh = fresh, .values = values, .nvalues = n};

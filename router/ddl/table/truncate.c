@@ -98,23 +98,7 @@ static struct status *lock_all(struct ddl *d, struct table_set *x)
 static bool has_old_snapshot(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     return !table_is_temporary(d, t) && !schema_is_new(d->schema, t->id) &&
-           status_consume(schema_check_rows(d->schema));
-}
-
-static struct status *check_none_left(struct ddl *d, const Sherd__V1__TableDesc *t)
-{
-    struct fragment rows = rows_fragment(d->a, t, t->version);
-    rows.limit = 1;
-    struct op *scan = txn_scan_newest(d->a, d->x->txn, &rows);
-    struct batch *left = NULL;
-    struct status *st = op_next(d->f, scan, &left);
-    op_close(scan);
-    TRY(st);
-    return left == NULL ? NULL
-                        : status_new(CONFLICT,
-                                     "could not serialize access: rows were added to table \"%s\" "
-                                     "after the transaction's snapshot",
-                                     t->name);
+           schema_has_old_snapshot(d->schema);
 }
 
 static struct status *is_worth_renewing(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
@@ -205,11 +189,12 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
     struct table_set left = {0};
     TRY(may_change_schema(d) ? lock_all(d, &x) : NULL);
     TRY(renew_large(d, &x, &left));
-    TRY(ddl_use_tables(d, left.tables, left.count)); /* as a DELETE of all rows does */
+    /* As a DELETE of all rows does. */
+    TRY(ddl_use_tables_in(d, left.tables, left.count, TABLE_ROW_EXCLUSIVE));
     for (int i = 0; i < left.count; i++) {
         d->has_rows = true;
         TRY(delete_all_rows(d, left.tables[i], d->x->txn));
-        TRY(has_old_snapshot(d, left.tables[i]) ? check_none_left(d, left.tables[i]) : NULL);
+        TRY(has_old_snapshot(d, left.tables[i]) ? check_no_newer_rows(d, left.tables[i]) : NULL);
     }
     return s->restart_seqs ? restart_identities(d, &x) : NULL;
 }

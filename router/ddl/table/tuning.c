@@ -10,7 +10,7 @@
 #define STATISTICS_MAX 10000
 
 /* These are sharding.c's. */
-static bool is_placement(const char *name)
+bool is_placement(const char *name)
 {
     return strcmp(name, "sharding") == 0 || strcmp(name, "shards") == 0 ||
            strcmp(name, "colocate_with") == 0 || strcmp(name, "dry_run") == 0;

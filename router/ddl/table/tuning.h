@@ -24,5 +24,7 @@ struct status *tune_table(struct ddl *d, const Sherd__V1__TableDesc *old,
                           const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *tune_index(struct ddl *d, const struct relation *r,
                           const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
+/* Whether a table option says where the rows lie. */
+bool is_placement(const char *name);
 
 #endif

@@ -3,7 +3,8 @@
  *
  * The descriptor has the query's text in view_sql, as a view has, and `materialized`; everybody but
  * from.c's look at it takes it for a table (table_has_view()). While rows come in it is an ordinary
- * table for the transaction that brings them, and locked for all others.
+ * table for the transaction that brings them, and locked for all others. REFRESH CONCURRENTLY
+ * lets readers pass, who see the old rows until the commit.
  */
 #include "ddl/table/alter.h"
 
@@ -70,6 +71,10 @@ struct status *ddl_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
     bool has_key = false;
     for (size_t i = 0; i < t->n_indexes; i++) {
         has_key |= t->indexes[i]->unique && !t->indexes[i]->primary;
+    }
+    if (s->concurrent && t->materialized == NOT_FILLED) {
+        return status_new(UNSUPPORTED,
+                          "CONCURRENTLY cannot be used when the materialized view is not populated");
     }
     if (s->concurrent && s->skip_data) {
         return status_sql(INVALID, "42601",

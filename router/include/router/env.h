@@ -87,6 +87,8 @@ struct plan_env {
     struct trace *trace;       /* notes what the parts of the text mean; may be NULL */
     struct literals *literals; /* notes them; may be NULL */
     const struct plan_variables *variables; /* analyze/variable.h; may be NULL */
+    uint64_t old_snapshot;  /* the transaction's snapshot, if some index is newer; else 0 */
+    bool hides_own_indexes; /* it has filled indexes from rows that its snapshot does not see */
     struct routine_uses *routines; /* notes the users' functions that are called; may be NULL */
     bool is_stored_text;           /* it is a descriptor's, so its routines are named by id */
     bool avoids_inlining;          /* sherd.inline_functions is off */
@@ -126,6 +128,17 @@ static inline const Sherd__V1__SchemaDesc *plan_env_find(const struct plan_env *
         return env->temp_schema == 0 ? NULL : catalog_schema_by_id(env->catalog, env->temp_schema);
     }
     return catalog_schema(env->catalog, env->database_id, name);
+}
+
+/* Whether a plan may read through the index: it must be complete at the transaction's snapshot. */
+static inline bool plan_env_may_scan(const struct plan_env *env, const Sherd__V1__IndexDesc *ix)
+{
+    if (ix->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC || ix->primary) {
+        return ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
+    }
+    return ix->usable_from == INDEX_USABLE_BY_MAKER
+               ? !env->hides_own_indexes
+               : env->old_snapshot == 0 || ix->usable_from <= env->old_snapshot;
 }
 
 /* Where new objects come; 0: nowhere. */
@@ -172,9 +185,22 @@ struct query_source {
     const struct datum *params;
 };
 
+/* PostgreSQL's table lock modes, with the numbers that its parser gives them. */
+enum table_mode {
+    TABLE_ACCESS_SHARE = 1,
+    TABLE_ROW_SHARE,
+    TABLE_ROW_EXCLUSIVE,
+    TABLE_SHARE_UPDATE_EXCLUSIVE,
+    TABLE_SHARE,
+    TABLE_SHARE_ROW_EXCLUSIVE,
+    TABLE_EXCLUSIVE,
+    TABLE_ACCESS_EXCLUSIVE,
+};
+
 struct plan_dep {
     uint32_t id;
     uint64_t version;
+    enum table_mode mode; /* in which the statement locks it */
 };
 
 struct exec {

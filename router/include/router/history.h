@@ -1,4 +1,4 @@
-/* What a router removes when history is collected. */
+/* What a router learns from the answers to its node's heartbeats. */
 #ifndef ROUTER_HISTORY_H
 #define ROUTER_HISTORY_H
 
@@ -9,5 +9,9 @@ struct router;
 /* The cluster's GC watermark, from a heartbeat: no transaction and no backup reads below it any
  * more. Rows that a TRUNCATE has left for reads in the past are then wiped in the background. */
 void router_history_collected(struct router *r, uint64_t watermark);
+
+/* A heartbeat that was sent at sent_ns, by loop_clock_ns(), was answered by a confirmed leader at
+ * this revision. That renews the router's catalog lease. */
+void router_lease_granted(struct router *r, uint64_t sent_ns, uint64_t revision);
 
 #endif

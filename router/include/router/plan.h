@@ -36,9 +36,11 @@ bool plan_stats_are_current(const struct router *r, const struct plan *p);
 bool plan_is_same(const struct plan *p, const struct catalog *c);
 /* Its names were looked up along this search path. */
 bool plan_has_path(const struct plan *p, const uint32_t *path, int n);
-/* It has views or system relations, which no shard checks: whoever runs the plan does, in a catalog
- * as new as that. */
+/* It has system relations: whoever runs the plan first fetches the newest catalog. */
 bool plan_reads_catalog(const struct plan *p);
+/* It has views, partitioned tables or routines, which no shard checks: whoever runs the plan does,
+ * under the catalog lease. */
+bool plan_needs_lease(const struct plan *p);
 /* 'now', 'today' ... have become constants of it: it is for who had it made, at that time. */
 bool plan_reads_clock(const struct plan *p);
 /* With constants in place of its parameters it might use another index: literals are not to be
@@ -54,8 +56,8 @@ struct rights *plan_rights(const struct plan *p);
  * p. Of EXPLAIN: those of what is explained. */
 int plan_deps(const struct plan *p, const struct plan_dep **out);
 /* Name of a table that took its present form after that timestamp; NULL: none. Lives as long as p.
- */
-const char *plan_changed_after(const struct plan *p, uint64_t timestamp);
+ * With allows_additions, new indexes, columns and partitions do not count. */
+const char *plan_changed_after(const struct plan *p, uint64_t timestamp, bool allows_additions);
 /* Where who runs it first notes its id in pg_stat_statements; 0 until then. */
 uint64_t *plan_query_id(struct plan *p);
 /* As EXPLAIN, but for what depends on parameters. The details hold constants. */

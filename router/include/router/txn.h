@@ -156,6 +156,9 @@ struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragmen
 
 /* The same in key order, and not validated: locks of the caller keep out what would matter. */
 struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment *fragment);
+/* While this is on, txn_scan() reads as txn_scan_newest() does. A schema change needs that to see
+ * all rows at REPEATABLE READ. */
+void txn_read_newest(struct txn *t, bool is_on);
 /* An UPDATE or DELETE that runs where the rows are: a scan of a fragment with a change. It gives
  * the changed rows, or batches without columns that only count them. is_last as in txn_write(): one
  * row by its key then commits in the same call. The rows are read to the end before anything else.

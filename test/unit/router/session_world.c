@@ -9,6 +9,7 @@
 #include "base/sim.h"
 #include "ddl/table/constraints.h"
 #include "pg_catalog/system_internal.h"
+#include "schema/catalog_lease.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
@@ -275,10 +276,46 @@ int schema_mark(const struct schema_txn *s)
     return 0;
 }
 
-void schema_rollback_to(struct schema_txn *s, int mark)
+void schema_return_to(struct fiber *f, struct schema_txn *s, int mark)
 {
+    (void)f;
     (void)s;
     (void)mark;
+}
+
+void schema_set_patience(struct schema_txn *s, uint64_t lock_timeout_ms)
+{
+    (void)s;
+    (void)lock_timeout_ms;
+}
+
+bool schema_announce(struct schema_txn *s)
+{
+    (void)s;
+    return false;
+}
+
+bool schema_hides_indexes(const struct schema_txn *s)
+{
+    (void)s;
+    return false;
+}
+
+bool catalog_lease_is_possible(const struct router *r)
+{
+    (void)r;
+    return false;
+}
+
+struct status *catalog_lease_renew(struct fiber *f, struct router *r)
+{
+    return meta_refresh(f, r->meta);
+}
+
+uint64_t catalog_newest_index(const struct catalog *c)
+{
+    (void)c;
+    return 0;
 }
 
 void schema_wait_begin(struct schema_wait *w, struct router *r, const struct txn *t,
@@ -302,19 +339,15 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
     return fiber_sleep(f, ms_to_ns(ms));
 }
 
-int table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
-                         const struct plan_dep *deps, int ndeps, bool only_reads, uint64_t *jobs,
-                         int cap)
+void table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
+                          const struct plan_dep *deps, int ndeps, struct lock_blockers *out)
 {
-    (void)only_reads;
     (void)r;
     (void)t;
     (void)c;
     (void)deps;
     (void)ndeps;
-    (void)jobs;
-    (void)cap;
-    return 0;
+    out->njobs = 0;
 }
 
 void table_users_note(struct txn *t, const struct schema_txn *own, const struct catalog *c,
@@ -328,11 +361,13 @@ void table_users_note(struct txn *t, const struct schema_txn *own, const struct 
 }
 
 struct status *table_users_check(struct txn *t, const struct schema_txn *own,
-                                 const struct catalog *c)
+                                 const struct catalog *c, const struct plan_dep *deps, int ndeps)
 {
     (void)t;
     (void)own;
     (void)c;
+    (void)deps;
+    (void)ndeps;
     return NULL;
 }
 

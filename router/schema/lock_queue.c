@@ -1,0 +1,263 @@
+/* See lock_queue.h. */
+#include "lock_queue.h"
+
+#include "schema_waits.h"
+#include "txn/txn_uses.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "metadata/jobs.h"
+
+#include <stdlib.h>
+
+struct queued_lock {
+    uint32_t table_id;
+    enum table_mode mode;
+    uint64_t since;
+    const Sherd__V1__JobDesc *job;
+};
+
+struct lock_queue {
+    struct router *router;
+    struct meta_listener listener;
+    bool is_stale;         /* A job has changed since the rest was computed. */
+    struct arena *arena;   /* the decoded jobs */
+    struct buf entries;    /* struct queued_lock, ordered by table and then by `since` */
+    bool has_announcement; /* of a PENDING job */
+};
+
+/* ---- modes ---- */
+
+unsigned mode_conflicts(enum table_mode mode)
+{
+    /* Each mode conflicts with all modes from some mode on; only SHARE admits itself. */
+    static const enum table_mode weakest[] = {
+        [TABLE_ACCESS_SHARE] = TABLE_ACCESS_EXCLUSIVE,
+        [TABLE_ROW_SHARE] = TABLE_EXCLUSIVE,
+        [TABLE_ROW_EXCLUSIVE] = TABLE_SHARE,
+        [TABLE_SHARE_UPDATE_EXCLUSIVE] = TABLE_SHARE_UPDATE_EXCLUSIVE,
+        [TABLE_SHARE] = TABLE_ROW_EXCLUSIVE,
+        [TABLE_SHARE_ROW_EXCLUSIVE] = TABLE_ROW_EXCLUSIVE,
+        [TABLE_EXCLUSIVE] = TABLE_ROW_SHARE,
+        [TABLE_ACCESS_EXCLUSIVE] = TABLE_ACCESS_SHARE,
+    };
+    ASSERT(mode >= TABLE_ACCESS_SHARE && mode <= TABLE_ACCESS_EXCLUSIVE);
+    unsigned all = 2 * mode_bit(TABLE_ACCESS_EXCLUSIVE) - mode_bit(weakest[mode]);
+    return mode == TABLE_SHARE ? all & ~mode_bit(TABLE_SHARE) : all;
+}
+
+static enum table_mode mode_from(uint32_t number)
+{
+    bool is_known = number >= TABLE_ACCESS_SHARE && number <= TABLE_ACCESS_EXCLUSIVE;
+    return is_known ? (enum table_mode)number : TABLE_ACCESS_EXCLUSIVE;
+}
+
+const char *mode_name(uint32_t mode)
+{
+    static const char *const names[] = {
+        [TABLE_ACCESS_SHARE] = "AccessShareLock",
+        [TABLE_ROW_SHARE] = "RowShareLock",
+        [TABLE_ROW_EXCLUSIVE] = "RowExclusiveLock",
+        [TABLE_SHARE_UPDATE_EXCLUSIVE] = "ShareUpdateExclusiveLock",
+        [TABLE_SHARE] = "ShareLock",
+        [TABLE_SHARE_ROW_EXCLUSIVE] = "ShareRowExclusiveLock",
+        [TABLE_EXCLUSIVE] = "ExclusiveLock",
+        [TABLE_ACCESS_EXCLUSIVE] = "AccessExclusiveLock",
+    };
+    return names[mode_from(mode)];
+}
+
+/* ---- the index ---- */
+
+static void add_entry(struct lock_queue *q, struct queued_lock entry)
+{
+    buf_put(&q->entries, &entry, sizeof(entry));
+}
+
+static void add_job(struct lock_queue *q, const Sherd__V1__JobDesc *job, uint64_t revision)
+{
+    const Sherd__V1__SchemaChange *x = job->schema;
+    bool is_pending = x->state == SHERD__V1__SCHEMA_STATE__SCHEMA_PENDING;
+    q->has_announcement |= is_pending && x->is_announced;
+    if (is_pending && x->n_table_locks > 0) {
+        for (size_t i = 0; i < x->n_table_locks; i++) {
+            const Sherd__V1__TableLock *l = x->table_locks[i];
+            add_entry(q, (struct queued_lock){l->table_id, mode_from(l->mode),
+                                              l->since != 0 ? l->since : revision, job});
+        }
+    } else if (is_pending || x->state == SHERD__V1__SCHEMA_STATE__SCHEMA_ABORTED) {
+        for (size_t i = 0; i < x->n_locks; i++) {
+            const Sherd__V1__SchemaLock *l = x->locks[i];
+            add_entry(q, (struct queued_lock){l->table_id, mode_from(l->mode), 0, job});
+        }
+    }
+}
+
+static bool see_job(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    struct lock_queue *q = ctx;
+    (void)key;
+    const Sherd__V1__JobDesc *job = meta_job_decode(value, q->arena);
+    if (job != NULL && meta_job_is_schema(job)) {
+        add_job(q, job, revision);
+    }
+    return true;
+}
+
+static int compare_entries(const void *left, const void *right)
+{
+    const struct queued_lock *x = left, *y = right;
+    if (x->table_id != y->table_id) {
+        return x->table_id < y->table_id ? -1 : 1;
+    }
+    return (x->since > y->since) - (x->since < y->since);
+}
+
+static size_t count_of(const struct lock_queue *q)
+{
+    return q->entries.len / sizeof(struct queued_lock);
+}
+
+static const struct lock_queue *current(struct router *r)
+{
+    struct lock_queue *q = r->lock_queue;
+    if (q->is_stale) {
+        fiber_shared_begin();
+        arena_destroy(q->arena);
+        q->arena = arena_create(0);
+        buf_clear(&q->entries);
+        q->has_announcement = q->is_stale = false;
+        meta_scan(r->meta, slice_str("job/"), see_job, q);
+        fiber_shared_end();
+        if (count_of(q) > 1) {
+            qsort(q->entries.data, count_of(q), sizeof(struct queued_lock), compare_entries);
+        }
+    }
+    return q;
+}
+
+static void job_changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
+{
+    struct lock_queue *q = CONTAINER_OF(l, struct lock_queue, listener);
+    (void)key;
+    (void)value;
+    (void)deleted;
+    q->is_stale = true;
+    LIST_FOREACH(it, &q->router->schema_waits)
+    {
+        struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
+        if (w->njobs > 0) {
+            w->has_news = true;
+            cond_broadcast(&w->woken);
+        }
+    }
+}
+
+void lock_queue_start(struct router *r)
+{
+    struct lock_queue *q = r->lock_queue = MEM_NEW(struct lock_queue);
+    q->router = r;
+    q->is_stale = true;
+    q->listener = (struct meta_listener){.prefix = slice_str("job/"), .changed = job_changed};
+    meta_listen(r->meta, &q->listener);
+}
+
+void lock_queue_stop(struct router *r)
+{
+    struct lock_queue *q = r->lock_queue;
+    meta_unlisten(&q->listener);
+    arena_destroy(q->arena);
+    buf_deinit(&q->entries);
+    mem_free(q);
+    r->lock_queue = NULL;
+}
+
+/* ---- questions ---- */
+
+bool lock_queue_is_empty(struct router *r)
+{
+    return count_of(current(r)) == 0;
+}
+
+bool lock_queue_has_announcement(struct router *r)
+{
+    return current(r)->has_announcement;
+}
+
+void lock_blockers_add(struct lock_blockers *b, uint64_t job_id)
+{
+    for (int i = 0; i < b->njobs; i++) {
+        if (b->jobs[i] == job_id) {
+            return;
+        }
+    }
+    if (b->njobs < SCHEMA_WAIT_JOBS_MAX) {
+        b->jobs[b->njobs++] = job_id;
+    }
+}
+
+static const struct queued_lock *entries_of(const struct lock_queue *q, uint32_t table_id,
+                                            size_t *out_count)
+{
+    const struct queued_lock *all = (const void *)q->entries.data;
+    size_t low = 0, high = count_of(q);
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (all[middle].table_id < table_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    while (high < count_of(q) && all[high].table_id == table_id) {
+        high++;
+    }
+    *out_count = high - low;
+    return high > low ? all + low : NULL;
+}
+
+static bool is_own(const struct queued_lock *l, const struct txn *t)
+{
+    const Sherd__V1__SchemaChange *x = l->job->schema;
+    return x->txn_counter == t->counter && x->txn_incarnation == t->router->incarnation;
+}
+
+/* A lenient change takes all of its tables at once, and fences none while t is open. Otherwise it
+ * would deadlock with each transaction that goes from one of them to the next. */
+static bool is_leniently_waiting(const Sherd__V1__SchemaChange *x, const struct txn *t)
+{
+    bool waits = false;
+    for (size_t i = 0; x->is_lenient && i < x->n_locks; i++) {
+        waits |= txn_use_of(t, x->locks[i]->table_id) != NULL;
+    }
+    for (size_t i = 0; x->is_lenient && i < x->n_table_locks; i++) {
+        waits |= txn_use_of(t, x->table_locks[i]->table_id) != NULL;
+    }
+    return waits;
+}
+
+void lock_queue_add_blockers(struct router *r, const struct lock_asker *asker, uint32_t table_id,
+                             enum table_mode mode, struct lock_blockers *io)
+{
+    size_t n = 0;
+    const struct queued_lock *locks = entries_of(current(r), table_id, &n);
+    const struct table_use *use = n > 0 ? txn_use_of(asker->txn, table_id) : NULL;
+    unsigned held = use != NULL ? use->modes : 0;
+    for (size_t i = 0; i < n && locks[i].since < asker->since; i++) {
+        held |= is_own(&locks[i], asker->txn) ? mode_bit(locks[i].mode) : 0;
+    }
+    for (size_t i = 0; i < n; i++) {
+        const struct queued_lock *l = &locks[i];
+        unsigned conflicts = mode_conflicts(l->mode);
+        if (l->since >= asker->since || (conflicts & mode_bit(mode)) == 0 ||
+            (conflicts & held) != 0 || is_own(l, asker->txn) || l->job->id == asker->passes_job ||
+            (asker->since == UINT64_MAX && is_leniently_waiting(l->job->schema, asker->txn))) {
+            continue;
+        }
+        if (io->njobs == 0) {
+            io->table_id = table_id;
+            io->mode = mode;
+        }
+        lock_blockers_add(io, l->job->id);
+    }
+}

@@ -1,0 +1,74 @@
+/* See table_changes.h. */
+#include "table_changes.h"
+
+#include "schema_txn_impl.h"
+
+static bool is_same_column(const Sherd__V1__ColumnDesc *old, const Sherd__V1__ColumnDesc *c)
+{
+    return strcmp(old->name, c->name) == 0 && old->type == c->type && old->domain == c->domain &&
+           old->dropped == c->dropped && (old->not_null || !c->not_null);
+}
+
+/* An old snapshot would see a new column without the values that its transaction has given it. */
+static bool only_adds_columns(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t,
+                              bool has_written)
+{
+    bool only_adds = t->n_columns >= old->n_columns;
+    for (size_t i = 0; i < t->n_columns && only_adds; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        only_adds = i < old->n_columns ? is_same_column(old->columns[i], c)
+                                       : c->is_virtual || c->dropped ||
+                                             (!has_written && (!c->not_null || c->has_missing));
+    }
+    return only_adds;
+}
+
+/* New members of these lists come last. */
+static bool only_appends(const uint32_t *old, size_t nold, const uint32_t *ids, size_t n)
+{
+    return n >= nold && (nold == 0 || memcmp(old, ids, nold * sizeof(*ids)) == 0);
+}
+
+static bool keeps_rows_in_place(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t)
+{
+    if (old->n_indexes == 0 || t->n_indexes == 0) {
+        return old->n_indexes == t->n_indexes;
+    }
+    return old->indexes[0]->index_id == t->indexes[0]->index_id &&
+           old->indexes[0]->usable_from == t->indexes[0]->usable_from;
+}
+
+static bool only_adds(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t,
+                      bool has_written)
+{
+    return strcmp(old->name, t->name) == 0 && old->schema_id == t->schema_id &&
+           strcmp(old->view_sql, t->view_sql) == 0 && old->materialized == t->materialized &&
+           keeps_rows_in_place(old, t) && only_adds_columns(old, t, has_written) &&
+           only_appends(old->partitions, old->n_partitions, t->partitions, t->n_partitions) &&
+           old->n_heirs == t->n_heirs &&
+           only_appends(old->heirs, old->n_heirs, t->heirs, t->n_heirs);
+}
+
+static uint64_t readable_since(const struct schema_txn *s, const Sherd__V1__TableDesc *old,
+                               const Sherd__V1__TableDesc *t)
+{
+    if (!s->has_modes) {
+        return 0; /* An older release would not reset it. */
+    }
+    if (old == NULL) {
+        return t->parent_id != 0 ? 1 : 0; /* A new partition is empty in any older snapshot. */
+    }
+    if (!only_adds(old, t, s->txn != NULL && txn_has_written(s->txn, t->id))) {
+        return 0;
+    }
+    return old->readable_since != 0 ? old->readable_since : old->changed_at + 1;
+}
+
+void table_stamp_change(const struct schema_txn *s, Sherd__V1__TableDesc *t, uint64_t commit)
+{
+    const Sherd__V1__TableDesc *old = catalog_table_by_id(s->base, t->id);
+    t->form_stamp = old != NULL && !schema_owns(s, t->id) ? table_form_stamp(old) : 0;
+    t->readable_since = readable_since(s, old, t);
+    t->detached_at = t->detached_at == DETACHED_AT_COMMIT ? commit : t->detached_at;
+    t->changed_at = commit;
+}

@@ -1,0 +1,289 @@
+#!/usr/bin/python3
+"""Table lock modes, and transactions beside schema changes. Each scenario runs on PostgreSQL and on three nodes, with each session at
+another node, and must give the same results, errors and waits.
+
+usage: test_table_locks.py [SCENARIO...]     (SHERD_BIN names the directory of the binaries)
+"""
+import select
+import sys
+import time
+
+import psycopg2
+import psycopg2.extensions
+
+from cluster import Cluster, query
+from postgres import Postgres, report_difference
+
+MODES = ["ACCESS SHARE", "ROW SHARE", "ROW EXCLUSIVE", "SHARE UPDATE EXCLUSIVE", "SHARE", "SHARE ROW EXCLUSIVE", "EXCLUSIVE",
+         "ACCESS EXCLUSIVE"]
+PATIENCE = 120
+
+
+class Session:
+    """Sends a statement without waiting for its end."""
+
+    def __init__(self, port):
+        self.conn = psycopg2.connect(host="127.0.0.1", port=port, user="sherd", dbname="sherd", async_=True)
+        self.cursor = None
+        while not self.is_ready(1):
+            pass
+        self.send("SET default_transaction_isolation = 'read committed'; SELECT pg_backend_pid()")
+        self.pid = self.result(lambda pid: False)[0][0]
+
+    def is_ready(self, seconds):
+        if self.conn.poll() != psycopg2.extensions.POLL_OK:
+            select.select([self.conn], [], [], seconds if self.cursor is not None else 0.01)
+        return self.conn.poll() == psycopg2.extensions.POLL_OK
+
+    def send(self, sql):
+        self.cursor = self.conn.cursor()
+        self.cursor.execute(sql)
+
+    def result(self, is_blocked):
+        end = time.monotonic() + PATIENCE
+        try:
+            while not self.is_ready(0.03):
+                if is_blocked(getattr(self, "pid", 0)):
+                    return "waits"
+                assert time.monotonic() < end, "a statement neither ends nor waits for a lock"
+        except psycopg2.Error as e:
+            return e.pgcode
+        return self.cursor.fetchall() if self.cursor.description else "ok"
+
+
+class Play:
+    """Three sessions, and a record of what they have seen."""
+
+    def __init__(self, ports):
+        self.sessions = dict(zip("abc", map(Session, ports)))
+        self.watcher = psycopg2.connect(host="127.0.0.1", port=ports[0], user="sherd", dbname="sherd")
+        self.watcher.autocommit = True
+        self.seen = []
+
+    def is_blocked(self, pid):
+        """By a session that is idle or itself blocked. A lock of a transaction that has ended may take a moment to go."""
+        holders = query(self.watcher, "SELECT pg_blocking_pids(%s)", (pid,))[0][0]
+        return any(s.pid in holders and (s.conn.isexecuting() or s.conn.get_transaction_status() != 0) for s in self.sessions.values())
+
+    def setup(self, sql):
+        query(self.watcher, sql)
+
+    def run(self, who, sql):
+        self.sessions[who].send(sql)
+        self.seen.append((who, sql, self.sessions[who].result(self.is_blocked)))
+        return self.seen[-1][2]
+
+    def finish(self, who):
+        """The statement that was waiting."""
+        self.seen.append((who, "goes on", self.sessions[who].result(lambda pid: False)))
+
+    def locks(self, who):
+        """The strongest lock on each table, and those that are waited for."""
+        rows = query(self.watcher, "SELECT relname::text, granted, mode FROM pg_locks JOIN pg_class ON pg_class.oid = relation WHERE pid = %s "
+                     "AND relkind IN ('r', 'p', 'm', 'v') AND relnamespace = 'public'::regnamespace", (self.sessions[who].pid,))
+        order = [m.title().replace(" ", "") + "Lock" for m in MODES]
+        strongest = {(table, granted): mode for table, granted, mode in sorted(rows, key=lambda row: order.index(row[2]))}
+        self.seen.append((who, "pg_locks", sorted(strongest.items())))
+
+
+def conflicts(p):
+    """All 64 pairs. A refused NOWAIT must leave nothing in the queue, and ROLLBACK TO must release a lock."""
+    p.setup("CREATE TABLE t (id int PRIMARY KEY)")
+    for held in MODES:
+        p.run("a", f"BEGIN; LOCK t IN {held} MODE")
+        p.locks("a")
+        p.run("b", "BEGIN; SAVEPOINT s")
+        for wanted in reversed(MODES):
+            p.sessions["b"].send(f"LOCK t IN {wanted} MODE NOWAIT")
+            p.seen.append((held, wanted, p.sessions["b"].result(lambda pid: False)))
+            p.run("b", "ROLLBACK TO s")
+        p.run("b", "COMMIT")
+        p.run("a", "COMMIT")
+
+
+STATEMENTS = [
+    ("t", "INSERT INTO t VALUES (9, 9)"),
+    ("t", "SELECT id FROM t WHERE id = 2 FOR UPDATE"),
+    ("t", "ALTER TABLE t VALIDATE CONSTRAINT sane"),
+    ("t", "ALTER TABLE t ALTER v SET STATISTICS 50, SET (fillfactor = 50)"),
+    ("t", "CREATE INDEX t_v ON t (v)"),
+    ("t", "ALTER TABLE t ADD CONSTRAINT refers FOREIGN KEY (v) REFERENCES parent NOT VALID"),
+    ("t", "ALTER TABLE t VALIDATE CONSTRAINT refers"),
+    ("parent", "CREATE TABLE child (id int REFERENCES parent)"),
+    ("t", "ALTER TABLE t DISABLE TRIGGER ALL"),
+    ("t", "ALTER TABLE t ADD w int"),
+    ("log", "ALTER TABLE log ATTACH PARTITION log2 FOR VALUES IN (2)"),
+    ("log", "ALTER TABLE log DETACH PARTITION log2"),
+]
+
+
+def statements(p):
+    """The mode of each statement, who passes it, and whom it passes. Those who pass it stay open across its commit."""
+    p.setup("CREATE TABLE parent (id int PRIMARY KEY, v int); INSERT INTO parent SELECT i, i FROM generate_series(1, 9) i;"
+            "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1), (2, 2), (3, 3);"
+            "ALTER TABLE t ADD CONSTRAINT sane CHECK (v > 0) NOT VALID;"
+            "CREATE TABLE log (id int, v int) PARTITION BY LIST (id); CREATE TABLE log1 PARTITION OF log FOR VALUES IN (1, 3);"
+            "CREATE TABLE log2 (id int, v int); INSERT INTO log VALUES (1, 1), (3, 3); INSERT INTO log2 VALUES (2, 2)")
+    for table, sql in STATEMENTS:
+        p.run("a", "BEGIN")
+        p.run("a", sql)
+        p.locks("a")
+        reads = p.run("b", f"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT v FROM {table} WHERE id = 1")
+        writes = p.run("c", f"BEGIN; UPDATE {table} SET v = v WHERE id = 3")
+        p.run("a", "COMMIT")
+        for who, result in (("b", reads), ("c", writes)):
+            if result == "waits":
+                p.finish(who)
+        p.run("b", f"UPDATE {table} SET v = v WHERE id = 1; SELECT count(*) FROM {table} WHERE id < 2; COMMIT")
+        p.run("c", f"SELECT id, v FROM {table} ORDER BY id; COMMIT")
+
+
+def queue(p):
+    """Requests are served in order, but a holder passes those who wait for it, even to change the table."""
+    p.setup("CREATE TABLE t (id int PRIMARY KEY)")
+    p.run("a", "BEGIN; SELECT * FROM t")
+    p.run("b", "BEGIN; ALTER TABLE t ADD b int")
+    p.locks("b")
+    p.run("c", "SELECT * FROM t")
+    p.locks("c")
+    p.run("a", "INSERT INTO t VALUES (1); ALTER TABLE t ADD a int DEFAULT 5; COMMIT")
+    p.finish("b")
+    p.run("b", "COMMIT")
+    p.finish("c")
+    p.run("a", "BEGIN; LOCK t IN SHARE MODE")
+    p.run("b", "BEGIN; LOCK t IN SHARE MODE")
+    p.run("c", "SET lock_timeout = '20ms'; SELECT 1")
+    for sql in ("DELETE FROM t", "ALTER TABLE t SET (fillfactor = 60)", "CREATE INDEX CONCURRENTLY ON t (a)"):
+        p.sessions["c"].send(sql)
+        p.finish("c")
+    p.run("c", "RESET lock_timeout")
+    p.run("a", "INSERT INTO t VALUES (2)")
+    p.sessions["b"].send("INSERT INTO t VALUES (3)")
+    deadline = time.monotonic() + PATIENCE
+    ends = {}
+    while len(ends) < 2 and time.monotonic() < deadline:  # Either may be the victim.
+        for who in set("ab") - set(ends):
+            result = p.sessions[who].result(lambda pid: True)
+            if result != "waits":
+                ends[who] = result
+    p.seen.append(("deadlock", "", sorted(ends.values())))
+    p.run("a", "ROLLBACK")
+    p.run("b", "ROLLBACK")
+
+
+def concurrently(p):
+    p.setup("CREATE TABLE source (id int PRIMARY KEY); INSERT INTO source VALUES (1);"
+            "CREATE MATERIALIZED VIEW summary AS SELECT id FROM source; CREATE UNIQUE INDEX ON summary (id); INSERT INTO source VALUES (2);"
+            "CREATE TABLE log (k int) PARTITION BY LIST (k); CREATE TABLE log1 PARTITION OF log FOR VALUES IN (1);"
+            "CREATE TABLE log2 PARTITION OF log FOR VALUES IN (2); INSERT INTO log VALUES (1), (2); CREATE INDEX by_id ON source (id)")
+    p.run("a", "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM summary")
+    p.run("b", "BEGIN; REFRESH MATERIALIZED VIEW CONCURRENTLY summary")
+    p.run("c", "SELECT * FROM summary")
+    p.run("b", "COMMIT")
+    p.run("c", "SELECT * FROM summary ORDER BY id")
+    p.run("a", "SELECT * FROM summary")
+    p.run("a", "SELECT count(*) FROM log")
+    p.run("b", "ALTER TABLE log DETACH PARTITION log2 CONCURRENTLY")
+    p.run("c", "INSERT INTO log VALUES (1); SELECT count(*) FROM log WHERE k = 1")
+    p.run("a", "SELECT count(*) FROM log; COMMIT")
+    p.finish("b")
+    p.run("c", "SELECT k FROM log")
+    p.run("a", "BEGIN; SELECT count(*) FROM source")
+    p.run("b", "DROP INDEX CONCURRENTLY by_id")
+    p.run("c", "INSERT INTO source VALUES (3)")
+    p.run("a", "COMMIT")
+    p.finish("b")
+
+
+def old_snapshot(p):
+    """A report goes on after a new index, column and partition, and so does a join whose first rows have been sent."""
+    p.setup("CREATE TABLE sale (id int PRIMARY KEY, n int, tags int[]); INSERT INTO sale SELECT i, i, ARRAY[i] FROM generate_series(1, 3000) i;"
+            "CREATE TABLE item (id int PRIMARY KEY, n int); INSERT INTO item SELECT i, i FROM generate_series(1, 3000) i;"
+            "CREATE TABLE later (id int PRIMARY KEY); INSERT INTO later VALUES (1); ANALYZE;"
+            "CREATE TABLE log (k int PRIMARY KEY, v int) PARTITION BY LIST (k); CREATE TABLE log1 PARTITION OF log FOR VALUES IN (1)")
+    for i, level in enumerate(("REPEATABLE READ", "SERIALIZABLE", "SERIALIZABLE READ ONLY")):
+        p.run("a", f"BEGIN ISOLATION LEVEL {level}; SELECT sum(n) FROM sale")
+        p.run("a", "DECLARE pairs NO SCROLL CURSOR FOR SELECT sale.id, item.n FROM sale JOIN item USING (id) ORDER BY sale.id; FETCH 2 pairs")
+        p.run("b", f"UPDATE sale SET n = -1, tags = NULL WHERE id = {20 + i}")
+        for sql in ("CREATE INDEX i1 ON sale (n)", "BEGIN; CREATE INDEX i2 ON sale USING gin (tags); CREATE INDEX i3 ON item (n); COMMIT",
+                    f"ALTER TABLE later ADD c{i} int DEFAULT 7", f"CREATE TABLE log_{i} PARTITION OF log FOR VALUES IN ({i + 2})",
+                    f"INSERT INTO log VALUES ({i + 2})"):
+            p.run("b", sql)
+        p.run("a", "MOVE 2990 pairs; FETCH ALL pairs")
+        for sql in (f"SELECT id FROM sale WHERE n = {20 + i}", f"SELECT id FROM sale WHERE tags @> ARRAY[{20 + i}]", "SELECT * FROM later",
+                    "SELECT item.id FROM sale JOIN item USING (n) WHERE sale.id = 5", "SELECT count(*) FROM log", "COMMIT"):
+            p.run("a", sql)
+        p.setup("DROP INDEX i1, i2, i3")
+
+
+def repeatable_read(p):
+    """A schema change checks and indexes rows that are newer than its snapshot, together with the transaction's own."""
+    p.setup("CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1), (2), (3)")
+    for own in ("SELECT count(*) FROM t", "INSERT INTO t VALUES (3, 3)"):
+        for newer, change in [("(4, NULL)", "ALTER TABLE t ALTER a SET NOT NULL"), ("(4, 4)", "ALTER TABLE t ADD CHECK (a < 4)"),
+                              ("(4, 4)", "ALTER TABLE t ADD FOREIGN KEY (a) REFERENCES parent"), ("(4, 1)", "ALTER TABLE t ADD UNIQUE (a)"),
+                              ("(4, 1)", "ALTER TABLE t ADD FOREIGN KEY (a) REFERENCES parent"), ("(4, 4)", "CREATE UNIQUE INDEX ON t (a)"),
+                              ("(4, 4)", "ALTER TABLE t ALTER a TYPE bigint"), ("(4, 4)", "ALTER TABLE t ADD PRIMARY KEY (id)")]:
+            p.setup("DROP TABLE IF EXISTS t; CREATE TABLE t (id int NOT NULL, a int); INSERT INTO t VALUES (1, 1), (2, 2), (5, 2)")
+            p.run("a", f"BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM parent; {own}")
+            p.run("b", f"DELETE FROM t WHERE id = 5; INSERT INTO t VALUES {newer}")
+            p.run("a", change)
+            if "PRIMARY" not in change:  # That rewrites the table here, which shows the newer rows as ALTER TYPE does.
+                p.run("a", "SET LOCAL enable_seqscan = off; SELECT id FROM t WHERE a IN (2, 4) ORDER BY id")
+            p.run("a", "UPDATE t SET a = 1 + a - a WHERE id = 1; DELETE FROM t WHERE id = 2")
+            p.run("a", "COMMIT")
+            p.run("b", "SET enable_seqscan = off; SELECT * FROM t WHERE a > 0 ORDER BY id")
+
+
+def other_nodes(p):
+    """Views, partitions and privileges are used without asking the metadata group, yet each node obeys a change at once."""
+    p.setup("CREATE VIEW v AS SELECT 0 AS n; CREATE TABLE log (k int) PARTITION BY LIST (k); DROP ROLE IF EXISTS guest; CREATE ROLE guest")
+    for i in range(1, 4):
+        p.run("a", f"CREATE OR REPLACE VIEW v AS SELECT {i} AS n")
+        p.run("b", "SELECT * FROM v")
+        p.run("a", f"CREATE TABLE log{i} AS SELECT {i} AS k")
+        p.run("a", f"ALTER TABLE log ATTACH PARTITION log{i} FOR VALUES IN ({i})")
+        p.run("b", "SELECT count(*) FROM log")
+        for sql in ("GRANT USAGE ON SCHEMA public TO guest; GRANT SELECT ON v TO guest", "REVOKE SELECT ON v FROM guest"):
+            p.run("a", sql)
+            p.run("c", "SET ROLE guest; SELECT * FROM v")
+
+
+SCENARIOS = [conflicts, statements, queue, concurrently, old_snapshot, repeatable_read, other_nodes]
+
+
+def play(scenario, ports):
+    p = Play(ports)
+    p.setup("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
+    try:
+        scenario(p)
+    except psycopg2.Error as e:  # A step was sent to a session that still waits.
+        p.seen.append(("", "stopped", str(e)))
+    for s in p.sessions.values():
+        s.conn.cancel()
+        s.conn.close()
+    p.watcher.close()
+    return p.seen
+
+
+def main():
+    failures = 0
+    with Postgres(["deadlock_timeout = '50ms'"]) as pg, Cluster() as cluster:
+        for scenario in SCENARIOS:
+            if len(sys.argv) > 1 and scenario.__name__ not in sys.argv:
+                continue
+            began = time.monotonic()
+            theirs = play(scenario, [pg.port] * 3)
+            assert theirs[-1][1] != "stopped", theirs[-3:]
+            ours = play(scenario, [cluster.sql_port(node) for node in (1, 2, 3)])
+            for i, (x, y) in enumerate(zip(ours, theirs)):
+                if x != y:
+                    failures += report_difference(f"{scenario.__name__}, after {ours[max(i - 3, 0):i]}\n  sherd      {x}\n  PostgreSQL {y}", x)
+                    if x[:2] != y[:2]:
+                        break
+            print(f"{scenario.__name__}: {len(ours)} steps, {time.monotonic() - began:.1f} s", flush=True)
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
