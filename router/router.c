@@ -90,6 +90,8 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->m_retries =
         metric_counter("sherd_txn_retries_total", NULL, "statements run again by the router");
     r->m_refreshes = metric_counter("sherd_txn_refreshes_total", NULL, "snapshots moved forward");
+    r->m_reservation_waits = metric_counter("sherd_txn_reservation_waits_total", NULL,
+                                            "reads that waited for a reservation or a writer");
     r->m_early_pages =
         metric_counter("sherd_scan_early_pages_total", NULL,
                        "pages of long scans that another node was asked for in advance");
@@ -170,6 +172,7 @@ void router_destroy(struct fiber *f, struct router *r)
     mem_free(r->ended);
     admission_deinit(r->admission);
     mem_free(r->admission);
+    mem_free(r->learned);
     plan_cache_destroy(r->plans);
     usage_destroy(r->usage);
     sequence_blocks_free(r);

@@ -49,6 +49,7 @@ struct router {
     struct sequence_block *sequences; /* session/functions.c */
     struct archiver *archiver;
     struct admission *admission;
+    struct learned *learned; /* txn/learned.h; NULL until the first lesson */
     struct router_advisory *advisory;
     struct router_notify *notify;
     const struct schema_hooks *schema_hooks; /* router_hooks.c sets these three. */
@@ -72,7 +73,7 @@ struct router {
 
     struct metric *m_commits, *m_aborts, *m_unknown, *m_retries, *m_refreshes, *m_statements,
         *m_errors, *m_replays, *m_replays_failed, *m_open, *m_logins_refused, *m_sessions_lost,
-        *m_early_pages;
+        *m_early_pages, *m_reservation_waits;
 };
 
 /*

@@ -7,6 +7,7 @@ sherd_library(shard
     changes.c
     checksum.c
     commit.c
+    conflicts.c
     deadlock.c
     entry.c
     export.c
@@ -32,6 +33,7 @@ sherd_library(shard
     recovery.c
     replica.c
     rescue.c
+    reserve.c
     rtc.c
     run.c
     sample.c

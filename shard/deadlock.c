@@ -15,7 +15,8 @@
 
 bool deadlock_younger(uint64_t start_a, struct txn_id a, uint64_t start_b, struct txn_id b)
 {
-    uint64_t sa = start_a == 0 ? UINT64_MAX : start_a, sb = start_b == 0 ? UINT64_MAX : start_b;
+    uint64_t none = DEADLOCK_START_OPTIONAL - 1;
+    uint64_t sa = start_a == 0 ? none : start_a, sb = start_b == 0 ? none : start_b;
     if (sa != sb) {
         return sa > sb;
     }
@@ -96,8 +97,8 @@ void deadlock_check(struct lock_table *t, struct lock_wait_item *w)
         struct lock_wait_item *victim = NULL;
         for (size_t i = s.found; i != SIZE_MAX; i = s.steps[i].via) {
             struct lock_wait_item *on = s.steps[i].wait;
-            if (victim == NULL || deadlock_younger(on->owner->start, on->owner->id,
-                                                   victim->owner->start, victim->owner->id)) {
+            if (victim == NULL || deadlock_younger(deadlock_start(on), on->owner->id,
+                                                   deadlock_start(victim), victim->owner->id)) {
                 victim = on;
             }
         }
@@ -123,6 +124,14 @@ static void give_edge(void *ctx, struct lock_owner *o)
     e->fn(e->ctx, e->w, o);
 }
 
+/* Walks the row locks and then the reservations. */
+static struct keymap_node *next_lock(const struct lock_table *t, struct keymap_node *n)
+{
+    bool in_reservations = n != NULL && CONTAINER_OF(n, struct lock, node)->is_reservation;
+    n = n != NULL ? keymap_next(n) : keymap_first(&t->locks);
+    return n != NULL || in_reservations ? n : keymap_first(&t->reservations);
+}
+
 void deadlock_edges(struct lock_table *t, uint64_t now_ns, uint64_t min_age_ns,
                     void (*fn)(void *ctx, const struct lock_wait_item *w,
                                const struct lock_owner *holder),
@@ -131,7 +140,7 @@ void deadlock_edges(struct lock_table *t, uint64_t now_ns, uint64_t min_age_ns,
     if (t->wait_count == 0) {
         return;
     }
-    for (struct keymap_node *n = keymap_first(&t->locks); n != NULL; n = keymap_next(n)) {
+    for (struct keymap_node *n = next_lock(t, NULL); n != NULL; n = next_lock(t, n)) {
         struct lock *l = CONTAINER_OF(n, struct lock, node);
         LIST_FOREACH(it, &l->queue)
         {
@@ -145,7 +154,7 @@ void deadlock_edges(struct lock_table *t, uint64_t now_ns, uint64_t min_age_ns,
 
 bool deadlock_kill(struct lock_table *t, struct txn_id waiter, uint64_t number)
 {
-    for (struct keymap_node *n = keymap_first(&t->locks); n != NULL; n = keymap_next(n)) {
+    for (struct keymap_node *n = next_lock(t, NULL); n != NULL; n = next_lock(t, n)) {
         struct lock *l = CONTAINER_OF(n, struct lock, node);
         LIST_FOREACH(it, &l->queue)
         {

@@ -8,6 +8,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "bounds.h"
 
 static struct lock *lock_of(struct keymap_node *n)
 {
@@ -32,11 +33,13 @@ void lock_table_init(struct lock_table *t)
 {
     *t = (struct lock_table){.next_wait = 1};
     keymap_init(&t->locks);
+    keymap_init(&t->reservations);
 }
 
 void lock_table_deinit(struct lock_table *t)
 {
     ASSERT(keymap_is_empty(&t->locks));
+    ASSERT(keymap_is_empty(&t->reservations));
 }
 
 void lock_owner_init(struct lock_owner *o, struct txn_id id, uint64_t start)
@@ -44,27 +47,35 @@ void lock_owner_init(struct lock_owner *o, struct txn_id id, uint64_t start)
     *o = (struct lock_owner){.id = id, .start = start};
     list_head_init(&o->holds);
     list_head_init(&o->waits);
+    list_head_init(&o->reservations);
     cond_init(&o->changed);
 }
 
-static struct lock *lock_get(struct lock_table *t, struct slice key)
+static struct lock *lock_get_in(struct keymap *map, struct slice key, bool is_reservation)
 {
-    struct lock *l = lock_of(keymap_find(&t->locks, key));
+    struct lock *l = lock_of(keymap_find(map, key));
     if (l == NULL) {
         l = mem_alloc(sizeof(*l) + key.len);
         memcpy(l->key, key.data, key.len);
         l->node.key = slice_make(l->key, key.len);
+        l->awaited_ns = 0;
+        l->is_reservation = is_reservation;
         list_head_init(&l->holds);
         list_head_init(&l->queue);
-        keymap_insert(&t->locks, &l->node);
+        keymap_insert(map, &l->node);
     }
     return l;
+}
+
+static struct lock *lock_get(struct lock_table *t, struct slice key)
+{
+    return lock_get_in(&t->locks, key, false);
 }
 
 static void lock_tidy(struct lock_table *t, struct lock *l)
 {
     if (list_is_empty(&l->holds) && list_is_empty(&l->queue)) {
-        keymap_erase(&t->locks, &l->node);
+        keymap_erase(l->is_reservation ? &t->reservations : &t->locks, &l->node);
         mem_free(l);
     }
 }
@@ -104,30 +115,37 @@ static bool blocked_by_holds(const struct lock *l, const struct lock_owner *o, e
     return false;
 }
 
-static bool blocked_by_queue(const struct lock *l, const struct lock_owner *o, enum lock_mode mode)
+/* A request that fits the holders passes the waiters, each of them SHARD_LOCK_PASSES times at most. */
+static bool passes_queue(struct lock *l, const struct lock_owner *o, enum lock_mode mode)
 {
     LIST_FOREACH(it, &l->queue)
     {
-        const struct lock_wait_item *w = LIST_ITEM(it, struct lock_wait_item, of_lock);
+        struct lock_wait_item *w = LIST_ITEM(it, struct lock_wait_item, of_lock);
         if (w->owner != o && lock_conflicts(w->mode, mode)) {
-            return true;
+            if (w->passed == SHARD_LOCK_PASSES) {
+                return false;
+            }
+            w->passed++;
         }
     }
-    return false;
+    return true;
 }
 
 /* Gives the lock: a new hold, or the stronger mode for the one there is. */
 static struct lock_hold *grant(struct lock *l, struct lock_owner *o, enum lock_mode mode)
 {
     struct lock_hold *h = hold_in(l, o);
+    if (mode >= LOCK_NO_KEY_UPDATE) {
+        l->awaited_ns = 0;
+    }
     if (h == NULL) {
         h = MEM_NEW(struct lock_hold);
         h->lock = l;
         h->owner = o;
         h->mode = mode;
         list_push_back(&l->holds, &h->of_lock);
-        list_push_back(&o->holds, &h->of_owner);
-        o->hold_count++;
+        list_push_back(l->is_reservation ? &o->reservations : &o->holds, &h->of_owner);
+        o->hold_count += !l->is_reservation;
     } else if (mode > h->mode) {
         /* A weaker lock let others write the row (KEY SHARE): look at it again. */
         h->is_judged = h->is_judged && h->mode >= LOCK_SHARE;
@@ -157,7 +175,10 @@ static void pump(struct lock_table *t, struct lock *l)
             is_blocked = (blocked >> m & 1) != 0 && lock_conflicts((enum lock_mode)m, w->mode);
         }
         if (!is_blocked) {
-            w->hold = grant(l, w->owner, w->mode);
+            w->hold = w->is_optional && !l->is_reservation ? NULL : grant(l, w->owner, w->mode);
+            if (w->mode >= LOCK_NO_KEY_UPDATE) {
+                l->awaited_ns = loop_now_ns(fiber_loop(w->fiber));
+            }
             wait_end(t, w, LOCK_GRANTED);
         } else {
             blocked |= 1u << w->mode;
@@ -222,7 +243,7 @@ struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct sl
         if (h != NULL && h->mode >= mode && !h->is_imposed) {
             return h;
         }
-        if (blocked_by_holds(l, o, mode) || (h == NULL && blocked_by_queue(l, o, mode))) {
+        if (blocked_by_holds(l, o, mode) || (h == NULL && !passes_queue(l, o, mode))) {
             return NULL;
         }
     } else {
@@ -293,6 +314,109 @@ struct status *lock_acquire(struct fiber *f, struct lock_table *t, struct lock_o
     return NULL;
 }
 
+/* ---- reservations ---- */
+
+/* Parks until the wait ends, until `until_ns`, or until the fiber's own deadline, which is an error. */
+static struct status *park_until(struct fiber *f, uint64_t until_ns)
+{
+    uint64_t outer = fiber_deadline(f);
+    bool is_ours = outer == 0 || until_ns < outer;
+    fiber_set_deadline(f, is_ours ? until_ns : outer);
+    struct status *st = fiber_park(f);
+    fiber_set_deadline(f, outer);
+    if (is_ours && status_is(st, STATUS_TIMEOUT)) {
+        status_free(st);
+        return NULL;
+    }
+    return st;
+}
+
+/* A holder that has been waited for too long loses its reservation. If it holds a row lock, optional
+ * waits for that lock end at once from then on. */
+static struct status *wait_optionally(struct fiber *f, struct lock_table *t, struct lock *l,
+                                      struct lock_owner *o, uint64_t timeout_ms)
+{
+    struct loop *loop = fiber_loop(f);
+    struct lock_wait_item w = {.lock = l,
+                               .owner = o,
+                               .mode = l->is_reservation ? LOCK_UPDATE : LOCK_SHARE,
+                               .state = LOCK_WAITING,
+                               .number = t->next_wait++,
+                               .since_ns = loop_now_ns(loop),
+                               .fiber = f,
+                               .is_optional = true};
+    bool has_timeout = timeout_ms != 0 && timeout_ms < SHARD_RESERVE_QUEUE_MS;
+    uint64_t limit = w.since_ns + ms_to_ns(has_timeout ? timeout_ms : SHARD_RESERVE_QUEUE_MS);
+    list_push_back(&l->queue, &w.of_lock);
+    list_push_back(&o->waits, &w.of_owner);
+    t->wait_count++;
+    deadlock_check(t, &w);
+    struct status *st = NULL;
+    while (w.state == LOCK_WAITING && st == NULL) {
+        uint64_t now = loop_clock_ns(loop);
+        l->awaited_ns = l->awaited_ns != 0 ? l->awaited_ns : now;
+        uint64_t overdue = l->awaited_ns + ms_to_ns(SHARD_RESERVE_HOLDER_MS);
+        if (now >= limit || (now >= overdue && !l->is_reservation)) {
+            break;
+        }
+        if (now >= overdue) {
+            ASSERT(!list_is_empty(&l->holds));
+            lock_release(t, LIST_ITEM(l->holds.next, struct lock_hold, of_lock));
+        } else {
+            st = park_until(f, overdue < limit ? overdue : limit);
+        }
+    }
+    if (w.state == LOCK_WAITING) {
+        lock_wait_fail(t, &w, LOCK_DROPPED);
+    }
+    return st;
+}
+
+bool lock_is_reserved(const struct lock_table *t, const struct lock_owner *o, struct slice key)
+{
+    if (keymap_is_empty(&t->reservations)) {
+        return false;
+    }
+    const struct lock *l = lock_of(keymap_find(&t->reservations, key));
+    return l != NULL && hold_in(l, o) == NULL;
+}
+
+struct status *lock_reserve(struct fiber *f, struct lock_table *t, struct lock_owner *o,
+                            struct slice key, uint64_t timeout_ms, bool *out_waited)
+{
+    struct lock *l = lock_get_in(&t->reservations, key, true);
+    if (list_is_empty(&l->holds)) {
+        (void)grant(l, o, LOCK_UPDATE);
+    }
+    if (hold_in(l, o) != NULL) {
+        return NULL;
+    }
+    *out_waited = true;
+    return wait_optionally(f, t, l, o, timeout_ms);
+}
+
+struct status *lock_await_writers(struct fiber *f, struct lock_table *t, struct lock_owner *o,
+                                  struct slice key, uint64_t timeout_ms, bool *out_waited)
+{
+    struct lock *l = lock_of(keymap_find(&t->locks, key));
+    if (l == NULL || !blocked_by_holds(l, o, LOCK_SHARE)) {
+        return NULL;
+    }
+    *out_waited = true;
+    return wait_optionally(f, t, l, o, timeout_ms);
+}
+
+void lock_unreserve(struct lock_table *t, const struct lock_owner *o, struct slice key)
+{
+    const struct lock *l = lock_of(keymap_find(&t->reservations, key));
+    struct lock_hold *h = l != NULL ? hold_in(l, o) : NULL;
+    if (h != NULL) {
+        lock_release(t, h);
+    }
+}
+
+/* ---- holds ---- */
+
 void lock_set_write(struct lock_table *t, struct lock_hold *h, bool is_write)
 {
     if (h->is_write != is_write) {
@@ -317,7 +441,7 @@ void lock_release(struct lock_table *t, struct lock_hold *h)
 {
     ASSERT(!h->is_write);
     struct lock *l = h->lock;
-    h->owner->hold_count--;
+    h->owner->hold_count -= !l->is_reservation;
     list_unlink(&h->of_lock);
     list_unlink(&h->of_owner);
     mem_free(h->row);
@@ -374,6 +498,9 @@ void lock_leave(struct lock_table *t, struct lock_owner *o)
 {
     while (!list_is_empty(&o->waits)) {
         lock_wait_fail(t, LIST_ITEM(o->waits.next, struct lock_wait_item, of_owner), LOCK_DROPPED);
+    }
+    while (!list_is_empty(&o->reservations)) {
+        lock_release(t, LIST_ITEM(o->reservations.next, struct lock_hold, of_owner));
     }
     o->is_gone = true;
     o->is_known_committed = false; /* its writes are in the store */

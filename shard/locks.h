@@ -7,13 +7,17 @@
  * hold with is_write has a write in the workspace: only those are "write locks" in the sense of
  * PROTOCOL.
  *
- * Fairness: a request waits behind every earlier one that conflicts with it. A release hands the
- * lock to exactly those at the head of the queue that can have it, and wakes only them. An owner
- * that already has a weaker lock on the key goes first (it would deadlock with itself behind
- * another).
+ * Fairness: as in PostgreSQL, a request that conflicts with no holder does not wait. But a waiter is
+ * passed only so often, so that sharers cannot starve it. A release hands the lock to exactly those
+ * at the head of the queue that can have it, and wakes only them. An owner that already has a weaker
+ * lock on the key goes first (it would deadlock with itself behind another).
  *
  * Waits end by grant, by the owner's deadline or cancel, by lock_timeout (55P03), by being the
  * victim of a deadlock (40P01), or when the owner is dropped.
+ *
+ * A reservation (PROTOCOL section 13) is an exclusive lock in a second map of keys. It guarantees
+ * nothing. A wait for one, and a reserver's wait for a writer, is *optional*: where another wait
+ * would fail, it ends without an error, and it never lasts long behind one holder.
  */
 #ifndef SHARD_LOCKS_H
 #define SHARD_LOCKS_H
@@ -35,6 +39,7 @@ struct lock_owner {
     bool is_gone;            /* what it holds counts for nothing, see lock_leave() */
     struct list holds;       /* struct lock_hold.of_owner */
     struct list waits;       /* struct lock_wait.of_owner */
+    struct list reservations; /* struct lock_hold.of_owner; they do not count as holds */
     size_t hold_count;
     struct cond changed; /* pending, closing or existence changed */
     uint64_t mark;       /* private: deadlock search */
@@ -73,17 +78,22 @@ struct lock_wait_item {
     uint64_t since_ns;
     struct fiber *fiber;
     struct lock_hold *hold; /* when granted */
+    int passed;             /* by so many later requests */
+    bool is_optional;       /* an optional wait for a row lock ends without taking it */
 };
 
 struct lock {
     struct keymap_node node;
     struct list holds;
     struct list queue;
+    uint64_t awaited_ns; /* since when optional waits have been waiting for its holder; or 0 */
+    bool is_reservation;
     uint8_t key[];
 };
 
 struct lock_table {
     struct keymap locks;
+    struct keymap reservations;
     size_t write_count;   /* holds with is_write */
     size_t pending_count; /* owners pending or closing */
     size_t wait_count;
@@ -134,6 +144,19 @@ void lock_release_all(struct lock_table *t, struct lock_owner *o);
 void lock_leave(struct lock_table *t, struct lock_owner *o);
 bool lock_release_some(struct lock_table *t, struct lock_owner *o, size_t max);
 
+/* Whether another owner has reserved the key. */
+bool lock_is_reserved(const struct lock_table *t, const struct lock_owner *o, struct slice key);
+/* Reserves the key until the owner ends, unless the wait is given up. These two set *out_waited if
+ * they had to wait, and fail only if the fiber is cancelled or its deadline passes. */
+struct status *lock_reserve(struct fiber *f, struct lock_table *t, struct lock_owner *o,
+                            struct slice key, uint64_t timeout_ms,
+                            bool *out_waited) STATUS_MUST_CHECK;
+/* Waits until no other owner has a lock that allows it to write the key. */
+struct status *lock_await_writers(struct fiber *f, struct lock_table *t, struct lock_owner *o,
+                                  struct slice key, uint64_t timeout_ms,
+                                  bool *out_waited) STATUS_MUST_CHECK;
+void lock_unreserve(struct lock_table *t, const struct lock_owner *o, struct slice key);
+
 bool lock_conflicts(enum lock_mode a, enum lock_mode b);
 
 /* Who asks for pending locks, and what it waits for. */
@@ -172,6 +195,12 @@ void deadlock_edges(struct lock_table *t, uint64_t now_ns, uint64_t min_age_ns,
 bool deadlock_kill(struct lock_table *t, struct txn_id waiter, uint64_t number);
 /* Ends a wait without a grant: DROPPED or DEADLOCK. */
 void lock_wait_fail(struct lock_table *t, struct lock_wait_item *w, enum lock_wait_state state);
+/* The `start` by which a victim is chosen. An optional wait goes before all others. */
+#define DEADLOCK_START_OPTIONAL UINT64_MAX
+static inline uint64_t deadlock_start(const struct lock_wait_item *w)
+{
+    return w->is_optional ? DEADLOCK_START_OPTIONAL : w->owner->start;
+}
 /* Which of two is the victim: the younger. */
 bool deadlock_younger(uint64_t start_a, struct txn_id a, uint64_t start_b, struct txn_id b);
 

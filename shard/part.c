@@ -125,6 +125,7 @@ void part_unref(struct part *p)
     buf_deinit(&p->entry);
     mem_free(p->forgets);
     recent_deinit(&p->recent);
+    conflicts_deinit(&p->conflicts);
     mem_free(p);
 }
 
@@ -250,6 +251,7 @@ void part_raise_written(struct part *p, uint64_t ts)
 
 void part_note_written(struct part *p, const struct work *w, uint64_t ts)
 {
+    conflicts_note_commit(&p->conflicts, w->id, w->coordinator_node, ts);
     if (w->pieces != NULL || w->writes.count > RECENT_NOTES_MAX / 4) {
         part_raise_written(p, ts);
         return;
@@ -337,13 +339,13 @@ bool part_touches(const struct work *w, struct slice key)
     return piece_touches(w, key);
 }
 
-static struct work *find_irreplaceable(struct part *p, struct slice from, bool is_overdue)
+static struct work *find_irreplaceable(struct part *p, struct slice from)
 {
     LIST_FOREACH(it, &p->works)
     {
         struct work *w = LIST_ITEM(it, struct work, link);
         bool is_costly = w->pieces != NULL && large_of(w->pieces)->bytes > SHARD_PIECES_COSTLY;
-        if ((is_costly || (w->cannot_rerun && !is_overdue)) && w->state == WORK_OPEN &&
+        if ((is_costly || w->cannot_rerun) && w->state == WORK_OPEN &&
             (from.len == 0 || part_touches(w, from))) {
             return w;
         }
@@ -356,6 +358,14 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
     uint64_t now = loop_clock_ns(p->env->loop), all = ms_to_ns(SHARD_SPARE_ALL_MS);
     if (p->spare_since_ns == 0 || now - p->spare_asked_ns > all) {
         p->spare_since_ns = now; /* the one before has given up asking */
+        p->spare_number = p->next_number;
+    }
+    const struct work *oldest = find_irreplaceable(p, from);
+    if (now - p->spare_since_ns >= all && oldest != NULL && oldest->number >= p->spare_number) {
+        /* Each has ended in time, but there is always another. Keep new ones out this once. */
+        p->admits_from_ns = now + ms_to_ns(limit_ms);
+        p->spare_since_ns = now;
+        p->spare_number = p->next_number;
     }
     p->spare_asked_ns = now;
     uint64_t outer = fiber_deadline(f), limit = now + ms_to_ns(limit_ms);
@@ -366,9 +376,10 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
     struct status *st = NULL;
     struct work *w = NULL;
     while (st == NULL && !p->is_dead) {
-        w = find_irreplaceable(p, from, loop_clock_ns(p->env->loop) - p->spare_since_ns >= all);
+        w = find_irreplaceable(p, from);
         if (w == NULL) {
             p->spare_since_ns = 0;
+            p->admits_from_ns = loop_clock_ns(p->env->loop) + ms_to_ns(SHARD_SPARE_MS);
             break;
         }
         st = cond_wait(f, &w->owner.changed); /* every change wakes; it may be gone by then */
@@ -380,6 +391,19 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
                         (unsigned long long)p->env->shard_id);
     }
     return p->is_dead && st == NULL ? p->env->not_leader(p->env->ctx) : st;
+}
+
+struct status *part_admit(struct fiber *f, struct part *p, const Sherd__V1__TxnRef *ref)
+{
+    if (ref == NULL || !ref->cannot_rerun || ref->handle != NULL) {
+        return NULL;
+    }
+    uint64_t give_up = loop_clock_ns(p->env->loop) + ms_to_ns(2 * SHARD_SPARE_MS);
+    while (!p->is_dead && loop_clock_ns(p->env->loop) < p->admits_from_ns &&
+           loop_clock_ns(p->env->loop) < give_up) {
+        TRY(fiber_sleep(f, ms_to_ns(5)));
+    }
+    return part_enter(f, p);
 }
 
 const struct work_value *part_committed(const struct part *p, struct slice key, uint64_t ts)
@@ -491,6 +515,9 @@ struct status *part_workspace(struct part *p, const Sherd__V1__TxnRef *ref, bool
         w->start = ref->start; /* a new statement of READ COMMITTED, or refreshed elsewhere; spans
                                   have their own */
     }
+    if (w->owner.start == 0) { /* a reservation may come before the snapshot */
+        w->owner.start = ref->start;
+    }
     w->statement = ref->statement;
     w->cannot_rerun |= ref->cannot_rerun;
     w->last_used_ns = loop_now_ns(p->env->loop);
@@ -581,18 +608,42 @@ static struct status *look_under(struct fiber *f, struct work *w, struct lock_ho
     return NULL;
 }
 
+void part_note_waiting(struct part *p)
+{
+    if (p->env->waiting != NULL) {
+        p->env->waiting(p->env->ctx);
+    }
+}
+
+/* Section 13: who may write a key lets those go first that have reserved it. */
+static bool must_queue(struct work *w, struct slice key, enum lock_mode mode, enum lock_wait wait)
+{
+    struct lock_table *locks = &w->part->locks;
+    if (mode < LOCK_NO_KEY_UPDATE || wait != LOCK_WAIT || !lock_is_reserved(locks, &w->owner, key)) {
+        return false;
+    }
+    const struct lock_hold *own = lock_hold_of(locks, &w->owner, key);
+    return own == NULL || own->mode < LOCK_SHARE;
+}
+
 static struct status *take_lock(struct fiber *f, struct work *w, struct slice key,
                                 enum lock_mode mode, enum lock_wait wait, uint64_t timeout_ms,
                                 struct lock_hold **out)
 {
     struct part *p = w->part;
+    if (must_queue(w, key, mode, wait)) {
+        bool waited = false;
+        part_note_waiting(p);
+        struct status *st = lock_reserve(f, &p->locks, &w->owner, key, timeout_ms, &waited);
+        lock_unreserve(&p->locks, &w->owner, key); /* the next one runs after the lock is asked for */
+        TRY(st);
+        TRY(part_check_open(p, w));
+    }
     *out = lock_try(&p->locks, &w->owner, key, mode);
     if (*out != NULL) {
         return NULL;
     }
-    if (p->env->waiting != NULL) {
-        p->env->waiting(p->env->ctx);
-    }
+    part_note_waiting(p);
     struct status *st = lock_acquire(f, &p->locks, &w->owner, key, mode, wait, timeout_ms, out);
     if (w->state == WORK_GONE) {
         status_free(st);

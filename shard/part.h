@@ -15,6 +15,7 @@
 
 #include "base/metrics.h"
 #include "base/version.h"
+#include "conflicts.h"
 #include "recent.h"
 #include "replication/group.h"
 #include "rtc.h"
@@ -78,6 +79,7 @@ struct part {
     struct lock_table locks;
     struct rtc rtc;
     struct recent recent;
+    struct conflicts conflicts;
     uint64_t high;         /* H: highest timestamp of any version or pending lock, or low */
     uint64_t newest_write; /* the same without reads: nothing above it has been written, or is on
                               its way; from low on */
@@ -97,6 +99,8 @@ struct part {
     int64_t shown_works, shown_locks, shown_bytes; /* this part's share of the gauges */
     struct timer forget_timer;
     uint64_t spare_since_ns, spare_asked_ns; /* part_spare(): the first and the last time */
+    uint64_t spare_number;                   /* next_number at the first time */
+    uint64_t admits_from_ns;                 /* part_admit() waits until then */
     struct list large;                       /* struct pieces.link of live owners: piece.h */
     struct list flights;                     /* their entries under way, and those of undo.c */
     struct cond landed;
@@ -165,10 +169,14 @@ void part_note_written(struct part *p, const struct work *w, uint64_t ts);
 
 /* Before a split or a transfer, which end open workspaces (W5, L3): waits for those whose
  * transaction its router cannot run again, of those that have touched something at or behind `from`
- * (empty: of all), limit_ms at most. CONFLICT: some are left, come again. NULL: none is, or that
- * was said for SHARD_SPARE_ALL_MS and none is very large (B17). */
+ * (empty: of all), limit_ms at most. CONFLICT: some are left, come again. NULL: none is. Very large
+ * ones are waited for too (B17). */
 struct status *part_spare(struct fiber *f, struct part *p, struct slice from,
                           uint64_t limit_ms) STATUS_MUST_CHECK;
+/* Before a request. While a split or a transfer needs the shard to be free of them, this delays a
+ * transaction that cannot be run again and has no workspace here yet, for a few seconds at most. */
+struct status *part_admit(struct fiber *f, struct part *p,
+                          const Sherd__V1__TxnRef *ref) STATUS_MUST_CHECK;
 /* Whether it has locked, waits for, or has read something at or behind the key. */
 bool part_touches(const struct work *w, struct slice key);
 
@@ -194,6 +202,8 @@ void part_tidy(struct part *p);
 struct status *part_check_table(const struct part *p, uint32_t table_id,
                                 uint64_t version) STATUS_MUST_CHECK;
 
+/* A wait for a lock may begin: the search for deadlocks across shards has to know. */
+void part_note_waiting(struct part *p);
 /* Locks a key for w and looks at its newest version. *out NULL: skipped. */
 struct status *part_lock(struct fiber *f, struct part *p, struct work *w, uint64_t seq,
                          struct slice key, enum lock_mode mode, enum lock_wait wait,
@@ -214,6 +224,9 @@ struct status *part_is_rewritten(struct part *p, const struct work *w, struct sl
 struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
                           const Sherd__V1__WriteRequest *req,
                           Sherd__V1__WriteReply *reply) STATUS_MUST_CHECK;
+struct status *part_reserve(struct fiber *f, struct part *p, struct arena *a,
+                            const Sherd__V1__ReserveRequest *req,
+                            Sherd__V1__ReserveReply *reply) STATUS_MUST_CHECK;
 struct status *part_refresh(struct fiber *f, struct part *p, const Sherd__V1__RefreshRequest *req,
                             Sherd__V1__OutcomeReply *reply) STATUS_MUST_CHECK;
 struct status *part_validate(struct fiber *f, struct part *p, const Sherd__V1__ValidateRequest *req,

@@ -200,6 +200,15 @@ static struct status *settle(struct fiber *f, struct reading *rd)
     return NULL;
 }
 
+/* R5: of rows, only the decoded columns are validated. Index entries are validated whole. */
+static struct work_reading reading_of(const struct reading *rd, bool has_rows)
+{
+    bool by_columns =
+        has_rows && !rd->req->current && version_has(rd->p->env->version, FEATURE_COLUMN_READS);
+    return (struct work_reading){rd->fr->table_id,
+                                 by_columns ? work_columns_of(rd->work, rd->fr) : NULL};
+}
+
 /* ---- long rows ---- */
 
 static struct status *check_reader(struct fiber *f, struct reading *rd)
@@ -305,8 +314,8 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
         ASSERT(k < fetched);
         struct mvcc_row *row = &c->fetched[k++];
         if (rd->is_recording) {
-            work_read_span(rd->work, &(struct key_span){.start = pk, .is_point = true}, rd->ts,
-                           rd->req->current);
+            work_read_rows(rd->work, &(struct key_span){.start = pk, .is_point = true}, rd->ts,
+                           rd->req->current, reading_of(rd, true));
         }
         if (row->state == MVCC_ROW_NONE) {
             continue;
@@ -430,6 +439,8 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
             }
             if (is_conflict) {
                 rd->newest = h->newest_ts; /* W2 */
+                conflicts_note(&rd->p->conflicts, (struct conflict){rd->work->id, rd->chunk.pks[at],
+                                                                    h->newest_ts, rd->fr->table_id, 0});
                 rd->is_deleted = !h->newest_live && !h->newest_moved;
                 if (is_committed) { /* the row is not here: who moves it back is not to wait */
                     lock_undo_one(&rd->p->locks, h, seq - 1);
@@ -766,7 +777,7 @@ static void record_page(struct reading *rd, const struct key_span *begun, const 
             }
             k.is_point = false;
         }
-        work_read_span(rd->work, &k, rd->ts, rd->req->current);
+        work_read_rows(rd->work, &k, rd->ts, rd->req->current, reading_of(rd, !rd->fr->is_lookup));
     }
     buf_deinit(&scratch);
 }
@@ -903,7 +914,11 @@ static struct status *run_given(struct fiber *f, struct reading *rd, struct batc
 {
     rd->ts = rd->req->ts;
     TRY(run_page(f, rd, out));
-    return rd->newest != 0 && !rd->fr->is_joined ? newer_version(rd) : NULL;
+    if (rd->newest == 0 || rd->fr->is_joined) {
+        return NULL;
+    }
+    /* An error could not name the cause. */
+    return version_has(rd->p->env->version, FEATURE_COLUMN_READS) ? NULL : newer_version(rd);
 }
 
 static void fill_handle(struct reading *rd)

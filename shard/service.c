@@ -93,12 +93,17 @@ static struct status *run_read(struct fiber *f, struct part *p, struct arena *a,
                                const Sherd__V1__ReadRequest *q, Sherd__V1__ReadReply *r)
 {
     Sherd__V1__ReadRequest copy;
+    TRY(part_admit(f, p, q->txn));
     if (q->takes_snapshot) {
         copy = *q;
         q = &copy;
         TRY(take_snapshot(f, p, a, &copy.txn, &copy.ts));
     }
-    return part_read(f, p, a, q, r);
+    TRY(part_read(f, p, a, q, r));
+    if (r->newer != SHERD__V1__NEWER__NEWER_NONE && q->txn != NULL) {
+        r->cause = conflicts_take(&p->conflicts, txn_id_from(q->txn->id), a);
+    }
+    return NULL;
 }
 
 static struct status *run_write(struct fiber *f, struct part *p, struct arena *a,
@@ -205,7 +210,10 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
     TRY(enter(f, s, q->shard_id, ROWS, &at));
     metric_add(s->m_writes, 1);
     callers_count(&at.replica->callers, ctx->from_node, true);
-    struct status *space = check_space(s, at.replica, q);
+    struct status *space = part_admit(f, at.part, q->txn);
+    if (space == NULL) {
+        space = check_space(s, at.replica, q);
+    }
     if (space != NULL) {
         return leave(&at, space);
     }
@@ -219,7 +227,35 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
             return leave(&at, status_new(MOVED, "keys of another shard"));
         }
     }
-    return answered(FP_SHARD_WRITE, leave(&at, run_write(f, at.part, ctx->arena, q, r)));
+    struct status *st = run_write(f, at.part, ctx->arena, q, r);
+    if (st == NULL && r->conflict) {
+        r->cause = conflicts_take(&at.part->conflicts, txn_id_from(q->txn->id), ctx->arena);
+    }
+    return answered(FP_SHARD_WRITE, leave(&at, st));
+}
+
+static struct status *on_reserve(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                 void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__ReserveRequest *q = request;
+    Sherd__V1__ReserveReply *r = arena_alloc(ctx->arena, sizeof(*r));
+    sherd__v1__reserve_reply__init(r);
+    *out_reply = r;
+    struct at at;
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
+    struct status *st = part_admit(f, at.part, q->txn);
+    return leave(&at, st != NULL ? st : part_reserve(f, at.part, ctx->arena, q, r));
+}
+
+/* Takes st, the end of a request that has validated reads, and returns it. */
+static struct status *explain(struct rpc_context *ctx, struct part *p, const Sherd__V1__TxnId *txn,
+                              Sherd__V1__OutcomeReply *r, struct status *st)
+{
+    if (st == NULL && (r->answer == SHERD__V1__ANSWER__ANSWER_CHANGED ||
+                       r->answer == SHERD__V1__ANSWER__ANSWER_NEVER)) {
+        r->cause = conflicts_take(&p->conflicts, txn_id_from(txn), ctx->arena);
+    }
+    return st;
 }
 
 static Sherd__V1__OutcomeReply *outcome(struct rpc_context *ctx, void **out_reply)
@@ -237,7 +273,7 @@ static struct status *on_refresh(struct fiber *f, struct rpc_context *ctx, const
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
     TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
-    return leave(&at, part_refresh(f, at.part, q, r));
+    return leave(&at, explain(ctx, at.part, q->txn, r, part_refresh(f, at.part, q, r)));
 }
 
 static struct status *on_validate(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -247,7 +283,7 @@ static struct status *on_validate(struct fiber *f, struct rpc_context *ctx, cons
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
     TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
-    return leave(&at, part_validate(f, at.part, q, r));
+    return leave(&at, explain(ctx, at.part, q->txn, r, part_validate(f, at.part, q, r)));
 }
 
 static struct status *prepare(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -258,8 +294,8 @@ static struct status *prepare(struct fiber *f, struct rpc_context *ctx, const vo
     struct at at;
     TRY(enter(f, s, q->shard_id, COMMITS, &at));
     metric_add(s->m_commits, 1);
-    return answered(is_one ? FP_SHARD_COMMIT : FP_SHARD_PREPARE,
-                    leave(&at, part_prepare(f, at.part, q, is_one, r)));
+    struct status *st = explain(ctx, at.part, q->txn, r, part_prepare(f, at.part, q, is_one, r));
+    return answered(is_one ? FP_SHARD_COMMIT : FP_SHARD_PREPARE, leave(&at, st));
 }
 
 static struct status *on_prepare(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -397,6 +433,7 @@ void service_register(struct shard_server *s)
     rpc_register(n, RPC_SHARD_LOOKUP, on_lookup, s, false);
     rpc_register(n, RPC_SHARD_CHANGES, on_changes, s, false);
     rpc_register(n, RPC_SHARD_EXPORT, on_export, s, false);
+    rpc_register(n, RPC_SHARD_RESERVE, on_reserve, s, false);
 }
 
 void service_unregister(struct shard_server *s)
@@ -411,4 +448,5 @@ void service_unregister(struct shard_server *s)
     rpc_register(s->o.rpc, RPC_SHARD_LOOKUP, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CHANGES, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_EXPORT, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_RESERVE, NULL, NULL, false);
 }

@@ -21,30 +21,82 @@
 
 /* ---- what was read still holds (P4, W4) ---- */
 
-struct status *part_span_changed(struct fiber *f, struct part *p, const struct key_span *span,
-                                 uint64_t from, uint64_t to, bool *out_changed)
+/* One span to compare between two timestamps. */
+struct comparison {
+    struct part *p;
+    uint64_t from, to;
+    const struct work_columns *columns; /* or NULL */
+    struct conflict *cause;             /* noted with the key that differs; or NULL */
+    bool has_changed;
+};
+
+/* R5: whether a read of these columns gives the same at `from` as in the newer version. */
+static struct status *has_same_columns(const struct comparison *c, struct slice key,
+                                       const struct mvcc_version *newer, bool *out)
 {
-    *out_changed = false;
+    const struct work_columns *read = c->columns;
+    *out = false;
+    if (read == NULL || c->from < c->p->state->watermark) {
+        return NULL;
+    }
+    struct mvcc_scratch scratch = {0}; /* the part's may hold the newer version */
+    struct mvcc_version older;
+    bool found = false;
+    struct status *st = mvcc_get(part_bare_view(c->p, NULL), key, c->from, &scratch, &older, &found);
+    bool was_live = found && !older.is_tombstone;
+    if (st == NULL && (!was_live || newer->is_tombstone || read->ncolumns == 0)) {
+        *out = was_live == !newer->is_tombstone;
+    } else if (st == NULL && ((older.form | newer->form) & MVCC_LONG) == 0) {
+        *out = row_same_columns(older.row, newer->row, read->row_columns, read->nrow_columns,
+                                read->columns, read->ncolumns - bug_on(BUG_TXN_COLUMN_UNSEEN));
+    }
+    mvcc_scratch_deinit(&scratch);
+    return st;
+}
+
+/* v is the key's version at `to`. */
+static struct status *compare_key(struct comparison *c, struct slice key,
+                                  const struct mvcc_version *v)
+{
+    bool is_same = v->ts <= c->from;
+    if (!is_same) {
+        TRY(has_same_columns(c, key, v, &is_same));
+    }
+    c->has_changed = !is_same;
+    if (c->has_changed && c->cause != NULL) {
+        c->cause->key = key;
+        c->cause->commit = v->ts;
+        conflicts_note(&c->p->conflicts, *c->cause);
+    }
+    return NULL;
+}
+
+static struct status *compare_span(struct fiber *f, struct comparison *c,
+                                   const struct key_span *span)
+{
+    struct part *p = c->p;
     struct mvcc_version v;
     bool found = false;
     if (span->is_point) {
-        TRY(mvcc_get(part_bare_view(p, NULL), span->start, to, &p->scratch, &v, &found));
-        *out_changed = found && v.ts > from;
-        return NULL;
+        TRY(mvcc_get(part_bare_view(p, NULL), span->start, c->to, &p->scratch, &v, &found));
+        return found ? compare_key(c, span->start, &v) : NULL;
     }
     struct buf next = {0};
     buf_put_slice(&next, span->start);
     bool more = true;
     struct status *st = NULL;
-    while (more && st == NULL && !*out_changed) {
+    while (more && st == NULL && !c->has_changed) {
         struct mvcc_iter it;
         bool paused = false;
-        mvcc_iter_init(&it, part_bare_view(p, NULL), buf_slice(&next), span->end, to, false, true);
-        mvcc_iter_use_gaps(&it, &p->state->gaps, from);
+        mvcc_iter_init(&it, part_bare_view(p, NULL), buf_slice(&next), span->end, c->to, false,
+                       true);
+        mvcc_iter_use_gaps(&it, &p->state->gaps, c->from);
         more = false;
         while ((st = mvcc_iter_next(&it, SHARD_SCAN_TURN, &paused)) == NULL) {
-            if (it.is_valid && it.version.ts > from) {
-                *out_changed = true;
+            if (it.is_valid && it.version.ts > c->from) {
+                st = compare_key(c, it.key, &it.version);
+            }
+            if (st != NULL || c->has_changed) {
                 break;
             }
             more = paused || (it.is_valid && it.seen >= SHARD_SCAN_TURN);
@@ -69,6 +121,27 @@ struct status *part_span_changed(struct fiber *f, struct part *p, const struct k
     return st;
 }
 
+struct status *part_span_changed(struct fiber *f, struct part *p, const struct key_span *span,
+                                 uint64_t from, uint64_t to, bool *out_changed)
+{
+    struct comparison c = {.p = p, .from = from, .to = to};
+    struct status *st = compare_span(f, &c, span);
+    *out_changed = c.has_changed;
+    return st;
+}
+
+/* Whether the read s of the span k would give something else at `to`. */
+static struct status *read_changed(struct fiber *f, struct work *w, const struct work_span *s,
+                                   const struct key_span *k, uint64_t to, bool *out_changed)
+{
+    struct conflict cause = {
+        .loser = w->id, .table_id = s->what.table_id, .statement = s->statement};
+    struct comparison c = {w->part, s->from, to, s->what.columns, &cause, false};
+    struct status *st = compare_span(f, &c, k);
+    *out_changed = c.has_changed;
+    return st;
+}
+
 /* A key is soon read again, and so are the ranges of who has many: they are lookups. */
 static bool may_have_changed(struct part *p, const struct work *w, const struct work_span *s,
                              uint64_t newest_write)
@@ -82,7 +155,8 @@ static bool may_have_changed(struct part *p, const struct work *w, const struct 
 /* Asked again after a validation: while it was parked, tombstones may have been collected. */
 static bool has_its_past(const struct part *p, const struct work *w)
 {
-    return w->start == 0 || w->start >= p->state->watermark;
+    return w->start == 0 || w->start >= p->state->watermark ||
+           w->checked_to >= p->state->watermark;
 }
 
 static bool is_validated(const struct work *w, const struct work_span *s)
@@ -171,7 +245,7 @@ struct status *part_check_reads(struct fiber *f, struct part *p, struct work *w,
             return part_gone();
         }
         if (may_have_changed(p, w, &w->spans[i], newest_write)) {
-            TRY(part_span_changed(f, p, &k, w->spans[i].from, ts, &changed));
+            TRY(read_changed(f, w, &w->spans[i], &k, ts, &changed));
         }
         if (w->state == WORK_GONE) {
             return part_gone();
@@ -288,7 +362,7 @@ static struct status *refresh_spans(struct fiber *f, struct part *p, struct work
             return part_gone();
         }
         if (may_have_changed(p, w, &w->spans[i], newest_write)) {
-            TRY(part_span_changed(f, p, &k, w->spans[i].from, to, &changed));
+            TRY(read_changed(f, w, &w->spans[i], &k, to, &changed));
         }
         if (w->state != WORK_OPEN) {
             return part_gone();
@@ -300,6 +374,9 @@ static struct status *refresh_spans(struct fiber *f, struct part *p, struct work
         if (w->spans[i].from < to) {
             w->spans[i].from = to;
         }
+    }
+    if (*out_ok && to > w->checked_to) {
+        w->checked_to = to;
     }
     return NULL;
 }
@@ -327,7 +404,7 @@ struct status *part_refresh(struct fiber *f, struct part *p, const Sherd__V1__Re
 {
     struct work *w = NULL;
     TRY(part_find(p, txn_id_from(req->txn), req->handle, &w));
-    if (w == NULL || w->state != WORK_OPEN || w->start < p->state->watermark) {
+    if (w == NULL || w->state != WORK_OPEN || !has_its_past(p, w)) {
         ANSWER(reply, NEVER, 0, 0);
         return NULL;
     }
@@ -335,8 +412,10 @@ struct status *part_refresh(struct fiber *f, struct part *p, const Sherd__V1__Re
     struct status *st = fmutex_lock(f, &w->busy);
     if (st == NULL) {
         bool ok = false;
-        work_undo(w, &p->locks, req->undo_seq);
-        work_forget_spans(w, req->undo_statement);
+        if (!req->is_trial) {
+            work_undo(w, &p->locks, req->undo_seq);
+            work_forget_spans(w, req->undo_statement);
+        }
         st = part_confirm(f, p);
         if (st == NULL && w->state == WORK_OPEN && !part_is_inside(p, w)) {
             part_drop(p, w);
@@ -351,7 +430,7 @@ struct status *part_refresh(struct fiber *f, struct part *p, const Sherd__V1__Re
         if (st == NULL && w->state != WORK_OPEN) {
             ANSWER(reply, NEVER, 0, 0);
         } else if (st == NULL && ok) {
-            w->start = req->to > w->start ? req->to : w->start;
+            w->start = req->to > w->start && !req->is_trial ? req->to : w->start;
             w->last_used_ns = loop_now_ns(p->env->loop);
             ANSWER(reply, OK, 0, req->to);
         } else if (st == NULL) {

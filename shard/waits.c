@@ -46,7 +46,7 @@ static void add_local(void *ctx, const struct lock_wait_item *w, const struct lo
                                       .holder = holder->id,
                                       .shard_id = l->shard_id,
                                       .wait = w->number,
-                                      .start = w->owner->start});
+                                      .start = deadlock_start(w)});
 }
 
 static void collect_own(struct shard_server *s, uint64_t min_age_ms, struct edges *out)
@@ -293,7 +293,7 @@ static bool find_victim(const struct edges *e, struct edge *out)
 static void kill_wait(struct fiber *f, struct shard_server *s, const struct edge *e)
 {
     struct replica *r = server_replica(s, e->shard_id);
-    metric_add(s->m_deadlocks, 1);
+    metric_add(s->m_deadlocks, e->start != DEADLOCK_START_OPTIONAL);
     if (r != NULL && r->part != NULL && deadlock_kill(&r->part->locks, e->waiter, e->wait)) {
         return;
     }

@@ -74,6 +74,11 @@ static void free_rest(struct work *w)
     for (size_t i = 0; i < w->span_count; i++) {
         span_free(w, &w->spans[i]);
     }
+    while (w->columns != NULL) {
+        struct work_columns *next = w->columns->next;
+        mem_free(w->columns);
+        w->columns = next;
+    }
     piece_free(w);
     buf_deinit(&w->room);
     mem_free(w->spans);
@@ -238,10 +243,12 @@ static void join_spans(struct work *w)
 
 /* The pages of a scan become one span. Not beside pieces, where spans are watched, and not while
  * another request is in the workspace: it may be parked over the last one. */
-static bool extend_last(struct work *w, const struct key_span *span, uint64_t from, bool is_always)
+static bool extend_last(struct work *w, const struct key_span *span, uint64_t from, bool is_always,
+                        const struct work_columns *columns)
 {
     struct work_span *last = &w->spans[w->span_count - 1];
     if (span->is_point || last->end.len == 0 || last->from != from ||
+        last->what.columns != columns ||
         last->is_always != is_always || last->statement != w->statement || w->pieces != NULL ||
         w->refs > 2 || !slice_eq(last->end, span->start) || slice_cmp(span->end, span->start) < 0 ||
         slice_cmp(last->end, last->start) < 0) {
@@ -256,17 +263,73 @@ static bool extend_last(struct work *w, const struct key_span *span, uint64_t fr
     return true;
 }
 
+static bool has_columns_of(const struct work_columns *c, const struct fragment *fr)
+{
+    bool is_same = c->table_id == fr->table_id && c->nrow_columns == fr->nrow_columns &&
+                   c->ncolumns == fr->ncolumns;
+    for (int i = 0; is_same && i < c->ncolumns; i++) {
+        is_same = c->columns[i] == fr->columns[i];
+    }
+    for (int i = 0; is_same && i < c->nrow_columns; i++) {
+        is_same = c->row_columns[i].type == fr->row_columns[i].type;
+    }
+    return is_same;
+}
+
+const struct work_columns *work_columns_of(struct work *w, const struct fragment *fr)
+{
+    enum { LISTS_MAX = 64 };
+    if (fr->change != NULL || fr->entry != NULL || fr->is_keys_only ||
+        fr->ncolumns >= fr->nrow_columns) {
+        return NULL;
+    }
+    int count = 0;
+    for (const struct work_columns *c = w->columns; c != NULL; c = c->next, count++) {
+        if (has_columns_of(c, fr)) {
+            return c;
+        }
+    }
+    if (count == LISTS_MAX) {
+        return NULL;
+    }
+    size_t size = sizeof(struct work_columns) + sizeof(struct row_column) * (size_t)fr->nrow_columns;
+    struct work_columns *c = mem_zalloc(size + sizeof(int) * (size_t)fr->ncolumns);
+    c->next = w->columns;
+    c->table_id = fr->table_id;
+    c->nrow_columns = fr->nrow_columns;
+    c->ncolumns = fr->ncolumns;
+    c->columns = (int *)(void *)(c->row_columns + c->nrow_columns);
+    for (int i = 0; i < c->nrow_columns; i++) {
+        c->row_columns[i].type = fr->row_columns[i].type;
+    }
+    for (int i = 0; i < c->ncolumns; i++) {
+        c->columns[i] = fr->columns[i];
+    }
+    w->columns = c;
+    return c;
+}
+
 void work_read_span(struct work *w, const struct key_span *span, uint64_t from, bool is_always)
 {
+    work_read_rows(w, span, from, is_always, (struct work_reading){0});
+}
+
+void work_read_rows(struct work *w, const struct key_span *span, uint64_t from, bool is_always,
+                    struct work_reading what)
+{
+    if (from < w->checked_to) {
+        w->checked_to = 0;
+    }
     struct slice end = span->is_point ? slice_make(NULL, 0) : span->end;
     if (w->span_count != 0) { /* the same thing again, as paging and loops do */
         const struct work_span *last = &w->spans[w->span_count - 1];
         if (last->is_point == span->is_point && last->from <= from &&
+            (last->what.columns == NULL || last->what.columns == what.columns) &&
             last->is_always == is_always && slice_eq(last->start, span->start) &&
             slice_eq(last->end, end)) {
             return;
         }
-        if (extend_last(w, span, from, is_always)) {
+        if (extend_last(w, span, from, is_always, what.columns)) {
             return;
         }
     }
@@ -290,7 +353,8 @@ void work_read_span(struct work *w, const struct key_span *span, uint64_t from, 
                            .is_point = span->is_point,
                            .is_always = is_always,
                            .from = from,
-                           .statement = w->statement};
+                           .statement = w->statement,
+                           .what = what};
     w->bytes += span->start.len + end.len + sizeof(struct work_span);
 }
 

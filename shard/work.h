@@ -52,12 +52,28 @@ struct work_write {          /* one written key */
     uint8_t key[];
 };
 
+/* The columns that reads of a table's rows have looked at (R5). They last as long as the workspace. */
+struct work_columns {
+    struct work_columns *next;
+    uint32_t table_id;
+    int nrow_columns, ncolumns;
+    int *columns;
+    struct row_column row_columns[]; /* only the types are filled */
+};
+
+/* What a read has looked at in its span. */
+struct work_reading {
+    uint32_t table_id;                  /* 0 if it is not known */
+    const struct work_columns *columns; /* NULL: every new version counts as a change */
+};
+
 struct work_span {           /* something read */
     struct slice start, end; /* own memory; end as in key_span */
     bool is_point;
     bool is_always; /* validated at every level: foreign key checks */
     uint64_t from;  /* the timestamp it was read at */
     uint32_t statement;
+    struct work_reading what;
     uint32_t watch; /* B12: 0, or one of the following and above */
 };
 enum { WORK_WATCH_TRIED = 1, WORK_WATCH_FIRST };
@@ -117,6 +133,8 @@ struct work {
     uint64_t newest_seen;  /* the highest timestamp of a version under one of its locks */
     struct work_span *spans;
     size_t span_count, span_cap;
+    struct work_columns *columns;
+    uint64_t checked_to; /* W12: all spans are known to hold up to this timestamp; or 0 */
     uint32_t statement;
     uint64_t
         epoch; /* the shard's when it began: a split since then may have taken what it touched */
@@ -162,6 +180,11 @@ void work_forget_write(struct work *w, struct lock_table *t, struct work_write *
 /* Undoes writes with seq > to_seq. The locks stay. */
 void work_undo(struct work *w, struct lock_table *t, uint64_t to_seq);
 void work_read_span(struct work *w, const struct key_span *span, uint64_t from, bool is_always);
+/* The same for a read by a fragment. */
+void work_read_rows(struct work *w, const struct key_span *span, uint64_t from, bool is_always,
+                    struct work_reading what);
+/* The columns that the fragment decodes, or NULL if whole rows are to be validated. */
+const struct work_columns *work_columns_of(struct work *w, const struct fragment *fr);
 /* Forgets spans recorded by statements >= statement (0 = keeps all). */
 void work_forget_spans(struct work *w, uint32_t statement);
 /* Back to the first `count` spans: those of a try that is repeated. */

@@ -61,6 +61,8 @@ static void conflict_op(struct writing *wr, uint32_t op, const struct lock_hold 
     wr->answer.conflict_op = op;
     wr->answer.newest = h->newest_ts;
     wr->answer.is_deleted = !h->newest_live && !h->newest_moved;
+    conflicts_note(&wr->p->conflicts, (struct conflict){wr->w->id, h->lock->node.key, h->newest_ts,
+                                                        wr->req->table_id, 0});
 }
 
 static enum lock_mode op_mode(const Sherd__V1__KeyOp *op)
@@ -96,6 +98,7 @@ static void read_point(struct writing *wr, const struct lock_hold *h)
 {
     struct key_span point = {.start = h->lock->node.key, .is_point = true};
     work_read_span(wr->w, &point, h->newest_ts > wr->w->start ? h->newest_ts : wr->w->start, false);
+    wr->answer.newest = h->newest_ts; /* W12 */
 }
 
 /* A turn's share of the stored keys from *io_start on, which is empty at the end. */

@@ -758,3 +758,58 @@ struct status *row_decode(struct slice bytes, const struct row_column *cols, int
     }
     return NULL;
 }
+
+/* Steps through the stored values of a row. */
+struct stored_values {
+    struct reader r;
+    struct slice nulls;
+    uint64_t stored;
+};
+
+static bool values_begin(struct stored_values *w, struct slice bytes, int ncols)
+{
+    reader_init(&w->r, bytes);
+    uint8_t version = read_u8(&w->r);
+    w->stored = read_varint(&w->r);
+    if (!reader_ok(&w->r) || version != ROW_VERSION || w->stored > (uint64_t)ncols) {
+        return false;
+    }
+    w->nulls = read_raw(&w->r, ((size_t)w->stored + 7) / 8);
+    return reader_ok(&w->r);
+}
+
+/* The bytes of the next column: none if it is NULL or not stored. */
+static bool values_next(struct stored_values *w, int column, type_oid type, struct slice *out)
+{
+    struct reader before = w->r;
+    bool has_value =
+        (uint64_t)column < w->stored && (w->nulls.data[column >> 3] >> (column & 7) & 1) == 0;
+    if (has_value && !value_skip(&w->r, value_class_of(type))) {
+        return false;
+    }
+    *out = read_raw(&before, reader_left(&before) - reader_left(&w->r));
+    return true;
+}
+
+bool row_same_columns(struct slice x, struct slice y, const struct row_column *cols, int ncols,
+                      const int *wanted, int nwant)
+{
+    struct stored_values a, b;
+    if (!values_begin(&a, x, ncols) || !values_begin(&b, y, ncols)) {
+        return false;
+    }
+    for (int column = 0, w = 0; w < nwant; column++) {
+        struct slice in_a, in_b;
+        if (column >= ncols || !values_next(&a, column, cols[column].type, &in_a) ||
+            !values_next(&b, column, cols[column].type, &in_b)) {
+            return false;
+        }
+        for (; w < nwant && wanted[w] == column; w++) {
+            if (((uint64_t)column < a.stored) != ((uint64_t)column < b.stored) ||
+                !slice_eq(in_a, in_b)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}

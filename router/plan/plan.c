@@ -509,6 +509,11 @@ void plan_unref(struct plan *p)
     arena_destroy(p->arena);
 }
 
+uint64_t plan_shape(const struct plan *p)
+{
+    return p->query_id;
+}
+
 uint64_t *plan_query_id(struct plan *p)
 {
     return &p->query_id;

@@ -14,6 +14,7 @@
  */
 #include "session_internal.h"
 
+#include "conflict_report.h"
 #include "schema/schema_waits.h"
 
 #include "base/check.h"
@@ -212,6 +213,9 @@ static struct status *climb(struct fiber *f, struct attempt *a)
             }
         }
         return_to_start(a);
+        if (!a->s->replay.is_running) {
+            conflict_forget(a->s);
+        }
         st = a->step(f, a);
         rung = AGAIN_NO;
     }
@@ -230,12 +234,19 @@ struct status *again_run(struct fiber *f, struct attempt *a)
     } else {
         s->told = &a->told;
     }
+    if (outer == NULL) {
+        conflict_forget(s);
+    }
     struct status *st = climb(f, a);
     if (a->has_entered) {
         txn_inner_end(s->txn);
         a->has_entered = false;
     }
     if (outer == NULL) {
+        st = conflict_report(s, st);
+        if (st == NULL && s->txn != NULL) { /* a loss comes to light again at the next request */
+            (void)status_consume(txn_protect(f, s->txn));
+        }
         advisory_tried(f, s);
         replay_rewind(s, NULL);
         s->inner.is_unrepeatable = false;
@@ -280,6 +291,9 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
     a->has_begun = true;
     descriptors_statement_begin(&s->descriptors);
     TRY(plan != NULL ? session_statement_begin(f, s, plan) : txn_statement_begin(f, s->txn));
+    if (!a->is_inner) {
+        txn_statement_shape(s->txn, plan != NULL ? plan_shape(plan) : s->activity.query_id);
+    }
     s->block_has_query = true;
     attempt_try(a, step);
     replay_use_snapshot(s, step);

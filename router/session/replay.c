@@ -70,6 +70,15 @@ void replay_give_up(struct session *s)
     }
 }
 
+/* The shards are told while a replay can still make up for a workspace that was lost before. */
+static void near_limit(struct session *s)
+{
+    s->replay.is_near_limit = true;
+    if (s->txn != NULL) {
+        txn_cannot_rerun(s->txn);
+    }
+}
+
 void replay_clear(struct session *s)
 {
     struct replay *r = &s->replay;
@@ -107,6 +116,9 @@ static struct replay_step *add_step(struct session *s, enum replay_kind kind)
     }
     if (r->arena == NULL) {
         r->arena = arena_create(0);
+    }
+    if (r->count >= STEPS_MAX / 2 || arena_used(r->arena) > BYTES_MAX / 2) {
+        near_limit(s);
     }
     struct replay_step *x = ARENA_NEW(r->arena, struct replay_step);
     if (r->settings == NULL) {
@@ -176,6 +188,9 @@ bool replay_copy_data(struct session *s, struct replay_step *x, struct slice pie
         return false;
     }
     r->copy_bytes += piece.len;
+    if (r->copy_bytes > max / 2) {
+        near_limit(s);
+    }
     buf_put_slice(&x->copy->data, piece);
     return true;
 }

@@ -162,6 +162,7 @@ void session_close(struct fiber *f, struct session *s)
     settings_txn_end(s, false);
     settings_deinit(s);
     replay_deinit(s);
+    buf_deinit(&s->conflict.key);
     for (int i = 0; i < s->savepoint_count; i++) {
         mem_free(s->savepoints[i].name);
     }
@@ -452,6 +453,11 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
         .implicit = is_single_statement && !session_in_block(s),
     };
     o.lock_timeout_ms = settings_values(s)->lock_timeout_ms;
+    o.conflict = &s->conflict;
+    /* Who asks for SERIALIZABLE expects 40001, and that reads never wait. */
+    enum reserve_reads reserve = settings_values(s)->reserve_reads;
+    o.reserves = settings_values(s)->auto_retry &&
+                 (reserve == RESERVE_ON || (reserve == RESERVE_AUTO && !m.is_level_chosen));
     o.snapshot =
         s->replay.is_running && s->replay.is_lost ? s->replay.snapshot : s->imported_snapshot;
     o.keeps_snapshot = s->imported_snapshot != 0;
@@ -460,7 +466,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     if (s->advisory.holds != NULL) {
         txn_valid_until(s->txn, &s->router->advisory->until_ns);
     }
-    if (s->replay.is_given_up) {
+    if (s->replay.is_given_up || s->replay.is_near_limit) {
         txn_cannot_rerun(s->txn);
     }
     if (!session_in_block(s)) { /* of a block: BEGIN's */
@@ -654,6 +660,7 @@ static struct status *apply_mode(struct session *s, const PgQuery__DefElem *d,
                 "SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction");
         }
         m->isolation = i;
+        m->is_level_chosen = true;
     } else if (strcmp(d->defname, "transaction_read_only") == 0) {
         if (!is_on && m->read_only && is_sub) {
             return too_late(

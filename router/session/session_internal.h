@@ -123,6 +123,7 @@ struct replay {
     int count;
     int attempts;
     size_t copy_bytes; /* kept of COPY */
+    bool is_near_limit; /* half of what can be kept is used: the shards protect the transaction */
     bool is_given_up;  /* something of it cannot be run again */
     bool is_running;
     struct settings_image *settings; /* of the newest steps, until a setting changes */
@@ -302,7 +303,10 @@ void session_statement_comes(struct session *s, enum session_move m);
 struct session_modes { /* of a transaction: BEGIN, SET TRANSACTION, the defaults */
     enum txn_isolation isolation;
     bool read_only, deferrable;
+    bool is_level_chosen; /* by the client or for its role or database, and not sherd's default */
 };
+
+enum reserve_reads { RESERVE_AUTO, RESERVE_ON, RESERVE_OFF }; /* sherd.reserve_reads */
 
 enum notices { NOTICES_ALL, NOTICES_WARNINGS, NOTICES_NONE };
 
@@ -310,6 +314,7 @@ struct session_values { /* settings that each statement looks at, as they are me
     bool is_known;      /* else they are to be read again */
     bool auto_retry, is_past, is_replica, avoids_scans, plain_writes, avoids_inlining;
     uint64_t staleness_ms;         /* sherd.read_staleness */
+    enum reserve_reads reserve_reads;
     enum notices notices;          /* client_min_messages */
     struct session_modes defaults; /* of transactions */
     uint64_t slow_us;              /* log_min_duration_statement; UINT64_MAX: off */
@@ -411,6 +416,7 @@ struct session {
     enum session_state state;
     bool expects_sync;          /* after the next Execute */
     struct session_modes modes; /* of the block, or of several statements before their commit */
+    struct txn_conflict conflict; /* conflict_report.h */
     bool has_modes;             /* the transaction has begun to have them */
     uint64_t imported_snapshot; /* of the transaction that is being made; 0 = its own */
     uint64_t exported_snapshot; /* the oldest that this transaction has exported; 0 = none */

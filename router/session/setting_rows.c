@@ -220,6 +220,7 @@ static const struct setting_def defs[] = {
     BOOL("sherd.inline_functions", "on"),
     BOOL("sherd.past_reads", "on"),
     TIME("sherd.read_staleness", "0", "ms"),
+    ENUM("sherd.reserve_reads", "auto", "auto|on|off"),
     FIXED("ssl", "off"),
     REPORTED("standard_conforming_strings", "on", SETTING_ENUM, "on||off"),
     TIME("statement_timeout", "0", "ms"),

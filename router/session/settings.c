@@ -217,10 +217,15 @@ const struct session_values *settings_values(struct session *s)
     if (!v->is_known) {
         const char *logged = session_setting(s, "log_statement");
         bool logs_slow = session_setting(s, "log_min_duration_statement")[0] != '-';
+        const char *reserve = session_setting(s, "sherd.reserve_reads");
+        const struct session_setting *level = find_value(s, "default_transaction_isolation");
         read_encoding(s);
         *v = (struct session_values){
             .is_known = true,
             .auto_retry = is_on(s, "sherd.auto_retry"),
+            .reserve_reads = strcmp(reserve, "auto") == 0 ? RESERVE_AUTO
+                             : strcmp(reserve, "on") == 0 ? RESERVE_ON
+                                                          : RESERVE_OFF,
             .is_replica = strcmp(session_setting(s, "session_replication_role"), "replica") == 0,
             .avoids_scans = !is_on(s, "enable_seqscan"),
             .avoids_inlining = !is_on(s, "sherd.inline_functions"),
@@ -229,6 +234,7 @@ const struct session_values *settings_values(struct session *s)
             .staleness_ms = settings_ms(s, "sherd.read_staleness"),
             .notices = notices_of(session_setting(s, "client_min_messages")),
             .defaults = {.isolation = isolation_of(s, "default_transaction_isolation"),
+                         .is_level_chosen = level != NULL && level->value != NULL,
                          .read_only = is_on(s, "default_transaction_read_only"),
                          .deferrable = is_on(s, "default_transaction_deferrable")},
             .slow_us = logs_slow ? settings_ms(s, "log_min_duration_statement") * 1000 : UINT64_MAX,

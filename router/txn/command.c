@@ -371,7 +371,7 @@ static bool may_refresh(const struct txn *t)
 }
 
 static struct status *refresh_one(struct fiber *f, struct txn *t, const struct participant *p,
-                                  uint64_t to, bool *out_changed)
+                                  uint64_t to, bool is_trial, bool *out_changed)
 {
     struct arena *a = arena_create(0);
     struct txn_ref ref;
@@ -384,12 +384,14 @@ static struct status *refresh_one(struct fiber *f, struct txn *t, const struct p
     q.to = to;
     q.undo_seq = p->stmt_seq;
     q.undo_statement = txn_wire_command(t->statement);
+    q.is_trial = is_trial;
     Sherd__V1__OutcomeReply *reply = NULL;
     t->stats.rpcs++;
     struct status *st = shard_call(f, t->router, p->shard_id, RPC_SHARD_REFRESH, &q, true, a,
                                    (void **)&reply, NULL);
     if (st == NULL && reply->answer != ANSWER(OK)) {
         *out_changed = reply->answer == ANSWER(CHANGED);
+        txn_note_conflict(t, reply->cause);
         st = concurrent_update();
     }
     arena_destroy(a);
@@ -416,7 +418,7 @@ struct status *txn_refresh(struct fiber *f, struct txn *t)
     }
     for (int i = 0; i < t->part_count && st == NULL; i++) {
         if (t->parts[i].has_handle) {
-            st = refresh_one(f, t, &t->parts[i], to, &is_changed);
+            st = refresh_one(f, t, &t->parts[i], to, false, &is_changed);
         }
     }
     if (st != NULL) {
@@ -428,5 +430,39 @@ struct status *txn_refresh(struct fiber *f, struct txn *t)
     t->start = to;
     t->stats.refreshes++;
     metric_add(t->router->m_refreshes, 1);
+    return NULL;
+}
+
+/* ---- advancing the snapshot within a statement (W12) ---- */
+
+bool txn_may_advance(const struct txn *t)
+{
+    return t->options.isolation == TXN_SERIALIZABLE && t->state == TXN_ACTIVE && may_refresh(t) &&
+           version_has(meta_version(t->router->meta), FEATURE_COLUMN_READS);
+}
+
+struct status *txn_advance(struct fiber *f, struct txn *t, bool *out_advanced)
+{
+    ASSERT(txn_may_advance(t) && t->start != 0);
+    uint64_t to = 0;
+    *out_advanced = false;
+    TRY(meta_timestamp(f, t->router->meta, &to));
+    for (int i = 0; i < t->part_count; i++) {
+        const struct participant *p = &t->parts[i];
+        if (!p->has_handle) {
+            continue;
+        }
+        bool is_changed = false;
+        struct status *st = refresh_one(f, t, p, to, true, &is_changed);
+        if (status_is(st, STATUS_CONFLICT)) { /* also a lost workspace: a commit would find that */
+            status_free(st);
+            return NULL;
+        }
+        TRY(st);
+    }
+    t->start = to;
+    t->stats.refreshes++;
+    metric_add(t->router->m_refreshes, 1);
+    *out_advanced = true;
     return NULL;
 }

@@ -225,7 +225,9 @@ struct participant *txn_part(struct txn *t, uint64_t shard_id)
         t->parts = mem_realloc(t->parts, (size_t)t->part_cap * sizeof(*t->parts));
     }
     p = &t->parts[t->part_count++];
-    *p = (struct participant){.shard_id = shard_id, .epoch = txn_map_epoch(t, shard_id)};
+    *p = (struct participant){.shard_id = shard_id,
+                              .epoch = txn_map_epoch(t, shard_id),
+                              .is_protected = t->cannot_rerun};
     return p;
 }
 
@@ -502,6 +504,7 @@ static struct status *send_one(struct fiber *f, struct broadcast *b)
     if (st == NULL) {
         p->answer = reply->answer;
         p->answer_commit = reply->commit;
+        txn_note_conflict(t, reply->cause);
     } else {
         p->answer = ANSWER(UNKNOWN);
     }
@@ -884,6 +887,8 @@ static void observe_told(const struct txn *t)
 static void txn_end(struct txn *t)
 {
     struct router *r = t->router;
+    txn_reserving_end(t);
+    t->options.conflict = NULL; /* the finalizing fiber may outlive the session */
     if (t->state == TXN_COMMITTED || t->state == TXN_ABORTED) {
         outcome_note(r, t->counter, t->state);
     }

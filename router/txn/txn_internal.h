@@ -25,6 +25,7 @@ struct participant {
     uint64_t stmt_seq;            /* seq at the begin of the statement: W4 undoes to it */
     bool has_writes;
     bool has_locks; /* lock-only keys: validated at every level */
+    bool is_protected; /* it knows txn.cannot_rerun */
     bool has_spans; /* read spans are recorded there (R4) */
     bool may_exist; /* a first contact was given up: there may be a workspace whose handle is not
                        known */
@@ -103,6 +104,7 @@ struct txn {
     } changed; /* W9 */
     struct txn_old_index *old_indexes;
     int old_index_count;
+    struct reserving *reserving; /* reserve.c; NULL if the transaction does not reserve */
     struct txn_stats stats;
     struct txn_decision decision; /* decide NULL: the prepares decide */
     uint32_t *written;            /* tables with rows written */
@@ -182,6 +184,21 @@ struct status *txn_rewritten_from(const struct txn *t, const struct participant 
                                   uint64_t *out) STATUS_MUST_CHECK;
 /* Whether anything was sent after the view was opened. */
 bool txn_view_hides(const struct txn *t, const struct txn_view *view);
+
+/* W12: whether the transaction is one whose snapshot may advance in the middle of a statement. */
+bool txn_may_advance(const struct txn *t);
+/* W12: moves the snapshot to the present if nothing that was read has changed. Nothing is undone, and
+ * otherwise the transaction goes on in its old snapshot. No other request may be under way. */
+struct status *txn_advance(struct fiber *f, struct txn *t, bool *out_advanced) STATUS_MUST_CHECK;
+
+/* ---- reserve.c ---- */
+
+/* Before a scan takes its snapshot and sends its first request. */
+struct status *txn_reserve(struct fiber *f, struct txn *t,
+                           const struct fragment *fr) STATUS_MUST_CHECK;
+void txn_reserving_end(struct txn *t);
+/* c is what a reply says about a conflict, or NULL. */
+void txn_note_conflict(struct txn *t, const Sherd__V1__Conflict *c);
 
 /* ---- txn_kept.c ---- */
 

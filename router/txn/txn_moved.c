@@ -30,8 +30,27 @@ static struct status *ask_workspace(struct fiber *f, struct txn *t, const struct
     return shard_call(f, t->router, q.shard_id, RPC_SHARD_READ, &q, true, a, &reply, NULL);
 }
 
+struct status *txn_protect(struct fiber *f, struct txn *t)
+{
+    for (int i = 0; t->cannot_rerun && i < t->part_count; i++) {
+        if (t->parts[i].is_protected || !t->parts[i].has_handle) {
+            continue;
+        }
+        struct status *st = ask_workspace(f, t, &t->parts[i]);
+        if (status_is(st, STATUS_MOVED)) {
+            status_free(st);
+            return status_new(CONFLICT, "could not serialize access: shard %llu has moved",
+                              (unsigned long long)t->parts[i].shard_id);
+        }
+        TRY(st);
+        t->parts[i].is_protected = true;
+    }
+    return NULL;
+}
+
 struct status *txn_check_moved(struct fiber *f, struct txn *t)
 {
+    TRY(txn_protect(f, t));
     uint64_t revision = meta_revision(t->router->meta);
     if (revision == t->map_revision) {
         return NULL;

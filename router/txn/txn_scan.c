@@ -81,6 +81,7 @@ struct scan {
     uint64_t current_ts; /* txn_scan_current(): not 0 from the first page on */
     const struct txn_view *view; /* or NULL */
     bool is_current, is_unrecorded;
+    bool may_reserve;  /* it is a statement's own scan, and not part of another */
     bool is_single;    /* all in one shard */
     bool is_last;      /* a change: nothing follows in this transaction */
     bool with_commit;  /* the change carries its commit */
@@ -442,6 +443,7 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
         st = txn_learn_handle(t, txn_part(t, p->shard_id), reply->handle);
     }
     if (st == NULL && reply->newer != SHERD__V1__NEWER__NEWER_NONE) {
+        txn_note_conflict(t, reply->cause);
         return status_hint(
             status_new(CONFLICT, "could not serialize access due to concurrent %s",
                        reply->newer == SHERD__V1__NEWER__NEWER_DELETE ? "delete" : "update"),
@@ -946,6 +948,9 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
 {
     struct txn *t = sc->t;
     sc->is_cut = true;
+    if (sc->may_reserve) {
+        TRY(txn_reserve(f, t, &sc->fr));
+    }
     if (!sc->is_current && txn_has_row(t, &sc->fr) && !txn_view_hides(t, sc->view)) {
         return txn_read_row(t, &sc->fr, sc->a, &sc->rest);
     }
@@ -1117,6 +1122,7 @@ struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragm
     struct scan *sc = CONTAINER_OF(scan_create(a, t, fragment, ordered), struct scan, op);
     sc->is_current = sc->is_unrecorded = t->reads_newest;
     sc->view = t->view;
+    sc->may_reserve = t->reserving != NULL;
     if (t->view != NULL && t->options.isolation == TXN_READ_COMMITTED) {
         sc->snapshot = t->start; /* the view need not be in force when the scan starts */
     }

@@ -36,6 +36,7 @@ struct write_call {
     uint32_t table_id;
     uint64_t schema_version;
     bool with_commit;
+    uint64_t refused_by; /* the newest version that has made an op fail */
     struct write_group *groups;
     int ngroups;
 };
@@ -193,6 +194,7 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
     }
     TRY(txn_learn_handle(t, p, reply->handle));
     if (reply->conflict) {
+        txn_note_conflict(t, reply->cause);
         return status_new(CONFLICT, "could not serialize access due to concurrent %s",
                           reply->deleted ? "delete" : "update");
     }
@@ -284,6 +286,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
             st = status_new(CORRUPT, "shard named op %u of %d", reply->conflict_op, count);
         } else {
             g->failed = true;
+            c->refused_by = reply->newest > c->refused_by ? reply->newest : c->refused_by;
             g->conflict_op = g->ops[first + (int)reply->conflict_op];
         }
     }
@@ -437,6 +440,20 @@ static struct status *undo_call(struct fiber *f, struct txn *t, const uint64_t *
     return NULL;
 }
 
+/* W12: an op has failed because of a version that the snapshot does not have, such as a duplicate
+ * key. That is an error of the data only if the transaction could have seen that version. */
+static struct status *catch_up(struct fiber *f, struct txn *t, uint64_t refused_by)
+{
+    if (t->start == 0 || refused_by <= t->start || !txn_may_advance(t)) {
+        return NULL;
+    }
+    bool is_advanced = false;
+    TRY(txn_advance(f, t, &is_advanced));
+    return is_advanced ? NULL
+                       : status_new(CONFLICT, "could not serialize access due to read/write "
+                                              "dependencies among transactions");
+}
+
 struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
                          const struct txn_write *ops, int nops, uint32_t table_id,
                          uint64_t schema_version, bool is_last, struct txn_write_result *out)
@@ -526,7 +543,8 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
             return first;
         }
         if (out->failed) {
-            return undo_call(f, t, before, nbefore, &c);
+            TRY(undo_call(f, t, before, nbefore, &c));
+            return catch_up(f, t, c.refused_by);
         }
         if (npending > 0) {
             qsort(pending, (size_t)npending, sizeof(int), compare_ints);

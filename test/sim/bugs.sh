@@ -30,6 +30,7 @@ for bug in TXN_SKIP_VALIDATE TXN_NO_RTC TXN_ACK_FIRST_PREPARE TXN_IN_FLIGHT_INVI
     TSO_BACKWARD LOG_SKIP_SYNC RAFT_ACK_BEFORE_QUORUM APPLY_OUT_OF_ORDER TXN_ABORT_ON_TIMEOUT; do
     expect 100 --bug "$bug"
 done
+expect 20 --workload skew --bug TXN_COLUMN_UNSEEN
 expect 200 --bug HOT_STALE
 expect 400 --bug TXN_OWN_SNAPSHOT
 for bug in NO_LOCK NO_WAIT NO_READ_MAX RETIRE_EARLY; do # the other five: test/model/bugs.sh

@@ -139,6 +139,10 @@ static struct status *run(struct fiber *f, struct client *c, struct sql_result *
     if (c->session == NULL) {
         struct session_options o = {.user = slice_str("sherd"), .database = slice_str("sherd")};
         TRY(session_open(f, c->node->router, &o, &c->session));
+        if (world.reserves) { /* also where a transaction names its level */
+            c->result = &(struct sql_result){0};
+            TRY(session_simple(f, c->session, slice_str("SET sherd.reserve_reads = on"), &c->sink));
+        }
     }
     struct sql_result unused;
     c->result = out != NULL ? out : &unused;

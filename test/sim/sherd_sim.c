@@ -665,6 +665,7 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
 {
     struct cluster *c = &world.cluster;
     world.isolation = options->isolation;
+    world.reserves = seed % 13 < 6;
     world.calm = options->calm;
     rng_seed(&world.rng, seed ^ 0x5eed);
     /* Calm with three: where there are more, replicas move and leaders with them, which ends

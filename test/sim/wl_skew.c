@@ -2,7 +2,7 @@
  * Write skew. Items: of each team of two somebody is always on duty, and each member may leave when
  * the other is there. Predicates: a room is booked for a slot when no booking of it is found; no
  * constraint forbids two. Both hold under SERIALIZABLE (--isolation rr breaks them), through the
- * table and through an index.
+ * table and through an index. Meanwhile others write a column that those reads do not look at.
  */
 #include "workload.h"
 
@@ -16,14 +16,14 @@ static uint32_t slots;
 static void setup(struct fiber *f, struct client *c)
 {
     sql_must(f, c, NULL,
-             "CREATE TABLE duty (id int PRIMARY KEY, team int, is_on boolean NOT NULL)");
+             "CREATE TABLE duty (id int PRIMARY KEY, calls int, team int, is_on boolean NOT NULL)");
     sql_must(f, c, NULL, "CREATE TABLE booking (n int PRIMARY KEY, room int, slot int)");
     if (below(2) == 0) {
         sql_must(f, c, NULL, "CREATE INDEX booking_slot ON booking (room, slot)");
     }
     /* Members of a team are far apart: in two shards. */
     sql_must(f, c, NULL,
-             "INSERT INTO duty SELECT m * 100 + t, t, true FROM generate_series(0, %d) t, "
+             "INSERT INTO duty SELECT m * 100 + t, 0, t, true FROM generate_series(0, %d) t, "
              "generate_series(0, 1) m",
              TEAMS - 1);
 }
@@ -47,6 +47,13 @@ static void leave(struct fiber *f, struct client *c)
                  r.nrows == 2 ? "false" : "true", me);
     }
     sql_end(f, c, st);
+}
+
+static void call(struct fiber *f, struct client *c)
+{
+    int member = (int)below(2) * 100 + (int)below(TEAMS);
+    client_begin(f, c);
+    (void)status_consume(sql(f, c, NULL, "UPDATE duty SET calls = calls + 1 WHERE id = %d", member));
 }
 
 static void book(struct fiber *f, struct client *c)
@@ -86,4 +93,4 @@ static void finish(struct fiber *f, struct client *c)
     }
 }
 
-const struct workload workload_skew = {"skew", 3, setup, {{1, leave}, {1, book}}, finish};
+const struct workload workload_skew = {"skew", 3, setup, {{2, leave}, {2, book}, {1, call}}, finish};

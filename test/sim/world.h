@@ -15,6 +15,7 @@ struct world {
     struct cluster cluster;
     struct rng rng;
     enum txn_isolation isolation; /* of the clients that are checked strictly */
+    bool reserves; /* the clients set sherd.reserve_reads */
     bool calm;
     bool is_ending;                     /* clients stop */
     uint64_t started_ns;                /* begin of the faults */

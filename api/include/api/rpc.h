@@ -64,6 +64,7 @@ struct rpc_node;
     X(SHARD_LOOKUP, 41, query_request, outcome_reply)                                              \
     X(SHARD_CHANGES, 42, changes_request, changes_reply)                                           \
     X(SHARD_EXPORT, 43, export_request, export_reply)                                              \
+    X(SHARD_RESERVE, 45, reserve_request, reserve_reply)                                           \
     X(SHARD_CHECKSUM, 46, checksum_request, checksum_reply)                                        \
     X(SHARD_MERGE, 47, merge_request, merge_reply)                                                 \
     X(SHARD_RESCUE, 48, rescue_request, rescue_reply)                                              \

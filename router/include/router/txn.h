@@ -22,6 +22,23 @@ struct txn;
 
 enum txn_isolation { TXN_SERIALIZABLE, TXN_REPEATABLE_READ, TXN_READ_COMMITTED };
 
+/* A read that another transaction's commit has made invalid. */
+struct txn_lost_read {
+    uint64_t shape; /* of its statement; 0: there is no such read, or nothing is to be learned */
+    uint32_t table_id;
+    bool was_reserved;
+};
+
+/* The last conflict that a shard has explained. It begins zeroed; the owner frees the key. */
+struct txn_conflict {
+    struct buf key;    /* empty: there is none */
+    uint32_t table_id; /* 0 if it is not known */
+    bool was_read;     /* else the transaction tried to write or lock the key */
+    uint64_t commit;
+    uint64_t winner_incarnation, winner_counter, winner_node; /* 0 if they are not known */
+    struct txn_lost_read lost;
+};
+
 struct txn_options {
     enum txn_isolation isolation;
     bool read_only;
@@ -32,7 +49,9 @@ struct txn_options {
     uint64_t snapshot;   /* not 0: that of a transaction that was lost, and is run again */
     bool keeps_snapshot; /* `snapshot` is another transaction's: it never moves (W4) */
     bool may_follow;     /* as_of: replicas on this node may serve it that do not lead */
+    bool reserves;       /* statements reserve what they read if they have caused failures before */
     uint64_t lock_timeout_ms;
+    struct txn_conflict *conflict; /* is kept up to date until the transaction ends; or NULL */
 };
 
 struct txn *txn_begin(struct router *r, const struct txn_options *options);
@@ -66,9 +85,12 @@ struct txn_decision {
     void *ctx;
 };
 void txn_decide_by(struct txn *t, const struct txn_decision *d);
-/* The session could not run the transaction again: shards that are told, with the next request,
- * wait for its end before they split or change their leader on purpose (part_spare()). */
+/* The session cannot run the transaction again, or soon will not be able to. Shards that know this
+ * wait for its end before they split, merge or change their leader on purpose (part_spare()). */
 void txn_cannot_rerun(struct txn *t);
+/* Tells all participants that do not know it yet. The next read or write does this too. CONFLICT: one
+ * of them has lost its workspace already. */
+struct status *txn_protect(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
 /* From *until_ns on (loop_clock_ns(), looked at each time) it writes and commits nothing: 57P01. NULL:
  * no such end. */
 void txn_valid_until(struct txn *t, const uint64_t *until_ns);
@@ -83,6 +105,10 @@ uint64_t txn_use_snapshot(struct txn *t, uint64_t snapshot);
 /* Begins a statement, or begins the innermost one again. Its undo goes back to this point. At READ
  * COMMITTED it gets a new snapshot. */
 struct status *txn_statement_begin(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
+/* After txn_statement_begin() of a client's statement: the fingerprint of its text, or 0. */
+void txn_statement_shape(struct txn *t, uint64_t shape);
+/* The lost read has caused a 40001 for a client. Its statement reserves from now on (section 13). */
+void txn_learn_from(struct router *r, struct txn_lost_read lost);
 /* Begins a statement inside the running one. It sees all writes so far, has no view in force, and
  * at READ COMMITTED gets a new snapshot. Until txn_inner_end(), which must follow also after an
  * error, txn_statement_begin(), txn_undo_statement() and txn_refresh() act on the inner statement

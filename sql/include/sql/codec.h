@@ -66,5 +66,9 @@ void row_encode(struct buf *out, const struct row_column *cols, int ncols,
  * Skips the others without decoding. Damaged bytes: CORRUPT. wanted is ascending. */
 struct status *row_decode(struct slice bytes, const struct row_column *cols, int ncols,
                           const int *wanted, int nwant, struct datum *out) STATUS_MUST_CHECK;
+/* Whether two rows have the same bytes in the wanted columns. False if one of them is damaged, or if
+ * only one was written before such a column was added. Only the types of `cols` are used. */
+bool row_same_columns(struct slice x, struct slice y, const struct row_column *cols, int ncols,
+                      const int *wanted, int nwant);
 
 #endif

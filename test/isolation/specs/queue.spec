@@ -1,4 +1,4 @@
-# Waiters get a row in the order in which they came; a share behind a writer waits.
+# Waiters get a row in the order in which they came; a share that fits the holders passes them.
 tables { CREATE TABLE test (id int PRIMARY KEY, value int) $SHARDED; }
 setup { DELETE FROM test; INSERT INTO test VALUES (1, 10), (2, 20); }
 session s1

@@ -242,6 +242,19 @@ struct status *txn_undo_statement(struct fiber *f, struct txn *t)
     return NULL;
 }
 
+void txn_statement_shape(struct txn *t, uint64_t shape)
+{
+    (void)t;
+    (void)shape;
+}
+
+struct status *txn_protect(struct fiber *f, struct txn *t)
+{
+    (void)f;
+    (void)t;
+    return NULL;
+}
+
 void txn_hint_single_scan(struct txn *t)
 {
     (void)t;

@@ -2,6 +2,7 @@
 #include "cmocka_all.h"
 
 #include "base/sim.h"
+#include "bounds.h"
 #include "locks.h"
 
 static struct sim *sim;
@@ -114,7 +115,19 @@ static void a_queue_is_served_in_order_one_at_a_time(void **state)
     }
 }
 
-static void sharers_do_not_overtake_a_waiting_writer(void **state)
+/* Sharers come and go as often as a waiting writer lets them pass. */
+static void use_up_passes(const char *key)
+{
+    for (int i = 0; i < SHARD_LOCK_PASSES; i++) {
+        struct asker s;
+        owner(&s, 100);
+        ask(&s, key, LOCK_SHARE);
+        assert_true(s.is_done);
+        release(&s);
+    }
+}
+
+static void sharers_do_not_starve_a_waiting_writer(void **state)
 {
     (void)state;
     struct asker s1, s2, w;
@@ -123,6 +136,7 @@ static void sharers_do_not_overtake_a_waiting_writer(void **state)
     owner(&s2, 3);
     ask(&s1, "k", LOCK_SHARE);
     ask(&w, "k", LOCK_UPDATE);
+    use_up_passes("k");
     ask(&s2, "k", LOCK_SHARE);
     assert_true(s1.is_done && !w.is_done && !s2.is_done);
     release(&s1);
@@ -240,6 +254,7 @@ static void a_lock_timeout_gives_up_its_place(void **state)
     ask(&a, "k", LOCK_SHARE);
     b.timeout_ms = 50;
     ask(&b, "k", LOCK_UPDATE);
+    use_up_passes("k");
     ask(&c, "k", LOCK_SHARE); /* behind b */
     assert_false(c.is_done);
     sim_run(sim, sim_now_ns(sim) + 100 * 1000000ull, NULL, NULL);
@@ -348,13 +363,94 @@ static void locks_after_a_savepoint_are_given_back(void **state)
     release(&d);
 }
 
+/* ---- reservations ---- */
+
+static void reserve_fiber(struct fiber *f, void *arg)
+{
+    struct asker *a = arg;
+    bool waited = false;
+    a->st = lock_reserve(f, &table, &a->owner, slice_str(a->key), 0, &waited);
+    if (a->st == NULL) {
+        a->st = lock_await_writers(f, &table, &a->owner, slice_str(a->key), 0, &waited);
+    }
+    a->is_done = true;
+}
+
+static void reserve(struct asker *a, const char *key)
+{
+    a->key = key;
+    a->is_done = false;
+    fiber_spawn(loop, FIBER_STACK_SMALL, reserve_fiber, a);
+    settle();
+}
+
+static void wait_out_a_holder(void)
+{
+    sim_run(sim, sim_now_ns(sim) + ms_to_ns(SHARD_RESERVE_HOLDER_MS + 5), NULL, NULL);
+}
+
+static void a_slow_holder_loses_its_reservation_to_the_next_in_line(void **state)
+{
+    (void)state;
+    struct asker a[3];
+    for (int i = 0; i < 3; i++) {
+        owner(&a[i], (uint64_t)i + 1);
+        reserve(&a[i], "k");
+        assert_int_equal(a[i].is_done, i == 0);
+    }
+    wait_out_a_holder();
+    assert_true(a[1].is_done && a[1].st == NULL && !a[2].is_done);
+    assert_true(lock_is_reserved(&table, &a[0].owner, slice_str("k")));
+    release(&a[1]);
+    assert_true(a[2].is_done && a[2].st == NULL);
+    release(&a[2]);
+}
+
+static void a_slow_writer_is_waited_for_once(void **state)
+{
+    (void)state;
+    struct asker writer, first, second;
+    owner(&writer, 1);
+    owner(&first, 2);
+    owner(&second, 3);
+    ask(&writer, "k", LOCK_NO_KEY_UPDATE);
+    reserve(&first, "k");
+    assert_false(first.is_done);
+    wait_out_a_holder();
+    assert_true(first.is_done && first.st == NULL && first.owner.hold_count == 0);
+    release(&first);
+    reserve(&second, "k");
+    assert_true(second.is_done && second.st == NULL);
+    release(&second);
+    release(&writer);
+}
+
+static void an_optional_wait_gives_way_in_a_deadlock(void **state)
+{
+    (void)state;
+    struct asker older, younger;
+    owner(&older, 1);
+    owner(&younger, 2);
+    ask(&older, "a", LOCK_UPDATE);
+    reserve(&younger, "b");
+    reserve(&older, "b");
+    ask(&younger, "a", LOCK_UPDATE);
+    assert_true(older.is_done && older.st == NULL && !younger.is_done);
+    release(&older);
+    assert_true(younger.is_done && younger.st == NULL);
+    release(&younger);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
         T(modes_conflict_as_in_postgresql),
         T(a_queue_is_served_in_order_one_at_a_time),
-        T(sharers_do_not_overtake_a_waiting_writer),
+        T(sharers_do_not_starve_a_waiting_writer),
+        T(a_slow_holder_loses_its_reservation_to_the_next_in_line),
+        T(a_slow_writer_is_waited_for_once),
+        T(an_optional_wait_gives_way_in_a_deadlock),
         T(sharers_at_the_head_are_served_together),
         T(an_upgrade_goes_before_who_waits),
         T(two_upgrades_are_a_deadlock_with_the_younger_as_victim),

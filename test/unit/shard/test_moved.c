@@ -39,6 +39,9 @@ static struct txn committed_txn(struct world *w)
 
 static bool is_conflict(struct call *c)
 {
+    if (c->st == NULL && c->read_reply.newer != SHERD__V1__NEWER__NEWER_NONE) {
+        return true;
+    }
     assert_true(c->is_done);
     bool is = status_is(c->st, STATUS_CONFLICT);
     assert_true(is || c->st == NULL);

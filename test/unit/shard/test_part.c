@@ -878,7 +878,7 @@ static void a_locking_read_at_a_snapshot_meets_a_conflict(void **state)
     put(w, "a=2");
     struct call r;
     call_read_lock(&r, &t, t.start, "a", LOCK_UPDATE);
-    assert_true(status_is(r.st, STATUS_CONFLICT));
+    assert_true(r.st == NULL && r.read_reply.newer == SHERD__V1__NEWER__NEWER_UPDATE);
     call_free(&r);
     part_drop(w->part, part_find_by_id(w->part, (struct txn_id){1, t.counter}));
     rc.isolation = SHERD__V1__ISOLATION__READ_COMMITTED;
@@ -1016,40 +1016,57 @@ static void a_split_waits_for_what_cannot_be_run_again(void **state)
     part_drop(w->part, part_find_by_id(w->part, (struct txn_id){1, other.counter}));
 }
 
-static void and_goes_ahead_in_the_end(void **state)
+/* Asks as the scheduler does. True: the split may go ahead. */
+static bool is_spared(struct world *w)
+{
+    struct spare s = {.w = w, .from = ""};
+    world_start(w, spare_fiber, &s);
+    pass_ms(w, 3000);
+    assert_true(s.is_done);
+    assert_true(s.st == NULL || s.st->code == STATUS_CONFLICT);
+    return !status_consume(s.st);
+}
+
+static void and_does_so_however_long_it_takes(void **state)
 {
     struct world *w = *state;
     struct txn t = txn_new(w, ++w->clock);
     t.cannot_rerun = true;
     write_ok(&t, "c=1");
-    int refused = 0;
-    for (int seconds = 0; seconds < 80; seconds += 20) {
-        struct spare s = {.w = w, .from = ""};
-        world_start(w, spare_fiber, &s);
-        pass_ms(w, 3000);
-        assert_true(s.is_done);
-        if (s.st == NULL) {
-            break;
-        }
-        assert_int_equal(s.st->code, STATUS_CONFLICT);
-        status_free(s.st);
-        refused++;
+    for (int seconds = 0; seconds < 200; seconds += 20) {
+        assert_false(is_spared(w));
+        assert_int_equal(w->part->admits_from_ns, 0); /* delaying others would not help */
         pass_ms(w, 17000);
         write_ok(&t, "c=1");
     }
-    assert_int_equal(refused, 3); /* at 0, 20 and 40 s */
-    /* That was one wish; the next one waits anew. */
-    struct spare s = {.w = w, .from = ""};
-    world_start(w, spare_fiber, &s);
-    pass_ms(w, 3000);
-    assert_true(s.is_done && s.st != NULL);
-    status_free(s.st);
     struct spare dead = {.w = w, .from = ""};
     world_start(w, spare_fiber, &dead);
     assert_false(dead.is_done);
     world_next_term(w, false);
     assert_true(dead.is_done && dead.st != NULL);
     status_free(dead.st);
+}
+
+/* Transactions that overlap would keep the split waiting for ever. */
+static void but_keeps_new_ones_out_after_a_minute(void **state)
+{
+    struct world *w = *state;
+    struct txn open = txn_new(w, ++w->clock);
+    open.cannot_rerun = true;
+    write_ok(&open, "a=1");
+    int seconds = 0;
+    for (; w->part->admits_from_ns == 0 && seconds < 200; seconds += 20) {
+        struct txn next = txn_new(w, ++w->clock);
+        next.cannot_rerun = true;
+        write_ok(&next, seconds % 40 == 0 ? "b=1" : "a=1");
+        assert_int_equal(commit_one(&open, NULL), A(COMMITTED));
+        open = next;
+        assert_false(is_spared(w));
+        pass_ms(w, 17000);
+    }
+    assert_int_equal(seconds, 80);
+    assert_int_equal(commit_one(&open, NULL), A(COMMITTED));
+    assert_true(is_spared(w));
 }
 
 int main(void)
@@ -1061,7 +1078,8 @@ int main(void)
         WORLD_TEST(a_savepoint_takes_writes_back),
         WORLD_TEST(a_repeated_write_gets_the_same_answer),
         WORLD_TEST(a_split_waits_for_what_cannot_be_run_again),
-        WORLD_TEST(and_goes_ahead_in_the_end),
+        WORLD_TEST(and_does_so_however_long_it_takes),
+        WORLD_TEST(but_keeps_new_ones_out_after_a_minute),
         WORLD_TEST(a_newer_version_is_a_conflict),
         WORLD_TEST(a_refresh_moves_the_snapshot_when_nothing_read_has_changed),
         WORLD_TEST(a_refresh_fails_when_something_read_has_changed),
