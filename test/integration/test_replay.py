@@ -105,7 +105,7 @@ def switched_off(c):
 def savepoints(c):
     other = fresh(c)
     conn = c.connect(autocommit=False)
-    query(conn, "SELECT count(*) FROM t")
+    query(conn, "SELECT count(v) FROM t")
     query(conn, "SAVEPOINT a")
     query(conn, "INSERT INTO t VALUES (100, 1)")
     query(conn, "SAVEPOINT b")
@@ -135,7 +135,7 @@ def sequences(c):
     conn = c.connect(autocommit=False)
     first = query(conn, "INSERT INTO s (v) VALUES (1), (2) RETURNING id")
     check(query(conn, "SELECT currval('s_id_seq')"), [first[-1]], "currval")
-    query(conn, "SELECT count(*) FROM t")
+    query(conn, "SELECT count(v) FROM t")
     query(other, "INSERT INTO s (v) VALUES (3)")
     query(other, "UPDATE t SET v = 0 WHERE id = 5")
     query(conn, "UPDATE t SET v = v + 1 WHERE id = 5")
@@ -143,7 +143,7 @@ def sequences(c):
     conn.commit()
     check(query(other, "SELECT count(*), count(DISTINCT id) FROM s"), [(3, 3)], "distinct")
     # What was sent of a volatile function cannot come again.
-    query(conn, "SELECT random(), (SELECT count(*) FROM t)")
+    query(conn, "SELECT random(), (SELECT count(v) FROM t)")
     query(other, "UPDATE t SET v = 0 WHERE id = 5")
     expect(SERIALIZATION_FAILURE, lambda: query(conn, "UPDATE t SET v = v + 1 WHERE id = 5"))
     conn.rollback()
@@ -153,7 +153,7 @@ def own_effects(c):
     """setval() is not run twice."""
     other = fresh(c)
     conn = c.connect(autocommit=False)
-    query(conn, "SELECT setval('s_id_seq', 1000), (SELECT count(*) FROM t)")
+    query(conn, "SELECT setval('s_id_seq', 1000), (SELECT count(v) FROM t)")
     query(other, "UPDATE t SET v = 0 WHERE id = 5")
     expect(SERIALIZATION_FAILURE, lambda: query(conn, "UPDATE t SET v = v + 1 WHERE id = 5"))
     conn.rollback()
@@ -421,7 +421,7 @@ def leader_lost_in_copy():
         with conn.cursor() as cur:
             cur.copy_expert("COPY t FROM STDIN", Lines(1000, 5000, 4000, lambda: c.kill(leader)))
             check(cur.rowcount, 5000, "rows of COPY")
-        check(query(conn, "SELECT count(*) FROM t"), [(5008,)], "rows")
+        check(query(conn, "SELECT count(v) FROM t"), [(5008,)], "rows")
 
 
 def main():

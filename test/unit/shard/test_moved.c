@@ -82,7 +82,7 @@ static void a_row_that_has_moved_is_looked_for_anew(void **state)
     struct call c;
     call_read_lock(&c, &rr, rr.start, "a", LOCK_UPDATE);
     assert_true(is_conflict(&c));
-    assert_non_null(strstr(c.st->message, "concurrent update"));
+    assert_int_equal(c.read_reply.newer, SHERD__V1__NEWER__NEWER_UPDATE);
     assert_true(holds(w, &rr, "a")); /* as ever (W2, W6) */
     call_free(&c);
 }
