@@ -106,6 +106,9 @@ static struct status *begin_round(struct op_lookup *o)
     if (o->l.nsort > 0 && o->rounds < SHORT_ROUNDS) { /* a limit is likely to end it soon */
         most = BATCH_ROWS >> (SHORT_ROUNDS - o->rounds++);
     }
+    if (o->l.round_rows > 0 && o->l.round_rows < most) {
+        most = o->l.round_rows;
+    }
     o->round = batch_shell(a, outer->ncols, outer->types, left < most ? left : most);
     for (int c = 0; c < outer->ncols; c++) {
         o->round->cols[c] = o->outer->cols[c] + o->at;

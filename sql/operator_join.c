@@ -91,7 +91,7 @@ static struct status *keep_batch(struct op_join *o, const struct batch *in)
     return NULL;
 }
 
-/* As in PostgreSQL, a nested loop meets the rows in their order and a hash join the last first. */
+/* A streamed row meets its partners in the order in which they came. */
 static struct status *link_rows(struct fiber *f, struct op_join *o)
 {
     size_t size = 1;
@@ -102,7 +102,7 @@ static struct status *link_rows(struct fiber *f, struct op_join *o)
     o->table.buckets = ARENA_ARRAY(o->store, struct row *, size);
     o->table.mask = (uint32_t)(size - 1);
     for (size_t i = 0; i < o->nall; i++) {
-        struct row *row = o->all[o->nkeys > 0 ? i : o->nall - 1 - i];
+        struct row *row = o->all[o->nall - 1 - i];
         if (row->count != NULL_KEY) {
             row->next = row_table_chain(&o->table, row->hash);
             o->table.buckets[row->hash & o->table.mask] = row;

@@ -181,10 +181,9 @@ struct subplan {
     int id;
     struct pnode *plan;
     struct expr *plan_test; /* test over lhs ++ output columns */
-    bool is_hashable;       /* ANY with one plain equality */
-    type_oid hash_type;
-    struct expr *hash_rhs; /* over the output columns */
-    struct expr *hash_lhs; /* over the lhs */
+    int nhashed;            /* ANY with plain equalities: how many; else 0 */
+    struct expr **hash_rhs; /* their sides, over the output columns */
+    struct expr **hash_lhs; /* and over the lhs */
 };
 
 /* What a SELECT (or VALUES) gives: rel, and which of its vars are the result columns. */

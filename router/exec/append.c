@@ -4,6 +4,7 @@
 #include "analyze/partition_tree.h"
 #include "catalog/inherit.h"
 #include "exec.h"
+#include "plan/key_value.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 
@@ -29,19 +30,23 @@ static bool is_known_ahead(const struct pruner *p, const struct expr *e)
     return is_known;
 }
 
-static bool is_usable(const struct pruner *p, const struct prune *t)
+static bool is_usable(const struct pruner *p, const struct key_cond *t)
 {
-    return t->value == NULL || !p->is_foreseeing || is_known_ahead(p, t->value);
+    bool is_known = true;
+    for (int i = 0; p->is_foreseeing && i < t->nvalues && is_known; i++) {
+        is_known = is_known_ahead(p, t->values[i]);
+    }
+    return is_known;
 }
 
-static struct status *value_of(struct pruner *p, const struct prune *t, struct datum *out)
+static struct status *value_of(struct pruner *p, const struct key_cond *t, int i, struct datum *out)
 {
     *out = DATUM_NULL;
-    if (t->value == NULL) {
+    if (t->nvalues == 0) {
         return NULL;
     }
-    return p->outer != NULL ? expr_eval(&p->eval, t->value, p->outer, &p->row, 1, out)
-                            : expr_eval_const(&p->eval, t->value, out);
+    return p->outer != NULL ? expr_eval(&p->eval, t->values[i], p->outer, &p->row, 1, out)
+                            : expr_eval_const(&p->eval, t->values[i], out);
 }
 
 static void mark(bool *slots, int first, int last)
@@ -83,82 +88,179 @@ static void mark_comparison(struct pruner *p, int column, int accepts, struct da
     p->key[column] = fixed;
 }
 
-static struct status *mark_slots(struct pruner *p, const struct prune *t, int nfixed, bool *slots);
+static void mark_not_null(const struct pruner *p, bool *slots)
+{
+    mark(slots, 0, partition_null_slot(p->level) - (p->level->key->n_columns == 1));
+}
 
-static const struct prune *equality_for(const struct pruner *p, const struct prune *all, int column)
+/* The same for a value that may have another type than the column. */
+static void mark_value(struct pruner *p, const struct key_cond *t, struct datum value, bool *slots)
+{
+    const Sherd__V1__PartitionKey *key = p->level->key;
+    struct key_place at =
+        key_place_of(p->eval.io, key->columns[t->column]->type, t->value_type, value);
+    if (at.beyond != 0) {
+        if ((t->accepts & (at.beyond > 0 ? KEY_BELOW : KEY_ABOVE)) != 0) {
+            mark_not_null(p, slots);
+        }
+    } else if (at.is_loose) {
+        int last = partition_null_slot(p->level);
+        bool *from = ARENA_ARRAY(p->eval.arena, bool, last + 1);
+        bool *to = ARENA_ARRAY(p->eval.arena, bool, last + 1);
+        mark_comparison(p, t->column, t->accepts | KEY_EQUAL | KEY_ABOVE, at.low, from);
+        mark_comparison(p, t->column, t->accepts | KEY_EQUAL | KEY_BELOW, at.high, to);
+        for (int s = 0; s <= last; s++) {
+            slots[s] |= from[s] && to[s];
+        }
+    } else if (at.is_between) {
+        if ((t->accepts & KEY_BELOW) != 0) {
+            mark_comparison(p, t->column, KEY_BELOW, at.low, slots);
+        }
+        if ((t->accepts & KEY_ABOVE) != 0) {
+            mark_comparison(p, t->column, KEY_ABOVE | KEY_EQUAL, at.low, slots);
+        }
+    } else {
+        mark_comparison(p, t->column, t->accepts, at.low, slots);
+    }
+}
+
+static struct status *mark_slots(struct pruner *p, const struct key_cond *t, int nfixed,
+                                 bool *slots);
+
+static const struct key_cond *equality_for(const struct pruner *p, const struct key_cond *all,
+                                           int column)
 {
     for (int i = 0; i < all->nterms; i++) {
-        const struct prune *t = all->terms[i];
-        bool is_equality =
-            t->kind == PRUNE_NULL || (t->kind == PRUNE_COMPARE && t->accepts == KEY_EQUAL);
-        if (is_equality && t->column == column && is_usable(p, t)) {
+        const struct key_cond *t = all->terms[i];
+        if (t->kind == KEY_COMPARE && t->facts.single != 0 && t->column == column &&
+            is_usable(p, t) &&
+            (t->nvalues == 0 || is_key_type(p->level->key->columns[column]->type, t->value_type))) {
             return t;
         }
     }
     return NULL;
 }
 
-static struct status *mark_common(struct pruner *p, const struct prune *t, int nfixed, bool *slots)
+/* The slots that all of several conditions allow. */
+struct common_slots {
+    int n;
+    bool *lost;
+    bool *own; /* of the condition in work */
+};
+
+static struct status *common_begin(struct pruner *p, struct common_slots *c)
 {
-    int n = partition_null_slot(p->level) + 1;
-    const struct prune *equality;
+    c->n = partition_null_slot(p->level) + 1;
+    c->lost = ARENA_ARRAY(p->eval.arena, bool, c->n);
+    c->own = ARENA_ARRAY(p->eval.arena, bool, c->n);
+    return arena_reserve(p->eval.arena, 2 * (size_t)c->n);
+}
+
+/* Returns whether any slot is left. */
+static bool common_next(struct common_slots *c)
+{
+    bool is_left = false;
+    for (int s = 0; s < c->n; s++) {
+        c->lost[s] |= !c->own[s];
+        c->own[s] = false;
+        is_left |= !c->lost[s];
+    }
+    return is_left;
+}
+
+static void common_end(const struct common_slots *c, bool *slots)
+{
+    for (int s = 0; s < c->n; s++) {
+        slots[s] |= !c->lost[s];
+    }
+}
+
+static struct status *mark_common(struct pruner *p, const struct key_cond *t, int nfixed,
+                                  bool *slots)
+{
+    const struct key_cond *equality;
     while (nfixed + 1 < (int)p->level->key->n_columns &&
            (equality = equality_for(p, t, nfixed)) != NULL) {
-        TRY(value_of(p, equality, &p->key[nfixed++]));
+        TRY(value_of(p, equality, 0, &p->key[nfixed++]));
     }
-    TRY(arena_reserve(p->eval.arena, 2 * (size_t)n));
-    bool *lost = ARENA_ARRAY(p->eval.arena, bool, n), *own = ARENA_ARRAY(p->eval.arena, bool, n);
+    struct common_slots common;
+    TRY(common_begin(p, &common));
     for (int i = 0; i < t->nterms; i++) {
-        TRY(mark_slots(p, t->terms[i], nfixed, own));
-        for (int s = 0; s < n; s++) {
-            lost[s] |= !own[s];
-            own[s] = false;
+        TRY(mark_slots(p, t->terms[i], nfixed, common.own));
+        if (!common_next(&common)) {
+            break;
         }
     }
-    for (int s = 0; s < n; s++) {
-        slots[s] |= !lost[s];
-    }
+    common_end(&common, slots);
     return NULL;
 }
 
-/* Adds the slots that may have rows for which t holds. */
-static struct status *mark_slots(struct pruner *p, const struct prune *t, int nfixed, bool *slots)
+static struct status *mark_compared(struct pruner *p, const struct key_cond *t, bool *slots)
 {
-    int null_slot = partition_null_slot(p->level), n = 1;
-    struct datum one, *values = &one;
-    if (t == NULL || t->column > nfixed || !is_usable(p, t)) {
-        mark(slots, 0, null_slot);
-        return NULL;
-    }
-    switch (t->kind) {
-    case PRUNE_AND:
-        return mark_common(p, t, nfixed, slots);
-    case PRUNE_OR:
-        for (int i = 0; i < t->nterms; i++) {
-            TRY(run_turn(p->r, i));
-            TRY(mark_slots(p, t->terms[i], nfixed, slots));
-        }
-        return NULL;
-    case PRUNE_NULL:
+    if ((t->accepts & KEY_NULL) != 0) {
         mark_comparison(p, t->column, KEY_EQUAL, DATUM_NULL, slots);
-        return NULL;
-    case PRUNE_NOT_NULL:
-        mark(slots, 0, null_slot - (p->level->key->n_columns == 1));
-        return NULL;
-    case PRUNE_COMPARE:
-    case PRUNE_ANY:
-        break;
     }
-    TRY(value_of(p, t, &one));
-    if (t->kind == PRUNE_ANY && !one.is_null) {
+    if (t->accepts == KEY_NOT_NULL) {
+        mark_not_null(p, slots);
+    }
+    int n = t->nvalues;
+    struct datum one, *elements = NULL;
+    if (t->is_array) {
+        TRY(value_of(p, t, 0, &one));
+        if (one.is_null) {
+            return NULL;
+        }
         TRY(arena_reserve(p->eval.arena, (size_t)array_count(&one) * sizeof(one)));
-        values = array_elements(p->eval.arena, &one, &n);
+        elements = array_elements(p->eval.arena, &one, &n);
     }
+    struct common_slots common = {0};
+    TRY(t->needs_all ? common_begin(p, &common) : NULL);
+    struct key_cond order = *t;
+    order.accepts &= KEY_NOT_NULL;
     for (int i = 0; i < n; i++) {
         TRY(run_turn(p->r, i));
-        if (!values[i].is_null) {
-            mark_comparison(p, t->column, t->accepts, values[i], slots);
+        if (t->is_array) {
+            one = elements[i];
+        } else {
+            TRY(value_of(p, t, i, &one));
         }
+        if (!one.is_null) {
+            mark_value(p, &order, one, t->needs_all ? common.own : slots);
+        }
+        (void)common_next(&common);
+    }
+    common_end(&common, slots);
+    return NULL;
+}
+
+static bool are_all_marked(const struct pruner *p, const bool *slots)
+{
+    return memchr(slots, false, (size_t)partition_null_slot(p->level) + 1) == NULL;
+}
+
+/* Adds the slots that may have rows for which t holds. */
+static struct status *mark_slots(struct pruner *p, const struct key_cond *t, int nfixed,
+                                 bool *slots)
+{
+    struct datum holds = datum_bool(true);
+    if (t != NULL && t->column <= nfixed && is_usable(p, t)) {
+        if (t->kind == KEY_AND) {
+            return mark_common(p, t, nfixed, slots);
+        }
+        if (t->kind == KEY_COMPARE) {
+            return mark_compared(p, t, slots);
+        }
+        if (t->kind == KEY_OR) {
+            for (int i = 0; i < t->nterms && !are_all_marked(p, slots); i++) {
+                TRY(run_turn(p->r, i));
+                TRY(mark_slots(p, t->terms[i], nfixed, slots));
+            }
+            return NULL;
+        }
+        TRY(value_of(p, t, 0, &holds)); /* a gate */
+    }
+    if (!holds.is_null && holds.i != 0) {
+        mark(slots, 0, partition_null_slot(p->level));
     }
     return NULL;
 }
@@ -224,6 +326,14 @@ static struct status *open_leaf(struct appender *o)
     TRY(o->outer != NULL ? lookup_open(o->r, o->round, n, o->outer, &in)
                          : run_open(o->r, o->round, n, &in));
     o->base.inputs[0] = in;
+    const struct append_input *leaf = &o->x->inputs[o->leaf];
+    int64_t limit, offset;
+    TRY(eval_int(o->r, leaf->limit, "LIMIT", &limit));
+    TRY(eval_int(o->r, leaf->offset, "OFFSET", &offset));
+    offset = offset < 0 ? 0 : offset;
+    if (limit >= 0 && limit <= INT64_MAX - offset) {
+        o->base.inputs[0] = op_limit(o->round, in, 0, limit + offset);
+    }
     return NULL;
 }
 

@@ -15,6 +15,7 @@
 #include "join.h"
 #include "plan/append.h"
 #include "row_locks.h"
+#include "runs.h"
 #include "sql/datetime.h"
 #include "sql/row_list.h"
 
@@ -257,7 +258,8 @@ static struct status *open_sort(struct run *r, struct arena *a, const struct pno
     if (limit >= 0 && offset > 0) {
         limit = limit > INT64_MAX - offset ? -1 : limit + offset;
     }
-    *out = op_sort(a, in, n->nsort, n->sort, limit);
+    *out = n->presorted > 0 ? op_by_runs(r, a, n, in, limit)
+                            : op_sort(a, in, n->nsort, n->sort, limit);
     return NULL;
 }
 
@@ -318,6 +320,10 @@ static struct status *open_filter(struct run *r, struct arena *a, const struct p
 static struct status *open_over(struct run *r, struct arena *a, const struct pnode *n,
                                 struct op *in, struct op **out)
 {
+    if (n->presorted > 0 && n->kind != P_SORT) {
+        *out = op_by_runs(r, a, n, in, -1);
+        return NULL;
+    }
     switch (n->kind) {
     case P_SRF:
         *out = op_srf(r, a, n, in);

@@ -22,8 +22,9 @@ struct batch_list {
 struct subplan_run {
     bool is_done; /* not correlated: the result is there */
     struct datum value;
-    struct in_set *set;    /* IN over one column */
-    struct row_list *rows; /* any other ANY or ALL */
+    struct in_set *set;    /* IN */
+    struct row_list *rows; /* any other ANY or ALL; IN of several columns: the rows without a NULL */
+    struct row_list *with_nulls; /* and its other rows */
     struct row_memo *memo; /* SUBPLAN_ROW that is correlated */
     struct memo *answers;  /* memo.h: of other correlated ones */
 };

@@ -14,6 +14,7 @@
 #include "plan/row_locks.h"
 #include "plan/search.h"
 #include "router/router.h"
+#include "spans.h"
 
 #include <stdio.h>
 
@@ -70,41 +71,84 @@ static const char *over_input(struct explain *x, const struct expr *e, const str
 
 /* ---- scans ---- */
 
+static void put_comparison(struct explain *x, const char *column, const struct key_cond *c,
+                           const struct pnode *outer, struct buf *b)
+{
+    static const char *const ops[] = {"", "<", "=", "<=", ">", "<>", ">="};
+    if (c->nvalues == 0) {
+        buf_printf(b, "%s IS %sNULL", column, c->accepts == KEY_NULL ? "" : "NOT ");
+        return;
+    }
+    const char *op = c->kind == KEY_PATTERN ? c->op : ops[c->accepts & KEY_NOT_NULL];
+    const char *first = over_input(x, c->values[0], outer);
+    if (c->is_array) {
+        buf_printf(b, "%s %s %s (%s)", column, op, c->needs_all ? "ALL" : "ANY", first);
+    } else if (c->nvalues > 1) {
+        buf_printf(b, "%s IN (%s", column, first);
+        for (int v = 1; v < c->nvalues && v < 10; v++) {
+            buf_printf(b, ", %s", over_input(x, c->values[v], outer));
+        }
+        buf_printf(b, "%s)", c->nvalues > 10 ? ", ..." : "");
+    } else if ((c->accepts & KEY_NULL) != 0) {
+        buf_printf(b, "(%s = %s OR %s IS NULL)", column, first, column);
+    } else {
+        buf_printf(b, "%s %s %s", column, op, first);
+    }
+}
+
+static const char *key_name(const struct scan *s, int column)
+{
+    const Sherd__V1__ColumnDesc *c = s->table->columns[s->key_ordinals[column]];
+    return c->is_virtual ? c->generated_sql : c->name;
+}
+
+static void put_key_cond(struct explain *x, const struct scan *s, const struct key_cond *c,
+                         const struct pnode *outer, struct buf *b)
+{
+    if (c->kind == KEY_GATE) {
+        buf_printf(b, "%s", over_input(x, c->values[0], outer));
+    } else if (c->nterms == 0) {
+        put_comparison(x, key_name(s, c->column), c, outer, b);
+    }
+    for (int i = 0; i < c->nterms && i < 10; i++) {
+        bool is_nested = c->terms[i]->nterms > 1;
+        buf_printf(b, "%s%s", i == 0 ? "" : c->kind == KEY_OR ? " OR " : " AND ", is_nested ? "(" : "");
+        put_key_cond(x, s, c->terms[i], outer, b);
+        buf_printf(b, "%s%s", is_nested ? ")" : "", i == 9 && c->nterms > 10 ? " ..." : "");
+    }
+}
+
+static const char *key_text(struct explain *x, const struct scan *s, const struct pnode *outer)
+{
+    struct buf b = {0};
+    const struct key_cond *c = s->cond;
+    while (c != NULL && c->nterms == 1) {
+        c = c->terms[0];
+    }
+    if (c != NULL) {
+        put_key_cond(x, s, c, outer, &b);
+    }
+    for (int i = 0; c == NULL && i < s->nequal; i++) {
+        buf_printf(&b, "%s%s = %s", i > 0 ? " AND " : "", key_name(s, i),
+                   over_input(x, s->equal[i], outer));
+    }
+    const char *text = arena_strndup(x->a, b.len > 0 ? b.data : (const uint8_t *)"", b.len);
+    buf_deinit(&b);
+    return text;
+}
+
 static void key_condition(struct explain *x, const struct scan *s, const struct pnode *outer,
                           int depth)
 {
-    struct buf b = {0};
-    for (int i = 0; i < s->nkeys; i++) {
-        const struct span_key *k = &s->keys[i];
-        const char *col = s->table->columns[s->index->columns[i]->ordinal]->name;
-        buf_printf(&b, "%s", i > 0 ? " AND " : "");
-        if (k->kind == SPAN_EQ) {
-            buf_printf(&b, "%s = %s", col, over_input(x, k->values[0], outer));
-        } else if (k->kind == SPAN_ANY) {
-            buf_printf(&b, "%s = ANY (%s)", col, over_input(x, k->values[0], outer));
-        } else if (k->kind == SPAN_IN) {
-            buf_printf(&b, "%s IN (", col);
-            for (int v = 0; v < k->nvalues && v < 10; v++) {
-                buf_printf(&b, "%s%s", v > 0 ? ", " : "", over_input(x, k->values[v], outer));
-            }
-            buf_printf(&b, "%s)", k->nvalues > 10 ? ", ..." : "");
-        } else if (k->low == NULL && k->high == NULL) {
-            buf_printf(&b, "%s IS NOT NULL", col);
-        } else {
-            if (k->low != NULL) {
-                buf_printf(&b, "%s %s %s", col, k->low_inclusive ? ">=" : ">",
-                           over_input(x, k->low, outer));
-            }
-            if (k->high != NULL) {
-                buf_printf(&b, "%s%s %s %s", k->low != NULL ? " AND " : "", col,
-                           k->high_inclusive ? "<=" : "<", over_input(x, k->high, outer));
-            }
-        }
+    if (s->nkeys > 0) {
+        line(x, depth, "Index Cond: %s", key_text(x, s, outer));
     }
-    if (b.len > 0) {
-        line(x, depth, "Index Cond: %.*s", (int)b.len, (char *)b.data);
+    if (s->nskipped > 0) {
+        line(x, depth, "Skipped Column: %s", key_name(s, s->nskipped - 1));
     }
-    buf_deinit(&b);
+    if (s->ngrouped > 0) {
+        line(x, depth, "Skips Equal Keys: up to %s", key_name(s, s->ngrouped - 1));
+    }
 }
 
 struct shard_walk {
@@ -141,7 +185,7 @@ static void hex(struct buf *b, struct slice s)
 static void spans(struct explain *x, const struct scan *s, int depth)
 {
     struct span_list l = {0};
-    if (status_consume(scan_spans(x->r, x->a, s, &l))) {
+    if (status_consume(scan_spans_unread(x->r, x->a, s, &l))) {
         return;
     }
     struct buf b = {0};
@@ -170,18 +214,23 @@ static void spans(struct explain *x, const struct scan *s, int depth)
 }
 
 static void search_lines(struct explain *x, const struct scan *s, const struct search *part,
-                         int depth)
+                         const struct pnode *outer, int depth)
 {
     if (part->nparts > 0) {
         line(x, depth, "%s of:", part->is_any ? "Any" : "All");
         for (int i = 0; i < part->nparts; i++) {
-            search_lines(x, s, part->parts[i], depth + 1);
+            search_lines(x, s, part->parts[i], outer, depth + 1);
         }
+        return;
+    }
+    if (part->entries != NULL) {
+        line(x, depth, "Search %s: %s", part->index->name,
+             part->entries->cond != NULL ? key_text(x, part->entries, outer) : "all entries");
         return;
     }
     const struct term_condition *c = &part->condition;
     const char *sides[] = {s->table->columns[part->index->columns[part->column]->ordinal]->name,
-                           over_input(x, part->value, NULL)};
+                           over_input(x, part->value, outer)};
     line(x, depth, "Search %s: %s %s %s%s", part->index->name, sides[c->is_column_right],
          c->op->op != NULL ? c->op->op : c->op->name, part->is_any ? "ANY " : "",
          sides[!c->is_column_right]);
@@ -198,7 +247,7 @@ static const char **scan_conditions(struct explain *x, const struct scan *s,
     }
     key_condition(x, s, outer, depth);
     if (s->search != NULL) {
-        search_lines(x, s, s->search, depth);
+        search_lines(x, s, s->search, outer, depth);
     }
     struct buf b = {0};
     if (s->filter != NULL) {
@@ -237,7 +286,7 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
     if (fr->nsort > 0) {
         line(x, depth, "Shard Top-N: yes");
     } else if (s->limit != NULL) {
-        line(x, depth, "Shard Limit: yes");
+        line(x, depth, "Shard Limit: %s", s->limits_spans ? "for each span" : "yes");
     }
     if (fr->lock != LOCK_NONE) {
         line(x, depth, "Lock: FOR %s", locks[fr->lock]);
@@ -264,12 +313,13 @@ static const char *scan_title(struct explain *x, const struct pnode *n)
     const char *how = s->fragment.entry != NULL ? "Index Only Scan"
                       : s->is_point             ? "Point Lookup"
                       : s->nkeys > 0            ? "Index Range Scan"
-                      : s->is_ordered           ? "Index Scan"
+                      : s->is_ordered || s->limits_spans ? "Index Scan"
                                                 : "Full Scan";
     const char *alias =
         strcmp(s->alias, s->table->name) == 0 ? "" : arena_printf(x->a, " %s", s->alias);
     if (s->search != NULL) {
-        return arena_printf(x->a, "Inverted Index Scan on %s%s", s->table->name, alias);
+        return arena_printf(x->a, "%s Index Scan on %s%s",
+                            s->search->has_terms ? "Inverted" : "Combined", s->table->name, alias);
     }
     return arena_printf(x->a, "%s%s on %s%s using %s", how,
                         s->fragment.is_reverse ? " Backward" : "", s->table->name, alias,
@@ -320,15 +370,17 @@ static const char *title(struct explain *x, const struct pnode *n)
         return arena_printf(x->a, "Lateral Join (%s)", join_name(n->join));
     case P_AGG:
         return arena_printf(x->a, "%s%s", n->agg_mode == AGG_FINAL ? "Final " : "",
-                            n->ngroups > 0 ? "Hash Aggregate" : "Aggregate");
+                            n->presorted > 0 ? "Incremental Aggregate"
+                            : n->ngroups > 0 ? "Hash Aggregate"
+                                             : "Aggregate");
     case P_WINDOW:
         return "Window";
     case P_SORT:
-        return n->limit != NULL ? "Top-N Sort" : "Sort";
+        return n->presorted > 0 ? "Incremental Sort" : n->limit != NULL ? "Top-N Sort" : "Sort";
     case P_LIMIT:
         return "Limit";
     case P_DISTINCT:
-        return "Distinct";
+        return n->presorted > 0 ? "Incremental Distinct" : "Distinct";
     case P_DISTINCT_ON:
         return "Distinct On";
     case P_SETOP:
@@ -471,7 +523,7 @@ static void node(struct explain *x, const struct pnode *n, const struct pnode *o
         n = n->scan->joined;
     }
     if (n->left != NULL) {
-        node(x, n->left, NULL, inner, false);
+        node(x, n->left, n->right == NULL ? outer : NULL, inner, false);
     }
     if (n->right != NULL) {
         node(x, n->right, n->kind == P_LOOKUP ? n->left : NULL, inner, false);
@@ -532,6 +584,7 @@ static void whole(struct explain *x)
     if (x->r->stats != NULL) {
         const struct txn_stats *s = txn_stats(x->r->x->txn);
         if (s != NULL) {
+            line(x, 0, "Keys Read in Shards: %llu", (unsigned long long)s->scanned);
             line(x, 0, "Transaction: %llu reads, %llu writes, %llu RPCs, %llu rows, %llu bytes",
                  (unsigned long long)s->reads, (unsigned long long)s->writes,
                  (unsigned long long)s->rpcs, (unsigned long long)s->rows,

@@ -11,6 +11,7 @@
 #include "plan/shard_work.h"
 #include "sql/join.h"
 #include "sql/sieve.h"
+#include "txn/scan_pace.h"
 
 enum {
     REDUCED_ROWS_MIN = 256, /* of a scan: fewer come in one page anyway */
@@ -84,7 +85,7 @@ static void reach_scan(struct search_down *s, const struct pnode *n, int column)
     const struct scan *scan = n->scan;
     const struct fragment *fr = &scan->fragment;
     if (scan->rows < REDUCED_ROWS_MIN || scan->limit != NULL || scan->search != NULL ||
-        fr->lock != LOCK_NONE || (fr->naggs > 0 && column >= fr->ngroups)) {
+        scan->ngrouped > 0 || fr->lock != LOCK_NONE || (fr->naggs > 0 && column >= fr->ngroups)) {
         return;
     }
     column = fr->nprojections > 0 ? column_behind(fr->projections[column]) : column;
@@ -247,9 +248,8 @@ static struct status *set_spans(struct reduced *o, const struct reduction *x)
     }
     struct expr *value = expr_column(a, x->type, -1, 0);
     struct scan keyed = *o->n->scan;
-    keyed.nkeys = 1;
-    keyed.keys = &(struct span_key){.kind = SPAN_EQ, .nvalues = 1, .values = &value};
-    keyed.is_point = keyed.index->n_columns == 1;
+    keyed.nequal = 1;
+    keyed.equal = &value;
     struct span_list spans = {.a = a};
     TRY(scan_lookup_spans(o->r, a, &keyed, keys, &spans));
     o->fr->spans = spans.spans;
@@ -315,7 +315,7 @@ struct op *reduced_scan(struct run *r, struct arena *a, const struct pnode *n, s
         x = x->next;
     }
     if (x == NULL) {
-        return txn_scan(a, r->x->txn, fr, n->scan->is_ordered);
+        return txn_scan_paced(txn_scan(a, r->x->txn, fr, n->scan->is_ordered), n->scan->pace);
     }
     struct reduced *o = op_alloc(a, sizeof(*o), n->ncols, n->types, reduced_run);
     o->r = r;

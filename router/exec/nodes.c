@@ -10,6 +10,7 @@
 #include "base/temp.h"
 #include "catalog/system.h"
 #include "plan/append.h"
+#include "plan/search.h"
 #include "sql/array.h"
 #include "sql/lookup.h"
 #include "sql/operator_impl.h"
@@ -161,15 +162,55 @@ struct op *op_apply(struct run *r, struct arena *a, const struct pnode *n, struc
 
 /* ---- lookup join ---- */
 
+/* A copy of the search with the values of these outer rows. With an inverted index there is one. */
+static struct status *search_for_rows(struct run *r, struct arena *a, const struct search *s,
+                                      const struct batch *outer, struct search **out)
+{
+    struct search *copy = *out = memcpy(ARENA_NEW(a, struct search), s, sizeof(*s));
+    if (s->entries != NULL) {
+        struct span_list *spans = ARENA_NEW(a, struct span_list);
+        copy->spans = spans;
+        return scan_lookup_spans(r, a, s->entries, outer, spans);
+    }
+    if (s->nparts == 0) {
+        ASSERT(outer->nrows == 1);
+        struct eval_ctx eval = r->eval;
+        eval.arena = a;
+        copy->value = expr_null(a, s->value->type, s->value->typmod);
+        return expr_eval(&eval, s->value, outer, NULL, 1, &copy->value->value);
+    }
+    copy->parts = ARENA_ARRAY(a, struct search *, s->nparts);
+    for (int i = 0; i < s->nparts; i++) {
+        TRY(search_for_rows(r, a, s->parts[i], outer, &copy->parts[i]));
+    }
+    return NULL;
+}
+
+static struct status *lookup_scan(struct run *r, struct arena *a, const struct pnode *n,
+                                  const struct batch *outer, struct op **out)
+{
+    struct span_list spans;
+    TRY(scan_lookup_spans(r, a, n->scan, outer, &spans));
+    if (n->scan->search != NULL) {
+        struct pnode *copy = memcpy(ARENA_NEW(a, struct pnode), n, sizeof(*n));
+        copy->scan = memcpy(ARENA_NEW(a, struct scan), n->scan, sizeof(*n->scan));
+        TRY(search_for_rows(r, a, n->scan->search, outer, &copy->scan->search));
+        n = copy;
+    }
+    return scan_open(r, a, n, &spans, out);
+}
+
 struct status *lookup_open(struct run *r, struct arena *a, const struct pnode *n,
                            const struct batch *outer, struct op **out)
 {
     if (n->kind == P_APPEND) {
         TRY(append_open(r, a, n, outer, out));
+    } else if (n->kind == P_SCAN) {
+        TRY(lookup_scan(r, a, n, outer, out));
     } else {
-        struct span_list spans = {.a = a};
-        TRY(scan_lookup_spans(r, a, n->scan, outer, &spans));
-        TRY(scan_open(r, a, n, &spans, out));
+        TRY(lookup_open(r, a, n->left, outer, out));
+        *out = n->kind == P_FILTER ? op_filter(a, &r->eval, *out, n->filter)
+                                   : op_project(a, &r->eval, *out, n->nexprs, n->exprs);
     }
     if (r->stats != NULL) {
         *out = op_counted(r, a, *out, n->id);
@@ -188,6 +229,7 @@ struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, stru
     struct lookup l = {.terms = {n->join, n->nkeys, n->left_keys, n->right_keys, n->filter},
                        .ncols = n->ncols,
                        .types = n->types,
+                       .round_rows = n->round_rows,
                        .nsort = n->nsort,
                        .sort = n->sort,
                        .open = open_inner,

@@ -97,7 +97,9 @@ static struct status *read_entries(struct op_search *o, struct stream *s, struct
                           .usable_from = s->index->usable_from,
                           .nspans = nspans,
                           .spans = spans,
-                          .is_keys_only = true,
+                          .is_keys_only = !s->index->primary,
+                          .nrow_columns = s->index->primary ? o->fragment.nrow_columns : 0,
+                          .row_columns = o->fragment.row_columns,
                           .with_key = true,
                           .limit = limit};
     struct op *entries = txn_scan(s->page, o->r->x->txn, &fr, true);
@@ -326,10 +328,26 @@ static struct status *of_condition(struct op_search *o, const struct search *s, 
     return of_query(o, s, &any, 0, out);
 }
 
+/* The entries of an ordered index are not in the order of their rows, so they are read at once. */
+static struct status *of_spans(struct op_search *o, const struct search *of, struct stream **out)
+{
+    struct stream *s = entries_new(o, of);
+    struct span_list spans = of->spans != NULL ? *of->spans : (struct span_list){0};
+    TRY(of->spans == NULL ? scan_spans(o->r, s->page, of->entries, &spans) : NULL);
+    TRY(spans.n > 0 ? read_entries(o, s, spans.spans, spans.n, GATHERED_MAX) : NULL);
+    if (s->n >= GATHERED_MAX) {
+        arena_reset(s->page);
+        return NULL;
+    }
+    s->n = keys_sort_unique(s->keys, s->n);
+    *out = s;
+    return NULL;
+}
+
 static struct status *of_search(struct op_search *o, const struct search *s, struct stream **out)
 {
     if (s->nparts == 0) {
-        return of_condition(o, s, out);
+        return s->entries != NULL ? of_spans(o, s, out) : of_condition(o, s, out);
     }
     struct stream *group = group_new(o, s->nparts, s->is_any ? 1 : s->nparts);
     for (int i = 0; i < s->nparts && group->least > 0; i++) {

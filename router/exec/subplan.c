@@ -1,8 +1,8 @@
 /*
  * Sub-selects in expressions that the planner did not turn into joins.
  *
- * One that uses nothing of the outer row runs once per execution; IN over one column keeps its
- * values in a set. One that does use it gets the values in its slots and runs again for each
+ * One that uses nothing of the outer row runs once per execution; IN keeps its
+ * rows in a set. One that does use it gets the values in its slots and runs again for each
  * outer row, in an arena of its own, unless its answer to those values is remembered (memo.h).
  *
  * (a, b) = (SELECT ...) has an expression for each column, and each is evaluated for all rows before
@@ -16,6 +16,7 @@
 #include "memo.h"
 #include "sql/array.h"
 #include "sql/in_set.h"
+#include "sql/operator_impl.h"
 #include "sql/row_list.h"
 
 static uint32_t *lhs_types(struct run *r, struct arena *a, const struct subplan *sp)
@@ -37,17 +38,29 @@ static struct batch one_row(struct arena *a, int n, uint32_t *types, const struc
     return b;
 }
 
-static struct status *set_probe(struct run *r, const struct subplan *sp,
-                                const struct subplan_run *sr, const struct datum *lhs,
-                                struct datum *out)
+/* Equal rows have equal keys, and so do equal integers of different types. The key of a row with a
+ * NULL is NULL. */
+static struct status *keys_of(struct run *r, struct arena *a, int n, struct expr *const *exprs,
+                              const struct batch *rows, struct datum *out)
 {
-    SCOPED_ARENA(a);
     struct eval_ctx ev = r->eval;
     ev.arena = a;
-    struct batch row = one_row(a, sp->nlhs, lhs_types(r, a, sp), lhs);
-    struct datum v;
-    TRY(expr_eval(&ev, sp->hash_lhs, &row, NULL, 1, &v));
-    return in_set_test(r->f, sr->set, v, out);
+    struct datum **values = ARENA_ARRAY(a, struct datum *, n);
+    for (int c = 0; c < n; c++) {
+        values[c] = n == 1 ? out : ARENA_ARRAY(a, struct datum, rows->nrows + 1);
+        TRY(expr_eval(&ev, exprs[c], rows, NULL, rows->nrows, values[c]));
+    }
+    SCOPED_BUF(key);
+    for (int i = 0; n > 1 && i < rows->nrows; i++) {
+        bool has_null = false;
+        buf_clear(&key);
+        for (int c = 0; c < n; c++) {
+            has_null |= values[c][i].is_null;
+            key_put_datum(&key, &(struct key_column){.type = exprs[c]->type}, &values[c][i]);
+        }
+        out[i] = has_null ? DATUM_NULL : datum_bytes(arena_copy(a, buf_slice(&key)));
+    }
+    return NULL;
 }
 
 /* The test of ANY and ALL over a batch of the sub-select's rows: updates seen-so-far; true when
@@ -189,16 +202,57 @@ static struct status *run_once(struct run *r, struct arena *a, const struct subp
     return st;
 }
 
+/* Gives the keys of the sub-select's rows. With several columns it also keeps the rows, which are
+ * compared one by one with a row that has a NULL. */
+struct key_source {
+    struct op_base base;
+    struct run *r;
+    const struct subplan *sp;
+    struct subplan_run *sr;
+};
+
+static struct status *key_source_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct key_source *o = (struct key_source *)base;
+    struct batch *in = NULL;
+    TRY(op_next(f, base->inputs[0], &in));
+    if (in == NULL) {
+        return NULL;
+    }
+    struct arena *a = op_scratch(base);
+    *out = batch_create(a, 1, base->op.types, in->nrows + 1);
+    (*out)->nrows = in->nrows;
+    TRY(keys_of(o->r, a, o->sp->nhashed, o->sp->hash_rhs, in, (*out)->cols[0]));
+    for (int i = 0; o->sp->nhashed > 1 && i < in->nrows; i++) {
+        TRY(row_list_add(f, (*out)->cols[0][i].is_null ? o->sr->with_nulls : o->sr->rows, in, i));
+    }
+    return NULL;
+}
+
+static struct row_list *row_list_new(struct run *r)
+{
+    struct row_list *rows = ARENA_NEW(r->arena, struct row_list);
+    row_list_init(rows, op_arena(r->arena));
+    return rows;
+}
+
 static struct status *keep_rows(struct run *r, const struct subplan *sp, struct op *op,
                                 struct subplan_run *sr)
 {
-    if (sp->is_hashable && !sp->is_one_row) {
-        struct expr *value = sp->hash_rhs;
-        return in_set_build(r->f, r->arena, op_project(r->arena, &r->eval, op, 1, &value),
-                            &sr->set);
+    sr->rows = sp->nhashed != 1 ? row_list_new(r) : NULL;
+    sr->with_nulls = sp->nhashed > 1 ? row_list_new(r) : NULL;
+    if (sp->nhashed > 0) {
+        uint32_t *type = ARENA_NEW(r->arena, uint32_t);
+        *type = sp->nhashed > 1                              ? TYPE_BYTEA
+                : is_key_type(TYPE_INT8, sp->hash_rhs[0]->type) ? TYPE_INT8
+                                                                : sp->hash_rhs[0]->type;
+        struct key_source *keys = op_alloc(r->arena, sizeof(*keys), 1, type, key_source_run);
+        keys->base.inputs[0] = op;
+        keys->r = r;
+        keys->sp = sp;
+        keys->sr = sr;
+        return in_set_build(r->f, r->arena, &keys->base.op, &sr->set);
     }
-    sr->rows = ARENA_NEW(r->arena, struct row_list);
-    row_list_init(sr->rows, op_arena(r->arena));
     struct batch *b = NULL;
     do {
         TRY(op_next(r->f, op, &b));
@@ -227,6 +281,23 @@ static struct status *test_rows(struct run *r, const struct subplan *sp, struct 
         TRY(decided ? NULL : test_batch(r, a, sp, lhs, b, out, &decided));
     }
     return NULL;
+}
+
+static struct status *set_probe(struct run *r, const struct subplan *sp,
+                                const struct subplan_run *sr, const struct datum *lhs,
+                                struct datum *out)
+{
+    SCOPED_ARENA(a);
+    struct batch row = one_row(a, sp->nlhs, lhs_types(r, a, sp), lhs);
+    struct datum key;
+    TRY(keys_of(r, a, sp->nhashed, sp->hash_lhs, &row, &key));
+    TRY(in_set_test(r->f, sr->set, key, out));
+    if (sp->nhashed == 1 || !out->is_null) {
+        return NULL;
+    }
+    /* The answer is unknown only if some row is equal in the columns where neither has a NULL. */
+    TRY(test_rows(r, sp, sr->with_nulls, lhs, out));
+    return key.is_null && !out->is_null ? test_rows(r, sp, sr->rows, lhs, out) : NULL;
 }
 
 static struct status *run_cached(struct run *r, const struct subplan *sp, struct subplan_run *sr)

@@ -1,21 +1,18 @@
 /*
- * How a table is read: which index, what of the conditions becomes key spans, what is left to
- * filter, and whether the index gives the order that is wanted.
+ * How a table is read: which index, which conditions become its spans (key_cond.h), and which of
+ * those need not be tested again.
  *
- * Per leading column of an index: an equality, an IN list or = ANY(array) goes on to the next column; a
- * range ends the prefix.
+ * Each ordered index is a candidate, once as it is and once as a skip scan. The primary index is
+ * another one together with a search (search.h). access_cost.c prices them.
  */
 #include "access.h"
-#include "analyze/collate.h"
-#include "extremes.h"
-#include "index_use.h"
-#include "sql/codec.h"
 
 #include "analyze/analyze.h"
-#include "catalog/collation.h"
+#include "analyze/rel_facts.h"
+#include "index_use.h"
 #include "search.h"
 
-enum { RELABEL = 12002 };
+enum { RELABEL = 12002, TANGLED_LEAVES_MAX = 64, SKIPPED_VALUES_MAX = 256 };
 
 static bool is_int(type_oid t)
 {
@@ -39,318 +36,272 @@ bool is_key_type(type_oid column, type_oid value)
     return type_compared_as(column) == type_compared_as(value) || (is_int(column) && is_int(value));
 }
 
-struct access {
-    struct planner *p;
-    const struct rel *table;
-    bool is_lookup; /* its keys are equalities */
-    int nconds;
-    struct expr **conds;
-    int expr_ordinal;   /* the index column under look is an expression; -1: it is a column */
-    const char *locale; /* of that column's order; empty: its type's */
+/* ---- the spans of one index ---- */
+
+struct index_terms {
+    const Sherd__V1__IndexDesc *index;
+    struct key_desc key;
+    struct key_cond **terms; /* by condition; NULL: it says nothing about the key */
+    struct key_facts facts;  /* of all together */
 };
 
-/* The value can be computed before the scan starts: nothing of the table itself, nothing volatile.
- */
-static bool is_bound(const struct access *ac, const struct expr *e)
+static int lowest(uint64_t columns)
 {
-    return !uses_any(e, ac->table) && !expr_is_volatile(e) &&
-           (!ac->is_lookup || !expr_has_kind(e, EXPR_SUBPLAN));
+    return __builtin_ctzll(columns);
 }
 
-static bool is_column(const struct access *ac, const struct expr *e, int var)
+static int highest(uint64_t columns)
 {
-    if (ac->expr_ordinal >= 0) {
-        return index_expr_is(ac->p, ac->table, (uint32_t)ac->expr_ordinal, e);
+    return 63 - __builtin_clzll(columns);
+}
+
+/* The comparisons in ORs whose branches overlap in one column and differ in another. The size of
+ * their key set can grow with the square of this number. */
+static int tangled_leaves(const struct key_cond *c, bool is_tangled)
+{
+    uint64_t columns = c->facts.columns;
+    is_tangled |= c->kind == KEY_OR && (columns & (columns - 1)) != 0 &&
+                  (c->facts.points >> lowest(columns) & 1) == 0;
+    int n = c->nterms == 0 && is_tangled;
+    for (int i = 0; i < c->nterms; i++) {
+        n += tangled_leaves(c->terms[i], is_tangled);
     }
-    const struct expr *c = strip_column(e);
-    return c != NULL && c->index == var;
+    return n;
 }
 
-/* What a condition says about the column: EQ, IN, ANY or one end of a RANGE. */
-static bool key_of(const struct access *ac, const struct expr *e, int var, type_oid type,
-                   struct span_key *k)
+static struct index_terms terms_of(struct planner *p, const struct access_request *q,
+                                   const Sherd__V1__IndexDesc *ix)
 {
-    if (e->kind == EXPR_IN && !e->negate && is_column(ac, e->args[0], var)) {
-        for (int i = 1; i < e->nargs; i++) {
-            if (!is_bound(ac, e->args[i]) || !is_key_type(type, e->args[i]->type)) {
-                return false;
+    struct index_terms x = {.index = ix, .key = key_of_index(p, q->table, ix)};
+    x.key.is_lookup = q->nouter > 0;
+    x.terms = ARENA_ARRAY(p->estimates->a, struct key_cond *, q->nconds + 1);
+    for (int i = 0, tangled = 0; i < q->nconds; i++) {
+        x.terms[i] = key_cond_of(&x.key, q->conds[i]);
+        int own = x.terms[i] != NULL ? tangled_leaves(x.terms[i], false) : 0;
+        if (tangled + own > TANGLED_LEAVES_MAX) {
+            struct key_desc first = x.key;
+            first.ncolumns = 1;
+            x.terms[i] = key_cond_of(&first, q->conds[i]);
+        } else {
+            tangled += own;
+        }
+    }
+    const struct key_cond *all = key_cond_and(p, q->nconds, x.terms);
+    x.facts = all != NULL ? all->facts : (struct key_facts){0};
+    return x;
+}
+
+/* Finds the plain equalities of the leading columns, which settle their conditions. */
+static void take_equalities(const struct index_terms *x, int nconds, struct access_path *path)
+{
+    struct scan *s = path->scan;
+    s->equal = ARENA_ARRAY(x->key.p->estimates->a, struct expr *, x->key.ncolumns);
+    for (int column = 0; column == s->nequal && column < x->key.ncolumns; column++) {
+        for (int i = 0; i < nconds && column == s->nequal; i++) {
+            struct expr *value = key_cond_equal(&x->key, x->terms[i]);
+            if (value != NULL && x->terms[i]->column == column) {
+                s->equal[s->nequal++] = value;
+                path->settled[i] = true;
             }
         }
-        *k = (struct span_key){
-            .kind = SPAN_IN, .type = type, .nvalues = e->nargs - 1, .values = e->args + 1};
-        return true;
     }
-    if (e->kind == EXPR_ANY_ARRAY && !e->negate && e->func->op != NULL &&
-        strcmp(e->func->op, "=") == 0 && is_column(ac, e->args[0], var) &&
-        is_bound(ac, e->args[1])) {
-        if (!is_key_type(type, type_element(e->args[1]->type))) {
-            return false;
-        }
-        *k = (struct span_key){.kind = SPAN_ANY, .type = type, .nvalues = 1, .values = &e->args[1]};
-        return true;
+    if (s->nequal < index_hash_columns(s->table, s->index)) {
+        s->nequal = 0;
+        memset(path->settled, 0, sizeof(*path->settled) * (size_t)nconds);
     }
-    struct expr *keys = ac->expr_ordinal >= 0 && !ac->is_lookup
-                            ? index_legacy_keys(ac->p, ac->table, (uint32_t)ac->expr_ordinal, e)
-                            : NULL;
-    if (keys != NULL && is_bound(ac, keys)) {
-        *k = (struct span_key){.kind = SPAN_ANY, .type = type, .nvalues = 1};
-        k->values = ARENA_NEW(ac->p->a, struct expr *);
-        k->values[0] = keys;
-        return true;
-    }
-    if (type == TYPE_BOOL &&
-        (is_column(ac, e, var) || (e->kind == EXPR_NOT && is_column(ac, e->args[0], var)))) {
-        struct expr **v = ARENA_ARRAY(ac->p->a, struct expr *, 1);
-        v[0] = expr_const(ac->p->a, TYPE_BOOL, datum_bool(e->kind != EXPR_NOT));
-        *k = (struct span_key){.kind = SPAN_EQ, .type = type, .nvalues = 1, .values = v};
-        return true;
-    }
-    if (e->kind != EXPR_CALL || e->nargs != 2 || e->func->op == NULL) {
-        return false;
-    }
-    const char *op = e->func->op;
-    if (ac->locale[0] != '\0' && strcmp(op, "=") != 0) {
-        e = collated_operands(e, ac->locale);
-    }
-    for (int s = 0; s < 2 && e != NULL; s++) {
-        if (!is_column(ac, e->args[s], var) || !is_bound(ac, e->args[1 - s]) ||
-            !is_key_type(type, e->args[1 - s]->type)) {
-            continue;
-        }
-        struct expr *v = e->args[1 - s];
-        *k = (struct span_key){.kind = SPAN_RANGE, .type = type};
-        bool inclusive = op[1] == '=';
-        if (strcmp(op, "=") == 0) {
-            k->kind = SPAN_EQ;
-            k->nvalues = 1;
-            k->values = &e->args[1 - s];
-            return true;
-        }
-        if (strcmp(op, "<") == 0 || strcmp(op, "<=") == 0) {
-            *(s == 0 ? &k->high : &k->low) = v;
-            *(s == 0 ? &k->high_inclusive : &k->low_inclusive) = inclusive;
-            return true;
-        }
-        if (strcmp(op, ">") == 0 || strcmp(op, ">=") == 0) {
-            *(s == 0 ? &k->low : &k->high) = v;
-            *(s == 0 ? &k->low_inclusive : &k->high_inclusive) = inclusive;
-            return true;
-        }
-    }
-    return false;
 }
 
-/* Merges a condition into the key of a column; false when the key has something as good already. */
-static bool key_merge(struct span_key *have, bool *has, const struct span_key *k)
+/* The first column at which a second list multiplies the spans. An execution stops following the
+ * columns there if the product is large, so no condition from there on is settled. */
+static int second_list(int n, struct key_cond *const *terms)
 {
-    if (!*has) {
-        *have = *k;
-        *has = true;
-        return true;
-    }
-    if (have->kind == SPAN_RANGE && k->kind == SPAN_RANGE) {
-        if (have->low == NULL && k->low != NULL) {
-            have->low = k->low;
-            have->low_inclusive = k->low_inclusive;
-            return true;
-        }
-        if (have->high == NULL && k->high != NULL) {
-            have->high = k->high;
-            have->high_inclusive = k->high_inclusive;
-            return true;
-        }
-        return false;
-    }
-    return false;
-}
-
-static bool try_index(struct access *ac, const Sherd__V1__IndexDesc *ix, struct scan *s, bool *used)
-{
-    const Sherd__V1__TableDesc *t = ac->table->table;
-    s->index = ix;
-    s->keys = ARENA_ARRAY(ac->p->a, struct span_key, ix->n_columns);
-    s->nkeys = 0;
-    bool all_eq = true;
-    for (size_t c = 0; c < ix->n_columns; c++) {
-        uint32_t ord = ix->columns[c]->ordinal;
-        int var = ac->table->col_vars[ord];
-        ac->expr_ordinal = t->columns[ord]->is_virtual ? (int)ord : -1;
-        ac->locale = ix->columns[c]->locale;
-        struct span_key key = {0}, k;
-        bool has = false;
-        int best = -1;
-        for (int i = 0; i < ac->nconds; i++) { /* an equality before all else */
-            if (key_of(ac, ac->conds[i], var, t->columns[ord]->type, &k) && k.kind != SPAN_RANGE &&
-                ((best < 0 && !ac->is_lookup) || k.kind == SPAN_EQ)) {
-                best = i;
-                key = k;
-                has = true;
-                if (k.kind == SPAN_EQ) {
-                    break;
-                }
-            }
-        }
-        if (best >= 0) {
-            used[best] = true;
-        } else if (!ac->is_lookup) {
-            for (int i = 0; i < ac->nconds; i++) {
-                if (key_of(ac, ac->conds[i], var, t->columns[ord]->type, &k) &&
-                    key_merge(&key, &has, &k)) {
-                    used[i] = true;
-                }
-            }
-        }
-        if (!has) {
-            all_eq = false;
-            break;
-        }
-        s->keys[s->nkeys++] = key;
-        if (key.kind == SPAN_RANGE || span_has_legacy_keys(&key)) {
-            all_eq = false;
-            break;
-        }
-    }
-    s->is_point = ix->unique && all_eq && s->nkeys == (int)ix->n_columns;
-    int hashed = index_hash_columns(t, ix);
-    if (hashed > 0 && (s->nkeys < hashed || s->keys[hashed - 1].kind == SPAN_RANGE)) {
-        s->nkeys = 0; /* no bucket without all of the columns that make it */
-        for (int i = 0; i < ac->nconds; i++) {
-            used[i] = false;
-        }
-    }
-    return true;
-}
-
-/* Two rows never share all columns of the index. NULLs differ from each other, so a unique index
- * says nothing of rows that have one. */
-static bool is_one_row_a_key(const Sherd__V1__TableDesc *t, const struct scan *s)
-{
-    const Sherd__V1__IndexDesc *ix = s->index;
-    for (size_t c = 0; c < ix->n_columns; c++) {
-        bool is_fixed = c < (size_t)s->nkeys && s->keys[c].kind == SPAN_EQ;
-        if (!is_fixed && !t->columns[ix->columns[c]->ordinal]->not_null) {
-            return false;
-        }
-    }
-    return ix->unique;
-}
-
-/* Whether reading the index forwards or backwards gives the order; columns that an equality fixes
- * may be left out. */
-static bool gives_order(const struct access *ac, const struct scan *s, int n,
-                        const struct rel_sort *sorts, bool *out_reverse)
-{
-    const Sherd__V1__IndexDesc *ix = s->index;
-    if (n == 0) {
-        return false;
-    }
-    for (int i = 0; i < index_hash_columns(ac->table->table, ix); i++) {
-        if (i >= s->nkeys || s->keys[i].kind != SPAN_EQ) {
-            return false; /* more than one bucket */
-        }
-    }
-    size_t c = 0;
-    int direction = 0;
+    uint64_t lists = 0;
     for (int i = 0; i < n; i++) {
-        for (;; c++) {
-            if (c >= ix->n_columns) { /* one row for each key: what comes after it orders nothing */
-                *out_reverse = direction < 0;
-                return i > 0 && is_one_row_a_key(ac->table->table, s);
-            }
-            const Sherd__V1__IndexColumn *ic = ix->columns[c];
-            if (ac->table->col_vars[ic->ordinal] == sorts[i].var &&
-                strcmp(ic->locale, sorts[i].locale != NULL ? sorts[i].locale : "") == 0) {
-                int d = ic->desc == sorts[i].is_desc ? 1 : -1;
-                bool nulls_first = d == 1 ? ic->nulls_first : !ic->nulls_first;
-                bool may_be_null = !ac->table->table->columns[ic->ordinal]->not_null;
-                if ((direction != 0 && d != direction) ||
-                    (may_be_null && nulls_first != sorts[i].nulls_first)) {
-                    return false;
-                }
-                direction = d;
-                c++;
-                break;
-            }
-            if (c >= (size_t)s->nkeys || s->keys[c].kind != SPAN_EQ) {
-                return false;
-            }
+        if (terms[i] != NULL && terms[i]->facts.is_list) {
+            lists |= UINT64_C(1) << lowest(terms[i]->facts.columns);
         }
     }
-    *out_reverse = direction < 0;
-    return true;
+    lists &= lists - 1;
+    return lists != 0 ? lowest(lists) : KEY_COLUMNS_MAX;
 }
 
-static bool is_readable(const struct access *ac, const Sherd__V1__IndexDesc *ix)
+static void settle(const struct access_request *q, struct key_cond *const *terms,
+                   struct access_path *path)
 {
-    return plan_env_may_scan(ac->p->env, ix) && !ix->inverted &&
-           index_has_rows(ac->p, ac->table, ix, ac->nconds, ac->conds);
+    struct scan *s = path->scan;
+    int limit = second_list(q->nconds, terms);
+    uint64_t points = path->cond->facts.points;
+    s->nexact = key_leading(points) < limit ? key_leading(points) : limit;
+    /* A join in the shards uses the equalities alone, and needs the other conditions as a filter. */
+    if (q->nouter > 0 || s->nexact < index_hash_columns(s->table, s->index)) {
+        return;
+    }
+    for (int i = 0; i < q->nconds; i++) {
+        const struct key_cond *c = terms[i];
+        if (c != NULL && !path->settled[i] && c->facts.is_exact &&
+            highest(c->facts.columns) < limit && key_cond_is_reached(c, points)) {
+            path->settled[i] = s->needs_cond = true;
+            s->nexact = highest(c->facts.columns) < s->nexact ? s->nexact
+                                                               : highest(c->facts.columns) + 1;
+        }
+    }
 }
 
-/* Its scan is NULL when the index is of no use. */
-static struct access_path path_by(struct access *ac, const struct access_request *q,
-                                  const Sherd__V1__IndexDesc *ix)
+/* nskipped: the last of so many columns has no list of values, and a skip scan finds them. */
+static struct access_path path_of(const struct access_request *q, const struct index_terms *x,
+                                  int nskipped)
 {
-    struct planner *p = ac->p;
-    struct scan *s = ARENA_NEW(p->estimates->a, struct scan);
-    struct access_path path = {.used = ARENA_ARRAY(p->estimates->a, bool, q->nconds + 1)};
-    s->table = q->table->table;
-    s->alias = q->table->alias;
-    try_index(ac, ix, s, path.used);
-    path.is_sorted =
-        q->wish != NULL && gives_order(ac, s, q->wish->n, q->wish->sorts, &s->fragment.is_reverse);
-    if (ix->primary && !s->is_point && !ac->is_lookup) {
-        s->search = search_plan(p, q->table, q->nconds, q->conds, q->is_final);
+    struct planner *p = x->key.p;
+    struct arena *a = p->estimates->a;
+    struct scan *s = ARENA_NEW(a, struct scan);
+    *s = (struct scan){.table = q->table->table, .index = x->index, .alias = q->table->alias};
+    struct access_path path = {.scan = s,
+                               .narrows = ARENA_ARRAY(a, bool, q->nconds + 1),
+                               .settled = ARENA_ARRAY(a, bool, q->nconds + 1),
+                               .facts = x->facts};
+    take_equalities(x, q->nconds, &path);
+    uint64_t whole = key_first((int)x->index->n_columns);
+    uint64_t likely = x->facts.likely | key_first(nskipped);
+    bool is_one_key = x->index->unique && s->nequal == (int)x->index->n_columns;
+    bool has_more = false;
+    struct key_cond **terms = ARENA_ARRAY(a, struct key_cond *, q->nconds + 1);
+    for (int i = 0; i < q->nconds; i++) {
+        struct key_cond *c = x->terms[i];
+        if (c != NULL &&
+            (is_one_key ? path.settled[i] : lowest(c->facts.columns) <= key_leading(likely))) {
+            terms[i] = c;
+            has_more |= !path.settled[i];
+            path.narrows[i] = key_cond_covered(p, c, likely, &path.spans) != NULL;
+        }
     }
-    if (s->fragment.is_reverse &&
-        (s->search != NULL || !path.is_sorted)) { /* a search runs forwards */
-        path.is_sorted = s->fragment.is_reverse = false;
+    path.cond = key_cond_and(p, q->nconds, terms);
+    path.covered = key_cond_covered(p, path.cond, likely, &path.spans);
+    if (path.covered == NULL) {
+        path.cond = NULL;
+        return path;
     }
-    bool serves =
-        !ac->is_lookup && (ix->primary || s->nkeys > 0 || path.is_sorted || index_is_partial(ix));
-    for (int i = q->nconds - q->nouter; i < q->nconds; i++) {
-        serves |= path.used[i];
-    }
-    path.scan = serves ? s : NULL;
+    s->nkeys = key_leading(likely) + (int)(path.cond->facts.columns >> key_leading(likely) & 1);
+    s->nskipped = nskipped;
+    s->is_point = x->index->unique && (x->facts.points & x->facts.not_null & whole) == whole;
+    s->cond = has_more ? path.cond : NULL;
+    settle(q, terms, &path);
     return path;
+}
+
+struct access_path access_by_index(struct planner *p, const struct access_request *q,
+                                   const Sherd__V1__IndexDesc *ix)
+{
+    struct index_terms x = terms_of(p, q, ix);
+    struct access_path path = path_of(q, &x, 0);
+    access_share(p, q, &path);
+    return path;
+}
+
+/* The columns up to the one that a skip scan would find the values of; 0: it would not pay. */
+static int skipped_columns(const struct access_request *q, const struct index_terms *x)
+{
+    struct planner *p = x->key.p;
+    int column = key_leading(x->facts.likely);
+    if (q->nouter > 0 || column + 1 >= (int)x->index->n_columns ||
+        (x->facts.columns >> (column + 1) & 1) == 0 || x->key.parts[column].var < 0 ||
+        index_has_bucket(q->table->table, x->index)) {
+        return 0;
+    }
+    const struct key_part *part = &x->key.parts[column];
+    const struct expr *e = expr_column(p->estimates->a, part->form.type, -1, part->var);
+    return share_column(p, e) != NULL && share_values(p, e) <= SKIPPED_VALUES_MAX ? column + 1 : 0;
+}
+
+/* ---- the choice ---- */
+
+struct choice {
+    struct planner *p;
+    const struct access_request *q;
+    double passing; /* the share of the rows that pass the conditions; -1: not computed yet */
+    struct access_path best;
+};
+
+static bool serves(const struct access_request *q, const struct access_path *path)
+{
+    const struct scan *s = path->scan;
+    bool is_of_use = q->nouter == 0 && (s->index->primary || s->nkeys > 0 ||
+                                        path->order.is_useful || index_is_partial(s->index));
+    for (int i = q->nconds - q->nouter; i < q->nconds; i++) {
+        is_of_use |= path->narrows[i];
+    }
+    return is_of_use;
+}
+
+static void consider(struct choice *c, const struct index_terms *x, struct access_path path)
+{
+    const struct access_request *q = c->q;
+    if (q->wish != NULL) {
+        path.order = access_order(&x->key, q, &path);
+    }
+    if (!serves(q, &path)) {
+        return;
+    }
+    if (c->passing < 0) {
+        c->passing = share_of(c->p, q->table, q->nconds, q->conds);
+    }
+    access_share(c->p, q, &path);
+    access_cost(c->p, q, c->passing, &path);
+    if ((c->best.scan == NULL || path.cost < c->best.cost) &&
+        index_is_usable(c->p, x->index, q->is_final)) {
+        c->best = path;
+    }
+}
+
+static void consider_index(struct choice *c, const Sherd__V1__IndexDesc *ix)
+{
+    const struct access_request *q = c->q;
+    struct index_terms x = terms_of(c->p, q, ix);
+    struct access_path plain = path_of(q, &x, 0);
+    bool must_search = false;
+    if (ix->primary && !plain.scan->is_point) {
+        struct access_path searched = path_of(q, &x, 0);
+        struct search *search = searched.scan->search = search_plan(c->p, q, searched.narrows);
+        if (search != NULL) {
+            /* Too little is known about the conditions of inverted indexes to decide against them. */
+            must_search = search->has_terms && serves(q, &searched);
+            consider(c, &x, searched);
+        }
+    }
+    if (must_search) {
+        return;
+    }
+    consider(c, &x, plain);
+    int nskipped = skipped_columns(q, &x);
+    if (nskipped > 0) {
+        consider(c, &x, path_of(q, &x, nskipped));
+    }
 }
 
 struct access_path access_path(struct planner *p, const struct access_request *q)
 {
-    struct access ac = {p, q->table, q->nouter > 0, q->nconds, q->conds, -1, ""};
-    struct access_path best = {0};
-    double share = -1;
-    for (size_t i = 0; i < q->table->table->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = q->table->table->indexes[i];
-        struct access_path path =
-            is_readable(&ac, ix) ? path_by(&ac, q, ix) : (struct access_path){0};
-        if (path.scan == NULL) {
-            continue;
+    const Sherd__V1__TableDesc *t = q->table->table;
+    struct choice c = {.p = p, .q = q, .passing = -1};
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const struct scan *best = c.best.scan;
+        if (best != NULL && best->index->primary && best->is_point && best->cond == NULL) {
+            break; /* nothing is cheaper than one row by its primary key */
         }
-        share = share < 0 ? share_of(p, q->table, q->nconds, q->conds) : share;
-        access_cost(p, q, share, &path);
-        if ((best.scan == NULL || path.cost < best.cost) && index_is_usable(p, ix, q->is_final)) {
-            best = path;
+        if (!t->indexes[i]->inverted &&
+            index_has_rows(p, q->table, t->indexes[i], q->nconds, q->conds)) {
+            consider_index(&c, t->indexes[i]);
         }
     }
-    if (best.scan != NULL && best.scan->nkeys > 0 &&
-        span_has_legacy_keys(&best.scan->keys[best.scan->nkeys - 1])) {
-        memset(best.used, 0, sizeof(*best.used) * (size_t)q->nconds); /* all are checked again */
+    if (c.best.scan != NULL && q->is_final) {
+        c.best.scan = memcpy(ARENA_NEW(p->a, struct scan), c.best.scan, sizeof(*c.best.scan));
+        p->estimates->dearest_scan = fmax(p->estimates->dearest_scan, c.best.cost);
+        p->estimates->reads_large |= !c.best.scan->is_point && estimate_table(p, t).is_large;
     }
-    if (best.scan != NULL && q->is_final) {
-        best.scan = memcpy(ARENA_NEW(p->a, struct scan), best.scan, sizeof(*best.scan));
-        p->estimates->dearest_scan = fmax(p->estimates->dearest_scan, best.cost);
-    }
-    return best;
+    return c.best;
 }
 
 bool access_is_tie(const struct expr *e, const struct rel *table)
 {
-    if (!expr_is_op(e, "=") || expr_has_kind(e, EXPR_SUBPLAN) || expr_is_volatile(e)) {
-        return false;
-    }
-    int own = uses_any(e->args[1], table);
-    return strip_column(e->args[own]) != NULL && uses_any(e->args[own], table) &&
-           !uses_any(e->args[1 - own], table);
+    return uses_any(e, table) && !expr_has_kind(e, EXPR_SUBPLAN) && !expr_is_volatile(e);
 }
 
 struct access_request access_lookup(struct planner *p, struct rel *inner, int nties,
@@ -361,47 +312,11 @@ struct access_request access_lookup(struct planner *p, struct rel *inner, int nt
     q.conds = ARENA_ARRAY(p->estimates->a, struct expr *, q.nconds + 1);
     for (int i = 0; i < q.nconds; i++) {
         q.conds[i] = i < inner->nconds ? inner->conds[i] : ties[i - inner->nconds];
-        if (i < inner->nconds && !is_pushable(p, q.conds[i])) {
+        /* A row may be looked up several times, and is locked before the router can test it. */
+        if (i < inner->nconds && !is_pushable(p, q.conds[i]) &&
+            (q.table->lock != LOCK_NONE || expr_has_effects(p->q, q.conds[i]))) {
             q.nouter = 0;
         }
     }
     return q;
-}
-
-struct scan *access_extreme(struct planner *p, struct rel *table, int nconds, struct expr **conds,
-                            int var, bool is_greatest)
-{
-    const Sherd__V1__TableDesc *t = table->table;
-    struct access ac = {p, table, false, nconds, conds, -1, ""};
-    const struct rel_sort nulls_last = {.var = var, .is_desc = is_greatest};
-    const struct rel_sort nulls_first = {.var = var, .is_desc = is_greatest, .nulls_first = true};
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (!is_readable(&ac, ix)) {
-            continue;
-        }
-        struct scan *s = ARENA_NEW(p->a, struct scan);
-        bool *used = ARENA_ARRAY(p->a, bool, nconds + 1);
-        try_index(&ac, ix, s, used);
-        bool fits = gives_order(&ac, s, 1, &nulls_last, &s->fragment.is_reverse) ||
-                    gives_order(&ac, s, 1, &nulls_first, &s->fragment.is_reverse);
-        for (int k = 0; k < nconds; k++) {
-            fits = fits && used[k];
-        }
-        if (!fits || !index_is_usable(p, ix, true)) {
-            continue;
-        }
-        /* A key on the column keeps its NULLs out, and so does a range without ends. */
-        if ((size_t)s->nkeys < ix->n_columns &&
-            table->col_vars[ix->columns[s->nkeys]->ordinal] == var) {
-            s->keys[s->nkeys++] =
-                (struct span_key){.kind = SPAN_RANGE, .type = p->q->vars[var].type};
-        }
-        s->table = t;
-        s->alias = table->alias;
-        s->is_ordered = true;
-        s->rows = 1;
-        return s;
-    }
-    return NULL;
 }

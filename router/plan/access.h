@@ -3,6 +3,7 @@
 #define ROUTER_PLAN_ACCESS_H
 
 #include "estimate.h"
+#include "key_cond.h"
 
 struct access_request {
     struct rel *table;
@@ -13,23 +14,52 @@ struct access_request {
     bool is_final;                 /* for the plan itself: planner.needed is complete */
 };
 
+/* What the order of an index does for a wish. */
+struct access_order {
+    int presorted;    /* so many of the wish's keys are in order */
+    int within_spans; /* the same within each span */
+    int ngrouped;     /* the key columns that make a group of a wish for distinct rows; or 0 */
+    bool is_reverse;
+    bool is_useful; /* it orders by something that the conditions do not fix */
+};
+
 struct access_path {
     struct scan *scan; /* NULL: no index serves the lookup */
-    bool *used;        /* by condition: it has become a part of the keys */
-    bool is_sorted;
+    bool *narrows;     /* by condition: the spans or the search depend on it */
+    bool *settled;     /* by condition: it is true for every row within the spans */
+    struct key_cond *cond;  /* all that makes the spans; or NULL */
+    struct key_facts facts; /* of the rows that pass the conditions */
+    struct expr *covered;   /* about the rows within the spans; NULL: all */
+    double spans;
+    struct access_order order;
+    int presorted; /* of the wish's keys, as the scan is going to run */
+    double share;  /* of the table's rows that are read */
+    bool is_sure;  /* that share comes from statistics and known values */
     double cost;   /* in the shards; of a lookup: for one outer row */
     double shards; /* that are called */
 };
 
 struct access_path access_path(struct planner *p, const struct access_request *q);
-/* Whether the equality of a join can give keys to a lookup in the table. */
+/* The spans of one index, without an order and a cost. Sets its share. */
+struct access_path access_by_index(struct planner *p, const struct access_request *q,
+                                   const Sherd__V1__IndexDesc *ix);
+/* Whether a condition of a join may narrow a lookup in the table. */
 bool access_is_tie(const struct expr *cond, const struct rel *table);
-/* For a table with or without a filter, and such equalities. nouter 0: there is no lookup. */
+/* For a table with or without a filter, and such conditions. nouter 0: there is no lookup. */
 struct access_request access_lookup(struct planner *p, struct rel *inner, int nties,
                                     struct expr *const *ties);
 
-/* access_cost.c: for a path whose keys are known. Sets its cost, and whether entries alone will do. */
-void access_cost(struct planner *p, const struct access_request *q, double share,
+/* access_order.c */
+struct access_order access_order(const struct key_desc *key, const struct access_request *q,
+                                 const struct access_path *path);
+/* What computes key i of the wish. */
+struct expr *wish_key(struct planner *p, const struct order_wish *wish, int i);
+
+/* access_cost.c: for a path whose spans are known. Sets its share. */
+void access_share(struct planner *p, const struct access_request *q, struct access_path *path);
+/* Sets its cost, whether entries alone will do, and how it makes use of its order. `passing` is the
+ * share of the table's rows that pass all conditions. */
+void access_cost(struct planner *p, const struct access_request *q, double passing,
                  struct access_path *path);
 
 #endif

@@ -11,9 +11,9 @@
 #include "base/scoped.h"
 #include "index_use.h"
 #include "router_internal.h"
+#include "search.h"
 #include "sql/entry_form.h"
 
-#define SEARCHED 0.03  /* the share of rows that inverted indexes find */
 #define AVOIDED 1000.0 /* times its cost: a full scan while enable_seqscan is off */
 #define FEW 0.02       /* at most this share is expected of a key whose value is not known */
 
@@ -72,42 +72,38 @@ static const struct entry_form *entry_form_of(struct planner *p, const struct ac
 
 /* ---- costs ---- */
 
-static double count_spans(struct planner *p, const struct scan *s)
+static const struct column_stats *first_column(const struct table_facts *t, const struct scan *s)
 {
-    double spans = 1;
-    for (int i = 0; i < s->nkeys; i++) {
-        const struct span_key *k = &s->keys[i];
-        spans *= k->kind == SPAN_IN    ? k->nvalues
-                 : k->kind == SPAN_ANY ? estimate_elements(p, k->values[0])
-                                       : 1;
-    }
-    return spans;
+    uint32_t ordinal = s->index->columns[0]->ordinal;
+    return table_stats_column(t->stats, ordinal, s->table->columns[ordinal]->type);
 }
 
-/* The share of the table's rows within the keys. *io_is_sure is cleared unless their values are known. */
-static double key_share(struct planner *p, const struct access_request *q,
-                        const struct access_path *path, bool *io_is_sure)
+void access_share(struct planner *p, const struct access_request *q, struct access_path *path)
 {
     const struct scan *s = path->scan;
-    struct expr **conds = ARENA_ARRAY(p->estimates->a, struct expr *, q->nconds + 1);
-    int n = 0;
-    for (int i = 0; i < q->nconds; i++) {
-        if (path->used[i]) {
-            conds[n++] = q->conds[i];
-            *io_is_sure &= !expr_has_kind(q->conds[i], EXPR_PARAM) &&
-                           !expr_has_kind(q->conds[i], EXPR_SUBPLAN);
-        }
+    const struct table_facts t = estimate_table(p, s->table);
+    struct expr *covered = path->covered;
+    bool is_list = covered != NULL && covered->kind == EXPR_AND;
+    int n = is_list ? covered->nargs : covered != NULL;
+    struct expr **conds = ARENA_ARRAY(p->estimates->a, struct expr *, n + 1);
+    path->is_sure = t.is_large && first_column(&t, s) != NULL && q->table->guard == NULL;
+    bool is_weak = true; /* all that is asked is IS NOT NULL */
+    for (int i = 0; i < n; i++) {
+        conds[i] = is_list ? covered->args[i] : covered;
+        path->is_sure &=
+            !expr_has_kind(conds[i], EXPR_PARAM) && !expr_has_kind(conds[i], EXPR_SUBPLAN);
+        is_weak &= conds[i]->kind == EXPR_IS_NULL && conds[i]->negate;
     }
     if (index_is_partial(s->index)) {
         conds[n] = (struct expr *)index_expr(p, q->table, s->index->where_sql);
         n += conds[n] != NULL;
     }
-    double share = share_of(p, q->table, n, conds), most = 1;
-    for (int i = 0; i < s->nkeys && !*io_is_sure && q->nouter == 0; i++) {
-        most *= s->keys[i].kind == SPAN_RANGE ? 0.33 : FEW;
+    double most = 1;
+    for (int i = s->nskipped; i < s->nkeys && !path->is_sure && !is_weak && q->nouter == 0; i++) {
+        most *= (path->facts.likely >> i & 1) != 0 ? FEW : 0.33;
     }
-    return fmin(share, fmin(most * count_spans(p, s), most < 1 ? 0.33 : 1)) *
-           (s->search != NULL ? SEARCHED : 1);
+    path->share =
+        fmin(share_of(p, q->table, n, conds), fmin(most * path->spans, most < 1 ? 0.33 : 1));
 }
 
 /* A row for an entry: cheaper where rows lie in the order of the entries. */
@@ -116,40 +112,98 @@ static double fetch_cost(const struct column_stats *first, double read)
     return read + COST_SEEK * (1 - 0.5 * first->stored->correlation * first->stored->correlation);
 }
 
-void access_cost(struct planner *p, const struct access_request *q, double share,
+/* How many different values the first n keys of the wish have among so many rows. */
+static double count_groups(struct planner *p, const struct order_wish *wish, int n, double rows)
+{
+    double groups = 1;
+    for (int i = 0; i < n && groups < rows; i++) {
+        groups *= share_values(p, wish_key(p, wish, i));
+    }
+    return fmin(groups, rows);
+}
+
+/* Chooses the cheapest way to meet the wish. So many rows of the entries pass the conditions. */
+static void use_order(struct planner *p, const struct access_request *q, double entries,
+                      double rows, struct access_path *path)
+{
+    const struct order_wish *wish = q->wish;
+    const struct access_order *order = &path->order;
+    struct scan *s = path->scan;
+    double groups = wish->ndistinct > 0 ? count_groups(p, wish, wish->ndistinct, rows) : rows;
+    double taken = wish->limit > 0 ? fmin(wish->limit * rows / groups, rows) : rows;
+    /* Rows that pass a filter may well lie late in the order. */
+    double each = path->cost / rows * (rows < entries / 2 ? 4 : 1);
+    double whole = path->cost;
+    double compare = wish->nunordered == wish->n ? COST_PROBE : COST_COMPARE * (log2(taken) + 1);
+    bool stops_early = wish->limit > 0 && q->table->lock == LOCK_NONE;
+    path->cost = whole + rows * compare;
+    if (order->presorted == wish->n && !wish->has_more) {
+        path->cost = fmin(whole, taken * each);
+        path->presorted = wish->n;
+    } else if (order->presorted > 0 && order->is_useful && stops_early) {
+        double read = fmin(taken + rows / count_groups(p, wish, order->presorted, rows), rows);
+        if (read * (each + compare + COST_SEND) < path->cost) { /* an incremental sort */
+            path->cost = read * (each + compare + COST_SEND);
+            path->presorted = order->presorted;
+        }
+    } else if (order->within_spans == wish->n && stops_early && wish->may_cut) {
+        double cost = path->spans * taken * (each + compare) +
+                      fmax(path->spans - path->shards, 0) * COST_CALL;
+        s->limits_spans = cost < path->cost && path->spans <= LIMITED_SPANS_MAX;
+        path->cost = s->limits_spans ? cost : path->cost;
+    }
+    double loose = groups * taken / rows * (COST_CALL + 4 * each);
+    if (order->ngrouped > 0 && q->table->lock == LOCK_NONE && loose < path->cost) {
+        path->cost = loose;
+        s->ngrouped = order->ngrouped;
+    }
+    s->is_ordered = path->presorted > 0 || s->ngrouped > 0;
+    s->fragment.is_reverse = order->is_reverse && (s->is_ordered || s->limits_spans);
+}
+
+/* The requests that find the values of the skipped column. */
+static double skipped_values(struct planner *p, const struct access_request *q,
+                             const struct access_path *path)
+{
+    const struct scan *s = path->scan;
+    uint32_t ordinal = s->index->columns[s->nskipped - 1]->ordinal;
+    return path->spans * (1 + share_values(p, expr_column(p->estimates->a,
+                                                          s->table->columns[ordinal]->type, -1,
+                                                          q->table->col_vars[ordinal])));
+}
+
+void access_cost(struct planner *p, const struct access_request *q, double passing,
                  struct access_path *path)
 {
     struct scan *s = path->scan;
     const struct table_facts t = estimate_table(p, s->table);
-    uint32_t ordinal = s->index->columns[0]->ordinal;
-    const struct column_stats *first =
-        table_stats_column(t.stats, ordinal, s->table->columns[ordinal]->type);
-    bool is_sure = t.is_large && first != NULL && q->table->guard == NULL;
-    double spans = count_spans(p, s), within = key_share(p, q, path, &is_sure);
+    int nhashed = index_hash_columns(s->table, s->index);
+    bool is_everywhere = nhashed > key_leading(path->facts.likely);
+    path->shards = nhashed == 0                    ? 1
+                   : is_everywhere || q->nouter > 0 ? s->table->hash_buckets
+                                                    : fmin(path->spans, s->table->hash_buckets);
+    path->spans *= is_everywhere ? s->table->hash_buckets : 1;
+    bool is_sure = s->search != NULL ? s->search->is_sure : path->is_sure;
+    double spans = path->spans, within = path->share * (s->search != NULL ? s->search->share : 1);
     double all = q->nouter > 0 ? t.rows : fmax(t.rows, STATS_FEW_ROWS); /* small tables grow */
     double entries = s->is_point ? fmin(spans, all * within + 1) : all * within + 1;
     double read = COST_READ + t.row_bytes * COST_READ_BYTE;
-    s->rows = fmax(fmin(t.rows * share, s->is_point ? spans : t.rows), 1);
+    s->rows = fmax(fmin(t.rows * passing, s->is_point ? spans : t.rows), 1);
     s->fragment.entry = entry_form_of(p, q, s->index);
     double each = s->fragment.entry != NULL                ? 2 * COST_READ
                   : s->index->primary && s->search == NULL ? read
-                  : is_sure && s->search == NULL           ? COST_READ + fetch_cost(first, read)
-                                                           : 2.5 * read;
+                  : !is_sure                               ? 2.5 * read
+                  : s->search != NULL                      ? read + COST_SEEK
+                                      : COST_READ + fetch_cost(first_column(&t, s), read);
     path->cost = entries * each;
     if (q->wish != NULL && q->wish->n > 0) {
-        double rows = fmin(fmax(all * share, 1), entries),
-               taken = q->wish->limit > 0 ? fmin(q->wish->limit, rows) : rows;
-        /* Rows that pass a filter may well lie late in the order. */
-        double read_share = fmin(taken / rows * (rows < entries / 2 ? 4 : 1), 1);
-        path->cost = path->is_sorted ? path->cost * read_share
-                                     : path->cost + rows * COST_COMPARE * (log2(taken) + 1);
+        use_order(p, q, entries, fmin(fmax(all * passing, 1), entries), path);
     }
+    path->cost += s->search != NULL ? s->search->cost : 0;
+    path->cost += s->nskipped > 0 ? skipped_values(p, q, path) * COST_CALL : 0;
     double cold = q->nouter > 0 ? 1 - CACHED_BYTES / fmax(t.rows * t.row_bytes, CACHED_BYTES) : 0;
     path->cost += (COST_SEEK + cold * COST_BLOCK) * (is_sure ? fmin(spans, entries) : 1);
     if (p->env->avoids_scans && s->index->primary && s->nkeys == 0 && s->search == NULL) {
         path->cost *= AVOIDED;
     }
-    path->shards = !index_has_bucket(s->table, s->index) ? 1
-                   : s->nkeys == 0 || q->nouter > 0      ? s->table->hash_buckets
-                                                         : fmin(spans, s->table->hash_buckets);
 }

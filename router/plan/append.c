@@ -8,6 +8,7 @@
 #include "catalog/inherit.h"
 #include "estimate.h"
 #include "index_use.h"
+#include "order.h"
 
 /* ---- conditions to prune by ---- */
 
@@ -15,110 +16,7 @@ struct pruning {
     struct planner *p;
     const struct rel *table;
     const struct pnode *outer; /* or NULL */
-    const Sherd__V1__PartitionKey *key;
 };
-
-/* Which column of the key the expression is; -1: none. */
-static int key_column(const struct pruning *c, const struct expr *e)
-{
-    const struct expr *plain = strip_column(e);
-    if (plain != NULL && type_find(e->type)->len < type_find(plain->type)->len) {
-        plain = NULL; /* a cast to a narrower type */
-    }
-    for (size_t i = 0; i < c->key->n_columns; i++) {
-        const struct expr *key = index_expr(c->p, c->table, c->key->columns[i]->sql);
-        if (key != NULL && (expr_equal(e, key) || (plain != NULL && expr_equal(plain, key)))) {
-            return (int)i;
-        }
-        c->p->wants_values |= key != NULL && expr_fits(e, key);
-    }
-    return -1;
-}
-
-static struct prune *prune_new(const struct pruning *c, enum prune_kind kind, int room)
-{
-    struct prune *t = ARENA_NEW(c->p->a, struct prune);
-    t->kind = kind;
-    t->terms = room > 0 ? ARENA_ARRAY(c->p->a, struct prune *, room) : NULL;
-    return t;
-}
-
-static int accepted_by(const char *op, bool is_mirrored)
-{
-    static const char *const ops[] = {"", "<", "=", "<=", ">", "<>", ">="}; /* by their bits */
-    for (int bits = 1; op != NULL && bits < 7; bits++) {
-        if (strcmp(op, ops[bits]) == 0) {
-            bool is_symmetric = bits == KEY_EQUAL || bits == (KEY_BELOW | KEY_ABOVE);
-            return is_mirrored && !is_symmetric ? bits ^ (KEY_BELOW | KEY_ABOVE) : bits;
-        }
-    }
-    return 0;
-}
-
-static struct prune *comparison(const struct pruning *c, enum prune_kind kind,
-                                const struct expr *key, int accepts, struct expr *value)
-{
-    int column = accepts != 0 ? key_column(c, key) : -1;
-    type_oid type = kind == PRUNE_ANY ? type_element(value->type) : value->type;
-    if (column < 0 || !is_key_type(c->key->columns[column]->type, type) ||
-        uses_any(value, c->table) || expr_is_volatile(value) ||
-        (c->outer != NULL && expr_has_kind(value, EXPR_SUBPLAN))) {
-        return NULL;
-    }
-    struct prune *t = prune_new(c, kind, 0);
-    t->column = column;
-    t->accepts = accepts;
-    t->value = c->outer != NULL ? to_positions(c->p, value, c->outer->ncols, c->outer->vars)
-                                : to_positions(c->p, value, 0, NULL);
-    return t;
-}
-
-static struct prune *prune_of(const struct pruning *c, const struct expr *e, int depth);
-
-/* AND and OR; IN is an OR of equalities. */
-static struct prune *prune_of_terms(const struct pruning *c, const struct expr *e, int depth)
-{
-    struct prune *t = prune_new(c, e->kind == EXPR_AND ? PRUNE_AND : PRUNE_OR, e->nargs);
-    for (int i = e->kind == EXPR_IN; i < e->nargs; i++) {
-        struct prune *term = e->kind == EXPR_IN
-                                 ? comparison(c, PRUNE_COMPARE, e->args[0], KEY_EQUAL, e->args[i])
-                                 : prune_of(c, e->args[i], depth + 1);
-        if (term != NULL) {
-            t->terms[t->nterms++] = term;
-        } else if (t->kind == PRUNE_OR) {
-            return NULL;
-        }
-    }
-    return t->nterms > 0 ? t : NULL;
-}
-
-/* NULL: the condition says nothing about the key. */
-static struct prune *prune_of(const struct pruning *c, const struct expr *e, int depth)
-{
-    enum { DEPTH_MAX = 16 };
-    struct prune *t = NULL;
-    if (e->kind == EXPR_AND || e->kind == EXPR_OR || (e->kind == EXPR_IN && !e->negate)) {
-        return depth < DEPTH_MAX ? prune_of_terms(c, e, depth) : NULL;
-    }
-    if (e->kind == EXPR_ANY_ARRAY && !e->negate) {
-        return comparison(c, PRUNE_ANY, e->args[0], accepted_by(e->func->op, false), e->args[1]);
-    }
-    if (e->kind == EXPR_IS_NULL && !type_is_row(e->args[0]->type)) {
-        t = prune_new(c, e->negate ? PRUNE_NOT_NULL : PRUNE_NULL, 0);
-        t->column = key_column(c, e->args[0]);
-        return t->column >= 0 ? t : NULL;
-    }
-    for (int s = 0; e->kind == EXPR_CALL && e->nargs == 2 && s < 2 && t == NULL; s++) {
-        t = comparison(c, PRUNE_COMPARE, e->args[s], accepted_by(e->func->op, s == 1),
-                       e->args[1 - s]);
-    }
-    if (t == NULL) { /* a boolean key by itself */
-        bool is_not = e->kind == EXPR_NOT;
-        t = comparison(c, PRUNE_COMPARE, is_not ? e->args[0] : e, KEY_EQUAL,
-                       expr_const(c->p->a, TYPE_BOOL, datum_bool(!is_not)));
-    }
-    return t;
-}
 
 static void plan_pruning(struct pruning c, const struct partition *level, int nconds,
                          struct expr **conds, struct append *x)
@@ -126,9 +24,26 @@ static void plan_pruning(struct pruning c, const struct partition *level, int nc
     if (level->key == NULL || family_of(level->table) != NULL) {
         return;
     }
-    c.key = level->key;
-    x->prunes[level->number] =
-        prune_of(&c, &(struct expr){.kind = EXPR_AND, .nargs = nconds, .args = conds}, 0);
+    struct arena *a = c.p->estimates->a;
+    struct key_desc key = {.p = c.p,
+                           .table = c.table,
+                           .ncolumns = (int)level->key->n_columns,
+                           .parts = ARENA_ARRAY(a, struct key_part, level->key->n_columns),
+                           .is_partition_key = true,
+                           .is_lookup = c.outer != NULL};
+    for (int i = 0; i < key.ncolumns; i++) {
+        const struct expr *e = index_expr(c.p, c.table, level->key->columns[i]->sql);
+        bool is_column = e != NULL && e->kind == EXPR_COLUMN;
+        key.parts[i] = (struct key_part){.var = is_column ? e->index : -1,
+                                         .expr = is_column ? NULL : e,
+                                         .ordinal = -1,
+                                         .form.type = level->key->columns[i]->type};
+    }
+    struct key_cond **terms = ARENA_ARRAY(a, struct key_cond *, nconds + 1);
+    for (int i = 0; i < nconds; i++) {
+        terms[i] = key_cond_of(&key, conds[i]);
+    }
+    x->prunes[level->number] = key_cond_bind(c.p, key_cond_and(c.p, nconds, terms), c.outer);
     for (int i = 0; i < level->nchildren; i++) {
         plan_pruning(c, &level->children[i], nconds, conds, x);
     }
@@ -151,7 +66,7 @@ static struct status *append_new(struct planner *p, const struct rel *table, str
     }
     TRY(partition_tree_make(p->f, p->env, p->a, t, &x->tree));
     x->inputs = ARENA_ARRAY(p->a, struct append_input, x->tree->nleaves + 1);
-    x->prunes = ARENA_ARRAY(p->a, struct prune *, x->tree->nlevels);
+    x->prunes = ARENA_ARRAY(p->a, struct key_cond *, x->tree->nlevels);
     n->rows = 1;
     n->vars = ARENA_ARRAY(p->a, int, table->nvars + 1);
     n->types = ARENA_ARRAY(p->a, type_oid, table->nvars + 1);
@@ -280,19 +195,26 @@ struct status *append_scan(struct planner *p, struct rel *table, int nconds, str
     struct append *x = (*out)->append;
     (*out)->rows =
         fmax(estimate_table(p, table->table).rows * share_of(p, table, nconds, conds), 1);
-    bool is_sorted =
-        wish != NULL && wish->n > 0 && leaves_are_sorted(table, &x->tree->root, wish->sorts[0].var);
+    bool is_sorted = wish != NULL && wish->n > 0 && wish->nunordered < wish->n &&
+                     (wish->exprs == NULL || wish->exprs[0] == NULL) &&
+                     leaves_are_sorted(table, &x->tree->root, wish->sorts[0].var);
+    bool takes_limit = true;
     for (int i = 0; i < x->tree->nleaves; i++) {
         struct leaf l;
         struct pnode *node;
+        struct order_wish own = wish != NULL ? *wish : (struct order_wish){0};
         TRY(leaf_begin(p, table, x->tree, i, nconds, conds, &l));
-        TRY(physical_scan(p, l.rel, nconds, l.conds, wish, &node));
+        TRY(physical_scan(p, l.rel, nconds, l.conds, wish != NULL ? &own : NULL, &node));
+        node = sort_the_rest(p, node, &own);
         leaf_end(&l, *out, i, node);
-        x->inputs[i].is_sorted = wish != NULL && wish->got;
-        is_sorted &= x->inputs[i].is_sorted;
+        x->inputs[i].is_sorted = own.got;
+        x->inputs[i].takes_limit = own.takes_limit;
+        is_sorted &= own.got;
+        takes_limit &= own.got || own.takes_limit;
     }
     if (wish != NULL) {
-        wish->got = is_sorted;
+        wish_answer(wish, is_sorted ? wish->n : 0);
+        wish->takes_limit = takes_limit && !is_sorted;
         x->is_reverse = is_sorted && wish->sorts[0].is_desc;
     }
     plan_pruning((struct pruning){.p = p, .table = table}, &x->tree->root, nconds, conds, x);
@@ -337,6 +259,14 @@ struct status *append_lookup(struct planner *p, const struct rel *outer,
 
 /* ---- what is pushed into the leaves ---- */
 
+void append_limit(struct append_input *in, struct expr *limit, struct expr *offset)
+{
+    if (!push_limit(in->node, limit, offset) && !in->takes_limit) {
+        in->limit = limit;
+        in->offset = offset;
+    }
+}
+
 void append_topn(struct planner *p, const struct pnode *sort, const struct append *x)
 {
     for (int i = 0; i < x->tree->nleaves; i++) {
@@ -344,8 +274,8 @@ void append_topn(struct planner *p, const struct pnode *sort, const struct appen
         struct pnode columns = {
             .kind = P_PROJECT, .is_permutation = true, .vars = sort->left->vars, .left = node};
         own.left = &columns;
-        if (x->inputs[i].is_sorted) {
-            push_limit(node, sort->limit, sort->offset);
+        if (x->inputs[i].is_sorted || x->inputs[i].takes_limit) {
+            append_limit(&x->inputs[i], sort->limit, sort->offset);
         } else {
             push_topn(p, &own);
         }

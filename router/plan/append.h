@@ -9,20 +9,7 @@
 #define ROUTER_PLAN_APPEND_H
 
 #include "catalog/partition.h"
-#include "pnode.h"
-
-enum prune_kind { PRUNE_AND, PRUNE_OR, PRUNE_COMPARE, PRUNE_ANY, PRUNE_NULL, PRUNE_NOT_NULL };
-enum { KEY_BELOW = 1, KEY_EQUAL = 2, KEY_ABOVE = 4 };
-
-/* What the conditions say about the key of one level. */
-struct prune {
-    enum prune_kind kind;
-    int nterms; /* AND, OR */
-    struct prune **terms;
-    int column;         /* of the key */
-    int accepts;        /* KEY_ bits: where that column may lie from the value */
-    struct expr *value; /* ANY: an array of them. In a lookup join: over the outer row */
-};
+#include "key_cond.h"
 
 enum { APPEND_TABLEOID = -1, APPEND_NO_ROWID = -2, APPEND_NULL = -3 };
 
@@ -30,12 +17,14 @@ struct append_input {
     struct pnode *node;
     int *columns; /* by column of the P_APPEND: that of the node, or one of the above */
     bool is_sorted;
+    bool takes_limit;            /* as in struct order_wish */
+    struct expr *limit, *offset; /* no more of its rows are read; or NULL */
 };
 
 struct append {
     const struct partition_tree *tree;
     struct append_input *inputs; /* by leaf */
-    struct prune **prunes;       /* by level; NULL: all of its partitions */
+    struct key_cond **prunes;    /* by level; NULL: all of its partitions */
     bool is_reverse;
 };
 
@@ -45,6 +34,7 @@ struct status *append_scan(struct planner *p, struct rel *table, int nconds, str
 struct status *append_lookup(struct planner *p, const struct rel *outer,
                              const struct pnode *outer_node, struct rel *inner, int nconds,
                              struct expr **conds, struct pnode **out) STATUS_MUST_CHECK;
+void append_limit(struct append_input *in, struct expr *limit, struct expr *offset);
 void append_topn(struct planner *p, const struct pnode *sort, const struct append *x);
 struct pnode *append_aggregate(struct planner *p, struct rel *agg, const struct pnode *in);
 

@@ -3,6 +3,7 @@
  *
  *   (SELECT f(sum(v)) FROM t WHERE t.k = o.k)   f(s) with LEFT JOIN (SELECT k, sum(v) s FROM t GROUP BY k)
  *   EXISTS (SELECT FROM t WHERE t.k = o.k)      k IS NOT NULL with the same join
+ *   (SELECT v FROM t WHERE t.id = o.k)          v with LEFT JOIN t, if t.id is unique
  *
  * A row without a partner gets NULLs, which is what these aggregates make of no rows; count makes 0.
  * Groups that nobody asks for are computed, too, so nothing below the join may be able to fail.
@@ -12,9 +13,11 @@
 
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
+#include "catalog/partition.h"
+#include "index_use.h"
 #include "sql/entry_form.h"
 
-enum { JOINS_MAX = 16, DEPTH_MAX = 32 };
+enum { JOINS_MAX = 16, DEPTH_MAX = 32, JOINED_ROWS_MIN = 4 };
 
 struct outer {
     struct planner *p;
@@ -168,15 +171,88 @@ static double cost_by_rows(const struct outer *o, const struct parts *x, struct 
     return estimate_of(p, o->rows)->cost + runs * once;
 }
 
+/* A column of a unique index whose columns the conditions all fix to one value each; or NULL. */
+static struct expr *unique_column(struct planner *p, const struct rel *filter)
+{
+    const Sherd__V1__TableDesc *t = filter->left->table;
+    for (size_t i = 0; i < t->n_indexes && !table_is_partitioned(t); i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if (!ix->unique || !index_has_rows(p, filter->left, ix, filter->nconds, filter->conds)) {
+            continue;
+        }
+        struct key_desc key = key_of_index(p, filter->left, ix);
+        uint64_t fixed = 0;
+        for (int k = 0; k < filter->nconds; k++) {
+            const struct key_cond *c = key_cond_of(&key, filter->conds[k]);
+            fixed |= c != NULL ? c->facts.single & c->facts.not_null : 0;
+        }
+        if (key_leading(fixed) == (int)ix->n_columns && key.parts[0].var >= 0) {
+            return query_column(p->q, key.parts[0].var);
+        }
+    }
+    return NULL;
+}
+
+/* The join keeps the vars of the sub-select's table, so only one copy of e can become a join. */
+static struct expr *join_one_row(struct outer *o, const struct expr *e)
+{
+    struct planner *p = o->p;
+    const struct subplan *sp = p->q->subplans[e->index];
+    if (sp->kind != SUBPLAN_SCALAR || sp->nouter == 0 || sp->plan != NULL || o->is_cut ||
+        p->estimates->is_joined[e->index] || estimate_rel(p, o->rows) < JOINED_ROWS_MIN) {
+        return NULL;
+    }
+    const struct rel *r = sp->rel;
+    const struct expr *limit = r->kind == REL_LIMIT && r->offset == NULL ? r->limit : NULL;
+    if (limit != NULL && limit->kind == EXPR_CONST && !limit->value.is_null && limit->value.i > 0) {
+        r = r->left;
+    }
+    struct expr *result = query_column(p->q, sp->outs[0]);
+    if (r->kind == REL_PROJECT) {
+        result = expr_substitute(p, result, r->nvars, r->vars, r->exprs);
+        r = r->left;
+    }
+    bool is_simple = r->kind == REL_FILTER && r->left->kind == REL_TABLE && is_plain(r, 0) &&
+                     !expr_has_kind(result, EXPR_SUBPLAN) && !expr_is_volatile(result);
+    struct expr *key = is_simple ? unique_column(p, r) : NULL;
+    if (key == NULL) {
+        return NULL;
+    }
+    struct rel *own = rel_new(p->q, REL_FILTER, tree_copy(p, r->left));
+    struct rel on = {0};
+    for (int i = 0; i < r->nconds; i++) {
+        struct expr *cond = expr_substitute(p, r->conds[i], sp->nouter, sp->outer, e->args);
+        if (!expr_is_harmless(cond)) {
+            return NULL;
+        }
+        rel_add_cond(p->q, expr_uses(r->conds[i], sp->nouter, sp->outer) ? &on : own, cond);
+    }
+    struct rel *join = rel_join(p->q, JOIN_LEFT, o->rows, optimize(p, own));
+    join->nconds = on.nconds;
+    join->conds = on.conds;
+    o->rows = join_order(p, join);
+    o->joins++;
+    p->estimates->is_joined[e->index] = true;
+    struct expr *is_there = expr_bool(p->a, EXPR_IS_NULL, 1, &key);
+    is_there->negate = true;
+    struct expr *when_then[] = {is_there, expr_substitute(p, result, sp->nouter, sp->outer, e->args)};
+    struct expr *value = expr_bool(p->a, EXPR_CASE, 2, when_then);
+    value->type = e->type;
+    value->typmod = e->typmod;
+    return value;
+}
+
 static struct expr *join_instead(void *ctx, const struct expr *e)
 {
     struct outer *o = ctx;
     struct planner *p = o->p;
     struct parts x;
     struct rel on = {0};
-    if (e->kind != EXPR_SUBPLAN || o->joins == JOINS_MAX ||
-        !take_apart(p, p->q->subplans[e->index], &x)) {
+    if (e->kind != EXPR_SUBPLAN || o->joins == JOINS_MAX) {
         return NULL;
+    }
+    if (!take_apart(p, p->q->subplans[e->index], &x)) {
+        return join_one_row(o, e);
     }
     struct rel *groups = group_by_ties(o, &x, e->args, &on);
     if (groups == NULL) {

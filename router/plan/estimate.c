@@ -17,6 +17,8 @@
 #define UNKNOWN_RISK 3.0 /* a table without statistics may be large: lookups are the safer choice */
 #define WAIT_MS 500      /* for statistics that are missing */
 #define WORTH_PLANNING 3e6 /* beside a scan of this cost, planning for each literal is cheap */
+#define WORTH_AN_INDEX 1e5 /* from here on, planning costs less than a missed index */
+#define CUSTOM_NODES_MAX 200
 
 static bool has_joins(const struct query *q)
 {
@@ -39,6 +41,7 @@ struct status *estimates_begin(struct planner *p)
     struct estimates *x = p->estimates = ARENA_NEW(a, struct estimates);
     struct router *r = p->env->router;
     x->a = a;
+    x->is_joined = ARENA_ARRAY(a, bool, p->q->nsubplans + 1);
     x->ctes = ARENA_ARRAY(a, struct rel *, p->q->nctes + 1);
     bool waits = r != NULL && !p->env->is_definition && has_joins(p->q);
     uint64_t deadline_ns = waits ? loop_clock_ns(fiber_loop(p->f)) + ms_to_ns(WAIT_MS) : 0;
@@ -52,7 +55,13 @@ struct status *estimates_begin(struct planner *p)
 
 void estimates_end(struct planner *p)
 {
-    p->wants_values |= p->estimates->misses_values && p->estimates->dearest_scan > WORTH_PLANNING;
+    const struct estimates *x = p->estimates;
+    bool is_misjudged = x->misses_values && x->dearest_scan > WORTH_PLANNING;
+    bool may_lack_index =
+        x->is_shaped_by_values || (p->wants_values && x->dearest_scan > WORTH_AN_INDEX);
+    p->wants_custom = p->nnodes <= CUSTOM_NODES_MAX && p->q->nparams > 0 &&
+                      (is_misjudged || (x->reads_large && may_lack_index));
+    p->wants_values |= is_misjudged || (x->reads_large && x->is_shaped_by_values);
     arena_destroy(p->estimates->a);
     p->estimates = NULL;
 }

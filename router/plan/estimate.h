@@ -27,6 +27,11 @@
 #define COST_COMPARE 10.0 /* or another simple condition */
 #define COST_LOCK 2000.0
 
+enum {
+    KEYLESS_ROUND_ROWS = 32, /* outer rows that a lookup join without equalities takes at once */
+    LOOSE_ROWS_MIN = 200,    /* of one key: from here on, a call that skips them is cheaper */
+};
+
 struct rel_estimate {
     double rows; /* at least one */
     double cost;
@@ -52,9 +57,12 @@ struct estimates {
     struct arena *a;    /* lives until the plan is made */
     bool is_informed;   /* some table of the statement has statistics, or many rows */
     bool misses_values; /* an estimate has met a parameter whose value would change it much */
+    bool is_shaped_by_values; /* the values of parameters decide which indexes can be used */
+    bool reads_large;         /* a large table is read other than by unique keys */
     double dearest_scan;
     int nvars;
     struct var_facts *vars;
+    bool *is_joined;   /* by sub-select: its table has become the input of a join */
     struct rel **ctes; /* by id: optimized; or NULL */
 };
 

@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "catalog/collation.h"
+#include "simplify.h"
 #include "sql/legacy_keys.h"
 
 /* ---- expressions of descriptors, for the planner ---- */
@@ -64,11 +65,15 @@ bool index_is_usable(const struct planner *p, const Sherd__V1__IndexDesc *ix, bo
 bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1__IndexDesc *ix,
                     int nconds, struct expr *const *conds)
 {
+    if (!plan_env_may_scan(p->env, ix)) {
+        return false;
+    }
     if (!index_is_partial(ix)) {
         return true;
     }
     const struct expr *where = index_expr(p, table, ix->where_sql);
-    return where != NULL && conditions_imply(nconds, conds, where, &p->wants_values);
+    return where != NULL &&
+           conditions_imply(nconds, conds, cond_simplify(p, (struct expr *)where), &p->wants_values);
 }
 
 bool index_expr_is(struct planner *p, const struct rel *table, uint32_t ordinal,
@@ -130,10 +135,4 @@ struct expr *index_legacy_keys(struct planner *p, const struct rel *table, uint3
     struct expr **args = ARENA_NEW(p->a, struct expr *);
     args[0] = values;
     return expr_call(p->a, keys, TYPE_TEXT_ARRAY, 1, args);
-}
-
-bool span_has_legacy_keys(const struct span_key *k)
-{
-    return k->kind == SPAN_ANY && k->values[0]->kind == EXPR_CALL &&
-           func_gives_legacy_keys(k->values[0]->func);
 }

@@ -16,7 +16,7 @@
 const struct expr *index_expr(struct planner *p, const struct rel *table, const char *sql);
 /* False if this node's ICU or stemmer is not the one that the index was built with. */
 bool index_is_usable(const struct planner *p, const Sherd__V1__IndexDesc *ix, bool warns);
-/* All rows that the conditions select are in the index. */
+/* The index may be read, and has all rows that the conditions select. */
 bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1__IndexDesc *ix,
                     int nconds, struct expr *const *conds);
 /* The virtual column's value is what e computes. */
@@ -28,6 +28,5 @@ bool index_expr_is(struct planner *p, const struct rel *table, uint32_t ordinal,
  * found must still be checked against `cond`. */
 struct expr *index_legacy_keys(struct planner *p, const struct rel *table, uint32_t ordinal,
                                const struct expr *cond);
-bool span_has_legacy_keys(const struct span_key *k);
 
 #endif

@@ -9,6 +9,7 @@
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
 #include "large_query.h"
+#include "order.h"
 #include "rewrite.h"
 
 enum { CLASS_MAX = 10, IMPLYING_MAX = 256, BRANCHES_MAX = 32 };
@@ -387,11 +388,11 @@ static struct rel *distinct_keys(struct planner *p, const struct join_input *in)
     int *keys = ARENA_ARRAY(p->a, int, in->nconds + 1);
     for (int i = 0; i < in->nconds; i++) {
         const struct expr *e = in->conds[i]->e;
-        if (!access_is_tie(e, in->rel)) {
+        if (!is_equality(e) || uses_any(e->args[0], in->rel) == uses_any(e->args[1], in->rel)) {
             return NULL;
         }
         const struct expr *key = strip_column(e->args[uses_any(e->args[1], in->rel)]);
-        if (!type_has_order(key->type) || !is_key_type(key->type, e->args[0]->type) ||
+        if (key == NULL || !type_has_order(key->type) || !is_key_type(key->type, e->args[0]->type) ||
             !is_key_type(key->type, e->args[1]->type)) {
             return NULL;
         }
@@ -442,15 +443,20 @@ static struct rel *order_joins(struct planner *p, struct rel *r, struct order_wi
 /* ---- the pass ---- */
 
 /* Which rows are taken of the node's input, if these are of its result. */
-static struct order_wish taken_below(const struct rel *r, struct order_wish first)
+static struct order_wish taken_below(struct planner *p, const struct rel *r, struct order_wish first)
 {
     struct order_wish below = {0};
     if (r->kind == REL_LIMIT) {
         below.limit = estimate_taken(r->limit, r->offset);
     } else if (r->kind == REL_SORT && first.n == 0) {
         below = (struct order_wish){.n = r->nsorts, .sorts = r->sorts, .limit = first.limit};
+    } else if (first.limit > 0 && r->kind == REL_PROJECT) {
+        below = wish_below_project(p, &first, r);
+    } else if (first.limit > 0 && (r->kind == REL_AGG || (r->kind == REL_DISTINCT && !r->is_on))) {
+        below = wish_below_groups(p, &first, r, ARENA_ARRAY(p->estimates->a, int, r->nvars + 1));
+        below.limit = below.n > below.nunordered ? below.limit : 0;
     }
-    return r->kind == REL_PROJECT || r->kind == REL_LOCK ? first : below;
+    return r->kind == REL_LOCK ? first : below;
 }
 
 static struct rel *order(struct planner *p, struct rel *r, struct order_wish first)
@@ -462,7 +468,7 @@ static struct rel *order(struct planner *p, struct rel *r, struct order_wish fir
         return order_joins(p, r, first);
     }
     int repeats = r->is_lateral || r->kind == REL_RECURSE;
-    r->left = order(p, r->left, taken_below(r, first));
+    r->left = order(p, r->left, taken_below(p, r, first));
     p->repeats += repeats;
     r->right = order(p, r->right, (struct order_wish){0});
     p->repeats -= repeats;

@@ -13,6 +13,9 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "order.h"
+#include "search.h"
+#include "sql/join.h"
 
 enum { EXACT_MAX = 9, TIES_MAX = 64, REMEMBERED_MAX = 8 };
 
@@ -33,6 +36,8 @@ struct known_lookup {
     uint64_t ties; /* by bit: the input's conditions that give keys */
     double cost;   /* for one outer row; 0: no index serves */
     double shards;
+    double rows;       /* that are read for one outer row */
+    bool has_terms;    /* it searches an inverted index, with calls for each outer row */
 };
 
 /* The outcome of join_two() for two trees, which the next greedy step will mostly ask for again. */
@@ -46,6 +51,7 @@ struct order_search {
     struct join_graph *g;
     struct arena *a;
     bool is_streaming; /* only lookups of the right side are allowed */
+    bool has_keys, has_only_keys; /* some or all conditions of the join in work are equalities */
     int nmet;
     struct join_cond **met; /* by the two trees that were looked at last */
     struct tried_pair **tried; /* by input, then by its conditions; or NULL */
@@ -140,7 +146,17 @@ static const struct known_lookup *find_lookup(const struct order_search *s, stru
         }
     }
     l = ARENA_NEW(s->a, struct known_lookup);
-    *l = (struct known_lookup){in->lookups, bits, path.scan != NULL ? path.cost : 0, path.shards};
+    *l = (struct known_lookup){.next = in->lookups, .ties = bits, .shards = path.shards};
+    if (path.scan != NULL) {
+        const struct search *search = path.scan->search;
+        l->has_terms = search != NULL && search->has_terms;
+        l->rows = path.scan->rows;
+        l->cost = path.cost;
+        if (search != NULL && !l->has_terms) { /* the outer rows of a round share its calls */
+            l->cost = fmax(l->cost - search->nparts * COST_CALL / 2, search->nparts * COST_SEEK);
+            l->shards += search->nparts;
+        }
+    }
     return in->lookups = l;
 }
 
@@ -154,9 +170,20 @@ static double lookup_cost(const struct order_search *s, const struct rel_estimat
     if (l == NULL || l->cost == 0) {
         return INFINITY;
     }
-    double calls = fmin(ceil(outer->rows / LOOKUP_BATCH) * l->shards, outer->rows);
+    double round = l->has_terms ? 1 : s->has_keys ? LOOKUP_BATCH : KEYLESS_ROUND_ROWS;
+    double calls = l->has_terms ? 2 * outer->rows
+                                : fmin(ceil(outer->rows / round) * l->shards, outer->rows);
     double send = inner->x.sparable / inner->x.rows;
-    return outer->cost + calls * COST_CALL + outer->rows * (l->cost + COST_PROBE) +
+    double each = l->cost;
+    if (!s->has_keys) {
+        pairs = outer->rows * fmin(l->rows, l->cost / COST_READ);
+        send += fmin(round, outer->rows) * COST_COMPARE;
+    } else if (inner == right && !join_gives_pairs(kind_of(right)) && s->has_only_keys &&
+               l->rows >= LOOSE_ROWS_MIN) { /* the first row of each key is enough */
+        each = COST_CALL;
+        pairs = outer->rows;
+    }
+    return outer->cost + calls * COST_CALL + outer->rows * (each + COST_PROBE) +
            pairs * (send + COST_BUILD);
 }
 
@@ -188,6 +215,18 @@ static void choose_method(const struct order_search *s, struct tree *t, double p
     if (s->is_streaming) {
         t->x.is_lookup = t->x.is_streamed = true;
         t->x.cost = lookup_cost(s, &a->x, b, b, pairs);
+        return;
+    }
+    if (!s->has_keys) {
+        t->x.cost = a->x.cost + b->x.cost + pairs * (COST_ROW + COST_COMPARE);
+        if (kind == JOIN_INNER && a->x.rows < b->x.rows) { /* the right side is kept in memory */
+            t->left = b;
+            t->right = a;
+        }
+        consider(t, (struct tree){.left = a, .right = b, .x.is_lookup = true},
+                 s->nmet > 0 ? lookup_cost(s, &a->x, b, b, pairs) : INFINITY);
+        consider(t, (struct tree){.left = b, .right = a, .x.is_lookup = true},
+                 s->nmet > 0 && kind == JOIN_INNER ? lookup_cost(s, &b->x, a, b, pairs) : INFINITY);
         return;
     }
     t->x.cost = hash_cost(&a->x, &b->x, pairs, kind == JOIN_INNER || kind == JOIN_SEMI);
@@ -235,29 +274,22 @@ static bool join_two(struct order_search *s, const struct tree *a, const struct 
         return false;
     }
     double hashed = 1, on = 1, after = 1;
-    bool has_keys = false;
+    s->has_keys = false;
+    s->has_only_keys = true;
     for (int i = 0; i < s->nmet; i++) {
         const struct join_cond *c = s->met[i];
         bool is_key = is_on(c, b) && is_hashed(c, a, b);
         *(is_key ? &hashed : is_on(c, b) ? &on : &after) *= c->share;
-        has_keys |= is_key;
+        s->has_keys |= is_key;
+        s->has_only_keys &= is_key;
     }
     double pairs = a->x.rows * b->x.rows * hashed;
     *out = (struct tree){.left = a, .right = b};
     out->x.rows =
         fmin(fmax(rows_of(kind_of(b), a->x.rows, b->x.rows * hashed * on) * after, 1), 1e18);
-    if (has_keys || s->is_streaming) {
-        choose_method(s, out, pairs);
-    } else {
-        out->x.cost = a->x.cost + b->x.cost + pairs * COST_ROW;
-        if (kind_of(b) == JOIN_INNER &&
-            a->x.rows < b->x.rows) { /* the right side is kept in memory */
-            out->left = b;
-            out->right = a;
-        }
-    }
+    choose_method(s, out, pairs);
     out->inputs = both;
-    out->x.cost += pairs * COST_COMPARE + out->x.rows * COST_ROW;
+    out->x.cost += (s->has_keys ? pairs * COST_COMPARE : 0) + out->x.rows * COST_ROW;
     return true;
 }
 
@@ -379,15 +411,11 @@ static const struct tree *read_in_order(const struct order_search *s, const stru
                                         double share)
 {
     struct rel *r = leaf->input->rel;
-    struct order_wish wish = s->g->first;
-    wish.limit = fmax(leaf->x.rows * share, 1);
-    bool may = kind_of(leaf) == JOIN_INNER && rel_table(r) != NULL;
-    for (int i = 0; may && i < wish.n; i++) {
-        may = rel_has_var(r, wish.sorts[i].var);
-    }
-    if (!may) {
+    struct order_wish wish = wish_for_input(&s->g->first, r);
+    if (kind_of(leaf) != JOIN_INNER || rel_table(r) == NULL || wish.limit == 0) {
         return NULL;
     }
+    wish.limit = fmax(leaf->x.rows * share, 1);
     struct access_path path = access_path(
         s->g->p, &(struct access_request){
                      .table = rel_table(r), .nconds = r->nconds, .conds = r->conds, .wish = &wish});
@@ -395,7 +423,7 @@ static const struct tree *read_in_order(const struct order_search *s, const stru
     *t = *leaf;
     t->x.rows = wish.limit;
     t->x.cost = COST_CALL + path.cost * (wish.n > 0 ? 1 : share) + leaf->x.sparable * share;
-    return path.is_sorted || wish.n == 0 ? t : NULL;
+    return path.presorted > 0 || wish.n == 0 ? t : NULL;
 }
 
 /* NULL: some input cannot be looked up. */

@@ -3,6 +3,7 @@
  *
  *   - a WITH query used once becomes a part of the query that uses it
  *   - x IN (SELECT ...) and [NOT] EXISTS (SELECT ...) as terms of WHERE become semi and anti joins
+ *   - so do NOT IN, ANY and ALL that depend on the outer row, and simple LATERAL sub-selects
  *   - terms that all branches of an OR share are taken out of it
  *   - a = 1 and a = b give b = 1
  *   - terms of WHERE go down to where all their columns are known; an outer join that such a term
@@ -13,6 +14,7 @@
 #include "large_query.h"
 #include "rewrite.h"
 #include "row_locks.h"
+#include "simplify.h"
 
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
@@ -210,6 +212,11 @@ static void cond_split(struct planner *p, struct cond_list *l, struct expr *e)
     cond_add(p, l, e);
 }
 
+static void cond_take(struct planner *p, struct cond_list *l, struct expr *e)
+{
+    cond_split(p, l, cond_simplify(p, e));
+}
+
 static struct rel *with_filter(struct planner *p, struct rel *r, const struct cond_list *l)
 {
     if (l->n == 0) {
@@ -322,6 +329,16 @@ static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *c
         if (!unnest(p, sp, test_with_lhs(p, sp, e), &right, &on)) {
             return NULL;
         }
+    } else if (sp->nouter > 0 && !sp->is_one_row && !rel_has_effects(p->q, sp->rel) &&
+               (sp->kind == SUBPLAN_ANY || sp->kind == SUBPLAN_ALL)) {
+        /* NOT ANY: no row may be true or unknown. ALL: none false or unknown. NOT ALL: one is false. */
+        struct expr *test = test_with_lhs(p, sp, e);
+        test = expr_bool(p->a, EXPR_BOOL_TEST, 1, &test);
+        test->index = negate; /* 0: TRUE, 1: FALSE */
+        negate = test->negate = sp->kind == SUBPLAN_ANY || !negate;
+        if (!unnest(p, sp, test, &right, &on)) {
+            return NULL;
+        }
     } else {
         return NULL;
     }
@@ -334,14 +351,13 @@ static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *c
 
 /* ---- pushing terms down ---- */
 
-/* Whether the value is NULL when all columns of r are. */
-static bool is_null_with(const struct expr *e, const struct rel *r)
+bool expr_is_null_with(const struct expr *e, const struct rel *r)
 {
     int strict = e->kind == EXPR_CALL && e->func->is_strict  ? e->nargs
                  : e->kind == EXPR_IN || e->kind == EXPR_NOT ? 1
                                                              : 0;
     for (int i = 0; i < strict; i++) {
-        if (is_null_with(e->args[i], r)) {
+        if (expr_is_null_with(e->args[i], r)) {
             return true;
         }
     }
@@ -353,7 +369,7 @@ static bool rejects_null(const struct expr *e, const struct rel *r)
 {
     switch (e->kind) {
     case EXPR_IS_NULL:
-        return e->negate && is_null_with(e->args[0], r);
+        return e->negate && expr_is_null_with(e->args[0], r);
     case EXPR_AND:
         for (int i = 0; i < e->nargs; i++) {
             if (rejects_null(e->args[i], r)) {
@@ -369,7 +385,7 @@ static bool rejects_null(const struct expr *e, const struct rel *r)
         }
         return true;
     default:
-        return is_null_with(e, r);
+        return expr_is_null_with(e, r);
     }
 }
 
@@ -472,7 +488,7 @@ static struct rel *push_join(struct planner *p, struct rel *r, struct cond_list 
         }
     }
     for (int i = 0; i < r->nconds; i++) {
-        cond_split(p, &on, r->conds[i]);
+        cond_take(p, &on, r->conds[i]);
     }
     r->nconds = 0;
     r->conds = NULL;
@@ -591,7 +607,7 @@ static struct rel *push_filter(struct planner *p, struct rel *r, struct cond_lis
     struct rel *in = r->left;
     struct cond_list own = {0}, split = {0};
     for (int i = 0; i < r->nconds; i++) {
-        cond_split(p, &split, r->conds[i]);
+        cond_take(p, &split, r->conds[i]);
     }
     for (int i = 0; i < split.n; i++) {
         struct rel *j = semi_join(p, in, split.e[i]);
@@ -636,6 +652,17 @@ static struct rel *inline_cte(struct planner *p, struct rel *r)
     return pr;
 }
 
+static struct rel *push_limit_rel(struct planner *p, struct rel *r, struct cond_list *conds)
+{
+    r->limit = expr_with_values(p, r->limit);
+    r->offset = expr_with_values(p, r->offset);
+    p->estimates->misses_values |= (r->limit != NULL && expr_has_kind(r->limit, EXPR_PARAM)) ||
+                                   (r->offset != NULL && expr_has_kind(r->offset, EXPR_PARAM));
+    struct rel *top = push_through(p, r, conds, r->is_barrier ? r : NULL);
+    limit_union_branches(p, r);
+    return top;
+}
+
 /* Rows that fail a term are not to be locked. */
 static struct rel *push_lock(struct planner *p, struct rel *r, const struct cond_list *conds)
 {
@@ -671,8 +698,10 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
     switch (r->kind) {
     case REL_FILTER:
         return push_filter(p, r, &l);
-    case REL_JOIN:
-        return push_join(p, r, &l);
+    case REL_JOIN: {
+        struct rel *flat = flatten_lateral(p, r);
+        return flat != NULL ? rel_push(p, flat, nconds, conds) : push_join(p, r, &l);
+    }
     case REL_AGG:
         return push_agg(p, r, &l);
     case REL_PROJECT:
@@ -691,7 +720,7 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
     case REL_SRF:
         return push_through(p, r, &l, r->left);
     case REL_LIMIT:
-        return push_through(p, r, &l, r->is_barrier ? r : NULL);
+        return push_limit_rel(p, r, &l);
     case REL_LOCK:
         return push_lock(p, r, &l);
     case REL_RECURSE: /* each step needs all that came before */

@@ -6,9 +6,12 @@
  * index can give it instead of a sort.
  */
 #include "analyze/collate.h"
+#include "append.h"
 #include "estimate.h"
 #include "large_query.h"
+#include "order.h"
 #include "row_locks.h"
+#include "search.h"
 #include "system_keys.h"
 
 #include "analyze/analyze.h"
@@ -21,6 +24,7 @@
 #include "extremes.h"
 #include "shard_work.h"
 #include "sql/collator.h"
+#include "sql/join.h"
 
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
                             struct pnode **out);
@@ -141,7 +145,7 @@ struct expr *to_positions(struct planner *p, struct expr *e, int ncols, const in
     return e == NULL ? NULL : expr_map(p->a, e, position_fn, &ps);
 }
 
-static struct expr *over(struct planner *p, struct expr *e, const struct pnode *in)
+struct expr *pnode_over(struct planner *p, struct expr *e, const struct pnode *in)
 {
     return to_positions(p, e, in == NULL ? 0 : in->ncols, in == NULL ? NULL : in->vars);
 }
@@ -183,6 +187,29 @@ struct pnode *pnode_columns(struct planner *p, struct pnode *in, int n, const in
     return pr;
 }
 
+/* Finds out whether the rows of an IN (SELECT ...) can be kept in a set. */
+static void hash_test(struct planner *p, struct subplan *sp)
+{
+    int n = sp->nouts;
+    if (sp->kind != SUBPLAN_ANY || sp->nouter > 0 || sp->is_one_row ||
+        (n > 1 && (sp->test->kind != EXPR_AND || sp->test->nargs != n))) {
+        return;
+    }
+    sp->hash_lhs = ARENA_ARRAY(p->a, struct expr *, n);
+    sp->hash_rhs = ARENA_ARRAY(p->a, struct expr *, n);
+    for (int i = 0; i < n; i++) {
+        const struct expr *t = n > 1 ? sp->test->args[i] : sp->test;
+        if (!expr_is_op(t, "=") || t->func->needs_session ||
+            !is_key_type(t->args[0]->type, t->args[1]->type) ||
+            (n > 1 && type_is_record(t->args[0]->type))) {
+            return;
+        }
+        sp->hash_lhs[i] = to_positions(p, t->args[0], sp->nlhs, sp->lhs_vars);
+        sp->hash_rhs[i] = to_positions(p, t->args[1], sp->nouts, sp->outs);
+    }
+    sp->nhashed = n;
+}
+
 static struct status *build_subplan(struct planner *p, struct subplan *sp)
 {
     if (sp->plan != NULL) {
@@ -197,7 +224,11 @@ static struct status *build_subplan(struct planner *p, struct subplan *sp)
     }
     need_rel(p, r);
     struct pnode *n;
-    TRY(build(p, r, NULL, &n));
+    bool needs_one = sp->kind == SUBPLAN_EXISTS && !p->q->has_locks;
+    TRY(build(p, r, needs_one ? &(struct order_wish){.limit = 1} : NULL, &n));
+    if (needs_one) {
+        push_limit(n, expr_const(p->a, TYPE_INT8, datum_int(1)), NULL);
+    }
     if (sp->kind == SUBPLAN_EXISTS) {
         sp->plan = n;
         return NULL;
@@ -210,15 +241,7 @@ static struct status *build_subplan(struct planner *p, struct subplan *sp)
         memcpy(layout, sp->lhs_vars, sizeof(int) * (size_t)sp->nlhs);
         memcpy(layout + sp->nlhs, sp->outs, sizeof(int) * (size_t)sp->nouts);
         sp->plan_test = to_positions(p, sp->test, total, layout);
-        const struct expr *t = sp->test;
-        if (sp->kind == SUBPLAN_ANY && sp->nouter == 0 && sp->nouts == 1 && t->kind == EXPR_CALL &&
-            t->nargs == 2 && t->func->op != NULL && strcmp(t->func->op, "=") == 0 &&
-            t->args[0]->type == t->args[1]->type) {
-            sp->is_hashable = true;
-            sp->hash_type = t->args[0]->type;
-            sp->hash_lhs = to_positions(p, t->args[0], sp->nlhs, sp->lhs_vars);
-            sp->hash_rhs = to_positions(p, t->args[1], sp->nouts, sp->outs);
-        }
+        hash_test(p, sp);
     }
     return p->st;
 }
@@ -315,7 +338,7 @@ static struct pnode *filter_node(struct planner *p, struct pnode *in, int n, str
         return in;
     }
     struct pnode *f = pnode_new(p, P_FILTER, in);
-    f->filter = over(p, conds_and(p, n, conds), in);
+    f->filter = pnode_over(p, conds_and(p, n, conds), in);
     f->rows = fmax(in->rows * share_of(p, NULL, n, conds), 1);
     return f;
 }
@@ -325,7 +348,7 @@ static struct pnode *filter_node(struct planner *p, struct pnode *in, int n, str
 /* The expression as a column of in: appended by a projection when it is not one. */
 static int key_column(struct planner *p, struct pnode **in, struct expr *e, type_oid type)
 {
-    struct expr *x = over(p, e, *in);
+    struct expr *x = pnode_over(p, e, *in);
     if (x->type != type) {
         struct expr *cast = NULL;
         struct status *st = expr_cast(p->a, p->env->io, x, type, -1, CAST_IMPLICIT, &cast);
@@ -385,10 +408,20 @@ static void residual(struct planner *p, struct pnode *j, int n, struct expr **co
     j->filter = to_positions(p, conds_and(p, n, conds), total, vars);
 }
 
-static struct status *hash_join(struct planner *p, struct rel *r, struct pnode *left,
-                                struct pnode *right, struct pnode **out)
+/* The column that a key is, if it compares as the other side's does. */
+static const struct expr *plain_key(const struct expr *e, const struct expr *other)
 {
-    struct pnode *j = pnode_new(p, P_JOIN, NULL);
+    const struct expr *column = strip_column(e), *partner = strip_column(other);
+    return column != NULL && partner != NULL && column->type == partner->type &&
+                   is_key_type(column->type, e->type) && is_key_type(column->type, other->type)
+               ? column
+               : NULL;
+}
+
+/* Gives a hash or lookup join its inputs. Equalities become its keys, and the rest its filter. */
+static void join_terms(struct planner *p, struct rel *r, struct pnode *j, struct pnode *left,
+                       struct pnode *right)
+{
     struct expr **rest = ARENA_ARRAY(p->a, struct expr *, r->nconds + 1);
     int nrest = 0;
     j->join = r->join;
@@ -400,6 +433,11 @@ static struct status *hash_join(struct planner *p, struct rel *r, struct pnode *
         if (!join_equality(p, r->conds[i], r->left, r->right, &l, &rr)) {
             rest[nrest++] = r->conds[i];
             continue;
+        }
+        if (j->kind == P_LOOKUP && plain_key(l, rr) != NULL) { /* so that shards can join them */
+            struct expr *column = (struct expr *)plain_key(l, rr);
+            rr = (struct expr *)plain_key(rr, l);
+            l = column;
         }
         type_oid pair[2] = {l->type, rr->type};
         if (pair[0] != pair[1] && status_consume(type_common(pair, 2, "JOIN", &common))) {
@@ -413,11 +451,17 @@ static struct status *hash_join(struct planner *p, struct rel *r, struct pnode *
     }
     j->left = left;
     j->right = right;
-    j->keeps_left = j->nkeys > 0 && estimate_of(p, r)->keeps_left;
     join_layout(p, j);
     residual(p, j, nrest, rest);
     j->rows = estimate_rel(p, r);
-    *out = j;
+}
+
+static struct status *hash_join(struct planner *p, struct rel *r, struct pnode *left,
+                                struct pnode *right, struct pnode **out)
+{
+    struct pnode *j = *out = pnode_new(p, P_JOIN, NULL);
+    join_terms(p, r, j, left, right);
+    j->keeps_left = j->nkeys > 0 && estimate_of(p, r)->keeps_left;
     return p->st;
 }
 
@@ -444,6 +488,34 @@ static struct status *apply_join(struct planner *p, struct rel *r, struct pnode 
     return p->st;
 }
 
+static bool searches_terms(const struct pnode *n)
+{
+    bool does = n->kind == P_SCAN && n->scan->search != NULL && n->scan->search->has_terms;
+    for (int i = 0; n->kind == P_APPEND && i < n->append->tree->nleaves; i++) {
+        does |= searches_terms(n->append->inputs[i].node);
+    }
+    return does || (n->left != NULL && searches_terms(n->left));
+}
+
+/* A semi join or an anti join needs one row for each key, if the keys are all that it tests. */
+static void look_up_first_rows(const struct pnode *j)
+{
+    struct scan *s = j->right->scan;
+    if (join_gives_pairs(j->join) || j->filter != NULL || j->right->kind != P_SCAN ||
+        s->search != NULL || s->is_point || s->rows < j->left->rows * LOOSE_ROWS_MIN ||
+        s->fragment.lock != LOCK_NONE) {
+        return;
+    }
+    bool may = true;
+    for (int i = 0; i < s->nequal; i++) {
+        may &= layout_find(s->fragment.ncolumns, s->fragment.columns, s->key_ordinals[i]) >= 0;
+    }
+    for (int k = 0; k < j->nkeys; k++) {
+        may &= layout_find(s->nequal, s->key_ordinals, s->fragment.columns[j->right_keys[k]]) >= 0;
+    }
+    s->ngrouped = may ? s->nequal : 0;
+}
+
 static struct status *lookup_join(struct planner *p, struct rel *r, struct pnode *left,
                                   struct pnode **out)
 {
@@ -456,30 +528,11 @@ static struct status *lookup_join(struct planner *p, struct rel *r, struct pnode
     if (inner == NULL) {
         return NULL;
     }
-    struct pnode *j = pnode_new(p, P_LOOKUP, NULL);
-    j->left = left;
-    j->right = inner;
-    j->join = r->join;
-    j->left_keys = ARENA_ARRAY(p->a, int, r->nconds + 1);
-    j->right_keys = ARENA_ARRAY(p->a, int, r->nconds + 1);
-    struct expr **rest = ARENA_ARRAY(p->a, struct expr *, r->nconds + 1);
-    int nrest = 0;
-    for (int i = 0; i < r->nconds; i++) { /* plain columns of one type hash; the rest is tested */
-        struct expr *l, *rr;
-        if (join_equality(p, r->conds[i], r->left, r->right, &l, &rr) && l->kind == EXPR_COLUMN &&
-            rr->kind == EXPR_COLUMN && l->type == rr->type) {
-            j->left_keys[j->nkeys] = layout_find(left->ncols, left->vars, l->index);
-            j->right_keys[j->nkeys] = layout_find(inner->ncols, inner->vars, rr->index);
-            ASSERT(j->left_keys[j->nkeys] >= 0 && j->right_keys[j->nkeys] >= 0);
-            j->nkeys++;
-        } else {
-            rest[nrest++] = r->conds[i];
-        }
-    }
-    join_layout(p, j);
-    residual(p, j, nrest, rest);
-    j->rows = estimate_rel(p, r);
-    *out = j;
+    struct pnode *j = *out = pnode_new(p, P_LOOKUP, NULL);
+    join_terms(p, r, j, left, inner);
+    /* Without keys, each row that a round finds is compared with each of its outer rows. */
+    j->round_rows = searches_terms(inner) ? 1 : j->nkeys == 0 ? KEYLESS_ROUND_ROWS : 0;
+    look_up_first_rows(j);
     return p->st;
 }
 
@@ -490,21 +543,20 @@ static struct status *build_join(struct planner *p, struct rel *r, struct order_
                                  struct pnode **out)
 {
     struct pnode *left, *right;
-    struct order_wish below =
-        wish != NULL && estimate_of(p, r)->is_streamed ? *wish : (struct order_wish){0};
-    for (int i = 0; i < below.n; i++) {
-        below.n = rel_has_var(r->left, below.sorts[i].var) ? below.n : 0;
-    }
-    TRY(build(p, r->left, below.n > 0 ? &below : NULL, &left));
+    bool keeps_order = estimate_of(p, r)->is_streamed ||
+                       (r->is_lateral && wish != NULL && wish->limit > 0 && !p->q->has_locks);
+    struct order_wish below = wish_for_input(keeps_order ? wish : NULL, r->left);
+    TRY(build(p, r->left, wish_or_null(&below), &left));
     if (r->is_lateral) {
         TRY(build(p, r->right, NULL, &right));
+        wish_answer(wish, below.presorted);
         return apply_join(p, r, left, right, out);
     }
     TRY(lookup_join(p, r, left, out));
-    if (*out != NULL && wish != NULL && below.got) {
-        const struct rel order = {.nsorts = below.n, .sorts = (struct rel_sort *)below.sorts};
-        wish->got = true;
-        (*out)->nsort = below.n;
+    if (*out != NULL && below.presorted > 0 && below.nunordered == 0) {
+        const struct rel order = {.nsorts = below.presorted, .sorts = (struct rel_sort *)below.sorts};
+        wish_answer(wish, below.presorted);
+        (*out)->nsort = below.presorted;
         return sort_keys(p, &order, left, &(*out)->sort);
     }
     if (*out != NULL) {
@@ -531,45 +583,22 @@ static struct status *build_values(struct planner *p, struct rel *r, struct pnod
     for (int i = 0; i < r->nrows; i++) {
         n->values[i] = ARENA_ARRAY(p->a, struct expr *, r->nvars + 1);
         for (int c = 0; c < r->nvars; c++) {
-            n->values[i][c] = over(p, r->rows[i][c], NULL);
+            n->values[i][c] = pnode_over(p, r->rows[i][c], NULL);
         }
     }
     *out = n;
     return p->st;
 }
 
-/* The column of which a projection's var is a copy, as by COLLATE; else the var. */
-static int var_below(const struct rel *project, int var)
-{
-    for (int i = 0; i < project->nexprs; i++) {
-        const struct expr *column =
-            project->vars[i] == var ? strip_column(project->exprs[i]) : NULL;
-        if (column != NULL && column->type == project->exprs[i]->type) {
-            return column->index;
-        }
-    }
-    return var;
-}
-
 static struct status *build_project(struct planner *p, struct rel *r, struct order_wish *wish,
                                     struct pnode **out)
 {
     struct pnode *in;
-    struct order_wish below = {0};
-    bool passes = wish != NULL;
-    struct rel_sort *sorts = passes ? ARENA_ARRAY(p->a, struct rel_sort, wish->n + 1) : NULL;
-    for (int i = 0; passes && i < wish->n; i++) {
-        sorts[i] = wish->sorts[i];
-        sorts[i].var = var_below(r, sorts[i].var);
-        passes = rel_has_var(r->left, sorts[i].var);
-    }
-    if (passes) {
-        below = *wish;
-        below.sorts = sorts;
-    }
-    TRY(build(p, r->left, passes ? &below : NULL, &in));
-    if (passes) {
-        wish->got = below.got;
+    struct order_wish below = wish_below_project(p, wish, r);
+    TRY(build(p, r->left, wish_or_null(&below), &in));
+    wish_answer(wish, below.presorted);
+    if (wish != NULL) {
+        wish->takes_limit = below.takes_limit;
     }
     struct pnode *n = pnode_new(p, P_PROJECT, in);
     n->is_permutation = true;
@@ -581,7 +610,7 @@ static struct status *build_project(struct planner *p, struct rel *r, struct ord
         if (!is_needed(p, r->vars[i])) {
             continue;
         }
-        struct expr *e = over(p, r->exprs[i], in);
+        struct expr *e = pnode_over(p, r->exprs[i], in);
         n->is_permutation &= e->kind == EXPR_COLUMN;
         n->exprs[n->ncols] = e;
         n->types[n->ncols] = p->q->vars[r->vars[i]].type;
@@ -602,22 +631,34 @@ static struct agg_call agg_over(struct planner *p, const struct agg_call *c, con
     for (int k = 0; k < c->nargs; k++) {
         call.args[k] = c->is_within
                            ? to_positions(p, c->args[k], agg->nvars - agg->naggs, agg->vars)
-                           : over(p, c->args[k], in);
+                           : pnode_over(p, c->args[k], in);
     }
-    call.filter = over(p, c->filter, in);
+    call.filter = pnode_over(p, c->filter, in);
     call.order = ARENA_ARRAY(p->a, struct agg_order, c->norder + 1);
     for (int k = 0; k < c->norder; k++) {
         call.order[k] = c->order[k];
-        call.order[k].key = over(p, c->order[k].key, in);
+        call.order[k].key = pnode_over(p, c->order[k].key, in);
     }
     return call;
 }
 
-static struct status *build_agg(struct planner *p, struct rel *r, struct pnode **out)
+/* Whether few of the groups are taken, so that computing them one by one pays. */
+static bool takes_few_groups(struct planner *p, struct rel *r, const struct order_wish *wish)
 {
+    return wish != NULL && wish->limit > 0 &&
+           (wish->limit * 4 < estimate_rel(p, r) || estimate_of(p, r->left)->is_streamed);
+}
+
+static struct status *build_agg(struct planner *p, struct rel *r, struct order_wish *wish,
+                                struct pnode **out)
+{
+    int *groups = ARENA_ARRAY(p->estimates->a, int, r->ngroups + 1);
+    wish = takes_few_groups(p, r, wish) ? wish : NULL;
+    struct order_wish below = wish_below_groups(p, wish, r, groups);
     struct pnode *in = extremes_input(p, r);
-    TRY(in == NULL ? build(p, r->left, NULL, &in) : NULL);
-    struct pnode *pushed = push_aggregate(p, r, in);
+    TRY(p->st);
+    TRY(in == NULL ? build(p, r->left, below.n > 0 ? &below : NULL, &in) : NULL);
+    struct pnode *pushed = wish == NULL || below.presorted == 0 ? push_aggregate(p, r, in) : NULL;
     TRY(p->st);
     struct pnode *n = pnode_new(p, P_AGG, pushed);
     n->ngroups = r->ngroups;
@@ -641,7 +682,7 @@ static struct status *build_agg(struct planner *p, struct rel *r, struct pnode *
         pr->is_permutation = true;
         for (int i = 0; i < total; i++) {
             struct expr *e = i < r->ngroups
-                                 ? over(p, r->exprs[i], in)
+                                 ? pnode_over(p, r->exprs[i], in)
                                  : expr_column(p->a, in->types[i - r->ngroups], -1, i - r->ngroups);
             pr->is_permutation &= e->kind == EXPR_COLUMN;
             pr->exprs[i] = e;
@@ -656,6 +697,7 @@ static struct status *build_agg(struct planner *p, struct rel *r, struct pnode *
         n->aggs[i] = pushed != NULL ? r->aggs[i] : agg_over(p, &r->aggs[i], n->left, r);
         n->aggs[i].filter = pushed != NULL ? NULL : n->aggs[i].filter; /* done in the shards */
     }
+    groups_follow_order(p, n, wish, &below, groups);
     *out = n;
     return p->st;
 }
@@ -713,8 +755,8 @@ static struct status *build_window(struct planner *p, struct rel *r, struct pnod
     TRY(sort_keys(p, r, in, &n->sort));
     struct window_frame *frame = ARENA_NEW(p->a, struct window_frame);
     *frame = *r->frame;
-    frame->start_offset = over(p, frame->start_offset, NULL);
-    frame->end_offset = over(p, frame->end_offset, NULL);
+    frame->start_offset = pnode_over(p, frame->start_offset, NULL);
+    frame->end_offset = pnode_over(p, frame->end_offset, NULL);
     n->frame = frame;
     n->naggs = r->naggs;
     n->aggs = ARENA_ARRAY(p->a, struct agg_call, r->naggs + 1);
@@ -732,44 +774,48 @@ static struct status *build_window(struct planner *p, struct rel *r, struct pnod
     return p->st;
 }
 
-static struct status *sort_node(struct planner *p, struct rel *r, struct pnode *in,
-                                struct expr *limit, struct expr *offset, struct pnode **out)
-{
-    struct pnode *n = pnode_new(p, P_SORT, in);
-    n->nsort = r->nsorts;
-    TRY(sort_keys(p, r, in, &n->sort));
-    n->limit = limit;
-    n->offset = offset;
-    if (limit != NULL) {
-        push_topn(p, n);
-    }
-    *out = n;
-    return NULL;
-}
-
+/* `above` is the wish of the parent, or NULL; it tells how many rows or groups are taken. */
 static struct status *build_sort(struct planner *p, struct rel *r, struct expr *limit,
-                                 struct expr *offset, struct pnode **out)
+                                 struct expr *offset, const struct order_wish *above,
+                                 struct pnode **out)
 {
     for (int i = 0; i < r->nsorts; i++) {
         const struct var *v = &p->q->vars[r->sorts[i].var];
         TRY(collation_sorts_by(p->env, p->a, v->type, v->collation, &r->sorts[i].locale));
     }
-    struct order_wish wish = {
-        .n = r->nsorts, .sorts = r->sorts, .limit = estimate_taken(limit, offset)};
+    struct order_wish wish = {.n = r->nsorts,
+                              .sorts = r->sorts,
+                              .limit = estimate_taken(limit, offset),
+                              .may_cut = limit != NULL && !r->gives_all_rows};
+    if (above != NULL && above->n == 0) {
+        wish.limit = above->limit;
+        wish.ndistinct = above->ndistinct;
+    }
     struct pnode *in;
     TRY(build(p, r->left, &wish, &in));
     if (wish.got) {
         *out = in;
         return NULL;
     }
-    return sort_node(p, r, in, r->gives_all_rows ? NULL : limit, offset, out);
+    struct pnode *n = *out = pnode_new(p, P_SORT, in);
+    n->nsort = r->nsorts;
+    n->presorted = wish.presorted;
+    n->limit = wish.may_cut ? limit : NULL;
+    n->offset = offset;
+    TRY(sort_keys(p, r, in, &n->sort));
+    if (wish.may_cut && wish.takes_limit) {
+        push_limit(in, limit, offset);
+    } else if (wish.may_cut && wish.presorted == 0) {
+        push_topn(p, n);
+    }
+    return NULL;
 }
 
 struct status *physical_sort(struct planner *p, struct rel *r, struct expr *limit,
                              struct expr *offset, struct pnode **out)
 {
     TRY(check_comparable(p, r));
-    return build_sort(p, r, limit, offset, out);
+    return build_sort(p, r, limit, offset, NULL, out);
 }
 
 /* The rows after the last one count, too: the input is not cut. */
@@ -777,8 +823,9 @@ static struct status *limit_ties(struct planner *p, struct rel *r, struct expr *
                                  struct expr *offset, struct pnode **out)
 {
     struct pnode *in;
+    struct order_wish first = {.limit = estimate_taken(limit, offset)};
     TRY(r->left->kind == REL_LOCK ? row_locks_build(p, r->left, limit, offset, &in)
-                                  : build(p, r->left, NULL, &in));
+                                  : build(p, r->left, wish_or_null(&first), &in));
     struct pnode *n = pnode_new(p, P_LIMIT, in);
     n->limit = limit;
     n->offset = offset;
@@ -791,7 +838,7 @@ static struct status *limit_ties(struct planner *p, struct rel *r, struct expr *
 
 static struct status *build_limit(struct planner *p, struct rel *r, struct pnode **out)
 {
-    struct expr *limit = over(p, r->limit, NULL), *offset = over(p, r->offset, NULL);
+    struct expr *limit = pnode_over(p, r->limit, NULL), *offset = pnode_over(p, r->offset, NULL);
     TRY(p->st);
     struct pnode *in;
     if (r->with_ties) {
@@ -802,7 +849,8 @@ static struct status *build_limit(struct planner *p, struct rel *r, struct pnode
     } else if (r->left->kind == REL_LOCK) {
         TRY(row_locks_build(p, r->left, limit, offset, &in));
     } else {
-        TRY(build(p, r->left, NULL, &in));
+        struct order_wish first = {.limit = estimate_taken(limit, offset)};
+        TRY(build(p, r->left, wish_or_null(&first), &in));
     }
     struct pnode *n = pnode_new(p, P_LIMIT, in);
     n->limit = limit;
@@ -827,16 +875,39 @@ static int unique_vars(struct planner *p, int n, const int *vars, int **out)
     return m;
 }
 
-static struct status *build_distinct(struct planner *p, struct rel *r, struct pnode **out)
+/* How many of the first keys of the sort below a DISTINCT ON are its keys; 0 if they are others. */
+static int count_sorted_keys(const struct rel *sort, int n, const int *keys)
+{
+    for (int i = 0; i < n; i++) {
+        if (sort->kind != REL_SORT || i >= sort->nsorts ||
+            layout_find(n, keys, sort->sorts[i].var) < 0) {
+            return 0;
+        }
+        for (int k = 0; k < i; k++) {
+            n = sort->sorts[k].var == sort->sorts[i].var ? 0 : n;
+        }
+    }
+    return n;
+}
+
+static struct status *build_distinct(struct planner *p, struct rel *r, struct order_wish *wish,
+                                     struct pnode **out)
 {
     struct pnode *in;
-    TRY(build(p, r->left, NULL, &in));
     int *keys, n = unique_vars(p, r->nkeys, r->keys, &keys);
     if (!r->is_on) {
+        int *groups = ARENA_ARRAY(p->estimates->a, int, n + 1);
+        const struct rel distinct = {.kind = REL_DISTINCT, .nvars = n, .vars = keys};
+        struct order_wish below = wish_below_groups(p, wish, &distinct, groups);
+        TRY(build(p, r->left, wish_or_null(&below), &in));
         *out = pnode_new(p, P_DISTINCT, pnode_columns(p, in, n, keys));
         (*out)->rows = estimate_rel(p, r);
+        groups_follow_order(p, *out, wish, &below, groups);
         return p->st;
     }
+    struct order_wish below = {.limit = wish != NULL && wish->n == 0 ? wish->limit : 0,
+                               .ndistinct = count_sorted_keys(r->left, n, keys)};
+    TRY(build(p, r->left, r->left->kind == REL_SORT ? &below : NULL, &in));
     struct pnode *d = pnode_new(p, P_DISTINCT_ON, in);
     d->nkeys = n;
     d->left_keys = ARENA_ARRAY(p->a, int, n + 1);
@@ -883,7 +954,7 @@ static struct status *build_srf(struct planner *p, struct rel *r, struct pnode *
     n->nexprs = r->nexprs;
     n->exprs = ARENA_ARRAY(p->a, struct expr *, r->nexprs + 1);
     for (int i = 0; i < r->nexprs; i++) {
-        n->exprs[i] = over(p, r->exprs[i], in);
+        n->exprs[i] = pnode_over(p, r->exprs[i], in);
     }
     n->with_ordinality = r->with_ordinality;
     n->rows = estimate_rel(p, r);
@@ -901,7 +972,7 @@ static struct status *build_series(struct planner *p, struct rel *r, struct pnod
     n->nexprs = r->nexprs;
     n->exprs = ARENA_ARRAY(p->a, struct expr *, r->nexprs + 1);
     for (int i = 0; i < r->nexprs; i++) {
-        n->exprs[i] = over(p, r->exprs[i], NULL);
+        n->exprs[i] = pnode_over(p, r->exprs[i], NULL);
     }
     n->rows = estimate_rel(p, r);
     *out = n;
@@ -948,7 +1019,7 @@ static void cte_keys(struct planner *p, struct pnode *n, const struct rel *filte
         int own = uses_any(e->args[0], filter) ? 0 : 1;
         if (uses_any(e->args[own], filter) && !uses_any(e->args[1 - own], filter)) {
             n->left_keys[n->nkeys] = layout_find(n->ncols, n->vars, e->args[own]->index);
-            n->exprs[n->nkeys++] = over(p, e->args[1 - own], NULL);
+            n->exprs[n->nkeys++] = pnode_over(p, e->args[1 - own], NULL);
         }
     }
 }
@@ -975,7 +1046,7 @@ static struct status *build_system(struct planner *p, struct rel *r, struct pnod
     n->nargs = r->nexprs;
     n->args = ARENA_ARRAY(p->a, struct expr *, r->nexprs + 1);
     for (int i = 0; i < r->nexprs; i++) {
-        n->args[i] = over(p, r->exprs[i], NULL);
+        n->args[i] = pnode_over(p, r->exprs[i], NULL);
     }
     n->ncols = r->nvars;
     n->vars = r->vars;
@@ -1000,6 +1071,18 @@ static bool is_never(const struct rel *filter)
     return false;
 }
 
+/* The input of a filter: any of its rows may be needed. */
+static struct status *build_filtered(struct planner *p, struct rel *r, struct order_wish *wish,
+                                     struct pnode **out)
+{
+    struct order_wish below = wish != NULL ? *wish : (struct order_wish){0};
+    below.ndistinct = 0;
+    below.may_cut = false;
+    TRY(build(p, r, wish_or_null(&below), out));
+    wish_answer(wish, below.presorted);
+    return NULL;
+}
+
 static struct status *build_node(struct planner *p, struct rel *r, struct order_wish *wish,
                                  struct pnode **out)
 {
@@ -1021,7 +1104,7 @@ static struct status *build_node(struct planner *p, struct rel *r, struct order_
         if (r->left->kind == REL_TABLE) {
             return physical_scan(p, r->left, r->nconds, r->conds, wish, out);
         }
-        TRY(build(p, r->left, wish, &in));
+        TRY(build_filtered(p, r->left, wish, &in));
         *out = filter_node(p, in, r->nconds, r->conds);
         if (in->kind == P_SYSTEM && (*out)->filter != NULL) {
             system_keys(p, in, (*out)->filter);
@@ -1042,13 +1125,13 @@ static struct status *build_node(struct planner *p, struct rel *r, struct order_
         *out = join_in_shards(p, in);
         return NULL;
     case REL_AGG:
-        return build_agg(p, r, out);
+        return build_agg(p, r, wish, out);
     case REL_WINDOW:
         return build_window(p, r, out);
     case REL_DISTINCT:
-        return build_distinct(p, r, out);
+        return build_distinct(p, r, wish, out);
     case REL_SORT:
-        return build_sort(p, r, NULL, NULL, out);
+        return build_sort(p, r, NULL, NULL, wish, out);
     case REL_LIMIT:
         return build_limit(p, r, out);
     case REL_SETOP:

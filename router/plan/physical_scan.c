@@ -12,7 +12,7 @@
 #include "analyze/analyze.h"
 #include "append.h"
 #include "base/check.h"
-#include "extremes.h"
+#include "order.h"
 #include "search.h"
 
 static bool needed_ordinal(const struct planner *p, const struct rel *t, int ordinal)
@@ -81,18 +81,22 @@ static struct pnode *scan_node(struct planner *p, struct scan *s, struct layout 
     return n;
 }
 
-static void bind_keys(struct planner *p, struct scan *s, int ncols, const int *vars)
+void scan_bind_keys(struct planner *p, const struct rel *table, struct scan *s,
+                    const struct pnode *outer)
 {
-    for (int i = 0; i < s->nkeys; i++) {
-        struct span_key *k = &s->keys[i];
-        struct expr **values = ARENA_ARRAY(p->a, struct expr *, k->nvalues + 1);
-        for (int v = 0; v < k->nvalues; v++) {
-            values[v] = to_positions(p, k->values[v], ncols, vars);
-        }
-        k->values = values;
-        k->low = to_positions(p, k->low, ncols, vars);
-        k->high = to_positions(p, k->high, ncols, vars);
+    struct key_desc key = key_of_index(p, table, s->index);
+    s->nkey_columns = key.ncolumns;
+    s->key_columns = ARENA_ARRAY(p->a, struct key_column, key.ncolumns);
+    s->key_ordinals = ARENA_ARRAY(p->a, int, key.ncolumns);
+    struct expr **equal = ARENA_ARRAY(p->a, struct expr *, key.ncolumns);
+    for (int i = 0; i < key.ncolumns; i++) {
+        s->key_columns[i] = key.parts[i].form;
+        s->key_ordinals[i] = key.parts[i].ordinal;
+        equal[i] = i < s->nequal ? pnode_over(p, s->equal[i], outer) : NULL;
     }
+    s->equal = equal;
+    s->cond = key_cond_bind(p, s->cond, outer);
+    s->search = s->search != NULL ? search_bind(p, table, s->search, outer) : NULL;
 }
 
 static struct status *no_index(const struct rel *t)
@@ -108,25 +112,18 @@ static bool is_settled(const struct rel *t, const struct scan *s, bool is_used)
     return is_used && (t->lock == LOCK_NONE || s->index->primary);
 }
 
-struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struct expr **conds,
-                             struct order_wish *wish, struct pnode **out)
+/* The scan of the path with the table's own conditions: those that the shards cannot test are in a
+ * filter above it. */
+static struct pnode *path_node(struct planner *p, struct rel *t, const struct access_path *path,
+                               int nconds, struct expr **conds, const struct pnode *outer)
 {
-    if (table_is_partitioned(t->table)) {
-        return append_scan(p, t, nconds, conds, wish, out);
-    }
-    struct access_path path = access_path(
-        p, &(struct access_request){
-               .table = t, .nconds = nconds, .conds = conds, .wish = wish, .is_final = true});
-    struct scan *s = path.scan;
-    if (s == NULL) {
-        return no_index(t);
-    }
+    struct scan *s = path->scan;
     template_init(p, t, s);
     struct expr **pushed = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
     struct expr **above = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
     int npushed = 0, nabove = 0;
     for (int i = 0; i < nconds; i++) {
-        if (is_settled(t, s, path.used[i])) {
+        if (is_settled(t, s, path->settled[i])) {
             continue;
         }
         if (is_pushable(p, conds[i])) {
@@ -136,26 +133,41 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
         }
     }
     struct layout l = scan_columns(p, t, s, npushed, pushed);
-    bind_keys(p, s, 0, NULL);
-    if (s->search != NULL) {
-        search_bind(p, s->search);
-    }
+    scan_bind_keys(p, t, s, outer);
     s->filter = to_positions(p, conds_and(p, npushed, pushed), l.n, l.vars);
     s->needs_bind = s->filter != NULL && needs_bind(s->filter);
     if (!s->needs_bind) {
         s->fragment.filter = s->filter;
     }
-    s->is_ordered = path.is_sorted;
-    if (wish != NULL) {
-        wish->got = path.is_sorted;
-    }
     struct pnode *n = scan_node(p, s, l);
     if (nabove > 0) {
-        struct pnode *f = pnode_new(p, P_FILTER, n);
-        f->filter = to_positions(p, conds_and(p, nabove, above), l.n, l.vars);
-        n = f;
+        n = pnode_new(p, P_FILTER, n);
+        n->filter = to_positions(p, conds_and(p, nabove, above), l.n, l.vars);
+        s->ngrouped = 0; /* the first row of a group may not pass */
     }
-    *out = n;
+    return n;
+}
+
+struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struct expr **conds,
+                             struct order_wish *wish, struct pnode **out)
+{
+    if (table_is_partitioned(t->table)) {
+        return append_scan(p, t, nconds, conds, wish, out);
+    }
+    struct access_path path = access_path(
+        p, &(struct access_request){
+               .table = t, .nconds = nconds, .conds = conds, .wish = wish, .is_final = true});
+    if (path.scan == NULL) {
+        return no_index(t);
+    }
+    *out = path_node(p, t, &path, nconds, conds, NULL);
+    if (wish != NULL) {
+        wish_answer(wish, path.presorted);
+        wish->takes_limit = path.scan->limits_spans;
+        if (t->lock == LOCK_NONE && (wish->n == 0 || path.presorted > 0)) {
+            path.scan->pace = (int)fmin(ceil(wish->limit), BATCH_ROWS);
+        }
+    }
     return p->st;
 }
 
@@ -190,35 +202,11 @@ struct status *physical_lookup(struct planner *p, const struct rel *outer,
                                                         share_of(p, t, q.nconds, q.conds)),
                    1);
     p->estimates->dearest_scan = fmax(p->estimates->dearest_scan, outer_node->rows * path.cost);
-    template_init(p, t, s);
-    struct expr **pushed = ARENA_ARRAY(p->a, struct expr *, own + 1);
-    int npushed = 0;
-    for (int i = 0; i < own; i++) {
-        if (!is_settled(t, s, path.used[i])) {
-            pushed[npushed++] = q.conds[i];
-        }
-    }
-    struct layout l = scan_columns(p, t, s, npushed, pushed);
-    s->filter = to_positions(p, conds_and(p, npushed, pushed), l.n, l.vars);
-    s->needs_bind = s->filter != NULL && needs_bind(s->filter);
-    if (!s->needs_bind) {
-        s->fragment.filter = s->filter;
-    }
-    bind_keys(p, s, outer_node->ncols, outer_node->vars);
-    *out = scan_node(p, s, l);
+    *out = path_node(p, t, &path, own, q.conds, outer_node);
     return p->st;
 }
 
 /* ---- limits ---- */
-
-struct pnode *physical_first_row(struct planner *p, struct rel *table, struct scan *s)
-{
-    template_init(p, table, s);
-    bind_keys(p, s, 0, NULL);
-    struct pnode *n = pnode_new(p, P_LIMIT, scan_node(p, s, scan_columns(p, table, s, 0, NULL)));
-    n->limit = s->limit = expr_const(p->a, TYPE_INT8, datum_int(1));
-    return n;
-}
 
 /* The scan below plain projections, when nothing between drops or adds rows. */
 static struct pnode *scan_below(struct pnode *n)
@@ -239,12 +227,12 @@ bool push_limit(struct pnode *n, struct expr *limit, struct expr *offset)
     }
     if (s != NULL && s->kind == P_APPEND) {
         for (int i = 0; i < s->append->tree->nleaves; i++) {
-            push_limit(s->append->inputs[i].node, limit, offset);
+            append_limit(&s->append->inputs[i], limit, offset);
         }
         return true;
     }
     if (s == NULL || s->scan->fragment.naggs > 0 || s->scan->fragment.ngroups > 0 ||
-        s->scan->fragment.nsort > 0) {
+        s->scan->fragment.nsort > 0 || s->scan->ngrouped > 0) {
         return false;
     }
     s->scan->limit = limit;
@@ -262,7 +250,7 @@ void push_topn(struct planner *p, struct pnode *sort)
         append_topn(p, sort, n->append);
     }
     if (n->kind != P_SCAN || n->scan->fragment.naggs > 0 || n->scan->fragment.ngroups > 0 ||
-        n->scan->fragment.lock != LOCK_NONE) {
+        n->scan->fragment.lock != LOCK_NONE || n->scan->ngrouped > 0) {
         return;
     }
     struct sort_key *keys = ARENA_ARRAY(p->a, struct sort_key, sort->nsort);
@@ -327,7 +315,7 @@ struct pnode *push_aggregate(struct planner *p, struct rel *agg, struct pnode *i
     }
     if (in->kind != P_SCAN || in->scan->limit != NULL || in->scan->fragment.lock != LOCK_NONE ||
         agg->nsets > 0 || !agg_pushable(p, agg) || (agg->naggs == 0 && agg->ngroups == 0) ||
-        (in->scan->is_point && in->rows <= 1)) {
+        (in->scan->is_point && in->rows <= 1) || in->scan->ngrouped > 0) {
         return NULL;
     }
     int max = agg->ngroups;

@@ -17,6 +17,7 @@
 #include "router/plan.h"
 #include "row_locks.h"
 #include "shard_work.h"
+#include "simplify.h"
 #include "sql/extension.h"
 
 static struct status *analyze_statement(struct analyzer *z, const PgQuery__Node *n)
@@ -54,6 +55,8 @@ static int count_scans(const struct pnode *n, bool *repeated)
     }
     *repeated |= n->kind == P_SCAN && n->scan->search != NULL; /* entries first, then rows */
     *repeated |= n->kind == P_SCAN && n->scan->joined != NULL;
+    *repeated |= n->kind == P_SCAN &&
+                 (n->scan->nskipped > 0 || n->scan->ngrouped > 0 || n->scan->limits_spans);
     *repeated |= n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE ||
                  n->kind == P_RECURSE || n->kind == P_APPEND;
     return (n->kind == P_SCAN ? 1 : 0) + count_scans(n->left, repeated) +
@@ -259,7 +262,8 @@ static struct status *make_nodes(struct plan *p, struct planner *pl, bool is_cur
     return NULL;
 }
 
-static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__Node *n)
+static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__Node *n,
+                           const struct datum *values)
 {
     struct query *q = z->q;
     const struct plan_variables *variables = z->env->variables;
@@ -272,6 +276,8 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     TRY(params_known(q));
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct planner pl = {.q = q, .a = p->arena, .f = z->f, .env = z->env, .nneeded = q->nvars};
+    pl.values = values;
+    pl.nvalues = q->nparams;
     pl.needed = ARENA_ARRAY(p->arena, bool, q->nvars + 1);
     struct status *st = make_nodes(p, &pl, z->is_cursor);
     estimates_end(&pl);
@@ -285,6 +291,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     p->tag = q->tag;
     rights_of_functions(z);
     p->is_single_scan = is_single_scan(p) && p->routines->ncalls == 0;
+    p->wants_custom = pl.wants_custom && values == NULL && !z->is_cursor;
     p->wants_values = pl.wants_values || q->wants_values;
     plan_dependencies(p);
     return NULL;
@@ -381,7 +388,8 @@ static void explain_columns(struct plan *p)
 
 static struct status *plan_node(struct fiber *f, const struct plan_env *session_env,
                                 const char *sql, const PgQuery__Node *n, const type_oid *types,
-                                int nparams, bool is_cursor, struct plan **out)
+                                int nparams, const struct datum *values, bool is_cursor,
+                                struct plan **out)
 {
     struct plan *p = plan_new(session_env);
     struct plan_env here = *session_env, *env = &here;
@@ -411,13 +419,14 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
     if (n->node_case == PG_QUERY__NODE__NODE_EXPLAIN_STMT) {
         st = explain_options(&z, p, n->explain_stmt);
         if (st == NULL) {
-            st = plan_node(f, env, sql, n->explain_stmt->query, types, nparams, false, &p->inner);
+            st = plan_node(f, env, sql, n->explain_stmt->query, types, nparams, values, false,
+                           &p->inner);
         }
         if (st == NULL) {
             explain_columns(p);
         }
     } else {
-        st = make(p, &z, n);
+        st = make(p, &z, n, values);
     }
     if (st != NULL) {
         plan_unref(p);
@@ -438,8 +447,9 @@ static bool has_writes(const PgQuery__SelectStmt *s)
     return false;
 }
 
-struct status *plan_statement(struct fiber *f, const struct plan_env *env, const struct parsed *p,
-                              int i, const type_oid *param_types, int nparams, struct plan **out)
+static struct status *plan_parsed(struct fiber *f, const struct plan_env *env,
+                                  const struct parsed *p, int i, const type_oid *param_types,
+                                  int nparams, const struct datum *values, struct plan **out)
 {
     const PgQuery__Node *n = parsed_node(p, i);
     bool is_cursor = env->variables != NULL && env->variables->is_cursor;
@@ -456,8 +466,26 @@ struct status *plan_statement(struct fiber *f, const struct plan_env *env, const
     } else if (n->node_case == PG_QUERY__NODE__NODE_PREPARE_STMT) {
         n = n->prepare_stmt->query;
     }
-    return plan_node(f, env, (const char *)parsed_sql(p).data, n, param_types, nparams, is_cursor,
-                     out);
+    return plan_node(f, env, (const char *)parsed_sql(p).data, n, param_types, nparams, values,
+                     is_cursor, out);
+}
+
+struct status *plan_statement(struct fiber *f, const struct plan_env *env, const struct parsed *p,
+                              int i, const type_oid *param_types, int nparams, struct plan **out)
+{
+    return plan_parsed(f, env, p, i, param_types, nparams, NULL, out);
+}
+
+bool plan_wants_custom(const struct plan *generic)
+{
+    return (generic->inner != NULL ? generic->inner : generic)->wants_custom;
+}
+
+struct status *plan_custom(struct fiber *f, const struct plan_env *env, const struct parsed *p,
+                           int i, const struct plan *generic, const struct datum *values,
+                           struct plan **out)
+{
+    return plan_parsed(f, env, p, i, generic->q->param_types, generic->q->nparams, values, out);
 }
 
 struct status *plan_explain(struct fiber *f, const struct plan_env *env, const struct parsed *p,
@@ -483,14 +511,14 @@ struct status *plan_explain(struct fiber *f, const struct plan_env *env, const s
 struct status *plan_source(struct fiber *f, const struct plan_env *env,
                            const struct query_source *q, struct plan **out)
 {
-    return plan_node(f, env, NULL, q->node, q->nparams > 0 ? q->types : NULL, q->nparams, false,
-                     out);
+    return plan_node(f, env, NULL, q->node, q->nparams > 0 ? q->types : NULL, q->nparams, NULL,
+                     false, out);
 }
 
 struct status *plan_subquery(struct fiber *f, const struct plan_env *env, const PgQuery__Node *n,
                              struct plan **out)
 {
-    return plan_node(f, env, NULL, n, NULL, 0, false, out);
+    return plan_node(f, env, NULL, n, NULL, 0, NULL, false, out);
 }
 
 struct plan *plan_ref(struct plan *p)

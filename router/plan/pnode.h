@@ -38,25 +38,27 @@ enum pnode_kind {
     P_LOCK,    /* row_locks.h; filter: the recheck; limit, offset: how many rows will be taken */
 };
 
-enum span_kind { SPAN_EQ, SPAN_IN, SPAN_ANY, SPAN_RANGE };
-
-/* What is known about one leading column of the index. */
-struct span_key {
-    enum span_kind kind;
-    type_oid type; /* of the column */
-    int nvalues;   /* EQ: 1; IN: any; ANY: one array */
-    struct expr *
-        *values; /* constants, parameters, stable calls; in a P_LOOKUP: over the outer row */
-    struct expr *low, *high;
-    bool low_inclusive, high_inclusive;
-};
+enum { LIMITED_SPANS_MAX = 256 };
 
 struct scan {
     const Sherd__V1__TableDesc *table;
     const Sherd__V1__IndexDesc *index;
     const char *alias;
-    int nkeys;
-    struct span_key *keys;
+    int nkeys; /* leading columns of the key that the conditions narrow */
+    int nkey_columns;
+    struct key_column *key_columns; /* key_of_index() */
+    int *key_ordinals;
+    /* The values of the keys are constants, parameters and stable calls; in a P_LOOKUP they are over
+     * the outer row. */
+    int nequal;
+    struct expr **equal;   /* the values of so many leading columns */
+    struct key_cond *cond; /* key_cond.h; NULL: the equalities say all */
+    bool needs_cond;       /* the filter lacks a condition that is not among the equalities */
+    int nexact;            /* leading columns that the spans must follow, however many they become */
+    int nskipped;          /* a skip scan finds the values of the last of so many columns; or 0 */
+    int ngrouped;          /* one row is enough for each value of so many leading columns; or 0 */
+    bool limits_spans;     /* each span is in the wanted order, and has the limit to itself */
+    int pace;              /* about so many rows will be taken; 0: all */
     struct search *search; /* search.h; or NULL */
     bool is_point;   /* a unique key in full: at most one row for each combination of values */
     bool is_ordered; /* batches must come in key order */
@@ -93,6 +95,7 @@ struct pnode {
     bool with_ordinality;
     struct expr *filter; /* FILTER; joins: the residual */
     enum join_kind join;
+    int round_rows;  /* LOOKUP: at most so many outer rows are looked up at once; 0: a batch */
     bool keeps_left; /* JOIN (LEFT, SEMI, ANTI): the left side is the smaller one, to be hashed */
     int nkeys;
     int *left_keys, *right_keys; /* JOIN, DISTINCT_ON (left_keys) */
@@ -106,6 +109,7 @@ struct pnode {
     const struct window_frame *frame;
     int nsort;
     struct sort_key *sort;
+    int presorted; /* SORT, AGG, DISTINCT: the input comes in the order of so many of those keys */
     struct expr *limit, *offset; /* LIMIT; SORT: top-N */
     enum setop_kind setop;
     struct cte *cte;
@@ -209,6 +213,7 @@ struct plan {
     struct stronger_lock *stronger; /* while it is made: tables that it does more with than read */
     bool reads_clock;              /* 'now' and the like are constants of it */
     bool wants_values;             /* see struct planner */
+    bool wants_custom;             /* see simplify.h */
     bool is_replica, avoids_scans; /* of whom it was made for */
     bool avoids_inlining;          /* likewise */
     bool is_legacy_text;           /* as in the plan_env that it was made with */
@@ -238,8 +243,11 @@ struct planner {
     int nnodes;
     struct status *st;              /* of a sub-select planned inside of an expression */
     struct estimates *estimates;    /* estimate.c */
+    const struct datum *values;     /* of the parameters, in a custom plan; otherwise NULL */
+    int nvalues;
     struct known_expr *index_exprs; /* index_use.c */
     bool wants_values; /* with a constant for a parameter, an index might serve that does not now */
+    bool wants_custom; /* and that matters enough to plan each execution */
 };
 
 /* optimize.c: rewrites the tree: WITH inlined, sub-selects to joins, conditions pushed down. */
@@ -267,18 +275,32 @@ struct status *physical_sort(struct planner *p, struct rel *r, struct expr *limi
                              struct expr *offset, struct pnode **out) STATUS_MUST_CHECK;
 struct expr *to_positions(struct planner *p, struct expr *e, int ncols, const int *vars);
 struct pnode *pnode_new(struct planner *p, enum pnode_kind kind, struct pnode *left);
-/* An order that the parent would like. *got: the node gives it. */
+/* to_positions() over the columns of a node, which may be NULL. */
+struct expr *pnode_over(struct planner *p, struct expr *e, const struct pnode *in);
+/* An order that the parent would like. */
 struct order_wish {
     int n;
     const struct rel_sort *sorts;
-    double limit; /* so many rows will be taken; 0: all */
-    bool got;
+    struct expr **exprs; /* by key: what computes it, where the node does not have its var; or NULL */
+    double limit;        /* so many rows will be taken; 0: all */
+    int ndistinct;  /* only the first row is needed for each value of so many keys, and `limit` counts
+                     * those; 0: all rows are needed */
+    int nunordered; /* for so many keys at the end, it is enough that equal values are together */
+    bool has_more;  /* the parent sorts by further keys, so it reads on until these change */
+    bool may_cut;   /* the parent is going to call push_limit() if the answer allows it */
+    /* The answer: */
+    bool got;         /* the node gives the order */
+    int presorted;    /* it gives the order of so many keys */
+    bool takes_limit; /* it consists of sorted runs, and push_limit() cuts each of them */
 };
 bool is_pushable(const struct planner *p, const struct expr *e);
 bool needs_bind(const struct expr *e);
 /* physical_scan.c */
 struct status *physical_scan(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                              struct order_wish *wish, struct pnode **out) STATUS_MUST_CHECK;
+/* Gives the scan its key columns, and moves the values of its keys to the plan. */
+void scan_bind_keys(struct planner *p, const struct rel *table, struct scan *s,
+                    const struct pnode *outer);
 /* The inner side of a lookup join, or NULL when no index fits. */
 struct status *physical_lookup(struct planner *p, const struct rel *outer,
                                const struct pnode *outer_node, struct rel *inner, int nconds,

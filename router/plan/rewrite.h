@@ -9,6 +9,17 @@ struct rel *decorrelate(struct planner *p, struct rel *r, bool is_cut);
 /* aggregate_early.c */
 struct rel *aggregate_early(struct planner *p, struct rel *agg);
 
+/* flatten.c; these two always pay, and rel_push() applies them. */
+enum { FLATTENED_WEIGHT_MAX = 256 };
+/* A lateral join whose right side only filters and projects, as a projection of an ordinary join;
+ * NULL for any other. */
+struct rel *flatten_lateral(struct planner *p, struct rel *join);
+/* Gives each branch of a UNION ALL the ORDER BY and the LIMIT that are above it. */
+void limit_union_branches(struct planner *p, struct rel *limit);
+
+/* optimize.c: whether the value is NULL when all columns of r are. */
+bool expr_is_null_with(const struct expr *e, const struct rel *r);
+
 /* rewrite.c */
 /* It may be computed for rows that the statement as written would not compute it for. */
 bool expr_is_harmless(const struct expr *e);

@@ -1,17 +1,34 @@
-/* Finds the conditions that inverted indexes serve, also below AND and OR and across indexes. */
+/*
+ * See search.h. An AND takes every condition that an inverted index serves, and then the ordered
+ * indexes and ORs that make it cheaper. An OR needs a search for each of its branches.
+ */
 #include "search.h"
 
+#include "access.h"
+#include "catalog/table.h"
 #include "index_use.h"
 
-enum { DEPTH_MAX = 16 };
+enum { DEPTH_MAX = 8, BRANCHES_MAX = 256, SEARCHES_MAX = 1024 };
+
+#define SEARCHED 0.03 /* the share of rows that a condition of an inverted index finds */
+#define COST_KEY (2 * COST_READ + COST_SEND + 10 * COST_COMPARE) /* read, sent and sorted */
 
 struct finder {
     struct planner *p;
+    const struct access_request *q;
     const struct rel *table;
-    bool warns; /* of an index that would serve but is not usable */
-    int nindexes;
-    const Sherd__V1__IndexDesc **indexes; /* those that have all rows of the scan */
+    double rows;
+    int searches; /* that have been tried */
 };
+
+/* The conditions of an AND, followed by those of the ANDs around it. */
+struct conjunction {
+    int nown, n;
+    struct expr **conds;
+    int depth;
+};
+
+/* ---- inverted indexes ---- */
 
 static bool is_indexed(const struct finder *f, const Sherd__V1__ColumnDesc *c, const struct expr *e)
 {
@@ -35,10 +52,14 @@ static const struct expr *searched(const struct search *s, const Sherd__V1__Tabl
 }
 
 /* An operator, or `op ANY (array)`, with the column at that side. */
-static struct search *of_operator(const struct finder *f, const struct expr *e, int side)
+static struct search *of_operator(const struct finder *f, const struct conjunction *all,
+                                  const struct expr *e, int side)
 {
     const Sherd__V1__TableDesc *t = f->table->table;
-    struct search s = {.is_any = e->kind == EXPR_ANY_ARRAY, .value = e->args[1 - side]};
+    struct search s = {.is_any = e->kind == EXPR_ANY_ARRAY,
+                       .value = e->args[1 - side],
+                       .share = SEARCHED,
+                       .has_terms = true};
     if (uses_any(s.value, f->table) || expr_is_volatile(s.value)) {
         return NULL;
     }
@@ -46,74 +67,252 @@ static struct search *of_operator(const struct finder *f, const struct expr *e, 
                                           .is_column_right = side == 1,
                                           .value_type = s.is_any ? type_element(s.value->type)
                                                                  : s.value->type};
-    for (int i = 0; i < f->nindexes; i++) {
-        s.index = f->indexes[i];
-        for (s.column = 0; s.column < s.index->n_columns; s.column++) {
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        s.index = t->indexes[i];
+        for (s.column = 0; s.index->inverted && s.column < s.index->n_columns; s.column++) {
             const Sherd__V1__ColumnDesc *c = t->columns[s.index->columns[s.column]->ordinal];
             s.condition.column_type = c->type;
             if (index_term_class(t, s.index, s.column)->serves(&s.condition) &&
                 is_indexed(f, c, searched(&s, t, e->args[side])) &&
-                index_is_usable(f->p, s.index, f->warns)) {
-                return memcpy(ARENA_NEW(f->p->a, struct search), &s, sizeof(s));
+                index_has_rows(f->p, f->table, s.index, all->n, all->conds) &&
+                index_is_usable(f->p, s.index, f->q->is_final)) {
+                return memcpy(ARENA_NEW(f->p->estimates->a, struct search), &s, sizeof(s));
             }
         }
     }
     return NULL;
 }
 
-static struct search *of_list(const struct finder *f, int n, struct expr *const *conds, bool is_any,
-                              int depth);
-
-static struct search *of_condition(const struct finder *f, const struct expr *e, int depth)
+static struct search *of_terms(const struct finder *f, const struct conjunction *all,
+                               const struct expr *e)
 {
-    if ((e->kind == EXPR_AND || e->kind == EXPR_OR) && depth < DEPTH_MAX) {
-        return of_list(f, e->nargs, e->args, e->kind == EXPR_OR, depth + 1);
-    }
     if ((e->kind != EXPR_CALL && e->kind != EXPR_ANY_ARRAY) || e->nargs != 2 || e->negate ||
         !e->func->is_strict) {
         return NULL;
     }
-    struct search *s = of_operator(f, e, 0);
-    return s == NULL && e->kind == EXPR_CALL ? of_operator(f, e, 1) : s;
+    struct search *s = of_operator(f, all, e, 0);
+    return s == NULL && e->kind == EXPR_CALL ? of_operator(f, all, e, 1) : s;
 }
 
-static struct search *of_list(const struct finder *f, int n, struct expr *const *conds, bool is_any,
-                              int depth)
+/* ---- AND and OR ---- */
+
+/* A search that may become a part of an AND. */
+struct candidate {
+    struct search *search;
+    int cond;            /* the one condition that it uses; or -1 */
+    const bool *narrows; /* else those, by condition */
+};
+
+static bool uses(const struct candidate *c, int cond)
 {
-    struct search *s = ARENA_NEW(f->p->a, struct search);
-    s->is_any = is_any;
-    s->parts = ARENA_ARRAY(f->p->a, struct search *, n + 1);
-    for (int i = 0; i < n; i++) {
-        struct search *part = of_condition(f, conds[i], depth);
-        if (part != NULL) {
-            s->parts[s->nparts++] = part;
-        } else if (is_any) {
+    return c->narrows != NULL ? c->narrows[cond] : c->cond == cond;
+}
+
+static struct candidate of_index(const struct finder *f, const struct conjunction *all,
+                                 const Sherd__V1__IndexDesc *ix)
+{
+    struct planner *p = f->p;
+    if (ix->inverted || (ix->primary && all->depth == 0) ||
+        !index_has_rows(p, f->table, ix, all->n, all->conds)) {
+        return (struct candidate){0};
+    }
+    struct access_request q = *f->q;
+    q.nconds = all->n;
+    q.conds = all->conds;
+    struct access_path path = access_by_index(p, &q, ix);
+    bool helps = index_is_partial(ix) &&
+                 !index_has_rows(p, f->table, ix, all->n - all->nown, all->conds + all->nown);
+    for (int i = 0; i < all->nown; i++) {
+        helps |= path.narrows[i];
+    }
+    if (!helps || !index_is_usable(p, ix, false)) {
+        return (struct candidate){0};
+    }
+    struct search *s = ARENA_NEW(p->estimates->a, struct search);
+    *s = (struct search){.index = ix,
+                         .entries = ARENA_NEW(p->estimates->a, struct scan),
+                         .share = path.share,
+                         .cost = COST_CALL / 2 + path.spans * COST_SEEK +
+                                 path.share * f->rows * COST_KEY,
+                         .is_sure = path.is_sure};
+    *s->entries = (struct scan){.table = f->table->table, .index = ix, .cond = path.cond};
+    return (struct candidate){.search = s, .narrows = path.narrows};
+}
+
+static struct search *group_new(const struct finder *f, bool is_any, int room)
+{
+    struct search *s = ARENA_NEW(f->p->estimates->a, struct search);
+    *s = (struct search){.is_any = is_any, .share = !is_any, .is_sure = true};
+    s->parts = ARENA_ARRAY(f->p->estimates->a, struct search *, room + 1);
+    return s;
+}
+
+/* The branches of an OR that use the same ordered index are read together. */
+static void group_add(const struct finder *f, struct search *group, struct search *part)
+{
+    group->share = group->is_any ? fmin(group->share + part->share, 1) : group->share * part->share;
+    group->cost += part->cost;
+    group->is_sure &= part->is_sure;
+    group->has_terms |= part->has_terms;
+    for (int i = 0; group->is_any && part->entries != NULL && i < group->nparts; i++) {
+        struct scan *same = group->parts[i]->entries;
+        if (same != NULL && same->index == part->index && same->cond != NULL &&
+            part->entries->cond != NULL && (same->cond->facts.points & 1) != 0 &&
+            (part->entries->cond->facts.points & 1) != 0) {
+            same->cond = key_cond_or(f->p, same->cond, part->entries->cond);
+            group->cost -= COST_CALL / 2;
+            return;
+        }
+    }
+    group->parts[group->nparts++] = part;
+}
+
+static struct search *group_done(struct search *group)
+{
+    if (group->nparts == 1) {
+        group->parts[0]->share = group->share;
+        group->parts[0]->cost = group->cost;
+    }
+    return group->nparts > 1 ? group : group->parts[0];
+}
+
+static struct search *of_all(struct finder *f, const struct conjunction *all, bool *narrows);
+
+static int count_terms(const struct expr *e)
+{
+    int n = e->kind != EXPR_AND;
+    for (int i = 0; e->kind == EXPR_AND && i < e->nargs; i++) {
+        n += count_terms(e->args[i]);
+    }
+    return n;
+}
+
+static void add_terms(struct conjunction *all, struct expr *e)
+{
+    for (int i = 0; e->kind == EXPR_AND && i < e->nargs; i++) {
+        add_terms(all, e->args[i]);
+    }
+    if (e->kind != EXPR_AND) {
+        all->conds[all->n++] = e;
+    }
+}
+
+/* Of condition `which`. The other conditions help its branches to use longer keys. */
+static struct search *of_any(struct finder *f, const struct conjunction *around, int which)
+{
+    const struct expr *e = around->conds[which];
+    if (around->depth == DEPTH_MAX || e->nargs > BRANCHES_MAX) {
+        return NULL;
+    }
+    struct search *group = group_new(f, true, e->nargs);
+    for (int b = 0; b < e->nargs; b++) {
+        struct conjunction all = {.nown = count_terms(e->args[b]), .depth = around->depth + 1};
+        all.conds = ARENA_ARRAY(f->p->estimates->a, struct expr *, all.nown + around->n);
+        add_terms(&all, e->args[b]);
+        for (int i = 0; i < around->n; i++) {
+            if (around->conds[i]->kind != EXPR_OR) {
+                all.conds[all.n++] = around->conds[i];
+            }
+        }
+        struct search *part = of_all(f, &all, ARENA_ARRAY(f->p->estimates->a, bool, all.n));
+        if (part == NULL) {
             return NULL;
         }
+        group_add(f, group, part);
     }
-    return s->nparts > 1 ? s : s->parts[0];
+    return group_done(group);
 }
 
-struct search *search_plan(struct planner *p, const struct rel *table, int nconds,
-                           struct expr **conds, bool warns)
+/* The candidate that saves the most, among those that use no condition a second time; or NULL. */
+static struct candidate *best_addition(const struct finder *f, const struct search *group,
+                                       const struct conjunction *all, struct candidate *candidates,
+                                       int n, const bool *narrows)
 {
-    const Sherd__V1__TableDesc *t = table->table;
-    struct finder f = {p, table, warns, 0,
-                       ARENA_ARRAY(p->a, const Sherd__V1__IndexDesc *, t->n_indexes)};
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (ix->inverted && plan_env_may_scan(p->env, ix) &&
-            index_has_rows(p, table, ix, nconds, conds)) {
-            f.indexes[f.nindexes++] = ix;
+    struct candidate *best = NULL;
+    double least = group->nparts > 0 ? f->rows * group->share * COST_SEEK : INFINITY;
+    for (int i = 0; i < n; i++) {
+        const struct search *s = candidates[i].search;
+        bool may = s != NULL && (group->nparts == 0 || s->is_sure);
+        for (int k = 0; may && k < all->n; k++) {
+            may = !narrows[k] || !uses(&candidates[i], k);
+        }
+        double cost = may ? s->cost + f->rows * group->share * s->share * COST_SEEK : INFINITY;
+        if (cost < least) {
+            least = cost;
+            best = &candidates[i];
         }
     }
-    return f.nindexes > 0 ? of_list(&f, nconds, conds, false, 0) : NULL;
+    return best;
 }
 
-void search_bind(struct planner *p, struct search *s)
+static struct search *of_all(struct finder *f, const struct conjunction *all, bool *narrows)
 {
-    s->value = to_positions(p, s->value, 0, NULL);
-    for (int i = 0; i < s->nparts; i++) {
-        search_bind(p, s->parts[i]);
+    const Sherd__V1__TableDesc *t = f->table->table;
+    if (f->searches++ > SEARCHES_MAX) {
+        return NULL;
     }
+    int room = all->nown + (int)t->n_indexes;
+    struct search *group = group_new(f, false, room);
+    struct candidate *candidates = ARENA_ARRAY(f->p->estimates->a, struct candidate, room);
+    int n = 0;
+    for (int i = 0; i < all->nown; i++) {
+        struct search *s =
+            all->conds[i]->kind == EXPR_OR ? of_any(f, all, i) : of_terms(f, all, all->conds[i]);
+        if (s != NULL && s->has_terms) {
+            group_add(f, group, s);
+            narrows[i] = true;
+        } else if (s != NULL) {
+            candidates[n++] = (struct candidate){.search = s, .cond = i};
+        }
+    }
+    bool may_intersect = all->nown > 1 && f->q->nouter == 0 && estimate_table(f->p, t).is_large;
+    for (size_t i = 0; i < t->n_indexes && (all->depth > 0 || may_intersect); i++) {
+        candidates[n++] = of_index(f, all, t->indexes[i]);
+    }
+    for (struct candidate *c; (c = best_addition(f, group, all, candidates, n, narrows)) != NULL;) {
+        group_add(f, group, c->search);
+        c->search = NULL;
+        for (int k = 0; k < all->n; k++) {
+            narrows[k] |= uses(c, k);
+        }
+    }
+    return group_done(group);
+}
+
+struct search *search_plan(struct planner *p, const struct access_request *q, bool *narrows)
+{
+    struct finder f = {
+        .p = p,
+        .q = q,
+        .table = q->table,
+        .rows = fmax(estimate_table(p, q->table->table).rows, STATS_FEW_ROWS)};
+    const struct conjunction all = {.nown = q->nconds, .n = q->nconds, .conds = q->conds};
+    if (q->table->table->n_indexes < 2) {
+        return NULL;
+    }
+    bool *own = ARENA_ARRAY(p->estimates->a, bool, q->nconds + 1);
+    struct search *s = of_all(&f, &all, own);
+    if (s == NULL || s->entries != NULL) { /* one ordered index is better read by itself */
+        return NULL;
+    }
+    for (int i = 0; i < q->nconds; i++) {
+        narrows[i] |= own[i];
+    }
+    return s;
+}
+
+struct search *search_bind(struct planner *p, const struct rel *table, const struct search *s,
+                           const struct pnode *outer)
+{
+    struct search *copy = memcpy(ARENA_NEW(p->a, struct search), s, sizeof(*s));
+    copy->value = pnode_over(p, s->value, outer);
+    if (s->entries != NULL) {
+        copy->entries = memcpy(ARENA_NEW(p->a, struct scan), s->entries, sizeof(*s->entries));
+        scan_bind_keys(p, table, copy->entries, outer);
+    }
+    copy->parts = ARENA_ARRAY(p->a, struct search *, s->nparts + 1);
+    for (int i = 0; i < s->nparts; i++) {
+        copy->parts[i] = search_bind(p, table, s->parts[i], outer);
+    }
+    return copy;
 }

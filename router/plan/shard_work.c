@@ -21,7 +21,7 @@ static bool is_plain_scan(const struct pnode *n)
 {
     const struct scan *s = n->scan;
     return n->kind == P_SCAN && index_hash_columns(s->table, s->index) > 0 && s->index->primary &&
-           s->search == NULL && !s->is_ordered && s->limit == NULL &&
+           s->search == NULL && !s->is_ordered && s->limit == NULL && !s->limits_spans &&
            s->fragment.lock == LOCK_NONE && s->fragment.nprojections == 0 && s->fragment.naggs == 0;
 }
 
@@ -54,9 +54,9 @@ static int shared_columns(const struct pnode *lookup)
 {
     const struct scan *outer = lookup->left->scan, *inner = lookup->right->scan;
     int n = 0;
-    for (; n < inner->nkeys; n++) {
-        const struct expr *value = inner->keys[n].values[0], *column = strip_column(value);
-        bool is_given = n < outer->nkeys && outer->keys[n].kind == SPAN_EQ;
+    for (; n < inner->nequal; n++) {
+        const struct expr *value = inner->equal[n], *column = strip_column(value);
+        bool is_given = n < outer->nequal;
         if (column != NULL ? !is_key_column(lookup->left, column->index, n)
                            : !is_given || expr_has_kind(value, EXPR_COLUMN)) {
             break;
@@ -68,13 +68,12 @@ static int shared_columns(const struct pnode *lookup)
 static bool can_run_in_shards(const struct planner *p, const struct pnode *lookup)
 {
     const struct scan *s = lookup->right->scan;
-    for (int i = 0; i < s->nkeys; i++) {
-        if (s->keys[i].kind != SPAN_EQ || !is_pushable(p, s->keys[i].values[0]) ||
-            index_key_column(s->table, s->index->columns[i]).locale != NULL) {
+    for (int i = 0; i < s->nequal; i++) {
+        if (!is_pushable(p, s->equal[i]) || s->key_columns[i].locale != NULL) {
             return false;
         }
     }
-    return s->joined == NULL && count_joins(lookup->left) < FRAGMENT_JOINS_MAX &&
+    return s->joined == NULL && !s->needs_cond && s->ngrouped == 0 && count_joins(lookup->left) < FRAGMENT_JOINS_MAX &&
            shared_columns(lookup) >= index_hash_columns(s->table, s->index) &&
            (lookup->filter == NULL || is_pushable(p, lookup->filter));
 }
@@ -86,21 +85,21 @@ static struct pnode *keyed_inner(struct planner *p, const struct pnode *j)
     struct scan *s = ARENA_NEW(p->a, struct scan);
     *n = *j->right;
     *s = *n->scan;
-    s->keys = ARENA_ARRAY(p->a, struct span_key, s->index->n_columns);
-    for (int i = 0; i < s->nkeys; i++) {
-        s->keys[i] = n->scan->keys[i];
+    s->equal = ARENA_ARRAY(p->a, struct expr *, s->index->n_columns);
+    for (int i = 0; i < s->nequal; i++) {
+        s->equal[i] = n->scan->equal[i];
     }
-    for (int i = s->nkeys; i == s->nkeys && i < (int)s->index->n_columns; i++) {
-        for (int k = 0; k < j->nkeys && i == s->nkeys; k++) {
+    for (int i = s->nequal; i == s->nequal && i < (int)s->index->n_columns; i++) {
+        for (int k = 0; k < j->nkeys && i == s->nequal; k++) {
             if (is_key_column(j->right, j->right_keys[k], i)) {
-                struct expr **value = ARENA_NEW(p->a, struct expr *);
-                *value = expr_column(p->a, j->left->types[j->left_keys[k]], -1, j->left_keys[k]);
-                s->keys[s->nkeys++] = (struct span_key){
-                    .kind = SPAN_EQ, .type = (*value)->type, .nvalues = 1, .values = value};
+                s->equal[s->nequal++] =
+                    expr_column(p->a, j->left->types[j->left_keys[k]], -1, j->left_keys[k]);
             }
         }
     }
-    s->is_point = s->nkeys == (int)s->index->n_columns;
+    s->cond = NULL;
+    s->nkeys = s->nequal;
+    s->is_point = s->nequal == (int)s->index->n_columns;
     n->scan = s;
     return n;
 }
@@ -235,8 +234,8 @@ static void mark_inputs(const struct pnode *n, const bool *used, bool *in, int t
         for (int i = 0; i < n->nkeys; i++) {
             in[n->left_keys[i]] = in[n->left->ncols + n->right_keys[i]] = true;
         }
-        for (int i = 0; n->kind == P_LOOKUP && i < n->right->scan->nkeys; i++) {
-            mark(in, n->right->scan->keys[i].values[0]);
+        for (int i = 0; n->kind == P_LOOKUP && i < n->right->scan->nequal; i++) {
+            mark(in, n->right->scan->equal[i]); /* other keys are in the join's conditions */
         }
     } else {
         memset(in, true, (size_t)total);
@@ -247,7 +246,7 @@ static void blank_scan(struct planner *p, struct pnode *n, const bool *used)
 {
     struct fragment *fr = &n->scan->fragment;
     if (fr->nprojections > 0 || fr->naggs > 0 || fr->lock != LOCK_NONE || n->scan->limit != NULL ||
-        n->scan->search != NULL || memchr(used, 0, (size_t)n->ncols) == NULL) {
+        n->scan->search != NULL || n->scan->ngrouped > 0 || memchr(used, 0, (size_t)n->ncols) == NULL) {
         return;
     }
     fr->nprojections = n->ncols;

@@ -1,6 +1,8 @@
 /* Calls, inner statements and blocks with exception handlers: see inner.h. */
 #include "inner.h"
 
+#include "custom_plan.h"
+
 #include "savepoint.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -125,11 +127,16 @@ static struct status *plan_inner(struct fiber *f, struct portal *p)
     s->variables = q->variables;
     struct status *st =
         session_plan(f, s, q->cache_key, &parsed, q->index, q->types, q->nparams, &plan);
+    const type_oid *types;
+    if (st == NULL) {
+        plan_unref(p->plan);
+        p->plan = plan;
+    }
+    if (st == NULL && plan_params(plan, &types) == p->nparams) {
+        st = session_plan_for_values(f, s, parsed, q->index, p->params, &p->plan);
+    }
     s->variables = NULL;
-    TRY(st);
-    plan_unref(p->plan);
-    p->plan = plan;
-    return NULL;
+    return st;
 }
 
 static struct status *run_query(struct fiber *f, struct session *s, const struct inner_statement *q,

@@ -23,6 +23,7 @@
 #include "exec/exec.h"
 #include "procedure.h"
 
+#include "custom_plan.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -714,14 +715,15 @@ struct status *session_bind(struct fiber *f, struct session *s, struct slice por
         portal_free(s, old);
     }
     TRY(prepared_plan(f, s, p));
+    struct plan *plan = NULL;
+    TRY(prepared_plan_for_values(f, s, p, params, &plan));
     struct arena *a = session_bind_arena(s);
     s->bind_arena = NULL; /* the portal's now */
     struct datum *values = ARENA_ARRAY(a, struct datum, nparams + 1);
     if (nparams > 0) {
         memcpy(values, params, sizeof(*params) * (size_t)nparams);
     }
-    struct portal *x =
-        portal_create(s, a, portal, p->plan != NULL ? plan_ref(p->plan) : NULL, values, nparams);
+    struct portal *x = portal_create(s, a, portal, plan, values, nparams);
     x->prepared = p;
     p->refs++;
     x->replan = prepared_replan;

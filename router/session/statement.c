@@ -5,6 +5,7 @@
  */
 #include "session_internal.h"
 
+#include "custom_plan.h"
 #include "base/mem.h"
 #include "stats/stats.h"
 
@@ -250,8 +251,10 @@ struct status *prepared_replan(struct fiber *f, struct portal *p)
     if (nwas != nis || (nis > 0 && memcmp(was, is, sizeof(*is) * (size_t)nis) != 0)) {
         return status_new(CONFLICT, "the types of the parameters have changed");
     }
+    struct plan *plan = NULL;
+    TRY(prepared_plan_for_values(f, p->run.s, p->prepared, p->params, &plan));
     plan_unref(p->plan);
-    p->plan = plan_ref(p->prepared->plan);
+    p->plan = plan;
     return NULL;
 }
 
@@ -259,7 +262,9 @@ static struct status *run_prepared(struct fiber *f, struct session *s, struct pr
                                    const struct datum *params, struct sink *sink)
 {
     struct portal p;
-    portal_init(&p, s, plan_ref(q->plan), params, q->nparams);
+    struct plan *plan = NULL;
+    TRY(prepared_plan_for_values(f, s, q, params, &plan));
+    portal_init(&p, s, plan, params, q->nparams);
     p.prepared = q;
     p.replan = prepared_replan;
     return portal_run_all(f, &p, sink);
@@ -295,11 +300,14 @@ static struct status *explain_prepared(struct fiber *f, struct session *s, struc
                                        struct prepared *q, const struct datum *params,
                                        struct sink *sink)
 {
+    struct plan *explained = NULL;
+    TRY(prepared_plan_for_values(f, s, q, params, &explained));
     struct catalog *c = session_catalog(s);
     struct plan_env env;
     session_env(s, c, &env);
     struct plan *plan = NULL;
-    struct status *st = plan_explain(f, &env, p, i, q->plan, &plan);
+    struct status *st = plan_explain(f, &env, p, i, explained, &plan);
+    plan_unref(explained);
     catalog_unref(c);
     TRY(st);
     struct portal x;

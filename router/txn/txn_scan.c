@@ -34,6 +34,7 @@
 #include "early_read.h"
 #include "old_keys.h"
 #include "ordered_lookup.h"
+#include "scan_pace.h"
 #include "metadata/catalog.h"
 #include "scan_offset.h"
 #include "sql/fragment_join.h"
@@ -87,6 +88,7 @@ struct scan {
     bool with_commit;  /* the change carries its commit */
     bool is_refused;   /* the change breaks a constraint */
     int64_t rows_left; /* of the limit; -1 = no limit */
+    uint32_t pace;     /* rows that the next page has at most; 0: as usual */
     struct reroute reroute;
     struct list parts;
     struct arena *a;
@@ -354,6 +356,7 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
     if ((p->is_started || out->len > LARGE_REQUEST_BYTES) && fr.lock == LOCK_NONE) {
         q->max_rows = (uint32_t)(BATCH_ROWS + LARGE_PAGE_VALUES / (sc->op.ncols + 2));
     }
+    q->max_rows = sc->pace != 0 ? sc->pace : q->max_rows;
     q->shard_id = p->shard_id;
     q->epoch = p->epoch;
     q->takes_snapshot = sc->takes_snapshot;
@@ -384,7 +387,7 @@ static void fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
 static void ask_early(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct txn *t = sc->t;
-    if (p->is_done || ++p->pages < 2 || sc->rows_left >= 0 || sc->fr.change != NULL ||
+    if (p->is_done || ++p->pages < 2 || sc->rows_left >= 0 || sc->pace != 0 || sc->fr.change != NULL ||
         t->options.may_follow || wants_workspace(sc, txn_part_find(t, p->shard_id))) {
         return;
     }
@@ -715,6 +718,8 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     p->has_page = false;
     Sherd__V1__ReadReply *page = p->page;
     p->page = NULL;
+    sc->t->stats.scanned += page->rows_scanned;
+    sc->pace = sc->pace < BATCH_ROWS / 4 ? sc->pace * 4 : 0;
     struct batch *b = NULL;
     if (page->batch.len > 0) {
         TRY(batch_decode(sc->out_arena, slice_make(page->batch.data, page->batch.len), &b));
@@ -872,7 +877,7 @@ static struct op *ordered_lookup_create(struct scan *sc)
     bool keeps_all = sc->fr.filter == NULL && sc->fr.lock == LOCK_NONE && sc->fr.nsort == 0;
     fr.limit = keeps_all ? fr.limit : -1;
     fr.lock = LOCK_NONE;
-    struct op *keys = scan_within(sc->a, sc, &fr, true);
+    struct op *keys = txn_scan_paced(scan_within(sc->a, sc, &fr, true), (int)sc->pace);
     CONTAINER_OF(keys, struct scan, op)->skip = sc->skip;
     return ordered_lookup_open(sc->a, keys, &sc->op, open_rows, sc);
 }
@@ -993,7 +998,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     if (sc->is_current && sc->current_ts == 0) {
         TRY(meta_timestamp(f, t->router->meta, &sc->current_ts));
     }
-    if (!is_single && !sc->is_ordered && sc->rows_left < 0) {
+    if (!is_single && !sc->is_ordered && sc->rows_left < 0 && sc->pace == 0) {
         fetch_parallel(f, sc);
     }
     return NULL;
@@ -1127,6 +1132,16 @@ struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragm
         sc->snapshot = t->start; /* the view need not be in force when the scan starts */
     }
     return &sc->op;
+}
+
+struct op *txn_scan_paced(struct op *scan, int rows)
+{
+    enum { PACE_MIN = 8 };
+    struct scan *sc = CONTAINER_OF(scan, struct scan, op);
+    if (rows > 0 && rows < BATCH_ROWS / 2 && gives_rows(sc) && sc->fr.limit < 0) {
+        sc->pace = (uint32_t)(rows + rows / 2 + PACE_MIN);
+    }
+    return scan;
 }
 
 struct op *txn_change(struct arena *a, struct txn *t, const struct fragment *fragment, bool is_last)

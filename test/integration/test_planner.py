@@ -79,7 +79,7 @@ def plans(a, _):
             ("SELECT count(*) FROM t WHERE 0 = (SELECT count(*) FROM u WHERE u.t = t.k)", "^(?!.*SubPlan)", (3901,)),
             ("SELECT (SELECT sum(1 / u.t) FROM u WHERE u.t = t.k) FROM t WHERE k < 3 ORDER BY k", "SubPlan", (30,), (0,)),
             ("SELECT count(*) FROM t, u WHERE t.k = u.t AND s < 'v10' AND n < 9 OR t.k = u.t AND s > 'v8' AND n > 2950",
-             "Join Cond.*Shard Filter.*Shard Filter", (2,))):
+             "Join Cond.*Index Cond: n < 9 OR n > 2950.*Shard Filter", (2,))):
         expect(re.search(shape, plan(a, sql), re.DOTALL), f"{sql}:\n{plan(a, sql)}")
         gives(a, sql, *rows)
     by_key = plan(a, "UPDATE u SET t = 0 FROM t WHERE u.k = 7 AND t.k = u.n")

@@ -238,6 +238,7 @@ struct status *txn_outcome(struct fiber *f, struct router *r, uint64_t incarnati
 /* For EXPLAIN ANALYZE and the slow log. */
 struct txn_stats {
     uint64_t reads, writes, rpcs, rows, bytes, refreshes, retries;
+    uint64_t scanned; /* rows and index entries that shards have looked at */
 };
 const struct txn_stats *txn_stats(const struct txn *t);
 

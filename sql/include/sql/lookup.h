@@ -33,6 +33,7 @@ struct lookup {
     struct lookup_terms terms;
     int ncols; /* of the result */
     const uint32_t *types;
+    int round_rows; /* at most so many outer rows at a time; 0: a batch */
     int nsort;      /* the outer rows come in this order, and the result keeps it */
     const struct sort_key *sort;
     /* At least the inner rows that these outer rows may match. */

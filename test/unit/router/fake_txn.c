@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "bulk/txn_run.h"
 #include "router/txn.h"
+#include "txn/scan_pace.h"
 #include "sql/codec.h"
 #include "txn/old_keys.h"
 #include "txn/scan_offset.h"
@@ -630,6 +631,12 @@ static void scan_close(struct op *op)
     struct fake_scan *o = (struct fake_scan *)op;
     op_close(o->in);
     o->in = NULL;
+}
+
+struct op *txn_scan_paced(struct op *scan, int rows)
+{
+    (void)rows;
+    return scan;
 }
 
 struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragment, bool ordered)

@@ -33,7 +33,8 @@ static void index_choice(void **state)
         {EXPLAIN "SELECT * FROM t WHERE id = 3 OR 1 = id OR id = 2",
          "Point Lookup on t using t_pkey\n  Index Cond: id IN (3, 1, 2)\n  Spans: 3"},
         {EXPLAIN "SELECT * FROM u WHERE (x = 1 AND z = 2) OR (x = 3 AND z > 4)",
-         "Index Range Scan on u using u_pkey\n  Index Cond: x IN (1, 3)\n  Shard Filter: (((x = 1) "
+         "Index Range Scan on u using u_pkey\n  Index Cond: x IN (1, 3) AND (x = 1 OR x = 3)\n"
+         "  Shard Filter: (((x = 1) "
          "AND (z = 2)) OR ((x = 3) AND (z > 4)))\n  Spans: 2"},
         {EXPLAIN "SELECT * FROM t WHERE 1 = 1 AND id = 5",
          "Point Lookup on t using t_pkey\n  Index Cond: id = 5\n  Spans: 1"},
@@ -46,7 +47,8 @@ static void index_choice(void **state)
         {EXPLAIN "SELECT * FROM h WHERE id = 7",
          "Point Lookup on h using h_pkey\n  Index Cond: id = 7\n  Spans: 1"},
         {EXPLAIN "SELECT * FROM h WHERE id > 7",
-         "Full Scan on h using h_pkey\n  Shard Filter: (id > 7)\n  Spans: 8"},
+         "Index Range Scan on h using h_pkey\n  Index Cond: id > 7\n  Shard Filter: (id > 7)\n"
+         "  Spans: 8"},
         /* Co-located: the bucket comes from the leading columns alone. */
         {EXPLAIN "SELECT * FROM hc WHERE hid = 7",
          "Index Range Scan on hc using hc_pkey\n  Index Cond: hid = 7\n  Spans: 1"},
@@ -57,7 +59,8 @@ static void index_choice(void **state)
          "Cond: "
          "hid IN (7, 8)\n        Spans: 2"},
         {EXPLAIN "SELECT * FROM hc WHERE hid > 7",
-         "Full Scan on hc using hc_pkey\n  Shard Filter: (hid > 7)\n  Spans: 8"},
+         "Index Range Scan on hc using hc_pkey\n  Index Cond: hid > 7\n  Shard Filter: (hid > 7)\n"
+         "  Spans: 8"},
         {EXPLAIN "SELECT * FROM hc WHERE hid = 7 AND n = 1",
          "Point Lookup on hc using hc_pkey\n  Index Cond: hid = 7 AND n = 1\n  Spans: 1"},
     };

@@ -1,0 +1,172 @@
+/* Rewrites that let a join or a limit reach the tables below a sub-select. See rewrite.h. */
+#include "rewrite.h"
+
+#include "analyze/rel_facts.h"
+
+/* ---- LATERAL ---- */
+
+static bool is_movable(const struct expr *e)
+{
+    return !expr_is_volatile(e) && !expr_has_kind(e, EXPR_SUBPLAN);
+}
+
+/* What is below the projections and filters at the top of the right side, if only those use the
+ * left row, and if they can be computed in a join. Otherwise NULL. */
+static struct rel *lateral_base(const struct planner *p, const struct rel *join)
+{
+    const struct rel *left = join->left;
+    struct rel *r = join->right;
+    for (; r->kind == REL_PROJECT; r = r->left) {
+        for (int i = 0; i < r->nexprs; i++) {
+            if (!is_movable(r->exprs[i])) {
+                return NULL;
+            }
+        }
+    }
+    for (; r->kind == REL_FILTER; r = r->left) {
+        for (int i = 0; i < r->nconds; i++) {
+            if (expr_uses(r->conds[i], left->nvars, left->vars) && !is_movable(r->conds[i])) {
+                return NULL;
+            }
+        }
+    }
+    return rel_uses(r, left->nvars, left->vars) || rel_has_effects(p->q, join->right) ? NULL : r;
+}
+
+/* Of an expression over the top of r: the same over what is below its projections. */
+static struct expr *below_projections(struct planner *p, const struct rel *r, struct expr *e)
+{
+    for (; r->kind == REL_PROJECT && expr_weight(e) <= FLATTENED_WEIGHT_MAX; r = r->left) {
+        e = expr_substitute(p, e, r->nvars, r->vars, r->exprs);
+    }
+    return r->kind != REL_PROJECT ? e : NULL;
+}
+
+struct rel *flatten_lateral(struct planner *p, struct rel *r)
+{
+    bool may = r->is_lateral && (r->join == JOIN_INNER || r->join == JOIN_LEFT) && !p->q->has_locks;
+    struct rel *base = may ? lateral_base(p, r) : NULL;
+    if (base == NULL) {
+        return NULL;
+    }
+    struct rel *own = rel_new(p->q, REL_FILTER, base);
+    struct rel *join = rel_join(p->q, r->join, r->left, own);
+    struct rel *top = rel_new(p->q, REL_PROJECT, join);
+    top->nvars = top->nexprs = r->nvars;
+    top->vars = r->vars;
+    top->exprs = ARENA_ARRAY(p->a, struct expr *, r->nvars + 1);
+    for (int i = 0; i < r->nvars; i++) {
+        const struct var *v = &p->q->vars[r->vars[i]];
+        struct expr *e = expr_column(p->a, v->type, v->typmod, r->vars[i]);
+        bool is_right = rel_has_var(r->right, r->vars[i]);
+        e = top->exprs[i] = is_right ? below_projections(p, r->right, e) : e;
+        /* A row without a partner must get NULLs. */
+        if (e == NULL || (is_right && r->join == JOIN_LEFT && !expr_is_null_with(e, base))) {
+            return NULL;
+        }
+    }
+    const struct rel *filter = r->right;
+    while (filter->kind == REL_PROJECT) {
+        filter = filter->left;
+    }
+    for (; filter != base; filter = filter->left) {
+        for (int i = 0; i < filter->nconds; i++) {
+            bool is_tie = expr_uses(filter->conds[i], r->left->nvars, r->left->vars);
+            rel_add_cond(p->q, is_tie ? join : own, filter->conds[i]);
+        }
+    }
+    for (int i = 0; i < r->nconds; i++) {
+        struct expr *e = below_projections(p, r->right, r->conds[i]);
+        if (e == NULL || !is_movable(e)) {
+            return NULL;
+        }
+        rel_add_cond(p->q, join, e);
+    }
+    return top;
+}
+
+/* ---- ORDER BY and LIMIT over UNION ALL ---- */
+
+static bool reads_table(const struct rel *r)
+{
+    while (r->kind == REL_PROJECT || r->kind == REL_FILTER || r->kind == REL_JOIN) {
+        r = r->left;
+    }
+    return r->kind == REL_TABLE;
+}
+
+/* Changes the key to the var of the input that it is a copy of; false if it is none. */
+static bool follow_key(const struct planner *p, const struct rel *r, const int *inputs,
+                       struct rel_sort *key)
+{
+    int at = layout_find(r->nvars, r->vars, key->var);
+    if (at < 0 || (inputs == NULL && r->exprs[at]->kind != EXPR_COLUMN)) {
+        return false;
+    }
+    const struct var *from = &p->q->vars[key->var];
+    key->var = inputs != NULL ? inputs[at] : r->exprs[at]->index;
+    const struct var *to = &p->q->vars[key->var];
+    return from->type == to->type && from->collation == to->collation;
+}
+
+/* r is below a sort by these keys, of which so many rows are taken. */
+static struct rel *limit_branches(struct planner *p, struct rel *r, int n,
+                                  const struct rel_sort *keys, struct expr *count, bool is_branch)
+{
+    struct rel *below = r;
+    while (below->kind == REL_PROJECT) {
+        below = below->left;
+    }
+    if (below->kind != REL_SETOP || below->setop != SETOP_UNION_ALL) {
+        if (!is_branch || !reads_table(r)) {
+            return r;
+        }
+        struct rel *sort = rel_new(p->q, REL_SORT, r);
+        sort->nsorts = n;
+        sort->sorts =
+            memcpy(ARENA_ARRAY(p->a, struct rel_sort, n), keys, sizeof(*keys) * (size_t)n);
+        struct rel *limit = rel_new(p->q, REL_LIMIT, sort);
+        limit->limit = count;
+        return limit;
+    }
+    for (int side = 0; side < (r->kind == REL_SETOP ? 2 : 1); side++) {
+        const int *inputs = r->kind != REL_SETOP ? NULL : side == 0 ? r->left_outs : r->right_outs;
+        struct rel **input = side == 0 ? &r->left : &r->right;
+        struct rel_sort *own = ARENA_ARRAY(p->estimates->a, struct rel_sort, n);
+        bool follows = true;
+        for (int i = 0; i < n && follows; i++) {
+            own[i] = keys[i];
+            follows = follow_key(p, r, inputs, &own[i]) && rel_has_var(*input, own[i].var);
+        }
+        *input = follows ? limit_branches(p, *input, n, own, count, true) : *input;
+    }
+    return r;
+}
+
+static bool is_count(const struct expr *e)
+{
+    return e->kind == EXPR_CONST && !e->value.is_null && e->value.i >= 0 && e->value.i <= INT32_MAX;
+}
+
+void limit_union_branches(struct planner *p, struct rel *limit)
+{
+    struct rel *sort = limit->left;
+    struct expr *count = limit->limit;
+    if (count == NULL || sort->kind != REL_SORT || limit->with_ties || p->q->has_locks ||
+        !is_movable(count)) {
+        return;
+    }
+    if (limit->offset != NULL) {
+        if (!is_count(count) || !is_count(limit->offset)) {
+            return;
+        }
+        count = expr_const(p->a, TYPE_INT8, datum_int(count->value.i + limit->offset->value.i));
+    }
+    const struct rel *below = sort->left;
+    while (below->kind == REL_PROJECT) {
+        below = below->left;
+    }
+    if (below->kind == REL_SETOP && !rel_has_effects(p->q, sort)) {
+        sort->left = limit_branches(p, sort->left, sort->nsorts, sort->sorts, count, false);
+    }
+}

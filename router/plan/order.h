@@ -1,0 +1,36 @@
+/*
+ * How a wish for an order (struct order_wish) goes down through the nodes, and its answer back up.
+ * A node whose input has only the first keys in order works on one run of equal keys at a time
+ * (exec/runs.c), so that a LIMIT above it ends the reading early.
+ */
+#ifndef ROUTER_PLAN_ORDER_H
+#define ROUTER_PLAN_ORDER_H
+
+#include "pnode.h"
+
+/* The wish for the input of a projection. */
+struct order_wish wish_below_project(struct planner *p, const struct order_wish *wish,
+                                     const struct rel *project);
+/* The wish for an input that may have more or fewer rows than the node, and of whose keys only the
+ * first ones are its own columns. */
+struct order_wish wish_for_input(const struct order_wish *wish, const struct rel *input);
+/* The wish for the input of a DISTINCT or an aggregation; `wish` may be NULL. Its keys are groups,
+ * and groups[i] is set to the number of the group that key i is. */
+struct order_wish wish_below_groups(struct planner *p, const struct order_wish *wish,
+                                    const struct rel *r, int *groups);
+/* Whether the wish asks for anything. */
+static inline struct order_wish *wish_or_null(struct order_wish *wish)
+{
+    return wish->n > 0 || wish->limit > 0 ? wish : NULL;
+}
+/* Tells `wish`, which may be NULL, that so many of its keys are in order. */
+void wish_answer(struct order_wish *wish, int presorted);
+
+/* Makes a DISTINCT or an aggregation, whose first columns are its groups, follow the order of its
+ * input, if that is of use to `wish`. */
+void groups_follow_order(struct planner *p, struct pnode *n, struct order_wish *wish,
+                         const struct order_wish *below, const int *groups);
+/* An incremental sort above a node that has met a part of the wish; otherwise the node itself. */
+struct pnode *sort_the_rest(struct planner *p, struct pnode *in, struct order_wish *wish);
+
+#endif

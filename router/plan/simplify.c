@@ -1,0 +1,238 @@
+/* See simplify.h. */
+#include "simplify.h"
+
+#include "estimate.h"
+
+enum { VALUE_BYTES_MAX = 16384 }; /* a larger value stays a parameter or a call */
+
+static bool is_const(const struct expr *e)
+{
+    return e->kind == EXPR_CONST && e->type != TYPE_UNKNOWN;
+}
+
+static bool is_truth(const struct expr *e, bool value)
+{
+    return is_const(e) && e->type == TYPE_BOOL && !e->value.is_null && (e->value.i != 0) == value;
+}
+
+static struct expr *const_for(struct planner *p, const struct expr *e, struct datum value)
+{
+    struct expr *c =
+        expr_const(p->a, e->type, value.is_null ? DATUM_NULL : datum_copy(p->a, e->type, &value));
+    c->typmod = e->typmod;
+    c->location = e->location;
+    c->collation = e->collation;
+    return c;
+}
+
+static bool is_foldable(const struct expr *e)
+{
+    bool is = e->nargs > 0 && e->kind != EXPR_SUBPLAN && e->kind != EXPR_DOMAIN &&
+              e->kind != EXPR_ONCE && !type_is_record(e->type);
+    for (int i = 0; i < e->nargs && is; i++) {
+        is = is_const(e->args[i]);
+    }
+    if (is && (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY || e->kind == EXPR_IN)) {
+        is = e->func->class == FUNC_SCALAR && !e->func->needs_session &&
+             (e->kind == EXPR_CALL ? expr_call_volatility(e) : e->func->volatility) ==
+                 FUNC_IMMUTABLE;
+    }
+    return is;
+}
+
+/* What fails here is left to fail when the statement gets to it. */
+static struct expr *folded(struct planner *p, struct expr *e)
+{
+    if (!is_foldable(e)) {
+        return e;
+    }
+    struct arena *small = arena_create(4 * (size_t)VALUE_BYTES_MAX);
+    struct eval_ctx eval = {.arena = small, .io = p->env->io};
+    struct datum value;
+    if (!status_consume(expr_eval_const(&eval, e, &value))) {
+        e = const_for(p, e, value);
+    }
+    arena_destroy(small);
+    return e;
+}
+
+/* e with these arguments, which is e itself if they are its own. */
+static struct expr *with_args(struct planner *p, struct expr *e, int n, struct expr *const *args)
+{
+    if (n == e->nargs && memcmp(args, e->args, sizeof(struct expr *) * (size_t)n) == 0) {
+        return e;
+    }
+    struct expr *copy = expr_bool(p->a, e->kind, n, (struct expr **)args);
+    struct expr **own = copy->args;
+    *copy = *e;
+    copy->nargs = n;
+    copy->args = own;
+    return copy;
+}
+
+static struct expr *map_args(struct planner *p, struct expr *e,
+                             struct expr *(*fn)(struct planner *, struct expr *))
+{
+    struct expr **args = ARENA_ARRAY(p->estimates->a, struct expr *, e->nargs);
+    for (int i = 0; i < e->nargs; i++) {
+        args[i] = fn(p, e->args[i]);
+    }
+    return with_args(p, e, e->nargs, args);
+}
+
+struct expr *expr_with_values(struct planner *p, struct expr *e)
+{
+    if (e == NULL || p->values == NULL) {
+        return e;
+    }
+    if (e->kind == EXPR_PARAM && e->index < p->nvalues) {
+        const struct datum *value = &p->values[e->index];
+        bool fits =
+            value->is_null || type_find(e->type)->is_inline || value->len <= VALUE_BYTES_MAX;
+        return fits && !type_is_record(e->type) ? const_for(p, e, *value) : e;
+    }
+    struct expr *bound = e->nargs > 0 ? map_args(p, e, expr_with_values) : e;
+    return bound != e ? folded(p, bound) : e;
+}
+
+/* ---- conditions ---- */
+
+static struct expr *simplified(struct planner *p, struct expr *e);
+
+/* Notes a part of a condition that only the values of parameters decide. */
+static void note_gate(struct planner *p, const struct expr *e)
+{
+    p->estimates->is_shaped_by_values |=
+        expr_has_kind(e, EXPR_PARAM) && !expr_has_kind(e, EXPR_COLUMN);
+}
+
+/* Whether it has a call of constants that could not be done, such as 1/0. */
+static bool has_failed_call(const struct expr *e)
+{
+    bool has = e->kind == EXPR_CALL && is_foldable(e);
+    for (int i = 0; i < e->nargs && !has; i++) {
+        has = has_failed_call(e->args[i]);
+    }
+    return has;
+}
+
+static struct expr *of_terms(struct planner *p, struct expr *e)
+{
+    bool deciding = e->kind == EXPR_OR;
+    struct expr **terms = ARENA_ARRAY(p->estimates->a, struct expr *, e->nargs);
+    int n = 0;
+    for (int i = 0; i < e->nargs; i++) {
+        struct expr *term = simplified(p, e->args[i]);
+        if (is_truth(term, deciding)) {
+            struct expr before = {.kind = e->kind, .nargs = n, .args = terms};
+            if (!has_failed_call(&before)) {
+                return term;
+            }
+        }
+        if (!is_truth(term, !deciding)) {
+            terms[n++] = term;
+        }
+        if (deciding) {
+            note_gate(p, term->kind == EXPR_AND ? term->args[0] : term);
+        }
+    }
+    return n == 0   ? expr_const(p->a, TYPE_BOOL, datum_bool(!deciding))
+           : n == 1 ? terms[0]
+                    : folded(p, with_args(p, e, n, terms));
+}
+
+/* Of a condition that is simplified already. */
+static struct expr *negated(struct planner *p, struct expr *e)
+{
+    if (e->kind == EXPR_NOT) {
+        return e->args[0];
+    }
+    if (e->kind == EXPR_OR) { /* the terms of an AND can go to different tables and indexes */
+        struct expr *all = expr_bool(p->a, EXPR_AND, e->nargs, e->args);
+        for (int i = 0; i < e->nargs; i++) {
+            all->args[i] = negated(p, e->args[i]);
+        }
+        return all;
+    }
+    if (e->kind == EXPR_IS_NULL && !type_is_record(e->args[0]->type)) {
+        struct expr *opposite = expr_bool(p->a, EXPR_IS_NULL, 1, e->args);
+        opposite->negate = !e->negate;
+        return opposite;
+    }
+    return folded(p, expr_bool(p->a, EXPR_NOT, 1, &e));
+}
+
+static struct expr *of_case(struct planner *p, struct expr *e)
+{
+    for (int i = 0; i + 1 < e->nargs; i += 2) {
+        struct expr *when = simplified(p, e->args[i]);
+        if (!is_const(when)) {
+            note_gate(p, when);
+            return e;
+        }
+        if (is_truth(when, true)) {
+            return simplified(p, e->args[i + 1]);
+        }
+    }
+    return e->has_else ? simplified(p, e->args[e->nargs - 1]) : expr_null(p->a, e->type, e->typmod);
+}
+
+/* An operand of a comparison: COALESCE(5, a) is 5. */
+static struct expr *operand(struct planner *p, struct expr *e)
+{
+    if (e->kind == EXPR_CASE) {
+        return of_case(p, e);
+    }
+    if (e->kind == EXPR_COALESCE && expr_has_kind(e, EXPR_COLUMN)) {
+        note_gate(p, e->args[0]);
+        if (is_const(e->args[0]) && (!e->args[0]->value.is_null || e->nargs == 2)) {
+            return e->args[e->args[0]->value.is_null];
+        }
+    }
+    return e;
+}
+
+static struct expr *of_comparison(struct planner *p, struct expr *e)
+{
+    e = folded(p, map_args(p, e, operand));
+    bool is_equal = expr_is_op(e, "=");
+    for (int side = 0; side < 2 && (is_equal || expr_is_op(e, "<>")); side++) {
+        struct expr *other = e->args[1 - side];
+        bool is_true = is_truth(e->args[side], true);
+        if (other->type == TYPE_BOOL && !e->func->needs_session &&
+            (is_true || is_truth(e->args[side], false))) {
+            return is_true == is_equal ? simplified(p, other) : negated(p, simplified(p, other));
+        }
+    }
+    return e;
+}
+
+static struct expr *simplified(struct planner *p, struct expr *e)
+{
+    switch (e->kind) {
+    case EXPR_AND:
+    case EXPR_OR:
+        return of_terms(p, e);
+    case EXPR_NOT:
+        return negated(p, simplified(p, e->args[0]));
+    case EXPR_CASE:
+        return of_case(p, e);
+    case EXPR_CALL:
+        return e->type == TYPE_BOOL && e->nargs == 2 ? of_comparison(p, e) : e;
+    case EXPR_IS_NULL:
+    case EXPR_BOOL_TEST:
+    case EXPR_DISTINCT:
+    case EXPR_IN:
+        return folded(p, e);
+    default:
+        return e;
+    }
+}
+
+struct expr *cond_simplify(struct planner *p, struct expr *e)
+{
+    e = simplified(p, expr_with_values(p, e));
+    /* As a whole condition, `x IS TRUE` selects the rows that x does. */
+    bool is_test = e->kind == EXPR_BOOL_TEST && e->index == 0 && !e->negate;
+    return is_test ? cond_simplify(p, e->args[0]) : e;
+}

@@ -1,0 +1,132 @@
+#!/usr/bin/python3
+"""Random conditions, orders, limits and joins over randomly indexed tables, beside PostgreSQL 15. The results must be equal, and
+sherd must not read ten times the rows that PostgreSQL's plan reads. Statements run with literals, as prepared statements, with values
+that no planner can know, and as UPDATE and DELETE."""
+import argparse
+import collections
+import contextlib
+import os
+import random
+import re
+import sys
+
+import psycopg2
+
+from work_statements import Maker, Schema
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+from cluster import Cluster  # noqa: E402
+from postgres import Postgres, report_difference  # noqa: E402
+
+TIMES = 10
+FREE_ROWS = 1200  # A few requests to shards take as long as reading so many rows, and the planner knows that.
+# Plans that a run has to meet, or it has not tested what it is there for.
+SHAPES = {"ranges": r"Index Cond: [^\n]* OR ", "union": "Combined Index Scan", "incremental": "Incremental", "lookup": "Lookup Join",
+          "pruned": "Subplans Removed", "by span": "for each span", "loose": "Skips Equal Keys", "skip": "Skipped Column"}
+
+
+def ask(cursor, sql, is_ordered=True):
+    try:
+        cursor.execute(sql)
+    except psycopg2.DatabaseError as e:
+        return e.pgcode or str(e)
+    rows = [repr(r) for r in cursor.fetchall()]
+    return rows if is_ordered else sorted(rows)
+
+
+def rows_read(node):
+    """By a plan of PostgreSQL. It reports the mean of all loops, rounded."""
+    own = 0
+    if node["Node Type"] in ("Seq Scan", "Index Scan", "Index Only Scan", "Bitmap Heap Scan", "Bitmap Index Scan"):
+        each = node["Actual Rows"] + node.get("Rows Removed by Filter", 0) + node.get("Rows Removed by Index Recheck", 0)
+        own = max(each, 1) * node["Actual Loops"]
+    return own + sum(rows_read(child) for child in node.get("Plans", ()))
+
+
+def run(cursor, statement, explain):
+    """The result of the statement, and its plan if it has one. What it writes is rolled back."""
+    answers = []
+    if statement.prepare:
+        cursor.execute(f"DEALLOCATE ALL; {statement.prepare}")
+    for prefix in ("", explain):
+        if statement.writes:
+            cursor.execute("BEGIN")
+        if prefix:
+            cursor.execute(prefix + statement.sql)
+            answers.append([row[0] for row in cursor.fetchall()])
+        else:
+            answers.append(ask(cursor, statement.sql, statement.is_ordered))
+        if statement.writes:
+            cursor.execute("ROLLBACK")
+        if isinstance(answers[0], str):
+            return answers[0], None
+    return answers
+
+
+def compare(name, statement, ours, theirs, counts, args):
+    right, their_plan = run(theirs, statement, "EXPLAIN (ANALYZE, TIMING OFF, FORMAT JSON) ")
+    if their_plan is None:
+        counts["left out"] += 1
+        return
+    got, our_plan = run(ours, statement, "EXPLAIN ANALYZE ")
+    counts["compared"] += 1
+    if got != right:
+        lost, added = (sorted(set(x) - set(y))[:5] for x, y in ((right, got), (got, right)))
+        shown = got if our_plan is None else f"{len(got)} rows instead of {len(right)}, without {lost}, with {added}"
+        counts["different"] += report_difference(f"{name}: {statement}\n  sherd: {shown}\n" + "\n".join(our_plan or ()), got)
+        return
+    plan = "\n".join(our_plan)
+    counts.update(shape for shape, pattern in SHAPES.items() if re.search(pattern, plan))
+    our_rows, their_rows = int(re.search(r"Keys Read in Shards: (\d+)", plan)[1]), rows_read(their_plan[0][0]["Plan"])
+    counts["rows of sherd"] += our_rows
+    counts["rows of PostgreSQL"] += their_rows
+    if statement.is_planned_alike and our_rows > TIMES * their_rows + FREE_ROWS:
+        report = f"{name}: {statement}\n  sherd reads {our_rows} rows, and PostgreSQL {their_rows}"
+        if args.plans:
+            report += f"\n{plan}\n" + "\n".join(row[2:-3] for row in ask(theirs, f"EXPLAIN (COSTS OFF) {statement.sql}"))
+        counts["too much work"] += report_difference(report, got)
+
+
+def run_round(seed, ours, theirs, counts, args):
+    schema = Schema(random.Random(seed), args.rows)
+    for our_sql, their_sql in schema.statements():
+        ours.execute(our_sql)
+        theirs.execute(their_sql)
+    for number in range(args.statements) if args.only is None else [args.only]:
+        statement = Maker(random.Random(f"{seed}/{number}"), schema).statement()
+        compare(f"--seed {seed} --only {number}", statement, ours, theirs, counts, args)
+
+
+def connect(port, user="sherd", database="sherd"):
+    db = psycopg2.connect(host="127.0.0.1", port=port, user=user, dbname=database)
+    db.autocommit = True
+    for oid in (1082, 1114, 1184):  # Python has no infinite dates.
+        psycopg2.extensions.register_type(psycopg2.extensions.new_type((oid,), "text", lambda value, _: value), db)
+    return db.cursor()
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--rounds", type=int, default=1, help="each has other tables")
+    parser.add_argument("--statements", type=int, default=150, help="of a round")
+    parser.add_argument("--rows", type=int, default=6000)
+    parser.add_argument("--only", type=int, help="one statement of the round, whose tables stay")
+    parser.add_argument("--plans", action="store_true", help="show both plans where sherd reads too much")
+    parser.add_argument("--servers", nargs=2, metavar="PORT/USER/DATABASE", type=lambda s: s.split("/"),
+                        help="sherd and PostgreSQL that run already; their tables big and few are lost")
+    args, counts = parser.parse_args(), collections.Counter()
+    with contextlib.ExitStack() as stack:
+        servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1), Postgres())]
+        ours, theirs = (connect(*server) for server in servers)
+        theirs.execute("SET jit = off; SET max_parallel_workers_per_gather = 0")
+        for seed in range(args.seed, args.seed + args.rounds):
+            run_round(seed, ours, theirs, counts, args)
+    names = ("compared", "different", "too much work", "left out", "rows of sherd", "rows of PostgreSQL", *SHAPES)
+    print(", ".join(f"{counts[name]} {name}" for name in names))
+    misses_shape = args.rounds > 2 and args.only is None and not all(counts[name] for name in SHAPES)
+    return int(counts["different"] > 0 or counts["too much work"] > 0 or misses_shape)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
