@@ -2,6 +2,9 @@
  * The treap behind keymap.h: a binary search tree by key that is a heap by priority. Insertion goes
  * to a leaf and rotates up; removal rotates down to a leaf. Expected depth is logarithmic because
  * priorities are hashes.
+ *
+ * A writer asks for one key several times, and a large one asks for rising keys. So a lookup first tries
+ * the place of the one before it (the finger), and the next one.
  */
 #include "keymap.h"
 
@@ -9,6 +12,7 @@ void keymap_init(struct keymap *m)
 {
     m->root = NULL;
     m->count = 0;
+    m->finger = NULL;
 }
 
 uint64_t keymap_hash(struct slice key)
@@ -68,15 +72,41 @@ static void rotate_up(struct keymap *m, struct keymap_node *node)
     parent->parent = node;
 }
 
+/* The last node at or below the key, which becomes the finger. *out_order: of the key against it. */
+static struct keymap_node *find_place(struct keymap *m, struct slice key, int *out_order)
+{
+    int order = m->finger != NULL ? slice_cmp(key, m->finger->key) : -1;
+    struct keymap_node *next = order > 0 ? keymap_next(m->finger) : NULL;
+    int next_order = next != NULL ? slice_cmp(key, next->key) : -1;
+    if (order >= 0 && next_order <= 0) {
+        *out_order = next_order == 0 ? 0 : order;
+        return m->finger = next_order == 0 ? next : m->finger;
+    }
+    m->finger = NULL;
+    *out_order = 1;
+    for (struct keymap_node *n = m->root; n != NULL && *out_order != 0;) {
+        order = slice_cmp(key, n->key);
+        if (order >= 0) {
+            m->finger = n;
+            *out_order = order;
+        }
+        n = order < 0 ? n->left : n->right;
+    }
+    return m->finger;
+}
+
 void keymap_insert(struct keymap *m, struct keymap_node *node)
 {
-    node->left = node->right = node->parent = NULL;
+    int order;
+    node->left = node->right = NULL;
+    node->parent = find_place(m, node->key, &order);
     node->priority = (uint32_t)(keymap_hash(node->key) >> 16);
-    struct keymap_node **slot = &m->root;
+    struct keymap_node **slot = node->parent != NULL ? &node->parent->right : &m->root;
     while (*slot != NULL) {
         node->parent = *slot;
-        slot = slice_cmp(node->key, (*slot)->key) < 0 ? &(*slot)->left : &(*slot)->right;
+        slot = &(*slot)->left;
     }
+    m->finger = node;
     *slot = node;
     m->count++;
     while (node->parent != NULL && node->parent->priority < node->priority) {
@@ -91,6 +121,7 @@ void keymap_erase(struct keymap *m, struct keymap_node *node)
     }
     replace_child(m, node->parent, node, node->left != NULL ? node->left : node->right);
     node->left = node->right = node->parent = NULL;
+    m->finger = m->finger != node ? m->finger : NULL;
     m->count--;
 }
 
@@ -111,49 +142,29 @@ struct keymap_node *keymap_dismantle(struct keymap *m)
         parent->right = NULL;
     }
     m->root = parent;
+    m->finger = NULL;
     m->count--;
     return n;
 }
 
 struct keymap_node *keymap_find(const struct keymap *m, struct slice key)
 {
-    struct keymap_node *n = m->root;
-    while (n != NULL) {
-        int c = slice_cmp(key, n->key);
-        if (c == 0) {
-            return n;
-        }
-        n = c < 0 ? n->left : n->right;
-    }
-    return NULL;
+    int order;
+    struct keymap_node *n = find_place((struct keymap *)(uintptr_t)m, key, &order);
+    return order == 0 ? n : NULL;
 }
 
 struct keymap_node *keymap_at_or_above(const struct keymap *m, struct slice key)
 {
-    struct keymap_node *n = m->root, *best = NULL;
-    while (n != NULL) {
-        if (slice_cmp(n->key, key) >= 0) {
-            best = n;
-            n = n->left;
-        } else {
-            n = n->right;
-        }
-    }
-    return best;
+    int order;
+    struct keymap_node *n = find_place((struct keymap *)(uintptr_t)m, key, &order);
+    return n == NULL ? keymap_first(m) : order == 0 ? n : keymap_next(n);
 }
 
 struct keymap_node *keymap_at_or_below(const struct keymap *m, struct slice key)
 {
-    struct keymap_node *n = m->root, *best = NULL;
-    while (n != NULL) {
-        if (slice_cmp(n->key, key) <= 0) {
-            best = n;
-            n = n->right;
-        } else {
-            n = n->left;
-        }
-    }
-    return best;
+    int order;
+    return find_place((struct keymap *)(uintptr_t)m, key, &order);
 }
 
 struct keymap_node *keymap_below(const struct keymap *m, struct slice key)

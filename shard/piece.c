@@ -1,8 +1,9 @@
 /*
  * Writing pieces: see piece.h. There are two ways into one.
  *
- * New keys of a large request go straight there, after one walk over the store. They never get a
- * lock or a place in the workspace, and the request is answered while they are under way.
+ * New keys of a large request go straight there, after one walk over the store, and so do its deletes
+ * of keys that nobody has locked, such as index entries. They never get a lock or a place in the
+ * workspace, and the request is answered while they are under way.
  *
  * All else is locked and kept as in a small transaction, and shed at the end of a request. The
  * workspace keeps it until it has landed, so reads that run beside the request miss nothing.
@@ -311,13 +312,37 @@ static bool may_be_stored(struct probe *pr, struct slice key)
     return cmp == 0;
 }
 
-static struct status *probe_key(struct probe *pr, struct slice key, enum key_state *out)
+static bool is_busy(struct probe *pr, struct slice key)
 {
     if (!pr->has_busy || (pr->busy.len != 0 && slice_cmp(pr->busy, key) < 0)) {
         find_busy(pr, key);
     }
+    return slice_eq(pr->busy, key);
+}
+
+/* KEY_FREE: a tombstone may displace *out_top at once. */
+static struct status *probe_doomed(struct probe *pr, struct slice key, struct mvcc_top *out_top,
+                                   enum key_state *out)
+{
+    if (is_busy(pr, key)) {
+        *out = pr->is_busy_own ? KEY_TAKEN : KEY_OTHERS;
+        return NULL;
+    }
+    TRY(mvcc_top(part_walk_view(pr->p, pr->w), key, &pr->p->scratch, out_top));
+    const struct mvcc_version *v = &out_top->version;
+    struct piece_lock other;
+    bool is_plain = out_top->is_found && !out_top->is_buried && v->fate == MVCC_COUNTS &&
+                    !v->is_tombstone && v->ts <= pr->w->start;
+    *out = piece_find_lock(pr->p, pr->w, key, out_top, LOCK_UPDATE, &other) ? KEY_OTHERS
+           : is_plain                                                       ? KEY_FREE
+                                                                            : KEY_TAKEN;
+    return NULL;
+}
+
+static struct status *probe_key(struct probe *pr, struct slice key, enum key_state *out)
+{
     *out = KEY_FREE;
-    if (slice_eq(pr->busy, key)) {
+    if (is_busy(pr, key)) {
         *out = pr->is_busy_own ? KEY_TAKEN : KEY_OTHERS;
     } else if (may_be_stored(pr, key)) {
         struct mvcc_top top;
@@ -332,6 +357,7 @@ struct run {
     size_t at, count;
     uint64_t seq;
     bool passes_locks;
+    bool deletes;
     struct buf entry;
 };
 
@@ -360,7 +386,9 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
     while (r->at < r->count && r->at < end && r->entry.len + rows.saved < full) {
         struct piece_row *row = &r->rows[r->at++];
         enum key_state state;
-        st = probe_key(&pr, row->key, &state);
+        struct mvcc_top top = {0};
+        st = r->deletes ? probe_doomed(&pr, row->key, &top, &state)
+                        : probe_key(&pr, row->key, &state);
         if (st != NULL || (state == KEY_OTHERS && !r->passes_locks)) {
             r->at = r->count; /* two loads of the same keys would deadlock if one went ahead */
             break;
@@ -375,7 +403,13 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
         }
         first = first.len != 0 ? first : row->key;
         last = row->key;
-        entry_put_new_row(&rows, row->key, row->row);
+        if (r->deletes) {
+            mvcc_as_stored(&top.version);
+            entry_put_version(&r->entry, row->key, place_above(fl->work, top.version.ts),
+                              MVCC_TOMBSTONE | MVCC_PIECE | MVCC_KEY, rows.stamp, &top.version);
+        } else {
+            entry_put_new_row(&rows, row->key, row->row);
+        }
         slice_copy(buf_extend(&fl->keys, row->key.len), row->key);
         buf_put_u32(&fl->ends, (uint32_t)fl->keys.len);
     }
@@ -386,16 +420,16 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
     return store_iter_close(pr.it, st);
 }
 
-struct status *piece_put_rows(struct fiber *f, struct part *p, struct work *w, uint64_t seq,
-                              struct piece_row *rows, size_t count, bool passes_locks)
+static struct status *send_run(struct fiber *f, struct part *p, struct work *w, struct run r)
 {
+    struct piece_row *rows = r.rows;
+    size_t count = r.count;
     for (size_t i = 0; i < count; i++) {
         rows[i].is_put = false;
     }
     if (piece_threshold(p) == SIZE_MAX) {
         return NULL;
     }
-    struct run r = {.rows = rows, .count = count, .seq = seq, .passes_locks = passes_locks};
     struct status *st = check_space(p, w);
     while (st == NULL && r.at < count && (st = wait_turn(f, p, w, rows[count - 1].key)) == NULL) {
         struct piece_flight *fl = flight_create(p, w);
@@ -408,6 +442,21 @@ struct status *piece_put_rows(struct fiber *f, struct part *p, struct work *w, u
     }
     buf_deinit(&r.entry);
     return st;
+}
+
+struct status *piece_put_rows(struct fiber *f, struct part *p, struct work *w, uint64_t seq,
+                              struct piece_row *rows, size_t count, bool passes_locks)
+{
+    return send_run(
+        f, p, w,
+        (struct run){.rows = rows, .count = count, .seq = seq, .passes_locks = passes_locks});
+}
+
+struct status *piece_delete_rows(struct fiber *f, struct part *p, struct work *w, uint64_t seq,
+                                 struct piece_row *rows, size_t count)
+{
+    return send_run(f, p, w,
+                    (struct run){.rows = rows, .count = count, .seq = seq, .deletes = true});
 }
 
 /* ---- shedding the workspace ---- */

@@ -325,6 +325,11 @@ static bool adds_row(const Sherd__V1__KeyOp *op)
     return op->kind == SHERD__V1__OP_KIND__OP_INSERT || op->kind == SHERD__V1__OP_KIND__OP_PUT;
 }
 
+static bool deletes_row(const Sherd__V1__KeyOp *op)
+{
+    return op->kind == SHERD__V1__OP_KIND__OP_DELETE && !op->moved;
+}
+
 static bool goes_straight(const struct writing *wr)
 {
     size_t bytes = 0, threshold = piece_threshold(wr->p);
@@ -333,18 +338,47 @@ static bool goes_straight(const struct writing *wr)
         if (op->kind == SHERD__V1__OP_KIND__OP_ABSENT) {
             return false; /* it must not see later operations */
         }
-        bytes += adds_row(op) ? op->key.len + op->value.len + sizeof(struct work_write) : 0;
+        if (adds_row(op) || deletes_row(op)) {
+            bytes += op->key.len + op->value.len + sizeof(struct work_write);
+        }
     }
     return wr->fr == NULL && bytes > (work_has_pieces(wr->w) ? threshold / 16 : threshold);
+}
+
+/* The operations that add rows, or those that delete them. `rows` and `indexes` are room for all. */
+static struct status *put_kind(struct writing *wr, const struct sorted_op *ops, bool deletes,
+                               struct piece_row *rows, size_t *indexes, bool *io_done)
+{
+    size_t n = wr->req->n_ops, count = 0;
+    for (size_t i = 0; i < n; i++) {
+        const Sherd__V1__KeyOp *op = wr->req->ops[ops[i].index];
+        if ((deletes ? deletes_row(op) : adds_row(op)) &&
+            (i == 0 || !slice_eq(ops[i - 1].key, ops[i].key)) &&
+            (i + 1 == n || !slice_eq(ops[i + 1].key, ops[i].key))) {
+            rows[count] = (struct piece_row){.key = ops[i].key,
+                                             .row = slice_make(op->value.data, op->value.len)};
+            indexes[count++] = ops[i].index;
+        }
+    }
+    if (count > 0) {
+        TRY(deletes ? piece_delete_rows(wr->f, wr->p, wr->w, wr->seq, rows, count)
+                    : piece_put_rows(wr->f, wr->p, wr->w, wr->seq, rows, count, false));
+    }
+    for (size_t i = 0; i < count; i++) {
+        io_done[indexes[i]] = rows[i].is_put;
+    }
+    return NULL;
 }
 
 /* An operation that is alone on its key may go first. *out_done: by operation. */
 static struct status *put_straight(struct writing *wr, bool **out_done)
 {
-    size_t n = wr->req->n_ops, count = 0;
-    TRY(arena_reserve(wr->arena, n * (sizeof(struct sorted_op) + sizeof(struct piece_row) + 1)));
+    size_t n = wr->req->n_ops;
+    TRY(arena_reserve(
+        wr->arena, n * (sizeof(struct sorted_op) + sizeof(struct piece_row) + sizeof(size_t) + 1)));
     struct sorted_op *ops = ARENA_ARRAY(wr->arena, struct sorted_op, n);
     struct piece_row *rows = ARENA_ARRAY(wr->arena, struct piece_row, n);
+    size_t *indexes = ARENA_ARRAY(wr->arena, size_t, n);
     bool is_sorted = true;
     for (size_t i = 0; i < n; i++) {
         const Sherd__V1__KeyOp *op = wr->req->ops[i];
@@ -354,21 +388,9 @@ static struct status *put_straight(struct writing *wr, bool **out_done)
     if (!is_sorted) {
         qsort(ops, n, sizeof(*ops), compare_ops);
     }
-    for (size_t i = 0; i < n; i++) {
-        const Sherd__V1__KeyOp *op = wr->req->ops[ops[i].index];
-        if (adds_row(op) && (i == 0 || !slice_eq(ops[i - 1].key, ops[i].key)) &&
-            (i + 1 == n || !slice_eq(ops[i + 1].key, ops[i].key))) {
-            rows[count] = (struct piece_row){.key = ops[i].key,
-                                             .row = slice_make(op->value.data, op->value.len)};
-            ops[count++].index = ops[i].index;
-        }
-    }
-    TRY(piece_put_rows(wr->f, wr->p, wr->w, wr->seq, rows, count, false));
     *out_done = ARENA_ARRAY(wr->arena, bool, n);
-    for (size_t i = 0; i < count; i++) {
-        (*out_done)[ops[i].index] = rows[i].is_put;
-    }
-    return NULL;
+    TRY(put_kind(wr, ops, true, rows, indexes, *out_done));
+    return put_kind(wr, ops, false, rows, indexes, *out_done);
 }
 
 static struct status *put_run(struct writing *wr, struct piece_row *rows, size_t count)

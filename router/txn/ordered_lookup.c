@@ -2,12 +2,15 @@
 #include "ordered_lookup.h"
 
 #include "base/mem.h"
+#include "sql/fragment_rows.h"
 
 #include <stdlib.h>
 
 struct ordered_lookup {
     struct op op;
     struct op *entries;
+    struct batch *rest; /* of the entries' last batch; or NULL */
+    int64_t rows_left;  /* negative: no limit */
     rows_by_keys_fn open_rows;
     void *ctx;
     struct arena *a; /* of the batch given last */
@@ -83,15 +86,18 @@ static struct status *ordered_next(struct fiber *f, struct op *op, struct batch 
     struct ordered_lookup *o = CONTAINER_OF(op, struct ordered_lookup, op);
     *out = NULL;
     while (*out == NULL || (*out)->nrows == 0) {
-        struct batch *entries;
-        TRY(op_next(f, o->entries, &entries));
         *out = NULL;
-        if (entries == NULL) {
+        if (o->rest == NULL && o->rows_left != 0) {
+            TRY(op_next(f, o->entries, &o->rest));
+        }
+        if (o->rest == NULL || o->rows_left == 0) {
             return NULL;
         }
+        int most = o->rows_left > 0 && o->rows_left < BATCH_ROWS ? (int)o->rows_left : BATCH_ROWS;
         arena_destroy(o->a);
         o->a = arena_create(0);
-        TRY(fetch_rows(f, o, entries, out));
+        TRY(fetch_rows(f, o, batch_take(&o->rest, most), out));
+        o->rows_left -= o->rows_left > 0 ? (*out)->nrows : 0;
     }
     return NULL;
 }
@@ -105,12 +111,13 @@ static void ordered_close(struct op *op)
 }
 
 struct op *ordered_lookup_open(struct arena *a, struct op *entries, const struct op *like,
-                               rows_by_keys_fn open_rows, void *ctx)
+                               int64_t limit, rows_by_keys_fn open_rows, void *ctx)
 {
     struct ordered_lookup *o = ARENA_NEW(a, struct ordered_lookup);
     o->op = (struct op){
         .next = ordered_next, .close = ordered_close, .ncols = like->ncols, .types = like->types};
     o->entries = entries;
+    o->rows_left = limit;
     o->open_rows = open_rows;
     o->ctx = ctx;
     return &o->op;

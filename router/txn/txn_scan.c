@@ -879,7 +879,8 @@ static struct op *ordered_lookup_create(struct scan *sc)
     fr.lock = LOCK_NONE;
     struct op *keys = txn_scan_paced(scan_within(sc->a, sc, &fr, true), (int)sc->pace);
     CONTAINER_OF(keys, struct scan, op)->skip = sc->skip;
-    return ordered_lookup_open(sc->a, keys, &sc->op, open_rows, sc);
+    return ordered_lookup_open(sc->a, keys, &sc->op, sc->fr.lock != LOCK_NONE ? sc->rows_left : -1,
+                               open_rows, sc);
 }
 
 /* ---- a table that is not in one shard any more ---- */

@@ -47,6 +47,10 @@ def offset(cluster, w):
     w.rows("ROLLBACK")
     split(cluster, w, "paged", ROWS // 2)
     pages(w, rows)
+    take = "BEGIN; SELECT id, v FROM paged ORDER BY k LIMIT 2 FOR UPDATE SKIP LOCKED"
+    with contextlib.closing(Wire(cluster.port)) as other:
+        expect(w.rows(take) + other.rows(take) == rows[:4], "each locks only the rows that it gets")
+    w.rows("ROLLBACK")
 
 
 def split_under_lookup(cluster, w):

@@ -193,6 +193,28 @@ static void a_key_under_way_is_taken(void **state)
     assert_true(c.is_done && c.write_reply.failed);
 }
 
+static void a_delete_under_way_locks_its_key(void **state)
+{
+    struct world *w = in_pieces(state);
+    put(w, "a=1 b=1");
+    struct txn t = txn_new(w, ++w->clock), u = txn_new(w, 0);
+    struct call c;
+    put(w, "b=2");
+    w->hold = true;
+    write_ok(&t, "-a"); /* it is answered before its entry is applied */
+    call_write(&c, &u, "+a=3", false);
+    w->hold = false;
+    world_apply(w);
+    assert_false(c.is_done);
+    assert_string_equal(read_now(w), "a=1 b=2");
+    struct call newer;
+    call_write(&newer, &t, "-b", false);
+    assert_true(newer.is_done && newer.write_reply.conflict);
+    assert_int_equal(commit_one(&t, NULL), A(COMMITTED));
+    assert_true(c.is_done && !c.write_reply.failed);
+    assert_string_equal(read_now(w), "b=2");
+}
+
 static void a_lost_piece_ends_its_transaction(void **state)
 {
     struct world *w = in_pieces(state);
@@ -389,6 +411,7 @@ int main(void)
         WORLD_TEST(an_older_cluster_gets_no_pieces),
         WORLD_TEST(writers_wait_and_readers_do_not),
         WORLD_TEST(a_key_under_way_is_taken),
+        WORLD_TEST(a_delete_under_way_locks_its_key),
         WORLD_TEST(a_lost_piece_ends_its_transaction),
         WORLD_TEST(a_deadlock_over_pieces_is_found),
         WORLD_TEST(a_claim_locks_the_rows_that_exist),
