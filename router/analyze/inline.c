@@ -28,19 +28,10 @@ struct inlining {
     bool gives_up;
 };
 
-static bool has_routine_call(const struct expr *e)
-{
-    bool has = e->kind == EXPR_CALL && e->func->routine_id != 0;
-    for (int i = 0; i < e->nargs && !has; i++) {
-        has = has_routine_call(e->args[i]);
-    }
-    return has;
-}
-
 static bool may_repeat(const struct expr *e)
 {
     return expr_weight(e) <= REPEATED_WEIGHT_MAX && !expr_is_volatile(e) &&
-           !expr_has_kind(e, EXPR_SUBPLAN) && !has_routine_call(e);
+           !expr_has_kind(e, EXPR_SUBPLAN) && !expr_calls_routine(e);
 }
 
 static int count_uses(const struct inlining *in, const struct expr *value)

@@ -8,6 +8,7 @@
 #include "select.h"
 #include "analyze.h"
 #include "analyze_limits.h"
+#include "catalog/routine.h"
 #include "collate.h"
 #include "record.h"
 #include "rel_facts.h"
@@ -404,7 +405,7 @@ static bool is_key(const struct select_state *q, int target)
 /* What the select list has that is better computed, or must be, after the rows are sorted and cut:
  * nextval() numbers them in their order, and is not called for those that LIMIT leaves out. */
 struct late {
-    bool has_effects, has_selects, has_sets;
+    bool has_effects, is_costly, has_sets;
 };
 
 static struct late find_late(const struct select_state *q)
@@ -420,7 +421,8 @@ static struct late find_late(const struct select_state *q)
         const struct expr *e = q->t.exprs[i];
         if (!is_key(q, i)) {
             l.has_effects |= expr_has_effects(q->z->q, e);
-            l.has_selects |= s->limit_count != NULL && expr_has_kind(e, EXPR_SUBPLAN);
+            l.is_costly |=
+                s->limit_count != NULL && (expr_has_kind(e, EXPR_SUBPLAN) || expr_calls_routine(e));
             continue;
         }
         for (int k = 0; k < q->sc->nsrfs; k++) {
@@ -484,7 +486,7 @@ static struct status *result_rels(struct select_state *q, int **out_vars)
         return locked_result_rels(q, out_vars);
     }
     struct late l = find_late(q);
-    bool is_late = l.has_effects || l.has_selects || l.has_sets;
+    bool is_late = l.has_effects || l.is_costly || l.has_sets;
     /* Rows that OFFSET passes over have their effects. */
     bool cuts_first = is_late && !l.has_sets && !(l.has_effects && q->s->limit_offset != NULL);
     q->rel = l.has_sets ? q->rel : srf_expand(q->z, q->sc, q->rel);

@@ -292,3 +292,12 @@ struct status *routine_bind(const struct plan_env *env, struct arena *a,
     *out = r;
     return NULL;
 }
+
+bool expr_calls_routine(const struct expr *e)
+{
+    bool calls = e->kind == EXPR_CALL && e->func->routine_id != 0;
+    for (int i = 0; i < e->nargs && !calls; i++) {
+        calls = expr_calls_routine(e->args[i]);
+    }
+    return calls;
+}

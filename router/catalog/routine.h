@@ -134,6 +134,9 @@ struct routine {
     struct routine_cache *cache;
 };
 
+/* Whether a call of a routine is anywhere in it, sub-selects apart. */
+bool expr_calls_routine(const struct expr *e);
+
 /* NULL for a built-in function. */
 static inline const struct routine *routine_of(const struct func_def *f)
 {

@@ -1,0 +1,102 @@
+-- Privileges on functions, SECURITY DEFINER, and owners. Roles belong to the whole server: all are dropped at the end.
+CREATE ROLE fn_own; CREATE ROLE fn_ann; CREATE ROLE fn_bob
+CREATE SCHEMA app AUTHORIZATION fn_own; GRANT USAGE ON SCHEMA app TO PUBLIC
+SET ROLE fn_own
+CREATE FUNCTION public.no_place() RETURNS int LANGUAGE sql AS 'SELECT 1'
+CREATE FUNCTION app.leaky() RETURNS int LANGUAGE sql LEAKPROOF AS 'SELECT 1'
+CREATE FUNCTION app.replica() RETURNS int LANGUAGE sql SET session_replication_role = replica AS 'SELECT 1'
+SET search_path = app
+CREATE TABLE secret (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, who text); INSERT INTO secret (who) VALUES ('fn_ann'), ('fn_bob')
+CREATE FUNCTION plain(n int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT n'
+CREATE FUNCTION as_caller() RETURNS SETOF secret LANGUAGE sql STABLE AS 'SELECT * FROM secret'
+CREATE FUNCTION as_owner() RETURNS text LANGUAGE sql SECURITY DEFINER AS $$SELECT current_user || count(*) || (session_user = current_user) FROM as_caller()$$
+CREATE FUNCTION owner_fails() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1 / (count(*) - count(*)) FROM secret'
+CREATE FUNCTION escapes() RETURNS void LANGUAGE sql SECURITY DEFINER AS 'RESET ROLE'
+CREATE FUNCTION becomes() RETURNS text LANGUAGE sql SECURITY DEFINER AS $$SELECT set_config('role', 'fn_bob', false)$$
+CREATE PROCEDURE enter(name text) LANGUAGE sql SECURITY DEFINER AS 'INSERT INTO secret (who) VALUES (name)'
+CREATE VIEW calling AS SELECT plain(1)
+CREATE VIEW reading AS SELECT * FROM as_caller()
+CREATE TABLE open (id int GENERATED ALWAYS AS IDENTITY, a text DEFAULT as_owner(), b int CHECK (plain(b) > 0))
+GRANT SELECT ON calling, reading TO PUBLIC; GRANT SELECT, INSERT ON open TO PUBLIC
+SELECT * FROM as_caller()
+SET ROLE fn_ann
+SELECT plain(1), as_owner(), current_user
+SELECT * FROM as_caller()
+SELECT as_caller()
+SELECT * FROM reading
+SELECT owner_fails()
+SELECT current_user
+SELECT escapes()
+SELECT becomes()
+SELECT current_user
+CALL enter('x')
+INSERT INTO open (b) VALUES (1), (2) RETURNING *
+DROP FUNCTION plain
+ALTER FUNCTION plain STABLE
+ALTER FUNCTION plain RENAME TO other
+ALTER FUNCTION plain OWNER TO fn_ann
+COMMENT ON FUNCTION plain IS 'mine'
+REVOKE EXECUTE ON FUNCTION plain FROM PUBLIC
+PREPARE p AS SELECT plain(2)
+SET ROLE fn_own
+REVOKE EXECUTE ON FUNCTION plain(int), as_owner FROM PUBLIC; REVOKE ALL ON ALL PROCEDURES IN SCHEMA app FROM PUBLIC
+GRANT SELECT ON FUNCTION plain TO fn_ann
+GRANT EXECUTE ON PROCEDURE plain(int) TO fn_ann
+SET ROLE fn_ann
+EXECUTE p
+SELECT plain(1)
+SELECT as_owner()
+SELECT * FROM calling
+INSERT INTO open (a, b) VALUES ('', 1)
+INSERT INTO open (b) VALUES (NULL) -- state
+CALL enter('y')
+PREPARE q(text) AS SELECT $1
+EXECUTE q(as_owner())
+CREATE TEMP TABLE own (a int); INSERT INTO own VALUES (1)
+ALTER TABLE own ADD COLUMN b text DEFAULT as_owner()
+CREATE TEMP TABLE copied AS SELECT plain(1)
+SET ROLE fn_own; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA app TO fn_ann WITH GRANT OPTION; SET ROLE fn_ann
+EXECUTE p
+GRANT EXECUTE ON ROUTINE plain TO fn_bob
+CALL enter('y')
+SET ROLE fn_bob; SELECT plain(3)
+SET ROLE fn_own; REVOKE EXECUTE ON FUNCTION plain FROM fn_ann
+REVOKE EXECUTE ON FUNCTION plain FROM fn_ann CASCADE
+CREATE OR REPLACE FUNCTION plain(n int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT n + 0'
+ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC; ALTER DEFAULT PRIVILEGES IN SCHEMA app GRANT EXECUTE ON ROUTINES TO fn_ann
+CREATE FUNCTION me() RETURNS text LANGUAGE sql STABLE AS 'SELECT who FROM (VALUES (current_user::text)) v(who)'
+CREATE FUNCTION peek(text) RETURNS bool LANGUAGE sql COST 0.1 AS $$SELECT 1 / ($1 <> 'fn_bob')::int = 1 FROM (VALUES (1)) v$$
+ALTER TABLE secret ENABLE ROW LEVEL SECURITY; CREATE POLICY mine ON secret USING (who = me()); GRANT SELECT ON secret TO PUBLIC
+SET ROLE fn_bob; SELECT plain(3)
+SET ROLE fn_bob
+SELECT me()
+SELECT * FROM secret
+SET ROLE fn_ann
+SELECT * FROM secret WHERE peek(who)
+SELECT *, as_owner() FROM as_caller()
+-- Built-in functions
+SELECT md5('a')
+RESET ROLE; REVOKE EXECUTE ON FUNCTION md5(text), pg_catalog.pg_sleep(float8) FROM PUBLIC; GRANT EXECUTE ON FUNCTION md5(text) TO fn_bob; SET ROLE fn_ann
+SELECT md5('a')
+SELECT md5('a'::bytea)
+SELECT pg_sleep(0)
+SET ROLE fn_bob; SELECT md5('a')
+-- Schemas and languages
+RESET ROLE; REVOKE USAGE ON SCHEMA app FROM PUBLIC; REVOKE USAGE ON LANGUAGE sql FROM PUBLIC; SET ROLE fn_ann
+SELECT me()
+SELECT app.me()
+CREATE FUNCTION pg_temp.f() RETURNS int LANGUAGE sql AS 'SELECT 1'
+DROP TABLE own
+-- Owners
+RESET ROLE
+ALTER FUNCTION as_owner OWNER TO fn_bob; GRANT USAGE ON SCHEMA app TO fn_bob
+SELECT as_owner()
+DROP ROLE fn_bob -- state
+REASSIGN OWNED BY fn_bob TO fn_own
+SELECT as_owner()
+CREATE FUNCTION public.of_ann() RETURNS int LANGUAGE sql AS 'SELECT 1'; ALTER FUNCTION public.of_ann OWNER TO fn_ann; CREATE VIEW public.uses AS SELECT public.of_ann()
+SET client_min_messages = warning
+DROP OWNED BY fn_ann -- state
+DROP OWNED BY fn_ann, fn_bob, fn_own CASCADE
+SELECT public.of_ann()
+DROP ROLE fn_ann, fn_bob, fn_own
