@@ -212,7 +212,7 @@ static bool log_has(const struct schema_txn *s, struct slice key)
 /* A PUT or DELETE. */
 static struct schema_op *log_key(struct schema_txn *s, enum schema_op_kind kind, struct slice key)
 {
-    if (slice_has_prefix(key, slice_str("routine/"))) {
+    if (slice_has_prefix(key, slice_str("routine/")) && !bug_on(BUG_ROUTINE_NO_WAIT)) {
         schema_announce(s);
     }
     struct schema_op *op = log_add(s, kind);
