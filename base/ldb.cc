@@ -173,10 +173,12 @@ struct Entries final : leveldb::Iterator {
     const store_bounds *bounds = nullptr;
     slice below = {}; /* for SeekToLast() */
     Slice current;    /* empty: none */
+    Slice current_value;
 
     void look()
     {
         current = all->Valid() ? all->key() : Slice();
+        current_value = Valid() ? all->value() : Slice();
     }
     void look_ahead()
     {
@@ -234,7 +236,7 @@ struct Entries final : leveldb::Iterator {
     }
     Slice value() const override
     {
-        return all->value();
+        return current_value;
     }
     Status status() const override
     {

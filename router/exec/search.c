@@ -27,6 +27,7 @@
 
 enum {
     PAGE_MIN = 64,         /* entries; pages grow while they are read through */
+    PAGE_MAX = 4096,       /* entries, and rows of a round */
     PARTS_ENOUGH = 16,     /* of a group that needs all or one */
     STREAMS_MAX = 512,     /* of one scan */
     GATHERED_MAX = 100000, /* entries that are read at once */
@@ -131,6 +132,7 @@ static struct status *seek_entry(struct op_search *o, struct stream *s, struct s
     }
     if (s->at == s->n && s->head.len > 0) {
         int limit = s->hits < 2 ? PAGE_MIN : s->n < BATCH_ROWS ? 2 * s->n : BATCH_ROWS;
+        limit = s == o->root && o->round_rows > limit ? o->round_rows : limit;
         arena_reset(s->page);
         struct key_span span = {.start = joined(s->page, s->head, from),
                                 .end = key_after(s->page, s->head)};
@@ -379,7 +381,7 @@ static struct status *find_rows(struct op_search *o, struct span_list *out)
         move_on(o, end);
     }
     o->is_done = o->span == o->fragment.nspans;
-    o->round_rows = o->round_rows < BATCH_ROWS ? 2 * o->round_rows : BATCH_ROWS;
+    o->round_rows = o->round_rows < BATCH_ROWS ? 4 * o->round_rows : o->round_rows;
     return NULL;
 }
 
@@ -441,7 +443,8 @@ struct op *op_search(struct run *r, struct arena *a, const struct pnode *n,
     o->r = r;
     o->scan = n->scan;
     o->fragment = *fragment;
-    o->round_rows = PAGE_MIN;
+    bool reads_all = fragment->naggs > 0 || fragment->ngroups > 0 || fragment->nsort > 0;
+    o->round_rows = reads_all ? PAGE_MAX : PAGE_MIN;
     arena_on_free(a, search_free, o);
     return &o->base.op;
 }

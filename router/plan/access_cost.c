@@ -109,7 +109,7 @@ void access_share(struct planner *p, const struct access_request *q, struct acce
 /* A row for an entry: cheaper where rows lie in the order of the entries. */
 static double fetch_cost(const struct column_stats *first, double read)
 {
-    return read + COST_SEEK * (1 - 0.5 * first->stored->correlation * first->stored->correlation);
+    return read + COST_FETCH * (1 - 0.5 * first->stored->correlation * first->stored->correlation);
 }
 
 /* How many different values the first n keys of the wish have among so many rows. */
@@ -193,7 +193,7 @@ void access_cost(struct planner *p, const struct access_request *q, double passi
     double each = s->fragment.entry != NULL                ? 2 * COST_READ
                   : s->index->primary && s->search == NULL ? read
                   : !is_sure                               ? 2.5 * read
-                  : s->search != NULL                      ? read + COST_SEEK
+                  : s->search != NULL                      ? read + COST_FETCH
                                       : COST_READ + fetch_cost(first_column(&t, s), read);
     path->cost = entries * each;
     if (q->wish != NULL && q->wish->n > 0) {

@@ -15,6 +15,7 @@
 /* Costs, in about a nanosecond of one core. */
 #define COST_CALL 40000.0 /* to a shard, which may be led by another node */
 #define COST_SEEK 1200.0  /* to a key */
+#define COST_FETCH 500.0  /* a row by its key, as one of a batch */
 #define COST_BLOCK 8000.0 /* more, where its block is not in the cache */
 #define CACHED_BYTES 16e6 /* of a table that can be expected there */
 #define COST_READ 70.0    /* the next row or entry */

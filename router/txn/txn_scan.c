@@ -353,7 +353,8 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
     }
     buf_reserve(out, FRAGMENT_BYTES_USUAL);
     fragment_encode(out, &fr);
-    if ((p->is_started || out->len > LARGE_REQUEST_BYTES) && fr.lock == LOCK_NONE) {
+    bool wants_many = p->is_started || out->len > LARGE_REQUEST_BYTES || sc->rows_left > BATCH_ROWS;
+    if (wants_many && fr.lock == LOCK_NONE) {
         q->max_rows = (uint32_t)(BATCH_ROWS + LARGE_PAGE_VALUES / (sc->op.ncols + 2));
     }
     q->max_rows = sc->pace != 0 ? sc->pace : q->max_rows;
