@@ -10,6 +10,7 @@
 #include "catalog/scram.h"
 #include "ddl/binding.h"
 #include "ddl/table/temporary.h"
+#include "plpgsql/plpgsql.h"
 #include "router_hooks.h"
 #include "schema/lock_queue.h"
 #include "schema/schema_txn.h"
@@ -176,6 +177,7 @@ void router_destroy(struct fiber *f, struct router *r)
     plan_cache_destroy(r->plans);
     usage_destroy(r->usage);
     sequence_blocks_free(r);
+    pl_programs_destroy(r->programs);
     shard_terms_free(r);
     catalog_cache_destroy(r->catalog);
     mem_free(r->superuser_verifier);

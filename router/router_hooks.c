@@ -55,6 +55,7 @@ static const struct session_hooks for_sessions = {
     .txn_end = trail_txn_end,
     .logout = trail_logout,
     .run_do = pl_do,
+    .plpgsql = &pl_language,
     .run_archive = archive_statement,
     .cancel_job = archive_cancel,
     .large_function = large_function,

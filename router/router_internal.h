@@ -42,6 +42,7 @@ struct router {
     uint64_t newest_ts;      /* newest timestamp that was fetched for a transaction */
     struct ended_txn *ended; /* outcome.c: by counter modulo OUTCOMES_KEPT */
     struct plan_cache *plans;
+    struct pl_programs *programs;     /* plpgsql/programs.c; NULL until the first call */
     struct usage *usage;              /* observe/usage.h */
     struct stats *stats;              /* stats/stats.h */
     struct audit *audit;              /* or NULL */

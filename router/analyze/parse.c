@@ -276,6 +276,11 @@ void parsed_free(struct parsed *p)
     }
 }
 
+void parsed_share(struct parsed *p)
+{
+    arena_set_account(p->arena, NULL);
+}
+
 int parsed_count(const struct parsed *p)
 {
     return (int)p->tree->n_stmts;

@@ -24,7 +24,7 @@ struct status *variable_find(struct analyzer *z, struct scope *sc, const Protobu
 {
     const struct plan_variables *v = z->env->variables;
     *out = NULL;
-    return v != NULL ? v->find(v, z, sc, name, out) : NULL;
+    return v != NULL && v->find != NULL ? v->find(v, z, sc, name, out) : NULL;
 }
 
 static struct status *ambiguous(struct analyzer *z, const PgQuery__ColumnRef *ref)

@@ -1,5 +1,5 @@
 /* Errors by the names that PL/pgSQL has for their SQLSTATEs, and which of them a handler catches. */
-#include "tree.h"
+#include "program.h"
 
 /* clang-format off */
 static const struct {
@@ -82,6 +82,56 @@ static const struct {
     {"57P05", "idle_session_timeout"}, {"P0000", "plpgsql_error"}, {"P0001", "raise_exception"},
     {"P0002", "no_data_found"}, {"P0003", "too_many_rows"}, {"P0004", "assert_failure"},
     {"XX000", "internal_error"}, {"XX001", "data_corrupted"}, {"XX002", "index_corrupted"},
+    /* The server raises few of these, but code may. */
+    {"03000", "sql_statement_not_yet_complete"}, {"08000", "connection_exception"},
+    {"08003", "connection_does_not_exist"}, {"08006", "connection_failure"},
+    {"08001", "sqlclient_unable_to_establish_sqlconnection"},
+    {"08004", "sqlserver_rejected_establishment_of_sqlconnection"},
+    {"08007", "transaction_resolution_unknown"}, {"08P01", "protocol_violation"},
+    {"09000", "triggered_action_exception"}, {"0B000", "invalid_transaction_initiation"},
+    {"0F000", "locator_exception"}, {"0F001", "invalid_locator_specification"},
+    {"0Z000", "diagnostics_exception"},
+    {"0Z002", "stacked_diagnostics_accessed_without_active_handler"},
+    {"22P07", "datum_version_mismatch"}, {"2200L", "not_an_xml_document"},
+    {"2200M", "invalid_xml_document"}, {"2200N", "invalid_xml_content"},
+    {"2200S", "invalid_xml_comment"}, {"2200T", "invalid_xml_processing_instruction"},
+    {"22031", "invalid_argument_for_sql_json_datetime_function"},
+    {"22033", "invalid_sql_json_subscript"}, {"22034", "more_than_one_sql_json_item"},
+    {"22035", "no_sql_json_item"}, {"22036", "non_numeric_sql_json_item"},
+    {"22038", "singleton_sql_json_item_required"}, {"22039", "sql_json_array_not_found"},
+    {"2203A", "sql_json_member_not_found"}, {"2203B", "sql_json_number_not_found"},
+    {"2203C", "sql_json_object_not_found"}, {"2203F", "sql_json_scalar_required"},
+    {"2203G", "sql_json_item_cannot_be_cast_to_target_type"},
+    {"25002", "branch_transaction_already_active"},
+    {"25003", "inappropriate_access_mode_for_branch_transaction"},
+    {"25004", "inappropriate_isolation_level_for_branch_transaction"},
+    {"25005", "no_active_sql_transaction_for_branch_transaction"},
+    {"27000", "triggered_data_change_violation"}, {"28000", "invalid_authorization_specification"},
+    {"28P01", "invalid_password"}, {"2F000", "sql_routine_exception"},
+    {"2F005", "function_executed_no_return_statement"},
+    {"2F002", "modifying_sql_data_not_permitted"}, {"2F003", "prohibited_sql_statement_attempted"},
+    {"2F004", "reading_sql_data_not_permitted"}, {"38000", "external_routine_exception"},
+    {"38001", "containing_sql_not_permitted"}, {"38002", "modifying_sql_data_not_permitted"},
+    {"38003", "prohibited_sql_statement_attempted"}, {"38004", "reading_sql_data_not_permitted"},
+    {"39000", "external_routine_invocation_exception"}, {"39001", "invalid_sqlstate_returned"},
+    {"39004", "null_value_not_allowed"}, {"39P01", "trigger_protocol_violated"},
+    {"39P02", "srf_protocol_violated"}, {"39P03", "event_trigger_protocol_violated"},
+    {"58000", "system_error"}, {"58030", "io_error"}, {"58P01", "undefined_file"},
+    {"58P02", "duplicate_file"}, {"72000", "snapshot_too_old"}, {"F0000", "config_file_error"},
+    {"F0001", "lock_file_exists"}, {"HV000", "fdw_error"}, {"HV005", "fdw_column_name_not_found"},
+    {"HV002", "fdw_dynamic_parameter_value_needed"}, {"HV010", "fdw_function_sequence_error"},
+    {"HV021", "fdw_inconsistent_descriptor_information"}, {"HV024", "fdw_invalid_attribute_value"},
+    {"HV007", "fdw_invalid_column_name"}, {"HV008", "fdw_invalid_column_number"},
+    {"HV004", "fdw_invalid_data_type"}, {"HV006", "fdw_invalid_data_type_descriptors"},
+    {"HV091", "fdw_invalid_descriptor_field_identifier"}, {"HV00B", "fdw_invalid_handle"},
+    {"HV00C", "fdw_invalid_option_index"}, {"HV00D", "fdw_invalid_option_name"},
+    {"HV090", "fdw_invalid_string_length_or_buffer_length"}, {"HV00A", "fdw_invalid_string_format"},
+    {"HV009", "fdw_invalid_use_of_null_pointer"}, {"HV014", "fdw_too_many_handles"},
+    {"HV001", "fdw_out_of_memory"}, {"HV00P", "fdw_no_schemas"},
+    {"HV00J", "fdw_option_name_not_found"}, {"HV00K", "fdw_reply_handle"},
+    {"HV00Q", "fdw_schema_not_found"}, {"HV00R", "fdw_table_not_found"},
+    {"HV00L", "fdw_unable_to_create_execution"}, {"HV00M", "fdw_unable_to_create_reply"},
+    {"HV00N", "fdw_unable_to_establish_connection"},
 };
 /* clang-format on */
 
@@ -90,15 +140,22 @@ bool pl_is_sqlstate(const char *text)
     return strlen(text) == 5 && strspn(text, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ") == 5;
 }
 
-struct status *pl_condition_named(const char *name, const char **out_sqlstate)
+const char *pl_condition_code(const char *name, int index)
 {
     for (size_t i = 0; i < sizeof(conditions) / sizeof(conditions[0]); i++) {
-        if (strcmp(conditions[i].name, name) == 0) {
-            *out_sqlstate = conditions[i].sqlstate;
-            return NULL;
+        if (strcmp(conditions[i].name, name) == 0 && index-- == 0) {
+            return conditions[i].sqlstate;
         }
     }
-    return status_sql(NOT_FOUND, "42704", "unrecognized exception condition \"%s\"", name);
+    return NULL;
+}
+
+struct status *pl_condition_named(const char *name, const char **out_sqlstate)
+{
+    *out_sqlstate = pl_condition_code(name, 0);
+    return *out_sqlstate != NULL
+               ? NULL
+               : status_sql(NOT_FOUND, "42704", "unrecognized exception condition \"%s\"", name);
 }
 
 /* Whether the transaction can go on after it. */

@@ -1,12 +1,17 @@
-/* DO: an anonymous block of PL/pgSQL, in the session's transaction. */
+/* PL/pgSQL: DO blocks, and the language of functions, procedures and triggers. See README.md. */
 #ifndef ROUTER_PLPGSQL_PLPGSQL_H
 #define ROUTER_PLPGSQL_PLPGSQL_H
 
-#include "router/session.h"
+#include "session/routine_frame.h"
 
-struct parsed;
+struct pl_programs;
+
+extern const struct routine_language pl_language;
 
 struct status *pl_do(struct fiber *f, struct session *s, const struct parsed *p, int i,
                      struct sink *sink) STATUS_MUST_CHECK;
+
+/* Frees the compiled routines of a router. NULL is fine. */
+void pl_programs_destroy(struct pl_programs *cache);
 
 #endif

@@ -89,6 +89,9 @@ static bool can_undo_inner(const struct attempt *a, enum again rung)
     if (s->inner.count == a->start.inner_count) {
         return true;
     }
+    if (s->inner.oldest_cursor != 0 && s->inner.oldest_cursor <= a->start.portals) {
+        return false;
+    }
     /* Schema changes and descriptors of large objects are undone only with the transaction. */
     return !s->inner.is_unrepeatable &&
            (rung > AGAIN_SAME_TXN || (s->schema == NULL && s->descriptors.n == 0));
@@ -168,6 +171,7 @@ static struct attempt_start note_start(const struct session *s)
                                   .notify = s->notify.now,
                                   .inner_count = s->inner.count,
                                   .portals = s->portal_serial,
+                                  .notices = s->inner.notices.count,
                                   .notice_at = s->told != NULL ? s->told->notice_at : 0,
                                   .drawn_at = s->replay.drawn_at,
                                   .effects = step != NULL ? step->effects : (struct digest){0},
@@ -180,6 +184,7 @@ static void return_to_start(const struct attempt *a)
     struct session *s = a->s;
     settings_undo_to(s, a->start.settings);
     notify_undo_to(s, a->start.notify);
+    notices_undo_to(s, a->start.notices);
     if (s->deferred.nmodes > a->start.deferred_modes) {
         s->deferred.nmodes = a->start.deferred_modes;
     }
@@ -197,6 +202,9 @@ static struct status *climb(struct fiber *f, struct attempt *a)
     struct status *st = a->step(f, a);
     enum again rung = AGAIN_NO;
     while (st != NULL && (rung = next_rung(a, st, rung)) != AGAIN_NO) {
+        if (a->s->portal_serial != a->start.portals) {
+            portals_rollback_to(a->s, a->start.portals);
+        }
         if (rung == AGAIN_REPLAY) {
             TRY(replay_run(f, a->s, st)); /* what it returns is what the client hears */
             a->tries = 0;
@@ -222,7 +230,33 @@ static struct status *climb(struct fiber *f, struct attempt *a)
     return st;
 }
 
-struct status *again_run(struct fiber *f, struct attempt *a)
+/* The cursors that the code of a client's statement has left open. */
+static void leave_cursors(const struct attempt *a)
+{
+    struct session *s = a->s;
+    if (s->txn == NULL) { /* a deferred trigger has opened them during the commit */
+        portals_rollback_to(s, a->start.portals);
+    }
+    for (const struct portal *p = s->portals; p != NULL; p = p->hh.next) {
+        if (p->serial > a->start.portals && !p->is_held) {
+            replay_give_up(s);
+        }
+    }
+}
+
+void again_use_cursor(struct session *s, const struct portal *p)
+{
+    if (s->inner.depth == 0) {
+        return;
+    }
+    if (p->serial <= s->inner.client_portals) {
+        again_forbid(s);
+    } else if (s->inner.oldest_cursor == 0 || p->serial < s->inner.oldest_cursor) {
+        s->inner.oldest_cursor = p->serial;
+    }
+}
+
+static struct status *run_tries(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
     struct told *outer = s->told;
@@ -254,6 +288,28 @@ struct status *again_run(struct fiber *f, struct attempt *a)
     }
     told_deinit(&a->told);
     s->told = outer;
+    return st;
+}
+
+struct status *again_run(struct fiber *f, struct attempt *a)
+{
+    struct session *s = a->s;
+    bool is_outermost = s->told == NULL;
+    uint64_t oldest = s->inner.oldest_cursor;
+    s->inner.oldest_cursor = 0;
+    if (is_outermost) {
+        s->inner.client_portals = s->portal_serial;
+    }
+    struct status *st = run_tries(f, a);
+    if (oldest != 0 && (s->inner.oldest_cursor == 0 || oldest < s->inner.oldest_cursor)) {
+        s->inner.oldest_cursor = oldest;
+    }
+    if (!a->is_inner && s->portal_serial != a->start.portals) {
+        leave_cursors(a);
+    }
+    if (is_outermost && s->inner.notices.v != NULL) {
+        notices_release(s);
+    }
     return st;
 }
 

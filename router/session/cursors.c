@@ -9,7 +9,7 @@
  *
  * WHERE CURRENT OF is plan/current.c.
  */
-#include "session_internal.h"
+#include "inner.h"
 
 #include "exec/exec.h"
 
@@ -92,6 +92,7 @@ struct declaration {
     struct parsed *parsed;
     int index;
     const type_oid *types; /* of the portal's parameters */
+    struct inner_plan *inner; /* in place of all that, if code opens the cursor */
 };
 
 /* A table has changed between the planning of the cursor's query and its opening. */
@@ -99,10 +100,61 @@ static struct status *replan(struct fiber *f, struct portal *p)
 {
     const struct declaration *d = p->declaration;
     struct plan *plan = NULL;
-    TRY(plan_query(f, p->run.s, d->parsed, d->index, d->types, p->nparams, &plan));
+    if (d->inner == NULL) {
+        TRY(plan_query(f, p->run.s, d->parsed, d->index, d->types, p->nparams, &plan));
+    } else {
+        const type_oid *types;
+        TRY(d->inner->renew(f, d->inner));
+        plan = plan_ref(d->inner->plan);
+        p->nparams = plan_params(plan, &types);
+        struct datum *params = ARENA_ARRAY(p->arena, struct datum, p->nparams + 1);
+        for (int i = 0; i < p->nparams; i++) {
+            params[i] = datum_copy(p->arena, types[i], &d->inner->params[i]);
+        }
+        p->params = params;
+    }
     plan_unref(p->plan);
     p->plan = plan;
     return NULL;
+}
+
+/* Takes the plan. */
+static struct status *open_cursor(struct fiber *f, struct session *s, struct slice name,
+                                  struct slice text, struct plan *plan, const struct datum *params,
+                                  unsigned options, const struct declaration *declaration)
+{
+    bool is_hold = options & OPT_HOLD, is_scroll = options & OPT_SCROLL;
+    if (!plan_is_read_only(plan) && (is_hold || is_scroll || options & OPT_INSENSITIVE)) {
+        plan_unref(plan);
+        return is_hold ? not_for_update("DECLARE CURSOR WITH HOLD", "Holdable")
+               : is_scroll
+                   ? not_for_update("DECLARE SCROLL CURSOR", "Scrollable")
+                   : status_detail(status_sql(INVALID, "42P11",
+                                              "DECLARE INSENSITIVE CURSOR ... FOR UPDATE is not "
+                                              "valid"),
+                                   "Insensitive cursors must be READ ONLY.");
+    }
+    struct portal *portal = portal_declare(s, name, plan, params);
+    portal->declared = arena_strndup(portal->arena, text.data, text.len);
+    portal->is_scroll = is_scroll;
+    portal->is_hold = is_hold;
+    portal->is_binary = options & OPT_BINARY;
+    if (!is_scroll && !(options & OPT_NO_SCROLL) && plan_is_read_only(plan)) {
+        spool_init(&portal->passed);
+    }
+    if (is_hold || (is_scroll && s->inner.depth == 0)) {
+        replay_give_up(s);
+    }
+    portal->declaration = declaration;
+    portal->replan = replan;
+    struct status *st = portal_run(f, portal, 0, NULL); /* opens it: the snapshot is of now */
+    portal->declaration = NULL;
+    portal->replan = NULL;
+    if (st != NULL && s->inner.depth > 0) {
+        portal_free(s, portal);
+    }
+    TRY(st);
+    return is_scroll || (is_hold && !session_in_block(s)) ? portal_spool(f, portal) : NULL;
 }
 
 static struct status *declare(struct fiber *f, struct session *s, struct parsed *p, int i,
@@ -116,7 +168,7 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
     if (is_scroll && x->options & OPT_NO_SCROLL) {
         return status_sql(INVALID, "42P11", "cannot specify both SCROLL and NO SCROLL");
     }
-    if (!is_hold && !session_in_block(s)) {
+    if (!is_hold && !session_in_block(s) && s->inner.depth == 0) {
         return status_sql(INVALID, "25P01",
                           "DECLARE CURSOR can only be used in transaction blocks");
     }
@@ -132,36 +184,10 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
         plan_unref(plan);
         return status_sql(INVALID, "42P02", "there is no parameter $1");
     }
-    if (!plan_is_read_only(plan) && (is_hold || is_scroll || x->options & OPT_INSENSITIVE)) {
-        plan_unref(plan);
-        return is_hold ? not_for_update("DECLARE CURSOR WITH HOLD", "Holdable")
-               : is_scroll
-                   ? not_for_update("DECLARE SCROLL CURSOR", "Scrollable")
-                   : status_detail(status_sql(INVALID, "42P11",
-                                              "DECLARE INSENSITIVE CURSOR ... FOR UPDATE is not "
-                                              "valid"),
-                                   "Insensitive cursors must be READ ONLY.");
-    }
-    struct portal *portal = portal_declare(s, name, plan, bound != NULL ? bound->params : NULL);
-    portal->declared = arena_strndup(portal->arena, parsed_text(p, i).data, parsed_text(p, i).len);
-    portal->is_scroll = is_scroll;
-    portal->is_hold = is_hold;
-    portal->is_binary = x->options & OPT_BINARY;
-    if (!is_scroll && !(x->options & OPT_NO_SCROLL) && plan_is_read_only(plan)) {
-        spool_init(&portal->passed);
-    }
-    if (is_scroll || is_hold) {
-        replay_give_up(s);
-    }
-    const struct declaration declaration = {p, i,
-                                            bound != NULL ? bound->prepared->param_types : NULL};
-    portal->declaration = &declaration;
-    portal->replan = replan;
-    struct status *st = portal_run(f, portal, 0, NULL); /* opens it: the snapshot is of now */
-    portal->declaration = NULL;
-    portal->replan = NULL;
-    TRY(st);
-    return is_scroll || !session_in_block(s) ? portal_spool(f, portal) : NULL;
+    const struct declaration declaration = {
+        .parsed = p, .index = i, .types = bound != NULL ? bound->prepared->param_types : NULL};
+    return open_cursor(f, s, name, parsed_text(p, i), plan, bound != NULL ? bound->params : NULL,
+                       (unsigned)x->options, &declaration);
 }
 
 /* ---- SCROLL ---- */
@@ -178,7 +204,9 @@ struct status *cursor_passes(struct fiber *f, struct portal *p, const struct bat
 static struct status *become_scroll(struct fiber *f, struct session *s, struct portal *p)
 {
     int64_t at = p->read + (p->state == PORTAL_DONE);
-    replay_give_up(s);
+    if (s->inner.depth == 0) {
+        replay_give_up(s);
+    }
     p->is_scroll = true;
     struct status *st = portal_run(f, p, INT64_MAX, NULL);
     if (st != NULL) {
@@ -323,6 +351,10 @@ static struct status *fetch(struct fiber *f, struct session *s, const PgQuery__F
     if (p == NULL) {
         return not_found(x->portalname);
     }
+    if (p->plan == NULL || p->is_running) {
+        return status_sql(INVALID, "55000", "portal \"%s\" cannot be run", p->name);
+    }
+    again_use_cursor(s, p);
     struct stride go = {0};
     struct status *st = p->is_scroll ? NULL : forward(p, x, &go);
     if (st != NULL && spool_is_on(&p->passed)) {
@@ -351,6 +383,28 @@ static struct status *fetch(struct fiber *f, struct session *s, const PgQuery__F
     return sink->complete(f, sink, tag);
 }
 
+static struct status *close_cursor(struct session *s, struct portal *p)
+{
+    if (p->is_running) {
+        return status_sql(INVALID, "24000", "cannot drop active portal \"%s\"", p->name);
+    }
+    again_use_cursor(s, p);
+    portal_free(s, p);
+    return NULL;
+}
+
+static struct status *close_all(struct session *s)
+{
+    struct portal *p, *tmp;
+    HASH_ITER(hh, s->portals, p, tmp)
+    {
+        if (p->is_cursor && !p->is_running) {
+            TRY(close_cursor(s, p));
+        }
+    }
+    return NULL;
+}
+
 struct status *cursor_statement(struct fiber *f, struct session *s, struct parsed *p, int i,
                                 const struct portal *bound, struct sink *sink)
 {
@@ -369,13 +423,13 @@ struct status *cursor_statement(struct fiber *f, struct session *s, struct parse
     }
     const char *name = n->close_portal_stmt->portalname;
     if (name == NULL || name[0] == '\0') {
-        portal_close_cursors(s);
+        TRY(close_all(s));
         return sink->complete(f, sink, "CLOSE CURSOR ALL");
     }
     if (session_portal(s, slice_str(name)) == NULL) {
         return not_found(name);
     }
-    session_close_portal(f, s, slice_str(name));
+    TRY(close_cursor(s, session_portal(s, slice_str(name))));
     return sink->complete(f, sink, "CLOSE CURSOR");
 }
 
@@ -387,4 +441,69 @@ struct plan *cursor_fetch_plan(struct session *s, const void *node)
     }
     struct portal *p = session_portal(s, slice_str(n->fetch_stmt->portalname));
     return p != NULL && p->plan != NULL ? plan_ref(p->plan) : NULL;
+}
+
+/* ---- for code (inner.h) ---- */
+
+const char *inner_cursor_name(struct session *s, struct arena *a)
+{
+    const char *name;
+    do {
+        name = arena_printf(a, "<unnamed portal %u>", ++s->inner.unnamed_cursors);
+    } while (session_portal(s, slice_str(name)) != NULL);
+    return name;
+}
+
+static struct status *end_inner(struct session *s, struct status *st)
+{
+    s->inner.depth--;
+    st = session_hooks(s)->statement_end(s, st);
+    return status_is(st, STATUS_MOVED) ? execute_changed_table(st) : st;
+}
+
+struct status *inner_cursor_open(struct fiber *f, struct session *s, struct inner_plan *q,
+                                 const char *name, unsigned options)
+{
+    _Static_assert(INNER_CURSOR_SCROLL == OPT_SCROLL && INNER_CURSOR_NO_SCROLL == OPT_NO_SCROLL,
+                   "the options are those of DECLARE");
+    const struct declaration declaration = {.inner = q};
+    struct watch w;
+    if (session_portal(s, slice_str(name)) != NULL) {
+        return status_sql(ALREADY_EXISTS, "42P03", "cursor \"%s\" already exists", name);
+    }
+    session_hooks(s)->statement_begin(s, &w, q->text);
+    s->inner.depth++;
+    return end_inner(s, open_cursor(f, s, slice_str(name), q->text, plan_ref(q->plan), q->params,
+                                    options, &declaration));
+}
+
+struct status *inner_cursor_fetch(struct fiber *f, struct session *s, const struct inner_fetch *x,
+                                  struct sink *sink)
+{
+    const struct portal *p = session_portal(s, slice_str(x->name));
+    PgQuery__FetchStmt statement = PG_QUERY__FETCH_STMT__INIT;
+    struct watch w;
+    if (p == NULL) {
+        return not_found(x->name);
+    }
+    statement.direction = (PgQuery__FetchDirection)x->direction;
+    statement.how_many = x->count;
+    statement.portalname = p->name;
+    statement.ismove = x->is_move;
+    session_hooks(s)->statement_begin(s, &w, slice_str(p->declared != NULL ? p->declared : ""));
+    w.is_continued = true;
+    s->inner.depth++;
+    return end_inner(s, fetch(f, s, &statement, sink));
+}
+
+struct status *inner_cursor_close(struct session *s, const char *name)
+{
+    struct portal *p = session_portal(s, slice_str(name));
+    if (p == NULL) {
+        return not_found(name);
+    }
+    s->inner.depth++;
+    struct status *st = close_cursor(s, p);
+    s->inner.depth--;
+    return st;
 }

@@ -1,8 +1,10 @@
 /* Calls, inner statements and blocks with exception handlers: see inner.h. */
 #include "inner.h"
 
+#include "analyze/variable.h"
 #include "custom_plan.h"
-
+#include "identity.h"
+#include "routine_frame.h"
 #include "savepoint.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -38,6 +40,10 @@ static struct status *calling_step(struct fiber *f, struct attempt *a)
     s->inner.now_us = c->now_us;
     struct status *st = c->call->run(f, c->call);
     s->inner.now_us = 0;
+    if (st == NULL && a->is_alone && c->call->rolls_back) {
+        session_abort_implicit(f, s);
+        return NULL;
+    }
     return st == NULL && a->is_alone ? session_end_implicit(f, s) : st;
 }
 
@@ -159,7 +165,6 @@ static bool is_unrepeatable(const struct inner_statement *q)
 {
     const PgQuery__Node *n = parsed_node(q->parsed, q->index);
     switch (parsed_kind(q->parsed, q->index)) {
-    case STMT_CURSOR:
     case STMT_UNSUPPORTED: /* BACKUP and its like */
         return true;
     case STMT_PREPARE:
@@ -170,6 +175,51 @@ static bool is_unrepeatable(const struct inner_statement *q)
     default:
         return false;
     }
+}
+
+/* What STABLE code may not run, besides writes and schema changes. NULL: it may. */
+static const char *volatile_tag(const struct inner_statement *q)
+{
+    const PgQuery__Node *n = parsed_node(q->parsed, q->index);
+    switch ((int)n->node_case) {
+    case PG_QUERY__NODE__NODE_VARIABLE_SET_STMT:
+        return n->variable_set_stmt->kind >= PG_QUERY__VARIABLE_SET_KIND__VAR_RESET ? "RESET" : "SET";
+    case PG_QUERY__NODE__NODE_NOTIFY_STMT:
+        return "NOTIFY";
+    case PG_QUERY__NODE__NODE_LISTEN_STMT:
+        return "LISTEN";
+    case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
+        return "UNLISTEN";
+    case PG_QUERY__NODE__NODE_DO_STMT:
+        return "DO";
+    case PG_QUERY__NODE__NODE_PREPARE_STMT:
+        return "PREPARE";
+    case PG_QUERY__NODE__NODE_DISCARD_STMT:
+        return "DISCARD";
+    case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
+        return "SET CONSTRAINTS";
+    default:
+        return NULL;
+    }
+}
+
+static struct status *run_utility(struct fiber *f, struct session *s,
+                                  const struct inner_statement *q, struct sink *sink)
+{
+    const PgQuery__Node *n = parsed_node(q->parsed, q->index);
+    bool is_create_as = n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT;
+    bool has_query = is_create_as || n->node_case == PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT;
+    struct prepared described = {.param_types = (type_oid *)(uintptr_t)q->types};
+    struct portal bound = {.prepared = &described, .params = q->values, .nparams = q->nparams};
+    const struct plan_variables *outer = s->variables;
+    if (volatile_tag(q) != NULL) {
+        TRY(routine_may_write(s, volatile_tag(q)));
+    }
+    s->variables = has_query && q->nparams == 0 ? q->variables : NULL;
+    struct status *st = execute_statement(f, s, parsed_text(q->parsed, q->index), q->parsed,
+                                          q->index, has_query && q->nparams > 0 ? &bound : NULL, sink);
+    s->variables = outer;
+    return st;
 }
 
 struct status *inner_run(struct fiber *f, struct session *s, const struct inner_statement *q,
@@ -189,13 +239,112 @@ struct status *inner_run(struct fiber *f, struct session *s, const struct inner_
     }
     struct slice text = s->text;
     s->inner.depth++;
-    struct status *st = kind == STMT_QUERY
-                            ? run_query(f, s, q, sink)
-                            : execute_statement(f, s, parsed_text(q->parsed, q->index), q->parsed,
-                                                q->index, NULL, sink);
+    struct status *st = kind == STMT_QUERY ? run_query(f, s, q, sink) : run_utility(f, s, q, sink);
     s->inner.depth--;
     s->text = text;
     return status_is(st, STATUS_MOVED) ? execute_changed_table(st) : st;
+}
+
+/* ---- plans that the code keeps ---- */
+
+struct status *inner_plan_text(struct fiber *f, struct session *s, struct parsed *parsed, int index,
+                               const type_oid *types, int nparams, bool is_cursor, struct plan **out)
+{
+    static const struct plan_variables of_cursor = {.is_cursor = true};
+    const struct plan_variables *outer = s->variables;
+    struct slice text = s->text;
+    s->variables = is_cursor ? &of_cursor : NULL;
+    struct status *st = session_plan(f, s, is_cursor ? (struct slice){0} : parsed_text(parsed, index),
+                                     &parsed, index, types, nparams, out);
+    s->variables = outer;
+    s->text = text;
+    const type_oid *wanted;
+    if (st == NULL && plan_params(*out, &wanted) > nparams) {
+        st = status_sql(INVALID, "42P02", "there is no parameter $%d", plan_params(*out, &wanted));
+        plan_unref(*out);
+    }
+    return st;
+}
+
+struct kept_portal {
+    struct portal portal;
+    struct inner_plan *q;
+    struct sink sink, *to;
+    int64_t rows;
+};
+
+static void take_plan(struct portal *p, const struct inner_plan *q)
+{
+    const type_oid *types;
+    plan_unref(p->plan);
+    p->plan = plan_ref(q->plan);
+    p->params = q->params;
+    p->nparams = plan_params(q->plan, &types);
+}
+
+static struct status *renew_plan(struct fiber *f, struct portal *p)
+{
+    struct inner_plan *q = CONTAINER_OF(p, struct kept_portal, portal)->q;
+    TRY(q->renew(f, q));
+    take_plan(p, q);
+    return NULL;
+}
+
+static struct status *pass_columns(struct fiber *f, struct sink *sink,
+                                   const struct plan_column *columns, int n)
+{
+    struct sink *to = CONTAINER_OF(sink, struct kept_portal, sink)->to;
+    return to->columns(f, to, columns, n);
+}
+
+static struct status *pass_rows(struct fiber *f, struct sink *sink, const struct batch *b)
+{
+    struct kept_portal *k = CONTAINER_OF(sink, struct kept_portal, sink);
+    k->rows += b->nrows;
+    if (k->rows >= k->q->row_limit && plan_is_read_only(k->portal.plan) &&
+        plan_procedure(k->portal.plan) == NULL) {
+        k->portal.left = 0;
+    }
+    return k->to->rows(f, k->to, b);
+}
+
+struct status *inner_run_plan(struct fiber *f, struct session *s, struct inner_plan *q,
+                              struct sink *sink)
+{
+    struct kept_portal k;
+    struct watch w;
+    struct slice text = s->text;
+    k.q = q;
+    k.sink = (struct sink){.columns = pass_columns, .rows = pass_rows};
+    k.to = sink;
+    k.rows = 0;
+    portal_init(&k.portal, s, NULL, NULL, 0);
+    take_plan(&k.portal, q);
+    k.portal.replan = renew_plan;
+    k.portal.gives_arguments = q->gives_arguments;
+    session_hooks(s)->statement_begin(s, &w, q->text);
+    s->text = q->text;
+    s->inner.depth++;
+    struct status *st = portal_run(f, &k.portal, -1, q->row_limit > 0 ? &k.sink : sink);
+    q->rows_changed = (int64_t)k.portal.exec.rows_affected;
+    portal_deinit(&k.portal);
+    s->inner.depth--;
+    s->text = text;
+    st = session_hooks(s)->statement_end(s, st);
+    return status_is(st, STATUS_MOVED) ? execute_changed_table(st) : st;
+}
+
+struct status *inner_may_evaluate(struct fiber *f, struct session *s, const struct plan *plan)
+{
+    TRY(identity_renew(f, s, plan));
+    return identity_may_run(f, s, plan);
+}
+
+struct status *inner_need_txn(struct fiber *f, struct session *s)
+{
+    TRY(session_admit(f, s));
+    s->inner.count++; /* it may do what an inner statement does */
+    return session_need_txn(s, false, false);
 }
 
 /* ---- blocks with exception handlers ---- */

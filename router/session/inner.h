@@ -1,6 +1,5 @@
 /*
- * Statements that code runs on the server: those of a DO block today, and of functions, procedures
- * and triggers later.
+ * Statements that code runs on the server: those of DO blocks, functions, procedures and triggers.
  *
  * A *call* is a statement of the client that runs code. An *inner statement* is one that the code
  * runs. It has its own undo point, sees all earlier writes of the transaction, and at READ
@@ -31,6 +30,7 @@ struct call {
     /* Runs the code until it ends or comes to a COMMIT. After a conflict everything that it did in
      * the transaction and the session is undone, and it is called again. */
     struct status *(*run)(struct fiber *f, struct call *call);
+    bool rolls_back; /* set by run(): the code has come to a ROLLBACK */
 };
 
 /* Whether a call that begins now is all that its transaction has, so that it may use COMMIT. */
@@ -58,6 +58,57 @@ struct inner_statement {
  * columns, rows and command tag; notices go to the client. */
 struct status *inner_run(struct fiber *f, struct session *s, const struct inner_statement *q,
                          struct sink *sink) STATUS_MUST_CHECK;
+
+/* The plan of a statement from the cache, or made now. One for a cursor is never cached. */
+struct status *inner_plan_text(struct fiber *f, struct session *s, struct parsed *parsed, int index,
+                               const type_oid *types, int nparams, bool is_cursor,
+                               struct plan **out) STATUS_MUST_CHECK;
+
+/* An inner statement whose plan the code keeps. All of it is borrowed. */
+struct inner_plan {
+    struct plan *plan;
+    const struct datum *params;
+    struct slice text;
+    /* A table has changed: sets `plan` and `params` anew. */
+    struct status *(*renew)(struct fiber *f, struct inner_plan *q);
+    int64_t row_limit;    /* a query may stop once it has given so many rows; 0: never */
+    bool gives_arguments; /* of a CALL: the one row is that of its arguments, and nothing is called */
+    int64_t rows_changed; /* out */
+};
+
+/* The sink gets its columns and rows, but no command tag. */
+struct status *inner_run_plan(struct fiber *f, struct session *s, struct inner_plan *q,
+                              struct sink *sink) STATUS_MUST_CHECK;
+
+/* For code that computes the expression of a plan by itself: checks the privileges. */
+struct status *inner_may_evaluate(struct fiber *f, struct session *s,
+                                  const struct plan *plan) STATUS_MUST_CHECK;
+/* Before such an expression calls a function that needs the session. */
+struct status *inner_need_txn(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
+
+/* ---- cursors (cursors.c) ----
+ *
+ * A retry closes the cursors that the failed try has opened. It cannot put an older cursor back, so
+ * a statement whose code has moved or closed one does not run again. Nor is a transaction replayed
+ * in which code has left a cursor open for the client. */
+
+enum { INNER_CURSOR_SCROLL = 2, INNER_CURSOR_NO_SCROLL = 4 };
+
+struct inner_fetch {
+    const char *name;
+    int direction; /* a PgQuery__FetchDirection */
+    int64_t count;
+    bool is_move;
+};
+
+/* A name that no portal has. */
+const char *inner_cursor_name(struct session *s, struct arena *a);
+/* The cursor copies what it needs. */
+struct status *inner_cursor_open(struct fiber *f, struct session *s, struct inner_plan *q,
+                                 const char *name, unsigned options) STATUS_MUST_CHECK;
+struct status *inner_cursor_fetch(struct fiber *f, struct session *s, const struct inner_fetch *x,
+                                  struct sink *sink) STATUS_MUST_CHECK;
+struct status *inner_cursor_close(struct session *s, const char *name) STATUS_MUST_CHECK;
 
 /* ---- blocks with exception handlers ---- */
 

@@ -283,9 +283,9 @@ void session_notice(struct session *s, struct status *st, const char *severity)
     enum notices wanted = s != NULL ? settings_values(s)->notices : NOTICES_NONE;
     bool is_wanted = wanted == NOTICES_ALL || strcmp(severity, "INFO") == 0 ||
                      (wanted == NOTICES_WARNINGS && strcmp(severity, "WARNING") == 0);
-    if (is_wanted && s->sink != NULL && s->sink->notice != NULL && !s->replay.is_running &&
-        (s->told == NULL || told_notice(s->told, st))) {
-        s->sink->notice(s->sink, st, severity);
+    if (is_wanted && s->sink != NULL && s->sink->notice != NULL && !s->replay.is_running) {
+        notices_add(s, st, severity);
+        return;
     }
     status_free(st);
 }

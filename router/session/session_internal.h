@@ -9,6 +9,7 @@
 #include "admission.h"
 #include "advisory.h"
 #include "hooks.h"
+#include "notices.h"
 #include "notify.h"
 #include "spool.h"
 
@@ -164,6 +165,7 @@ struct attempt_start { /* the session before the first try: what a retry goes ba
     struct notify_marks notify;
     uint64_t inner_count; /* session_inner.count */
     uint64_t portals;     /* session.portal_serial */
+    uint64_t notices;     /* held_notices.count */
     /* Of an inner statement, whose call counts these: */
     int notice_at, drawn_at;
     struct digest effects;
@@ -179,6 +181,11 @@ struct session_inner {    /* inner.h */
     struct routine_uses *read_only_calls;
     bool needs_writable_txn; /* that was wrong, and the statement has to start again */
     bool is_unrepeatable; /* the client's statement has done something that cannot be undone */
+    struct inner_context *context; /* of the innermost running code; or NULL */
+    struct held_notices notices;
+    uint64_t client_portals; /* portal_serial when the client's statement began */
+    uint64_t oldest_cursor;  /* the least serial that the innermost attempt has moved; or 0 */
+    uint32_t unnamed_cursors;
 };
 
 struct attempt { /* of anything that the session runs */
@@ -634,6 +641,8 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
 void attempt_try(struct attempt *a, struct replay_step *step);
 /* Neither the client's statement that runs now nor its transaction may run again. */
 void again_forbid(struct session *s);
+/* Before a cursor is moved or closed, which no retry can take back. */
+void again_use_cursor(struct session *s, const struct portal *p);
 
 /* ---- execute.c ---- */
 /* Turns a MOVED that comes too late for a new plan into the conflict that is told. Consumes st. */

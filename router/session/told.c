@@ -107,6 +107,10 @@ struct status *told_rows(struct fiber *f, struct told *t, struct sink *sink, con
     if (sink == NULL || (first > 0 && first == b->nrows)) {
         return NULL;
     }
+    const struct attempt *a = CONTAINER_OF(t, struct attempt, told);
+    if (!a->is_inner && a->s->inner.notices.n > 0) {
+        notices_release(a->s);
+    }
     t->has_sent = true;
     if (first == 0) {
         return sink->rows(f, sink, b);

@@ -10,6 +10,8 @@ struct parsed; /* the tree of one statement list; owns its memory */
  * 42601 with position. */
 struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out) STATUS_MUST_CHECK;
 void parsed_free(struct parsed *p);
+/* It will outlive the statement, so it is no longer charged to the session. */
+void parsed_share(struct parsed *p);
 int parsed_count(const struct parsed *p);
 /* Text of statement i within the input. */
 struct slice parsed_text(const struct parsed *p, int i);
