@@ -231,6 +231,10 @@ static void each_term(const struct terms *t, const void *desc)
         for (size_t i = 0; i < d->n_constraints; i++) {
             object_terms(t, d->constraints[i]->oid, d->constraints[i]->name);
         }
+        for (size_t i = 0; i < d->n_triggers; i++) {
+            term(t, NAME_OID, d->triggers[i]->oid, "");
+            object_terms(t, d->triggers[i]->constraint_oid, d->triggers[i]->name);
+        }
     } else if (meta_key_has(t->key, META_PREFIX_SEQ)) {
         const Sherd__V1__SequenceDesc *d = desc;
         object_terms(t, (uint32_t)d->id, d->name);

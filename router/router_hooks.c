@@ -12,6 +12,7 @@
 #include "schema/hooks.h"
 #include "session/identity.h"
 #include "session/routine_frame.h"
+#include "session/sealed.h"
 
 static const struct schema_hooks for_schema = {
     .finish_job = schema_job_later,
@@ -68,4 +69,5 @@ void router_set_hooks(struct router *r)
     r->schema_hooks = &for_schema;
     r->ddl_hooks = &for_ddl;
     r->session_hooks = &for_sessions;
+    r->seal_hooks = &sealed_hooks;
 }

@@ -56,6 +56,7 @@ struct router {
     const struct schema_hooks *schema_hooks; /* router_hooks.c sets these three. */
     const struct ddl_hooks *ddl_hooks;
     const struct session_hooks *session_hooks;
+    const struct seal_hooks *seal_hooks;
     struct forgotten *forgotten; /* forget.c: to be told */
     size_t forgotten_count, forgotten_cap;
     bool is_forgetting; /* a fiber will tell them */

@@ -243,6 +243,11 @@ static const struct cast_row *row_find(type_oid from, type_oid to)
     return NULL;
 }
 
+bool cast_is_listed(type_oid from, type_oid to)
+{
+    return row_find(from, to) != NULL;
+}
+
 const struct cast_row *cast_at(size_t index)
 {
     return index < CAST_COUNT ? &casts[index] : NULL;
@@ -390,6 +395,16 @@ static struct expr *call_of(struct arena *a, const struct type_io *io, const str
     e->typmod = typmod;
     e->location = like->location;
     return fold(a, io, e);
+}
+
+struct expr *expr_cast_by_text(struct arena *a, struct expr *e, type_oid to)
+{
+    struct expr **args = ARENA_NEW(a, struct expr *);
+    args[0] = e;
+    struct expr *cast = expr_call(a, func_by_id(FUNC_ID_CAST_IO), to, 1, args);
+    cast->typmod = -1;
+    cast->location = e->location;
+    return cast;
 }
 
 static struct expr *apply_length(struct arena *a, const struct type_io *io, struct expr *e,

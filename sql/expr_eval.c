@@ -113,7 +113,7 @@ static struct status *call_row(struct eval_ctx *ctx, const struct expr *e, const
             }
         }
     }
-    if (f->needs_session) {
+    if (f->needs_session && (f->routine_id == 0 || f->scalar == NULL)) {
         if (ctx->session_call == NULL) {
             return status_hint(
                 status_new(UNSUPPORTED, "%s() cannot be used in this place", f->name),

@@ -26,6 +26,9 @@
     F(3537, "pg_describe_object", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID), T(OID), T(INT4)), fn_none) \
     F(3454, "pg_filenode_relation", NULL, SCALAR, STABLE, NS | STRICT, 0, T(REGCLASS), ARGS(T(OID), T(OID)), fn_none) \
     F(6197, "pg_get_function_sqlbody", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID)), fn_none) \
+    F(3808, "pg_get_function_arg_default", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID), T(INT4)), fn_none) \
+    F(3476, "to_regoperator", NULL, SCALAR, STABLE, NS | STRICT, 0, T(REGOPERATOR), ARGS(T(TEXT)), fn_none) \
+    F(3479, "to_regprocedure", NULL, SCALAR, STABLE, NS | STRICT, 0, T(REGPROCEDURE), ARGS(T(TEXT)), fn_none) \
     F(636, "pg_indexam_has_property", NULL, SCALAR, STABLE, NS | STRICT, 0, T(BOOL), ARGS(T(OID), T(TEXT)), fn_none) \
     F(637, "pg_index_has_property", NULL, SCALAR, STABLE, NS | STRICT, 0, T(BOOL), ARGS(T(REGCLASS), T(TEXT)), fn_none) \
     F(638, "pg_index_column_has_property", NULL, SCALAR, STABLE, NS | STRICT, 0, T(BOOL), ARGS(T(REGCLASS), T(INT4), T(TEXT)), fn_none) \

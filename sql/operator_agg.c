@@ -24,6 +24,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "sql/spill.h"
+#include "sql/agg_steps.h"
 
 enum { GROUPS_PER_FLUSH = 32768 };
 
@@ -61,7 +62,7 @@ static struct status *aggs_new(struct op_aggregate *o, struct group *g)
     g->states = ARENA_ARRAY(a, void *, o->naggs + 1);
     for (int i = 0; i < o->naggs; i++) {
         const struct agg_call *c = &o->aggs[i];
-        g->states[i] = c->is_within ? NULL : agg_state(a, op_eval_ctx(&o->base, a).io, c);
+        g->states[i] = c->is_within ? NULL : agg_state_in(a, o->base.ctx, c);
         if (o->sorters[i] != NULL && g->sorted == NULL) {
             g->sorted = ARENA_ARRAY(a, struct agg_rows, o->naggs);
         }

@@ -16,6 +16,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "sql/row_list.h"
+#include "sql/agg_steps.h"
 
 enum { ROWS_PER_TURN = 4096, BATCH_BYTES = 1 << 20, SLIDING_ROWS_MIN = 24 };
 
@@ -379,7 +380,7 @@ static struct status *aggregate_anew(struct fiber *f, struct op_window *o, struc
 {
     arena_reset(c->a);
     c->older = NULL;
-    c->state = agg_state(c->a, op_eval_ctx(&o->base, c->a).io, c->def);
+    c->state = agg_state_in(c->a, o->base.ctx, c->def);
     for (int i = 0; i < o->nspans; i++) {
         c->to = o->spans[i].from;
         TRY(add_until(f, o, c, o->spans[i].to));
@@ -439,7 +440,7 @@ static struct status *slide(struct fiber *f, struct op_window *o, struct call *c
     SCOPED_BUF(newer);
     ops->save(c->state, &newer);
     TRY(arena_slack(a));
-    void *whole = agg_state(a, op_eval_ctx(&o->base, a).io, c->def);
+    void *whole = agg_state_in(a, o->base.ctx, c->def);
     TRY(ops->merge(a, whole, c->older[from - c->first]));
     TRY(ops->merge(a, whole, buf_slice(&newer)));
     return ops->finish(a, whole, out);
@@ -460,7 +461,7 @@ static struct status *aggregate(struct fiber *f, struct op_window *o, struct cal
     if (c->state == NULL || has_moved || to < c->to) {
         arena_reset(c->a);
         c->older = NULL;
-        c->state = agg_state(c->a, op_eval_ctx(&o->base, c->a).io, c->def);
+        c->state = agg_state_in(c->a, o->base.ctx, c->def);
         c->from = c->to = from;
         c->has_result = false;
     }

@@ -157,7 +157,7 @@ INPUT(reg)
 OUTPUT(reg)
 {
     if (d->i == 0) {
-        buf_put_u8(out, '-');
+        buf_put_u8(out, t->oid == TYPE_REGOPERATOR ? '0' : '-');
     } else if ((!is_function(t) || !function_output(t->oid, d->i, out)) &&
                (io->names == NULL || !io->names->put(io->names_ctx, t->oid, d->i, out))) {
         int_output(d->i, out);

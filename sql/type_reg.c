@@ -98,7 +98,7 @@ struct status *function_input(type_oid type, struct slice name, int64_t *out)
         f = func_next(f, is_operator);
     }
     if (f == NULL && is_operator) {
-        return status_sql(INVALID, "42883", "operator does not exist: %.*s", (int)name.len,
+        return status_sql(NOT_FOUND, "42883", "operator does not exist: %.*s", (int)name.len,
                           name.data);
     }
     if (f == NULL) {

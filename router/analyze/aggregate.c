@@ -126,7 +126,8 @@ static struct status *within_group(struct analyzer *z, struct agg_call *call)
 
 bool agg_same(const struct agg_call *x, const struct agg_call *y)
 {
-    bool same = x->func == y->func && x->nargs == y->nargs && x->is_distinct == y->is_distinct &&
+    bool is_same_routine = x->func->routine_id != 0 && x->func->routine_id == y->func->routine_id;
+    bool same = (x->func == y->func || is_same_routine) && x->nargs == y->nargs && x->is_distinct == y->is_distinct &&
                 (x->filter == NULL) == (y->filter == NULL) &&
                 (x->filter == NULL || expr_equal(x->filter, y->filter)) && x->norder == y->norder &&
                 x->is_within == y->is_within;

@@ -468,6 +468,10 @@ struct status *analyze_table_node(struct fiber *f, const struct plan_env *env,
                                   const Sherd__V1__TableDesc *table, const PgQuery__Node *n,
                                   const char *what, struct arena *a,
                                   struct expr **out) STATUS_MUST_CHECK;
+/* As a statement would write it, for comparisons. Its calls are not sealed (index_code.h). */
+struct status *analyze_table_pattern(struct fiber *f, const struct plan_env *env,
+                                     const Sherd__V1__TableDesc *table, const char *sql,
+                                     struct arena *a, struct expr **out) STATUS_MUST_CHECK;
 struct status *table_expr(struct analyzer *z, const Sherd__V1__TableDesc *t, const char *sql,
                           struct expr **out) STATUS_MUST_CHECK;
 

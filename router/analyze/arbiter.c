@@ -20,7 +20,10 @@ struct target {
 static struct status *as_in_statement(struct analyzer *z, const Sherd__V1__TableDesc *t,
                                       const char *sql, struct expr **out)
 {
-    TRY(table_expr(z, t, sql, out));
+    struct plan_env own = *z->env; /* The text is no part of the statement's. */
+    own.literals = NULL;
+    own.trace = NULL;
+    TRY(analyze_table_pattern(z->f, &own, t, sql, z->a, out));
     *out = expr_with_text_rules(z->a, *out, z->env->is_legacy_text);
     return NULL;
 }

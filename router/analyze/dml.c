@@ -16,6 +16,7 @@
 #include "catalog/system.h"
 #include "catalog/inherit.h"
 #include "rel_facts.h"
+#include "trace.h"
 
 enum { CURRENT_OF = 12028 };
 
@@ -77,6 +78,7 @@ static struct status *open_target(struct analyzer *z, enum plan_tag tag,
         rights_of_target(z, *out_item, d);
     }
     d->old_vars = (*out_rel)->col_vars;
+    trace_target(z, rv, rv, *out_item, t);
     return NULL;
 }
 
@@ -89,6 +91,7 @@ static struct status *target_column(struct analyzer *z, const struct dml *d,
     if (*out == NULL || table_is_hidden(t, *out)) {
         return no_column(z, t, rt->name, rt->location);
     }
+    trace_assigned(z, t, (*out)->ordinal);
     return d->view != NULL ? view_target_column(d, (*out)->ordinal, out) : NULL;
 }
 
@@ -109,6 +112,7 @@ static struct status *returning(struct analyzer *z, struct scope *sc, struct dml
     for (int i = 0; i < t.n; i++) {
         TRY(coerce_unknown(z, &t.exprs[i]));
     }
+    trace_returning(z, list, &t);
     d->nreturning = t.n;
     d->returning = t.exprs;
     d->names = t.names;
@@ -448,6 +452,7 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
     TRY(scope_add(z, sc, target, -1));
     sc->first_rival = sc->nitems; /* the table may be called so, too */
     TRY(scope_add(z, sc, ex, -1));
+    trace_target(z, oc, in->s->relation, ex, target->table);
     TRY(set_list(z, sc, d, oc->target_list, oc->n_target_list));
     if (oc->where_clause != NULL) {
         TRY(analyze_cond(z, sc, oc->where_clause, "WHERE", &d->conflict_where));

@@ -21,6 +21,7 @@
 #include "sql/array.h"
 #include "sql/null_call.h"
 #include "xml.h"
+#include "user_operators.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -117,6 +118,10 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
         *out = e;
         return NULL;
     }
+    const Sherd__V1__RoutineDesc *cast = user_cast_find(z->env, e->type, to, cc);
+    if (cast != NULL) {
+        return user_cast(z, cast, e, typmod, cc, out);
+    }
     if (e->type == TYPE_RECORD && type_is_row(to)) {
         return composite_coerce(z, e, to, cc, out);
     }
@@ -160,7 +165,7 @@ struct status *coerce_column(struct analyzer *z, struct expr *e, const Sherd__V1
 {
     type_oid from = e->type;
     if (from != TYPE_UNKNOWN && from != col->type &&
-        !cast_exists(from, col->type, CAST_ASSIGNMENT)) {
+        !can_cast(z->env, from, col->type, CAST_ASSIGNMENT)) {
         return at(
             z,
             status_hint(status_sql(INVALID, "42804",
@@ -259,13 +264,24 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     if (strcmp(op, "!=") == 0) {
         op = "<>";
     }
+    struct expr *by_user = NULL;
+    TRY(user_operator(z, op, left, right, location, &by_user));
+    if (by_user != NULL) {
+        *out = by_user;
+        return NULL;
+    }
+    op = operator_symbol(op);
     if (left != NULL) {
         TRY(composite_meet(z, &left, &right));
     }
     struct status *st = resolve_op(z, slice_str(op), left == NULL ? 0 : left->type, right->type, &f,
                                    &lt, &rt, &result);
+    struct expr *args[2] = {left, right};
+    if (st != NULL && user_casts_apply(z, 2, args)) {
+        status_free(st);
+        return make_op(z, op, args[0], args[1], location, out);
+    }
     TRY(at(z, st, location));
-    struct expr *args[2];
     int n = 0;
     if (left != NULL) {
         TRY(coerce(z, left, lt, -1, CAST_IMPLICIT, &args[n++]));
@@ -315,6 +331,7 @@ struct status *make_call(struct analyzer *z, const char *name, int nargs, struct
 struct status *make_row_op(struct analyzer *z, const char *op, int n, struct expr **left,
                            struct expr **right, int location, struct expr **out)
 {
+    op = n > 1 ? operator_symbol(op) : op;
     bool is_eq = strcmp(op, "=") == 0, is_ne = strcmp(op, "<>") == 0 || strcmp(op, "!=") == 0;
     if (is_eq || is_ne || n == 1) {
         struct expr **terms = ARENA_ARRAY(z->a, struct expr *, n);
@@ -571,7 +588,14 @@ static struct status *node_any(struct analyzer *z, struct scope *sc, const PgQue
     } else if (left->type != TYPE_UNKNOWN) {
         element = type_compared_as(left->type);
     }
-    const char *op = name_last(a->name, a->n_name);
+    const char *op = operator_name(z, a->name, a->n_name);
+    struct expr *by_user = NULL;
+    TRY(user_operator_any(z, op, left, right, all, a->location, &by_user));
+    if (by_user != NULL) {
+        *out = by_user;
+        return NULL;
+    }
+    op = operator_symbol(op);
     const struct func_def *f;
     type_oid lt, rt, result;
     TRY(at(z,
@@ -746,7 +770,7 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
 static struct status *node_a_expr(struct analyzer *z, struct scope *sc, const PgQuery__AExpr *a,
                                   struct expr **out)
 {
-    const char *op = name_last(a->name, a->n_name);
+    const char *op = operator_name(z, a->name, a->n_name);
     switch ((int)a->kind) {
     case PG_QUERY__A__EXPR__KIND__AEXPR_OP_ANY:
         return node_any(z, sc, a, false, out);

@@ -18,6 +18,7 @@
 #include "routines.h"
 #include "sql/calls.h"
 #include "type_call.h"
+#include "user_operators.h"
 
 #define FUNC_PG_TYPEOF 1619
 
@@ -138,6 +139,12 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     }
     struct routine_match match;
     TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));
+    if (match.desc == NULL && user_casts_help(z, &c, fc->agg_star)) {
+        TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));
+    }
+    if (match.desc != NULL && match.desc->aggregate != NULL) {
+        return analyze_user_aggregate(z, sc, fc, &c, &match, outer, out);
+    }
     if (match.desc != NULL) {
         return analyze_routine(z, sc, fc, &c, &match, out);
     }
@@ -301,7 +308,7 @@ static struct status *sublink_test(struct analyzer *z, struct scope *sc, const P
         left[i]->collation = collation_of(z->q, lhs[i]);
         right[i] = query_column(z->q, b->outs[i]);
     }
-    const char *op = sl->n_oper_name == 0 ? "=" : name_last(sl->oper_name, sl->n_oper_name);
+    const char *op = sl->n_oper_name == 0 ? "=" : operator_name(z, sl->oper_name, sl->n_oper_name);
     TRY(make_row_op(z, op, n, left, right, sl->location, &sp->test));
     if (sp->test->type != TYPE_BOOL) {
         return at(

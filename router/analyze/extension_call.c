@@ -2,6 +2,7 @@
 #include "extension_call.h"
 
 #include "analyze.h"
+#include "index_code.h"
 
 void extension_needed(struct analyzer *z, uint32_t member)
 {
@@ -29,6 +30,7 @@ struct status *extension_resolve(struct analyzer *z, const char *schema, struct 
         st = func_resolve_in(set | more, name, args, nargs, star, out, out_args, out_result);
     }
     TRY(st);
+    TRY(z->env->is_sealed ? sealed_check_function(*out) : NULL);
     extension_needed(z, (*out)->id);
     *out = func_with_text_rules(*out, z->env->is_legacy_text);
     return NULL;

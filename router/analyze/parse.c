@@ -376,8 +376,11 @@ enum stmt_kind parsed_kind(const struct parsed *p, int i)
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
         return STMT_DDL;
     case PG_QUERY__NODE__NODE_DEFINE_STMT:
-        return n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION ? STMT_DDL
-                                                                               : STMT_UNSUPPORTED;
+        return n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION ||
+                       n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE ||
+                       n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR
+                   ? STMT_DDL
+                   : STMT_UNSUPPORTED;
     default:
         return is_schema_change(n) ? STMT_DDL : STMT_UNSUPPORTED;
     }

@@ -27,6 +27,7 @@ enum schema_change_flag {
     X(ALTER_EXTENSION, alter_extension_stmt, "ALTER EXTENSION", ddl_update_extension, permit_alter_extension, 0) \
     X(ALTER_FUNCTION, alter_function_stmt, "ALTER FUNCTION", ddl_alter_function, permit_later, 0) \
     X(ALTER_OBJECT_SCHEMA, alter_object_schema_stmt, "ALTER", ddl_set_schema, permit_set_schema, 0) \
+    X(ALTER_OPERATOR, alter_operator_stmt, "ALTER OPERATOR", ddl_alter_operator, permit_later, 0) \
     X(ALTER_OWNER, alter_owner_stmt, "ALTER", ddl_alter_owner, permit_alter_owner, 0) \
     X(ALTER_POLICY, alter_policy_stmt, "ALTER POLICY", ddl_alter_policy, permit_alter_policy, 0) \
     X(ALTER_ROLE_SET, alter_role_set_stmt, "ALTER ROLE", ddl_alter_role_set, permit_later, 0) \
@@ -39,6 +40,7 @@ enum schema_change_flag {
     X(COMMENT, comment_stmt, "COMMENT", ddl_comment, permit_comment, 0) \
     X(COMPOSITE_TYPE, composite_type_stmt, "CREATE TYPE", ddl_create_composite, permit_later, 0) \
     X(CREATEDB, createdb_stmt, "CREATE DATABASE", ddl_create_database, permit_create_database, DDL_NO_BLOCK) \
+    X(CREATE_CAST, create_cast_stmt, "CREATE CAST", ddl_create_cast, permit_later, 0) \
     X(CREATE_DOMAIN, create_domain_stmt, "CREATE DOMAIN", ddl_create_domain, permit_create_domain, 0) \
     X(CREATE_ENUM, create_enum_stmt, "CREATE TYPE", ddl_create_enum, permit_later, 0) \
     X(CREATE_EXTENSION, create_extension_stmt, "CREATE EXTENSION", ddl_create_extension, permit_create_extension, 0) \
@@ -51,7 +53,7 @@ enum schema_change_flag {
     X(CREATE_STATS, create_stats_stmt, "CREATE STATISTICS", run_statistics, permit_create_statistics, 0) \
     X(CREATE, create_stmt, "CREATE TABLE", ddl_create_table, permit_create_table, 0) \
     X(CREATE_TABLE_AS, create_table_as_stmt, "CREATE TABLE AS", ddl_create_table_as, permit_later, 0) \
-    X(DEFINE, define_stmt, "CREATE COLLATION", ddl_create_collation, permit_define, 0) \
+    X(DEFINE, define_stmt, "CREATE", ddl_define, permit_later, 0) \
     X(DROPDB, dropdb_stmt, "DROP DATABASE", ddl_drop_database, permit_drop_database, DDL_NO_BLOCK) \
     X(DROP_OWNED, drop_owned_stmt, "DROP OWNED", ddl_drop_owned, permit_later, DDL_REVOKES) \
     X(DROP_ROLE, drop_role_stmt, "DROP ROLE", ddl_drop_role, permit_later, DDL_REVOKES) \

@@ -14,6 +14,7 @@
 #include "base/stack.h"
 #include "catalog/extension.h"
 #include "catalog/names.h"
+#include "index_code.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -448,6 +449,9 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
     struct slice name = slice_str(rv->relname);
     *out = NULL;
     *out_system = NULL;
+    if (z->env->is_sealed) {
+        return sealed_refusal("use a table");
+    }
     looks_up(z);
     if (rv->catalogname[0] != '\0') {
         const Sherd__V1__DatabaseDesc *db = catalog_database(c, slice_str(rv->catalogname));

@@ -5,6 +5,7 @@
 #include "catalog/text_rules.h"
 #include "catalog/collation.h"
 #include "sql/codec.h"
+#include "index_code.h"
 
 /* ---- expressions of descriptors ---- */
 
@@ -99,7 +100,7 @@ struct status *analyze_copy_where(struct analyzer *around, const Sherd__V1__Tabl
                                "Column \"%s\" is a generated column.", used.generated->name);
 }
 
-struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
+struct status *analyze_table_pattern(struct fiber *f, const struct plan_env *env,
                                   const Sherd__V1__TableDesc *table, const char *sql,
                                   struct arena *a, struct expr **out)
 {
@@ -109,6 +110,7 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
     plain.io = &io;
     plain.is_legacy_text = table_expr_is_legacy_text(env, table, sql);
     plain.is_stored_text = true;
+    plain.is_key = key_table(env->catalog, table, sql) != NULL;
     plain.view = NULL; /* the statement may have reached the table through one */
     struct parsed *p;
     char *text = arena_printf(a, "SELECT %s", sql);
@@ -122,6 +124,21 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
                                : status_sql(INVALID, "42601", "not a single expression: %s", sql);
     parsed_free(p);
     return st;
+}
+
+struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
+                                  const Sherd__V1__TableDesc *table, const char *sql,
+                                  struct arena *a, struct expr **out)
+{
+    const Sherd__V1__TableDesc *holder = key_table(env->catalog, table, sql);
+    if (holder == NULL || holder->index_code == NULL || !text_calls_routine(sql)) {
+        return analyze_table_pattern(f, env, table, sql, a, out);
+    }
+    struct plan_env calling = *env;
+    calling.avoids_inlining = true;
+    TRY(analyze_table_pattern(f, &calling, table, sql, a, out));
+    index_code_seal(env, a, holder, out);
+    return NULL;
 }
 
 struct status *table_expr(struct analyzer *z, const Sherd__V1__TableDesc *t, const char *sql,

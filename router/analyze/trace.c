@@ -234,6 +234,47 @@ void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node 
     }
 }
 
+/* ---- the target of a write ---- */
+
+void trace_target(struct analyzer *z, const void *key, const PgQuery__RangeVar *rv,
+                  const struct nsitem *item, const Sherd__V1__TableDesc *table)
+{
+    struct trace *t = z->env->trace;
+    if (t == NULL) {
+        return;
+    }
+    PgQuery__Node *n = ARENA_NEW(t->a, PgQuery__Node);
+    struct nsitem *own = ARENA_NEW(t->a, struct nsitem);
+    struct from_entry *e = ARENA_NEW(t->a, struct from_entry);
+    pg_query__node__init(n);
+    n->node_case = PG_QUERY__NODE__NODE_RANGE_VAR;
+    n->range_var = (PgQuery__RangeVar *)(uintptr_t)rv;
+    *own = *item;
+    own->table = table;
+    *e = (struct from_entry){.node = n, .alias = rv->alias, .item = own};
+    table_columns(z, e, rv);
+    note_new(t, key)->entry = e;
+    note_new(t, n)->entry = e;
+    note_new(t, item)->entry = e;
+}
+
+void trace_assigned(struct analyzer *z, const Sherd__V1__TableDesc *table, uint32_t ordinal)
+{
+    for (struct trace_source *s = z->env->trace != NULL ? z->env->trace->sources : NULL; s != NULL;
+         s = s->next) {
+        if (s->id == table->id && s->name[0] != '\0') {
+            s->used[ordinal] = true;
+        }
+    }
+}
+
+void trace_returning(struct analyzer *z, PgQuery__Node *const *list, const struct target_list *l)
+{
+    if (z->env->trace != NULL) {
+        note_new(z->env->trace, list)->block = (struct block){.nouts = l->n, .names = l->names};
+    }
+}
+
 /* ---- expressions ---- */
 
 static const struct nsitem *qualifier(struct scope *sc, const PgQuery__ColumnRef *c)
@@ -330,5 +371,15 @@ void trace_select(struct analyzer *z, const PgQuery__SelectStmt *s, const struct
 {
     if (z->env->trace != NULL) {
         note_new(z->env->trace, s)->block = *b;
+    }
+}
+
+void trace_cast(struct analyzer *z, uint32_t id)
+{
+    struct trace *t = z->env->trace;
+    if (t != NULL) {
+        struct trace_cast *cast = ARENA_NEW(t->a, struct trace_cast);
+        *cast = (struct trace_cast){t->casts, id};
+        t->casts = cast;
     }
 }

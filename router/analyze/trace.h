@@ -61,11 +61,18 @@ struct trace_note {
     struct block block;
 };
 
+/* A user's cast that the text applies. */
+struct trace_cast {
+    struct trace_cast *next;
+    uint32_t id;
+};
+
 struct trace {
     struct arena *a;
     size_t nslots;
     struct trace_note **slots;
     struct trace_source *sources;
+    struct trace_cast *casts;
     uint32_t extensions; /* whose members the text uses, by EXTENSION_BIT() */
 };
 
@@ -81,6 +88,12 @@ void trace_star(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
 void trace_call(struct analyzer *z, const PgQuery__FuncCall *fc, const struct func_def *f,
                 int nargs, struct expr *const *given, struct expr *const *taken);
 void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node *n);
+/* The table that INSERT, UPDATE or DELETE names, or its row `excluded`. The note is found by `key`. */
+void trace_target(struct analyzer *z, const void *key, const PgQuery__RangeVar *rv,
+                  const struct nsitem *item, const Sherd__V1__TableDesc *table);
+void trace_assigned(struct analyzer *z, const Sherd__V1__TableDesc *table, uint32_t ordinal);
+void trace_returning(struct analyzer *z, PgQuery__Node *const *list, const struct target_list *l);
+void trace_cast(struct analyzer *z, uint32_t id);
 void trace_select(struct analyzer *z, const PgQuery__SelectStmt *s, const struct block *b);
 /* A composite type is used; and so is its field of that name, unless that is NULL. */
 void trace_field(struct analyzer *z, type_oid type, const char *name);

@@ -183,6 +183,9 @@ static struct status *read_definition(const struct plan_env *env, const struct d
             fn(ctx, (struct object_ref){OBJECT_COLUMN, sources[i]->id, sources[i]->used[k]});
         }
     }
+    for (const struct trace_cast *cast = found.trace->casts; cast != NULL; cast = cast->next) {
+        fn(ctx, (struct object_ref){OBJECT_ROUTINE, cast->id, 0});
+    }
     for (enum extension e = 1; e < EXTENSION_END; e++) {
         const Sherd__V1__ExtensionDesc *x =
             (found.trace->extensions & EXTENSION_BIT(e)) != 0 ? extension_desc(env, e) : NULL;

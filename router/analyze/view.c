@@ -128,7 +128,7 @@ struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
                            const Sherd__V1__TableDesc **out, const struct system_table **out_system)
 {
     const Sherd__V1__ViewSource *s = source_named(z->env, rv);
-    if (s == NULL) {
+    if (s == NULL || z->env->is_sealed) {
         return relation_find(z, rv, out, out_system);
     }
     *out = catalog_table_by_id(z->env->catalog, s->id);

@@ -87,11 +87,11 @@ static struct status *visit_number(const struct walk *w, const ProtobufCMessage 
                          (((const Sherd__V1__AccessDesc *)m)->kind & ACL_DEFAULTS) != 0;
         return is_schema ? visit_oid(w, io, false) : NULL;
     }
-    if (is_among(name, " id oid ")) {
+    if (is_among(name, " id oid constraint_oid ")) {
         return visit_oid(w, io, m->descriptor != &sherd__v1__view_source__descriptor);
     }
     size_t n = strlen(name);
-    if (ends_with(name, n, "_type") || is_among(name, " type domain below collation ")) {
+    if (ends_with(name, n, "_type") || is_among(name, " type domain result_domain below collation ")) {
         return type_is_user(*io) ? visit_oid(w, io, false) : NULL; /* a locale's is large too */
     }
     if (ends_with(name, n, "_id") || ends_with(name, n, "_oid") || is_among(name, others)) {

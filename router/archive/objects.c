@@ -2,6 +2,7 @@
 #include "objects.h"
 
 #include "base/turn.h"
+#include "catalog/routine.h"
 
 #include <stdlib.h>
 
@@ -60,6 +61,7 @@ static const struct {
     [KIND_SCHEMA] = {"schema/", &sherd__v1__schema_desc__descriptor, NULL},
     [KIND_TABLE] = {"table/", &sherd__v1__table_desc__descriptor, NULL},
     [KIND_SEQUENCE] = {"seq/", &sherd__v1__sequence_desc__descriptor, NULL},
+    [KIND_ROUTINE] = {"routine/", &sherd__v1__routine_desc__descriptor, NULL},
     [KIND_TYPE] = {"type/", &sherd__v1__type_desc__descriptor, NULL},
     [KIND_EXTENSION] = {"extension/", &sherd__v1__extension_desc__descriptor, "id"},
     [KIND_ROLE] = {"role/", &sherd__v1__role_desc__descriptor, "oid"},
@@ -96,7 +98,27 @@ static bool is_sound(const Sherd__V1__TableDesc *t)
             is &= t->indexes[i]->columns[k]->ordinal < t->n_columns;
         }
     }
+    for (size_t i = 0; i < t->n_triggers; i++) {
+        for (size_t k = 0; k < t->triggers[i]->n_ordinals; k++) {
+            is &= t->triggers[i]->ordinals[k] < t->n_columns;
+        }
+    }
     return is;
+}
+
+/* Whether it has the parts that its kind calls for. */
+static bool is_sound_routine(const Sherd__V1__RoutineDesc *d)
+{
+    switch (d->kind) {
+    case SHERD__V1__ROUTINE_KIND__ROUTINE_AGGREGATE:
+        return d->aggregate != NULL && d->aggregate->plain != NULL;
+    case SHERD__V1__ROUTINE_KIND__ROUTINE_OPERATOR:
+        return d->operator_desc != NULL && d->n_params >= 1 && d->n_params <= 2;
+    case SHERD__V1__ROUTINE_KIND__ROUTINE_CAST:
+        return d->cast != NULL && d->n_params == 1;
+    default:
+        return d->body_form != BODY_RETURN || d->n_statements == 1;
+    }
 }
 
 struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, struct object *out)
@@ -123,6 +145,9 @@ struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, st
     copy_field(out->message, "schema_id", &out->schema_id, sizeof(out->schema_id));
     copy_field(out->message, "name", &out->name, sizeof(out->name));
     copy_field(out->message, "owner", &out->owner, sizeof(out->owner));
+    if (kind == KIND_ROUTINE && !is_sound_routine(out->routine)) {
+        return status_new(CORRUPT, "the descriptor of routine \"%s\" cannot be used", out->name);
+    }
     return kind != KIND_TABLE || is_sound(out->table)
                ? NULL
                : status_new(CORRUPT, "the descriptor of table \"%s\" cannot be used", out->name);

@@ -25,6 +25,7 @@ enum object_kind {
     KIND_SCHEMA,
     KIND_TABLE,
     KIND_SEQUENCE,
+    KIND_ROUTINE,
     KIND_TYPE,
     KIND_EXTENSION,
     KIND_ROLE,
@@ -42,6 +43,7 @@ struct object {
         Sherd__V1__SchemaDesc *schema;
         Sherd__V1__TableDesc *table;
         Sherd__V1__SequenceDesc *sequence;
+        Sherd__V1__RoutineDesc *routine;
         Sherd__V1__TypeDesc *type;
         Sherd__V1__ExtensionDesc *extension;
         Sherd__V1__RoleDesc *role;

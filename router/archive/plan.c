@@ -126,6 +126,8 @@ static struct status *read_objects(struct planning *p)
             o->schema->changing_job = 0;
         } else if (o->kind == KIND_TYPE) {
             settle_type(o->type);
+        } else if (o->kind == KIND_ROUTINE) {
+            o->routine->version = 0; /* object_put() draws a new one */
         } else if (o->kind == KIND_STATE) {
             o->state->ticket = 0;
         }
@@ -173,8 +175,11 @@ static struct status *take_database(struct planning *p, struct object *db, char 
     }
     TRY(here != NULL ? replace_database(p, db, here) : NULL);
     if (p->wish->copy != NULL) {
+        const Sherd__V1__DatabaseDesc *original = db->database;
         TRY(pb_copy(p->wish->copy, p->d->a, (void **)&db->database));
         db->database->id = db->id;
+        db->database->event_triggers = original->event_triggers;
+        db->database->n_event_triggers = original->n_event_triggers;
         db->owner = db->database->owner;
     }
     db->database->name = name;
@@ -214,7 +219,8 @@ static bool comes_along(const struct planning *p, const struct object *o)
 {
     const struct object *of = object_with(p, id_of_oid(o->id));
     bool is_setting = o->kind == KIND_ACCESS && o->access->kind == ACL_SETTINGS;
-    if (p->wish->copy != NULL && (is_setting || (of != NULL && of->kind == KIND_DATABASE))) {
+    bool is_of_database = of != NULL && of->kind == KIND_DATABASE && of->id == o->id;
+    if (p->wish->copy != NULL && (is_setting || is_of_database)) {
         return false; /* as in PostgreSQL */
     }
     if (of != NULL ? of->kind != KIND_ROLE : o->id >= OID_FIRST_OF_USERS) {
@@ -264,6 +270,45 @@ static void need_roles_of_large_objects(struct planning *p)
     }
 }
 
+/* Everybody may use the first database's schema public because of its id, which a restore changes. */
+static struct status *keep_public_schema_open(struct planning *p)
+{
+    const struct object *schema = object_with(p, FIRST_PUBLIC_SCHEMA);
+    bool is_needed = schema != NULL && schema->kind == KIND_SCHEMA && schema->is_taken &&
+                     id_map_get(&p->ids, schema->id) != schema->id;
+    EACH_OBJECT(o, p)
+    {
+        is_needed &= o->kind != KIND_ACCESS || o->access->kind != ACL_SCHEMA ||
+                     o->id != FIRST_PUBLIC_SCHEMA;
+    }
+    if (!is_needed) {
+        return NULL;
+    }
+    const struct object *role = object_named(p, KIND_ROLE, 0, schema->owner);
+    Sherd__V1__AccessDesc *access = ARENA_NEW(p->d->a, Sherd__V1__AccessDesc);
+    sherd__v1__access_desc__init(access);
+    access->kind = ACL_SCHEMA;
+    access->object_id = schema->id;
+    access->database_id = schema->database_id;
+    access->items = ARENA_ARRAY(p->d->a, Sherd__V1__AclItem *, 2);
+    for (; access->n_items < 2; access->n_items++) {
+        Sherd__V1__AclItem *item = ARENA_NEW(p->d->a, Sherd__V1__AclItem);
+        sherd__v1__acl_item__init(item);
+        item->grantor = role != NULL ? role->id : role_of_owner(p->d->catalog, schema->owner);
+        item->grantee = access->n_items == 0 ? item->grantor : ROLE_PUBLIC;
+        item->rights = access->n_items == 0 ? acl_kind_rights(ACL_SCHEMA) : RIGHT_USAGE;
+        access->items[access->n_items] = item;
+    }
+    TRY(ARENA_ROOM(p->d->a, &p->all));
+    p->all.v[p->all.n++] = (struct object){.kind = KIND_ACCESS,
+                                           .access = access,
+                                           .id = access->object_id,
+                                           .database_id = access->database_id,
+                                           .name = "",
+                                           .owner = ""};
+    return NULL;
+}
+
 static struct status *choose_rest(struct planning *p)
 {
     const char *owner = "";
@@ -284,6 +329,10 @@ static struct status *choose_rest(struct planning *p)
         if (o->is_taken && o->owner[0] != '\0' && strcmp(o->owner, owner) != 0) {
             owner = o->owner;
             need_role(p, object_named(p, KIND_ROLE, 0, owner));
+        }
+        for (size_t i = 0;
+             o->is_taken && o->kind == KIND_DATABASE && i < o->database->n_event_triggers; i++) {
+            need_role(p, object_named(p, KIND_ROLE, 0, o->database->event_triggers[i]->owner));
         }
         TRY(o->is_taken ? visit(p, o, see_role) : NULL);
     }
@@ -421,6 +470,24 @@ void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t)
     t->n_heirs = n;
 }
 
+void cut_triggers(struct planning *p, Sherd__V1__TableDesc *t)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < t->n_triggers; i++) {
+        Sherd__V1__TriggerDesc *g = t->triggers[i];
+        g->parent_oid = id_is_taken(p, g->parent_oid) ? g->parent_oid : 0;
+        g->from_table_id = id_is_taken(p, g->from_table_id) ? g->from_table_id : 0;
+        if (g->function_id < OID_FIRST_OF_USERS || object_with(p, g->function_id) != NULL) {
+            t->triggers[n++] = g;
+        } else {
+            archive_notice(p->wish->env->session,
+                           "trigger \"%s\" of \"%s\" is left out: its function was temporary",
+                           g->name, t->name);
+        }
+    }
+    t->n_triggers = n;
+}
+
 static struct status *renumber_all(struct planning *p)
 {
     TRY(give_ids(p));
@@ -428,6 +495,7 @@ static struct status *renumber_all(struct planning *p)
     {
         if (o->is_taken && o->kind == KIND_TABLE) {
             cut_inheritance(p, o->table);
+            cut_triggers(p, o->table);
         }
         if (o->is_taken && o->kind == KIND_TABLE && o->table->partition_bound != NULL) {
             TRY(renumber_bound(p, o->table));
@@ -449,7 +517,8 @@ static struct status *old_form(struct arena *a, const struct object *o, Protobuf
     Sherd__V1__TableDesc *t;
     TRY(pb_unpack(o->message->descriptor, scratch, o->bytes, (void **)&t));
     t->n_indexes = 1;
-    t->n_constraints = t->n_policies = t->n_sources = 0;
+    t->n_constraints = t->n_policies = t->n_sources = t->n_triggers = 0;
+    t->index_code = NULL;
     for (size_t i = 0; i < t->n_columns; i++) {
         Sherd__V1__ColumnDesc bare = SHERD__V1__COLUMN_DESC__INIT;
         bare.type = t->columns[i]->type;
@@ -495,6 +564,7 @@ static struct status *store(struct planning *p, struct job_run *run)
             TRY(add_rows(p, o, &now, &plan));
         }
     }
+    TRY(renew_index_code(p));
     for (size_t i = 0; i < p->ids.cap; i++) {
         if (p->ids.slots[i].value != 0) {
             plan.ids[plan.n_ids++] = p->ids.slots[i].key;
@@ -517,6 +587,7 @@ struct status *restore_plan(struct fiber *f, struct job_run *run, const struct r
     struct planning p = {.d = &d, .wish = wish, .owners.a = d.a, .ids.a = d.a, .roles.a = d.a};
     TRY(read_objects(&p));
     TRY(wish->level == LEVEL_TABLE ? choose_tables(&p) : choose_databases(&p));
+    TRY(wish->level != LEVEL_TABLE ? keep_public_schema_open(&p) : NULL);
     TRY(choose_rest(&p));
     TRY(renumber_all(&p));
     TRY(wish->level == LEVEL_TABLE ? place_tables(&p) : NULL);

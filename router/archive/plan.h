@@ -27,6 +27,8 @@ struct status *restore_plan(struct fiber *f, struct job_run *run,
 
 /* ---- between plan.c, plan_tables.c and plan_change.c ---- */
 
+#define WHOLE_HINT "Restore the whole database under another name, and copy from there."
+
 struct planning {
     struct ddl *d; /* gathers the change */
     const struct restore_wish *wish;
@@ -49,6 +51,8 @@ struct object *object_named(const struct planning *p, enum object_kind kind, uin
 bool id_is_taken(const struct planning *p, uint32_t id);
 /* t forgets the parents and heirs that are not restored. */
 void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t);
+/* t forgets the triggers whose functions are not in the backup, and what else of them stays behind. */
+void cut_triggers(struct planning *p, Sherd__V1__TableDesc *t);
 struct status *not_in_backup(const struct planning *p, const char *noun, const char *sqlstate,
                              const char *name);
 /* The change rests on it. */
@@ -57,6 +61,13 @@ struct status *schema_rest_on(struct planning *p, const Sherd__V1__SchemaDesc *s
 struct status *choose_tables(struct planning *p) STATUS_MUST_CHECK;
 /* Once all ids are those of this cluster. */
 struct status *place_tables(struct planning *p) STATUS_MUST_CHECK;
+/* The id of the routine here that has the schema, name and inputs of o; 0: there is none. The schemas
+ * and types must be bound. */
+uint32_t routine_here(const struct planning *p, const struct object *o);
+/* Refuses the restore if an index of a restored table would call another definition than it did. */
+struct status *check_index_routines(struct planning *p) STATUS_MUST_CHECK;
+/* After all objects have been put into the change. */
+struct status *renew_index_code(struct planning *p) STATUS_MUST_CHECK;
 /* Adds the object and its names to the change. */
 struct status *object_put(struct planning *p, const struct object *o) STATUS_MUST_CHECK;
 

@@ -1,6 +1,7 @@
 /* The keys that restored objects get in the metadata space (metadata/client.h). */
 #include "plan.h"
 
+#include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
 
 static void put_name(struct ddl *d, struct slice key, struct slice value)
@@ -45,6 +46,11 @@ static void put_names(struct ddl *d, const struct object *o, uint32_t id, struct
             rel_value(d, 'S', id));
         meta_key(key, "seq/", id, 8);
         break;
+    case KIND_ROUTINE:
+        put_name(d, routine_signature_key(d, o->routine), rel_value(d, 'f', id));
+        o->routine->version = loop_random(fiber_loop(d->f));
+        meta_key(key, "routine/", id, 4);
+        break;
     case KIND_TYPE:
         put_name(d, type_name_key(d, o->type), key_id4(d, "", id));
         meta_key(key, "type/", id, 4);
@@ -75,6 +81,6 @@ struct status *object_put(struct planning *p, const struct object *o)
     if (o->kind == KIND_EXTENSION || o->kind == KIND_ROLE) { /* the key is its name */
         ddl_compare(p->d, key);
     }
-    ddl_put(p->d, key, o->message);
+    ddl_put_bytes(p->d, key, pb_pack_in(o->message, p->d->a));
     return arena_reserve(p->d->a, 0);
 }

@@ -9,9 +9,8 @@
 
 #include "catalog/definition.h"
 #include "catalog/names.h"
+#include "catalog/routine.h"
 #include "ddl/type/type.h"
-
-#define WHOLE_HINT "Restore the whole database under another name, and copy from there."
 
 /* ---- the tables ---- */
 
@@ -127,6 +126,7 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
         }
     }
     cut_inheritance(p, t);
+    cut_triggers(p, t);
     t->colocate_later_id = id_is_taken(p, t->colocate_later_id) ? t->colocate_later_id : 0;
     if (t->colocate_with != 0 && !id_is_taken(p, t->colocate_with)) {
         archive_notice(s, "table \"%s\" is no longer co-located", t->name);
@@ -158,6 +158,8 @@ static uint32_t namesake(const struct planning *p, const struct object *o)
         return t != NULL ? t->id : 0;
     case KIND_SEQUENCE:
         return q != NULL ? (uint32_t)q->id : 0;
+    case KIND_ROUTINE:
+        return 0; /* see choose_tables() */
     case KIND_TYPE:
         return y != NULL ? y->id : 0;
     case KIND_EXTENSION:
@@ -255,6 +257,9 @@ static struct status *use(struct needing *x, const struct object *o, uint32_t he
         ddl_compare(d, key_id8(d, "seq/", here));
         archive_notice(x->p->wish->env->session, "sequence \"%s\" is used as it is now", o->name);
         return NULL;
+    case KIND_ROUTINE:
+        object_note_use(d, key_id4(d, "routine/", here), here);
+        return NULL;
     case KIND_EXTENSION:
         catalog_extension_key(&key, x->p->wish->env->database_id, o->name);
         object_note_use(d, arena_copy(d->a, buf_slice(&key)), here);
@@ -276,10 +281,11 @@ static struct status *bring_along(struct needing *x, struct object *o)
                                                   [KIND_SEQUENCE] = "sequence",
                                                   [KIND_TYPE] = "type",
                                                   [KIND_EXTENSION] = "extension"};
-    if (nouns[o->kind] == NULL) {
+    const char *noun = o->kind == KIND_ROUTINE ? routine_noun(o->routine) : nouns[o->kind];
+    if (noun == NULL) {
         return lacking(o);
     }
-    archive_notice(x->p->wish->env->session, "%s \"%s\" is restored too", nouns[o->kind], o->name);
+    archive_notice(x->p->wish->env->session, "%s \"%s\" is restored too", noun, o->name);
     o->is_taken = true;
     if (o->kind == KIND_SEQUENCE) {
         o->sequence->owner_table = o->sequence->owner_ordinal = 0;
@@ -384,6 +390,12 @@ struct status *choose_tables(struct planning *p)
     }
     EACH_OBJECT(o, p)
     {
+        if (o->kind == KIND_ROUTINE && o->database_id == database) {
+            id_map_put(&p->ids, o->id, routine_here(p, o));
+        }
+    }
+    EACH_OBJECT(o, p)
+    {
         if (o->is_taken && o->kind == KIND_TABLE) {
             TRY(definitions_each(o->message, set_aside_sources, &x));
         }
@@ -397,7 +409,7 @@ struct status *choose_tables(struct planning *p)
     for (; x.aside != NULL; x.aside = x.aside->next) {
         x.aside->source->id = x.aside->id;
     }
-    return NULL;
+    return check_index_routines(p);
 }
 
 /* ---- names ---- */

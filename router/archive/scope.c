@@ -80,6 +80,8 @@ static bool is_inside(const struct choice *c, const struct object *o)
         return c->m->scope->n_databases == 0;
     case KIND_SCHEMA:
         return id_map_get(&c->kept, o->database_id) != 0 && o->schema->temp_node == 0;
+    case KIND_ROUTINE: /* A cast is in no schema. */
+        return id_map_get(&c->kept, o->schema_id != 0 ? o->schema_id : o->database_id) != 0;
     default:
         return id_map_get(&c->kept, o->schema_id) != 0;
     }

@@ -36,6 +36,13 @@ static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
     return see(ctx, t->schema_id);
 }
 
+static bool see_routine(void *ctx, const Sherd__V1__RoutineDesc *d)
+{
+    struct emptiness *x = ctx;
+    x->is_empty &= d->schema_id != 0 || d->database_id != x->database; /* a cast has no schema */
+    return see(x, d->schema_id);
+}
+
 bool database_is_empty(const struct catalog *c, uint32_t id)
 {
     struct emptiness x = {c, id, true};
@@ -46,6 +53,7 @@ bool database_is_empty(const struct catalog *c, uint32_t id)
     catalog_each_table(c, see_table, &x);
     catalog_each_sequence(c, see_sequence, &x);
     catalog_each_type(c, see_type, &x);
+    catalog_each_routine(c, see_routine, &x);
     return x.is_empty;
 }
 

@@ -4,7 +4,6 @@
 #include "names.h"
 #include "routine.h"
 
-#define FIRST_PUBLIC_SCHEMA 16385 /* of the database that a cluster begins with */
 #define BUILT_IN_MAX 3
 
 /* ---- roles ---- */

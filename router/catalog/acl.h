@@ -19,6 +19,8 @@
 
 struct system_table;
 
+#define FIRST_PUBLIC_SCHEMA 16385 /* of the database that a cluster begins with */
+
 enum {
     ACL_TABLE = 'r',
     ACL_COLUMN = 'c',

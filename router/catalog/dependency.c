@@ -4,7 +4,7 @@
 #include "extension.h"
 #include "names.h"
 #include "opclass.h"
-#include "routine.h"
+#include "routine_names.h"
 #include "table.h"
 
 #include "base/scoped.h"
@@ -159,9 +159,30 @@ static bool may_read_fields(const struct definition *def, bool has_columns)
     return has_row;
 }
 
+struct cast_probe {
+    const struct dependency_walk *w;
+    bool is_found;
+};
+
+static bool stop_at_wanted(void *ctx, const Sherd__V1__RoutineDesc *cast)
+{
+    struct cast_probe *probe = ctx;
+    probe->is_found = is_wanted(probe->w, cast->id);
+    return !probe->is_found;
+}
+
+/* A text does not name the casts that it uses. */
+static bool may_use_casts(const struct dependency_walk *w)
+{
+    const struct plan_env *env = w->source.env;
+    struct cast_probe probe = {.w = w};
+    catalog_each_routine_named(env->catalog, env->database_id, ROUTINE_CAST_NAME, stop_at_wanted, &probe);
+    return probe.is_found;
+}
+
 static bool needs_analysis(const struct dependency_walk *w, const struct definition *def)
 {
-    if (w->wants_extensions) {
+    if (w->wants_extensions || may_use_casts(w)) {
         return true;
     }
     if (def->sources != NULL) {
@@ -384,12 +405,42 @@ static void of_type(const struct dependency_walk *w, const Sherd__V1__TypeDesc *
     }
 }
 
+/* An aggregate, an operator or a cast depends on the users' functions that do its work. */
+static void of_workers(const struct dependency_walk *w, const Sherd__V1__RoutineDesc *r)
+{
+    const Sherd__V1__AggregateDesc *agg = r->aggregate;
+    const Sherd__V1__AggregateStage *stages[] = {agg != NULL ? agg->plain : NULL,
+                                                 agg != NULL ? agg->moving : NULL};
+    uint32_t ids[10] = {r->operator_desc != NULL ? r->operator_desc->function_id : 0,
+                        r->cast != NULL ? r->cast->function_id : 0,
+                        agg != NULL ? agg->combine_id : 0, agg != NULL ? agg->sort_operator_id : 0};
+    size_t n = 4;
+    for (size_t i = 0; i < 2 && stages[i] != NULL; i++) {
+        ids[n++] = stages[i]->step_id;
+        ids[n++] = stages[i]->inverse_id;
+        ids[n++] = stages[i]->final_id;
+        emit(w, routine_ref(r->id), type_ref(w, stages[i]->state_type), DEPENDS_UNLISTED);
+    }
+    for (size_t i = 0; i < n; i++) {
+        bool is_new = ids[i] != 0;
+        for (size_t k = 0; k < i; k++) {
+            is_new &= ids[k] != ids[i];
+        }
+        if (is_new && catalog_routine_by_id(w->source.env->catalog, ids[i]) != NULL) {
+            emit(w, routine_ref(r->id), routine_ref(ids[i]), DEPENDS_NORMAL);
+        } else if (is_new && w->wants_extensions) {
+            emit(w, routine_ref(r->id), extension_ref(w, extension_of(ids[i])), DEPENDS_NORMAL);
+        }
+    }
+}
+
 static void of_routine(const struct dependency_walk *w, const Sherd__V1__RoutineDesc *r)
 {
     struct object_ref self = routine_ref(r->id);
     type_oid result = r->result_domain != 0 ? r->result_domain : r->result_type;
     emit(w, self, schema_ref(r->schema_id), DEPENDS_NORMAL);
     emit(w, self, type_ref(w, result), DEPENDS_NORMAL);
+    of_workers(w, r);
     for (size_t i = 0; i < r->n_params; i++) {
         type_oid type = param_declared_type(r->params[i]);
         bool is_new = type != result;

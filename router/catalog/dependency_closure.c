@@ -9,7 +9,7 @@
 #include "collation.h"
 #include "extension.h"
 #include "names.h"
-#include "routine.h"
+#include "routine_names.h"
 
 #include "base/check.h"
 #include "base/turn.h"
@@ -331,8 +331,7 @@ const char *object_description(const struct plan_env *env, struct arena *a,
     case OBJECT_RELATION:
         return describe_relation(env, a, object.id);
     case OBJECT_ROUTINE:
-        return arena_printf(a, "function %s",
-                            routine_signature(env, a, catalog_routine_by_id(env->catalog, object.id)));
+        return routine_description(env, a, catalog_routine_by_id(env->catalog, object.id));
     case OBJECT_TYPE:
         return describe_type(env, a, object.part);
     default:

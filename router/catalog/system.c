@@ -48,14 +48,11 @@ static const char kinds[] = {
 bool system_table_shows_catalog(const struct system_table *t)
 {
     static const char *const others[] = {
-        "pg_cast",
         "pg_opfamily",
         "pg_am",
 
         "pg_language",
         "pg_opclass",
-        "pg_operator",
-        "pg_proc",
         "pg_settings",
         "pg_stat_activity",
         "sherd_nodes",
@@ -158,6 +155,9 @@ static const struct {
     {"pg_largeobject", "loid", SYSTEM_KEY_OID},
     {"pg_largeobject_metadata", "oid", SYSTEM_KEY_OID},
     {"pg_partitioned_table", "partrelid", SYSTEM_KEY_OID},
+    {"pg_proc", "oid", SYSTEM_KEY_OID},
+    {"pg_proc", "proname", SYSTEM_KEY_NAME},
+    {"pg_trigger", "tgrelid", SYSTEM_KEY_OID},
     {"pg_matviews", "matviewname", SYSTEM_KEY_NAME},
     {"pg_rewrite", "ev_class", SYSTEM_KEY_OID},
     {"pg_rewrite", "oid", SYSTEM_KEY_OID},

@@ -7,13 +7,21 @@
  *   T(schema, name, oid, kind ('r' table, 'v' view), fill, columns)     columns: C(name, type) ...
  *
  * fill names system_fill_<fill>(); "nothing" is a relation that is truly empty here (there are no
- * triggers, no rules ...). What exists but is not known (statistics of the buffer cache) has no relation at all: an error tells more than a wrong answer.
+ * rules, no publications ...). What exists but is not known (statistics of the buffer cache) has no relation at all: an error tells more than a wrong answer.
  */
 #ifndef ROUTER_DDL_SYSTEM_TABLES_H
 #define ROUTER_DDL_SYSTEM_TABLES_H
 
 /* clang-format off */
 #define SYSTEM_TABLES(T) \
+    T(pg_catalog, pg_aggregate, 2600, 'r', pg_aggregate, \
+      C(aggfnoid, REGPROC) C(aggkind, CHAR) C(aggnumdirectargs, INT2) C(aggtransfn, REGPROC) \
+      C(aggfinalfn, REGPROC) C(aggcombinefn, REGPROC) C(aggserialfn, REGPROC) \
+      C(aggdeserialfn, REGPROC) C(aggmtransfn, REGPROC) C(aggminvtransfn, REGPROC) \
+      C(aggmfinalfn, REGPROC) C(aggfinalextra, BOOL) C(aggmfinalextra, BOOL) \
+      C(aggfinalmodify, CHAR) C(aggmfinalmodify, CHAR) C(aggsortop, OID) C(aggtranstype, OID) \
+      C(aggtransspace, INT4) C(aggmtranstype, OID) C(aggmtransspace, INT4) C(agginitval, TEXT) \
+      C(aggminitval, TEXT)) \
     T(pg_catalog, pg_am, 2601, 'r', pg_am, \
       C(oid, OID) C(amname, NAME) C(amhandler, REGPROC) C(amtype, CHAR)) \
     T(pg_catalog, pg_amop, 2602, 'r', nothing, \
@@ -88,7 +96,7 @@
       C(objoid, OID) C(classoid, OID) C(objsubid, INT4) C(description, TEXT)) \
     T(pg_catalog, pg_enum, 3501, 'r', pg_enum, \
       C(oid, OID) C(enumtypid, OID) C(enumsortorder, FLOAT4) C(enumlabel, NAME)) \
-    T(pg_catalog, pg_event_trigger, 3466, 'r', nothing, \
+    T(pg_catalog, pg_event_trigger, 3466, 'r', pg_event_trigger, \
       C(oid, OID) C(evtname, NAME) C(evtevent, NAME) C(evtowner, OID) C(evtfoid, OID) \
       C(evtenabled, CHAR) C(evttags, TEXT_ARRAY)) \
     T(pg_catalog, pg_extension, 3079, 'r', pg_extension, \
@@ -313,7 +321,7 @@
       C(spcoptions, TEXT_ARRAY)) \
     T(pg_catalog, pg_transform, 3576, 'r', nothing, \
       C(oid, OID) C(trftype, OID) C(trflang, OID) C(trffromsql, REGPROC) C(trftosql, REGPROC)) \
-    T(pg_catalog, pg_trigger, 2620, 'r', nothing, \
+    T(pg_catalog, pg_trigger, 2620, 'r', pg_trigger, \
       C(oid, OID) C(tgrelid, OID) C(tgparentid, OID) C(tgname, NAME) C(tgfoid, OID) \
       C(tgtype, INT2) C(tgenabled, CHAR) C(tgisinternal, BOOL) C(tgconstrrelid, OID) \
       C(tgconstrindid, OID) C(tgconstraint, OID) C(tgdeferrable, BOOL) C(tginitdeferred, BOOL) \
@@ -410,18 +418,6 @@
       C(constraint_catalog, NAME) C(constraint_schema, NAME) C(constraint_name, NAME) \
       C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(column_name, NAME) \
       C(ordinal_position, INT4) C(position_in_unique_constraint, INT4)) \
-    T(information_schema, parameters, 13334, 'v', nothing, \
-      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
-      C(ordinal_position, INT4) C(parameter_mode, VARCHAR) C(is_result, VARCHAR) \
-      C(as_locator, VARCHAR) C(parameter_name, NAME) C(data_type, VARCHAR) \
-      C(character_maximum_length, INT4) C(character_octet_length, INT4) \
-      C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
-      C(collation_catalog, NAME) C(collation_schema, NAME) C(collation_name, NAME) \
-      C(numeric_precision, INT4) C(numeric_precision_radix, INT4) C(numeric_scale, INT4) \
-      C(datetime_precision, INT4) C(interval_type, VARCHAR) C(interval_precision, INT4) \
-      C(udt_catalog, NAME) C(udt_schema, NAME) C(udt_name, NAME) C(scope_catalog, NAME) \
-      C(scope_schema, NAME) C(scope_name, NAME) C(maximum_cardinality, INT4) \
-      C(dtd_identifier, NAME) C(parameter_default, VARCHAR)) \
     T(information_schema, role_column_grants, 13344, 'v', info_column_privileges, \
       C(grantor, NAME) C(grantee, NAME) C(table_catalog, NAME) C(table_schema, NAME) \
       C(table_name, NAME) C(column_name, NAME) C(privilege_type, VARCHAR) C(is_grantable, VARCHAR)) \
@@ -433,39 +429,6 @@
       C(grantor, NAME) C(grantee, NAME) C(object_catalog, NAME) C(object_schema, NAME) \
       C(object_name, NAME) C(object_type, VARCHAR) C(privilege_type, VARCHAR) \
       C(is_grantable, VARCHAR)) \
-    T(information_schema, routines, 13377, 'v', nothing, \
-      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
-      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME) \
-      C(routine_type, VARCHAR) C(module_catalog, NAME) C(module_schema, NAME) \
-      C(module_name, NAME) C(udt_catalog, NAME) C(udt_schema, NAME) C(udt_name, NAME) \
-      C(data_type, VARCHAR) C(character_maximum_length, INT4) C(character_octet_length, INT4) \
-      C(character_set_catalog, NAME) C(character_set_schema, NAME) C(character_set_name, NAME) \
-      C(collation_catalog, NAME) C(collation_schema, NAME) C(collation_name, NAME) \
-      C(numeric_precision, INT4) C(numeric_precision_radix, INT4) C(numeric_scale, INT4) \
-      C(datetime_precision, INT4) C(interval_type, VARCHAR) C(interval_precision, INT4) \
-      C(type_udt_catalog, NAME) C(type_udt_schema, NAME) C(type_udt_name, NAME) \
-      C(scope_catalog, NAME) C(scope_schema, NAME) C(scope_name, NAME) \
-      C(maximum_cardinality, INT4) C(dtd_identifier, NAME) C(routine_body, VARCHAR) \
-      C(routine_definition, VARCHAR) C(external_name, VARCHAR) C(external_language, VARCHAR) \
-      C(parameter_style, VARCHAR) C(is_deterministic, VARCHAR) C(sql_data_access, VARCHAR) \
-      C(is_null_call, VARCHAR) C(sql_path, VARCHAR) C(schema_level_routine, VARCHAR) \
-      C(max_dynamic_result_sets, INT4) C(is_user_defined_cast, VARCHAR) \
-      C(is_implicitly_invocable, VARCHAR) C(security_type, VARCHAR) \
-      C(to_sql_specific_catalog, NAME) C(to_sql_specific_schema, NAME) \
-      C(to_sql_specific_name, NAME) C(as_locator, VARCHAR) C(created, TIMESTAMPTZ) \
-      C(last_altered, TIMESTAMPTZ) C(new_savepoint_level, VARCHAR) C(is_udt_dependent, VARCHAR) \
-      C(result_cast_from_data_type, VARCHAR) C(result_cast_as_locator, VARCHAR) \
-      C(result_cast_char_max_length, INT4) C(result_cast_char_octet_length, INT4) \
-      C(result_cast_char_set_catalog, NAME) C(result_cast_char_set_schema, NAME) \
-      C(result_cast_char_set_name, NAME) C(result_cast_collation_catalog, NAME) \
-      C(result_cast_collation_schema, NAME) C(result_cast_collation_name, NAME) \
-      C(result_cast_numeric_precision, INT4) C(result_cast_numeric_precision_radix, INT4) \
-      C(result_cast_numeric_scale, INT4) C(result_cast_datetime_precision, INT4) \
-      C(result_cast_interval_type, VARCHAR) C(result_cast_interval_precision, INT4) \
-      C(result_cast_type_udt_catalog, NAME) C(result_cast_type_udt_schema, NAME) \
-      C(result_cast_type_udt_name, NAME) C(result_cast_scope_catalog, NAME) \
-      C(result_cast_scope_schema, NAME) C(result_cast_scope_name, NAME) \
-      C(result_cast_maximum_cardinality, INT4) C(result_cast_dtd_identifier, NAME)) \
     T(information_schema, schemata, 13382, 'v', info_schemata, \
       C(catalog_name, NAME) C(schema_name, NAME) C(schema_owner, NAME) \
       C(default_character_set_catalog, NAME) C(default_character_set_schema, NAME) \
@@ -494,11 +457,7 @@
       C(udt_catalog, NAME) C(udt_schema, NAME) C(udt_name, NAME) C(specific_catalog, NAME) \
       C(specific_schema, NAME) C(specific_name, NAME) C(group_name, NAME) \
       C(transform_type, VARCHAR)) \
-    T(information_schema, triggered_update_columns, 13435, 'v', nothing, \
-      C(trigger_catalog, NAME) C(trigger_schema, NAME) C(trigger_name, NAME) \
-      C(event_object_catalog, NAME) C(event_object_schema, NAME) C(event_object_table, NAME) \
-      C(event_object_column, NAME)) \
-    T(information_schema, triggers, 13440, 'v', nothing, \
+    T(information_schema, triggers, 13440, 'v', info_triggers, \
       C(trigger_catalog, NAME) C(trigger_schema, NAME) C(trigger_name, NAME) \
       C(event_manipulation, VARCHAR) C(event_object_catalog, NAME) C(event_object_schema, NAME) \
       C(event_object_table, NAME) C(action_order, INT4) C(action_condition, VARCHAR) \
@@ -510,9 +469,6 @@
       C(grantor, NAME) C(grantee, NAME) C(object_catalog, NAME) C(object_schema, NAME) \
       C(object_name, NAME) C(object_type, VARCHAR) C(privilege_type, VARCHAR) \
       C(is_grantable, VARCHAR)) \
-    T(information_schema, view_routine_usage, 13473, 'v', nothing, \
-      C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(specific_catalog, NAME) \
-      C(specific_schema, NAME) C(specific_name, NAME)) \
     T(information_schema, views, 13483, 'v', info_views, \
       C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) \
       C(view_definition, VARCHAR) C(check_option, VARCHAR) C(is_updatable, VARCHAR) \
@@ -567,9 +523,6 @@
       C(last_msg_send_time, TIMESTAMPTZ) C(last_msg_receipt_time, TIMESTAMPTZ) \
       C(latest_end_lsn, TEXT) C(latest_end_time, TIMESTAMPTZ) C(slot_name, TEXT) \
       C(sender_host, TEXT) C(sender_port, INT4) C(conninfo, TEXT)) \
-    T(information_schema, check_constraint_routine_usage, 13255, 'v', nothing, \
-      C(constraint_catalog, NAME) C(constraint_schema, NAME) C(constraint_name, NAME) \
-      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME)) \
     T(information_schema, column_options, 13503, 'v', nothing, \
       C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(column_name, NAME) \
       C(option_name, NAME) C(option_value, VARCHAR)) \
@@ -586,21 +539,6 @@
     T(information_schema, foreign_table_options, 13537, 'v', nothing, \
       C(foreign_table_catalog, NAME) C(foreign_table_schema, NAME) C(foreign_table_name, NAME) \
       C(option_name, NAME) C(option_value, VARCHAR)) \
-    T(information_schema, routine_column_usage, 13348, 'v', nothing, \
-      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
-      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME) \
-      C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(column_name, NAME)) \
-    T(information_schema, routine_routine_usage, 13362, 'v', nothing, \
-      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
-      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME)) \
-    T(information_schema, routine_sequence_usage, 13367, 'v', nothing, \
-      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
-      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME) \
-      C(sequence_catalog, NAME) C(sequence_schema, NAME) C(sequence_name, NAME)) \
-    T(information_schema, routine_table_usage, 13372, 'v', nothing, \
-      C(specific_catalog, NAME) C(specific_schema, NAME) C(specific_name, NAME) \
-      C(routine_catalog, NAME) C(routine_schema, NAME) C(routine_name, NAME) \
-      C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME)) \
     T(information_schema, user_mapping_options, 13550, 'v', nothing, \
       C(authorization_identifier, NAME) C(foreign_server_catalog, NAME) \
       C(foreign_server_name, NAME) C(option_name, NAME) C(option_value, VARCHAR)) \

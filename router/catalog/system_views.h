@@ -39,6 +39,24 @@
     "JOIN pg_catalog.pg_class v ON v.oid = d.objid AND v.relkind = 'v' " \
     "JOIN pg_catalog.pg_class c ON c.oid = d.refobjid AND c.relkind IN ('r', 'p', 'v') " \
     "AND pg_has_role(c.relowner, 'USAGE') "
+#define YES_NO(condition) "CASE WHEN " condition " THEN 'YES' ELSE 'NO' END"
+#define SPECIFIC(p) p ".proname || '_' || " p ".oid"
+#define MAY_SEE_ROUTINE "(pg_has_role(p.proowner, 'USAGE') OR has_function_privilege(p.oid, 'EXECUTE')) "
+#define ROUTINE_GRANTS(with_public) \
+    "pg_catalog.pg_proc p, aclexplode(coalesce(p.proacl, acldefault('f', p.proowner))) g " \
+    "WHERE pg_has_role(g.grantor, 'USAGE') " \
+    "OR CASE g.grantee WHEN 0 THEN " with_public " ELSE pg_has_role(g.grantee, 'USAGE') END "
+/* What the objects of a class depend on. */
+#define USES_BY(class, used_class, attnum) \
+    "(SELECT DISTINCT objid, refobjid, " attnum " AS attnum FROM pg_catalog.pg_depend " \
+    "WHERE classid = " class " AND refclassid = " used_class ") d "
+#define USES_OF_ROUTINES(class) \
+    USES_BY(class, "1255", "0") \
+    "JOIN pg_catalog.pg_proc p ON p.oid = d.refobjid AND pg_has_role(p.proowner, 'USAGE') "
+#define ROUTINES_WITH_RELATIONS(attnum, kinds) \
+    USES_BY("1255", "1259", attnum) "JOIN pg_catalog.pg_proc p ON p.oid = d.objid " \
+    "JOIN pg_catalog.pg_class c ON c.oid = d.refobjid AND c.relkind IN (" kinds ") " \
+    "AND pg_has_role(c.relowner, 'USAGE') "
 
 #define SYSTEM_VIEWS(V) \
     V(information_schema, attributes, 13245, \
@@ -177,16 +195,140 @@
       X(tableowner, NAME, "pg_get_userbyid(relowner)") NONE(tablespace, NAME) \
       X(hasindexes, BOOL, "relhasindex") X(hasrules, BOOL, "relhasrules") \
       X(hastriggers, BOOL, "relhastriggers") X(rowsecurity, BOOL, "relrowsecurity")) \
-    V(pg_catalog, pg_aggregate, 2600, \
-      "pg_catalog.pg_proc WHERE prokind = 'a' ", \
-      X(aggfnoid, REGPROC, "oid") NONE(aggkind, CHAR) NONE(aggnumdirectargs, INT2) \
-      NONE(aggtransfn, REGPROC) NONE(aggfinalfn, REGPROC) NONE(aggcombinefn, REGPROC) \
-      NONE(aggserialfn, REGPROC) NONE(aggdeserialfn, REGPROC) NONE(aggmtransfn, REGPROC) \
-      NONE(aggminvtransfn, REGPROC) NONE(aggmfinalfn, REGPROC) NONE(aggfinalextra, BOOL) \
-      NONE(aggmfinalextra, BOOL) NONE(aggfinalmodify, CHAR) NONE(aggmfinalmodify, CHAR) \
-      NONE(aggsortop, OID) NONE(aggtranstype, OID) NONE(aggtransspace, INT4) \
-      NONE(aggmtranstype, OID) NONE(aggmtransspace, INT4) NONE(agginitval, TEXT) \
-      NONE(aggminitval, TEXT)) \
+    V(information_schema, routines, 13377, \
+      "pg_catalog.pg_proc p JOIN pg_catalog.pg_language l ON l.oid = p.prolang " \
+      "LEFT JOIN pg_catalog.pg_type t ON t.oid = p.prorettype AND p.prokind <> 'p' " \
+      "WHERE " MAY_SEE_ROUTINE, \
+      X(specific_catalog, NAME, DB) X(specific_schema, NAME, SCHEMA("p.pronamespace")) \
+      X(specific_name, NAME, SPECIFIC("p")) X(routine_catalog, NAME, DB) \
+      X(routine_schema, NAME, SCHEMA("p.pronamespace")) X(routine_name, NAME, "p.proname") \
+      X(routine_type, VARCHAR, "CASE p.prokind WHEN 'f' THEN 'FUNCTION' WHEN 'p' THEN 'PROCEDURE' END") \
+      NONE(module_catalog, NAME) NONE(module_schema, NAME) NONE(module_name, NAME) \
+      NONE(udt_catalog, NAME) NONE(udt_schema, NAME) NONE(udt_name, NAME) \
+      X(data_type, VARCHAR, "CASE WHEN t.oid > 0 THEN " DATA_TYPE("t") " END") \
+      NONE(character_maximum_length, INT4) NONE(character_octet_length, INT4) \
+      NONE(character_set_catalog, NAME) NONE(character_set_schema, NAME) \
+      NONE(character_set_name, NAME) NONE(collation_catalog, NAME) NONE(collation_schema, NAME) \
+      NONE(collation_name, NAME) NONE(numeric_precision, INT4) NONE(numeric_precision_radix, INT4) \
+      NONE(numeric_scale, INT4) NONE(datetime_precision, INT4) NONE(interval_type, VARCHAR) \
+      NONE(interval_precision, INT4) \
+      X(type_udt_catalog, NAME, "CASE WHEN t.oid > 0 THEN " DB " END") \
+      X(type_udt_schema, NAME, SCHEMA("t.typnamespace")) X(type_udt_name, NAME, "t.typname") \
+      NONE(scope_catalog, NAME) NONE(scope_schema, NAME) NONE(scope_name, NAME) \
+      NONE(maximum_cardinality, INT4) X(dtd_identifier, NAME, "CASE WHEN t.oid > 0 THEN '0' END") \
+      X(routine_body, VARCHAR, "CASE l.lanname WHEN 'sql' THEN 'SQL' ELSE 'EXTERNAL' END") \
+      X(routine_definition, VARCHAR, "CASE WHEN pg_has_role(p.proowner, 'USAGE') THEN p.prosrc END") \
+      NONE(external_name, VARCHAR) X(external_language, VARCHAR, "upper(l.lanname)") \
+      X(parameter_style, VARCHAR, "'GENERAL'") \
+      X(is_deterministic, VARCHAR, YES_NO("p.provolatile = 'i'")) \
+      X(sql_data_access, VARCHAR, "'MODIFIES'") \
+      X(is_null_call, VARCHAR, "CASE WHEN t.oid > 0 THEN " YES_NO("p.proisstrict") " END") \
+      NONE(sql_path, VARCHAR) X(schema_level_routine, VARCHAR, "'YES'") \
+      X(max_dynamic_result_sets, INT4, "0") NONE(is_user_defined_cast, VARCHAR) \
+      NONE(is_implicitly_invocable, VARCHAR) \
+      X(security_type, VARCHAR, "CASE WHEN p.prosecdef THEN 'DEFINER' ELSE 'INVOKER' END") \
+      NONE(to_sql_specific_catalog, NAME) NONE(to_sql_specific_schema, NAME) \
+      NONE(to_sql_specific_name, NAME) X(as_locator, VARCHAR, "'NO'") NONE(created, TIMESTAMPTZ) \
+      NONE(last_altered, TIMESTAMPTZ) NONE(new_savepoint_level, VARCHAR) \
+      X(is_udt_dependent, VARCHAR, "'NO'") NONE(result_cast_from_data_type, VARCHAR) \
+      NONE(result_cast_as_locator, VARCHAR) NONE(result_cast_char_max_length, INT4) \
+      NONE(result_cast_char_octet_length, INT4) NONE(result_cast_char_set_catalog, NAME) \
+      NONE(result_cast_char_set_schema, NAME) NONE(result_cast_char_set_name, NAME) \
+      NONE(result_cast_collation_catalog, NAME) NONE(result_cast_collation_schema, NAME) \
+      NONE(result_cast_collation_name, NAME) NONE(result_cast_numeric_precision, INT4) \
+      NONE(result_cast_numeric_precision_radix, INT4) NONE(result_cast_numeric_scale, INT4) \
+      NONE(result_cast_datetime_precision, INT4) NONE(result_cast_interval_type, VARCHAR) \
+      NONE(result_cast_interval_precision, INT4) NONE(result_cast_type_udt_catalog, NAME) \
+      NONE(result_cast_type_udt_schema, NAME) NONE(result_cast_type_udt_name, NAME) \
+      NONE(result_cast_scope_catalog, NAME) NONE(result_cast_scope_schema, NAME) \
+      NONE(result_cast_scope_name, NAME) NONE(result_cast_maximum_cardinality, INT4) \
+      NONE(result_cast_dtd_identifier, NAME)) \
+    V(information_schema, parameters, 13334, \
+      "(SELECT *, coalesce(proallargtypes, proargtypes::oid[]) AS types FROM pg_catalog.pg_proc) p, " \
+      "unnest(p.types) WITH ORDINALITY x (type, n), pg_catalog.pg_type t " \
+      "WHERE t.oid = x.type AND " MAY_SEE_ROUTINE, \
+      X(specific_catalog, NAME, DB) X(specific_schema, NAME, SCHEMA("p.pronamespace")) \
+      X(specific_name, NAME, SPECIFIC("p")) X(ordinal_position, INT4, "x.n") \
+      X(parameter_mode, VARCHAR, "CASE p.proargmodes[x.n] WHEN 'o' THEN 'OUT' WHEN 't' THEN 'OUT' WHEN 'b' THEN 'INOUT' ELSE 'IN' END") \
+      X(is_result, VARCHAR, "'NO'") X(as_locator, VARCHAR, "'NO'") \
+      X(parameter_name, NAME, "nullif(p.proargnames[x.n], '')") \
+      X(data_type, VARCHAR, DATA_TYPE("t")) NONE(character_maximum_length, INT4) \
+      NONE(character_octet_length, INT4) NONE(character_set_catalog, NAME) \
+      NONE(character_set_schema, NAME) NONE(character_set_name, NAME) NONE(collation_catalog, NAME) \
+      NONE(collation_schema, NAME) NONE(collation_name, NAME) NONE(numeric_precision, INT4) \
+      NONE(numeric_precision_radix, INT4) NONE(numeric_scale, INT4) NONE(datetime_precision, INT4) \
+      NONE(interval_type, VARCHAR) NONE(interval_precision, INT4) X(udt_catalog, NAME, DB) \
+      X(udt_schema, NAME, SCHEMA("t.typnamespace")) X(udt_name, NAME, "t.typname") \
+      NONE(scope_catalog, NAME) NONE(scope_schema, NAME) NONE(scope_name, NAME) \
+      NONE(maximum_cardinality, INT4) X(dtd_identifier, NAME, "x.n") \
+      X(parameter_default, VARCHAR, "CASE WHEN pg_has_role(p.proowner, 'USAGE') THEN pg_get_function_arg_default(p.oid, x.n::int) END")) \
+    V(information_schema, routine_privileges, 13353, \
+      ROUTINE_GRANTS("true"), \
+      X(grantor, NAME, "pg_get_userbyid(g.grantor)") \
+      X(grantee, NAME, "CASE g.grantee WHEN 0 THEN 'PUBLIC' ELSE pg_get_userbyid(g.grantee) END") \
+      X(specific_catalog, NAME, DB) X(specific_schema, NAME, SCHEMA("p.pronamespace")) \
+      X(specific_name, NAME, SPECIFIC("p")) X(routine_catalog, NAME, DB) \
+      X(routine_schema, NAME, SCHEMA("p.pronamespace")) X(routine_name, NAME, "p.proname") \
+      X(privilege_type, VARCHAR, "g.privilege_type") \
+      X(is_grantable, VARCHAR, YES_NO("g.is_grantable OR g.grantee = p.proowner"))) \
+    V(information_schema, role_routine_grants, 13358, \
+      ROUTINE_GRANTS("false"), \
+      X(grantor, NAME, "pg_get_userbyid(g.grantor)") \
+      X(grantee, NAME, "CASE g.grantee WHEN 0 THEN 'PUBLIC' ELSE pg_get_userbyid(g.grantee) END") \
+      X(specific_catalog, NAME, DB) X(specific_schema, NAME, SCHEMA("p.pronamespace")) \
+      X(specific_name, NAME, SPECIFIC("p")) X(routine_catalog, NAME, DB) \
+      X(routine_schema, NAME, SCHEMA("p.pronamespace")) X(routine_name, NAME, "p.proname") \
+      X(privilege_type, VARCHAR, "g.privilege_type") \
+      X(is_grantable, VARCHAR, YES_NO("g.is_grantable OR g.grantee = p.proowner"))) \
+    V(information_schema, routine_column_usage, 13348, \
+      ROUTINES_WITH_RELATIONS("refobjsubid", "'r', 'p', 'v'") \
+      "JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = d.attnum ", \
+      X(specific_catalog, NAME, DB) X(specific_schema, NAME, SCHEMA("p.pronamespace")) \
+      X(specific_name, NAME, SPECIFIC("p")) X(routine_catalog, NAME, DB) \
+      X(routine_schema, NAME, SCHEMA("p.pronamespace")) X(routine_name, NAME, "p.proname") \
+      X(table_catalog, NAME, DB) X(table_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(table_name, NAME, "c.relname") X(column_name, NAME, "a.attname")) \
+    V(information_schema, routine_table_usage, 13372, \
+      ROUTINES_WITH_RELATIONS("0", "'r', 'p', 'v'"), \
+      X(specific_catalog, NAME, DB) X(specific_schema, NAME, SCHEMA("p.pronamespace")) \
+      X(specific_name, NAME, SPECIFIC("p")) X(routine_catalog, NAME, DB) \
+      X(routine_schema, NAME, SCHEMA("p.pronamespace")) X(routine_name, NAME, "p.proname") \
+      X(table_catalog, NAME, DB) X(table_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(table_name, NAME, "c.relname")) \
+    V(information_schema, routine_sequence_usage, 13367, \
+      ROUTINES_WITH_RELATIONS("0", "'S'"), \
+      X(specific_catalog, NAME, DB) X(specific_schema, NAME, SCHEMA("p.pronamespace")) \
+      X(specific_name, NAME, SPECIFIC("p")) X(routine_catalog, NAME, DB) \
+      X(routine_schema, NAME, SCHEMA("p.pronamespace")) X(routine_name, NAME, "p.proname") \
+      X(sequence_catalog, NAME, DB) X(sequence_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(sequence_name, NAME, "c.relname")) \
+    V(information_schema, routine_routine_usage, 13362, \
+      USES_OF_ROUTINES("1255") \
+      "JOIN pg_catalog.pg_proc u ON u.oid = d.objid AND u.prokind <> 'a' ", \
+      X(specific_catalog, NAME, DB) X(specific_schema, NAME, SCHEMA("u.pronamespace")) \
+      X(specific_name, NAME, SPECIFIC("u")) X(routine_catalog, NAME, DB) \
+      X(routine_schema, NAME, SCHEMA("p.pronamespace")) X(routine_name, NAME, SPECIFIC("p"))) \
+    V(information_schema, view_routine_usage, 13473, \
+      USES_OF_ROUTINES("2618") \
+      "JOIN pg_catalog.pg_class c ON c.oid = d.objid AND c.relkind = 'v' ", \
+      X(table_catalog, NAME, DB) X(table_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(table_name, NAME, "c.relname") X(specific_catalog, NAME, DB) \
+      X(specific_schema, NAME, SCHEMA("p.pronamespace")) X(specific_name, NAME, SPECIFIC("p"))) \
+    V(information_schema, check_constraint_routine_usage, 13255, \
+      USES_OF_ROUTINES("2606") \
+      "JOIN pg_catalog.pg_constraint k ON k.oid = d.objid ", \
+      X(constraint_catalog, NAME, DB) X(constraint_schema, NAME, SCHEMA("k.connamespace")) \
+      X(constraint_name, NAME, "k.conname") X(specific_catalog, NAME, DB) \
+      X(specific_schema, NAME, SCHEMA("p.pronamespace")) X(specific_name, NAME, SPECIFIC("p"))) \
+    V(information_schema, triggered_update_columns, 13435, \
+      "pg_catalog.pg_trigger g JOIN pg_catalog.pg_class c ON c.oid = g.tgrelid " \
+      "JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY (g.tgattr::int2[]) " \
+      "WHERE pg_has_role(c.relowner, 'USAGE') " \
+      "OR has_column_privilege(c.oid, a.attnum, 'INSERT, UPDATE, REFERENCES') ", \
+      X(trigger_catalog, NAME, DB) X(trigger_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(trigger_name, NAME, "g.tgname") X(event_object_catalog, NAME, DB) \
+      X(event_object_schema, NAME, SCHEMA("c.relnamespace")) \
+      X(event_object_table, NAME, "c.relname") X(event_object_column, NAME, "a.attname")) \
     V(pg_catalog, pg_stat_database, 12266, \
       "pg_catalog.pg_database d ", \
       X(datid, OID, "oid") SAME(datname, NAME) \

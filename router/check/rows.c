@@ -4,12 +4,14 @@
  */
 #include "checker.h"
 
+#include "analyze/index_code.h"
 #include "base/scoped.h"
 
 struct row_check {
     struct checker *c;
     struct table_write rules;
     const char **check_names; /* by rules.check_exprs; NULL: that one is skipped */
+    bool *skips_generated;    /* by rules.generated */
     struct datum *row;
     struct slice key;
 };
@@ -63,11 +65,26 @@ static void choose_checks(struct row_check *r)
                                : has_unvalidated_check(r->c->x->env.catalog, column->domain)) {
             continue;
         }
-        if (check_is_immutable(r->rules.check_exprs[i])) {
+        if (check_is_immutable(r->rules.check_exprs[i]) &&
+            !expr_calls_unsealed(r->rules.check_exprs[i])) {
             r->check_names[i] = name;
         } else {
             check_note_skipped(r->c, t, constraint != NULL ? "constraint" : "the domain of column",
                                name);
+        }
+    }
+}
+
+/* The same holds for a user's function, whatever it declares. */
+static void choose_generated(struct row_check *r)
+{
+    r->skips_generated = ARENA_ARRAY(r->c->table_arena, bool, r->rules.ngenerated + 1);
+    for (int i = 0; i < r->rules.ngenerated - r->rules.nvirtual; i++) {
+        const struct set_item *rule = &r->rules.generated[i];
+        r->skips_generated[i] = expr_calls_unsealed(rule->value);
+        if (r->skips_generated[i]) {
+            check_note_skipped(r->c, r->rules.table, "generated column",
+                               r->rules.table->columns[rule->ordinal]->name);
         }
     }
 }
@@ -148,7 +165,7 @@ static struct status *verify_row(struct row_check *r)
     TRY(verify_key(r));
     TRY(verify_not_null(r));
     for (int i = 0; i < rules->ngenerated - rules->nvirtual; i++) {
-        TRY(verify_generated(r, &rules->generated[i]));
+        TRY(r->skips_generated[i] ? NULL : verify_generated(r, &rules->generated[i]));
     }
     for (int i = 0; i < rules->nchecks; i++) {
         if (r->check_names[i] != NULL) {
@@ -176,6 +193,7 @@ struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t
                                   st);
     }
     choose_checks(&r);
+    choose_generated(&r);
     struct index_checks *indexes;
     TRY(index_checks_create(c, &r.rules, &indexes));
     struct check_reader rows SCOPED(check_reader_close) = {0};

@@ -22,12 +22,12 @@ static const struct {
     {N(ALTER_EXTENSION_CONTENTS_STMT), "ALTER EXTENSION ... ADD or DROP",
      "The members of an extension are fixed."},
     {N(ALTER_TYPE_STMT), "ALTER TYPE", TYPES},
-    {N(CREATE_CAST_STMT), "CREATE CAST", TYPES},
     {N(CREATE_EVENT_TRIG_STMT), "CREATE EVENT TRIGGER", CODE},
     {N(CREATE_FDW_STMT), "CREATE FOREIGN DATA WRAPPER", ELSEWHERE},
     {N(CREATE_FOREIGN_SERVER_STMT), "CREATE SERVER", ELSEWHERE},
     {N(CREATE_FOREIGN_TABLE_STMT), "CREATE FOREIGN TABLE", ELSEWHERE},
     {N(CREATE_OP_CLASS_STMT), "CREATE OPERATOR CLASS", TYPES},
+    {N(CREATE_OP_FAMILY_STMT), "CREATE OPERATOR FAMILY", TYPES},
     {N(CREATE_PLANG_STMT), "CREATE LANGUAGE", "Functions can be written in SQL and in PL/pgSQL."},
     {N(CREATE_PUBLICATION_STMT), "CREATE PUBLICATION", "There is no logical replication."},
     {N(CREATE_SUBSCRIPTION_STMT), "CREATE SUBSCRIPTION", "There is no logical replication."},
@@ -35,7 +35,7 @@ static const struct {
      "All data lies in the nodes' data directories."},
     {N(CREATE_TRIG_STMT), "CREATE TRIGGER", CODE},
     {N(CREATE_USER_MAPPING_STMT), "CREATE USER MAPPING", ELSEWHERE},
-    {N(DEFINE_STMT), "CREATE AGGREGATE, OPERATOR or TYPE", TYPES},
+    {N(DEFINE_STMT), "creating a base type or a text search object", TYPES},
     {N(LOAD_STMT), "LOAD", "Use CREATE EXTENSION."},
     {N(MERGE_STMT), "MERGE", "Use INSERT ... ON CONFLICT, or UPDATE and INSERT in a transaction."},
     {N(NOTIFY_STMT), "NOTIFY", "Listeners would not be told: poll a table."},
@@ -80,7 +80,6 @@ struct absent {
 static const struct absent kinds[] = {
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
     {O(ACCESS_METHOD), "DROP ACCESS METHOD", "access method", "42704", false},
-    {O(CAST), "DROP CAST", "cast", "42704", false},
     {O(CONVERSION), "DROP CONVERSION", "conversion", "42704", false},
     {O(EVENT_TRIGGER), "DROP EVENT TRIGGER", "event trigger", "42704", false},
     {O(FDW), "DROP FOREIGN DATA WRAPPER", "foreign-data wrapper", "42704", false},
@@ -88,7 +87,6 @@ static const struct absent kinds[] = {
     {O(FOREIGN_TABLE), "DROP FOREIGN TABLE", "foreign table", "42P01", false},
     {O(LANGUAGE), "DROP LANGUAGE", "language", "42704", false},
     {O(OPCLASS), "DROP OPERATOR CLASS", "operator class", "42704", false},
-    {O(OPERATOR), "DROP OPERATOR", "operator", "42883", false},
     {O(OPFAMILY), "DROP OPERATOR FAMILY", "operator family", "42704", false},
     {O(PUBLICATION), "DROP PUBLICATION", "publication", "42704", false},
     {O(RULE), "DROP RULE", "rule", "42704", true},
@@ -113,9 +111,6 @@ static const char *object_name(struct ddl *d, const PgQuery__Node *n)
     } else if (n->node_case == PG_QUERY__NODE__NODE_TYPE_NAME) {
         names = n->type_name->names;
         count = n->type_name->n_names;
-    } else if (n->node_case == PG_QUERY__NODE__NODE_OBJECT_WITH_ARGS) {
-        names = n->object_with_args->objname;
-        count = n->object_with_args->n_objname;
     } else {
         return node_str(n);
     }
@@ -138,10 +133,8 @@ static struct status *drop_one(struct ddl *d, const struct absent *k, const PgQu
                               k->type == PG_QUERY__OBJECT_TYPE__OBJECT_RULE ? "relation" : "table",
                               table);
     } else {
-        const char *name = object_name(d, n);
-        st = strcmp(k->sqlstate, "42883") == 0
-                 ? status_sql(NOT_FOUND, k->sqlstate, "%s %s() does not exist", k->noun, name)
-                 : status_sql(NOT_FOUND, k->sqlstate, "%s \"%s\" does not exist", k->noun, name);
+        st = status_sql(NOT_FOUND, k->sqlstate, "%s \"%s\" does not exist", k->noun,
+                        object_name(d, n));
     }
     if (!missing_ok) {
         return st;

@@ -3,7 +3,7 @@
 
 #include "catalog/names.h"
 #include "ddl/access/access.h"
-#include "ddl/routine/routine.h"
+#include "ddl/routine/define.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
 #include "extension.h"
@@ -125,10 +125,12 @@ static struct status *constraint_of(struct ddl *d, const PgQuery__CommentStmt *s
 static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, struct object *out)
 {
     const char *name = node_str(s->object);
-    if (object_type_is_routine(s->objtype)) {
+    bool is_cast = s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_CAST;
+    if (is_cast || object_type_is_routine(s->objtype)) {
         const Sherd__V1__RoutineDesc *r;
-        TRY(routine_find_own(d, s->objtype, s->object->object_with_args, &r));
-        *out = (struct object){CLASS_PG_PROC, r->id, 0};
+        TRY(is_cast ? cast_find_own(d, s->object->list, &r)
+                    : routine_find_own(d, s->objtype, s->object->object_with_args, &r));
+        *out = (struct object){routine_class(r), r->id, 0};
         return NULL;
     }
     switch (s->objtype) {

@@ -2,6 +2,7 @@
 #include "ddl.h"
 #include "alter_database.h"
 #include "ddl/access/access.h"
+#include "ddl/index/index_routines.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/statistics.h"
 #include "ddl/table/temporary.h"
@@ -88,6 +89,9 @@ void ddl_put_bytes(struct ddl *d, struct slice key, struct slice value)
 
 void ddl_put(struct ddl *d, struct slice key, const void *message)
 {
+    if (((const ProtobufCMessage *)message)->descriptor == &sherd__v1__table_desc__descriptor) {
+        index_routines_record(d, (Sherd__V1__TableDesc *)(uintptr_t)message);
+    }
     ddl_put_bytes(d, key, pb_pack_in(message, d->a));
 }
 

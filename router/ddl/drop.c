@@ -15,7 +15,7 @@
 #include "ddl/type/collations.h"
 #include "drop_objects.h"
 #include "extension.h"
-#include "routine/routine.h"
+#include "routine/define.h"
 
 /* As DROP calls them. */
 static const char *const kinds[] = {"table", "view", "materialized view"};
@@ -235,6 +235,8 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
         return type_drop(d, s);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_CAST:
+        return cast_drop(d, s);
     default:
         return object_type_is_routine(s->remove_type) ? routine_drop(d, s) : drop_absent(d, s);
     }

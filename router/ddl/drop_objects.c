@@ -12,7 +12,7 @@
 #include "extension.h"
 #include "partition/inherit.h"
 #include "partition/partition.h"
-#include "routine/routine.h"
+#include "routine/define.h"
 #include "table/constraints.h"
 #include "type/collations.h"
 #include "type/row_type.h"
@@ -387,7 +387,8 @@ static struct status *remove_members(struct ddl *d, const struct plan_env *env,
     for (enum stage stage = 0; stage < STAGE_COUNT; stage++) {
         TRY(remove_stage(d, env, c, stage));
     }
-    return ddl_apply(d);
+    TRY(ddl_apply(d));
+    return operators_unlink(d);
 }
 
 /* Until a table is locked, other transactions can add objects that depend on it. So the closure is

@@ -46,6 +46,31 @@ static const char *identifier_end(const char *p)
     return p;
 }
 
+/* Writes the operator at `at` with its id as its schema. Returns where the text goes on, or NULL if the
+ * operator is not written there but implied, as by IN. */
+static const char *bind_operator(struct ddl *d, const Sherd__V1__RoutineDesc *op, const char *at,
+                                 struct buf *out)
+{
+    bool is_qualified = strncasecmp(at, "OPERATOR(", strlen("OPERATOR(")) == 0;
+    const char *symbol = is_qualified ? at + strlen("OPERATOR(") : at;
+    while (is_qualified && *identifier_end(symbol) == '.') {
+        symbol = identifier_end(symbol) + 1;
+    }
+    if (strncmp(symbol, op->name, strlen(op->name)) != 0) {
+        return NULL;
+    }
+    routine_note_use(d, op->id);
+    buf_printf(out, "OPERATOR(\"#%u\".%s)", op->id, op->name);
+    return symbol + strlen(op->name) + is_qualified;
+}
+
+static struct status *refuse_implied(const Sherd__V1__RoutineDesc *op)
+{
+    return status_hint(
+        status_new(UNSUPPORTED, "a definition cannot use a user's operator %s without writing it", op->name),
+        "Write the operator in place of IN, CASE, LIKE or their kind.");
+}
+
 /* Writes the name of the call at `at` with the routine's id as its schema, or t.f as such a call. Returns
  * where the text goes on, or NULL if it is (value).f, whose beginning is not known. */
 static const char *bind_call(struct ddl *d, const struct literal *call, const char *at, struct buf *out)
@@ -85,8 +110,12 @@ struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift
         if (found->v[i].routine != 0) {
             if (at >= from && at < end && strncmp(at, "\"#", 2) != 0 && (i == 0 || by_place(&found->v[i - 1], &found->v[i]) != 0)) {
                 buf_put(&b, from, (size_t)(at - from));
-                from = bind_call(d, &found->v[i], at, &b);
-                st = from != NULL ? NULL : refuse_attribute(&found->v[i]);
+                const Sherd__V1__RoutineDesc *r = catalog_routine_by_id(d->catalog, found->v[i].routine);
+                bool is_operator = r != NULL && r->operator_desc != NULL;
+                from = is_operator ? bind_operator(d, r, at, &b) : bind_call(d, &found->v[i], at, &b);
+                if (from == NULL) {
+                    st = is_operator ? refuse_implied(r) : refuse_attribute(&found->v[i]);
+                }
             }
             continue;
         }

@@ -4,7 +4,7 @@
 #include "analyze/schema_changes.h"
 #include "ddl.h"
 #include "extension.h"
-#include "routine/routine.h"
+#include "routine/define.h"
 #include "table/statistics.h"
 #include "type/collations.h"
 #include "type/row_type.h"

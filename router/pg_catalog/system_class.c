@@ -167,6 +167,7 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t, c
                           .natts = visible_columns(t),
                           .type = t->id <= USER_TYPE_ID_MAX ? type_user(USER_ROW, t->id) : 0,
                           .has_rules = table_is_view(t) || t->materialized != 0,
+                          .has_triggers = t->n_triggers > 0,
                           .options_of = t};
     for (size_t i = 0; i < t->n_constraints; i++) {
         r.checks += t->constraints[i]->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK;
@@ -676,6 +677,17 @@ static void constraints_of_table(struct row_maker *m, const Sherd__V1__TableDesc
             r.nset = k->n_set_ordinals;
         }
         constraint_row(m, t, &r);
+    }
+    for (size_t i = 0; i < t->n_triggers; i++) {
+        const Sherd__V1__TriggerDesc *trigger = t->triggers[i];
+        if (trigger->constraint_oid != 0) {
+            constraint_row(m, t,
+                           &(struct constraint_row){.oid = trigger->constraint_oid,
+                                                    .name = trigger->name,
+                                                    .type = 't',
+                                                    .deferral = trigger->deferral,
+                                                    .is_validated = true});
+        }
     }
 }
 

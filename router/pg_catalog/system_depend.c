@@ -13,7 +13,7 @@
 #include "ddl/access/access.h"
 #include "ddl/extension.h"
 #include "ddl/type/collations.h"
-#include "catalog/routine.h"
+#include "catalog/routine_names.h"
 
 void depend_row(struct row_maker *m, struct object_address object, struct object_address on,
                 char kind)
@@ -41,7 +41,7 @@ static struct object_address address_of(const struct row_maker *m, struct object
     case OBJECT_SCHEMA:
         return (struct object_address){CLASS_PG_NAMESPACE, o.id, 0};
     case OBJECT_ROUTINE:
-        return (struct object_address){CLASS_PG_PROC, o.id, 0};
+        return (struct object_address){routine_class(catalog_routine_by_id(m->c, o.id)), o.id, 0};
     case OBJECT_TYPE:
         return type_address(o.part);
     case OBJECT_COLUMN:
@@ -131,6 +131,17 @@ static struct status *put_dependencies(struct row_maker *m, struct table_list ta
     return NULL;
 }
 
+static void put_languages(struct row_maker *m)
+{
+    struct routine_list all = m->x->wanted == NULL ? routines_of(m->c, m->db, m->a) : (struct routine_list){0};
+    for (int i = 0; i < all.n; i++) {
+        if (all.v[i]->language == LANGUAGE_PLPGSQL) {
+            depend_row(m, (struct object_address){CLASS_PG_PROC, all.v[i]->id, 0},
+                       (struct object_address){CLASS_PG_LANGUAGE, LANGUAGE_PLPGSQL, 0}, 'n');
+        }
+    }
+}
+
 /* ---- the relations ---- */
 
 /* The catalog finds what a relation depends on, and what depends on a table with none below it. */
@@ -163,6 +174,7 @@ FILL(pg_depend)
     }
     each_type_wanted(&m, see_type);
     extension_dependencies(&m);
+    put_languages(&m);
     return NULL;
 }
 

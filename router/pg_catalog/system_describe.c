@@ -1,9 +1,10 @@
 /* Functions that describe objects: by words, and the properties of indexes. */
-#include "system_call.h"
+#include "system_routines.h"
 
 #include "analyze/analyze.h"
 #include "catalog/opclass.h"
 #include "ddl/extension.h"
+#include "print/stored_code.h"
 
 #include <strings.h>
 
@@ -52,9 +53,31 @@ static const char *constraint_words(struct call *q, uint32_t oid)
     for (size_t i = 0; t != NULL && i < t->n_constraints; i++) {
         name = t->constraints[i]->oid == oid ? t->constraints[i]->name : name;
     }
+    const Sherd__V1__TriggerDesc *trigger = trigger_find(&q->x->env, oid, &t);
+    name = trigger != NULL ? trigger->name : name;
     return name == NULL || t == NULL ? NULL
                                      : behind(q, arena_printf(q->a, "constraint %s on", name),
                                               relation_words(q, t->id, 0));
+}
+
+static const char *trigger_words(struct call *q, uint32_t oid)
+{
+    const Sherd__V1__TableDesc *t = NULL;
+    const Sherd__V1__TriggerDesc *trigger = trigger_find(&q->x->env, oid, &t);
+    return trigger == NULL ? NULL
+                           : behind(q, arena_printf(q->a, "trigger %s on", trigger->name),
+                                    relation_words(q, t->id, 0));
+}
+
+static const char *event_trigger_words(struct call *q, uint32_t oid)
+{
+    const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(q->c, q->x->env.database_id);
+    for (size_t i = 0; db != NULL && i < db->n_event_triggers; i++) {
+        if (db->event_triggers[i]->oid == oid) {
+            return behind(q, "event trigger", db->event_triggers[i]->name);
+        }
+    }
+    return NULL;
 }
 
 static const char *function_words(struct call *q, uint32_t oid, bool is_operator)
@@ -89,8 +112,23 @@ struct status *call_describe_object(struct call *q)
     uint32_t oid = oid_arg(q, 1);
     const Sherd__V1__RoleDesc *role;
     const Sherd__V1__DatabaseDesc *database;
+    const Sherd__V1__RoutineDesc *routine = routine_in_class(&q->x->env, oid_arg(q, 0), oid);
+    if (routine != NULL) {
+        say(q, routine_description(&q->x->env, q->a, routine));
+        return NULL;
+    }
     switch (oid_arg(q, 0)) {
     case 0:
+    case CLASS_PG_CAST:
+        return NULL;
+    case CLASS_PG_TRIGGER:
+        say(q, trigger_words(q, oid));
+        return NULL;
+    case CLASS_PG_EVENT_TRIGGER:
+        say(q, event_trigger_words(q, oid));
+        return NULL;
+    case CLASS_PG_LANGUAGE:
+        say(q, behind(q, "language", language_name(oid)));
         return NULL;
     case CLASS_PG_CLASS:
         say(q, relation_words(q, oid, q->args[2].i));

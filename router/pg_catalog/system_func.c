@@ -8,7 +8,8 @@
 #include "analyze/view.h"
 #include "ddl/ddl.h"
 #include "print/print.h"
-#include "system_call.h"
+#include "print/stored_code.h"
+#include "system_routines.h"
 
 #include "large/functions.h"
 
@@ -213,18 +214,6 @@ static struct status *fn_regroleout(struct call *q)
     return NULL;
 }
 
-static struct status *fn_to_regproc(struct call *q)
-{
-    const char *schema, *name;
-    TRY(name_split(q->a, datum_slice(&q->args[0]), &schema, &name));
-    uint32_t oid = type_function_oid(name);
-    for (size_t i = 0; i < func_count() && oid == 0; i++) {
-        oid = strcmp(func_at(i)->name, name) == 0 ? func_at(i)->id : 0;
-    }
-    *q->out = oid != 0 ? datum_int(oid) : DATUM_NULL;
-    return NULL;
-}
-
 /* ---- definitions ---- */
 
 static struct status *fn_constraintdef(struct call *q)
@@ -237,7 +226,13 @@ static struct status *fn_constraintdef(struct call *q)
         k = t->constraints[i]->oid == oid ? t->constraints[i] : k;
     }
     struct relation r;
-    if (k != NULL && t->database_id == q->x->env.database_id) {
+    const Sherd__V1__TriggerDesc *trigger = trigger_find(&q->x->env, oid, &t);
+    if (trigger != NULL) {
+        say(q, trigger->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER ? "TRIGGER"
+               : trigger->deferral == SHERD__V1__DEFERRAL__DEFERRAL_IMMEDIATE
+                   ? "TRIGGER DEFERRABLE"
+                   : "TRIGGER DEFERRABLE INITIALLY DEFERRED");
+    } else if (k != NULL && t->database_id == q->x->env.database_id) {
         say(q, constraint_text(&q->x->env, q->a, t, k, is_pretty));
     } else if (find_oid(q, oid, &r) && r.index != NULL &&
                (r.index->primary || r.index->constraint)) {
@@ -344,7 +339,8 @@ static struct status *fn_description(struct call *q)
 {
     static const uint32_t classes[] = {CLASS_PG_CLASS,    CLASS_PG_CONSTRAINT, CLASS_PG_NAMESPACE,
                                        CLASS_PG_DATABASE, CLASS_PG_AUTHID,     CLASS_PG_TYPE,
-                                       CLASS_PG_EXTENSION};
+                                       CLASS_PG_EXTENSION, CLASS_PG_PROC, CLASS_PG_OPERATOR, CLASS_PG_CAST,
+                                       CLASS_PG_TRIGGER, CLASS_PG_EVENT_TRIGGER};
     const struct system_table *class =
         q->nargs > 1 ? system_table_find(slice_str("pg_catalog"), datum_slice(&q->args[1])) : NULL;
     say(q, class != NULL ? search_description(q->a, class->oid, oid_arg(q, 0)) : NULL);
@@ -373,8 +369,9 @@ static struct status *fn_col_description(struct call *q)
 static struct status *function_arguments(struct call *q, bool with_defaults)
 {
     const struct func_def *fn = func_by_id(oid_arg(q, 0));
+    const Sherd__V1__RoutineDesc *d = routine_asked(q);
     if (fn == NULL) {
-        *q->out = DATUM_NULL;
+        say(q, d != NULL ? print_routine_params(&q->x->env, q->a, d, with_defaults) : NULL);
         return NULL;
     }
     struct buf b = {0};
@@ -402,21 +399,28 @@ static struct status *fn_function_identity(struct call *q)
 static struct status *fn_function_result(struct call *q)
 {
     const struct func_def *fn = func_by_id(oid_arg(q, 0));
+    const Sherd__V1__RoutineDesc *d = routine_asked(q);
+    if (d != NULL) {
+        say(q, print_routine_result(&q->x->env, q->a, d));
+        return NULL;
+    }
     say(q, fn == NULL ? NULL
                       : arena_printf(q->a, "%s%s", fn->class == FUNC_SET ? "SETOF " : "",
                                      type_format(q->a, fn->result, -1)));
     return NULL;
 }
 
-/* All are built in, those of extensions too. */
 static struct status *fn_functiondef(struct call *q)
 {
     const struct func_def *fn = func_by_id(oid_arg(q, 0));
-    if (fn == NULL) {
-        return NULL;
+    const Sherd__V1__RoutineDesc *d = routine_asked(q);
+    if (d != NULL ? d->aggregate != NULL : fn != NULL && fn->class == FUNC_AGGREGATE) {
+        return status_sql(INVALID, "42809", "\"%s\" is an aggregate function",
+                          d != NULL ? d->name : fn->name);
     }
-    if (fn->class == FUNC_AGGREGATE) {
-        return status_sql(INVALID, "42809", "\"%s\" is an aggregate function", fn->name);
+    if (fn == NULL) {
+        say(q, d != NULL ? print_routine(&q->x->env, q->a, d) : NULL);
+        return NULL;
     }
     TRY(fn_function_arguments(q));
     struct datum arguments = *q->out;
@@ -453,6 +457,16 @@ static struct status *fn_member_is_visible(struct call *q)
 {
     enum extension e = extension_of(oid_arg(q, 0));
     *q->out = datum_bool(e == EXTENSION_NONE || extension_is_in(&q->x->env, e, NULL));
+    return NULL;
+}
+
+static struct status *fn_routine_is_visible(struct call *q)
+{
+    const Sherd__V1__RoutineDesc *d = catalog_routine_by_id(q->c, oid_arg(q, 0));
+    if (oid_arg(q, 0) < OID_FIRST_OF_USERS) {
+        return fn_member_is_visible(q);
+    }
+    *q->out = d != NULL ? datum_bool(routine_is_visible(&q->x->env, d)) : DATUM_NULL;
     return NULL;
 }
 
@@ -691,13 +705,14 @@ static const struct {
     {"pg_database_size", fn_database_size},
     {"pg_describe_object", call_describe_object},
     {"pg_filenode_relation", fn_relation_filenode},
-    {"pg_function_is_visible", fn_member_is_visible},
+    {"pg_function_is_visible", fn_routine_is_visible},
     {"pg_get_constraintdef", fn_constraintdef},
     {"pg_get_expr", fn_expr},
+    {"pg_get_function_arg_default", call_param_default},
     {"pg_get_function_arguments", fn_function_arguments},
     {"pg_get_function_identity_arguments", fn_function_identity},
     {"pg_get_function_result", fn_function_result},
-    {"pg_get_function_sqlbody", fn_null},
+    {"pg_get_function_sqlbody", call_function_body},
     {"pg_get_functiondef", fn_functiondef},
     {"pg_get_indexdef", fn_indexdef},
     {"pg_get_partition_constraintdef", fn_partition},
@@ -706,7 +721,7 @@ static const struct {
     {"pg_get_serial_sequence", fn_serial_sequence},
     {"pg_get_statisticsobjdef", fn_statistics},
     {"pg_get_statisticsobjdef_columns", fn_statistics},
-    {"pg_get_triggerdef", fn_null},
+    {"pg_get_triggerdef", call_trigger_definition},
     {"pg_get_userbyid", fn_userbyid},
     {"pg_get_viewdef", fn_viewdef},
     {"pg_has_role", fn_privilege},
@@ -722,7 +737,7 @@ static const struct {
     {"pg_last_wal_replay_lsn", fn_null},
     {"pg_last_xact_replay_timestamp", fn_null},
     {"pg_opclass_is_visible", fn_member_is_visible},
-    {"pg_operator_is_visible", fn_member_is_visible},
+    {"pg_operator_is_visible", fn_routine_is_visible},
     {"pg_opfamily_is_visible", fn_member_is_visible},
     {"pg_partition_ancestors", fn_partition},
     {"pg_partition_root", fn_partition},
@@ -765,7 +780,9 @@ static const struct {
     {"shobj_description", fn_description},
     {"to_regclass", fn_to_regclass},
     {"to_regnamespace", fn_to_regnamespace},
-    {"to_regproc", fn_to_regproc},
+    {"to_regoperator", call_to_routine},
+    {"to_regproc", call_to_routine},
+    {"to_regprocedure", call_to_routine},
     {"to_regrole", fn_to_regrole},
 };
 

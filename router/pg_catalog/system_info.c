@@ -9,6 +9,7 @@
 #include "ddl/ddl.h"
 #include "ddl/extension.h"
 #include "print/print.h"
+#include "router/trigger.h"
 #include "system_internal.h"
 
 #include "base/check.h"
@@ -127,6 +128,15 @@ FILL(info_tables)
     return NULL;
 }
 
+static bool has_instead_trigger(const Sherd__V1__TableDesc *view, uint32_t event)
+{
+    bool has = false;
+    for (size_t i = 0; i < view->n_triggers; i++) {
+        has |= (view->triggers[i]->flags & (TRIGGER_INSTEAD | event)) == (TRIGGER_INSTEAD | event);
+    }
+    return has;
+}
+
 FILL(info_views)
 {
     struct info i;
@@ -143,9 +153,11 @@ FILL(info_views)
         put_text(&i.m, l.v[k]->check_option == CHECK_OPTION_NONE    ? "NONE"
                        : l.v[k]->check_option == CHECK_OPTION_LOCAL ? "LOCAL"
                                                                     : "CASCADED");
-        for (int n = 0; n < 5; n++) { /* the last three: by triggers */
-            put_yes_no(&i.m, n < 2 && can.can_update);
-        }
+        put_yes_no(&i.m, can.can_update);
+        put_yes_no(&i.m, can.can_update);
+        put_yes_no(&i.m, has_instead_trigger(l.v[k], TRIGGER_UPDATE));
+        put_yes_no(&i.m, has_instead_trigger(l.v[k], TRIGGER_DELETE));
+        put_yes_no(&i.m, has_instead_trigger(l.v[k], TRIGGER_INSERT));
         row_end(&i.m);
     }
     return NULL;

@@ -1,8 +1,10 @@
 /* Types, functions, operators and what belongs to them: facts that are the same in every database.
  */
-#include "system_internal.h"
+#include "system_routines.h"
 
+#include "catalog/acl.h"
 #include "catalog/opclass.h"
+#include "print/stored_code.h"
 #include "base/check.h"
 #include "ddl/extension.h"
 #include "sql/calls.h"
@@ -166,7 +168,7 @@ static void proc_row(struct row_maker *m, const struct proc_row *p)
     for (int i = 0; i < p->nargs; i++) {
         args[i] = declared_type(p->args[i]);
     }
-    if (!member_is_listed(m, p->oid)) {
+    if (!is_wanted(m, p->oid, p->name) || !member_is_listed(m, p->oid)) {
         return;
     }
     put_oid(m, p->oid);
@@ -190,8 +192,23 @@ static void proc_row(struct row_maker *m, const struct proc_row *p)
     put_ints(m, args, p->nargs);
     put_nulls(m, 5);
     put_text(m, p->name);
-    put_nulls(m, 4);
+    put_nulls(m, 3);
+    put_acl(m, ACL_FUNCTION, p->oid, 0);
     row_end(m);
+}
+
+static void trigger_function_rows(struct row_maker *m)
+{
+    for (size_t i = 0; support_function_at(i) != NULL; i++) {
+        const struct support_function *fn = support_function_at(i);
+        if (fn->kind == SUPPORT_TRIGGER && func_by_id(fn->oid) == NULL) {
+            proc_row(m, &(struct proc_row){.oid = fn->oid,
+                                           .name = fn->name,
+                                           .kind = 'f',
+                                           .volatility = 'v',
+                                           .result = TYPE_TRIGGER});
+        }
+    }
 }
 
 FILL(pg_proc)
@@ -235,6 +252,8 @@ FILL(pg_proc)
             }
         }
     }
+    trigger_function_rows(&m);
+    user_proc_rows(&m);
     return NULL;
 }
 
@@ -264,6 +283,7 @@ FILL(pg_operator)
         put_zeros(&m, 2);
         row_end(&m);
     }
+    user_operator_rows(&m);
     return NULL;
 }
 
@@ -357,6 +377,7 @@ FILL(pg_cast)
             row_end(&m);
         }
     }
+    user_cast_rows(&m);
     return NULL;
 }
 
@@ -384,14 +405,16 @@ FILL(pg_language)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_language");
-    for (int is_pl = 0; is_pl < 2; is_pl++) {
-        put_oid(&m, is_pl ? 13568 : 12);
-        put_text(&m, is_pl ? PLPGSQL_NAME : "internal");
+    static const uint32_t languages[] = {LANGUAGE_INTERNAL, LANGUAGE_C, LANGUAGE_SQL,
+                                         LANGUAGE_PLPGSQL};
+    for (size_t i = 0; i < sizeof(languages) / sizeof(*languages); i++) {
+        put_oid(&m, languages[i]);
+        put_text(&m, language_name(languages[i]));
         put_oid(&m, ROLE_OID_BOOTSTRAP);
-        put_bool(&m, is_pl);
-        put_bool(&m, is_pl);
+        put_bool(&m, languages[i] == LANGUAGE_PLPGSQL);
+        put_bool(&m, languages[i] == LANGUAGE_PLPGSQL || languages[i] == LANGUAGE_SQL);
         put_zeros(&m, 3);
-        put_null(&m);
+        put_acl(&m, ACL_LANGUAGE, languages[i], 0);
         row_end(&m);
     }
     return NULL;

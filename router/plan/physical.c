@@ -279,6 +279,7 @@ static void push_walk(struct push_check *c, const struct expr *e)
     }
     c->depth++;
     c->max_depth = c->depth > c->max_depth ? c->depth : c->max_depth;
+    c->bad |= e->kind == EXPR_ANY_ARRAY && e->func->needs_session;
     if (e->kind == EXPR_CALL &&
         ((e->func->needs_session && !is_session_value(c, e)) || func_is_collated(e->func) ||
          (e->func->is_new && !c->knows_new) || e->func->class != FUNC_SCALAR || e->negate)) {

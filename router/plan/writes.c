@@ -13,6 +13,7 @@
 #include "analyze/rights.h"
 #include "analyze/view.h"
 #include "catalog/partition.h"
+#include "analyze/index_code.h"
 
 const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *child,
                                                 const Sherd__V1__ConstraintDesc *c)
@@ -189,6 +190,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
     if (t->n_indexes == 0) {
         return status_new(INTERNAL, "table \"%s\" has no primary index", t->name);
     }
+    TRY(index_code_verify(env, t));
     w->generated = ARENA_ARRAY(a, struct set_item, t->n_columns + 1);
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];

@@ -5,6 +5,7 @@
 #include "catalog/names.h"
 #include "catalog/extension.h"
 #include "sql/calls.h"
+#include "catalog/routine.h"
 
 const char *print_key(struct printer *p, struct term t, const PgQuery__SortBy *sort)
 {
@@ -100,6 +101,26 @@ const char *print_window(struct printer *p, const PgQuery__WindowDef *w)
 
 /* ---- calls ---- */
 
+/* A value of a domain that the routine declares needs no cast. */
+static struct term routine_argument(struct printer *p, const struct routine *r, struct term t,
+                                    type_oid type)
+{
+    for (int i = 0; t.domain != 0 && i < r->ninputs; i++) {
+        if (r->params[r->inputs[i]].domain == t.domain) {
+            return t;
+        }
+    }
+    return term_as(p, t, type);
+}
+
+/* The first argument that the call packs into an array for a VARIADIC parameter; else -1. */
+static int first_packed(const PgQuery__FuncCall *fc, const struct routine *r)
+{
+    bool is_packed = r != NULL && r->ninputs > 0 && !fc->func_variadic &&
+                     r->desc->params[r->inputs[r->ninputs - 1]]->mode == PARAM_VARIADIC;
+    return is_packed && (int)fc->n_args >= r->ninputs ? r->ninputs - 1 : -1;
+}
+
 /* As the function takes it. */
 static struct term argument(struct printer *p, const struct trace_note *call,
                             const PgQuery__Node *n, bool shows_casts)
@@ -108,7 +129,14 @@ static struct term argument(struct printer *p, const struct trace_note *call,
     const struct trace_note *note = trace_find(p->trace, n);
     const struct func_def *f = call->func;
     for (int i = 0; note != NULL && i < call->nargs; i++) {
-        type_oid declared = f->args[i < f->nargs ? i : f->nargs - 1], type = call->taken[i]->type;
+        type_oid type = call->taken[i]->type;
+        if (routine_of(f) != NULL) {
+            if (call->given[i] == note->e) {
+                return routine_argument(p, routine_of(f), t, type);
+            }
+            continue;
+        }
+        type_oid declared = f->args[i < f->nargs ? i : f->nargs - 1];
         if (call->given[i] == note->e && func_is_hypothetical(f)) {
             return term_typed(p, t, type);
         }
@@ -190,10 +218,13 @@ static void put_call(struct printer *p, struct buf *b, const PgQuery__FuncCall *
                      const struct trace_note *call)
 {
     const char *name = name_last(fc->funcname, fc->n_funcname);
+    const struct routine *r = routine_of(call->func);
+    int packed = first_packed(fc, r);
     const char *schema = strncmp(name, "_pg_", 4) == 0 ? "information_schema."
                          : call->func != NULL ? extension_prefix(p->env, p->a, call->func->id)
                                               : "";
-    buf_printf(b, "%s%s(%s", schema, put_name(p, name),
+    buf_printf(b, "%s%s(%s", r != NULL ? "" : schema,
+               r != NULL ? routine_name_text(p->env, p->a, r->desc) : put_name(p, name),
                fc->agg_star       ? "*"
                : fc->agg_distinct ? "DISTINCT "
                                   : "");
@@ -205,7 +236,8 @@ static void put_call(struct printer *p, struct buf *b, const PgQuery__FuncCall *
             buf_printf(b, "%s => ", put_name(p, n->named_arg_expr->name));
             n = n->named_arg_expr->arg;
         }
-        buf_printf(b, "%s", argument(p, call, n, true).text);
+        buf_printf(b, "%s%s%s", (int)i == packed ? "VARIADIC ARRAY[" : "",
+                   argument(p, call, n, true).text, packed >= 0 && i + 1 == fc->n_args ? "]" : "");
     }
     for (size_t i = 0; i < fc->n_agg_order; i++) {
         const PgQuery__SortBy *sort = fc->agg_order[i]->sort_by;

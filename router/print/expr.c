@@ -5,6 +5,7 @@
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "print.h"
+#include "catalog/routine.h"
 
 #include <ctype.h>
 
@@ -64,6 +65,24 @@ struct term print_column(struct printer *p, const struct from_column *c)
                                      : name};
 }
 
+/* An input of the routine. Its name needs the routine's wherever it could be taken for a column. */
+static struct term parameter(struct printer *p, int input)
+{
+    const struct routine *r = p->routine;
+    if (r == NULL || input < 0 || input >= r->ninputs) {
+        return term_lost(p);
+    }
+    const struct type_field *param = &r->params[r->inputs[input]];
+    const char *name = param->name[0] == '\0' ? put(p, "$%d", input + 1)
+                       : p->tables == NULL
+                           ? put_name(p, param->name)
+                           : put(p, "%s.%s", put_name(p, r->desc->name), put_name(p, param->name));
+    return (struct term){
+        .kind = TERM_CLOSED, .type = param->type, .domain = param->domain, .text = name};
+}
+
+static struct term field(struct printer *p, struct term row, const char *name);
+
 static struct term column_ref(struct printer *p, const PgQuery__ColumnRef *ref,
                               const struct trace_note *note)
 {
@@ -72,6 +91,13 @@ static struct term column_ref(struct printer *p, const PgQuery__ColumnRef *ref,
         return print_column(p, note->columns[0]);
     }
     const char *name = node_string(ref->fields[ref->n_fields - 1]);
+    const struct expr *row = note->e->kind == EXPR_CALL && note->e->nargs > 0 ? note->e->args[0] : NULL;
+    if (p->routine != NULL && note->e->kind == EXPR_PARAM) {
+        return parameter(p, note->e->index);
+    }
+    if (p->routine != NULL && row != NULL && row->kind == EXPR_PARAM && name != NULL) {
+        return field(p, parameter(p, row->index), name);
+    }
     const Sherd__V1__ColumnDesc *c =
         p->table != NULL && name != NULL ? table_column(p->table, name) : NULL;
     const char *table = note->entry != NULL ? note->entry->shown
@@ -300,13 +326,13 @@ static struct term case_of(struct printer *p, const PgQuery__CaseExpr *c, type_o
         if (c->arg != NULL && when.kind == TERM_LITERAL) {
             operands_meet(p, "=", &left, &when);
         }
-        buf_printf(&b, "%sWHEN %s THEN %s", put_line(p, 0), term_typed(p, when, TYPE_BOOL).text,
+        buf_printf(&b, "%sWHEN %s THEN %s", p->is_flat ? " " : put_line(p, 0), term_typed(p, when, TYPE_BOOL).text,
                    term_as(p, print_term(p, w->result), type).text);
     }
     otherwise = c->defresult != NULL ? print_term(p, c->defresult) : otherwise;
-    buf_printf(&b, "%sELSE %s", put_line(p, 0), term_as(p, otherwise, type).text);
+    buf_printf(&b, "%sELSE %s", p->is_flat ? " " : put_line(p, 0), term_as(p, otherwise, type).text);
     p->indent -= INDENT_SMALL;
-    buf_printf(&b, "%sEND", put_line(p, 0));
+    buf_printf(&b, "%sEND", p->is_flat ? " " : put_line(p, 0));
     return closed(type, put_take(p, &b));
 }
 
@@ -357,6 +383,8 @@ static struct term noted(struct printer *p, const PgQuery__Node *n, const struct
         return constant(p, n->a_const, type);
     case PG_QUERY__NODE__NODE_COLUMN_REF:
         return column_ref(p, n->column_ref, note);
+    case PG_QUERY__NODE__NODE_PARAM_REF:
+        return parameter(p, n->param_ref->number - 1);
     case PG_QUERY__NODE__NODE_A_EXPR:
         return print_operator(p, n->a_expr);
     case PG_QUERY__NODE__NODE_BOOL_EXPR:

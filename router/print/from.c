@@ -169,13 +169,14 @@ static const char *item(struct printer *p, const struct from_entry *e)
     }
 }
 
-void print_from(struct printer *p, const PgQuery__SelectStmt *s, struct buf *b)
+void print_from(struct printer *p, const PgQuery__SelectStmt *s, const char *keyword, struct buf *b)
 {
     for (size_t i = 0; i < s->n_from_clause; i++) {
         const struct from_entry *e = trace_find(p->trace, s->from_clause[i])->entry;
         if (i == 0) {
             p->first_item = e;
-            buf_printf(b, "%s   FROM %s", put_line(p, -INDENT), item(p, e));
+            buf_printf(b, "%s %s %s", p->is_flat ? "" : put(p, "%s  ", put_line(p, -INDENT)), keyword,
+                       item(p, e));
         } else {
             put_wrapped(p, b, item(p, e), false);
         }

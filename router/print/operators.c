@@ -2,12 +2,19 @@
 #include "printer.h"
 
 #include "catalog/extension.h"
+#include "analyze/user_operators.h"
 
 /* Before operands_meet(). An extension's operator outside the search path has its schema. */
 static const char *operator_text(struct printer *p, const char *op, type_oid left, type_oid right)
 {
+    const Sherd__V1__RoutineDesc *d = operator_by_token(p->env, op);
+    if (d != NULL) {
+        const char *name = routine_name_text(p->env, p->a, d);
+        return strcmp(name, d->name) != 0 ? put(p, "OPERATOR(%s)", name) : name;
+    }
     const struct func_def *f;
     type_oid result;
+    op = operator_symbol(op);
     const char *schema =
         status_consume(resolve_op(p->z, slice_str(op), left, right, &f, &left, &right, &result))
             ? ""
@@ -15,10 +22,25 @@ static const char *operator_text(struct printer *p, const char *op, type_oid lef
     return schema[0] != '\0' ? put(p, "OPERATOR(%s%s)", schema, op) : op;
 }
 
+static struct term operand_of(struct printer *p, struct term t, const Sherd__V1__RoutineParam *param)
+{
+    bool is_taken = type_is_polymorphic(param->type) || (t.domain != 0 && t.domain == param->domain);
+    return is_taken ? t : term_as(p, t, param->type);
+}
+
 type_oid operands_meet(struct printer *p, const char *op, struct term *left, struct term *right)
 {
     const struct func_def *f;
     type_oid lt = 0, rt = 0, result = TYPE_BOOL;
+    const Sherd__V1__RoutineDesc *d = operator_by_token(p->env, op);
+    if (d != NULL) {
+        if (left != NULL) {
+            *left = operand_of(p, *left, d->params[0]);
+        }
+        *right = operand_of(p, *right, d->params[d->n_params - 1]);
+        return !type_is_polymorphic(d->result_type) ? d->result_type : (left != NULL ? left : right)->type;
+    }
+    op = operator_symbol(op);
     if (left != NULL && type_is_record(left->type) && type_is_record(right->type)) {
         return result;
     }
@@ -38,6 +60,7 @@ static struct term infix(struct printer *p, const char *op, const char *shown, s
 {
     shown = shown == op ? operator_text(p, op, l.type, r.type) : shown;
     type_oid type = operands_meet(p, op, &l, &r);
+    op = operator_symbol(op);
     enum term_kind kind = op[1] != '\0'                  ? TERM_TEST
                           : strchr("+-", op[0]) != NULL  ? TERM_SUM
                           : strchr("*/%", op[0]) != NULL ? TERM_PRODUCT
@@ -191,7 +214,8 @@ static struct term distinct(struct printer *p, struct term l, struct term r, boo
 
 struct term print_operator(struct printer *p, const PgQuery__AExpr *a)
 {
-    const char *op = name_last(a->name, a->n_name);
+    const char *op = operator_name(p->z, a->name, a->n_name);
+    op = operator_by_token(p->env, op) != NULL ? op : operator_symbol(op);
     if (a->lexpr == NULL) {
         struct term r = print_term(p, a->rexpr);
         type_oid type = operands_meet(p, op, NULL, &r);
@@ -243,7 +267,7 @@ struct term print_operator(struct printer *p, const PgQuery__AExpr *a)
 /* What stands before the sub-select: "a IN", "(a, b) < ALL". */
 static const char *sublink_test(struct printer *p, const PgQuery__SubLink *s, const struct block *b)
 {
-    const char *op = s->n_oper_name > 0 ? name_last(s->oper_name, s->n_oper_name) : "=";
+    const char *op = s->n_oper_name > 0 ? operator_name(p->z, s->oper_name, s->n_oper_name) : "=";
     struct term l = print_term(p, s->testexpr), *sides = l.fields != NULL ? l.fields : &l;
     int n = l.fields != NULL ? l.nfields : 1;
     const char *shown = operator_text(p, op, sides[0].type, p->z->q->vars[b->outs[0]].type);

@@ -5,6 +5,7 @@
 
 #include "analyze/view.h"
 #include "catalog/definition.h"
+#include "analyze/sql_body.h"
 
 #define PRINT_BYTES_MAX ((size_t)64 << 20)
 
@@ -15,15 +16,15 @@ struct printing {
     struct type_io io;
 };
 
-/* NULL: it is no SELECT. */
-static const PgQuery__SelectStmt *begin(struct printing *x, const struct plan_env *env,
-                                        const char *head, const char *sql, bool is_pretty)
+static void prepare(struct printing *x, const struct plan_env *env, size_t text_size, bool is_pretty)
 {
     struct arena *a = arena_create(PRINT_BYTES_MAX);
     x->env = *env;
     x->env.role = 0; /* a definition may be read by who may not run it */
     x->env.is_definition = true;
-    x->env.trace = trace_new(a, strlen(sql));
+    x->env.trace = trace_new(a, text_size);
+    x->env.is_stored_text = true;
+    x->env.variables = NULL;
     x->z = (struct analyzer){.q = ARENA_NEW(a, struct query),
                              .a = a,
                              .f = fiber_current(),
@@ -32,8 +33,16 @@ static const PgQuery__SelectStmt *begin(struct printing *x, const struct plan_en
     x->z.q->arena = a;
     x->p = (struct printer){
         .z = &x->z, .a = a, .env = env, .trace = x->env.trace, .is_pretty = is_pretty};
+}
+
+/* NULL: it is no SELECT. */
+static const PgQuery__SelectStmt *begin(struct printing *x, const struct plan_env *env,
+                                        const char *head, const char *sql, bool is_pretty)
+{
     const PgQuery__SelectStmt *s = NULL;
-    return status_consume(select_parse(&x->z, arena_printf(a, "%s%s", head, sql), &s)) ? NULL : s;
+    prepare(x, env, strlen(sql), is_pretty);
+    const char *text = arena_printf(x->p.a, "%s%s", head, sql);
+    return status_consume(select_parse(&x->z, text, &s)) ? NULL : s;
 }
 
 /* The text with real line breaks, in `a`; NULL when there is none. */
@@ -133,6 +142,66 @@ const char *print_policy(const struct plan_env *env, struct arena *a,
                ? text
                : arena_printf(a, "(%s)",
                               expr_shown(env, a, where != NULL ? where + strlen(" WHERE ") : sql));
+}
+
+const char *print_trigger_when(const struct plan_env *env, struct arena *a,
+                               const Sherd__V1__TableDesc *t, const char *sql, bool is_pretty)
+{
+    const char *name =
+        arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, t->schema_id)),
+                     quote_name(a, t->name));
+    const char *head = arena_printf(a, "SELECT FROM ONLY %s old, ONLY %s new WHERE ", name, name);
+    struct printing x;
+    const PgQuery__SelectStmt *s = begin(&x, env, head, sql, is_pretty);
+    const char *text = NULL;
+    struct block b;
+    x.io = catalog_io(env);
+    x.env.io = &x.io;
+    if (s != NULL && !status_consume(analyze_select(&x.z, NULL, s, &b, NULL))) {
+        choose_names(&x.p, s);
+        text = print_condition(&x.p, s->where_clause);
+    }
+    text = end(&x, a, text);
+    return text != NULL ? text : arena_printf(a, "(%s)", expr_shown(env, a, sql));
+}
+
+static const char *body_statement(struct printing *x, const Sherd__V1__RoutineDesc *d, size_t index)
+{
+    struct routine *r = NULL;
+    struct sql_body body;
+    if (status_consume(routine_bind(&x->env, x->p.a, d, NULL, &r)) ||
+        status_consume(sql_body_parse(x->z.f, x->p.a, r, &body))) {
+        return NULL;
+    }
+    const PgQuery__Node *n = parsed_node(body.v[index].parsed, 0);
+    x->env.variables = &body.v[index].variables.base;
+    x->env.view = x->env.variables->sources;
+    x->z.params_fixed = false;
+    x->p.routine = r;
+    if (status_consume(analyze_stored(&x->z, n))) {
+        return NULL;
+    }
+    if (d->body_form == BODY_RETURN) {
+        x->p.is_flat = true;
+        struct term value = print_term(&x->p, n->select_stmt->target_list[0]->res_target->val);
+        return term_typed(&x->p, value, TYPE_TEXT).text;
+    }
+    x->p.indent = 1;
+    return print_statement(&x->p, n, (struct result_form){0});
+}
+
+const char *print_body_statement(const struct plan_env *env, struct arena *a,
+                                 const Sherd__V1__RoutineDesc *d, size_t index)
+{
+    const char *sql = d->statements[index]->query_sql;
+    struct printing x;
+    prepare(&x, env, strlen(sql), false);
+    const char *text = end(&x, a, body_statement(&x, d, index));
+    if (text != NULL) {
+        return text;
+    }
+    return d->body_form == BODY_RETURN ? expr_shown(env, a, sql + strlen("SELECT "))
+                                       : arena_printf(a, " %s", expr_shown(env, a, sql));
 }
 
 static const char *view_text(const struct plan_env *env, struct arena *a,

@@ -28,6 +28,12 @@ const char *print_domain_check(const struct plan_env *env, struct arena *a,
 /* The condition of "SELECT FROM table WHERE condition". */
 const char *print_policy(const struct plan_env *env, struct arena *a,
                          const Sherd__V1__PolicyDesc *policy, bool is_check);
+/* The WHEN condition of one of the table's triggers. */
+const char *print_trigger_when(const struct plan_env *env, struct arena *a,
+                               const Sherd__V1__TableDesc *t, const char *sql, bool is_pretty);
+/* One statement of a BEGIN ATOMIC body, or the expression after RETURN. */
+const char *print_body_statement(const struct plan_env *env, struct arena *a,
+                                 const Sherd__V1__RoutineDesc *d, size_t index);
 /* The query of a view with today's names, or NULL if it cannot be printed. */
 const char *print_query(const struct plan_env *env, struct arena *a,
                         const Sherd__V1__TableDesc *view);

@@ -21,7 +21,9 @@ struct printer {
     const Sherd__V1__TableDesc *table; /* of an expression */
     bool is_pretty;
     bool is_bare; /* columns stand without their table: at the top of a policy */
+    bool is_flat; /* all is on one line: after RETURN */
     bool is_lost; /* something could not be printed: the result is void */
+    const struct routine *routine; /* whose body is printed; or NULL */
     int wrap, indent;
     int ncolumns;                        /* printed so far */
     const struct name_list *tables;      /* names that the queries around have given away */
@@ -111,11 +113,16 @@ struct result_form {
     bool are_names_seen;
 };
 const char *print_select(struct printer *p, const PgQuery__SelectStmt *s, struct result_form form);
+void print_with(struct printer *p, struct buf *b, const PgQuery__WithClause *w);
 /* Appends an item of a list, in a new line if it does not fit. */
 void put_wrapped(struct printer *p, struct buf *b, const char *item, bool must_break);
 
+/* ---- write.c ---- */
+/* SELECT, INSERT, UPDATE or DELETE. */
+const char *print_statement(struct printer *p, const PgQuery__Node *n, struct result_form form);
+
 /* ---- from.c ---- */
-void print_from(struct printer *p, const PgQuery__SelectStmt *s, struct buf *b);
+void print_from(struct printer *p, const PgQuery__SelectStmt *s, const char *keyword, struct buf *b);
 
 /* ---- names.c ---- */
 /* Chooses what the items of FROM and their columns are called; adds to p->tables and p->ctes. */

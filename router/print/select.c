@@ -26,6 +26,7 @@ void put_wrapped(struct printer *p, struct buf *b, const char *item, bool must_b
 /* Begins a line; the keyword has the blanks that align it. */
 static void clause(struct printed_select *q, const char *keyword, const char *text)
 {
+    keyword += q->p->is_flat ? strspn(keyword, " ") - 1 : 0;
     buf_printf(&q->b, "%s%s%s", put_line(q->p, -INDENT), keyword, text);
 }
 
@@ -67,7 +68,7 @@ static void search_and_cycle(struct printer *p, struct buf *b, const PgQuery__Co
     }
 }
 
-static void with_clause(struct printer *p, struct buf *b, const PgQuery__WithClause *w)
+void print_with(struct printer *p, struct buf *b, const PgQuery__WithClause *w)
 {
     p->indent += INDENT;
     for (size_t i = 0; i < w->n_ctes; i++) {
@@ -87,7 +88,7 @@ static void with_clause(struct printer *p, struct buf *b, const PgQuery__WithCla
                               : "";
         buf_printf(
             b, " AS %s(%s%s%s)", how, put_line(p, 0),
-            print_select(p, c->ctequery->select_stmt, (struct result_form){.are_names_seen = true}),
+            print_statement(p, c->ctequery, (struct result_form){.are_names_seen = true}),
             put_line(p, 0));
         search_and_cycle(p, b, c);
     }
@@ -179,7 +180,7 @@ static void targets(struct printed_select *q)
         q->targets = NULL;
         return;
     }
-    buf_printf(&q->b, " SELECT%s", s->n_distinct_clause > 0 ? " DISTINCT" : "");
+    buf_printf(&q->b, "%sSELECT%s", p->is_flat ? "" : " ", s->n_distinct_clause > 0 ? " DISTINCT" : "");
     if (s->n_distinct_clause > 0 && s->distinct_clause[0] != NULL &&
         s->distinct_clause[0]->node_case != PG_QUERY__NODE__NODE__NOT_SET) {
         buf_printf(&q->b, " ON (%s)",
@@ -208,7 +209,7 @@ static void simple(struct printed_select *q)
     struct printer *p = q->p;
     const PgQuery__SelectStmt *s = q->s;
     targets(q);
-    print_from(p, s, &q->b);
+    print_from(p, s, "FROM", &q->b);
     if (s->where_clause != NULL) {
         clause(q, "  WHERE ", print_condition(p, s->where_clause));
     }
@@ -282,7 +283,7 @@ static void set_operation(struct printed_select *q)
     bool nests_left =
         l->larg != NULL && !has_own_clauses(l) && (l->op != s->op || l->all != s->all);
     bool nests_right = r->larg != NULL && !has_own_clauses(r);
-    buf_printf(&q->b, "%s%s", side(p, l, q->form, nests_left), nests_left ? " " : put_line(p, 0));
+    buf_printf(&q->b, "%s%s", side(p, l, q->form, nests_left), nests_left || p->is_flat ? " " : put_line(p, 0));
     buf_printf(&q->b, "%s %s",
                s->op == PG_QUERY__SET_OPERATION__SETOP_UNION    ? "UNION"
                : s->op == PG_QUERY__SET_OPERATION__SETOP_EXCEPT ? "EXCEPT"
@@ -362,7 +363,7 @@ const char *print_select(struct printer *p, const PgQuery__SelectStmt *s, struct
     p->is_bare = false;
     choose_names(p, s);
     if (s->with_clause != NULL) {
-        with_clause(p, &q.b, s->with_clause);
+        print_with(p, &q.b, s->with_clause);
     }
     if (s->larg != NULL) {
         set_operation(&q);

@@ -59,6 +59,9 @@ const char *put_type(struct printer *p, type_oid type, int32_t typmod)
 const char *put_line(struct printer *p, int more)
 {
     enum { DEEP = 40 }; /* from here on the steps are smaller, and begin at the left again */
+    if (p->is_flat) {
+        return "";
+    }
     int clause = more < 0 ? -INDENT : 0, depth = p->indent + clause;
     depth = depth < 0 ? 0 : depth < DEEP ? depth : (depth - DEEP) / INDENT_SMALL % DEEP;
     return put(p, BREAK "%*s", depth + more - clause, "");

@@ -5,6 +5,7 @@
 #include "analyze/analyze.h"
 #include "catalog/collation.h"
 #include "catalog/extension.h"
+#include "catalog/routine.h"
 
 #include <stdlib.h>
 
@@ -40,6 +41,15 @@ bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out)
     return true;
 }
 
+/* The first `stop` that is not within quotes, or the end of the text. */
+static const char *name_end(const char *at, char stop)
+{
+    for (bool is_quoted = false; *at != '\0' && (is_quoted || *at != stop); at++) {
+        is_quoted ^= *at == '"';
+    }
+    return at;
+}
+
 const char *types_shown(const struct plan_env *env, struct arena *a, const char *sql)
 {
     sql = extensions_shown(env, a, sql);
@@ -49,6 +59,14 @@ const char *types_shown(const struct plan_env *env, struct arena *a, const char 
         char *end;
         type_oid oid = (type_oid)strtoul(p + 2, &end, 10);
         if (*end != '"') {
+            continue;
+        }
+        const Sherd__V1__RoutineDesc *d = end[1] == '.' ? catalog_routine_by_id(env->catalog, oid) : NULL;
+        if (d != NULL) {
+            buf_put(&b, from, (size_t)(p - from));
+            buf_printf(&b, "%s.%s", quote_name(a, schema_name(env->catalog, d->schema_id)),
+                       routine_is_in_pg_proc(d) ? quote_name(a, d->name) : d->name);
+            from = name_end(end + 2, routine_is_in_pg_proc(d) ? '(' : ')');
             continue;
         }
         size_t keep = b.len;

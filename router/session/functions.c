@@ -12,6 +12,7 @@
 #include "session_internal.h"
 
 #include "analyze/large_use.h"
+#include "catalog/routine_names.h"
 #include "catalog/names.h"
 #include "catalog/type_facts.h"
 #include "identity.h"
@@ -23,6 +24,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "sql/array.h"
+#include "analyze/index_code.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -382,8 +384,12 @@ static bool put_name(void *ctx, type_oid type, int64_t id, struct buf *out)
     if (type == TYPE_REGTYPE || type_is_user(type)) {
         return user_type_put(ctx, type, id, out);
     }
-    if (type == TYPE_REGPROC || type == TYPE_REGPROCEDURE) {
-        return put_type_function(type, id, out);
+    if (type == TYPE_REGPROC || type == TYPE_REGPROCEDURE || type == TYPE_REGOPERATOR) {
+        struct plan_env env;
+        session_env(ctx, session_catalog(ctx), &env);
+        is_put = routine_name_put(&env, type, (uint32_t)id, out);
+        catalog_unref(env.catalog);
+        return is_put || (type != TYPE_REGOPERATOR && put_type_function(type, id, out));
     }
     for (size_t i = 0; i < sizeof(named_types) / sizeof(*named_types); i++) {
         if (named_types[i].type == type) {
@@ -414,6 +420,15 @@ static struct status *find_name(void *ctx, type_oid type, struct slice name, int
         text[strcspn(text, "(")] = '\0';
         *out_id = type_function_oid(text);
     }
+    if (*out_id == 0 &&
+        (type == TYPE_REGPROC || type == TYPE_REGPROCEDURE || type == TYPE_REGOPERATOR)) {
+        struct plan_env env;
+        uint32_t oid = 0;
+        session_env(ctx, session_catalog(ctx), &env);
+        st = routine_name_find(&env, type, name, &oid);
+        catalog_unref(env.catalog);
+        *out_id = oid;
+    }
     for (size_t i = 0; i < sizeof(named_types) / sizeof(*named_types); i++) {
         if (named_types[i].type == type) {
             struct datum arg = datum_bytes(name), id = DATUM_NULL;
@@ -422,6 +437,10 @@ static struct status *find_name(void *ctx, type_oid type, struct slice name, int
         }
     }
     arena_destroy(a);
+    if (st == NULL && *out_id == 0 && type == TYPE_REGOPERATOR) {
+        return status_sql(NOT_FOUND, "42883", "operator does not exist: %.*s", (int)name.len,
+                          (const char *)name.data);
+    }
     return st != NULL || *out_id != 0
                ? st
                : status_sql(NOT_FOUND, "42883", "function \"%.*s\" does not exist", (int)name.len,
@@ -701,6 +720,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
 {
     if (routine_of(func) != NULL) {
         return routine_evaluate(s, routine_of(func), args, a, out);
+    }
+    if (s->seal != NULL) {
+        return sealed_check_function(func);
     }
     const struct session_function *own =
         bsearch(func->name, functions, sizeof(functions) / sizeof(functions[0]),

@@ -7,6 +7,8 @@
 #include "routine_frame.h"
 #include "savepoint.h"
 
+#include "analyze/index_code.h"
+
 #include <pg_query/pg_query.pb-c.h>
 
 /* ---- calls ---- */
@@ -230,6 +232,9 @@ struct status *inner_run(struct fiber *f, struct session *s, const struct inner_
         return status_new(UNSUPPORTED, "%s in PL/pgSQL",
                           kind == STMT_TXN ? "unsupported transaction command"
                                            : "cannot COPY to/from client");
+    }
+    if (s->seal != NULL && kind != STMT_QUERY) {
+        return sealed_refusal("run a statement that is not a query");
     }
     if (is_unrepeatable(q)) {
         if (s->replay.is_running) {

@@ -9,6 +9,7 @@
 #include "session_internal.h"
 
 #include "catalog/names.h"
+#include "catalog/seal.h"
 
 #include "schema/schema_txn.h"
 
@@ -147,6 +148,13 @@ void session_close(struct fiber *f, struct session *s)
     notify_close(s);
     temporary_forget(s);
     admission_leave(s->router->admission, &s->ticket, false);
+    list_unlink(&s->link);
+    s->router->session_count--;
+    session_free(s);
+}
+
+void session_free(struct session *s)
+{
     struct prepared *p, *tmp;
     HASH_ITER(hh, s->prepared, p, tmp)
     {
@@ -168,8 +176,6 @@ void session_close(struct fiber *f, struct session *s)
     }
     mem_free(s->savepoints);
     arena_destroy(s->bind_arena);
-    list_unlink(&s->link);
-    s->router->session_count--;
     buf_deinit(&s->identity.written);
     mem_free(s->user);
     mem_free(s->database);
@@ -295,7 +301,7 @@ void session_tell_now(struct session *s)
     if (s->txn_now_us == 0) {
         s->txn_now_us = session_wall_us(s);
     }
-    s->io.now_us = s->txn_now_us;
+    s->io.now_us = s->seal == NULL ? s->txn_now_us : 0; /* 0 makes 'now' an error */
 }
 
 /* ---- environment for planning ---- */
@@ -361,6 +367,8 @@ static void resolve_search_path(struct session *s, struct catalog *c)
         if (strcmp(name, "pg_temp") == 0) {
             s->creates_temporary |= s->search_path_count == 0;
             add_schema(s, temp);
+        } else if (s->seal != NULL) { /* What a name means there must not depend on a role. */
+            add_schema(s, schema_id(s, c, name));
         } else {
             uint32_t id =
                 schema_id(s, c, strcmp(name, "$user") == 0 ? identity_of(s, c)->name : name);
@@ -408,6 +416,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .transitions = s->transitions,
         .avoids_scans = settings_values(s)->avoids_scans,
         .avoids_inlining = settings_values(s)->avoids_inlining,
+        .is_sealed = s->seal != NULL,
         .plain_writes = settings_values(s)->plain_writes,
         .is_replica = settings_values(s)->is_replica,
         .io = &s->io,
@@ -428,6 +437,9 @@ const struct type_io *session_io(const struct session *s)
 
 struct catalog *session_catalog(struct session *s)
 {
+    if (s->seal != NULL) {
+        return catalog_ref(s->seal->catalog);
+    }
     return s->schema != NULL ? schema_catalog(s->schema) : catalog_current(s->router->catalog);
 }
 

@@ -435,6 +435,7 @@ struct session {
     uint64_t savepoint_serial;
     struct session_inner inner;
     struct routine_frame *frame; /* of the innermost running routine; or NULL */
+    const struct seal *seal;     /* of a private session (sealed.h); or NULL */
     struct replay replay;
     struct admission_ticket ticket;
 
@@ -461,6 +462,8 @@ static inline const struct session_hooks *session_hooks(const struct session *s)
 }
 
 void session_work_init(struct session *s); /* work.c */
+/* The last step of session_close(). It does not park. */
+void session_free(struct session *s);
 
 /* ---- plan cache (plan_cache.c): by database, search path, text and parameter types ---- */
 struct plan_cache;

@@ -14,6 +14,7 @@
 #include "ddl/table/statistics.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
+#include "ddl/index/index_routines.h"
 
 #define N(x) PG_QUERY__NODE__NODE_##x
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
@@ -202,6 +203,8 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     case O(PROCEDURE):
     case O(ROUTINE):
     case O(AGGREGATE):
+    case O(OPERATOR):
+    case O(CAST):
         return NULL;
     default:
         return superusers_only("change objects of this kind");
@@ -419,12 +422,6 @@ static uint32_t rights_to_lock(int mode)
                                            (mode == MODE_ROW_EXCLUSIVE ? RIGHT_INSERT : 0);
 }
 
-static struct status *permit_define(struct ddl *d, const PgQuery__DefineStmt *s)
-{
-    (void)d;
-    return s->kind == O(COLLATION) ? NULL : superusers_only("define this");
-}
-
 static struct status *permit_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
 {
     TRY(may_use_type(d, s->of_typename));
@@ -588,5 +585,6 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
     if (ddl_revokes(n)) {
         ddl_hooks(d)->session.revokes(d->x->env.session);
     }
-    return unbound_queries_follow(d, before, n);
+    TRY(unbound_queries_follow(d, before, n));
+    return index_routines_follow(d);
 }

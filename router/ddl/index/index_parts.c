@@ -7,6 +7,7 @@
 #include "ddl/literals.h"
 #include "router_internal.h"
 #include "ddl/type/type.h"
+#include "index_routines.h"
 
 static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *n,
                                    const char *what, char **out_sql, struct expr **out)
@@ -17,7 +18,8 @@ static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t,
         return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
     }
     TRY(expr_text(d, t->name, n, out_sql));
-    return literals_fix(d, t, (*out)->type, out_sql);
+    TRY(literals_fix(d, t, (*out)->type, out_sql));
+    return index_routines_check(d, t, n, *out_sql);
 }
 
 static bool is_same_text(const char *a, const char *b)

@@ -12,6 +12,7 @@
 #include "exec/exec.h"
 #include "router_internal.h"
 #include "sql/partition_hash.h"
+#include "ddl/index/index_routines.h"
 
 #include <strings.h>
 
@@ -103,6 +104,7 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
     } else {
         TRY(expr_text(d, t->name, def->expr, &c->sql));
         TRY(literals_fix(d, t, e->type, &c->sql));
+        TRY(index_routines_check(d, t, def->expr, c->sql));
     }
     c->unicode_text = !d->x->env.is_legacy_text;
     TRY(check_key_expression(d, t, e, c->sql));

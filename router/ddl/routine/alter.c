@@ -16,6 +16,8 @@ static const char *tag_of(PgQuery__ObjectType type, bool is_drop)
         return is_drop ? "DROP ROUTINE" : "ALTER ROUTINE";
     case O(AGGREGATE):
         return is_drop ? "DROP AGGREGATE" : "ALTER AGGREGATE";
+    case O(OPERATOR):
+        return is_drop ? "DROP OPERATOR" : "ALTER OPERATOR";
     default:
         return is_drop ? "DROP FUNCTION" : "ALTER FUNCTION";
     }
@@ -142,6 +144,10 @@ static void notice_skipped(struct ddl *d, const PgQuery__DropStmt *s,
     }
     buf_put_u8(&text, ' ');
     put_names(&text, name->objname, name->n_objname);
+    if (s->remove_type == O(OPERATOR)) {
+        ddl_notice(d, "%.*s does not exist, skipping", (int)text.len, (const char *)text.data);
+        return;
+    }
     buf_put_u8(&text, '(');
     for (size_t i = 0; i < name->n_objargs; i++) {
         const PgQuery__TypeName *t = name->objargs[i]->type_name;

@@ -1,12 +1,11 @@
 /* CREATE [OR REPLACE] FUNCTION and PROCEDURE. The checks and their order are PostgreSQL's. */
-#include "routine.h"
+#include "define.h"
 
 #include "base/mem.h"
 #include "ddl/access/access.h"
 #include "ddl/type/type.h"
 
 #define MODE(x) PG_QUERY__FUNCTION_PARAMETER_MODE__FUNC_PARAM_##x
-#define bad_definition(...) status_sql(INVALID, "42P13", __VA_ARGS__)
 
 enum { USER_FUNCTION_ROWS = 1000 };
 
@@ -49,7 +48,7 @@ static struct status *read_language(struct ddl *d, const PgQuery__CreateFunction
 
 /* ---- parameters and the result ---- */
 
-static struct status *use_type(struct ddl *d, const PgQuery__TypeName *name, type_oid *out_type,
+struct status *routine_use_type(struct ddl *d, const PgQuery__TypeName *name, type_oid *out_type,
                                type_oid *out_domain)
 {
     TRY(routine_type(d, name, out_type, out_domain));
@@ -106,14 +105,14 @@ static struct status *check_order(const Sherd__V1__RoutineDesc *r, const Sherd__
     return NULL;
 }
 
-static struct status *add_param(struct ddl *d, Sherd__V1__RoutineDesc *r,
+struct status *routine_add_param(struct ddl *d, Sherd__V1__RoutineDesc *r,
                                 const PgQuery__FunctionParameter *written)
 {
     Sherd__V1__RoutineParam *p = ARENA_NEW(d->a, Sherd__V1__RoutineParam);
     sherd__v1__routine_param__init(p);
     p->name = written->name;
     p->mode = mode_of(written);
-    TRY(use_type(d, written->arg_type, &p->type, &p->domain));
+    TRY(routine_use_type(d, written->arg_type, &p->type, &p->domain));
     if (written->arg_type->setof) {
         return bad_definition("%ss cannot accept set arguments", routine_noun(r));
     }
@@ -150,7 +149,7 @@ static struct status *read_result(struct ddl *d, const PgQuery__CreateFunctionSt
     }
     type_oid type = 0;
     type_oid domain = 0;
-    TRY(use_type(d, s->return_type, &type, &domain));
+    TRY(routine_use_type(d, s->return_type, &type, &domain));
     if (noutputs > 0 && (type != r->result_type || domain != r->result_domain)) {
         return bad_definition("function result type must be %s because of OUT parameters",
                               shown(d, r->result_domain != 0 ? r->result_domain : r->result_type));
@@ -163,8 +162,7 @@ static struct status *read_result(struct ddl *d, const PgQuery__CreateFunctionSt
 }
 
 /* A polymorphic result needs an input that determines it. */
-static struct status *check_determined(struct ddl *d, const Sherd__V1__RoutineDesc *r,
-                                       type_oid result)
+struct status *routine_check_determined(struct ddl *d, const Sherd__V1__RoutineDesc *r, type_oid result)
 {
     static const struct {
         type_oid types[6];
@@ -213,7 +211,7 @@ static struct status *check_pseudo_types(struct ddl *d, const Sherd__V1__Routine
 {
     bool is_sql = r->language == LANGUAGE_SQL;
     bool is_trigger = r->result_type == TYPE_TRIGGER || r->result_type == TYPE_EVENT_TRIGGER;
-    TRY(check_determined(d, r, r->result_type));
+    TRY(routine_check_determined(d, r, r->result_type));
     if (!has_values(r->result_type) && r->result_type != TYPE_VOID && (is_sql || !is_trigger)) {
         const char *type = shown(d, r->result_type);
         return is_sql ? bad_definition("SQL functions cannot return type %s", type)
@@ -221,7 +219,7 @@ static struct status *check_pseudo_types(struct ddl *d, const Sherd__V1__Routine
     }
     for (size_t i = 0; i < r->n_params; i++) {
         const Sherd__V1__RoutineParam *p = r->params[i];
-        TRY(param_is_output(p) ? check_determined(d, r, p->type) : NULL);
+        TRY(param_is_output(p) ? routine_check_determined(d, r, p->type) : NULL);
         bool is_record = p->type == TYPE_RECORD || p->type == TYPE_RECORD_ARRAY;
         if (is_sql && (!has_values(p->type) || (is_record && param_is_input(p)))) {
             return bad_definition("SQL functions cannot have arguments of type %s",
@@ -325,10 +323,10 @@ static struct status *check_replacement(const Sherd__V1__RoutineDesc *old,
     return NULL;
 }
 
-static struct status *take_place_of(struct ddl *d, const PgQuery__CreateFunctionStmt *s,
+struct status *routine_take_place_of(struct ddl *d, bool may_replace,
                                     const Sherd__V1__RoutineDesc *old, Sherd__V1__RoutineDesc *r)
 {
-    if (!s->replace) {
+    if (!may_replace) {
         return status_sql(ALREADY_EXISTS, "42723",
                           "function \"%s\" already exists with same argument types", r->name);
     }
@@ -344,7 +342,8 @@ static struct status *take_place_of(struct ddl *d, const PgQuery__CreateFunction
     }
     struct status *st = check_replacement(old, r);
     if (st != NULL) {
-        return status_hint(st, "Use DROP %s %s first.", s->is_procedure ? "PROCEDURE" : "FUNCTION",
+        const char *word = r->aggregate != NULL ? "AGGREGATE" : "FUNCTION";
+        return status_hint(st, "Use DROP %s %s first.", routine_is_procedure(r) ? "PROCEDURE" : word,
                            routine_signature(&d->x->env, d->a, old));
     }
     r->id = old->id;
@@ -384,7 +383,7 @@ struct status *ddl_create_function(struct ddl *d, const PgQuery__CreateFunctionS
     TRY(read_language(d, s, r));
     r->params = ARENA_ARRAY(d->a, Sherd__V1__RoutineParam *, s->n_parameters + 1);
     for (size_t i = 0, npassed = 0; i < s->n_parameters; i++) {
-        TRY(add_param(d, r, s->parameters[i]->function_parameter));
+        TRY(routine_add_param(d, r, s->parameters[i]->function_parameter));
         npassed += param_is_input(r->params[i]) || s->is_procedure;
         if (npassed > ROUTINE_ARGS_MAX) {
             return status_sql(LIMIT, "54023", "functions cannot have more than %d arguments",
@@ -397,7 +396,7 @@ struct status *ddl_create_function(struct ddl *d, const PgQuery__CreateFunctionS
     TRY(read_body(d, s, r));
 
     const Sherd__V1__RoutineDesc *old = routine_namesake(d, r);
-    TRY(old != NULL ? take_place_of(d, s, old, r) : ddl_allocate(d, 1, &r->id));
+    TRY(old != NULL ? routine_take_place_of(d, s->replace, old, r) : ddl_allocate(d, 1, &r->id));
     routine_put(d, old, r);
     TRY(ddl_apply(d));
     return locate_in_statement(d, r,

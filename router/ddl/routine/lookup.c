@@ -1,5 +1,5 @@
 /* Routines and their types as statements name them. See routine.h. */
-#include "routine.h"
+#include "define.h"
 
 #include "catalog/extension.h"
 #include "ddl/access/access.h"
@@ -11,8 +11,8 @@
 
 bool object_type_is_routine(PgQuery__ObjectType type)
 {
-    return type == O(FUNCTION) || type == O(PROCEDURE) || type == O(ROUTINE) ||
-           type == O(AGGREGATE);
+    return type == O(FUNCTION) || type == O(PROCEDURE) || type == O(ROUTINE) || type == O(AGGREGATE) ||
+           type == O(OPERATOR);
 }
 
 /* ---- types ---- */
@@ -88,6 +88,9 @@ static const char *noun_of(PgQuery__ObjectType type)
 {
     if (type == O(PROCEDURE)) {
         return "procedure";
+    }
+    if (type == O(OPERATOR)) {
+        return "operator";
     }
     return type == O(AGGREGATE) ? "aggregate" : "function";
 }
@@ -207,6 +210,9 @@ struct status *routine_find(struct ddl *d, PgQuery__ObjectType type,
 {
     struct wanted w = {.d = d, .type = type};
     struct acl_object schema = {0};
+    if (type == O(OPERATOR)) {
+        return operator_find(d, name, out);
+    }
     TRY(read_wanted(name, &w));
     if (w.name.schema != NULL) {
         TRY(acl_of_name(&d->x->env, ACL_SCHEMA, w.name.schema, &schema));

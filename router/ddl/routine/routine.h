@@ -18,6 +18,8 @@ struct status *routine_begin(struct ddl *d, PgQuery__Node *const *names, size_t 
                              Sherd__V1__RoutineDesc **out) STATUS_MUST_CHECK;
 /* The routine in r's schema that has its name and inputs; or NULL. */
 const Sherd__V1__RoutineDesc *routine_namesake(struct ddl *d, const Sherd__V1__RoutineDesc *r);
+/* The key that reserves its name and inputs. */
+struct slice routine_signature_key(struct ddl *d, const Sherd__V1__RoutineDesc *r);
 /* These add to the change. `old` is the descriptor that r replaces, or NULL. r gets a new version. */
 void routine_put(struct ddl *d, const Sherd__V1__RoutineDesc *old, Sherd__V1__RoutineDesc *r);
 void routine_delete(struct ddl *d, const Sherd__V1__RoutineDesc *r);
@@ -26,7 +28,7 @@ void routine_note_use(struct ddl *d, uint32_t id);
 
 /* ---- lookup.c ---- */
 
-/* FUNCTION, PROCEDURE, ROUTINE or AGGREGATE. */
+/* FUNCTION, PROCEDURE, ROUTINE, AGGREGATE or OPERATOR. */
 bool object_type_is_routine(PgQuery__ObjectType type);
 /* The type of a parameter or a result, which may be a pseudo-type or table.column%TYPE. */
 struct status *routine_type(struct ddl *d, const PgQuery__TypeName *name, type_oid *out_type,
@@ -59,6 +61,15 @@ struct status *routine_error_at(struct ddl *d, struct status *st, int location);
 
 struct status *ddl_create_function(struct ddl *d,
                                    const PgQuery__CreateFunctionStmt *s) STATUS_MUST_CHECK;
+/* The steps of it that CREATE AGGREGATE shares. */
+struct status *routine_use_type(struct ddl *d, const PgQuery__TypeName *name, type_oid *out_type,
+                                type_oid *out_domain) STATUS_MUST_CHECK;
+struct status *routine_add_param(struct ddl *d, Sherd__V1__RoutineDesc *r,
+                                 const PgQuery__FunctionParameter *written) STATUS_MUST_CHECK;
+struct status *routine_check_determined(struct ddl *d, const Sherd__V1__RoutineDesc *r,
+                                        type_oid result) STATUS_MUST_CHECK;
+struct status *routine_take_place_of(struct ddl *d, bool may_replace, const Sherd__V1__RoutineDesc *old,
+                                     Sherd__V1__RoutineDesc *r) STATUS_MUST_CHECK;
 /* Binds a body that is written as RETURN or BEGIN ATOMIC into r->statements. */
 struct status *routine_bind_body(struct ddl *d, Sherd__V1__RoutineDesc *r,
                                  PgQuery__Node *body) STATUS_MUST_CHECK;

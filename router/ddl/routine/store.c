@@ -1,6 +1,7 @@
 /* The descriptors of routines in a change. See routine.h. */
 #include "routine.h"
 
+#include "catalog/routine_names.h"
 #include "ddl/access/access.h"
 #include "ddl/type/type.h"
 
@@ -12,7 +13,7 @@ static struct slice routine_key(struct ddl *d, uint32_t id)
 }
 
 /* It keeps two transactions from creating the same signature. Lookups use the descriptors alone. */
-static struct slice signature_key(struct ddl *d, const Sherd__V1__RoutineDesc *r)
+struct slice routine_signature_key(struct ddl *d, const Sherd__V1__RoutineDesc *r)
 {
     SCOPED_BUF(key);
     type_oid types[ROUTINE_ARGS_MAX];
@@ -67,10 +68,10 @@ const Sherd__V1__RoutineDesc *routine_namesake(struct ddl *d, const Sherd__V1__R
 
 void routine_put(struct ddl *d, const Sherd__V1__RoutineDesc *old, Sherd__V1__RoutineDesc *r)
 {
-    struct slice name = signature_key(d, r);
-    if (old == NULL || !slice_eq(name, signature_key(d, old))) {
+    struct slice name = routine_signature_key(d, r);
+    if (old == NULL || !slice_eq(name, routine_signature_key(d, old))) {
         if (old != NULL) {
-            ddl_delete(d, signature_key(d, old));
+            ddl_delete(d, routine_signature_key(d, old));
         }
         ddl_must_not_exist(d, name);
         ddl_put_bytes(d, name, rel_value(d, 'f', r->id));
@@ -89,8 +90,8 @@ void routine_delete(struct ddl *d, const Sherd__V1__RoutineDesc *r)
 {
     ddl_compare(d, routine_key(d, r->id));
     ddl_delete(d, routine_key(d, r->id));
-    ddl_delete(d, signature_key(d, r));
-    comments_forget(d, CLASS_PG_PROC, r->id, 0);
+    ddl_delete(d, routine_signature_key(d, r));
+    comments_forget(d, routine_class(r), r->id, 0);
 }
 
 void routine_note_use(struct ddl *d, uint32_t id)

@@ -16,6 +16,7 @@
 #include "ddl/partition/partition.h"
 #include "retype_dependents.h"
 #include "router_internal.h"
+#include "analyze/user_operators.h"
 
 static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *old,
                                      const Sherd__V1__ColumnDesc *was,
@@ -25,7 +26,7 @@ static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *
     struct expr *e;
     if (using == NULL) {
         e = expr_column(d->a, was->type, was->typmod, (int)was->ordinal);
-        if (was->type != col->type && !cast_exists(was->type, col->type, CAST_ASSIGNMENT)) {
+        if (was->type != col->type && !can_cast(&d->x->env, was->type, col->type, CAST_ASSIGNMENT)) {
             const char *type = type_shown(d->a, d->x->env.io, col->type, col->typmod);
             struct status *st = status_sql(
                 INVALID, "42804", "column \"%s\" cannot be cast automatically to type %s",
@@ -38,7 +39,7 @@ static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *
     } else {
         TRY(analyze_table_node(d->f, &d->x->env, old, using, "transform expression", d->a, &e));
         if (e->type != TYPE_UNKNOWN && e->type != col->type &&
-            !cast_exists(e->type, col->type, CAST_ASSIGNMENT)) {
+            !can_cast(&d->x->env, e->type, col->type, CAST_ASSIGNMENT)) {
             return status_hint(status_sql(INVALID, "42804",
                                           "result of USING clause for column \"%s\" cannot be cast "
                                           "automatically to type %s",

@@ -14,6 +14,7 @@
 #include "alter.h"
 #include "base/check.h"
 #include "tuning.h"
+#include "analyze/user_operators.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -401,7 +402,7 @@ static struct status *assignable(struct ddl *d, const Sherd__V1__ColumnDesc *c, 
                                  struct expr **out)
 {
     if (e->type != TYPE_UNKNOWN && e->type != c->type &&
-        !cast_exists(e->type, c->type, CAST_ASSIGNMENT)) {
+        !can_cast(&d->x->env, e->type, c->type, CAST_ASSIGNMENT)) {
         return status_hint(
             status_sql(INVALID, "42804",
                        "column \"%s\" is of type %s but default expression is of type %s", c->name,

@@ -91,6 +91,8 @@ struct plan_env {
     bool hides_own_indexes; /* it has filled indexes from rows that its snapshot does not see */
     struct routine_uses *routines; /* notes the users' functions that are called; may be NULL */
     bool is_stored_text;           /* it is a descriptor's, so its routines are named by id */
+    bool is_sealed;                /* of code in an index: analyze/index_code.h */
+    bool is_key;                   /* the text is that of an index or a partition key */
     bool avoids_inlining;          /* sherd.inline_functions is off */
     struct transition_tables *transitions;  /* of the trigger whose statement this is; or NULL */
 };

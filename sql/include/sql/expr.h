@@ -237,6 +237,10 @@ enum cast_context { CAST_IMPLICIT, CAST_ASSIGNMENT, CAST_EXPLICIT };
 struct status *expr_cast(struct arena *a, const struct type_io *io, struct expr *e, type_oid to,
                          int32_t typmod, enum cast_context cc, struct expr **out) STATUS_MUST_CHECK;
 bool cast_exists(type_oid from, type_oid to, enum cast_context cc);
+/* Whether pg_cast has a built-in row for the two types. */
+bool cast_is_listed(type_oid from, type_oid to);
+/* Converts through the text of the value, whether or not there is such a cast. */
+struct expr *expr_cast_by_text(struct arena *a, struct expr *e, type_oid to);
 /* The common type of UNION, CASE, VALUES, IN lists (manual 10.5). */
 struct status *type_common(const type_oid *types, int count, const char *what,
                            type_oid *out) STATUS_MUST_CHECK;

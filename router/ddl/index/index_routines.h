@@ -1,0 +1,19 @@
+/* Keeps indexes in step with the users' functions that they call. See analyze/index_code.h. */
+#ifndef ROUTER_DDL_INDEX_ROUTINES_H
+#define ROUTER_DDL_INDEX_ROUTINES_H
+
+#include "ddl/ddl.h"
+
+/* For a new key and its bound text. 42P17 if it calls a function that visibly cannot run sealed. */
+struct status *index_routines_check(struct ddl *d, const Sherd__V1__TableDesc *table,
+                                    const PgQuery__Node *key, const char *sql) STATUS_MUST_CHECK;
+
+/* Brings t->index_code up to date if keys with functions were added or dropped. ddl_put() calls this
+ * for every table, so no statement can forget it. */
+void index_routines_record(struct ddl *d, Sherd__V1__TableDesc *t);
+
+/* After a statement: rebuilds the indexes whose functions may give other results now. Refuses the
+ * statement if that is true of a partition key. */
+struct status *index_routines_follow(struct ddl *d) STATUS_MUST_CHECK;
+
+#endif
