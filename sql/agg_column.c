@@ -51,7 +51,9 @@ struct status *agg_add_column(struct arena *a, const struct agg_ops *ops, void *
     }
     bool is_numeric_sum = ops->add == agg_sum_num.add;
     for (int k = 0; k < n; k++) {
-        if (!is_numeric_sum || !add_short_numeric(states[k], &values[k])) {
+        if (values == NULL) { /* a user's aggregate without arguments */
+            TRY(ops->add(a, states[k], NULL, 0));
+        } else if (!is_numeric_sum || !add_short_numeric(states[k], &values[k])) {
             TRY(value_is_slow(type, &values[k]) ? turn_share_here() : NULL);
             TRY(arena_slack(a));
             TRY(ops->add(a, states[k], &values[k], 1));

@@ -432,7 +432,8 @@ static struct status *add_column(struct op_aggregate *o, struct arena *a, int ag
         states[r] = groups[of[sel != NULL ? sel[r] : r]].states[agg];
     }
     return agg_add_column(o->store, o->aggs[agg].func->agg, states,
-                          args->ncols > 0 ? args->types[0] : 0, args->cols[0], n);
+                          args->ncols > 0 ? args->types[0] : 0,
+                          args->ncols > 0 ? args->cols[0] : NULL, n);
 }
 
 static struct status *add_batch(struct fiber *f, struct op_aggregate *o, const struct batch *in,

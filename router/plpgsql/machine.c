@@ -8,6 +8,7 @@
 #include "base/stack.h"
 #include "base/turn.h"
 #include "session/identity.h"
+#include "session/sealed.h"
 
 enum { FUEL = 256 }; /* instructions, if they are cheap */
 
@@ -254,7 +255,8 @@ static struct status *handle(struct pl_frame *fr, struct status *st)
     }
     fr->is_raised_again = false;
     while (st != NULL && fr->nnested > 0) {
-        const struct pl_handler *h = handler_for(&fr->nest[fr->nnested - 1], st);
+        const struct pl_handler *h =
+            sealed_forbids_handler(fr->s, st) ? NULL : handler_for(&fr->nest[fr->nnested - 1], st);
         if (h != NULL) {
             st = begin_handler(fr, h, st);
         } else {

@@ -258,6 +258,9 @@ struct status *inner_plan_text(struct fiber *f, struct session *s, struct parsed
     static const struct plan_variables of_cursor = {.is_cursor = true};
     const struct plan_variables *outer = s->variables;
     struct slice text = s->text;
+    if (s->seal != NULL) {
+        return sealed_refusal("use EXECUTE");
+    }
     s->variables = is_cursor ? &of_cursor : NULL;
     struct status *st = session_plan(f, s, is_cursor ? (struct slice){0} : parsed_text(parsed, index),
                                      &parsed, index, types, nparams, out);

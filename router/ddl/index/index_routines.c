@@ -175,7 +175,7 @@ static struct status *rebuild_index(struct ddl *d, uint32_t table_id, size_t pos
     const char *name = arena_strdup(d->a, t->indexes[position]->name);
     ddl_notice(d, "rebuilding index \"%s\", because a function that it calls has changed", name);
     struct status *st = reindex_table(d, t, t->indexes[position], (struct reindex_options){0});
-    if (st != NULL && st->hint == NULL) {
+    if (st != NULL && !st->is_static) {
         return status_hint(st, "Index \"%s\" has to be rebuilt by this change. Drop it first.",
                            name);
     }
