@@ -90,13 +90,18 @@ static struct status *on_create(struct fiber *f, struct rpc_context *ctx, const 
 
 static struct status *hand_over(struct fiber *f, struct replica *r, uint64_t replica_id)
 {
-    if (r->part != NULL) {
-        struct part *p = part_ref(r->part);
-        struct status *st = part_spare(f, p, slice_make(NULL, 0), SHARD_SPARE_MS);
-        part_unref(p);
-        TRY(st);
+    if (r->part == NULL) {
+        return group_transfer(f, r->group, replica_id);
     }
-    return group_transfer(f, r->group, replica_id);
+    struct part *p = part_ref(r->part);
+    struct status *st = part_spare(f, p, slice_make(NULL, 0), SHARD_SPARE_MS);
+    if (st == NULL) {
+        p->keeping_out++;
+        st = group_transfer(f, r->group, replica_id);
+        p->keeping_out--;
+    }
+    part_unref(p);
+    return st;
 }
 
 static struct status *on_change(struct fiber *f, struct rpc_context *ctx, const void *request,

@@ -55,7 +55,7 @@ enum {
     SHARD_CHANGES_BYTES = 1024 * 1024, /* of one answer */
     SHARD_DRAIN_MS = 5000,             /* a split waits so long for prepared transactions */
     SHARD_SPARE_MS = 2000,      /* and a transfer, too, for workspaces that must not be lost */
-    SHARD_SPARE_ALL_MS = 60000, /* after so long, new such transactions are delayed for a moment */
+    SHARD_SPARE_ALL_MS = 60000, /* if delaying new ones has not helped, it is not tried for so long */
     SHARD_LOCK_PASSES = 16,     /* later requests that may get a row lock before one that waits */
     SHARD_RESERVE_HOLDER_MS = 2000, /* an optional wait behind one holder (locks.h) */
     SHARD_RESERVE_QUEUE_MS = 30000, /* and behind all of them */

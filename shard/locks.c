@@ -588,6 +588,23 @@ struct lock_owner *lock_find_committed(const struct lock_table *t, struct slice 
     return NULL;
 }
 
+struct lock_owner *lock_find_ending(const struct lock_table *t, struct slice key, uint64_t ts,
+                                    const struct lock_owner *self)
+{
+    const struct lock *l = t->pending_count != 0 ? lock_of(keymap_find(&t->locks, key)) : NULL;
+    if (l == NULL) {
+        return NULL;
+    }
+    LIST_FOREACH(it, &l->holds)
+    {
+        struct lock_owner *o = LIST_ITEM(it, struct lock_hold, of_lock)->owner;
+        if (o != self && o->pending != 0 && (o->pending <= ts || o->is_known_committed)) {
+            return o;
+        }
+    }
+    return NULL;
+}
+
 void lock_set_committed(struct lock_owner *o)
 {
     ASSERT(o->pending != 0);

@@ -175,6 +175,10 @@ struct lock_owner *lock_find_pending(const struct lock_table *t, const struct ke
                                      const struct lock_owner *self);
 /* The owner whose write of the key is known to be committed at or below ts; or NULL (F3). */
 struct lock_owner *lock_find_committed(const struct lock_table *t, struct slice key, uint64_t ts);
+/* Another holder of the key, with or without a write, that is pending at or below ts or is known to be
+ * committed; or NULL. */
+struct lock_owner *lock_find_ending(const struct lock_table *t, struct slice key, uint64_t ts,
+                                    const struct lock_owner *self);
 /* F3: from here on. Wakes who waits for the owner. */
 void lock_set_committed(struct lock_owner *o);
 /* Whether another owner has a write lock in the span, in any state (R2); on a point, one that is

@@ -138,11 +138,13 @@ static struct status *end(struct fiber *f, struct replica *r, struct part *p,
         return not_now(r, "is ending already");
     }
     r->ending = ENDING_DRAINS;
+    p->keeping_out++;
     struct status *st = drain(f, r, p);
     if (st == NULL) {
         r->ending = ENDING_LOGS;
         st = log_end(f, r, q->epoch - 1, q->other);
     }
+    p->keeping_out--;
     r->ending = ENDING_NONE;
     return st;
 }

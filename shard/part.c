@@ -356,34 +356,31 @@ static struct work *find_irreplaceable(struct part *p, struct slice from)
 struct status *part_spare(struct fiber *f, struct part *p, struct slice from, uint64_t limit_ms)
 {
     uint64_t now = loop_clock_ns(p->env->loop), all = ms_to_ns(SHARD_SPARE_ALL_MS);
-    if (p->spare_since_ns == 0 || now - p->spare_asked_ns > all) {
-        p->spare_since_ns = now; /* the one before has given up asking */
-        p->spare_number = p->next_number;
-    }
-    const struct work *oldest = find_irreplaceable(p, from);
-    if (now - p->spare_since_ns >= all && oldest != NULL && oldest->number >= p->spare_number) {
-        /* Each has ended in time, but there is always another. Keep new ones out this once. */
-        p->admits_from_ns = now + ms_to_ns(limit_ms);
-        p->spare_since_ns = now;
-        p->spare_number = p->next_number;
+    if (p->spare_number == 0 || now - p->spare_asked_ns > all) {
+        p->spare_number = p->next_number; /* the one before has succeeded, or given up asking */
     }
     p->spare_asked_ns = now;
     uint64_t outer = fiber_deadline(f), limit = now + ms_to_ns(limit_ms);
-    bool is_ours = outer == 0 || limit < outer;
+    bool is_ours = outer == 0 || limit < outer, keeps_out = false;
     if (is_ours) {
         fiber_set_deadline(f, limit);
     }
     struct status *st = NULL;
-    struct work *w = NULL;
     while (st == NULL && !p->is_dead) {
-        w = find_irreplaceable(p, from);
+        struct work *w = find_irreplaceable(p, from);
         if (w == NULL) {
-            p->spare_since_ns = 0;
-            p->admits_from_ns = loop_clock_ns(p->env->loop) + ms_to_ns(SHARD_SPARE_MS);
+            p->spare_number = p->keeps_out_from_ns = 0;
             break;
+        }
+        if (!keeps_out && w->number >= p->spare_number && now >= p->keeps_out_from_ns) {
+            /* All that were here at first have ended, but there may always be another. */
+            keeps_out = true;
+            p->keeping_out++;
+            p->keeps_out_from_ns = now + all;
         }
         st = cond_wait(f, &w->owner.changed); /* every change wakes; it may be gone by then */
     }
+    p->keeping_out -= keeps_out;
     fiber_set_deadline(f, outer);
     if (is_ours && status_is(st, STATUS_TIMEOUT)) {
         status_free(st);
@@ -395,15 +392,14 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
 
 struct status *part_admit(struct fiber *f, struct part *p, const Sherd__V1__TxnRef *ref)
 {
-    if (ref == NULL || !ref->cannot_rerun || ref->handle != NULL) {
+    if (p->keeping_out == 0 || ref == NULL || !ref->cannot_rerun || ref->handle != NULL) {
         return NULL;
     }
     uint64_t give_up = loop_clock_ns(p->env->loop) + ms_to_ns(2 * SHARD_SPARE_MS);
-    while (!p->is_dead && loop_clock_ns(p->env->loop) < p->admits_from_ns &&
-           loop_clock_ns(p->env->loop) < give_up) {
-        TRY(fiber_sleep(f, ms_to_ns(5)));
+    while (!p->is_dead && p->keeping_out > 0 && loop_clock_ns(p->env->loop) < give_up) {
+        TRY(fiber_sleep(f, ms_to_ns(2)));
     }
-    return part_enter(f, p);
+    return NULL;
 }
 
 const struct work_value *part_committed(const struct part *p, struct slice key, uint64_t ts)
@@ -640,6 +636,17 @@ static struct status *take_lock(struct fiber *f, struct work *w, struct slice ke
         TRY(part_check_open(p, w));
     }
     *out = lock_try(&p->locks, &w->owner, key, mode);
+    while (*out == NULL && wait != LOCK_WAIT) {
+        /* A client may have been told of a commit whose locks are still here (C4). NOWAIT and SKIP
+         * LOCKED must not take those for the locks of an open transaction. */
+        struct lock_owner *ending = lock_find_ending(&p->locks, key, w->start, &w->owner);
+        if (ending == NULL) {
+            break;
+        }
+        TRY(cond_wait(f, &ending->changed)); /* it may be gone by then */
+        TRY(part_check_open(p, w));
+        *out = lock_try(&p->locks, &w->owner, key, mode);
+    }
     if (*out != NULL) {
         return NULL;
     }

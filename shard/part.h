@@ -98,9 +98,10 @@ struct part {
     struct timer tick;
     int64_t shown_works, shown_locks, shown_bytes; /* this part's share of the gauges */
     struct timer forget_timer;
-    uint64_t spare_since_ns, spare_asked_ns; /* part_spare(): the first and the last time */
-    uint64_t spare_number;                   /* next_number at the first time */
-    uint64_t admits_from_ns;                 /* part_admit() waits until then */
+    uint64_t spare_asked_ns;                 /* part_spare(): the last time */
+    uint64_t spare_number;                   /* next_number at the first time, or 0 */
+    uint64_t keeps_out_from_ns;              /* it does not keep transactions out again before that */
+    int keeping_out;                         /* operations that part_admit() waits for */
     struct list large;                       /* struct pieces.link of live owners: piece.h */
     struct list flights;                     /* their entries under way, and those of undo.c */
     struct cond landed;

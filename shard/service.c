@@ -54,6 +54,18 @@ static struct status *leave(struct at *at, struct status *st)
     return st;
 }
 
+/* enter() for a request that may make a workspace. */
+static struct status *enter_with(struct fiber *f, struct shard_server *s, uint64_t shard_id,
+                                 const Sherd__V1__TxnRef *txn, struct at *out)
+{
+    TRY(enter(f, s, shard_id, ROWS, out));
+    if (out->part->keeping_out == 0) {
+        return NULL;
+    }
+    TRY(leave(out, part_admit(f, out->part, txn)));
+    return enter(f, s, shard_id, ROWS, out); /* the shard may have ended meanwhile */
+}
+
 /* The work is done; a test may take its answer away (failpoint.h). */
 static struct status *answered(enum failpoint fp, struct status *st)
 {
@@ -93,7 +105,6 @@ static struct status *run_read(struct fiber *f, struct part *p, struct arena *a,
                                const Sherd__V1__ReadRequest *q, Sherd__V1__ReadReply *r)
 {
     Sherd__V1__ReadRequest copy;
-    TRY(part_admit(f, p, q->txn));
     if (q->takes_snapshot) {
         copy = *q;
         q = &copy;
@@ -139,7 +150,7 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
         return st;
     }
     struct at at;
-    TRY(enter(f, s, q->shard_id, ROWS, &at));
+    TRY(enter_with(f, s, q->shard_id, q->txn, &at));
     metric_add(s->m_reads, 1);
     callers_count(&at.replica->callers, ctx->from_node, false);
     return leave(&at, run_read(f, at.part, ctx->arena, q, r));
@@ -207,13 +218,10 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
     sherd__v1__write_reply__init(r);
     *out_reply = r;
     struct at at;
-    TRY(enter(f, s, q->shard_id, ROWS, &at));
+    TRY(enter_with(f, s, q->shard_id, q->txn, &at));
     metric_add(s->m_writes, 1);
     callers_count(&at.replica->callers, ctx->from_node, true);
-    struct status *space = part_admit(f, at.part, q->txn);
-    if (space == NULL) {
-        space = check_space(s, at.replica, q);
-    }
+    struct status *space = check_space(s, at.replica, q);
     if (space != NULL) {
         return leave(&at, space);
     }
@@ -242,9 +250,8 @@ static struct status *on_reserve(struct fiber *f, struct rpc_context *ctx, const
     sherd__v1__reserve_reply__init(r);
     *out_reply = r;
     struct at at;
-    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
-    struct status *st = part_admit(f, at.part, q->txn);
-    return leave(&at, st != NULL ? st : part_reserve(f, at.part, ctx->arena, q, r));
+    TRY(enter_with(f, handler_ctx, q->shard_id, q->txn, &at));
+    return leave(&at, part_reserve(f, at.part, ctx->arena, q, r));
 }
 
 /* Takes st, the end of a request that has validated reads, and returns it. */

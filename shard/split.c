@@ -517,7 +517,6 @@ struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__Sp
         fiber_unmask(f);
     }
     p->is_frozen = false;
-    p->admits_from_ns = 0;
     cond_broadcast(&p->thawed);
     if (st == NULL) {
         status_free(tell_followers(f, p)); /* the split is done either way */

@@ -26,15 +26,25 @@ static struct status *session_call(void *ctx, const struct func_def *fn, const s
     return env_call(&r->x->env, fn, args, nargs, a, out);
 }
 
+static void note_unrepeatable(const struct run *r)
+{
+    const struct plan_env *env = &r->x->env;
+    if (env->hooks != NULL && env->hooks->unrepeatable != NULL) {
+        env->hooks->unrepeatable(env->session);
+    }
+}
+
 static uint64_t run_random(void *ctx)
 {
     struct run *r = ctx;
+    note_unrepeatable(r);
     return loop_random(fiber_loop(r->f));
 }
 
 static int64_t run_clock(void *ctx)
 {
     struct run *r = ctx;
+    note_unrepeatable(r);
     int64_t now = loop_wall_us(fiber_loop(r->f)) - EPOCH_2000_US;
     return now > r->x->stmt_now_us ? now : r->x->stmt_now_us; /* a clock may be set back */
 }

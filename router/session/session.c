@@ -385,9 +385,17 @@ static struct status *system_rows(struct fiber *f, struct exec *x, struct system
     return session_hooks(x->env.session)->system_rows(f, x, rows);
 }
 
+static void note_unrepeatable(struct session *s)
+{
+    if (s->txn != NULL) {
+        txn_may_not_repeat(s->txn);
+    }
+}
+
 static const struct env_hooks env_hooks = {.function = session_function,
                                            .notice = session_notice,
                                            .setting = session_setting,
+                                           .unrepeatable = note_unrepeatable,
                                            .run_routine = routine_run_permitted,
                                            .inline_routine = routine_inline,
                                            .system_rows = system_rows};

@@ -161,6 +161,11 @@ void txn_cannot_rerun(struct txn *t)
     t->cannot_rerun = true;
 }
 
+void txn_may_not_repeat(struct txn *t)
+{
+    t->may_not_repeat = !t->options.implicit;
+}
+
 void txn_valid_until(struct txn *t, const uint64_t *until_ns)
 {
     t->valid_until_ns = until_ns;
@@ -318,7 +323,7 @@ void txn_fill_ref(struct txn *t, const struct participant *p, struct txn_ref *ou
     out->ref.coordinator_node = t->router->node_id;
     out->ref.lock_timeout_ms = t->options.lock_timeout_ms;
     out->ref.statement = txn_wire_command(t->command);
-    out->ref.cannot_rerun = t->cannot_rerun;
+    out->ref.cannot_rerun = t->cannot_rerun || t->may_not_repeat;
 }
 
 void txn_note_lost(struct participant *p, const struct status *st)

@@ -81,6 +81,7 @@ struct txn {
     bool single_scan;     /* R2 may apply */
     bool cannot_rerun;    /* a lost workspace is its end */
     bool reads_newest;    /* txn_read_newest() */
+    bool may_not_repeat;  /* it may be */
     bool is_past_checked; /* as_of: it is no timestamp of the future (T4) */
     uint64_t latest_ts;   /* of a LATEST read */
     bool used_latest;     /* a LATEST read was served: no further read in this transaction */

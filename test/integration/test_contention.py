@@ -210,18 +210,24 @@ def learning(c):
 
 
 def protected(c):
-    """A transaction that can no longer be replayed holds up the split of a shard that it has used only before that."""
+    """A transaction that cannot be replayed holds up a split, also of a shard that it has used only before it became so."""
     one, two = c.connect(1), c.connect(2)
-    query(one, "CREATE TABLE early (id int PRIMARY KEY)")
-    query(one, "BEGIN; INSERT INTO early VALUES (1), (9)")
-    with one.cursor() as cur:
-        cur.copy_expert("COPY (SELECT 1) TO STDOUT", io.StringIO())
-    shard = query(two, "SELECT shard_id FROM sherd_table_shards WHERE tablename = 'early'")[0][0]
-    split = POOL.submit(c.cli, "shard", "split", str(shard), "--at", "table early (5)", "-p", str(c.sql_port(2) + 1), check=False)
-    assert not wait([split], timeout=1).done, split.result()
-    query(one, "COMMIT")
-    assert split.result().returncode == 0, split.result()
-    assert query(two, "SELECT count(*) FROM early") == [(2,)]
+
+    def copy_out():
+        with one.cursor() as cur:
+            cur.copy_expert("COPY (SELECT 1) TO STDOUT", io.StringIO())
+
+    for table, make_unrepeatable in (("early", copy_out),
+                                     ("drawn", lambda: query(one, "UPDATE drawn SET v = random() RETURNING v"))):
+        query(one, f"CREATE TABLE {table} (id int PRIMARY KEY, v float)")
+        query(one, f"BEGIN; INSERT INTO {table} VALUES (1), (9)")
+        make_unrepeatable()
+        shard = query(two, f"SELECT shard_id FROM sherd_table_shards WHERE tablename = '{table}'")[0][0]
+        split = POOL.submit(c.cli, "shard", "split", str(shard), "--at", f"table {table} (5)", "-p", str(c.sql_port(2) + 1))
+        assert not wait([split], timeout=1).done, split.result()
+        query(one, "COMMIT")
+        split.result()
+        assert query(two, f"SELECT count(*) FROM {table}") == [(2,)]
 
 
 def rates(c, seconds):

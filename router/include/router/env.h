@@ -52,6 +52,8 @@ struct env_hooks {
     void (*notice)(struct session *s, struct status *st, const char *severity);
     /* The value of a setting, or NULL if there is no such setting. */
     const char *(*setting)(struct session *s, const char *name);
+    /* A random value or the wall clock has been used. It may be NULL. */
+    void (*unrepeatable)(struct session *s);
     /* Produces the rows of a system relation. */
     struct status *(*system_rows)(struct fiber *f, struct exec *x, struct system_rows *rows);
     /* routine_run() and routine_language.inline_call of session/routine_frame.h. */

@@ -88,6 +88,9 @@ void txn_decide_by(struct txn *t, const struct txn_decision *d);
 /* The session cannot run the transaction again, or soon will not be able to. Shards that know this
  * wait for its end before they split, merge or change their leader on purpose (part_spare()). */
 void txn_cannot_rerun(struct txn *t);
+/* It has used a random or clock value, so a replay might not give what the client has seen. Its further
+ * requests are flagged as after txn_cannot_rerun(), but no request is sent only for that. */
+void txn_may_not_repeat(struct txn *t);
 /* Tells all participants that do not know it yet. The next read or write does this too. CONFLICT: one
  * of them has lost its workspace already. */
 struct status *txn_protect(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;

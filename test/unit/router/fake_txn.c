@@ -249,6 +249,11 @@ void txn_statement_shape(struct txn *t, uint64_t shape)
     (void)shape;
 }
 
+void txn_may_not_repeat(struct txn *t)
+{
+    (void)t;
+}
+
 struct status *txn_protect(struct fiber *f, struct txn *t)
 {
     (void)f;

@@ -1035,7 +1035,7 @@ static void and_does_so_however_long_it_takes(void **state)
     write_ok(&t, "c=1");
     for (int seconds = 0; seconds < 200; seconds += 20) {
         assert_false(is_spared(w));
-        assert_int_equal(w->part->admits_from_ns, 0); /* delaying others would not help */
+        assert_int_equal(w->part->keeps_out_from_ns, 0); /* delaying others would not help */
         pass_ms(w, 17000);
         write_ok(&t, "c=1");
     }
@@ -1048,25 +1048,20 @@ static void and_does_so_however_long_it_takes(void **state)
 }
 
 /* Transactions that overlap would keep the split waiting for ever. */
-static void but_keeps_new_ones_out_after_a_minute(void **state)
+static void but_keeps_new_ones_out_when_the_first_have_ended(void **state)
 {
     struct world *w = *state;
-    struct txn open = txn_new(w, ++w->clock);
-    open.cannot_rerun = true;
-    write_ok(&open, "a=1");
-    int seconds = 0;
-    for (; w->part->admits_from_ns == 0 && seconds < 200; seconds += 20) {
-        struct txn next = txn_new(w, ++w->clock);
-        next.cannot_rerun = true;
-        write_ok(&next, seconds % 40 == 0 ? "b=1" : "a=1");
-        assert_int_equal(commit_one(&open, NULL), A(COMMITTED));
-        open = next;
-        assert_false(is_spared(w));
-        pass_ms(w, 17000);
-    }
-    assert_int_equal(seconds, 80);
-    assert_int_equal(commit_one(&open, NULL), A(COMMITTED));
-    assert_true(is_spared(w));
+    struct txn first = txn_new(w, ++w->clock), second = txn_new(w, ++w->clock);
+    first.cannot_rerun = second.cannot_rerun = true;
+    write_ok(&first, "a=1");
+    struct spare s = {.w = w, .from = ""};
+    world_start(w, spare_fiber, &s);
+    write_ok(&second, "b=1");
+    assert_int_equal(w->part->keeping_out, 0);
+    assert_int_equal(commit_one(&first, NULL), A(COMMITTED));
+    assert_true(!s.is_done && w->part->keeping_out == 1);
+    assert_int_equal(commit_one(&second, NULL), A(COMMITTED));
+    assert_true(s.is_done && s.st == NULL && w->part->keeping_out == 0);
 }
 
 int main(void)
@@ -1079,7 +1074,7 @@ int main(void)
         WORLD_TEST(a_repeated_write_gets_the_same_answer),
         WORLD_TEST(a_split_waits_for_what_cannot_be_run_again),
         WORLD_TEST(and_does_so_however_long_it_takes),
-        WORLD_TEST(but_keeps_new_ones_out_after_a_minute),
+        WORLD_TEST(but_keeps_new_ones_out_when_the_first_have_ended),
         WORLD_TEST(a_newer_version_is_a_conflict),
         WORLD_TEST(a_refresh_moves_the_snapshot_when_nothing_read_has_changed),
         WORLD_TEST(a_refresh_fails_when_something_read_has_changed),
