@@ -559,6 +559,7 @@ static void read_common(struct call *c, struct txn *t, uint64_t ts, struct key_s
     struct fragment fr = fragment_of(&span);
     fr.with_key = true;
     fr.lock = mode;
+    fr.lock_wait = t != NULL ? t->lock_wait : LOCK_WAIT;
     fr.is_joined = is_joined;
     fragment_put(c, &fr, ts);
     c->read.shard_id = 2;

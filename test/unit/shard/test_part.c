@@ -290,6 +290,32 @@ static void a_read_waits_for_a_prepared_transaction_and_asks_for_its_recovery(vo
 }
 
 /* F3: from the receipt of Finalize(commit) on, before it is applied. */
+static void skip_locked_waits_for_a_commit_that_may_have_been_told(void **state)
+{
+    struct world *w = *state;
+    put(w, "+a=1");
+    struct txn t = txn_new(w, ++w->clock);
+    write_ok(&t, "a=2");
+    struct call c, fin, r;
+    uint64_t commit = ++w->clock;
+    call_prepare(&c, &t, 1, commit, false);
+    w->hold = true;
+    call_finalize(&fin, &t, 1, commit, false);
+    world_settle(w);
+    struct txn worker = txn_new(w, ++w->clock);
+    worker.lock_wait = LOCK_SKIP;
+    call_read_lock(&r, &worker, worker.start, "a", LOCK_UPDATE);
+    assert_false(r.is_done);
+    w->hold = false;
+    world_apply(w);
+    world_settle(w);
+    assert_true(r.is_done);
+    assert_string_equal(rows_text(w, &r), "a=2");
+    call_free(&c);
+    call_free(&fin);
+    call_free(&r);
+}
+
 static void a_point_read_takes_what_is_decided(void **state)
 {
     struct world *w = *state;
@@ -1089,6 +1115,7 @@ int main(void)
         WORLD_TEST(a_read_does_not_wait_for_an_open_lock),
         WORLD_TEST(a_read_waits_for_a_prepared_transaction_and_asks_for_its_recovery),
         WORLD_TEST(a_point_read_takes_what_is_decided),
+        WORLD_TEST(skip_locked_waits_for_a_commit_that_may_have_been_told),
         WORLD_TEST(latest_takes_a_timestamp_when_there_is_a_foreign_write_lock),
         WORLD_TEST(latest_over_a_prepared_lock_waits_at_a_fresh_timestamp),
         WORLD_TEST(write_skew_in_one_shard_is_refused),
