@@ -10,6 +10,8 @@
 #include "record.h"
 #include "routines.h"
 #include "sql/calls.h"
+#include "trace.h"
+#include "view.h"
 
 struct functions {
     struct analyzer *z;
@@ -48,6 +50,9 @@ static struct status *add_row(struct functions *fs, struct expr *call, const cha
     (void)record_fields(fs->z, row, &fields);
     for (int i = 0; i < fields.n; i++) {
         TRY(target_add(fs->z, &fs->columns, fields.exprs[i], fields.names[i]));
+        if (!fs->is_alone) { /* otherwise the trace sees which of them are used */
+            trace_field(fs->z, row->type, fields.names[i]);
+        }
     }
     return NULL;
 }
@@ -148,6 +153,20 @@ static struct status *add_inlined(struct functions *fs, const struct routine *r,
     return NULL;
 }
 
+/* Whether a stored text knows the fields of the result as they are now. */
+static bool has_fields_of_then(struct analyzer *z, const struct routine *r)
+{
+    const Sherd__V1__ViewSource *s =
+        type_is_row(r->result.type) ? view_source(z->env->view, type_user_id(r->result.type)) : NULL;
+    for (int i = 0; s != NULL && i < r->ncolumns; i++) {
+        const char *then = source_column(s, (size_t)i);
+        if (!r->columns[i].is_dropped && (then == NULL || strcmp(then, r->columns[i].name) != 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static struct status *add_routine(struct functions *fs, const PgQuery__Node *n, struct expr *call,
                                   const PgQuery__List *defs)
 {
@@ -167,7 +186,7 @@ static struct status *add_routine(struct functions *fs, const PgQuery__Node *n, 
         return add_defined(fs, call, name, defs);
     }
     struct block b = {0};
-    TRY(fs->is_alone ? inline_query(z, call, &b) : NULL);
+    TRY(fs->is_alone && has_fields_of_then(z, r) ? inline_query(z, call, &b) : NULL);
     if (b.rel != NULL) {
         return add_inlined(fs, r, &b, name);
     }

@@ -9,6 +9,7 @@
 
 #include "catalog/extension.h"
 #include "catalog/routine_uses.h"
+#include "record.h"
 #include "rights.h"
 #include "sql/calls.h"
 
@@ -184,6 +185,11 @@ static void add_routine(struct candidates *all, const Sherd__V1__RoutineDesc *d)
         bool is_element = m.is_packed && p->mode == PARAM_VARIADIC;
         c.types[i] = is_element ? variadic_element(p->type) : p->type;
         c.declared[i] = is_element ? c.types[i] : param_declared_type(p);
+        struct expr *arg = all->call->args[i];
+        if (type_is_row(c.types[i]) && type_is_row(arg->type) && arg->type != c.types[i] &&
+            composite_as_ancestor(all->z, arg, c.types[i]) != NULL) {
+            c.types[i] = arg->type; /* A row of a child table passes for one of its parent. */
+        }
     }
     candidate_add(all, c);
 }

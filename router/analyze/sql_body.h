@@ -15,8 +15,9 @@
 struct sql_variables {
     struct plan_variables base;
     const struct routine *routine;
-    struct expr *const
-        *args; /* if not NULL, these stand for the inputs: the body is being inlined */
+    /* If one of these is not NULL, it stands for the inputs. */
+    struct expr *const *args;   /* the body is being inlined */
+    const struct datum *values; /* the statement takes no parameters */
 };
 
 struct sql_statement {

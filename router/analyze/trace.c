@@ -103,6 +103,9 @@ static struct from_column *use(struct from_column *c)
     if (base->entry->source != NULL) {
         base->entry->source->used[base->ordinal] = true;
     }
+    if (base->is_used != NULL) {
+        *base->is_used = true;
+    }
     return c;
 }
 
@@ -146,6 +149,25 @@ static void item_columns(struct analyzer *z, struct from_entry *e)
                                              .own = it->cols[i],
                                              .type = z->q->vars[it->vars[i]].type,
                                              .domain = z->q->vars[it->vars[i]].domain};
+    }
+}
+
+/* The columns of a function in FROM are the fields of its composite type. An alias counts by its
+ * position, so it depends on its field. */
+static void note_fields(struct analyzer *z, struct from_entry *e)
+{
+    const Sherd__V1__TypeDesc *t = catalog_type_by_id(z->env->catalog, type_user_id(e->item->row_type));
+    struct trace_source *s = source_of(z->env->trace, t->id, t->n_fields, "", "");
+    int next = 0;
+    for (size_t i = 0; i < t->n_fields && next < e->ncolumns; i++) {
+        if (t->fields[i]->dropped || view_field(z->env->view, t, i) == NULL) {
+            continue;
+        }
+        bool has_alias = e->alias != NULL && (size_t)next < e->alias->n_colnames;
+        struct from_column *c = &e->columns[next++];
+        c->own = has_alias ? c->own : t->fields[i]->name;
+        c->is_used = &s->used[i];
+        s->used[i] |= has_alias;
     }
 }
 
@@ -218,6 +240,10 @@ void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node 
         table_columns(z, e, n->range_var);
     } else {
         item_columns(z, e);
+        if (n->node_case == PG_QUERY__NODE__NODE_RANGE_FUNCTION && e->item->row_type != 0 &&
+            catalog_type_by_id(z->env->catalog, type_user_id(e->item->row_type)) != NULL) {
+            note_fields(z, e);
+        }
         if (n->node_case == PG_QUERY__NODE__NODE_RANGE_VAR && e->item->rel != NULL &&
             e->item->rel->system != NULL) {
             e->sequence = catalog_sequence_by_id(z->env->catalog, e->item->rel->system->oid);

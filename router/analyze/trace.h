@@ -19,6 +19,7 @@ struct from_column {
     bool has_alias;
     type_oid type, domain;
     uint32_t ordinal;                 /* of a table's */
+    bool *is_used;                    /* of a field of a function's row: its mark in the source */
     struct from_column *left, *right; /* of a join's: what it is made of */
 };
 

@@ -131,6 +131,7 @@ struct routine {
      * scalar, or a record whose fields only the body knows. */
     const struct type_field *columns;
     int ncolumns;
+    uint32_t collation; /* of the arguments, which the parameters take on; 0: the default */
     struct routine_cache *cache;
 };
 

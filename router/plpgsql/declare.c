@@ -1,6 +1,8 @@
 /* Scopes, the variables in them, and the DECLARE section. */
 #include "compiler.h"
 
+#include "catalog/collation.h"
+
 #include "session/inner.h"
 
 /* ---- scopes ---- */
@@ -181,6 +183,14 @@ static void declare_trigger_variables(struct compiler *c)
     }
 }
 
+static struct pl_type collated(const struct compiler *c, struct pl_type type)
+{
+    if (c->source->collation != 0 && type_collation(type.oid) != 0) {
+        type.collation = c->source->collation;
+    }
+    return type;
+}
+
 void pl_declare_parameters(struct compiler *c)
 {
     const struct pl_source *source = c->source;
@@ -197,7 +207,7 @@ void pl_declare_parameters(struct compiler *c)
     for (int i = 0; i < source->nparams; i++) {
         const struct type_field *param = &source->params[i];
         struct pl_variable *v =
-            pl_declare(c, arena_printf(c->a, "$%d", i + 1), pl_type_of_field(param));
+            pl_declare(c, arena_printf(c->a, "$%d", i + 1), collated(c, pl_type_of_field(param)));
         if (param->name != NULL && param->name[0] != '\0') {
             v->name = arena_strdup(c->a, param->name);
             add_name(c, v->name, v);
@@ -416,6 +426,7 @@ static struct status *declare_variable(struct compiler *c, const char *name)
     struct pl_site *initial = NULL;
     bool is_constant = pl_take(c, "constant");
     TRY(take_type(c, &type));
+    type = collated(c, type);
     TRY(take_collation(c, &type));
     TRY(refuse_pseudo_type(name, &type));
     const struct slice *not_null = pl_token_is(c->token, "not") ? c->token++ : NULL;

@@ -258,6 +258,7 @@ struct pl_source {
     const struct type_field *params;
     const uint8_t *modes; /* PARAM_... of each */
     struct type_field result;
+    uint32_t collation; /* of the call, for the variables that name none; or 0 */
     bool returns_set, has_polymorphic_result;
     enum variable_conflict conflict; /* unless the body has an option for it, as the next one */
     bool prints_strict_params;

@@ -287,7 +287,7 @@ void pl_program_unref(struct pl_program *p)
 struct entry {
     struct list lru;
     struct entry *next; /* in its bucket */
-    uint32_t id, table;
+    uint32_t id, table, collation;
     uint64_t version;
     struct pl_program *program;
 };
@@ -328,6 +328,7 @@ static bool has_types_of(const struct pl_program *p, const struct routine *r)
 {
     for (int i = 0; i < p->nparams; i++) {
         struct pl_type type = pl_type_of_field(&r->params[i]);
+        type.collation = p->variables[i]->type.collation;
         if (!pl_type_is(&p->variables[i]->type, &type)) {
             return false;
         }
@@ -342,7 +343,7 @@ static struct pl_program *cache_find(struct fiber *f, struct pl_programs *cache,
     for (struct entry *e = *bucket_of(cache, r->desc->id, table); e != NULL; e = e->next) {
         struct pl_program *p = e->program;
         if (e->id != r->desc->id || e->table != table || e->version != r->desc->version ||
-            !has_types_of(p, r)) {
+            e->collation != r->collation || !has_types_of(p, r)) {
             continue;
         }
         if (p->type_names != NULL) {
@@ -361,9 +362,10 @@ static struct pl_program *cache_find(struct fiber *f, struct pl_programs *cache,
     return NULL;
 }
 
-static void cache_add(struct pl_programs *cache, const Sherd__V1__RoutineDesc *d, uint32_t table,
+static void cache_add(struct pl_programs *cache, const struct routine *r, uint32_t table,
                       struct pl_program *p)
 {
+    const Sherd__V1__RoutineDesc *d = r->desc;
     struct entry **bucket = bucket_of(cache, d->id, table);
     for (struct entry *e = *bucket, *next = NULL; e != NULL; e = next) {
         next = e->next;
@@ -379,8 +381,12 @@ static void cache_add(struct pl_programs *cache, const Sherd__V1__RoutineDesc *d
         parsed_share(site->parsed);
     }
     struct entry *e = MEM_NEW(struct entry);
-    *e = (struct entry){
-        .next = *bucket, .id = d->id, .table = table, .version = d->version, .program = p};
+    *e = (struct entry){.next = *bucket,
+                        .id = d->id,
+                        .table = table,
+                        .collation = r->collation,
+                        .version = d->version,
+                        .program = p};
     *bucket = e;
     list_push_back(&cache->lru, &e->lru);
     cache->weight += p->nsites + 1;
@@ -399,8 +405,9 @@ struct status *pl_program_of(struct fiber *f, struct session *s, const struct pl
         SCOPED_ARENA(a);
         struct source x = source_of(s, env);
         describe_routine(&x, a, r->desc, r->params, r->result);
+        x.source.collation = r->collation;
         TRY(compile(f, &x, false, out));
-        cache_add(router->programs, r->desc, table, *out);
+        cache_add(router->programs, r, table, *out);
     }
     (*out)->refs++;
     return NULL;

@@ -44,6 +44,7 @@ static struct slice statement_key(struct arena *a, const struct routine *r, int 
     buf_put_u32(&key, r->desc->id);
     buf_put_u64(&key, r->desc->version);
     buf_put_u32(&key, (uint32_t)index);
+    buf_put_u32(&key, r->collation);
     for (int i = 0; r->result.type == TYPE_RECORD && i < r->ncolumns; i++) {
         buf_put_u32(&key, r->columns[i].domain != 0 ? r->columns[i].domain : r->columns[i].type);
         buf_put_u32(&key, (uint32_t)r->columns[i].typmod);
@@ -170,6 +171,12 @@ static struct status *run_statement(struct fiber *f, struct session *s, struct r
                                 .nparams = call->routine->ninputs,
                                 .types = code->types,
                                 .values = call->args};
+    struct sql_variables constants = statement->variables;
+    if (parsed_kind(q.parsed, q.index) != STMT_QUERY) { /* DECLARE and CREATE TABLE AS use them. */
+        constants.values = call->args;
+        q.variables = &constants.base;
+        q.nparams = 0;
+    }
     return inner_run(f, s, &q, &sink.sink);
 }
 

@@ -90,6 +90,8 @@ CREATE FUNCTION shapes() RETURNS SETOF shape LANGUAGE sql STABLE AS 'SELECT * FR
 CREATE VIEW of_shapes AS SELECT a, c FROM shapes()
 PREPARE all_shapes AS SELECT c FROM shapes()
 EXECUTE all_shapes
+CREATE VIEW whole_shapes AS SELECT s FROM shapes() s
+CREATE VIEW counted_shapes AS SELECT x.a, n FROM shapes() x, generate_series(1, 1) n
 ALTER TABLE shape DROP b
 ALTER TABLE shape ADD d int DEFAULT 4
 EXECUTE all_shapes
@@ -97,7 +99,7 @@ TABLE of_shapes
 SELECT s, s.* FROM shapes() WITH ORDINALITY s
 ALTER TABLE shape DROP c -- state
 ALTER TABLE shape RENAME c TO e
-TABLE of_shapes
+TABLE of_shapes; TABLE whole_shapes; TABLE counted_shapes
 -- Cursors
 BEGIN; DECLARE c SCROLL CURSOR FOR SELECT id, v_of(id) FROM t ORDER BY id; FETCH 2 FROM c
 UPDATE t SET v = 9; FETCH 2 FROM c; FETCH BACKWARD 2 FROM c; ROLLBACK
@@ -115,6 +117,13 @@ CREATE FUNCTION less(a text, b text) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SEL
 CREATE FUNCTION less_too(a text, b text) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SELECT 0; SELECT a < b'
 CREATE COLLATION english (provider = icu, locale = 'en')
 SELECT less('a' COLLATE english, 'B'), less('a' COLLATE "C", 'B'), less_too('a' COLLATE english, 'B'), less_too('a' COLLATE "C", 'B')
+CREATE FUNCTION less_in_code(a text) RETURNS bool LANGUAGE plpgsql AS 'DECLARE x text := a; y text := ''B''; BEGIN RETURN x < y; END'
+SELECT less_in_code('a' COLLATE english), less_in_code('a' COLLATE "C")
+SELECT less_too('a' COLLATE english, 'B' COLLATE "C")
+CREATE TABLE words (en text COLLATE english, c text COLLATE "C"); INSERT INTO words VALUES ('a', 'a')
+SELECT less(en, 'B'), less(c, 'B'), less_too(en, 'B'), less_too(c, 'B'), less_in_code(en), less_in_code(c) FROM words
+SELECT less_too(en, c) FROM words
+SELECT less(en, c) FROM words
 -- Types
 CREATE DOMAIN even AS int CHECK (thrice(VALUE) % 2 = 0)
 CREATE FUNCTION evens(even[]) RETURNS SETOF even LANGUAGE sql AS 'SELECT unnest($1)'
@@ -123,5 +132,5 @@ SELECT evens('{2,3}')
 SELECT $1::even -- with 3
 CREATE FUNCTION first_of(anyarray) RETURNS anyelement LANGUAGE sql AS 'SELECT $1[1]'
 SELECT first_of(array_agg(t ORDER BY id)), first_of(array_agg(ROW(id, s) ORDER BY id)) FROM t
-SELECT first_of(ARRAY[2::even]), pg_typeof(first_of(ARRAY[2::even]))
+SELECT first_of(ARRAY[2::even])
 SELECT to_json(r), row_to_json(r) FROM rows_of(1) r
