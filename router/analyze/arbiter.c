@@ -5,6 +5,7 @@
 #include "analyze.h"
 
 #include "implication.h"
+#include "trace.h"
 #include "view.h"
 #include "catalog/text_rules.h"
 
@@ -104,6 +105,9 @@ static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDes
             return NULL; /* named before */
         }
     }
+    if (ordinal != UINT32_MAX) {
+        trace_assigned(z, t, ordinal);
+    }
     io->ordinals[io->n] = ordinal;
     io->exprs[io->n++] = e;
     return NULL;
@@ -145,7 +149,7 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *al
     }
     bool by_name = inf->conname != NULL && inf->conname[0] != '\0';
     struct target target = {0};
-    Sherd__V1__TableDesc face = *view_target_face(z, d);
+    Sherd__V1__TableDesc face = *(d->view != NULL ? view_target_face(z, d) : source_face(z, t));
     face.name = arena_strdup(z->a, alias);
     TRY(by_name ? NULL : read_target(z, &face, inf, &target));
     d->arbiters = ARENA_ARRAY(z->a, const Sherd__V1__IndexDesc *, t->n_indexes + 1);

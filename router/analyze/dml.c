@@ -24,7 +24,7 @@ struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv,
                             const Sherd__V1__TableDesc **out)
 {
     const struct system_table *sys;
-    TRY(relation_find(z, rv, out, &sys));
+    TRY(source_find(z, rv, out, &sys));
     if (sys != NULL && catalog_sequence_by_id(z->env->catalog, sys->oid) != NULL) {
         return status_sql(INVALID, "42809", "cannot change sequence \"%s\"", sys->name);
     }
@@ -68,7 +68,7 @@ static struct status *open_target(struct analyzer *z, enum plan_tag tag,
     TRY(target_table(z, rv, &t));
     TRY(rv->inh && tag != PLAN_INSERT ? family_make(z->env, z->a, &t) : NULL);
     struct dml *d = *out = dml_new(z, tag, t);
-    const char *alias = rv->alias != NULL ? rv->alias->aliasname : t->name;
+    const char *alias = rv->alias != NULL ? rv->alias->aliasname : arena_strdup(z->a, rv->relname);
     if (table_has_view(t)) {
         TRY(view_target_open(z, d, t, out_rel, out_item));
         (*out_item)->name = arena_strdup(z->a, alias);
@@ -78,8 +78,16 @@ static struct status *open_target(struct analyzer *z, enum plan_tag tag,
         rights_of_target(z, *out_item, d);
     }
     d->old_vars = (*out_rel)->col_vars;
+    *out_item = source_item(z, *out_item);
     trace_target(z, rv, rv, *out_item, t);
     return NULL;
+}
+
+static const Sherd__V1__ColumnDesc *named_column(struct analyzer *z, const Sherd__V1__TableDesc *t,
+                                                 const char *name)
+{
+    const Sherd__V1__ColumnDesc *c = table_column(source_face(z, t), name);
+    return c != NULL ? t->columns[c->ordinal] : NULL;
 }
 
 /* The column of the table that the statement's name means. */
@@ -87,7 +95,7 @@ static struct status *target_column(struct analyzer *z, const struct dml *d,
                                     const PgQuery__ResTarget *rt, const Sherd__V1__ColumnDesc **out)
 {
     const Sherd__V1__TableDesc *t = d->view != NULL ? d->view->view : d->table;
-    *out = table_column(t, rt->name);
+    *out = named_column(z, t, rt->name);
     if (*out == NULL || table_is_hidden(t, *out)) {
         return no_column(z, t, rt->name, rt->location);
     }
@@ -283,6 +291,10 @@ struct status *insert_count(struct insert_state *in, int n, int location)
         return at(in->z,
                   status_sql(INVALID, "42601", "INSERT has more target columns than expressions"),
                   in->s->cols[n]->res_target->location);
+    }
+    for (int i = 0; i < n && !in->is_listed; i++) {
+        const struct view_target *v = in->d->view;
+        trace_assigned(in->z, v != NULL ? v->view : in->t, (uint32_t)(v != NULL ? i : in->ordinals[i]));
     }
     TRY(in->d->view != NULL ? insert_through_view(in, n) : NULL);
     rights_note_inserted(in->z, in->d, in->ordinals, n);
@@ -659,7 +671,7 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
             return at(z, part_default(), rt->location);
         }
         const Sherd__V1__TableDesc *named = d->view != NULL ? d->view->view : d->table;
-        return column_default(z, named, table_column(named, rt->name), out);
+        return column_default(z, named, named_column(z, named, rt->name), out);
     }
     if (is_generated(c) || c->identity == 1) {
         return status_detail(

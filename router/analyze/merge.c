@@ -7,6 +7,8 @@
 #include "catalog/inherit.h"
 #include "rights.h"
 #include "select.h"
+#include "trace.h"
+#include "view.h"
 static struct status *unreachable(const PgQuery__MergeStmt *s)
 {
     bool is_closed[2] = {false, false};
@@ -75,7 +77,7 @@ static struct status *merge_target(struct analyzer *z, const PgQuery__RangeVar *
                                    const Sherd__V1__TableDesc **out)
 {
     const struct system_table *sys;
-    TRY(relation_find(z, rv, out, &sys));
+    TRY(source_find(z, rv, out, &sys));
     if (sys == NULL && (*out)->view_sql != NULL && (*out)->view_sql[0] != '\0') {
         return status_detail(status_sql(UNSUPPORTED, "0A000",
                                         "cannot execute MERGE on relation \"%s\"", (*out)->name),
@@ -108,10 +110,12 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
     TRY(rv->inh ? family_make(z->env, z->a, &t) : NULL);
     struct dml *d = *out = dml_new(z, PLAN_MERGE, t);
     struct nsitem *target;
-    struct rel *self = table_rel(z, t, rv->alias != NULL ? rv->alias->aliasname : t->name, &target),
-               *source;
+    const char *alias = rv->alias != NULL ? rv->alias->aliasname : arena_strdup(z->a, rv->relname);
+    struct rel *self = table_rel(z, t, alias, &target), *source;
     d->old_vars = d->row_vars = self->col_vars;
     rights_of_target(z, target, d);
+    target = source_item(z, target);
+    trace_target(z, rv, rv, target, t);
     struct scope *from = scope_new(z, parent); /* the source does not see the target */
     from->nctes = sc->nctes;
     from->ctes = sc->ctes;

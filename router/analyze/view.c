@@ -171,6 +171,31 @@ static struct nsitem *as_it_was(struct analyzer *z, const struct nsitem *now,
     return it;
 }
 
+struct nsitem *source_item(struct analyzer *z, struct nsitem *it)
+{
+    const Sherd__V1__ViewSource *s = view_source(z->env->view, it->table->id);
+    return s != NULL ? as_it_was(z, it, s) : it;
+}
+
+const Sherd__V1__TableDesc *source_face(struct analyzer *z, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__ViewSource *s = view_source(z->env->view, t->id);
+    if (s == NULL) {
+        return t;
+    }
+    Sherd__V1__TableDesc *face = ARENA_NEW(z->a, Sherd__V1__TableDesc);
+    *face = *t;
+    face->columns = ARENA_ARRAY(z->a, Sherd__V1__ColumnDesc *, t->n_columns + 1);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        Sherd__V1__ColumnDesc *c = face->columns[i] = ARENA_NEW(z->a, Sherd__V1__ColumnDesc);
+        *c = *t->columns[i];
+        if (!table_is_hidden(t, c)) {
+            c->name = i < s->n_columns ? s->columns[i] : arena_strdup(z->a, "");
+        }
+    }
+    return face;
+}
+
 struct status *source_add(struct analyzer *z, struct scope *sc, struct nsitem *it,
                           const PgQuery__RangeVar *rv)
 {

@@ -25,6 +25,9 @@ const struct type_io *literal_io(struct analyzer *z, type_oid type);
 struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
                            const Sherd__V1__TableDesc **out,
                            const struct system_table **out_system) STATUS_MUST_CHECK;
+/* The item of a table or view, and its descriptor, with the columns that the text knows. */
+struct nsitem *source_item(struct analyzer *z, struct nsitem *it);
+const Sherd__V1__TableDesc *source_face(struct analyzer *z, const Sherd__V1__TableDesc *t);
 /* Adds the item of a table or view to the scope, as the text knows it. */
 struct status *source_add(struct analyzer *z, struct scope *sc, struct nsitem *it,
                           const PgQuery__RangeVar *rv) STATUS_MUST_CHECK;

@@ -138,9 +138,10 @@ const Sherd__V1__TableDesc *view_target_face(struct analyzer *z, const struct dm
         *c = *d->table->columns[i];
         c->name = table_is_hidden(d->table, c) ? c->name : arena_strdup(z->a, "");
     }
+    const Sherd__V1__TableDesc *known = source_face(z, v->view);
     for (size_t i = v->view->n_columns; i-- > 0;) {
         if (v->columns[i].base != NULL) {
-            face->columns[v->columns[i].base->ordinal]->name = v->view->columns[i]->name;
+            face->columns[v->columns[i].base->ordinal]->name = known->columns[i]->name;
         }
     }
     put_defaults(v, face);

@@ -6,6 +6,7 @@
 
 #include "analyze/sql_body.h"
 #include "inner.h"
+#include "session_internal.h"
 
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -180,6 +181,18 @@ static struct status *run_statement(struct fiber *f, struct session *s, struct r
     return inner_run(f, s, &q, &sink.sink);
 }
 
+struct shown_statement {
+    struct inner_context context;
+    const char *function;
+    int number;
+};
+
+static void put_statement(const struct inner_context *context, struct buf *out)
+{
+    const struct shown_statement *shown = (const struct shown_statement *)context;
+    buf_printf(out, "SQL function \"%s\" statement %d", shown->function, shown->number);
+}
+
 static struct status *sql_run(struct fiber *f, struct session *s, struct routine_call *call)
 {
     const char *name = call->routine->desc->name;
@@ -189,7 +202,10 @@ static struct status *sql_run(struct fiber *f, struct session *s, struct routine
         return status_add_context(st, "SQL function \"%s\" during startup", name);
     }
     for (int i = 0; i < code->body.n; i++) {
+        struct shown_statement shown = {{s->inner.context, put_statement}, name, i + 1};
+        s->inner.context = &shown.context;
         st = run_statement(f, s, call, code, i);
+        s->inner.context = shown.context.outer;
         if (st == NULL) {
             continue;
         }

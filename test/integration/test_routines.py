@@ -207,6 +207,7 @@ def plans(c):
     check(query(conn, "SELECT fails_late(v) FROM t ORDER BY v + 0 LIMIT 2"), [(0,), (0,)], "no calls for rows behind LIMIT")
     query(conn, "SET sherd.inline_functions = off")
     check("twice" in plan(conn, "SELECT sum(twice(v)) FROM t WHERE twice(v) > 4"), True, "inlining is off")
+    query(conn, "DROP FUNCTION row_of")
 
 
 def main(only):

@@ -102,6 +102,8 @@ CREATE FUNCTION value_of(k int) RETURNS int RETURN (SELECT inc(v) FROM t WHERE i
 CREATE FUNCTION all_rows() RETURNS TABLE (a int, b int) STABLE BEGIN ATOMIC SELECT * FROM t; END
 CREATE FUNCTION store(k int, n int) RETURNS int BEGIN ATOMIC INSERT INTO t (id, v) VALUES (k, n) ON CONFLICT (id) DO UPDATE SET v = excluded.v + t.v; UPDATE t SET v = v + 1 WHERE t.id = k; DELETE FROM t WHERE v < 0; RETURN value_of(k); END
 CREATE FUNCTION append(k int) RETURNS int BEGIN ATOMIC INSERT INTO t VALUES (k, 1) RETURNING v; END
+CREATE FUNCTION merge_in(k int) RETURNS void BEGIN ATOMIC MERGE INTO t USING (SELECT k AS wanted) s ON t.id = wanted WHEN MATCHED THEN UPDATE SET v = v + 1 WHEN NOT MATCHED THEN INSERT (id, v) VALUES (wanted, 7); END
+CREATE FUNCTION reset(k int) RETURNS record BEGIN ATOMIC UPDATE t AS x SET v = DEFAULT WHERE x.id = k RETURNING *; END
 CREATE FUNCTION idle() RETURNS void BEGIN ATOMIC END
 SELECT inc(1), value_of(1), store(4, 40), idle()
 ALTER FUNCTION inc RENAME TO succ
@@ -111,7 +113,16 @@ ALTER TABLE u RENAME v TO w
 ALTER TABLE u RENAME id TO ident
 ALTER TABLE u ADD COLUMN k int
 SELECT lookup(1), store(4, 1), store(5, 50), append(6)
+SELECT merge_in(1), merge_in(77), reset(6)
 SELECT * FROM all_rows()
+CREATE TABLE only_written (a int, b int, c int, d int UNIQUE)
+CREATE FUNCTION writes() RETURNS void BEGIN ATOMIC INSERT INTO only_written VALUES (1) ON CONFLICT (d) DO UPDATE SET b = 2; END
+ALTER TABLE only_written DROP a -- state
+ALTER TABLE only_written DROP b -- state
+ALTER TABLE only_written DROP d -- state
+SELECT writes(); TABLE only_written
+DROP TABLE only_written
+DROP TABLE only_written CASCADE
 DROP FUNCTION succ
 ALTER TABLE u DROP COLUMN w -- state
 DROP TABLE log, made

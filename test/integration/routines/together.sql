@@ -112,6 +112,20 @@ SELECT copies(1); TABLE copied
 CREATE FUNCTION shows() RETURNS text LANGUAGE sql AS 'SHOW DateStyle'
 CREATE FUNCTION shows_too() RETURNS void LANGUAGE sql AS 'SHOW DateStyle'
 SELECT shows_too()
+-- PL/pgSQL
+CREATE FUNCTION stack() RETURNS text LANGUAGE plpgsql AS 'DECLARE s text; BEGIN GET DIAGNOSTICS s = PG_CONTEXT; RETURN s; END'
+CREATE FUNCTION between_them() RETURNS text LANGUAGE sql AS 'SELECT 0; SELECT stack()'
+CREATE FUNCTION outermost() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN between_them(); END'
+SELECT outermost()
+CREATE TABLE steps (n int)
+CREATE PROCEDURE in_steps(INOUT n int, fails bool) LANGUAGE plpgsql AS 'BEGIN INSERT INTO steps VALUES (n); COMMIT; INSERT INTO steps VALUES (-n); ROLLBACK; n := thrice(n) / (NOT fails)::int; END'
+CALL in_steps(1, false)
+CALL in_steps($1, $2) -- with 2, False
+CALL in_steps($1, $2) -- with 3, True
+CREATE PROCEDURE around_steps() LANGUAGE sql AS 'DO $$ BEGIN COMMIT; END $$'
+CALL around_steps()
+BEGIN; CALL in_steps(4, false)
+ROLLBACK; TABLE steps
 -- Collations
 CREATE FUNCTION less(a text, b text) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SELECT a < b'
 CREATE FUNCTION less_too(a text, b text) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SELECT 0; SELECT a < b'
