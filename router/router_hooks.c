@@ -13,6 +13,7 @@
 #include "session/identity.h"
 #include "session/routine_frame.h"
 #include "session/sealed.h"
+#include "session/triggers.h"
 
 static const struct schema_hooks for_schema = {
     .finish_job = schema_job_later,
@@ -24,6 +25,7 @@ static const struct ddl_hooks for_ddl = {
     .session.role = identity_role,
     .session.login = identity_login,
     .session.revokes = identity_revokes,
+    .session.is_using = session_is_using,
     .session.end_sessions = signal_end_sessions,
     .session.act_as = identity_act_as,
     .session.use_temporary = session_use_temporary,

@@ -39,7 +39,12 @@
     F(3936, "pg_sleep_until", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(VOID), ARGS(T(TIMESTAMPTZ)), fn_none) \
     F(2230, "pg_stat_clear_snapshot", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(VOID), ARGS(), fn_none) \
     F(2322, "pg_tablespace_size", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(INT8), ARGS(T(OID)), fn_none) \
-    F(2323, "pg_tablespace_size", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(INT8), ARGS(T(NAME)), fn_none)
+    F(2323, "pg_tablespace_size", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(INT8), ARGS(T(NAME)), fn_none) \
+    F(1291, "suppress_redundant_updates_trigger", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(TRIGGER), ARGS(), fn_none) \
+    F(3752, "tsvector_update_trigger", NULL, SCALAR, VOLATILE, NS, 0, T(TRIGGER), ARGS(), fn_none) \
+    F(3753, "tsvector_update_trigger_column", NULL, SCALAR, VOLATILE, NS, 0, T(TRIGGER), ARGS(), fn_none) \
+    F(4566, "pg_event_trigger_table_rewrite_oid", NULL, SCALAR, STABLE, NS | STRICT, 0, T(OID), ARGS(), fn_none) \
+    F(4567, "pg_event_trigger_table_rewrite_reason", NULL, SCALAR, STABLE, NS | STRICT, 0, T(INT4), ARGS(), fn_none)
 /* clang-format on */
 
 #endif

@@ -107,6 +107,7 @@ struct analyzer {
     const char *sql; /* for positions; NULL: none (views, descriptors) */
     bool params_fixed;
     bool is_cursor; /* of DECLARE, read forward */
+    bool ignores_triggers; /* it asks whether a view can be written without INSTEAD OF triggers */
     int params_cap;
     struct param_use **param_uses; /* by parameter: what waits for its type */
     int view_depth;

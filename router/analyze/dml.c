@@ -10,6 +10,7 @@
 #include "record.h"
 #include "rights.h"
 #include "select.h"
+#include "triggers.h"
 #include "variable.h"
 #include "view.h"
 
@@ -24,6 +25,11 @@ struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv,
                             const Sherd__V1__TableDesc **out)
 {
     const struct system_table *sys;
+    if (names_transition_table(z, rv)) {
+        return status_new(UNSUPPORTED,
+                          "relation \"%s\" cannot be the target of a modifying statement",
+                          rv->relname);
+    }
     TRY(source_find(z, rv, out, &sys));
     if (sys != NULL && catalog_sequence_by_id(z->env->catalog, sys->oid) != NULL) {
         return status_sql(INVALID, "42809", "cannot change sequence \"%s\"", sys->name);
@@ -70,7 +76,8 @@ static struct status *open_target(struct analyzer *z, enum plan_tag tag,
     struct dml *d = *out = dml_new(z, tag, t);
     const char *alias = rv->alias != NULL ? rv->alias->aliasname : arena_strdup(z->a, rv->relname);
     if (table_has_view(t)) {
-        TRY(view_target_open(z, d, t, out_rel, out_item));
+        TRY(view_has_instead_trigger(t, tag) ? instead_target_open(z, d, t, out_rel, out_item)
+                                             : view_target_open(z, d, t, out_rel, out_item));
         (*out_item)->name = arena_strdup(z->a, alias);
     } else {
         *out_rel = table_rel(z, t, alias, out_item);
@@ -444,7 +451,7 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
         return NULL;
     }
     TRY(analyze_arbiter(z, d, target->name, oc));
-    d->conflict = CONFLICT_NOTHING;
+    d->conflict = table_has_view(d->table) ? CONFLICT_ERROR : CONFLICT_NOTHING; /* it has no keys */
     if (oc->action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_NOTHING) {
         return NULL;
     }

@@ -13,6 +13,7 @@
 #include "rights.h"
 #include "system_view.h"
 #include "trace.h"
+#include "triggers.h"
 #include "view.h"
 
 #include "catalog/system.h"
@@ -179,6 +180,9 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     struct cte *c = rv->schemaname[0] == '\0' ? scope_cte(sc, rv->relname) : NULL;
     if (c != NULL) {
         return from_cte(z, sc, rv, c, out);
+    }
+    if (names_transition_table(z, rv)) {
+        return from_transition_table(z, sc, rv, out);
     }
     if (++z->ntables > TABLES_MAX) {
         return at(z, status_sql(LIMIT, "54001", "a statement may use %d tables", TABLES_MAX),

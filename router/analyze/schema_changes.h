@@ -24,6 +24,7 @@ enum schema_change_flag {
     X(ALTER_DEFAULT_PRIVILEGES, alter_default_privileges_stmt, "ALTER DEFAULT PRIVILEGES", ddl_default_privileges, permit_later, 0) \
     X(ALTER_DOMAIN, alter_domain_stmt, "ALTER DOMAIN", ddl_alter_domain, permit_alter_domain, 0) \
     X(ALTER_ENUM, alter_enum_stmt, "ALTER TYPE", ddl_alter_enum, permit_alter_enum, 0) \
+    X(ALTER_EVENT_TRIG, alter_event_trig_stmt, "ALTER EVENT TRIGGER", ddl_alter_event_trigger, permit_superusers, 0) \
     X(ALTER_EXTENSION, alter_extension_stmt, "ALTER EXTENSION", ddl_update_extension, permit_alter_extension, 0) \
     X(ALTER_FUNCTION, alter_function_stmt, "ALTER FUNCTION", ddl_alter_function, permit_later, 0) \
     X(ALTER_OBJECT_SCHEMA, alter_object_schema_stmt, "ALTER", ddl_set_schema, permit_set_schema, 0) \
@@ -43,6 +44,7 @@ enum schema_change_flag {
     X(CREATE_CAST, create_cast_stmt, "CREATE CAST", ddl_create_cast, permit_later, 0) \
     X(CREATE_DOMAIN, create_domain_stmt, "CREATE DOMAIN", ddl_create_domain, permit_create_domain, 0) \
     X(CREATE_ENUM, create_enum_stmt, "CREATE TYPE", ddl_create_enum, permit_later, 0) \
+    X(CREATE_EVENT_TRIG, create_event_trig_stmt, "CREATE EVENT TRIGGER", ddl_create_event_trigger, permit_later, 0) \
     X(CREATE_EXTENSION, create_extension_stmt, "CREATE EXTENSION", ddl_create_extension, permit_create_extension, 0) \
     X(CREATE_FUNCTION, create_function_stmt, "CREATE FUNCTION", ddl_create_function, permit_later, 0) \
     X(CREATE_POLICY, create_policy_stmt, "CREATE POLICY", ddl_create_policy, permit_create_policy, 0) \
@@ -53,6 +55,7 @@ enum schema_change_flag {
     X(CREATE_STATS, create_stats_stmt, "CREATE STATISTICS", run_statistics, permit_create_statistics, 0) \
     X(CREATE, create_stmt, "CREATE TABLE", ddl_create_table, permit_create_table, 0) \
     X(CREATE_TABLE_AS, create_table_as_stmt, "CREATE TABLE AS", ddl_create_table_as, permit_later, 0) \
+    X(CREATE_TRIG, create_trig_stmt, "CREATE TRIGGER", ddl_create_trigger, permit_later, 0) \
     X(DEFINE, define_stmt, "CREATE", ddl_define, permit_later, 0) \
     X(DROPDB, dropdb_stmt, "DROP DATABASE", ddl_drop_database, permit_drop_database, DDL_NO_BLOCK) \
     X(DROP_OWNED, drop_owned_stmt, "DROP OWNED", ddl_drop_owned, permit_later, DDL_REVOKES) \

@@ -3,6 +3,7 @@
 
 #include "domain.h"
 #include "sql_body.h"
+#include "triggers.h"
 #include "view.h"
 
 #include "base/scoped.h"
@@ -45,6 +46,9 @@ static struct status *analyze_expression_text(const struct analyzer *z,
         return status_new(CORRUPT, "a stored text is not an expression");
     }
     out->tree = out->tree->select_stmt->target_list[0]->res_target->val;
+    if (def->owner.class == OBJECT_TRIGGER) {
+        return analyze_trigger_when(z->f, z->env, table, out->tree, z->a, &out->value);
+    }
     TRY(analyze_table_node(z->f, z->env, table, out->tree, "definition", z->a, &out->value));
     literal_note(&out->literals, out->value, def->type);
     return NULL;
@@ -153,6 +157,7 @@ Sherd__V1__ViewSource **trace_sources(const struct catalog *c, struct arena *a,
 
 struct column_report {
     uint32_t table_id;
+    int ncolumns;
     object_visit fn;
     void *ctx;
 };
@@ -160,7 +165,10 @@ struct column_report {
 static void report_column(void *ctx, int var)
 {
     const struct column_report *r = ctx;
-    r->fn(r->ctx, (struct object_ref){OBJECT_COLUMN, r->table_id, (uint32_t)var});
+    if (var / r->ncolumns < WHEN_WHOLE_OLD) { /* only a trigger's condition has several runs */
+        uint32_t ordinal = (uint32_t)(var % r->ncolumns);
+        r->fn(r->ctx, (struct object_ref){OBJECT_COLUMN, r->table_id, ordinal});
+    }
 }
 
 static struct status *read_definition(const struct plan_env *env, const struct definition *def,
@@ -172,7 +180,8 @@ static struct status *read_definition(const struct plan_env *env, const struct d
     TRY(definition_analyze(env, a, def, &found));
 
     if (found.value != NULL && def->table != NULL) {
-        expr_vars(found.value, report_column, &(struct column_report){def->table->id, fn, ctx});
+        struct column_report report = {def->table->id, (int)def->table->n_columns, fn, ctx};
+        expr_vars(found.value, report_column, &report);
     }
     Sherd__V1__ViewSource **sources = trace_sources(env->catalog, a, found.trace, &n);
     for (size_t i = 0; i < n; i++) {

@@ -11,6 +11,7 @@
 #include "catalog/inherit.h"
 #include "record.h"
 #include "rights.h"
+#include "triggers.h"
 
 #define NOT_UPDATABLE(views) "Views " views " are not automatically updatable."
 #define NO_SINGLE_SOURCE NOT_UPDATABLE("that do not select from a single table or view")
@@ -43,7 +44,8 @@ static struct status *refuse(const struct dml *d, struct view_target *v, const c
     return status_hint(
         status_detail(status_sql(INVALID, "55000", "cannot %s view \"%s\"", verb, v->view->name),
                       "%s", obstacle),
-        "Write to the tables behind it.");
+        "Write to the tables behind it, or provide an INSTEAD OF %s trigger.",
+        trigger_event_name(trigger_event_of(d->tag)));
 }
 
 /* ---- columns ---- */
@@ -58,7 +60,8 @@ static struct view_column column_behind(struct analyzer *z, const struct dml *d,
             return v->below->columns[k];
         }
     }
-    if (e->kind == EXPR_COLUMN && z->q->vars[e->index].table != NULL) {
+    if (e->kind == EXPR_COLUMN &&
+        (z->q->vars[e->index].table != NULL || (v->below == NULL && table_has_view(d->table)))) {
         const Sherd__V1__ColumnDesc *c = d->table->columns[z->q->vars[e->index].ordinal];
         own.base = table_is_hidden(d->table, c) ? NULL : c;
     }
@@ -265,7 +268,9 @@ static struct status *open_query(struct analyzer *z, struct dml *d, struct view_
     if (t == NULL || t->materialized != 0) {
         return refuse(d, v, NO_SINGLE_SOURCE);
     }
-    if (table_has_view(t)) {
+    if (!z->ignores_triggers && view_has_instead_trigger(t, d->tag)) {
+        TRY(instead_target_open(z, d, t, out_rel, &it));
+    } else if (table_has_view(t)) {
         TRY(descend(z, d, t, &v->below, out_rel, &it));
     } else {
         TRY(rv->inh && d->tag != PLAN_INSERT ? family_make(z->env, z->a, &t) : NULL);
@@ -319,6 +324,7 @@ struct status *view_abilities(struct fiber *f, const struct plan_env *env, struc
     }
     struct query q = {.arena = arena_create(0)};
     struct analyzer z = {.q = &q, .a = q.arena, .f = f, .env = env, .params_fixed = true};
+    z.ignores_triggers = true;
     struct dml d = {.tag = PLAN_DELETE};
     struct rel *rel = NULL;
     struct nsitem *it = NULL;

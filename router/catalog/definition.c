@@ -99,6 +99,10 @@ static struct status *visit_table(const struct visit *v, Sherd__V1__TableDesc *t
         TRY(visit_query(*v, OBJECT_POLICY, p->oid, &p->check_sql, &p->check_sources,
                         &p->n_check_sources));
     }
+    for (size_t i = 0; i < t->n_triggers; i++) {
+        Sherd__V1__TriggerDesc *trigger = t->triggers[i];
+        TRY(visit_text(v, OBJECT_TRIGGER, trigger->oid, &trigger->when_sql, TYPE_BOOL));
+    }
     return NULL;
 }
 

@@ -19,12 +19,13 @@
 
 #include "router/env.h"
 
-/* The first five classes are descriptors, the others are parts of one. */
+/* The classes up to OBJECT_TYPE stand by themselves, the others are parts of a descriptor. */
 enum object_class {
     OBJECT_SCHEMA,
     OBJECT_EXTENSION,
     OBJECT_RELATION,   /* a table, view or sequence */
     OBJECT_ROUTINE,    /* a function or procedure, or what is stored as one */
+    OBJECT_EVENT_TRIGGER, /* id: its oid */
     OBJECT_TYPE,       /* or a collation; part: its oid, which may be that of its array type */
     OBJECT_COLUMN,     /* or a field of a composite type; part: its ordinal */
     OBJECT_DEFAULT,    /* or a generation expression; part: the ordinal of the column */
@@ -32,6 +33,7 @@ enum object_class {
     OBJECT_KEY,        /* the constraint that an index enforces; part: the oid of the index */
     OBJECT_CONSTRAINT, /* a check or a foreign key; part: its oid */
     OBJECT_POLICY,     /* part: its oid */
+    OBJECT_TRIGGER,    /* part: its oid; its definition is WHEN, over old.x and new.x */
     OBJECT_RULE,       /* the query of a view */
 };
 
@@ -44,6 +46,14 @@ struct object_ref {
 static inline bool object_is_whole(struct object_ref o)
 {
     return o.class <= OBJECT_TYPE;
+}
+
+#define ATTRDEF_SPACING 4096U /* between the defaults of one table and those of the next */
+
+/* The oid of a column's default: never shown to be joined with anything but pg_depend. */
+static inline uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
+{
+    return t->id * ATTRDEF_SPACING + c->attnum;
 }
 
 /* The pointers lead into the descriptor. Write through them only if that is a private copy. */

@@ -303,6 +303,27 @@ static void of_foreign_key(const struct dependency_walk *w, const Sherd__V1__Tab
     }
 }
 
+static void of_trigger(const struct dependency_walk *w, const Sherd__V1__TableDesc *t,
+                       const Sherd__V1__TriggerDesc *trigger)
+{
+    struct object_ref self = {OBJECT_TRIGGER, t->id, trigger->oid};
+    emit(w, self, relation_ref(t->id), DEPENDS_AUTO);
+    emit(w, self, relation_ref(trigger->from_table_id), DEPENDS_AUTO);
+    if (catalog_routine_by_id(w->source.env->catalog, trigger->function_id) != NULL) {
+        emit(w, self, (struct object_ref){OBJECT_ROUTINE, trigger->function_id, 0}, DEPENDS_NORMAL);
+    } else {
+        emit(w, self, extension_ref(w, extension_of(trigger->function_id)), DEPENDS_NORMAL);
+    }
+    if (trigger->parent_oid != 0) {
+        emit(w, self, (struct object_ref){OBJECT_TRIGGER, t->parent_id, trigger->parent_oid},
+             DEPENDS_PARTITION_INDEX);
+        emit(w, self, relation_ref(t->id), DEPENDS_PARTITION_TABLE);
+    }
+    for (size_t i = 0; i < trigger->n_ordinals; i++) {
+        emit(w, self, column_ref(t->id, trigger->ordinals[i]), DEPENDS_NORMAL);
+    }
+}
+
 /* A foreign key to a partitioned table depends on the rows of each partition. */
 static void on_partition(const struct dependency_walk *w, const Sherd__V1__TableDesc *partition)
 {
@@ -350,6 +371,9 @@ static void of_table(const struct dependency_walk *w, const Sherd__V1__TableDesc
         if (t->constraints[i]->ref_table_id != 0) {
             of_foreign_key(w, t, t->constraints[i]);
         }
+    }
+    for (size_t i = 0; i < t->n_triggers; i++) {
+        of_trigger(w, t, t->triggers[i]);
     }
     for (size_t i = 0; i < t->n_policies; i++) {
         emit(w, (struct object_ref){OBJECT_POLICY, t->id, t->policies[i]->oid}, self, DEPENDS_AUTO);
@@ -513,6 +537,12 @@ struct status *dependencies_each(const struct dependency_walk *w)
         if (desc != NULL) {
             emit(w, extension_ref(w, e), schema_ref(desc->schema_id), DEPENDS_NORMAL);
         }
+    }
+    const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(env->catalog, env->database_id);
+    for (size_t i = 0; db != NULL && i < db->n_event_triggers; i++) {
+        const Sherd__V1__EventTriggerDesc *trigger = db->event_triggers[i];
+        emit(w, (struct object_ref){OBJECT_EVENT_TRIGGER, trigger->oid, 0},
+             (struct object_ref){OBJECT_ROUTINE, trigger->function_id, 0}, DEPENDS_NORMAL);
     }
     catalog_each_type(env->catalog, see_type, &x);
     TRY(x.st);

@@ -10,6 +10,7 @@
 #include "extension.h"
 #include "names.h"
 #include "routine_names.h"
+#include "triggers.h"
 
 #include "base/check.h"
 #include "base/turn.h"
@@ -152,6 +153,9 @@ static struct object_ref smallest_droppable(const Sherd__V1__TableDesc *t, struc
 /* Such a constraint is dropped together with the one that it repeats, which is reported. */
 static bool repeats_parent(const Sherd__V1__TableDesc *t, struct object_ref o)
 {
+    if (t != NULL && o.class == OBJECT_TRIGGER) {
+        return trigger_with_oid(t, o.part)->parent_oid != 0;
+    }
     return t != NULL && o.class == OBJECT_CONSTRAINT &&
            constraint_with_oid(t->constraints, t->n_constraints, o.part)->parent_oid != 0;
 }
@@ -308,6 +312,8 @@ static const char *describe_part(const struct plan_env *env, struct arena *a,
         return arena_printf(a, "constraint %s on %s",
                             constraint_with_oid(t->constraints, t->n_constraints, o.part)->name,
                             table);
+    case OBJECT_TRIGGER:
+        return arena_printf(a, "trigger %s on %s", trigger_with_oid(t, o.part)->name, table);
     case OBJECT_POLICY:
         for (size_t i = 0; i < t->n_policies; i++) {
             if (t->policies[i]->oid == o.part) {
@@ -332,6 +338,8 @@ const char *object_description(const struct plan_env *env, struct arena *a,
         return describe_relation(env, a, object.id);
     case OBJECT_ROUTINE:
         return routine_description(env, a, catalog_routine_by_id(env->catalog, object.id));
+    case OBJECT_EVENT_TRIGGER:
+        return arena_printf(a, "event trigger %s", event_trigger_with_oid(env, object.id)->name);
     case OBJECT_TYPE:
         return describe_type(env, a, object.part);
     default:

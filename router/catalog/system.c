@@ -212,6 +212,36 @@ static const struct system_column check_columns[] = {
     {"table_name", TYPE_TEXT}, {"object_name", TYPE_TEXT}, {"problem", TYPE_TEXT},
     {"row_key", TYPE_TEXT},    {"detail", TYPE_TEXT},      {"remedy", TYPE_TEXT}};
 
+static const struct system_column command_columns[] = {
+    {"classid", TYPE_OID},          {"objid", TYPE_OID},         {"objsubid", TYPE_INT4},
+    {"command_tag", TYPE_TEXT},     {"object_type", TYPE_TEXT},  {"schema_name", TYPE_TEXT},
+    {"object_identity", TYPE_TEXT}, {"in_extension", TYPE_BOOL}, {"command", TYPE_TEXT}};
+
+static const struct system_column dropped_columns[] = {
+    {"classid", TYPE_OID},
+    {"objid", TYPE_OID},
+    {"objsubid", TYPE_INT4},
+    {"original", TYPE_BOOL},
+    {"normal", TYPE_BOOL},
+    {"is_temporary", TYPE_BOOL},
+    {"object_type", TYPE_TEXT},
+    {"schema_name", TYPE_TEXT},
+    {"object_name", TYPE_TEXT},
+    {"object_identity", TYPE_TEXT},
+    {"address_names", TYPE_TEXT_ARRAY},
+    {"address_args", TYPE_TEXT_ARRAY}};
+
+static const struct system_table event_functions[] = {{.schema = "pg_catalog",
+                                                       .name = "pg_event_trigger_ddl_commands",
+                                                       .ncols = 9,
+                                                       .cols = command_columns,
+                                                       .source = SYSTEM_SOURCE_COMMANDS},
+                                                      {.schema = "pg_catalog",
+                                                       .name = "pg_event_trigger_dropped_objects",
+                                                       .ncols = 12,
+                                                       .cols = dropped_columns,
+                                                       .source = SYSTEM_SOURCE_DROPPED}};
+
 const struct system_table *system_set_function(struct slice name)
 {
     static const struct system_table check = {.schema = "pg_catalog",
@@ -225,6 +255,11 @@ const struct system_table *system_set_function(struct slice name)
                                                  .ncols = 5,
                                                  .cols = keyword_columns,
                                                  .source = SYSTEM_SOURCE_KEYWORDS};
+    for (size_t i = 0; i < sizeof(event_functions) / sizeof(event_functions[0]); i++) {
+        if (slice_eq(name, slice_str(event_functions[i].name))) {
+            return &event_functions[i];
+        }
+    }
     if (slice_eq(name, slice_str(check.name))) {
         return &check;
     }

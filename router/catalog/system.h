@@ -23,6 +23,8 @@ enum system_source {
     SYSTEM_SOURCE_SEQUENCE, /* a sequence that is read as a relation */
     SYSTEM_SOURCE_KEYWORDS, /* pg_get_keywords() */
     SYSTEM_SOURCE_CHECK,    /* sherd_check() */
+    SYSTEM_SOURCE_COMMANDS, /* pg_event_trigger_ddl_commands() */
+    SYSTEM_SOURCE_DROPPED,  /* pg_event_trigger_dropped_objects() */
 };
 
 struct system_table {

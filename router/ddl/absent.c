@@ -10,8 +10,6 @@
 /* ---- statements ---- */
 
 #define TYPES "Use the built-in types; a CHECK constraint limits a column's values."
-#define CODE                                                                                       \
-    "Keep the code in the application; defaults, CHECK and generated columns run in the server."
 #define ELSEWHERE "Foreign data is not read; load it with COPY."
 
 static const struct {
@@ -22,7 +20,6 @@ static const struct {
     {N(ALTER_EXTENSION_CONTENTS_STMT), "ALTER EXTENSION ... ADD or DROP",
      "The members of an extension are fixed."},
     {N(ALTER_TYPE_STMT), "ALTER TYPE", TYPES},
-    {N(CREATE_EVENT_TRIG_STMT), "CREATE EVENT TRIGGER", CODE},
     {N(CREATE_FDW_STMT), "CREATE FOREIGN DATA WRAPPER", ELSEWHERE},
     {N(CREATE_FOREIGN_SERVER_STMT), "CREATE SERVER", ELSEWHERE},
     {N(CREATE_FOREIGN_TABLE_STMT), "CREATE FOREIGN TABLE", ELSEWHERE},
@@ -33,13 +30,13 @@ static const struct {
     {N(CREATE_SUBSCRIPTION_STMT), "CREATE SUBSCRIPTION", "There is no logical replication."},
     {N(CREATE_TABLE_SPACE_STMT), "CREATE TABLESPACE",
      "All data lies in the nodes' data directories."},
-    {N(CREATE_TRIG_STMT), "CREATE TRIGGER", CODE},
     {N(CREATE_USER_MAPPING_STMT), "CREATE USER MAPPING", ELSEWHERE},
     {N(DEFINE_STMT), "creating a base type or a text search object", TYPES},
     {N(LOAD_STMT), "LOAD", "Use CREATE EXTENSION."},
     {N(MERGE_STMT), "MERGE", "Use INSERT ... ON CONFLICT, or UPDATE and INSERT in a transaction."},
     {N(NOTIFY_STMT), "NOTIFY", "Listeners would not be told: poll a table."},
-    {N(RULE_STMT), "CREATE RULE", CODE},
+    {N(RULE_STMT), "CREATE RULE",
+     "Use a trigger: INSTEAD OF on a view, BEFORE to redirect or drop rows, AFTER for DO ALSO."},
     {N(SEC_LABEL_STMT), "SECURITY LABEL", "There are no label providers."},
 #undef N
 };
@@ -81,7 +78,6 @@ static const struct absent kinds[] = {
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
     {O(ACCESS_METHOD), "DROP ACCESS METHOD", "access method", "42704", false},
     {O(CONVERSION), "DROP CONVERSION", "conversion", "42704", false},
-    {O(EVENT_TRIGGER), "DROP EVENT TRIGGER", "event trigger", "42704", false},
     {O(FDW), "DROP FOREIGN DATA WRAPPER", "foreign-data wrapper", "42704", false},
     {O(FOREIGN_SERVER), "DROP SERVER", "server", "42704", false},
     {O(FOREIGN_TABLE), "DROP FOREIGN TABLE", "foreign table", "42P01", false},
@@ -91,7 +87,6 @@ static const struct absent kinds[] = {
     {O(PUBLICATION), "DROP PUBLICATION", "publication", "42704", false},
     {O(RULE), "DROP RULE", "rule", "42704", true},
     {O(TRANSFORM), "DROP TRANSFORM", "transform", "42704", false},
-    {O(TRIGGER), "DROP TRIGGER", "trigger", "42704", true},
     {O(TSCONFIGURATION), "DROP TEXT SEARCH CONFIGURATION", "text search configuration", "42704",
      false},
     {O(TSDICTIONARY), "DROP TEXT SEARCH DICTIONARY", "text search dictionary", "42704", false},

@@ -4,6 +4,8 @@
 #include "catalog/names.h"
 #include "ddl/access/access.h"
 #include "ddl/routine/define.h"
+#include "ddl/trigger/event_trigger.h"
+#include "ddl/trigger/trigger.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
 #include "extension.h"
@@ -116,6 +118,8 @@ static struct status *constraint_of(struct ddl *d, const PgQuery__CommentStmt *s
         bool is_key = index_is_visible(t, ix) && (ix->primary || ix->constraint);
         out->id = is_key && strcmp(ix->name, name) == 0 ? ix->oid : out->id;
     }
+    const Sherd__V1__TriggerDesc *trigger = constraint_trigger_named(t, name);
+    out->id = trigger != NULL ? trigger->constraint_oid : out->id;
     return out->id != 0
                ? NULL
                : status_sql(NOT_FOUND, "42704", "constraint \"%s\" for table \"%s\" does not exist",
@@ -172,6 +176,12 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
         *out = (struct object){CLASS_PG_TYPE, type_desc_oid(x), 0};
         return NULL;
     }
+    case PG_QUERY__OBJECT_TYPE__OBJECT_EVENT_TRIGGER:
+        *out = (struct object){.class_id = CLASS_PG_EVENT_TRIGGER};
+        return event_trigger_oid(d, node_str(s->object), &out->id);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
+        *out = (struct object){.class_id = CLASS_PG_TRIGGER};
+        return trigger_oid(d, s->object->list, &out->id);
     case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
         *out = (struct object){.class_id = CLASS_PG_POLICY};
         return policy_oid(d, s->object->list, &out->id);
@@ -266,6 +276,9 @@ void comments_forget(struct ddl *d, uint32_t class_id, uint32_t object_id, uint3
 void comments_forget_table(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     comments_forget(d, CLASS_PG_CLASS, t->id, 0);
+    for (size_t i = 0; i < t->n_triggers; i++) {
+        trigger_forget_comments(d, t->triggers[i]);
+    }
     for (size_t i = 0; i < t->n_policies; i++) {
         comments_forget(d, CLASS_PG_POLICY, t->policies[i]->oid, 0);
     }

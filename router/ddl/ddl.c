@@ -6,6 +6,7 @@
 #include "ddl/routine/routine.h"
 #include "ddl/table/statistics.h"
 #include "ddl/table/temporary.h"
+#include "ddl/trigger/event_trigger.h"
 #include "ddl/type/row_type.h"
 #include "schema/object_ids.h"
 
@@ -167,6 +168,7 @@ void ddl_refresh_catalog(struct ddl *d)
 struct status *ddl_apply(struct ddl *d)
 {
     acl_follow(d);
+    TRY(ddl_events_note_change(d));
     struct status *st = schema_add(d->f, d->schema, &d->txn, d->compare_modes, d->tag);
     ddl_change_init(d);
     TRY(st);
@@ -185,6 +187,7 @@ struct status *ddl_commit(struct ddl *d)
 {
     bool succeeded = false;
     uint64_t revision = 0;
+    TRY(ddl_events_note_change(d));
     /* A cancel must not hide whether it has happened: who undoes a change has to know. */
     fiber_mask(d->f);
     struct status *st = meta_txn(d->f, router_meta(d->router), &d->txn, &succeeded, &revision);
@@ -647,6 +650,22 @@ struct status *ddl_run_text(struct ddl *d, const char *sql)
     return st;
 }
 
+/* The triggers of ddl_command_start fire once, so what they change lies before the mark to which a
+ * further try returns. */
+static struct status *run_with_events(struct ddl *d, bool is_first, int *io_mark)
+{
+    const PgQuery__Node *n = parsed_node(d->parsed, d->index);
+    if (is_first) {
+        struct status *st = ddl_events_start(d, n);
+        d->has_rows |= st != NULL;
+        TRY(st);
+        *io_mark = d->events != NULL ? schema_mark(d->schema) : *io_mark;
+    }
+    ddl_events_try(d);
+    TRY(ddl_run_permitted(d, n));
+    return ddl_events_end(d, n);
+}
+
 struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed *p, int i,
                            const char **out_tag)
 {
@@ -672,7 +691,7 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
         d.role =
             x->env.session != NULL ? ddl_hooks(&d)->session.role(x->env.session, d.catalog) : 0;
         x->env.role = 0;
-        st = ddl_run_permitted(&d, parsed_node(p, i));
+        st = run_with_events(&d, attempt == 0, &mark);
         arena_on_free(d.a, release_catalog, d.catalog);
         x->env.catalog = given;
         if (st == NULL || st->code != STATUS_CONFLICT || d.has_rows ||

@@ -50,6 +50,7 @@ struct ddl {
     const struct parsed *parsed;
     int index;     /* of the statement in parsed */
     uint32_t role; /* who asks, as in struct plan_env; x->env has 0, for queries of our own */
+    struct ddl_events *events; /* trigger/event_trigger.h; NULL if no event trigger can fire */
 };
 
 static inline const struct ddl_hooks *ddl_hooks(const struct ddl *d)

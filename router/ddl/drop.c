@@ -12,6 +12,8 @@
 #include "base/log.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
+#include "ddl/trigger/event_trigger.h"
+#include "ddl/trigger/trigger.h"
 #include "ddl/type/collations.h"
 #include "drop_objects.h"
 #include "extension.h"
@@ -214,6 +216,10 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
     case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
         d->tag = "DROP MATERIALIZED VIEW";
         return drop_tables(d, s, 2);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
+        return trigger_drop(d, s);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_EVENT_TRIGGER:
+        return event_trigger_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
         return policy_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:

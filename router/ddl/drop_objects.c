@@ -14,6 +14,8 @@
 #include "partition/partition.h"
 #include "routine/define.h"
 #include "table/constraints.h"
+#include "trigger/event_trigger.h"
+#include "trigger/trigger.h"
 #include "type/collations.h"
 #include "type/row_type.h"
 #include "type/type.h"
@@ -203,6 +205,8 @@ static struct status *remove_table_part(struct ddl *d, struct object_ref o)
     switch (o.class) {
     case OBJECT_POLICY:
         return remove_policy(d, t, o.part);
+    case OBJECT_TRIGGER:
+        return trigger_remove(d, t, o.part);
     case OBJECT_DEFAULT:
         return remove_default(d, t, o.part);
     case OBJECT_CONSTRAINT:
@@ -370,6 +374,8 @@ static struct status *remove_stage(struct ddl *d, const struct plan_env *env,
         TRY(turn_share(d->f));
         if (stage == STAGE_TABLES) {
             table_set_add(&tables, d->a, table_now(d, o.id));
+        } else if (o.class == OBJECT_EVENT_TRIGGER) {
+            TRY(event_trigger_remove(d, env->database_id, o.id));
         } else if (stage == STAGE_DESCRIPTORS) {
             delete_descriptor(d, env, o);
         } else if (catalog_table_by_id(env->catalog, o.id) != NULL) {
@@ -425,6 +431,7 @@ static struct status *drop(struct ddl *d, const struct object_ref *targets, int 
         c.v++;
         c.n--;
     }
+    TRY(ddl_events_note_dropped(d, &env, &c));
     return remove_members(d, &env, &c);
 }
 

@@ -25,6 +25,8 @@ struct ddl_session_hooks {
     uint32_t (*act_as)(struct session *s, uint32_t role);
     /* The transaction revokes privileges, so its commit waits until every router knows. */
     void (*revokes)(struct session *s);
+    /* Whether a statement around the running one reads or writes the table. */
+    bool (*is_using)(const struct session *s, uint32_t table_id);
     /* The session has temporary tables in that schema; ends_by_commit: one has ON COMMIT. */
     void (*use_temporary)(struct session *s, uint32_t schema_id, bool ends_by_commit);
     /* Validates a VariableSetStmt without applying it, and gives it as "name=value". */

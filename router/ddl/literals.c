@@ -1,6 +1,8 @@
 /* See literals.h. */
 #include "literals.h"
 
+#include "analyze/triggers.h"
+
 #include "catalog/names.h"
 
 #include "analyze/analyze.h"
@@ -275,8 +277,12 @@ static struct status *unless_of_text(struct status *st)
     return NULL;
 }
 
+typedef struct status *(*analyze_fn)(struct fiber *f, const struct plan_env *env,
+                                     const Sherd__V1__TableDesc *t, const char *sql,
+                                     struct arena *a, struct expr **out);
+
 static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
-                                       literal_fn fn, void *ctx, char **io_sql)
+                                       analyze_fn analyze, char **io_sql)
 {
     /* Analysis stops at a date that only the session's DateStyle can read: then once more. */
     for (bool goes_on = true; goes_on;) {
@@ -286,11 +292,11 @@ static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc
         struct expr *e = NULL;
         env.literals = &found;
         TRY(arena_reserve(d->a, strlen(was)));
-        TRY(unless_of_text(analyze_table_expr(d->f, &env, t, was, d->a, &e)));
+        TRY(unless_of_text(analyze(d->f, &env, t, was, d->a, &e)));
         if (e != NULL) {
             literal_note(&found, e, type);
         }
-        TRY(literals_rewrite(d, &found, (int)strlen("SELECT "), fn, ctx, io_sql));
+        TRY(literals_rewrite(d, &found, (int)strlen("SELECT "), literal_fixed, d, io_sql));
         goes_on = e == NULL && *io_sql != was;
     }
     return NULL;
@@ -328,8 +334,13 @@ struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_o
     }
     struct catalog *given = d->x->env.catalog, *wider = with_new_relations(d, t);
     d->x->env.catalog = wider;
-    struct status *st = literals_in_expr(d, t, type, literal_fixed, d, io_sql);
+    struct status *st = literals_in_expr(d, t, type, analyze_table_expr, io_sql);
     d->x->env.catalog = given;
     catalog_unref(wider);
     return st;
+}
+
+struct status *literals_fix_when(struct ddl *d, const Sherd__V1__TableDesc *t, char **io_sql)
+{
+    return literals_in_expr(d, t, TYPE_BOOL, analyze_stored_when, io_sql);
 }

@@ -21,5 +21,8 @@ struct status *literal_fixed(void *ctx, const struct literal *x,
  * left to who reads it. */
 struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
                             char **io_sql) STATUS_MUST_CHECK;
+/* The same for the WHEN condition of a trigger on t. */
+struct status *literals_fix_when(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                 char **io_sql) STATUS_MUST_CHECK;
 
 #endif

@@ -90,6 +90,7 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, ch
     struct arena *a = arena_create(0);
     struct exec x = *d->x; /* the operators keep its address */
     x.env.is_stored_text = true;
+    x.env.fires_no_triggers = true;
     struct status *st = plan_statement(d->f, &x.env, p, 0, NULL, 0, &plan);
     x.arena = a;
     x.is_last = false;

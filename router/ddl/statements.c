@@ -6,6 +6,8 @@
 #include "extension.h"
 #include "routine/define.h"
 #include "table/statistics.h"
+#include "trigger/event_trigger.h"
+#include "trigger/trigger.h"
 #include "type/collations.h"
 #include "type/row_type.h"
 #include "type/type.h"

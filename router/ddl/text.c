@@ -20,6 +20,7 @@ struct settle {
     const Sherd__V1__TableDesc *row; /* whose whole row is written as row_name; or NULL */
     const char *row_name;
     bool needs_star; /* a column has that name too */
+    bool is_trigger; /* columns are written as old.x and new.x */
 };
 
 static void name_row(const struct settle *s, PgQuery__ColumnRef *c)
@@ -48,6 +49,12 @@ static struct status *settle_node(ProtobufCMessage *m, void *ctx)
     }
     PgQuery__ColumnRef *c = (PgQuery__ColumnRef *)m;
     size_t n = c->n_fields;
+    if (s->is_trigger) {
+        if (n > 1 && s->from != NULL && strcmp(node_str(c->fields[1]), s->from) == 0) {
+            c->fields[1]->string->sval = arena_strdup(s->d->a, s->to);
+        }
+        return NULL;
+    }
     if (n > 1 && c->fields[n - 1]->node_case == PG_QUERY__NODE__NODE_A_STAR) {
         if (s->row != NULL) {
             c->fields[n - 2]->string->sval = arena_strdup(s->d->a, s->row_name);
@@ -100,9 +107,11 @@ static struct status *settle_definition(void *ctx, const struct definition *def)
 {
     bool is_default = def->owner.class == OBJECT_DEFAULT &&
                       !column_is_generated(def->table->columns[def->owner.part]);
+    struct settle s = *(struct settle *)ctx;
+    s.is_trigger = def->owner.class == OBJECT_TRIGGER;
     return def->sources != NULL || def->is_repeated || is_default
                ? NULL
-               : settle_text(*(struct settle *)ctx, *def->sql, def->sql);
+               : settle_text(s, *def->sql, def->sql);
 }
 
 struct status *exprs_rename_table(struct ddl *d, Sherd__V1__TableDesc *t, const char *name)

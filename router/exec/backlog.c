@@ -6,6 +6,7 @@
 #include "bulk/load.h"
 #include "bulk/txn_run.h"
 #include "catalog/inherit.h"
+#include "write_buffer.h"
 
 /* Operations that differ in nothing but key, value and row. */
 struct lane {
@@ -126,7 +127,8 @@ static struct key_form *form_of(struct arena *a, const struct write_op *op)
 static bool is_like(const struct write_op *x, const struct write_op *y)
 {
     return x->index == y->index && x->fk == y->fk && x->op.kind == y->op.kind &&
-           x->op.lock == y->op.lock && x->op.is_moved == y->op.is_moved;
+           x->op.lock == y->op.lock && x->op.is_moved == y->op.is_moved &&
+           x->op.if_unchanged == y->op.if_unchanged;
 }
 
 static struct lane *lane_of(struct writer *w, struct load *load, enum write_phase phase,
@@ -203,6 +205,7 @@ static struct status *move_phase(struct writer *w, enum write_phase phase, struc
 
 struct status *writer_move(struct writer *w)
 {
+    TRY(write_buffer_send(write_buffer_of(w->r)));
     w->backlog = w->backlog != NULL ? w->backlog : create(w);
     struct writer now = {.r = w->r, .t = w->t, .a = w->a};
     for (int phase = 0; phase < PHASES; phase++) {

@@ -22,6 +22,7 @@
 #include "router/router.h"
 #include "sql/codec.h"
 #include "sql/spill.h"
+#include "write_buffer.h"
 
 enum { LOOK_UP_ROWS = 16384, AT_ONCE_ROWS = 4096, AT_ONCE_BYTES = 4 << 20 };
 
@@ -341,6 +342,19 @@ static struct batch *both_rows(struct arena *a, const struct batch *old, const s
     return both;
 }
 
+/* In steps, only the shard knows whether the statement or its triggers have written the row. */
+static struct status *check_not_written(struct run *r, const struct table_write *t, struct slice key)
+{
+    struct txn_write lock = {.kind = SHERD__V1__OP_KIND__OP_LOCK,
+                             .key = key,
+                             .lock = LOCK_NO_KEY_UPDATE,
+                             .if_unchanged = true};
+    struct txn_write_result result;
+    TRY(txn_write(r->f, r->x->txn, r->arena, &lock, 1, t->table->id, t->table->version, false,
+                  &result));
+    return result.failed ? conflict_twice() : NULL;
+}
+
 /* DO UPDATE of one existing row by one proposed row. */
 static struct status *do_update(struct upsert *u, const struct proposal *x, struct datum *stored)
 {
@@ -355,6 +369,7 @@ static struct status *do_update(struct upsert *u, const struct proposal *x, stru
         (p->changed != NULL && key_set_find(&p->changed->keys, key) != NULL)) {
         return conflict_twice();
     }
+    TRY(p->buffer != NULL ? check_not_written(r, was.t, key) : NULL);
     TRY(u->met != NULL ? sorter_add(r->f, u->met, &(struct sorted){.key = key}) : NULL);
     struct row_change c = {
         .event = PLAN_UPDATE, .nsets = pw->nsets, .sets = pw->sets, .stays_in = was.t};
@@ -386,7 +401,7 @@ static struct status *propose(struct upsert *u, const struct batch_list *list)
         struct row_change *c = ARENA_NEW(r->arena, struct row_change);
         *c = (struct row_change){.event = PLAN_INSERT, .new_rows = inserted_rows(u->p, list->b[i])};
         TRY(pipeline_prepare(u->p, c));
-        for (int k = 0; k < c->new_rows->nrows; k++) {
+        for (int k = 0; k < c->new_rows->nrows && !c->is_skipped; k++) {
             u->proposals[u->n++] = (struct proposal){.change = c, .i = k};
         }
     }
@@ -399,7 +414,11 @@ static struct status *upsert_rows(struct pipeline *p, const struct batch_list *l
     struct upsert u = {.p = p, .met = met};
     key_set_init(&u.existing.keys, p->batch.arena);
     TRY(propose(&u, list));
-    TRY(find_targets(&u));
+    TRY(write_buffer_send(p->buffer));
+    struct txn_view *view = txn_use_view(p->batch.x->txn, NULL); /* it meets what was written too */
+    struct status *st = find_targets(&u);
+    txn_use_view(p->batch.x->txn, view);
+    TRY(st);
     for (int i = 0; i < u.n; i++) {
         const struct proposal *x = &u.proposals[i];
         int hit;
@@ -521,9 +540,34 @@ static struct status *insert_all(struct pipeline *p, struct op **io_in, bool may
     return st;
 }
 
+/* ---- in steps ---- */
+
+static struct status *upsert_one(struct pipeline *p, const struct batch *row)
+{
+    struct batch *in;
+    TRY(pipeline_begin_batch(p, row, &in));
+    p->w.pending = pending_create(p->w.a);
+    TRY(upsert_rows(p, &(struct batch_list){.n = 1, .b = &in, .rows = 1}, NULL));
+    TRY(write_buffer_send(p->buffer));
+    TRY(writer_flush(&p->w, false)); /* it knows which refusal is a lost race */
+    return pipeline_end_batch(p);
+}
+
+static struct status *insert_stepwise(struct pipeline *p, struct op *in)
+{
+    for (;;) {
+        struct batch *b;
+        TRY(op_next(p->w.r->f, in, &b));
+        if (b == NULL) {
+            return NULL;
+        }
+        TRY(pipeline_each_step(p, b, upsert_one));
+    }
+}
+
 struct status *feed_upserts(struct pipeline *p, struct op *in, bool may_send)
 {
-    struct status *st = insert_all(p, &in, may_send);
+    struct status *st = p->buffer != NULL ? insert_stepwise(p, in) : insert_all(p, &in, may_send);
     op_close(in);
     return st;
 }

@@ -5,8 +5,11 @@
 #include "backlog.h"
 #include "foreign.h"
 #include "pipeline.h"
+#include "triggers.h"
+#include "write_scope.h"
 
 #include "analyze/rights.h"
+#include "catalog/routine_uses.h"
 #include "plan/copy_options.h"
 
 struct copy_target {
@@ -20,7 +23,8 @@ struct copy_target {
     struct expr *where; /* over the whole row; or NULL */
     struct query *q;
     struct plan plan;         /* what run_create() needs */
-    struct pipeline pipeline; /* from the first rows until copy_finish() */
+    struct pipeline pipeline; /* from copy_begin() until copy_finish() */
+    struct write_scope scope;
 };
 
 const struct plan *copy_plan(const struct copy_target *t)
@@ -83,8 +87,10 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     const struct system_table *sys;
     arena_on_free(z->a, release_catalog, catalog_ref(z->env->catalog)); /* the descriptors stay */
     TRY(relation_find(z, s->relation, &t, &sys));
-    if (sys != NULL || table_has_view(t)) {
-        return status_sql(INVALID, "42809", "cannot copy to view \"%s\"", s->relation->relname);
+    if (sys != NULL || (table_has_view(t) && !view_has_instead_trigger(t, PLAN_INSERT))) {
+        return status_hint(
+            status_sql(INVALID, "42809", "cannot copy to view \"%s\"", s->relation->relname),
+            "To enable copying to a view, provide an INSTEAD OF INSERT trigger.");
     }
     struct copy_target *ct = ARENA_NEW(z->a, struct copy_target);
     ct->arena = z->a;
@@ -98,6 +104,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     ct->dml = (struct dml){.tag = PLAN_INSERT, .table = t, .ncolumns = (int)t->n_columns};
     ct->write.dml = &ct->dml;
     TRY(table_write_make(z->f, z->env, z->a, t, NULL, &ct->write.t));
+    TRY(plan_triggers(z->f, z->env, z->a, &ct->write));
     ct->row = ARENA_ARRAY(z->a, struct expr *, t->n_columns + 1);
     for (size_t i = 0; i < t->n_columns; i++) {
         bool given = false;
@@ -114,6 +121,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     TRY(rights_of_copy(z, t, ct->given, ct->ngiven));
     ct->plan = (struct plan){
         .refs = 1, .arena = z->a, .q = z->q, .catalog = z->env->catalog, .tag = PLAN_INSERT};
+    ct->plan.write_mode = write_mode_with_calls(write_mode_of(&ct->write), z->env->routines);
     query_depends(z->q, t);
     plan_depends_on_keys(&ct->plan, &ct->write.t, PLAN_INSERT);
     plan_dependencies(&ct->plan);
@@ -211,8 +219,10 @@ struct status *plan_copy(struct fiber *f, const struct plan_env *env, const stru
     const PgQuery__CopyStmt *s = n->copy_stmt;
     struct query *q = ARENA_NEW(a, struct query);
     q->arena = a;
+    struct plan_env *own = memcpy(arena_alloc(a, sizeof(*env)), env, sizeof(*env));
+    own->routines = routine_uses_create(env, a);
     struct analyzer z = {
-        .q = q, .a = a, .f = f, .env = env, .sql = (const char *)parsed_sql(p).data};
+        .q = q, .a = a, .f = f, .env = own, .sql = (const char *)parsed_sql(p).data};
     struct copy_spec spec = {.is_from = s->is_from};
     *out_target = NULL;
     *out_query = NULL;
@@ -265,28 +275,43 @@ static struct status *insert_batch(struct run *r, struct copy_target *t, const s
                          &(struct row_change){.event = PLAN_INSERT, .new_rows = full});
 }
 
-struct status *copy_insert(struct fiber *f, struct copy_target *t, struct exec *x,
-                           const struct batch *rows)
+struct status *copy_begin(struct fiber *f, struct copy_target *t, struct exec *x)
 {
     struct pipeline *p = &t->pipeline;
-    if (p->pw == NULL) {
-        struct run *whole;
-        TRY(run_create(f, &t->plan, x, &whole));
-        pipeline_init(p, whole, &t->write);
-        p->w.early = run_is_fast(whole) ? EARLY_ALONE : EARLY_NONE;
-    }
+    struct run *whole;
+    TRY(run_create(f, &t->plan, x, &whole));
+    pipeline_init(p, whole, &t->write);
+    p->w.early = run_is_fast(whole) ? EARLY_ALONE : EARLY_NONE;
+    TRY(write_scope_begin(&t->scope, whole));
+    write_scope_add(&t->scope, p);
+    return t->write.triggers != NULL ? triggers_begin(p) : NULL;
+}
+
+static struct status *copy_step(struct pipeline *p, const struct batch *rows)
+{
+    struct copy_target *t = CONTAINER_OF(p, struct copy_target, pipeline);
     struct batch *kept;
     TRY(pipeline_begin_batch(p, rows, &kept));
     p->batch.eval.ctx = &p->batch; /* what defaults ask of the session goes with the batch, too */
     TRY(insert_batch(&p->batch, t, kept));
-    return writer_make_room(&p->w);
+    return pipeline_end_batch(p);
+}
+
+struct status *copy_insert(struct copy_target *t, const struct batch *rows)
+{
+    return pipeline_each_step(&t->pipeline, rows, copy_step);
 }
 
 struct status *copy_finish(struct fiber *f, struct copy_target *t, struct status *st)
 {
     struct writer *w = &t->pipeline.w;
+    if (st == NULL && t->write.triggers != NULL) {
+        t->pipeline.batch = *w->r;
+        st = triggers_end(&t->pipeline);
+    }
     st = st == NULL ? writer_flush(w, false) : st;
     writer_abandon(f, w);
+    st = write_scope_end(&t->scope, st);
     if (w->r != NULL) {
         st = foreign_finish(w->r, st);
     }

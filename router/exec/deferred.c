@@ -50,9 +50,15 @@ static void begin(struct deferred *q)
     }
 }
 
+struct arena *deferred_arena(struct deferred *q)
+{
+    begin(q);
+    return q->arena;
+}
+
 struct deferred_mark deferred_mark(const struct deferred *q)
 {
-    return (struct deferred_mark){q->n, q->nmodes, q->judgements};
+    return (struct deferred_mark){q->n, q->nmodes, q->events.n, q->judgements};
 }
 
 void deferred_return(struct deferred *q, struct deferred_mark m)
@@ -63,6 +69,7 @@ void deferred_return(struct deferred *q, struct deferred_mark m)
     for (int i = 0; i < q->n; i++) {
         q->checks[i].is_done &= q->checks[i].done_by <= m.judgements;
     }
+    deferred_events_return(q, m);
 }
 
 void deferred_set(struct deferred *q, struct deferred_mode m)
@@ -90,6 +97,11 @@ static bool is_later(const struct deferred *q, uint32_t constraint, Sherd__V1__D
     return d == SHERD__V1__DEFERRAL__DEFERRAL_DEFERRED;
 }
 
+bool deferred_is_postponed(const struct deferred *q, uint32_t constraint, Sherd__V1__Deferral d)
+{
+    return is_later(q, constraint, d);
+}
+
 bool deferred_has(const struct deferred *q, uint32_t table_id)
 {
     for (int i = 0; i < q->n; i++) {
@@ -98,7 +110,7 @@ bool deferred_has(const struct deferred *q, uint32_t table_id)
             return true;
         }
     }
-    return false;
+    return deferred_has_events(q, table_id);
 }
 
 static struct status *add(struct deferred *q, struct deferred_check c,
@@ -541,4 +553,29 @@ struct status *deferred_judge(struct fiber *f, struct exec *x, enum deferred_whe
     }
     q->statement_from = q->n;
     return NULL;
+}
+
+struct deferred_statement deferred_statement_begin(struct deferred *q)
+{
+    struct deferred_statement s = {0};
+    if (q != NULL) {
+        s = (struct deferred_statement){.first = q->n, .outer_first = q->statement_from};
+        q->statement_from = q->n;
+    }
+    return s;
+}
+
+struct status *deferred_statement_end(struct fiber *f, struct exec *x, struct deferred_statement s,
+                                      struct status *st)
+{
+    struct deferred *q = x->deferred;
+    if (q == NULL) {
+        return st;
+    }
+    q->statement_from = s.first; /* an exception handler inside it may have moved that */
+    st = st == NULL ? deferred_judge(f, x, JUDGE_STATEMENT) : st;
+    if (s.outer_first < s.first) {
+        q->statement_from = s.outer_first;
+    }
+    return st;
 }

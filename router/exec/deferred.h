@@ -28,6 +28,8 @@
 struct writer;
 struct foreign_key;
 struct deferred_check;
+struct deferred_event;
+struct write_buffer;
 
 struct deferred_mode {   /* of SET CONSTRAINTS */
     uint32_t constraint; /* its oid; 0 = ALL */
@@ -43,10 +45,15 @@ struct deferred { /* of a transaction; all zero: nothing */
     struct deferred_mode *modes;
     int nmodes, modes_cap;
     void *seen; /* keys to their place in checks */
+    struct {
+        struct deferred_event *v;
+        int n, cap;
+    } events;                    /* of deferred constraint triggers, in order */
+    struct write_buffer *buffer; /* write_buffer.h: takes the writes of triggers now; or NULL */
 };
 
 struct deferred_mark { /* of a savepoint */
-    int checks, modes;
+    int checks, modes, events;
     uint64_t judgements;
 };
 
@@ -66,7 +73,28 @@ struct status *deferred_judge(struct fiber *f, struct exec *x,
 struct status *deferred_settle_keys(struct fiber *f, struct exec *x,
                                     uint32_t table_id) STATUS_MUST_CHECK;
 
+/* trigger_deferred.c: fires the due triggers among the events from *io_next on. *io_next becomes the
+ * place of the first event that they have added. */
+struct status *deferred_fire(struct fiber *f, struct exec *x, enum deferred_when when,
+                             int *io_next) STATUS_MUST_CHECK;
+
 /* ---- for exec/ ---- */
+
+/* A statement that writes judges only its own checks at its end, also if it runs inside another one.
+ * q may be NULL. deferred_statement_end() takes the statement's error, and then judges nothing. */
+struct deferred_statement {
+    int first, outer_first;
+};
+struct deferred_statement deferred_statement_begin(struct deferred *q);
+struct status *deferred_statement_end(struct fiber *f, struct exec *x, struct deferred_statement s,
+                                      struct status *st) STATUS_MUST_CHECK;
+
+/* Whether the constraint is deferred now. */
+bool deferred_is_postponed(const struct deferred *q, uint32_t constraint, Sherd__V1__Deferral d);
+struct arena *deferred_arena(struct deferred *q);
+/* trigger_deferred.c: the parts of deferred_return() and deferred_has() that are about triggers. */
+void deferred_events_return(struct deferred *q, struct deferred_mark m);
+bool deferred_has_events(const struct deferred *q, uint32_t table_id);
 
 /* The statement's own checks leave it out. */
 bool deferred_is_later(const struct writer *w, const Sherd__V1__ConstraintDesc *c);

@@ -77,10 +77,11 @@ struct status *change_rows(struct pipeline *p, enum plan_tag event, const struct
 
 /* ---- the input ---- */
 
-static struct status *feed_batch(struct pipeline *p, struct batch *in)
+static struct status *feed_batch(struct pipeline *p, const struct batch *given)
 {
     const struct plan_write *pw = p->pw;
-    TRY(pipeline_begin_batch(p, in, &in));
+    struct batch *in;
+    TRY(pipeline_begin_batch(p, given, &in));
     if (pw->dml->tag == PLAN_INSERT) {
         TRY(pipeline_push(
             p, &(struct row_change){.event = PLAN_INSERT, .new_rows = inserted_rows(p, in)}));
@@ -91,7 +92,7 @@ static struct status *feed_batch(struct pipeline *p, struct batch *in)
         TRY(change_rows(p, pw->dml->tag, in, pw->nsets, pw->sets));
     }
     TRY(in->nrows >= TURN_LOOK_EACH ? turn_share(p->batch.f) : NULL);
-    return writer_make_room(&p->w);
+    return pipeline_end_batch(p);
 }
 
 struct status *feed_rows(struct pipeline *p, struct op *in)
@@ -103,7 +104,7 @@ struct status *feed_rows(struct pipeline *p, struct op *in)
         st = p->changed != NULL ? changed_read(r, p->pw, p->changed, &in, &b)
                                 : op_next(r->f, in, &b);
         if (st == NULL && b != NULL && b->nrows > 0) {
-            st = feed_batch(p, b);
+            st = pipeline_each_step(p, b, feed_batch);
         }
     } while (st == NULL && b != NULL);
     op_close(in);

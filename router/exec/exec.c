@@ -18,6 +18,7 @@
 #include "runs.h"
 #include "sql/datetime.h"
 #include "sql/row_list.h"
+#include "transition.h"
 
 static struct status *session_call(void *ctx, const struct func_def *fn, const struct datum *args,
                                    int nargs, struct arena *a, struct datum *out)
@@ -74,6 +75,9 @@ struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x,
     }
     if (q->nsubplans > 0) {
         r->subplans = ARENA_ARRAY(a, struct subplan_run, q->nsubplans);
+    }
+    if (q->reads_transitions) {
+        transition_tables_keep(x);
     }
     if (q->nworks > 0) {
         r->works = ARENA_ARRAY(a, struct row_list *, q->nworks);
@@ -306,6 +310,9 @@ static struct status *open_leaf(struct run *r, struct arena *a, const struct pno
     case P_CTE:
         return op_cte(r, a, n, out);
     case P_WORK:
+        if (n->work < 0) {
+            return transition_scan_open(r, a, n, out);
+        }
         *out = op_row_list(a, r->works[n->work], n->ncols, n->types);
         return NULL;
     default:

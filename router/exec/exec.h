@@ -58,6 +58,7 @@ struct run {
     struct node_stats *stats;           /* EXPLAIN ANALYZE */
     const struct system_wanted *wanted; /* of system relations that are being opened, a list */
     struct scan_offset *offset;         /* or NULL */
+    const struct trigger_state *triggers; /* triggers.h: what has fired, once the write is done */
     struct reduction *reductions;       /* join.h: of the joins that are being opened, a list */
 };
 

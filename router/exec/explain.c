@@ -15,6 +15,7 @@
 #include "plan/search.h"
 #include "router/router.h"
 #include "spans.h"
+#include "triggers.h"
 
 #include <stdio.h>
 
@@ -390,7 +391,7 @@ static const char *title(struct explain *x, const struct pnode *n)
     case P_RECURSE:
         return "Recursive Union";
     case P_WORK:
-        return "WorkTable Scan";
+        return n->work < 0 ? "Named Tuplestore Scan" : "WorkTable Scan";
     }
     return "?";
 }
@@ -572,6 +573,17 @@ static void subplans(struct explain *x)
     }
 }
 
+static void trigger_times(struct explain *x)
+{
+    const struct trigger_state *state = x->r->triggers;
+    for (const struct firing *t = state != NULL ? state->firings : NULL; t != NULL; t = t->next) {
+        if (t->calls > 0) {
+            line(x, 0, "Trigger %s: time=%.3f calls=%llu", t->label, (double)t->ns / 1e6,
+                 (unsigned long long)t->calls);
+        }
+    }
+}
+
 static void whole(struct explain *x)
 {
     const struct plan *p = x->p;
@@ -582,6 +594,7 @@ static void whole(struct explain *x)
     }
     subplans(x);
     if (x->r->stats != NULL) {
+        trigger_times(x);
         const struct txn_stats *s = txn_stats(x->r->x->txn);
         if (s != NULL) {
             line(x, 0, "Keys Read in Shards: %llu", (unsigned long long)s->scanned);

@@ -15,6 +15,7 @@
 #include "foreign_group.h"
 #include "routing.h"
 #include "sql/codec.h"
+#include "triggers.h"
 
 /* The values of a key, in the order of the constraint's columns. */
 struct key {
@@ -564,10 +565,13 @@ static struct status *judge_one(struct run *r, const struct key_check *c)
     if (!is_referred) {
         return NULL;
     }
-    if (c->rule == KEY_WAS_ACTED_ON) {
+    const struct trigger_state *triggers = foreign_trigger_state(r->x);
+    if (c->rule == KEY_LEAVES_NO_ORPHAN || (c->rule == KEY_WAS_ACTED_ON && triggers != NULL)) {
+        TRY(has_parent(r, a, c, &key, &is_there));
+    }
+    if (c->rule == KEY_WAS_ACTED_ON && !is_there && (triggers == NULL || !triggers->has_kept_child)) {
         return concurrent_update();
     }
-    TRY(c->rule == KEY_LEAVES_NO_ORPHAN ? has_parent(r, a, c, &key, &is_there) : NULL);
     return is_there ? NULL : foreign_still_referenced(r->x->env.io, c->fk, c->row);
 }
 

@@ -58,6 +58,14 @@ struct status *foreign_queue_reference(struct writer *w, const struct foreign_ke
 /* Queues that a parent has given up its key. new_row is NULL if it was deleted. */
 struct status *foreign_queue_change(struct writer *w, const struct foreign_key *fk,
                                     struct datum *old, struct datum *new_row) STATUS_MUST_CHECK;
+/* Queues an event of an AFTER trigger, which is passed to triggers_fire() in its turn. */
+struct status *foreign_queue_trigger(struct run *r, struct slice event) STATUS_MUST_CHECK;
+/* Where the queue keeps the state of triggers, and its arena. This makes the queue if need be. */
+struct trigger_state **foreign_trigger_slot(struct exec *x, struct arena **out_arena);
+/* That state, or NULL if no trigger has come into play. */
+const struct trigger_state *foreign_trigger_state(const struct exec *x);
+/* run.stats of the statement, also in one of its actions. */
+struct node_stats *foreign_statement_stats(const struct run *r);
 /* Works off the queue and ends it. If st is an error, it only ends the queue and returns st. */
 struct status *foreign_finish(struct run *r, struct status *st) STATUS_MUST_CHECK;
 

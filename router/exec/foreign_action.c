@@ -1,6 +1,7 @@
 /*
  * The queue of what foreign keys have to do after the statement's own writes: CASCADE, SET NULL and
- * SET DEFAULT, and the checks that must not come before those or need a scan.
+ * SET DEFAULT, and the checks that must not come before those or need a scan. The events of AFTER
+ * triggers (triggers.h) are in the same queue.
  *
  * Events are worked off in the order of the changes, as in PostgreSQL: what an earlier event's action
  * has taken away is no child for a later check, but the other way round it is. Each action is a
@@ -11,6 +12,8 @@
  * Events are taken from the queue in *windows*. A *release* is an action that takes children away from
  * a key: the CASCADE of a delete, or SET NULL. Where the result is the same, all checks of a window are
  * judged first, and then its releases run as one statement for each foreign key (foreign_group.h).
+ * A window with events of triggers has no releases. Its checks are judged beforehand too, and only
+ * those that fail are judged again in their turn, since a trigger may have repaired them by then.
  *
  * Invariants
  *  1 One statement may give a parent the key that another parent had. So the *moves* of one foreign
@@ -20,7 +23,8 @@
  *  2 An action has reached all children. It sees a snapshot; a child that was committed after that
  *    makes a conflict, and the statement is run again. An action that gives children a new key counts
  *    them before it writes. The keys of the others wait in `acted` until they are checked together,
- *    which is before any action could give them a child again.
+ *    which is before any action or trigger could give them a child again. An action with BEFORE
+ *    triggers is always checked that way. A child that its trigger has kept is a violation.
  *  3 The events that an action causes are ordered by their *cause*, the event whose child they are
  *    about. So they come in the same order whether releases run together or one by one.
  */
@@ -33,11 +37,17 @@
 #include "base/turn.h"
 #include "bulk/key_form.h"
 #include "bulk/sorter.h"
+#include "catalog/acl.h"
 #include "foreign_group.h"
 #include "pipeline.h"
 #include "sql/operator_impl.h"
+#include "triggers.h"
+#include "write_scope.h"
 
 enum { WINDOW_EVENTS = 2048, WINDOW_BYTES = 256 << 10, MOVES_IN_MEMORY = 1024 };
+
+/* The last byte of an item's key: 0, or one of these. */
+enum { ITEM_MOVE = 1, ITEM_TRIGGER = 2, ITEM_KEY_BYTES = 17 };
 
 /* One side of a foreign key, in the table whose rows were written. */
 struct reference {
@@ -61,6 +71,7 @@ struct event {
     uint32_t action;        /* 0: a child has got a key */
     struct key_check check; /* its row has the child's key, or the parent's old one */
     struct datum *new_row;  /* of the parent; NULL: deleted */
+    struct slice trigger;   /* if it is not empty, this is an AFTER trigger's event instead */
 };
 
 struct event_window {
@@ -68,6 +79,7 @@ struct event_window {
     struct event *events; /* checks and releases */
     int n;
     size_t bytes;
+    bool has_triggers;
     int nkinds;
     int *kinds; /* the first release of each foreign key and action, as indexes into `events` */
 };
@@ -76,6 +88,7 @@ struct event_window {
 struct gathering {
     struct exec x; /* its arena is NULL while none is open */
     struct pipeline pipeline;
+    struct write_scope scope;
     struct arena *keys; /* the parameters, which gathered rows point into */
     uint64_t place;
     int nkeys;
@@ -95,6 +108,8 @@ struct foreign_queue {
     uint64_t statement; /* the one that is running: 1 for the client's, then the actions */
     bool has_acted;
     struct gathering gathering;
+    struct trigger_state *triggers; /* or NULL */
+    struct node_stats *stats;       /* of the statement's run */
 };
 
 uint32_t foreign_action(const struct foreign_key *fk, bool is_delete)
@@ -190,10 +205,10 @@ static struct status *queue_put(struct fiber *f, struct foreign_queue *q, struct
                                 const struct event *e)
 {
     struct key_form *form = q->references[e->reference]->form;
-    uint8_t key[17];
+    uint8_t key[ITEM_KEY_BYTES];
     set_u64(key, e->cause);
     set_u64(key + 8, e->place);
-    key[16] = is_move(e);
+    key[16] = is_move(e) ? ITEM_MOVE : 0;
     key_form_pack(form, e->check.row, &q->value);
     buf_put_u32(&q->value, e->reference);
     struct sorted item = {.key = slice_make(key, sizeof(key)), .value = buf_slice(&q->value)};
@@ -263,6 +278,33 @@ struct status *foreign_queue_change(struct writer *w, const struct foreign_key *
         first->moves_place = e.place;
     }
     return queue_put(w->r->f, q, q->coming, &e);
+}
+
+struct status *foreign_queue_trigger(struct run *r, struct slice event)
+{
+    struct foreign_queue *q = queue_of(r->x);
+    uint8_t key[ITEM_KEY_BYTES] = {[16] = ITEM_TRIGGER};
+    set_u64(key, q->cause);
+    set_u64(key + 8, ++q->last_place);
+    return sorter_add(r->f, q->coming,
+                      &(struct sorted){.key = slice_make(key, sizeof(key)), .value = event});
+}
+
+struct trigger_state **foreign_trigger_slot(struct exec *x, struct arena **out_arena)
+{
+    struct foreign_queue *q = x->foreign != NULL ? x->foreign : queue_of(x);
+    *out_arena = q->arena;
+    return &q->triggers;
+}
+
+const struct trigger_state *foreign_trigger_state(const struct exec *x)
+{
+    return x->foreign != NULL ? x->foreign->triggers : NULL;
+}
+
+struct node_stats *foreign_statement_stats(const struct run *r)
+{
+    return r->stats != NULL ? r->stats : r->x->foreign->stats;
 }
 
 /* ---- the statement of an action ---- */
@@ -354,6 +396,9 @@ static struct status *action_begin(struct run *r, const struct event *e, struct 
         &q->references[e->reference]->first->plans[e->new_row == NULL][varying + 1];
     TRY(*plan == NULL ? plan_action(r, e, varying, types, n, plan) : NULL);
     *out_plan = *plan;
+    if ((*plan)->write->triggers != NULL) { /* as in PostgreSQL, and never with the system's rights */
+        triggers_of(r)->action_role = role_of_owner(r->x->env.catalog, e->check.fk->child->owner);
+    }
     *out = *r->x;
     out->arena = arena_create(0);
     out->params =
@@ -371,6 +416,9 @@ static void action_end(struct exec *inner)
         arena_destroy(inner->arena);
         txn_inner_end(inner->txn);
         inner->arena = NULL;
+        if (inner->foreign->triggers != NULL) {
+            inner->foreign->triggers->action_role = 0;
+        }
     }
 }
 
@@ -443,7 +491,9 @@ static struct status *gathering_begin(struct run *r, struct gathering *g, const 
     g->nkeys = 0;
     TRY(run_create(r->f, plan, &g->x, &inner));
     pipeline_init(&g->pipeline, inner, plan->write);
-    return NULL;
+    TRY(write_scope_begin(&g->scope, inner));
+    write_scope_add(&g->scope, &g->pipeline);
+    return plan->write->triggers != NULL ? triggers_begin(&g->pipeline) : NULL;
 }
 
 /* Gathers the changes of the children of one key. */
@@ -453,7 +503,7 @@ static struct status *gathering_add(struct gathering *g, const struct event *e)
     struct pipeline *p = &g->pipeline;
     struct run *r = p->w.r;
     if (++g->nkeys % MOVES_IN_MEMORY == 0) {
-        TRY(writer_move(&p->w));
+        TRY(p->buffer == NULL ? writer_move(&p->w) : NULL);
         arena_reset(g->keys);
     }
     type_oid types[2 * FOREIGN_COLUMNS_MAX];
@@ -467,13 +517,23 @@ static struct status *gathering_add(struct gathering *g, const struct event *e)
     g->x.rows_affected = 0;
     TRY(run_open(r, a, p->pw->input, &in));
     TRY(feed_rows(p, in));
+    if (g->scope.r != NULL) { /* triggers may skip, add and remove children meanwhile */
+        return queue_put(r->f, r->x->foreign, r->x->foreign->acted, e);
+    }
     TRY(foreign_count_children(r, e->check.fk, e->check.row, &count));
     return count == g->x.rows_affected ? NULL : concurrent_update(); /* invariant 2 */
 }
 
 static struct status *gathering_send(struct gathering *g)
 {
-    struct status *st = g->x.arena != NULL ? writer_flush(&g->pipeline.w, false) : NULL;
+    if (g->x.arena == NULL) {
+        return NULL;
+    }
+    struct pipeline *p = &g->pipeline;
+    struct status *st = p->pw->triggers != NULL ? triggers_end(p) : NULL;
+    st = st == NULL ? writer_flush(&p->w, false) : st;
+    g->x.foreign->has_acted |= g->scope.r != NULL;
+    st = write_scope_end(&g->scope, st);
     action_end(&g->x);
     return st;
 }
@@ -545,12 +605,54 @@ static struct status *run_events(struct run *r, const struct event *events, int 
     return run_events(r, events + n / 2, n - n / 2);
 }
 
+static struct status *fire_triggers(struct run *r, const struct event *events, int n)
+{
+    SCOPED_ARENA(a);
+    for (int i = 0; i < n; i++) {
+        if (events[i].trigger.len > 0) {
+            TRY(triggers_fire(r, a, events[i].trigger));
+            arena_reset(a);
+        }
+    }
+    return NULL;
+}
+
+/* Judges the checks and fires the triggers. A check that holds beforehand also holds in its turn:
+ * whatever a trigger writes is checked itself. */
+static struct status *run_triggers(struct run *r, const struct event *events, int n)
+{
+    SCOPED_ARENA(a);
+    struct key_check *checks = ARENA_ARRAY(a, struct key_check, n + 1);
+    int nchecks = 0;
+    for (int i = 0; i < n; i++) {
+        if (events[i].trigger.len == 0) {
+            checks[nchecks++] = events[i].check;
+        }
+    }
+    if (nchecks == n) {
+        return foreign_judge(r, checks, n);
+    }
+    bool holds = true;
+    TRY(nchecks > 0 ? foreign_hold(r, checks, nchecks, &holds) : NULL);
+    if (!holds) {
+        TRY(run_triggers(r, events, n / 2));
+        return run_triggers(r, events + n / 2, n - n / 2);
+    }
+    TRY(check_acted(r));
+    struct write_buffer buffer;
+    write_buffer_open(&buffer, r, NULL);
+    return write_buffer_close(&buffer, fire_triggers(r, events, n), false);
+}
+
 /* Whether the event may be worked off together with those that are in the window. */
 static bool window_takes(const struct foreign_queue *q, const struct event_window *w,
                          const struct event *e)
 {
     if (!is_action(e->action)) { /* a release may delete the parent that a new key needs */
         return e->check.rule != KEY_HAS_PARENT || w->nkinds == 0;
+    }
+    if (w->has_triggers) {
+        return false;
     }
     for (int i = 0; i < w->nkinds; i++) {
         const struct event *other = &w->events[w->kinds[i]];
@@ -581,10 +683,25 @@ static void window_add(const struct foreign_queue *q, struct event_window *w, co
 
 static struct status *window_run(struct run *r, struct event_window *w)
 {
-    TRY(w->n > 0 ? run_events(r, w->events, w->n) : NULL);
+    if (w->n > 0) {
+        TRY(w->has_triggers ? run_triggers(r, w->events, w->n) : run_events(r, w->events, w->n));
+    }
     arena_reset(w->rows);
     *w = (struct event_window){.rows = w->rows};
     return turn_share(r->f);
+}
+
+static struct status *work_off_trigger(struct run *r, struct event_window *w, struct slice event)
+{
+    struct foreign_queue *q = r->x->foreign;
+    TRY(gathering_send(&q->gathering));
+    TRY(w->nkinds > 0 ? window_run(r, w) : NULL);
+    TRY(arena_reserve(w->rows, event.len));
+    window_add(q, w, &(struct event){.trigger = arena_copy(w->rows, event)});
+    w->has_triggers = true;
+    w->bytes += event.len;
+    bool is_full = w->n == WINDOW_EVENTS || w->bytes >= WINDOW_BYTES;
+    return is_full || !run_is_fast(r) ? window_run(r, w) : NULL;
 }
 
 static struct status *work_off_item(struct run *r, struct event_window *w,
@@ -592,11 +709,16 @@ static struct status *work_off_item(struct run *r, struct event_window *w,
 {
     struct foreign_queue *q = r->x->foreign;
     struct event e;
+    if (item->key.data[16] == ITEM_TRIGGER) {
+        return work_off_trigger(r, w, item->value);
+    }
     TRY(event_of(q, item, w->rows, &e));
     if (e.place != q->gathering.place) {
         TRY(gathering_send(&q->gathering));
     }
-    bool is_alone = !has_acted && is_action(e.action) && (may_give_keys(&e) || !run_is_fast(r));
+    bool is_alone = !has_acted && is_action(e.action) &&
+                    (may_give_keys(&e) || !run_is_fast(r) ||
+                     table_has_ordered_triggers(run_catalog(r), e.check.fk->child));
     if (w->n > 0 && (is_alone || (!has_acted && !window_takes(q, w, &e)))) {
         TRY(window_run(r, w));
         TRY(event_of(q, item, w->rows, &e)); /* its rows went with the window's */
@@ -634,6 +756,7 @@ struct status *foreign_finish(struct run *r, struct status *st)
     if (q == NULL) {
         return st;
     }
+    q->stats = r->stats;
     while (st == NULL && q->coming != NULL) {
         sorter_destroy(q->going);
         q->going = q->coming;
@@ -641,7 +764,9 @@ struct status *foreign_finish(struct run *r, struct status *st)
         st = work_off(r, q->going);
     }
     st = st == NULL ? check_acted(r) : st;
+    st = write_scope_end(&q->gathering.scope, st);
     action_end(&q->gathering.x);
+    r->triggers = q->triggers;
     for (uint32_t i = 0; i < q->nreferences; i++) {
         for (int k = 0; k <= FOREIGN_COLUMNS_MAX; k++) {
             plan_unref(q->references[i]->plans[0][k]);

@@ -8,6 +8,7 @@
 
 #include "catalog/inherit.h"
 #include "catalog/partition.h"
+#include "plan/triggers.h"
 
 struct merge {
     struct run *r;
@@ -101,6 +102,20 @@ bool merge_is_matched(const struct plan_write *pw, const struct batch *in, int i
     return !in->cols[pw->old_cols[witness]][i].is_null;
 }
 
+/* Acts on the rows in the order of the input, in which their triggers fire. clauses: by row, the
+ * number of its WHEN clause plus one, or 0. */
+static struct status *act_in_order(struct merge *m, const struct batch *in, const int *clauses,
+                                   int *sel)
+{
+    for (int first = 0, n = 0; first < in->nrows; first += n) {
+        for (n = 0; first + n < in->nrows && clauses[first + n] == clauses[first]; n++) {
+            sel[n] = first + n;
+        }
+        TRY(clauses[first] > 0 ? act(m, &m->pw->actions[clauses[first] - 1], in, n, sel) : NULL);
+    }
+    return NULL;
+}
+
 static struct status *merge_batch(struct merge *m, const struct batch *in)
 {
     struct arena *a = m->r->arena;
@@ -110,6 +125,8 @@ static struct status *merge_batch(struct merge *m, const struct batch *in)
     sels[0] = ARENA_ARRAY(a, int, in->nrows + 1);
     sels[1] = ARENA_ARRAY(a, int, in->nrows + 1);
     int *taken = ARENA_ARRAY(a, int, in->nrows + 1);
+    bool keeps_order = m->pw->triggers != NULL && m->pw->triggers->after_row != 0;
+    int *clauses = keeps_order ? ARENA_ARRAY(a, int, in->nrows + 1) : NULL;
     for (int i = 0; i < in->nrows; i++) {
         int k = merge_is_matched(m->pw, in, i) ? 1 : 0;
         sels[k][n[k]++] = i;
@@ -118,9 +135,12 @@ static struct status *merge_batch(struct merge *m, const struct batch *in)
         const struct merge_action *x = &m->pw->actions[i];
         int k = x->is_matched ? 1 : 0, count;
         TRY(take(m->r, x->cond, in, &n[k], sels[k], taken, &count));
-        TRY(act(m, x, in, count, taken));
+        for (int t = 0; keeps_order && t < count; t++) {
+            clauses[taken[t]] = i + 1;
+        }
+        TRY(keeps_order ? NULL : act(m, x, in, count, taken));
     }
-    return NULL;
+    return keeps_order ? act_in_order(m, in, clauses, taken) : NULL;
 }
 
 struct status *merge_rows(struct pipeline *p, const struct batch *in)

@@ -14,6 +14,8 @@
 #include "foreign.h"
 #include "pending.h"
 #include "pipeline.h"
+#include "triggers.h"
+#include "write_scope.h"
 
 #include "base/check.h"
 
@@ -55,7 +57,7 @@ static bool may_repeat_rows(const struct plan_write *pw)
 
 static bool changes_stored_rows(const struct dml *d)
 {
-    return d->tag != PLAN_INSERT || d->conflict == CONFLICT_UPDATE;
+    return (d->tag != PLAN_INSERT || d->conflict == CONFLICT_UPDATE) && !table_has_view(d->table);
 }
 
 /* Nothing else of the statement reads while its one part writes. */
@@ -189,11 +191,15 @@ static struct status *compute(struct run *r, struct part *p)
     }
     p->caller = ps->computing;
     ps->computing = p;
-    struct op *in;
-    struct status *st = run_open(r, r->arena, pw->input, &in);
+    struct op *in = NULL;
+    struct status *st = pw->triggers != NULL ? triggers_begin(&p->pipeline) : NULL;
+    st = st == NULL ? run_open(r, r->arena, pw->input, &in) : st;
     if (st == NULL) {
         st = is_upsert ? feed_upserts(&p->pipeline, in, is_lone_write(r->plan))
                        : feed_rows(&p->pipeline, in);
+    }
+    if (st == NULL && pw->triggers != NULL) {
+        st = triggers_end(&p->pipeline);
     }
     ps->computing = p->caller;
     if (st != NULL) { /* the caller may drop it, as bind_expr() does, and ask again later */
@@ -272,6 +278,11 @@ static bool may_carry_commit(const struct run *r)
 static struct status *send_all(struct run *r)
 {
     struct parts *ps = r->parts;
+    struct write_buffer *buffer = write_buffer_of(r);
+    if (buffer != NULL && ps->all->pipeline.w.backlog == NULL) {
+        TRY(write_buffer_add(buffer, &ps->all->pipeline.w));
+        return r->x->foreign != NULL ? write_buffer_send(buffer) : NULL;
+    }
     if (ps->n == 1) {
         return writer_flush(&ps->all->pipeline.w, may_carry_commit(r));
     }
@@ -284,6 +295,20 @@ static struct status *send_all(struct run *r)
         TRY(send(&ps->sendings[i], may_carry_commit(r) && i == ps->nsendings - 1));
     }
     return NULL;
+}
+
+static struct status *write_parts(struct run *r, struct op **out)
+{
+    struct write_scope scope;
+    r->parts = parts_create(r);
+    struct status *st = write_scope_begin(&scope, r);
+    for (int i = 0; i < r->parts->n; i++) {
+        write_scope_add(&scope, &r->parts->all[i].pipeline);
+    }
+    st = st == NULL ? compute_all(r, out) : st;
+    st = st == NULL ? send_all(r) : st;
+    writer_abandon(r->f, &r->parts->all->pipeline.w);
+    return write_scope_end(&scope, st);
 }
 
 struct status *run_write(struct run *r, struct op **out)
@@ -299,13 +324,9 @@ struct status *run_write(struct run *r, struct op **out)
         }
     }
     bool is_action = r->x->foreign != NULL; /* its events join the queue that runs it */
-    r->parts = parts_create(r);
-    struct status *st = compute_all(r, out);
-    st = st == NULL ? send_all(r) : st;
-    writer_abandon(r->f, &r->parts->all->pipeline.w);
     if (is_action) {
-        return st;
+        return write_parts(r, out);
     }
-    TRY(foreign_finish(r, st));
-    return deferred_judge(r->f, r->x, JUDGE_STATEMENT);
+    struct deferred_statement checks = deferred_statement_begin(r->x->deferred);
+    return deferred_statement_end(r->f, r->x, checks, foreign_finish(r, write_parts(r, out)));
 }

@@ -13,6 +13,8 @@
 #include "policies.h"
 #include "router/router.h"
 #include "sql/array.h"
+#include "triggers.h"
+#include "write_buffer.h"
 
 enum { SHOWN_BYTES_MAX = 64 }; /* of a value in an error's detail, as in PostgreSQL */
 
@@ -25,9 +27,10 @@ void pipeline_init(struct pipeline *p, struct run *r, const struct plan_write *p
 struct status *pipeline_begin_batch(struct pipeline *p, const struct batch *in, struct batch **out)
 {
     struct writer *w = &p->w;
-    size_t bytes = w->backlog == NULL ? batch_bytes(in) : 0;
+    bool keeps_rows = w->backlog == NULL && p->buffer == NULL;
+    size_t bytes = keeps_rows ? batch_bytes(in) : 0;
     w->gathered_bytes += bytes;
-    if (w->backlog == NULL && w->gathered_bytes < GATHERED_BYTES) {
+    if (keeps_rows && w->gathered_bytes < GATHERED_BYTES) {
         TRY(arena_reserve(w->a, bytes));
         TRY(batch_deep_copy(w->a, in, out));
     } else { /* The values are borrowed: the operations move on before the next batch comes. */
@@ -40,6 +43,38 @@ struct status *pipeline_begin_batch(struct pipeline *p, const struct batch *in, 
     }
     p->batch = *w->r; /* sub-selects still get the statement's own run, through eval.ctx */
     p->batch.arena = p->batch.eval.arena = w->a;
+    return NULL;
+}
+
+struct status *pipeline_end_batch(struct pipeline *p)
+{
+    struct writer *w = &p->w;
+    if (p->buffer == NULL) {
+        return writer_make_room(w);
+    }
+    TRY(write_buffer_add(p->buffer, w));
+    w->scratch = NULL;
+    w->pending = NULL;
+    arena_reset(w->a);
+    return NULL;
+}
+
+struct status *pipeline_each_step(struct pipeline *p, const struct batch *in, pipeline_step fn)
+{
+    if (p->buffer == NULL || in->nrows == 1) {
+        return fn(p, in);
+    }
+    SCOPED_ARENA(a);
+    struct batch row = *in;
+    row.nrows = row.cap = 1;
+    row.cols = ARENA_ARRAY(a, struct datum *, in->ncols + 1);
+    for (int i = 0; i < in->nrows; i++) {
+        for (int c = 0; c < in->ncols; c++) {
+            row.cols[c] = in->cols[c] + i;
+        }
+        TRY(run_turn(p->w.r, i));
+        TRY(fn(p, &row));
+    }
     return NULL;
 }
 
@@ -154,6 +189,15 @@ static struct status *check_conditions(struct run *r, const struct table_write *
     return NULL;
 }
 
+struct status *partition_violation(const struct run *r, const struct table_write *t,
+                                   const struct batch *rows, int i)
+{
+    struct status *st =
+        status_sql(CONSTRAINT, "23514", "new row for relation \"%s\" violates partition constraint",
+                   t->table->name);
+    return status_about(failing_row(r->x->env.io, st, t, rows, i), t->table->name, NULL, NULL);
+}
+
 /* Only a partition that the statement names has a bound here. Routing keeps those below it. */
 static struct status *check_bound(struct run *r, const struct table_write *t,
                                   const struct batch *rows)
@@ -162,13 +206,7 @@ static struct status *check_bound(struct run *r, const struct table_write *t,
     if (t->bound != NULL) {
         TRY(first_failing(r, t->bound, rows, true, &i));
     }
-    if (i < 0) {
-        return NULL;
-    }
-    struct status *st =
-        status_sql(CONSTRAINT, "23514", "new row for relation \"%s\" violates partition constraint",
-                   t->table->name);
-    return status_about(failing_row(r->x->env.io, st, t, rows, i), t->table->name, NULL, NULL);
+    return i >= 0 ? partition_violation(r, t, rows, i) : NULL;
 }
 
 /* Nodes of an older release could not read arrays of other shapes. */
@@ -262,11 +300,16 @@ static struct status *stage_before(struct pipeline *p, struct row_change *c)
     if (c->event == PLAN_UPDATE) {
         TRY(apply_sets(r, t, c));
     }
-    if (c->event == PLAN_DELETE) {
+    bool has_triggers = p->pw->triggers != NULL && p->pw->triggers->before_row != 0;
+    if (has_triggers) {
+        TRY(triggers_before_change(p, c));
+    }
+    if (c->event == PLAN_DELETE || c->is_skipped || table_has_view(t->table)) {
         return NULL;
     }
     struct status *st = find_partitions(r, t, c);
-    return c->stays_in != NULL ? check_stays(c, st) : st;
+    TRY(c->stays_in != NULL ? check_stays(c, st) : st);
+    return has_triggers ? triggers_before_insert(p, c) : NULL;
 }
 
 static struct status *stage_complete(struct pipeline *p, struct row_change *c)
@@ -311,7 +354,7 @@ static struct status *stage_check(struct pipeline *p, const struct row_change *c
 struct status *pipeline_prepare(struct pipeline *p, struct row_change *c)
 {
     TRY(stage_before(p, c));
-    if (c->event == PLAN_DELETE) {
+    if (c->event == PLAN_DELETE || c->is_skipped || table_has_view(p->pw->t.table)) {
         return NULL;
     }
     TRY(stage_complete(p, c));
@@ -421,23 +464,31 @@ static struct status *apply_row(struct pipeline *p, const struct row_change *c, 
     if (c->event != PLAN_INSERT) {
         TRY(row_stored(r, &p->pw->t, r->arena, row_of(r->arena, c->old_rows, i), &from));
     }
-    if (c->event != PLAN_DELETE) {
+    if (c->event != PLAN_DELETE && !c->is_only_deleted) {
         to = pipeline_new_row(p, c, i);
     }
     TRY(write_row(&p->w, from, to));
     if (p->w.pending != NULL) {
         TRY(arena_reserve(p->w.pending->keys.a, 0));
     }
-    return foreign_row_changed(&p->w, from, to);
+    return p->pw->triggers != NULL ? triggers_after_row(p, c, i, from, to)
+                                   : foreign_row_changed(&p->w, from, to);
 }
 
 struct status *pipeline_apply(struct pipeline *p, const struct row_change *c, int first, int n)
 {
     struct run *r = &p->batch;
     const struct plan_write *pw = p->pw;
-    for (int i = 0; i < n; i++) {
+    if (c->is_skipped) {
+        return c->is_only_deleted ? apply_row(p, c, first) : NULL;
+    }
+    int nstored = table_has_view(pw->t.table) ? 0 : n; /* INSTEAD OF triggers have done the work */
+    for (int i = 0; i < nstored; i++) {
         TRY(run_turn(r, i));
         TRY(apply_row(p, c, first + i));
+    }
+    if (p->buffer != NULL && p->w.upsert == NULL) { /* code in RETURNING sees the row */
+        TRY(write_buffer_add(p->buffer, &p->w));
     }
     if (pw->cte == NULL) { /* the command tag counts the statement's own rows */
         r->x->rows_affected += (uint64_t)n;

@@ -5,18 +5,20 @@
  * CONFLICT (conflict.c), COPY (copy.c) and the actions of foreign keys (foreign_action.c). It hands
  * them over in batches, as a struct row_change, and knows no rule of the table. The stages are:
  *
- *   before     policies on the old rows; SET; routing to partitions
+ *   before     policies on the old rows; SET; routing to partitions; BEFORE ROW triggers
  *   complete   generated columns, the values of index expressions, the hidden key
  *   check      policies on the new rows; NOT NULL, domains, CHECK and the partition's bound
  *   write      key operations for the row and its index entries (writer.h)
- *   after      foreign keys (foreign.h); WITH CHECK OPTION; RETURNING; the row count
+ *   after      foreign keys (foreign.h) and AFTER triggers (triggers.h); WITH CHECK OPTION;
+ *              RETURNING; the row count
  *
  * The stages only gather operations. Whoever owns the pipeline sends them (parts.c).
  *
  * Invariants
  *  1 A source passes each stored row at most once in a statement (changed.h, pending.h). Index
  *    entries are computed from the row as it was read, so a second change would leave some behind.
- *  2 The first three stages change nothing, so a source may drop a row after them.
+ *  2 The first three stages gather no operation, so a source may drop a row after them.
+ *  3 A pipeline with a write buffer gets one row in each batch (write_scope.h).
  */
 #ifndef ROUTER_EXEC_PIPELINE_H
 #define ROUTER_EXEC_PIPELINE_H
@@ -25,6 +27,8 @@
 #include "writer.h"
 
 struct changed;
+struct table_change;
+struct write_buffer;
 
 struct pipeline {
     const struct plan_write *pw;
@@ -32,6 +36,8 @@ struct pipeline {
     struct run batch;           /* the statement's run, but allocating for the current batch */
     struct changed *changed;    /* NULL: no row can come twice */
     struct batch_list returned; /* by RETURNING */
+    struct write_buffer *buffer;     /* if it goes in steps of one row; else NULL */
+    struct table_change *changes[3]; /* triggers.h: of its inserts, updates and deletes; or NULL */
 };
 
 /* Rows that all have the same kind of change. They are in the layout of the table that the statement
@@ -45,12 +51,20 @@ struct row_change {
     const struct set_item *sets;
     const struct table_write *stays_in; /* DO UPDATE of one row: the table that it must not leave */
     struct routed_rows routed; /* computed: the new rows by leaf, if the table is partitioned */
+    bool is_skipped;           /* computed: a trigger has dropped the one row */
+    bool is_only_deleted;      /* it has done so after the row had left its old partition */
 };
 
 void pipeline_init(struct pipeline *p, struct run *r, const struct plan_write *pw);
 /* Begins a batch: sets p->batch. *out is a copy of `in` that lasts as long as its operations. */
 struct status *pipeline_begin_batch(struct pipeline *p, const struct batch *in,
                                     struct batch **out) STATUS_MUST_CHECK;
+/* Ends a batch. Afterwards nothing that was in p->batch.arena may be used. */
+struct status *pipeline_end_batch(struct pipeline *p) STATUS_MUST_CHECK;
+/* Calls fn with the batch, or with each of its rows if the pipeline goes in steps. */
+typedef struct status *(*pipeline_step)(struct pipeline *p, const struct batch *in);
+struct status *pipeline_each_step(struct pipeline *p, const struct batch *in,
+                                  pipeline_step fn) STATUS_MUST_CHECK;
 /* Runs all stages. */
 struct status *pipeline_push(struct pipeline *p, struct row_change *c) STATUS_MUST_CHECK;
 
@@ -63,6 +77,10 @@ struct status *pipeline_apply(struct pipeline *p, const struct row_change *c, in
 struct stored_row pipeline_new_row(struct pipeline *p, const struct row_change *c, int i);
 /* Fails unless the policies and the views let DO UPDATE see the row that it has met. */
 struct status *pipeline_may_see(struct pipeline *p, const struct batch *row) STATUS_MUST_CHECK;
+
+/* The error for row i, which is outside the bound of partition t. */
+struct status *partition_violation(const struct run *r, const struct table_write *t,
+                                   const struct batch *rows, int i);
 
 /* A batch in the layout of the table, whose columns the caller fills in. */
 struct batch *table_batch(struct arena *a, const struct table_write *t, int nrows);

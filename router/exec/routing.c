@@ -185,6 +185,12 @@ struct datum *row_in_leaf(const struct table_write *t, struct arena *a, struct s
     return in_layout(a, t->tree->leaves[leaf - t->leaves], row_of_stored(t, a, row));
 }
 
+struct datum *row_for_leaf(const struct table_write *t, struct arena *a, struct datum *row,
+                           const struct table_write *leaf)
+{
+    return t->tree != NULL ? in_layout(a, t->tree->leaves[leaf - t->leaves], row) : row;
+}
+
 struct status *row_key(const struct table_write *t, struct arena *a, const struct datum *row,
                        struct buf *out)
 {

@@ -36,6 +36,9 @@ void rows_take_generated(const struct table_write *t, const struct routed_rows *
 /* A row of one leaf in the layout of another. */
 struct datum *row_in_leaf(const struct table_write *t, struct arena *a, struct stored_row row,
                           const struct table_write *leaf);
+/* A row of t in the layout of one of its leaves; the row itself where t is not partitioned. */
+struct datum *row_for_leaf(const struct table_write *t, struct arena *a, struct datum *row,
+                           const struct table_write *leaf);
 /* Of a row that was read or completed. Where t is not partitioned, t and the row themselves. */
 struct status *row_stored(struct run *r, const struct table_write *t, struct arena *a,
                           struct datum *row, struct stored_row *out) STATUS_MUST_CHECK;

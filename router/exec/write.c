@@ -15,6 +15,7 @@
 #include "exclusion.h"
 #include "foreign.h"
 #include "pending.h"
+#include "plan/triggers.h"
 #include "routing.h"
 #include "sql/codec.h"
 #include "stats/usage.h"
@@ -404,6 +405,7 @@ static struct status *delete_ops(struct writer *w, struct datum *old, bool is_mo
         op->op.lock = LOCK_UPDATE;
         op->index = i == 0 ? t->indexes : NULL;
         op->op.is_moved = i == 0 && is_moved;
+        op->op.if_unchanged = i == 0 && w->checks_unchanged;
     }
     usage_write(w->r->x->env.router, t->table, PLAN_DELETE, 1);
     return NULL;
@@ -477,6 +479,7 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
             writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, old_pk, slice_make(NULL, 0));
         op->op.lock = LOCK_UPDATE;
         op->op.is_moved = true;
+        op->op.if_unchanged = w->checks_unchanged;
         op->index = &t->indexes[0];
         op = writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_INSERT, pk, value);
         op->index = &t->indexes[0];
@@ -486,6 +489,7 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
         op = writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_PUT, pk, value);
         op->index = &t->indexes[0];
         op->op.lock = LOCK_NO_KEY_UPDATE;
+        op->op.if_unchanged = w->checks_unchanged;
     }
     for (int i = 1; i < t->nindexes; i++) {
         if (moves || t->indexes[i].is_key_changed ||
@@ -550,8 +554,25 @@ bool is_arbiter(const struct run *r, const struct dml *d, const Sherd__V1__Table
     return d->narbiters == 0;
 }
 
+/* PostgreSQL says "updated" also where a BEFORE DELETE trigger finds the row changed. */
+static struct status *changed_by_code(const struct write_op *op)
+{
+    const struct table_triggers *triggers = op->t->triggers;
+    bool is_delete =
+        !op->is_update && (triggers == NULL || (triggers->before_row & TRIGGER_DELETE) == 0);
+    return status_hint(status_sql(INVALID, "27000",
+                                  "tuple to be %s was already modified by an operation triggered "
+                                  "by the current command",
+                                  is_delete ? "deleted" : "updated"),
+                       "Consider using an AFTER trigger instead of a BEFORE trigger to propagate "
+                       "changes to other rows.");
+}
+
 struct status *write_op_error(const struct type_io *io, const struct write_op *op)
 {
+    if (op->op.if_unchanged) {
+        return changed_by_code(op);
+    }
     if (op->fk != NULL) {
         return foreign_error(io, op);
     }

@@ -75,6 +75,7 @@ struct writer {
     const struct dml *upsert;    /* the statement, if it has ON CONFLICT */
     struct pending *pending;     /* if not NULL, it is told of each delete and put */
     bool in_update;
+    bool checks_unchanged; /* a row that users' code has written meanwhile is an error (V3) */
     bool only_deletes;     /* nothing in the whole statement can insert a key */
     bool ends_transaction; /* nothing follows these operations, so deferred checks need not wait */
 };

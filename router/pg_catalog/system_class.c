@@ -425,12 +425,6 @@ FILL(pg_attribute)
     return NULL;
 }
 
-/* The oid of a column's default: never shown to be joined with anything but pg_depend. */
-uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
-{
-    return t->id * ATTRDEF_SPACING + c->attnum;
-}
-
 FILL(pg_attrdef)
 {
     FILL_UNUSED(f);

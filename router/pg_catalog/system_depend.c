@@ -14,6 +14,7 @@
 #include "ddl/extension.h"
 #include "ddl/type/collations.h"
 #include "catalog/routine_names.h"
+#include "catalog/triggers.h"
 
 void depend_row(struct row_maker *m, struct object_address object, struct object_address on,
                 char kind)
@@ -42,6 +43,8 @@ static struct object_address address_of(const struct row_maker *m, struct object
         return (struct object_address){CLASS_PG_NAMESPACE, o.id, 0};
     case OBJECT_ROUTINE:
         return (struct object_address){routine_class(catalog_routine_by_id(m->c, o.id)), o.id, 0};
+    case OBJECT_EVENT_TRIGGER:
+        return (struct object_address){CLASS_PG_EVENT_TRIGGER, o.id, 0};
     case OBJECT_TYPE:
         return type_address(o.part);
     case OBJECT_COLUMN:
@@ -54,6 +57,8 @@ static struct object_address address_of(const struct row_maker *m, struct object
     case OBJECT_KEY:
     case OBJECT_CONSTRAINT:
         return (struct object_address){CLASS_PG_CONSTRAINT, o.part, 0};
+    case OBJECT_TRIGGER:
+        return (struct object_address){CLASS_PG_TRIGGER, o.part, 0};
     case OBJECT_POLICY:
         return (struct object_address){CLASS_PG_POLICY, o.part, 0};
     case OBJECT_RULE:

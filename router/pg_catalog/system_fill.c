@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "check/check.h"
 #include "large/catalogs.h"
+#include "system_events.h"
 #include "system_internal.h"
 
 FILL(nothing)
@@ -36,6 +37,10 @@ struct status *system_fill(struct fiber *f, struct exec *x, struct system_rows *
         return system_fill_keywords(f, x, rows);
     case SYSTEM_SOURCE_CHECK:
         return system_fill_check(f, x, rows);
+    case SYSTEM_SOURCE_COMMANDS:
+        return system_fill_ddl_commands(f, x, rows);
+    case SYSTEM_SOURCE_DROPPED:
+        return system_fill_dropped_objects(f, x, rows);
     case SYSTEM_SOURCE_REGISTRY:
         break;
     }

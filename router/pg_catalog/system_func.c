@@ -9,6 +9,7 @@
 #include "ddl/ddl.h"
 #include "print/print.h"
 #include "print/stored_code.h"
+#include "system_events.h"
 #include "system_routines.h"
 
 #include "large/functions.h"
@@ -696,6 +697,7 @@ static const struct {
     {"inet_client_port", call_address},
     {"inet_server_addr", call_address},
     {"inet_server_port", call_address},
+    {"moddatetime", call_trigger_function},
     {"obj_description", fn_description},
     {"pg_blocking_pids", call_blocking_pids},
     {"pg_client_encoding", fn_utf8},
@@ -704,6 +706,8 @@ static const struct {
     {"pg_conversion_is_visible", fn_true},
     {"pg_database_size", fn_database_size},
     {"pg_describe_object", call_describe_object},
+    {"pg_event_trigger_table_rewrite_oid", call_table_rewrite},
+    {"pg_event_trigger_table_rewrite_reason", call_table_rewrite},
     {"pg_filenode_relation", fn_relation_filenode},
     {"pg_function_is_visible", fn_routine_is_visible},
     {"pg_get_constraintdef", fn_constraintdef},
@@ -764,7 +768,7 @@ static const struct {
     {"pg_tablespace_location", fn_empty},
     {"pg_tablespace_size", fn_tablespace_size},
     {"pg_total_relation_size", fn_relation_size},
-    {"pg_trigger_depth", fn_zero},
+    {"pg_trigger_depth", call_trigger_depth},
     {"pg_ts_config_is_visible", fn_true},
     {"pg_ts_dict_is_visible", fn_true},
     {"pg_ts_parser_is_visible", fn_true},
@@ -778,12 +782,15 @@ static const struct {
     {"regroleout", fn_regroleout},
     {"row_security_active", fn_privilege},
     {"shobj_description", fn_description},
+    {"suppress_redundant_updates_trigger", call_trigger_function},
     {"to_regclass", fn_to_regclass},
     {"to_regnamespace", fn_to_regnamespace},
     {"to_regoperator", call_to_routine},
     {"to_regproc", call_to_routine},
     {"to_regprocedure", call_to_routine},
     {"to_regrole", fn_to_regrole},
+    {"tsvector_update_trigger", call_trigger_function},
+    {"tsvector_update_trigger_column", call_trigger_function},
 };
 
 struct status *system_function(struct fiber *f, struct exec *x, const struct func_def *fn,

@@ -2,6 +2,7 @@
 #ifndef ROUTER_DDL_SYSTEM_INTERNAL_H
 #define ROUTER_DDL_SYSTEM_INTERNAL_H
 
+#include "catalog/definition.h"
 #include "catalog/system.h"
 #include "catalog/system_tables.h"
 
@@ -22,8 +23,6 @@ struct object_address {
 /* kind: 'n' normal, 'a' goes with the other, 'i' is a part of it ... */
 void depend_row(struct row_maker *m, struct object_address object, struct object_address on,
                 char kind);
-#define ATTRDEF_SPACING 4096U /* between the defaults of one table and those of the next */
-uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c);
 
 /* What stands for an expression in the catalogs, by the ordinal of its column, the oid of its check or the id of its
  * index; and pg_get_expr() of that (system_expr.c). */

@@ -6,6 +6,7 @@
 #include "base/turn.h"
 #include "catalog/inherit.h"
 #include "pnode.h"
+#include "triggers.h"
 
 struct key_reads {
     const struct dml *d;
@@ -57,6 +58,9 @@ struct status *table_write_family(struct fiber *f, const struct plan_env *env, s
     }
     TRY(partition_tree_make(f, env, a, w->table, &w->tree));
     bool stays = d != NULL && !may_move(&w->tree->root, d);
+    for (int i = 0; i < w->tree->nleaves && stays; i++) {
+        stays = !triggers_may_set_columns(env, w->tree->leaves[i]->table);
+    }
     w->nleaves = w->tree->nleaves;
     w->leaves = ARENA_ARRAY(a, struct table_write, w->nleaves + 1);
     for (int i = 0; i < w->nleaves; i++) {

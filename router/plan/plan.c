@@ -19,6 +19,7 @@
 #include "shard_work.h"
 #include "simplify.h"
 #include "sql/extension.h"
+#include "triggers.h"
 
 static struct status *analyze_statement(struct analyzer *z, const PgQuery__Node *n)
 {
@@ -179,6 +180,8 @@ void plan_dependencies(struct plan *p)
         p->deps[i] = (struct plan_dep){q->deps[i]->id, q->deps[i]->version,
                                        q->has_locks ? TABLE_ROW_SHARE : TABLE_ACCESS_SHARE};
         p->needs_lease |= table_has_view(q->deps[i]) || table_is_partitioned(q->deps[i]);
+        /* Their functions can be replaced without a change to the table. */
+        p->needs_lease |= q->deps[i]->n_triggers > 0 && plan_writes(p);
     }
     plan_set_lock_modes(p);
 }
@@ -292,6 +295,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     rights_of_functions(z);
     p->is_single_scan = is_single_scan(p) && p->routines->ncalls == 0;
     p->wants_custom = pl.wants_custom && values == NULL && !z->is_cursor;
+    plan_choose_write_mode(p);
     p->wants_values = pl.wants_values || q->wants_values;
     plan_dependencies(p);
     return NULL;

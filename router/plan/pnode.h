@@ -161,6 +161,7 @@ struct table_write {
     int nleaves;
     struct table_write *leaves;
     const struct table_write *root; /* of one of those */
+    const struct table_triggers *triggers; /* triggers.h: of a table that stores rows; or NULL */
 };
 
 /* UPDATE, DELETE that the shards can do by themselves. */
@@ -184,6 +185,14 @@ struct plan_write {
     struct expr **returning;       /* over the new row's ordinals ++ the input's columns */
     bool returns_selects;          /* RETURNING has sub-selects: they see what was there before */
     struct change_plan *in_shards; /* or NULL: rows are read, computed here and written */
+    const struct write_triggers *triggers; /* triggers.h; NULL: none can fire */
+};
+
+/* Whether users' code runs before a statement has written all its rows (exec/write_scope.h). */
+enum write_mode {
+    WRITE_PLAIN,
+    WRITE_IN_VIEW,  /* before the first row */
+    WRITE_STEPWISE, /* before each row */
 };
 
 /* Where the rows of a cursor have the primary key of a table (current.c). */
@@ -206,6 +215,8 @@ struct plan {
     struct plan_write *write;
     int nparts; /* writes of WITH queries */
     struct plan_write **parts;
+    enum write_mode write_mode;
+    bool is_bufferable; /* an INSERT whose operations may wait (exec/write_buffer.h) */
     struct cursor_key *keys;
     bool is_single_scan; /* one scan, run once */
     bool reads_catalog, needs_lease;

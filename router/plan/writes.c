@@ -14,6 +14,7 @@
 #include "analyze/view.h"
 #include "catalog/partition.h"
 #include "analyze/index_code.h"
+#include "triggers.h"
 
 const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *child,
                                                 const Sherd__V1__ConstraintDesc *c)
@@ -187,6 +188,12 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
     w->table = t;
     w->rowid = -1;
     w->row_columns = table_row_columns(a, t, &w->ncolumns);
+    if (table_has_view(t)) { /* its INSTEAD OF triggers take the rows */
+        return NULL;
+    }
+    if (triggers_may_set_columns(env, t)) {
+        d = NULL;
+    }
     if (t->n_indexes == 0) {
         return status_new(INTERNAL, "table \"%s\" has no primary index", t->name);
     }
@@ -340,6 +347,7 @@ static struct change_plan *change_in_shards(struct planner *p, const struct plan
     const struct table_write *t = &w->t;
     bool is_delete = w->dml->tag == PLAN_DELETE;
     if (t->policy_checks != NULL || w->view_checks != NULL || t->tree != NULL ||
+        w->triggers != NULL || table_has_view(t->table) ||
         !is_rows_only(w->dml, t, is_delete) || !is_row_scan(w, input)) {
         return NULL;
     }
@@ -433,6 +441,7 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     w->input = input;
     bool is_merge = d->tag == PLAN_MERGE;
     TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
+    TRY(plan_triggers(p->f, p->env, p->a, w));
     take_policy_checks(p, d, &w->t);
     take_view_checks(p, d, w);
     int n, *layout = row_layout(p, d, input, &n);

@@ -15,6 +15,7 @@
 #include "session_internal.h"
 
 #include "conflict_report.h"
+#include "exec/write_buffer.h"
 #include "schema/schema_waits.h"
 
 #include "base/check.h"
@@ -72,9 +73,11 @@ static struct status *plan_anew(struct fiber *f, struct attempt *a)
     } else if (a->has_begun && s->txn != NULL) {
         TRY(txn_undo_statement(f, s->txn)); /* some shards may have done their part */
         descriptors_undo_statement(&s->descriptors);
+        deferred_return(&s->deferred, a->start.deferred);
     }
     TRY(wait_newer_catalog(f, s, *a->plan));
-    return a->plan_anew(f, a);
+    TRY(a->plan_anew(f, a));
+    return write_buffer_enter(&s->deferred, *a->plan);
 }
 
 /* ---- the rungs ---- */
@@ -85,6 +88,10 @@ static bool can_undo_inner(const struct attempt *a, enum again rung)
     const struct session *s = a->s;
     if (a->is_inner && (rung > AGAIN_SAME_TXN || s->advisory.takes != a->start.advisory_takes)) {
         return false; /* only the client's statement knows which locks earlier tries have taken */
+    }
+    const struct write_buffer *buffer = s->deferred.buffer; /* it has taken this statement */
+    if (buffer != NULL && (rung != AGAIN_PLAN || a->running != NULL || buffer->n > 0)) {
+        return false;
     }
     if (s->inner.count == a->start.inner_count) {
         return true;
@@ -156,6 +163,7 @@ static struct status *make(struct fiber *f, struct attempt *a, enum again rung)
             return status_new(CONFLICT, "the snapshot cannot be moved");
         }
         descriptors_undo_statement(&s->descriptors);
+        deferred_return(&s->deferred, a->start.deferred);
     } else {
         session_drop_txn(f, s);
     }
@@ -172,6 +180,7 @@ static struct attempt_start note_start(const struct session *s)
                                   .inner_count = s->inner.count,
                                   .portals = s->portal_serial,
                                   .notices = s->inner.notices.count,
+                                  .context = s->inner.context,
                                   .notice_at = s->told != NULL ? s->told->notice_at : 0,
                                   .drawn_at = s->replay.drawn_at,
                                   .effects = step != NULL ? step->effects : (struct digest){0},
@@ -197,14 +206,23 @@ static void return_to_start(const struct attempt *a)
     }
 }
 
+static struct status *try_once(struct fiber *f, struct attempt *a)
+{
+    a->start.deferred = deferred_mark(&a->s->deferred);
+    a->running = NULL;
+    return a->step(f, a);
+}
+
 static struct status *climb(struct fiber *f, struct attempt *a)
 {
-    struct status *st = a->step(f, a);
+    TRY(write_buffer_enter(&a->s->deferred, a->plan != NULL ? *a->plan : NULL));
+    struct status *st = try_once(f, a);
     enum again rung = AGAIN_NO;
     while (st != NULL && (rung = next_rung(a, st, rung)) != AGAIN_NO) {
         if (a->s->portal_serial != a->start.portals) {
             portals_rollback_to(a->s, a->start.portals);
         }
+        a->running = NULL;
         if (rung == AGAIN_REPLAY) {
             TRY(replay_run(f, a->s, st)); /* what it returns is what the client hears */
             a->tries = 0;
@@ -224,7 +242,7 @@ static struct status *climb(struct fiber *f, struct attempt *a)
         if (!a->s->replay.is_running) {
             conflict_forget(a->s);
         }
-        st = a->step(f, a);
+        st = try_once(f, a);
         rung = AGAIN_NO;
     }
     return st;
@@ -271,7 +289,12 @@ static struct status *run_tries(struct fiber *f, struct attempt *a)
     if (outer == NULL) {
         conflict_forget(s);
     }
+    struct write_buffer *buffer = s->deferred.buffer;
+    a->outer = s->attempt;
+    s->attempt = a;
     struct status *st = climb(f, a);
+    s->attempt = a->outer;
+    s->deferred.buffer = buffer;
     if (a->has_entered) {
         txn_inner_end(s->txn);
         a->has_entered = false;
@@ -351,6 +374,7 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
         txn_statement_shape(s->txn, plan != NULL ? plan_shape(plan) : s->activity.query_id);
     }
     s->block_has_query = true;
+    a->running = plan;
     attempt_try(a, step);
     replay_use_snapshot(s, step);
     return plan != NULL ? past_check_plan(s, plan) : NULL;

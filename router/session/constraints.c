@@ -5,6 +5,7 @@
 #include "session_internal.h"
 
 #include "ddl/table/constraints.h"
+#include "triggers.h"
 
 #include "base/check.h"
 
@@ -15,6 +16,9 @@
 struct status *session_judge(struct fiber *f, struct session *s, enum deferred_when when)
 {
     struct status *st = NULL;
+    if (s->txn != NULL && when != JUDGE_STATEMENT) {
+        TRY(session_fire_deferred(f, s, when));
+    }
     if (s->txn == NULL || s->deferred.n == 0) {
         return NULL;
     }
@@ -60,6 +64,7 @@ static struct status *set_step(struct fiber *f, struct attempt *a)
 {
     const struct setting *x = CONTAINER_OF(a, struct setting, run);
     TRY(session_need_txn(a->s, false, false));
+    told_try(&a->told);
     struct deferred_mark before = deferred_mark(&a->s->deferred);
     struct status *st = set_modes(f, a->s, x->modes, x->n);
     if (st != NULL) { /* what it has said does not hold */
@@ -72,7 +77,8 @@ struct status *constraints_statement(struct fiber *f, struct session *s, const v
                                      struct sink *sink)
 {
     const PgQuery__ConstraintsSetStmt *c = ((const PgQuery__Node *)node)->constraints_set_stmt;
-    if (!session_in_block(s)) {
+    bool is_inner = s->inner.depth > 0;
+    if (!session_in_block(s) && !is_inner) {
         session_warn(s, "25P01", "SET CONSTRAINTS can only be used in transaction blocks");
     }
     struct arena *a = arena_create(0);
@@ -84,9 +90,9 @@ struct status *constraints_statement(struct fiber *f, struct session *s, const v
     struct status *st = constraints_named(&env, a, c, &modes, &x.n);
     catalog_unref(catalog);
     x.modes = modes;
-    if (st == NULL && s->state != STATE_ONE) {
+    if (st == NULL && (s->state != STATE_ONE || is_inner)) {
         st = again_run(f, &x.run);
-        if (st == NULL) {
+        if (st == NULL && !is_inner) { /* a replay runs the client's statement again */
             replay_constraints(s, modes, x.n);
         }
     }

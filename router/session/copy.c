@@ -63,7 +63,7 @@ static struct status *flush_batch(struct fiber *f, struct copy_in *c)
     if (c->batch->nrows == 0) {
         return NULL;
     }
-    TRY(copy_insert(f, c->target, c->exec, c->batch));
+    TRY(copy_insert(c->target, c->batch));
     new_batch(c);
     return fiber_check(f);
 }
@@ -216,7 +216,7 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
         c.types[i] = spec->cols[i].type;
     }
     new_batch(&c);
-    struct status *st = NULL;
+    struct status *st = copy_begin(f, target, exec);
     while (st == NULL) {
         struct slice piece;
         st = next_piece(f, &c, &piece);

@@ -5,6 +5,8 @@
 #include "custom_plan.h"
 #include "identity.h"
 #include "routine_frame.h"
+
+#include "exec/write_buffer.h"
 #include "savepoint.h"
 
 #include "analyze/index_code.h"
@@ -360,7 +362,10 @@ struct status *inner_need_txn(struct fiber *f, struct session *s)
 struct status *inner_block_begin(struct fiber *f, struct session *s, struct inner_block *out)
 {
     TRY(session_admit(f, s));
+    TRY(write_buffer_send(s->deferred.buffer));
     TRY(point_take(s, &out->point));
+    out->buffer = s->deferred.buffer;
+    s->deferred.buffer = NULL;
     s->inner.blocks++;
     return NULL;
 }
@@ -376,5 +381,6 @@ struct status *inner_block_undo(struct fiber *f, struct session *s, const struct
 void inner_block_end(struct session *s, const struct inner_block *block)
 {
     s->inner.blocks--;
+    s->deferred.buffer = block->buffer;
     point_release(s, &block->point);
 }

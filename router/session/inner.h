@@ -115,6 +115,7 @@ struct status *inner_cursor_close(struct session *s, const char *name) STATUS_MU
 /* A savepoint in the caller's memory. It sends no request and is no replay step. */
 struct inner_block {
     struct session_savepoint point;
+    struct write_buffer *buffer; /* takes no writes while the block is open (exec/write_buffer.h) */
 };
 
 /* After success, inner_block_end() must follow on every path, innermost block first. */

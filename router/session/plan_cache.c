@@ -15,6 +15,7 @@
 #include "router_internal.h"
 
 #include "base/mem.h"
+#include "catalog/triggers.h"
 #include "schema/catalog_lease.h"
 #include "stats/stats.h"
 
@@ -86,6 +87,14 @@ static void make_key(struct buf *b, const struct plan_env *env, struct slice sql
     buf_put_u16(b, (uint16_t)env->search_path_count);
     for (int i = 0; i < env->search_path_count; i++) {
         buf_put_u32(b, env->search_path[i]);
+    }
+    buf_put_u8(b, env->transitions != NULL);
+    if (env->transitions != NULL) { /* their names hide those of tables */
+        const struct transition_tables *t = env->transitions;
+        buf_put_u32(b, t->table->id);
+        buf_put_u64(b, t->table->version);
+        buf_put(b, t->trigger->old_table, strlen(t->trigger->old_table) + 1);
+        buf_put(b, t->trigger->new_table, strlen(t->trigger->new_table) + 1);
     }
     buf_put_u16(b, (uint16_t)ntypes);
     for (int i = 0; i < ntypes; i++) {

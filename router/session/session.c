@@ -3,10 +3,12 @@
  *
  * A transaction object is made when the first statement needs one, so that BEGIN is free.
  */
+#include "exec/write_buffer.h"
 #include "identity.h"
 #include "routine_frame.h"
 #include "savepoint.h"
 #include "session_internal.h"
+#include "triggers.h"
 
 #include "catalog/names.h"
 #include "catalog/seal.h"
@@ -289,6 +291,9 @@ void session_notice(struct session *s, struct status *st, const char *severity)
     enum notices wanted = s != NULL ? settings_values(s)->notices : NOTICES_NONE;
     bool is_wanted = wanted == NOTICES_ALL || strcmp(severity, "INFO") == 0 ||
                      (wanted == NOTICES_WARNINGS && strcmp(severity, "WARNING") == 0);
+    if (is_wanted && status_consume(write_buffer_send(s->deferred.buffer))) {
+        is_wanted = false; /* the statement has failed at an earlier row, and will report that */
+    }
     if (is_wanted && s->sink != NULL && s->sink->notice != NULL && !s->replay.is_running) {
         notices_add(s, st, severity);
         return;
@@ -398,6 +403,8 @@ static const struct env_hooks env_hooks = {.function = session_function,
                                            .unrepeatable = note_unrepeatable,
                                            .run_routine = routine_run_permitted,
                                            .inline_routine = routine_inline,
+                                           .run_trigger = session_run_trigger,
+                                           .code_context = session_code_context,
                                            .system_rows = system_rows};
 
 void session_env(struct session *s, struct catalog *c, struct plan_env *out)
@@ -422,6 +429,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .hooks = &env_hooks,
         .variables = s->variables,
         .transitions = s->transitions,
+        .fires_no_triggers = s->fires_no_triggers,
         .avoids_scans = settings_values(s)->avoids_scans,
         .avoids_inlining = settings_values(s)->avoids_inlining,
         .is_sealed = s->seal != NULL,
@@ -546,6 +554,7 @@ void session_drop_txn(struct fiber *f, struct session *s)
 static struct status *commit_step(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
+    told_try(&a->told); /* deferred triggers may send notices */
     struct status *broken = session_judge(f, s, JUDGE_COMMIT);
     identity_censor(s, broken);
     TRY(broken);

@@ -162,10 +162,12 @@ enum again {
 
 struct attempt_start { /* the session before the first try: what a retry goes back to */
     int settings, deferred_modes;
+    struct deferred_mark deferred; /* before the last try */
     struct notify_marks notify;
     uint64_t inner_count; /* session_inner.count */
     uint64_t portals;     /* session.portal_serial */
     uint64_t notices;     /* held_notices.count */
+    const struct inner_context *context;
     /* Of an inner statement, whose call counts these: */
     int notice_at, drawn_at;
     struct digest effects;
@@ -190,6 +192,8 @@ struct session_inner {    /* inner.h */
 
 struct attempt { /* of anything that the session runs */
     struct session *s;
+    struct attempt *outer;      /* around it, while it runs; or NULL */
+    const struct plan *running; /* of the try under way; or NULL */
     /* One try, from where a rung of the ladder has put it. */
     struct status *(*step)(struct fiber *f, struct attempt *a);
     struct status *(*plan_anew)(struct fiber *f, struct attempt *a); /* with AGAIN_PLAN */
@@ -419,6 +423,9 @@ struct session {
     struct schema_txn *schema; /* schema changes of txn; NULL: none */
     struct deferred deferred;  /* constraints that txn still has to keep */
     struct transition_tables *transitions; /* of the innermost running function: router/trigger.h */
+    const struct event_trigger_data *event_trigger; /* of the innermost one that runs; or NULL */
+    bool fires_no_triggers;                         /* as in struct plan_env */
+    struct attempt *attempt;                        /* the innermost one that runs; or NULL */
     int trigger_depth;                     /* pg_trigger_depth() */
     enum session_state state;
     bool expects_sync;          /* after the next Execute */

@@ -38,6 +38,7 @@
     X(VIEW_SEES_PIECE, "a read view sees later writes that are in pieces")                         \
     X(VIEW_NOT_KEPT, "pieces leave out the values that an open read view needs")                   \
     X(VIEW_WRITES_OVER, "a row that was written after a read view is written over")                \
+    X(TRIGGER_KEEP_UNDONE, "deferred trigger events survive the rollback to a savepoint")          \
     X(FOLLOWER_EARLY, "a follower serves a closed timestamp before it has applied what it needs")  \
     X(HOT_STALE, "a key range that is kept in memory misses new keys")                             \
     X(TXN_OWN_SNAPSHOT, "a shard gives its own newest timestamp as a snapshot for all")            \

@@ -4,6 +4,7 @@
 #include "catalog/names.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
+#include "ddl/trigger/event_trigger.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
 
@@ -93,6 +94,9 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
     }
     if (object_type_is_routine(s->object_type)) {
         return routine_set_owner(d, s);
+    }
+    if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_EVENT_TRIGGER) {
+        return event_trigger_set_owner(d, s);
     }
     TRY(role_named(d, s->newowner, &owner));
     switch (s->object_type) {

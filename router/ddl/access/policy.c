@@ -5,6 +5,7 @@
 #include "access.h"
 
 #include "ddl/binding.h"
+#include "ddl/drop_objects.h"
 #include "ddl/table/alter.h"
 #include "ddl/type/type.h"
 
@@ -228,8 +229,8 @@ struct status *policy_drop(struct ddl *d, const PgQuery__DropStmt *s)
         return NULL;
     }
     TRY(st);
-    policy_remove(d, t, i);
-    return commit_table(d, t);
+    struct object_ref policy = {OBJECT_POLICY, t->id, t->policies[i]->oid};
+    return drop_objects(d, &policy, 1, s->behavior);
 }
 
 struct status *policy_switch(struct ddl *d, const Sherd__V1__TableDesc *old,

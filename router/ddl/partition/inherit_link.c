@@ -1,6 +1,8 @@
 /* A table gets a parent, or loses one. No row is looked at: its definition has to fit already. */
 #include "inherit.h"
 
+#include "ddl/trigger/trigger.h"
+
 #include "analyze/analyze.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
@@ -247,6 +249,7 @@ struct status *inherit_add_parent(struct ddl *d, const Sherd__V1__TableDesc *t,
     TRY(find_parent(d, t, rv, &parent));
     TRY(inherit_may_link(d, t, parent, false));
     TRY(refuse_circle(d, t, parent));
+    TRY(triggers_allow_parent(t, false));
     TRY(inherit_fits(d, parent, t));
     TRY(ddl_touch(d, parent));
     TRY(partitions_touch(d, t)); /* so that no other session closes a circle meanwhile */

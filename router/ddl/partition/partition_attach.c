@@ -8,6 +8,7 @@
 #include "catalog/names.h"
 #include "ddl/rows.h"
 #include "ddl/table/constraints.h"
+#include "ddl/trigger/trigger.h"
 #include "inherit.h"
 #include "plan/index_use.h"
 #include "schema/table_changes.h"
@@ -159,6 +160,7 @@ static struct status *join(struct ddl *d, const Sherd__V1__TableDesc *parent,
     above->partitions[above->n_partitions++] = t->id;
     TRY(commit_table(d, above));
     TRY(validate_rows(d, t));
+    TRY(triggers_follow_attach(d, t->id));
     return partition_follow(d, t->id, FOLLOW_JOINING);
 }
 
@@ -361,6 +363,7 @@ struct status *partition_detach(struct ddl *d, const Sherd__V1__TableDesc *paren
     }
     TRY(check_unreferred(d, old));
     TRY(partition_unlist(d, old));
+    TRY(triggers_follow_detach(d, old->id));
     TRY(copy_table(d, table_now(d, old->id), &t));
     t->parent_id = 0;
     t->partition_bound = NULL;

@@ -9,6 +9,7 @@
 
 #include "catalog/names.h"
 #include "ddl/literals.h"
+#include "ddl/trigger/event_trigger.h"
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
@@ -56,6 +57,7 @@ static struct status *fill_column(struct ddl *d, const Sherd__V1__TableDesc *old
                                   Sherd__V1__TableDesc *t, Sherd__V1__ColumnDesc *col,
                                   struct expr *value)
 {
+    TRY(ddl_events_rewrite(d, old->id, REWRITE_DEFAULT));
     if (rewrite_can_move(d, old)) {
         struct new_value v = {.ordinal = col->ordinal, .value = value};
         return rewrite_table(d, old, t, &v, 1);

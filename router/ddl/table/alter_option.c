@@ -66,19 +66,18 @@ struct status *alter_option(struct ddl *d, const Sherd__V1__TableDesc *t,
     case AT(DisableTrigAll):
         return switch_keys(d, t, c->subtype == AT(DisableTrigAll));
     case AT(DropOids):
-    case AT(EnableTrigUser): /* there are none */
+    case AT(EnableTrigUser): /* triggers_switch() has done these */
     case AT(DisableTrigUser):
+    case AT(EnableTrig):
+    case AT(EnableAlwaysTrig):
+    case AT(EnableReplicaTrig):
+    case AT(DisableTrig):
         return NULL;
     case AT(EnableRowSecurity):
     case AT(DisableRowSecurity):
     case AT(ForceRowSecurity):
     case AT(NoForceRowSecurity):
         return policy_switch(d, t, c->subtype);
-    case AT(EnableTrig):
-    case AT(EnableAlwaysTrig):
-    case AT(EnableReplicaTrig):
-    case AT(DisableTrig):
-        return no_such("trigger", c->name, "table", t);
     case AT(EnableRule):
     case AT(EnableAlwaysRule):
     case AT(EnableReplicaRule):

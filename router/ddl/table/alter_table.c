@@ -12,6 +12,7 @@
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
 #include "ddl/rows.h"
+#include "ddl/trigger/trigger.h"
 #include "reshard.h"
 #include "tuning.h"
 
@@ -424,6 +425,9 @@ static struct status *drop_constraint_command(struct ddl *d, const Sherd__V1__Ta
                                 c->behavior);
         }
     }
+    if (constraint_trigger_named(t, c->name) != NULL) {
+        return constraint_trigger_is_needed(d, t, constraint_trigger_named(t, c->name));
+    }
     if (c->missing_ok) {
         ddl_notice(d, "constraint \"%s\" of relation \"%s\" does not exist, skipping", c->name,
                    t->name);
@@ -599,7 +603,8 @@ static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t
     TRY(check_column_named(t, c));
     TRY(typed_refuse(t, c));
     if (c->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType) {
-        return partition_command(d, t, c, is_only);
+        TRY(partition_command(d, t, c, is_only));
+        return triggers_switch(d, t->id, c, is_only);
     }
     TRY(partition_may_alter(d, t, c, is_only));
     if (cmds[i + 1] != NULL && cmds[i + 1]->subtype == c->subtype) {

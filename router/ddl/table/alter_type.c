@@ -7,6 +7,7 @@
  */
 #include "alter.h"
 #include "catalog/names.h"
+#include "ddl/trigger/event_trigger.h"
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
 
@@ -201,6 +202,7 @@ static struct status *retype_table(struct ddl *d, struct retyping *r,
             "Add a column, copy the values by UPDATE, and drop the old one.");
     }
     *io_written = true;
+    TRY(ddl_events_rewrite(d, r->old->id, REWRITE_COLUMN));
     return rewrite_table(d, r->old, r->t, r->values, r->nvalues);
 }
 

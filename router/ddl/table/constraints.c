@@ -4,6 +4,7 @@
 #include "alter.h"
 
 #include "catalog/names.h"
+#include "catalog/triggers.h"
 #include "ddl/partition/partition.h"
 #include "ddl/rows.h"
 #include "exec/exclusion.h"
@@ -41,6 +42,11 @@ static void add_mode(struct search *s, const Sherd__V1__TableDesc *t, uint32_t o
                 add_mode(s, part, part->constraints[k]->oid);
             }
         }
+        for (size_t k = 0; k < t->n_triggers; k++) {
+            if (t->triggers[k]->constraint_oid == oid) {
+                add_mode(s, part, trigger_copy_of(part, t->triggers[k]->oid)->constraint_oid);
+            }
+        }
     }
 }
 
@@ -63,6 +69,12 @@ static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
     struct search *s = ctx;
     for (size_t i = 0; t->schema_id == s->schema && i < t->n_constraints; i++) {
         see(s, t, t->constraints[i]->name, t->constraints[i]->oid, t->constraints[i]->deferral);
+    }
+    for (size_t i = 0; t->schema_id == s->schema && i < t->n_triggers; i++) {
+        const Sherd__V1__TriggerDesc *trigger = t->triggers[i];
+        if (trigger->constraint_oid != 0) {
+            see(s, t, trigger->name, trigger->constraint_oid, trigger->deferral);
+        }
     }
     for (size_t i = 0; t->schema_id == s->schema && i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
@@ -222,6 +234,12 @@ struct status *check_nothing_pending(struct ddl *d, const Sherd__V1__TableDesc *
 {
     if (d->x == NULL || d->x->deferred == NULL) {
         return NULL;
+    }
+    if (d->x->env.session != NULL && ddl_hooks(d)->session.is_using(d->x->env.session, t->id)) {
+        return status_sql(INVALID, "55006",
+                          "cannot %s \"%s\" because it is being used by active queries in this "
+                          "session",
+                          what, t->name);
     }
     /* PostgreSQL defers a unique check only for a key that had a duplicate. */
     TRY(deferred_settle_keys(d->f, d->x, t->id));

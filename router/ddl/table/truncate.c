@@ -10,6 +10,7 @@
  */
 #include "alter.h"
 #include "catalog/table_set.h"
+#include "catalog/triggers.h"
 #include "constraints.h"
 #include "ddl/access/access.h"
 #include "ddl/partition/inherit.h"
@@ -156,6 +157,20 @@ static struct status *renew_large(struct ddl *d, const struct table_set *x,
     return NULL;
 }
 
+/* The triggers are inner statements, which may change the catalog and cannot be undone here. */
+static struct status *fire_triggers(struct ddl *d, const struct table_set *x, bool is_before)
+{
+    for (int i = 0; i < x->count; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, x->tables[i]->id);
+        if (t != NULL && table_has_triggers_for(t, TRIGGER_TRUNCATE)) {
+            d->has_rows = true;
+            TRY(exec_truncate_triggers(d->f, d->x, t, is_before));
+            ddl_refresh_catalog(d);
+        }
+    }
+    return NULL;
+}
+
 struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
 {
     d->tag = "TRUNCATE TABLE";
@@ -188,6 +203,7 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
     }
     struct table_set left = {0};
     TRY(may_change_schema(d) ? lock_all(d, &x) : NULL);
+    TRY(fire_triggers(d, &x, true));
     TRY(renew_large(d, &x, &left));
     /* As a DELETE of all rows does. */
     TRY(ddl_use_tables_in(d, left.tables, left.count, TABLE_ROW_EXCLUSIVE));
@@ -196,5 +212,6 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
         TRY(delete_all_rows(d, left.tables[i], d->x->txn));
         TRY(has_old_snapshot(d, left.tables[i]) ? check_no_newer_rows(d, left.tables[i]) : NULL);
     }
-    return s->restart_seqs ? restart_identities(d, &x) : NULL;
+    TRY(s->restart_seqs ? restart_identities(d, &x) : NULL);
+    return fire_triggers(d, &x, false);
 }

@@ -300,6 +300,8 @@ struct status *ddl_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
     t->owner = is_view ? old->owner : t->owner;
     t->version = is_view ? old->version : 1;
     if (is_view) {
+        t->n_triggers = old->n_triggers;
+        t->triggers = old->triggers;
         ddl_raise_version(d, t);
     }
     struct slice key = key_rel_name(d, t->database_id, schema, t->name);

@@ -54,6 +54,11 @@ struct env_hooks {
     const char *(*setting)(struct session *s, const char *name);
     /* A random value or the wall clock has been used. It may be NULL. */
     void (*unrepeatable)(struct session *s);
+    /* Runs the function of a trigger or an event trigger, as `role` unless that is 0. */
+    struct status *(*run_trigger)(struct fiber *f, struct session *s, struct routine_call *call,
+                                  uint32_t role);
+    /* The CONTEXT that an error of the running inner statement would get, or NULL. */
+    const char *(*code_context)(struct session *s, struct arena *a);
     /* Produces the rows of a system relation. */
     struct status *(*system_rows)(struct fiber *f, struct exec *x, struct system_rows *rows);
     /* routine_run() and routine_language.inline_call of session/routine_frame.h. */
@@ -71,6 +76,7 @@ struct plan_env {
     bool refuses_policies; /* row_security is off: an error instead of fewer rows */
     bool avoids_scans;     /* enable_seqscan is off */
     bool is_replica;       /* session_replication_role: writes pass foreign keys over */
+    bool fires_no_triggers; /* the statement is a part of the server's own work */
     bool plain_writes;     /* sherd.fast_writes is off. Plans are the same; execution looks at it */
     const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
     int search_path_count;

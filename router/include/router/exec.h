@@ -10,6 +10,11 @@
 struct status *plan_open(struct fiber *f, const struct plan *p, struct exec *x,
                          struct op **out_op) STATUS_MUST_CHECK;
 
+/* Fires the table's BEFORE TRUNCATE triggers, or its AFTER TRUNCATE triggers. */
+struct status *exec_truncate_triggers(struct fiber *f, struct exec *x,
+                                      const Sherd__V1__TableDesc *t,
+                                      bool is_before) STATUS_MUST_CHECK;
+
 /* ---- COPY ---- */
 
 struct copy_target; /* a table and a column list, ready to take rows */
@@ -21,10 +26,11 @@ struct status *plan_copy(struct fiber *f, const struct plan_env *env, const stru
                          struct plan **out_query) STATUS_MUST_CHECK;
 /* What stands for the INSERT: its dependencies. Lives as long as the target. */
 const struct plan *copy_plan(const struct copy_target *t);
-/* Inserts rows (datums by copy_spec.cols, typed): defaults, checks, indexes, foreign keys as INSERT
- * does. x and its arena stay until copy_finish(). */
-struct status *copy_insert(struct fiber *f, struct copy_target *t, struct exec *x,
-                           const struct batch *rows) STATUS_MUST_CHECK;
+/* copy_finish() must follow, also after an error. The fiber, x and its arena stay until then. */
+struct status *copy_begin(struct fiber *f, struct copy_target *t, struct exec *x) STATUS_MUST_CHECK;
+/* Inserts rows (datums by copy_spec.cols, typed): defaults, checks, indexes, foreign keys and triggers
+ * as INSERT does. */
+struct status *copy_insert(struct copy_target *t, const struct batch *rows) STATUS_MUST_CHECK;
 /* Writes what is left, unless st is an error, which is returned then. */
 struct status *copy_finish(struct fiber *f, struct copy_target *t,
                            struct status *st) STATUS_MUST_CHECK;

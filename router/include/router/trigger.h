@@ -45,10 +45,31 @@ struct trigger_data {
     struct arena *arena;
 };
 
+/* A row of pg_event_trigger_ddl_commands() or pg_event_trigger_dropped_objects(). */
+struct reported_object {
+    uint32_t class_id, oid; /* class_id 0: the command is about no single object */
+    int sub_id;
+    const char *type, *schema, *name, *identity;
+    const char *tag;
+    bool is_original, is_normal, is_temporary;
+    int nnames, nargs;
+    const char *names[4];
+    const char **args;
+};
+
+struct reported_objects {
+    struct reported_object *v;
+    int n, cap;
+};
+
 /* One firing of an event trigger. */
 struct event_trigger_data {
     const char *event; /* TG_EVENT */
     const char *tag;   /* TG_TAG */
+    const struct reported_objects *commands; /* ddl_command_end */
+    const struct reported_objects *dropped;  /* sql_drop */
+    uint32_t rewritten_table;                /* table_rewrite */
+    int rewrite_reason;
 };
 
 static inline bool trigger_wants_result(const struct trigger_data *d)

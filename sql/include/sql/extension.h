@@ -21,7 +21,8 @@
     X(HSTORE, "hstore", "1.8", 12500, 12579, TYPE_HSTORE, "data type for storing sets of (key, value) pairs") \
     X(BTREE_GIST, "btree_gist", "1.7", 12580, 12639, 0, "support for indexing common datatypes in GiST") \
     X(BTREE_GIN, "btree_gin", "1.3", 12640, 12699, 0, "support for indexing common datatypes in GIN") \
-    X(PG_STAT_STATEMENTS, "pg_stat_statements", "1.10", 13400, 13400, 0, "track planning and execution statistics of all SQL statements executed")
+    X(PG_STAT_STATEMENTS, "pg_stat_statements", "1.10", 13400, 13400, 0, "track planning and execution statistics of all SQL statements executed") \
+    X(MODDATETIME, "moddatetime", "1.0", 13410, 13410, 0, "functions for tracking last modification time")
 
 enum extension {
     EXTENSION_NONE, /* built in */

@@ -90,7 +90,7 @@ static void errors_are_postgresqls(void **state)
         {"SELECT count(*) FROM t FOR UPDATE", "0A000",
          "FOR UPDATE is not allowed with aggregate functions", 0, NULL},
         {"INSERT INTO v VALUES (1)", "55000", "cannot insert into view \"v\"", 0,
-         "Write to the tables behind it."},
+         "Write to the tables behind it, or provide an INSTEAD OF INSERT trigger."},
         {"SELECT upper(DISTINCT 'x')", "42809",
          "DISTINCT specified, but upper is not an aggregate function", 8, NULL},
         {"SELECT generate_series(1, 2) FROM t WHERE generate_series(1, 2) = 1", "0A000",

@@ -1,0 +1,118 @@
+/* See trigger_call.h. */
+#include "trigger_call.h"
+
+#include "base/scoped.h"
+#include "base/turn.h"
+#include "catalog/acl.h"
+#include "catalog/names.h"
+#include "catalog/objects.h"
+#include "catalog/routine_call.h"
+#include "router/exec.h"
+
+struct status *firing_create(struct run *r, struct arena *a, const Sherd__V1__TableDesc *table,
+                             const Sherd__V1__TriggerDesc *trigger, struct firing **out)
+{
+    const struct plan_env *env = &r->x->env;
+    struct firing *firing = ARENA_NEW(a, struct firing);
+    firing->arena = a;
+    firing->data = (struct trigger_data){.trigger = trigger,
+                                         .table = table,
+                                         .schema = schema_name(env->catalog, table->schema_id),
+                                         .row_type = catalog_type_by_id(env->catalog, table->id)};
+    if (r->stats != NULL) {
+        firing->label = arena_printf(a, "%s on %s", trigger->name, table->name);
+    }
+    const Sherd__V1__RoutineDesc *desc = catalog_routine_by_id(env->catalog, trigger->function_id);
+    if (firing->data.row_type == NULL || firing->data.row_type->n_fields != table->n_columns ||
+        (desc == NULL && trigger->function_id >= OID_FIRST_OF_USERS)) {
+        return status_new(MOVED, "a table of the statement has been changed");
+    }
+    if (desc != NULL) {
+        TRY(routine_bind(env, a, desc, NULL, &firing->routine));
+    }
+    *out = firing;
+    return NULL;
+}
+
+struct status *trigger_applies(struct run *r, struct arena *a, const struct table_triggers *all,
+                               const struct planned_trigger *trigger, const struct trigger_event *e,
+                               bool *out)
+{
+    *out = (trigger->events & e->event) != 0;
+    if (!*out || trigger->when == NULL) {
+        return NULL;
+    }
+    int n = (int)all->table->n_columns;
+    struct datum null = DATUM_NULL;
+    struct batch rows = {.ncols = 2 * n, .nrows = 1, .cap = 1, .arena = a};
+    rows.cols = ARENA_ARRAY(a, struct datum *, 2 * n + 1);
+    rows.types = ARENA_ARRAY(a, uint32_t, 2 * n + 1);
+    for (int c = 0; c < n; c++) {
+        rows.types[c] = rows.types[n + c] = all->table->columns[c]->type;
+        rows.cols[c] = e->old_row != NULL ? (struct datum *)&e->old_row[c] : &null;
+        rows.cols[n + c] = e->new_row != NULL ? (struct datum *)&e->new_row[c] : &null;
+    }
+    struct eval_ctx eval = r->eval;
+    struct datum holds;
+    eval.arena = a;
+    TRY(expr_eval(&eval, trigger->when, &rows, NULL, 1, &holds));
+    *out = !holds.is_null && holds.i != 0;
+    return NULL;
+}
+
+static struct status *call_function(struct run *r, struct firing *firing, struct trigger_data *d,
+                                    uint32_t role)
+{
+    const struct plan_env *env = &r->x->env;
+    if (firing->routine == NULL) {
+        return builtin_trigger_call(r, firing, d);
+    }
+    if (env->hooks == NULL) {
+        return status_new(UNSUPPORTED, "trigger \"%s\" needs a session", d->trigger->name);
+    }
+    struct routine_call call = {
+        .routine = firing->routine, .arena = d->arena, .trigger = d, .result = DATUM_NULL};
+    return env->hooks->run_trigger(r->f, env->session, &call, role);
+}
+
+struct status *firing_call(struct run *r, struct arena *a, struct firing *firing,
+                           const struct trigger_event *e, const struct datum **out)
+{
+    struct trigger_data d = firing->data;
+    d.event = e->event;
+    d.old_row = e->old_row;
+    d.new_row = e->new_row;
+    d.transitions = e->transitions;
+    d.arena = a;
+    struct loop *loop = fiber_loop(r->f);
+    uint64_t began_ns = firing->label != NULL ? loop_clock_ns(loop) : 0;
+    TRY(call_function(r, firing, &d, e->role));
+    firing->ns += firing->label != NULL ? loop_clock_ns(loop) - began_ns : 0;
+    *out = d.result;
+    return ++firing->calls % TURN_LOOK_EACH == 0 ? turn_share(r->f) : NULL;
+}
+
+struct status *exec_truncate_triggers(struct fiber *f, struct exec *x,
+                                      const Sherd__V1__TableDesc *t, bool is_before)
+{
+    SCOPED_ARENA(a);
+    struct plan constant = {.q = ARENA_NEW(a, struct query), .catalog = x->env.catalog};
+    struct table_triggers *all = NULL;
+    struct run *r = NULL;
+    TRY(plan_truncate_triggers(f, &x->env, a, t, &all));
+    TRY(run_create(f, &constant, x, &r));
+    for (int i = 0; all != NULL && i < all->n; i++) {
+        const struct trigger_event e = {.event = TRIGGER_TRUNCATE};
+        const struct datum *ignored = NULL;
+        struct firing *firing = NULL;
+        bool applies = false;
+        if (((all->v[i].desc->flags & TRIGGER_BEFORE) != 0) == is_before) {
+            TRY(trigger_applies(r, a, all, &all->v[i], &e, &applies));
+        }
+        if (applies) {
+            TRY(firing_create(r, a, t, all->v[i].desc, &firing));
+            TRY(firing_call(r, a, firing, &e, &ignored));
+        }
+    }
+    return NULL;
+}

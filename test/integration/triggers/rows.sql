@@ -1,0 +1,125 @@
+-- Order of firing, with every source of rows.
+CREATE TABLE t (id int PRIMARY KEY, v int CHECK (v < 100), note text DEFAULT 'n', g int GENERATED ALWAYS AS (v * 2) STORED); CREATE UNIQUE INDEX ON t (g)
+CREATE TRIGGER bs BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON t EXECUTE FUNCTION tell();
+  CREATE TRIGGER br BEFORE INSERT OR UPDATE OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION tell();
+  CREATE TRIGGER ar2 AFTER INSERT OR UPDATE OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION tell();
+  CREATE TRIGGER ar1 AFTER UPDATE OF v ON t FOR EACH ROW WHEN (old.v IS DISTINCT FROM new.v) EXECUTE FUNCTION tell();
+  CREATE TRIGGER ag AFTER UPDATE OF g ON t EXECUTE FUNCTION tell();
+  CREATE TRIGGER "as" AFTER INSERT OR UPDATE OR DELETE OR TRUNCATE ON t EXECUTE FUNCTION tell()
+INSERT INTO t VALUES (1, 1), (2, 2), (3, 3) RETURNING *
+UPDATE t SET v = v + 10 * (id % 2) WHERE id > 0
+UPDATE t SET note = 'm' WHERE id = 2
+UPDATE t SET v = 0 WHERE false
+DELETE FROM t WHERE id = 3 RETURNING *
+INSERT INTO t VALUES (5, 5), (1, 1), (6, 6)
+INSERT INTO t VALUES (5, 5), (6, 600), (7, 7)
+INSERT INTO t VALUES (1, 21), (4, 4) ON CONFLICT (id) DO UPDATE SET v = excluded.v RETURNING *, xmax = 0
+INSERT INTO t VALUES (1, 22), (5, 5), (5, 6) ON CONFLICT DO NOTHING
+INSERT INTO t VALUES (7, 7), (7, 8) ON CONFLICT (id) DO UPDATE SET v = excluded.v
+INSERT INTO t VALUES (1, 7) ON CONFLICT (id) DO UPDATE SET v = excluded.v WHERE false
+MERGE INTO t USING (VALUES (1, 31), (2, NULL), (3, 3), (4, 34)) s (id, v) ON t.id = s.id
+  WHEN MATCHED AND s.v IS NULL THEN DELETE WHEN MATCHED THEN UPDATE SET v = s.v WHEN NOT MATCHED THEN INSERT VALUES (s.id, s.v)
+WITH gone AS (DELETE FROM t WHERE id = 5 RETURNING *) INSERT INTO t SELECT id + 1, v FROM gone
+WITH more AS (INSERT INTO t VALUES (8, 8)) INSERT INTO t VALUES (9, 9)
+UPDATE t SET v = s.v FROM (VALUES (8, 18), (8, 18)) s (id, v) WHERE t.id = s.id
+COPY t (id, v) FROM STDIN (FORMAT csv) WHERE id <> 11 <<< 10,10 11,11 12,12
+COPY t FROM STDIN <<< 
+TABLE t
+DROP TRIGGER br ON t
+UPDATE t SET note = 'k' WHERE id = 1
+MERGE INTO t USING (VALUES (1, 41), (2, 2), (3, NULL), (4, 44)) s (id, v) ON t.id = s.id
+  WHEN MATCHED AND s.v IS NULL THEN DELETE WHEN MATCHED THEN UPDATE SET v = s.v WHEN NOT MATCHED THEN INSERT VALUES (s.id, s.v)
+INSERT INTO t VALUES (20, 20), (1, 51), (21, 21) ON CONFLICT (id) DO UPDATE SET v = excluded.v
+TRUNCATE t
+-- A BEFORE trigger changes or drops the row; constraints and indexes see the result.
+CREATE TABLE c (id int PRIMARY KEY, code text UNIQUE, v int NOT NULL); CREATE INDEX ON c (lower(code), v); CREATE TABLE keyless (v int, code text); CREATE INDEX ON keyless (code)
+CREATE FUNCTION fix() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+  IF NEW.v < 0 THEN RETURN NULL; END IF; NEW.v := coalesce(NEW.v, 0); NEW.code := 'C' || NEW.v; RETURN NEW; END $$
+CREATE TRIGGER fix BEFORE INSERT OR UPDATE ON c FOR EACH ROW EXECUTE FUNCTION fix(); CREATE TRIGGER fix BEFORE INSERT OR UPDATE ON keyless FOR EACH ROW EXECUTE FUNCTION fix()
+CREATE TRIGGER later BEFORE INSERT OR UPDATE ON c FOR EACH ROW WHEN (new.code = 'C2') EXECUTE FUNCTION tell()
+INSERT INTO c (id, v) VALUES (1, NULL), (2, 2), (3, -1), (4, 4) RETURNING *
+INSERT INTO keyless VALUES (1), (-1), (NULL); UPDATE keyless SET v = v + 1; SELECT * FROM keyless WHERE code > 'C'
+UPDATE c SET v = v - 1 WHERE id > 0 RETURNING *
+UPDATE c SET v = 3 WHERE id = 2
+INSERT INTO c (id, v) VALUES (5, 3) ON CONFLICT (code) DO UPDATE SET v = excluded.v + 5 RETURNING *
+SELECT * FROM c WHERE code = 'C8'
+CREATE FUNCTION rekey() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM 1; NEW.id := NEW.id + 100; RETURN NEW; END $$
+CREATE TRIGGER rekey BEFORE UPDATE ON c FOR EACH ROW EXECUTE FUNCTION rekey(); UPDATE c SET v = v + 20; TABLE c
+CREATE FUNCTION keep_old() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN OLD; END $$
+CREATE OR REPLACE TRIGGER rekey BEFORE UPDATE ON c FOR EACH ROW EXECUTE FUNCTION keep_old(); UPDATE c SET v = 50 RETURNING *
+CREATE TRIGGER stay BEFORE DELETE ON c FOR EACH ROW WHEN (old.id = 101) EXECUTE FUNCTION skip(); DELETE FROM c RETURNING id
+-- What a trigger sees, and what the statement sees of the trigger.
+CREATE TABLE seen (id int PRIMARY KEY, v int); CREATE INDEX ON seen (v)
+CREATE FUNCTION count_rows() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+  RAISE NOTICE '% depth %: % rows, sum %', TG_WHEN, pg_trigger_depth(), (SELECT count(*) FROM seen), (SELECT sum(v) FROM seen); RETURN coalesce(NEW, OLD); END $$
+CREATE TRIGGER b BEFORE INSERT OR UPDATE OR DELETE ON seen FOR EACH ROW EXECUTE FUNCTION count_rows();
+  CREATE TRIGGER a AFTER INSERT OR UPDATE OR DELETE ON seen FOR EACH ROW EXECUTE FUNCTION count_rows()
+INSERT INTO seen VALUES (1, 1), (2, 2), (3, 3) RETURNING (SELECT count(*) FROM seen), pg_trigger_depth()
+UPDATE seen SET v = v + (SELECT sum(v) FROM seen s WHERE s.id <= seen.id) WHERE id > 0
+INSERT INTO seen SELECT id + 3, v FROM seen WHERE id > 1 ORDER BY id
+DELETE FROM seen WHERE id > 3
+DROP TRIGGER a ON seen; DROP TRIGGER b ON seen
+CREATE FUNCTION grow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO seen VALUES (coalesce(NEW.id, 0) + 10, 0); RETURN NEW; END $$
+CREATE TRIGGER grow BEFORE UPDATE ON seen FOR EACH ROW EXECUTE FUNCTION grow(); CREATE TRIGGER grow_first BEFORE UPDATE ON seen EXECUTE FUNCTION grow()
+UPDATE seen SET v = -1; TABLE seen
+UPDATE seen SET v = -2 WHERE id = 1
+DROP TRIGGER grow_first ON seen
+UPDATE seen SET v = -2 WHERE id = 1
+DROP TRIGGER grow ON seen
+CREATE FUNCTION meddle() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+  IF pg_trigger_depth() = 1 THEN UPDATE seen SET v = 77 WHERE id = TG_ARGV[0]::int; END IF; RETURN coalesce(NEW, OLD); END $$
+CREATE TRIGGER meddle BEFORE UPDATE OR DELETE ON seen FOR EACH ROW EXECUTE FUNCTION meddle(2)
+UPDATE seen SET v = 5 WHERE id IN (1, 2)
+UPDATE seen SET v = 5 WHERE id = 2
+-- code only
+DELETE FROM seen WHERE id = 2
+UPDATE seen SET v = 5 WHERE id = 1; TABLE seen
+CREATE OR REPLACE TRIGGER meddle BEFORE UPDATE OR DELETE ON seen EXECUTE FUNCTION meddle(2)
+UPDATE seen SET v = 6
+DELETE FROM seen
+CREATE OR REPLACE TRIGGER meddle AFTER UPDATE ON seen FOR EACH ROW EXECUTE FUNCTION meddle(3); UPDATE seen SET v = 6; TABLE seen
+-- The errors of buffered inserts come in order, with their context, and are caught only where they would have been.
+CREATE TABLE src (id int PRIMARY KEY, k int); CREATE TABLE kind (k int PRIMARY KEY); INSERT INTO kind VALUES (1), (2), (3); CREATE TABLE log (k int UNIQUE REFERENCES kind)
+CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+  IF NEW.id = 13 THEN RAISE 'unlucky'; END IF;
+  INSERT INTO log VALUES (NEW.k);
+  IF NEW.id > 20 THEN RAISE NOTICE 'noted %', NEW.id; END IF;
+  IF NEW.id = 7 THEN BEGIN INSERT INTO log VALUES (NEW.k); EXCEPTION WHEN unique_violation THEN RAISE NOTICE 'caught'; END; END IF;
+  RETURN NEW; END $$
+CREATE TRIGGER note AFTER INSERT ON src FOR EACH ROW EXECUTE FUNCTION note()
+INSERT INTO src VALUES (1, 1), (2, 1), (13, 2)
+INSERT INTO src VALUES (1, 1), (2, 9), (3, 1)
+INSERT INTO src VALUES (21, 1), (22, 1), (23, 2)
+INSERT INTO src VALUES (1, 1), (2, 1), (7, 2)
+CREATE OR REPLACE TRIGGER note BEFORE INSERT ON src FOR EACH ROW EXECUTE FUNCTION note()
+INSERT INTO src VALUES (1, 1), (1, 2), (3, 1)
+INSERT INTO src VALUES (1, 1), (2, 1), (1, 3)
+INSERT INTO src VALUES (1, 1), (7, 2), (3, 3); TABLE log
+DO $$ BEGIN INSERT INTO src VALUES (4, NULL), (5, 1); EXCEPTION WHEN unique_violation THEN RAISE NOTICE 'outside'; END $$; SELECT count(*) FROM log
+-- Recursion, and a table in use.
+CREATE TABLE deep (n int); CREATE FUNCTION deeper() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF NEW.n <> 0 THEN INSERT INTO deep VALUES (NEW.n - 1); END IF; RETURN NEW; END $$
+CREATE TRIGGER deeper AFTER INSERT ON deep FOR EACH ROW EXECUTE FUNCTION deeper(); INSERT INTO deep VALUES (100); SELECT count(*) FROM deep
+-- code only
+INSERT INTO deep VALUES (-1)
+CREATE FUNCTION run() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN EXECUTE TG_ARGV[0]; RETURN NEW; END $$
+CREATE OR REPLACE TRIGGER deeper AFTER INSERT ON deep EXECUTE FUNCTION run('ALTER TABLE deep ADD x int'); INSERT INTO deep VALUES (1)
+CREATE OR REPLACE TRIGGER deeper BEFORE INSERT ON deep FOR EACH ROW EXECUTE FUNCTION run('TRUNCATE deep'); INSERT INTO deep VALUES (1)
+CREATE OR REPLACE TRIGGER deeper AFTER INSERT ON deep EXECUTE FUNCTION run('DROP TABLE deep'); INSERT INTO deep VALUES (1)
+CREATE OR REPLACE TRIGGER deeper AFTER INSERT ON deep EXECUTE FUNCTION run('CREATE TABLE made AS SELECT count(*) FROM deep'); INSERT INTO deep VALUES (1)
+TABLE made
+-- Policies judge the row that the trigger returns.
+CREATE ROLE trigger_tenant
+CREATE TABLE owned (id int PRIMARY KEY, owner name); GRANT ALL ON owned TO PUBLIC; ALTER TABLE owned ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON owned USING (owner = current_user)
+CREATE FUNCTION sign() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.owner := CASE WHEN NEW.id < 10 THEN current_user ELSE 'other' END; RETURN NEW; END $$
+CREATE TRIGGER sign BEFORE INSERT OR UPDATE ON owned FOR EACH ROW EXECUTE FUNCTION sign()
+SET ROLE trigger_tenant; INSERT INTO owned VALUES (1) RETURNING *; RESET ROLE
+SET ROLE trigger_tenant; UPDATE owned SET id = 11
+DROP TABLE owned
+DROP ROLE trigger_tenant
+-- A volatile function sees the rows before its own too.
+CREATE TABLE numbered (id int PRIMARY KEY, n bigint); CREATE INDEX ON numbered (n)
+CREATE FUNCTION so_far() RETURNS bigint LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT count(n) FROM numbered); END'
+INSERT INTO numbered SELECT g, so_far() FROM generate_series(1, 3) g RETURNING *
+INSERT INTO numbered VALUES (4, so_far()), (5, so_far()) RETURNING *, so_far()
+CREATE FUNCTION bump(k int) RETURNS int LANGUAGE plpgsql AS 'BEGIN UPDATE numbered SET n = 50 WHERE id = k; RETURN 9; END'
+UPDATE numbered SET n = bump(id)
