@@ -218,7 +218,7 @@ static int reads_of(const struct expr *e, bool *out_has_column)
         has_column |= here;
     }
     *out_has_column = has_column;
-    return reads | (has_column && e->kind == EXPR_CALL ? call_reads(e) : 0);
+    return reads | (has_column && (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) ? call_reads(e) : 0);
 }
 
 int expr_reads(const struct expr *e)

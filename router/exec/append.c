@@ -1,10 +1,11 @@
-/* P_APPEND at execution (plan/append.h): prunes, then opens one leaf after the other. */
+/* P_APPEND at execution (plan/append.h): prunes, then reads one leaf after the other, or merges them. */
 #include "plan/append.h"
 
 #include "analyze/partition_tree.h"
 #include "catalog/inherit.h"
 #include "exec.h"
 #include "plan/key_value.h"
+#include "runs.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 
@@ -314,6 +315,7 @@ struct appender {
     const struct append *x;
     const struct batch *outer;
     bool *wanted;        /* by leaf */
+    int end;             /* it stops when so many have had their turn */
     int begun, leaf;     /* how many have had their turn; the last of them */
     struct arena *round; /* of that one */
 };
@@ -326,14 +328,6 @@ static struct status *open_leaf(struct appender *o)
     TRY(o->outer != NULL ? lookup_open(o->r, o->round, n, o->outer, &in)
                          : run_open(o->r, o->round, n, &in));
     o->base.inputs[0] = in;
-    const struct append_input *leaf = &o->x->inputs[o->leaf];
-    int64_t limit, offset;
-    TRY(eval_int(o->r, leaf->limit, "LIMIT", &limit));
-    TRY(eval_int(o->r, leaf->offset, "OFFSET", &offset));
-    offset = offset < 0 ? 0 : offset;
-    if (limit >= 0 && limit <= INT64_MAX - offset) {
-        o->base.inputs[0] = op_limit(o->round, in, 0, limit + offset);
-    }
     return NULL;
 }
 
@@ -359,7 +353,7 @@ static struct status *append_run(struct fiber *f, struct op_base *base, struct b
     struct appender *o = (struct appender *)base;
     int n = o->x->tree->nleaves;
     *out = NULL;
-    while (base->inputs[0] != NULL || o->begun < n) {
+    while (base->inputs[0] != NULL || o->begun < o->end) {
         if (base->inputs[0] == NULL) {
             o->leaf = o->x->is_reverse ? n - 1 - o->begun : o->begun;
             o->begun++;
@@ -379,15 +373,33 @@ static struct status *append_run(struct fiber *f, struct op_base *base, struct b
     return NULL;
 }
 
-struct status *append_open(struct run *r, struct arena *a, const struct pnode *n,
-                           const struct batch *outer, struct op **out)
+static struct op *appender_new(struct run *r, struct arena *a, const struct pnode *n,
+                               const struct batch *outer, bool *wanted, int first, int end)
 {
     struct appender *o = op_alloc(a, sizeof(*o), n->ncols, n->types, append_run);
     o->r = r;
     o->x = n->append;
     o->outer = outer;
+    o->wanted = wanted;
+    o->begun = first;
+    o->end = end;
     o->round = op_arena(a);
-    TRY(prune(&(struct pruner){.r = r, .outer = outer}, a, o->x, &o->wanted));
-    *out = &o->base.op;
+    return &o->base.op;
+}
+
+struct status *append_open(struct run *r, struct arena *a, const struct pnode *n,
+                           const struct batch *outer, struct op **out)
+{
+    int nleaves = n->append->tree->nleaves, count = 0;
+    bool *wanted;
+    TRY(prune(&(struct pruner){.r = r, .outer = outer}, a, n->append, &wanted));
+    struct op **inputs = n->nsort > 0 ? ARENA_ARRAY(a, struct op *, nleaves + 1) : NULL;
+    for (int i = 0; n->nsort > 0 && i < nleaves; i++) {
+        if (wanted[i]) {
+            inputs[count++] = appender_new(r, a, n, outer, wanted, i, i + 1);
+        }
+    }
+    *out = count > 0 ? op_merge_sorted(a, count, inputs, n->nsort, n->sort)
+                     : appender_new(r, a, n, outer, wanted, 0, nleaves);
     return NULL;
 }

@@ -147,6 +147,9 @@ static void key_condition(struct explain *x, const struct scan *s, const struct 
     if (s->nskipped > 0) {
         line(x, depth, "Skipped Column: %s", key_name(s, s->nskipped - 1));
     }
+    if (s->merged_by != 0) {
+        line(x, depth, "Spans Merged By: %s", key_name(s, __builtin_ctzll(s->merged_by)));
+    }
     if (s->ngrouped > 0) {
         line(x, depth, "Skips Equal Keys: up to %s", key_name(s, s->ngrouped - 1));
     }
@@ -287,7 +290,7 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
     if (fr->nsort > 0) {
         line(x, depth, "Shard Top-N: yes");
     } else if (s->limit != NULL) {
-        line(x, depth, "Shard Limit: %s", s->limits_spans ? "for each span" : "yes");
+        line(x, depth, "Shard Limit: yes");
     }
     if (fr->lock != LOCK_NONE) {
         line(x, depth, "Lock: FOR %s", locks[fr->lock]);
@@ -314,7 +317,7 @@ static const char *scan_title(struct explain *x, const struct pnode *n)
     const char *how = s->fragment.entry != NULL ? "Index Only Scan"
                       : s->is_point             ? "Point Lookup"
                       : s->nkeys > 0            ? "Index Range Scan"
-                      : s->is_ordered || s->limits_spans ? "Index Scan"
+                      : s->is_ordered           ? "Index Scan"
                                                 : "Full Scan";
     const char *alias =
         strcmp(s->alias, s->table->name) == 0 ? "" : arena_printf(x->a, " %s", s->alias);
@@ -347,7 +350,8 @@ static const char *title(struct explain *x, const struct pnode *n)
                    ? scan_title(x, n)
                    : arena_printf(x->a, "Shard Join (%s)", join_name(n->scan->joined->join));
     case P_APPEND:
-        return arena_printf(x->a, "Append on %s", n->append->tree->root.table->name);
+        return arena_printf(x->a, "%sAppend on %s", n->nsort > 0 ? "Merge " : "",
+                            n->append->tree->root.table->name);
     case P_SYSTEM:
         return arena_printf(x->a, "System Scan on %s", n->system->name);
     case P_VALUES:

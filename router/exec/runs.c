@@ -1,11 +1,12 @@
-/*
- * See runs.h. The input is cut into runs at places where the presorted keys change, about once for
- * each batch. The ordinary operator then works on one run at a time, so it can spill a large one.
- */
+/* See runs.h. */
 #include "runs.h"
 
 #include "sql/operator_impl.h"
 
+/* ---- one run at a time ---- */
+
+/* The input is cut into runs at places where the presorted keys change, about once for each batch.
+ * The ordinary operator then works on one run at a time, so it can spill a large one. */
 struct runs {
     struct op_base base; /* inputs: the whole input; the operator of this run */
     struct op feed;      /* gives the rows of this run */
@@ -116,5 +117,135 @@ struct op *op_by_runs(struct run *r, struct arena *a, const struct pnode *n, str
     o->limit = limit;
     o->part = batch_shell(a, in->ncols, in->types, 0);
     o->last_arena = op_arena(a);
+    return &o->base.op;
+}
+
+/* ---- merging ---- */
+
+struct merge_input {
+    struct op *op;
+    struct batch *batch;
+    int at; /* its next row */
+};
+
+struct merger {
+    struct op_base base;
+    int ninputs;
+    struct op **inputs;
+    int nkeys;
+    const struct sort_key *keys;
+    bool is_open;
+    int nheap;
+    struct merge_input *heap; /* the inputs that have not ended, the one with the next row first */
+};
+
+static bool comes_first(const struct merger *o, const struct merge_input *x,
+                        const struct merge_input *y)
+{
+    for (int i = 0; i < o->nkeys; i++) {
+        int c = o->keys[i].column;
+        int order = sort_compare(&o->keys[i], &x->batch->cols[c][x->at], &y->batch->cols[c][y->at]);
+        if (order != 0) {
+            return order < 0;
+        }
+    }
+    return false;
+}
+
+static void sift_down(struct merger *o, int at)
+{
+    for (int child = 2 * at + 1; child < o->nheap; at = child, child = 2 * at + 1) {
+        child += child + 1 < o->nheap && comes_first(o, &o->heap[child + 1], &o->heap[child]);
+        if (!comes_first(o, &o->heap[child], &o->heap[at])) {
+            return;
+        }
+        struct merge_input swap = o->heap[at];
+        o->heap[at] = o->heap[child];
+        o->heap[child] = swap;
+    }
+}
+
+static struct status *refill(struct fiber *f, struct merge_input *in)
+{
+    in->at = 0;
+    do {
+        TRY(op_next(f, in->op, &in->batch));
+    } while (in->batch != NULL && in->batch->nrows == 0);
+    return NULL;
+}
+
+static struct status *merge_begin(struct fiber *f, struct merger *o)
+{
+    o->is_open = true;
+    for (int i = 0; i < o->ninputs; i++) {
+        struct merge_input *in = &o->heap[o->nheap];
+        in->op = o->inputs[i];
+        TRY(op_turn(f, &o->base));
+        TRY(refill(f, in));
+        o->nheap += in->batch != NULL;
+    }
+    for (int i = o->nheap / 2; i >= 0; i--) {
+        sift_down(o, i);
+    }
+    return NULL;
+}
+
+/* A batch borrows from those of the inputs, so it ends when one of them does. */
+static struct status *merge_next(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct merger *o = CONTAINER_OF(base, struct merger, base);
+    struct merge_input *first = o->heap;
+    TRY(o->is_open ? op_turn(f, base) : merge_begin(f, o));
+    if (o->nheap > 0 && first->at == first->batch->nrows) {
+        TRY(refill(f, first));
+        if (first->batch == NULL) {
+            *first = o->heap[--o->nheap];
+        }
+        sift_down(o, 0);
+    }
+    if (o->nheap == 0) {
+        return NULL;
+    }
+    int room = 0;
+    for (int i = 0; i < o->nheap && room < BATCH_ROWS; i++) {
+        room += o->heap[i].batch->nrows - o->heap[i].at;
+    }
+    room = room < BATCH_ROWS ? room : BATCH_ROWS;
+    struct batch *b = *out = batch_create(op_scratch(base), base->op.ncols, base->op.types, room);
+    while (b->nrows < room) {
+        for (int c = 0; c < b->ncols; c++) {
+            b->cols[c][b->nrows] = first->batch->cols[c][first->at];
+        }
+        b->nrows++;
+        if (++first->at == first->batch->nrows) {
+            break;
+        }
+        sift_down(o, 0);
+    }
+    return NULL;
+}
+
+static void merge_close(struct op *op)
+{
+    struct merger *o = CONTAINER_OF(op, struct merger, base.op);
+    for (int i = 0; i < o->ninputs; i++) {
+        op_close(o->inputs[i]);
+    }
+    o->ninputs = 0;
+}
+
+struct op *op_merge_sorted(struct arena *a, int n, struct op **inputs, int nkeys,
+                           const struct sort_key *keys)
+{
+    if (n == 1) {
+        return inputs[0];
+    }
+    struct merger *o = op_alloc(a, sizeof(*o), inputs[0]->ncols, inputs[0]->types, merge_next);
+    o->base.op.close = merge_close;
+    o->ninputs = n;
+    o->inputs = inputs;
+    o->nkeys = nkeys;
+    o->keys = keys;
+    o->heap = ARENA_ARRAY(a, struct merge_input, n);
     return &o->base.op;
 }

@@ -217,13 +217,10 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
             fr->nsort = 0; /* top-N without N */
         }
     }
-    if (s->limits_spans && fr->nspans > LIMITED_SPANS_MAX) {
-        fr->limit = -1;
-    }
-    *out = s->search != NULL                   ? op_search(r, a, n, fr)
-           : s->ngrouped > 0                   ? op_skip(r, a, s, fr, s->ngrouped)
-           : s->limits_spans && fr->limit >= 0 ? op_each_span(r, a, fr)
-                                               : reduced_scan(r, a, n, fr);
+    *out = s->search != NULL   ? op_search(r, a, n, fr)
+           : s->ngrouped > 0   ? op_skip(r, a, s, fr, s->ngrouped)
+           : s->merged_by != 0 ? op_merged_spans(r, a, s, fr)
+                               : reduced_scan(r, a, n, fr);
     if (r->offset != NULL && r->offset->scan == n && txn_scan_skips(*out, r->offset->rows)) {
         r->offset->rows = 0;
     }

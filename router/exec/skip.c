@@ -1,5 +1,5 @@
 /*
- * Scans that read only the first rows of each part of their spans, with one request after another.
+ * Scans that read only the first rows of each part of their spans.
  *
  * A loose index scan (op_skip) reads a few rows and continues behind the group of the last one. It
  * doubles the number while groups turn out to be small, so it is never much slower than a plain
@@ -10,8 +10,10 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/table.h"
+#include "runs.h"
 #include "sql/fragment_join.h"
 #include "sql/operator_impl.h"
+#include "txn/scan_pace.h"
 
 enum { ROUND_ROWS_MIN = 2, ROUND_ROWS_FIRST = 8 };
 
@@ -114,22 +116,14 @@ static void skipper_free(void *op)
     buf_deinit(&o->last);
 }
 
-static struct skipper *skipper_new(struct run *r, struct arena *a, const struct fragment *fr,
-                                   struct status *(*run)(struct fiber *, struct op_base *,
-                                                         struct batch **))
-{
-    const uint32_t *types = NULL;
-    int ncols = fragment_result_types(a, fr, &types);
-    struct skipper *o = op_alloc(a, sizeof(*o), ncols, types, run);
-    o->r = r;
-    o->rest = *fr;
-    return o;
-}
-
 struct op *op_skip(struct run *r, struct arena *a, const struct scan *s, const struct fragment *fr,
                    int ncolumns)
 {
-    struct skipper *o = skipper_new(r, a, fr, skip_run);
+    const uint32_t *types = NULL;
+    int ncols = fragment_result_types(a, fr, &types);
+    struct skipper *o = op_alloc(a, sizeof(*o), ncols, types, skip_run);
+    o->r = r;
+    o->rest = *fr;
     o->s = s;
     o->rest.limit = ROUND_ROWS_FIRST;
     o->ncolumns = ncolumns;
@@ -142,28 +136,34 @@ struct op *op_skip(struct run *r, struct arena *a, const struct scan *s, const s
     return &o->base.op;
 }
 
-static struct status *each_span_run(struct fiber *f, struct op_base *base, struct batch **out)
+struct op *op_merged_spans(struct run *r, struct arena *a, const struct scan *s,
+                           const struct fragment *fr)
 {
-    struct skipper *o = CONTAINER_OF(base, struct skipper, base);
-    while (*out == NULL && (base->inputs[0] != NULL || o->rest.nspans > 0)) {
-        TRY(op_turn(f, base));
-        if (base->inputs[0] == NULL) {
-            o->round = o->rest;
-            o->round.nspans = 1;
-            o->rest.spans++;
-            o->rest.nspans--;
-            base->inputs[0] = txn_scan(op_scratch(base), o->r->x->txn, &o->round, true);
-        }
-        TRY(op_next(f, base->inputs[0], out));
-        if (*out == NULL) {
-            op_close(base->inputs[0]);
-            base->inputs[0] = NULL;
+    struct sort_key *keys = ARENA_ARRAY(a, struct sort_key, s->nkey_columns);
+    int nkeys = 0;
+    for (int i = 0; i < s->nkey_columns; i++) {
+        const struct key_column *column = &s->key_columns[i];
+        if ((s->merged_by >> i & 1) != 0) {
+            keys[nkeys] = (struct sort_key){
+                .column = layout_find(fr->ncolumns, fr->columns, s->key_ordinals[i]),
+                .type = column->type,
+                .is_desc = column->is_desc != fr->is_reverse,
+                .nulls_first = column->nulls_first != fr->is_reverse,
+                .locale = column->locale};
+            ASSERT(keys[nkeys].column >= 0);
+            nkeys++;
         }
     }
-    return NULL;
-}
-
-struct op *op_each_span(struct run *r, struct arena *a, const struct fragment *fr)
-{
-    return &skipper_new(r, a, fr, each_span_run)->base.op;
+    struct fragment part = *fr;
+    if (fr->nspans > MERGED_SPANS_MAX) {
+        part.limit = -1;
+        return op_sort(a, txn_scan(a, r->x->txn, &part, false), nkeys, keys, fr->limit);
+    }
+    struct op **inputs = ARENA_ARRAY(a, struct op *, fr->nspans);
+    for (int i = 0; i < fr->nspans; i++) {
+        part.nspans = 1;
+        part.spans = &fr->spans[i];
+        inputs[i] = txn_scan_paced(txn_scan(a, r->x->txn, &part, true), s->pace);
+    }
+    return op_merge_sorted(a, fr->nspans, inputs, nkeys, keys);
 }

@@ -17,7 +17,8 @@ struct key_form scan_key_form(struct arena *a, const struct scan *s);
  * a row before them. Those columns must be among the decoded ones. */
 struct op *op_skip(struct run *r, struct arena *a, const struct scan *s, const struct fragment *fr,
                    int ncolumns);
-/* skip.c: the fragment run for each of its spans in turn, each time with its limit. */
-struct op *op_each_span(struct run *r, struct arena *a, const struct fragment *fr);
+/* skip.c: reads each span by itself, and merges their rows by the scan's `merged_by`. */
+struct op *op_merged_spans(struct run *r, struct arena *a, const struct scan *s,
+                           const struct fragment *fr);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
+#include "catalog/partition.h"
 #include "index_use.h"
 #include "search.h"
 
@@ -297,6 +298,21 @@ struct access_path access_path(struct planner *p, const struct access_request *q
         p->estimates->reads_large |= !c.best.scan->is_point && estimate_table(p, t).is_large;
     }
     return c.best;
+}
+
+int access_unique_column(struct planner *p, const struct access_request *q)
+{
+    const Sherd__V1__TableDesc *t = q->table->table;
+    for (size_t i = 0; i < t->n_indexes && !table_is_partitioned(t); i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if (ix->unique && index_has_rows(p, q->table, ix, q->nconds, q->conds)) {
+            struct index_terms x = terms_of(p, q, ix);
+            if (key_leading(x.facts.single & x.facts.not_null) == (int)ix->n_columns) {
+                return x.key.parts[0].var;
+            }
+        }
+    }
+    return -1;
 }
 
 bool access_is_tie(const struct expr *e, const struct rel *table)

@@ -17,7 +17,8 @@ struct access_request {
 /* What the order of an index does for a wish. */
 struct access_order {
     int presorted;    /* so many of the wish's keys are in order */
-    int within_spans; /* the same within each span */
+    uint64_t columns; /* of the key that give that order, by bit */
+    bool needs_merge; /* only each span by itself has that order */
     int ngrouped;     /* the key columns that make a group of a wish for distinct rows; or 0 */
     bool is_reverse;
     bool is_useful; /* it orders by something that the conditions do not fix */
@@ -33,6 +34,7 @@ struct access_path {
     double spans;
     struct access_order order;
     int presorted; /* of the wish's keys, as the scan is going to run */
+    double taken;  /* rows that the wish is expected to take */
     double share;  /* of the table's rows that are read */
     bool is_sure;  /* that share comes from statistics and known values */
     double cost;   /* in the shards; of a lookup: for one outer row */
@@ -43,6 +45,9 @@ struct access_path access_path(struct planner *p, const struct access_request *q
 /* The spans of one index, without an order and a cost. Sets its share. */
 struct access_path access_by_index(struct planner *p, const struct access_request *q,
                                    const Sherd__V1__IndexDesc *ix);
+/* If the conditions fix all columns of a unique index, so that at most one row passes: the var of its
+ * first column, which is not NULL in that row. Otherwise -1. */
+int access_unique_column(struct planner *p, const struct access_request *q);
 /* Whether a condition of a join may narrow a lookup in the table. */
 bool access_is_tie(const struct expr *cond, const struct rel *table);
 /* For a table with or without a filter, and such conditions. nouter 0: there is no lookup. */
@@ -54,6 +59,8 @@ struct access_order access_order(const struct key_desc *key, const struct access
                                  const struct access_path *path);
 /* What computes key i of the wish. */
 struct expr *wish_key(struct planner *p, const struct order_wish *wish, int i);
+/* How many different values the first n keys of the wish have among so many rows. */
+double wish_groups(struct planner *p, const struct order_wish *wish, int n, double rows);
 
 /* access_cost.c: for a path whose spans are known. Sets its share. */
 void access_share(struct planner *p, const struct access_request *q, struct access_path *path);

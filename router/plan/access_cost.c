@@ -112,16 +112,6 @@ static double fetch_cost(const struct column_stats *first, double read)
     return read + COST_FETCH * (1 - 0.5 * first->stored->correlation * first->stored->correlation);
 }
 
-/* How many different values the first n keys of the wish have among so many rows. */
-static double count_groups(struct planner *p, const struct order_wish *wish, int n, double rows)
-{
-    double groups = 1;
-    for (int i = 0; i < n && groups < rows; i++) {
-        groups *= share_values(p, wish_key(p, wish, i));
-    }
-    return fmin(groups, rows);
-}
-
 /* Chooses the cheapest way to meet the wish. So many rows of the entries pass the conditions. */
 static void use_order(struct planner *p, const struct access_request *q, double entries,
                       double rows, struct access_path *path)
@@ -129,36 +119,38 @@ static void use_order(struct planner *p, const struct access_request *q, double 
     const struct order_wish *wish = q->wish;
     const struct access_order *order = &path->order;
     struct scan *s = path->scan;
-    double groups = wish->ndistinct > 0 ? count_groups(p, wish, wish->ndistinct, rows) : rows;
-    double taken = wish->limit > 0 ? fmin(wish->limit * rows / groups, rows) : rows;
+    double groups = wish_groups(p, wish, wish->ngroups, rows);
+    double taken = path->taken = wish->limit > 0 ? fmin(wish->limit * rows / groups, rows) : rows;
     /* Rows that pass a filter may well lie late in the order. */
     double each = path->cost / rows * (rows < entries / 2 ? 4 : 1);
     double whole = path->cost;
     double compare = wish->nunordered == wish->n ? COST_PROBE : COST_COMPARE * (log2(taken) + 1);
     bool stops_early = wish->limit > 0 && q->table->lock == LOCK_NONE;
+    bool is_complete = order->presorted == wish->n && !wish->has_more;
     path->cost = whole + rows * compare;
-    if (order->presorted == wish->n && !wish->has_more) {
+    if (is_complete && !order->needs_merge) {
         path->cost = fmin(whole, taken * each);
         path->presorted = wish->n;
-    } else if (order->presorted > 0 && order->is_useful && stops_early) {
-        double read = fmin(taken + rows / count_groups(p, wish, order->presorted, rows), rows);
-        if (read * (each + compare + COST_SEND) < path->cost) { /* an incremental sort */
-            path->cost = read * (each + compare + COST_SEND);
+    } else if (order->is_useful && stops_early) { /* an incremental sort, a merge, or both */
+        double run = is_complete ? 0 : rows / wish_groups(p, wish, order->presorted, rows);
+        double inputs = order->needs_merge ? path->spans : 1;
+        double cost = fmin(taken * inputs + run, rows) * (each + compare + COST_SEND) +
+                      fmax(inputs - path->shards, 0) * COST_CALL;
+        if (cost < path->cost && inputs <= MERGED_SPANS_MAX) {
+            path->cost = cost;
             path->presorted = order->presorted;
+            s->merged_by = order->needs_merge ? order->columns : 0;
         }
-    } else if (order->within_spans == wish->n && stops_early && wish->may_cut) {
-        double cost = path->spans * taken * (each + compare) +
-                      fmax(path->spans - path->shards, 0) * COST_CALL;
-        s->limits_spans = cost < path->cost && path->spans <= LIMITED_SPANS_MAX;
-        path->cost = s->limits_spans ? cost : path->cost;
     }
     double loose = groups * taken / rows * (COST_CALL + 4 * each);
     if (order->ngrouped > 0 && q->table->lock == LOCK_NONE && loose < path->cost) {
         path->cost = loose;
+        path->presorted = order->needs_merge ? 0 : order->presorted;
+        s->merged_by = 0;
         s->ngrouped = order->ngrouped;
     }
     s->is_ordered = path->presorted > 0 || s->ngrouped > 0;
-    s->fragment.is_reverse = order->is_reverse && (s->is_ordered || s->limits_spans);
+    s->fragment.is_reverse = order->is_reverse && s->is_ordered;
 }
 
 /* The requests that find the values of the skipped column. */

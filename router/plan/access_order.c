@@ -12,6 +12,15 @@ struct expr *wish_key(struct planner *p, const struct order_wish *wish, int i)
     return expr_column(p->estimates->a, v->type, v->typmod, wish->sorts[i].var);
 }
 
+double wish_groups(struct planner *p, const struct order_wish *wish, int n, double rows)
+{
+    double groups = 1;
+    for (int i = 0; i < n && groups < rows; i++) {
+        groups *= share_values(p, wish_key(p, wish, i));
+    }
+    return n > 0 ? fmin(groups, rows) : rows;
+}
+
 /* Whether the conditions leave the column only one value. */
 static bool is_fixed(struct planner *p, const struct access_request *q, const struct expr *e)
 {
@@ -110,18 +119,30 @@ static struct access_order follow(const struct key_desc *key, const struct acces
         if (own == 2 || (own != 0 && own != -direction)) {
             direction = own == 2 ? direction : own;
             order.is_useful = true;
-            column++;
-        } else if (!(column == key->ncolumns && is_one_row_a_key(key, path)) &&
+            order.columns |= UINT64_C(1) << column++;
+        } else if (!(column == key->ncolumns && constant == path->facts.single &&
+                     is_one_row_a_key(key, path)) &&
                    !is_fixed(key->p, q, wish_key(key->p, wish, order.presorted)) &&
                    !is_said_before(key->p, wish, order.presorted)) {
             break;
         }
-        if (++order.presorted == wish->ndistinct && order.is_useful) {
+        if (++order.presorted == wish->ngroups && wish->is_distinct && order.is_useful) {
             order.ngrouped = column;
         }
     }
     order.is_reverse = direction < 0;
     return order;
+}
+
+/* Loose scans and merges take these key columns from the rows. */
+static bool are_plain_columns(const struct key_desc *key, uint64_t columns)
+{
+    for (int i = 0; i < key->ncolumns; i++) {
+        if ((columns >> i & 1) != 0 && key->parts[i].var < 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 struct access_order access_order(const struct key_desc *key, const struct access_request *q,
@@ -130,26 +151,22 @@ struct access_order access_order(const struct key_desc *key, const struct access
     const struct scan *s = path->scan;
     int nhashed = index_hash_columns(s->table, s->index);
     struct access_order order = follow(key, q, path, path->facts.single);
-    if (s->search != NULL && order.is_reverse) { /* a search runs forwards */
-        return (struct access_order){0};
+    order.needs_merge = order.is_useful && nhashed > 0 &&
+                        (nhashed > key_leading(path->facts.single) || nhashed > s->nexact);
+    if (s->search != NULL) { /* a search runs forwards, in one piece */
+        order.ngrouped = 0;
+        return order.is_reverse || order.needs_merge ? (struct access_order){0} : order;
     }
-    for (int i = 0; i < order.ngrouped; i++) { /* a loose scan makes keys from the rows' columns */
-        order.ngrouped = key->parts[i].var >= 0 && s->search == NULL ? order.ngrouped : 0;
+    if (order.ngrouped < nhashed || order.presorted < q->wish->n ||
+        !are_plain_columns(key, key_first(order.ngrouped))) {
+        order.ngrouped = 0;
     }
-    order.ngrouped =
-        order.ngrouped >= nhashed && order.presorted == q->wish->n ? order.ngrouped : 0;
-    if (nhashed > key_leading(path->facts.single) || nhashed > s->nexact) { /* several buckets */
-        order.within_spans = order.presorted;
-        order.presorted = 0;
-    }
-    if (order.presorted < q->wish->n && order.within_spans < q->wish->n && s->search == NULL) {
+    if (order.presorted < q->wish->n && !order.is_useful) { /* a IN (1, 2) ORDER BY b */
         uint64_t lists = key_first(s->nexact) & key_first(key_leading(path->facts.points));
         struct access_order each = follow(key, q, path, path->facts.single | lists);
-        if (each.presorted == q->wish->n && each.is_useful && nhashed <= key_leading(lists)) {
-            return (struct access_order){
-                .within_spans = each.presorted, .is_reverse = each.is_reverse, .is_useful = true};
-        }
+        each.needs_merge = true;
+        each.ngrouped = 0;
+        return each.is_useful && are_plain_columns(key, each.columns) ? each : order;
     }
-    order.within_spans = s->search == NULL ? order.within_spans : 0;
     return order;
 }

@@ -195,27 +195,23 @@ struct status *append_scan(struct planner *p, struct rel *table, int nconds, str
     struct append *x = (*out)->append;
     (*out)->rows =
         fmax(estimate_table(p, table->table).rows * share_of(p, table, nconds, conds), 1);
-    bool is_sorted = wish != NULL && wish->n > 0 && wish->nunordered < wish->n &&
-                     (wish->exprs == NULL || wish->exprs[0] == NULL) &&
-                     leaves_are_sorted(table, &x->tree->root, wish->sorts[0].var);
-    bool takes_limit = true;
+    int presorted = wish != NULL ? wish->n - wish->nunordered : 0;
     for (int i = 0; i < x->tree->nleaves; i++) {
         struct leaf l;
         struct pnode *node;
         struct order_wish own = wish != NULL ? *wish : (struct order_wish){0};
         TRY(leaf_begin(p, table, x->tree, i, nconds, conds, &l));
         TRY(physical_scan(p, l.rel, nconds, l.conds, wish != NULL ? &own : NULL, &node));
-        node = sort_the_rest(p, node, &own);
         leaf_end(&l, *out, i, node);
         x->inputs[i].is_sorted = own.got;
-        x->inputs[i].takes_limit = own.takes_limit;
-        is_sorted &= own.got;
-        takes_limit &= own.got || own.takes_limit;
+        presorted = own.presorted < presorted ? own.presorted : presorted;
     }
-    if (wish != NULL) {
-        wish_answer(wish, is_sorted ? wish->n : 0);
-        wish->takes_limit = takes_limit && !is_sorted;
-        x->is_reverse = is_sorted && wish->sorts[0].is_desc;
+    if (presorted > 0 && wish_key_is_column(wish, 0) &&
+        leaves_are_sorted(table, &x->tree->root, wish->sorts[0].var)) {
+        wish_answer(wish, presorted);
+        x->is_reverse = wish->sorts[0].is_desc;
+    } else if (presorted > 0 && wish->limit > 0 && table->lock == LOCK_NONE) {
+        wish_answer(wish, take_sort_keys(p, *out, wish, presorted));
     }
     plan_pruning((struct pruning){.p = p, .table = table}, &x->tree->root, nconds, conds, x);
     return p->st;
@@ -259,14 +255,6 @@ struct status *append_lookup(struct planner *p, const struct rel *outer,
 
 /* ---- what is pushed into the leaves ---- */
 
-void append_limit(struct append_input *in, struct expr *limit, struct expr *offset)
-{
-    if (!push_limit(in->node, limit, offset) && !in->takes_limit) {
-        in->limit = limit;
-        in->offset = offset;
-    }
-}
-
 void append_topn(struct planner *p, const struct pnode *sort, const struct append *x)
 {
     for (int i = 0; i < x->tree->nleaves; i++) {
@@ -274,8 +262,8 @@ void append_topn(struct planner *p, const struct pnode *sort, const struct appen
         struct pnode columns = {
             .kind = P_PROJECT, .is_permutation = true, .vars = sort->left->vars, .left = node};
         own.left = &columns;
-        if (x->inputs[i].is_sorted || x->inputs[i].takes_limit) {
-            append_limit(&x->inputs[i], sort->limit, sort->offset);
+        if (x->inputs[i].is_sorted) {
+            push_limit(node, sort->limit, sort->offset);
         } else {
             push_topn(p, &own);
         }

@@ -3,7 +3,8 @@
  *
  * Every leaf is planned as the table that it is, with its own indexes, over the vars of the root.
  * Which leaves are read is decided when the node is opened: plans are shared between statements that
- * differ in their literals, so only then are the values known.
+ * differ in their literals, so only then are the values known. If the node has sort keys, every leaf
+ * gives its rows in their order, and the node merges them.
  */
 #ifndef ROUTER_PLAN_APPEND_H
 #define ROUTER_PLAN_APPEND_H
@@ -17,8 +18,6 @@ struct append_input {
     struct pnode *node;
     int *columns; /* by column of the P_APPEND: that of the node, or one of the above */
     bool is_sorted;
-    bool takes_limit;            /* as in struct order_wish */
-    struct expr *limit, *offset; /* no more of its rows are read; or NULL */
 };
 
 struct append {
@@ -34,7 +33,6 @@ struct status *append_scan(struct planner *p, struct rel *table, int nconds, str
 struct status *append_lookup(struct planner *p, const struct rel *outer,
                              const struct pnode *outer_node, struct rel *inner, int nconds,
                              struct expr **conds, struct pnode **out) STATUS_MUST_CHECK;
-void append_limit(struct append_input *in, struct expr *limit, struct expr *offset);
 void append_topn(struct planner *p, const struct pnode *sort, const struct append *x);
 struct pnode *append_aggregate(struct planner *p, struct rel *agg, const struct pnode *in);
 

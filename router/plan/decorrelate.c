@@ -13,8 +13,6 @@
 
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
-#include "catalog/partition.h"
-#include "index_use.h"
 #include "sql/entry_form.h"
 
 enum { JOINS_MAX = 16, DEPTH_MAX = 32, JOINED_ROWS_MIN = 4 };
@@ -171,28 +169,6 @@ static double cost_by_rows(const struct outer *o, const struct parts *x, struct 
     return estimate_of(p, o->rows)->cost + runs * once;
 }
 
-/* A column of a unique index whose columns the conditions all fix to one value each; or NULL. */
-static struct expr *unique_column(struct planner *p, const struct rel *filter)
-{
-    const Sherd__V1__TableDesc *t = filter->left->table;
-    for (size_t i = 0; i < t->n_indexes && !table_is_partitioned(t); i++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (!ix->unique || !index_has_rows(p, filter->left, ix, filter->nconds, filter->conds)) {
-            continue;
-        }
-        struct key_desc key = key_of_index(p, filter->left, ix);
-        uint64_t fixed = 0;
-        for (int k = 0; k < filter->nconds; k++) {
-            const struct key_cond *c = key_cond_of(&key, filter->conds[k]);
-            fixed |= c != NULL ? c->facts.single & c->facts.not_null : 0;
-        }
-        if (key_leading(fixed) == (int)ix->n_columns && key.parts[0].var >= 0) {
-            return query_column(p->q, key.parts[0].var);
-        }
-    }
-    return NULL;
-}
-
 /* The join keeps the vars of the sub-select's table, so only one copy of e can become a join. */
 static struct expr *join_one_row(struct outer *o, const struct expr *e)
 {
@@ -214,10 +190,12 @@ static struct expr *join_one_row(struct outer *o, const struct expr *e)
     }
     bool is_simple = r->kind == REL_FILTER && r->left->kind == REL_TABLE && is_plain(r, 0) &&
                      !expr_has_kind(result, EXPR_SUBPLAN) && !expr_is_volatile(result);
-    struct expr *key = is_simple ? unique_column(p, r) : NULL;
-    if (key == NULL) {
+    const struct access_request q = {.table = r->left, .nconds = r->nconds, .conds = r->conds};
+    int unique = is_simple ? access_unique_column(p, &q) : -1;
+    if (unique < 0) {
         return NULL;
     }
+    struct expr *key = query_column(p->q, unique);
     struct rel *own = rel_new(p->q, REL_FILTER, tree_copy(p, r->left));
     struct rel on = {0};
     for (int i = 0; i < r->nconds; i++) {

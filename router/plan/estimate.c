@@ -18,6 +18,7 @@
 #define WAIT_MS 500      /* for statistics that are missing */
 #define WORTH_PLANNING 3e6 /* beside a scan of this cost, planning for each literal is cheap */
 #define WORTH_AN_INDEX 1e5 /* from here on, planning costs less than a missed index */
+#define WORTH_REPLANNING 4e5 /* the same for a statement that is parsed already */
 #define CUSTOM_NODES_MAX 200
 
 static bool has_joins(const struct query *q)
@@ -56,12 +57,14 @@ struct status *estimates_begin(struct planner *p)
 void estimates_end(struct planner *p)
 {
     const struct estimates *x = p->estimates;
-    bool is_misjudged = x->misses_values && x->dearest_scan > WORTH_PLANNING;
+    bool is_misjudged =
+        x->misses_values && x->dearest_scan > WORTH_REPLANNING * (1 + p->nnodes / 10.0);
     bool may_lack_index =
         x->is_shaped_by_values || (p->wants_values && x->dearest_scan > WORTH_AN_INDEX);
     p->wants_custom = p->nnodes <= CUSTOM_NODES_MAX && p->q->nparams > 0 &&
                       (is_misjudged || (x->reads_large && may_lack_index));
-    p->wants_values |= is_misjudged || (x->reads_large && x->is_shaped_by_values);
+    p->wants_values |= (x->misses_values && x->dearest_scan > WORTH_PLANNING) ||
+                       (x->reads_large && x->is_shaped_by_values);
     arena_destroy(p->estimates->a);
     p->estimates = NULL;
 }

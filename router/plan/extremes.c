@@ -27,17 +27,14 @@ static struct pnode *first_rows(struct planner *p, struct rel *table, const stru
     const struct rel_sort sort = {.var = is_column ? c->args[0]->index : -1,
                                   .is_desc = strcmp(c->func->name, "max") == 0};
     struct order_wish wish = {
-        .n = 1, .sorts = &sort, .exprs = is_column ? NULL : c->args, .limit = 1, .may_cut = true};
+        .n = 1, .sorts = &sort, .exprs = is_column ? NULL : c->args, .limit = 1};
     struct pnode *n = NULL;
     p->st = p->st != NULL ? p->st : physical_scan(p, table, filter->nconds + 1, conds, &wish, &n);
-    if (p->st != NULL || (!wish.got && !wish.takes_limit)) {
+    if (p->st != NULL || !wish.got) {
         return NULL;
     }
     struct expr *one = expr_const(p->a, TYPE_INT8, datum_int(1));
     push_limit(n, one, NULL);
-    if (wish.takes_limit) { /* a node above it keeps the aggregation out of its shards */
-        one = NULL;
-    }
     n = pnode_new(p, P_LIMIT, n);
     n->limit = one;
     n->rows = 1;

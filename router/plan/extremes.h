@@ -1,6 +1,6 @@
 /*
  * min() and max() from indexes. When an aggregation has nothing else and no groups, its input need only
- * be the row at one end of an index for each of them (one for each partition or hash bucket): all of these rows belong to the real input, and
+ * be the row at one end of an index for each of them: all of these rows belong to the real input, and
  * each extreme is among them.
  */
 #ifndef ROUTER_PLAN_EXTREMES_H

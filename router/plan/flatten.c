@@ -2,6 +2,9 @@
 #include "rewrite.h"
 
 #include "analyze/rel_facts.h"
+#include "sql/join.h"
+
+enum { FLATTENED_WEIGHT_MAX = 256, HOISTED_DEPTH_MAX = 8 };
 
 /* ---- LATERAL ---- */
 
@@ -42,6 +45,42 @@ static struct expr *below_projections(struct planner *p, const struct rel *r, st
     return r->kind != REL_PROJECT ? e : NULL;
 }
 
+/* The columns of the join r, computed from a join in which `base` stands for the projections
+ * `side`. NULL if that is not possible. */
+static struct rel *projection_above(struct planner *p, const struct rel *r, const struct rel *side,
+                                    const struct rel *base, struct rel *join)
+{
+    struct rel *top = rel_new(p->q, REL_PROJECT, join);
+    top->nvars = top->nexprs = r->nvars;
+    top->vars = r->vars;
+    top->exprs = ARENA_ARRAY(p->a, struct expr *, r->nvars + 1);
+    bool is_nullable = join_gives_unmatched(r->join, side != r->left);
+    for (int i = 0; i < r->nvars; i++) {
+        const struct var *v = &p->q->vars[r->vars[i]];
+        struct expr *e = expr_column(p->a, v->type, v->typmod, r->vars[i]);
+        bool is_own = rel_has_var(side, r->vars[i]);
+        e = top->exprs[i] = is_own ? below_projections(p, side, e) : e;
+        /* A row without a partner must get NULLs. */
+        if (e == NULL || (is_own && is_nullable && !expr_is_null_with(e, base))) {
+            return NULL;
+        }
+    }
+    return top;
+}
+
+static bool move_conditions(struct planner *p, const struct rel *r, const struct rel *side,
+                            struct rel *join)
+{
+    for (int i = 0; i < r->nconds; i++) {
+        struct expr *e = is_movable(r->conds[i]) ? below_projections(p, side, r->conds[i]) : NULL;
+        if (e == NULL) {
+            return false;
+        }
+        rel_add_cond(p->q, join, e);
+    }
+    return true;
+}
+
 struct rel *flatten_lateral(struct planner *p, struct rel *r)
 {
     bool may = r->is_lateral && (r->join == JOIN_INNER || r->join == JOIN_LEFT) && !p->q->has_locks;
@@ -51,20 +90,6 @@ struct rel *flatten_lateral(struct planner *p, struct rel *r)
     }
     struct rel *own = rel_new(p->q, REL_FILTER, base);
     struct rel *join = rel_join(p->q, r->join, r->left, own);
-    struct rel *top = rel_new(p->q, REL_PROJECT, join);
-    top->nvars = top->nexprs = r->nvars;
-    top->vars = r->vars;
-    top->exprs = ARENA_ARRAY(p->a, struct expr *, r->nvars + 1);
-    for (int i = 0; i < r->nvars; i++) {
-        const struct var *v = &p->q->vars[r->vars[i]];
-        struct expr *e = expr_column(p->a, v->type, v->typmod, r->vars[i]);
-        bool is_right = rel_has_var(r->right, r->vars[i]);
-        e = top->exprs[i] = is_right ? below_projections(p, r->right, e) : e;
-        /* A row without a partner must get NULLs. */
-        if (e == NULL || (is_right && r->join == JOIN_LEFT && !expr_is_null_with(e, base))) {
-            return NULL;
-        }
-    }
     const struct rel *filter = r->right;
     while (filter->kind == REL_PROJECT) {
         filter = filter->left;
@@ -75,14 +100,60 @@ struct rel *flatten_lateral(struct planner *p, struct rel *r)
             rel_add_cond(p->q, is_tie ? join : own, filter->conds[i]);
         }
     }
-    for (int i = 0; i < r->nconds; i++) {
-        struct expr *e = below_projections(p, r->right, r->conds[i]);
-        if (e == NULL || !is_movable(e)) {
-            return NULL;
+    return move_conditions(p, r, r->right, join) ? projection_above(p, r, r->right, base, join)
+                                                 : NULL;
+}
+
+/* ---- computed columns ---- */
+
+/* What is below the projections, if they compute or rename columns of large tables; or NULL. */
+static struct rel *hoistable_base(struct planner *p, struct rel *r, bool is_hoisted)
+{
+    bool computes = false;
+    for (; r->kind == REL_PROJECT; r = r->left) {
+        for (int i = 0; i < r->nexprs; i++) {
+            if (!is_movable(r->exprs[i])) {
+                return NULL;
+            }
+            computes |= r->exprs[i]->kind != EXPR_COLUMN || r->exprs[i]->index != r->vars[i];
         }
-        rel_add_cond(p->q, join, e);
     }
-    return top;
+    const struct rel *table = rel_table(r);
+    bool pays = is_hoisted || (table != NULL && table->lock == LOCK_NONE &&
+                               estimate_table(p, table->table).is_large);
+    return computes && pays ? r : NULL;
+}
+
+static struct rel *hoist(struct planner *p, struct rel *r, int depth)
+{
+    if (r->kind != REL_JOIN || r->is_lateral || r->join == JOIN_FULL || depth == HOISTED_DEPTH_MAX) {
+        return r;
+    }
+    struct rel *result = r;
+    struct rel **at = &result; /* where the join is */
+    for (int i = 0; i < 2; i++) {
+        struct rel **input = i == 0 ? &r->left : &r->right;
+        struct rel *side = hoist(p, *input, depth + 1);
+        struct rel *base = hoistable_base(p, side, side != *input);
+        *input = side;
+        if (base == NULL) {
+            continue;
+        }
+        struct rel *join = rel_join(p->q, r->join, i == 0 ? base : r->left, i == 0 ? r->right : base);
+        struct rel *top =
+            move_conditions(p, r, side, join) ? projection_above(p, r, side, base, join) : NULL;
+        if (top != NULL) {
+            *at = top;
+            at = &top->left;
+            r = join;
+        }
+    }
+    return result;
+}
+
+struct rel *hoist_projections(struct planner *p, struct rel *join)
+{
+    return p->estimates->is_informed && !p->q->has_locks ? hoist(p, join, 0) : join;
 }
 
 /* ---- ORDER BY and LIMIT over UNION ALL ---- */

@@ -416,6 +416,7 @@ static const struct tree *read_in_order(const struct order_search *s, const stru
         return NULL;
     }
     wish.limit = fmax(leaf->x.rows * share, 1);
+    wish.ngroups = 0;
     struct access_path path = access_path(
         s->g->p, &(struct access_request){
                      .table = rel_table(r), .nconds = r->nconds, .conds = r->conds, .wish = &wish});
@@ -447,7 +448,9 @@ static const struct tree *look_up_others(struct order_search *s, const struct tr
 static const struct tree *best_for_first(struct order_search *s, const struct tree *leaves,
                                          const struct tree *best)
 {
-    double share = LATE_ROWS * s->g->first.limit / best->x.rows;
+    const struct order_wish *first = &s->g->first;
+    double share =
+        LATE_ROWS * first->limit / wish_groups(s->g->p, first, first->ngroups, best->x.rows);
     s->is_streaming = true;
     for (int i = 0, tries = 0; share < 1 && i < s->g->n && tries < EXACT_MAX; i++) {
         const struct tree *t = read_in_order(s, &leaves[i], share);

@@ -700,7 +700,8 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
         return push_filter(p, r, &l);
     case REL_JOIN: {
         struct rel *flat = flatten_lateral(p, r);
-        return flat != NULL ? rel_push(p, flat, nconds, conds) : push_join(p, r, &l);
+        flat = flat != NULL ? flat : hoist_projections(p, r);
+        return flat != r ? rel_push(p, flat, nconds, conds) : push_join(p, r, &l);
     }
     case REL_AGG:
         return push_agg(p, r, &l);

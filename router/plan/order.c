@@ -4,12 +4,10 @@
 #include "access.h"
 #include "rewrite.h"
 
-#define GROUP_ROWS_GUESS 10.0
-
 static struct order_wish unanswered(const struct order_wish *wish)
 {
     struct order_wish below = wish != NULL ? *wish : (struct order_wish){0};
-    below.got = below.takes_limit = false;
+    below.got = false;
     below.presorted = 0;
     return below;
 }
@@ -46,22 +44,17 @@ struct order_wish wish_below_project(struct planner *p, const struct order_wish 
     return below;
 }
 
-static bool is_column_key(const struct order_wish *wish, int i)
-{
-    return wish->exprs == NULL || wish->exprs[i] == NULL;
-}
-
 struct order_wish wish_for_input(const struct order_wish *wish, const struct rel *input)
 {
     struct order_wish below = unanswered(wish);
     int all = below.n;
     for (int i = 0; i < below.n; i++) {
-        below.n = is_column_key(wish, i) && rel_has_var(input, wish->sorts[i].var) ? below.n : i;
+        below.n = wish_key_is_column(wish, i) && rel_has_var(input, wish->sorts[i].var) ? below.n : i;
     }
     below.has_more |= below.n < all;
     below.nunordered = below.nunordered > all - below.n ? below.nunordered - (all - below.n) : 0;
-    below.ndistinct = 0;
-    below.may_cut = false;
+    below.ngroups = below.ngroups < below.n ? below.ngroups : below.n;
+    below.is_distinct = false;
     below.limit = below.n == 0 && all > 0 ? 0 : below.limit;
     return below;
 }
@@ -96,7 +89,7 @@ struct order_wish wish_below_groups(struct planner *p, const struct order_wish *
     struct rel_sort *sorts = ARENA_ARRAY(p->estimates->a, struct rel_sort, ngroups + 1);
     below.sorts = sorts;
     below.exprs = ARENA_ARRAY(p->estimates->a, struct expr *, ngroups + 1);
-    for (int i = 0; i < above.n && i == below.n && is_column_key(wish, i); i++) {
+    for (int i = 0; i < above.n && i == below.n && wish_key_is_column(wish, i); i++) {
         int group = layout_find(ngroups, r->vars, above.sorts[i].var);
         if (group >= 0 && layout_find(below.n, groups, group) < 0) {
             sorts[i] = above.sorts[i];
@@ -117,14 +110,10 @@ struct order_wish wish_below_groups(struct planner *p, const struct order_wish *
     }
     int vague = above.nunordered - (above.n - nordered);
     below.nunordered = below.n - nordered + (vague > 0 ? vague : 0);
-    below.ndistinct = is_distinct ? below.n : 0;
+    below.ngroups = below.n;
+    below.is_distinct = is_distinct;
     below.has_more = above.has_more || !is_whole;
     below.limit = nordered > 0 || above.n == 0 ? above.limit : 0;
-    if (!is_distinct) {
-        double each = r->estimate != NULL ? fmax(estimate_rel(p, r->left) / r->estimate->rows, 1)
-                                          : GROUP_ROWS_GUESS;
-        below.limit *= each;
-    }
     return below;
 }
 
@@ -149,29 +138,20 @@ void groups_follow_order(struct planner *p, struct pnode *n, struct order_wish *
     int met = 0;
     for (int i = 0; i < n->nsort; i++) {
         n->sort[i] = key_at(n, groups[i], &below->sorts[i]);
-        met += met == i && i < wish->n && is_column_key(wish, i) &&
+        met += met == i && i < wish->n && wish_key_is_column(wish, i) &&
                wish->sorts[i].var == n->vars[groups[i]];
     }
     wish_answer(wish, met);
 }
 
-struct pnode *sort_the_rest(struct planner *p, struct pnode *in, struct order_wish *wish)
+int take_sort_keys(struct planner *p, struct pnode *node, const struct order_wish *wish, int n)
 {
-    if (wish->got || wish->presorted == 0 || wish->nunordered > 0) {
-        return in;
-    }
-    struct sort_key *keys = ARENA_ARRAY(p->a, struct sort_key, wish->n);
-    for (int i = 0; i < wish->n; i++) {
-        int column = layout_find(in->ncols, in->vars, wish->sorts[i].var);
-        if (column < 0 || !is_column_key(wish, i)) {
-            return in;
+    node->sort = ARENA_ARRAY(p->a, struct sort_key, n);
+    for (int i = 0; i < n && i == node->nsort && wish_key_is_column(wish, i); i++) {
+        int column = layout_find(node->ncols, node->vars, wish->sorts[i].var);
+        if (column >= 0) {
+            node->sort[node->nsort++] = key_at(node, column, &wish->sorts[i]);
         }
-        keys[i] = key_at(in, column, &wish->sorts[i]);
     }
-    struct pnode *n = pnode_new(p, P_SORT, in);
-    n->nsort = wish->n;
-    n->sort = keys;
-    n->presorted = wish->presorted;
-    wish_answer(wish, wish->n);
-    return n;
+    return node->nsort;
 }

@@ -18,6 +18,10 @@ struct order_wish wish_for_input(const struct order_wish *wish, const struct rel
  * and groups[i] is set to the number of the group that key i is. */
 struct order_wish wish_below_groups(struct planner *p, const struct order_wish *wish,
                                     const struct rel *r, int *groups);
+static inline bool wish_key_is_column(const struct order_wish *wish, int i)
+{
+    return wish->exprs == NULL || wish->exprs[i] == NULL;
+}
 /* Whether the wish asks for anything. */
 static inline struct order_wish *wish_or_null(struct order_wish *wish)
 {
@@ -30,7 +34,8 @@ void wish_answer(struct order_wish *wish, int presorted);
  * input, if that is of use to `wish`. */
 void groups_follow_order(struct planner *p, struct pnode *n, struct order_wish *wish,
                          const struct order_wish *below, const int *groups);
-/* An incremental sort above a node that has met a part of the wish; otherwise the node itself. */
-struct pnode *sort_the_rest(struct planner *p, struct pnode *in, struct order_wish *wish);
+/* Makes the first n keys of the wish the node's sort keys, as far as they are its columns. Returns
+ * how many those are. */
+int take_sort_keys(struct planner *p, struct pnode *node, const struct order_wish *wish, int n);
 
 #endif

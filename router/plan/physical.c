@@ -6,6 +6,7 @@
  * index can give it instead of a sort.
  */
 #include "analyze/collate.h"
+#include "access.h"
 #include "append.h"
 #include "estimate.h"
 #include "large_query.h"
@@ -49,10 +50,34 @@ static bool is_needed(const struct planner *p, int var)
     return var >= p->nneeded || p->needed[var];
 }
 
-static void need_rel(struct planner *p, const struct rel *r)
+/* A left join of which nothing above uses the right side, and that finds at most one row. */
+static bool is_idle_join(struct planner *p, const struct rel *r)
+{
+    if (r->kind != REL_JOIN || r->join != JOIN_LEFT || r->is_lateral || p->q->has_locks ||
+        rel_table(r->right) == NULL) {
+        return false;
+    }
+    for (int i = 0; i < r->right->nvars; i++) {
+        if (is_needed(p, r->right->vars[i])) {
+            return false;
+        }
+    }
+    for (int i = 0; i < r->nconds; i++) {
+        if (expr_has_effects(p->q, r->conds[i])) {
+            return false;
+        }
+    }
+    struct access_request q = access_lookup(p, r->right, r->nconds, r->conds);
+    return access_unique_column(p, &q) >= 0 && !rel_has_effects(p->q, r->right);
+}
+
+static void need_rel(struct planner *p, struct rel *r)
 {
     if (r == NULL) {
         return;
+    }
+    while (is_idle_join(p, r)) {
+        *r = *r->left;
     }
     for (int i = 0; r->kind == REL_PROJECT && i < r->nexprs; i++) {
         if (is_needed(p, r->vars[i]) || expr_has_effects(p->q, r->exprs[i])) {
@@ -598,9 +623,6 @@ static struct status *build_project(struct planner *p, struct rel *r, struct ord
     struct order_wish below = wish_below_project(p, wish, r);
     TRY(build(p, r->left, wish_or_null(&below), &in));
     wish_answer(wish, below.presorted);
-    if (wish != NULL) {
-        wish->takes_limit = below.takes_limit;
-    }
     struct pnode *n = pnode_new(p, P_PROJECT, in);
     n->is_permutation = true;
     n->ncols = 0;
@@ -786,11 +808,11 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
     }
     struct order_wish wish = {.n = r->nsorts,
                               .sorts = r->sorts,
-                              .limit = estimate_taken(limit, offset),
-                              .may_cut = limit != NULL && !r->gives_all_rows};
+                              .limit = estimate_taken(limit, offset)};
     if (above != NULL && above->n == 0) {
         wish.limit = above->limit;
-        wish.ndistinct = above->ndistinct;
+        wish.ngroups = above->ngroups;
+        wish.is_distinct = above->is_distinct;
     }
     struct pnode *in;
     TRY(build(p, r->left, &wish, &in));
@@ -801,12 +823,10 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
     struct pnode *n = *out = pnode_new(p, P_SORT, in);
     n->nsort = r->nsorts;
     n->presorted = wish.presorted;
-    n->limit = wish.may_cut ? limit : NULL;
+    n->limit = r->gives_all_rows ? NULL : limit;
     n->offset = offset;
     TRY(sort_keys(p, r, in, &n->sort));
-    if (wish.may_cut && wish.takes_limit) {
-        push_limit(in, limit, offset);
-    } else if (wish.may_cut && wish.presorted == 0) {
+    if (n->limit != NULL && wish.presorted == 0) {
         push_topn(p, n);
     }
     return NULL;
@@ -907,7 +927,8 @@ static struct status *build_distinct(struct planner *p, struct rel *r, struct or
         return p->st;
     }
     struct order_wish below = {.limit = wish != NULL && wish->n == 0 ? wish->limit : 0,
-                               .ndistinct = count_sorted_keys(r->left, n, keys)};
+                               .ngroups = count_sorted_keys(r->left, n, keys),
+                               .is_distinct = true};
     TRY(build(p, r->left, r->left->kind == REL_SORT ? &below : NULL, &in));
     struct pnode *d = pnode_new(p, P_DISTINCT_ON, in);
     d->nkeys = n;
@@ -1077,8 +1098,7 @@ static struct status *build_filtered(struct planner *p, struct rel *r, struct or
                                      struct pnode **out)
 {
     struct order_wish below = wish != NULL ? *wish : (struct order_wish){0};
-    below.ndistinct = 0;
-    below.may_cut = false;
+    below.is_distinct = false;
     TRY(build(p, r, wish_or_null(&below), out));
     wish_answer(wish, below.presorted);
     return NULL;

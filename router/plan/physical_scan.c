@@ -163,9 +163,8 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
     *out = path_node(p, t, &path, nconds, conds, NULL);
     if (wish != NULL) {
         wish_answer(wish, path.presorted);
-        wish->takes_limit = path.scan->limits_spans;
-        if (t->lock == LOCK_NONE && (wish->n == 0 || path.presorted > 0)) {
-            path.scan->pace = (int)fmin(ceil(wish->limit), BATCH_ROWS);
+        if (t->lock == LOCK_NONE && wish->limit > 0 && (wish->n == 0 || path.presorted > 0)) {
+            path.scan->pace = (int)fmin(ceil(fmax(wish->limit, path.taken)), BATCH_ROWS);
         }
     }
     return p->st;
@@ -227,7 +226,7 @@ bool push_limit(struct pnode *n, struct expr *limit, struct expr *offset)
     }
     if (s != NULL && s->kind == P_APPEND) {
         for (int i = 0; i < s->append->tree->nleaves; i++) {
-            append_limit(&s->append->inputs[i], limit, offset);
+            push_limit(s->append->inputs[i].node, limit, offset);
         }
         return true;
     }
@@ -246,11 +245,11 @@ void push_topn(struct planner *p, struct pnode *sort)
     while (n->kind == P_PROJECT && n->is_permutation) {
         n = n->left;
     }
-    if (n->kind == P_APPEND) {
+    if (n->kind == P_APPEND && n->nsort == 0) {
         append_topn(p, sort, n->append);
     }
     if (n->kind != P_SCAN || n->scan->fragment.naggs > 0 || n->scan->fragment.ngroups > 0 ||
-        n->scan->fragment.lock != LOCK_NONE || n->scan->ngrouped > 0) {
+        n->scan->fragment.lock != LOCK_NONE || n->scan->ngrouped > 0 || n->scan->merged_by != 0) {
         return;
     }
     struct sort_key *keys = ARENA_ARRAY(p->a, struct sort_key, sort->nsort);
@@ -311,11 +310,12 @@ static bool is_mergeable(const struct planner *p, const struct agg_call *c)
 struct pnode *push_aggregate(struct planner *p, struct rel *agg, struct pnode *in)
 {
     if (in->kind == P_APPEND) {
-        return append_aggregate(p, agg, in);
+        return in->nsort == 0 ? append_aggregate(p, agg, in) : NULL;
     }
     if (in->kind != P_SCAN || in->scan->limit != NULL || in->scan->fragment.lock != LOCK_NONE ||
         agg->nsets > 0 || !agg_pushable(p, agg) || (agg->naggs == 0 && agg->ngroups == 0) ||
-        (in->scan->is_point && in->rows <= 1) || in->scan->ngrouped > 0) {
+        (in->scan->is_point && in->rows <= 1) || in->scan->ngrouped > 0 ||
+        in->scan->merged_by != 0) {
         return NULL;
     }
     int max = agg->ngroups;

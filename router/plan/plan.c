@@ -57,7 +57,7 @@ static int count_scans(const struct pnode *n, bool *repeated)
     *repeated |= n->kind == P_SCAN && n->scan->search != NULL; /* entries first, then rows */
     *repeated |= n->kind == P_SCAN && n->scan->joined != NULL;
     *repeated |= n->kind == P_SCAN &&
-                 (n->scan->nskipped > 0 || n->scan->ngrouped > 0 || n->scan->limits_spans);
+                 (n->scan->nskipped > 0 || n->scan->ngrouped > 0 || n->scan->merged_by != 0);
     *repeated |= n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE ||
                  n->kind == P_RECURSE || n->kind == P_APPEND;
     return (n->kind == P_SCAN ? 1 : 0) + count_scans(n->left, repeated) +

@@ -38,7 +38,7 @@ enum pnode_kind {
     P_LOCK,    /* row_locks.h; filter: the recheck; limit, offset: how many rows will be taken */
 };
 
-enum { LIMITED_SPANS_MAX = 256 };
+enum { MERGED_SPANS_MAX = 256 };
 
 struct scan {
     const Sherd__V1__TableDesc *table;
@@ -57,7 +57,7 @@ struct scan {
     int nexact;            /* leading columns that the spans must follow, however many they become */
     int nskipped;          /* a skip scan finds the values of the last of so many columns; or 0 */
     int ngrouped;          /* one row is enough for each value of so many leading columns; or 0 */
-    bool limits_spans;     /* each span is in the wanted order, and has the limit to itself */
+    uint64_t merged_by;    /* key columns, by bit: the spans are merged in their order; or 0 */
     int pace;              /* about so many rows will be taken; 0: all */
     struct search *search; /* search.h; or NULL */
     bool is_point;   /* a unique key in full: at most one row for each combination of values */
@@ -294,15 +294,13 @@ struct order_wish {
     const struct rel_sort *sorts;
     struct expr **exprs; /* by key: what computes it, where the node does not have its var; or NULL */
     double limit;        /* so many rows will be taken; 0: all */
-    int ndistinct;  /* only the first row is needed for each value of so many keys, and `limit` counts
-                     * those; 0: all rows are needed */
+    int ngroups;      /* `limit` counts the values of so many keys; 0: it counts rows */
+    bool is_distinct; /* only the first row is needed for each of those values */
     int nunordered; /* for so many keys at the end, it is enough that equal values are together */
     bool has_more;  /* the parent sorts by further keys, so it reads on until these change */
-    bool may_cut;   /* the parent is going to call push_limit() if the answer allows it */
     /* The answer: */
     bool got;         /* the node gives the order */
     int presorted;    /* it gives the order of so many keys */
-    bool takes_limit; /* it consists of sorted runs, and push_limit() cuts each of them */
 };
 bool is_pushable(const struct planner *p, const struct expr *e);
 bool needs_bind(const struct expr *e);

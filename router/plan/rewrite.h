@@ -9,11 +9,13 @@ struct rel *decorrelate(struct planner *p, struct rel *r, bool is_cut);
 /* aggregate_early.c */
 struct rel *aggregate_early(struct planner *p, struct rel *agg);
 
-/* flatten.c; these two always pay, and rel_push() applies them. */
-enum { FLATTENED_WEIGHT_MAX = 256 };
+/* flatten.c; these always pay, and rel_push() applies them. */
 /* A lateral join whose right side only filters and projects, as a projection of an ordinary join;
  * NULL for any other. */
 struct rel *flatten_lateral(struct planner *p, struct rel *join);
+/* Moves the computed columns of views and sub-selects above the joins, so that their tables can be
+ * looked up. Returns a projection of the join, or the join itself. */
+struct rel *hoist_projections(struct planner *p, struct rel *join);
 /* Gives each branch of a UNION ALL the ORDER BY and the LIMIT that are above it. */
 void limit_union_branches(struct planner *p, struct rel *limit);
 

@@ -21,7 +21,7 @@ static bool is_plain_scan(const struct pnode *n)
 {
     const struct scan *s = n->scan;
     return n->kind == P_SCAN && index_hash_columns(s->table, s->index) > 0 && s->index->primary &&
-           s->search == NULL && !s->is_ordered && s->limit == NULL && !s->limits_spans &&
+           s->search == NULL && !s->is_ordered && s->limit == NULL &&
            s->fragment.lock == LOCK_NONE && s->fragment.nprojections == 0 && s->fragment.naggs == 0;
 }
 
@@ -246,7 +246,8 @@ static void blank_scan(struct planner *p, struct pnode *n, const bool *used)
 {
     struct fragment *fr = &n->scan->fragment;
     if (fr->nprojections > 0 || fr->naggs > 0 || fr->lock != LOCK_NONE || n->scan->limit != NULL ||
-        n->scan->search != NULL || n->scan->ngrouped > 0 || memchr(used, 0, (size_t)n->ncols) == NULL) {
+        n->scan->search != NULL || n->scan->ngrouped > 0 || n->scan->merged_by != 0 ||
+        memchr(used, 0, (size_t)n->ncols) == NULL) {
         return;
     }
     fr->nprojections = n->ncols;

@@ -375,6 +375,22 @@ static bool may_try(const struct asking *k, const struct on_column *x, const str
            (expr_is_leakproof(e) || estimate_table(k->p, k->table->table).is_large);
 }
 
+/* Whether it consists of tests for which the statistics say more than a trial would. */
+static bool is_estimated_well(const struct expr *e)
+{
+    bool is_logic = e->kind == EXPR_AND || e->kind == EXPR_OR || e->kind == EXPR_NOT;
+    for (int i = 0; is_logic && i < e->nargs; i++) {
+        const struct expr *term = e->args[i];
+        bool compares = term->kind == EXPR_CALL && term->nargs == 2 && term->func->op != NULL &&
+                        term->func->op[strspn(term->func->op, "<=>")] == '\0' &&
+                        (is_column(term->args[0]) || is_column(term->args[1]));
+        if (!compares && !is_estimated_well(term)) {
+            return false;
+        }
+    }
+    return is_logic || e->kind == EXPR_IS_NULL;
+}
+
 static void take(const struct asking *k, struct on_column *x, struct expr *e)
 {
     bool is_listed = e->kind == EXPR_IN && !e->negate && is_column(e->args[0]);
@@ -382,7 +398,7 @@ static void take(const struct asking *k, struct on_column *x, struct expr *e)
         x->equal = fmin(fabs(x->equal), of_one(k, e));
     } else if (take_end(k, x, e)) {
         return;
-    } else if (e->kind != EXPR_IS_NULL && may_try(k, x, e)) {
+    } else if (!is_estimated_well(e) && may_try(k, x, e)) {
         x->tried = expr_and(k->p->estimates->a, x->tried, e);
     } else {
         x->rest *= of_one(k, e);
@@ -425,6 +441,7 @@ static double of_column(const struct asking *k, const struct on_column *x)
     if (x->has_blind_low && x->has_blind_high) { /* who names both ends seldom wants many rows */
         share *= x->c != NULL ? fmin(TWO_ENDS, STATS_FEW_ROWS / share_values(k->p, x->column))
                               : ONE_END * ONE_END;
+        share = fmax(share, x->c != NULL ? 1 / share_values(k->p, x->column) : 0);
     } else if (x->has_blind_low || x->has_blind_high) {
         share *= ONE_END;
     }

@@ -19,10 +19,11 @@ from cluster import Cluster  # noqa: E402
 from postgres import Postgres, report_difference  # noqa: E402
 
 TIMES = 10
+ENTRIES_A_PAGE = 200
 FREE_ROWS = 1200  # A few requests to shards take as long as reading so many rows, and the planner knows that.
 # Plans that a run has to meet, or it has not tested what it is there for.
 SHAPES = {"ranges": r"Index Cond: [^\n]* OR ", "union": "Combined Index Scan", "incremental": "Incremental", "lookup": "Lookup Join",
-          "pruned": "Subplans Removed", "by span": "for each span", "loose": "Skips Equal Keys", "skip": "Skipped Column"}
+          "pruned": "Subplans Removed", "merged": "Merge", "loose": "Skips Equal Keys", "skip": "Skipped Column"}
 
 
 def ask(cursor, sql, is_ordered=True):
@@ -40,6 +41,8 @@ def rows_read(node):
     if node["Node Type"] in ("Seq Scan", "Index Scan", "Index Only Scan", "Bitmap Heap Scan", "Bitmap Index Scan"):
         each = node["Actual Rows"] + node.get("Rows Removed by Filter", 0) + node.get("Rows Removed by Index Recheck", 0)
         own = max(each, 1) * node["Actual Loops"]
+        if "Index Cond" in node:  # It does not count the entries that fail a condition on a later column, but their pages tell.
+            own += max(node["Shared Hit Blocks"] + node["Shared Read Blocks"] - own - 3 * node["Actual Loops"], 0) * ENTRIES_A_PAGE
     return own + sum(rows_read(child) for child in node.get("Plans", ()))
 
 
@@ -64,7 +67,7 @@ def run(cursor, statement, explain):
 
 
 def compare(name, statement, ours, theirs, counts, args):
-    right, their_plan = run(theirs, statement, "EXPLAIN (ANALYZE, TIMING OFF, FORMAT JSON) ")
+    right, their_plan = run(theirs, statement, "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF, FORMAT JSON) ")
     if their_plan is None:
         counts["left out"] += 1
         return

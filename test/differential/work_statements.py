@@ -43,7 +43,7 @@ PARTITIONS = {
 class Schema:
     def __init__(self, rng, rows):
         self.rows, self.zone = rows, rng.choice(("UTC", "America/New_York"))
-        self.layout = rng.choice(("plain", "plain", "hash", "partitioned"))
+        self.layout = rng.choice(("plain", "hash", "partitioned"))
         self.partition_key = rng.choice(sorted(PARTITIONS))
         self.primary = rng.choice((["id"], ["id"], ["k", "id"], [])) if self.layout != "partitioned" else []
         self.keys, self.indexes = [self.primary or ["id"]], [] if self.primary else ["INDEX ON big (id)"]
@@ -227,6 +227,8 @@ class Maker:
             f"SELECT id, ({x}, id % 5) {self.pick('', 'NOT ')}IN (SELECT {y}, b % 5 FROM big WHERE {self.condition(0)}) FROM few",
             f"SELECT few.id, x.* FROM few {self.pick('', 'LEFT ')}JOIN LATERAL "
             f"(SELECT big.id, {self.pick('big.a + few.k', 'few.k', 'coalesce(big.a, 1)')} FROM big WHERE {on}) x ON true",
+            f"SELECT few.id, big.twice FROM few {self.pick('', 'LEFT ')}JOIN (SELECT *, {self.pick('a * 2', 'coalesce(a, 0)')} AS twice "
+            f"FROM big) big ON {on} {self.pick('', 'LEFT JOIN big x ON x.id = twice', 'WHERE twice > 9')}",
             f"UPDATE big SET n = few.k FROM few WHERE {on} RETURNING big.id")
 
     def ordered(self, where):
