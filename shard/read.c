@@ -64,6 +64,7 @@ struct reading {
     struct lock_hold **holds; /* of the selected rows of a locking read */
     struct slice *missed;
     size_t missed_count, missed_cap;
+    size_t *missed_before; /* of a lookup, by row of the chunk: missed_count when it was found */
     uint64_t lock_timeout_ms;
     uint64_t seq;            /* of the Write request that the change belongs to */
     bool is_refused;         /* the change breaks a constraint */
@@ -328,6 +329,7 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
         c->keys[kept] = c->keys[i];
         c->pks[kept] = pk;
         c->spans[kept] = c->spans[i];
+        rd->missed_before[kept] = rd->missed_count;
         c->rows[kept++] = row->bytes;
     }
     c->count = kept;
@@ -667,11 +669,13 @@ static struct status *run_plain(struct fiber *f, struct reading *rd, struct batc
     size_t bytes = 0;
     rd->scratch = rd->arena;
     bool is_first = true;
+    int64_t least = 16; /* rows of a chunk that goes through a filter */
     while (max_rows > (all != NULL ? all->nrows : 0) && bytes < max_bytes) {
         int have = all != NULL ? all->nrows : 0;
         int64_t left = max_rows - have;
         int64_t look =
-            (rd->fr->filter != NULL || rd->fr->sieves != NULL) && left < 256 ? 256 : left;
+            (rd->fr->filter != NULL || rd->fr->sieves != NULL) && left < least ? least : left;
+        least *= least < 256 ? 4 : 1;
         int want = look < rd->chunk.cap ? (int)look : rd->chunk.cap;
         if (rd->fr->lock != LOCK_NONE && left < want) {
             want = (int)left; /* lock no row that is not returned */
@@ -690,6 +694,9 @@ static struct status *run_plain(struct fiber *f, struct reading *rd, struct batc
         if (b->nrows > left) {
             b->nrows = (int)left;
             scan_cut(&rd->scan, &rd->chunk, rd->sel[left - 1]);
+            if (rd->fr->is_lookup) { /* the next page meets the later entries again */
+                rd->missed_count = rd->missed_before[rd->sel[left - 1]];
+            }
         }
         if (rd->longest != NULL) { /* the page ends, so its bytes need no copy */
             all = all != NULL ? batch_concat(rd->arena, all, b) : b;
@@ -753,6 +760,7 @@ static void prepare_types(struct reading *rd)
     int fetched = fr->is_lookup || points > cap ? cap : points;
     rd->chunk.fetched = arena_alloc(a, sizeof(struct mvcc_row) * (size_t)fetched);
     rd->sel = arena_alloc(a, sizeof(int) * (size_t)cap);
+    rd->missed_before = fr->is_lookup ? arena_alloc(a, sizeof(size_t) * (size_t)cap) : NULL;
     rd->holds = fr->lock != LOCK_NONE ? ARENA_ARRAY(a, struct lock_hold *, cap) : NULL;
 }
 

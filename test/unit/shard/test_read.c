@@ -331,6 +331,29 @@ static void an_index_lookup_fetches_rows_here_and_names_the_others(void **state)
     world_deinit(&w);
 }
 
+/* The next page meets those entries again, so their rows would be given twice. */
+static void a_page_names_no_missed_row_beyond_its_end(void **state)
+{
+    (void)state;
+    struct world w;
+    world_init(&w);
+    fill(&w, 3000);
+    buf_clear(&w.state->end);
+    buf_put(&w.state->end, "p2", 2);
+    struct query q;
+    query_init(&q, &w, "i", "in1004"); /* backwards: three rows that are here, then others */
+    struct expr all = {.kind = EXPR_CONST, .type = TYPE_BOOL, .typmod = -1, .value.i = 1};
+    q.fr.index_id = 2;
+    q.fr.is_lookup = q.fr.is_reverse = true;
+    q.fr.filter = &all;
+    q.req.max_rows = 2;
+    assert_int_equal(query_run(&q)->nrows, 2);
+    assert_true(q.reply.more);
+    assert_int_equal(q.reply.n_missed, 0);
+    buf_deinit(&q.bytes);
+    world_deinit(&w);
+}
+
 static void own_writes_lie_over_the_scan(void **state)
 {
     (void)state;
@@ -392,6 +415,7 @@ int main(void)
         cmocka_unit_test(partial_aggregates_merge_over_pages),
         cmocka_unit_test(top_n_gives_the_first_by_another_order),
         cmocka_unit_test(an_index_lookup_fetches_rows_here_and_names_the_others),
+        cmocka_unit_test(a_page_names_no_missed_row_beyond_its_end),
         cmocka_unit_test(own_writes_lie_over_the_scan),
         cmocka_unit_test(keys_of_another_shard_are_refused),
         cmocka_unit_test(a_damaged_fragment_is_an_error),
