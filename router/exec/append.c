@@ -244,6 +244,10 @@ static struct status *mark_slots(struct pruner *p, const struct key_cond *t, int
                                  bool *slots)
 {
     struct datum holds = datum_bool(true);
+    if (t != NULL && t->accepts == KEY_NULL && p->level->key->strategy == STRATEGY(RANGE)) {
+        slots[partition_null_slot(p->level)] = true; /* whichever column it is */
+        return NULL;
+    }
     if (t != NULL && t->column <= nfixed && is_usable(p, t)) {
         if (t->kind == KEY_AND) {
             return mark_common(p, t, nfixed, slots);

@@ -219,6 +219,7 @@ struct choice {
     struct planner *p;
     const struct access_request *q;
     double passing; /* the share of the rows that pass the conditions; -1: not computed yet */
+    int rivals;     /* paths that narrow the rows or give an order */
     struct access_path best;
 };
 
@@ -245,6 +246,7 @@ static void consider(struct choice *c, const struct index_terms *x, struct acces
     if (c->passing < 0) {
         c->passing = share_of(c->p, q->table, q->nconds, q->conds);
     }
+    c->rivals += path.scan->nkeys > 0 || path.order.is_useful;
     access_share(c->p, q, &path);
     access_cost(c->p, q, c->passing, &path);
     if ((c->best.scan == NULL || path.cost < c->best.cost) &&
@@ -278,6 +280,31 @@ static void consider_index(struct choice *c, const Sherd__V1__IndexDesc *ix)
     }
 }
 
+/* Tells the estimates what a plan for the values of the parameters might save. */
+static void note_stakes(const struct choice *c)
+{
+    const struct access_path *best = &c->best;
+    const struct scan *s = best->scan;
+    const struct order_wish *wish = c->q->wish;
+    const struct table_facts t = estimate_table(c->p, s->table);
+    struct estimates *x = c->p->estimates;
+    x->dearest_scan = fmax(x->dearest_scan, best->cost);
+    if (s->is_point || !t.is_large) {
+        return;
+    }
+    x->reads_large = true;
+    bool has_limit = wish != NULL && wish->n > 0 && wish->limit > 0;
+    if (has_limit && best->presorted > 0) {
+        return;
+    }
+    /* A range with unknown ends may cover any part of the table. */
+    bool is_blind = s->search != NULL
+                        ? !s->search->is_sure && !s->search->has_terms
+                        : !best->is_sure && s->nkeys > 0 && (best->facts.likely & 1) == 0 && (c->rivals > 1 || has_limit);
+    x->riskiest_scan =
+        fmax(x->riskiest_scan, is_blind ? t.rows * 2 * COST_READ : best->cost * best->risk);
+}
+
 struct access_path access_path(struct planner *p, const struct access_request *q)
 {
     const Sherd__V1__TableDesc *t = q->table->table;
@@ -294,8 +321,7 @@ struct access_path access_path(struct planner *p, const struct access_request *q
     }
     if (c.best.scan != NULL && q->is_final) {
         c.best.scan = memcpy(ARENA_NEW(p->a, struct scan), c.best.scan, sizeof(*c.best.scan));
-        p->estimates->dearest_scan = fmax(p->estimates->dearest_scan, c.best.cost);
-        p->estimates->reads_large |= !c.best.scan->is_point && estimate_table(p, t).is_large;
+        note_stakes(&c);
     }
     return c.best;
 }

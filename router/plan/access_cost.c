@@ -102,8 +102,9 @@ void access_share(struct planner *p, const struct access_request *q, struct acce
     for (int i = s->nskipped; i < s->nkeys && !path->is_sure && !is_weak && q->nouter == 0; i++) {
         most *= (path->facts.likely >> i & 1) != 0 ? FEW : 0.33;
     }
-    path->share =
-        fmin(share_of(p, q->table, n, conds), fmin(most * path->spans, most < 1 ? 0.33 : 1));
+    double share = share_of(p, q->table, n, conds);
+    path->share = fmin(share, fmin(most * path->spans, most < 1 ? 0.33 : 1));
+    path->risk = t.is_large && path->share > 0 ? share / path->share : 1;
 }
 
 /* A row for an entry: cheaper where rows lie in the order of the entries. */

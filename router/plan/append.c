@@ -6,7 +6,7 @@
 #include "analyze/partition_tree.h"
 #include "base/turn.h"
 #include "catalog/inherit.h"
-#include "estimate.h"
+#include "access.h"
 #include "index_use.h"
 #include "order.h"
 
@@ -188,6 +188,44 @@ static bool leaves_are_sorted(const struct rel *table, const struct partition *p
     return is_sorted;
 }
 
+/* Adds a column without a var to the node and its leaves, and returns its position. */
+static int add_computed_column(struct planner *p, struct pnode *n, struct expr *e)
+{
+    size_t old = (size_t)n->ncols;
+    n->vars = arena_grow(p->a, n->vars, sizeof(int) * old, sizeof(int) * (old + 1));
+    n->types = arena_grow(p->a, n->types, sizeof(type_oid) * old, sizeof(type_oid) * (old + 1));
+    n->vars[old] = -1;
+    n->types[old] = e->type;
+    for (int i = 0; i < n->append->tree->nleaves; i++) {
+        struct append_input *in = &n->append->inputs[i];
+        in->columns = arena_grow(p->a, in->columns, sizeof(int) * old, sizeof(int) * (old + 1));
+        in->columns[old] = pnode_key_column(p, &in->node, e, e->type);
+    }
+    return n->ncols++;
+}
+
+/* Makes the node merge its leaves by the first n keys of the wish, as far as every leaf can compute
+ * them. Returns how many those are. */
+static int merge_leaves(struct planner *p, struct pnode *node, const struct order_wish *wish, int n)
+{
+    node->sort = ARENA_ARRAY(p->a, struct sort_key, n);
+    for (int i = 0; i < n; i++) {
+        struct expr *e = wish_key(p, wish, i);
+        int column = e->kind == EXPR_COLUMN ? layout_find(node->ncols, node->vars, e->index) : -1;
+        bool may_compute = e->kind != EXPR_COLUMN && is_pushable(p, e) && !needs_bind(e);
+        for (int k = 0; may_compute && k < node->append->tree->nleaves; k++) {
+            const struct pnode *leaf = node->append->inputs[k].node;
+            may_compute = vars_within(e, &(struct rel){.nvars = leaf->ncols, .vars = leaf->vars});
+        }
+        column = may_compute ? add_computed_column(p, node, e) : column;
+        if (column < 0) {
+            break;
+        }
+        node->sort[node->nsort++] = sort_key_at(node, column, &wish->sorts[i]);
+    }
+    return node->nsort;
+}
+
 struct status *append_scan(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                            struct order_wish *wish, struct pnode **out)
 {
@@ -211,7 +249,7 @@ struct status *append_scan(struct planner *p, struct rel *table, int nconds, str
         wish_answer(wish, presorted);
         x->is_reverse = wish->sorts[0].is_desc;
     } else if (presorted > 0 && wish->limit > 0 && table->lock == LOCK_NONE) {
-        wish_answer(wish, take_sort_keys(p, *out, wish, presorted));
+        wish_answer(wish, merge_leaves(p, *out, wish, presorted));
     }
     plan_pruning((struct pruning){.p = p, .table = table}, &x->tree->root, nconds, conds, x);
     return p->st;

@@ -58,7 +58,7 @@ void estimates_end(struct planner *p)
 {
     const struct estimates *x = p->estimates;
     bool is_misjudged =
-        x->misses_values && x->dearest_scan > WORTH_REPLANNING * (1 + p->nnodes / 10.0);
+        x->misses_values && fmax(x->dearest_scan, x->riskiest_scan) > WORTH_REPLANNING * (1 + p->nnodes / 10.0);
     bool may_lack_index =
         x->is_shaped_by_values || (p->wants_values && x->dearest_scan > WORTH_AN_INDEX);
     p->wants_custom = p->nnodes <= CUSTOM_NODES_MAX && p->q->nparams > 0 &&

@@ -61,6 +61,7 @@ struct estimates {
     bool is_shaped_by_values; /* the values of parameters decide which indexes can be used */
     bool reads_large;         /* a large table is read other than by unique keys */
     double dearest_scan;
+    double riskiest_scan; /* the same, without hoping for the best of unknown values */
     int nvars;
     struct var_facts *vars;
     bool *is_joined;   /* by sub-select: its table has become the input of a join */

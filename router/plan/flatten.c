@@ -2,6 +2,7 @@
 #include "rewrite.h"
 
 #include "analyze/rel_facts.h"
+#include "catalog/partition.h"
 #include "sql/join.h"
 
 enum { FLATTENED_WEIGHT_MAX = 256, HOISTED_DEPTH_MAX = 8 };
@@ -45,6 +46,26 @@ static struct expr *below_projections(struct planner *p, const struct rel *r, st
     return r->kind != REL_PROJECT ? e : NULL;
 }
 
+/* e, but NULL where an outer join has found no row of `base`. NULL if that cannot be told. */
+static struct expr *null_without_row(struct planner *p, const struct rel *base, struct expr *e)
+{
+    const struct rel *table = rel_table((struct rel *)base);
+    if (table == NULL || table_is_partitioned(table->table)) {
+        return NULL;
+    }
+    int var = table->col_vars[table->table->indexes[0]->columns[0]->ordinal];
+    if (var < 0 || !rel_has_var(base, var) || type_is_record(p->q->vars[var].type)) {
+        return NULL;
+    }
+    struct expr *key = query_column(p->q, var);
+    struct expr *when_then[] = {expr_bool(p->a, EXPR_IS_NULL, 1, &key), e};
+    when_then[0]->negate = true;
+    struct expr *value = expr_bool(p->a, EXPR_CASE, 2, when_then);
+    value->type = e->type;
+    value->typmod = e->typmod;
+    return value;
+}
+
 /* The columns of the join r, computed from a join in which `base` stands for the projections
  * `side`. NULL if that is not possible. */
 static struct rel *projection_above(struct planner *p, const struct rel *r, const struct rel *side,
@@ -60,8 +81,10 @@ static struct rel *projection_above(struct planner *p, const struct rel *r, cons
         struct expr *e = expr_column(p->a, v->type, v->typmod, r->vars[i]);
         bool is_own = rel_has_var(side, r->vars[i]);
         e = top->exprs[i] = is_own ? below_projections(p, side, e) : e;
-        /* A row without a partner must get NULLs. */
-        if (e == NULL || (is_own && is_nullable && !expr_is_null_with(e, base))) {
+        if (e != NULL && is_own && is_nullable && !expr_is_null_with(e, base)) {
+            e = top->exprs[i] = null_without_row(p, base, e);
+        }
+        if (e == NULL) {
             return NULL;
         }
     }
@@ -126,7 +149,8 @@ static struct rel *hoistable_base(struct planner *p, struct rel *r, bool is_hois
 
 static struct rel *hoist(struct planner *p, struct rel *r, int depth)
 {
-    if (r->kind != REL_JOIN || r->is_lateral || r->join == JOIN_FULL || depth == HOISTED_DEPTH_MAX) {
+    if (r->kind != REL_JOIN || r->is_lateral || r->join == JOIN_FULL ||
+        depth == HOISTED_DEPTH_MAX) {
         return r;
     }
     struct rel *result = r;
@@ -139,7 +163,8 @@ static struct rel *hoist(struct planner *p, struct rel *r, int depth)
         if (base == NULL) {
             continue;
         }
-        struct rel *join = rel_join(p->q, r->join, i == 0 ? base : r->left, i == 0 ? r->right : base);
+        struct rel *join =
+            rel_join(p->q, r->join, i == 0 ? base : r->left, i == 0 ? r->right : base);
         struct rel *top =
             move_conditions(p, r, side, join) ? projection_above(p, r, side, base, join) : NULL;
         if (top != NULL) {

@@ -49,7 +49,8 @@ struct order_wish wish_for_input(const struct order_wish *wish, const struct rel
     struct order_wish below = unanswered(wish);
     int all = below.n;
     for (int i = 0; i < below.n; i++) {
-        below.n = wish_key_is_column(wish, i) && rel_has_var(input, wish->sorts[i].var) ? below.n : i;
+        below.n =
+            wish_key_is_column(wish, i) && rel_has_var(input, wish->sorts[i].var) ? below.n : i;
     }
     below.has_more |= below.n < all;
     below.nunordered = below.nunordered > all - below.n ? below.nunordered - (all - below.n) : 0;
@@ -117,7 +118,7 @@ struct order_wish wish_below_groups(struct planner *p, const struct order_wish *
     return below;
 }
 
-static struct sort_key key_at(const struct pnode *n, int column, const struct rel_sort *sort)
+struct sort_key sort_key_at(const struct pnode *n, int column, const struct rel_sort *sort)
 {
     return (struct sort_key){.column = column,
                              .type = n->types[column],
@@ -137,21 +138,9 @@ void groups_follow_order(struct planner *p, struct pnode *n, struct order_wish *
     n->sort = ARENA_ARRAY(p->a, struct sort_key, n->nsort);
     int met = 0;
     for (int i = 0; i < n->nsort; i++) {
-        n->sort[i] = key_at(n, groups[i], &below->sorts[i]);
+        n->sort[i] = sort_key_at(n, groups[i], &below->sorts[i]);
         met += met == i && i < wish->n && wish_key_is_column(wish, i) &&
                wish->sorts[i].var == n->vars[groups[i]];
     }
     wish_answer(wish, met);
-}
-
-int take_sort_keys(struct planner *p, struct pnode *node, const struct order_wish *wish, int n)
-{
-    node->sort = ARENA_ARRAY(p->a, struct sort_key, n);
-    for (int i = 0; i < n && i == node->nsort && wish_key_is_column(wish, i); i++) {
-        int column = layout_find(node->ncols, node->vars, wish->sorts[i].var);
-        if (column >= 0) {
-            node->sort[node->nsort++] = key_at(node, column, &wish->sorts[i]);
-        }
-    }
-    return node->nsort;
 }

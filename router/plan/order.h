@@ -34,8 +34,6 @@ void wish_answer(struct order_wish *wish, int presorted);
  * input, if that is of use to `wish`. */
 void groups_follow_order(struct planner *p, struct pnode *n, struct order_wish *wish,
                          const struct order_wish *below, const int *groups);
-/* Makes the first n keys of the wish the node's sort keys, as far as they are its columns. Returns
- * how many those are. */
-int take_sort_keys(struct planner *p, struct pnode *node, const struct order_wish *wish, int n);
+struct sort_key sort_key_at(const struct pnode *n, int column, const struct rel_sort *sort);
 
 #endif

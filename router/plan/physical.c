@@ -371,8 +371,7 @@ static struct pnode *filter_node(struct planner *p, struct pnode *in, int n, str
 
 /* ---- joins ---- */
 
-/* The expression as a column of in: appended by a projection when it is not one. */
-static int key_column(struct planner *p, struct pnode **in, struct expr *e, type_oid type)
+int pnode_key_column(struct planner *p, struct pnode **in, struct expr *e, type_oid type)
 {
     struct expr *x = pnode_over(p, e, *in);
     if (x->type != type) {
@@ -471,8 +470,8 @@ static void join_terms(struct planner *p, struct rel *r, struct pnode *j, struct
             continue;
         }
         common = pair[0] == pair[1] ? pair[0] : common;
-        j->left_keys[j->nkeys] = key_column(p, &left, l, common);
-        j->right_keys[j->nkeys] = key_column(p, &right, rr, common);
+        j->left_keys[j->nkeys] = pnode_key_column(p, &left, l, common);
+        j->right_keys[j->nkeys] = pnode_key_column(p, &right, rr, common);
         j->nkeys++;
     }
     j->left = left;

@@ -288,6 +288,8 @@ struct expr *to_positions(struct planner *p, struct expr *e, int ncols, const in
 struct pnode *pnode_new(struct planner *p, enum pnode_kind kind, struct pnode *left);
 /* to_positions() over the columns of a node, which may be NULL. */
 struct expr *pnode_over(struct planner *p, struct expr *e, const struct pnode *in);
+/* The expression as a column of *in: appended by a projection when it is not one. */
+int pnode_key_column(struct planner *p, struct pnode **in, struct expr *e, type_oid type);
 /* An order that the parent would like. */
 struct order_wish {
     int n;

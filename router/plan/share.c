@@ -7,6 +7,7 @@
 
 #include "analyze/rights.h"
 #include "base/scoped.h"
+#include "key_value.h"
 #include "sql/numeric.h"
 
 #define VALUES_GUESS 50.0 /* different ones in a column of which nothing is known */
@@ -130,11 +131,6 @@ static bool value_of(struct planner *p, const struct expr *e, struct datum *out)
     return !status_consume(expr_eval_const(&ctx, e, out));
 }
 
-static bool is_moment(type_oid t)
-{
-    return t == TYPE_DATE || t == TYPE_TIMESTAMP || t == TYPE_TIMESTAMPTZ;
-}
-
 /* Where the value lies on a line; NaN: its type has none. */
 static double position_of(type_oid type, const struct datum *d)
 {
@@ -173,21 +169,21 @@ static bool probe_make(struct planner *p, const struct column_stats *c, const st
                        struct probe *out)
 {
     *out = (struct probe){.c = c, .type = e->type};
-    return c != NULL && c->stored->distinct != 0 &&
-           (is_key_type(c->stored->type, e->type) ||
-            (is_moment(c->stored->type) && is_moment(e->type))) &&
-           value_of(p, e, &out->value) && !out->value.is_null;
+    if (c == NULL || c->stored->distinct == 0 ||
+        key_match_of(c->stored->type, e->type) == KEY_MATCH_NONE || !value_of(p, e, &out->value) ||
+        out->value.is_null) {
+        return false;
+    }
+    struct key_place at = key_place_of(p->env->io, c->stored->type, e->type, out->value);
+    out->type = c->stored->type;
+    out->value = at.beyond == 0 ? at.low : datum_int(at.beyond > 0 ? INT64_MAX : INT64_MIN);
+    return true;
 }
 
 /* Of the i-th value of the statistics with it. */
 static int probe_order(const struct probe *x, int i)
 {
-    type_oid type = x->c->stored->type;
-    if (type == x->type || !is_moment(type)) {
-        return type_compare(type, &x->c->values[i], &x->value);
-    }
-    double distance = position_of(type, &x->c->values[i]) - position_of(x->type, &x->value);
-    return (distance > 0) - (distance < 0);
+    return type_compare(x->type, &x->c->values[i], &x->value);
 }
 
 static double probe_below(const struct probe *x, bool or_equal)
@@ -330,7 +326,7 @@ static bool find_column(const struct asking *k, const struct expr *e, const stru
 static bool is_column(const struct expr *e)
 {
     bool is_widened = e->kind == EXPR_CALL && e->nargs == 1 && e->func->is_cast &&
-                      is_moment(e->type) && is_moment(e->args[0]->type);
+                      key_match_of(e->args[0]->type, e->type) != KEY_MATCH_NONE;
     return strip_column(is_widened ? e->args[0] : e) != NULL;
 }
 

@@ -2,6 +2,7 @@
 #include "simplify.h"
 
 #include "estimate.h"
+#include "sql/null_call.h"
 
 enum { VALUE_BYTES_MAX = 16384 }; /* a larger value stays a parameter or a call */
 
@@ -195,6 +196,9 @@ static struct expr *operand(struct planner *p, struct expr *e)
 static struct expr *of_comparison(struct planner *p, struct expr *e)
 {
     e = folded(p, map_args(p, e, operand));
+    if (expr_is_null_call(e)) {
+        return expr_null(p->a, TYPE_BOOL, -1);
+    }
     bool is_equal = expr_is_op(e, "=");
     for (int side = 0; side < 2 && (is_equal || expr_is_op(e, "<>")); side++) {
         struct expr *other = e->args[1 - side];
@@ -229,10 +233,21 @@ static struct expr *simplified(struct planner *p, struct expr *e)
     }
 }
 
+/* Where only truth counts, NULL is as good as false, and `x IS TRUE` as good as x. */
+static struct expr *as_condition(struct planner *p, struct expr *e)
+{
+    if (e->kind == EXPR_CONST && e->value.is_null) {
+        return expr_const(p->a, TYPE_BOOL, datum_bool(false));
+    }
+    if (e->kind == EXPR_BOOL_TEST && e->index == 0 && !e->negate) {
+        return as_condition(p, simplified(p, e->args[0]));
+    }
+    bool has_terms = e->kind == EXPR_AND || e->kind == EXPR_OR;
+    struct expr *changed = has_terms ? map_args(p, e, as_condition) : e;
+    return changed != e ? of_terms(p, changed) : e;
+}
+
 struct expr *cond_simplify(struct planner *p, struct expr *e)
 {
-    e = simplified(p, expr_with_values(p, e));
-    /* As a whole condition, `x IS TRUE` selects the rows that x does. */
-    bool is_test = e->kind == EXPR_BOOL_TEST && e->index == 0 && !e->negate;
-    return is_test ? cond_simplify(p, e->args[0]) : e;
+    return as_condition(p, simplified(p, expr_with_values(p, e)));
 }

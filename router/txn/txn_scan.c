@@ -878,7 +878,8 @@ static struct op *ordered_lookup_create(struct scan *sc)
     bool keeps_all = sc->fr.filter == NULL && sc->fr.lock == LOCK_NONE && sc->fr.nsort == 0;
     fr.limit = keeps_all ? fr.limit : -1;
     fr.lock = LOCK_NONE;
-    struct op *keys = txn_scan_paced(scan_within(sc->a, sc, &fr, true), (int)sc->pace);
+    int64_t expected = sc->fr.limit > 0 && sc->fr.limit < BATCH_ROWS ? sc->fr.limit : sc->pace;
+    struct op *keys = txn_scan_paced(scan_within(sc->a, sc, &fr, true), (int)expected);
     CONTAINER_OF(keys, struct scan, op)->skip = sc->skip;
     return ordered_lookup_open(sc->a, keys, &sc->op, sc->fr.lock != LOCK_NONE ? sc->rows_left : -1,
                                open_rows, sc);

@@ -83,7 +83,8 @@ def compare(name, statement, ours, theirs, counts, args):
     our_rows, their_rows = int(re.search(r"Keys Read in Shards: (\d+)", plan)[1]), rows_read(their_plan[0][0]["Plan"])
     counts["rows of sherd"] += our_rows
     counts["rows of PostgreSQL"] += their_rows
-    if statement.is_planned_alike and our_rows > TIMES * their_rows + FREE_ROWS:
+    # PostgreSQL reads nothing where it sees that conditions contradict each other, which sherd does only within an index.
+    if statement.is_planned_alike and their_rows > 1 and our_rows > TIMES * their_rows + FREE_ROWS:
         report = f"{name}: {statement}\n  sherd reads {our_rows} rows, and PostgreSQL {their_rows}"
         if args.plans:
             report += f"\n{plan}\n" + "\n".join(row[2:-3] for row in ask(theirs, f"EXPLAIN (COSTS OFF) {statement.sql}"))

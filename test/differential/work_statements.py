@@ -21,7 +21,7 @@ COLUMNS = {
     "t": ("timestamp", "CASE WHEN g = 8 THEN '-infinity' ELSE timestamp '2021-03-10' + g * interval '10 minutes' END"),
     "z": ("timestamptz", "timestamptz '2021-03-10 00:00+0' + nullif(g % 2000, 1) * interval '30 minutes'"),
     "tags": ("int[]", "ARRAY[g % 500, 500 + g % 311]"),
-    "during": ("int4range", "int4range(g * 2, g * 2 + 5)"),
+    "during": ("int4range", "int4range(g * 200, g * 200 + 500)"),
 }
 INTEGERS = ("id", "a", "b", "k", "u")
 STRINGS = ("s", "v", "c", "lower(v)")
@@ -156,7 +156,7 @@ class Maker:
         if column == "tags":
             return f"{x} {self.pick('@>', '&&')} «ARRAY[{self.rng.randrange(811)}]|int[]»"
         if column == "during":
-            return f"{x} @> «{self.number('id')}|int»"
+            return f"{x} @> «{self.number('id') * 200}|int»"
         if column == "f" and self.rng.random() < 0.7:
             return self.pick(x, f"NOT {x}", f"{x} IS {self.pick('', 'NOT ')}{self.pick('TRUE', 'FALSE', 'UNKNOWN')}", f"{x} <> false")
         if column in STRINGS and self.rng.random() < 0.4:
@@ -202,7 +202,7 @@ class Maker:
     def tie(self):
         column = self.column()
         if column in ("tags", "during"):
-            return "big.tags && few.ids" if column == "tags" else self.pick("big.during && few.during", "big.during @> few.id")
+            return "big.tags && few.ids" if column == "tags" else self.pick("big.during && few.during", "big.during @> few.id * 200")
         other = self.pick(column, column, *(INTEGERS if column in INTEGERS else MOMENTS if column in MOMENTS else ()))
         x, y = self.named(column), self.named(other, "few")
         if column in INTEGERS and column != "k":
@@ -215,7 +215,7 @@ class Maker:
         return f"{x} = {y} AND big.a = few.a" if column in ("k", "f") else f"{x} = {y}"
 
     def join(self):
-        on = self.tie() + self.pick("", "", f" AND {self.test()}", f" AND {self.tie()}")
+        on = self.tie() + self.pick("", "", f" AND {self.test()}", f" AND big.{self.pick('n', 'r', 's')} IS NOT NULL AND big.u >= few.u")
         x, y = self.pick("a", "b", "k"), self.pick("a", "b", "k")
         return self.pick(
             f"SELECT few.id, big.id FROM few {self.pick('', 'LEFT ')}JOIN big ON {on}", f"SELECT few.id, big.s FROM few JOIN big ON {on}",
