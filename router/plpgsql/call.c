@@ -239,7 +239,8 @@ static void discard_procedure(struct routine_call *call)
 const struct routine_language pl_language = {.validate = pl_validate,
                                              .run = run_routine,
                                              .finish = finish_procedure,
-                                             .discard = discard_procedure};
+                                             .discard = discard_procedure,
+                                             .inline_call = pl_inline_call};
 
 /* ---- DO ---- */
 

@@ -408,6 +408,12 @@ struct status *pl_output_values(struct pl_frame *fr, struct datum *values) STATU
 
 struct status *pl_run_call(struct pl_frame *fr, const struct pl_instruction *i) STATUS_MUST_CHECK;
 
+/* ---- inline.c ---- */
+
+/* routine_language.inline_call */
+struct status *pl_inline_call(struct analyzer *z, const struct routine *r, struct expr *const *args,
+                              struct expr **out) STATUS_MUST_CHECK;
+
 /* ---- programs.c ---- */
 
 /* A reference. `table` is the id of a trigger's table, or 0. */

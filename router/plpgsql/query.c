@@ -1,8 +1,10 @@
 /* Statements of SQL, written out or given as strings, and what becomes of their rows. */
 #include "frame.h"
 
+#include "analyze/index_code.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "plan/simplify.h"
 
 #include <stdlib.h>
 
@@ -116,7 +118,7 @@ struct statement {
 static struct status *take_binding(struct statement *x, struct pl_binding *b)
 {
     struct pl_frame *fr = x->sink->fr;
-    if (plan_wants_values(b->plan) && b->ninputs > 0) {
+    if (b->ninputs > 0 && plan_wants_custom(b->plan)) {
         TRY(pl_bind_values(fr, x->site, &b));
     }
     struct datum *params = arena_alloc(fr->scratch, sizeof(*params) * (size_t)(b->ninputs + 1));
@@ -138,9 +140,19 @@ static struct status *plan_dynamic(struct fiber *f, struct statement *x)
 {
     struct pl_frame *fr = x->sink->fr;
     struct pl_sink *sink = x->sink;
-    bool wants_keys = x->cursor != NULL && x->out_is_open == NULL;
-    TRY(inner_plan_text(f, fr->s, x->parsed, x->index, sink->types, sink->nparams, wants_keys,
-                        &x->inner.plan));
+    static const struct plan_variables of_cursor = {.is_cursor = true};
+    bool wants_keys = x->cursor != NULL && x->out_is_open == NULL; /* for WHERE CURRENT OF */
+    struct inner_statement q = {.parsed = x->parsed,
+                                .index = x->index,
+                                .cache_key = wants_keys ? (struct slice){0} : x->inner.text,
+                                .variables = wants_keys ? &of_cursor : NULL,
+                                .nparams = sink->nparams,
+                                .types = sink->types,
+                                .values = sink->params};
+    if (fr->s->seal != NULL) {
+        return sealed_refusal("use EXECUTE");
+    }
+    TRY(inner_plan_text(f, fr->s, &q, &x->inner.plan));
     arena_on_free(fr->scratch, unref_plan, x->inner.plan);
     x->inner.params = sink->params;
     return NULL;
@@ -212,7 +224,6 @@ static struct status *run_utility(struct statement *x)
 {
     struct pl_sink *sink = x->sink;
     struct pl_frame *fr = sink->fr;
-    const PgQuery__Node *n = parsed_node(x->parsed, x->index);
     struct inner_statement q = {.parsed = x->parsed,
                                 .index = x->index,
                                 .nparams = sink->nparams,
@@ -220,11 +231,6 @@ static struct status *run_utility(struct statement *x)
                                 .values = sink->params};
     if (x->cursor != NULL && x->out_is_open == NULL) {
         return status_sql(INVALID, "42P11", "cannot open non-SELECT query as cursor");
-    }
-    if (x->site == NULL && n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT) {
-        return status_hint(status_new(UNSUPPORTED, "EXECUTE of SELECT ... INTO is not implemented"),
-                           "You might want to use EXECUTE ... INTO or EXECUTE CREATE TABLE ... AS "
-                           "instead.");
     }
     if (x->site != NULL && x->site->nuses > 0 && has_query(x->parsed)) {
         q.variables = pl_values_hook(fr, x->site);
@@ -246,6 +252,12 @@ static bool has_plan(const struct parsed *parsed, int index)
 static struct status *refuse_statement(const struct statement *x)
 {
     enum stmt_kind kind = parsed_kind(x->parsed, x->index);
+    const PgQuery__Node *n = parsed_node(x->parsed, x->index);
+    if (x->site == NULL && kind == STMT_DDL && n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT) {
+        return status_hint(status_new(UNSUPPORTED, "EXECUTE of SELECT ... INTO is not implemented"),
+                           "You might want to use EXECUTE ... INTO or EXECUTE CREATE TABLE ... AS "
+                           "instead.");
+    }
     if (kind == STMT_COPY) {
         return status_new(UNSUPPORTED, "cannot COPY to/from client in PL/pgSQL");
     }

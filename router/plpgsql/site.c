@@ -245,6 +245,10 @@ struct status *pl_coerce(struct analyzer *z, struct expr *e, const struct pl_typ
                          struct expr **out)
 {
     int32_t typmod = typmod_outside(to->oid, to->typmod);
+    if (e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && to->oid != TYPE_INTERVAL) {
+        TRY(coerce(z, e, to->oid, -1, CAST_ASSIGNMENT,
+                   &e)); /* its length fails only when it runs */
+    }
     struct status *st = coerce(z, e, to->oid, typmod, CAST_ASSIGNMENT, out);
     if (is_missing_cast(st, e)) {
         status_free(st);

@@ -1,7 +1,6 @@
 /* Calls, inner statements and blocks with exception handlers: see inner.h. */
 #include "inner.h"
 
-#include "analyze/variable.h"
 #include "custom_plan.h"
 #include "identity.h"
 #include "routine_frame.h"
@@ -131,22 +130,11 @@ struct inner_portal {
 static struct status *plan_inner(struct fiber *f, struct portal *p)
 {
     const struct inner_statement *q = CONTAINER_OF(p, struct inner_portal, portal)->statement;
-    struct session *s = p->run.s;
-    struct parsed *parsed = q->parsed;
     struct plan *plan = NULL;
-    s->variables = q->variables;
-    struct status *st =
-        session_plan(f, s, q->cache_key, &parsed, q->index, q->types, q->nparams, &plan);
-    const type_oid *types;
-    if (st == NULL) {
-        plan_unref(p->plan);
-        p->plan = plan;
-    }
-    if (st == NULL && plan_params(plan, &types) == p->nparams) {
-        st = session_plan_for_values(f, s, parsed, q->index, p->params, &p->plan);
-    }
-    s->variables = NULL;
-    return st;
+    TRY(inner_plan_text(f, p->run.s, q, &plan));
+    plan_unref(p->plan);
+    p->plan = plan;
+    return NULL;
 }
 
 static struct status *run_query(struct fiber *f, struct session *s, const struct inner_statement *q,
@@ -254,26 +242,32 @@ struct status *inner_run(struct fiber *f, struct session *s, const struct inner_
 
 /* ---- plans that the code keeps ---- */
 
-struct status *inner_plan_text(struct fiber *f, struct session *s, struct parsed *parsed, int index,
-                               const type_oid *types, int nparams, bool is_cursor, struct plan **out)
+struct status *inner_plan_text(struct fiber *f, struct session *s, const struct inner_statement *q,
+                               struct plan **out)
 {
-    static const struct plan_variables of_cursor = {.is_cursor = true};
     const struct plan_variables *outer = s->variables;
     struct slice text = s->text;
-    if (s->seal != NULL) {
-        return sealed_refusal("use EXECUTE");
+    struct parsed *parsed = q->parsed;
+    struct plan *plan = NULL;
+    const type_oid *types;
+    s->variables = q->variables;
+    struct status *st =
+        session_plan(f, s, q->cache_key, &parsed, q->index, q->types, q->nparams, &plan);
+    int wanted = st == NULL ? plan_params(plan, &types) : 0;
+    if (wanted > q->nparams) {
+        st = status_sql(INVALID, "42P02", "there is no parameter $%d", wanted);
     }
-    s->variables = is_cursor ? &of_cursor : NULL;
-    struct status *st = session_plan(f, s, is_cursor ? (struct slice){0} : parsed_text(parsed, index),
-                                     &parsed, index, types, nparams, out);
+    if (st == NULL && wanted == q->nparams) {
+        st = session_plan_for_values(f, s, parsed, q->index, q->values, &plan);
+    }
     s->variables = outer;
     s->text = text;
-    const type_oid *wanted;
-    if (st == NULL && plan_params(*out, &wanted) > nparams) {
-        st = status_sql(INVALID, "42P02", "there is no parameter $%d", plan_params(*out, &wanted));
-        plan_unref(*out);
+    if (st != NULL) {
+        plan_unref(plan);
+        return st;
     }
-    return st;
+    *out = plan;
+    return NULL;
 }
 
 struct kept_portal {

@@ -59,9 +59,8 @@ struct inner_statement {
 struct status *inner_run(struct fiber *f, struct session *s, const struct inner_statement *q,
                          struct sink *sink) STATUS_MUST_CHECK;
 
-/* The plan of a statement from the cache, or made now. One for a cursor is never cached. */
-struct status *inner_plan_text(struct fiber *f, struct session *s, struct parsed *parsed, int index,
-                               const type_oid *types, int nparams, bool is_cursor,
+/* Only plans it. With an empty cache key the plan cache is not used. */
+struct status *inner_plan_text(struct fiber *f, struct session *s, const struct inner_statement *q,
                                struct plan **out) STATUS_MUST_CHECK;
 
 /* An inner statement whose plan the code keeps. All of it is borrowed. */

@@ -536,9 +536,7 @@ struct status *portal_spool(struct fiber *f, struct portal *p)
     if (p->state != PORTAL_OPEN || spool_is_on(&p->spool)) {
         return NULL;
     }
-    if (p->run.s->inner.depth > 0) { /* a retry of the call would forget that these were read */
-        again_forbid(p->run.s);
-    }
+    again_use_cursor(p->run.s, p);
     p->is_spooled = true; /* a replay does it too */
     struct spooling x = {.run = {.s = p->run.s, .step = spool_step, .rungs = 1U << AGAIN_REPLAY},
                          .portal = p};

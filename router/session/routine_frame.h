@@ -17,8 +17,6 @@
 
 #include "catalog/routine_call.h"
 
-struct inner_statement;
-
 struct routine_language {
     /* CREATE FUNCTION, unless check_function_bodies is off. env->catalog has the descriptor, and its
      * SET clauses are in force. Its types may be polymorphic. The position of an error counts
@@ -71,11 +69,6 @@ struct status *routine_may_write(const struct session *s, const char *tag) STATU
 /* For a portal whose statement has begun: the view that the innermost frame reads in, or NULL. */
 struct status *routine_read_view(struct fiber *f, struct session *s,
                                  struct txn_view **out) STATUS_MUST_CHECK;
-
-/* Resolves an inner CALL statement and computes its arguments, but does not run the procedure. Sets the
- * routine, the arguments and the arena of *out, which are valid until that arena ends. */
-struct status *call_arguments(struct fiber *f, struct session *s, const struct inner_statement *q,
-                              struct arena *a, struct routine_call *out) STATUS_MUST_CHECK;
 
 /* ---- hooks of the layers below ---- */
 

@@ -37,6 +37,7 @@ sherd_fuzz(fuzz_archive COUNT 3000 LINK sherd::router PRIVATE_INCLUDE ${root}/ap
 sherd_fuzz(fuzz_framing COUNT 50000 LINK sherd::router PRIVATE_INCLUDE ${root}/router/frontend ${root}/router)
 sherd_fuzz(fuzz_copy COUNT 50000 LINK sherd::router PRIVATE_INCLUDE ${root}/router)
 sherd_fuzz(fuzz_sql COUNT 8000 LINK sherd::router)
+sherd_fuzz(fuzz_plpgsql COUNT 4000 LINK sherd::router PRIVATE_INCLUDE ${root}/router)
 # Not -I: analyze/ has a limits.h.
 target_compile_options(fuzz_sql PRIVATE "SHELL:-iquote ${root}/router" "SHELL:-iquote ${root}/router/analyze"
                        "SHELL:-iquote ${root}/router/session")

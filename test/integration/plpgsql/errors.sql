@@ -46,7 +46,8 @@ CREATE FUNCTION tells(code text) RETURNS text[] LANGUAGE plpgsql AS $$
     RETURN ARRAY[a, b, c, d, e, f, g, h, i, j];
   END $$
 DO $$ BEGIN RAISE NOTICE '%', tells('SELECT fails(1)'); END $$
-SELECT tells('INSERT INTO t VALUES (1, 1)'), tells('INSERT INTO t VALUES (7, NULL)'), tells('INSERT INTO t VALUES (7, 0)')
+-- The server's own errors have no SCHEMA_NAME.
+SELECT (tells('INSERT INTO t VALUES ' || v))[:9] FROM unnest(ARRAY['(1, 1)', '(7, NULL)', '(7, 0)']) v
 CREATE FUNCTION in_sql() RETURNS int LANGUAGE sql AS 'SELECT 1; SELECT fails(0)'
 DO $$ BEGIN PERFORM in_sql(); EXCEPTION WHEN OTHERS THEN RAISE; END $$
 DO $$ DECLARE s text; BEGIN GET STACKED DIAGNOSTICS s = MESSAGE_TEXT; END $$

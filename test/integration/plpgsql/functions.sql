@@ -128,8 +128,7 @@ CREATE FUNCTION bad() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN NEXT 1; END'
 CREATE FUNCTION bad() RETURNS int LANGUAGE plpgsql AS 'DECLARE x nowhere; BEGIN END'
 CREATE PROCEDURE bad() LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'
 SET check_function_bodies = off
-CREATE FUNCTION bad() RETURNS int LANGUAGE plpgsql AS $$BEGIN
-    IF true; END$$
+CREATE FUNCTION bad() RETURNS int LANGUAGE plpgsql AS $$BEGIN IF true; END$$
 SELECT bad()
 RESET check_function_bodies
 CREATE FUNCTION as_trigger() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'

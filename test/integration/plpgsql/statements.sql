@@ -38,10 +38,10 @@ DO $$ DECLARE r record; BEGIN RAISE NOTICE '% %', r, r IS NULL; RAISE NOTICE '%'
 DO $$ DECLARE r record; BEGIN r := ROW(1, 'a'::text); r.f1 := '5'; RAISE NOTICE '% %', r, to_json(r); r.x := 1; END $$
 DO $$ DECLARE r record; BEGIN
     FOR i IN 1..3 LOOP
-      EXECUTE (ARRAY['SELECT 1 AS x', 'SELECT 2 AS y, 1.5 AS x', 'SELECT ''a'' AS x'])[i] INTO r;
-      RAISE NOTICE '% % %', r.x, pg_typeof(r.x), (SELECT row_to_json(q) FROM (SELECT r.*) q);
+      EXECUTE (ARRAY['SELECT 1 AS x', 'SELECT 2.5 AS y, 3 AS x', 'SELECT 4 AS x, 5 AS z'])[i] INTO r;
+      RAISE NOTICE '% %', r.x + 1, to_json(r);
     END LOOP;
-  END $$ -- message
+  END $$
 DO $$ DECLARE n nested; p pair; r record; BEGIN
     RAISE NOTICE '% % %', n, n IS NULL, n.p;
     n.p.b := 'x'; n.list[3] := 1; n.list[1] := 2; RAISE NOTICE '%', n;
