@@ -9,12 +9,23 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-enum { LINE_BYTES = 64, DIRECTORY_LINES = 8 };
+enum {
+    LINE_BYTES = 64,
+    DIRECTORY_LINES = 8,
+    LONG_BLOCK_BYTES = 250 << 10, /* such as a chunk of a long row */
+    LONG_RING_BYTES = 32 << 20,
+};
 
+struct block_ring {
+    size_t bytes;
+    struct ldb_block *oldest; /* the clock's hand */
+};
+
+/* Long blocks have a small part of the cache. Reading one again costs little more than copying it. */
 struct ldb_cache {
     pthread_mutex_t mutex; /* guards all of this, the slots, and the links of the blocks */
-    size_t bytes, capacity;
-    struct ldb_block *oldest; /* of a ring; the clock's hand */
+    size_t capacity;
+    struct block_ring usual, longer;
 };
 
 /* ---- decoding ---- */
@@ -187,28 +198,39 @@ static size_t size_of(const struct ldb_block *b)
     return ldb_block_entries(b)[b->count].key_at;
 }
 
-static void evict(struct ldb_cache *c, struct ldb_block *b)
+static struct block_ring *ring_of(struct ldb_cache *c, const struct ldb_block *b)
 {
-    if (c->oldest == b) {
-        c->oldest = b->newer != b ? b->newer : NULL;
+    return size_of(b) >= LONG_BLOCK_BYTES ? &c->longer : &c->usual;
+}
+
+static void evict(struct block_ring *r, struct ldb_block *b)
+{
+    if (r->oldest == b) {
+        r->oldest = b->newer != b ? b->newer : NULL;
     }
     b->older->newer = b->newer;
     b->newer->older = b->older;
-    c->bytes -= size_of(b);
+    r->bytes -= size_of(b);
     __atomic_store_n(b->slot, NULL, __ATOMIC_RELAXED);
     ldb_block_unref(b);
 }
 
-static void trim(struct ldb_cache *c, size_t room)
+static void trim_ring(struct block_ring *r, size_t bytes_max)
 {
-    while (c->oldest != NULL && c->bytes + room > c->capacity) {
-        if (c->oldest->is_used) {
-            c->oldest->is_used = false;
-            c->oldest = c->oldest->newer;
+    while (r->oldest != NULL && r->bytes > bytes_max) {
+        if (r->oldest->is_used) {
+            r->oldest->is_used = false;
+            r->oldest = r->oldest->newer;
         } else {
-            evict(c, c->oldest);
+            evict(r, r->oldest);
         }
     }
+}
+
+static void trim(struct ldb_cache *c)
+{
+    trim_ring(&c->longer, c->capacity / 2 < LONG_RING_BYTES ? c->capacity / 2 : LONG_RING_BYTES);
+    trim_ring(&c->usual, c->capacity - c->longer.bytes);
 }
 
 struct ldb_cache *ldb_cache_create(size_t capacity_bytes)
@@ -221,7 +243,7 @@ struct ldb_cache *ldb_cache_create(size_t capacity_bytes)
 
 void ldb_cache_destroy(struct ldb_cache *c)
 {
-    ASSERT(c->bytes == 0);
+    ASSERT(c->usual.bytes + c->longer.bytes == 0);
     pthread_mutex_destroy(&c->mutex);
     mem_free(c);
 }
@@ -230,14 +252,14 @@ void ldb_cache_resize(struct ldb_cache *c, size_t capacity_bytes)
 {
     pthread_mutex_lock(&c->mutex);
     c->capacity = capacity_bytes;
-    trim(c, 0);
+    trim(c);
     pthread_mutex_unlock(&c->mutex);
 }
 
 size_t ldb_cache_bytes(struct ldb_cache *c)
 {
     pthread_mutex_lock(&c->mutex);
-    size_t bytes = c->bytes;
+    size_t bytes = c->usual.bytes + c->longer.bytes;
     pthread_mutex_unlock(&c->mutex);
     return bytes;
 }
@@ -266,17 +288,18 @@ struct ldb_block *ldb_cache_get(struct ldb_cache *c, struct ldb_block *const *sl
 void ldb_cache_put(struct ldb_cache *c, struct ldb_block **slot, struct ldb_block *b)
 {
     pthread_mutex_lock(&c->mutex);
-    if (*slot == NULL && size_of(b) <= c->capacity / 8) {
-        trim(c, size_of(b));
-        b->newer = c->oldest != NULL ? c->oldest : b;
-        b->older = c->oldest != NULL ? c->oldest->older : b;
+    if (*slot == NULL) {
+        struct block_ring *r = ring_of(c, b);
+        b->newer = r->oldest != NULL ? r->oldest : b;
+        b->older = r->oldest != NULL ? r->oldest->older : b;
         b->older->newer = b;
         b->newer->older = b;
         b->slot = slot;
-        c->oldest = b->newer;
-        c->bytes += size_of(b);
+        r->oldest = b->newer;
+        r->bytes += size_of(b);
         __atomic_add_fetch(&b->refs, 1, __ATOMIC_RELAXED);
         __atomic_store_n(slot, b, __ATOMIC_RELAXED);
+        trim(c);
     }
     pthread_mutex_unlock(&c->mutex);
 }
@@ -286,7 +309,7 @@ void ldb_cache_empty(struct ldb_cache *c, struct ldb_block **slots, size_t count
     pthread_mutex_lock(&c->mutex);
     for (size_t i = 0; i < count; i++) {
         if (slots[i] != NULL) {
-            evict(c, slots[i]);
+            evict(ring_of(c, slots[i]), slots[i]);
         }
     }
     pthread_mutex_unlock(&c->mutex);
