@@ -249,7 +249,9 @@ struct status *append_scan(struct planner *p, struct rel *table, int nconds, str
         wish_answer(wish, presorted);
         x->is_reverse = wish->sorts[0].is_desc;
     } else if (presorted > 0 && wish->limit > 0 && table->lock == LOCK_NONE) {
+        int ncols = (*out)->ncols;
         wish_answer(wish, merge_leaves(p, *out, wish, presorted));
+        *out = pnode_columns(p, *out, ncols, (*out)->vars);
     }
     plan_pruning((struct pruning){.p = p, .table = table}, &x->tree->root, nconds, conds, x);
     return p->st;
