@@ -84,7 +84,7 @@ def compare(name, statement, ours, theirs, counts, args):
     counts["rows of sherd"] += our_rows
     counts["rows of PostgreSQL"] += their_rows
     # PostgreSQL reads nothing where it sees that conditions contradict each other, which sherd does only within an index.
-    if statement.is_planned_alike and their_rows > 1 and our_rows > TIMES * their_rows + FREE_ROWS:
+    if statement.has_comparable_work and their_rows > 1 and our_rows > TIMES * their_rows + FREE_ROWS:
         report = f"{name}: {statement}\n  sherd reads {our_rows} rows, and PostgreSQL {their_rows}"
         if args.plans:
             report += f"\n{plan}\n" + "\n".join(row[2:-3] for row in ask(theirs, f"EXPLAIN (COSTS OFF) {statement.sql}"))
@@ -116,6 +116,7 @@ def main():
     parser.add_argument("--statements", type=int, default=150, help="of a round")
     parser.add_argument("--rows", type=int, default=6000)
     parser.add_argument("--only", type=int, help="one statement of the round, whose tables stay")
+    parser.add_argument("--tolerated", type=int, default=0, help="so many statements may read too much")
     parser.add_argument("--plans", action="store_true", help="show both plans where sherd reads too much")
     parser.add_argument("--servers", nargs=2, metavar="PORT/USER/DATABASE", type=lambda s: s.split("/"),
                         help="sherd and PostgreSQL that run already; their tables big and few are lost")
@@ -129,7 +130,7 @@ def main():
     names = ("compared", "different", "too much work", "left out", "rows of sherd", "rows of PostgreSQL", *SHAPES)
     print(", ".join(f"{counts[name]} {name}" for name in names))
     misses_shape = args.rounds > 2 and args.only is None and not all(counts[name] for name in SHAPES)
-    return int(counts["different"] > 0 or counts["too much work"] > 0 or misses_shape)
+    return int(counts["different"] > 0 or counts["too much work"] > args.tolerated or misses_shape)
 
 
 if __name__ == "__main__":

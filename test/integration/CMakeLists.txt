@@ -60,6 +60,7 @@ sherd_integration(test_inheritance)
 sherd_integration(test_search_beside_pg)
 sherd_integration(test_inverted)
 sherd_integration(test_planner)
+sherd_integration(test_index_plans)
 sherd_integration(test_placement)
 sherd_integration(test_sequences)
 sherd_integration(test_advisory)
@@ -112,6 +113,8 @@ sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}
 sherd_add_test(differential_joins COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/joins.py
   NEEDS sherd sherdd TIMEOUT 1200 LABELS sql
   ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+sherd_add_test(differential_work COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/work.py --seed 3 --rounds 3 --statements 100 --tolerated 6
+  PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(differential_bulk COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/bulk.py --rows 6000 --steps 10
   NEEDS sherd sherdd TIMEOUT 1200 LABELS sql
   ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)

@@ -1,0 +1,116 @@
+#!/usr/bin/python3
+"""docs/sql/planner.md: plans that read few rows give PostgreSQL's results, and a serializable transaction still notices the rows that
+they pass over. test/differential/work.py does the same with random statements."""
+import re
+import sys
+
+import psycopg2
+
+from cluster import Cluster, query
+from postgres import Postgres, expect_as_postgres
+from server import expect, run_cases
+
+TABLES = """
+    SET TimeZone = 'America/New_York';
+    CREATE TABLE post (id int PRIMARY KEY, author int, kind int NOT NULL, state text, title varchar(30), at timestamp, day date,
+                       score int, body text);
+    INSERT INTO post SELECT g, g % 500, g % 2, CASE WHEN g % 400 = 0 THEN 'draft' ELSE 'live' END, 'Title ' || g,
+        timestamp '2021-11-01' + g * interval '5 minutes', date '2021-01-01' + g % 600, g * 7 % 1000, 'x' FROM generate_series(1, 5000) g;
+    CREATE INDEX by_author ON post (author, at); CREATE INDEX by_kind ON post (kind, score); CREATE INDEX by_at ON post (at);
+    CREATE INDEX by_title ON post (upper(title::text) text_pattern_ops); CREATE INDEX by_day ON post (day);
+    CREATE INDEX drafts ON post (score) WHERE state = 'draft';
+    CREATE TABLE person (id bigint PRIMARY KEY, name text, liked int[]);
+    INSERT INTO person SELECT g, 'p' || g, ARRAY[g, g + 1] FROM generate_series(0, 1999) g;
+    CREATE VIEW shown AS SELECT id, author, coalesce(title, '') || '!' AS headline FROM post;
+    CREATE TABLE event (at timestamptz NOT NULL, n int) PARTITION BY RANGE (at);
+    CREATE TABLE event1 PARTITION OF event FOR VALUES FROM ('2021-01-01') TO ('2021-02-01');
+    CREATE TABLE event2 PARTITION OF event FOR VALUES FROM ('2021-02-01') TO ('2021-03-01');
+    CREATE TABLE event3 PARTITION OF event DEFAULT;
+    INSERT INTO event SELECT timestamptz '2021-01-01' + g * interval '30 minutes', g * 13 % 4001 FROM generate_series(1, 4000) g;
+    CREATE INDEX ON event (n);
+    CREATE TABLE mark (n int PRIMARY KEY);
+    ANALYZE"""
+FEW = 400  # keys, of tables with thousands of rows
+
+
+def check(sql, shape="", most=FEW):
+    expect_as_postgres(query(ours, sql), query(theirs, sql), sql)
+    plan = "\n".join(line for line, in query(ours, f"EXPLAIN ANALYZE {sql}"))
+    expect(re.search(shape, plan, re.DOTALL) and int(re.search(r"Keys Read in Shards: (\d+)", plan)[1]) <= most, f"{sql}\n{plan}")
+
+
+def conditions():
+    for where, shape in (
+            ("(at, id) > ('2021-11-18 08:00', 4990)", "by_at"), ("author = 7 OR day = '2021-03-01'", "Combined"),
+            ("upper(title::text) LIKE upper('title 123%')", "by_title"), ("score = 14", "Skipped Column: kind"),
+            ("day >= timestamptz '2022-08-22 23:00-04'", "by_day"), ("id < 3.5 OR id > 1e30", "post_pkey"),
+            ("NOT (id > 9 OR author IS NULL)", "post_pkey"), ("(author, at) IN ((1, '2021-11-01 00:05'), (2, NULL))", "by_author"),
+            ("at BETWEEN timestamptz '2021-11-07 01:30-04' AND timestamptz '2021-11-07 01:30-05'", "by_at"),
+            ("day = ANY (ARRAY[timestamptz '2021-03-01 00:00-05', '2021-03-02 01:00-05'])", "by_day")):
+        check(f"SELECT id, body FROM post WHERE {where} ORDER BY body, id + 0", shape)
+    check("SELECT count(*) FROM event WHERE at >= date '2021-02-03' AND at < timestamp '2021-02-04'", "Subplans Removed: 2", 1400)
+
+
+def orders():
+    check("SELECT id FROM post ORDER BY day DESC, title, id LIMIT 12", "Incremental Sort")
+    check("SELECT DISTINCT kind FROM post ORDER BY 1", "Skips Equal Keys")
+    check("SELECT DISTINCT ON (kind) kind, score FROM post ORDER BY kind DESC, score DESC", "Skips Equal Keys")
+    check("SELECT score FROM post WHERE kind IN (0, 1) ORDER BY score DESC LIMIT 7", "Spans Merged By: score")
+    check("SELECT n FROM event ORDER BY n DESC LIMIT 3 OFFSET 2", "Merge Append")
+    check("SELECT min(n), max(n) FROM event")
+    check("SELECT p.id, count(o.id) FROM person p LEFT JOIN post o ON o.author = p.id GROUP BY 1 ORDER BY 1 LIMIT 3",
+          "Incremental Aggregate", 900)
+    check("SELECT id FROM post UNION ALL SELECT n FROM event ORDER BY 1 DESC LIMIT 4")
+    check("SELECT EXISTS (SELECT FROM post WHERE score > 1)")
+
+
+def joins():
+    for source in ("JOIN post o ON o.id = ANY (p.liked)", "JOIN shown o ON o.author = p.id", "LEFT JOIN shown o ON o.author = p.id + 497",
+                   "JOIN post o ON upper(o.title::text) = 'TITLE ' || p.id", "JOIN post o ON o.id = p.id OR o.author = p.id",
+                   ", LATERAL (SELECT id + p.id AS id FROM post WHERE author = p.id) o"):
+        check(f"SELECT p.id, o::text FROM person p {source} WHERE p.id < 5 ORDER BY 1, o.id + 0", "Lookup Join")
+    check("SELECT id, (SELECT title FROM post WHERE post.id = p.id) FROM person p WHERE id < 50 ORDER BY 1", "^(?!.*SubPlan)")
+    check("SELECT count(*) FROM post o LEFT JOIN person p ON p.id = o.author WHERE o.id < 99", "^(?!.*Join)")
+    check("SELECT id, (id, nullif(id, 2)) NOT IN (SELECT nullif(id, 3), author FROM post WHERE id < 5) FROM person WHERE id < 7 ORDER BY 1")
+    check("SELECT id FROM person p WHERE id < 9 AND 49 NOT IN (SELECT nullif(score, 14) FROM post WHERE author = p.id) ORDER BY 1", "Anti")
+
+
+def parameters():
+    for db in ours, theirs:
+        query(db, "PREPARE optional (int, date) AS SELECT id FROM post WHERE ($1 IS NULL OR author = $1) AND day = coalesce($2, day) "
+                  "ORDER BY body, id + 0; PREPARE by_state (text) AS SELECT count(body) FROM post WHERE state = $1")
+    check("EXECUTE optional (7, NULL)", "by_author")
+    check("EXECUTE optional (NULL, '2021-03-01')", "by_day")
+    check("EXECUTE optional (NULL, NULL)", "Full Scan", 5100)
+    check("EXECUTE by_state ('draft')", "drafts")
+    check("EXECUTE by_state ('live')", "Full Scan", 5100)
+
+
+def phantoms():
+    """Each transaction writes what the other has read, so they cannot both commit."""
+    other = cluster.connect()
+    for number, (read, row) in enumerate((
+            ("SELECT body FROM post WHERE score = 14", "7, 14, 1, NULL"), ("SELECT body FROM post WHERE score = 14", "-1, 14, 1, NULL"),
+            ("SELECT DISTINCT kind FROM post", "3, 0, 1, NULL"), ("SELECT body FROM post WHERE day IS NULL", "0, 0, 1, NULL"),
+            ("SELECT body FROM post WHERE author = 777 OR day = '2030-01-01'", "0, 0, 1, '2030-01-01'"),
+            ("SELECT score FROM post WHERE kind IN (0, 1) ORDER BY score DESC LIMIT 1", "1, 5000, 1, '2021-01-01'"))):
+        query(ours, f"BEGIN; {read}")
+        query(other, f"BEGIN; SELECT FROM mark WHERE n = {number};"
+                     f"INSERT INTO post (id, kind, score, author, day) VALUES ({9000 + number}, {row}); COMMIT")
+        try:
+            query(ours, f"INSERT INTO mark VALUES ({number}); COMMIT")
+            code = None
+        except psycopg2.Error as e:
+            code = e.pgcode
+        query(ours, "ROLLBACK")
+        expect(code == "40001", f"{read}: a new row ({row}) ends with {code}")
+
+
+if __name__ == "__main__":
+    with Cluster(1) as cluster, Postgres() as postgres:
+        ours, theirs = cluster.connect(), psycopg2.connect(host="127.0.0.1", port=postgres.port, user="sherd", dbname="sherd")
+        theirs.autocommit = True
+        for server in ours, theirs:
+            for statement in TABLES.split(";"):
+                query(server, statement)
+        sys.exit(run_cases([(f.__name__, f) for f in (conditions, orders, joins, parameters, phantoms)]))
