@@ -6,12 +6,14 @@ waits. It consists of a schema, first rows and episodes. After an episode no tra
 import random
 
 from changes import DEFINITIONS, Changes
-from model import ROLE, Model
-from player import AFTER_WRITE, RELOAD, Step
+from model import CODE, ROLE, Model
+from player import AFTER_WRITE, CAUGHT, RELOAD, Step
+from routines import Routines
 from schema import SchemaMaker
-from statements import Statements
+from statements import DUPLICATE, SKIPPED_ROW, Statements
 from terms import Chooser
 from tree import Many, Node
+from triggers import Triggers
 from wire import row
 
 # Each case uses a random subset of the features, with these probabilities. Fewer features meet each other more often, and a frequent
@@ -20,6 +22,9 @@ FEATURES = {"generated": 0.5, "indexes": 0.7, "references": 0.65, "deferred": 0.
             "sharding": 0.15, "text": 0.3, "with": 0.5, "upsert": 0.6, "merge": 0.4, "copy": 0.4, "truncate": 0.3, "renames": 0.35,
             "types": 0.35, "savepoints": 0.6, "cursors": 0.3, "do": 0.3, "prepared": 0.3, "sessions": 0.35, "dump": 0.06,
             "extended": 0.25, "large": 0.02, "domains": 0.2, "search_path": 0.3}
+# Each of these is drawn by itself, so that adding one changes no case that does not use it.
+SEPARATE_FEATURES = {"swaps": 0.3, "twice": 0.3, "functions": 0.4, "writers": 0.35, "triggers": 0.5}
+STORED_CODE = {"functions", "writers", "triggers"}
 LENGTH = 150  # statements
 
 
@@ -32,23 +37,34 @@ class Case:
         """features: these instead of a random subset."""
         rng = random.Random(seed)
         drawn = {name for name, probability in FEATURES.items() if rng.random() < probability}
+        drawn |= {name for name, probability in SEPARATE_FEATURES.items() if random.Random(f"{seed} {name}").random() < probability}
         self.features = set(features or drawn) - set(without)
         self.postgres, self.steps, self.count = postgres, [], 0
         self.choose, self.model = Chooser(rng, self.features), Model("search_path" in self.features)
         self.maker = SchemaMaker(self.choose, self.model, self.run)
         self.make, self.changes = Statements(self.choose, self.model), Changes(self.maker)
+        self.routines = Routines(self.choose, self.model, self.run, self.make)
+        self.triggers = Triggers(self.routines)
         self.prepared = []
 
     def generate(self):
         """Returns the steps and PostgreSQL's outcome."""
         c = self.choose
         self.postgres.begin()
+        if self.features & STORED_CODE:
+            self.routines.make_schema()
+        if "functions" in self.features:
+            self.routines.make_pure()
         self.maker.make()
         if c.chance(0.5):
             self.run("SET enable_seqscan = off")
         for table in self.model.tables * 2:
             self.run(self.make.insert(table, count=c.pick(2, 3, 4), collisions=0))
             self.read_tables([table])
+        if "writers" in self.features:
+            self.routines.make_writers()
+        if "triggers" in self.features:
+            self.triggers.make()
         reload_at = c.rng.randint(LENGTH // 3, LENGTH - 20) if "dump" in self.features else None
         while self.count < LENGTH:
             settled = len(self.steps)
@@ -87,7 +103,8 @@ class Case:
 
     def read_tables(self, tables):
         m = self.model
-        if self.probe(f"SELECT * FROM {m.name(t)}" for t in tables):
+        logs = [f"SELECT * FROM {CODE}.log", f"SELECT * FROM {CODE}.tally"] if self.features & STORED_CODE else []
+        if self.probe([*(f"SELECT * FROM {m.name(t)}" for t in tables), *logs]):
             for table, (_, rows) in zip(tables, self.postgres.outcome.answers[-1].results):
                 table.rows = [dict(zip(m.columns(table), row(body))) for body in rows]
 
@@ -106,6 +123,8 @@ class Case:
             (1, "renames", self.change), (1, "types", self.change), (0.1, None, self.drop_and_undo), (2.5, "policies", self.as_tenant),
             (1.5, "do", self.do_block), (0.5, "cursors", self.update_by_cursor), (1.5, "prepared", self.execute),
             (2.5, "sessions", self.two_sessions), (0.02, "sessions", self.restart_sequence),
+            (1.5, "swaps", self.swap), (1.5, "twice", self.twice), (1, "functions", self.routines.call), (4, "writers", self.routines.call),
+            (0.2, "writers", self.routines.rewrite), (0.3, "triggers", self.triggers.rewrite), (0.3, "triggers", self.triggers.switch),
             (0.7, "text", lambda: self.run(self.make.match())))()
 
     def statement(self, session=0, near=None):
@@ -134,8 +153,41 @@ class Case:
             self.read_tables(self.model.tables)
             self.statement()
 
+    def keyed_tables(self):
+        return [t for t in self.model.tables if len(t.rows) > 1 and t.primary_key in self.model.indexes(t) and not t.primary_key.is_deferrable]
+
+    def twice(self):
+        """The indexes are read before the table, since it is their entries that two writes of a row endanger."""
+        if tables := [t for t in self.keyed_tables() if not any(i.is_deferrable for i in t.indexes)]:
+            table = self.choose.pick(*tables)
+            self.run(self.make.twice(table), avoidable=DUPLICATE | SKIPPED_ROW)
+            self.probe(["SET LOCAL enable_seqscan = off", *reversed(list(self.make.by_indexes(table)))])
+
+    def swap(self):
+        """Two rows exchange a deferrable key, perhaps after a first try that was not deferred."""
+        c = self.choose
+        keys = [(t, i) for t in self.keyed_tables() for i in self.model.indexes(t)
+                if i.is_deferrable and all(x.is_writable and x not in t.primary_key.columns for x in i.columns)]
+        if not keys:
+            return
+        (table, index), is_new = c.pick(*keys), c.chance(0.5)
+        rows = self.make.new_rows(table, 2, 0) if is_new else c.some(table.rows, 2, 2)
+        first, second = self.make.swap(table, index, rows)
+        inserted = [self.make.insert_rows(table, rows)] if is_new else []
+        tried = ["SAVEPOINT p0", first, "ROLLBACK TO p0"] if c.chance(0.5) else []
+        for sql in "BEGIN", *inserted, *tried, "SET CONSTRAINTS ALL DEFERRED", first, c.pick(second, second, first), "COMMIT":
+            self.run(sql)
+
+    def change_schema(self, table):
+        """Bodies name tables and columns as text, so they are written again."""
+        before = dict(self.model.names)
+        self.changes.change(table)
+        if self.model.names != before:
+            self.routines.rewrite()
+            self.triggers.rewrite()
+
     def change(self):
-        self.changes.change(self.choose.pick(*self.model.tables))
+        self.change_schema(self.choose.pick(*self.model.tables))
         if self.status() == "I" and self.choose.chance(0.3):
             self.read_everything()
 
@@ -183,7 +235,9 @@ class Case:
                 may_fetch = self.run(f"FETCH {c.pick(1, 2, 3, 'BACKWARD 1', 'ALL')} FROM c" if has_cursor else self.cursor(near, is_held))
                 has_cursor = True
             elif may_change and c.chance(0.4):
-                self.changes.change(near)
+                self.change_schema(near)
+            elif c.chance(0.2, "writers"):
+                self.routines.call()
             elif c.chance(0.1, "do"):
                 self.do_block()
             else:
@@ -235,7 +289,7 @@ class Case:
 
         def guarded(*body):
             undo = c.pick("", "", " RAISE EXCEPTION 'undo';")
-            return Node("BEGIN ", Many(body, " "), f"{undo} EXCEPTION WHEN OTHERS THEN RAISE INFO 'caught'; END;")
+            return Node("BEGIN ", Many(body, " "), f"{undo} EXCEPTION WHEN OTHERS THEN RAISE INFO '{CAUGHT}'; END;")
 
         def loop():
             name = m.names[m.columns(near, "int")[0]]

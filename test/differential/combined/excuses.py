@@ -13,7 +13,7 @@ from player import AFTER_WRITE, Step, Stuck
 TOOLS = """
 CREATE SCHEMA tools;
 GRANT USAGE ON SCHEMA tools TO PUBLIC;
-CREATE PROCEDURE tools.rearrange(way int) LANGUAGE plpgsql SECURITY DEFINER AS $$
+CREATE PROCEDURE tools.rearrange(way int) LANGUAGE plpgsql SECURITY DEFINER SET session_replication_role = replica AS $$
 DECLARE t record; place tid;
 BEGIN
     FOR t IN SELECT DISTINCT ON (c.oid) c.oid::regclass AS name, attname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid

@@ -40,8 +40,12 @@ def verb(step):
 def compare(at, step, right, ours):
     """The Difference between two answers, or None."""
     if right.error and ours.error:
-        if right.error == ours.error or is_fault_of_row(right) and is_fault_of_row(ours):
+        if is_fault_of_row(right) and is_fault_of_row(ours):
             return None
+        if right.error == ours.error:
+            notices = [[tag for tag, _ in answer.results if tag.startswith("INFO")] for answer in (ours, right)]
+            text = "sherd:      {}\nPostgreSQL: {}".format(*notices)
+            return Difference(at, f"{verb(step)}: other notices before the error", text, ours, right) if notices[0] != notices[1] else None
         if verb(step) == "EXECUTE" and right.error.startswith(FAULTS_OF_TEXT) and ours.error.startswith(FAULTS_OF_TEXT):
             return None
         if may_be_accepted(step, right) and not ours.error.startswith(("XX", "40")):

@@ -8,6 +8,7 @@ from collections import namedtuple
 # A value of each kind that no stored value is below, for reading a whole index.
 LOWEST = {"int": "-100000", "text": "''", "bool": "false", "time": "'1900-01-01'", "net": "'0.0.0.0/0'"}
 SCHEMA_NAMES = ("s0", "s1", "s2")
+CODE = "s9"  # the schema of functions and of the tables that only they write
 ROLE = "tenant"
 
 ForeignKey = namedtuple("ForeignKey", "columns parent targets")

@@ -11,6 +11,7 @@ from wire import Lost, Wire, fields, row
 
 RELOAD = "-- pg_dump, drop the schemas, load the dump"
 AFTER_WRITE = "GET DIAGNOSTICS done = ROW_COUNT;"  # follows each write in a DO block
+FIRED, CAUGHT = "trigger", "caught"  # how the notices of triggers and of exception handlers begin
 ONLY_SHERD = re.compile(r"/\*sherd(.*?)\*/")
 PATIENCE_SECONDS = 120
 
@@ -65,10 +66,11 @@ class Session:
         self.wire.s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.pid = int.from_bytes(self.wire.key[:4], "big")
         self.status, self.unread, self.answer, self.rows = "I", b"", None, []
+        self.fired = []  # the notices of triggers since the last other result
 
     def send(self, statements, data=None, is_extended=False):
         """In one transaction, unless a block is open."""
-        self.answer, self.rows = Answer(), []
+        self.answer, self.rows, self.fired = Answer(), [], []
         if is_extended:
             self.wire.send(*(message for sql in statements for message in Wire.statement(sql)), (b"S", b""))
         else:
@@ -88,6 +90,7 @@ class Session:
                 if kind == b"D":
                     self.rows.append(body)
                 elif kind == b"Z":
+                    self.take_fired()
                     self.status, self.unread = body.decode(), data[at:]
                     return self.answer
                 else:
@@ -96,13 +99,27 @@ class Session:
 
     def take(self, kind, body):
         if kind == b"C":
+            self.take_fired()
             self.answer.results.append((body[:-1].decode(), self.rows if body.startswith(b"FETCH") else sorted(self.rows)))
             self.rows = []
         elif kind == b"E":
             f = fields(body)
             self.answer.error, self.answer.message = f["C"], f["M"]
+            self.fired = []
         elif kind == b"N" and (f := fields(body))["S"] == "INFO":
+            if f["M"].startswith(FIRED):
+                self.fired.append(f["M"])
+                return
+            if f["M"] == CAUGHT:  # which rows came before the one that failed is a matter of their order
+                self.fired = []
+            self.take_fired()
             self.answer.results.append((f"INFO {f['M']}", []))
+
+    def take_fired(self):
+        """The order of firing counts unless a trigger has fired for several rows."""
+        names = [text.split()[1] for text in self.fired]
+        self.answer.results += [(f"INFO {text}", []) for text in (self.fired if len(set(names)) == len(names) else sorted(self.fired))]
+        self.fired = []
 
     def ask(self, sql):
         self.send([sql])

@@ -16,7 +16,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.dirname(HERE), os.path.join(HERE, "..", "..", "integration")]
 
 from backups import restore_differences  # noqa: E402
-from case import FEATURES, LENGTH, Case  # noqa: E402
+from case import FEATURES, LENGTH, SEPARATE_FEATURES, STORED_CODE, Case  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from excuses import TOOLS, excuse  # noqa: E402
 from judge import CHECK, Judge  # noqa: E402
@@ -25,6 +25,7 @@ from postgres import Postgres, report_difference  # noqa: E402
 from reducer import Reducer, script  # noqa: E402
 from wire import Lost  # noqa: E402
 
+ALL_FEATURES = [*FEATURES, *SEPARATE_FEATURES]
 CASES_OF_A_SERVER = 60  # the shards of dropped tables stay, so a server slows down
 CASES_OF_A_BACKUP = 8
 POSTGRES = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "deadlock_timeout = 50ms", "synchronous_commit = off",
@@ -32,7 +33,7 @@ POSTGRES = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = of
 
 
 def run_case(judge, seed, options, counts):
-    case = Case(seed, judge.postgres, options.features, options.without)
+    case = Case(seed, judge.postgres, options.features, [*options.without, *(STORED_CODE if judge.is_old else ())])
     steps, right = case.generate()
     if options.verbose:
         print(f"-- seed {seed}: {' '.join(sorted(case.features))}")
@@ -89,8 +90,8 @@ def run_cases(seeds, options):
 
 
 def features(text):
-    if not set(text.split(",")) <= set(FEATURES):
-        raise argparse.ArgumentTypeError(f"the features are: {', '.join(FEATURES)}")
+    if not set(text.split(",")) <= set(ALL_FEATURES):
+        raise argparse.ArgumentTypeError(f"the features are: {', '.join(ALL_FEATURES)}")
     return text.split(",")
 
 
@@ -102,7 +103,7 @@ def main():
     parser.add_argument("--seconds", type=float, default=float("inf"), help="begin no case after this time")
     parser.add_argument("--jobs", type=int, default=1, help="pairs of servers at a time")
     parser.add_argument("--nodes", type=int, default=1, help="of sherd; the sessions connect to the last one")
-    parser.add_argument("--features", type=features, default=[], help=f"these in every case; a list with commas of: {' '.join(FEATURES)}")
+    parser.add_argument("--features", type=features, default=[], help=f"these in every case, with commas: {' '.join(ALL_FEATURES)}")
     parser.add_argument("--without", type=features, default=[], metavar="FEATURES", help="these in no case")
     parser.add_argument("--fast-writes", choices=("on,off", "on", "off"), default="on,off", help="sherd runs each case with these")
     parser.add_argument("--reduce", type=float, default=60, metavar="SECONDS", help="the time for reducing one difference")

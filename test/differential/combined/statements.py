@@ -252,6 +252,27 @@ class Statements:
             self.avoidable |= SKIPPED_ROW
         return Node("WITH ", Many(parts), " ", main)
 
+    def by_key(self, table, row):
+        return " AND ".join(f"x.{self.names[x]} = {literal(x.kind, row.get(x))}" for x in table.primary_key.columns)
+
+    def twice(self, table):
+        """Two parts of a WITH write the same row."""
+        m, row = self.model, self.stored_row(table)
+        return Node(f"WITH c0 AS (UPDATE {m.name(table)} x SET ", self.assignments(table, is_plain=True),
+                    f" WHERE {self.by_key(table, row)}) {self.insert_rows(table, [row])} "
+                    f"ON CONFLICT ({m.elements(table.primary_key)}) DO UPDATE SET ", self.assignments(table, is_plain=True))
+
+    def insert_rows(self, table, rows):
+        columns = self.model.writable(table)
+        values = ", ".join("(" + ", ".join(literal(x.kind, row.get(x)) for x in columns) + ")" for row in rows)
+        return f"INSERT INTO {self.model.name(table)} AS x ({self.model.listed(columns)}) VALUES {values}"
+
+    def swap(self, table, index, rows):
+        """Two statements by which two rows take each other's values of the index."""
+        return [f"UPDATE {self.model.name(table)} x SET "
+                + ", ".join(f"{self.names[x]} = {literal(x.kind, other.get(x))}" for x in index.columns)
+                + f" WHERE {self.by_key(table, row)}" for row, other in zip(rows, reversed(rows))]
+
     def write(self, near=None, returns=True):
         """Any statement that writes rows, except for COPY and TRUNCATE."""
         c = self.choose

@@ -49,6 +49,7 @@ class Chooser:
 
     def __init__(self, rng, features):
         self.rng, self.features = rng, features
+        self.functions = []  # (name, kind of the result) of the case's immutable functions, which take a number and a text
         self.domains = {"int": [str(n) for n in range(1, 17)], "text": WORDS if "text" in features else ASCII_WORDS, "bool": ["t", "f"],
                         "time": TIMES, "net": NETS}
 
@@ -69,15 +70,29 @@ class Chooser:
     def value(self, kind):
         return self.rng.choice(self.domains[kind])
 
+    def call(self, column, *kinds):
+        """Now and then, a call of one of the case's functions that has a result of these kinds."""
+        functions = [f for f in self.functions if f[1] in kinds]
+        if not functions or column.kind not in ("int", "text") or not self.chance(0.4):
+            return None
+        name, kind = self.pick(*functions)
+        return Term(kind, name + ("({0}::int)" if column.kind == "int" else "(3, {0})"), column)
+
     def expression(self, column):
+        if call := self.call(column, "int", "text"):
+            return call
         is_special = column.kind == "text" and self.chance(0.2, "text")
         return Term(*self.pick(*(TEXT_EXPRESSIONS if is_special else EXPRESSIONS[column.kind])), column)
 
     def condition(self, column):
+        if call := self.call(column, "bool"):
+            return call
         is_special = column.kind == "text" and self.chance(0.4, "text")
         return Term("bool", self.pick(*(TEXT_CONDITIONS if is_special else CONDITIONS[column.kind])), column)
 
     def check(self, column):
+        if call := self.call(column, "int"):
+            return Term("bool", f"{call.template} <> 13", column)
         return Term("bool", self.pick(*CHECKS[column.kind]), column)
 
     def pattern(self, depth=2):
