@@ -47,5 +47,6 @@ extern const struct workload workload_schema; /* wl_schema.c: schema changes, al
 extern const struct workload workload_reshard; /* wl_reshard.c: rows move beside their writers */
 extern const struct workload workload_join;    /* wl_join.c: joins in shards, temporary files */
 extern const struct workload workload_till;    /* wl_till.c: calls that routers save */
+extern const struct workload workload_stored;  /* wl_stored.c: functions, procedures, triggers */
 
 #endif
