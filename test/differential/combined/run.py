@@ -26,6 +26,7 @@ from reducer import Reducer, script  # noqa: E402
 from wire import Lost  # noqa: E402
 
 ALL_FEATURES = [*FEATURES, *SEPARATE_FEATURES]
+SHORTCUTS = ("fast_writes", "inline_functions")  # settings that must not change any result
 CASES_OF_A_SERVER = 60  # the shards of dropped tables stay, so a server slows down
 CASES_OF_A_BACKUP = 8
 POSTGRES = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "deadlock_timeout = 50ms", "synchronous_commit = off",
@@ -39,7 +40,7 @@ def run_case(judge, seed, options, counts):
         print(f"-- seed {seed}: {' '.join(sorted(case.features))}")
         for step, answer in zip(steps, right.answers):
             print(*script([step], None, ()), f"--   session {step.session}: {str(answer)[:200]}", sep="\n")
-    modes = [[]] if judge.is_old else [[f"SET sherd.fast_writes = {mode}"] for mode in options.fast_writes.split(",")]
+    modes = [[]] if judge.is_old else [[f"SET sherd.{name} = {mode}" for name in SHORTCUTS] for mode in options.fast_writes.split(",")]
     compared = 0
     for settings in modes:
         difference = judge.first_difference(steps, right, settings)
