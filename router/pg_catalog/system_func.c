@@ -666,6 +666,7 @@ static struct status *fn_sleep(struct call *q)
     if (!(seconds > 0)) {
         return NULL;
     }
+    TRY(notices_send_due(q->f, q->x->env.session, (uint64_t)((seconds < 1 ? seconds : 1) * 1e9)));
     q->x->env.session->activity.is_asleep = true;
     struct status *st =
         fiber_sleep(q->f, seconds > 1e9 ? (uint64_t)1e18 : (uint64_t)(seconds * 1e9));

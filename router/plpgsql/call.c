@@ -187,9 +187,13 @@ static struct status *run_from_checkpoint(struct fiber *f, struct call *call)
 {
     (void)f;
     struct transactions *t = CONTAINER_OF(call, struct transactions, call);
+    bool is_again = t->running != NULL;
     pl_frame_destroy(t->running);
     t->running = NULL;
     TRY(pl_frame_copy(t->checkpoint, &t->running));
+    if (is_again && bug_on(BUG_CALL_FROM_START)) {
+        pl_frame_rewind(t->running);
+    }
     TRY(run_within(t->running, t->desc));
     call->rolls_back = t->running->state == PL_ROLLS_BACK;
     return NULL;
@@ -388,6 +392,9 @@ static struct status *run_callee(struct pl_frame *fr, const struct pl_site *site
     st = st == NULL ? run_within(callee, r != NULL ? r->desc : NULL) : st;
     fr->sql_text = NULL;
     fr->stamp = 0;
+    if (st == NULL && callee->state != PL_HAS_RETURNED) {
+        st = pl_loops_detach(fr);
+    }
     if (st == NULL && callee->state != PL_HAS_RETURNED) {
         fr->state = callee->state;
         return NULL;

@@ -540,6 +540,14 @@ struct status *pl_bind_quietly(struct pl_frame *fr, struct pl_site *site, struct
 struct status *pl_bind_slowly(struct pl_frame *fr, struct pl_site *site, struct pl_binding **out)
 {
     struct status *st = pl_bind_quietly(fr, site, out);
+    bool is_new = true;
+    if (st == NULL && (*out)->node != NULL && plan_needs_lease((*out)->plan)) {
+        st = session_plan_is_new(fr->f, fr->s, (*out)->plan, &is_new); /* as a portal would */
+    }
+    if (st == NULL && !is_new) {
+        fr->stamp = 0;
+        st = pl_bind_quietly(fr, site, out);
+    }
     if (st == NULL || site->from != NULL) {
         return status_at(st, 0);
     }

@@ -374,6 +374,9 @@ static struct status *portal_step(struct fiber *f, struct attempt *a)
     if (a->is_alone) {
         inner->read_only_calls = NULL;
     }
+    if (st != NULL && p->procedure != NULL && p->procedure->suspended != NULL) {
+        session_hooks(a->s)->plpgsql->discard(p->procedure); /* its memory is this statement's */
+    }
     if (st != NULL) { /* a replay opens it again if it is read in pieces */
         portal_shut(p);
         p->state = PORTAL_READY;

@@ -62,14 +62,6 @@ static struct status *procedure_next(struct fiber *f, struct op *op, struct batc
     return o->call.suspended != NULL ? NULL : output_row(&o->call, out);
 }
 
-static void discard_suspended(void *ctx)
-{
-    struct procedure_op *o = ctx;
-    if (o->call.suspended != NULL) {
-        session_hooks(o->s)->plpgsql->discard(&o->call);
-    }
-}
-
 struct op *procedure_open(struct portal *p, struct op *arguments)
 {
     const struct routine *r = plan_procedure(p->plan);
@@ -86,7 +78,6 @@ struct op *procedure_open(struct portal *p, struct op *arguments)
         .routine = r,
         .arena = p->work,
         .may_commit = p->run.is_alone && !r->desc->is_security_definer && r->desc->n_settings == 0};
-    arena_on_free(p->work, discard_suspended, o);
     p->procedure = &o->call;
     return &o->op;
 }

@@ -24,7 +24,7 @@ def beside_commit(c, conn, sql, change):
         await_that(lambda: result.done() or query(watcher, "SELECT 1 FROM sherd_lock_waits"), "a wait for the row")
         check(result.done(), False, "the statement ended before the commit")
         writer.commit()
-        result.result(60)
+        return result.result(60)
 
 
 def conflict(conn, other):
@@ -85,6 +85,66 @@ def retry_from_the_last_commit(c):
         PERFORM set_config('app.seen', seen, false);""", "r record; k int; x int; seen text := '';"), "UPDATE t SET v = 7 WHERE id = 4")
     check(query(conn, "SELECT v FROM t WHERE id IN (3, 4) ORDER BY id"), [(30,), (70,)], "each row once")
     check(query(conn, "SHOW app.seen"), [("31e32e41e42e",)], "the path")
+
+
+def nested_procedures_go_on(c):
+    """A conflict behind the COMMIT of a procedure that another one has called from within a loop over a cursor."""
+    conn = fresh(c)
+    query(conn, """
+        CREATE OR REPLACE PROCEDURE step(k int, INOUT seen int[]) LANGUAGE plpgsql AS $$
+        DECLARE x int;
+        BEGIN
+            INSERT INTO t VALUES (100 + k, 0); seen := seen || k; COMMIT;
+            seen := seen || -k;
+            IF k = 2 THEN SELECT v INTO x FROM t WHERE id = 1; RAISE NOTICE 'read %', x; UPDATE t SET v = x + 1 WHERE id = 1; END IF;
+        END $$;
+        CREATE OR REPLACE PROCEDURE steps(INOUT seen int[]) LANGUAGE plpgsql AS $$
+        DECLARE k int;
+        BEGIN FOR k IN SELECT generate_series(1, 100) LOOP CALL step(k, seen); EXIT WHEN k = 3; END LOOP; END $$""")
+    rows = beside_commit(c, conn, "CALL steps('{}')", "UPDATE t SET v = 10 WHERE id = 1")
+    check(rows, [([1, -1, 2, -2, 3, -3],)], "the path")
+    check(query(conn, "SELECT id, v FROM t WHERE id = 1 OR id > 100 ORDER BY id"), [(1, 11), (101, 0), (102, 0), (103, 0)], "each row once")
+    check(conn.notices, ["NOTICE:  read 10\n"], "only the notices of the last try")
+
+
+def handlers_and_cursors_in_a_retry(c):
+    """No handler sees the conflict. The try's own cursors are opened anew; an older one that it has moved forbids the retry."""
+    conn = fresh(c)
+    query(conn, f"""
+        CREATE OR REPLACE FUNCTION bump(c refcursor, opens bool) RETURNS int LANGUAGE plpgsql AS $$
+        DECLARE x int; k int;
+        BEGIN
+            IF opens THEN OPEN c FOR SELECT generate_series(1, 5); END IF;
+            FETCH c INTO k; {ADD_ONE} RETURN k;
+        EXCEPTION WHEN OTHERS OR serialization_failure THEN RETURN -1;
+        END $$""")
+    check(beside_commit(c, conn, "SELECT bump('c', true)", "UPDATE t SET v = 10 WHERE id = 1"), [(1,)], "the first row")
+    check(query(conn, "SELECT v FROM t WHERE id = 1"), [(11,)], "the update")
+    query(conn, "BEGIN; DECLARE c CURSOR FOR SELECT generate_series(1, 5); SELECT v FROM t WHERE id = 2")
+    expect(SERIALIZATION_FAILURE, lambda: beside_commit(c, conn, "SELECT bump('c', false)", "UPDATE t SET v = 20 WHERE id = 1"))
+    query(conn, "ROLLBACK")
+
+
+def endless_code_ends(c):
+    """Others are served beside an endless loop. A cancel ends it, which no handler catches, and so does the memory limit."""
+    conn, other = fresh(c), c.connect()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        result = pool.submit(query, conn, do("PERFORM pg_advisory_xact_lock(9); LOOP BEGIN LOOP x := 1; END LOOP;"
+                                             "EXCEPTION WHEN OTHERS OR query_canceled THEN NULL; END; END LOOP;"))
+        await_that(lambda: query(other, "SELECT NOT pg_try_advisory_xact_lock(9)")[0][0], "the loop to begin")
+        conn.cancel()
+        expect("57014", lambda: result.result(60))
+    expect("53200", lambda: query(conn, do("LOOP a[cardinality(a) + 1] := s; END LOOP;", "a text[] := '{}'; s text := repeat('x', 8000000);")))
+
+
+def changes_in_place(c):
+    """Each loop would copy some 100 GB if an assignment copied its variable."""
+    conn = fresh(c)
+    query(conn, "SET statement_timeout = '60s'")
+    query(conn, do("""
+        r.a := '{}'; FOR i IN 1..100000 LOOP a[i] := w; s := s || w || i; r.a := r.a || a[i]; END LOOP;
+        ASSERT cardinality(r.a) = 100000 AND r.a[77777] = w AND length(s) = 2488895;""",
+                   "a text[]; s text := ''; w text := repeat('x', 20); r record := (SELECT q FROM (SELECT NULL::text[] AS a) q);"))
 
 
 def unrepeatable(c):
@@ -165,7 +225,8 @@ def cursors_read_in_a_view(c):
 
 def main():
     with Cluster(1) as c:
-        for test in (four_clients, retry_undoes_the_session, retry_from_the_last_commit, unrepeatable, block_is_one_step,
+        for test in (four_clients, retry_undoes_the_session, retry_from_the_last_commit, nested_procedures_go_on,
+                     handlers_and_cursors_in_a_retry, endless_code_ends, changes_in_place, unrepeatable, block_is_one_step,
                      effects_must_repeat, steps_keep_role_and_settings, cursors_read_in_a_view):
             test(c)
             print(f"{test.__name__}: ok", flush=True)

@@ -52,6 +52,7 @@
     X(TXN_READ_COLLECTED, "reads below the garbage collection's watermark are served")             \
     X(TXN_NO_SCHEMA_FENCE, "requests of a fenced schema version are served")                       \
     X(SCHEMA_NO_USERS, "a schema change does not mind who has used its tables")                    \
+    X(CALL_FROM_START, "a conflict behind a procedure's COMMIT runs the call from its start")      \
     X(ROUTINE_NO_WAIT, "a routine is replaced without waiting for the routers that cache it")      \
     X(TXN_NO_ATTEMPT, "a Query is answered Prepared whatever the attempt")                         \
     X(TXN_REFRESH_BLIND, "a refresh moves the snapshot without looking at what was read")          \

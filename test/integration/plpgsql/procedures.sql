@@ -63,3 +63,9 @@ DO $$ DECLARE c CURSOR FOR SELECT n FROM t WHERE n < 5 ORDER BY n; x int;
 CREATE TABLE later (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)
 DO $$ BEGIN INSERT INTO later VALUES (1), (1); COMMIT; END $$
 DO $$ BEGIN PERFORM set_config('a.b', 'local', true); COMMIT; RAISE NOTICE '%', current_setting('a.b'); END $$
+CREATE PROCEDURE twice(n int) LANGUAGE plpgsql AS 'BEGIN INSERT INTO later VALUES (n), (n); COMMIT; END'
+CALL twice(5) -- message
+CREATE PROCEDURE commits_only() LANGUAGE plpgsql AS 'BEGIN COMMIT; END'
+DO $$ DECLARE n int; total int := 0; BEGIN
+    FOR n IN SELECT generate_series(1, 70) LOOP CALL commits_only(); total := total + n; END LOOP; RAISE NOTICE '%', total;
+  END $$
