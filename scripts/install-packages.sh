@@ -12,7 +12,7 @@ build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compile
        libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev python3)
 tests=(ansible-core iproute2 nftables postgresql-client-15 postgresql-contrib postgresql-15 python3-psycopg2 python3-psycopg python3-asyncpg python3-grpcio python3-protobuf sysbench
        python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java openjdk-17-jdk-headless)
-apps=(ruby-activerecord ruby-pg libevent-2.1-7 libc-ares2)
+apps=(ruby-activerecord ruby-pg libevent-2.1-7 libc-ares2 php-cli php-intl php-mbstring php-pgsql php-xml)
 lint=(clang-format clang-tidy cppcheck flake8 mypy shellcheck ansible-lint)
 fuzz=(clang libclang-rt-14-dev)
 chaos=(e2fsprogs util-linux fiu-utils faketime)

@@ -30,7 +30,7 @@ public class Metadata {
         while (rows.next()) {
             StringJoiner row = new StringJoiner("|", name + " ", "");
             for (int i = 1; i <= rows.getMetaData().getColumnCount(); i++) {
-                row.add(rows.getMetaData().getColumnName(i).matches("(?i)cardinality|pages") ? "" : rows.getString(i));
+                row.add(rows.getMetaData().getColumnName(i).matches("(?i)cardinality|pages|specific_name") ? "" : rows.getString(i));
             }
             lines.add(row.toString());
         }
@@ -47,12 +47,35 @@ public class Metadata {
         }
     }
 
+    static void callRoutines(Connection c) throws SQLException {
+        CallableStatement function = c.prepareCall("{? = call slug(?)}");
+        function.registerOutParameter(1, Types.VARCHAR);
+        function.setString(2, "A B");
+        function.execute();
+        note("function", function.getString(1));
+        CallableStatement procedure = c.prepareCall("CALL restock(?, ?)");
+        procedure.setInt(1, 7);
+        procedure.registerOutParameter(2, Types.BIGINT);
+        procedure.execute();
+        note("procedure", procedure.getLong(2));
+        CallableStatement set = c.prepareCall("{call twice(?)}");
+        set.setInt(1, 3);
+        note("set", set.executeQuery());
+    }
+
     public static void main(String[] url) throws Exception {
         try (Connection c = DriverManager.getConnection(url[0], "sherd", "")) {
             for (String table : new String[] {"%", "author", "book", "sale"}) {
                 callAll(DatabaseMetaData.class, c.getMetaData(), "public", table, 1);
             }
             callAll(DatabaseMetaData.class, c.getMetaData(), "Back Office", "%", 1);
+            for (String name : new String[] {"slug", "books_of", "plus", "restock"}) {
+                note("functions", c.getMetaData().getFunctions(null, "public", name));
+                note("function columns", c.getMetaData().getFunctionColumns(null, "public", name, "%"));
+                note("procedures", c.getMetaData().getProcedures(null, "public", name));
+                note("procedure columns", c.getMetaData().getProcedureColumns(null, "public", name, "%"));
+            }
+            callRoutines(c);
             ResultSetMetaData result = c.prepareStatement("SELECT * FROM author, book, \"Back Office\".\"Values\"").getMetaData();
             for (int i = 1; i <= result.getColumnCount(); i++) {
                 callAll(ResultSetMetaData.class, result, null, null, i);

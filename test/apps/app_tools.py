@@ -78,7 +78,7 @@ def pg_dumpall(_):
 
 # ---- describing ----
 
-SAME = r"""d dt di dv dm ds dE dD+ dn+ dp ddp dP dPt dPi dPn dx dX dy dd des+ det+ deu+ dew+ dRp dRs+ dl dc dO db""".split()
+SAME = r"""d dt di dv dm ds dE dD+ dn+ dp ddp dP dPt dPi dPn dx dX dy dd des+ det+ deu+ dew+ dRp dRs+ dl dc dO db dy+ dL""".split()
 # They list what is built in, sizes, or what all databases share.
 OF_THE_SERVER = r"""d+ dS+ dtS+ di+ daS dA+ dAc+ dAf+ dAo+ dAp+ db+ dcS+ dconfig+ dC+ ddS dfS+ dfa dfn dfp dft dfw dF+ dFd+ dFp+ dFt+
     dg+ duS+ drds dL+ doS+ dOS+ dP+ dTS+ dx+ l+ z""".split()
@@ -86,6 +86,8 @@ OF_THE_SERVER = r"""d+ dS+ dtS+ di+ daS dA+ dAc+ dAf+ dAo+ dAp+ db+ dcS+ dconfig
 
 def describe(db, psql_path):
     script = "".join(f"\\{command}\n" for command in SAME) + '\\d+ public.*\n\\d+ "Back Office".*\n\\sv by_author\n\\dT+ mood\n'
+    script += '\\dC+ mood\n\\sf "Back Office"."Split"\n\\sf+ slug(text)\n\\sf forget\n'
+    script += '\\df+ slug\n\\df+ "Back Office".*\n\\df+ plus\n\\dfp+\n\\dft\n\\da longest_of\n\\do+ ~=~\n'
     said = db.run(psql_path, "-XA", "-v", "ON_ERROR_STOP=1", input=script)
     return re.sub(r"(?m)^(\w+)\|[^|\n]+(\|(?:yes|no)\|.+)\|\w+\|$", r"\1\2", said).splitlines()  # not what an index stores
 

@@ -33,3 +33,17 @@ SELECT name, setting, unit, vartype, min_val, max_val, enumvals FROM pg_settings
 SELECT * FROM pg_timezone_names WHERE name IN ('Asia/Kolkata', 'UTC')
 PREPARE p (int) AS SELECT $1; DECLARE c SCROLL CURSOR WITH HOLD FOR SELECT; SELECT p.name, parameter_types, from_sql, c.name, is_holdable FROM pg_prepared_statements p, pg_cursors c
 SELECT query, state, client_addr, inet_server_addr(), client_port = inet_client_port(), query_start >= backend_start FROM pg_stat_activity WHERE pid = pg_backend_pid()
+-- Stored code
+SELECT proname, pronamespace::regnamespace, prolang, procost, prorows, provariadic::regtype, prokind, prosecdef, proleakproof, proisstrict, proretset, provolatile, proparallel, pronargs, pronargdefaults, prorettype::regtype, oidvectortypes(proargtypes), proallargtypes::regtype[], proargmodes, proargnames, pg_get_expr(proargdefaults, 0), prosrc, proconfig, proacl, oid::regproc, oid::regprocedure, pg_function_is_visible(oid), obj_description(oid), has_function_privilege('public', oid, 'EXECUTE') FROM pg_proc p WHERE pronamespace > 2199 AND prolang <> 13 AND proname !~ '^_pg|citext|^m..$|uuid' AND NOT EXISTS (SELECT FROM pg_depend WHERE objid = p.oid AND deptype = 'e')
+SELECT pg_get_functiondef(name::regproc), pg_get_function_result(name::regproc), to_regprocedure(name::regproc::regprocedure::text) FROM unnest('{books_of,twice,plus,longest,restock,forget,score}'::text[]) name
+SELECT to_regproc('slug'), to_regproc('nothing'), to_regprocedure('slug(int)'), 'slug(mood, int[])'::regprocedure, to_regoperator('"Back Office".#(NONE, text)')
+SELECT * FROM pg_aggregate WHERE aggfnoid = 'longest_of'::regproc
+SELECT tgrelid::regclass, tgparentid > 0, tgname, tgfoid::regproc, tgtype, tgenabled, tgconstrrelid::regclass, tgdeferrable, tginitdeferred, tgnargs, tgattr, tgargs, tgoldtable, tgnewtable, pg_get_triggerdef(oid), pg_get_triggerdef(oid, true), pg_get_constraintdef(tgconstraint) FROM pg_trigger WHERE NOT tgisinternal
+SELECT evtname, evtevent, evtfoid::regproc, evtenabled, evttags FROM pg_event_trigger
+SELECT DISTINCT pg_describe_object(classid, objid, objsubid), pg_describe_object(refclassid, refobjid, refobjsubid), deptype FROM pg_depend WHERE refobjid IN ('slug(text)'::regprocedure, 'touch'::regproc, 'alike'::regproc, 'total'::regproc, '~=~(text,text)'::regoperator) OR objid IN ('longest'::regproc, 'forget'::regproc, 'books_of'::regproc)
+SELECT routine_schema, routine_name, routine_type, data_type, type_udt_name, dtd_identifier, routine_body, routine_definition, external_language, is_deterministic, is_null_call, security_type FROM information_schema.routines WHERE routine_name IN ('slug', 'Split', 'books_of', 'restock', 'total', 'plus')
+SELECT regexp_replace(specific_name, '_\d+$', ''), ordinal_position, parameter_mode, parameter_name, data_type, udt_schema, udt_name, parameter_default FROM information_schema.parameters WHERE specific_name ~ '^(slug|Split|books_of|restock|twice)_'
+SELECT grantor, grantee, routine_name, privilege_type, is_grantable FROM information_schema.routine_privileges WHERE routine_name IN ('plus', 'Split')
+SELECT routine_name, table_name, column_name FROM information_schema.routine_column_usage WHERE routine_schema = 'public'
+SELECT * FROM information_schema.triggers
+SELECT * FROM information_schema.triggered_update_columns

@@ -64,3 +64,56 @@ INSERT INTO booking VALUES (1, '[2024-01-01,2024-01-02)');
 INSERT INTO sale VALUES (10, '2023-05-06'), (10, '2024-05-06');
 REFRESH MATERIALIZED VIEW busy;
 REFRESH MATERIALIZED VIEW at_the_top;
+
+
+-- Stored code. It comes after the rows, so that no trigger has changed them.
+CREATE FUNCTION slug(text) RETURNS text LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE AS $$SELECT lower(replace($1, ' ', '-'))$$;
+CREATE FUNCTION slug(mood, VARIADIC rest int[]) RETURNS text LANGUAGE sql STABLE LEAKPROOF COST 7 AS 'SELECT $1::text || $2[1]';
+CREATE FUNCTION "Back Office"."Split"(whole price, INOUT "at" varchar DEFAULT 'x', OUT feels mood, lots int8 DEFAULT 1 + 2)
+    LANGUAGE plpgsql SECURITY DEFINER SET search_path = public, "Back Office" SET work_mem = '2MB'
+    AS $$BEGIN feels := 'sad'; /* $function$ */ END$$;
+CREATE FUNCTION books_of(a author) RETURNS TABLE (id bigint, "Title" text) LANGUAGE sql STABLE ROWS 5
+    AS 'SELECT id, title FROM public.book WHERE author = a.id';
+CREATE FUNCTION twice(anyelement) RETURNS SETOF anyelement LANGUAGE sql AS 'VALUES ($1), ($1)';
+CREATE FUNCTION plus(a int, b numeric DEFAULT 1) RETURNS numeric IMMUTABLE RETURN a + b;
+CREATE FUNCTION longest(int) RETURNS text BEGIN ATOMIC SELECT 1; SELECT title FROM book WHERE size > $1 ORDER BY size DESC LIMIT 1; END;
+CREATE PROCEDURE restock(n int, OUT total bigint) LANGUAGE plpgsql AS 'BEGIN total := n; END';
+CREATE PROCEDURE forget(room int) BEGIN ATOMIC
+    DELETE FROM booking WHERE booking.room = forget.room;
+    INSERT INTO booking (room) VALUES (room + 1);
+    UPDATE booking b SET room = 2, during = NULL WHERE b.room = 1;
+END;
+CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE TRIGGER touch BEFORE INSERT OR UPDATE OF title, kind ON book FOR EACH ROW WHEN (slug(NEW.title) <> '') EXECUTE FUNCTION touch('it''s', 2);
+CREATE TRIGGER changed AFTER UPDATE ON author FOR EACH ROW WHEN (OLD.* IS DISTINCT FROM NEW.*) EXECUTE FUNCTION touch();
+CREATE TRIGGER "All" AFTER UPDATE ON author REFERENCING OLD TABLE was NEW TABLE "Is" EXECUTE FUNCTION touch();
+CREATE TRIGGER emptied BEFORE TRUNCATE OR DELETE ON booking EXECUTE FUNCTION touch();
+CREATE TRIGGER same BEFORE UPDATE ON booking FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+CREATE CONSTRAINT TRIGGER late AFTER DELETE ON booking FROM book INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION touch();
+CREATE TRIGGER sold AFTER INSERT ON sale FOR EACH ROW EXECUTE FUNCTION touch();
+CREATE TRIGGER instead INSTEAD OF INSERT ON by_author FOR EACH ROW EXECUTE FUNCTION touch();
+ALTER TABLE booking DISABLE TRIGGER emptied, ENABLE ALWAYS TRIGGER same;
+ALTER TABLE old_sale ENABLE REPLICA TRIGGER sold;
+CREATE INDEX ON author (slug(name));
+CREATE TABLE tag (name text DEFAULT slug('No Name') CHECK (slug(name) = name), weight numeric GENERATED ALWAYS AS (plus(length(name))) STORED);
+CREATE VIEW shelves AS SELECT slug(a.feels, 1, 2), b."Title", plus(b => 2, a => a.id) FROM author a, books_of(a) b;
+COMMENT ON FUNCTION slug(text) IS 'for links';
+COMMENT ON PROCEDURE restock IS 'at night';
+COMMENT ON TRIGGER touch ON book IS 'first';
+REVOKE EXECUTE ON FUNCTION "Back Office"."Split" FROM PUBLIC;
+CREATE FUNCTION note_command() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
+CREATE EVENT TRIGGER noted ON ddl_command_end WHEN TAG IN ('DROP TABLE', 'create view') EXECUTE FUNCTION note_command();
+ALTER EVENT TRIGGER noted DISABLE;
+CREATE FUNCTION longer(text, text) RETURNS text LANGUAGE sql IMMUTABLE STRICT AS 'SELECT CASE WHEN length($2) > length($1) THEN $2 ELSE $1 END';
+CREATE AGGREGATE longest_of(text) (SFUNC = longer, STYPE = text, FINALFUNC = slug, COMBINEFUNC = longer, INITCOND = '', PARALLEL = SAFE);
+CREATE AGGREGATE total(n int) (SFUNC = int4pl, STYPE = int, MSFUNC = int4pl, MINVFUNC = int4mi, MSTYPE = int, MINITCOND = 0, SORTOP = <);
+CREATE FUNCTION alike(text, text) RETURNS bool LANGUAGE sql IMMUTABLE RETURN slug($1) = slug($2);
+CREATE OPERATOR ~=~ (LEFTARG = text, RIGHTARG = text, FUNCTION = alike, COMMUTATOR = ~=~, RESTRICT = eqsel, JOIN = eqjoinsel);
+CREATE OPERATOR "Back Office".# (RIGHTARG = text, FUNCTION = slug);
+CREATE FUNCTION score(mood) RETURNS int LANGUAGE sql IMMUTABLE RETURN CASE $1 WHEN 'sad' THEN 0 ELSE 1 END;
+CREATE CAST (mood AS int) WITH FUNCTION score(mood) AS ASSIGNMENT;
+CREATE CAST (varchar AS mood) WITH INOUT AS IMPLICIT;
+CREATE VIEW summary AS SELECT longest_of(OPERATOR("Back Office".#) name), total(feels::int) FROM author WHERE name ~=~ 'bob';
+COMMENT ON AGGREGATE total(int) IS 'a sum';
+COMMENT ON OPERATOR ~=~ (text, text) IS 'alike';
+COMMENT ON CAST (mood AS int) IS 'a score';

@@ -86,10 +86,16 @@ class Servers(contextlib.ExitStack):
     def __init__(self, arguments):
         super().__init__()
         self.port, self.pg_port, self.nodes = arguments.port, arguments.pg_port, arguments.nodes
+        self.is_given = arguments.port is not None
 
     def sherd(self, name):
         self.port = self.port or self.enter_context(Cluster(self.nodes)).port
         return Database(self.port, f"app_{name}")
+
+    def urls(self, db):
+        """Of a database of sherd, at each node. With --port, only that one is known."""
+        ports = [db.port] if self.is_given else [db.port + 10 * i for i in range(self.nodes)]
+        return [db.url.replace(f":{db.port}/", f":{port}/") for port in ports]
 
     def postgres(self, name):
         self.pg_port = self.pg_port or self.enter_context(Postgres()).port

@@ -55,13 +55,16 @@ USES = ["SELECT called FROM zoo.pet WHERE called > 'a' ORDER BY called", "SELECT
         "SELECT count(*) FROM zoo.pet WHERE doc @> '{\"k\": 1}' AND ms @> '{glad}'", "SELECT * FROM zoo.glad ORDER BY id",
         "SELECT count(*) FROM zoo.pet WHERE (p).m = 'sad'", "SELECT * FROM zoo.barn WHERE n = 3", "SELECT n FROM zoo.ids WHERE c = 'zoo.pet'::regclass",
         "SELECT about FROM reader WHERE words @@ 'boat'", "INSERT INTO zoo.cage VALUES ('{sad}') RETURNING tableoid::regclass",
-        "UPDATE shelf SET room = 'attic' RETURNING tableoid::regclass, *", "SET LOCAL ROLE guest; SELECT count(*) FROM zoo.pet"]
+        "UPDATE shelf SET room = 'attic' RETURNING tableoid::regclass, *",
+        "INSERT INTO zoo.sign VALUES ('up') RETURNING *", "SELECT s, by FROM zoo.sign WHERE zoo.label(s) = 'IN!sad'",
+        "SELECT zoo.loud(s OPERATOR(zoo.#) zoo.farms() ORDER BY s) FROM zoo.sign", "SET LOCAL ROLE guest; SELECT count(*) FROM zoo.pet"]
 
 
 def uses(conn):
     refused(conn, "DELETE FROM zoo.farm", "23503")
     refused(conn, "INSERT INTO author VALUES (77, 'x', NULL, 'a@x')", "23505")
-    query(conn, "BEGIN")
+    refused(conn, "INSERT INTO zoo.sign VALUES ('OUT')", "23505")
+    query(conn, "BEGIN; SET LOCAL search_path = public, zoo")
     found = [query(conn, sql) for sql in USES]
     query(conn, "ROLLBACK")
     return found
@@ -88,6 +91,9 @@ def everything(c):
         expect(not one(other, "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'keeper'"), "a missing role has come with its login")
         same(plain, dump(s.ports["sql"], "first"))
         query(other, "DROP DATABASE first")
+        query(other, f"RESTORE DATABASE sherd AS second FROM {url}")
+        expect(one(s.connect("second"), "SELECT has_schema_privilege('guest', 'public', 'USAGE')"), "the schema public is closed")
+        query(other, "DROP DATABASE second")
         query(other, f"RESTORE CLUSTER FROM {url}")
         same(whole, dump(s.ports["sql"], "shop", "--create"))
         expect("WARNING" not in "".join(other.notices), other.notices)
@@ -99,6 +105,17 @@ def everything(c):
         query(other, f"RESTORE TABLE shop.zoo.pet, shop.public.reader FROM {url}")  # with all that they need
         same(query(shop, "TABLE zoo.pet"), query(other, "TABLE zoo.pet"))
     return f"{len(whole)} lines of pg_dump"
+
+
+def routines(conn, url):
+    """RESTORE TABLE uses the functions that are there, unless an index would change, and brings the others."""
+    query(conn, "DROP TABLE zoo.sign; CREATE OR REPLACE FUNCTION zoo.shout(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT $1'")
+    refused(conn, f"RESTORE TABLE shop.zoo.sign FROM {url}", "42804", '"shout"')
+    query(conn, "DROP FUNCTION zoo.shout CASCADE")
+    query(conn, f"RESTORE TABLE shop.zoo.sign FROM {url}")
+    expect_text("".join(conn.notices), 'function "shout" is restored too')
+    refused(conn, "INSERT INTO zoo.sign VALUES ('OUT')", "23505")
+    same([], query(conn, "SELECT * FROM sherd_check('zoo.sign')"))
 
 
 def tables(conn, url):
@@ -115,6 +132,7 @@ def tables(conn, url):
     query(conn, f"RESTORE TABLE shop.zoo.ids AS i2 FROM {url}")
     for a, b in {**names, "zoo.ids": "zoo.i2"}.items():
         same(query(conn, f"TABLE {a} ORDER BY 1"), query(conn, f"TABLE {b} ORDER BY 1"))
+    routines(conn, url)
     query(conn, "DROP TABLE zoo.pet, loan, zoo.barn CASCADE")
     expect(one(conn, "SET LOCAL ROLE guest; SELECT count(*) FROM old") == 14, "the policy")
     expect(one(conn, "INSERT INTO old DEFAULT VALUES RETURNING id") > 20, "the sequence")

@@ -25,6 +25,12 @@ const ann = await User.create({
 await db.sync({ alter: true });
 await User.upsert({ name: 'ann', role: 'writer' }, { fields: ['name', 'role'] });
 await User.findCreateFind({ where: { name: 'bob' } });
+for (const isNew of [true, false]) { // It creates, calls and drops a temporary PL/pgSQL function.
+  const [user, created] = await User.findOrCreate({ where: { name: 'eve' }, defaults: { nicks: ['e'] } });
+  assert.deepEqual([user.name, user.nicks, created], ['eve', ['e'], isNew]);
+}
+await assert.rejects(User.findOrCreate({ where: { address: '127.0.0.2' }, defaults: { name: 'eve' } }),
+  { name: 'SequelizeUniqueConstraintError' });
 for (const where of [{ role: 'writer' }, { 'facts.home.floor': { [Op.gt]: 2 } }, { facts: { [Op.contains]: { home: {} } } },
   { nicks: { [Op.overlap]: ['a'] } }, { hours: { [Op.contains]: 10 } }, { name: { [Op.iLike]: 'A%' } }]) {
   assert.deepEqual((await User.findAll({ where })).map(u => u.name), ['ann']);
