@@ -260,3 +260,19 @@ bool id_scanner_next(struct id_scanner *s, struct id_token *out)
         }
     }
 }
+
+const char *definition_shown(struct arena *a, const char *sql)
+{
+    struct id_scanner scanner = {.sql = sql};
+    struct id_token token;
+    const char *shown = "";
+    const char *rest = sql;
+    while (id_scanner_next(&scanner, &token)) {
+        if (token.class == OBJECT_ROUTINE) {
+            const char *digits = (const char *)token.text.data;
+            shown = arena_printf(a, "%s%.*s", shown, (int)(digits - strlen("\"#") - rest), rest);
+            rest = digits + token.text.len + strlen("\".");
+        }
+    }
+    return arena_printf(a, "%s%s", shown, rest);
+}

@@ -107,4 +107,7 @@ struct id_scanner {
 
 bool id_scanner_next(struct id_scanner *s, struct id_token *out);
 
+/* For messages: the text with each routine by the name that it had when the text was stored. */
+const char *definition_shown(struct arena *a, const char *sql);
+
 #endif

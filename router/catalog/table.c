@@ -13,6 +13,8 @@
 #include "base/check.h"
 #include "collation.h"
 #include "sql/codec.h"
+#include "base/scoped.h"
+#include "catalog/definition.h"
 
 bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
 {
@@ -269,12 +271,13 @@ bool has_operator(const char *s)
 void index_put_key(struct buf *out, const struct type_io *io, const Sherd__V1__TableDesc *t,
                    const Sherd__V1__IndexDesc *ix, const struct datum *row)
 {
+    SCOPED_ARENA(a);
     struct buf names = {0}, values = {0};
     for (size_t i = 0; i < ix->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
         const struct datum *d = &row[c->ordinal];
         buf_printf(&names, c->is_virtual && has_operator(c->generated_sql) ? "%s(%s)" : "%s%s",
-                   i > 0 ? ", " : "", c->is_virtual ? c->generated_sql : c->name);
+                   i > 0 ? ", " : "", c->is_virtual ? definition_shown(a, c->generated_sql) : c->name);
         if (i > 0) {
             buf_put(&values, ", ", 2);
         }

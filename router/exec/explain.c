@@ -16,6 +16,7 @@
 #include "router/router.h"
 #include "spans.h"
 #include "triggers.h"
+#include "catalog/definition.h"
 
 #include <stdio.h>
 
@@ -97,10 +98,10 @@ static void put_comparison(struct explain *x, const char *column, const struct k
     }
 }
 
-static const char *key_name(const struct scan *s, int column)
+static const char *key_name(struct explain *x, const struct scan *s, int column)
 {
     const Sherd__V1__ColumnDesc *c = s->table->columns[s->key_ordinals[column]];
-    return c->is_virtual ? c->generated_sql : c->name;
+    return c->is_virtual ? definition_shown(x->a, c->generated_sql) : c->name;
 }
 
 static void put_key_cond(struct explain *x, const struct scan *s, const struct key_cond *c,
@@ -109,7 +110,7 @@ static void put_key_cond(struct explain *x, const struct scan *s, const struct k
     if (c->kind == KEY_GATE) {
         buf_printf(b, "%s", over_input(x, c->values[0], outer));
     } else if (c->nterms == 0) {
-        put_comparison(x, key_name(s, c->column), c, outer, b);
+        put_comparison(x, key_name(x, s, c->column), c, outer, b);
     }
     for (int i = 0; i < c->nterms && i < 10; i++) {
         bool is_nested = c->terms[i]->nterms > 1;
@@ -130,7 +131,7 @@ static const char *key_text(struct explain *x, const struct scan *s, const struc
         put_key_cond(x, s, c, outer, &b);
     }
     for (int i = 0; c == NULL && i < s->nequal; i++) {
-        buf_printf(&b, "%s%s = %s", i > 0 ? " AND " : "", key_name(s, i),
+        buf_printf(&b, "%s%s = %s", i > 0 ? " AND " : "", key_name(x, s, i),
                    over_input(x, s->equal[i], outer));
     }
     const char *text = arena_strndup(x->a, b.len > 0 ? b.data : (const uint8_t *)"", b.len);
@@ -145,13 +146,13 @@ static void key_condition(struct explain *x, const struct scan *s, const struct 
         line(x, depth, "Index Cond: %s", key_text(x, s, outer));
     }
     if (s->nskipped > 0) {
-        line(x, depth, "Skipped Column: %s", key_name(s, s->nskipped - 1));
+        line(x, depth, "Skipped Column: %s", key_name(x, s, s->nskipped - 1));
     }
     if (s->merged_by != 0) {
-        line(x, depth, "Spans Merged By: %s", key_name(s, __builtin_ctzll(s->merged_by)));
+        line(x, depth, "Spans Merged By: %s", key_name(x, s, __builtin_ctzll(s->merged_by)));
     }
     if (s->ngrouped > 0) {
-        line(x, depth, "Skips Equal Keys: up to %s", key_name(s, s->ngrouped - 1));
+        line(x, depth, "Skips Equal Keys: up to %s", key_name(x, s, s->ngrouped - 1));
     }
 }
 

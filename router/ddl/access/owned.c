@@ -6,6 +6,7 @@
 #include "ddl/extension.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
+#include "catalog/routine_names.h"
 
 #include <stddef.h>
 
@@ -146,9 +147,9 @@ static void reason(struct reasons *r, const char *what, const struct acl_object 
     const Sherd__V1__RoutineDesc *routine =
         o->id.kind == ACL_FUNCTION ? catalog_routine_by_id(r->d->catalog, o->id.object) : NULL;
     if (r->text.len < DETAIL_BYTES_MAX) {
-        buf_printf(&r->text, "%s%s %s %s", r->text.len > 0 ? "\n" : "", what,
-                   routine != NULL ? "function" : o->noun,
-                   routine != NULL ? routine_signature(&r->d->x->env, r->d->a, routine) : o->name);
+        buf_printf(&r->text, "%s%s %s", r->text.len > 0 ? "\n" : "", what,
+                   routine != NULL ? routine_description(&r->d->x->env, r->d->a, routine)
+                                   : arena_printf(r->d->a, "%s %s", o->noun, o->name));
         if (db != NULL && db->id != r->d->x->env.database_id) {
             buf_printf(&r->text, " in database %s", db->name);
         }
