@@ -124,7 +124,7 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
         Sherd__V1__TableDesc t = *catalog_table_by_id(x->d->catalog, get_u32(key.data + 6));
         t.version = VERSION_VISIBLE;
         t.changed_at = d.txn.commit;
-        ddl_put(&d, key, &t);
+        ddl_put_bytes(&d, key, pb_pack_in(&t, d.a)); /* d.catalog lacks the functions of its indexes */
     }
     return job_end(&d, run);
 }
