@@ -72,6 +72,8 @@ struct splitter {
     int paren_depth;
     int comment_depth;
     char dollar_tag[68];
+    int body_depth; /* of BEGIN ATOMIC, and of CASE in it */
+    bool is_after_begin;
     bool has_text; /* something besides blanks and comments */
 };
 

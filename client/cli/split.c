@@ -1,5 +1,5 @@
 /*
- * Statements end at ';' outside of quotes, dollar quotes, comments and parentheses: the lexical
+ * Statements end at ';' outside of quotes, dollar quotes, comments, parentheses and BEGIN ATOMIC ... END: the lexical
  * rules of PostgreSQL, as far as they matter for that. Text arrives line by line; the state carries
  * over.
  */
@@ -7,6 +7,7 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
 enum { PLAIN, SINGLE, ESCAPED, DOUBLE, LINE_COMMENT, BLOCK_COMMENT, DOLLAR };
 
@@ -38,6 +39,23 @@ static size_t dollar_tag(const char *s, size_t len)
     return i < len && s[i] == '$' && i + 1 < sizeof(((struct splitter *)0)->dollar_tag) ? i + 1 : 0;
 }
 
+static bool starts_with_word(const char *s, size_t len, const char *word)
+{
+    size_t n = strlen(word);
+    return len >= n && strncasecmp(s, word, n) == 0 && (len == n || !is_word(s[n]));
+}
+
+/* The body of a routine lasts until the END that belongs to no CASE. */
+static void see_token(struct splitter *sp, const char *s, size_t len)
+{
+    if (sp->body_depth == 0) {
+        sp->body_depth = sp->is_after_begin && starts_with_word(s, len, "atomic");
+    } else {
+        sp->body_depth += starts_with_word(s, len, "case") - starts_with_word(s, len, "end");
+    }
+    sp->is_after_begin = starts_with_word(s, len, "begin");
+}
+
 /* One step outside of everything. Returns how many characters it took. */
 static size_t step_plain(struct splitter *sp, const char *s, size_t i, size_t len)
 {
@@ -57,6 +75,9 @@ static size_t step_plain(struct splitter *sp, const char *s, size_t i, size_t le
         return 1;
     }
     sp->has_text = true;
+    if (!after_word && sp->paren_depth == 0 && (i == 0 || s[i - 1] != '.')) {
+        see_token(sp, s + i, len - i);
+    }
     if (c == '\'') {
         bool is_escaped =
             i > 0 && (s[i - 1] == 'e' || s[i - 1] == 'E') && (i < 2 || !is_word(s[i - 2]));
@@ -113,7 +134,7 @@ size_t split_statement(struct splitter *sp, const char *s, size_t len)
         bool is_pair = i + 1 < len && s[i + 1] == c;
         switch (sp->state) {
         case PLAIN:
-            if ((c == ';' && sp->paren_depth == 0) || c == '\\' || (c == ':' && !is_pair)) {
+            if ((c == ';' && sp->paren_depth == 0 && sp->body_depth == 0) || c == '\\' || (c == ':' && !is_pair)) {
                 return i + 1;
             }
             i += step_plain(sp, s, i, len) + (c == ':');
