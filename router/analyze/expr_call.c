@@ -136,6 +136,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         const PgQuery__Node *arg =
             i < nargs - norder ? fc->args[i] : fc->agg_order[i - (nargs - norder)]->sort_by->node;
         TRY(call_arg(z, sc, arg, &c));
+        c.n -= !c.has_names && is_output_marker(c.args[c.n - 1]);
     }
     struct routine_match match;
     TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));

@@ -307,6 +307,10 @@ static struct status *find_procedure(struct analyzer *z, const PgQuery__FuncCall
     TRY(call_begin(z, fc, (int)fc->n_args, c));
     for (size_t i = 0; i < fc->n_args; i++) {
         TRY(call_arg(z, sc, fc->args[i], c));
+        if (is_output_marker(c->args[i])) {
+            c->args[i] = expr_const(z->a, TYPE_UNKNOWN, DATUM_NULL);
+            c->types[i] = TYPE_UNKNOWN;
+        }
         if (z->q->nsubplans > 0) {
             return at(z, status_new(UNSUPPORTED, "cannot use subquery in CALL argument"),
                       node_location(fc->args[i]));

@@ -24,6 +24,12 @@ struct routine_match {
     bool is_packed;      /* the VARIADIC arguments are elements, not one array */
 };
 
+/* JDBC passes a parameter of the type void in the place of each output. */
+static inline bool is_output_marker(const struct expr *e)
+{
+    return e->kind == EXPR_PARAM && e->type == TYPE_VOID;
+}
+
 /* The oid in the schema part of a stored call; else 0. */
 uint32_t routine_token(const char *schema);
 

@@ -8,12 +8,11 @@
 #define ROUTER_CATALOG_ROUTINE_NAMES_H
 
 #include "routine.h"
+#include "triggers.h"
 
 #define CLASS_PG_CAST 2605
 #define CLASS_PG_LANGUAGE 2612
 #define CLASS_PG_OPERATOR 2617
-#define CLASS_PG_TRIGGER 2620
-#define CLASS_PG_EVENT_TRIGGER 3466
 
 /* The name under which all casts are stored. */
 #define ROUTINE_CAST_NAME "(cast)"

@@ -4,6 +4,7 @@
 #include "catalog/opclass.h"
 #include "base/scoped.h"
 #include "system_internal.h"
+#include "catalog/routine_names.h"
 
 enum {
     CLASS_OF_FUNCTIONS = 1255,
@@ -132,11 +133,13 @@ void extension_dependencies(struct row_maker *m)
 
 void extension_descriptions(struct row_maker *m)
 {
-    put_oid(m, PLPGSQL_OID);
-    put_oid(m, CLASS_PG_EXTENSION);
-    put_int(m, 0);
-    put_text(m, PLPGSQL_COMMENT);
-    row_end(m);
+    for (int is_language = 0; is_language < 2; is_language++) {
+        put_oid(m, is_language ? LANGUAGE_PLPGSQL : PLPGSQL_OID);
+        put_oid(m, is_language ? CLASS_PG_LANGUAGE : CLASS_PG_EXTENSION);
+        put_int(m, 0);
+        put_text(m, PLPGSQL_COMMENT);
+        row_end(m);
+    }
 }
 
 /* ---- extensions ---- */

@@ -345,6 +345,9 @@ static struct status *fn_description(struct call *q)
     const struct system_table *class =
         q->nargs > 1 ? system_table_find(slice_str("pg_catalog"), datum_slice(&q->args[1])) : NULL;
     say(q, class != NULL ? search_description(q->a, class->oid, oid_arg(q, 0)) : NULL);
+    if (class != NULL && class->oid == CLASS_PG_LANGUAGE && oid_arg(q, 0) == LANGUAGE_PLPGSQL) {
+        say(q, PLPGSQL_COMMENT);
+    }
     for (size_t i = 0; i < sizeof(classes) / sizeof(classes[0]) && q->out->is_null; i++) {
         if (q->nargs < 2 || class != NULL) {
             say(q,

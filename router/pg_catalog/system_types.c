@@ -400,6 +400,9 @@ FILL(pg_am)
     return NULL;
 }
 
+/* No function has this oid, but psql lists only the languages that have a handler. */
+#define PLPGSQL_CALL_HANDLER 13560
+
 FILL(pg_language)
 {
     FILL_UNUSED(f);
@@ -413,7 +416,8 @@ FILL(pg_language)
         put_oid(&m, ROLE_OID_BOOTSTRAP);
         put_bool(&m, languages[i] == LANGUAGE_PLPGSQL);
         put_bool(&m, languages[i] == LANGUAGE_PLPGSQL || languages[i] == LANGUAGE_SQL);
-        put_zeros(&m, 3);
+        put_oid(&m, languages[i] == LANGUAGE_PLPGSQL ? PLPGSQL_CALL_HANDLER : 0);
+        put_zeros(&m, 2);
         put_acl(&m, ACL_LANGUAGE, languages[i], 0);
         row_end(&m);
     }

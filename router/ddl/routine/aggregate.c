@@ -245,7 +245,7 @@ static struct status *read_stages(struct aggregate *a)
                                 define_type_text(a->d, result));
 }
 
-/* The planner has no use for it. A user's operator is kept for dumps. */
+/* The planner has no use for it. It is kept for dumps. */
 static struct status *read_sort_operator(const struct aggregate *a)
 {
     const PgQuery__DefElem *e = option(a, "", "sortop");
@@ -261,7 +261,14 @@ static struct status *read_sort_operator(const struct aggregate *a)
     if (op != NULL) {
         a->r->aggregate->sort_operator_id = op->id;
         routine_note_use(a->d, op->id);
+        return NULL;
     }
+    const struct func_def *built_in; /* It has the oid of its function. */
+    type_oid input = define_base_type(a->d, a->types[1]);
+    type_oid taken[3];
+    TRY(func_resolve_op(slice_str(name.name), input, input, &built_in, &taken[0], &taken[1],
+                        &taken[2]));
+    a->r->aggregate->sort_operator_id = built_in->id;
     return NULL;
 }
 
@@ -275,6 +282,7 @@ struct status *ddl_create_aggregate(struct ddl *d, const PgQuery__DefineStmt *s)
     r->language = LANGUAGE_INTERNAL;
     r->volatility = 'i';
     r->cost = 1;
+    r->body = arena_strdup(d->a, "aggregate_dummy"); /* what pg_proc shows */
     r->aggregate = ARENA_NEW(d->a, Sherd__V1__AggregateDesc);
     sherd__v1__aggregate_desc__init(r->aggregate);
     define_warn_unknown(d, s, "aggregate", known_options);
