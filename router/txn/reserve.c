@@ -104,9 +104,11 @@ static struct txn_lost_read lost_read_of(const struct txn *t, const Sherd__V1__C
     while (at >= 0 && x->statements[at].command > c->statement) {
         at--;
     }
-    return at < 0 ? (struct txn_lost_read){0}
-                  : (struct txn_lost_read){x->statements[at].shape, c->table_id,
-                                           x->statements[at].has_reserved};
+    if (at < 0) {
+        return (struct txn_lost_read){0};
+    }
+    return (struct txn_lost_read){x->statements[at].shape, c->table_id,
+                                  x->statements[at].has_reserved};
 }
 
 void txn_note_conflict(struct txn *t, const Sherd__V1__Conflict *c)
