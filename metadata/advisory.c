@@ -513,28 +513,30 @@ static void add_holder(Sherd__V1__MetaAdvisoryReply *r, struct arena *a, const s
     r->holders[r->n_holders++] = h;
 }
 
-/* Whom `own` waits for: those who hold it, and the last one before it in the queue, who waits for
- * all others. */
+/* Whom `own` waits for: the holders, and the last request before it that conflicts with it. A
+ * holder counts even if it only keeps that request waiting, since a session that holds nothing has
+ * no edge of its own in the waits-for graph (A5). */
 static void name_holders(Sherd__V1__MetaAdvisoryReply *r, struct arena *a, const struct entry *own)
 {
     const struct entry *before = NULL;
-    r->holders = ARENA_ARRAY(a, Sherd__V1__AdvisoryHolder *, HOLDERS_MAX + 1);
-    LIST_FOREACH(it, &own->lock->holders)
-    {
-        const struct entry *e = LIST_ITEM(it, struct entry, of_holders);
-        if (e != own && collide(e->held, own->wanted) && r->n_holders < HOLDERS_MAX) {
-            add_holder(r, a, e);
-        }
-    }
     LIST_FOREACH(it, &own->lock->queue)
     {
         const struct entry *e = LIST_ITEM(it, struct entry, of_queue);
-        if (e == own) {
+        if (e == own || own->held != 0) {
             break;
         }
         before = collide(e->wanted, own->wanted) ? e : before;
     }
-    if (before != NULL && own->held == 0) {
+    r->holders = ARENA_ARRAY(a, Sherd__V1__AdvisoryHolder *, HOLDERS_MAX + 1);
+    LIST_FOREACH(it, &own->lock->holders)
+    {
+        const struct entry *e = LIST_ITEM(it, struct entry, of_holders);
+        bool is_in_the_way = before != NULL || collide(e->held, own->wanted);
+        if (e != own && e != before && is_in_the_way && r->n_holders < HOLDERS_MAX) {
+            add_holder(r, a, e);
+        }
+    }
+    if (before != NULL) {
         add_holder(r, a, before);
     }
 }

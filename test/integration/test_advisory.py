@@ -102,6 +102,41 @@ def deadlocks(cluster):
     b.close()
 
 
+def deadlock_through_the_queue(cluster):
+    """Two sharers each queue behind an exclusive request that waits for the other sharer."""
+    a, b, c, d = (cluster.connect(node, autocommit=False) for node in (1, 2, 3, 3))
+    query(a, "SELECT pg_advisory_xact_lock_shared(31)")
+    query(b, "SELECT pg_advisory_xact_lock_shared(32)")
+    watcher = cluster.connect(1)
+    codes, threads = [], []
+
+    def ask(conn, call):
+        try:
+            query(conn, f"SELECT pg_advisory_xact_{call}")
+        except psycopg2.Error as e:
+            codes.append(e.pgcode)
+        conn.rollback()
+
+    def start(conn, call):
+        threads.append(threading.Thread(target=ask, args=(conn, call), daemon=True))
+        threads[-1].start()
+
+    start(c, "lock(31)")
+    start(d, "lock(32)")
+    deadline = time.monotonic() + 30
+    while one(watcher, "SELECT pg_try_advisory_xact_lock_shared(31) OR pg_try_advisory_xact_lock_shared(32)"):
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+    start(a, "lock_shared(32)")
+    start(b, "lock_shared(31)")
+    for t in threads:
+        t.join(30)
+        assert not t.is_alive()
+    assert codes == ["40P01"], codes
+    for conn in (a, b, c, d, watcher):
+        conn.close()
+
+
 def leaders_change(cluster):
     """The lock stays with its session when the metadata group changes its leader."""
     holder = cluster.connect(2)
@@ -166,6 +201,7 @@ def main():
         for_all_routers(cluster)
         in_order_of_coming(cluster)
         deadlocks(cluster)
+        deadlock_through_the_queue(cluster)
         leaders_change(cluster)
         print(f"a router that stands still keeps its locks for {a_router_stands_still(cluster):.1f} s")
         print(f"one that starts again for {a_router_dies(cluster):.1f} s")
