@@ -222,6 +222,8 @@ struct dml {
     int *old_vars; /* UPDATE: the row as read */
     int nsets;
     struct set_item *sets; /* UPDATE, ON CONFLICT DO UPDATE */
+    bool has_inlined_triggers; /* its BEFORE ROW triggers are in `sets` (inline_trigger.h) */
+    int ntrigger_sets;         /* the last of `sets`, whose columns only those triggers assign */
     int nreturning;
     struct expr **returning;
     const char **names;

@@ -38,6 +38,12 @@ bool view_has_instead_trigger(const Sherd__V1__TableDesc *view, enum plan_tag ta
 /* Whether t or one of its partitions has a trigger that is not an AFTER ROW trigger. */
 bool table_has_ordered_triggers(const struct catalog *c, const Sherd__V1__TableDesc *t);
 
+static inline bool trigger_is_before_update_row(const Sherd__V1__TriggerDesc *trigger)
+{
+    uint32_t wanted = TRIGGER_ROW | TRIGGER_BEFORE | TRIGGER_UPDATE;
+    return (trigger->flags & wanted) == wanted;
+}
+
 static inline bool trigger_has_transition_tables(const Sherd__V1__TriggerDesc *trigger)
 {
     return trigger->old_table[0] != '\0' || trigger->new_table[0] != '\0';

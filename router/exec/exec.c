@@ -18,6 +18,7 @@
 #include "runs.h"
 #include "sql/datetime.h"
 #include "sql/row_list.h"
+#include "singly.h"
 #include "transition.h"
 
 static struct status *session_call(void *ctx, const struct func_def *fn, const struct datum *args,
@@ -300,8 +301,7 @@ static struct status *open_leaf(struct run *r, struct arena *a, const struct pno
     case P_SYSTEM:
         return op_system(r, a, n, out);
     case P_VALUES:
-        *out = op_values(a, &r->eval, n->ncols, n->types, n->nrows,
-                         (struct expr *const *const *)n->values);
+        *out = values_open(r, a, n);
         return NULL;
     case P_SERIES:
         *out = op_series(a, &r->eval, n->types[0], n->exprs[0], n->exprs[1],

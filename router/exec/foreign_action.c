@@ -357,6 +357,7 @@ static struct status *plan_action(struct run *r, const struct event *l, int vary
     if (st == NULL) {
         struct plan_env env = r->x->env;
         env.role = 0; /* a key holds for all rows, whoever may see them */
+        env.avoids_inlining = true; /* triggers run as the owner, and may keep a child's key */
         st = plan_statement(r->f, &env, p, 0, types, ntypes, out);
     }
     parsed_free(p);

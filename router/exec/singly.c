@@ -10,7 +10,10 @@
  * And for large objects: none is changed for a row behind a LIMIT, and a batch of their contents
  * need not fit into memory.
  */
-#include "exec.h"
+#include "singly.h"
+
+#include "catalog/routine_uses.h"
+#include "sql/operator_impl.h"
 
 struct singly {
     struct op op;
@@ -119,5 +122,54 @@ struct op *op_singly(struct arena *a, struct op *in, int nexprs, struct expr *co
         .next = singly_next, .close = singly_close, .ncols = in->ncols, .types = in->types};
     o->in = in;
     o->row.cols = ARENA_ARRAY(a, struct datum *, in->ncols + 1);
+    return &o->op;
+}
+
+/* ---- VALUES ---- */
+
+struct single_values {
+    struct op op;
+    struct run *r;
+    const struct pnode *node;
+    struct arena *row_arena;
+    struct op *row; /* the one that was given last */
+    int at;
+};
+
+static void single_values_close(struct op *op)
+{
+    struct single_values *o = (struct single_values *)op;
+    op_close(o->row);
+    o->row = NULL;
+}
+
+static struct status *single_values_next(struct fiber *f, struct op *op, struct batch **out)
+{
+    struct single_values *o = (struct single_values *)op;
+    single_values_close(op);
+    *out = NULL;
+    if (o->at == o->node->nrows) {
+        return NULL;
+    }
+    arena_reset(o->row_arena);
+    o->row = op_values(o->row_arena, &o->r->eval, op->ncols, op->types, 1,
+                       (struct expr *const *const *)o->node->values + o->at++);
+    return op_next(f, o->row, out);
+}
+
+struct op *values_open(struct run *r, struct arena *a, const struct pnode *n)
+{
+    if (n->nrows < 2 || r->plan->routines == NULL || !r->plan->routines->may_write) {
+        return op_values(a, &r->eval, n->ncols, n->types, n->nrows,
+                         (struct expr *const *const *)n->values);
+    }
+    struct single_values *o = ARENA_NEW(a, struct single_values);
+    o->op = (struct op){.next = single_values_next,
+                        .close = single_values_close,
+                        .ncols = n->ncols,
+                        .types = n->types};
+    o->r = r;
+    o->node = n;
+    o->row_arena = op_arena(a);
     return &o->op;
 }

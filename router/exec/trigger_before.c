@@ -94,9 +94,9 @@ static struct status *check_not_moved(struct pipeline *p, struct row_change *c,
     struct status *st = status_new(
         UNSUPPORTED,
         "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported");
-    return status_detail(st,
-                         "Before executing trigger \"%s\", the row was to be in partition \"%s.%s\".",
-                         firing->data.trigger->name, firing->data.schema, leaf->table->name);
+    return status_detail(
+        st, "Before executing trigger \"%s\", the row was to be in partition \"%s.%s\".",
+        firing->data.trigger->name, firing->data.schema, leaf->table->name);
 }
 
 /* Calls the triggers of `leaf` for the event. Each gets the row that the one before has returned. */

@@ -29,10 +29,10 @@ struct write_buffer {
     struct txn_view *view; /* that its conditional writes refer to; or NULL */
     struct write_buffer *outer;
     const struct plan *taken; /* of the last inner statement that it has agreed to take */
-    struct arena *arena; /* NULL while it is empty */
+    struct arena *arena;      /* NULL while it is empty */
     struct buffered_op *v;
     int n, cap;
-    struct buffer_origin *origins; /* the plans of the inner statements */
+    struct buffer_origin *origins;      /* the plans of the inner statements */
     const struct foreign_key **checked; /* the foreign keys that waiting checks belong to */
     int nchecked;
     struct status *error;

@@ -8,6 +8,7 @@
 #include "analyze/variable.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/rights.h"
+#include "analyze/inline_trigger.h"
 #include "analyze/routines.h"
 #include "analyze/variable.h"
 #include "append.h"
@@ -276,6 +277,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     }
     TRY(analyze_unread_ctes(z));
     TRY(rights_finish(z));
+    TRY(q->dml != NULL ? inline_triggers(z, q->dml) : NULL);
     TRY(params_known(q));
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct planner pl = {.q = q, .a = p->arena, .f = z->f, .env = z->env, .nneeded = q->nvars};

@@ -10,16 +10,10 @@ static bool fires(const struct plan_env *env, const Sherd__V1__TriggerDesc *trig
     return !env->fires_no_triggers && trigger_is_enabled(env, trigger->enabled);
 }
 
-static bool is_before_update_row(const Sherd__V1__TriggerDesc *trigger)
-{
-    uint32_t wanted = TRIGGER_ROW | TRIGGER_BEFORE | TRIGGER_UPDATE;
-    return (trigger->flags & wanted) == wanted;
-}
-
 bool triggers_may_set_columns(const struct plan_env *env, const Sherd__V1__TableDesc *t)
 {
     for (size_t i = 0; i < t->n_triggers; i++) {
-        if (is_before_update_row(t->triggers[i]) && fires(env, t->triggers[i])) {
+        if (trigger_is_before_update_row(t->triggers[i]) && fires(env, t->triggers[i])) {
             return true;
         }
     }
@@ -55,12 +49,12 @@ static struct status *find_set_columns(struct fiber *f, const struct plan_env *e
     const Sherd__V1__TableDesc *t = out->table;
     bool *is_set = ARENA_ARRAY(a, bool, t->n_columns + 1);
     bool has_before = false;
-    mark_sets(d, t, d->sets, d->nsets, is_set);
+    mark_sets(d, t, d->sets, d->nsets - d->ntrigger_sets, is_set);
     for (int i = 0; i < d->nactions; i++) {
         mark_sets(d, t, d->actions[i].sets, d->actions[i].nsets, is_set);
     }
     for (size_t i = 0; i < t->n_triggers; i++) {
-        has_before |= is_before_update_row(t->triggers[i]);
+        has_before |= trigger_is_before_update_row(t->triggers[i]);
     }
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
@@ -111,7 +105,9 @@ static struct status *plan_table(struct fiber *f, const struct plan_env *env, st
         const Sherd__V1__TriggerDesc *desc = t->triggers[i];
         bool is_row = (desc->flags & TRIGGER_ROW) != 0;
         uint32_t events = events_of(desc, all->is_set) & (is_row ? wanted.row : wanted.statement);
-        if (events == 0 || !fires(env, desc)) {
+        bool is_inlined =
+            d != NULL && d->has_inlined_triggers && trigger_is_before_update_row(desc);
+        if (events == 0 || is_inlined || !fires(env, desc)) {
             continue;
         }
         struct planned_trigger *trigger = &all->v[all->n++];
@@ -248,8 +244,8 @@ void plan_choose_write_mode(struct plan *p)
     if (w != NULL || p->nparts > 0) {
         p->write_mode = write_mode_with_calls(p->write_mode, p->routines);
     }
-    p->is_bufferable = w != NULL && p->nparts == 0 && p->routines->ncalls == 0 && w->dml->tag == PLAN_INSERT &&
-                       w->dml->conflict == CONFLICT_ERROR && w->triggers == NULL &&
-                       p->q->nsubplans == 0 && p->q->large_use == LARGE_USE_NONE &&
-                       reads_nothing(w->input) && !has_late_keys(&w->t);
+    p->is_bufferable =
+        w != NULL && p->nparts == 0 && p->routines->ncalls == 0 && w->dml->tag == PLAN_INSERT &&
+        w->dml->conflict == CONFLICT_ERROR && w->triggers == NULL && p->q->nsubplans == 0 &&
+        p->q->large_use == LARGE_USE_NONE && reads_nothing(w->input) && !has_late_keys(&w->t);
 }

@@ -191,7 +191,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
     if (table_has_view(t)) { /* its INSTEAD OF triggers take the rows */
         return NULL;
     }
-    if (triggers_may_set_columns(env, t)) {
+    if (d != NULL && !d->has_inlined_triggers && triggers_may_set_columns(env, t)) {
         d = NULL;
     }
     if (t->n_indexes == 0) {

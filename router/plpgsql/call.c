@@ -242,6 +242,7 @@ static void discard_procedure(struct routine_call *call)
 
 const struct routine_language pl_language = {.validate = pl_validate,
                                              .run = run_routine,
+                                             .inline_trigger = pl_inline_trigger,
                                              .finish = finish_procedure,
                                              .discard = discard_procedure,
                                              .inline_call = pl_inline_call};

@@ -414,6 +414,11 @@ struct status *pl_run_call(struct pl_frame *fr, const struct pl_instruction *i) 
 struct status *pl_inline_call(struct analyzer *z, const struct routine *r, struct expr *const *args,
                               struct expr **out) STATUS_MUST_CHECK;
 
+/* ---- inline_trigger.c ---- */
+
+struct status *pl_inline_trigger(struct analyzer *z, const struct routine *r,
+                                 struct inlined_rows *rows, bool *out_done) STATUS_MUST_CHECK;
+
 /* ---- programs.c ---- */
 
 /* A reference. `table` is the id of a trigger's table, or 0. */

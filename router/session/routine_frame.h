@@ -35,6 +35,9 @@ struct routine_language {
      * STRICT and checks the volatility afterwards. May be NULL. */
     struct status *(*inline_call)(struct analyzer *z, const struct routine *r,
                                   struct expr *const *args, struct expr **out);
+    /* A trigger function as assignments (analyze/inline_trigger.h). May be NULL. */
+    struct status *(*inline_trigger)(struct analyzer *z, const struct routine *r,
+                                     struct inlined_rows *rows, bool *out_done);
 };
 
 struct routine_frame {

@@ -404,6 +404,7 @@ static const struct env_hooks env_hooks = {.function = session_function,
                                            .run_routine = routine_run_permitted,
                                            .inline_routine = routine_inline,
                                            .run_trigger = session_run_trigger,
+                                           .inline_trigger = session_inline_trigger,
                                            .code_context = session_code_context,
                                            .system_rows = system_rows};
 

@@ -4,6 +4,7 @@
 #include "identity.h"
 #include "routine_frame.h"
 
+#include "analyze/analyze.h"
 #include "base/scoped.h"
 
 struct status *session_run_trigger(struct fiber *f, struct session *s, struct routine_call *call,
@@ -27,6 +28,14 @@ struct status *session_run_trigger(struct fiber *f, struct session *s, struct ro
         identity_act_as(s, deputy);
     }
     return st;
+}
+
+struct status *session_inline_trigger(struct analyzer *z, const struct routine *r,
+                                      struct inlined_rows *rows, bool *out_done)
+{
+    const struct routine_language *language = session_hooks(z->env->session)->plpgsql;
+    *out_done = false;
+    return language != NULL ? language->inline_trigger(z, r, rows, out_done) : NULL;
 }
 
 const char *session_code_context(struct session *s, struct arena *a)

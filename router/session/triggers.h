@@ -8,6 +8,8 @@
 struct status *session_run_trigger(struct fiber *f, struct session *s, struct routine_call *call,
                                    uint32_t role) STATUS_MUST_CHECK;
 /* env_hooks.code_context */
+struct status *session_inline_trigger(struct analyzer *z, const struct routine *r,
+                                      struct inlined_rows *rows, bool *out_done) STATUS_MUST_CHECK;
 const char *session_code_context(struct session *s, struct arena *a);
 /* Fires the deferred triggers that are due, and those that these cause in turn. */
 struct status *session_fire_deferred(struct fiber *f, struct session *s,

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Triggers and event triggers. Each statement runs with sherd.fast_writes on, with it off, and in PostgreSQL 15.
+"""Triggers and event triggers. Each statement runs with fast writes and inlining on, with both off, and in PostgreSQL 15.
 
 Rows, command tags, notices and errors are compared, with their details and CONTEXT. The statements are those of triggers/*.sql; a line that
 begins with a blank continues a statement. Where the order of rows shows, a script selects them by their key, so that PostgreSQL reads them
@@ -7,7 +7,7 @@ from the index. Needs root: PostgreSQL runs as user postgres.
 
     test_triggers.py [--servers SHERD_PORT,POSTGRES_PORT] [case or script ...]
 
---servers: servers that run already; their databases fast and plain are lost. Cases: scripts, many, calls, cluster."""
+--servers: servers that run already; their databases fast and plain are lost. Cases: scripts, many, calls, refusals, cluster."""
 import argparse
 import contextlib
 import pathlib
@@ -63,6 +63,7 @@ def answer(messages, is_ordered, is_code_only):
 class Sessions(Trio):
     def __init__(self, sherd_port, postgres_port):
         super().__init__(sherd_port, postgres_port)
+        self.plain.rows("SET sherd.inline_functions = off")
         self.postgres.rows("SET enable_seqscan = off; SET enable_bitmapscan = off")
 
     def clear(self):
@@ -160,6 +161,20 @@ def calls(sessions):
     assert w.rows("SELECT op, count(*) FROM audit GROUP BY op ORDER BY op") == [("INSERT", "300"), ("UPDATE", "300")]
 
 
+def refusals(sessions):
+    """Where sherd differs from PostgreSQL on purpose."""
+    sessions.clear()
+    w = sessions.fast
+    w.rows("CREATE TABLE p (id int PRIMARY KEY); CREATE TABLE c (id int REFERENCES p ON DELETE CASCADE ON UPDATE CASCADE); "
+           "INSERT INTO p VALUES (1); INSERT INTO c VALUES (1); "
+           "CREATE TRIGGER keep BEFORE UPDATE OR DELETE ON c FOR EACH ROW EXECUTE FUNCTION skip()")
+    for sql in ("DELETE FROM p", "UPDATE p SET id = 2"):
+        assert error_of(answer(sessions.ask(w, sql), False, True)) == "23503", sql
+    refusal = answer(sessions.ask(w, "CREATE RULE r AS ON DELETE TO p DO INSTEAD NOTHING"), False, False)[0][0]
+    assert refusal[0] == "0A000" and "trigger" in refusal[3], refusal
+    sessions.check()
+
+
 def transfer(port, number, errors):
     try:
         with contextlib.closing(Wire(port, timeout=120)) as w:
@@ -214,7 +229,7 @@ def cluster(_):
 
 
 def main():
-    cases = {"scripts": scripts, "many": many, "calls": calls, "cluster": cluster}
+    cases = {"scripts": scripts, "many": many, "calls": calls, "refusals": refusals, "cluster": cluster}
     parser = argparse.ArgumentParser()
     parser.add_argument("--servers")
     parser.add_argument("cases", nargs="*")

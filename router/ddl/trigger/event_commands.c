@@ -22,6 +22,9 @@ static struct status *add(struct ddl *d, struct object_ref object, const char *t
     if (object.id != 0) {
         TRY(report_object(&d->x->env, d->a, object, list, &added));
         added->tag = tag;
+        if (object.class == OBJECT_TRIGGER || object.class == OBJECT_POLICY) {
+            added->schema = NULL;
+        }
     }
     return NULL;
 }
@@ -186,8 +189,9 @@ static struct object_ref relation_named(struct ddl *d, const PgQuery__RangeVar *
     struct relation r;
     before.catalog = d->events->before;
     const char *schema = rv->schemaname[0] != '\0' ? rv->schemaname : NULL;
-    return relation_by_name(&before, schema, rv->relname, &r) ? relation_part(d, relation_oid(&r), 0)
-                                                              : no_object;
+    return relation_by_name(&before, schema, rv->relname, &r)
+               ? relation_part(d, relation_oid(&r), 0)
+               : no_object;
 }
 
 static struct object_ref part_named(struct ddl *d, const PgQuery__RangeVar *rv,
@@ -237,7 +241,8 @@ static struct status *add_created(struct ddl *d, const PgQuery__RangeVar *rv,
     struct object_ref table = {OBJECT_RELATION, t->id, 0};
     bool has_foreign_key = false;
     for (size_t i = 0; i < t->n_constraints; i++) {
-        has_foreign_key |= t->constraints[i]->ref_table_id != 0 && t->constraints[i]->parent_oid == 0;
+        has_foreign_key |=
+            t->constraints[i]->ref_table_id != 0 && t->constraints[i]->parent_oid == 0;
     }
     TRY(add_new_sequences(d, "CREATE SEQUENCE", list));
     TRY(add(d, table, d->events->tag, list));

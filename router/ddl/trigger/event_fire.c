@@ -143,8 +143,8 @@ struct status *ddl_events_end(struct ddl *d, const PgQuery__Node *n)
     ddl_refresh_catalog(d);
     TRY(report_commands(d, n, &commands));
     if (d->events->dropped.n > 0) {
-        TRY(fire_within(d, (struct event_trigger_data){.event = "sql_drop",
-                                                       .dropped = &d->events->dropped}));
+        TRY(fire_within(
+            d, (struct event_trigger_data){.event = "sql_drop", .dropped = &d->events->dropped}));
     }
     return fire_within(
         d, (struct event_trigger_data){.event = "ddl_command_end", .commands = &commands});

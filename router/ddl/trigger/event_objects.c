@@ -217,6 +217,7 @@ static void describe_part(const struct describer *x, const Sherd__V1__TableDesc 
     default:
         set_address(x, CLASS_PG_REWRITE, t->id, "rule");
         set_part(x, t, "_RETURN");
+        x->out->schema = NULL;
     }
 }
 
@@ -330,6 +331,11 @@ struct status *report_dropped(const struct plan_env *env, struct arena *a,
     }
     if (o.class == OBJECT_KEY) {
         return add_part(&x, OBJECT_INDEX, o.id, o.part);
+    }
+    const Sherd__V1__TypeDesc *type =
+        o.class == OBJECT_TYPE ? catalog_type_by_id(env->catalog, o.id) : NULL;
+    for (size_t i = 0; type != NULL && i < type->n_checks; i++) {
+        TRY(add_part(&x, OBJECT_CONSTRAINT, o.id, type->checks[i]->oid));
     }
     bool has_array = o.class == OBJECT_TYPE && self->class_id == CLASS_PG_TYPE &&
                      type_array(o.part) != 0 && type_array(o.part) != o.part;

@@ -149,12 +149,12 @@ struct status *triggers_allow_parent(const Sherd__V1__TableDesc *t, bool is_part
     for (size_t i = 0; i < t->n_triggers; i++) {
         const Sherd__V1__TriggerDesc *trigger = t->triggers[i];
         if ((trigger->flags & TRIGGER_ROW) != 0 && trigger_has_transition_tables(trigger)) {
-            return status_detail(
-                status_new(UNSUPPORTED, "trigger \"%s\" prevents table \"%s\" from becoming %s",
-                           trigger->name, t->name,
-                           is_partition ? "a partition" : "an inheritance child"),
-                "ROW triggers with transition tables are not supported %s.",
-                is_partition ? "on partitions" : "in inheritance hierarchies");
+            return status_detail(status_new(UNSUPPORTED,
+                                            "trigger \"%s\" prevents table \"%s\" from becoming %s",
+                                            trigger->name, t->name,
+                                            is_partition ? "a partition" : "an inheritance child"),
+                                 "ROW triggers with transition tables are not supported %s.",
+                                 is_partition ? "on partitions" : "in inheritance hierarchies");
         }
     }
     return NULL;

@@ -97,11 +97,13 @@ static struct status *may_have_transition_tables(const PgQuery__CreateTrigStmt *
         return wrong_kind(t, "Triggers on views cannot have transition tables.");
     }
     if (s->row && (t->parent_id != 0 || t->n_inherits > 0)) {
-        return status_new(UNSUPPORTED, "ROW triggers with transition tables are not supported on %s",
+        return status_new(UNSUPPORTED,
+                          "ROW triggers with transition tables are not supported on %s",
                           t->parent_id != 0 ? "partitions" : "inheritance children");
     }
     if (s->timing != 0) {
-        return INVALID_DEFINITION("transition table name can only be specified for an AFTER trigger");
+        return INVALID_DEFINITION(
+            "transition table name can only be specified for an AFTER trigger");
     }
     if ((s->events & TRIGGER_TRUNCATE) != 0) {
         return status_new(UNSUPPORTED,

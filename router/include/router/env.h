@@ -19,6 +19,7 @@ struct foreign_queue;
 struct plan_env;
 struct plan_variables;
 struct rights;
+struct inlined_rows;
 struct routine;
 struct routine_call;
 struct routine_uses;
@@ -61,8 +62,10 @@ struct env_hooks {
     const char *(*code_context)(struct session *s, struct arena *a);
     /* Produces the rows of a system relation. */
     struct status *(*system_rows)(struct fiber *f, struct exec *x, struct system_rows *rows);
-    /* routine_run() and routine_language.inline_call of session/routine_frame.h. */
+    /* routine_run(), and the inlining of routine_language, in session/routine_frame.h. */
     struct status *(*run_routine)(struct fiber *f, struct session *s, struct routine_call *call);
+    struct status *(*inline_trigger)(struct analyzer *z, const struct routine *r,
+                                     struct inlined_rows *rows, bool *out_done);
     struct status *(*inline_routine)(struct analyzer *z, const struct routine *r,
                                      struct expr *const *args, struct expr **out);
 };

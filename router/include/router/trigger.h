@@ -64,8 +64,8 @@ struct reported_objects {
 
 /* One firing of an event trigger. */
 struct event_trigger_data {
-    const char *event; /* TG_EVENT */
-    const char *tag;   /* TG_TAG */
+    const char *event;                       /* TG_EVENT */
+    const char *tag;                         /* TG_TAG */
     const struct reported_objects *commands; /* ddl_command_end */
     const struct reported_objects *dropped;  /* sql_drop */
     uint32_t rewritten_table;                /* table_rewrite */
