@@ -479,7 +479,7 @@ class ManyLookup
         const ldb_block *index = table->index.get();
         uint32_t numbers[GROUP];
         uint32_t entries[GROUP];
-        const ldb_block *blocks[GROUP];
+        const ldb_block *blocks[GROUP] = {};
         BlockRef held[GROUP];
         for (size_t i = 0; i < count; i++) {
             bool is_same = i > 0 && numbers[i - 1] != NONE &&

@@ -51,7 +51,7 @@ static struct status *place_rows(struct fiber *f, struct op *rows, const struct 
     }
 }
 
-/* The rows of a batch of entries, without those that the filter drops. */
+/* The rows of a batch of entries, without those that the filter drops; NULL if none is left. */
 static struct status *fetch_rows(struct fiber *f, struct ordered_lookup *o,
                                  const struct batch *entries, struct batch **out)
 {
@@ -77,7 +77,8 @@ static struct status *fetch_rows(struct fiber *f, struct ordered_lookup *o,
         }
         b->nrows += is_placed[i];
     }
-    *out = b;
+    o->rows_left -= o->rows_left > 0 ? b->nrows : 0;
+    *out = b->nrows > 0 ? b : NULL;
     return NULL;
 }
 
@@ -85,8 +86,7 @@ static struct status *ordered_next(struct fiber *f, struct op *op, struct batch 
 {
     struct ordered_lookup *o = CONTAINER_OF(op, struct ordered_lookup, op);
     *out = NULL;
-    while (*out == NULL || (*out)->nrows == 0) {
-        *out = NULL;
+    while (*out == NULL) {
         if (o->rest == NULL && o->rows_left != 0) {
             TRY(op_next(f, o->entries, &o->rest));
         }
@@ -97,7 +97,6 @@ static struct status *ordered_next(struct fiber *f, struct op *op, struct batch 
         arena_destroy(o->a);
         o->a = arena_create(0);
         TRY(fetch_rows(f, o, batch_take(&o->rest, most), out));
-        o->rows_left -= o->rows_left > 0 ? (*out)->nrows : 0;
     }
     return NULL;
 }
