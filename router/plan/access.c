@@ -300,9 +300,12 @@ static void note_stakes(const struct choice *c)
     /* A range with unknown ends may cover any part of the table. */
     bool is_blind = s->search != NULL
                         ? !s->search->is_sure && !s->search->has_terms
-                        : !best->is_sure && s->nkeys > 0 && (best->facts.likely & 1) == 0 && (c->rivals > 1 || has_limit);
-    x->riskiest_scan =
-        fmax(x->riskiest_scan, is_blind ? t.rows * 2 * COST_READ : best->cost * best->risk);
+                        : !best->is_sure && s->nkeys > 0 && (best->facts.likely & 1) == 0 &&
+                              (c->rivals > 1 || has_limit);
+    double share = is_blind                             ? 0.5
+                   : s->search != NULL || best->is_sure ? 0
+                                                        : best->share_by_statistics;
+    x->riskiest_scan = fmax(x->riskiest_scan, t.rows * share * 4 * COST_READ);
 }
 
 struct access_path access_path(struct planner *p, const struct access_request *q)

@@ -104,7 +104,7 @@ void access_share(struct planner *p, const struct access_request *q, struct acce
     }
     double share = share_of(p, q->table, n, conds);
     path->share = fmin(share, fmin(most * path->spans, most < 1 ? 0.33 : 1));
-    path->risk = t.is_large && path->share > 0 ? share / path->share : 1;
+    path->share_by_statistics = share;
 }
 
 /* A row for an entry: cheaper where rows lie in the order of the entries. */

@@ -155,7 +155,8 @@ struct access_order access_order(const struct key_desc *key, const struct access
                         (nhashed > key_leading(path->facts.single) || nhashed > s->nexact);
     if (s->search != NULL) { /* a search runs forwards, in one piece */
         order.ngrouped = 0;
-        return order.is_reverse || order.needs_merge ? (struct access_order){0} : order;
+        const struct access_order none = {0};
+        return order.is_reverse || order.needs_merge ? none : order;
     }
     if (order.ngrouped < nhashed || order.presorted < q->wish->n ||
         !are_plain_columns(key, key_first(order.ngrouped))) {

@@ -213,7 +213,8 @@ static struct expr *join_one_row(struct outer *o, const struct expr *e)
     p->estimates->is_joined[e->index] = true;
     struct expr *is_there = expr_bool(p->a, EXPR_IS_NULL, 1, &key);
     is_there->negate = true;
-    struct expr *when_then[] = {is_there, expr_substitute(p, result, sp->nouter, sp->outer, e->args)};
+    struct expr *when_then[] = {is_there,
+                                expr_substitute(p, result, sp->nouter, sp->outer, e->args)};
     struct expr *value = expr_bool(p->a, EXPR_CASE, 2, when_then);
     value->type = e->type;
     value->typmod = e->typmod;

@@ -128,7 +128,8 @@ struct expr *index_legacy_keys(struct planner *p, const struct rel *table, uint3
         return NULL;
     }
     const struct func_def *keys = legacy_keys_function(func_with_text_rules(own->func, false));
-    struct expr *values = keys != NULL && own->func->is_legacy_text ? twin_values(p, cond, own) : NULL;
+    struct expr *values =
+        keys != NULL && own->func->is_legacy_text ? twin_values(p, cond, own) : NULL;
     if (values == NULL) {
         return NULL;
     }

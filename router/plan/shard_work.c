@@ -73,7 +73,8 @@ static bool can_run_in_shards(const struct planner *p, const struct pnode *looku
             return false;
         }
     }
-    return s->joined == NULL && !s->needs_cond && s->ngrouped == 0 && count_joins(lookup->left) < FRAGMENT_JOINS_MAX &&
+    return s->joined == NULL && !s->needs_cond && s->ngrouped == 0 &&
+           count_joins(lookup->left) < FRAGMENT_JOINS_MAX &&
            shared_columns(lookup) >= index_hash_columns(s->table, s->index) &&
            (lookup->filter == NULL || is_pushable(p, lookup->filter));
 }

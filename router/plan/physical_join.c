@@ -1,0 +1,197 @@
+/* See physical_join.h. */
+#include "physical_join.h"
+
+#include "append.h"
+#include "estimate.h"
+#include "search.h"
+#include "sql/join.h"
+
+int pnode_key_column(struct planner *p, struct pnode **in, struct expr *e, type_oid type)
+{
+    struct expr *x = pnode_over(p, e, *in);
+    if (x->type != type) {
+        struct expr *cast = NULL;
+        struct status *st = expr_cast(p->a, p->env->io, x, type, -1, CAST_IMPLICIT, &cast);
+        if (st != NULL) {
+            p->st = p->st == NULL ? st : p->st;
+            return 0;
+        }
+        x = cast;
+    }
+    if (x->kind == EXPR_COLUMN) {
+        return x->index;
+    }
+    int n = (*in)->ncols;
+    struct pnode *pr = pnode_new(p, P_PROJECT, *in);
+    pr->ncols = pr->nexprs = n + 1;
+    pr->exprs = ARENA_ARRAY(p->a, struct expr *, n + 1);
+    pr->types = ARENA_ARRAY(p->a, type_oid, n + 1);
+    pr->vars = ARENA_ARRAY(p->a, int, n + 1);
+    for (int i = 0; i < n; i++) {
+        pr->exprs[i] = expr_column(p->a, (*in)->types[i], -1, i);
+        pr->types[i] = (*in)->types[i];
+        pr->vars[i] = (*in)->vars[i];
+    }
+    pr->exprs[n] = x;
+    pr->types[n] = type;
+    pr->vars[n] = -1;
+    *in = pr;
+    return n;
+}
+
+static void join_layout(struct planner *p, struct pnode *j)
+{
+    if (j->join == JOIN_SEMI || j->join == JOIN_ANTI) {
+        j->ncols = j->left->ncols;
+        j->types = j->left->types;
+        j->vars = j->left->vars;
+        return;
+    }
+    int l = j->left->ncols, n = l + j->right->ncols;
+    j->ncols = n;
+    j->types = ARENA_ARRAY(p->a, type_oid, n + 1);
+    j->vars = ARENA_ARRAY(p->a, int, n + 1);
+    for (int i = 0; i < n; i++) {
+        const struct pnode *side = i < l ? j->left : j->right;
+        j->types[i] = side->types[i < l ? i : i - l];
+        j->vars[i] = side->vars[i < l ? i : i - l];
+    }
+}
+
+static void residual(struct planner *p, struct pnode *j, int n, struct expr **conds)
+{
+    int l = j->left->ncols, total = l + j->right->ncols;
+    int *vars = ARENA_ARRAY(p->a, int, total + 1);
+    for (int i = 0; i < total; i++) {
+        vars[i] = i < l ? j->left->vars[i] : j->right->vars[i - l];
+    }
+    j->filter = to_positions(p, conds_and(p, n, conds), total, vars);
+}
+
+/* The column that a key is, if it compares as the other side's does. */
+static const struct expr *plain_key(const struct expr *e, const struct expr *other)
+{
+    const struct expr *column = strip_column(e), *partner = strip_column(other);
+    return column != NULL && partner != NULL && column->type == partner->type &&
+                   is_key_type(column->type, e->type) && is_key_type(column->type, other->type)
+               ? column
+               : NULL;
+}
+
+/* Gives a hash or lookup join its inputs. Equalities become its keys, and the rest its filter. */
+static void join_terms(struct planner *p, struct rel *r, struct pnode *j, struct pnode *left,
+                       struct pnode *right)
+{
+    struct expr **rest = ARENA_ARRAY(p->a, struct expr *, r->nconds + 1);
+    int nrest = 0;
+    j->join = r->join;
+    j->left_keys = ARENA_ARRAY(p->a, int, r->nconds + 1);
+    j->right_keys = ARENA_ARRAY(p->a, int, r->nconds + 1);
+    for (int i = 0; i < r->nconds; i++) {
+        struct expr *l, *rr;
+        type_oid common = 0;
+        if (!join_equality(p, r->conds[i], r->left, r->right, &l, &rr)) {
+            rest[nrest++] = r->conds[i];
+            continue;
+        }
+        if (j->kind == P_LOOKUP && plain_key(l, rr) != NULL) { /* so that shards can join them */
+            struct expr *column = (struct expr *)plain_key(l, rr);
+            rr = (struct expr *)plain_key(rr, l);
+            l = column;
+        }
+        type_oid pair[2] = {l->type, rr->type};
+        if (pair[0] != pair[1] && status_consume(type_common(pair, 2, "JOIN", &common))) {
+            rest[nrest++] = r->conds[i];
+            continue;
+        }
+        common = pair[0] == pair[1] ? pair[0] : common;
+        j->left_keys[j->nkeys] = pnode_key_column(p, &left, l, common);
+        j->right_keys[j->nkeys] = pnode_key_column(p, &right, rr, common);
+        j->nkeys++;
+    }
+    j->left = left;
+    j->right = right;
+    join_layout(p, j);
+    residual(p, j, nrest, rest);
+    j->rows = estimate_rel(p, r);
+}
+
+struct status *physical_hash_join(struct planner *p, struct rel *r, struct pnode *left,
+                                  struct pnode *right, struct pnode **out)
+{
+    struct pnode *j = *out = pnode_new(p, P_JOIN, NULL);
+    join_terms(p, r, j, left, right);
+    j->keeps_left = j->nkeys > 0 && estimate_of(p, r)->keeps_left;
+    return p->st;
+}
+
+struct status *physical_apply_join(struct planner *p, struct rel *r, struct pnode *left,
+                                   struct pnode *right, struct pnode **out)
+{
+    struct pnode *j = pnode_new(p, P_APPLY, NULL);
+    j->left = left;
+    j->right = right;
+    j->join = r->join;
+    join_layout(p, j);
+    residual(p, j, r->nconds, r->conds);
+    j->slot_cols = ARENA_ARRAY(p->a, int, left->ncols + 1);
+    j->slots = ARENA_ARRAY(p->a, int, left->ncols + 1);
+    for (int i = 0; i < left->ncols; i++) {
+        int slot = left->vars[i] < 0 ? -1 : p->q->vars[left->vars[i]].slot;
+        if (slot >= 0) {
+            j->slot_cols[j->nslots] = i;
+            j->slots[j->nslots++] = slot;
+        }
+    }
+    j->rows = left->rows * (right->rows > 0 ? right->rows : 1);
+    *out = j;
+    return p->st;
+}
+
+static bool searches_terms(const struct pnode *n)
+{
+    bool does = n->kind == P_SCAN && n->scan->search != NULL && n->scan->search->has_terms;
+    for (int i = 0; n->kind == P_APPEND && i < n->append->tree->nleaves; i++) {
+        does |= searches_terms(n->append->inputs[i].node);
+    }
+    return does || (n->left != NULL && searches_terms(n->left));
+}
+
+/* A semi join or an anti join needs one row for each key, if the keys are all that it tests. */
+static void look_up_first_rows(const struct pnode *j)
+{
+    struct scan *s = j->right->scan;
+    if (join_gives_pairs(j->join) || j->filter != NULL || j->right->kind != P_SCAN ||
+        s->search != NULL || s->is_point || s->rows < j->left->rows * LOOSE_ROWS_MIN ||
+        s->fragment.lock != LOCK_NONE) {
+        return;
+    }
+    bool may = true;
+    for (int i = 0; i < s->nequal; i++) {
+        may &= layout_find(s->fragment.ncolumns, s->fragment.columns, s->key_ordinals[i]) >= 0;
+    }
+    for (int k = 0; k < j->nkeys; k++) {
+        may &= layout_find(s->nequal, s->key_ordinals, s->fragment.columns[j->right_keys[k]]) >= 0;
+    }
+    s->ngrouped = may ? s->nequal : 0;
+}
+
+struct status *physical_lookup_join(struct planner *p, struct rel *r, struct pnode *left,
+                                    struct pnode **out)
+{
+    *out = NULL;
+    if (!estimate_of(p, r)->is_lookup) {
+        return NULL;
+    }
+    struct pnode *inner;
+    TRY(physical_lookup(p, r->left, left, r->right, r->nconds, r->conds, &inner));
+    if (inner == NULL) {
+        return NULL;
+    }
+    struct pnode *j = *out = pnode_new(p, P_LOOKUP, NULL);
+    join_terms(p, r, j, left, inner);
+    /* Without keys, each row that a round finds is compared with each of its outer rows. */
+    j->round_rows = searches_terms(inner) ? 1 : j->nkeys == 0 ? KEYLESS_ROUND_ROWS : 0;
+    look_up_first_rows(j);
+    return p->st;
+}
