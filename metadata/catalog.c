@@ -21,6 +21,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "mentions.h"
 #include "omap.h"
 
 enum name_kind {
@@ -34,6 +35,7 @@ enum name_kind {
     NAME_ANY = 'n',
     NAME_OID = 'o',
     NAME_COMMENTED = 'c',
+    NAME_MENTION = 'm',
     NAME_ROLE = 'r', /* its oid is the scope */
 };
 
@@ -46,6 +48,9 @@ struct catalog {
     struct omap_entry *
         *retired; /* what an overlay has replaced: lookups live as long as the snapshot */
     size_t retired_count;
+    uint64_t previous_revision; /* of the snapshot that the cache has made this one from */
+    bool has_name_clash;        /* catalog_overlay_rebase() has overwritten a name */
+    struct omap changed;        /* the keys in which they differ */
 };
 
 struct catalog_cache {
@@ -219,9 +224,18 @@ static void object_terms(const struct terms *t, uint32_t oid, const char *name)
     }
 }
 
-/* What searches find the descriptor by. */
-static void each_term(const struct terms *t, const void *desc)
+static void mention_term(void *terms, uint32_t id)
 {
+    term(terms, NAME_MENTION, id, "");
+}
+
+/* What searches find the descriptor by. */
+static void each_term(struct terms *t, const void *desc)
+{
+    if (meta_key_has(t->key, META_PREFIX_TABLE) || meta_key_has(t->key, META_PREFIX_SEQ) ||
+        meta_key_has(t->key, META_PREFIX_TYPE) || meta_key_has(t->key, META_PREFIX_ROUTINE)) {
+        mentions_each(desc, mention_term, t);
+    }
     if (meta_key_has(t->key, META_PREFIX_TABLE)) {
         const Sherd__V1__TableDesc *d = desc;
         object_terms(t, d->id, d->name);
@@ -347,6 +361,7 @@ static struct catalog *catalog_derive(const struct catalog *from)
 {
     struct catalog *c = MEM_NEW(struct catalog);
     c->refs = 1;
+    omap_init(&c->changed);
     if (from == NULL) {
         omap_init(&c->map);
     } else {
@@ -369,6 +384,7 @@ void catalog_unref(struct catalog *c)
     if (c != NULL && --c->refs == 0) {
         retired_release(c);
         omap_deinit(&c->map);
+        omap_deinit(&c->changed);
         mem_free(c);
     }
 }
@@ -467,7 +483,9 @@ struct catalog *catalog_current(struct catalog_cache *cc)
         omap_scan(&cc->dirty, slice_make(NULL, 0), rebuild_put, &r);
         r.next->revision = meta_revision(cc->client);
         retired_release(r.next); /* nobody has looked anything up in it yet */
-        omap_clear(&cc->dirty);
+        r.next->previous_revision = cc->current->revision;
+        r.next->changed = cc->dirty;
+        omap_init(&cc->dirty);
         catalog_unref(cc->current);
         cc->current = r.next;
     }
@@ -643,6 +661,9 @@ static bool search_hit(void *ctx, struct omap_entry *e)
     } else if (meta_key_has(key, META_PREFIX_SEQ)) {
         const Sherd__V1__SequenceDesc *d = desc;
         s->fn(s->ctx, &(struct catalog_hit){desc, (uint32_t)d->id, d->database_id});
+    } else if (meta_key_has(key, META_PREFIX_ROUTINE)) {
+        const Sherd__V1__RoutineDesc *d = desc;
+        s->fn(s->ctx, &(struct catalog_hit){desc, d->id, d->database_id});
     } else {
         const Sherd__V1__TypeDesc *d = desc;
         s->fn(s->ctx, &(struct catalog_hit){desc, d->id, d->database_id});
@@ -665,6 +686,11 @@ static void search(struct search s, enum name_kind kind, uint32_t oid, struct sl
 void catalog_search_oid(const struct catalog *c, uint32_t oid, catalog_hit_fn fn, void *ctx)
 {
     search((struct search){.c = c, .fn = fn, .ctx = ctx}, NAME_OID, oid, slice_str(""), false);
+}
+
+void catalog_search_mentions(const struct catalog *c, uint32_t id, catalog_hit_fn fn, void *ctx)
+{
+    search((struct search){.c = c, .fn = fn, .ctx = ctx}, NAME_MENTION, id, slice_str(""), false);
 }
 
 void catalog_search_name(const struct catalog *c, struct slice name, bool is_prefix,
@@ -850,4 +876,51 @@ void catalog_overlay_delete(struct catalog *c, struct slice key)
 {
     ASSERT(catalog_is_overlay(c->revision));
     drop_key(c, key);
+}
+
+struct rebase {
+    struct catalog *overlay;
+    const struct catalog *to;
+    bool (*is_own)(void *ctx, struct slice key);
+    void *ctx;
+    bool puts; /* As in catalog_current(), all old descriptors go before the new ones come. */
+};
+
+static void name_check(struct catalog *c, struct slice name, struct slice meta_key)
+{
+    const struct omap_entry *e = omap_get(&c->map, name);
+    c->has_name_clash |= e != NULL && !slice_eq(omap_entry_value(e), meta_key);
+}
+
+static bool rebase_key(void *ctx, struct omap_entry *changed)
+{
+    const struct rebase *r = ctx;
+    struct slice key = omap_entry_key(changed);
+    struct omap_entry *e = omap_get(&r->to->map, key);
+    if (r->is_own(r->ctx, key)) {
+        return true;
+    }
+    if (!r->puts) {
+        drop_key(r->overlay, key);
+    } else if (e != NULL) {
+        each_name(r->overlay, e, name_check);
+        put_entry_take(r->overlay, omap_entry_ref(e));
+    }
+    return true;
+}
+
+bool catalog_follows(const struct catalog *c, const struct catalog *previous)
+{
+    return c->changed.count > 0 && c->previous_revision == previous->revision;
+}
+
+bool catalog_overlay_rebase(struct catalog *overlay, const struct catalog *to,
+                            bool (*is_own)(void *ctx, struct slice key), void *ctx)
+{
+    ASSERT(catalog_is_overlay(overlay->revision));
+    struct rebase r = {overlay, to, is_own, ctx, false};
+    omap_scan(&to->changed, slice_make(NULL, 0), rebase_key, &r);
+    r.puts = true;
+    omap_scan(&to->changed, slice_make(NULL, 0), rebase_key, &r);
+    return !overlay->has_name_clash;
 }

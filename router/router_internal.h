@@ -68,7 +68,7 @@ struct router {
     struct cond jobs_wake; /* of ddl/jobs.c's fiber */
     struct meta_listener jobs_listener;
     struct lock_queue *lock_queue;               /* schema/lock_queue.h */
-    uint64_t lease_until_ns, lease_revision;     /* schema/catalog_lease.h */
+    uint64_t lease_until_ns, lease_revision, lease_gaps; /* schema/catalog_lease.h */
     struct list schema_waits; /* struct schema_wait */
     uint64_t schema_wait_counter;
     bool is_asking_waits; /* ddl/schema_waits.c has its fiber */

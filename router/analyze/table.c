@@ -2,6 +2,9 @@
 #include "analyze.h"
 
 #include "base/check.h"
+#include "base/scoped.h"
+#include "base/turn.h"
+#include "parse_tree.h"
 #include "catalog/text_rules.h"
 #include "catalog/collation.h"
 #include "sql/codec.h"
@@ -18,17 +21,60 @@ struct type_io catalog_io(const struct plan_env *env)
                                               .reads_now = env->io->reads_now};
 }
 
-/* Its columns are the vars of z's query: var id = ordinal. place: where the expression stands. */
-static struct status *scope_over(struct analyzer *z, const Sherd__V1__TableDesc *table,
-                                 const char *place, struct scope **out)
+/* The columns that an expression names. A wide table has many expressions that name few. */
+struct named_columns {
+    const Sherd__V1__TableDesc *table;
+    bool *is_named; /* by ordinal; NULL: none so far */
+    bool needs_all; /* It has a qualified or unknown name, which may mean the whole row. */
+    size_t end;     /* above the highest ordinal */
+    struct arena *a;
+};
+
+static struct status *see_column_name(ProtobufCMessage *m, void *ctx)
 {
+    struct named_columns *x = ctx;
+    if (m->descriptor != &pg_query__column_ref__descriptor) {
+        return NULL;
+    }
+    const PgQuery__ColumnRef *ref = (const PgQuery__ColumnRef *)m;
+    bool is_plain = ref->n_fields == 1 && ref->fields[0]->node_case == PG_QUERY__NODE__NODE_STRING;
+    for (size_t i = 0; is_plain && !x->needs_all && i < x->table->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = x->table->columns[i];
+        if (!c->dropped && strcmp(c->name, ref->fields[0]->string->sval) == 0) {
+            if (x->is_named == NULL) {
+                x->is_named = ARENA_ARRAY(x->a, bool, x->table->n_columns);
+            }
+            x->is_named[i] = true;
+            x->end = i >= x->end ? i + 1 : x->end;
+            return NULL;
+        }
+    }
+    x->needs_all = true;
+    return NULL;
+}
+
+/* Its columns are the vars of z's query: var id = ordinal. place: where the expression stands.
+ * What is needed only during the analysis of n goes into `scratch`. */
+static struct status *scope_over(struct analyzer *z, const Sherd__V1__TableDesc *table,
+                                 const PgQuery__Node *n, const char *place, struct arena *scratch,
+                                 struct scope **out)
+{
+    struct named_columns named = {.table = table, .a = scratch};
+    TRY(tree_each((ProtobufCMessage *)(uintptr_t)&n->base, see_column_name, &named));
+    size_t count = named.needs_all ? table->n_columns : named.end;
     struct scope *sc = scope_new(z, NULL);
     struct nsitem *it = ARENA_NEW(z->a, struct nsitem);
     it->name = table->name;
-    it->cols = ARENA_ARRAY(z->a, const char *, table->n_columns + 1);
-    it->vars = ARENA_ARRAY(z->a, int, table->n_columns + 1);
-    for (size_t i = 0; i < table->n_columns; i++) {
+    it->cols = ARENA_ARRAY(scratch, const char *, count + 1);
+    it->vars = ARENA_ARRAY(scratch, int, count + 1);
+    z->q->vars_cap = (int)count + 1;
+    z->q->vars = ARENA_ARRAY(scratch, struct var, count + 1);
+    for (size_t i = 0; i < count; i++) {
         const Sherd__V1__ColumnDesc *c = table->columns[i];
+        if (!named.needs_all && !named.is_named[i]) {
+            z->q->nvars++;
+            continue;
+        }
         int v = query_var_column(z->q, c);
         ASSERT(v == (int)i);
         if (!c->dropped) {
@@ -50,7 +96,8 @@ struct status *analyze_table_node(struct fiber *f, const struct plan_env *env,
     struct analyzer z = {.q = q, .a = a, .f = f, .env = env, .params_fixed = true};
     struct scope *sc;
     struct expr *e = NULL;
-    TRY(scope_over(&z, table, arena_printf(a, "%ss", what), &sc));
+    SCOPED_ARENA(scratch);
+    TRY(scope_over(&z, table, n, arena_printf(a, "%ss", what), scratch, &sc));
     TRY(analyze_expr(&z, sc, n, &e));
     if (q->nsubplans > 0) {
         return status_sql(UNSUPPORTED, "0A000", "cannot use subquery in %s", what);
@@ -81,7 +128,7 @@ struct status *analyze_copy_where(struct analyzer *around, const Sherd__V1__Tabl
     z.q->arena = z.a;
     struct scope *sc;
     struct expr *e;
-    TRY(scope_over(&z, table, "COPY FROM WHERE conditions", &sc));
+    TRY(scope_over(&z, table, n, "COPY FROM WHERE conditions", z.a, &sc));
     TRY(analyze_expr(&z, sc, n, &e));
     TRY(coerce_bool(&z, e, "WHERE", out));
     if (z.q->nsubplans > 0) {
@@ -114,6 +161,7 @@ struct status *analyze_table_pattern(struct fiber *f, const struct plan_env *env
     plain.view = NULL; /* the statement may have reached the table through one */
     struct parsed *p;
     char *text = arena_printf(a, "SELECT %s", sql);
+    TRY(turn_share(f));
     TRY(parse_sql(f, slice_str(text), &p));
     const PgQuery__Node *n = parsed_node(p, 0);
     bool is_one = parsed_count(p) == 1 && n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT &&

@@ -2,12 +2,14 @@
 #include "dependency.h"
 
 #include "extension.h"
+#include "mentions.h"
 #include "names.h"
 #include "opclass.h"
 #include "routine_names.h"
 #include "table.h"
 
 #include "base/scoped.h"
+#include "base/turn.h"
 
 static bool is_wanted(const struct dependency_walk *w, uint32_t id)
 {
@@ -528,22 +530,29 @@ static bool see_routine(void *ctx, const Sherd__V1__RoutineDesc *r)
     return see_descriptor(ctx, r->database_id, &r->base);
 }
 
-struct status *dependencies_each(const struct dependency_walk *w)
+/* Extensions and event triggers. */
+static void of_database(const struct dependency_walk *w)
 {
-    const struct plan_env *env = w->source.env;
-    struct database_walk x = {.w = w};
     for (enum extension e = 1; e < EXTENSION_END; e++) {
-        const Sherd__V1__ExtensionDesc *desc = extension_desc(env, e);
+        const Sherd__V1__ExtensionDesc *desc = extension_desc(w->source.env, e);
         if (desc != NULL) {
             emit(w, extension_ref(w, e), schema_ref(desc->schema_id), DEPENDS_NORMAL);
         }
     }
+    const struct plan_env *env = w->source.env;
     const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(env->catalog, env->database_id);
     for (size_t i = 0; db != NULL && i < db->n_event_triggers; i++) {
         const Sherd__V1__EventTriggerDesc *trigger = db->event_triggers[i];
         emit(w, (struct object_ref){OBJECT_EVENT_TRIGGER, trigger->oid, 0},
              (struct object_ref){OBJECT_ROUTINE, trigger->function_id, 0}, DEPENDS_NORMAL);
     }
+}
+
+struct status *dependencies_each(const struct dependency_walk *w)
+{
+    const struct plan_env *env = w->source.env;
+    struct database_walk x = {.w = w};
+    of_database(w);
     catalog_each_type(env->catalog, see_type, &x);
     TRY(x.st);
     catalog_each_table(env->catalog, see_table, &x);
@@ -551,6 +560,25 @@ struct status *dependencies_each(const struct dependency_walk *w)
     catalog_each_routine(env->catalog, see_routine, &x);
     TRY(x.st);
     catalog_each_sequence(env->catalog, see_sequence, &x);
+    return x.st;
+}
+
+struct status *dependencies_near(const struct dependency_walk *w, const uint32_t *ids, int n)
+{
+    bool is_indexed = !w->wants_extensions && !may_use_casts(w);
+    for (int i = 0; i < n; i++) {
+        is_indexed &= ids[i] >= CATALOG_FIRST_ID;
+    }
+    if (!is_indexed) {
+        return dependencies_each(w);
+    }
+    SCOPED_ARENA(a);
+    struct database_walk x = {.w = w};
+    struct mentioners all = mentioners_of(w->source.env->catalog, a, ids, n, w->wants_columns);
+    of_database(w);
+    for (int i = 0; i < all.n && see_descriptor(&x, all.v[i].database_id, all.v[i].desc); i++) {
+        TRY(turn_share_here());
+    }
     return x.st;
 }
 
@@ -591,7 +619,7 @@ struct status *dependencies_on(struct dependency_source source, struct arena *a,
                                 .wants_extensions = object.class == OBJECT_EXTENSION,
                                 .visit = add_direct,
                                 .ctx = &s};
-    TRY(dependencies_each(&w));
+    TRY(dependencies_near(&w, &object.id, 1));
     *out = s.found;
     return NULL;
 }

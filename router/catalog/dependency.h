@@ -63,6 +63,10 @@ struct status *dependencies_of(const struct dependency_walk *w,
                                const ProtobufCMessage *descriptor) STATUS_MUST_CHECK;
 /* The same for all descriptors of the database. */
 struct status *dependencies_each(const struct dependency_walk *w) STATUS_MUST_CHECK;
+/* The same for only those that can depend on one of these descriptors (mentions.h). Extensions,
+ * casts and built-in schemas are not indexed, and cost a walk over the database. */
+struct status *dependencies_near(const struct dependency_walk *w, const uint32_t *ids,
+                                 int n) STATUS_MUST_CHECK;
 
 struct dependency_list {
     struct dependency *v;

@@ -1,7 +1,7 @@
 /*
  * The transitive closure of dependencies, and the names of objects in messages.
  *
- * The closure grows by passes over the catalog until a pass adds nothing. It is then put into
+ * The closure grows by passes over the descriptors that mention its members, until a pass adds nothing. It is then put into
  * PostgreSQL's order of reporting: depth first, and siblings in the order of their creation.
  */
 #include "dependency.h"
@@ -260,7 +260,11 @@ struct status *dependency_closure(struct dependency_source source, struct arena 
     }
     for (int before = 0; before < g.n;) {
         before = g.n;
-        TRY(dependencies_each(&g.walk));
+        uint32_t *ids = ARENA_ARRAY(a, uint32_t, g.n);
+        for (int i = 0; i < g.n; i++) {
+            ids[i] = g.v[i].object.id;
+        }
+        TRY(dependencies_near(&g.walk, ids, g.n));
         TRY(turn_share_here());
     }
     *out = in_report_order(&g);

@@ -13,7 +13,7 @@ struct rules_search {
 
 static void consider(struct rules_search *s, const char *sql, bool is_legacy)
 {
-    if (s->is_found || sql == NULL) {
+    if (s->is_found || sql == NULL || sql[0] != s->sql[0]) {
         return;
     }
     s->is_found = sql == s->sql;

@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "catalog/mentions.h"
 #include "catalog/catalog_names.h"
 #include "print/print.h"
 #include "router_internal.h"
@@ -144,7 +145,7 @@ struct status *unbound_queries_follow(struct ddl *d, const struct catalog *befor
     if (d->catalog == before || !may_change_names(statement)) {
         return NULL;
     }
-    catalog_each_table(d->catalog, list_if_unbound, &ids);
+    each_table_mentioning(d->catalog, CATALOG_MENTIONS_BY_NAME, false, list_if_unbound, &ids);
     for (size_t at = 0; at < ids.len; at += sizeof(uint32_t)) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, get_u32(ids.data + at));
         struct following w = {.d = d, .before = before};

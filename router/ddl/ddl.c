@@ -13,10 +13,12 @@
 #include "analyze/analyze.h"
 #include "catalog/names.h"
 #include "ddl/type/type.h"
+#include "exec/exec.h"
 #include "router_internal.h"
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/turn.h"
 #include "ddl/type/collations.h"
 #include "extension.h"
 
@@ -85,6 +87,11 @@ void ddl_put_bytes(struct ddl *d, struct slice key, struct slice value)
     sherd__v1__meta_put__init(p);
     set_bytes(&p->key, key);
     set_bytes(&p->value, value);
+    if (d->txn.n_puts == 0) {
+        d->put_keys = ARENA_NEW(d->a, struct key_set);
+        key_set_init(d->put_keys, d->a);
+    }
+    key_set_add(d->put_keys, key, NULL);
     d->txn.puts[d->txn.n_puts++] = p;
 }
 
@@ -173,7 +180,7 @@ struct status *ddl_apply(struct ddl *d)
     ddl_change_init(d);
     TRY(st);
     ddl_refresh_catalog(d);
-    return NULL;
+    return turn_share(d->f);
 }
 
 void ddl_raise_version(struct ddl *d, Sherd__V1__TableDesc *t)
@@ -412,12 +419,7 @@ bool relation_exists(struct ddl *d, uint32_t schema, const char *name)
 
 static bool is_taken_in_change(const struct ddl *d, struct slice key)
 {
-    for (size_t i = 0; i < d->txn.n_puts; i++) {
-        if (slice_eq(slice_make(d->txn.puts[i]->key.data, d->txn.puts[i]->key.len), key)) {
-            return true;
-        }
-    }
-    return false;
+    return d->txn.n_puts > 0 && key_set_find(d->put_keys, key) != NULL;
 }
 
 const char *quoted(struct ddl *d, const char *name)

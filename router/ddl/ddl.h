@@ -15,6 +15,7 @@
 #ifndef ROUTER_DDL_DDL_H
 #define ROUTER_DDL_DDL_H
 
+#include "analyze/parse_tree.h"
 #include "api/pb.h"
 #include "base/scoped.h"
 #include "catalog/objects.h"
@@ -44,6 +45,7 @@ struct ddl {
     bool has_rows;             /* rows were written in the transaction: no second attempt */
     Sherd__V1__MetaTxnRequest txn;
     int cap_compares, cap_puts, cap_deletes;
+    struct key_set *put_keys;       /* those of txn.puts, if there are any */
     struct ddl_locking locking;     /* for the compares that are added from now on */
     enum table_mode *compare_modes; /* one for each of txn.compares */
     const char *tag;
@@ -142,11 +144,6 @@ struct status *unreference(struct ddl *d, uint32_t ref_table_id,
 /* Makes the change exclude every other change of the table: compared and put, its version raised.
  * Nothing to do when the change puts it already. */
 struct status *ddl_touch(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
-
-/* ---- parse trees (view.c) ---- */
-typedef struct status *(*tree_visit)(ProtobufCMessage *m, void *ctx);
-/* Every message of the tree, from the top. */
-struct status *tree_each(ProtobufCMessage *m, tree_visit fn, void *ctx) STATUS_MUST_CHECK;
 
 /* ---- expressions kept as text (text.c) ---- */
 /* Of an expression over the table's columns, without names that others may change. */

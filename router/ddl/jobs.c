@@ -34,6 +34,7 @@
 #define LOOK_MS 1000
 #define RETRY_MIN_MS 20
 #define RETRY_MAX_MS 2000
+#define TABLES_AT_ONCE 16
 
 #define STATE(x) SHERD__V1__SCHEMA_STATE__SCHEMA_##x
 
@@ -98,37 +99,82 @@ static struct status *put_tables(struct ddl *d, const Sherd__V1__JobDesc *job, u
     return ddl_commit(d);
 }
 
+/* Requests for many tables run side by side, so that they share the syncs of the shards' logs. */
+struct each_table {
+    const struct ddl *d;
+    const void *what;
+    size_t next, count;
+    struct status *(*run)(struct ddl *d, const void *what, size_t i);
+    struct status *st; /* the first error, after which nothing more begins */
+};
+
+static void run_next(struct fiber *f, void *arg)
+{
+    struct each_table *x = arg;
+    while (x->st == NULL && x->next < x->count) {
+        SCOPED_ARENA(a);
+        struct ddl d = {.f = f, .router = x->d->router, .a = a, .catalog = x->d->catalog};
+        struct status *st = x->run(&d, x->what, x->next++);
+        if (x->st == NULL) {
+            x->st = st;
+        } else {
+            status_free(st);
+        }
+    }
+}
+
+static struct status *run_side_by_side(struct each_table x)
+{
+    struct fan fan;
+    fan_init(&fan);
+    for (size_t i = 1; i < x.count && i < TABLES_AT_ONCE; i++) {
+        fan_spawn(x.d->f, &fan, FIBER_STACK_SMALL, run_next, &x);
+    }
+    run_next(x.d->f, &x);
+    fan_wait(x.d->f, &fan);
+    return x.st;
+}
+
+static struct status *wipe_one(struct ddl *d, const void *wipes, size_t i)
+{
+    const Sherd__V1__SchemaWipe *w = ((Sherd__V1__SchemaWipe *const *)wipes)[i];
+    if (w->index_to != 0) {
+        return wipe_indexes(d, w->table_id, w->index_from, w->index_to);
+    }
+    struct key_span *ranges = ARENA_ARRAY(d->a, struct key_span, w->n_ranges + 1);
+    for (size_t k = 0; k < w->n_ranges; k++) {
+        ranges[k].start = slice_make(w->ranges[k]->start.data, w->ranges[k]->start.len);
+        ranges[k].end = slice_make(w->ranges[k]->end.data, w->ranges[k]->end.len);
+    }
+    TRY(fence_ranges(d, w->table_id, UINT64_MAX, NULL, ranges, (int)w->n_ranges));
+    return wipe_ranges(d, ranges, (int)w->n_ranges);
+}
+
 struct status *schema_wipe_all(struct ddl *d, Sherd__V1__SchemaWipe **wipes, size_t n)
 {
-    for (size_t i = 0; i < n; i++) {
-        const Sherd__V1__SchemaWipe *w = wipes[i];
-        if (w->index_to != 0) {
-            TRY(wipe_indexes(d, w->table_id, w->index_from, w->index_to));
-            continue;
-        }
-        struct key_span *ranges = ARENA_ARRAY(d->a, struct key_span, w->n_ranges + 1);
-        for (size_t k = 0; k < w->n_ranges; k++) {
-            ranges[k].start = slice_make(w->ranges[k]->start.data, w->ranges[k]->start.len);
-            ranges[k].end = slice_make(w->ranges[k]->end.data, w->ranges[k]->end.len);
-        }
-        TRY(fence_ranges(d, w->table_id, UINT64_MAX, NULL, ranges, (int)w->n_ranges));
-        TRY(wipe_ranges(d, ranges, (int)w->n_ranges));
+    return run_side_by_side((struct each_table){.d = d, .what = wipes, .count = n, .run = wipe_one});
+}
+
+static struct status *fence_undone(struct ddl *d, const void *what, size_t i)
+{
+    const Sherd__V1__JobDesc *job = what;
+    const Sherd__V1__SchemaLock *l = job->schema->locks[i];
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, l->table_id);
+    uint32_t mode = l->mode != 0 ? l->mode : TABLE_ACCESS_EXCLUSIVE;
+    if (!has_table(t, job->id) || table_has_view(t) || l->waits || mode < TABLE_SHARE) {
+        return NULL;
     }
-    return NULL;
+    return fence_table(d, t->id, t->version, mode != TABLE_ACCESS_EXCLUSIVE);
 }
 
 static struct status *undo(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_t revision)
 {
     const Sherd__V1__SchemaChange *x = job->schema;
-    TRY(put_tables(d, job, revision, false));
-    for (size_t i = 0; i < x->n_locks; i++) {
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, x->locks[i]->table_id);
-        bool has_rows = has_table(t, job->id) && !table_has_view(t);
-        uint32_t mode = x->locks[i]->mode != 0 ? x->locks[i]->mode : TABLE_ACCESS_EXCLUSIVE;
-        if (has_rows && !x->locks[i]->waits && mode >= TABLE_SHARE) {
-            TRY(fence_table(d, t->id, t->version, mode != TABLE_ACCESS_EXCLUSIVE));
-        }
+    if (x->n_locks > 0) {
+        TRY(put_tables(d, job, revision, false));
     }
+    TRY(run_side_by_side(
+        (struct each_table){.d = d, .what = job, .count = x->n_locks, .run = fence_undone}));
     crash_at(CRASH_JOB_UNDONE);
     TRY(schema_wipe_all(d, x->wipe_aborted, x->n_wipe_aborted));
     return put_tables(d, job, revision, true);

@@ -12,8 +12,14 @@
 
 static_assert(LEASE_MS < ROUTER_SILENCE_MS * 9 / 10, "clocks may run at different rates");
 
+uint64_t catalog_lease_gaps(const struct router *r)
+{
+    return r->lease_gaps + (r->lease_until_ns != 0 && loop_clock_ns(r->loop) >= r->lease_until_ns);
+}
+
 void router_lease_granted(struct router *r, uint64_t sent_ns, uint64_t revision)
 {
+    r->lease_gaps = catalog_lease_gaps(r);
     r->lease_until_ns = sent_ns + ms_to_ns(LEASE_MS);
     r->lease_revision = revision;
 }

@@ -23,5 +23,7 @@ bool catalog_lease_is_possible(const struct router *r);
 /* Afterwards the router's catalog has every locked or announced change that was committed before
  * the call, or shows its lock. It asks the metadata leader only if the lease does not hold. */
 struct status *catalog_lease_renew(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
+/* How often the lease has run out. While this stays the same, nobody takes the router for dead. */
+uint64_t catalog_lease_gaps(const struct router *r);
 
 #endif

@@ -111,6 +111,9 @@ static void overlay_replay(struct schema_txn *s, int from)
 {
     for (int i = from; i < s->nops; i++) {
         const struct schema_op *op = &s->ops[i];
+        if (op->logged == NULL || op->logged->last_op != i) {
+            continue;
+        }
         if (op->kind == SCHEMA_PUT) {
             catalog_overlay_put(s->overlay, op->key, op->value);
         } else if (op->kind == SCHEMA_DELETE) {
@@ -152,31 +155,46 @@ static void overlay_locks(struct schema_txn *s, const struct catalog *base)
 {
     for (int i = 0; i < s->nlocks; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(base, s->locks[i].table_id);
-        if (t != NULL) {
+        if (t != NULL && catalog_table_by_id(s->overlay, t->id) == t) {
             Sherd__V1__TableDesc next = *t;
             next.version = s->locks[i].state == LOCK_WAITS ? t->version : s->locks[i].version;
             next.changing_job = 0;
-            catalog_overlay_put(s->overlay, schema_key4(s, "table/", t->id), pb_pack_in(&next, s->arena));
+            catalog_overlay_put(s->overlay, schema_key4(s, "table/", t->id),
+                                pb_pack_in(&next, s->arena));
         }
     }
 }
 
+static bool log_has(const struct schema_txn *s, struct slice key);
+
+static bool is_logged(void *s, struct slice key)
+{
+    return log_has(s, key);
+}
+
+/* A long transaction changes the base with each lock that it takes, so the overlay follows by the
+ * difference. Only a rollback, or several changes of the base at once, make it start anew. */
 struct catalog *schema_catalog(struct schema_txn *s)
 {
     struct catalog *now = catalog_current(router_catalog(s->router));
-    bool is_new_base =
-        s->base == NULL || catalog_revision(now) != catalog_revision(s->base) || s->overlay_ops < 0;
-    if (is_new_base || s->overlay_ops != s->nops) {
+    bool is_new_base = s->base == NULL || catalog_revision(now) != catalog_revision(s->base);
+    bool starts_anew =
+        s->base == NULL || s->overlay_ops < 0 || (is_new_base && !catalog_follows(now, s->base));
+    if (starts_anew || is_new_base || s->overlay_ops != s->nops) {
         /* Others may hold the old one: a new one comes in its place. */
-        struct catalog *next = catalog_overlay(is_new_base ? now : s->overlay);
-        int from = is_new_base ? 0 : s->overlay_ops;
+        struct catalog *next = catalog_overlay(starts_anew ? now : s->overlay);
         catalog_unref(s->overlay);
         s->overlay = next;
-        if (is_new_base) {
+        if (is_new_base && !starts_anew && !catalog_overlay_rebase(next, now, is_logged, s)) {
+            catalog_unref(next);
+            s->overlay = catalog_overlay(now);
+            starts_anew = true;
+        }
+        overlay_replay(s, starts_anew ? 0 : s->overlay_ops);
+        if (is_new_base || starts_anew) {
             overlay_locks(s, now);
         }
-        overlay_replay(s, from);
-        overlay_built(s, is_new_base ? 0 : s->overlay_built);
+        overlay_built(s, is_new_base || starts_anew ? 0 : s->overlay_built);
     }
     catalog_unref(s->base);
     s->base = now;
@@ -480,7 +498,10 @@ static struct status *tell_routers(struct fiber *f, struct schema_txn *s)
     TRY(schema_job_make_id(f, s));
     TRY(schema_job_put(f, s, &c));
     struct table_users nobody = {
-        .but = s->txn, .revision = s->job_revision, .timeout_ms = s->lock_timeout_ms};
+        .but = s->txn,
+        .has_skipped = &s->has_skipped_router,
+        .revision = s->job_revision,
+        .timeout_ms = s->lock_timeout_ms};
     return table_users_wait(f, s->router, &nobody, NULL);
 }
 
@@ -609,6 +630,18 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
     return NULL;
 }
 
+/* A router that has seen the sequence's lock draws nothing until it sees the new descriptor, and
+ * then discards the values that it has cached. */
+static bool has_stopped_routers(struct schema_txn *s, uint64_t sequence)
+{
+    bool is_locked = false;
+    for (int i = 0; i < s->nsequences; i++) {
+        is_locked |= s->sequences[i] == sequence;
+    }
+    return is_locked && s->has_modes && !s->has_skipped_router &&
+           log_has(s, schema_key8(s, "seq/", sequence));
+}
+
 /* The last thing the log does to each key. */
 static struct status *add_log(struct schema_txn *s, struct job_change *c, uint64_t commit)
 {
@@ -637,7 +670,8 @@ static struct status *add_log(struct schema_txn *s, struct job_change *c, uint64
             if (schema_sequence(s, op->sequence) == op->state) {
                 struct catalog *now = schema_catalog(s);
                 if (catalog_sequence_by_id(now, op->sequence) != NULL) {
-                    s->restarts |= catalog_sequence_by_id(s->base, op->sequence) != NULL;
+                    s->restarts |= catalog_sequence_by_id(s->base, op->sequence) != NULL &&
+                                   !has_stopped_routers(s, op->sequence);
                     job_change_put(c, schema_key8(s, "seqstate/", op->sequence),
                                pb_pack_in(op->state, s->arena));
                 }

@@ -49,6 +49,7 @@ struct schema_txn {
     bool wants_announcement, is_announced;
     uint32_t detached_table; /* schema_await_users_later(); or 0 */
     bool never_waits;        /* schema_set_nowait() */
+    bool has_skipped_router; /* one may not have seen its sequence locks */
     bool hides_indexes; /* schema_hide_indexes() was called */
     uint32_t *schemas;
     uint64_t *schema_revisions;

@@ -32,7 +32,7 @@
 
 #include <uthash.h>
 
-#define FENCES_AT_ONCE 32
+#define FENCES_AT_ONCE 256
 #define LOOK_AGAIN_MS 100 /* A change of a job ends the pause earlier. */
 
 struct locked_table {
@@ -182,7 +182,6 @@ static struct status *put_marks(struct locking *x, const struct catalog *now)
     for (int i = first; i < s->nlocks; i++) {
         s->locks[i].revision = s->job_revision;
     }
-    s->overlay_ops = -1; /* It must show their new versions. */
     crash_at(CRASH_SCHEMA_LOCKED);
     return NULL;
 }

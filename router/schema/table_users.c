@@ -1,6 +1,7 @@
 /* Who has used which tables, and the wait of a schema change for them: see table_users.h. */
 #include "table_users.h"
 
+#include "catalog_lease.h"
 #include "schema_waits.h"
 #include "table_changes.h"
 #include "txn/txn_uses.h"
@@ -46,7 +47,8 @@ static struct table_use *add_use(struct txn *t, int at, const Sherd__V1__TableDe
     t->uses[at] = (struct table_use){.id = d->id,
                                      .version = d->version,
                                      .changed_at = d->changed_at,
-                                     .form_stamp = table_form_stamp(d)};
+                                     .form_stamp = table_form_stamp(d),
+                                     .lease_gaps = t->router->lease_gaps};
     return &t->uses[at];
 }
 
@@ -90,6 +92,15 @@ static struct status *check_partitions(const struct txn *t, const struct catalog
     return NULL;
 }
 
+/* A lock that did not wait for this router has raised the version, whatever else it has changed. */
+static bool may_have_lost_lock(const struct txn *t, const struct schema_txn *own,
+                               const struct table_use *u, const Sherd__V1__TableDesc *d)
+{
+    return u->modes != mode_bit(TABLE_ACCESS_SHARE) && d->version != u->version &&
+           (own == NULL || !schema_has_changed(own, u->id)) &&
+           catalog_lease_gaps(t->router) != u->lease_gaps;
+}
+
 struct status *table_users_check(struct txn *t, const struct schema_txn *own,
                                  const struct catalog *c, const struct plan_dep *deps, int ndeps)
 {
@@ -101,7 +112,8 @@ struct status *table_users_check(struct txn *t, const struct schema_txn *own,
     for (int i = 0; i < t->use_count; i++) {
         const struct table_use *u = &t->uses[i];
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, u->id);
-        if ((d == NULL || table_form_stamp(d) != u->form_stamp) &&
+        if ((d == NULL || table_form_stamp(d) != u->form_stamp ||
+             may_have_lost_lock(t, own, u, d)) &&
             (own == NULL || !schema_owns(own, u->id))) {
             t->uses_revision = 0; /* the same again for who asks again */
             return status_hint(status_new(CONFLICT, "could not serialize access: a table that the "

@@ -144,7 +144,11 @@ static struct status *block_fetch(struct session *s, const Sherd__V1__SequenceDe
     r.ticket = b->ticket = loop_random(s->router->loop);
     int64_t first, increment;
     uint32_t count;
+    uint64_t revision = b->revision;
     TRY(meta_sequence(fiber_current(), s->router->meta, &r, &first, &increment, &count));
+    if (b->revision != revision) { /* The values may be from before a restart. */
+        return NULL;
+    }
     if (count == 0) {
         return status_sql(LIMIT, "2200H", "nextval: reached %s value of sequence \"%s\" (%lld)",
                           d->increment > 0 ? "maximum" : "minimum", d->name,

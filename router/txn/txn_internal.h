@@ -63,6 +63,7 @@ struct table_use {
     unsigned modes;               /* bits of enum table_mode */
     uint64_t version, changed_at; /* TableDesc's, at the first use */
     uint64_t form_stamp;          /* likewise table_form_stamp() */
+    uint64_t lease_gaps;          /* likewise catalog_lease_gaps() */
     uint64_t write_version;       /* at the first use in ROW EXCLUSIVE mode */
 };
 

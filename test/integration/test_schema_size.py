@@ -34,6 +34,19 @@ def truncate_large(conn):
     run(conn, "INSERT INTO p VALUES (5, 5); INSERT INTO c VALUES (5)")
 
 
+def costs():
+    """Log syncs for each statement. The server makes a few of its own meanwhile."""
+    with Server().start() as s:
+        conn = s.connect()
+        for sql, most in (("CREATE TABLE t# (id int NOT NULL, a int)", 1), ("ALTER TABLE t# ADD PRIMARY KEY (id)", 3),
+                          ("CREATE INDEX ON t# (a)", 3), ("ALTER TABLE t# ADD b int DEFAULT 1", 3), ("CREATE VIEW v# AS TABLE t#", 1)):
+            before = s.metric("sherd_raft_log_sync_seconds_count")
+            for i in range(30):
+                run(conn, sql.replace("#", str(i)))
+            syncs = (s.metric("sherd_raft_log_sync_seconds_count") - before) / 30
+            expect(syncs < most + 0.9, f"{syncs:.1f} syncs for {sql}")
+
+
 def many_schemas():
     with Server().start() as s:
         conn = s.connect()
@@ -69,7 +82,8 @@ def disk_comes_back():
 def main():
     with Server(values={"sql.transaction_locks": 2000}).start() as s:
         return run_cases([(fn.__name__, lambda fn=fn: fn(s.connect())) for fn in (many_tables, truncate_large)] +
-                         [("many schemas", many_schemas), ("a dropped table gives its disk back", disk_comes_back)])
+                         [("costs", costs), ("many schemas", many_schemas),
+                          ("a dropped table gives its disk back", disk_comes_back)])
 
 
 if __name__ == "__main__":

@@ -249,7 +249,24 @@ def other_nodes(p):
             p.run("c", "SET ROLE guest; SELECT * FROM v")
 
 
-SCENARIOS = [conflicts, statements, queue, concurrently, old_snapshot, repeatable_read, other_nodes]
+def not_null_by_check(p):
+    """Only a valid check that cannot be NULL spares the scan."""
+    for i, check in enumerate(("(v IS NOT NULL) NOT VALID", "(v > 0)", "(v IS NOT NULL OR id > 0)", "(id IS NOT NULL)")):
+        p.setup(f"CREATE TABLE t{i} (id int, v int); INSERT INTO t{i} VALUES (1, NULL); ALTER TABLE t{i} ADD CONSTRAINT c CHECK {check}")
+        p.run("a", f"ALTER TABLE t{i} ALTER v SET NOT NULL")
+        p.run("a", f"UPDATE t{i} SET v = 1; ALTER TABLE t{i} VALIDATE CONSTRAINT c; ALTER TABLE t{i} ALTER v SET NOT NULL")
+
+
+def restarts(p):
+    """Other nodes have cached values of the sequence."""
+    p.setup("CREATE TABLE t (id serial PRIMARY KEY)")
+    for sql in ("TRUNCATE t RESTART IDENTITY", "ALTER SEQUENCE t_id_seq RESTART WITH 1000"):
+        p.run("b", "INSERT INTO t SELECT FROM generate_series(1, 20)")
+        p.run("a", sql)
+        p.run("b", "SELECT nextval('t_id_seq')")
+
+
+SCENARIOS = [not_null_by_check, restarts, conflicts, statements, queue, concurrently, old_snapshot, repeatable_read, other_nodes]
 
 
 def play(scenario, ports):

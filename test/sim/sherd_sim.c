@@ -37,10 +37,10 @@ static const struct workload *const all_workloads[] = {
     &workload_count, &workload_unique,  &workload_refs,   &workload_index, &workload_insert,
     &workload_queue, &workload_gate,    &workload_schema, &workload_lock,  &workload_backup,
     &workload_view,  &workload_rules,   &workload_reshard, &workload_join, &workload_till,
-    &workload_stored,
+    &workload_stored, &workload_table_locks,
 };
 enum { WORKLOADS = sizeof(all_workloads) / sizeof(all_workloads[0]) };
-enum { WORKLOADS_MIXED = WORKLOADS - 5 }; /* the last ones run only when they are asked for */
+enum { WORKLOADS_MIXED = WORKLOADS - 6 }; /* the last ones run only when they are asked for */
 
 static const struct workload *chosen[WORKLOADS];
 static int chosen_count, weights;
@@ -250,7 +250,8 @@ struct cuts {
 static bool cut_table(void *ctx, const Sherd__V1__TableDesc *d)
 {
     struct cuts *x = ctx;
-    if (x->count < CUTS_MAX && d->columns[d->indexes[0]->columns[0]->ordinal]->type == TYPE_INT4 &&
+    if (x->count < CUTS_MAX && d->n_indexes > 0 &&
+        d->columns[d->indexes[0]->columns[0]->ordinal]->type == TYPE_INT4 &&
         below(2) == 0) {
         static const int where[] = {2, 5, 100, 500000};
         x->keys[x->count++] = world_table_key(x->arena, d->id, where[below(4)]);

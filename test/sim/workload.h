@@ -43,6 +43,7 @@ extern const struct workload workload_view;   /* wl_view.c: read views, inner st
 extern const struct workload workload_rules;  /* wl_rules.c: constraints, partitions, rewrites */
 extern const struct workload workload_backup; /* wl_backup.c: restores to moments that were seen */
 extern const struct workload workload_schema; /* wl_schema.c: schema changes, alone and with rows */
+extern const struct workload workload_table_locks; /* wl_table_locks.c: lock modes, the lease */
 
 extern const struct workload workload_reshard; /* wl_reshard.c: rows move beside their writers */
 extern const struct workload workload_join;    /* wl_join.c: joins in shards, temporary files */

@@ -64,6 +64,12 @@ struct catalog_hit {
 };
 typedef void (*catalog_hit_fn)(void *ctx, const struct catalog_hit *hit);
 void catalog_search_oid(const struct catalog *c, uint32_t oid, catalog_hit_fn fn, void *ctx);
+/* The first id that the metadata group gives to an object. */
+#define CATALOG_FIRST_ID 16384u
+/* As an id for the next function: the descriptors that can refer to an object without its id. */
+#define CATALOG_MENTIONS_BY_NAME 0u
+/* Tables, types, routines and sequences that may refer to this id or have it (metadata/mentions.h). */
+void catalog_search_mentions(const struct catalog *c, uint32_t id, catalog_hit_fn fn, void *ctx);
 void catalog_search_name(const struct catalog *c, struct slice name, bool is_prefix,
                          catalog_hit_fn fn, void *ctx);
 /* The table among them, or NULL. */
@@ -133,5 +139,12 @@ static inline bool catalog_is_overlay(uint64_t revision)
  * descriptors' are passed over. A put descriptor keeps the revision that the committed one has. */
 void catalog_overlay_put(struct catalog *c, struct slice key, struct slice value);
 void catalog_overlay_delete(struct catalog *c, struct slice key);
+/* Whether the cache has made c directly from `previous`. */
+bool catalog_follows(const struct catalog *c, const struct catalog *previous);
+/* For an overlay of the snapshot that `to` follows: takes over what has changed between the two,
+ * except for the keys that the overlay has changed itself. False if both sides have given out the
+ * same name; the overlay is then of no use. */
+bool catalog_overlay_rebase(struct catalog *overlay, const struct catalog *to,
+                            bool (*is_own)(void *ctx, struct slice key), void *ctx);
 
 #endif

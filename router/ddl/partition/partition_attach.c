@@ -10,7 +10,6 @@
 #include "ddl/table/constraints.h"
 #include "ddl/trigger/trigger.h"
 #include "inherit.h"
-#include "plan/index_use.h"
 #include "schema/table_changes.h"
 
 struct status *partitions_touch(struct ddl *d, const Sherd__V1__TableDesc *t)
@@ -47,39 +46,6 @@ static struct status *lock_around(struct ddl *d, const Sherd__V1__TableDesc *par
 
 /* ---- the rows that are there ---- */
 
-/* A check lets NULL pass, so it proves something only if it cannot be NULL. */
-static bool is_never_null(const Sherd__V1__TableDesc *t, const struct expr *e)
-{
-    if (e->kind == EXPR_COLUMN || e->kind == EXPR_CONST) {
-        return e->kind == EXPR_CONST ? !e->value.is_null : t->columns[e->index]->not_null;
-    }
-    const char *op = e->kind == EXPR_CALL ? e->func->op : NULL;
-    bool is = e->kind == EXPR_AND || e->kind == EXPR_OR || e->kind == EXPR_NOT ||
-              e->kind == EXPR_IN || (op != NULL && op[strspn(op, "<=>")] == '\0');
-    for (int i = 0; i < e->nargs && is; i++) {
-        is = is_never_null(t, e->args[i]);
-    }
-    return is || e->kind == EXPR_IS_NULL;
-}
-
-/* Whether checks and NOT NULL prove the condition, which is how users avoid reading a large table. */
-static struct status *is_proven(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
-                                bool *out)
-{
-    struct expr **known = ARENA_ARRAY(d->a, struct expr *, t->n_constraints + 1), *wanted;
-    int n = 0;
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        const Sherd__V1__ConstraintDesc *k = t->constraints[i];
-        if (k->ref_table_id == 0 && k->validated) {
-            TRY(analyze_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &known[n]));
-            n += is_never_null(t, known[n]);
-        }
-    }
-    TRY(analyze_table_expr(d->f, &d->x->env, t, sql, d->a, &wanted));
-    *out = conditions_imply(n, known, wanted, NULL);
-    return NULL;
-}
-
 /* A leaf at or below t with a row for which the condition is false; NULL: none. */
 static struct status *find_breach(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
                                   const char **out_name)
@@ -89,7 +55,7 @@ static struct status *find_breach(struct ddl *d, const Sherd__V1__TableDesc *t, 
     *out_name = NULL;
     for (int i = 0; i < n && sql != NULL && *out_name == NULL; i++) {
         bool holds = table_is_partitioned(all[i]) || is_empty_new(d, all[i]), any = false;
-        TRY(holds ? NULL : is_proven(d, all[i], sql, &holds));
+        TRY(holds ? NULL : checks_prove(d, all[i], sql, &holds));
         if (!holds) {
             TRY(query_has_rows(d,
                                arena_printf(d->a, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1",

@@ -6,6 +6,7 @@
  * written anew.
  */
 #include "alter.h"
+#include "constraints.h"
 
 #include "catalog/names.h"
 #include "ddl/literals.h"
@@ -284,8 +285,12 @@ struct status *alter_not_null(struct ddl *d, const Sherd__V1__TableDesc *old,
     TRY(copy_table(d, old, &t));
     find_column(t, c->name)->not_null = on;
     TRY(commit_table(d, t));
-    bool any = false;
+    bool any = false, is_proven = false;
     if (on) {
+        TRY(checks_prove(d, old, arena_printf(d->a, "%s IS NOT NULL", quoted(d, c->name)),
+                         &is_proven));
+    }
+    if (on && !is_proven) {
         TRY(query_has_rows(d,
                            arena_printf(d->a, "SELECT 1 FROM ONLY %s WHERE %s IS NULL LIMIT 1",
                                         table_ref(d, t), quoted(d, c->name)),

@@ -3,11 +3,13 @@
 
 #include "alter.h"
 
+#include "analyze/analyze.h"
 #include "catalog/names.h"
 #include "catalog/triggers.h"
 #include "ddl/partition/partition.h"
 #include "ddl/rows.h"
 #include "exec/exclusion.h"
+#include "plan/index_use.h"
 #include "router_internal.h"
 
 /* ---- SET CONSTRAINTS ---- */
@@ -226,6 +228,39 @@ struct status *alter_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
     Sherd__V1__Deferral was = k->deferral;
     TRY(constraint_deferral(d, as, &k->deferral));
     return k->deferral == was ? NULL : commit_table(d, t);
+}
+
+/* ---- proofs ---- */
+
+/* A check lets NULL pass, so it proves something only if it cannot be NULL. */
+static bool is_never_null(const Sherd__V1__TableDesc *t, const struct expr *e)
+{
+    if (e->kind == EXPR_COLUMN || e->kind == EXPR_CONST) {
+        return e->kind == EXPR_CONST ? !e->value.is_null : t->columns[e->index]->not_null;
+    }
+    const char *op = e->kind == EXPR_CALL ? e->func->op : NULL;
+    bool is = e->kind == EXPR_AND || e->kind == EXPR_OR || e->kind == EXPR_NOT ||
+              e->kind == EXPR_IN || (op != NULL && op[strspn(op, "<=>")] == '\0');
+    for (int i = 0; i < e->nargs && is; i++) {
+        is = is_never_null(t, e->args[i]);
+    }
+    return is || e->kind == EXPR_IS_NULL;
+}
+
+struct status *checks_prove(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql, bool *out)
+{
+    struct expr **known = ARENA_ARRAY(d->a, struct expr *, t->n_constraints + 1), *wanted;
+    int n = 0;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const Sherd__V1__ConstraintDesc *k = t->constraints[i];
+        if (k->ref_table_id == 0 && k->validated) {
+            TRY(analyze_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &known[n]));
+            n += is_never_null(t, known[n]);
+        }
+    }
+    TRY(analyze_table_expr(d->f, &d->x->env, t, sql, d->a, &wanted));
+    *out = conditions_imply(n, known, wanted, NULL);
+    return NULL;
 }
 
 /* ---- what is under way ---- */

@@ -46,5 +46,8 @@ static inline const char *deferral_text(Sherd__V1__Deferral d)
            : d == SHERD__V1__DEFERRAL__DEFERRAL_IMMEDIATE ? " DEFERRABLE"
                                                           : "";
 }
+/* Whether checks and NOT NULL prove the condition, which is how users avoid reading a large table. */
+struct status *checks_prove(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
+                            bool *out) STATUS_MUST_CHECK;
 
 #endif

@@ -182,9 +182,10 @@ struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc *old,
     return NULL;
 }
 
-/* Puts `fresh` with new ids for all indexes; what lies under the old ones goes at the commit. */
+/* Puts `fresh` with new ids for all indexes; what lies under the old ones goes at the commit.
+ * out_empty may be NULL. */
 static struct status *move_keys(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                Sherd__V1__TableDesc *fresh)
+                                Sherd__V1__TableDesc *fresh, bool *out_empty)
 {
     ASSERT(rewrite_can_move(d, t) && t->n_indexes == fresh->n_indexes);
     uint32_t old_first = t->indexes[0]->index_id, old_last = t->next_index_id, job;
@@ -207,6 +208,10 @@ static struct status *move_keys(struct ddl *d, const Sherd__V1__TableDesc *t,
         sharding_request(d, fresh, job); /* its buckets begin elsewhere now */
     }
     TRY(ddl_apply(d));
+    if (out_empty != NULL) { /* What deleted rows have left goes with their history. */
+        TRY(table_is_empty(d, t, out_empty));
+        is_empty = *out_empty;
+    }
     if (!is_empty) {
         schema_wipe(d->schema, t->id, old_first, old_last);
     }
@@ -217,15 +222,14 @@ struct status *renew_table(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     Sherd__V1__TableDesc *fresh;
     TRY(copy_table(d, t, &fresh));
-    return move_keys(d, t, fresh);
+    return move_keys(d, t, fresh, NULL);
 }
 
 struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                              Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
 {
     bool is_empty = false;
-    TRY(move_keys(d, t, fresh));
-    TRY(table_is_empty(d, t, &is_empty));
+    TRY(move_keys(d, t, fresh, &is_empty));
     if (is_empty) {
         return NULL;
     }

@@ -16,6 +16,7 @@
 
 #include "alter.h"
 #include "analyze/analyze.h"
+#include "catalog/mentions.h"
 #include "router_internal.h"
 
 #include "catalog/table_set.h"
@@ -373,7 +374,7 @@ static struct table_set waiting_tables(struct ddl *d, const Sherd__V1__TableDesc
 {
     struct waiting_search s = {.a = d->a, .table = t};
     if (t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
-        catalog_each_table(d->catalog, see_waiting, &s);
+        each_table_mentioning(d->catalog, t->id, false, see_waiting, &s);
     }
     return s.found;
 }
@@ -449,7 +450,7 @@ const Sherd__V1__TableDesc *sharding_dependent(struct ddl *d, const Sherd__V1__T
 {
     struct find_dependent x = {.id = t->id, .is_gone = is_gone, .ctx = ctx};
     if (t->sharding == SHERD__V1__SHARDING__SHARDING_HASH && t->colocate_with == 0) {
-        catalog_each_table(d->catalog, see_dependent, &x);
+        each_table_mentioning(d->catalog, t->id, false, see_dependent, &x);
     }
     return x.found;
 }

@@ -8,6 +8,7 @@
 #include "row_type.h"
 
 #include "catalog/definition.h"
+#include "catalog/mentions.h"
 #include "router_internal.h"
 #include "type.h"
 
@@ -101,7 +102,7 @@ struct status *row_type_refuse_stored(struct ddl *d, uint32_t id)
     struct search s = {.d = d, .type = catalog_type_by_id(d->catalog, id)};
     bool is_table = catalog_table_by_id(d->catalog, id) != NULL;
     if (s.type != NULL) {
-        catalog_each_table(d->catalog, see_stored, &s);
+        each_table_mentioning(d->catalog, id, true, see_stored, &s);
     }
     return s.column == NULL
                ? NULL
@@ -147,7 +148,7 @@ struct status *row_type_refuse_spelled(struct ddl *d, uint32_t id)
 {
     struct search s = {.d = d, .type = catalog_type_by_id(d->catalog, id)};
     if (s.type != NULL) {
-        catalog_each_table(d->catalog, see_texts, &s);
+        each_table_mentioning(d->catalog, id, true, see_texts, &s);
     }
     return s.st;
 }

@@ -1,0 +1,124 @@
+/* See mentions.h. */
+#include "mentions.h"
+
+#include "metadata/catalog.h"
+
+#include <string.h>
+
+/* The oid of a user's type has this bit, and the id of its descriptor in the lowest 26 bits. */
+#define USER_TYPE_BIT (UINT64_C(1) << 30)
+#define USER_TYPE_ID_MASK ((UINT64_C(1) << 26) - 1)
+
+struct mention_walk {
+    void (*fn)(void *ctx, uint32_t id);
+    void *ctx;
+    uint64_t last; /* Many columns have the same type. */
+};
+
+static void see_number(struct mention_walk *w, uint64_t n)
+{
+    if (n < CATALOG_FIRST_ID || n > UINT32_MAX || n == w->last) {
+        return;
+    }
+    w->last = n;
+    w->fn(w->ctx, (uint32_t)(n >> 30 == USER_TYPE_BIT >> 30 ? n & USER_TYPE_ID_MASK : n));
+}
+
+static void see_string(struct mention_walk *w, const char *s)
+{
+    while (s != NULL && *s != '\0') {
+        uint64_t n = 0;
+        for (; *s >= '0' && *s <= '9'; s++) {
+            n = n > UINT32_MAX ? n : n * 10 + (uint64_t)(*s - '0');
+        }
+        see_number(w, n);
+        s += *s != '\0';
+    }
+}
+
+/* Ids of the descriptor's own parts, of its users, and of what is no dependency. */
+static bool is_no_reference(const ProtobufCFieldDescriptor *f)
+{
+    static const char *const names[] = {"oid",          "parent_oid",   "database_id",
+                                        "partitions",   "heirs",        "referenced_by",
+                                        "changing_job", "readable_job", "version"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcmp(f->name, names[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void see_message(struct mention_walk *w, const ProtobufCMessage *m);
+
+static void see_values(struct mention_walk *w, const ProtobufCFieldDescriptor *f,
+                       const void *values, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        uint64_t number = 0;
+        if (f->type == PROTOBUF_C_TYPE_UINT32) {
+            number = ((const uint32_t *)values)[i];
+        } else if (f->type == PROTOBUF_C_TYPE_UINT64) {
+            number = ((const uint64_t *)values)[i];
+        } else if (f->type == PROTOBUF_C_TYPE_STRING) {
+            see_string(w, ((const char *const *)values)[i]);
+        } else if (f->type == PROTOBUF_C_TYPE_MESSAGE) {
+            see_message(w, ((const ProtobufCMessage *const *)values)[i]);
+        }
+        if (number >= CATALOG_FIRST_ID && number <= UINT32_MAX) {
+            if (is_no_reference(f)) {
+                return;
+            }
+            see_number(w, number);
+        }
+    }
+}
+
+static void see_message(struct mention_walk *w, const ProtobufCMessage *m)
+{
+    const char *base = (const char *)m;
+    for (unsigned i = 0; m != NULL && i < m->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *f = &m->descriptor->fields[i];
+        const void *values = base + f->offset;
+        size_t n = 1;
+        if (f->label == PROTOBUF_C_LABEL_REPEATED) {
+            memcpy(&n, base + f->quantifier_offset, sizeof(n));
+            memcpy((void *)&values, base + f->offset, sizeof(values));
+        } else if ((f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
+            uint32_t which = 0;
+            memcpy(&which, base + f->quantifier_offset, sizeof(which));
+            n = which == f->id;
+        }
+        see_values(w, f, values, n);
+    }
+}
+
+/* Earlier releases stored queries with names only. A multirange's id implies that of its range. */
+static bool refers_without_ids(const ProtobufCMessage *m)
+{
+    if (m->descriptor == &sherd__v1__type_desc__descriptor) {
+        return ((const Sherd__V1__TypeDesc *)m)->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_MULTIRANGE;
+    }
+    if (m->descriptor != &sherd__v1__table_desc__descriptor) {
+        return false;
+    }
+    const Sherd__V1__TableDesc *t = (const Sherd__V1__TableDesc *)m;
+    bool refers = t->view_sql[0] != '\0' && t->n_sources == 0;
+    for (size_t i = 0; i < t->n_policies; i++) {
+        const Sherd__V1__PolicyDesc *p = t->policies[i];
+        refers |= (p->using_sql[0] != '\0' && p->n_using_sources == 0) ||
+                  (p->check_sql[0] != '\0' && p->n_check_sources == 0);
+    }
+    return refers;
+}
+
+void mentions_each(const ProtobufCMessage *descriptor, void (*fn)(void *ctx, uint32_t id),
+                   void *ctx)
+{
+    struct mention_walk w = {.fn = fn, .ctx = ctx};
+    see_message(&w, descriptor);
+    if (refers_without_ids(descriptor)) {
+        fn(ctx, CATALOG_MENTIONS_BY_NAME);
+    }
+}

@@ -1,0 +1,112 @@
+/* See mentions.h. */
+#include "mentions.h"
+
+#include "base/scoped.h"
+
+#include <stdlib.h>
+#include <uthash.h>
+
+struct seen_id {
+    UT_hash_handle hh;
+    uint32_t id;
+};
+
+struct mention_search {
+    struct arena *a;
+    struct seen_id *seen; /* the ids in `found` */
+    struct mentioners found;
+    int cap;
+};
+
+static void add_hit(void *ctx, const struct catalog_hit *hit)
+{
+    struct mention_search *s = ctx;
+    struct seen_id *seen = NULL;
+    HASH_FIND(hh, s->seen, &hit->id, sizeof(hit->id), seen);
+    if (seen != NULL) {
+        return;
+    }
+    seen = ARENA_NEW(s->a, struct seen_id);
+    seen->id = hit->id;
+    HASH_ADD(hh, s->seen, id, sizeof(seen->id), seen);
+    if (s->found.n == s->cap) {
+        size_t had = sizeof(*hit) * (size_t)s->cap;
+        s->cap = s->cap * 2 + 8;
+        s->found.v = arena_grow(s->a, s->found.v, had, sizeof(*hit) * (size_t)s->cap);
+    }
+    s->found.v[s->found.n++] = *hit;
+}
+
+static const Sherd__V1__TableDesc *table_in(const struct catalog_hit *hit)
+{
+    bool is_table = hit->desc->descriptor == &sherd__v1__table_desc__descriptor;
+    return is_table ? (const Sherd__V1__TableDesc *)hit->desc : NULL;
+}
+
+static int rank_of(const struct catalog_hit *hit)
+{
+    const ProtobufCMessageDescriptor *kind = hit->desc->descriptor;
+    if (kind == &sherd__v1__type_desc__descriptor) {
+        return 0;
+    }
+    if (kind == &sherd__v1__table_desc__descriptor) {
+        return 1;
+    }
+    return kind == &sherd__v1__sequence_desc__descriptor ? 3 : 2;
+}
+
+static int compare_hits(const void *left, const void *right)
+{
+    const struct catalog_hit *x = left, *y = right;
+    return rank_of(x) != rank_of(y) ? rank_of(x) - rank_of(y) : (x->id > y->id) - (x->id < y->id);
+}
+
+/* Whether its own type, or its result, can hold a value of a user's type. */
+static bool may_hold_values(const struct catalog_hit *hit)
+{
+    const Sherd__V1__TableDesc *t = table_in(hit);
+    bool may_hold = t == NULL && hit->desc->descriptor != &sherd__v1__sequence_desc__descriptor;
+    for (size_t i = 0; t != NULL && i < t->n_columns && !may_hold; i++) {
+        may_hold = type_is_user(t->columns[i]->type) || t->columns[i]->domain != 0;
+    }
+    return may_hold;
+}
+
+struct mentioners mentioners_of(const struct catalog *c, struct arena *a, const uint32_t *ids,
+                                int n, bool through_types)
+{
+    struct mention_search s = {.a = a};
+    for (int i = 0; i < n; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, ids[i]);
+        catalog_search_mentions(c, ids[i], add_hit, &s); /* A descriptor mentions its own id. */
+        for (size_t k = 0; t != NULL && k < t->n_indexes; k++) {
+            if (t->indexes[k]->oid != 0) {
+                catalog_search_mentions(c, t->indexes[k]->oid, add_hit, &s);
+            }
+        }
+    }
+    catalog_search_mentions(c, CATALOG_MENTIONS_BY_NAME, add_hit, &s);
+    for (int i = 0; through_types && i < s.found.n; i++) {
+        if (may_hold_values(&s.found.v[i])) {
+            catalog_search_mentions(c, s.found.v[i].id, add_hit, &s);
+        }
+    }
+    HASH_CLEAR(hh, s.seen);
+    if (s.found.n > 1) {
+        qsort(s.found.v, (size_t)s.found.n, sizeof(*s.found.v), compare_hits);
+    }
+    return s.found;
+}
+
+void each_table_mentioning(const struct catalog *c, uint32_t id, bool through_types,
+                           bool (*fn)(void *ctx, const Sherd__V1__TableDesc *t), void *ctx)
+{
+    SCOPED_ARENA(a);
+    struct mentioners all = mentioners_of(c, a, &id, 1, through_types);
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *t = table_in(&all.v[i]);
+        if (t != NULL && !fn(ctx, t)) {
+            return;
+        }
+    }
+}
