@@ -81,9 +81,9 @@ static void add_job(struct lock_queue *q, const Sherd__V1__JobDesc *job, uint64_
     q->has_announcement |= is_pending && x->is_announced;
     if (is_pending && x->n_table_locks > 0) {
         for (size_t i = 0; i < x->n_table_locks; i++) {
-            const Sherd__V1__TableLock *l = x->table_locks[i];
-            add_entry(q, (struct queued_lock){l->table_id, mode_from(l->mode),
-                                              l->since != 0 ? l->since : revision, job});
+            Sherd__V1__TableLock *l = x->table_locks[i]; /* The decoded job is this queue's own. */
+            l->since = l->since != 0 ? l->since : revision;
+            add_entry(q, (struct queued_lock){l->table_id, mode_from(l->mode), l->since, job});
         }
     } else if (is_pending || x->state == SHERD__V1__SCHEMA_STATE__SCHEMA_ABORTED) {
         for (size_t i = 0; i < x->n_locks; i++) {
@@ -184,14 +184,18 @@ bool lock_queue_has_announcement(struct router *r)
     return current(r)->has_announcement;
 }
 
+static bool has_blocker(const struct lock_blockers *b, uint64_t job_id)
+{
+    bool has = false;
+    for (int i = 0; i < b->njobs; i++) {
+        has |= b->jobs[i] == job_id;
+    }
+    return has;
+}
+
 void lock_blockers_add(struct lock_blockers *b, uint64_t job_id)
 {
-    for (int i = 0; i < b->njobs; i++) {
-        if (b->jobs[i] == job_id) {
-            return;
-        }
-    }
-    if (b->njobs < SCHEMA_WAIT_JOBS_MAX) {
+    if (b->njobs < SCHEMA_WAIT_JOBS_MAX && !has_blocker(b, job_id)) {
         b->jobs[b->njobs++] = job_id;
     }
 }
@@ -222,21 +226,26 @@ static bool is_own(const struct queued_lock *l, const struct txn *t)
     return x->txn_counter == t->counter && x->txn_incarnation == t->router->incarnation;
 }
 
-/* A lenient change takes all of its tables at once, and fences none while t is open. Otherwise it
- * would deadlock with each transaction that goes from one of them to the next. */
-static bool is_leniently_waiting(const Sherd__V1__SchemaChange *x, const struct txn *t)
+/* Whether the request was made together with one that waits for a use of the asker. Before cluster
+ * version 5 only a lenient change takes its tables together. */
+static bool waits_for_asker(const struct queued_lock *l, struct lock_asker *asker)
 {
-    bool waits = false;
-    for (size_t i = 0; x->is_lenient && i < x->n_locks; i++) {
-        waits |= txn_use_of(t, x->locks[i]->table_id) != NULL;
+    const Sherd__V1__SchemaChange *x = l->job->schema;
+    bool waits = l->since != 0 && l->since == asker->passed;
+    for (size_t i = 0; l->since == 0 && x->is_lenient && i < x->n_locks; i++) {
+        waits |= txn_use_of(asker->txn, x->locks[i]->table_id) != NULL;
     }
-    for (size_t i = 0; x->is_lenient && i < x->n_table_locks; i++) {
-        waits |= txn_use_of(t, x->table_locks[i]->table_id) != NULL;
+    for (size_t i = 0; l->since != 0 && !waits && i < x->n_table_locks; i++) {
+        const Sherd__V1__TableLock *other = x->table_locks[i];
+        const struct table_use *u = txn_use_of(asker->txn, other->table_id);
+        waits = u != NULL && other->since == l->since &&
+                (u->modes & mode_conflicts(mode_from(other->mode))) != 0;
     }
+    asker->passed = waits ? l->since : asker->passed;
     return waits;
 }
 
-void lock_queue_add_blockers(struct router *r, const struct lock_asker *asker, uint32_t table_id,
+void lock_queue_add_blockers(struct router *r, struct lock_asker *asker, uint32_t table_id,
                              enum table_mode mode, struct lock_blockers *io)
 {
     size_t n = 0;
@@ -251,7 +260,7 @@ void lock_queue_add_blockers(struct router *r, const struct lock_asker *asker, u
         unsigned conflicts = mode_conflicts(l->mode);
         if (l->since >= asker->since || (conflicts & mode_bit(mode)) == 0 ||
             (conflicts & held) != 0 || is_own(l, asker->txn) || l->job->id == asker->passes_job ||
-            (asker->since == UINT64_MAX && is_leniently_waiting(l->job->schema, asker->txn))) {
+            has_blocker(io, l->job->id) || waits_for_asker(l, asker)) {
             continue;
         }
         if (io->njobs == 0) {

@@ -7,7 +7,8 @@
  *
  * A request must wait for each earlier one that it conflicts with. As in PostgreSQL there is one
  * exception: it passes a request that conflicts with a lock that its own transaction holds. That
- * request cannot have been granted, and waiting behind it would be a deadlock.
+ * request cannot have been granted, and waiting behind it would be a deadlock. Requests that one
+ * statement makes together are granted together, so the transaction then passes all of them.
  *
  * The tables that a job has changed also count as locked if the job has no requests (it is from
  * before cluster version 5), or if it is being undone.
@@ -35,6 +36,7 @@ struct lock_asker {
     const struct txn *txn;
     uint64_t since;      /* of its request; UINT64_MAX if it has none in the queue */
     uint64_t passes_job; /* a job that admits it, or 0 */
+    uint64_t passed;     /* `since` of the last requests that were found to wait for it; or 0 */
 };
 
 struct lock_blockers {
@@ -45,7 +47,7 @@ struct lock_blockers {
 };
 
 /* Adds the jobs that the asker must wait for before it has the table in this mode. */
-void lock_queue_add_blockers(struct router *r, const struct lock_asker *asker, uint32_t table_id,
+void lock_queue_add_blockers(struct router *r, struct lock_asker *asker, uint32_t table_id,
                              enum table_mode mode, struct lock_blockers *io);
 void lock_blockers_add(struct lock_blockers *b, uint64_t job_id);
 bool lock_queue_is_empty(struct router *r);

@@ -351,10 +351,11 @@ void schema_unlock_from(struct fiber *f, struct schema_txn *s, int mark)
 static void find_blockers(const struct locking *x, struct lock_blockers *out)
 {
     struct schema_txn *s = x->s;
+    struct lock_asker asker = {.txn = s->txn};
     out->njobs = 0;
     for (int i = s->ngranted; i < s->nrequests; i++) {
         const struct lock_request *q = &s->requests[i];
-        struct lock_asker asker = {s->txn, q->since != 0 ? q->since : UINT64_MAX, 0};
+        asker.since = q->since != 0 ? q->since : UINT64_MAX;
         lock_queue_add_blockers(s->router, &asker, q->table_id, q->mode, out);
     }
     struct catalog *now = catalog_current(router_catalog(s->router));

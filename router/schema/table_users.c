@@ -24,6 +24,7 @@ void table_users_blockers(struct router *r, const struct txn *t, const struct ca
     if (lock_queue_is_empty(r)) {
         return;
     }
+    struct lock_asker asker = {.txn = t, .since = UINT64_MAX};
     bool cannot_write = t->options.implicit || t->options.read_only;
     for (int i = 0; i < ndeps; i++) {
         cannot_write &= deps[i].mode == TABLE_ACCESS_SHARE;
@@ -31,7 +32,7 @@ void table_users_blockers(struct router *r, const struct txn *t, const struct ca
     for (int i = 0; i < ndeps; i++) {
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
         if (d != NULL) {
-            struct lock_asker asker = {t, UINT64_MAX, cannot_write ? d->readable_job : 0};
+            asker.passes_job = cannot_write ? d->readable_job : 0;
             lock_queue_add_blockers(r, &asker, d->id, deps[i].mode, out);
         }
     }

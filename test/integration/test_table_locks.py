@@ -171,6 +171,15 @@ def queue(p):
     p.run("b", "ROLLBACK")
 
 
+def two_tables(p):
+    """A writer whom a new foreign key waits for goes on to the referenced table."""
+    p.setup("CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child (id int); INSERT INTO parent VALUES (1)")
+    p.run("a", "BEGIN; INSERT INTO child VALUES (2)")
+    p.run("b", "ALTER TABLE child ADD FOREIGN KEY (id) REFERENCES parent")
+    p.run("a", "INSERT INTO parent VALUES (2); COMMIT")
+    p.finish("b")
+
+
 def concurrently(p):
     p.setup("CREATE TABLE source (id int PRIMARY KEY); INSERT INTO source VALUES (1);"
             "CREATE MATERIALIZED VIEW summary AS SELECT id FROM source; CREATE UNIQUE INDEX ON summary (id); INSERT INTO source VALUES (2);"
@@ -266,7 +275,7 @@ def restarts(p):
         p.run("b", "SELECT nextval('t_id_seq')")
 
 
-SCENARIOS = [not_null_by_check, restarts, conflicts, statements, queue, concurrently, old_snapshot, repeatable_read, other_nodes]
+SCENARIOS = [conflicts, statements, queue, two_tables, concurrently, old_snapshot, repeatable_read, other_nodes, not_null_by_check, restarts]
 
 
 def play(scenario, ports):

@@ -140,7 +140,7 @@ struct status *await_turn_beside_writers(struct ddl *d, const Sherd__V1__TableDe
                                          enum table_mode mode)
 {
     struct lock_blockers blockers = {.njobs = 0};
-    struct lock_asker asker = {d->x->txn, UINT64_MAX, 0};
+    struct lock_asker asker = {.txn = d->x->txn, .since = UINT64_MAX};
     lock_queue_add_blockers(d->router, &asker, t->id, mode, &blockers);
     if (t->changing_job != 0) {
         lock_blockers_add(&blockers, t->changing_job);
