@@ -181,7 +181,7 @@ static const char *body_statement(struct printing *x, const Sherd__V1__RoutineDe
     if (status_consume(analyze_stored(&x->z, n))) {
         return NULL;
     }
-    if (d->body_form == BODY_RETURN) {
+    if (d->statements[index]->is_return) {
         x->p.is_flat = true;
         struct term value = print_term(&x->p, n->select_stmt->target_list[0]->res_target->val);
         return term_typed(&x->p, value, TYPE_TEXT).text;
@@ -200,8 +200,8 @@ const char *print_body_statement(const struct plan_env *env, struct arena *a,
     if (text != NULL) {
         return text;
     }
-    return d->body_form == BODY_RETURN ? expr_shown(env, a, sql + strlen("SELECT "))
-                                       : arena_printf(a, " %s", expr_shown(env, a, sql));
+    return d->statements[index]->is_return ? expr_shown(env, a, sql + strlen("SELECT "))
+                                           : arena_printf(a, " %s", expr_shown(env, a, sql));
 }
 
 static const char *view_text(const struct plan_env *env, struct arena *a,

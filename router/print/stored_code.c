@@ -117,7 +117,8 @@ const char *print_routine_body(const struct plan_env *env, struct arena *a,
     SCOPED_BUF(b);
     buf_printf(&b, "BEGIN ATOMIC\n");
     for (size_t i = 0; i < d->n_statements; i++) {
-        buf_printf(&b, "%s;\n", print_body_statement(env, a, d, i));
+        buf_printf(&b, "%s%s;\n", d->statements[i]->is_return ? " RETURN " : "",
+                   print_body_statement(env, a, d, i));
     }
     buf_printf(&b, "END");
     return text_of(a, &b);

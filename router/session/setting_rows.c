@@ -15,6 +15,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <math.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -261,14 +262,35 @@ static const struct setting_def defs[] = {
 
 enum { SETTING_COUNT = sizeof(defs) / sizeof(*defs) };
 
+/* A hash table of the names. A call of a SECURITY DEFINER function looks up a dozen of them. */
+enum { NAME_SLOTS = 4 * SETTING_COUNT };
+static const struct setting_def *by_name[NAME_SLOTS];
+
+static size_t slot_of(const char *name)
+{
+    size_t slot = 0;
+    for (const char *c = name; *c != '\0'; c++) {
+        slot = slot * 31 + ((unsigned char)*c | 0x20U); /* the same in either case */
+    }
+    slot %= NAME_SLOTS;
+    while (by_name[slot] != NULL && strcasecmp(by_name[slot]->name, name) != 0) {
+        slot = (slot + 1) % NAME_SLOTS;
+    }
+    return slot;
+}
+
+static void index_names(void)
+{
+    for (size_t i = SETTING_COUNT; i-- > 0;) {
+        by_name[slot_of(defs[i].name)] = &defs[i];
+    }
+}
+
 const struct setting_def *setting_find(const char *name)
 {
-    for (size_t i = 0; i < SETTING_COUNT; i++) {
-        if (strcasecmp(defs[i].name, name) == 0) {
-            return &defs[i];
-        }
-    }
-    return NULL;
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, index_names);
+    return by_name[slot_of(name)];
 }
 
 const struct setting_def *setting_at(size_t n)

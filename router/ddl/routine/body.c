@@ -97,6 +97,7 @@ static struct status *add_statement(struct ddl *d, Sherd__V1__RoutineDesc *r, Pg
     bool is_temporary = false;
     sherd__v1__routine_statement__init(s);
     if (n->node_case == PG_QUERY__NODE__NODE_RETURN_STMT) {
+        s->is_return = true;
         n = select_of(d->a, n->return_stmt->returnval);
     }
     TRY(check_statement_kind(n));
