@@ -198,6 +198,7 @@ struct status *values_spread(struct analyzer *z, struct scope *sc, const PgQuery
         }
         memcpy(spread->items + before + fields.n, written->items + i + 1, sizeof(PgQuery__Node *) * after);
         *io = spread;
+        trace_spread(z, written, spread);
     }
     return (*io)->n_items > 0 || written->n_items == 0
                ? NULL

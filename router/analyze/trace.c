@@ -294,6 +294,13 @@ void trace_assigned(struct analyzer *z, const Sherd__V1__TableDesc *table, uint3
     }
 }
 
+void trace_spread(struct analyzer *z, const PgQuery__List *written, const PgQuery__List *spread)
+{
+    if (z->env->trace != NULL) {
+        note_new(z->env->trace, written->items)->spread = spread;
+    }
+}
+
 void trace_returning(struct analyzer *z, PgQuery__Node *const *list, const struct target_list *l)
 {
     if (z->env->trace != NULL) {

@@ -60,6 +60,8 @@ struct trace_note {
     struct expr *const *given, *const *taken; /* the arguments before their casts, and after */
     /* Of a SelectStmt; of (row).* the names. */
     struct block block;
+    /* Of the items of a row of VALUES: the row with each r.* replaced by its fields. */
+    const PgQuery__List *spread;
 };
 
 /* A user's cast that the text applies. */
@@ -93,6 +95,7 @@ void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node 
 void trace_target(struct analyzer *z, const void *key, const PgQuery__RangeVar *rv,
                   const struct nsitem *item, const Sherd__V1__TableDesc *table);
 void trace_assigned(struct analyzer *z, const Sherd__V1__TableDesc *table, uint32_t ordinal);
+void trace_spread(struct analyzer *z, const PgQuery__List *written, const PgQuery__List *spread);
 void trace_returning(struct analyzer *z, PgQuery__Node *const *list, const struct target_list *l);
 void trace_cast(struct analyzer *z, uint32_t id);
 void trace_select(struct analyzer *z, const PgQuery__SelectStmt *s, const struct block *b);

@@ -1,4 +1,4 @@
-/* INSERT, UPDATE and DELETE, which the body of a routine may have. */
+/* INSERT, UPDATE, DELETE and MERGE, which the body of a routine may have. */
 #include "printer.h"
 
 #include "catalog/names.h"
@@ -135,6 +135,21 @@ static const struct from_column **inserted_columns(struct printed_write *w,
     return columns;
 }
 
+static PgQuery__List values_of(const struct printer *p, PgQuery__Node **items, size_t n)
+{
+    const struct trace_note *note = n > 0 ? trace_find(p->trace, items) : NULL;
+    return note != NULL ? *note->spread : (PgQuery__List){.n_items = n, .items = items};
+}
+
+static void overriding(struct printed_write *w, PgQuery__OverridingKind kind)
+{
+    if (kind == PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
+        buf_printf(&w->b, " OVERRIDING SYSTEM VALUE");
+    } else if (kind == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
+        buf_printf(&w->b, " OVERRIDING USER VALUE");
+    }
+}
+
 static void inserted_values(struct printed_write *w, const PgQuery__SelectStmt *s,
                             const struct from_column *const *columns)
 {
@@ -143,11 +158,12 @@ static void inserted_values(struct printed_write *w, const PgQuery__SelectStmt *
         clause(w, "  ", "");
     }
     for (size_t i = 0; i < s->n_values_lists; i++) {
-        const PgQuery__List *row = s->values_lists[i]->list;
+        const PgQuery__List *written = s->values_lists[i]->list;
+        PgQuery__List row = values_of(w->p, written->items, written->n_items);
         buf_printf(&w->b, "%s(", i > 0 ? ", " : is_single ? "VALUES " : " VALUES ");
-        for (size_t k = 0; k < row->n_items; k++) {
+        for (size_t k = 0; k < row.n_items; k++) {
             buf_printf(&w->b, "%s%s%s", k > 0 ? "," : "", k > 0 && is_single ? " " : "",
-                       value_for(w->p, columns[k], row->items[k]));
+                       value_for(w->p, columns[k], row.items[k]));
         }
         buf_put_u8(&w->b, ')');
     }
@@ -161,13 +177,11 @@ static void inserted_rows(struct printed_write *w, const PgQuery__InsertStmt *s)
         w->p->is_lost = true;
         return;
     }
-    const struct from_column **columns = inserted_columns(
-        w, s, query != NULL ? (size_t)query->block.nouts : source->values_lists[0]->list->n_items);
-    if (s->override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
-        buf_printf(&w->b, " OVERRIDING SYSTEM VALUE");
-    } else if (s->override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
-        buf_printf(&w->b, " OVERRIDING USER VALUE");
-    }
+    const PgQuery__List *first = query == NULL ? source->values_lists[0]->list : NULL;
+    size_t n = first != NULL ? values_of(w->p, first->items, first->n_items).n_items
+                             : (size_t)query->block.nouts;
+    const struct from_column **columns = inserted_columns(w, s, n);
+    overriding(w, s->override);
     if (query != NULL) {
         buf_printf(&w->b, " %s", print_select(w->p, source, (struct result_form){0}));
     } else if (columns != NULL) {
@@ -189,7 +203,9 @@ static void conflict_target(struct printed_write *w, const PgQuery__InferClause 
         if (e->expr != NULL) {
             key = print_term(p, e->expr);
         } else {
-            key.text = put_name(p, e->name);
+            const struct from_column *c =
+                column_assigned(w, &(PgQuery__ResTarget){.name = e->name});
+            key.text = put_name(p, c != NULL ? c->own : e->name);
         }
         buf_printf(&w->b, key.kind == TERM_COLUMN || key.kind == TERM_CALL ? "%s%s" : "%s(%s)",
                    i > 0 ? ", " : "(", key.text);
@@ -252,6 +268,48 @@ static void print_delete(struct printed_write *w, const PgQuery__DeleteStmt *s)
     returning(w, s->returning_list, s->n_returning_list);
 }
 
+static void merge_insert(struct printed_write *w, const PgQuery__MergeWhenClause *when)
+{
+    PgQuery__List row = values_of(w->p, when->values, when->n_values);
+    const PgQuery__InsertStmt named = {.n_cols = when->n_target_list, .cols = when->target_list};
+    buf_printf(&w->b, "INSERT");
+    const struct from_column **columns = inserted_columns(w, &named, row.n_items);
+    overriding(w, when->override);
+    if (row.n_items == 0) {
+        buf_printf(&w->b, " DEFAULT VALUES");
+        return;
+    }
+    clause(w, "     VALUES (", "");
+    for (size_t i = 0; columns != NULL && i < row.n_items; i++) {
+        buf_printf(&w->b, "%s%s", i > 0 ? ", " : "", value_for(w->p, columns[i], row.items[i]));
+    }
+    buf_put_u8(&w->b, ')');
+}
+
+static void print_merge(struct printed_write *w, const PgQuery__MergeStmt *s)
+{
+    begin_write(w, "MERGE INTO", s->relation, s->with_clause, &s->source_relation, 1);
+    other_tables(w, "USING");
+    clause(w, "   ON ", print_condition(w->p, s->join_condition));
+    for (size_t i = 0; i < s->n_merge_when_clauses; i++) {
+        const PgQuery__MergeWhenClause *when = s->merge_when_clauses[i]->merge_when_clause;
+        clause(w, "   WHEN ", when->matched ? "MATCHED" : "NOT MATCHED");
+        if (when->condition != NULL) {
+            clause(w, "    AND ", print_condition(w->p, when->condition));
+        }
+        clause(w, "    THEN ", "");
+        if (when->command_type == PG_QUERY__CMD_TYPE__CMD_INSERT) {
+            merge_insert(w, when);
+        } else if (when->command_type == PG_QUERY__CMD_TYPE__CMD_UPDATE) {
+            buf_printf(&w->b, "UPDATE");
+            assignments(w, when->target_list, when->n_target_list);
+        } else {
+            buf_printf(&w->b, when->command_type == PG_QUERY__CMD_TYPE__CMD_DELETE ? "DELETE"
+                                                                                   : "DO NOTHING");
+        }
+    }
+}
+
 static const PgQuery__RangeVar *target_of(const PgQuery__Node *n)
 {
     switch (n->node_case) {
@@ -261,6 +319,8 @@ static const PgQuery__RangeVar *target_of(const PgQuery__Node *n)
         return n->update_stmt->relation;
     case PG_QUERY__NODE__NODE_DELETE_STMT:
         return n->delete_stmt->relation;
+    case PG_QUERY__NODE__NODE_MERGE_STMT:
+        return n->merge_stmt->relation;
     default:
         return NULL;
     }
@@ -284,6 +344,8 @@ const char *print_statement(struct printer *p, const PgQuery__Node *n, struct re
         print_insert(&w, n->insert_stmt);
     } else if (n->node_case == PG_QUERY__NODE__NODE_UPDATE_STMT) {
         print_update(&w, n->update_stmt);
+    } else if (n->node_case == PG_QUERY__NODE__NODE_MERGE_STMT) {
+        print_merge(&w, n->merge_stmt);
     } else {
         print_delete(&w, n->delete_stmt);
     }

@@ -292,9 +292,13 @@ static void read_io(struct session *s)
 /* After a change: what hangs on it. */
 static void changed(struct session *s, const char *name)
 {
+    if (strcmp(name, "search_path") == 0) { /* It changes with each call of many functions. */
+        s->search_path_revision = 0;
+        return;
+    }
     s->values.is_known = false;
     bool is_role = strcmp(name, "role") == 0 || strcmp(name, "session_authorization") == 0;
-    if (is_role || strcmp(name, "search_path") == 0 || strcmp(name, "row_security") == 0) {
+    if (is_role || strcmp(name, "row_security") == 0) {
         s->search_path_revision = s->identity.revision = 0;
     }
     if (strcmp(name, "client_encoding") == 0 && s->replay.first != NULL) {

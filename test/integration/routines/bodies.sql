@@ -106,6 +106,7 @@ CREATE FUNCTION merge_in(k int) RETURNS void BEGIN ATOMIC MERGE INTO t USING (SE
 CREATE FUNCTION reset(k int) RETURNS record BEGIN ATOMIC UPDATE t AS x SET v = DEFAULT WHERE x.id = k RETURNING *; END
 CREATE FUNCTION shown(r t) RETURNS int BEGIN ATOMIC SELECT 1; RETURN r.v + 1; END
 SELECT pg_get_functiondef('shown'::regproc); DROP FUNCTION shown
+CREATE FUNCTION spread(r t) RETURNS void BEGIN ATOMIC INSERT INTO t VALUES (r.*); INSERT INTO t VALUES ((r).*) ON CONFLICT (id) DO NOTHING; MERGE INTO t USING t s ON t.id = s.v WHEN MATCHED AND s.v > 1 THEN DELETE WHEN MATCHED THEN DO NOTHING WHEN NOT MATCHED THEN INSERT VALUES (s.*); END
 CREATE FUNCTION idle() RETURNS void BEGIN ATOMIC END
 SELECT inc(1), value_of(1), store(4, 40), idle()
 ALTER FUNCTION inc RENAME TO succ
@@ -115,6 +116,8 @@ ALTER TABLE u RENAME v TO w
 ALTER TABLE u RENAME id TO ident
 ALTER TABLE u ADD COLUMN k int
 SELECT lookup(1), store(4, 1), store(5, 50), append(6)
+SELECT pg_get_functiondef('spread'::regproc); DROP FUNCTION spread
+SELECT pg_get_functiondef('merge_in'::regproc)
 SELECT merge_in(1), merge_in(77), reset(6)
 SELECT * FROM all_rows()
 CREATE TABLE only_written (a int, b int, c int, d int UNIQUE)
