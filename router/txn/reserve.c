@@ -158,7 +158,7 @@ static struct status *send_reserve(struct fiber *f, struct txn *t, uint64_t shar
     q.spans = ARENA_ARRAY(a, Sherd__V1__ReservedSpan *, n);
     for (int i = 0; i < n; i++) {
         struct slice key = spans[i].start;
-        struct slice end = spans[i].is_point ? (struct slice){0} : spans[i].end;
+        struct slice end = spans[i].is_point ? slice_make(NULL, 0) : spans[i].end;
         q.spans[i] = ARENA_NEW(a, Sherd__V1__ReservedSpan);
         sherd__v1__reserved_span__init(q.spans[i]);
         q.spans[i]->key = (ProtobufCBinaryData){key.len, (uint8_t *)(uintptr_t)key.data};
