@@ -1,6 +1,7 @@
 /* Assignment: conversions between types, rows, and changes in place. */
 #include "frame.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "base/stack.h"
 #include "catalog/system.h"
@@ -125,6 +126,7 @@ struct status *pl_row_open(struct pl_frame *fr, type_oid type, struct datum valu
     struct composite c;
     struct pl_type named = pl_type_of(type);
     TRY(shape_of_type(fr, &named, &out->shape));
+    ASSERT(out->shape != NULL);
     TRY(composite_read(fr->scratch, &value, &c));
     out->values = ARENA_ARRAY(fr->scratch, struct datum, out->shape->n + 1);
     for (int i = 0; i < out->shape->n; i++) {
@@ -240,6 +242,7 @@ static struct status *cast_site(struct pl_frame *fr, const struct pl_type *from,
     if (shared->casts == NULL) {
         TRY(make_first_cast(fr));
     }
+    ASSERT(shared->casts != NULL);
     for (struct pl_site *s = shared->casts->next; s != NULL; s = s->next) {
         if (pl_type_is(s->from, from) && pl_type_is(s->to, to)) {
             *out = s;
@@ -447,7 +450,7 @@ static struct status *set_element(struct pl_frame *fr, const struct pl_variable 
 {
     const struct pl_node *call = b->change;
     struct pl_cell *c = pl_input_cell(fr, b->target);
-    struct datum args[ARRAY_DIMS_MAX + 2], result = {0};
+    struct datum args[ARRAY_DIMS_MAX + 2] = {0}, result = {0};
     int n = call->nargs - 2;
     bool is_done = false;
     for (int i = 1; i < call->nargs; i++) {

@@ -5,6 +5,7 @@
  * are then the *checkpoint*. Every try of the next transaction runs on a copy of them, so a conflict
  * never repeats what has been committed.
  */
+#include "base/check.h"
 #include "frame.h"
 #include "plpgsql.h"
 
@@ -214,7 +215,7 @@ static struct status *run_transactions(struct fiber *f, struct session *s, struc
 {
     struct status *st = NULL;
     t->call.run = run_from_checkpoint;
-    while (st == NULL && t->checkpoint->state != PL_HAS_RETURNED) {
+    while (st == NULL && t->checkpoint != NULL && t->checkpoint->state != PL_HAS_RETURNED) {
         st = call_run(f, s, &t->call);
         pl_frame_destroy(t->checkpoint);
         t->checkpoint = t->running;
@@ -295,6 +296,7 @@ static struct status *frame_of_block(struct fiber *f, struct session *s, const s
     struct pl_program *program = NULL;
     TRY(stack_check());
     TRY(body_of(((const PgQuery__Node *)parsed_node(p, i))->do_stmt, &body));
+    ASSERT(body != NULL);
     TRY(locate(pl_program_of_block(f, s, node_string(body->arg), &program), p, body));
     *out = pl_frame_create(f, s, program);
     pl_program_unref(program);
@@ -385,6 +387,7 @@ static struct status *take_outputs(struct pl_frame *fr, const struct pl_site *si
 static struct status *run_callee(struct pl_frame *fr, const struct pl_site *site)
 {
     struct pl_frame *callee = fr->callee;
+    ASSERT(callee != NULL);
     const struct routine *r = callee->call_plan != NULL ? plan_procedure(callee->call_plan) : NULL;
     callee->may_commit = true;
     fr->sql_text = site->text;

@@ -389,7 +389,8 @@ static struct status *take_cursor(struct compiler *c, struct pl_variable **out)
     struct pl_place place;
     const struct slice *end = pl_peek_place(c, &place);
     if (place.variable == NULL) {
-        return pl_take_target(c, &place); /* which tells why */
+        TRY(pl_take_target(c, &place)); /* which tells why */
+        return pl_syntax_error(c, "syntax error");
     }
     if (pl_is_record(place.variable) || pl_token_is(end, "[")) {
         return pl_at(c, c->token,

@@ -46,10 +46,12 @@ bool pl_token_is(const struct slice *token, const char *words);
 bool pl_take(struct compiler *c, const char *words);
 struct status *pl_need(struct compiler *c, const char *words) STATUS_MUST_CHECK;
 int pl_line(struct compiler *c); /* of the next token */
-/* Gives the error the position of the token. */
-struct status *pl_at(const struct compiler *c, const struct slice *token, struct status *st);
+/* Gives the error, which is not static, the position of the token. */
+struct status *pl_at(const struct compiler *c, const struct slice *token, struct status *st)
+    __attribute__((returns_nonnull));
 /* 42601 "<message> at or near" the next token. */
-struct status *pl_syntax_error(const struct compiler *c, const char *message);
+struct status *pl_syntax_error(const struct compiler *c, const char *message)
+    __attribute__((returns_nonnull));
 /* The identifier or $n that the token is, or NULL. */
 const char *pl_token_name(struct compiler *c, const struct slice *token);
 struct status *pl_take_name(struct compiler *c, const char **out) STATUS_MUST_CHECK;

@@ -292,7 +292,8 @@ static struct status *take_type(struct compiler *c, struct pl_type *out)
     }
     struct pl_type_name *name = ARENA_NEW(c->a, struct pl_type_name);
     name->name = cast->type_cast->type_name;
-    return pl_at(c, first, resolve(c, name, out));
+    st = resolve(c, name, out);
+    return st != NULL && !st->is_static ? pl_at(c, first, st) : st;
 }
 
 static struct status *take_collation(struct compiler *c, struct pl_type *io)
@@ -314,7 +315,8 @@ static struct status *take_collation(struct compiler *c, struct pl_type *io)
     name->collate = select->select_stmt->target_list[0]->res_target->val->collate_clause;
     name->type = *io;
     c->token = end;
-    return pl_at(c, word, resolve(c, name, io));
+    struct status *st = resolve(c, name, io);
+    return st != NULL && !st->is_static ? pl_at(c, word, st) : st;
 }
 
 static struct status *refuse_pseudo_type(const char *name, const struct pl_type *type)

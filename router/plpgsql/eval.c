@@ -614,7 +614,7 @@ struct status *pl_output(struct pl_frame *fr, type_oid type, const struct datum 
 struct status *pl_eval_text(struct pl_frame *fr, struct pl_site *site, const char **out)
 {
     struct pl_binding *b = NULL;
-    struct datum value;
+    struct datum value = DATUM_NULL;
     TRY(pl_bind(fr, site, &b));
     TRY(pl_value(fr, site, &b, &value));
     return pl_output(fr, b->type.oid, &value, out);

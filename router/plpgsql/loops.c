@@ -223,7 +223,7 @@ struct status *pl_run_fetch(struct pl_frame *fr, const struct pl_instruction *i)
 
 struct status *pl_run_close(struct pl_frame *fr, const struct pl_instruction *i)
 {
-    const char *name = NULL;
+    const char *name = "";
     TRY(cursor_name(fr, i->variable, &name));
     for (int k = 0; k < fr->nnested; k++) {
         const struct pl_items *items = fr->nest[k].items;

@@ -273,6 +273,7 @@ static struct status *refuel(struct pl_frame *fr)
     arena_reset(fr->scratch);
     fr->epoch = ++fr->program->shared->counter;
     fr->fuel = FUEL;
+    fr->stamp = 0; /* the catalog may change while others run */
     TRY(account_check(account_current(), 0));
     TRY(fiber_check(fr->f));
     TRY(turn_share(fr->f));

@@ -123,7 +123,7 @@ static struct status *look_up_type(struct fiber *f, const struct plan_env *env,
 static struct status *resolve(struct fiber *f, const struct pl_source *source,
                               struct pl_type_name *name)
 {
-    struct pl_type type;
+    struct pl_type type = {0};
     TRY(look_up_type(f, ((const struct source *)source)->env, name, &type));
     name->type = type;
     return NULL;
@@ -132,7 +132,7 @@ static struct status *resolve(struct fiber *f, const struct pl_source *source,
 static bool has_same_types(struct fiber *f, const struct plan_env *env, const struct pl_program *p)
 {
     for (const struct pl_type_name *name = p->type_names; name != NULL; name = name->next) {
-        struct pl_type now;
+        struct pl_type now = {0};
         if (status_consume(look_up_type(f, env, name, &now)) || !pl_type_is(&now, &name->type)) {
             return false;
         }

@@ -142,13 +142,14 @@ static struct status *plan_dynamic(struct fiber *f, struct statement *x)
     struct pl_sink *sink = x->sink;
     static const struct plan_variables of_cursor = {.is_cursor = true};
     bool wants_keys = x->cursor != NULL && x->out_is_open == NULL; /* for WHERE CURRENT OF */
-    struct inner_statement q = {.parsed = x->parsed,
-                                .index = x->index,
-                                .cache_key = wants_keys ? (struct slice){0} : x->inner.text,
-                                .variables = wants_keys ? &of_cursor : NULL,
-                                .nparams = sink->nparams,
-                                .types = sink->types,
-                                .values = sink->params};
+    struct inner_statement q = {
+        .parsed = x->parsed,
+        .index = x->index,
+        .cache_key = slice_make(x->inner.text.data, wants_keys ? 0 : x->inner.text.len),
+        .variables = wants_keys ? &of_cursor : NULL,
+        .nparams = sink->nparams,
+        .types = sink->types,
+        .values = sink->params};
     if (fr->s->seal != NULL) {
         return sealed_refusal("use EXECUTE");
     }
@@ -183,7 +184,7 @@ static struct status *run_plan(struct statement *x)
     struct pl_sink *sink = x->sink;
     struct pl_frame *fr = sink->fr;
     const struct plan_column *columns = NULL;
-    int n = plan_columns(x->inner.plan, &columns);
+    (void)plan_columns(x->inner.plan, &columns);
     enum plan_tag tag = plan_tag(x->inner.plan);
     sink->is_write = tag != PLAN_SELECT && tag != PLAN_VALUES && tag != PLAN_EXPLAIN;
     if (x->cursor != NULL && columns == NULL) {
@@ -202,7 +203,7 @@ static struct status *run_plan(struct statement *x)
         return NULL;
     }
     TRY(inner_cursor_open(fr->f, fr->s, &x->inner, x->cursor, x->options));
-    n = plan_columns(x->inner.plan, &columns);
+    int n = plan_columns(x->inner.plan, &columns);
     set_shape(sink, columns, n);
     if (x->out_is_open != NULL) {
         *x->out_is_open = true;

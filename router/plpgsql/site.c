@@ -294,7 +294,7 @@ static struct status *convert_value(struct binder *x, struct analyzer *z, struct
         }
         TRY(pl_locate(x->fr, &site->target, &x->b->target, &to));
     }
-    if (site->part != NULL) {
+    if (site->part != NULL && site->target.variable != NULL) {
         TRY(with_part(x, z, sc, io));
     }
     bool is_null = (*io)->kind == EXPR_CONST && (*io)->value.is_null;

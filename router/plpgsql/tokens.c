@@ -4,6 +4,7 @@
  */
 #include "compiler.h"
 
+#include "base/check.h"
 #include "base/scoped.h"
 #include "ddl/ddl.h"
 
@@ -62,7 +63,8 @@ static int position_of(const struct compiler *c, const struct slice *token)
 
 struct status *pl_at(const struct compiler *c, const struct slice *token, struct status *st)
 {
-    return st != NULL ? status_at(st, position_of(c, token)) : NULL;
+    st->position = position_of(c, token);
+    return st;
 }
 
 struct status *pl_syntax_error(const struct compiler *c, const char *message)
@@ -185,6 +187,7 @@ struct status *pl_find(struct compiler *c, const char *words, enum pl_form form,
 
 char *pl_text(struct compiler *c, const struct slice *first, const struct slice *end)
 {
+    ASSERT(end != NULL);
     if (end == first) {
         return arena_strdup(c->a, "");
     }

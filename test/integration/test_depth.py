@@ -227,6 +227,9 @@ def memory_is_bounded():
         rows = "ROW(" * 14 + "repeat('\"', 100000)" + ")" * 14  # Each level doubles the quotes.
         for sql in (LONG_WORK["array_to_string"], f"SELECT length({rows}::text)", f"SELECT {rows}"):
             expect(outcome(conn, sql) == "53200", f"not refused: {sql}")
+        for grows in ("s := s || w", "a := a || w", "a[cardinality(a) + 100000] := 'x'"):
+            sql = f"DO $$ DECLARE s text := ''; a text[] := '{{}}'; w text := repeat('x', 9000); BEGIN LOOP {grows}; END LOOP; END $$"
+            expect(outcome(conn, sql) == "53200", f"not refused: {sql}")
         block = "DO $$ BEGIN FOR i IN 1..300 LOOP RAISE NOTICE '% %', i, repeat('x', 100000); END LOOP; END $$"
         for sql in (block, f"DO $outer$ BEGIN {block}; END $outer$"):
             conn.notices.clear()

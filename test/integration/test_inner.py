@@ -126,7 +126,7 @@ def handlers_and_cursors_in_a_retry(c):
 
 
 def endless_code_ends(c):
-    """Others are served beside an endless loop. A cancel ends it, which no handler catches, and so does the memory limit."""
+    """Others are served beside an endless loop. A cancel ends it, which no handler catches."""
     conn, other = fresh(c), c.connect()
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         result = pool.submit(query, conn, do("PERFORM pg_advisory_xact_lock(9); LOOP BEGIN LOOP x := 1; END LOOP;"
@@ -134,7 +134,6 @@ def endless_code_ends(c):
         await_that(lambda: query(other, "SELECT NOT pg_try_advisory_xact_lock(9)")[0][0], "the loop to begin")
         conn.cancel()
         expect("57014", lambda: result.result(60))
-    expect("53200", lambda: query(conn, do("LOOP a[cardinality(a) + 1] := s; END LOOP;", "a text[] := '{}'; s text := repeat('x', 8000000);")))
 
 
 def changes_in_place(c):
