@@ -30,6 +30,14 @@ struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv,
                           "relation \"%s\" cannot be the target of a modifying statement",
                           rv->relname);
     }
+    const Sherd__V1__TableDesc *refreshed = z->env->view;
+    if (refreshed != NULL && refreshed->id != 0 && !table_has_view(refreshed) &&
+        refreshed->materialized == 0) {
+        /* REFRESH MATERIALIZED VIEW. In its query, its name may mean a table that once had it. */
+        *out = refreshed;
+        query_depends(z->q, *out);
+        return NULL;
+    }
     TRY(source_find(z, rv, out, &sys));
     if (sys != NULL && catalog_sequence_by_id(z->env->catalog, sys->oid) != NULL) {
         return status_sql(INVALID, "42809", "cannot change sequence \"%s\"", sys->name);

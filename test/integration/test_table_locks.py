@@ -204,6 +204,14 @@ def concurrently(p):
     p.finish("b")
 
 
+def refresh_after_swap(p):
+    """The materialized view has got the name by which its query knows another table."""
+    p.setup("CREATE TABLE t AS SELECT 1 AS n; CREATE MATERIALIZED VIEW m AS SELECT n + 1 AS n FROM t; CREATE UNIQUE INDEX ON m (n);"
+            "ALTER TABLE t RENAME TO source; ALTER MATERIALIZED VIEW m RENAME TO t")
+    for how in ("", "CONCURRENTLY"):
+        p.run("a", f"REFRESH MATERIALIZED VIEW {how} t; SELECT (SELECT count(*) FROM source), (SELECT sum(n) FROM t)")
+
+
 def old_snapshot(p):
     """A report goes on after a new index, column and partition, and so does a join whose first rows have been sent."""
     p.setup("CREATE TABLE sale (id int PRIMARY KEY, n int, tags int[]); INSERT INTO sale SELECT i, i, ARRAY[i] FROM generate_series(1, 3000) i;"
@@ -275,7 +283,8 @@ def restarts(p):
         p.run("b", "SELECT nextval('t_id_seq')")
 
 
-SCENARIOS = [conflicts, statements, queue, two_tables, concurrently, old_snapshot, repeatable_read, other_nodes, not_null_by_check, restarts]
+SCENARIOS = [conflicts, statements, queue, two_tables, concurrently, refresh_after_swap, old_snapshot, repeatable_read, other_nodes,
+             not_null_by_check, restarts]
 
 
 def play(scenario, ports):
