@@ -16,6 +16,7 @@
 
 #include "catalog/system.h"
 #include "catalog/inherit.h"
+#include "catalog/names.h"
 #include "rel_facts.h"
 #include "trace.h"
 
@@ -32,7 +33,8 @@ struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv,
     }
     const Sherd__V1__TableDesc *refreshed = z->env->view;
     if (refreshed != NULL && refreshed->id != 0 && !table_has_view(refreshed) &&
-        refreshed->materialized == 0) {
+        strcmp(refreshed->name, rv->relname) == 0 &&
+        strcmp(schema_name(z->env->catalog, refreshed->schema_id), rv->schemaname) == 0) {
         /* REFRESH MATERIALIZED VIEW. In its query, its name may mean a table that once had it. */
         *out = refreshed;
         query_depends(z->q, *out);

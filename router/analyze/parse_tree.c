@@ -16,9 +16,8 @@ struct status *tree_each(ProtobufCMessage *m, tree_visit fn, void *ctx)
         }
         if (f->label == PROTOBUF_C_LABEL_REPEATED) {
             size_t n;
-            ProtobufCMessage **items;
+            ProtobufCMessage **items = *(ProtobufCMessage ***)(void *)(base + f->offset);
             memcpy(&n, base + f->quantifier_offset, sizeof(n));
-            memcpy((void *)&items, base + f->offset, sizeof(void *));
             for (size_t k = 0; k < n; k++) {
                 TRY(tree_each(items[k], fn, ctx));
             }
@@ -31,8 +30,7 @@ struct status *tree_each(ProtobufCMessage *m, tree_visit fn, void *ctx)
                 continue;
             }
         }
-        ProtobufCMessage *one;
-        memcpy((void *)&one, base + f->offset, sizeof(void *));
+        ProtobufCMessage *one = *(ProtobufCMessage **)(void *)(base + f->offset);
         if (one != NULL) {
             TRY(tree_each(one, fn, ctx));
         }

@@ -79,8 +79,9 @@ class Play:
 
     def locks(self, who):
         """The strongest lock on each table, and those that are waited for."""
-        rows = query(self.watcher, "SELECT relname::text, granted, mode FROM pg_locks JOIN pg_class ON pg_class.oid = relation WHERE pid = %s "
-                     "AND relkind IN ('r', 'p', 'm', 'v') AND relnamespace = 'public'::regnamespace", (self.sessions[who].pid,))
+        rows = query(self.watcher, "SELECT relname::text, granted, mode FROM pg_locks JOIN pg_class ON pg_class.oid = relation "
+                     "WHERE pid = %s AND relkind IN ('r', 'p', 'm', 'v') AND relnamespace = 'public'::regnamespace",
+                     (self.sessions[who].pid,))
         order = [m.title().replace(" ", "") + "Lock" for m in MODES]
         strongest = {(table, granted): mode for table, granted, mode in sorted(rows, key=lambda row: order.index(row[2]))}
         self.seen.append((who, "pg_locks", sorted(strongest.items())))
@@ -214,13 +215,15 @@ def refresh_after_swap(p):
 
 def old_snapshot(p):
     """A report goes on after a new index, column and partition, and so does a join whose first rows have been sent."""
-    p.setup("CREATE TABLE sale (id int PRIMARY KEY, n int, tags int[]); INSERT INTO sale SELECT i, i, ARRAY[i] FROM generate_series(1, 3000) i;"
+    p.setup("CREATE TABLE sale (id int PRIMARY KEY, n int, tags int[]);"
+            "INSERT INTO sale SELECT i, i, ARRAY[i] FROM generate_series(1, 3000) i;"
             "CREATE TABLE item (id int PRIMARY KEY, n int); INSERT INTO item SELECT i, i FROM generate_series(1, 3000) i;"
             "CREATE TABLE later (id int PRIMARY KEY); INSERT INTO later VALUES (1); ANALYZE;"
             "CREATE TABLE log (k int PRIMARY KEY, v int) PARTITION BY LIST (k); CREATE TABLE log1 PARTITION OF log FOR VALUES IN (1)")
     for i, level in enumerate(("REPEATABLE READ", "SERIALIZABLE", "SERIALIZABLE READ ONLY")):
         p.run("a", f"BEGIN ISOLATION LEVEL {level}; SELECT sum(n) FROM sale")
-        p.run("a", "DECLARE pairs NO SCROLL CURSOR FOR SELECT sale.id, item.n FROM sale JOIN item USING (id) ORDER BY sale.id; FETCH 2 pairs")
+        p.run("a", "DECLARE pairs NO SCROLL CURSOR FOR SELECT sale.id, item.n FROM sale JOIN item USING (id) ORDER BY sale.id;"
+                   "FETCH 2 pairs")
         p.run("b", f"UPDATE sale SET n = -1, tags = NULL WHERE id = {20 + i}")
         for sql in ("CREATE INDEX i1 ON sale (n)", "BEGIN; CREATE INDEX i2 ON sale USING gin (tags); CREATE INDEX i3 ON item (n); COMMIT",
                     f"ALTER TABLE later ADD c{i} int DEFAULT 7", f"CREATE TABLE log_{i} PARTITION OF log FOR VALUES IN ({i + 2})",
@@ -301,6 +304,22 @@ def play(scenario, ports):
     return p.seen
 
 
+def shard_join_goes_on(cluster):
+    """A join that runs in the shards has sent rows when both of its tables get an index."""
+    a, b = cluster.connect(1), cluster.connect(2)
+    query(a, "CREATE TABLE head (id int PRIMARY KEY, n int) WITH (sharding = 'hash', shards = 2);"
+             "CREATE TABLE line (id int PRIMARY KEY, n int) WITH (colocate_with = 'head');"
+             "INSERT INTO head SELECT i, i FROM generate_series(1, 3000) i; INSERT INTO line TABLE head")
+    join = "SELECT head.id, line.n FROM head JOIN line USING (id)"
+    assert "Shard Join" in str(query(a, "EXPLAIN " + join))
+    query(a, "BEGIN")
+    rows = query(a, f"DECLARE pairs NO SCROLL CURSOR FOR {join}; FETCH 2 pairs")
+    for sql in ("UPDATE line SET n = 0 WHERE id < 50", "CREATE INDEX ON head (n)", "CREATE INDEX ON line (n)"):
+        query(b, sql)
+    assert sorted(rows + query(a, "FETCH ALL pairs")) == [(i, i) for i in range(1, 3001)]
+    query(a, "COMMIT")
+
+
 def main():
     failures = 0
     with Postgres(["deadlock_timeout = '50ms'"]) as pg, Cluster() as cluster:
@@ -313,10 +332,13 @@ def main():
             ours = play(scenario, [cluster.sql_port(node) for node in (1, 2, 3)])
             for i, (x, y) in enumerate(zip(ours, theirs)):
                 if x != y:
-                    failures += report_difference(f"{scenario.__name__}, after {ours[max(i - 3, 0):i]}\n  sherd      {x}\n  PostgreSQL {y}", x)
+                    report = f"{scenario.__name__}, after {ours[max(i - 3, 0):i]}\n  sherd      {x}\n  PostgreSQL {y}"
+                    failures += report_difference(report, x)
                     if x[:2] != y[:2]:
                         break
             print(f"{scenario.__name__}: {len(ours)} steps, {time.monotonic() - began:.1f} s", flush=True)
+        if len(sys.argv) == 1 or "shard_join_goes_on" in sys.argv:
+            shard_join_goes_on(cluster)
     return 1 if failures else 0
 
 
