@@ -64,7 +64,7 @@ def sessions(c):
             if event != "PgSleep":
                 gives(db, f"SELECT pg_blocking_pids({w})", ([h],))
                 gives(db, "SELECT a.pid, b.pid FROM pg_locks a JOIN pg_locks b ON a.transactionid = b.transactionid OR "
-                          "a.objid = b.objid WHERE b.granted AND NOT a.granted", (w, h))
+                          "a.objid = b.objid OR a.relation = b.relation WHERE b.granted AND NOT a.granted", (w, h))
             if event == "relation":
                 gives(db, exclusive, (w, False))
             gives(ann, doing, ("<insufficient privilege>", None))

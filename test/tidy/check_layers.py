@@ -21,7 +21,7 @@ OUTSIDE = {
     "include/router/txn.h": "txn", "include/router/env.h": "catalog", "include/router/encoding.h": "catalog",
     "include/router/parse.h": "analyze", "include/router/plan.h": "plan", "include/router/exec.h": "exec",
     "include/router/row_key.h": "exec", "include/router/ddl.h": "ddl", "include/router/session.h": "session",
-    "include/router/history.h": "ddl",
+    "include/router/history.h": "schema",
     "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
 }
 
