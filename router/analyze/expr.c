@@ -277,9 +277,10 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     struct status *st = resolve_op(z, slice_str(op), left == NULL ? 0 : left->type, right->type, &f,
                                    &lt, &rt, &result);
     struct expr *args[2] = {left, right};
-    if (st != NULL && user_casts_apply(z, 2, args)) {
+    if (st != NULL && user_casts_apply(z, 2, args) &&
+        !status_consume(make_op(z, op, args[0], args[1], location, out))) {
         status_free(st);
-        return make_op(z, op, args[0], args[1], location, out);
+        return NULL;
     }
     TRY(at(z, st, location));
     int n = 0;

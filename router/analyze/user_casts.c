@@ -83,7 +83,7 @@ bool user_casts_apply(struct analyzer *z, int nargs, struct expr **args)
     for (int i = 0; i < nargs; i++) {
         const Sherd__V1__RoutineDesc *cast =
             args[i] != NULL ? user_cast_find(z->env, args[i]->type, 0, CAST_IMPLICIT) : NULL;
-        struct expr *e;
+        struct expr *e = NULL;
         /* Stopping before a type that has such a cast itself rules out cycles. */
         if (cast != NULL && user_cast_find(z->env, cast->result_type, 0, CAST_IMPLICIT) == NULL &&
             !status_consume(user_cast(z, cast, args[i], -1, CAST_IMPLICIT, &e))) {
@@ -94,23 +94,38 @@ bool user_casts_apply(struct analyzer *z, int nargs, struct expr **args)
     return is_changed;
 }
 
+static bool has_built_in(struct analyzer *z, const struct call_args *c, bool is_star)
+{
+    const struct func_def *f;
+    type_oid want[ROUTINE_ARGS_MAX];
+    type_oid result;
+    return !status_consume(
+        resolve_func(z, c->schema, slice_str(c->name), c->types, c->n, is_star, &f, want, &result));
+}
+
 bool user_casts_help(struct analyzer *z, struct call_args *c, bool is_star)
 {
     bool has_cast = false;
     for (int i = 0; i < c->n; i++) {
         has_cast |= user_cast_find(z->env, c->types[i], 0, CAST_IMPLICIT) != NULL;
     }
-    const struct func_def *f;
-    type_oid want[ROUTINE_ARGS_MAX];
-    type_oid result;
-    if (!has_cast ||
-        !status_consume(resolve_func(z, c->schema, slice_str(c->name), c->types, c->n, is_star, &f,
-                                     want, &result)) ||
-        !user_casts_apply(z, c->n, c->args)) {
+    if (!has_cast || has_built_in(z, c, is_star)) {
         return false;
     }
+    struct call_args cast = *c;
+    struct routine_match match;
+    cast.args = ARENA_ARRAY(z->a, struct expr *, c->n);
+    cast.types = ARENA_ARRAY(z->a, type_oid, c->n);
+    memcpy(cast.args, c->args, sizeof(struct expr *) * (size_t)c->n);
+    bool is_changed = user_casts_apply(z, c->n, cast.args);
     for (int i = 0; i < c->n; i++) {
-        c->types[i] = c->args[i]->type;
+        cast.types[i] = cast.args[i]->type;
     }
+    if (!is_changed || status_consume(routine_resolve(z, &cast, false, &match)) ||
+        (match.desc == NULL && !has_built_in(z, &cast, is_star))) {
+        return false;
+    }
+    memcpy(c->args, cast.args, sizeof(struct expr *) * (size_t)c->n);
+    memcpy(c->types, cast.types, sizeof(type_oid) * (size_t)c->n);
     return true;
 }

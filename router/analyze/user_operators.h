@@ -44,7 +44,8 @@ struct status *user_cast(struct analyzer *z, const Sherd__V1__RoutineDesc *cast,
 /* For a call that nothing matches: applies to each argument the user's implicit cast from its type,
  * if there is exactly one. Returns whether it is worth another try. */
 bool user_casts_apply(struct analyzer *z, int nargs, struct expr **args);
-/* The same for a call that no routine matches, unless a built-in function does. */
+/* The same for a call that no routine matches, unless a built-in function does. It changes the
+ * arguments only if some function takes them afterwards. */
 bool user_casts_help(struct analyzer *z, struct call_args *c, bool is_star);
 
 /* ---- user_aggregates.c ---- */

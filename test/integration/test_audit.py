@@ -113,6 +113,22 @@ def as_configured(s):
         fails("permission denied", query, bob, sql)
 
 
+def stored_code(s):
+    db = s.connect()
+    query(db, """CREATE TABLE front (a int); CREATE TABLE behind (a int);
+        CREATE FUNCTION pass_on() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO behind VALUES (NEW.a); RETURN NEW; END';
+        CREATE TRIGGER pass_on AFTER INSERT ON front FOR EACH ROW EXECUTE FUNCTION pass_on();
+        CREATE FUNCTION peek() RETURNS SETOF behind STABLE LANGUAGE sql AS 'TABLE behind';
+        CREATE PROCEDURE open_up() LANGUAGE sql AS 'GRANT SELECT ON behind TO PUBLIC'""")
+    s.rules(tables="[behind]")
+    for sql in "INSERT INTO front VALUES (1)", "SELECT * FROM peek()", "CALL open_up()":
+        query(db, sql)
+    s.one(event="write", statement="INSERT INTO behind VALUES (NEW.a)", rows=1)
+    s.one(event="read", statement="SELECT * FROM peek()")  # The function is inlined.
+    s.one(event="privilege", statement="GRANT SELECT ON behind TO PUBLIC")
+    s.rules()
+
+
 def overload(s):
     db = s.connect()
     for how in "drop", "refuse":
@@ -172,4 +188,5 @@ def the_chain(s):
 if __name__ == "__main__":
     with Audited(values={"sql.access": "[{user: ann, method: scram}, {network: 127.0.0.1, method: trust}]"}) as server:
         server.start()
-        sys.exit(run_cases([(f.__name__, lambda f=f: f(server)) for f in (always, no_password, as_configured, overload, the_chain)]))
+        cases = (always, no_password, as_configured, stored_code, overload, the_chain)
+        sys.exit(run_cases([(f.__name__, lambda f=f: f(server)) for f in cases]))

@@ -1,6 +1,7 @@
 /* What the definitions of aggregates, operators and casts have in common. See define.h. */
 #include "define.h"
 
+#include "base/check.h"
 #include "catalog/extension.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
@@ -121,7 +122,7 @@ struct worker worker_of(struct named_routine found)
 {
     const Sherd__V1__RoutineDesc *r = found.desc;
     const struct func_def *f = found.built_in;
-    if (r == NULL) {
+    if (f != NULL) {
         struct worker w = {.oid = f->id,
                            .name = f->name,
                            .nargs = f->nargs,
@@ -132,6 +133,7 @@ struct worker worker_of(struct named_routine found)
         memcpy(w.args, f->args, sizeof(type_oid) * (size_t)f->nargs);
         return w;
     }
+    ASSERT(r != NULL);
     struct worker w = {.oid = r->id,
                        .name = r->name,
                        .result = r->result_domain != 0 ? r->result_domain : r->result_type,

@@ -101,9 +101,38 @@ UPDATE t SET n = m, m = 'fine'::varchar
 SELECT id, n, m + 1, abs(m), one_more(n) FROM t
 INSERT INTO t (id, m) VALUES (9, 'angry'::varchar)
 SELECT castsource::regtype, casttarget::regtype, castfunc::regproc, castcontext, castmethod FROM pg_cast WHERE 'mood'::regtype IN (castsource, casttarget)
+SELECT upper(m) FROM t
+SELECT m ~~ m FROM t
 CREATE CAST (int AS bigint) WITH INOUT
 CREATE CAST (mood AS text) WITH FUNCTION score(mood)
 CREATE CAST (int AS mood) WITH FUNCTION score(mood)
 CREATE CAST (mood AS mood) WITH INOUT
 DROP TYPE mood CASCADE
 SELECT count(*) FROM pg_cast WHERE oid >= 16384
+CREATE TABLE u (id uuid PRIMARY KEY, g int, s text)
+INSERT INTO u SELECT md5(i::text)::uuid, i % 3, chr(97 + i % 26) FROM generate_series(1, 2000) i
+CREATE FUNCTION odd_one(uuid, uuid) RETURNS uuid LANGUAGE plpgsql STRICT AS 'BEGIN RETURN CASE WHEN reverse($1::text) > reverse($2::text) THEN $1 ELSE $2 END; END'
+CREATE AGGREGATE max(uuid) (SFUNC = odd_one, STYPE = uuid, COMBINEFUNC = odd_one)
+CREATE AGGREGATE sum(text) (SFUNC = textcat, STYPE = text)
+CREATE FUNCTION later(text, text) RETURNS text LANGUAGE sql RETURN greatest($1, $2)
+CREATE AGGREGATE avg(text) (SFUNC = later, STYPE = text)
+SELECT max(id) FROM u
+SELECT g, max(id), length(sum(s)), avg(s), avg(DISTINCT s), sum(g), count(*) FROM u GROUP BY g
+SELECT t.g, max(u.id), length(sum(u.s)) FROM t JOIN u USING (g) GROUP BY t.g
+SELECT g FROM u GROUP BY g HAVING max(id) = (SELECT max(id) FROM u)
+CREATE FUNCTION counted(bigint, int) RETURNS bigint LANGUAGE plpgsql AS 'BEGIN RETURN $1 + (SELECT count(*) FROM u WHERE g = $2); END'
+CREATE AGGREGATE matches(int) (SFUNC = counted, STYPE = bigint, INITCOND = 0)
+SELECT matches(g) FROM t
+CREATE FUNCTION all_of(int, VARIADIC int[]) RETURNS int LANGUAGE sql AS 'SELECT $1 + cardinality($2)'
+CREATE AGGREGATE spread(VARIADIC int[]) (SFUNC = all_of, STYPE = int, INITCOND = 0)
+CREATE MATERIALIZED VIEW kept AS SELECT spread(g, id, 1), spread(VARIADIC ARRAY[g]) AS one, total(g) FROM t
+SELECT *, pg_get_viewdef('kept') FROM kept
+CREATE FUNCTION pick(anyarray, anyelement) RETURNS anyelement LANGUAGE sql AS 'SELECT $1[1]'
+CREATE FUNCTION push(anyarray, anyelement) RETURNS anyarray LANGUAGE sql AS 'SELECT $2 || $1'
+CREATE AGGREGATE last(anyelement) (SFUNC = push, STYPE = anyarray, FINALFUNC = pick, FINALFUNC_EXTRA)
+SELECT last(s ORDER BY id), last(g ORDER BY id), last(u ORDER BY id) FROM u
+CREATE OPERATOR <@> (LEFTARG = anyarray, RIGHTARG = anyelement, FUNCTION = push)
+CREATE TABLE c (a int[] CHECK (cardinality(a <@> 1) < 3), b int[] DEFAULT ARRAY[1] <@> 2)
+INSERT INTO c VALUES ('{1}') RETURNING *
+INSERT INTO c VALUES ('{1,2}')
+SELECT pg_get_constraintdef(oid), (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = conrelid) FROM pg_constraint WHERE conrelid = 'c'::regclass
