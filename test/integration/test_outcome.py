@@ -50,7 +50,7 @@ def replay_keeps_its_word(c):
     """A transaction that has told its id is not replayed under another one."""
     conn, other = c.connect(autocommit=False), c.connect()
     id_of(conn)
-    query(conn, "SELECT count(*) FROM t")
+    query(conn, "SELECT count(v) FROM t")
     query(other, "UPDATE t SET v = v + 1 WHERE id = 5")
     expect("40001", lambda: query(conn, "UPDATE t SET v = 7 WHERE id = 5"))
     conn.rollback()
