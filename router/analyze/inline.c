@@ -102,9 +102,9 @@ static struct status *unless_of_body(struct status *st)
 struct status *inline_expr(struct analyzer *z, const PgQuery__Node *node,
                            const struct plan_variables *variables, struct expr **out)
 {
-    struct inlining own = {0};
-    if (z->inlining == NULL) {
-        z->inlining = &own;
+    struct inlining *outer = z->inlining;
+    if (outer == NULL) {
+        z->inlining = ARENA_NEW(z->a, struct inlining);
     }
     struct scope *sc = scope_new(z, NULL);
     sc->place = sc->srf_place = "an inlined function";
@@ -115,9 +115,7 @@ struct status *inline_expr(struct analyzer *z, const PgQuery__Node *node,
     if (st != NULL || z->inlining->gives_up) {
         *out = NULL;
     }
-    if (z->inlining == &own) {
-        z->inlining = NULL;
-    }
+    z->inlining = outer;
     return unless_of_body(st);
 }
 
@@ -134,8 +132,10 @@ static struct status *only_select(struct analyzer *z, const struct routine *r,
     }
     const PgQuery__Node *n = parsed_node(body.v[0].parsed, 0);
     if (n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT) {
-        body.v[0].variables.args = args;
-        *out_variables = &body.v[0].variables.base;
+        struct sql_variables *variables = ARENA_NEW(z->a, struct sql_variables);
+        *variables = body.v[0].variables;
+        variables->args = args;
+        *out_variables = &variables->base;
         *out = n->select_stmt;
     }
     return NULL;

@@ -1,6 +1,7 @@
 /* From a resolved call of a routine to its expression, and the CALL statement. See routines.h. */
 #include "routines.h"
 
+#include "base/check.h"
 #include "catalog/routine_uses.h"
 #include "collate.h"
 #include "record.h"
@@ -339,6 +340,7 @@ struct status *analyze_call(struct analyzer *z, const PgQuery__CallStmt *s)
     struct routine *r = NULL;
     struct expr **args = NULL;
     TRY(at(z, find_procedure(z, s->funccall, &c, &m), s->funccall->location));
+    ASSERT(m.desc != NULL);
     TRY(routine_arguments(z, &c, &m, &r, &args));
     for (int i = 0; i < c.n;
          i++) { /* An OUT argument is not computed, but $1 there needs a type. */

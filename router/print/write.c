@@ -177,9 +177,13 @@ static void inserted_rows(struct printed_write *w, const PgQuery__InsertStmt *s)
         w->p->is_lost = true;
         return;
     }
-    const PgQuery__List *first = query == NULL ? source->values_lists[0]->list : NULL;
-    size_t n = first != NULL ? values_of(w->p, first->items, first->n_items).n_items
-                             : (size_t)query->block.nouts;
+    size_t n = 0;
+    if (query != NULL) {
+        n = (size_t)query->block.nouts;
+    } else {
+        const PgQuery__List *first = source->values_lists[0]->list;
+        n = values_of(w->p, first->items, first->n_items).n_items;
+    }
     const struct from_column **columns = inserted_columns(w, s, n);
     overriding(w, s->override);
     if (query != NULL) {
@@ -203,8 +207,8 @@ static void conflict_target(struct printed_write *w, const PgQuery__InferClause 
         if (e->expr != NULL) {
             key = print_term(p, e->expr);
         } else {
-            const struct from_column *c =
-                column_assigned(w, &(PgQuery__ResTarget){.name = e->name});
+            const PgQuery__ResTarget named = {.name = e->name};
+            const struct from_column *c = column_assigned(w, &named);
             key.text = put_name(p, c != NULL ? c->own : e->name);
         }
         buf_printf(&w->b, key.kind == TERM_COLUMN || key.kind == TERM_CALL ? "%s%s" : "%s(%s)",

@@ -141,7 +141,8 @@ def databases(c):
     query(admin, "CREATE ROLE author")
     query(admin, "CREATE DATABASE original")
     conn = c.connect(database="original")
-    query(conn, """CREATE TYPE size AS ENUM ('small', 'large'); CREATE TABLE things (id int, s size); INSERT INTO things VALUES (1, 'large');
+    query(conn, """CREATE TYPE size AS ENUM ('small', 'large'); CREATE TABLE things (id int, s size);
+                   INSERT INTO things VALUES (1, 'large');
                    CREATE FUNCTION base(s size DEFAULT 'small') RETURNS text RETURN s::text;
                    CREATE FUNCTION labels() RETURNS SETOF text BEGIN ATOMIC SELECT base(s) FROM things; END;
                    CREATE VIEW shown AS SELECT base(), labels(); ALTER FUNCTION labels OWNER TO author""")

@@ -49,7 +49,7 @@ static struct status *read_language(struct ddl *d, const PgQuery__CreateFunction
 /* ---- parameters and the result ---- */
 
 struct status *routine_use_type(struct ddl *d, const PgQuery__TypeName *name, type_oid *out_type,
-                               type_oid *out_domain)
+                                type_oid *out_domain)
 {
     TRY(routine_type(d, name, out_type, out_domain));
     type_oid declared = *out_domain != 0 ? *out_domain : *out_type;
@@ -106,7 +106,7 @@ static struct status *check_order(const Sherd__V1__RoutineDesc *r, const Sherd__
 }
 
 struct status *routine_add_param(struct ddl *d, Sherd__V1__RoutineDesc *r,
-                                const PgQuery__FunctionParameter *written)
+                                 const PgQuery__FunctionParameter *written)
 {
     Sherd__V1__RoutineParam *p = ARENA_NEW(d->a, Sherd__V1__RoutineParam);
     sherd__v1__routine_param__init(p);
@@ -162,7 +162,8 @@ static struct status *read_result(struct ddl *d, const PgQuery__CreateFunctionSt
 }
 
 /* A polymorphic result needs an input that determines it. */
-struct status *routine_check_determined(struct ddl *d, const Sherd__V1__RoutineDesc *r, type_oid result)
+struct status *routine_check_determined(struct ddl *d, const Sherd__V1__RoutineDesc *r,
+                                        type_oid result)
 {
     static const struct {
         type_oid types[6];
@@ -324,7 +325,7 @@ static struct status *check_replacement(const Sherd__V1__RoutineDesc *old,
 }
 
 struct status *routine_take_place_of(struct ddl *d, bool may_replace,
-                                    const Sherd__V1__RoutineDesc *old, Sherd__V1__RoutineDesc *r)
+                                     const Sherd__V1__RoutineDesc *old, Sherd__V1__RoutineDesc *r)
 {
     if (!may_replace) {
         return status_sql(ALREADY_EXISTS, "42723",
@@ -343,7 +344,8 @@ struct status *routine_take_place_of(struct ddl *d, bool may_replace,
     struct status *st = check_replacement(old, r);
     if (st != NULL) {
         const char *word = r->aggregate != NULL ? "AGGREGATE" : "FUNCTION";
-        return status_hint(st, "Use DROP %s %s first.", routine_is_procedure(r) ? "PROCEDURE" : word,
+        return status_hint(st, "Use DROP %s %s first.",
+                           routine_is_procedure(r) ? "PROCEDURE" : word,
                            routine_signature(&d->x->env, d->a, old));
     }
     r->id = old->id;

@@ -1,6 +1,7 @@
 /* Routines and their types as statements name them. See routine.h. */
 #include "define.h"
 
+#include "base/check.h"
 #include "catalog/extension.h"
 #include "ddl/access/access.h"
 #include "ddl/type/type.h"
@@ -11,8 +12,8 @@
 
 bool object_type_is_routine(PgQuery__ObjectType type)
 {
-    return type == O(FUNCTION) || type == O(PROCEDURE) || type == O(ROUTINE) || type == O(AGGREGATE) ||
-           type == O(OPERATOR);
+    return type == O(FUNCTION) || type == O(PROCEDURE) || type == O(ROUTINE) ||
+           type == O(AGGREGATE) || type == O(OPERATOR);
 }
 
 /* ---- types ---- */
@@ -246,6 +247,7 @@ struct status *routine_find_own(struct ddl *d, PgQuery__ObjectType type,
 {
     struct named_routine found;
     TRY(routine_find(d, type, name, &found));
+    ASSERT(found.desc != NULL || found.built_in != NULL);
     uint32_t oid = found.desc != NULL ? found.desc->id : found.built_in->id;
     struct acl_object o = acl_of(d->catalog, d->x->env.database_id, ACL_FUNCTION, oid);
     o.noun = type == O(ROUTINE) ? "routine" : noun_of(type);

@@ -68,7 +68,8 @@ struct status *routine_add_param(struct ddl *d, Sherd__V1__RoutineDesc *r,
                                  const PgQuery__FunctionParameter *written) STATUS_MUST_CHECK;
 struct status *routine_check_determined(struct ddl *d, const Sherd__V1__RoutineDesc *r,
                                         type_oid result) STATUS_MUST_CHECK;
-struct status *routine_take_place_of(struct ddl *d, bool may_replace, const Sherd__V1__RoutineDesc *old,
+struct status *routine_take_place_of(struct ddl *d, bool may_replace,
+                                     const Sherd__V1__RoutineDesc *old,
                                      Sherd__V1__RoutineDesc *r) STATUS_MUST_CHECK;
 /* Binds a body that is written as RETURN or BEGIN ATOMIC into r->statements. */
 struct status *routine_bind_body(struct ddl *d, Sherd__V1__RoutineDesc *r,
