@@ -1,6 +1,7 @@
 /* The compiler: blocks, branches and loops become jumps. See compiler.h. */
 #include "compiler.h"
 
+#include "base/check.h"
 #include "base/scoped.h"
 #include "base/stack.h"
 #include "base/turn.h"
@@ -132,6 +133,7 @@ static struct status *exit_statement(struct compiler *c)
     int test = -1;
     c->where = is_exit ? "at EXIT" : "at CONTINUE";
     TRY(find_label(c, is_exit, &label));
+    ASSERT(label != NULL);
     if (pl_take(c, "when")) {
         struct pl_site *condition = NULL;
         TRY(pl_read_value(c, ";", TYPE_BOOL, &condition));

@@ -1,6 +1,8 @@
 /* The compiler: statements that contain no other statements. See compiler.h. */
 #include "compiler.h"
 
+#include "base/check.h"
+
 /* ---- assignment ---- */
 
 /* The subscripts and fields between the target and the `:=`. */
@@ -464,6 +466,7 @@ static struct status *open_cursor(struct compiler *c)
 {
     struct pl_instruction i = {.op = PL_OPEN};
     TRY(take_cursor(c, &i.variable));
+    ASSERT(i.variable != NULL);
     const struct pl_cursor *bound = i.variable->cursor;
     if (bound != NULL) {
         TRY(pl_cursor_arguments(c, i.variable));

@@ -3,6 +3,7 @@
 
 #include "catalog/collation.h"
 
+#include "base/check.h"
 #include "session/inner.h"
 
 /* ---- scopes ---- */
@@ -134,6 +135,7 @@ struct status *pl_take_targets(struct compiler *c, struct pl_targets *out)
         const struct slice *first = c->token;
         struct pl_place place;
         TRY(pl_take_target(c, &place));
+        ASSERT(place.variable != NULL);
         bool is_row = place.field == NULL && pl_is_record(place.variable);
         if (is_row && out->n > 0) {
             return pl_at(c, first,
