@@ -406,6 +406,7 @@ static struct status *action_begin(struct run *r, const struct event *e, struct 
         memcpy(ARENA_ARRAY(out->arena, struct datum, n), values, sizeof(*values) * (size_t)n);
     out->nparams = n;
     out->is_last = false;
+    out->env.is_in_action = true;
     q->statement++;
     txn_inner_begin(out->txn);
     return NULL;

@@ -1,6 +1,7 @@
 /* The trigger functions that are built in. Their messages are PostgreSQL's. */
 #include "trigger_call.h"
 
+#include "base/check.h"
 #include "catalog/objects.h"
 #include "catalog/table.h"
 
@@ -42,6 +43,7 @@ static struct status *call_named(struct arena *a, const char *name, int nargs,
     type_oid result = 0;
     const struct func_def *func = NULL;
     for (int i = 0; i < nargs; i++) {
+        ASSERT(given[i] != NULL);
         args[i] = given[i];
         types[i] = given[i]->type;
     }

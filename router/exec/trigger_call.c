@@ -1,6 +1,7 @@
 /* See trigger_call.h. */
 #include "trigger_call.h"
 
+#include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/acl.h"
@@ -111,6 +112,7 @@ struct status *exec_truncate_triggers(struct fiber *f, struct exec *x,
         }
         if (applies) {
             TRY(firing_create(r, a, t, all->v[i].desc, &firing));
+            ASSERT(firing != NULL);
             TRY(firing_call(r, a, firing, &e, &ignored));
         }
     }

@@ -4,6 +4,7 @@
 #include "foreign.h"
 #include "transition.h"
 
+#include "base/check.h"
 #include "base/scoped.h"
 #include "bulk/key_form.h"
 
@@ -108,6 +109,7 @@ static struct status *queue_event(struct pipeline *p, const struct table_trigger
     buf_clear(state->event);
     buf_put_u32(state->event, source);
     if ((trigger->desc->flags & TRIGGER_ROW) == 0) {
+        ASSERT(change != NULL);
         buf_put_u64(state->event, change->ends);
         return foreign_queue_trigger(r, buf_slice(state->event));
     }
@@ -287,6 +289,7 @@ static struct status *queue_rows(struct pipeline *p, struct stored_row from, str
                                  bool are_first)
 {
     if (from.t == to.t) {
+        ASSERT(to.t != NULL);
         const struct trigger_event update = {
             .event = TRIGGER_UPDATE, .old_row = from.values, .new_row = to.values};
         return queue_row(p, to.t->triggers, &update, are_first);

@@ -97,7 +97,7 @@ struct status *call_trigger_function(struct call *q)
 struct status *call_trigger_depth(struct call *q)
 {
     const struct session *s = q->x->env.session;
-    *q->out = datum_int(s != NULL ? s->trigger_depth : 0);
+    *q->out = datum_int(s != NULL ? s->trigger_depth + q->x->env.is_in_action : 0);
     return NULL;
 }
 

@@ -19,7 +19,7 @@ struct status *session_run_trigger(struct fiber *f, struct session *s, struct ro
     if (call->event != NULL) {
         s->event_trigger = call->event;
     } else {
-        s->trigger_depth++;
+        s->trigger_depth += role != 0 ? 2 : 1; /* In PostgreSQL an action is a trigger too. */
     }
     struct status *st = routine_run(f, s, call);
     s->trigger_depth = depth;

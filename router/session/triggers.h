@@ -5,6 +5,7 @@
 #include "session_internal.h"
 
 /* env_hooks.run_trigger */
+/* A `role` is given only within the action of a foreign key. */
 struct status *session_run_trigger(struct fiber *f, struct session *s, struct routine_call *call,
                                    uint32_t role) STATUS_MUST_CHECK;
 /* env_hooks.code_context */

@@ -19,6 +19,7 @@ LAYERS = ["txn", "bulk", "catalog", "schema", "analyze", "print", "stats", "plan
 OUTSIDE = {
     "router_internal.h": "txn", "router_state.c": "txn", "include/router/router.h": "txn",
     "include/router/txn.h": "txn", "include/router/env.h": "catalog", "include/router/encoding.h": "catalog",
+    "include/router/trigger.h": "catalog",
     "include/router/parse.h": "analyze", "include/router/plan.h": "plan", "include/router/exec.h": "exec",
     "include/router/row_key.h": "exec", "include/router/ddl.h": "ddl", "include/router/session.h": "session",
     "include/router/history.h": "schema",

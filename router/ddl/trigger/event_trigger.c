@@ -3,6 +3,7 @@
 
 #include "trigger.h"
 
+#include "base/check.h"
 #include "ddl/access/access.h"
 
 #include <ctype.h>
@@ -54,6 +55,7 @@ static struct status *find(struct ddl *d, const char *name, Sherd__V1__DatabaseD
                            Sherd__V1__EventTriggerDesc **out)
 {
     TRY(copy_database(d, d->x->env.database_id, out_db));
+    ASSERT(*out_db != NULL);
     *out = named(*out_db, name);
     return *out != NULL
                ? NULL
@@ -111,6 +113,7 @@ struct status *ddl_create_event_trigger(struct ddl *d, const PgQuery__CreateEven
     }
     TRY(set_tags(d, s, &trigger));
     TRY(copy_database(d, d->x->env.database_id, &db));
+    ASSERT(db != NULL);
     TRY(name_is_free(db, s->trigname));
     TRY(trigger_function_find(d, s->funcname, s->n_funcname, TYPE_EVENT_TRIGGER,
                               &trigger.function_id));
@@ -183,6 +186,7 @@ struct status *event_trigger_remove(struct ddl *d, uint32_t database, uint32_t o
     Sherd__V1__DatabaseDesc *db = NULL;
     size_t n = 0;
     TRY(copy_database(d, database, &db));
+    ASSERT(db != NULL);
     for (size_t i = 0; i < db->n_event_triggers; i++) {
         if (db->event_triggers[i]->oid != oid) {
             db->event_triggers[n++] = db->event_triggers[i];

@@ -1,6 +1,7 @@
 /* Adds, drops, renames, enables and disables triggers, and keeps partitions in step. */
 #include "trigger.h"
 
+#include "base/check.h"
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
@@ -110,6 +111,7 @@ struct status *trigger_add(struct ddl *d, uint32_t table_id, const Sherd__V1__Tr
 {
     Sherd__V1__TableDesc *t = NULL;
     TRY(copy_by_id(d, table_id, &t));
+    ASSERT(t != NULL);
     Sherd__V1__TriggerDesc *trigger = trigger_named(t, wanted->name);
     uint32_t oid = 0;
     if (trigger != NULL) {
@@ -179,6 +181,7 @@ struct status *triggers_follow_detach(struct ddl *d, uint32_t table_id)
         if (was->triggers[i]->parent_oid != 0) {
             Sherd__V1__TableDesc *t = NULL;
             TRY(copy_by_id(d, table_id, &t));
+            ASSERT(t != NULL);
             TRY(trigger_remove(d, t, was->triggers[i]->oid));
             TRY(drop_copies(d, t, was->triggers[i]->oid));
         }
@@ -199,6 +202,7 @@ void trigger_forget_comments(struct ddl *d, const Sherd__V1__TriggerDesc *trigge
 struct status *trigger_remove(struct ddl *d, Sherd__V1__TableDesc *t, uint32_t oid)
 {
     size_t n = 0;
+    ASSERT(t != NULL);
     for (size_t i = 0; i < t->n_triggers; i++) {
         if (t->triggers[i]->oid == oid) {
             trigger_forget_comments(d, t->triggers[i]);
@@ -231,6 +235,7 @@ static struct status *find_listed(struct ddl *d, const PgQuery__List *names,
 {
     const char *name = node_str(names->items[names->n_items - 1]);
     TRY(find_relation(d, type_ref_of(names->items, names->n_items - 1), out_table));
+    ASSERT(*out_table != NULL);
     *out = trigger_named(*out_table, name);
     return *out != NULL ? NULL : no_trigger(*out_table, name);
 }
@@ -304,6 +309,7 @@ static struct status *change_trigger(struct ddl *d, uint32_t table_id, uint32_t 
 {
     Sherd__V1__TableDesc *t = NULL;
     TRY(copy_by_id(d, table_id, &t));
+    ASSERT(t != NULL);
     Sherd__V1__TriggerDesc *trigger = trigger_with_oid(t, oid);
     if (trigger == NULL) {
         return status_new(CONFLICT, "the schema was changed by another session");

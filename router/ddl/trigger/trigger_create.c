@@ -2,6 +2,7 @@
 #include "trigger.h"
 
 #include "analyze/triggers.h"
+#include "base/check.h"
 #include "catalog/extension.h"
 #include "catalog/names.h"
 #include "catalog/routine.h"
@@ -325,6 +326,7 @@ struct status *ddl_create_trigger(struct ddl *d, const PgQuery__CreateTrigStmt *
     const Sherd__V1__TableDesc *t = NULL;
     TRY(version_need(meta_version(d->router->meta), FEATURE_TRIGGERS));
     TRY(find_target(d, s, &t));
+    ASSERT(t != NULL);
     TRY(acl_need_on(ddl_actor(d), ACL_TABLE, t->id, RIGHT_TRIGGER));
     if (s->isconstraint) {
         TRY(set_constraint(d, s, &trigger));
