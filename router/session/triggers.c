@@ -71,6 +71,9 @@ struct status *session_fire_deferred(struct fiber *f, struct session *s, enum de
 
 bool session_is_using(const struct session *s, uint32_t table_id)
 {
+    if (s->fires_no_triggers) { /* ON COMMIT of a temporary table: the statement has run to its end */
+        return false;
+    }
     for (const struct attempt *a = s->attempt; a != NULL; a = a->outer) {
         const struct plan_dep *deps = NULL;
         int n = a->running != NULL ? plan_deps(a->running, &deps) : 0;

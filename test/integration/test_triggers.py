@@ -16,7 +16,7 @@ import sys
 import threading
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, report_difference
 from test_writes import Trio, error_of
 from wire import Wire, fields, row
 
@@ -88,7 +88,8 @@ class Sessions(Trio):
         fast, plain, postgres = (answer(m or said[0], "ORDER BY" in sql, is_code_only) for m in said)
         self.count += 1
         if not fast == plain == postgres:
-            self.differ(sql, fast, plain, postgres, fast != plain or error_of(fast) == "40001")
+            report = f"{sql}\n  fast       {fast}\n  plain      {plain}\n  PostgreSQL {postgres}"
+            self.wrong += report_difference(report, (fast, plain), fast != plain or error_of(fast) == "40001")
         return fast
 
     def check(self):

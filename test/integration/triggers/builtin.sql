@@ -38,3 +38,8 @@ CREATE TRIGGER wrong BEFORE UPDATE ON stamped FOR EACH ROW EXECUTE FUNCTION modd
 DROP EXTENSION moddatetime
 DROP EXTENSION moddatetime CASCADE
 UPDATE stamped SET at = NULL RETURNING at
+-- The statement that ends the transaction no longer uses a table that ON COMMIT empties.
+CREATE TEMP TABLE emptied (a int) ON COMMIT DELETE ROWS
+INSERT INTO emptied VALUES (1)
+TABLE emptied
+DROP TABLE emptied
