@@ -110,6 +110,11 @@ FORMS_OF_4 = [
     "CREATE TABLE fresh () INHERITS (later)", "CREATE TABLE fresh (LIKE later); ALTER TABLE fresh INHERIT later",
     "SELECT lo_create(0)",
 ]
+FORMS_OF_5 = [
+    "CREATE FUNCTION fresh() RETURNS int RETURN 1", "CREATE PROCEDURE fresh() LANGUAGE plpgsql AS 'BEGIN END'",
+    "CREATE TRIGGER fresh BEFORE UPDATE ON later FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()",
+    "CREATE AGGREGATE fresh(text) (sfunc = btrim, stype = text)", "REVOKE EXECUTE ON FUNCTION lower(text) FROM PUBLIC",
+]
 
 
 def new_forms_wait(conn, forms, version):
@@ -139,6 +144,8 @@ def stored(release):
                 new_forms_wait(conn, NEW_FORMS, 2)
             if RELEASES.index(release) < RELEASES.index("c6b0b39"):
                 new_forms_wait(conn, FORMS_OF_4, 4)
+            if release == "e0bc008":
+                new_forms_wait(conn, FORMS_OF_5, 5)
             c.cli("upgrade", "finish", "-p", str(c.sql_port(3) + 1))
             for n in (1, 2, 3):
                 c.kill(n)
