@@ -651,13 +651,17 @@ static struct status *transaction_outcome(const struct session_call *c)
     return transaction_status(c->s, c->a, &c->args[0], c->out);
 }
 
-static struct status *refuse_txid(const struct session_call *c)
+/* A timestamp of the oracle is unique in the cluster and rises. It stays when the transaction is
+ * run again, because the client may have seen it. */
+static struct status *transaction_number(const struct session_call *c)
 {
-    (void)c;
-    return status_hint(status_new(UNSUPPORTED, "txid_current() is not supported"),
-                       "Transaction ids here are pairs; use sherd_transaction_id().");
+    if (c->s->txn_number == 0) {
+        TRY(session_need_txn(c->s, false, true));
+        TRY(meta_timestamp(fiber_current(), c->s->router->meta, &c->s->txn_number));
+    }
+    *c->out = datum_int((int64_t)c->s->txn_number);
+    return NULL;
 }
-
 static struct status *setting_function(const struct session_call *c)
 {
     char *name = arena_strndup(c->a, c->args[0].p, c->args[0].len);
@@ -708,7 +712,7 @@ static const struct session_function functions[] = {
     {"sherd_snapshot", snapshot_timestamp},
     {"sherd_transaction_id", transaction_id},
     {"sherd_transaction_status", transaction_outcome},
-    {"txid_current", refuse_txid},
+    {"txid_current", transaction_number},
     {"user", user_name},
     {"version", version_text},
 };

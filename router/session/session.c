@@ -529,6 +529,7 @@ static void txn_is_over(struct session *s, bool committed)
     s->has_modes = false;
     s->txn_since_ns = 0;
     s->txn_now_us = 0;
+    s->txn_number = 0;
     replay_clear(s);
     admission_leave(s->router->admission, &s->ticket, committed);
     settings_txn_end(s, committed);

@@ -436,6 +436,7 @@ struct session {
     uint64_t exported_snapshot; /* the oldest that this transaction has exported; 0 = none */
     bool block_has_query;       /* SET TRANSACTION must come before any query */
     int64_t txn_now_us;         /* now(): of its first message; 0 = none came yet */
+    uint64_t txn_number;        /* txid_current(); 0 = nobody has asked yet */
     uint64_t txn_since_ns;      /* 0 = no transaction: for transaction_timeout */
     struct session_savepoint *savepoints;
     int savepoint_count;

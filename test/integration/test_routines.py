@@ -7,7 +7,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import await_that
-from test_inner import beside_commit
+from test_inner import beside_commit, conflict
 from test_replay import check, expect, fresh
 
 NODES = (1, 2, 3)
@@ -211,10 +211,22 @@ def plans(c):
     query(conn, "DROP FUNCTION row_of")
 
 
+def transaction_numbers(c):
+    """Audit triggers group their rows by txid_current()."""
+    other, conn = fresh(c), c.connect(2, autocommit=False)
+    first = value(conn, "SELECT txid_current()")
+    conflict(conn, other)
+    check(value(conn, "SELECT txid_current()"), first, "after a replay")
+    conn.commit()
+    later = [value(x, "SELECT txid_current()") for x in (other, other, conn)]
+    check(first < later[0] < later[1] < later[2], True, f"{first} {later} rise")
+    conn.close()
+
+
 def main(only):
     with Cluster(len(NODES)) as c:
         for test in (plans, large_calls, calls_can_be_stopped, uncommitted_is_private, new_names_everywhere, changes_side_by_side,
-                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere):
+                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers):
             if not only or test.__name__ in only:
                 test(c)
                 print(f"{test.__name__}: ok", flush=True)
