@@ -153,6 +153,12 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         looks_up(z);
         return at(z, routine_unknown(z, &c, "function"), fc->location);
     }
+    /* hstore('a=>1') is a literal of that type, although functions of that name take other types. */
+    bool has_literal = c.n == 1 && c.types[0] == TYPE_UNKNOWN && c.args[0]->kind == EXPR_CONST;
+    type_oid named = has_literal ? extension_type(z->env, c.schema, name) : 0;
+    if (named != 0) {
+        return coerce(z, c.args[0], named, -1, CAST_EXPLICIT, out);
+    }
     const struct func_def *f;
     struct status *st = call_resolve(z, &c, fc->agg_star, &f, want, &result);
     struct expr **args = c.args;

@@ -651,6 +651,17 @@ static struct status *transaction_outcome(const struct session_call *c)
     return transaction_status(c->s, c->a, &c->args[0], c->out);
 }
 
+/* The client's statement, also when stored code asks. */
+static struct status *client_statement(const struct session_call *c)
+{
+    struct slice text = slice_str(c->s->activity.query);
+    for (const struct watch *w = c->s->activity.watch; w != NULL; w = w->outer) {
+        text = w->text;
+    }
+    *c->out = text_datum(c->a, arena_strndup(c->a, (const char *)text.data, text.len));
+    return NULL;
+}
+
 /* A timestamp of the oracle is unique in the cluster and rises. It stays when the transaction is
  * run again, because the client may have seen it. */
 static struct status *transaction_number(const struct session_call *c)
@@ -693,6 +704,7 @@ struct session_function {
 static const struct session_function functions[] = {
     {"current_catalog", database_name},
     {"current_database", database_name},
+    {"current_query", client_statement},
     {"current_role", user_name},
     {"current_schema", schema_names},
     {"current_schemas", schema_names},

@@ -212,7 +212,7 @@ def plans(c):
 
 
 def transaction_numbers(c):
-    """Audit triggers group their rows by txid_current()."""
+    """Audit triggers store txid_current() and current_query()."""
     other, conn = fresh(c), c.connect(2, autocommit=False)
     first = value(conn, "SELECT txid_current()")
     conflict(conn, other)
@@ -220,6 +220,9 @@ def transaction_numbers(c):
     conn.commit()
     later = [value(x, "SELECT txid_current()") for x in (other, other, conn)]
     check(first < later[0] < later[1] < later[2], True, f"{first} {later} rise")
+    query(conn, function("asked() RETURNS text", "SELECT 0; SELECT current_query()"))
+    text = f"SELECT asked(), '{'x' * 2000}'"
+    check(value(conn, text), text, "current_query() in a function")
     conn.close()
 
 

@@ -592,7 +592,7 @@ def alone(c):
     wait_for("node 1 leads the metadata group no more", lambda: metric(c.port + 3, "sherd_meta_leader") == 0)
     begin = time.monotonic()
     check("a text that is no SQL", state_of(lambda: query(a, "SELEC 1")) == "42601")
-    check("a function that is none", state_of(lambda: query(a, "SELECT nothing_of_this_name(1)")) == "42883")
+    check("a column that is none", state_of(lambda: query(a, "SELECT nothing_of_this_name")) == "42703")
     check("a type that does not fit", state_of(lambda: query(a, "SELECT 1 + 'x'")) == "22P02")
     check("a setting", query(a, "SELECT count(*) FROM pg_settings WHERE name = 'lock_timeout'") == [(1,)])
     check("told at once", time.monotonic() - begin < 2, f"{time.monotonic() - begin:.1f} s")

@@ -138,6 +138,7 @@ select id from things where h @> ''
 select id from things where h ?| '{x,b}' and h ?& '{}' and h ? 'b'
 update things set h['new'] = id returning h::text
 select hstore('{a,1}'::text[])::text, hstore('{{a,1},{b,null}}'::text[])::text, hstore('{a}'::text[], null)::text, hstore(null, 'a')::text, array['k', 'v']::hstore::text, hstore(row(1, true))::text
+select hstore('')::text, hstore('a=>1')::text, hstore(null)::text
 select hstore('{a}'::text[])
 select hstore('{a}'::text[], '{}')
 select hstore(t)::text, (t #= 'id=>7, name=>x, other=>1')::text, populate_record(null::things, 'id=>3')::text from things t
