@@ -100,6 +100,13 @@ static struct status *find_type(struct analyzer *z, const PgQuery__TypeName *t, 
     const struct type_info *ti = schema == NULL || strcmp(schema, "pg_catalog") == 0
                                      ? type_find_name(slice_str(name))
                                      : type_find(standard_domain(schema, name));
+    /* Release 0.4 cannot read this type, and the legacy text rules last as long as it may run. */
+    if (ti != NULL && z->env->is_legacy_text &&
+        (ti->oid == TYPE_REFCURSOR || type_element(ti->oid) == TYPE_REFCURSOR)) {
+        return status_hint(
+            at(z, status_new(UNSUPPORTED, "type refcursor needs cluster version 5"), t->location),
+            "Finish the upgrade: once all nodes run the new release, \"sherd upgrade finish\".");
+    }
     if (ti != NULL) {
         *out = ti->oid;
         return NULL;
