@@ -3,6 +3,9 @@
 
 #include "schema_txn_impl.h"
 
+/* TableDesc.readable_since of a table that was created as a partition and still is one. */
+#define BORN_AS_PARTITION 1
+
 static bool is_same_column(const Sherd__V1__ColumnDesc *old, const Sherd__V1__ColumnDesc *c)
 {
     return strcmp(old->name, c->name) == 0 && old->type == c->type && old->domain == c->domain &&
@@ -56,10 +59,13 @@ static uint64_t readable_since(const struct schema_txn *s, const Sherd__V1__Tabl
         return 0; /* An older release would not reset it. */
     }
     if (old == NULL) {
-        return t->parent_id != 0 ? 1 : 0; /* A new partition is empty in any older snapshot. */
+        return t->parent_id != 0 ? BORN_AS_PARTITION : 0; /* It is empty in any older snapshot. */
     }
     if (!only_adds(old, t, s->txn != NULL && txn_has_written(s->txn, t->id))) {
         return 0;
+    }
+    if (old->readable_since == BORN_AS_PARTITION && old->parent_id != t->parent_id) {
+        return BORN_AS_PARTITION + 1; /* This too is below every snapshot. */
     }
     return old->readable_since != 0 ? old->readable_since : old->changed_at + 1;
 }
@@ -71,4 +77,18 @@ void table_stamp_change(const struct schema_txn *s, Sherd__V1__TableDesc *t, uin
     t->readable_since = readable_since(s, old, t);
     t->detached_at = t->detached_at == DETACHED_AT_COMMIT ? commit : t->detached_at;
     t->changed_at = commit;
+}
+
+/* Both changes lock the partition in ACCESS EXCLUSIVE mode, which moves its form stamp. */
+bool table_may_have_other_rows(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                               uint64_t snapshot)
+{
+    for (size_t i = 0; t->changed_at > snapshot && i < t->n_partitions; i++) {
+        const Sherd__V1__TableDesc *part = catalog_table_by_id(c, t->partitions[i]);
+        if (part != NULL && table_form_stamp(part) - 1 > snapshot &&
+            (part->partition_bound->is_default || part->readable_since != BORN_AS_PARTITION)) {
+            return true;
+        }
+    }
+    return false;
 }

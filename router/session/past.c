@@ -19,6 +19,7 @@
 #include "analyze/rights.h"
 #include "identity.h"
 #include "metadata/timestamps.h"
+#include "schema/table_changes.h"
 #include "schema/truncations.h"
 #include "sql/datetime.h"
 
@@ -202,13 +203,33 @@ static struct status *find_old_keys(struct txn *txn, const struct plan_dep *dep,
     return NULL;
 }
 
+/* The name of a table that a transaction with this snapshot cannot read by the plan, or NULL. */
+static const char *unreadable_at(struct session *s, const struct plan *p, uint64_t start)
+{
+    const char *name = plan_changed_after(p, start, true);
+    const struct plan_dep *deps;
+    int n = txn_isolation(s->txn) == TXN_SERIALIZABLE ? plan_deps(p, &deps) : 0;
+    struct catalog *c = session_catalog(s);
+    for (int i = 0; i < n && name == NULL; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
+        if (t != NULL && table_may_have_other_rows(c, t, start)) {
+            name = t->name;
+        }
+    }
+    catalog_unref(c); /* The router and the schema transaction keep it until the fiber parks. */
+    return name;
+}
+
 struct status *past_check_plan(struct session *s, const struct plan *p)
 {
     uint64_t as_of = txn_as_of(s->txn);
     /* READ COMMITTED takes a new snapshot for each statement. */
     uint64_t start = txn_isolation(s->txn) == TXN_READ_COMMITTED ? 0 : txn_start(s->txn);
     uint64_t at = as_of != 0 ? as_of : start;
-    const char *table = at != 0 ? plan_changed_after(p, at, as_of == 0) : NULL;
+    const char *table = at != 0 ? plan_changed_after(p, at, false) : NULL;
+    if (table != NULL && as_of == 0) {
+        table = unreadable_at(s, p, start);
+    }
     if (table == NULL) {
         return NULL;
     }
