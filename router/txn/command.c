@@ -367,7 +367,7 @@ static bool may_refresh(const struct txn *t)
     return (t->state == TXN_ACTIVE || (t->state == TXN_FAILED && t->may_refresh_outer)) &&
            t->options.isolation != TXN_REPEATABLE_READ && !t->options.read_only &&
            t->options.as_of == 0 && !t->options.keeps_snapshot && !t->used_latest &&
-           t->command < UINT32_MAX;
+           !t->has_lost_reads && t->command < UINT32_MAX;
 }
 
 static struct status *refresh_one(struct fiber *f, struct txn *t, const struct participant *p,

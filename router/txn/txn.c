@@ -918,7 +918,8 @@ struct status *txn_commit(struct fiber *f, struct txn *t)
         txn_end(t);
         return NULL;
     }
-    if (st != NULL || t->state != TXN_ACTIVE) {
+    bool is_unprovable = t->has_lost_reads && (is_decided || txn_has_writes(t));
+    if (st != NULL || t->state != TXN_ACTIVE || is_unprovable) {
         txn_rollback(f, t);
         return st != NULL ? st : serialization_failure();
     }

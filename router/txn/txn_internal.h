@@ -81,6 +81,7 @@ struct txn {
     uint32_t attempt;     /* the newest one that was sent (C3) */
     bool single_scan;     /* R2 may apply */
     bool cannot_rerun;    /* a lost workspace is its end */
+    bool has_lost_reads;  /* R4: it reads on at its snapshot, but cannot commit writes */
     bool reads_newest;    /* txn_read_newest() */
     bool may_not_repeat;  /* it may be */
     bool is_past_checked; /* as_of: it is no timestamp of the future (T4) */

@@ -87,6 +87,7 @@ struct scan {
     bool is_last;      /* a change: nothing follows in this transaction */
     bool with_commit;  /* the change carries its commit */
     bool is_refused;   /* the change breaks a constraint */
+    bool is_under_way; /* it has given a page, or is part of a scan that has */
     int64_t rows_left; /* of the limit; -1 = no limit */
     uint32_t pace;     /* rows that the next page has at most; 0: as usual */
     struct reroute reroute;
@@ -270,11 +271,14 @@ static struct status *recut(struct fiber *f, struct scan *sc, struct scan_part *
 static bool wants_workspace(const struct scan *sc, const struct participant *known)
 {
     const struct txn *t = sc->t;
-    if (known != NULL && known->has_handle) {
-        return true; /* own writes are to be seen */
-    }
     if (sc->fr.lock != LOCK_NONE || sc->is_current) {
         return true;
+    }
+    if (t->has_lost_reads) {
+        return known != NULL && (known->has_writes || known->has_locks);
+    }
+    if (known != NULL && known->has_handle) {
+        return true; /* own writes are to be seen */
     }
     return t->options.isolation == TXN_SERIALIZABLE && !t->options.read_only && !t->single_scan &&
            t->options.as_of == 0;
@@ -620,11 +624,28 @@ static bool passes_fence(struct fiber *f, struct scan *sc, const struct scan_par
     return version > refused;
 }
 
+/* R4: the lost workspace had only recorded reads, and the client may have a part of a result, which
+ * a replay need not give in the same order. An open portal or cursor has a view. */
+static bool goes_on_unrecorded(struct scan *sc, const struct scan_part *p, const struct status *st)
+{
+    struct txn *t = sc->t;
+    const struct participant *known = txn_part_find(t, p->shard_id);
+    return status_is(st, STATUS_CONFLICT) && strcmp(st->sqlstate, "40001") == 0 &&
+           t->options.isolation == TXN_SERIALIZABLE && known != NULL && known->has_handle &&
+           !known->has_locks && sc->fr.change == NULL && !txn_has_writes(t) &&
+           (sc->is_under_way || !list_is_empty(&t->views));
+}
+
 static struct status *fetch(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     p->page_arena = arena_create(0);
     uint64_t version = sc->fr.schema_version;
     struct status *st = fetch_page(f, sc, p);
+    if (st != NULL && goes_on_unrecorded(sc, p, st)) {
+        status_free(st);
+        sc->t->has_lost_reads = true;
+        st = fetch_page(f, sc, p);
+    }
     while (status_is(st, STATUS_MOVED) && st->hint != NULL && !sc->takes_snapshot &&
            passes_fence(f, sc, p, version)) {
         status_free(st);
@@ -717,6 +738,7 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     sc->out_arena = p->page_arena;
     p->page_arena = NULL;
     p->has_page = false;
+    sc->is_under_way = true;
     Sherd__V1__ReadReply *page = p->page;
     p->page = NULL;
     sc->t->stats.scanned += page->rows_scanned;
@@ -772,6 +794,7 @@ static struct op *scan_within(struct arena *a, const struct scan *sc, const stru
     part->view = sc->view;
     part->snapshot = sc->snapshot;
     part->is_pinned = sc->is_pinned;
+    part->is_under_way = sc->is_under_way;
     return &part->op;
 }
 

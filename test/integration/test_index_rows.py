@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """Rows that are read through an index: in batches, behind an OFFSET, through an inverted index, and while their shard splits."""
 import contextlib
+import itertools
 import re
 import sys
 
 from cluster import Cluster
 from server import expect
-from wire import Wire, row
+from wire import Wire, fields, row
 
 ROWS = 6000
 KEY = "id * 7919 % 6007"  # unique, and in another order than id
@@ -70,6 +71,41 @@ def split_under_lookup(cluster, w):
         expect(got == rows if order else sorted(got) == sorted(rows), f"{sql}: {len(got)} rows")
 
 
+def split_under_portal(cluster, w):
+    """A suspended portal or a cursor goes on at its snapshot, with or without a transaction block."""
+    queries = ("SELECT id, v FROM {}", "SELECT id, v FROM {} WHERE k >= 0", "SELECT id, v FROM {} WHERE k >= 0 ORDER BY k")
+    for n, (query, begin) in enumerate(itertools.product(queries, ("", "BEGIN", "BEGIN; DECLARE p CURSOR FOR {}"))):
+        table = f"suspended{n}"
+        rows, sql = create(w, table), query.format(table)
+        w.rows(begin.format(sql))
+        if "DECLARE" not in begin:
+            w.send(*w.statement(sql, portal=b"p")[:2])
+        got = w.fetch(b"p", 10)[0]
+        with contextlib.closing(Wire(cluster.port)) as other:
+            split(cluster, other, table, ROWS // 2)
+            other.rows(f"UPDATE {table} SET v = 'later' WHERE id % 50 = 0; DELETE FROM {table} WHERE id % 50 = 1")
+        got += w.fetch(b"p", 0)[0]
+        end = w.extended("COMMIT") if begin else w.extended()
+        expect(all(kind != b"E" for kind, _ in end), f"{begin} {sql}: {end}")
+        expect(got == rows if "ORDER" in sql else sorted(got) == sorted(rows), f"{begin} {sql}: {len(got)} rows")
+
+
+def write_after_split(cluster, w):
+    """The split has lost the record of what the cursor read, so a later write is committed only by a replay."""
+    w.rows("CREATE TABLE outcome (name text PRIMARY KEY)")
+    for table, is_changed in (("unchanged", False), ("changed", True)):
+        rows = create(w, table)
+        got = w.rows(f"BEGIN; DECLARE p CURSOR FOR SELECT id, v FROM {table} WHERE k >= 0 ORDER BY k; FETCH 10 p")
+        with contextlib.closing(Wire(cluster.port)) as other:
+            split(cluster, other, table, ROWS // 2)
+            expect(got + w.rows("FETCH ALL p") == rows, table)
+            other.rows(f"UPDATE {table} SET v = 'later' WHERE id = 1 AND {is_changed}")
+        errors = [fields(body)["C"] for kind, body in w.query(f"INSERT INTO outcome VALUES ('{table}'); COMMIT") if kind == b"E"]
+        expect(errors == ["40001"] * is_changed, f"{table}: {errors}")
+        w.rows("ROLLBACK")
+    expect(w.rows("TABLE outcome") == [("unchanged",)], "only the transaction whose reads still hold has committed")
+
+
 def common_term(_, w):
     """A term that most rows have is not read to its end when a rare one comes with it."""
     w.rows("CREATE TABLE tagged (id int PRIMARY KEY, tags int[]); CREATE INDEX ON tagged USING gin (tags); SET enable_seqscan = off;"
@@ -82,7 +118,7 @@ def common_term(_, w):
 
 def main():
     with Cluster(1) as cluster:
-        for case in (common_term, offset, split_under_lookup):
+        for case in (common_term, offset, split_under_lookup, split_under_portal, write_after_split):
             if case.__name__ in sys.argv[1:] or len(sys.argv) == 1:
                 with contextlib.closing(Wire(cluster.port, timeout=120)) as w:
                     case(cluster, w)
