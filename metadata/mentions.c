@@ -94,7 +94,8 @@ static void see_message(struct mention_walk *w, const ProtobufCMessage *m)
     }
 }
 
-/* Earlier releases stored queries with names only. A multirange's id implies that of its range. */
+/* Earlier releases stored queries with names only. A multirange's id implies that of its range.
+ * The bodies of the functions that an index calls find other objects by name. */
 static bool refers_without_ids(const ProtobufCMessage *m)
 {
     if (m->descriptor == &sherd__v1__type_desc__descriptor) {
@@ -104,7 +105,7 @@ static bool refers_without_ids(const ProtobufCMessage *m)
         return false;
     }
     const Sherd__V1__TableDesc *t = (const Sherd__V1__TableDesc *)m;
-    bool refers = t->view_sql[0] != '\0' && t->n_sources == 0;
+    bool refers = (t->view_sql[0] != '\0' && t->n_sources == 0) || t->index_code != NULL;
     for (size_t i = 0; i < t->n_policies; i++) {
         const Sherd__V1__PolicyDesc *p = t->policies[i];
         refers |= (p->using_sql[0] != '\0' && p->n_using_sources == 0) ||

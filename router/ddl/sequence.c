@@ -7,6 +7,7 @@
  */
 #include "ddl.h"
 
+#include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "router_internal.h"
 
@@ -206,7 +207,7 @@ static bool see_default(void *ctx, const Sherd__V1__TableDesc *t)
 struct status *defaults_by_id(struct ddl *d, uint64_t sequence)
 {
     struct default_search s = {.d = d, .sequence = sequence};
-    catalog_each_table(d->catalog, see_default, &s);
+    each_table_mentioning(d->catalog, (uint32_t)sequence, false, see_default, &s);
     return s.st;
 }
 

@@ -13,6 +13,7 @@ import psycopg2.extensions
 
 from cluster import Cluster, query
 from postgres import Postgres, report_difference
+from server import await_that, metric
 
 MODES = ["ACCESS SHARE", "ROW SHARE", "ROW EXCLUSIVE", "SHARE UPDATE EXCLUSIVE", "SHARE", "SHARE ROW EXCLUSIVE", "EXCLUSIVE",
          "ACCESS EXCLUSIVE"]
@@ -320,6 +321,31 @@ def shard_join_goes_on(cluster):
     query(a, "COMMIT")
 
 
+def no_catalog_calls(cluster):
+    """In a transaction that has its snapshot, a statement on a view or a partitioned table makes no more calls than on a plain table."""
+    def calls(node, sql):
+        """Of ten runs. The least of some tries counts, because the node also makes calls of its own."""
+        totals = [metric(cluster.sql_port(node) + 3, "sherd_rpc_calls_total")]
+        for _ in range(3):
+            for _ in range(10):
+                query(conns[node], sql)
+            totals.append(metric(cluster.sql_port(node) + 3, "sherd_rpc_calls_total"))
+        return min(b - a for a, b in zip(totals, totals[1:]))
+
+    conns = {node: cluster.connect(node) for node in (1, 2)}
+    query(conns[1], "CREATE TABLE whole (id int PRIMARY KEY, n int); CREATE VIEW viewed AS TABLE whole;"
+                    "CREATE TABLE parted (id int PRIMARY KEY, n int) PARTITION BY RANGE (id);"
+                    "CREATE TABLE parted_low PARTITION OF parted FOR VALUES FROM (0) TO (10);"
+                    "CREATE TABLE parted_rest PARTITION OF parted DEFAULT")
+    # The calls of the metadata leader to itself are not counted.
+    node = next(node for node in conns if calls(node, "SELECT FROM pg_namespace") >= 10)
+    query(conns[node], "BEGIN")
+    for sql in ("SELECT n FROM {} WHERE id = 1", "INSERT INTO {} VALUES (1, 0) ON CONFLICT DO NOTHING"):
+        for relation in ("viewed", "parted"):  # A node gets its lease on the catalog with a heartbeat.
+            await_that(lambda: calls(node, sql.format(relation)) < calls(node, sql.format("whole")) + 5, sql.format(relation))
+    query(conns[node], "COMMIT")
+
+
 def main():
     failures = 0
     with Postgres(["deadlock_timeout = '50ms'"]) as pg, Cluster() as cluster:
@@ -337,8 +363,9 @@ def main():
                     if x[:2] != y[:2]:
                         break
             print(f"{scenario.__name__}: {len(ours)} steps, {time.monotonic() - began:.1f} s", flush=True)
-        if len(sys.argv) == 1 or "shard_join_goes_on" in sys.argv:
-            shard_join_goes_on(cluster)
+        for case in (shard_join_goes_on, no_catalog_calls):
+            if len(sys.argv) == 1 or case.__name__ in sys.argv:
+                case(cluster)
     return 1 if failures else 0
 
 

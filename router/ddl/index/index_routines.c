@@ -5,6 +5,7 @@
 
 #include "analyze/index_code.h"
 #include "analyze/trace.h"
+#include "catalog/mentions.h"
 #include "catalog/partition.h"
 #include "ddl/routine/routine.h"
 
@@ -225,7 +226,7 @@ struct status *index_routines_follow(struct ddl *d)
     struct outdated o = {.d = d};
     struct status *st = NULL;
     if (catalog_routines_stamp(d->catalog) != 0) {
-        catalog_each_table(d->catalog, see_table, &o);
+        each_table_mentioning(d->catalog, CATALOG_MENTIONS_BY_NAME, false, see_table, &o);
     }
     for (size_t at = 0; st == NULL && at < o.ids.len; at += sizeof(uint32_t)) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, get_u32(o.ids.data + at));

@@ -2,13 +2,14 @@
  * What depends on a type, and DROP TYPE.
  *
  * A column has the type's oid; texts of the catalog (defaults, checks, views) name a type by
- * "#<oid>". Nothing else is stored, so who drops a type reads all tables. A table that gets a column
+ * "#<oid>". The index of mentions finds them when a type is dropped. A table that gets a column
  * of the type meanwhile is kept out by the key typeuse/<id>: whoever uses the type puts it, whoever
  * drops it compares it.
  */
 #include "type.h"
 
 #include "analyze/type_call.h"
+#include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "catalog/table_set.h"
 #include "collations.h"
@@ -157,10 +158,20 @@ struct status *type_tables(struct ddl *d, const Sherd__V1__TypeDesc *t,
                            const Sherd__V1__TableDesc ***out, int *out_n)
 {
     struct type_search s = {.d = d, .type = t};
-    TRY(dependencies_each(&(struct dependency_walk){.source = dependencies_in(&d->x->env),
+    struct mentioners near = mentioners_of(d->catalog, d->a, &t->id, 1, true);
+    uint32_t *ids = ARENA_ARRAY(d->a, uint32_t, near.n + 1); /* it, and the domains over it */
+    int n = 0;
+    ids[n++] = t->id;
+    for (int i = 0; i < near.n; i++) {
+        if (is_searched_type(&s, near.v[i].id)) {
+            ids[n++] = near.v[i].id;
+        }
+    }
+    TRY(dependencies_near(&(struct dependency_walk){.source = dependencies_in(&d->x->env),
                                                     .is_wanted = is_searched_type,
                                                     .visit = see_user,
-                                                    .ctx = &s}));
+                                                    .ctx = &s},
+                          ids, n));
     *out = s.tables.tables;
     *out_n = s.tables.count;
     return NULL;
