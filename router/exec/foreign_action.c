@@ -397,8 +397,10 @@ static struct status *action_begin(struct run *r, const struct event *e, struct 
         &q->references[e->reference]->first->plans[e->new_row == NULL][varying + 1];
     TRY(*plan == NULL ? plan_action(r, e, varying, types, n, plan) : NULL);
     *out_plan = *plan;
-    if ((*plan)->write->triggers != NULL) { /* as in PostgreSQL, and never with the system's rights */
-        triggers_of(r)->action_role = role_of_owner(r->x->env.catalog, e->check.fk->child->owner);
+    /* As in PostgreSQL, the child's code runs as its owner, and never with the rights of the user. */
+    uint32_t owner = role_of_owner(r->x->env.catalog, e->check.fk->child->owner);
+    if ((*plan)->write->triggers != NULL) {
+        triggers_of(r)->action_role = owner;
     }
     *out = *r->x;
     out->arena = arena_create(0);
@@ -407,6 +409,7 @@ static struct status *action_begin(struct run *r, const struct event *e, struct 
     out->nparams = n;
     out->is_last = false;
     out->env.is_in_action = true;
+    out->env.user = slice_str(role_name(r->x->env.catalog, owner));
     q->statement++;
     txn_inner_begin(out->txn);
     return NULL;

@@ -44,7 +44,9 @@ const struct expr *index_expr(struct planner *p, const struct rel *table, const 
     *k = (struct known_expr){.next = p->index_exprs, .table = table, .sql = sql};
     p->index_exprs = k;
     struct expr *e;
-    if (!status_consume(analyze_table_pattern(p->f, p->env, table->table, sql, p->a, &e))) {
+    struct plan_env env = *p->env;
+    env.role = 0; /* It is only compared with the statement's expressions, which takes no EXECUTE. */
+    if (!status_consume(analyze_table_pattern(p->f, &env, table->table, sql, p->a, &e))) {
         struct to_vars t = {.a = p->a, .table = table};
         e = expr_map(p->a, e, column_to_var, &t);
         k->e = t.is_lost ? NULL : e;

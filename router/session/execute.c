@@ -5,6 +5,7 @@
 #include "session_internal.h"
 
 #include "identity.h"
+#include "restricted.h"
 #include "routine_frame.h"
 #include "schema/schema_txn.h"
 
@@ -166,7 +167,14 @@ struct ddl {
     struct parsed *parsed;
     int i;
     const char *tag;
+    const struct event_trigger_data *event; /* whose function runs the statement; or NULL */
 };
+
+static bool is_refresh(const struct ddl *d)
+{
+    const PgQuery__Node *n = parsed_node(d->parsed, d->i);
+    return n->node_case == PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT;
+}
 
 struct status *execute_schema_change(struct fiber *f, struct session *s, const struct parsed *p,
                                      int i, bool is_alone, const char **out_tag)
@@ -206,8 +214,23 @@ static struct status *ddl_step(struct fiber *f, struct attempt *a)
     struct session *s = a->s;
     TRY(attempt_begin(f, a, NULL, false, NULL));
     TRY(ddl_is_read_only(d->parsed, d->i) ? NULL : session_may_write(s, ddl_tag(d->parsed, d->i)));
+    int settings = s->undo_count;
     TRY(execute_schema_change(f, s, d->parsed, d->i, a->is_alone, &d->tag));
+    if (is_refresh(d)) { /* see restricted.h */
+        settings_undo_to(s, settings);
+    }
     return a->is_alone ? session_end_implicit(f, s) : NULL;
+}
+
+bool session_is_restricted(const struct session *s)
+{
+    for (struct attempt *a = s->attempt; a != NULL && s->identity.deputy != 0; a = a->outer) {
+        const struct ddl *d = a->step == ddl_step ? CONTAINER_OF(a, struct ddl, run) : NULL;
+        if (d != NULL && is_refresh(d) && d->event == s->event_trigger) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct status *run_ddl(struct fiber *f, struct session *s, struct parsed *p, int i,
@@ -225,7 +248,8 @@ static struct status *run_ddl(struct fiber *f, struct session *s, struct parsed 
                             .is_schema_change = true},
                     .parsed = p,
                     .i = i,
-                    .tag = ""};
+                    .tag = "",
+                    .event = s->event_trigger};
     struct status *st = again_run(f, &d.run);
     TRY(st);
     return sink->complete(f, sink, d.tag);
@@ -274,6 +298,7 @@ static struct status *run_by_kind(struct fiber *f, struct session *s, struct sli
     if (session_is_failed(s) && !execute_ends_block(p, i)) {
         return execute_failed_block();
     }
+    TRY(session_is_restricted(s) ? restricted_check_statement(p, i) : NULL);
     const PgQuery__Node *n = parsed_node(p, i);
     switch (parsed_kind(p, i)) {
     case STMT_QUERY:

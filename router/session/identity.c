@@ -1,6 +1,7 @@
 /* See identity.h. */
 #include "identity.h"
 
+#include "restricted.h"
 #include "schema/catalog_lease.h"
 
 #include "analyze/rights.h"
@@ -226,7 +227,7 @@ struct status *identity_may_become(struct session *s, const char *setting, const
     if (s->identity.deputy != 0) {
         return status_sql(DENIED, "42501",
                           "cannot set parameter \"%s\" within security-%s", setting,
-                          s->frame != NULL ? "definer function" : "restricted operation");
+                          session_is_restricted(s) ? "restricted operation" : "definer function");
     }
     if (value == NULL || strcmp(value, b.is_set_role ? "none" : s->user) == 0) {
         return NULL;

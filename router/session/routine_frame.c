@@ -4,6 +4,7 @@
 #include "analyze/analyze.h"
 #include "catalog/routine_uses.h"
 #include "identity.h"
+#include "restricted.h"
 #include "router/trigger.h"
 #include "sql_function.h"
 
@@ -169,8 +170,12 @@ static struct status *run_in_frame(struct fiber *f, struct session *s, struct ro
     if (call->trigger != NULL) {
         s->transitions = call->trigger->transitions;
     }
+    int deferred = s->deferred.events.n;
     struct status *st = language->run(f, s, call);
     routine_leave(s, &frame);
+    if (st == NULL && s->deferred.events.n > deferred && session_is_restricted(s)) {
+        return restricted_deferred_trigger();
+    }
     return st;
 }
 

@@ -397,7 +397,7 @@ static void note_unrepeatable(struct session *s)
     }
 }
 
-static const struct env_hooks env_hooks = {.function = session_function,
+static const struct env_hooks env_hooks = {.function = session_function_as_user,
                                            .notice = session_notice,
                                            .setting = session_setting,
                                            .unrepeatable = note_unrepeatable,

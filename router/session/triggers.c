@@ -7,6 +7,31 @@
 #include "analyze/analyze.h"
 #include "base/scoped.h"
 
+/* The running statements have pointers to the session's name and search path, so both are renewed. */
+static uint32_t act_as(struct session *s, uint32_t role)
+{
+    uint32_t before = identity_act_as(s, role);
+    struct catalog *c = session_catalog(s);
+    struct plan_env env;
+    session_env(s, c, &env);
+    catalog_unref(c);
+    return before;
+}
+
+struct status *session_function_as_user(struct session *s, const struct plan_env *env,
+                                        const struct func_def *func, const struct datum *args,
+                                        int nargs, struct arena *a, struct datum *out)
+{
+    if (!env->is_in_action) {
+        return session_function(s, env, func, args, nargs, a, out);
+    }
+    const Sherd__V1__RoleDesc *owner = catalog_role(env->catalog, env->user);
+    uint32_t deputy = act_as(s, owner != NULL ? owner->oid : UINT32_MAX);
+    struct status *st = session_function(s, env, func, args, nargs, a, out);
+    act_as(s, deputy);
+    return st;
+}
+
 struct status *session_run_trigger(struct fiber *f, struct session *s, struct routine_call *call,
                                    uint32_t role)
 {
@@ -14,7 +39,7 @@ struct status *session_run_trigger(struct fiber *f, struct session *s, struct ro
     uint32_t deputy = s->identity.deputy;
     int depth = s->trigger_depth;
     if (role != 0) {
-        identity_act_as(s, role);
+        act_as(s, role);
     }
     if (call->event != NULL) {
         s->event_trigger = call->event;
@@ -25,7 +50,7 @@ struct status *session_run_trigger(struct fiber *f, struct session *s, struct ro
     s->trigger_depth = depth;
     s->event_trigger = event;
     if (role != 0) {
-        identity_act_as(s, deputy);
+        act_as(s, deputy);
     }
     return st;
 }

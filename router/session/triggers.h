@@ -4,6 +4,12 @@
 
 #include "session_internal.h"
 
+/* env_hooks.function. Within the action of a foreign key, the call is made as env->user, who is the
+ * owner of the child. */
+struct status *session_function_as_user(struct session *s, const struct plan_env *env,
+                                        const struct func_def *func, const struct datum *args,
+                                        int nargs, struct arena *a,
+                                        struct datum *out) STATUS_MUST_CHECK;
 /* env_hooks.run_trigger */
 /* A `role` is given only within the action of a foreign key. */
 struct status *session_run_trigger(struct fiber *f, struct session *s, struct routine_call *call,

@@ -2,7 +2,10 @@
 """Users' functions in indexes and partition keys: the index agrees with its table whatever the function does or becomes.
 
     test_index_routines.py [case ...]"""
+import concurrent.futures
+import itertools
 import sys
+import threading
 
 import psycopg2
 
@@ -100,6 +103,61 @@ def replacing_rebuilds(conn, other):
     is_sound(conn)
 
 
+def write_until(conn, first_id, is_over, progress):
+    """Inserts, updates, upserts and deletes rows of its own. Returns the rows that it has left."""
+    rows = {}
+    query(conn, "PREPARE put(int, text) AS INSERT INTO t VALUES ($1, $2) ON CONFLICT (id) DO UPDATE SET s = excluded.s")
+    for n in itertools.count():
+        if is_over.is_set():
+            return rows
+        key, value = first_id + n % 7, f"Row {first_id} nr {n}"
+        if key not in rows:
+            query(conn, f"INSERT INTO t VALUES ({key}, '{value}')")
+        elif n % 4 == 0:
+            query(conn, f"DELETE FROM t WHERE id = {key}")
+            value = None
+        elif n % 4 == 1:
+            query(conn, f"EXECUTE put({key}, '{value}')")
+        elif n % 4 == 2:
+            query(conn, f"UPDATE t SET s = '{value}' WHERE id = {key}")
+        else:
+            query(conn, f"BEGIN; CALL set_text({key}, 'Before {value}'); CALL set_text({key}, '{value}'); COMMIT")
+        rows = {k: v for k, v in {**rows, key: value}.items() if v is not None}
+        progress.release()
+
+
+def replacing_beside_writers(conn, other):
+    """Writers on both nodes, with cached plans, while the function that the index's function calls is replaced."""
+    query(conn, function("part(text)", "SELECT lower($1)") + function("f(text)", "BEGIN RETURN part($1); END", "plpgsql"))
+    query(conn, "CREATE TABLE t (id int PRIMARY KEY, s text); CREATE UNIQUE INDEX ON t (f(s)); CREATE INDEX ON t (id) WHERE f(s) < 'a';"
+                "CREATE PROCEDURE set_text(int, text) LANGUAGE sql AS 'UPDATE t SET s = $2 WHERE id = $1'")
+    writers = [psycopg2.connect(c.dsn) for c in (other, other, conn)]
+    progress = [threading.Semaphore(0) for _ in writers]
+    is_over = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(len(writers)) as pool:
+        for writer in writers:
+            writer.autocommit = True
+        results = [pool.submit(write_until, writer, 100 * i, is_over, progress[i]) for i, writer in enumerate(writers)]
+        try:
+            for body in ("upper($1)", "lower($1)", "reverse($1)", "$1 || '!'", "md5($1)", "upper($1)"):
+                rebuilds(conn, function("part(text)", f"SELECT {body}"), 2)
+                for done, result in zip(progress, results):
+                    while done.acquire(blocking=False):
+                        pass
+                    for _ in range(4):
+                        while not done.acquire(timeout=1):
+                            expect(not result.done(), f"a writer has ended: {result.done() and result.exception()}")
+                is_sound(conn)  # The next rebuild would hide a wrong entry.
+        finally:
+            is_over.set()
+        rows = sorted(row for result in results for row in result.result().items())
+    query(other, "SET enable_seqscan = off")
+    gives(other, "SELECT id, s FROM t ORDER BY id", *rows)
+    for key, value in rows:
+        gives(other, f"SELECT id FROM t WHERE f(s) = '{value.upper()}'", (key,))
+    is_sound(conn)
+
+
 def overloads_and_labels_rebuild(conn, _):
     query(conn, "CREATE TYPE mood AS ENUM ('sad');" + function("tag(bigint)", "SELECT 'big'") + function("f(mood)", "SELECT $1 || tag(1)"))
     query(conn, "CREATE TABLE t (m mood); INSERT INTO t VALUES ('sad'); CREATE INDEX ON t (f(m)); SET enable_seqscan = off")
@@ -132,7 +190,7 @@ def check_runs_no_open_code(conn, _):
 
 
 CASES = (liars_are_refused, hidden_lies_fail_when_reached, settings_are_those_of_the_index, replacing_rebuilds,
-         overloads_and_labels_rebuild, partition_keys_stay, check_runs_no_open_code)
+         replacing_beside_writers, overloads_and_labels_rebuild, partition_keys_stay, check_runs_no_open_code)
 
 
 def main():

@@ -6,6 +6,7 @@
 #include "ddl/extension.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
+#include "ddl/trigger/event_trigger.h"
 #include "catalog/routine_names.h"
 
 #include <stddef.h>
@@ -168,6 +169,20 @@ static bool see_policies(void *ctx, const Sherd__V1__TableDesc *t)
     return true;
 }
 
+static bool see_event_triggers(void *ctx, const Sherd__V1__DatabaseDesc *db)
+{
+    struct reasons *r = ctx;
+    for (size_t i = 0; i < db->n_event_triggers; i++) {
+        const Sherd__V1__EventTriggerDesc *trigger = db->event_triggers[i];
+        if (role_of_owner(r->d->catalog, trigger->owner) == r->role) {
+            reason(r, "owner of",
+                   &(struct acl_object){
+                       .id.database = db->id, .noun = "event trigger", .name = trigger->name});
+        }
+    }
+    return true;
+}
+
 static struct status *see_large_object(void *ctx, const struct large_privileges *o)
 {
     struct reasons *r = ctx;
@@ -212,6 +227,7 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
         }
     }
     catalog_each_table(d->catalog, see_policies, &why);
+    catalog_each_database(d->catalog, see_event_triggers, &why);
     struct status *st = see_large_objects(&why);
     st = st != NULL || why.text.len == 0
              ? st
@@ -275,6 +291,11 @@ struct status *ddl_reassign_owned(struct ddl *d, const PgQuery__ReassignOwnedStm
         TRY(owned_pass(d, d->x->env.database_id, from->name, to->name));
     }
     TRY(ddl_apply(d));
+    for (size_t i = 0; i < s->n_roles; i++) {
+        TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
+        TRY(role_of_spec(d, s->newrole, &to));
+        TRY(event_triggers_reassign(d, from, to));
+    }
     for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
         TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
         TRY(role_of_spec(d, s->newrole, &to));
@@ -391,6 +412,7 @@ struct status *ddl_drop_owned(struct ddl *d, const PgQuery__DropOwnedStmt *s)
         TRY(role_to_act_for(d, s->roles[i]->role_spec, "drop", &r));
         TRY(refuse_first(r, "drop"));
         TRY(lose_rights(d, r->oid));
+        TRY(event_triggers_drop_owned(d, r));
         TRY(drop_all(d, owned_by(d, db, r->name)));
         for (int k = 0; k < all.n; k++) {
             kept[k] = all.v[k]->oid == r->oid ? NULL : kept[k];

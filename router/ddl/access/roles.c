@@ -1,6 +1,7 @@
 /* CREATE, ALTER and DROP ROLE. A password is kept as its SCRAM verifier only. */
 #include "access.h"
 
+#include "ddl/trigger/event_trigger.h"
 #include "catalog/scram.h"
 
 #include <stdlib.h>
@@ -308,7 +309,8 @@ struct status *role_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     role_put(d, &r);
     TRY(members_follow(d, old->name, r.name));
     TRY(owned_pass(d, 0, old->name, r.name));
-    return ddl_apply(d);
+    TRY(ddl_apply(d));
+    return event_triggers_follow_rename(d, old->name, &r);
 }
 
 static struct status *drop_role(struct ddl *d, const Sherd__V1__RoleDesc *r)

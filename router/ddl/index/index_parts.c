@@ -6,6 +6,7 @@
 #include "ddl/type/collations.h"
 #include "ddl/literals.h"
 #include "router_internal.h"
+#include "ddl/access/calls.h"
 #include "ddl/type/type.h"
 #include "index_routines.h"
 
@@ -17,6 +18,7 @@ static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (expr_is_volatile(*out) || expr_is_stable(*out)) {
         return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
     }
+    TRY(permit_calls(d, *out));
     TRY(expr_text(d, t->name, n, out_sql));
     TRY(literals_fix(d, t, (*out)->type, out_sql));
     return index_routines_check(d, t, n, *out_sql);

@@ -1,6 +1,7 @@
 /* ALTER TABLE: one command at a time. The first one locks the table until the end of the
  * transaction, in the strongest mode that any of them needs (lock.c). */
 #include "alter.h"
+#include "ddl/access/calls.h"
 #include "constraints.h"
 
 #include "analyze/analyze.h"
@@ -159,6 +160,7 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
     bool any = false;
     struct status *st;
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
+        TRY(permit_calls_in_text(d, t, k->check_sql));
         st = query_has_rows(d,
                             arena_printf(d->a, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1",
                                          table_alone(d, t), k->check_sql),

@@ -10,6 +10,7 @@
  * they are changed in place, by the transaction itself.
  */
 #include "alter.h"
+#include "ddl/access/calls.h"
 #include "ddl/rows.h"
 
 #include "reshard.h"
@@ -229,6 +230,9 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                              Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
 {
     bool is_empty = false;
+    for (int i = 0; i < n; i++) {
+        TRY(values[i].value != NULL ? permit_calls(d, values[i].value) : NULL);
+    }
     TRY(move_keys(d, t, fresh, &is_empty));
     if (is_empty) {
         return NULL;

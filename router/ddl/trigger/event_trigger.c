@@ -152,6 +152,18 @@ struct status *event_trigger_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     return put_database(d, db);
 }
 
+static struct status *may_own(const Sherd__V1__RoleDesc *owner,
+                              const Sherd__V1__EventTriggerDesc *trigger)
+{
+    if (role_is_super(owner)) {
+        return NULL;
+    }
+    return status_hint(status_sql(DENIED, "42501",
+                                  "permission denied to change owner of event trigger \"%s\"",
+                                  trigger->name),
+                       "The owner of an event trigger must be a superuser.");
+}
+
 struct status *event_trigger_set_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
 {
     Sherd__V1__DatabaseDesc *db = NULL;
@@ -160,14 +172,58 @@ struct status *event_trigger_set_owner(struct ddl *d, const PgQuery__AlterOwnerS
     d->tag = "ALTER EVENT TRIGGER";
     TRY(role_of_spec(d, s->newowner, &owner));
     TRY(find(d, node_str(s->object), &db, &trigger));
-    if (!role_is_super(owner)) {
-        return status_hint(status_sql(DENIED, "42501",
-                                      "permission denied to change owner of event trigger \"%s\"",
-                                      trigger->name),
-                           "The owner of an event trigger must be a superuser.");
-    }
+    TRY(may_own(owner, trigger));
     trigger->owner = owner->name;
     return put_database(d, db);
+}
+
+/* ---- all of one owner ---- */
+
+static struct status *pass_on(struct ddl *d, uint32_t database, const char *from,
+                              const Sherd__V1__RoleDesc *to, bool is_other_role)
+{
+    Sherd__V1__DatabaseDesc *db = NULL;
+    bool has_changed = false;
+    TRY(copy_database(d, database, &db));
+    ASSERT(db != NULL);
+    for (size_t i = 0; i < db->n_event_triggers; i++) {
+        Sherd__V1__EventTriggerDesc *trigger = db->event_triggers[i];
+        if (strcmp(trigger->owner, from) == 0) {
+            TRY(is_other_role ? may_own(to, trigger) : NULL);
+            trigger->owner = to->name;
+            has_changed = true;
+        }
+    }
+    return has_changed ? put_database(d, db) : NULL;
+}
+
+struct status *event_triggers_follow_rename(struct ddl *d, const char *old_name,
+                                            const Sherd__V1__RoleDesc *role)
+{
+    struct database_list all = databases_of(d->catalog, d->a);
+    for (int i = 0; i < all.n; i++) {
+        TRY(pass_on(d, all.v[i]->id, old_name, role, false));
+    }
+    return NULL;
+}
+
+struct status *event_triggers_reassign(struct ddl *d, const Sherd__V1__RoleDesc *from,
+                                       const Sherd__V1__RoleDesc *to)
+{
+    return pass_on(d, d->x->env.database_id, from->name, to, true);
+}
+
+struct status *event_triggers_drop_owned(struct ddl *d, const Sherd__V1__RoleDesc *owner)
+{
+    Sherd__V1__DatabaseDesc *db = NULL;
+    TRY(copy_database(d, d->x->env.database_id, &db));
+    ASSERT(db != NULL);
+    for (size_t i = 0; i < db->n_event_triggers; i++) {
+        if (strcmp(db->event_triggers[i]->owner, owner->name) == 0) {
+            TRY(event_trigger_remove(d, db->id, db->event_triggers[i]->oid));
+        }
+    }
+    return NULL;
 }
 
 /* ---- DROP ---- */

@@ -38,6 +38,14 @@ struct status *ddl_alter_event_trigger(struct ddl *d,
 struct status *event_trigger_rename(struct ddl *d, const PgQuery__RenameStmt *s) STATUS_MUST_CHECK;
 struct status *event_trigger_set_owner(struct ddl *d,
                                        const PgQuery__AlterOwnerStmt *s) STATUS_MUST_CHECK;
+/* For ALTER ROLE ... RENAME, REASSIGN OWNED and DROP OWNED. The statement's other changes of
+ * databases must have been applied. */
+struct status *event_triggers_follow_rename(struct ddl *d, const char *old_name,
+                                            const Sherd__V1__RoleDesc *role) STATUS_MUST_CHECK;
+struct status *event_triggers_reassign(struct ddl *d, const Sherd__V1__RoleDesc *from,
+                                       const Sherd__V1__RoleDesc *to) STATUS_MUST_CHECK;
+struct status *event_triggers_drop_owned(struct ddl *d,
+                                         const Sherd__V1__RoleDesc *owner) STATUS_MUST_CHECK;
 struct status *event_trigger_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_MUST_CHECK;
 struct status *event_trigger_oid(struct ddl *d, const char *name, uint32_t *out) STATUS_MUST_CHECK;
 struct status *event_trigger_remove(struct ddl *d, uint32_t database,

@@ -1,0 +1,14 @@
+/* A schema change plans with the privileges of the system, so its plans ask for no EXECUTE. Where it
+ * computes an expression that a user has written, it has to ask for that itself. */
+#ifndef ROUTER_DDL_ACCESS_CALLS_H
+#define ROUTER_DDL_ACCESS_CALLS_H
+
+#include "ddl/ddl.h"
+
+/* 42501 unless the statement's role may execute every function that e calls by name. */
+struct status *permit_calls(struct ddl *d, const struct expr *e) STATUS_MUST_CHECK;
+/* The same for a stored expression over the columns of t. */
+struct status *permit_calls_in_text(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const char *sql) STATUS_MUST_CHECK;
+
+#endif
