@@ -2,6 +2,7 @@
 #include "index_use.h"
 
 #include "analyze/analyze.h"
+#include "analyze/index_code.h"
 #include "catalog/collation.h"
 #include "simplify.h"
 #include "sql/legacy_keys.h"
@@ -43,6 +44,9 @@ const struct expr *index_expr(struct planner *p, const struct rel *table, const 
     struct known_expr *k = ARENA_NEW(p->a, struct known_expr);
     *k = (struct known_expr){.next = p->index_exprs, .table = table, .sql = sql};
     p->index_exprs = k;
+    if (text_calls_routine(sql) && !index_code_is_current(p->env->catalog, table->table)) {
+        return NULL; /* Its entries were computed by other code: rule 3 of index_code.h. */
+    }
     struct expr *e;
     struct plan_env env = *p->env;
     env.role = 0; /* It is only compared with the statement's expressions, which takes no EXECUTE. */

@@ -158,6 +158,27 @@ def replacing_beside_writers(conn, other):
     is_sound(conn)
 
 
+def changes_beside_a_new_index(conn, other):
+    """A transaction cannot rebuild an index that another one has created since its change."""
+    query(conn, function("tag(bigint)", "SELECT 'big'") + function("f(text)", "SELECT $1 || tag(1)"))
+    query(conn, "CREATE TABLE t (s text); INSERT INTO t VALUES ('a'); SET enable_seqscan = off")
+    query(conn, "BEGIN;" + function("tag(bigint)", "SELECT 'large'"))
+    query(other, "CREATE INDEX first ON t (f(s))")
+    refused(conn, "COMMIT", "40001")
+    gives(conn, "SELECT s FROM t WHERE f(s) = 'abig'", ("a",))
+    is_sound(conn)
+
+    query(conn, "DROP INDEX first")
+    query(conn, "BEGIN;" + function("tag(int)", "SELECT 'small'"))
+    query(other, "CREATE INDEX ON t (f(s)); CREATE INDEX ON t (s) WHERE f(s) = 'asmall'")
+    query(conn, "COMMIT")
+    gives(conn, "SELECT s FROM t WHERE f(s) = 'asmall'", ("a",))
+    refused(conn, "INSERT INTO t VALUES ('b')", "55000", "REINDEX")
+    query(conn, "REINDEX TABLE t; INSERT INTO t VALUES ('b')")
+    expect("t_f_idx" in str(query(conn, "EXPLAIN SELECT s FROM t WHERE f(s) = 'bsmall'")), "the index is not used")
+    is_sound(conn)
+
+
 def overloads_and_labels_rebuild(conn, _):
     query(conn, "CREATE TYPE mood AS ENUM ('sad');" + function("tag(bigint)", "SELECT 'big'") + function("f(mood)", "SELECT $1 || tag(1)"))
     query(conn, "CREATE TABLE t (m mood); INSERT INTO t VALUES ('sad'); CREATE INDEX ON t (f(m)); SET enable_seqscan = off")
@@ -190,7 +211,8 @@ def check_runs_no_open_code(conn, _):
 
 
 CASES = (liars_are_refused, hidden_lies_fail_when_reached, settings_are_those_of_the_index, replacing_rebuilds,
-         replacing_beside_writers, overloads_and_labels_rebuild, partition_keys_stay, check_runs_no_open_code)
+         replacing_beside_writers, changes_beside_a_new_index, overloads_and_labels_rebuild, partition_keys_stay,
+         check_runs_no_open_code)
 
 
 def main():

@@ -1,6 +1,7 @@
 /* The descriptors of routines in a change. See routine.h. */
 #include "routine.h"
 
+#include "analyze/index_code.h"
 #include "catalog/routine_names.h"
 #include "ddl/access/access.h"
 #include "ddl/type/type.h"
@@ -81,6 +82,10 @@ void routine_put(struct ddl *d, const Sherd__V1__RoutineDesc *old, Sherd__V1__Ro
     }
     if (old != NULL) {
         ddl_compare(d, routine_key(d, r->id));
+    }
+    if (old != NULL && old->result_type != TYPE_TRIGGER &&
+        !slice_eq(routine_behavior(d->a, old), routine_behavior(d->a, r))) {
+        type_forget_uses(d, r->id); /* An index that is created meanwhile would not be rebuilt. */
     }
     r->version = loop_random(fiber_loop(d->f));
     ddl_put(d, routine_key(d, r->id), r);
