@@ -975,6 +975,16 @@ static bool may_carry_commit(const struct scan *sc)
            shard_term_get(t->router, p->shard_id) != 0;
 }
 
+/* An unordered lookup gives the rows of other shards last, so its order changes with a split. A
+ * transaction that may be replayed after one must get the order that its client has seen. */
+static bool needs_index_order(struct scan *sc)
+{
+    const struct fragment *fr = &sc->fr;
+    bool has_one_row = fr->nspans == 1 && fr->spans[0].is_point;
+    return !sc->t->options.implicit && fr->is_lookup && !sc->is_ordered && !has_one_row &&
+           fr->change == NULL && !is_in_one_shard(sc);
+}
+
 static struct status *scan_start(struct fiber *f, struct scan *sc)
 {
     struct txn *t = sc->t;
@@ -989,7 +999,11 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
         TRY(txn_may_write(t));
         txn_note_written(t, sc->fr.table_id);
     }
-    if (sc->fr.joins != NULL && t->old_index_count > 0) { /* a shard would make present keys */
+    bool has_old_keys = sc->fr.joins != NULL && t->old_index_count > 0; /* shards make new ones */
+    bool is_reduced = sc->fr.joins != NULL || !gives_rows(sc);
+    bool is_reordered = needs_index_order(sc) && !(is_reduced && sc->fr.with_key);
+    sc->is_ordered |= is_reordered;
+    if (has_old_keys || (is_reordered && is_reduced)) {
         struct fragment outer = fragment_outer(&sc->fr);
         sc->ordered = fragment_join_open(
             sc->a, &sc->fr, scan_within(sc->a, sc, &outer, sc->is_ordered), open_within, sc);

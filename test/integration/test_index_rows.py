@@ -106,6 +106,23 @@ def write_after_split(cluster, w):
     expect(w.rows("TABLE outcome") == [("unchanged",)], "only the transaction whose reads still hold has committed")
 
 
+def replay_after_split(cluster, w):
+    """A transaction that is alone is replayed after a split, and gets its rows in the order that the client has seen."""
+    queries = ("SELECT id, v FROM {} WHERE k < 300", "SELECT id, v FROM {} WHERE k < 300 AND v <> 'v7' LIMIT 40",
+               "SELECT string_agg(v, ' ') FROM {} WHERE k IN (5, 77, 1000, 2001, 4000, 4001, 5555)",
+               "SELECT id, v FROM {} WHERE k < 300 ORDER BY id % 3 LIMIT 50", "SELECT id % 5, count(v) FROM {} WHERE k < 300 GROUP BY 1")
+    for n, query in enumerate(queries):
+        table = f"replayed{n}"
+        create(w, table)
+        w.rows(f"BEGIN; {query.format(table)}; UPDATE {table} SET v = 'own' WHERE id = 1")
+        with contextlib.closing(Wire(cluster.port)) as other:
+            split(cluster, other, table, ROWS // 2)
+        errors = [fields(body)["C"] for kind, body in w.query(f"UPDATE {table} SET v = 'own' WHERE id = 2; COMMIT") if kind == b"E"]
+        w.rows("ROLLBACK")
+        expect(not errors, f"{query}: {errors}")
+        expect(w.rows(f"SELECT count(*) FROM {table} WHERE v = 'own'") == [("2",)], query)
+
+
 def common_term(_, w):
     """A term that most rows have is not read to its end when a rare one comes with it."""
     w.rows("CREATE TABLE tagged (id int PRIMARY KEY, tags int[]); CREATE INDEX ON tagged USING gin (tags); SET enable_seqscan = off;"
@@ -118,7 +135,7 @@ def common_term(_, w):
 
 def main():
     with Cluster(1) as cluster:
-        for case in (common_term, offset, split_under_lookup, split_under_portal, write_after_split):
+        for case in (common_term, offset, split_under_lookup, split_under_portal, write_after_split, replay_after_split):
             if case.__name__ in sys.argv[1:] or len(sys.argv) == 1:
                 with contextlib.closing(Wire(cluster.port, timeout=120)) as w:
                     case(cluster, w)
