@@ -271,6 +271,11 @@ static struct status *on_type(const struct granting *g, const PgQuery__Node *n)
 
 static struct status *change_function(const struct granting *g, uint32_t oid)
 {
+    /* Nodes of an earlier release let everybody call every function. */
+    const struct version *version = meta_version(g->d->router->meta);
+    if (!version_has(version, FEATURE_ROUTINES)) {
+        return g->s->is_grant ? NULL : version_need(version, FEATURE_ROUTINES);
+    }
     return change_object(g, acl_of(g->d->catalog, g->d->x->env.database_id, ACL_FUNCTION, oid));
 }
 
