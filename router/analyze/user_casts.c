@@ -119,7 +119,7 @@ bool user_casts_help(struct analyzer *z, struct call_args *c, bool is_star)
     memcpy(cast.args, c->args, sizeof(struct expr *) * (size_t)c->n);
     bool is_changed = user_casts_apply(z, c->n, cast.args);
     for (int i = 0; i < c->n; i++) {
-        cast.types[i] = cast.args[i]->type;
+        cast.types[i] = cast.args[i] != NULL ? cast.args[i]->type : c->types[i];
     }
     if (!is_changed || status_consume(routine_resolve(z, &cast, false, &match)) ||
         (match.desc == NULL && !has_built_in(z, &cast, is_star))) {

@@ -23,18 +23,18 @@
 enum object_class {
     OBJECT_SCHEMA,
     OBJECT_EXTENSION,
-    OBJECT_RELATION,   /* a table, view or sequence */
-    OBJECT_ROUTINE,    /* a function or procedure, or what is stored as one */
+    OBJECT_RELATION,      /* a table, view or sequence */
+    OBJECT_ROUTINE,       /* a function or procedure, or what is stored as one */
     OBJECT_EVENT_TRIGGER, /* id: its oid */
-    OBJECT_TYPE,       /* or a collation; part: its oid, which may be that of its array type */
-    OBJECT_COLUMN,     /* or a field of a composite type; part: its ordinal */
-    OBJECT_DEFAULT,    /* or a generation expression; part: the ordinal of the column */
-    OBJECT_INDEX,      /* part: its oid */
-    OBJECT_KEY,        /* the constraint that an index enforces; part: the oid of the index */
-    OBJECT_CONSTRAINT, /* a check or a foreign key; part: its oid */
-    OBJECT_POLICY,     /* part: its oid */
-    OBJECT_TRIGGER,    /* part: its oid; its definition is WHEN, over old.x and new.x */
-    OBJECT_RULE,       /* the query of a view */
+    OBJECT_TYPE,          /* or a collation; part: its oid, which may be that of its array type */
+    OBJECT_COLUMN,        /* or a field of a composite type; part: its ordinal */
+    OBJECT_DEFAULT,       /* or a generation expression; part: the ordinal of the column */
+    OBJECT_INDEX,         /* part: its oid */
+    OBJECT_KEY,           /* the constraint that an index enforces; part: the oid of the index */
+    OBJECT_CONSTRAINT,    /* a check or a foreign key; part: its oid */
+    OBJECT_POLICY,        /* part: its oid */
+    OBJECT_TRIGGER,       /* part: its oid; its definition is WHEN, over old.x and new.x */
+    OBJECT_RULE,          /* the query of a view */
 };
 
 struct object_ref {
@@ -59,8 +59,8 @@ static inline uint32_t attrdef_oid(const Sherd__V1__TableDesc *t, const Sherd__V
 /* The pointers lead into the descriptor. Write through them only if that is a private copy. */
 struct definition {
     struct object_ref owner;
-    const Sherd__V1__TableDesc *table; /* NULL in a domain */
-    const Sherd__V1__TypeDesc *domain; /* NULL in a table */
+    const Sherd__V1__TableDesc *table;     /* NULL in a domain */
+    const Sherd__V1__TypeDesc *domain;     /* NULL in a table */
     const Sherd__V1__RoutineDesc *routine; /* of a parameter's default or a statement; or NULL */
     char **sql;
     type_oid type;                    /* of the value of an expression */

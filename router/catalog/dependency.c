@@ -178,7 +178,8 @@ static bool may_use_casts(const struct dependency_walk *w)
 {
     const struct plan_env *env = w->source.env;
     struct cast_probe probe = {.w = w};
-    catalog_each_routine_named(env->catalog, env->database_id, ROUTINE_CAST_NAME, stop_at_wanted, &probe);
+    catalog_each_routine_named(env->catalog, env->database_id, ROUTINE_CAST_NAME, stop_at_wanted,
+                               &probe);
     return probe.is_found;
 }
 

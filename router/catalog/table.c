@@ -11,10 +11,10 @@
 #include "table.h"
 
 #include "base/check.h"
-#include "collation.h"
-#include "sql/codec.h"
 #include "base/scoped.h"
 #include "catalog/definition.h"
+#include "collation.h"
+#include "sql/codec.h"
 
 bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
 {
@@ -277,7 +277,8 @@ void index_put_key(struct buf *out, const struct type_io *io, const Sherd__V1__T
         const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
         const struct datum *d = &row[c->ordinal];
         buf_printf(&names, c->is_virtual && has_operator(c->generated_sql) ? "%s(%s)" : "%s%s",
-                   i > 0 ? ", " : "", c->is_virtual ? definition_shown(a, c->generated_sql) : c->name);
+                   i > 0 ? ", " : "",
+                   c->is_virtual ? definition_shown(a, c->generated_sql) : c->name);
         if (i > 0) {
             buf_put(&values, ", ", 2);
         }

@@ -19,8 +19,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "catalog/mentions.h"
 #include "catalog/catalog_names.h"
+#include "catalog/mentions.h"
 #include "print/print.h"
 #include "router_internal.h"
 

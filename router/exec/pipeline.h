@@ -33,9 +33,9 @@ struct write_buffer;
 struct pipeline {
     const struct plan_write *pw;
     struct writer w;
-    struct run batch;           /* the statement's run, but allocating for the current batch */
-    struct changed *changed;    /* NULL: no row can come twice */
-    struct batch_list returned; /* by RETURNING */
+    struct run batch;                /* the statement's run, but allocating for the current batch */
+    struct changed *changed;         /* NULL: no row can come twice */
+    struct batch_list returned;      /* by RETURNING */
     struct write_buffer *buffer;     /* if it goes in steps of one row; else NULL */
     struct table_change *changes[3]; /* triggers.h: of its inserts, updates and deletes; or NULL */
 };

@@ -175,7 +175,8 @@ static const char *volatile_tag(const struct inner_statement *q)
     const PgQuery__Node *n = parsed_node(q->parsed, q->index);
     switch ((int)n->node_case) {
     case PG_QUERY__NODE__NODE_VARIABLE_SET_STMT:
-        return n->variable_set_stmt->kind >= PG_QUERY__VARIABLE_SET_KIND__VAR_RESET ? "RESET" : "SET";
+        return n->variable_set_stmt->kind >= PG_QUERY__VARIABLE_SET_KIND__VAR_RESET ? "RESET"
+                                                                                    : "SET";
     case PG_QUERY__NODE__NODE_NOTIFY_STMT:
         return "NOTIFY";
     case PG_QUERY__NODE__NODE_LISTEN_STMT:
@@ -208,8 +209,9 @@ static struct status *run_utility(struct fiber *f, struct session *s,
         TRY(routine_may_write(s, volatile_tag(q)));
     }
     s->variables = has_query && q->nparams == 0 ? q->variables : NULL;
-    struct status *st = execute_statement(f, s, parsed_text(q->parsed, q->index), q->parsed,
-                                          q->index, has_query && q->nparams > 0 ? &bound : NULL, sink);
+    struct status *st =
+        execute_statement(f, s, parsed_text(q->parsed, q->index), q->parsed, q->index,
+                          has_query && q->nparams > 0 ? &bound : NULL, sink);
     s->variables = outer;
     return st;
 }

@@ -46,8 +46,8 @@ struct status *call_replay(struct fiber *f, struct session *s,
 /* All of it is borrowed for the time of inner_run(). */
 struct inner_statement {
     struct parsed *parsed;
-    int index;                       /* of the statement in `parsed` */
-    struct slice cache_key;          /* equal keys with equal types must mean equal plans */
+    int index;                              /* of the statement in `parsed` */
+    struct slice cache_key;                 /* equal keys with equal types must mean equal plans */
     const struct plan_variables *variables; /* analyze/variable.h; NULL: only $1, $2 */
     int nparams;
     const type_oid *types;
@@ -70,8 +70,9 @@ struct inner_plan {
     struct slice text;
     /* A table has changed: sets `plan` and `params` anew. */
     struct status *(*renew)(struct fiber *f, struct inner_plan *q);
-    int64_t row_limit;    /* a query may stop once it has given so many rows; 0: never */
-    bool gives_arguments; /* of a CALL: the one row is that of its arguments, and nothing is called */
+    int64_t row_limit; /* a query may stop once it has given so many rows; 0: never */
+    bool
+        gives_arguments; /* of a CALL: the one row is that of its arguments, and nothing is called */
     int64_t rows_changed; /* out */
 };
 

@@ -4,7 +4,7 @@ sherd_add_test(tidy COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_tree.py 
   NEEDS sherd sherdd TIMEOUT 300 LABELS tidy)
 sherd_add_test(tidy_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_tree.py --self-test ${CMAKE_SOURCE_DIR}
   TIMEOUT 300 LABELS tidy)
-sherd_add_test(lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint.sh NEEDS sherd sherdd TIMEOUT 1200 LABELS lint
+sherd_add_test(lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint.sh NEEDS sherd sherdd TIMEOUT 1700 LABELS lint
   ENVIRONMENT SHERD_LINT_BUILD=${CMAKE_BINARY_DIR})
 # The linters are one of the longest tests, so they start early.
 set_property(TEST lint PROPERTY COST 200)

@@ -34,7 +34,8 @@ struct literal {  /* that has become a date, a time, or a value of a user's type
     int location; /* in the statement */
     type_oid type;
     struct slice text;
-    uint32_t routine; /* not 0: no literal but a call of this routine; with a text, written as t.f */
+    /* Not 0: no literal but a call of this routine. With a text, it was written as t.f. */
+    uint32_t routine;
 };
 struct literals {
     struct arena *a;
@@ -75,13 +76,13 @@ struct plan_env {
     struct catalog *catalog;
     uint32_t database_id;
     struct slice user;
-    uint32_t role;         /* whose privileges and policies count; 0: a superuser, or the system */
-    bool refuses_policies; /* row_security is off: an error instead of fewer rows */
-    bool avoids_scans;     /* enable_seqscan is off */
-    bool is_replica;       /* session_replication_role: writes pass foreign keys over */
+    uint32_t role;          /* whose privileges and policies count; 0: a superuser, or the system */
+    bool refuses_policies;  /* row_security is off: an error instead of fewer rows */
+    bool avoids_scans;      /* enable_seqscan is off */
+    bool is_replica;        /* session_replication_role: writes pass foreign keys over */
     bool fires_no_triggers; /* the statement is a part of the server's own work */
-    bool is_in_action; /* of a foreign key, which pg_trigger_depth() counts as a level */
-    bool plain_writes;     /* sherd.fast_writes is off. Plans are the same; execution looks at it */
+    bool is_in_action;      /* of a foreign key, which pg_trigger_depth() counts as a level */
+    bool plain_writes; /* sherd.fast_writes is off. Plans are the same; execution looks at it */
     const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
     int search_path_count;
     uint32_t temp_schema;    /* of the session's temporary tables, then in the path, too; or 0 */
@@ -106,7 +107,7 @@ struct plan_env {
     bool is_sealed;                /* of code in an index: analyze/index_code.h */
     bool is_key;                   /* the text is that of an index or a partition key */
     bool avoids_inlining;          /* sherd.inline_functions is off */
-    struct transition_tables *transitions;  /* of the trigger whose statement this is; or NULL */
+    struct transition_tables *transitions; /* of the trigger whose statement this is; or NULL */
 };
 
 static inline struct status *env_call(const struct plan_env *env, const struct func_def *func,

@@ -154,7 +154,8 @@ class Case:
             self.statement()
 
     def keyed_tables(self):
-        return [t for t in self.model.tables if len(t.rows) > 1 and t.primary_key in self.model.indexes(t) and not t.primary_key.is_deferrable]
+        m = self.model
+        return [t for t in m.tables if len(t.rows) > 1 and t.primary_key in m.indexes(t) and not t.primary_key.is_deferrable]
 
     def twice(self):
         """The indexes are read before the table, since it is their entries that two writes of a row endanger."""

@@ -170,7 +170,8 @@ class Routines:
             head = f"FUNCTION {name}({ARGUMENTS}) RETURNS {'SETOF int' if kind == 'set' else 'int'} {options}"
             if kind == "sql":
                 statements = Many([self.write().parts[0], f"INSERT INTO {CODE}.log VALUES (s)"], "; ")
-                self.run(Node(f"CREATE OR REPLACE {head}LANGUAGE sql AS $f$ ", statements, f"; SELECT count(*)::int + a FROM {CODE}.log $f$"))
+                self.run(Node(f"CREATE OR REPLACE {head}LANGUAGE sql AS $f$ ", statements,
+                              f"; SELECT count(*)::int + a FROM {CODE}.log $f$"))
                 continue
             returns = {"scalar": ["RETURN #int;"], "procedure": ["RETURN;"],
                        "set": ["RETURN QUERY SELECT g FROM unnest(list) g;", "RETURN;", "RETURN NEXT #int;"]}[kind]

@@ -60,8 +60,8 @@ class Triggers:
         choices = self.row_statements(trigger) if trigger.is_row else self.whole_statements(trigger)
         statements = [c.weighted(*choices)() for _ in range(c.pick(1, 1, 2, 3))]
         end = "IF TG_OP = 'DELETE' THEN RETURN OLD; END IF; RETURN NEW;" if "DELETE" in trigger.events else "RETURN NEW;"
-        self.run(Node(f"CREATE OR REPLACE FUNCTION {CODE}.{trigger.name}() RETURNS trigger LANGUAGE plpgsql AS $f$ DECLARE done int; BEGIN ",
-                      Many(statements, " "), f" {end} END $f$"))
+        self.run(Node(f"CREATE OR REPLACE FUNCTION {CODE}.{trigger.name}() RETURNS trigger LANGUAGE plpgsql AS $f$ ",
+                      "DECLARE done int; BEGIN ", Many(statements, " "), f" {end} END $f$"))
 
     def row_statements(self, trigger):
         c, m, relation = self.choose, self.model, trigger.relation
