@@ -58,11 +58,13 @@ static struct status *forget_recent(struct changed *c, const struct plan_write *
     struct arena *a = c->recent.a;
     struct buf key = {0};
     struct status *st = merge_is_matched(pw, in, 0) ? key_of(pw, a, in, 0, &key) : NULL;
-    bool is_kept = st == NULL && key_set_find(&c->recent, buf_slice(&key)) != NULL;
+    int *slot = st == NULL ? key_set_find(&c->recent, buf_slice(&key)) : NULL;
+    bool is_kept = slot != NULL && *slot != 0;
     arena_reset(a);
     key_set_init(&c->recent, a);
     if (is_kept) {
-        key_set_add(&c->recent, buf_slice(&key), NULL);
+        key_set_add(&c->recent, buf_slice(&key), &slot);
+        *slot = 1;
     }
     buf_deinit(&key);
     return st;
@@ -83,17 +85,36 @@ struct status *changed_read(struct run *r, const struct plan_write *pw, struct c
                                                                     : NULL;
 }
 
-struct status *changed_add(struct changed *c, const struct plan_write *pw, struct arena *a,
-                           const struct batch *in, int i, bool *out_is_new)
+/* The value of a key's entry tells whether its row is changed. */
+static struct status *set_changed(struct changed *c, const struct plan_write *pw, struct arena *a,
+                                  const struct batch *in, int i, bool is_changed, bool *out_was)
 {
     struct buf key = {0};
     struct status *st = key_of(pw, a, in, i, &key);
-    if (st == NULL && c->recent.a == NULL) {
-        *out_is_new = key_set_add(&c->keys, buf_slice(&key), NULL);
-    } else if (st == NULL) {
-        *out_is_new = key_set_find(&c->keys, buf_slice(&key)) == NULL &&
-                      key_set_add(&c->recent, buf_slice(&key), NULL);
+    if (st == NULL) {
+        int *slot = c->recent.a != NULL ? key_set_find(&c->keys, buf_slice(&key)) : NULL;
+        if (slot == NULL) {
+            key_set_add(c->recent.a != NULL ? &c->recent : &c->keys, buf_slice(&key), &slot);
+        }
+        *out_was = *slot != 0;
+        *slot = is_changed;
     }
     buf_deinit(&key);
     return st;
+}
+
+struct status *changed_add(struct changed *c, const struct plan_write *pw, struct arena *a,
+                           const struct batch *in, int i, bool *out_is_new)
+{
+    bool was_changed = false;
+    TRY(set_changed(c, pw, a, in, i, true, &was_changed));
+    *out_is_new = !was_changed;
+    return NULL;
+}
+
+struct status *changed_take_back(struct changed *c, const struct plan_write *pw, struct arena *a,
+                                 const struct batch *in, int i)
+{
+    bool was_changed = false;
+    return set_changed(c, pw, a, in, i, false, &was_changed);
 }

@@ -10,7 +10,7 @@
 #include "exec.h"
 
 struct changed {
-    struct key_set keys;
+    struct key_set keys;   /* a key's value is not 0 while its row counts as changed */
     bool is_shared;        /* by several writes: all keys are kept */
     struct key_set recent; /* once the input is sorted */
 };
@@ -22,5 +22,8 @@ struct status *changed_read(struct run *r, const struct plan_write *pw, struct c
 /* Row i of such a batch, or of a part of it, is changed now. */
 struct status *changed_add(struct changed *c, const struct plan_write *pw, struct arena *a,
                            const struct batch *in, int i, bool *out_is_new) STATUS_MUST_CHECK;
+/* A trigger has skipped that row after all, so the statement may still change it. */
+struct status *changed_take_back(struct changed *c, const struct plan_write *pw, struct arena *a,
+                                 const struct batch *in, int i) STATUS_MUST_CHECK;
 
 #endif

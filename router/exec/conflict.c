@@ -365,8 +365,11 @@ static struct status *do_update(struct upsert *u, const struct proposal *x, stru
     struct status *st = NULL;
     struct slice key = writer_key(&x->target->w, was.t->indexes[0].desc, stored, &st);
     TRY(st);
-    if (pending_state(p->w.pending, key) != 0 ||
-        (p->changed != NULL && key_set_find(&p->changed->keys, key) != NULL)) {
+    int *is_changed = NULL;
+    if (p->changed != NULL) {
+        key_set_add(&p->changed->keys, key, &is_changed);
+    }
+    if (pending_state(p->w.pending, key) != 0 || (is_changed != NULL && *is_changed)) {
         return conflict_twice();
     }
     TRY(p->buffer != NULL ? check_not_written(r, was.t, key) : NULL);
@@ -383,10 +386,16 @@ static struct status *do_update(struct upsert *u, const struct proposal *x, stru
             return NULL;
         }
     }
-    if (p->changed != NULL && !key_set_add(&p->changed->keys, key, NULL)) {
+    if (is_changed != NULL && *is_changed) {
         return NULL; /* a sub-select of WHERE has run another part, which has changed the row */
     }
+    if (is_changed != NULL) {
+        *is_changed = true;
+    }
     TRY(pipeline_prepare(p, &c));
+    if (is_changed != NULL && c.is_skipped) {
+        *is_changed = false;
+    }
     set_xmax(r, pw, true);
     return pipeline_apply(p, &c, 0, 1);
 }

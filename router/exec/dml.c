@@ -68,11 +68,14 @@ static struct status *drop_repeated(struct run *r, const struct plan_write *pw,
 struct status *change_rows(struct pipeline *p, enum plan_tag event, const struct batch *in,
                            int nsets, const struct set_item *sets)
 {
-    return pipeline_push(p, &(struct row_change){.event = event,
-                                                 .old_rows = old_rows(p->batch.arena, p->pw, in),
-                                                 .input = in,
-                                                 .nsets = nsets,
-                                                 .sets = sets});
+    struct row_change c = {.event = event,
+                           .old_rows = old_rows(p->batch.arena, p->pw, in),
+                           .input = in,
+                           .nsets = nsets,
+                           .sets = sets};
+    TRY(pipeline_push(p, &c));
+    bool is_untouched = c.is_skipped && !c.is_only_deleted && p->changed != NULL;
+    return is_untouched ? changed_take_back(p->changed, p->pw, p->batch.arena, in, 0) : NULL;
 }
 
 /* ---- the input ---- */

@@ -123,3 +123,11 @@ INSERT INTO numbered SELECT g, so_far() FROM generate_series(1, 3) g RETURNING *
 INSERT INTO numbered VALUES (4, so_far()), (5, so_far()) RETURNING *, so_far()
 CREATE FUNCTION bump(k int) RETURNS int LANGUAGE plpgsql AS 'BEGIN UPDATE numbered SET n = 50 WHERE id = k; RETURN 9; END'
 UPDATE numbered SET n = bump(id)
+-- A row that a trigger has skipped can still be changed by the same statement.
+CREATE TABLE spared (id int PRIMARY KEY, v int); INSERT INTO spared VALUES (1, 0), (2, 0)
+CREATE FUNCTION spare() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN CASE WHEN NEW.v > 0 THEN NEW END; END'
+CREATE TRIGGER spare BEFORE UPDATE OR DELETE ON spared FOR EACH ROW EXECUTE FUNCTION spare()
+WITH d AS (DELETE FROM spared RETURNING 1) UPDATE spared SET v = 1 WHERE (SELECT count(*) FROM d) = 0 RETURNING *
+WITH u AS (UPDATE spared SET v = 2) INSERT INTO spared VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET v = 0
+SELECT * FROM spared ORDER BY id
+UPDATE spared SET v = w FROM (VALUES (1, 0), (1, 3), (1, 0)) x (k, w) WHERE id = k RETURNING spared.*
