@@ -268,10 +268,12 @@ static struct status *judge_foreign(struct judge *j, struct arena *a,
         checks[i] = c[i]->kind == CHECK_REFERENCE
                         ? (struct key_check){KEY_HAS_PARENT, &j->child, &j->fk,
                                              row_with(a, j->fk.child, k->n_ordinals, k->ordinals,
-                                                      c[i]->values)}
+                                                      c[i]->values),
+                                             false}
                         : (struct key_check){KEY_LEAVES_NO_ORPHAN, &j->parent, &j->fk,
                                              row_with(a, j->fk.parent, k->n_ref_ordinals,
-                                                      k->ref_ordinals, c[i]->values)};
+                                                      k->ref_ordinals, c[i]->values),
+                                             false};
     }
     return foreign_judge(&j->r, checks, n);
 }

@@ -566,7 +566,8 @@ static struct status *judge_one(struct run *r, const struct key_check *c)
         return NULL;
     }
     const struct trigger_state *triggers = foreign_trigger_state(r->x);
-    if (c->rule == KEY_LEAVES_NO_ORPHAN || (c->rule == KEY_WAS_ACTED_ON && triggers != NULL)) {
+    bool may_be_back = triggers != NULL || (c->is_moved && foreign_action(c->fk, false) == 'c');
+    if (c->rule == KEY_LEAVES_NO_ORPHAN || (c->rule == KEY_WAS_ACTED_ON && may_be_back)) {
         TRY(has_parent(r, a, c, &key, &is_there));
     }
     if (c->rule == KEY_WAS_ACTED_ON && !is_there && (triggers == NULL || !triggers->has_kept_child)) {

@@ -25,6 +25,7 @@ struct key_check {
     const struct table_write *t; /* the table whose row was written */
     const struct foreign_key *fk;
     struct datum *row; /* of that table; only the columns of the key are used */
+    bool is_moved;     /* the parent has got another key, and a second parent may have taken this */
 };
 
 /* ---- foreign.c ---- */

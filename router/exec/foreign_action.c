@@ -234,7 +234,8 @@ static struct status *event_of(const struct foreign_queue *q, const struct sorte
                                             : action == 'c' || action == 'n' ? KEY_WAS_ACTED_ON
                                                                              : KEY_LEAVES_NO_ORPHAN,
                                     .t = ref->t,
-                                    .fk = ref->fk}};
+                                    .fk = ref->fk,
+                                    .is_moved = item->note.len > 0}};
     TRY(key_form_unpack(ref->form, a, row, &out->check.row));
     return item->note.len > 0 ? key_form_unpack(ref->form, a, item->note, &out->new_row) : NULL;
 }

@@ -58,3 +58,9 @@ CREATE TRIGGER bt BEFORE TRUNCATE ON kind EXECUTE FUNCTION refill(); CREATE TRIG
 INSERT INTO kind SELECT generate_series(1000, 2100)
 TRUNCATE kind, thing
 TABLE kind
+-- Parents take each other's keys, and the children have a function but no trigger.
+CREATE FUNCTION is_small(n int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN FOR i IN 1..2 LOOP n := n - 1; END LOOP; RETURN n < 50; END'
+CREATE TABLE shifted (id int PRIMARY KEY); CREATE TABLE follower (id int PRIMARY KEY, p int REFERENCES shifted ON UPDATE CASCADE CHECK (is_small(p)))
+INSERT INTO shifted VALUES (2), (3), (4); INSERT INTO follower VALUES (2, 2), (3, 3), (4, 4)
+UPDATE shifted SET id = id - 1
+SELECT * FROM follower ORDER BY id
