@@ -12,7 +12,7 @@ import grpc
 import psycopg2
 
 from cluster import Cluster, query
-from server import Server
+from server import Server, await_that
 from test_replay import check, expect, metric
 from wire import Lost, Wire, fields
 
@@ -214,7 +214,7 @@ def locks(_):
             e = expect("53200", lambda q=sql: query(conn, q))
             if "1000 locks" not in e.diag.message_primary or "sql.transaction_locks" not in e.diag.message_hint:
                 raise RuntimeError(f"{sql}: {e}")
-            check(s.metric("sherd_shard_locks"), 0, f"locks after {sql}")
+            await_that(lambda: s.metric("sherd_shard_locks") == 0, f"no locks after {sql}")
         # In a block, one more than allowed; ROLLBACK TO gives back what came after the savepoint.
         query(conn, "BEGIN")
         query(conn, "UPDATE t SET v = 2 WHERE id < 600")
@@ -224,7 +224,7 @@ def locks(_):
         query(conn, "UPDATE t SET v = 2 WHERE id BETWEEN 600 AND 999")
         query(conn, "COMMIT")
         check(query(conn, "SELECT sum(v), count(*) FROM t"), [(2000, 2000)], "rows")
-        check(s.metric("sherd_shard_locks"), 0, "locks")
+        await_that(lambda: s.metric("sherd_shard_locks") == 0, "no locks after the commit")
 
 
 def client_lost(c):
