@@ -211,7 +211,7 @@ class Case:
         may_change = c.chance(0.25)
         self.run("BEGIN" + c.pick("", " ISOLATION LEVEL READ COMMITTED", "" if may_change else " ISOLATION LEVEL REPEATABLE READ"))
         at_begin, savepoints = dict(names), []  # savepoints: (name, the model's names then)
-        has_cursor, is_held = False, c.chance(0.2)
+        has_cursor, has_set, is_held = False, False, c.chance(0.2)
         may_fetch = not may_change  # Not after a failure, which ends a cursor only in PostgreSQL (docs/SQL.md).
 
         def restore(earlier):
@@ -228,9 +228,10 @@ class Case:
             elif c.chance(0.15 if savepoints else 0.6, "savepoints"):
                 savepoints.append((f"p{len(savepoints)}", dict(names)))
                 self.run(f"SAVEPOINT {savepoints[-1][0]}")
-            elif savepoints and c.chance(0.05):
+            elif savepoints and c.chance(0.05) and not has_set:  # After RELEASE, PostgreSQL cannot undo a SET CONSTRAINTS.
                 self.run(f"RELEASE {savepoints.pop()[0]}")
             elif c.chance(0.15, "deferred"):
+                has_set = True
                 self.run(f"SET CONSTRAINTS ALL {c.pick('DEFERRED', 'DEFERRED', 'IMMEDIATE')}")
             elif may_fetch and c.chance(0.4, "cursors"):
                 may_fetch = self.run(f"FETCH {c.pick(1, 2, 3, 'BACKWARD 1', 'ALL')} FROM c" if has_cursor else self.cursor(near, is_held))

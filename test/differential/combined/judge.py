@@ -52,6 +52,8 @@ def compare(at, step, right, ours):
             return None
     if ours.error == "0A000" and not is_fault_of_row(ours):
         return Difference(at, REFUSED, ours.message, ours)
+    if ours.error == "42P10" and verb(step).startswith("PREPARE"):  # PostgreSQL looks for the arbiter at EXECUTE.
+        return Difference(at, REFUSED, ours.message, ours)
     if ours.error == "40P01":  # The scripts have no deadlock in PostgreSQL.
         return Difference(at, WAITS, "a deadlock")
     if right.error or ours.error:
