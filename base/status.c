@@ -121,8 +121,10 @@ struct status *status_context(struct status *st, const char *fmt, ...)
 
 struct status *status_add_context(struct status *st, const char *fmt, ...)
 {
-    if (st == NULL) {
-        return NULL;
+    /* An endless recursion would add thousands of lines, and copy all of them for each. */
+    enum { CONTEXT_MAX = 32 << 10 };
+    if (st == NULL || (st->context != NULL && strnlen(st->context, CONTEXT_MAX) == CONTEXT_MAX)) {
+        return st;
     }
     st = own(st);
     va_list args;
