@@ -6,6 +6,7 @@
 
 #include "analyze/index_code.h"
 #include "base/scoped.h"
+#include "sql/numeric.h"
 
 struct row_check {
     struct checker *c;
@@ -116,10 +117,14 @@ static struct status *verify_not_null(struct row_check *r)
     return NULL;
 }
 
-/* Compares as stored, which also works for types without an equality operator. */
+/* Compares as stored, which also works for types without an equality operator. A number may have
+ * kept the scale of its column's earlier type. */
 static bool is_same_value(const struct row_column *column, const struct datum *x,
                           const struct datum *y)
 {
+    if (column->type == TYPE_NUMERIC && !x->is_null && !y->is_null) {
+        return numeric_compare(x, y) == 0;
+    }
     SCOPED_BUF(a);
     SCOPED_BUF(b);
     row_encode(&a, column, 1, x);

@@ -203,6 +203,8 @@ def sound_data_gives_no_rows(s):
     for sql in ("REINDEX SCHEMA public", "REINDEX TABLE people", "REINDEX INDEX people_pkey", "REINDEX TABLE CONCURRENTLY scratch",
                 "BEGIN; INSERT INTO people VALUES ('Di', 9); REINDEX TABLE people; INSERT INTO people VALUES ('Ed', 9, 'low'); COMMIT",
                 "BEGIN; CREATE TABLE young (a int UNIQUE); REINDEX TABLE young; INSERT INTO young VALUES (1); REINDEX TABLE young; COMMIT",
+                "CREATE TABLE widened (a int, g numeric(8, 1) GENERATED ALWAYS AS (a) STORED); INSERT INTO widened VALUES (4)",
+                "ALTER TABLE widened ALTER g TYPE numeric",
                 "REINDEX INDEX people_tags_idx", "ALTER TABLE people SET (sharding = 'hash', shards = 2)",
                 f"BACKUP DATABASE zoo TO 'file://{s.dir}/backup'", f"RESTORE DATABASE zoo AS restored FROM 'file://{s.dir}/backup'"):
         query(conn, sql)
