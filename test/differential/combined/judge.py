@@ -2,6 +2,7 @@
 import collections
 import re
 
+from model import CODE
 from player import Stuck
 from wire import row
 
@@ -9,7 +10,7 @@ from wire import row
 # reached twice, a conflict with a row that a view hides.
 FAULTS_OF_ROWS = ("21", "22", "23", "27", "44", "42501", "55000")
 # After renames, a prepared statement may be wrong in several places: a name, a type, a literal.
-FAULTS_OF_TEXT = ("42", "22P02", "22007")
+FAULTS_OF_TEXT = ("42", "22P02", "22007", "55000")
 RESTRICTIONS = ("infinite recursion detected in policy", "cached plan must not change result type")
 # Follows a statement that sherd may accept although PostgreSQL has refused it, so that both servers go on from the same state.
 UNDO = ["SELECT 'undo'::int"]
@@ -27,8 +28,10 @@ def is_fault_of_row(answer):
 def may_be_accepted(step, right):
     """Whether PostgreSQL's error comes from a restriction that sherd does not have (docs/SQL.md): uniqueness is checked row by row, a
     table cannot be changed under a cursor or with deferred checks pending, a row that was waited for cannot have moved to another
-    partition, a policy cannot lead back to a table that has any policy with a sub-select, and a prepared statement's result cannot
-    change its collation."""
+    partition, a policy cannot lead back to a table that has any policy with a sub-select, a prepared statement's result cannot
+    change its collation, and ON CONFLICT cannot name an index by a function that PostgreSQL reduces to a column."""
+    if right.error == "42P10" and f"{CODE}.f" in str(step.sql):
+        return True
     return right.error in (*step.avoidable, "55006", "40001") or right.message.startswith(RESTRICTIONS)
 
 

@@ -67,6 +67,7 @@ class Session:
         self.pid = int.from_bytes(self.wire.key[:4], "big")
         self.status, self.unread, self.answer, self.rows = "I", b"", None, []
         self.fired = []  # the notices of triggers since the last other result
+        self.last_fired = []  # those before the last command tag
 
     def send(self, statements, data=None, is_extended=False):
         """In one transaction, unless a block is open."""
@@ -90,7 +91,7 @@ class Session:
                 if kind == b"D":
                     self.rows.append(body)
                 elif kind == b"Z":
-                    self.take_fired()
+                    self.take_deferred()
                     self.status, self.unread = body.decode(), data[at:]
                     return self.answer
                 else:
@@ -99,6 +100,7 @@ class Session:
 
     def take(self, kind, body):
         if kind == b"C":
+            self.last_fired = self.fired
             self.take_fired()
             self.answer.results.append((body[:-1].decode(), self.rows if body.startswith(b"FETCH") else sorted(self.rows)))
             self.rows = []
@@ -114,6 +116,17 @@ class Session:
                 self.fired = []
             self.take_fired()
             self.answer.results.append((f"INFO {f['M']}", []))
+
+    def take_deferred(self):
+        """After several statements in a message, PostgreSQL commits before it sends the last command tag, and sherd after it."""
+        results = self.answer.results
+        if self.fired and results and not results[-1][0].startswith("INFO"):
+            tag = results.pop()
+            del results[len(results) - len(self.last_fired):]
+            self.fired = self.last_fired + self.fired
+            self.take_fired()
+            results.append(tag)
+        self.take_fired()
 
     def take_fired(self):
         """The order of firing counts unless a trigger has fired for several rows."""

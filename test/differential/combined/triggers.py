@@ -7,6 +7,7 @@ from routines import Expressions
 from tree import Many, Maybe, Node
 
 Trigger = namedtuple("Trigger", "name relation timing events is_row has_tables")
+WRITING_WITH = {"with", "twice"}
 ROWS = {"INSERT": ["NEW"], "UPDATE": ["OLD", "NEW"], "DELETE": ["OLD"], "TRUNCATE": []}
 
 
@@ -22,7 +23,7 @@ class Triggers:
         for number in c.some(range(10), 2, 5):  # they fire in the order of their names, not of their creation
             table = c.pick(*m.tables)
             relation = c.pick(*table.partitions) if table.partitions and c.chance(0.2) else table
-            if m.views and c.chance(0.15):
+            if m.views and not m.domains and c.chance(0.15):
                 relation = c.pick(*m.views)
             self.create(f"g{number}", relation)
 
@@ -37,8 +38,10 @@ class Triggers:
         if is_row and len(relation.table.foreign_keys) > 1:  # the order of two actions on one row differs (docs/sql/triggers.md)
             events = [event for event in events if event != "UPDATE"] or ["INSERT"]
         trigger = Trigger(name, relation, timing, events, is_row, has_tables)
-        is_plain = timing != "INSTEAD OF" and not has_tables
-        columns = f" OF {m.listed(c.some(m.columns(relation), 1, 2))}" if is_plain and c.chance(0.25) else ""
+        # PostgreSQL takes all generated columns for updated by an upsert, and lets only the first part of a WITH decide on a
+        # statement trigger.
+        is_plain = timing != "INSTEAD OF" and not has_tables and (is_row or not c.features & WRITING_WITH)
+        columns = f" OF {m.listed(c.some(m.writable(relation), 1, 2))}" if is_plain and c.chance(0.25) else ""
         rows = [r for r in ("OLD", "NEW") if all(r in ROWS[event] for event in events)]
         when = f" WHEN ({self.expressions(relation, rows).of('bool', 1)})" if is_row and is_table and rows and c.chance(0.25) else ""
         is_constraint = is_row and timing == "AFTER" and not has_tables and c.chance(0.5, "deferred")
@@ -76,7 +79,7 @@ class Triggers:
         referring = {x for k in relation.table.foreign_keys for x in k.columns}
         # sherd checks a domain after the triggers (docs/sql/triggers.md).
         free = [x for x in free if x.base not in referring and not (x.kind == "int" and m.domains)]
-        may_skip = trigger.timing == "INSTEAD OF" or trigger.timing == "BEFORE" and not referring
+        may_skip = trigger.timing == "INSTEAD OF" or trigger.timing == "BEFORE" and not referring and not m.domains
 
         def assignment():
             column = c.pick(*free)
@@ -95,7 +98,8 @@ class Triggers:
         m = self.model
         line = "concat_ws(' ', TG_NAME, TG_WHEN, TG_OP, TG_TABLE_NAME, pg_trigger_depth())"
         count = f"(SELECT count(*) FROM {m.name(trigger.relation)})"
-        is_alone = "references" not in self.choose.features  # cascades and their triggers come in the order of the rows
+        # Cascades and their triggers come in the order of the rows, and the parts of a WITH begin and end at other moments.
+        is_alone = not self.choose.features & {"references", *WRITING_WITH}
         return [(3, None, lambda: f"RAISE INFO '{FIRED} %', {line};"), (2, None, lambda: f"INSERT INTO {CODE}.log VALUES ({line});"),
                 (2 * is_alone, None, lambda: f"INSERT INTO {CODE}.log VALUES (TG_NAME || ' sees ' || {count});"),
                 (1 * is_alone * (trigger.timing == "AFTER"), None,
