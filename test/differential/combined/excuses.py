@@ -4,6 +4,7 @@ An excuse needs a proof: PostgreSQL runs the script again under the circumstance
 sherd's answers.
 """
 import itertools
+import re
 
 from judge import CHECK, REFUSED, WAITS, compare, is_fault_of_row, verb
 from player import AFTER_WRITE, Step, Stuck
@@ -64,6 +65,9 @@ def excuse(judge, steps, difference):
     for way in ARRANGEMENTS:
         if trial.agrees(completed if way % 2 == 0 else order, way, checks_last and way % 3 == 0):
             return "PostgreSQL gives this outcome when its rows are stored in another order"
+    has_triggers = any(re.match("CREATE TRIGGER .* BEFORE .* EACH ROW", str(s.sql)) for s in steps[:difference.at])
+    if has_triggers and difference.ours.error == "23505" and "23505" in steps[difference.at].avoidable:
+        return "with BEFORE triggers sherd too checks uniqueness row by row, in an order of its own"
     # After a wait that PostgreSQL does not have, the statement has met other rows, and there is nothing to compare with.
     waits = [n for n in judge.extra_waits if since < n <= difference.at]
     return f"{WAITS}: {verb(steps[waits[0]])}" if waits else None

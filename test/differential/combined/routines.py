@@ -151,10 +151,13 @@ class Routines:
                 c.functions.append((name, kind))
 
     def write(self):
-        """A statement of a body. It cannot pass through duplicates, since a handler would turn that difference into other rows."""
+        """A statement of a body. It cannot pass through duplicates, since a handler would turn that difference into other rows.
+        For the same reason it updates no partitioned table that refers to itself, whose key PostgreSQL checks before the cascade."""
+        m = self.model
+        circular = [m.name(t) for t in m.tables if t.partitions and any(k.parent is t for k in t.foreign_keys)]
         while True:
             sql = self.make.write(returns=False)
-            if not self.make.avoidable:
+            if not self.make.avoidable and not any(str(sql).startswith(f"UPDATE {name} ") for name in circular):
                 return Node(sql, f"; {AFTER_WRITE} RAISE INFO '%', done;")
 
     def make_writers(self):

@@ -36,7 +36,7 @@ class Triggers:
         events = c.some(["INSERT", "UPDATE", "DELETE", *(["TRUNCATE"] if is_table and not is_row and not has_tables else [])],
                         1, 1 if has_tables else 3)
         if is_row and len(relation.table.foreign_keys) > 1:  # the order of two actions on one row differs (docs/sql/triggers.md)
-            events = [event for event in events if event != "UPDATE"] or ["INSERT"]
+            events = ["INSERT"]
         trigger = Trigger(name, relation, timing, events, is_row, has_tables)
         # PostgreSQL takes all generated columns for updated by an upsert, and lets only the first part of a WITH decide on a
         # statement trigger.
