@@ -41,7 +41,7 @@ static const char *const schema[] = {
     "ELSE SELECT balance INTO STRICT had FROM purse WHERE id = a; END IF; "
     "IF n % 3 = 0 THEN BEGIN "
     "  UPDATE purse SET balance = balance + 1000, transfer = n WHERE id = b; RAISE 'undo'; "
-    "EXCEPTION WHEN OTHERS THEN IF SQLERRM <> 'undo' THEN "
+    "EXCEPTION WHEN snapshot_too_old THEN RAISE; WHEN OTHERS THEN IF SQLERRM <> 'undo' THEN "
     "  RAISE 'a handler has seen %', SQLSTATE USING ERRCODE = 'XX000'; END IF; END; END IF; "
     "UPDATE purse SET balance = had - amount, transfer = n WHERE id = a; "
     "UPDATE purse SET balance = balance + amount, transfer = n WHERE id = b; "
