@@ -87,7 +87,13 @@
     X(COLUMN_READS, 5, "validating the columns that a transaction read")                           \
     X(LOCK_MODES, 5, "a table lock that lets other transactions pass")                             \
     X(ROUTINES, 5, "a function or a procedure")                                                    \
-    X(TRIGGERS, 5, "a trigger")
+    X(TRIGGERS, 5, "a trigger")                                                                    \
+    X(LOOPS, 5, "a node with several state stores")                                                \
+    X(LOAD, 5, "splitting and moving shards by load")                                              \
+    X(LARGE_CLUSTER, 5, "reporting only the replicas that have changed")                           \
+    X(PLACEMENT_RULES, 5, "a placement rule")                                                      \
+    X(HASH_INDEXES, 5, "a hash-sharded index")                                                     \
+    X(CONSOLE, 5, "the console's view of other nodes")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
