@@ -23,6 +23,12 @@ def is_spread(status):
     return all(sorted(REGION_OF[node] for node in group) == sorted(REGIONS) for group in groups)
 
 
+def is_at_rest(status):
+    """No replica is moving. The reference table has one on each node."""
+    counts = sorted(len(shard["replicas"]) for shard in status["shards"])
+    return counts == [3] * (len(counts) - 1) + [len(REGION_OF)]
+
+
 def any_one_region_may_be_lost(stack):
     c = RegionalNodes(stack, 3)  # Every group begins with its majority in region a.
     conn = c.connect(1)
@@ -35,6 +41,9 @@ def any_one_region_may_be_lost(stack):
     c.says("status", 0, "The loss of one region would stop")
     c.says("shard balance on", 0)
     c.await_status(lambda s: is_spread(s) and s["groups_in_one_region"] == 0, "each group has one voter in each region")
+    # The cluster goes on to even out the nodes of a region. During such a move a shard has four voters, two of them in that region.
+    c.says("shard balance off", 0)
+    c.await_status(lambda s: is_spread(s) and is_at_rest(s), "the last move has ended")
 
     for number, (region, lost) in enumerate(REGIONS.items(), 1):
         c.kill(*lost)
