@@ -102,6 +102,9 @@ static void apply_change(struct meta_fsm *fsm, unsigned kind, struct slice key, 
     } else if (meta_key_has(key, META_PREFIX_JOB)) {
         fsm->job_generation++;
     }
+    fsm->rule_generation += meta_key_has(key, META_PREFIX_TABLE) ||
+                            meta_key_has(key, META_PREFIX_ACCESS) ||
+                            meta_key_has(key, META_PREFIX_SETTING);
     if (kind == CHANGE_PUT) {
         omap_put_take(&fsm->map, e);
         return;
@@ -360,6 +363,7 @@ struct status *meta_fsm_load(struct meta_fsm *fsm)
     ring_clear(fsm);
     fsm->shard_generation++;
     fsm->job_generation++;
+    fsm->rule_generation++;
     return status_wrap(st, "metadata state");
 }
 

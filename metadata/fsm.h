@@ -57,6 +57,7 @@ struct meta_fsm {
 
     uint64_t shard_generation; /* grows when a shard/ or node/ key changes */
     uint64_t job_generation;   /* the same for job/ */
+    uint64_t rule_generation;  /* and for the keys that may hold placement rules */
 
     /* The owner's: after entries were applied (in the store), after a reload, a role change. */
     void (*on_applied)(struct meta_fsm *fsm);

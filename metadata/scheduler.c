@@ -24,6 +24,7 @@
 #include "diverged.h"
 #include "keys.h"
 #include "locality.h"
+#include "rules.h"
 
 #include <inttypes.h>
 
@@ -358,6 +359,7 @@ static void sched_end(struct meta_sched *m)
         mem_free(ss);
     }
     sched_view_destroy(m->view);
+    rules_destroy(m->rules);
     mem_free(m);
     s->calls--;
     cond_broadcast(&s->calls_cond);

@@ -74,6 +74,7 @@ struct meta_sched {
     uint64_t merge_from_ns;             /* nothing is looked for before */
     uint64_t closed_ts;                 /* nothing is prepared at or below it, anywhere */
     char merge_error[256], rescue_waits[256]; /* for the status */
+    struct rules *rules;                      /* rules.h; NULL until they are needed */
     struct sched_view
         *view; /* the place fiber's: made anew at the begin of a pass when the space has changed */
 };

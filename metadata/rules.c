@@ -1,0 +1,328 @@
+/* See rules.h. */
+#include "rules.h"
+
+#include "base/scoped.h"
+#include "keys.h"
+#include "locality.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FIRST_USER_TABLE 16384u
+#define SETTINGS_KIND ((uint32_t)'=') /* ACL_SETTINGS of router/catalog/acl.h */
+#define PARENTS_MAX 64
+
+/* What decides the rule of a table. It is kept, so that only changed descriptors are decoded. */
+struct table_facts {
+    uint32_t id, database_id, parent_id, colocate_with;
+    uint64_t revision; /* of its descriptor */
+    bool has_rows;     /* which outlast a session */
+    struct placement_rule own;
+};
+
+struct rule_run {
+    struct shard_rule rule;
+    uint32_t last_id; /* the first is rule.table_id */
+};
+
+struct rules {
+    struct arena *arena; /* holds this struct too */
+    uint64_t generation;
+    bool exist;
+    struct placement_rule oracle;
+    struct table_facts *tables; /* by id; none unless rules exist */
+    size_t table_count;
+    struct rule_run *runs; /* by id; the first is that of the keys before all tables */
+    size_t run_count;
+};
+
+void rules_destroy(struct rules *r)
+{
+    if (r != NULL) {
+        arena_destroy(r->arena);
+    }
+}
+
+/* ---- reading the catalog ---- */
+
+/* Most clusters have no rule, and decode no descriptor. */
+static bool lacks_rule(void *ctx, struct omap_entry *e)
+{
+    (void)ctx;
+    struct slice bytes = omap_entry_value(e);
+    return memmem(bytes.data, bytes.len, "replicas=", strlen("replicas=")) == NULL &&
+           memmem(bytes.data, bytes.len, "regions=", strlen("regions=")) == NULL &&
+           memmem(bytes.data, bytes.len, "_region=", strlen("_region=")) == NULL;
+}
+
+static void settings_prefix(struct buf *out)
+{
+    meta_key(out, META_PREFIX_ACCESS, SETTINGS_KIND, 4);
+    buf_put_u64(out, 0); /* for all roles */
+}
+
+static bool may_have_rules(const struct omap *map)
+{
+    SCOPED_BUF(prefix);
+    settings_prefix(&prefix);
+    return upgrade_version(map) >= version_of(FEATURE_PLACEMENT_RULES) &&
+           (!omap_scan_prefix(map, buf_slice(&prefix), lacks_rule, NULL) ||
+            !omap_scan_prefix(map, slice_str(META_PREFIX_TABLE), lacks_rule, NULL));
+}
+
+/* database_id 0: those of the cluster. */
+static const Sherd__V1__AccessDesc *settings_of(const struct omap *map, uint32_t database_id,
+                                                struct arena *a)
+{
+    SCOPED_BUF(key);
+    settings_prefix(&key);
+    buf_put_u32(&key, database_id);
+    return meta_read(map, buf_slice(&key), &sherd__v1__access_desc__descriptor, a);
+}
+
+static int compare_table(const void *id, const void *facts)
+{
+    uint32_t x = *(const uint32_t *)id, y = ((const struct table_facts *)facts)->id;
+    return (x > y) - (x < y);
+}
+
+static const struct table_facts *find_table(const struct rules *r, uint32_t id)
+{
+    return r != NULL && r->table_count > 0
+               ? bsearch(&id, r->tables, r->table_count, sizeof(*r->tables), compare_table)
+               : NULL;
+}
+
+static struct placement_rule copy_rule(struct arena *a, struct placement_rule r)
+{
+    r.regions = r.regions != NULL ? arena_strdup(a, r.regions) : NULL;
+    r.leader_region = r.leader_region != NULL ? arena_strdup(a, r.leader_region) : NULL;
+    return r;
+}
+
+struct reading {
+    const struct omap *map;
+    const struct rules *old; /* or NULL */
+    struct rules *fresh;
+};
+
+static bool read_table(void *ctx, struct omap_entry *e)
+{
+    const struct reading *x = ctx;
+    struct rules *r = x->fresh;
+    uint32_t id = (uint32_t)meta_key_id(omap_entry_key(e), META_PREFIX_TABLE);
+    const struct table_facts *known = find_table(x->old, id);
+    if (known != NULL && known->revision == e->mod_revision) {
+        r->tables[r->table_count] = *known;
+        r->tables[r->table_count++].own = copy_rule(r->arena, known->own);
+        return true;
+    }
+    SCOPED_ARENA(a);
+    const Sherd__V1__TableDesc *t =
+        meta_read(x->map, omap_entry_key(e), &sherd__v1__table_desc__descriptor, a);
+    if (t == NULL || id < FIRST_USER_TABLE) {
+        return true;
+    }
+    const Sherd__V1__SchemaDesc *schema =
+        meta_read(x->map, meta_key_in(a, META_PREFIX_SCHEMA, t->schema_id, 4),
+                  &sherd__v1__schema_desc__descriptor, a);
+    r->tables[r->table_count++] =
+        (struct table_facts){.id = id,
+                             .database_id = t->database_id,
+                             .parent_id = t->parent_id,
+                             .colocate_with = t->colocate_with,
+                             .revision = e->mod_revision,
+                             .has_rows = t->n_indexes > 0 && t->partition_key == NULL &&
+                                         (t->view_sql[0] == '\0' || t->materialized != 0) &&
+                                         (schema == NULL || schema->temp_node == 0),
+                             .own = copy_rule(r->arena, placement_of_table(t))};
+    return true;
+}
+
+/* ---- runs ---- */
+
+static struct placement_rule rule_with_parents(const struct rules *r, const struct table_facts *t)
+{
+    const struct table_facts *host = find_table(r, t->colocate_with);
+    t = host != NULL ? host : t;
+    struct placement_rule rule = t->own;
+    for (int i = 0; i < PARENTS_MAX && (t = find_table(r, t->parent_id)) != NULL; i++) {
+        rule = placement_inherit(rule, t->own);
+    }
+    return rule;
+}
+
+static void make_runs(struct rules *r, const struct omap *map, struct placement_rule of_cluster)
+{
+    r->runs = ARENA_ARRAY(r->arena, struct rule_run, r->table_count + 1);
+    r->runs[r->run_count++] =
+        (struct rule_run){.rule.stated = of_cluster, .last_id = FIRST_USER_TABLE - 1};
+    uint32_t database_id = 0;
+    struct placement_rule of_database = {0};
+    for (const struct table_facts *t = r->tables; t < r->tables + r->table_count; t++) {
+        if (!t->has_rows) {
+            continue;
+        }
+        if (t->database_id != database_id) {
+            database_id = t->database_id;
+            of_database = placement_of_settings(settings_of(map, database_id, r->arena));
+        }
+        struct placement_rule rule =
+            placement_inherit(placement_inherit(rule_with_parents(r, t), of_database), of_cluster);
+        if (!placement_equal(&rule, &r->runs[r->run_count - 1].rule.stated)) {
+            r->runs[r->run_count++].rule = (struct shard_rule){.stated = rule, .table_id = t->id};
+        }
+        r->runs[r->run_count - 1].last_id = t->id;
+    }
+}
+
+static struct rules *rules_read(struct meta_server *s, const struct rules *old)
+{
+    const struct omap *map = &s->fsm.map;
+    struct arena *a = arena_create(0);
+    struct rules *r = ARENA_NEW(a, struct rules);
+    r->arena = a;
+    r->generation = s->fsm.rule_generation;
+    r->exist = may_have_rules(map);
+    r->tables =
+        ARENA_ARRAY(a, struct table_facts, (r->exist ? meta_count(map, META_PREFIX_TABLE) : 0) + 1);
+    const Sherd__V1__AccessDesc *of_cluster = NULL;
+    if (r->exist) {
+        omap_scan_prefix(map, slice_str(META_PREFIX_TABLE), read_table,
+                         &(struct reading){map, old, r});
+        of_cluster = settings_of(map, 0, a);
+    }
+    r->oracle = placement_of_oracle(of_cluster);
+    make_runs(r, map, placement_of_settings(of_cluster));
+    uint32_t factor = sched_replication_factor(s);
+    for (struct rule_run *run = r->runs; run < r->runs + r->run_count; run++) {
+        run->rule.voters = run->rule.stated.replicas != 0 ? run->rule.stated.replicas : factor;
+    }
+    return r;
+}
+
+static const struct rules *rules_now(struct meta_sched *m)
+{
+    if (m->rules == NULL || m->rules->generation != m->server->fsm.rule_generation) {
+        struct rules *fresh = rules_read(m->server, m->rules);
+        rules_destroy(m->rules);
+        m->rules = fresh;
+    }
+    return m->rules;
+}
+
+bool rules_exist(struct meta_sched *m)
+{
+    return rules_now(m)->exist;
+}
+
+/* The id of the first table that has keys at or after `start`. */
+static uint32_t first_id(struct slice start)
+{
+    uint8_t id[4] = {0};
+    slice_copy(id, slice_make(start.data, start.len < sizeof(id) ? start.len : sizeof(id)));
+    return get_u32(id);
+}
+
+/* The last run with a key before `end`. */
+static const struct rule_run *run_before(const struct rules *r, struct slice end)
+{
+    size_t low = 0, high = r->run_count - 1;
+    while (low < high) {
+        size_t middle = (low + high + 1) / 2;
+        uint8_t key[4];
+        set_u32(key, r->runs[middle].rule.table_id);
+        if (end.len == 0 || slice_cmp(slice_make(key, sizeof(key)), end) < 0) {
+            low = middle;
+        } else {
+            high = middle - 1;
+        }
+    }
+    return &r->runs[low];
+}
+
+uint32_t rule_border_in(struct meta_sched *m, struct slice start, struct slice end)
+{
+    const struct rules *r = rules_now(m);
+    const struct rule_run *last = run_before(r, end);
+    return last > r->runs && last[-1].last_id >= first_id(start) ? last->rule.table_id : 0;
+}
+
+const struct shard_rule *rule_of(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
+{
+    const struct rules *r = rules_now(m);
+    if (r->run_count == 1 || d->range == NULL) {
+        return &r->runs[0].rule;
+    }
+    const struct rule_run *run = run_before(r, sched_end_of(d));
+    uint32_t id = first_id(sched_start_of(d));
+    while (run > r->runs && run[-1].last_id >= id) {
+        run--;
+    }
+    return &run->rule;
+}
+
+const struct placement_rule *rule_of_oracle(struct meta_sched *m)
+{
+    return &rules_now(m)->oracle;
+}
+
+/* ---- costs ---- */
+
+static const char *locality_of(const struct meta_sched *m, uint64_t node_id)
+{
+    const Sherd__V1__NodeDesc *n = sched_node(m->view, node_id);
+    return n != NULL ? n->locality : "";
+}
+
+/* With a leader region, only the group's sole voter there is free of RULE_COST_UNMET. So such a node
+ * is chosen first while there is none, and that voter is the last to go. */
+static uint64_t cost_among(struct meta_sched *m, const struct placement_rule *rule,
+                           Sherd__V1__ReplicaDesc *const *replicas, size_t count, uint64_t node_id,
+                           uint64_t without, bool with_learners)
+{
+    uint64_t cost = locality_closeness_to(m, replicas, count, node_id, without, with_learners);
+    if (!placement_is_set(rule)) {
+        return cost;
+    }
+    const char *locality = locality_of(m, node_id);
+    cost += placement_allows_replica(rule, locality) ? 0 : RULE_COST_FORBIDDEN;
+    if (!placement_has_leader_region(rule)) {
+        return cost;
+    }
+    bool is_needed = placement_allows_leader(rule, locality);
+    for (size_t i = 0; is_needed && i < count; i++) {
+        uint64_t other_id = replicas[i]->node_id;
+        const Sherd__V1__NodeDesc *other = sched_node(m->view, other_id);
+        is_needed =
+            other == NULL || other_id == node_id || other_id == without ||
+            (!with_learners && replicas[i]->role != SHERD__V1__REPLICA_ROLE__REPLICA_VOTER) ||
+            !meta_node_stays(m->server, other) || !placement_allows_leader(rule, other->locality);
+    }
+    return cost + (is_needed ? 0 : RULE_COST_UNMET);
+}
+
+uint64_t rule_cost(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id,
+                   uint64_t without, bool with_learners)
+{
+    return cost_among(m, &rule_of(m, d)->stated, d->replicas, d->n_replicas, node_id, without,
+                      with_learners);
+}
+
+uint64_t rule_cost_for_metadata(struct meta_sched *m, const Sherd__V1__MetaMembers *members,
+                                uint64_t node_id, uint64_t without, bool with_learners)
+{
+    return cost_among(m, rule_of_oracle(m), members->replicas, members->n_replicas, node_id,
+                      without, with_learners);
+}
+
+bool rule_may_lead(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id)
+{
+    const struct placement_rule *rule = &rule_of(m, d)->stated;
+    return !placement_is_set(rule) || placement_allows_leader(rule, locality_of(m, node_id));
+}
+
+bool rule_may_lead_metadata(struct meta_sched *m, uint64_t node_id)
+{
+    return placement_allows_leader(rule_of_oracle(m), locality_of(m, node_id));
+}
