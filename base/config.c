@@ -5,6 +5,7 @@
  */
 #include "base/config.h"
 
+#include "base/buf.h"
 #include "base/cgroup.h"
 #include "base/check.h"
 #include "base/mem.h"
@@ -103,6 +104,7 @@ static const struct conf_key node_keys[] = {
     {"id", CONF_UINT64, AT(node_id), 0, INT64_MAX, NULL, NULL},
     STRING("host", host, HOST_BYTES),
     STRING("listen", listen, HOST_BYTES),
+    STRING("http_names", http_names, PATH_BYTES),
     CUSTOM("roles", parse_roles),
     STRING("locality", locality, HOST_BYTES),
     UINT32("memory_mb", memory_mb, 1, 1 << 30),
@@ -677,6 +679,7 @@ void config_free(struct config *cfg)
     config_rules_free(cfg);
     config_audit_destroy(cfg->audit);
     mem_free(cfg->socket_dir);
+    mem_free(cfg->http_names);
     mem_free(cfg->tls_dir);
     tls_destroy(cfg->tls);
     mem_free(cfg->password_file);
@@ -782,4 +785,74 @@ void config_reload(struct config *running, const struct config *fresh,
             }
         }
     }
+}
+
+/* ---- showing ---- */
+
+/* False for a key that has no text form here. */
+static bool put_custom(const struct conf_key *k, const struct config *c, struct buf *out)
+{
+    if (k->parse == parse_low_latency || k->parse == parse_insecure) {
+        bool is_on = k->parse == parse_insecure ? c->insecure : c->low_latency;
+        buf_printf(out, "%s", is_on ? "true" : "false");
+    } else if (k->parse == parse_roles) {
+        buf_printf(out, "%s%s%s", c->role_metadata ? "metadata " : "",
+                   c->role_shard ? "shard " : "", c->role_router ? "router " : "");
+    } else if (k->parse == parse_peers) {
+        for (const struct config_peer *p = c->peers; p < c->peers + c->peer_count; p++) {
+            buf_printf(out, "%" PRIu64 "=%s:%u ", p->node_id, p->host, p->grpc_port);
+        }
+    } else if (k->parse == parse_directories) {
+        for (int i = 0; i < c->backup.directory_count; i++) {
+            buf_printf(out, "%s ", c->backup.directories[i]);
+        }
+    } else if (k->parse == config_rules_parse) {
+        buf_printf(out, "%zu rules", c->rule_count);
+    } else {
+        return false;
+    }
+    out->len -= out->len > 0 && out->data[out->len - 1] == ' ';
+    return true;
+}
+
+static bool put_value(const struct conf_key *k, const struct config *c, struct buf *out)
+{
+    const void *at = (const char *)c + k->offset;
+    if (k->kind == CONF_STRING) {
+        const char *text = *(char *const *)at;
+        buf_printf(out, "%s", text != NULL ? text : "");
+    } else if (k->kind == CONF_UINT16) {
+        buf_printf(out, "%u", *(const uint16_t *)at);
+    } else if (k->kind == CONF_UINT32 || k->kind == CONF_SECONDS) {
+        buf_printf(out, "%u%s", *(const uint32_t *)at, k->kind == CONF_SECONDS ? "s" : "");
+    } else if (k->kind == CONF_UINT64 || k->kind == CONF_BYTES) {
+        buf_printf(out, "%" PRIu64, *(const uint64_t *)at);
+    } else {
+        return put_custom(k, c, out);
+    }
+    return true;
+}
+
+static void show_keys(const char *section, const struct conf_key *keys, const struct config *c,
+                      void (*fn)(void *ctx, const char *key, const char *value), void *ctx)
+{
+    for (const struct conf_key *k = keys; k->name != NULL; k++) {
+        struct buf value = {0};
+        if (k->children != NULL) {
+            show_keys(k->name, k->children, c, fn, ctx);
+        } else if (put_value(k, c, &value)) {
+            char key[64];
+            (void)snprintf(key, sizeof(key), "%s%s%s", section, section[0] != '\0' ? "." : "",
+                           k->name);
+            buf_put_u8(&value, 0);
+            fn(ctx, key, (const char *)value.data);
+        }
+        buf_deinit(&value);
+    }
+}
+
+void config_each(const struct config *c, void (*fn)(void *ctx, const char *key, const char *value),
+                 void *ctx)
+{
+    show_keys("", top_keys, c, fn, ctx);
 }

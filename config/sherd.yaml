@@ -32,6 +32,9 @@ node:
   host: 127.0.0.1
   # The numeric address to listen on; 0.0.0.0 for all of the machine. Default: the host above.
   listen:
+  # Further names or addresses under which browsers reach the console, separated by commas. The console refuses requests
+  # for other hosts than these, the two above, the address that the request arrived at, and localhost.
+  http_names:
   # What this node does: any of metadata, shard, router. Default: all three.
   roles: [metadata, shard, router]
   # Where it stands, from large to small; replicas are spread over these.
@@ -47,7 +50,7 @@ ports:
   sql: 7432  # PostgreSQL clients
   grpc: 7433 # SDK, administration, other nodes
   raft: 7434 # replication between nodes
-  http: 7435 # metrics and health
+  http: 7435 # the console, metrics and health
   sdk:       # SQL over gRPC and nothing else, for applications. Default: none
 
 storage:

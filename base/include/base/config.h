@@ -63,6 +63,7 @@ struct config {
     struct audit_rules *audit;
     char *socket_dir;  /* or NULL */
     uint16_t sdk_port; /* 0: none */
+    char *http_names;  /* further names under which browsers reach the console, or NULL */
     uint32_t heartbeat_ms, election_ms;
     uint32_t
         merge_after_s; /* small neighbours that are not written so long are merged; 0 = never */
@@ -97,6 +98,10 @@ void config_free(struct config *c);
  * next start. The password and the logger are the caller's to read. */
 void config_reload(struct config *running, const struct config *fresh,
                    void (*tell)(const char *key));
+
+/* Calls fn with each key and the value in force, as text. No secret is among them. */
+void config_each(const struct config *c, void (*fn)(void *ctx, const char *key, const char *value),
+                 void *ctx);
 
 bool config_rule_covers(const struct config_rule *r, const char *host);
 /* It listens beyond loopback without TLS. */
