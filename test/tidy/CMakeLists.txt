@@ -12,3 +12,6 @@ sherd_add_test(lint_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_
 sherd_add_test(layers COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}
   NEEDS sherd_router TIMEOUT 60 LABELS tidy)
 sherd_add_test(layers_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.py --self-test TIMEOUT 60 LABELS tidy)
+sherd_add_test(globals COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_globals.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}
+  NEEDS sherdd TIMEOUT 120 LABELS tidy)
+sherd_add_test(globals_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_globals.py --self-test TIMEOUT 60 LABELS tidy)
