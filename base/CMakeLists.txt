@@ -4,7 +4,7 @@ include(leveldb)
 sherd_library(base
   SOURCES
     status.c check.c mem.c account.c arena.c buf.c rng.c buggify.c failpoint.c log.c metrics.c
-    long_bytes.c
+    long_bytes.c thread.c
     loop.c loop_uv.c watchdog.c sim.c sim_loop.c fiber.c stack.c aside.c
     ldb.cc ldb_batch.c ldb_env.c ldb_memtable.cc ldb_patch.c ldb_table.c
     ldb_block.c ldb_merger.cc ldb_reader.cc store_table.c store_map.c store_merge.c

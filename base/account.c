@@ -95,7 +95,8 @@ __attribute__((noinline)) static struct status *check_all(const struct account *
             return out_of_memory(x->used, more, x->limit, "A session", "sql.session_memory_mb");
         }
     }
-    if (__builtin_expect(!is_small, 0) && passes(mem_used(), more, mem_limit())) {
+    if (__builtin_expect(!is_small, 0) && passes(mem_used(), more, mem_limit()) &&
+        passes(mem_used_now(), more, mem_limit())) {
         return out_of_memory(mem_used(), more, mem_limit(), "All that this node does",
                              "node.memory_mb");
     }
@@ -107,6 +108,7 @@ size_t account_room(const struct account *a, size_t size)
     size_t room = SIZE_MAX;
     if (mem_limit() != 0) {
         size_t used = mem_used(); /* It includes the allocation itself. */
+        used = used < mem_limit() ? used : mem_used_now();
         room = used < mem_limit() + size ? mem_limit() + size - used : 0;
     }
     for (; a != NULL; a = a->parent) {

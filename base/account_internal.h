@@ -39,4 +39,8 @@ size_t account_room(const struct account *a, size_t size);
 extern _Thread_local struct account *account_running;
 extern bool account_survives; /* account_survive_defects() was called */
 
+/* mem.c: as mem_used(), but it knows what other threads have just freed. It takes tens of
+ * microseconds. */
+size_t mem_used_now(void);
+
 #endif

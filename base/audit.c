@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/thread.h"
 #include "log_internal.h"
 
 #include <inttypes.h>
@@ -20,9 +21,11 @@
 #define ESCAPE_BYTES 6 /* for one byte */
 #define HURRY_SHARE 8  /* so much of the queue ends a pause */
 
+/* The line that a loop is making. No fiber parks between its begin and its end. */
+static _Thread_local struct buf line;
+
 struct audit {
-    const struct audit_rules *rules; /* the loop's, as is the line */
-    struct buf line;
+    const struct audit_rules *rules; /* They change only while all loops stand still. */
     struct audit_file file; /* the thread's */
     pthread_t thread;
     struct metric *m_lines, *m_lost, *m_queued;
@@ -32,6 +35,7 @@ struct audit {
     struct buf queue;
     _Atomic size_t unwritten_bytes; /* the queue, and what the thread has taken of it */
     uint64_t lost;                  /* lines that the chain has not been told of */
+    int64_t queued_share;
     uint64_t rotate_bytes;
     uint32_t keep;
     bool is_hurried, is_stopping;
@@ -65,7 +69,7 @@ static bool write_lines(struct audit *a, struct slice *lines, bool was_well)
     }
     pthread_mutex_lock(&a->lock);
     a->unwritten_bytes -= before - lines->len;
-    metric_set(a->m_queued, (int64_t)a->unwritten_bytes);
+    metric_set_share(a->m_queued, &a->queued_share, (int64_t)a->unwritten_bytes);
     return !status_consume(st);
 }
 
@@ -149,20 +153,25 @@ void audit_destroy(struct audit *a)
     pthread_cond_destroy(&a->woken);
     pthread_mutex_destroy(&a->lock);
     buf_deinit(&a->queue);
-    buf_deinit(&a->line);
     mem_free(a->file.path);
     mem_free(a);
 }
 
 /* ---- a line ---- */
 
+static void line_free(void)
+{
+    buf_deinit(&line);
+}
+
 bool audit_begin(struct audit *a, const char *event)
 {
     if (a == NULL || a->rules->is_off) {
         return false;
     }
-    buf_clear(&a->line);
-    audit_put_event(&a->line, a->file.node_id, event);
+    thread_on_exit(line_free);
+    buf_clear(&line);
+    audit_put_event(&line, a->file.node_id, event);
     return true;
 }
 
@@ -198,8 +207,9 @@ static uint8_t *escape_at(uint8_t *p, uint8_t c)
 
 void audit_text(struct audit *a, const char *key, struct slice text)
 {
+    (void)a;
     size_t len = text.len < AUDIT_TEXT_MAX ? text.len : AUDIT_TEXT_MAX;
-    uint8_t *p = field_begin(&a->line, key, ESCAPE_BYTES * len + 2);
+    uint8_t *p = field_begin(&line, key, ESCAPE_BYTES * len + 2);
     *p++ = '"';
     for (size_t i = 0, size; i < len; i++) {
         uint8_t c = text.data[i];
@@ -213,7 +223,7 @@ void audit_text(struct audit *a, const char *key, struct slice text)
         }
     }
     *p++ = '"';
-    a->line.len = (size_t)(p - a->line.data);
+    line.len = (size_t)(p - line.data);
 }
 
 void audit_name(struct audit *a, const char *key, const char *name)
@@ -226,9 +236,10 @@ void audit_name(struct audit *a, const char *key, const char *name)
 
 void audit_number(struct audit *a, const char *key, uint64_t n)
 {
-    const uint8_t *value = field_begin(&a->line, key, 0);
-    a->line.len = (size_t)(value - a->line.data);
-    audit_put_number(&a->line, n);
+    (void)a;
+    const uint8_t *value = field_begin(&line, key, 0);
+    line.len = (size_t)(value - line.data);
+    audit_put_number(&line, n);
 }
 
 void audit_outcome(struct audit *a, const struct status *st, bool with_message)
@@ -246,15 +257,15 @@ void audit_outcome(struct audit *a, const struct status *st, bool with_message)
 void audit_end(struct audit *a, bool is_routine)
 {
     const struct audit_rules *r = a->rules;
-    buf_put_u8(&a->line, '\n');
+    buf_put_u8(&line, '\n');
     pthread_mutex_lock(&a->lock);
     bool wakes = a->queue.len == 0 && a->lost == 0;
     bool fits = a->unwritten_bytes < (is_routine ? r->queue_bytes / 2 : r->queue_bytes);
     if (fits) {
         queue_loss(a);
-        buf_put_slice(&a->queue, buf_slice(&a->line));
-        a->unwritten_bytes += a->line.len;
-        metric_set(a->m_queued, (int64_t)a->unwritten_bytes);
+        buf_put_slice(&a->queue, buf_slice(&line));
+        a->unwritten_bytes += line.len;
+        metric_set_share(a->m_queued, &a->queued_share, (int64_t)a->unwritten_bytes);
     } else {
         a->lost++;
     }

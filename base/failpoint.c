@@ -55,7 +55,7 @@ static struct status *configure_one(const char *text, size_t len)
     } else if (*more == 'l') {
         s->lose_every = (uint32_t)n;
     } else {
-        __atomic_store_n(&s->delay_ms, (uint32_t)n, __ATOMIC_RELAXED);
+        s->delay_ms = (uint32_t)n;
     }
     return NULL;
 }
@@ -65,7 +65,7 @@ struct status *failpoint_configure(const char *text)
     for (int fp = 0; fp < FP_COUNT; fp++) {
         failpoints[fp].kill_in = failpoints[fp].fail_in = failpoints[fp].lose_every =
             failpoints[fp].hits = 0;
-        __atomic_store_n(&failpoints[fp].delay_ms, 0, __ATOMIC_RELAXED);
+        failpoints[fp].delay_ms = 0;
     }
     while (*text != '\0') {
         size_t len = strcspn(text, ",");
@@ -99,7 +99,7 @@ struct status *failpoint_load(const char *value)
 
 void failpoint_delay(enum failpoint fp)
 {
-    uint32_t ms = __atomic_load_n(&failpoints[fp].delay_ms, __ATOMIC_RELAXED);
+    uint32_t ms = failpoints[fp].delay_ms;
     if (__builtin_expect(ms != 0, 0)) {
         struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
         while (nanosleep(&left, &left) != 0 && errno == EINTR) {
@@ -113,5 +113,6 @@ bool failpoint_hit(enum failpoint fp)
     if (s->kill_in != 0 && --s->kill_in == 0) {
         raise(SIGKILL);
     }
-    return s->lose_every != 0 && ++s->hits % s->lose_every == 0;
+    uint32_t every = s->lose_every;
+    return every != 0 && ++s->hits % every == 0;
 }

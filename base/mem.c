@@ -5,9 +5,14 @@
  * took and freed: free to read, and exact between two looks at the total of all threads, which takes
  * tens of microseconds. Elsewhere (tests) the sizes that the allocator really gave are added up
  * here: each thread gathers its changes until they are worth an atomic operation.
+ *
+ * A look takes jemalloc's global locks. So its result is shared, and a thread that finds that another
+ * one has looked meanwhile only adds its own changes to it. Some of those may be counted twice until
+ * the next look, which is why nobody is refused without mem_used_now().
  */
 #include "base/mem.h"
 
+#include "account_internal.h"
 #include "base/check.h"
 
 #include <malloc.h>
@@ -29,14 +34,15 @@ extern int mallctl(const char *name, void *old, size_t *old_len, void *new, size
 
 struct look {
     const uint64_t *taken, *freed; /* of this thread, in all its life */
-    int64_t total;                 /* of all threads at the last look */
-    int64_t own;                   /* taken - freed, then */
+    int64_t own;                   /* taken - freed, as far as `total` has it */
+    uint64_t looks;                /* of all threads, at that time */
     int calls;
 };
 static _Thread_local struct look last;
 
 static int64_t total; /* atomic */
-static size_t limit;
+static _Atomic uint64_t looks;
+static _Atomic size_t limit;
 static _Thread_local int64_t gathered;
 
 static void count(int64_t bytes)
@@ -136,8 +142,17 @@ static void look(void)
     len = sizeof(allocated);
     (void)mallctl("epoch", NULL, NULL, &epoch, sizeof(epoch));
     (void)mallctl("stats.allocated", &allocated, &len, NULL, 0);
-    last.total = (int64_t)allocated;
+    __atomic_store_n(&total, (int64_t)allocated, __ATOMIC_RELAXED);
     last.own = own_bytes();
+    last.looks = ++looks;
+    last.calls = 0;
+}
+
+static void add_own(int64_t since)
+{
+    __atomic_fetch_add(&total, since, __ATOMIC_RELAXED);
+    last.own += since;
+    last.looks = looks;
     last.calls = 0;
 }
 
@@ -147,13 +162,26 @@ static size_t used_by_allocator(void)
         look();
     }
     int64_t since = own_bytes() - last.own;
-    bool is_near = limit != 0 && last.total + since > (int64_t)(limit - limit / 16);
-    if (++last.calls > (is_near ? LOOK_CALLS_NEAR : LOOK_CALLS) || since > LOOK_BYTES ||
-        since < -LOOK_BYTES) {
-        look();
-        since = 0;
+    int64_t used = __atomic_load_n(&total, __ATOMIC_RELAXED) + since;
+    size_t most = limit;
+    bool is_near = most != 0 && used > (int64_t)(most - most / 16);
+    if (++last.calls > (is_near ? LOOK_CALLS_NEAR : LOOK_CALLS) || llabs(since) > LOOK_BYTES) {
+        if (last.looks != looks && !is_near && llabs(since) <= 2 * LOOK_BYTES) {
+            add_own(since);
+        } else {
+            look();
+            used = __atomic_load_n(&total, __ATOMIC_RELAXED);
+        }
     }
-    return last.total + since > 0 ? (size_t)(last.total + since) : 0;
+    return used > 0 ? (size_t)used : 0;
+}
+
+size_t mem_used_now(void)
+{
+    if (mallctl != NULL) {
+        look();
+    }
+    return mem_used();
 }
 
 size_t mem_used(void)

@@ -2,6 +2,9 @@
  * The metrics registry of base/metrics.h. Families (one name, one help, one type) hold the metrics
  * that differ by labels, because the text format wants them together. Nothing is ever removed, so a
  * metric is used without a lock; the mutex guards registration and the walk of rendering.
+ *
+ * Each thread adds to a cell of its own, in a cache line of its own, and a reader sums the cells.
+ * Beyond CELLS threads some share a cell, which is slower but still correct.
  */
 #include "base/metrics.h"
 
@@ -12,18 +15,26 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 
 #define HISTOGRAM_BUCKETS 27 /* upper bounds 2^0 .. 2^26 microseconds, the last one is 67 s */
+#define CELLS 128
+#define CACHE_LINE_BYTES 64
 
 enum metric_kind { METRIC_COUNTER, METRIC_GAUGE, METRIC_HISTOGRAM, METRIC_GAUGE_MS };
+
+struct cell {
+    _Atomic int64_t value; /* of a histogram: the number of observations */
+    _Atomic uint64_t sum_us;
+    _Atomic uint64_t buckets[]; /* HISTOGRAM_BUCKETS + 1 (beyond the last bound) of a histogram */
+};
 
 struct metric {
     struct list link;
     enum metric_kind kind;
-    char *labels;          /* "" when there are none */
-    _Atomic int64_t value; /* of a histogram: the number of observations */
-    _Atomic uint64_t sum_us;
-    _Atomic uint64_t buckets[]; /* HISTOGRAM_BUCKETS + 1 (beyond the last bound) of a histogram */
+    char *labels;                      /* "" when there are none */
+    _Atomic int64_t base;              /* the last metric_set(); the cells count from there */
+    struct cell *_Atomic cells[CELLS]; /* each is NULL until its thread first adds something */
 };
 
 struct family {
@@ -78,8 +89,7 @@ static struct metric *register_metric(const char *name, const char *labels, cons
         }
     }
     if (m == NULL) {
-        size_t buckets = kind == METRIC_HISTOGRAM ? HISTOGRAM_BUCKETS + 1 : 0;
-        m = mem_zalloc(sizeof(*m) + buckets * sizeof(m->buckets[0]));
+        m = MEM_NEW(struct metric);
         m->kind = kind;
         m->labels = mem_strdup(wanted);
         list_push_back(&f->metrics, &m->link);
@@ -108,14 +118,71 @@ struct metric *metric_histogram(const char *name, const char *labels, const char
     return register_metric(name, labels, help, METRIC_HISTOGRAM);
 }
 
+static struct cell *cell_create(struct metric *m, unsigned index)
+{
+    size_t buckets = m->kind == METRIC_HISTOGRAM ? HISTOGRAM_BUCKETS + 1 : 0;
+    size_t size = sizeof(struct cell) + buckets * sizeof(uint64_t);
+    size = (size + CACHE_LINE_BYTES - 1) / CACHE_LINE_BYTES * CACHE_LINE_BYTES;
+    struct cell *fresh = aligned_alloc(CACHE_LINE_BYTES, size);
+    ASSERT_MSG(fresh != NULL, "out of memory for a metric");
+    memset(fresh, 0, size);
+    struct cell *earlier = NULL;
+    if (!atomic_compare_exchange_strong(&m->cells[index], &earlier, fresh)) {
+        free(fresh);
+        return earlier;
+    }
+    return fresh;
+}
+
+static struct cell *cell_at(const struct metric *m, unsigned index)
+{
+    return atomic_load_explicit(&m->cells[index], memory_order_acquire);
+}
+
+static struct cell *own_cell(struct metric *m)
+{
+    static _Atomic unsigned thread_count;
+    static _Thread_local unsigned thread_number; /* from 1 */
+    if (thread_number == 0) {
+        thread_number = atomic_fetch_add_explicit(&thread_count, 1, memory_order_relaxed) + 1;
+    }
+    unsigned index = thread_number % CELLS;
+    struct cell *c = cell_at(m, index);
+    return c != NULL ? c : cell_create(m, index);
+}
+
+static int64_t cells_sum(const struct metric *m)
+{
+    uint64_t sum = 0;
+    for (unsigned i = 0; i < CELLS; i++) {
+        const struct cell *c = cell_at(m, i);
+        sum += c != NULL ? (uint64_t)atomic_load_explicit(&c->value, memory_order_relaxed) : 0;
+    }
+    return (int64_t)sum;
+}
+
 void metric_add(struct metric *m, int64_t n)
 {
-    atomic_fetch_add_explicit(&m->value, n, memory_order_relaxed);
+    atomic_fetch_add_explicit(&own_cell(m)->value, n, memory_order_relaxed);
 }
 
 void metric_set(struct metric *m, int64_t v)
 {
-    atomic_store_explicit(&m->value, v, memory_order_relaxed);
+    uint64_t base = (uint64_t)v - (uint64_t)cells_sum(m);
+    atomic_store_explicit(&m->base, (int64_t)base, memory_order_relaxed);
+}
+
+void metric_raise(struct metric *m, int64_t v)
+{
+    int64_t seen = atomic_load_explicit(&m->base, memory_order_relaxed);
+    while (v > seen && !atomic_compare_exchange_weak(&m->base, &seen, v)) {
+    }
+}
+
+void metric_set_share(struct metric *m, int64_t *share, int64_t v)
+{
+    metric_add(m, v - *share);
+    *share = v;
 }
 
 void metric_observe_us(struct metric *m, uint64_t us)
@@ -125,27 +192,37 @@ void metric_observe_us(struct metric *m, uint64_t us)
     if (i > HISTOGRAM_BUCKETS) {
         i = HISTOGRAM_BUCKETS;
     }
-    atomic_fetch_add_explicit(&m->buckets[i], 1, memory_order_relaxed);
-    atomic_fetch_add_explicit(&m->sum_us, us, memory_order_relaxed);
-    atomic_fetch_add_explicit(&m->value, 1, memory_order_relaxed);
+    struct cell *c = own_cell(m);
+    atomic_fetch_add_explicit(&c->buckets[i], 1, memory_order_relaxed);
+    atomic_fetch_add_explicit(&c->sum_us, us, memory_order_relaxed);
+    atomic_fetch_add_explicit(&c->value, 1, memory_order_relaxed);
 }
 
 int64_t metric_value(const struct metric *m)
 {
-    return atomic_load_explicit(&m->value, memory_order_relaxed);
+    uint64_t base = (uint64_t)atomic_load_explicit(&m->base, memory_order_relaxed);
+    return (int64_t)(base + (uint64_t)cells_sum(m));
 }
 
 static void render_histogram(struct buf *out, const struct family *f, const struct metric *m)
 {
+    uint64_t buckets[HISTOGRAM_BUCKETS + 1] = {0};
+    uint64_t sum_us = 0;
+    for (unsigned k = 0; k < CELLS; k++) {
+        const struct cell *c = cell_at(m, k);
+        for (int i = 0; c != NULL && i <= HISTOGRAM_BUCKETS; i++) {
+            buckets[i] += atomic_load_explicit(&c->buckets[i], memory_order_relaxed);
+        }
+        sum_us += c != NULL ? atomic_load_explicit(&c->sum_us, memory_order_relaxed) : 0;
+    }
     const char *comma = m->labels[0] ? "," : "";
     uint64_t total = 0;
     for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
-        total += atomic_load_explicit(&m->buckets[i], memory_order_relaxed);
+        total += buckets[i];
         buf_printf(out, "%s_bucket{%s%sle=\"%.6f\"} %" PRIu64 "\n", f->name, m->labels, comma,
                    (double)(1u << i) / 1e6, total);
     }
-    total += atomic_load_explicit(&m->buckets[HISTOGRAM_BUCKETS], memory_order_relaxed);
-    uint64_t sum_us = atomic_load_explicit(&m->sum_us, memory_order_relaxed);
+    total += buckets[HISTOGRAM_BUCKETS];
     const char *open = m->labels[0] ? "{" : "";
     const char *close = m->labels[0] ? "}" : "";
     buf_printf(out, "%s_bucket{%s%sle=\"+Inf\"} %" PRIu64 "\n", f->name, m->labels, comma, total);

@@ -7,6 +7,7 @@
 #include "account_internal.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/thread.h"
 #include "loop_internal.h"
 
 #include <errno.h>
@@ -399,13 +400,22 @@ static void on_fault(int signum, siginfo_t *info, void *context)
     errno = saved;
 }
 
+static _Thread_local void *signal_stack;
+
+static void signal_stack_free(void)
+{
+    (void)sigaltstack(&(stack_t){.ss_flags = SS_DISABLE}, NULL);
+    mem_free(signal_stack);
+    signal_stack = NULL;
+}
+
 void stack_for_signals(void)
 {
-    static _Thread_local void *memory;
     stack_t old;
     if (sigaltstack(NULL, &old) == 0 && (old.ss_flags & SS_DISABLE) != 0) {
-        memory = memory != NULL ? memory : mem_alloc(SIGNAL_STACK_BYTES);
-        (void)sigaltstack(&(stack_t){.ss_sp = memory, .ss_size = SIGNAL_STACK_BYTES}, NULL);
+        signal_stack = signal_stack != NULL ? signal_stack : mem_alloc(SIGNAL_STACK_BYTES);
+        (void)sigaltstack(&(stack_t){.ss_sp = signal_stack, .ss_size = SIGNAL_STACK_BYTES}, NULL);
+        thread_on_exit(signal_stack_free);
     }
 }
 

@@ -24,6 +24,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -791,6 +792,38 @@ static void connection_cb(uv_stream_t *handle, int rc)
         stream_connected(t);
     }
     tl->on_accept(tl->ctx, t);
+}
+
+struct status *tcp_detach(struct tcp *t, struct tcp_detached *out)
+{
+    ASSERT(!t->is_started && t->tls == NULL && t->pending == 0);
+    uv_os_fd_t fd = -1;
+    int rc = uv_fileno((uv_handle_t *)&t->handle, &fd);
+    ASSERT(rc == 0);
+    /* libuv cannot give up a descriptor without closing it. */
+    int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (copy < 0) {
+        return stream_error(t, "hand on the connection of", uv_translate_sys_error(errno));
+    }
+    *out = (struct tcp_detached){.fd = copy, .is_local = t->handle.type == UV_NAMED_PIPE};
+    t->is_closing = t->is_handle_closed = true;
+    uv_close((uv_handle_t *)&t->handle, stream_freed);
+    return NULL;
+}
+
+struct tcp *tcp_attach(struct loop *l, struct tcp_detached d)
+{
+    struct tcp *t = stream_make(l, d.is_local);
+    int rc = d.is_local ? uv_pipe_open(&t->pipe, d.fd) : uv_tcp_open(&t->handle, d.fd);
+    if (rc != 0) {
+        close(d.fd);
+        tcp_close(t);
+        return NULL;
+    }
+    if (!d.is_local) {
+        stream_connected(t);
+    }
+    return t;
 }
 
 static struct status *listen_error(const char *host, uint16_t port, int rc)

@@ -47,10 +47,10 @@ struct watchdog {
     struct metric *turns, *longest, *longest_seconds;
 };
 
-/* One a process: a signal handler has no other way to find its loop. */
-static struct watchdog dog;
+/* The signal goes to the thread of the loop, and its handler finds the loop here. */
+static _Thread_local struct watchdog dog;
 static const volatile uint64_t no_turn;
-static const volatile uint64_t *current_turn = &no_turn;
+static _Thread_local const volatile uint64_t *current_turn = &no_turn;
 
 static void on_tick(int signum)
 {
@@ -136,10 +136,8 @@ void watchdog_turn_ended(uint64_t turn)
     }
     int ms = (dog.ticks - 1) * TICK_MS;
     metric_observe_us(dog.turns, (uint64_t)ms * 1000);
-    if (ms > metric_value(dog.longest)) {
-        metric_set(dog.longest, ms);
-        metric_set(dog.longest_seconds, ms);
-    }
+    metric_raise(dog.longest, ms);
+    metric_raise(dog.longest_seconds, ms);
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     if (dog.logs_all || now.tv_sec >= dog.next_log || ms >= 2 * dog.longest_logged) {

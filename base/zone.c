@@ -451,11 +451,10 @@ static void list_once(void)
     }
 }
 
-/* Puts the spelling of tzdata into name. */
-static const struct zone_file *file_find(char *name)
+/* The entry of a zone that has a file, or NULL. Such an entry never changes again. */
+static const struct entry *entry_find(char *name)
 {
     struct entry key = {.name = name};
-    const struct zone_file *found = NULL;
     pthread_mutex_lock(&known.lock);
     list_once();
     struct entry *e = known.count > 0 ? bsearch(&key, known.entries, (size_t)known.count,
@@ -464,12 +463,31 @@ static const struct zone_file *file_find(char *name)
     if (e != NULL && !e->is_read) {
         read_entry(e);
     }
-    if (e != NULL && e->file != NULL) {
-        found = e->file;
-        memcpy(name, e->name, strlen(name));
-    }
+    e = e != NULL && e->file != NULL ? e : NULL;
     pthread_mutex_unlock(&known.lock);
-    return found;
+    return e;
+}
+
+/* Puts the spelling of tzdata into name. A statement may ask for each row, so the zones that a
+ * thread has used last are found without the lock. */
+static const struct zone_file *file_find(char *name)
+{
+    enum { RECENT = 4 };
+    static _Thread_local const struct entry *recent[RECENT];
+    static _Thread_local unsigned misses;
+    const struct entry *e = NULL;
+    for (int i = 0; i < RECENT && e == NULL; i++) {
+        e = recent[i] != NULL && strcasecmp(recent[i]->name, name) == 0 ? recent[i] : NULL;
+    }
+    if (e == NULL) {
+        e = entry_find(name);
+        if (e == NULL) {
+            return NULL;
+        }
+        recent[misses++ % RECENT] = e;
+    }
+    memcpy(name, e->name, strlen(name));
+    return e->file;
 }
 
 /* ---- zones ---- */

@@ -195,20 +195,24 @@ bool scram_check_password(const char *verifier, struct slice password)
     return CRYPTO_memcmp(stored_key, s.stored_key, KEY_LEN) == 0;
 }
 
+static uint8_t mock_secret[KEY_LEN];
+
+static void mock_secret_make(void)
+{
+    random_bytes(mock_secret, sizeof mock_secret);
+}
+
 struct scram *scram_create(const char *verifier, struct slice user)
 {
     struct scram *s = MEM_NEW(struct scram);
     s->is_real = verifier != NULL && verifier[0] != '\0' && parse_verifier(s, verifier);
     if (!s->is_real) {
         /* The salt of a user that does not exist must not change from one try to the next. */
-        static uint8_t secret[KEY_LEN];
-        static bool has_secret;
+        static CRYPTO_ONCE once = CRYPTO_ONCE_STATIC_INIT;
         uint8_t digest[KEY_LEN];
-        if (!has_secret) {
-            random_bytes(secret, sizeof secret);
-            has_secret = true;
-        }
-        hmac(secret, sizeof secret, user, digest);
+        int is_made = CRYPTO_THREAD_run_once(&once, mock_secret_make);
+        ASSERT(is_made);
+        hmac(mock_secret, sizeof mock_secret, user, digest);
         memcpy(s->salt, digest, SALT_LEN);
         s->salt_len = SALT_LEN;
         s->iterations = ITERATIONS;

@@ -6,18 +6,21 @@
 #include "bulk/txn_run.h"
 #include "router/router.h"
 
+#include <stdatomic.h>
+
 /* Drawn keys: milliseconds | node (9 bits) | counter (12 bits), rising on a router. So routers do
  * not draw each other's; one that is taken all the same (a clock was set back) is a conflict. */
 int64_t rowids_take(struct fiber *f, const struct router *router, int n)
 {
     enum { COUNTS = 1 << 12, NODES = 1 << 9 };
-    static uint64_t next; /* one loop per process; in a simulation the nodes share it, harmlessly */
-    uint64_t first = (uint64_t)loop_wall_ms(fiber_loop(f)) * COUNTS;
-    first = first > next ? first : next;
-    if (first % COUNTS + (uint64_t)n > COUNTS) {
-        first += COUNTS - first % COUNTS;
-    }
-    next = first + (uint64_t)n;
+    static _Atomic uint64_t next; /* of all loops; simulated nodes share it, which does no harm */
+    uint64_t now = (uint64_t)loop_wall_ms(fiber_loop(f)) * COUNTS, seen = next, first;
+    do {
+        first = now > seen ? now : seen;
+        if (first % COUNTS + (uint64_t)n > COUNTS) {
+            first += COUNTS - first % COUNTS;
+        }
+    } while (!atomic_compare_exchange_weak(&next, &seen, first + (uint64_t)n));
     uint64_t head = first / COUNTS * NODES + router_node_id(router) % NODES;
     return (int64_t)((head * COUNTS + first % COUNTS) & INT64_MAX);
 }

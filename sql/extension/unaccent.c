@@ -5,23 +5,30 @@
 #include "../funcs.h"
 #include "../text/pace.h"
 #include "base/scoped.h"
+#include "base/thread.h"
 #include "base/turn.h"
 #include "sql/array.h"
 #include "sql/search.h"
 
-#include <pthread.h>
 #include <unicode/uchar.h>
 #include <unicode/unorm2.h>
 #include <unicode/utrans.h>
 
 enum { SPELLING_MAX = 16 };
 
-/* Opening it takes milliseconds: done once, and it never changes afterwards. */
-static UTransliterator *to_ascii;
+/* Opening it takes milliseconds, so it is kept. ICU does not let threads share one. */
+static _Thread_local UTransliterator *to_ascii;
+
+static void to_ascii_close(void)
+{
+    utrans_close(to_ascii);
+    to_ascii = NULL;
+}
 
 static void to_ascii_open(void)
 {
     UErrorCode error = U_ZERO_ERROR;
+    thread_on_exit(to_ascii_close);
     to_ascii = utrans_openU(u"Latin-ASCII", -1, UTRANS_FORWARD, NULL, 0, NULL, &error);
 }
 
@@ -39,7 +46,6 @@ static bool is_base(UChar base, uint32_t c)
 
 static struct status *put_plain(uint32_t c, struct buf *out)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
     UChar text[SPELLING_MAX];
     UErrorCode error = U_ZERO_ERROR;
     int32_t n = unorm2_getDecomposition(unorm2_getNFDInstance(&error), (UChar32)c, text,
@@ -50,7 +56,9 @@ static struct status *put_plain(uint32_t c, struct buf *out)
     }
     int32_t limit = n = 1;
     text[0] = (UChar)c;
-    pthread_once(&once, to_ascii_open);
+    if (to_ascii == NULL) {
+        to_ascii_open();
+    }
     utrans_transUChars(to_ascii, text, &n, SPELLING_MAX, 0, &limit, &error);
     if (U_FAILURE(error)) {
         return status_new(INTERNAL, "could not remove accents: %s", u_errorName(error));

@@ -7,6 +7,8 @@
  */
 #include "regex_internal.h"
 
+#include "base/thread.h"
+
 struct cached_regex {
     struct regex *regex;
     size_t size; /* bytes, when it was put back */
@@ -129,8 +131,18 @@ static struct regex *cache_take(struct slice pattern, const struct regex_options
     return NULL;
 }
 
+static void cache_clear(void)
+{
+    while (cache_count > 0) {
+        arena_destroy(cache_remove(cache_count - 1)->arena);
+    }
+}
+
 static void cache_put(struct regex *re)
 {
+    if (cache_count == 0) {
+        thread_on_exit(cache_clear);
+    }
     size_t size = arena_used(re->arena) +
                   (re->legacy != NULL ? legacy_regex_size(re->legacy) : regex_dfa_size(re->dfa));
     while (cache_count == REGEX_CACHE_COUNT ||

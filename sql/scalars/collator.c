@@ -6,6 +6,7 @@
 #include "../value.h"
 
 #include "base/check.h"
+#include "base/thread.h"
 #include "base/mem.h"
 #include "sql/array.h"
 
@@ -25,6 +26,15 @@ struct open_collator {
 static _Thread_local struct open_collator opened[OPEN_MAX];
 static _Thread_local unsigned opened_count;
 
+static void close_all(void)
+{
+    for (unsigned i = 0; i < OPEN_MAX; i++) {
+        ucol_close(opened[i].icu);
+        opened[i].icu = NULL;
+    }
+    opened_count = 0;
+}
+
 static const struct open_collator *open_one(const char *locale, UErrorCode *error)
 {
     for (unsigned i = 0; i < OPEN_MAX && i < opened_count; i++) {
@@ -37,6 +47,7 @@ static const struct open_collator *open_one(const char *locale, UErrorCode *erro
     if (U_FAILURE(*error)) {
         return NULL;
     }
+    thread_on_exit(close_all);
     struct open_collator *c = &opened[opened_count++ % OPEN_MAX];
     UVersionInfo version;
     ucol_close(c->icu);

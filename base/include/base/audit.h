@@ -1,11 +1,11 @@
 /*
  * The audit log of a node: one JSON object a line, chained by hashes (docs/AUDIT.md).
  *
- * The loop makes a line and queues it. A thread numbers, hashes, writes and syncs what is queued, and
+ * A loop makes a line and queues it. A thread numbers, hashes, writes and syncs what is queued, and
  * tries again for as long as the disk refuses. The loop never waits for it: what does not fit the
  * queue is counted, and that count becomes a line of the chain.
  *
- * Thread rule: one loop. A simulated node has no audit log.
+ * Thread rule: any loop may write lines. A simulated node has no audit log.
  */
 #ifndef BASE_AUDIT_H
 #define BASE_AUDIT_H
@@ -28,7 +28,7 @@ struct audit_rules { /* the section `audit` of the configuration */
 bool audit_rules_name(const struct buf *names, const char *name);
 
 struct audit;
-/* The rules are borrowed, and the loop may change them. */
+/* The rules are borrowed. They may be changed while no line is being made. */
 struct audit *audit_create(const char *dir, uint64_t node_id, const struct audit_rules *rules);
 void audit_destroy(struct audit *a); /* writes what is queued */
 

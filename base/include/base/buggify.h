@@ -118,7 +118,7 @@ enum crash_point {
         CRASH_COUNT
 };
 
-extern uint32_t crash_left[CRASH_COUNT]; /* 0: not armed */
+extern _Atomic uint32_t crash_left[CRASH_COUNT]; /* 0: not armed */
 void crash_now(void);
 static inline void crash_at(enum crash_point p)
 {

@@ -47,10 +47,9 @@ enum failpoint {
         FP_COUNT
 };
 
-/* N of kill:N and fail:N that is still to come, 0 = off; N of lose:N; of delay:N (other threads read
- * it). */
+/* N of kill:N and fail:N that is still to come, 0 = off; N of lose:N; of delay:N. */
 struct failpoint_state {
-    uint32_t kill_in, fail_in, lose_every, hits, delay_ms;
+    _Atomic uint32_t kill_in, fail_in, lose_every, hits, delay_ms;
 };
 extern struct failpoint_state failpoints[FP_COUNT];
 

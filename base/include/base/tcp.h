@@ -32,6 +32,15 @@ struct status *tcp_listen(struct loop *l, const char *host, uint16_t port,
 uint16_t tcp_listener_port(const struct tcp_listener *tl);
 void tcp_listener_close(struct tcp_listener *tl);
 
+/* Moves a stream that has just been accepted to another loop. On success tcp_detach() frees it, and
+ * tcp_attach() must follow, on the thread of `l`. That returns NULL if the connection is lost. */
+struct tcp_detached {
+    int fd;
+    bool is_local;
+};
+struct status *tcp_detach(struct tcp *t, struct tcp_detached *out) STATUS_MUST_CHECK;
+struct tcp *tcp_attach(struct loop *l, struct tcp_detached d);
+
 /* on_done(ctx, NULL, stream) or on_done(ctx, error, NULL), once. Cancel by tcp_connect_cancel(). */
 struct tcp_connect;
 struct tcp_connect *tcp_connect(struct loop *l, const char *host, uint16_t port,

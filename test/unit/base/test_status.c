@@ -7,6 +7,7 @@
 
 #include "cmocka_all.h"
 
+#include <pthread.h>
 #include <string.h>
 
 static struct status *fail_deep(void)
@@ -127,6 +128,46 @@ static void the_generator_replays_and_covers(void **state)
     assert_true(rng_next(&a) != rng_next(&b));
 }
 
+enum { ADDERS = 4, ADDS = 1000 };
+
+static void *add_to_metrics(void *share)
+{
+    struct metric *counter = metric_counter("test_threads_total", NULL, "");
+    struct metric *histogram = metric_histogram("test_threads_seconds", NULL, "");
+    struct metric *gauge = metric_gauge("test_threads_level", NULL, "");
+    for (int i = 1; i <= ADDS; i++) {
+        metric_add(counter, 1);
+        metric_observe_us(histogram, 3);
+        metric_set_share(gauge, share, i);
+        metric_raise(metric_gauge("test_threads_peak", NULL, ""), i % 500);
+    }
+    return NULL;
+}
+
+static void metrics_sum_what_threads_add(void **state)
+{
+    (void)state;
+    pthread_t threads[ADDERS];
+    int64_t shares[ADDERS] = {0};
+    for (int i = 0; i < ADDERS; i++) {
+        assert_int_equal(pthread_create(&threads[i], NULL, add_to_metrics, &shares[i]), 0);
+    }
+    for (int i = 0; i < ADDERS; i++) {
+        assert_int_equal(pthread_join(threads[i], NULL), 0);
+    }
+    metric_set_share(metric_gauge("test_threads_level", NULL, ""), &shares[0], 0);
+    struct buf out = {0};
+    metrics_render(&out);
+    buf_put_u8(&out, 0);
+    const char *text = (const char *)out.data;
+    assert_non_null(strstr(text, "\ntest_threads_total 4000\n"));
+    assert_non_null(strstr(text, "\ntest_threads_level 3000\n"));
+    assert_non_null(strstr(text, "\ntest_threads_peak 499\n"));
+    assert_non_null(strstr(text, "\ntest_threads_seconds_bucket{le=\"0.000004\"} 4000\n"));
+    assert_non_null(strstr(text, "\ntest_threads_seconds_sum 0.012000\n"));
+    buf_deinit(&out);
+}
+
 static void metrics_render_in_families(void **state)
 {
     (void)state;
@@ -173,6 +214,7 @@ int main(void)
         cmocka_unit_test(switches_are_found_by_name),
         cmocka_unit_test(the_generator_replays_and_covers),
         cmocka_unit_test(metrics_render_in_families),
+        cmocka_unit_test(metrics_sum_what_threads_add),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
