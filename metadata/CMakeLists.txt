@@ -6,5 +6,6 @@ sherd_library(metadata
     members.c seat.c leave.c health.c follow.c past.c shared_buckets.c
     history.c merge.c compare.c diverged.c locality.c placement.c rules.c rescue.c survey.c
     client.c timestamp.c shard_map.c catalog.c mentions.c jobs.c by_hand.c replica_check.c
+    reports.c
   LINK sherd::base sherd::api sherd::replication
   PRIVATE_LINK)

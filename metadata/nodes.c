@@ -231,17 +231,28 @@ void meta_nodes_forget(struct meta_server *s)
     }
     mem_free(s->seen);
     s->seen = NULL;
-    s->seen_count = 0;
+    s->seen_count = s->low_count = 0;
+}
+
+/* Where the node is in s->seen, or belongs. */
+static size_t seen_position(const struct meta_server *s, uint64_t node_id)
+{
+    size_t low = 0, high = s->seen_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (s->seen[middle].node_id < node_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
 }
 
 struct meta_node_seen *meta_node_seen(struct meta_server *s, uint64_t node_id)
 {
-    for (size_t i = 0; i < s->seen_count; i++) {
-        if (s->seen[i].node_id == node_id) {
-            return &s->seen[i];
-        }
-    }
-    return NULL;
+    size_t at = seen_position(s, node_id);
+    return at < s->seen_count && s->seen[at].node_id == node_id ? &s->seen[at] : NULL;
 }
 
 uint64_t meta_node_silent_ms(struct meta_server *s, uint64_t node_id)
@@ -326,7 +337,9 @@ static struct meta_node_seen *seen_get(struct meta_server *s, uint64_t node_id)
     struct meta_node_seen *seen = meta_node_seen(s, node_id);
     if (seen == NULL) {
         s->seen = mem_realloc(s->seen, (s->seen_count + 1) * sizeof(*s->seen));
-        seen = &s->seen[s->seen_count++];
+        size_t at = seen_position(s, node_id);
+        seen = &s->seen[at];
+        memmove(seen + 1, seen, (s->seen_count++ - at) * sizeof(*seen));
         memset(seen, 0, sizeof(*seen));
         seen->node_id = node_id;
     }
@@ -362,6 +375,29 @@ static struct status *heartbeat_check(struct meta_server *s,
     return NULL;
 }
 
+/* Computing the watermark visits every node, so in a large cluster most heartbeats get the last one. */
+static uint64_t watermark_for_heartbeat(struct meta_server *s)
+{
+    enum { NODES_A_HEARTBEAT = 16 };
+    s->watermark_credit += NODES_A_HEARTBEAT;
+    if (s->watermark_credit < s->seen_count) {
+        return s->gc_watermark;
+    }
+    s->watermark_credit = 0;
+    return meta_gc_watermark(s);
+}
+
+static void tell_low_nodes(struct meta_server *s, struct arena *a,
+                           Sherd__V1__MetaHeartbeatReply *reply)
+{
+    reply->low_nodes = ARENA_ARRAY(a, uint64_t, s->low_count + 1);
+    for (size_t i = 0; s->low_count > 0 && i < s->seen_count; i++) {
+        if (s->seen[i].is_low && meta_node_alive(s, s->seen[i].node_id)) {
+            reply->low_nodes[reply->n_low_nodes++] = s->seen[i].node_id;
+        }
+    }
+}
+
 struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, const void *request,
                                      void **out_reply, struct meta_server *s)
 {
@@ -369,38 +405,28 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     TRY(meta_serving(f, s));
     bool drains = false;
     TRY(heartbeat_check(s, r, ctx->arena, &drains));
+    Sherd__V1__MetaHeartbeatReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaHeartbeatReply);
+    sherd__v1__meta_heartbeat_reply__init(reply);
+    reply->revision = s->fsm.visible;
+    reply->draining = drains;
+    *out_reply = reply;
+    if (r->changes_since != 0 && meta_node_seen(s, r->node_id) == NULL) {
+        reply->wants_all = true; /* until then it is not heard: it would seem to have no replicas */
+        return NULL;
+    }
     struct meta_node_seen *seen = seen_get(s, r->node_id);
+    reply->wants_all = !meta_report_take(s, seen, r);
     seen->incarnation = r->incarnation;
     seen->heard_ns = loop_now_ns(s->loop);
     seen->oldest_snapshot = r->oldest_snapshot;
     seen->drains_ns = !drains ? 0 : seen->drains_ns != 0 ? seen->drains_ns : seen->heard_ns;
+    s->low_count = s->low_count - seen->is_low + (r->low_on_space != 0);
     seen->is_low = r->low_on_space;
     seen->room = r->room;
     seen->metadata = r->metadata != NULL ? *r->metadata : (Sherd__V1__ReplicaStatus){0};
-    if (r->n_replicas != seen->replica_count) {
-        mem_free(seen->replicas);
-        seen->replicas = mem_alloc(sizeof(*seen->replicas) * (r->n_replicas + 1));
-    }
-    seen->replica_count = r->n_replicas;
-    for (size_t i = 0; i < r->n_replicas; i++) {
-        seen->replicas[i] = *r->replicas[i];
-        /* The copy owns nothing: unknown fields stay behind with the request. */
-        seen->replicas[i].base.n_unknown_fields = 0;
-        seen->replicas[i].base.unknown_fields = NULL;
-    }
-    Sherd__V1__MetaHeartbeatReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaHeartbeatReply);
-    sherd__v1__meta_heartbeat_reply__init(reply);
-    reply->revision = s->fsm.visible;
     reply->is_confirmed = group_lease_valid(s->group);
-    reply->draining = drains;
-    reply->gc_watermark = meta_gc_watermark(s);
-    reply->low_nodes = ARENA_ARRAY(ctx->arena, uint64_t, s->seen_count);
-    for (size_t i = 0; i < s->seen_count; i++) {
-        if (meta_node_low(s, s->seen[i].node_id)) {
-            reply->low_nodes[reply->n_low_nodes++] = s->seen[i].node_id;
-        }
-    }
-    *out_reply = reply;
+    reply->gc_watermark = watermark_for_heartbeat(s);
+    tell_low_nodes(s, ctx->arena, reply);
     return NULL;
 }
 

@@ -52,8 +52,9 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     uint64_t drains_ns; /* when it was first told to take no sessions; 0: it takes them */
     bool was_dead;      /* as last logged */
     bool is_low;        /* on space */
-    Sherd__V1__ReplicaStatus *replicas; /* scalars only: copied as structs */
+    Sherd__V1__ReplicaStatus *replicas; /* by shard id; scalars only: copied as structs */
     size_t replica_count;
+    uint64_t report;                   /* the number of the last one that `replicas` has */
     Sherd__V1__ReplicaStatus metadata; /* the same; replica_id 0: it is no member */
     uint64_t room;                     /* bytes; 0: none, or not told */
 };
@@ -97,8 +98,10 @@ struct meta_server {
     /* When values of a sequence were last given out by this leader, by its id modulo the size. */
     uint64_t sequence_ns[META_SEQUENCE_SLOTS];
 
-    struct meta_node_seen *seen;
+    struct meta_node_seen *seen; /* by node id */
     size_t seen_count;
+    size_t low_count;        /* of those that have is_low set */
+    size_t watermark_credit; /* nodes that heartbeats may visit for it */
     uint64_t gc_watermark;
     Sherd__V1__ClusterHealth health; /* of the scheduler's last pass */
 
@@ -194,6 +197,14 @@ uint64_t meta_gc_watermark(struct meta_server *s);
 uint64_t meta_gc_watermark_for(struct meta_server *s, uint32_t ttl_s);
 /* "cluster": false when the value is damaged. name is borrowed from the state. */
 bool meta_cluster(const struct meta_fsm *fsm, uint64_t *out_id, struct slice *out_name);
+
+/* ---- reports.c ---- */
+/* Brings seen->replicas up to date with a heartbeat. False: the node has to report all of them. */
+bool meta_report_take(struct meta_server *s, struct meta_node_seen *seen,
+                      const Sherd__V1__MetaHeartbeatRequest *q);
+/* What the node has last reported about its replica of the shard. NULL: nothing, or seen is NULL. */
+const Sherd__V1__ReplicaStatus *meta_node_replica(const struct meta_node_seen *seen,
+                                                  uint64_t shard_id);
 
 /* ---- leave.c ---- */
 struct status *meta_handle_node(struct fiber *f, struct rpc_context *ctx, const void *request,

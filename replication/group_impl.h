@@ -39,6 +39,7 @@
 #include "base/metrics.h"
 
 #include <raft.h>
+#include <uthash.h>
 
 /* ---- limits ---- */
 
@@ -66,13 +67,18 @@ struct install_recv;
 /* ---- peers: other nodes ---- */
 
 struct peer {
-    struct list link; /* host->peers */
+    struct list link;        /* host->peers */
+    struct list posted_link; /* host->posted */
+    UT_hash_handle hh;       /* host->peers_by_id */
     uint64_t node_id;
     struct buf outbox; /* the envelope of this turn */
     unsigned outbox_items;
     bool is_full;             /* the link refused: nothing more in this turn */
     uint64_t sent_ns;         /* last envelope */
     uint64_t heard_ns;        /* last envelope from there */
+    uint64_t heard_raft_ns;   /* the same by host_raft_ns() */
+    uint64_t shared_ns;       /* when a group last had to do with that node */
+    size_t sleepers;          /* groups that sleep for as long as this node is heard */
     uint64_t incarnation;     /* of its process */
     uint64_t behind_until_ns; /* pace.c */
 };
@@ -230,8 +236,11 @@ struct group {
 
     /* quiescence */
     bool is_quiet;
-    uint64_t slept_ns;   /* when the leader sent it to sleep */
-    uint64_t quiet_node; /* whose beats stand in for its heartbeats; 0 = our own */
+    struct list tick_link; /* host->awake, ->leaders_asleep or ->followers_asleep */
+    uint64_t slept_ns;     /* when the leader last told the members to sleep */
+    struct peer *sleeps_on[ROSTER_MEMBERS_MAX]; /* whose beats stand in for the group's messages */
+    unsigned sleeps_on_count;
+    uint64_t slept_log_bytes, slept_trailing_bytes; /* its part of host->asleep */
     uint64_t idle_since_ns;
     uint64_t idle_last_index;
 
@@ -260,7 +269,15 @@ struct group_host {
     struct group **buckets;
     size_t bucket_count, group_count;
     struct list groups;
+    struct list awake;                            /* the groups that are ticked */
+    struct list leaders_asleep, followers_asleep; /* each in the order of slept_ns */
+    struct {
+        size_t count;
+        uint64_t log_bytes, trailing_bytes;
+    } asleep; /* sums over both lists */
     struct list peers;
+    struct peer *peers_by_id;
+    struct list posted; /* peers that something was posted to in this turn */
     struct list dirty;
     struct timer tick_timer;
     uint64_t raft_ns, raft_seen_ns; /* host_raft_ns() */
@@ -473,9 +490,13 @@ struct status *install_recover(struct fiber *f, struct group *g) STATUS_MUST_CHE
 struct status *install_wipe_replica(struct fiber *f, struct group *g) STATUS_MUST_CHECK;
 
 /* ---- quiesce.c ---- */
+/* For a group that is awake: a leader that has been idle for long enough goes to sleep. */
 void quiesce_tick(struct group *g);
+/* Once a tick, for all groups that sleep. Its cost does not depend on their number. */
+void quiesce_tick_sleepers(struct group_host *h);
 void quiesce_receive(struct group *g, uint64_t node_id, const struct wire_message *m);
 void quiesce_end(struct group *g);
-void quiesce_peer_restarted(struct group_host *h, uint64_t node_id);
+/* Wakes the groups whose sleep depends on that peer. */
+void quiesce_wake_for_peer(struct group_host *h, const struct peer *p);
 
 #endif

@@ -7,7 +7,7 @@
  * one raft_apply() and one log write per group, and one envelope per peer, however many requests it
  * had.
  *
- * One timer ticks all groups; a quiet group (quiesce.c) is skipped.
+ * One timer ticks the groups that are awake. Those that sleep (quiesce.c) are not visited.
  */
 #include "disks.h"
 #include "group_impl.h"
@@ -20,6 +20,7 @@
 #define TRAILING_DEFAULT 1024
 #define CHECKPOINT_BYTES_DEFAULT ((uint64_t)64 << 20)
 #define DRIFT_DEFAULT 0.01
+#define PEER_UNSHARED_MS 60000 /* without a common group for so long, a peer gets no more beats */
 
 static void host_tick(struct timer *t);
 static void host_flush(struct task *t);
@@ -66,7 +67,11 @@ struct status *group_host_create(const struct group_host_options *options,
     h->bucket_count = 64;
     h->buckets = mem_zalloc(h->bucket_count * sizeof(struct group *));
     list_head_init(&h->groups);
+    list_head_init(&h->awake);
+    list_head_init(&h->leaders_asleep);
+    list_head_init(&h->followers_asleep);
     list_head_init(&h->peers);
+    list_head_init(&h->posted);
     list_head_init(&h->dirty);
     list_head_init(&h->checkpoints_waiting);
     list_head_init(&h->checkpoints_flushing);
@@ -128,6 +133,7 @@ void group_host_destroy(struct group_host *h)
         group_stop_library(g);
         group_free(g);
     }
+    HASH_CLEAR(hh, h->peers_by_id);
     while ((item = list_pop_front(&h->peers)) != NULL) {
         struct peer *p = LIST_ITEM(item, struct peer, link);
         buf_deinit(&p->outbox);
@@ -211,6 +217,7 @@ void host_add(struct group_host *h, struct group *g)
     g->hash_next = h->buckets[b];
     h->buckets[b] = g;
     list_push_back(&h->groups, &g->link);
+    list_push_back(&h->awake, &g->tick_link);
     if (++h->group_count > h->bucket_count) {
         buckets_grow(h);
     }
@@ -223,7 +230,9 @@ void host_remove(struct group_host *h, struct group *g)
         at = &(*at)->hash_next;
     }
     *at = g->hash_next;
+    ASSERT(!g->is_quiet);
     list_unlink(&g->link);
+    list_unlink(&g->tick_link);
     h->group_count--;
 }
 
@@ -242,16 +251,16 @@ void host_schedule(struct group_host *h, struct group *g)
 
 struct peer *host_peer(struct group_host *h, uint64_t node_id)
 {
-    LIST_FOREACH(it, &h->peers)
-    {
-        struct peer *p = LIST_ITEM(it, struct peer, link);
-        if (p->node_id == node_id) {
-            return p;
-        }
+    struct peer *p = NULL;
+    HASH_FIND(hh, h->peers_by_id, &node_id, sizeof(node_id), p);
+    if (p == NULL) {
+        p = MEM_NEW(struct peer);
+        p->node_id = node_id;
+        p->shared_ns = loop_now_ns(h->loop);
+        list_head_init(&p->posted_link);
+        list_push_back(&h->peers, &p->link);
+        HASH_ADD(hh, h->peers_by_id, node_id, sizeof(p->node_id), p);
     }
-    struct peer *p = MEM_NEW(struct peer);
-    p->node_id = node_id;
-    list_push_back(&h->peers, &p->link);
     return p;
 }
 
@@ -274,6 +283,9 @@ void host_post_item(struct group_host *h, uint64_t node_id, struct slice item)
     struct peer *p = host_peer(h, node_id);
     if (p->is_full || h->is_closing) {
         return;
+    }
+    if (list_is_empty(&p->posted_link)) {
+        list_push_back(&h->posted, &p->posted_link);
     }
     if (p->outbox_items > 0 && p->outbox.len + item.len > OUTBOX_BYTES_MAX) {
         peer_flush(h, p);
@@ -314,9 +326,8 @@ static void host_flush(struct task *t)
         install_run_gets(g);
         checkpoint_nudge(g);
     }
-    LIST_FOREACH(it, &h->peers)
-    {
-        struct peer *p = LIST_ITEM(it, struct peer, link);
+    while ((item = list_pop_front(&h->posted)) != NULL) {
+        struct peer *p = LIST_ITEM(item, struct peer, posted_link);
         peer_flush(h, p);
         p->is_full = false;
     }
@@ -330,16 +341,18 @@ static void host_receive(void *ctx, uint64_t from_node, struct slice message)
     struct wire_reader wr;
     struct wire_message m;
     bool more = true;
+    struct peer *p = NULL;
     struct status *st = wire_open(&wr, message);
     if (st == NULL) {
-        struct peer *p = host_peer(h, from_node);
+        p = host_peer(h, from_node);
         if (!disks_admit(h->disks, from_node, &wr)) {
             return;
         }
         p->heard_ns = loop_clock_ns(h->loop);
+        p->heard_raft_ns = host_raft_ns(h);
         if (p->incarnation != wr.incarnation) {
             p->incarnation = wr.incarnation;
-            quiesce_peer_restarted(h, from_node);
+            quiesce_wake_for_peer(h, p);
         }
     }
     while (st == NULL) {
@@ -350,7 +363,11 @@ static void host_receive(void *ctx, uint64_t from_node, struct slice message)
         if (m.kind == WIRE_BEHIND) {
             pace_receive(h, from_node, m.is_behind);
         }
-        struct group *g = wire_is_of_group(m.kind) ? host_find(h, m.group) : NULL;
+        if (!wire_is_of_group(m.kind)) {
+            continue;
+        }
+        p->shared_ns = loop_now_ns(h->loop);
+        struct group *g = host_find(h, m.group);
         /* Replica ids are never reused (rule 21): what is for an earlier replica is not for us. */
         if (g != NULL && g->replica_id == m.to && !disks_hold(h->disks, g)) {
             deliver(g, from_node, &m);
@@ -389,7 +406,11 @@ static void send_beats(struct group_host *h)
     LIST_FOREACH(it, &h->peers)
     {
         struct peer *p = LIST_ITEM(it, struct peer, link);
+        if (p->sleepers > 0) {
+            p->shared_ns = now;
+        }
         if (p->outbox_items == 0 && now - p->sent_ns >= ms_to_ns(h->opt.heartbeat_ms) &&
+            now - p->shared_ns < ms_to_ns(PEER_UNSHARED_MS) &&
             h->opt.link->is_connected(h->opt.link, p->node_id)) {
             host_beat(h, p->node_id);
         }
@@ -401,21 +422,20 @@ static void host_tick(struct timer *t)
     struct group_host *h = CONTAINER_OF(t, struct group_host, tick_timer);
     timer_start(h->loop, t, ms_to_ns(h->opt.heartbeat_ms) / 2);
     host_raft_ns(h);
-    int64_t asleep = 0;
+    quiesce_tick_sleepers(h);
     uint64_t log_bytes = 0, trailing_bytes = 0;
-    LIST_FOREACH(it, &h->groups)
+    LIST_FOREACH_SAFE(it, next, &h->awake) /* a tick takes no other group off the list */
     {
-        struct group *g = LIST_ITEM(it, struct group, link);
+        struct group *g = LIST_ITEM(it, struct group, tick_link);
         quiesce_tick(g);
         if (!g->is_quiet) {
             group_tick(g);
+            log_bytes += g->log_bytes;
+            trailing_bytes += g->trailing_bytes;
         }
-        asleep += g->is_quiet;
-        log_bytes += g->log_bytes;
-        trailing_bytes += g->trailing_bytes;
     }
-    h->log_bytes = log_bytes;
-    h->trailing_bytes = trailing_bytes;
-    metric_set(h->m_asleep, asleep);
+    h->log_bytes = log_bytes + h->asleep.log_bytes;
+    h->trailing_bytes = trailing_bytes + h->asleep.trailing_bytes;
+    metric_set(h->m_asleep, (int64_t)h->asleep.count);
     send_beats(h);
 }

@@ -8,6 +8,10 @@
  * groups that it led wake up and count their own time again. Any message of the group, and any
  * proposal or read barrier, wakes it at once on both sides.
  *
+ * Sleeping groups cost nothing in a tick: each peer is checked once for all groups that depend on
+ * it, and the groups are kept in the order in which their time is up. A leader repeats its message
+ * about once a minute, without waking. A member that misses it wakes up.
+ *
  * A sleeping leader has no lease (nothing renews it): the first read after a sleep confirms by a
  * ping. Waking restarts the library's timers, or it would take the sleep for a loss of contact.
  */
@@ -15,31 +19,83 @@
 
 /* A member looks around after this long, in case its leader is no longer a leader. */
 #define SLEEP_NS_MAX ((uint64_t)60000000000)
-/* One that still is wakes them before: they would take its silence for its end. */
+/* One that still is tells them so before: they would take its silence for its end. */
 #define LEADER_SLEEP_NS_MAX (SLEEP_NS_MAX / 20 * 19)
+
+static void sleep_on(struct group *g, struct peer *p)
+{
+    ASSERT(g->sleeps_on_count < ROSTER_MEMBERS_MAX);
+    g->sleeps_on[g->sleeps_on_count++] = p;
+    p->sleepers++;
+}
+
+/* Begins a sleep or prolongs it. */
+static void sleep_in(struct group *g, struct list *sleepers)
+{
+    struct group_host *h = g->host;
+    if (!g->is_quiet) {
+        g->is_quiet = true;
+        h->asleep.count++;
+        h->asleep.log_bytes += g->slept_log_bytes = g->log_bytes;
+        h->asleep.trailing_bytes += g->slept_trailing_bytes = g->trailing_bytes;
+    }
+    g->slept_ns = loop_now_ns(h->loop);
+    list_unlink(&g->tick_link);
+    list_push_back(sleepers, &g->tick_link);
+}
 
 void quiesce_end(struct group *g)
 {
+    struct group_host *h = g->host;
     if (!g->is_quiet) {
         return;
     }
     g->is_quiet = false;
-    g->quiet_node = 0;
-    g->idle_since_ns = loop_now_ns(g->host->loop);
+    h->asleep.count--;
+    h->asleep.log_bytes -= g->slept_log_bytes;
+    h->asleep.trailing_bytes -= g->slept_trailing_bytes;
+    while (g->sleeps_on_count > 0) {
+        g->sleeps_on[--g->sleeps_on_count]->sleepers--;
+    }
+    list_unlink(&g->tick_link);
+    list_push_back(&h->awake, &g->tick_link);
+    g->idle_since_ns = loop_now_ns(h->loop);
     if (g->state == GROUP_RUNNING) {
         g->raft.election_timer_start = g->io.time(&g->io);
     }
+    if (g->fsm->woke != NULL) {
+        g->fsm->woke(g->fsm);
+    }
 }
 
-void quiesce_peer_restarted(struct group_host *h, uint64_t node_id)
+bool group_is_asleep(const struct group *g)
 {
-    LIST_FOREACH(it, &h->groups)
-    {
-        struct group *g = LIST_ITEM(it, struct group, link);
-        if (g->is_quiet && g->quiet_node == node_id) {
-            quiesce_end(g);
+    return g->is_quiet;
+}
+
+static void wake_dependents(struct list *sleepers, const struct peer *p)
+{
+    for (struct list *it = sleepers->next; it != sleepers && p->sleepers > 0;) {
+        struct group *g = LIST_ITEM(it, struct group, tick_link);
+        it = it->next;
+        for (unsigned i = 0; i < g->sleeps_on_count; i++) {
+            if (g->sleeps_on[i] == p) {
+                quiesce_end(g);
+            }
         }
     }
+}
+
+void quiesce_wake_for_peer(struct group_host *h, const struct peer *p)
+{
+    wake_dependents(&h->leaders_asleep, p);
+    wake_dependents(&h->followers_asleep, p);
+}
+
+/* By the library's clock: a stall of this loop must not wake all groups, which would add to it. */
+static bool is_silent(const struct group_host *h, const struct peer *p)
+{
+    return h->raft_ns - p->heard_raft_ns > ms_to_ns(h->opt.election_ms);
 }
 
 static bool is_calm(const struct group *g)
@@ -64,7 +120,8 @@ static bool all_matched(const struct group *g)
         uint64_t node_id;
         if (s->role == RAFT_SPARE || !roster_address_parse(s->address, &node_id) ||
             r->leader_state.progress[i].match_index != raft_log_last(r) ||
-            !g->host->opt.link->is_connected(g->host->opt.link, node_id)) {
+            !g->host->opt.link->is_connected(g->host->opt.link, node_id) ||
+            is_silent(g->host, host_peer(g->host, node_id))) {
             return false;
         }
     }
@@ -84,44 +141,45 @@ static void send_to_sleep(struct group *g)
         if (s->id != r->id && roster_address_parse(s->address, &node_id)) {
             m.to = s->id;
             io_post(g, node_id, &m, NULL);
+            if (!g->is_quiet) {
+                sleep_on(g, host_peer(g->host, node_id));
+            }
         }
     }
-    g->is_quiet = true;
-    g->quiet_node = 0;
-    g->slept_ns = loop_now_ns(g->host->loop);
+    sleep_in(g, &g->host->leaders_asleep);
 }
 
-/* A sleeping leader goes on sleeping only while it hears from the nodes of all members. */
-static bool members_live(const struct group *g, uint64_t now, uint64_t timeout)
+/* The group that has slept for longest, if that is at least this long. */
+static struct group *overdue(const struct group_host *h, struct list *sleepers, uint64_t ns)
 {
-    const struct raft *r = &g->raft;
-    for (unsigned i = 0; i < r->configuration.n; i++) {
-        uint64_t node_id;
-        if (r->configuration.servers[i].id == r->id) {
-            continue;
-        }
-        if (!roster_address_parse(r->configuration.servers[i].address, &node_id) ||
-            now - host_peer(g->host, node_id)->heard_ns > timeout) {
-            return false;
+    if (list_is_empty(sleepers)) {
+        return NULL;
+    }
+    struct group *g = LIST_ITEM(sleepers->next, struct group, tick_link);
+    return loop_now_ns(h->loop) - g->slept_ns >= ns ? g : NULL;
+}
+
+void quiesce_tick_sleepers(struct group_host *h)
+{
+    LIST_FOREACH(it, &h->peers)
+    {
+        const struct peer *p = LIST_ITEM(it, struct peer, link);
+        if (p->sleepers > 0 && is_silent(h, p)) {
+            quiesce_wake_for_peer(h, p);
         }
     }
-    return true;
+    struct group *g;
+    while ((g = overdue(h, &h->leaders_asleep, LEADER_SLEEP_NS_MAX)) != NULL) {
+        send_to_sleep(g);
+    }
+    while ((g = overdue(h, &h->followers_asleep, SLEEP_NS_MAX)) != NULL) {
+        quiesce_end(g);
+    }
 }
 
 void quiesce_tick(struct group *g)
 {
     uint64_t now = loop_now_ns(g->host->loop);
-    uint64_t timeout = ms_to_ns(g->host->opt.election_ms);
-    if (g->is_quiet) {
-        bool stays = g->quiet_node != 0
-                         ? now - host_peer(g->host, g->quiet_node)->heard_ns <= timeout &&
-                               now - g->idle_since_ns < SLEEP_NS_MAX
-                         : members_live(g, now, timeout) && now - g->slept_ns < LEADER_SLEEP_NS_MAX;
-        if (!stays) {
-            quiesce_end(g);
-        }
-        return;
-    }
     if (g->state != GROUP_RUNNING || g->raft.state != RAFT_LEADER || !g->is_ready || !is_calm(g) ||
         raft_log_last(&g->raft) != g->idle_last_index) {
         g->idle_since_ns = now;
@@ -129,7 +187,7 @@ void quiesce_tick(struct group *g)
         return;
     }
     if (now - g->idle_since_ns >= ms_to_ns(g->host->opt.quiesce_after_ms) && all_matched(g) &&
-        !checkpoint_before_rest(g) && g->raft.configuration.n > 1) { /* ticking alone is cheap */
+        !checkpoint_before_rest(g)) {
         send_to_sleep(g);
     }
 }
@@ -140,8 +198,9 @@ void quiesce_receive(struct group *g, uint64_t node_id, const struct wire_messag
     if (r->state == RAFT_FOLLOWER && r->current_term == m->quiesce.term &&
         r->follower_state.current_leader.id == m->from && is_calm(g) &&
         raft_log_last(r) == m->quiesce.last_index && r->commit_index == m->quiesce.commit) {
-        g->is_quiet = true;
-        g->quiet_node = node_id;
-        g->idle_since_ns = loop_now_ns(g->host->loop);
+        if (!g->is_quiet) {
+            sleep_on(g, host_peer(g->host, node_id));
+        }
+        sleep_in(g, &g->host->followers_asleep);
     }
 }

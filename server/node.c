@@ -17,6 +17,7 @@
 #include "base/store_many.h"
 #include "base/temp.h"
 #include "base/zone.h"
+#include "metadata/reports.h"
 #include "router/history.h"
 #include "witness.h"
 
@@ -287,6 +288,7 @@ static struct status *await_heartbeat(struct fiber *f, struct node *n)
 static void heartbeat_fiber(struct fiber *f, void *arg)
 {
     struct node *n = arg;
+    struct meta_reports reports = {0};
     while (!n->is_stopping) {
         struct arena *a = arena_create(0);
         Sherd__V1__MetaHeartbeatRequest q = SHERD__V1__META_HEARTBEAT_REQUEST__INIT;
@@ -295,8 +297,9 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         q.room = watch_space(n);
         q.metadata = meta_seat_report(n->seat, a);
         q.low_on_space = n->is_low;
+        meta_report_begin(&reports, meta_version(n->meta), &q);
         if (n->shards != NULL) {
-            q.n_replicas = shard_server_report(n->shards, a, &q.replicas);
+            shard_server_report_changes(n->shards, a, &q);
         }
         if (n->router != NULL) {
             q.oldest_snapshot = router_oldest_snapshot(n->router);
@@ -306,6 +309,10 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         fiber_set_deadline(f, sent_ns + ms_to_ns(HEARTBEAT_MS * 3));
         struct status *st = meta_call(f, n->meta, RPC_META_HEARTBEAT, &q, a, (void **)&r);
         fiber_set_deadline(f, 0);
+        if (meta_report_end(&reports, &q, st == NULL ? r : NULL)) {
+            arena_destroy(a);
+            continue;
+        }
         if (st != NULL) {
             LOGD("server", "heartbeat: %s", st->message);
             if (n->is_up && !n->is_stopping && strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0) {

@@ -19,6 +19,7 @@ sherd_library(shard
     keymap.c
     locks.c
     long_row.c
+    map_sync.c
     merge.c
     mvcc.c
     notes.c
@@ -32,6 +33,7 @@ sherd_library(shard
     recent.c
     recovery.c
     replica.c
+    report.c
     rescue.c
     reserve.c
     rtc.c

@@ -7,9 +7,13 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "checksum.h"
+#include "map_sync.h"
 #include "merge.h"
 #include "quarantine.h"
 #include "replication/pace.h"
+#include "report.h"
+
+#define OPEN_WAVE 128u /* groups whose logs are read, and written, in one job of the log writer */
 
 static struct replica *replica_of(struct group_fsm *fsm)
 {
@@ -243,6 +247,11 @@ static void fsm_reloaded(struct group_fsm *fsm)
     range_changed(r); /* it may have got over a split: the right half is not here then */
 }
 
+static void fsm_woke(struct group_fsm *fsm)
+{
+    report_touch(replica_of(fsm));
+}
+
 static size_t fsm_ranges(struct group_fsm *fsm, struct key_range *out, size_t max)
 {
     return state_ranges(replica_of(fsm)->state, out, max);
@@ -260,6 +269,7 @@ static size_t fsm_own_keys(struct group_fsm *fsm, struct key_range *out, size_t 
 void replica_enter(struct replica *r)
 {
     r->users++;
+    report_touch(r);
 }
 
 void replica_leave(struct replica *r)
@@ -271,6 +281,7 @@ void replica_leave(struct replica *r)
 
 static void replica_free(struct replica *r)
 {
+    report_forget(r);
     while (!list_is_empty(&r->rights)) {
         struct right_half *h = LIST_ITEM(list_pop_front(&r->rights), struct right_half, link);
         buf_deinit(&h->desc);
@@ -284,29 +295,28 @@ static void replica_free(struct replica *r)
     mem_free(r);
 }
 
-struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t shard_id,
-                            struct replica **out)
+/* The caller holds s->opening. */
+static struct status *open_locked(struct fiber *f, struct shard_server *s, uint64_t shard_id,
+                                  struct replica **out)
 {
-    TRY(fmutex_lock(f, &s->opening));
-    struct replica *r = server_replica(s, shard_id);
-    struct status *st = NULL;
-    if (r != NULL || s->is_stopping) {
-        st = r != NULL
-                 ? status_new(ALREADY_EXISTS, "shard %llu is open", (unsigned long long)shard_id)
-                 : status_new(UNAVAILABLE, "the node stops");
-        fmutex_unlock(&s->opening);
-        return st;
+    if (server_replica(s, shard_id) != NULL) {
+        return status_new(ALREADY_EXISTS, "shard %llu is open", (unsigned long long)shard_id);
     }
-    r = MEM_NEW(struct replica);
+    if (s->is_stopping) {
+        return status_new(UNAVAILABLE, "the node stops");
+    }
+    struct replica *r = MEM_NEW(struct replica);
     r->server = s;
     r->shard_id = shard_id;
     list_head_init(&r->rights);
+    list_head_init(&r->report_link);
     cond_init(&r->applied);
     follower_init(r);
     r->fsm = (struct group_fsm){.apply = fsm_apply,
                                 .applied = fsm_applied,
                                 .role_changed = fsm_role_changed,
                                 .reloaded = fsm_reloaded,
+                                .woke = fsm_woke,
                                 .ranges = fsm_ranges};
     r->env = (struct part_env){.loop = s->loop,
                                .ahead = s->ahead,
@@ -329,7 +339,7 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
                                .version = rpc_node_version(s->o.rpc),
                                .workspace_max = s->o.workspace_max_bytes,
                                .locks_max = s->o.locks_max};
-    st = state_load(s->o.state, shard_id, &r->state);
+    struct status *st = state_load(s->o.state, shard_id, &r->state);
     if (st == NULL) {
         r->named_epoch = r->state->epoch;
         r->fsm.withholds_state = r->state->ends_into != 0;
@@ -341,17 +351,65 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
             part_stop(r);
         }
     }
-    fmutex_unlock(&s->opening);
     if (st != NULL) {
         replica_free(r);
         return status_wrap(st, "shard %llu", (unsigned long long)shard_id);
     }
     metric_add(s->m_replicas, 1);
+    report_touch(r);
+    map_sync_note(s, shard_id);
     quarantine_resume(r);
     if (out != NULL) {
         *out = r;
     }
     return NULL;
+}
+
+struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t shard_id,
+                            struct replica **out)
+{
+    TRY(fmutex_lock(f, &s->opening));
+    struct status *st = open_locked(f, s, shard_id, out);
+    fmutex_unlock(&s->opening);
+    return st;
+}
+
+struct open_wave {
+    const uint64_t *shard_ids;
+    size_t next, count;
+    size_t fibers;
+    struct status *st; /* the first failure */
+};
+
+static void open_some(struct fiber *f, struct shard_server *s, void *arg)
+{
+    struct open_wave *w = arg;
+    while (w->st == NULL && w->next < w->count) {
+        struct status *st = open_locked(f, s, w->shard_ids[w->next++], NULL);
+        if (w->st == NULL && !status_is(st, STATUS_NOT_FOUND)) {
+            w->st = st;
+        } else {
+            status_free(st);
+        }
+    }
+    w->fibers--;
+}
+
+struct status *replica_open_all(struct fiber *f, struct shard_server *s, const uint64_t *shard_ids,
+                                size_t count)
+{
+    struct open_wave w = {.shard_ids = shard_ids, .count = count};
+    TRY(fmutex_lock(f, &s->opening));
+    for (; w.fibers < count && w.fibers < OPEN_WAVE; w.fibers++) {
+        server_spawn(s, open_some, &w);
+    }
+    fiber_mask(f);
+    while (w.fibers > 0) {
+        status_consume(cond_wait(f, &s->quiet));
+    }
+    fiber_unmask(f);
+    fmutex_unlock(&s->opening);
+    return w.st;
 }
 
 /* Its rows are another replica's, or will be. Without a descriptor it has none, also when a crash
@@ -384,6 +442,8 @@ struct status *replica_close(struct fiber *f, struct replica *r, bool destroy)
     checksum_forget(r);
     s->destroying += destroy;
     HASH_DEL(s->replicas, r);
+    report_forget(r);
+    map_sync_note(s, r->shard_id);
     part_stop(r);
     cond_broadcast(&r->applied);
     cond_broadcast(&r->closed.answered);

@@ -1,11 +1,5 @@
 /*
- * The shard server: opens what is on disk, follows the shard map, reports, stops. See server_impl.h
- * for who does what.
- *
- * The map and the replicas here: a replica is made when the map names this node and nothing here
- * still holds any of its keys (a split that this node has not applied yet would); it starts empty
- * and the leader fills it. It is removed when a newer descriptor than the one that named it names
- * it no more, or when its shard was merged away.
+ * The shard server: opens what is on disk, and stops. See server_impl.h for who does what.
  */
 #include "metadata/server.h"
 #include "ahead.h"
@@ -13,10 +7,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "checksum.h"
-#include "merge.h"
-#include "metadata/replica_check.h"
-#include "metadata/rescue.h"
-#include "quarantine.h"
+#include "map_sync.h"
 
 struct replica *server_replica(struct shard_server *s, uint64_t shard_id)
 {
@@ -119,152 +110,6 @@ bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice
     return split_will_hold(s, but_shard, start, end);
 }
 
-struct map_work { /* what the map asks for, found in one turn, done on the fiber */
-    struct shard_server *server;
-    uint64_t create[64], create_replica[64];
-    size_t create_count;
-    uint64_t destroy[64];
-    size_t destroy_count;
-};
-
-static bool look_at_shard(void *ctx, const struct shard_info *info)
-{
-    struct map_work *m = ctx;
-    struct shard_server *s = m->server;
-    struct replica *r = server_replica(s, info->shard_id);
-    uint64_t named = 0;
-    for (size_t i = 0; i < info->replica_count; i++) {
-        if (info->replicas[i].node_id == s->o.node_id) {
-            named = info->replicas[i].replica_id;
-        }
-    }
-    if (r != NULL && r->group != NULL) {
-        quarantine_consider(r);
-        if (named == group_replica_id(r->group)) {
-            r->named_epoch = info->epoch > r->named_epoch ? info->epoch : r->named_epoch;
-        } else if (info->epoch > r->named_epoch && m->destroy_count < 64) {
-            m->destroy[m->destroy_count++] = info->shard_id;
-        }
-    } else if (r == NULL && named != 0 && m->create_count < 64 && s->destroying + s->forcing == 0 &&
-               !server_holds(s, info->shard_id, info->start, info->end) &&
-               !split_is_pending(s, info->shard_id)) {
-        /* A new replica enters the map as a learner. A voter that is not here comes from a split:
-         * from the left half's entry while that is under way (an empty replica would be in its
-         * way), but from the leader when the left half has got over the split by a snapshot. */
-        m->create[m->create_count] = info->shard_id;
-        m->create_replica[m->create_count++] = named;
-    }
-    return m->create_count < 64 || m->destroy_count < 64;
-}
-
-/* Of replicas whose shard is not in the map. */
-static void look_at_strays(struct fiber *f, struct map_work *m)
-{
-    struct shard_server *s = m->server;
-    bool has_empty = false;
-    for (const struct replica *r = s->replicas; r != NULL && m->destroy_count < 64;
-         r = r->hh.next) {
-        if (r->group != NULL && shard_map_by_id(s->o.meta, r->shard_id) == NULL &&
-            merge_is_over(r)) {
-            m->destroy[m->destroy_count++] = r->shard_id;
-            has_empty |= r->state->epoch == 0;
-        }
-    }
-    /* An empty one has no epoch to tell that this copy of the map is behind. */
-    uint64_t revision = meta_revision(s->o.meta);
-    if (has_empty &&
-        (status_consume(meta_refresh(f, s->o.meta)) || meta_revision(s->o.meta) != revision)) {
-        m->destroy_count = 0;
-        s->sync_again = true;
-    }
-}
-
-/* The state that it gets may be from before a split that comes now. */
-static struct status *open_empty(struct fiber *f, struct shard_server *s, uint64_t shard_id)
-{
-    struct replica *r = NULL;
-    TRY(replica_open(f, s, shard_id, &r));
-    const struct shard_info *info = shard_map_by_id(s->o.meta, shard_id);
-    if (info != NULL) {
-        r->is_expected = true;
-        buf_put_slice(&r->expected_start, info->start);
-        buf_put_slice(&r->expected_end, info->end);
-    }
-    return NULL;
-}
-
-static void sync_map(struct fiber *f, struct shard_server *s, void *arg)
-{
-    (void)arg;
-    while (s->sync_again && !s->is_stopping) {
-        s->sync_again = false;
-        struct map_work m = {.server = s};
-        look_at_strays(f, &m);
-        if (rescue_is_pending(s->o.meta)) {
-            break; /* its end changes the map */
-        }
-        shard_map_scan(s->o.meta, slice_make(NULL, 0), slice_make(NULL, 0), look_at_shard, &m);
-        for (size_t i = 0; i < m.destroy_count; i++) {
-            struct replica *r = server_replica(s, m.destroy[i]);
-            if (r != NULL) {
-                LOGI("shard", "shard %llu is not on this node any more",
-                     (unsigned long long)m.destroy[i]);
-                struct status *st = replica_close(f, r, true);
-                if (st != NULL) {
-                    LOGW("shard", "removing shard %llu: %s", (unsigned long long)m.destroy[i],
-                         st->message);
-                    status_free(st);
-                }
-            }
-        }
-        for (size_t i = 0; i < m.create_count; i++) {
-            struct status *st =
-                group_bootstrap(f, s->o.host, m.create[i], m.create_replica[i], NULL, 0);
-            if (st == NULL || st->code == STATUS_ALREADY_EXISTS) {
-                status_free(st);
-                st = open_empty(f, s, m.create[i]);
-            }
-            if (st != NULL && st->code != STATUS_ALREADY_EXISTS) {
-                LOGW("shard", "making a replica of shard %llu: %s", (unsigned long long)m.create[i],
-                     st->message);
-            }
-            status_free(st);
-        }
-    }
-    s->is_syncing = false;
-}
-
-void server_sync_map(struct shard_server *s)
-{
-    s->sync_again = true;
-    if (!s->is_syncing && s->is_listening && !s->is_stopping) {
-        s->is_syncing = true;
-        server_spawn(s, sync_map, NULL);
-    }
-}
-
-static void map_changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
-{
-    (void)key;
-    (void)value;
-    (void)deleted;
-    server_sync_map(CONTAINER_OF(l, struct shard_server, listener));
-}
-
-static void divergence_changed(struct meta_listener *l, struct slice key, struct slice value,
-                               bool deleted)
-{
-    (void)value;
-    struct shard_server *s = CONTAINER_OF(l, struct shard_server, diverged_listener);
-    size_t id_at = strlen(META_PREFIX_DIVERGED);
-    struct replica *r = key.len >= id_at + 8 ? server_replica(s, get_u64(key.data + id_at)) : NULL;
-    if (r != NULL &&
-        !deleted) { /* a diverged leader may have filled a replica that was not compared */
-        checksum_check_again(r);
-    }
-    server_sync_map(s);
-}
-
 /* ---- requests to other shards ---- */
 
 struct status *server_call(struct fiber *f, struct shard_server *s, uint64_t shard_id,
@@ -352,6 +197,8 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     list_head_init(&s->fibers);
     list_head_init(&s->halves);
     list_head_init(&s->checksums);
+    list_head_init(&s->active);
+    list_head_init(&s->resting);
     cond_init(&s->quiet);
     cond_init(&s->search_wake);
     fmutex_init(&s->opening);
@@ -364,16 +211,8 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     size_t count = group_host_list(s->o.host, NULL, 0);
     uint64_t *ids = mem_alloc((count + 1) * sizeof(*ids));
     count = group_host_list(s->o.host, ids, count);
-    struct status *st = NULL;
-    for (size_t i = 0; i < count && st == NULL; i++) {
-        if (ids[i] > 1) { /* 1 is the metadata group */
-            st = replica_open(f, s, ids[i], NULL);
-            if (status_is(st, STATUS_NOT_FOUND)) { /* its removal had begun, and is done now */
-                status_free(st);
-                st = NULL;
-            }
-        }
-    }
+    size_t first = count > 0 && ids[0] == META_GROUP_ID ? 1 : 0;
+    struct status *st = replica_open_all(f, s, ids + first, count - first);
     mem_free(ids);
     if (st == NULL) {
         st = split_resume(f, s);
@@ -382,15 +221,8 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
         shard_server_stop(f, s);
         return st;
     }
-    s->listener.prefix = slice_str("shard/");
-    s->listener.changed = map_changed;
-    meta_listen(s->o.meta, &s->listener);
-    s->diverged_listener.prefix = slice_str(META_PREFIX_DIVERGED);
-    s->diverged_listener.changed = divergence_changed;
-    meta_listen(s->o.meta, &s->diverged_listener);
     checksum_start(s);
-    s->is_listening = true;
-    map_changed(&s->listener, slice_str(""), slice_str(""), false);
+    map_sync_start(s);
     *out = s;
     return NULL;
 }
@@ -401,10 +233,7 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
         return;
     }
     s->is_stopping = true;
-    if (s->is_listening) {
-        meta_unlisten(&s->listener);
-        meta_unlisten(&s->diverged_listener);
-    }
+    map_sync_stop(s);
     service_unregister(s);
     rpc_register(s->o.rpc, RPC_SHARD_CHECKSUM, NULL, NULL, false);
     timer_stop(&s->waits_timer);
@@ -426,55 +255,8 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
     worker_destroy(s->worker);
     ahead_pool_destroy(s->ahead);
     recovery_forget_silence(s);
+    buf_deinit(&s->removed_shards);
     mem_free(s);
-}
-
-/* No gain in speed is worth the end of a transaction that is large, or cannot be run again. */
-static bool may_follow_load(const struct part *p)
-{
-    LIST_FOREACH(it, &p->works)
-    {
-        const struct work *w = LIST_ITEM(it, struct work, link);
-        if (w->cannot_rerun || w->pieces != NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
-size_t shard_server_report(struct shard_server *s, struct arena *a, Sherd__V1__ReplicaStatus ***out)
-{
-    size_t n = 0, count = HASH_COUNT(s->replicas);
-    Sherd__V1__ReplicaStatus **all = ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, count + 1);
-    uint64_t now = loop_now_ns(s->loop);
-    struct buf start = {0}, end = {0};
-    struct replica *r, *tmp;
-    HASH_ITER(hh, s->replicas, r, tmp)
-    {
-        if (r->group == NULL) {
-            continue;
-        }
-        if (r->bytes_at_ns == 0 || now - r->bytes_at_ns > ms_to_ns(10000)) {
-            r->bytes_at_ns = now;
-            mvcc_bound(&start, 'd', buf_slice(&r->state->start), false);
-            mvcc_bound(&end, 'd', buf_slice(&r->state->end), true);
-            r->bytes = store_approximate_size(s->o.state, buf_slice(&start), buf_slice(&end));
-        }
-        Sherd__V1__ReplicaStatus *x = meta_report_group(r->group, a);
-        x->epoch = r->state->epoch;
-        x->bytes = r->bytes;
-        x->newest_commit = r->state->newest_commit;
-        x->prepared = r->part != NULL ? r->part->prepared_count : 0;
-        callers_report(&r->callers, now, x);
-        if (r->part == NULL || !may_follow_load(r->part)) {
-            x->caller_node = x->caller_rate = x->write_rate = 0;
-        }
-        all[n++] = x;
-    }
-    buf_deinit(&start);
-    buf_deinit(&end);
-    *out = all;
-    return n;
 }
 
 void shard_server_drain(struct fiber *f, struct shard_server *s)

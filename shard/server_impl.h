@@ -1,7 +1,9 @@
 /*
  * The shards of a node, inside: the server, its replicas, and what the files of this folder share.
  *
- *   server.c    start, stop, report, the shard map's listener
+ *   server.c    start and stop
+ *   map_sync.c  makes and removes replicas as the shard map says
+ *   report.c    the status of the replicas, for heartbeats
  *   replica.c   one replica: its group's state machine, the part of a term
  *   service.c   the RPC handlers of data and transactions
  *   follower.c  reads in the past on a replica that does not lead
@@ -54,6 +56,9 @@ struct replica {
     uint64_t named_epoch; /* of the newest descriptor that names this replica */
     uint64_t bytes;       /* approximate, refreshed now and then */
     uint64_t bytes_at_ns;
+    struct list report_link; /* server.active or server.resting */
+    bool is_active;
+    uint64_t reported_hash, reported_ns; /* of the status that was sent last; 0: none was */
     bool is_expected; /* made empty by the map, when its range was this: */
     struct buf expected_start, expected_end;
     int users; /* fibers inside */
@@ -89,6 +94,10 @@ struct shard_server {
     bool is_listening;
     bool is_syncing; /* the map is being gone through */
     bool sync_again;
+    bool may_have_strays;              /* a shard has left the map */
+    struct unsettled_shard *unsettled; /* map_sync.c */
+    struct list active, resting;       /* all replicas: report.c */
+    struct buf removed_shards;         /* ids of reported replicas that have been closed since */
     bool is_sweeping;
     bool is_stopping;
     int destroying, forcing; /* replicas that have left the table, and not the disk */
@@ -129,6 +138,9 @@ struct replica *server_replica(struct shard_server *s, uint64_t shard_id);
 /* Opens the replica of a group that is on disk. One at a time. */
 struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t shard_id,
                             struct replica **out) STATUS_MUST_CHECK;
+/* The same for many groups, side by side. One whose removal had begun is removed and left out. */
+struct status *replica_open_all(struct fiber *f, struct shard_server *s, const uint64_t *shard_ids,
+                                size_t count) STATUS_MUST_CHECK;
 /* Waits for who is inside, closes the group. With destroy: removes log and state. */
 struct status *replica_close(struct fiber *f, struct replica *r, bool destroy) STATUS_MUST_CHECK;
 /* From now on it does not lead, answers no read, and sends its state to nobody. */

@@ -6,6 +6,7 @@
 #include "base/scoped.h"
 #include "base/store_hot.h"
 #include "group_impl.h"
+#include "metadata/reports.h"
 #include "router/history.h"
 #include "router_internal.h"
 #include "sherd/v1/repair.pb-c.h"
@@ -188,19 +189,25 @@ static void miss_the_gone(struct cluster_node *n)
 /* As server/node.c does it: replicas for the scheduler, the smallest snapshot for the watermark. */
 static void heartbeats(struct fiber *f, struct cluster_node *n)
 {
+    struct meta_reports reports = {0};
     for (;;) {
         struct arena *a = arena_create(0);
         Sherd__V1__MetaHeartbeatRequest q = SHERD__V1__META_HEARTBEAT_REQUEST__INIT;
         Sherd__V1__MetaHeartbeatReply *r = NULL;
         q.node_id = n->id;
         q.incarnation = n->incarnation;
-        q.n_replicas = shard_server_report(n->shards, a, &q.replicas);
+        meta_report_begin(&reports, meta_version(n->meta), &q);
+        shard_server_report_changes(n->shards, a, &q);
         q.oldest_snapshot = router_oldest_snapshot(n->router);
         uint64_t sent_ns = loop_clock_ns(n->loop);
         fiber_set_deadline(f, sent_ns + SECOND);
         q.metadata = meta_seat_report(n->seat, a);
         struct status *st = meta_call(f, n->meta, RPC_META_HEARTBEAT, &q, a, (void **)&r);
         fiber_set_deadline(f, 0);
+        if (meta_report_end(&reports, &q, st == NULL ? r : NULL)) {
+            arena_destroy(a);
+            continue;
+        }
         if (st == NULL && r->is_confirmed) {
             router_lease_granted(n->router, sent_ns, r->revision);
         }

@@ -147,6 +147,8 @@ struct group_fsm {
     /* A configuration became committed (initial one and after each change). May be NULL. */
     void (*config_changed)(struct group_fsm *fsm, const struct group_replica *replicas,
                            size_t count);
+    /* The group has woken up: see group_is_asleep(). Must not call the group. May be NULL. */
+    void (*woke)(struct group_fsm *fsm);
 };
 
 /* ---- groups ---- */
@@ -231,6 +233,8 @@ struct status *group_transfer(struct fiber *f, struct group *g,
                               uint64_t replica_id) STATUS_MUST_CHECK;
 /* Wakes a quiesced group. Called by group_propose and reads themselves. */
 void group_wake(struct group *g);
+/* While a group sleeps, its role, term, log and members do not change. */
+bool group_is_asleep(const struct group *g);
 
 /* Starts a checkpoint now (normally by size): on a leader at once, on a follower with the next
  * entry that it applies. */

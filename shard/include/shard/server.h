@@ -45,7 +45,11 @@ struct status *shard_bootstrap(struct fiber *f, struct group_host *host, struct 
 struct status *shard_server_start(struct fiber *f, const struct shard_server_options *options,
                                   struct shard_server **out) STATUS_MUST_CHECK;
 void shard_server_stop(struct fiber *f, struct shard_server *s);
-/* For the node's heartbeat: one entry per replica here, in the arena. */
+/* Adds this server's replicas to a heartbeat: all of them if q->changes_since is 0, and otherwise
+ * those that have changed since the last call (metadata/reports.h). */
+void shard_server_report_changes(struct shard_server *s, struct arena *a,
+                                 Sherd__V1__MetaHeartbeatRequest *q);
+/* One entry per replica here, in the arena. */
 size_t shard_server_report(struct shard_server *s, struct arena *a,
                            Sherd__V1__ReplicaStatus ***out);
 /* The nodes that are low on space (at most SHARD_LOW_NODES_MAX are kept). Where a majority of a

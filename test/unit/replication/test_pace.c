@@ -97,7 +97,7 @@ static void an_idle_group_lets_its_log_go_once(void **state)
         assert_int_equal(group_last_index(l->group), last + 1);
         for (unsigned i = 1; i <= nodes; i++) {
             assert_true(log_memory(&c.nodes[i]) < LARGE / 3); /* one entry at most */
-            assert_int_equal(c.nodes[i].group->is_quiet, nodes > 1);
+            assert_true(c.nodes[i].group->is_quiet);
         }
         cluster_stop(&c);
     }

@@ -1,0 +1,158 @@
+/* See report.h. */
+#include "report.h"
+
+#include "base/scoped.h"
+#include "map_sync.h"
+#include "metadata/server.h"
+
+#include <xxhash.h>
+
+enum {
+    SIZE_REFRESH_MS = 10000,
+    REPEAT_MS = 60000,     /* an unchanged status is sent again after this long */
+    RESTING_ROUND = 60,    /* reports in which every resting replica is examined once */
+    RESTING_AT_LEAST = 64, /* examined in each report */
+};
+
+void report_forget(struct replica *r)
+{
+    list_unlink(&r->report_link);
+    if (r->reported_hash != 0) {
+        r->reported_hash = 0;
+        buf_put_u64(&r->server->removed_shards, r->shard_id);
+    }
+}
+
+/* No gain in speed is worth the end of a transaction that is large, or cannot be run again. */
+static bool may_follow_load(const struct part *p)
+{
+    LIST_FOREACH(it, &p->works)
+    {
+        const struct work *w = LIST_ITEM(it, struct work, link);
+        if (w->cannot_rerun || w->pieces != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void refresh_size(struct replica *r, uint64_t now_ns)
+{
+    if (r->bytes_at_ns != 0 && now_ns - r->bytes_at_ns <= ms_to_ns(SIZE_REFRESH_MS)) {
+        return;
+    }
+    SCOPED_BUF(start);
+    SCOPED_BUF(end);
+    mvcc_bound(&start, 'd', buf_slice(&r->state->start), false);
+    mvcc_bound(&end, 'd', buf_slice(&r->state->end), true);
+    r->bytes = store_approximate_size(r->server->o.state, buf_slice(&start), buf_slice(&end));
+    r->bytes_at_ns = now_ns;
+}
+
+static Sherd__V1__ReplicaStatus *status_of(struct replica *r, struct arena *a)
+{
+    uint64_t now_ns = loop_now_ns(r->server->loop);
+    refresh_size(r, now_ns);
+    Sherd__V1__ReplicaStatus *x = meta_report_group(r->group, a);
+    x->epoch = r->state->epoch;
+    x->bytes = r->bytes;
+    x->newest_commit = r->state->newest_commit;
+    x->prepared = r->part != NULL ? r->part->prepared_count : 0;
+    callers_report(&r->callers, now_ns, x);
+    if (r->part == NULL || !may_follow_load(r->part)) {
+        x->caller_node = x->caller_rate = x->write_rate = 0;
+    }
+    return x;
+}
+
+size_t shard_server_report(struct shard_server *s, struct arena *a, Sherd__V1__ReplicaStatus ***out)
+{
+    size_t count = 0;
+    *out = ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, HASH_COUNT(s->replicas) + 1);
+    for (struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        if (r->group != NULL) {
+            (*out)[count++] = status_of(r, a);
+        }
+    }
+    return count;
+}
+
+/* ---- changes ---- */
+
+static uint64_t hash_of(const Sherd__V1__ReplicaStatus *x, struct buf *scratch)
+{
+    buf_clear(scratch);
+    pb_pack(x, scratch);
+    return XXH3_64bits(scratch->data, scratch->len) | 1;
+}
+
+/* Adds the replica's status to the heartbeat if it is due, and puts the replica at the end of the list
+ * that it belongs in. */
+static void examine(struct replica *r, struct arena *a, struct buf *scratch,
+                    Sherd__V1__MetaHeartbeatRequest *q)
+{
+    struct shard_server *s = r->server;
+    if (r->group == NULL) { /* it is being opened */
+        list_push_back(&s->active, &r->report_link);
+        return;
+    }
+    map_sync_check(r); /* a rescue replaces shards without deleting their keys from the map */
+    Sherd__V1__ReplicaStatus *x = status_of(r, a);
+    uint64_t hash = hash_of(x, scratch), now_ns = loop_now_ns(s->loop);
+    bool has_changed = hash != r->reported_hash;
+    if (has_changed || q->changes_since == 0 || now_ns - r->reported_ns > ms_to_ns(REPEAT_MS)) {
+        q->replicas[q->n_replicas++] = x;
+        r->reported_hash = hash;
+        r->reported_ns = now_ns;
+    }
+    r->is_active = has_changed || r->users > 0 || x->request_rate != 0 ||
+                   r->callers.open.requests != 0 || !group_is_asleep(r->group);
+    list_push_back(r->is_active ? &s->active : &s->resting, &r->report_link);
+}
+
+/* Makes room in the heartbeat, which may have the replicas of other servers already. */
+static void make_room(const struct shard_server *s, struct arena *a, size_t statuses,
+                      Sherd__V1__MetaHeartbeatRequest *q)
+{
+    Sherd__V1__ReplicaStatus **replicas =
+        ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, q->n_replicas + statuses + 1);
+    for (size_t i = 0; i < q->n_replicas; i++) {
+        replicas[i] = q->replicas[i];
+    }
+    q->replicas = replicas;
+    uint64_t *removed =
+        ARENA_ARRAY(a, uint64_t, q->n_removed_shards + s->removed_shards.len / 8 + 1);
+    for (size_t i = 0; i < q->n_removed_shards; i++) {
+        removed[i] = q->removed_shards[i];
+    }
+    q->removed_shards = removed;
+}
+
+void shard_server_report_changes(struct shard_server *s, struct arena *a,
+                                 Sherd__V1__MetaHeartbeatRequest *q)
+{
+    size_t total = HASH_COUNT(s->replicas), due_count = 0, unreported = 0;
+    size_t quota = q->changes_since == 0 ? total : total / RESTING_ROUND + RESTING_AT_LEAST;
+    struct list due, *item;
+    list_head_init(&due);
+    list_splice_back(&due, &s->active);
+    for (; quota > 0 && (item = list_pop_front(&s->resting)) != NULL; quota--) {
+        list_push_back(&due, item);
+    }
+    LIST_FOREACH(it, &due)
+    {
+        due_count++;
+    }
+    make_room(s, a, due_count, q);
+    SCOPED_BUF(scratch);
+    while ((item = list_pop_front(&due)) != NULL) {
+        struct replica *r = LIST_ITEM(item, struct replica, report_link);
+        examine(r, a, &scratch, q);
+        unreported += r->reported_hash == 0;
+    }
+    for (size_t at = 0; q->changes_since != 0 && at < s->removed_shards.len; at += 8) {
+        q->removed_shards[q->n_removed_shards++] = get_u64(s->removed_shards.data + at);
+    }
+    buf_clear(&s->removed_shards);
+    q->replica_count += total - unreported;
+}
