@@ -397,6 +397,11 @@ struct status *append_open(struct run *r, struct arena *a, const struct pnode *n
     int nleaves = n->append->tree->nleaves, count = 0;
     bool *wanted;
     TRY(prune(&(struct pruner){.r = r, .outer = outer}, a, n->append, &wanted));
+    const bool *first = memchr(wanted, true, (size_t)nleaves);
+    if (r->plan->is_single_append && first != NULL &&
+        memchr(first + 1, true, (size_t)(wanted + nleaves - first - 1)) == NULL) {
+        txn_hint_single_scan(r->x->txn);
+    }
     struct op **inputs = n->nsort > 0 ? ARENA_ARRAY(a, struct op *, nleaves + 1) : NULL;
     for (int i = 0; n->nsort > 0 && i < nleaves; i++) {
         if (wanted[i]) {

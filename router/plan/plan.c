@@ -50,19 +50,29 @@ static struct status *params_known(struct query *q)
     return NULL;
 }
 
-static int count_scans(const struct pnode *n, bool *repeated)
+/* A P_APPEND counts as one scan, and sets *appends. */
+static int count_scans(const struct pnode *n, bool *repeated, bool *appends)
 {
     if (n == NULL) {
         return 0;
+    }
+    if (n->kind == P_APPEND) {
+        for (int i = 0; i < n->append->tree->nleaves && !*repeated; i++) {
+            bool is_nested = false;
+            int scans = count_scans(n->append->inputs[i].node, repeated, &is_nested);
+            *repeated |= scans != 1 || is_nested;
+        }
+        *appends = true;
+        return 1;
     }
     *repeated |= n->kind == P_SCAN && n->scan->search != NULL; /* entries first, then rows */
     *repeated |= n->kind == P_SCAN && n->scan->joined != NULL;
     *repeated |= n->kind == P_SCAN &&
                  (n->scan->nskipped > 0 || n->scan->ngrouped > 0 || n->scan->merged_by != 0);
-    *repeated |= n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE ||
-                 n->kind == P_RECURSE || n->kind == P_APPEND;
-    return (n->kind == P_SCAN ? 1 : 0) + count_scans(n->left, repeated) +
-           count_scans(n->right, repeated);
+    *repeated |=
+        n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE || n->kind == P_RECURSE;
+    return (n->kind == P_SCAN ? 1 : 0) + count_scans(n->left, repeated, appends) +
+           count_scans(n->right, repeated, appends);
 }
 
 static void note_joined(struct pnode *n)
@@ -84,12 +94,14 @@ static void note_joined(struct pnode *n)
 
 /* Exactly one scan, run once, no locks: an implicit transaction may read it without a timestamp
  * (R2). */
-static bool is_single_scan(const struct plan *p)
+static void note_single_scan(struct plan *p)
 {
-    bool repeated = false;
-    int n = count_scans(p->root, &repeated);
-    return p->write == NULL && p->nparts == 0 && !p->q->has_locks && p->q->nsubplans == 0 &&
-           !repeated && n == 1;
+    bool repeated = false, appends = false;
+    int n = count_scans(p->root, &repeated, &appends);
+    bool is_single = p->write == NULL && p->nparts == 0 && !p->q->has_locks &&
+                     p->q->nsubplans == 0 && p->routines->ncalls == 0 && !repeated && n == 1;
+    p->is_single_scan = is_single && !appends;
+    p->is_single_append = is_single && appends;
 }
 
 /* Tables whose rows the actions of foreign keys may change, and how. */
@@ -240,8 +252,9 @@ static struct status *make_parts(struct plan *p, struct planner *pl)
 
 static void join_scans(const struct plan *p, struct pnode *root)
 {
-    bool repeated = false;
-    if (count_scans(root, &repeated) > 1 || repeated || p->q->nsubplans > 0 || p->nparts > 0) {
+    bool repeated = false, appends = false;
+    if (count_scans(root, &repeated, &appends) > 1 || repeated || appends || p->q->nsubplans > 0 ||
+        p->nparts > 0) {
         note_joined(root);
     }
 }
@@ -295,7 +308,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     p->nnodes = pl.nnodes;
     p->tag = q->tag;
     rights_of_functions(z);
-    p->is_single_scan = is_single_scan(p) && p->routines->ncalls == 0;
+    note_single_scan(p);
     p->wants_custom = pl.wants_custom && values == NULL && !z->is_cursor;
     plan_choose_write_mode(p);
     p->wants_values = pl.wants_values || q->wants_values;

@@ -344,6 +344,10 @@ def no_catalog_calls(cluster):
         for relation in ("viewed", "parted"):  # A node gets its lease on the catalog with a heartbeat.
             await_that(lambda: calls(node, sql.format(relation)) < calls(node, sql.format("whole")) + 5, sql.format(relation))
     query(conns[node], "COMMIT")
+    # On its own, a read of one partition needs no snapshot either. A read of two does.
+    read = "SELECT n FROM {} WHERE id = 1"
+    await_that(lambda: calls(node, read.format("parted")) < calls(node, read.format("whole")) + 5, "a standalone read")
+    assert calls(node, "SELECT n FROM parted WHERE id IN (1, 11)") >= 10
 
 
 def main():
