@@ -311,6 +311,29 @@ static struct key_cond *of_pattern(const struct derivation *d, const struct expr
     return leaf_new(d, leaf);
 }
 
+/* A member of a network lies between the network's own address and its last address. */
+static struct key_cond *of_subnet(const struct derivation *d, const struct expr *member,
+                                  const struct expr *network, struct key_cond leaf)
+{
+    enum { FUNC_SET_MASKLEN = 605, FUNC_NETWORK = 683, FUNC_BROADCAST = 698 };
+    if (leaf.is_negated || leaf.is_array || column_of(d, member, NULL) < 0) {
+        return NULL;
+    }
+    struct arena *a = d->key->p->a;
+    struct expr **args = ARENA_ARRAY(a, struct expr *, 3);
+    args[0] = (struct expr *)network;
+    args[1] = expr_call(a, func_by_id(FUNC_BROADCAST), TYPE_INET, 1, args);
+    args[2] = expr_const(a, TYPE_INT4, datum_int(-1));
+    struct key_cond from = leaf, to = leaf;
+    from.accepts = KEY_ABOVE | KEY_EQUAL;
+    from.values = one_value(d, expr_call(a, func_by_id(FUNC_NETWORK), TYPE_CIDR, 1, args));
+    to.accepts = KEY_BELOW | KEY_EQUAL;
+    to.values = one_value(d, expr_call(a, func_by_id(FUNC_SET_MASKLEN), TYPE_INET, 2, args + 1));
+    to.source = NULL; /* The estimate counts the condition once. */
+    struct key_cond *terms[] = {compared(d, member, "", from), compared(d, member, "", to), NULL};
+    return combine(d->a, false, 3, terms); /* The third term stands for the test of the mask. */
+}
+
 /* An operator, or `op ANY (array)`, or `op ALL (array)`. */
 static struct key_cond *of_operator(const struct derivation *d, const struct expr *e,
                                     struct key_cond leaf)
@@ -323,6 +346,11 @@ static struct key_cond *of_operator(const struct derivation *d, const struct exp
     leaf.needs_all = leaf.is_array && e->negate != leaf.is_negated;
     if (key_is_pattern_op(e->func->op)) {
         return leaf.is_negated || leaf.needs_all ? NULL : of_pattern(d, e, leaf);
+    }
+    if (is_key_type(TYPE_INET, e->args[0]->type) &&
+        (strncmp(e->func->op, "<<", 2) == 0 || strncmp(e->func->op, ">>", 2) == 0)) {
+        int member = e->func->op[0] == '>';
+        return of_subnet(d, e->args[member], e->args[1 - member], leaf);
     }
     int accepts = accepted_by(e->func->op, e->args[0]->type);
     if (accepts == 0) {

@@ -12,7 +12,7 @@ import sys
 
 import psycopg2
 
-from work_statements import Maker, Schema
+from work_statements import Maker, Schema, Statement
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster  # noqa: E402
@@ -24,6 +24,14 @@ FREE_ROWS = 1200  # A few requests to shards take as long as reading so many row
 # Plans that a run has to meet, or it has not tested what it is there for.
 SHAPES = {"ranges": r"Index Cond: [^\n]* OR ", "union": "Combined Index Scan", "incremental": "Incremental", "lookup": "Lookup Join",
           "pruned": "Subplans Removed", "merged": "Merge", "loose": "Skips Equal Keys", "skip": "Skipped Column"}
+# Plans that random tables seldom call for: the table, then conditions with what their plans must show.
+RARE_TABLE = ("DROP TABLE IF EXISTS rare", """CREATE TABLE rare AS SELECT g AS id, g % 61 AS a, g % 67 AS b, repeat('x', 200) AS filler,
+                 set_masklen('10.0.0.0'::inet + g, 32 - g % 3 * 4) AS host, network(set_masklen('10.0.0.0'::inet + g * 8, 29)) AS net
+                 FROM generate_series(1, 20000) g""",
+              *(f"CREATE INDEX ON rare ({column})" for column in ("a", "b", "host", "net")), "ANALYZE rare")
+RARE_CONDITIONS = {"a < 3 AND b < 3": "All of:", "host << '10.0.1.0/24'": "rare_host_idx",
+                   "host <<= '10.0.1.7/24'": "rare_host_idx", "'10.0.2.16/28' >>= host": "rare_host_idx",
+                   "net << '10.0.3.0/26'": "rare_net_idx", "host << '::/0'": "rare_host_idx", "NOT host << '10.0.0.0/18'": ""}
 
 
 def ask(cursor, sql, is_ordered=True):
@@ -101,6 +109,17 @@ def run_round(seed, ours, theirs, counts, args):
         compare(f"--seed {seed} --only {number}", statement, ours, theirs, counts, args)
 
 
+def run_rare(ours, theirs, counts, args):
+    for sql in RARE_TABLE:
+        ours.execute(sql)
+        theirs.execute(sql)
+    for condition, shown in RARE_CONDITIONS.items():
+        statement = Statement(f"SELECT id, filler FROM rare WHERE {condition}", "", False, False, True)
+        compare("rare plans", statement, ours, theirs, counts, args)
+        plan = " ".join(ask(ours, f"EXPLAIN {statement.sql}"))
+        assert re.search(shown, plan), f"{condition}: {plan}"
+
+
 def connect(port, user="sherd", database="sherd"):
     db = psycopg2.connect(host="127.0.0.1", port=port, user=user, dbname=database)
     db.autocommit = True
@@ -119,7 +138,7 @@ def main():
     parser.add_argument("--tolerated", type=int, default=0, help="so many statements may read too much")
     parser.add_argument("--plans", action="store_true", help="show both plans where sherd reads too much")
     parser.add_argument("--servers", nargs=2, metavar="PORT/USER/DATABASE", type=lambda s: s.split("/"),
-                        help="sherd and PostgreSQL that run already; their tables big and few are lost")
+                        help="sherd and PostgreSQL that run already; their tables big, few and rare are lost")
     args, counts = parser.parse_args(), collections.Counter()
     with contextlib.ExitStack() as stack:
         servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1), Postgres())]
@@ -127,6 +146,8 @@ def main():
         theirs.execute("SET jit = off; SET max_parallel_workers_per_gather = 0")
         for seed in range(args.seed, args.seed + args.rounds):
             run_round(seed, ours, theirs, counts, args)
+        if args.only is None:
+            run_rare(ours, theirs, counts, args)
     names = ("compared", "different", "too much work", "left out", "rows of sherd", "rows of PostgreSQL", *SHAPES)
     print(", ".join(f"{counts[name]} {name}" for name in names))
     misses_shape = args.rounds > 2 and args.only is None and not all(counts[name] for name in SHAPES)
