@@ -249,6 +249,12 @@ static void each_term(struct terms *t, const void *desc)
             term(t, NAME_OID, d->triggers[i]->oid, "");
             object_terms(t, d->triggers[i]->constraint_oid, d->triggers[i]->name);
         }
+        for (size_t i = 0; i < d->n_policies; i++) {
+            term(t, NAME_OID, d->policies[i]->oid, "");
+        }
+        for (size_t i = 0; i < d->n_statistics; i++) {
+            object_terms(t, d->statistics[i]->oid, d->statistics[i]->name);
+        }
     } else if (meta_key_has(t->key, META_PREFIX_SEQ)) {
         const Sherd__V1__SequenceDesc *d = desc;
         object_terms(t, (uint32_t)d->id, d->name);

@@ -119,6 +119,13 @@ void mentions_each(const ProtobufCMessage *descriptor, void (*fn)(void *ctx, uin
 {
     struct mention_walk w = {.fn = fn, .ctx = ctx};
     see_message(&w, descriptor);
+    const ProtobufCFieldDescriptor *schema =
+        protobuf_c_message_descriptor_get_field_by_name(descriptor->descriptor, "schema_id");
+    uint32_t schema_id = 0;
+    memcpy(&schema_id, (const char *)descriptor + schema->offset, sizeof(schema_id));
+    if (schema_id != 0 && schema_id < CATALOG_FIRST_ID) {
+        fn(ctx, schema_id); /* A built-in schema has contents too. */
+    }
     if (refers_without_ids(descriptor)) {
         fn(ctx, CATALOG_MENTIONS_BY_NAME);
     }

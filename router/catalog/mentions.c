@@ -37,10 +37,29 @@ static void add_hit(void *ctx, const struct catalog_hit *hit)
     s->found.v[s->found.n++] = *hit;
 }
 
-static const Sherd__V1__TableDesc *table_in(const struct catalog_hit *hit)
+static const void *of_kind(const struct catalog_hit *hit, const ProtobufCMessageDescriptor *kind)
 {
-    bool is_table = hit->desc->descriptor == &sherd__v1__table_desc__descriptor;
-    return is_table ? (const Sherd__V1__TableDesc *)hit->desc : NULL;
+    return hit->desc->descriptor == kind ? hit->desc : NULL;
+}
+
+const Sherd__V1__TableDesc *hit_table(const struct catalog_hit *hit)
+{
+    return of_kind(hit, &sherd__v1__table_desc__descriptor);
+}
+
+const Sherd__V1__TypeDesc *hit_type(const struct catalog_hit *hit)
+{
+    return of_kind(hit, &sherd__v1__type_desc__descriptor);
+}
+
+const Sherd__V1__RoutineDesc *hit_routine(const struct catalog_hit *hit)
+{
+    return of_kind(hit, &sherd__v1__routine_desc__descriptor);
+}
+
+const Sherd__V1__SequenceDesc *hit_sequence(const struct catalog_hit *hit)
+{
+    return of_kind(hit, &sherd__v1__sequence_desc__descriptor);
 }
 
 static int rank_of(const struct catalog_hit *hit)
@@ -64,12 +83,21 @@ static int compare_hits(const void *left, const void *right)
 /* Whether its own type, or its result, can hold a value of a user's type. */
 static bool may_hold_values(const struct catalog_hit *hit)
 {
-    const Sherd__V1__TableDesc *t = table_in(hit);
+    const Sherd__V1__TableDesc *t = hit_table(hit);
     bool may_hold = t == NULL && hit->desc->descriptor != &sherd__v1__sequence_desc__descriptor;
     for (size_t i = 0; t != NULL && i < t->n_columns && !may_hold; i++) {
         may_hold = type_is_user(t->columns[i]->type) || t->columns[i]->domain != 0;
     }
     return may_hold;
+}
+
+static struct mentioners search_end(struct mention_search *s)
+{
+    HASH_CLEAR(hh, s->seen);
+    if (s->found.n > 1) {
+        qsort(s->found.v, (size_t)s->found.n, sizeof(*s->found.v), compare_hits);
+    }
+    return s->found;
 }
 
 struct mentioners mentioners_of(const struct catalog *c, struct arena *a, const uint32_t *ids,
@@ -91,11 +119,41 @@ struct mentioners mentioners_of(const struct catalog *c, struct arena *a, const 
             catalog_search_mentions(c, s.found.v[i].id, add_hit, &s);
         }
     }
-    HASH_CLEAR(hh, s.seen);
-    if (s.found.n > 1) {
-        qsort(s.found.v, (size_t)s.found.n, sizeof(*s.found.v), compare_hits);
+    return search_end(&s);
+}
+
+static uint32_t schema_of(const struct catalog_hit *hit)
+{
+    if (hit_table(hit) != NULL) {
+        return hit_table(hit)->schema_id;
     }
-    return s.found;
+    if (hit_type(hit) != NULL) {
+        return hit_type(hit)->schema_id;
+    }
+    return hit_routine(hit) != NULL ? hit_routine(hit)->schema_id : hit_sequence(hit)->schema_id;
+}
+
+struct mentioners schema_contents(const struct catalog *c, struct arena *a, uint32_t database,
+                                  uint32_t schema)
+{
+    struct mention_search s = {.a = a};
+    catalog_search_mentions(c, schema, add_hit, &s);
+    struct mentioners all = search_end(&s);
+    int n = 0;
+    for (int i = 0; i < all.n; i++) {
+        if (all.v[i].database_id == database && schema_of(&all.v[i]) == schema) {
+            all.v[n++] = all.v[i];
+        }
+    }
+    all.n = n;
+    return all;
+}
+
+struct mentioners objects_named(const struct catalog *c, struct arena *a, const char *name)
+{
+    struct mention_search s = {.a = a};
+    catalog_search_name(c, slice_str(name), false, add_hit, &s);
+    return search_end(&s);
 }
 
 void each_table_mentioning(const struct catalog *c, uint32_t id, bool through_types,
@@ -104,7 +162,7 @@ void each_table_mentioning(const struct catalog *c, uint32_t id, bool through_ty
     SCOPED_ARENA(a);
     struct mentioners all = mentioners_of(c, a, &id, 1, through_types);
     for (int i = 0; i < all.n; i++) {
-        const Sherd__V1__TableDesc *t = table_in(&all.v[i]);
+        const Sherd__V1__TableDesc *t = hit_table(&all.v[i]);
         if (t != NULL && !fn(ctx, t)) {
             return;
         }

@@ -17,7 +17,20 @@ struct mentioners {
 struct mentioners mentioners_of(const struct catalog *c, struct arena *a, const uint32_t *ids,
                                 int n, bool through_types);
 
-/* The same for one object, and only tables and views. It stops when fn returns false. */
+/* The tables, types, routines and sequences of a schema. */
+struct mentioners schema_contents(const struct catalog *c, struct arena *a, uint32_t database,
+                                  uint32_t schema);
+
+/* The descriptors that have this name, or a part of this name, such as a constraint. */
+struct mentioners objects_named(const struct catalog *c, struct arena *a, const char *name);
+
+/* NULL if the descriptor is of another kind. */
+const Sherd__V1__TableDesc *hit_table(const struct catalog_hit *hit);
+const Sherd__V1__TypeDesc *hit_type(const struct catalog_hit *hit);
+const Sherd__V1__RoutineDesc *hit_routine(const struct catalog_hit *hit);
+const Sherd__V1__SequenceDesc *hit_sequence(const struct catalog_hit *hit);
+
+/* Like mentioners_of() for one object, but only tables and views. It stops when fn returns false. */
 void each_table_mentioning(const struct catalog *c, uint32_t id, bool through_types,
                            bool (*fn)(void *ctx, const Sherd__V1__TableDesc *t), void *ctx);
 

@@ -83,6 +83,14 @@ struct routine_list routines_of(const struct catalog *c, uint32_t database, stru
     return all.list;
 }
 
+struct routine_list routines_called(const struct catalog *c, uint32_t database, struct arena *a,
+                                    const char *name)
+{
+    struct collector all = {.a = a};
+    catalog_each_routine_named(c, database, name, collect, &all);
+    return all.list;
+}
+
 static void collect_in(struct collector *to, struct routine_list from, uint32_t schema)
 {
     for (int i = 0; i < from.n; i++) {
@@ -105,15 +113,14 @@ int routine_path_position(const struct plan_env *env, uint32_t schema)
 struct routine_list routines_named(const struct plan_env *env, struct arena *a, uint32_t schema,
                                    const char *name)
 {
-    struct collector all = {.a = a};
+    struct routine_list all = routines_called(env->catalog, env->database_id, a, name);
     struct collector found = {.a = a};
-    catalog_each_routine_named(env->catalog, env->database_id, name, collect, &all);
     if (schema != 0) {
-        collect_in(&found, all.list, schema);
+        collect_in(&found, all, schema);
     }
-    for (int i = 0; schema == 0 && all.list.n > 0 && i < env->search_path_count; i++) {
+    for (int i = 0; schema == 0 && all.n > 0 && i < env->search_path_count; i++) {
         if (routine_path_position(env, env->search_path[i]) == i) {
-            collect_in(&found, all.list, env->search_path[i]);
+            collect_in(&found, all, env->search_path[i]);
         }
     }
     return found.list;

@@ -89,6 +89,9 @@ struct routine_list {
 
 /* All kinds, in order of id. Database 0 means all databases. */
 struct routine_list routines_of(const struct catalog *c, uint32_t database, struct arena *a);
+/* Those with this name in any schema. */
+struct routine_list routines_called(const struct catalog *c, uint32_t database, struct arena *a,
+                                    const char *name);
 /* The routines of all kinds with this name in the schema. With schema 0, those that the search path
  * leads to, in its order. As in PostgreSQL, that never includes the temporary schema. */
 struct routine_list routines_named(const struct plan_env *env, struct arena *a, uint32_t schema,

@@ -390,16 +390,19 @@ static struct status *remove_stage(struct ddl *d, const struct plan_env *env,
 static struct status *remove_members(struct ddl *d, const struct plan_env *env,
                                      const struct closure *c)
 {
-    bool has_operator = false;
+    uint32_t *operators = ARENA_ARRAY(d->a, uint32_t, c->n + 1);
+    int noperators = 0;
     for (int i = 0; i < c->n; i++) {
         const Sherd__V1__RoutineDesc *r = catalog_routine_by_id(d->catalog, c->v[i].object.id);
-        has_operator |= r != NULL && r->operator_desc != NULL;
+        if (r != NULL && r->operator_desc != NULL) {
+            operators[noperators++] = r->id;
+        }
     }
     for (enum stage stage = 0; stage < STAGE_COUNT; stage++) {
         TRY(remove_stage(d, env, c, stage));
     }
     TRY(ddl_apply(d));
-    return has_operator ? operators_unlink(d) : NULL;
+    return noperators > 0 ? operators_unlink(d, operators, noperators) : NULL;
 }
 
 /* Until a table is locked, other transactions can add objects that depend on it. So the closure is

@@ -4,6 +4,7 @@
  */
 #include "rename_schema.h"
 
+#include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "ddl/table/alter.h"
 
@@ -19,36 +20,29 @@ static void put_again(struct ddl *d, struct slice key, const void *descriptor)
     ddl_put(d, key, descriptor);
 }
 
-static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
-{
-    struct renaming *r = ctx;
-    struct slice key = key_id4(r->d, "type/", t->id);
-    if (t->schema_id == r->schema->id && catalog_table_by_id(r->d->catalog, t->id) == NULL) {
-        put_again(r->d, key, t);
-    }
-    return true;
-}
-
 static struct status *put_contents(struct renaming *r)
 {
     struct ddl *d = r->d;
-    struct sequence_list sequences = sequences_of(d->catalog, r->schema->database_id, d->a);
-    for (int i = 0; i < sequences.n; i++) {
-        if (sequences.v[i]->schema_id == r->schema->id) {
-            TRY(defaults_by_id(d, sequences.v[i]->id));
-            put_again(d, key_id8(d, "seq/", sequences.v[i]->id), sequences.v[i]);
+    struct mentioners all = schema_contents(d->catalog, d->a, r->schema->database_id, r->schema->id);
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__SequenceDesc *q = hit_sequence(&all.v[i]);
+        if (q != NULL) {
+            TRY(defaults_by_id(d, q->id));
+            put_again(d, key_id8(d, "seq/", q->id), q);
             TRY(ddl_apply(d));
         }
     }
-    struct table_list tables = tables_of(d->catalog, r->schema->database_id, d->a);
-    for (int i = 0; i < tables.n; i++) {
-        Sherd__V1__TableDesc next = *tables.v[i];
-        if (next.schema_id == r->schema->id) {
+    all = schema_contents(d->catalog, d->a, r->schema->database_id, r->schema->id);
+    for (int i = 0; i < all.n; i++) {
+        if (hit_table(&all.v[i]) != NULL) {
+            Sherd__V1__TableDesc next = *hit_table(&all.v[i]);
             ddl_raise_version(d, &next);
             put_again(d, key_id4(d, "table/", next.id), &next);
+        } else if (hit_type(&all.v[i]) != NULL &&
+                   catalog_table_by_id(d->catalog, all.v[i].id) == NULL) {
+            put_again(d, key_id4(d, "type/", all.v[i].id), all.v[i].desc);
         }
     }
-    catalog_each_type(d->catalog, see_type, r);
     return NULL;
 }
 

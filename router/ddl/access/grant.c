@@ -5,6 +5,7 @@
 #include "access.h"
 
 #include "catalog/extension.h"
+#include "catalog/mentions.h"
 #include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
 
@@ -289,12 +290,13 @@ static struct status *on_function(const struct granting *g, const PgQuery__Objec
 static struct status *on_functions_in(const struct granting *g, uint32_t schema)
 {
     const struct plan_env *env = &g->d->x->env;
-    struct routine_list all = routines_of(env->catalog, env->database_id, g->d->a);
+    struct mentioners all = schema_contents(env->catalog, g->d->a, env->database_id, schema);
     for (int i = 0; i < all.n; i++) {
-        bool is_meant = g->s->objtype == O(ROUTINE) ||
-                        (g->s->objtype == O(PROCEDURE)) == routine_is_procedure(all.v[i]);
-        if (is_meant && all.v[i]->schema_id == schema && routine_is_in_pg_proc(all.v[i])) {
-            TRY(change_function(g, all.v[i]->id));
+        const Sherd__V1__RoutineDesc *r = hit_routine(&all.v[i]);
+        if (r != NULL && routine_is_in_pg_proc(r) &&
+            (g->s->objtype == O(ROUTINE) ||
+             (g->s->objtype == O(PROCEDURE)) == routine_is_procedure(r))) {
+            TRY(change_function(g, r->id));
         }
     }
     for (size_t i = 0; g->s->objtype != O(PROCEDURE) && i < func_count(); i++) {
@@ -333,22 +335,19 @@ static struct status *on_all_in(const struct granting *g, const char *name)
     if (g->kind == ACL_FUNCTION) {
         return on_functions_in(g, schema.id.object);
     }
-    struct table_list tables = tables_of(d->catalog, db, d->a);
-    struct sequence_list sequences = sequences_of(d->catalog, db, d->a);
-    for (int i = 0; g->kind == ACL_TABLE && i < tables.n; i++) {
-        TRY(tables.v[i]->schema_id == schema.id.object
-                ? change_object(g, acl_of_table(d->catalog, tables.v[i]))
-                : NULL);
+    struct mentioners all = schema_contents(d->catalog, d->a, db, schema.id.object);
+    for (int i = 0; g->kind == ACL_TABLE && i < all.n; i++) {
+        const Sherd__V1__TableDesc *t = hit_table(&all.v[i]);
+        TRY(t != NULL ? change_object(g, acl_of_table(d->catalog, t)) : NULL);
     }
     for (int i = 0; g->kind == ACL_TABLE && i < system_table_count(); i++) {
         const struct system_table *t = system_table_at(i);
         TRY(system_schema_oid(t) == schema.id.object ? change_object(g, acl_of_system(db, t))
                                                      : NULL);
     }
-    for (int i = 0; g->kind == ACL_SEQUENCE && i < sequences.n; i++) {
-        const Sherd__V1__SequenceDesc *q = sequences.v[i];
-        TRY(q->schema_id == schema.id.object
-                ? change_object(g, acl_of(d->catalog, db, ACL_SEQUENCE, (uint32_t)q->id))
+    for (int i = 0; g->kind == ACL_SEQUENCE && i < all.n; i++) {
+        TRY(hit_sequence(&all.v[i]) != NULL
+                ? change_object(g, acl_of(d->catalog, db, ACL_SEQUENCE, all.v[i].id))
                 : NULL);
     }
     return NULL;

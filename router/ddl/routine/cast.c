@@ -37,7 +37,8 @@ static struct status *read_types(struct ddl *d, const PgQuery__TypeName *source,
 
 static const Sherd__V1__RoutineDesc *cast_between(struct ddl *d, const struct cast_types *t)
 {
-    struct routine_list all = routines_of(d->catalog, d->x->env.database_id, d->a);
+    struct routine_list all =
+        routines_called(d->catalog, d->x->env.database_id, d->a, ROUTINE_CAST_NAME);
     for (int i = 0; i < all.n; i++) {
         const Sherd__V1__RoutineDesc *r = all.v[i];
         if (r->cast != NULL && param_declared_type(r->params[0]) == t->source &&

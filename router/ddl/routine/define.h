@@ -75,7 +75,7 @@ const Sherd__V1__RoutineDesc *operator_named(struct ddl *d, struct type_ref name
 struct status *operator_find(struct ddl *d, const PgQuery__ObjectWithArgs *name,
                              struct named_routine *out) STATUS_MUST_CHECK;
 /* After a DROP: clears the links to commutators and negators that are gone. */
-struct status *operators_unlink(struct ddl *d) STATUS_MUST_CHECK;
+struct status *operators_unlink(struct ddl *d, const uint32_t *dropped, int n) STATUS_MUST_CHECK;
 
 /* ---- cast.c ---- */
 

@@ -6,6 +6,7 @@
  */
 #include "define.h"
 
+#include "catalog/mentions.h"
 #include "ddl/access/access.h"
 
 static const char *const known_options[] = {"leftarg",    "rightarg", "function", "procedure",
@@ -185,17 +186,18 @@ static struct status *link_to(struct ddl *d, uint32_t id, const PgQuery__DefElem
     return other != NULL ? ddl_apply(d) : NULL;
 }
 
-struct status *operators_unlink(struct ddl *d)
+struct status *operators_unlink(struct ddl *d, const uint32_t *dropped, int n)
 {
-    struct routine_list all = routines_of(d->catalog, d->x->env.database_id, d->a);
+    struct mentioners all = mentioners_of(d->catalog, d->a, dropped, n, false);
     bool is_changed = false;
     for (int i = 0; i < all.n; i++) {
         Sherd__V1__RoutineDesc *copy;
         bool has_lost = false;
-        if (all.v[i]->operator_desc == NULL) {
+        const Sherd__V1__RoutineDesc *r = hit_routine(&all.v[i]);
+        if (r == NULL || r->operator_desc == NULL) {
             continue;
         }
-        TRY(pb_copy(all.v[i], d->a, (void **)&copy));
+        TRY(pb_copy(r, d->a, (void **)&copy));
         for (int is_commutator = 0; is_commutator < 2; is_commutator++) {
             uint32_t *link = link_of(copy, is_commutator);
             if (*link != 0 && catalog_routine_by_id(d->catalog, *link) == NULL) {
@@ -204,7 +206,7 @@ struct status *operators_unlink(struct ddl *d)
             }
         }
         if (has_lost) {
-            routine_put(d, all.v[i], copy);
+            routine_put(d, r, copy);
         }
     }
     return is_changed ? ddl_apply(d) : NULL;

@@ -4,6 +4,7 @@
 #include "alter.h"
 
 #include "analyze/analyze.h"
+#include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "catalog/triggers.h"
 #include "ddl/partition/partition.h"
@@ -66,9 +67,8 @@ static void see(struct search *s, const Sherd__V1__TableDesc *t, const char *nam
     }
 }
 
-static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
+static void see_table(struct search *s, const Sherd__V1__TableDesc *t)
 {
-    struct search *s = ctx;
     for (size_t i = 0; t->schema_id == s->schema && i < t->n_constraints; i++) {
         see(s, t, t->constraints[i]->name, t->constraints[i]->oid, t->constraints[i]->deferral);
     }
@@ -84,7 +84,17 @@ static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
             see(s, t, ix->name, ix->oid, ix->deferral);
         }
     }
-    return true;
+}
+
+static void search_schema(struct search *s, uint32_t schema)
+{
+    struct mentioners all = objects_named(s->catalog, s->a, s->name);
+    s->schema = schema;
+    for (int i = 0; i < all.n; i++) {
+        if (hit_table(&all.v[i]) != NULL) {
+            see_table(s, hit_table(&all.v[i]));
+        }
+    }
 }
 
 struct status *constraints_named(const struct plan_env *env, struct arena *a,
@@ -106,13 +116,11 @@ struct status *constraints_named(const struct plan_env *env, struct arena *a,
                 return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist",
                                   rv->schemaname);
             }
-            found.schema = in->id;
-            catalog_each_table(env->catalog, see_table, &found);
+            search_schema(&found, in->id);
         }
         for (int k = 0; rv->schemaname[0] == '\0' && k < env->search_path_count && !found.is_found;
              k++) {
-            found.schema = env->search_path[k];
-            catalog_each_table(env->catalog, see_table, &found);
+            search_schema(&found, env->search_path[k]);
         }
         if (!found.is_found) {
             return status_sql(NOT_FOUND, "42704", "constraint \"%s\" does not exist", rv->relname);
@@ -247,7 +255,8 @@ static bool is_never_null(const Sherd__V1__TableDesc *t, const struct expr *e)
     return is || e->kind == EXPR_IS_NULL;
 }
 
-struct status *checks_prove(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql, bool *out)
+struct status *checks_prove(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
+                            bool *out)
 {
     struct expr **known = ARENA_ARRAY(d->a, struct expr *, t->n_constraints + 1), *wanted;
     int n = 0;

@@ -6,6 +6,7 @@
 
 #include "alter.h"
 #include "analyze/analyze.h"
+#include "catalog/mentions.h"
 #include "catalog/names.h"
 
 #define STATISTICS PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT
@@ -31,19 +32,31 @@ static bool is_there(const struct catalog *c, const Sherd__V1__TableDesc *t,
 }
 
 /* id: its schema's, or without a name its own. */
-static struct found find(const struct plan_env *env, struct arena *a, uint32_t id, const char *name)
+static struct found find_in(const struct plan_env *env, const Sherd__V1__TableDesc *t, uint32_t id,
+                            const char *name)
 {
-    struct table_list all = tables_of(env->catalog, env->database_id, a);
-    for (int i = 0; i < all.n; i++) {
-        for (size_t k = 0; k < all.v[i]->n_statistics; k++) {
-            const Sherd__V1__StatisticsDesc *s = all.v[i]->statistics[k];
-            if ((name == NULL ? s->oid == id : s->schema_id == id && strcmp(s->name, name) == 0) &&
-                is_there(env->catalog, all.v[i], s)) {
-                return (struct found){all.v[i], k};
-            }
+    for (size_t k = 0; t != NULL && t->database_id == env->database_id && k < t->n_statistics;
+         k++) {
+        const Sherd__V1__StatisticsDesc *s = t->statistics[k];
+        if ((name == NULL ? s->oid == id : s->schema_id == id && strcmp(s->name, name) == 0) &&
+            is_there(env->catalog, t, s)) {
+            return (struct found){t, k};
         }
     }
     return (struct found){0};
+}
+
+static struct found find(const struct plan_env *env, struct arena *a, uint32_t id, const char *name)
+{
+    if (name == NULL) {
+        return find_in(env, catalog_table_with(env->catalog, id), id, NULL);
+    }
+    struct mentioners all = objects_named(env->catalog, a, name);
+    struct found x = {0};
+    for (int i = 0; i < all.n && x.table == NULL; i++) {
+        x = find_in(env, hit_table(&all.v[i]), id, name);
+    }
+    return x;
 }
 
 static struct found find_named(struct ddl *d, size_t n, PgQuery__Node *const *names)

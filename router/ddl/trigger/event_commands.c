@@ -172,12 +172,8 @@ static struct object_ref commented(struct ddl *d, struct slice key)
     if (catalog_routine_by_id(d->catalog, oid) != NULL) {
         return (struct object_ref){OBJECT_ROUTINE, oid, 0};
     }
-    struct table_list all = tables_of(d->catalog, d->x->env.database_id, d->a);
-    struct object_ref o = no_object;
-    for (int i = 0; i < all.n && o.id == 0; i++) {
-        o = part_with_oid(all.v[i], oid);
-    }
-    return o;
+    const Sherd__V1__TableDesc *t = catalog_table_with(d->catalog, oid);
+    return t != NULL ? part_with_oid(t, oid) : no_object;
 }
 
 /* ---- by the statement ---- */

@@ -8,6 +8,7 @@
  */
 #include "type.h"
 
+#include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "catalog/table_set.h"
 #include "ddl/literals.h"
@@ -27,7 +28,6 @@ struct respelling {
     const Sherd__V1__TableDesc *view; /* whose text is read, or NULL */
     const struct type_io *io;         /* that has read the literal */
     bool is_changed;                  /* the descriptor at hand */
-    struct buf domains;               /* ids */
 };
 
 static bool put_fresh(void *ctx, type_oid type, int64_t id, struct buf *out)
@@ -114,19 +114,10 @@ static struct status *in_descriptor(struct respelling *r, const ProtobufCMessage
     return NULL;
 }
 
-static bool see_domain(void *ctx, const Sherd__V1__TypeDesc *t)
-{
-    struct respelling *r = ctx;
-    if (t->database_id == r->fresh->database_id && (t->has_default || t->n_checks > 0)) {
-        buf_put_u32(&r->domains, t->id);
-    }
-    return true;
-}
-
 struct status *type_respell(struct ddl *d, const Sherd__V1__TypeDesc *fresh)
 {
     struct respelling r = {.d = d, .fresh = fresh};
-    struct table_list all = tables_of(d->catalog, d->x->env.database_id, d->a);
+    struct mentioners all = mentioners_of(d->catalog, d->a, &fresh->id, 1, true);
     struct table_set users = {0}; /* of an enum: no router may go on with its old labels */
     int n;
     const Sherd__V1__TableDesc **tables;
@@ -135,18 +126,12 @@ struct status *type_respell(struct ddl *d, const Sherd__V1__TypeDesc *fresh)
         table_set_add(&users, d->a, tables[i]);
     }
     for (int i = 0; i < all.n; i++) {
-        TRY(in_descriptor(&r, &all.v[i]->base, table_set_has(&users, all.v[i]->id)));
+        const struct catalog_hit *hit = &all.v[i];
+        const Sherd__V1__TypeDesc *type = hit_type(hit);
+        if (hit->database_id == fresh->database_id && hit_sequence(hit) == NULL &&
+            (type == NULL || type->has_default || type->n_checks > 0)) {
+            TRY(in_descriptor(&r, hit->desc, table_set_has(&users, hit->id)));
+        }
     }
-    struct routine_list routines = routines_of(d->catalog, fresh->database_id, d->a);
-    for (int i = 0; i < routines.n; i++) {
-        TRY(in_descriptor(&r, &routines.v[i]->base, false));
-    }
-    struct status *st = NULL;
-    catalog_each_type(d->catalog, see_domain, &r);
-    for (size_t at = 0; at < r.domains.len && st == NULL; at += sizeof(uint32_t)) {
-        uint32_t id = get_u32(r.domains.data + at);
-        st = in_descriptor(&r, &catalog_type_by_id(d->catalog, id)->base, false);
-    }
-    buf_deinit(&r.domains);
-    return st;
+    return NULL;
 }
