@@ -37,3 +37,4 @@ sherd_executable(sherd
           cli/check_replicas.c cli/cert.c cli/check.c cli/audit.c cli/local.c cli/node.c cli/shard.c cli/rescue.c cli/backup.c cli/upgrade.c
   LINK sherd::client sherd::archive sherd::api sherd::base PkgConfig::EDIT)
 target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
+sherd_link_in(sherd)

@@ -1,22 +1,36 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that sherd needs. With --tests also those of the test clients and the linters, with
 # --lint and --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (docs/CHAOS.md), with
-# --hosts those of test/hosts, with --apps those of test/apps that CI does not need.
+# --hosts those of test/hosts, with --apps those of test/apps that CI does not need, with --package those of scripts/package.sh.
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
 
 build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compiler protobuf-c-compiler
-       libgrpc-dev libprotobuf-c-dev libraft-dev libuv1-dev libleveldb-dev libsnappy-dev libpg-query-dev
+       libgrpc-dev libprotobuf-c-dev libuv1-dev libleveldb-dev libsnappy-dev
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
-       zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libstemmer-dev libicu-dev libexpat1-dev
-       libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev python3)
-tests=(ansible-core iproute2 nftables postgresql-client-15 postgresql-contrib postgresql-15 python3-psycopg2 python3-psycopg python3-asyncpg python3-grpcio python3-protobuf sysbench
-       python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java openjdk-17-jdk-headless)
-apps=(ruby-activerecord ruby-pg libevent-2.1-7 libc-ares2 php-cli php-intl php-mbstring php-pgsql php-xml)
+       zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libexpat1-dev
+       libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev libjs-chart.js python3 tzdata)
+tests=(ansible-core iproute2 nftables python3-psycopg2 python3-psycopg python3-asyncpg python3-grpcio python3-protobuf sysbench
+       python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java patchelf chromium fonts-dejavu-core)
+apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml)
 lint=(clang-format clang-tidy cppcheck flake8 mypy shellcheck ansible-lint)
-fuzz=(clang libclang-rt-14-dev)
+command -v npm >/dev/null || lint+=(npm) # A Node.js from elsewhere brings its own.
+fuzz=(clang)
 chaos=(e2fsprogs util-linux fiu-utils faketime)
-hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client-15)
+hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client)
+
+# Other systems than Debian 12 lack the pinned libraries, which the build unpacks under build/ (cmake/libraries.cmake), and
+# PostgreSQL 15, which is unpacked below. They need the libraries that it uses instead.
+if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
+    build+=(libraft-dev libpg-query-dev libstemmer-dev libicu-dev)
+    tests+=(postgresql-client-15 postgresql-contrib postgresql-15 openjdk-17-jdk-headless)
+    apps+=(libevent-2.1-7 libc-ares2)
+    fuzz+=(libclang-rt-14-dev)
+else
+    tests+=(postgresql-common libpq5 libxml2 libxslt1.1 libsasl2-2 libreadline8t64 locales default-jdk-headless)
+    apps+=(libevent-2.1-7t64 libcares2)
+    fuzz+=(libclang-rt-dev)
+fi
 
 want=("${build[@]}")
 for arg in "$@"; do
@@ -26,8 +40,9 @@ for arg in "$@"; do
     --fuzz) want+=("${fuzz[@]}") ;;
     --chaos) want+=("${chaos[@]}") ;;
     --apps) want+=("${apps[@]}") ;;
+    --package) want+=(patchelf) ;;
     --hosts) want+=("${hosts[@]}") ;;
-    *) echo "usage: $0 [--tests] [--lint] [--fuzz] [--chaos] [--hosts] [--apps]" >&2; exit 2 ;;
+    *) echo "usage: $0 [--tests] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package]" >&2; exit 2 ;;
     esac
 done
 
@@ -35,14 +50,18 @@ missing=()
 for p in "${want[@]}"; do
     dpkg-query -W -f='${Status}' "$p" 2>/dev/null | grep -q 'ok installed' || missing+=("$p")
 done
-[ ${#missing[@]} -eq 0 ] && exit 0
+lacks_postgres=false
+if [[ " $* " == *" --tests "* && " ${want[*]} " != *" postgresql-15 "* && ! -x /usr/lib/postgresql/15/bin/initdb ]]; then
+    lacks_postgres=true
+fi
+[ ${#missing[@]} -eq 0 ] && ! $lacks_postgres && exit 0
 
 sudo=()
 if [ "$(id -u)" != 0 ]; then
-    command -v sudo >/dev/null || { echo "missing packages: ${missing[*]} (run as root, or install sudo)" >&2; exit 1; }
+    command -v sudo >/dev/null || { echo "missing packages: ${missing[*]:-PostgreSQL 15} (run as root, or install sudo)" >&2; exit 1; }
     sudo=(sudo)
 fi
-echo "installing: ${missing[*]}"
+echo "installing: ${missing[*]:-PostgreSQL 15}"
 export DEBIAN_FRONTEND=noninteractive
 # A packaged PostgreSQL would make and start a cluster of its own; the tests start theirs by hand.
 if printf '%s\n' "${missing[@]}" | grep -qx postgresql-15; then
@@ -52,3 +71,6 @@ if printf '%s\n' "${missing[@]}" | grep -qx postgresql-15; then
 fi
 "${sudo[@]}" apt-get update -qq
 "${sudo[@]}" apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+if $lacks_postgres; then
+    "${sudo[@]}" "$(dirname "$0")/../cmake/pinned/postgresql.sh"
+fi

@@ -15,6 +15,8 @@ plain=$(sed -n 's/^release://p' <<<"$needs")
 [ $# -gt 0 ] || dev=all
 [ -z "$dev" ] || ninja -C build/dev $dev
 [ -z "$plain" ] || ninja -C build/release $plain
+# The clients of a PostgreSQL 15 that was unpacked for the tests come before those of the system's newer release.
+[ ! -L /usr/lib/postgresql/15 ] || export PATH=/usr/lib/postgresql/15/bin:$PATH
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0}
 # A test that passes shows no output, so differences from an unverified release of PostgreSQL are collected (docs/QUALITY.md).
 export SHERD_PG_NOTES=$PWD/build/dev/postgres-notes.txt

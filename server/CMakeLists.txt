@@ -4,6 +4,7 @@ sherd_library(server
   LINK sherd::base sherd::api sherd::sql sherd::replication sherd::metadata sherd::shard sherd::router
   PRIVATE_LINK PkgConfig::MICROHTTPD PkgConfig::XXHASH)
 sherd_executable(sherdd SOURCES main.c LINK sherd_server)
+sherd_link_in(sherdd)
 
 # The C library's allocator keeps what a large statement has freed, since small blocks lie in between. Sanitizers bring
 # their own.

@@ -1,0 +1,120 @@
+# Where the third-party libraries come from, and which of them are linked into the programs that are shipped.
+#
+# raft, libpg_query, ICU and the stemmer decide stored bytes or consensus, so every build has the versions of Debian 12. There, they
+# are the system's packages. On any other system the same packages are unpacked under build/pinned, where all presets share them.
+# LevelDB is compiled from source (leveldb.cmake). All other libraries are the system's.
+
+file(STRINGS /etc/os-release debian_12 REGEX "^VERSION_CODENAME=bookworm$")
+if(NOT debian_12)
+  set(recipe ${CMAKE_SOURCE_DIR}/cmake/pinned)
+  set(architecture ${CMAKE_SYSTEM_PROCESSOR})
+  string(REPLACE x86_64 amd64 architecture ${architecture})
+  string(REPLACE aarch64 arm64 architecture ${architecture})
+  file(SHA256 ${recipe}/libraries.txt list_hash)
+  string(SUBSTRING ${list_hash} 0 12 list_hash)
+  set(SHERD_PINNED ${CMAKE_SOURCE_DIR}/build/pinned/${architecture}-${list_hash})
+  execute_process(COMMAND ${recipe}/prepare.sh ${recipe}/libraries.txt ${architecture} ${SHERD_PINNED} COMMAND_ERROR_IS_FATAL ANY)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${recipe}/libraries.txt ${SHERD_PINNED}/packages.txt)
+  # Tests use the shared forms. Unlike RUNPATH, RPATH also finds the libraries that these need in their turn.
+  add_link_options(-Wl,--disable-new-dtags)
+endif()
+
+# Sets `out` to the link items for a library: its archive in a target that sherd_link_in() was called for, else its shared form.
+# Tests keep the shared forms, since ICU alone would add 35 MB to each of them.
+function(sherd_either_form out shared)
+  string(REGEX REPLACE "\\.so$" ".a" archive ${shared})
+  if(NOT EXISTS ${archive})
+    message(FATAL_ERROR "${archive} is missing: run scripts/install-packages.sh")
+  endif()
+  set_property(GLOBAL APPEND PROPERTY SHERD_ARCHIVES ${archive})
+  set(${out} "$<IF:$<BOOL:$<TARGET_PROPERTY:SHERD_LINKS_IN>>,${archive},${shared}>" PARENT_SCOPE)
+endfunction()
+
+# In a release build the program gets its own copy of the pinned libraries and of gRPC. Loading gRPC's 45 shared libraries would
+# double the time that it takes to start.
+function(sherd_link_in target)
+  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT SHERD_SANITIZE)
+    set_property(TARGET ${target} PROPERTY SHERD_LINKS_IN ON)
+    set_property(TARGET ${target} PROPERTY LINK_DEPENDS ${CMAKE_BINARY_DIR}/libraries.ld)
+    # api/grpc_hub.c looks the second symbol up at run time.
+    target_link_options(${target} PRIVATE -Wl,--as-needed -T${CMAKE_BINARY_DIR}/libraries.ld
+      -Wl,--export-dynamic-symbol=_ZN4absl*SetMutexDeadlockDetectionMode*)
+    target_link_libraries(${target} PRIVATE stdc++ m)
+  endif()
+endfunction()
+
+# sherd_pinned_library(TARGET HEADER LIBRARIES name... [NEEDS item...]): NEEDS is what their archives call.
+function(sherd_pinned_library target header)
+  cmake_parse_arguments(A "" "" "LIBRARIES;NEEDS" ${ARGN})
+  if(SHERD_PINNED)
+    set(top ${SHERD_PINNED}/usr)
+  else()
+    set(top ${CMAKE_SYSROOT}/usr)
+  endif()
+  if(NOT EXISTS ${top}/include/${header})
+    message(FATAL_ERROR "${top}/include/${header} is missing: run scripts/install-packages.sh")
+  endif()
+  add_library(${target} INTERFACE IMPORTED GLOBAL)
+  target_include_directories(${target} INTERFACE ${top}/include)
+  foreach(name IN LISTS A_LIBRARIES)
+    sherd_either_form(item ${top}/lib/${CMAKE_LIBRARY_ARCHITECTURE}/lib${name}.so)
+    target_link_libraries(${target} INTERFACE ${item})
+  endforeach()
+  target_link_libraries(${target} INTERFACE ${A_NEEDS})
+endfunction()
+
+pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
+pkg_check_modules(PROTOBUFC REQUIRED IMPORTED_TARGET libprotobuf-c)
+pkg_check_modules(GRPC REQUIRED IMPORTED_TARGET grpc)
+pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
+pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)
+pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
+pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
+pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
+pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.88)
+pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libxcrypt)
+pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
+pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
+pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
+pkg_check_modules(GMP REQUIRED IMPORTED_TARGET gmp)
+pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
+pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
+if(SHERD_TESTS)
+  pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+endif()
+
+# The hardening rules of replication/ are verified against exactly this version of raft.
+if(NOT SHERD_PINNED)
+  pkg_check_modules(PINNED REQUIRED raft=0.15.0 icu-uc=72.1)
+endif()
+sherd_pinned_library(PkgConfig::RAFT raft.h LIBRARIES raft NEEDS ${LZ4_LINK_LIBRARIES} ${UV_LINK_LIBRARIES})
+sherd_pinned_library(PkgConfig::ICU unicode/ucol.h LIBRARIES icui18n icuuc icudata)
+sherd_pinned_library(sherd_ext_stemmer libstemmer.h LIBRARIES stemmer)
+sherd_pinned_library(sherd_ext_pgquery pg_query.h LIBRARIES pg_query)
+
+# What gRPC's security depends on (OpenSSL, c-ares, zlib) stays shared, so that the system's updates reach it.
+set(grpc_items)
+foreach(item IN LISTS GRPC_LINK_LIBRARIES)
+  if(item MATCHES "/lib(grpc|gpr|upb|re2|address_sorting|absl_[a-z0-9_]+)\\.so$")
+    sherd_either_form(item ${item})
+  endif()
+  list(APPEND grpc_items ${item})
+endforeach()
+set_property(TARGET PkgConfig::GRPC PROPERTY INTERFACE_LINK_LIBRARIES ${grpc_items})
+
+# Two functions in assembly. The name of the shared form changes with each release of Boost, so it is never used.
+find_library(FCONTEXT_ARCHIVE libboost_context.a REQUIRED)
+add_library(sherd_ext_fcontext INTERFACE)
+target_link_libraries(sherd_ext_fcontext INTERFACE ${FCONTEXT_ARCHIVE})
+
+# The code of linked-in libraries gets a section of its own. base/stack.c never abandons a fiber there, as it may hold a lock.
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/libraries.ld CONTENT [[
+SECTIONS {
+  .text_of_libraries : {
+    HIDDEN(sherd_libraries_start = .);
+    */usr/lib/*.a:*(.text .text.*)
+    HIDDEN(sherd_libraries_end = .);
+  }
+} INSERT AFTER .text;
+]])
