@@ -330,8 +330,16 @@ bool is_empty_new(const struct ddl *d, const Sherd__V1__TableDesc *t)
 
 struct status *table_is_empty(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
 {
-    *out = is_empty_new(d, t) || table_is_partitioned(t);
-    if (*out || txn_has_written(d->x->txn, t->id)) {
+    bool has_keys = false;
+    return table_contents(d, t, out, &has_keys);
+}
+
+struct status *table_contents(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out_empty,
+                              bool *out_has_keys)
+{
+    *out_empty = is_empty_new(d, t) || table_is_partitioned(t);
+    *out_has_keys = !*out_empty;
+    if (*out_empty || txn_has_written(d->x->txn, t->id)) {
         return NULL;
     }
     SCOPED_ARENA(a);
@@ -342,7 +350,8 @@ struct status *table_is_empty(struct ddl *d, const Sherd__V1__TableDesc *t, bool
     struct op *scan = txn_scan(a, look, &fr, true);
     struct batch *b = NULL;
     struct status *st = op_next(d->f, scan, &b);
-    *out = st == NULL && b == NULL;
+    *out_empty = st == NULL && b == NULL;
+    *out_has_keys = !*out_empty || txn_stats(look)->scanned > 0;
     op_close(scan);
     txn_rollback(d->f, look);
     if (status_is(st, STATUS_MOVED)) { /* Another change has fenced it, before our lock. */

@@ -83,6 +83,9 @@ bool has_fixed_snapshot(const struct ddl *d);
 /* Whether the table has no rows now. False if the transaction has written any. */
 struct status *table_is_empty(struct ddl *d, const Sherd__V1__TableDesc *t,
                               bool *out) STATUS_MUST_CHECK;
+/* The same, and whether it has stored keys. Deleted rows leave some behind. */
+struct status *table_contents(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out_empty,
+                              bool *out_has_keys) STATUS_MUST_CHECK;
 /* After all rows of the snapshot were updated or deleted: 40001 if others have added any since. */
 struct status *check_no_newer_rows(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* A secondary index of t has the newest rows, which may not be those of the snapshot. */

@@ -209,11 +209,9 @@ static struct status *move_keys(struct ddl *d, const Sherd__V1__TableDesc *t,
         sharding_request(d, fresh, job); /* its buckets begin elsewhere now */
     }
     TRY(ddl_apply(d));
-    if (out_empty != NULL) { /* What deleted rows have left goes with their history. */
-        TRY(table_is_empty(d, t, out_empty));
-        is_empty = *out_empty;
-    }
-    if (!is_empty) {
+    bool has_keys = !is_empty;
+    TRY(out_empty != NULL ? table_contents(d, t, out_empty, &has_keys) : NULL);
+    if (has_keys) {
         schema_wipe(d->schema, t->id, old_first, old_last);
     }
     return NULL;
