@@ -7,7 +7,7 @@ sherd_library(base
     long_bytes.c thread.c
     loop.c loop_uv.c watchdog.c sim.c sim_loop.c fiber.c stack.c aside.c
     ldb.cc ldb_batch.c ldb_env.c ldb_memtable.cc ldb_patch.c ldb_table.c
-    ldb_block.c ldb_merger.cc ldb_reader.cc store_table.c store_map.c store_merge.c
+    ldb_block.c ldb_merger.cc ldb_reader.cc store_table.c store_map.c store_merge.c cpu.c
     store.c store_hot.c store_leveldb.c store_log.c store_mem.c tcp.c writes.c conf.c config.c fs.c version.c zone.c
     config_access.c temp.c tls.c tls_issue.c tls_pem.c audit.c audit_file.c config_audit.c cgroup.c low_latency.c
   LINK Threads::Threads

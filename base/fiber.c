@@ -27,6 +27,7 @@
 
 #include "account_internal.h"
 #include "base/check.h"
+#include "base/cpu.h"
 #include "base/slice.h"
 #include "base/turn.h"
 #include "loop_internal.h"
@@ -79,6 +80,8 @@ struct fiber {
     uint64_t deadline_masked;
     bool is_hard; /* parked without looking at cancel and deadline */
     bool is_ended;
+    bool is_metered;
+    uint64_t metered_ns; /* its CPU time so far; while it runs, less the loop's CPU clock */
     bool evaluates;           /* see turn_evaluation_begin() */
     uint64_t evaluates_since; /* sched->resumed then */
     struct stack stack;
@@ -162,6 +165,9 @@ static void resume(struct fiber *f)
 static void leave(struct fiber *f)
 {
     struct fiber_sched *sched = f->sched;
+    if (f->is_metered) {
+        f->metered_ns += loop_cpu_ns(f->loop);
+    }
 #ifdef SHERD_ASAN
     __sanitizer_start_switch_fiber(f->is_ended ? NULL : &f->fake_stack, sched->main_low,
                                    sched->main_size);
@@ -174,6 +180,26 @@ static void leave(struct fiber *f)
     __sanitizer_finish_switch_fiber(f->fake_stack, &sched->main_low, &sched->main_size);
 #endif
     sched->main_context = t.from;
+    if (f->is_metered) {
+        f->metered_ns -= loop_cpu_ns(f->loop);
+    }
+}
+
+bool fiber_meter_start(struct fiber *f)
+{
+    if (f->is_metered) {
+        return false;
+    }
+    f->is_metered = true;
+    f->metered_ns = 0 - loop_cpu_ns(f->loop);
+    return true;
+}
+
+uint64_t fiber_meter_stop(struct fiber *f)
+{
+    ASSERT(f->is_metered);
+    f->is_metered = false;
+    return f->metered_ns + loop_cpu_ns(f->loop);
 }
 
 static void entry(struct transfer t)

@@ -18,6 +18,7 @@ struct loop {
     uint64_t now_ns; /* time of this turn, unless is_now_old: then it is read at the first need */
     bool is_now_old;
     bool is_now_kept; /* false: time stands still in a turn, and reading it is cheap (simulator) */
+    uint64_t cpu_ns, cpu_step_ns; /* the CPU clock of a simulated loop: base/cpu.h */
     struct timer **heap; /* heap[1] is due first; heap[0] is not used */
     size_t heap_len;     /* entries, heap[1 .. heap_len] */
     size_t heap_cap;

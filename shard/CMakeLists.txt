@@ -17,6 +17,8 @@ sherd_library(shard
     hull.c
     join.c
     keymap.c
+    load.c
+    load_samples.c
     locks.c
     long_row.c
     map_sync.c

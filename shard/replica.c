@@ -121,6 +121,7 @@ static void range_changed(struct replica *r)
 {
     r->fsm.withholds_state = r->state->ends_into != 0 || r->is_diverged;
     r->bytes_at_ns = 0;
+    shard_load_deinit(&r->load); /* its samples are of the former range */
     server_sync_map(r->server);
 }
 
@@ -129,6 +130,7 @@ static void fsm_apply(struct group_fsm *fsm, const struct group_entry *entries, 
 {
     struct replica *r = replica_of(fsm);
     uint64_t epoch = r->state->epoch;
+    shard_load_applying(r);
     for (size_t i = 0; i < count && fsm->failed == NULL; i++) {
         if (entries[i].data.len != 0) {
             fsm->failed =
@@ -148,6 +150,7 @@ static void fsm_applied(struct group_fsm *fsm, const struct group_entry *entries
     (void)entries;
     (void)count;
     struct replica *r = replica_of(fsm);
+    shard_load_applied(r);
     cond_broadcast(&r->applied);
     sweep_consider(r);
     scout_consider(r);
@@ -290,6 +293,7 @@ static void replica_free(struct replica *r)
     buf_deinit(&r->expected_start);
     buf_deinit(&r->expected_end);
     follower_deinit(r);
+    shard_load_deinit(&r->load);
     ahead_end_paused(r->server->ahead);
     state_free(r->state);
     mem_free(r);

@@ -21,6 +21,7 @@
 #define SHARD_SERVER_IMPL_H
 
 #include "callers.h"
+#include "load.h"
 #include "part.h"
 #include "read.h"
 #include "shard/server.h"
@@ -48,6 +49,7 @@ struct replica {
     struct part_env env;
     struct part *part; /* while leader */
     struct callers callers;
+    struct shard_load load;
     struct closed closed;
     struct part_env shadow_env;
     struct part *shadow; /* for follower reads: a part without locks that accepts nothing else */

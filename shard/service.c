@@ -17,6 +17,10 @@
 struct at {
     struct replica *replica;
     struct part *part;
+    struct fiber *fiber;
+    uint32_t weight;                    /* not 0: the request is timed (load.h) */
+    const Sherd__V1__ReadRequest *read; /* the request, if it is one of these */
+    const Sherd__V1__WriteRequest *write;
 };
 
 enum wanted { OUTCOMES, COMMITS, ROWS };
@@ -32,15 +36,16 @@ static struct status *enter(struct fiber *f, struct shard_server *s, uint64_t sh
     if (r->part == NULL) {
         return replica_not_leader(r);
     }
-    out->replica = r;
-    out->part = part_ref(r->part);
+    *out = (struct at){.replica = r, .part = part_ref(r->part), .fiber = f};
     replica_enter(r);
     struct status *st = what == OUTCOMES ? NULL : part_enter(f, out->part);
     if (st != NULL) {
         part_unref(out->part);
         replica_leave(r);
+        return st;
     }
-    return st;
+    out->weight = shard_load_begin(&r->load, f);
+    return NULL;
 }
 
 static struct status *leave(struct at *at, struct status *st)
@@ -48,6 +53,9 @@ static struct status *leave(struct at *at, struct status *st)
     struct shard_server *s = at->replica->server;
     if (st != NULL && st->code == STATUS_CONFLICT) {
         metric_add(s->m_conflicts, 1);
+    }
+    if (at->weight != 0) {
+        shard_load_end(at->replica, at->fiber, at->weight, at->read, at->write);
     }
     part_unref(at->part);
     replica_leave(at->replica);
@@ -145,12 +153,17 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
                 0); /* also a leader: it is asked as such, when ts has been checked */
         }
         replica_enter(here);
+        uint32_t weight = shard_load_begin(&here->load, f);
         struct status *st = follower_read(f, here, ctx->arena, q, r);
+        if (weight != 0) {
+            shard_load_end(here, f, weight, NULL, NULL);
+        }
         replica_leave(here);
         return st;
     }
     struct at at;
     TRY(enter_with(f, s, q->shard_id, q->txn, &at));
+    at.read = q;
     metric_add(s->m_reads, 1);
     callers_count(&at.replica->callers, ctx->from_node, false);
     return leave(&at, run_read(f, at.part, ctx->arena, q, r));
@@ -219,6 +232,7 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
     *out_reply = r;
     struct at at;
     TRY(enter_with(f, s, q->shard_id, q->txn, &at));
+    at.write = q;
     metric_add(s->m_writes, 1);
     callers_count(&at.replica->callers, ctx->from_node, true);
     struct status *space = check_space(s, at.replica, q);
