@@ -4,6 +4,7 @@
  * One struct peer per node ever spoken to. Its `calls` and `answers` buffers collect what this turn
  * produces, already encoded; a task deferred to the end of the turn hands both to the link.
  * Only the reads of many clients may leave sooner, or wait for a later turn (rpc_gather.h).
+ * Another loop of this node is a peer too; rpc_loops.c carries its envelopes.
  *
  *   rpc_start --> peer.unsent --flush--> peer.sent --answer--> done
  *                     | link says no        | on_broken
@@ -12,8 +13,8 @@
  *
  * Invariants:
  * 1. A call is in exactly one of unsent, sent, or done; the slot table knows the first two by tag.
- * 2. tag = sequence << 16 | slot; the sequence starts at a random 47-bit number, so that an answer
- *    meant for an earlier life of this process never finds a call.
+ * 2. A tag is a sequence number, the loop and a slot. The sequence starts at a random 41-bit
+ *    number, so that an answer meant for an earlier life of this process never finds a call.
  * 3. A handler's answer goes to the connection its call came by: on_caller_gone orphans the
  * handlers and drops the answers that wait.
  * 4. Nothing here calls back into business code from inside rpc_start() or a link callback except
@@ -28,10 +29,10 @@
 #include "base/long_bytes.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
-#include "rpc_gather.h"
-#include "rpc_wire.h"
+#include "rpc_impl.h"
 #include "sherd/v1/admin.pb-c.h"
 #include "sherd/v1/archive.pb-c.h"
+#include "sherd/v1/console.pb-c.h"
 #include "sherd/v1/metadata.pb-c.h"
 #include "sherd/v1/observe.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
@@ -39,58 +40,15 @@
 
 #include <uthash.h>
 
-#define SLOT_BITS 16
 #define SLOT_NONE UINT32_MAX
-_Static_assert(RPC_IN_FLIGHT_MAX <= 1u << SLOT_BITS, "a slot number fits its bits");
+_Static_assert(RPC_IN_FLIGHT_MAX <= 1u << RPC_SLOT_BITS, "a slot number fits its bits");
+_Static_assert(LOOPS_MAX == 1u << RPC_LOOP_BITS, "the index of a loop fits its bits");
 _Static_assert(RPC_MESSAGE_MAX + 64 <= RPC_WIRE_ENVELOPE_MAX, "a message of full size fits");
 
 struct slot {
     struct rpc_call *call;
     uint32_t next_free;
     uint32_t read_number;
-};
-
-struct inbound;
-
-struct peer {
-    struct list link;
-    struct rpc_node *node;
-    uint64_t node_id;
-    bool is_shunned;
-    struct slot *slots;
-    uint32_t slot_count;
-    uint32_t slot_used; /* slots ever handed out */
-    uint32_t free_slot; /* head of the free list, or SLOT_NONE */
-    uint32_t in_flight;
-    enum rpc_method answered; /* last */
-    struct list unsent;       /* rpc_call.link */
-    struct list sent;
-    struct buf calls;
-    struct buf answers;
-    struct task flush;
-    struct rpc_gather reads;
-    struct timer reads_late;
-    bool is_urgent;          /* `calls` has more than reads */
-    struct inbound *inbound; /* handlers that run, by tag */
-};
-
-struct method {
-    rpc_handler handler;
-    void *handler_ctx;
-    bool is_inline;
-};
-
-struct rpc_node {
-    struct loop *loop;
-    uint64_t id;
-    struct rpc_link *link;
-    struct list peers;
-    uint64_t next_sequence;
-    size_t running; /* handler fibers: each holds the node */
-    bool is_destroyed;
-    struct method methods[RPC_METHOD_MAX];
-    struct list locals; /* local calls whose handler runs */
-    struct version version;
 };
 
 /* A handler on its way for a remote caller; lives in its own arena. */
@@ -103,7 +61,9 @@ struct inbound {
     void *request;
     struct fiber *fiber;
     uint64_t deadline_ns;
-    bool is_orphan; /* nobody waits for the answer */
+    uint64_t from_node;
+    bool is_for_all; /* loops */
+    bool is_orphan;  /* nobody waits for the answer */
 };
 
 /* The same for rpc_start() to this node. */
@@ -116,38 +76,34 @@ struct rpc_local {
     void *request;
     struct fiber *fiber;
     uint64_t deadline_ns;
+    bool is_for_all; /* loops */
 };
 
 /* ---- the table of methods ---- */
 
-static const struct {
-    const char *name;
-    const ProtobufCMessageDescriptor *request;
-    const ProtobufCMessageDescriptor *reply;
-} table[RPC_METHOD_MAX] = {
-#define X(name, number, request, reply)                                                            \
-    [number] = {#name, &sherd__v1__##request##__descriptor, &sherd__v1__##reply##__descriptor},
+const struct rpc_method_info rpc_methods[RPC_METHOD_MAX] = {
+#define X(name, number, request, reply, place)                                                     \
+    [number] = {#name, &sherd__v1__##request##__descriptor, &sherd__v1__##reply##__descriptor,     \
+                RPC_PLACE_##place},
     RPC_METHODS(X)
 #undef X
 };
 
 const char *rpc_method_name(unsigned method)
 {
-    return method < RPC_METHOD_MAX ? table[method].name : NULL;
+    return method < RPC_METHOD_MAX ? rpc_methods[method].name : NULL;
 }
 
-static struct metric *calls_out_metric;
-static struct metric *calls_in_metric;
-static struct metric *envelopes_metric;
-
-static void metrics_init(void)
+static void metrics_init(struct rpc_node *n)
 {
-    calls_out_metric = metric_counter("sherd_rpc_calls_total", "side=\"out\"",
-                                      "Calls between nodes that were started here");
-    calls_in_metric = metric_counter("sherd_rpc_calls_total", "side=\"in\"",
-                                     "Calls between nodes that were received here");
-    envelopes_metric = metric_counter("sherd_rpc_envelopes_total", NULL,
-                                      "Batches of calls or answers handed to the link");
+    n->m_calls_out = metric_counter("sherd_rpc_calls_total", "side=\"out\"",
+                                    "Calls between nodes that were started here");
+    n->m_calls_in = metric_counter("sherd_rpc_calls_total", "side=\"in\"",
+                                   "Calls between nodes that were received here");
+    n->m_envelopes = metric_counter("sherd_rpc_envelopes_total", NULL,
+                                    "Batches of calls or answers handed to the link");
+    n->m_loop_calls = metric_counter("sherd_rpc_loop_calls_total", NULL,
+                                     "Calls from one loop of this node to another");
 }
 
 /* ---- node and peers ---- */
@@ -162,15 +118,15 @@ static void reads_late_fire(struct timer *t);
 
 struct rpc_node *rpc_node_create(struct loop *l, uint64_t node_id, struct rpc_link *link)
 {
-    metrics_init();
     struct rpc_node *n = MEM_NEW(struct rpc_node);
+    metrics_init(n);
     n->loop = l;
     n->id = node_id;
     n->link = link;
     version_init(&n->version);
     list_head_init(&n->peers);
     list_head_init(&n->locals);
-    n->next_sequence = (loop_random(l) >> 17) | 1;
+    n->next_sequence = (loop_random(l) >> 23) | 1;
     if (link != NULL) {
         link->on_envelope = on_envelope;
         link->on_broken = on_broken;
@@ -203,38 +159,66 @@ struct version *rpc_node_version(struct rpc_node *n)
     return &n->version;
 }
 
+static bool is_sibling(const struct peer *p)
+{
+    return p->via != RPC_BY_LINK && p == p->node->siblings[p->via];
+}
+
+/* Whether other loops reach that node through this peer. */
+static bool is_relay(const struct peer *p)
+{
+    return p->via == RPC_BY_LINK && p->node->loops != NULL;
+}
+
 static struct peer *peer_find(struct rpc_node *n, uint64_t node_id)
 {
+    struct peer **cached = &n->cached[node_id % RPC_PEERS_CACHED];
+    if (*cached != NULL && (*cached)->node_id == node_id) {
+        return *cached;
+    }
     LIST_FOREACH(it, &n->peers)
     {
         struct peer *p = LIST_ITEM(it, struct peer, link);
-        if (p->node_id == node_id) {
-            return p;
+        if (p->node_id == node_id && !is_sibling(p)) {
+            return *cached = p;
         }
     }
     return NULL;
 }
 
-static struct peer *peer_get(struct rpc_node *n, uint64_t node_id)
+static struct peer *peer_create(struct rpc_node *n, uint64_t node_id, unsigned via)
+{
+    struct peer *p = MEM_NEW(struct peer);
+    p->node = n;
+    p->node_id = node_id;
+    p->via = via;
+    p->free_slot = SLOT_NONE;
+    list_head_init(&p->unsent);
+    list_head_init(&p->sent);
+    p->flush.run = flush_run;
+    p->reads_late.fire = reads_late_fire;
+    list_push_back(&n->peers, &p->link);
+    return p;
+}
+
+struct peer *rpc_peer(struct rpc_node *n, uint64_t node_id)
 {
     struct peer *p = peer_find(n, node_id);
-    if (p == NULL) {
-        p = MEM_NEW(struct peer);
-        p->node = n;
-        p->node_id = node_id;
-        p->free_slot = SLOT_NONE;
-        list_head_init(&p->unsent);
-        list_head_init(&p->sent);
-        p->flush.run = flush_run;
-        p->reads_late.fire = reads_late_fire;
-        list_push_back(&n->peers, &p->link);
+    return p != NULL ? p : peer_create(n, node_id, n->index == 0 ? RPC_BY_LINK : 0);
+}
+
+struct peer *rpc_sibling(struct rpc_node *n, unsigned index)
+{
+    ASSERT(index < LOOPS_MAX && index != n->index);
+    if (n->siblings[index] == NULL) {
+        n->siblings[index] = peer_create(n, n->id, index);
     }
-    return p;
+    return n->siblings[index];
 }
 
 void rpc_node_shun(struct rpc_node *n, uint64_t node_id)
 {
-    peer_get(n, node_id)->is_shunned = true;
+    rpc_peer(n, node_id)->is_shunned = true;
 }
 
 static void peer_free(struct peer *p)
@@ -281,9 +265,15 @@ void rpc_node_destroy(struct rpc_node *n)
         n->link->is_answer_due = NULL;
         n->link = NULL;
     }
+    if (n->loops != NULL) {
+        rpc_loops_leave(n);
+    }
     LIST_FOREACH(it, &n->peers)
     {
         struct peer *p = LIST_ITEM(it, struct peer, link);
+        if (is_sibling(p)) { /* A handler that is cancelled below may be asking all loops. */
+            rpc_peer_broken(p);
+        }
         ASSERT(p->in_flight == 0);
         loop_defer_cancel(&p->flush);
         timer_stop(&p->reads_late);
@@ -309,29 +299,40 @@ static void node_release(struct rpc_node *n)
     }
 }
 
+static bool begins_with_shard(const ProtobufCMessageDescriptor *d)
+{
+    return d->n_fields > 0 && d->fields[0].id == 1 && d->fields[0].type == PROTOBUF_C_TYPE_UINT64 &&
+           strcmp(d->fields[0].name, "shard_id") == 0;
+}
+
 void rpc_register(struct rpc_node *n, enum rpc_method m, rpc_handler handler, void *handler_ctx,
                   bool is_inline)
 {
-    ASSERT(table[m].name != NULL);
+    ASSERT(rpc_methods[m].name != NULL);
+    ASSERT(rpc_methods[m].place != RPC_PLACE_SHARD || begins_with_shard(rpc_methods[m].request));
+    loop_assert_own(n->loop);
     n->methods[m] = (struct method){handler, handler_ctx, is_inline};
+    if (n->loops != NULL) {
+        rpc_loops_note_handler(n, m);
+    }
 }
 
 /* It begins or ends, or has not the role: certainly not done, others may be asked. */
-static struct status *not_served(const struct rpc_node *n, enum rpc_method m)
+struct status *rpc_not_served(const struct rpc_node *n, enum rpc_method m)
 {
     return status_hint(status_new(UNAVAILABLE, "node %llu does not serve %s",
-                                  (unsigned long long)n->id, table[m].name),
+                                  (unsigned long long)n->id, rpc_methods[m].name),
                        "The node is being started or stopped, or lacks the role.");
 }
 
 /* Runs the handler; *out_reply is set on success. f is NULL for inline ones from the network. */
-static struct status *run_handler(struct fiber *f, struct rpc_node *n, uint64_t from_node,
-                                  enum rpc_method m, const void *request, struct arena *arena,
-                                  void **out_reply)
+struct status *rpc_run_handler(struct fiber *f, struct rpc_node *n, uint64_t from_node,
+                               enum rpc_method m, const void *request, struct arena *arena,
+                               void **out_reply)
 {
     const struct method *h = &n->methods[m];
     if (h->handler == NULL) {
-        return not_served(n, m);
+        return rpc_not_served(n, m);
     }
     struct rpc_context ctx = {.node = n, .from_node = from_node, .arena = arena};
     void *reply = NULL;
@@ -339,9 +340,18 @@ static struct status *run_handler(struct fiber *f, struct rpc_node *n, uint64_t 
     struct status *st = h->handler(f, &ctx, request, &reply, h->handler_ctx);
     fiber_shared_end();
     TRY(st);
-    ASSERT_MSG(reply != NULL, "the handler of %s gave no reply", table[m].name);
+    ASSERT_MSG(reply != NULL, "the handler of %s gave no reply", rpc_methods[m].name);
     *out_reply = reply;
     return NULL;
+}
+
+/* Runs the handler of this loop, or those of all loops. */
+static struct status *serve(struct fiber *f, struct rpc_context ctx, bool is_for_all,
+                            enum rpc_method m, const void *request, void **out_reply)
+{
+    return is_for_all
+               ? rpc_loops_call_all(f, &ctx, m, request, out_reply)
+               : rpc_run_handler(f, ctx.node, ctx.from_node, m, request, ctx.arena, out_reply);
 }
 
 /* ---- calls out ---- */
@@ -356,9 +366,15 @@ static void call_done(struct rpc_call *call, struct status *st, void *reply)
     }
 }
 
+/* A post costs so little that reads for a sibling do not wait for each other. */
+static bool is_gathered(const struct peer *p, const struct rpc_call *call)
+{
+    return call->method == RPC_SHARD_READ && !is_sibling(p);
+}
+
 static bool slot_take(struct peer *p, struct rpc_call *call)
 {
-    bool is_read = call->method == RPC_SHARD_READ;
+    bool is_read = is_gathered(p, call);
     uint32_t slot = p->free_slot;
     if (slot != SLOT_NONE) {
         p->free_slot = p->slots[slot].next_free;
@@ -374,7 +390,7 @@ static bool slot_take(struct peer *p, struct rpc_call *call)
     p->slots[slot] = (struct slot){call, SLOT_NONE, is_read ? rpc_gather_begin(&p->reads) : 0};
     p->is_urgent |= !is_read;
     p->in_flight++;
-    call->tag = p->node->next_sequence++ << SLOT_BITS | slot;
+    call->tag = (p->node->next_sequence++ << RPC_LOOP_BITS | p->node->index) << RPC_SLOT_BITS | slot;
     return true;
 }
 
@@ -409,20 +425,28 @@ static void fail_calls(struct peer *p, struct list *calls,
     }
 }
 
+struct status *rpc_no_connection(uint64_t node_id, enum rpc_method m)
+{
+    return status_new(UNAVAILABLE, "no connection to node %llu for %s", (unsigned long long)node_id,
+                      rpc_methods[m].name);
+}
+
 static struct status *no_connection(struct peer *p, struct rpc_call *call)
 {
-    return status_new(UNAVAILABLE, "no connection to node %llu for %s",
-                      (unsigned long long)p->node_id, table[call->method].name);
+    return rpc_no_connection(p->node_id, call->method);
 }
 
 static struct status *unknown_outcome(struct peer *p, struct rpc_call *call)
 {
     return status_new(UNKNOWN_OUTCOME, "the connection to node %llu broke during %s",
-                      (unsigned long long)p->node_id, table[call->method].name);
+                      (unsigned long long)p->node_id, rpc_methods[call->method].name);
 }
 
 static bool send_envelope(struct peer *p, struct buf *b)
 {
+    if (p->via != RPC_BY_LINK) {
+        return rpc_loops_send(p, b);
+    }
     struct rpc_link *link = p->node->link;
     return link != NULL && (b->len >= LONG_BYTES && link->send_take != NULL
                                 ? link->send_take(link, p->node_id, b)
@@ -438,12 +462,15 @@ static void flush_calls(struct peer *p)
         return;
     }
     bool is_sent = send_envelope(p, &p->calls);
+    if (!is_sent && is_relay(p)) {
+        rpc_loops_refuse(p, buf_slice(&p->calls));
+    }
     buf_clear(&p->calls);
     if (!is_sent) {
         fail_calls(p, &p->unsent, no_connection);
         return;
     }
-    metric_add(envelopes_metric, 1);
+    metric_add(p->node->m_envelopes, p->via == RPC_BY_LINK);
     list_splice_back(&p->sent, &p->unsent);
 }
 
@@ -454,7 +481,7 @@ static void flush_answers(struct peer *p)
     }
     /* A refusal needs no care: the caller's side hears that its connection broke. */
     (void)send_envelope(p, &p->answers);
-    metric_add(envelopes_metric, 1);
+    metric_add(p->node->m_envelopes, p->via == RPC_BY_LINK);
     buf_clear(&p->answers);
 }
 
@@ -502,7 +529,25 @@ static struct status *make_room(struct fiber *f, struct peer *p, struct buf *que
     return NULL;
 }
 
-static void local_start(struct fiber *f, struct rpc_call *call, const void *request);
+void rpc_peer_enqueue(struct peer *p, bool is_calls, struct buf *envelope)
+{
+    struct buf *queue = is_calls ? &p->calls : &p->answers;
+    if (queue->len > 0 && queue->len + envelope->len >= LONG_BYTES) {
+        (is_calls ? flush_calls : flush_answers)(p);
+    }
+    if (envelope->len >= LONG_BYTES) {
+        buf_deinit(queue);
+        *queue = *envelope;
+        buf_init(envelope);
+    } else {
+        buf_put_slice(queue, buf_slice(envelope));
+    }
+    p->is_urgent |= is_calls;
+    loop_defer(p->node->loop, &p->flush);
+}
+
+static void local_start(struct fiber *f, struct rpc_call *call, const void *request,
+                        bool is_for_all);
 
 /* Milliseconds that the deadline leaves, rounded up; 0 = no deadline. False: it has passed. */
 static bool time_left(struct rpc_node *n, uint64_t deadline_ns, uint64_t *out_ms)
@@ -519,24 +564,41 @@ static bool time_left(struct rpc_node *n, uint64_t deadline_ns, uint64_t *out_ms
     return true;
 }
 
-static struct status *remote_start(struct fiber *f, struct rpc_call *call, const void *request)
+static struct peer *peer_of(const struct rpc_call *call)
 {
     struct rpc_node *n = call->node;
-    if (n->link == NULL || !n->link->is_connected(n->link, call->to_node)) {
-        return status_new(UNAVAILABLE, "no connection to node %llu for %s",
-                          (unsigned long long)call->to_node, table[call->method].name);
+    return call->to_node == n->id ? rpc_sibling(n, call->to_loop) : rpc_peer(n, call->to_node);
+}
+
+/* Only loop 0 knows of the connections. It refuses the calls of others when they reach it. */
+static bool may_reach(const struct rpc_call *call)
+{
+    struct rpc_node *n = call->node;
+    if (call->to_node == n->id || n->index != 0) {
+        return rpc_loops_is_open(n, call->to_loop);
+    }
+    return n->link != NULL && n->link->is_connected(n->link, call->to_node);
+}
+
+/* origin: the node for which a sibling is called, or 0. */
+static struct status *remote_start(struct fiber *f, struct rpc_call *call, const void *request,
+                                   uint64_t origin)
+{
+    struct rpc_node *n = call->node;
+    if (!may_reach(call)) {
+        return rpc_no_connection(call->to_node, call->method);
     }
     size_t size = pb_packed_size(request);
     if (size > RPC_MESSAGE_MAX) {
         return status_sql(LIMIT, "54000",
                           "a %s request of %zu bytes is over the limit of %zu bytes",
-                          table[call->method].name, size, RPC_MESSAGE_MAX);
+                          rpc_methods[call->method].name, size, RPC_MESSAGE_MAX);
     }
     uint64_t left_ms;
     if (!time_left(n, f == NULL ? 0 : fiber_deadline(f), &left_ms)) {
         return &status_timeout;
     }
-    struct peer *p = peer_get(n, call->to_node);
+    struct peer *p = peer_of(call);
     if (p->is_shunned) {
         return no_connection(p, call);
     }
@@ -552,7 +614,7 @@ static struct status *remote_start(struct fiber *f, struct rpc_call *call, const
                           RPC_IN_FLIGHT_MAX, (unsigned long long)call->to_node);
     }
     list_push_back(&p->unsent, &call->link);
-    rpc_wire_put_call(&p->calls, call->tag, call->method, request, size, left_ms);
+    rpc_wire_put_call_for(&p->calls, call->tag, call->method, request, size, left_ms, origin);
     if (rpc_gather_is_full(&p->reads)) {
         flush_calls(p);
     }
@@ -560,22 +622,62 @@ static struct status *remote_start(struct fiber *f, struct rpc_call *call, const
     return NULL;
 }
 
-void rpc_start(struct fiber *f, struct rpc_node *n, uint64_t to_node, enum rpc_method m,
-               const void *request, struct arena *arena, struct rpc_call *call)
+static void call_init(struct rpc_call *call, struct rpc_node *n, uint64_t to_node, unsigned to_loop,
+                      enum rpc_method m, struct arena *arena)
 {
-    ASSERT(!n->is_destroyed);
-    ASSERT(((const ProtobufCMessage *)request)->descriptor == table[m].request);
-    *call = (struct rpc_call){.node = n, .to_node = to_node, .method = m, .arena = arena};
+    *call = (struct rpc_call){
+        .node = n, .to_node = to_node, .to_loop = to_loop, .method = m, .arena = arena};
     list_head_init(&call->link);
-    metric_add(calls_out_metric, 1);
-    if (to_node == n->id) {
-        local_start(f, call, request);
+}
+
+static void check_call(const struct rpc_node *n, enum rpc_method m, const void *request)
+{
+    loop_assert_own(n->loop);
+    ASSERT(!n->is_destroyed);
+    ASSERT(((const ProtobufCMessage *)request)->descriptor == rpc_methods[m].request);
+}
+
+static void call_begin(struct fiber *f, struct rpc_call *call, const void *request, uint64_t origin)
+{
+    struct rpc_node *n = call->node;
+    check_call(n, call->method, request);
+    bool is_own = call->to_node == n->id;
+    if (is_own && (call->to_loop == n->index || call->to_loop == RPC_EVERY_LOOP)) {
+        metric_add(n->m_calls_out, 1);
+        local_start(f, call, request, call->to_loop == RPC_EVERY_LOOP);
         return;
     }
-    struct status *st = remote_start(f, call, request);
+    metric_add(is_own ? n->m_loop_calls : n->m_calls_out, 1);
+    struct status *st = remote_start(f, call, request, origin);
     if (st != NULL) {
         call_done(call, st, NULL);
     }
+}
+
+static unsigned place_of(const struct rpc_node *n, enum rpc_method m, const void *request)
+{
+    return n->loops != NULL ? rpc_loops_place(n, m, request) : n->index;
+}
+
+void rpc_start(struct fiber *f, struct rpc_node *n, uint64_t to_node, enum rpc_method m,
+               const void *request, struct arena *arena, struct rpc_call *call)
+{
+    call_init(call, n, to_node, to_node == n->id ? place_of(n, m, request) : 0, m, arena);
+    call_begin(f, call, request, 0);
+}
+
+void rpc_start_loop(struct fiber *f, struct rpc_node *n, unsigned index, enum rpc_method m,
+                    const void *request, struct arena *arena, struct rpc_call *call)
+{
+    call_init(call, n, n->id, index, m, arena);
+    call_begin(f, call, request, 0);
+}
+
+void rpc_start_for(struct fiber *f, const struct rpc_context *ctx, unsigned index,
+                   enum rpc_method m, const void *request, struct rpc_call *call)
+{
+    call_init(call, ctx->node, ctx->node->id, index, m, ctx->arena);
+    call_begin(f, call, request, ctx->from_node);
 }
 
 struct status *rpc_wait(struct fiber *f, struct rpc_call *call)
@@ -608,25 +710,41 @@ void rpc_abandon(struct rpc_call *call)
         call->local = NULL;
         return;
     }
-    struct peer *p = peer_find(call->node, call->to_node);
+    struct peer *p = peer_of(call);
     slot_give(p, call);
     rpc_wire_put_cancel(&p->calls, call->tag);
     loop_defer(call->node->loop, &p->flush);
+}
+
+static struct status *await_reply(struct fiber *f, struct rpc_call *call, void **out_reply)
+{
+    TRY(rpc_wait(f, call));
+    *out_reply = call->reply;
+    return NULL;
+}
+
+struct status *rpc_call_loop(struct fiber *f, struct rpc_node *n, unsigned index, enum rpc_method m,
+                             const void *request, struct arena *arena, void **out_reply)
+{
+    if (index == n->index || index == RPC_EVERY_LOOP) {
+        check_call(n, m, request);
+        struct rpc_context ctx = {.node = n, .from_node = n->id, .arena = arena};
+        return serve(f, ctx, index == RPC_EVERY_LOOP, m, request, out_reply);
+    }
+    struct rpc_call call;
+    rpc_start_loop(f, n, index, m, request, arena, &call);
+    return await_reply(f, &call, out_reply);
 }
 
 struct status *rpc_call(struct fiber *f, struct rpc_node *n, uint64_t to_node, enum rpc_method m,
                         const void *request, struct arena *arena, void **out_reply)
 {
     if (to_node == n->id) {
-        ASSERT(!n->is_destroyed);
-        ASSERT(((const ProtobufCMessage *)request)->descriptor == table[m].request);
-        return run_handler(f, n, n->id, m, request, arena, out_reply);
+        return rpc_call_loop(f, n, place_of(n, m, request), m, request, arena, out_reply);
     }
     struct rpc_call call;
     rpc_start(f, n, to_node, m, request, arena, &call);
-    TRY(rpc_wait(f, &call));
-    *out_reply = call.reply;
-    return NULL;
+    return await_reply(f, &call, out_reply);
 }
 
 /* ---- local calls side by side ---- */
@@ -644,7 +762,8 @@ static void local_main(struct fiber *f, void *arg)
     void *reply = NULL;
     struct status *st = fiber_check(f);
     if (st == NULL) {
-        st = run_handler(f, n, n->id, local->method, local->request, local->arena, &reply);
+        struct rpc_context ctx = {.node = n, .from_node = n->id, .arena = local->arena};
+        st = serve(f, ctx, local->is_for_all, local->method, local->request, &reply);
     }
     list_unlink(&local->link);
     struct rpc_call *call = local->call;
@@ -660,12 +779,15 @@ static void local_main(struct fiber *f, void *arg)
     node_release(n);
 }
 
-static void local_start(struct fiber *f, struct rpc_call *call, const void *request)
+static void local_start(struct fiber *f, struct rpc_call *call, const void *request,
+                        bool is_for_all)
 {
     struct rpc_node *n = call->node;
-    if (n->methods[call->method].is_inline || n->methods[call->method].handler == NULL) {
+    const struct method *h = &n->methods[call->method];
+    if (!is_for_all && (h->is_inline || h->handler == NULL)) {
         void *reply = NULL;
-        struct status *st = run_handler(NULL, n, n->id, call->method, request, call->arena, &reply);
+        struct status *st =
+            rpc_run_handler(NULL, n, n->id, call->method, request, call->arena, &reply);
         call_done(call, st, reply);
         return;
     }
@@ -681,6 +803,7 @@ static void local_start(struct fiber *f, struct rpc_call *call, const void *requ
     local->call = call;
     local->method = call->method;
     local->arena = arena;
+    local->is_for_all = is_for_all;
     local->deadline_ns = f == NULL ? 0 : fiber_deadline(f);
     call->local = local;
     n->running++;
@@ -696,7 +819,7 @@ static void answer_sized(struct peer *p, uint64_t tag, enum rpc_method m, struct
 {
     if (size > RPC_MESSAGE_MAX) {
         st = status_sql(LIMIT, "54000", "a %s reply of %zu bytes is over the limit of %zu bytes",
-                        table[m].name, size, RPC_MESSAGE_MAX);
+                        rpc_methods[m].name, size, RPC_MESSAGE_MAX);
         size = 0;
     }
     if (p->answers.len > 0 && p->answers.len + size > RPC_MESSAGE_MAX) {
@@ -726,7 +849,8 @@ static void inbound_main(struct fiber *f, void *arg)
     void *reply = NULL;
     struct status *st = fiber_check(f);
     if (st == NULL) {
-        st = run_handler(f, n, p->node_id, in->method, in->request, in->arena, &reply);
+        struct rpc_context ctx = {.node = n, .from_node = in->from_node, .arena = in->arena};
+        st = serve(f, ctx, in->is_for_all, in->method, in->request, &reply);
     }
     size_t size = st == NULL ? pb_packed_size(reply) : 0;
     if (size >= LONG_BYTES && size <= RPC_MESSAGE_MAX) {
@@ -751,8 +875,19 @@ static struct inbound *inbound_find(struct peer *p, uint64_t tag)
     return in;
 }
 
+static uint64_t caller_of(const struct peer *p, const struct rpc_wire_item *item)
+{
+    return item->origin != 0 && is_sibling(p) ? item->origin : p->node_id;
+}
+
+/* Memory that the link has made resident for a long envelope, or NULL. */
+static struct buf *room_of(const struct peer *p)
+{
+    return p->via == RPC_BY_LINK ? p->node->link->room : NULL;
+}
+
 static void start_handler(struct peer *p, const struct rpc_wire_item *item, struct arena *arena,
-                          void *request)
+                          void *request, bool is_for_all)
 {
     struct rpc_node *n = p->node;
     struct inbound *in = ARENA_NEW(arena, struct inbound);
@@ -761,6 +896,8 @@ static void start_handler(struct peer *p, const struct rpc_wire_item *item, stru
     in->method = (enum rpc_method)item->method;
     in->arena = arena;
     in->request = request;
+    in->from_node = caller_of(p, item);
+    in->is_for_all = is_for_all;
     if (item->deadline_ms > 0 && item->deadline_ms < UINT32_MAX) {
         in->deadline_ns = loop_now_ns(n->loop) + ms_to_ns(item->deadline_ms);
     }
@@ -780,12 +917,12 @@ static void on_call(struct peer *p, const struct rpc_wire_item *item)
         }
         return;
     }
-    metric_add(calls_in_metric, 1);
+    metric_add(n->m_calls_in, !is_sibling(p));
     enum rpc_method m = (enum rpc_method)(item->method < RPC_METHOD_MAX ? item->method : 0);
-    if (table[m].name == NULL || n->methods[m].handler == NULL) {
+    if (rpc_methods[m].name == NULL || n->methods[m].handler == NULL) {
         struct status *st =
-            table[m].name != NULL
-                ? not_served(n, m)
+            rpc_methods[m].name != NULL
+                ? rpc_not_served(n, m)
                 : status_hint(status_new(UNSUPPORTED, "node %llu does not know method %llu",
                                          (unsigned long long)n->id,
                                          (unsigned long long)item->method),
@@ -814,14 +951,16 @@ static void on_call(struct peer *p, const struct rpc_wire_item *item)
     struct arena *arena = arena_create(0);
     void *request = NULL;
     struct status *st =
-        pb_unpack_into(table[m].request, arena, n->link->room, item->body, &request);
-    if (st == NULL && !n->methods[m].is_inline) {
-        start_handler(p, item, arena, request);
+        pb_unpack_into(rpc_methods[m].request, arena, room_of(p), item->body, &request);
+    bool is_for_all = is_relay(p) && rpc_methods[m].place == RPC_PLACE_ALL &&
+                      rpc_loops_place(n, m, request) == RPC_EVERY_LOOP;
+    if (st == NULL && (is_for_all || !n->methods[m].is_inline)) {
+        start_handler(p, item, arena, request, is_for_all);
         return;
     }
     void *reply = NULL;
     if (st == NULL) {
-        st = run_handler(NULL, n, p->node_id, m, request, arena, &reply);
+        st = rpc_run_handler(NULL, n, caller_of(p, item), m, request, arena, &reply);
     }
     answer(p, item->tag, m, st, reply);
     arena_destroy(arena);
@@ -833,7 +972,7 @@ static void on_answer(struct peer *p, const struct rpc_wire_item *item)
     if (call == NULL) {
         return; /* given up meanwhile */
     }
-    if (call->method == RPC_SHARD_READ) {
+    if (is_gathered(p, call)) {
         rpc_gather_answered(&p->reads, p->slots[call->tag % RPC_IN_FLIGHT_MAX].read_number);
     }
     slot_give(p, call);
@@ -845,55 +984,81 @@ static void on_answer(struct peer *p, const struct rpc_wire_item *item)
         st = pb_unpack(&sherd__v1__error__descriptor, call->arena, item->body, &error);
         st = st == NULL ? status_from_error(error) : st;
     } else {
-        st = pb_unpack_into(table[call->method].reply, call->arena, p->node->link->room, item->body,
+        st = pb_unpack_into(rpc_methods[call->method].reply, call->arena, room_of(p), item->body,
                             &reply);
     }
     call_done(call, st, reply);
 }
 
-static bool on_envelope(void *ctx, uint64_t from_node, struct slice envelope)
+bool rpc_peer_take(struct peer *p, struct slice envelope)
 {
-    struct rpc_node *n = ctx;
-    if (envelope.len > RPC_WIRE_ENVELOPE_MAX) {
-        return false;
-    }
-    struct peer *p = peer_get(n, from_node);
+    bool sorts = is_relay(p);
     struct reader r;
     reader_init(&r, envelope);
     struct rpc_wire_item item;
-    while (rpc_wire_next(&r, &item)) {
+    for (size_t at = 0; rpc_wire_next(&r, &item); at = envelope.len - reader_left(&r)) {
+        struct slice bytes = slice_make(envelope.data + at, envelope.len - reader_left(&r) - at);
+        if (sorts && rpc_loops_sort(p, &item, bytes)) {
+            continue;
+        }
         if (item.kind == RPC_WIRE_CALL) {
             on_call(p, &item);
         } else if (item.kind == RPC_WIRE_ANSWER) {
             on_answer(p, &item);
         }
     }
+    if (sorts) {
+        rpc_loops_hand_on(p);
+    }
     return reader_ok(&r);
+}
+
+static bool on_envelope(void *ctx, uint64_t from_node, struct slice envelope)
+{
+    return envelope.len <= RPC_WIRE_ENVELOPE_MAX &&
+           rpc_peer_take(rpc_peer(ctx, from_node), envelope);
 }
 
 /* A watch of the metadata is always out. Its answer is not expected, but behind that of a change. */
 static bool is_answer_due(void *ctx, uint64_t node_id)
 {
-    struct peer *p = peer_get(ctx, node_id);
+    struct peer *p = rpc_peer(ctx, node_id);
     LIST_FOREACH(it, &p->sent)
     {
         if (LIST_ITEM(it, struct rpc_call, link)->method != RPC_META_WATCH) {
             return true;
         }
     }
-    return p->answered == RPC_META_TXN;
+    return p->relayed > 0 || p->answered == RPC_META_TXN;
+}
+
+void rpc_peer_broken(struct peer *p)
+{
+    if (is_relay(p)) {
+        rpc_loops_refuse(p, buf_slice(&p->calls));
+        rpc_loops_tell(p->node, PARCEL_BROKEN, p->node_id);
+        p->relayed = 0;
+    }
+    buf_clear(&p->calls);
+    fail_calls(p, &p->unsent, no_connection);
+    fail_calls(p, &p->sent, unknown_outcome);
+}
+
+void rpc_peer_caller_gone(struct peer *p)
+{
+    if (is_relay(p)) {
+        rpc_loops_tell(p->node, PARCEL_CALLER_GONE, p->node_id);
+    }
+    orphan_all(p);
 }
 
 static void on_broken(void *ctx, uint64_t node_id)
 {
     struct rpc_node *n = ctx;
     struct peer *p = peer_find(n, node_id);
-    if (p == NULL) {
-        return;
+    if (p != NULL) {
+        rpc_peer_broken(p);
     }
-    buf_clear(&p->calls);
-    fail_calls(p, &p->unsent, no_connection);
-    fail_calls(p, &p->sent, unknown_outcome);
 }
 
 static void on_caller_gone(void *ctx, uint64_t node_id)
@@ -901,7 +1066,7 @@ static void on_caller_gone(void *ctx, uint64_t node_id)
     struct rpc_node *n = ctx;
     struct peer *p = peer_find(n, node_id);
     if (p != NULL) {
-        orphan_all(p);
+        rpc_peer_caller_gone(p);
     }
 }
 
@@ -913,9 +1078,9 @@ static void on_gone(void *ctx)
     LIST_FOREACH(it, &n->peers)
     {
         struct peer *p = LIST_ITEM(it, struct peer, link);
-        buf_clear(&p->calls);
-        fail_calls(p, &p->unsent, no_connection);
-        fail_calls(p, &p->sent, unknown_outcome);
-        orphan_all(p);
+        if (!is_sibling(p)) {
+            rpc_peer_broken(p);
+            rpc_peer_caller_gone(p);
+        }
     }
 }

@@ -54,9 +54,16 @@ void rpc_wire_put_hello(struct buf *out, const struct rpc_wire_hello *h)
 void rpc_wire_put_call(struct buf *out, uint64_t tag, unsigned method, const void *request,
                        size_t request_size, uint64_t deadline_ms)
 {
+    rpc_wire_put_call_for(out, tag, method, request, request_size, deadline_ms, 0);
+}
+
+void rpc_wire_put_call_for(struct buf *out, uint64_t tag, unsigned method, const void *request,
+                           size_t request_size, uint64_t deadline_ms, uint64_t origin)
+{
     size_t body = request_size == 0 ? 0 : 1 + varint_bytes(request_size) + request_size;
     put_head(out, RPC_WIRE_CALL,
-             number_size(tag) + number_size(method) + body + number_size(deadline_ms));
+             number_size(tag) + number_size(method) + body + number_size(deadline_ms) +
+                 number_size(origin));
     put_number(out, 1, tag);
     put_number(out, 2, method);
     if (request_size > 0) {
@@ -64,6 +71,7 @@ void rpc_wire_put_call(struct buf *out, uint64_t tag, unsigned method, const voi
         put_message(out, request, request_size);
     }
     put_number(out, 4, deadline_ms);
+    put_number(out, 6, origin);
 }
 
 void rpc_wire_put_cancel(struct buf *out, uint64_t tag)
@@ -127,6 +135,15 @@ static unsigned next_field(struct reader *r, uint64_t *v, struct slice *bytes)
     return reader_ok(r) ? (unsigned)field : 0;
 }
 
+uint64_t rpc_wire_first_number(struct slice message)
+{
+    struct reader r;
+    uint64_t v;
+    struct slice bytes;
+    reader_init(&r, message);
+    return next_field(&r, &v, &bytes) == 1 ? v : 0;
+}
+
 static void read_hello(struct reader *r, struct rpc_wire_hello *out)
 {
     uint64_t v;
@@ -161,6 +178,9 @@ static void read_call(struct reader *r, struct rpc_wire_item *out)
             break;
         case 5:
             out->is_cancel = v != 0;
+            break;
+        case 6:
+            out->origin = v;
             break;
         default:
             break;

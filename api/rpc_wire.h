@@ -31,6 +31,7 @@ struct rpc_wire_item {
     uint64_t tag;
     uint64_t method;
     uint64_t deadline_ms; /* time left, 0 = none */
+    uint64_t origin;      /* between loops only: the node that the call is made for, or 0 */
     bool is_cancel;
     bool has_error;
     struct slice body; /* request, reply or packed Error; borrowed */
@@ -41,12 +42,17 @@ void rpc_wire_put_hello(struct buf *out, const struct rpc_wire_hello *hello);
 /* request, reply: generated structs. */
 void rpc_wire_put_call(struct buf *out, uint64_t tag, unsigned method, const void *request,
                        size_t request_size, uint64_t deadline_ms);
+/* The same with an origin. */
+void rpc_wire_put_call_for(struct buf *out, uint64_t tag, unsigned method, const void *request,
+                           size_t request_size, uint64_t deadline_ms, uint64_t origin);
 void rpc_wire_put_cancel(struct buf *out, uint64_t tag);
 void rpc_wire_put_reply(struct buf *out, uint64_t tag, const void *reply, size_t reply_size);
 void rpc_wire_put_error(struct buf *out, uint64_t tag, const struct status *st);
 
 /* False at the end and at the first damage; reader_ok() tells which. Unknown fields are skipped. */
 bool rpc_wire_next(struct reader *r, struct rpc_wire_item *out);
+/* Field 1 of a packed message if that is a number and comes first, as protobuf-c puts it; else 0. */
+uint64_t rpc_wire_first_number(struct slice message);
 /* What an envelope that we made holds, by its first byte. */
 static inline bool rpc_wire_is_answers(struct slice envelope)
 {

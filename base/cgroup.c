@@ -8,48 +8,80 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A file that is missing or says "max" sets no limit. */
-static uint64_t read_limit(const char *path)
+/* The number at that position of the file's first line. 0: the file is missing, or has "max", -1
+ * or nothing there. */
+static uint64_t read_number(const char *directory, const char *name, int position)
 {
-    char text[32] = "";
+    char text[64] = "";
+    char *path = mem_printf("%s/%s", directory, name);
     FILE *file = fopen(path, "re");
+    mem_free(path);
     if (file == NULL) {
-        return UINT64_MAX;
+        return 0;
     }
-    uint64_t limit = fgets(text, sizeof(text), file) != NULL ? strtoull(text, NULL, 10) : 0;
+    const char *at = fgets(text, sizeof(text), file);
     fclose(file);
-    return limit != 0 ? limit : UINT64_MAX;
+    at = at != NULL && position > 0 ? strchr(at, ' ') : at;
+    return at != NULL && *at != '-' ? strtoull(at, NULL, 10) : 0;
+}
+
+/* The limit that one group sets, or 0. */
+typedef uint64_t (*limit_fn)(const char *directory);
+
+static uint64_t memory_v1(const char *directory)
+{
+    return read_number(directory, "memory.limit_in_bytes", 0);
+}
+
+static uint64_t memory_v2(const char *directory)
+{
+    return read_number(directory, "memory.max", 0);
+}
+
+static uint64_t cores_of(uint64_t quota, uint64_t period)
+{
+    return period != 0 ? quota / period + (quota % period != 0) : 0;
+}
+
+static uint64_t cpu_v1(const char *directory)
+{
+    return cores_of(read_number(directory, "cpu.cfs_quota_us", 0),
+                    read_number(directory, "cpu.cfs_period_us", 0));
+}
+
+static uint64_t cpu_v2(const char *directory)
+{
+    return cores_of(read_number(directory, "cpu.max", 0), read_number(directory, "cpu.max", 1));
 }
 
 /* Walks from the group up to the top of the mounted hierarchy. Inside a container the upper part of
  * the path may not be mounted, and the top is then the container's own group. */
-static uint64_t lowest_limit(const char *root, const char *mount, const char *group,
-                             const char *file)
+static uint64_t lowest_limit(const char *root, const char *mount, const char *group, limit_fn read)
 {
     uint64_t lowest = UINT64_MAX;
     for (int len = (int)strlen(group); len >= 0; len--) {
         if (len == 0 || group[len] == '/' || group[len] == '\0') {
-            char *path = mem_printf("%s%s%.*s/%s", root, mount, len, group, file);
-            uint64_t limit = read_limit(path);
-            lowest = limit < lowest ? limit : lowest;
+            char *path = mem_printf("%s/sys/fs/cgroup/%s%.*s", root, mount, len, group);
+            uint64_t limit = read(path);
+            lowest = limit != 0 && limit < lowest ? limit : lowest;
             mem_free(path);
         }
     }
     return lowest;
 }
 
-static bool has_memory_controller(char *controllers)
+static bool has_controller(char *controllers, const char *name)
 {
     char *rest = NULL;
     for (char *c = strtok_r(controllers, ",", &rest); c != NULL; c = strtok_r(NULL, ",", &rest)) {
-        if (strcmp(c, "memory") == 0) {
+        if (strcmp(c, name) == 0) {
             return true;
         }
     }
     return false;
 }
 
-uint64_t cgroup_memory_limit(const char *root)
+static uint64_t limit_of(const char *root, const char *controller, limit_fn in_v1, limit_fn in_v2)
 {
     enum { LINE_BYTES = 4352 };
     char line[LINE_BYTES], v1[LINE_BYTES] = "", v2[LINE_BYTES] = "";
@@ -67,14 +99,24 @@ uint64_t cgroup_memory_limit(const char *root)
         *group++ = '\0';
         if (controllers[1] == '\0') {
             snprintf(v2, sizeof(v2), "%s", group);
-        } else if (has_memory_controller(controllers + 1)) {
+        } else if (has_controller(controllers + 1, controller)) {
             snprintf(v1, sizeof(v1), "%s", group);
         }
     }
     if (file != NULL) {
         fclose(file);
     }
-    uint64_t of_v1 = lowest_limit(root, "/sys/fs/cgroup/memory", v1, "memory.limit_in_bytes");
-    uint64_t of_v2 = lowest_limit(root, "/sys/fs/cgroup", v2, "memory.max");
+    uint64_t of_v1 = lowest_limit(root, controller, v1, in_v1);
+    uint64_t of_v2 = lowest_limit(root, "", v2, in_v2);
     return of_v1 < of_v2 ? of_v1 : of_v2;
+}
+
+uint64_t cgroup_memory_limit(const char *root)
+{
+    return limit_of(root, "memory", memory_v1, memory_v2);
+}
+
+uint64_t cgroup_cpu_limit(const char *root)
+{
+    return limit_of(root, "cpu", cpu_v1, cpu_v2);
 }

@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/cgroup.h"
 #include "base/check.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "base/tls.h"
@@ -108,6 +109,7 @@ static const struct conf_key node_keys[] = {
     CUSTOM("roles", parse_roles),
     STRING("locality", locality, HOST_BYTES),
     UINT32("memory_mb", memory_mb, 1, 1 << 30),
+    UINT32("loops", loops, 1, LOOPS_MAX),
     CUSTOM("low_latency", parse_low_latency),
     END,
 };
@@ -299,6 +301,7 @@ static struct config *config_new(void)
     cfg->election_ms = 500;
     cfg->node_id = UINT64_MAX; /* not given */
     cfg->low_latency = true;
+    cfg->loops = 1;
     cfg->merge_after_s = 600;
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;

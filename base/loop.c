@@ -10,10 +10,18 @@
 #include "base/loop.h"
 
 #include "base/check.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "loop_internal.h"
 
 #define HEAP_FIRST_CAP 32
+
+static inline void assert_own(const struct loop *l)
+{
+    if (loop_running != l) {
+        loop_assert_own(l);
+    }
+}
 
 void loop_common_init(struct loop *l, const struct loop_ops *ops)
 {
@@ -140,6 +148,7 @@ static void heap_remove(struct loop *l, struct timer *t)
 
 void timer_start(struct loop *l, struct timer *t, uint64_t delay_ns)
 {
+    assert_own(l);
     ASSERT(t->fire != NULL);
     ASSERT(t->heap_pos == 0 || t->loop == l);
     t->loop = l;
@@ -187,6 +196,7 @@ void loop_fire_timers(struct loop *l)
 
 void loop_defer(struct loop *l, struct task *t)
 {
+    assert_own(l);
     if (__atomic_load_n(&t->is_queued, __ATOMIC_RELAXED)) {
         return;
     }
@@ -249,6 +259,7 @@ bool loop_take_mailbox(struct loop *l)
         return false;
     }
     struct task *t = __atomic_exchange_n(&l->mailbox, NULL, __ATOMIC_ACQUIRE);
+    l->mail_count++;
     struct list *after = l->deferred.prev; /* newest first: each goes in front of the one before */
     while (t != NULL) {
         struct list *older = t->link.next;

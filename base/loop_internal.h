@@ -29,7 +29,16 @@ struct loop {
     struct fiber_sched *sched;     /* of fiber.c, made at the first fiber */
     struct aside_pool *aside; /* or NULL */
     void (*ready)(struct loop *l); /* or NULL: the deferred queue or next_turn became non-empty */
+    struct loops *set;             /* of base/loops.h, or NULL */
+    unsigned index;                /* in the set */
+    uint64_t busy_ns;              /* atomic */
+    struct metric *m_busy;         /* NULL without a set */
+    bool expects_post;             /* loop_expect_post() was called in this turn */
+    uint64_t mail_count;           /* how often the mailbox had something */
 };
+
+/* The loop whose code this thread is running, or NULL. */
+extern _Thread_local struct loop *loop_running;
 
 void loop_common_init(struct loop *l, const struct loop_ops *ops);
 void loop_common_deinit(struct loop *l);

@@ -15,16 +15,20 @@
 #include "base/loop_uv.h"
 
 #include "base/check.h"
+#include "base/low_latency.h"
 #include "base/mem.h"
+#include "base/metrics.h"
 #include "base/rng.h"
 #include "base/turn.h"
 #include "loop_internal.h"
 #include "outbox.h"
+#include "stack_internal.h"
 
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
@@ -36,6 +40,13 @@
 #define LAST_PER_TURN 4 /* what comes last may bring new work, and so on */
 #define WORKER_STACK_BYTES ((size_t)32 << 20) /* the parser runs on workers: analyze/parse.c */
 #define SIGNALS_MAX 8
+#define LOOP_STACK_BYTES ((size_t)8 << 20)
+#define EXPECT_NS 200000 /* how long a loop stays awake for a post that it expects */
+#define EXPECT_COST 2    /* of a wait, in credit: two of three must end with a post */
+#define EXPECT_GAIN 3    /* of a wait that does */
+#define EXPECT_CREDIT_MAX 32
+#define EXPECT_TRY_EACH 64 /* without credit, one of so many is tried */
+#define BUSY_SHOWN_NS 100000 /* the metric is updated in steps of this size */
 
 struct signal_watch {
     uv_signal_t handle;
@@ -63,6 +74,14 @@ struct loop_uv {
     struct outbox outbox;
     struct signal_watch *signals[SIGNALS_MAX];
     int signal_count;
+    uint64_t woken_ns;          /* when this turn began; 0 while the loop polls */
+    uint64_t shown_busy_ns;     /* what the metric has */
+    uint64_t expected_until_ns; /* it stays awake for a post; 0: none is expected */
+    uint64_t expected_mail;     /* mail_count when it began to wait */
+    unsigned expected_count;
+    int expect_credit;
+    pthread_t thread; /* of loop_uv_threads */
+    struct task quit;
 };
 
 static struct loop_uv *uv_of(struct loop *l)
@@ -81,8 +100,11 @@ static uint64_t monotonic_ns(void)
 
 static uint64_t op_clock_ns(struct loop *l)
 {
-    (void)l;
-    return monotonic_ns();
+    uint64_t now = monotonic_ns();
+    if (loop_running == l && uv_of(l)->woken_ns == 0) { /* A reader runs inside the poll. */
+        uv_of(l)->woken_ns = now;
+    }
+    return now;
 }
 
 static int64_t op_wall_us(struct loop *l)
@@ -141,6 +163,9 @@ static void check_cb(uv_check_t *handle)
     struct loop_uv *u = handle->data;
     __atomic_store_n(&u->is_asleep, false, __ATOMIC_SEQ_CST);
     list_splice_back(&u->yielded, &u->base.next_turn);
+    if (u->woken_ns == 0) {
+        u->woken_ns = monotonic_ns();
+    }
 }
 
 /* What has let others go first goes on, until it has had its share of this turn. What they defer
@@ -180,14 +205,46 @@ void loop_uv_stay_awake(struct loop *l, uint64_t until_ns)
     uv_of(l)->awake_until_ns = until_ns;
 }
 
-static bool stays_awake(struct loop_uv *u)
+/* Ends the wait for a post that has come, and begins the one that this turn has asked for. */
+static void expect_post(struct loop_uv *u, uint64_t now)
 {
-    if (u->awake_until_ns == 0 || monotonic_ns() >= u->awake_until_ns) {
-        u->awake_until_ns = 0;
-        return false;
+    struct loop *l = &u->base;
+    if (u->expected_until_ns != 0 && l->mail_count != u->expected_mail) {
+        u->expect_credit += u->expect_credit < EXPECT_CREDIT_MAX ? EXPECT_GAIN : 0;
+        u->expected_until_ns = 0;
+    }
+    if (l->expects_post && u->expected_until_ns == 0 && low_latency_is_on() &&
+        (u->expect_credit > 0 || ++u->expected_count % EXPECT_TRY_EACH == 0)) {
+        u->expect_credit = u->expect_credit > EXPECT_COST ? u->expect_credit - EXPECT_COST : 0;
+        u->expected_until_ns = now + EXPECT_NS;
+        u->expected_mail = l->mail_count;
+    }
+    l->expects_post = false;
+}
+
+static bool stays_awake(struct loop_uv *u, uint64_t now)
+{
+    expect_post(u, now);
+    if (now >= u->expected_until_ns) {
+        u->expected_until_ns = 0;
+        if (now >= u->awake_until_ns) {
+            return false;
+        }
     }
     (void)sched_yield();
     return true;
+}
+
+static void count_busy(struct loop_uv *u, uint64_t now)
+{
+    struct loop *l = &u->base;
+    uint64_t busy_ns = l->busy_ns + (u->woken_ns != 0 ? now - u->woken_ns : 0);
+    __atomic_store_n(&l->busy_ns, busy_ns, __ATOMIC_RELAXED);
+    if (l->m_busy != NULL && busy_ns - u->shown_busy_ns >= BUSY_SHOWN_NS) {
+        uint64_t us = (busy_ns - u->shown_busy_ns) / 1000;
+        metric_add(l->m_busy, (int64_t)us);
+        u->shown_busy_ns += us * 1000;
+    }
 }
 
 /* Sets libuv's timer when ours would come earlier. A later one is left to fire and be set again:
@@ -209,13 +266,16 @@ static void prepare_cb(uv_prepare_t *handle)
     struct loop_uv *u = handle->data;
     struct loop *l = &u->base;
     bool is_left = false;
+    bool has_worked = !list_is_empty(&u->yielded) || !list_is_empty(&u->last) || !l->is_now_old;
+    uint64_t now;
     for (;;) {
         loop_take_mailbox(l);
-        loop_run_deferred(l, TASKS_PER_TURN, NULL);
+        has_worked |= loop_run_deferred(l, TASKS_PER_TURN, NULL) > 0;
         run_yielded(u);
         run_last(u);
+        now = monotonic_ns();
         is_left = !list_is_empty(&l->deferred) || !list_is_empty(&l->next_turn) ||
-                  !list_is_empty(&u->yielded) || !list_is_empty(&u->last) || stays_awake(u);
+                  !list_is_empty(&u->yielded) || !list_is_empty(&u->last) || stays_awake(u, now);
         if (is_left) {
             break;
         }
@@ -228,6 +288,10 @@ static void prepare_cb(uv_prepare_t *handle)
     set_timer(u);
     l->is_now_old = true; /* the poll comes next, and its readers run inside it */
     watchdog_turn_ended(u->turn++);
+    if (has_worked) { /* A turn in which it has only stayed awake does not count. */
+        count_busy(u, now);
+    }
+    u->woken_ns = 0;
     if (is_left != u->is_idle_on) {
         u->is_idle_on = is_left;
         if (is_left) {
@@ -436,7 +500,9 @@ void loop_uv_run(struct loop *l)
 {
     struct loop_uv *u = uv_of(l);
     u->base.is_now_old = true;
+    loop_running = l;
     uv_run(&u->uv, UV_RUN_DEFAULT);
+    loop_running = NULL;
 }
 
 void loop_uv_watch(struct loop *l)
@@ -454,9 +520,12 @@ static void free_closed(uv_handle_t *handle)
     mem_free(handle->data);
 }
 
-void loop_uv_destroy(struct loop *l)
+/* On the loop's thread. Afterwards only a post that is still under way may touch it. */
+static void wind_down(struct loop_uv *u)
 {
-    struct loop_uv *u = uv_of(l);
+    struct loop *l = &u->base;
+    struct loop *outer = loop_running;
+    loop_running = l;
     for (int i = 0; i < u->signal_count; i++) {
         uv_close((uv_handle_t *)&u->signals[i]->handle, free_closed);
     }
@@ -483,11 +552,74 @@ void loop_uv_destroy(struct loop *l)
     uv_run(&u->uv, UV_RUN_DEFAULT);
     watchdog_stop(&u->turn);
     ASSERT_MSG(uv_loop_close(&u->uv) == 0, "a handle of the loop is still open");
-    close(u->wake_fd);
     writes_deinit(&u->outbox.writes);
     loop_common_deinit(l);
+    loop_running = outer;
+}
+
+static void free_loop(struct loop_uv *u)
+{
+    close(u->wake_fd);
     mem_free(u);
 }
+
+void loop_uv_destroy(struct loop *l)
+{
+    wind_down(uv_of(l));
+    free_loop(uv_of(l));
+}
+
+/* ---- loops on threads of their own ---- */
+
+static void *thread_main(void *arg)
+{
+    struct loop_uv *u = arg;
+    char name[16];
+    (void)snprintf(name, sizeof(name), "loop-%u", u->base.index);
+    (void)pthread_setname_np(pthread_self(), name);
+    stack_for_signals();
+    loop_uv_watch(&u->base);
+    loop_uv_run(&u->base);
+    wind_down(u);
+    return NULL;
+}
+
+static struct loop *thread_create(void *ctx, unsigned index)
+{
+    (void)ctx, (void)index;
+    return loop_uv_create();
+}
+
+static void thread_run(void *ctx, struct loop *l)
+{
+    (void)ctx;
+    pthread_attr_t attr;
+    pthread_attr_init(&attr);
+    pthread_attr_setstacksize(&attr, LOOP_STACK_BYTES);
+    int rc = pthread_create(&uv_of(l)->thread, &attr, thread_main, uv_of(l));
+    pthread_attr_destroy(&attr);
+    if (rc != 0) {
+        fatal("could not start the thread of loop %u: %s", l->index, strerror(rc));
+    }
+}
+
+static void quit_run(struct task *t)
+{
+    uv_stop(&CONTAINER_OF(t, struct loop_uv, quit)->uv);
+}
+
+static void thread_destroy(void *ctx, struct loop *l)
+{
+    (void)ctx;
+    struct loop_uv *u = uv_of(l);
+    u->quit.run = quit_run;
+    loop_post(l, &u->quit);
+    pthread_join(u->thread, NULL);
+    free_loop(u);
+}
+
+const struct loops_platform loop_uv_threads = {
+    .create = thread_create, .destroy = thread_destroy, .run = thread_run};
 
 static void signal_cb(uv_signal_t *handle, int signum)
 {

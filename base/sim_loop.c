@@ -84,12 +84,14 @@ static void arm_timer(struct sim_loop *l);
 static void enter(struct sim_loop *l)
 {
     l->is_running = true;
+    loop_running = &l->base;
     log_set_thread_clock(log_wall_us, l, l->name);
 }
 
 static void leave(struct sim_loop *l)
 {
     l->is_running = false;
+    loop_running = NULL;
     log_set_thread_clock(NULL, NULL, NULL);
     if (!l->is_dead) {
         arm_timer(l);

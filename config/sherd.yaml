@@ -42,6 +42,9 @@ node:
   # Memory that this node may use, megabytes. Near it, statements that need more than 1 MB are refused (53200),
   # small ones go on. Default: half of the machine's, or of the limit of its container or systemd unit.
   memory_mb:
+  # Event loops, 1 to 64. Each is a thread with its own sessions and shards, and starts when it is first needed.
+  # Default: the cores that the process may use, by its affinity and the CPU quota of its container or systemd unit.
+  loops:
   # false turns off polling gRPC's descriptor on the event loop, spinning for replies, and io_submit(). Try it if a
   # kernel, a sandbox or a newer gRPC misbehaves. Calls between nodes then take longer. Default: true.
   low_latency: true

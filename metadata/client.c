@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "keys.h"
 #include "metadata/server.h"
@@ -201,7 +202,7 @@ static struct slice pb_slice(ProtobufCBinaryData b)
 }
 
 /* Each listener once, whatever they link and unlink meanwhile. */
-static void notify(struct meta_client *c, struct slice key, struct slice value, bool deleted)
+void client_notify(struct meta_client *c, struct slice key, struct slice value, bool deleted)
 {
     struct list told;
     list_head_init(&told);
@@ -231,7 +232,7 @@ static bool apply_one(struct meta_client *c, const Sherd__V1__MetaChange *m)
 }
 
 /* Before any listener hears of what the new version allows. */
-static void take_version(struct meta_client *c)
+void client_take_version(struct meta_client *c)
 {
     const struct omap_entry *e = omap_get(&c->cache, slice_str(META_KEY_VERSION));
     if (e != NULL) {
@@ -249,12 +250,13 @@ static void apply_changes(struct meta_client *c, const Sherd__V1__MetaWatchReply
         applied[i] = apply_one(c, r->changes[i]);
     }
     c->revision = r->revision;
-    take_version(c);
+    mirror_publish(c, r, applied);
+    client_take_version(c);
     for (size_t i = 0; i < r->n_changes; i++) {
         const Sherd__V1__MetaChange *m = r->changes[i];
         if (applied[i]) {
-            notify(c, pb_slice(m->key), m->deleted ? slice_make(NULL, 0) : pb_slice(m->value),
-                   m->deleted);
+            client_notify(c, pb_slice(m->key),
+                          m->deleted ? slice_make(NULL, 0) : pb_slice(m->value), m->deleted);
         }
     }
     mem_free(applied);
@@ -270,7 +272,7 @@ static bool tell_gone(void *ctx, struct omap_entry *e)
 {
     struct difference *d = ctx;
     if (omap_get(d->other, omap_entry_key(e)) == NULL) {
-        notify(d->client, omap_entry_key(e), slice_make(NULL, 0), true);
+        client_notify(d->client, omap_entry_key(e), slice_make(NULL, 0), true);
     }
     return true;
 }
@@ -280,9 +282,26 @@ static bool tell_new(void *ctx, struct omap_entry *e)
     struct difference *d = ctx;
     const struct omap_entry *old = omap_get(d->other, omap_entry_key(e));
     if (old == NULL || old->mod_revision != e->mod_revision) {
-        notify(d->client, omap_entry_key(e), omap_entry_value(e), false);
+        client_notify(d->client, omap_entry_key(e), omap_entry_value(e), false);
     }
     return true;
+}
+
+void client_tell_difference(struct meta_client *c, const struct omap *old)
+{
+    struct omap now;
+    omap_copy(&now, &c->cache);
+    omap_scan(old, slice_make(NULL, 0), tell_gone, &(struct difference){c, &now});
+    omap_scan(&now, slice_make(NULL, 0), tell_new, &(struct difference){c, old});
+    omap_deinit(&now);
+}
+
+/* Mirrors become ready with the first client. */
+static void set_ready(struct meta_client *c)
+{
+    static const Sherd__V1__MetaWatchReply no_changes = SHERD__V1__META_WATCH_REPLY__INIT;
+    c->is_ready = true;
+    mirror_publish(c, &no_changes, NULL);
 }
 
 /* Replaces the cache by a full copy (taken) and tells the difference. */
@@ -294,18 +313,15 @@ static void install_copy(struct meta_client *c, struct omap *fresh, uint64_t rev
         return;
     }
     struct omap old = c->cache;
-    struct omap now;
     c->cache = *fresh;
     c->revision = revision;
     c->is_catching_up = is_paged;
-    take_version(c);
-    omap_copy(&now, &c->cache);
-    omap_scan(&old, slice_make(NULL, 0), tell_gone, &(struct difference){c, &now});
-    omap_scan(&now, slice_make(NULL, 0), tell_new, &(struct difference){c, &old});
-    omap_deinit(&now);
+    mirror_publish(c, NULL, NULL);
+    client_take_version(c);
+    client_tell_difference(c, &old);
     omap_deinit(&old);
     if (!is_paged) {
-        c->is_ready = true;
+        set_ready(c);
     }
     cond_broadcast(&c->changed);
 }
@@ -374,7 +390,7 @@ static struct status *watch_step(struct fiber *f, struct meta_client *c, struct 
     apply_changes(c, reply);
     if (c->is_catching_up) {
         c->is_catching_up = false;
-        c->is_ready = true;
+        set_ready(c);
         cond_broadcast(&c->changed);
     }
     return NULL;
@@ -404,7 +420,7 @@ static void watch_run(struct fiber *f, void *arg)
 
 /* ---- life ---- */
 
-struct meta_client *meta_client_create(struct rpc_node *rpc, const uint64_t *seeds, size_t count)
+static struct meta_client *client_create(struct rpc_node *rpc, const uint64_t *seeds, size_t count)
 {
     struct meta_client *c = MEM_NEW(struct meta_client);
     c->rpc = rpc;
@@ -421,8 +437,23 @@ struct meta_client *meta_client_create(struct rpc_node *rpc, const uint64_t *see
     cond_init(&c->ended);
     list_head_init(&c->listeners);
     c->map = shard_map_create(c);
+    return c;
+}
+
+struct meta_client *meta_client_create(struct rpc_node *rpc, const uint64_t *seeds, size_t count)
+{
+    struct meta_client *c = client_create(rpc, seeds, count);
     c->fibers = 1;
     c->watch = fiber_spawn(c->loop, FIBER_STACK_SMALL, watch_run, c);
+    timestamp_start(c);
+    return c;
+}
+
+struct meta_client *meta_client_mirror(struct fiber *f, struct rpc_node *rpc,
+                                       struct meta_client *first)
+{
+    struct meta_client *c = client_create(rpc, first->seeds, first->seed_count);
+    mirror_start(f, c, first);
     timestamp_start(c);
     return c;
 }
@@ -433,12 +464,16 @@ void meta_client_destroy(struct fiber *f, struct meta_client *c)
         return;
     }
     c->is_closing = true;
-    fiber_cancel(c->watch);
+    if (c->watch != NULL) {
+        fiber_cancel(c->watch);
+    }
     fiber_cancel(c->ts_fiber);
     fiber_mask(f);
     while (c->fibers > 0) {
         status_consume(cond_wait(f, &c->ended));
     }
+    mirror_stop(f, c);
+    mirror_feed_destroy(c->feed);
     fiber_unmask(f);
     cond_broadcast(&c->changed);
     shard_map_destroy(c->map);
@@ -485,13 +520,15 @@ struct status *meta_refresh(struct fiber *f, struct meta_client *c)
     if (st == NULL) {
         const Sherd__V1__MetaWatchReply *reply = message;
         uint64_t revision = reply->revision;
-        if (!reply->full) {
+        if (c->mirror != NULL) {
+            st = mirror_reach(f, c, revision);
+        } else if (!reply->full) {
             fiber_shared_begin();
             apply_changes(c, reply);
             fiber_shared_end();
         }
         /* Too far behind, or the reply was cut: the watch brings the rest. */
-        st = meta_wait_revision(f, c, revision);
+        st = st != NULL ? st : meta_wait_revision(f, c, revision);
     }
     arena_destroy(a);
     return st;
@@ -499,6 +536,7 @@ struct status *meta_refresh(struct fiber *f, struct meta_client *c)
 
 void meta_listen(struct meta_client *c, struct meta_listener *l)
 {
+    loop_assert_own(c->loop);
     list_push_back(&c->listeners, &l->link);
 }
 
@@ -510,6 +548,7 @@ void meta_unlisten(struct meta_listener *l)
 bool meta_get(struct meta_client *c, struct slice key, struct slice *out_value,
               uint64_t *out_mod_revision)
 {
+    loop_assert_own(c->loop);
     const struct omap_entry *e = omap_get(&c->cache, key);
     if (e == NULL) {
         return false;
@@ -538,6 +577,7 @@ void meta_scan(struct meta_client *c, struct slice prefix,
                bool (*fn)(void *ctx, struct slice key, struct slice value, uint64_t mod_revision),
                void *ctx)
 {
+    loop_assert_own(c->loop);
     struct scan_call s = {fn, ctx};
     omap_scan_prefix(&c->cache, prefix, scan_each, &s);
 }

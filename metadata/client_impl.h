@@ -34,12 +34,30 @@ struct meta_client {
     bool ts_under_way;
 
     struct shard_map *map;
+
+    struct meta_feed *feed;     /* of the first client, once it has mirrors; else NULL */
+    struct meta_mirror *mirror; /* of a client that mirrors the first; else NULL */
 };
 
 /* With the time one node gets for an answer. Retries as meta_call() does. */
 struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_method m,
                            const void *request, uint32_t attempt_ms, struct arena *arena,
                            void **out_reply) STATUS_MUST_CHECK;
+
+/* For mirror.c, after the cache has changed. */
+void client_take_version(struct meta_client *c);
+void client_notify(struct meta_client *c, struct slice key, struct slice value, bool deleted);
+void client_tell_difference(struct meta_client *c, const struct omap *old);
+
+/* mirror.c. The first client publishes each change of its cache before its listeners hear of it:
+ * the changes of `r` that were applied, or with NULL a whole new cache. */
+void mirror_publish(struct meta_client *c, const Sherd__V1__MetaWatchReply *r, const bool *applied);
+void mirror_feed_destroy(struct meta_feed *feed);
+void mirror_start(struct fiber *f, struct meta_client *c, struct meta_client *first);
+void mirror_stop(struct fiber *f, struct meta_client *c);
+/* Makes sure that the first client fetches a revision that the leader has. */
+struct status *mirror_reach(struct fiber *f, struct meta_client *c,
+                            uint64_t revision) STATUS_MUST_CHECK;
 
 /* timestamp.c */
 void timestamp_start(struct meta_client *c);

@@ -24,6 +24,19 @@ struct omap_node {
     struct omap_entry *entry;
 };
 
+static void count_up(uint32_t *refs)
+{
+    __atomic_add_fetch(refs, 1, __ATOMIC_RELAXED);
+}
+
+/* True when that was the last reference. */
+static bool count_down(uint32_t *refs)
+{
+    uint32_t before = __atomic_fetch_sub(refs, 1, __ATOMIC_ACQ_REL);
+    ASSERT(before > 0);
+    return before == 1;
+}
+
 /* ---- entries ---- */
 
 struct omap_entry *omap_entry_create(struct slice key, struct slice value, uint64_t mod_revision)
@@ -47,7 +60,7 @@ struct omap_entry *omap_entry_create(struct slice key, struct slice value, uint6
 
 struct omap_entry *omap_entry_ref(struct omap_entry *e)
 {
-    e->refs++;
+    count_up(&e->refs);
     return e;
 }
 
@@ -56,8 +69,7 @@ void omap_entry_unref(struct omap_entry *e)
     if (e == NULL) {
         return;
     }
-    ASSERT(e->refs > 0);
-    if (--e->refs > 0) {
+    if (!count_down(&e->refs)) {
         return;
     }
     if (e->object_free != NULL) {
@@ -71,14 +83,14 @@ void omap_entry_unref(struct omap_entry *e)
 static struct omap_node *node_ref(struct omap_node *n)
 {
     if (n != NULL) {
-        n->refs++;
+        count_up(&n->refs);
     }
     return n;
 }
 
 static void node_unref(struct omap_node *n)
 {
-    while (n != NULL && --n->refs == 0) {
+    while (n != NULL && count_down(&n->refs)) {
         struct omap_node *right = n->right;
         node_unref(n->left);
         omap_entry_unref(n->entry);
@@ -90,7 +102,7 @@ static void node_unref(struct omap_node *n)
 /* A node with the same content that nobody else holds. Takes the reference to n. */
 static struct omap_node *node_own(struct omap_node *n)
 {
-    if (n->refs == 1) {
+    if (__atomic_load_n(&n->refs, __ATOMIC_ACQUIRE) == 1) {
         return n;
     }
     struct omap_node *c = mem_alloc(sizeof(*c));
@@ -99,7 +111,7 @@ static struct omap_node *node_own(struct omap_node *n)
     c->left = node_ref(n->left);
     c->right = node_ref(n->right);
     c->entry = omap_entry_ref(n->entry);
-    n->refs--;
+    node_unref(n); /* Another loop may have dropped its reference meanwhile. */
     return c;
 }
 

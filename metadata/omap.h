@@ -10,7 +10,8 @@
  * be chosen by whoever chooses keys and a run repeats exactly.
  *
  * Invariants: in order of key; a node's priority is at least its children's; an entry never
- * changes. Thread rule: maps that share anything belong to one loop.
+ * changes. Thread rule: a map belongs to one loop, but its copies may be handed to others, since
+ * references are counted atomically. An entry's object is freed by whoever drops it last.
  */
 #ifndef METADATA_OMAP_H
 #define METADATA_OMAP_H

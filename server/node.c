@@ -11,6 +11,7 @@
 #include "base/audit.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loop_uv.h"
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/store_hot.h"
@@ -254,20 +255,16 @@ static void tell_health(struct node *n)
 }
 
 /* What the metadata leader knows of others, and what this node knows of itself. */
-static void take_low_nodes(struct node *n, const uint64_t *nodes, size_t count)
+static void take_low_nodes(struct node *n, const uint64_t *nodes, size_t count,
+                           struct node_news *news)
 {
-    uint64_t low[SHARD_LOW_NODES_MAX];
-    size_t low_count = 0;
     if (n->is_low) {
-        low[low_count++] = n->identity.node_id;
+        news->low_nodes[news->low_count++] = n->identity.node_id;
     }
-    for (size_t i = 0; i < count && low_count < SHARD_LOW_NODES_MAX; i++) {
+    for (size_t i = 0; i < count && news->low_count < SHARD_LOW_NODES_MAX; i++) {
         if (nodes[i] != n->identity.node_id) {
-            low[low_count++] = nodes[i];
+            news->low_nodes[news->low_count++] = nodes[i];
         }
-    }
-    if (n->shards != NULL) {
-        shard_server_low_nodes(n->shards, low, low_count);
     }
 }
 
@@ -298,11 +295,9 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         q.metadata = meta_seat_report(n->seat, a);
         q.low_on_space = n->is_low;
         meta_report_begin(&reports, meta_version(n->meta), &q);
-        if (n->shards != NULL) {
-            shard_server_report_changes(n->shards, a, &q);
-        }
-        if (n->router != NULL) {
-            q.oldest_snapshot = router_oldest_snapshot(n->router);
+        if (status_consume(node_loops_report(f, &n->loops, a, &q))) {
+            arena_destroy(a);
+            break;
         }
         Sherd__V1__MetaHeartbeatReply *r = NULL;
         uint64_t sent_ns = loop_clock_ns(n->loop);
@@ -322,13 +317,15 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             status_free(st);
         } else {
             n->heard_ns = loop_clock_ns(n->loop);
-            take_low_nodes(n, r->low_nodes, r->n_low_nodes);
             n->is_draining = r->draining;
+            struct node_news news = {.sent_ns = sent_ns,
+                                     .is_confirmed = r->is_confirmed,
+                                     .revision = r->revision,
+                                     .is_draining = n->is_draining || n->is_stopping};
+            take_low_nodes(n, r->low_nodes, r->n_low_nodes, &news);
+            node_loops_heard(&n->loops, &news);
             if (n->router != NULL) {
                 router_history_collected(n->router, r->gc_watermark);
-            }
-            if (n->router != NULL && r->is_confirmed) {
-                router_lease_granted(n->router, sent_ns, r->revision);
             }
         }
         tell_health(n);
@@ -475,6 +472,7 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
     seeds[count++] = n->identity.node_id;
     n->meta = meta_client_create(n->rpc, seeds, count);
     meta_seat_follow(n->seat, n->meta);
+    node_loops_add_metadata(f, &n->loops, n->meta);
     return NULL;
 }
 
@@ -564,6 +562,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     grpc_link_identity(n->link, n->identity.node_id, n->identity.cluster_id);
     n->rpc = rpc_node_create(n->loop, n->identity.node_id, n->link);
     version_learn(rpc_node_version(n->rpc), n->identity.version);
+    node_loops_init(f, &n->loops, n->rpc, c->loops, &loop_uv_threads);
     TRY(start_groups(f, n));
     TRY(start_metadata(f, n));
     if (c->role_shard) {
@@ -578,6 +577,7 @@ struct status *node_start(struct fiber *f, struct node *n)
                                          .workspace_max_bytes = (size_t)c->workspace_mb << 20,
                                          .locks_max = c->transaction_locks};
         TRY(shard_server_start(f, &o, &n->shards));
+        n->loops.at[0].shards = n->shards;
     }
     TRY(enter(f, n));
     n->keeper = identity_keeper_start(n);
@@ -595,6 +595,7 @@ struct status *node_start(struct fiber *f, struct node *n)
                                    .audit = n->audit,
                                    .config = c};
         TRY(router_create(f, &o, &n->router));
+        n->loops.at[0].router = n->router;
         TRY(named("ports.sql", pgwire_create(n->router, c->listen, c->sql_port, &n->pgwire)));
     }
     n->is_up = true;
@@ -616,7 +617,7 @@ void node_stop(struct fiber *f, struct node *n)
     n->pgwire = NULL;
     grpc_sql_shutdown(f);
     struct router *r = n->router;
-    n->router = NULL;
+    n->router = n->loops.at[0].router = NULL;
     router_destroy(f, r);
     temp_space_destroy(n->temp);
     n->temp = NULL;
@@ -625,6 +626,7 @@ void node_stop(struct fiber *f, struct node *n)
         status_consume(gate_wait(f, &n->heartbeat_gone));
     }
     if (n->shards != NULL) {
+        n->loops.at[0].shards = NULL;
         shard_server_drain(f, n->shards);
         shard_server_stop(f, n->shards);
     }
@@ -632,6 +634,7 @@ void node_stop(struct fiber *f, struct node *n)
     n->keeper = NULL;
     meta_seat_close(f, n->seat);
     node_admin_stop(f, n);
+    node_loops_stop_metadata(f, &n->loops);
     meta_client_destroy(f, n->meta);
     n->meta = NULL;
     if (n->host != NULL) {
@@ -647,6 +650,7 @@ void node_stop(struct fiber *f, struct node *n)
     if (n->link != NULL) {
         grpc_link_destroy(f, n->link);
     }
+    node_loops_deinit(f, &n->loops);
     if (n->rpc != NULL) {
         rpc_node_destroy(n->rpc);
     }

@@ -10,12 +10,14 @@
 #include "identity.h"
 #include "metadata/client.h"
 #include "metadata/server.h"
+#include "node_loops.h"
 #include "replication/group.h"
 #include "router/router.h"
 #include "shard/server.h"
 
 struct node {
     struct loop *loop;
+    struct node_loops loops; /* the parts of each loop; those below are the ones of loop 0 */
     struct config *config;
     const char *accept_old_disk; /* the cluster's name as the operator gave it; or NULL */
     struct identity identity;

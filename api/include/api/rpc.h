@@ -9,7 +9,9 @@
  * sent. TIMEOUT / CANCELLED: the caller's fiber gave up; the callee is told and may have executed
  * it.
  *
- * Thread rule: all on the node's loop.
+ * Thread rule: each loop of a node has an rpc_node of its own, which only that loop uses. A call to
+ * the own node is a function call if the method's place is the caller's loop. Otherwise it is
+ * packed, as a call to another node is.
  */
 #ifndef API_RPC_H
 #define API_RPC_H
@@ -22,63 +24,73 @@
 #include "base/status.h"
 #include "base/version.h"
 
+struct rpc_loops;
 struct rpc_node;
+
+/* On a node with several loops (base/loops.h), the place of a method says where it is served. */
+enum rpc_place {
+    RPC_PLACE_FIRST, /* on loop 0 */
+    RPC_PLACE_SHARD, /* on the loop that has the shard; field 1 of the request is its shard_id */
+    RPC_PLACE_ANY,   /* on the loop where the call is made or arrives */
+    RPC_PLACE_ALL,   /* on all loops that are up; their replies are joined */
+};
 
 /* Numbers are wire format: never reused. */
 #define RPC_METHODS(X)                                                                             \
-    X(META_TXN, 1, meta_txn_request, meta_txn_reply)                                               \
-    X(META_WATCH, 2, meta_watch_request, meta_watch_reply)                                         \
-    X(META_TIMESTAMP, 3, meta_timestamp_request, meta_timestamp_reply)                             \
-    X(META_ALLOCATE, 4, meta_allocate_request, meta_allocate_reply)                                \
-    X(META_SEQUENCE, 5, meta_sequence_request, meta_sequence_reply)                                \
-    X(META_JOIN, 6, meta_join_request, meta_join_reply)                                            \
-    X(META_HEARTBEAT, 7, meta_heartbeat_request, meta_heartbeat_reply)                             \
-    X(META_STATUS, 8, meta_status_request, meta_status_reply)                                      \
-    X(META_TIMESTAMP_WAIT, 9, meta_timestamp_request, meta_timestamp_reply)                        \
-    X(META_UPGRADE, 10, meta_upgrade_request, meta_upgrade_reply)                                  \
-    X(META_ADVISORY, 11, meta_advisory_request, meta_advisory_reply)                               \
-    X(META_NODE, 12, meta_node_request, meta_node_reply)                                           \
-    X(META_MERGE, 17, meta_merge_request, meta_merge_reply)                                        \
-    X(META_RESCUE, 18, meta_rescue_request, meta_rescue_reply)                                     \
-    X(META_PAST, 19, meta_past_request, meta_past_reply)                                           \
-    X(SHARD_READ, 20, read_request, read_reply)                                                    \
-    X(SHARD_WRITE, 21, write_request, write_reply)                                                 \
-    X(SHARD_REFRESH, 22, refresh_request, outcome_reply)                                           \
-    X(SHARD_VALIDATE, 23, validate_request, outcome_reply)                                         \
-    X(SHARD_PREPARE, 24, prepare_request, outcome_reply)                                           \
-    X(SHARD_COMMIT_ONE, 25, prepare_request, outcome_reply)                                        \
-    X(SHARD_QUERY, 26, query_request, outcome_reply)                                               \
-    X(SHARD_FINALIZE, 27, finalize_request, outcome_reply)                                         \
-    X(SHARD_FORGET, 28, forget_request, empty)                                                     \
-    X(SHARD_ROLLBACK, 29, rollback_request, outcome_reply)                                         \
-    X(SHARD_CREATE_REPLICA, 30, create_replica_request, empty)                                     \
-    X(SHARD_CHANGE_REPLICA, 31, change_replica_request, empty)                                     \
-    X(SHARD_SPLIT, 32, split_request, empty)                                                       \
-    X(SHARD_FENCE, 33, fence_request, empty)                                                       \
-    X(SHARD_GC, 34, gc_request, empty)                                                             \
-    X(SHARD_WIPE, 35, wipe_request, empty)                                                         \
-    X(SHARD_SPLIT_POINT, 36, split_point_request, split_point_reply)                               \
-    X(SHARD_WAITS, 37, waits_request, waits_reply)                                                 \
-    X(SHARD_SAMPLE, 39, sample_request, sample_reply)                                              \
-    X(SHARD_CLOSE, 40, close_request, close_reply)                                                 \
-    X(SHARD_LOOKUP, 41, query_request, outcome_reply)                                              \
-    X(SHARD_CHANGES, 42, changes_request, changes_reply)                                           \
-    X(SHARD_EXPORT, 43, export_request, export_reply)                                              \
-    X(SHARD_RESERVE, 45, reserve_request, reserve_reply)                                           \
-    X(SHARD_CHECKSUM, 46, checksum_request, checksum_reply)                                        \
-    X(SHARD_MERGE, 47, merge_request, merge_reply)                                                 \
-    X(SHARD_RESCUE, 48, rescue_request, rescue_reply)                                              \
-    X(COORDINATOR_ARCHIVE, 49, archive_task, archive_piece)                                        \
-    X(COORDINATOR_OUTCOME, 50, coordinator_query, outcome_reply)                                   \
-    X(COORDINATOR_STATUS, 51, coordinator_query, outcome_reply)                                    \
-    X(COORDINATOR_WAITS, 52, waits_request, waits_reply)                                           \
-    X(COORDINATOR_USERS, 53, users_request, users_reply)                                           \
-    X(COORDINATOR_ADVISORY, 54, advisory_news, empty)                                              \
-    X(COORDINATOR_NOTIFIED, 55, notified_request, empty)                                           \
-    X(COORDINATOR_OBSERVE, 56, observe_request, observe_reply)
+    X(META_TXN, 1, meta_txn_request, meta_txn_reply, FIRST)                                        \
+    X(META_WATCH, 2, meta_watch_request, meta_watch_reply, FIRST)                                  \
+    X(META_TIMESTAMP, 3, meta_timestamp_request, meta_timestamp_reply, FIRST)                      \
+    X(META_ALLOCATE, 4, meta_allocate_request, meta_allocate_reply, FIRST)                         \
+    X(META_SEQUENCE, 5, meta_sequence_request, meta_sequence_reply, FIRST)                         \
+    X(META_JOIN, 6, meta_join_request, meta_join_reply, FIRST)                                     \
+    X(META_HEARTBEAT, 7, meta_heartbeat_request, meta_heartbeat_reply, FIRST)                      \
+    X(META_STATUS, 8, meta_status_request, meta_status_reply, FIRST)                               \
+    X(META_TIMESTAMP_WAIT, 9, meta_timestamp_request, meta_timestamp_reply, FIRST)                 \
+    X(META_UPGRADE, 10, meta_upgrade_request, meta_upgrade_reply, FIRST)                           \
+    X(META_ADVISORY, 11, meta_advisory_request, meta_advisory_reply, FIRST)                        \
+    X(META_NODE, 12, meta_node_request, meta_node_reply, FIRST)                                    \
+    X(META_MERGE, 17, meta_merge_request, meta_merge_reply, FIRST)                                 \
+    X(META_RESCUE, 18, meta_rescue_request, meta_rescue_reply, FIRST)                              \
+    X(META_PAST, 19, meta_past_request, meta_past_reply, FIRST)                                    \
+    X(SHARD_READ, 20, read_request, read_reply, SHARD)                                             \
+    X(SHARD_WRITE, 21, write_request, write_reply, SHARD)                                          \
+    X(SHARD_REFRESH, 22, refresh_request, outcome_reply, SHARD)                                    \
+    X(SHARD_VALIDATE, 23, validate_request, outcome_reply, SHARD)                                  \
+    X(SHARD_PREPARE, 24, prepare_request, outcome_reply, SHARD)                                    \
+    X(SHARD_COMMIT_ONE, 25, prepare_request, outcome_reply, SHARD)                                 \
+    X(SHARD_QUERY, 26, query_request, outcome_reply, SHARD)                                        \
+    X(SHARD_FINALIZE, 27, finalize_request, outcome_reply, SHARD)                                  \
+    X(SHARD_FORGET, 28, forget_request, empty, SHARD)                                              \
+    X(SHARD_ROLLBACK, 29, rollback_request, outcome_reply, SHARD)                                  \
+    X(SHARD_CREATE_REPLICA, 30, create_replica_request, empty, SHARD)                              \
+    X(SHARD_CHANGE_REPLICA, 31, change_replica_request, empty, SHARD)                              \
+    X(SHARD_SPLIT, 32, split_request, empty, SHARD)                                                \
+    X(SHARD_FENCE, 33, fence_request, empty, SHARD)                                                \
+    X(SHARD_GC, 34, gc_request, empty, SHARD)                                                      \
+    X(SHARD_WIPE, 35, wipe_request, empty, SHARD)                                                  \
+    X(SHARD_SPLIT_POINT, 36, split_point_request, split_point_reply, SHARD)                        \
+    X(SHARD_WAITS, 37, waits_request, waits_reply, ALL)                                            \
+    X(SHARD_SAMPLE, 39, sample_request, sample_reply, SHARD)                                       \
+    X(SHARD_CLOSE, 40, close_request, close_reply, SHARD)                                          \
+    X(SHARD_LOOKUP, 41, query_request, outcome_reply, SHARD)                                       \
+    X(SHARD_CHANGES, 42, changes_request, changes_reply, SHARD)                                    \
+    X(SHARD_EXPORT, 43, export_request, export_reply, SHARD)                                       \
+    X(SHARD_RESERVE, 45, reserve_request, reserve_reply, SHARD)                                    \
+    X(SHARD_CHECKSUM, 46, checksum_request, checksum_reply, SHARD)                                 \
+    X(SHARD_MERGE, 47, merge_request, merge_reply, SHARD)                                          \
+    X(SHARD_RESCUE, 48, rescue_request, rescue_reply, FIRST)                                       \
+    X(COORDINATOR_ARCHIVE, 49, archive_task, archive_piece, FIRST)                                 \
+    X(COORDINATOR_OUTCOME, 50, coordinator_query, outcome_reply, ALL)                              \
+    X(COORDINATOR_STATUS, 51, coordinator_query, outcome_reply, ALL)                               \
+    X(COORDINATOR_WAITS, 52, waits_request, waits_reply, ALL)                                      \
+    X(COORDINATOR_USERS, 53, users_request, users_reply, ALL)                                      \
+    X(COORDINATOR_ADVISORY, 54, advisory_news, empty, ALL)                                         \
+    X(COORDINATOR_NOTIFIED, 55, notified_request, empty, ALL)                                      \
+    X(COORDINATOR_OBSERVE, 56, observe_request, observe_reply, ALL)                                \
+    X(NODE_REPORT, 62, node_report_request, node_report, FIRST)
 
 enum rpc_method {
-#define X(name, number, request, reply) RPC_##name = number,
+#define X(name, number, request, reply, place) RPC_##name = number,
     RPC_METHODS(X)
 #undef X
         RPC_METHOD_MAX = 64
@@ -173,11 +185,41 @@ struct rpc_call {
     bool is_done;
     struct fiber *waiter;
     struct rpc_local *local;
+    unsigned to_loop; /* of a call to another loop of this node */
 };
 void rpc_start(struct fiber *f, struct rpc_node *n, uint64_t to_node, enum rpc_method m,
                const void *request, struct arena *arena, struct rpc_call *call);
 struct status *rpc_wait(struct fiber *f, struct rpc_call *call) STATUS_MUST_CHECK;
 void rpc_abandon(struct rpc_call *call);
+
+/* ---- several loops ---- */
+
+/* What the rpc nodes of one node's loops share. `first` is that of loop 0 and has the link. It is
+ * destroyed last, after loops_destroy(), and frees this. */
+struct rpc_loops *rpc_loops_create(struct rpc_node *first);
+/* On a further loop: its rpc node, which reaches other nodes through loop 0. */
+struct rpc_node *rpc_node_create_beside(struct rpc_loops *all, struct loop *l);
+
+/* How this loop finds the loop of a shard: one that has been started, or 0 for a shard that the
+ * node does not have. The handler there must cope with a wrong answer, since a call is not passed
+ * on twice. Without a directory (NULL) all shards are on loop 0. */
+typedef unsigned (*rpc_directory)(void *ctx, uint64_t shard_id);
+void rpc_set_directory(struct rpc_node *n, rpc_directory directory, void *ctx);
+
+/* Adds one loop's reply to `joined`, which holds those of the loops before it. Both live in
+ * `arena`. The default appends repeated fields, takes the greater of two numbers or booleans, and
+ * the first value of any other field. If one loop fails, the call fails. A loop that has no handler
+ * for the method is left out. */
+typedef void (*rpc_join)(struct arena *arena, void *joined, const void *reply);
+void rpc_set_join(struct rpc_node *n, enum rpc_method m, rpc_join join);
+void rpc_join_fields(struct arena *arena, void *joined, const void *reply); /* the default */
+
+/* Calls the handler on one loop of this node, whatever the method's place. */
+struct status *rpc_call_loop(struct fiber *f, struct rpc_node *n, unsigned index, enum rpc_method m,
+                             const void *request, struct arena *arena,
+                             void **out_reply) STATUS_MUST_CHECK;
+void rpc_start_loop(struct fiber *f, struct rpc_node *n, unsigned index, enum rpc_method m,
+                    const void *request, struct arena *arena, struct rpc_call *call);
 
 /* NOT_LEADER that names the leader's node (0 = unknown); and the way back. It survives the wire. */
 struct status *rpc_not_leader(uint64_t leader_node);

@@ -46,6 +46,7 @@ struct config {
     bool low_latency;   /* see base/low_latency.h */
     char *locality;     /* "region=...,zone=..." or "" */
     uint32_t memory_mb; /* what the process may use */
+    uint32_t loops;     /* how many event loops it may start */
     bool role_metadata, role_shard, role_router;
     uint16_t sql_port, grpc_port, raft_port, http_port;
     struct config_peer

@@ -1,8 +1,9 @@
-/* The real loop, on libuv. One per thread that runs business code; a node has one. */
+/* The real loop, on libuv. One per thread that runs business code. */
 #ifndef BASE_LOOP_UV_H
 #define BASE_LOOP_UV_H
 
 #include "base/loop.h"
+#include "base/loops.h"
 #include "base/status.h"
 
 struct loop *loop_uv_create(void);
@@ -14,6 +15,8 @@ void loop_uv_destroy(struct loop *l);
 /* On the thread that will run the loop, one a process: turns that take more than 50 ms of processor
  * time are logged with what ran, and counted (sherd_loop_long_turn_seconds). */
 void loop_uv_watch(struct loop *l);
+/* For loops_create(): each further loop gets a thread. */
+extern const struct loops_platform loop_uv_threads;
 /* fn(ctx) on the loop when the signal arrives. */
 struct status *loop_uv_on_signal(struct loop *l, int signum, void (*fn)(int signum, void *ctx),
                                  void *ctx) STATUS_MUST_CHECK;

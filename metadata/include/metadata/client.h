@@ -57,6 +57,13 @@ struct meta_client;
  * from node/ entries with role_metadata. The watch starts at once. */
 struct meta_client *meta_client_create(struct rpc_node *rpc, const uint64_t *seeds, size_t count);
 void meta_client_destroy(struct fiber *f, struct meta_client *c);
+/* The client of a further loop. It has no watch, but mirrors the cache of `first`, the client of
+ * loop 0, which must outlive it. Everything else in this header works on it as on the first. */
+struct meta_client *meta_client_mirror(struct fiber *f, struct rpc_node *rpc,
+                                       struct meta_client *first);
+/* Brings the cache up to everything that any loop of this node has seen. It costs one atomic load
+ * when there is nothing new. It may call listeners, so it counts as a park. */
+void meta_catch_up(struct meta_client *c);
 
 /* Parks until a first full copy is there. */
 struct status *meta_wait_ready(struct fiber *f, struct meta_client *c) STATUS_MUST_CHECK;

@@ -1,0 +1,133 @@
+/* What rpc.c and rpc_loops.c share. Thread rule: the loop of the rpc node. */
+#ifndef API_RPC_IMPL_H
+#define API_RPC_IMPL_H
+
+#include "api/rpc.h"
+#include "base/loops.h"
+#include "rpc_gather.h"
+#include "rpc_wire.h"
+
+/* A tag is sequence << 22 | loop << 16 | slot. */
+#define RPC_SLOT_BITS 16
+#define RPC_LOOP_BITS 6
+/* Values that stand for the index of a loop. */
+#define RPC_BY_LINK LOOPS_MAX
+#define RPC_EVERY_LOOP (LOOPS_MAX + 1)
+#define RPC_PEERS_CACHED 256
+
+struct inbound;
+struct slot;
+
+/* Another node, or a *sibling*: another loop of this node. */
+struct peer {
+    struct list link;
+    struct rpc_node *node;
+    uint64_t node_id;
+    unsigned via; /* the loop that its envelopes are posted to, or RPC_BY_LINK */
+    bool is_shunned;
+    struct slot *slots;
+    uint32_t slot_count;
+    uint32_t slot_used; /* slots ever handed out */
+    uint32_t free_slot; /* head of the free list, or SLOT_NONE */
+    uint32_t in_flight;
+    enum rpc_method answered; /* last */
+    struct list unsent;       /* rpc_call.link */
+    struct list sent;
+    struct buf calls;
+    struct buf answers;
+    struct task flush;
+    struct rpc_gather reads;
+    struct timer reads_late;
+    bool is_urgent;          /* `calls` has more than reads */
+    struct inbound *inbound; /* handlers that run, by tag */
+    uint32_t relayed;        /* about how many calls of other loops await their answers */
+    uint64_t called_loops;   /* as bits: the loops that have got calls of this node */
+};
+
+struct method {
+    rpc_handler handler;
+    void *handler_ctx;
+    bool is_inline;
+};
+
+struct rpc_node {
+    struct loop *loop;
+    uint64_t id;
+    struct rpc_link *link;
+    struct list peers;
+    struct peer *cached[RPC_PEERS_CACHED]; /* other nodes, by id modulo the size */
+    uint64_t next_sequence;
+    size_t running; /* handler fibers: each holds the node */
+    bool is_destroyed;
+    struct method methods[RPC_METHOD_MAX];
+    struct list locals; /* local calls whose handler runs */
+    struct version version;
+    struct metric *m_calls_out, *m_calls_in, *m_envelopes, *m_loop_calls;
+
+    struct rpc_loops *loops; /* NULL: the node has one loop */
+    unsigned index;          /* of this loop */
+    struct peer *siblings[LOOPS_MAX];
+    rpc_directory directory;
+    void *directory_ctx;
+    rpc_join joins[RPC_METHOD_MAX];
+    struct buf sorted[LOOPS_MAX]; /* the items of one envelope that are for other loops */
+    uint64_t sorted_loops;        /* as bits: which of these are not empty */
+};
+
+struct rpc_method_info {
+    const char *name;
+    const ProtobufCMessageDescriptor *request;
+    const ProtobufCMessageDescriptor *reply;
+    enum rpc_place place;
+};
+extern const struct rpc_method_info rpc_methods[RPC_METHOD_MAX];
+
+static inline unsigned rpc_tag_loop(uint64_t tag)
+{
+    return (unsigned)(tag >> RPC_SLOT_BITS) % LOOPS_MAX;
+}
+
+/* ---- rpc.c ---- */
+
+/* Both make the peer if there is none. */
+struct peer *rpc_peer(struct rpc_node *n, uint64_t node_id);
+struct peer *rpc_sibling(struct rpc_node *n, unsigned index);
+/* Handles the items of an envelope. False: it is damaged. */
+bool rpc_peer_take(struct peer *p, struct slice envelope);
+/* Adds an envelope to what is sent at the end of this turn. It may take the buffer's memory. */
+void rpc_peer_enqueue(struct peer *p, bool is_calls, struct buf *envelope);
+void rpc_peer_broken(struct peer *p);
+void rpc_peer_caller_gone(struct peer *p);
+
+struct status *rpc_no_connection(uint64_t node_id, enum rpc_method m) STATUS_MUST_CHECK;
+struct status *rpc_not_served(const struct rpc_node *n, enum rpc_method m) STATUS_MUST_CHECK;
+struct status *rpc_run_handler(struct fiber *f, struct rpc_node *n, uint64_t from_node,
+                               enum rpc_method m, const void *request, struct arena *arena,
+                               void **out_reply) STATUS_MUST_CHECK;
+/* Starts a call to a sibling, whose handler is told that it comes from ctx->from_node. */
+void rpc_start_for(struct fiber *f, const struct rpc_context *ctx, unsigned index,
+                   enum rpc_method m, const void *request, struct rpc_call *call);
+
+/* ---- rpc_loops.c: only for a node whose `loops` is set ---- */
+
+enum parcel_kind { PARCEL_ENVELOPE, PARCEL_BROKEN, PARCEL_CALLER_GONE };
+
+void rpc_loops_note_handler(struct rpc_node *n, unsigned m);
+void rpc_loops_leave(struct rpc_node *n);
+bool rpc_loops_is_open(const struct rpc_node *n, unsigned index);
+/* Posts the envelope to p->via and takes its memory. False: that loop has no rpc node. */
+bool rpc_loops_send(struct peer *p, struct buf *envelope);
+/* Tells all other loops about that peer. */
+void rpc_loops_tell(struct rpc_node *n, enum parcel_kind kind, uint64_t node_id);
+/* The loop that serves a call to this node, or RPC_EVERY_LOOP. */
+unsigned rpc_loops_place(const struct rpc_node *n, enum rpc_method m, const void *request);
+/* For an item that came by the link. True: it is for another loop, and has been put aside for
+ * rpc_loops_hand_on(). */
+bool rpc_loops_sort(struct peer *p, const struct rpc_wire_item *item, struct slice bytes);
+void rpc_loops_hand_on(struct peer *p);
+/* These calls will not be sent: those of other loops among them are answered with UNAVAILABLE. */
+void rpc_loops_refuse(struct peer *p, struct slice calls);
+struct status *rpc_loops_call_all(struct fiber *f, struct rpc_context *ctx, enum rpc_method m,
+                                  const void *request, void **out_reply) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,238 @@
+/*
+ * The metadata caches of the loops after the first. Only the client of loop 0 watches the leader.
+ * After each change of its cache it publishes an *update*: a copy of the persistent map, which
+ * costs nothing, and the list of the keys that have changed. A *mirror* replaces its cache with
+ * that copy and calls its own listeners.
+ *
+ * Invariants:
+ * 1. A mirror goes through the same states as the first client, in the same order.
+ * 2. An update is in the queues of all mirrors before any loop, loop 0 included, can act on it. So
+ *    after meta_catch_up() a cache is as new as anything that another loop has seen.
+ * 3. A new mirror begins with the state that the first client has at that time.
+ */
+#include "client_impl.h"
+
+#include "base/check.h"
+#include "base/loops.h"
+#include "base/mem.h"
+
+#include <pthread.h>
+
+struct update {
+    uint32_t refs;       /* atomic: by the mirrors that have not applied it, and the one before */
+    struct update *next; /* guarded by the feed's lock */
+    struct omap cache;
+    uint64_t revision, leader;
+    bool is_ready, is_copy; /* a copy has no list of changes */
+    struct buf changes;     /* for each: whether it was deleted, the key, the value */
+};
+
+/* Belongs to the first client. The updates form a chain, in which each mirror has its position. */
+struct meta_feed {
+    pthread_mutex_t lock; /* guards `next` of the updates */
+    struct update *last;  /* atomic; holds a reference */
+    struct list mirrors;  /* loop 0 only */
+};
+
+struct meta_mirror {
+    struct list link; /* in the feed */
+    struct meta_client *client, *first;
+    struct meta_feed *feed;
+    struct update *applied; /* holds a reference */
+    bool is_applying;
+    struct task task;
+};
+
+/* ---- updates ---- */
+
+static struct update *update_ref(struct update *u)
+{
+    __atomic_add_fetch(&u->refs, 1, __ATOMIC_RELAXED);
+    return u;
+}
+
+static void update_unref(struct update *u)
+{
+    while (u != NULL && __atomic_sub_fetch(&u->refs, 1, __ATOMIC_ACQ_REL) == 0) {
+        struct update *next = u->next;
+        omap_deinit(&u->cache);
+        buf_deinit(&u->changes);
+        mem_free(u);
+        u = next;
+    }
+}
+
+static struct update *update_create(const struct meta_client *c)
+{
+    struct update *u = MEM_NEW(struct update);
+    u->refs = 1;
+    omap_copy(&u->cache, &c->cache);
+    u->revision = c->revision;
+    u->leader = c->leader;
+    u->is_ready = c->is_ready;
+    return u;
+}
+
+/* ---- on loop 0 ---- */
+
+void mirror_publish(struct meta_client *c, const Sherd__V1__MetaWatchReply *r, const bool *applied)
+{
+    struct meta_feed *feed = c->feed;
+    if (feed == NULL) {
+        return;
+    }
+    struct update *u = update_create(c);
+    u->is_copy = r == NULL;
+    for (size_t i = 0; r != NULL && i < r->n_changes; i++) {
+        const Sherd__V1__MetaChange *m = r->changes[i];
+        if (applied[i]) {
+            buf_put_u8(&u->changes, m->deleted != 0);
+            buf_put_bytes(&u->changes, slice_make(m->key.data, m->key.len));
+            buf_put_bytes(&u->changes, slice_make(m->value.data, m->deleted ? 0 : m->value.len));
+        }
+    }
+    struct update *before = feed->last;
+    pthread_mutex_lock(&feed->lock);
+    before->next = update_ref(u);
+    __atomic_store_n(&feed->last, u, __ATOMIC_SEQ_CST);
+    pthread_mutex_unlock(&feed->lock);
+    update_unref(before);
+    LIST_FOREACH(it, &feed->mirrors)
+    {
+        struct meta_mirror *m = LIST_ITEM(it, struct meta_mirror, link);
+        loop_post(m->client->loop, &m->task);
+    }
+}
+
+static struct status *subscribe(struct fiber *f, void *arg)
+{
+    (void)f;
+    struct meta_mirror *m = arg;
+    struct meta_client *first = m->first;
+    if (first->feed == NULL) {
+        first->feed = MEM_NEW(struct meta_feed);
+        pthread_mutex_init(&first->feed->lock, NULL);
+        list_head_init(&first->feed->mirrors);
+        first->feed->last = update_create(first);
+    }
+    m->feed = first->feed;
+    m->applied = update_ref(m->feed->last);
+    list_push_back(&m->feed->mirrors, &m->link);
+    return NULL;
+}
+
+static struct status *unsubscribe(struct fiber *f, void *arg)
+{
+    (void)f;
+    list_unlink(&((struct meta_mirror *)arg)->link);
+    return NULL;
+}
+
+void mirror_feed_destroy(struct meta_feed *feed)
+{
+    if (feed != NULL) {
+        ASSERT(list_is_empty(&feed->mirrors));
+        update_unref(feed->last);
+        pthread_mutex_destroy(&feed->lock);
+        mem_free(feed);
+    }
+}
+
+/* ---- on the mirror's loop ---- */
+
+static void apply(struct meta_client *c, const struct update *u, bool as_copy)
+{
+    struct omap old = c->cache;
+    omap_copy(&c->cache, &u->cache);
+    c->revision = u->revision;
+    c->is_ready = u->is_ready;
+    if (u->leader != 0) {
+        c->leader = u->leader;
+    }
+    client_take_version(c);
+    if (as_copy) {
+        client_tell_difference(c, &old);
+    } else {
+        struct reader r;
+        reader_init(&r, buf_slice(&u->changes));
+        while (reader_left(&r) > 0) {
+            bool deleted = read_u8(&r) != 0;
+            struct slice key = read_bytes(&r);
+            client_notify(c, key, read_bytes(&r), deleted);
+        }
+    }
+    omap_deinit(&old);
+    cond_broadcast(&c->changed);
+}
+
+void meta_catch_up(struct meta_client *c)
+{
+    struct meta_mirror *m = c->mirror;
+    if (m == NULL || __atomic_load_n(&m->feed->last, __ATOMIC_SEQ_CST) == m->applied ||
+        m->is_applying) {
+        return;
+    }
+    loop_assert_own(c->loop);
+    m->is_applying = true;
+    fiber_shared_begin();
+    for (;;) {
+        pthread_mutex_lock(&m->feed->lock);
+        struct update *next = m->applied->next;
+        pthread_mutex_unlock(&m->feed->lock);
+        if (next == NULL) {
+            break;
+        }
+        update_ref(next);
+        update_unref(m->applied);
+        m->applied = next;
+        apply(c, next, next->is_copy);
+    }
+    m->is_applying = false;
+    fiber_shared_end();
+}
+
+/* The task may run before mirror_start() has taken the first state; that catches up itself. */
+static void on_update(struct task *t)
+{
+    meta_catch_up(CONTAINER_OF(t, struct meta_mirror, task)->client);
+}
+
+void mirror_start(struct fiber *f, struct meta_client *c, struct meta_client *first)
+{
+    struct meta_mirror *m = MEM_NEW(struct meta_mirror);
+    m->client = c;
+    m->first = first;
+    m->task.run = on_update;
+    status_free(loops_call(f, 0, subscribe, m));
+    apply(c, m->applied, true);
+    c->mirror = m;
+    meta_catch_up(c);
+}
+
+void mirror_stop(struct fiber *f, struct meta_client *c)
+{
+    struct meta_mirror *m = c->mirror;
+    if (m != NULL) {
+        /* The answer to this comes after the last post of the task, so that has run. */
+        status_free(loops_call(f, 0, unsubscribe, m));
+        c->mirror = NULL;
+        update_unref(m->applied);
+        mem_free(m);
+    }
+}
+
+static struct status *refresh_first(struct fiber *f, void *arg)
+{
+    return meta_refresh(f, arg);
+}
+
+/* Loop 0 usually has the revision by now. If not, its watch may be waiting for a lost leader. */
+struct status *mirror_reach(struct fiber *f, struct meta_client *c, uint64_t revision)
+{
+    meta_catch_up(c);
+    if (c->revision < revision) {
+        TRY(loops_call(f, 0, refresh_first, c->mirror->first));
+        meta_catch_up(c);
+    }
+    return NULL;
+}
