@@ -299,17 +299,10 @@ static void node_release(struct rpc_node *n)
     }
 }
 
-static bool begins_with_shard(const ProtobufCMessageDescriptor *d)
-{
-    return d->n_fields > 0 && d->fields[0].id == 1 && d->fields[0].type == PROTOBUF_C_TYPE_UINT64 &&
-           strcmp(d->fields[0].name, "shard_id") == 0;
-}
-
 void rpc_register(struct rpc_node *n, enum rpc_method m, rpc_handler handler, void *handler_ctx,
                   bool is_inline)
 {
     ASSERT(rpc_methods[m].name != NULL);
-    ASSERT(rpc_methods[m].place != RPC_PLACE_SHARD || begins_with_shard(rpc_methods[m].request));
     loop_assert_own(n->loop);
     n->methods[m] = (struct method){handler, handler_ctx, is_inline};
     if (n->loops != NULL) {

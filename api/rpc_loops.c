@@ -32,6 +32,7 @@ struct rpc_loops {
         struct rpc_node *node;       /* for the loop itself only */
     } at[LOOPS_MAX];
     uint64_t node_id;
+    const ProtobufCFieldDescriptor *shard_ids[RPC_METHOD_MAX]; /* in the requests to shards */
 };
 
 struct parcel {
@@ -61,6 +62,15 @@ struct rpc_loops *rpc_loops_create(struct rpc_node *first)
     ASSERT(loop_index(first->loop) == 0 && first->loops == NULL);
     struct rpc_loops *all = MEM_NEW(struct rpc_loops);
     all->node_id = first->id;
+    for (unsigned m = 0; m < RPC_METHOD_MAX; m++) {
+        if (rpc_methods[m].place == RPC_PLACE_SHARD) {
+            const ProtobufCFieldDescriptor *field =
+                protobuf_c_message_descriptor_get_field_by_name(rpc_methods[m].request, "shard_id");
+            ASSERT_MSG(field != NULL && field->type == PROTOBUF_C_TYPE_UINT64,
+                       "the request of %s names no shard", rpc_methods[m].name);
+            all->shard_ids[m] = field;
+        }
+    }
     enter(all, first);
     return all;
 }
@@ -193,8 +203,7 @@ unsigned rpc_loops_place(const struct rpc_node *n, enum rpc_method m, const void
         return 0;
     case RPC_PLACE_SHARD: {
         uint64_t shard_id;
-        memcpy(&shard_id, (const char *)request + rpc_methods[m].request->fields[0].offset,
-               sizeof(shard_id));
+        memcpy(&shard_id, (const char *)request + n->loops->shard_ids[m]->offset, sizeof(shard_id));
         return loop_of_shard(n, shard_id);
     }
     case RPC_PLACE_ALL:
@@ -231,7 +240,8 @@ static unsigned loop_of_call(const struct rpc_node *n, const struct rpc_wire_ite
     if (item->method >= RPC_METHOD_MAX || rpc_methods[item->method].place != RPC_PLACE_SHARD) {
         return 0;
     }
-    unsigned index = loop_of_shard(n, rpc_wire_first_number(item->body));
+    uint64_t shard_id = rpc_wire_number(item->body, n->loops->shard_ids[item->method]->id);
+    unsigned index = loop_of_shard(n, shard_id);
     return rpc_loops_is_open(n, index) ? index : 0;
 }
 

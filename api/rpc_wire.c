@@ -135,13 +135,18 @@ static unsigned next_field(struct reader *r, uint64_t *v, struct slice *bytes)
     return reader_ok(r) ? (unsigned)field : 0;
 }
 
-uint64_t rpc_wire_first_number(struct slice message)
+uint64_t rpc_wire_number(struct slice message, unsigned field)
 {
     struct reader r;
     uint64_t v;
     struct slice bytes;
     reader_init(&r, message);
-    return next_field(&r, &v, &bytes) == 1 ? v : 0;
+    for (unsigned found; (found = next_field(&r, &v, &bytes)) != 0;) {
+        if (found == field) {
+            return v;
+        }
+    }
+    return 0;
 }
 
 static void read_hello(struct reader *r, struct rpc_wire_hello *out)

@@ -51,8 +51,8 @@ void rpc_wire_put_error(struct buf *out, uint64_t tag, const struct status *st);
 
 /* False at the end and at the first damage; reader_ok() tells which. Unknown fields are skipped. */
 bool rpc_wire_next(struct reader *r, struct rpc_wire_item *out);
-/* Field 1 of a packed message if that is a number and comes first, as protobuf-c puts it; else 0. */
-uint64_t rpc_wire_first_number(struct slice message);
+/* A numeric field of a packed message; 0 when it is absent. */
+uint64_t rpc_wire_number(struct slice message, unsigned field);
 /* What an envelope that we made holds, by its first byte. */
 static inline bool rpc_wire_is_answers(struct slice envelope)
 {

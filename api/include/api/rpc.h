@@ -30,7 +30,7 @@ struct rpc_node;
 /* On a node with several loops (base/loops.h), the place of a method says where it is served. */
 enum rpc_place {
     RPC_PLACE_FIRST, /* on loop 0 */
-    RPC_PLACE_SHARD, /* on the loop that has the shard; field 1 of the request is its shard_id */
+    RPC_PLACE_SHARD, /* on the loop of the shard that the request's uint64 shard_id names */
     RPC_PLACE_ANY,   /* on the loop where the call is made or arrives */
     RPC_PLACE_ALL,   /* on all loops that are up; their replies are joined */
 };
