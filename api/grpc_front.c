@@ -550,14 +550,19 @@ static void hold(struct grpc_stream *s, const ProtobufCMessage *message)
     loop_defer(s->front->loop, &s->flush);
 }
 
-struct status *grpc_stream_send(struct fiber *f, struct grpc_stream *s,
-                                const ProtobufCMessage *message)
+struct status *grpc_message_check(const ProtobufCMessage *message)
 {
     size_t size = pb_packed_size(message);
     if (size > RPC_MESSAGE_MAX) {
         return status_sql(LIMIT, "54000", "a %s of %zu bytes is over the limit of %zu bytes",
                           message->descriptor->short_name, size, RPC_MESSAGE_MAX);
     }
+    return NULL;
+}
+
+/* Parks until no message is held. */
+static struct status *await_room(struct fiber *f, struct grpc_stream *s)
+{
     while (s->has_held && !s->is_dead) {
         if (s->sending == NULL) {
             start_send(s);
@@ -568,10 +573,26 @@ struct status *grpc_stream_send(struct fiber *f, struct grpc_stream *s,
         s->send_waiter = NULL;
         TRY(st);
     }
-    if (s->is_dead) {
-        return &status_cancelled;
-    }
+    return s->is_dead ? &status_cancelled : NULL;
+}
+
+struct status *grpc_stream_send(struct fiber *f, struct grpc_stream *s,
+                                const ProtobufCMessage *message)
+{
+    TRY(grpc_message_check(message));
+    TRY(await_room(f, s));
     hold(s, message);
+    return NULL;
+}
+
+struct status *grpc_stream_send_packed(struct fiber *f, struct grpc_stream *s, struct buf *packed)
+{
+    TRY(await_room(f, s));
+    struct buf empty = s->held;
+    s->held = *packed;
+    *packed = empty;
+    s->has_held = true;
+    loop_defer(s->front->loop, &s->flush);
     return NULL;
 }
 

@@ -84,4 +84,7 @@ bool fiber_can_be_abandoned(void);
 /* No fiber of that account is ever resumed; then its on_defect() is called. */
 _Noreturn void fiber_abandon(const char *text);
 
+/* loops.c, on loop 0: how many loops run, including those that are not up yet. */
+unsigned loops_started(const struct loop *first);
+
 #endif

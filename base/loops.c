@@ -56,6 +56,15 @@ unsigned loops_up(const struct loop *l)
     return l->set != NULL ? __atomic_load_n(&l->set->up, __ATOMIC_ACQUIRE) : 1;
 }
 
+unsigned loops_started(const struct loop *first)
+{
+    unsigned count = 1;
+    while (count < loops_max(first) && first->set->members[count].loop != NULL) {
+        count++;
+    }
+    return count;
+}
+
 struct loop *loops_get(struct loop *l, unsigned index)
 {
     if (index == l->index) {

@@ -6,6 +6,7 @@
 
 #include "account_internal.h"
 #include "base/buf.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 
@@ -148,7 +149,8 @@ struct temp_space *temp_space_create(struct loop *l, const char *dir, uint64_t s
     s->transfer = disk_transfer;
     s->release = disk_release;
     s->worker = worker_create(l, "temp");
-    s->path = mem_printf("%s/temp", dir);
+    s->path = loop_index(l) == 0 ? mem_printf("%s/temp", dir)
+                                 : mem_printf("%s/temp.%u", dir, loop_index(l));
     s->spare_bytes = spare_bytes;
     (void)unlink(s->path); /* left empty by a crash; if it stays, the first write tells */
     return s;

@@ -20,6 +20,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "keys.h"
+#include "metadata/advisory_client.h"
 
 #include "sherd/v1/shard.pb-c.h"
 #include <inttypes.h>
@@ -58,7 +59,7 @@ struct entry {
 };
 
 struct client {
-    uint64_t incarnation, node_id;
+    uint64_t incarnation, node_id; /* the former names a loop too: metadata/advisory_client.h */
     uint64_t heard_ns;
     bool is_known;   /* it has claimed in this term */
     bool is_missing; /* its key was there when this leader began: others wait for its claim */
@@ -400,7 +401,8 @@ static bool is_replaced(const struct meta_server *s, const struct client *c)
         struct arena *a = arena_create(0);
         is_newer = !status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a,
                                              omap_entry_value(e), &message)) &&
-                   ((const Sherd__V1__NodeDesc *)message)->incarnation > c->incarnation;
+                   ((const Sherd__V1__NodeDesc *)message)->incarnation >
+                       advisory_client_incarnation(c->incarnation);
         arena_destroy(a);
     }
     return is_newer;
@@ -508,7 +510,7 @@ static void add_holder(Sherd__V1__MetaAdvisoryReply *r, struct arena *a, const s
 {
     Sherd__V1__AdvisoryHolder *h = ARENA_NEW(a, Sherd__V1__AdvisoryHolder);
     sherd__v1__advisory_holder__init(h);
-    h->incarnation = e->client->incarnation;
+    h->incarnation = advisory_client_incarnation(e->client->incarnation);
     h->session = e->session;
     r->holders[r->n_holders++] = h;
 }

@@ -860,7 +860,7 @@ void catalog_each_access_of(const struct catalog *c, uint32_t kind, uint32_t obj
 
 struct catalog *catalog_overlay(const struct catalog *base)
 {
-    static uint64_t counter; /* unique in the process, that is all it is for */
+    static _Atomic uint64_t counter; /* unique in the process, that is all it is for */
     struct catalog *c = catalog_derive(base);
     c->revision = CATALOG_OVERLAY_BIT | ++counter;
     return c;

@@ -9,6 +9,6 @@ sherd_library(router
 # that are left out serve all sessions.
 set(client_code ${ROUTER_SOURCES})
 list(FILTER client_code INCLUDE REGEX "/(frontend|session|catalog|analyze|plan|plpgsql|print|exec|check)/[^/]*$")
-list(FILTER client_code EXCLUDE REGEX "/(session/(plan_cache|admission|peers)|frontend/(grpc_[a-z]*|login)|exec/row_key)\\.c$")
+list(FILTER client_code EXCLUDE REGEX "/(session/(plan_cache|admission|peers|sequence_blocks)|frontend/(grpc_[a-z]*|login|spread)|exec/row_key)\\.c$")
 list(FILTER client_code EXCLUDE REGEX "/(catalog/(system|objects|table_set|type_facts)|exec/system_(rows|wanted)|session/descriptors)\\.c$")
 set_source_files_properties(${client_code} PROPERTIES COMPILE_DEFINITIONS SHERD_CLIENT_CODE=1)

@@ -1,6 +1,6 @@
 /*
- * The router of a node: what its sessions share. Sessions, transactions and plans live on the
- * node's loop; the router itself holds no state that survives the process.
+ * The router of a loop: what its sessions share. Sessions, transactions and plans live on that
+ * loop; the router itself holds no state that survives the process.
  */
 #include "router_internal.h"
 
@@ -10,13 +10,16 @@
 #include "catalog/scram.h"
 #include "ddl/binding.h"
 #include "ddl/table/temporary.h"
+#include "frontend/grpc_sessions.h"
 #include "plpgsql/plpgsql.h"
 #include "router_hooks.h"
+#include "router_shared.h"
 #include "schema/lock_queue.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
 #include "session/peers.h"
+#include "session/sequence_blocks.h"
 #include "session/session_internal.h"
 #include "stats/stats.h"
 
@@ -45,8 +48,8 @@ struct status *router_check_config(const struct config *c)
 
 void router_take_password(struct router *r, const struct config *c)
 {
-    mem_free(r->superuser_verifier);
-    r->superuser_verifier = NULL;
+    mem_free(r->shared->superuser_verifier);
+    r->shared->superuser_verifier = NULL;
     if (c->password == NULL) {
         if (has_passwords(c) && c->tls == NULL) {
             LOGW("router",
@@ -56,34 +59,84 @@ void router_take_password(struct router *r, const struct config *c)
         return;
     }
     if (is_verifier(c->password)) {
-        r->superuser_verifier = mem_strdup(c->password);
+        r->shared->superuser_verifier = mem_strdup(c->password);
         return;
     }
     struct buf b = {0};
     scram_make_verifier(slice_str(c->password), &b);
-    r->superuser_verifier = mem_strndup((const char *)b.data, b.len);
+    r->shared->superuser_verifier = mem_strndup((const char *)b.data, b.len);
     buf_deinit(&b);
+}
+
+/* What a router that starts later takes over from the first. */
+struct heritage {
+    struct router *first;
+    struct router_shared *shared;
+    struct admission *admission;
+    int64_t started_us, usage_since_us;
+    uint64_t lease_until_ns, lease_revision;
+    int run_keys;
+};
+
+static struct status *bequeath(struct fiber *f, void *arg)
+{
+    (void)f;
+    struct router *first = ((struct heritage *)arg)->first;
+    *(struct heritage *)arg = (struct heritage){.shared = router_shared_ref(first->shared),
+                                                .admission = first->admission,
+                                                .started_us = first->started_us,
+                                                .usage_since_us = usage_since_us(first->usage),
+                                                .lease_until_ns = first->lease_until_ns,
+                                                .lease_revision = first->lease_revision,
+                                                .run_keys = first->run_keys};
+    return NULL;
+}
+
+static void inherit(struct router *r, const struct heritage *h)
+{
+    r->shared = h->shared;
+    r->admission = h->admission;
+    r->started_us = h->started_us;
+    r->usage = usage_create(h->usage_since_us);
+    r->lease_until_ns = h->lease_until_ns;
+    r->lease_revision = h->lease_revision;
+    r->run_keys = h->run_keys;
+}
+
+static void begin_first(struct router *r)
+{
+    r->shared = router_shared_create();
+    r->admission = MEM_NEW(struct admission);
+    admission_init(r->admission, r->loop);
+    r->started_us = loop_wall_us(r->loop);
+    r->usage = usage_create(r->started_us);
+    router_take_password(r, r->config);
 }
 
 struct status *router_create(struct fiber *f, const struct router_options *o, struct router **out)
 {
     TRY(router_check_config(o->config));
     TRY(meta_wait_ready(f, o->meta));
+    struct heritage heritage = {.first = o->first};
+    TRY(o->first != NULL ? loops_call(f, 0, bequeath, &heritage) : NULL);
     struct router *r = MEM_NEW(struct router);
     r->loop = rpc_node_loop(o->rpc);
     r->rpc = o->rpc;
     r->meta = o->meta;
     r->config = o->config;
     r->temp = o->temp;
-    router_take_password(r, o->config);
+    if (o->first != NULL) {
+        inherit(r, &heritage);
+    } else {
+        begin_first(r);
+    }
     r->node_id = o->node_id;
     r->incarnation = o->incarnation;
     r->catalog = catalog_cache_create(o->meta);
-    r->started_us = loop_wall_us(r->loop);
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
     cond_init(&r->background_done);
-    list_head_init(&r->held_jobs);
+    cond_init(&r->jobs_wake);
     r->m_commits = metric_counter("sherd_txn_commits_total", NULL, "transactions committed");
     r->m_aborts = metric_counter("sherd_txn_aborts_total", NULL, "transactions rolled back");
     r->m_unknown =
@@ -111,10 +164,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
                                         "sessions that a defect of the server has ended");
     r->ended = mem_zalloc(sizeof(*r->ended) * OUTCOMES_KEPT);
     r->plans = plan_cache_create();
-    r->usage = usage_create(r->loop);
     r->audit = o->audit;
-    r->admission = MEM_NEW(struct admission);
-    admission_init(r->admission, r->loop);
     r->advisory = MEM_NEW(struct router_advisory);
     r->notify = MEM_NEW(struct router_notify);
     router_set_hooks(r);
@@ -128,17 +178,22 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     notify_start(r);
     archiver_start(r);
     stats_start(r);
-    schema_jobs_start(r);
-    databases_start(f, r);
-    temporary_sweep(r);
-    definitions_convert_later(r);
+    r->shared->at[loop_index(r->loop)] = r;
+    if (router_is_first(r)) {
+        schema_jobs_start(r);
+        databases_start(f, r);
+        temporary_sweep(r);
+        definitions_convert_later(r);
+    }
     *out = r;
     return NULL;
 }
 
 void router_set_draining(struct router *r, bool is_draining)
 {
-    r->is_draining = is_draining;
+    if (router_is_first(r)) {
+        r->shared->is_draining = is_draining;
+    }
 }
 
 void router_destroy(struct fiber *f, struct router *r)
@@ -146,6 +201,8 @@ void router_destroy(struct fiber *f, struct router *r)
     if (r == NULL) {
         return;
     }
+    pgwire_destroy(f, r->pgwire);
+    grpc_sessions_stop(f, r);
     r->is_closing = true;
     schema_jobs_wake(r);
     archiver_stop(r);
@@ -157,6 +214,7 @@ void router_destroy(struct fiber *f, struct router *r)
             break;
         }
     }
+    r->shared->at[loop_index(r->loop)] = NULL;
     rpc_register(r->rpc, RPC_COORDINATOR_OUTCOME, NULL, NULL, false);
     rpc_register(r->rpc, RPC_COORDINATOR_STATUS, NULL, NULL, false);
     mem_free(r->forgotten);
@@ -171,8 +229,10 @@ void router_destroy(struct fiber *f, struct router *r)
     archiver_free(r);
     stats_free(r);
     mem_free(r->ended);
-    admission_deinit(r->admission);
-    mem_free(r->admission);
+    if (router_is_first(r)) {
+        admission_deinit(r->admission);
+        mem_free(r->admission);
+    }
     mem_free(r->learned);
     plan_cache_destroy(r->plans);
     usage_destroy(r->usage);
@@ -180,17 +240,11 @@ void router_destroy(struct fiber *f, struct router *r)
     pl_programs_destroy(r->programs);
     shard_terms_free(r);
     catalog_cache_destroy(r->catalog);
-    mem_free(r->superuser_verifier);
-    mem_free(r->gate);
+    router_shared_unref(r->shared);
     mem_free(r);
 }
 
 uint64_t router_oldest_snapshot(const struct router *r)
 {
     return txn_oldest(r);
-}
-
-int router_session_count(const struct router *r)
-{
-    return r->session_count;
 }

@@ -1,4 +1,7 @@
-/* The state that all layers of a router share. Each part belongs to one layer, and is opaque here. */
+/*
+ * The state that all layers of a router share. Each part belongs to one layer, and is opaque here.
+ * A router belongs to one loop; router_shared.h has what the routers of a node share.
+ */
 #ifndef ROUTER_ROUTER_INTERNAL_H
 #define ROUTER_ROUTER_INTERNAL_H
 
@@ -21,22 +24,20 @@ struct shard_term;
 
 struct router {
     struct loop *loop;
+    struct router_shared *shared;
     struct rpc_node *rpc;
     struct meta_client *meta;
     struct catalog_cache *catalog;
     const struct config *config;
     struct temp_space *temp;
-    int run_keys;             /* txn_run_least(); 0 but in tests */
-    char *superuser_verifier; /* of sql.password_file; NULL: there is none */
-    struct login_gate *gate;
+    struct pgwire *pgwire;      /* connections that loop 0 has handed on; NULL until the first */
+    struct grpc_sessions *grpc; /* frontend/grpc_sessions.h; NULL until the first */
+    int run_keys;               /* txn_run_least(); 0 but in tests */
     uint64_t rights_until_ns; /* the catalog's privileges are good until then (identity.c) */
     uint64_t node_id;
     uint64_t incarnation;
     int64_t started_us; /* by the wall clock */
-    uint64_t txn_counter;
-    uint64_t object_ids, object_ids_end; /* taken from the metadata group, not given yet */
-    uint32_t session_counter;
-    int session_count;
+    int session_count;  /* of this loop */
     struct list sessions; /* struct session.link */
     struct list txns; /* struct txn.link: every one that may be asked about (Coordinator.Outcome) */
     uint64_t newest_ts;      /* newest timestamp that was fetched for a transaction */
@@ -47,9 +48,9 @@ struct router {
     struct stats *stats;              /* stats/stats.h */
     struct audit *audit;              /* or NULL */
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
-    struct sequence_block *sequences; /* session/functions.c */
+    struct sequence_block *sequences; /* session/sequence_blocks.h */
     struct archiver *archiver;
-    struct admission *admission;
+    struct admission *admission; /* the same for all loops; the first router owns it */
     struct learned *learned; /* txn/learned.h; NULL until the first lesson */
     struct router_advisory *advisory;
     struct router_notify *notify;
@@ -61,10 +62,8 @@ struct router {
     size_t forgotten_count, forgotten_cap;
     bool is_forgetting; /* a fiber will tell them */
     int background;     /* fibers that finalize transactions */
-    bool is_draining;   /* new sessions are refused */
     bool is_closing;
     struct cond background_done;
-    struct list held_jobs; /* struct schema_held: SCHEMA jobs that this process is doing */
     struct cond jobs_wake; /* of ddl/jobs.c's fiber */
     struct meta_listener jobs_listener;
     struct lock_queue *lock_queue;               /* schema/lock_queue.h */
@@ -111,6 +110,8 @@ void shard_terms_free(struct router *r);
 
 /* outcome.c */
 void outcome_register(struct router *r);
+/* An rpc_join: only the loop that runs a transaction knows anything about it. */
+void outcome_join(struct arena *a, void *joined, const void *reply);
 
 /* What a client is told of a transaction, for the simulator's global observer; NULL in a server. */
 enum router_told {

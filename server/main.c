@@ -17,6 +17,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/loop_uv.h"
+#include "base/loops_pause.h"
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/stack.h"
@@ -168,14 +169,16 @@ static struct status *reload(struct main *m)
     }
     if (st == NULL) {
         witness_event(&m->node, "reload"); /* first: it may switch the audit log off */
+        struct loops_pause *pause = loops_pause(m->node.loop); /* They all read the configuration. */
         config_reload(c, fresh, tell_restart);
+        if (m->node.router != NULL) {
+            router_take_password(m->node.router, fresh);
+        }
+        loops_resume(pause);
         security_reloaded(&m->node);
         set_memory_limit(c);
         if (m->node.state != NULL) {
             store_cache_resize(m->node.state, (size_t)config_cache_mb(c) << 20);
-        }
-        if (m->node.router != NULL) {
-            router_take_password(m->node.router, fresh);
         }
         st = configure_log(c); /* also opens the files anew */
     }

@@ -16,7 +16,6 @@
 #include "base/release.h"
 #include "base/store_hot.h"
 #include "base/store_many.h"
-#include "base/temp.h"
 #include "base/zone.h"
 #include "metadata/reports.h"
 #include "router/history.h"
@@ -585,17 +584,17 @@ struct status *node_start(struct fiber *f, struct node *n)
     n->m_low = metric_gauge("sherd_low_on_space", NULL, "1: less free than storage.reserve_mb");
     n->heartbeat = fiber_spawn(n->loop, FIBER_STACK_SMALL, heartbeat_fiber, n);
     if (c->role_router) {
-        /* Twice the reserve: what others write meanwhile must not make the node low on space. */
-        n->temp = temp_space_create(n->loop, c->data_dir, 2 * ((uint64_t)c->reserve_mb << 20));
-        struct router_options o = {.temp = n->temp,
-                                   .rpc = n->rpc,
-                                   .meta = n->meta,
-                                   .node_id = n->identity.node_id,
-                                   .incarnation = n->incarnation,
-                                   .audit = n->audit,
-                                   .config = c};
-        TRY(router_create(f, &o, &n->router));
-        n->loops.at[0].router = n->router;
+        n->routers = (struct node_routers){
+            .loops = &n->loops,
+            .options = {.node_id = n->identity.node_id,
+                        .incarnation = n->incarnation,
+                        .audit = n->audit,
+                        .config = c},
+            .temp_dir = c->data_dir,
+            /* Twice the reserve: what others write meanwhile must not make the node low on space. */
+            .spare_bytes = 2 * ((uint64_t)c->reserve_mb << 20)};
+        TRY(node_routers_start(f, &n->routers));
+        n->router = n->loops.at[0].router;
         TRY(named("ports.sql", pgwire_create(n->router, c->listen, c->sql_port, &n->pgwire)));
     }
     n->is_up = true;
@@ -616,11 +615,8 @@ void node_stop(struct fiber *f, struct node *n)
     pgwire_destroy(f, n->pgwire);
     n->pgwire = NULL;
     grpc_sql_shutdown(f);
-    struct router *r = n->router;
-    n->router = n->loops.at[0].router = NULL;
-    router_destroy(f, r);
-    temp_space_destroy(n->temp);
-    n->temp = NULL;
+    n->router = NULL;
+    node_routers_stop(f, &n->routers);
     if (n->heartbeat != NULL) {
         fiber_cancel(n->heartbeat);
         status_consume(gate_wait(f, &n->heartbeat_gone));

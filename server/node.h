@@ -11,6 +11,7 @@
 #include "metadata/client.h"
 #include "metadata/server.h"
 #include "node_loops.h"
+#include "node_routers.h"
 #include "replication/group.h"
 #include "router/router.h"
 #include "shard/server.h"
@@ -31,7 +32,7 @@ struct node {
     struct meta_seat *seat;
     struct meta_client *meta;
     struct shard_server *shards;
-    struct temp_space *temp;
+    struct node_routers routers;
     struct router *router;
     struct pgwire *pgwire;
     struct http *http;

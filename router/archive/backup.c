@@ -7,7 +7,7 @@
 #include "jobs.h"
 
 #include "metadata/rescue.h"
-#include "session/session_internal.h"
+#include "session/sequence_blocks.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
@@ -74,16 +74,13 @@ static struct status *close_shards(struct fiber *f, struct router *r, uint64_t t
 static struct status *trim_sequence(struct router *r, struct arena *a, Sherd__V1__ArchiveEntry *e)
 {
     struct object o;
-    struct sequence_block *b;
     if (e->is_absent || !slice_has_prefix(archive_slice(e->key), slice_str("seqstate/"))) {
         return NULL;
     }
     TRY(object_read(a, e, &o));
-    uint64_t id = o.id;
-    HASH_FIND(hh, r->sequences, &id, sizeof(id), b);
-    if (b != NULL && b->left > 0 && b->ticket == o.state->ticket &&
-        (uint64_t)o.state->last == (uint64_t)b->next + (uint64_t)b->increment * (b->left - 1)) {
-        o.state->last = b->next - b->increment;
+    struct sequence_rest rest = sequence_block_rest(r, sequence_block_of(r, o.id));
+    if (rest.count > 0 && rest.ticket == o.state->ticket && o.state->last == rest.last) {
+        o.state->last = rest.after;
         e->value = archive_bytes(pb_pack_in(o.state, a));
     }
     return NULL;

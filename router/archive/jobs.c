@@ -273,8 +273,10 @@ struct status *job_create(struct ddl *d, const Sherd__V1__ArchiveJob *job, struc
     struct job_run *run = ARENA_NEW(a, struct job_run);
     *run = (struct job_run){.router = r, .arena = a, .refs = 1, .noted_ns = loop_now_ns(r->loop)};
     gate_init(&run->ended);
-    list_push_back(&r->archiver->runs, &run->link); /* before the looker can see the record */
-    struct status *st = pb_copy(job, a, (void **)&run->job);
+    list_push_back(&r->archiver->runs, &run->link);
+    struct status *st = held_job_take(r, &run->held, job->id) /* before a looker sees the record */
+                            ? pb_copy(job, a, (void **)&run->job)
+                            : status_new(CONFLICT, "the job is under way already");
     if (st == NULL) {
         run->job->node_id = r->node_id;
         run->job->incarnation = r->incarnation;
@@ -284,6 +286,7 @@ struct status *job_create(struct ddl *d, const Sherd__V1__ArchiveJob *job, struc
     }
     if (st != NULL) {
         list_unlink(&run->link);
+        held_job_release(r, &run->held);
         run_unref(run);
         return st;
     }
@@ -365,6 +368,7 @@ static void job_fiber(struct fiber *f, void *arg)
         audit_job(run);
     }
     list_unlink(&run->link);
+    held_job_release(r, &run->held);
     gate_open(&run->ended);
     run_unref(run);
     background_leave(r);

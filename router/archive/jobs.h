@@ -20,7 +20,8 @@
 #include "objects.h"
 
 #include "ddl/ddl.h"
-#include "router_internal.h"
+#include "router_shared.h"
+#include "schema/held_jobs.h"
 #include "tail.h"
 
 #include <inttypes.h>
@@ -47,14 +48,15 @@ struct archiver {
     uint64_t newest_job;          /* that was seen */
     bool has_restore;             /* the cluster, at the last look */
     uint32_t allowed_kb;          /* a second, for restores that give way; */
-    uint64_t allowed_by;          /* by this node */
+    uint64_t allowed_by;          /* by this router: pace_name() */
     struct tail tail;
     struct place_threads threads;
     struct metric *m_failures, *m_written, *m_restored, *m_allowed, *m_by_notes, *m_by_scan;
 };
 
-struct job_run { /* a job in this process */
+struct job_run { /* a job on this loop */
     struct list link;
+    struct held_job held;
     struct router *router;
     struct arena *arena;
     Sherd__V1__ArchiveJob *job; /* job_note() stores it */

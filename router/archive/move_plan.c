@@ -145,7 +145,7 @@ static struct status *see_end(struct ddl *d, struct job_run *run)
 {
     uint64_t id = run->job->id, moment;
     struct status *st = job_wait(d->f, run, &moment);
-    bool goes_on = d->router->is_draining || d->router->is_closing, is_found = true;
+    bool goes_on = router_is_draining(d->router) || d->router->is_closing, is_found = true;
     if (st != NULL && job_find(d->router, id) != NULL && !goes_on) {
         goes_on = status_consume(job_cancel(d->f, d->router, id, &is_found)) || !is_found;
     }
@@ -260,7 +260,7 @@ struct status *move_grow(struct fiber *f, struct router *r, uint64_t space)
     struct slice key = key_id8(&d, META_PREFIX_GROW, space), tried;
     const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, (uint32_t)(space >> 32));
     uint64_t revision, now = (uint64_t)loop_wall_ms(r->loop);
-    if (!meta_get(r->meta, key, &tried, &revision) || r->is_draining) {
+    if (!meta_get(r->meta, key, &tried, &revision) || router_is_draining(r)) {
         return NULL;
     }
     ddl_compare_revision(&d, key, revision);

@@ -2,7 +2,7 @@
  * How fast jobs work. They give way while the cluster has clients: any router that sees statements
  * beside a job says so about once a second, by putting one key, and all routers watch that key.
  *
- * Its value is the router's node and the rate that it allows restores (tail.h), u64 and u32. Any router
+ * Its value is the router's name and the rate that it allows restores (tail.h), u64 and u32. Any router
  * may lower that, and the one that did so last raises it.
  */
 #include "jobs.h"
@@ -15,6 +15,12 @@ enum {
     COPIES = 3,       /* a node writes so many times what it reads for a restore */
     UNKNOWN_MS = 300, /* until the routers' first look at a new backup or restore */
 };
+
+/* Each loop judges by its own clients, so it counts as a router of its own here. */
+static uint64_t pace_name(const struct router *r)
+{
+    return r->node_id ^ (uint64_t)loop_index(r->loop) << 56;
+}
 
 static bool is_gentle(const struct router *r, uint64_t for_ms)
 {
@@ -94,15 +100,15 @@ struct status *pace_look(struct fiber *f, struct router *r, struct records jobs)
     for (int i = 0; i < jobs.n; i++) {
         x->has_restore |= ((Sherd__V1__ArchiveJob *)jobs.v[i])->is_restore;
     }
-    bool is_news = x->has_restore && (x->allowed_by == r->node_id ? rate_kb != x->allowed_kb
-                                                                  : rate_kb < x->allowed_kb);
+    bool is_news = x->has_restore && (x->allowed_by == pace_name(r) ? rate_kb != x->allowed_kb
+                                                                    : rate_kb < x->allowed_kb);
     if (jobs.n == 0 || count < BUSY_STATEMENTS || (!is_news && is_gentle(r, BUSY_MS / 2)) ||
         !version_has(meta_version(r->meta), FEATURE_RESHARD)) {
         return NULL;
     }
     SCOPED_CHANGE(d, f, r);
     uint8_t *said = arena_alloc(d.a, 8 + 4);
-    set_u64(said, r->node_id);
+    set_u64(said, pace_name(r));
     set_u32(said + 8, rate_kb);
     const Sherd__V1__ArchiveJob *job = jobs.v[0];
     Sherd__V1__ArchiveJob *now; /* the key goes when it ends */

@@ -56,7 +56,8 @@ static struct status *look_at_job(struct fiber *f, struct look *l, uint64_t id)
     Sherd__V1__ArchiveJob *job;
     TRY(record_read(&d, key_id8(&d, KEY_JOB, id), &sherd__v1__archive_job__descriptor, &job));
     struct job_run *run = job_find(l->r, id);
-    if (job != NULL && run == NULL && is_left_to_us(f, l, job->incarnation)) {
+    if (job != NULL && router_is_first(l->r) && !job_is_held(l->r, id) &&
+        is_left_to_us(f, l, job->incarnation)) {
         TRY(job_create(&d, job, &run));
         LOGI("backup", "%s of node %" PRIu64 " is taken over", job->what, job->node_id);
         job_start(run, NULL);
@@ -210,7 +211,7 @@ static struct status *look_at_archive(struct fiber *f, struct look *l, const cha
         return ddl_commit(&d);
     }
     bool is_full = is_full_due(l->r, x), is_due = is_full || are_changes_due(l->r, x);
-    if (x->is_paused || l->r->is_draining) {
+    if (x->is_paused || router_is_draining(l->r)) {
         return NULL;
     }
     return is_due ? backup_begin(&d, x, is_full, true, &run) : health_look(&d, x);
@@ -318,8 +319,12 @@ static void spawn(struct router *r, struct fiber **io, void (*fn)(struct fiber *
 
 /* ---- looking ---- */
 
+/* The other loops look only after their own jobs, and tell how their clients fare beside any job. */
 static bool has_work(struct router *r)
 {
+    if (!router_is_first(r)) {
+        return first_of(r, KEY_JOB) != 0;
+    }
     return first_of(r, KEY_DESC) != 0 || first_of(r, KEY_JOB) != 0 || first_of(r, KEY_WIPE) != 0 ||
            first_of(r, META_PREFIX_GROW) != 0;
 }
@@ -354,6 +359,9 @@ static void looker(struct fiber *f, void *arg)
         for (int i = 0; i < jobs.n; i++) {
             pass_over(look_at_job(f, &l, ((Sherd__V1__ArchiveJob *)jobs.v[i])->id));
         }
+        if (!router_is_first(r)) {
+            continue;
+        }
         for (int i = 0; i < archives.n; i++) {
             pass_over(look_at_archive(f, &l, ((Sherd__V1__ArchiveDesc *)archives.v[i])->name));
         }
@@ -372,13 +380,15 @@ static void changed(struct meta_listener *l, struct slice key, struct slice valu
 {
     struct archiver *x = CONTAINER_OF(l, struct archiver, listener);
     struct slice desc = slice_str(KEY_DESC);
-    if (deleted && slice_has_prefix(key, desc)) {
+    if (deleted && slice_has_prefix(key, desc) && router_is_first(x->router)) {
         measure(x->router, slice_make(key.data + desc.len, key.len - desc.len), NULL);
     } else if (!deleted) {
         pace_see_key(x->router, key, value);
     }
     cond_broadcast(&x->changed);
-    spawn(x->router, &x->looker, looker);
+    if (router_is_first(x->router) || slice_has_prefix(key, slice_str(KEY_JOB))) {
+        spawn(x->router, &x->looker, looker);
+    }
 }
 
 void archiver_start(struct router *r)

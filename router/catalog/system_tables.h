@@ -550,7 +550,7 @@
       C(holder_pid, INT4) C(job_id, INT8)) \
     T(pg_catalog, sherd_session_memory, 13947, 'v', sherd_session_memory, \
       C(pid, INT4) C(memory_bytes, INT8) C(temp_bytes, INT8) C(temp_written_bytes, INT8) \
-      C(temp_read_bytes, INT8)) \
+      C(temp_read_bytes, INT8) C(loop, INT4)) \
     T(pg_catalog, sherd_nodes, 13900, 'v', sherd_nodes, \
       C(node_id, INT8) C(host, TEXT) C(port, INT4) C(sql_port, INT4) C(locality, TEXT) \
       C(state, TEXT) C(is_metadata, BOOL) C(is_shard, BOOL) C(is_router, BOOL) \

@@ -8,7 +8,7 @@
  *   BUILDING   CREATE INDEX beside writers: filled from the start, then PUBLIC; or taken back
  *   COMMITTED  prepared rows are finalized, what was dropped is fenced and wiped
  *
- * A job names the router that does it. This fiber looks at all jobs when one changes, and while
+ * A job names the router that does it. A fiber of loop 0 looks at all jobs when one changes, and while
  * there are others', every second: a job whose router has started anew or is dead is claimed by
  * whoever is quicker (compare-and-set). A router that only seemed dead finds its job's revision
  * changed and gives up; until then it writes nothing but what the fence shuts out or the wipe
@@ -16,8 +16,9 @@
  */
 #include "schema/schema_txn.h"
 
-#include "router_internal.h"
+#include "router_shared.h"
 #include "rows.h"
+#include "schema/held_jobs.h"
 #include "table/kept_rows.h"
 
 #include "api/pb.h"
@@ -271,20 +272,9 @@ struct status *schema_job_run(struct fiber *f, struct router *r, uint64_t job_id
 }
 
 struct job_task {
-    struct schema_held held;
+    struct held_job held;
     struct router *router;
 };
-
-static bool is_held(const struct router *r, uint64_t job_id)
-{
-    LIST_FOREACH(it, &r->held_jobs)
-    {
-        if (LIST_ITEM(it, struct schema_held, link)->job_id == job_id) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static void background_end(struct router *r)
 {
@@ -297,20 +287,22 @@ static void job_fiber(struct fiber *f, void *arg)
     struct job_task *t = arg;
     struct router *r = t->router;
     status_consume(schema_job_run(f, r, t->held.job_id));
-    list_unlink(&t->held.link);
+    held_job_release(r, &t->held);
     mem_free(t);
     background_end(r);
 }
 
 void schema_job_later(struct router *r, uint64_t job_id)
 {
-    if (r->is_closing || is_held(r, job_id)) {
-        return; /* closing: the job is found by another router, or by this one's successor */
+    if (r->is_closing) {
+        return; /* the job is found by another router, or by this one's successor */
     }
     struct job_task *t = MEM_NEW(struct job_task);
     t->router = r;
-    t->held.job_id = job_id;
-    list_push_back(&r->held_jobs, &t->held.link);
+    if (!held_job_take(r, &t->held, job_id)) {
+        mem_free(t);
+        return;
+    }
     r->background++;
     fiber_spawn(r->loop, FIBER_STACK_LARGE, job_fiber, t);
 }
@@ -390,7 +382,7 @@ static struct status *look(struct fiber *f, struct router *r, struct arena *a, b
     *out_others = false;
     for (size_t i = 0; i < n && !r->is_closing; i++) {
         const Sherd__V1__SchemaChange *x = jobs[i]->schema;
-        if (!meta_job_is_schema(jobs[i]) || is_held(r, jobs[i]->id)) {
+        if (!meta_job_is_schema(jobs[i]) || job_is_held(r, jobs[i]->id)) {
             continue;
         }
         if (x->incarnation == r->incarnation) {
@@ -462,7 +454,6 @@ static void changed(struct meta_listener *l, struct slice key, struct slice valu
 
 void schema_jobs_start(struct router *r)
 {
-    cond_init(&r->jobs_wake);
     r->jobs_listener = (struct meta_listener){.prefix = slice_str("job/"), .changed = changed};
     meta_listen(r->meta, &r->jobs_listener);
     r->background++;
@@ -471,6 +462,8 @@ void schema_jobs_start(struct router *r)
 
 void schema_jobs_wake(struct router *r)
 {
-    meta_unlisten(&r->jobs_listener);
+    if (router_is_first(r)) {
+        meta_unlisten(&r->jobs_listener);
+    }
     cond_broadcast(&r->jobs_wake);
 }

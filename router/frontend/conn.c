@@ -258,6 +258,7 @@ static void take_leave(struct conn *c)
     struct pgwire *pg = c->pg;
     list_unlink(&c->link);
     pg->conn_count--;
+    spread_ended(pg);
     metric_add(pg->m_conns, -1);
     cond_broadcast(&pg->conn_ended);
 }
@@ -362,24 +363,33 @@ void conn_notified(void *ctx)
 
 /* ---- the beginning ---- */
 
+void conn_refuse(struct pgwire *pg, struct tcp *tcp)
+{
+    struct buf out = {0};
+    struct status *st =
+        pg->is_closing ? status_sql(UNAVAILABLE, "57P03", "the database system is shutting down")
+                       : status_sql(LIMIT, "53300", "sorry, too many clients already");
+    put_error(&out, 'E', "FATAL", st);
+    status_free(st);
+    tcp_write(tcp, buf_slice(&out));
+    buf_deinit(&out);
+    tcp_close(tcp);
+    metric_add(pg->m_refused, 1);
+}
+
 void conn_accept(struct pgwire *pg, struct tcp *tcp)
 {
     uint32_t most = router_config(pg->router)->sql_connections_max + SOCKETS_BEYOND_SESSIONS;
     metric_add(pg->m_accepted, 1);
-    if (pg->is_closing || pg->conn_count >= most || tcp_is_scarce(tcp)) {
-        struct buf out = {0};
-        struct status *st =
-            pg->is_closing
-                ? status_sql(UNAVAILABLE, "57P03", "the database system is shutting down")
-                : status_sql(LIMIT, "53300", "sorry, too many clients already");
-        put_error(&out, 'E', "FATAL", st);
-        status_free(st);
-        tcp_write(tcp, buf_slice(&out));
-        buf_deinit(&out);
-        tcp_close(tcp);
-        metric_add(pg->m_refused, 1);
-        return;
+    if (pg->is_closing || spread_count(pg) >= most || tcp_is_scarce(tcp)) {
+        conn_refuse(pg, tcp);
+    } else {
+        spread_connection(pg, tcp);
     }
+}
+
+void conn_start(struct pgwire *pg, struct tcp *tcp)
+{
     struct conn *c = MEM_NEW(struct conn);
     c->pg = pg;
     c->tcp = tcp;

@@ -18,7 +18,7 @@ static struct status *send(struct fiber *f, struct grpc_sink *g, Sherd__V1__Exec
 {
     m->notices = g->notices;
     m->n_notices = g->notice_count;
-    struct status *st = grpc_stream_send(f, g->stream, &m->base);
+    struct status *st = grpc_relay_send(f, g->relay, &m->base);
     g->notices = NULL;
     g->notice_count = g->notice_cap = 0;
     arena_reset(g->notice_arena);
@@ -269,7 +269,7 @@ static struct status *sink_copy_end(struct fiber *f, struct sink *s)
 
 /* ---- life ---- */
 
-void grpc_sink_init(struct grpc_sink *g, struct grpc_stream *stream, struct session *s,
+void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct session *s,
                     const Sherd__V1__ExecuteRequest *q, struct copy_feed *feed)
 {
     bool has_limit = q->rows_per_message > 0 && q->rows_per_message <= ROWS_PER_MESSAGE_MAX;
@@ -281,7 +281,7 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_stream *stream, struct sess
                  .notice = sink_notice,
                  .send_notices = sink_send_notices,
                  .flush_notices = sink_flush_notices},
-        .stream = stream,
+        .relay = relay,
         .session = s,
         .feed = feed,
         .binary = q->binary_results,

@@ -11,7 +11,7 @@
 #ifndef ROUTER_GRPC_SINK_H
 #define ROUTER_GRPC_SINK_H
 
-#include "api/grpc.h"
+#include "grpc_relay.h"
 #include "router/session.h"
 #include "router_internal.h"
 
@@ -28,7 +28,7 @@ struct copy_feed {
 
 struct grpc_sink {
     struct sink sink;
-    struct grpc_stream *stream;
+    struct grpc_relay *relay;
     struct session *session;
     struct copy_feed *feed; /* NULL: the client does not know COPY, or has no session */
     bool binary;
@@ -41,7 +41,7 @@ struct grpc_sink {
     size_t notice_count, notice_cap;
 };
 
-void grpc_sink_init(struct grpc_sink *g, struct grpc_stream *stream, struct session *s,
+void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct session *s,
                     const Sherd__V1__ExecuteRequest *q, struct copy_feed *feed);
 void grpc_sink_deinit(struct grpc_sink *g);
 /* Sends notices that no other message took along. */

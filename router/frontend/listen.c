@@ -47,7 +47,7 @@ static struct status *listen_locally(struct pgwire *pg, const struct config *c)
     return NULL;
 }
 
-struct status *pgwire_create(struct router *r, const char *host, uint16_t port, struct pgwire **out)
+struct pgwire *pgwire_new(struct router *r)
 {
     struct pgwire *pg = MEM_NEW(struct pgwire);
     pg->router = r;
@@ -65,6 +65,12 @@ struct status *pgwire_create(struct router *r, const char *host, uint16_t port, 
                                    "PostgreSQL connections refused before login");
     pg->m_malformed = metric_counter("sherd_pg_malformed_total", NULL,
                                      "PostgreSQL connections ended for a protocol violation");
+    return pg;
+}
+
+struct status *pgwire_create(struct router *r, const char *host, uint16_t port, struct pgwire **out)
+{
+    struct pgwire *pg = pgwire_new(r);
     struct status *st = tcp_listen(pg->loop, host, port, on_accept, pg, &pg->listener);
     st = st != NULL ? st : listen_locally(pg, router_config(r));
     if (st != NULL) {

@@ -8,7 +8,7 @@
 #include "catalog/acl.h"
 #include "catalog/scram.h"
 #include "router/session.h"
-#include "router_internal.h"
+#include "router_shared.h"
 
 #include <xxhash.h>
 
@@ -99,8 +99,8 @@ static const char *verifier_of(struct router *r, const Sherd__V1__RoleDesc *role
     if (role == NULL || !role->login) {
         return "";
     }
-    if (role->oid == ROLE_FIRST && r->superuser_verifier != NULL) {
-        return r->superuser_verifier;
+    if (role->oid == ROLE_FIRST && r->shared->superuser_verifier != NULL) {
+        return r->shared->superuser_verifier;
     }
     struct arena *a = arena_create(0);
     struct datum until;
@@ -129,9 +129,10 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
     char host[HOST_BYTES];
     host_of(l, host);
     *out_verifier = NULL;
+    meta_catch_up(r->meta);
     /* The first superuser gets in while the metadata group is away. */
     bool is_known =
-        strcmp(l->user, "sherd") == 0 && (r->superuser_verifier != NULL || is_certified(l));
+        strcmp(l->user, "sherd") == 0 && (r->shared->superuser_verifier != NULL || is_certified(l));
     TRY(!is_known && (asks_passwords(r->config) || r->config->rule_count > 0)
             ? meta_refresh(f, r->meta)
             : NULL);
@@ -157,42 +158,57 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
 
 /* ---- the delay ---- */
 
-struct status *login_verdict(struct fiber *f, struct router *r, const struct login *l,
-                             bool is_right)
+/* With the lock held. Returns when the client may have its answer, or UINT64_MAX if its line is full. */
+static uint64_t queue_login(struct router *r, const struct login *l, bool is_right, uint64_t now)
 {
-    if (r->gate == NULL && is_right) {
-        return NULL;
+    struct login_gate *gate = r->shared->gate;
+    if (gate == NULL && is_right) {
+        return now;
     }
-    if (r->gate == NULL) {
-        r->gate = MEM_NEW(struct login_gate);
-        r->gate->seed = loop_random(r->loop);
+    if (gate == NULL) {
+        gate = r->shared->gate = MEM_NEW(struct login_gate);
+        gate->seed = loop_random(r->loop);
     }
     char host[HOST_BYTES];
     host_of(l, host);
     uint64_t hash = XXH3_64bits_withSeed(l->user, strlen(l->user),
-                                         XXH3_64bits_withSeed(host, strlen(host), r->gate->seed));
-    uint64_t now = loop_clock_ns(r->loop);
-    struct login_line *line = &r->gate->lines[hash % LINES];
+                                         XXH3_64bits_withSeed(host, strlen(host), gate->seed));
+    struct login_line *line = &gate->lines[hash % LINES];
     if (line->free_ns > now + ms_to_ns(WAIT_MAX_MS)) {
-        return refused(r, l,
-                       status_hint(status_sql(DENIED, "28000",
-                                              "too many wrong passwords for user \"%s\"", l->user),
-                                   "Try again in some seconds."));
+        return UINT64_MAX;
     }
     if (now > line->free_ns + ms_to_ns(FORGET_MS) || (is_right && line->hash == hash)) {
         line->failures = 0;
     }
-    struct status *st = NULL;
     if (!is_right) {
         line->hash = hash;
         line->free_ns = (line->free_ns > now ? line->free_ns : now) +
                         ms_to_ns(DELAY_FIRST_MS << line->failures);
         line->failures += line->failures < DOUBLINGS_MAX;
+    }
+    return line->free_ns;
+}
+
+struct status *login_verdict(struct fiber *f, struct router *r, const struct login *l,
+                             bool is_right)
+{
+    uint64_t now = loop_clock_ns(r->loop);
+    pthread_mutex_lock(&r->shared->lock);
+    uint64_t free_ns = queue_login(r, l, is_right, now);
+    pthread_mutex_unlock(&r->shared->lock);
+    if (free_ns == UINT64_MAX) {
+        return refused(r, l,
+                       status_hint(status_sql(DENIED, "28000",
+                                              "too many wrong passwords for user \"%s\"", l->user),
+                                   "Try again in some seconds."));
+    }
+    struct status *st = NULL;
+    if (!is_right) {
         st = refused(
             r, l,
             status_sql(DENIED, "28P01", "password authentication failed for user \"%s\"", l->user));
     }
-    struct status *cut_short = line->free_ns > now ? fiber_sleep(f, line->free_ns - now) : NULL;
+    struct status *cut_short = free_ns > now ? fiber_sleep(f, free_ns - now) : NULL;
     if (cut_short != NULL) { /* a short deadline must not get the answer sooner */
         status_free(st);
         return cut_short;

@@ -25,7 +25,7 @@
 #include "router/router.h"
 #include "router/session.h"
 
-struct pgwire {
+struct pgwire { /* Each loop with connections has one. That of loop 0 has the listeners. */
     struct router *router;
     struct loop *loop;
     struct tcp_listener *listener, *local_listener;
@@ -71,7 +71,10 @@ struct conn {
 };
 
 /* ---- conn.c ---- */
+/* On loop 0. It ends in conn_refuse(), or in conn_start() on the connection's loop. */
 void conn_accept(struct pgwire *pg, struct tcp *tcp);
+void conn_refuse(struct pgwire *pg, struct tcp *tcp);
+void conn_start(struct pgwire *pg, struct tcp *tcp);
 /* Makes the connection end with this FATAL error (consumed) when it next can. */
 void conn_terminate(struct conn *c, struct status *st);
 /* Of struct session_events. */
@@ -100,6 +103,12 @@ void startup_message(struct fiber *f, struct conn *c, const struct message *m);
 void startup_free(struct startup *s);
 
 /* ---- listen.c ---- */
+struct pgwire *pgwire_new(struct router *r); /* without a listener */
+
+/* ---- spread.c ---- */
+void spread_connection(struct pgwire *pg, struct tcp *tcp);
+void spread_ended(struct pgwire *pg);
+uint32_t spread_count(const struct pgwire *pg); /* of all loops */
 
 /* ---- query.c ---- */
 void query_init(struct conn *c); /* fills the sink */

@@ -90,15 +90,14 @@ static void put_doings(struct row_maker *m, const Sherd__V1__SessionView *s, con
 /* A node with certificates has no other connections by TCP; gRPC does not tell their ciphers. */
 FILL(pg_stat_ssl)
 {
-    FILL_UNUSED(f);
     struct row_maker m;
+    struct neighbours here;
     rows_begin(&m, x, rows, "pg_catalog", "pg_stat_ssl");
-    LIST_FOREACH(it, &x->env.router->sessions)
-    {
-        const struct session *s = LIST_ITEM(it, struct session, link);
-        put_int(&m, s->id);
-        put_bool(&m, x->env.router->config->tls != NULL && strcmp(s->client, TCP_LOCAL) != 0);
-        if (s->tls.version != NULL && identity_may_watch(x->env.session, s->identity.login)) {
+    TRY(peers_of_node(f, x->env.router, m.a, &here));
+    for (const struct neighbour *s = here.all; s < here.all + here.count; s++) {
+        put_int(&m, s->pid);
+        put_bool(&m, x->env.router->config->tls != NULL && !s->is_local);
+        if (s->tls.version != NULL && identity_may_watch(x->env.session, s->role)) {
             put_text(&m, s->tls.version);
             put_text(&m, s->tls.cipher);
             put_int(&m, s->tls.bits);
@@ -112,19 +111,18 @@ FILL(pg_stat_ssl)
 
 FILL(sherd_session_memory)
 {
-    FILL_UNUSED(f);
     struct row_maker m;
+    struct neighbours here;
     rows_begin(&m, x, rows, "pg_catalog", "sherd_session_memory");
-    LIST_FOREACH(it, &x->env.router->sessions)
-    {
-        const struct session *s = LIST_ITEM(it, struct session, link);
-        if (identity_may_watch(x->env.session, s->identity.login)) {
-            struct temp_usage files = temp_usage(s->account);
-            put_int(&m, s->id);
-            put_int(&m, (int64_t)account_used(s->account));
-            put_int(&m, (int64_t)files.held_bytes);
-            put_int(&m, (int64_t)files.written_bytes);
-            put_int(&m, (int64_t)files.read_bytes);
+    TRY(peers_of_node(f, x->env.router, m.a, &here));
+    for (const struct neighbour *s = here.all; s < here.all + here.count; s++) {
+        if (identity_may_watch(x->env.session, s->role)) {
+            put_int(&m, s->pid);
+            put_int(&m, (int64_t)s->memory_bytes);
+            put_int(&m, (int64_t)s->files.held_bytes);
+            put_int(&m, (int64_t)s->files.written_bytes);
+            put_int(&m, (int64_t)s->files.read_bytes);
+            put_int(&m, s->loop);
             row_end(&m);
         }
     }

@@ -23,19 +23,17 @@ static void put_txn(struct row_maker *m, const Sherd__V1__TxnId *id)
 }
 
 /* NULL: a session of another node, or a transaction that has no session any more. */
-static struct datum pid_of(struct router *r, const Sherd__V1__TxnId *id)
+static struct datum pid_of(const struct router *r, const struct neighbours *here,
+                           const Sherd__V1__TxnId *id)
 {
     uint64_t incarnation;
     uint32_t session = advisory_session(id, &incarnation);
     if (session != 0 && incarnation == r->incarnation) {
         return datum_int(session);
     }
-    LIST_FOREACH(it, &r->sessions)
-    {
-        const struct session *s = LIST_ITEM(it, struct session, link);
-        if (id != NULL && s->txn != NULL && id->incarnation == r->incarnation &&
-            id->counter == s->txn->counter) {
-            return datum_int(s->id);
+    for (size_t i = 0; id != NULL && id->incarnation == r->incarnation && i < here->count; i++) {
+        if (here->all[i].txn == id->counter) {
+            return datum_int(here->all[i].pid);
         }
     }
     return DATUM_NULL;
@@ -43,7 +41,7 @@ static struct datum pid_of(struct router *r, const Sherd__V1__TxnId *id)
 
 struct wait {
     const Sherd__V1__WaitEdge *edge;
-    struct datum waiter, holder; /* pids, of this node only */
+    bool is_own; /* from a router of this node */
     struct wait *next;
 };
 
@@ -58,9 +56,7 @@ static void add_waits(struct exec *x, const Sherd__V1__WaitsReply *reply, bool i
             continue; /* a session stands for its locks: that is no wait */
         }
         struct wait *w = ARENA_NEW(x->arena, struct wait);
-        *w = (struct wait){.edge = e, .holder = pid_of(x->env.router, e->holder), .next = *list};
-        w->waiter =
-            is_own && e->session != 0 ? datum_int(e->session) : pid_of(x->env.router, e->waiter);
+        *w = (struct wait){.edge = e, .is_own = is_own, .next = *list};
         *list = w;
     }
 }
@@ -120,14 +116,18 @@ FILL(sherd_lock_waits)
     struct wait *w = NULL;
     rows_begin(&m, x, rows, "pg_catalog", "sherd_lock_waits");
     TRY(all_waits(f, x, &w));
+    struct router *r = x->env.router;
+    struct neighbours here;
+    TRY(peers_of_node(f, r, m.a, &here));
     for (; w != NULL; w = w->next) {
         const Sherd__V1__WaitEdge *e = w->edge;
         put_datum(&m, e->shard_id != 0 ? datum_int((int64_t)e->shard_id) : DATUM_NULL);
         put_int(&m, (int64_t)e->wait);
         put_txn(&m, e->waiter);
         put_txn(&m, e->holder);
-        put_datum(&m, w->waiter);
-        put_datum(&m, w->holder);
+        put_datum(&m, w->is_own && e->session != 0 ? datum_int(e->session)
+                                                   : pid_of(r, &here, e->waiter));
+        put_datum(&m, pid_of(r, &here, e->holder));
         put_datum(&m, e->job_id != 0 ? datum_int((int64_t)e->job_id) : DATUM_NULL);
         row_end(&m);
     }

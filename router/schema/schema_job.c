@@ -125,7 +125,7 @@ struct status *schema_job_make_id(struct fiber *f, struct schema_txn *s)
     if (s->held.job_id == 0) {
         uint32_t id;
         TRY(object_ids_take(f, s->router, 1, &id));
-        s->held.job_id = id;
+        held_job_take(s->router, &s->held, id); /* Nobody else knows the id. */
     }
     return NULL;
 }

@@ -65,13 +65,12 @@ struct schema_txn *schema_begin(struct router *r, struct txn *t, uint64_t lock_t
     s->lock_timeout_ms = lock_timeout_ms;
     s->what = "";
     s->has_modes = version_has(meta_version(r->meta), FEATURE_LOCK_MODES);
-    list_push_back(&r->held_jobs, &s->held.link);
     return s;
 }
 
 static void schema_free(struct schema_txn *s)
 {
-    list_unlink(&s->held.link);
+    held_job_release(s->router, &s->held);
     catalog_unref(s->overlay);
     catalog_unref(s->base);
     schema_locks_deinit(s);

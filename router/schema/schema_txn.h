@@ -127,10 +127,5 @@ void schema_jobs_wake(struct router *r); /* the router closes */
 void schema_job_later(struct router *r, uint64_t job_id);
 /* The same, and waits for it. */
 struct status *schema_job_run(struct fiber *f, struct router *r, uint64_t job_id) STATUS_MUST_CHECK;
-/* Marks a job as being done by this process: the looker leaves it alone. */
-struct schema_held {
-    struct list link; /* router.held_jobs */
-    uint64_t job_id;
-};
 
 #endif

@@ -2,6 +2,7 @@
 #ifndef ROUTER_DDL_SCHEMA_TXN_IMPL_H
 #define ROUTER_DDL_SCHEMA_TXN_IMPL_H
 
+#include "held_jobs.h"
 #include "schema_txn.h"
 
 struct schema_lock {
@@ -38,7 +39,7 @@ struct schema_txn {
     struct catalog *base, *overlay;
     int overlay_ops;   /* how many of ops the overlay has */
     int overlay_built; /* how many of `built` it has */
-    struct schema_held held;
+    struct held_job held;
     uint64_t job_revision; /* 0: there is no job yet */
     struct schema_lock *locks;
     int nlocks;

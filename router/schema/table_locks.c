@@ -433,7 +433,9 @@ static bool has_blockers(const struct locking *x)
 static struct status *try_at_once(struct locking *x, bool *out_done)
 {
     struct table_users users = conflicting_users(x);
-    *out_done = x->marks && !has_blockers(x) && !table_users_are_here(x->s->router, &users);
+    bool is_used = false;
+    TRY(x->marks ? table_users_are_here(x->f, x->s->router, &users, &is_used) : NULL);
+    *out_done = x->marks && !is_used && !has_blockers(x);
     if (!*out_done) {
         return users.ntables > 0 ? put_job(x->f, x->s) : NULL;
     }

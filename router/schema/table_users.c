@@ -2,6 +2,7 @@
 #include "table_users.h"
 
 #include "catalog_lease.h"
+#include "router_shared.h"
 #include "schema_waits.h"
 #include "table_changes.h"
 #include "txn/txn_uses.h"
@@ -173,6 +174,38 @@ static void collect_own(const struct router *r, const struct txn *but,
     }
 }
 
+struct collection {
+    const struct txn *but;
+    const Sherd__V1__UsersRequest *request;
+    struct holders found[LOOPS_MAX];
+};
+
+/* Afterwards the loop's statements see what the caller has seen. A loop that is not up yet catches up
+ * before its first statement. */
+static struct status *collect_loop(struct fiber *f, struct router *r, void *arg)
+{
+    (void)f;
+    struct collection *c = arg;
+    meta_catch_up(r->meta);
+    collect_own(r, c->but, c->request, &c->found[loop_index(r->loop)]);
+    return NULL;
+}
+
+/* The users on all loops of this node. Unlike other nodes, they are never given up on. */
+static struct status *collect_node(struct fiber *f, struct router *r, const struct txn *but,
+                                   const Sherd__V1__UsersRequest *q, struct holders *out)
+{
+    struct collection c = {.but = but, .request = q};
+    struct status *st = router_call_all(f, r, collect_loop, &c);
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        for (int k = 0; k < c.found[i].n; k++) {
+            add_holder(out, r->incarnation, c.found[i].items[k].counter);
+        }
+        mem_free(c.found[i].items);
+    }
+    return st;
+}
+
 static Sherd__V1__UsersRequest request_for(const struct table_users *u)
 {
     Sherd__V1__UsersRequest q = SHERD__V1__USERS_REQUEST__INIT;
@@ -185,13 +218,15 @@ static Sherd__V1__UsersRequest request_for(const struct table_users *u)
     return q;
 }
 
-bool table_users_are_here(const struct router *r, const struct table_users *u)
+struct status *table_users_are_here(struct fiber *f, struct router *r, const struct table_users *u,
+                                    bool *out)
 {
     Sherd__V1__UsersRequest q = request_for(u);
     struct holders h = {0};
-    collect_own(r, u->but, &q, &h);
+    struct status *st = u->ntables > 0 ? collect_node(f, r, u->but, &q, &h) : NULL;
     mem_free(h.items);
-    return h.n > 0;
+    *out = h.n > 0;
+    return st;
 }
 
 /* The watch is about to bring the revision. Waiting for it here saves the caller a pause. */
@@ -364,14 +399,14 @@ struct status *table_users_wait(struct fiber *f, struct router *r, const struct 
     for (uint64_t step = 1; st == NULL; step = step * 2 < POLL_MAX_MS ? step * 2 : POLL_MAX_MS) {
         struct holders now = {0};
         size_t silent = ask_others(f, r, &others, &q, &now);
-        collect_own(r, u->but, &q, &now);
+        st = collect_node(f, r, u->but, &q, &now);
         if (u->only_present && step > 1) {
             keep_earlier(&now, &w);
         }
         mem_free(w.holders);
         w.holders = now.items;
         w.nholders = now.n;
-        st = drop_dead(f, r, &others, silent);
+        st = st != NULL ? st : drop_dead(f, r, &others, silent);
         if (st != NULL || (now.n == 0 && (others.count == 0 || u->only_present))) {
             break;
         }

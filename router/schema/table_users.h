@@ -60,8 +60,9 @@ struct table_users {
 struct status *table_users_wait(struct fiber *f, struct router *r, const struct table_users *u,
                                 bool *out_done) STATUS_MUST_CHECK;
 
-/* Whether this router has any of them. It makes no call. */
-bool table_users_are_here(const struct router *r, const struct table_users *u);
+/* Whether any loop of this node has one of them. It asks no other node. */
+struct status *table_users_are_here(struct fiber *f, struct router *r, const struct table_users *u,
+                                    bool *out) STATUS_MUST_CHECK;
 
 void table_users_register(struct router *r);
 void table_users_unregister(struct router *r);

@@ -10,6 +10,7 @@
 #include "admission.h"
 
 #include "base/check.h"
+#include "base/mem.h"
 
 #define HEAT_CONFLICT 64 /* one conflict counts for so many transactions */
 #define HEAT_MAX 256
@@ -23,38 +24,44 @@
 #define MEMORY 0.7 /* of the rate at the base */
 #define OTHER_LOAD 2
 
-static void grant(struct admission *a, struct admission_ticket *t)
+/* Down to the tickets, all functions but the callbacks are called with the lock held. `here` is the
+ * caller's loop. */
+
+static void grant(struct admission *a, struct loop *here, struct admission_ticket *t)
 {
     t->state = ADMISSION_HELD;
-    t->has_conflict = false;
-    t->since_ns = loop_now_ns(a->loop);
+    t->since_ns = loop_clock_ns(here);
     list_push_back(&a->holders, &t->link);
     a->held++;
     a->most_held = a->held > a->most_held ? a->held : a->most_held;
 }
 
-static void grant_waiting(struct admission *a)
+static void wake_run(struct task *task)
+{
+    struct admission_ticket *t = CONTAINER_OF(task, struct admission_ticket, wake);
+    t->is_wake_posted = false;
+    fiber_wake(t->fiber);
+}
+
+static void grant_waiting(struct admission *a, struct loop *here)
 {
     while (a->held < a->limit && !list_is_empty(&a->queue)) {
         struct admission_ticket *t =
             LIST_ITEM(list_pop_front(&a->queue), struct admission_ticket, link);
-        grant(a, t);
-        fiber_wake(t->fiber);
-    }
-    if (list_is_empty(&a->queue)) {
-        timer_stop(&a->lease);
-    } else if (!timer_is_armed(&a->lease)) {
-        const struct admission_ticket *t =
-            LIST_ITEM(a->holders.next, struct admission_ticket, link);
-        uint64_t due = t->since_ns + ms_to_ns(ADMISSION_LEASE_MS), now = loop_now_ns(a->loop);
-        timer_start(a->loop, &a->lease, due > now ? due - now : 1);
+        grant(a, here, t);
+        if (t->loop == here) {
+            fiber_wake(t->fiber);
+        } else {
+            t->is_wake_posted = true;
+            loop_post(t->loop, &t->wake);
+        }
     }
 }
 
-static void lease_over(struct timer *timer)
+/* On the loop of a ticket that may be waiting. */
+static void watch_holders(struct admission *a, struct admission_ticket *waiter)
 {
-    struct admission *a = CONTAINER_OF(timer, struct admission, lease);
-    uint64_t now = loop_now_ns(a->loop);
+    uint64_t now = loop_clock_ns(waiter->loop);
     while (!list_is_empty(&a->holders)) {
         struct admission_ticket *t = LIST_ITEM(a->holders.next, struct admission_ticket, link);
         if (now < t->since_ns + ms_to_ns(ADMISSION_LEASE_MS)) {
@@ -64,15 +71,28 @@ static void lease_over(struct timer *timer)
         t->state = ADMISSION_EXPIRED;
         a->held--;
     }
-    grant_waiting(a);
+    grant_waiting(a, waiter->loop);
+    if (waiter->state == ADMISSION_WAITING) {
+        const struct admission_ticket *t =
+            LIST_ITEM(a->holders.next, struct admission_ticket, link);
+        timer_start(waiter->loop, &waiter->lease, t->since_ns + ms_to_ns(ADMISSION_LEASE_MS) - now);
+    }
+}
+
+static void lease_over(struct timer *timer)
+{
+    struct admission_ticket *t = CONTAINER_OF(timer, struct admission_ticket, lease);
+    pthread_mutex_lock(&t->admission->lock);
+    watch_holders(t->admission, t);
+    pthread_mutex_unlock(&t->admission->lock);
 }
 
 void admission_init(struct admission *a, struct loop *l)
 {
-    *a = (struct admission){.loop = l, .limit = 1, .base = 1, .patience = 1, .epochs_left = 1};
+    *a = (struct admission){.limit = 1, .base = 1, .patience = 1, .epochs_left = 1};
     a->is_trying_up = true;
-    a->lease.fire = lease_over;
-    a->epoch_since_ns = loop_now_ns(l);
+    pthread_mutex_init(&a->lock, NULL);
+    a->epoch_since_ns = loop_clock_ns(l);
     list_head_init(&a->holders);
     list_head_init(&a->queue);
     a->m_waits = metric_counter("sherd_txn_admission_waits_total", NULL,
@@ -84,7 +104,7 @@ void admission_init(struct admission *a, struct loop *l)
 void admission_deinit(struct admission *a)
 {
     ASSERT(a->held == 0 && list_is_empty(&a->queue));
-    timer_stop(&a->lease);
+    pthread_mutex_destroy(&a->lock);
 }
 
 /* ---- the search ---- */
@@ -147,12 +167,12 @@ static bool is_failing_trial(const struct admission *a)
     return a->limit > a->base && a->failed >= 2 + a->finished * (2 * a->base_failing + 0.1);
 }
 
-static void note_end(struct admission *a, bool committed, bool has_conflict)
+static void note_end(struct admission *a, uint64_t now, bool committed, bool has_conflict)
 {
     a->failed += !committed && has_conflict;
     a->finished++;
     a->committed += committed;
-    uint64_t now = loop_now_ns(a->loop), took = now - a->epoch_since_ns;
+    uint64_t took = now - a->epoch_since_ns;
     if (is_failing_trial(a)) {
         end_trial(a, 0);
     } else if (a->finished >= EPOCH_TXNS && took >= EPOCH_NS) {
@@ -171,35 +191,54 @@ static void note_end(struct admission *a, bool committed, bool has_conflict)
 
 /* ---- tickets ---- */
 
+/* With the lock held. */
+static void give_up(struct admission *a, struct admission_ticket *t)
+{
+    if (t->state != ADMISSION_EXPIRED) { /* in the queue, or among the holders */
+        list_unlink(&t->link);
+        a->held -= t->state == ADMISSION_HELD;
+    }
+    t->state = ADMISSION_FREE;
+}
+
 struct status *admission_enter(struct fiber *f, struct admission *a, struct admission_ticket *t)
 {
     if (t->state != ADMISSION_FREE || t->heat == 0) {
         return NULL;
     }
     t->probation = --t->heat == 0 ? PROBATION : 0;
+    t->has_conflict = false;
+    t->loop = fiber_loop(f);
+    pthread_mutex_lock(&a->lock);
     if (a->held < a->limit && list_is_empty(&a->queue)) {
-        grant(a, t);
+        grant(a, t->loop, t);
+        pthread_mutex_unlock(&a->lock);
         return NULL;
     }
     t->state = ADMISSION_WAITING;
+    t->admission = a;
     t->fiber = f;
+    t->lease.fire = lease_over;
+    t->wake.run = wake_run;
     list_push_back(&a->queue, &t->link);
+    watch_holders(a, t);
+    pthread_mutex_unlock(&a->lock);
     metric_add(a->m_waits, 1);
-    grant_waiting(a);
     struct status *st = NULL;
     while (st == NULL && t->state == ADMISSION_WAITING) {
         st = fiber_park(f);
     }
+    timer_stop(&t->lease);
+    pthread_mutex_lock(&a->lock);
+    if (st != NULL) {
+        give_up(a, t);
+        grant_waiting(a, t->loop);
+    }
+    pthread_mutex_unlock(&a->lock);
+    while (t->is_wake_posted) {
+        fiber_park_hard(f);
+    }
     t->fiber = NULL;
-    if (st == NULL) {
-        return NULL;
-    }
-    if (t->state != ADMISSION_EXPIRED) { /* in the queue, or among the holders */
-        list_unlink(&t->link);
-        a->held -= t->state == ADMISSION_HELD;
-    }
-    t->state = ADMISSION_FREE;
-    grant_waiting(a);
     return st;
 }
 
@@ -217,11 +256,9 @@ void admission_leave(struct admission *a, struct admission_ticket *t, bool commi
         return;
     }
     ASSERT(t->state != ADMISSION_WAITING);
-    if (t->state == ADMISSION_HELD) {
-        list_unlink(&t->link);
-        a->held--;
-    }
-    t->state = ADMISSION_FREE;
-    note_end(a, committed, t->has_conflict);
-    grant_waiting(a);
+    pthread_mutex_lock(&a->lock);
+    give_up(a, t);
+    note_end(a, loop_clock_ns(t->loop), committed, t->has_conflict);
+    grant_waiting(a, t->loop);
+    pthread_mutex_unlock(&a->lock);
 }

@@ -12,6 +12,8 @@
  * ADMISSION_LEASE_MS: no client can keep others out for longer.
  *
  * It only delays; whether a transaction may commit is decided elsewhere.
+ *
+ * Thread rule: the loops of a node share one. Only sessions that need a ticket take its lock.
  */
 #ifndef ROUTER_SESSION_ADMISSION_H
 #define ROUTER_SESSION_ADMISSION_H
@@ -21,16 +23,17 @@
 #include "base/loop.h"
 #include "base/metrics.h"
 
+#include <pthread.h>
+
 #define ADMISSION_LEASE_MS 200
 #define ADMISSION_LIMIT_MAX 1024
 
 struct admission {
-    struct loop *loop;
+    pthread_mutex_t lock; /* guards all of this, and the tickets in the two lists */
     int limit;           /* tickets out at a time */
     int held;            /* that count */
     struct list holders; /* struct admission_ticket.link, oldest grant first */
     struct list queue;   /* the same, oldest first */
-    struct timer lease;  /* armed while somebody waits */
 
     /* The search for the limit: what `base` brings is known, others are tried for one epoch. */
     int base;
@@ -49,12 +52,18 @@ enum admission_state { ADMISSION_FREE, ADMISSION_WAITING, ADMISSION_HELD, ADMISS
 
 struct admission_ticket { /* of a session */
     struct list link;
-    enum admission_state state;
+    _Atomic enum admission_state state;
     int heat;      /* transactions to come that need one */
     int probation; /* transactions after those, in which a conflict shows that nothing has changed */
     bool has_conflict; /* since it was granted */
     uint64_t since_ns;
+    struct loop *loop; /* of the session */
+    /* While it waits: */
+    struct admission *admission;
     struct fiber *fiber;
+    struct timer lease; /* until the oldest holder stops to count */
+    struct task wake;   /* from another loop */
+    bool is_wake_posted;
 };
 
 void admission_init(struct admission *a, struct loop *l);

@@ -19,7 +19,9 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loops.h"
 #include "base/mem.h"
+#include "metadata/advisory_client.h"
 
 #define IDLE_MS 30000u   /* without any lock: the router leaves */
 #define ASK_MS 1000u     /* who waits asks again so often */
@@ -76,7 +78,7 @@ static void list_locks(const struct router *r, struct arena *a, Sherd__V1__MetaA
 static struct status *send(struct fiber *f, struct router *r, Sherd__V1__MetaAdvisoryRequest *q,
                            struct arena *a, Sherd__V1__MetaAdvisoryReply **out)
 {
-    q->incarnation = r->incarnation;
+    q->incarnation = advisory_client(r->incarnation, loop_index(r->loop));
     q->node_id = r->node_id;
     uint64_t sent_ns = loop_clock_ns(r->loop);
     void *reply;

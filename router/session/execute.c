@@ -581,6 +581,7 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
 struct status *session_simple(struct fiber *f, struct session *s, struct slice sql,
                               struct sink *sink)
 {
+    meta_catch_up(s->router->meta);
     execute_enter(f, s, sink);
     s->text = sql;
     execute_shows(s, sql.data, sql.len);

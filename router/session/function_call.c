@@ -56,6 +56,7 @@ struct status *session_call_function(struct fiber *f, struct session *s,
     struct function_call c = {.func = func, .sql = buf_slice(&sql)};
     portal_init(&c.portal, s, NULL, args, func->nargs);
     c.portal.replan = call_plan;
+    meta_catch_up(s->router->meta);
     execute_enter(f, s, sink);
     execute_shows(s, sql.data, sql.len);
     struct status *st = execute_leave(f, s, call_run(f, s, &c, sink));

@@ -1,13 +1,6 @@
 /*
  * Functions that need the session: sequences, identity, settings. Those that read the catalog
  * (pg_get_indexdef and its like) are pg_catalog/'s: system_function().
- *
- * Sequences: a router takes blocks of values from the metadata group and hands them out to its
- * sessions, in order. A block is one value for whoever inserts by hand, and doubles up to BLOCK_MAX
- * while blocks are used up quickly, so that a bulk load pays one Raft round for many rows. A block
- * is good for META_SEQUENCE_LEASE_MS; setval() returns when all older ones have run out, so
- * nextval() anywhere follows it. What is left of a block that has run out goes back with the next
- * request, so that one router alone leaves no gaps. It is lost if others have drawn in between.
  */
 #include "session_internal.h"
 
@@ -19,6 +12,7 @@
 #include "routine_frame.h"
 #include "schema/schema_txn.h"
 #include "schema/sequence_locks.h"
+#include "sequence_blocks.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -28,9 +22,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-
-#define BLOCK_MAX 512
-#define BLOCK_QUICK_MS 200
 
 static bool is_named(const struct func_def *f, const char *name)
 {
@@ -97,91 +88,6 @@ static struct session_sequence *sequence_state(struct session *s, uint64_t id)
     return q;
 }
 
-static struct sequence_block *block_of(struct router *r, uint64_t id)
-{
-    struct sequence_block *b = NULL;
-    HASH_FIND(hh, r->sequences, &id, sizeof(id), b);
-    if (b == NULL) {
-        b = MEM_NEW(struct sequence_block);
-        b->id = id;
-        b->size = 1;
-        fmutex_init(&b->mutex);
-        HASH_ADD(hh, r->sequences, id, sizeof(b->id), b);
-    }
-    return b;
-}
-
-void sequence_blocks_free(struct router *r)
-{
-    struct sequence_block *b, *tmp;
-    HASH_ITER(hh, r->sequences, b, tmp)
-    {
-        HASH_DEL(r->sequences, b);
-        mem_free(b);
-    }
-}
-
-static void tell_rest(const struct sequence_block *b, Sherd__V1__MetaSequenceRequest *r)
-{
-    if (b->left > 0) { /* its first value is always used */
-        r->rest_ticket = b->ticket;
-        r->rest_after = b->next - b->increment;
-        r->rest_last = (int64_t)((uint64_t)b->next + (uint64_t)b->increment * (b->left - 1));
-    }
-}
-
-static struct status *block_fetch(struct session *s, const Sherd__V1__SequenceDesc *d,
-                                  struct sequence_block *b)
-{
-    uint64_t now = loop_clock_ns(s->router->loop); /* before the request: the lease begins */
-    bool is_quick = b->fetched_ns != 0 && now - b->fetched_ns < ms_to_ns(BLOCK_QUICK_MS);
-    b->size = !is_quick ? 1 : b->size < BLOCK_MAX ? b->size * 2 : BLOCK_MAX;
-    Sherd__V1__MetaSequenceRequest r = SHERD__V1__META_SEQUENCE_REQUEST__INIT;
-    r.sequence_id = d->id;
-    r.count = b->size;
-    tell_rest(b, &r);
-    b->left = 0;
-    r.ticket = b->ticket = loop_random(s->router->loop);
-    int64_t first, increment;
-    uint32_t count;
-    uint64_t revision = b->revision;
-    TRY(meta_sequence(fiber_current(), s->router->meta, &r, &first, &increment, &count));
-    if (b->revision != revision) { /* The values may be from before a restart. */
-        return NULL;
-    }
-    if (count == 0) {
-        return status_sql(LIMIT, "2200H", "nextval: reached %s value of sequence \"%s\" (%lld)",
-                          d->increment > 0 ? "maximum" : "minimum", d->name,
-                          (long long)(d->increment > 0 ? d->max : d->min));
-    }
-    b->next = first;
-    b->increment = increment;
-    b->left = count;
-    b->fetched_ns = now;
-    return NULL;
-}
-
-/* Values left that a call that began at `since` may hand out: it may be older than a setval that
- * was done while it waits. */
-static bool has_values(struct session *s, const struct sequence_block *b, uint64_t since)
-{
-    return b->left > 0 &&
-           (b->fetched_ns >= since ||
-            loop_clock_ns(s->router->loop) - b->fetched_ns < ms_to_ns(META_SEQUENCE_LEASE_MS));
-}
-
-static void void_if_altered(struct sequence_block *b, const struct catalog *c)
-{
-    struct buf key = {0};
-    meta_key(&key, "seq/", b->id, 8);
-    uint64_t revision = catalog_mod_revision(c, buf_slice(&key));
-    buf_deinit(&key);
-    if (revision > b->revision) {
-        b->revision = revision;
-        b->left = 0;
-    }
-}
-
 /* A sequence that this transaction has made or restarted: nobody else has it, it stands in the
  * transaction. PostgreSQL's nextval() as metadata/ has it for the others. */
 static struct status *own_nextval(struct session *s, const Sherd__V1__SequenceDesc *d,
@@ -227,7 +133,7 @@ static struct status *await_unlocked(struct session *s, struct sequence_block *b
         TRY(sequence_await(fiber_current(), r, b->id, &user));
     }
     struct catalog *c = catalog_current(r->catalog);
-    void_if_altered(b, c);
+    sequence_block_check(b, c);
     catalog_unref(c);
     return NULL;
 }
@@ -246,22 +152,13 @@ static struct status *nextval(struct session *s, const struct catalog *c,
         *out = datum_int(again);
         return NULL;
     }
-    struct sequence_block *b = block_of(s->router, d->id);
+    struct sequence_block *b = sequence_block_of(s->router, d->id);
     TRY(await_unlocked(s, b));
-    void_if_altered(b, c);
-    uint64_t since = loop_clock_ns(s->router->loop);
-    while (!has_values(s, b, since)) {
-        TRY(fmutex_lock(fiber_current(),
-                        &b->mutex)); /* one fetches, the others wait for its block */
-        struct status *st = has_values(s, b, since) ? NULL : block_fetch(s, d, b);
-        fmutex_unlock(&b->mutex);
-        TRY(st);
-    }
+    sequence_block_check(b, c);
+    int64_t value;
+    TRY(sequence_block_draw(fiber_current(), s->router, b, d, &value));
     struct session_sequence *q = sequence_state(s, d->id);
-    q->value = b->next;
-    if (--b->left > 0) {
-        b->next += b->increment;
-    }
+    q->value = value;
     s->last_sequence = d->id;
     replay_drawn(s, d->id, q->value);
     *out = datum_int(q->value);
@@ -283,7 +180,7 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
     r.value = v;
     r.called = nargs < 3 || args[2].i != 0;
     Sherd__V1__SequenceState *own = own_state(s, d->id);
-    TRY(own == NULL ? await_unlocked(s, block_of(s->router, d->id)) : NULL);
+    TRY(own == NULL ? await_unlocked(s, sequence_block_of(s->router, d->id)) : NULL);
     if (own != NULL) {
         own->last = v;
         own->called = r.called;
@@ -296,7 +193,7 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
     int64_t first, increment;
     uint32_t count;
     TRY(meta_sequence(fiber_current(), s->router->meta, &r, &first, &increment, &count));
-    block_of(s->router, d->id)->left = 0;
+    sequence_block_drop(sequence_block_of(s->router, d->id));
     if (r.called) {
         sequence_state(s, d->id)->value = v;
     }
@@ -313,10 +210,11 @@ struct status *sequence_look(struct fiber *f, struct session *s, const struct ca
         *out_called = own->called;
         return NULL;
     }
-    struct sequence_block *b = block_of(s->router, d->id);
-    void_if_altered(b, c);
-    if (b->left > 0 && has_values(s, b, UINT64_MAX)) {
-        *out_last = b->next - b->increment;
+    struct sequence_block *b = sequence_block_of(s->router, d->id);
+    sequence_block_check(b, c);
+    struct sequence_rest rest = sequence_block_rest(s->router, b);
+    if (rest.is_leased) {
+        *out_last = rest.after;
         *out_called = true;
         return NULL;
     }
@@ -326,7 +224,7 @@ struct status *sequence_look(struct fiber *f, struct session *s, const struct ca
     uint32_t count;
     r.sequence_id = d->id;
     r.look = true;
-    tell_rest(b, &r);
+    sequence_rest_offer(&rest, &r);
     TRY(meta_sequence(f, s->router->meta, &r, out_last, &increment, &count));
     *out_called = count > 0;
     return NULL;

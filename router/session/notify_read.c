@@ -5,6 +5,7 @@
  */
 #include "notify.h"
 
+#include "router_shared.h"
 #include "session_internal.h"
 
 #include "base/log.h"
@@ -32,6 +33,11 @@ static uint64_t back(uint64_t ts, uint64_t ms)
 {
     uint64_t by = tso_of_wall((int64_t)ms);
     return ts > by ? ts - by : 0;
+}
+
+static uint64_t loop_bit(unsigned index)
+{
+    return UINT64_C(1) << index;
 }
 
 /* ---- reading ---- */
@@ -344,6 +350,7 @@ static void read_fiber(struct fiber *f, void *arg)
             fiber_set_deadline(f, 0);
         }
     }
+    r->shared->listening_loops &= ~loop_bit(loop_index(r->loop));
     v->is_running = false;
     r->background--;
     cond_broadcast(&r->background_done);
@@ -377,6 +384,7 @@ void notify_listens(struct router *r, uint32_t database, uint64_t from)
     if (!r->notify->is_running || d->look_ns == 0 || d->read_to == 0) {
         d->read_to = from; /* nobody here has listened until now */
     }
+    r->shared->listening_loops |= loop_bit(loop_index(r->loop));
     d->has_news = true;
     wake(r);
 }
@@ -412,10 +420,13 @@ static void tell_fiber(struct fiber *f, void *arg)
         q.database = d->id;
         d->has_more_to_tell = false;
         fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(TELL_MS));
+        size_t started = 0;
         for (size_t i = 0; i < n; i++) {
-            rpc_start(f, r->rpc, nodes[i], RPC_COORDINATOR_NOTIFIED, &q, a, &calls[i]);
+            if (nodes[i] != r->node_id) {
+                rpc_start(f, r->rpc, nodes[i], RPC_COORDINATOR_NOTIFIED, &q, a, &calls[started++]);
+            }
         }
-        for (size_t i = 0; i < n; i++) { /* who does not hear it looks by itself */
+        for (size_t i = 0; i < started; i++) { /* who does not hear it looks by itself */
             status_consume(rpc_wait(f, &calls[i]));
         }
         fiber_set_deadline(f, 0);
@@ -427,8 +438,29 @@ static void tell_fiber(struct fiber *f, void *arg)
     cond_broadcast(&r->background_done);
 }
 
+static void hear(struct router *r, void *database)
+{
+    struct notify_database *d = NULL;
+    if (r != NULL) {
+        HASH_FIND(hh, r->notify->databases, database, sizeof(d->id), d);
+    }
+    if (d != NULL) {
+        d->has_news = true;
+        cond_broadcast(&r->notify->woken);
+    }
+}
+
+static void tell_other_loops(struct router *r, uint32_t database)
+{
+    uint64_t others = r->shared->listening_loops & ~loop_bit(loop_index(r->loop));
+    for (; others != 0; others &= others - 1) {
+        router_send(r, (unsigned)__builtin_ctzll(others), hear, &database, sizeof(database));
+    }
+}
+
 void notify_committed(struct router *r, uint32_t database)
 {
+    tell_other_loops(r, database);
     struct notify_database *d = database_of(r, database);
     d->used_ns = loop_clock_ns(r->loop);
     d->has_news = d->has_more_to_tell = true;
@@ -446,16 +478,12 @@ static struct status *notified_handler(struct fiber *f, struct rpc_context *ctx,
                                        const void *request, void **out_reply, void *handler_ctx)
 {
     (void)f;
+    (void)ctx;
     static Sherd__V1__Empty empty = SHERD__V1__EMPTY__INIT;
     const Sherd__V1__NotifiedRequest *q = request;
-    struct router *r = handler_ctx;
-    struct notify_database *d = NULL;
+    uint32_t database = q->database;
     *out_reply = &empty;
-    HASH_FIND(hh, r->notify->databases, &q->database, sizeof(q->database), d);
-    if (d != NULL && ctx->from_node != r->node_id) {
-        d->has_news = true;
-        cond_broadcast(&r->notify->woken);
-    }
+    hear(handler_ctx, &database);
     return NULL;
 }
 

@@ -1,7 +1,10 @@
 /* See peers.h. */
 #include "peers.h"
 
+#include "base/mem.h"
 #include "base/scoped.h"
+#include "base/tcp.h"
+#include "router_shared.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_txn_impl.h"
 #include "schema/schema_waits.h"
@@ -9,28 +12,135 @@
 #include "stats/redact.h"
 #include "txn/txn_internal.h"
 
+#include <stdlib.h>
+
 #define PIDS_A_NODE 1000000u
 #define PID_NODES 2147u /* as many as fit an integer */
 #define PATIENCE_MS 2000
 #define QUERY_SHOWN_BYTES 1023
 
-uint32_t peers_new_pid(struct router *r)
+/* ---- the sessions of this node ---- */
+
+/* With the lock held. */
+static uint32_t new_pid(const struct router *r)
 {
+    struct router_shared *all = r->shared;
     for (;;) {
-        uint32_t n = r->session_counter++;
+        uint32_t n = all->pid_counter++;
         uint32_t pid = (uint32_t)(r->node_id % PID_NODES) * PIDS_A_NODE + n % (PIDS_A_NODE - 1) + 1;
         bool is_taken = false;
         if (n >= PIDS_A_NODE - 1) { /* they have gone round */
-            r->session_counter = PIDS_A_NODE + n % (PIDS_A_NODE - 1);
-            LIST_FOREACH(it, &r->sessions)
+            all->pid_counter = PIDS_A_NODE + n % (PIDS_A_NODE - 1);
+            LIST_FOREACH(it, &all->seats)
             {
-                is_taken |= LIST_ITEM(it, struct session, link)->id == pid;
+                is_taken |= LIST_ITEM(it, struct seat, link)->pid == pid;
             }
         }
         if (!is_taken) {
             return pid;
         }
     }
+}
+
+struct seat *seat_take(struct router *r, uint32_t database, uint32_t role, bool has_limits,
+                       struct seat_counts *out_before)
+{
+    struct router_shared *all = r->shared;
+    struct seat *seat = MEM_NEW(struct seat);
+    *seat = (struct seat){.database = database, .role = role};
+    pthread_mutex_lock(&all->lock);
+    *out_before = (struct seat_counts){.all = all->seat_count};
+    for (struct list *it = all->seats.next; has_limits && it != &all->seats; it = it->next) {
+        const struct seat *other = LIST_ITEM(it, struct seat, link);
+        out_before->of_database += other->database == database;
+        out_before->of_role += other->role == role;
+    }
+    seat->pid = new_pid(r);
+    list_push_back(&all->seats, &seat->link);
+    all->seat_count++;
+    pthread_mutex_unlock(&all->lock);
+    return seat;
+}
+
+void seat_leave(struct router *r, struct seat *seat)
+{
+    pthread_mutex_lock(&r->shared->lock);
+    list_unlink(&seat->link);
+    r->shared->seat_count--;
+    pthread_mutex_unlock(&r->shared->lock);
+    mem_free(seat);
+}
+
+uint32_t seats_taken(struct router *r)
+{
+    pthread_mutex_lock(&r->shared->lock);
+    uint32_t count = r->shared->seat_count;
+    pthread_mutex_unlock(&r->shared->lock);
+    return count;
+}
+
+static struct status *terminated(void)
+{
+    return status_sql(CANCELLED, "57P01", "terminating connection due to administrator command");
+}
+
+static struct status *end_sessions(struct fiber *f, struct router *r, void *arg)
+{
+    (void)f;
+    (void)arg;
+    LIST_FOREACH_SAFE(it, next, &r->sessions)
+    {
+        session_end(LIST_ITEM(it, struct session, link), terminated());
+    }
+    return NULL;
+}
+
+void peers_end_node(struct fiber *f, struct router *r)
+{
+    status_free(router_call_all(f, r, end_sessions, NULL)); /* It cannot fail. */
+}
+
+static struct status *list_neighbours(struct fiber *f, struct router *r, void *arg)
+{
+    (void)f;
+    struct buf *out = (struct buf *)arg + loop_index(r->loop);
+    LIST_FOREACH(it, &r->sessions)
+    {
+        const struct session *s = LIST_ITEM(it, struct session, link);
+        struct neighbour n = {.pid = s->id,
+                              .loop = loop_index(r->loop),
+                              .role = s->identity.login,
+                              .is_local = strcmp(s->client, TCP_LOCAL) == 0,
+                              .txn = s->txn != NULL ? s->txn->counter : 0,
+                              .memory_bytes = account_used(s->account),
+                              .files = temp_usage(s->account),
+                              .tls = s->tls};
+        buf_put(out, &n, sizeof(n));
+    }
+    return NULL;
+}
+
+static int by_pid(const void *a, const void *b)
+{
+    uint32_t x = ((const struct neighbour *)a)->pid, y = ((const struct neighbour *)b)->pid;
+    return (x > y) - (x < y);
+}
+
+struct status *peers_of_node(struct fiber *f, struct router *r, struct arena *a,
+                             struct neighbours *out)
+{
+    struct buf lists[LOOPS_MAX] = {0};
+    struct status *st = router_call_all(f, r, list_neighbours, lists);
+    for (unsigned i = 1; i < LOOPS_MAX; i++) {
+        buf_put_slice(&lists[0], buf_slice(&lists[i]));
+        buf_deinit(&lists[i]);
+    }
+    out->count = lists[0].len / sizeof(*out->all);
+    out->all = ARENA_ARRAY(a, struct neighbour, out->count + 1);
+    slice_copy((uint8_t *)out->all, buf_slice(&lists[0]));
+    buf_deinit(&lists[0]);
+    qsort(out->all, out->count, sizeof(*out->all), by_pid);
+    return st;
 }
 
 /* ---- answering ---- */
@@ -171,8 +281,7 @@ static void answer_sessions(struct router *r, const Sherd__V1__ObserveRequest *q
         }
         out->sessions[out->n_sessions++] = view_of(a, s);
         if (q->pid != 0 && q->what == SHERD__V1__OBSERVE__OBSERVE_TERMINATE) {
-            session_end(s, status_sql(CANCELLED, "57P01",
-                                      "terminating connection due to administrator command"));
+            session_end(s, terminated());
         } else if (q->pid != 0 && q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL &&
                    s->running != NULL) {
             fiber_cancel(s->running);
@@ -218,9 +327,12 @@ static struct status *answer(struct fiber *f, struct rpc_context *ctx, const voi
     return NULL;
 }
 
+static void add_reply(struct arena *a, void *sum, const void *reply);
+
 void peers_register(struct router *r)
 {
     rpc_register(r->rpc, RPC_COORDINATOR_OBSERVE, answer, r, true);
+    rpc_set_join(r->rpc, RPC_COORDINATOR_OBSERVE, add_reply);
 }
 
 void peers_unregister(struct router *r)
@@ -245,9 +357,10 @@ static void *joined(struct arena *a, const void *first, size_t *count, const voi
     return all;
 }
 
-static void add_reply(struct arena *a, const Sherd__V1__ObserveReply *x,
-                      Sherd__V1__ObserveReply *to)
+static void add_reply(struct arena *a, void *sum, const void *reply)
 {
+    const Sherd__V1__ObserveReply *x = reply;
+    Sherd__V1__ObserveReply *to = sum;
     to->sessions = joined(a, to->sessions, &to->n_sessions, x->sessions, x->n_sessions);
     to->statements = joined(a, to->statements, &to->n_statements, x->statements, x->n_statements);
     to->relations = joined(a, to->relations, &to->n_relations, x->relations, x->n_relations);
@@ -310,7 +423,7 @@ struct status *peers_ask(struct fiber *f, struct session *s, const Sherd__V1__Ob
     for (size_t i = 0; i < n; i++) {
         unsigned long long node = nodes[i];
         if (errors[i] == NULL) {
-            add_reply(a, calls[i].reply, out);
+            add_reply(a, out, calls[i].reply);
         } else if (st == NULL && q->pid != 0) {
             st = status_sql(INVALID, "55000", "node %llu, which has PID %u, does not answer (%s)",
                             node, q->pid, errors[i]->message);

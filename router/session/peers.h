@@ -6,11 +6,45 @@
 #ifndef ROUTER_OBSERVE_PEERS_H
 #define ROUTER_OBSERVE_PEERS_H
 
+#include "base/temp.h"
+#include "base/tls.h"
 #include "stats/usage.h"
 
 void peers_register(struct router *r);
 void peers_unregister(struct router *r);
-uint32_t peers_new_pid(struct router *r);
+
+/* What all loops of a node know of a session: enough for its pid and the limits on connections. */
+struct seat {
+    struct list link;
+    uint32_t pid, database, role;
+};
+struct seat_counts {
+    uint32_t all, of_database, of_role;
+};
+/* Tells how many seats were taken before. The last two counts are 0 without has_limits. */
+struct seat *seat_take(struct router *r, uint32_t database, uint32_t role, bool has_limits,
+                       struct seat_counts *out_before);
+void seat_leave(struct router *r, struct seat *seat);
+uint32_t seats_taken(struct router *r);
+
+/* Ends the sessions of all loops, because the node stops. */
+void peers_end_node(struct fiber *f, struct router *r);
+
+/* The sessions on all loops of this node, in the order of their pids. */
+struct neighbour {
+    uint32_t pid, loop, role;
+    bool is_local; /* on a Unix socket */
+    uint64_t txn;  /* the counter of its transaction, or 0 */
+    size_t memory_bytes;
+    struct temp_usage files;
+    struct tls_facts tls;
+};
+struct neighbours {
+    struct neighbour *all;
+    size_t count;
+};
+struct status *peers_of_node(struct fiber *f, struct router *r, struct arena *a,
+                             struct neighbours *out) STATUS_MUST_CHECK;
 
 /* The lists of all replies, one after the other. A router that does not answer is left out with a
  * warning. With a pid only its router is asked, and silence is an error. */

@@ -715,6 +715,7 @@ struct status *session_bind(struct fiber *f, struct session *s, struct slice por
         }
         portal_free(s, old);
     }
+    meta_catch_up(s->router->meta);
     TRY(prepared_plan(f, s, p));
     struct plan *plan = NULL;
     TRY(prepared_plan_for_values(f, s, p, params, &plan));
@@ -811,6 +812,7 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
 struct status *session_execute(struct fiber *f, struct session *s, struct portal *p,
                                int64_t max_rows, struct sink *sink, bool *out_suspended)
 {
+    meta_catch_up(s->router->meta);
     execute_enter(f, s, sink);
     struct slice text = portal_text(p);
     execute_shows(s, text.data, text.len);

@@ -20,6 +20,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "peers.h"
+#include "router_shared.h"
 #include "sql/datetime.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -29,51 +30,56 @@
 
 static void resolve_search_path(struct session *s, struct catalog *c);
 
-/* On this node. */
-static int sessions_of(const struct router *r, struct slice user)
+static struct status *too_many_clients(void)
 {
-    int n = 0;
-    LIST_FOREACH(it, &r->sessions)
-    {
-        n += slice_eq(slice_str(LIST_ITEM(it, struct session, link)->user), user);
-    }
-    return n;
+    return status_sql(LIMIT, "53300", "sorry, too many clients already");
 }
 
-static struct status *database_admits(struct router *r, const Sherd__V1__DatabaseDesc *db,
-                                      const Sherd__V1__RoleDesc *role)
+/* `before`: the other sessions of this node. A stored limit is one more than is allowed; 0 is none. */
+static struct status *admits(const struct config *cfg, struct catalog *c,
+                             const Sherd__V1__DatabaseDesc *db, const Sherd__V1__RoleDesc *role,
+                             struct seat_counts before)
 {
+    if (before.all >= cfg->sql_connections_max) {
+        return too_many_clients();
+    }
+    if (!role->superuser && before.all + cfg->superuser_reserved >= cfg->sql_connections_max) {
+        return status_sql(LIMIT, "53300",
+                          "remaining connection slots are reserved for non-replication superuser "
+                          "connections");
+    }
+    TRY(identity_may_connect(c, role, db));
     if (db->no_connections) {
         return status_sql(DENIED, "55000", "database \"%s\" is not currently accepting connections",
                           db->name);
     }
-    if (db->connection_limit == 0 || role->superuser) {
+    if (role->superuser) {
         return NULL;
     }
-    uint32_t with_this = 1;
-    LIST_FOREACH(it, &r->sessions)
-    {
-        with_this += LIST_ITEM(it, struct session, link)->database_id == db->id;
+    if (db->connection_limit > 0 && before.of_database + 1 >= db->connection_limit) {
+        return status_sql(LIMIT, "53300", "too many connections for database \"%s\"", db->name);
     }
-    return with_this < db->connection_limit
-               ? NULL
-               : status_sql(LIMIT, "53300", "too many connections for database \"%s\"", db->name);
+    if (role->connection_limit > 0 && before.of_role + 1 >= role->connection_limit) {
+        return status_sql(LIMIT, "53300", "too many connections for role \"%s\"", role->name);
+    }
+    return NULL;
 }
 
 struct status *session_open(struct fiber *f, struct router *r, const struct session_options *o,
                             struct session **out)
 {
-    if (r->is_draining) {
+    if (router_is_draining(r)) {
         return status_hint(status_sql(UNAVAILABLE, "57P03", "this node is being drained"),
                            "Connect to another node.");
     }
     if (r->is_closing) {
         return status_sql(UNAVAILABLE, "57P03", "the database system is shutting down");
     }
-    if (r->session_count >= (int)r->config->sql_connections_max) {
-        return status_sql(LIMIT, "53300", "sorry, too many clients already");
+    if (seats_taken(r) >= r->config->sql_connections_max) {
+        return too_many_clients();
     }
     TRY(audit_admit(r->audit));
+    meta_catch_up(r->meta);
     struct catalog *c = catalog_current(r->catalog);
     const Sherd__V1__DatabaseDesc *db = catalog_database(c, o->database);
     const Sherd__V1__RoleDesc *role = catalog_role(c, o->user);
@@ -86,24 +92,21 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
         role = catalog_role(c, o->user);
     }
     struct status *st = NULL;
-    const struct config *cfg = r->config;
+    struct seat *seat = NULL;
     if (role == NULL) {
         st = status_sql(DENIED, "28000", "role \"%.*s\" does not exist", (int)o->user.len,
                         o->user.data);
     } else if (db == NULL) {
         st = status_sql(NOT_FOUND, "3D000", "database \"%.*s\" does not exist",
                         (int)o->database.len, o->database.data);
-    } else if (!role->superuser &&
-               (uint32_t)r->session_count + cfg->superuser_reserved >= cfg->sql_connections_max) {
-        st = status_sql(LIMIT, "53300",
-                        "remaining connection slots are reserved for non-replication superuser "
-                        "connections");
-    }
-    st = st == NULL ? identity_may_connect(c, role, db) : st;
-    st = st == NULL ? database_admits(r, db, role) : st;
-    if (st == NULL && role->connection_limit > 0 && !role->superuser &&
-        sessions_of(r, o->user) + 1 >= (int)role->connection_limit) {
-        st = status_sql(LIMIT, "53300", "too many connections for role \"%s\"", role->name);
+    } else {
+        struct seat_counts before;
+        bool has_limits = db->connection_limit > 0 || role->connection_limit > 0;
+        seat = seat_take(r, db->id, role->oid, has_limits, &before);
+        st = admits(r->config, c, db, role, before);
+        if (st != NULL) {
+            seat_leave(r, seat);
+        }
     }
     if (st != NULL) {
         LOGW("login", "from %s: %.200s", o->client != NULL ? o->client : "", st->message);
@@ -113,7 +116,8 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     struct session *s = MEM_NEW(struct session);
     s->router = r;
     session_work_init(s);
-    s->id = peers_new_pid(r);
+    s->seat = seat;
+    s->id = seat->pid;
     s->secret = loop_random(r->loop);
     s->user = mem_strndup(o->user.data, o->user.len);
     s->database = mem_strndup(o->database.data, o->database.len);
@@ -152,6 +156,7 @@ void session_close(struct fiber *f, struct session *s)
     admission_leave(s->router->admission, &s->ticket, false);
     list_unlink(&s->link);
     s->router->session_count--;
+    seat_leave(s->router, s->seat);
     session_free(s);
 }
 

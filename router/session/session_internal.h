@@ -340,21 +340,6 @@ struct session_sequence { /* currval() */
     UT_hash_handle hh;
 };
 
-struct sequence_block { /* values that this router may hand out */
-    uint64_t id;
-    int64_t next, increment;
-    uint32_t left;
-    uint32_t size; /* of the next block */
-    uint64_t fetched_ns;
-    uint64_t ticket; /* of the request that got it */
-    uint64_t
-        revision; /* of the descriptor it was fetched under: ALTER SEQUENCE makes a block void */
-    uint64_t unlocked_at; /* the revision of the metadata at which nobody had it locked */
-    struct fmutex mutex; /* of who fetches */
-    UT_hash_handle hh;
-};
-void sequence_blocks_free(struct router *r);
-
 struct session_identity { /* identity.c */
     uint32_t login;       /* oid of who has logged in */
     uint32_t deputy;      /* oid of whom the running statement acts as instead; or 0 */
@@ -382,6 +367,7 @@ struct session_activity { /* for observe/ */
 };
 
 struct session {
+    struct seat *seat;
     struct list link;
     struct router *router;
     uint32_t id;

@@ -203,6 +203,7 @@ out:
 struct status *session_prepare(struct fiber *f, struct session *s, struct slice name,
                                struct slice sql, const type_oid *param_types, int nparams)
 {
+    meta_catch_up(s->router->meta);
     execute_enter(f, s, s->sink);
     return execute_leave(f, s, prepare(f, s, name, sql, param_types, nparams));
 }

@@ -8,6 +8,8 @@
  */
 #include "session_internal.h"
 
+#include "peers.h"
+
 #include "schema/schema_txn.h"
 
 #include "base/account.h"
@@ -59,6 +61,7 @@ static struct status *give_back(struct fiber *f, struct session *s)
     admission_leave(r->admission, &s->ticket, false);
     list_unlink(&s->link);
     r->session_count--;
+    seat_leave(r, s->seat);
     return st;
 }
 

@@ -123,7 +123,7 @@ static void settle(struct stats *s, const struct analysis *x, uint64_t changes, 
     if (x->txn != NULL) {
         automatic_urge(s, k); /* for all to see, once it is known what becomes of the rows */
     } else if (x->is_settled && !k->is_glance) {
-        k->changes -= changes < k->changes ? changes : k->changes;
+        tally_settle(k->tally, changes);
         k->due_ns = 0;
         stats_count(s->router, x->table, PLAN_UPDATE, 0); /* is what came meanwhile enough? */
     }
@@ -160,9 +160,12 @@ static struct status *run(struct fiber *f, struct stats *s, const struct analysi
 
 struct status *analysis_run(struct fiber *f, struct stats *s, const struct analysis *x)
 {
-    known_get(s, x->table->id)->samplers++;
+    struct known *k = known_get(s, x->table->id); /* It stays while it has samplers. */
+    k->samplers++;
+    k->tally->samplers++;
     struct status *st = run(f, s, x);
-    known_get(s, x->table->id)->samplers--;
+    k->tally->samplers--;
+    k->samplers--;
     cond_broadcast(&s->sampled);
     return st;
 }
@@ -189,6 +192,8 @@ struct status *stats_analyze(struct fiber *f, const struct exec *x, const Sherd_
     if (r->stats == NULL || !version_has(meta_version(r->meta), FEATURE_STATISTICS)) {
         return NULL;
     }
+    bool has_writer = false;
+    TRY(automatic_has_writer(f, r, t->id, UINT64_MAX, &has_writer));
     const char *target = env_setting(&x->env, "default_statistics_target");
     struct analysis job = {.catalog = x->env.catalog,
                            .table = t,
@@ -196,6 +201,6 @@ struct status *stats_analyze(struct fiber *f, const struct exec *x, const Sherd_
                            .target = (int)strtol(target, NULL, 10),
                            .txn = is_changed_by(x, t) ? x->txn : NULL,
                            .is_by_hand = true,
-                           .is_settled = !automatic_has_writer(r->stats, t->id, UINT64_MAX)};
+                           .is_settled = !has_writer};
     return analysis_run(f, r->stats, &job);
 }

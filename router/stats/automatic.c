@@ -1,10 +1,13 @@
 /*
  * When statistics are taken without being asked for.
  *
- * A router counts the rows that its own sessions write. A table is due after PostgreSQL's threshold
+ * A node counts the rows that its own sessions write. A table is due after PostgreSQL's threshold
  * (50 rows and a tenth), and sampled a minute later; one that has grown or shrunk by half is sampled
  * at once. Rows are counted before their commit, so the transactions that made it due end first.
  * Without a table that is due the fiber has no timer.
+ *
+ * Each loop that writes to a table judges it by the counts of all loops (tally.h). The first one that
+ * finds it due samples it, and the others then judge again.
  */
 #include "known.h"
 
@@ -15,6 +18,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+enum { POLL_MS = 2 }; /* while another loop samples */
 enum { SOON_MS = 1000, LATER_MS = 60000, JUDGE_EACH = 16, TARGET = 100, ORPHANS_MAX = 4096 };
 
 static uint64_t in_ms(const struct stats *s, uint64_t ms)
@@ -36,6 +40,7 @@ static void make_due(struct stats *s, struct known *k, uint64_t ms)
     if (k->due_ns == 0 || k->due_ns > in_ms(s, ms)) {
         k->due_ns = in_ms(s, ms);
         k->after_txn = 0;
+        k->due_samples = k->tally->samples;
         cond_signal(&s->woken);
     }
 }
@@ -54,16 +59,17 @@ static void judge(struct stats *s, struct known *k, const Sherd__V1__TableDesc *
 {
     double rows = k->stats != NULL ? k->stats->stored->rows : 0;
     bool is_replaced = k->stats != NULL && k->stats->stored->primary_id < t->indexes[0]->index_id;
-    k->judge_at = k->changes + JUDGE_EACH;
+    uint64_t changes = k->tally->changes;
+    k->judge_at = changes + JUDGE_EACH;
     if (k->is_far_off) {
         return;
     }
-    if (is_replaced || fabs((double)k->growth) >= fmax(STATS_FEW_ROWS, rows / 2)) {
+    if (is_replaced || fabs((double)known_growth(k)) >= fmax(STATS_FEW_ROWS, rows / 2)) {
         k->is_far_off = true;
         k->epoch = ++s->epoch;
         automatic_urge(s, k);
     } else if (k->due_ns == 0 &&
-               (double)k->changes >
+               (double)changes >
                    number_of(t, "autovacuum_analyze_threshold", "50") +
                        number_of(t, "autovacuum_analyze_scale_factor", "0.1") * rows) {
         make_due(s, k, LATER_MS);
@@ -76,25 +82,48 @@ void stats_count(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag 
         return;
     }
     struct known *k = known_get(r->stats, t->id);
-    k->changes += rows;
-    k->growth += how == PLAN_INSERT ? (int64_t)rows : how == PLAN_DELETE ? -(int64_t)rows : 0;
-    if (k->changes >= k->judge_at || rows == 0) {
+    uint64_t changes =
+        atomic_fetch_add_explicit(&k->tally->changes, rows, memory_order_relaxed) + rows;
+    if (how == PLAN_INSERT || how == PLAN_DELETE) {
+        int64_t growth = how == PLAN_INSERT ? (int64_t)rows : -(int64_t)rows;
+        atomic_fetch_add_explicit(&k->tally->growth, growth, memory_order_relaxed);
+    }
+    /* The count falls when another loop has sampled. */
+    if (changes >= k->judge_at || changes + JUDGE_EACH < k->judge_at || rows == 0) {
         judge(r->stats, k, t);
     }
 }
 
-bool automatic_has_writer(const struct stats *s, uint32_t table, uint64_t last_txn)
+struct writer_search {
+    uint32_t table;
+    uint64_t last_txn;
+    _Atomic bool is_found;
+};
+
+static struct status *find_writer(struct fiber *f, struct router *r, void *arg)
 {
-    const struct known *k = known_find(s, table);
-    LIST_FOREACH(it, &s->router->txns)
+    (void)f;
+    struct writer_search *x = arg;
+    const struct known *k = known_find(r->stats, x->table);
+    LIST_FOREACH(it, &r->txns)
     {
         const struct txn *t = LIST_ITEM(it, struct txn, link);
-        if (t->counter <= last_txn && t->state < TXN_COMMITTED &&
-            (txn_has_written(t, table) || (k != NULL && k->writer == t->counter))) {
-            return true;
+        if (t->counter <= x->last_txn && t->state < TXN_COMMITTED &&
+            (txn_has_written(t, x->table) || (k != NULL && k->writer == t->counter))) {
+            x->is_found = true;
         }
     }
-    return false;
+    return NULL;
+}
+
+struct status *automatic_has_writer(struct fiber *f, struct router *r, uint32_t table,
+                                    uint64_t last_txn, bool *out)
+{
+    struct writer_search x = {.table = table, .last_txn = last_txn};
+    TRY(find_writer(f, r, &x));
+    TRY(x.is_found || loops_up(r->loop) == 1 ? NULL : router_call_all(f, r, find_writer, &x));
+    *out = x.is_found;
+    return NULL;
 }
 
 static struct status *sample(struct fiber *f, struct stats *s, uint32_t table, bool is_for_plan)
@@ -113,19 +142,27 @@ static struct status *sample(struct fiber *f, struct stats *s, uint32_t table, b
 
 /* ---- for a plan ---- */
 
+static bool needs_sample(struct stats *s, uint32_t table)
+{
+    const struct known *k = known_get(s, table);
+    return (k->stats == NULL || k->is_far_off) && k->rest_ns <= in_ms(s, 0);
+}
+
 static struct status *catch_up(struct fiber *f, struct stats *s, uint32_t table)
 {
-    for (;;) {
-        const struct known *k = known_get(s, table);
-        if ((k->stats != NULL && !k->is_far_off) || k->rest_ns > in_ms(s, 0) ||
-            automatic_has_writer(s, table, UINT64_MAX)) {
+    while (needs_sample(s, table)) {
+        bool has_writer = false;
+        TRY(automatic_has_writer(f, s->router, table, UINT64_MAX, &has_writer));
+        if (has_writer || !needs_sample(s, table)) {
             return NULL;
         }
-        if (k->samplers == 0) {
+        const struct known *k = known_get(s, table);
+        if (k->tally->samplers == 0) {
             return sample(f, s, table, true);
         }
-        TRY(cond_wait(f, &s->sampled));
+        TRY(k->samplers > 0 ? cond_wait(f, &s->sampled) : fiber_sleep(f, ms_to_ns(POLL_MS)));
     }
+    return NULL;
 }
 
 struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
@@ -188,23 +225,31 @@ static struct status *delete_orphans(struct fiber *f, struct stats *s)
     return st;
 }
 
-/* A table to be sampled now; else NULL, and when to look again (0: not before a signal). */
+/* A table that is due now; else NULL, and when to look again (0: not before a signal). */
 static struct known *next_due(struct stats *s, uint64_t *out_ns)
 {
     *out_ns = 0;
     for (struct known *k = s->tables; k != NULL; k = k->hh.next) {
         if (k->due_ns != 0 && k->due_ns <= in_ms(s, 0)) {
-            k->after_txn = k->after_txn != 0 ? k->after_txn : s->router->txn_counter;
-            if (k->samplers == 0 && !automatic_has_writer(s, k->table, k->after_txn)) {
-                return k;
-            }
-            k->due_ns = in_ms(s, SOON_MS);
+            return k;
         }
         if (k->due_ns != 0 && (*out_ns == 0 || k->due_ns < *out_ns)) {
             *out_ns = k->due_ns;
         }
     }
     return NULL;
+}
+
+/* Another loop has sampled the table since it became due here. */
+static void judge_again(struct stats *s, struct known *k)
+{
+    struct catalog *c = catalog_current(s->router->catalog);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, k->table);
+    k->due_ns = 0;
+    if (t != NULL) {
+        judge(s, k, t);
+    }
+    catalog_unref(c);
 }
 
 static struct status *step(struct fiber *f, struct stats *s)
@@ -221,7 +266,21 @@ static struct status *step(struct fiber *f, struct stats *s)
         return NULL;
     }
     uint32_t table = k->table;
-    bool is_loading = k->is_far_off && automatic_has_writer(s, table, UINT64_MAX);
+    if (k->due_samples != k->tally->samples && k->writer == 0 && !k->is_far_off) {
+        judge_again(s, k);
+        return NULL;
+    }
+    k->after_txn = k->after_txn != 0 ? k->after_txn : s->router->shared->txn_counter;
+    k->due_ns = in_ms(s, SOON_MS); /* unless it is sampled now */
+    bool is_far_off = k->is_far_off, has_writer = false, is_loading = false;
+    TRY(automatic_has_writer(f, s->router, table, k->after_txn, &has_writer));
+    if (!has_writer && is_far_off) {
+        TRY(automatic_has_writer(f, s->router, table, UINT64_MAX, &is_loading));
+    }
+    k = known_get(s, table);
+    if (has_writer || k->tally->samplers > 0) {
+        return NULL;
+    }
     k->due_ns = 0;
     struct status *st = sample(f, s, table, false);
     if (st != NULL || is_loading) { /* rows that were counted may not have been seen */

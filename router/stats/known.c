@@ -43,6 +43,7 @@ static void sweep(struct stats *s, bool is_all)
         if (is_all ||
             (known_revision(s, "table/", k->table) == 0 && k->due_ns == 0 && k->samplers == 0)) {
             table_stats_unref(k->stats);
+            tally_put(s->router, k->tally);
             mem_free(k);
         } else {
             HASH_ADD(hh, s->tables, table, sizeof(k->table), k);
@@ -75,6 +76,8 @@ struct known *known_get(struct stats *s, uint32_t table)
         }
         k = MEM_NEW(struct known);
         k->table = table;
+        k->tally = tally_get(s->router, table);
+        k->growth_base = k->tally->growth_at_stats;
         HASH_ADD(hh, s->tables, table, sizeof(k->table), k);
     }
     if (!k->is_loaded) {
@@ -90,7 +93,7 @@ void known_set(struct stats *s, struct known *k, struct table_stats *stats)
     k->is_loaded = stats != NULL;
     k->is_glance = k->is_far_off = false;
     k->writer = 0;
-    k->growth = 0;
+    k->growth_base = k->tally->growth;
     k->judge_at = 0;
     k->epoch = ++s->epoch;
 }
@@ -102,6 +105,11 @@ static uint32_t table_of(const struct meta_listener *l, struct slice key)
 
 static void forget(struct stats *s, uint32_t table)
 {
+    if (router_is_first(s->router)) {
+        struct tally *t = tally_get(s->router, table);
+        t->growth_at_stats = t->growth;
+        tally_put(s->router, t);
+    }
     struct known *k = known_find(s, table);
     if (k != NULL) {
         known_set(s, k, NULL);
@@ -125,7 +133,7 @@ static void table_changed(struct meta_listener *l, struct slice key, struct slic
         return;
     }
     forget(s, table_of(l, key));
-    if (known_revision(s, STATS_PREFIX, table_of(l, key)) != 0) {
+    if (router_is_first(s->router) && known_revision(s, STATS_PREFIX, table_of(l, key)) != 0) {
         s->has_orphans = true;
         cond_signal(&s->woken);
     }
@@ -135,7 +143,7 @@ void stats_start(struct router *r)
 {
     struct stats *s = r->stats = MEM_NEW(struct stats);
     *s = (struct stats){.router = r,
-                        .has_orphans = true,
+                        .has_orphans = router_is_first(r),
                         .of_stats = {.prefix = slice_str(STATS_PREFIX), .changed = stats_changed},
                         .of_tables = {.prefix = slice_str("table/"), .changed = table_changed}};
     cond_init(&s->woken);
@@ -181,8 +189,8 @@ struct stats_view stats_of(struct router *r, const Sherd__V1__TableDesc *t, stru
         .stats = k->stats,
         .is_glance = k->is_glance,
         .writer = end->counter == k->writer && end->is_committed ? 0 : k->writer,
-        .rows = fmax((k->stats != NULL ? k->stats->stored->rows : 0) + (double)k->growth, 0),
-        .changes = k->changes};
+        .rows = fmax((k->stats != NULL ? k->stats->stored->rows : 0) + (double)known_growth(k), 0),
+        .changes = k->tally->changes};
 }
 
 const char *stats_option(size_t n, char *const *options, const char *name, const char *otherwise)

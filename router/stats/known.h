@@ -2,8 +2,9 @@
 #ifndef ROUTER_STATS_KNOWN_H
 #define ROUTER_STATS_KNOWN_H
 
-#include "router_internal.h"
+#include "router_shared.h"
 #include "stats.h"
+#include "tally.h"
 
 #include <uthash.h>
 
@@ -19,11 +20,12 @@ struct known {
     uint64_t writer;
     uint64_t epoch; /* plans from before are made again */
 
-    uint64_t changes;  /* rows written since the sample began */
-    int64_t growth;    /* inserted less deleted ones */
+    struct tally *tally;
+    int64_t growth_base;  /* the tally's growth when `stats` came */
+    uint64_t due_samples; /* the tally's samples when it became due */
     uint64_t judge_at; /* number of changes at which to see whether it is due */
     bool is_far_off;   /* plans made from what is known may be bad ones */
-    int samplers;      /* analyses that are under way */
+    int samplers;      /* analyses that are under way on this loop */
     uint64_t rest_ns;  /* after a failure, no plan waits for a sample until then */
     uint64_t due_ns;   /* 0: it is not due */
     uint64_t
@@ -40,6 +42,12 @@ struct stats {
     struct fiber *fiber;
     struct cond woken, sampled;
 };
+
+/* Inserted less deleted rows since its statistics. */
+static inline int64_t known_growth(const struct known *k)
+{
+    return k->tally->growth - k->growth_base;
+}
 
 /* known.c */
 struct known *known_find(const struct stats *s, uint32_t table);
@@ -70,7 +78,8 @@ struct status *analysis_run(struct fiber *f, struct stats *s,
 void automatic_fiber(struct fiber *f, void *stats);
 /* The table is to be sampled soon. */
 void automatic_urge(struct stats *s, struct known *k);
-/* Whether a transaction of this router, up to that one, has uncommitted rows in the table. */
-bool automatic_has_writer(const struct stats *s, uint32_t table, uint64_t last_txn);
+/* Whether a transaction of this node, up to that one, has uncommitted rows in the table. */
+struct status *automatic_has_writer(struct fiber *f, struct router *r, uint32_t table,
+                                    uint64_t last_txn, bool *out) STATUS_MUST_CHECK;
 
 #endif

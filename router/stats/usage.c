@@ -217,7 +217,7 @@ static void relations_tell(const struct usage *u, uint32_t database, struct aren
 
 /* ---- the whole ---- */
 
-struct usage *usage_create(struct loop *l)
+struct usage *usage_create(int64_t since_us)
 {
     static const char *const kinds[LATENCY_KINDS] = {
         "other", "select", "insert", "update", "delete", "merge", "copy", "commit", "ddl"};
@@ -230,8 +230,13 @@ struct usage *usage_create(struct loop *l)
     }
     list_head_init(&u->ring);
     u->sweep_at = BUCKETS;
-    u->reset_us = loop_wall_us(l) - US_BEFORE_2000;
+    u->reset_us = since_us - US_BEFORE_2000;
     return u;
+}
+
+int64_t usage_since_us(const struct usage *u)
+{
+    return u->reset_us + US_BEFORE_2000;
 }
 
 void usage_destroy(struct usage *u)

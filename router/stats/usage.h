@@ -23,7 +23,9 @@ enum latency { /* the label of sherd_sql_statement_duration_seconds */
                LATENCY_KINDS
 };
 
-struct usage *usage_create(struct loop *l);
+/* since_us: the wall clock time from which statements count. */
+struct usage *usage_create(int64_t since_us);
+int64_t usage_since_us(const struct usage *u);
 void usage_destroy(struct usage *u);
 
 void usage_latency(struct usage *u, enum latency kind, uint64_t us);

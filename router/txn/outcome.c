@@ -9,7 +9,9 @@
  */
 #include "txn_internal.h"
 
+#include "base/loops.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 
 #define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
 #define ASK_MS 3000  /* all others together */
@@ -57,9 +59,19 @@ static struct status *status_handler(struct fiber *f, struct rpc_context *ctx, c
     return NULL;
 }
 
+void outcome_join(struct arena *a, void *joined, const void *reply)
+{
+    (void)a;
+    const Sherd__V1__OutcomeReply *one = reply;
+    if (one->answer != ANSWER(UNKNOWN)) {
+        *(Sherd__V1__OutcomeReply *)joined = *one;
+    }
+}
+
 void outcome_register(struct router *r)
 {
     rpc_register(r->rpc, RPC_COORDINATOR_STATUS, status_handler, r, true);
+    rpc_set_join(r->rpc, RPC_COORDINATOR_STATUS, outcome_join);
 }
 
 /* ---- the others ---- */
@@ -113,6 +125,17 @@ static enum _Sherd__V1__Answer ask_routers(struct fiber *f, struct router *r, Sh
     }
     arena_destroy(a);
     return found;
+}
+
+static enum _Sherd__V1__Answer ask_own_node(struct fiber *f, struct router *r, Sherd__V1__TxnId *id)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__CoordinatorQuery q = SHERD__V1__COORDINATOR_QUERY__INIT;
+    void *reply = NULL;
+    q.txn = id;
+    return status_consume(rpc_call(f, r->rpc, r->node_id, RPC_COORDINATOR_STATUS, &q, a, &reply))
+               ? ANSWER(UNKNOWN)
+               : ((const Sherd__V1__OutcomeReply *)reply)->answer;
 }
 
 struct shard_question {
@@ -187,6 +210,8 @@ struct status *txn_outcome(struct fiber *f, struct router *r, uint64_t incarnati
         fiber_set_deadline(f, outer == 0 || inner < outer ? inner : outer);
         if (incarnation != r->incarnation) {
             found = ask_routers(f, r, &id);
+        } else if (loops_up(r->loop) > 1) {
+            found = ask_own_node(f, r, &id);
         }
         if (found == ANSWER(UNKNOWN)) {
             st = ask_shards(f, r, &x, &id, &found);

@@ -8,6 +8,7 @@
 #include "txn_internal.h"
 
 #include "base/mem.h"
+#include "router_shared.h"
 #include "base/scoped.h"
 #include "learned.h"
 #include "sql/fragment_join.h"
@@ -131,15 +132,28 @@ void txn_note_conflict(struct txn *t, const Sherd__V1__Conflict *c)
     }
 }
 
-void txn_learn_from(struct router *r, struct txn_lost_read lost)
+static void learn(struct router *r, void *data)
 {
-    if (lost.shape == 0) {
+    const struct txn_lost_read *lost = data;
+    if (r == NULL) {
         return;
     }
     if (r->learned == NULL) {
         r->learned = MEM_NEW(struct learned);
     }
-    learned_failure(r->learned, lost.shape, lost.table_id, lost.was_reserved, now_ns(r));
+    learned_failure(r->learned, lost->shape, lost->table_id, lost->was_reserved, now_ns(r));
+}
+
+/* Reservations help only if the sessions of all loops make them. */
+void txn_learn_from(struct router *r, struct txn_lost_read lost)
+{
+    for (unsigned i = 0; lost.shape != 0 && i < loops_up(r->loop); i++) {
+        if (i == loop_index(r->loop)) {
+            learn(r, &lost);
+        } else {
+            router_send(r, i, learn, &lost, sizeof(lost));
+        }
+    }
 }
 
 /* ---- reserving ---- */

@@ -26,6 +26,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "metadata/timestamps.h"
+#include "router_shared.h"
 
 #define ATTEMPTS_MAX 20
 #define OUTCOME_PATIENCE_MS 20000
@@ -42,7 +43,7 @@ struct txn *txn_begin(struct router *r, const struct txn_options *options)
     struct txn *t = MEM_NEW(struct txn);
     t->router = r;
     t->options = *options;
-    t->counter = ++r->txn_counter;
+    t->counter = router_next_txn(r);
     t->start = options->as_of != 0 ? options->as_of : options->snapshot;
     t->command = t->statement = 1;
     t->refs = 1;
@@ -1024,4 +1025,5 @@ static struct status *outcome_handler(struct fiber *f, struct rpc_context *ctx, 
 void txn_register(struct router *r)
 {
     rpc_register(r->rpc, RPC_COORDINATOR_OUTCOME, outcome_handler, r, true);
+    rpc_set_join(r->rpc, RPC_COORDINATOR_OUTCOME, outcome_join);
 }

@@ -17,7 +17,8 @@ LAYERS = ["txn", "bulk", "catalog", "schema", "analyze", "print", "stats", "plan
           "large", "archive", "check", "observe", "plpgsql", "pg_catalog", "frontend", "top"]
 # The layers of the files that are in no layer's folder. router.h only declares; the symbols show who calls what.
 OUTSIDE = {
-    "router_internal.h": "txn", "router_state.c": "txn", "include/router/router.h": "txn",
+    "router_internal.h": "txn", "router_state.c": "txn", "router_shared.h": "txn", "router_shared.c": "txn",
+    "include/router/router.h": "txn",
     "include/router/txn.h": "txn", "include/router/env.h": "catalog", "include/router/encoding.h": "catalog",
     "include/router/trigger.h": "catalog",
     "include/router/parse.h": "analyze", "include/router/plan.h": "plan", "include/router/exec.h": "exec",

@@ -24,6 +24,11 @@ struct status *grpc_stream_send(struct fiber *f, struct grpc_stream *s,
  * thread changes. */
 struct status *grpc_stream_append(struct fiber *f, struct grpc_stream *s,
                                   const ProtobufCMessage *message) STATUS_MUST_CHECK;
+/* As grpc_stream_send(), for a message that has passed grpc_message_check() and has been packed, as
+ * any thread may do. It may take the memory of `packed`. */
+struct status *grpc_stream_send_packed(struct fiber *f, struct grpc_stream *s,
+                                       struct buf *packed) STATUS_MUST_CHECK;
+struct status *grpc_message_check(const ProtobufCMessage *message) STATUS_MUST_CHECK;
 typedef struct status *(*grpc_stream_handler)(struct fiber *f, struct rpc_context *ctx,
                                               const void *request, struct grpc_stream *stream,
                                               void *handler_ctx);

@@ -3,6 +3,7 @@
 
 #include "ddl/trigger/event_trigger.h"
 #include "catalog/scram.h"
+#include "router_shared.h"
 
 #include <stdlib.h>
 
@@ -124,7 +125,7 @@ static struct status *set_password(struct ddl *d, const PgQuery__DefElem *e, She
         return status_hint(status_new(UNSUPPORTED, "MD5 passwords are not supported"),
                            "Give the password itself, or its SCRAM-SHA-256 verifier.");
     }
-    if (r->oid == ROLE_FIRST && d->router->superuser_verifier != NULL) {
+    if (r->oid == ROLE_FIRST && d->router->shared->superuser_verifier != NULL) {
         env_notice(
             &d->x->env,
             status_sql(INVALID, "01000",

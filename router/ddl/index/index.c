@@ -23,6 +23,7 @@
 #include "index_method.h"
 #include "reindex.h"
 #include "router_internal.h"
+#include "schema/held_jobs.h"
 #include "schema/table_users.h"
 
 #include "base/buggify.h"
@@ -238,13 +239,12 @@ struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
                                    const Sherd__V1__IndexDesc *ix)
 {
     struct router *r = d->router;
-    struct schema_held held = {0};
+    struct held_job held = {0};
     uint32_t id;
     TRY(ddl_allocate(d, 1, &id));
-    held.job_id = id;
     Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
     Sherd__V1__SchemaChange x = SHERD__V1__SCHEMA_CHANGE__INIT;
-    job.id = held.job_id;
+    job.id = id;
     job.kind = SHERD__V1__JOB_KIND__JOB_SCHEMA;
     job.schema = &x;
     x.state = SHERD__V1__SCHEMA_STATE__SCHEMA_BUILDING;
@@ -263,7 +263,7 @@ struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
     ddl_put_bytes(d, name_key, rel_value(d, 'i', t->id));
     ddl_must_not_exist(d, job_key(d, job.id));
     ddl_put(d, job_key(d, job.id), &job);
-    list_push_back(&r->held_jobs, &held.link);
+    held_job_take(r, &held, id); /* Nobody else knows the id. */
     struct status *st = ddl_commit(d);
     if (st == NULL) {
         crash_at(CRASH_INDEX_ADDED);
@@ -277,7 +277,7 @@ struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
                              "See pg_catalog.sherd_jobs whether it is being completed elsewhere.");
         }
     }
-    list_unlink(&held.link);
+    held_job_release(r, &held);
     if (st != NULL) { /* if it was not undone yet, that is gone on with */
         schema_job_later(r, job.id);
     }

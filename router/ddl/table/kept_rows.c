@@ -3,6 +3,8 @@
 
 #include "router/history.h"
 #include "router_internal.h"
+#include "router_shared.h"
+#include "schema/held_jobs.h"
 #include "schema/ranges.h"
 #include "schema/schema_txn.h"
 
@@ -12,7 +14,7 @@
 #include "metadata/timestamps.h"
 
 #define KEY_TRUNCATED "truncated/"
-#define WIPER_ID UINT64_MAX /* in router.held_jobs while this router wipes; no job has it */
+#define WIPER_ID UINT64_MAX /* held while this router wipes; no job has it */
 
 enum { TAKE_OVER_MS = 60000 };
 
@@ -115,7 +117,7 @@ static struct status *wipe_due(struct fiber *f, struct router *r, uint64_t water
 }
 
 struct wiper {
-    struct schema_held held;
+    struct held_job held;
     struct router *router;
     uint64_t watermark;
 };
@@ -129,7 +131,7 @@ static void wiper_fiber(struct fiber *f, void *arg)
         LOGW("ddl", "wiping the old rows of a truncated table: %s", st->message);
         status_free(st);
     }
-    list_unlink(&w->held.link);
+    held_job_release(r, &w->held);
     mem_free(w);
     r->background--;
     cond_broadcast(&r->background_done);
@@ -145,11 +147,8 @@ static bool see_oldest(void *ctx, struct slice key, struct slice value, uint64_t
 
 void router_history_collected(struct router *r, uint64_t watermark)
 {
-    LIST_FOREACH(it, &r->held_jobs)
-    {
-        if (LIST_ITEM(it, struct schema_held, link)->job_id == WIPER_ID) {
-            return;
-        }
+    if (!router_is_first(r) || job_is_held(r, WIPER_ID)) {
+        return;
     }
     uint64_t oldest = 0;
     meta_scan(r->meta, slice_str(KEY_TRUNCATED), see_oldest, &oldest);
@@ -159,8 +158,8 @@ void router_history_collected(struct router *r, uint64_t watermark)
         return;
     }
     struct wiper *w = MEM_NEW(struct wiper);
-    *w = (struct wiper){.held.job_id = WIPER_ID, .router = r, .watermark = watermark};
-    list_push_back(&r->held_jobs, &w->held.link);
+    *w = (struct wiper){.router = r, .watermark = watermark};
+    held_job_take(r, &w->held, WIPER_ID);
     r->background++;
     fiber_spawn(r->loop, FIBER_STACK_LARGE, wiper_fiber, w);
 }

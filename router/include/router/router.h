@@ -1,4 +1,7 @@
-/* The router role of a node: sessions, planning, dispatch, transaction coordination. */
+/*
+ * The router role of a node: sessions, planning, dispatch, transaction coordination. A node has one
+ * router on each of its loops.
+ */
 #ifndef ROUTER_ROUTER_H
 #define ROUTER_ROUTER_H
 
@@ -19,20 +22,23 @@ struct router_options {
     const struct config *config; /* borrowed */
     struct temp_space *temp;     /* borrowed; NULL: no temporary files */
     struct audit *audit;         /* borrowed; NULL: no audit log */
+    struct router *first;        /* that of loop 0, which must outlive this one; NULL on loop 0 */
 };
 struct status *router_create(struct fiber *f, const struct router_options *o,
                              struct router **out) STATUS_MUST_CHECK;
 /* What the router asks of a configuration beyond what config_load() knows: router_create() makes
  * the same check. */
 struct status *router_check_config(const struct config *c) STATUS_MUST_CHECK;
-/* The superuser's, from c: at the start, and when the file was read again. */
+/* The superuser's, from c: at the start, and when the file was read again. No other loop may run
+ * meanwhile. */
 void router_take_password(struct router *r, const struct config *c);
-/* While it drains, new sessions are refused with 57P03; those that it has go on. */
+/* While it drains, new sessions are refused with 57P03; those that it has go on. What the first
+ * router is told holds for all. */
 void router_set_draining(struct router *r, bool is_draining);
 /* Ends sessions and transactions. */
 void router_destroy(struct fiber *f, struct router *r);
 
-/* Front ends. */
+/* Front ends. They listen on loop 0, and spread their sessions over all loops. */
 struct pgwire;
 struct status *pgwire_create(struct router *r, const char *host, uint16_t port,
                              struct pgwire **out) STATUS_MUST_CHECK;
@@ -60,6 +66,5 @@ const struct config *router_config(struct router *r);
 uint64_t router_node_id(const struct router *r);
 /* Smallest snapshot in use here, for the heartbeat; 0 = none. */
 uint64_t router_oldest_snapshot(const struct router *r);
-int router_session_count(const struct router *r);
 
 #endif

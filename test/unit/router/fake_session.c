@@ -2,6 +2,7 @@
 #include "fake_session.h"
 
 #include "login.h"
+#include "pgwire.h"
 #include "base/mem.h"
 #include "router/router.h"
 
@@ -66,6 +67,21 @@ const struct config *router_config(struct router *r)
 {
     (void)r;
     return &fake_config;
+}
+
+void spread_connection(struct pgwire *pg, struct tcp *tcp)
+{
+    conn_start(pg, tcp);
+}
+
+void spread_ended(struct pgwire *pg)
+{
+    (void)pg;
+}
+
+uint32_t spread_count(const struct pgwire *pg)
+{
+    return pg->conn_count;
 }
 
 struct status *login_begin(struct fiber *f, struct router *r, const struct login *l,

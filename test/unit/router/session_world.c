@@ -2,6 +2,7 @@
 #include "session_world.h"
 
 #include "router_hooks.h"
+#include "router_shared.h"
 #include "world.h"
 
 #include "archive/jobs.h"
@@ -299,6 +300,11 @@ bool schema_hides_indexes(const struct schema_txn *s)
 {
     (void)s;
     return false;
+}
+
+void meta_catch_up(struct meta_client *c)
+{
+    (void)c;
 }
 
 bool catalog_lease_is_possible(const struct router *r)
@@ -657,10 +663,11 @@ struct session_world *session_world_create(void)
     w->config = (struct config){.sql_connections_max = 10, .statement_mb = 16};
     struct router *r = &w->router;
     r->loop = sim_loop_create(w->sim, "test");
+    r->shared = router_shared_create();
     r->config = &w->config;
     r->catalog = (struct catalog_cache *)w->catalog;
     r->plans = plan_cache_create();
-    r->usage = usage_create(r->loop);
+    r->usage = usage_create(0);
     r->archiver = MEM_NEW(struct archiver);
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
@@ -697,6 +704,7 @@ void session_world_destroy(struct session_world *w)
     admission_deinit(w->router.admission);
     mem_free(w->router.admission);
     usage_destroy(w->router.usage);
+    router_shared_unref(w->router.shared);
     mem_free(w->router.archiver);
     mem_free(w->router.advisory);
     mem_free(w->router.notify);

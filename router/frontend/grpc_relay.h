@@ -1,0 +1,32 @@
+/*
+ * Carries the messages of a gRPC stream from the loop of a session to loop 0, which has the stream.
+ * The sender does not wait for each message, but it parks when too many bytes are on their way.
+ */
+#ifndef ROUTER_FRONTEND_GRPC_RELAY_H
+#define ROUTER_FRONTEND_GRPC_RELAY_H
+
+#include "api/grpc.h"
+
+struct grpc_relay {
+    /* Of loop 0. */
+    struct grpc_stream *stream;
+    struct list queue;
+    struct cond changed;
+    struct fan pump;
+    struct status *failure; /* of the stream */
+    bool is_sending, is_finished;
+    /* Of the sender. */
+    size_t unconfirmed_bytes;
+};
+
+/* On loop 0, around the call to the session's loop. The end parks until all has been sent, and
+ * returns the error of the stream. */
+void grpc_relay_begin(struct fiber *f, struct grpc_relay *x, struct grpc_stream *stream,
+                      unsigned sender);
+struct status *grpc_relay_end(struct fiber *f, struct grpc_relay *x) STATUS_MUST_CHECK;
+
+/* As grpc_stream_send(), on the session's loop. */
+struct status *grpc_relay_send(struct fiber *f, struct grpc_relay *x,
+                               const ProtobufCMessage *message) STATUS_MUST_CHECK;
+
+#endif

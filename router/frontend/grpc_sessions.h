@@ -1,0 +1,41 @@
+/*
+ * The sessions that gRPC clients have on one loop. grpc_sql.c receives their calls on loop 0, and runs
+ * these functions on the loop that the session's handle names.
+ *
+ * A session serves one request at a time. It ends when it is closed, after ten minutes without a
+ * request, or when one of its own idle timeouts has passed.
+ */
+#ifndef ROUTER_FRONTEND_GRPC_SESSIONS_H
+#define ROUTER_FRONTEND_GRPC_SESSIONS_H
+
+#include "router_shared.h"
+
+/* The first byte of a handle is the index of the loop, and the rest is secret. */
+#define GRPC_HANDLE_BYTES 16
+
+/* The argument of each function below. Loop 0 does not touch it, or the arena of its context,
+ * until the function has returned. */
+struct sql_call {
+    struct rpc_context *context;
+    const void *request;
+    void *reply;
+    struct grpc_relay *relay;    /* of Execute */
+    const char *user, *database; /* if it opens a session; the login has been checked */
+    bool keeps_session;          /* OpenSession has succeeded */
+};
+
+struct status *grpc_session_open(struct fiber *f, struct router *r, void *call) STATUS_MUST_CHECK;
+struct status *grpc_session_close(struct fiber *f, struct router *r, void *call) STATUS_MUST_CHECK;
+struct status *grpc_session_cancel(struct fiber *f, struct router *r, void *call) STATUS_MUST_CHECK;
+struct status *grpc_session_prepare(struct fiber *f, struct router *r,
+                                    void *call) STATUS_MUST_CHECK;
+/* Without a handle, the statement runs in a session of its own. */
+struct status *grpc_session_execute(struct fiber *f, struct router *r,
+                                    void *call) STATUS_MUST_CHECK;
+struct status *grpc_session_copy_data(struct fiber *f, struct router *r,
+                                      void *call) STATUS_MUST_CHECK;
+
+/* Closes all sessions of this router. No call may be under way. */
+void grpc_sessions_stop(struct fiber *f, struct router *r);
+
+#endif

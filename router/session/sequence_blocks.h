@@ -1,0 +1,51 @@
+/*
+ * The values of sequences that a node may hand out.
+ *
+ * A node takes blocks of values from the metadata group, and the sessions of all its loops draw from
+ * one block, in order. A block is one value for whoever inserts by hand. It doubles while blocks are
+ * used up quickly, so that a bulk load pays one Raft round for many rows.
+ *
+ * A block is good for META_SEQUENCE_LEASE_MS. setval() returns when all older ones have run out, so
+ * nextval() anywhere follows it. What is left of a block that has run out goes back with the next
+ * request, so one node alone leaves no gaps. It is lost if other nodes have drawn in between.
+ */
+#ifndef ROUTER_SESSION_SEQUENCE_BLOCKS_H
+#define ROUTER_SESSION_SEQUENCE_BLOCKS_H
+
+#include "router/router.h"
+
+#include <uthash.h>
+
+/* A loop's handle of the node's block. It lives as long as the router. */
+struct sequence_block {
+    uint64_t id;
+    uint64_t unlocked_at; /* the revision of the metadata at which nobody had it locked */
+    uint64_t revision;    /* the newest of its descriptor that this loop has seen */
+    struct shared_sequence *shared;
+    struct fmutex fetching; /* on loop 0, which fetches for all */
+    UT_hash_handle hh;
+};
+
+struct sequence_rest {
+    uint32_t count; /* 0: the other fields mean nothing */
+    int64_t after;  /* the value that was handed out last */
+    int64_t last;   /* of the block */
+    uint64_t ticket;
+    bool is_leased; /* its values may still be handed out */
+};
+
+struct sequence_block *sequence_block_of(struct router *r, uint64_t id);
+void sequence_blocks_free(struct router *r);
+
+/* 2200H at the end of the sequence. */
+struct status *sequence_block_draw(struct fiber *f, struct router *r, struct sequence_block *b,
+                                   const Sherd__V1__SequenceDesc *d,
+                                   int64_t *out) STATUS_MUST_CHECK;
+/* Drops the values if they were fetched before the descriptor in `c` was written. */
+void sequence_block_check(struct sequence_block *b, const struct catalog *c);
+void sequence_block_drop(struct sequence_block *b);
+struct sequence_rest sequence_block_rest(struct router *r, struct sequence_block *b);
+/* Lets the metadata group take the rest back. */
+void sequence_rest_offer(const struct sequence_rest *rest, Sherd__V1__MetaSequenceRequest *q);
+
+#endif
