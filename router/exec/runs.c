@@ -2,6 +2,7 @@
 #include "runs.h"
 
 #include "sql/operator_impl.h"
+#include "txn/scan_overlap.h"
 
 /* ---- one run at a time ---- */
 
@@ -125,7 +126,8 @@ struct op *op_by_runs(struct run *r, struct arena *a, const struct pnode *n, str
 struct merge_input {
     struct op *op;
     struct batch *batch;
-    int at; /* its next row */
+    int at;               /* its next row */
+    struct status *error; /* of a first batch that was taken on another fiber */
 };
 
 struct merger {
@@ -135,6 +137,7 @@ struct merger {
     int nkeys;
     const struct sort_key *keys;
     bool is_open;
+    bool has_scans; /* the inputs are scans of the transaction, which can begin side by side */
     int nheap;
     struct merge_input *heap; /* the inputs that have not ended, the one with the next row first */
 };
@@ -174,15 +177,53 @@ static struct status *refill(struct fiber *f, struct merge_input *in)
     return NULL;
 }
 
+static void refill_on_fiber(struct fiber *f, void *arg)
+{
+    struct merge_input *in = arg;
+    in->error = refill(f, in);
+}
+
+/* Takes the first batches of so many inputs at once. Returns the first error. */
+static struct status *refill_side_by_side(struct fiber *f, struct merge_input *inputs, int n)
+{
+    struct fan fan;
+    fan_init(&fan);
+    for (int i = 0; i < n; i++) {
+        fan_spawn(f, &fan, FIBER_STACK_SMALL, refill_on_fiber, &inputs[i]);
+    }
+    fan_wait(f, &fan);
+    struct status *first = NULL;
+    for (int i = 0; i < n; i++) {
+        if (first == NULL) {
+            first = inputs[i].error;
+        } else {
+            status_free(inputs[i].error);
+        }
+    }
+    return first;
+}
+
 static struct status *merge_begin(struct fiber *f, struct merger *o)
 {
+    enum { SIDE_BY_SIDE_MAX = 64 };
     o->is_open = true;
+    if (o->has_scans) {
+        TRY(txn_scans_prepare(f, o->ninputs, o->inputs));
+    }
     for (int i = 0; i < o->ninputs; i++) {
-        struct merge_input *in = &o->heap[o->nheap];
-        in->op = o->inputs[i];
+        o->heap[i].op = o->inputs[i];
+    }
+    for (int i = 0, n = 1; i < o->ninputs; i += n) {
+        if (o->has_scans) {
+            n = o->ninputs - i < SIDE_BY_SIDE_MAX ? o->ninputs - i : SIDE_BY_SIDE_MAX;
+        }
         TRY(op_turn(f, &o->base));
-        TRY(refill(f, in));
-        o->nheap += in->batch != NULL;
+        TRY(n > 1 ? refill_side_by_side(f, &o->heap[i], n) : refill(f, &o->heap[i]));
+    }
+    for (int i = 0; i < o->ninputs; i++) {
+        if (o->heap[i].batch != NULL) {
+            o->heap[o->nheap++] = o->heap[i];
+        }
     }
     for (int i = o->nheap / 2; i >= 0; i--) {
         sift_down(o, i);
@@ -248,4 +289,14 @@ struct op *op_merge_sorted(struct arena *a, int n, struct op **inputs, int nkeys
     o->keys = keys;
     o->heap = ARENA_ARRAY(a, struct merge_input, n);
     return &o->base.op;
+}
+
+struct op *op_merge_scans(struct arena *a, int n, struct op **scans, int nkeys,
+                          const struct sort_key *keys)
+{
+    struct op *op = op_merge_sorted(a, n, scans, nkeys, keys);
+    if (n > 1) {
+        CONTAINER_OF(op, struct merger, base.op)->has_scans = true;
+    }
+    return op;
 }

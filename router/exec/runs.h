@@ -12,5 +12,8 @@ struct op *op_by_runs(struct run *r, struct arena *a, const struct pnode *n, str
  * operator keeps the array and closes the inputs. */
 struct op *op_merge_sorted(struct arena *a, int n, struct op **inputs, int nkeys,
                            const struct sort_key *keys);
+/* The same for scans of txn_scan() that take no locks. Their first pages are read side by side. */
+struct op *op_merge_scans(struct arena *a, int n, struct op **scans, int nkeys,
+                          const struct sort_key *keys);
 
 #endif

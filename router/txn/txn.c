@@ -48,6 +48,7 @@ struct txn *txn_begin(struct router *r, const struct txn_options *options)
     t->command = t->statement = 1;
     t->refs = 1;
     fmutex_init(&t->held.sending);
+    cond_init(&t->contacted);
     list_head_init(&t->views);
     list_push_back(&r->txns, &t->link);
     metric_add(r->m_open, 1);

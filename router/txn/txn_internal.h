@@ -30,6 +30,7 @@ struct participant {
     bool may_exist; /* a first contact was given up: there may be a workspace whose handle is not
                        known */
     bool may_hold;  /* a write or a locking read has failed: the shard may be one ahead of seq */
+    bool is_being_contacted; /* a read without a handle is under way */
     /* commit */
     enum _Sherd__V1__Answer answer;
     uint64_t answer_commit;
@@ -89,6 +90,7 @@ struct txn {
     bool used_latest;     /* a LATEST read was served: no further read in this transaction */
     struct participant *parts;
     int part_count, part_cap;
+    struct cond contacted; /* participant.is_being_contacted has ended */
     uint64_t map_revision; /* at which their epochs were all current */
     struct txn_mark *savepoints;
     int savepoint_count, savepoint_cap;

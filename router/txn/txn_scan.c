@@ -3,8 +3,8 @@
  * by page from the shards' leaders.
  *
  * Order: parts are taken in key order (or reverse) when the caller needs order or a limit;
- * otherwise the first pages of up to PARALLEL_MAX parts are fetched side by side. A part whose
- * shard has split or moved is cut anew from where it stood.
+ * otherwise pages of many parts are fetched side by side (scan_window.c). A part whose shard has
+ * split or moved is cut anew from where it stood.
  *
  * Snapshot: the transaction's, but for the only scan of an implicit read-only statement whose spans
  * lie in one shard, which reads LATEST (R2) and so needs no timestamp from the oracle; its further
@@ -25,7 +25,7 @@
  * key in an implicit transaction carries its commit: that it was one row is then known even when
  * the answer is lost (section 7).
  */
-#include "txn_internal.h"
+#include "scan_impl.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -43,63 +43,11 @@
 
 #include <stdlib.h>
 
-#define PARALLEL_MAX 8
 #define FRAGMENT_BYTES_USUAL 512
 #define SKIPPED_MIN 128 /* a smaller OFFSET is not worth a call of its own */
 #define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */
 #define LARGE_REQUEST_BYTES 4096
 #define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
-
-struct scan_part {
-    struct list link;
-    uint64_t shard_id, epoch;
-    int nspans;
-    struct key_span *spans;
-    bool is_started; /* a first page has come */
-    bool is_done;
-    bool has_page; /* fetched, not consumed */
-    struct buf resume_key;
-    uint32_t resume_span; /* where the next page begins */
-    int sent;             /* spans of the page under way, from there on */
-    Sherd__V1__ReadReply *page;
-    struct arena *page_arena;
-    struct status *error;
-    uint64_t latest_ts; /* of the first page of a LATEST lookup */
-    unsigned pages;                  /* consumed */
-};
-
-struct scan {
-    struct op op;
-    struct txn *t;
-    struct fragment fr; /* a copy whose spans and limit change */
-    bool is_ordered;
-    bool is_cut;
-    bool is_latest;
-    bool is_pinned; /* `snapshot` is that of a LATEST lookup's first page */
-    int64_t skip;   /* rows that are still to be left out */
-    bool takes_snapshot; /* with the first page */
-    uint64_t snapshot;   /* READ COMMITTED: the statement's, also when it is read on after others */
-    uint64_t current_ts; /* txn_scan_current(): not 0 from the first page on */
-    const struct txn_view *view; /* or NULL */
-    bool is_current, is_unrecorded;
-    bool may_reserve;  /* it is a statement's own scan, and not part of another */
-    bool is_single;    /* all in one shard */
-    bool is_last;      /* a change: nothing follows in this transaction */
-    bool with_commit;  /* the change carries its commit */
-    bool is_refused;   /* the change breaks a constraint */
-    bool is_under_way; /* it has given a page, or is part of a scan that has */
-    int64_t rows_left; /* of the limit; -1 = no limit */
-    uint32_t pace;     /* rows that the next page has at most; 0: as usual */
-    struct reroute reroute;
-    struct list parts;
-    struct arena *a;
-    struct arena *out_arena; /* of the batch given last */
-    struct batch *rest;      /* of its page; or NULL */
-    struct op *missed;       /* rows of other shards, being read */
-    struct arena *missed_arena;
-    struct op *ordered;       /* ordered lookup: does it all */
-    struct early_read *early; /* the first part's next page; or NULL */
-};
 
 /* ---- cutting ---- */
 
@@ -362,6 +310,7 @@ static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
         q->max_rows = (uint32_t)(BATCH_ROWS + LARGE_PAGE_VALUES / (sc->op.ncols + 2));
     }
     q->max_rows = sc->pace != 0 ? sc->pace : q->max_rows;
+    q->max_bytes = sc->window.page_bytes;
     q->shard_id = p->shard_id;
     q->epoch = p->epoch;
     q->takes_snapshot = sc->takes_snapshot;
@@ -409,6 +358,16 @@ static void ask_early(struct fiber *f, struct scan *sc, struct scan_part *p)
     }
 }
 
+/* W1: a second request without a handle would end the workspace that the first one makes. */
+static struct status *await_first_contact(struct fiber *f, struct txn *t, uint64_t shard_id)
+{
+    const struct participant *known;
+    while ((known = txn_part_find(t, shard_id)) != NULL && known->is_being_contacted) {
+        TRY(cond_wait(f, &t->contacted));
+    }
+    return NULL;
+}
+
 static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct txn *t = sc->t;
@@ -417,6 +376,7 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
     TRY(txn_hidden_from(t, sc->view, p->shard_id, &q.hidden_from));
     q.skips_rewritten = q.hidden_from != 0 && sc->view->skips_rewritten;
+    TRY(await_first_contact(f, t, p->shard_id));
     struct participant *known = txn_part_find(t, p->shard_id);
     struct txn_ref ref;
     bool has_ref = wants_workspace(sc, known);
@@ -429,6 +389,10 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
         if (sc->fr.lock != LOCK_NONE) {
             q.seq = ++known->seq;
         }
+    }
+    bool is_first_contact = has_ref && !known->has_handle;
+    if (is_first_contact) {
+        known->is_being_contacted = true;
     }
     struct buf bytes = {0};
     fill_read(sc, p, &bytes, &q);
@@ -447,6 +411,10 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
                                         p->page_arena, (void **)&reply, NULL);
     }
     buf_deinit(&bytes);
+    if (is_first_contact) {
+        txn_part(t, p->shard_id)->is_being_contacted = false;
+        cond_broadcast(&t->contacted);
+    }
     if (st == NULL && has_ref) {
         st = txn_learn_handle(t, txn_part(t, p->shard_id), reply->handle);
     }
@@ -636,7 +604,7 @@ static bool goes_on_unrecorded(struct scan *sc, const struct scan_part *p, const
            (sc->is_under_way || !list_is_empty(&t->views));
 }
 
-static struct status *fetch(struct fiber *f, struct scan *sc, struct scan_part *p)
+struct status *scan_part_fetch(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     p->page_arena = arena_create(0);
     uint64_t version = sc->fr.schema_version;
@@ -673,37 +641,6 @@ static struct status *fetch(struct fiber *f, struct scan *sc, struct scan_part *
     return NULL;
 }
 
-struct fetch_task {
-    struct scan *sc;
-    struct scan_part *part;
-};
-
-static void fetch_fiber(struct fiber *f, void *arg)
-{
-    struct fetch_task *x = arg;
-    x->part->error = fetch(f, x->sc, x->part);
-}
-
-/* Fetches first pages of the next parts side by side. Errors stay with the parts. */
-static void fetch_parallel(struct fiber *f, struct scan *sc)
-{
-    struct fetch_task tasks[PARALLEL_MAX];
-    int n = 0;
-    LIST_FOREACH(it, &sc->parts)
-    {
-        struct scan_part *p = LIST_ITEM(it, struct scan_part, link);
-        if (n < PARALLEL_MAX && !p->is_started && p->error == NULL) {
-            tasks[n++] = (struct fetch_task){sc, p};
-        }
-    }
-    struct fan fan;
-    fan_init(&fan);
-    for (int i = 0; i < n; i++) {
-        fan_spawn(f, &fan, FIBER_STACK_SMALL, fetch_fiber, &tasks[i]);
-    }
-    fan_wait(f, &fan);
-}
-
 /* ---- giving ---- */
 
 static struct status *start_missed(struct scan *sc, const Sherd__V1__ReadReply *page);
@@ -715,8 +652,8 @@ static int compare_spans(const void *a, const void *b)
 }
 
 /* Where the part's next page begins, if there is one. */
-static void take_position(const struct scan *sc, struct scan_part *p,
-                          const Sherd__V1__ReadReply *page)
+void scan_part_advance(const struct scan *sc, struct scan_part *p,
+                       const Sherd__V1__ReadReply *page)
 {
     uint32_t first = sc->fr.is_reverse ? 0 : p->resume_span;
     buf_clear(&p->resume_key);
@@ -757,8 +694,8 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     }
     if (page->unjoined) {
         start_unjoined(sc, p);
-    } else {
-        take_position(sc, p, page);
+    } else if (!p->is_done) {
+        scan_part_advance(sc, p, page);
     }
     if (page->n_missed > 0) {
         TRY(start_missed(sc, page));
@@ -1038,9 +975,6 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     if (sc->is_current && sc->current_ts == 0) {
         TRY(meta_timestamp(f, t->router->meta, &sc->current_ts));
     }
-    if (!is_single && !sc->is_ordered && sc->rows_left < 0 && sc->pace == 0) {
-        fetch_parallel(f, sc);
-    }
     return NULL;
 }
 
@@ -1067,12 +1001,12 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
         if (list_is_empty(&sc->parts) || sc->rows_left == 0 || sc->is_refused) {
             return NULL;
         }
-        struct scan_part *p = LIST_ITEM(sc->parts.next, struct scan_part, link);
+        struct scan_part *p = window_next_part(f, sc);
         if (!p->has_page) {
             struct status *st = p->error;
             p->error = NULL;
             if (st == NULL) {
-                st = fetch(f, sc, p);
+                st = scan_part_fetch(f, sc, p);
             }
             if (status_is(st, STATUS_MOVED) && st->hint == NULL) {
                 status_free(st);
@@ -1090,6 +1024,7 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
         }
         TRY(consume(sc, p, out));
         ask_early(f, sc, p);
+        window_release(sc, p);
         if (*out != NULL) {
             return NULL;
         }
@@ -1130,6 +1065,7 @@ static struct op *scan_create(struct arena *a, struct txn *t, const struct fragm
     sc->rows_left = fragment->nsort == 0 ? fragment->limit : -1;
     sc->a = a;
     list_head_init(&sc->parts);
+    list_head_init(&sc->window.spare_parts);
     sc->op.ncols = fragment_result_types(a, fragment, &sc->op.types);
     return &sc->op;
 }

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "bulk/txn_run.h"
 #include "router/txn.h"
+#include "txn/scan_overlap.h"
 #include "txn/scan_pace.h"
 #include "sql/codec.h"
 #include "txn/old_keys.h"
@@ -636,6 +637,14 @@ static void scan_close(struct op *op)
     struct fake_scan *o = (struct fake_scan *)op;
     op_close(o->in);
     o->in = NULL;
+}
+
+struct status *txn_scans_prepare(struct fiber *f, int count, struct op *const *scans)
+{
+    (void)f;
+    (void)count;
+    (void)scans;
+    return NULL;
 }
 
 struct op *txn_scan_paced(struct op *scan, int rows)
