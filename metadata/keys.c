@@ -125,3 +125,11 @@ size_t meta_read_all(const struct omap *map, const char *prefix,
     memcpy(out_messages, &r.messages, sizeof(r.messages));
     return r.count;
 }
+
+uint32_t meta_replication_factor(const struct omap *map)
+{
+    enum { FACTOR_DEFAULT = 3 };
+    const struct omap_entry *e = omap_get(map, slice_str(META_PREFIX_SETTING "replication_factor"));
+    uint8_t digit = e != NULL && e->value_len == 1 ? omap_entry_value(e).data[0] : 0;
+    return digit >= '1' && digit <= '9' ? (uint32_t)(digit - '0') : FACTOR_DEFAULT;
+}

@@ -54,5 +54,7 @@ void *meta_read(const struct omap *map, struct slice key, const ProtobufCMessage
 size_t meta_read_all(const struct omap *map, const char *prefix,
                      const ProtobufCMessageDescriptor *d, struct arena *a, void *out_messages);
 size_t meta_count(const struct omap *map, const char *prefix);
+/* How many voters a shard has unless a placement rule says otherwise. */
+uint32_t meta_replication_factor(const struct omap *map);
 
 #endif

@@ -265,8 +265,9 @@ const char *placement_departure(struct arena *a, const struct placement_rule *r,
             return arena_printf(a, "has a replica in %s", region_shown(a, g->localities[i]));
         }
     }
-    if (r->replicas != 0 && g->count != r->replicas) {
-        return arena_printf(a, "has %zu replicas instead of %u", g->count, r->replicas);
+    if (r->replicas != 0 && g->voters_up != r->replicas) {
+        return arena_printf(a, "has %zu voting replicas up instead of %u", g->voters_up,
+                            r->replicas);
     }
     if (!placement_has_leader_region(r)) {
         return NULL;

@@ -6,6 +6,7 @@
 
 #include "base/turn.h"
 #include "catalog/inherit.h"
+#include "ddl/index/index_sharding.h"
 #include "sql/codec.h"
 #include "sql/collator.h"
 #include "sql/search.h"
@@ -540,6 +541,7 @@ static struct status *add_rows(struct planning *p, const struct object *o, struc
         return not_in_backup(p, "table", "42P01", o->name);
     }
     TRY(old_form(now->a, o, &plan->tables[plan->n_tables++]));
+    index_buckets_request(now, t);
     if (t->sharding != SHERD__V1__SHARDING__SHARDING_RANGE) {
         TRY(ddl_allocate(now, 1, &job));
         sharding_request(t->sharding == SHERD__V1__SHARDING__SHARDING_HASH ? now : p->d, t, job);

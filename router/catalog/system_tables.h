@@ -562,6 +562,9 @@
     T(pg_catalog, sherd_table_shards, 13902, 'v', sherd_table_shards, \
       C(schemaname, NAME) C(tablename, NAME) C(table_id, OID) C(shard_id, INT8) \
       C(leader_node, INT8)) \
+    T(pg_catalog, sherd_placement_rules, 13966, 'v', sherd_placement_rules, \
+      C(kind, TEXT) C(schemaname, NAME) C(name, NAME) C(replicas, INT4) C(regions, TEXT_ARRAY) \
+      C(leader_region, TEXT) C(is_inherited, BOOL) C(is_met, BOOL) C(problem, TEXT)) \
     T(pg_catalog, sherd_rescued_shards, 13909, 'v', sherd_rescued_shards, \
       C(shard_id, INT8) C(node_id, INT8) C(last_commit, TIMESTAMPTZ) C(last_commit_ts, INT8) \
       C(rescued_at, TIMESTAMPTZ) C(tables, TEXT_ARRAY)) \

@@ -3,10 +3,10 @@
  * index keys, and the errors of its constraints.
  *
  * Key of a row in an index: table id, index id, [bucket], the index's columns, then the primary
- * key's columns when other rows may have the same values (index_excludes()). Only the primary index
- * of a hash-sharded table has a bucket: the hash of its leading key columns. Secondary indexes are
- * sharded by range. A co-located table's rows lie in the buckets of the other table (codec.h), its
- * secondary indexes under its own id.
+ * key's columns when other rows may have the same values (index_excludes()). The primary index of a
+ * hash-sharded table has a bucket, and so has a hash-sharded secondary index: the hash of its leading
+ * key columns. Other indexes are sharded by range. A co-located table's rows lie in the buckets of the
+ * other table (codec.h), its secondary indexes under its own id.
  */
 #include "table.h"
 
@@ -96,9 +96,17 @@ bool index_has_expr(const Sherd__V1__TableDesc *t, uint32_t ordinal)
     return false;
 }
 
+uint32_t index_buckets(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
+{
+    if (!ix->primary) {
+        return ix->hash_buckets;
+    }
+    return t->sharding == SHERD__V1__SHARDING__SHARDING_HASH ? t->hash_buckets : 0;
+}
+
 bool index_has_bucket(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
 {
-    return ix->primary && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH && t->hash_buckets > 0;
+    return index_buckets(t, ix) > 0;
 }
 
 int index_hash_columns(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
@@ -106,13 +114,14 @@ int index_hash_columns(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc
     if (!index_has_bucket(t, ix)) {
         return 0;
     }
-    return t->hash_columns != 0 ? (int)t->hash_columns : (int)ix->n_columns;
+    uint32_t stated = ix->primary ? t->hash_columns : ix->hash_columns;
+    return stated != 0 ? (int)stated : (int)ix->n_columns;
 }
 
 static void put_bucket_head(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                             uint32_t bucket, struct buf *out)
 {
-    bool is_colocated = t->colocate_with != 0;
+    bool is_colocated = ix->primary && t->colocate_with != 0;
     uint32_t theirs = t->colocate_index != 0 ? t->colocate_index : 1;
     key_prefix(out, is_colocated ? t->colocate_with : t->id, is_colocated ? theirs : ix->index_id);
     key_put_bucket(out, (uint16_t)bucket);
@@ -125,7 +134,7 @@ void index_head(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, s
                 struct buf *out)
 {
     if (index_has_bucket(t, ix)) {
-        put_bucket_head(t, ix, key_hash_bucket(hashed, (uint16_t)t->hash_buckets), out);
+        put_bucket_head(t, ix, key_hash_bucket(hashed, (uint16_t)index_buckets(t, ix)), out);
     } else {
         key_prefix(out, t->id, ix->index_id);
     }
@@ -143,7 +152,7 @@ struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
 {
     struct buf b = {0};
     bool has_bucket = index_has_bucket(t, ix);
-    int n = has_bucket ? (int)t->hash_buckets : 1;
+    int n = has_bucket ? (int)index_buckets(t, ix) : 1;
     struct key_span *spans = ARENA_ARRAY(a, struct key_span, n);
     for (int i = 0; i < n; i++) {
         if (!has_bucket) {
@@ -153,7 +162,7 @@ struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
         } else {
             put_bucket_head(t, ix, (uint32_t)i, &b);
             spans[i].start = arena_copy(a, buf_slice(&b));
-            if (t->colocate_with != 0) {
+            if (ix->primary && t->colocate_with != 0) {
                 bool has_end = key_prefix_end(&b);
                 ASSERT(has_end); /* ids are not all 0xFF */
             } else {

@@ -29,6 +29,8 @@ bool index_has_expr(const Sherd__V1__TableDesc *t, uint32_t ordinal);
 /* Whether the text of an expression has to stand in parentheses. */
 bool has_operator(const char *s);
 struct key_column index_key_column(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexColumn *ic);
+/* 0: the index is sharded by range. */
+uint32_t index_buckets(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix);
 bool index_has_bucket(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix);
 /* How many leading columns of the index make its bucket; 0 = it has none. */
 int index_hash_columns(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix);

@@ -3,6 +3,7 @@
 #include "alter_database.h"
 #include "ddl/access/access.h"
 #include "ddl/index/index_routines.h"
+#include "ddl/index/index_sharding.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/statistics.h"
 #include "ddl/table/temporary.h"
@@ -99,6 +100,7 @@ void ddl_put(struct ddl *d, struct slice key, const void *message)
 {
     if (((const ProtobufCMessage *)message)->descriptor == &sherd__v1__table_desc__descriptor) {
         index_routines_record(d, (Sherd__V1__TableDesc *)(uintptr_t)message);
+        index_buckets_request(d, message);
     }
     ddl_put_bytes(d, key, pb_pack_in(message, d->a));
 }

@@ -12,6 +12,7 @@
 #include "catalog/table.h"
 #include "runs.h"
 #include "sql/fragment_join.h"
+#include "sql/lookup.h"
 #include "sql/operator_impl.h"
 #include "txn/scan_pace.h"
 
@@ -136,6 +137,12 @@ struct op *op_skip(struct run *r, struct arena *a, const struct scan *s, const s
     return &o->base.op;
 }
 
+static uint16_t bucket_of(const struct key_span *span)
+{
+    ASSERT(span->start.len >= KEY_BUCKET_AT + sizeof(uint16_t));
+    return get_u16(span->start.data + KEY_BUCKET_AT);
+}
+
 struct op *op_merged_spans(struct run *r, struct arena *a, const struct scan *s,
                            const struct fragment *fr)
 {
@@ -155,15 +162,20 @@ struct op *op_merged_spans(struct run *r, struct arena *a, const struct scan *s,
         }
     }
     struct fragment part = *fr;
-    if (fr->nspans > MERGED_SPANS_MAX) {
+    if (fr->nspans > MERGED_SPANS_MAX && !s->merges_buckets) {
         part.limit = -1;
         return op_sort(a, txn_scan(a, r->x->txn, &part, false), nkeys, keys, fr->limit);
     }
     struct op **inputs = ARENA_ARRAY(a, struct op *, fr->nspans);
-    for (int i = 0; i < fr->nspans; i++) {
-        part.nspans = 1;
+    int ninputs = 0;
+    for (int i = 0; i < fr->nspans; i += part.nspans) {
         part.spans = &fr->spans[i];
-        inputs[i] = txn_scan_paced(txn_scan(a, r->x->txn, &part, true), s->pace);
+        part.nspans = 1;
+        while (s->merges_buckets && i + part.nspans < fr->nspans &&
+               bucket_of(&part.spans[part.nspans]) == bucket_of(part.spans)) {
+            part.nspans++;
+        }
+        inputs[ninputs++] = txn_scan_paced(txn_scan(a, r->x->txn, &part, true), s->pace);
     }
-    return op_merge_sorted(a, fr->nspans, inputs, nkeys, keys);
+    return op_merge_scans(a, ninputs, inputs, nkeys, keys);
 }

@@ -710,7 +710,7 @@ struct key_form scan_key_form(struct arena *a, const struct scan *s)
     struct key_form form = {
         .head = arena_copy(a, buf_slice(&head)),
         .nhashed = index_hash_columns(s->table, s->index),
-        .nbuckets = (uint16_t)s->table->hash_buckets,
+        .nbuckets = (uint16_t)index_buckets(s->table, s->index),
         .ncolumns = s->nequal,
         .columns = s->key_columns,
         .values = ARENA_ARRAY(a, struct expr *, s->nequal),

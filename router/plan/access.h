@@ -19,6 +19,7 @@ struct access_order {
     int presorted;    /* so many of the wish's keys are in order */
     uint64_t columns; /* of the key that give that order, by bit */
     bool needs_merge; /* only each span by itself has that order */
+    bool is_by_bucket; /* or rather all spans of each bucket */
     int ngrouped;     /* the key columns that make a group of a wish for distinct rows; or 0 */
     bool is_reverse;
     bool is_useful; /* it orders by something that the conditions do not fix */

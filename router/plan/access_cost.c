@@ -134,13 +134,14 @@ static void use_order(struct planner *p, const struct access_request *q, double 
         path->presorted = wish->n;
     } else if (order->is_useful && stops_early) { /* an incremental sort, a merge, or both */
         double run = is_complete ? 0 : rows / wish_groups(p, wish, order->presorted, rows);
-        double inputs = order->needs_merge ? path->spans : 1;
+        double inputs = order->is_by_bucket ? path->shards : order->needs_merge ? path->spans : 1;
         double cost = fmin(taken * inputs + run, rows) * (each + compare + COST_SEND) +
                       fmax(inputs - path->shards, 0) * COST_CALL;
-        if (cost < path->cost && inputs <= MERGED_SPANS_MAX) {
+        if (cost < path->cost && (order->is_by_bucket || inputs <= MERGED_SPANS_MAX)) {
             path->cost = cost;
             path->presorted = order->presorted;
             s->merged_by = order->needs_merge ? order->columns : 0;
+            s->merges_buckets = order->is_by_bucket;
         }
     }
     double loose = groups * taken / rows * (COST_CALL + 4 * each);
@@ -172,10 +173,11 @@ void access_cost(struct planner *p, const struct access_request *q, double passi
     const struct table_facts t = estimate_table(p, s->table);
     int nhashed = index_hash_columns(s->table, s->index);
     bool is_everywhere = nhashed > key_leading(path->facts.likely);
+    uint32_t buckets = index_buckets(s->table, s->index);
     path->shards = nhashed == 0                    ? 1
-                   : is_everywhere || q->nouter > 0 ? s->table->hash_buckets
-                                                    : fmin(path->spans, s->table->hash_buckets);
-    path->spans *= is_everywhere ? s->table->hash_buckets : 1;
+                   : is_everywhere || q->nouter > 0 ? buckets
+                                                    : fmin(path->spans, buckets);
+    path->spans *= is_everywhere ? buckets : 1;
     bool is_sure = s->search != NULL ? s->search->is_sure : path->is_sure;
     double spans = path->spans, within = path->share * (s->search != NULL ? s->search->share : 1);
     double all = q->nouter > 0 ? t.rows : fmax(t.rows, STATS_FEW_ROWS); /* small tables grow */

@@ -153,6 +153,10 @@ struct access_order access_order(const struct key_desc *key, const struct access
     struct access_order order = follow(key, q, path, path->facts.single);
     order.needs_merge = order.is_useful && nhashed > 0 &&
                         (nhashed > key_leading(path->facts.single) || nhashed > s->nexact);
+    order.is_by_bucket = order.needs_merge;
+    if (order.needs_merge && !are_plain_columns(key, order.columns)) {
+        return (struct access_order){0};
+    }
     if (s->search != NULL) { /* a search runs forwards, in one piece */
         order.ngrouped = 0;
         const struct access_order none = {0};

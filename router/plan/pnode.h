@@ -58,6 +58,7 @@ struct scan {
     int nskipped;          /* a skip scan finds the values of the last of so many columns; or 0 */
     int ngrouped;          /* one row is enough for each value of so many leading columns; or 0 */
     uint64_t merged_by;    /* key columns, by bit: the spans are merged in their order; or 0 */
+    bool merges_buckets;   /* the spans of one bucket are in that order together */
     int pace;              /* about so many rows will be taken; 0: all */
     struct search *search; /* search.h; or NULL */
     bool is_point;   /* a unique key in full: at most one row for each combination of values */

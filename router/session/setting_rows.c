@@ -219,6 +219,7 @@ static const struct setting_def defs[] = {
     FIXED("shared_preload_libraries", ""),
     OTHER("sherd.as_of", "", SETTING_PAST),
     BOOL("sherd.auto_retry", "on"),
+    BOOL("sherd.check_placement", "on"),
     MEMORY("sherd.check_rate", "32MB", "kB", 0),
     BOOL("sherd.fast_writes", "on"),
     BOOL("sherd.inline_functions", "on"),

@@ -11,6 +11,7 @@
 #include "base/audit.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalog/placement_rule.h"
 #include "sql/search.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -386,6 +387,11 @@ static struct status *set_value(struct session *s, const char *name, const char 
     const struct setting_def *d = setting_find(name);
     if (d == NULL) {
         TRY(check_name(name));
+    }
+    if (d == NULL && value != NULL && placement_setting_part(name) != NULL) {
+        return status_hint(
+            status_sql(INVALID, "55P02", "parameter \"%s\" cannot be set for a session", name),
+            "It is a placement rule. Use ALTER DATABASE or ALTER SYSTEM.");
     }
     bool is_past =
         d != NULL && (d->kind == SETTING_PAST || strcmp(d->name, "sherd.read_staleness") == 0);

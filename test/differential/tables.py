@@ -33,7 +33,7 @@ class Table:
         items = [f"{c.name} {c.type}{c.extra}" for c in self.columns] + self.constraints
         out = [f"CREATE TABLE {self.name} ({', '.join(items)}){self.partition_key or options}"]
         out += [f"CREATE TABLE {self.name}_{n} PARTITION OF {self.name} {bound}{options}" for n, bound in enumerate(self.bounds)]
-        out += self.indexes
+        out += [with_buckets(sql) if options and n % 2 == 0 else sql for n, sql in enumerate(self.indexes)]
         if self.view:
             out.append(f"CREATE VIEW {self.name}_v AS SELECT * FROM {self.view}")
         if self.rows:
@@ -41,6 +41,12 @@ class Table:
             rows = ", ".join("(" + ", ".join("NULL" if v is None else "'" + v.replace("'", "''") + "'" for v in r) + ")" for r in self.rows)
             out.append(f"INSERT INTO {self.name} ({names}) VALUES {rows}")
         return out
+
+
+def with_buckets(index):
+    """The statement for a hash-sharded index, unless it is an inverted one."""
+    head, where, predicate = index.partition(" WHERE ")
+    return index if " USING gin " in head else f"{head} WITH (sharding = 'hash', shards = 2){where}{predicate}"
 
 
 def partition(t):

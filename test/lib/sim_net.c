@@ -27,6 +27,7 @@ struct sim_net {
     struct net_node nodes[SIM_NET_NODES];
     bool is_known[SIM_NET_NODES];
     bool blocked[SIM_NET_NODES][SIM_NET_NODES];
+    uint64_t latency_us[SIM_NET_NODES][SIM_NET_NODES];
     unsigned loss, duplicate;
     uint64_t delay_max_us;
     struct list in_flight;
@@ -172,7 +173,7 @@ bool sim_net_send(struct sim_net *net, uint64_t from, uint64_t to, unsigned chan
     if (net->blocked[from][to] || chance(net, net->loss)) {
         return chance(net, 500);
     }
-    uint64_t delay = 100 + sim_random_below(net->sim, 300);
+    uint64_t delay = net->latency_us[from][to] + 100 + sim_random_below(net->sim, 300);
     if (net->delay_max_us > 0) {
         delay += sim_random_below(net->sim, net->delay_max_us);
     }
@@ -254,6 +255,11 @@ void sim_net_unblock_all(struct sim_net *net)
 void sim_net_loss(struct sim_net *net, unsigned per_mille)
 {
     net->loss = per_mille;
+}
+
+void sim_net_latency(struct sim_net *net, uint64_t from, uint64_t to, uint64_t latency_us)
+{
+    net->latency_us[from][to] = latency_us;
 }
 
 void sim_net_delay(struct sim_net *net, uint64_t delay_max_us)

@@ -49,6 +49,9 @@ struct peer_link *sim_net_link(struct sim_net *net, uint64_t node_id);
 void sim_net_tap(struct sim_net *net, void (*tap)(void *ctx, uint64_t from, struct slice bytes),
                  void *ctx);
 
+/* Messages in this direction take so much longer, as between regions. It is no fault, and stays. */
+void sim_net_latency(struct sim_net *net, uint64_t from, uint64_t to, uint64_t latency_us);
+
 /* ---- faults ---- */
 
 /* Drops what fn says true for; for tests that stage a schedule. NULL: none. */

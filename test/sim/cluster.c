@@ -132,7 +132,7 @@ static void describe(struct cluster *c, struct first_content *b)
         b->addresses[i].node_id = ids[i] = (uint64_t)i + 1;
         b->addresses[i].host = host;
         b->nodes[i].address = &b->addresses[i];
-        b->nodes[i].locality = text;
+        b->nodes[i].locality = c->nodes[i + 1].locality;
         b->nodes[i].version = text;
         b->nodes[i].data_id = (uint64_t)i + 1;
         /* The later ones have the role from their start on, and take the seats of who leaves. */
@@ -271,6 +271,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                      .shard_max_mb = 1024,
                                      .merge_after_ms = c->merge_after_ms,
                                      .follow_ms = c->follow_ms,
+                                     .node_replace_ms = c->node_replace_ms,
                                      .scheduler = true,
                                      .scheduler_ms = 200};
     if (!node_must(n, meta_seat_open(f, &mo, &n->seat), "metadata group")) {

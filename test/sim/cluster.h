@@ -26,6 +26,7 @@ struct cluster_node {
     uint64_t id;
     struct mem_disk *disk,
         *log_disk;  /* of the state store, of the log store: so that one can fail alone */
+    char locality[32]; /* may be set before the first boot */
     bool is_up;     /* has a living loop */
     bool is_booted; /* serves */
     bool is_paused;
@@ -56,6 +57,7 @@ struct cluster {
     uint64_t merge_after_ms;
     int run_keys;       /* struct router */
     uint64_t follow_ms; /* meta_server_options */
+    uint32_t node_replace_ms; /* the same */
     size_t piece_bytes; /* shard_server_options */
     int turn_rows;      /* the same */
     uint64_t replica_check_ms; /* the same */

@@ -64,8 +64,9 @@ static void step(struct fiber *f, struct client *c)
     }
     if (what == 2 && extra_count < 6 && below(2) == 0) {
         int n = extra_count++;
-        world_outcome(sql(f, c, NULL, "CREATE %s INDEX extra_%d ON thing (b, a)",
-                          below(2) == 0 ? "UNIQUE" : "", n));
+        world_outcome(sql(f, c, NULL, "CREATE %s INDEX extra_%d ON thing (b, a) %s",
+                          below(2) == 0 ? "UNIQUE" : "", n,
+                          n % 2 == 1 ? "WITH (sharding = 'hash', shards = 2)" : ""));
         return;
     }
     if (what < 7) {

@@ -66,10 +66,10 @@ const char *placement_obstacle(struct arena *a, const struct placement_rule *r,
                                uint32_t default_replicas, const char *const *localities,
                                size_t count);
 
-/* Where the voters of one group are. */
+/* Where the replicas of one group are. */
 struct placement_group {
     const char *localities[16];
-    size_t count;
+    size_t count, voters_up;
     const char *leader_locality; /* NULL: no leader is known */
 };
 /* How the group departs from the rule, such as "is led from region "us""; NULL if it meets it. */

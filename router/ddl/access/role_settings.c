@@ -1,6 +1,8 @@
 /* ALTER SYSTEM, ROLE and DATABASE ... SET: what new sessions begin with (identity_begin()). */
 #include "access.h"
 
+#include "ddl/table/placement.h"
+
 #include <strings.h>
 
 /* Who may not set it may not take it away. */
@@ -26,6 +28,9 @@ static struct status *change(struct ddl *d, uint32_t role, const char *database,
     TRY(database[0] != '\0' ? acl_of_name(&d->x->env, ACL_DATABASE, database, &db) : NULL);
     TRY(role == 0 ? acl_need_owner(ddl_actor(d), db) : NULL);
     TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, set, d->a, &fresh));
+    if (fresh != NULL) {
+        TRY(placement_check_setting(d, role, db.id.object, &fresh));
+    }
     struct access_id id = {ACL_SETTINGS, role, 0, db.id.object};
     const Sherd__V1__AccessDesc *old = catalog_access(d->catalog, id);
     size_t n = old != NULL && set->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL

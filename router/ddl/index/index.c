@@ -21,6 +21,7 @@
 #include "ddl/rows.h"
 
 #include "index_method.h"
+#include "index_sharding.h"
 #include "reindex.h"
 #include "router_internal.h"
 #include "schema/held_jobs.h"
@@ -383,6 +384,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
                           : s->unique        ? "key"
                                              : "excl");
     TRY(s->n_exclude_op_names > 0 ? exclusion_define(d, next, s, ix) : NULL);
+    TRY(index_sharding_take(d, ix, s->n_options, s->options, false));
     if (is_online) {
         return is_empty ? add_if_unused(d, next, ix) : index_create_online(d, next, ix);
     }

@@ -1,6 +1,7 @@
 /* ALTER TABLE: one command at a time. The first one locks the table until the end of the
  * transaction, in the strongest mode that any of them needs (lock.c). */
 #include "alter.h"
+#include "ddl/index/index_sharding.h"
 #include "ddl/access/calls.h"
 #include "constraints.h"
 
@@ -308,6 +309,9 @@ static struct status *add_by_index(struct ddl *d, const Sherd__V1__TableDesc *ol
         anew.conname = arena_strdup(d->a, name);
         anew.deferrable = c->deferrable;
         anew.initdeferred = c->initdeferred;
+        if (c->deferrable) { /* it stays a secondary index */
+            anew.options = index_sharding_options(d, ix, &anew.n_options);
+        }
         TRY(ddl_run_text(
             d, arena_printf(d->a, "DROP INDEX %s", qualified(d, old->schema_id, ix->name))));
         return alter_add_constraint(d, table_now(d, old->id), &anew);

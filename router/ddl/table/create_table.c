@@ -11,6 +11,8 @@
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
 #include "plan/pnode.h"
+#include "ddl/index/index_sharding.h"
+#include "placement.h"
 #include "tuning.h"
 
 #include <ctype.h>
@@ -114,6 +116,7 @@ static struct status *key_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     TRY(check_tablespace(c->indexspace));
     TRY(index_including(d, t, c->n_including, c->including, ix));
     TRY(key_columns(d, t, c->n_keys, c->keys, ix));
+    TRY(index_sharding_take(d, ix, c->n_options, c->options, false));
     return claim_index_name(d, t, ix, c->conname, is_primary ? "pkey" : "key");
 }
 
@@ -677,6 +680,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     }
     primary_first(t);
     TRY(sharding_colocate(d, t, near));
+    TRY(placement_check_options(d, t, s->n_options, s->options));
     TRY(check_expressions(d, t));
     TRY(s->partspec != NULL ? partition_key_from_def(d, t, s->partspec) : NULL);
     t->version = 1;

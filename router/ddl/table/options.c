@@ -20,6 +20,9 @@ struct parameter {
 static const struct parameter of_tables[] = {
     {"gc_ttl", NUMBER, 5, 31536000}, /* ours, and it has an effect: metadata/history.h */
     {"past_reads", BOOLEAN, 0, 0},   /* likewise: session/past.c */
+    {"replicas", OTHER, 0, 0},       /* these three are checked by placement.c */
+    {"regions", OTHER, 0, 0},
+    {"leader_region", OTHER, 0, 0},
     {"fillfactor", NUMBER, 10, 100},
     {"toast_tuple_target", NUMBER, 128, 8160},
     {"parallel_workers", NUMBER, 0, 1024},
@@ -49,7 +52,9 @@ static const struct parameter of_indexes[] = {
     {"fillfactor", NUMBER, 10, 100},  {"deduplicate_items", BOOLEAN, 0, 0},
     {"fastupdate", BOOLEAN, 0, 0},    {"gin_pending_list_limit", NUMBER, 64, INT32_MAX},
     {"buffering", OTHER, 0, 0},       {"pages_per_range", NUMBER, 1, 131072},
-    {"autosummarize", BOOLEAN, 0, 0}, {NULL, OTHER, 0, 0},
+    {"autosummarize", BOOLEAN, 0, 0}, {"sharding", OTHER, 0, 0}, /* index/index_sharding.c */
+    {"shards", OTHER, 0, 0},          {"hash_columns", OTHER, 0, 0},
+    {NULL, OTHER, 0, 0},
 };
 
 static const struct parameter of_views[] = {
@@ -135,6 +140,7 @@ static struct status *check_options(struct ddl *d, const struct parameter *known
 bool table_option_has_effect(const PgQuery__DefElem *e)
 {
     static const char *const used[] = {"gc_ttl", "past_reads", "autovacuum_enabled",
+                                       "replicas", "regions", "leader_region",
                                        "autovacuum_analyze_threshold",
                                        "autovacuum_analyze_scale_factor"};
     bool is_toast = e->defnamespace != NULL && e->defnamespace[0] != '\0';

@@ -111,8 +111,8 @@ static struct status *take_option(struct ddl *d, const PgQuery__DefElem *e, stru
     } else {
         return status_hint(
             status_new(INVALID, "unrecognized parameter \"%s\"", e->defname),
-            "sharding, shards, colocate_with, gc_ttl, past_reads and PostgreSQL's storage "
-            "parameters are known.");
+            "sharding, shards, colocate_with, replicas, regions, leader_region, gc_ttl, past_reads "
+            "and PostgreSQL's storage parameters are known.");
     }
     return NULL;
 }

@@ -2,6 +2,9 @@
 #include "tuning.h"
 
 #include "catalog/names.h"
+#include "ddl/index/index_sharding.h"
+#include "metadata/placement.h"
+#include "placement.h"
 #include "reshard.h"
 
 #include <strings.h>
@@ -13,7 +16,8 @@
 bool is_placement(const char *name)
 {
     return strcmp(name, "sharding") == 0 || strcmp(name, "shards") == 0 ||
-           strcmp(name, "colocate_with") == 0 || strcmp(name, "dry_run") == 0;
+           strcmp(name, "colocate_with") == 0 || strcmp(name, "dry_run") == 0 ||
+           strcmp(name, "hash_columns") == 0;
 }
 
 void tuning_merge(struct ddl *d, size_t n, PgQuery__Node *const *options, bool is_reset,
@@ -125,7 +129,7 @@ static struct status *set_options(struct ddl *d, const Sherd__V1__TableDesc *old
                            "changing the sharding of a partitioned table is not supported"),
                 "Change that of its partitions.");
         }
-        if (t->partition_key != NULL && !is_reset) {
+        if (t->partition_key != NULL && !is_reset && !placement_is_option(name)) {
             return status_sql(INVALID, "22023", "unrecognized parameter \"%s\"", name);
         }
         if (is_placement(name)) {
@@ -136,6 +140,9 @@ static struct status *set_options(struct ddl *d, const Sherd__V1__TableDesc *old
     }
     TRY(is_reset ? NULL : check_table_options(d, nothers, others));
     tuning_merge(d, l->n_items, l->items, is_reset, &t->n_options, &t->options);
+    if (!is_reset) {
+        TRY(placement_check_options(d, t, l->n_items, l->items));
+    }
     return nplacing > 0 ? sharding_alter(d, old, t, nplacing, placing, is_reset)
                         : commit_table(d, t);
 }
@@ -291,6 +298,7 @@ struct status *tune_index(struct ddl *d, const struct relation *r, const PgQuery
         TRY(c->subtype == AT(SetRelOptions) ? check_index_options(d, l->n_items, l->items) : NULL);
         tuning_merge(d, l->n_items, l->items, c->subtype == AT(ResetRelOptions), &(*ix)->n_options,
                      &(*ix)->options);
+        TRY(index_sharding_take(d, *ix, l->n_items, l->items, c->subtype == AT(ResetRelOptions)));
     }
-    return commit_table(d, t);
+    return index_sharding_commit(d, r->table, t, *ix);
 }

@@ -15,7 +15,8 @@ CONVERSIONS = {"int": "{0} + 1", "text": "lower({0})", "bool": "NOT {0}", "time"
 # What exists, and how it is printed. PostgreSQL has constraints of its own for the partitions of a referenced table, and it
 # names their indexes anew when a type changes. The cast of an IN list may then be printed in two ways (docs/SQL.md).
 DEFINITIONS = [
-    "SELECT replace(regexp_replace(indexdef, '[^ ]*_(idx|key|pkey)[0-9]* ON', 'ON'), '(ARRAY[2, 5])::numeric[]', "
+    "SELECT replace(regexp_replace(replace(indexdef, ' WITH (sharding=hash, shards=''2'')', ''), "
+    "'[^ ]*_(idx|key|pkey)[0-9]* ON', 'ON'), '(ARRAY[2, 5])::numeric[]', "
     "'ARRAY[(2)::numeric, (5)::numeric]') FROM pg_indexes WHERE schemaname ~ '^s[0-9]'",
     "SELECT schemaname, viewname, definition FROM pg_views WHERE schemaname ~ '^s[0-9]'",
     "SELECT conrelid::regclass, pg_get_constraintdef(c.oid) FROM pg_constraint c JOIN pg_namespace n ON n.oid = connamespace "

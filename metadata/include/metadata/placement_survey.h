@@ -1,0 +1,37 @@
+/*
+ * Whether placement rules (placement.h) can be met and are met, for any node that has a metadata
+ * client. Each answer is the end of a sentence, in the arena, or NULL if nothing is wrong.
+ */
+#ifndef METADATA_PLACEMENT_SURVEY_H
+#define METADATA_PLACEMENT_SURVEY_H
+
+#include "metadata/client.h"
+#include "metadata/placement.h"
+
+/* Why the rule cannot be met with the cluster's members, whether or not they are up at the moment.
+ * is_of_oracle: it is the metadata group's rule. */
+const char *placement_obstacle_now(struct meta_client *c, struct arena *a,
+                                   const struct placement_rule *rule, bool is_of_oracle);
+
+/* The nodes, shards and leaders of one status reply. It lives in the arena and borrows the reply. */
+struct placement_survey;
+struct placement_survey *placement_survey_create(struct arena *a,
+                                                 const Sherd__V1__MetaStatusReply *status,
+                                                 uint32_t default_replicas);
+uint32_t placement_default_replicas(struct meta_client *c);
+
+/* Why the rule cannot be met with the nodes that are up. */
+const char *placement_survey_obstacle(const struct placement_survey *s,
+                                      const struct placement_rule *rule, bool is_of_oracle);
+/* How the shard departs from the rule. */
+const char *placement_survey_shard(const struct placement_survey *s,
+                                   const struct placement_rule *rule,
+                                   const Sherd__V1__ShardDesc *d);
+/* The same of the first such shard that overlaps the key range. */
+const char *placement_survey_range(const struct placement_survey *s,
+                                   const struct placement_rule *rule, struct slice start,
+                                   struct slice end);
+const char *placement_survey_oracle(const struct placement_survey *s,
+                                    const struct placement_rule *rule);
+
+#endif
