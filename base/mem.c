@@ -21,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define GATHERED_MAX (64 << 10)
 
@@ -31,11 +32,13 @@ extern int mallctl(const char *name, void *old, size_t *old_len, void *new, size
 #define LOOK_BYTES ((int64_t)4 << 20) /* this thread took or freed so much since the last look */
 #define LOOK_CALLS 4096               /* or asked so often; near the limit: */
 #define LOOK_CALLS_NEAR 64
+#define LOOK_MS 100 /* or so long has passed: an idle thread does not tell what it has freed */
 
 struct look {
     const uint64_t *taken, *freed; /* of this thread, in all its life */
     int64_t own;                   /* taken - freed, as far as `total` has it */
     uint64_t looks;                /* of all threads, at that time */
+    int64_t due_ms;
     int calls;
 };
 static _Thread_local struct look last;
@@ -130,6 +133,13 @@ static int64_t own_bytes(void)
     return (int64_t)(*last.taken - *last.freed);
 }
 
+static int64_t coarse_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+    return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
 static void look(void)
 {
     size_t len = sizeof(void *);
@@ -145,6 +155,7 @@ static void look(void)
     __atomic_store_n(&total, (int64_t)allocated, __ATOMIC_RELAXED);
     last.own = own_bytes();
     last.looks = ++looks;
+    last.due_ms = coarse_ms() + LOOK_MS;
     last.calls = 0;
 }
 
@@ -165,8 +176,10 @@ static size_t used_by_allocator(void)
     int64_t used = __atomic_load_n(&total, __ATOMIC_RELAXED) + since;
     size_t most = limit;
     bool is_near = most != 0 && used > (int64_t)(most - most / 16);
-    if (++last.calls > (is_near ? LOOK_CALLS_NEAR : LOOK_CALLS) || llabs(since) > LOOK_BYTES) {
-        if (last.looks != looks && !is_near && llabs(since) <= 2 * LOOK_BYTES) {
+    bool is_old = coarse_ms() >= last.due_ms;
+    if (++last.calls > (is_near ? LOOK_CALLS_NEAR : LOOK_CALLS) || llabs(since) > LOOK_BYTES ||
+        is_old) {
+        if (last.looks != looks && !is_near && !is_old && llabs(since) <= 2 * LOOK_BYTES) {
             add_own(since);
         } else {
             look();

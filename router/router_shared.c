@@ -42,7 +42,7 @@ void router_shared_unref(struct router_shared *s)
 
 #ifdef SHERD_TSAN
 /* The control of scripts/tsan.sh, which must be reported. */
-static void planted_race(struct router_shared *s)
+__attribute__((noinline)) static void planted_race(struct router_shared *s)
 {
     if (getenv("SHERD_PLANT_RACE") != NULL) {
         s->planted++;

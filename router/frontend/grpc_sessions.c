@@ -59,26 +59,30 @@ static struct status *open_session(struct fiber *f, struct router *r, const stru
     return st;
 }
 
-static struct status *find_session(struct grpc_sessions *v, const ProtobufCBinaryData *handle,
-                                   struct remote_session **out)
+/* NULL: there is none, or it has been closed. */
+static struct remote_session *find_session(struct grpc_sessions *v,
+                                           const ProtobufCBinaryData *handle)
 {
     struct remote_session *r = NULL;
     if (handle->len == GRPC_HANDLE_BYTES) {
         HASH_FIND(hh, v->sessions, handle->data, GRPC_HANDLE_BYTES, r);
     }
-    if (r == NULL || r->is_closed) {
-        return status_hint(status_sql(NOT_FOUND, "08003", "there is no such session"),
-                           "It was closed, or has been idle for too long: open a new one.");
-    }
-    *out = r;
-    return NULL;
+    return r != NULL && !r->is_closed ? r : NULL;
+}
+
+static struct status *no_such_session(void)
+{
+    return status_hint(status_sql(NOT_FOUND, "08003", "there is no such session"),
+                       "It was closed, or has been idle for too long: open a new one.");
 }
 
 static struct status *acquire(struct fiber *f, struct grpc_sessions *v,
                               const ProtobufCBinaryData *handle, struct remote_session **out)
 {
-    struct remote_session *r;
-    TRY(find_session(v, handle, &r));
+    struct remote_session *r = find_session(v, handle);
+    if (r == NULL) {
+        return no_such_session();
+    }
     r->users++;
     struct status *st = fmutex_lock(f, &r->mutex);
     if (st != NULL) {
@@ -391,9 +395,11 @@ struct status *grpc_session_copy_data(struct fiber *f, struct router *router, vo
     struct sql_call *c = call;
     struct grpc_sessions *v = sessions_of(router);
     const Sherd__V1__CopyDataRequest *q = c->request;
-    struct remote_session *r;
     TRY(type_check_text(slice_str(q->failure)));
-    TRY(find_session(v, &q->session, &r));
+    struct remote_session *r = find_session(v, &q->session);
+    if (r == NULL) {
+        return no_such_session();
+    }
     Sherd__V1__CopyDataReply *reply = ARENA_NEW(c->context->arena, Sherd__V1__CopyDataReply);
     sherd__v1__copy_data_reply__init(reply);
     bool is_over = false;

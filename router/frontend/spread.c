@@ -41,16 +41,13 @@ static void take_socket(struct router *r, void *data)
 static void hand_on(struct pgwire *pg, struct tcp *tcp, unsigned index)
 {
     struct tcp_detached socket;
-    if (pg->is_closing) {
-        router_unplace(pg->router, index);
-        conn_refuse(pg, tcp);
-    } else if (index == 0) {
+    if (!pg->is_closing && index == 0) {
         conn_start(pg, tcp);
-    } else if (status_consume(tcp_detach(tcp, &socket))) { /* no descriptor is left */
+    } else if (!pg->is_closing && !status_consume(tcp_detach(tcp, &socket))) {
+        router_send(pg->router, index, take_socket, &socket, sizeof(socket));
+    } else { /* The node stops, or has no descriptor left. */
         router_unplace(pg->router, index);
         conn_refuse(pg, tcp);
-    } else {
-        router_send(pg->router, index, take_socket, &socket, sizeof(socket));
     }
 }
 

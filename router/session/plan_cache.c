@@ -22,6 +22,7 @@
 #include <xxhash.h>
 
 #define PLANS_MAX 4096
+#define PLANS_MIN 256
 #define TEXT_MAX 16384
 
 struct entry {
@@ -147,7 +148,9 @@ void plan_cache_put(struct plan_cache *c, const struct plan_env *env, struct sli
     if (old != NULL) {
         entry_remove(c, old);
     }
-    if (c->count == PLANS_MAX) {
+    /* Each loop has a cache. While memory is short, they shrink instead of growing. */
+    bool is_short = c->count > PLANS_MIN && mem_limit() != 0 && mem_used() > mem_limit() / 4 * 3;
+    for (int n = is_short ? 2 : c->count == PLANS_MAX; n > 0; n--) {
         entry_remove(c, LIST_ITEM(c->lru.next, struct entry, lru));
     }
     struct entry *e = MEM_NEW(struct entry);

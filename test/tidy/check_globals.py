@@ -87,7 +87,8 @@ def self_test():
         (root / "test/tidy/globals.txt").write_text("sql/x.c start listed gone  # a comment\nsql/x.c somehow own\n")
         subprocess.run(["cc", "-fPIC", "-c", "sql/x.c", "-o", "build/sql/CMakeFiles/x.dir/x.c.o"], cwd=root, check=True)
         found = check(root, root / "build")
-    assert found == ["globals.txt:1: sql/x.c has no gone any more", f"globals.txt:2: expected a file, one of {', '.join(GUARDS)}, and names",
+    assert found == ["globals.txt:1: sql/x.c has no gone any more",
+                     f"globals.txt:2: expected a file, one of {', '.join(GUARDS)}, and names",
                      "sql/x.c: all threads share calls", "sql/x.c: all threads share filled", "sql/x.c: all threads share zeroed"], found
 
 
