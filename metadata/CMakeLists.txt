@@ -7,5 +7,6 @@ sherd_library(metadata
     history.c merge.c compare.c diverged.c locality.c placement.c placement_survey.c rules.c rescue.c survey.c
     client.c mirror.c timestamp.c shard_map.c catalog.c mentions.c jobs.c by_hand.c replica_check.c
     reports.c
+    sched_index.c spread.c leaders.c load.c presplit.c
   LINK sherd::base sherd::api sherd::replication
   PRIVATE_LINK)

@@ -4,7 +4,7 @@
  * Only replicas that the map names count. What was found holds until one of the two has left, or they
  * agree at a later index because one has got the other's state.
  */
-#include "scheduler.h"
+#include "sched_index.h"
 
 #include "base/log.h"
 #include "base/scoped.h"
@@ -90,38 +90,46 @@ char *sched_sums_finding(const struct sched_sums *x, uint64_t group_id, struct a
     return arena_strndup(a, text.data, text.len);
 }
 
+static void judge(struct meta_sched *m, struct sched_shard *ss, struct arena *a)
+{
+    struct sched_sums *x = &ss->sums;
+    bool is_judged = x->named_count > 0 && ss->diverged_pass != m->pass; /* else diverged.c tells */
+    const char *finding = is_judged ? sched_sums_finding(x, ss->shard_id, a) : NULL;
+    if (finding != NULL && !x->is_told) {
+        LOGE("scheduler", "%s", finding);
+    }
+    m->differing += (uint32_t)((finding != NULL) - x->is_told);
+    x->is_told = finding != NULL;
+    x->named_count = 0;
+}
+
 uint32_t sched_compare(struct meta_sched *m, const Sherd__V1__MetaMembers *members)
 {
     SCOPED_ARENA(a);
     struct meta_server *s = m->server;
-    struct sched_sums *own = &sched_shard_get(m, META_GROUP_ID)->sums;
-    sched_sums_begin(own, members->replicas, members->n_replicas);
-    for (size_t i = 0; i < m->view->shard_count; i++) {
-        const Sherd__V1__ShardDesc *d = m->view->shards[i];
-        sched_sums_begin(&sched_shard_get(m, d->shard_id)->sums, d->replicas, d->n_replicas);
-    }
+    struct sched_shard *own = sched_shard_get(m, META_GROUP_ID);
+    sched_sums_begin(&own->sums, members->replicas, members->n_replicas);
     for (size_t i = 0; i < s->seen_count; i++) {
-        const struct meta_node_seen *seen = &s->seen[i];
-        sched_sums_take(own, seen->node_id, &seen->metadata);
-        for (size_t k = 0; k < seen->replica_count; k++) {
-            sched_sums_take(&sched_shard_get(m, seen->replicas[k].shard_id)->sums, seen->node_id,
-                            &seen->replicas[k]);
-        }
+        sched_sums_take(&own->sums, s->seen[i].node_id, &s->seen[i].metadata);
     }
-    uint32_t count = 0;
-    for (struct sched_shard *ss = m->shards; ss != NULL; ss = ss->hh.next) {
-        struct sched_sums *x = &ss->sums;
-        bool is_judged =
-            x->named_count > 0 && ss->diverged_pass != m->pass; /* else diverged.c tells */
-        const char *finding = is_judged ? sched_sums_finding(x, ss->shard_id, a) : NULL;
-        if (finding != NULL && !x->is_told) {
-            LOGE("scheduler", "%s", finding);
+    judge(m, own, a);
+    for (size_t i = 0; i < m->batch_count; i++) {
+        struct sched_shard *ss = m->batch[i];
+        size_t count = ss->desc != NULL ? ss->desc->n_replicas : 0;
+        if (ss == own) {
+            continue;
         }
-        x->is_told = finding != NULL;
-        x->named_count = 0;
-        count += x->is_told;
+        sched_sums_begin(&ss->sums, count > 0 ? ss->desc->replicas : NULL, count);
+        for (size_t k = 0; k < count; k++) {
+            uint64_t node_id = ss->desc->replicas[k]->node_id;
+            const Sherd__V1__ReplicaStatus *r = sched_report_of(m, ss, node_id);
+            if (r != NULL) {
+                sched_sums_take(&ss->sums, node_id, r);
+            }
+        }
+        judge(m, ss, a);
     }
-    return count;
+    return m->differing;
 }
 
 void sched_compare_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaStatusReply *reply)

@@ -13,10 +13,10 @@
  * group that was moved rests, twice as long each time. Each metadata node remembers the rests of
  * its own moves, also over the terms of others.
  *
- * This file decides; place.c moves the shards, and does not balance away one that is pulled to where
- * it is.
+ * This file decides; leaders.c moves the shards. Neither that file nor load.c takes away one that is
+ * pulled to where it is. A shard with load or with a pull is in every batch (sched_index.h).
  */
-#include "scheduler.h"
+#include "place.h"
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -28,8 +28,6 @@
 #define REST_FIRST 10 /* times follow_ms */
 #define REST_LONGEST 640
 #define PASS_MS_MAX 2000 /* a report says nothing of a longer time */
-#define BEHIND_S 3       /* heartbeats of two nodes are not of one moment */
-#define BEHIND_ENTRIES 64
 
 struct node_load {   /* requests a second */
     uint64_t led;    /* of the shards that it leads */
@@ -53,11 +51,7 @@ static bool is_most(uint64_t rate, uint64_t of)
 
 static struct node_load *load_of(const struct pass *p, uint64_t node_id)
 {
-    size_t i = 0;
-    while (i < p->m->view->node_count && p->m->view->nodes[i]->address->node_id != node_id) {
-        i++;
-    }
-    return &p->loads[i];
+    return &p->loads[sched_node_index(p->m->view, node_id)];
 }
 
 /* ---- pulls and rests ---- */
@@ -114,9 +108,9 @@ static void add_up(struct pass *p)
 {
     const struct sched_view *v = p->m->view;
     uint64_t most = RATE_MIN - 1, nodes = 0;
-    for (size_t i = 0; i < v->shard_count; i++) {
-        struct sched_shard *ss = sched_shard_get(p->m, v->shards[i]->shard_id);
-        if (ss->leader_node == 0) {
+    for (size_t i = 0; i < p->m->batch_count; i++) {
+        struct sched_shard *ss = p->m->batch[i];
+        if (ss->desc == NULL || ss->leader_node == 0) {
             ss->load = (struct follow_load){0};
         }
         struct node_load *at = load_of(p, ss->leader_node);
@@ -143,19 +137,6 @@ static uint64_t puller_of(const struct pass *p, const Sherd__V1__ShardDesc *d,
     return ss == p->most_written ? p->s->options.node_id : 0;
 }
 
-/* A leader takes no writes while its successor catches up. */
-static bool has_caught_up(const struct pass *p, const struct sched_shard *ss, uint64_t node_id)
-{
-    const struct meta_node_seen *seen = meta_node_seen(p->s, node_id);
-    for (size_t i = 0; seen != NULL && i < seen->replica_count; i++) {
-        if (seen->replicas[i].shard_id == ss->shard_id) {
-            return seen->replicas[i].applied + BEHIND_S * ss->load.write_rate + BEHIND_ENTRIES >=
-                   ss->report_last;
-        }
-    }
-    return false;
-}
-
 /* A node may keep half as much again as it may get, so that no shard swings about the bound. */
 static void consider_staying(const struct pass *p, const Sherd__V1__ShardDesc *d)
 {
@@ -167,6 +148,9 @@ static void consider_staying(const struct pass *p, const Sherd__V1__ShardDesc *d
     }
     ss->pull.asked_ns = 0;
     pull_note(p, &ss->pull, puller_of(p, d, ss));
+    if (ss->load.request_rate > 0 || ss->pull.node != 0) {
+        sched_mark(p->m, ss);
+    }
     ss->pulled_to = 0;
     struct node_load *at = load_of(p, ss->leader_node);
     bool is_held =
@@ -188,7 +172,7 @@ static void consider_moving(const struct pass *p, const Sherd__V1__ShardDesc *d)
     load_of(p, node_id)->pulled += ss->load.request_rate;
     load_of(p, node_id)->future += ss->load.request_rate;
     load_of(p, ss->leader_node)->future -= ss->load.request_rate;
-    if (is_ripe(p, &ss->pull) && has_caught_up(p, ss, node_id)) {
+    if (is_ripe(p, &ss->pull) && leaders_has_caught_up(p->m, ss, node_id)) {
         ss->pull.asked_ns = p->now_ns;
         ss->pulled_to = node_id;
     }
@@ -233,11 +217,15 @@ struct status *sched_follow(struct fiber *f, struct meta_sched *m)
     m->followed_ns = p.now_ns;
     p.loads = mem_zalloc((m->view->node_count + 1) * sizeof(*p.loads));
     add_up(&p);
-    for (size_t i = 0; i < m->view->shard_count; i++) {
-        consider_staying(&p, m->view->shards[i]);
+    for (size_t i = 0; i < m->batch_count; i++) {
+        if (m->batch[i]->desc != NULL) {
+            consider_staying(&p, m->batch[i]->desc);
+        }
     }
-    for (size_t i = 0; i < m->view->shard_count; i++) {
-        consider_moving(&p, m->view->shards[i]);
+    for (size_t i = 0; i < m->batch_count; i++) {
+        if (m->batch[i]->desc != NULL) {
+            consider_moving(&p, m->batch[i]->desc);
+        }
     }
     uint64_t heir = choose_heir(&p);
     mem_free(p.loads);

@@ -1,11 +1,12 @@
 /* How the whole cluster is, as the metadata leader sees it: for metrics, the log and `sherd status`. */
-#include "scheduler.h"
+#include "sched_index.h"
 
 #include "base/log.h"
 #include "base/metrics.h"
 #include "diverged.h"
 #include "keys.h"
 #include "locality.h"
+#include "rules.h"
 
 #include <inttypes.h>
 
@@ -48,12 +49,39 @@ static void look_at_nodes(struct meta_sched *m, Sherd__V1__ClusterHealth *h)
         if (m->view->nodes[i]->state == SHERD__V1__NODE_STATE__NODE_DRAINING) {
             h->replicas_left += (uint32_t)m->view->replica_counts[i];
         }
-        for (size_t k = 0; seen != NULL && !is_dead && k < seen->replica_count; k++) {
-            const Sherd__V1__ReplicaStatus *r = &seen->replicas[k];
-            h->lag = r->lag > h->lag ? r->lag : h->lag;
-            h->lag = r->last > r->applied + h->lag ? r->last - r->applied : h->lag;
+    }
+}
+
+/* Brings the sums up to date with a shard of the batch. One that lags stays due. */
+static void look_at_shard(struct meta_sched *m, struct sched_shard *ss, uint32_t shard_nodes,
+                          bool has_regions, Sherd__V1__ClusterHealth *h)
+{
+    const Sherd__V1__ShardDesc *d = ss->desc;
+    struct sched_health now = {0};
+    uint64_t lag = 0;
+    if (d != NULL) {
+        uint32_t factor = rule_of(m, d)->voters;
+        now.leaderless = ss->leader_node == 0;
+        now.underreplicated = voters_up(m->server, d->replicas, d->n_replicas) <
+                              (shard_nodes < factor ? shard_nodes : factor);
+        now.in_one_region =
+            has_regions && locality_depends_on_one_region(m, d->replicas, d->n_replicas);
+    }
+    for (size_t i = 0; d != NULL && i < d->n_replicas; i++) {
+        const Sherd__V1__ReplicaStatus *r = sched_report_of(m, ss, d->replicas[i]->node_id);
+        if (r != NULL && meta_node_alive(m->server, d->replicas[i]->node_id)) {
+            lag = r->lag > lag ? r->lag : lag;
+            lag = r->last > r->applied + lag ? r->last - r->applied : lag;
         }
     }
+    if (lag > 0) {
+        h->lag = lag > h->lag ? lag : h->lag;
+        sched_mark(m, ss);
+    }
+    m->health.leaderless += now.leaderless - ss->health.leaderless;
+    m->health.underreplicated += now.underreplicated - ss->health.underreplicated;
+    m->health.in_one_region += now.in_one_region - ss->health.in_one_region;
+    ss->health = now;
 }
 
 void meta_health_set(struct meta_server *s, const Sherd__V1__ClusterHealth *h)
@@ -92,20 +120,18 @@ struct status *sched_health(struct fiber *f, struct meta_sched *m)
     struct meta_server *s = m->server;
     Sherd__V1__ClusterHealth h = SHERD__V1__CLUSTER_HEALTH__INIT;
     /* A cluster that has never had more shard nodes lacks nothing. Those that are gone count. */
-    uint32_t factor = sched_replication_factor(s), shard_nodes = 0;
+    uint32_t shard_nodes = 0;
     for (size_t i = 0; i < m->view->node_count; i++) {
         shard_nodes += m->view->nodes[i]->role_shard != 0;
     }
-    factor = shard_nodes < factor ? shard_nodes : factor;
     bool has_regions = locality_has_three_regions(m, false);
     look_at_nodes(m, &h);
-    for (size_t i = 0; i < m->view->shard_count; i++) {
-        const Sherd__V1__ShardDesc *d = m->view->shards[i];
-        h.shards_leaderless += sched_shard_get(m, d->shard_id)->leader_node == 0;
-        h.shards_underreplicated += voters_up(s, d->replicas, d->n_replicas) < factor;
-        h.groups_in_one_region +=
-            has_regions && locality_depends_on_one_region(m, d->replicas, d->n_replicas);
+    for (size_t i = 0; i < m->batch_count; i++) {
+        look_at_shard(m, m->batch[i], shard_nodes, has_regions, &h);
     }
+    h.shards_leaderless = m->health.leaderless;
+    h.shards_underreplicated = m->health.underreplicated;
+    h.groups_in_one_region = m->health.in_one_region;
     struct arena *a = arena_create(0);
     Sherd__V1__MetaMembers *members;
     struct status *st = members_read(s, a, &members);

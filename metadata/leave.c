@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "sched_index.h"
 
 #include <inttypes.h>
 
@@ -290,15 +291,15 @@ static bool may_end_sessions(struct meta_server *s, uint64_t node_id)
            (seen->oldest_snapshot == 0 || loop_now_ns(s->loop) - seen->drains_ns > GRACE_NS);
 }
 
-/* Only this fiber gives a node replicas, and a split copies those that a shard has: what the view
- * shows as empty stays so. */
+/* A split copies the replicas that a shard has, and no move to a draining node begins: what the view
+ * shows as empty stays so, unless a move to it has just begun. */
 struct status *sched_leave(struct fiber *f, struct meta_sched *m)
 {
     struct meta_server *s = m->server;
     for (size_t i = 0; i < m->view->node_count; i++) {
         uint64_t id = m->view->nodes[i]->address->node_id;
         if (m->view->nodes[i]->state != STATE(DRAINING) || m->view->replica_counts[i] > 0 ||
-            !may_end_sessions(s, id)) {
+            sched_node_get(m, id)->moves_in > 0 || !may_end_sessions(s, id)) {
             continue;
         }
         struct arena *a = arena_create(0);

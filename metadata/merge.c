@@ -16,7 +16,7 @@
  *
  * One merge at a time, on the jobs' fiber.
  */
-#include "scheduler.h"
+#include "sched_index.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
@@ -364,11 +364,13 @@ static struct status *gather(struct fiber *f, struct pair *p)
         sched_is_spoken_for(m, left->shard_id) || sched_is_spoken_for(m, right->shard_id)) {
         m->gather_left = left->shard_id;
         m->gather_right = right->shard_id;
+        sched_mark(m, right);
         return NULL;
     }
     left->is_busy = right->is_busy = true;
     struct status *st = sched_decide(f, m, put_intent, p);
-    left->is_busy = right->is_busy = false;
+    sched_release(m, left);
+    sched_release(m, right);
     return st != NULL ? st : carry_out(f, p);
 }
 
@@ -435,31 +437,45 @@ static bool is_due(const struct pair *p, bool is_building)
     }
     return border == BORDER_PLAIN && is_small && !p->right->is_cut_by_hand &&
            is_quiet(m, p->left, o->merge_after_ms) && is_quiet(m, p->right, o->merge_after_ms) &&
+           !sched_is_loaded(m, sched_shard_get(m, p->left->shard_id), o->merge_after_ms) &&
+           !sched_is_loaded(m, sched_shard_get(m, p->right->shard_id), o->merge_after_ms) &&
            omap_get(&m->server->fsm.map,
                     meta_key_in(p->a, META_PREFIX_WISH, p->right->shard_id, 8)) == NULL;
 }
 
+/* Looks at the next few borders, and stays with them while it finds merges there. */
 static struct status *choose(struct fiber *f, struct meta_sched *m, bool is_building)
 {
     SCOPED_ARENA(a);
     struct meta_server *s = m->server;
-    struct sched_view *v = sched_view_create(&s->fsm.map);
     struct pair best = {0};
-    for (size_t i = 1; i < v->shard_count && (best.m == NULL || !is_together(&best)); i++) {
-        struct pair p = {.m = m, .a = a, .left = v->shards[i - 1], .right = v->shards[i]};
-        arena_reset(a);
-        if ((best.m == NULL || is_together(&p)) && is_due(&p, is_building) &&
-            !status_consume(check(&p))) {
-            best = p;
+    const struct sched_shard *left = sched_shard_at(m, buf_slice(&m->merge_from));
+    for (size_t i = 0; i < SCHED_SWEEP && left != NULL && (best.m == NULL || !is_together(&best));
+         i++) {
+        const struct sched_shard *right =
+            left->desc->range->end.len > 0 ? sched_shard_at(m, sched_end_of(left->desc)) : NULL;
+        if (right != NULL) {
+            struct pair p = {.m = m, .a = a, .left = left->desc, .right = right->desc};
+            arena_reset(a);
+            if ((best.m == NULL || is_together(&p)) && is_due(&p, is_building) &&
+                !status_consume(check(&p))) {
+                best = p;
+            }
         }
+        left = right;
     }
-    if (best.m == NULL) {
+    if (best.m != NULL) {
+        best.left = sched_shard_desc(s, a, best.left->shard_id); /* the index's may go meanwhile */
+        return ask_for(f, &best, false);
+    }
+    buf_clear(&m->merge_from);
+    if (left != NULL) {
+        buf_put_slice(&m->merge_from, sched_start_of(left->desc));
+    } else {
         m->merge_from_ns =
             loop_now_ns(s->loop) + ms_to_ns(s->options.merge_after_ms / DROPPED_SOONER / 8);
     }
-    struct status *st = best.m != NULL ? ask_for(f, &best, false) : NULL;
-    sched_view_destroy(v);
-    return st;
+    return NULL;
 }
 
 struct status *sched_merge(struct fiber *f, struct meta_sched *m)

@@ -423,6 +423,10 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     s->low_count = s->low_count - seen->is_low + (r->low_on_space != 0);
     seen->is_low = r->low_on_space;
     seen->room = r->room;
+    seen->loop_count = r->n_loop_cpu_us < LOAD_LOOPS_MAX ? r->n_loop_cpu_us : LOAD_LOOPS_MAX;
+    for (size_t i = 0; i < seen->loop_count; i++) {
+        seen->loop_cpu_us[i] = r->loop_cpu_us[i];
+    }
     seen->metadata = r->metadata != NULL ? *r->metadata : (Sherd__V1__ReplicaStatus){0};
     reply->is_confirmed = group_lease_valid(s->group);
     reply->gc_watermark = watermark_for_heartbeat(s);
@@ -457,6 +461,10 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
         *out->replicas[i] = seen->replicas[i];
     }
     out->n_replicas = seen->replica_count;
+    out->loop_cpu_us = ARENA_ARRAY(a, uint32_t, seen->loop_count + 1);
+    for (; out->alive && out->n_loop_cpu_us < seen->loop_count; out->n_loop_cpu_us++) {
+        out->loop_cpu_us[out->n_loop_cpu_us] = seen->loop_cpu_us[out->n_loop_cpu_us];
+    }
     return out;
 }
 
@@ -490,6 +498,7 @@ struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, cons
     reply->balance_off = !sched_may_balance(s);
     if (s->sched != NULL) {
         sched_merge_status(s->sched, a, reply);
+        sched_load_status(s->sched, a, reply);
         sched_rescue_status(s->sched, a, reply);
         sched_compare_status(s->sched, a, reply);
         sched_diverged_status(s->sched, a, reply);

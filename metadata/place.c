@@ -1,6 +1,6 @@
 /*
- * Placement: which nodes have replicas of a shard, which of them leads, and up to where old
- * versions go.
+ * Placement: the changes of one shard's replicas, and up to where old versions go. Each shard that
+ * needs a change gets a worker (scheduler.c), which takes one step after the other until it is at rest.
  *
  * Replicas. A voter is good while its node is a live member and not silent for node_replace_ms;
  * nodes that are draining, removed or silent for so long have lost it. A shard with fewer good
@@ -10,13 +10,11 @@
  * odd: two voters bear no more failures than one. A replica whose rows have diverged is removed first,
  * so that its node can get the new one.
  *
- * Moves. A shard that lacks nothing moves from a full node to an emptier one (two replicas fewer at
- * least), or to one that is further from its other voters (locality.h), one shard at a time:
- * a learner stands for the intent, becomes a voter, and then another voter leaves, never the leader. Each move makes
- * localities more different, or keeps them and makes the counts more alike: so they end.
+ * Moves (spread.c and load.c choose them). A learner stands for the intent, becomes a voter, and then
+ * the old voter leaves at once. Which one that is, only this leader knows. The next one takes the voter
+ * that is missed least.
  *
- * A move by hand (by_hand.h) takes the same steps, and names both nodes. Such a shard is not spread.
- * Two shards that are to be merged come together the same way.
+ * Copies. A node sends and gets a limited number of them at a time, and fewer if they are large.
  *
  * Reference tables (PLACEMENT_REFERENCE). The shard of one has voters like every other, and a
  * learner on each further shard node, as far as a group has room: it gets the log and does not slow
@@ -26,14 +24,12 @@
  * The order between group and map: a learner stands in the map before it is in the group, a voter
  * is removed from the group before it leaves the map: a replica that the map does not name may be
  * destroyed. Before that it becomes a learner in the map: if the answer is lost and its node stays
- * after all, the map must not count a voter that the group does not have.
- *
- * Leaders: one transfer a pass, when two nodes differ by more than one over more than
- * LEADERS_SHARDS_MIN shards. A leader set by hand goes before that, and then the load (follow.c).
+ * after all, the map must not count a voter that the group does not have. It is marked as leaving, so
+ * that the removal is tried again although the shard of a reference table wants learners.
  *
  * Garbage: the watermark goes to the leader of each shard that was written since it last got one.
  */
-#include "scheduler.h"
+#include "place.h"
 
 #include "base/check.h"
 #include "base/log.h"
@@ -41,61 +37,69 @@
 #include "diverged.h"
 #include "history.h"
 #include "keys.h"
-#include "locality.h"
 #include "metadata/by_hand.h"
+#include "rules.h"
 
 #include <inttypes.h>
 
 #define REPLICATION_FACTOR_DEFAULT 3u
 #define MOVE_VOTERS_MIN 3u
-#define NEAR_WEIGHT ((size_t)1000000) /* one replica in another locality is worth so many */
-#define LEADERS_SHARDS_MIN 4u
-#define LEADERS_SETTLE_NS (UINT64_C(5) * 1000000000u)
-#define LEADERS_SILENT_MS 2000 /* nothing is moved to a node that has been silent for longer */
-#define LEADERS_AGAIN_NS (UINT64_C(30) * 1000000000u)
 #define CHANGE_CALL_MS 10000u
 /* A learner that needs longer goes on catching up and is asked for again. */
 #define PROMOTE_CALL_MS 30000u
-#define REPAIRS_MAX 4 /* shards at a time */
-#define COPIES_MAX 2u /* of them to one node */
+#define REPAIRS_PER_NODE 4u /* workers at a time, for each good node of the cluster */
+#define REPAIRS_MAX 256u
+#define STEPS_MAX 16                           /* of one worker */
+#define COPIES_MAX 8u                          /* that a node sends or gets at a time */
+#define COPY_BYTES_MAX ((uint64_t)512 << 20) /* of these, unless there is only one */
+#define CREATE_TRIES 25
+#define CREATE_PAUSE_MS 20u
+#define GC_PASS_MS 1000u /* no further shard is called in a pass that has taken so long */
 #define GC_STEP_MS_MIN 30000u
 #define GC_ECHO_NS (UINT64_C(5) * 1000000000u)
 
 enum change_action { ADD_LEARNER = 1, PROMOTE = 2, REMOVE = 3, TRANSFER = 4, DESTROY = 5 };
 
-struct place {
+struct place { /* one step for one shard */
     struct meta_sched *sched;
-    struct arena *arena; /* of one pass */
-    const struct sched_view *view;
+    struct sched_shard *shard;
+    struct arena *arena; /* NULL: it only looks */
     uint32_t target;
-    /* Of sched_repair()'s fibers: */
-    size_t next;                   /* of view.shards */
-    uint64_t copying[REPAIRS_MAX]; /* to these nodes; 0 = free */
-    struct cond copied;
-    struct status *failed; /* first */
 };
+
+static struct place place_make(struct meta_sched *m, struct sched_shard *ss, struct arena *a)
+{
+    return (struct place){m, ss, a, rule_of(m, ss->desc)->voters};
+}
 
 /* ---- nodes ---- */
 
-static bool node_is_good(const struct place *p, uint64_t node_id)
+bool place_node_is_good(struct meta_sched *m, uint64_t node_id)
 {
-    const Sherd__V1__NodeDesc *n = sched_node(p->view, node_id);
-    return n != NULL && n->role_shard && meta_node_stays(p->sched->server, n);
+    const Sherd__V1__NodeDesc *n = sched_node(m->view, node_id);
+    return n != NULL && n->role_shard && meta_node_stays(m->server, n);
 }
 
-/* Low on space, or it drains: it gets nothing new, and its leaderships go. */
-static bool node_is_spared(const struct place *p, uint64_t node_id)
+bool place_node_is_spared(struct meta_sched *m, uint64_t node_id)
 {
-    struct meta_server *s = p->sched->server;
-    const Sherd__V1__NodeDesc *n = sched_node(p->view, node_id);
-    return meta_node_low(s, node_id) || (n != NULL && meta_node_drains(s, n));
+    const Sherd__V1__NodeDesc *n = sched_node(m->view, node_id);
+    return meta_node_low(m->server, node_id) || (n != NULL && meta_node_drains(m->server, n));
 }
 
-/* Good, and heard just now: may get a new replica. */
-static bool node_is_ready(const struct place *p, uint64_t node_id)
+bool place_node_is_ready(struct meta_sched *m, uint64_t node_id)
 {
-    return node_is_good(p, node_id) && meta_node_seen(p->sched->server, node_id) != NULL &&
-           meta_node_alive(p->sched->server, node_id);
+    return place_node_is_good(m, node_id) && meta_node_seen(m->server, node_id) != NULL &&
+           meta_node_alive(m->server, node_id);
+}
+
+bool place_node_takes(struct meta_sched *m, uint64_t node_id)
+{
+    return place_node_is_ready(m, node_id) && !place_node_is_spared(m, node_id);
+}
+
+bool place_has_settled(const struct meta_sched *m)
+{
+    return loop_now_ns(m->server->loop) - m->server->leader_since_ns >= ms_to_ns(PLACE_SETTLE_MS);
 }
 
 uint32_t sched_replication_factor(struct meta_server *s)
@@ -113,17 +117,28 @@ uint32_t sched_replication_factor(struct meta_server *s)
 
 /* ---- one shard ---- */
 
-static struct shard_wish wish_of(const struct place *p, const Sherd__V1__ShardDesc *d)
+struct shard_wish place_wish(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
 {
     struct shard_wish w;
-    if (sched_merge_wish(p->sched, d, &w)) {
+    if (sched_merge_wish(m, d, &w)) {
         return w;
     }
     struct buf key = {0};
     meta_key(&key, META_PREFIX_WISH, d->shard_id, 8);
-    const struct omap_entry *e = omap_get(&p->sched->server->fsm.map, buf_slice(&key));
+    const struct omap_entry *e = omap_get(&m->server->fsm.map, buf_slice(&key));
     buf_deinit(&key);
     return e != NULL ? shard_wish_decode(omap_entry_value(e)) : (struct shard_wish){0};
+}
+
+bool place_is_pinned(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
+{
+    struct shard_wish w = place_wish(m, d);
+    return w.to != 0 || w.leader != 0;
+}
+
+static struct shard_wish wish_of(const struct place *p, const Sherd__V1__ShardDesc *d)
+{
+    return p->shard->move.from != 0 ? p->shard->move : place_wish(p->sched, d);
 }
 
 static struct status *change(struct fiber *f, struct place *p, const Sherd__V1__ShardDesc *d,
@@ -167,18 +182,39 @@ static void desc_remove(Sherd__V1__ShardDesc *d, size_t at)
     d->n_replicas--;
 }
 
+static struct status *hand_over(struct fiber *f, struct place *p, const Sherd__V1__ShardDesc *d,
+                                uint64_t node_id)
+{
+    const Sherd__V1__ReplicaDesc *r = sched_replica_on(d, node_id);
+    TRY(change(f, p, d, TRANSFER, r != NULL ? r->replica_id : 0, r != NULL ? node_id : 0));
+    sched_set_leader(p->sched, p->shard, r != NULL ? node_id : 0); /* else the next pass finds it */
+    return NULL;
+}
+
+struct status *place_transfer(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                              uint64_t node_id, struct arena *a)
+{
+    const Sherd__V1__ShardDesc *d = sched_shard_desc(m->server, a, ss->shard_id);
+    if (d == NULL || !sched_has_replica(d, node_id)) {
+        return NULL;
+    }
+    struct place p = place_make(m, ss, a);
+    return hand_over(f, &p, d, node_id);
+}
+
 static struct status *replica_drop(struct fiber *f, struct place *p, Sherd__V1__ShardDesc *d,
                                    size_t at)
 {
     uint64_t replica_id = d->replicas[at]->replica_id;
     uint64_t node_id = d->replicas[at]->node_id;
-    if (sched_shard_get(p->sched, d->shard_id)->leader_node == node_id) {
-        TRY(change(f, p, d, TRANSFER, 0, 0));
-        sched_shard_get(p->sched, d->shard_id)->leader_node = 0;
-        return NULL; /* the next pass finds the new leader */
+    if (p->shard->leader_node == node_id) { /* the target of its move has just caught up */
+        struct shard_wish move = p->shard->move;
+        bool has_heir = move.from == node_id && sched_may_lead(p->sched, d, move.to);
+        return hand_over(f, p, d, has_heir ? move.to : 0);
     }
     if (d->replicas[at]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER) {
         d->replicas[at]->role = SHERD__V1__REPLICA_ROLE__REPLICA_LEARNER;
+        d->replicas[at]->is_leaving = true;
         TRY(desc_put(f, p, d));
     }
     TRY(change(f, p, d, REMOVE, replica_id, node_id));
@@ -208,6 +244,13 @@ static struct status *learner_start(struct fiber *f, struct place *p, Sherd__V1_
         (ProtobufCBinaryData){.len = packed.len, .data = (uint8_t *)(uintptr_t)packed.data};
     struct status *st = sched_call(f, p->sched, r->node_id, RPC_SHARD_CREATE_REPLICA, &create,
                                    CHANGE_CALL_MS, p->arena, &reply);
+    /* The node makes no replica while it removes one, which other moves ask of it all the time. */
+    for (int i = 1; i < CREATE_TRIES && status_is(st, STATUS_CONFLICT); i++) {
+        status_free(st);
+        TRY(fiber_sleep(f, ms_to_ns(CREATE_PAUSE_MS)));
+        st = sched_call(f, p->sched, r->node_id, RPC_SHARD_CREATE_REPLICA, &create, CHANGE_CALL_MS,
+                        p->arena, &reply);
+    }
     if (status_is(st, STATUS_ALREADY_EXISTS)) {
         status_free(st);
     } else if (st != NULL) {
@@ -216,37 +259,44 @@ static struct status *learner_start(struct fiber *f, struct place *p, Sherd__V1_
     return change(f, p, d, ADD_LEARNER, r->replica_id, r->node_id);
 }
 
-/* A free place in p->copying; NULL: the node gets as many copies as it should at a time. */
-static uint64_t *copy_slot(struct place *p, uint64_t node_id)
+static bool may_copy(const struct sched_node_state *n, uint64_t bytes)
 {
-    uint64_t *slot = NULL;
-    unsigned count = 0;
-    for (int i = 0; i < REPAIRS_MAX; i++) {
-        count += p->copying[i] == node_id;
-        slot = p->copying[i] == 0 ? &p->copying[i] : slot;
-    }
-    return count < COPIES_MAX ? slot : NULL;
+    return n->copies == 0 || (n->copies < COPIES_MAX && n->copy_bytes + bytes <= COPY_BYTES_MAX);
 }
 
 static struct status *learner_promote(struct fiber *f, struct place *p, Sherd__V1__ShardDesc *d,
                                       Sherd__V1__ReplicaDesc *r)
 {
-    if (!node_is_ready(p, r->node_id)) {
+    if (!place_node_is_ready(p->sched, r->node_id)) {
         return NULL;
     }
-    uint64_t *slot;
-    while ((slot = copy_slot(p, r->node_id)) == NULL) {
-        TRY(cond_wait(f, &p->copied));
+    struct sched_node_state *from = sched_node_get(p->sched, p->shard->leader_node);
+    struct sched_node_state *to = sched_node_get(p->sched, r->node_id);
+    uint64_t bytes = p->shard->bytes;
+    /* Shards without a known leader may wait for a long time, and hold up no others. */
+    struct sched_node_state unlimited = {0};
+    if (p->shard->leader_node == 0) {
+        from = to = &unlimited;
     }
-    *slot = r->node_id;
+    while (!may_copy(from, bytes) || !may_copy(to, bytes)) {
+        TRY(cond_wait(f, &p->sched->progress));
+    }
+    from->copies++;
+    to->copies++;
+    from->copy_bytes += bytes;
+    to->copy_bytes += bytes;
     struct status *st = learner_start(f, p, d, r);
     if (st == NULL) {
         st = change(f, p, d, PROMOTE, r->replica_id, r->node_id);
     }
-    *slot = 0;
-    cond_broadcast(&p->copied);
+    from->copies--;
+    to->copies--;
+    from->copy_bytes -= bytes;
+    to->copy_bytes -= bytes;
+    cond_broadcast(&p->sched->progress);
     TRY(st);
     r->role = SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
+    r->is_leaving = false;
     TRY(desc_put(f, p, d));
     LOGI("scheduler", "shard %" PRIu64 " has a new voter on node %" PRIu64, d->shard_id,
          r->node_id);
@@ -254,17 +304,10 @@ static struct status *learner_promote(struct fiber *f, struct place *p, Sherd__V
 }
 
 /* By its node's last heartbeat it gets the log. */
-static bool learner_stands(const struct place *p, const Sherd__V1__ShardDesc *d,
-                           const Sherd__V1__ReplicaDesc *r)
+static bool learner_stands(const struct place *p, const Sherd__V1__ReplicaDesc *r)
 {
-    const struct meta_node_seen *seen = meta_node_seen(p->sched->server, r->node_id);
-    for (size_t i = 0; seen != NULL && i < seen->replica_count; i++) {
-        const Sherd__V1__ReplicaStatus *have = &seen->replicas[i];
-        if (have->shard_id == d->shard_id && have->replica_id == r->replica_id) {
-            return have->applied > 0;
-        }
-    }
-    return false;
+    const Sherd__V1__ReplicaStatus *have = sched_report_of(p->sched, p->shard, r->node_id);
+    return have != NULL && have->replica_id == r->replica_id && have->applied > 0;
 }
 
 static bool is_voter(const Sherd__V1__ReplicaDesc *r)
@@ -287,74 +330,46 @@ static bool has_lost_table(const struct place *p, const Sherd__V1__ShardDesc *d)
 
 static size_t count_on(const struct place *p, uint64_t node_id)
 {
-    for (size_t i = 0; i < p->view->node_count; i++) {
-        if (p->view->nodes[i]->address->node_id == node_id) {
-            return p->view->replica_counts[i];
-        }
-    }
-    return 0;
+    return (size_t)sched_node_get(p->sched, node_id)->replicas;
 }
 
-/* How close the node is to the shard's voters, but for the one on `without`. */
+/* How badly the node suits the shard, given its voters but for the one on `without`. */
 static size_t near_on(const struct place *p, const Sherd__V1__ShardDesc *d, uint64_t node_id,
                       uint64_t without)
 {
-    return locality_closeness_to(p->sched, d->replicas, d->n_replicas, node_id, without, false);
+    return rule_cost(p->sched, d, node_id, without, false);
 }
 
-static bool is_successor(const struct place *p, const Sherd__V1__ShardDesc *d, uint64_t node_id)
+/* The node that should get the next replica: the one that was named for it, else the best. 0: none. */
+static uint64_t node_choose(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
     for (size_t i = 0; i < d->n_replicas; i++) {
-        const Sherd__V1__NodeDesc *n = sched_node(p->view, d->replicas[i]->node_id);
-        if (n != NULL && n->successor == node_id) {
-            return true;
+        const Sherd__V1__NodeDesc *n = sched_node(p->sched->view, d->replicas[i]->node_id);
+        if (n != NULL && n->successor != 0 && place_node_takes(p->sched, n->successor) &&
+            !sched_has_replica(d, n->successor) &&
+            near_on(p, d, n->successor, 0) < RULE_COST_FORBIDDEN) {
+            return n->successor;
         }
     }
-    return false;
-}
-
-/* The node that should get the next replica: the one that was named for it, else another locality
- * first, then the fewest replicas. */
-static Sherd__V1__NodeDesc *node_choose(const struct place *p, const Sherd__V1__ShardDesc *d)
-{
-    Sherd__V1__NodeDesc *best = NULL;
-    size_t best_score = SIZE_MAX;
-    for (size_t i = 0; i < p->view->node_count; i++) {
-        Sherd__V1__NodeDesc *n = p->view->nodes[i];
-        if (!node_is_ready(p, n->address->node_id) || sched_has_replica(d, n->address->node_id) ||
-            node_is_spared(p, n->address->node_id)) {
-            continue;
-        }
-        if (is_successor(p, d, n->address->node_id)) {
-            return n;
-        }
-        size_t near = locality_closeness_to(p->sched, d->replicas, d->n_replicas,
-                                            n->address->node_id, 0, true);
-        size_t score = near * NEAR_WEIGHT + p->view->replica_counts[i];
-        if (score < best_score) {
-            best = n;
-            best_score = score;
-        }
-    }
-    return best;
+    return spread_choose_node(p->sched, p->shard);
 }
 
 static struct status *learner_add(struct fiber *f, struct place *p, Sherd__V1__ShardDesc *d,
-                                  const Sherd__V1__NodeDesc *n, Sherd__V1__ReplicaDesc **out)
+                                  uint64_t node_id, Sherd__V1__ReplicaDesc **out)
 {
     Sherd__V1__ReplicaDesc *r = ARENA_NEW(p->arena, Sherd__V1__ReplicaDesc);
     Sherd__V1__ReplicaDesc **all =
         ARENA_ARRAY(p->arena, Sherd__V1__ReplicaDesc *, d->n_replicas + 1);
     sherd__v1__replica_desc__init(r);
     r->replica_id = d->next_replica_id++;
-    r->node_id = n->address->node_id;
+    r->node_id = node_id;
     r->role = SHERD__V1__REPLICA_ROLE__REPLICA_LEARNER;
     memcpy(all, d->replicas, d->n_replicas * sizeof(*all));
     all[d->n_replicas++] = r;
     d->replicas = all;
     *out = r;
-    for (size_t i = 0; i < p->view->node_count; i++) { /* or all of a pass would go to one node */
-        p->view->replica_counts[i] += p->view->nodes[i] == n;
+    if (p->shard->move.to != node_id) { /* or all repairs of a pass would go to one node */
+        sched_set_move(p->sched, p->shard, (struct shard_wish){.to = node_id});
     }
     return desc_put(f, p, d);
 }
@@ -365,7 +380,7 @@ static size_t move_gain(const struct place *p, const Sherd__V1__ShardDesc *d, ui
 {
     size_t near_from = near_on(p, d, from, to), near_to = near_on(p, d, to, from);
     if (near_to != near_from) {
-        return near_to < near_from ? (near_from - near_to) * NEAR_WEIGHT : 0;
+        return near_to < near_from ? (near_from - near_to) * PLACE_NEAR_WEIGHT : 0;
     }
     size_t full = count_on(p, from), empty = count_on(p, to);
     return full > empty ? full - empty : 0;
@@ -397,10 +412,10 @@ static size_t voter_surplus(const struct place *p, const Sherd__V1__ShardDesc *d
     struct shard_wish w = wish_of(p, d);
     for (size_t i = 0; i < d->n_replicas; i++) {
         uint64_t node_id = d->replicas[i]->node_id;
-        if (node_id == w.from && is_voter(d->replicas[i]) && node_is_ready(p, w.to)) {
+        if (node_id == w.from && is_voter(d->replicas[i]) && place_node_is_ready(p->sched, w.to)) {
             return i;
         }
-        size_t score = near_on(p, d, node_id, 0) * NEAR_WEIGHT + count_on(p, node_id);
+        size_t score = near_on(p, d, node_id, 0) * PLACE_NEAR_WEIGHT + count_on(p, node_id);
         if (is_voter(d->replicas[i]) && node_id != leader_of(p, d) &&
             (best == SIZE_MAX || score > best_score)) {
             best = i;
@@ -413,10 +428,7 @@ static size_t voter_surplus(const struct place *p, const Sherd__V1__ShardDesc *d
 /* How many voters it should have with the nodes there are: odd, and not more than the setting. */
 static uint32_t voters_wanted(const struct place *p)
 {
-    uint32_t ready = 0;
-    for (size_t i = 0; i < p->view->node_count; i++) {
-        ready += node_is_good(p, p->view->nodes[i]->address->node_id);
-    }
+    uint32_t ready = p->sched->good_nodes;
     uint32_t n = ready < p->target ? ready : p->target;
     return n > 0 && n % 2 == 0 ? n - 1 : n;
 }
@@ -426,6 +438,7 @@ struct health {
     uint32_t good_voters, learners;
     size_t lost;         /* index of a voter on a lost node; SIZE_MAX: none, as of those below */
     size_t lost_learner; /* a learner on a lost node */
+    size_t leaving;      /* a learner that was a voter */
     size_t diverged;     /* a voter or a learner whose rows differ from the majority's */
     size_t learner;      /* of the learners on good nodes, the furthest from the voters */
     size_t waiting;      /* one that does not get the log yet */
@@ -435,13 +448,14 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
 {
     struct health h = {.lost = SIZE_MAX,
                        .lost_learner = SIZE_MAX,
+                       .leaving = SIZE_MAX,
                        .diverged = SIZE_MAX,
                        .learner = SIZE_MAX,
                        .waiting = SIZE_MAX};
     size_t learner_near = SIZE_MAX;
     for (size_t i = d->n_replicas; i-- > 0;) {
         const Sherd__V1__ReplicaDesc *r = d->replicas[i];
-        bool is_good = node_is_good(p, r->node_id);
+        bool is_good = place_node_is_good(p->sched, r->node_id);
         if (sched_is_diverged(p->sched, d->shard_id, r->replica_id)) {
             h.diverged = i;
         } else if (is_voter(r)) {
@@ -456,7 +470,8 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
                 learner_near = near;
             }
             h.learners++;
-            h.waiting = learner_stands(p, d, r) ? h.waiting : i;
+            h.leaving = r->is_leaving ? i : h.leaving;
+            h.waiting = learner_stands(p, r) ? h.waiting : i;
         }
     }
     return h;
@@ -469,23 +484,29 @@ static bool has_surplus(const struct place *p, const struct health *h)
     return p->target >= MOVE_VOTERS_MIN && h->good_voters > p->target;
 }
 
+static bool may_drop_lost(const struct place *p, const Sherd__V1__ShardDesc *d,
+                          const struct health *h)
+{
+    return h->lost != SIZE_MAX && h->good_voters >= p->target && d->n_replicas > 2;
+}
+
 /* Of a reference table's shard: the learner whose vote would spread the voters best, or NULL. */
 static Sherd__V1__ReplicaDesc *learner_to_vote(const struct place *p, const Sherd__V1__ShardDesc *d,
                                                const struct health *h)
 {
-    if (p->target < MOVE_VOTERS_MIN || h->good_voters != p->target || leader_of(p, d) == 0 ||
-        !sched_may_balance(p->sched->server)) {
+    if (p->target < MOVE_VOTERS_MIN || h->good_voters != p->target || leader_of(p, d) == 0) {
         return NULL;
     }
     Sherd__V1__ReplicaDesc *best = NULL;
-    size_t best_gain = NEAR_WEIGHT - 1;
+    size_t best_gain =
+        (sched_may_balance(p->sched->server) ? 1 : RULE_COST_UNMET / 2) * PLACE_NEAR_WEIGHT - 1;
     for (size_t i = 0; i < d->n_replicas; i++) {
         Sherd__V1__ReplicaDesc *r = d->replicas[i];
-        if (is_voter(r) && !node_is_ready(p, r->node_id)) {
+        if (is_voter(r) && !place_node_is_ready(p->sched, r->node_id)) {
             return NULL;
         }
-        bool may_vote = !is_voter(r) && node_is_ready(p, r->node_id) &&
-                        !node_is_spared(p, r->node_id) && learner_stands(p, d, r);
+        bool may_vote = !is_voter(r) && place_node_is_ready(p->sched, r->node_id) &&
+                        !place_node_is_spared(p->sched, r->node_id) && learner_stands(p, r);
         size_t gain = may_vote ? move_gain_best(p, d, r->node_id) : 0;
         if (gain > best_gain) {
             best = r;
@@ -502,10 +523,10 @@ static struct status *learners_spread(struct fiber *f, struct place *p, Sherd__V
     Sherd__V1__ReplicaDesc *r;
     if (h->waiting != SIZE_MAX) {
         r = d->replicas[h->waiting];
-        return node_is_ready(p, r->node_id) ? learner_start(f, p, d, r) : NULL;
+        return place_node_is_ready(p->sched, r->node_id) ? learner_start(f, p, d, r) : NULL;
     }
-    const Sherd__V1__NodeDesc *n = d->n_replicas < GROUP_REPLICAS_MAX ? node_choose(p, d) : NULL;
-    if (n == NULL) {
+    uint64_t n = d->n_replicas < GROUP_REPLICAS_MAX ? node_choose(p, d) : 0;
+    if (n == 0) {
         return NULL;
     }
     TRY(learner_add(f, p, d, n, &r));
@@ -536,12 +557,15 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
         }
         Sherd__V1__ReplicaDesc *r = h.learner != SIZE_MAX ? d->replicas[h.learner] : NULL;
         if (r == NULL && d->n_replicas < GROUP_REPLICAS_MAX) {
-            const Sherd__V1__NodeDesc *n = node_choose(p, d);
-            TRY(n == NULL ? NULL : learner_add(f, p, d, n, &r));
+            uint64_t n = node_choose(p, d);
+            TRY(n == 0 ? NULL : learner_add(f, p, d, n, &r));
         }
         return r == NULL ? NULL : learner_promote(f, p, d, r);
     }
-    if (h.lost != SIZE_MAX && h.good_voters >= p->target && d->n_replicas > 2) {
+    if (h.leaving != SIZE_MAX && h.good_voters >= p->target) {
+        return replica_drop(f, p, d, h.leaving);
+    }
+    if (may_drop_lost(p, d, &h)) {
         return replica_drop(f, p, d, h.lost);
     }
     if (has_surplus(p, &h)) {
@@ -555,294 +579,121 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
         return NULL;
     }
     Sherd__V1__ReplicaDesc *r = d->replicas[h.learner]; /* of a move, or left over */
-    bool is_move = h.good_voters == p->target && node_is_ready(p, r->node_id);
+    bool is_move = h.good_voters == p->target && place_node_is_ready(p->sched, r->node_id);
     bool is_wanted = wish_of(p, d).to == r->node_id || move_gain_best(p, d, r->node_id) > 0;
     return is_move && is_wanted ? learner_promote(f, p, d, r) : replica_drop(f, p, d, h.learner);
 }
 
-/* ---- all shards ---- */
-
-static struct place place_make(struct meta_sched *m)
-{
-    return (struct place){.sched = m,
-                          .arena = arena_create(0),
-                          .view = m->view,
-                          .target = sched_replication_factor(m->server)};
-}
+/* ---- workers ---- */
 
 /* Would shard_repair() do anything? Cheap: most passes end here. */
 static bool needs_repair(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
     struct health h = health_of(p, d);
-    if (h.lost != SIZE_MAX || h.lost_learner != SIZE_MAX || h.diverged != SIZE_MAX ||
-        h.good_voters < voters_wanted(p) || has_surplus(p, &h)) {
+    if (may_drop_lost(p, d, &h) || h.lost_learner != SIZE_MAX || h.diverged != SIZE_MAX ||
+        h.leaving != SIZE_MAX || h.good_voters < voters_wanted(p) || has_surplus(p, &h)) {
         return true;
     }
     return is_reference(d) ? h.waiting != SIZE_MAX || has_lost_table(p, d) ||
                                  learner_to_vote(p, d, &h) != NULL ||
-                                 (d->n_replicas < GROUP_REPLICAS_MAX && node_choose(p, d) != NULL)
+                                 (d->n_replicas < GROUP_REPLICAS_MAX && node_choose(p, d) != 0)
                            : h.learner != SIZE_MAX;
 }
 
-static void repair_some(struct fiber *f, void *arg)
+static bool is_at_rest(struct meta_sched *m, struct sched_shard *ss)
 {
-    struct place *p = arg;
-    struct meta_sched *m = p->sched;
-    while (p->next < p->view->shard_count && !m->is_cancelled &&
-           rescue_stage_of(&m->server->fsm.map) == RESCUE_NONE) {
-        const Sherd__V1__ShardDesc *d = p->view->shards[p->next++];
-        struct sched_shard *ss = sched_shard_get(m, d->shard_id);
-        if (!needs_repair(p, d) || ss->is_busy || sched_is_spoken_for(m, d->shard_id)) {
-            continue;
-        }
-        ss->is_busy = true;
-        /* The view may be old by now: the newest descriptor, and nodes by the newest heartbeats. */
-        Sherd__V1__ShardDesc *now = sched_shard_desc(m->server, p->arena, d->shard_id);
-        struct status *st = now == NULL || now->range == NULL ? NULL : shard_repair(f, p, now);
-        ss->is_busy = false;
-        if (p->failed == NULL) {
-            p->failed = status_wrap(st, "shard %" PRIu64, ss->shard_id);
-        } else {
-            status_free(st);
-        }
+    if (ss->desc == NULL) {
+        return true;
+    }
+    struct place p = place_make(m, ss, NULL);
+    return !needs_repair(&p, ss->desc);
+}
+
+/* A move that has failed half-way is remembered for the repair that goes on with it. */
+static void end_move(struct meta_sched *m, struct sched_shard *ss)
+{
+    if (ss->move.to != 0 && (ss->move.from == 0 || is_at_rest(m, ss))) {
+        sched_set_move(m, ss, (struct shard_wish){0});
     }
 }
 
-struct status *sched_repair(struct fiber *f, struct meta_sched *m)
+/* Until the shard is at rest, or a step has to wait for news. */
+static struct status *take_steps(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                                 struct arena *a)
 {
-    struct place p = place_make(m);
-    struct fan fan;
-    fan_init(&fan);
-    cond_init(&p.copied);
-    while (p.next < p.view->shard_count && !needs_repair(&p, p.view->shards[p.next])) {
-        p.next++;
-    }
-    for (int i = 0; i < REPAIRS_MAX && p.next < p.view->shard_count; i++) {
-        fan_spawn(f, &fan, FIBER_STACK_SMALL, repair_some, &p);
-    }
-    fan_wait(f, &fan);
-    arena_destroy(p.arena);
-    return p.failed;
-}
-
-/* ---- moves ---- */
-
-/* Nothing is to be done for it before a shard may move, and it is not moving. What a reference
- * table waits for may take long: a node that is away. */
-static bool is_at_rest(const struct place *p, const Sherd__V1__ShardDesc *d)
-{
-    struct health h = health_of(p, d);
-    return is_reference(d) || (h.learner == SIZE_MAX && h.lost_learner == SIZE_MAX &&
-                               !has_surplus(p, &h) && h.good_voters >= voters_wanted(p));
-}
-
-/* All its replicas are voters that are heard, as many as there should be. */
-static bool can_move(const struct place *p, const Sherd__V1__ShardDesc *d)
-{
-    for (size_t i = 0; i < d->n_replicas; i++) {
-        if (!is_voter(d->replicas[i]) || !node_is_ready(p, d->replicas[i]->node_id)) {
-            return false;
+    for (int i = 0; i < STEPS_MAX && rescue_stage_of(&m->server->fsm.map) == RESCUE_NONE; i++) {
+        TRY(sched_check(f, m));
+        Sherd__V1__ShardDesc *d = sched_shard_desc(m->server, a, ss->shard_id);
+        if (d == NULL || is_at_rest(m, ss)) {
+            break;
         }
-    }
-    return p->target >= MOVE_VOTERS_MIN && leader_of(p, d) != 0 && d->n_replicas == p->target &&
-           d->n_replicas < GROUP_REPLICAS_MAX && !is_reference(d) &&
-           !sched_shard_get(p->sched, d->shard_id)->is_busy &&
-           !sched_is_spoken_for(p->sched, d->shard_id);
-}
-
-/* The node that gains most by a replica of the shard; *out_gain 0: none. */
-static Sherd__V1__NodeDesc *move_to(const struct place *p, const Sherd__V1__ShardDesc *d,
-                                    size_t *out_gain)
-{
-    Sherd__V1__NodeDesc *best = NULL;
-    *out_gain = 0;
-    struct shard_wish w = wish_of(p, d);
-    for (size_t i = 0; i < p->view->node_count; i++) {
-        Sherd__V1__NodeDesc *n = p->view->nodes[i];
-        uint64_t node_id = n->address->node_id;
-        if (!node_is_ready(p, node_id) || sched_has_replica(d, node_id) ||
-            node_is_spared(p, node_id)) {
-            continue;
-        }
-        size_t gain = move_gain_best(p, d, node_id);
-        if (w.to != 0 || w.leader != 0 || !sched_may_balance(p->sched->server)) {
-            gain = node_id == w.to && sched_has_replica(d, w.from) ? SIZE_MAX : 0;
-        }
-        if (gain > *out_gain) {
-            *out_gain = gain;
-            best = n;
-        }
-    }
-    return best;
-}
-
-struct status *sched_spread(struct fiber *f, struct meta_sched *m)
-{
-    if (loop_now_ns(m->server->loop) - m->server->leader_since_ns < LEADERS_SETTLE_NS) {
-        return NULL;
-    }
-    struct place p = place_make(m);
-    const Sherd__V1__ShardDesc *chosen = NULL;
-    const Sherd__V1__NodeDesc *to = NULL;
-    size_t most = 1; /* one fewer would only turn the two round */
-    bool is_calm = true;
-    for (size_t i = 0; i < p.view->shard_count && is_calm; i++) {
-        const Sherd__V1__ShardDesc *d = p.view->shards[i];
-        size_t gain;
-        is_calm = is_at_rest(&p, d);
-        Sherd__V1__NodeDesc *n = is_calm && can_move(&p, d) ? move_to(&p, d, &gain) : NULL;
-        if (n != NULL && gain > most) {
-            most = gain;
-            chosen = d;
-            to = n;
-        }
-    }
-    struct status *st = NULL;
-    if (is_calm && chosen != NULL) {
-        struct sched_shard *ss = sched_shard_get(m, chosen->shard_id);
-        Sherd__V1__ShardDesc *now = sched_shard_desc(m->server, p.arena, chosen->shard_id);
-        if (now != NULL && now->epoch == chosen->epoch) {
-            Sherd__V1__ReplicaDesc *r;
-            ss->is_busy = true;
-            st = learner_add(f, &p, now, to, &r); /* shard_repair() goes on with it */
-            ss->is_busy = false;
-        }
-    }
-    arena_destroy(p.arena);
-    return st;
-}
-
-/* ---- leaders ---- */
-
-#define MOVES_MAX 16 /* off nodes that are spared, in one pass */
-
-static bool can_lead(const struct place *p, uint64_t node_id)
-{
-    return node_is_ready(p, node_id) && !node_is_spared(p, node_id);
-}
-
-bool sched_may_lead(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id)
-{
-    const struct place p = {.sched = m, .view = m->view};
-    for (size_t i = 0; i < d->n_replicas; i++) {
-        if (d->replicas[i]->node_id == node_id && is_voter(d->replicas[i])) {
-            return can_lead(&p, node_id) && wish_of(&p, d).leader == 0 && d->preferred_leader == 0;
-        }
-    }
-    return false;
-}
-
-struct leaders {
-    size_t most, least; /* indexes of view.nodes */
-    size_t most_count, least_count;
-    bool is_known; /* every shard's leader is known and every node has been heard */
-};
-
-static struct leaders leaders_count(const struct place *p)
-{
-    struct leaders l = {.most_count = 0, .least_count = SIZE_MAX, .is_known = true};
-    for (size_t i = 0; i < p->view->shard_count; i++) {
-        l.is_known =
-            l.is_known && sched_shard_get(p->sched, p->view->shards[i]->shard_id)->leader_node != 0;
-    }
-    for (size_t k = 0; k < p->view->node_count; k++) {
-        const Sherd__V1__NodeDesc *n = p->view->nodes[k];
-        if (!n->role_shard || n->state != SHERD__V1__NODE_STATE__NODE_LIVE) {
-            continue;
-        }
-        if (!can_lead(p, n->address->node_id)) {
-            continue;
-        }
-        size_t count = 0;
-        for (size_t i = 0; i < p->view->shard_count; i++) {
-            const struct sched_shard *ss = sched_shard_get(p->sched, p->view->shards[i]->shard_id);
-            count += ss->leader_node == n->address->node_id;
-        }
-        if (count > l.most_count) {
-            l.most_count = count;
-            l.most = k;
-        }
-        if (count < l.least_count) {
-            l.least_count = count;
-            l.least = k;
-        }
-    }
-    return l;
-}
-
-/* The replica to which leadership should move, or NULL. */
-static const Sherd__V1__ReplicaDesc *move_target(const struct place *p, const struct leaders *l,
-                                                 const Sherd__V1__ShardDesc *d)
-{
-    const struct sched_shard *ss = sched_shard_get(p->sched, d->shard_id);
-    uint64_t now = loop_now_ns(p->sched->server->loop);
-    uint64_t wished = wish_of(p, d).leader, preferred = wished != 0 ? wished : d->preferred_leader;
-    uint64_t again_ns = wished != 0 || ss->pulled_to != 0 || node_is_spared(p, ss->leader_node)
-                            ? LEADERS_SETTLE_NS
-                            : LEADERS_AGAIN_NS;
-    if (ss->is_busy || ss->leader_node == 0 ||
-        (ss->moved_ns != 0 && now - ss->moved_ns < again_ns)) {
-        return NULL;
-    }
-    uint64_t to = 0;
-    if (node_is_spared(p, ss->leader_node)) {
-        for (size_t i = 0; to == 0 && i < d->n_replicas; i++) {
-            bool is_voter = d->replicas[i]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
-            to = is_voter && can_lead(p, d->replicas[i]->node_id) ? d->replicas[i]->node_id : 0;
-        }
-    } else if (preferred != 0) {
-        to = preferred == ss->leader_node || !can_lead(p, preferred) ? 0 : preferred;
-    } else if (!sched_may_balance(p->sched->server)) {
-        return NULL;
-    } else if (ss->pulled_to != 0) {
-        to = ss->pulled_to == ss->leader_node ? 0 : ss->pulled_to;
-    } else if (l->is_known && l->most_count > l->least_count + 1 && l->least_count != SIZE_MAX &&
-               p->view->shard_count > LEADERS_SHARDS_MIN &&
-               ss->leader_node == p->view->nodes[l->most]->address->node_id) {
-        to = p->view->nodes[l->least]->address->node_id;
-    }
-    /* A leader that hands over takes no writes meanwhile. A node that has just died is not yet
-     * given up, leads nothing, and would be asked again and again. */
-    if (to != 0 && meta_node_silent_ms(p->sched->server, to) > LEADERS_SILENT_MS) {
-        to = 0;
-    }
-    for (size_t i = 0; to != 0 && i < d->n_replicas; i++) {
-        if (d->replicas[i]->node_id == to && is_voter(d->replicas[i])) {
-            return d->replicas[i];
+        struct place p = place_make(m, ss, a);
+        uint64_t epoch = d->epoch, leader = ss->leader_node;
+        TRY(shard_repair(f, &p, d));
+        if (d->epoch == epoch && (ss->leader_node == leader || ss->leader_node == 0)) {
+            break;
         }
     }
     return NULL;
 }
 
-struct status *sched_balance(struct fiber *f, struct meta_sched *m)
+static struct status *repair(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                             struct arena *a)
 {
-    if (loop_now_ns(m->server->loop) - m->server->leader_since_ns < LEADERS_SETTLE_NS) {
-        return NULL;
+    struct status *st = take_steps(f, m, ss, a);
+    end_move(m, ss);
+    return st;
+}
+
+bool sched_try_repair(struct meta_sched *m, struct sched_shard *ss)
+{
+    if (ss->is_busy) {
+        sched_mark(m, ss);
+        return true;
     }
-    struct place p = place_make(m);
-    struct leaders l = leaders_count(&p);
-    struct status *st = NULL;
-    unsigned moves = 0;
-    for (size_t i = 0; i < p.view->shard_count; i++) {
-        Sherd__V1__ShardDesc *d = p.view->shards[i];
-        const Sherd__V1__ReplicaDesc *to = move_target(&p, &l, d);
-        if (to == NULL || sched_is_spoken_for(m, d->shard_id)) {
-            continue;
-        }
-        struct sched_shard *ss = sched_shard_get(m, d->shard_id);
-        ss->moved_ns = loop_now_ns(m->server->loop);
-        ss->is_busy = true;
-        st = change(f, &p, d, TRANSFER, to->replica_id, to->node_id);
-        ss->is_busy = false;
-        bool was_spared = node_is_spared(&p, ss->leader_node);
-        if (st == NULL) {
-            ss->leader_node = to->node_id;
-        }
-        if (st != NULL || !was_spared || ++moves == MOVES_MAX) {
-            break; /* for balance one a pass */
+    if (is_at_rest(m, ss)) {
+        end_move(m, ss);
+        return true;
+    }
+    if (m->workers[SCHED_REPAIR] >= REPAIRS_MAX ||
+        m->workers[SCHED_REPAIR] >= REPAIRS_PER_NODE * (m->good_nodes + 1)) {
+        return false;
+    }
+    if (sched_is_free(m, ss)) {
+        sched_work(m, ss, SCHED_REPAIR, 0, repair);
+    } else {
+        sched_mark(m, ss);
+    }
+    return true;
+}
+
+bool place_can_move(struct meta_sched *m, const struct sched_shard *ss)
+{
+    const Sherd__V1__ShardDesc *d = ss->desc;
+    for (size_t i = 0; i < d->n_replicas; i++) {
+        if (!is_voter(d->replicas[i]) || !place_node_is_ready(m, d->replicas[i]->node_id) ||
+            sched_is_diverged(m, d->shard_id, d->replicas[i]->replica_id)) {
+            return false;
         }
     }
-    arena_destroy(p.arena);
+    return d->n_replicas >= MOVE_VOTERS_MIN && d->n_replicas == rule_of(m, d)->voters &&
+           d->n_replicas < GROUP_REPLICAS_MAX && ss->leader_node != 0 && !is_reference(d);
+}
+
+struct status *place_move(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                          struct arena *a)
+{
+    struct status *st = sched_check(f, m);
+    Sherd__V1__ShardDesc *d = st == NULL ? sched_shard_desc(m->server, a, ss->shard_id) : NULL;
+    if (d != NULL && !sched_has_replica(d, ss->move.to)) {
+        struct place p = place_make(m, ss, a);
+        Sherd__V1__ReplicaDesc *r;
+        st = learner_add(f, &p, d, ss->move.to, &r);
+    }
+    if (st == NULL) {
+        st = take_steps(f, m, ss, a);
+    }
+    end_move(m, ss);
     return st;
 }
 
@@ -899,12 +750,13 @@ struct status *sched_collect(struct fiber *f, struct meta_sched *m)
     meta_gc_watermark(s);
     struct arena *a = arena_create(0);
     const struct table_history *tables = history_of_tables(s, a);
-    const struct sched_view *v = m->view;
     struct status *first = NULL;
-    for (size_t i = 0; i < v->shard_count && !m->is_cancelled; i++) {
-        const Sherd__V1__ShardDesc *d = v->shards[i];
-        struct sched_shard *ss = sched_shard_get(m, d->shard_id);
-        if (ss->leader_node == 0) {
+    /* The sweep comes back to those that are left out. */
+    uint64_t until = loop_now_ns(s->loop) + ms_to_ns(GC_PASS_MS);
+    for (size_t i = 0; i < m->batch_count && !m->is_cancelled && loop_now_ns(s->loop) < until; i++) {
+        struct sched_shard *ss = m->batch[(m->pass * SCHED_SWEEP / 3 + i) % m->batch_count];
+        const Sherd__V1__ShardDesc *d = ss->desc;
+        if (d == NULL || ss->leader_node == 0) {
             continue;
         }
         activity_note(m, ss);

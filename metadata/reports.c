@@ -48,8 +48,10 @@ const Sherd__V1__ReplicaStatus *meta_node_replica(const struct meta_node_seen *s
 static void report_changed(struct meta_server *s, const struct meta_node_seen *seen,
                            const Sherd__V1__ReplicaStatus *status, Sherd__V1__ReplicaStatus *out)
 {
-    (void)s;
     (void)seen;
+    if (s->sched != NULL) {
+        meta_sched_note_report(s->sched, status->shard_id);
+    }
     *out = *status;
     /* The copy owns nothing: unknown fields stay behind with the request. */
     out->base.n_unknown_fields = 0;
@@ -60,8 +62,10 @@ static void report_changed(struct meta_server *s, const struct meta_node_seen *s
 static void report_removed(struct meta_server *s, const struct meta_node_seen *seen,
                            Sherd__V1__ReplicaStatus *status)
 {
-    (void)s;
     (void)seen;
+    if (s->sched != NULL) {
+        meta_sched_note_report(s->sched, status->shard_id);
+    }
     status->base.descriptor = NULL;
 }
 

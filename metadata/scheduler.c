@@ -2,8 +2,13 @@
  * The scheduler: runs on the metadata leader only and brings the cluster to what it should be. Two
  * fibers, so that a slow one does not hold up a quick one:
  *
- *   jobs    work asked for (job/ keys), splits by size, merges, a rescue; woken by a new job
- *   place   replicas, leaders, garbage collection, fences; every scheduler_ms
+ *   jobs    work asked for (job/ keys), merges, a rescue; woken by a new job
+ *   place   replicas, leaders, splits, garbage collection, fences; a pass every scheduler_ms
+ *
+ * A pass examines only a batch of shards (sched_index.h). What one of them needs is done by a *worker*,
+ * a fiber that holds the shard meanwhile. Workers run side by side, within limits for each node. A
+ * shard that has to wait for them is kept in a backlog, and the place fiber starts further workers
+ * whenever one has ended, also between its passes.
  *
  * Everything that must survive a failover is in the key space: a descriptor that names a learner is
  * the intent to make it a voter, a job that names a right shard is the intent to split. Each step
@@ -12,7 +17,7 @@
  * (sched_shard.is_busy).
  *
  * Life: meta_sched_start() when the leader is ready, meta_sched_cancel() when it is not any more.
- * Both fibers hold the server (meta_server.calls) and see the end at their next park; the last one
+ * All fibers hold the server (meta_server.calls) and see the end at their next park; the last one
  * frees.
  */
 #include "scheduler.h"
@@ -24,13 +29,15 @@
 #include "diverged.h"
 #include "keys.h"
 #include "locality.h"
+#include "place.h"
 #include "rules.h"
 
 #include <inttypes.h>
 
 #define SCHEDULER_MS 1000u
 #define TELL_AGAIN_MS 60000u
-#define TOLD_MAX 32
+#define DISPATCH_MS 5u   /* workers that end within it are replaced together */
+#define BLOCKED_MAX 256u /* shards of a backlog that one round tries in vain */
 
 /* ---- the state ---- */
 
@@ -51,13 +58,11 @@ void sched_view_destroy(struct sched_view *v)
     }
 }
 
-struct sched_view *sched_view_create(const struct omap *map)
+struct sched_view *sched_view_of_nodes(const struct omap *map)
 {
     struct arena *a = arena_create(0);
     struct sched_view *v = ARENA_NEW(a, struct sched_view);
     v->arena = a;
-    v->shard_count =
-        meta_read_all(map, META_PREFIX_SHARD, &sherd__v1__shard_desc__descriptor, a, &v->shards);
     size_t nodes =
         meta_read_all(map, META_PREFIX_NODE, &sherd__v1__node_desc__descriptor, a, &v->nodes);
     for (size_t i = 0; i < nodes; i++) {
@@ -67,33 +72,40 @@ struct sched_view *sched_view_create(const struct omap *map)
     }
     v->common_closeness = locality_common_closeness(v->nodes, v->node_count);
     v->replica_counts = ARENA_ARRAY(a, size_t, v->node_count + 1);
+    return v;
+}
+
+struct sched_view *sched_view_create(const struct omap *map)
+{
+    struct sched_view *v = sched_view_of_nodes(map);
+    v->shard_count = meta_read_all(map, META_PREFIX_SHARD, &sherd__v1__shard_desc__descriptor,
+                                   v->arena, &v->shards);
     for (size_t i = 0; i < v->shard_count; i++) {
-        for (size_t k = 0; k < v->node_count; k++) {
-            v->replica_counts[k] += sched_has_replica(v->shards[i], v->nodes[k]->address->node_id);
+        for (size_t k = 0; k < v->shards[i]->n_replicas; k++) {
+            v->replica_counts[sched_node_index(v, v->shards[i]->replicas[k]->node_id)]++;
         }
     }
     return v;
 }
 
-static void view_refresh(struct meta_sched *m)
+size_t sched_node_index(const struct sched_view *v, uint64_t node_id)
 {
-    struct meta_fsm *fsm = &m->server->fsm;
-    if (m->view != NULL && m->view->generation == fsm->shard_generation) {
-        return;
+    size_t low = 0, high = v->node_count; /* their keys are in the order of their ids */
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (v->nodes[middle]->address->node_id < node_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
     }
-    sched_view_destroy(m->view);
-    m->view = sched_view_create(&fsm->map);
-    m->view->generation = fsm->shard_generation;
+    return low < v->node_count && v->nodes[low]->address->node_id == node_id ? low : v->node_count;
 }
 
 Sherd__V1__NodeDesc *sched_node(const struct sched_view *v, uint64_t node_id)
 {
-    for (size_t i = 0; i < v->node_count; i++) {
-        if (v->nodes[i]->address->node_id == node_id) {
-            return v->nodes[i];
-        }
-    }
-    return NULL;
+    size_t i = sched_node_index(v, node_id);
+    return i < v->node_count ? v->nodes[i] : NULL;
 }
 
 struct sched_jobs sched_jobs_read(struct meta_sched *m, struct arena *a)
@@ -138,6 +150,13 @@ static bool find_shard(void *ctx, struct omap_entry *e)
 
 Sherd__V1__ShardDesc *sched_shard_desc(struct meta_server *s, struct arena *a, uint64_t shard_id)
 {
+    if (s->sched != NULL) {
+        sched_index_sync(s->sched);
+        const struct omap_entry *e = sched_shard_get(s->sched, shard_id)->entry;
+        return e == NULL ? NULL
+                         : meta_read(&s->fsm.map, omap_entry_key(e),
+                                     &sherd__v1__shard_desc__descriptor, a);
+    }
     struct find_shard fs = {a, shard_id, NULL};
     omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_SHARD), find_shard, &fs);
     return fs.found;
@@ -155,62 +174,6 @@ bool sched_table_exists(struct meta_server *s, uint32_t table_id)
     bool exists = omap_get(&s->fsm.map, buf_slice(&key)) != NULL;
     buf_deinit(&key);
     return exists;
-}
-
-struct sched_shard *sched_shard_get(struct meta_sched *m, uint64_t shard_id)
-{
-    struct sched_shard *ss;
-    HASH_FIND(hh, m->shards, &shard_id, sizeof(shard_id), ss);
-    if (ss == NULL) {
-        ss = MEM_NEW(struct sched_shard);
-        ss->shard_id = shard_id;
-        HASH_ADD(hh, m->shards, shard_id, sizeof(ss->shard_id), ss);
-    }
-    return ss;
-}
-
-static void read_report(struct meta_sched *m, uint64_t node_id, const Sherd__V1__ReplicaStatus *r)
-{
-    if (r->role != GROUP_LEADER && r->role != GROUP_LEADER_READY) {
-        return;
-    }
-    struct sched_shard *ss = sched_shard_get(m, r->shard_id);
-    if (ss->pass == m->pass && ss->leader_term >= r->term) {
-        return;
-    }
-    ss->pass = m->pass;
-    ss->leader_node = node_id;
-    ss->leader_term = r->term;
-    ss->bytes = r->bytes;
-    ss->report_last = r->last;
-    if (ss->written_ns == 0 || r->newest_commit > ss->newest_commit) {
-        ss->newest_commit = r->newest_commit;
-        ss->written_ns = loop_now_ns(m->server->loop);
-    }
-    ss->load = (struct follow_load){r->request_rate, r->write_rate, r->caller_node, r->caller_rate};
-}
-
-void sched_read_reports(struct meta_sched *m)
-{
-    struct meta_server *s = m->server;
-    m->pass++;
-    for (size_t i = 0; i < s->seen_count; i++) {
-        const struct meta_node_seen *seen = &s->seen[i];
-        if (!meta_node_alive(s, seen->node_id)) {
-            continue;
-        }
-        for (size_t k = 0; k < seen->replica_count; k++) {
-            read_report(m, seen->node_id, &seen->replicas[k]);
-        }
-    }
-    struct sched_shard *ss;
-    struct sched_shard *tmp;
-    HASH_ITER(hh, m->shards, ss, tmp)
-    {
-        if (ss->pass != m->pass) {
-            ss->leader_node = 0;
-        }
-    }
 }
 
 /* ---- calls ---- */
@@ -256,7 +219,7 @@ struct status *sched_call_leader(struct fiber *f, struct meta_sched *m,
         status_free(st);
         st = sched_call(f, m, target, method, request, timeout_ms, a, out_reply);
         if (st == NULL) {
-            sched_shard_get(m, d->shard_id)->leader_node = target;
+            sched_set_leader(m, sched_shard_get(m, d->shard_id), target);
             return NULL;
         }
         if (!status_is(st, STATUS_NOT_LEADER) && !status_is(st, STATUS_UNAVAILABLE)) {
@@ -351,14 +314,8 @@ static void sched_end(struct meta_sched *m)
     if (--m->fibers > 0) {
         return;
     }
-    struct sched_shard *ss;
-    struct sched_shard *tmp;
-    HASH_ITER(hh, m->shards, ss, tmp)
-    {
-        HASH_DELETE(hh, m->shards, ss);
-        mem_free(ss);
-    }
-    sched_view_destroy(m->view);
+    sched_index_deinit(m);
+    buf_deinit(&m->merge_from);
     rules_destroy(m->rules);
     mem_free(m);
     s->calls--;
@@ -371,34 +328,24 @@ static uint64_t pace_ns(const struct meta_sched *m)
     return ms_to_ns(ms == 0 ? SCHEDULER_MS : ms);
 }
 
-/* A fiber's last warnings: a step fails in every pass for as long as a node is down. */
-struct told {
-    struct warning {
-        const char *what;
-        unsigned hash; /* of the message */
-        uint64_t again_ns;
-    } ring[TOLD_MAX];
-    unsigned next;
-};
-
-static bool note_if_new(struct told *t, const char *what, const char *message, uint64_t now)
+static bool note_if_new(struct sched_told *t, const char *what, const char *message, uint64_t now)
 {
-    struct warning w = {.what = what, .again_ns = now + ms_to_ns(TELL_AGAIN_MS)};
+    struct sched_warning w = {.what = what, .again_ns = now + ms_to_ns(TELL_AGAIN_MS)};
     HASH_VALUE(message, strlen(message), w.hash);
-    for (size_t i = 0; i < TOLD_MAX; i++) {
+    for (size_t i = 0; i < SCHED_TOLD_MAX; i++) {
         if (now < t->ring[i].again_ns && t->ring[i].hash == w.hash &&
             strcmp(t->ring[i].what, what) == 0) {
             return false;
         }
     }
-    t->ring[t->next++ % TOLD_MAX] = w;
+    t->ring[t->next++ % SCHED_TOLD_MAX] = w;
     return true;
 }
 
-static void tell(struct meta_sched *m, struct told *t, const char *what, struct status *st)
+static void tell(struct meta_sched *m, const char *what, struct status *st)
 {
     if (st != NULL && !m->is_cancelled) {
-        bool is_new = note_if_new(t, what, st->message, loop_now_ns(m->server->loop));
+        bool is_new = note_if_new(&m->told, what, st->message, loop_now_ns(m->server->loop));
         LOG_AT("scheduler", is_new ? LOG_WARN : LOG_DEBUG, "%s: %s", what, st->message);
     }
     status_free(st);
@@ -424,20 +371,16 @@ static bool is_rescuing(const struct meta_sched *m)
 static void jobs_run(struct fiber *f, void *arg)
 {
     struct meta_sched *m = arg;
-    struct told told = {0};
-    tell(m, &told, "start", meta_serving(f, m->server));
+    tell(m, "start", meta_serving(f, m->server));
     while (!m->is_cancelled) {
         m->job_generation = m->server->fsm.job_generation;
         struct status *st = is_rescuing(m) ? sched_rescue(f, m) : sched_run_jobs(f, m);
         if (st != NULL) { /* its own changes are no reason to try again at once */
             m->job_generation = m->server->fsm.job_generation;
         }
-        tell(m, &told, "jobs", st);
+        tell(m, "jobs", st);
         if (!m->is_cancelled && !is_rescuing(m)) {
-            tell(m, &told, "merge", sched_merge(f, m));
-        }
-        if (!m->is_cancelled && !is_rescuing(m)) {
-            tell(m, &told, "split", sched_split_by_size(f, m));
+            tell(m, "merge", sched_merge(f, m));
         }
         jobs_wait(f, m);
     }
@@ -445,42 +388,182 @@ static void jobs_run(struct fiber *f, void *arg)
     sched_end(m);
 }
 
+/* ---- workers ---- */
+
+static const struct {
+    const char *name;
+    bool (*try_start)(struct meta_sched *m, struct sched_shard *ss);
+} work_kinds[SCHED_WORK_KINDS] = {
+    [SCHED_REPAIR] = {"replicas", sched_try_repair},
+    [SCHED_MOVE] = {"moves", sched_try_move},
+    [SCHED_TRANSFER] = {"leaders", sched_try_transfer},
+    [SCHED_SPLIT] = {"split", sched_try_split},
+};
+
+struct sched_worker {
+    struct list link; /* meta_sched.running */
+    struct fiber *fiber;
+    struct meta_sched *sched;
+    struct sched_shard *shard;
+    struct sched_node_state *node;
+    enum sched_work_kind kind;
+    struct status *(*fn)(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                         struct arena *a);
+};
+
+bool sched_is_free(struct meta_sched *m, const struct sched_shard *ss)
+{
+    return !ss->is_busy && !sched_is_spoken_for(m, ss->shard_id);
+}
+
+bool sched_is_placing(const struct meta_sched *m)
+{
+    return m->is_placing || !list_is_empty(&m->running);
+}
+
+void sched_release(struct meta_sched *m, struct sched_shard *ss)
+{
+    ASSERT(ss->is_busy);
+    ss->is_busy = false;
+    m->releases++;
+    cond_broadcast(&m->progress);
+}
+
+static void worker_run(struct fiber *f, void *arg)
+{
+    struct sched_worker *w = arg;
+    struct meta_sched *m = w->sched;
+    struct arena *a = arena_create(0);
+    struct status *st = w->fn(f, m, w->shard, a);
+    arena_destroy(a);
+    if (st != NULL) {
+        sched_mark(m, w->shard);
+        tell(m, work_kinds[w->kind].name, status_wrap(st, "shard %" PRIu64, w->shard->shard_id));
+    }
+    w->node->workers[w->kind]--;
+    m->workers[w->kind]--;
+    sched_release(m, w->shard);
+    list_unlink(&w->link);
+    mem_free(w);
+    sched_end(m);
+}
+
+void sched_work(struct meta_sched *m, struct sched_shard *ss, enum sched_work_kind kind,
+                uint64_t node_id,
+                struct status *(*fn)(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                                     struct arena *a))
+{
+    ASSERT(!ss->is_busy && !m->is_cancelled);
+    struct sched_worker *w = MEM_NEW(struct sched_worker);
+    *w = (struct sched_worker){
+        .sched = m, .shard = ss, .node = sched_node_get(m, node_id), .kind = kind, .fn = fn};
+    ss->is_busy = true;
+    w->node->workers[kind]++;
+    m->workers[kind]++;
+    m->fibers++;
+    list_push_back(&m->running, &w->link);
+    w->fiber = fiber_spawn(m->server->loop, FIBER_STACK_SMALL, worker_run, w);
+}
+
+static void examine(struct meta_sched *m, struct sched_shard *ss)
+{
+    for (size_t kind = 0; kind < SCHED_WORK_KINDS; kind++) {
+        if (list_is_empty(&ss->backlog_links[kind]) && !work_kinds[kind].try_start(m, ss)) {
+            list_push_back(&m->backlogs[kind], &ss->backlog_links[kind]);
+        }
+    }
+}
+
+static void work_off(struct meta_sched *m, size_t kind)
+{
+    struct list blocked, *link;
+    list_head_init(&blocked);
+    for (unsigned count = 0; count < BLOCKED_MAX && (link = list_pop_front(&m->backlogs[kind])) != NULL;) {
+        struct sched_shard *ss = LIST_ITEM(link - kind, struct sched_shard, backlog_links[0]);
+        if (ss->desc != NULL && !work_kinds[kind].try_start(m, ss)) {
+            list_push_back(&blocked, link);
+            count++;
+        }
+    }
+    list_splice_back(&m->backlogs[kind], &blocked);
+}
+
+/* Starts the workers for which the limits have room. */
+static void dispatch(struct meta_sched *m)
+{
+    for (size_t kind = 0; kind < SCHED_WORK_KINDS; kind++) {
+        work_off(m, kind);
+    }
+    if (place_has_settled(m) && sched_may_balance(m->server) && !m->is_presplitting) {
+        if (list_is_empty(&m->backlogs[SCHED_REPAIR])) {
+            sched_even_replicas(m);
+        }
+        sched_even_leaders(m);
+    }
+}
+
+static struct status *start_workers(struct fiber *f, struct meta_sched *m)
+{
+    TRY(sched_each(f, m, examine));
+    dispatch(m);
+    return NULL;
+}
+
+/* ---- the place fiber ---- */
+
 static const struct {
     const char *name;
     struct status *(*run)(struct fiber *f, struct meta_sched *m);
 } place_steps[] = {
     {"health", sched_health},
     {"metadata members", sched_members},
-    {"replicas", sched_repair},
     {"leaving nodes", sched_leave},
-    {"moves", sched_spread},
-    {"load", sched_follow},
-    {"leaders", sched_balance},
+    {"pulls", sched_follow},
+    {"load", sched_load},
+    {"workers", start_workers},
     {"garbage collection", sched_collect},
     {"fences", sched_fence},
     {"upgrade", sched_upgrade},
     {"diverged replicas", sched_diverged_expire},
 };
 
+/* Until the next pass is due, it replaces the workers that end. */
+static void place_wait(struct fiber *f, struct meta_sched *m)
+{
+    struct loop *loop = m->server->loop;
+    uint64_t until = loop_now_ns(loop) + pace_ns(m), releases = m->releases;
+    while (!m->is_cancelled && loop_now_ns(loop) < until) {
+        if (m->releases == releases) {
+            fiber_set_deadline(f, until);
+            status_consume(cond_wait(f, &m->progress));
+            fiber_set_deadline(f, 0);
+            continue;
+        }
+        status_consume(fiber_sleep(f, ms_to_ns(DISPATCH_MS)));
+        releases = m->releases;
+        if (!m->is_cancelled && !is_rescuing(m)) {
+            dispatch(m);
+        }
+    }
+}
+
 static void place_run(struct fiber *f, void *arg)
 {
     struct meta_sched *m = arg;
-    struct told told = {0};
-    tell(m, &told, "start", meta_serving(f, m->server));
+    tell(m, "start", meta_serving(f, m->server));
     while (!m->is_cancelled) {
-        sched_read_reports(m);
+        sched_view_refresh(m);
+        tell(m, "reports", sched_begin_pass(f, m));
         for (size_t i = 0; i < sizeof(place_steps) / sizeof(place_steps[0]) && !m->is_cancelled;
              i++) {
-            view_refresh(m);
+            sched_view_refresh(m);
             m->is_placing = !is_rescuing(m);
             if (m->is_placing || place_steps[i].run == sched_health) {
-                tell(m, &told, place_steps[i].name, place_steps[i].run(f, m));
+                tell(m, place_steps[i].name, place_steps[i].run(f, m));
             }
             m->is_placing = false;
         }
-        if (!m->is_cancelled) {
-            status_consume(fiber_sleep(f, pace_ns(m)));
-        }
+        place_wait(f, m);
     }
     m->place_fiber = NULL;
     sched_end(m);
@@ -492,6 +575,12 @@ struct meta_sched *meta_sched_start(struct meta_server *s)
     m->server = s;
     m->fibers = 2;
     cond_init(&m->wake);
+    cond_init(&m->progress);
+    list_head_init(&m->running);
+    for (size_t kind = 0; kind < SCHED_WORK_KINDS; kind++) {
+        list_head_init(&m->backlogs[kind]);
+    }
+    sched_index_init(m);
     s->calls++;
     m->jobs_fiber = fiber_spawn(s->loop, FIBER_STACK_SMALL, jobs_run, m);
     m->place_fiber = fiber_spawn(s->loop, FIBER_STACK_SMALL, place_run, m);
@@ -500,6 +589,7 @@ struct meta_sched *meta_sched_start(struct meta_server *s)
 
 void meta_sched_wake(struct meta_sched *m)
 {
+    sched_index_sync(m);
     if (m->job_generation != m->server->fsm.job_generation) {
         cond_signal(&m->wake);
     }
@@ -513,5 +603,9 @@ void meta_sched_cancel(struct meta_sched *m)
     }
     if (m->place_fiber != NULL) {
         fiber_cancel(m->place_fiber);
+    }
+    LIST_FOREACH(it, &m->running)
+    {
+        fiber_cancel(LIST_ITEM(it, struct sched_worker, link)->fiber);
     }
 }

@@ -1,9 +1,10 @@
-/* What the scheduler's files share: scheduler.c (life, view, calls), split.c, place.c. */
+/* What the scheduler's files share: scheduler.c (life, workers, view, calls) and its steps. */
 #ifndef METADATA_SCHEDULER_H
 #define METADATA_SCHEDULER_H
 
 #include "server_impl.h"
 
+#include "load.h"
 #include "metadata/by_hand.h"
 #include "metadata/rescue.h"
 #include "sherd/v1/repair.pb-c.h"
@@ -27,10 +28,32 @@ struct sched_sums {
     size_t named_count;
 };
 
+#define SCHED_SWEEP 256 /* shards that a pass examines although nothing is known to have changed */
+
+/* What a worker does. Each kind has its own limits, and a backlog of shards that wait for them. */
+enum sched_work_kind { SCHED_REPAIR, SCHED_MOVE, SCHED_TRANSFER, SCHED_SPLIT, SCHED_WORK_KINDS };
+
+/* What a shard adds to the cluster's health, and the sums of that. */
+struct sched_health {
+    uint32_t leaderless, underreplicated, in_one_region;
+};
+
 /* What this leader remembers about a shard; volatile. */
 struct sched_shard {
     uint64_t shard_id;
-    UT_hash_handle hh;
+    UT_hash_handle hh, by_key;
+    /* Its descriptor in the map, or NULL. Only the place fiber may keep the pointer while it parks. */
+    Sherd__V1__ShardDesc *desc;
+    struct omap_entry *entry; /* that desc was decoded from */
+    struct list due_link, backlog_links[SCHED_WORK_KINDS];
+    /* These, and leader_node, are changed by the setters of sched_index.h. */
+    struct shard_wish move; /* under way; a repair has no `from` */
+    uint64_t move_bytes;
+    uint64_t lead_to;           /* a transfer is under way */
+    uint32_t weight;            /* how many shards it counts for */
+    uint64_t believed_until_ns; /* not 0: leader_node is newer than the reports */
+    struct sched_health health;
+    struct shard_heat heat;
     bool is_busy;          /* a fiber changes its range or its replicas */
     uint64_t moved_ns;     /* its leadership was last moved by us */
     uint64_t split_ns;     /* its size was last asked for */
@@ -45,14 +68,41 @@ struct sched_shard {
     uint64_t diverged_pass; /* the last pass in which it had an open record: diverged.h */
     uint64_t fenced_job; /* it has answered this job in the round beside */
     enum sched_fence_round fenced_round;
-    uint64_t pass;        /* from heartbeats, valid in this pass: */
-    uint64_t leader_node; /* 0 = unknown */
+    uint64_t leader_node; /* from heartbeats, as those below; 0 = unknown */
     uint64_t leader_term;
     uint64_t bytes;
     uint64_t report_last;
     struct follow_load load;
     struct follow_pull pull;
     uint64_t pulled_to; /* the node that should lead it for its load; 0 = any */
+};
+
+/* What this leader remembers about a node; volatile. */
+struct sched_node_state {
+    uint64_t node_id;
+    UT_hash_handle hh;
+    int64_t replicas; /* in the map */
+    int64_t planned;  /* replicas, when the moves and pre-splits under way have ended */
+    int64_t leaders;  /* when the transfers under way have ended */
+    int64_t moves_in, moves_out, bytes_in;
+    int64_t peers; /* nodes with which it shares a shard */
+    uint32_t workers[SCHED_WORK_KINDS];
+    uint32_t copies; /* that it sends or gets now */
+    uint64_t copy_bytes;
+    size_t replica_at, leader_at; /* where spread.c and leaders.c go on among its replicas */
+    unsigned fitness;             /* what it was fit for in the last pass */
+    struct node_heat heat;
+};
+
+/* The last warnings: a step fails in every pass for as long as a node is down. */
+#define SCHED_TOLD_MAX 64
+struct sched_told {
+    struct sched_warning {
+        const char *what;
+        unsigned hash; /* of the message */
+        uint64_t again_ns;
+    } ring[SCHED_TOLD_MAX];
+    unsigned next;
 };
 
 struct meta_sched {
@@ -64,7 +114,33 @@ struct meta_sched {
     struct cond wake; /* of the jobs' fiber */
     uint64_t job_generation;
     uint64_t fenced_job; /* whose fence every shard has logged */
-    struct sched_shard *shards;
+    struct sched_told told;
+
+    struct sched_shard *shards, *shards_by_key; /* the index: sched_index.h */
+    struct sched_node_state *nodes;
+    struct sched_peers *peers;
+    uint64_t index_revision, rule_generation;
+    struct buf retired; /* pointers to descriptors that were replaced */
+    struct list due;
+    bool are_all_due;
+    size_t sweep_at;
+    struct sched_shard **batch; /* of this pass, by id */
+    size_t batch_count;
+    uint32_t good_nodes;
+    struct sched_health health;
+    uint32_t differing; /* groups with a finding of compare.c */
+
+    struct list running; /* workers */
+    uint32_t workers[SCHED_WORK_KINDS];
+    struct list backlogs[SCHED_WORK_KINDS];
+    struct cond progress; /* a shard was released, or a copy has ended */
+    uint64_t releases;
+    int64_t moves; /* under way */
+    size_t spread_at;
+    bool is_presplitting;
+    uint64_t measured_ns;  /* the last pass of load.c */
+    struct buf merge_from; /* the key at which merge.c goes on looking */
+
     uint64_t pass;
     struct follow_pull pull;            /* on the metadata group */
     uint64_t followed_ns;               /* the last pass of follow.c */
@@ -75,8 +151,8 @@ struct meta_sched {
     uint64_t closed_ts;                 /* nothing is prepared at or below it, anywhere */
     char merge_error[256], rescue_waits[256]; /* for the status */
     struct rules *rules;                      /* rules.h; NULL until they are needed */
-    struct sched_view
-        *view; /* the place fiber's: made anew at the begin of a pass when the space has changed */
+    /* Made anew by the place fiber, between its steps. Other fibers keep nothing of it while they park. */
+    struct sched_view *view;
 };
 
 /* The shard map and the nodes, decoded. A memory after a park: what is about to change is read
@@ -93,7 +169,10 @@ struct sched_view {
 };
 
 struct sched_view *sched_view_create(const struct omap *map);
+struct sched_view *sched_view_of_nodes(const struct omap *map); /* without the shards */
 void sched_view_destroy(struct sched_view *v);
+/* The node's position in the view; node_count if it is not there. */
+size_t sched_node_index(const struct sched_view *v, uint64_t node_id);
 Sherd__V1__NodeDesc *sched_node(const struct sched_view *v, uint64_t node_id); /* or NULL */
 const Sherd__V1__ReplicaDesc *sched_replica_on(const Sherd__V1__ShardDesc *d, uint64_t node_id);
 static inline bool sched_has_replica(const Sherd__V1__ShardDesc *d, uint64_t node_id)
@@ -121,8 +200,22 @@ bool sched_is_spoken_for(struct meta_sched *m, uint64_t shard_id);
 /* The shard's descriptor now, in the arena; NULL when there is none. */
 Sherd__V1__ShardDesc *sched_shard_desc(struct meta_server *s, struct arena *a, uint64_t shard_id);
 struct sched_shard *sched_shard_get(struct meta_sched *m, uint64_t shard_id);
-/* Takes what the heartbeats say into sched_shard. */
-void sched_read_reports(struct meta_sched *m);
+/* No fiber holds the shard, and no split or merge of it has begun. */
+bool sched_is_free(struct meta_sched *m, const struct sched_shard *ss);
+/* Ends the hold of a fiber that has set is_busy. */
+void sched_release(struct meta_sched *m, struct sched_shard *ss);
+/* Runs fn on a worker, a fiber of its own that holds the free shard and counts for the node's limit. */
+void sched_work(struct meta_sched *m, struct sched_shard *ss, enum sched_work_kind kind,
+                uint64_t node_id,
+                struct status *(*fn)(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                                     struct arena *a));
+/* The place fiber or a worker may be changing something. */
+bool sched_is_placing(const struct meta_sched *m);
+/* Each starts a worker if the shard needs one of that kind. False: it has to wait in the backlog. */
+bool sched_try_repair(struct meta_sched *m, struct sched_shard *ss);
+bool sched_try_move(struct meta_sched *m, struct sched_shard *ss);
+bool sched_try_transfer(struct meta_sched *m, struct sched_shard *ss);
+bool sched_try_split(struct meta_sched *m, struct sched_shard *ss);
 /* A call to the shard's leader: as reported, else its replicas in turn; follows hints. */
 struct status *sched_call_leader(struct fiber *f, struct meta_sched *m,
                                  const Sherd__V1__ShardDesc *d, enum rpc_method method,
@@ -157,21 +250,35 @@ struct status *sched_job_drop(struct fiber *f, struct meta_sched *m,
 struct slice split_border_near(const struct omap *map, struct slice start, struct slice end,
                                struct slice key, struct arena *a);
 struct status *sched_run_jobs(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
-struct status *sched_split_by_size(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* Makes the key a border, unless it is one. The first leader of the new shard is the voter that comes
+ * 1 + skew places after the leader of the old one. */
+struct status *split_at(struct fiber *f, struct meta_sched *m, struct slice key, size_t skew,
+                        struct arena *a) STATUS_MUST_CHECK;
+/* The same for a caller that holds the shard, and names the node of the first leader. */
+struct status *split_held(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                          struct slice key, uint64_t leader_node, struct arena *a) STATUS_MUST_CHECK;
+/* presplit.c */
+struct status *sched_presplit(struct fiber *f, struct meta_sched *m,
+                              const Sherd__V1__JobDesc *job) STATUS_MUST_CHECK;
 /* members.c, leave.c, health.c */
 struct status *sched_members(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_leave(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_health(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 /* place.c */
 uint32_t sched_replication_factor(struct meta_server *s);
-struct status *sched_repair(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
-struct status *sched_spread(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
-struct status *sched_balance(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_collect(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* spread.c, leaders.c: both start as many workers as the limits allow. */
+void sched_even_replicas(struct meta_sched *m);
+void sched_even_leaders(struct meta_sched *m);
 /* The node has a vote in the shard and is fit to lead, and no leader is set by hand. */
 bool sched_may_lead(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id);
 /* follow.c */
 struct status *sched_follow(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* load.c */
+struct status *sched_load(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* Requests have kept the shard busy within so many milliseconds. */
+bool sched_is_loaded(const struct meta_sched *m, const struct sched_shard *ss, uint64_t ms);
+void sched_load_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaStatusReply *reply);
 /* merge.c */
 struct status *sched_merge(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 /* True: a merge wants the shard to move as in *w, or to stay. */
@@ -182,7 +289,7 @@ void sched_merge_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaSt
 void sched_sums_begin(struct sched_sums *x, Sherd__V1__ReplicaDesc *const *named, size_t count);
 void sched_sums_take(struct sched_sums *x, uint64_t node_id, const Sherd__V1__ReplicaStatus *r);
 char *sched_sums_finding(const struct sched_sums *x, uint64_t group_id, struct arena *a);
-/* Of all: how many have a finding. */
+/* Compares those of the batch, and returns how many of all have a finding. */
 uint32_t sched_compare(struct meta_sched *m, const Sherd__V1__MetaMembers *members);
 void sched_compare_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaStatusReply *reply);
 

@@ -15,6 +15,7 @@
 
 #include "follow.h"
 #include "fsm.h"
+#include "load.h"
 #include "meta_limits.h"
 #include "metadata/client.h"
 #include "metadata/server.h"
@@ -57,6 +58,8 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     uint64_t report;                   /* the number of the last one that `replicas` has */
     Sherd__V1__ReplicaStatus metadata; /* the same; replica_id 0: it is no member */
     uint64_t room;                     /* bytes; 0: none, or not told */
+    uint32_t loop_cpu_us[LOAD_LOOPS_MAX];
+    size_t loop_count;
 };
 
 typedef struct status *(*meta_handler)(struct fiber *f, struct rpc_context *ctx,
@@ -254,6 +257,8 @@ struct status *meta_bootstrap_fill(struct meta_server *s, struct meta_batch *b,
 /* ---- scheduler.c ---- */
 struct meta_sched *meta_sched_start(struct meta_server *s);
 void meta_sched_wake(struct meta_sched *m);
+/* A heartbeat has brought news of a replica of the shard. */
+void meta_sched_note_report(struct meta_sched *m, uint64_t shard_id);
 /* Cancels; it frees itself, soon. s is not touched by it any more once meta_server.calls is 0. */
 void meta_sched_cancel(struct meta_sched *m);
 

@@ -15,18 +15,19 @@
  * first, so id 1 goes where the leader should be: a pre-split spreads its leaders by that, without
  * a transfer.
  *
- * A pre-split works from the last border down: the left shard, whose leader is known and at work,
- * is then the same in all of its splits.
+ * Splits of different shards run side by side: by size here, by load in load.c, into buckets in
+ * presplit.c.
  *
  * Two kinds of range are kept whole: that of a reference table, and a bucket of a hash-sharded
  * table that others are co-located with (their rows lie behind its own, so a cut would part them).
  */
-#include "scheduler.h"
+#include "sched_index.h"
 
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "rules.h"
 #include "shared_buckets.h"
 
 #include <inttypes.h>
@@ -34,7 +35,8 @@
 #define SPLIT_CALL_MS 5000u
 #define SPLIT_RETRY_NS                                                                             \
     (UINT64_C(30) * 1000000000u) /* between two questions for the size of one shard */
-#define PRESPLIT_BUCKETS_MAX 4096u
+#define SPLIT_WAIT_MS 2000u /* for a worker that holds the shard */
+#define SPLITS_PER_NODE 2u  /* by size at a time, of the shards that it leads */
 
 static struct slice pb_slice(ProtobufCBinaryData b)
 {
@@ -52,8 +54,7 @@ struct intent_op {
     struct meta_op op;
     struct slice key;        /* border */
     uint64_t job_id;         /* an existing job, or 0 */
-    uint64_t leader_node;    /* of the left shard, as far as known */
-    size_t skew;             /* which of the others leads the right one */
+    uint64_t leader_node;    /* that is to lead the right shard first */
     struct arena *arena;     /* the waiting fiber's: of the result */
     Sherd__V1__JobDesc *job; /* result; NULL: the border is there already */
 };
@@ -106,7 +107,7 @@ static struct status *right_make(struct intent_op *op, const Sherd__V1__ShardDes
         Sherd__V1__ReplicaDesc *r = ARENA_NEW(a, Sherd__V1__ReplicaDesc);
         sherd__v1__replica_desc__init(r);
         r->replica_id = i + 1;
-        r->node_id = left->replicas[(leader + 1 + op->skew + i) % n]->node_id;
+        r->node_id = left->replicas[(leader + i) % n]->node_id;
         r->role = SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
         d->replicas[i] = r;
     }
@@ -176,14 +177,13 @@ static struct status *intent_evaluate(struct meta_op *base, struct meta_batch *b
 }
 
 static struct status *split_intend(struct fiber *f, struct meta_sched *m, struct slice key,
-                                   uint64_t job_id, uint64_t leader_node, size_t skew,
-                                   struct arena *a, Sherd__V1__JobDesc **out)
+                                   uint64_t job_id, uint64_t leader_node, struct arena *a,
+                                   Sherd__V1__JobDesc **out)
 {
     struct intent_op *op = meta_op_create(sizeof(*op), intent_evaluate);
     op->key = key;
     op->job_id = job_id;
     op->leader_node = leader_node;
-    op->skew = skew;
     op->arena = a;
     TRY(meta_submit(f, m->server, &op->op));
     *out = op->job;
@@ -291,27 +291,84 @@ static struct status *split_finish(struct fiber *f, struct meta_sched *m,
     }
     LOGI("scheduler", "shard %" PRIu64 " was split, the new one is %" PRIu64, job->shard_id,
          job->right->shard_id);
+    if (is_first) {
+        sched_set_leader(m, sched_shard_get(m, job->right->shard_id),
+                         job->right->replicas[0]->node_id);
+    }
     return split_map(f, m, job);
 }
 
-/* All three steps. CONFLICT when somebody else has the shard in hand. */
+/* The voter that comes 1 + skew places after the leader, or the next one that may lead. */
+static uint64_t first_leader(struct meta_sched *m, const struct sched_shard *ss, size_t skew)
+{
+    const Sherd__V1__ShardDesc *d = ss->desc;
+    size_t leader = 0;
+    for (size_t i = 0; i < d->n_replicas; i++) {
+        leader = d->replicas[i]->node_id == ss->leader_node ? i : leader;
+    }
+    for (size_t i = 0; i < d->n_replicas; i++) {
+        uint64_t node_id = d->replicas[(leader + 1 + skew + i) % d->n_replicas]->node_id;
+        if (rule_may_lead(m, d, node_id)) {
+            return node_id;
+        }
+    }
+    return ss->leader_node;
+}
+
+/* All three steps. */
+static struct status *split_steps(struct fiber *f, struct meta_sched *m, struct slice key,
+                                  uint64_t job_id, uint64_t leader_node, struct arena *a)
+{
+    Sherd__V1__JobDesc *job = NULL;
+    TRY(split_intend(f, m, key, job_id, leader_node, a, &job));
+    return job != NULL ? split_finish(f, m, job, true, a) : NULL;
+}
+
+struct status *split_held(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                          struct slice key, uint64_t leader_node, struct arena *a)
+{
+    ASSERT(ss->is_busy);
+    if (sched_shard_at(m, key) != ss || rescue_stage_of(&m->server->fsm.map) != RESCUE_NONE) {
+        return NULL;
+    }
+    return split_steps(f, m, key, 0, leader_node, a);
+}
+
+/* CONFLICT when somebody else keeps the shard in hand. */
 static struct status *split_do(struct fiber *f, struct meta_sched *m, struct slice key,
                                uint64_t job_id, size_t skew, struct arena *a)
 {
-    Sherd__V1__ShardDesc *left = NULL;
-    Sherd__V1__JobDesc *job = NULL;
-    TRY(shard_at(&m->server->fsm.map, key, a, &left));
-    struct sched_shard *ss = sched_shard_get(m, left->shard_id);
-    if (ss->is_busy) {
-        return status_new(CONFLICT, "shard %" PRIu64 " is changing its replicas", left->shard_id);
+    struct sched_shard *ss;
+    uint64_t until = loop_now_ns(m->server->loop) + ms_to_ns(SPLIT_WAIT_MS);
+    for (;;) {
+        TRY(sched_check(f, m));
+        ss = sched_shard_at(m, key);
+        if (ss == NULL) {
+            return status_new(CORRUPT, "the shard map has a hole");
+        }
+        if (slice_eq(sched_start_of(ss->desc), key)) {
+            return NULL;
+        }
+        if (!ss->is_busy) {
+            break;
+        }
+        if (loop_now_ns(m->server->loop) >= until) {
+            return status_new(CONFLICT, "shard %" PRIu64 " is changing its replicas", ss->shard_id);
+        }
+        uint64_t outer = fiber_set_deadline(f, until);
+        status_consume(cond_wait(f, &m->progress));
+        fiber_set_deadline(f, outer);
     }
     ss->is_busy = true;
-    struct status *st = split_intend(f, m, key, job_id, ss->leader_node, skew, a, &job);
-    if (st == NULL && job != NULL) {
-        st = split_finish(f, m, job, true, a);
-    }
-    ss->is_busy = false;
+    struct status *st = split_steps(f, m, key, job_id, first_leader(m, ss, skew), a);
+    sched_release(m, ss);
     return st;
+}
+
+struct status *split_at(struct fiber *f, struct meta_sched *m, struct slice key, size_t skew,
+                        struct arena *a)
+{
+    return split_do(f, m, key, 0, skew, a);
 }
 
 /* ---- what is kept whole ---- */
@@ -346,24 +403,6 @@ struct slice split_border_near(const struct omap *map, struct slice start, struc
 }
 
 /* ---- jobs ---- */
-
-static struct status *job_presplit(struct fiber *f, struct meta_sched *m,
-                                   const Sherd__V1__JobDesc *job, struct arena *a)
-{
-    if (job->buckets > PRESPLIT_BUCKETS_MAX) {
-        LOGW("scheduler", "job %" PRIu64 " asks for %u buckets, it is dropped", job->id,
-             job->buckets);
-        return sched_job_drop(f, m, job->id);
-    }
-    struct buf key = {0};
-    struct status *st = NULL;
-    for (uint32_t bucket = job->buckets; bucket-- > 1 && st == NULL;) {
-        bucket_key(&key, job->table_id, job->index_id == 0 ? 1 : job->index_id, bucket);
-        st = split_do(f, m, buf_slice(&key), 0, job->buckets - 1 - bucket, a);
-    }
-    buf_deinit(&key);
-    return st != NULL ? st : sched_job_drop(f, m, job->id);
-}
 
 struct reference_op {
     struct meta_op op;
@@ -436,12 +475,14 @@ static struct status *job_split(struct fiber *f, struct meta_sched *m,
         return sched_job_drop(f, m, job->id);
     }
     struct sched_shard *ss = sched_shard_get(m, job->shard_id);
-    if (ss->is_busy) {
+    /* A worker may have finished it since the jobs were read. */
+    if (ss->is_busy ||
+        omap_get(&m->server->fsm.map, meta_key_in(a, META_PREFIX_JOB, job->id, 8)) == NULL) {
         return NULL;
     }
     ss->is_busy = true;
     struct status *st = split_finish(f, m, job, false, a);
-    ss->is_busy = false;
+    sched_release(m, ss);
     return st;
 }
 
@@ -450,7 +491,7 @@ static struct status *job_run(struct fiber *f, struct meta_sched *m, const Sherd
 {
     switch (job->kind) {
     case SHERD__V1__JOB_KIND__JOB_PRESPLIT:
-        return job_presplit(f, m, job, a);
+        return sched_presplit(f, m, job);
     case SHERD__V1__JOB_KIND__JOB_SPLIT:
         return job_split(f, m, job, a);
     case SHERD__V1__JOB_KIND__JOB_REFERENCE:
@@ -486,46 +527,43 @@ struct status *sched_run_jobs(struct fiber *f, struct meta_sched *m)
 
 /* ---- by size ---- */
 
-static struct status *split_large(struct fiber *f, struct meta_sched *m,
-                                  const Sherd__V1__ShardDesc *d, struct arena *a)
+static struct status *split_large(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                                  struct arena *a)
 {
     Sherd__V1__SplitPointRequest request = SHERD__V1__SPLIT_POINT_REQUEST__INIT;
     void *message;
+    const Sherd__V1__ShardDesc *d = sched_shard_desc(m->server, a, ss->shard_id);
+    if (d == NULL) {
+        return NULL;
+    }
     request.shard_id = d->shard_id;
     TRY(sched_call_leader(f, m, d, RPC_SHARD_SPLIT_POINT, &request, SPLIT_CALL_MS, a, &message));
     const Sherd__V1__SplitPointReply *reply = message;
     struct slice key = split_border_near(&m->server->fsm.map, sched_start_of(d), sched_end_of(d),
                                          pb_slice(reply->key), a);
-    return key.len == 0 ? buckets_grow(f, m, pb_slice(reply->key)) : split_do(f, m, key, 0, 0, a);
+    if (key.len == 0) {
+        return buckets_grow(f, m, pb_slice(reply->key));
+    }
+    return ss->desc != NULL ? split_held(f, m, ss, key, first_leader(m, ss, 0), a) : NULL;
 }
 
-struct status *sched_split_by_size(struct fiber *f, struct meta_sched *m)
+bool sched_try_split(struct meta_sched *m, struct sched_shard *ss)
 {
     uint64_t max_bytes = (uint64_t)m->server->options.shard_max_mb << 20;
-    if (max_bytes == 0) {
-        return NULL;
-    }
-    struct arena *a = arena_create(0);
-    struct status *st = NULL;
-    struct sched_shard *large = NULL;
     uint64_t now = loop_now_ns(m->server->loop);
-    struct sched_shard *ss;
-    struct sched_shard *tmp;
-    HASH_ITER(hh, m->shards, ss, tmp)
-    {
-        bool is_due = ss->split_ns == 0 || now - ss->split_ns > SPLIT_RETRY_NS;
-        if (ss->leader_node != 0 && ss->bytes > max_bytes && is_due && !ss->is_busy &&
-            (large == NULL || ss->bytes > large->bytes)) {
-            large = ss;
-        }
+    if (max_bytes == 0 || ss->leader_node == 0 || ss->bytes <= max_bytes ||
+        ss->desc->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE) {
+        return true;
     }
-    if (large != NULL) {
-        large->split_ns = now;
-        Sherd__V1__ShardDesc *d = sched_shard_desc(m->server, a, large->shard_id);
-        bool is_whole = d == NULL || d->range == NULL ||
-                        d->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
-        st = is_whole ? NULL : split_large(f, m, d, a);
+    if (ss->split_ns != 0 && now - ss->split_ns <= SPLIT_RETRY_NS) {
+        sched_mark(m, ss);
+        return true;
     }
-    arena_destroy(a);
-    return st;
+    if (sched_node_get(m, ss->leader_node)->workers[SCHED_SPLIT] >= SPLITS_PER_NODE ||
+        !sched_is_free(m, ss)) {
+        return false;
+    }
+    ss->split_ns = now;
+    sched_work(m, ss, SCHED_SPLIT, ss->leader_node, split_large);
+    return true;
 }

@@ -364,7 +364,7 @@ static struct status *put_map(struct meta_batch *b, void *ctx)
 
 static struct status *run(struct fiber *f, struct survey *x)
 {
-    if (x->m->is_placing) {
+    if (sched_is_placing(x->m)) {
         return status_new(UNAVAILABLE, "a change of replicas has yet to end");
     }
     TRY(collect(f, x));

@@ -85,6 +85,7 @@ struct reporter {
     struct report *fresh; /* has arrived, and has not been in a heartbeat yet; or NULL */
     bool has_reported;
     uint64_t replica_count, oldest_snapshot; /* of its last report */
+    uint32_t cpu_us;
 };
 
 struct node_reports {
@@ -118,6 +119,7 @@ static void report_arrive(struct loop *l, void *arg)
                                                       .has_reported = true,
                                                       .replica_count = r->part.replica_count,
                                                       .oldest_snapshot = r->part.oldest_snapshot};
+    r->all->reports->of[r->index].cpu_us = r->part.n_loop_cpu_us > 0 ? r->part.loop_cpu_us[0] : 0;
     cond_broadcast(&r->all->reports->arrived);
 }
 
@@ -188,9 +190,12 @@ struct status *node_loops_report(struct fiber *f, struct node_loops *all, struct
     }
     q->replicas = ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, replicas + 1);
     q->removed_shards = ARENA_ARRAY(a, uint64_t, removed + 1);
+    q->n_loop_cpu_us = all->at[0].shards != NULL ? loops_max(fiber_loop(f)) : 0;
+    q->loop_cpu_us = ARENA_ARRAY(a, uint32_t, LOOPS_MAX);
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         struct reporter *x = &all->reports->of[i];
         q->replica_count += x->replica_count;
+        q->loop_cpu_us[i] = x->cpu_us;
         if (x->oldest_snapshot != 0 &&
             (q->oldest_snapshot == 0 || x->oldest_snapshot < q->oldest_snapshot)) {
             q->oldest_snapshot = x->oldest_snapshot;

@@ -1,6 +1,7 @@
 /* See load.h. */
 #include "load.h"
 
+#include "base/loops.h"
 #include "base/scoped.h"
 #include "load_samples.h"
 #include "server_impl.h"
@@ -170,6 +171,7 @@ void shard_load_report(struct replica *r, uint64_t now_ns, Sherd__V1__ReplicaSta
 {
     close_period(r, now_ns);
     out->cpu_us = r->load.cpu_us;
+    out->loop = loop_index(r->server->loop);
     callers_report(&r->callers, now_ns, out);
     if (r->part == NULL || !may_follow_load(r->part)) {
         out->caller_node = out->caller_rate = out->write_rate = 0;

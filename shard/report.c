@@ -23,19 +23,6 @@ void report_forget(struct replica *r)
     }
 }
 
-/* No gain in speed is worth the end of a transaction that is large, or cannot be run again. */
-static bool may_follow_load(const struct part *p)
-{
-    LIST_FOREACH(it, &p->works)
-    {
-        const struct work *w = LIST_ITEM(it, struct work, link);
-        if (w->cannot_rerun || w->pieces != NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static void refresh_size(struct replica *r, uint64_t now_ns)
 {
     if (r->bytes_at_ns != 0 && now_ns - r->bytes_at_ns <= ms_to_ns(SIZE_REFRESH_MS)) {
@@ -58,10 +45,7 @@ static Sherd__V1__ReplicaStatus *status_of(struct replica *r, struct arena *a)
     x->bytes = r->bytes;
     x->newest_commit = r->state->newest_commit;
     x->prepared = r->part != NULL ? r->part->prepared_count : 0;
-    callers_report(&r->callers, now_ns, x);
-    if (r->part == NULL || !may_follow_load(r->part)) {
-        x->caller_node = x->caller_rate = x->write_rate = 0;
-    }
+    shard_load_report(r, now_ns, x);
     return x;
 }
 
@@ -105,7 +89,7 @@ static void examine(struct replica *r, struct arena *a, struct buf *scratch,
         r->reported_hash = hash;
         r->reported_ns = now_ns;
     }
-    r->is_active = has_changed || r->users > 0 || x->request_rate != 0 ||
+    r->is_active = has_changed || r->users > 0 || x->request_rate != 0 || x->cpu_us != 0 ||
                    r->callers.open.requests != 0 || !group_is_asleep(r->group);
     list_push_back(r->is_active ? &s->active : &s->resting, &r->report_link);
 }
@@ -155,4 +139,7 @@ void shard_server_report_changes(struct shard_server *s, struct arena *a,
     }
     buf_clear(&s->removed_shards);
     q->replica_count += total - unreported;
+    q->loop_cpu_us = ARENA_NEW(a, uint32_t);
+    q->loop_cpu_us[0] = cpu_rate_us(&s->cpu, s->loop);
+    q->n_loop_cpu_us = 1;
 }

@@ -119,6 +119,7 @@ struct shard_server {
     struct metric *m_replicas, *m_follower_reads, *m_closes, *m_checksums;
     uint64_t low_nodes[SHARD_LOW_NODES_MAX];
     size_t low_count;
+    struct cpu_rate cpu; /* of the loop */
 };
 
 /* Spawns fn; stop cancels it and waits for its end. */
