@@ -22,12 +22,6 @@ uint64_t loop_cpu_ns(struct loop *l)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-void loop_cpu_simulate(struct loop *l, uint64_t step_ns)
-{
-    ASSERT(!l->is_now_kept);
-    l->cpu_step_ns = step_ns;
-}
-
 uint32_t cpu_rate_us(struct cpu_rate *r, struct loop *l)
 {
     uint64_t now = loop_clock_ns(l);

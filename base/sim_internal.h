@@ -22,6 +22,7 @@ struct sim_event {
 struct sim {
     uint64_t now_ns;
     struct rng rng;
+    uint64_t cpu_step_ns;
     uint64_t event_count;
     uint32_t event_seq;
     struct sim_event *heap; /* heap[1] comes first */

@@ -293,11 +293,17 @@ static const struct loop_ops sim_ops = {
 
 /* ---- life, and what the simulator does to a node ---- */
 
+void sim_set_cpu_step(struct sim *s, uint64_t step_ns)
+{
+    s->cpu_step_ns = step_ns;
+}
+
 struct loop *sim_loop_create(struct sim *s, const char *name)
 {
     struct sim_loop *l = MEM_NEW(struct sim_loop);
     loop_common_init(&l->base, &sim_ops);
     l->base.ready = op_ready;
+    l->base.cpu_step_ns = s->cpu_step_ns;
     list_head_init(&l->workers);
     l->sim = s;
     l->name = mem_strdup(name);

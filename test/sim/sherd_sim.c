@@ -4,6 +4,7 @@
  */
 #include "sherd_sim.h"
 
+#include "base/metrics.h"
 #include "base/scoped.h"
 #include "nemesis.h"
 #include "observer.h"
@@ -590,6 +591,9 @@ static void draw_bounds(void)
     if (world.calm) {
         world.cluster.follow_ms = 0; /* a leader that moves ends transactions */
     }
+    if (world.cluster.seed % 17 < 12 && !world.calm) { /* shards are split and moved by load */
+        sim_set_cpu_step(world.cluster.sim, 150000 * (1 + world.cluster.seed % 17));
+    }
     if (world.cluster.seed % 5 < 2 && !world.calm) {
         world.cluster.merge_after_ms = 1000;
     }
@@ -706,11 +710,13 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
         }
         printf(
             ": %d committed, %d aborted, %d unknown, %llu entries, %llu versions, %llu prepares, "
-            "%llu reads, %llu events, %llu messages\n",
+            "%llu reads, %llu events, %llu messages, %lld splits and %lld moves by load\n",
             world.committed, world.aborted, world.unknown, (unsigned long long)o->entries,
             (unsigned long long)o->versions, (unsigned long long)o->prepares,
             (unsigned long long)o->reads, (unsigned long long)sim_event_count(c->sim),
-            (unsigned long long)sim_net_message_count(c->net));
+            (unsigned long long)sim_net_message_count(c->net),
+            (long long)metric_value(metric_counter("sherd_shard_load_splits_total", NULL, "")),
+            (long long)metric_value(metric_counter("sherd_shard_load_moves_total", NULL, "")));
     }
     return 0;
 }

@@ -18,8 +18,6 @@
 #define CPU_LOOP_US 1000000u /* microseconds a second of a loop that never waits */
 
 uint64_t loop_cpu_ns(struct loop *l);
-/* Sets the step of a simulated loop's CPU clock. It is 0 at first. */
-void loop_cpu_simulate(struct loop *l, uint64_t step_ns);
 
 struct cpu_rate { /* begins zeroed */
     uint64_t since_ns, cpu_ns;

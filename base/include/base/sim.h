@@ -18,6 +18,8 @@ uint64_t sim_random(struct sim *s);
 uint64_t sim_random_below(struct sim *s, uint64_t n);
 bool sim_chance(struct sim *s, double p);
 
+/* The step of the CPU clock (base/cpu.h) of loops that are created from now on. It is 0 at first. */
+void sim_set_cpu_step(struct sim *s, uint64_t step_ns);
 /* A node's loop. Its clocks may drift and jump: monotonic = virtual * rate, wall = that + offset.
  */
 struct loop *sim_loop_create(struct sim *s, const char *name);
