@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/cgroup.h"
 #include "base/check.h"
+#include "base/cores.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/text_file.h"
@@ -301,7 +302,7 @@ static struct config *config_new(void)
     cfg->election_ms = 500;
     cfg->node_id = UINT64_MAX; /* not given */
     cfg->low_latency = true;
-    cfg->loops = 1;
+    cfg->loops = cores_loops_each(1);
     cfg->merge_after_s = 600;
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;

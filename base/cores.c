@@ -5,6 +5,7 @@
 #include "base/loops.h"
 
 #include <sched.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 unsigned cores_allowed(void)
@@ -18,9 +19,37 @@ unsigned cores_allowed(void)
     return (unsigned)(quota < allowed ? quota : allowed);
 }
 
+static const char *variable(void)
+{
+    const char *text = getenv("SHERD_LOOPS");
+    return text != NULL ? text : "";
+}
+
+/* 0: it is not set, or not valid. */
+static unsigned loops_of_environment(void)
+{
+    char *end;
+    long loops = strtol(variable(), &end, 10);
+    return *end == '\0' && loops >= 1 && loops <= (long)LOOPS_MAX ? (unsigned)loops : 0;
+}
+
+struct status *cores_check_environment(void)
+{
+    if (variable()[0] == '\0' || loops_of_environment() != 0) {
+        return NULL;
+    }
+    return status_hint(status_new(INVALID,
+                                  "SHERD_LOOPS must be a number from 1 to %u, not \"%.60s\"",
+                                  LOOPS_MAX, variable()),
+                       "Unset it to get one loop for each core.");
+}
+
 unsigned cores_loops_each(unsigned nodes)
 {
-    unsigned share = cores_allowed() / nodes;
+    if (loops_of_environment() != 0) {
+        return loops_of_environment();
+    }
+    unsigned share = 1 / nodes;
     if (share == 0) {
         return 1;
     }

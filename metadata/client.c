@@ -423,6 +423,7 @@ static void watch_run(struct fiber *f, void *arg)
 static struct meta_client *client_create(struct rpc_node *rpc, const uint64_t *seeds, size_t count)
 {
     struct meta_client *c = MEM_NEW(struct meta_client);
+    c->first = c;
     c->rpc = rpc;
     c->loop = rpc_node_loop(rpc);
     c->seeds = mem_alloc(sizeof(*seeds) * (count + 1));
@@ -453,7 +454,8 @@ struct meta_client *meta_client_mirror(struct fiber *f, struct rpc_node *rpc,
                                        struct meta_client *first)
 {
     struct meta_client *c = client_create(rpc, first->seeds, first->seed_count);
-    mirror_start(f, c, first);
+    c->first = first;
+    mirror_start(f, c);
     timestamp_start(c);
     return c;
 }

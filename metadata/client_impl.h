@@ -5,6 +5,7 @@
 #include "meta_limits.h"
 #include "metadata/client.h"
 #include "omap.h"
+#include "oracle_share.h"
 
 struct shard_map;
 
@@ -31,10 +32,15 @@ struct meta_client {
 
     struct list ts_waiters; /* for the next request */
     struct fiber *ts_fiber;
-    bool ts_under_way;
+    unsigned ts_under_way; /* requests */
+    uint64_t ts_sent_ns;   /* the last of them */
+    uint64_t ts_trip_ns;   /* the shortest round trip to ts_trip_leader */
+    uint64_t ts_trip_leader;
+    struct oracle_share oracle; /* of the first client */
 
     struct shard_map *map;
 
+    struct meta_client *first;  /* of loop 0: this one, unless it is a mirror */
     struct meta_feed *feed;     /* of the first client, once it has mirrors; else NULL */
     struct meta_mirror *mirror; /* of a client that mirrors the first; else NULL */
 };
@@ -53,7 +59,7 @@ void client_tell_difference(struct meta_client *c, const struct omap *old);
  * the changes of `r` that were applied, or with NULL a whole new cache. */
 void mirror_publish(struct meta_client *c, const Sherd__V1__MetaWatchReply *r, const bool *applied);
 void mirror_feed_destroy(struct meta_feed *feed);
-void mirror_start(struct fiber *f, struct meta_client *c, struct meta_client *first);
+void mirror_start(struct fiber *f, struct meta_client *c);
 void mirror_stop(struct fiber *f, struct meta_client *c);
 /* Makes sure that the first client fetches a revision that the leader has. */
 struct status *mirror_reach(struct fiber *f, struct meta_client *c,

@@ -36,7 +36,7 @@ struct meta_feed {
 
 struct meta_mirror {
     struct list link; /* in the feed */
-    struct meta_client *client, *first;
+    struct meta_client *client;
     struct meta_feed *feed;
     struct update *applied; /* holds a reference */
     bool is_applying;
@@ -108,7 +108,7 @@ static struct status *subscribe(struct fiber *f, void *arg)
 {
     (void)f;
     struct meta_mirror *m = arg;
-    struct meta_client *first = m->first;
+    struct meta_client *first = m->client->first;
     if (first->feed == NULL) {
         first->feed = MEM_NEW(struct meta_feed);
         pthread_mutex_init(&first->feed->lock, NULL);
@@ -197,11 +197,10 @@ static void on_update(struct task *t)
     meta_catch_up(CONTAINER_OF(t, struct meta_mirror, task)->client);
 }
 
-void mirror_start(struct fiber *f, struct meta_client *c, struct meta_client *first)
+void mirror_start(struct fiber *f, struct meta_client *c)
 {
     struct meta_mirror *m = MEM_NEW(struct meta_mirror);
     m->client = c;
-    m->first = first;
     m->task.run = on_update;
     status_free(loops_call(f, 0, subscribe, m));
     apply(c, m->applied, true);
@@ -231,7 +230,7 @@ struct status *mirror_reach(struct fiber *f, struct meta_client *c, uint64_t rev
 {
     meta_catch_up(c);
     if (c->revision < revision) {
-        TRY(loops_call(f, 0, refresh_first, c->mirror->first));
+        TRY(loops_call(f, 0, refresh_first, c->first));
         meta_catch_up(c);
     }
     return NULL;

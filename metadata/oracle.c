@@ -18,8 +18,14 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "client_impl.h"
+#include "oracle_share.h"
+#include "replication/lease_copy.h"
+
+#define SHARE_RENEW_MS 50 /* of the lease that other loops see, while timestamps are taken */
 
 static struct metric *timestamps_metric;
 static struct metric *waits_metric;
@@ -77,8 +83,88 @@ static void tso_timer_fire(struct timer *t)
     timer_start(s->loop, t, ms_to_ns(TSO_EXTEND_BELOW_MS / 4));
 }
 
+static void note_asked(struct meta_server *s)
+{
+    s->tso_asked_ns = loop_now_ns(s->loop);
+    if (!timer_is_armed(&s->tso_timer)) {
+        timer_start(s->loop, &s->tso_timer, ms_to_ns(TSO_EXTEND_BELOW_MS / 4));
+    }
+}
+
+/* ---- on the node's other loops: oracle_share.h ---- */
+
+static void share_renew(struct meta_server *s)
+{
+    s->tso_seen = s->tso.last;
+    group_lease_copy(s->group, &s->tso_share->until_ns);
+    timer_start(s->loop, &s->tso_share_timer, ms_to_ns(SHARE_RENEW_MS));
+}
+
+/* Without takers the copy of the lease runs out, and the next one comes to oracle_take(). */
+static void share_timer_fire(struct timer *t)
+{
+    struct meta_server *s = CONTAINER_OF(t, struct meta_server, tso_share_timer);
+    if (s->tso.last != s->tso_seen && meta_is_ready(s)) {
+        note_asked(s);
+        share_renew(s);
+    }
+}
+
+static void share_withdraw(struct meta_server *s)
+{
+    timer_stop(&s->tso_share_timer);
+    if (s->tso_share != NULL) {
+        __atomic_store_n(&s->tso_share->until_ns, 0, __ATOMIC_SEQ_CST);
+    }
+}
+
+void meta_oracle_share(struct meta_server *s, struct meta_client *first)
+{
+    if (loops_max(s->loop) > 1) {
+        s->tso_share = &first->oracle;
+        if (s->tso_share->taken == NULL) {
+            s->tso_share->taken = timestamps_metric;
+        }
+        __atomic_store_n(&s->tso_share->tso, &s->tso, __ATOMIC_SEQ_CST);
+    }
+}
+
+static struct status *pass(struct fiber *f, void *arg)
+{
+    (void)f, (void)arg;
+    return NULL;
+}
+
+/* oracle_share_take() does not park, so a loop that has run anything since is out of it. */
+void meta_oracle_unshare(struct fiber *f, struct meta_server *s)
+{
+    if (s->tso_share != NULL) {
+        share_withdraw(s);
+        __atomic_store_n(&s->tso_share->tso, NULL, __ATOMIC_SEQ_CST);
+        s->tso_share = NULL;
+        status_free(loops_call_all(f, pass, NULL));
+    }
+}
+
+bool oracle_share_take(struct oracle_share *x, struct loop *l, uint64_t *out_ts)
+{
+    uint64_t until_ns = __atomic_load_n(&x->until_ns, __ATOMIC_SEQ_CST);
+    if (until_ns == 0 || loop_index(l) >= loops_up(l)) {
+        return false;
+    }
+    struct tso *tso = __atomic_load_n(&x->tso, __ATOMIC_SEQ_CST);
+    if (tso == NULL || loop_clock_ns(l) >= until_ns || !tso_take(tso, loop_wall_ms(l), 1, out_ts)) {
+        return false;
+    }
+    metric_add(x->taken, 1);
+    return true;
+}
+
+/* ---- on loop 0 ---- */
+
 void meta_oracle_init(struct meta_server *s)
 {
+    s->tso_share_timer.fire = share_timer_fire;
     s->tso_timer.fire = tso_timer_fire;
     cond_init(&s->tso_cond);
     timestamps_metric =
@@ -89,6 +175,7 @@ void meta_oracle_init(struct meta_server *s)
 
 void meta_oracle_lead(struct meta_server *s)
 {
+    share_withdraw(s);
     tso_start(&s->tso, s->fsm.tso_limit);
     int64_t ahead_ms = tso_wall_ms(s->tso.limit) - loop_wall_ms(s->loop);
     if (ahead_ms > 3600 * 1000) {
@@ -103,6 +190,7 @@ void meta_oracle_lead(struct meta_server *s)
 void meta_oracle_stop(struct meta_server *s)
 {
     timer_stop(&s->tso_timer);
+    share_withdraw(s);
     cond_broadcast(&s->tso_cond);
 }
 
@@ -110,9 +198,9 @@ void meta_oracle_stop(struct meta_server *s)
 static bool oracle_take(struct meta_server *s, uint32_t count, uint64_t *out_first)
 {
     int64_t wall_ms = loop_wall_ms(s->loop);
-    s->tso_asked_ns = loop_now_ns(s->loop);
-    if (!timer_is_armed(&s->tso_timer)) {
-        timer_start(s->loop, &s->tso_timer, ms_to_ns(TSO_EXTEND_BELOW_MS / 4));
+    note_asked(s);
+    if (s->tso_share != NULL && !timer_is_armed(&s->tso_share_timer) && loops_up(s->loop) > 1) {
+        share_renew(s);
     }
     bool ok = tso_take(&s->tso, wall_ms, count, out_first);
     if (!ok || tso_left_ms(&s->tso, wall_ms) < TSO_EXTEND_BELOW_MS) {

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "oracle_share.h"
 #include "replication/repair.h"
 
 #define RETRY_MS 1000
@@ -33,6 +34,9 @@ static struct status *open_if_there(struct fiber *f, struct meta_seat *x)
     if (status_is(st, STATUS_NOT_FOUND)) { /* its removal had begun, and is done now */
         status_free(st);
         return NULL;
+    }
+    if (st == NULL && x->client != NULL) {
+        meta_oracle_share(x->server, x->client);
     }
     return st;
 }
@@ -116,6 +120,9 @@ struct status *meta_seat_open(struct fiber *f, const struct meta_server_options 
 void meta_seat_follow(struct meta_seat *x, struct meta_client *c)
 {
     x->client = c;
+    if (x->server != NULL) {
+        meta_oracle_share(x->server, c);
+    }
     x->listener = (struct meta_listener){.prefix = slice_str(META_KEY_MEMBERS), .changed = changed};
     meta_listen(c, &x->listener);
 }

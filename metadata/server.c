@@ -19,6 +19,7 @@
  * end frees.
  */
 #include "server_impl.h"
+#include "oracle_share.h"
 
 #include "base/check.h"
 #include "base/log.h"
@@ -523,6 +524,7 @@ struct status *meta_server_end(struct fiber *f, struct meta_server *s, bool dest
     loop_defer_cancel(&s->role_task);
     server_follow(s);
     server_wake_all(s);
+    meta_oracle_unshare(f, s);
     if (destroy) {
         st = group_destroy_replica(f, s->group);
     } else {

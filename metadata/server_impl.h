@@ -97,6 +97,9 @@ struct meta_server {
     uint64_t tso_asked_ns;
     struct timer tso_timer;
     struct cond tso_cond;
+    struct oracle_share *tso_share; /* with the node's other loops, or NULL */
+    struct timer tso_share_timer;
+    uint64_t tso_seen; /* tso.last at that timer's last look */
 
     /* When values of a sequence were last given out by this leader, by its id modulo the size. */
     uint64_t sequence_ns[META_SEQUENCE_SLOTS];

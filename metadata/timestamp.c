@@ -2,7 +2,12 @@
  * Timestamps for the callers of one node, by T2: a request serves exactly those who queued before
  * it was sent; who comes while it is under way waits for the next one. So one request is in flight,
  * whatever the load, and a caller's timestamp is later than all that were handed out before its
- * call began.
+ * call began. Only if the leader is far away, up to SLOW_REQUESTS_MAX are in flight at even
+ * intervals, so that a caller waits little more than one round trip.
+ *
+ * A further loop takes its timestamps from the oracle's window if the leader is on this node
+ * (oracle_share.h). Otherwise the callers of one turn queue together at the client of loop 0, so
+ * the leader gets no more requests from a node with many loops than from a node with one.
  *
  * On the leader's own node, with nobody queued, the call is made right here: it is a function call
  * that does not park while the leader's window and lease are good.
@@ -13,12 +18,17 @@
 #include "client_impl.h"
 
 #include "base/check.h"
+#include "base/loops.h"
 #include "base/mem.h"
+
+#define SLOW_TRIP_MS 4 /* a leader that never answers sooner is far away */
+#define SLOW_REQUESTS_MAX 4
 
 struct ts_waiter { /* on its fiber's stack */
     struct list link;
     struct fiber *fiber;
-    uint64_t ts;
+    uint32_t count;
+    uint64_t ts; /* the first of them */
     struct status *st;
     bool is_done;
 };
@@ -67,38 +77,114 @@ static void waiter_done(struct ts_waiter *w, uint64_t ts, struct status *st)
     fiber_wake(w->fiber);
 }
 
-/* Serves everybody who is queued now. A waiter that gives up unlinks itself; its timestamp is lost.
- */
-static void ts_round(struct fiber *f, struct meta_client *c)
+static struct status *ts_take(struct fiber *f, struct meta_client *c, uint32_t count,
+                              uint64_t *out_ts);
+
+/* The callers that one request serves. A waiter that gives up unlinks itself; its timestamps are
+ * lost. */
+struct ts_batch {
+    struct meta_client *client;
+    struct list waiters;
+    uint32_t count;
+    uint64_t first;
+};
+
+static struct status *ask_first_client(struct fiber *f, void *arg)
 {
-    struct list batch;
-    uint32_t count = 0;
-    uint64_t first = 0;
-    list_head_init(&batch);
-    while (!list_is_empty(&c->ts_waiters) && count < META_TIMESTAMPS_MAX) {
-        list_push_back(&batch, list_pop_front(&c->ts_waiters));
-        count++;
+    struct ts_batch *b = arg;
+    return ts_take(f, b->client->first, b->count, &b->first);
+}
+
+/* The shortest trip shows the distance. A leader that is slow under load must not be asked more. */
+static void note_trip(struct meta_client *c, uint64_t trip_ns)
+{
+    if (c->ts_trip_leader != c->leader || trip_ns < c->ts_trip_ns) {
+        c->ts_trip_leader = c->leader;
+        c->ts_trip_ns = trip_ns;
     }
-    c->ts_under_way = true;
-    struct status *st = ts_request(f, c, count, &first);
-    c->ts_under_way = false;
-    while (!list_is_empty(&batch)) {
-        struct ts_waiter *w = LIST_ITEM(batch.next, struct ts_waiter, link);
-        waiter_done(w, first++, st == NULL ? NULL : status_copy(st));
+}
+
+/* Takes everybody who is queued now. */
+static void batch_init(struct ts_batch *b, struct meta_client *c)
+{
+    *b = (struct ts_batch){.client = c};
+    list_head_init(&b->waiters);
+    while (!list_is_empty(&c->ts_waiters)) {
+        struct ts_waiter *w = LIST_ITEM(c->ts_waiters.next, struct ts_waiter, link);
+        if (b->count + w->count > META_TIMESTAMPS_MAX) {
+            break;
+        }
+        b->count += w->count;
+        list_push_back(&b->waiters, list_pop_front(&c->ts_waiters));
+    }
+    c->ts_under_way++;
+    c->ts_sent_ns = loop_now_ns(c->loop);
+}
+
+static void batch_serve(struct fiber *f, struct ts_batch *b)
+{
+    struct meta_client *c = b->client;
+    uint64_t sent_ns = loop_now_ns(c->loop);
+    struct status *st = c != c->first ? loops_call(f, 0, ask_first_client, b)
+                                      : ts_request(f, c, b->count, &b->first);
+    c->ts_under_way--;
+    if (st == NULL) {
+        note_trip(c, loop_now_ns(c->loop) - sent_ns);
+    }
+    while (!list_is_empty(&b->waiters)) {
+        struct ts_waiter *w = LIST_ITEM(b->waiters.next, struct ts_waiter, link);
+        waiter_done(w, b->first, st == NULL ? NULL : status_copy(st));
+        b->first += w->count;
     }
     status_free(st);
+}
+
+static void batch_main(struct fiber *f, void *arg)
+{
+    struct ts_batch *b = arg;
+    batch_serve(f, b);
+    fiber_wake(b->client->ts_fiber);
+    mem_free(b);
+}
+
+static bool is_far(const struct meta_client *c)
+{
+    return c->ts_trip_leader == c->leader && c->leader != rpc_node_id(c->rpc) &&
+           c->ts_trip_ns >= ms_to_ns(SLOW_TRIP_MS);
+}
+
+/* Sends a request for those who wait, or parks until it may. */
+static void ts_step(struct fiber *f, struct meta_client *c, struct fan *batches)
+{
+    bool is_mirror = c != c->first;
+    uint64_t due_ns = c->ts_sent_ns + c->ts_trip_ns / SLOW_REQUESTS_MAX;
+    bool has_room = is_mirror || c->ts_under_way < (is_far(c) ? SLOW_REQUESTS_MAX : 1);
+    if (list_is_empty(&c->ts_waiters) || !has_room) {
+        status_consume(fiber_park(f));
+    } else if (!is_mirror && !is_far(c)) {
+        struct ts_batch b;
+        batch_init(&b, c);
+        batch_serve(f, &b);
+    } else if (!is_mirror && c->ts_under_way > 0 && loop_now_ns(c->loop) < due_ns) {
+        fiber_set_deadline(f, due_ns);
+        status_consume(fiber_park(f));
+        fiber_set_deadline(f, 0);
+    } else {
+        struct ts_batch *b = MEM_NEW(struct ts_batch);
+        batch_init(b, c);
+        fan_spawn(f, batches, FIBER_STACK_SMALL, batch_main, b);
+    }
 }
 
 static void ts_run(struct fiber *f, void *arg)
 {
     struct meta_client *c = arg;
+    struct fan batches;
+    fan_init(&batches);
     while (!c->is_closing) {
-        if (!list_is_empty(&c->ts_waiters)) {
-            ts_round(f, c);
-        } else {
-            status_consume(fiber_park(f));
-        }
+        ts_step(f, c, &batches);
     }
+    fan_wait(f, &batches);
     while (!list_is_empty(&c->ts_waiters)) {
         waiter_done(LIST_ITEM(c->ts_waiters.next, struct ts_waiter, link), 0,
                     status_new(CANCELLED, "this node is stopping"));
@@ -115,13 +201,13 @@ void timestamp_start(struct meta_client *c)
 }
 
 /* The leader is here and nobody waits: *out_ts at once, or false. */
-static bool ts_local(struct fiber *f, struct meta_client *c, uint64_t *out_ts)
+static bool ts_local(struct fiber *f, struct meta_client *c, uint32_t count, uint64_t *out_ts)
 {
     if (c->leader != rpc_node_id(c->rpc) || c->ts_under_way || !list_is_empty(&c->ts_waiters)) {
         return false;
     }
     Sherd__V1__MetaTimestampRequest request = SHERD__V1__META_TIMESTAMP_REQUEST__INIT;
-    request.count = 1;
+    request.count = count;
     struct arena *a = arena_create(0);
     void *message;
     bool failed =
@@ -133,17 +219,18 @@ static bool ts_local(struct fiber *f, struct meta_client *c, uint64_t *out_ts)
     return !failed;
 }
 
-struct status *meta_timestamp(struct fiber *f, struct meta_client *c, uint64_t *out_ts)
+static struct status *ts_take(struct fiber *f, struct meta_client *c, uint32_t count,
+                              uint64_t *out_ts)
 {
-    if (ts_local(f, c, out_ts)) {
+    if (c == c->first && ts_local(f, c, count, out_ts)) {
         return NULL;
     }
     if (c->is_closing) {
         return status_new(CANCELLED, "this node is stopping");
     }
-    struct ts_waiter w = {.fiber = f};
+    struct ts_waiter w = {.fiber = f, .count = count};
     list_push_back(&c->ts_waiters, &w.link);
-    if (!c->ts_under_way) {
+    if (c->ts_under_way == 0 || c != c->first || is_far(c)) {
         fiber_wake(c->ts_fiber);
     }
     while (!w.is_done) {
@@ -158,4 +245,13 @@ struct status *meta_timestamp(struct fiber *f, struct meta_client *c, uint64_t *
         *out_ts = w.ts;
     }
     return w.st;
+}
+
+struct status *meta_timestamp(struct fiber *f, struct meta_client *c, uint64_t *out_ts)
+{
+    loop_assert_own(c->loop);
+    if (c != c->first && oracle_share_take(&c->first->oracle, c->loop, out_ts)) {
+        return NULL;
+    }
+    return ts_take(f, c, 1, out_ts);
 }

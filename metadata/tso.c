@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "meta_limits.h"
 
+#include <stdatomic.h>
+
 static uint64_t max_u64(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
@@ -25,16 +27,16 @@ void tso_start(struct tso *t, uint64_t committed_limit)
 
 bool tso_take(struct tso *t, int64_t wall_ms, uint64_t count, uint64_t *out_first)
 {
-    uint64_t first = max_u64(t->last + 1, tso_of_wall(wall_ms));
-    if (t->last < t->backward_until) {
-        first = t->last + 1;
-    }
-    if (count == 0 || first >= t->limit || t->limit - first < count) {
-        return false;
-    }
-    ASSERT(first > t->last);
+    uint64_t last = t->last, first;
+    do {
+        uint64_t limit = t->limit;
+        first = last < t->backward_until ? last + 1 : max_u64(last + 1, tso_of_wall(wall_ms));
+        if (count == 0 || first >= limit || limit - first < count) {
+            return false;
+        }
+        ASSERT(first > last);
+    } while (!atomic_compare_exchange_weak(&t->last, &last, first + count - 1));
     *out_first = first;
-    t->last = first + count - 1;
     return true;
 }
 

@@ -16,10 +16,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* Any thread may call tso_take(); the other functions are for one. */
 struct tso {
-    uint64_t last;           /* newest one handed out, or below the start of this leader */
-    uint64_t limit;          /* committed: everything handed out is below it */
-    uint64_t backward_until; /* 0 but for the planted bug */
+    _Atomic uint64_t last;           /* newest one handed out, or below the start of this leader */
+    _Atomic uint64_t limit;          /* committed: everything handed out is below it */
+    _Atomic uint64_t backward_until; /* 0 but for the planted bug */
 };
 
 /* A new leader with the limit of the log: nothing can be handed out before tso_extended(). */

@@ -218,6 +218,7 @@ struct group {
     uint64_t promise_until_ns; /* no vote and no election of ours before */
     uint64_t promise_term;
     uint64_t no_lease_term; /* a transfer was begun in this term */
+    uint64_t *lease_copy;   /* of group_lease_copy(), or NULL */
     uint64_t ping_sequence;
     bool ping_wanted;
     struct list readers; /* struct read_wait */

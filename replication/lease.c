@@ -22,6 +22,7 @@
 #include "rules.h"
 
 #include "base/buggify.h"
+#include "replication/lease_copy.h"
 
 static uint64_t election_ns(const struct group *g)
 {
@@ -72,6 +73,9 @@ bool lease_forbids_tick(struct group *g)
 void lease_drop(struct group *g)
 {
     g->no_lease_term = g->raft.current_term;
+    if (g->lease_copy != NULL) {
+        __atomic_store_n(g->lease_copy, 0, __ATOMIC_SEQ_CST);
+    }
 }
 
 /* The quorum-th newest of a value over the voters, this replica's own counting as `own`. */
@@ -109,24 +113,39 @@ static bool leads_ready(const struct group *g)
     return group_is_leader(g) && g->is_ready && g->followers_term == g->raft.current_term;
 }
 
-bool group_lease_valid(struct group *g)
+/* When the lease ends, by the clock that *out_now is read from; 0: there is none. */
+static uint64_t lease_end(struct group *g, uint64_t *out_now)
 {
+    *out_now = 0;
     if (!leads_ready(g) || g->raft.transfer != NULL) {
-        return false;
+        return 0;
     }
     if (bug_on(BUG_READ_AFTER_LEASE)) {
-        return true;
+        return UINT64_MAX;
     }
     if (g->no_lease_term == g->raft.current_term) {
-        return false;
+        return 0;
     }
     g->idle_since_ns = loop_now_ns(g->host->loop); /* a group that is read is not idle */
-    uint64_t now = loop_clock_ns(g->host->loop);
-    uint64_t stamp = quorum_value(g, now, false);
+    *out_now = loop_clock_ns(g->host->loop);
+    uint64_t stamp = quorum_value(g, *out_now, false);
     uint64_t timeout = election_ns(g);
     /* Both clocks may be off by the rate; one millisecond for the library's rounding. */
     uint64_t margin = (uint64_t)((double)timeout * 2 * g->host->opt.clock_drift_max) + 1000000;
-    return stamp != 0 && timeout > margin && now < stamp + timeout - margin;
+    return stamp != 0 && timeout > margin ? stamp + timeout - margin : 0;
+}
+
+bool group_lease_valid(struct group *g)
+{
+    uint64_t now, end = lease_end(g, &now);
+    return now < end;
+}
+
+void group_lease_copy(struct group *g, uint64_t *until_ns)
+{
+    uint64_t now;
+    g->lease_copy = until_ns;
+    __atomic_store_n(until_ns, lease_end(g, &now), __ATOMIC_SEQ_CST);
 }
 
 /* ---- read barriers ---- */

@@ -10,6 +10,7 @@
 
 #include "base/audit.h"
 #include "base/check.h"
+#include "base/cores.h"
 #include "base/log.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
@@ -534,6 +535,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     list_head_init(&n->admin_calls);
     cond_init(&n->admin_ended);
     low_latency_set(c->low_latency);
+    TRY(cores_check_environment());
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
     TRY(node_open_stores(n));

@@ -15,6 +15,7 @@
  * answer.
  */
 #include "api/grpc_sync.h"
+#include "base/cores.h"
 #include "base/mem.h"
 #include "cert.h"
 #include "cli.h"
@@ -366,6 +367,10 @@ static struct status *spawn_server(const struct cluster *c, struct node *n)
     posix_spawnattr_t attributes;
     sigset_t none;
     sigset_t all;
+    /* The nodes share this machine's cores. An older release would refuse the key in its file. */
+    char loops[16];
+    (void)snprintf(loops, sizeof(loops), "%u", cores_loops_each((unsigned)c->node_count));
+    (void)setenv("SHERD_LOOPS", loops, 0);
     sigemptyset(&none);
     sigfillset(&all);
     posix_spawn_file_actions_init(&actions);

@@ -15,6 +15,15 @@ from turns import check_turns
 
 BIN = os.environ.get("SHERD_BIN", "build/release/bin")
 
+# SHERD_LOOPS=N runs a test with N loops on each node. Even its first sessions and shards are then spread over them.
+if os.environ.get("SHERD_LOOPS"):
+    os.environ.setdefault("SHERD_LOOPS_SPREAD", "1")
+
+
+def share_cores(environment, nodes):
+    """The environment for one of so many nodes on this machine: they divide its cores, as in `sherd local`."""
+    return {"SHERD_LOOPS": str(min(max(len(os.sched_getaffinity(0)) // nodes, 1), 64)), **environment}
+
 
 PATIENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib", "patient_sherdd.sh")
 

@@ -14,7 +14,7 @@ import urllib.request
 
 import psycopg2
 
-from cluster import BIN, free_port_range
+from cluster import BIN, free_port_range, share_cores
 from turns import check_turns
 
 SHERDD = os.path.abspath(os.path.join(BIN, "sherdd"))
@@ -93,9 +93,11 @@ class Server:
 
     def spawn(self, config=None):
         config = config or self.config()
+        nodes = 3 if self.values.get("cluster.join") else str(self.values.get("cluster.initial")).count("node:")
+        environment = share_cores(self.environment, nodes) if nodes > 1 else self.environment
         with open(self.output, "w") as out:
             self.process = subprocess.Popen([*self.prefix, self.binary, "--config", config], stdin=subprocess.DEVNULL,
-                                            stdout=out, stderr=subprocess.STDOUT, env=self.environment, user=self.user)
+                                            stdout=out, stderr=subprocess.STDOUT, env=environment, user=self.user)
 
     def text(self):
         with open(self.output, errors="replace") as f:

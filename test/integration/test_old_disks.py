@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import sys
 
-from cluster import Cluster, query
+from cluster import Cluster, query, share_cores
 from server import await_that, expect, expect_text, run_cases
 from writer import Writer, check_rows, make_table
 
@@ -28,7 +28,7 @@ class Nodes:
             with open(self.path(node, "output"), "w") as out:
                 self.running[node] = subprocess.Popen(
                     [os.path.abspath(self.c.binaries + "/sherdd"), "--config", self.path(node, "sherd.yaml"), *options],
-                    stdout=out, stderr=out, cwd=self.path(node, ""))
+                    stdout=out, stderr=out, cwd=self.path(node, ""), env=share_cores(os.environ, self.c.nodes))
 
     def text(self, node, name="output"):
         with open(self.path(node, name)) as f:

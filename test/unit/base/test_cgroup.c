@@ -74,9 +74,25 @@ static void finds_the_limit_of_a_container_in_version_1(void **state)
     assert_int_equal(cgroup_memory_limit(root), 6000);
 }
 
+static void rounds_a_cpu_quota_up_to_whole_cores(void **state)
+{
+    (void)state;
+    put("/proc/self/cgroup", "3:cpu,cpuacct:/a\n0::/b/c\n");
+    put("/sys/fs/cgroup/b/c/cpu.max", "max 100000\n");
+    put("/sys/fs/cgroup/cpu/a/cpu.cfs_quota_us", "-1\n");
+    put("/sys/fs/cgroup/cpu/a/cpu.cfs_period_us", "100000\n");
+    assert_int_equal(cgroup_cpu_limit(root), UINT64_MAX);
+    put("/sys/fs/cgroup/b/cpu.max", "250000 100000\n");
+    assert_int_equal(cgroup_cpu_limit(root), 3);
+    put("/sys/fs/cgroup/cpu/a/cpu.cfs_quota_us", "50000\n");
+    assert_int_equal(cgroup_cpu_limit(root), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(rounds_a_cpu_quota_up_to_whole_cores, make_root,
+                                        remove_root),
         cmocka_unit_test_setup_teardown(finds_the_limit_of_a_systemd_unit_or_its_slice, make_root,
                                         remove_root),
         cmocka_unit_test_setup_teardown(finds_the_limit_of_a_container_in_version_1, make_root,

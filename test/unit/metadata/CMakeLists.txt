@@ -8,7 +8,7 @@ foreach(subject client)
   sherd_test(test_metadata_${subject} SOURCES test_${subject}.c ${network} LINK sherd::metadata
              PRIVATE_INCLUDE ${private})
 endforeach()
-foreach(subject node catalog cluster upgrade advisory)
+foreach(subject node catalog cluster upgrade advisory loops)
   sherd_test(test_metadata_${subject} SOURCES test_${subject}.c meta_world.c ${network} LINK sherd::metadata
              PRIVATE_INCLUDE ${private} TIMEOUT 600)
 endforeach()
