@@ -65,6 +65,7 @@ struct ldb_env {
     pthread_t background, remover;
     atomic_bool has_log_ended; /* it stays a prefix of its records, as after a crash */
     _Atomic uint64_t syncs_left_out;
+    _Atomic int log_error; /* of the first write to a log file that failed */
     atomic_int rename_error;   /* errno of a rename that may not be durable, or 0 */
     pthread_mutex_t switching; /* one request for a new memtable at a time */
 
@@ -524,7 +525,14 @@ static bool has_ended(const struct ldb_file *f)
 
 static int write_out(struct ldb_file *f)
 {
-    int error = fs_write_all(f->fd, f->unwritten.data, f->unwritten.len) ? 0 : errno;
+    /* LevelDB would append the batch of the next writer in its queue behind a torn record. */
+    int error = f->kind == FILE_LOG ? f->env->log_error : 0;
+    if (error == 0 && !fs_write_all(f->fd, f->unwritten.data, f->unwritten.len)) {
+        error = errno;
+    }
+    if (error != 0 && f->kind == FILE_LOG) {
+        f->env->log_error = error;
+    }
     struct metric *m =
         f->kind == FILE_LOG ? f->env->options.log_bytes : f->env->options.table_bytes;
     if (m != NULL && f->kind != FILE_MANIFEST) {

@@ -42,6 +42,7 @@ struct sim_loop {
     char *name;
     bool is_dead;
     bool is_paused;
+    bool delays_posts;
     bool is_ready;   /* in sim->ready */
     bool is_running; /* inside its turn */
     /* monotonic = mono_base + (virtual - virtual_base) * rate_ppm / 10^6 */

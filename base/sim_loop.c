@@ -16,6 +16,9 @@
 
 #define PPM 1000000u
 #define YIELD_NS 1000u
+#define POST_NS 50000u
+#define POST_SLOW_NS 20000000u
+#define POST_SLOW_ONE_IN 500u
 #define DISK_BASE_NS 100000u
 #define DISK_SPREAD_NS 300000u
 #define EPOCH_US INT64_C(1767225600000000) /* the wall clock at virtual time 0: 2026-01-01 */
@@ -196,10 +199,21 @@ static void op_ready(struct loop *base)
     }
 }
 
+static void wake_event(void *ctx)
+{
+    (void)ctx; /* leave() finds the mailbox */
+}
+
 static void op_wake(struct loop *base)
 {
     struct sim_loop *l = of(base);
-    if (!l->is_running) {
+    if (l->is_running) {
+        return;
+    }
+    if (l->delays_posts) {
+        uint64_t most_ns = sim_random_below(l->sim, POST_SLOW_ONE_IN) == 0 ? POST_SLOW_NS : POST_NS;
+        sim_push(l->sim, l->sim->now_ns + sim_random_below(l->sim, most_ns), l, wake_event, l);
+    } else {
         sim_mark_ready(l);
     }
 }
@@ -351,6 +365,11 @@ void sim_loop_disk(struct loop *base, uint64_t base_ns, uint64_t spread_ns)
     struct sim_loop *l = of(base);
     l->disk_base_ns = base_ns;
     l->disk_spread_ns = spread_ns;
+}
+
+void sim_loop_delay_posts(struct loop *base, bool on)
+{
+    of(base)->delays_posts = on;
 }
 
 void sim_loop_crash(struct loop *base)

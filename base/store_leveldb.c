@@ -146,10 +146,11 @@ static struct metric *counter(const struct store_options *o, const char *to)
 }
 
 /* The two stores share a fifth of the limit: tcp.c. */
-static size_t descriptors(void)
+static size_t descriptors(const struct store_options *o)
 {
     struct rlimit r;
-    return getrlimit(RLIMIT_NOFILE, &r) == 0 ? r.rlim_cur / 10 : OPEN_FILES_MAX;
+    size_t parts = o->file_sharers > 1 ? 10 * (size_t)o->file_sharers : 10;
+    return getrlimit(RLIMIT_NOFILE, &r) == 0 ? r.rlim_cur / parts : OPEN_FILES_MAX;
 }
 
 static struct ldb_options options_of(const struct store_options *o)
@@ -157,7 +158,7 @@ static struct ldb_options options_of(const struct store_options *o)
     return (struct ldb_options){
         .write_buffer_bytes = o->write_buffer_bytes ? o->write_buffer_bytes : WRITE_BUFFER_DEFAULT,
         .cache_bytes = o->cache_bytes ? o->cache_bytes : CACHE_DEFAULT,
-        .open_files = descriptors() < OPEN_FILES_MAX ? (int)descriptors() : OPEN_FILES_MAX,
+        .open_files = descriptors(o) < OPEN_FILES_MAX ? (int)descriptors(o) : OPEN_FILES_MAX,
         .bloom = o->bloom,
         .create = !o->must_exist,
         .paranoid = o->paranoid,
@@ -169,7 +170,7 @@ static char *open_anew(struct store_ldb *s, const struct store_options *o,
 {
     struct ldb_env_options env = {.write_buffer_bytes = options.write_buffer_bytes,
                                   .has_spare_descriptors =
-                                      descriptors() >= OPEN_FILES_MAX + LDB_ENV_DESCRIPTORS,
+                                      descriptors(o) >= OPEN_FILES_MAX + LDB_ENV_DESCRIPTORS,
                                   .log_bytes = counter(o, "log"),
                                   .table_bytes = counter(o, "tables")};
     ldb_env_close(s->env, s->db);

@@ -172,6 +172,11 @@ struct status *shard_balance_set(struct fiber *f, struct meta_client *c, bool is
     return set(f, c, META_KEY_BALANCE, is_off ? "off" : "");
 }
 
+bool shard_balance_is_off(struct meta_client *c)
+{
+    return meta_get(c, slice_str(META_KEY_BALANCE), NULL, NULL);
+}
+
 struct status *meta_voters_set(struct fiber *f, struct meta_client *c, uint32_t voters)
 {
     return voters == 3 || voters == 5

@@ -29,6 +29,7 @@
 #include <stdio.h>
 
 #define CALL_MS 5000u
+#define GATHER_TRIES_MAX 100u /* passes in which a node may be busy moving a shard between loops */
 #define DOUBLINGS_MAX 6u
 #define DROPPED_SOONER 20u   /* than merge_after, the borders of dropped tables go */
 #define REPORTED_MS 5000u    /* until heartbeats have the size of a shard that has grown */
@@ -355,6 +356,28 @@ static struct status *carry_out(struct fiber *f, struct pair *p)
     return NULL;
 }
 
+/* Has the nodes, one after the other, put both shards in one store. A group of which a replica has
+ * just moved may not know yet how far its members are, so that counts as UNAVAILABLE. */
+static struct status *gather_loops(struct fiber *f, struct pair *p)
+{
+    if (upgrade_version(&p->m->server->fsm.map) < version_of(FEATURE_LOOPS)) {
+        return NULL;
+    }
+    Sherd__V1__MergeRequest q = SHERD__V1__MERGE_REQUEST__INIT;
+    q.step = STEP(GATHER);
+    q.shard_id = p->right->shard_id;
+    q.other = p->left->shard_id;
+    q.if_unused = !p->job.by_hand;
+    bool has_moved = false;
+    for (size_t i = 0; i < p->left->n_replicas; i++) {
+        Sherd__V1__MergeReply *reply = NULL;
+        TRY(sched_call(f, p->m, p->left->replicas[i]->node_id, RPC_SHARD_MERGE, &q, CALL_MS, p->a,
+                       (void **)&reply));
+        has_moved |= reply->has_moved;
+    }
+    return has_moved ? status_new(UNAVAILABLE, "its replicas keep moving between loops") : NULL;
+}
+
 static struct status *gather(struct fiber *f, struct pair *p)
 {
     struct meta_sched *m = p->m;
@@ -368,9 +391,22 @@ static struct status *gather(struct fiber *f, struct pair *p)
         return NULL;
     }
     left->is_busy = right->is_busy = true;
-    struct status *st = sched_decide(f, m, put_intent, p);
+    struct status *apart_here = gather_loops(f, p);
+    struct status *st = apart_here == NULL ? sched_decide(f, m, put_intent, p) : NULL;
     sched_release(m, left);
     sched_release(m, right);
+    if (apart_here != NULL && apart_here->code != STATUS_CONFLICT &&
+        ++m->gather_tries < GATHER_TRIES_MAX) {
+        m->gather_left = left->shard_id;
+        m->gather_right = right->shard_id;
+        status_free(apart_here);
+        return sched_check(f, m);
+    }
+    m->gather_tries = 0;
+    if (apart_here != NULL) {
+        note_failure(p, apart_here);
+        return sched_job_drop(f, m, p->job.id);
+    }
     return st != NULL ? st : carry_out(f, p);
 }
 

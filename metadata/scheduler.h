@@ -146,6 +146,7 @@ struct meta_sched {
     uint64_t followed_ns;               /* the last pass of follow.c */
     uint64_t upgrade_since_ns;          /* the upgrade could be finished, and nobody does */
     bool is_placing;                    /* the place fiber is in a step that changes something */
+    unsigned gather_tries; /* merge.c */
     uint64_t gather_left, gather_right; /* shards that are to come to the same nodes; 0 = none */
     uint64_t merge_from_ns;             /* nothing is looked for before */
     uint64_t closed_ts;                 /* nothing is prepared at or below it, anywhere */

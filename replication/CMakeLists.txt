@@ -2,6 +2,7 @@ sherd_library(replication
   SOURCES
     checkpoint.c
     deliver.c
+    directory.c
     disks.c
     group.c
     host.c
@@ -12,11 +13,13 @@ sherd_library(replication
     log_store.c
     log_store_load.c
     membership.c
+    move.c
     pace.c repair.c
     propose.c
     quiesce.c
     roster.c
     rules.c
+    siblings.c
     transport_tcp.c
     wire.c
   LINK sherd_base

@@ -29,10 +29,15 @@ static uint64_t entry_memory(const struct group *g, uint64_t index)
     return raft_log_entry(&g->raft, index)->buf.len + ENTRY_OVERHEAD_BYTES;
 }
 
+static size_t groups_of_node(const struct group_host *h)
+{
+    return h->group_count + h->groups_elsewhere;
+}
+
 /* What an idle group may hold. */
 static uint64_t resting_bytes(const struct group_host *h)
 {
-    return h->opt.checkpoint_log_bytes / 4 / h->group_count + 2 * RESTING_TRAILING_BYTES;
+    return h->opt.checkpoint_log_bytes / 4 / groups_of_node(h) + 2 * RESTING_TRAILING_BYTES;
 }
 
 /* The log ends with checkpoint_nudge()'s entry: a barrier that is not the first of its term. That is
@@ -68,7 +73,7 @@ bool checkpoint_is_due(struct group *g)
     }
     const struct group_host *h = g->host;
     uint64_t limit = h->opt.checkpoint_log_bytes;
-    bool is_crowded = h->log_bytes / 3 >= limit / 2 && g->log_bytes >= limit / h->group_count;
+    bool is_crowded = h->log_bytes / 3 >= limit / 2 && g->log_bytes >= limit / groups_of_node(h);
     return g->checkpoint_wanted || g->log_bytes >= limit || is_crowded ||
            (is_heavy(g) && is_nudged(g));
 }

@@ -331,6 +331,7 @@ void deliver(struct group *g, uint64_t from_node, const struct wire_message *m)
         break;
     case WIRE_BEAT:
     case WIRE_BEHIND:
+    case WIRE_STILL:
         break;
     }
 }

@@ -4,8 +4,10 @@
 #include "group_impl.h"
 
 #include "base/log.h"
+#include "base/loops.h"
 
 #include <inttypes.h>
+#include <pthread.h>
 
 #define ASK_EVERY_MS 10u
 #define KEEP_EVERY_MS 100u
@@ -20,17 +22,25 @@ struct heard {
     bool has_spoken;   /* to this process */
 };
 
-struct disks {
-    struct group_host *host;
+struct loop_stamp {
     struct log_stamp stamp;
+    struct group_host *host;
+};
+
+struct disks {
+    struct group_host *host; /* of loop 0, which has the timer and the gate */
+    struct loop_stamp stamps[LOOPS_MAX];
+    _Atomic uint64_t writes;
     uint64_t began;
+    pthread_mutex_t mutex; /* guards what follows, up to is_refused */
     struct heard *heard;
     size_t count;
     bool has_news;
     uint64_t keep_ns; /* news are not written before */
     bool is_usual;    /* somebody has sent a note, so all can read one */
     bool is_refused;
-    uint32_t asks_left; /* counted, not timed: a start has long turns in which nobody is heard */
+    /* counted, not timed: a start has long turns in which nobody is heard */
+    _Atomic uint32_t asks_left;
     struct timer ask_timer;
     struct gate answered;
     struct metric *m_refused;
@@ -71,8 +81,11 @@ static struct status *read_records(struct store *log, struct disks *d, struct bu
     if (s.len > 0) {
         return older_copy(get_u64(s.data), get_u64(s.data + 8), get_u64(s.data + 16));
     }
-    TRY(log_read_disk(log, LOG_DISK_WRITES, 8, b, &s));
-    d->began = d->stamp.writes = s.len > 0 ? get_u64(s.data) : 0;
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        TRY(log_read_disk(log, log_disk_writes(i), 8, b, &s));
+        d->began += d->stamps[i].stamp.writes = s.len > 0 ? get_u64(s.data) : 0;
+    }
+    d->writes = d->began;
     TRY(log_read_disk(log, LOG_DISK_HEARD, HEARD_SIZE, b, &s));
     for (size_t at = 0; at < s.len; at += HEARD_SIZE) {
         struct heard *x = heard_of(d, get_u64(s.data + at));
@@ -102,9 +115,12 @@ static struct status *write_record(struct store *log, enum log_disk which, const
 
 static void keep_news(struct log_stamp *stamp, struct buf *out)
 {
-    struct disks *d = CONTAINER_OF(stamp, struct disks, stamp);
-    uint64_t now = loop_now_ns(d->host->loop);
+    struct group_host *h = CONTAINER_OF(stamp, struct loop_stamp, stamp)->host;
+    struct disks *d = h->disks;
+    uint64_t now = loop_now_ns(h->loop);
+    pthread_mutex_lock(&d->mutex);
     if (!d->has_news || now < d->keep_ns) {
+        pthread_mutex_unlock(&d->mutex);
         return;
     }
     d->has_news = false;
@@ -115,6 +131,7 @@ static void keep_news(struct log_stamp *stamp, struct buf *out)
         buf_put_u64(out, d->heard[i].incarnation);
         buf_put_u64(out, d->heard[i].writes);
     }
+    pthread_mutex_unlock(&d->mutex);
 }
 
 /* By the clock, so that it also gets beyond an earlier acceptance of the same copy. */
@@ -139,6 +156,7 @@ struct status *disks_load(struct store *log, struct disks **out)
 {
     struct disks *d = MEM_NEW(struct disks);
     struct buf b = {0};
+    pthread_mutex_init(&d->mutex, NULL);
     struct status *st = read_records(log, d, &b);
     buf_deinit(&b);
     if (st != NULL) {
@@ -157,30 +175,43 @@ static void ask(struct timer *t)
         gate_open(&d->answered);
         return;
     }
+    pthread_mutex_lock(&d->mutex);
     for (size_t i = 0; i < d->count; i++) {
-        if (!d->heard[i].has_spoken && link->is_connected(link, d->heard[i].node_id)) {
-            host_beat(d->host, d->heard[i].node_id);
+        struct heard x = d->heard[i];
+        pthread_mutex_unlock(&d->mutex);
+        if (x.has_spoken) { /* perhaps to another loop */
+            gate_open(&d->answered);
+        } else if (link->is_connected(link, x.node_id)) {
+            host_beat(d->host, x.node_id);
         }
+        pthread_mutex_lock(&d->mutex);
     }
+    pthread_mutex_unlock(&d->mutex);
     timer_start(d->host->loop, t, ms_to_ns(ASK_EVERY_MS));
 }
 
-static bool sends_notes(const struct disks *d)
+static bool sends_notes(const struct group_host *h)
 {
-    const struct version *v = d->host->opt.version;
-    return d->is_usual || (v != NULL && version_has(v, FEATURE_IDENTITY_4));
+    return h->disks->is_usual || h->home != 0 || host_has(h, FEATURE_IDENTITY_4);
 }
 
 void disks_start(struct disks *d, struct group_host *h)
 {
+    struct loop_stamp *own = &d->stamps[h->home];
+    own->host = h;
+    own->stamp.home = h->home;
+    own->stamp.node_writes = &d->writes;
+    own->stamp.news = keep_news;
+    log_store_set_stamp(h->log, &own->stamp);
+    if (h->home != 0) {
+        return;
+    }
     d->host = h;
-    d->stamp.news = keep_news;
-    log_store_set_stamp(h->log, &d->stamp);
     d->m_refused = metric_counter("sherd_disk_refused_total", NULL,
                                   "Starts of other nodes from an older copy of their disk");
     gate_init(&d->answered);
     d->ask_timer.fire = ask;
-    d->asks_left = sends_notes(d) ? h->opt.witness_wait_ms / ASK_EVERY_MS : 0;
+    d->asks_left = sends_notes(h) ? h->opt.witness_wait_ms / ASK_EVERY_MS : 0;
     if (d->asks_left > 0) {
         timer_start(h->loop, &d->ask_timer, 0);
     }
@@ -194,6 +225,7 @@ void disks_destroy(struct disks *d)
     if (d->asks_left > 0) {
         timer_stop(&d->ask_timer);
     }
+    pthread_mutex_destroy(&d->mutex);
     mem_free(d->heard);
     mem_free(d);
 }
@@ -205,22 +237,26 @@ struct status *group_host_await_witness(struct fiber *f, struct group_host *h)
 
 /* ---- envelopes ---- */
 
-void disks_seal(struct disks *d, uint64_t to_node, struct buf *envelope)
+void disks_seal(struct group_host *h, uint64_t to_node, struct buf *envelope)
 {
-    if (sends_notes(d)) {
-        const struct heard *x = heard_of(d, to_node);
+    struct disks *d = h->disks;
+    pthread_mutex_lock(&d->mutex);
+    bool has_note = sends_notes(h);
+    struct heard x = has_note ? *heard_of(d, to_node) : (struct heard){0};
+    pthread_mutex_unlock(&d->mutex);
+    if (has_note) {
         wire_seal(envelope, &(struct wire_note){.began = d->began,
-                                                .writes = d->stamp.writes,
-                                                .your_incarnation = x->incarnation,
-                                                .your_writes = x->writes,
-                                                .is_asking = d->asks_left > 0 && !x->has_spoken});
+                                                .writes = d->writes,
+                                                .your_incarnation = x.incarnation,
+                                                .your_writes = x.writes,
+                                                .is_asking = d->asks_left > 0 && !x.has_spoken});
     }
 }
 
-static void refuse_self(struct disks *d, uint64_t witness, uint64_t heard)
+static void refuse_self(struct group_host *h, uint64_t witness, uint64_t heard)
 {
-    const struct group_host_options *o = &d->host->opt;
-    d->is_refused = true;
+    struct disks *d = h->disks;
+    const struct group_host_options *o = &h->opt;
     struct status *st =
         write_record(o->log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, d->began}, 3);
     if (st != NULL) {
@@ -231,7 +267,7 @@ static void refuse_self(struct disks *d, uint64_t witness, uint64_t heard)
     if (o->on_old_disk != NULL) {
         o->on_old_disk(o->ctx, st);
     } else {
-        host_fatal(d->host, st);
+        host_fatal(h, st);
     }
 }
 
@@ -263,25 +299,30 @@ static bool hear(struct disks *d, struct heard *x, uint64_t incarnation, const s
     return true;
 }
 
-bool disks_admit(struct disks *d, uint64_t from_node, const struct wire_reader *envelope)
+bool disks_admit(struct group_host *h, uint64_t from_node, const struct wire_reader *envelope)
 {
+    struct disks *d = h->disks;
     const struct wire_note *n = &envelope->note;
+    pthread_mutex_lock(&d->mutex);
+    bool was_refused = d->is_refused;
+    d->is_refused |= n->your_incarnation != h->incarnation && n->your_writes > d->began;
     if (d->is_refused) {
-        return false;
-    }
-    if (n->your_incarnation != d->host->incarnation && n->your_writes > d->began) {
-        refuse_self(d, from_node, n->your_writes);
+        pthread_mutex_unlock(&d->mutex);
+        if (!was_refused) {
+            refuse_self(h, from_node, n->your_writes);
+        }
         return false;
     }
     struct heard *x = heard_of(d, from_node);
-    if (!x->has_spoken) {
-        x->has_spoken = true;
-        gate_open(&d->answered);
-    }
+    x->has_spoken = true;
     d->is_usual |= envelope->has_note;
     bool is_sound = !envelope->has_note || hear(d, x, envelope->incarnation, n);
+    pthread_mutex_unlock(&d->mutex);
+    if (h->home == 0) {
+        gate_open(&d->answered);
+    }
     if (n->is_asking) {
-        host_beat(d->host, from_node);
+        host_beat(h, from_node);
     }
     return is_sound;
 }
@@ -294,10 +335,12 @@ bool disks_hold(struct disks *d, const struct group *g)
     struct group_replica replicas[GROUP_REPLICAS_MAX];
     size_t count = group_config(g, replicas, GROUP_REPLICAS_MAX);
     bool is_missed = false;
+    pthread_mutex_lock(&d->mutex);
     for (size_t i = 0; i < count && i < GROUP_REPLICAS_MAX;
          i++) { /* all of them: who is looked up is asked */
         uint64_t id = replicas[i].node_id;
-        is_missed |= id != d->host->opt.node_id && !heard_of(d, id)->has_spoken;
+        is_missed |= id != g->host->opt.node_id && !heard_of(d, id)->has_spoken;
     }
+    pthread_mutex_unlock(&d->mutex);
     return is_missed;
 }

@@ -4,7 +4,8 @@
  *
  * Every synced batch of the log store carries its number. Every envelope says at which number the
  * sender's process began, where it is now, and the last that it has heard of the receiver: a number
- * and the process that said it. What was heard goes to disk with batches that are written anyway.
+ * and the process that said it. With several loops, each log writer numbers its own batches, and the
+ * node's number is the sum of theirs. What was heard goes to disk with batches that are written anyway.
  *
  *  1 A number leaves a node only when it is durable. So a process begins at or above all that earlier
  *    ones have said, whatever crashed and however late an envelope comes: no false refusal.
@@ -19,6 +20,9 @@
  *   index 0 WRITES    sum u64 | number u64
  *   index 1 HEARD     sum u64 | (node u64 | incarnation u64 | number u64) *
  *   index 2 VERDICT   sum u64 | witness u64 | number that it heard u64 | number that was here u64
+ *   index 2 + i       WRITES of loop i, from cluster version 5 on
+ *
+ * Thread rule: the hosts of a node share one struct, which has a mutex.
  */
 #ifndef REPLICATION_DISKS_H
 #define REPLICATION_DISKS_H
@@ -30,12 +34,13 @@ struct disks;
 
 /* INVALID: this disk was found to be an older copy before. */
 struct status *disks_load(struct store *log, struct disks **out) STATUS_MUST_CHECK;
+/* For each host, that of loop 0 first. */
 void disks_start(struct disks *d, struct group_host *h);
 void disks_destroy(struct disks *d);
 /* The last thing that is done to an envelope. */
-void disks_seal(struct disks *d, uint64_t to_node, struct buf *envelope);
+void disks_seal(struct group_host *h, uint64_t to_node, struct buf *envelope);
 /* The first. False: none of its items may be read. */
-bool disks_admit(struct disks *d, uint64_t from_node, const struct wire_reader *envelope);
+bool disks_admit(struct group_host *h, uint64_t from_node, const struct wire_reader *envelope);
 /* Invariant 4. */
 bool disks_hold(struct disks *d, const struct group *g);
 

@@ -8,8 +8,10 @@
  * Checksum: XXH3 over the running checksum, the index and the data of each applied entry. A
  * checkpoint stores it with its index, so it survives the log.
  */
+#include "directory.h"
 #include "replication/pace.h"
 #include "rules.h"
+#include "siblings.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
@@ -647,6 +649,12 @@ struct status *host_run_op(struct fiber *f, struct group_host *h, struct log_op 
     return w.op.st;
 }
 
+static struct status *on_another_loop(uint64_t group_id)
+{
+    return status_new(ALREADY_EXISTS, "group %llu is on another loop of this node",
+                      (unsigned long long)group_id);
+}
+
 struct status *group_bootstrap(struct fiber *f, struct group_host *h, uint64_t group_id,
                                uint64_t replica_id, const struct group_replica *replicas,
                                size_t count)
@@ -677,7 +685,13 @@ struct status *group_bootstrap(struct fiber *f, struct group_host *h, uint64_t g
     w.op.index = 1;
     w.op.entries = &first;
     w.op.count = count > 0 ? 1 : 0;
-    op_wait_run(f, h, &w);
+    w.op.home = h->home;
+    if (directory_create_begin(siblings_directory(h), group_id, h->home)) {
+        op_wait_run(f, h, &w);
+        directory_create_end(siblings_directory(h), group_id, w.op.st == NULL);
+    } else {
+        w.op.st = on_another_loop(group_id);
+    }
     buf_deinit(&encoded);
     return w.op.st;
 }
@@ -693,6 +707,12 @@ static struct status *read_applied(struct group *g)
         store_get(g->host->opt.state, NULL, slice_make(key, key_len), &value, &found);
     g->stored_applied = st == NULL && found && value.len == 8 ? get_u64(value.data) : 0;
     buf_deinit(&value);
+    if (st == NULL && !found && g->image.has_moved) {
+        st = status_hint(status_new(CORRUPT, "damaged state: group %llu is not in state store %u",
+                                    (unsigned long long)g->id, g->host->home),
+                         "The state store is older than the log store: restore the newest, or "
+                         "let the node join with an empty data directory and an unused node.id.");
+    }
     return st;
 }
 
@@ -703,6 +723,7 @@ static struct status *destroy_doomed(struct fiber *f, struct group *g)
     struct op_wait w = {.op = {.kind = LOG_DESTROY, .group = g->id}};
     w.op.replica_id = g->replica_id;
     op_wait_run(f, g->host, &w);
+    directory_set(siblings_directory(g->host), g->id, GROUP_NO_HOME);
     return w.op.st;
 }
 
@@ -714,6 +735,9 @@ static struct status *open_image(struct fiber *f, struct group *g)
     TRY(load.op.st);
     if (!g->image.exists) {
         return status_new(NOT_FOUND, "group %llu is not on this node", (unsigned long long)g->id);
+    }
+    if (g->image.home != h->home && !bug_on(BUG_LOOPS_OPEN_TWICE)) {
+        return on_another_loop(g->id);
     }
     g->replica_id = g->image.replica_id;
     if (g->image.dead_replica_id >= g->replica_id) {
@@ -775,10 +799,12 @@ struct status *group_open(struct fiber *f, struct group_host *h, uint64_t group_
         bump.op.replica_id = g->replica_id;
         op_wait_run(f, h, &bump);
     }
+    directory_note_open(siblings_directory(h), group_id, h->home, true);
     *out_group = g; /* the state machine may be called from here on */
     group_start_library(g);
     if (g->state == GROUP_DAMAGED) {
         *out_group = NULL;
+        directory_note_open(siblings_directory(h), group_id, h->home, false);
         group_stop_library(g);
         host_remove(h, g);
         group_free(g);
@@ -808,6 +834,7 @@ static void close_wait(struct fiber *f, struct group *g)
     if (was_cancelled) {
         fiber_cancel(f);
     }
+    directory_note_open(siblings_directory(g->host), g->id, g->host->home, false);
 }
 
 void group_close(struct fiber *f, struct group *g)

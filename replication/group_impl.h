@@ -81,6 +81,7 @@ struct peer {
     size_t sleepers;          /* groups that sleep for as long as this node is heard */
     uint64_t incarnation;     /* of its process */
     uint64_t behind_until_ns; /* pace.c */
+    struct shared_peer *shared;
 };
 
 /* ---- a replica ---- */
@@ -241,6 +242,7 @@ struct group {
     uint64_t slept_ns;     /* when the leader last told the members to sleep */
     struct peer *sleeps_on[ROSTER_MEMBERS_MAX]; /* whose beats stand in for the group's messages */
     unsigned sleeps_on_count;
+    uint8_t leader_loop; /* of a sleeping follower */
     uint64_t slept_log_bytes, slept_trailing_bytes; /* its part of host->asleep */
     uint64_t idle_since_ns;
     uint64_t idle_last_index;
@@ -264,7 +266,10 @@ struct group_host {
     struct group_host_options opt;
     struct loop *loop;
     struct log_store *log;
+    unsigned home;             /* the number of its loop and of its state store */
+    struct siblings *siblings; /* these two belong to the host of loop 0 */
     struct disks *disks;
+    struct worker *move_worker; /* NULL until the first local move */
     struct worker *checkpoint_worker; /* store_flush() */
     struct worker *install_worker;    /* reads and writes streamed state */
     struct group **buckets;
@@ -293,7 +298,9 @@ struct group_host {
     struct list checkpoints_waiting, checkpoints_flushing;
     struct job flush_job;
     struct status *flush_result;
-    uint64_t log_bytes, trailing_bytes; /* of all groups, at the last tick */
+    uint64_t log_bytes, trailing_bytes; /* of all groups of the node, at the last tick */
+    size_t groups_elsewhere;            /* of the other hosts, at the last tick */
+    int64_t asleep_share;               /* of m_asleep */
     struct {                            /* pace.c: armed while a store is behind */
         struct timer timer;
         uint64_t since_ns, told_ns;
@@ -371,6 +378,11 @@ void host_remove(struct group_host *h, struct group *g);
 struct peer *host_peer(struct group_host *h, uint64_t node_id);
 /* Adds h->item (one encoded item) to the peer's envelope. */
 void host_post_item(struct group_host *h, uint64_t node_id, struct slice item);
+/* An envelope of that node has arrived, on this loop or on another one. */
+void host_heard(struct group_host *h, struct peer *p, uint64_t incarnation, uint64_t heard_ns);
+/* Delivers the rest of an envelope that has been admitted. */
+void host_take_items(struct group_host *h, uint64_t from_node, struct wire_reader *items,
+                     bool may_pass_on);
 void host_beat(struct group_host *h, uint64_t node_id);
 void host_post_bulk(struct group_host *h, uint64_t node_id, const struct wire_message *m);
 void host_schedule(struct group_host *h, struct group *g);
@@ -499,5 +511,8 @@ void quiesce_receive(struct group *g, uint64_t node_id, const struct wire_messag
 void quiesce_end(struct group *g);
 /* Wakes the groups whose sleep depends on that peer. */
 void quiesce_wake_for_peer(struct group_host *h, const struct peer *p);
+/* Wakes the followers whose leader is on one of these loops of that peer. */
+void quiesce_wake_for_loops(struct group_host *h, const struct peer *p, uint64_t loops);
+void quiesce_wake_leaders(struct group_host *h);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * The host: all groups of one node, their common tick, and the envelopes of a turn.
+ * The host: all groups of one loop, their common tick, and the envelopes of a turn.
  *
  * A message that a group sends is encoded into the outbox of the peer node; the first one of a turn
  * schedules flush_task, which runs after everything that is ready, appends the proposals of the
@@ -9,10 +9,13 @@
  *
  * One timer ticks the groups that are awake. Those that sleep (quiesce.c) are not visited.
  */
+#include "directory.h"
 #include "disks.h"
 #include "group_impl.h"
+#include "siblings.h"
 
 #include "base/log.h"
+#include "base/loops.h"
 
 #define HEARTBEAT_MS_DEFAULT 100
 #define ELECTION_MS_DEFAULT 600
@@ -42,24 +45,13 @@ static void options_fill(struct group_host_options *o)
     o->clock_drift_max = o->clock_drift_max > 0 ? o->clock_drift_max : DRIFT_DEFAULT;
 }
 
-struct status *group_host_create(const struct group_host_options *options,
-                                 struct group_host **out_host)
+static struct group_host *host_create(struct group_host_options o, struct siblings *siblings,
+                                      struct disks *disks, uint64_t incarnation)
 {
-    struct group_host_options o = *options;
-    options_fill(&o);
-    if (o.election_ms < 2 * o.heartbeat_ms) {
-        return status_new(
-            INVALID, "the election timeout (%u ms) must be at least twice the heartbeat (%u ms)",
-            o.election_ms, o.heartbeat_ms);
-    }
-    /* What an earlier process wrote last may have failed to reach the disk and still be readable:
-     * it must be durable before anything is acknowledged or built on it. */
-    TRY(store_flush(o.log));
-    struct disks *disks = NULL;
-    TRY(disks_load(o.log, &disks));
     struct group_host *h = MEM_NEW(struct group_host);
     h->opt = o;
     h->loop = o.loop;
+    h->home = loop_index(o.loop);
     h->log = log_store_create(o.loop, o.log);
     log_store_set_hooks(h->log, &(struct log_store_hooks){.failed = log_failed, .ctx = h});
     h->checkpoint_worker = worker_create(o.loop, "checkpoint");
@@ -79,7 +71,7 @@ struct status *group_host_create(const struct group_host_options *options,
     h->flush_job.done = checkpoint_flush_done;
     h->tick_timer.fire = host_tick;
     h->flush_task.run = host_flush;
-    h->incarnation = loop_random(o.loop) | 1;
+    h->incarnation = incarnation;
     h->part_entries_max = APPEND_PART_ENTRIES_MAX;
     h->large_bytes = ENTRY_LARGE_BYTES;
     h->chunk_bytes = INSTALL_CHUNK_BYTES;
@@ -99,8 +91,50 @@ struct status *group_host_create(const struct group_host_options *options,
     timer_start(h->loop, &h->tick_timer, ms_to_ns(o.heartbeat_ms) / 2);
     h->disks = disks;
     disks_start(disks, h);
-    *out_host = h;
+    siblings_join(siblings, h);
+    return h;
+}
+
+struct status *group_host_create(const struct group_host_options *options,
+                                 struct group_host **out_host)
+{
+    struct group_host_options o = *options;
+    options_fill(&o);
+    if (o.election_ms < 2 * o.heartbeat_ms) {
+        return status_new(
+            INVALID, "the election timeout (%u ms) must be at least twice the heartbeat (%u ms)",
+            o.election_ms, o.heartbeat_ms);
+    }
+    /* What an earlier process wrote last may have failed to reach the disk and still be readable:
+     * it must be durable before anything is acknowledged or built on it. */
+    TRY(store_flush(o.log));
+    struct disks *disks = NULL;
+    TRY(disks_load(o.log, &disks));
+    struct siblings *siblings = NULL;
+    struct status *st = siblings_load(o.log, &siblings);
+    if (st != NULL) {
+        disks_destroy(disks);
+        return st;
+    }
+    ASSERT(loop_index(o.loop) == 0);
+    *out_host = host_create(o, siblings, disks, loop_random(o.loop) | 1);
     return NULL;
+}
+
+struct group_host *group_host_create_beside(struct group_host *first,
+                                            const struct group_host_options *own)
+{
+    struct group_host_options o = first->opt;
+    o.loop = own->loop;
+    o.state = own->state;
+    o.link = own->link;
+    o.version = own->version;
+    ASSERT(loop_index(o.loop) != 0);
+    struct group_host *h = host_create(o, first->siblings, first->disks, first->incarnation);
+    h->chunk_bytes = first->chunk_bytes;
+    h->on_fatal = first->on_fatal;
+    h->on_fatal_ctx = first->on_fatal_ctx;
+    return h;
 }
 
 void group_host_destroy(struct group_host *h)
@@ -110,6 +144,7 @@ void group_host_destroy(struct group_host *h)
     }
     h->is_closing = true;
     h->opt.link->on_message = NULL;
+    siblings_leave(h);
     timer_stop(&h->tick_timer);
     timer_stop(&h->behind.timer);
     loop_defer_cancel(&h->flush_task);
@@ -119,6 +154,7 @@ void group_host_destroy(struct group_host *h)
         g->is_closing = true;
         group_freeze(g);
     }
+    worker_destroy(h->move_worker);
     worker_destroy(h->install_worker);
     worker_destroy(h->checkpoint_worker);
     h->install_worker = h->checkpoint_worker = NULL;
@@ -139,7 +175,11 @@ void group_host_destroy(struct group_host *h)
         buf_deinit(&p->outbox);
         mem_free(p);
     }
-    disks_destroy(h->disks);
+    metric_set_share(h->m_asleep, &h->asleep_share, 0);
+    if (h->home == 0) {
+        disks_destroy(h->disks);
+        siblings_destroy(h->siblings);
+    }
     store_batch_destroy(h->batch);
     buf_deinit(&h->item);
     mem_free(h->wire_entries);
@@ -164,13 +204,7 @@ uint64_t group_host_last_sync_us(const struct group_host *h)
 
 size_t group_host_list(struct group_host *h, uint64_t *out_ids, size_t max)
 {
-    size_t n = 0;
-    struct status *st = log_store_list(h->log, out_ids, max, &n);
-    if (st != NULL) {
-        host_fatal(h, status_wrap(st, "list the groups of this node"));
-        return 0;
-    }
-    return n;
+    return directory_list(siblings_directory(h), h->home, out_ids, max);
 }
 
 void host_applied_key(uint8_t out[24], size_t *out_len, uint64_t group_id)
@@ -256,6 +290,7 @@ struct peer *host_peer(struct group_host *h, uint64_t node_id)
     if (p == NULL) {
         p = MEM_NEW(struct peer);
         p->node_id = node_id;
+        p->shared = siblings_peer(h, node_id);
         p->shared_ns = loop_now_ns(h->loop);
         list_head_init(&p->posted_link);
         list_push_back(&h->peers, &p->link);
@@ -269,9 +304,11 @@ static void peer_flush(struct group_host *h, struct peer *p)
     if (p->outbox_items == 0) {
         return;
     }
-    disks_seal(h->disks, p->node_id, &p->outbox);
+    disks_seal(h, p->node_id, &p->outbox);
     if (!h->opt.link->send(h->opt.link, p->node_id, false, buf_slice(&p->outbox))) {
         p->is_full = true; /* Raft tolerates loss; encoding more for it would be a waste */
+    } else {
+        p->shared->sent_ns = loop_now_ns(h->loop);
     }
     p->sent_ns = loop_now_ns(h->loop);
     p->outbox_items = 0;
@@ -309,7 +346,7 @@ void host_post_bulk(struct group_host *h, uint64_t node_id, const struct wire_me
     buf_clear(&h->item);
     wire_start(&h->item, h->incarnation);
     wire_put(&h->item, m, NULL);
-    disks_seal(h->disks, node_id, &h->item);
+    disks_seal(h, node_id, &h->item);
     /* A lost chunk is sent again by the sender's clock. */
     (void)h->opt.link->send(h->opt.link, node_id, true, buf_slice(&h->item));
 }
@@ -335,33 +372,65 @@ static void host_flush(struct task *t)
 
 /* ---- receiving ---- */
 
+void host_heard(struct group_host *h, struct peer *p, uint64_t incarnation, uint64_t heard_ns)
+{
+    uint64_t now = loop_now_ns(h->loop), raft_ns = host_raft_ns(h);
+    uint64_t age = now > heard_ns ? now - heard_ns : 0;
+    p->heard_ns = heard_ns;
+    p->heard_raft_ns = age < raft_ns - p->heard_raft_ns ? raft_ns - age : p->heard_raft_ns;
+    if (p->incarnation != incarnation) {
+        p->incarnation = incarnation;
+        quiesce_wake_for_peer(h, p);
+    }
+}
+
+/* Takes st. */
+static void note_malformed(struct group_host *h, uint64_t from_node, struct status *st)
+{
+    h->malformed_count++;
+    metric_add(h->m_malformed, 1);
+    LOGW("raft", "node %llu sent a message that is not sound: %s", (unsigned long long)from_node,
+         st->message);
+    status_free(st);
+}
+
 static void host_receive(void *ctx, uint64_t from_node, struct slice message)
 {
     struct group_host *h = ctx;
     struct wire_reader wr;
+    struct status *st = wire_open(&wr, message);
+    if (st != NULL) {
+        note_malformed(h, from_node, st);
+        return;
+    }
+    struct peer *p = host_peer(h, from_node);
+    if (disks_admit(h, from_node, &wr)) {
+        p->shared->incarnation = wr.incarnation;
+        p->shared->heard_ns = loop_now_ns(h->loop);
+        host_take_items(h, from_node, &wr, true);
+    }
+}
+
+void host_take_items(struct group_host *h, uint64_t from_node, struct wire_reader *items,
+                     bool may_pass_on)
+{
+    struct peer *p = host_peer(h, from_node);
     struct wire_message m;
     bool more = true;
-    struct peer *p = NULL;
-    struct status *st = wire_open(&wr, message);
-    if (st == NULL) {
-        p = host_peer(h, from_node);
-        if (!disks_admit(h->disks, from_node, &wr)) {
-            return;
+    struct status *st = NULL;
+    host_heard(h, p, items->incarnation, loop_clock_ns(h->loop));
+    for (;;) {
+        if (may_pass_on) {
+            siblings_pass_on(h, from_node, items);
         }
-        p->heard_ns = loop_clock_ns(h->loop);
-        p->heard_raft_ns = host_raft_ns(h);
-        if (p->incarnation != wr.incarnation) {
-            p->incarnation = wr.incarnation;
-            quiesce_wake_for_peer(h, p);
-        }
-    }
-    while (st == NULL) {
-        st = wire_next(&wr, &m, &more);
+        st = wire_next(items, &m, &more);
         if (st != NULL || !more) {
             break;
         }
         if (m.kind == WIRE_BEHIND) {
             pace_receive(h, from_node, m.is_behind);
+        } else if (m.kind == WIRE_STILL) {
+            quiesce_wake_for_loops(h, p, m.still_loops);
         }
         if (!wire_is_of_group(m.kind)) {
             continue;
@@ -374,11 +443,7 @@ static void host_receive(void *ctx, uint64_t from_node, struct slice message)
         }
     }
     if (st != NULL) {
-        h->malformed_count++;
-        metric_add(h->m_malformed, 1);
-        LOGW("raft", "node %llu sent a message that is not sound: %s",
-             (unsigned long long)from_node, st->message);
-        status_free(st);
+        note_malformed(h, from_node, st);
     }
 }
 
@@ -410,6 +475,7 @@ static void send_beats(struct group_host *h)
             p->shared_ns = now;
         }
         if (p->outbox_items == 0 && now - p->sent_ns >= ms_to_ns(h->opt.heartbeat_ms) &&
+            p->shared->sent_ns + ms_to_ns(h->opt.heartbeat_ms) <= now &&
             now - p->shared_ns < ms_to_ns(PEER_UNSHARED_MS) &&
             h->opt.link->is_connected(h->opt.link, p->node_id)) {
             host_beat(h, p->node_id);
@@ -436,6 +502,7 @@ static void host_tick(struct timer *t)
     }
     h->log_bytes = log_bytes + h->asleep.log_bytes;
     h->trailing_bytes = trailing_bytes + h->asleep.trailing_bytes;
-    metric_set(h->m_asleep, (int64_t)h->asleep.count);
+    metric_set_share(h->m_asleep, &h->asleep_share, (int64_t)h->asleep.count);
+    siblings_tick(h);
     send_beats(h);
 }

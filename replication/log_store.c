@@ -196,9 +196,28 @@ static void delete_entries(struct log_store *ls, const struct log_op *op)
     }
 }
 
+static void put_home(struct log_store *ls, const struct log_op *op)
+{
+    log_record_start(&ls->scratch, op->group, LOG_REC_HOME, 0);
+    buf_put_u8(&ls->scratch, (uint8_t)op->home);
+    buf_put_u8(&ls->scratch, op->kind == LOG_MOVE);
+    log_record_put(&ls->scratch, ls->batch);
+}
+
+static void put_leftover(struct log_store *ls, uint64_t group, unsigned home, struct slice ranges)
+{
+    if (ranges.len == 0) {
+        delete_record(ls, group, LOG_REC_LEFTOVER, home);
+        return;
+    }
+    log_record_start(&ls->scratch, group, LOG_REC_LEFTOVER, home);
+    buf_put_slice(&ls->scratch, ranges);
+    log_record_put(&ls->scratch, ls->batch);
+}
+
 static void put_stamp(struct log_store *ls)
 {
-    log_record_start(&ls->scratch, 0, LOG_REC_DISK, LOG_DISK_WRITES);
+    log_record_start(&ls->scratch, 0, LOG_REC_DISK, log_disk_writes(ls->stamp->home));
     buf_put_u64(&ls->scratch, ls->writes + 1);
     log_record_put(&ls->scratch, ls->batch);
     if (ls->news.len > 0) {
@@ -242,6 +261,33 @@ static struct status *create_group(struct log_store *ls, struct log_op *op)
         put_meta(ls, op);
         put_entries(ls, op);
     }
+    if (op->st == NULL && op->home != 0) {
+        put_home(ls, op);
+    }
+    return NULL;
+}
+
+static struct status *move_group(struct log_store *ls, struct log_op *op)
+{
+    TRY(batch_write(ls)); /* it may have a checkpoint of this group */
+    static const enum log_record kinds[] = {LOG_REC_META, LOG_REC_SNAPSHOT, LOG_REC_MARK,
+                                            LOG_REC_DEAD, LOG_REC_HOME};
+    struct log_image image = {0};
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && op->st == NULL; i++) {
+        op->st = log_read_record(ls->store, op->group, kinds[i], &image);
+    }
+    if (op->st == NULL && (!image.exists || image.dead_replica_id >= image.replica_id ||
+                           image.has_mark || image.snapshot.index > op->index)) {
+        op->st = status_new(CONFLICT, "the log of group %llu does not reach back to the copy",
+                            (unsigned long long)op->group);
+    }
+    if (op->st == NULL) {
+        ASSERT(image.home == op->old_home);
+        put_home(ls, op);
+        put_leftover(ls, op->group, op->home, slice_make(NULL, 0));
+        put_leftover(ls, op->group, op->old_home, op->ranges);
+    }
+    log_image_deinit(&image);
     return NULL;
 }
 
@@ -260,7 +306,8 @@ static struct status *destroy_group(struct log_store *ls, const struct log_op *o
     struct store_iter *it = store_iter_create(ls->store, NULL);
     store_iter_seek(it, slice_make(start, sizeof start));
     while (store_iter_valid(it) && store_iter_key(it).len == LOG_KEY_SIZE &&
-           memcmp(store_iter_key(it).data, start, 8) == 0) {
+           memcmp(store_iter_key(it).data, start, 8) == 0 &&
+           store_iter_key(it).data[8] != LOG_REC_LEFTOVER) {
         store_batch_delete(ls->batch, store_iter_key(it));
         store_iter_next(it);
     }
@@ -269,7 +316,7 @@ static struct status *destroy_group(struct log_store *ls, const struct log_op *o
     return NULL;
 }
 
-/* Adds one operation to the batch; LOAD, CREATE and DESTROY read, and so write the batch first. */
+/* Adds one operation to the batch; those that read write the batch first. */
 static struct status *encode_op(struct log_store *ls, struct log_op *op)
 {
     switch (op->kind) {
@@ -301,6 +348,11 @@ static struct status *encode_op(struct log_store *ls, struct log_op *op)
         return NULL;
     case LOG_DESTROY:
         return destroy_group(ls, op);
+    case LOG_LEFTOVER:
+        put_leftover(ls, op->group, op->home, op->ranges);
+        return NULL;
+    case LOG_MOVE:
+        return move_group(ls, op);
     case LOG_LOAD:
         TRY(batch_write(ls));
         op->st = log_read_group(ls->store, op->group, op->image);
@@ -395,6 +447,7 @@ static void job_done(struct job *j)
         list_splice_back(&done, &ls->active);
     }
     if (ls->stamp != NULL) {
+        *ls->stamp->node_writes += ls->writes - ls->stamp->writes;
         ls->stamp->writes = ls->writes;
     }
     if (ls->worker != NULL) {
@@ -413,34 +466,4 @@ void log_store_write_through(struct log_store *ls)
     if (ls->is_busy && !ls->has_run) {
         job_run(&ls->job);
     }
-}
-
-struct status *log_store_list(struct log_store *ls, uint64_t *out_ids, size_t max,
-                              size_t *out_count)
-{
-    struct store_iter *it = store_iter_create(ls->store, NULL);
-    size_t n = 0;
-    uint8_t key[LOG_KEY_SIZE];
-    log_key(key, 0, (enum log_record)0, 0);
-    for (store_iter_seek(it, slice_make(key, sizeof key)); store_iter_valid(it);) {
-        struct slice k = store_iter_key(it);
-        if (k.len != LOG_KEY_SIZE) {
-            store_iter_next(it);
-            continue;
-        }
-        uint64_t group = get_u64(k.data);
-        if (k.data[8] == LOG_REC_META) {
-            if (n < max) {
-                out_ids[n] = group;
-            }
-            n++;
-        }
-        if (group == UINT64_MAX) {
-            break;
-        }
-        log_key(key, group + 1, (enum log_record)0, 0);
-        store_iter_seek(it, slice_make(key, sizeof key));
-    }
-    *out_count = n;
-    return store_iter_close(it, NULL);
 }

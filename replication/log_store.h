@@ -8,6 +8,10 @@
  * one group never overtake each other, which is what makes truncate-then-append and
  * vote-then-message safe (rule 12).
  *
+ * Each loop with replicas has a log_store of its own, with its queue and its writer thread, on the
+ * same store. LevelDB joins the batches of all writers that wait, and syncs once for them. Only the
+ * loop that is the home of a group writes its records (directory.h).
+ *
  * Records: key = group u64 | kind u8 | index u64, big-endian, so that a group is one contiguous
  * range, in log order. Every value starts with a checksum over its key and the rest of the value.
  *
@@ -17,6 +21,10 @@
  *   ENTRY               sum u64 | term u64 | type u8 | payload
  *   DEAD (index 0)      sum u64 | highest replica id that was ever destroyed here
  *   DISK (group 0)      disks.h
+ *   HOME (index 0)      sum u64 | home u8 | has moved u8; absent: home 0 (replication/homes.h)
+ *   LEFTOVER            sum u64 | ranges: keys that a start deletes in the state store `index`
+ *
+ * The last two are written from cluster version 5 on.
  *
  * A failed write is never reported to Raft: the process ends (rule 11), or in simulation the node.
  */
@@ -47,6 +55,8 @@ struct log_image {
     bool exists;
     uint64_t term, vote, replica_id;
     uint64_t dead_replica_id;
+    unsigned home;
+    bool has_moved; /* its state has been copied into the store of its home */
     bool has_snapshot;
     struct log_snapshot snapshot;
     bool has_mark;
@@ -66,9 +76,11 @@ enum log_op_kind {
     LOG_SNAPSHOT, /* snapshot; drops entries index .. last when index > 0 */
     LOG_MARK,     /* snapshot and ranges: an install begins to replace the state */
     LOG_INSTALL,  /* snapshot; drops all entries (index .. last) and the mark */
-    LOG_CREATE,   /* term, vote, replica_id, entries: refused when there is one */
+    LOG_CREATE,   /* term, vote, replica_id, entries, home: refused when there is one */
     LOG_DOOM,     /* DEAD becomes replica_id: its removal has begun */
-    LOG_DESTROY,  /* everything but DEAD, which becomes replica_id */
+    LOG_DESTROY,  /* everything but LEFTOVER and DEAD, which becomes replica_id */
+    LOG_LEFTOVER, /* home, ranges; no ranges remove the record */
+    LOG_MOVE,     /* home, old_home, ranges: refused when the checkpoint is above index */
     LOG_LOAD,     /* reads the group into image */
 };
 
@@ -84,10 +96,11 @@ struct log_op {
     const struct raft_entry *entries; /* borrowed until done */
     unsigned count;
     uint64_t term, vote, replica_id;
+    unsigned home, old_home;
     struct log_snapshot *snapshot; /* borrowed until done */
     struct slice ranges;           /* borrowed until done */
     struct log_image *image;       /* filled by LOAD */
-    struct status *st;             /* LOAD and CREATE: CORRUPT, ALREADY_EXISTS; owned by done */
+    struct status *st;             /* of LOAD, CREATE and MOVE; owned by done */
 };
 
 struct log_store_hooks {
@@ -102,7 +115,9 @@ struct log_store_hooks {
 
 /* What every batch carries besides its operations (disks.h). Used on the loop. */
 struct log_stamp {
+    unsigned home;   /* each writer numbers its own batches */
     uint64_t writes; /* number of the last batch that is durable */
+    _Atomic uint64_t *node_writes; /* the sum of `writes` over all loops */
     /* Before a batch: may put the fields of a new HEARD record into out. */
     void (*news)(struct log_stamp *stamp, struct buf *out);
 };
@@ -116,9 +131,6 @@ void log_store_set_stamp(struct log_store *ls, struct log_stamp *stamp);
 /* op must stay until done. */
 void log_store_submit(struct log_store *ls, struct log_op *op);
 uint64_t log_store_last_sync_us(const struct log_store *ls);
-/* Groups that have a META record, ascending. Reads: at start-up only. */
-struct status *log_store_list(struct log_store *ls, uint64_t *out_ids, size_t max,
-                              size_t *out_count) STATUS_MUST_CHECK;
 /* Simulation: the write that is under way reaches the disk, and the node dies before it hears. */
 void log_store_write_through(struct log_store *ls);
 
@@ -131,9 +143,16 @@ enum log_record {
     LOG_REC_MARK,
     LOG_REC_ENTRY,
     LOG_REC_DEAD,
-    LOG_REC_DISK
+    LOG_REC_DISK,
+    LOG_REC_HOME,
+    LOG_REC_LEFTOVER
 };
 enum log_disk { LOG_DISK_WRITES, LOG_DISK_HEARD, LOG_DISK_VERDICT };
+/* The WRITES record of a loop. */
+static inline enum log_disk log_disk_writes(unsigned home)
+{
+    return home == 0 ? LOG_DISK_WRITES : (enum log_disk)(LOG_DISK_VERDICT + home);
+}
 
 void log_key(uint8_t out[LOG_KEY_SIZE], uint64_t group, enum log_record kind, uint64_t index);
 /* Starts a record in b: key, then room for the checksum; the caller appends the fields, then seals.
@@ -143,6 +162,14 @@ void log_record_put(struct buf *b, struct store_batch *batch);
 void log_snapshot_encode(struct buf *b, const struct log_snapshot *s);
 struct status *log_read_group(struct store *s, uint64_t group,
                               struct log_image *out) STATUS_MUST_CHECK;
+/* One record of a group that is not an entry, added to `image` if it is there. */
+struct status *log_read_record(struct store *s, uint64_t group, enum log_record kind,
+                               struct log_image *image) STATUS_MUST_CHECK;
+/* Calls `found` for each group, with no ranges, and for each LEFTOVER record. */
+struct status *log_read_homes(struct store *s,
+                              void (*found)(void *ctx, uint64_t group, unsigned home,
+                                            struct slice ranges),
+                              void *ctx) STATUS_MUST_CHECK;
 /* The fields of a DISK record, in b: a multiple of `unit` bytes, none if it is absent. */
 struct status *log_read_disk(struct store *s, enum log_disk which, size_t unit, struct buf *b,
                              struct slice *out) STATUS_MUST_CHECK;

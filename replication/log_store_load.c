@@ -10,6 +10,7 @@
 #include "wire.h"
 
 #include "base/check.h"
+#include "base/loops.h"
 #include "base/mem.h"
 
 #define XXH_STATIC_LINKING_ONLY /* the streaming state on the stack */
@@ -187,6 +188,12 @@ static struct status *take_record(struct log_image *image, uint64_t group, struc
     case LOG_REC_DEAD:
         image->dead_replica_id = read_u64(&r);
         return reader_ok(&r) ? NULL : damaged(group, "record of destroyed replicas", 0);
+    case LOG_REC_HOME:
+        image->home = read_u8(&r);
+        image->has_moved = read_u8(&r) != 0;
+        return reader_ok(&r) && image->home < LOOPS_MAX ? NULL : damaged(group, "home record", 0);
+    case LOG_REC_LEFTOVER:
+        return index < LOOPS_MAX && fields.len > 0 ? NULL : damaged(group, "leftover record", 0);
     default:
         return damaged(group, "record", 0);
     }
@@ -249,4 +256,65 @@ struct status *log_read_group(struct store *s, uint64_t group, struct log_image 
         log_image_deinit(out);
     }
     return st;
+}
+
+struct status *log_read_record(struct store *s, uint64_t group, enum log_record kind,
+                               struct log_image *image)
+{
+    ASSERT(kind != LOG_REC_ENTRY);
+    uint8_t bytes[LOG_KEY_SIZE];
+    log_key(bytes, group, kind, 0);
+    struct slice key = slice_make(bytes, sizeof bytes);
+    struct buf value = {0};
+    size_t capacity = 0;
+    bool found = false;
+    struct status *st = store_get(s, NULL, key, &value, &found);
+    if (st == NULL && found) {
+        st = take_record(image, group, key, buf_slice(&value), &capacity);
+    }
+    buf_deinit(&value);
+    return st;
+}
+
+static bool is_at_group(const struct store_iter *it, uint64_t group)
+{
+    return store_iter_valid(it) && store_iter_key(it).len == LOG_KEY_SIZE &&
+           get_u64(store_iter_key(it).data) == group;
+}
+
+/* HOME and LEFTOVER are the last records of a group, so each group takes one seek. */
+struct status *log_read_homes(struct store *s,
+                              void (*found)(void *ctx, uint64_t group, unsigned home,
+                                            struct slice ranges),
+                              void *ctx)
+{
+    struct store_iter *it = store_iter_create(s, NULL);
+    struct status *st = NULL;
+    uint8_t start[LOG_KEY_SIZE];
+    log_key(start, 1, (enum log_record)0, 0);
+    store_iter_seek(it, slice_make(start, sizeof start));
+    while (st == NULL && store_iter_valid(it)) {
+        if (store_iter_key(it).len != LOG_KEY_SIZE) {
+            store_iter_next(it);
+            continue;
+        }
+        uint64_t group = get_u64(store_iter_key(it).data);
+        bool exists = store_iter_key(it).data[8] == LOG_REC_META;
+        struct log_image image = {0};
+        size_t capacity = 0;
+        log_key(start, group, LOG_REC_HOME, 0);
+        for (store_iter_seek(it, slice_make(start, sizeof start));
+             st == NULL && is_at_group(it, group); store_iter_next(it)) {
+            struct slice key = store_iter_key(it), value = store_iter_value(it);
+            st = take_record(&image, group, key, value, &capacity);
+            if (st == NULL && key.data[8] == LOG_REC_LEFTOVER) {
+                found(ctx, group, (unsigned)get_u64(key.data + 9),
+                      slice_make(value.data + SUM_SIZE, value.len - SUM_SIZE));
+            }
+        }
+        if (st == NULL && exists) {
+            found(ctx, group, image.home, slice_make(NULL, 0));
+        }
+    }
+    return store_iter_close(it, st);
 }

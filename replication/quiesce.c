@@ -92,6 +92,24 @@ void quiesce_wake_for_peer(struct group_host *h, const struct peer *p)
     wake_dependents(&h->followers_asleep, p);
 }
 
+void quiesce_wake_for_loops(struct group_host *h, const struct peer *p, uint64_t loops)
+{
+    LIST_FOREACH_SAFE(it, next, &h->followers_asleep)
+    {
+        struct group *g = LIST_ITEM(it, struct group, tick_link);
+        if (g->sleeps_on[0] == p && (loops >> g->leader_loop & 1) != 0) {
+            quiesce_end(g);
+        }
+    }
+}
+
+void quiesce_wake_leaders(struct group_host *h)
+{
+    while (!list_is_empty(&h->leaders_asleep)) {
+        quiesce_end(LIST_ITEM(h->leaders_asleep.next, struct group, tick_link));
+    }
+}
+
 /* By the library's clock: a stall of this loop must not wake all groups, which would add to it. */
 static bool is_silent(const struct group_host *h, const struct peer *p)
 {
@@ -135,6 +153,7 @@ static void send_to_sleep(struct group *g)
     m.quiesce.term = r->current_term;
     m.quiesce.last_index = raft_log_last(r);
     m.quiesce.commit = r->commit_index;
+    m.quiesce.loop = (uint8_t)g->host->home;
     for (unsigned i = 0; i < r->configuration.n; i++) {
         const struct raft_server *s = &r->configuration.servers[i];
         uint64_t node_id;
@@ -201,6 +220,7 @@ void quiesce_receive(struct group *g, uint64_t node_id, const struct wire_messag
         if (!g->is_quiet) {
             sleep_on(g, host_peer(g->host, node_id));
         }
+        g->leader_loop = m->quiesce.loop;
         sleep_in(g, &g->host->followers_asleep);
     }
 }

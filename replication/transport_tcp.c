@@ -11,14 +11,20 @@
  * Connections are made when something is to be sent, again after 50 ms, doubling up to 1 s; a peer
  * that connects to us is tried at once. Messages to a peer that is away, or whose queue is full,
  * are dropped: Raft tolerates loss, not unbounded memory.
+ *
+ * With several loops, each loop that has replicas has a link with outgoing connections of its own.
+ * The link of loop 0 listens, and hands each connection to the link that reads the fewest.
  */
-#include "replication/group.h"
+#include "replication/homes.h"
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/tcp.h"
+
+#include <pthread.h>
 
 #define MAGIC "sherdrft"
 #define HELLO_VERSION 1
@@ -44,6 +50,7 @@ struct outlet {
     uint32_t backoff_ms;
     uint64_t not_before_ns; /* of the next attempt */
     uint64_t connected_ns;
+    uint64_t hellos; /* of the node, at the last attempt */
 };
 
 struct tcp_peer {
@@ -63,6 +70,13 @@ struct inlet {
     struct buf in;
 };
 
+/* The links of one node. */
+struct link_family {
+    pthread_mutex_t mutex; /* guards `links` */
+    struct link_tcp *links[LOOPS_MAX];
+    _Atomic uint64_t hellos; /* a peer may have come back since an attempt with a lower number */
+};
+
 struct link_tcp {
     struct peer_link base;
     struct loop *loop;
@@ -73,7 +87,10 @@ struct link_tcp {
     void *resolve_ctx;
     struct list peers;
     struct list inlets;
-    unsigned inlet_count;
+    struct link_family *family;   /* belongs to the link of loop 0 */
+    _Atomic unsigned inlet_count; /* with those that are on the way */
+    _Atomic unsigned arriving;    /* a link that is destroyed is freed by the last of them */
+    bool is_destroyed;
     struct metric *refused, *dropped, *bytes_out;
 };
 
@@ -146,9 +163,12 @@ static void outlet_connect(struct outlet *o)
     struct link_tcp *l = o->link;
     char host[256];
     uint16_t port;
-    if (o->stream != NULL || o->attempt != NULL || loop_now_ns(l->loop) < o->not_before_ns) {
+    uint64_t hellos = l->family->hellos;
+    if (o->stream != NULL || o->attempt != NULL ||
+        (loop_now_ns(l->loop) < o->not_before_ns && o->hellos == hellos)) {
         return;
     }
+    o->hellos = hellos;
     if (!l->resolve(l->resolve_ctx, o->node_id, host, sizeof host, &port)) {
         backoff_grow(o);
         return;
@@ -265,6 +285,7 @@ static bool take_hello(struct inlet *in, struct reader *r)
     in->has_hello = true;
     in->node_id = from;
     timer_stop(&in->hello_timer);
+    l->family->hellos += loops_max(l->loop) > 1;
     struct tcp_peer *p = peer_get(l, from); /* it lives: no need to wait before we try again */
     for (int i = 0; i < 2; i++) {
         p->outlets[i].not_before_ns = 0;
@@ -312,19 +333,13 @@ static void inlet_read(void *ctx, struct slice bytes)
     }
 }
 
-static void link_accept(void *ctx, struct tcp *stream)
+/* The connection is counted already. */
+static void inlet_open(struct link_tcp *l, struct tcp *stream)
 {
-    struct link_tcp *l = ctx;
-    if (l->inlet_count >= ACCEPTED_MAX) {
-        metric_add(l->refused, 1);
-        tcp_close(stream);
-        return;
-    }
     struct inlet *in = MEM_NEW(struct inlet);
     in->owner = l;
     in->stream = stream;
     in->hello_timer.fire = hello_late;
-    l->inlet_count++;
     list_push_back(&l->inlets, &in->link);
     timer_start(l->loop, &in->hello_timer, ms_to_ns(HELLO_TIMEOUT_MS));
     tcp_start(stream, inlet_read, inlet_closed, in);
@@ -333,11 +348,73 @@ static void link_accept(void *ctx, struct tcp *stream)
     }
 }
 
+struct handed_inlet {
+    struct link_tcp *link;
+    struct tcp_detached stream;
+};
+
+static void inlet_arrive(struct loop *loop, void *arg)
+{
+    struct handed_inlet x = *(struct handed_inlet *)arg;
+    mem_free(arg);
+    struct tcp *stream = tcp_attach(loop, x.stream);
+    if (stream != NULL && !x.link->is_destroyed) {
+        inlet_open(x.link, stream);
+    } else {
+        x.link->inlet_count--;
+        if (stream != NULL) {
+            tcp_close(stream);
+        }
+    }
+    if (--x.link->arriving == 0 && x.link->is_destroyed) {
+        mem_free(x.link);
+    }
+}
+
+static void link_accept(void *ctx, struct tcp *stream)
+{
+    struct link_tcp *l = ctx, *least = l;
+    struct handed_inlet x;
+    pthread_mutex_lock(&l->family->mutex);
+    for (unsigned i = 1; i < LOOPS_MAX; i++) {
+        struct link_tcp *other = l->family->links[i];
+        least = other != NULL && other->inlet_count < least->inlet_count ? other : least;
+    }
+    if (least->inlet_count >= ACCEPTED_MAX) {
+        metric_add(l->refused, 1);
+        tcp_close(stream);
+    } else if (least == l || status_consume(tcp_detach(stream, &x.stream))) {
+        l->inlet_count++;
+        inlet_open(l, stream);
+    } else {
+        x.link = least;
+        least->inlet_count++;
+        least->arriving++;
+        struct handed_inlet *handed = MEM_NEW(struct handed_inlet);
+        *handed = x;
+        loops_send(l->loop, loop_index(least->loop), inlet_arrive, handed);
+    }
+    pthread_mutex_unlock(&l->family->mutex);
+}
+
+void peer_link_tcp_spread(struct peer_link *first)
+{
+    struct link_tcp *l = link_of(first);
+    unsigned links = 1;
+    pthread_mutex_lock(&l->family->mutex);
+    for (unsigned i = 1; i < LOOPS_MAX; i++) {
+        links += l->family->links[i] != NULL;
+    }
+    pthread_mutex_unlock(&l->family->mutex);
+    for (unsigned kept = l->inlet_count / links + 2; l->inlet_count > kept;) {
+        inlet_close(LIST_ITEM(l->inlets.prev, struct inlet, link));
+    }
+}
+
 /* ---- life ---- */
 
-struct status *peer_link_tcp_create(struct loop *loop, uint64_t node_id, uint64_t cluster_id,
-                                    const char *host, uint16_t port, peer_resolve_fn resolve,
-                                    void *resolve_ctx, struct peer_link **out_link)
+static struct link_tcp *link_create(struct loop *loop, uint64_t node_id, uint64_t cluster_id,
+                                    peer_resolve_fn resolve, void *resolve_ctx)
 {
     struct link_tcp *l = MEM_NEW(struct link_tcp);
     l->base.send = link_send;
@@ -353,13 +430,41 @@ struct status *peer_link_tcp_create(struct loop *loop, uint64_t node_id, uint64_
     l->dropped = metric_counter("sherd_raft_dropped_total", NULL,
                                 "Raft messages dropped: peer away or queue full");
     l->bytes_out = metric_counter("sherd_raft_sent_bytes_total", NULL, "Raft bytes sent");
+    return l;
+}
+
+struct status *peer_link_tcp_create(struct loop *loop, uint64_t node_id, uint64_t cluster_id,
+                                    const char *host, uint16_t port, peer_resolve_fn resolve,
+                                    void *resolve_ctx, struct peer_link **out_link)
+{
+    struct link_tcp *l = link_create(loop, node_id, cluster_id, resolve, resolve_ctx);
     struct status *st = tcp_listen(loop, host, port, link_accept, l, &l->listener);
     if (st != NULL) {
         mem_free(l);
         return st;
     }
+    l->family = MEM_NEW(struct link_family);
+    pthread_mutex_init(&l->family->mutex, NULL);
     *out_link = &l->base;
     return NULL;
+}
+
+static void family_set(struct link_tcp *l, struct link_tcp *member)
+{
+    pthread_mutex_lock(&l->family->mutex);
+    l->family->links[loop_index(l->loop)] = member;
+    pthread_mutex_unlock(&l->family->mutex);
+}
+
+struct peer_link *peer_link_tcp_create_beside(struct peer_link *first, struct loop *loop,
+                                              peer_resolve_fn resolve, void *resolve_ctx)
+{
+    const struct link_tcp *head = link_of(first);
+    struct link_tcp *l = link_create(loop, head->node_id, head->cluster_id, resolve, resolve_ctx);
+    l->tls = head->tls;
+    l->family = head->family;
+    family_set(l, l);
+    return &l->base;
 }
 
 void peer_link_tcp_secure(struct peer_link *base, struct tls *tls)
@@ -379,7 +484,13 @@ void peer_link_tcp_destroy(struct peer_link *base)
     }
     struct link_tcp *l = link_of(base);
     struct list *item;
-    tcp_listener_close(l->listener);
+    if (l->listener != NULL) {
+        tcp_listener_close(l->listener);
+        pthread_mutex_destroy(&l->family->mutex);
+        mem_free(l->family);
+    } else {
+        family_set(l, NULL);
+    }
     while (!list_is_empty(&l->inlets)) {
         inlet_close(LIST_ITEM(l->inlets.next, struct inlet, link));
     }
@@ -395,5 +506,8 @@ void peer_link_tcp_destroy(struct peer_link *base)
         }
         mem_free(p);
     }
-    mem_free(l);
+    l->is_destroyed = true;
+    if (l->arriving == 0) {
+        mem_free(l);
+    }
 }

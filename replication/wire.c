@@ -90,6 +90,9 @@ static void put_body(struct buf *b, const struct wire_message *m, const struct r
         buf_put_u64(b, m->quiesce.term);
         buf_put_u64(b, m->quiesce.last_index);
         buf_put_u64(b, m->quiesce.commit);
+        if (m->quiesce.loop != 0) {
+            buf_put_u8(b, m->quiesce.loop);
+        }
         break;
     case WIRE_INSTALL_BEGIN:
         put_install_begin(b, &m->install_begin);
@@ -108,6 +111,9 @@ static void put_body(struct buf *b, const struct wire_message *m, const struct r
         break;
     case WIRE_BEHIND:
         buf_put_u8(b, m->is_behind);
+        break;
+    case WIRE_STILL:
+        buf_put_u64(b, m->still_loops);
         break;
     case WIRE_BEAT:
         break;
@@ -308,7 +314,8 @@ static bool read_body(struct reader *r, struct wire_message *m)
         m->quiesce.term = read_u64(r);
         m->quiesce.last_index = read_u64(r);
         m->quiesce.commit = read_u64(r);
-        return true;
+        m->quiesce.loop = reader_left(r) > 0 ? read_u8(r) : 0;
+        return m->quiesce.loop < 64;
     case WIRE_INSTALL_BEGIN:
         return read_install_begin(r, &m->install_begin);
     case WIRE_INSTALL_CHUNK:
@@ -323,6 +330,9 @@ static bool read_body(struct reader *r, struct wire_message *m)
         m->is_behind = flag == 1;
         return flag <= 1;
     }
+    case WIRE_STILL:
+        m->still_loops = read_u64(r);
+        return true;
     case WIRE_BEAT:
         return true;
     }
@@ -342,7 +352,7 @@ struct status *wire_next(struct wire_reader *wr, struct wire_message *out, bool 
     if (!reader_ok(&wr->r) || len > WIRE_ITEM_MAX) {
         return status_new(CORRUPT, "raft envelope: truncated item");
     }
-    if (kind < WIRE_APPEND || kind > WIRE_BEHIND) {
+    if (kind < WIRE_APPEND || kind > WIRE_STILL) {
         return status_new(CORRUPT, "raft envelope: unknown item %u", kind);
     }
     memset(out, 0, sizeof *out);
@@ -361,6 +371,20 @@ struct status *wire_next(struct wire_reader *wr, struct wire_message *out, bool 
     }
     *out_more = true;
     return NULL;
+}
+
+bool wire_peek(const struct wire_reader *wr, struct slice *out_item, unsigned *out_kind,
+               uint64_t *out_group)
+{
+    struct reader r = wr->r;
+    *out_kind = read_u8(&r);
+    struct slice body = read_raw(&r, read_u32(&r));
+    if (!reader_ok(&r)) {
+        return false;
+    }
+    *out_item = slice_make(wr->r.pos, WIRE_ITEM_HEADER + body.len);
+    *out_group = wire_is_of_group(*out_kind) && body.len >= 8 ? get_u64(body.data) : 0;
+    return true;
 }
 
 struct status *wire_decode(struct slice envelope, size_t *out_items)

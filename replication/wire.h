@@ -7,6 +7,8 @@
  *   item       kind u8 | body length u32 | body
  *   body       group u64 | from replica u64 | to replica u64 | fields of the kind
  *              BEAT: empty. BEHIND (from cluster version 3): u8 0 or 1
+ *              STILL (from cluster version 5): u64 with a bit for each loop that stands still
+ *              QUIESCE ends with the leader's loop as a u8, unless that is loop 0
  *   entry      term u64 | type u8 | payload length u32 | payload
  *
  * Integers are big-endian. Nothing here trusts a length: wire_next() checks an item wholly before
@@ -48,7 +50,8 @@
     X(INSTALL_CHUNK, 10, "a part of its state")                                                    \
     X(INSTALL_ACK, 11, "asks for the next parts, or refuses")                                      \
     X(BEAT, 12, "the node lives")                                                                  \
-    X(BEHIND, 13, "whether a store of the node is behind: pace.c")
+    X(BEHIND, 13, "whether a store of the node is behind: pace.c")                                 \
+    X(STILL, 14, "loops of the node for which its beats do not speak: siblings.c")
 
 enum wire_kind {
 #define X(name, number, text) WIRE_##name = number,
@@ -58,7 +61,7 @@ enum wire_kind {
 
 static inline bool wire_is_of_group(enum wire_kind kind)
 {
-    return kind != WIRE_BEAT && kind != WIRE_BEHIND;
+    return kind != WIRE_BEAT && kind != WIRE_BEHIND && kind != WIRE_STILL;
 }
 
 struct wire_append {
@@ -88,6 +91,7 @@ struct wire_ping {
 };
 struct wire_quiesce {
     uint64_t term, last_index, commit;
+    uint8_t loop; /* of the leader */
 };
 struct wire_install_begin {
     uint64_t session, term;
@@ -129,6 +133,7 @@ struct wire_message {
         struct wire_install_chunk install_chunk;
         struct wire_install_ack install_ack;
         bool is_behind;
+        uint64_t still_loops;
     };
 };
 
@@ -167,6 +172,10 @@ struct status *wire_open(struct wire_reader *wr, struct slice envelope) STATUS_M
 /* *out_more false: that was all. CORRUPT: the rest cannot be trusted. */
 struct status *wire_next(struct wire_reader *wr, struct wire_message *out,
                          bool *out_more) STATUS_MUST_CHECK;
+/* The bytes of the next item, which stays unread, its kind and its group (0: none). False: there is
+ * no whole item. The item itself is not checked. */
+bool wire_peek(const struct wire_reader *wr, struct slice *out_item, unsigned *out_kind,
+               uint64_t *out_group);
 /* All of an envelope, for the fuzzer and tests: NULL when every item is sound. */
 struct status *wire_decode(struct slice envelope, size_t *out_items) STATUS_MUST_CHECK;
 /* r is over checked bytes (append.entries, install_begin.ranges, install_chunk.pairs); false: end.

@@ -127,6 +127,9 @@ static unsigned choose_loop(struct router *r)
 {
     struct router_shared *s = r->shared;
     unsigned count = loops_max(r->loop);
+    if (r->config->loops != 0 && r->config->loops < count) {
+        count = r->config->loops; /* The others run only until their stores are empty. */
+    }
     /* An older metadata leader cannot tell the advisory locks of two loops apart. */
     if (count == 1 || !version_has(meta_version(r->meta), FEATURE_LOOPS)) {
         return 0;

@@ -1,11 +1,11 @@
 # sherdd: config to roles, administration, monitoring.
 # The parts of each loop: the simulator builds its nodes with them too.
 sherd_library(node_loops
-  SOURCES node_loops.c node_routers.c
+  SOURCES node_loops.c node_shards.c node_routers.c
   LINK sherd::base sherd::api sherd::replication sherd::metadata sherd::shard sherd::router)
 target_include_directories(sherd_node_loops INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
 sherd_library(server
-  SOURCES node.c identity.c formation.c admin.c http.c security.c witness.c keeper.c quorum.c rescue.c
+  SOURCES node.c node_stores.c identity.c formation.c admin.c http.c security.c witness.c keeper.c quorum.c rescue.c
   LINK sherd::node_loops sherd::base sherd::api sherd::sql sherd::replication sherd::metadata sherd::shard sherd::router
   PRIVATE_LINK PkgConfig::MICROHTTPD PkgConfig::XXHASH)
 sherd_executable(sherdd SOURCES main.c LINK sherd_server)

@@ -11,6 +11,7 @@
  * standard error), 2 wrong usage, 3 the node has been removed from its cluster.
  */
 #include "node.h"
+#include "node_stores.h"
 
 #include "base/account.h"
 #include "base/buggify.h"
@@ -178,7 +179,7 @@ static struct status *reload(struct main *m)
         security_reloaded(&m->node);
         set_memory_limit(c);
         if (m->node.state != NULL) {
-            store_cache_resize(m->node.state, (size_t)config_cache_mb(c) << 20);
+            node_stores_share_cache(&m->node);
         }
         st = configure_log(c); /* also opens the files anew */
     }

@@ -5,6 +5,7 @@
 #include "node.h"
 #include "base/low_latency.h"
 #include "formation.h"
+#include "node_stores.h"
 #include "quorum.h"
 #include "security.h"
 
@@ -19,6 +20,7 @@
 #include "base/store_many.h"
 #include "base/zone.h"
 #include "metadata/reports.h"
+#include "replication/homes.h"
 #include "router/history.h"
 #include "witness.h"
 
@@ -28,7 +30,6 @@
 #define HEARTBEAT_MS 1000
 #define SPACE_LOOK_MS 100
 #define SPACE_LOOK_BYTES ((uint64_t)4 << 20)
-#define HOT_EVERY 32         /* of so many short ranges that are read from LevelDB, one is kept */
 #define WITNESS_WAIT_MS 500  /* less than it takes until the first election */
 #define HEALTH_LOST_MS 10000 /* without an answer to a heartbeat */
 #define DOUBT_AFTER_MS 2000  /* a start that takes longer asks who the others are */
@@ -238,8 +239,12 @@ static void tell_health(struct node *n)
         (int64_t)mem_used());
     metric_set(metric_gauge("sherd_memory_limit_bytes", NULL, "Beyond it statements are refused"),
                (int64_t)mem_limit());
+    uint64_t cache_bytes = n->state != NULL ? store_cache_bytes(n->state) : 0;
+    for (unsigned i = 1; i < LOOPS_MAX; i++) {
+        cache_bytes += n->cache.used_bytes[i];
+    }
     metric_set(metric_gauge("sherd_cache_bytes", NULL, "Blocks of the state store in memory"),
-               n->state != NULL ? (int64_t)store_cache_bytes(n->state) : 0);
+               (int64_t)cache_bytes);
     if (n->http != NULL) {
         http_set_ready(n->http, is_serving);
     }
@@ -330,6 +335,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         }
         tell_health(n);
         quorum_watch(n);
+        node_stores_share_cache(n);
         arena_destroy(a);
         if (status_consume(await_heartbeat(f, n))) {
             break;
@@ -371,7 +377,7 @@ struct status *node_open_stores(struct node *n)
     }
     if (st == NULL) {
         size_t cache_mb = c->cache_mb != 0 ? c->cache_mb : CONFIG_CACHE_MB;
-        store_hot_enable(n->state, (cache_mb << 20) / 2, HOT_EVERY);
+        store_hot_enable(n->state, (cache_mb << 20) / 2, NODE_HOT_EVERY);
     }
     mem_free(log_path);
     mem_free(state_path);
@@ -563,7 +569,9 @@ struct status *node_start(struct fiber *f, struct node *n)
     grpc_link_identity(n->link, n->identity.node_id, n->identity.cluster_id);
     n->rpc = rpc_node_create(n->loop, n->identity.node_id, n->link);
     version_learn(rpc_node_version(n->rpc), n->identity.version);
-    node_loops_init(f, &n->loops, n->rpc, c->loops, &loop_uv_threads);
+    struct node_shards_platform stores = node_stores_platform(n);
+    node_loops_init(f, &n->loops, n->rpc, node_shards_loops_needed(&stores, c->loops),
+                    &loop_uv_threads);
     TRY(start_groups(f, n));
     TRY(start_metadata(f, n));
     if (c->role_shard) {
@@ -577,8 +585,13 @@ struct status *node_start(struct fiber *f, struct node *n)
                                          .data_dir = c->data_dir,
                                          .workspace_max_bytes = (size_t)c->workspace_mb << 20,
                                          .locks_max = c->transaction_locks};
-        TRY(shard_server_start(f, &o, &n->shards));
-        n->loops.at[0].shards = n->shards;
+        struct node_shards_options all = {.platform = stores,
+                                          .count = c->loops,
+                                          .balance_after_ms = c->follow_after_s * UINT64_C(100),
+                                          .server = o};
+        node_stores_share_cache(n);
+        TRY(node_shards_start(f, &n->shards, &n->loops, &all));
+        peer_link_tcp_spread(n->peers);
     }
     TRY(enter(f, n));
     n->keeper = identity_keeper_start(n);
@@ -623,11 +636,7 @@ void node_stop(struct fiber *f, struct node *n)
         fiber_cancel(n->heartbeat);
         status_consume(gate_wait(f, &n->heartbeat_gone));
     }
-    if (n->shards != NULL) {
-        n->loops.at[0].shards = NULL;
-        shard_server_drain(f, n->shards);
-        shard_server_stop(f, n->shards);
-    }
+    node_shards_stop(f, &n->shards);
     identity_keeper_stop(f, n->keeper);
     n->keeper = NULL;
     meta_seat_close(f, n->seat);
@@ -649,6 +658,7 @@ void node_stop(struct fiber *f, struct node *n)
         grpc_link_destroy(f, n->link);
     }
     node_loops_deinit(f, &n->loops);
+    node_shards_deinit(&n->shards);
     if (n->rpc != NULL) {
         rpc_node_destroy(n->rpc);
     }

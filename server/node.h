@@ -12,9 +12,12 @@
 #include "metadata/server.h"
 #include "node_loops.h"
 #include "node_routers.h"
+#include "node_shards.h"
 #include "replication/group.h"
 #include "router/router.h"
 #include "shard/server.h"
+
+#define NODE_HOT_EVERY 32 /* of so many short ranges that are read from LevelDB, one is kept */
 
 struct node {
     struct loop *loop;
@@ -31,7 +34,11 @@ struct node {
     struct group_host *host;
     struct meta_seat *seat;
     struct meta_client *meta;
-    struct shard_server *shards;
+    struct node_shards shards;
+    struct { /* node_stores.c */
+        _Atomic size_t total_bytes;
+        _Atomic uint64_t data_bytes[LOOPS_MAX], used_bytes[LOOPS_MAX];
+    } cache;
     struct node_routers routers;
     struct router *router;
     struct pgwire *pgwire;

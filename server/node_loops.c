@@ -190,7 +190,7 @@ struct status *node_loops_report(struct fiber *f, struct node_loops *all, struct
     }
     q->replicas = ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, replicas + 1);
     q->removed_shards = ARENA_ARRAY(a, uint64_t, removed + 1);
-    q->n_loop_cpu_us = all->at[0].shards != NULL ? loops_max(fiber_loop(f)) : 0;
+    q->n_loop_cpu_us = all->shard_count;
     q->loop_cpu_us = ARENA_ARRAY(a, uint32_t, LOOPS_MAX);
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         struct reporter *x = &all->reports->of[i];

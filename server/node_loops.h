@@ -38,6 +38,7 @@ struct node_reports;
 
 struct node_loops {
     struct node_loop at[LOOPS_MAX];
+    unsigned shard_count; /* of the loops that get replicas; set by node_shards_start() */
     /* The rest is private. */
     struct rpc_loops *rpc_loops;
     struct loops_part rpc_part, meta_part;

@@ -19,8 +19,11 @@ sherd_library(shard
     keymap.c
     load.c
     load_samples.c
+    local_move.c
     locks.c
     long_row.c
+    loop_balance.c
+    loops.c
     map_sync.c
     merge.c
     mvcc.c

@@ -4,6 +4,7 @@
  * twice.
  */
 #include "base/log.h"
+#include "loops_impl.h"
 #include "merge.h"
 
 #define FORGET_PORTION 1000u /* outcomes an entry */
@@ -64,31 +65,20 @@ static struct status *on_create(struct fiber *f, struct rpc_context *ctx, const 
         return status_new(INVALID, "damaged descriptor of shard %llu",
                           (unsigned long long)q->shard_id);
     }
-    /* The rows of one that is still here would be wiped after the new one has been filled. */
-    if (!q->bootstrap && d->range != NULL &&
-        (s->destroying > 0 ||
-         server_holds(s, d->shard_id, slice_make(d->range->start.data, d->range->start.len),
-                      slice_make(d->range->end.data, d->range->end.len)))) {
-        sherd__v1__shard_desc__free_unpacked(d, NULL);
-        return status_new(CONFLICT, "another replica here has yet to give up its keys");
+    struct new_replica x = {.shard_id = q->shard_id,
+                            .replica_id = q->replica_id,
+                            .epoch = d->epoch,
+                            .founded = q->bootstrap ? d : NULL};
+    if (d->range != NULL) {
+        x.start = slice_make(d->range->start.data, d->range->start.len);
+        x.end = slice_make(d->range->end.data, d->range->end.len);
     }
-    uint64_t epoch = d->epoch;
-    struct status *st = q->bootstrap
-                            ? shard_bootstrap(f, s->o.host, s->o.state, s->o.node_id, d)
-                            : group_bootstrap(f, s->o.host, q->shard_id, q->replica_id, NULL, 0);
+    struct status *st = server_create_replica(f, s, &x);
     sherd__v1__shard_desc__free_unpacked(d, NULL);
-    if (status_is(st, STATUS_ALREADY_EXISTS)) {
-        status_free(st);
-        st = NULL;
-    }
-    TRY(st);
-    struct replica *r = NULL;
-    TRY(replica_open(f, s, q->shard_id, &r));
-    r->named_epoch = epoch > r->named_epoch ? epoch : r->named_epoch;
-    return NULL;
+    return st;
 }
 
-static struct status *hand_over(struct fiber *f, struct replica *r, uint64_t replica_id)
+struct status *replica_hand_over(struct fiber *f, struct replica *r, uint64_t replica_id)
 {
     if (r->part == NULL) {
         return group_transfer(f, r->group, replica_id);
@@ -134,7 +124,7 @@ static struct status *on_change(struct fiber *f, struct rpc_context *ctx, const 
         st = group_remove(f, r->group, q->replica_id);
         break;
     case 4:
-        st = hand_over(f, r, q->replica_id);
+        st = replica_hand_over(f, r, q->replica_id);
         break;
     default:
         st = status_new(INVALID, "unknown change %u of a replica", q->action);

@@ -207,6 +207,17 @@ void checksum_forget(struct replica *r)
     }
 }
 
+bool checksum_is_running(const struct replica *r)
+{
+    LIST_FOREACH(it, &r->server->checksums)
+    {
+        if (LIST_ITEM(it, struct checksum_session, link)->shard_id == r->shard_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- periodic checks ---- */
 
 /* The number of the interval that the shard is in. The intervals of the shards begin at evenly spread

@@ -23,5 +23,7 @@ struct status *checksum_after_entry(struct replica *r, const struct group_entry 
 
 /* The replica's state was replaced, or it closes: it expects no marker any more. */
 void checksum_forget(struct replica *r);
+/* A move to another loop would leave that check incomplete. */
+bool checksum_is_running(const struct replica *r);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "checksum.h"
+#include "loops_impl.h"
 #include "merge.h"
 #include "metadata/replica_check.h"
 #include "metadata/rescue.h"
@@ -63,6 +64,13 @@ static bool look_at_missing(struct shard_server *s, const struct shard_info *inf
                             struct map_work *m)
 {
     uint64_t named = named_replica(s, info);
+    unsigned home = group_home(s->o.host, info->shard_id);
+    if (named != 0 && home == GROUP_NO_HOME) {
+        server_tell_first(s, info->shard_id);
+    }
+    if (s->index != (home != GROUP_NO_HOME ? home : 0)) {
+        return true; /* Another loop sees to it. */
+    }
     if (named != 0 && m->create_count < STEPS_MAX && s->destroying + s->forcing == 0 &&
         !server_holds(s, info->shard_id, info->start, info->end) &&
         !split_is_pending(s, info->shard_id)) {
@@ -137,31 +145,27 @@ static void destroy_replica(struct fiber *f, struct shard_server *s, uint64_t sh
     }
 }
 
-/* The state that it gets may be from before a split that comes now. */
-static struct status *open_empty(struct fiber *f, struct shard_server *s, uint64_t shard_id)
-{
-    struct replica *r = NULL;
-    TRY(replica_open(f, s, shard_id, &r));
-    const struct shard_info *info = shard_map_by_id(s->o.meta, shard_id);
-    if (info != NULL) {
-        r->is_expected = true;
-        buf_put_slice(&r->expected_start, info->start);
-        buf_put_slice(&r->expected_end, info->end);
-    }
-    return NULL;
-}
-
 static void create_replica(struct fiber *f, struct shard_server *s, uint64_t shard_id,
                            uint64_t replica_id)
 {
-    struct status *st = group_bootstrap(f, s->o.host, shard_id, replica_id, NULL, 0);
-    if (st == NULL || st->code == STATUS_ALREADY_EXISTS) {
-        status_free(st);
-        st = open_empty(f, s, shard_id);
+    SCOPED_ARENA(a);
+    const struct shard_info *info = shard_map_by_id(s->o.meta, shard_id);
+    if (info == NULL || named_replica(s, info) != replica_id) {
+        return; /* The map has changed meanwhile, and there will be another round. */
     }
+    struct new_replica x = {.shard_id = shard_id,
+                            .replica_id = replica_id,
+                            .start = arena_copy(a, info->start),
+                            .end = arena_copy(a, info->end)};
+    struct status *st = server_create_replica(f, s, &x);
+    struct unsettled_shard *u = NULL;
+    HASH_FIND(hh, s->unsettled, &shard_id, sizeof(shard_id), u);
     if (st == NULL) {
         s->sync_again = true; /* more may be waiting than one round takes */
-    } else if (st->code != STATUS_ALREADY_EXISTS) {
+    } else if (st->code == STATUS_CONFLICT && u != NULL) { /* It waits behind the others. */
+        settle(s, u);
+        map_sync_note(s, shard_id);
+    } else if (st->code != STATUS_ALREADY_EXISTS && !s->loops->is_halted && !s->is_stopping) {
         LOGW("shard", "making a replica of shard %" PRIu64 ": %s", shard_id, st->message);
     }
     status_free(st);
@@ -208,6 +212,7 @@ static void sync_map(struct fiber *f, struct shard_server *s, void *arg)
 
 void server_sync_map(struct shard_server *s)
 {
+    server_tell_first(s, 0);
     s->sync_again = true;
     if (!s->is_syncing && s->is_listening && !s->is_stopping &&
         (s->unsettled != NULL || s->may_have_strays)) {

@@ -3,6 +3,7 @@
  * As in a split no row moves. The scheduler (metadata/merge.c) asks for the steps and decides
  * between the last two; E is the epoch that it has given both in the map.
  *
+ *   GATHER  every node moves R to the loop and the store of L (local_move.c)
  *   END     R's leader lets all work end, and logs its descriptor with `ends_into` at epoch E - 1
  *   SEAL    every node takes a checkpoint of both groups beyond all that they have logged
  *   ABSORB  L's leader logs its larger range at epoch E + 1, with R's watermark, fences and pieces
@@ -15,12 +16,14 @@
  *  3 R's replica stays on a node until L has durably grown there, so no new replica takes its keys
  *    while L has yet to write to them. Then it goes without its rows.
  *  4 A step that comes late finds an epoch that is not below its own, and does nothing.
+ *  5 R is sealed only in the store of L. Neither moves from then on, until R is lifted or gone.
  */
 #include "merge.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "loops_impl.h"
 #include "piece.h"
 #include "replication/repair.h"
 
@@ -205,6 +208,31 @@ struct status *merge_seal(struct fiber *f, struct replica *r)
     return split_is_unfinished(r) ? not_now(r, "has not finished a split") : NULL;
 }
 
+static struct status *on_seal(struct fiber *f, struct replica *r)
+{
+    TRY(bug_on(BUG_MERGE_NO_SEAL) ? NULL : merge_seal(f, r));
+    uint64_t left = r->state->ends_into;
+    if (left != 0 && server_replica(r->server, left) == NULL && !bug_on(BUG_LOCAL_MOVE_NO_GATHER)) {
+        return not_now(r, "is not on the loop of its neighbour");
+    }
+    return NULL;
+}
+
+static struct status *on_gather(struct fiber *f, struct replica *r,
+                                const Sherd__V1__MergeRequest *q, Sherd__V1__MergeReply *reply)
+{
+    struct shard_server *s = r->server;
+    unsigned home = group_home(s->o.host, q->other);
+    if (home == s->index || home == GROUP_NO_HOME) {
+        return NULL; /* If the left one is missing, it cannot be sealed. */
+    }
+    if (q->if_unused && r->part != NULL && !list_is_empty(&r->part->works)) {
+        return not_now(r, "is in use");
+    }
+    reply->has_moved = true;
+    return local_move(f, s, q->shard_id, home);
+}
+
 bool merge_is_over(const struct replica *r)
 {
     const struct shard_state *st = r->state;
@@ -289,10 +317,13 @@ struct status *merge_handle(struct fiber *f, struct rpc_context *ctx, const void
     if (r == NULL || r->group == NULL || s->is_stopping) {
         return rpc_not_leader(0);
     }
+    if (q->step == STEP(GATHER)) { /* from outside of the replica, which closes */
+        return on_gather(f, r, q, reply);
+    }
     struct status *st;
     replica_enter(r);
     if (q->step == STEP(SEAL)) {
-        st = bug_on(BUG_MERGE_NO_SEAL) ? NULL : merge_seal(f, r);
+        st = on_seal(f, r);
     } else if (r->part == NULL) {
         st = replica_not_leader(r);
     } else {

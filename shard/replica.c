@@ -3,10 +3,12 @@
  * tells what has happened; whoever must wait does so on a fiber of its own.
  */
 #include "ahead.h"
+#include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/scoped.h"
 #include "checksum.h"
+#include "loops_impl.h"
 #include "map_sync.h"
 #include "merge.h"
 #include "quarantine.h"
@@ -305,6 +307,11 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
 {
     if (server_replica(s, shard_id) != NULL) {
         return status_new(ALREADY_EXISTS, "shard %llu is open", (unsigned long long)shard_id);
+    }
+    unsigned home = bug_on(BUG_LOOPS_OPEN_TWICE) ? s->index : group_home(s->o.host, shard_id);
+    if ((home != s->index && home != GROUP_NO_HOME) || local_move_forbids_open(s, shard_id)) {
+        return status_new(ALREADY_EXISTS, "shard %llu is on another loop, or on its way there",
+                          (unsigned long long)shard_id);
     }
     if (s->is_stopping) {
         return status_new(UNAVAILABLE, "the node stops");

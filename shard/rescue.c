@@ -1,5 +1,6 @@
 /* A node's part in a rescue (metadata/survey.c): it tells what it has, and does as it is told. */
 #include "metadata/rescue.h"
+#include "loops_impl.h"
 #include "merge.h"
 
 #include "base/log.h"
@@ -51,12 +52,41 @@ static struct status *describe(const struct replica *r, struct arena *a, Sherd__
     return NULL;
 }
 
-static struct status *survey(struct shard_server *s, struct arena *a, Sherd__V1__RescueReply *reply)
+struct rescue_call {
+    const Sherd__V1__RescueRequest *request;
+    struct arena *arena;
+    Sherd__V1__RescueReply *reply;
+};
+
+/* From here on, this loop does not follow the map, and takes part in no local move. */
+static struct status *check_heard(struct shard_server *s, const Sherd__V1__RescueRequest *q)
 {
-    if (s->forcing > 0 || s->destroying > 0) {
+    uint64_t revision = 0;
+    meta_catch_up(s->o.meta);
+    if (!meta_get(s->o.meta, slice_str(META_KEY_RESCUE), NULL, &revision) ||
+        revision != q->revision) {
+        return status_new(UNAVAILABLE, "it has not heard of the rescue");
+    }
+    return NULL;
+}
+
+static struct status *survey(struct fiber *f, struct shard_server *s, void *arg)
+{
+    (void)f;
+    const struct rescue_call *call = arg;
+    struct arena *a = call->arena;
+    Sherd__V1__RescueReply *reply = call->reply;
+    TRY(check_heard(s, call->request));
+    if (s->forcing > 0 || s->destroying > 0 || !list_is_empty(&s->moves) ||
+        !list_is_empty(&s->claims)) {
         return status_new(UNAVAILABLE, "its replicas are changing");
     }
-    reply->survivors = ARENA_ARRAY(a, Sherd__V1__Survivor *, HASH_COUNT(s->replicas) + 1);
+    Sherd__V1__Survivor **before = reply->survivors;
+    reply->survivors =
+        ARENA_ARRAY(a, Sherd__V1__Survivor *, reply->n_survivors + HASH_COUNT(s->replicas) + 1);
+    for (size_t i = 0; i < reply->n_survivors; i++) {
+        reply->survivors[i] = before[i];
+    }
     for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
         if (r->group == NULL || group_is_replacing(r->group)) {
             return unsettled(r->shard_id);
@@ -101,13 +131,11 @@ static struct status *adopt(struct fiber *f, struct replica *r, const Sherd__V1_
     return merge_seal(f, r); /* the keys that it gives up may get another replica here */
 }
 
-static struct status *change(struct fiber *f, struct shard_server *s,
-                             const Sherd__V1__RescueRequest *q)
+static struct status *change(struct fiber *f, struct shard_server *s, void *arg)
 {
+    const Sherd__V1__RescueRequest *q = ((const struct rescue_call *)arg)->request;
     const Sherd__V1__ShardDesc *d = q->shard;
-    if (d == NULL || d->range == NULL || d->n_replicas == 0) {
-        return status_new(INVALID, "a rescue needs the shard's descriptor");
-    }
+    TRY(check_heard(s, q));
     struct replica *r = server_replica(s, d->shard_id);
     if (r == NULL || r->group == NULL) {
         return unsettled(d->shard_id);
@@ -137,11 +165,17 @@ struct status *rescue_handle(struct fiber *f, struct rpc_context *ctx, const voi
     const Sherd__V1__RescueRequest *q = request;
     Sherd__V1__RescueReply *reply = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__RescueReply);
     sherd__v1__rescue_reply__init(reply);
-    uint64_t revision = 0;
-    /* It has opened all that it has, and does not follow the map. */
-    if (!s->is_listening || !meta_get(s->o.meta, slice_str(META_KEY_RESCUE), NULL, &revision) ||
-        revision != q->revision) {
-        return status_new(UNAVAILABLE, "it has not heard of the rescue");
+    struct rescue_call call = {q, ctx->arena, reply};
+    if (!s->is_listening || !s->loops->is_started) {
+        return status_new(UNAVAILABLE, "it has yet to open all its replicas");
     }
-    return q->step == STEP(SURVEY) ? survey(s, ctx->arena, reply) : change(f, s, q);
+    if (q->step == STEP(SURVEY)) {
+        return server_visit_all(f, s->loops, survey, &call);
+    }
+    const Sherd__V1__ShardDesc *d = q->shard;
+    if (d == NULL || d->range == NULL || d->n_replicas == 0) {
+        return status_new(INVALID, "a rescue needs the shard's descriptor");
+    }
+    unsigned home = group_home(s->o.host, d->shard_id);
+    return server_visit(f, s->loops, home != GROUP_NO_HOME ? home : 0, change, &call);
 }

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "checksum.h"
+#include "loops_impl.h"
 #include "map_sync.h"
 
 struct replica *server_replica(struct shard_server *s, uint64_t shard_id)
@@ -107,7 +108,7 @@ bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice
             return true;
         }
     }
-    return split_will_hold(s, but_shard, start, end);
+    return split_will_hold(s, but_shard, start, end) || local_move_claims(s, start, end);
 }
 
 /* ---- requests to other shards ---- */
@@ -186,6 +187,8 @@ static void make_metrics(struct shard_server *s)
     s->m_checksums = metric_counter("sherd_replica_checksums_total", NULL,
                                     "checksums of the rows of a replica that this node computed");
     s->m_replicas = metric_gauge("sherd_shard_replicas", NULL, "shard replicas on this node");
+    s->m_local_moves = metric_counter("sherd_shard_local_moves_total", NULL,
+                                      "Replicas that have moved to another loop of this node");
 }
 
 struct status *shard_server_start(struct fiber *f, const struct shard_server_options *options,
@@ -194,6 +197,14 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     struct shard_server *s = MEM_NEW(struct shard_server);
     s->o = *options;
     s->loop = rpc_node_loop(options->rpc);
+    s->index = loop_index(s->loop);
+    s->loops = options->loops;
+    if (s->loops == NULL) {
+        s->loops = shard_loops_create(&(struct shard_loops_options){.count = 1});
+        s->loops->is_started = true;
+    }
+    list_head_init(&s->moves);
+    list_head_init(&s->claims);
     list_head_init(&s->fibers);
     list_head_init(&s->halves);
     list_head_init(&s->checksums);
@@ -212,7 +223,10 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     uint64_t *ids = mem_alloc((count + 1) * sizeof(*ids));
     count = group_host_list(s->o.host, ids, count);
     size_t first = count > 0 && ids[0] == META_GROUP_ID ? 1 : 0;
-    struct status *st = replica_open_all(f, s, ids + first, count - first);
+    struct status *st = group_host_wipe_leftovers(f, s->o.host);
+    if (st == NULL) {
+        st = replica_open_all(f, s, ids + first, count - first);
+    }
     mem_free(ids);
     if (st == NULL) {
         st = split_resume(f, s);
@@ -221,6 +235,7 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
         shard_server_stop(f, s);
         return st;
     }
+    loops_enter_server(s);
     checksum_start(s);
     map_sync_start(s);
     *out = s;
@@ -233,6 +248,8 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
         return;
     }
     s->is_stopping = true;
+    ASSERT(list_is_empty(&s->moves));
+    loops_leave_server(s);
     map_sync_stop(s);
     service_unregister(s);
     rpc_register(s->o.rpc, RPC_SHARD_CHECKSUM, NULL, NULL, false);
@@ -242,7 +259,7 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
     {
         fiber_cancel(LIST_ITEM(it, struct background, link)->fiber);
     }
-    while (s->forcing > 0) { /* it opens its replica again */
+    while (s->forcing + s->visitors > 0) { /* they may open a replica */
         status_consume(cond_wait(f, &s->quiet));
     }
     while (s->replicas != NULL) { /* closing takes it out of the table */
@@ -256,6 +273,10 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
     ahead_pool_destroy(s->ahead);
     recovery_forget_silence(s);
     buf_deinit(&s->removed_shards);
+    local_move_drop_claims(s);
+    if (s->o.loops == NULL) {
+        shard_loops_destroy(s->loops);
+    }
     mem_free(s);
 }
 

@@ -14,6 +14,7 @@
  *   checksum.c  comparing the rows of replicas; quarantine.c stops one that differs
  *   gc.c        collection of old versions, wiping of dropped tables
  *   sweep.c     compaction of what these have removed
+ *   loops.c     the servers of the other loops: loops_impl.h
  *   recovery.c  orphaned transactions
  *   waits.c     deadlocks across shards
  */
@@ -65,6 +66,8 @@ struct replica {
     struct buf expected_start, expected_end;
     int users; /* fibers inside */
     uint64_t checked_interval, check_again_ns; /* the schedule of checksum.c */
+    struct local_move *move;                   /* to another loop; or NULL */
+    uint64_t moved_ns;                         /* when the last one ended; 0: there was none */
     bool is_diverged;                          /* it serves nothing any more: quarantine.h */
     bool is_closing;
     bool is_collecting;
@@ -88,6 +91,10 @@ struct silent_node { /* a coordinator that could not be reached */
 struct shard_server {
     struct shard_server_options o;
     struct loop *loop;
+    struct shard_loops *loops;
+    unsigned index;            /* of its loop */
+    int visitors;              /* loops.c */
+    struct list moves, claims; /* local_move.c */
     size_t notes_bytes;       /* of all replicas */
     struct replica *replicas; /* by shard id */
     struct ahead_pool *ahead;
@@ -116,7 +123,7 @@ struct shard_server {
     struct metric *m_reads, *m_writes, *m_commits, *m_conflicts, *m_recovered, *m_deadlocks,
         *m_deadlock_searches, *m_prepared;
     struct part_gauges gauges;
-    struct metric *m_replicas, *m_follower_reads, *m_closes, *m_checksums;
+    struct metric *m_replicas, *m_follower_reads, *m_closes, *m_checksums, *m_local_moves;
     uint64_t low_nodes[SHARD_LOW_NODES_MAX];
     size_t low_count;
     struct cpu_rate cpu; /* of the loop */
@@ -134,7 +141,7 @@ static inline bool ranges_meet(struct slice start, struct slice end, struct slic
     return (end.len == 0 || slice_cmp(end, other_start) > 0) &&
            (other_end.len == 0 || slice_cmp(other_end, start) > 0);
 }
-/* Another replica here holds keys of [start, end), or is about to. */
+/* Another replica in this store holds keys of [start, end) or is about to, or a move claims them. */
 bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice start,
                   struct slice end);
 struct replica *server_replica(struct shard_server *s, uint64_t shard_id);
@@ -149,6 +156,9 @@ struct status *replica_close(struct fiber *f, struct replica *r, bool destroy) S
 /* From now on it does not lead, answers no read, and sends its state to nobody. */
 void replica_stop_serving(struct replica *r);
 struct status *replica_not_leader(const struct replica *r);
+/* Transfers the leadership, once no transaction that cannot be run again is open. 0: to any voter. */
+struct status *replica_hand_over(struct fiber *f, struct replica *r,
+                                 uint64_t replica_id) STATUS_MUST_CHECK;
 void replica_enter(struct replica *r);
 void replica_leave(struct replica *r);
 

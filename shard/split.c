@@ -26,6 +26,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "loops_impl.h"
 #include "piece.h"
 #include "replication/pace.h"
 #include "server_impl.h"
@@ -125,11 +126,12 @@ static struct status *make_right(struct fiber *f, struct shard_server *s, struct
         }
         if (st == NULL && is_ours) {
             st = shard_bootstrap_group(f, s->o.host, s->o.node_id, d);
+            bool is_open = st == NULL && local_move_new_half(f, s, d->shard_id);
             if (status_is(st, STATUS_ALREADY_EXISTS)) {
                 status_free(st);
                 st = NULL;
             }
-            if (st == NULL) {
+            if (st == NULL && !is_open) {
                 st = replica_open(f, s, d->shard_id, NULL);
             }
             if (status_is(st, STATUS_ALREADY_EXISTS)) {
@@ -316,7 +318,8 @@ struct status *split_resume(struct fiber *f, struct shard_server *s)
         group_id = get_u64(store_iter_key(it).data + 1);
         struct orphan_half o = {.group_id = group_id};
         bool is_one = false;
-        if (server_replica(s, group_id) == NULL && !split_is_pending(s, group_id)) {
+        if (server_replica(s, group_id) == NULL && !split_is_pending(s, group_id) &&
+            !local_move_forbids_open(s, group_id)) {
             st = read_orphan(s, &o, &is_one);
         }
         if (is_one) {

@@ -4,8 +4,8 @@ get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(api_dir sherd_api SOURCE_DIR)
 get_target_property(router_dir sherd_router SOURCE_DIR)
 sherd_executable(explore
-  SOURCES explore.c run.c scenario.c ../sim/child.c ../sim/cluster.c ../sim/history.c ../sim/rows.c ../lib/sim_net.c ../lib/sim_rpc.c
-  LINK sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
+  SOURCES explore.c run.c scenario.c ../sim/child.c ../sim/cluster.c ../sim/cluster_loops.c ../sim/history.c ../sim/rows.c ../lib/sim_net.c ../lib/sim_rpc.c
+  LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 target_include_directories(explore PRIVATE ${replication_dir} ${shard_dir} ${api_dir} ${router_dir})
 
 # Every schedule with one deviation; one in twelve of them with sanitizers and slow assertions.

@@ -14,10 +14,10 @@ failed=0
 TMPDIR=$(mktemp -d) && export TMPDIR # failed runs leave their backups there
 trap 'rm -rf "$TMPDIR"' EXIT
 
-expect() { # limit, then options
+expect() { # limit, then options; the limits are for one loop, unless the options say otherwise
     limit=$1
     shift
-    if out=$("$sim" --seed 1 --seeds "$limit" "$@" --expect-failure 2>/dev/null); then
+    if out=$("$sim" --seed 1 --seeds "$limit" --loops 1 "$@" --expect-failure 2>/dev/null); then
         echo "$*: $(echo "$out" | tail -n 1)"
     else
         echo "$*: NOT noticed in $limit seeds: $(echo "$out" | tail -n 1)"

@@ -108,8 +108,11 @@ void cluster_fail_disk(struct cluster *c, uint64_t node_id, enum cluster_disk wh
     if (which != CLUSTER_DISK_LOG) {
         mem_disk_fail_writes(n->disk, code);
     }
-    n->is_disk_failing = code != STATUS_OK || (n->is_disk_failing && n->is_up &&
-                                               (has_failed(n->log) || has_failed(n->state)));
+    bool is_closed = n->is_disk_failing && n->is_up && (has_failed(n->log) || has_failed(n->state));
+    for (unsigned i = 1; n->is_disk_failing && n->is_up && i < n->thread_count; i++) {
+        is_closed |= has_failed(n->loops.at[i].state);
+    }
+    n->is_disk_failing = code != STATUS_OK || is_closed;
 }
 
 /* ---- boot ---- */
@@ -197,8 +200,7 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
         q.node_id = n->id;
         q.incarnation = n->incarnation;
         meta_report_begin(&reports, meta_version(n->meta), &q);
-        shard_server_report_changes(n->shards, a, &q);
-        q.oldest_snapshot = router_oldest_snapshot(n->router);
+        must(n->cluster, node_loops_report(f, &n->loops, a, &q), "report");
         uint64_t sent_ns = loop_clock_ns(n->loop);
         fiber_set_deadline(f, sent_ns + SECOND);
         q.metadata = meta_seat_report(n->seat, a);
@@ -208,8 +210,10 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
             arena_destroy(a);
             continue;
         }
-        if (st == NULL && r->is_confirmed) {
-            router_lease_granted(n->router, sent_ns, r->revision);
+        if (st == NULL) {
+            node_loops_heard(&n->loops, &(struct node_news){.sent_ns = sent_ns,
+                                                            .is_confirmed = r->is_confirmed,
+                                                            .revision = r->revision});
         }
         arena_destroy(a);
         if (is_removal(st)) {
@@ -257,6 +261,7 @@ static void boot_fiber(struct fiber *f, void *arg)
     struct first_content first;
     uint64_t seeds[CLUSTER_NODES_MAX];
     describe(c, &first);
+    cluster_start_loops(f, n);
     if (!boot_storage(f, n, &first)) {
         return;
     }
@@ -279,6 +284,7 @@ static void boot_fiber(struct fiber *f, void *arg)
     }
     n->meta = meta_client_create(n->rpc, seeds, (size_t)c->node_count);
     meta_seat_follow(n->seat, n->meta);
+    node_loops_add_metadata(f, &n->loops, n->meta);
     struct shard_server_options so = {.rpc = n->rpc,
                                       .host = n->host,
                                       .state = n->state,
@@ -289,7 +295,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                       .ahead_rows = 2,
                                       .turn_rows = c->turn_rows,
                                       .gc_ttl_s = c->gc_ttl_s};
-    if (!node_must(n, shard_server_start(f, &so, &n->shards), "shards") ||
+    if (!node_must(n, cluster_start_shards(f, n, &so), "shards") ||
         !node_must(n, meta_wait_ready(f, n->meta), "metadata client")) {
         return;
     }
@@ -305,14 +311,13 @@ static void boot_fiber(struct fiber *f, void *arg)
         arena_destroy(a);
         return;
     }
-    struct router_options ro = {.rpc = n->rpc,
-                                .meta = n->meta,
-                                .node_id = n->id,
-                                .incarnation = r->incarnation,
-                                .config = &c->config};
+    n->routers = (struct node_routers){
+        .loops = &n->loops,
+        .options = {.node_id = n->id, .incarnation = r->incarnation, .config = &c->config}};
     n->incarnation = r->incarnation;
     arena_destroy(a);
-    must(c, router_create(f, &ro, &n->router), "router");
+    must(c, node_routers_start(f, &n->routers), "router");
+    n->router = n->loops.at[0].router;
     n->router->run_keys = c->run_keys;
     n->is_booted = true;
     if (c->on_booted != NULL) {
@@ -340,30 +345,35 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     int boots = n->boots;
     ASSERT(!n->is_up);
     stopped(n);
+    struct cluster_store stores[CLUSTER_LOOPS_MAX];
+    memcpy(stores, n->stores, sizeof(stores));
     memset(n, 0, sizeof(*n));
+    memcpy(n->stores, stores, sizeof(stores));
     n->cluster = c;
     n->id = node_id;
     n->disk = disk;
     n->log_disk = log_disk;
     n->boots = boots + 1;
     n->is_up = true;
-    char name[16];
-    snprintf(name, sizeof(name), "n%d", (int)node_id);
-    n->loop = sim_loop_create(c->sim, name);
+    cluster_make_loops(n);
     sim_net_attach(c->net, node_id, n->loop);
     must(c, store_mem_open(log_disk, "log", &n->log), "log store");
     must(c, store_mem_open(disk, "state", &n->state), "state store");
     store_hot_enable(n->state, 16 << 10, (uint32_t)(n->id * n->id));
+    n->first_link = sim_net_link(c->net, node_id);
     struct group_host_options o = {.loop = n->loop,
                                    .node_id = node_id,
                                    .log = n->log,
                                    .state = n->state,
-                                   .link = sim_net_link(c->net, node_id)};
+                                   .link = n->first_link};
     if (c->seed % 9 == 0) { /* who was away gets over splits and merges by a streamed state */
         o.checkpoint_log_bytes = 16 << 10;
         o.trailing_entries = 24;
     }
     must(c, group_host_create(&o, &n->host), "groups");
+    if (c->loops > 1 && c->seed % 2 == 0) { /* a local move takes many steps */
+        n->host->chunk_bytes = 2048;
+    }
     n->host->on_fatal = node_failed;
     n->host->on_fatal_ctx = n;
     n->link = sim_rpc_link_create(c->net, n->loop, node_id);
@@ -382,7 +392,7 @@ void cluster_crash(struct cluster *c, uint64_t node_id, int keep_percent)
     ASSERT(n->is_up);
     n->is_up = n->is_booted = n->is_paused = false;
     sim_net_detach(c->net, node_id);
-    sim_loop_crash(n->loop);
+    cluster_crash_loops(n);
     mem_disk_crash(n->disk, keep_percent);
     mem_disk_crash(n->log_disk, keep_percent);
     cluster_fail_disk(c, node_id, CLUSTER_DISK_BOTH, STATUS_OK);
@@ -395,7 +405,7 @@ void cluster_stop(struct cluster *c, uint64_t node_id)
     n->is_up = n->is_booted = n->is_paused = false;
     n->is_stopping = true;
     sim_net_detach(c->net, node_id);
-    sim_loop_crash(n->loop);
+    cluster_crash_loops(n);
     /* The node's code is on the stack: its stores close behind it. */
     sim_at(c->sim, sim_now_ns(c->sim), stopped, n);
 }

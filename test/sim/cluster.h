@@ -12,15 +12,31 @@
 #include "base/fiber.h"
 #include "base/sim.h"
 #include "metadata/server.h"
+#include "node_routers.h"
+#include "node_shards.h"
 #include "router/router.h"
 #include "router/txn.h"
 #include "shard/server.h"
 
 #define CLUSTER_NODES_MAX 7
+#define CLUSTER_LOOPS_MAX 4
 #define SECOND 1000000000ull
 
 struct cluster;
 
+struct cluster_node;
+
+struct cluster_link { /* of a further loop */
+    struct peer_link base;
+    struct cluster_node *node;
+};
+
+struct cluster_store { /* of a further loop; it outlives a crash */
+    bool exists;
+    unsigned removals;
+};
+
+/* `loop`, `state`, `rpc` and so on are those of loop 0. */
 struct cluster_node {
     struct cluster *cluster;
     uint64_t id;
@@ -44,6 +60,15 @@ struct cluster_node {
     struct meta_client *meta;
     struct shard_server *shards;
     struct router *router;
+    unsigned loop_count;   /* node.loops of this boot */
+    unsigned thread_count; /* simulated loops, whether or not the node has started them */
+    struct loop *threads[CLUSTER_LOOPS_MAX];
+    struct node_loops loops;
+    struct node_shards all_shards;
+    struct node_routers routers;
+    struct peer_link *first_link;
+    struct cluster_link links[CLUSTER_LOOPS_MAX];
+    struct cluster_store stores[CLUSTER_LOOPS_MAX];
 };
 
 struct cluster {
@@ -51,6 +76,7 @@ struct cluster {
     struct sim_net *net;
     uint64_t seed;
     int node_count;
+    unsigned loops; /* of each node at its first boot; 0 = 1 */
     struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by id, from 1 */
     struct config config;
     uint32_t gc_ttl_s;
@@ -95,6 +121,27 @@ void cluster_drain_later(struct cluster_node *n, uint64_t node_id, bool draining
 enum cluster_disk { CLUSTER_DISK_LOG, CLUSTER_DISK_STATE, CLUSTER_DISK_BOTH };
 void cluster_fail_disk(struct cluster *c, uint64_t node_id, enum cluster_disk which,
                        enum status_code code);
+
+/* ---- cluster_loops.c ---- */
+
+/* These act on all loops of the node. */
+void cluster_pause(struct cluster_node *n, bool is_on);
+void cluster_set_clock(struct cluster_node *n, double rate, int64_t wall_offset_us);
+void cluster_set_disk(struct cluster_node *n, uint64_t base_ns, uint64_t spread_ns);
+size_t cluster_report(const struct cluster_node *n, struct arena *a,
+                      Sherd__V1__ReplicaStatus ***out);
+/* Runs fn on that loop and waits for it. It gets a copy of the node in which `loop`, `rpc`, `meta`
+ * and `router` are those of that loop. Before cluster version 5 it runs on loop 0, as sessions do. */
+void cluster_run_on(struct fiber *f, struct cluster_node *n, unsigned index,
+                    void (*fn)(struct fiber *f, struct cluster_node *n, void *arg), void *arg);
+/* The loop that has the node's replica of the shard, or loop 0. */
+const struct node_loop *cluster_home(const struct cluster_node *n, uint64_t shard_id);
+/* For cluster.c. */
+void cluster_make_loops(struct cluster_node *n);
+void cluster_crash_loops(struct cluster_node *n);
+void cluster_start_loops(struct fiber *f, struct cluster_node *n);
+struct status *cluster_start_shards(struct fiber *f, struct cluster_node *n,
+                                    const struct shard_server_options *options) STATUS_MUST_CHECK;
 
 /* Ends of a run: print the seed and what is wrong. */
 #define EXIT_UNSAFE 1 /* a consistency check failed */

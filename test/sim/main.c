@@ -1,7 +1,7 @@
 /*
  * sherd_sim: whole clusters under faults, from a seed.
  *
- *   sherd_sim --seed N [--seeds COUNT] [--nodes N] [--bug NAME] [--isolation rc|rr]
+ *   sherd_sim --seed N [--seeds COUNT] [--nodes N] [--loops N] [--bug NAME] [--isolation rc|rr]
  *             [--workload NAME] [--expect-failure] [--calm] [--trace]
  *
  * Each seed runs in a process of its own: three nodes (every fourth seed: five) with metadata,
@@ -63,6 +63,7 @@ int main(int argc, char **argv)
         {"seeds", required_argument, NULL, 'n'},
         {"pieces", required_argument, NULL, 'P'},
         {"nodes", required_argument, NULL, 'N'},
+        {"loops", required_argument, NULL, 'L'},
         {"bug", required_argument, NULL, 'b'},
         {"expect-failure", no_argument, NULL, 'e'},
         {"calm", no_argument, NULL, 'c'},
@@ -88,6 +89,13 @@ int main(int argc, char **argv)
             break;
         case 'N':
             o.nodes = atoi(optarg);
+            break;
+        case 'L':
+            o.loops = (unsigned)atoi(optarg);
+            if (o.loops < 1 || o.loops > CLUSTER_LOOPS_MAX) {
+                fprintf(stderr, "--loops is 1 to %d\n", CLUSTER_LOOPS_MAX);
+                return 2;
+            }
             break;
         case 'b':
             if (!bug_set(optarg, true)) {

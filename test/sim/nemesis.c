@@ -7,6 +7,7 @@
 #include "part.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "metadata/catalog.h"
 #include "sql/codec.h"
 #include "workload.h"
@@ -38,8 +39,7 @@ static void resume_now(void *ctx)
     struct restart *x = ctx;
     struct cluster_node *n = &world.cluster.nodes[x->node];
     if (n->is_up && n->boots == x->boots && n->is_paused) {
-        n->is_paused = false;
-        sim_loop_pause(n->loop, false);
+        cluster_pause(n, false);
     }
     mem_free(x);
 }
@@ -158,7 +158,7 @@ static uint64_t choose_leader(void)
         }
         struct arena *a = arena_create(0);
         Sherd__V1__ReplicaStatus **r;
-        size_t n = shard_server_report(c->nodes[i].shards, a, &r);
+        size_t n = cluster_report(&c->nodes[i], a, &r);
         for (size_t k = 0; k < n; k++) {
             if (r[k]->shard_id == shard && r[k]->role == GROUP_LEADER_READY &&
                 r[k]->term > found.term) {
@@ -196,8 +196,7 @@ static uint64_t stop_leader(void)
         sim_net_heal(c->net);
         isolate(id);
     }
-    n->is_paused = true;
-    sim_loop_pause(n->loop, true);
+    cluster_pause(n, true);
     later(pause_ns, resume_now, id);
     return is_alone ? pause_ns + 300000000 : 0;
 }
@@ -247,13 +246,13 @@ static void strike(void *ctx)
         break;
     case 9:
         if (n->is_up) {
-            sim_loop_disk(n->loop, below(5000000), below(20000000) + 1);
+            cluster_set_disk(n, below(5000000), below(20000000) + 1);
         }
         break;
     case 10:
         if (n->is_up) {
-            sim_loop_clock(n->loop, 0.995 + (double)below(11) / 1000.0,
-                           (int64_t)below(7200000000) - 3600000000);
+            cluster_set_clock(n, 0.995 + (double)below(11) / 1000.0,
+                              (int64_t)below(7200000000) - 3600000000);
         }
         break;
     case 11:
@@ -308,6 +307,63 @@ static void reshape(void *ctx)
     sim_at(c->sim, now() + below(500) * 1000000, reshape, NULL);
 }
 
+/* ---- loops ---- */
+
+static void move_fiber(struct fiber *f, struct cluster_node *n, void *arg)
+{
+    (void)arg;
+    SCOPED_ARENA(a);
+    Sherd__V1__ReplicaStatus **replicas;
+    size_t count = cluster_report(n, a, &replicas);
+    if (count == 0) {
+        return;
+    }
+    uint64_t shard_id = replicas[below(count)]->shard_id;
+    if (below(4) == 0 && splits < SPLITS_MAX) { /* perhaps of that very shard */
+        splits++;
+        split_somewhere(n);
+    }
+    struct status *st =
+        shard_loops_move(f, n->all_shards.loops, shard_id, (unsigned)below(n->loop_count));
+    status_free(st);
+}
+
+static void crash_now_if_unhealed(void *ctx)
+{
+    struct restart *x = ctx;
+    if (world.healed_ns == 0 && world.cluster.nodes[x->node].boots == x->boots) {
+        crash(x->node);
+    }
+    mem_free(x);
+}
+
+static void resume_loop(void *ctx)
+{
+    sim_loop_pause(ctx, false);
+}
+
+/* Replicas move between loops, and now and then the node crashes during that. A loop stands still. */
+static void shuffle_loops(void *ctx)
+{
+    (void)ctx;
+    struct cluster *c = &world.cluster;
+    struct cluster_node *n = &c->nodes[1 + below((uint64_t)c->node_count)];
+    if (world.healed_ns != 0) {
+        return;
+    }
+    if (n->is_booted && below(16) == 0) {
+        struct loop *l = n->threads[below(n->loop_count)];
+        sim_loop_pause(l, true);
+        sim_at(c->sim, now() + below(below(2) == 0 ? 100 : 1500) * 1000000, resume_loop, l);
+    } else if (n->is_booted) {
+        cluster_spawn(n, move_fiber, NULL);
+        if (below(16) == 0) {
+            later(below(below(2) == 0 ? 3000000 : 30000000), crash_now_if_unhealed, n->id);
+        }
+    }
+    sim_at(c->sim, now() + below(200) * 1000000, shuffle_loops, NULL);
+}
+
 void nemesis_heal(void)
 {
     struct cluster *c = &world.cluster;
@@ -325,11 +381,8 @@ void nemesis_heal(void)
         if (!n->is_up) {
             cluster_boot(c, (uint64_t)i);
         }
-        if (n->is_paused) {
-            n->is_paused = false;
-            sim_loop_pause(n->loop, false);
-        }
-        sim_loop_disk(n->loop, 100000, 300000);
+        cluster_pause(n, false);
+        cluster_set_disk(n, 100000, 300000);
     }
 }
 
@@ -338,5 +391,8 @@ void nemesis_start(void)
     sim_at(world.cluster.sim, now() + 300000000, strike, NULL);
     if (world.cluster.seed % 3 == 0) {
         reshape(NULL);
+    }
+    if (world.cluster.loops > 1) {
+        shuffle_loops(NULL);
     }
 }

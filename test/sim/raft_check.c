@@ -225,6 +225,8 @@ void check_durable(void *ctx, const struct log_op *op)
     case LOG_MARK:
     case LOG_DOOM:
     case LOG_DESTROY:
+    case LOG_LEFTOVER:
+    case LOG_MOVE:
     case LOG_LOAD:
         break;
     }

@@ -61,7 +61,7 @@ static void plant_and_check(struct fiber *f, struct cluster_node *n, void *is_do
     struct slice key = world_row_key(a, 'z', planted.row);
     const struct shard_info *shard = shard_map_find(n->meta, key);
     planted.node_id = shard->replicas[below(shard->replica_count)].node_id;
-    struct store *store = n->cluster->nodes[planted.node_id].state;
+    struct store *store = cluster_home(&n->cluster->nodes[planted.node_id], shard->shard_id)->state;
     struct store_batch *batch = store_batch_create(store);
     static const uint8_t version[MVCC_HEAD] = {0};
     mvcc_data_key(&stored, key);
@@ -86,7 +86,8 @@ static void expect_repair(struct fiber *f, struct cluster_node *n, void *is_done
     const struct shard_info *shard = shard_map_find(n->meta, key);
     for (size_t i = 0; i < shard->replica_count; i++) {
         bool is_there = false;
-        struct store *state = n->cluster->nodes[shard->replicas[i].node_id].state;
+        const struct cluster_node *holder = &n->cluster->nodes[shard->replicas[i].node_id];
+        struct store *state = cluster_home(holder, shard->shard_id)->state;
         is_wrong |= status_consume(store_get(state, NULL, buf_slice(&stored), &value, &is_there));
         is_wrong |= is_there;
     }

@@ -269,7 +269,7 @@ void rescue_run(void)
     router_observer = (struct router_observer){0};
     for (int i = 1; i <= c->node_count; i++) {
         if (c->nodes[i].is_up) {
-            sim_loop_clock(c->nodes[i].loop, 1.0, 0);
+            cluster_set_clock(&c->nodes[i], 1.0, 0);
         }
     }
     on_first(fill, "filling a table");

@@ -6,6 +6,7 @@
 
 #include "base/metrics.h"
 #include "base/scoped.h"
+#include "loops_impl.h"
 #include "nemesis.h"
 #include "observer.h"
 #include "replicas.h"
@@ -187,12 +188,18 @@ static void client_fiber(struct fiber *f, struct cluster_node *n, void *arg)
     world.clients[n->id]--;
 }
 
+static void place_client(struct fiber *f, struct cluster_node *n, void *arg)
+{
+    unsigned index = n->loop_count > 1 ? (unsigned)below(n->loop_count) : 0;
+    cluster_run_on(f, n, index, client_fiber, arg);
+}
+
 static void start_clients(struct cluster_node *n, void *ctx)
 {
     (void)ctx;
     for (int i = 0; i < WORLD_CLIENTS && !world.is_ending; i++) {
         world.clients[n->id]++;
-        cluster_spawn(n, client_fiber, NULL);
+        cluster_spawn(n, place_client, NULL);
     }
 }
 
@@ -298,13 +305,40 @@ static void print_key(int node, bool is_there, const struct store_iter *it)
     printf("\n");
 }
 
+static struct store *store_of(const struct shard_info *s, uint64_t node_id)
+{
+    return cluster_home(&world.cluster.nodes[node_id], s->shard_id)->state;
+}
+
+/* No store but that of its home has a record of the shard's group. */
+static void look_for_old_copies(const struct shard_info *s, uint64_t node_id)
+{
+    const struct cluster_node *n = &world.cluster.nodes[node_id];
+    SCOPED_BUF(key);
+    state_key(&key, s->shard_id, 0);
+    key.len--;
+    for (unsigned i = 0; i < n->thread_count; i++) {
+        struct store *store = n->loops.at[i].state;
+        if (store == NULL || store == store_of(s, node_id)) {
+            continue;
+        }
+        struct store_iter *it = store_iter_create(store, NULL);
+        store_iter_seek(it, buf_slice(&key));
+        bool is_there = store_iter_valid(it) && slice_has_prefix(store_iter_key(it), buf_slice(&key));
+        if (status_consume(store_iter_close(it, NULL)) || is_there) {
+            cluster_fail(n->cluster, "store %u of node %d has an old copy of shard %d", i,
+                         (int)node_id, (int)s->shard_id);
+        }
+    }
+}
+
 /* The data of a shard's replicas, byte for byte: in one of MVCC_SPACES. */
 static void compare_two(const struct shard_info *s, uint64_t first_node, uint64_t other_node,
                         uint8_t space)
 {
     struct cluster *c = &world.cluster;
-    struct store_iter *first = store_iter_create(c->nodes[first_node].state, NULL);
-    struct store_iter *other = store_iter_create(c->nodes[other_node].state, NULL);
+    struct store_iter *first = store_iter_create(store_of(s, first_node), NULL);
+    struct store_iter *other = store_iter_create(store_of(s, other_node), NULL);
     struct buf start = {0}, end = {0};
     mvcc_bound(&start, space, s->start, false);
     mvcc_bound(&end, space, s->end, true);
@@ -380,7 +414,7 @@ static void look_for_leftovers(const struct shard_info *s, uint8_t space)
 {
     struct cluster *c = &world.cluster;
     struct catalog *cat = catalog_current(router_catalog(c->nodes[1].router));
-    struct store_iter *it = store_iter_create(c->nodes[s->replicas[0].node_id].state, NULL);
+    struct store_iter *it = store_iter_create(store_of(s, s->replicas[0].node_id), NULL);
     struct buf start = {0}, end = {0};
     mvcc_bound(&start, space, s->start, false);
     mvcc_bound(&end, space, s->end, true);
@@ -409,6 +443,9 @@ static void look_for_leftovers(const struct shard_info *s, uint8_t space)
 static bool compare_shard(void *ctx, const struct shard_info *s)
 {
     (void)ctx;
+    for (size_t i = 0; i < s->replica_count; i++) {
+        look_for_old_copies(s, s->replicas[i].node_id);
+    }
     for (const char *space = MVCC_SPACES; *space != '\0'; space++) {
         look_for_leftovers(s, (uint8_t)*space);
         for (size_t i = 1; i < s->replica_count; i++) {
@@ -532,6 +569,15 @@ static bool are_catalogs_equal(const struct cluster *c)
     return is_equal;
 }
 
+static bool are_loops_changing(const struct cluster_node *n)
+{
+    bool is_changing = n->all_shards.loops->moves > 0;
+    for (unsigned i = n->loop_count; i < n->thread_count; i++) {
+        is_changing |= n->stores[i].exists;
+    }
+    return is_changing;
+}
+
 /* ctx: struct reports, what is found. */
 static bool are_applied(void *ctx)
 {
@@ -549,7 +595,10 @@ static bool are_applied(void *ctx)
     for (int i = 1; i <= c->node_count && !all->is_behind; i++) {
         struct arena *a = arena_create(0);
         Sherd__V1__ReplicaStatus **r;
-        size_t n = c->nodes[i].is_gone ? 0 : shard_server_report(c->nodes[i].shards, a, &r);
+        size_t n = c->nodes[i].is_gone ? 0 : cluster_report(&c->nodes[i], a, &r);
+        if (!c->nodes[i].is_gone && are_loops_changing(&c->nodes[i])) {
+            behind(all, "a local move does not end, or a store is not emptied", 0, (uint64_t)i);
+        }
         for (size_t k = 0; k < n && all->count < REPORTS_MAX; k++) {
             all->items[all->count].node = (uint64_t)i;
             all->items[all->count].shard = r[k]->shard_id;
@@ -557,7 +606,7 @@ static bool are_applied(void *ctx)
             all->items[all->count].applied = r[k]->applied;
             all->items[all->count++].is_prepared = r[k]->prepared > 0;
             const struct replica *own =
-                server_replica(world.cluster.nodes[i].shards, r[k]->shard_id);
+                server_replica(cluster_home(&c->nodes[i], r[k]->shard_id)->shards, r[k]->shard_id);
             for (const struct pieces *x = own->state->pieces; x != NULL; x = x->hh.next) {
                 if (x->commit == 0 || x->undone.count != 0) {
                     behind(all, "dead pieces are left", r[k]->shard_id, (uint64_t)i);
@@ -681,6 +730,10 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     cluster_init(c, seed, nodes);
     draw_bounds();
     c->piece_bytes = options->pieces != 0 ? options->pieces : c->piece_bytes;
+    /* Half of the seeds have one loop. The factor keeps this apart from all else that a seed decides. */
+    static const unsigned loops[] = {1, 1, 1, 2, 3, 4};
+    c->loops = options->loops != 0 ? options->loops
+                                   : loops[(seed * UINT64_C(0x9E3779B97F4A7C15) >> 32) % 6];
     c->trace = options->trace;
     observer_start(c);
     for (int i = 1; i <= nodes; i++) {

@@ -6,6 +6,7 @@
 
 struct sim_options {
     size_t pieces;                /* bytes from which on transactions are large; 0: by the seed */
+    unsigned loops; /* of each node; 0: the seed decides */
     int nodes;                    /* 0: three, or five every fourth seed */
     enum txn_isolation isolation; /* of the clients whose history must be strict */
     const char *workload;         /* this one alone; NULL: drawn from the seed */

@@ -71,6 +71,11 @@
     X(MERGE_NO_SEAL, "shards are merged without checkpoints of both on every node")                \
     X(MERGE_KEEP_MARK, "a shard that has grown goes on skipping keys beyond its last split")       \
     X(MERGE_NO_CLOSE, "a shard is merged away while others may ask it for an outcome")             \
+    X(LOOPS_OPEN_TWICE, "a loop opens a replica whose home is another loop")                       \
+    X(LOCAL_MOVE_NO_FLUSH, "a replica gets another home before its copy there is durable")         \
+    X(LOCAL_MOVE_OLD_COPY, "a replica moves to a copy that its log does not reach back to")        \
+    X(LOCAL_MOVE_OVER_SPLIT, "a replica moves to a copy from before a split")                      \
+    X(LOCAL_MOVE_NO_GATHER, "shards in different stores of a node are merged")                     \
     X(RESCUE_NO_JUMP, "rescued metadata goes on with the timestamps and ids that it has")          \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
 
@@ -104,6 +109,9 @@ const char *bug_text(enum bug b);
     X(INDEX_FILLED, "it is filled and not yet PUBLIC")                                             \
     X(BACKUP_NOTED, "a backup has noted how far it is")                                            \
     X(BACKUP_WRITTEN, "its manifest is written, its job is not ended")                             \
+    X(LOCAL_COPIED, "a replica is copied to another store, and the copy is not durable")           \
+    X(LOCAL_CLOSED, "the copy is durable and the replica is closed")                               \
+    X(LOCAL_SWITCHED, "it has its new home, and the old copy is still there")                      \
     X(MOVE_NOTED, "a move of rows to new keys has noted how far it is")                            \
     X(MOVE_LOCKED, "its copy is complete and its tables are locked")                               \
     X(RESTORE_NOTED, "a restore has noted how far it is")                                          \

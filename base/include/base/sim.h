@@ -26,6 +26,8 @@ struct loop *sim_loop_create(struct sim *s, const char *name);
 void sim_loop_clock(struct loop *l, double rate, int64_t wall_offset_us);
 /* Worker jobs take base + random(0..spread) of virtual time. Default 100 us + 300 us. */
 void sim_loop_disk(struct loop *l, uint64_t base_ns, uint64_t spread_ns);
+/* From now on a post to this loop, while it is idle, takes up to 50 us and now and then 20 ms. */
+void sim_loop_delay_posts(struct loop *l, bool on);
 /* A dead loop runs nothing any more: its tasks, timers, jobs and fibers are dropped as they are
  * (their memory is the process's to reclaim: a simulation run is a process of its own). */
 void sim_loop_crash(struct loop *l);

@@ -40,6 +40,7 @@ struct store_options {
     const char *name;          /* in metrics; NULL: not counted */
     size_t write_buffer_bytes; /* 0 = 16 MB */
     size_t cache_bytes;        /* 0 = 32 MB */
+    unsigned file_sharers;     /* so many stores share the descriptors of one; 0 = 1 */
     bool paranoid;             /* refuse damaged records instead of dropping them: log store */
     bool bloom;                /* 10 bits a key: state store */
     bool synced; /* every batch is (a log): tells damage from what a power cut leaves */

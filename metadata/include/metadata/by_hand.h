@@ -35,5 +35,6 @@ struct status *meta_voters_set(struct fiber *f, struct meta_client *c,
 /* Off: replicas and leaders move only for repairs and by hand, and nothing is merged unasked. */
 struct status *shard_balance_set(struct fiber *f, struct meta_client *c,
                                  bool is_off) STATUS_MUST_CHECK;
+bool shard_balance_is_off(struct meta_client *c);
 
 #endif

@@ -98,7 +98,7 @@ struct group_replica {
 
 #define GROUP_REPLICAS_MAX 9
 
-/* Ids of the groups whose log is on this node, ascending; returns how many there are. */
+/* Ids of the groups whose home is this host (homes.h), ascending; returns how many there are. */
 size_t group_host_list(struct group_host *h, uint64_t *out_ids, size_t max);
 /* The most recent error or slow event of the log writer, for status pages: microseconds. */
 uint64_t group_host_last_sync_us(const struct group_host *h);

@@ -17,6 +17,7 @@
 #include "metadata/client.h"
 #include "replication/group.h"
 
+struct shard_loops;
 struct shard_server;
 
 struct shard_server_options {
@@ -24,6 +25,7 @@ struct shard_server_options {
     struct group_host *host;
     struct store *state;
     struct meta_client *meta;
+    struct shard_loops *loops; /* shard/loops.h; NULL: this is the only server of the node */
     uint64_t node_id;
     uint32_t gc_ttl_s;
     uint64_t replica_check_ms;  /* between comparisons of a shard's replicas; 0 = only on request */

@@ -95,6 +95,14 @@ static void run(struct bench *b, struct numbered_op *n)
     assert_true(sim_run(b->sim, sim_now_ns(b->sim) + 1000 * MS, all_done, n));
 }
 
+static void append_id(void *ctx, uint64_t group, unsigned home, struct slice ranges)
+{
+    uint64_t *digits = ctx;
+    assert_int_equal(home, 0);
+    assert_int_equal(ranges.len, 0);
+    *digits = *digits * 10 + group;
+}
+
 static struct raft_entry command(uint64_t term, const char *text)
 {
     struct raft_entry e = {.term = term, .type = RAFT_COMMAND};
@@ -171,12 +179,9 @@ static void entries_survive_a_power_cut(void **state)
     assert_entry(&image, 1, 1, "a");
     assert_entry(&image, 2, 8, "c");
     log_image_deinit(&image);
-    uint64_t ids[4];
-    size_t count = 0;
-    assert_null(log_store_list(b->log, ids, 4, &count));
-    assert_int_equal(count, 2);
-    assert_int_equal(ids[0], 3);
-    assert_int_equal(ids[1], 4);
+    uint64_t ids = 0;
+    assert_null(log_read_homes(b->store, append_id, &ids));
+    assert_int_equal(ids, 34);
 }
 
 /* Operations are reported in the order of submission, a truncation before what follows it. */

@@ -79,7 +79,7 @@ static void make_envelope(struct buf *b, struct raft_entry *entries, unsigned co
     m.kind = WIRE_PONG;
     wire_put(b, &m, NULL);
     m.kind = WIRE_QUIESCE;
-    m.quiesce = (struct wire_quiesce){9, 17, 17};
+    m.quiesce = (struct wire_quiesce){9, 17, 17, 3};
     wire_put(b, &m, NULL);
     m.kind = WIRE_INSTALL_BEGIN;
     m.install_begin = (struct wire_install_begin){.session = 5, .term = 9, .index = 17};
@@ -96,10 +96,11 @@ static void make_envelope(struct buf *b, struct raft_entry *entries, unsigned co
     m.install_ack = (struct wire_install_ack){5, 1, WIRE_INSTALL_DONE};
     wire_put(b, &m, NULL);
     wire_put(b, &(struct wire_message){.kind = WIRE_BEAT}, NULL);
+    wire_put(b, &(struct wire_message){.kind = WIRE_STILL, .still_loops = 6}, NULL);
     buf_deinit(&pairs);
 }
 
-#define KINDS 12
+#define KINDS 13
 
 static void next(struct wire_reader *wr, struct wire_message *m, enum wire_kind kind)
 {
@@ -155,6 +156,7 @@ static void every_kind_comes_back(void **state)
     assert_int_equal(m.ping.sequence, 3);
     next(&wr, &m, WIRE_PONG);
     next(&wr, &m, WIRE_QUIESCE);
+    assert_int_equal(m.quiesce.loop, 3);
     assert_int_equal(m.quiesce.commit, 17);
     next(&wr, &m, WIRE_INSTALL_BEGIN);
     assert_true(roster_equal(&m.install_begin.conf, &ROSTER));
@@ -163,6 +165,8 @@ static void every_kind_comes_back(void **state)
     next(&wr, &m, WIRE_INSTALL_ACK);
     assert_int_equal(m.install_ack.verdict, WIRE_INSTALL_DONE);
     next(&wr, &m, WIRE_BEAT);
+    next(&wr, &m, WIRE_STILL);
+    assert_int_equal(m.still_loops, 6);
     bool more = true;
     assert_null(wire_next(&wr, &m, &more));
     assert_false(more);

@@ -1,0 +1,318 @@
+/*
+ * Local moves: see replication/homes.h for the steps.
+ *
+ * Why a crash at any point loses nothing:
+ *  1 The home changes by one synced record, after the copy is durable.
+ *  2 The log writer refuses that record unless the group's checkpoint is at or below the copy's index.
+ *    So the copy and the log together have every entry, as the old store and the log had.
+ *  3 The same record turns the leftover record from the target store to the source store. So the keys
+ *    that a start deletes are never those in the home.
+ *  4 The leftover record goes only after the deletions are durable.
+ */
+#include "directory.h"
+#include "group_impl.h"
+#include "siblings.h"
+
+#include "base/log.h"
+#include "base/scoped.h"
+
+#include <inttypes.h>
+
+enum {
+    STEP_PAUSE_MS = 2, /* between two steps, which bounds a copy at some 100 MB a second */
+    COMPACT_STEPS = 4, /* a range is compacted when deleting it has taken this many steps */
+};
+
+/* One walk over key ranges, in steps on a worker: it copies their keys to `to`, or deletes them. */
+struct key_walk {
+    struct store *from, *to;
+    const struct store_snapshot *snapshot; /* of `from`; NULL deletes */
+    struct slice ranges;
+    struct reader rest;
+    struct buf next; /* the key at which the current range goes on */
+    struct slice end;
+    bool is_in_range, is_done;
+    size_t step_bytes;
+    struct store_batch *batch;
+    unsigned unsynced_steps;
+    bool must_flush;
+    struct status *st;
+};
+
+static struct status *walk_range(struct key_walk *w)
+{
+    struct store_iter *it = store_iter_create_bulk(w->from, w->snapshot);
+    store_iter_end_at(it, w->end);
+    store_iter_seek(it, buf_slice(&w->next));
+    w->is_in_range = false;
+    for (; store_iter_valid(it) && slice_cmp(store_iter_key(it), w->end) < 0; store_iter_next(it)) {
+        if (store_batch_bytes(w->batch) >= w->step_bytes) {
+            buf_clear(&w->next);
+            buf_put_slice(&w->next, store_iter_key(it));
+            w->is_in_range = true;
+            break;
+        }
+        if (w->snapshot != NULL) {
+            store_batch_put(w->batch, store_iter_key(it), store_iter_value(it));
+        } else {
+            store_batch_delete(w->batch, store_iter_key(it));
+        }
+    }
+    return store_iter_close(it, NULL);
+}
+
+/* Runs on the worker. A batch that is not full stays for whatever comes next. */
+static void walk_step(void *arg)
+{
+    struct key_walk *w = arg;
+    do {
+        struct slice start;
+        if (!w->is_in_range) {
+            w->is_done = !wire_pair_next(&w->rest, &start, &w->end);
+            if (w->is_done) {
+                w->st = reader_finish(&w->rest, "ranges of a local move");
+                return;
+            }
+            buf_clear(&w->next);
+            buf_put_slice(&w->next, start);
+        }
+        w->st = walk_range(w);
+    } while (w->st == NULL && !w->is_in_range);
+    if (w->st == NULL) {
+        w->st = store_write(w->to, w->batch, false);
+        store_batch_clear(w->batch);
+        w->unsynced_steps++;
+    }
+}
+
+/* Runs on the worker. If everything fits in one batch, a synced write saves the flush. */
+static void walk_make_durable(void *arg)
+{
+    struct key_walk *w = arg;
+    bool is_flushed = w->must_flush || w->unsynced_steps > 0;
+    if (store_batch_count(w->batch) > 0) {
+        w->st = store_write(w->to, w->batch, !is_flushed);
+    }
+    if (w->st == NULL && is_flushed) {
+        w->st = store_flush(w->to);
+    }
+}
+
+/* Runs on the worker. Nothing else may ever write near the deleted keys, and so reclaim them. */
+static void walk_compact(void *arg)
+{
+    struct key_walk *w = arg;
+    struct slice start;
+    struct slice end;
+    reader_init(&w->rest, w->ranges);
+    while (wire_pair_next(&w->rest, &start, &end)) {
+        if (store_approximate_size(w->to, start, end) >= w->step_bytes) {
+            store_compact(w->to, start, end);
+        }
+    }
+}
+
+/* A store that has failed ends the node, as it does when an entry is applied. */
+static struct status *run_step(struct fiber *f, struct group_host *h, struct key_walk *w,
+                               void (*step)(void *arg))
+{
+    if (h->move_worker == NULL) {
+        h->move_worker = worker_create(h->loop, "move");
+    }
+    fiber_run_on(f, h->move_worker, step, w);
+    if (w->st != NULL) {
+        host_fatal(h, status_wrap(status_copy(w->st), "moving a replica to another loop"));
+    }
+    return w->st;
+}
+
+static struct status *walk(struct fiber *f, struct group_host *h, struct key_walk *w,
+                           struct store *from, const struct store_snapshot *snapshot)
+{
+    w->from = from;
+    w->snapshot = snapshot;
+    reader_init(&w->rest, w->ranges);
+    TRY(run_step(f, h, w, walk_step));
+    while (!w->is_done) {
+        do {
+            TRY(fiber_sleep(f, ms_to_ns(STEP_PAUSE_MS)));
+        } while (store_is_behind(w->to));
+        TRY(run_step(f, h, w, walk_step));
+    }
+    return NULL;
+}
+
+static struct key_walk walk_init(const struct group_host *h, struct store *to, struct slice ranges)
+{
+    return (struct key_walk){
+        .to = to, .ranges = ranges, .step_bytes = h->chunk_bytes, .batch = store_batch_create(to)};
+}
+
+static void walk_deinit(struct key_walk *w)
+{
+    store_batch_destroy(w->batch);
+    buf_deinit(&w->next);
+}
+
+static struct status *note_leftover(struct fiber *f, struct group_host *h, uint64_t group_id,
+                                    unsigned home, struct slice ranges)
+{
+    return host_run_op(
+        f, h,
+        (struct log_op){.kind = LOG_LEFTOVER, .group = group_id, .home = home, .ranges = ranges});
+}
+
+/* Deletes the keys that the leftover record of this store names, and then the record. */
+static struct status *wipe(struct fiber *f, struct group_host *h, uint64_t group_id, unsigned home,
+                           struct key_walk *w)
+{
+    TRY(walk(f, h, w, w->to, NULL));
+    TRY(run_step(f, h, w, walk_make_durable));
+    return note_leftover(f, h, group_id, home, slice_make(NULL, 0));
+}
+
+struct status *group_host_wipe_leftovers(struct fiber *f, struct group_host *h)
+{
+    SCOPED_BUF(ranges);
+    uint64_t group_id = 0;
+    while (siblings_take_leftover(h, &group_id, &ranges)) {
+        struct key_walk w = walk_init(h, h->opt.state, buf_slice(&ranges));
+        w.must_flush = true; /* deletions of the last process may be readable and not durable */
+        w.step_bytes *= 16;  /* no client is served yet */
+        struct status *st = wipe(f, h, group_id, h->home, &w);
+        walk_deinit(&w);
+        TRY(st);
+        LOGI("raft", "group %" PRIu64 ": an interrupted move between loops was cleaned up",
+             group_id);
+    }
+    return NULL;
+}
+
+/* ---- the steps ---- */
+
+void group_move_init(struct group_move *m, struct group_host *h, uint64_t group_id,
+                     struct key_range *ranges, size_t count)
+{
+    *m = (struct group_move){.host = h, .group_id = group_id, .leftover = GROUP_NO_HOME};
+    for (size_t i = 0; i < count; i++) {
+        buf_put_bytes(&m->ranges, buf_slice(&ranges[i].start));
+        buf_put_bytes(&m->ranges, buf_slice(&ranges[i].end));
+        buf_deinit(&ranges[i].start);
+        buf_deinit(&ranges[i].end);
+    }
+    uint8_t key[24];
+    size_t len = 0;
+    host_applied_key(key, &len, group_id);
+    buf_put_bytes(&m->ranges, slice_make(key, len));
+    key[len - 1] = 0xFF; /* up to behind the staging keys of an install that was given up */
+    buf_put_bytes(&m->ranges, slice_make(key, len));
+}
+
+/*
+ * The copy's index is the lower of two. The applied index in the store may be that of an unsynced
+ * batch that has survived a crash while earlier ones have not. The one in memory may count entries
+ * that the state machine never sees, and a start compares the checkpoint with the stored one.
+ */
+static struct status *find_index(struct group_move *m, struct store_batch *batch)
+{
+    SCOPED_BUF(value);
+    const struct group *g = host_find(m->host, m->group_id);
+    uint8_t key[24];
+    size_t len = 0;
+    bool is_found = false;
+    host_applied_key(key, &len, m->group_id);
+    TRY(store_get(m->host->opt.state, NULL, slice_make(key, len), &value, &is_found));
+    uint64_t stored = is_found && value.len == 8 ? get_u64(value.data) : 0;
+    m->was_open = g != NULL;
+    m->index = g == NULL ? 0 : g->applied_index < stored ? g->applied_index : stored;
+    if (!is_found) { /* a start takes a moved replica without this key for a lost one */
+        static const uint8_t zero[8] = {0};
+        store_batch_put(batch, slice_make(key, len), slice_make(zero, sizeof(zero)));
+    }
+    return NULL;
+}
+
+static struct status *copy(struct fiber *f, struct group_move *m, struct key_walk *w)
+{
+    struct group_host *h = m->host;
+    TRY(walk(f, h, w, m->target, NULL)); /* a replica that has gone may have left rows there */
+    TRY(find_index(m, w->batch));
+    struct store_snapshot *snapshot = store_snapshot_create(h->opt.state);
+    struct status *st = walk(f, h, w, h->opt.state, snapshot);
+    store_snapshot_destroy(h->opt.state, snapshot);
+    TRY(st);
+    crash_at(CRASH_LOCAL_COPIED);
+    if (bug_on(BUG_LOCAL_MOVE_NO_FLUSH)) {
+        return store_write(m->target, w->batch, false);
+    }
+    return run_step(f, h, w, walk_make_durable);
+}
+
+struct status *group_move_copy(struct fiber *f, struct group_move *m, unsigned to,
+                               struct store *target)
+{
+    struct group_host *h = m->host;
+    ASSERT(to != h->home && m->leftover == GROUP_NO_HOME);
+    ASSERT(host_has(h, FEATURE_LOOPS));
+    m->to = to;
+    m->target = target;
+    TRY(note_leftover(f, h, m->group_id, to, buf_slice(&m->ranges)));
+    m->leftover = to;
+    struct key_walk w = walk_init(h, target, buf_slice(&m->ranges));
+    struct status *st = copy(f, m, &w);
+    walk_deinit(&w);
+    return st;
+}
+
+bool group_move_is_current(const struct group_move *m, const struct group *g)
+{
+    return bug_on(BUG_LOCAL_MOVE_OLD_COPY) ||
+           (g->state == GROUP_RUNNING && g->install_in == NULL &&
+            g->raft.log.snapshot.last_index <= m->index &&
+            (g->checkpoint.step == CHECKPOINT_IDLE || g->checkpoint.snapshot.index <= m->index));
+}
+
+struct status *group_move_switch(struct fiber *f, struct group_move *m)
+{
+    struct group_host *h = m->host;
+    ASSERT(m->leftover == m->to && host_find(h, m->group_id) == NULL);
+    ASSERT(group_home(h, m->group_id) == h->home);
+    crash_at(CRASH_LOCAL_CLOSED);
+    TRY(host_run_op(
+        f, h,
+        (struct log_op){.kind = LOG_MOVE,
+                        .group = m->group_id,
+                        .index = bug_on(BUG_LOCAL_MOVE_OLD_COPY) ? UINT64_MAX : m->index,
+                        .home = m->to,
+                        .old_home = h->home,
+                        .ranges = buf_slice(&m->ranges)}));
+    crash_at(CRASH_LOCAL_SWITCHED);
+    m->leftover = h->home;
+    directory_set(siblings_directory(h), m->group_id, m->to);
+    return NULL;
+}
+
+struct status *group_move_finish(struct fiber *f, struct group_move *m)
+{
+    struct group_host *h = m->host;
+    struct status *st = NULL;
+    if (m->leftover != GROUP_NO_HOME) {
+        bool has_moved = m->leftover == h->home;
+        struct key_walk w =
+            walk_init(h, has_moved ? h->opt.state : m->target, buf_slice(&m->ranges));
+        /* A deletion by the replica that is not durable could bring back a key that is not seen now. */
+        w.must_flush = has_moved && m->was_open;
+        st = wipe(f, h, m->group_id, m->leftover, &w);
+        if (st == NULL && w.unsynced_steps >= COMPACT_STEPS && !fiber_is_cancelled(f)) {
+            st = run_step(f, h, &w, walk_compact);
+        }
+        walk_deinit(&w);
+    }
+    buf_deinit(&m->ranges);
+    return st;
+}
+
+uint64_t group_replay_bytes(const struct group *g)
+{
+    return g->log_bytes;
+}

@@ -1,0 +1,181 @@
+/* See node_stores.h. */
+#include "node_stores.h"
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/scoped.h"
+#include "base/store_hot.h"
+#include "base/store_many.h"
+#include "node.h"
+#include "replication/homes.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define WRITE_BUFFER_MIN ((size_t)4 << 20)
+#define CACHE_MIN ((size_t)2 << 20)
+#define SIZE_FLOOR ((uint64_t)8 << 20) /* A small store may have many rows in its memtable. */
+
+/* ---- directories ---- */
+
+static const char *store_path(const struct node *n, struct arena *a, unsigned index)
+{
+    return arena_printf(a, "%s/state.%u", n->config->data_dir, index);
+}
+
+static struct status *file_error(const char *what, const char *path)
+{
+    return status_new(IO, "could not %s \"%s\": %s", what, path, strerror(errno));
+}
+
+static struct status *sync_directory(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    struct status *st = fd < 0 || fsync(fd) != 0 ? file_error("sync", path) : NULL;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return st;
+}
+
+static bool has_store(void *ctx, unsigned index)
+{
+    SCOPED_ARENA(a);
+    return access(store_path(ctx, a, index), F_OK) == 0;
+}
+
+/* A LevelDB directory has only plain files. One that is absent is fine. */
+static struct status *remove_directory(const char *path)
+{
+    DIR *dir = opendir(path);
+    if (dir == NULL) {
+        return errno == ENOENT ? NULL : file_error("open", path);
+    }
+    struct status *st = NULL;
+    for (const struct dirent *e = readdir(dir); e != NULL && st == NULL; e = readdir(dir)) {
+        if (e->d_name[0] != '.' && unlinkat(dirfd(dir), e->d_name, 0) != 0) {
+            st = file_error("empty", path);
+        }
+    }
+    closedir(dir);
+    return st == NULL && rmdir(path) != 0 ? file_error("remove", path) : st;
+}
+
+/* It is renamed first, since a start would refuse a store of which some files are missing. */
+static struct status *remove_store(void *ctx, unsigned index)
+{
+    const struct node *n = ctx;
+    SCOPED_ARENA(a);
+    const char *path = store_path(n, a, index);
+    const char *unused = arena_printf(a, "%s/state.unused", n->config->data_dir);
+    TRY(remove_directory(unused));
+    if (rename(path, unused) != 0) {
+        return file_error("rename", path);
+    }
+    TRY(sync_directory(n->config->data_dir));
+    return remove_directory(unused);
+}
+
+static size_t at_least(size_t bytes, size_t least)
+{
+    return bytes > least ? bytes : least;
+}
+
+static struct status *open_store(void *ctx, unsigned index, bool must_exist, struct store **out)
+{
+    const struct node *n = ctx;
+    const struct config *c = n->config;
+    SCOPED_ARENA(a);
+    struct store_options o = {.name = "state",
+                              .write_buffer_bytes = at_least(
+                                  ((size_t)c->write_buffer_mb << 20) / c->loops, WRITE_BUFFER_MIN),
+                              .cache_bytes = at_least(n->cache.total_bytes / c->loops, CACHE_MIN),
+                              .file_sharers = c->loops,
+                              .paranoid = true,
+                              .bloom = true,
+                              .replayed = true,
+                              .must_exist = must_exist};
+    struct store *store = NULL;
+    TRY(store_leveldb_open(store_path(n, a, index), &o, &store));
+    /* The log is about to rely on this directory, so its name must survive a power cut. */
+    struct status *st = must_exist ? NULL : sync_directory(c->data_dir);
+    if (st != NULL) {
+        store_close(store);
+        return st;
+    }
+    store_hot_enable(store, ((size_t)CONFIG_CACHE_MB << 20) / 2 / c->loops, NODE_HOT_EVERY);
+    *out = store;
+    return NULL;
+}
+
+/* ---- links ---- */
+
+/* Only loop 0 needs addresses before the metadata has been read. */
+static bool resolve(void *ctx, uint64_t node_id, char *host, size_t size, uint16_t *port)
+{
+    const struct node_loop *here = ctx;
+    Sherd__V1__NodeAddress address;
+    if (!node_address(here->meta, node_id, &address) || address.host == NULL ||
+        address.host[0] == '\0') {
+        return false;
+    }
+    (void)snprintf(host, size, "%s", address.host);
+    *port = (uint16_t)address.raft_port;
+    return true;
+}
+
+static struct peer_link *open_link(void *ctx, struct node_loop *here)
+{
+    const struct node *n = ctx;
+    return peer_link_tcp_create_beside(n->peers, here->loop, resolve, here);
+}
+
+struct node_shards_platform node_stores_platform(struct node *n)
+{
+    return (struct node_shards_platform){.has_store = has_store,
+                                         .open_store = open_store,
+                                         .remove_store = remove_store,
+                                         .open_link = open_link,
+                                         .close_link = peer_link_tcp_destroy,
+                                         .ctx = n};
+}
+
+/* ---- the cache ---- */
+
+static void take_share(struct loop *l, void *arg)
+{
+    struct node *n = arg;
+    unsigned index = loop_index(l);
+    struct store *store = index == 0 ? n->state : n->loops.at[index].state;
+    if (store == NULL) {
+        n->cache.data_bytes[index] = n->cache.used_bytes[index] = 0;
+        return;
+    }
+    uint64_t own = SIZE_FLOOR;
+    if (loops_up(l) > 1) {
+        own += store_approximate_size(store, slice_str("a"), slice_str("z"));
+    }
+    n->cache.data_bytes[index] = own;
+    uint64_t all = 0;
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        all += n->cache.data_bytes[i];
+    }
+    double share = (double)n->cache.total_bytes * (double)own / (double)all;
+    store_cache_resize(store,
+                       own == all ? n->cache.total_bytes : at_least((size_t)share, CACHE_MIN));
+    n->cache.used_bytes[index] = store_cache_bytes(store);
+}
+
+void node_stores_share_cache(struct node *n)
+{
+    n->cache.total_bytes = (size_t)config_cache_mb(n->config) << 20;
+    take_share(n->loop, n);
+    for (unsigned i = 1; i < loops_up(n->loop); i++) {
+        loops_send(n->loop, i, take_share, n);
+    }
+}

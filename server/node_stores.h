@@ -1,0 +1,16 @@
+/*
+ * The further state stores of a server, `state.1/` and so on in its data directory, and the share of
+ * the node's cache that each store gets.
+ */
+#ifndef SERVER_NODE_STORES_H
+#define SERVER_NODE_STORES_H
+
+#include "node_shards.h"
+
+struct node;
+
+struct node_shards_platform node_stores_platform(struct node *n);
+/* On loop 0, now and then: divides the cache among the stores by the size of their data. */
+void node_stores_share_cache(struct node *n);
+
+#endif
