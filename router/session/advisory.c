@@ -138,6 +138,9 @@ static struct status *request(struct fiber *f, struct router *r,
                               Sherd__V1__MetaAdvisoryReply **out)
 {
     struct router_advisory *v = r->advisory;
+    if (n > 0) { /* It does not leave while a session asks. */
+        v->used_ns = loop_clock_ns(r->loop);
+    }
     for (;;) {
         if (v->term == 0) {
             TRY(claim(f, r));
@@ -250,17 +253,19 @@ static void keep_fiber(struct fiber *f, void *arg)
             v->used_ns = now;
         }
         leaves = r->is_closing || now - v->used_ns >= ms_to_ns(IDLE_MS);
-        if (leaves && v->term == 0) {
+        if (r->is_closing && v->term == 0) {
             break; /* nobody knows it */
         }
         struct arena *a = arena_create(0);
         Sherd__V1__MetaAdvisoryReply *reply;
         uint64_t limit = v->holds > 0 ? v->until_ns : now + ms_to_ns(meta_advisory_times.renew_ms);
         fiber_set_deadline(f, limit);
-        status_consume(request(f, r,
-                               leaves ? SHERD__V1__ADVISORY_ACTION__ADVISORY_LEAVE
-                                      : SHERD__V1__ADVISORY_ACTION__ADVISORY_RENEW,
-                               NULL, 0, a, &reply));
+        bool has_failed = status_consume(request(f, r,
+                                                 leaves ? SHERD__V1__ADVISORY_ACTION__ADVISORY_LEAVE
+                                                        : SHERD__V1__ADVISORY_ACTION__ADVISORY_RENEW,
+                                                 NULL, 0, a, &reply));
+        /* A new leader would grant nothing while it waits for a router that left unheard (A4). */
+        leaves &= r->is_closing || (!has_failed && v->holds == 0);
         arena_destroy(a);
         if (v->holds > 0 && is_over(r)) {
             lost_all(r);
