@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "metadata/node_slots.h"
 
 #include <stdio.h>
 
@@ -248,7 +249,7 @@ out:
 
 static struct status *boot_check(const struct meta_bootstrap *b)
 {
-    if (b->node_count == 0 || b->node_count > META_NODES_MAX) {
+    if (b->node_count == 0 || b->node_count > CLUSTER_SIZE_MAX) {
         return status_new(INVALID, "the first configuration names %zu nodes", b->node_count);
     }
     for (size_t i = 0; i < b->node_count; i++) {

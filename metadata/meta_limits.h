@@ -19,7 +19,7 @@
 #define META_VOTERS_MIN 3u  /* a group never shrinks below it */
 #define META_HEARD_MS 3000u /* a node that is silent for longer is not counted on */
 #define META_VOTERS_MAX 5u
-#define META_NODES_MAX 1024u
+#define META_NODES_MAX 1024u /* ids in a request; for members see CLUSTER_SIZE_MAX */
 #define META_REPLICAS_PER_NODE_MAX 65536u /* in one heartbeat */
 #define META_ALLOCATE_MAX 1000000u
 #define META_SEQUENCE_SLOTS 256u     /* sequences that share one wait for the other's blocks */

@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "diverged.h"
 #include "keys.h"
+#include "metadata/node_slots.h"
 #include "past.h"
 
 #include <inttypes.h>
@@ -102,6 +103,44 @@ static struct status *join_known(const Sherd__V1__NodeDesc *asked, const Sherd__
     return NULL;
 }
 
+struct taken_slots { /* by the other members */
+    struct arena *arena;
+    uint64_t but_node;
+    size_t members;
+    bool is_taken[CLUSTER_SIZE_MAX];
+};
+
+static bool take_slot(void *ctx, struct omap_entry *e)
+{
+    struct taken_slots *t = ctx;
+    Sherd__V1__NodeDesc *n = NULL;
+    if (!status_consume(node_unpack(e, t->arena, &n)) && n->address->node_id != t->but_node &&
+        n->state != SHERD__V1__NODE_STATE__NODE_GONE) {
+        t->members++;
+        t->is_taken[node_desc_slot(n) % CLUSTER_SIZE_MAX] = true;
+    }
+    return true;
+}
+
+/* For NodeDesc.slot. None is free only in a cluster that an earlier release has let grow too large. */
+static uint32_t free_slot(const struct taken_slots *t, uint64_t node_id)
+{
+    for (uint32_t i = 0; i < CLUSTER_SIZE_MAX; i++) {
+        uint32_t slot = (uint32_t)((node_id + i) % CLUSTER_SIZE_MAX);
+        if (!t->is_taken[slot]) {
+            return slot + 1;
+        }
+    }
+    return 0;
+}
+
+static struct status *cluster_is_full(void)
+{
+    return status_hint(status_sql(LIMIT, "54000", "the cluster has %u nodes, which is the limit",
+                                  CLUSTER_SIZE_MAX),
+                       "Remove a node with \"sherd node remove\" first, or use larger machines.");
+}
+
 static struct status *join_step(struct join_op *op, struct meta_batch *b, struct arena *a)
 {
     const Sherd__V1__NodeDesc *asked = op->request->node;
@@ -122,7 +161,16 @@ static struct status *join_step(struct join_op *op, struct meta_batch *b, struct
             TRY_GOTO(node_unpack(e, a, &known), out);
             TRY_GOTO(join_known(asked, known), out);
         }
-    } else {
+    }
+    struct taken_slots taken = {.arena = a, .but_node = id};
+    if (known == NULL || known->slot == 0) {
+        omap_scan_prefix(&b->work, slice_str(META_PREFIX_NODE), take_slot, &taken);
+    }
+    if (known == NULL && taken.members >= CLUSTER_SIZE_MAX) {
+        st = cluster_is_full();
+        goto out;
+    }
+    if (id == 0) {
         id = meta_batch_allocate(b, META_ID_NODE, 1);
         meta_key(&key, META_PREFIX_NODE, id, 8);
     }
@@ -132,6 +180,10 @@ static struct status *join_step(struct join_op *op, struct meta_batch *b, struct
     desc.address = &address;
     desc.state = known != NULL ? known->state : SHERD__V1__NODE_STATE__NODE_LIVE;
     desc.successor = known != NULL ? known->successor : 0;
+    desc.slot = known != NULL ? known->slot : 0;
+    if (desc.slot == 0 && upgrade_version(&b->work) >= version_of(FEATURE_LARGE_CLUSTER)) {
+        desc.slot = free_slot(&taken, id);
+    }
     desc.paused_until_ms = 0; /* what it was drained for is over */
     if (desc.data_id == 0 && known != NULL) {
         desc.data_id = known->data_id;
@@ -166,22 +218,28 @@ static struct status *join_evaluate(struct meta_op *base, struct meta_batch *b)
 struct node_list {
     struct arena *arena;
     Sherd__V1__NodeDesc **nodes;
-    size_t count;
+    size_t count, cap;
 };
 
 static bool node_list_add(void *ctx, struct omap_entry *e)
 {
     struct node_list *l = ctx;
     Sherd__V1__NodeDesc *n = NULL;
-    if (!status_consume(node_unpack(e, l->arena, &n)) && l->count < META_NODES_MAX) {
-        l->nodes[l->count++] = n;
+    if (status_consume(node_unpack(e, l->arena, &n))) {
+        return true;
     }
+    if (l->count == l->cap) {
+        l->cap = l->cap * 2 + 8;
+        l->nodes = arena_grow(l->arena, l->nodes, l->count * sizeof(n), l->cap * sizeof(n));
+    }
+    l->nodes[l->count++] = n;
     return true;
 }
 
+/* Removed nodes too, of which there may be any number. */
 static struct node_list node_list_make(const struct meta_fsm *fsm, struct arena *a)
 {
-    struct node_list l = {a, ARENA_ARRAY(a, Sherd__V1__NodeDesc *, META_NODES_MAX), 0};
+    struct node_list l = {.arena = a};
     omap_scan_prefix(&fsm->map, slice_str(META_PREFIX_NODE), node_list_add, &l);
     return l;
 }

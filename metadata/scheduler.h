@@ -114,6 +114,7 @@ struct meta_sched {
     struct cond wake; /* of the jobs' fiber */
     uint64_t job_generation;
     uint64_t fenced_job; /* whose fence every shard has logged */
+    uint64_t fence_batch; /* the last job of the fences that are under way */
     struct sched_told told;
 
     struct sched_shard *shards, *shards_by_key; /* the index: sched_index.h */

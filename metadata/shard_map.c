@@ -12,8 +12,12 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "metadata/node_slots.h"
 
+#include <assert.h>
 #include <uthash.h>
+
+static_assert(NODE_LIST_MAX >= CLUSTER_SIZE_MAX, "no list of nodes is cut");
 
 struct shard_item {
     struct shard_info info; /* start and end point into bytes */
@@ -28,6 +32,12 @@ struct node_item {
     Sherd__V1__NodeDesc *desc;
 };
 
+struct holder_item { /* a node that the map names */
+    uint64_t node_id;
+    UT_hash_handle hh;
+    size_t replica_count;
+};
+
 struct shard_map {
     struct meta_client *client;
     struct meta_listener shards_listener;
@@ -36,6 +46,7 @@ struct shard_map {
     size_t count, cap;
     struct shard_item *by_id;
     struct node_item *nodes;
+    struct holder_item *holders;
 };
 
 /* ---- shards ---- */
@@ -93,9 +104,28 @@ static struct shard_item *item_make(const Sherd__V1__ShardDesc *d)
     return item;
 }
 
+static void count_replicas(struct shard_map *m, const struct shard_info *s, bool is_added)
+{
+    for (size_t i = 0; i < s->replica_count; i++) {
+        struct holder_item *h;
+        HASH_FIND(hh, m->holders, &s->replicas[i].node_id, sizeof(h->node_id), h);
+        if (h == NULL) {
+            h = MEM_NEW(struct holder_item);
+            h->node_id = s->replicas[i].node_id;
+            HASH_ADD(hh, m->holders, node_id, sizeof(h->node_id), h);
+        }
+        h->replica_count = is_added ? h->replica_count + 1 : h->replica_count - 1;
+        if (h->replica_count == 0) {
+            HASH_DELETE(hh, m->holders, h);
+            mem_free(h);
+        }
+    }
+}
+
 static void item_remove(struct shard_map *m, size_t at)
 {
     struct shard_item *item = m->items[at];
+    count_replicas(m, &item->info, false);
     memmove(&m->items[at], &m->items[at + 1], (m->count - at - 1) * sizeof(m->items[0]));
     m->count--;
     if (item_by_id(m, item->info.shard_id) == item) {
@@ -106,6 +136,7 @@ static void item_remove(struct shard_map *m, size_t at)
 
 static void item_insert(struct shard_map *m, struct shard_item *item)
 {
+    count_replicas(m, &item->info, true);
     struct shard_item *same = item_by_id(m, item->info.shard_id);
     if (same != NULL) {
         item->info.leader_hint = same->info.leader_hint;
@@ -252,19 +283,20 @@ bool node_address(struct meta_client *c, uint64_t node_id, Sherd__V1__NodeAddres
     return true;
 }
 
+uint32_t node_slot(struct meta_client *c, uint64_t node_id)
+{
+    const struct node_item *n = node_find(c->map, node_id);
+    return n != NULL && n->desc->address != NULL ? node_desc_slot(n->desc)
+                                                 : (uint32_t)(node_id % NODE_SLOT_MODULUS);
+}
+
 size_t shard_map_nodes(struct meta_client *c, uint64_t *out, size_t cap)
 {
     size_t n = 0;
-    for (size_t s = 0; s < c->map->count; s++) {
-        const struct shard_info *info = &c->map->items[s]->info;
-        for (size_t i = 0; i < info->replica_count; i++) {
-            bool is_known = false;
-            for (size_t k = 0; k < n && !is_known; k++) {
-                is_known = out[k] == info->replicas[i].node_id;
-            }
-            if (!is_known && n < cap) {
-                out[n++] = info->replicas[i].node_id;
-            }
+    for (const struct holder_item *h = c->map->holders; h != NULL && n < cap; h = h->hh.next) {
+        const struct node_item *node = node_find(c->map, h->node_id);
+        if (node == NULL || node->desc->state != SHERD__V1__NODE_STATE__NODE_GONE) {
+            out[n++] = h->node_id;
         }
     }
     return n;
@@ -302,9 +334,8 @@ void shard_map_destroy(struct shard_map *m)
 {
     meta_unlisten(&m->shards_listener);
     meta_unlisten(&m->nodes_listener);
-    HASH_CLEAR(hh, m->by_id);
     while (m->count > 0) {
-        mem_free(m->items[--m->count]);
+        item_remove(m, m->count - 1);
     }
     mem_free(m->items);
     struct node_item *n;

@@ -197,6 +197,7 @@ static struct status *enroll(struct fiber *f, struct node *n)
     if (st == NULL) {
         n->incarnation = r->incarnation;
         meta_scan(n->meta, slice_str("node/"), compare_tzdata, q.node);
+        st = meta_refresh(f, n->meta); /* the router needs the node's slot */
     }
     arena_destroy(a);
     return st;

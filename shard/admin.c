@@ -3,6 +3,7 @@
  * changes: CreateReplica, ChangeReplica, Split, Fence, Gc, Wipe, SplitPoint. All of them may come
  * twice.
  */
+#include "base/scoped.h"
 #include "base/log.h"
 #include "loops_impl.h"
 #include "merge.h"
@@ -290,26 +291,58 @@ static struct status *check_range(const struct part *p, const Sherd__V1__KeyRang
                               (unsigned long long)p->env->shard_id);
 }
 
+/* The request for one of the router incarnations that it names. */
+static Sherd__V1__FenceRequest fence_of_router(const Sherd__V1__FenceRequest *q, size_t i)
+{
+    Sherd__V1__FenceRequest one = *q;
+    one.version = i == 0 ? q->version : q->more_incarnations[i - 1];
+    return one;
+}
+
+static struct status *log_router_fences(struct fiber *f, struct part *p,
+                                        const Sherd__V1__FenceRequest *q)
+{
+    SCOPED_BUF(key);
+    SCOPED_BUF(entry);
+    entry_begin(&entry);
+    for (size_t i = 0; i <= q->n_more_incarnations; i++) {
+        Sherd__V1__FenceRequest one = fence_of_router(q, i);
+        uint8_t value[8];
+        set_u64(value, one.version);
+        state_key_u64(&key, p->env->shard_id, 'R', one.version);
+        entry_put(&entry, buf_slice(&key), slice_make(value, sizeof(value)));
+        drop_doomed(p, &one);
+    }
+    return part_propose(f, p, buf_slice(&entry));
+}
+
+static struct status *fence_routers(struct fiber *f, struct part *p,
+                                    const Sherd__V1__FenceRequest *q)
+{
+    if (!q->forget) {
+        TRY(log_router_fences(f, p, q));
+    }
+    for (size_t i = 0; i <= q->n_more_incarnations; i++) {
+        Sherd__V1__FenceRequest one = fence_of_router(q, i);
+        TRY(q->forget ? forget_incarnation(f, p, one.version) : decide_older(f, p, &one));
+    }
+    return NULL;
+}
+
 static struct status *fence(struct fiber *f, struct part *p, const Sherd__V1__FenceRequest *q)
 {
-    if (q->table_id == 0 && q->forget) {
-        return forget_incarnation(f, p, q->version);
+    if (q->table_id == 0) {
+        return fence_routers(f, p, q);
     }
     if (q->range != NULL) {
         TRY(check_range(p, q->range)); /* a split from here on takes the fence along */
     }
     struct buf key = {0};
-    if (q->table_id == 0) {
-        state_key_u64(&key, p->env->shard_id, 'R', q->version);
-    } else {
-        state_key_u32(&key, p->env->shard_id, 'F', q->table_id);
-        if (state_fence(p->state, q->table_id) < q->version) {
-            state_fence_put(p->state, q->table_id, q->version);
-        }
+    state_key_u32(&key, p->env->shard_id, 'F', q->table_id);
+    if (state_fence(p->state, q->table_id) < q->version) {
+        state_fence_put(p->state, q->table_id, q->version);
     }
-    if (q->table_id != 0) {
-        take_along(p, q);
-    }
+    take_along(p, q);
     drop_doomed(p, q);
     struct status *st = propose_number(f, p, &key, q->version);
     buf_deinit(&key);

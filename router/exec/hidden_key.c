@@ -4,15 +4,17 @@
 #include "analyze/analyze.h"
 #include "base/scoped.h"
 #include "bulk/txn_run.h"
+#include "metadata/node_slots.h"
 #include "router/router.h"
+#include "router_internal.h"
 
 #include <stdatomic.h>
 
-/* Drawn keys: milliseconds | node (9 bits) | counter (12 bits), rising on a router. So routers do
+/* Drawn keys: milliseconds | slot (9 bits) | counter (12 bits), rising on a router. So routers do
  * not draw each other's; one that is taken all the same (a clock was set back) is a conflict. */
 int64_t rowids_take(struct fiber *f, const struct router *router, int n)
 {
-    enum { COUNTS = 1 << 12, NODES = 1 << 9 };
+    enum { COUNTS = 1 << 12, NODES = CLUSTER_SIZE_MAX };
     static _Atomic uint64_t next; /* of all loops; simulated nodes share it, which does no harm */
     uint64_t now = (uint64_t)loop_wall_ms(fiber_loop(f)) * COUNTS, seen = next, first;
     do {
@@ -21,7 +23,7 @@ int64_t rowids_take(struct fiber *f, const struct router *router, int n)
             first += COUNTS - first % COUNTS;
         }
     } while (!atomic_compare_exchange_weak(&next, &seen, first + (uint64_t)n));
-    uint64_t head = first / COUNTS * NODES + router_node_id(router) % NODES;
+    uint64_t head = first / COUNTS * NODES + node_slot(router->meta, router->node_id) % NODES;
     return (int64_t)((head * COUNTS + first % COUNTS) & INT64_MAX);
 }
 

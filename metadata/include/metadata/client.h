@@ -164,8 +164,8 @@ void shard_map_leader(struct meta_client *c, uint64_t shard_id, uint64_t node_id
 bool node_address(struct meta_client *c, uint64_t node_id,
                   Sherd__V1__NodeAddress *out); /* strings borrowed until the next park */
 /* The nodes that have a replica of some shard; those that are routers. At most cap; returns how
- * many. */
-#define NODE_LIST_MAX 256
+ * many. Removed nodes are left out, so NODE_LIST_MAX (CLUSTER_SIZE_MAX) is room for all. */
+#define NODE_LIST_MAX 512
 size_t shard_map_nodes(struct meta_client *c, uint64_t *out, size_t cap);
 size_t router_nodes(struct meta_client *c, uint64_t *out, size_t cap);
 

@@ -291,15 +291,18 @@ static struct status *handle_fence(struct fiber *f, struct rpc_context *ctx, con
     TRY(fiber_sleep(f, MS));
     TRY(fake_lead(arg, r->shard_id, &k));
     assert_int_equal(r->table_id, 0);
-    if (r->forget) { /* all have the fence before one forgets */
-        for (size_t i = 0; i < fake_count; i++) {
-            assert_true(has_fence(&fakes[i], r->version));
+    for (size_t n = 0; n <= r->n_more_incarnations; n++) {
+        uint64_t incarnation = n == 0 ? r->version : r->more_incarnations[n - 1];
+        if (r->forget) { /* all have the fence before one forgets */
+            for (size_t i = 0; i < fake_count; i++) {
+                assert_true(has_fence(&fakes[i], incarnation));
+            }
+            assert_true(k->forgotten_count < 16);
+            k->forgotten[k->forgotten_count++] = incarnation;
+        } else {
+            assert_true(k->fence_count < 16);
+            k->fences[k->fence_count++] = incarnation;
         }
-        assert_true(k->forgotten_count < 16);
-        k->forgotten[k->forgotten_count++] = r->version;
-    } else {
-        assert_true(k->fence_count < 16);
-        k->fences[k->fence_count++] = r->version;
     }
     *out_reply = empty(ctx);
     return maybe_lost();

@@ -1,6 +1,8 @@
 /* Server and client of one node, end to end: a single voter on a simulated loop. */
 #include "meta_world.h"
 
+#include "metadata/node_slots.h"
+
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -348,6 +350,40 @@ static void a_node_joins_with_its_data_only(void **state)
     with_node(join_body);
 }
 
+static void slots_body(struct fiber *f, struct world_node *n)
+{
+    uint64_t id, inc;
+    bool is_taken[CLUSTER_SIZE_MAX] = {false};
+    OK(meta_wait_ready(f, n->client));
+    OK(join(f, n, 1, 500, 0, &id, &inc));
+    /* These ids are all equal modulo 512 and modulo 2,147. */
+    const uint64_t step = (uint64_t)CLUSTER_SIZE_MAX * NODE_SLOT_MODULUS;
+    for (uint64_t i = 1; i < CLUSTER_SIZE_MAX; i++) {
+        OK(join(f, n, 1 + i * step, 1000 + i, 0, &id, &inc));
+    }
+    struct status *st = join(f, n, 0, 7777, 0, &id, &inc);
+    assert_true(status_is(st, STATUS_LIMIT));
+    assert_non_null(strstr(st->message, "512 nodes"));
+    status_free(st);
+    OK(meta_refresh(f, n->client));
+    assert_int_equal(node_slot(n->client, 1), 1);
+    for (uint64_t i = 0; i < CLUSTER_SIZE_MAX; i++) {
+        uint32_t slot = node_slot(n->client, 1 + i * step);
+        assert_true(slot < CLUSTER_SIZE_MAX && !is_taken[slot]);
+        is_taken[slot] = true;
+    }
+    uint32_t before = node_slot(n->client, 1 + step);
+    OK(join(f, n, 1 + step, 1001, 0, &id, &inc)); /* a member may start again */
+    OK(meta_refresh(f, n->client));
+    assert_int_equal(node_slot(n->client, 1 + step), before);
+}
+
+static void every_member_has_a_slot_and_one_more_is_refused(void **state)
+{
+    (void)state;
+    with_node(slots_body);
+}
+
 static struct status *beat(struct fiber *f, struct world_node *n, uint64_t node_id,
                            uint64_t incarnation, uint64_t oldest, uint64_t *out_watermark)
 {
@@ -404,6 +440,82 @@ static void heartbeats_body(struct fiber *f, struct world_node *n)
     assert_int_equal(s->nodes[0]->replicas[0]->bytes, 77);
     assert_int_equal(s->n_shards, 1);
     arena_destroy(a);
+}
+
+/* Sends q with a status for each digit of `shards`, and returns whether the leader wants all. */
+static bool report(struct fiber *f, struct world_node *n, Sherd__V1__MetaHeartbeatRequest q,
+                   const char *shards)
+{
+    Sherd__V1__ReplicaStatus statuses[9], *all[9];
+    struct arena *arena = arena_create(0);
+    Sherd__V1__MetaHeartbeatReply *reply;
+    for (q.replicas = all; shards[q.n_replicas] != '\0'; q.n_replicas++) {
+        Sherd__V1__ReplicaStatus *x = all[q.n_replicas] = &statuses[q.n_replicas];
+        sherd__v1__replica_status__init(x);
+        x->shard_id = (uint64_t)(shards[q.n_replicas] - '0');
+        x->bytes = q.report;
+    }
+    OK(meta_call(f, n->client, RPC_META_HEARTBEAT, &q, arena, (void **)&reply));
+    bool wants_all = reply->wants_all;
+    arena_destroy(arena);
+    return wants_all;
+}
+
+/* `expected` has "shard:report " for each replica that the leader knows of. */
+static void assert_reported(struct fiber *f, struct world_node *n, const char *expected)
+{
+    struct arena *a = arena_create(0);
+    Sherd__V1__MetaStatusReply *s;
+    const char *text = "";
+    OK(meta_status(f, n->client, a, &s));
+    for (size_t i = 0; i < s->nodes[0]->n_replicas; i++) {
+        const Sherd__V1__ReplicaStatus *x = s->nodes[0]->replicas[i];
+        text = arena_printf(a, "%s%d:%d ", text, (int)x->shard_id, (int)x->bytes);
+    }
+    assert_string_equal(text, expected);
+    arena_destroy(a);
+}
+
+static void reports_body(struct fiber *f, struct world_node *n)
+{
+    Sherd__V1__MetaHeartbeatRequest q = SHERD__V1__META_HEARTBEAT_REQUEST__INIT;
+    uint64_t removed[] = {5, 7};
+    OK(meta_wait_ready(f, n->client));
+    OK(join(f, n, 1, 500, 0, &q.node_id, &q.incarnation));
+    q.report = 2;
+    q.changes_since = 1;
+    assert_true(report(f, n, q, "5")); /* as to a new leader */
+    assert_reported(f, n, "");
+    q.report = 3;
+    q.changes_since = 0;
+    assert_false(report(f, n, q, "752"));
+    assert_reported(f, n, "2:3 5:3 7:3 ");
+    q.report = 4;
+    q.changes_since = 3;
+    q.removed_shards = removed;
+    q.n_removed_shards = 2;
+    q.replica_count = 3;
+    assert_false(report(f, n, q, "73")); /* 7 has been removed and made again */
+    assert_false(report(f, n, q, "73")); /* the reply was lost */
+    assert_reported(f, n, "2:3 3:4 7:4 ");
+    q.n_removed_shards = 0;
+    q.report = 6;
+    q.changes_since = 5;
+    assert_true(report(f, n, q, "2")); /* a report is missing */
+    assert_reported(f, n, "2:3 3:4 7:4 ");
+    q.changes_since = 4;
+    q.replica_count = 4;
+    assert_true(report(f, n, q, "")); /* the counts differ */
+    q.report = 7;
+    q.changes_since = 0;
+    assert_false(report(f, n, q, "93"));
+    assert_reported(f, n, "3:7 9:7 ");
+}
+
+static void heartbeats_of_changes_add_up(void **state)
+{
+    (void)state;
+    with_node(reports_body);
 }
 
 static void heartbeats_give_liveness_and_watermark(void **state)
@@ -541,6 +653,8 @@ int main(void)
         cmocka_unit_test(sequences_count_end_and_cycle),
         cmocka_unit_test(setval_waits_for_values_given_out),
         cmocka_unit_test(a_node_joins_with_its_data_only),
+        cmocka_unit_test(every_member_has_a_slot_and_one_more_is_refused),
+        cmocka_unit_test(heartbeats_of_changes_add_up),
         cmocka_unit_test(heartbeats_give_liveness_and_watermark),
         cmocka_unit_test(a_large_space_comes_in_pages),
         cmocka_unit_test(senseless_requests_are_refused),
