@@ -10,6 +10,7 @@ sherd_library(base
     ldb_block.c ldb_merger.cc ldb_reader.cc store_table.c store_map.c store_merge.c cpu.c
     store.c store_hot.c store_leveldb.c store_log.c store_mem.c tcp.c writes.c conf.c config.c fs.c version.c zone.c
     config_access.c temp.c tls.c tls_issue.c tls_pem.c audit.c audit_file.c config_audit.c cgroup.c low_latency.c
+    sim_cost.c
   LINK Threads::Threads
   PRIVATE_LINK PkgConfig::UV PkgConfig::YAML PkgConfig::OPENSSL PkgConfig::ISAL PkgConfig::XXHASH
     sherd_ext_leveldb sherd_ext_fcontext)

@@ -148,7 +148,11 @@ static void run_one_ready(struct sim *s)
     struct sim_loop *l = s->ready[i];
     s->ready[i] = s->ready[--s->ready_len];
     l->is_ready = false;
-    sim_loop_turn(l);
+    if (s->cost != NULL) {
+        sim_cost_wake(l, NULL);
+    } else {
+        sim_loop_turn(l);
+    }
 }
 
 bool sim_run(struct sim *s, uint64_t until_ns, bool (*stop)(void *ctx), void *ctx)
@@ -169,6 +173,8 @@ bool sim_run(struct sim *s, uint64_t until_ns, bool (*stop)(void *ctx), void *ct
         s->event_count++;
         if (e.loop == NULL) {
             e.fn(e.ctx);
+        } else if (s->cost != NULL) {
+            sim_cost_wake(e.loop, &e);
         } else {
             sim_loop_deliver(e.loop, &e);
         }

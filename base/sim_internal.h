@@ -34,6 +34,7 @@ struct sim {
     struct sim_loop **loops; /* all that ever were: memory is freed with the world */
     size_t loop_len;
     size_t loop_cap;
+    const struct sim_cost *cost; /* or NULL: turns take no time */
 };
 
 struct sim_loop {
@@ -58,12 +59,19 @@ struct sim_loop {
     struct sim_event *held; /* came while paused, in order */
     size_t held_len;
     size_t held_cap;
+    bool is_busy;             /* with a turn that takes time; an event stands for its end */
+    struct sim_event *queued; /* came meanwhile, in order */
+    size_t queued_len;
+    size_t queued_cap;
 };
 
 /* sim.c */
 void sim_push(struct sim *s, uint64_t at_ns, struct sim_loop *l, void (*fn)(void *ctx), void *ctx);
 void sim_mark_ready(struct sim_loop *l);
 void sim_add_loop(struct sim *s, struct sim_loop *l);
+
+/* sim_cost.c: the loop has an event, or with NULL a task, for its next turn. */
+void sim_cost_wake(struct sim_loop *l, const struct sim_event *e);
 
 /* sim_loop.c */
 void sim_loop_deliver(struct sim_loop *l, const struct sim_event *e); /* an event's time has come */

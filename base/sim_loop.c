@@ -341,6 +341,7 @@ void sim_loop_free(struct sim_loop *l)
         mem_free(LIST_ITEM(item, struct sim_worker, link));
     }
     mem_free(l->held);
+    mem_free(l->queued);
     mem_free(l->name);
     mem_free(l);
 }

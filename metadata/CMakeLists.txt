@@ -6,7 +6,7 @@ sherd_library(metadata
     members.c seat.c leave.c health.c follow.c past.c shared_buckets.c
     history.c merge.c compare.c diverged.c locality.c placement.c placement_survey.c rules.c rescue.c survey.c
     client.c mirror.c timestamp.c shard_map.c catalog.c mentions.c jobs.c by_hand.c replica_check.c
-    reports.c
     sched_index.c spread.c leaders.c load.c presplit.c
+    detector.c quiet.c reports.c
   LINK sherd::base sherd::api sherd::replication
   PRIVATE_LINK)

@@ -436,6 +436,7 @@ static struct meta_client *client_create(struct rpc_node *rpc, const uint64_t *s
     omap_init(&c->cache);
     cond_init(&c->changed);
     cond_init(&c->ended);
+    cond_init(&c->refreshes.ended);
     list_head_init(&c->listeners);
     c->map = shard_map_create(c);
     return c;
@@ -511,9 +512,8 @@ struct status *meta_wait_revision(struct fiber *f, struct meta_client *c, uint64
     return NULL;
 }
 
-struct status *meta_refresh(struct fiber *f, struct meta_client *c)
+static struct status *refresh_alone(struct fiber *f, struct meta_client *c)
 {
-    TRY(meta_wait_ready(f, c));
     Sherd__V1__MetaWatchRequest request = SHERD__V1__META_WATCH_REQUEST__INIT;
     struct arena *a = arena_create(0);
     void *message;
@@ -533,6 +533,32 @@ struct status *meta_refresh(struct fiber *f, struct meta_client *c)
         st = st != NULL ? st : meta_wait_revision(f, c, revision);
     }
     arena_destroy(a);
+    return st;
+}
+
+/* Callers share requests as they do for timestamps: one is under way, and it serves those who came
+ * before it was sent. If it fails, perhaps by its sender's deadline, each of them asks for itself. */
+struct status *meta_refresh(struct fiber *f, struct meta_client *c)
+{
+    TRY(meta_wait_ready(f, c));
+    uint64_t needed = c->refreshes.begun + 1, failures = c->refreshes.failures;
+    while (c->refreshes.is_under_way && c->refreshes.done < needed &&
+           c->refreshes.failures == failures) {
+        TRY(cond_wait(f, &c->refreshes.ended));
+    }
+    if (c->refreshes.done >= needed) {
+        return NULL;
+    }
+    if (c->refreshes.is_under_way) {
+        return refresh_alone(f, c);
+    }
+    c->refreshes.is_under_way = true;
+    c->refreshes.begun++;
+    struct status *st = refresh_alone(f, c);
+    c->refreshes.is_under_way = false;
+    c->refreshes.done = st == NULL ? c->refreshes.begun : c->refreshes.done;
+    c->refreshes.failures += st != NULL;
+    cond_broadcast(&c->refreshes.ended);
     return st;
 }
 

@@ -30,6 +30,12 @@ struct meta_client {
     struct cond ended;
     struct fiber *watch;
 
+    struct { /* of meta_refresh(), numbered from 1 */
+        uint64_t begun, done, failures;
+        bool is_under_way;
+        struct cond ended;
+    } refreshes;
+
     struct list ts_waiters; /* for the next request */
     struct fiber *ts_fiber;
     unsigned ts_under_way; /* requests */

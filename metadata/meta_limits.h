@@ -21,6 +21,7 @@
 #define META_VOTERS_MAX 5u
 #define META_NODES_MAX 1024u /* ids in a request; for members see CLUSTER_SIZE_MAX */
 #define META_REPLICAS_PER_NODE_MAX 65536u /* in one heartbeat */
+#define META_QUIET_JOBS 4096u /* schema jobs that are remembered as quiet */
 #define META_ALLOCATE_MAX 1000000u
 #define META_SEQUENCE_SLOTS 256u     /* sequences that share one wait for the other's blocks */
 #define META_TIMESTAMPS_MAX 1000000u /* of one request */

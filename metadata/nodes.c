@@ -24,6 +24,7 @@
 #include "keys.h"
 #include "metadata/node_slots.h"
 #include "past.h"
+#include "quiet.h"
 
 #include <inttypes.h>
 
@@ -465,7 +466,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     TRY(heartbeat_check(s, r, ctx->arena, &drains));
     Sherd__V1__MetaHeartbeatReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaHeartbeatReply);
     sherd__v1__meta_heartbeat_reply__init(reply);
-    reply->revision = s->fsm.visible;
+    reply->revision = quiet_needed_revision(s, r->node_id);
     reply->draining = drains;
     *out_reply = reply;
     if (r->changes_since != 0 && meta_node_seen(s, r->node_id) == NULL) {

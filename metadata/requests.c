@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "keys.h"
 #include "past.h"
+#include "quiet.h"
 
 #include <inttypes.h>
 
@@ -29,6 +30,7 @@ static struct slice pb_slice(ProtobufCBinaryData b)
 struct txn_op {
     struct meta_op op;
     const Sherd__V1__MetaTxnRequest *request; /* the waiting fiber's */
+    uint64_t from_node;                       /* 0: this server */
     bool succeeded;
     uint32_t failed_compare;
 };
@@ -83,6 +85,7 @@ static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
         }
     }
     op->succeeded = true;
+    base->quiet_node = quiet_judge(base->server, b, op->from_node, r) ? op->from_node : 0;
     meta_past_note(base->server, b, r);
     for (size_t i = 0; i < r->n_delete_prefixes; i++) {
         meta_batch_delete_prefix(b, pb_slice(r->delete_prefixes[i]));
@@ -98,12 +101,13 @@ static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
     return NULL;
 }
 
-static struct status *txn_run(struct fiber *f, struct meta_server *s,
+static struct status *txn_run(struct fiber *f, struct meta_server *s, uint64_t from_node,
                               const Sherd__V1__MetaTxnRequest *r, Sherd__V1__MetaTxnReply *out)
 {
     TRY(txn_check(r));
     struct txn_op *op = meta_op_create(sizeof(*op), txn_evaluate);
     op->request = r;
+    op->from_node = from_node;
     TRY(meta_submit(f, s, &op->op));
     out->succeeded = op->succeeded;
     out->failed_compare = op->failed_compare;
@@ -117,7 +121,7 @@ struct status *meta_handle_txn(struct fiber *f, struct rpc_context *ctx, const v
 {
     Sherd__V1__MetaTxnReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaTxnReply);
     sherd__v1__meta_txn_reply__init(reply);
-    TRY(txn_run(f, s, request, reply));
+    TRY(txn_run(f, s, ctx->from_node, request, reply));
     *out_reply = reply;
     return NULL;
 }
@@ -126,7 +130,7 @@ struct status *meta_server_txn(struct fiber *f, struct meta_server *s,
                                const Sherd__V1__MetaTxnRequest *request, bool *out_succeeded)
 {
     Sherd__V1__MetaTxnReply reply = SHERD__V1__META_TXN_REPLY__INIT;
-    TRY(txn_run(f, s, request, &reply));
+    TRY(txn_run(f, s, 0, request, &reply));
     *out_succeeded = reply.succeeded;
     return NULL;
 }

@@ -25,7 +25,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "detector.h"
 #include "past.h"
+#include "quiet.h"
 
 static struct metric *batches_metric;
 static struct metric *ops_metric;
@@ -101,7 +103,11 @@ static void flush_evaluate(struct meta_server *s, struct meta_batch *b, struct l
         s->queue_count--;
         meta_batch_next(b);
         op->server = s;
+        uint64_t before = b->visible;
         op->st = op->evaluate(op, b);
+        if (b->visible != before) {
+            quiet_note(s, before, b->visible, op->quiet_node);
+        }
         if (op->revision == 0) {
             op->revision = b->visible;
         }
@@ -336,6 +342,9 @@ static void server_follow(struct meta_server *s)
     s->is_leading = false;
     meta_oracle_stop(s);
     meta_advisory_stop(s);
+    meta_detector_stop(s);
+    s->loud_revision = 0;
+    memset(s->quiet_jobs, 0, sizeof(s->quiet_jobs));
     if (s->sched != NULL) {
         meta_sched_cancel(s->sched);
         s->sched = NULL;
@@ -442,6 +451,7 @@ static const struct {
     {RPC_META_RESCUE, meta_handle_rescue, false},
     {RPC_META_PAST, meta_handle_past, false},
     {RPC_META_ADVISORY, meta_handle_advisory, false},
+    {RPC_META_WAITS, meta_handle_waits, false},
 };
 
 static void routes_set(struct meta_server *s, bool on)
@@ -458,6 +468,7 @@ static void server_free(struct meta_server *s)
 {
     meta_nodes_forget(s);
     meta_advisory_free(s);
+    meta_detector_stop(s);
     meta_fsm_deinit(&s->fsm);
     mem_free(s);
 }

@@ -35,6 +35,7 @@ struct meta_op {
     struct meta_server *server;
     uint64_t revision; /* visible revision after it */
     bool is_done;
+    uint64_t quiet_node; /* set by evaluate() if the change is quiet: quiet.h */
     bool was_logged; /* it waited for an entry: no further barrier is needed */
     struct status *st;
 };
@@ -50,6 +51,7 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     uint64_t incarnation;
     uint64_t heard_ns;
     uint64_t oldest_snapshot;
+    uint64_t quiet_revision; /* of its last quiet change */
     uint64_t drains_ns; /* when it was first told to take no sessions; 0: it takes them */
     bool was_dead;      /* as last logged */
     bool is_low;        /* on space */
@@ -114,6 +116,9 @@ struct meta_server {
     struct meta_sched *sched;
     struct follow_rest rests[FOLLOW_RESTS];
     struct advisory *advisory;
+    struct meta_detector *detector;
+    uint64_t loud_revision; /* quiet.c: of the last change that was not quiet; 0: not known */
+    uint64_t quiet_jobs[META_QUIET_JOBS]; /* by id modulo the size */
 
     struct meta_route routes[RPC_METHOD_MAX];
     size_t calls; /* handlers that run */

@@ -7,6 +7,8 @@
  * The first page of a copy names the revision R; the caller asks on by key and then watches from R:
  * what changed between the pages is newer than R and comes again, which a cache bears (client.c).
  *
+ * Quiet changes of other nodes (quiet.h) end a poll only after a delay.
+ *
  * Replies point into the state; they hold it by references that the reply's arena releases.
  */
 #include "server_impl.h"
@@ -14,6 +16,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "quiet.h"
 
 struct held { /* entries that a reply points at */
     struct omap_entry **entries;
@@ -67,8 +70,15 @@ static size_t ring_find(const struct meta_fsm *fsm, uint64_t revision)
     return low;
 }
 
+static bool is_superseded(const struct meta_fsm *fsm, const struct meta_change *c)
+{
+    const struct omap_entry *now = omap_get(&fsm->map, omap_entry_key(c->entry));
+    return !c->is_delete && (now == NULL || now->mod_revision != c->entry->mod_revision);
+}
+
+/* Puts above the revision `needed` are left out if the reply has a later change of their key. */
 static void reply_changes(const struct meta_fsm *fsm, struct arena *a, uint64_t revision,
-                          Sherd__V1__MetaWatchReply *reply)
+                          uint64_t needed, Sherd__V1__MetaWatchReply *reply)
 {
     size_t first = ring_find(fsm, revision);
     size_t end = first;
@@ -89,12 +99,14 @@ static void reply_changes(const struct meta_fsm *fsm, struct arena *a, uint64_t 
     Sherd__V1__MetaChange *changes = ARENA_ARRAY(a, Sherd__V1__MetaChange, count);
     for (size_t i = 0; i < count; i++) {
         const struct meta_change *c = ring_at(fsm, first + i);
+        if (c->entry->mod_revision > needed && end == fsm->ring_count && is_superseded(fsm, c)) {
+            continue;
+        }
         held->entries[held->count++] = omap_entry_ref(c->entry);
         change_fill(&changes[i], c->entry, c->is_delete);
-        reply->changes[i] = &changes[i];
+        reply->changes[reply->n_changes++] = &changes[i];
     }
     arena_on_free(a, held_free, held);
-    reply->n_changes = count;
     reply->revision =
         end < fsm->ring_count ? ring_at(fsm, end - 1)->entry->mod_revision : fsm->visible;
 }
@@ -188,7 +200,11 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
     bool is_over = wait_ms == 0;
     /* A caller that knows more than this leader has heard of a later one: nothing to tell it, for
      * now. */
-    while (!is_behind && r->revision >= s->fsm.visible && !is_over) {
+    while (!is_behind && r->revision >= quiet_needed_revision(s, ctx->from_node) && !is_over) {
+        uint64_t soon_ns = loop_now_ns(s->loop) + ms_to_ns(QUIET_DELAY_MS);
+        if (r->revision < s->fsm.visible && soon_ns < until_ns) {
+            until_ns = soon_ns;
+        }
         TRY(watch_wait(f, s, until_ns, &is_over));
         TRY(meta_serving(f, s));
         is_behind = r->revision < s->fsm.ring_floor;
@@ -198,7 +214,8 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
     if (is_behind) {
         reply_full(&s->fsm, ctx->arena, slice_make(r->from_key.data, r->from_key.len), reply);
     } else {
-        reply_changes(&s->fsm, ctx->arena, r->revision, reply);
+        reply_changes(&s->fsm, ctx->arena, r->revision, quiet_needed_revision(s, ctx->from_node),
+                      reply);
     }
     *out_reply = reply;
     return NULL;

@@ -116,7 +116,8 @@ struct shard_server {
     struct cond quiet;  /* a fiber or a user has left */
     struct fmutex opening;
     struct timer waits_timer;
-    bool is_searching, is_search_asked, is_search_due;
+    bool is_searching, is_search_due;
+    struct buf asking_routers; /* ids of the nodes that have asked for a search */
     struct cond search_wake;
     uint64_t searched_to_ns; /* waits that began until then have been looked at */
     struct silent_node *silent;

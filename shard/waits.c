@@ -1,9 +1,12 @@
 /*
  * Deadlocks across shards. A cycle within one shard is found where it closes (deadlock.c); the
  * others are looked for by the nodes where somebody has waited for a while, or whom a router asks:
- * each collects the edges (waiter, holder) of all nodes, and where the same waits are on a cycle in
+ * each collects the edges (waiter, holder) of the suspect nodes, and where the same waits are on a cycle in
  * two collections one after the other, the youngest transaction on it gets 40P01. Routers have
  * edges too: waits for tables that a transaction is changing (router/ddl/schema_waits.h).
+ *
+ * The metadata leader names the suspects (metadata/detector.h), so a wait without a deadlock costs one
+ * call. All nodes are suspects while it does not answer, and before cluster version 5.
  *
  * Twice, because edges collected one after the other may never have been there together. A wait has
  * a number and stays until it ends, so a cycle of waits that all were there both before and after a
@@ -11,6 +14,8 @@
  */
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loops.h"
+#include "base/scoped.h"
 #include "server_impl.h"
 
 #include <stdlib.h>
@@ -83,7 +88,37 @@ static Sherd__V1__WaitEdge *pb_edge(struct arena *a, const struct edge *e)
     return x;
 }
 
+static Sherd__V1__WaitEdge **own_edges(struct shard_server *s, struct arena *a, uint64_t min_age_ms,
+                                       size_t *out_count)
+{
+    struct edges e = {0};
+    collect_own(s, min_age_ms, &e);
+    Sherd__V1__WaitEdge **all = ARENA_ARRAY(a, Sherd__V1__WaitEdge *, e.count + 1);
+    for (size_t i = 0; i < e.count; i++) {
+        all[i] = pb_edge(a, &e.items[i]);
+    }
+    *out_count = e.count;
+    mem_free(e.items);
+    return all;
+}
+
 static void search_now(struct shard_server *s);
+
+/* The request reaches all loops of the node, and the first one searches. */
+static void search_for_router(struct shard_server *s, uint64_t node_id)
+{
+    if (s->is_stopping || loop_index(s->loop) != 0) {
+        return;
+    }
+    bool is_listed = false;
+    for (size_t at = 0; at < s->asking_routers.len; at += 8) {
+        is_listed |= get_u64(s->asking_routers.data + at) == node_id;
+    }
+    if (!is_listed) {
+        buf_put_u64(&s->asking_routers, node_id);
+    }
+    search_now(s);
+}
 
 struct status *waits_handle(struct fiber *f, struct rpc_context *ctx, const void *request,
                             void **out_reply, void *handler_ctx)
@@ -102,17 +137,10 @@ struct status *waits_handle(struct fiber *f, struct rpc_context *ctx, const void
         return NULL;
     }
     if (q->search) {
-        s->is_search_asked = true;
-        search_now(s);
+        search_for_router(s, ctx->from_node);
         return NULL;
     }
-    struct edges e = {0};
-    collect_own(s, q->min_age_ms, &e);
-    reply->edges = ARENA_ARRAY(ctx->arena, Sherd__V1__WaitEdge *, e.count + 1);
-    for (size_t i = 0; i < e.count; i++) {
-        reply->edges[reply->n_edges++] = pb_edge(ctx->arena, &e.items[i]);
-    }
-    mem_free(e.items);
+    reply->edges = own_edges(s, ctx->arena, q->min_age_ms, &reply->n_edges);
     return NULL;
 }
 
@@ -129,9 +157,7 @@ static void ask_start(struct fiber *f, struct shard_server *s, struct asked *x, 
                       size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        if (m != RPC_SHARD_WAITS || nodes[i] != s->o.node_id) {
-            rpc_start(f, s->o.rpc, nodes[i], m, q, a, &x->calls[x->count++]);
-        }
+        rpc_start(f, s->o.rpc, nodes[i], m, q, a, &x->calls[x->count++]);
     }
 }
 
@@ -149,18 +175,18 @@ static void add_reply(struct edges *out, const Sherd__V1__WaitsReply *r)
     }
 }
 
-static struct status *collect_all(struct fiber *f, struct shard_server *s, struct edges *out)
+/* This node is asked like any other, since its other loops have waits too. */
+static struct status *collect(struct fiber *f, struct shard_server *s,
+                              const Sherd__V1__WaitsReply *suspects, struct edges *out)
 {
-    uint64_t shards[NODE_LIST_MAX], routers[NODE_LIST_MAX];
-    size_t shard_count = shard_map_nodes(s->o.meta, shards, NODE_LIST_MAX);
-    size_t router_count = router_nodes(s->o.meta, routers, NODE_LIST_MAX);
     struct arena *a = arena_create(0);
     Sherd__V1__WaitsRequest q = SHERD__V1__WAITS_REQUEST__INIT;
-    struct asked x = {ARENA_ARRAY(a, struct rpc_call, shard_count + router_count + 1), 0};
+    size_t count = suspects->n_shard_nodes + suspects->n_router_nodes;
+    struct asked x = {ARENA_ARRAY(a, struct rpc_call, count + 1), 0};
     uint64_t outer = fiber_set_deadline(f, loop_clock_ns(s->loop) + ms_to_ns(500));
-    ask_start(f, s, &x, a, RPC_SHARD_WAITS, &q, shards, shard_count);
-    ask_start(f, s, &x, a, RPC_COORDINATOR_WAITS, &q, routers, router_count);
-    collect_own(s, 0, out);
+    ask_start(f, s, &x, a, RPC_SHARD_WAITS, &q, suspects->shard_nodes, suspects->n_shard_nodes);
+    ask_start(f, s, &x, a, RPC_COORDINATOR_WAITS, &q, suspects->router_nodes,
+              suspects->n_router_nodes);
     for (size_t i = 0; i < x.count; i++) {
         struct status *st = rpc_wait(f, &x.calls[i]);
         if (st ==
@@ -290,7 +316,8 @@ static bool find_victim(const struct edges *e, struct edge *out)
     return found;
 }
 
-static void kill_wait(struct fiber *f, struct shard_server *s, const struct edge *e)
+static void kill_wait(struct fiber *f, struct shard_server *s,
+                      const Sherd__V1__WaitsReply *suspects, const struct edge *e)
 {
     struct replica *r = server_replica(s, e->shard_id);
     metric_add(s->m_deadlocks, e->start != DEADLOCK_START_OPTIONAL);
@@ -300,13 +327,12 @@ static void kill_wait(struct fiber *f, struct shard_server *s, const struct edge
     struct arena *a = arena_create(0);
     Sherd__V1__WaitsRequest q = SHERD__V1__WAITS_REQUEST__INIT;
     q.kill = pb_edge(a, e);
-    uint64_t nodes[NODE_LIST_MAX]; /* only its leader, or its router, has the wait */
-    size_t n = 0;
-    if (e->shard_id == 0) {
-        n = router_nodes(s->o.meta, nodes, NODE_LIST_MAX);
-    } else {
+    uint64_t *nodes = suspects->router_nodes; /* only its leader, or its router, has the wait */
+    size_t n = suspects->n_router_nodes;
+    if (e->shard_id != 0) {
         const struct shard_info *info = shard_map_by_id(s->o.meta, e->shard_id);
-        for (; info != NULL && n < info->replica_count; n++) {
+        nodes = ARENA_ARRAY(a, uint64_t, GROUP_REPLICAS_MAX);
+        for (n = 0; info != NULL && n < info->replica_count; n++) {
             nodes[n] = info->replicas[n].node_id;
         }
     }
@@ -376,26 +402,86 @@ static uint64_t newest_old_wait(struct shard_server *s, uint64_t min_age_ms)
     return n.since_ns;
 }
 
-/* *out_found: there was a deadlock. */
-static struct status *search_once(struct fiber *f, struct shard_server *s, bool *out_found)
+/* Sets *out_found if there was a deadlock. */
+static struct status *search_among(struct fiber *f, struct shard_server *s,
+                                   const Sherd__V1__WaitsReply *suspects, bool *out_found)
 {
     struct edges before = {0}, now = {0};
     struct edge victim;
-    struct status *st = collect_all(f, s, &before);
+    struct status *st = collect(f, s, suspects, &before);
     if (st == NULL) {
-        st = collect_all(f, s, &now);
+        st = collect(f, s, suspects, &now);
     }
-    ask_after_holders(s);
     edges_sort(&before);
     edges_sort(&now);
     keep_common(&now, &before);
     keep_cyclic(&now);
-    *out_found = st == NULL && find_victim(&now, &victim);
+    bool is_found = st == NULL && find_victim(&now, &victim);
     mem_free(before.items);
     mem_free(now.items);
-    if (*out_found) {
-        kill_wait(f, s, &victim);
+    if (is_found) {
+        kill_wait(f, s, suspects, &victim);
+        *out_found = true;
     }
+    return st;
+}
+
+static struct status *search_everywhere(struct fiber *f, struct shard_server *s, bool *out_found)
+{
+    uint64_t shards[NODE_LIST_MAX], routers[NODE_LIST_MAX];
+    Sherd__V1__WaitsReply all = SHERD__V1__WAITS_REPLY__INIT;
+    all.shard_nodes = shards;
+    all.n_shard_nodes = shard_map_nodes(s->o.meta, shards, NODE_LIST_MAX);
+    all.router_nodes = routers;
+    all.n_router_nodes = router_nodes(s->o.meta, routers, NODE_LIST_MAX);
+    return search_among(f, s, &all, out_found);
+}
+
+/* Reports the waits of a router, or with 0 those of this server, and searches where the answer says. */
+static struct status *search_by_report(struct fiber *f, struct shard_server *s, uint64_t router,
+                                       bool *out_found)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__WaitsRequest q = SHERD__V1__WAITS_REQUEST__INIT;
+    Sherd__V1__WaitsReport report = SHERD__V1__WAITS_REPORT__INIT;
+    Sherd__V1__WaitsReply *reply = NULL;
+    struct status *st = NULL;
+    uint64_t outer = fiber_set_deadline(f, loop_clock_ns(s->loop) + ms_to_ns(500));
+    report.is_router = router != 0;
+    report.node_id = router != 0 ? router : s->o.node_id;
+    report.source = loop_index(s->loop);
+    if (router == 0) {
+        report.edges = own_edges(s, a, 0, &report.n_edges);
+    } else if ((st = rpc_call(f, s->o.rpc, router, RPC_COORDINATOR_WAITS, &q, a,
+                              (void **)&reply)) == NULL) {
+        report.edges = reply->edges;
+        report.n_edges = reply->n_edges;
+    }
+    q.report = &report;
+    if (report.n_edges > 0) {
+        st = meta_call(f, s->o.meta, RPC_META_WAITS, &q, a, (void **)&reply);
+    }
+    fiber_set_deadline(f, outer);
+    TRY(st);
+    bool has_suspects = report.n_edges > 0 && reply->n_shard_nodes + reply->n_router_nodes > 0;
+    return has_suspects ? search_among(f, s, reply, out_found) : NULL;
+}
+
+static struct status *search_once(struct fiber *f, struct shard_server *s, bool *out_found)
+{
+    struct buf routers = s->asking_routers;
+    s->asking_routers = (struct buf){0};
+    bool is_done = version_has(meta_version(s->o.meta), FEATURE_LARGE_CLUSTER) &&
+                   !status_consume(search_by_report(f, s, 0, out_found));
+    for (size_t at = 0; is_done && at < routers.len; at += 8) {
+        is_done = !status_consume(search_by_report(f, s, get_u64(routers.data + at), out_found));
+    }
+    buf_deinit(&routers);
+    struct status *st = fiber_check(f);
+    if (st == NULL && !is_done) {
+        st = search_everywhere(f, s, out_found);
+    }
+    ask_after_holders(s);
     metric_add(s->m_deadlock_searches, st == NULL ? 1 : 0);
     return st;
 }
@@ -409,16 +495,15 @@ static void search(struct fiber *f, struct shard_server *s, void *arg)
     struct status *st = NULL;
     while (st == NULL && !s->is_stopping) {
         uint64_t newest = newest_old_wait(s, SHARD_DEADLOCK_MS), now = loop_clock_ns(s->loop);
-        if (newest == 0 && !s->is_search_asked) {
+        if (newest == 0 && s->asking_routers.len == 0) {
             break;
         }
         bool found = false;
-        if (s->is_search_asked || newest > s->searched_to_ns) {
+        if (s->asking_routers.len > 0 || newest > s->searched_to_ns) {
             pause_ms = SHARD_DEADLOCK_MS;
             due_ns = now;
         }
         if (now >= due_ns) {
-            s->is_search_asked = false;
             s->searched_to_ns = newest > s->searched_to_ns ? newest : s->searched_to_ns;
             st = search_once(f, s, &found);
             pause_ms = found                     ? SHARD_DEADLOCK_MS
@@ -435,6 +520,7 @@ static void search(struct fiber *f, struct shard_server *s, void *arg)
         s->is_search_due = false;
     }
     status_free(st);
+    buf_deinit(&s->asking_routers);
     s->is_searching = false;
     if (!s->is_stopping && newest_old_wait(s, 0) != 0) {
         waits_begun(s);

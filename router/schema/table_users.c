@@ -286,13 +286,28 @@ struct others {
     bool has_skipped;
 };
 
-static void others_init(struct others *o, struct router *r)
+/* Temporary tables are used only by their session. Returns its node if all of the tables are such, and
+ * of one node; else 0. */
+static uint64_t only_using_node(struct router *r, const struct table_users *u)
+{
+    struct catalog *c = catalog_current(r->catalog);
+    uint64_t node = 0;
+    for (int i = 0; i < u->ntables && (i == 0 || node != 0); i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, u->tables[i]);
+        const Sherd__V1__SchemaDesc *s = t != NULL ? catalog_schema_by_id(c, t->schema_id) : NULL;
+        node = s != NULL && (i == 0 || s->temp_node == node) ? s->temp_node : 0;
+    }
+    catalog_unref(c);
+    return node;
+}
+
+static void others_init(struct others *o, struct router *r, uint64_t only_node)
 {
     uint64_t nodes[NODE_LIST_MAX];
     size_t n = router_nodes(r->meta, nodes, NODE_LIST_MAX);
     *o = (struct others){0};
     for (size_t i = 0; i < n; i++) {
-        if (nodes[i] != r->node_id) {
+        if (nodes[i] != r->node_id && (only_node == 0 || nodes[i] == only_node)) {
             o->nodes[o->count++] = nodes[i];
         }
     }
@@ -392,7 +407,7 @@ struct status *table_users_wait(struct fiber *f, struct router *r, const struct 
     }
     struct others others;
     Sherd__V1__UsersRequest q = request_for(u);
-    others_init(&others, r);
+    others_init(&others, r, only_using_node(r, u));
     struct schema_wait w;
     struct status *st = NULL;
     schema_wait_begin(&w, r, u->but, u->timeout_ms);

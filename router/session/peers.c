@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "metadata/node_slots.h"
 #include "base/tcp.h"
 #include "router_shared.h"
 #include "schema/schema_txn.h"
@@ -15,7 +16,6 @@
 #include <stdlib.h>
 
 #define PIDS_A_NODE 1000000u
-#define PID_NODES 2147u /* as many as fit an integer */
 #define PATIENCE_MS 2000
 #define QUERY_SHOWN_BYTES 1023
 
@@ -27,7 +27,7 @@ static uint32_t new_pid(const struct router *r)
     struct router_shared *all = r->shared;
     for (;;) {
         uint32_t n = all->pid_counter++;
-        uint32_t pid = (uint32_t)(r->node_id % PID_NODES) * PIDS_A_NODE + n % (PIDS_A_NODE - 1) + 1;
+        uint32_t pid = node_slot(r->meta, r->node_id) * PIDS_A_NODE + n % (PIDS_A_NODE - 1) + 1;
         bool is_taken = false;
         if (n >= PIDS_A_NODE - 1) { /* they have gone round */
             all->pid_counter = PIDS_A_NODE + n % (PIDS_A_NODE - 1);
@@ -375,7 +375,7 @@ static size_t routers_for(struct router *r, uint32_t pid, uint64_t out[NODE_LIST
     out[0] = r->node_id;
     for (size_t i = 0; i <= known; i++) {
         if ((i == 0 || out[i] != r->node_id) &&
-            (pid == 0 || out[i] % PID_NODES == pid / PIDS_A_NODE)) {
+            (pid == 0 || node_slot(r->meta, out[i]) == pid / PIDS_A_NODE)) {
             out[n++] = out[i];
         }
     }

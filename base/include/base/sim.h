@@ -34,6 +34,15 @@ void sim_loop_crash(struct loop *l);
 /* A paused loop (SIGSTOP) keeps everything and runs it late. */
 void sim_loop_pause(struct loop *l, bool on);
 
+/* From now on the turns of all loops take time. begin() is called before each turn, and end() after it
+ * returns for how many nanoseconds the loop is busy with it. `cost` is borrowed. */
+struct sim_cost {
+    void (*begin)(void *ctx, struct loop *l);
+    uint64_t (*end)(void *ctx, struct loop *l);
+    void *ctx;
+};
+void sim_charge_turns(struct sim *s, const struct sim_cost *cost);
+
 /* Runs fn(ctx) at an absolute virtual time, outside any node: faults, checkers, deliveries. */
 void sim_at(struct sim *s, uint64_t at_ns, void (*fn)(void *ctx), void *ctx);
 /* Makes fn(ctx) run on the loop (dropped when it is dead by then) at that time: deliveries. */

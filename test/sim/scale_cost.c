@@ -1,0 +1,120 @@
+/* See scale_cost.h. */
+#include "scale_cost.h"
+
+#include "store_internal.h"
+
+struct scale_prices scale_prices = {
+#define X(name, value, text) .name = (value),
+    SCALE_PRICES(X)
+#undef X
+};
+
+static volatile uint64_t blocks; /* the compiler does not see the calls that raise it */
+static uint64_t turn_blocks, turn_charged_ns;
+
+#ifdef SHERD_COUNT_BLOCKS
+/* The compiler calls this in every basic block. */
+void __sanitizer_cov_trace_pc(void);
+__attribute__((no_sanitize_coverage)) void __sanitizer_cov_trace_pc(void)
+{
+    blocks++;
+}
+#endif
+
+void scale_turn_begin(void)
+{
+    turn_blocks = blocks;
+    turn_charged_ns = scale_prices.turn_ns;
+}
+
+void scale_charge(uint64_t ns)
+{
+    turn_charged_ns += ns;
+}
+
+uint64_t scale_turn_ns(void)
+{
+    return turn_charged_ns + (blocks - turn_blocks) * scale_prices.block_ps / 1000;
+}
+
+uint64_t scale_blocks(void)
+{
+    return blocks;
+}
+
+/* ---- stores ---- */
+
+static const struct store_ops *plain; /* of the in-memory store */
+static struct store_ops state_ops, log_ops;
+
+static void charge_instead(uint64_t blocks_before, const struct store *s, uint64_t ns)
+{
+    turn_blocks += blocks - blocks_before;
+    scale_charge(s->ops == &state_ops ? ns : 0);
+}
+
+static struct status *metered_get(struct store *s, const struct store_snapshot *snapshot,
+                                  struct slice key, struct buf *out, bool *out_found)
+{
+    uint64_t before = blocks;
+    struct status *st = plain->get(s, snapshot, key, out, out_found);
+    charge_instead(before, s, scale_prices.get_ns);
+    return st;
+}
+
+static struct store_batch *metered_batch_create(struct store *s)
+{
+    struct store_batch *b = plain->batch_create(s);
+    b->ops = s->ops;
+    return b;
+}
+
+static struct status *metered_write(struct store *s, struct store_batch *b, bool sync)
+{
+    uint64_t before = blocks;
+    struct status *st = plain->write(s, b, sync);
+    charge_instead(before, s, scale_prices.put_ns * b->count);
+    return st;
+}
+
+/* An iterator is charged as one seek. Its moves cost their blocks. */
+static struct store_iter *metered_iter_create(struct store *s,
+                                              const struct store_snapshot *snapshot, bool is_bulk)
+{
+    uint64_t before = blocks;
+    struct store_iter *it = plain->iter_create(s, snapshot, is_bulk);
+    charge_instead(before, s, scale_prices.get_ns);
+    return it;
+}
+
+/* The in-memory store walks the keys for this, where LevelDB looks at its list of files. */
+static uint64_t metered_size(struct store *s, struct slice start, struct slice end)
+{
+    uint64_t before = blocks, bytes = plain->approximate_size(s, start, end);
+    charge_instead(before, s, scale_prices.get_ns);
+    return bytes;
+}
+
+static struct status *metered_flush(struct store *s)
+{
+    uint64_t before = blocks;
+    struct status *st = plain->flush(s);
+    charge_instead(before, s, 0);
+    return st;
+}
+
+void scale_meter_store(struct store *s, bool is_state)
+{
+    if (plain == NULL) {
+        plain = s->ops;
+        state_ops = *plain;
+        state_ops.get = metered_get;
+        state_ops.batch_create = metered_batch_create;
+        state_ops.write = metered_write;
+        state_ops.iter_create = metered_iter_create;
+        state_ops.approximate_size = metered_size;
+        state_ops.flush = metered_flush;
+        log_ops = state_ops;
+    }
+    s->ops = is_state ? &state_ops : &log_ops;
+}
