@@ -38,6 +38,7 @@ enum {
     LOOK_MS = 2,
     CHANGE_TRANSFER = 4, /* ChangeReplicaRequest.action */
 };
+#define SPARE_BYTES (UINT64_C(256) << 20) /* that a move leaves free on the disk */
 
 struct key_claim {
     struct list link; /* shard_server.claims */
@@ -56,7 +57,7 @@ struct local_move {
     struct store *target;
     struct key_claim *source_claim, *target_claim;
     struct group_move copy;
-    bool is_closed, has_moved, has_led;
+    bool is_closed, has_moved, has_led, is_in_use;
     struct gate settled; /* the replica is open again, or has never been closed */
     struct status *result;
     int users; /* its fiber, and the one that waits */
@@ -282,6 +283,23 @@ static struct status *shorten_log(struct fiber *f, struct local_move *m)
     return st;
 }
 
+/* The rows are on the disk twice for a while, and their deletion takes some space too. */
+static struct status *check_space(const struct local_move *m)
+{
+    struct store *store = m->server->o.state;
+    SCOPED_BUF(start);
+    SCOPED_BUF(end);
+    uint64_t bytes = 0;
+    for (const char *space = MVCC_SPACES; *space != '\0'; space++) {
+        mvcc_bound(&start, (uint8_t)*space, buf_slice(&m->start), false);
+        mvcc_bound(&end, (uint8_t)*space, buf_slice(&m->end), true);
+        bytes += store_approximate_size(store, buf_slice(&start), buf_slice(&end));
+    }
+    return bytes > NEW_HALF_BYTES && store_free_bytes(store) < 2 * bytes + SPARE_BYTES
+               ? cannot_move(m->shard_id, "the disk has too little room for a copy")
+               : NULL;
+}
+
 static bool has_other_voter(const struct group *g)
 {
     struct group_replica members[GROUP_REPLICAS_MAX];
@@ -300,15 +318,14 @@ static struct status *stop_leading(struct fiber *f, struct local_move *m, struct
     if (r->part == NULL) {
         return NULL;
     }
-    struct status *st = NULL;
     replica_enter(r);
-    if (has_other_voter(r->group)) {
+    struct part *p = part_ref(r->part);
+    struct status *st = part_spare(f, p, slice_make(NULL, 0), SHARD_SPARE_MS);
+    m->is_in_use = status_is(st, STATUS_CONFLICT);
+    part_unref(p);
+    if (st == NULL && has_other_voter(r->group)) {
         st = replica_hand_over(f, r, 0);
         m->has_led = st == NULL;
-    } else {
-        struct part *p = part_ref(r->part);
-        st = part_spare(f, p, slice_make(NULL, 0), SHARD_SPARE_MS);
-        part_unref(p);
     }
     replica_leave(r);
     if (m->has_led) { /* The election may need this replica's vote. */
@@ -346,6 +363,7 @@ static struct status *close_replica(struct fiber *f, struct local_move *m)
 static struct status *change_home(struct fiber *f, struct local_move *m)
 {
     struct shard_server *s = m->server;
+    TRY(check_space(m));
     TRY(server_need(f, s, m->to));
     TRY(server_visit(f, s->loops, m->to, claim_target, m));
     TRY(m->is_closed ? NULL : shorten_log(f, m));
@@ -422,6 +440,11 @@ static void run_move(struct fiber *f, struct shard_server *s, void *arg)
     m->fiber = f;
     m->result = change_home(f, m);
     m->has_moved = m->result == NULL;
+    if (status_is(m->result, STATUS_CONFLICT) && !m->is_in_use) { /* It is worth another try. */
+        struct status *conflict = m->result;
+        m->result = cannot_move(m->shard_id, conflict->message);
+        status_free(conflict);
+    }
     reopen(f, m);
     if (m->has_led) {
         unsigned home = m->has_moved ? m->to : s->index;

@@ -52,10 +52,14 @@ class Database:
 
 
 def plant(server, old, new):
-    """Changes one row in the store of a server that is down."""
-    with contextlib.closing(Database(os.path.join(server.data, "state"))) as db:
-        (key, value), = [(k, v) for k, v in db.items() if k.startswith(b"d") and old in v]
-        db.put(key, value.replace(old, new))
+    """Changes one row of a server that is down, in whichever of its stores has it."""
+    changed = 0
+    for path in glob.glob(os.path.join(server.data, "state*")):
+        with contextlib.closing(Database(path)) as db:
+            for key, value in [(k, v) for k, v in db.items() if k.startswith(b"d") and old in v]:
+                db.put(key, value.replace(old, new))
+                changed += 1
+    expect(changed == 1, f"{changed} rows have {old}")
 
 
 def kept_copies(server):

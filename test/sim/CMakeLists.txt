@@ -70,3 +70,12 @@ endforeach()
 sherd_add_test(scale_sim COMMAND scale_sim nodes=4 clients=4 warm_ms=5 run_ms=20 read update transfer
   NEEDS scale_sim TIMEOUT 120 LABELS sim)
 sherd_add_test(large_cluster COMMAND large_cluster NEEDS large_cluster TIMEOUT 120 LABELS sim)
+
+# Staged schedules of nodes with several loops.
+sherd_executable(staged_loops
+  SOURCES staged_loops.c cluster.c cluster_loops.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
+  LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
+target_include_directories(staged_loops PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
+foreach(schedule even still old_disk)
+  sherd_add_test(staged_loops_${schedule} COMMAND staged_loops ${schedule} NEEDS staged_loops TIMEOUT 120 LABELS sim)
+endforeach()

@@ -67,6 +67,12 @@ expect 100 --workload reshard --bug MOVE_ONE_PASS
 for bug in MERGE_NO_SEAL MERGE_KEEP_MARK RESCUE_NO_JUMP; do
     expect 300 --bug $bug
 done
+expect 20 --loops 3 --bug LOOPS_OPEN_TWICE
+expect 50 --loops 3 --bug LOCAL_MOVE_NO_FLUSH
+expect 50 --loops 3 --bug LOCAL_MOVE_OLD_COPY
+for bug in OVER_SPLIT NO_GATHER; do
+    expect 400 --loops 3 --bug LOCAL_MOVE_$bug
+done
 # Not bugs: the strictly checked clients at a weaker level, to show that the checkers see the difference.
 for workload in txn list skew; do
     expect 20 --workload $workload --isolation rc

@@ -5,6 +5,7 @@
 #include "world.h"
 
 #include "part.h"
+#include "server_impl.h"
 
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -309,6 +310,17 @@ static void reshape(void *ctx)
 
 /* ---- loops ---- */
 
+static void checkpoint_now(struct loop *l, void *arg)
+{
+    struct transfer *x = arg;
+    struct shard_server *s = world.cluster.nodes[x->node].loops.at[loop_index(l)].shards;
+    struct replica *r = s != NULL ? server_replica(s, x->shard) : NULL;
+    if (r != NULL && r->group != NULL) {
+        group_checkpoint(r->group);
+    }
+    mem_free(x);
+}
+
 static void move_fiber(struct fiber *f, struct cluster_node *n, void *arg)
 {
     (void)arg;
@@ -322,6 +334,11 @@ static void move_fiber(struct fiber *f, struct cluster_node *n, void *arg)
     if (below(4) == 0 && splits < SPLITS_MAX) { /* perhaps of that very shard */
         splits++;
         split_somewhere(n);
+    }
+    if (below(3) == 0) { /* which comes with one of the next entries, perhaps behind the copy */
+        struct transfer *x = MEM_NEW(struct transfer);
+        *x = (struct transfer){shard_id, n->id};
+        loops_send(n->loop, loop_index(cluster_home(n, shard_id)->loop), checkpoint_now, x);
     }
     struct status *st =
         shard_loops_move(f, n->all_shards.loops, shard_id, (unsigned)below(n->loop_count));

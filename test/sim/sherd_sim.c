@@ -763,13 +763,15 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
         }
         printf(
             ": %d committed, %d aborted, %d unknown, %llu entries, %llu versions, %llu prepares, "
-            "%llu reads, %llu events, %llu messages, %lld splits and %lld moves by load\n",
+            "%llu reads, %llu events, %llu messages, %lld splits and %lld moves by load, "
+            "%lld moves between loops\n",
             world.committed, world.aborted, world.unknown, (unsigned long long)o->entries,
             (unsigned long long)o->versions, (unsigned long long)o->prepares,
             (unsigned long long)o->reads, (unsigned long long)sim_event_count(c->sim),
             (unsigned long long)sim_net_message_count(c->net),
             (long long)metric_value(metric_counter("sherd_shard_load_splits_total", NULL, "")),
-            (long long)metric_value(metric_counter("sherd_shard_load_moves_total", NULL, "")));
+            (long long)metric_value(metric_counter("sherd_shard_load_moves_total", NULL, "")),
+            (long long)metric_value(metric_counter("sherd_shard_local_moves_total", NULL, "")));
     }
     return 0;
 }
