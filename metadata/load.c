@@ -39,8 +39,10 @@
 #define NODE_GAP_US (20 * PERCENT) /* between the source and the target of a move */
 #define MARGIN_US (5 * PERCENT)    /* that balancing by number keeps from the last two */
 #define HOT_SHARE_PERCENT 60       /* of the shards' work on its loop */
-#define HOT_RATE_MIN 50u           /* requests a second */
-#define CHEAP_REQUEST_US 1000      /* below this, a call to another node adds much to a request */
+#define OVERHEAD_MIN 2 /* what a replica costs its loop, as a multiple of its own time */
+#define OVERHEAD_MAX 4
+#define HOT_RATE_MIN 50u      /* requests a second */
+#define CHEAP_REQUEST_US 1000 /* below this, a call to another node adds much to a request */
 #define CUT_PERCENT_MAX 50u
 #define IDLE_LOOPS_FOR_CUTS 3u
 #define MOVES_PER_NODE 4u /* in one pass */
@@ -81,25 +83,46 @@ static int64_t follower_us(struct meta_sched *m, const struct sched_shard *ss, u
     return r != NULL ? r->cpu_us : 0;
 }
 
-/* A replica's own time leaves out RPC, Raft and sockets, which take up to as much again. */
-static int64_t shifted_us(struct meta_sched *m, const struct sched_shard *ss, enum load_part part,
-                          uint64_t from, uint64_t to)
-{
-    int64_t us = from == ss->leader_node ? ss->heat.cpu_us : follower_us(m, ss, from);
-    if (part == LOAD_OF_LEADERSHIP) {
-        us -= follower_us(m, ss, to);
-    }
-    const struct node_heat *source = heat_of(m, from);
-    int64_t all_us = source->busy_us * source->loops;
-    if (us <= 0 || all_us >= 2 * source->led_us) {
-        return us > 0 ? 2 * us : 0;
-    }
-    return all_us > source->led_us ? us * all_us / source->led_us : us;
-}
-
 static int64_t per_loop(const struct node_heat *n, int64_t us)
 {
     return n->loops > 0 ? us / n->loops : 0;
+}
+
+static int64_t own_us(struct meta_sched *m, const struct sched_shard *ss, enum load_part part,
+                      uint64_t from, uint64_t to)
+{
+    int64_t us = from == ss->leader_node ? ss->heat.cpu_us : follower_us(m, ss, from);
+    us -= part == LOAD_OF_LEADERSHIP ? follower_us(m, ss, to) : 0;
+    return us > 0 ? us : 0;
+}
+
+/*
+ * A replica's own time leaves out RPC, Raft and sockets, so a move shifts a multiple of it. The
+ * multiple is taken to be such that the shards explain all the difference between the two nodes,
+ * within bounds. A node whose load is one shard thus never passes that shard on to an idle node.
+ */
+static int64_t shifted_us(struct meta_sched *m, const struct sched_shard *ss, enum load_part part,
+                          uint64_t from, uint64_t to)
+{
+    const struct node_heat *source = heat_of(m, from), *target = heat_of(m, to);
+    int64_t us = own_us(m, ss, part, from, to);
+    int64_t all_us = source->busy_us * source->loops;
+    int64_t least = us * OVERHEAD_MIN, most = us * OVERHEAD_MAX;
+    if (all_us < source->led_us * OVERHEAD_MIN) {
+        least = all_us > source->led_us ? us * all_us / source->led_us : us;
+    }
+    int64_t busy_gap = source->busy_us - target->busy_us;
+    int64_t led_gap = per_loop(source, source->led_us) - per_loop(target, target->led_us);
+    if (busy_gap <= 0) {
+        return least;
+    }
+    int64_t explained = led_gap > 0 ? us * busy_gap / led_gap : most;
+    return explained < least ? least : explained > most ? most : explained;
+}
+
+static void take_from(int64_t *sum, int64_t part)
+{
+    *sum -= part < *sum ? part : *sum;
 }
 
 void load_note_move(struct meta_sched *m, const struct sched_shard *ss, enum load_part part,
@@ -107,9 +130,12 @@ void load_note_move(struct meta_sched *m, const struct sched_shard *ss, enum loa
 {
     int64_t us = shifted_us(m, ss, part, from, to);
     struct node_heat *source = heat_of(m, from), *target = heat_of(m, to);
-    source->busy_us -=
-        per_loop(source, us) < source->busy_us ? per_loop(source, us) : source->busy_us;
+    take_from(&source->busy_us, per_loop(source, us));
     target->busy_us += per_loop(target, us);
+    if (from == ss->leader_node) {
+        take_from(&source->led_us, ss->heat.cpu_us);
+        target->led_us += ss->heat.cpu_us;
+    }
 }
 
 static bool is_resting(const struct meta_sched *m, const struct sched_shard *ss)

@@ -36,6 +36,7 @@
 
 #define SCHEDULER_MS 1000u
 #define TELL_AGAIN_MS 60000u
+#define ELECTION_PAUSE_MS 20u
 #define DISPATCH_MS 5u   /* workers that end within it are replaced together */
 #define BLOCKED_MAX 256u /* shards of a backlog that one round tries in vain */
 
@@ -201,10 +202,10 @@ struct status *sched_call(struct fiber *f, struct meta_sched *m, uint64_t node_i
     return st;
 }
 
-struct status *sched_call_leader(struct fiber *f, struct meta_sched *m,
-                                 const Sherd__V1__ShardDesc *d, enum rpc_method method,
-                                 const void *request, uint32_t timeout_ms, struct arena *a,
-                                 void **out_reply)
+static struct status *try_replicas(struct fiber *f, struct meta_sched *m,
+                                   const Sherd__V1__ShardDesc *d, enum rpc_method method,
+                                   const void *request, uint32_t timeout_ms, struct arena *a,
+                                   void **out_reply)
 {
     uint64_t target = sched_shard_get(m, d->shard_id)->leader_node;
     struct status *st = status_new(UNAVAILABLE, "shard %" PRIu64 " has no replica", d->shard_id);
@@ -229,6 +230,24 @@ struct status *sched_call_leader(struct fiber *f, struct meta_sched *m,
         target = hint == target ? 0 : hint;
     }
     return st;
+}
+
+struct status *sched_call_leader(struct fiber *f, struct meta_sched *m,
+                                 const Sherd__V1__ShardDesc *d, enum rpc_method method,
+                                 const void *request, uint32_t timeout_ms, struct arena *a,
+                                 void **out_reply)
+{
+    const struct sched_shard *ss = sched_shard_get(m, d->shard_id);
+    for (;;) {
+        struct status *st = try_replicas(f, m, d, method, request, timeout_ms, a, out_reply);
+        /* A shard that has just been split off, or handed over, is about to have a leader. */
+        if (!status_is(st, STATUS_NOT_LEADER) ||
+            loop_now_ns(m->server->loop) >= ss->believed_until_ns) {
+            return st;
+        }
+        status_free(st);
+        TRY(fiber_sleep(f, ms_to_ns(ELECTION_PAUSE_MS)));
+    }
 }
 
 /* ---- changing a descriptor ---- */

@@ -11,6 +11,7 @@
 #include "security.h"
 
 #include "sherd/v1/admin.pb-c.h"
+#include "router/load.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -58,10 +59,31 @@ static bool list_archive(void *ctx, struct slice key, struct slice value, uint64
     return true;
 }
 
+static void describe_load(struct node *n, struct arena *a, bool with_tables,
+                          Sherd__V1__MetaStatusReply *r)
+{
+    enum { NAMES_MAX = 3 };
+    if (!with_tables && r->n_hot_spots == 0) {
+        return;
+    }
+    struct catalog_cache *own = n->router == NULL ? catalog_cache_create(n->meta) : NULL;
+    struct catalog *c = catalog_current(own != NULL ? own : router_catalog(n->router));
+    if (c != NULL) {
+        load_explain_hot_spots(c, a, r);
+        if (with_tables) {
+            load_list_tables(c, a, NAMES_MAX, r);
+        }
+        catalog_unref(c);
+    }
+    if (own != NULL) {
+        catalog_cache_destroy(own);
+    }
+}
+
 static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, const void *request,
                                      void **out_reply, void *handler_ctx)
 {
-    (void)request;
+    const Sherd__V1__ClusterStatusRequest *q = request;
     struct node *n = handler_ctx;
     if (n->meta == NULL) {
         return starting();
@@ -77,6 +99,7 @@ static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, c
     TRY(quorum_explain(n, st));
     meta_scan(n->meta, slice_str("archive/desc/"), list_archive,
               &(struct archive_listing){ctx->arena, r});
+    describe_load(n, ctx->arena, q != NULL && q->with_tables, r);
     const char *warning = security_warning(n);
     r->warning = arena_strdup(ctx->arena, warning != NULL ? warning : "");
     *out_reply = r;

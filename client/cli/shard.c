@@ -32,8 +32,11 @@ static struct status *call(struct command *c, const char *method, const void *re
 
 static struct status *list(struct command *c)
 {
+    Sherd__V1__ClusterStatusRequest q = SHERD__V1__CLUSTER_STATUS_REQUEST__INIT;
     Sherd__V1__MetaStatusReply *r;
-    TRY(cluster_status(c->host, c->port, CALL_MS, c->arena, &r));
+    q.with_tables = true;
+    TRY(cluster_call(c->host, c->port, CALL_MS, "/sherd.v1.Admin/ClusterStatus", &q,
+                     &sherd__v1__meta_status_reply__descriptor, c->arena, (void **)&r));
     cluster_print_shards(r);
     return NULL;
 }

@@ -109,6 +109,7 @@ struct shard_view {
     uint64_t bytes;    /* the leader's count, else the largest */
     uint64_t lag;      /* entries, of the slowest live replica */
     uint32_t prepared; /* transactions */
+    uint32_t request_rate, cpu_us; /* the leader's */
     char nodes[256];
 };
 
@@ -129,6 +130,8 @@ static void look_at_shard(const status_reply *r, const shard_desc *s, struct sha
             v->leader = cluster_node_id(r->nodes[i]);
             v->bytes = p->bytes;
             v->prepared = p->prepared;
+            v->request_rate = p->request_rate;
+            v->cpu_us = p->cpu_us;
         } else if (v->leader == 0 && p->bytes > v->bytes) {
             v->bytes = p->bytes;
         }
@@ -199,6 +202,27 @@ static void cell_number(struct table *t, uint64_t v)
     cell_text(t, text);
 }
 
+/* Microseconds a second, as a share of one core. */
+static void cell_cpu(struct table *t, uint64_t cpu_us)
+{
+    char text[32];
+    (void)snprintf(text, sizeof(text), "%.0f %%", (double)cpu_us / 10000);
+    cell_text(t, text);
+}
+
+static void cell_tables(struct table *t, const Sherd__V1__ShardTables *x)
+{
+    struct buf text = {0};
+    for (size_t i = 0; i < x->n_names; i++) {
+        buf_printf(&text, "%s%s", i > 0 ? ", " : "", x->names[i]);
+    }
+    if (x->count > x->n_names) {
+        buf_printf(&text, " and %zu more", x->count - x->n_names);
+    }
+    table_cell(t, text.len > 0 ? (const char *)text.data : "", text.len);
+    buf_deinit(&text);
+}
+
 static void print_nodes(const status_reply *r)
 {
     static const struct table_format format = {0};
@@ -250,6 +274,12 @@ void cluster_print_shards(const status_reply *r)
     for (size_t i = 0; i < sizeof(titles) / sizeof(titles[0]); i++) {
         table_column(t, titles[i], i == 0 || i == 3 || i == 4 || (i >= 6 && i < 9));
     }
+    bool has_load = r->n_tables == r->n_shards; /* sherd shard list has asked for it */
+    if (has_load) {
+        table_column(t, "requests/s", true);
+        table_column(t, "cpu", true);
+        table_column(t, "tables", false);
+    }
     for (size_t i = 0; i < r->n_shards; i++) {
         const shard_desc *s = r->shards[i];
         struct shard_view v;
@@ -269,8 +299,17 @@ void cluster_print_shards(const status_reply *r)
         cell_text(t, cluster_bytes_text(v.bytes, text, sizeof(text)));
         cell_number(t, v.prepared);
         cell_text(t, placement_name(s));
+        if (has_load) {
+            cell_number(t, v.request_rate);
+            cell_cpu(t, v.cpu_us);
+            cell_tables(t, r->tables[i]);
+        }
     }
     table_finish(t, false);
+    for (size_t i = 0; i < r->n_hot_spots; i++) {
+        printf("\nShard %" PRIu64 " keeps a core busy, and %s.\n%s\n", r->hot_spots[i]->shard_id,
+               r->hot_spots[i]->message, r->hot_spots[i]->hint);
+    }
 }
 
 /* Names the shards that have lost the majority of their voters, and the nodes that they wait for. */
@@ -430,9 +469,11 @@ static void json_replica(const replica_status *p)
 {
     printf("{\"shard\":%" PRIu64 ",\"replica\":%" PRIu64 ",\"leader\":%s,\"term\":%" PRIu64
            ",\"applied\":%" PRIu64 ",\"last\":%" PRIu64 ",\"epoch\":%" PRIu64 ",\"bytes\":%" PRIu64
-           ",\"prepared\":%u,\"checksum\":\"%016" PRIx64 "\",\"checksum_index\":%" PRIu64 "}",
+           ",\"prepared\":%u,\"checksum\":\"%016" PRIx64 "\",\"checksum_index\":%" PRIu64
+           ",\"requests_per_second\":%u,\"cpu_us\":%u,\"loop\":%u}",
            p->shard_id, p->replica_id, p->role == ROLE_LEADER_READY ? "true" : "false", p->term,
-           p->applied, p->last, p->epoch, p->bytes, p->prepared, p->checksum, p->checksum_index);
+           p->applied, p->last, p->epoch, p->bytes, p->prepared, p->checksum, p->checksum_index,
+           p->request_rate, p->cpu_us, p->loop);
 }
 
 static bool is_member(const status_reply *r, uint64_t node_id)
@@ -460,7 +501,11 @@ static void json_node(const status_reply *r, const node_status *n)
     printf(",\"version\":");
     json_string(n->node->version);
     printf(",\"metadata_member\":%s", is_member(r, a->node_id) ? "true" : "false");
-    printf(",\"leads\":%d,\"replicas\":[", cluster_leads(n));
+    printf(",\"loop_cpu_us\":[");
+    for (size_t i = 0; i < n->n_loop_cpu_us; i++) {
+        printf("%s%u", i == 0 ? "" : ",", n->loop_cpu_us[i]);
+    }
+    printf("],\"leads\":%d,\"replicas\":[", cluster_leads(n));
     for (size_t i = 0; i < n->n_replicas; i++) {
         printf("%s", i == 0 ? "" : ",");
         json_replica(n->replicas[i]);
@@ -512,6 +557,14 @@ static void print_json(const status_reply *r)
     for (size_t i = 0; i < r->n_differences; i++) {
         printf("%s", i == 0 ? "" : ",");
         json_string(r->differences[i]);
+    }
+    printf("],\"hot_spots\":[");
+    for (size_t i = 0; i < r->n_hot_spots; i++) {
+        printf("%s{\"shard\":%" PRIu64 ",\"message\":", i == 0 ? "" : ",", r->hot_spots[i]->shard_id);
+        json_string(r->hot_spots[i]->message);
+        printf(",\"hint\":");
+        json_string(r->hot_spots[i]->hint);
+        printf("}");
     }
     printf("],\"replaced\":[");
     for (size_t i = 0; i < r->n_rebuilt; i++) {

@@ -124,6 +124,7 @@ struct acl_object acl_of_system(uint32_t database, const struct system_table *t)
                   {"pg_user_mapping", ROLE_FIRST},
                   {"sherd_lock_waits", ROLE_READ_ALL_STATS},
                   {"sherd_rescued_shards", ROLE_READ_ALL_STATS},
+                  {"sherd_shard_load", ROLE_READ_ALL_STATS},
                   {"sherd_shards", ROLE_READ_ALL_STATS},
                   {"sherd_table_shards", ROLE_READ_ALL_STATS}};
     const struct system_table *listed = system_table_by_oid(t->oid);

@@ -559,6 +559,10 @@
       C(shard_id, INT8) C(start_key, BYTEA) C(end_key, BYTEA) C(epoch, INT8) \
       C(leader_node, INT8) C(replicas, INT8_ARRAY) C(learners, INT8_ARRAY) C(tables, TEXT_ARRAY) \
       C(placement, TEXT)) \
+    T(pg_catalog, sherd_shard_load, 13924, 'v', sherd_shard_load, \
+      C(shard_id, INT8) C(leader_node, INT8) C(loop, INT4) C(requests_per_second, INT8) \
+      C(writes_per_second, INT8) C(cpu_percent, FLOAT8) C(follower_cpu_percent, FLOAT8) \
+      C(bytes, INT8) C(tables, TEXT_ARRAY) C(hot_spot, TEXT) C(remedy, TEXT)) \
     T(pg_catalog, sherd_table_shards, 13902, 'v', sherd_table_shards, \
       C(schemaname, NAME) C(tablename, NAME) C(table_id, OID) C(shard_id, INT8) \
       C(leader_node, INT8)) \

@@ -17,7 +17,9 @@
 #include "base/slice.h"
 #include "replication/group.h"
 
+#ifndef SIM_NET_NODES
 #define SIM_NET_NODES 16 /* node ids 1 .. 15 */
+#endif
 #define SIM_NET_RAFT 0u
 #define SIM_NET_BULK 1u
 #define SIM_NET_CHANNELS 8u

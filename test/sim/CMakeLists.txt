@@ -79,3 +79,15 @@ target_include_directories(staged_loops PRIVATE ${replication_dir} ${shard_dir} 
 foreach(schedule even still old_disk)
   sherd_add_test(staged_loops_${schedule} COMMAND staged_loops ${schedule} NEEDS staged_loops TIMEOUT 120 LABELS sim)
 endforeach()
+
+# Shards and load spread by themselves, on more nodes than the seeds have.
+get_target_property(staged_sources late_join SOURCES)
+get_target_property(staged_libraries late_join LINK_LIBRARIES)
+list(FILTER staged_sources EXCLUDE REGEX "late_join")
+sherd_executable(spread SOURCES spread.c ${staged_sources} LINK ${staged_libraries})
+target_include_directories(spread PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
+target_compile_definitions(spread PRIVATE CLUSTER_NODES_MAX=64 SIM_NET_NODES=65)
+sherd_add_test(spread_scatter COMMAND ${SHERD_PLAIN_BIN}/spread scatter 24 1000 PLAIN spread TIMEOUT 300 LABELS sim)
+sherd_add_test(spread_scatter_checked COMMAND spread scatter 5 70 NEEDS spread TIMEOUT 300 LABELS sim)
+sherd_add_test(spread_grow COMMAND ${SHERD_PLAIN_BIN}/spread grow PLAIN spread TIMEOUT 300 LABELS sim)
+sherd_add_test(spread_hot COMMAND spread hot NEEDS spread TIMEOUT 300 LABELS sim)

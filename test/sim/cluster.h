@@ -18,7 +18,9 @@
 #include "router/txn.h"
 #include "shard/server.h"
 
+#ifndef CLUSTER_NODES_MAX
 #define CLUSTER_NODES_MAX 7
+#endif
 #define CLUSTER_LOOPS_MAX 4
 #define SECOND 1000000000ull
 

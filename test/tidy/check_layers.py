@@ -23,7 +23,7 @@ OUTSIDE = {
     "include/router/trigger.h": "catalog",
     "include/router/parse.h": "analyze", "include/router/plan.h": "plan", "include/router/exec.h": "exec",
     "include/router/row_key.h": "exec", "include/router/ddl.h": "ddl", "include/router/session.h": "session",
-    "include/router/history.h": "schema",
+    "include/router/history.h": "schema", "include/router/load.h": "pg_catalog",
     "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
 }
 

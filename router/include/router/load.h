@@ -1,0 +1,16 @@
+/* The load of shards in a user's terms: the tables of each shard, and what a hot spot is. */
+#ifndef ROUTER_LOAD_H
+#define ROUTER_LOAD_H
+
+#include "base/arena.h"
+#include "metadata/catalog.h"
+#include "sherd/v1/metadata.pb-c.h"
+
+/* Gives each hot spot of the status its message and its hint. */
+void load_explain_hot_spots(const struct catalog *c, struct arena *a,
+                            Sherd__V1__MetaStatusReply *status);
+/* Fills status->tables, with at most names_max names for a shard. */
+void load_list_tables(const struct catalog *c, struct arena *a, size_t names_max,
+                      Sherd__V1__MetaStatusReply *status);
+
+#endif
