@@ -282,6 +282,7 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
     TRY_GOTO(pb_unpack(&sherd__v1__sequence_desc__descriptor, a, omap_entry_value(e), &message),
              out);
     const Sherd__V1__SequenceDesc *d = message;
+    uint64_t altered_at = e->mod_revision;
     Sherd__V1__SequenceState state = SHERD__V1__SEQUENCE_STATE__INIT;
     state.last = d->start;
     buf_clear(&key);
@@ -292,7 +293,9 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
             pb_unpack(&sherd__v1__sequence_state__descriptor, a, omap_entry_value(e), &message),
             out);
         const Sherd__V1__SequenceState *was = message;
-        state.last = takes_rest_back(d, was, r) ? r->rest_after : was->last;
+        /* A node that fetches ahead still draws from its rest, which the new block has to cover. */
+        bool is_altered = altered_at > e->mod_revision;
+        state.last = !is_altered && takes_rest_back(d, was, r) ? r->rest_after : was->last;
         state.called = was->called;
     }
     state.ticket = r->ticket;

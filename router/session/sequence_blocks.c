@@ -5,7 +5,9 @@
 #include "base/scoped.h"
 #include "router_shared.h"
 
-#define BLOCK_MAX 512
+#define BLOCK_MAX 32768u
+#define BLOCK_LARGE 512u       /* a larger block is fetched ahead */
+#define BLOCKS_IN_RANGE 65536u /* a large block is at most this small a part of all values */
 #define BLOCK_QUICK_MS 200
 
 struct shared_sequence {
@@ -19,6 +21,13 @@ struct shared_sequence {
     uint64_t fetched_ns;
     uint64_t ticket;   /* of the request that got the block */
     uint64_t revision; /* of the descriptor: ALTER SEQUENCE makes a block void */
+    uint32_t ahead_at; /* the next block is fetched when so many values are left; 0: it is not */
+    uint64_t voided;   /* how often the values were dropped */
+    struct {
+        int64_t first;
+        uint32_t count; /* 0: there is none */
+        uint64_t fetched_ns, ticket;
+    } ahead; /* the next block, if other nodes have drawn in between */
 };
 
 static struct shared_sequence *shared_of(struct router_shared *all, uint64_t id)
@@ -73,6 +82,12 @@ void sequence_blocks_free(struct router *r)
     }
 }
 
+static void void_values(struct shared_sequence *s)
+{
+    s->left = s->ahead.count = s->ahead_at = 0;
+    s->voided++;
+}
+
 static bool is_leased(const struct shared_sequence *s, uint64_t now_ns)
 {
     return now_ns < s->fetched_ns + ms_to_ns(META_SEQUENCE_LEASE_MS);
@@ -121,7 +136,7 @@ void sequence_block_check(struct sequence_block *b, const struct catalog *c)
     pthread_mutex_lock(&s->lock);
     if (revision > s->revision) {
         s->revision = revision;
-        s->left = 0;
+        void_values(s);
     }
     pthread_mutex_unlock(&s->lock);
 }
@@ -129,7 +144,7 @@ void sequence_block_check(struct sequence_block *b, const struct catalog *c)
 void sequence_block_drop(struct sequence_block *b)
 {
     pthread_mutex_lock(&b->shared->lock);
-    b->shared->left = 0;
+    void_values(b->shared);
     pthread_mutex_unlock(&b->shared->lock);
 }
 
@@ -140,17 +155,28 @@ struct draw {
     uint64_t since_ns; /* when nextval() was called */
     int64_t value;
     bool is_done;
+    bool fetches_ahead; /* this call has taken the value at which the next block is due */
 };
 
 /* With the lock held. A block serves the calls that began while its lease ran, or before. */
 static void take_locked(struct shared_sequence *s, struct draw *x)
 {
+    if (s->ahead.count > 0 && (s->left == 0 || !is_leased(s, x->since_ns)) &&
+        x->since_ns < s->ahead.fetched_ns + ms_to_ns(META_SEQUENCE_LEASE_MS)) {
+        s->next = s->ahead.first;
+        s->left = s->ahead.count;
+        s->fetched_ns = s->ahead.fetched_ns;
+        s->ticket = s->ahead.ticket;
+        s->ahead_at = s->left / 4;
+        s->ahead.count = 0;
+    }
     x->is_done = s->left > 0 && is_leased(s, x->since_ns);
     if (x->is_done) {
         x->value = s->next;
         if (--s->left > 0) {
             s->next += s->increment;
         }
+        x->fetches_ahead = s->left > 0 && s->left == s->ahead_at;
     }
 }
 
@@ -160,6 +186,16 @@ static bool take(struct shared_sequence *s, struct draw *x)
     take_locked(s, x);
     pthread_mutex_unlock(&s->lock);
     return x->is_done;
+}
+
+/* Values that a node holds may be lost, so a sequence with few of them has no large blocks. */
+static uint32_t doubled(uint32_t size, const Sherd__V1__SequenceDesc *d)
+{
+    uint64_t step = d->increment < 0 ? 0 - (uint64_t)d->increment : (uint64_t)d->increment;
+    uint64_t share =
+        ((uint64_t)d->max - (uint64_t)d->min) / (step > 0 ? step : 1) / BLOCKS_IN_RANGE;
+    uint64_t most = share < BLOCK_LARGE ? BLOCK_LARGE : share < BLOCK_MAX ? share : BLOCK_MAX;
+    return size * UINT64_C(2) < most ? size * 2 : (uint32_t)most;
 }
 
 /* Fetches a block and takes its first value, unless the sequence is altered meanwhile. */
@@ -176,12 +212,11 @@ static struct status *fetch(struct fiber *f, struct router *r, struct shared_seq
     bool is_quick = s->fetched_ns != 0 && now - s->fetched_ns < ms_to_ns(BLOCK_QUICK_MS);
     struct sequence_rest rest = rest_of(s, now);
     uint64_t revision = s->revision;
-    s->left = 0;
+    s->left = s->ahead.count = 0;
     s->ticket = q.ticket;
     pthread_mutex_unlock(&s->lock);
 
-    uint32_t larger = s->size < BLOCK_MAX ? s->size * 2 : BLOCK_MAX;
-    q.count = s->size = is_quick ? larger : 1;
+    q.count = s->size = is_quick ? doubled(s->size, d) : 1;
     sequence_rest_offer(&rest, &q);
     int64_t first = 0, increment = 0;
     uint32_t count = 0;
@@ -194,6 +229,7 @@ static struct status *fetch(struct fiber *f, struct router *r, struct shared_seq
         s->increment = increment;
         s->left = count;
         s->fetched_ns = now;
+        s->ahead_at = count > BLOCK_LARGE ? count / 4 : 0;
         take_locked(s, x);
     }
     pthread_mutex_unlock(&s->lock);
@@ -203,6 +239,72 @@ static struct status *fetch(struct fiber *f, struct router *r, struct shared_seq
                           (long long)(d->increment > 0 ? d->max : d->min));
     }
     return NULL;
+}
+
+/*
+ * Fetches the next block while other sessions draw the rest of this one. The request offers that rest
+ * back, and asks for it again with the new values. If nothing has happened to the sequence meanwhile,
+ * the block thus only grows, and what is left of it later can go back as a whole. Either way, no
+ * other node gets the rest: the leader takes nothing back once the sequence has been altered.
+ */
+static struct status *fetch_ahead(struct fiber *f, struct router *r, struct shared_sequence *s,
+                                  const Sherd__V1__SequenceDesc *d)
+{
+    uint64_t now = loop_clock_ns(r->loop);
+    pthread_mutex_lock(&s->lock);
+    struct sequence_rest rest = rest_of(s, now);
+    bool is_due = version_has(meta_version(r->meta), FEATURE_LOAD) && rest.is_leased &&
+                  s->left <= s->ahead_at && s->ahead.count == 0;
+    uint64_t age_ms = (now - s->fetched_ns) / 1000000, voided = s->voided;
+    pthread_mutex_unlock(&s->lock);
+    if (!is_due) {
+        return NULL;
+    }
+    if (age_ms < BLOCK_QUICK_MS / 4) {
+        s->size = doubled(s->size, d);
+    } else if (age_ms > BLOCK_QUICK_MS / 2 && s->size > BLOCK_LARGE) {
+        s->size /= 2; /* A block has to be used up well within its lease. */
+    }
+    Sherd__V1__MetaSequenceRequest q = SHERD__V1__META_SEQUENCE_REQUEST__INIT;
+    q.sequence_id = d->id;
+    q.ticket = loop_random(r->loop);
+    q.count = rest.count + s->size;
+    sequence_rest_offer(&rest, &q);
+    int64_t first = 0, increment = 0;
+    uint32_t count = 0;
+    TRY(meta_sequence(f, r->meta, &q, &first, &increment, &count));
+
+    pthread_mutex_lock(&s->lock);
+    bool is_current = s->voided == voided && increment == s->increment;
+    if (is_current && first == rest.after + increment && count >= rest.count) {
+        uint32_t drawn = rest.count - s->left;
+        s->left = count - drawn;
+        s->next = (int64_t)((uint64_t)first + (uint64_t)increment * drawn);
+        s->fetched_ns = now;
+        s->ticket = q.ticket;
+        s->ahead_at = count == q.count ? count / 4 : 0;
+    } else if (is_current) {
+        s->ahead.first = first;
+        s->ahead.count = count;
+        s->ahead.fetched_ns = now;
+        s->ahead.ticket = q.ticket;
+    }
+    pthread_mutex_unlock(&s->lock);
+    return NULL;
+}
+
+static struct status *fetch_ahead_on_first(struct fiber *f, struct router *r, void *arg)
+{
+    const struct draw *x = arg;
+    struct sequence_block *b = sequence_block_of(r, x->desc->id);
+    TRY(fmutex_lock(f, &b->fetching));
+    struct status *st = fetch_ahead(f, r, b->shared, x->desc);
+    fmutex_unlock(&b->fetching);
+    if (status_is(st, STATUS_LIMIT)) { /* The call that finds no value left reports the end. */
+        status_free(st);
+        return NULL;
+    }
+    return st;
 }
 
 /* One fetches, and the others wait for its block. */
@@ -225,6 +327,10 @@ struct status *sequence_block_draw(struct fiber *f, struct router *r, struct seq
     struct draw x = {.desc = d, .since_ns = loop_clock_ns(r->loop)};
     if (!take(b->shared, &x)) {
         TRY(router_call(f, r, 0, draw_on_first, &x));
+    }
+    /* The caller waits for it. A request in the background could arrive after its next setval(). */
+    if (x.fetches_ahead) {
+        TRY(router_call(f, r, 0, fetch_ahead_on_first, &x));
     }
     *out = x.value;
     return NULL;

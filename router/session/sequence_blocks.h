@@ -3,7 +3,8 @@
  *
  * A node takes blocks of values from the metadata group, and the sessions of all its loops draw from
  * one block, in order. A block is one value for whoever inserts by hand. It doubles while blocks are
- * used up quickly, so that a bulk load pays one Raft round for many rows.
+ * used up quickly, so that a bulk load pays one Raft round for many rows. Once blocks are large,
+ * one session fetches the next while the others draw the last quarter of this one.
  *
  * A block is good for META_SEQUENCE_LEASE_MS. setval() returns when all older ones have run out, so
  * nextval() anywhere follows it. What is left of a block that has run out goes back with the next
