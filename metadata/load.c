@@ -32,24 +32,45 @@
 #define PERCENT ((int64_t)CPU_LOOP_US / 100)
 #define WARM_US (PERCENT / 2)     /* a shard below this is moved by number alone */
 #define NO_MERGE_US (2 * PERCENT) /* a shard above this is not merged */
-#define HOT_SHARD_US (15 * PERCENT)
-#define FULL_LOOP_US (80 * PERCENT)
-#define IDLE_LOOP_US (60 * PERCENT)
-#define BUSY_NODE_US (50 * PERCENT)
-#define NODE_GAP_US (20 * PERCENT) /* between the source and the target of a move */
-#define MARGIN_US (5 * PERCENT)    /* that balancing by number keeps from the last two */
-#define HOT_SHARE_PERCENT 60       /* of the shards' work on its loop */
-#define OVERHEAD_MIN 2 /* what a replica costs its loop, as a multiple of its own time */
+#define MARGIN_US (5 * PERCENT)   /* that balancing by number keeps from the limits for moves */
+#define OVERHEAD_MIN 2            /* what a replica costs its loop, as a multiple of its own time */
 #define OVERHEAD_MAX 4
-#define HOT_RATE_MIN 50u      /* requests a second */
-#define CHEAP_REQUEST_US 1000 /* below this, a call to another node adds much to a request */
 #define CUT_PERCENT_MAX 50u
-#define IDLE_LOOPS_FOR_CUTS 3u
 #define MOVES_PER_NODE 4u /* in one pass */
 #define REST_DOUBLINGS 6u
 #define PATIENCE_MS_DEFAULT 10000u /* for hot spots, while nothing follows the load */
 #define PASS_MS_MAX 2000u          /* a report says nothing of a longer time */
 #define CALL_MS 5000u
+
+struct load_limits {
+    int64_t hot_shard_us, full_loop_us, idle_loop_us;
+    int64_t hot_share_percent; /* of the shards' work on its loop */
+    int64_t busy_node_us,
+        node_gap_us;          /* the source of a move, and how far below it the target is */
+    int64_t cheap_request_us; /* below this, a call to another node adds much to a request */
+    uint64_t rate_min; /* requests a second of a hot shard or a busy node; fewer are a batch job */
+    uint32_t idle_loops_for_cuts;
+};
+
+static const struct load_limits *limits(const struct meta_sched *m)
+{
+    static const struct load_limits usual = {.hot_shard_us = 15 * PERCENT,
+                                             .full_loop_us = 80 * PERCENT,
+                                             .idle_loop_us = 60 * PERCENT,
+                                             .hot_share_percent = 60,
+                                             .busy_node_us = 50 * PERCENT,
+                                             .node_gap_us = 20 * PERCENT,
+                                             .cheap_request_us = 1000,
+                                             .rate_min = 50,
+                                             .idle_loops_for_cuts = 3};
+    static const struct load_limits eager = {.hot_shard_us = 5 * PERCENT,
+                                             .idle_loop_us = 101 * PERCENT,
+                                             .busy_node_us = 10 * PERCENT,
+                                             .node_gap_us = 6 * PERCENT,
+                                             .rate_min = 5,
+                                             .idle_loops_for_cuts = 1};
+    return m->server->options.is_eager ? &eager : &usual;
+}
 
 struct pass {
     struct meta_sched *m;
@@ -153,8 +174,8 @@ bool load_allows(struct meta_sched *m, const struct sched_shard *ss, enum load_p
     const struct node_heat *source = heat_of(m, from), *target = heat_of(m, to);
     int64_t source_after = source->busy_us - per_loop(source, us);
     int64_t target_after = target->busy_us + per_loop(target, us);
-    bool is_harmless = us < WARM_US || target_after < BUSY_NODE_US - MARGIN_US ||
-                       target_after < source_after + NODE_GAP_US - MARGIN_US;
+    bool is_harmless = us < WARM_US || target_after < limits(m)->busy_node_us - MARGIN_US ||
+                       target_after < source_after + limits(m)->node_gap_us - MARGIN_US;
     return is_harmless && !(from == ss->leader_node && is_resting(m, ss));
 }
 
@@ -192,10 +213,10 @@ static void measure_node(struct pass *p, uint64_t node_id)
     int64_t sum = 0;
     for (n->loops = 0; n->loops < seen->loop_count; n->loops++) {
         sum += seen->loop_cpu_us[n->loops];
-        n->idle_loops += seen->loop_cpu_us[n->loops] < IDLE_LOOP_US;
+        n->idle_loops += seen->loop_cpu_us[n->loops] < limits(p->m)->idle_loop_us;
     }
     n->busy_us = smooth(p, was.busy_us, sum / n->loops);
-    n->busy_ms = lasted_ms(p, was.busy_ms, n->busy_us >= BUSY_NODE_US);
+    n->busy_ms = lasted_ms(p, was.busy_ms, n->busy_us >= limits(p->m)->busy_node_us);
     p->idle_loops += place_node_takes(p->m, node_id) ? n->idle_loops : 0;
 }
 
@@ -218,6 +239,7 @@ static void measure_shard(struct pass *p, struct sched_shard *ss)
     sched_mark(p->m, ss);
     if (r != NULL && r->loop < LOAD_LOOPS_MAX) {
         struct node_heat *n = heat_of(p->m, ss->leader_node);
+        n->request_rate += ss->load.request_rate;
         n->led_us += h->cpu_us;
         n->led_us_by_loop[r->loop] += h->cpu_us;
         p->warm[p->warm_count++] = ss;
@@ -241,23 +263,24 @@ static bool is_hot(const struct pass *p, const struct sched_shard *ss)
     const struct meta_node_seen *seen = meta_node_seen(p->m->server, ss->leader_node);
     const Sherd__V1__ReplicaStatus *r = meta_node_replica(seen, ss->shard_id);
     int64_t us = ss->heat.cpu_us;
-    return us >= HOT_SHARD_US && ss->load.request_rate >= HOT_RATE_MIN &&
-           r->loop < seen->loop_count && seen->loop_cpu_us[r->loop] >= FULL_LOOP_US &&
-           us * 100 >= heat_of(p->m, ss->leader_node)->led_us_by_loop[r->loop] * HOT_SHARE_PERCENT;
+    return us >= limits(p->m)->hot_shard_us && ss->load.request_rate >= limits(p->m)->rate_min &&
+           r->loop < seen->loop_count && seen->loop_cpu_us[r->loop] >= limits(p->m)->full_loop_us &&
+           us * 100 >= heat_of(p->m, ss->leader_node)->led_us_by_loop[r->loop] *
+                           limits(p->m)->hot_share_percent;
 }
 
 /* Its clients are on its leader's node, and a call to another node would cost more than it saves. */
-static bool belongs_with_clients(const struct sched_shard *ss)
+static bool belongs_with_clients(const struct meta_sched *m, const struct sched_shard *ss)
 {
     return ss->load.caller_node == ss->leader_node &&
            ss->load.caller_rate * 3 >= ss->load.request_rate * 2 &&
-           ss->heat.cpu_us < (int64_t)ss->load.request_rate * CHEAP_REQUEST_US;
+           ss->heat.cpu_us < (int64_t)ss->load.request_rate * limits(m)->cheap_request_us;
 }
 
 static uint64_t leader_for_half(struct meta_sched *m, const struct sched_shard *ss)
 {
     uint64_t best = ss->leader_node;
-    for (size_t i = 0; !belongs_with_clients(ss) && i < ss->desc->n_replicas; i++) {
+    for (size_t i = 0; !belongs_with_clients(m, ss) && i < ss->desc->n_replicas; i++) {
         uint64_t node_id = ss->desc->replicas[i]->node_id;
         if (sched_may_lead(m, ss->desc, node_id) && heat_of(m, node_id)->loops > 0 &&
             heat_of(m, node_id)->busy_us < heat_of(m, best)->busy_us) {
@@ -280,7 +303,8 @@ static bool may_split(struct meta_sched *m, const struct sched_shard *ss, uint32
 {
     return is_enabled(m) && !place_is_pinned(m, ss->desc) &&
            ss->desc->placement != SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE &&
-           ss->heat.idle_loops >= (cut_percent > CUT_PERCENT_MAX ? IDLE_LOOPS_FOR_CUTS : 1);
+           ss->heat.idle_loops >=
+               (cut_percent > CUT_PERCENT_MAX ? limits(m)->idle_loops_for_cuts : 1);
 }
 
 static struct status *split_hot(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
@@ -333,7 +357,7 @@ static void consider_split(struct pass *p, struct sched_shard *ss)
     }
     struct node_heat *n = heat_of(m, ss->leader_node);
     ss->heat.hot_ms = 0;
-    ss->heat.idle_loops = belongs_with_clients(ss) ? n->idle_loops : p->idle_loops;
+    ss->heat.idle_loops = belongs_with_clients(m, ss) ? n->idle_loops : p->idle_loops;
     n->idle_loops -= n->idle_loops > 0;
     p->idle_loops -= p->idle_loops > 0;
     sched_work(m, ss, SCHED_SPLIT, ss->leader_node, split_hot);
@@ -344,7 +368,8 @@ static void consider_split(struct pass *p, struct sched_shard *ss)
 static bool has_to_shed(const struct pass *p, uint64_t node_id)
 {
     const struct node_heat *n = heat_of(p->m, node_id);
-    return n->busy_ms > 0 && n->busy_ms >= p->patience_ms && n->busy_us >= BUSY_NODE_US &&
+    return n->busy_ms > 0 && n->busy_ms >= p->patience_ms &&
+           n->busy_us >= limits(p->m)->busy_node_us && n->request_rate >= limits(p->m)->rate_min &&
            n->moves < MOVES_PER_NODE;
 }
 
@@ -353,7 +378,7 @@ static int64_t busy_after(struct meta_sched *m, const struct sched_shard *ss, en
                           uint64_t from, uint64_t to)
 {
     const struct node_heat *source = heat_of(m, from), *target = heat_of(m, to);
-    if (target->loops == 0 || target->busy_us + NODE_GAP_US > source->busy_us) {
+    if (target->loops == 0 || target->busy_us + limits(m)->node_gap_us > source->busy_us) {
         return INT64_MAX;
     }
     int64_t us = shifted_us(m, ss, part, from, to);
@@ -362,9 +387,9 @@ static int64_t busy_after(struct meta_sched *m, const struct sched_shard *ss, en
 }
 
 /* Without a caller, the shard has a transaction that a new leader would end for good. */
-static bool may_leave_leader(const struct sched_shard *ss)
+static bool may_leave_leader(const struct meta_sched *m, const struct sched_shard *ss)
 {
-    return ss->pulled_to == 0 && ss->load.caller_node != 0 && !belongs_with_clients(ss);
+    return ss->pulled_to == 0 && ss->load.caller_node != 0 && !belongs_with_clients(m, ss);
 }
 
 static void note_load_move(const struct pass *p, struct sched_shard *ss, uint64_t from)
@@ -388,7 +413,7 @@ static void consider_transfer(const struct pass *p, struct sched_shard *ss)
     struct meta_sched *m = p->m;
     uint64_t from = ss->leader_node, best = 0;
     int64_t best_after = INT64_MAX;
-    if (!has_to_shed(p, from) || is_resting(m, ss) || !may_leave_leader(ss)) {
+    if (!has_to_shed(p, from) || is_resting(m, ss) || !may_leave_leader(m, ss)) {
         return;
     }
     for (size_t i = 0; i < ss->desc->n_replicas; i++) {
@@ -417,7 +442,7 @@ static bool move_replica(const struct pass *p, struct sched_shard *ss, uint64_t 
     uint64_t best = 0;
     int64_t best_after = INT64_MAX;
     if (!has_to_shed(p, from) || heat_of(m, from)->moves > 0 ||
-        sched_node_get(m, from)->moves_out > 0 || (leads && !may_leave_leader(ss))) {
+        sched_node_get(m, from)->moves_out > 0 || (leads && !may_leave_leader(m, ss))) {
         return false;
     }
     for (size_t i = 0; i < m->view->node_count; i++) {

@@ -25,9 +25,10 @@ struct node_heat {
     int64_t busy_us;     /* the mean of its loops, smoothed, and corrected for moves */
     uint64_t busy_ms;    /* how long it has been busy */
     uint32_t loops;      /* 0: it does not report its load */
-    uint32_t idle_loops; /* these four are of the current pass */
+    uint32_t idle_loops; /* these five are of the current pass */
     uint32_t moves;
-    int64_t led_us; /* of the shards that it leads */
+    uint64_t request_rate; /* of the warm shards that it leads, as the next two */
+    int64_t led_us;
     int64_t led_us_by_loop[LOAD_LOOPS_MAX];
 };
 

@@ -49,6 +49,7 @@
 #define PROMOTE_CALL_MS 30000u
 #define REPAIRS_PER_NODE 4u /* workers at a time, for each good node of the cluster */
 #define REPAIRS_MAX 256u
+#define SETTLE_MS 5000u /* a new metadata leader moves nothing before */
 #define STEPS_MAX 16                           /* of one worker */
 #define COPIES_MAX 8u                          /* that a node sends or gets at a time */
 #define COPY_BYTES_MAX ((uint64_t)512 << 20) /* of these, unless there is only one */
@@ -99,7 +100,8 @@ bool place_node_takes(struct meta_sched *m, uint64_t node_id)
 
 bool place_has_settled(const struct meta_sched *m)
 {
-    return loop_now_ns(m->server->loop) - m->server->leader_since_ns >= ms_to_ns(PLACE_SETTLE_MS);
+    uint64_t ms = m->server->options.is_eager ? SETTLE_MS / 10 : SETTLE_MS;
+    return loop_now_ns(m->server->loop) - m->server->leader_since_ns >= ms_to_ns(ms);
 }
 
 uint32_t sched_replication_factor(struct meta_server *s)

@@ -8,7 +8,6 @@
 #include "sched_index.h"
 
 #define PLACE_NEAR_WEIGHT ((uint64_t)1000000) /* one replica in another locality is worth so many */
-#define PLACE_SETTLE_MS 5000u                 /* a new metadata leader moves nothing before */
 
 /* ---- place.c ---- */
 

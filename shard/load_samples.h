@@ -13,7 +13,7 @@
 
 enum {
     LOAD_SAMPLES_MAX = 128,
-    LOAD_SAMPLES_MIN = 48,   /* fewer say nothing */
+    LOAD_SAMPLES_MIN = 16,   /* fewer say nothing */
     LOAD_KEY_BYTES_MAX = 512 /* longer keys are cut */
 };
 

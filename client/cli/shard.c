@@ -199,12 +199,12 @@ static struct status *balance(struct command *c)
     return NULL;
 }
 
+static const char *const phases[] = {"the replicas come to the same nodes", "the second shard ends",
+                                     "the first shard grows", "the second shard goes on"};
+
 /* NULL: the shard has no such job. */
 static const char *merge_step(const Sherd__V1__MetaStatusReply *r, uint64_t shard_id)
 {
-    static const char *const phases[] = {"the replicas come to the same nodes",
-                                         "the second shard ends", "the first shard grows",
-                                         "the second shard goes on"};
     for (size_t i = 0; i < r->n_merges; i++) {
         size_t phase = (size_t)r->merges[i]->phase;
         if (r->merges[i]->shard_id == shard_id && phase < sizeof(phases) / sizeof(phases[0])) {
@@ -214,9 +214,13 @@ static const char *merge_step(const Sherd__V1__MetaStatusReply *r, uint64_t shar
     return NULL;
 }
 
-static struct status *await_merge(const struct command *c, const Sherd__V1__MetaMergeRequest *q)
+static struct status *await_merge(const struct command *c, const Sherd__V1__MetaMergeRequest *q,
+                                  bool has_moves)
 {
-    for (const char *was = NULL;; (void)usleep(POLL_US)) {
+    if (has_moves) { /* they may be over at the first look */
+        printf("%s\n", phases[0]);
+    }
+    for (const char *was = has_moves ? phases[0] : NULL;; (void)usleep(POLL_US)) {
         SCOPED_ARENA(a);
         Sherd__V1__MetaStatusReply *r;
         TRY(cluster_status(c->host, c->port, CALL_MS, a, &r));
@@ -266,7 +270,7 @@ static struct status *merge(struct command *c)
     q.dry_run = false;
     q.right = plan->right; /* so that a call that is repeated does not take the next one too */
     TRY(ask_merge(c, &q, &plan));
-    return await_merge(c, &q);
+    return await_merge(c, &q, plan->moves > 0);
 }
 
 static bool parse_id(const char *text, uint64_t *out)

@@ -65,6 +65,8 @@ class Server:
                        "storage.data_dir": os.path.join(self.dir, "data"), "log.dir": os.path.join(self.dir, "log")}
         self.values["cluster.initial"] = (f"[{{node: 1, host: 127.0.0.1, grpc_port: {self.ports['grpc']}, "
                                           f"raft_port: {self.ports['raft']}}}]")
+        if "SHERD_ELECTION_MS" in os.environ:  # Splits and moves by load would depend on the machine's speed.
+            self.values["cluster.follow_after"] = "0s"
         self.values.update(values or {})
         self.process = None
         self.output = os.path.join(self.dir, "output")

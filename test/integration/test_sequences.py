@@ -2,6 +2,7 @@
 taken in advance; and no value is given twice."""
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, query
 from test_replay import expect
@@ -79,12 +80,31 @@ def rest_of_a_block(cluster):
     assert query(one, "SELECT nextval('alone'), nextval('drawn'), nextval('moved')") == [(5, others + 1, 8)]
 
 
+def large_blocks(cluster):
+    """They are fetched ahead. One node alone leaves no gap, and several give no value twice."""
+    count = 60000
+    draw = f"SELECT array_agg(nextval('wide')) FROM generate_series(1, {count})"
+    one = cluster.connect(1)
+    query(one, "CREATE SEQUENCE wide INCREMENT 3")
+    assert query(one, draw)[0][0] == list(range(1, 3 * count, 3))
+    query(one, "SELECT setval('wide', 10)")
+    assert query(one, "SELECT nextval('wide')") == [(13,)]
+    with ThreadPoolExecutor() as pool:
+        drawn = list(pool.map(lambda node: query(cluster.connect(node), draw)[0][0], (1, 1, 2, 3)))
+    assert all(values == sorted(values) for values in drawn)
+    assert len(set().union(*drawn)) == 4 * count
+    query(one, "CREATE SEQUENCE ending START 9223372036854770808")
+    assert query(one, "SELECT max(nextval('ending')) FROM generate_series(1, 5000)") == [(2 ** 63 - 1,)]
+    expect("2200H", lambda: query(one, "SELECT nextval('ending')"))
+
+
 def main():
     with Cluster(3) as cluster:
         setval_is_followed(cluster)
         alter_is_waited_for(cluster)
         nothing_twice(cluster)
         rest_of_a_block(cluster)
+        large_blocks(cluster)
     print("test_sequences: ok")
 
 

@@ -276,6 +276,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                      .shard_max_mb = 1024,
                                      .merge_after_ms = c->merge_after_ms,
                                      .follow_ms = c->follow_ms,
+                                     .is_eager = c->is_eager,
                                      .node_replace_ms = c->node_replace_ms,
                                      .scheduler = true,
                                      .scheduler_ms = 200};

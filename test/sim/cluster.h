@@ -85,6 +85,7 @@ struct cluster {
     uint64_t merge_after_ms;
     int run_keys;       /* struct router */
     uint64_t follow_ms; /* meta_server_options */
+    bool is_eager;      /* the same */
     uint32_t node_replace_ms; /* the same */
     size_t piece_bytes; /* shard_server_options */
     int turn_rows;      /* the same */

@@ -641,7 +641,8 @@ static void draw_bounds(void)
         world.cluster.follow_ms = 0; /* a leader that moves ends transactions */
     }
     if (world.cluster.seed % 17 < 12 && !world.calm) { /* shards are split and moved by load */
-        sim_set_cpu_step(world.cluster.sim, 150000 * (1 + world.cluster.seed % 17));
+        sim_set_cpu_step(world.cluster.sim, 400000 * (1 + world.cluster.seed % 17));
+        world.cluster.is_eager = world.cluster.seed % 17 % 3 != 0;
     }
     if (world.cluster.seed % 5 < 2 && !world.calm) {
         world.cluster.merge_after_ms = 1000;
