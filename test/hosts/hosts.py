@@ -2,6 +2,7 @@
 """Debian 12 hosts on this machine: systemd as process 1, sshd, an address of their own on a bridge.
 
     hosts.py up N [--dir DIR]        N hosts; the first time a base system is made (a minute), which later ups share
+    hosts.py up N bookworm trixie    the same, with these releases of Debian in turn; the default is bookworm
     hosts.py add | off I | on I      one more; host I loses its power; host I gets it back, with its disk
     hosts.py cut I | heal I          nftables rules in host I's namespace drop what it sends to other hosts
     hosts.py ssh I [COMMAND ...]     a shell on it
@@ -66,24 +67,26 @@ def cgroup_mounts():
 
 # ---- the base system ----
 
-def mirror_of_this_machine():
-    """(address, the sources' lines) of the Debian archives that apt uses here."""
+def mirror_of_this_machine(suite):
+    """(address, the sources' lines) of the Debian archives that apt uses here, for that release."""
     lines = run("apt-get", "indextargets", "--format", "$(SITE) $(RELEASE) $(COMPONENT) $(ORIGIN)",
                 "Created-By: Packages").splitlines()
     debian = sorted({tuple(line.split()[:3]) for line in lines if line.split()[3:4] == ["Debian"]})
-    primary = [site for site, release, _ in debian if release == SUITE]
+    own = run("sh", "-c", ". /etc/os-release; echo $VERSION_CODENAME").strip()
+    debian = [(site, release.replace(own, suite), component) for site, release, component in debian]
+    primary = [site for site, release, _ in debian if release == suite]
     if not primary:
-        raise RuntimeError(f"apt knows no archive of {SUITE} here: run apt-get update, and see /etc/apt")
+        raise RuntimeError(f"apt knows no archive of Debian here: run apt-get update, and see /etc/apt")
     return primary[0], "".join(f"deb {' '.join(s)}\n" for s in debian)
 
 
-def make_base(path):
-    """A Debian 12 with sshd that lets USER in by key and run anything by sudo."""
-    site, sources = mirror_of_this_machine()
+def make_base(path, suite):
+    """A Debian with sshd that lets USER in by key and run anything by sudo."""
+    site, sources = mirror_of_this_machine(suite)
     draft = path + ".draft"
     shutil.rmtree(draft, ignore_errors=True)
     print(f"making the base system in {path}", flush=True)
-    run("debootstrap", "--variant=minbase", f"--include={','.join(PACKAGES)}", SUITE, draft, site)
+    run("debootstrap", "--variant=minbase", f"--include={','.join(PACKAGES)}", suite, draft, site)
     write(f"{draft}/etc/apt/sources.list", sources)
     acquire = [line for line in run("apt-config", "dump").splitlines() if line.startswith("Acquire::") and "::" in line]
     write(f"{draft}/etc/apt/apt.conf.d/50machine", "\n".join(acquire) + "\n")
@@ -118,7 +121,7 @@ class Host:
         for name in ("disk", "work", "root"):
             os.makedirs(os.path.join(self.dir, name), exist_ok=True)
         run("mount", "-t", "overlay", self.namespace, "-o",
-            f"lowerdir={self.hosts.base},upperdir={self.dir}/disk,workdir={self.dir}/work", self.root)
+            f"lowerdir={self.hosts.base_of(self.number)},upperdir={self.dir}/disk,workdir={self.dir}/work", self.root)
         write(f"{self.root}/etc/hostname", self.name + "\n")
         write(f"{self.root}/etc/hosts", f"127.0.0.1 localhost\n{self.address} {self.name}\n")
         home = f"{self.root}/home/{USER}/.ssh"
@@ -263,7 +266,7 @@ class Host:
 class Hosts:
     def __init__(self, directory, net=None):
         self.dir = os.path.abspath(directory)
-        self.base = os.path.join(self.dir, "base")
+        self.suites = [SUITE]
         self.key = os.path.join(self.dir, "key")
         self.shared = os.path.join(self.dir, "shared")  # /mnt/shared of all hosts
         self.children = {}
@@ -273,7 +276,7 @@ class Hosts:
             with open(self.state_path()) as f:
                 state = json.load(f)
             self.bridge, self.net = state["bridge"], state["net"]
-            self.was_forwarding = state["was_forwarding"]
+            self.was_forwarding, self.suites = state["was_forwarding"], state.get("suites", [SUITE])
             self.hosts = {n: Host(self, n) for n in state["hosts"]}
 
     def state_path(self):
@@ -281,7 +284,7 @@ class Hosts:
 
     def save(self):
         write(self.state_path(), json.dumps({"bridge": self.bridge, "net": self.net, "hosts": list(self.hosts),
-                                             "was_forwarding": self.was_forwarding}))
+                                             "was_forwarding": self.was_forwarding, "suites": self.suites}))
 
     def __getitem__(self, number):
         return self.hosts[number]
@@ -290,15 +293,21 @@ class Hosts:
         return ["-i", self.key, "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=no", "-o", "LogLevel=ERROR", "-o",
                 "UserKnownHostsFile=/dev/null", "-o", "ConnectTimeout=10"]
 
-    def up(self, count):
+    def base_of(self, number):
+        suite = self.suites[(number - 1) % len(self.suites)]
+        return os.path.join(self.dir, "base" if suite == SUITE else f"base-{suite}")
+
+    def up(self, count, suites=()):
         if self.bridge is not None:
             raise RuntimeError(f"hosts of {self.dir} are up already (or were not taken down): hosts.py down")
         shutil.rmtree(self.shared, ignore_errors=True)
         os.makedirs(self.shared)
         if not os.path.exists(self.key):
             run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key)
-        if not os.path.exists(self.base):
-            make_base(self.base)
+        self.suites = list(suites) or [SUITE]
+        for number, suite in enumerate(self.suites, 1):
+            if not os.path.exists(self.base_of(number)):
+                make_base(self.base_of(number), suite)
         taken = run("ip", "-o", "addr")
         free = [i for i in range(100) if f"sherd{i}:" not in run("ip", "-o", "link") and f" 10.213.{i}." not in taken]
         self.bridge, self.net = f"sherd{free[0]}", f"10.213.{free[0]}"
@@ -376,7 +385,7 @@ def main():
         sys.exit("hosts.py: needs root")
     hosts = Hosts(a.dir)
     if a.command == "up":
-        hosts.up(int(arguments[0]) if arguments else 3)
+        hosts.up(int(arguments[0]) if arguments else 3, arguments[1:])
     elif a.command == "add":
         hosts.add()
     elif a.command == "inventory":

@@ -189,6 +189,9 @@ def loaded_packages(folder):
 
 
 def packages_are_those_of_the_libraries():
+    with open("/etc/os-release") as f:
+        if "VERSION_CODENAME=bookworm" not in f.read():
+            return "the list has the names of Debian 12"
     with open(f"{ROLE}/vars/main.yaml") as f:
         listed = set(re.findall(r"^  - (\S+)$", f.read(), re.M))
     release = os.path.join(ROOT, "build/release/bin")  # other builds name libraries that they do not need

@@ -25,6 +25,7 @@ argument_specs:
       sherd_build_dir: {type: str, description: Local folder of the binaries}
       sherd_version: {type: str, description: Version of the Debian packages}
       sherd_package_dir: {type: str, description: Local folder of the packages}
+      sherd_tarball: {type: str, description: Local path of the tarball}
       sherd_backup_keys: {type: list, no_log: true, description: Keys that encrypt backups}
       sherd_backup_credentials: {type: str, no_log: true, description: Credentials for S3-compatible stores}
       sherd_bin_dir: {type: str, description: Folder of the binaries}

@@ -20,9 +20,14 @@
 - name: Check the host
   ansible.builtin.assert:
     that:
-      - ansible_distribution == 'Debian'
-      - ansible_distribution_major_version == '12'
+      - sherd_tarball | length > 0 or sherd_is_known_debian | bool
     fail_msg: >-
-      {{ inventory_hostname }} runs {{ ansible_distribution }} {{ ansible_distribution_version }}: the binaries
-      need the libraries of Debian 12.
+      {{ inventory_hostname }} runs {{ ansible_facts.distribution }} {{ ansible_facts.distribution_version }}. The binaries
+      and the packages need Debian 12 or 13. For other systems, set sherd_tarball.
+    quiet: true
+
+- name: Check that the release is named once
+  ansible.builtin.assert:
+    that: sherd_tarball | length == 0 or sherd_version | length == 0
+    fail_msg: Set sherd_tarball or sherd_version, not both.
     quiet: true

@@ -40,6 +40,7 @@
     - "{{ sherd_data_dir }}"
     - "{{ sherd_bin_dir }}/sherdd"
     - "{{ sherd_bin_dir }}/sherd"
+    - "{{ sherd_releases_dir }}"
     - /var/cache/sherd-server.deb
     - /var/cache/sherd-client.deb
   notify: Read the units again

@@ -1,10 +1,12 @@
 - name: Install the libraries
   ansible.builtin.apt:
-    name: "{{ ([] if sherd_version else sherd_packages) + ['tzdata'] + (['nftables'] if sherd_firewall | bool else []) }}"
+    name: "{{ ([] if sherd_version or sherd_tarball else sherd_packages + sherd_other_packages[ansible_facts.distribution_major_version])
+      + ['tzdata'] + (['nftables'] if sherd_firewall | bool else []) }}"
     state: present
     install_recommends: false
     update_cache: true
     cache_valid_time: 86400
+  when: sherd_is_known_debian | bool
 
 - name: Make the group of the service
   ansible.builtin.group:
@@ -36,4 +38,4 @@
     label: "{{ item.path }}"
 
 - name: Install the release
-  ansible.builtin.include_tasks: "{{ 'packages' if sherd_version else 'binaries' }}.yaml"
+  ansible.builtin.include_tasks: "{{ 'tarball' if sherd_tarball else 'packages' if sherd_version else 'binaries' }}.yaml"

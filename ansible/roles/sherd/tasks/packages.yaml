@@ -5,12 +5,12 @@
     allow_downgrade: true
     install_recommends: false
     update_cache: true
-  when: not sherd_package_dir
+  when: sherd_package_dir | length == 0
 
 - name: Install the packages from files
   when: sherd_package_dir | length > 0
   vars:
-    sherd_architecture: "{{ {'x86_64': 'amd64', 'aarch64': 'arm64'}.get(ansible_architecture, ansible_architecture) }}"
+    sherd_architecture: "{{ {'x86_64': 'amd64', 'aarch64': 'arm64'}.get(ansible_facts.architecture, ansible_facts.architecture) }}"
   block:
     - name: Copy the packages
       ansible.builtin.copy:

@@ -22,4 +22,4 @@
     path: /usr/local/bin/{{ item }}
     state: absent
   loop: [sherdd, sherd]
-  when: sherd_version and sherd_bin_dir == '/usr/bin'
+  when: sherd_version | length > 0 and sherd_bin_dir == '/usr/bin'

@@ -1,32 +1,33 @@
 # What the release binaries load, as Debian 12 names it: the packages of the libraries that
 # `readelf -d sherdd sherd` lists as NEEDED; apt adds what those need. test/hosts/test_playbooks.py compares.
 sherd_packages:
-  - libboost-context1.74.0
+  - libc-ares2
   - libc6
   - libcrypt1
   - libcurl4
   - libedit2
   - libgcc-s1
   - libgmp10
-  - libgrpc29
-  - libicu72
   - libisal2
   - liblz4-1
   - libmicrohttpd12
   - libpcre2-8-0
   - libexpat1
-  - libpg-query1504.0
   - libprotobuf-c1
-  - libraft2
   - libsnappy1v5
   - libssl3
   - libstdc++6
-  - libstemmer0d
   - libuv1
   - libxxhash0
   - libyaml-0-2
   - libzstd1
   - zlib1g
+# By the host's release of Debian: what the binaries of sherd 0.4 load, and those that were built on Debian 13.
+sherd_other_packages:
+  "12": [libboost-context1.74.0, libgrpc29, libicu72, libpg-query1504.0, libraft2, libstemmer0d]
+  "13": [libgrpc29]
+sherd_is_known_debian: "{{ ansible_facts.distribution == 'Debian' and ansible_facts.distribution_major_version in sherd_other_packages }}"
+sherd_releases_dir: /opt/sherd
 
 sherd_node_certs: "{{ sherd_config_dir ~ '/certs' if sherd_certs else '' }}"
 sherd_members: "{{ groups[sherd_group] }}"
