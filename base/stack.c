@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <ucontext.h>
+#include <unistd.h>
 
 #ifdef SHERD_ASAN
 #include <sanitizer/asan_interface.h>
@@ -28,13 +29,14 @@
 #endif
 
 #define KINDS 2
-#define PAGE ((size_t)4096)
+#define PAGE page_bytes()
 #define KB ((size_t)FACTOR << 10)
 #define MB ((size_t)FACTOR << 20)
 #define MARGIN_BYTES (256 * KB) /* for the frames below the last successful check */
 #define STEP_BYTES (256 * KB)   /* charged at a time */
 #define OPEN_BYTES (1 * MB)     /* of the reserve, made accessible at a time */
-#define WARM_BYTES (32 * KB)    /* that a cached stack may keep resident */
+/* What a cached stack may keep resident. */
+#define WARM_BYTES (PAGE > 32 * KB ? PAGE : 32 * KB)
 #define SIGNAL_STACK_BYTES (64 * KB)
 /* Statements end all the time and mincore() is a system call, so one stack in so many is examined. */
 #define LOOK_EVERY 8
@@ -49,6 +51,15 @@ static const struct {
 
 _Thread_local volatile uintptr_t stack_mark = UINTPTR_MAX;
 _Thread_local struct stack *stack_running;
+
+static size_t page_bytes(void)
+{
+#if defined(__x86_64__)
+    return 4096;
+#else
+    return (size_t)getpagesize(); /* On arm64 the kernel may use 4, 16 or 64 kB. */
+#endif
+}
 
 static uint8_t *page_of(const void *p)
 {
@@ -337,8 +348,11 @@ static struct sigaction earlier_action;
 /* The linker defines both, in a program and in a shared library. */
 extern const char executable_start[] __asm__("__ehdr_start") __attribute__((visibility("hidden")));
 extern const char executable_end[] __asm__("etext") __attribute__((visibility("hidden")));
+/* The code of the libraries that a release build links in (cmake/libraries.cmake); else NULL. */
+extern const char sherd_libraries_start[] __attribute__((weak, visibility("hidden")));
+extern const char sherd_libraries_end[] __attribute__((weak, visibility("hidden")));
 
-/* Whether the signal interrupted our own code. A shared library, such as the allocator, may be
+/* Whether the signal interrupted our own code. A library, such as the allocator, may be
  * holding a lock that the rest of the process needs. */
 static bool is_in_own_code(const ucontext_t *context)
 {
@@ -350,7 +364,8 @@ static bool is_in_own_code(const ucontext_t *context)
     (void)context;
     uintptr_t pc = 0;
 #endif
-    return pc >= (uintptr_t)executable_start && pc < (uintptr_t)executable_end;
+    return pc >= (uintptr_t)executable_start && pc < (uintptr_t)executable_end &&
+           (pc < (uintptr_t)sherd_libraries_start || pc >= (uintptr_t)sherd_libraries_end);
 }
 
 static bool open_down_to(struct stack *s, uint8_t *open)
