@@ -14,7 +14,7 @@ sherd_library(base
   LINK Threads::Threads
   PRIVATE_LINK PkgConfig::UV PkgConfig::YAML PkgConfig::OPENSSL PkgConfig::ISAL PkgConfig::XXHASH
     sherd_ext_leveldb sherd_ext_fcontext)
-target_sources(sherd_base PRIVATE $<TARGET_OBJECTS:sherd_leveldb>)
+target_sources(sherd_base PRIVATE config_settings.c disk_sync.c installation.c $<TARGET_OBJECTS:sherd_leveldb>)
 # Programs are linked as C, without the sanitizers' parts for C++.
 set_source_files_properties(ldb.cc ldb_memtable.cc ldb_merger.cc ldb_reader.cc PROPERTIES COMPILE_OPTIONS
   "-fno-exceptions;-fno-sanitize=vptr;$<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>")

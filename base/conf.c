@@ -19,6 +19,8 @@ struct conf {
     char *name;
     yaml_document_t document;
     bool has_document;
+    char *key;         /* of a document that conf_set() has made, else NULL */
+    struct conf *next; /* owned: the later settings, each of which hides its key in this one */
 };
 
 static yaml_node_t *yaml_of(struct conf_node *node)
@@ -38,7 +40,7 @@ struct status *conf_error(const struct conf *c, const struct conf_node *node, co
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
-    if (node == NULL) {
+    if (node == NULL || c->key != NULL) {
         return status_new(INVALID, "%s: %s", c->name, text);
     }
     const yaml_node_t *y = (const yaml_node_t *)(const void *)node;
@@ -126,8 +128,70 @@ void conf_free(struct conf *c)
     if (c->has_document) {
         yaml_document_delete(&c->document);
     }
+    conf_free(c->next);
+    mem_free(c->key);
     mem_free(c->name);
     mem_free(c);
+}
+
+static void put_quoted(struct buf *b, const char *text, size_t len)
+{
+    buf_put_u8(b, '"');
+    for (const uint8_t *p = (const uint8_t *)text; p < (const uint8_t *)text + len; p++) {
+        if (*p < ' ' || *p == '"' || *p == '\\') {
+            buf_printf(b, "\\x%02x", *p);
+        } else {
+            buf_put_u8(b, *p);
+        }
+    }
+    buf_put_u8(b, '"');
+}
+
+/* An IPv6 address with its port, "[::1]:7433", only looks like a list. */
+static bool is_yaml(const char *value)
+{
+    const char *port = strstr(value, "]:");
+    bool is_address = port != NULL && port[2 + strspn(port + 2, "0123456789")] == '\0';
+    return value[0] == '\0' || value[0] == '{' || (value[0] == '[' && !is_address);
+}
+
+struct status *conf_set(struct conf *c, const char *origin, const char *key, const char *value)
+{
+    struct buf text = {0};
+    const char *dot = strchr(key, '.');
+    const char *name = dot != NULL ? dot + 1 : key;
+    if (dot != NULL) {
+        put_quoted(&text, key, (size_t)(dot - key));
+        buf_printf(&text, ": {");
+    }
+    put_quoted(&text, name, strlen(name));
+    buf_printf(&text, ": ");
+    if (is_yaml(value)) {
+        buf_printf(&text, "%s", value);
+    } else {
+        put_quoted(&text, value, strlen(value));
+    }
+    buf_printf(&text, "%s", dot != NULL ? "}" : "");
+    struct conf *setting = NULL;
+    struct status *st = conf_parse(origin, buf_slice(&text), &setting);
+    buf_deinit(&text);
+    TRY(st);
+    setting->key = mem_strdup(key);
+    while (c->next != NULL) {
+        c = c->next;
+    }
+    c->next = setting;
+    return NULL;
+}
+
+static bool is_hidden(const struct conf *c, const char *key)
+{
+    for (const struct conf *later = c->next; later != NULL; later = later->next) {
+        if (strcmp(later->key, key) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- values ---- */
@@ -311,7 +375,9 @@ struct status *conf_each_pair(struct conf *c, struct conf_node *map, const char 
         TRY(is_repeated(c, y, p, name));
         char inner[WHERE_BYTES];
         (void)snprintf(inner, sizeof(inner), "%s%s%.60s", where, where[0] ? "." : "", name);
-        TRY(fn(c, node_at(c, p->key), name, node_at(c, p->value), inner, target));
+        if (!is_hidden(c, inner)) {
+            TRY(fn(c, node_at(c, p->key), name, node_at(c, p->value), inner, target));
+        }
     }
     return NULL;
 }
@@ -359,9 +425,12 @@ struct status *conf_each_item(struct conf *c, struct conf_node *list, const char
 
 struct status *conf_fill(struct conf *c, const struct conf_key *keys, void *target)
 {
-    struct conf_node *root = (struct conf_node *)(void *)yaml_document_get_root_node(&c->document);
-    if (root == NULL || is_null(root)) {
-        return NULL;
+    for (; c != NULL; c = c->next) {
+        struct conf_node *root =
+            (struct conf_node *)(void *)yaml_document_get_root_node(&c->document);
+        if (root != NULL && !is_null(root)) {
+            TRY(conf_fill_map(c, root, "", keys, target));
+        }
     }
-    return conf_fill_map(c, root, "", keys, target);
+    return NULL;
 }

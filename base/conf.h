@@ -45,6 +45,12 @@ struct status *conf_parse(const char *name, struct slice text,
 struct status *conf_load(const char *path, struct conf **out_conf) STATUS_MUST_CHECK;
 void conf_free(struct conf *c);
 
+/* Gives a dotted key a value that replaces the document's, and that of an earlier call. A value that
+ * begins with [ or { is YAML, an empty one counts as not given, and any other is taken as it is.
+ * Errors about it begin with `origin` instead of a file and a line. */
+struct status *conf_set(struct conf *c, const char *origin, const char *key,
+                        const char *value) STATUS_MUST_CHECK;
+
 /* Fills target from the document by the table. An empty document gives nothing. */
 struct status *conf_fill(struct conf *c, const struct conf_key *keys,
                          void *target) STATUS_MUST_CHECK;

@@ -16,6 +16,7 @@
 #include "conf.h"
 #include "config_access.h"
 #include "config_audit.h"
+#include "config_settings.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -104,6 +105,7 @@ static const struct conf_key cluster_keys[] = {
 };
 static const struct conf_key node_keys[] = {
     {"id", CONF_UINT64, AT(node_id), 0, INT64_MAX, NULL, NULL},
+    {"ordinal_base", CONF_UINT64, AT(ordinal_base), 1, INT32_MAX, NULL, NULL},
     STRING("host", host, HOST_BYTES),
     STRING("listen", listen, HOST_BYTES),
     STRING("http_names", http_names, PATH_BYTES),
@@ -427,6 +429,41 @@ static struct status *check_tls(const struct conf *c, const struct config *cfg)
                : NULL;
 }
 
+/* All nodes of a set have one configuration, apart from their host names (db-0, db-1, ...). Those
+ * that cluster.initial lists form the cluster, and the others join it. */
+static struct status *fill_from_ordinal(const struct conf *c, struct config *cfg)
+{
+    if (cfg->ordinal_base == 0 || cfg->host == NULL) {
+        return NULL;
+    }
+    if (cfg->node_id == UINT64_MAX) {
+        const char *end = strchrnul(cfg->host, '.'), *digits = end;
+        while (digits > cfg->host && digits[-1] >= '0' && digits[-1] <= '9') {
+            digits--;
+        }
+        if (digits == end || digits == cfg->host || end - digits > 9 ||
+            strchr(cfg->host, ':') != NULL) {
+            return status_hint(conf_error(c, NULL,
+                                          "\"node.ordinal_base\" is given, but \"node.host\", "
+                                          "\"%s\", has no ordinal",
+                                          cfg->host),
+                               "The first part of the name must end in a number, as in "
+                               "sherd-0.example. Otherwise give node.id.");
+        }
+        cfg->node_id = cfg->ordinal_base + strtoull(digits, NULL, 10);
+    }
+    for (int i = 0; i < cfg->peer_count; i++) {
+        if (cfg->peers[i].node_id == cfg->node_id) {
+            mem_free(cfg->join);
+            cfg->join = NULL;
+        }
+    }
+    while (cfg->join != NULL && cfg->peer_count > 0) {
+        mem_free(cfg->peers[--cfg->peer_count].host);
+    }
+    return NULL;
+}
+
 static struct status *check_required(const struct conf *c, const struct config *cfg)
 {
     if (cfg->node_id == 0 && (cfg->join == NULL || cfg->tls_dir != NULL)) {
@@ -435,7 +472,7 @@ static struct status *check_required(const struct conf *c, const struct config *
                                       "cluster.join, and without tls.dir"),
                            "Founders are listed by number, and a certificate names one.");
     }
-    if (cfg->node_id == UINT64_MAX) {
+    if (cfg->node_id == UINT64_MAX && cfg->ordinal_base == 0) {
         return missing(c, "node.id", "Give each node a number of its own, from 1 up.");
     }
     if (cfg->host == NULL) {
@@ -502,17 +539,33 @@ static struct status *check_together(const struct conf *c, const struct config *
     return check_self(c, cfg);
 }
 
-static struct status *fill(struct conf *c, struct config **out_config)
+static struct status *fill_checked(struct conf *c, const struct config_settings *settings,
+                                   bool is_dev, struct config *cfg)
 {
-    struct config *cfg = config_new();
-    struct status *st = conf_fill(c, top_keys, cfg);
-    if (st == NULL) {
-        st = check_required(c, cfg);
+    const char *password = NULL;
+    TRY(config_settings_apply(settings, c, &password));
+    TRY(conf_fill(c, top_keys, cfg));
+    if (password != NULL) { /* Messages name the variable where they would name the file. */
+        mem_free(cfg->password_file);
+        cfg->password_file = mem_strdup("$" CONFIG_PASSWORD_VARIABLE);
+        cfg->password = mem_strdup(password);
     }
-    if (st == NULL) {
-        fill_defaults(cfg);
-        st = check_together(c, cfg);
+    if (is_dev && cfg->peer_count == 0 && cfg->join == NULL) {
+        cfg->peers[cfg->peer_count++] = (struct config_peer){cfg->node_id, mem_strdup(cfg->host),
+                                                             cfg->grpc_port, cfg->raft_port};
     }
+    TRY(fill_from_ordinal(c, cfg));
+    TRY(check_required(c, cfg));
+    fill_defaults(cfg);
+    return check_together(c, cfg);
+}
+
+/* Frees c. dev: the values of --dev, which it takes over, or NULL. */
+static struct status *fill(struct conf *c, const struct config_settings *settings,
+                           struct config *dev, struct config **out_config)
+{
+    struct config *cfg = dev != NULL ? dev : config_new();
+    struct status *st = fill_checked(c, settings, dev != NULL, cfg);
     conf_free(c);
     if (st != NULL) {
         config_free(cfg);
@@ -600,33 +653,51 @@ static struct status *read_password(const char *path, char **out)
     return st;
 }
 
-struct status *config_load(const char *path, struct config **out_config)
+static struct status *load(const char *path, const struct config_settings *settings,
+                           struct config *dev, struct config **out_config)
 {
+    const char *name = path != NULL ? path : "the configuration";
     struct conf *c = NULL;
     struct config *cfg = NULL;
-    TRY(conf_load(path, &c));
-    TRY(fill(c, &cfg));
-    struct status *st =
-        cfg->password_file != NULL ? read_password(cfg->password_file, &cfg->password) : NULL;
+    TRY(path != NULL ? conf_load(path, &c) : conf_parse(name, slice_str(""), &c));
+    TRY(fill(c, settings, dev, &cfg));
+    struct status *st = NULL;
+    if (cfg->password != NULL) {
+        st = check_password(cfg->password_file, cfg->password, strlen(cfg->password));
+    } else if (cfg->password_file != NULL) {
+        st = read_password(cfg->password_file, &cfg->password);
+    }
     if (st == NULL && cfg->tls_dir != NULL) {
         st = tls_load(cfg->tls_dir, cfg->node_id, cfg->host, &cfg->tls);
     }
     if (st != NULL) {
         config_free(cfg);
-        return status_wrap(st, "%s", path);
+        return status_wrap(st, "%s", name);
     }
     *out_config = cfg;
     return NULL;
+}
+
+struct status *config_load(const char *path, struct config **out_config)
+{
+    return load(path, &(struct config_settings){0}, NULL, out_config);
+}
+
+struct status *config_load_with(const char *path, const struct config_settings *settings,
+                                struct config **out_config)
+{
+    return load(path, settings, NULL, out_config);
 }
 
 struct status *config_parse(const char *name, struct slice text, struct config **out_config)
 {
     struct conf *c = NULL;
     TRY(conf_parse(name, text, &c));
-    return fill(c, out_config);
+    return fill(c, &(struct config_settings){0}, NULL, out_config);
 }
 
-struct status *config_dev(const char *data_dir, uint16_t sql_port, struct config **out_config)
+struct status *config_dev(const char *data_dir, uint16_t sql_port,
+                          const struct config_settings *settings, struct config **out_config)
 {
     uint16_t first = sql_port ? sql_port : DEFAULT_SQL_PORT;
     if (first > UINT16_MAX - 3) {
@@ -649,11 +720,7 @@ struct status *config_dev(const char *data_dir, uint16_t sql_port, struct config
     cfg->grpc_port = (uint16_t)(first + 1);
     cfg->raft_port = (uint16_t)(first + 2);
     cfg->http_port = (uint16_t)(first + 3);
-    cfg->peer_count = 1;
-    cfg->peers[0] = (struct config_peer){1, mem_strdup(cfg->host), cfg->grpc_port, cfg->raft_port};
-    fill_defaults(cfg);
-    *out_config = cfg;
-    return NULL;
+    return load(NULL, settings, cfg, out_config);
 }
 
 void config_free(struct config *cfg)

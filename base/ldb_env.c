@@ -8,6 +8,7 @@
 #include "ldb_env.h"
 
 #include "base/check.h"
+#include "base/disk_sync.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/metrics.h"
@@ -545,7 +546,8 @@ static int write_out(struct ldb_file *f)
 
 static int write_behind(struct ldb_file *f)
 {
-    if (!await_step(f->env) && f->written - f->sent_bytes < WRITE_BEHIND_BYTES) {
+    if ((!await_step(f->env) && f->written - f->sent_bytes < WRITE_BEHIND_BYTES) ||
+        !disk_sync_is_on()) {
         return 0;
     }
     f->sent_bytes = f->written;
@@ -582,6 +584,9 @@ int ldb_file_flush(struct ldb_file *f)
 
 static int sync_names(const struct ldb_env *e)
 {
+    if (!disk_sync_is_on()) {
+        return 0;
+    }
     int fd = open(e->dir, O_RDONLY | O_CLOEXEC), error = fd >= 0 && fdatasync(fd) == 0 ? 0 : errno;
     if (fd >= 0) {
         close(fd);
@@ -614,7 +619,7 @@ int ldb_file_sync(struct ldb_file *f)
     }
     int error = f->kind == FILE_MANIFEST ? sync_names(f->env) : 0; /* of the tables that it lists */
     error = error != 0 ? error : write_out(f);
-    error = error != 0 || fdatasync(f->fd) == 0 ? error : errno;
+    error = error != 0 || !disk_sync_is_on() || fdatasync(f->fd) == 0 ? error : errno;
     if (error == 0 && f->kind == FILE_MANIFEST) {
         store_map_manifest(f->env->map, f->written - f->unsynced.len, buf_slice(&f->unsynced));
         buf_deinit(&f->unsynced);

@@ -46,6 +46,7 @@ struct log_settings {
     struct log_component components[COMPONENTS_MAX];
     int component_count;
     bool json;
+    bool is_copied_to_stderr;
     uint64_t rotate_bytes;
     uint32_t keep; /* rotated files beside the current one */
     char *node;
@@ -239,11 +240,12 @@ static void file_write(struct log_file *f, const struct log_settings *s, struct 
 static void emit(const struct log_settings *s, enum log_level level, struct slice text)
 {
     pthread_mutex_lock(&lock);
-    if (system_log.path == NULL) {
+    if (system_log.path == NULL || s->is_copied_to_stderr) {
         if (!fs_write_all(stderr_dup(), text.data, text.len)) {
             metric_add(lost_lines(), 1);
         }
-    } else {
+    }
+    if (system_log.path != NULL) {
         file_write(&system_log, s, text);
         if (level >= s->error_level) {
             file_write(&error_log, s, text);
@@ -418,6 +420,18 @@ static struct status *parse_component(struct conf *c, struct conf_node *key, con
     return NULL;
 }
 
+static struct status *parse_stderr(struct conf *c, struct conf_node *value, const char *where,
+                                   void *target)
+{
+    const char *text = NULL;
+    TRY(conf_scalar(c, value, where, &text));
+    struct log_settings *s = target;
+    s->is_copied_to_stderr = strcmp(text, "true") == 0;
+    return s->is_copied_to_stderr || strcmp(text, "false") == 0
+               ? NULL
+               : conf_error(c, value, "\"%s\" must be true or false, not \"%.60s\"", where, text);
+}
+
 static struct status *parse_components(struct conf *c, struct conf_node *value, const char *where,
                                        void *target)
 {
@@ -442,6 +456,7 @@ static const struct conf_key logger_keys[] = {
     CUSTOM("level", parse_level),
     CUSTOM("format", parse_format),
     CUSTOM("error_log_level", parse_error_level),
+    CUSTOM("stderr", parse_stderr),
     {"rotate", CONF_MAP, 0, 0, 0, rotate_keys, NULL},
     CUSTOM("components", parse_components),
     END,

@@ -8,6 +8,7 @@
 #include "base/zone.h"
 
 #include "base/buf.h"
+#include "base/installation.h"
 #include "base/mem.h"
 
 #include <dirent.h>
@@ -38,6 +39,7 @@ struct zone_file {
 
 struct entry {
     char *name;
+    char *target;           /* for a name that only tzdata.zi has: the name of its file */
     struct zone_file *file; /* NULL: not read yet, or not a zone */
     bool is_read;
 };
@@ -50,10 +52,25 @@ static struct {
     int count, cap;
 } known = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
+static char own_folder[PATH_MAX]; /* the tarball's copy of tzdata, if the system has none */
+
+static void find_own_folder(void)
+{
+    if (access(FOLDER "/Europe/London", R_OK) == 0 ||
+        !installation_find("share/sherd/zoneinfo", own_folder)) {
+        own_folder[0] = '\0';
+    }
+}
+
 static const char *folder(void)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     const char *f = getenv("TZDIR"); /* as the C library has it */
-    return f != NULL && f[0] == '/' ? f : FOLDER;
+    if (f != NULL && f[0] == '/') {
+        return f;
+    }
+    pthread_once(&once, find_own_folder);
+    return own_folder[0] != '\0' ? own_folder : FOLDER;
 }
 
 /* ---- the calendar, from 1970-01-01 ---- */
@@ -428,7 +445,8 @@ static void read_entry(struct entry *e)
     char path[4096];
     struct slice bytes = {0};
     e->is_read = true;
-    if (snprintf(path, sizeof path, "%s/%s", folder(), e->name) < (int)sizeof path) {
+    const char *name = e->target != NULL ? e->target : e->name;
+    if (snprintf(path, sizeof path, "%s/%s", folder(), name) < (int)sizeof path) {
         bytes = file_read(path);
     }
     struct zone_file *f = MEM_NEW(struct zone_file);
@@ -440,12 +458,44 @@ static void read_entry(struct entry *e)
     mem_free((void *)(uintptr_t)bytes.data);
 }
 
+static FILE *open_source(void)
+{
+    char path[4096];
+    bool fits = snprintf(path, sizeof path, "%s/tzdata.zi", folder()) < (int)sizeof path;
+    return fits ? fopen(path, "re") : NULL;
+}
+
+/* Debian 13 and Ubuntu have no files for old names such as Asia/Calcutta, which Java still uses.
+ * The source of the files, tzdata.zi, has them all, in lines "L Asia/Kolkata Asia/Calcutta". The
+ * entries must be sorted. */
+static void list_links(void)
+{
+    size_t file_count = (size_t)known.count;
+    FILE *f = open_source();
+    if (f == NULL) {
+        return;
+    }
+    for (char line[256]; fgets(line, sizeof line, f) != NULL;) {
+        char target[sizeof line], name[sizeof line];
+        if (line[0] == 'L' && sscanf(line, "L %255s %255s", target, name) == 2 &&
+            strlen(name) <= ZONE_NAME_MAX &&
+            bsearch(&(struct entry){.name = name}, known.entries, file_count, sizeof(struct entry),
+                    by_name) == NULL) {
+            add_entry(name);
+            known.entries[known.count - 1].target = mem_strdup(target);
+        }
+    }
+    (void)fclose(f);
+}
+
 static void list_once(void)
 {
     if (!known.is_listed) {
         known.is_listed = true;
         list_folder("", 0);
         if (known.count > 0) {
+            qsort(known.entries, (size_t)known.count, sizeof(struct entry), by_name);
+            list_links();
             qsort(known.entries, (size_t)known.count, sizeof(struct entry), by_name);
         }
     }
@@ -639,9 +689,7 @@ const char *zone_name_at(int i)
 
 void zone_data_version(char out[ZONE_VERSION_MAX])
 {
-    char path[512];
-    bool fits = snprintf(path, sizeof path, "%s/tzdata.zi", folder()) < (int)sizeof path;
-    FILE *f = fits ? fopen(path, "re") : NULL;
+    FILE *f = open_source();
     if (f == NULL || fscanf(f, "# version %31[a-z0-9.-]", out) != 1) {
         out[0] = '\0';
     }

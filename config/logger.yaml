@@ -9,6 +9,9 @@ format: text
 # system.log has every line; from this level on a line also goes to error.log.
 error_log_level: warn
 
+# true writes the lines of system.log to standard error too, where a container engine collects them.
+stderr: false
+
 rotate:
   # A file that would grow beyond this size becomes <file>.1, the one before <file>.2 and so on.
   size: 64MB

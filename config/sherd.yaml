@@ -3,6 +3,9 @@
 # Every key is here, with its default as the value where it has one. An unknown key, a value of
 # another type or out of range is refused at start, with file and line. Relative paths are relative
 # to the directory in which the server is started.
+#
+# The variable SHERDD_NODE_ID=2 or the flag --set node.id=2 overrides a key, and with these no file
+# is needed (docs/CONTAINERS.md).
 
 cluster:
   # Name of the cluster. A node whose data belongs to a cluster of another name refuses to start.
@@ -28,6 +31,9 @@ node:
   # Number of this node in the cluster, from 1 up. Required; never give it to another node.
   # With cluster.join and without certificates, 0 lets the cluster choose.
   id: 1
+  # Instead of id: the id is this number plus the one that ends the first part of the host's name, so 1 makes
+  # sherd-0.example node 1. cluster.initial and cluster.join may then both be given: a node that is not listed joins.
+  ordinal_base:
   # The address at which other nodes and clients reach this node. Required.
   host: 127.0.0.1
   # The numeric address to listen on; 0.0.0.0 for all of the machine. Default: the host above.

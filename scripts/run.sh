@@ -33,8 +33,10 @@ cat <<TEXT
 The cluster is running. Connect:
   psql -h 127.0.0.1 -p $port -U sherd chinook        (nodes 2 and 3: ports $((port + 10)) and $((port + 20)))
   $bin/sherd sql -p $((port + 1)) -d chinook
+  http://127.0.0.1:$((port + 3))/                            (the console, in a browser)
 Try:
   $bin/sherd local kill 1 --dir $dir      # then query node 2; bring it back with: local start 1
+  $bin/sherd local add --dir $dir         # a fourth node; take it out with: local remove 4
 Stop (the data stays):
   $bin/sherd local down --dir $dir
 TEXT

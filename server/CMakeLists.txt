@@ -8,7 +8,8 @@ sherd_library(server
   SOURCES node.c node_stores.c identity.c formation.c admin.c http.c security.c witness.c keeper.c quorum.c rescue.c
   LINK sherd::node_loops sherd::base sherd::api sherd::sql sherd::replication sherd::metadata sherd::shard sherd::router
   PRIVATE_LINK PkgConfig::MICROHTTPD PkgConfig::XXHASH)
-sherd_executable(sherdd SOURCES main.c LINK sherd_server)
+target_sources(sherd_server PRIVATE addresses.c)
+sherd_executable(sherdd SOURCES main.c temporary.c LINK sherd_server)
 sherd_link_in(sherdd)
 
 # The C library's allocator keeps what a large statement has freed, since small blocks lie in between. Sanitizers bring

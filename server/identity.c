@@ -18,6 +18,7 @@
 #include "identity.h"
 
 #include "base/buf.h"
+#include "base/disk_sync.h"
 #include "base/mem.h"
 #include "base/version.h"
 
@@ -191,7 +192,7 @@ struct status *identity_save(const char *data_dir, const struct identity *id)
         st = io_error("cannot write", temp);
         goto out;
     }
-    if (write(fd, b.data, b.len) != (ssize_t)b.len || fsync(fd) != 0) {
+    if (write(fd, b.data, b.len) != (ssize_t)b.len || (disk_sync_is_on() && fsync(fd) != 0)) {
         st = io_error("cannot write", temp);
         goto out;
     }
@@ -200,7 +201,7 @@ struct status *identity_save(const char *data_dir, const struct identity *id)
         goto out;
     }
     dir = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dir < 0 || fsync(dir) != 0) {
+    if (dir < 0 || (disk_sync_is_on() && fsync(dir) != 0)) {
         st = io_error("cannot sync directory", data_dir);
     }
 out:

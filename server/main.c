@@ -1,7 +1,8 @@
 /*
  * sherdd: the server.
  *
- *   sherdd --config FILE [--log-level LEVEL]
+ *   sherdd [--config FILE] [--set KEY=VALUE]... [--log-level LEVEL]
+ *   sherdd --temporary                               a throw-away server (temporary.h)
  *   sherdd --dev [--data DIR] [--sql-port PORT]      all roles in one process, no config
  *   sherdd --check-config FILE                       judges the config, starts nothing
  *   sherdd --config FILE --rescue-metadata [--show]  docs/RESCUE.md
@@ -25,6 +26,7 @@
 #include "base/store_many.h"
 #include "base/tcp.h"
 #include "security.h"
+#include "temporary.h"
 #include "witness.h"
 
 #include <getopt.h>
@@ -35,15 +37,22 @@
 #include <unistd.h>
 
 #define EXIT_REMOVED 3
+#define SETTINGS_MAX 256
 
 static const char usage[] =
-    "usage: sherdd --config FILE [--log-level debug|info|warn|error]\n"
+    "usage: sherdd [--config FILE] [--set KEY=VALUE]... [--log-level debug|info|warn|error]\n"
     "       sherdd --dev [--data DIR] [--sql-port PORT]\n"
+    "       sherdd --temporary\n"
     "       sherdd --check-config FILE\n"
     "       sherdd --config FILE --rescue-metadata [--show]\n"
     "       sherdd --version\n"
     "\n"
     "  --config FILE    run the node that FILE describes (see config/sherd.yaml)\n"
+    "  --set KEY=VALUE  set a key of the configuration, such as node.id=2. The variable\n"
+    "                   SHERDD_NODE_ID=2 does the same. A flag overrides a variable, and both\n"
+    "                   override the file, which may then be left out\n"
+    "  --temporary      a throw-away server for tests: it listens on a free port, prints its URL,\n"
+    "                   does not sync, and ends with its parent process. Its data is deleted\n"
     "  --check-config FILE  judge the config and the files that it names, and end: 0 sound, 1 not\n"
     "  --dev            one node with all roles on loopback: SQL on port 7432, gRPC 7433, HTTP "
     "7435\n"
@@ -74,7 +83,10 @@ static void set_memory_limit(const struct config *c)
 
 struct main {
     struct node node;
-    const char *config_path; /* NULL: --dev */
+    const char *config_path; /* NULL: there is no file */
+    struct config_settings settings;
+    bool is_dev;                 /* --dev or --temporary */
+    struct temporary *temporary; /* or NULL */
     int exit_code;
     bool is_rescue, only_show;
     bool is_signalled;
@@ -105,8 +117,12 @@ static void main_fiber(struct fiber *f, void *arg)
     bool is_up = st == NULL;
     status_free(st);
     if (is_up) {
-        printf("sherdd: ready, sql port %u\n", m->node.config->sql_port);
-        fflush(stdout);
+        if (m->temporary != NULL) {
+            temporary_announce(m->temporary, m->node.config);
+        } else {
+            printf("sherdd: ready, sql port %u\n", m->node.config->sql_port);
+            fflush(stdout);
+        }
         while (!m->is_signalled && !m->node.is_gone) {
             status_consume(fiber_park(f));
         }
@@ -138,6 +154,9 @@ static void on_signal(int signum, void *ctx)
 {
     struct main *m = ctx;
     (void)signum;
+    if (m->is_signalled && m->temporary != NULL) {
+        return; /* After Ctrl-C its parent ends too, and the data still has to be deleted. */
+    }
     if (m->is_signalled) {
         LOGW("server", "second signal: leaving at once");
         _exit(1);
@@ -162,7 +181,7 @@ static void tell_restart(const char *key)
 static struct status *reload(struct main *m)
 {
     struct config *fresh = NULL;
-    TRY(config_load(m->config_path, &fresh));
+    TRY(config_load_with(m->config_path, &m->settings, &fresh));
     struct config *c = m->node.config;
     struct status *st = router_check_config(fresh);
     if (st == NULL && fresh->logger != NULL) {
@@ -192,7 +211,7 @@ static void on_reload(int signum, void *ctx)
 {
     (void)signum;
     struct main *m = ctx;
-    if (m->config_path == NULL) {
+    if (m->is_dev) {
         LOGI("server", "SIGHUP: there is no configuration file to read again");
         return;
     }
@@ -227,10 +246,10 @@ static long parse_port(const char *text)
     return *end == '\0' ? port : 0;
 }
 
-static int check_config(const char *path)
+static int check_config(const char *path, const struct config_settings *settings)
 {
     struct config *c = NULL;
-    struct status *st = config_load(path, &c);
+    struct status *st = config_load_with(path, settings, &c);
     if (st == NULL) {
         st = router_check_config(c);
     }
@@ -258,6 +277,8 @@ int main(int argc, char **argv)
         {"rescue-metadata", no_argument, NULL, 'r'},
         {"show", no_argument, NULL, 's'},
         {"dev", no_argument, NULL, 'd'},
+        {"temporary", no_argument, NULL, 't'},
+        {"set", required_argument, NULL, 'S'},
         {"data", required_argument, NULL, 'D'},
         {"sql-port", required_argument, NULL, 'p'},
         {"log-level", required_argument, NULL, 'l'},
@@ -268,7 +289,10 @@ int main(int argc, char **argv)
     const char *config_path = NULL, *checked_path = NULL, *data_dir = NULL;
     static struct main m;
     enum log_level level = LOG_INFO;
-    bool has_level = false, is_dev = false;
+    bool has_level = false, is_dev = false, is_temporary = false, has_dev_option = false;
+    static const char *flags[SETTINGS_MAX + 1];
+    int flag_count = 0;
+    m.settings = (struct config_settings){.environment = environ, .flags = flags};
     long sql_port = 7432;
     int o;
     while ((o = getopt_long(argc, argv, "c:dD:p:l:vh", options, NULL)) != -1) {
@@ -291,10 +315,22 @@ int main(int argc, char **argv)
         case 'd':
             is_dev = true;
             break;
+        case 't':
+            is_temporary = true;
+            break;
+        case 'S':
+            if (flag_count == SETTINGS_MAX) {
+                fprintf(stderr, "sherdd: --set is given more than %d times\n", SETTINGS_MAX);
+                return 2;
+            }
+            flags[flag_count++] = optarg;
+            break;
         case 'D':
+            has_dev_option = true;
             data_dir = optarg;
             break;
         case 'p':
+            has_dev_option = true;
             sql_port = parse_port(optarg);
             break;
         case 'l':
@@ -315,14 +351,16 @@ int main(int argc, char **argv)
             return 2;
         }
     }
-    int modes = (config_path != NULL) + (checked_path != NULL) + is_dev;
-    if (modes != 1 || (m.is_rescue ? config_path == NULL : m.only_show) || optind != argc ||
-        sql_port < 1 || sql_port > 65532) {
+    int modes = (config_path != NULL) + (checked_path != NULL) + is_dev + is_temporary;
+    modes += modes == 0 && config_settings_are_given(&m.settings);
+    m.is_dev = is_dev || is_temporary;
+    if (modes != 1 || (m.is_rescue ? m.is_dev || checked_path != NULL : m.only_show) ||
+        (is_temporary && has_dev_option) || optind != argc || sql_port < 1 || sql_port > 65532) {
         fputs(usage, stderr);
         return 2;
     }
     if (checked_path != NULL) {
-        return check_config(checked_path);
+        return check_config(checked_path, &m.settings);
     }
     const char *crash = getenv("SHERD_CRASH_AT"); /* tests: base/buggify.h */
     if (crash != NULL && crash[0] != '\0' && !crash_arm(crash)) {
@@ -334,12 +372,17 @@ int main(int argc, char **argv)
     tcp_raise_limit();
     account_survive_defects();
     stack_catch_overflows();
-    struct status *st = is_dev ? config_dev(data_dir, (uint16_t)sql_port, &m.node.config)
-                               : config_load(config_path, &m.node.config);
+    struct status *st = is_temporary ? temporary_create(&m.temporary) : NULL;
+    if (st == NULL) {
+        st = is_temporary ? temporary_configure(m.temporary, m.settings, &m.node.config)
+             : is_dev     ? config_dev(data_dir, (uint16_t)sql_port, &m.settings, &m.node.config)
+                          : config_load_with(config_path, &m.settings, &m.node.config);
+    }
     if (st == NULL) {
         st = configure_log(m.node.config);
     }
     if (st != NULL) {
+        temporary_destroy(m.temporary);
         print_error(st);
         status_free(st);
         return 1;
@@ -385,5 +428,6 @@ int main(int argc, char **argv)
     loop_uv_destroy(m.node.loop);
     log_shutdown();
     config_free(m.node.config);
+    temporary_destroy(m.temporary);
     return m.exit_code;
 }

@@ -3,6 +3,7 @@
  * ends. Stop is the reverse. Roles only decide which of the parts are made.
  */
 #include "node.h"
+#include "addresses.h"
 #include "base/low_latency.h"
 #include "formation.h"
 #include "node_stores.h"
@@ -36,48 +37,16 @@
 
 /* ---- addresses ---- */
 
-static bool resolve(struct node *n, uint64_t node_id, char *host, size_t size, uint16_t *grpc,
-                    uint16_t *raft)
-{
-    Sherd__V1__NodeAddress a;
-    if (n->meta != NULL && node_address(n->meta, node_id, &a) && a.host != NULL &&
-        a.host[0] != '\0') {
-        snprintf(host, size, "%s", a.host);
-        *grpc = (uint16_t)a.grpc_port;
-        *raft = (uint16_t)a.raft_port;
-        return true;
-    }
-    for (int i = 0; i < n->config->peer_count; i++) {
-        const struct config_peer *p = &n->config->peers[i];
-        if (p->node_id == node_id) {
-            snprintf(host, size, "%s", p->host);
-            *grpc = p->grpc_port;
-            *raft = p->raft_port;
-            return true;
-        }
-    }
-    for (int i = 0; i < n->identity.peer_count; i++) {
-        const struct identity_peer *p = &n->identity.peers[i];
-        if (p->node_id == node_id) {
-            snprintf(host, size, "%s", p->host);
-            *grpc = p->grpc_port;
-            *raft = p->raft_port;
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool resolve_grpc(void *ctx, uint64_t node_id, char *host, size_t size, uint16_t *port)
 {
     uint16_t raft;
-    return resolve(ctx, node_id, host, size, port, &raft);
+    return addresses_find(ctx, node_id, host, size, port, &raft);
 }
 
 static bool resolve_raft(void *ctx, uint64_t node_id, char *host, size_t size, uint16_t *port)
 {
     uint16_t grpc;
-    return resolve(ctx, node_id, host, size, &grpc, port);
+    return addresses_find(ctx, node_id, host, size, &grpc, port);
 }
 
 /* ---- description of this node ---- */

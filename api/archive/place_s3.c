@@ -16,6 +16,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"
 enum { CONNECT_S = 10, SILENT_S = 20, MESSAGE_BYTES_MAX = 300 };
@@ -213,6 +214,22 @@ static struct curl_slist *headers_of(const struct s3 *s, struct slice body)
     return curl_slist_append(l, "Content-Type: application/octet-stream");
 }
 
+/* The tarball's libcurl looks for the system's authorities only where Debian keeps them. Returns
+ * NULL if they are there, or nowhere. */
+static const char *system_authorities(void)
+{
+    static const char *const others[] = {"/etc/pki/tls/certs/ca-bundle.crt", /* Red Hat */
+                                         "/etc/ssl/ca-bundle.pem"};          /* SUSE */
+    if (access("/etc/ssl/certs/ca-certificates.crt", R_OK) != 0) {
+        for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
+            if (access(others[i], R_OK) == 0) {
+                return others[i];
+            }
+        }
+    }
+    return NULL;
+}
+
 static CURLcode send_once(const struct s3 *s, struct exchange *x)
 {
     CURL *c = s->curl;
@@ -236,8 +253,9 @@ static CURLcode send_once(const struct s3 *s, struct exchange *x)
     curl_easy_setopt(c, CURLOPT_RANGE, x->range);
     curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(c, CURLOPT_WRITEDATA, x->answer);
-    if (s->ca_file != NULL) {
-        curl_easy_setopt(c, CURLOPT_CAINFO, s->ca_file);
+    const char *authorities = s->ca_file != NULL ? s->ca_file : system_authorities();
+    if (authorities != NULL) {
+        curl_easy_setopt(c, CURLOPT_CAINFO, authorities);
         curl_easy_setopt(c, CURLOPT_CAPATH, NULL);
     }
     if (x->body.len > 0) {

@@ -27,4 +27,8 @@ const char *cluster_bytes_text(uint64_t n, char *out, size_t size);
 /* rescue.c: what a rescue may have lost, if anything. */
 void cluster_print_losses(const Sherd__V1__MetaStatusReply *r);
 
+/* Does what `sherd node remove` does: prints the progress, and returns when the node is gone. */
+struct status *cluster_remove_node(const char *host, uint16_t port,
+                                   uint64_t node_id) STATUS_MUST_CHECK;
+
 #endif

@@ -2,6 +2,7 @@
  * sherd local: a cluster of server processes on this machine.
  *
  *   DIR/cluster            "nodes 3" and "sql_port 7432": what the first `up` fixed
+ *                          "founders 3" and "removed 2" (a bit for each node) follow add and remove
  *   DIR/certs, password    of --secure, which DIR/cluster notes as "secure 1"
  *   DIR/lock               held while a command works on the cluster
  *   DIR/nodeN/sherd.yaml   written anew at each start; all paths relative, so DIR can be moved
@@ -25,6 +26,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <getopt.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -68,7 +70,9 @@ struct cluster {
     int lock_fd;
     bool exists; /* DIR/cluster is there */
     bool is_secure;
-    int node_count;
+    int node_count;    /* that it ever had: a number is never used again */
+    int founder_count; /* the first ones; the others have joined */
+    uint32_t removed;  /* bit 0 is node 1 */
     uint16_t sql_port;
     struct node nodes[NODES_MAX];
 };
@@ -76,6 +80,27 @@ struct cluster {
 static uint16_t port_of(const struct cluster *c, int number, int kind)
 {
     return (uint16_t)(c->sql_port + PORTS_PER_NODE * (number - 1) + kind);
+}
+
+static bool is_removed(const struct cluster *c, int number)
+{
+    return (c->removed >> (number - 1) & 1) != 0;
+}
+
+static int member_count(const struct cluster *c)
+{
+    return c->node_count - __builtin_popcount(c->removed);
+}
+
+/* The first node other than `except` that runs, else the first that is not removed. */
+static int first_member(const struct cluster *c, int except)
+{
+    int found = 0;
+    for (int i = c->node_count; i >= 1; i--) {
+        bool is_better = found == 0 || c->nodes[i - 1].pid != 0 || c->nodes[found - 1].pid == 0;
+        found = i != except && !is_removed(c, i) && is_better ? i : found;
+    }
+    return found;
 }
 
 static uint64_t now_ms(void)
@@ -187,8 +212,32 @@ static struct status *read_cluster(struct cluster *c)
         c->node_count = (int)nodes;
         c->sql_port = (uint16_t)port;
         c->is_secure = strstr(p, "secure 1") != NULL;
+        uint64_t founders = nodes, removed = 0;
+        p = strstr(p, "founders");
+        if (p != NULL && (!take_number(&p, "founders", nodes, &founders) ||
+                          !take_number(&p, "removed", (1U << nodes) - 2, &removed))) {
+            st = status_new(CORRUPT, "\"%s\" is damaged", path);
+        }
+        c->founder_count = (int)founders;
+        c->removed = (uint32_t)removed;
     }
     mem_free(path);
+    return st;
+}
+
+static struct status *write_cluster(const struct cluster *c)
+{
+    struct buf b = {0};
+    buf_printf(&b, "nodes %d\nsql_port %u\n%s", c->node_count, c->sql_port,
+               c->is_secure ? "secure 1\n" : "");
+    if (c->founder_count != c->node_count || c->removed != 0) {
+        buf_printf(&b, "founders %d\nremoved %u\n", c->founder_count, c->removed);
+    }
+    buf_put_u8(&b, 0);
+    char *path = mem_printf("%s/cluster", c->dir);
+    struct status *st = write_file(path, (const char *)b.data);
+    mem_free(path);
+    buf_deinit(&b);
     return st;
 }
 
@@ -196,8 +245,15 @@ static struct status *write_config(const struct cluster *c, int number)
 {
     struct buf b = {0};
     buf_printf(&b, "# Written by \"sherd local\" at each start: changes are lost.\n"
-                   "cluster:\n  name: local\n  initial:\n");
-    for (int i = 1; i <= c->node_count; i++) {
+                   "cluster:\n  name: local\n");
+    if (number > c->founder_count) {
+        int other = first_member(c, number);
+        buf_printf(&b, "  join: %s:%u\n", LOOPBACK,
+                   port_of(c, other != 0 ? other : number, PORT_GRPC));
+    } else {
+        buf_printf(&b, "  initial:\n");
+    }
+    for (int i = 1; number <= c->founder_count && i <= c->founder_count; i++) {
         buf_printf(&b, "    - {node: %d, host: %s, grpc_port: %u, raft_port: %u}\n", i, LOOPBACK,
                    port_of(c, i, PORT_GRPC), port_of(c, i, PORT_RAFT));
     }
@@ -634,6 +690,9 @@ static void show(const struct cluster *c)
     for (int i = 1; i <= c->node_count; i++) {
         const struct node *n = &c->nodes[i - 1];
         const Sherd__V1__NodeStatus *s = node_in(r, i);
+        if (is_removed(c, i)) {
+            continue;
+        }
         cell(t, "%d", i);
         cell(t, "%s", is_running(n) ? "up" : "down");
         if (is_running(n)) {
@@ -684,41 +743,37 @@ static struct status *up(struct cluster *c)
 {
     int before = running_count(c);
     for (int i = 0; i < c->node_count; i++) {
-        if (!is_running(&c->nodes[i])) {
+        if (!is_running(&c->nodes[i]) && !is_removed(c, i + 1)) {
             TRY(check_ports(c, i + 1));
         }
     }
     TRY(c->is_secure ? certs_for_local(c->dir, c->node_count) : NULL);
-    if (!c->exists) {
-        char *path = mem_printf("%s/cluster", c->dir);
-        char text[64];
-        (void)snprintf(text, sizeof(text), "nodes %d\nsql_port %u\n%s", c->node_count, c->sql_port,
-                       c->is_secure ? "secure 1\n" : "");
-        struct status *st = write_file(path, text);
-        mem_free(path);
-        TRY(st);
-    }
+    TRY(c->exists ? NULL : write_cluster(c));
     for (int i = 0; i < c->node_count; i++) {
-        if (!is_running(&c->nodes[i])) {
+        if (!is_running(&c->nodes[i]) && !is_removed(c, i + 1)) {
             TRY(start_node(c, &c->nodes[i]));
         }
     }
     TRY(await_ready(c, true));
-    if (before == c->node_count) {
+    if (before == member_count(c)) {
         printf("The cluster in %s is up already.\n", c->dir);
     } else {
         printf("The cluster in %s is up.\n", c->dir);
     }
     show(c);
+    int first = first_member(c, 0);
     if (c->is_secure) {
         printf("SQL: PGPASSWORD=$(head -n 1 %s/password) psql \"host=%s port=%u user=sherd "
                "dbname=sherd sslmode=verify-full sslrootcert=%s/certs/ca.crt\"\n or: sherd sql -p "
                "%u --certs %s/certs\n",
-               c->dir, LOOPBACK, port_of(c, 1, PORT_SQL), c->dir, port_of(c, 1, PORT_GRPC), c->dir);
-        return NULL;
+               c->dir, LOOPBACK, port_of(c, first, PORT_SQL), c->dir, port_of(c, first, PORT_GRPC),
+               c->dir);
+    } else {
+        printf("SQL: psql -h %s -p %u -U sherd sherd, or sherd sql -p %u\n", LOOPBACK,
+               port_of(c, first, PORT_SQL), port_of(c, first, PORT_GRPC));
     }
-    printf("SQL: psql -h %s -p %u -U sherd sherd, or sherd sql -p %u\n", LOOPBACK,
-           port_of(c, 1, PORT_SQL), port_of(c, 1, PORT_GRPC));
+    printf("Console: %s://%s:%u/\n", c->is_secure ? "https" : "http", LOOPBACK,
+           port_of(c, first, PORT_HTTP));
     return NULL;
 }
 
@@ -785,8 +840,82 @@ static struct status *start(struct cluster *c, struct node *n)
         running += is_running(&c->nodes[i]);
     }
     /* Without a majority it can only wait for the others. */
-    TRY(await_ready(c, running > c->node_count / 2));
+    TRY(await_ready(c, running > member_count(c) / 2));
     printf("Node %d is started (process %d).\n", n->number, (int)n->pid);
+    return NULL;
+}
+
+static struct status *check_answers(const struct cluster *c)
+{
+    int first = first_member(c, 0);
+    struct status *st = is_running(&c->nodes[first - 1])
+                            ? try_sql(c, first)
+                            : status_new(UNAVAILABLE, "none of its nodes is running");
+    return st == NULL
+               ? NULL
+               : status_hint(status_wrap(st, "the cluster in \"%s\" does not answer", c->dir),
+                             "Start it with \"sherd local up\".");
+}
+
+static struct status *add_node(struct cluster *c)
+{
+    int number = c->node_count + 1;
+    if (number > NODES_MAX || c->sql_port + PORTS_PER_NODE * (number - 1) + PORT_HTTP > 65535) {
+        return status_hint(
+            status_new(LIMIT, "the cluster in \"%s\" has no room for a node %d", c->dir, number),
+            "A local cluster has at most %d nodes, removed ones included, and no "
+            "ports above 65535.",
+            NODES_MAX);
+    }
+    TRY(check_ports(c, number));
+    TRY(check_answers(c));
+    TRY(c->is_secure ? certs_for_local(c->dir, number) : NULL);
+    c->nodes[c->node_count++] = (struct node){.number = number, .pidfd = -1};
+    TRY(write_cluster(c));
+    TRY(start_node(c, &c->nodes[number - 1]));
+    TRY(await_ready(c, true));
+    printf("Node %d has joined. Replicas move to it by themselves; \"sherd local status\" shows "
+           "them.\n",
+           number);
+    show(c);
+    return NULL;
+}
+
+static int remove_entry(const char *path, const struct stat *s, int kind, struct FTW *walk)
+{
+    (void)s;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
+static struct status *remove_node(struct cluster *c, struct node *n)
+{
+    int other = first_member(c, n->number);
+    if (other == 0) {
+        return status_hint(status_new(INVALID, "node %d is the only node", n->number),
+                           "To get rid of the cluster, run \"sherd local down\" and delete \"%s\".",
+                           c->dir);
+    }
+    TRY(check_answers(c));
+    TRY(cluster_remove_node(LOOPBACK, port_of(c, other, PORT_GRPC), (uint64_t)n->number));
+    if (is_running(n)) { /* It has nothing left to lose. */
+        (void)kill(n->pid, SIGTERM);
+        if (!await_end(n, DOWN_TIMEOUT_MS)) {
+            TRY(kill_node(c, n));
+        }
+        forget_process(c, n);
+    }
+    c->removed |= 1U << (n->number - 1);
+    TRY(write_cluster(c));
+    char *folder = node_path(c, n->number, "");
+    struct status *st = nftw(folder, remove_entry, 8, FTW_DEPTH | FTW_PHYS) == 0
+                            ? NULL
+                            : status_new(IO, "cannot delete \"%s\": %s", folder, strerror(errno));
+    mem_free(folder);
+    TRY(st);
+    printf("Node %d is stopped, and its folder is deleted.\n", n->number);
+    show(c);
     return NULL;
 }
 
@@ -794,7 +923,7 @@ static struct status *start(struct cluster *c, struct node *n)
 
 struct arguments {
     const char *command;
-    long number; /* of kill and start */
+    long number; /* of kill, start and remove */
     const char *dir;
     long nodes; /* 0 = not given */
     bool is_secure;
@@ -838,6 +967,7 @@ static struct status *open_cluster(const struct arguments *a, struct cluster *c)
     c->lock_fd = -1;
     c->dir = absolute(a->dir);
     c->node_count = a->nodes == 0 ? NODES_DEFAULT : (int)a->nodes;
+    c->founder_count = c->node_count;
     c->sql_port = a->sql_port == 0 ? SQL_PORT_DEFAULT : a->sql_port;
     c->is_secure = a->is_secure;
     TRY(read_cluster(c));
@@ -854,9 +984,10 @@ static struct status *open_cluster(const struct arguments *a, struct cluster *c)
         return status_hint(status_new(NOT_FOUND, "there is no cluster in \"%s\"", c->dir),
                            "\"sherd local up\" makes one; --dir names another folder.");
     }
-    if (c->exists && is_up && a->nodes != 0 && a->nodes != c->node_count) {
+    if (c->exists && is_up && a->nodes != 0 && a->nodes != c->founder_count &&
+        a->nodes != member_count(c)) {
         return status_hint(status_new(INVALID, "the cluster in \"%s\" has %d nodes, not %ld",
-                                      c->dir, c->node_count, a->nodes),
+                                      c->dir, member_count(c), a->nodes),
                            "Leave --nodes out, or choose another folder with --dir.");
     }
     if (c->exists && is_up && a->sql_port != 0 && a->sql_port != c->sql_port) {
@@ -871,6 +1002,10 @@ static struct status *open_cluster(const struct arguments *a, struct cluster *c)
     if (a->number > c->node_count) {
         return status_new(INVALID, "there is no node %ld: the cluster has %d", a->number,
                           c->node_count);
+    }
+    if (a->number > 0 && is_removed(c, (int)a->number)) {
+        return status_hint(status_new(INVALID, "node %ld has been removed", a->number),
+                           "\"sherd local add\" starts a new node.");
     }
     TRY(make_dirs(c->dir));
     if (strcmp(a->command, "status") != 0) {
@@ -914,11 +1049,12 @@ static int parse(int argc, char **argv, struct arguments *a)
         }
     }
     if (optind == argc) {
-        return usage_error("local", "one of up, status, down, kill, start is missing");
+        return usage_error("local", "one of up, status, down, kill, start, add, remove is missing");
     }
     a->command = argv[optind++];
-    bool has_number = strcmp(a->command, "kill") == 0 || strcmp(a->command, "start") == 0;
-    bool is_known = has_number || strcmp(a->command, "up") == 0 ||
+    bool has_number = strcmp(a->command, "kill") == 0 || strcmp(a->command, "start") == 0 ||
+                      strcmp(a->command, "remove") == 0;
+    bool is_known = has_number || strcmp(a->command, "up") == 0 || strcmp(a->command, "add") == 0 ||
                     strcmp(a->command, "status") == 0 || strcmp(a->command, "down") == 0;
     if (!is_known) {
         return usage_error("local", "there is no \"%s\"", a->command);
@@ -952,6 +1088,10 @@ int command_local(int argc, char **argv)
         st = kill_node(&c, &c.nodes[a.number - 1]);
     } else if (st == NULL && strcmp(a.command, "start") == 0) {
         st = start(&c, &c.nodes[a.number - 1]);
+    } else if (st == NULL && strcmp(a.command, "add") == 0) {
+        st = add_node(&c);
+    } else if (st == NULL && strcmp(a.command, "remove") == 0) {
+        st = remove_node(&c, &c.nodes[a.number - 1]);
     } else if (st == NULL) {
         show(&c);
     }

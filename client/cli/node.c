@@ -277,6 +277,32 @@ static int set_members(const struct command *c)
     return EXIT_OK;
 }
 
+static struct status *change(struct command *c)
+{
+    struct arena *a = arena_create(0);
+    void *reply;
+    struct status *st =
+        cluster_call(c->host, c->port, CALL_MS, "/sherd.v1.Admin/ChangeNode", &c->request,
+                     &sherd__v1__meta_node_reply__descriptor, a, &reply);
+    arena_destroy(a);
+    if (st == NULL && c->request.action == ACTION(KEEP)) {
+        printf("Node %" PRIu64 " is in service.\n", c->request.node_id);
+    } else if (st == NULL) {
+        st = await(c);
+    }
+    return st;
+}
+
+struct status *cluster_remove_node(const char *host, uint16_t port, uint64_t node_id)
+{
+    struct command c = {.port = port, .request = SHERD__V1__META_NODE_REQUEST__INIT};
+    (void)snprintf(c.host, sizeof(c.host), "%s", host);
+    c.request.action = ACTION(REMOVE);
+    c.request.node_id = node_id;
+    c.request.pause_ms = PAUSE_DEFAULT_MS;
+    return change(&c);
+}
+
 int command_node(int argc, char **argv)
 {
     struct command c = {HOST_DEFAULT, SHERD_DEFAULT_PORT, SHERD__V1__META_NODE_REQUEST__INIT, 0};
@@ -287,16 +313,6 @@ int command_node(int argc, char **argv)
     if (c.members != 0) {
         return set_members(&c);
     }
-    struct arena *a = arena_create(0);
-    void *reply;
-    struct status *st =
-        cluster_call(c.host, c.port, CALL_MS, "/sherd.v1.Admin/ChangeNode", &c.request,
-                     &sherd__v1__meta_node_reply__descriptor, a, &reply);
-    arena_destroy(a);
-    if (st == NULL && c.request.action == ACTION(KEEP)) {
-        printf("Node %" PRIu64 " is in service.\n", c.request.node_id);
-    } else if (st == NULL) {
-        st = await(&c);
-    }
+    struct status *st = change(&c);
     return st == NULL ? EXIT_OK : cluster_report(st);
 }

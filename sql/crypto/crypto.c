@@ -3,6 +3,7 @@
 
 #include "../funcs.h"
 #include "../search/letters.h"
+#include "base/installation.h"
 #include "base/turn.h"
 
 #include <openssl/err.h>
@@ -17,6 +18,10 @@ static OSSL_LIB_CTX *library;
 static void library_open(void)
 {
     library = OSSL_LIB_CTX_new();
+    char own[PATH_MAX]; /* The tarball has its own OpenSSL, and the provider that belongs to it. */
+    if (installation_find("lib/sherd/ossl-modules", own)) {
+        (void)OSSL_PROVIDER_set_default_search_path(library, own);
+    }
     if (OSSL_PROVIDER_load(library, "default") == NULL ||
         OSSL_PROVIDER_load(library, "legacy") == NULL) {
         ERR_clear_error(); /* who asks for one of their ciphers is told */

@@ -38,6 +38,7 @@ struct config_backup {
 struct config {
     char *cluster_name;
     uint64_t node_id; /* 1.. */
+    uint64_t ordinal_base; /* node_id is this plus the number in the host's name; or 0 */
     char *host;       /* address the others reach this node at */
     char *listen;     /* address to bind, default = host */
     char *data_dir;
@@ -84,13 +85,27 @@ struct config {
     struct config_backup backup;
 };
 
+#define CONFIG_VARIABLE_PREFIX "SHERDD_"
+
+/* What is laid over the file, in rising order of precedence. Each list ends with NULL, or is NULL. */
+struct config_settings {
+    const char *const *defaults; /* "node.id=1" */
+    char *const *environment;    /* all of it; "SHERDD_NODE_ID=1" is a setting */
+    const char *const *flags;    /* "node.id=1", from --set */
+};
+bool config_settings_are_given(const struct config_settings *s);
+
 struct status *config_load(const char *path, struct config **out_config) STATUS_MUST_CHECK;
+/* path NULL: there is no file. */
+struct status *config_load_with(const char *path, const struct config_settings *settings,
+                                struct config **out_config) STATUS_MUST_CHECK;
 /* The same from memory, and without reading sql.password_file; errors call it `name`. For tests and
  * fuzzing. */
 struct status *config_parse(const char *name, struct slice text,
                             struct config **out_config) STATUS_MUST_CHECK;
 /* --dev: all roles, one node, loopback. data_dir NULL: a temporary directory. */
 struct status *config_dev(const char *data_dir, uint16_t sql_port,
+                          const struct config_settings *settings,
                           struct config **out_config) STATUS_MUST_CHECK;
 void config_free(struct config *c);
 

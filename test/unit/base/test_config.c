@@ -312,20 +312,112 @@ static void dev_is_one_node_with_all_roles(void **state)
 {
     (void)state;
     struct config *c = NULL;
-    assert_null(config_dev("/some/dir", 6000, &c));
+    assert_null(config_dev("/some/dir", 6000, &(struct config_settings){0}, &c));
     assert_string_equal(c->data_dir, "/some/dir");
     assert_int_equal(c->http_port, 6003);
     assert_int_equal(c->peers[0].raft_port, 6002);
     assert_string_equal(c->auth, "trust");
     config_free(c);
-    assert_null(config_dev(NULL, 0, &c));
+    assert_null(config_dev(NULL, 0, &(struct config_settings){0}, &c));
     assert_int_equal(access(c->data_dir, W_OK), 0);
     assert_int_equal(rmdir(c->data_dir), 0);
     assert_int_equal(c->sql_port, 7432);
     config_free(c);
-    struct status *st = config_dev(NULL, 65533, &c);
+    struct status *st = config_dev(NULL, 65533, &(struct config_settings){0}, &c);
     assert_true(status_is(st, STATUS_INVALID));
     status_free(st);
+}
+
+static struct status *load_text(const char *text, char *const *environment,
+                                const char *const *flags, struct config **out)
+{
+    char path[] = "/tmp/sherd-test-XXXXXX";
+    int fd = mkstemp(path);
+    assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+    close(fd);
+    struct config_settings s = {.environment = environment, .flags = flags};
+    struct status *st = config_load_with(text[0] != '\0' ? path : NULL, &s, out);
+    unlink(path);
+    return st;
+}
+
+#define VARIABLES(...) ((char *const *)(uintptr_t)(const char *[]){__VA_ARGS__, NULL})
+#define FLAGS(...) ((const char *[]){__VA_ARGS__, NULL})
+
+static void flags_override_variables_which_override_the_file(void **state)
+{
+    (void)state;
+    struct config *c = NULL;
+    assert_null(load_text(
+        HEAD PEER "raft: {election_ms: 600, heartbeat_ms: 20}\nbackup: {directories: [a, b]}\n",
+        VARIABLES("PATH=/bin", "SHERDD=x", "SHERDD_RAFT_ELECTION_MS=700", "SHERDD_INSECURE=true",
+                  "SHERDD_STORAGE_GC_TTL=2h", "SHERDD_BACKUP_DIRECTORIES=[c]",
+                  "SHERDD_CLUSTER_INITIAL=", "SHERDD_CLUSTER_JOIN=[::1]:7433",
+                  "SHERDD_SQL_PASSWORD=a \"b\": #c", "SHERDD_AUDIT_KEEP=3"),
+        FLAGS("raft.election_ms=800", "cluster.name=a: \"b\" \\ #c=d"), &c));
+    assert_int_equal(c->election_ms, 800);
+    assert_int_equal(c->heartbeat_ms, 20);
+    assert_int_equal(c->gc_ttl_s, 7200);
+    assert_true(c->insecure);
+    assert_int_equal(c->backup.directory_count, 1);
+    assert_string_equal(c->backup.directories[0], "c");
+    assert_int_equal(c->peer_count, 0);
+    assert_string_equal(c->join, "[::1]:7433");
+    assert_string_equal(c->password, "a \"b\": #c");
+    assert_string_equal(c->auth, "scram");
+    assert_string_equal(c->cluster_name, "a: \"b\" \\ #c=d");
+    config_free(c);
+}
+
+static void refuse_settings(char *const *environment, const char *const *flags, const char *start)
+{
+    struct config *c = NULL;
+    struct status *st = load_text(HEAD PEER, environment, flags, &c);
+    assert_true(status_is(st, STATUS_INVALID));
+    if (strstr(st->message, start) == NULL) {
+        fail_msg("\"%s\" lacks \"%s\"", st->message, start);
+    }
+    status_free(st);
+}
+
+static void a_bad_setting_is_named(void **state)
+{
+    (void)state;
+    refuse_settings(VARIABLES("SHERDD_NODE_IDD=1"), NULL, "SHERDD_NODE_IDD: unknown key \"idd\"");
+    refuse_settings(VARIABLES("SHERDD_PORTS_SQL=x"), NULL, "SHERDD_PORTS_SQL: \"ports.sql\" must");
+    refuse_settings(VARIABLES("SHERDD_NODE_ROLES=[a"), NULL, "SHERDD_NODE_ROLES:");
+    refuse_settings(VARIABLES("SHERDD_SQL_PASSWORD=\t"), NULL, "$SHERDD_SQL_PASSWORD");
+    refuse_settings(NULL, FLAGS("node.id"), "--set \"node.id\" has no value");
+    refuse_settings(NULL, FLAGS("sql.password=x"), "--set: unknown key \"password\"");
+    refuse_settings(NULL, FLAGS("=1"), "--set: unknown key \"\"");
+    refuse_settings(NULL, FLAGS("node.id=", "node.ordinal_base=1", "node.host=10.0.0.7"),
+                    "has no ordinal");
+    refuse_settings(NULL, FLAGS("node.id=", "node.ordinal_base=1", "node.host=db.zone-1"),
+                    "has no ordinal");
+}
+
+/* One configuration serves all nodes of a set: the listed ones found it, and later ones join. */
+static void the_id_comes_from_the_ordinal(void **state)
+{
+    (void)state;
+    char *const *set = VARIABLES(
+        "SHERDD_NODE_ORDINAL_BASE=1", "SHERDD_STORAGE_DATA_DIR=d", "SHERDD_CLUSTER_JOIN=db:7433",
+        "SHERDD_CLUSTER_INITIAL=[{node: 1, host: db-0.x1, grpc_port: 7433, raft_port: 7434}]");
+    struct config *c = NULL;
+    assert_null(load_text("", set, FLAGS("node.host=db-0.x1"), &c));
+    assert_int_equal(c->node_id, 1);
+    assert_int_equal(c->peer_count, 1);
+    assert_null(c->join);
+    config_free(c);
+    assert_null(load_text("", set, FLAGS("node.host=db-11"), &c));
+    assert_int_equal(c->node_id, 12);
+    assert_int_equal(c->peer_count, 0);
+    assert_string_equal(c->join, "db:7433");
+    config_free(c);
+    assert_null(load_text("", set, FLAGS("node.host=db-0.x1", "node.id=101"), &c));
+    assert_int_equal(c->node_id, 101);
+    assert_int_equal(c->peer_count, 0);
+    config_free(c);
 }
 
 /* Damaged copies of the sample: an answer each time, never a crash. */
@@ -363,6 +455,9 @@ int main(void)
         cmocka_unit_test(a_name_that_is_not_loopback_logs_in_by_password),
         cmocka_unit_test(the_password_is_read_from_its_file),
         cmocka_unit_test(dev_is_one_node_with_all_roles),
+        cmocka_unit_test(flags_override_variables_which_override_the_file),
+        cmocka_unit_test(a_bad_setting_is_named),
+        cmocka_unit_test(the_id_comes_from_the_ordinal),
         cmocka_unit_test(damaged_files_never_crash),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,14 @@
+/* Lays the settings of the environment and the command line over a configuration's document. */
+#ifndef BASE_CONFIG_SETTINGS_H
+#define BASE_CONFIG_SETTINGS_H
+
+#include "base/config.h"
+#include "conf.h"
+
+#define CONFIG_PASSWORD_VARIABLE CONFIG_VARIABLE_PREFIX "SQL_PASSWORD"
+
+/* *out_password is the value of CONFIG_PASSWORD_VARIABLE, borrowed from `s`, or NULL. */
+struct status *config_settings_apply(const struct config_settings *s, struct conf *c,
+                                     const char **out_password) STATUS_MUST_CHECK;
+
+#endif

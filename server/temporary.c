@@ -1,0 +1,261 @@
+/*
+ * See temporary.h.
+ *
+ * Ports. The kernel chooses each one for a socket that is bound but does not listen. No other
+ * process is given that port while the socket is open, yet the server's own listener may bind it.
+ *
+ * Folders. A server holds a lock on its folder. One that was killed with SIGKILL leaves the folder
+ * behind without a lock, and a later server of the same user deletes it.
+ */
+#include "temporary.h"
+
+#include "base/disk_sync.h"
+#include "base/mem.h"
+
+#include <arpa/inet.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#define FOLDER_PREFIX "sherd-temporary-"
+#define ABANDONED_AFTER_S 60 /* A younger folder may be one that is about to be locked. */
+#define PARENT_POLL_MS 200   /* where the kernel cannot report the parent's end */
+#define OPEN_FOLDERS_MAX 8
+
+enum { PORT_COUNT = 4 };
+static const char *const port_keys[PORT_COUNT] = {"sql", "grpc", "raft", "http"};
+
+struct temporary {
+    char *folder;
+    int lock_fd;
+    int sockets[PORT_COUNT];
+    uint16_t ports[PORT_COUNT];
+};
+
+/* ---- folders ---- */
+
+static const char *folders_home(void)
+{
+    const char *given = getenv("TMPDIR");
+    return given != NULL && given[0] == '/' ? given : "/tmp";
+}
+
+static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *walk)
+{
+    (void)status;
+    (void)kind;
+    (void)walk;
+    (void)remove(path); /* What stays is left to a later server. */
+    return 0;
+}
+
+static void remove_folder(const char *path)
+{
+    (void)nftw(path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+}
+
+/* Returns the descriptor that holds the lock, or -1. */
+static int lock_folder(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        (void)close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+static void remove_if_abandoned(const char *path)
+{
+    struct stat s;
+    if (lstat(path, &s) != 0 || s.st_uid != geteuid() ||
+        time(NULL) - s.st_mtime < ABANDONED_AFTER_S) {
+        return;
+    }
+    int fd = lock_folder(path);
+    if (fd >= 0) {
+        remove_folder(path);
+        (void)close(fd);
+    }
+}
+
+static void remove_abandoned_folders(void)
+{
+    DIR *home = opendir(folders_home());
+    if (home == NULL) {
+        return;
+    }
+    for (const struct dirent *e = readdir(home); e != NULL; e = readdir(home)) {
+        if (strncmp(e->d_name, FOLDER_PREFIX, strlen(FOLDER_PREFIX)) == 0 &&
+            strlen(e->d_name) == strlen(FOLDER_PREFIX "XXXXXX")) {
+            char *path = mem_printf("%s/%s", folders_home(), e->d_name);
+            remove_if_abandoned(path);
+            mem_free(path);
+        }
+    }
+    (void)closedir(home);
+}
+
+static struct status *make_folder(struct temporary *t)
+{
+    char *path = mem_printf("%s/" FOLDER_PREFIX "XXXXXX", folders_home());
+    if (mkdtemp(path) == NULL) {
+        mem_free(path);
+        return status_hint(status_new(IO, "could not create a directory in \"%s\": %s",
+                                      folders_home(), strerror(errno)),
+                           "Name another folder in TMPDIR.");
+    }
+    t->folder = path;
+    t->lock_fd = lock_folder(path);
+    return t->lock_fd >= 0 ? NULL
+                           : status_new(IO, "could not lock \"%s\": %s", path, strerror(errno));
+}
+
+/* ---- ports ---- */
+
+static struct status *reserve_port(int *out_socket, uint16_t *out_port)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t size = sizeof(address);
+    int on = 1;
+    int fd = *out_socket = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    /* SO_REUSEADDR comes after bind(), so that the kernel chooses a port that nobody else has. */
+    if (fd < 0 || bind(fd, (struct sockaddr *)&address, size) != 0 ||
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
+        getsockname(fd, (struct sockaddr *)&address, &size) != 0) {
+        return status_new(IO, "could not get a free port on 127.0.0.1: %s", strerror(errno));
+    }
+    *out_port = ntohs(address.sin_port);
+    return NULL;
+}
+
+static void release_ports(struct temporary *t)
+{
+    for (int i = 0; i < PORT_COUNT; i++) {
+        if (t->sockets[i] >= 0) {
+            (void)close(t->sockets[i]);
+            t->sockets[i] = -1;
+        }
+    }
+}
+
+/* ---- the parent ---- */
+
+/* PR_SET_PDEATHSIG would not do: it fires when the thread that started us ends. */
+static void *watch_parent(void *arg)
+{
+    pid_t parent = (pid_t)(intptr_t)arg;
+    struct pollfd end = {.fd = (int)syscall(SYS_pidfd_open, parent, 0), .events = POLLIN};
+    while (getppid() == parent) {
+        (void)poll(&end, 1, end.fd >= 0 ? -1 : PARENT_POLL_MS);
+    }
+    (void)kill(getpid(), SIGTERM);
+    return NULL;
+}
+
+static struct status *start_watching_parent(void)
+{
+    sigset_t all, before;
+    pthread_t thread;
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the thread's argument is a number. */
+    int error = pthread_create(&thread, NULL, watch_parent, (void *)(intptr_t)getppid());
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (error != 0) {
+        return status_new(IO, "could not start a thread: %s", strerror(error));
+    }
+    (void)pthread_detach(thread);
+    return NULL;
+}
+
+/* ---- life ---- */
+
+struct status *temporary_create(struct temporary **out)
+{
+    struct temporary *t = MEM_NEW(struct temporary);
+    t->lock_fd = -1;
+    for (int i = 0; i < PORT_COUNT; i++) {
+        t->sockets[i] = -1;
+    }
+    disk_sync_turn_off();
+    struct status *st = make_folder(t);
+    for (int i = 0; st == NULL && i < PORT_COUNT; i++) {
+        st = reserve_port(&t->sockets[i], &t->ports[i]);
+    }
+    if (st == NULL) {
+        st = start_watching_parent();
+    }
+    if (st != NULL) {
+        temporary_destroy(t);
+        return st;
+    }
+    *out = t;
+    return NULL;
+}
+
+struct status *temporary_configure(const struct temporary *t, struct config_settings settings,
+                                   struct config **out_config)
+{
+    char ports[PORT_COUNT][32];
+    for (int i = 0; i < PORT_COUNT; i++) {
+        (void)snprintf(ports[i], sizeof(ports[i]), "ports.%s=%u", port_keys[i], t->ports[i]);
+    }
+    const char *defaults[] = {ports[0],
+                              ports[1],
+                              ports[2],
+                              ports[3],
+                              "sql.socket_dir=off",
+                              "audit.enabled=false",
+                              "storage.reserve_mb=0",
+                              NULL};
+    char *data = mem_printf("%s/data", t->folder);
+    settings.defaults = defaults;
+    struct status *st = config_dev(data, 0, &settings, out_config);
+    /* Without syncs, data that outlives the server could be damaged. */
+    if (st == NULL && strcmp((*out_config)->data_dir, data) != 0) {
+        st = status_hint(status_new(INVALID, "--temporary does not take \"storage.data_dir\""),
+                         "Its data is thrown away. Use --dev --data DIR to keep data.");
+        config_free(*out_config);
+        *out_config = NULL;
+    }
+    mem_free(data);
+    return st;
+}
+
+void temporary_announce(struct temporary *t, const struct config *c)
+{
+    release_ports(t);
+    printf("postgresql://sherd@%s:%u/sherd\n", c->host, c->sql_port);
+    (void)fflush(stdout);
+}
+
+void temporary_destroy(struct temporary *t)
+{
+    if (t == NULL) {
+        return;
+    }
+    release_ports(t);
+    if (t->folder != NULL) {
+        remove_folder(t->folder);
+        remove_abandoned_folders();
+    }
+    if (t->lock_fd >= 0) {
+        (void)close(t->lock_fd);
+    }
+    mem_free(t->folder);
+    mem_free(t);
+}

@@ -1,0 +1,119 @@
+#!/usr/bin/python3
+"""Nodes that have no configuration file and change their addresses, and a local cluster that grows and shrinks."""
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import psycopg2
+
+from cluster import Cluster, query
+from ports import free_port_range, give_back
+from server import SHERDD, await_that, expect, expect_text, run_cases
+
+PATIENCE_S = 120
+
+
+class Nodes:
+    """Three nodes with the same ports on different loopback addresses, configured by variables and flags alone."""
+
+    def __init__(self):
+        self.dir = tempfile.mkdtemp(prefix="sherd-test-")
+        self.port = free_port_range(1)
+        self.hosts = {n: f"127.0.1.{n}" for n in (1, 2, 3)}
+        self.listed = dict(self.hosts)  # what cluster.initial says
+        self.processes = {}
+
+    def start(self, *numbers):
+        initial = ", ".join(f"{{node: {n}, host: {host}, grpc_port: {self.port + 1}, raft_port: {self.port + 2}}}"
+                            for n, host in self.listed.items())
+        variables = {"SHERDD_CLUSTER_INITIAL": f"[{initial}]", "SHERDD_SQL_PASSWORD": "secret", "SHERDD_SQL_SOCKET_DIR": "off",
+                     "SHERDD_RAFT_ELECTION_MS": "2000",
+                     **{f"SHERDD_PORTS_{name}": str(self.port + i) for i, name in enumerate(("SQL", "GRPC", "RAFT", "HTTP"))}}
+        for n in numbers:
+            flags = [f"--set=node.id={n}", f"--set=node.host={self.hosts[n]}", f"--set=storage.data_dir={self.dir}/{n}"]
+            self.processes[n] = subprocess.Popen([SHERDD, *flags], env={**os.environ, **variables}, stdout=subprocess.DEVNULL)
+
+    def kill(self, *numbers):
+        for n in numbers:
+            self.processes[n].kill()
+            self.processes.pop(n).wait()
+
+    def ask(self, n, sql):
+        """Repeats the statement until the node has answered it."""
+        def attempt():
+            expect(self.processes[n].poll() is None, f"node {n} has ended with {self.processes[n].poll()}")
+            try:
+                with psycopg2.connect(host=self.hosts[n], port=self.port, user="sherd", password="secret", connect_timeout=30) as c:
+                    return query(c, sql) or [()]
+            except psycopg2.OperationalError:
+                return None
+        return await_that(attempt, f"node {n} answers {sql}", PATIENCE_S)
+
+    def write(self, n, value):
+        self.ask(n, f"INSERT INTO t VALUES ({value}) ON CONFLICT DO NOTHING")
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, value, trace):
+        self.kill(*list(self.processes))
+        for n in self.hosts if kind is not None else ():
+            subprocess.run(["tail", "-n", "15", f"{self.dir}/{n}/log/system.log"])
+        shutil.rmtree(self.dir)
+        give_back(self.port)
+
+
+def nodes_change_their_addresses():
+    with Nodes() as c:
+        c.start(1, 2, 3)
+        c.ask(1, "CREATE TABLE IF NOT EXISTS t (id int PRIMARY KEY)")
+        for n in (2, 3):
+            c.write(n, n)
+        # Two nodes move one after the other, and nobody corrects cluster.initial.
+        for n in (2, 3):
+            c.kill(n)
+            c.hosts[n] = f"127.0.2.{n}"
+            c.start(n)
+            c.write(n, 10 + n)
+        # The third one has seen that. It finds them after a restart, and they form a majority without it.
+        wanted = [(c.hosts[2],), (c.hosts[3],)]
+        await_that(lambda: all(host in open(f"{c.dir}/1/identity").read() for (host,) in wanted), "node 1 notes the addresses", PATIENCE_S)
+        c.kill(1)
+        c.write(2, 20)
+        c.start(1)
+        c.write(1, 21)
+        # All move while they are stopped. Only the corrected list tells them where the others are.
+        c.kill(1, 2, 3)
+        c.hosts = {n: f"127.0.3.{n}" for n in c.hosts}
+        c.listed = dict(c.hosts)
+        c.start(1, 2, 3)
+        for n in c.hosts:
+            c.write(n, 30 + n)
+        rows = c.ask(3, "SELECT array_agg(id ORDER BY id) FROM t")
+        expect(rows == [([2, 3, 12, 13, 20, 21, 31, 32, 33],)], str(rows))
+
+
+def a_local_cluster_grows_and_shrinks():
+    c = Cluster(4)
+    c.nodes = 3  # The ports of a fourth node are reserved.
+    with c:
+        def local(*words, check=True):
+            return c.cli("local", *words, "--dir", c.dir, check=check, timeout=600)
+        query(c.connect(1), "CREATE TABLE t AS SELECT 7 AS v")
+        refused = local("remove", "3", check=False)
+        expect(refused.returncode == 1 and os.path.isdir(f"{c.dir}/node3/data"), f"two nodes would remain: {refused.stderr}")
+        expect_text(local("add").stdout, "Node 4 has joined")
+        expect(query(c.connect(4), "TABLE t") == [(7,)], "the new node does not serve")
+        expect_text(local("remove", "1").stdout, "Node 1 is removed")
+        expect(not os.path.exists(f"{c.dir}/node1"), "its folder is left")
+        expect_text(local("start", "1", check=False).stderr, "node 1 has been removed")
+        local("down")
+        expect_text(local("add", check=False).stderr, "does not answer", "sherd local up")
+        expect_text(local("up").stdout, f"-p {c.sql_port(2)} -U sherd", f"Console: http://127.0.0.1:{c.sql_port(2) + 3}/")
+        expect(query(c.connect(4), "TABLE t") == [(7,)], "the row is lost")
+
+
+if __name__ == "__main__":
+    sys.exit(run_cases([(fn.__name__, fn) for fn in (nodes_change_their_addresses, a_local_cluster_grows_and_shrinks)]))
