@@ -93,10 +93,11 @@ sherd_pinned_library(PkgConfig::ICU unicode/ucol.h LIBRARIES icui18n icuuc icuda
 sherd_pinned_library(sherd_ext_stemmer libstemmer.h LIBRARIES stemmer)
 sherd_pinned_library(sherd_ext_pgquery pg_query.h LIBRARIES pg_query)
 
-# What gRPC's security depends on (OpenSSL, c-ares, zlib) stays shared, so that the system's updates reach it.
+# What gRPC's security depends on (OpenSSL, c-ares, zlib) stays shared, so that the system's updates reach it. The archives of
+# other systems need libraries that grpc.pc does not name, and a build there is for that system only, so it keeps the shared forms.
 set(grpc_items)
 foreach(item IN LISTS GRPC_LINK_LIBRARIES)
-  if(item MATCHES "/lib(grpc|gpr|upb|re2|address_sorting|absl_[a-z0-9_]+)\\.so$")
+  if(debian_12 AND item MATCHES "/lib(grpc|gpr|upb|re2|address_sorting|absl_[a-z0-9_]+)\\.so$")
     sherd_either_form(item ${item})
   endif()
   list(APPEND grpc_items ${item})

@@ -6,17 +6,37 @@ set(package ${CMAKE_SOURCE_DIR}/config/package)
 add_custom_command(OUTPUT ${made}/sherd.1 ${made}/sherdd.1 ${made}/sherd.bash
   COMMAND ${CMAKE_SOURCE_DIR}/scripts/manuals.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${made}
   DEPENDS sherd sherdd scripts/manuals.py VERBATIM)
-add_custom_target(product DEPENDS ${made}/sherd.1)
+
+# The notices of what is compiled or linked into each package. They do not go under share/doc, which slim container images leave out.
+get_property(archives GLOBAL PROPERTY SHERD_ARCHIVES)
+list(REMOVE_DUPLICATES archives)
+set(in_all ${FCONTEXT_ARCHIVE} ${CMAKE_SYSROOT}/usr/include/uthash.h)
+set(in_library ${in_all})
+set(in_client ${archives})
+list(FILTER in_client EXCLUDE REGEX "/lib(raft|pg_query|icu[a-z0-9]*|stemmer)\\.a$")
+list(APPEND in_client ${in_all})
+set(in_server ${archives} ${in_all} /usr/share/javascript/chart.js/chart.min.js)
+if(JEMALLOC_LIBRARY)
+  list(APPEND in_server ${JEMALLOC_LIBRARY})
+endif()
+foreach(component server client library)
+  add_custom_command(OUTPUT ${made}/licenses/${component}.txt
+    COMMAND ${CMAKE_SOURCE_DIR}/scripts/notices.py ${made}/licenses/${component}.txt ${in_${component}}
+    DEPENDS scripts/notices.py ${in_${component}} VERBATIM)
+  list(APPEND notices ${made}/licenses/${component}.txt)
+  install(FILES ${made}/licenses/${component}.txt DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses COMPONENT ${component})
+endforeach()
+
+add_custom_target(product DEPENDS ${made}/sherd.1 ${notices})
 add_dependencies(product sherd sherdd sherd_shared sherd_static)
 
 install(TARGETS sherdd COMPONENT server)
 install(FILES ${made}/sherdd.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT server)
 install(FILES ${package}/sherd.service DESTINATION lib/systemd/system COMPONENT server)
-install(FILES ${package}/first.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT server)
+install(FILES ${package}/first.yaml ${package}/container-logger.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT server)
 install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT server PATTERN package EXCLUDE)
 install(DIRECTORY docs TYPE DOC COMPONENT server)
 install(FILES README.md CHANGELOG.md TYPE DOC COMPONENT server)
-# sherdd contains LevelDB. Its licence does not go under share/doc, which slim container images leave out.
 install(FILES ${LEVELDB_TREE}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME leveldb.txt COMPONENT server)
 
 install(TARGETS sherd COMPONENT client)

@@ -14,7 +14,8 @@ tests=(ansible-core iproute2 nftables python3-psycopg2 python3-psycopg python3-a
        python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java patchelf chromium fonts-dejavu-core)
 apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml)
 lint=(clang-format clang-tidy cppcheck flake8 mypy shellcheck ansible-lint)
-command -v npm >/dev/null || lint+=(npm) # A Node.js from elsewhere brings its own.
+package=(patchelf)
+command -v npm >/dev/null || { lint+=(npm); package+=(npm); } # A Node.js from elsewhere brings its own.
 fuzz=(clang)
 chaos=(e2fsprogs util-linux fiu-utils faketime)
 hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client)
@@ -40,7 +41,7 @@ for arg in "$@"; do
     --fuzz) want+=("${fuzz[@]}") ;;
     --chaos) want+=("${chaos[@]}") ;;
     --apps) want+=("${apps[@]}") ;;
-    --package) want+=(patchelf) ;;
+    --package) want+=("${package[@]}") ;;
     --hosts) want+=("${hosts[@]}") ;;
     *) echo "usage: $0 [--tests] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package]" >&2; exit 2 ;;
     esac

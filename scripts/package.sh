@@ -1,6 +1,17 @@
 #!/usr/bin/env bash
-# Builds the Debian packages into build/release/packages.
+# Builds the Debian packages, the tarball and the npm package into build/release/packages (docs/INSTALL.md).
+#   scripts/package.sh [--deb]       --deb: only the Debian packages
 set -euo pipefail
 cd "$(dirname "$0")/.."
+case "$*" in
+"" | --deb) ;;
+*) echo "usage: $0 [--deb]" >&2; exit 2 ;;
+esac
+grep -qx VERSION_CODENAME=bookworm /etc/os-release ||
+    echo "warning: packages built here need this system's C library or a newer one. Build releases on Debian 12." >&2
 scripts/build.sh release
 cpack --config build/release/CPackConfig.cmake
+if [ "$*" != --deb ]; then
+    scripts/install-packages.sh --package
+    /usr/bin/python3 -B scripts/bundle.py build/release build/release/packages
+fi

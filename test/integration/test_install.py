@@ -2,6 +2,7 @@
 """What `cmake --install` and the Debian packages give: a program is built against it by sherd.pc, both ways."""
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -46,7 +47,12 @@ def packages(to):
     for name, path in (("sherd-server", "sherd.service"), ("sherd-client", "usr/bin/sherd"), ("libsherd0", "libsherd.so.0"),
                        ("libsherd-dev", "sherd.h")):
         expect(path in sh(to, f"dpkg-deb --contents {name}_*.deb"), f"{name} lacks {path}")
-    expect("libraft" in sh(to, "dpkg-deb --field sherd-server_*.deb Depends"), "the server names no libraries")
+    needs = sh(to, "dpkg-deb --field sherd-server_*.deb Depends")
+    expect("libssl3" in needs, "the server does not use the system's OpenSSL")
+    expect(not re.search("libraft|libpg-query|libicu|libstemmer|libleveldb|libboost", needs), f"a pinned library is not linked in: {needs}")
+    notices = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/server.txt")
+    for name in ("libraft-dev 0.15.0", "libpg-query-dev 15-4.0", "libicu-dev 72.1", "libstemmer-dev 2.2", "libjemalloc-dev", "GNU LESSER"):
+        expect(name in notices, f"the notices lack {name}")
 
 
 if __name__ == "__main__":

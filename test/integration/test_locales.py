@@ -72,6 +72,9 @@ def defaults(port):
 
 def upgraded(c):
     """Node 2 starts again with a library that gives ICU, its orders and the stemmer other versions, and with other tzdata."""
+    if "libicuuc" not in subprocess.run(["ldd", f"{c.binaries}/sherdd"], capture_output=True, text=True, check=True).stdout:
+        print("not tried: a release build has ICU linked in, where no other library can stand in for it")
+        return
     subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", f"{c.dir}/icu.so"], input=NEWER_ICU + NEWER_LIBRARIES, text=True,
                    check=True)
     Wire(c.port, database="shop").rows(BY_LIBRARIES)

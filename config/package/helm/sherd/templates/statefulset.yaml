@@ -1,0 +1,151 @@
+{{- if eq (empty .Values.tlsSecret) (not .Values.insecure) }}
+{{- fail "set either tlsSecret, or insecure=true if only trusted pods can reach the nodes" }}
+{{- end }}
+{{- if or (lt (int .Values.founders) 1) (lt (int .Values.replicas) (int .Values.founders)) }}
+{{- fail "founders must be at least 1, and at most replicas" }}
+{{- end }}
+{{- if and .Values.insecure (ne .Values.serviceType "ClusterIP") }}
+{{- fail "a cluster without TLS must not be reachable from outside: leave serviceType at ClusterIP" }}
+{{- end }}
+{{- $password := required "set passwordSecret to the Secret that has the superuser's password" .Values.passwordSecret }}
+{{- $scheme := ternary "HTTP" "HTTPS" .Values.insecure }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "sherd.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ .Release.Name }}-nodes
+  replicas: {{ .Values.replicas }}
+  # No node is ready without a majority, so pods must not wait for each other to start. Updates still go one pod at a time.
+  podManagementPolicy: Parallel
+  minReadySeconds: 15
+  selector:
+    matchLabels: {{- include "sherd.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "sherd.labels" . | nindent 8 }}
+      annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
+    spec:
+      terminationGracePeriodSeconds: {{ add .Values.drainSeconds 30 }}
+      automountServiceAccountToken: false
+      # The variables of a Service named "sherdd" would be taken for settings.
+      enableServiceLinks: false
+      imagePullSecrets: {{- toYaml .Values.image.pullSecrets | nindent 8 }}
+      nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
+      tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
+      affinity:
+        {{- if .Values.affinity }}
+        {{- toYaml .Values.affinity | nindent 8 }}
+        {{- else }}
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: {{ . }}
+                labelSelector:
+                  matchLabels: {{- include "sherd.selector" $ | nindent 20 }}
+            {{- end }}
+        {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 999
+        runAsGroup: 999
+        fsGroup: 999
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: sherd
+          image: "{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [sh, -c, {{ printf "%sexec sherdd \"$@\"" (include "sherd.newIds" .) | quote }}, sherdd]
+          args:
+            - --set=sql.socket_dir=off
+            {{- range $key, $value := .Values.settings }}
+            - {{ printf "--set=%s=%s" $key (ternary $value (toJson $value) (kindIs "string" $value)) | quote }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - {name: SHERDD_NODE_HOST, value: "$(POD_NAME).{{ include "sherd.domain" . }}"}
+            - {name: SHERDD_NODE_ORDINAL_BASE, value: "1"}
+            - {name: SHERDD_NODE_LISTEN, value: 0.0.0.0}
+            - name: SHERDD_NODE_HTTP_NAMES
+              value: {{ .Release.Name }},{{ .Release.Name }}.{{ .Release.Namespace }},{{ include "sherd.service" . }}
+            - {name: SHERDD_CLUSTER_NAME, value: {{ .Release.Name | quote }}}
+            - {name: SHERDD_CLUSTER_INITIAL, value: {{ include "sherd.founders" . | quote }}}
+            - {name: SHERDD_CLUSTER_JOIN, value: "{{ include "sherd.service" . }}:7433"}
+            - {name: SHERDD_STORAGE_DATA_DIR, value: /var/lib/sherd/data}
+            - {name: SHERDD_LOG_DIR, value: /var/lib/sherd/log}
+            {{- range list "SHERDD_SQL_PASSWORD" "SHERD_PASSWORD" }}
+            - name: {{ . }}
+              valueFrom: {secretKeyRef: {name: {{ $password | quote }}, key: password}}
+            {{- end }}
+            {{- if .Values.insecure }}
+            - {name: SHERDD_INSECURE, value: "true"}
+            {{- else }}
+            - {name: SHERDD_TLS_DIR, value: /etc/sherd/certs}
+            - {name: SHERD_CERTS, value: /etc/sherd/certs}
+            {{- end }}
+          ports:
+            - {name: sql, containerPort: 7432}
+            - {name: grpc, containerPort: 7433}
+            - {name: raft, containerPort: 7434}
+            - {name: http, containerPort: 7435}
+          # /live does not depend on other nodes: restarting this one would not bring a lost majority back.
+          startupProbe:
+            httpGet: {path: /live, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: {path: /live, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - >-
+                    {{ include "sherd.newIds" . }}exec timeout {{ .Values.drainSeconds }}
+                    sherd node drain "${SHERDD_NODE_ID:-$((${POD_NAME##*-} + 1))}" -h "$SHERDD_NODE_HOST"
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/sherd}
+            {{- if .Values.tlsSecret }}
+            - {name: certs, mountPath: /etc/sherd/certs, readOnly: true}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      volumes:
+        {{- if .Values.tlsSecret }}
+        - name: certs
+          secret: {secretName: {{ .Values.tlsSecret | quote }}, defaultMode: 288} # 0440: a key that everybody may read is refused
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.storage.size }}

@@ -1,0 +1,107 @@
+#!/usr/bin/python3
+"""Makes the tarball and the npm package from a release build. scripts/package.sh calls this.
+
+Both are the installed tree, and in lib/sherd every shared library that it needs apart from the C library. Each program and
+library finds the others relative to its own place, so the tree runs from any folder.
+"""
+import argparse
+import json
+import os
+import pathlib
+import platform
+import re
+import shutil
+import subprocess
+import tarfile
+import tempfile
+
+import notices
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+ZONES = pathlib.Path("/usr/share/zoneinfo")
+# These belong to the C library, which must be the host's.
+OF_THE_HOST = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|util|anl))\.so")
+NODE_ARCHITECTURES = {"x86_64": "x64", "aarch64": "arm64"}
+
+
+def run(*command: object) -> str:
+    return subprocess.run([str(word) for word in command], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def libraries_of(*programs: pathlib.Path) -> dict[str, pathlib.Path]:
+    """By the name under which they are loaded."""
+    listing = run("ldd", *programs)
+    if "not found" in listing:
+        raise SystemExit(f"a library is missing:\n{listing}")
+    return {name: pathlib.Path(path) for name, path in re.findall(r"(\S+) => (/.*) \(0x", listing) if not OF_THE_HOST.match(name)}
+
+
+def copy_library(source: pathlib.Path, target: pathlib.Path, search_path: str) -> None:
+    target.parent.mkdir(parents=True, exist_ok=True)
+    shutil.copyfile(source, target)
+    run("patchelf", "--set-rpath", search_path, target)
+
+
+def make_tree(build: pathlib.Path, top: pathlib.Path) -> set[str]:
+    """Returns the names of the libraries that the server needs."""
+    run("cmake", "--install", build, "--prefix", top, "--strip")
+    server, client, sdk = top / "bin/sherdd", top / "bin/sherd", (top / "lib/libsherd.so").resolve()
+    libraries = libraries_of(server, client, sdk)
+    of_server = set(libraries_of(server))
+    for name, path in libraries.items():
+        copy_library(path, top / "lib/sherd" / name, "$ORIGIN")
+    provider = libraries["libcrypto.so.3"].parent / "ossl-modules/legacy.so"  # pgcrypto's old ciphers
+    copy_library(provider, top / "lib/sherd/ossl-modules/legacy.so", "$ORIGIN/..")
+    for program, search_path in ((server, "$ORIGIN/../lib/sherd"), (client, "$ORIGIN/../lib/sherd"), (sdk, "$ORIGIN/sherd")):
+        run("patchelf", "--set-rpath", search_path, program)
+    # npm packages cannot hold links, so they are followed.
+    shutil.copytree(ZONES, top / "share/sherd/zoneinfo", ignore=shutil.ignore_patterns("posix", "right", "localtime"))
+    (top / "share/sherd/licenses/bundled.txt").write_text(notices.text_of([*libraries.values(), provider, ZONES / "tzdata.zi"]))
+    return of_server
+
+
+def as_distributed(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    entry.uid = entry.gid = 0
+    entry.uname = entry.gname = "root"
+    entry.mode = 0o755 if entry.isdir() or entry.mode & 0o100 else 0o644
+    return entry
+
+
+def pack(folder: pathlib.Path, target: pathlib.Path, level: int) -> None:
+    with tarfile.open(target, "w:gz", compresslevel=level) as archive:
+        archive.add(folder, folder.name, filter=as_distributed)
+    print(target)
+
+
+def make_npm_tree(top: pathlib.Path, of_server: set[str], version: str, package: pathlib.Path) -> None:
+    shutil.copytree(ROOT / "config/package/npm", package)
+    for part in ("bin/sherdd", "lib/sherd/ossl-modules/legacy.so", *(f"lib/sherd/{name}" for name in of_server)):
+        (package / "server" / part).parent.mkdir(parents=True, exist_ok=True)
+        os.link(top / part, package / "server" / part)
+    for part in ("share/sherd/zoneinfo", "share/sherd/licenses"):
+        shutil.copytree(top / part, package / "server" / part)
+    description = json.loads((package / "package.json").read_text())
+    description.update(version=version, cpu=[NODE_ARCHITECTURES[platform.machine()]])
+    (package / "package.json").write_text(json.dumps(description, indent=2) + "\n")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=pathlib.Path, help="the build folder")
+    parser.add_argument("out", type=pathlib.Path, help="the folder for the results")
+    parser.add_argument("--trees", action="store_true", help="leave both as folders, without packing them (for tests)")
+    arguments = parser.parse_args()
+    version = run(arguments.build / "bin/sherdd", "--version").split()[1]
+    name = f"sherd-{version}-linux-{platform.machine()}"
+    out = arguments.out.resolve()
+    out.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=out) as scratch:
+        work = out if arguments.trees else pathlib.Path(scratch)
+        make_npm_tree(work / name, make_tree(arguments.build, work / name), version, work / "npm")
+        if not arguments.trees:
+            pack(work / name, out / f"{name}.tar.gz", 6)
+            print(out / run("npm", "pack", "--silent", "--pack-destination", out, work / "npm").strip())
+
+
+if __name__ == "__main__":
+    main()
