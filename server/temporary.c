@@ -218,6 +218,7 @@ struct status *temporary_configure(const struct temporary *t, struct config_sett
                               ports[1],
                               ports[2],
                               ports[3],
+                              "node.loops=1", /* A test suite starts many servers. */
                               "sql.socket_dir=off",
                               "audit.enabled=false",
                               "storage.reserve_mb=0",

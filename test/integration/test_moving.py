@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """Nodes that have no configuration file and change their addresses, and a local cluster that grows and shrinks."""
+import json
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -77,9 +79,9 @@ def nodes_change_their_addresses():
             c.hosts[n] = f"127.0.2.{n}"
             c.start(n)
             c.write(n, 10 + n)
-        # The third one has seen that. It finds them after a restart, and they form a majority without it.
-        wanted = [(c.hosts[2],), (c.hosts[3],)]
-        await_that(lambda: all(host in open(f"{c.dir}/1/identity").read() for (host,) in wanted), "node 1 notes the addresses", PATIENCE_S)
+        # The third one finds them after a restart, and they form a majority without it.
+        await_that(lambda: all(host in pathlib.Path(c.dir, str(n), "identity").read_text()
+                               for n in c.hosts for other, host in c.hosts.items() if other != n), "all note the addresses", PATIENCE_S)
         c.kill(1)
         c.write(2, 20)
         c.start(1)
@@ -106,6 +108,11 @@ def a_local_cluster_grows_and_shrinks():
         expect(refused.returncode == 1 and os.path.isdir(f"{c.dir}/node3/data"), f"two nodes would remain: {refused.stderr}")
         expect_text(local("add").stdout, "Node 4 has joined")
         expect(query(c.connect(4), "TABLE t") == [(7,)], "the new node does not serve")
+
+        def states():
+            status = c.cli("status", "-p", str(c.sql_port(2) + 1), "--json", check=False)
+            return [node["state"] for node in json.loads(status.stdout)["nodes"]] if status.returncode == 0 else []
+        await_that(lambda: states() == ["up"] * 4, "the cluster has heard of four nodes", PATIENCE_S)
         expect_text(local("remove", "1").stdout, "Node 1 is removed")
         expect(not os.path.exists(f"{c.dir}/node1"), "its folder is left")
         expect_text(local("start", "1", check=False).stderr, "node 1 has been removed")
