@@ -60,6 +60,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The loss of one region would stop {{ $value }} groups. Turn balancing on, and release shards that were placed by hand."
+      - alert: SherdPlacementRuleUnmet
+        expr: max by (job) (sherd_groups_against_rules) > 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} groups are not where a placement rule wants them. See sherd status."
       - alert: SherdShardsRescued
         expr: max by (job) (sherd_rescued_shards) > 0
         labels: {severity: critical}

@@ -3,7 +3,7 @@
 
 #include "client_impl.h"
 #include "keys.h"
-#include "scheduler.h"
+#include "rules.h"
 
 #include <inttypes.h>
 
@@ -120,6 +120,24 @@ static struct status *check_move(const Sherd__V1__MetaStatusReply *r, const stru
     return need_node(r, move.to, true);
 }
 
+static struct status *check_rule(struct meta_client *c, const Sherd__V1__MetaStatusReply *r,
+                                 const struct shard_info *s, struct shard_wish more, struct arena *a)
+{
+    struct placement_rule rule = rule_of_range(&c->cache, s->start, s->end, a);
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        const Sherd__V1__NodeDesc *n = r->nodes[i]->node;
+        uint64_t id = n != NULL && n->address != NULL ? n->address->node_id : 0;
+        if (id != 0 && ((id == more.to && !placement_allows_replica(&rule, n->locality)) ||
+                        (id == more.leader && !placement_allows_leader(&rule, n->locality)))) {
+            return status_hint(REFUSE("the placement rule of shard %" PRIu64
+                                      " excludes node %" PRIu64,
+                                      s->shard_id, id),
+                               "The view sherd_placement_rules shows the rules.");
+        }
+    }
+    return NULL;
+}
+
 struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t shard_id,
                               struct shard_wish more, bool is_dry, struct arena *a)
 {
@@ -131,6 +149,7 @@ struct status *shard_wish_put(struct fiber *f, struct meta_client *c, uint64_t s
     uint64_t revision = 0;
     struct shard_wish w =
         meta_get(c, key, &value, &revision) ? shard_wish_decode(value) : (struct shard_wish){0};
+    TRY(check_rule(c, r, s, more, a));
     bool is_move = more.from != 0 || more.to != 0;
     if (is_move) {
         bool is_again =

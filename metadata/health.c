@@ -6,6 +6,7 @@
 #include "diverged.h"
 #include "keys.h"
 #include "locality.h"
+#include "rule_steps.h"
 #include "rules.h"
 
 #include <inttypes.h>
@@ -64,8 +65,9 @@ static void look_at_shard(struct meta_sched *m, struct sched_shard *ss, uint32_t
         now.leaderless = ss->leader_node == 0;
         now.underreplicated = voters_up(m->server, d->replicas, d->n_replicas) <
                               (shard_nodes < factor ? shard_nodes : factor);
-        now.in_one_region =
-            has_regions && locality_depends_on_one_region(m, d->replicas, d->n_replicas);
+        now.in_one_region = has_regions && !placement_has_few_regions(&rule_of(m, d)->stated) &&
+                            locality_depends_on_one_region(m, d->replicas, d->n_replicas);
+        now.against_rules = sched_is_against_rule(m, ss);
     }
     for (size_t i = 0; d != NULL && i < d->n_replicas; i++) {
         const Sherd__V1__ReplicaStatus *r = sched_report_of(m, ss, d->replicas[i]->node_id);
@@ -81,6 +83,7 @@ static void look_at_shard(struct meta_sched *m, struct sched_shard *ss, uint32_t
     m->health.leaderless += now.leaderless - ss->health.leaderless;
     m->health.underreplicated += now.underreplicated - ss->health.underreplicated;
     m->health.in_one_region += now.in_one_region - ss->health.in_one_region;
+    m->health.against_rules += now.against_rules - ss->health.against_rules;
     ss->health = now;
 }
 
@@ -105,6 +108,9 @@ void meta_health_set(struct meta_server *s, const Sherd__V1__ClusterHealth *h)
         {"sherd_groups_in_one_region",
          "Groups that the loss of one region would stop, in a cluster with three or more",
          h->groups_in_one_region},
+        {"sherd_groups_against_rules",
+         "Groups whose replicas or leader are not where a placement rule wants them",
+         h->groups_against_rules},
         {"sherd_rescued_shards",
          "Shards that may have lost commits in a rescue, until acknowledged", h->rescued},
     };
@@ -132,6 +138,8 @@ struct status *sched_health(struct fiber *f, struct meta_sched *m)
     h.shards_leaderless = m->health.leaderless;
     h.shards_underreplicated = m->health.underreplicated;
     h.groups_in_one_region = m->health.in_one_region;
+    h.groups_against_rules =
+        m->health.against_rules + !rule_may_lead_metadata(m, s->options.node_id);
     struct arena *a = arena_create(0);
     Sherd__V1__MetaMembers *members;
     struct status *st = members_read(s, a, &members);

@@ -1,6 +1,7 @@
 /*
  * The members of the metadata group: one that leaves or is lost is replaced, as a shard's replica is.
- * So is one in whose place another node would spread the voters better over the localities.
+ * So is one in whose place another node would spread the voters better over the localities, or
+ * would give the oracle's region a voter. The leadership goes to a voter in that region.
  *
  * The key `members` is the intent. It is absent until the first change: the group's configuration
  * stands for it. One step a pass, each of which can be repeated by the next leader:
@@ -20,11 +21,13 @@
 
 #include "base/log.h"
 #include "keys.h"
-#include "locality.h"
+#include "rules.h"
 
 #include <inttypes.h>
 
 #define STEP_MS 10000u /* a learner that needs longer is asked for again */
+#define ORACLE_REST_MS 10000u /* after a transfer that has failed */
+#define ORACLE_BEHIND_ENTRIES 16u
 #define VOTER SHERD__V1__REPLICA_ROLE__REPLICA_VOTER
 #define LEARNER SHERD__V1__REPLICA_ROLE__REPLICA_LEARNER
 
@@ -112,7 +115,9 @@ static void take_stock(struct change *c)
         if (!is_good(c, r->node_id) && (c->lost == NULL || is_leaving(c, r))) {
             c->lost = r;
         }
-        if (is_ready(c, r->node_id) && r->node_id != c->s->options.node_id) {
+        if (is_ready(c, r->node_id) && r->node_id != c->s->options.node_id &&
+            (c->heir == NULL || rule_may_lead_metadata(c->m, r->node_id) ||
+             !rule_may_lead_metadata(c->m, c->heir->node_id))) {
             c->heir = r;
         }
     }
@@ -121,8 +126,7 @@ static void take_stock(struct change *c)
 static uint64_t closeness(const struct change *c, uint64_t node_id, uint64_t without,
                           bool with_learners)
 {
-    return locality_closeness_to(c->m, c->members->replicas, c->members->n_replicas, node_id,
-                                 without, with_learners);
+    return rule_cost_for_metadata(c->m, c->members, node_id, without, with_learners);
 }
 
 static bool may_join(const struct change *c, uint64_t node_id)
@@ -135,7 +139,7 @@ static bool may_join(const struct change *c, uint64_t node_id)
 static uint64_t spread_gain(const struct change *c, uint64_t node_id)
 {
     uint64_t best = 0;
-    for (size_t i = 0; sched_may_balance(c->s) && i < c->members->n_replicas; i++) {
+    for (size_t i = 0; i < c->members->n_replicas; i++) {
         const Sherd__V1__ReplicaDesc *r = c->members->replicas[i];
         uint64_t before = closeness(c, r->node_id, 0, false);
         uint64_t after = closeness(c, node_id, r->node_id, false);
@@ -143,7 +147,7 @@ static uint64_t spread_gain(const struct change *c, uint64_t node_id)
             best = before - after;
         }
     }
-    return best;
+    return sched_may_balance(c->s) || best >= RULE_COST_UNMET / 2 ? best : 0;
 }
 
 /* The node with the largest such gain, while all voters are well; 0: none. */
@@ -226,6 +230,16 @@ static struct status *promote(struct fiber *f, struct change *c, Sherd__V1__Repl
 static struct status *hand_over(struct fiber *f, struct change *c)
 {
     return c->heir == NULL ? NULL : group_transfer(f, c->s->group, c->heir->replica_id);
+}
+
+/* No timestamps are handed out during a transfer, so it waits for a heir that has caught up. */
+static bool is_oracle_to_move(const struct change *c)
+{
+    return c->heir != NULL && !rule_may_lead_metadata(c->m, c->s->options.node_id) &&
+           rule_may_lead_metadata(c->m, c->heir->node_id) &&
+           loop_now_ns(c->s->loop) >= c->m->oracle_rests_until_ns &&
+           group_match_index(c->s->group, c->heir->replica_id) + ORACLE_BEHIND_ENTRIES >=
+               group_last_index(c->s->group);
 }
 
 static struct status *drop(struct fiber *f, struct change *c, const Sherd__V1__ReplicaDesc *r)
@@ -323,6 +337,12 @@ static struct status *step(struct fiber *f, struct change *c)
     take_stock(c);
     const Sherd__V1__NodeDesc *own = sched_node(c->m->view, c->s->options.node_id);
     if (own != NULL && meta_node_drains(c->s, own) && c->heir != NULL) {
+        return hand_over(f, c);
+    }
+    if (is_oracle_to_move(c)) {
+        LOGI("scheduler", "node %" PRIu64 " is to lead the metadata group, by the oracle's region",
+             c->heir->node_id);
+        c->m->oracle_rests_until_ns = loop_now_ns(c->s->loop) + ms_to_ns(ORACLE_REST_MS);
         return hand_over(f, c);
     }
     if (c->members->wanted < META_VOTERS_MIN) {

@@ -24,6 +24,7 @@
 #include "base/scoped.h"
 #include "history.h"
 #include "keys.h"
+#include "rule_steps.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -79,8 +80,8 @@ static enum border border_of(const struct pair *p)
     uint32_t index_id = get_u32(key.data + 4);
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (t->indexes[i]->index_id == index_id) {
-            return i == 0 && t->hash_buckets > 0 && key.len == BUCKET_KEY_BYTES ? BORDER_BUCKET
-                                                                                : BORDER_PLAIN;
+            uint32_t buckets = i == 0 ? t->hash_buckets : t->indexes[i]->hash_buckets;
+            return buckets > 0 && key.len == BUCKET_KEY_BYTES ? BORDER_BUCKET : BORDER_PLAIN;
         }
     }
     return index_id == t->moving_to ? BORDER_BUCKET : BORDER_DROPPED;
@@ -158,9 +159,11 @@ static struct status *check(const struct pair *p)
     }
     if (border == BORDER_BUCKET) {
         return status_hint(
-            REFUSE("shard %" PRIu64 " is a bucket of a hash-sharded table", p->right->shard_id),
-            "ALTER TABLE ... SET (shards = n) changes their number.");
+            REFUSE("shard %" PRIu64 " is a bucket of a hash-sharded table or index",
+                   p->right->shard_id),
+            "ALTER TABLE or ALTER INDEX ... SET (shards = n) changes their number.");
     }
+    TRY(sched_rules_allow_merge(p->m, p->left, p->right));
     if (max_mb != 0 && bytes_of_both(p) > (uint64_t)max_mb << 20) {
         return REFUSE("the two shards have %" PRIu64
                       " MB and would be split again: storage.shard_max_mb is %u",

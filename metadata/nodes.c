@@ -25,6 +25,7 @@
 #include "metadata/node_slots.h"
 #include "past.h"
 #include "quiet.h"
+#include "rule_steps.h"
 
 #include <inttypes.h>
 
@@ -559,6 +560,7 @@ struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, cons
         sched_merge_status(s->sched, a, reply);
         sched_load_status(s->sched, a, reply);
         sched_rescue_status(s->sched, a, reply);
+        sched_rules_status(s->sched, a, reply);
         sched_compare_status(s->sched, a, reply);
         sched_diverged_status(s->sched, a, reply);
     }

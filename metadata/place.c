@@ -42,7 +42,6 @@
 
 #include <inttypes.h>
 
-#define REPLICATION_FACTOR_DEFAULT 3u
 #define MOVE_VOTERS_MIN 3u
 #define CHANGE_CALL_MS 10000u
 /* A learner that needs longer goes on catching up and is asked for again. */
@@ -106,15 +105,7 @@ bool place_has_settled(const struct meta_sched *m)
 
 uint32_t sched_replication_factor(struct meta_server *s)
 {
-    const struct omap_entry *e =
-        omap_get(&s->fsm.map, slice_str(META_PREFIX_SETTING "replication_factor"));
-    if (e != NULL && e->value_len == 1) {
-        uint8_t c = omap_entry_value(e).data[0];
-        if (c >= '1' && c <= '9') {
-            return (uint32_t)(c - '0');
-        }
-    }
-    return REPLICATION_FACTOR_DEFAULT;
+    return meta_replication_factor(&s->fsm.map);
 }
 
 /* ---- one shard ---- */
@@ -439,7 +430,7 @@ static uint32_t voters_wanted(const struct place *p)
 struct health {
     uint32_t good_voters, learners;
     size_t lost;         /* index of a voter on a lost node; SIZE_MAX: none, as of those below */
-    size_t lost_learner; /* a learner on a lost node */
+    size_t lost_learner; /* a learner on a lost node, or on one that its rule excludes */
     size_t leaving;      /* a learner that was a voter */
     size_t diverged;     /* a voter or a learner whose rows differ from the majority's */
     size_t learner;      /* of the learners on good nodes, the furthest from the voters */
@@ -463,7 +454,7 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
         } else if (is_voter(r)) {
             h.good_voters += is_good;
             h.lost = is_good ? h.lost : i;
-        } else if (!is_good) {
+        } else if (!is_good || (!r->is_leaving && !rule_allows_replica(p->sched, d, r->node_id))) {
             h.lost_learner = i;
         } else {
             size_t near = near_on(p, d, r->node_id, 0);

@@ -69,6 +69,11 @@ bool placement_allows_leader(const struct placement_rule *r, const char *localit
                : placement_allows_replica(r, locality);
 }
 
+bool placement_has_few_regions(const struct placement_rule *r)
+{
+    return has_regions(r) && strchr(r->regions, ',') == strrchr(r->regions, ',');
+}
+
 /* ---- values ---- */
 
 bool placement_is_option(const char *name)
@@ -100,7 +105,7 @@ struct status *placement_option_value(struct arena *a, const char *name, const c
         return NULL;
     }
     bool is_list = strcmp(name, "regions") == 0;
-    struct slice regions[REGIONS_MAX];
+    struct slice regions[REGIONS_MAX] = {0};
     size_t count = 0;
     for (const char *rest = value[0] != '\0' ? value : NULL; rest != NULL; count++) {
         struct slice region = next_item(&rest);

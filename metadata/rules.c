@@ -27,7 +27,7 @@ struct rule_run {
 
 struct rules {
     struct arena *arena; /* holds this struct too */
-    uint64_t generation;
+    uint64_t generation, version;
     bool exist;
     struct placement_rule oracle;
     struct table_facts *tables; /* by id; none unless rules exist */
@@ -176,13 +176,11 @@ static void make_runs(struct rules *r, const struct omap *map, struct placement_
     }
 }
 
-static struct rules *rules_read(struct meta_server *s, const struct rules *old)
+static struct rules *rules_read(const struct omap *map, const struct rules *old)
 {
-    const struct omap *map = &s->fsm.map;
     struct arena *a = arena_create(0);
     struct rules *r = ARENA_NEW(a, struct rules);
     r->arena = a;
-    r->generation = s->fsm.rule_generation;
     r->exist = may_have_rules(map);
     r->tables =
         ARENA_ARRAY(a, struct table_facts, (r->exist ? meta_count(map, META_PREFIX_TABLE) : 0) + 1);
@@ -194,17 +192,33 @@ static struct rules *rules_read(struct meta_server *s, const struct rules *old)
     }
     r->oracle = placement_of_oracle(of_cluster);
     make_runs(r, map, placement_of_settings(of_cluster));
-    uint32_t factor = sched_replication_factor(s);
+    uint32_t factor = meta_replication_factor(map);
     for (struct rule_run *run = r->runs; run < r->runs + r->run_count; run++) {
         run->rule.voters = run->rule.stated.replicas != 0 ? run->rule.stated.replicas : factor;
     }
     return r;
 }
 
+/* A further table at the end of the last run changes no shard's rule. */
+static bool have_same_runs(const struct rules *x, const struct rules *y)
+{
+    bool are_same = x->run_count == y->run_count;
+    for (size_t i = 0; are_same && i < x->run_count; i++) {
+        const struct rule_run *a = &x->runs[i], *b = &y->runs[i];
+        are_same = a->rule.table_id == b->rule.table_id && a->rule.voters == b->rule.voters &&
+                   placement_equal(&a->rule.stated, &b->rule.stated) &&
+                   (a->last_id == b->last_id || i + 1 == x->run_count);
+    }
+    return are_same;
+}
+
 static const struct rules *rules_now(struct meta_sched *m)
 {
     if (m->rules == NULL || m->rules->generation != m->server->fsm.rule_generation) {
-        struct rules *fresh = rules_read(m->server, m->rules);
+        struct rules *fresh = rules_read(&m->server->fsm.map, m->rules);
+        fresh->generation = m->server->fsm.rule_generation;
+        fresh->version =
+            m->rules != NULL ? m->rules->version + !have_same_runs(m->rules, fresh) : 1;
         rules_destroy(m->rules);
         m->rules = fresh;
     }
@@ -214,6 +228,11 @@ static const struct rules *rules_now(struct meta_sched *m)
 bool rules_exist(struct meta_sched *m)
 {
     return rules_now(m)->exist;
+}
+
+uint64_t rules_version(struct meta_sched *m)
+{
+    return rules_now(m)->version;
 }
 
 /* The id of the first table that has keys at or after `start`. */
@@ -248,18 +267,39 @@ uint32_t rule_border_in(struct meta_sched *m, struct slice start, struct slice e
     return last > r->runs && last[-1].last_id >= first_id(start) ? last->rule.table_id : 0;
 }
 
-const struct shard_rule *rule_of(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
+static const struct rule_run *first_run_in(const struct rules *r, struct slice start,
+                                           struct slice end)
 {
-    const struct rules *r = rules_now(m);
-    if (r->run_count == 1 || d->range == NULL) {
-        return &r->runs[0].rule;
-    }
-    const struct rule_run *run = run_before(r, sched_end_of(d));
-    uint32_t id = first_id(sched_start_of(d));
+    const struct rule_run *run = run_before(r, end);
+    uint32_t id = first_id(start);
     while (run > r->runs && run[-1].last_id >= id) {
         run--;
     }
-    return &run->rule;
+    return run;
+}
+
+const struct shard_rule *rule_of(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
+{
+    const struct rules *r = rules_now(m);
+    return r->run_count == 1 || d->range == NULL
+               ? &r->runs[0].rule
+               : &first_run_in(r, sched_start_of(d), sched_end_of(d))->rule;
+}
+
+const struct shard_rule *rule_of_table(struct meta_sched *m, uint32_t table_id)
+{
+    uint8_t after_start[5] = {0};
+    set_u32(after_start, table_id);
+    return &run_before(rules_now(m), slice_make(after_start, sizeof(after_start)))->rule;
+}
+
+struct placement_rule rule_of_range(const struct omap *map, struct slice start, struct slice end,
+                                    struct arena *a)
+{
+    struct rules *r = rules_read(map, NULL);
+    struct placement_rule rule = copy_rule(a, first_run_in(r, start, end)->rule.stated);
+    rules_destroy(r);
+    return rule;
 }
 
 const struct placement_rule *rule_of_oracle(struct meta_sched *m)
@@ -282,15 +322,10 @@ static uint64_t cost_among(struct meta_sched *m, const struct placement_rule *ru
                            uint64_t without, bool with_learners)
 {
     uint64_t cost = locality_closeness_to(m, replicas, count, node_id, without, with_learners);
-    if (!placement_is_set(rule)) {
-        return cost;
-    }
-    const char *locality = locality_of(m, node_id);
-    cost += placement_allows_replica(rule, locality) ? 0 : RULE_COST_FORBIDDEN;
     if (!placement_has_leader_region(rule)) {
         return cost;
     }
-    bool is_needed = placement_allows_leader(rule, locality);
+    bool is_needed = placement_allows_leader(rule, locality_of(m, node_id));
     for (size_t i = 0; is_needed && i < count; i++) {
         uint64_t other_id = replicas[i]->node_id;
         const Sherd__V1__NodeDesc *other = sched_node(m->view, other_id);
@@ -302,10 +337,27 @@ static uint64_t cost_among(struct meta_sched *m, const struct placement_rule *ru
     return cost + (is_needed ? 0 : RULE_COST_UNMET);
 }
 
+/* Until a shard has been split between two runs, the rows of neither go where they must not be. */
+bool rule_allows_replica(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id)
+{
+    const struct rules *r = rules_now(m);
+    if (!r->exist || d->range == NULL) {
+        return true;
+    }
+    const char *locality = locality_of(m, node_id);
+    const struct rule_run *run = first_run_in(r, sched_start_of(d), sched_end_of(d));
+    const struct rule_run *last = run_before(r, sched_end_of(d));
+    while (run <= last && placement_allows_replica(&run->rule.stated, locality)) {
+        run++;
+    }
+    return run > last;
+}
+
 uint64_t rule_cost(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id,
                    uint64_t without, bool with_learners)
 {
-    return cost_among(m, &rule_of(m, d)->stated, d->replicas, d->n_replicas, node_id, without,
+    return (rule_allows_replica(m, d, node_id) ? 0 : RULE_COST_FORBIDDEN) +
+           cost_among(m, &rule_of(m, d)->stated, d->replicas, d->n_replicas, node_id, without,
                       with_learners);
 }
 

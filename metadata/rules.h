@@ -28,6 +28,8 @@ struct shard_rule {
 
 /* Never NULL. */
 const struct shard_rule *rule_of(struct meta_sched *m, const Sherd__V1__ShardDesc *d);
+/* The rule of the run that begins with this table. */
+const struct shard_rule *rule_of_table(struct meta_sched *m, uint32_t table_id);
 
 /* How badly a replica on the node suits the shard, given its other replicas but for the one on the
  * node `without`: the rule counts first, and then the closeness to them. Learners count only if
@@ -36,6 +38,8 @@ const struct shard_rule *rule_of(struct meta_sched *m, const Sherd__V1__ShardDes
  * half of RULE_COST_UNMET meets a rule. The result is below 2^40. */
 uint64_t rule_cost(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id,
                    uint64_t without, bool with_learners);
+/* Whether the node may hold a replica, by all rules that the shard overlaps. */
+bool rule_allows_replica(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id);
 /* Whether the shard's rule lets the node lead it. */
 bool rule_may_lead(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id);
 
@@ -50,6 +54,12 @@ const struct placement_rule *rule_of_oracle(struct meta_sched *m);
 uint32_t rule_border_in(struct meta_sched *m, struct slice start, struct slice end);
 /* Whether any rule is set in the cluster. */
 bool rules_exist(struct meta_sched *m);
+
+/* A number that changes when shards may have got other rules. */
+uint64_t rules_version(struct meta_sched *m);
+/* For a node's copy of the key space: the rule of the shard with this key range, in the arena. */
+struct placement_rule rule_of_range(const struct omap *map, struct slice start, struct slice end,
+                                    struct arena *a);
 
 void rules_destroy(struct rules *r);
 

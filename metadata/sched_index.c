@@ -392,9 +392,9 @@ static void note_nodes(struct meta_sched *m)
             sched_mark_all(m);
         }
     }
-    if (m->rule_generation != m->server->fsm.rule_generation) {
-        m->rule_generation = m->server->fsm.rule_generation;
-        m->are_all_due |= rules_exist(m);
+    if (m->rules_version != rules_version(m)) {
+        m->rules_version = rules_version(m);
+        m->are_all_due = true;
     }
 }
 

@@ -30,6 +30,7 @@
 #include "keys.h"
 #include "locality.h"
 #include "place.h"
+#include "rule_steps.h"
 #include "rules.h"
 
 #include <inttypes.h>
@@ -537,6 +538,7 @@ static const struct {
     {"health", sched_health},
     {"metadata members", sched_members},
     {"leaving nodes", sched_leave},
+    {"placement rules", sched_rule_borders},
     {"pulls", sched_follow},
     {"load", sched_load},
     {"workers", start_workers},

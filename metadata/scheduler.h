@@ -35,7 +35,7 @@ enum sched_work_kind { SCHED_REPAIR, SCHED_MOVE, SCHED_TRANSFER, SCHED_SPLIT, SC
 
 /* What a shard adds to the cluster's health, and the sums of that. */
 struct sched_health {
-    uint32_t leaderless, underreplicated, in_one_region;
+    uint32_t leaderless, underreplicated, in_one_region, against_rules;
 };
 
 /* What this leader remembers about a shard; volatile. */
@@ -120,7 +120,7 @@ struct meta_sched {
     struct sched_shard *shards, *shards_by_key; /* the index: sched_index.h */
     struct sched_node_state *nodes;
     struct sched_peers *peers;
-    uint64_t index_revision, rule_generation;
+    uint64_t index_revision, rules_version;
     struct buf retired; /* pointers to descriptors that were replaced */
     struct list due;
     bool are_all_due;
@@ -152,6 +152,7 @@ struct meta_sched {
     uint64_t merge_from_ns;             /* nothing is looked for before */
     uint64_t closed_ts;                 /* nothing is prepared at or below it, anywhere */
     char merge_error[256], rescue_waits[256]; /* for the status */
+    uint64_t oracle_rests_until_ns;           /* no rule moves this group's leadership before */
     struct rules *rules;                      /* rules.h; NULL until they are needed */
     /* Made anew by the place fiber, between its steps. Other fibers keep nothing of it while they park. */
     struct sched_view *view;

@@ -209,7 +209,8 @@ bool sched_try_move(struct meta_sched *m, struct sched_shard *ss)
         move = choose_better_place(m, ss, !sched_may_balance(m->server));
     }
     if (move.to == 0 || !sched_has_replica(ss->desc, move.from) ||
-        sched_has_replica(ss->desc, move.to) || !place_node_takes(m, move.to)) {
+        sched_has_replica(ss->desc, move.to) || !place_node_takes(m, move.to) ||
+        !rule_allows_replica(m, ss->desc, move.to)) {
         return true;
     }
     if (!place_has_settled(m) || !sched_is_free(m, ss) ||

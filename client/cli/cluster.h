@@ -26,6 +26,8 @@ uint64_t cluster_bytes_of(const Sherd__V1__MetaStatusReply *r, const Sherd__V1__
 const char *cluster_bytes_text(uint64_t n, char *out, size_t size);
 /* rescue.c: what a rescue may have lost, if anything. */
 void cluster_print_losses(const Sherd__V1__MetaStatusReply *r);
+/* Prints text that may contain users' names, with control characters escaped. */
+void cluster_print_escaped(const char *text);
 
 /* Does what `sherd node remove` does: prints the progress, and returns when the node is gone. */
 struct status *cluster_remove_node(const char *host, uint16_t port,

@@ -57,6 +57,14 @@ static void put_escaped(struct buf *out, const char *name, size_t len, bool doub
     }
 }
 
+void cluster_print_escaped(const char *text)
+{
+    SCOPED_BUF(escaped);
+    put_escaped(&escaped, text, strlen(text), false);
+    buf_put_u8(&escaped, 0);
+    (void)fputs((const char *)escaped.data, stdout);
+}
+
 static const char *sql_name(struct arena *a, const char *name, size_t len, const char *suffix)
 {
     SCOPED_BUF(text);

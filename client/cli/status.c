@@ -386,6 +386,11 @@ static void print_tables(const status_reply *r)
     for (size_t i = 0; i < r->n_rebuilt; i++) {
         printf("%sREPLACED: %s.\n", i == 0 ? "\n" : "", r->rebuilt[i]);
     }
+    for (size_t i = 0; i < r->n_unmet_rules; i++) {
+        printf("%sPLACEMENT: ", i == 0 ? "\n" : "");
+        cluster_print_escaped(r->unmet_rules[i]);
+        printf(".\n");
+    }
     if (groups_in_one_region(r) > 0) {
         printf("\nThe loss of one region would stop %u groups of replicas.\n",
                groups_in_one_region(r));
@@ -422,8 +427,9 @@ static int print_check(const status_reply *r)
         unusable += r->archives[i]->needs_full != 0;
     }
     bool is_rescuing = r->rescue[0] != '\0';
+    size_t warnings = down + low + lacking + damaged + r->n_rescued + r->n_unmet_rules;
     int code = leaderless + unusable + r->n_differences > 0 || is_rescuing ? CHECK_CRITICAL
-               : down + low + lacking + damaged + r->n_rescued > 0         ? CHECK_WARNING
+               : warnings > 0                                              ? CHECK_WARNING
                                                                            : CHECK_OK;
     printf(
         "%s: nodes down %zu, low on space %zu; shards without a leader %zu, short of a replica %u",
@@ -433,6 +439,9 @@ static int print_check(const status_reply *r)
     }
     if (damaged > 0) {
         printf("; damaged archives %zu", damaged);
+    }
+    if (r->n_unmet_rules > 0) {
+        printf("; placement rules that are not met %zu", r->n_unmet_rules);
     }
     printf("%s\n", is_rescuing ? "; a rescue is under way" : "");
     return code;
@@ -570,6 +579,11 @@ static void print_json(const status_reply *r)
     for (size_t i = 0; i < r->n_rebuilt; i++) {
         printf("%s", i == 0 ? "" : ",");
         json_string(r->rebuilt[i]);
+    }
+    printf("],\"unmet_rules\":[");
+    for (size_t i = 0; i < r->n_unmet_rules; i++) {
+        printf("%s", i == 0 ? "" : ",");
+        json_string(r->unmet_rules[i]);
     }
     printf("],\"groups_in_one_region\":%u,\"rescued\":[", groups_in_one_region(r));
     for (size_t i = 0; i < r->n_rescued; i++) {

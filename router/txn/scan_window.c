@@ -15,7 +15,7 @@
  * the list of parts stays in key order, and rows come in the same order as without the window.
  *
  * The pages that are held and those that are under way stay within a budget, which is a part of the
- * memory that the session has left. When pages of later parts have used it up, a statement that is a
+ * memory that the session has left. Sizes are guessed, and what exceeds twice the budget is dropped. When pages of later parts have used it up, a statement that is a
  * transaction of its own consumes them out of order. In a transaction block the order must be the same
  * in a replay, so there the scan goes on with one part at a time until it reaches those pages.
  */
@@ -30,8 +30,9 @@
 enum {
     BUDGET_BYTES_MAX = 32 << 20,
     BUDGET_BYTES_MIN = 512 << 10,
-    FREE_MEMORY_SHARE = 8,           /* the budget is at most one in so many free bytes */
-    PAGE_BYTES = 256 << 10,          /* asked for in a round; also the guess for a page of groups */
+    FREE_MEMORY_SHARE = 8,      /* the budget is at most one in so many free bytes */
+    PAGE_BYTES = 256 << 10,     /* asked for in a round; a shard may send one chunk of rows more */
+    FIRST_PAGE_BYTES = 1 << 20, /* the guess until a page has been seen */
     AGGREGATE_PAGE_BYTES = 16 << 10, /* the guess for a page of one row, with its overhead */
     PARTS_MAX = 512,                 /* in one round */
     LOCKING_PARTS_MAX = 8,
@@ -101,6 +102,15 @@ static void set_page_aside(struct scan *sc, struct scan_part *p)
     p->page_arena = NULL;
 }
 
+/* For rows that are far longer than was guessed. The page is read again when its turn comes. */
+static void drop_page(struct scan_part *p)
+{
+    arena_destroy(p->page_arena);
+    p->page_arena = NULL;
+    p->page = NULL;
+    p->has_page = false;
+}
+
 static bool has_room(const struct fetch_round *r)
 {
     return r->held_bytes + (r->under_way + 1) * r->expected_bytes <= r->sc->window.budget_bytes;
@@ -121,10 +131,16 @@ static void fetch_pages(struct fiber *f, void *arg)
         }
         metric_add(sc->t->router->m_early_pages, p->pages++ > 0);
         size_t bytes = arena_used(p->page_arena);
-        r->held_bytes += bytes;
         r->expected_bytes = bytes > r->expected_bytes ? bytes : r->expected_bytes;
         sc->window.largest_bytes =
             bytes > sc->window.largest_bytes ? bytes : sc->window.largest_bytes;
+        if (r->held_bytes > 0 && r->held_bytes + bytes > 2 * sc->window.budget_bytes &&
+            !takes_locks(sc)) {
+            drop_page(p);
+            r->is_full = true;
+            return;
+        }
+        r->held_bytes += bytes;
         if (!shards_reduce(sc) || !p->page->more || p->page->unjoined) {
             return;
         }
@@ -143,7 +159,9 @@ static struct fetch_round round_begin(struct scan *sc)
 {
     struct scan_window *w = &sc->window;
     bool is_one_row = sc->fr.naggs > 0 && sc->fr.ngroups == 0;
-    size_t guess = is_one_row ? AGGREGATE_PAGE_BYTES : PAGE_BYTES;
+    size_t guess = is_one_row       ? AGGREGATE_PAGE_BYTES
+                   : w->rounds == 0 ? FIRST_PAGE_BYTES
+                                    : PAGE_BYTES;
     struct fetch_round r = {.sc = sc,
                             .pages = 1U << (w->rounds < DOUBLINGS_MAX ? w->rounds : DOUBLINGS_MAX),
                             .expected_bytes = w->largest_bytes > guess ? w->largest_bytes : guess};

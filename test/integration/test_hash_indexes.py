@@ -185,7 +185,8 @@ def refusals(p):
     query(p.ours, "INSERT INTO r VALUES (1); CREATE UNIQUE INDEX r_a ON r (a) WITH (sharding = 'hash', shards = 1)")
     query(p.ours, "ALTER TABLE r ADD PRIMARY KEY USING INDEX r_a")
     expect(query(p.ours, "SELECT reloptions, (SELECT a FROM r WHERE a = 1) FROM pg_class WHERE relname = 'r_a'") == [(None, 1)], "the key")
-    query(p.ours, "CREATE UNIQUE INDEX r_c ON r (c) WITH (sharding = 'hash', shards = 1); ALTER TABLE r ADD UNIQUE USING INDEX r_c DEFERRABLE")
+    query(p.ours, "CREATE UNIQUE INDEX r_c ON r (c) WITH (sharding = 'hash', shards = 1)")
+    query(p.ours, "ALTER TABLE r ADD UNIQUE USING INDEX r_c DEFERRABLE")
     expect(query(p.ours, "SELECT reloptions FROM pg_class WHERE relname = 'r_c'") == [(["sharding=hash", "shards=1"],)], "the constraint")
 
 

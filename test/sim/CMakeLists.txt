@@ -49,6 +49,14 @@ sherd_add_test(sherd_sim_stored COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_backup COMMAND sherd_sim --seed 1 --seeds 6 --workload backup NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 
+# Three regions: the round trips that they cost, and placement rules under faults.
+sherd_executable(sim_regions
+  SOURCES regions.c cluster.c cluster_loops.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
+  LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
+target_include_directories(sim_regions PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
+sherd_add_test(sim_regions_costs COMMAND sim_regions costs NEEDS sim_regions TIMEOUT 300 LABELS sim)
+sherd_add_test(sim_regions_faults COMMAND ${SHERD_PLAIN_BIN}/sim_regions faults 1 5 PLAIN sim_regions TIMEOUT 300 LABELS sim)
+
 # With a bug planted, a checker must catch a seed; for the right reason.
 sherd_add_test(sherd_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${SHERD_PLAIN_BIN}/sherd_sim
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)

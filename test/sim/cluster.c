@@ -135,7 +135,7 @@ static void describe(struct cluster *c, struct first_content *b)
         b->addresses[i].node_id = ids[i] = (uint64_t)i + 1;
         b->addresses[i].host = host;
         b->nodes[i].address = &b->addresses[i];
-        b->nodes[i].locality = c->nodes[i + 1].locality;
+        b->nodes[i].locality = c->localities[i + 1];
         b->nodes[i].version = text;
         b->nodes[i].data_id = (uint64_t)i + 1;
         /* The later ones have the role from their start on, and take the seats of who leaves. */

@@ -44,7 +44,6 @@ struct cluster_node {
     uint64_t id;
     struct mem_disk *disk,
         *log_disk;  /* of the state store, of the log store: so that one can fail alone */
-    char locality[32]; /* may be set before the first boot */
     bool is_up;     /* has a living loop */
     bool is_booted; /* serves */
     bool is_paused;
@@ -80,6 +79,7 @@ struct cluster {
     int node_count;
     unsigned loops; /* of each node at its first boot; 0 = 1 */
     struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by id, from 1 */
+    char localities[CLUSTER_NODES_MAX + 1][32];       /* likewise; set before the first boot */
     struct config config;
     uint32_t gc_ttl_s;
     uint64_t merge_after_ms;

@@ -55,6 +55,8 @@ bool placement_equal(const struct placement_rule *x, const struct placement_rule
 struct slice placement_region_of(const char *locality);
 bool placement_allows_replica(const struct placement_rule *r, const char *locality);
 bool placement_allows_leader(const struct placement_rule *r, const char *locality);
+/* Whether the rule allows fewer than three regions, so that one region has a majority by intent. */
+bool placement_has_few_regions(const struct placement_rule *r);
 static inline bool placement_has_leader_region(const struct placement_rule *r)
 {
     return r->leader_region != NULL && r->leader_region[0] != '\0';

@@ -12,6 +12,7 @@
 #include "ddl/partition/partition.h"
 #include "plan/pnode.h"
 #include "ddl/index/index_sharding.h"
+#include "metadata/placement.h"
 #include "placement.h"
 #include "tuning.h"
 
@@ -530,11 +531,13 @@ static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDes
 
 static struct status *refuse_clauses(const PgQuery__CreateStmt *s)
 {
-    if (s->partspec != NULL && s->n_options > 0) {
-        return status_hint(
-            status_sql(INVALID, "22023", "unrecognized parameter \"%s\"",
-                       s->options[0]->def_elem->defname),
-            "A partitioned table has no rows: give the parameter to its partitions.");
+    for (size_t i = 0; s->partspec != NULL && i < s->n_options; i++) {
+        const char *name = s->options[i]->def_elem->defname;
+        if (!placement_is_option(name)) {
+            return status_hint(
+                status_sql(INVALID, "22023", "unrecognized parameter \"%s\"", name),
+                "A partitioned table has no rows: give the parameter to its partitions.");
+        }
     }
     if (s->partspec != NULL && s->partbound == NULL && s->n_inh_relations > 0) {
         return status_sql(INVALID, "42P17", "cannot create partitioned table as inheritance child");

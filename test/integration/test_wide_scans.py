@@ -1,0 +1,91 @@
+#!/usr/bin/python3
+"""Scans that read many shards at once, with results that are larger than its share of memory. test/sim/regions.c counts their calls."""
+import subprocess
+import sys
+
+import psycopg2
+
+from cluster import BIN, query
+from server import Server, await_that, expect, run_cases
+
+ROWS, SHARDS = 24000, 8
+FILTERED = "SELECT id, pad FROM wide WHERE id % 10 <> 0"
+
+
+def ids(rows):
+    return [row[0] for row in rows]
+
+
+def shards_of(conn):
+    return ids(query(conn, "SELECT shard_id FROM sherd_table_shards WHERE tablename = 'wide'"))
+
+
+def in_key_order(conn):
+    return [i for i in ids(query(conn, "SELECT id FROM wide")) if i % 10 != 0]
+
+
+def larger_than_memory(server, conn):
+    before = server.metric("sherd_scan_early_pages_total")
+    expect(sorted(ids(query(conn, FILTERED))) == [i for i in range(1, ROWS + 1) if i % 10 != 0], "a statement of its own")
+    expect(server.metric("sherd_scan_early_pages_total") > before, "no shard was asked for several pages in a round")
+    got = query(conn, "SELECT count(*), sum(n) FROM (SELECT id % 5000, count(*) AS n FROM wide GROUP BY 1) groups")
+    expect(got == [(5000, ROWS)], got)
+
+
+def long_rows(server, conn):
+    """The first pages are far larger than was guessed, so some are dropped and read again."""
+    query(conn, "CREATE TABLE long (id int PRIMARY KEY, pad text) WITH (colocate_with = 'wide')")
+    for i in range(8):
+        query(conn, f"INSERT INTO long VALUES ({i}, repeat('x', 3000000))")
+    got = query(conn, "SELECT sum(octet_length(pad || random()) / 1000000) FROM long WHERE id <> 99")
+    expect(got == [(24,)], got)
+    query(conn, "DROP TABLE long")
+
+
+def blocks_keep_key_order(server, conn):
+    """A replay has to give the rows in the same order, and the transaction's own writes are among them."""
+    expected = in_key_order(conn)
+    query(conn, "BEGIN; DELETE FROM wide WHERE id < 100")
+    expect(ids(query(conn, FILTERED)) == [i for i in expected if i >= 100], "the order in a block")
+    query(conn, "ROLLBACK")
+
+
+def errors_of_one_shard(server, conn):
+    last = in_key_order(conn)[-1]
+    try:
+        query(conn, f"SELECT id, pad FROM wide WHERE 1 / (id - {last}) < 5")
+    except psycopg2.DataError as e:
+        expect(e.pgcode == "22012", e.pgcode)
+    else:
+        expect(False, "the last shard's error is lost")
+
+
+def split_under_cursor(server, conn):
+    expected = in_key_order(conn)
+    query(conn, f"BEGIN ISOLATION LEVEL REPEATABLE READ; DECLARE c CURSOR FOR {FILTERED}")
+    first = ids(query(conn, "FETCH 1500 c"))
+    other = server.connect()
+    for key in (expected[2200], expected[-200]):  # in the shard that is being read, and in one whose first page is held
+        (shard,), = [line.split("Shards:")[1].split()[:1] for line, in query(other, f"EXPLAIN SELECT * FROM wide WHERE id = {key}")
+                     if "Shards:" in line]
+        subprocess.run([f"{BIN}/sherd", "shard", "split", shard, "--at", f"table sherd.public.wide ({key})",
+                        "-p", str(server.ports["grpc"])], check=True, stdout=subprocess.DEVNULL)
+    query(other, "DELETE FROM wide WHERE id % 100 = 1")
+    expect(first + ids(query(conn, "FETCH ALL c")) == expected, "the cursor gives other rows")
+    query(conn, "COMMIT")
+
+
+def main():
+    with Server(values={"sql.session_memory_mb": 40}) as server:
+        server.start(120)
+        conn = server.connect()
+        query(conn, f"CREATE TABLE wide (id int PRIMARY KEY, pad text) WITH (sharding = 'hash', shards = {SHARDS})")
+        await_that(lambda: len(shards_of(conn)) >= SHARDS, "each bucket has a shard", 120)
+        for first in range(1, ROWS, 2000):
+            query(conn, f"INSERT INTO wide SELECT g, repeat('x', 300) FROM generate_series({first}, {first + 1999}) g")
+        cases = (larger_than_memory, long_rows, blocks_keep_key_order, errors_of_one_shard, split_under_cursor)
+        return run_cases([(fn.__name__, lambda fn=fn: fn(server, conn)) for fn in cases])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
