@@ -49,7 +49,7 @@ unsigned cores_loops_each(unsigned nodes)
     if (loops_of_environment() != 0) {
         return loops_of_environment();
     }
-    unsigned share = 1 / nodes;
+    unsigned share = cores_allowed() / nodes;
     if (share == 0) {
         return 1;
     }
