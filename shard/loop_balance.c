@@ -25,7 +25,7 @@ enum {
     GAP_US = 250000,
     WEIGHT_MIN_US = 5000,
     REST_MS = 60000,
-    RETRY_MS = 1000, /* after a failed move out of a loop that is being emptied */
+    RETRY_MS = 3000, /* after a failed move out of a loop that is being emptied */
 };
 
 struct loop_balance {
@@ -70,12 +70,17 @@ static void try_move(struct fiber *f, struct shard_server *s, uint64_t shard_id,
 static struct status *give_up_one(struct fiber *f, struct shard_server *s, void *arg)
 {
     struct move_choice *c = arg;
+    const struct replica *next = NULL; /* one whose move keeps failing does not hold up the others */
     for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
-        if (has_rested(r, RETRY_MS) && r->move == NULL && local_move_obstacle(r) == NULL) {
-            c->to = server_pick_loop(s, GROUP_NO_HOME);
-            try_move(f, s, r->shard_id, c);
-            return NULL;
+        if ((next == NULL || r->moved_ns < next->moved_ns) && has_rested(r, RETRY_MS) &&
+            r->move == NULL && local_move_obstacle(r) == NULL) {
+            next = r;
         }
+    }
+    if (next != NULL) {
+        c->to = server_pick_loop(s, GROUP_NO_HOME);
+        try_move(f, s, next->shard_id, c);
+        return NULL;
     }
     c->is_empty = s->replicas == NULL && list_is_empty(&s->halves) && list_is_empty(&s->claims) &&
                   list_is_empty(&s->moves) && s->destroying + s->forcing == 0 && s->visitors == 1 &&
