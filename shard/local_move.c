@@ -256,13 +256,20 @@ static struct status *take_leadership_back(struct fiber *f, struct shard_server 
     q.action = CHANGE_TRANSFER;
     q.replica_id = m->replica_id;
     q.node_id = s->o.node_id;
-    uint64_t leader = await_other_leader(f, s, m->shard_id);
-    if (leader == 0) {
-        return status_new(UNAVAILABLE, "no other node leads it");
-    }
-    void *reply = NULL;
     fiber_set_deadline(f, loop_now_ns(s->loop) + ms_to_ns(SHARD_SPARE_MS + LEADER_MS));
-    return rpc_call(f, s->o.rpc, leader, RPC_SHARD_CHANGE_REPLICA, &q, a, &reply);
+    for (uint64_t pause_ms = LOOK_MS;; pause_ms *= 2) {
+        uint64_t leader = await_other_leader(f, s, m->shard_id);
+        if (leader == 0) {
+            return status_new(UNAVAILABLE, "no other node leads it");
+        }
+        void *reply = NULL;
+        struct status *st = rpc_call(f, s->o.rpc, leader, RPC_SHARD_CHANGE_REPLICA, &q, a, &reply);
+        if (!status_is(st, STATUS_NOT_LEADER)) {
+            return st;
+        }
+        status_free(st); /* A leader serves only once it has committed an entry of its term. */
+        TRY(fiber_sleep(f, ms_to_ns(pause_ms)));
+    }
 }
 
 /* ---- on the source ---- */

@@ -70,7 +70,8 @@ static void try_move(struct fiber *f, struct shard_server *s, uint64_t shard_id,
 static struct status *give_up_one(struct fiber *f, struct shard_server *s, void *arg)
 {
     struct move_choice *c = arg;
-    const struct replica *next = NULL; /* one whose move keeps failing does not hold up the others */
+    const struct replica *next =
+        NULL; /* one whose move keeps failing does not hold up the others */
     for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
         if ((next == NULL || r->moved_ns < next->moved_ns) && has_rested(r, RETRY_MS) &&
             r->move == NULL && local_move_obstacle(r) == NULL) {

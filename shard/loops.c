@@ -9,6 +9,7 @@
  */
 #include "loops_impl.h"
 
+#include "base/log.h"
 #include "base/scoped.h"
 #include "map_sync.h"
 #include "replication/homes.h"
@@ -327,7 +328,11 @@ static struct status *create(struct fiber *f, struct shard_server *s, void *arg)
     unsigned home = group_home(s->o.host, x->shard_id);
     if (home == GROUP_NO_HOME) {
         home = search.home != GROUP_NO_HOME ? search.home : server_pick_loop(s, GROUP_NO_HOME);
-        TRY(server_need(f, s, home));
+        struct status *st = server_need(f, s, home);
+        if (st != NULL && !s->loops->is_halted) {
+            LOGW("shard", "loop %u cannot take a replica, so loop 0 does: %s", home, st->message);
+        }
+        home = status_consume(st) ? 0 : home;
     }
     return server_visit(f, s->loops, home, create_here, x);
 }

@@ -3,6 +3,7 @@
  *
  *   even      a node evens out its loops, and then leaves its replicas where they are
  *   still     sleeping followers elect a leader when the loop of theirs hangs on a node that lives
+ *   leader    a leader that moves to another loop leads again afterwards
  *   old_disk  an older copy of a disk is refused, although loop 0 has written nothing since
  */
 #include "client.h"
@@ -167,8 +168,8 @@ static void lead_on_first(struct fiber *f, void *group)
 static const struct group *follower_of_loop(unsigned index)
 {
     uint64_t shard_id = world.cluster.nodes[1].loops.at[index].shards->replicas->shard_id;
-    struct group *leader = group_on(group_leader_node(group_on(1, shard_id)), shard_id);
-    fiber_spawn(leader->host->loop, FIBER_STACK_SMALL, lead_on_first, leader);
+    struct group *leading = group_on(group_leader_node(group_on(1, shard_id)), shard_id);
+    fiber_spawn(leading->host->loop, FIBER_STACK_SMALL, lead_on_first, leading);
     pass(10);
     expect(group_leader_node(group_on(2, shard_id)) == 1, "node 1 does not lead");
     return group_on(2, shard_id);
@@ -185,6 +186,28 @@ static void still(void)
     uint64_t next = group_leader_node(follower);
     expect(next != 0 && next != 1, "the followers still wait for a loop that hangs");
     expect(group_is_asleep(other), "a group of another loop was woken");
+}
+
+/* ---- leader ---- */
+
+static void move_from_second_loop(struct fiber *f, struct cluster_node *n, void *is_done)
+{
+    must(shard_loops_move(f, n->all_shards.loops, n->loops.at[1].shards->replicas->shard_id, 0));
+    *(bool *)is_done = true;
+}
+
+static void leader(void)
+{
+    start(3, 2);
+    const struct group *follower = follower_of_loop(1);
+    uint64_t term = group_term(follower);
+    uint64_t begin_ns = now();
+    on_first(move_from_second_loop);
+    expect(now() - begin_ns < SECOND / 2, "the move has waited for an election timeout");
+    pass(1);
+    expect(group_home(world.cluster.nodes[1].host, group_id(follower)) == 0, "it has not moved");
+    expect(group_leader_node(follower) == 1, "node 1 has not got the leadership back");
+    expect(group_term(follower) == term + 2, "there were not exactly two transfers");
 }
 
 /* ---- old_disk ---- */
@@ -239,8 +262,8 @@ static void old_disk(void)
     copy_store(n->loops.at[1].state, state_copy, "state.1.0");
     uint64_t before[] = {writes_of(n, 0), writes_of(n, 1)};
     uint64_t shard_id = n->loops.at[1].shards->replicas->shard_id;
-    struct group *leader = group_on(group_leader_node(group_on(2, shard_id)), shard_id);
-    fiber_spawn(leader->host->loop, FIBER_STACK_SMALL, propose_nothing, leader);
+    struct group *leading = group_on(group_leader_node(group_on(2, shard_id)), shard_id);
+    fiber_spawn(leading->host->loop, FIBER_STACK_SMALL, propose_nothing, leading);
     (void)sim_run(c->sim, now() + SECOND / 20, NULL, NULL);
     expect(writes_of(n, 0) == before[0] && writes_of(n, 1) > before[1], "not only loop 1 wrote");
     cluster_crash(c, 2, 100);
@@ -257,7 +280,7 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } schedules[] = {{"even", even}, {"still", still}, {"old_disk", old_disk}};
+    } schedules[] = {{"even", even}, {"still", still}, {"leader", leader}, {"old_disk", old_disk}};
     log_set_level(LOG_ERROR);
     for (size_t i = 0; argc == 2 && i < sizeof(schedules) / sizeof(schedules[0]); i++) {
         if (strcmp(argv[1], schedules[i].name) == 0) {
@@ -265,6 +288,6 @@ int main(int argc, char **argv)
             _exit(0); /* The cluster is the process's to reclaim. */
         }
     }
-    (void)fprintf(stderr, "usage: staged_loops even|still|old_disk\n");
+    (void)fprintf(stderr, "usage: staged_loops even|still|leader|old_disk\n");
     return 2;
 }
