@@ -2,6 +2,7 @@
  * Staged runs in which the cluster spreads shards and load by itself.
  *
  *   spread scatter NODES BUCKETS    a new hash-sharded table becomes even within a minute
+ *   spread join NODES BUCKETS       the same for a table that was made on the first three nodes
  *   spread grow                     a loaded cluster grows from 3 to 9 nodes, and comes to rest
  *   spread hot                      loads that no split can divide are named, and nothing is split
  *
@@ -148,6 +149,7 @@ static struct picture await_rest(struct fiber *f, struct cluster_node *n, int qu
 /* ---- scatter ---- */
 
 static int buckets;
+static bool wants_nodes; /* main() boots them */
 
 static bool is_even(const struct picture *p)
 {
@@ -162,6 +164,12 @@ static void scatter(struct fiber *f, struct client *c)
     sql_must(f, c, NULL,
              "CREATE TABLE t (id int PRIMARY KEY) WITH (sharding = 'hash', shards = %d)", buckets);
     sql_must(f, c, NULL, "INSERT INTO t SELECT generate_series(1, %d)", ROWS);
+    if (!world.cluster.nodes[world.cluster.node_count].is_up) {
+        await_rest(f, c->node, 3, 120);
+        world.started_ns = now();
+        wants_nodes = true;
+        pause_ms(f, 100);
+    }
     struct picture p = look(f, c->node);
     for (; !is_even(&p); p = look(f, c->node)) {
         expect(now() - world.started_ns < 60 * SECOND, "the shards are even within 60 s", &p);
@@ -170,6 +178,7 @@ static void scatter(struct fiber *f, struct client *c)
     show("even", &p);
     p = await_rest(f, c->node, 3, 35);
     expect(is_even(&p), "they stay even", &p);
+    expect(p.peers_most <= 40, "a node shares shards with few others", &p);
     struct sql_result r;
     sql_must(f, c, &r, "SELECT count(*) FROM t");
     expect(sql_int(&r, 0, 0) == ROWS, "all rows are there", &p);
@@ -220,8 +229,6 @@ static void set_balance(struct fiber *f, struct client *c, bool is_on)
         pause_ms(f, 100);
     }
 }
-
-static bool wants_nodes; /* main() boots them */
 
 /* The load is that of four and a half loops. */
 static void grow(struct fiber *f, struct client *c)
@@ -332,7 +339,8 @@ int main(int argc, char **argv)
 {
     struct cluster *c = &world.cluster;
     int nodes = 3;
-    if (argc == 4 && strcmp(argv[1], "scatter") == 0) {
+    bool starts_whole = argc > 1 && strcmp(argv[1], "scatter") == 0;
+    if (argc == 4 && (starts_whole || strcmp(argv[1], "join") == 0)) {
         stage = scatter;
         nodes = (int)strtol(argv[2], NULL, 10);
         buckets = (int)strtol(argv[3], NULL, 10);
@@ -343,7 +351,7 @@ int main(int argc, char **argv)
         stage = hot;
     }
     if (stage == NULL || nodes < 3 || nodes > CLUSTER_NODES_MAX) {
-        (void)fprintf(stderr, "usage: spread scatter NODES BUCKETS | grow | hot\n");
+        (void)fprintf(stderr, "usage: spread scatter|join NODES BUCKETS | grow | hot\n");
         return 2;
     }
     log_set_level(getenv("VERBOSE") != NULL ? LOG_INFO : LOG_WARN);
@@ -352,7 +360,7 @@ int main(int argc, char **argv)
     c->follow_ms = 9000;
     c->merge_after_ms = stage == grow ? 10000 : 0;
     sim_set_cpu_step(c->sim, stage == scatter ? 0 : 2500000);
-    boot(1, stage == scatter ? nodes : 3);
+    boot(1, starts_whole ? nodes : 3);
     cluster_spawn(&c->nodes[1], run, NULL);
     while (sim_run(c->sim, now() + 600 * SECOND, needs_main, NULL) && !has_ended) {
         wants_nodes = false;

@@ -21,7 +21,10 @@ size_t split_calls;
 bool is_beating;
 static bool has_beat[NODES + 1]; /* its heartbeat fiber runs */
 uint64_t lose_reply_percent;
-bool refuse_splits;
+bool refuse_splits, refuse_removals;
+uint64_t copy_ms;
+size_t copies_most;
+static size_t copies[NODES + 1]; /* on their way to a node */
 
 struct fake *fake_find(uint64_t shard_id)
 {
@@ -211,6 +214,14 @@ static struct status *handle_change(struct fiber *f, struct rpc_context *ctx, co
     if (r->action == 5) {
         return NULL;
     }
+    if (r->action == 3 && refuse_removals) {
+        return status_new(TIMEOUT, "no");
+    }
+    if (r->action == 2 && copy_ms != 0) {
+        copies_most = ++copies[r->node_id] > copies_most ? copies[r->node_id] : copies_most;
+        status_consume(fiber_sleep(f, copy_ms * MS));
+        copies[r->node_id]--;
+    }
     TRY(r->action == 3 ? check_has_no_vote(f, arg, r) : NULL);
     TRY(fake_lead(arg, r->shard_id, &k));
     struct fake_replica *p = replica_find(k, r->replica_id);
@@ -391,7 +402,7 @@ void begin(uint64_t seed, size_t nodes, size_t voters)
 {
     fakes_clear();
     split_calls = 0;
-    lose_reply_percent = 0;
+    lose_reply_percent = copy_ms = copies_most = 0;
     is_beating = true;
     world_init(&w, seed, nodes, voters);
     w.scheduler = true;

@@ -42,7 +42,9 @@ extern size_t fake_count;
 extern size_t split_calls;
 extern bool is_beating;
 extern uint64_t lose_reply_percent;
-extern bool refuse_splits;
+extern bool refuse_splits, refuse_removals;
+extern uint64_t copy_ms;   /* a learner takes to catch up */
+extern size_t copies_most; /* that were on their way to one node at a time */
 extern uint64_t low_node; /* says that it is low on space; 0 = none */
 extern size_t low_heard[NODES + 1];
 extern uint64_t observer;

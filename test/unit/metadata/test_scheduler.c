@@ -192,6 +192,41 @@ static void a_new_node_takes_its_part(void **state)
     end();
 }
 
+/* Returns how many replicas were on their way to the new node at a time. */
+static size_t fill_new_node(uint64_t shard_bytes, uint64_t seconds)
+{
+    begin(27, 3, 3);
+    observer = 1;
+    world_advance(&w, 2 * SECOND);
+    put_presplit(900, 20000, 32);
+    world_advance(&w, 10 * SECOND);
+    for (size_t i = 0; i < fake_count; i++) {
+        fakes[i].bytes = shard_bytes;
+    }
+    copy_ms = 2000;
+    world_advance(&w, SECOND);
+    w.node_count = 4;
+    w.nodes[4].disk = mem_disk_create(104);
+    put_state(4, SHERD__V1__NODE_STATE__NODE_LIVE);
+    world_boot(&w, 4);
+    world_advance(&w, seconds * SECOND);
+    look();
+    for (uint64_t i = 1; i <= 4; i++) {
+        assert_int_equal(replicas_on(i), 24);
+    }
+    size_t most = copies_most;
+    end();
+    return most;
+}
+
+static void moves_run_side_by_side_within_limits(void **state)
+{
+    (void)state;
+    assert_int_equal(fill_new_node(1 << 20, 10), 8);
+    assert_int_equal(fill_new_node(100 << 20, 30), 2);
+    assert_int_equal(fill_new_node(300 << 20, 60), 1);
+}
+
 /* A replica is on its way to a node that dies: it is given up, and others move on. */
 static void a_node_that_dies_holds_up_no_move(void **state)
 {
@@ -558,6 +593,39 @@ static void a_reference_table_is_on_every_node(void **state)
     end();
 }
 
+/* The shard wants a learner on that node anyway, and must not take the former voter for one. */
+static void a_failed_removal_from_a_reference_shard_is_repeated(void **state)
+{
+    (void)state;
+    begin(28, 4, 3);
+    observer = 1;
+    world_advance(&w, 2 * SECOND);
+    put_table(20000, 0);
+    Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
+    job.id = 900;
+    job.kind = SHERD__V1__JOB_KIND__JOB_REFERENCE;
+    job.table_id = 20000;
+    put_message(META_PREFIX_JOB, 900, &job);
+    world_advance(&w, 10 * SECOND);
+    refuse_removals = true;
+    const struct shard_info *s = shard_of_table(20000);
+    assert_int_equal(s->replica_count, 4);
+    uint64_t learner = s->replicas[3].node_id;
+    for (uint64_t i = 1; i <= 4; i++) { /* so the learner gets a vote */
+        put_node(i, SHERD__V1__NODE_STATE__NODE_LIVE, i == learner ? "zone=b" : "zone=a");
+    }
+    world_advance(&w, 5 * SECOND);
+    const struct fake *k = fake_find(shard_of_table(20000)->shard_id);
+    for (size_t i = 0; i < 4; i++) {
+        assert_true(k->replicas[i].is_voter);
+    }
+    refuse_removals = false;
+    world_advance(&w, 5 * SECOND);
+    look();
+    reference_is(20000, 3, 1);
+    end();
+}
+
 /* A bucket that several tables share is not split by size; a bucket of one table is. */
 static void shared_buckets_are_not_cut(void **state)
 {
@@ -609,6 +677,7 @@ int main(void)
         cmocka_unit_test(a_dead_nodes_replicas_are_made_anew),
         cmocka_unit_test(without_a_spare_node_nothing_shrinks),
         cmocka_unit_test(a_new_node_takes_its_part),
+        cmocka_unit_test(moves_run_side_by_side_within_limits),
         cmocka_unit_test(a_node_elsewhere_gets_a_replica),
         cmocka_unit_test(a_node_without_a_locality_is_not_another_region),
         cmocka_unit_test(each_shard_gets_one_replica_in_each_region),
@@ -620,6 +689,7 @@ int main(void)
         cmocka_unit_test(former_incarnations_are_fenced_in_every_shard),
         cmocka_unit_test(a_large_shard_is_split),
         cmocka_unit_test(a_reference_table_is_on_every_node),
+        cmocka_unit_test(a_failed_removal_from_a_reference_shard_is_repeated),
         cmocka_unit_test(shared_buckets_are_not_cut),
     };
     log_set_level(getenv("VERBOSE") != NULL ? LOG_INFO : LOG_ERROR);
