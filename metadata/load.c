@@ -63,10 +63,10 @@ static const struct load_limits *limits(const struct meta_sched *m)
                                              .cheap_request_us = 1000,
                                              .rate_min = 50,
                                              .idle_loops_for_cuts = 3};
-    static const struct load_limits eager = {.hot_shard_us = 5 * PERCENT,
+    static const struct load_limits eager = {.hot_shard_us = 2 * PERCENT,
                                              .idle_loop_us = 101 * PERCENT,
-                                             .busy_node_us = 10 * PERCENT,
-                                             .node_gap_us = 6 * PERCENT,
+                                             .busy_node_us = 2 * PERCENT,
+                                             .node_gap_us = 2 * PERCENT,
                                              .rate_min = 5,
                                              .idle_loops_for_cuts = 1};
     return m->server->options.is_eager ? &eager : &usual;

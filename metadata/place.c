@@ -45,7 +45,8 @@
 #define MOVE_VOTERS_MIN 3u
 #define CHANGE_CALL_MS 10000u
 /* A learner that needs longer goes on catching up and is asked for again. */
-#define PROMOTE_CALL_MS 30000u
+#define PROMOTE_CALL_MS 4000u
+#define PROMOTE_CALLS 8
 #define REPAIRS_PER_NODE 4u /* workers at a time, for each good node of the cluster */
 #define REPAIRS_MAX 256u
 #define SETTLE_MS 5000u /* a new metadata leader moves nothing before */
@@ -53,7 +54,7 @@
 #define COPIES_MAX 8u                          /* that a node sends or gets at a time */
 #define COPY_BYTES_MAX ((uint64_t)512 << 20) /* of these, unless there is only one */
 #define CREATE_TRIES 25
-#define CREATE_PAUSE_MS 20u
+#define RETRY_PAUSE_MS 20u
 #define GC_PASS_MS 1000u /* no further shard is called in a pass that has taken so long */
 #define GC_STEP_MS_MIN 30000u
 #define GC_ECHO_NS (UINT64_C(5) * 1000000000u)
@@ -240,7 +241,7 @@ static struct status *learner_start(struct fiber *f, struct place *p, Sherd__V1_
     /* The node makes no replica while it removes one, which other moves ask of it all the time. */
     for (int i = 1; i < CREATE_TRIES && status_is(st, STATUS_CONFLICT); i++) {
         status_free(st);
-        TRY(fiber_sleep(f, ms_to_ns(CREATE_PAUSE_MS)));
+        TRY(fiber_sleep(f, ms_to_ns(RETRY_PAUSE_MS)));
         st = sched_call(f, p->sched, r->node_id, RPC_SHARD_CREATE_REPLICA, &create, CHANGE_CALL_MS,
                         p->arena, &reply);
     }
@@ -250,6 +251,22 @@ static struct status *learner_start(struct fiber *f, struct place *p, Sherd__V1_
         return st;
     }
     return change(f, p, d, ADD_LEARNER, r->replica_id, r->node_id);
+}
+
+/* It asks in short calls, so that a node that dies meanwhile does not keep the shard from splits. */
+static struct status *await_promotion(struct fiber *f, struct place *p, const Sherd__V1__ShardDesc *d,
+                                      const Sherd__V1__ReplicaDesc *r)
+{
+    for (int calls = 1;; calls++) {
+        struct status *st = change(f, p, d, PROMOTE, r->replica_id, r->node_id);
+        bool is_slow = status_is(st, STATUS_TIMEOUT) || status_is(st, STATUS_UNKNOWN_OUTCOME);
+        if (!is_slow || calls == PROMOTE_CALLS || !meta_node_heard(p->sched->server, r->node_id) ||
+            rescue_stage_of(&p->sched->server->fsm.map) != RESCUE_NONE) {
+            return st;
+        }
+        status_free(st);
+        TRY(fiber_sleep(f, ms_to_ns(RETRY_PAUSE_MS))); /* until the leader has ended its wait too */
+    }
 }
 
 static bool may_copy(const struct sched_node_state *n, uint64_t bytes)
@@ -280,7 +297,7 @@ static struct status *learner_promote(struct fiber *f, struct place *p, Sherd__V
     to->copy_bytes += bytes;
     struct status *st = learner_start(f, p, d, r);
     if (st == NULL) {
-        st = change(f, p, d, PROMOTE, r->replica_id, r->node_id);
+        st = await_promotion(f, p, d, r);
     }
     from->copies--;
     to->copies--;

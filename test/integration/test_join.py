@@ -70,7 +70,12 @@ def a_number_in_use():
         s.refuses("node 1 is known with another data directory", "another node id")
 
 
+def balance(switch):
+    CLUSTER.cli("shard", "balance", switch, "-p", str(CLUSTER.sql_port(2) + 1))
+
+
 def a_shard_node():
+    balance("off")  # The node ends with this case, and a shard with a voter on it could not move in later ones.
     with joining(6, ["metadata", "shard", "router"]) as s:
         s.start()
         query(s.connect(), "CREATE TABLE everywhere (id int PRIMARY KEY) WITH (sharding = 'reference')")
@@ -89,13 +94,15 @@ def its_part_of_the_replicas():
     conn = CLUSTER.connect(1)
     query(conn, "CREATE TABLE wide (id int PRIMARY KEY, v int) WITH (sharding = 'hash', shards = 4)")
     query(conn, "INSERT INTO wide SELECT i, i FROM generate_series(1, 1000) i")
+    balance("on")
     with joining(8, ["metadata", "shard", "router"]) as s:
         s.start()
 
         def is_even():
             expect(query(conn, "SELECT count(*), sum(v) FROM wide") == [(1000, 500500)], "rows while replicas move")
-            have = collections.Counter(n for r, in query(conn, "SELECT replicas FROM sherd_shards") for n in r)
-            return min(have[n] for n in (1, 2, 3, 8)) + 1 >= max(have.values())
+            have = collections.Counter(n for r, in query(conn, "SELECT replicas || learners FROM sherd_shards") for n in r)
+            counts = [have[n] for n in (1, 2, 3, 8)]
+            return min(counts) + 1 >= max(counts)
         await_that(is_even, "as many replicas on the new node as on the others", 60)
         expect(query(s.connect(), "SELECT count(*), sum(v) FROM wide") == [(1000, 500500)], "rows by the new node")
 

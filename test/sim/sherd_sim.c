@@ -641,7 +641,7 @@ static void draw_bounds(void)
         world.cluster.follow_ms = 0; /* a leader that moves ends transactions */
     }
     if (world.cluster.seed % 17 < 12 && !world.calm) { /* shards are split and moved by load */
-        sim_set_cpu_step(world.cluster.sim, 400000 * (1 + world.cluster.seed % 17));
+        sim_set_cpu_step(world.cluster.sim, 800000 * (1 + world.cluster.seed % 17));
         world.cluster.is_eager = world.cluster.seed % 17 % 3 != 0;
     }
     if (world.cluster.seed % 5 < 2 && !world.calm) {
