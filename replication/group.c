@@ -19,6 +19,8 @@
 #include <stdio.h>
 #include <xxhash.h>
 
+#define LOG_REFS_FIRST 32
+
 uint64_t raft_log_term(const struct raft *r, uint64_t index)
 {
     const struct raft_log *l = &r->log;
@@ -42,7 +44,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
         return 0;
     }
     if (g->to_apply_count == g->to_apply_capacity) {
-        g->to_apply_capacity = g->to_apply_capacity ? g->to_apply_capacity * 2 : 64;
+        g->to_apply_capacity = g->to_apply_capacity ? g->to_apply_capacity * 2 : 4;
         g->to_apply = mem_realloc(g->to_apply, g->to_apply_capacity * sizeof *g->to_apply);
     }
     e = &g->to_apply[g->to_apply_count++];
@@ -404,6 +406,11 @@ void group_start_library(struct group *g)
     g->is_ready = false;
     int rv = raft_init(&g->raft, &g->io, &g->raft_fsm, g->replica_id, address);
     ASSERT(rv == 0);
+    /* The library would begin its table of entry references at 8 kB. It doubles the table as needed. */
+    ASSERT(g->raft.log.refs == NULL);
+    g->raft.log.refs_size = LOG_REFS_FIRST;
+    g->raft.log.refs = raft_calloc(LOG_REFS_FIRST, sizeof(*g->raft.log.refs));
+    ASSERT(g->raft.log.refs != NULL);
     raft_set_election_timeout(&g->raft, o->election_ms);
     raft_set_heartbeat_timeout(&g->raft, o->heartbeat_ms);
     raft_set_install_snapshot_timeout(&g->raft,

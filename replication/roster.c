@@ -199,7 +199,7 @@ void roster_history_push(struct roster_history *h, uint64_t index, const struct 
 {
     ASSERT(index > roster_history_last_index(h));
     if (h->count == h->capacity) {
-        h->capacity = h->capacity ? h->capacity * 2 : 4;
+        h->capacity = h->capacity ? h->capacity * 2 : 1;
         h->items = mem_realloc(h->items, h->capacity * sizeof *h->items);
     }
     h->items[h->count].index = index;

@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 
-enum { NOTED_MAX = 16, COMMITS_MAX = 512 };
+enum { NOTED_MAX = 16, COMMITS_MIN = 8, COMMITS_MAX = 512 };
 
 struct recent_commit {
     struct txn_id id;
@@ -28,8 +28,9 @@ void conflicts_deinit(struct conflicts *c)
 
 void conflicts_note_commit(struct conflicts *c, struct txn_id id, uint64_t node, uint64_t commit)
 {
-    if (c->commits == NULL) {
-        c->commits = mem_zalloc(sizeof(*c->commits) * COMMITS_MAX);
+    if (c->commit_count == c->commit_cap && c->commit_cap < COMMITS_MAX) {
+        c->commit_cap = c->commit_cap == 0 ? COMMITS_MIN : c->commit_cap * 4;
+        c->commits = mem_realloc(c->commits, sizeof(*c->commits) * c->commit_cap);
     }
     c->commits[c->commit_count++ % COMMITS_MAX] = (struct recent_commit){id, node, commit};
 }
@@ -49,7 +50,7 @@ void conflicts_note(struct conflicts *c, struct conflict conflict)
 
 static void name_winner(const struct conflicts *c, struct arena *a, Sherd__V1__Conflict *out)
 {
-    for (int i = 0; c->commits != NULL && i < COMMITS_MAX && out->winner == NULL; i++) {
+    for (unsigned i = 0; i < c->commit_count && i < COMMITS_MAX && out->winner == NULL; i++) {
         if (c->commits[i].commit == out->commit) {
             out->winner = ARENA_NEW(a, Sherd__V1__TxnId);
             sherd__v1__txn_id__init(out->winner);

@@ -24,7 +24,8 @@ struct conflict {
 struct conflicts {
     struct conflict *noted; /* their keys are owned */
     struct recent_commit *commits;
-    unsigned noted_count, commit_count;
+    unsigned noted_count, commit_cap;
+    uint64_t commit_count;
 };
 
 void conflicts_deinit(struct conflicts *c);

@@ -70,6 +70,21 @@ static struct outcome *outcome_find(const struct shard_state *st, struct txn_id 
     return o;
 }
 
+/* Most shards of a large cluster see few commits, and need only the beginning of the ring. */
+static struct outcome *outcome_in_slot(struct shard_state *st, int slot)
+{
+    if ((size_t)slot >= st->slot_count) {
+        size_t count = 16;
+        while (count <= (size_t)slot) {
+            count *= 2;
+        }
+        st->slots = mem_realloc(st->slots, count * sizeof(struct outcome *));
+        memset(st->slots + st->slot_count, 0, (count - st->slot_count) * sizeof(struct outcome *));
+        st->slot_count = count;
+    }
+    return st->slots[slot];
+}
+
 static void outcome_drop(struct shard_state *st, struct outcome *o)
 {
     if (o->slot >= 0 && st->slots[o->slot] == o) {
@@ -97,7 +112,7 @@ static void outcome_put(struct shard_state *st, struct txn_id id, uint32_t attem
     st->newest_commit = ts > st->newest_commit ? ts : st->newest_commit;
     o->slot = slot;
     o->index = index;
-    if (slot >= 0 && st->slots[slot] != o) {
+    if (slot >= 0 && outcome_in_slot(st, slot) != o) {
         ASSERT(st->slots[slot] == NULL);
         st->slots[slot] = o;
         st->slots_used++;
@@ -271,7 +286,7 @@ static bool load_one(struct shard_state *st, struct slice rest, struct slice val
         id.counter = read_u64(&v);
         uint32_t attempt = read_u32(&v);
         uint64_t ts = read_u64(&v), index = read_u64(&v);
-        if (st->slots[slot] != NULL) {
+        if (outcome_in_slot(st, slot) != NULL) {
             outcome_drop(st, st->slots[slot]);
         }
         outcome_put(st, id, attempt, ts, slot, index);
@@ -321,8 +336,9 @@ static void forget_all(struct shard_state *st)
     st->meanings++;
     hull_deinit(&st->deleted);
     pieces_forget_all(&st->pieces);
-    memset(st->slots, 0, sizeof(st->slots));
-    st->slots_used = 0;
+    mem_free(st->slots);
+    st->slots = NULL;
+    st->slot_count = st->slots_used = 0;
     st->epoch = st->watermark = st->split_epoch = st->ends_into = 0;
     buf_clear(&st->start);
     buf_clear(&st->end);
@@ -455,7 +471,7 @@ static void apply_outcome(struct applying *a, const struct entry_op *op)
 {
     struct shard_state *st = a->st;
     int slot = (int)(a->index % SHARD_OUTCOMES);
-    struct outcome *old = st->slots[slot];
+    struct outcome *old = outcome_in_slot(st, slot);
     if (old != NULL && old->index > a->index) {
         return; /* applied again: the ring has been round since, and knows what it has lost */
     }

@@ -92,8 +92,8 @@ struct shard_state {
     uint64_t deleted_count;
     uint64_t meanings; /* rises when stored versions may have come to count otherwise */
     struct outcome *outcomes;
-    struct outcome *slots[SHARD_OUTCOMES];
-    size_t slots_used;
+    struct outcome **slots; /* the part of the ring that has been used so far */
+    size_t slot_count, slots_used;
     struct outcome_lost *lost;
     struct table_fence *fences;
     struct router_fence *routers;

@@ -56,9 +56,9 @@ static void add_local(void *ctx, const struct lock_wait_item *w, const struct lo
 
 static void collect_own(struct shard_server *s, uint64_t min_age_ms, struct edges *out)
 {
-    struct replica *r, *tmp;
-    HASH_ITER(hh, s->replicas, r, tmp)
+    LIST_FOREACH(it, &s->active) /* whoever waits has entered the replica */
     {
+        struct replica *r = LIST_ITEM(it, struct replica, report_link);
         if (r->part != NULL) {
             struct local_edges l = {out, r->shard_id};
             deadlock_edges(&r->part->locks, loop_now_ns(s->loop), ms_to_ns(min_age_ms), add_local,
@@ -366,9 +366,9 @@ static void ask_after_holder(void *ctx, const struct lock_wait_item *w,
 
 static void ask_after_holders(struct shard_server *s)
 {
-    struct replica *r, *tmp;
-    HASH_ITER(hh, s->replicas, r, tmp)
+    LIST_FOREACH(it, &s->active) /* whoever waits has entered the replica */
     {
+        struct replica *r = LIST_ITEM(it, struct replica, report_link);
         if (r->part != NULL) {
             deadlock_edges(&r->part->locks, loop_now_ns(s->loop), ms_to_ns(SHARD_ASK_MS),
                            ask_after_holder, r->part);
@@ -391,9 +391,9 @@ static void see_since(void *ctx, const struct lock_wait_item *w, const struct lo
 static uint64_t newest_old_wait(struct shard_server *s, uint64_t min_age_ms)
 {
     struct newest n = {0};
-    struct replica *r, *tmp;
-    HASH_ITER(hh, s->replicas, r, tmp)
+    LIST_FOREACH(it, &s->active) /* whoever waits has entered the replica */
     {
+        struct replica *r = LIST_ITEM(it, struct replica, report_link);
         if (r->part != NULL) {
             deadlock_edges(&r->part->locks, loop_now_ns(s->loop), ms_to_ns(min_age_ms), see_since,
                            &n);
