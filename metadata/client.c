@@ -694,3 +694,14 @@ struct status *meta_status(struct fiber *f, struct meta_client *c, struct arena 
     *out = message;
     return NULL;
 }
+
+struct status *meta_node_status(struct fiber *f, struct meta_client *c, struct arena *arena,
+                                Sherd__V1__MetaStatusReply **out)
+{
+    Sherd__V1__MetaStatusRequest request = SHERD__V1__META_STATUS_REQUEST__INIT;
+    void *message;
+    request.only_nodes = true;
+    TRY(meta_call(f, c, RPC_META_STATUS, &request, arena, &message));
+    *out = message;
+    return NULL;
+}

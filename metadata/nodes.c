@@ -499,7 +499,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
 #define GONE_SHOWN_MS (INT64_C(24) * 3600 * 1000)
 
 static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a,
-                                          Sherd__V1__NodeDesc *n)
+                                          Sherd__V1__NodeDesc *n, bool with_replicas)
 {
     Sherd__V1__NodeStatus *out = ARENA_NEW(a, Sherd__V1__NodeStatus);
     sherd__v1__node_status__init(out);
@@ -512,7 +512,7 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
     out->draining = meta_node_drains(s, n);
     out->busy = out->draining && out->alive &&
                 (seen == NULL || seen->drains_ns == 0 || seen->oldest_snapshot != 0);
-    if (seen == NULL || n->state == SHERD__V1__NODE_STATE__NODE_GONE) {
+    if (seen == NULL || n->state == SHERD__V1__NODE_STATE__NODE_GONE || !with_replicas) {
         return out;
     }
     out->replicas = ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, seen->replica_count);
@@ -531,7 +531,7 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
 struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, const void *request,
                                   void **out_reply, struct meta_server *s)
 {
-    (void)request;
+    const Sherd__V1__MetaStatusRequest *q = request;
     TRY(meta_serving(f, s));
     TRY(meta_confirm(f, s));
     TRY(meta_serving(f, s));
@@ -550,8 +550,12 @@ struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, cons
     for (size_t i = 0; i < nodes.count; i++) {
         int64_t gone_at_ms = (int64_t)nodes.nodes[i]->gone_at_ms;
         if (gone_at_ms == 0 || loop_wall_ms(s->loop) - gone_at_ms < GONE_SHOWN_MS) {
-            reply->nodes[reply->n_nodes++] = node_status(s, a, nodes.nodes[i]);
+            reply->nodes[reply->n_nodes++] = node_status(s, a, nodes.nodes[i], !q->only_nodes);
         }
+    }
+    if (q->only_nodes) {
+        *out_reply = reply;
+        return NULL;
     }
     reply->n_shards = meta_read_all(&s->fsm.map, META_PREFIX_SHARD,
                                     &sherd__v1__shard_desc__descriptor, a, &reply->shards);

@@ -26,7 +26,7 @@ struct look {
 
 static size_t ask_nodes(struct fiber *f, struct look *l)
 {
-    if (l->may_ask && status_consume(meta_status(f, l->r->meta, l->a, &l->nodes))) {
+    if (l->may_ask && status_consume(meta_node_status(f, l->r->meta, l->a, &l->nodes))) {
         l->nodes = NULL;
     }
     l->may_ask = false;

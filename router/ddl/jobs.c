@@ -395,7 +395,7 @@ static struct status *look(struct fiber *f, struct router *r, struct arena *a, b
                 continue;
             }
             if (nodes == NULL) {
-                TRY(meta_status(f, r->meta, a, &nodes));
+                TRY(meta_node_status(f, r->meta, a, &nodes));
             }
             if (is_alive(nodes, x->node_id)) {
                 continue;

@@ -359,7 +359,7 @@ static struct status *drop_dead(struct fiber *f, struct router *r, struct others
     o->look_ns = now + ms_to_ns(LOOK_MS);
     struct arena *a = arena_create(0);
     Sherd__V1__MetaStatusReply *all = NULL;
-    struct status *st = meta_status(f, r->meta, a, &all);
+    struct status *st = meta_node_status(f, r->meta, a, &all);
     for (size_t k = 0; st == NULL && k < all->n_nodes; k++) {
         const Sherd__V1__NodeStatus *n = all->nodes[k];
         uint64_t id = n->node != NULL && n->node->address != NULL ? n->node->address->node_id : 0;

@@ -133,6 +133,10 @@ struct meta_advisory_times {
 extern struct meta_advisory_times meta_advisory_times; /* tests make them small */
 struct status *meta_status(struct fiber *f, struct meta_client *c, struct arena *arena,
                            Sherd__V1__MetaStatusReply **out) STATUS_MUST_CHECK;
+/* The same for callers that need only the nodes and whether they live. Its cost does not grow with the
+ * number of shards. */
+struct status *meta_node_status(struct fiber *f, struct meta_client *c, struct arena *arena,
+                                Sherd__V1__MetaStatusReply **out) STATUS_MUST_CHECK;
 /* The node that is believed to lead the metadata group; 0 = none. */
 uint64_t meta_leader_hint(const struct meta_client *c);
 /* Any other metadata request, sent to the leader with retries. */
