@@ -279,6 +279,7 @@ static struct status *shorten_log(struct fiber *f, struct local_move *m)
 {
     struct replica *r = NULL;
     TRY(find_replica(m, &r));
+    ASSERT(r != NULL);
     if (group_replay_bytes(r->group) <= REPLAY_BYTES) {
         return NULL;
     }
@@ -344,6 +345,7 @@ static struct status *stop_leading(struct fiber *f, struct local_move *m, struct
 static struct status *find_current(const struct local_move *m, struct replica **out)
 {
     TRY(find_replica(m, out));
+    ASSERT(*out != NULL);
     return group_move_is_current(&m->copy, (*out)->group)
                ? NULL
                : cannot_move(m->shard_id, "it has taken a checkpoint meanwhile");
