@@ -30,7 +30,7 @@
 #include <stdio.h>
 
 #define CALL_MS 5000u
-#define GATHER_TRIES_MAX 100u /* passes in which a node may be busy moving a shard between loops */
+#define GATHER_TRIES_MAX 30u /* passes in which a node may refuse to move a shard between loops */
 #define DOUBLINGS_MAX 6u
 #define DROPPED_SOONER 20u   /* than merge_after, the borders of dropped tables go */
 #define REPORTED_MS 5000u    /* until heartbeats have the size of a shard that has grown */
@@ -320,6 +320,7 @@ static struct status *prepare(struct fiber *f, struct pair *p)
 static void note_failure(struct pair *p, struct status *st)
 {
     LOGI("scheduler", "shard %" PRIu64 " is not merged: %s", p->job.shard_id, st->message);
+    p->m->gather_tries = 0;
     if (p->job.by_hand) {
         snprintf(p->m->merge_error, sizeof(p->m->merge_error), "%s", st->message);
     }
@@ -399,9 +400,10 @@ static struct status *gather(struct fiber *f, struct pair *p)
     sched_release(m, left);
     sched_release(m, right);
     if (apart_here != NULL && apart_here->code != STATUS_CONFLICT &&
-        ++m->gather_tries < GATHER_TRIES_MAX) {
+        m->gather_tries < GATHER_TRIES_MAX) {
         m->gather_left = left->shard_id;
         m->gather_right = right->shard_id;
+        m->gather_tries += apart_here->code != STATUS_TIMEOUT; /* A large copy takes its time. */
         status_free(apart_here);
         return sched_check(f, m);
     }

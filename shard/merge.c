@@ -226,6 +226,9 @@ static struct status *on_gather(struct fiber *f, struct replica *r,
     if (home == s->index || home == GROUP_NO_HOME) {
         return NULL; /* If the left one is missing, it cannot be sealed. */
     }
+    if (r->move != NULL) { /* as the call that began this move was told */
+        return status_new(TIMEOUT, "shard %" PRIu64 " is still being copied", r->shard_id);
+    }
     if (q->if_unused && r->part != NULL && !list_is_empty(&r->part->works)) {
         return not_now(r, "is in use");
     }

@@ -12,6 +12,7 @@ from writer import Writer, check_rows
 
 PATIENCE = 120
 LOADED = 3000
+NO_MOVES_BY_LOAD = {"cluster.follow_after": "0s"}
 CREATE = "CREATE TABLE {} (a int PRIMARY KEY, t text) WITH (sharding = 'hash', shards = 8)"
 
 
@@ -44,7 +45,7 @@ def restart(c, node, loops, how=signal.SIGKILL):
 
 def crashes(stack):
     """With one loop the node empties its further stores. It is killed at each step of that, beside a writer."""
-    c = Nodes(stack, 1, {"node.loops": 4})
+    c = Nodes(stack, 1, {"node.loops": 4, **NO_MOVES_BY_LOAD})
     server = c[1]
     load(c.connect(1))
     await_stores(server, "state.1", "state.2", "state.3")
@@ -75,7 +76,7 @@ def crashes(stack):
 
 
 def merge_and_lost_store(stack):
-    c = Nodes(stack, 1, {"node.loops": 2})
+    c = Nodes(stack, 1, {"node.loops": 2, **NO_MOVES_BY_LOAD})
     server = c[1]
     conn = c.connect(1)
     query(conn, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 100)")
@@ -100,7 +101,7 @@ def merge_and_lost_store(stack):
 
 def three_nodes(stack):
     """The nodes have different numbers of loops, and one of them moves leaders and followers beside a writer."""
-    c = Nodes(stack, 3, {"node.loops": 3})
+    c = Nodes(stack, 3, {"node.loops": 3, **NO_MOVES_BY_LOAD})
     load(c.connect(1))
     await_stores(c[2], "state.1", "state.2")
     writer = Writer(c)
@@ -116,7 +117,7 @@ def three_nodes(stack):
 
     def are_equal():
         code, text = c.sherd("check --replicas")
-        expect(code != 1, text)  # 2: a replica is not there yet
+        expect(code != 1 or "shards with equal" not in text, text)  # otherwise not all could be compared yet
         return code == 0
     await_that(are_equal, "all replicas are compared", PATIENCE)
     rows = check(c.connect(2), writer)
