@@ -358,6 +358,10 @@ static void end_lock_graph(void)
 {
     void *symbol = dlsym(RTLD_DEFAULT,
                          "_ZN4absl7debian329SetMutexDeadlockDetectionModeENS0_15OnDeadlockCycleE");
+    if (symbol == NULL) { /* Debian 13 */
+        symbol = dlsym(RTLD_DEFAULT,
+                       "_ZN4absl7debian729SetMutexDeadlockDetectionModeENS0_15OnDeadlockCycleE");
+    }
     if (symbol != NULL) {
         void (*set_mode)(int);
         memcpy(&set_mode, &symbol, sizeof(set_mode));

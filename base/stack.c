@@ -156,7 +156,7 @@ static void cool(const struct stack *s)
     }
     unsigned char is_resident = 0;
     uint8_t *warm = s->top - WARM_BYTES;
-    if (mincore(warm - PAGE, PAGE, &is_resident) != 0 || (is_resident & 1) != 0) {
+    if (mincore(warm - PAGE, 1, &is_resident) != 0 || (is_resident & 1) != 0) {
         return_pages(s->open, warm);
     }
 }

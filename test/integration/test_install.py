@@ -9,9 +9,10 @@ import tempfile
 
 from cluster import BIN
 from cluster import Cluster, query
-from server import expect, run_cases
+from server import await_that, expect, run_cases
 
 BUILD = pathlib.Path(BIN).resolve().parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = "#include <sherd.h>\n#include <stdio.h>\nint main(void) { return puts(sherd_version()) < 0; }\n"
 
 
@@ -55,6 +56,38 @@ def packages(to):
         expect(name in notices, f"the notices lack {name}")
 
 
+def tarball(to):
+    """It is moved to a folder with an odd name, and loads nothing of the system but the C library."""
+    sh(to, f'/usr/bin/python3 -B {ROOT}/scripts/bundle.py --trees "$BUILD" . && mv sherd-*-linux-* "my sherd"')
+    pathlib.Path(to, "p.c").write_text(PROGRAM)
+    sh(to, 'cc p.c -I"my sherd/include" -L"my sherd/lib" -lsherd -Wl,-rpath,"$PWD/my sherd/lib"; ./a.out')
+    loaded = sh(to, 'ldd a.out "my sherd"/bin/* "my sherd"/lib/sherd/ossl-modules/*')
+    foreign = {name for name, path in re.findall(r"(\S+) => (.*)", loaded) if "my sherd" not in path}
+    expect(foreign <= {"libc.so.6", "libm.so.6", "libresolv.so.2"}, f"from the system: {foreign}")
+    sh(to, 'cd "my sherd"/share; grep -q "^  libssl3" sherd/licenses/bundled.txt; test -f doc/sherd/docs/INSTALL.md -a -f sherd/zoneinfo/UTC')
+    with Cluster(1, f"{to}/my sherd/bin") as c:
+        conn = c.connect()
+        query(conn, "CREATE EXTENSION pgcrypto")
+        expect(query(conn, "SELECT decrypt(encrypt('a', 'key', 'bf'), 'key', 'bf') = 'a'") == [(True,)], "Blowfish")
+        maps = pathlib.Path(f"/proc/{c.pid(1)}/maps").read_text()
+        expect("my sherd/lib/sherd/ossl-modules/legacy.so" in maps, "the provider of old ciphers is not its own")
+    script = """require('./npm').start({ settings: { 'sql.connections_max': 9 } }).then(async (db) => {
+        console.log(require('child_process').execFileSync('psql', ['-XAtc', 'SHOW max_connections', db.url]).toString().trim());
+        await db.stop();
+        await require('./npm').start({ settings: { 'no.key': 1 } }).catch((e) => console.log(e.message.includes('unknown key')));
+        await require('./npm').start(); // This one is not stopped, and must not keep the process alive.
+    })"""
+    pathlib.Path(to, "use.js").write_text(script)
+    said = sh(to, 'TMPDIR="$PWD" timeout 300 node use.js')
+    expect(said == "9\ntrue", f"the npm package: {said}")
+    await_that(lambda: not list(pathlib.Path(to).glob("sherd-temporary-*")), "the last server ends with its parent", 120)
+
+
+def versions(to):
+    version = sh(to, '"$BUILD/bin/sherdd" --version').split()[1]
+    sh(to, f"grep -qx 'appVersion: {version}' {ROOT}/config/package/helm/sherd/Chart.yaml")
+
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as top:
-        sys.exit(run_cases([(fn.__name__, lambda fn=fn: fn(tempfile.mkdtemp(dir=top))) for fn in (installed, packages)]))
+        sys.exit(run_cases([(fn.__name__, lambda fn=fn: fn(tempfile.mkdtemp(dir=top))) for fn in (installed, packages, tarball, versions)]))

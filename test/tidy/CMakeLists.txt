@@ -9,6 +9,10 @@ sherd_add_test(lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint.sh NEEDS sherd sher
 # The linters are one of the longest tests, so they start early.
 set_property(TEST lint PROPERTY COST 200)
 sherd_add_test(lint_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py TIMEOUT 120 LABELS lint)
+# Other releases of the linters format and judge differently.
+if(NOT debian_12)
+  set_property(TEST lint lint_can_fail PROPERTY DISABLED ON)
+endif()
 sherd_add_test(layers COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}
   NEEDS sherd_router TIMEOUT 60 LABELS tidy)
 sherd_add_test(layers_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.py --self-test TIMEOUT 60 LABELS tidy)
