@@ -104,7 +104,8 @@ class Container:
         n = network.last_address
         self.namespace, self.address = f"{network.name}-{n}", f"10.214.0.{n}"
         run("ip", "netns", "add", self.namespace)
-        run("ip", "-n", network.name, "link", "add", f"v{n}", "master", "hub", "up", "type", "veth", "peer", "eth0", "netns", self.namespace)
+        run("ip", "-n", network.name, "link", "add", f"v{n}", "master", "hub", "up",
+            "type", "veth", "peer", "eth0", "netns", self.namespace)
         for command in (f"addr add {self.address}/24 dev eth0", "link set eth0 up", "link set lo up"):
             run("ip", "-n", self.namespace, *command.split())
         network.resolve(self.host, self.address)
@@ -142,7 +143,8 @@ def compose(image):
                    env={**os.environ, "SHERD_PASSWORD": PASSWORD})
     services = json.loads(rendered)["services"]
     with Network(image) as network:
-        nodes = [Container(network, name, s["command"], s["environment"], [(network.volume(v["source"]), v["target"]) for v in s["volumes"]])
+        nodes = [Container(network, name, s["command"], s["environment"],
+                           [(network.volume(v["source"]), v["target"]) for v in s["volumes"]])
                  for name, s in services.items()]
         for node in nodes:
             check = services[node.host]["healthcheck"]["test"][1:]
@@ -177,15 +179,17 @@ class Pod(Container):
             for file in folder.iterdir():
                 os.chown(file, 0, pod["securityContext"]["fsGroup"])
                 file.chmod(volume["secret"]["defaultMode"])
-        super().__init__(network, f"{name}.{statefulset['spec']['serviceName']}.shop.svc.cluster.local", self.spec["command"] + self.spec["args"],
-                         environment, [(folders[mount["name"]], mount["mountPath"]) for mount in self.spec["volumeMounts"]])
+        super().__init__(network, f"{name}.{statefulset['spec']['serviceName']}.shop.svc.cluster.local",
+                         self.spec["command"] + self.spec["args"], environment,
+                         [(folders[mount["name"]], mount["mountPath"]) for mount in self.spec["volumeMounts"]])
 
     def probe(self, kind):
         """As the kubelet does it: to the pod's address, without checking the certificate."""
         get = self.spec[kind]["httpGet"]
         port = next(p["containerPort"] for p in self.spec["ports"] if p["name"] == get["port"])
         url = f"{get['scheme'].lower()}://{self.address}:{port}{get['path']}"
-        return subprocess.run(["ip", "netns", "exec", self.network.name, "curl", "-kfsm5", "--noproxy", "*", url], capture_output=True).returncode == 0
+        curl = ["ip", "netns", "exec", self.network.name, "curl", "-kfsm5", "--noproxy", "*", url]
+        return subprocess.run(curl, capture_output=True).returncode == 0
 
     def await_ready(self):
         for kind in ("startupProbe", "livenessProbe", "readinessProbe"):
@@ -203,7 +207,8 @@ class Pod(Container):
 
 def chart_with_tls(image):
     service = "db.shop.svc.cluster.local"
-    values = ["tlsSecret=certs", r"settings.storage\.gc_ttl=4h", r"settings.node\.loops=1", r"settings.backup\.directories={/var/lib/sherd}"]
+    values = ["tlsSecret=certs", r"settings.storage\.gc_ttl=4h", r"settings.node\.loops=1",
+              r"settings.backup\.directories={/var/lib/sherd}"]
     rendered = render(*values)
     expect(rendered["PodDisruptionBudget"]["spec"]["maxUnavailable"] == 1, "the disruption budget")
     with Network(image) as network:
