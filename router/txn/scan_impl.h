@@ -25,6 +25,7 @@ struct scan_part {
 
 /* See scan_window.c. */
 struct scan_window {
+    uint64_t keys_read;      /* by the shards, for the pages that were consumed */
     unsigned rounds;         /* so far */
     size_t budget_bytes;     /* for pages that are fetched and not consumed */
     size_t largest_bytes;    /* of a page so far */

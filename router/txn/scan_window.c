@@ -2,22 +2,24 @@
  * Reading from many shards at once, so that one large scan uses every loop and node that holds a
  * part of it.
  *
- * When an unordered scan without a limit needs a page, it runs a *round*: one fiber for each of the
- * next parts fetches pages, and the round ends when all of them have stopped. Nothing is under way
- * between rounds, so the rest of the transaction never meets a request of the scan.
+ * When a scan needs a page, it runs a *round*: one fiber for each of the next parts fetches pages,
+ * and the round ends when all of them have stopped. Nothing is under way between rounds, so the
+ * rest of the transaction never meets a request of the scan.
  *
  * A scan whose shards reduce the rows (a filter, a join, an aggregate, a top-N) takes several pages
  * of each part in a round: one in the first round, and twice as many in each further one. A client
- * that stops early has then paid for at most twice what it needed of each part. Any other scan is as
- * slow as the router that handles its rows, and fetches only the first page of each part ahead.
+ * that stops early has then paid for at most twice what it needed of each part. Any other scan is
+ * as slow as the router that handles its rows, and fetches only the first page of each part ahead.
+ * A scan with an order or a limit has rounds only if it reduces rows and has turned out to be long.
  *
- * A page that is fetched ahead becomes a part of its own, in front of the part that it came from. So
- * the list of parts stays in key order, and rows come in the same order as without the window.
+ * A page that is fetched ahead becomes a part of its own, in front of the part that it came from.
+ * So the list of parts stays in key order, and rows come in the same order as without the window.
  *
  * The pages that are held and those that are under way stay within a budget, which is a part of the
- * memory that the session has left. Sizes are guessed, and what exceeds twice the budget is dropped. When pages of later parts have used it up, a statement that is a
- * transaction of its own consumes them out of order. In a transaction block the order must be the same
- * in a replay, so there the scan goes on with one part at a time until it reaches those pages.
+ * memory that the session has left. Sizes are guessed, and what exceeds twice the budget is
+ * dropped. When pages of later parts have used the budget up, a statement that is a transaction of its own
+ * consumes them out of order. In a transaction block the order must be the same in a replay, so
+ * there the scan goes on with one part at a time until it reaches those pages.
  */
 #include "scan_impl.h"
 
@@ -36,6 +38,7 @@ enum {
     AGGREGATE_PAGE_BYTES = 16 << 10, /* the guess for a page of one row, with its overhead */
     PARTS_MAX = 512,                 /* in one round */
     LOCKING_PARTS_MAX = 8,
+    LONG_SCAN_KEYS = 8192,
     DOUBLINGS_MAX = 10,
 };
 
@@ -212,14 +215,17 @@ static void run_round(struct fiber *f, struct scan *sc)
         sc->window.page_bytes = 0;
     }
     mem_free(fetchers);
-    sc->window.is_draining = r.is_full && shards_reduce(sc) && sc->t->options.implicit;
+    sc->window.is_draining =
+        r.is_full && shards_reduce(sc) && sc->t->options.implicit && !sc->is_ordered;
 }
 
 static bool wants_round(const struct scan *sc, const struct scan_part *first)
 {
-    if (sc->is_ordered || sc->rows_left >= 0 || sc->pace != 0 || first->link.next == &sc->parts ||
-        sc->is_latest || sc->takes_snapshot) {
+    if (sc->pace != 0 || first->link.next == &sc->parts || sc->is_latest || sc->takes_snapshot) {
         return false;
+    }
+    if (sc->is_ordered || sc->rows_left >= 0) { /* it may well end early */
+        return shards_reduce(sc) && !sc->fr.is_lookup && sc->window.keys_read >= LONG_SCAN_KEYS;
     }
     return shards_reduce(sc) || (takes_locks(sc) ? !sc->is_under_way : !first->is_started);
 }

@@ -2,8 +2,8 @@
  * Scans: one fragment over spans of the whole key space, cut by the shard map into parts, read page
  * by page from the shards' leaders.
  *
- * Order: parts are taken in key order (or reverse) when the caller needs order or a limit;
- * otherwise pages of many parts are fetched side by side (scan_window.c). A part whose shard has
+ * Order: parts are taken in key order (or reverse), and pages of many of them may be fetched side by
+ * side (scan_window.c). A part whose shard has
  * split or moved is cut anew from where it stood.
  *
  * Snapshot: the transaction's, but for the only scan of an implicit read-only statement whose spans
@@ -679,6 +679,7 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     Sherd__V1__ReadReply *page = p->page;
     p->page = NULL;
     sc->t->stats.scanned += page->rows_scanned;
+    sc->window.keys_read += page->rows_scanned;
     sc->pace = sc->pace < BATCH_ROWS / 4 ? sc->pace * 4 : 0;
     struct batch *b = NULL;
     if (page->batch.len > 0) {
@@ -687,7 +688,10 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
         sc->t->stats.bytes += page->batch.len;
     }
     if (b != NULL && sc->rows_left >= 0 && gives_rows(sc)) {
-        sc->rows_left -= b->nrows < sc->rows_left ? b->nrows : sc->rows_left;
+        if (b->nrows > sc->rows_left) { /* it was asked for before the pages in front of it came */
+            b->nrows = (int)sc->rows_left;
+        }
+        sc->rows_left -= b->nrows;
     }
     if (page->unjoined && (sc->fr.joins == NULL || page->n_missed > 0)) {
         return status_new(CORRUPT, "a shard gives back a join that it was not given");

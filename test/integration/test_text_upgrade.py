@@ -49,6 +49,9 @@ def before_the_finish(w):
     for sql in ("CREATE TABLE later (c refcursor)", "CREATE TABLE later (c _refcursor)", "CREATE TABLE later AS SELECT 'a'::refcursor",
                 "SELECT id FROM member WHERE name::refcursor::text = 'a'"):
         same(state_of(w, sql), "0A000")  # Release 0.4 does not know the type.
+    for sql in ("CREATE INDEX ON member (visits) WITH (sharding = 'hash')", "ALTER TABLE member SET (replicas = 3)",
+                "ALTER DATABASE words SET sherd.replicas = 3"):
+        same(state_of(w, sql), "0A000")  # It would write other keys, and would not keep to the rule.
     same(w.rows(r"SELECT upper('București'), regexp_replace('a中b', '[\x4e00-\x9fff]', '', 'g')"), [("BUCUREșTI", "中")])
     same(ids(w, "lower(name) = lower('Ștefan')", "member_lower"), [1])
     w.rows("PREPARE folded (text) AS SELECT lower($1)")

@@ -20,6 +20,12 @@ def shards_of(conn):
     return ids(query(conn, "SELECT shard_id FROM sherd_table_shards WHERE tablename = 'wide'"))
 
 
+def split_at(server, conn, table, key):
+    plan = "\n".join(ids(query(conn, f"EXPLAIN SELECT * FROM {table} WHERE id = {key}")))
+    subprocess.run([f"{BIN}/sherd", "shard", "split", plan.split("Shards:")[1].split()[0], "--at", f"table sherd.public.{table} ({key})",
+                    "-p", str(server.ports["grpc"])], check=True, stdout=subprocess.DEVNULL)
+
+
 def in_key_order(conn):
     return [i for i in ids(query(conn, "SELECT id FROM wide")) if i % 10 != 0]
 
@@ -40,6 +46,23 @@ def long_rows(server, conn):
     got = query(conn, "SELECT sum(octet_length(pad || random()) / 1000000) FROM long WHERE id <> 99")
     expect(got == [(24,)], got)
     query(conn, "DROP TABLE long")
+
+
+def order_and_limit(server, conn):
+    """These begin with one shard, and read many once the scan has turned out to be long."""
+    query(conn, f"CREATE TABLE ranged AS SELECT g AS id, g % 7 AS v FROM generate_series(1, {ROWS}) g")
+    query(conn, "ALTER TABLE ranged ADD PRIMARY KEY (id)")
+    for key in (21000, 18000, 15000, 9000):
+        split_at(server, conn, "ranged", key)
+    expected = [i for i in range(1, ROWS + 1) if i % 7 == 3]
+    expect(ids(query(conn, "SELECT id FROM ranged WHERE v > 0 ORDER BY id")) == [i for i in range(1, ROWS + 1) if i % 7], "forward")
+    expect(ids(query(conn, "SELECT id FROM ranged WHERE v = 3 ORDER BY id DESC")) == expected[::-1], "backward")
+    for limit in (2200, 2700, 9999):
+        expect(ids(query(conn, f"SELECT id FROM ranged WHERE v = 3 ORDER BY id LIMIT {limit}")) == expected[:limit], f"LIMIT {limit}")
+    plan = str(query(conn, "EXPLAIN ANALYZE SELECT id FROM ranged WHERE id % 14000 = 0 LIMIT 1"))
+    expect(int(plan.split("Transaction: ")[1].split()[0]) >= 5, f"the four last shards are not read together: {plan}")
+    got = query(conn, "SELECT id FROM ranged WHERE 1 / (id - 23000) = 0 AND id % 8000 = 0 ORDER BY id LIMIT 2")
+    expect(ids(got) == [8000, 16000], "a row behind the limit has failed the query")
 
 
 def blocks_keep_key_order(server, conn):
@@ -66,10 +89,7 @@ def split_under_cursor(server, conn):
     first = ids(query(conn, "FETCH 1500 c"))
     other = server.connect()
     for key in (expected[2200], expected[-200]):  # in the shard that is being read, and in one whose first page is held
-        (shard,), = [line.split("Shards:")[1].split()[:1] for line, in query(other, f"EXPLAIN SELECT * FROM wide WHERE id = {key}")
-                     if "Shards:" in line]
-        subprocess.run([f"{BIN}/sherd", "shard", "split", shard, "--at", f"table sherd.public.wide ({key})",
-                        "-p", str(server.ports["grpc"])], check=True, stdout=subprocess.DEVNULL)
+        split_at(server, other, "wide", key)
     query(other, "DELETE FROM wide WHERE id % 100 = 1")
     expect(first + ids(query(conn, "FETCH ALL c")) == expected, "the cursor gives other rows")
     query(conn, "COMMIT")
@@ -83,7 +103,7 @@ def main():
         await_that(lambda: len(shards_of(conn)) >= SHARDS, "each bucket has a shard", 120)
         for first in range(1, ROWS, 2000):
             query(conn, f"INSERT INTO wide SELECT g, repeat('x', 300) FROM generate_series({first}, {first + 1999}) g")
-        cases = (larger_than_memory, long_rows, blocks_keep_key_order, errors_of_one_shard, split_under_cursor)
+        cases = (larger_than_memory, long_rows, order_and_limit, blocks_keep_key_order, errors_of_one_shard, split_under_cursor)
         return run_cases([(fn.__name__, lambda fn=fn: fn(server, conn)) for fn in cases])
 
 

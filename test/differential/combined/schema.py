@@ -198,7 +198,7 @@ class SchemaMaker:
         index = Index(terms, c.condition(c.pick(*columns)) if c.chance(0.4) else None, is_unique)
         name = self.new_name("i")
         include = f" INCLUDE ({self.names[c.pick(*columns)]})" if c.chance(0.15) else ""
-        buckets = HASHED if "sharding" in c.features and len(table.indexes) % 3 != 0 else ""
+        buckets = HASHED if "sharding" in c.features and len(table.indexes) % 2 == 1 else ""
         if self.run(Node("CREATE ", Maybe("UNIQUE " * is_unique), f"INDEX {name} ON {m.name(table)} ({m.elements(index)})", Maybe(include),
                          Maybe(buckets), Maybe(m.where(index)))):
             self.names[index] = name
