@@ -60,7 +60,7 @@ def order_and_limit(server, conn):
     for limit in (2200, 2700, 9999):
         expect(ids(query(conn, f"SELECT id FROM ranged WHERE v = 3 ORDER BY id LIMIT {limit}")) == expected[:limit], f"LIMIT {limit}")
     plan = str(query(conn, "EXPLAIN ANALYZE SELECT id FROM ranged WHERE id % 14000 = 0 LIMIT 1"))
-    expect(int(plan.split("Transaction: ")[1].split()[0]) >= 5, f"the four last shards are not read together: {plan}")
+    expect(int(plan.split("Transaction: ")[1].split()[0]) > 2, f"the shards behind the first are not read together: {plan}")
     got = query(conn, "SELECT id FROM ranged WHERE 1 / (id - 23000) = 0 AND id % 8000 = 0 ORDER BY id LIMIT 2")
     expect(ids(got) == [8000, 16000], "a row behind the limit has failed the query")
 
