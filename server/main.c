@@ -238,6 +238,17 @@ static void on_failpoints(int signum, void *ctx)
     }
 }
 
+/* gRPC's own resolver asks a name server for an IPv6 address even if /etc/hosts has the name, and
+ * a node would never connect while that server is down. So a cluster that uses names resolves them
+ * with the C library, as its Raft connections do. */
+static void choose_resolver(const struct config *c)
+{
+    bool is_numeric = strchr(c->host, ':') != NULL || c->host[strspn(c->host, "0123456789.")] == 0;
+    if (!is_numeric && strcmp(c->host, "localhost") != 0) {
+        (void)setenv("GRPC_DNS_RESOLVER", "native", 0);
+    }
+}
+
 /* 0, which is no port, for what is not a number. */
 static long parse_port(const char *text)
 {
@@ -379,6 +390,7 @@ int main(int argc, char **argv)
                           : config_load_with(config_path, &m.settings, &m.node.config);
     }
     if (st == NULL) {
+        choose_resolver(m.node.config);
         st = configure_log(m.node.config);
     }
     if (st != NULL) {

@@ -44,7 +44,7 @@ def installed(to):
 
 
 def packages(to):
-    sh(to, 'cpack --config "$BUILD/CPackConfig.cmake" -B "$PWD"')
+    sh(to, 'cpack --config "$BUILD/CPackConfig.cmake" -D CPACK_DEBIAN_COMPRESSION_TYPE=zstd -B "$PWD"')
     for name, path in (("sherd-server", "sherd.service"), ("sherd-client", "usr/bin/sherd"), ("libsherd0", "libsherd.so.0"),
                        ("libsherd-dev", "sherd.h")):
         expect(path in sh(to, f"dpkg-deb --contents {name}_*.deb"), f"{name} lacks {path}")
