@@ -95,9 +95,12 @@ class Pair:
 
     def await_buckets(self, count):
         def has_them():
-            shards = re.search(r"Shards: (.*)", self.plan("SELECT at FROM ev WHERE at > 1000"))[1]
-            return len(shards.split(",")) == count
+            plan = self.plan("SELECT at FROM ev WHERE at > 1000")
+            expect_text(plan, "ev_at")
+            return len(re.search(r"Shards: (.*)", plan)[1].split(",")) == count
+        query(self.ours, "SET enable_seqscan = off")  # whatever statistics have been collected by now
         await_that(has_them, f"the index ev_at lies in {count} shards", 120)
+        query(self.ours, "RESET enable_seqscan")
 
 
 def reads(p):
