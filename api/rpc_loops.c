@@ -19,11 +19,14 @@
  */
 #include "rpc_impl.h"
 
+#include "api/relay.h"
 #include "base/check.h"
 #include "base/long_bytes.h"
 #include "base/mem.h"
 
 #include <string.h>
+
+#define LOOPS_FOR_RELAY 4
 
 struct rpc_loops {
     struct {
@@ -32,6 +35,7 @@ struct rpc_loops {
         struct rpc_node *node;       /* for the loop itself only */
     } at[LOOPS_MAX];
     uint64_t node_id;
+    _Atomic bool has_peers;                                    /* another node has sent something */
     const ProtobufCFieldDescriptor *shard_ids[RPC_METHOD_MAX]; /* in the requests to shards */
 };
 
@@ -119,6 +123,11 @@ void rpc_set_directory(struct rpc_node *n, rpc_directory directory, void *ctx)
 void rpc_set_join(struct rpc_node *n, enum rpc_method m, rpc_join join)
 {
     n->joins[m] = join;
+}
+
+bool rpc_relay_needs_a_loop(const struct rpc_node *n)
+{
+    return n->loops != NULL && loops_max(n->loop) >= LOOPS_FOR_RELAY && n->loops->has_peers;
 }
 
 /* ---- parcels ---- */
@@ -263,6 +272,9 @@ bool rpc_loops_sort(struct peer *p, const struct rpc_wire_item *item, struct sli
 {
     struct rpc_node *n = p->node;
     unsigned index = 0;
+    if (!n->loops->has_peers) {
+        n->loops->has_peers = true;
+    }
     if (item->kind == RPC_WIRE_ANSWER) {
         index = rpc_tag_loop(item->tag);
         p->relayed -= index != 0 && p->relayed > 0;

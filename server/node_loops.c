@@ -1,12 +1,14 @@
 /* See node_loops.h. */
 #include "node_loops.h"
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "router/history.h"
 #include "router/router.h"
 #include "shard/server.h"
 
 #define REPORT_WAIT_MS 200 /* for all loops, with each heartbeat */
+#define STUCK_MS 5000      /* without an answer from a loop: the heartbeats stop */
 
 /* ---- rpc nodes ---- */
 
@@ -82,6 +84,8 @@ struct report {
 
 struct reporter {
     bool is_asked;
+    uint64_t asked_ns;
+    bool is_stuck;
     struct report *fresh; /* has arrived, and has not been in a heartbeat yet; or NULL */
     bool has_reported;
     uint64_t replica_count, oldest_snapshot; /* of its last report */
@@ -145,6 +149,7 @@ static void ask(struct node_loops *all, unsigned index, uint64_t changes_since)
     *r = (struct report){all, index, a, SHERD__V1__META_HEARTBEAT_REQUEST__INIT};
     r->part.changes_since = changes_since;
     x->is_asked = true;
+    x->asked_ns = loop_now_ns(all->at[0].loop);
     if (index == 0) {
         report_fill(r);
         report_arrive(all->at[0].loop, r);
@@ -153,8 +158,20 @@ static void ask(struct node_loops *all, unsigned index, uint64_t changes_since)
     }
 }
 
-/* A report of all replicas that left some out would tell the leader that they are gone. So it
- * waits for every loop that may have any, however long that takes. */
+/* A report of all replicas that left some out would tell the leader that they are gone. And a node
+ * with a stuck loop must look dead, or schema changes would wait for that loop's sessions for ever. */
+static bool must_wait_for(struct reporter *x, unsigned index, uint64_t changes_since,
+                          uint64_t now_ns)
+{
+    if (!x->is_stuck && now_ns - x->asked_ns >= ms_to_ns(STUCK_MS)) {
+        x->is_stuck = true;
+        LOGW("server",
+             "loop %u has not answered for %d s: this node sends no heartbeat until it does", index,
+             STUCK_MS / 1000);
+    }
+    return x->is_stuck || (changes_since == 0 && (!x->has_reported || x->replica_count > 0));
+}
+
 static struct status *gather(struct fiber *f, struct node_loops *all, uint64_t changes_since)
 {
     struct loop *l = fiber_loop(f);
@@ -162,11 +179,10 @@ static struct status *gather(struct fiber *f, struct node_loops *all, uint64_t c
     for (;;) {
         bool is_complete = true, must_wait = false;
         for (unsigned i = 0; i < loops_up(l); i++) {
-            const struct reporter *x = &all->reports->of[i];
+            struct reporter *x = &all->reports->of[i];
             ask(all, i, changes_since);
             is_complete &= !x->is_asked;
-            must_wait |=
-                x->is_asked && changes_since == 0 && (!x->has_reported || x->replica_count > 0);
+            must_wait |= x->is_asked && must_wait_for(x, i, changes_since, loop_now_ns(l));
         }
         if (is_complete || (!must_wait && loop_now_ns(l) >= until_ns)) {
             return NULL;

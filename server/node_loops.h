@@ -58,8 +58,8 @@ void node_loops_init(struct fiber *f, struct node_loops *all, struct rpc_node *r
 void node_loops_add_metadata(struct fiber *f, struct node_loops *all, struct meta_client *meta);
 
 /* Puts the replicas and the oldest snapshot of all loops into a heartbeat, after
- * meta_report_begin(). A loop that does not answer in time counts as unchanged. Fails only when the
- * fiber is cancelled. */
+ * meta_report_begin(). A loop that does not answer in time counts as unchanged, but one that is
+ * stuck is waited for. Fails only when the fiber is cancelled. */
 struct status *node_loops_report(struct fiber *f, struct node_loops *all, struct arena *a,
                                  Sherd__V1__MetaHeartbeatRequest *q) STATUS_MUST_CHECK;
 
